@@ -13,4 +13,12 @@ TRM_API bool trm_private_columns_meet(trm_task *task, const uint32_t column[2]);
 /* Counts pairs that a map has folded by itself, as if it had emitted them. */
 TRM_API void trm_private_count_pairs(trm_task *task, uint64_t pairs, uint64_t bytes);
 
+/* For `setup`: maps a file that the host's first caller writes in `make`, which returns as `setup` does. The
+ * bytes are read only, and the caller unmaps them. They are NULL if scratch fails; `make` may have run then,
+ * even twice. */
+TRM_API trm_string trm_private_host_map(trm_task *task, const char *name, int (*make)(trm_task *task));
+/* Writes to that file; outside `make` it does nothing. The others wait only while writes come every few
+ * seconds. */
+TRM_API void trm_private_host_write(uint64_t offset, const void *bytes, size_t len);
+
 #endif

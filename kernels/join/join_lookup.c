@@ -1,11 +1,14 @@
 #include "join_lookup.h"
 
+#include "../private_calls.h"
 #include "join_scratch.h"
 #include "join_table.h"
 
 #include <errno.h>
 
 #define SPARE_MEMORY_FACTOR 4u /* a map-only job needs no memory for sorting */
+#define HEARTBEAT_ROWS 16384u
+#define WRITE_BYTES (8u << 20)
 
 enum { MATCHED, ONLY_LEFT, ALL_RIGHT }; /* totals, of lines */
 
@@ -33,21 +36,48 @@ static int add_right(trm_task *task, const trm_record *line)
         return -1;
     if (!wanted.writes_matched)
         pair.others.len = 0;
+    if (table.rows % HEARTBEAT_ROWS == 0) /* keeps the other executors waiting */
+        trm_private_host_write(0, "", 1);
     return join_table_add(&table, &pair) ? 0 : refuse_table(task);
+}
+
+static size_t table_bytes_max(trm_task *task)
+{
+    return trm_task_spare_bytes(task) * SPARE_MEMORY_FACTOR;
+}
+
+static int build_table(trm_task *task)
+{
+    if (table.block)
+        return 0;
+    join_table_close(&table); /* an attempt may have failed halfway */
+    join_table_init(&table, table_bytes_max(task));
+    trm_visit(task, RIGHT, add_right);
+    return join_table_index(&table) ? 0 : refuse_table(task);
+}
+
+static int share_table(trm_task *task)
+{
+    int result = build_table(task);
+    for (uint64_t at = 0; result == 0 && at < table.bytes; at += WRITE_BYTES) {
+        uint64_t rest = table.bytes - at;
+        trm_private_host_write(at, table.block + at, rest < WRITE_BYTES ? rest : WRITE_BYTES);
+    }
+    return result;
 }
 
 static int load_right(trm_task *task)
 {
     if (!table.block) {
-        join_table_close(&table); /* an attempt may have failed halfway */
-        join_table_init(&table, trm_task_spare_bytes(task) * SPARE_MEMORY_FACTOR);
-        trm_visit(task, RIGHT, add_right);
-        if (!join_table_index(&table))
-            return refuse_table(task);
+        trm_string shared = trm_private_host_map(task, "right", share_table);
+        if (shared.data)
+            join_table_adopt(&table, shared);
+        else if (build_table(task))
+            return 1;
     }
-    if (table.file)
+    if (table.bytes > table_bytes_max(task))
         trm_warning(task,
-                    "right does not fit in memory, so each executor kept a copy of %.0f MB in scratch: the "
+                    "right does not fit in memory, so its table of %.0f MB was built in scratch: the "
                     "job may be faster with -p balance in place of -p unsorted [slow-join]",
                     (double)table.bytes / 1e6);
     return 0;

@@ -1,5 +1,5 @@
-/* join without a shuffle. Each executor reads all of right into a table, once, and the maps of left write the
- * output in the order of their input. The maps of right only check and count its rows. */
+/* join without a shuffle. One executor per host reads all of right into a table that all map, and the maps of
+ * left write the output in the order of their input. The maps of right only check and count its rows. */
 #ifndef TRM_KERNELS_JOIN_LOOKUP_H
 #define TRM_KERNELS_JOIN_LOOKUP_H
 

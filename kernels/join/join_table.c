@@ -15,12 +15,12 @@
 void join_table_init(join_table *self, size_t bytes_max)
 {
     *self = (join_table){.bytes_max = bytes_max, .bytes = ROW_ALIGNMENT, .slot_bits = SLOT_BITS_MIN};
-    memset(extend(&self->recent, ROW_ALIGNMENT), 0, ROW_ALIGNMENT); /* no row has the offset 0 */
+    memset(extend(&self->recent, ROW_ALIGNMENT), 0, ROW_ALIGNMENT); /* the head; no row has the offset 0 */
 }
 
 void join_table_close(join_table *self)
 {
-    if (self->file && self->block)
+    if (self->is_mapped)
         munmap(self->block, self->bytes);
     if (self->file)
         fclose(self->file);
@@ -40,6 +40,7 @@ bool join_table_add(join_table *self, const join_pair *pair)
     if (self->recent.len + bytes > self->bytes_max && !join_spill(&self->file, &self->recent))
         return false;
     join_row *row = (join_row *)extend(&self->recent, bytes);
+    memset((char *)row + bytes - ROW_ALIGNMENT, 0, ROW_ALIGNMENT); /* the padding goes to a file too */
     *row = (join_row){self->last, (uint32_t)pair->key.len, (uint32_t)pair->others.len};
     memcpy(row->text, pair->key.data, pair->key.len);
     memcpy(row->text + pair->key.len, pair->others.data, pair->others.len);
@@ -71,6 +72,7 @@ static bool complete_block(join_table *self, size_t zeros)
     if (block == MAP_FAILED)
         return false;
     self->block = block;
+    self->is_mapped = true;
     return true;
 }
 
@@ -123,7 +125,16 @@ bool join_table_index(join_table *self)
     self->slots = (join_slot *)(self->block + rows_end);
     while (self->last)
         index_last_rows(self);
+    memcpy(self->block, &self->slot_bits, sizeof self->slot_bits);
     return true;
+}
+
+void join_table_adopt(join_table *self, trm_string block)
+{
+    join_table_close(self);
+    *self = (join_table){.block = (char *)block.data, .bytes = block.len, .is_mapped = true};
+    memcpy(&self->slot_bits, block.data, sizeof self->slot_bits);
+    self->slots = (join_slot *)(self->block + block.len) - ((size_t)1 << self->slot_bits);
 }
 
 void join_table_find(const join_table *self, const join_row **rows, const trm_string *keys, size_t count)

@@ -1,7 +1,7 @@
 /* A hash table of the rows of join's right side. All rows are added first, and then indexed.
  *
- * It is one block of bytes: the rows, then the slots. Beyond `bytes_max` the block is a mapped file in
- * scratch, so the limit changes the speed and never the result. */
+ * It is one block of bytes: a head, the rows, then the slots. Beyond `bytes_max` the block is a mapped file
+ * in scratch, so the limit changes the speed and never the result. */
 #ifndef TRM_KERNELS_JOIN_TABLE_H
 #define TRM_KERNELS_JOIN_TABLE_H
 
@@ -31,6 +31,7 @@ typedef struct join_table {
     char *block; /* NULL until indexed */
     join_slot *slots;
     unsigned slot_bits;
+    bool is_mapped;
 } join_table;
 
 /* It may allocate twice `bytes_max`. */
@@ -40,6 +41,9 @@ void join_table_close(join_table *self); /* a zeroed one is allowed */
 /* These return false, with errno, if scratch fails. The table can then only be closed. */
 bool join_table_add(join_table *self, const join_pair *pair);
 bool join_table_index(join_table *self);
+
+/* Replaces the table with a mapped copy of an indexed table's block, which it then owns. */
+void join_table_adopt(join_table *self, trm_string block);
 
 /* Sets the first row, or NULL, for each of up to JOIN_KEYS_AT_ONCE keys. */
 void join_table_find(const join_table *self, const join_row **rows, const trm_string *keys, size_t count);

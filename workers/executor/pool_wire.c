@@ -4,7 +4,8 @@
 #include <assert.h>
 
 _Static_assert(TRM_LAST_WORDS_BYTES + TRM_ERR_TEXT_BYTES < TRM_TEXT_BYTES_MAX, "both fit into a report");
-_Static_assert(TRM_UPDATE_BYTES_MAX + TRM_POOL_NEAR_MAX * 10 + 64 < TRM_POOL_DATAGRAM_BYTES_MAX,
+_Static_assert(TRM_UPDATE_BYTES_MAX + TRM_POOL_NEAR_MAX * 10 + TRM_STORE_PATH_BYTES + 64 <
+                   TRM_POOL_DATAGRAM_BYTES_MAX,
                "the largest update fits into a datagram");
 _Static_assert(TRM_POOL_QUEUE_MAX *TRM_ORDER_BYTES_MAX + 16 < TRM_POOL_DATAGRAM_BYTES_MAX,
                "a full queue fits into a datagram");

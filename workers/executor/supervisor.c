@@ -8,6 +8,7 @@
 #include "runtime/host/machine.h"
 #include "runtime/os/descriptors.h"
 #include "workers/executor/executor_exec.h"
+#include "workers/executor/format_preload.h"
 #include "workers/executor/memory_watch.h"
 #include "workers/executor/slots.h"
 
@@ -566,6 +567,8 @@ _Noreturn void trm_supervisor_main(const trm_supervisor_args *args)
     settle(&self);
     self.watches_memory = trm_memory_watch_applies(args->spec);
     trm_executor_exec_publish(args);
+    if (args->executors > 1)
+        trm_format_preload(args->spec);
     trm_writer_init(&self.out);
     self.children = calloc(args->executors, sizeof *self.children);
     if (self.signal_fd < 0 || !self.children)

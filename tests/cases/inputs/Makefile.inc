@@ -4,3 +4,4 @@ EXTRA_DIST += tests/cases/inputs/toy_format.c
 cluster_scripts += tests/cases/inputs/grep_blocks.sh
 cluster_scripts += tests/cases/inputs/skipped_names.sh
 cluster_scripts += tests/cases/inputs/doubted_results.sh
+cluster_scripts += tests/cases/inputs/once_per_host.sh

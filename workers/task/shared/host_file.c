@@ -145,8 +145,8 @@ static trm_status make_shared(trm_host_file *self, const file_names *names, trm_
 }
 
 /* Returns TRM_ELOST if another store may do better. */
-static trm_status map_shared(trm_host_file *self, const file_names *names, trm_host_file_make make,
-                             void *context, trm_err *err)
+static trm_status map_in_store(trm_host_file *self, const file_names *names, trm_host_file_make make,
+                               void *context, trm_err *err)
 {
     if (map_path(self, names->whole))
         return TRM_OK;
@@ -177,16 +177,23 @@ static trm_status make_copy(trm_host_file *self, trm_host_file_make make, void *
     return status;
 }
 
-trm_status trm_host_file_map(trm_host_file *self, const trm_executor_env *env, const char *name,
-                             trm_host_file_make make, void *context, trm_err *err)
+trm_status trm_host_file_map_shared(trm_host_file *self, const trm_executor_env *env, const char *name,
+                                    trm_host_file_make make, void *context, trm_err *err)
 {
     file_names names;
     trm_status status = TRM_ELOST;
     *self = (trm_host_file){.is_writable = self->is_writable};
     if (find_names(&names, env->host_store, env->epoch, name))
-        status = map_shared(self, &names, make, context, err);
+        status = map_in_store(self, &names, make, context, err);
     if (status == TRM_ELOST && find_names(&names, env->run_store, env->epoch, name))
-        status = map_shared(self, &names, make, context, err);
+        status = map_in_store(self, &names, make, context, err);
+    return status;
+}
+
+trm_status trm_host_file_map(trm_host_file *self, const trm_executor_env *env, const char *name,
+                             trm_host_file_make make, void *context, trm_err *err)
+{
+    trm_status status = trm_host_file_map_shared(self, env, name, make, context, err);
     if (status == TRM_ELOST || status == TRM_ENOSPACE || status == TRM_EIO)
         status = make_copy(self, make, context, err);
     return status;

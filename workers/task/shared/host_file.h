@@ -29,6 +29,10 @@ struct trm_executor_env;
  * the content within this launch. Returns the failure of `make`, or TRM_ENOMEM; nothing is mapped then. */
 trm_status trm_host_file_map(trm_host_file *self, const struct trm_executor_env *env, const char *name,
                              trm_host_file_make make, void *context, trm_err *err);
+/* The same, but returns TRM_ELOST, TRM_ENOSPACE or TRM_EIO in place of making a copy; `err` may be unset
+ * then. */
+trm_status trm_host_file_map_shared(trm_host_file *self, const struct trm_executor_env *env, const char *name,
+                                    trm_host_file_make make, void *context, trm_err *err);
 /* Keeps only `is_writable`. Does nothing if nothing is mapped. */
 void trm_host_file_unmap(trm_host_file *self);
 /* Removes the file, if any. Its mappings stay valid, and a later trm_host_file_map makes it again. */
