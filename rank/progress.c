@@ -49,6 +49,8 @@ static const trm_stage_progress *current(const trm_progress *progress)
 
 static bool reads_input(const trm_progress *progress)
 {
+    if (progress->working[0].call > 1) /* bytes_in includes the driver's earlier calls */
+        return false;
     return progress->working_count && progress->working[0].reads_input && progress->bytes_total > 0;
 }
 
@@ -77,12 +79,12 @@ static void look_at_rate(trm_progress_view *self, const trm_progress *progress, 
 static void add_bytes(const trm_progress_view *self, const trm_progress *progress, text *out)
 {
     char done[TRM_HUMAN_BYTES], total[TRM_HUMAN_BYTES], rate[TRM_HUMAN_BYTES];
-    trm_human_bytes((double)progress->bytes_in, done);
+    trm_human_bytes((double)self->bytes_in, done);
     trm_human_bytes((double)progress->bytes_total, total);
     trm_human_bytes(self->bytes_s, rate);
     if (self->bytes_s > 0)
         add(out, ", %s/s", rate);
-    add(out, ", %s%s of %s", done, progress->bytes_in > progress->bytes_total ? " (unpacked)" : "", total);
+    add(out, ", %s%s of %s", done, self->bytes_in > progress->bytes_total ? " (unpacked)" : "", total);
 }
 
 /* For a phase that reads no files. */
@@ -130,6 +132,15 @@ static void begin_phase(trm_progress_view *self, const trm_progress *progress, u
                                 .began_fraction = stage ? fraction_done(progress, stage) : 0};
 }
 
+static void advance(trm_progress_view *self, const trm_progress *progress, const trm_stage_progress *stage)
+{
+    double fraction = fraction_done(progress, stage);
+    if (fraction > self->fraction)
+        self->fraction = fraction;
+    if (progress->bytes_in > self->bytes_in)
+        self->bytes_in = progress->bytes_in;
+}
+
 static bool is_news(const trm_progress_view *self, const trm_progress *progress)
 {
     const trm_working *now = &progress->working[0];
@@ -147,6 +158,8 @@ void trm_progress_format(trm_progress_view *self, const trm_progress *progress, 
     look_at_rate(self, progress, now_ns);
     if (progress->job)
         add(&line, "run %u, %s: ", progress->calls + 1, progress->job);
+    else if (stage && progress->working_job)
+        add(&line, "%s: ", progress->working_job);
     bool runs_commands = progress->commands && strcmp(progress->phase, "mapping") == 0;
     add(&line, "%s",
         runs_commands                 ? "running"
@@ -158,7 +171,8 @@ void trm_progress_format(trm_progress_view *self, const trm_progress *progress, 
         add(&line, ": %" PRIu64 " of %" PRIu64 " commands done, %" PRIu64 " failed", progress->commands_done,
             progress->commands, progress->commands_failed);
     } else if (stage) {
-        double fraction = fraction_done(progress, stage);
+        advance(self, progress, stage);
+        double fraction = self->fraction;
         add(&line, " %.0f%%", fraction > 0.99 && stage->done < stage->total ? 99 : 100 * fraction);
         add_time_left(self, progress, fraction, now_ns, &line);
         add(&line, ": %u of %u tasks", stage->done, stage->total);

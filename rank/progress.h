@@ -20,6 +20,10 @@ typedef struct trm_progress_view { /* zero-initialise */
     double bytes_s;               /* smoothed; 0: not known */
     double began_fraction;        /* fraction done when the phase was first seen */
     uint32_t began_done;          /* tasks done when the phase was first seen */
+    /* The most shown in this phase. The master's figures fall when an attempt is lost, or was counted twice.
+     */
+    double fraction;
+    uint64_t bytes_in;
 } trm_progress_view;
 
 #define TRM_PROGRESS_TEXT_BYTES 512u

@@ -78,6 +78,7 @@ typedef struct trm_progress {
                           "deciding" (a driver), "publishing", "ending", "ended" */
     const char *job;   /* the job that the driver is running now; else NULL */
     uint32_t calls;    /* the driver's finished calls */
+    const char *working_job;                /* that of working[0], if the program has several; else NULL */
     trm_stage_progress of[TRM_STAGE_KINDS]; /* sums per stage kind; with a driver, for its last calls */
     /* The work in progress, starting with the tasks of the current phase, if any. Entries that do not fit are
      * left out. */

@@ -144,6 +144,9 @@ void trm_overview_add_job(const trm_turn *turn, const trm_ranks *ranks, const tr
     out->has_checkpoint = trm_table_has_checkpoint(job);
     count_stages(job, out);
     put_working(turn, tasks, out);
+    const trm_metadata *metadata = &turn->config->submission->metadata;
+    if (out->working_count && metadata->jobs_count > 1)
+        out->working_job = metadata->job[out->working[0].job].name;
     out->bytes_in = job->counters.value[TRM_COUNTER_MAP_BYTES_IN];
     out->records_in = job->counters.value[TRM_COUNTER_MAP_RECORDS_IN];
     out->records_skipped = job->skips_count;

@@ -94,6 +94,21 @@ static void packed_input_is_not_done_too_soon(void **state)
                         "mapping 45%: 14 of 40 tasks, 3.0 kB (unpacked) of 1.0 kB");
 }
 
+static void progress_names_its_job_and_never_goes_backwards(void **state)
+{
+    trm_progress_view view = {0};
+    trm_progress progress = {.working_job = "load", .bytes_in = 690, .bytes_total = 1000};
+    work_on(&progress, "mapping", TRM_STAGE_MAP, (trm_stage_progress){.total = 4, .done = 2, .running = 2});
+    line_at(&view, &progress, 0);
+    progress.bytes_in = 500;
+    assert_string_equal(line_at(&view, &progress, 1), "load: mapping 69%: 2 of 4 tasks, 690 B of 1.0 kB");
+    progress.job = "step";
+    progress.calls = 1;
+    progress.working[0].call = 2;
+    progress.bytes_in = 1500;
+    assert_string_equal(line_at(&view, &progress, 2), "run 2, step: mapping 50%: 2 of 4 tasks");
+}
+
 /* A narrow terminal gets whole pieces, as half a number would be a wrong one. */
 static void a_line_is_cut_between_its_parts(void **state)
 {
@@ -114,6 +129,7 @@ int main(void)
         cmocka_unit_test(a_resumed_job_is_measured_from_where_it_was),
         cmocka_unit_test(a_phase_is_measured_from_its_own_begin),
         cmocka_unit_test(what_cannot_be_known_is_not_said),
+        cmocka_unit_test(progress_names_its_job_and_never_goes_backwards),
         cmocka_unit_test(packed_input_is_not_done_too_soon),
         cmocka_unit_test(a_line_is_cut_between_its_parts),
     };
