@@ -299,6 +299,8 @@ static void put_stages(const composing *c)
         trm_json_string(c->json, "kind", trm_stage_kind_name(at->kind));
         trm_json_u64(c->json, "job", at->job);
         trm_json_u64(c->json, "call", at->call);
+        if (at->has_later)
+            trm_json_bool(c->json, "has_later", true);
         trm_json_u64(c->json, "tasks", at->tasks);
         trm_json_u64(c->json, "failed", at->failed);
         trm_json_u64(c->json, "from", since_begin(c, at->from_ms));

@@ -139,7 +139,7 @@ shows "Failed commands\s+1 of 3 commands\s+'sleep 0.02" 'The slowest commands' '
 traced 'a trace of a farm' "$work/out" 5
 
 seq 0 99 >"$work/nodes"
-job forty-rounds 0 -n 1 --executors 2 --partitions 2 -p rounds=40 "$kernels/kernel_driver.so" "$work/nodes" && shows 'call 40: reduce'
+job forty-rounds 0 -n 1 --executors 2 --partitions 2 -p rounds=40 "$kernels/kernel_driver.so" "$work/nodes" && shows '40 calls: reduce\s+80\s'
 
 name=three-leaders
 rm -rf "$work/out"
