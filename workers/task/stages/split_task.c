@@ -2,9 +2,11 @@
  * state directory and the log holds their checksum, because map outputs made with different split points
  * cannot be reduced together. */
 #include "jobs/model/split_points.h"
+#include "workers/sort/sort.h"
 #include "workers/task/stages/small_runs.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 typedef struct sampled {
     const uint8_t *bytes;
@@ -38,7 +40,49 @@ static void take_key(void *context, const trm_segment_reader *pair)
     self->count++;
 }
 
-static trm_status sort_keys(samples *self, trm_err *err)
+static uint64_t prefix_of(const sampled *key)
+{
+    uint8_t head[8] = {0};
+    if (key->len)
+        memcpy(head, key->bytes, key->len < sizeof head ? key->len : sizeof head);
+    return trm_sort_prefix(head, sizeof head);
+}
+
+/* Moves each key to the place of its entry, cycle by cycle. */
+static void permute(sampled *keys, trm_sort_entry *order, size_t count)
+{
+    for (size_t first = 0; first < count; first++) {
+        sampled displaced = keys[first];
+        for (size_t at = first, from; (from = order[at].value) != at; at = from) {
+            keys[at] = from == first ? displaced : keys[from];
+            order[at].value = at;
+        }
+    }
+}
+
+/* Every executor waits for this sort, so it compares only keys with the same prefix. Returns false if that
+ * takes more than `bytes_max` of memory. */
+static bool sort_by_prefixes(sampled *keys, size_t count, uint64_t bytes_max)
+{
+    size_t bytes = 2 * count * sizeof(trm_sort_entry);
+    trm_sort_entry *order = bytes <= bytes_max ? malloc(bytes) : NULL;
+    if (!order)
+        return false;
+    for (size_t i = 0; i < count; i++)
+        order[i] = (trm_sort_entry){.prefix = prefix_of(&keys[i]), .value = i};
+    trm_sort_prefixes(order, order + count, count);
+    permute(keys, order, count);
+    for (size_t first = 0, end = 0; first < count; first = end) {
+        while (end < count && order[end].prefix == order[first].prefix)
+            end++;
+        if (end - first > 1)
+            qsort(keys + first, end - first, sizeof *keys, compare_keys);
+    }
+    free(order);
+    return true;
+}
+
+static trm_status sort_keys(samples *self, uint64_t memory_bytes, trm_err *err)
 {
     trm_reader in;
     self->key = malloc((self->count + 1) * sizeof *self->key);
@@ -52,7 +96,7 @@ static trm_status sort_keys(samples *self, trm_err *err)
             (sampled){.bytes = bytes, .len = (uint32_t)len, .weight = (uint32_t)trm_get_varint(&in)};
         self->key[i].map = (uint32_t)trm_get_varint(&in);
     }
-    if (self->count)
+    if (self->count && !sort_by_prefixes(self->key, self->count, memory_bytes / 4))
         qsort(self->key, self->count, sizeof *self->key, compare_keys);
     return TRM_OK;
 }
@@ -126,7 +170,7 @@ static trm_status split(trm_attempt *self, trm_report *report)
     samples all = {.count = 0};
     trm_status status = trm_small_runs_read(self, report, take_key, &all);
     if (status == TRM_OK)
-        status = sort_keys(&all, &self->err);
+        status = sort_keys(&all, self->env->memory_bytes, &self->err);
     if (status == TRM_OK)
         status = save(&all, self, report, &self->err);
     trm_writer_close(&all.bytes);
