@@ -66,10 +66,13 @@ static trm_status make_plan(trial *self, trm_err *err)
 {
     trm_spec *spec = &self->spec;
     const trm_metadata *metadata = &self->kernel.metadata;
-    if (self->how->plain && spec->inputs_count)
+    bool tasks_are_input = false;
+    for (uint32_t i = 0; i < metadata->sources_count; i++)
+        tasks_are_input |= metadata->source[i].form.form == TRM_FORM_NONE && spec->tasks > 1;
+    if (self->how->plain && !tasks_are_input) {
         spec->tasks = 0;
-    if (self->how->plain)
         spec->split_bytes = ONE_SPLIT_BYTES;
+    }
     trm_status status = trm_plan_build(&self->plan, spec, metadata, 1, MEMORY_BYTES, err);
     if (status == TRM_OK && !spec->split_bytes && spec->tasks <= 1 && self->plan.bytes) {
         spec->split_bytes = self->plan.bytes / TRM_TRIAL_TASKS + 1;

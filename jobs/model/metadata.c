@@ -1,6 +1,7 @@
 #include "jobs/model/metadata.h"
 #include "runtime/base/crc32c.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "jobs/model/counters.h"
@@ -153,11 +154,13 @@ static trm_status read_source(trm_metadata *self, const trm_metadata_job *to, co
         status = read_form(&self->source[number].form, job, source, err);
     self->folds &= job->in[source].fold != NULL;
     self->sources_count++;
-    bool none = job->in[source].input == TRM_NONE;
-    if (status == TRM_OK && ((none && (to->sources_count > 1 || job->in[source].from)) ||
-                             (number && (none || self->source[0].form.form == TRM_FORM_NONE))))
+    bool is_first = number == to->files;
+    bool has_none = job->in[source].input == TRM_NONE || self->source[to->files].form.form == TRM_FORM_NONE;
+    if (status == TRM_OK && has_none && (!is_first || job->in[source].from))
         status = trm_err_set(
-            err, TRM_EJOB, "job '%s': a source of TRM_NONE must be the only one, without a name", job->name);
+            err, TRM_EJOB,
+            "job '%s': a source of TRM_NONE must have no name, and the job's other sources must be data sets",
+            job->name);
     return status;
 }
 
@@ -210,6 +213,30 @@ static trm_status read_sources(trm_metadata *self, trm_metadata_job *to, const t
     return status == TRM_OK ? read_sides(self, to, job, shape, err) : status;
 }
 
+static bool has_total(const trm_metadata *self, const char *name)
+{
+    for (uint32_t i = 0; i < self->totals_count; i++)
+        if (strcmp(self->totals[i], name) == 0)
+            return true;
+    return false;
+}
+
+/* _SUCCESS has all totals in one object, so a name that an earlier job has taken becomes JOB.NAME. */
+static trm_status add_total(trm_metadata *self, const trm_job *job, const char *name, trm_err *err)
+{
+    char shown[TRM_JOB_NAME_BYTES + TRM_TOTAL_NAME_BYTES];
+    strcpy(shown, name);
+    if (has_total(self, name))
+        snprintf(shown, sizeof shown, "%s.%s", job->name, name);
+    if (strlen(shown) >= TRM_TOTAL_NAME_BYTES || has_total(self, shown))
+        return trm_err_set(err, TRM_EJOB,
+                           "job '%s': another job has a total '%s' too, and '%s' is taken or has more than "
+                           "%u characters: rename the total",
+                           job->name, name, shown, TRM_TOTAL_NAME_BYTES - 1);
+    strcpy(self->totals[self->totals_count++], shown);
+    return TRM_OK;
+}
+
 static trm_status read_totals(trm_metadata *self, const trm_job *job, trm_err *err)
 {
     trm_status status = check_gaps(job, job->totals, TRM_TOTALS_MAX, "totals", err);
@@ -222,8 +249,8 @@ static trm_status read_totals(trm_metadata *self, const trm_job *job, trm_err *e
             return trm_err_set(err, TRM_EJOB,
                                "job '%s': the name of total %u must have 1 to %u characters without spaces",
                                job->name, i, TRM_TOTAL_NAME_BYTES - 1);
-        for (uint32_t other = 0; other < number; other++)
-            if (strcmp(self->totals[other], job->totals[i]) == 0)
+        for (uint32_t other = 0; other < i; other++)
+            if (strcmp(job->totals[other], job->totals[i]) == 0)
                 return trm_err_set(err, TRM_EJOB, "job '%s': there are two totals '%s'", job->name,
                                    job->totals[i]);
         for (unsigned counter = 0; counter < TRM_COUNTER_COUNT; counter++) /* _SUCCESS has both */
@@ -232,8 +259,7 @@ static trm_status read_totals(trm_metadata *self, const trm_job *job, trm_err *e
                     err, TRM_EJOB,
                     "job '%s': a total cannot be called '%s': every job has a counter of that name",
                     job->name, job->totals[i]);
-        strcpy(self->totals[number], job->totals[i]);
-        self->totals_count++;
+        status = add_total(self, job, job->totals[i], err);
     }
     return status;
 }
@@ -503,6 +529,9 @@ static bool contradicts_itself(const trm_metadata *self)
             job++;
         for (uint32_t other = i < self->sources_count ? self->job[job].files : 0; other < i; other++)
             twice |= strcmp(input_name(self, i), input_name(self, other)) == 0;
+        if (i < self->sources_count && i > self->job[job].files)
+            none |=
+                self->source[i].form.form == TRM_FORM_NONE || self->source[i - 1].form.form == TRM_FORM_NONE;
     }
     for (uint32_t i = 0; i < self->outputs_count; i++)
         for (uint32_t other = 0; other < i; other++)
@@ -511,8 +540,7 @@ static bool contradicts_itself(const trm_metadata *self)
         for (uint32_t other = 0; other < i; other++)
             twice |= strcmp(self->totals[i], self->totals[other]) == 0;
     for (uint32_t i = 0; i < self->sources_count; i++)
-        none |= self->source[i].form.form == TRM_FORM_NONE &&
-                (self->sources_count > 1 || self->source[i].from[0]);
+        none |= self->source[i].form.form == TRM_FORM_NONE && self->source[i].from[0];
     return twice || none || (self->map_only && (self->folds || self->sorted));
 }
 

@@ -379,6 +379,12 @@ trm_status trm_jobs_order(const trm_job **jobs, uint32_t count, bool again, trm_
     trm_status status = check_written_once(jobs, count, again, err);
     for (uint32_t at = 0; at < count && status == TRM_OK; at++) {
         uint32_t next = find_ready(jobs, at, count, again);
+        if (next == count && again)
+            return trm_err_set(err, TRM_EJOB,
+                               "job '%s' is part of a cycle that no job starts: add a job that writes its "
+                               "data set first; for an empty one, "
+                               "use .input = TRM_NONE and emit nothing",
+                               jobs[at]->name);
         if (next == count)
             return trm_err_set(
                 err, TRM_EJOB,

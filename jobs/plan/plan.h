@@ -126,8 +126,12 @@ trm_status trm_plan_build(trm_plan *self, const trm_spec *spec, const trm_metada
                           uint32_t executors, uint64_t memory_bytes, trm_err *err);
 void trm_plan_close(trm_plan *self);
 
+/* Whether all sources are TRM_NONE. Beside sources of files, such a source has tasks of no bytes. */
 static inline bool trm_plan_is_without_input(const trm_plan *self)
 {
+    for (uint32_t i = 1; i < self->sources_count; i++)
+        if (self->source[i].form.form != TRM_FORM_NONE)
+            return false;
     return self->source[0].form.form == TRM_FORM_NONE;
 }
 static inline bool trm_plan_has_formats(const trm_plan *self)

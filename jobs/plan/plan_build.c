@@ -135,6 +135,8 @@ static trm_status cut_source(cutter *self, uint32_t number)
         status = cut_at(self, end);
     if (status == TRM_OK && plan->tasks == first)
         status = end_task(self, end);
+    while (status == TRM_OK && source->form.form == TRM_FORM_NONE && plan->tasks - first < self->spec->tasks)
+        status = end_task(self, end);
     source->tasks_end = plan->tasks;
     return status;
 }
@@ -186,7 +188,8 @@ static void drop_empty_tasks(trm_plan *self)
     for (uint32_t i = 0; i < self->sources_count; i++) {
         uint32_t end = self->source[i].tasks_end;
         for (task++; task < end; task++) {
-            if (self->begin[task] == self->begin[kept] || self->begin[task] == self->begin[end])
+            bool is_empty = self->begin[task] == self->begin[kept] || self->begin[task] == self->begin[end];
+            if (is_empty && self->source[i].form.form != TRM_FORM_NONE)
                 continue;
             self->begin[++kept] = self->begin[task];
             self->unpacked[kept] = self->unpacked[task];
@@ -346,13 +349,15 @@ static trm_status plan_without_input(trm_plan *self, const trm_spec *spec, const
                                      const trm_capacity *capacity, trm_err *err)
 {
     uint64_t tasks = spec->tasks ? spec->tasks : 1;
-    if (tasks > TRM_TASKS_MAX)
-        return trm_err_set(err, TRM_EUSAGE, "--tasks %llu is more than %u", (unsigned long long)tasks,
-                           TRM_TASKS_MAX);
-    self->tasks = (uint32_t)tasks;
+    uint32_t most = TRM_TASKS_MAX / self->sources_count;
+    if (tasks > most)
+        return trm_err_set(err, TRM_EUSAGE, "--tasks %llu is more than %u", (unsigned long long)tasks, most);
     self->partitions = trm_task_sizes_choose(spec, metadata, capacity, (trm_input_size){0}).partitions;
-    for (uint32_t i = 0; i < self->sources_count + self->sides_count; i++)
+    for (uint32_t i = 0; i < self->sources_count + self->sides_count; i++) {
+        if (i < self->sources_count)
+            self->tasks += (uint32_t)tasks;
         self->source[i].tasks_end = self->tasks;
+    }
     return trm_inputs_look(self, spec, UINT64_MAX, 1, err); /* there may be side inputs */
 }
 
@@ -374,7 +379,8 @@ static uint32_t owner_of(const trm_metadata *metadata, char *word, char **path)
     for (uint32_t i = 0; i < count; i++) {
         const char *name = name_of(metadata, i);
         if (!name[0]) {
-            unnamed = metadata->source[i].form.form == TRM_FORM_NONE ? UINT32_MAX : i;
+            if (metadata->source[i].form.form != TRM_FORM_NONE)
+                unnamed = i;
         } else if (word[len] && strlen(name) == len && strncmp(name, word, len) == 0) {
             *path = word + len + 1;
             return i;
@@ -424,14 +430,15 @@ static trm_status list_files(trm_plan *self, const trm_spec *spec, const trm_met
     for (uint32_t owner = 0; owner < count && status == TRM_OK; owner++) {
         unsigned own = 0;
         const char *name = name_of(metadata, owner); /* jobs of a program may share an input */
-        for (unsigned i = 0; i < spec->inputs_count; i++)
+        bool reads_files = self->source[owner].form.form != TRM_FORM_NONE;
+        for (unsigned i = 0; i < spec->inputs_count && reads_files; i++)
             own += strcmp(name_of(metadata, owner_of(metadata, spec->inputs[i], &words[own])), name) == 0;
         if (own)
             status = trm_inputs_expand(spec, words, own, self, err);
         else if (name[0])
             status = trm_err_set(err, TRM_EUSAGE, "job '%s' reads an input '%s', and none is given: %s=FILE",
                                  metadata->name, name, name);
-        else if (metadata->source[owner].form.form != TRM_FORM_NONE)
+        else if (reads_files)
             status =
                 trm_err_set(err, TRM_EUSAGE, "job '%s' reads an input, and none is given", metadata->name);
         self->source[owner].files_end = self->files_count;

@@ -197,7 +197,9 @@ static trm_status decode_tasks(trm_plan *self, unsigned version, trm_reader *in,
     for (uint32_t k = 0; k < self->tasks; k++) {
         uint64_t bytes = trm_get_varint_max(in, self->bytes - self->begin[k]);
         uint32_t source = trm_plan_source_of_task(self, k);
-        if (bytes == 0 && self->source[source].tasks_end - trm_plan_first_task(self, source) > 1)
+        bool reads_files = self->source[source].form.form != TRM_FORM_NONE;
+        if (bytes == 0 && reads_files &&
+            self->source[source].tasks_end - trm_plan_first_task(self, source) > 1)
             trm_reader_fail(in);
         self->begin[k + 1] = self->begin[k] + bytes;
     }
@@ -230,7 +232,7 @@ static void decode_sources(trm_plan *self, uint32_t *files, trm_reader *in)
         source->files_end = *files;
         source->tasks_end = self->tasks;
         bool none = source->form.form == TRM_FORM_NONE, side = i >= self->sources_count;
-        if ((tasks == 0) != side || (none && (*files || self->sources_count > 1 || side)))
+        if ((tasks == 0) != side || (none && (*files > trm_plan_first_file(self, i) || side)))
             trm_reader_fail(in);
     }
 }

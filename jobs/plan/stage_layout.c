@@ -85,7 +85,7 @@ static bool add_split_points(const layout *self, const trm_stages_job *job)
         return false;
     uint32_t maps =
         plan->source[of->files + of->sources_count - 1].tasks_end - trm_plan_first_task(plan, of->files);
-    if (trm_plan_is_without_input(plan) && plan->partitions < samples)
+    if (plan->source[of->files].form.form == TRM_FORM_NONE && plan->partitions < samples)
         samples = plan->partitions;
     uint32_t sample = self->stages->count;
     await_scan(self, add(self, job, TRM_STAGE_SAMPLE, maps < samples ? maps : samples, 1));

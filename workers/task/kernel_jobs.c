@@ -180,12 +180,14 @@ static trm_status check_results_used(const trm_kernel *self, trm_err *err)
 /* Rejects --header if a whole file is one record, because it would skip the entire file. */
 static trm_status check_header(const trm_metadata *metadata, trm_err *err)
 {
-    for (uint32_t i = 0; i < metadata->sources_count; i++)
-        if (trm_form_is_per_file(metadata->source[i].form.form) ||
-            metadata->source[i].form.form == TRM_FORM_NONE)
-            return trm_err_set(err, TRM_EUSAGE,
-                               "job '%s' does not read records of a file: leave out --header",
-                               metadata->name);
+    bool reads_files = false, reads_whole_files = false;
+    for (uint32_t i = 0; i < metadata->sources_count; i++) {
+        reads_files |= metadata->source[i].form.form != TRM_FORM_NONE;
+        reads_whole_files |= trm_form_is_per_file(metadata->source[i].form.form);
+    }
+    if (!reads_files || reads_whole_files)
+        return trm_err_set(err, TRM_EUSAGE, "job '%s' does not read records of a file: leave out --header",
+                           metadata->name);
     return TRM_OK;
 }
 

@@ -304,7 +304,7 @@ static void outputs_that_cannot_be(void **state)
 static void records_that_cannot_be(void **state)
 {
 #define ONE_OF "job 't': source 0 must have one of .input, .lines, .bytes, .begin and .end"
-#define ALONE "job 't': a source of TRM_NONE must be the only one, without a name"
+#define ALONE "job 't': a source of TRM_NONE must have no name, and the job's other sources must be data sets"
     const mistake cases[] = {
         {JOB(.in = {{.map = map, .lines = 2, .bytes = 3}}), ONE_OF},
         {JOB(.in = {{.map = map, .input = TRM_BLOCK, .begin = ">"}}), ONE_OF},
@@ -540,7 +540,7 @@ static void jobs_must_agree(void **state)
         .out = {{.to = "d"}});
     ADD("", .in = MAP, .out = {{.to = "d"}});
     ADD("only one job of a program can be .sorted", .in = MAP, .sorted = true);
-    ADD("two totals 't'", .in = MAP, .totals = {"t"});
+    ADD("two totals 't'", .in = MAP, .totals = {"t", "t"});
     ADD("two inputs 'in'", .in = MAP, .side = {"in"});
     ADD("two inputs 'side'", .in = {{.from = "side", .map = map}});
     ADD("with other rows", .in = MAP, .key = "u", .out = {{.to = "d"}});
@@ -554,12 +554,16 @@ static void jobs_must_agree(void **state)
     ADD("mix a data set", .in = MAP, .reduce = reduce, .out = {{.to = "e"}, {.key = "u", .value = "u"}});
     ADD("the rows of the data set 'd'", .in = {{.from = "d"}}, .key = "u");
     ADD("the value of source 0", .in = {{.from = "d", .value = "x"}}, .sorted = true);
-    ADD(ALONE, .in = {{.map = map, .input = TRM_NONE}});
+    ADD("", .in = {{.map = map, .input = TRM_NONE}, {.from = "d"}}, .reduce = reduce, .totals = {"t"},
+        .out = {{.to = "d"}});
+    assert_string_equal(program.totals[1], "t.t");
+    ADD("'t.t' is taken", .in = MAP, .totals = {"t"});
     ADD("", .in = {{.from = "d", .value = "s"}}, .key = "s", .side = {"side"});
     assert_true(round_trips(&program));
     begin_program();
     ADD("", .in = {{.map = map, .input = TRM_NONE}}, .out = {{.to = "d"}});
-    ADD(ALONE, .in = MAP);
+    ADD("", .in = MAP);
+    assert_true(round_trips(&program));
 }
 
 static void a_program_has_what_all_its_jobs_have(void **state)

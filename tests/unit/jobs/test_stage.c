@@ -65,7 +65,7 @@ static void a_program_is_laid_out(void **state)
 static void samples_are_few(void **state)
 {
     trm_plan other = plan;
-    other.source[0].form.form = TRM_FORM_NONE;
+    other.source[1].form.form = TRM_FORM_NONE;
     trm_stages_of_plan(&stages, &other, &metadata);
     assert_int_equal(stages.at[SAMPLE].end, 3);
     other.partitions = 100;

@@ -24,7 +24,7 @@ static uint32_t borrow_reader(trm_attempt *self, visit *it)
             self, "trm_visit works only in the setup of a source of files, as in .in = {{.setup = …}}, "
                   "in a job that is not .sorted");
     if (it->source >= self->shape->sources || self->about->data[it->source] ||
-        trm_plan_is_without_input(reader->plan))
+        self->job->in[it->source].input == TRM_NONE)
         trm_attempt_reject(self, "trm_visit was called for source %u, which reads no files", it->source);
     it->one_line = reader->one_line;
     trm_attempt_typed_schema(self, it->source);
