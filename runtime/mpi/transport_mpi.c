@@ -23,6 +23,7 @@
 #include "runtime/base/clock.h"
 #include "runtime/base/diag.h"
 #include "runtime/mpi/call_watchdog.h"
+#include "runtime/mpi/pmix_socket.h"
 #include "runtime/host/machine.h"
 
 #include <mpi.h>
@@ -732,6 +733,7 @@ bool trm_transport_mpi_give_up(int status)
 static void finalize(void)
 {
     exit_after(finalize_wait_s);
+    trm_pmix_socket_end_delay(getenv("PMIX_SERVER_URI21")); /* later versions of PMIx set it too */
     if (MPI_Finalize() != MPI_SUCCESS && has_exit_status)
         trm_transport_mpi_exit();
     alarm(0);

@@ -6,6 +6,7 @@ runtime_tests += tests/unit/runtime/test_bytes
 runtime_tests += tests/unit/runtime/test_int_map
 runtime_tests += tests/unit/runtime/test_child
 runtime_tests += tests/unit/runtime/test_codec
+runtime_tests += tests/unit/runtime/test_pmix_socket
 runtime_tests += tests/unit/runtime/test_decimal
 runtime_tests += tests/unit/runtime/test_crc32c
 runtime_tests += tests/unit/runtime/test_fs
