@@ -50,7 +50,7 @@ case_totals_and_progress_name_their_job() {
     program TRM_NONE TRM_LINE
     exits 0 trireme run ./sums.so in -o out
     says 'one: mapping'
-    tr -d ' \n' <out/_SUCCESS | grep -q '"seen":1,"two.seen":5000,"three.seen":1'
+    tr -d ' \n' <out/_SUCCESS | grep -qF '"seen":1,"two.seen":5000,"three.seen":1'
 }
 
 run_cases

@@ -76,4 +76,11 @@ case_seeded_tables_agree_with_python() {
     exits 0 python3 -B "$srcdir/tests/cases/tables/seeded_tables.py" 0 $seeds
 }
 
+case_sort_divides_keys_with_long_common_prefixes_evenly() {
+    seq 2000 | awk '{ print $1 % 3 " a common prefix " $1 * 37 % 2003 }' >in
+    exits 0 trireme run sort in --partitions 8 -o out
+    cat out/part-* | LC_ALL=C sort -c
+    for part in 0 1 2 3 4 5 6 7; do [ "$(wc -l <out/part-0000$part)" -gt 200 ]; done
+}
+
 run_cases

@@ -10,7 +10,9 @@
 #include <stddef.h>
 #include <cmocka.h>
 
+#include <fcntl.h>
 #include <signal.h>
+#include <sys/file.h>
 #include <sys/mman.h>
 #include <sys/wait.h>
 
@@ -80,6 +82,21 @@ static void one_executor_of_all_ranks_makes_it(void **state)
     assert_int_equal(rmdir(first.path), 0);
 }
 
+static trm_status try_the_lock(trm_file *file, void *context, trm_err *err)
+{
+    int fd = open(temp_tree_name(&first, "host.e0.x.new"), O_RDWR);
+    assert_true(fd >= 0 && flock(fd, LOCK_SH | LOCK_NB) != 0);
+    close(fd);
+    return TRM_OK;
+}
+
+static void the_maker_holds_a_lock_and_may_write_nothing(void **state)
+{
+    trm_host_file file = {0};
+    assert_int_equal(trm_host_file_map(&file, &env, "x", try_the_lock, NULL, NULL), TRM_OK);
+    assert_null(file.bytes);
+}
+
 static trm_status die(trm_file *file, void *context, trm_err *err)
 {
     file->fs->ops->write_at(file, 0, "half a file", 11, err);
@@ -126,6 +143,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(one_executor_of_all_ranks_makes_it, open_stores, close_stores),
+        cmocka_unit_test_setup_teardown(the_maker_holds_a_lock_and_may_write_nothing, open_stores,
+                                        close_stores),
         cmocka_unit_test_setup_teardown(a_killed_maker_leaves_no_trace, open_stores, close_stores),
         cmocka_unit_test_setup_teardown(a_rank_uses_its_own_store_after_a_loss, open_stores, close_stores),
         cmocka_unit_test_setup_teardown(a_full_scratch_gives_a_copy, open_stores, close_stores),
