@@ -77,8 +77,8 @@ fuzz_targets += tests/fuzz/fuzz_snappy
 tests_fuzz_fuzz_snappy_SOURCES = tests/fuzz/fuzz_snappy.c formats/parquet/snappy_block.c
 tests_fuzz_fuzz_snappy_CFLAGS = $(AM_CFLAGS)
 tests_fuzz_fuzz_snappy_LDFLAGS = $(fuzz_ldflags)
-fuzz_targets += tests/fuzz/fuzz_array_file
-tests_fuzz_fuzz_array_file_LDFLAGS = $(fuzz_ldflags)
+fuzz_targets += tests/fuzz/fuzz_share_file
+tests_fuzz_fuzz_share_file_LDFLAGS = $(fuzz_ldflags)
 EXTRA_DIST += tests/fuzz/fuzz_main.c tests/fuzz/corpus
 if FUZZ
 fuzz_ldflags = $(AM_LDFLAGS) -fsanitize=fuzzer

@@ -1,7 +1,7 @@
 /* See driver_arrays.h. */
 #include "workers/task/shared/driver_arrays.h"
 
-#include "workers/task/shared/array_file.h"
+#include "workers/task/shared/share_file.h"
 
 #define MEMORY_PER_BYTE 3u /* the driver's own array, and the file while it grows */
 #define RANK_SHARE 8u      /* a rank keeps at most this fraction of --memory from its executors */
@@ -12,8 +12,8 @@ static trm_status finish(trm_writer *file, uint64_t *hash, const trm_executor_en
 {
     char path[TRM_FS_PATH_BYTES_MAX];
     trm_status status = TRM_OK;
-    *hash = trm_array_file_end(file);
-    trm_array_file_path(path, env->spec->state_dir, *hash);
+    *hash = trm_share_file_end(file);
+    trm_share_file_path(path, env->spec->state_dir, *hash);
     if (!trm_writer_ok(file))
         status = trm_err_set(err, TRM_ENOMEM, "no memory for the arrays of trm_share");
     else if (!is_replay)
@@ -71,7 +71,7 @@ trm_status trm_driver_arrays_set(trm_driver_arrays *self, const trm_executor_env
                            TRM_SIDES_MAX, name);
     if (matrix->rows * matrix->columns * sizeof(double) > TRM_LISTED_ARRAY_BYTES_MAX) {
         trm_writer file = {0};
-        trm_array_file_begin(&file);
+        trm_share_file_begin(&file);
         trm_array_entry_encode(&entry, &file);
         status = finish(&file, &entry.elsewhere, env, is_replay, err);
     }
@@ -90,7 +90,7 @@ trm_status trm_driver_arrays_attach(trm_driver_arrays *self, const trm_executor_
     trm_status status = TRM_OK;
     if (self->count && !self->hash) {
         trm_writer file = {0};
-        trm_array_file_begin(&file);
+        trm_share_file_begin(&file);
         for (unsigned i = 0; i < self->count; i++)
             trm_put_bytes(&file, self->entry[i].data, self->entry[i].len);
         status = finish(&file, &self->hash, env, is_replay, err);

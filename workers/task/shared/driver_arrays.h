@@ -1,5 +1,5 @@
 /* The arrays of trm_share, in the driver. A replay only computes their hashes, because the attempt that first
- * made a call has written its files (array_file.h). Errors: TRM_EREFUSED, TRM_ENOMEM, and those of the file
+ * made a call has written its files (share_file.h). Errors: TRM_EREFUSED, TRM_ENOMEM, and those of the file
  * system. */
 #ifndef TRM_WORKERS_TASK_SHARED_DRIVER_ARRAYS_H
 #define TRM_WORKERS_TASK_SHARED_DRIVER_ARRAYS_H

@@ -26,7 +26,7 @@ static trm_status copy(trm_file *to, void *context, trm_err *err)
     uint8_t *bytes = NULL;
     size_t len = 0;
     trm_status status = trm_fs_read_whole(from->fs, from->path, SIZE_MAX / 2, &bytes, &len, err);
-    if (status == TRM_ELOST || (status == TRM_OK && !trm_array_file_is_sound(bytes, len, from->hash)))
+    if (status == TRM_ELOST || (status == TRM_OK && !trm_share_file_is_sound(bytes, len, from->hash)))
         status = damaged(from, err);
     if (status == TRM_OK)
         status = to->fs->ops->write_at(to, 0, bytes, len, err);
@@ -41,8 +41,8 @@ static trm_status map(trm_mapped_arrays *self, const trm_executor_env *env, uint
     original from = {.fs = env->fs, .hash = hash};
     trm_host_file_unmap(&self->file);
     if (self->hash)
-        trm_host_file_remove(env, trm_array_file_path(from.path, env->spec->state_dir, self->hash));
-    const char *name = trm_array_file_path(from.path, env->spec->state_dir, hash);
+        trm_host_file_remove(env, trm_share_file_path(from.path, env->spec->state_dir, self->hash));
+    const char *name = trm_share_file_path(from.path, env->spec->state_dir, hash);
     trm_status status = trm_host_file_map(&self->file, env, name, copy, &from, err);
     self->hash = status == TRM_OK ? hash : 0;
     return status;
@@ -66,13 +66,13 @@ trm_status trm_task_arrays_find(trm_executor_env *env, const trm_matrix **out, u
     trm_array_entry entry;
     *out = NULL;
     trm_status status = map(&self->list, env, hash, err);
-    if (status != TRM_OK || !trm_array_file_find(&entry, self->list.file.bytes, self->list.file.len, name))
+    if (status != TRM_OK || !trm_share_file_find(&entry, self->list.file.bytes, self->list.file.len, name))
         return status;
     struct trm_task_array *array = place_of(self, name);
     if (entry.elsewhere) {
         status = map(&array->own, env, entry.elsewhere, err);
         if (status != TRM_OK ||
-            !trm_array_file_find(&entry, array->own.file.bytes, array->own.file.len, name))
+            !trm_share_file_find(&entry, array->own.file.bytes, array->own.file.len, name))
             return status;
     }
     array->matrix = entry.matrix;

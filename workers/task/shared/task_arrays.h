@@ -1,9 +1,9 @@
-/* The arrays of trm_share, in the tasks. A host reads each file (array_file.h) once, and an executor keeps it
+/* The arrays of trm_share, in the tasks. A host reads each file (share_file.h) once, and an executor keeps it
  * mapped until a later call has replaced it. */
 #ifndef TRM_WORKERS_TASK_SHARED_TASK_ARRAYS_H
 #define TRM_WORKERS_TASK_SHARED_TASK_ARRAYS_H
 
-#include "workers/task/shared/array_file.h"
+#include "workers/task/shared/share_file.h"
 #include "workers/task/shared/host_file.h"
 
 typedef struct trm_mapped_arrays {

@@ -1,5 +1,5 @@
-/* See array_file.h. */
-#include "workers/task/shared/array_file.h"
+/* See share_file.h. */
+#include "workers/task/shared/share_file.h"
 
 #include "jobs/model/names.h"
 #include "jobs/queue/queue_result.h"
@@ -17,10 +17,10 @@ static uint64_t hash_of(const uint8_t *bytes, size_t len)
     return hash.half[0] | 1;
 }
 
-void trm_array_file_begin(trm_writer *out)
+void trm_share_file_begin(trm_writer *out)
 {
     trm_put_u32(out, MAGIC);
-    trm_put_u32(out, TRM_ARRAY_FILE_VERSION);
+    trm_put_u32(out, TRM_SHARE_FILE_VERSION);
 }
 
 void trm_array_entry_encode(const trm_array_entry *self, trm_writer *out)
@@ -37,14 +37,14 @@ void trm_array_entry_encode(const trm_array_entry *self, trm_writer *out)
         trm_put_bytes(out, self->matrix.at, numbers * sizeof(double));
 }
 
-uint64_t trm_array_file_end(trm_writer *out)
+uint64_t trm_share_file_end(trm_writer *out)
 {
     uint64_t hash = trm_writer_ok(out) ? hash_of(out->data, out->len) : 1;
     trm_put_u64(out, hash);
     return hash;
 }
 
-bool trm_array_file_is_sound(const uint8_t *bytes, size_t len, uint64_t hash)
+bool trm_share_file_is_sound(const uint8_t *bytes, size_t len, uint64_t hash)
 {
     return len >= sizeof hash && hash_of(bytes, len - sizeof hash) == hash;
 }
@@ -64,11 +64,11 @@ static bool decode_entry(trm_array_entry *out, trm_reader *in)
     return trm_reader_ok(in) && out->name && !out->name[TRM_ARRAY_NAME_BYTES - 1];
 }
 
-bool trm_array_file_find(trm_array_entry *out, const uint8_t *bytes, size_t len, const char *name)
+bool trm_share_file_find(trm_array_entry *out, const uint8_t *bytes, size_t len, const char *name)
 {
     trm_reader in;
     trm_reader_init(&in, bytes, len);
-    if (trm_get_u32(&in) != MAGIC || trm_get_u32(&in) != TRM_ARRAY_FILE_VERSION)
+    if (trm_get_u32(&in) != MAGIC || trm_get_u32(&in) != TRM_SHARE_FILE_VERSION)
         return false;
     while (decode_entry(out, &in))
         if (strcmp(out->name, name) == 0)
@@ -76,7 +76,7 @@ bool trm_array_file_find(trm_array_entry *out, const uint8_t *bytes, size_t len,
     return false;
 }
 
-const char *trm_array_file_path(char out[TRM_FS_PATH_BYTES_MAX], const char *state_dir, uint64_t hash)
+const char *trm_share_file_path(char out[TRM_FS_PATH_BYTES_MAX], const char *state_dir, uint64_t hash)
 {
     snprintf(out, TRM_FS_PATH_BYTES_MAX, "%.4060s/" TRM_SIDE_NAME "0.%" PRIu64, state_dir, hash);
     return strrchr(out, '/') + 1;

@@ -7,14 +7,14 @@
  *
  * A call names one file, which lists all its arrays. A large array has a file of its own, so that it is
  * written once however often the others change. */
-#ifndef TRM_WORKERS_TASK_SHARED_ARRAY_FILE_H
-#define TRM_WORKERS_TASK_SHARED_ARRAY_FILE_H
+#ifndef TRM_WORKERS_TASK_SHARED_SHARE_FILE_H
+#define TRM_WORKERS_TASK_SHARED_SHARE_FILE_H
 
 #include "jobs/trireme.h"
 #include "runtime/base/bytes.h"
 #include "runtime/os/fs.h"
 
-#define TRM_ARRAY_FILE_VERSION 1u
+#define TRM_SHARE_FILE_VERSION 1u
 #define TRM_ARRAY_NAME_BYTES 96u /* so the numbers of the first entry begin at a cache line */
 
 typedef struct trm_array_entry {
@@ -24,17 +24,17 @@ typedef struct trm_array_entry {
 } trm_array_entry;
 
 /* Begins a file in the empty `out`. */
-void trm_array_file_begin(trm_writer *out);
+void trm_share_file_begin(trm_writer *out);
 void trm_array_entry_encode(const trm_array_entry *self, trm_writer *out);
 /* Returns the file's hash, which is never 0. */
-uint64_t trm_array_file_end(trm_writer *out);
+uint64_t trm_share_file_end(trm_writer *out);
 
 /* Whether these are the bytes of the file with this hash. */
-bool trm_array_file_is_sound(const uint8_t *bytes, size_t len, uint64_t hash);
+bool trm_share_file_is_sound(const uint8_t *bytes, size_t len, uint64_t hash);
 /* Finds an entry, which then points into `bytes`. They must be aligned to 8, and may be anything. */
-bool trm_array_file_find(trm_array_entry *out, const uint8_t *bytes, size_t len, const char *name);
+bool trm_share_file_find(trm_array_entry *out, const uint8_t *bytes, size_t len, const char *name);
 
 /* Returns the base name within `out`. */
-const char *trm_array_file_path(char out[TRM_FS_PATH_BYTES_MAX], const char *state_dir, uint64_t hash);
+const char *trm_share_file_path(char out[TRM_FS_PATH_BYTES_MAX], const char *state_dir, uint64_t hash);
 
 #endif
