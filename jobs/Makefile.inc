@@ -48,6 +48,7 @@ libtrm_la_SOURCES += jobs/plan/stage_layout.c
 
 libtrm_la_SOURCES += jobs/protocol/launch_options.h
 libtrm_la_SOURCES += jobs/protocol/launched.c jobs/protocol/launched.h
+libtrm_la_SOURCES += jobs/protocol/partition_set.c jobs/protocol/partition_set.h
 libtrm_la_SOURCES += jobs/protocol/transfer.c jobs/protocol/transfer.h
 libtrm_la_SOURCES += jobs/protocol/wire.c jobs/protocol/wire.h
 

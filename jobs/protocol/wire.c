@@ -215,7 +215,7 @@ void trm_setup_close(trm_setup *self)
 
 /* Flags for the optional fields of orders and reports. */
 enum { WITH_PROBE = 1, WITH_SKIPS = 2, WITH_RECORD = 2, WITH_ASKED = 4, WITH_EFFORT = 8, WITH_WARNINGS = 16 };
-enum { WITH_COMMAND = 32, WITH_RESULT = 32, WITH_CAP = 64 };
+enum { WITH_COMMAND = 32, WITH_RESULT = 32, WITH_CAP = 64, WITH_PARTITIONS = 64, WITH_NO_INPUTS = 128 };
 
 static void put_command(const trm_command_order *self, trm_writer *out)
 {
@@ -262,6 +262,7 @@ void trm_order_encode(const trm_order *self, trm_writer *out)
     unsigned with = (self->probe ? WITH_PROBE : 0) | (self->skips_count ? WITH_SKIPS : 0);
     with |= self->has_command ? WITH_COMMAND : 0;
     with |= self->is_capped ? WITH_CAP : 0;
+    with |= self->lacks_inputs ? WITH_NO_INPUTS : 0;
     trm_put_u8(out, (uint8_t)with);
     trm_put_varint(out, self->task);
     trm_put_varint(out, self->attempt);
@@ -280,7 +281,8 @@ void trm_order_encode(const trm_order *self, trm_writer *out)
 void trm_order_decode(trm_order *self, trm_reader *in)
 {
     memset(self, 0, sizeof *self);
-    unsigned with = get_flags(in, WITH_PROBE | WITH_SKIPS | WITH_COMMAND | WITH_CAP);
+    unsigned with = get_flags(in, WITH_PROBE | WITH_SKIPS | WITH_COMMAND | WITH_CAP | WITH_NO_INPUTS);
+    self->lacks_inputs = (with & WITH_NO_INPUTS) != 0;
     self->is_capped = (with & WITH_CAP) != 0;
     self->task = get_task(in);
     self->attempt = get_u32_varint(in);
@@ -433,6 +435,8 @@ void trm_report_encode(const trm_report *self, trm_writer *out)
         with |= WITH_WARNINGS;
     if (self->result_len)
         with |= WITH_RESULT;
+    if (self->partitions.len)
+        with |= WITH_PARTITIONS;
     trm_put_u8(out, (uint8_t)with);
     trm_put_varint(out, self->task);
     trm_put_varint(out, self->attempt);
@@ -455,13 +459,15 @@ void trm_report_encode(const trm_report *self, trm_writer *out)
         trm_put_blob(out, self->warnings, self->warnings_len);
     if (self->result_len)
         trm_put_blob(out, self->result, self->result_len);
+    if (self->partitions.len)
+        trm_put_blob(out, self->partitions.bytes, self->partitions.len);
 }
 
 void trm_report_decode(trm_report *self, trm_reader *in)
 {
     memset(self, 0, sizeof *self);
-    unsigned with =
-        get_flags(in, WITH_PROBE | WITH_RECORD | WITH_ASKED | WITH_EFFORT | WITH_WARNINGS | WITH_RESULT);
+    unsigned with = get_flags(in, WITH_PROBE | WITH_RECORD | WITH_ASKED | WITH_EFFORT | WITH_WARNINGS |
+                                      WITH_RESULT | WITH_PARTITIONS);
     self->task = get_task(in);
     self->attempt = get_u32_varint(in);
     self->status = get_status(in);
@@ -500,6 +506,8 @@ void trm_report_decode(trm_report *self, trm_reader *in)
         if (!len)
             trm_reader_fail(in);
     }
+    if (with & WITH_PARTITIONS)
+        self->partitions = trm_partition_set_decode(in);
     if (self->probe && (self->output[0].bytes || self->output[0].records))
         trm_reader_fail(in);
 }
@@ -512,13 +520,48 @@ void trm_output_at_encode(const trm_output_at *self, trm_writer *out)
     trm_put_varint(out, self->empty);
 }
 
-void trm_output_at_decode(trm_output_at *self, trm_reader *in)
+/* What a location has in place of `empty`. */
+enum { HAS_ALL = 0, HAS_NONE, HAS_SET, HAS_LATEST };
+
+static void get_output(trm_output_at *self, trm_reader *in)
 {
     memset(self, 0, sizeof *self);
     self->task = get_task(in);
     self->attempt = get_u32_varint(in);
     self->rank = (uint32_t)trm_get_varint_max(in, TRM_RANKS_MAX - 1);
+}
+
+void trm_output_at_decode(trm_output_at *self, trm_reader *in)
+{
+    get_output(self, in);
     self->empty = get_bool(in);
+}
+
+void trm_location_encode(const trm_output_at *at, trm_partition_set partitions, trm_partition_set *latest,
+                         trm_writer *out)
+{
+    trm_output_at head = *at;
+    if (!at->empty && partitions.len) {
+        bool repeats =
+            partitions.len == latest->len && memcmp(partitions.bytes, latest->bytes, latest->len) == 0;
+        head.empty = repeats ? HAS_LATEST : HAS_SET;
+    }
+    trm_output_at_encode(&head, out);
+    if (head.empty == HAS_SET)
+        trm_put_blob(out, partitions.bytes, partitions.len);
+    if (!at->empty)
+        *latest = partitions;
+}
+
+void trm_location_decode(trm_output_at *at, trm_partition_set *latest, trm_reader *in)
+{
+    get_output(at, in);
+    uint64_t has = trm_get_varint_max(in, latest->len ? HAS_LATEST : HAS_SET);
+    at->empty = has == HAS_NONE;
+    if (has == HAS_ALL)
+        *latest = (trm_partition_set){0};
+    if (has == HAS_SET)
+        *latest = trm_partition_set_decode(in);
 }
 
 void trm_store_encode(const trm_store *self, trm_writer *out)

@@ -50,12 +50,13 @@
 #include "jobs/model/stage_set.h"
 #include "jobs/model/total.h"
 #include "jobs/model/update.h"
+#include "jobs/protocol/partition_set.h"
 #include "runtime/base/bytes.h"
 #include "runtime/os/file_calls.h"
 #include "runtime/base/status.h"
 
 #define TRM_WIRE_MAGIC 0x574d5254u /* "TRMW" */
-#define TRM_WIRE_VERSION 28u
+#define TRM_WIRE_VERSION 29u
 #define TRM_WIRE_HEADER_BYTES 28u
 #define TRM_PULSE_MS 200u
 #define TRM_MASTER_PULSE_MS 1000u
@@ -199,9 +200,10 @@ typedef struct trm_order {
     bool probe;          /* of a map: records [first, end) only */
     uint8_t skips_count; /* of a map */
     bool has_command;
-    bool is_capped;   /* allocations fail at the memory limit; only a rank tells its executor so */
-    uint32_t task;    /* as numbered through all stages */
-    uint32_t attempt; /* from 0; unique per task across all launches */
+    bool is_capped;    /* allocations fail at the memory limit; only a rank tells its executor so */
+    bool lacks_inputs; /* no run has pairs for it, so it has no list; likewise */
+    uint32_t task;     /* as numbered through all stages */
+    uint32_t attempt;  /* from 0; unique per task across all launches */
     uint32_t first, end;
     union {
         uint32_t skip[TRM_ORDER_SKIPS_MAX]; /* ascending: records that are left out */
@@ -261,6 +263,7 @@ typedef struct trm_report {
     uint32_t warnings_len;
     const uint8_t *result; /* of a command, as in jobs/queue/queue_result.h; not copied */
     uint32_t result_len;
+    trm_partition_set partitions; /* of its run */
 } trm_report;
 
 typedef struct trm_output_at { /* a committed run */
@@ -409,8 +412,13 @@ void trm_asked_encode(const trm_calls *calls, const trm_stages *stages, uint32_t
 void trm_asked_decode(trm_calls *calls, trm_stages *stages, trm_reader *in);
 void trm_report_encode(const trm_report *self, trm_writer *out);
 void trm_report_decode(trm_report *self, trm_reader *in);
-void trm_output_at_encode(const trm_output_at *self, trm_writer *out); /* OUTPUTS, LOST */
+void trm_output_at_encode(const trm_output_at *self, trm_writer *out); /* LOST */
 void trm_output_at_decode(trm_output_at *self, trm_reader *in);
+/* An item of OUTPUTS: an output and its partitions, which it need not repeat if the run before has the same.
+ * Both sides keep *latest, which is zero for a frame's first item; afterwards it is the set of this run. */
+void trm_location_encode(const trm_output_at *at, trm_partition_set partitions, trm_partition_set *latest,
+                         trm_writer *out);
+void trm_location_decode(trm_output_at *at, trm_partition_set *latest, trm_reader *in);
 void trm_store_encode(const trm_store *self, trm_writer *out); /* RECOVER */
 void trm_store_decode(trm_store *self, trm_reader *in);
 void trm_recovered_encode(const trm_recovered *self, trm_writer *out); /* RECOVERED */

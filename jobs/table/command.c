@@ -221,13 +221,14 @@ uint32_t trm_task_number_decode(uint32_t *previous, trm_reader *in)
 }
 
 /* Optional fields: most tasks write no file or add to no total, and few run a driver. */
-enum { COMMIT_FILES = 1, COMMIT_TOTALS = 2, COMMIT_ASKED = 4, COMMIT_FLAGS = 7 };
+enum { COMMIT_FILES = 1, COMMIT_TOTALS = 2, COMMIT_ASKED = 4, COMMIT_PARTITIONS = 8, COMMIT_FLAGS = 15 };
 
 void trm_commit_encode(const trm_commit *self, uint32_t *previous, trm_writer *out)
 {
     unsigned flags = trm_output_files_count(self->output) ? COMMIT_FILES : 0;
     flags |= self->totals_len ? COMMIT_TOTALS : 0;
     flags |= self->asked_len ? COMMIT_ASKED : 0;
+    flags |= self->partitions.len ? COMMIT_PARTITIONS : 0;
     trm_task_number_encode(self->task, previous, out);
     trm_put_u8(out, (uint8_t)flags);
     trm_put_varint(out, self->attempt);
@@ -239,6 +240,8 @@ void trm_commit_encode(const trm_commit *self, uint32_t *previous, trm_writer *o
         trm_put_bytes(out, self->totals, self->totals_len);
     if (flags & COMMIT_ASKED)
         trm_put_blob(out, self->asked, self->asked_len);
+    if (flags & COMMIT_PARTITIONS)
+        trm_put_blob(out, self->partitions.bytes, self->partitions.len);
 }
 
 void trm_commit_decode(trm_commit *self, uint32_t *previous, trm_reader *in)
@@ -257,6 +260,8 @@ void trm_commit_decode(trm_commit *self, uint32_t *previous, trm_reader *in)
     if (flags & COMMIT_ASKED)
         self->asked = trm_get_blob(in, TRM_ASKED_BYTES_MAX, &len);
     self->asked_len = (uint32_t)len;
+    if (flags & COMMIT_PARTITIONS)
+        self->partitions = trm_partition_set_decode(in);
     bool hollow = (flags & COMMIT_FILES && !trm_output_files_count(self->output)) ||
                   (flags & COMMIT_TOTALS && !self->totals_len) || (flags & COMMIT_ASKED && !len);
     if (hollow || flags & ~(unsigned)COMMIT_FLAGS)

@@ -110,6 +110,7 @@ typedef struct trm_commit {
     uint32_t totals_len;
     const uint8_t *asked; /* not copied; as in trm_report */
     uint32_t asked_len;
+    trm_partition_set partitions; /* of its run */
 } trm_commit;
 
 typedef struct trm_failure {

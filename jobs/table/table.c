@@ -33,6 +33,7 @@ static void job_destroy(trm_table_job *job)
     free(job->added);
     free(job->stage);
     free(job->use);
+    trm_partition_sets_close(&job->partitions);
     trm_stages_close(&job->stages);
     trm_calls_close(&job->calls);
     free(job);
@@ -384,6 +385,9 @@ static trm_status commit_apply(trm_table *self, trm_table_job *job, const trm_co
         trm_calls_truncate(&job->calls, calls, answers);
         return TRM_ENOMEM;
     }
+    if (job->stages.at[stage].partitions &&
+        !trm_partition_sets_put(&job->partitions, &job->stages, stage, commit->task, commit->partitions))
+        return TRM_ENOMEM;
     task = &job->task[commit->task];
     trm_output_file *parts = trm_table_parts(job, commit->task);
     task->state = TRM_TASK_COMMITTED;

@@ -103,6 +103,7 @@ typedef struct trm_table_job {
     trm_output_file *part; /* all parts: see trm_table_parts */
     trm_table_skip *skips; /* in ascending order of (task, record) */
     uint32_t skips_count, skips_room;
+    trm_partition_sets partitions; /* of the runs that have never been dropped */
     trm_counters counters;
     trm_exact_total *totals; /* identity.totals entries; with a driver, from each job's last finished run */
 } trm_table_job;
@@ -154,6 +155,10 @@ static inline trm_output_file *trm_table_parts(const trm_table_job *job, uint32_
 {
     return task < job->parts_begin ? NULL
                                    : &job->part[(size_t)(task - job->parts_begin) * job->identity.outputs];
+}
+static inline trm_partition_set trm_table_partitions(const trm_table_job *job, uint32_t task)
+{
+    return trm_partition_sets_get(&job->partitions, trm_stages_find(&job->stages, task), task);
 }
 /* Sum the progress of all stages of a kind, or of all that write parts. A driver's future calls count as one
  * extra task. */

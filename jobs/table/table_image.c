@@ -10,7 +10,8 @@
  *   stage:   varint failures, lost · per task: u8 flags, then the fields that they select
  *   skips:   varint count, then each as varint task · varint record, in ascending order
  *   runs:    varint checkpoints · the held stages · the saved stages · the marks of all tasks, as pairs of
- *            u8 marks · varint tasks in a row that have them. Version 8 ends before this
+ *            u8 marks · varint tasks in a row that have them, followed by their sets of partitions
+ *            if they are so marked. Version 8 ends before this
  *   warnings: a blob as in jobs/model/warnings.h; not in version 8
  *
  * A task in its initial state takes one byte. */
@@ -118,11 +119,15 @@ static void stage_decode(trm_table_job *job, uint32_t stage, uint64_t epoch, trm
     }
 }
 
-enum { MARK_DROPPED = 1, MARK_SAVED = 2 };
+enum { MARK_DROPPED = 1, MARK_SAVED = 2, MARK_PARTITIONS = 4, MARKS = 7 };
 
-static uint8_t marks_of(const trm_table_task *task)
+static uint8_t marks_of(const trm_table_job *job, uint32_t number)
 {
-    return (uint8_t)(task->dropped * MARK_DROPPED | task->saved * MARK_SAVED);
+    const trm_table_task *task = &job->task[number];
+    unsigned marks = task->dropped * MARK_DROPPED | task->saved * MARK_SAVED;
+    if (!task->dropped && !task->empty && trm_table_partitions(job, number).len)
+        marks |= MARK_PARTITIONS;
+    return (uint8_t)marks;
 }
 
 static void runs_encode(const trm_table_job *job, trm_writer *out)
@@ -131,29 +136,38 @@ static void runs_encode(const trm_table_job *job, trm_writer *out)
     trm_stage_set_encode(&job->held, job->stages.count, out);
     trm_stage_set_encode(&job->saved, job->stages.count, out);
     for (uint32_t begin = 0, end = 0; begin < job->tasks; begin = end) {
-        uint8_t marks = marks_of(&job->task[begin]);
-        while (end < job->tasks && marks_of(&job->task[end]) == marks)
+        uint8_t marks = marks_of(job, begin);
+        while (end < job->tasks && marks_of(job, end) == marks)
             end++;
         trm_put_u8(out, marks);
         trm_put_varint(out, end - begin);
+        for (uint32_t i = begin; i < end && marks & MARK_PARTITIONS; i++) {
+            trm_partition_set set = trm_table_partitions(job, i);
+            trm_put_blob(out, set.bytes, set.len);
+        }
     }
 }
 
-static void runs_decode(trm_table_job *job, uint64_t epoch, trm_reader *in)
+static trm_status runs_decode(trm_table_job *job, uint64_t epoch, trm_reader *in)
 {
     job->checkpoints = trm_get_varint(in);
     trm_stage_set_decode(&job->held, job->stages.count, in);
     trm_stage_set_decode(&job->saved, job->stages.count, in);
     for (uint32_t i = 0; i < job->tasks && trm_reader_ok(in);) {
-        uint64_t marks = trm_get_varint_max(in, MARK_DROPPED | MARK_SAVED);
+        uint64_t marks = trm_get_varint_max(in, MARKS);
         for (uint64_t left = trm_get_varint_max(in, job->tasks - i); left; left--, i++) {
             trm_table_task *task = &job->task[i];
             if (marks & MARK_DROPPED && trm_table_is_live(task, epoch))
                 job->stage[trm_stages_find(&job->stages, i)].live--;
             task->dropped = (marks & MARK_DROPPED) != 0;
             task->saved = (marks & MARK_SAVED) != 0;
+            if (marks & MARK_PARTITIONS &&
+                !trm_partition_sets_put(&job->partitions, &job->stages, trm_stages_find(&job->stages, i), i,
+                                        trm_partition_set_decode(in)))
+                return TRM_ENOMEM;
         }
     }
+    return TRM_OK;
 }
 
 static void job_encode(const trm_table_job *job, trm_writer *out)
@@ -273,7 +287,7 @@ static trm_status job_decode(trm_table_job *job, uint32_t version, uint64_t epoc
         stage_decode(job, i, epoch, in);
     trm_status status = trm_reader_ok(in) ? skips_decode(job, in) : TRM_ECORRUPT;
     if (status == TRM_OK && version > TRM_TABLE_VERSION_MIN)
-        runs_decode(job, epoch, in);
+        status = runs_decode(job, epoch, in);
     trm_table_find_use(job);
     return status;
 }

@@ -93,6 +93,7 @@ static void drop(trm_table_job *job, uint32_t stage, uint64_t epoch)
         job->stage[stage].live -= trm_table_is_live(task, epoch);
         task->dropped = 1;
     }
+    trm_partition_sets_forget(&job->partitions, stage);
 }
 
 void trm_table_drop_unused(trm_table_job *job, uint64_t epoch)

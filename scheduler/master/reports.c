@@ -153,7 +153,8 @@ static void prepared(trm_reports *self, uint32_t from, const trm_report *report)
                          .totals = report->totals,
                          .totals_len = report->totals_len,
                          .asked = report->asked,
-                         .asked_len = report->asked_len};
+                         .asked_len = report->asked_len,
+                         .partitions = report->partitions};
     memcpy(commit.output, report->output, sizeof commit.output);
     const trm_soft_stage *left =
         trm_tasks_stage(self->on->tasks, trm_stages_find(&self->on->turn->job->stages, report->task));

@@ -196,6 +196,12 @@ bool trm_pool_blocked(const trm_pool *self, const trm_file_observer *observer, t
 
 /* ---- Runs ------------------------------------------------------------------------------------------- */
 
+/* Every third run has a single partition. */
+static bool has_partition(uint32_t task, uint32_t partition, uint32_t partitions)
+{
+    return task % 3 || partition == task / 3 % partitions;
+}
+
 /* One record a partition: who made it. */
 static trm_status write_run(trm_pool *self, const trm_order *order, uint32_t partitions, trm_report *out)
 {
@@ -209,11 +215,15 @@ static trm_status write_run(trm_pool *self, const trm_order *order, uint32_t par
     trm_status status = trm_run_writer_open(writer, path, order->task, order->attempt, partitions, &err);
     for (uint32_t i = 0; i < partitions && status == TRM_OK; i++) {
         status = trm_run_writer_segment(writer, 0, i, false, &err);
-        if (status == TRM_OK)
+        if (status == TRM_OK && has_partition(order->task, i, partitions))
             status = trm_run_writer_put(writer, &order->task, sizeof order->task, &i, sizeof i, &err);
     }
     if (status == TRM_OK)
         status = trm_run_writer_finish(writer, &totals, &err);
+    static uint8_t set[TRM_PARTITION_SET_BYTES_MAX];
+    if (status == TRM_OK && totals.partitions.len)
+        out->partitions = (trm_partition_set){memcpy(set, totals.partitions.bytes, totals.partitions.len),
+                                              totals.partitions.len};
     trm_run_writer_destroy(writer);
     if (status != TRM_OK)
         return status;
@@ -264,11 +274,11 @@ static void add_lost(trm_pool *self, const trm_reduce_inputs *inputs, uint32_t t
 static trm_status read_inputs(trm_pool *self, const trm_order *order, const trm_stage *stage, trm_report *out)
 {
     char path[PATH_BYTES];
-    trm_reduce_inputs inputs;
+    trm_reduce_inputs inputs = {0};
     trm_err err;
     trm_status status =
         trm_reduce_list_name(self->store, self->epoch, order->task, order->attempt, path, sizeof path);
-    if (status == TRM_OK)
+    if (status == TRM_OK && !order->lacks_inputs)
         status = trm_reduce_inputs_load(&inputs, self->config.fs, path, order->task, order->attempt, &err);
     if (status != TRM_OK)
         return status == TRM_ELOST ? TRM_EIO : status;
@@ -279,10 +289,11 @@ static trm_status read_inputs(trm_pool *self, const trm_order *order, const trm_
     for (uint32_t edge = 0; edge < stage->edges; edge++) {
         const trm_stage *from = &self->stages.at[stage->edge[edge].stage];
         for (uint32_t task = from->begin; task < from->end && status == TRM_OK; task++) {
-            const trm_segment_at *segment = &inputs.segments[at];
-            bool is_there = at < inputs.count && segment->task == task;
+            const trm_segment_at *segment = at < inputs.count ? &inputs.segments[at] : NULL;
+            bool is_there = segment && segment->task == task;
             if (!is_there && stage->kind != TRM_STAGE_SPLIT && /* samples that fail are left out */
-                !sim_map_is_empty(self->config.habits, task))
+                !sim_map_is_empty(self->config.habits, task) &&
+                has_partition(task, stage->edge[edge].partition + number, from->partitions))
                 wrong(self, order, "it is not given all of its inputs");
             if (!is_there)
                 continue;

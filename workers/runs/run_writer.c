@@ -42,6 +42,7 @@ struct trm_run_writer {
     trm_segment *segments;
     uint32_t segments_count, segments_capacity;
     trm_run_totals totals;
+    trm_writer partition_set;
 };
 
 trm_status trm_run_writer_create(trm_run_writer **out, trm_fs *fs, trm_compress_policy *policy,
@@ -59,7 +60,8 @@ trm_status trm_run_writer_create(trm_run_writer **out, trm_fs *fs, trm_compress_
         status = trm_codec_create(&self->codec, TRM_CODEC_BACKEND_BEST, policy->level, err);
         self->packed = malloc(TRM_RUN_BLOCK_BYTES);
     }
-    if (status == TRM_OK && (!self->out || (self->codec && !self->packed)))
+    bool has_room = trm_writer_extend(&self->partition_set, TRM_PARTITION_SET_BYTES_MAX);
+    if (status == TRM_OK && (!self->out || !has_room || (self->codec && !self->packed)))
         status = trm_err_set(err, TRM_ENOMEM, "no memory for a run writer");
     if (status != TRM_OK) {
         trm_run_writer_destroy(self);
@@ -78,6 +80,7 @@ void trm_run_writer_destroy(trm_run_writer *self)
     free(self->packed);
     free(self->out);
     free(self->segments);
+    trm_writer_close(&self->partition_set);
     free(self);
 }
 
@@ -489,6 +492,10 @@ trm_status trm_run_writer_finish(trm_run_writer *self, trm_run_totals *totals, t
     }
     self->totals.file_bytes = self->offset;
     self->totals.segments = self->segments_count;
+    if (self->segments_count)
+        self->totals.partitions =
+            trm_partition_set_make(&self->partition_set, &self->segments->partition, self->segments_count,
+                                   sizeof *self->segments, self->partitions);
     forget_file(self);
     if (totals)
         *totals = self->totals;

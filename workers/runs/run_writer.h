@@ -7,6 +7,7 @@
 #ifndef TRM_WORKERS_RUN_WRITER_H
 #define TRM_WORKERS_RUN_WRITER_H
 
+#include "jobs/protocol/partition_set.h"
 #include "runtime/base/codec.h"
 #include "workers/runs/compress_policy.h"
 #include "workers/runs/record.h"
@@ -25,6 +26,7 @@ typedef struct trm_run_totals {
     uint64_t raw_bytes, stored_bytes; /* of all segments */
     uint32_t segments;
     uint32_t spills;
+    trm_partition_set partitions; /* valid until the writer finishes another run, or is destroyed */
 } trm_run_totals;
 
 /* Borrows `fs`, `policy` (NULL: never compress) and `now_ns` (a clock such as

@@ -159,6 +159,7 @@ void trm_shuffle_destroy(trm_shuffle *self)
         free(self->store[i]);
     free(self->store);
     free(self->known);
+    trm_partition_sets_close(&self->partitions);
     trm_stages_close(&self->stages);
     free(self->later);
     free(self->lost);
@@ -224,6 +225,7 @@ static void clear(trm_shuffle *self, range *of, uint32_t task, uint32_t attempt)
         of->ready--;
     shuffle_drop_file(self, of, task, attempt);
     in->fetched = 0;
+    in->is_void = false;
     in->state = UNKNOWN;
 }
 
@@ -250,6 +252,11 @@ static void add_ready(range *of, uint32_t task, bool fetched)
     of->ready++;
 }
 
+static bool has_pairs(const trm_shuffle *self, const range *of, uint32_t task, uint32_t first, uint32_t last)
+{
+    return trm_partition_set_meets(trm_partition_sets_get(&self->partitions, of->stage, task), first, last);
+}
+
 /* Makes an UNKNOWN or MISSING input ready, or starts fetching it, if its location is known. */
 static void place(trm_shuffle *self, range *of, uint32_t task)
 {
@@ -258,7 +265,8 @@ static void place(trm_shuffle *self, range *of, uint32_t task)
     in->state = UNKNOWN;
     if (at->rank == NOWHERE)
         return;
-    if (at->rank == EMPTY) {
+    if (at->rank == EMPTY || !has_pairs(self, of, task, of->first, of->last)) {
+        in->is_void = true;
         add_ready(of, task, false);
     } else if (at->is_lost) { /* else each new reduce would fail on it at once */
         miss(self, of, task);
@@ -461,6 +469,7 @@ void trm_shuffle_forget(trm_shuffle *self, uint32_t stage, void (*remove)(void *
     trm_stage *at = &self->stages.at[stage];
     char run[TRM_FETCH_PATH_BYTES];
     at->is_gone = true;
+    trm_partition_sets_forget(&self->partitions, stage);
     for (range *of = self->ranges; of; of = of->next) {
         if (of->stage != stage || !of->stays)
             continue;
@@ -486,10 +495,10 @@ void trm_shuffle_forget(trm_shuffle *self, uint32_t stage, void (*remove)(void *
 /* Whether an input stays valid when the same attempt's output moves to `rank`. */
 static bool stays(const trm_shuffle *self, const input *in, uint32_t rank)
 {
-    return in->state == READY && (in->fetched || in->pack || is_near(self, rank));
+    return in->state == READY && (in->is_void || in->fetched || in->pack || is_near(self, rank));
 }
 
-void trm_shuffle_output(trm_shuffle *self, const trm_output_at *at)
+void trm_shuffle_output(trm_shuffle *self, const trm_output_at *at, trm_partition_set partitions)
 {
     if (at->task >= self->tasks || at->rank >= self->ranks)
         return;
@@ -507,6 +516,8 @@ void trm_shuffle_output(trm_shuffle *self, const trm_output_at *at)
         in->tries = 0;
     }
     self->known[at->task] = new;
+    trm_partition_sets_put(&self->partitions, &self->stages, trm_stages_find(&self->stages, at->task),
+                           at->task, partitions);
     for (range *of = self->ranges; of; of = of->next)
         if (reads(of, at->task) && of->users && input_of(of, at->task)->state == UNKNOWN)
             place(self, of, at->task);
@@ -600,13 +611,13 @@ bool trm_shuffle_list(trm_shuffle *self, uint32_t task, uint32_t *at, trm_reduce
     uint32_t left = TRM_SHUFFLE_STEP_MAPS, before = 0; /* `before`: inputs on earlier edges */
     for (uint32_t edge = 0; edge < stage_of(self, task)->edges; edge++) {
         range *of = range_with(self, task, edge);
-        uint32_t count = of->end - of->begin;
+        uint32_t count = of->end - of->begin, first = partition_of(self, task, edge);
         assert(of->ready == count);
         of->sealed = true;
         self->batches++;
         for (; *at < before + count && left; ++*at, left--) {
             uint32_t from = of->begin + *at - before;
-            if (self->known[from].rank != EMPTY)
+            if (!input_of(of, from)->is_void && has_pairs(self, of, from, first, first + 1))
                 list_input(self, of, edge, from, out);
         }
         before += count;
@@ -620,7 +631,7 @@ static void unreadable(trm_shuffle *self, range *of, const trm_output_at *at, tr
 {
     if (!of || !reads(of, at->task) || self->known[at->task].attempt != at->attempt ||
         self->known[at->task].rank != at->rank || input_of(of, at->task)->state != READY ||
-        at->empty != (input_of(of, at->task)->pack != 0))
+        input_of(of, at->task)->is_void || at->empty != (input_of(of, at->task)->pack != 0))
         return; /* already handled, or moved since it was listed */
     failed_to_read(self, of, at->task, status == TRM_ECORRUPT);
 }

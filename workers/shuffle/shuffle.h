@@ -5,7 +5,7 @@
  * a range, each producing task has a state:
  *
  *     UNKNOWN ── OUTPUTS ──▶ [other host] WANTED ── fetched ──▶ READY
- *        ▲                   [same host, or it emitted nothing] ──▶ READY
+ *        ▲                   [same host, or nothing for the range] ──▶ READY
  *        └── LOST is sent ◀── cannot be fetched, or a task cannot read it
  *
  * A range whose tasks are all READY can be read: the executor gets the list of their files, and finds its
@@ -54,8 +54,8 @@ trm_status trm_shuffle_set_up(trm_shuffle *self, const trm_setup *setup);
 void trm_shuffle_forget(trm_shuffle *self, uint32_t stage, void (*remove)(void *context, const char *path),
                         void *context);
 
-/* Records the location of a committed output. Idempotent. */
-void trm_shuffle_output(trm_shuffle *self, const trm_output_at *at);
+/* Records the location of a committed output, and the partitions that it has. Idempotent. */
+void trm_shuffle_output(trm_shuffle *self, const trm_output_at *at, trm_partition_set partitions);
 /* Handles a BLOCK. Returns false if it was not requested. */
 bool trm_shuffle_block(trm_shuffle *self, uint32_t from, const trm_block *block, uint64_t now_ns);
 bool trm_shuffle_step(trm_shuffle *self, uint64_t now_ns, uint64_t *wake_ns);

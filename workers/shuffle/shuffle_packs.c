@@ -164,7 +164,7 @@ static bool may_move(const trm_shuffle *self, const range *of, uint32_t task)
 {
     const input *in = input_of(of, task);
     const known *it = &self->known[task];
-    return in->state == READY && it->rank != EMPTY && !it->alone &&
+    return in->state == READY && !in->is_void && !it->alone &&
            (!in->pack || !self->packs[in->pack - 1].made_here);
 }
 

@@ -30,6 +30,7 @@ typedef struct input {
     uint8_t state;
     uint8_t fetched; /* READY: copied from another host, not a run in place */
     uint8_t tries;   /* failed tries */
+    bool is_void;    /* READY: it has nothing for the range, and so no file */
     uint32_t pack;   /* READY: 1 + the slot of the pack that holds it, or 0 */
 } input;
 
@@ -79,10 +80,11 @@ struct trm_shuffle {
     trm_stages stages;
     uint32_t preferred; /* first stage without its preferred ranges */
     uint32_t rank, ranks;
-    uint32_t tasks; /* size of `known`: up to the last task whose run is read */
-    char **store;   /* by rank; NULL: cannot be opened here */
-    known *known;   /* by task */
-    range *ranges;  /* those that prefer this rank first */
+    uint32_t tasks;                /* size of `known`: up to the last task whose run is read */
+    char **store;                  /* by rank; NULL: cannot be opened here */
+    known *known;                  /* by task */
+    trm_partition_sets partitions; /* of the runs in `known` */
+    range *ranges;                 /* those that prefer this rank first */
     uint32_t ranges_count;
     again *later;
     uint32_t later_count, later_room;

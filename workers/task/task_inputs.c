@@ -14,6 +14,8 @@ trm_status trm_attempt_open_inputs(trm_attempt *self, trm_reduce_inputs *out)
     char path[PATH_MAX];
     *out = (trm_reduce_inputs){0};
     trm_writer_reset(&self->lost);
+    if (order->lacks_inputs)
+        return TRM_OK;
     if (trm_reduce_list_name(env->run_store, env->epoch, order->task, order->attempt, path, sizeof path) !=
         TRM_OK)
         return trm_err_set(&self->err, TRM_ELIMIT, "the path of the run store is too long: %s",

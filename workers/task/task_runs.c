@@ -248,6 +248,9 @@ trm_status trm_attempt_finish_run(trm_attempt *self, trm_collector_stats *stats,
         return status;
     report->output[0].bytes = stats->run.file_bytes;
     report->output[0].records = stats->run.records;
+    if (self->env->data &&
+        self->env->data->count) /* a single job may have a million runs, and packs serve it */
+        report->partitions = stats->run.partitions;
     report->effort.sort_ms = (uint32_t)(stats->sort_ns / TRM_NS_PER_MS);
     value[TRM_COUNTER_SPILLS] = stats->run.spills;
     value[TRM_COUNTER_RUN_BYTES_RAW] = stats->run.raw_bytes;

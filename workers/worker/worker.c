@@ -260,14 +260,22 @@ static void on_recall(trm_worker *self, trm_reader *in, bool obey)
         worker_recall(self, &order);
 }
 
-static void on_output(trm_worker *self, trm_reader *in, bool obey)
+/* Applies the list entirely or not at all. */
+static void on_outputs(trm_worker *self, trm_reader *body)
 {
     trm_output_at at;
-    trm_output_at_decode(&at, in);
-    if (!obey)
+    trm_reader check = *body;
+    for (trm_partition_set latest = {0}; trm_reader_left(&check);)
+        trm_location_decode(&at, &latest, &check);
+    if (!trm_reader_ok(&check)) {
+        self->dropped++;
         return;
-    trm_shuffle_output(self->shuffle, &at);
-    trm_stage_set_add(&self->kept, trm_stages_find(&self->setup.stages, at.task));
+    }
+    for (trm_partition_set latest = {0}; trm_reader_left(body);) {
+        trm_location_decode(&at, &latest, body);
+        trm_shuffle_output(self->shuffle, &at, latest);
+        trm_stage_set_add(&self->kept, trm_stages_find(&self->setup.stages, at.task));
+    }
 }
 
 static void on_store(trm_worker *self, trm_reader *in, bool obey)
@@ -386,7 +394,7 @@ void trm_worker_receive(trm_worker *self, uint32_t from, const trm_wire_header *
         on_list(self, body, on_ack);
         break;
     case TRM_WIRE_OUTPUTS:
-        on_list(self, body, on_output);
+        on_outputs(self, body);
         break;
     case TRM_WIRE_RECOVER:
         on_list(self, body, on_store);

@@ -42,6 +42,7 @@ bool worker_list_begin(trm_worker *self, const trm_order *order)
     made->work = (trm_work){.run = write_list, .destroy = destroy_list};
     made->fs = self->fs;
     made->order = *order;
+    made->order.lacks_inputs = false;
     if (trm_reduce_list_name(self->run_store, self->sender.epoch, order->task, order->attempt, made->path,
                              sizeof made->path) != TRM_OK) {
         free(made);
@@ -58,11 +59,14 @@ bool worker_lists_step(trm_worker *self)
     bool any = false;
     for (unsigned i = 0; i < self->lists_count; i++) {
         worker_list *at = self->lists[i];
-        if (at->is_composed || at->status != TRM_OK)
+        if (at->is_composed || at->order.lacks_inputs || at->status != TRM_OK)
             continue;
         any = true;
         at->status = trm_shuffle_state(self->shuffle, at->order.task, &at->err);
         if (at->status != TRM_OK || !trm_shuffle_list(self->shuffle, at->order.task, &at->map, &at->list))
+            continue;
+        at->order.lacks_inputs = !at->list.maps;
+        if (at->order.lacks_inputs)
             continue;
         at->is_composed = true;
         trm_background_submit(self->background, &at->work);
@@ -70,11 +74,18 @@ bool worker_lists_step(trm_worker *self)
     return any;
 }
 
+static bool has_ended(const worker_list *self)
+{
+    if (self->is_composed)
+        return trm_work_is_done(&self->work);
+    return self->order.lacks_inputs || self->status != TRM_OK;
+}
+
 bool worker_list_next(trm_worker *self, trm_order *order, trm_status *status, trm_err *err)
 {
     for (unsigned i = 0; i < self->lists_count; i++) {
         worker_list *done = self->lists[i];
-        if (done->is_composed ? !trm_work_is_done(&done->work) : done->status == TRM_OK)
+        if (!has_ended(done))
             continue;
         *order = done->order;
         *status = done->status;

@@ -11,6 +11,7 @@
 #include <string.h>
 
 #define FRAME_MAX 4096u          /* runs in one OUTPUTS */
+#define FRAME_BYTES 131072u      /* it takes no further run beyond this size */
 #define TELL_RANK_US 10u         /* pause per rank between OUTPUTS, so large jobs batch more */
 #define REFS_MAX 4096u           /* runs per LOST or MOVE command */
 #define LOOK_STEP_MAX 32768u     /* tasks checked per step for runs of lost ranks */
@@ -133,14 +134,14 @@ static void tell(trm_outputs *self, uint32_t task)
 }
 
 /* Skips a run that is no longer live. It is announced when it is live again. */
-static void put_output(const trm_outputs *self, uint32_t number, trm_writer *frame)
+static void put_output(const trm_outputs *self, uint32_t number, trm_partition_set *latest, trm_writer *frame)
 {
     const trm_table_task *task = known(self, number);
     /* An empty run has no location, and its rank may come from a launch with more ranks. */
     trm_output_at output = {
         .task = number, .attempt = task->attempt, .rank = task->empty ? 0 : task->rank, .empty = task->empty};
     if (is_live(self, number))
-        trm_output_at_encode(&output, frame);
+        trm_location_encode(&output, trm_table_partitions(self->turn->job, number), latest, frame);
 }
 
 /* Builds an OUTPUTS frame from list[at] on. Returns the index where the next frame begins. */
@@ -148,9 +149,10 @@ static size_t compose(trm_outputs *self, size_t at)
 {
     size_t end = self->count - at > FRAME_MAX ? at + FRAME_MAX : self->count;
     trm_writer *frame = trm_ranks_frame(self->ranks, TRM_WIRE_OUTPUTS);
-    for (size_t i = at; i < end; i++)
-        put_output(self, self->list[i], frame);
-    return end;
+    trm_partition_set latest = {0};
+    for (; at < end && frame->len < FRAME_BYTES; at++)
+        put_output(self, self->list[at], &latest, frame);
+    return at;
 }
 
 /* Sends a moved run's location to this rank only. Every rank may complain about the run, and a broadcast per
@@ -159,7 +161,7 @@ static void tell_one(trm_outputs *self, uint32_t task, uint32_t rank)
 {
     if (!trm_outputs_are_told(self, rank) || trm_ranks_at(self->ranks, rank)->setup_due)
         return; /* tell_all will send it */
-    put_output(self, task, trm_ranks_frame(self->ranks, TRM_WIRE_OUTPUTS));
+    put_output(self, task, &(trm_partition_set){0}, trm_ranks_frame(self->ranks, TRM_WIRE_OUTPUTS));
     trm_ranks_send(self->ranks, rank);
 }
 

@@ -52,7 +52,7 @@ static trm_reader *first_bytes(size_t len)
 
 static void plain_messages_arrive(void **state)
 {
-    ARRIVES(order, true, 16, false, true, TASK, U32(0), U32(2), U32(1),
+    ARRIVES(order, true, 16, false, true, true, TASK, U32(0), U32(2), U32(1),
             .skip = {0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, U32(3)});
     ARRIVES(order, .probe = true, .first = 4, .end = 4);
     ARRIVES(order, .skips_count = 1);
@@ -95,7 +95,9 @@ static void a_report_arrives(void **state)
     SEND(report, true, TASK, U32(0), TRM_EKERNEL, false, U32(1), TRM_EXECUTORS_MAX - 1, U64(0), U64(1),
          {1, 2, 3, 4, 5, 6, 7, U64(2), "key"}, {{U64(3), U64(4), U32(2)}, [TRM_OUTPUTS_MAX - 1] = {1, 2, 3}},
          {{8, [TRM_COUNTER_COUNT - 1] = U64(5)}}, NULL, 0, "why", 3, BYTES("lost"), 4, BYTES("calls"), 5,
-         BYTES("mind"), 4, BYTES("result"), 6);
+         BYTES("mind"), 4, BYTES("result"), 6, {BYTES("\1\2"), 2});
+    assert_memory_equal(got.partitions.bytes, "\1\2", 2);
+    got.partitions.bytes = sent.partitions.bytes;
     got.totals = NULL;
     BORROWED(text);
     BORROWED(unreadable);

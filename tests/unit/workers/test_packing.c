@@ -100,7 +100,7 @@ static void commit(uint32_t task, uint32_t attempt, uint32_t rank)
     OK(trm_run_writer_finish(writer, NULL, &w.err));
     trm_run_writer_destroy(writer);
     w.outputs[task] = (trm_output_at){.task = task, .attempt = attempt, .rank = rank};
-    trm_shuffle_output(w.shuffle, &w.outputs[task]);
+    trm_shuffle_output(w.shuffle, &w.outputs[task], (trm_partition_set){0});
 }
 
 static void receive(uint32_t rank)

@@ -83,7 +83,8 @@ static void begin(world *self, uint32_t where)
     assert_int_equal(trm_shuffle_want(self->shuffle, MAPS), TRM_OK);
     for (uint32_t task = 0; task < MAPS; task++)
         trm_shuffle_output(self->shuffle,
-                           &(trm_output_at){.task = task, .rank = where, .empty = task % 4 == 3});
+                           &(trm_output_at){.task = task, .rank = where, .empty = task % 4 == 3},
+                           (trm_partition_set){0});
     settle(self);
 }
 
@@ -124,7 +125,7 @@ static void what_is_gone_is_told_and_made_again(void **state)
     settle(&self);
     expect_told(&self, 1);
     expect(&self, TRM_AGAIN);
-    trm_shuffle_output(self.shuffle, &(trm_output_at){.task = 1, .attempt = 1});
+    trm_shuffle_output(self.shuffle, &(trm_output_at){.task = 1, .attempt = 1}, (trm_partition_set){0});
     miss(&self, 1, OWN); /* the attempt before */
     settle(&self);
     expect(&self, TRM_OK);
@@ -136,12 +137,12 @@ static void what_has_moved_is_not_told(void **state)
 {
     world self;
     begin(&self, NEIGHBOUR);
-    trm_shuffle_output(self.shuffle, &(trm_output_at){.task = 1, .rank = OWN});
+    trm_shuffle_output(self.shuffle, &(trm_output_at){.task = 1, .rank = OWN}, (trm_partition_set){0});
     miss(&self, 1, NEIGHBOUR);
     settle(&self);
     expect(&self, TRM_OK);
     self.answers = false;
-    trm_shuffle_output(self.shuffle, &(trm_output_at){.task = 1, .rank = FAR});
+    trm_shuffle_output(self.shuffle, &(trm_output_at){.task = 1, .rank = FAR}, (trm_partition_set){0});
     settle(&self);
     expect(&self, TRM_AGAIN); /* it is fetched from there … */
     self.answers = true;
@@ -186,9 +187,10 @@ static void what_fails_here_is_tried_again(void **state)
     expect(&self, TRM_OK);
     trm_fs_mem_set_capacity(self.fs, 0);
     for (uint32_t task = 0; task < MAPS; task++)
-        trm_shuffle_output(self.shuffle, &(trm_output_at){.task = task, .attempt = 1, .rank = FAR});
+        trm_shuffle_output(self.shuffle, &(trm_output_at){.task = task, .attempt = 1, .rank = FAR},
+                           (trm_partition_set){0});
     for (uint32_t task = 0; task < MAPS; task++)
-        trm_shuffle_output(self.shuffle, &(trm_output_at){.task = task, .rank = FAR});
+        trm_shuffle_output(self.shuffle, &(trm_output_at){.task = task, .rank = FAR}, (trm_partition_set){0});
     for (unsigned i = 0; i < 20; i++, self.now_ns += 3 * SECOND_NS)
         settle(&self);
     expect(&self, TRM_ENOSPACE);
@@ -272,7 +274,7 @@ static void a_million_maps_are_looked_at_in_steps(void **state)
     assert_int_equal(trm_shuffle_create(&shuffle, self.fs, NULL, &self.sender, STORE, &setup, &self.err),
                      TRM_OK);
     for (uint32_t task = 0; task < MANY; task++)
-        trm_shuffle_output(shuffle, &(trm_output_at){.task = task});
+        trm_shuffle_output(shuffle, &(trm_output_at){.task = task}, (trm_partition_set){0});
     for (unsigned run = 0; run < 4; run++) {
         uint64_t wake_ns = UINT64_MAX;
         assert_int_equal(trm_shuffle_want(shuffle, MANY + 1), TRM_OK);
@@ -317,7 +319,7 @@ static void a_range_that_is_dropped_halfway_leaves_no_file(void **state)
                                         &(trm_setup){.stages = stages_of(MANY)}, &self.err),
                      TRM_OK);
     assert_int_equal(trm_shuffle_want(shuffle, MANY + 1), TRM_OK);
-    trm_shuffle_output(shuffle, &(trm_output_at){.task = MANY - 1, .rank = FAR});
+    trm_shuffle_output(shuffle, &(trm_output_at){.task = MANY - 1, .rank = FAR}, (trm_partition_set){0});
     trm_shuffle_step(shuffle, 1, &wake_ns);
     assert_true(trm_shuffle_block(shuffle, FAR, &block, 1));
     trm_shuffle_done(shuffle, MANY + 1);
@@ -341,7 +343,7 @@ static void a_retry_survives_while_its_range_is_being_cleared(void **state)
                      TRM_OK);
     assert_int_equal(trm_shuffle_want(shuffle, MANY + 1), TRM_OK);
     for (uint32_t task = 0; task < MANY; task++)
-        trm_shuffle_output(shuffle, &(trm_output_at){.task = task});
+        trm_shuffle_output(shuffle, &(trm_output_at){.task = task}, (trm_partition_set){0});
     trm_shuffle_unreadable(shuffle, MANY + 1, &(trm_output_at){0}, TRM_ELOST, SECOND_NS);
     trm_shuffle_step(shuffle, SECOND_NS, &wake_ns);
     assert_int_equal(wake_ns, due_ns);
