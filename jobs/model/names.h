@@ -52,7 +52,7 @@
 #define TRM_BINDINGS_NAME "bindings"
 #define TRM_NAMED_FILES_NAME "named-files"
 #define TRM_STARTS_NAME "task-starts"
-#define TRM_SIDE_NAME "side-"                    /* the number of the task follows */
+#define TRM_SIDE_NAME "side-"                    /* the numbers of a task and a data set follow */
 #define TRM_CHECKPOINT_NAME "trireme.checkpoint" /* a plainer name may be the user's, with --state */
 #define TRM_REPORT_NAME "report.html"
 #define TRM_CRASH_NAME "trireme.crash-" /* the host and the PID follow */

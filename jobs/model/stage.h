@@ -42,7 +42,7 @@ typedef enum trm_stage_kind {
     TRM_STAGE_MAP,        /* one stage for each source */
     TRM_STAGE_REDUCE,
     TRM_STAGE_DRIVER, /* one task: adds stages */
-    TRM_STAGE_SIDE,   /* copies a data set to the state directory, for all tasks */
+    TRM_STAGE_SIDE,   /* one task: copies a data set to the state directory, for all tasks */
     TRM_STAGE_SCAN    /* two stages: the first scans the input, the second saves where the maps start */
 } trm_stage_kind;
 #define TRM_STAGE_KINDS 7u
@@ -65,11 +65,11 @@ typedef struct trm_stage {
     uint16_t side[TRM_SIDES_MAX]; /* SIDE stages whose data sets it reads whole */
     uint8_t sides;                /* entries in `side` */
     uint32_t begin, end;          /* its tasks */
-    uint32_t planned;             /* if it reads files: its first task's index in the plan */
-    uint32_t names;               /* bit mask of data sets written; later stages supersede them */
-    bool is_gone;                 /* its runs are never needed again: trm_table_find_use */
-    uint32_t partitions;          /* of its output runs; 0: it writes parts or split points */
-    uint32_t earlier;             /* tasks of its class in earlier stages: trm_stages_count_tasks */
+    uint32_t planned; /* if it reads files: its first task's index in the plan; SIDE: see trm_stage_gathers */
+    uint32_t names;   /* bit mask of data sets written; later stages supersede them */
+    bool is_gone;     /* its runs are never needed again: trm_table_find_use */
+    uint32_t partitions; /* of its output runs; 0: it writes parts or split points */
+    uint32_t earlier;    /* tasks of its class in earlier stages: trm_stages_count_tasks */
 } trm_stage;
 
 /* Stages that map files form one class per job; all others one per kind. */
@@ -149,11 +149,22 @@ static inline bool trm_stages_has(const trm_stages *self, uint32_t task, trm_sta
     uint32_t stage = trm_stages_find(self, task);
     return stage < self->count && self->at[stage].kind == kind;
 }
-/* Whether the stage reads runs, one partition per task. */
+/* Whether the stage reads runs. */
 static inline bool trm_stages_reads_runs(const trm_stages *self, uint32_t stage)
 {
     const trm_stage *at = &self->at[stage];
     return at->edges && at->kind != TRM_STAGE_DRIVER && self->at[at->edge[0].stage].partitions;
+}
+/* Whether it is a side stage whose one task reads all `planned` partitions of the data set. Those that 0.3.0
+ * and earlier releases have stored have one task per partition. */
+static inline bool trm_stage_gathers(const trm_stage *self)
+{
+    return self->kind == TRM_STAGE_SIDE && self->planned;
+}
+/* How many consecutive partitions each task reads, if the stage reads runs. */
+static inline uint32_t trm_stage_width(const trm_stage *self)
+{
+    return trm_stage_gathers(self) ? self->planned : 1;
 }
 static inline bool trm_stage_prints(const trm_stage *self)
 {

@@ -163,15 +163,15 @@ uint32_t trm_stages_add_side(trm_stages *self, const trm_plan *plan, uint32_t da
         if (self->at[i].kind == TRM_STAGE_SIDE && self->at[i].edge[0].stage == from->stage &&
             self->at[i].edge[0].partition == from->partition)
             return i;
-    if (number == TRM_STAGES_MAX || begin > TRM_TASK_NUMBERS_MAX - plan->partitions ||
-        !trm_stages_reserve(self, 1))
+    if (number == TRM_STAGES_MAX || begin >= TRM_TASK_NUMBERS_MAX || !trm_stages_reserve(self, 1))
         return TRM_STAGES_MAX;
     self->at[self->count++] = (trm_stage){.kind = TRM_STAGE_SIDE,
                                           .source = (uint8_t)data,
                                           .edges = 1,
                                           .edge = {*from},
                                           .begin = begin,
-                                          .end = begin + plan->partitions};
+                                          .end = begin + 1,
+                                          .planned = plan->partitions};
     trm_stages_count_tasks(self, number);
     return number;
 }

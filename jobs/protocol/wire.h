@@ -223,7 +223,9 @@ typedef struct trm_resync {
 typedef struct trm_output_file {
     uint64_t bytes; /* 0: there is no file, because nothing was to be written */
     uint64_t records;
-    uint32_t crc; /* of a part, or split points; 0 for runs, whose blocks carry theirs */
+    /* Of a part, or split points. A run's blocks carry their own, so it has instead the data sets whose side
+     * files this attempt has saved, as bits. */
+    uint32_t crc;
 } trm_output_file;
 
 /* A breakdown of an attempt's time, for the event log. The remainder is computation or, beyond the CPU time

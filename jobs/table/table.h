@@ -19,6 +19,8 @@
  * A driver's commit adds the stages it requested. Each call's totals accumulate separately until all its
  * tasks have finished once. That fixes the call's result, whatever is lost later.
  *
+ * A side task is committed without an attempt if the only reduce of its data set has saved the file.
+ *
  * The table also lists skipped bad records, so all later attempts skip the same ones under any master.
  *
  * Memory: 16 bytes per task, 24 more per output where a task leaves parts; 8 per skipped record. */
@@ -69,6 +71,7 @@ typedef struct trm_table_stage {
     uint32_t live;      /* committed or adopted in the current epoch, and not dropped */
     uint32_t published;
     uint32_t counted;  /* tasks whose counters were added to the job's */
+    uint32_t shared;   /* data sets whose side files its only task saved before its first commit, as bits */
     uint64_t failures; /* all launches */
     uint64_t lost;     /* lost outputs, all launches */
 } trm_table_stage;

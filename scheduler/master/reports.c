@@ -180,6 +180,18 @@ static void grow(trm_reports *self)
         trm_turn_end(self->on->turn, TRM_ENDING_UNABLE, TRM_ENOMEM, "no memory for the driver's requests");
 }
 
+/* The table has committed side tasks along with the reduce of `stage`. */
+static void unqueue_spared(trm_reports *self, uint32_t stage)
+{
+    const trm_table_job *job = self->on->turn->job;
+    for (uint32_t i = stage + 1; i < job->stages.count; i++) {
+        const trm_stage *at = &job->stages.at[i];
+        if (trm_stage_gathers(at) && job->stage[i].committed &&
+            task_of(self, at->begin)->state == TRM_SOFT_QUEUED)
+            trm_tasks_take(self->on->tasks, at->begin);
+    }
+}
+
 void trm_reports_committed(trm_reports *self, const trm_commit *commit, bool accepted)
 {
     const trm_table_job *job = self->on->turn->job;
@@ -205,6 +217,8 @@ void trm_reports_committed(trm_reports *self, const trm_commit *commit, bool acc
         trm_replicas_forget(self->replicas, task);
         trm_outputs_committed(self->outputs, task, commit->rank);
     }
+    if (job->stage[stage].shared)
+        unqueue_spared(self, stage);
     if (job->stage[stage].committed == job->stage[stage].tasks)
         trm_ranks_all_want(self->on->ranks); /* for the next stage */
     if (is_awaited(job, stage))

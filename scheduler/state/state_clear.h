@@ -16,7 +16,7 @@ trm_status trm_state_clear(trm_fs *fs, const char *dir, trm_err *err);
 /* Whether `name` is one of a job's files in a state directory, not counting the lock and the files of
  * state_replace.h. */
 bool trm_state_is_own_name(const char *name);
-/* Whether `name` is a side data file (workers/task/stages/side_task.c). */
+/* Whether `name` is a side data file (workers/task/side/side_file.h). */
 bool trm_state_is_side_name(const char *name);
 
 /* Checks that --overwrite may replace the contents of `dir`. TRM_EOUTPUT: it contains the working directory

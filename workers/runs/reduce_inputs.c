@@ -185,29 +185,50 @@ trm_status trm_reduce_inputs_decode(trm_reduce_inputs *self, const void *bytes, 
 
 /* The segments that the files have for the partition, one file after the other. */
 typedef struct findings {
+    trm_reduce_window window;
     trm_writer segments; /* of trm_segment */
     struct span {
         size_t at, end;
     } * spans; /* by file: its segments that no map has been compared with */
 } findings;
 
+static int compare(uint32_t a, uint32_t b)
+{
+    return (a > b) - (a < b);
+}
+
+static int by_map(const void *a, const void *b)
+{
+    const trm_segment *x = a, *y = b;
+    return x->task != y->task ? compare(x->task, y->task) : compare(x->spill, y->spill);
+}
+
+static int by_partition(const void *a, const void *b)
+{
+    const trm_segment *x = &((const trm_segment_at *)a)->segment, *y = &((const trm_segment_at *)b)->segment;
+    return x->partition != y->partition ? compare(x->partition, y->partition) : by_map(x, y);
+}
+
 static trm_status find_in_file(const trm_reduce_inputs *self, trm_fs *fs, uint32_t partition, uint32_t number,
                                findings *out, trm_err *err)
 {
     trm_run_index index;
     const trm_reduce_input *file = &self->files[number];
-    trm_status status = trm_run_index_load(&index, fs, file->path, partition, partition + 1, err);
+    uint32_t end = partition + out->window.width;
+    trm_status status = trm_run_index_load(&index, fs, file->path, partition, end, err);
     if (status == TRM_ENOMEM)
         return status;
     if (status != TRM_OK) /* the run is recomputed after any disk error */
         return status == TRM_ECORRUPT || status == TRM_EVERSION ? TRM_ECORRUPT : TRM_ELOST;
     size_t at = out->segments.len / sizeof *index.segments;
     out->spans[number] = (struct span){at, at + index.count};
+    if (index.count && out->window.width > 1)
+        qsort(index.segments, index.count, sizeof *index.segments, by_map);
     if (index.count)
         trm_put_bytes(&out->segments, index.segments, index.count * sizeof *index.segments);
     if ((file->output.empty ? index.task != TRM_RUN_PACK
                             : index.task != file->output.task || index.attempt != file->output.attempt) ||
-        partition < index.first || partition >= index.last)
+        partition < index.first || end > index.last)
         status = trm_err_set(err, TRM_ECORRUPT, "%s: not the run of task %u, attempt %u", file->path,
                              file->output.task, file->output.attempt);
     else if (!trm_writer_ok(&out->segments))
@@ -234,6 +255,8 @@ static trm_status find_in_files(const trm_reduce_inputs *self, trm_fs *fs, const
         }
         if (status == TRM_ENOMEM)
             return status;
+        if (out->window.width > 1 && out->segments.len / sizeof(trm_segment) > out->window.segments_max)
+            return first == TRM_OK ? TRM_ELIMIT : first;
         size_t len = lost->len;
         if (status != TRM_OK && status == first)
             trm_output_at_encode(&self->files[i].output, lost);
@@ -268,16 +291,29 @@ static trm_status order_segments(trm_reduce_inputs *self, const trm_stage *stage
             self->raw_bytes += s->raw_bytes;
         }
     }
+    if (from->window.width > 1)
+        qsort(self->segments, self->count, sizeof *self->segments, by_partition);
     return TRM_OK;
 }
 
 trm_status trm_reduce_inputs_find(trm_reduce_inputs *self, trm_fs *fs, const trm_stage *stage,
                                   uint32_t number, trm_writer *lost, trm_err *err)
 {
-    findings all = {.spans = calloc(self->files_count + 1ul, sizeof *all.spans)};
+    return trm_reduce_inputs_find_window(self, fs, stage, (trm_reduce_window){.first = number, .width = 1},
+                                         lost, err);
+}
+
+trm_status trm_reduce_inputs_find_window(trm_reduce_inputs *self, trm_fs *fs, const trm_stage *stage,
+                                         trm_reduce_window window, trm_writer *lost, trm_err *err)
+{
+    assert(window.width == 1 || (window.width && stage->edges == 1));
+    free(self->segments);
+    self->segments = NULL;
+    self->count = 0;
+    findings all = {.window = window, .spans = calloc(self->files_count + 1ul, sizeof *all.spans)};
     if (!all.spans)
         return trm_err_set(err, TRM_ENOMEM, "no memory for the segments of reduce %u", self->task);
-    trm_status status = find_in_files(self, fs, stage, number, &all, lost, err);
+    trm_status status = find_in_files(self, fs, stage, window.first, &all, lost, err);
     if (status == TRM_OK)
         status = order_segments(self, stage, &all, err);
     trm_writer_close(&all.segments);

@@ -67,6 +67,14 @@ trm_status trm_reduce_inputs_decode(trm_reduce_inputs *self, const void *bytes, 
  * TRM_UNREADABLE_BYTES_MAX. */
 trm_status trm_reduce_inputs_find(trm_reduce_inputs *self, trm_fs *fs, const trm_stage *stage,
                                   uint32_t number, trm_writer *lost, trm_err *err);
+typedef struct trm_reduce_window {
+    uint32_t first, width; /* partitions, from the edge's first; several only if there is one edge */
+    size_t segments_max;   /* of several partitions */
+} trm_reduce_window;
+/* The same for consecutive partitions, whose segments come one partition after the other. Replaces the
+ * segments of an earlier call, and adds to its bytes. Returns TRM_ELIMIT if there are too many. */
+trm_status trm_reduce_inputs_find_window(trm_reduce_inputs *self, trm_fs *fs, const trm_stage *stage,
+                                         trm_reduce_window window, trm_writer *lost, trm_err *err);
 void trm_reduce_inputs_close(trm_reduce_inputs *self);
 
 /* ---- The rank's side --------------------------------------------------------------------- */

@@ -69,6 +69,8 @@ static bool make_preferred(trm_shuffle *self, uint32_t new)
         const trm_stage *at = &self->stages.at[i];
         uint32_t first = trm_partition_home_begin(self->rank, at->end - at->begin, self->ranks);
         uint32_t end = trm_partition_home_begin(self->rank + 1, at->end - at->begin, self->ranks);
+        if (trm_stage_gathers(at)) /* its reduce may spare it */
+            continue;
         for (uint32_t edge = 0; edge < at->edges && first < end && trm_stages_reads_runs(&self->stages, i);
              edge++) {
             uint32_t stage = at->edge[edge].stage, before = at->edge[edge].partition;
@@ -349,7 +351,8 @@ static range *range_with(const trm_shuffle *self, uint32_t task, uint32_t edge)
 {
     range *found = self->ranges;
     uint32_t stage = stage_of(self, task)->edge[edge].stage, partition = partition_of(self, task, edge);
-    while (found && (found->stage != stage || partition < found->first || partition >= found->last))
+    uint32_t end = partition + trm_stage_width(stage_of(self, task));
+    while (found && (found->stage != stage || partition < found->first || end > found->last))
         found = found->next;
     return found;
 }
@@ -530,8 +533,9 @@ static bool want(trm_shuffle *self, uint32_t task, uint32_t edge)
     range *of = range_with(self, task, edge);
     if (!of) {
         uint32_t partition = partition_of(self, task, edge);
+        uint32_t end = partition + trm_stage_width(stage_of(self, task));
         if (self->ranges_count == RANGES_MAX ||
-            !(of = range_make(self, stage_of(self, task)->edge[edge].stage, partition, partition + 1)))
+            !(of = range_make(self, stage_of(self, task)->edge[edge].stage, partition, end)))
             return false;
         range_add(self, of);
         self->ranges_count++;
@@ -609,6 +613,7 @@ static void list_input(trm_shuffle *self, const range *of, uint32_t edge, uint32
 bool trm_shuffle_list(trm_shuffle *self, uint32_t task, uint32_t *at, trm_reduce_list *out)
 {
     uint32_t left = TRM_SHUFFLE_STEP_MAPS, before = 0; /* `before`: inputs on earlier edges */
+    uint32_t width = trm_stage_width(stage_of(self, task));
     for (uint32_t edge = 0; edge < stage_of(self, task)->edges; edge++) {
         range *of = range_with(self, task, edge);
         uint32_t count = of->end - of->begin, first = partition_of(self, task, edge);
@@ -617,7 +622,7 @@ bool trm_shuffle_list(trm_shuffle *self, uint32_t task, uint32_t *at, trm_reduce
         self->batches++;
         for (; *at < before + count && left; ++*at, left--) {
             uint32_t from = of->begin + *at - before;
-            if (!input_of(of, from)->is_void && has_pairs(self, of, from, first, first + 1))
+            if (!input_of(of, from)->is_void && has_pairs(self, of, from, first, first + width))
                 list_input(self, of, edge, from, out);
         }
         before += count;

@@ -18,7 +18,7 @@
 #include "workers/runs/run_store.h"
 #include "workers/task/rounds/input_cache.h"
 #include "workers/task/shared/task_arrays.h"
-#include "workers/task/side_cache.h"
+#include "workers/task/side/side_copies.h"
 
 /* The context of all attempts. Created once per executor, before the first order. */
 typedef struct trm_executor_env {
@@ -43,7 +43,7 @@ typedef struct trm_executor_env {
     bool (*partition_is_remote)(const struct trm_executor_env *env, uint32_t partition); /* may be NULL */
     uint32_t pairs_first; /* see trm_collector_options; usually 0 */
     trm_board *board;
-    trm_side_cache sides;        /* for drivers; initially zero */
+    trm_side_copies sides;       /* initially zero */
     trm_input_cache inputs;      /* initially zero */
     trm_task_arrays arrays;      /* initially zero */
     struct trm_attempt *attempt; /* state reused across attempts; initially NULL */

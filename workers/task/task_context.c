@@ -92,7 +92,7 @@ void trm_executor_env_close(trm_executor_env *env)
     if (env->attempt)
         destroy(env->attempt);
     env->attempt = NULL;
-    trm_side_cache_close(&env->sides);
+    trm_side_copies_close(&env->sides);
     trm_input_cache_close(&env->inputs);
     trm_task_arrays_close(&env->arrays);
     trm_driver_process_release(NULL);
@@ -223,7 +223,9 @@ static void close_cursors(trm_attempt *self)
         if (self->cursors->reader)
             trm_record_reader_close(self->cursors->reader);
         free(self->cursors->reader);
-        trm_side_close(self->cursors->side);
+        if (self->cursors->side)
+            trm_side_cursor_close(self->cursors->side);
+        free(self->cursors->side);
         free(self->cursors);
         self->cursors = next;
     }
@@ -304,13 +306,6 @@ trm_status trm_attempt_discard(trm_attempt *self, trm_report *report, trm_err *e
 
 /* ---- Cursors --------------------------------------------------------------------------- */
 
-void trm_side_close(trm_side_cursor *cursor)
-{
-    if (cursor)
-        free(cursor->bytes);
-    free(cursor);
-}
-
 trm_records *trm_attempt_add_cursor(trm_attempt *self)
 {
     trm_records *records = calloc(1, sizeof *records);
@@ -328,6 +323,17 @@ trm_records *trm_attempt_add_cursor(trm_attempt *self)
     self->cursors = records;
     self->cursors_count++;
     return records;
+}
+
+trm_status trm_attempt_open_side(trm_attempt *self, uint32_t stage, trm_records **out)
+{
+    trm_records *records = trm_attempt_add_cursor(self);
+    records->side = malloc(sizeof *records->side);
+    if (!records->side)
+        return trm_err_set(&self->err, TRM_ENOMEM, "no memory to read a data set");
+    *out = records;
+    return trm_side_cursor_open(records->side, self->env, stage, self->stage.kind != TRM_STAGE_DRIVER,
+                                &self->err);
 }
 
 void trm_attempt_begin_reading(trm_attempt *self, uint32_t split)

@@ -23,6 +23,7 @@
 #include "jobs/model/split_points.h"
 #include "workers/task/attempt.h"
 #include "workers/task/part_writer.h"
+#include "workers/task/side/side_cursor.h"
 #include "workers/input/reader.h"
 
 #include <setjmp.h>
@@ -128,14 +129,6 @@ typedef struct trm_kept_data {
 } trm_kept_data;
 
 /* trm_records, below, is the user's cursor over a key's values or a side input. */
-/* side_task.c: a cursor over the pairs of a data set that SIDE tasks wrote to the state directory. */
-typedef struct trm_side_cursor {
-    uint32_t task, end; /* tasks whose files are not loaded yet */
-    uint8_t *bytes;     /* the contents of one task's file */
-    uint8_t *pairs;     /* `bytes`, or those of the side cache */
-    size_t at, len;
-} trm_side_cursor;
-
 struct trm_records {
     trm_attempt *attempt;
     bool ended;                /* not beside `held`: one load of both would wait for the store to either */
@@ -306,6 +299,9 @@ trm_status trm_attempt_refuse(trm_attempt *self, const char *function, int resul
  * merges and collects at the same time (reads runs and writes a run). */
 trm_status trm_attempt_need_collector(trm_attempt *self);
 trm_status trm_attempt_need_merge(trm_attempt *self);
+/* Creates a merge in the same memory, of a data set's pairs or, with NULL, of the reduce's. The caller owns
+ * it. */
+trm_status trm_attempt_create_merge(trm_attempt *self, trm_merge **out, const trm_kept_data *data);
 
 /* Returns TRM_EREFUSED, and says how much memory is needed, unless values of so many numbers can be folded.
  * Opens the arena, which can fail with TRM_ENOMEM. */
@@ -341,6 +337,8 @@ trm_status trm_attempt_put_record(trm_attempt *self, trm_part_writer *part, cons
  * reading them; it closes the merge and lists unreadable inputs in the report. */
 struct trm_reduce_inputs;
 trm_status trm_attempt_open_inputs(trm_attempt *self, struct trm_reduce_inputs *out);
+trm_status trm_attempt_list_inputs(trm_attempt *self, struct trm_reduce_inputs *out); /* finds no segments */
+void trm_attempt_count_inputs(trm_attempt *self, const struct trm_reduce_inputs *inputs);
 trm_status trm_attempt_open_merge(trm_attempt *self, const struct trm_reduce_inputs *inputs);
 void trm_attempt_show_progress(trm_attempt *self); /* puts the merge's progress on the board */
 void trm_attempt_lose_input(trm_attempt *self, const struct trm_reduce_inputs *inputs,
@@ -348,11 +346,8 @@ void trm_attempt_lose_input(trm_attempt *self, const struct trm_reduce_inputs *i
 void trm_attempt_close_inputs(trm_attempt *self, struct trm_reduce_inputs *inputs, trm_status status,
                               trm_report *report);
 
-/* side_task.c: opens a cursor over the data set that a SIDE stage writes. Returns TRM_ELOST if it is not
- * complete yet. */
+/* Opens a cursor over the data set that a SIDE stage writes. Returns TRM_ELOST if a file is missing. */
 trm_status trm_attempt_open_side(trm_attempt *self, uint32_t stage, trm_records **out);
-trm_status trm_side_next(trm_attempt *self, trm_side_cursor *cursor, trm_record *record); /* TRM_EOF */
-void trm_side_close(trm_side_cursor *cursor);
 /* Allocates a cursor, which is freed when the attempt ends. */
 trm_records *trm_attempt_add_cursor(trm_attempt *self);
 

@@ -7,7 +7,7 @@
 #include <limits.h>
 #include <stdio.h>
 
-trm_status trm_attempt_open_inputs(trm_attempt *self, trm_reduce_inputs *out)
+trm_status trm_attempt_list_inputs(trm_attempt *self, trm_reduce_inputs *out)
 {
     const trm_executor_env *env = self->env;
     const trm_order *order = &self->order;
@@ -20,21 +20,31 @@ trm_status trm_attempt_open_inputs(trm_attempt *self, trm_reduce_inputs *out)
         TRM_OK)
         return trm_err_set(&self->err, TRM_ELIMIT, "the path of the run store is too long: %s",
                            env->run_store);
-    trm_status status = trm_reduce_inputs_load(out, env->fs, path, order->task, order->attempt, &self->err);
-    return status == TRM_OK ? trm_reduce_inputs_find(out, env->fs, &self->stage,
-                                                     order->task - self->stage.begin, &self->lost, &self->err)
-                            : status;
+    return trm_reduce_inputs_load(out, env->fs, path, order->task, order->attempt, &self->err);
 }
 
-/* Also sets the shuffle byte counters. */
-trm_status trm_attempt_open_merge(trm_attempt *self, const trm_reduce_inputs *inputs)
+trm_status trm_attempt_open_inputs(trm_attempt *self, trm_reduce_inputs *out)
 {
-    char name[64];
+    trm_status status = trm_attempt_list_inputs(self, out);
+    if (status != TRM_OK)
+        return status;
+    return trm_reduce_inputs_find(out, self->env->fs, &self->stage, self->order.task - self->stage.begin,
+                                  &self->lost, &self->err);
+}
+
+void trm_attempt_count_inputs(trm_attempt *self, const trm_reduce_inputs *inputs)
+{
     uint64_t *value = self->counters.value;
     value[TRM_COUNTER_SHUFFLE_LOCAL_BYTES] = inputs->local_bytes;
     value[TRM_COUNTER_SHUFFLE_REMOTE_BYTES] = inputs->remote_bytes;
     value[TRM_COUNTER_SHUFFLE_RAW_BYTES] = inputs->raw_bytes;
     __atomic_store_n(&self->board->run_bytes, inputs->local_bytes + inputs->remote_bytes, __ATOMIC_RELAXED);
+}
+
+trm_status trm_attempt_open_merge(trm_attempt *self, const trm_reduce_inputs *inputs)
+{
+    char name[64];
+    trm_attempt_count_inputs(self, inputs);
     snprintf(name, sizeof name, "r%u.a%u", self->order.task, self->order.attempt);
     trm_status status = trm_attempt_need_merge(self);
     self->merging = status == TRM_OK;

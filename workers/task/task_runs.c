@@ -152,35 +152,42 @@ trm_status trm_attempt_need_collector(trm_attempt *self)
     return trm_collector_create(&self->collector, &options, &self->err);
 }
 
-trm_status trm_attempt_need_merge(trm_attempt *self)
+trm_status trm_attempt_create_merge(trm_attempt *self, trm_merge **out, const trm_kept_data *data)
 {
     const trm_executor_env *env = self->env;
     trm_status status = need_arena(self);
-    if (status != TRM_OK || self->merge)
+    if (status != TRM_OK)
         return status;
     char scratch_dir[PATH_MAX];
     status = make_scratch_dir(self, scratch_dir);
     if (status != TRM_OK)
         return status;
-    bool maps = self->stage.kind != TRM_STAGE_REDUCE;
     trm_merge_options options = {
         .fs = env->fs,
         .arena = share_of(self, true),
         .arena_bytes_max = share_bytes_max(self),
         .scratch_dir = scratch_dir,
         .value_bytes_max = trm_record_bytes_max(env),
-        .order = maps ? &self->data[0].order : &self->keys,
-        .fold = {maps && self->data[0].folds ? &self->data[0].fold : NULL},
+        .order = data ? &data->order : &self->keys,
+        .fold = {data && data->folds ? &data->fold : NULL},
         .folds_sources = !self->job->reduce,
         .combine_context = self,
         .policy = &self->policy,
         .now_ns = trm_clock_now_ns,
     };
-    for (uint32_t i = 0; i < self->shape->sources && !maps; i++) {
+    for (uint32_t i = 0; i < self->shape->sources && !data; i++) {
         options.fold[i] = self->job->in[i].fold ? &self->fold[i] : NULL;
         options.combine[i] = self->job->in[i].combine ? trm_attempt_combine_group : NULL;
     }
-    return trm_merge_create(&self->merge, &options, &self->err);
+    return trm_merge_create(out, &options, &self->err);
+}
+
+trm_status trm_attempt_need_merge(trm_attempt *self)
+{
+    if (self->merge)
+        return need_arena(self);
+    return trm_attempt_create_merge(self, &self->merge,
+                                    self->stage.kind == TRM_STAGE_REDUCE ? NULL : self->data);
 }
 
 /* ---- The output run -------------------------------------------------------------------- */

@@ -19,7 +19,7 @@ __attribute__((always_inline)) static inline trm_status fetch_value(trm_records 
 __attribute__((noinline)) static trm_status fetch_side(trm_records *self)
 {
     if (self->side)
-        return trm_side_next(self->attempt, self->side, &self->record);
+        return trm_side_cursor_next(self->side, &self->record, &self->attempt->err);
     trm_status status = trm_record_reader_next(self->reader, &self->attempt->err);
     if (status == TRM_OK)
         self->record = self->reader->record;

@@ -285,7 +285,7 @@ trm_records *trm_read(trm_driver *self, const char *name)
     if (stage == TRM_STAGES_MAX)
         too_many(self);
     trm_status status = TRM_ELOST;
-    if (stage < self->known_stages)
+    if (trm_side_is_final(self->env, stage, self->known_stages))
         status = trm_attempt_open_side(self->attempt, stage, &records);
     while (status == TRM_ELOST) {
         wait_for(self, stage);
@@ -409,8 +409,6 @@ static trm_status run_in_test(trm_executor_env *env, const trm_order *order, trm
 trm_status trm_driver_task_run(trm_executor_env *env, const trm_order *order, trm_report *report,
                                trm_err *err)
 {
-    if (!trm_driver_process_awaits(env, order))
-        trm_side_cache_fill(&env->sides, env);
     if (!trm_stages_reserve(env->stages,
                             NEW_STAGES_ROOM)) /* before the fork, or every child would copy them */
         return trm_err_set(err, TRM_ENOMEM, "no memory for the driver");

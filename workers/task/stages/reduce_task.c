@@ -1,6 +1,6 @@
 /* list of inputs → their segments → merge → group → REDUCE | finish | fold → part, or run of data sets. */
 #include "workers/runs/reduce_inputs.h"
-#include "workers/task/task_context.h"
+#include "workers/task/side/side_writer.h"
 
 #include <string.h>
 
@@ -174,5 +174,7 @@ trm_status trm_reduce_task_run(trm_executor_env *env, const trm_order *order, tr
     trm_attempt_close_inputs(self, &it.inputs, status, report);
     if (status == TRM_OK)
         status = trm_attempt_finish_parts(self, report);
+    if (status == TRM_OK && self->shape->writes_data)
+        report->output[0].crc = trm_side_save_early(self, report->output[0].bytes != 0);
     return trm_attempt_end(self, status, report, err);
 }

@@ -1,0 +1,52 @@
+/* The file in the state directory that holds a data set for a driver, or for all tasks of a job. It stays
+ * until the program ends, because a replay or a recomputed task may read it again.
+ *
+ * It has the partitions in order, in pieces. A piece ends with the partition that fills it, and readers hold
+ * one piece at a time.
+ *
+ *   piece: u32 its bytes · u32 1 if it is the last, else 0 · pairs · u32 magic "TRMK" · u32 CRC-32C of all
+ * before it pair:  u32 key length · u32 value length · key · value, each zero-terminated and padded to 8
+ * bytes
+ *
+ * Up to 0.3.0, a side stage had one task and one file per partition: a piece without its first two numbers.
+ */
+#ifndef TRM_WORKERS_TASK_SIDE_SIDE_FILE_H
+#define TRM_WORKERS_TASK_SIDE_SIDE_FILE_H
+
+#include "workers/task/attempt.h"
+
+#define TRM_SIDE_HEAD_BYTES 8u
+#define TRM_SIDE_END_BYTES 8u
+#define TRM_SIDE_PIECE_BYTES (1ul << 20) /* that fill a piece */
+#define TRM_SIDE_PARTITION_BYTES_MAX (64ul << 20)
+
+typedef struct trm_side_piece {
+    uint8_t *bytes; /* from malloc */
+    size_t len;
+    size_t at, end; /* its unread pairs */
+    bool is_last;
+} trm_side_piece;
+
+/* The path of data set `data` as the stage `reduces` leaves it. Errors: TRM_EOUTPUT. */
+trm_status trm_side_path(const trm_executor_env *env, char out[TRM_FS_PATH_BYTES_MAX],
+                         const trm_stage *reduces, uint32_t data, trm_err *err);
+/* The path that a side task writes. */
+trm_status trm_side_path_of_task(const trm_executor_env *env, char out[TRM_FS_PATH_BYTES_MAX], uint32_t task,
+                                 trm_err *err);
+
+/* Write a piece to `out`, which trm_side_piece_begin resets. */
+void trm_side_piece_begin(trm_writer *out, bool has_head);
+void trm_side_piece_put(trm_writer *out, const void *key, size_t key_len, const void *value, size_t len);
+void trm_side_piece_end(trm_writer *out, bool has_head, bool is_last);
+
+/* Checks `bytes` and `len`, which may be anything, and sets the other fields. Returns whether they are a
+ * piece. */
+bool trm_side_piece_open(trm_side_piece *self, bool has_head);
+/* Reads and opens the piece at `offset`. Sets `self` only on success. Errors: TRM_ELOST, TRM_ECORRUPT,
+ * TRM_EIO, TRM_ENOMEM. */
+trm_status trm_side_piece_read(trm_side_piece *self, trm_fs *fs, const char *path, uint64_t offset,
+                               bool has_head, trm_err *err);
+/* Takes the next pair, which must exist. Returns false if it exceeds the piece. */
+bool trm_side_piece_next(trm_side_piece *self, trm_record *out);
+
+#endif
