@@ -649,7 +649,8 @@ typedef struct trm_matrix { /* read only */
 TRM_API const trm_matrix *trm_batch_matrix(trm_task *task);
 
 /* Returns all of a side input, valid until the task ends. A table or an array is read as by .whole = "*",
- * once per host. "name:x,y" chooses its fields. */
+ * once per host. "name:x,y" chooses its fields. The rows of a data set are its values, in the order of
+ * trm_side(); they must be doubles, and equally long. */
 TRM_API const trm_matrix *trm_side_matrix(trm_task *task, const char *name);
 
 /* ---- A driver ----------------------------------------------------------------------------------------

@@ -113,6 +113,7 @@ libtrm_la_SOURCES += workers/task/tables/row_mistakes.c workers/task/tables/row_
 libtrm_la_SOURCES += workers/task/stages/sample_task.c
 libtrm_la_SOURCES += workers/task/stages/scan_task.c
 libtrm_la_SOURCES += workers/task/stages/small_runs.c workers/task/stages/small_runs.h
+libtrm_la_SOURCES += workers/task/side/data_matrix.c workers/task/side/data_matrix.h
 libtrm_la_SOURCES += workers/task/side/side_copies.c workers/task/side/side_copies.h
 libtrm_la_SOURCES += workers/task/side/side_cursor.c workers/task/side/side_cursor.h
 libtrm_la_SOURCES += workers/task/side/side_file.c workers/task/side/side_file.h

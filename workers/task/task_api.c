@@ -364,16 +364,12 @@ static uint32_t find_side(trm_attempt *self, const char *name)
 static trm_records *open_data(trm_attempt *self, const char *name)
 {
     trm_records *records = NULL;
-    for (uint32_t i = 0, data = 0; i < TRM_SIDES_MAX && self->job->side[i]; i++) {
-        bool is_data = self->shape->side[i];
-        data += is_data;
-        if (!is_data || strcmp(self->job->side[i], name) != 0)
-            continue;
-        trm_status status = trm_attempt_open_side(self, self->stage.side[data - 1], &records);
-        if (status != TRM_OK)
-            trm_attempt_escape(self, status);
-        break;
-    }
+    uint32_t stage;
+    if (!trm_attempt_find_side(self, &stage, name))
+        return NULL;
+    trm_status status = trm_attempt_open_side(self, stage, &records);
+    if (status != TRM_OK)
+        trm_attempt_escape(self, status);
     return records;
 }
 

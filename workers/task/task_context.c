@@ -325,6 +325,20 @@ trm_records *trm_attempt_add_cursor(trm_attempt *self)
     return records;
 }
 
+bool trm_attempt_find_side(const trm_attempt *self, uint32_t *stage, const char *name)
+{
+    for (uint32_t i = 0, data = 0; i < TRM_SIDES_MAX && self->job->side[i]; i++) {
+        if (!self->shape->side[i])
+            continue;
+        if (strcmp(self->job->side[i], name) == 0) {
+            *stage = self->stage.side[data];
+            return true;
+        }
+        data++;
+    }
+    return false;
+}
+
 trm_status trm_attempt_open_side(trm_attempt *self, uint32_t stage, trm_records **out)
 {
     trm_records *records = trm_attempt_add_cursor(self);

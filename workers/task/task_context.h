@@ -346,6 +346,8 @@ void trm_attempt_lose_input(trm_attempt *self, const struct trm_reduce_inputs *i
 void trm_attempt_close_inputs(trm_attempt *self, struct trm_reduce_inputs *inputs, trm_status status,
                               trm_report *report);
 
+/* Whether `name` is a data set in the job's .side. If so, sets *stage to its SIDE stage. */
+bool trm_attempt_find_side(const trm_attempt *self, uint32_t *stage, const char *name);
 /* Opens a cursor over the data set that a SIDE stage writes. Returns TRM_ELOST if a file is missing. */
 trm_status trm_attempt_open_side(trm_attempt *self, uint32_t stage, trm_records **out);
 /* Allocates a cursor, which is freed when the attempt ends. */

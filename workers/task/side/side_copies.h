@@ -14,6 +14,7 @@ typedef struct trm_side_copies {
         uint32_t stage; /* 0: none */
         trm_host_file file;
     } of[TRM_DATA_SETS_MAX][TRM_SIDE_FORMS];
+    trm_matrix matrix[TRM_DATA_SETS_MAX]; /* for data_matrix.h */
 } trm_side_copies;
 
 /* Maps the host's copy of what a side stage has saved, as trm_host_file_map does. *out is valid until another

@@ -1,4 +1,5 @@
 /* trm_batch_matrix and trm_side_matrix of trireme.h: they find where the numbers come from. */
+#include "workers/task/side/data_matrix.h"
 #include "workers/task/tables/file_matrix.h"
 
 const trm_matrix *trm_batch_matrix(trm_task *task)
@@ -23,6 +24,8 @@ static const trm_matrix *find_shared(trm_attempt *self, const char *name)
 const trm_matrix *trm_side_matrix(trm_task *task, const char *name)
 {
     trm_attempt *self = trm_attempt_of(task);
-    const trm_matrix *shared = find_shared(self, name);
-    return shared ? shared : trm_attempt_file_side_matrix(self, name);
+    const trm_matrix *matrix = find_shared(self, name);
+    if (!matrix)
+        matrix = trm_attempt_data_side_matrix(self, name);
+    return matrix ? matrix : trm_attempt_file_side_matrix(self, name);
 }
