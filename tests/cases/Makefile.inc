@@ -14,5 +14,6 @@ cluster_scripts += tests/cases/map_commands.sh tests/cases/old_defaults.sh
 cluster_scripts += tests/cases/from_mpi.sh tests/cases/output_places.sh
 EXTRA_DIST += tests/cases/calling_rank.c
 cluster_scripts += tests/cases/checkpoints.sh
+cluster_scripts += tests/cases/side_data.sh
 cluster_scripts += tests/cases/warnings.sh
 EXTRA_DIST += tests/cases/warning_names.py

@@ -120,7 +120,13 @@ static void small(uint8_t type, trm_reader *in, trm_writer *out)
         trm_order_decode(&order, in);
         trm_order_encode(&order, out);
         break;
-    case TRM_WIRE_OUTPUTS:
+    case TRM_WIRE_OUTPUTS: {
+        trm_partition_set set = {0};
+        trm_location_decode(&output, &set, in);
+        check(trm_partition_set_meets(set, 0, TRM_PARTITIONS_MAX));
+        trm_location_encode(&output, set, &(trm_partition_set){0}, out);
+        break;
+    }
     case TRM_WIRE_LOST:
         trm_output_at_decode(&output, in);
         trm_output_at_encode(&output, out);

@@ -21,6 +21,7 @@ tests_unit_jobs_test_plan_splits_LDFLAGS = $(one_failure_ldflags)
 jobs_tests += tests/unit/jobs/test_stage
 jobs_tests += tests/unit/jobs/test_task_sizes
 jobs_tests += tests/unit/jobs/test_update
+jobs_tests += tests/unit/jobs/test_partition_set
 jobs_tests += tests/unit/jobs/test_table_history
 tests_unit_jobs_test_table_history_LDFLAGS = $(nth_call_ldflags)
 jobs_tests += tests/unit/jobs/test_wire

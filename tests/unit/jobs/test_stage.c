@@ -36,8 +36,8 @@ static void a_program_is_laid_out(void **state)
                                                  "map 5+100 of job 'sort' >3 <1.0.0",
                                                  "map 105+28 of job 'sort' >3 <1.0.0",
                                                  "reduce 0+3 of job 'sort' >6 <2.0.0 <3.0.0",
-                                                 "side 0+3 >0 <4.3.0",
-                                                 "side 3+3 >0 <4.0.0",
+                                                 "side 0+1 >0 <4.3.0",
+                                                 "side 1+1 >0 <4.0.0",
                                                  "map 133+3 of job 'join' >3 <4.0.0",
                                                  "map 0+5 of job 'copy' >0",
                                                  "reduce 3+3 of job 'join' >0 <4.3.1 <7.0.0"};
@@ -92,7 +92,7 @@ static void nothing_is_added_beyond_the_limits(void **state)
                              !over);
             assert_int_equal(stages.count, over ? count : TRM_STAGES_MAX);
         }
-    stages.at[stages.count - 1].end = TRM_TASK_NUMBERS_MAX - 2;
+    stages.at[stages.count - 1].end = TRM_TASK_NUMBERS_MAX;
     assert_int_equal(trm_stages_add_side(&stages, &plan, 0, &(trm_edge){0}), TRM_STAGES_MAX);
 }
 
@@ -139,6 +139,7 @@ static void unsound_stages_are_refused(void **state)
     WITH(at[JOIN].edge[0].data, TRM_SOURCES_MAX, decodes());
     WITH(at[JOIN].edge[0].data, TRM_SOURCES_MAX + 1, !decodes());
     WITH(at[JOIN].edge[1].stage, SPLIT, !decodes());
+    WITH(at[SIDE_1].planned, 4, !decodes());
     WITH(at[JOIN].side[1], SORT, !decodes());
     at[SIDE_0].side[0] = SIDE_0;
     WITH(at[SIDE_0].sides, 1, !decodes());

@@ -81,6 +81,7 @@ static void add_commit(uint32_t task, uint32_t attempt, uint32_t calls, uint32_t
                          .counters.value[1] = 1ull << 33,
                          .totals = totals.data,
                          .totals_len = (uint32_t)totals.len,
+                         .partitions = {(const uint8_t[]){0, 0}, 2},
                          .asked = asked.data,
                          .asked_len = (uint32_t)asked.len};
     trm_commit_encode(&commit, &(uint32_t){0}, add_list(TRM_COMMAND_COMMIT));
@@ -267,7 +268,7 @@ static void the_formats_change_only_with_their_versions(void **state)
         if (step < mapped - 1) /* the results of calls are in the machine's byte order */
             images = trm_crc32c(images, image.data, image.len - 4);
     }
-    assert_int_equal((uint64_t)commands << 32 | images, 0x9d134ad1dcd032d3);
+    assert_int_equal((uint64_t)commands << 32 | images, 0x7333d4d8effbcec7);
     history[0].data[0]++;
     assert_int_equal(apply(&table, 0), TRM_EVERSION);
     image.data[4] = TRM_TABLE_VERSION_MIN - 1;
@@ -444,6 +445,33 @@ static void commands_of_version_7_mean_the_same(void **state)
     assert_same();
 }
 
+static void only_a_first_commit_spares_the_side_task(void **state)
+{
+    trm_stage at[] = {{.kind = TRM_STAGE_MAP, .end = 1, .partitions = 4, .names = 9},
+                      {.kind = TRM_STAGE_SIDE, .begin = 1, .end = 2, .planned = 2, READS(0)},
+                      {.kind = TRM_STAGE_SIDE, .begin = 2, .end = 3, .planned = 2, .source = 3, READS(0)},
+                      {.kind = TRM_STAGE_MAP, .begin = 3, .end = 4}};
+    trm_commit again = {.attempt = 1, .output = {{1, 1, 9}}, .partitions = {(const uint8_t[]){2, 0}, 2}};
+    steps = 0;
+    add_epoch(EPOCH);
+    add_submit(&(trm_stages){.count = 4, .at = at});
+    add_commit(0, 0, 0, 0);
+    add_ref(TRM_COMMAND_LOST, 0, 0);
+    trm_commit_encode(&again, &(uint32_t){0}, add_list(TRM_COMMAND_COMMIT));
+    trm_table_close(&table);
+    for (unsigned i = 0; i < steps; i++)
+        assert_int_equal(trm_table_apply(&table, history[i].data, history[i].len, NULL, NULL), TRM_OK);
+    trm_writer_reset(&image);
+    trm_table_encode(&table, &image);
+    trm_table_close(&other);
+    assert_int_equal(trm_table_decode(&other, image.data, image.len, NULL), TRM_OK);
+    const trm_table_job *job = other.jobs[0];
+    assert_true(job->stage[0].shared == 1 && job->stage[1].committed && !job->stage[2].committed);
+    assert_false(trm_partition_set_meets(trm_table_partitions(job, 0), 0, 2));
+    assert_true(trm_partition_set_meets(trm_table_partitions(job, 0), 2, 3));
+    make_history();
+}
+
 static void a_loop_keeps_its_last_two_rounds(void **state)
 {
     static const char *const expected[] = {"+N--",    "+N+-",    "+K++",      "+N++NN-",
@@ -576,6 +604,7 @@ int main(void)
         cmocka_unit_test(the_skipped_records_of_a_job_are_bounded),
         cmocka_unit_test(empty_and_lost_runs_need_no_store),
         cmocka_unit_test(commands_of_version_7_mean_the_same),
+        cmocka_unit_test(only_a_first_commit_spares_the_side_task),
         cmocka_unit_test(a_loop_keeps_its_last_two_rounds),
         cmocka_unit_test(a_replica_continues_from_the_snapshot_of_any_step),
         cmocka_unit_test(an_unsound_snapshot_is_refused_despite_its_checksum),

@@ -133,6 +133,27 @@ static void what_is_gone_is_told_and_made_again(void **state)
     end(&self);
 }
 
+static void a_run_without_the_partition_is_neither_fetched_nor_listed(void **state)
+{
+    world self;
+    trm_reduce_list list = {0};
+    begin(&self, OWN);
+    self.answers = false;
+    for (uint32_t task = 0; task < MAPS; task++)
+        trm_shuffle_output(self.shuffle,
+                           &(trm_output_at){.task = task, .attempt = 1, .rank = task ? FAR : OWN},
+                           (trm_partition_set){(const uint8_t[]){task != 0, 0}, 2});
+    expect(&self, TRM_OK);
+    trm_reduce_list_begin(&list, MAPS, 0);
+    assert_true(trm_shuffle_list(self.shuffle, MAPS, &(uint32_t){0}, &list));
+    assert_int_equal(list.maps, 1);
+    trm_shuffle_output(self.shuffle, &(trm_output_at){.task = 1, .attempt = 2, .rank = FAR},
+                       (trm_partition_set){0});
+    expect(&self, TRM_AGAIN);
+    trm_reduce_list_close(&list);
+    end(&self);
+}
+
 static void what_has_moved_is_not_told(void **state)
 {
     world self;
@@ -365,6 +386,7 @@ int main(void)
         cmocka_unit_test(what_two_reduces_have_fetched_damaged_is_told),
         cmocka_unit_test(a_million_maps_are_looked_at_in_steps),
         cmocka_unit_test(what_is_gone_is_told_and_made_again),
+        cmocka_unit_test(a_run_without_the_partition_is_neither_fetched_nor_listed),
         cmocka_unit_test(what_has_moved_is_not_told),
         cmocka_unit_test(what_cannot_be_opened_in_place_is_fetched),
         cmocka_unit_test(what_fails_here_is_tried_again),

@@ -791,7 +791,7 @@ static void a_trial_run_reports_only_its_outcome(void **state)
 static void cut_side_file(uint32_t task)
 {
     if (task == 3)
-        assert_int_equal(truncate(temp_tree_name(&tree, "state/side-2"), (off_t)value_bytes), 0);
+        assert_int_equal(truncate(temp_tree_name(&tree, "state/side-1.0"), (off_t)value_bytes), 0);
 }
 
 static void a_truncated_side_file_is_noticed(void **state)
@@ -801,7 +801,7 @@ static void a_truncated_side_file_is_noticed(void **state)
                 JOB("b", .in = {{COUNT_LINES}}, .side = {"x"}, .setup = read_side));
         input("", "a\n");
         job.before = cut_side_file;
-        fails(TRM_ECORRUPT, "side-2 is damaged");
+        fails(TRM_ECORRUPT, "side-1.0 is damaged");
     }
 }
 
