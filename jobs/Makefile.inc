@@ -57,6 +57,7 @@ libtrm_la_SOURCES += jobs/table/table.c jobs/table/table.h
 libtrm_la_SOURCES += jobs/table/table_calls.c
 libtrm_la_SOURCES += jobs/table/table_image.c
 libtrm_la_SOURCES += jobs/table/table_runs.c
+libtrm_la_SOURCES += jobs/table/table_sides.c
 libtrm_la_SOURCES += jobs/table/table_self.h
 libtrm_la_SOURCES += jobs/table/table_use.c
 libtrm_la_SOURCES += jobs/model/decimal_digits.c jobs/model/decimal_digits.h

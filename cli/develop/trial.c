@@ -237,6 +237,8 @@ static trm_status run_tasks(trial *self, trm_err *err)
         begin_call(self, i);
         for (uint32_t at = stage->begin; at < stage->end && status == TRM_OK; at++) {
             uint32_t task = self->how->plain ? stage->end - 1 - (at - stage->begin) : at;
+            if (trm_stage_gathers(stage) && task != stage->begin)
+                continue;
             if (trm_stages_reads_runs(&self->stages, i))
                 status = list_runs(self, task, stage, err);
             if (status == TRM_OK)

@@ -223,9 +223,9 @@ static bool is_sound(const trm_stages *self, uint32_t stage)
                  at->source < (at->kind == TRM_STAGE_SIDE ? TRM_DATA_SETS_MAX : TRM_SOURCES_MAX) &&
                  at->end <= TRM_TASK_NUMBERS_MAX && at->planned < TRM_TASKS_MAX &&
                  (!drives || (!at->call && !at->partitions && at->end - at->begin == 1 && at->edges <= 1));
-    if (trm_stage_gathers(at) && (at->end - at->begin != 1 || at->edges != 1))
+    if (trm_stage_gathers(at) && (at->end - at->begin - 1 > at->planned || at->edges != 1))
         return false;
-    uint64_t read = (uint64_t)(at->end - at->begin) * trm_stage_width(at);
+    uint64_t read = trm_stage_gathers(at) ? at->planned : at->end - at->begin;
     for (uint32_t i = 0; sound && i < at->edges; i++) {
         const trm_edge *edge = &at->edge[i];
         uint32_t partitions = edge->stage < stage ? self->at[edge->stage].partitions : 0;

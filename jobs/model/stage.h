@@ -34,6 +34,7 @@
 #define TRM_STAGES_JOBS_MAX 64u         /* of all jobs, without a driver's (trm_metadata_add checks) */
 #define TRM_TASK_NUMBERS_MAX (1u << 31) /* across all stages */
 #define TRM_STAGE_SAMPLES_MAX 64u       /* tasks of a sample stage */
+#define TRM_STAGE_SIDE_FILES_MAX 64u    /* of a large data set; each of its readers opens them all */
 #define TRM_STAGE_SCANS_MAX 4096u       /* tasks of a scan stage: one task reads all their runs */
 
 typedef enum trm_stage_kind {
@@ -42,7 +43,7 @@ typedef enum trm_stage_kind {
     TRM_STAGE_MAP,        /* one stage for each source */
     TRM_STAGE_REDUCE,
     TRM_STAGE_DRIVER, /* one task: adds stages */
-    TRM_STAGE_SIDE,   /* one task: copies a data set to the state directory, for all tasks */
+    TRM_STAGE_SIDE,   /* copies a data set to the state directory, for all tasks */
     TRM_STAGE_SCAN    /* two stages: the first scans the input, the second saves where the maps start */
 } trm_stage_kind;
 #define TRM_STAGE_KINDS 7u
@@ -155,16 +156,26 @@ static inline bool trm_stages_reads_runs(const trm_stages *self, uint32_t stage)
     const trm_stage *at = &self->at[stage];
     return at->edges && at->kind != TRM_STAGE_DRIVER && self->at[at->edge[0].stage].partitions;
 }
-/* Whether it is a side stage whose one task reads all `planned` partitions of the data set. Those that 0.3.0
- * and earlier releases have stored have one task per partition. */
+/* Whether it is a side stage whose first task reads all `planned` partitions of the data set. Any other tasks
+ * divide the same partitions among them, and the job table lets either the first or those run. The side
+ * stages that 0.3.0 and earlier releases have stored have one task per partition. */
 static inline bool trm_stage_gathers(const trm_stage *self)
 {
     return self->kind == TRM_STAGE_SIDE && self->planned;
 }
-/* How many consecutive partitions each task reads, if the stage reads runs. */
-static inline uint32_t trm_stage_width(const trm_stage *self)
+typedef struct trm_stage_span {
+    uint32_t first, width;
+} trm_stage_span;
+/* The partitions that a task reads, from the first of each edge, if its stage reads runs. */
+static inline trm_stage_span trm_stage_span_of(const trm_stage *self, uint32_t task)
 {
-    return trm_stage_gathers(self) ? self->planned : 1;
+    uint64_t number = task - self->begin, others = self->end - self->begin - 1;
+    if (!trm_stage_gathers(self))
+        return (trm_stage_span){(uint32_t)number, 1};
+    if (!number)
+        return (trm_stage_span){0, self->planned};
+    uint32_t first = (uint32_t)((number - 1) * self->planned / others);
+    return (trm_stage_span){first, (uint32_t)(number * self->planned / others) - first};
 }
 static inline bool trm_stage_prints(const trm_stage *self)
 {

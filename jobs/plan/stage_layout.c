@@ -156,6 +156,14 @@ static void add_reduce(const layout *self, trm_stages_job *job, uint32_t maps)
     leave_data(self, job, reduce);
 }
 
+/* What a single reduce has written, a single task can copy. */
+static uint32_t side_tasks(const trm_stage *writer, const trm_plan *plan)
+{
+    if (writer->end - writer->begin <= 1)
+        return 1;
+    return 1 + (plan->partitions < TRM_STAGE_SIDE_FILES_MAX ? plan->partitions : TRM_STAGE_SIDE_FILES_MAX);
+}
+
 uint32_t trm_stages_add_side(trm_stages *self, const trm_plan *plan, uint32_t data, const trm_edge *from)
 {
     uint32_t begin = trm_stages_tasks(self), number = self->count;
@@ -163,14 +171,15 @@ uint32_t trm_stages_add_side(trm_stages *self, const trm_plan *plan, uint32_t da
         if (self->at[i].kind == TRM_STAGE_SIDE && self->at[i].edge[0].stage == from->stage &&
             self->at[i].edge[0].partition == from->partition)
             return i;
-    if (number == TRM_STAGES_MAX || begin >= TRM_TASK_NUMBERS_MAX || !trm_stages_reserve(self, 1))
+    uint32_t tasks = side_tasks(&self->at[from->stage], plan);
+    if (number == TRM_STAGES_MAX || begin > TRM_TASK_NUMBERS_MAX - tasks || !trm_stages_reserve(self, 1))
         return TRM_STAGES_MAX;
     self->at[self->count++] = (trm_stage){.kind = TRM_STAGE_SIDE,
                                           .source = (uint8_t)data,
                                           .edges = 1,
                                           .edge = {*from},
                                           .begin = begin,
-                                          .end = begin + 1,
+                                          .end = begin + tasks,
                                           .planned = plan->partitions};
     trm_stages_count_tasks(self, number);
     return number;
@@ -194,7 +203,7 @@ static uint32_t count_stages(const trm_metadata_job *of)
 
 static uint64_t count_tasks(const layout *self, const trm_metadata_job *of)
 {
-    return (uint64_t)self->plan->tasks + TRM_STAGE_SAMPLES_MAX +
+    return (uint64_t)self->plan->tasks + TRM_STAGE_SAMPLES_MAX + of->sides +
            (uint64_t)self->plan->partitions * (of->sources_count + of->sides + 1u);
 }
 

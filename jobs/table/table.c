@@ -367,22 +367,6 @@ static trm_status count(trm_table_job *job, uint32_t stage, const trm_commit *co
     return is_whole && call != TRM_CALL_NONE ? trm_table_answer(job, stage) : TRM_OK;
 }
 
-/* Commits the side tasks, from stage `first` on, whose files a reduce has saved. None of them has begun:
- * either the stage is new, or its input is. */
-static void spare_side_tasks(trm_table_job *job, uint32_t first, uint64_t epoch)
-{
-    for (uint32_t i = first; i < job->stages.count; i++) {
-        const trm_stage *at = &job->stages.at[i];
-        trm_table_stage *sum = &job->stage[i];
-        if (!trm_stage_gathers(at) || sum->committed ||
-            !(job->stage[at->edge[0].stage].shared >> at->source & 1))
-            continue;
-        job->task[at->begin] =
-            (trm_table_task){.state = TRM_TASK_COMMITTED, .epoch = (uint32_t)epoch, .counted = 1};
-        sum->committed = sum->live = sum->counted = 1;
-    }
-}
-
 /* Returns TRM_EFENCED if the table refuses the commit. */
 static trm_status commit_apply(trm_table *self, trm_table_job *job, const trm_commit *commit)
 {
@@ -422,11 +406,11 @@ static trm_status commit_apply(trm_table *self, trm_table_job *job, const trm_co
     job->stage[stage].live++;
     trm_stage_set_add(&job->active, stage);
     trm_stage_set_add(&job->stored, stage);
-    if (!task->counted && job->stage[stage].tasks == 1)
-        job->stage[stage].shared = commit->output[0].crc & job->stages.at[stage].names;
-    if (drives || job->stage[stage].shared)
-        spare_side_tasks(job, stage + 1, self->epoch);
-    return task->counted ? TRM_OK : count(job, stage, commit);
+    if (task->counted)
+        return TRM_OK;
+    trm_status status = count(job, stage, commit);
+    trm_table_choose_side_tasks(job, stage, commit, self->epoch);
+    return status;
 }
 
 static trm_status apply_commit(trm_table *self, uint32_t number, trm_table_job *job, trm_reader *body,

@@ -19,7 +19,7 @@
  * A driver's commit adds the stages it requested. Each call's totals accumulate separately until all its
  * tasks have finished once. That fixes the call's result, whatever is lost later.
  *
- * A side task is committed without an attempt if the only reduce of its data set has saved the file.
+ * A side task that is not needed is committed without an attempt (table_sides.c).
  *
  * The table also lists skipped bad records, so all later attempts skip the same ones under any master.
  *
@@ -70,10 +70,11 @@ typedef struct trm_table_stage {
     uint32_t committed; /* COMMITTED or PUBLISHED */
     uint32_t live;      /* committed or adopted in the current epoch, and not dropped */
     uint32_t published;
-    uint32_t counted;  /* tasks whose counters were added to the job's */
-    uint32_t shared;   /* data sets whose side files its only task saved before its first commit, as bits */
-    uint64_t failures; /* all launches */
-    uint64_t lost;     /* lost outputs, all launches */
+    uint32_t counted;    /* tasks whose counters were added to the job's */
+    uint32_t shared;     /* data sets whose side files its only task saved before its first commit, as bits */
+    uint64_t data_bytes; /* of all data sets that it writes, at its first commits */
+    uint64_t failures;   /* all launches */
+    uint64_t lost;       /* lost outputs, all launches */
 } trm_table_stage;
 
 typedef struct trm_table_skip {

@@ -10,7 +10,7 @@
 static bool fits_plan(const trm_stages *stages, uint32_t stage, const trm_identity *plan)
 {
     const trm_stage *at = &stages->at[stage];
-    uint64_t tasks = at->end - at->begin;
+    uint64_t tasks = trm_stage_gathers(at) ? at->planned : at->end - at->begin;
     return trm_stages_reads_runs(stages, stage) ? tasks <= 1 || tasks <= plan->partitions
                                                 : at->planned + tasks <= plan->tasks;
 }

@@ -10,7 +10,8 @@
  *   stage:   varint failures, lost · per task: u8 flags, then the fields that they select
  *   skips:   varint count, then each as varint task · varint record, in ascending order
  *   runs:    varint checkpoints · the held stages · the saved stages ·
- *            varint `shared` of each stage that writes data sets · the marks of all tasks, as pairs of
+ *            varint `shared` and `data_bytes` of each stage that writes data sets ·
+ *            the marks of all tasks, as pairs of
  *            u8 marks · varint tasks in a row that have them, followed by their sets of partitions
  *            if they are so marked. Version 8 ends before this
  *   warnings: a blob as in jobs/model/warnings.h; not in version 8
@@ -136,9 +137,12 @@ static void runs_encode(const trm_table_job *job, trm_writer *out)
     trm_put_varint(out, job->checkpoints);
     trm_stage_set_encode(&job->held, job->stages.count, out);
     trm_stage_set_encode(&job->saved, job->stages.count, out);
-    for (uint32_t i = 0; i < job->stages.count; i++)
-        if (job->stages.at[i].names)
-            trm_put_varint(out, job->stage[i].shared);
+    for (uint32_t i = 0; i < job->stages.count; i++) {
+        if (!job->stages.at[i].names)
+            continue;
+        trm_put_varint(out, job->stage[i].shared);
+        trm_put_varint(out, job->stage[i].data_bytes);
+    }
     for (uint32_t begin = 0, end = 0; begin < job->tasks; begin = end) {
         uint8_t marks = marks_of(job, begin);
         while (end < job->tasks && marks_of(job, end) == marks)
@@ -157,9 +161,12 @@ static trm_status runs_decode(trm_table_job *job, uint64_t epoch, trm_reader *in
     job->checkpoints = trm_get_varint(in);
     trm_stage_set_decode(&job->held, job->stages.count, in);
     trm_stage_set_decode(&job->saved, job->stages.count, in);
-    for (uint32_t i = 0; i < job->stages.count; i++)
-        if (job->stages.at[i].names)
-            job->stage[i].shared = (uint32_t)trm_get_varint_max(in, job->stages.at[i].names);
+    for (uint32_t i = 0; i < job->stages.count; i++) {
+        if (!job->stages.at[i].names)
+            continue;
+        job->stage[i].shared = (uint32_t)trm_get_varint_max(in, job->stages.at[i].names);
+        job->stage[i].data_bytes = trm_get_varint(in);
+    }
     for (uint32_t i = 0; i < job->tasks && trm_reader_ok(in);) {
         uint64_t marks = trm_get_varint_max(in, MARKS);
         for (uint64_t left = trm_get_varint_max(in, job->tasks - i); left; left--, i++) {

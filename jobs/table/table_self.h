@@ -1,4 +1,4 @@
-/* Internals of the job table: what table.c, table_calls.c, table_runs.c and table_use.c share. */
+/* Internals of the job table: what its files share. */
 #ifndef TRM_JOBS_TABLE_TABLE_SELF_H
 #define TRM_JOBS_TABLE_TABLE_SELF_H
 
@@ -36,5 +36,8 @@ trm_status trm_table_add_asked(trm_calls *calls, trm_stages *stages, const trm_i
 /* Call this after the first commit of all tasks of a stage with a call. After the last such stage, it records
  * the call's result. Errors: TRM_ENOMEM. */
 trm_status trm_table_answer(trm_table_job *job, uint32_t stage);
+/* Call this when the first commit of a task has been counted. */
+void trm_table_choose_side_tasks(trm_table_job *job, uint32_t stage, const trm_commit *commit,
+                                 uint64_t epoch);
 
 #endif

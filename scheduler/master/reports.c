@@ -180,15 +180,15 @@ static void grow(trm_reports *self)
         trm_turn_end(self->on->turn, TRM_ENDING_UNABLE, TRM_ENOMEM, "no memory for the driver's requests");
 }
 
-/* The table has committed side tasks along with the reduce of `stage`. */
+/* The table may have committed side tasks along with the last reduce of `stage`. */
 static void unqueue_spared(trm_reports *self, uint32_t stage)
 {
     const trm_table_job *job = self->on->turn->job;
     for (uint32_t i = stage + 1; i < job->stages.count; i++) {
         const trm_stage *at = &job->stages.at[i];
-        if (trm_stage_gathers(at) && job->stage[i].committed &&
-            task_of(self, at->begin)->state == TRM_SOFT_QUEUED)
-            trm_tasks_take(self->on->tasks, at->begin);
+        for (uint32_t task = at->begin; trm_stage_gathers(at) && task < at->end; task++)
+            if (job->task[task].state != TRM_TASK_PENDING && task_of(self, task)->state == TRM_SOFT_QUEUED)
+                trm_tasks_take(self->on->tasks, task);
     }
 }
 
@@ -217,7 +217,7 @@ void trm_reports_committed(trm_reports *self, const trm_commit *commit, bool acc
         trm_replicas_forget(self->replicas, task);
         trm_outputs_committed(self->outputs, task, commit->rank);
     }
-    if (job->stage[stage].shared)
+    if (job->stages.at[stage].names && job->stage[stage].counted == job->stage[stage].tasks)
         unqueue_spared(self, stage);
     if (job->stage[stage].committed == job->stage[stage].tasks)
         trm_ranks_all_want(self->on->ranks); /* for the next stage */

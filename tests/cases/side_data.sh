@@ -9,6 +9,7 @@ compile_kernel powers <<'END'
 #include <unistd.h>
 TRM_PARAM(uint64_t, turn, 0, "set by the driver");
 TRM_PARAM(const char *, waits, "", "for the total (t), for the data set (r), or for both");
+TRM_PARAM(uint64_t, copies, 1, "of the first number, per key");
 static int one(trm_task *task, const trm_record *none)
 {
     trm_emit_u64(task, &task->index, 8, 1);
@@ -31,7 +32,8 @@ static int keep(trm_task *task, const void *key, size_t len, trm_records *values
 static int copy(trm_task *task, const void *key, size_t len, trm_records *values)
 {
     trm_emit_to(task, 0, key, len, &(uint64_t){1}, 8);
-    trm_emit_to(task, 1, key, len, &(uint64_t){1}, 8);
+    for (uint64_t i = 0; i < copies; i++)
+        trm_emit_to(task, 1, key, len, &(uint64_t){1}, 8);
     return 0;
 }
 TRM_JOB(load, .key = "u", .in = {{.input = TRM_NONE, .map = one, .value = "u"}}, .reduce = copy,
@@ -77,6 +79,13 @@ case_the_only_reduce_spares_the_side_task() {
         ran_side_tasks 1
         rm -r out
     done
+}
+
+case_several_tasks_save_a_large_data_set() {
+    mkdir scratch
+    # shellcheck disable=SC2086
+    exits 0 $powers -p copies=20000
+    ran_side_tasks 8
 }
 
 case_nobody_reads_the_file_of_an_attempt_that_was_not_committed() {

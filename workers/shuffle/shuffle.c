@@ -69,7 +69,7 @@ static bool make_preferred(trm_shuffle *self, uint32_t new)
         const trm_stage *at = &self->stages.at[i];
         uint32_t first = trm_partition_home_begin(self->rank, at->end - at->begin, self->ranks);
         uint32_t end = trm_partition_home_begin(self->rank + 1, at->end - at->begin, self->ranks);
-        if (trm_stage_gathers(at)) /* its reduce may spare it */
+        if (trm_stage_gathers(at)) /* not all of its tasks will run */
             continue;
         for (uint32_t edge = 0; edge < at->edges && first < end && trm_stages_reads_runs(&self->stages, i);
              edge++) {
@@ -343,7 +343,7 @@ static const trm_stage *stage_of(const trm_shuffle *self, uint32_t task)
 static uint32_t partition_of(const trm_shuffle *self, uint32_t task, uint32_t edge)
 {
     const trm_stage *at = stage_of(self, task);
-    return at->edge[edge].partition + task - at->begin;
+    return at->edge[edge].partition + trm_stage_span_of(at, task).first;
 }
 
 /* Finds the range that holds a task's input on this edge. */
@@ -351,7 +351,7 @@ static range *range_with(const trm_shuffle *self, uint32_t task, uint32_t edge)
 {
     range *found = self->ranges;
     uint32_t stage = stage_of(self, task)->edge[edge].stage, partition = partition_of(self, task, edge);
-    uint32_t end = partition + trm_stage_width(stage_of(self, task));
+    uint32_t end = partition + trm_stage_span_of(stage_of(self, task), task).width;
     while (found && (found->stage != stage || partition < found->first || end > found->last))
         found = found->next;
     return found;
@@ -533,7 +533,7 @@ static bool want(trm_shuffle *self, uint32_t task, uint32_t edge)
     range *of = range_with(self, task, edge);
     if (!of) {
         uint32_t partition = partition_of(self, task, edge);
-        uint32_t end = partition + trm_stage_width(stage_of(self, task));
+        uint32_t end = partition + trm_stage_span_of(stage_of(self, task), task).width;
         if (self->ranges_count == RANGES_MAX ||
             !(of = range_make(self, stage_of(self, task)->edge[edge].stage, partition, end)))
             return false;
@@ -613,7 +613,7 @@ static void list_input(trm_shuffle *self, const range *of, uint32_t edge, uint32
 bool trm_shuffle_list(trm_shuffle *self, uint32_t task, uint32_t *at, trm_reduce_list *out)
 {
     uint32_t left = TRM_SHUFFLE_STEP_MAPS, before = 0; /* `before`: inputs on earlier edges */
-    uint32_t width = trm_stage_width(stage_of(self, task));
+    uint32_t width = trm_stage_span_of(stage_of(self, task), task).width;
     for (uint32_t edge = 0; edge < stage_of(self, task)->edges; edge++) {
         range *of = range_with(self, task, edge);
         uint32_t count = of->end - of->begin, first = partition_of(self, task, edge);

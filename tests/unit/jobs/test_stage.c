@@ -36,8 +36,8 @@ static void a_program_is_laid_out(void **state)
                                                  "map 5+100 of job 'sort' >3 <1.0.0",
                                                  "map 105+28 of job 'sort' >3 <1.0.0",
                                                  "reduce 0+3 of job 'sort' >6 <2.0.0 <3.0.0",
-                                                 "side 0+1 >0 <4.3.0",
-                                                 "side 1+1 >0 <4.0.0",
+                                                 "side 0+4 >0 <4.3.0",
+                                                 "side 4+4 >0 <4.0.0",
                                                  "map 133+3 of job 'join' >3 <4.0.0",
                                                  "map 0+5 of job 'copy' >0",
                                                  "reduce 3+3 of job 'join' >0 <4.3.1 <7.0.0"};

@@ -75,15 +75,43 @@ static void expect_the_order_of_the_maps(uint64_t count)
     assert_int_equal(side_crc, mapped_crc);
 }
 
+/* All side tasks run here, so this removes the files of those that the job table would spare. */
+static void keep_one_file(uint32_t task)
+{
+    char path[TRM_FS_PATH_BYTES_MAX];
+    const trm_stage *side = &job.stages.at[2];
+    for (uint32_t i = side->begin + 1; task == side->end && i < side->end; i++) {
+        trm_side_path_of_task(&job.env, path, i, NULL);
+        assert_int_equal(unlink(path), 0);
+    }
+}
+
+static void keep_the_other_files(uint32_t task)
+{
+    if (task == job.stages.at[2].end)
+        assert_int_equal(unlink(temp_tree_name(&tree, "state/side-1.0")), 0);
+}
+
+static void several_files_have_the_same_order(void **state)
+{
+    static const uint32_t cases[][2] = {{2, 1}, {9, 4}, {67, 500}};
+    for (unsigned i = 0; i < 3; i++) {
+        declare("u", "*f", cases[i][0], cases[i][1]);
+        job.before = keep_the_other_files;
+        succeeds();
+        expect_the_order_of_the_maps(pairs * cases[i][0]);
+    }
+}
+
 static void one_file_has_all_partitions_in_order(void **state)
 {
     /* The last has several pieces, and more than TRM_SIDE_SEGMENTS_MAX segments. */
     static const uint32_t cases[][2] = {{1, 0}, {1, 5}, {9, 0}, {9, 4}, {141, 500}};
     for (unsigned i = 0; i < 5; i++) {
         declare("u", "*f", cases[i][0], cases[i][1]);
+        job.before = keep_one_file;
         succeeds();
         expect_the_order_of_the_maps(pairs * cases[i][0]);
-        assert_int_equal(job.stages.tasks_of[TRM_STAGE_SIDE], 1);
     }
 }
 
@@ -113,6 +141,7 @@ static void the_only_reduce_saves_the_file_once(void **state)
 
 static void disturb_second_reader(uint32_t task)
 {
+    keep_one_file(task);
     if (task != job.stages.at[3].begin + 1)
         return;
     trm_side_copies_close(&job.env.sides); /* as in another executor */
@@ -137,9 +166,9 @@ static void a_stored_stage_with_a_task_per_partition_still_runs(void **state)
     declare("u", "2f", 3, 9);
     assert_int_equal(whole_job_open(&job), TRM_OK);
     job.stages.at[2].planned = 0;
-    job.stages.at[2].end += 2;
-    job.stages.at[3].begin += 2;
-    job.stages.at[3].end += 2;
+    job.stages.at[2].end--;
+    job.stages.at[3].begin--;
+    job.stages.at[3].end--;
     for (uint32_t task = 0; task < 10; task++) {
         if (task)
             assert_int_equal(whole_job_list(&job, TRM_STAGE_MAP, task), TRM_OK);
@@ -166,6 +195,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         PROGRAM_TEST(one_file_has_all_partitions_in_order),
+        PROGRAM_TEST(several_files_have_the_same_order),
         PROGRAM_TEST(the_only_reduce_saves_the_file_once),
         PROGRAM_TEST(a_host_reads_the_file_once_unless_its_copy_is_damaged),
         PROGRAM_TEST(a_stored_stage_with_a_task_per_partition_still_runs),

@@ -21,17 +21,23 @@ void trm_side_cursor_close(trm_side_cursor *self)
     self->piece = (trm_side_piece){0};
 }
 
+/* Whether the present file has the whole data set. */
+static bool is_whole(const trm_side_cursor *self)
+{
+    return trm_stage_gathers(stage_of(self)) && self->task == stage_of(self)->begin;
+}
+
 static void pass_piece(trm_side_cursor *self)
 {
     self->offset += self->piece.len;
     if (self->piece.is_last) {
-        self->task++;
+        self->task = is_whole(self) ? stage_of(self)->end : self->task + 1;
         self->offset = 0;
     }
 }
 
 /* Keeps no file open, because a driver may have any number of cursors. */
-static trm_status load(trm_side_cursor *self, trm_err *err)
+static trm_status load_piece(trm_side_cursor *self, trm_err *err)
 {
     char path[TRM_FS_PATH_BYTES_MAX];
     trm_side_cursor_close(self);
@@ -46,14 +52,31 @@ static trm_status load(trm_side_cursor *self, trm_err *err)
     return status;
 }
 
-/* Leaves the copy empty if the piece is large: then the bytes cost more than the call, and the page cache
- * shares those. */
-static trm_status copy_first_piece(trm_file *file, void *context, trm_err *err)
+static trm_status load(trm_side_cursor *self, trm_err *err)
+{
+    trm_status status = load_piece(self, err);
+    bool may_be_divided = is_whole(self) && !self->offset && self->task + 1 < stage_of(self)->end;
+    if (status != TRM_ELOST || !may_be_divided)
+        return status;
+    self->task++;
+    return load_piece(self, err);
+}
+
+/* Writes all pairs as one piece. Leaves the copy empty if they are more: then the bytes cost more than the
+ * calls, and the page cache shares those. */
+static trm_status copy_pairs(trm_file *file, void *context, trm_err *err)
 {
     trm_side_cursor cursor = *(const trm_side_cursor *)context;
-    trm_status status = load(&cursor, err);
-    if (status == TRM_OK && cursor.piece.len <= TRM_SIDE_PIECE_BYTES)
-        status = file->fs->ops->write_at(file, 0, cursor.piece.bytes, cursor.piece.len, err);
+    const trm_side_piece *piece = &cursor.piece;
+    trm_writer all = {0};
+    trm_status status;
+    trm_side_piece_begin(&all, true);
+    while ((status = load(&cursor, err)) == TRM_OK && all.len + piece->len <= TRM_SIDE_PIECE_BYTES)
+        trm_put_bytes(&all, piece->bytes + piece->at, piece->end - piece->at);
+    trm_side_piece_end(&all, true, true);
+    if (status == TRM_EOF)
+        status = trm_writer_ok(&all) ? file->fs->ops->write_at(file, 0, all.data, all.len, err) : TRM_ENOMEM;
+    trm_writer_close(&all);
     trm_side_cursor_close(&cursor);
     return status;
 }
@@ -62,17 +85,16 @@ static bool load_copy(trm_side_cursor *self, trm_executor_env *env)
 {
     const trm_host_file *copy;
     trm_err ignored; /* the shared file decides */
-    if (trm_side_copy_map(env, &copy, self->stage, TRM_SIDE_PAIRS, copy_first_piece, self, &ignored) !=
-            TRM_OK ||
+    if (trm_side_copy_map(env, &copy, self->stage, TRM_SIDE_PAIRS, copy_pairs, self, &ignored) != TRM_OK ||
         !copy->len)
         return false;
     self->piece = (trm_side_piece){.bytes = malloc(copy->len), .len = copy->len};
     if (!self->piece.bytes)
         return false;
     memcpy(self->piece.bytes, copy->bytes, copy->len);
-    if (!trm_side_piece_open(&self->piece, trm_stage_gathers(stage_of(self))))
+    if (!trm_side_piece_open(&self->piece, true))
         return false;
-    pass_piece(self);
+    self->task = stage_of(self)->end;
     return true;
 }
 
@@ -96,7 +118,7 @@ trm_status trm_side_cursor_open(trm_side_cursor *self, trm_executor_env *env, ui
                                 trm_err *err)
 {
     trm_side_cursor_init(self, env, stage);
-    trm_status status = check_later_files(self, err);
+    trm_status status = trm_stage_gathers(stage_of(self)) ? TRM_OK : check_later_files(self, err);
     if (status != TRM_OK)
         return status;
     uint32_t hosts = env->host_count ? env->host_count : 1;

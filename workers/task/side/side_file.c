@@ -29,7 +29,7 @@ trm_status trm_side_path_of_task(const trm_executor_env *env, char out[TRM_FS_PA
                                  trm_err *err)
 {
     const trm_stage *side = &env->stages->at[trm_stages_find(env->stages, task)];
-    if (trm_stage_gathers(side))
+    if (trm_stage_gathers(side) && task == side->begin)
         return trm_side_path(env, out, &env->stages->at[side->edge[0].stage], side->source, err);
     int len = snprintf(out, TRM_FS_PATH_BYTES_MAX, "%s/" TRM_SIDE_NAME "%u", env->spec->state_dir, task);
     return check_path(env, len, err);

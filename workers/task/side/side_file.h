@@ -8,6 +8,7 @@
  * before it pair:  u32 key length · u32 value length · key · value, each zero-terminated and padded to 8
  * bytes
  *
+ * A large data set has instead one such file for each task of its stage but the first (trm_stage_gathers).
  * Up to 0.3.0, a side stage had one task and one file per partition: a piece without its first two numbers.
  */
 #ifndef TRM_WORKERS_TASK_SIDE_SIDE_FILE_H

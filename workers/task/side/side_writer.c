@@ -110,7 +110,8 @@ static trm_status put_segments(side_writer *self, const trm_segment_at *segments
 static trm_status put_inputs(side_writer *self, trm_reduce_inputs *inputs)
 {
     trm_attempt *attempt = self->attempt;
-    uint32_t first = attempt->order.task - attempt->stage.begin, width = trm_stage_width(&attempt->stage);
+    trm_stage_span span = trm_stage_span_of(&attempt->stage, attempt->order.task);
+    uint32_t first = span.first, width = span.width;
     for (uint32_t end = first + width; first < end;) {
         if (width > end - first)
             width = end - first;
