@@ -49,7 +49,11 @@ typedef struct trm_choice {
     const uint32_t *variable;
     size_t count;
     uint64_t memory_bytes; /* set aside for reading; it must not change the pieces or batches */
-    const void *reserved[5];
+    /* Bit a is set if no batch may cut axis a. If any is, a batch may have up to 2^31 cells, in up to
+     * TRM_BATCH_ROWS_MAX records that are consecutive along the other axes. Trireme refuses other boxes. */
+    uint64_t whole;
+    uint64_t *needed_bytes; /* unless NULL: before you fail for lack of memory_bytes, set what would do */
+    const void *reserved[3];
 } trm_choice;
 
 typedef struct trm_file_format {

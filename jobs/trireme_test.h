@@ -627,6 +627,20 @@ const trm_column *trm_column_numbers(trm_task *task, const trm_column *column)
     return NULL;
 }
 
+const trm_matrix *trm_batch_matrix(trm_task *task)
+{
+    static trm_matrix matrix;
+    static double *row;
+    matrix.rows = 1;
+    matrix.columns = trm_test_batch.row->count;
+    matrix.at = row = (double *)realloc(row, (matrix.columns + 1) * sizeof *row);
+    if (!row)
+        abort();
+    for (size_t i = 0; i < matrix.columns; i++)
+        row[i] = *trm_column_f64(task, &trm_test_batch.column[i]);
+    return &matrix;
+}
+
 const trm_batch *trm_whole_array(trm_task *task, unsigned source, const char *name)
 {
     (void)task, (void)source, (void)name;

@@ -374,6 +374,13 @@ static trm_status read_text(const char *dir, const char *name, text *out, trm_er
     return TRM_OK;
 }
 
+static const char *boxes_advice(const test *self)
+{
+    if (!self->trial.has_boxes)
+        return "";
+    return "; that run also cut the arrays into other boxes: if the kernel needs whole rows, set .whole";
+}
+
 static trm_status compare(const test *self, const char *name, trm_err *err)
 {
     text strict = {0}, plain = {0};
@@ -386,11 +393,12 @@ static trm_status compare(const test *self, const char *name, trm_err *err)
         copy_line(&plain, other);
         status = trm_err_set(err, TRM_EKERNEL,
                              "the %s depends on how the input is divided: '%s' with %u map tasks and "
-                             "combining, but '%s' with one map task and no combining%s",
+                             "combining, but '%s' with one map task and no combining%s%s",
                              name, one, self->trial.tasks, other,
                              self->trial.has_driver ? " (or on a global that the driver has changed: tasks "
                                                       "see only its changes to TRM_PARAM parameters)"
-                                                    : "");
+                                                    : "",
+                             boxes_advice(self));
     }
     free(strict.begin);
     free(plain.begin);
@@ -409,10 +417,10 @@ static trm_status check_plainly(const test *self, trm_err *err)
         return status == TRM_OK ? compare(self, "totals", err) : status;
     }
     print_file(self->dir, "words", stderr, NULL);
-    return trm_err_set(err, TRM_EKERNEL,
-                       "the kernel fails when each input is one map task and nothing is combined%s%s",
-                       how > 0 && WIFSIGNALED(how) ? ": it dies of " : "",
-                       how > 0 && WIFSIGNALED(how) ? trm_signal_name(WTERMSIG(how), room) : "");
+    return trm_err_set(
+        err, TRM_EKERNEL, "the kernel fails when each input is one map task and nothing is combined%s%s%s",
+        how > 0 && WIFSIGNALED(how) ? ": it dies of " : "",
+        how > 0 && WIFSIGNALED(how) ? trm_signal_name(WTERMSIG(how), room) : "", boxes_advice(self));
 }
 
 int trm_test_command(int argc, char **argv)

@@ -9,6 +9,7 @@
 #include "workers/runs/reduce_inputs.h"
 #include "workers/runs/run_store.h"
 #include "workers/task/kernel.h"
+#include "workers/task/kernel_jobs.h"
 
 #include <inttypes.h>
 #include <limits.h>
@@ -135,6 +136,7 @@ static trm_status prepare(trial *self, trm_err *err)
                                    .run_store = self->runs,
                                    .memory_bytes = MEMORY_BYTES,
                                    .host_count = 1,
+                                   .varies_boxes = self->how->plain && !trm_kernel_is_bundled(&self->kernel),
                                    .pairs_first = self->how->plain ? 0 : PAIRS_FIRST,
                                    .board = self->how->board};
     return make_plan(self, err);
@@ -311,6 +313,7 @@ trm_status trm_trial_run(trm_trial *how, trm_err *err)
         status = run_tasks(self, err);
     if (status == TRM_OK)
         status = write_result(self, err);
+    self->how->has_boxes = self->env.has_met_boxes;
     trm_executor_env_close(&self->env);
     trm_plan_close(&self->plan);
     trm_stages_close(&self->stages);

@@ -7,6 +7,7 @@
  *     strict   several           forward    after a few pairs, then after twice as many, …
  *     plain    one               backward   never; without a reduce, once at the end with all values
  *
+ * Plain mode also cuts the boxes of arrays, unless their source has .whole.
  * In plain mode, driver attempts run in separate processes, as in a real job. A correct kernel gives the
  * same result in both modes. */
 #ifndef TRM_CLI_DEVELOP_TRIAL_H
@@ -26,6 +27,7 @@ typedef struct trm_trial {
 
     uint32_t tasks; /* how many maps there were */
     bool has_driver;
+    bool has_boxes;   /* of arrays, which a plain trial cuts */
     bool has_doubles; /* in binary output; the low bits depend on summation order */
 } trm_trial;
 

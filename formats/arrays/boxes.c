@@ -64,6 +64,15 @@ void box_slice(const box *self, box *out, uint64_t from, uint64_t cells)
     assert(from == 0);
 }
 
+box box_records(const box *self, uint64_t whole)
+{
+    box records = *self;
+    for (size_t a = 0; a < self->axes; a++)
+        if (whole >> a & 1)
+            records.count[a] = least(1, self->count[a]);
+    return records;
+}
+
 uint64_t box_position(const box *self, const box *part, uint64_t cell)
 {
     uint64_t position = 0, stride = 1;

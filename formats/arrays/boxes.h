@@ -51,6 +51,9 @@ void box_tile(const box *self, box *out, const uint64_t *shape, uint64_t index);
 /* Sets `out` to the largest box of at most `cells` consecutive cells that begins at the cell `from`. */
 void box_slice(const box *self, box *out, uint64_t from, uint64_t cells);
 
+/* A record is all cells along the axes in the mask `whole`. Returns the box with one cell per record. */
+box box_records(const box *self, uint64_t whole);
+
 /* `part` lies within the box. Returns the position in the box of the part's `cell`th cell. */
 uint64_t box_position(const box *self, const box *part, uint64_t cell);
 

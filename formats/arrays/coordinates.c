@@ -27,16 +27,17 @@ static uint64_t step_of(const array *from)
 }
 
 /* A window begins at a step, and a batch may begin at that step's end. */
-static uint64_t window_of(const array *from)
+static uint64_t window_of(const coordinates *self)
 {
-    if (from->axis->size <= TRM_COORDINATES_MAX)
+    const array *from = self->from;
+    if (self->is_whole || from->axis->size <= TRM_COORDINATES_MAX)
         return from->axis->size;
     return step_of(from) + TRM_BATCH_ROWS_MAX;
 }
 
 uint64_t coordinates_bytes(const coordinates *self)
 {
-    return window_of(self->from) * sizeof(double) + step_of(self->from) * self->from->type.bytes;
+    return window_of(self) * sizeof(double) + step_of(self->from) * self->from->type.bytes;
 }
 
 /* A time may be rounded, as long as it stays apart from its neighbour. An identifier may not. */
@@ -83,7 +84,7 @@ const char *coordinates_read(coordinates *self, array_file *file, trm_axis *axis
         self->at = array_file_alloc(file, coordinates_bytes(self));
         if (!self->at)
             return NO_MEMORY;
-        self->cells = self->at + window_of(self->from);
+        self->cells = self->at + window_of(self);
     }
     if (axis->first < self->first || end > self->first + self->count) {
         uint64_t step = step_of(self->from);
@@ -91,7 +92,7 @@ const char *coordinates_read(coordinates *self, array_file *file, trm_axis *axis
         self->first = axis->first / step * step;
         self->count = 0;
         uint64_t wanted = least(most(step, end - self->first), axis->size - self->first);
-        assert(wanted <= window_of(self->from));
+        assert(wanted <= window_of(self));
         while (self->count < wanted) {
             const char *wrong = extend(self, file, least(step, wanted - self->count));
             if (wrong)

@@ -5,7 +5,8 @@
 #include "array_file.h"
 
 typedef struct coordinates {
-    array *from; /* described; NULL if the axis has none */
+    array *from;   /* described; NULL if the axis has none */
+    bool is_whole; /* every batch has all of them */
     uint64_t first, count;
     double *at;
     void *cells;

@@ -15,6 +15,11 @@
 #define PIECE_CELLS (1u << 16) /* small chunks are joined up to this many cells, */
 #define PIECE_BYTES (1u << 20) /* and this size */
 #define MIXED_BYTES (8u << 20) /* a piece grows up to this to hold the chunks of all its arrays */
+/* With whole axes, a piece also grows up to that size to hold so many records: */
+#define PIECE_RECORDS 32u      /* for BLAS, */
+#define STRIDED_RECORDS 512u   /* or for long reads, if the file interleaves them */
+#define BATCH_CELLS (1u << 18) /* unless one record has more */
+#define RECORD_CELLS_MAX (1u << 31)
 
 typedef struct chosen {
     array *from;
@@ -29,7 +34,9 @@ typedef struct pieces {
     size_t count;
     uint64_t row_bytes, shape[TRM_AXES_MAX];
     box whole, piece;
-    uint64_t cells, done; /* of the piece */
+    uint64_t uncut;                       /* trm_choice.whole; without any, a record is a cell */
+    uint64_t record_cells, batch_records; /* the second at most */
+    uint64_t cells, records_done;         /* of the piece */
     trm_axis whole_axis[TRM_AXES_MAX], axis[TRM_AXES_MAX];
     coordinates along[TRM_AXES_MAX];
 } pieces;
@@ -87,6 +94,7 @@ static const char *choose_axis(pieces *self, array_file *file, size_t a, uint64_
     if (cell_is_text(&from->type))
         return labels_read(file, from, axis, spare_bytes);
     self->along[a].from = from;
+    self->along[a].is_whole = self->uncut >> a & 1;
     axis->has_coordinates = true;
     axis->is_float32 = cell_is_float32(&from->type);
     return NULL;
@@ -96,6 +104,31 @@ static void clip(const pieces *self, uint64_t *shape)
 {
     for (size_t a = 0; a < self->whole.axes; a++)
         shape[a] = least(shape[a], most(1, self->whole.count[a]));
+}
+
+/* Stretches the shape over the whole axes, and sizes the batches. */
+static void hold_records(pieces *self, const array_file *file)
+{
+    size_t axes = self->whole.axes, fastest = file->column_major ? 0 : axes - 1;
+    self->record_cells = 1;
+    self->batch_records = TRM_BATCH_ROWS_MAX;
+    if (!self->uncut)
+        return;
+    for (size_t a = 0; a < axes; a++) {
+        if (!(self->uncut >> a & 1))
+            continue;
+        self->shape[a] = most(1, self->whole.count[a]);
+        self->record_cells = capped_product(self->record_cells, self->shape[a]);
+    }
+    self->batch_records = least(TRM_BATCH_ROWS_MAX, most(1, BATCH_CELLS / self->record_cells));
+    uint64_t records = self->uncut >> fastest & 1 ? PIECE_RECORDS : STRIDED_RECORDS;
+    uint64_t cells = least(capped_product(records, self->record_cells), MIXED_BYTES / self->row_bytes);
+    shape_grow(self->shape, self->whole.count, axes, cells, file->column_major);
+}
+
+static uint64_t batch_cells_max(const pieces *self)
+{
+    return least(shape_cells(self->shape, self->whole.axes), self->batch_records * self->record_cells);
 }
 
 /* Pieces follow the largest chunks. Another array's chunk is read once for each piece that it meets. */
@@ -114,6 +147,7 @@ static void choose_shape(pieces *self, const array_file *file)
     }
     clip(self, self->shape);
     clip(self, widest);
+    hold_records(self, file);
     shape_grow(self->shape, widest, axes, MIXED_BYTES / self->row_bytes, false);
     shape_grow(self->shape, self->whole.count, axes, least(PIECE_CELLS, PIECE_BYTES / self->row_bytes),
                file->column_major);
@@ -134,11 +168,18 @@ static const char *choose_broadcasts(pieces *self, array_file *file)
     return NULL;
 }
 
-static const char *check_memory(const pieces *self, uint64_t memory_bytes)
+static const char *check_memory(const pieces *self, const array_file *file, const trm_choice *choice,
+                                uint64_t memory_bytes)
 {
+    if (self->record_cells > RECORD_CELLS_MAX)
+        return complain("a row of '%s' has more than 2^31 cells: name fewer axes in .whole",
+                        self->arrays->from->name);
     uint64_t cells = shape_cells(self->shape, self->whole.axes), scratch = 0;
     uint64_t bytes = capped_product(cells, self->row_bytes);
-    bytes += self->count * least(cells, TRM_BATCH_ROWS_MAX) * (sizeof(trm_string) + sizeof(bool));
+    if (self->uncut && file->column_major) /* the piece as it is stored */
+        scratch = bytes;
+    bytes =
+        least(bytes, INT64_MAX) + self->count * batch_cells_max(self) * (sizeof(trm_string) + sizeof(bool));
     for (size_t i = 0; i < self->count; i++) {
         scratch = most(scratch, self->arrays[i].from->scratch_bytes);
         if (self->arrays[i].spread)
@@ -152,6 +193,8 @@ static const char *check_memory(const pieces *self, uint64_t memory_bytes)
     }
     if (bytes + scratch <= memory_bytes)
         return NULL;
+    if (choice->needed_bytes)
+        *choice->needed_bytes = bytes + scratch + choice->memory_bytes - memory_bytes;
     return complain("the chunks and coordinates of '%s' need %" PRIu64 " MiB, but an executor has %" PRIu64
                     " MiB for reading: raise --memory, read fewer variables, or write smaller chunks",
                     self->arrays->from->name, ((bytes + scratch) >> 20) + 1, memory_bytes >> 20);
@@ -164,6 +207,7 @@ const char *pieces_choose(void *context, const trm_choice *choice, trm_batch *sc
     pieces *self = file->pieces = array_file_alloc(file, sizeof *self);
     if (!self)
         return NO_MEMORY;
+    self->uncut = choice->whole;
     uint64_t spare_bytes = choice->memory_bytes;
     const char *wrong = choose_arrays(self, file, choice);
     for (size_t a = 0; a < self->whole.axes && !wrong; a++)
@@ -173,7 +217,7 @@ const char *pieces_choose(void *context, const trm_choice *choice, trm_batch *sc
     choose_shape(self, file);
     wrong = choose_broadcasts(self, file);
     if (!wrong)
-        wrong = check_memory(self, spare_bytes);
+        wrong = check_memory(self, file, choice, spare_bytes);
     for (size_t a = 0; a < self->whole.axes && !wrong; a++)
         if (self->along[a].from && self->whole.count[a] <= TRM_COORDINATES_MAX)
             wrong = coordinates_read(&self->along[a], file, &self->whole_axis[a]);
@@ -197,7 +241,7 @@ static void free_strings(pieces *self)
 /* This waits for the first piece, because a file may be open for its schema alone. */
 static bool make_room(const pieces *self, array_file *file, chosen *one)
 {
-    uint64_t cells = shape_cells(self->shape, self->whole.axes), rows = least(cells, TRM_BATCH_ROWS_MAX);
+    uint64_t cells = shape_cells(self->shape, self->whole.axes), rows = batch_cells_max(self);
     if (!one->spread)
         one->cells = array_file_alloc(file, cells * one->from->type.bytes);
     one->room.value = array_file_alloc(file, rows * sizeof(trm_string));
@@ -210,7 +254,7 @@ static const char *load(pieces *self, array_file *file, uint64_t piece)
     free_strings(self);
     box_tile(&self->whole, &self->piece, self->shape, piece);
     self->cells = box_cells(&self->piece);
-    self->done = 0;
+    self->records_done = 0;
     for (chosen *one = self->arrays; one < self->arrays + self->count; one++) {
         if (!one->room.value && !make_room(self, file, one))
             return NO_MEMORY;
@@ -222,36 +266,67 @@ static const char *load(pieces *self, array_file *file, uint64_t piece)
     return NULL;
 }
 
+static void take_next_box(pieces *self, box *out)
+{
+    box records = box_records(&self->piece, self->uncut);
+    uint64_t count = self->batch_records;
+    if (self->uncut) {
+        box all = box_records(&self->whole, self->uncut);
+        count = least(count, box_run(&all, &records));
+    }
+    box_slice(&records, out, self->records_done, count);
+    self->records_done += box_cells(out);
+    for (size_t a = 0; a < out->axes; a++)
+        if (self->uncut >> a & 1)
+            out->count[a] = self->whole.count[a];
+}
+
+/* Sets the column's values, a run of the piece's cells at a time. */
+static const char *convert(const pieces *self, const chosen *one, const box *part, trm_column *out)
+{
+    const cell_type *type = &one->from->type;
+    size_t value_bytes = cell_is_text(type) ? sizeof(trm_string) : sizeof(cell_number);
+    uint64_t cells = box_cells(part), run = least(box_run(&self->piece, part), TRM_BATCH_ROWS_MAX);
+    bool has_missing = false;
+    box slice;
+    for (uint64_t done = 0; done < cells; done += box_cells(&slice)) {
+        cell_values room = {(char *)one->room.value + done * value_bytes, one->room.missing + done};
+        const char *wrong = NULL;
+        box_slice(part, &slice, done, run);
+        if (one->spread)
+            broadcast_spread(one->spread, &slice, &room, out);
+        else
+            wrong = cells_convert(type, one->from->rules,
+                                  one->cells + box_position(&self->piece, &slice, 0) * type->bytes,
+                                  box_cells(&slice), &room, out);
+        if (wrong)
+            return complain("'%s' has %s: " COPY_AGAIN, one->from->name, wrong);
+        has_missing |= out->missing != NULL; /* a type that can have any sets all of `room` */
+    }
+    out->i64 = one->room.value;
+    out->missing = has_missing ? one->room.missing : NULL;
+    return NULL;
+}
+
 const char *pieces_read(void *context, uint64_t piece, bool begin, trm_batch *batch)
 {
     array_file *file = context;
     pieces *self = file->pieces;
     const char *wrong = begin ? load(self, file, piece) : NULL;
     batch->rows = 0;
-    if (wrong || self->done == self->cells)
+    if (wrong || self->records_done * self->record_cells == self->cells)
         return wrong;
     box part;
-    box_slice(&self->piece, &part, self->done, TRM_BATCH_ROWS_MAX);
-    size_t rows = box_cells(&part);
-    for (size_t i = 0; i < self->count; i++) {
-        const chosen *one = &self->arrays[i];
-        if (one->spread)
-            broadcast_spread(one->spread, &part, &one->room, &self->column[i]);
-        else
-            wrong = cells_convert(&one->from->type, one->from->rules,
-                                  one->cells + self->done * one->from->type.bytes, rows, &one->room,
-                                  &self->column[i]);
-        if (wrong)
-            return complain("'%s' has %s: " COPY_AGAIN, one->from->name, wrong);
-    }
+    take_next_box(self, &part);
+    for (size_t i = 0; i < self->count && !wrong; i++)
+        wrong = convert(self, &self->arrays[i], &part, &self->column[i]);
     for (size_t a = 0; a < part.axes && !wrong; a++) {
         self->axis[a].first = part.first[a];
         self->axis[a].count = part.count[a];
         if (self->along[a].from)
             wrong = coordinates_read(&self->along[a], file, &self->axis[a]);
     }
-    self->done += rows;
-    batch->rows = rows;
+    batch->rows = box_cells(&part);
     batch->column = self->column;
     batch->count = self->count;
     batch->axis = self->axis;

@@ -1,5 +1,5 @@
 /* Three functions of trm_file_format, for a file from array_file_open(). A piece is a box of whole chunks,
- * which is read at once. A batch is a run of its cells, which is converted while it fits the cache. */
+ * which is read at once. A batch is a run of its records, which is converted while it fits the cache. */
 #ifndef TRM_FORMATS_PIECES_H
 #define TRM_FORMATS_PIECES_H
 

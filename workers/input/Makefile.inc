@@ -30,3 +30,4 @@ libtrm_la_SOURCES += workers/input/typed/typed_names.c workers/input/typed/typed
 libtrm_la_SOURCES += workers/input/typed/typed_table.c workers/input/typed/typed_table.h
 libtrm_la_SOURCES += workers/input/typed/value_text.c workers/input/typed/value_text.h
 libtrm_la_SOURCES += workers/input/reader_paths.c workers/input/reader_typed.c
+libtrm_la_SOURCES += workers/input/typed/box_records.c workers/input/typed/box_records.h

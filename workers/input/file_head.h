@@ -27,6 +27,7 @@ typedef struct trm_text_rules {
     uint32_t of_job;           /* job_rules.h */
     bool accepts_bytes;        /* trm_rules_accept_bytes */
     trm_column_sample *sample; /* if not NULL, a survey fills it from column `surveyed_from` */
+    const char *whole;         /* of the source */
 } trm_text_rules;
 
 typedef struct trm_file_head {

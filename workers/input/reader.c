@@ -28,7 +28,7 @@ void trm_record_reader_close(trm_record_reader *self)
     trm_record_reader_close_tables(self);
     trm_writer_close(&self->made);
     free(self->buffer);
-    for (unsigned i = 0; i < TRM_SOURCES_MAX; i++)
+    for (unsigned i = 0; i < TRM_SOURCES_MAX + TRM_SIDES_MAX; i++)
         free(self->headers[i].text);
     *self = (trm_record_reader){0};
 }
@@ -65,6 +65,7 @@ static void begin(trm_record_reader *self, const trm_plan *plan, uint32_t source
     self->records_in = self->bytes_before = self->base = self->from = 0;
     self->piece = self->pieces = self->pieces_before = 0;
     self->stride = 0;
+    self->cut = TRM_CUT_NONE;
     self->guesses = 0;
     self->opened = self->given = self->pinpointed = self->one_line = self->header = false;
     self->board->place[0] = 0;
@@ -544,8 +545,9 @@ trm_status trm_record_reader_next_batch(trm_record_reader *self, trm_err *err)
             return status;
         assert(self->typed);
         status = trm_record_reader_read_batch(self, err);
+        const trm_batch *batch = &self->typed->own->batch;
         if (status == TRM_OK)
-            self->records_in += self->typed->own->batch.rows;
+            self->records_in += batch->rows / trm_box_cells(batch, self->typed->names.whole);
         if (status != TRM_EOF)
             return status;
     }

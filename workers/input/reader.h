@@ -89,6 +89,7 @@ typedef struct trm_record_reader {
     bool ended;                /* the stream has no more bytes */
     bool one_line;             /* one line per block; the caller sets it after begin */
     bool header;               /* skip each file's first record; set likewise */
+    trm_cut cut;               /* of boxes; likewise. A record that is a whole box has no text */
     const trm_plan_file *file; /* last file that this task opened */
     bool pinpointed;           /* record.offset was moved to a place within the block */
     bool given;                /* the whole-file or no-input record was returned */
@@ -98,7 +99,7 @@ typedef struct trm_record_reader {
     struct {
         const trm_plan_file *file;
         char *text; /* its first record */
-    } headers[TRM_SOURCES_MAX];
+    } headers[TRM_SOURCES_MAX + TRM_SIDES_MAX];
     unsigned guesses;     /* a bit for each trm_guess of this task */
     trm_splitter comment; /* the fields of a line that may be one */
     trm_typed_table *typed_tables[TRM_SOURCES_MAX + TRM_SIDES_MAX]; /* NULL until needed */
@@ -158,6 +159,8 @@ void trm_record_reader_close_tables(trm_record_reader *self); /* between tasks *
 trm_status trm_record_reader_next_batch(trm_record_reader *self, trm_err *err);
 /* Makes a row of that batch the record. */
 trm_status trm_record_reader_show_row(trm_record_reader *self, size_t row, trm_err *err);
+/* Gives a record that is a whole box its text: a line per cell. Leaves any other as it is. */
+trm_status trm_record_reader_show_box(trm_record_reader *self, trm_err *err);
 /* Sets the place that a failure or a crash is reported at. */
 static inline void trm_record_reader_point(trm_record_reader *self, uint64_t offset, size_t rows)
 {

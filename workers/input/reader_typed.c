@@ -17,7 +17,7 @@ static bool takes_columns(const trm_plan *plan, uint32_t source)
 static trm_status create_table(trm_record_reader *self, uint32_t source, trm_err *err)
 {
     const trm_format_context *formats = &self->formats;
-    trm_naming naming = {.fields = self->rules[source].fields};
+    trm_naming naming = {.fields = self->rules[source].fields, .whole = self->rules[source].whole};
     char separator = formats->spec->separator[0];
     if (!separator || separator == ' ') /* runs of blanks cannot show an empty field */
         separator = ',';
@@ -91,6 +91,7 @@ trm_status trm_record_reader_open_typed(trm_record_reader *self, trm_err *err)
         status = trm_typed_table_begin(table, piece, self->user, err);
     if (status != TRM_OK)
         return status;
+    table->cut = self->cut == TRM_CUT_RECORDS && !table->names.whole ? TRM_CUT_NONE : self->cut;
     self->typed = table;
     self->row = self->places_seen = 0;
     self->head = head_of_typed(table);
@@ -142,7 +143,8 @@ trm_status trm_record_reader_show_row(trm_record_reader *self, size_t row, trm_e
         return no_memory(self, err);
     self->record.data = table->text.line;
     self->record.len = table->text.len;
-    trm_record_reader_point(self, batch->axes ? trm_batch_row_number(batch, row) : batch->first + row, 1);
+    trm_record_reader_point(
+        self, batch->axes ? trm_box_record_of(batch, table->names.whole, row) : batch->first + row, 1);
     return TRM_OK;
 }
 
@@ -153,19 +155,50 @@ static trm_status give_made(trm_record_reader *self, trm_err *err)
     return TRM_OK;
 }
 
+static trm_status append_line(trm_record_reader *self, size_t row, trm_err *err)
+{
+    trm_status status = trm_record_reader_show_row(self, row, err);
+    if (status != TRM_OK)
+        return status;
+    self->record.data[self->record.len] = '\n';
+    trm_put_bytes(&self->made, self->record.data, self->record.len + 1);
+    return TRM_OK;
+}
+
+trm_status trm_record_reader_show_box(trm_record_reader *self, trm_err *err)
+{
+    trm_status status = TRM_OK;
+    if (!self->typed || self->typed->cut != TRM_CUT_RECORDS)
+        return TRM_OK;
+    trm_writer_reset(&self->made);
+    for (size_t row = 0; row < self->typed->own->batch.rows && status == TRM_OK; row++)
+        status = append_line(self, row, err);
+    self->record.data = (char *)self->made.data;
+    self->record.len = self->made.len;
+    return trm_writer_ok(&self->made) ? status : no_memory(self, err);
+}
+
+static trm_status give_box(trm_record_reader *self)
+{
+    const trm_batch *box = &self->typed->own->batch;
+    self->row = box->rows;
+    self->record.data = self->nothing;
+    self->record.len = 0;
+    trm_record_reader_point(self, trm_box_record_of(box, self->typed->names.whole, 0), 1);
+    return TRM_OK;
+}
+
 static trm_status give_block(trm_record_reader *self, trm_err *err)
 {
     const trm_batch *batch = &self->typed->own->batch;
     size_t first = self->row;
     trm_writer_reset(&self->made);
     do {
-        trm_status status = trm_record_reader_show_row(self, self->row++, err);
+        trm_status status = append_line(self, self->row++, err);
         if (status != TRM_OK)
             return status;
-        self->record.data[self->record.len] = '\n';
-        trm_put_bytes(&self->made, self->record.data, self->record.len + 1);
     } while (!self->one_line && self->row < batch->rows && self->made.len < BLOCK_BYTES);
-    trm_record_reader_point(self, trm_batch_row_number(batch, first), self->row - first);
+    trm_record_reader_point(self, trm_box_record_of(batch, 0, first), self->row - first);
     return give_made(self, err);
 }
 
@@ -186,6 +219,8 @@ trm_status trm_record_reader_advance_typed(trm_record_reader *self, trm_err *err
     if (self->form->form == TRM_FORM_BLOCK)
         return give_block(self, err);
     self->records_in++;
+    if (self->typed->cut == TRM_CUT_RECORDS)
+        return give_box(self);
     return trm_record_reader_show_row(self, self->row++, err);
 }
 

@@ -19,6 +19,7 @@
 #include "workers/task/rounds/input_cache.h"
 #include "workers/task/shared/task_arrays.h"
 #include "workers/task/side/side_copies.h"
+#include "workers/task/shared/kept_files.h"
 
 /* The context of all attempts. Created once per executor, before the first order. */
 typedef struct trm_executor_env {
@@ -42,10 +43,13 @@ typedef struct trm_executor_env {
     uint32_t host_count; /* hosts of the job, for the compression policy */
     bool (*partition_is_remote)(const struct trm_executor_env *env, uint32_t partition); /* may be NULL */
     uint32_t pairs_first; /* see trm_collector_options; usually 0 */
+    bool varies_boxes;    /* for a trial: cuts the boxes of a source without .whole */
+    bool has_met_boxes;   /* map_batch has had such a box */
     trm_board *board;
     trm_side_copies sides;       /* initially zero */
     trm_input_cache inputs;      /* initially zero */
     trm_task_arrays arrays;      /* initially zero */
+    trm_kept_files kept;         /* initially zero */
     struct trm_attempt *attempt; /* state reused across attempts; initially NULL */
 } trm_executor_env;
 

@@ -157,6 +157,10 @@ static trm_status adapt_batches(trm_kernel *self, const trm_job **jobs, uint32_t
                                "job '%s': source %u has map_batch, which reads rows: it cannot have "
                                ".map, TRM_BLOCK or TRM_NONE too",
                                job->name, source);
+        if (in->whole && !*in->whole)
+            return trm_err_set(err, TRM_EJOB,
+                               "job '%s': .whole of source %u names no axis: give \"*\" or NULL", job->name,
+                               source);
         in->map = trm_map_as_batch;
         if (!in->fields && !reads_data(in, jobs, self->declared.jobs))
             in->fields = "*";

@@ -231,7 +231,7 @@ static inline uint64_t trm_record_share(const trm_executor_env *env)
 /* The memory that is left to format modules. */
 static inline uint64_t trm_format_share(const trm_executor_env *env)
 {
-    return trm_plan_has_formats(env->plan) ? env->memory_bytes / 4 : 0;
+    return trm_plan_has_formats(env->plan) ? env->memory_bytes / TRM_FORMAT_SHARE : 0;
 }
 
 static inline bool trm_row_is_one(const trm_row *row, char type)

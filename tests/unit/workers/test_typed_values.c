@@ -85,7 +85,7 @@ static void cells_of_a_box_are_numbered_in_their_array(void **state)
     const trm_axis axis[] = {{.size = 9, .count = 2}, {.size = 10, .count = 3}, {.size = 100, .count = 4}};
     const trm_batch box = {.rows = 24, .axis = axis, .axes = 3, .first = 1205};
     for (size_t row = 0; row < box.rows; row++)
-        assert_int_equal(trm_batch_row_number(&box, row),
+        assert_int_equal(trm_box_record_of(&box, 0, row),
                          1205 + row / 12 * 1000 + row / 4 % 3 * 100 + row % 4);
 }
 

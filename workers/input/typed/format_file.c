@@ -5,6 +5,7 @@
 
 #include "jobs/plan/input_file.h"
 #include "runtime/os/file_calls.h"
+#include "workers/input/typed/box_records.h"
 #include "workers/input/typed/format_loader.h"
 
 #include <assert.h>
@@ -12,6 +13,8 @@
 #include <unistd.h>
 
 #define SCALE_MAX 18u
+#define WHOLE_CELLS_MAX (1u << 31)
+#define EXECUTORS_SHARE 0.875 /* of --memory, at least */
 
 static void enter(const trm_format_file *self)
 {
@@ -93,16 +96,32 @@ static const char *check_columns(const trm_batch *batch, size_t count, size_t ax
     return NULL;
 }
 
+static trm_status refuse_rows(const trm_format_file *self, uint32_t variable, uint64_t bytes, trm_err *err)
+{
+    leave(self, NULL, NULL);
+    return trm_err_set(err, TRM_ETEXT,
+                       "whole rows of '%.100s' in input '%s' need %.0fM of --memory per executor: raise "
+                       "--memory, lower --executors, or write chunks of fewer rows",
+                       self->contents.variable[variable].name, self->file->path,
+                       (double)bytes * TRM_FORMAT_SHARE / EXECUTORS_SHARE / 0x1p20 + 1);
+}
+
 trm_status trm_format_file_choose(trm_format_file *self, const uint32_t *variables, size_t count,
                                   trm_err *err)
 {
-    const trm_choice choice = {
-        .variable = variables, .count = count, .memory_bytes = self->context->memory_bytes};
+    uint64_t needed_bytes = 0;
+    const trm_choice choice = {.variable = variables,
+                               .count = count,
+                               .memory_bytes = self->context->memory_bytes,
+                               .whole = self->whole,
+                               .needed_bytes = &needed_bytes};
     assert(self->file && !self->chosen);
     TRM_FILE_CALL("read", self->file->path);
     enter(self);
     const char *wrong = self->module->choose(self->state, &choice, &self->schema, &self->pieces);
     self->schema.rows = 0;
+    if (wrong && needed_bytes && self->whole)
+        return refuse_rows(self, variables[0], needed_bytes, err);
     if (!wrong)
         wrong = check_columns(&self->schema, count, count ? self->contents.variable[variables[0]].axes : 0);
     for (size_t i = 0; i < count && !wrong; i++) {
@@ -114,13 +133,13 @@ trm_status trm_format_file_choose(trm_format_file *self, const uint32_t *variabl
     return leave(self, wrong, err);
 }
 
-static const char *check_batch(const trm_batch *batch, const trm_batch *schema)
+static const char *check_batch(const trm_batch *batch, const trm_batch *schema, uint64_t whole)
 {
     const char *wrong = check_columns(batch, schema->count, schema->axes);
     uint64_t cells = 1;
     if (wrong)
         return wrong;
-    if (batch->rows > TRM_BATCH_ROWS_MAX)
+    if (batch->rows > (whole ? WHOLE_CELLS_MAX : TRM_BATCH_ROWS_MAX))
         return "the module gave a batch of more than TRM_BATCH_ROWS_MAX rows";
     for (size_t i = 0; i < batch->axes; i++) {
         const trm_axis *axis = &batch->axis[i];
@@ -133,6 +152,24 @@ static const char *check_batch(const trm_batch *batch, const trm_batch *schema)
     return NULL;
 }
 
+static void add_sizes(trm_format_file *self, trm_batch *batch)
+{
+    for (size_t i = 0; i < batch->axes; i++) {
+        self->axis[i] = batch->axis[i];
+        self->axis[i].size = self->schema.axis[i].size;
+    }
+    batch->axis = self->axis;
+}
+
+static bool has_whole_records(const trm_batch *box, uint64_t whole)
+{
+    for (size_t i = 0; i < box->axes; i++)
+        if (whole >> i & 1 && box->axis[i].count != box->axis[i].size)
+            return false;
+    uint64_t records = trm_box_cells(box, ~whole), last = trm_box_record_of(box, whole, box->rows - 1);
+    return records <= TRM_BATCH_ROWS_MAX && trm_box_record_of(box, whole, 0) + records - 1 == last;
+}
+
 trm_status trm_format_file_read(trm_format_file *self, trm_batch *batch, uint64_t piece, bool begin,
                                 trm_err *err)
 {
@@ -142,7 +179,12 @@ trm_status trm_format_file_read(trm_format_file *self, trm_batch *batch, uint64_
     enter(self);
     const char *wrong = self->module->read(self->state, piece, begin, batch);
     if (!wrong && batch->rows)
-        wrong = check_batch(batch, &self->schema);
+        wrong = check_batch(batch, &self->schema, self->whole);
+    if (wrong || !batch->rows)
+        return leave(self, wrong, err);
+    add_sizes(self, batch);
+    if (self->whole && !has_whole_records(batch, self->whole))
+        wrong = "the job needs whole rows, but the module gave another box: follow choice->whole";
     return leave(self, wrong, err);
 }
 

@@ -10,6 +10,8 @@
 #include "jobs/trireme_format.h"
 #include "workers/input/progress_record.h"
 
+#define TRM_FORMAT_SHARE 4u /* modules get this fraction of an executor's memory */
+
 /* What all files of an executor share. */
 typedef struct trm_format_context {
     const trm_spec *spec;
@@ -25,9 +27,11 @@ typedef struct trm_format_file {
     const char *format; /* its name */
     void *state;
     trm_contents contents;
-    bool chosen; /* the next two are set */
+    uint64_t whole; /* as in trm_choice; the caller may set it before choosing */
+    bool chosen;    /* the next two are set */
     trm_batch schema;
     uint64_t pieces;
+    trm_axis axis[TRM_AXES_MAX]; /* of the last batch, with their sizes */
 } trm_format_file;
 
 /* Checks that the file is as planned, and opens it. Borrows `context` and `file`. */

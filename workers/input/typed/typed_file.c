@@ -1,4 +1,6 @@
 /* See typed_file.h. */
+#include "config.h"
+
 #include "workers/input/typed/typed_file.h"
 
 #include <assert.h>
@@ -11,6 +13,7 @@ typedef struct trm_origin {
     origin_kind kind;
     uint32_t index;      /* among the chosen variables, the axes or the directories */
     void *values;        /* of a batch, unless the module has them */
+    size_t cells_max;    /* that `values` has room for, of an axis */
     uint64_t dictionary; /* the module's, in the last batch */
 } origin;
 
@@ -56,6 +59,8 @@ void trm_typed_file_close(trm_typed_file *self)
         free(self->whole_at[i]);
         free(self->at[i]);
     }
+    trm_writer_close(&self->cutter.memory);
+    free(self->axes_of);
     free(self->origin);
     free(self->column);
     memset(self, 0, sizeof *self);
@@ -79,7 +84,7 @@ static trm_status choose_variable(binding *self, uint32_t index)
     const trm_variable *variable = &raw->contents.variable[index];
     if (variable->unreadable)
         return trm_refuse_unreadable(raw, variable, self->err);
-    if (self->lead && !trm_fits_lead(self->lead, variable))
+    if (self->lead && !trm_fits_lead(self->lead, variable, self->names->whole))
         return trm_refuse_shapes(raw, self->lead, variable, self->err);
     if (self->lead && !self->count && !trm_have_same_axes(self->lead, variable))
         return trm_refuse_shapes(raw, self->lead, variable, self->err);
@@ -88,20 +93,6 @@ static trm_status choose_variable(binding *self, uint32_t index)
         self->place[index] = self->count;
     }
     return TRM_OK;
-}
-
-/* An array may have the same axis twice, so a column in the place of an axis is that one. */
-static uint32_t find_own_axis(const trm_typed_names *names, uint32_t column)
-{
-    const char *name = names->all.field[column].data;
-    if (!names->lead || trm_is_coordinate(names->lead))
-        return TRM_NOT_FOUND;
-    if (column < names->lead->axes && names->axis_name[column] == name)
-        return column;
-    for (uint32_t i = 0; i < names->lead->axes; i++)
-        if (names->axis_name[i] == name)
-            return i;
-    return TRM_NOT_FOUND;
 }
 
 /* A name in another case stands for the column only if it would in the first file too. */
@@ -125,7 +116,7 @@ static bool needs_lead(const binding *self)
     const trm_contents *first = &self->first->raw.contents;
     for (size_t i = 0; i < self->file->wanted->count; i++) {
         uint32_t column = self->file->wanted->column[i];
-        if (find_own_axis(self->names, column) != TRM_NOT_FOUND)
+        if (trm_axis_of_column(self->names, column) != TRM_NOT_FOUND)
             continue;
         uint32_t variable = trm_find_variable(first, self->names->all.field[column], column);
         assert(variable != TRM_NOT_FOUND);
@@ -137,7 +128,7 @@ static bool needs_lead(const binding *self)
 static trm_status find_origin(binding *self, origin *out, uint32_t column)
 {
     trm_field name = self->names->all.field[column];
-    *out = (origin){.kind = FROM_AXIS, .index = find_own_axis(self->names, column)};
+    *out = (origin){.kind = FROM_AXIS, .index = trm_axis_of_column(self->names, column)};
     if (out->index != TRM_NOT_FOUND)
         return TRM_OK;
     uint32_t variable = find_own_variable(self, column);
@@ -169,6 +160,20 @@ static trm_status check_surplus(const binding *self)
     return TRM_OK;
 }
 
+static uint64_t axes_of(const binding *self, const origin *from)
+{
+    if (from->kind == FROM_AXIS)
+        return 1ull << from->index;
+    const trm_variable *array = &self->file->raw.contents.variable[self->chosen[from->index]];
+    uint64_t axes = 0;
+    for (size_t a = 0; a < self->lead->axes; a++) {
+        const char *name = self->lead->axis[a].name;
+        if (trm_find_axis(array, (trm_field){.data = name, .len = strlen(name)}) != TRM_NOT_FOUND)
+            axes |= 1ull << a;
+    }
+    return axes;
+}
+
 static trm_status choose_variables(binding *self)
 {
     trm_typed_file *file = self->file;
@@ -197,6 +202,10 @@ static trm_status choose_variables(binding *self)
         status = check_surplus(self);
     if (status != TRM_OK)
         return status;
+    for (size_t i = 0; lead && i < file->wanted->count; i++)
+        file->axes_of[file->wanted->column[i]] = axes_of(self, &file->origin[i]);
+    if (lead && self->lead->axes == lead->axes) /* otherwise `match` refuses the file */
+        file->raw.whole = self->names->whole;
     return trm_format_file_choose(&file->raw, self->chosen, self->count, self->err);
 }
 
@@ -227,7 +236,8 @@ static bool describe_axis(trm_typed_file *self, size_t number, const trm_axis *f
         axis->at = convert_times(self->whole_at[number], axis, &self->shift[number]);
     }
     self->axis[number] = *axis;
-    self->at[number] = malloc(TRM_BATCH_ROWS_MAX * sizeof(double));
+    size_t count_max = self->raw.whole >> number & 1 ? axis->size + 1 : TRM_BATCH_ROWS_MAX;
+    self->at[number] = reallocarray(NULL, count_max, sizeof(double));
     return self->at[number];
 }
 
@@ -253,7 +263,8 @@ static bool describe_column(trm_typed_file *self, trm_column *column, origin *fr
         return true;
     }
     const trm_axis *axis = &self->whole[from->index];
-    from->values = malloc(TRM_BATCH_ROWS_MAX * sizeof(trm_string));
+    from->cells_max = TRM_BATCH_ROWS_MAX;
+    from->values = malloc(from->cells_max * sizeof(trm_string));
     *column = (trm_column){
         .type = TRM_COLUMN_F64, .f64 = from->values, .units = axis->units, .attributes = axis->attributes};
     if (axis->label)
@@ -301,6 +312,38 @@ static trm_status match(trm_typed_file *self, trm_typed_file *first, trm_err *er
     return trm_grids_match(&self->doubts, &first->raw, &first->arrays, &self->raw, self->shift, err);
 }
 
+static bool is_same_axis(const trm_axis *one, const trm_axis *other)
+{
+    if (one->size != other->size)
+        return false;
+    for (uint64_t i = 0; one->label && other->label && i < one->size; i++)
+        if (one->label[i].len != other->label[i].len ||
+            memcmp(one->label[i].data, other->label[i].data, one->label[i].len) != 0)
+            return false;
+    for (uint64_t i = 0; one->at && other->at && i < one->size; i++)
+        if (!trm_is_same_coordinate(one->at[i], other->at[i], false))
+            return false;
+    return true;
+}
+
+/* Files may differ along the first axis and in time. If that is a whole axis, each has a part of a row. */
+static trm_status match_records(const trm_typed_file *self, const trm_typed_file *first, trm_err *err)
+{
+    const char *differs = NULL;
+    for (size_t a = 0; a < self->schema.axes; a++)
+        if (self->raw.whole >> a & 1 && !is_same_axis(&self->whole[a], &first->whole[a]))
+            differs = self->whole[a].name;
+    for (size_t i = 0; i < self->schema.count; i++)
+        if ((self->axes_of[i] ^ first->axes_of[i]) & self->raw.whole)
+            differs = self->column[i].name;
+    if (!differs)
+        return TRM_OK;
+    return trm_err_set(err, TRM_ETEXT,
+                       "the job needs whole rows, but '%.100s' differs between the inputs '%s' and '%s': "
+                       "join them into one file, or run the job on each",
+                       differs, first->schema.path, self->schema.path);
+}
+
 trm_status trm_typed_file_bind(trm_typed_file *self, trm_typed_file *first, const trm_typed_names *names,
                                const trm_wanted *wanted, trm_err *err)
 {
@@ -309,7 +352,8 @@ trm_status trm_typed_file_bind(trm_typed_file *self, trm_typed_file *first, cons
     self->wanted = wanted;
     self->origin = calloc(wanted->count + 1, sizeof *self->origin);
     self->column = calloc(2 * names->all.count, sizeof *self->column);
-    if (!self->origin || !self->column)
+    self->axes_of = calloc(names->all.count, sizeof *self->axes_of);
+    if (!self->origin || !self->column || !self->axes_of)
         return no_memory(self, err);
     uint32_t *indexes = calloc(2 * variables, sizeof *indexes);
     if (!indexes)
@@ -326,6 +370,8 @@ trm_status trm_typed_file_bind(trm_typed_file *self, trm_typed_file *first, cons
         status = match(self, first, err);
     if (status == TRM_OK && !describe(self, first, &names->all))
         return no_memory(self, err);
+    if (status == TRM_OK)
+        status = match_records(self, first, err);
     return status;
 }
 
@@ -383,10 +429,38 @@ static void take_values(trm_column *column, origin *from, const trm_column *give
     from->dictionary = given->dictionary;
 }
 
-trm_status trm_typed_file_read(trm_typed_file *self, uint64_t piece, bool begin, trm_err *err)
+/* Returns false if out of memory. */
+static bool take_axis_values(trm_column *column, origin *from, const trm_batch *box)
+{
+    if (box->rows > from->cells_max) {
+        free(from->values);
+        from->cells_max = box->rows;
+        from->values = malloc(from->cells_max * sizeof(trm_string));
+    }
+    column->f64 = from->values;
+    if (from->values)
+        spread_axis(from->values, box, from->index);
+    return from->values;
+}
+
+static trm_status read_box(trm_typed_file *self, trm_batch *out, uint64_t piece, bool begin, trm_cut cut,
+                           trm_err *err)
+{
+    if (begin)
+        self->cutter.cells_left = 0;
+    if (!self->cutter.cells_left) {
+        trm_status status = trm_format_file_read(&self->raw, out, piece, begin, err);
+        if (status != TRM_OK || !out->rows || !out->axes || cut == TRM_CUT_NONE)
+            return status;
+        trm_box_cutter_begin(&self->cutter, out, cut, self->raw.whole);
+    }
+    return trm_box_cutter_next(&self->cutter, out) ? TRM_OK : no_memory(self, err);
+}
+
+trm_status trm_typed_file_read(trm_typed_file *self, uint64_t piece, bool begin, trm_cut cut, trm_err *err)
 {
     trm_batch given;
-    trm_status status = trm_format_file_read(&self->raw, &given, piece, begin, err);
+    trm_status status = read_box(self, &given, piece, begin, cut, err);
     if (status != TRM_OK)
         return status;
     self->batch.rows = given.rows;
@@ -397,11 +471,11 @@ trm_status trm_typed_file_read(trm_typed_file *self, uint64_t piece, bool begin,
         take_axis(self, i, &given.axis[i]);
     for (size_t i = 0; i < self->wanted->count; i++) {
         origin *from = &self->origin[i];
-        if (from->kind == FROM_AXIS)
-            spread_axis(from->values, &self->batch, from->index);
-        else if (from->kind == FROM_VARIABLE)
-            take_values(&self->column[self->batch.count + self->wanted->column[i]], from,
-                        &given.column[from->index]);
+        trm_column *column = &self->column[self->batch.count + self->wanted->column[i]];
+        if (from->kind == FROM_AXIS && !take_axis_values(column, from, &self->batch))
+            return no_memory(self, err);
+        if (from->kind == FROM_VARIABLE)
+            take_values(column, from, &given.column[from->index]);
     }
     return TRM_OK;
 }

@@ -2,6 +2,7 @@
 #ifndef TRM_WORKERS_INPUT_TYPED_FILE_H
 #define TRM_WORKERS_INPUT_TYPED_FILE_H
 
+#include "workers/input/typed/box_records.h"
 #include "workers/input/typed/grid_match.h"
 #include "workers/input/typed/typed_names.h"
 
@@ -17,6 +18,7 @@ typedef struct trm_typed_file {
     trm_hive_path hive;
     /* These have all the source's columns, of which only the wanted ones are set. */
     trm_batch schema, batch;
+    uint64_t *axes_of; /* by column: a mask of the lead's axes that it has */
     trm_grid_doubts doubts;
     trm_whole_arrays arrays;
 
@@ -27,6 +29,7 @@ typedef struct trm_typed_file {
     trm_axis whole[TRM_AXES_MAX], axis[TRM_AXES_MAX];
     trm_axis_shift shift[TRM_AXES_MAX];
     double *whole_at[TRM_AXES_MAX], *at[TRM_AXES_MAX]; /* converted times, or indexes; NULL if not needed */
+    trm_box_cutter cutter;
 } trm_typed_file;
 
 /* All these fail as format_file.h says. */
@@ -37,7 +40,7 @@ trm_status trm_typed_file_open(trm_typed_file *self, const trm_format_context *c
 trm_status trm_typed_file_bind(trm_typed_file *self, trm_typed_file *first, const trm_typed_names *names,
                                const trm_wanted *wanted, trm_err *err);
 /* Sets self->batch; it has no rows at the piece's end. */
-trm_status trm_typed_file_read(trm_typed_file *self, uint64_t piece, bool begin, trm_err *err);
+trm_status trm_typed_file_read(trm_typed_file *self, uint64_t piece, bool begin, trm_cut cut, trm_err *err);
 void trm_typed_file_close(trm_typed_file *self); /* safe on a zeroed one */
 
 #endif

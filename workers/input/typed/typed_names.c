@@ -94,6 +94,20 @@ uint32_t trm_find_column(const trm_typed_names *self, trm_field name)
     return find(self->all.field, sizeof *self->all.field, self->all.count, name);
 }
 
+/* An array may have the same axis twice, so a column in the place of an axis is that one. */
+uint32_t trm_axis_of_column(const trm_typed_names *names, uint32_t column)
+{
+    const char *name = names->all.field[column].data;
+    if (!names->lead || trm_is_coordinate(names->lead))
+        return TRM_NOT_FOUND;
+    if (column < names->lead->axes && names->axis_name[column] == name)
+        return column;
+    for (uint32_t i = 0; i < names->lead->axes; i++)
+        if (names->axis_name[i] == name)
+            return i;
+    return TRM_NOT_FOUND;
+}
+
 bool trm_have_same_axes(const trm_variable *one, const trm_variable *other)
 {
     if (one->axes != other->axes)
@@ -117,10 +131,22 @@ static size_t count_axes(const trm_variable *array, const char *name)
     return count;
 }
 
-/* To pair axes without names, or one that occurs twice, would be a guess. */
-bool trm_fits_lead(const trm_variable *lead, const trm_variable *array)
+/* Whether the array has one cell for each record, as labels have for the rows of a matrix. */
+static bool follows_records(const trm_variable *lead, const trm_variable *array, uint64_t whole)
 {
-    if (trm_have_same_axes(lead, array))
+    trm_variable leading = {.axis = lead->axis, .axes = array->axes};
+    if (array->axes >= lead->axes || whole != (1ull << lead->axes) - (1ull << array->axes))
+        return false;
+    for (size_t i = 0; i < array->axes; i++)
+        if (count_axes(lead, array->axis[i].name) != 1)
+            return false;
+    return trm_have_same_axes(&leading, array);
+}
+
+/* Otherwise, to pair axes without names, or one that occurs twice, would be a guess. */
+bool trm_fits_lead(const trm_variable *lead, const trm_variable *array, uint64_t whole)
+{
+    if (trm_have_same_axes(lead, array) || follows_records(lead, array, whole))
         return true;
     for (size_t i = 0; i < array->axes; i++) {
         const char *name = array->axis[i].name;
@@ -317,7 +343,7 @@ static trm_status resolve(const chooser *self, trm_field name, const char **foun
         const trm_variable *own = &self->file->contents.variable[variable];
         if (own->unreadable)
             return trm_refuse_unreadable(self->file, own, self->err);
-        if (lead && !trm_fits_lead(lead, own))
+        if (lead && !trm_fits_lead(lead, own, self->names->whole))
             return trm_refuse_shapes(self->file, lead, own, self->err);
         *found = lead ? as_asked(self, own->name) : own->name;
     } else if (directory != TRM_NOT_FOUND) {
@@ -337,22 +363,22 @@ static bool is_taken(const chooser *self, const trm_variable *lead, const char *
     const trm_variable *array = &self->file->contents.variable[index];
     if (trm_is_coordinate(array) || array->unreadable)
         return false;
-    return trm_have_same_axes(lead, array) || (is_asked(self, name) && trm_fits_lead(lead, array));
+    return trm_have_same_axes(lead, array) ||
+           (is_asked(self, name) && trm_fits_lead(lead, array, self->names->whole));
 }
 
 static void add_axes(const chooser *self, const trm_variable *lead)
 {
     trm_typed_names *names = self->names;
-    bool are_chosen = false;
     for (size_t i = 0; i < lead->axes; i++) {
         names->axis_name[i] = as_asked(self, lead->axis[i].name);
         if (is_taken(self, lead, lead->axis[i].name)) {
             snprintf(names->unnamed[i], sizeof names->unnamed[i], "dim_%u", (uint8_t)i);
             names->axis_name[i] = names->unnamed[i];
         }
-        are_chosen |= self->naming->columns && is_asked(self, names->axis_name[i]);
+        names->are_axes_chosen |= self->naming->columns && is_asked(self, names->axis_name[i]);
     }
-    for (size_t i = 0; i < lead->axes && !are_chosen; i++)
+    for (size_t i = 0; i < lead->axes && !names->are_axes_chosen; i++)
         add(self, names->axis_name[i]);
 }
 
@@ -385,6 +411,33 @@ static void add_columns(const chooser *self)
             add(self, self->hive->name[i]);
 }
 
+static trm_status add_whole_axis(const chooser *self, const trm_variable *lead, trm_field name)
+{
+    char axes[LIST_BYTES];
+    bool is_found = is_called("*", name);
+    for (size_t i = 0; i < lead->axes; i++) {
+        if (!is_called(lead->axis[i].name, name) && !(i && is_called("*", name)))
+            continue;
+        self->names->whole |= 1ull << i;
+        is_found = true;
+    }
+    if (is_found)
+        return TRM_OK;
+    return trm_err_set(self->err, TRM_ETEXT,
+                       "%.100s(%.200s) of input '%s' has no axis '%.*s': correct the job's .whole",
+                       lead->name, write_axes(axes, lead), self->file->file->path, (int)name.len, name.data);
+}
+
+static trm_status find_whole_axes(const chooser *self, const trm_variable *lead)
+{
+    trm_splitter list = {0};
+    trm_status status = trm_names_split(&list, self->naming->whole, self->err);
+    for (size_t i = 0; i < list.count && status == TRM_OK; i++)
+        status = add_whole_axis(self, lead, list.field[i]);
+    trm_splitter_close(&list);
+    return status;
+}
+
 static trm_status choose(const chooser *self)
 {
     const trm_contents *contents = &self->file->contents;
@@ -396,6 +449,9 @@ static trm_status choose(const chooser *self)
         lead = self->names->lead = find_lead(self);
         if (lead->unreadable)
             return trm_refuse_unreadable(self->file, lead, self->err);
+        trm_status status = find_whole_axes(self, lead);
+        if (status != TRM_OK)
+            return status;
         add_axes(self, lead);
     }
     for (size_t i = 0; i < self->asked.count; i++) {

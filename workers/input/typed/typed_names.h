@@ -19,6 +19,8 @@ typedef struct trm_typed_names {
     trm_splitter all;         /* each ends with a zero byte, and is borrowed from the file or its Hive path */
     const trm_variable *lead; /* NULL: a table */
     const char *left_out;     /* an array of other axes, if the job named none; or NULL */
+    uint64_t whole;           /* the lead's axes that no batch cuts, as in trm_choice */
+    bool are_axes_chosen;     /* by --columns */
     /* The column of an axis has this very pointer as its name: dim_N if an array has taken the axis's own. */
     const char *axis_name[TRM_AXES_MAX];
     char unnamed[TRM_AXES_MAX][sizeof "dim_255"];
@@ -27,6 +29,7 @@ typedef struct trm_typed_names {
 typedef struct trm_naming {
     const char *columns; /* --columns, or NULL */
     const char *fields;  /* of the source, or NULL */
+    const char *whole;   /* likewise */
     bool shared;         /* `columns` may also name those of other sources */
 } trm_naming;
 
@@ -43,6 +46,8 @@ uint32_t trm_find_variable(const trm_contents *contents, trm_field name, size_t 
 uint32_t trm_find_axis(const trm_variable *array, trm_field name);
 uint32_t trm_find_directory(const trm_hive_path *hive, trm_field name);
 uint32_t trm_find_column(const trm_typed_names *self, trm_field name);
+/* Returns the axis of the lead that a column is, or TRM_NOT_FOUND. */
+uint32_t trm_axis_of_column(const trm_typed_names *names, uint32_t column);
 
 /* For a name in an attribute of the array `owner`: looks in its group, then in those above. */
 uint32_t trm_find_beside(const trm_contents *contents, const char *owner, trm_field name);
@@ -50,7 +55,7 @@ uint32_t trm_find_beside(const trm_contents *contents, const char *owner, trm_fi
 bool trm_is_coordinate(const trm_variable *array);
 bool trm_have_same_axes(const trm_variable *one, const trm_variable *other);
 /* Whether the array has the lead's axes, or can be repeated along those that it lacks. */
-bool trm_fits_lead(const trm_variable *lead, const trm_variable *array);
+bool trm_fits_lead(const trm_variable *lead, const trm_variable *array, uint64_t whole);
 
 /* These return TRM_ETEXT with their message. */
 trm_status trm_refuse_absent(const trm_format_file *file, trm_field name, trm_err *err);

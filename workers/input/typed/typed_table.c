@@ -14,19 +14,6 @@ uint64_t trm_pieces_before(uint64_t offset, uint64_t file_bytes, uint64_t pieces
     return (uint64_t)(((wide)2 * offset * pieces + file_bytes - 1) / ((wide)2 * file_bytes));
 }
 
-uint64_t trm_batch_row_number(const trm_batch *batch, size_t row)
-{
-    uint64_t number = batch->first, stride = 1;
-    uint32_t left = (uint32_t)row;
-    for (size_t i = batch->axes; i > 1 && left; i--) {
-        const trm_axis *axis = &batch->axis[i - 1];
-        number += left % (uint32_t)axis->count * stride;
-        left /= (uint32_t)axis->count;
-        stride *= axis->size;
-    }
-    return number + left * stride;
-}
-
 /* Returns false if out of memory. */
 static bool want_all(trm_typed_table *self)
 {
@@ -185,7 +172,7 @@ trm_status trm_typed_table_next(trm_typed_table *self, trm_err *err)
     assert(!self->failed);
     for (; self->piece < self->end; trm_typed_table_skip(self, 1)) {
         trm_status status =
-            note_failure(self, trm_typed_file_read(self->own, self->piece, !self->begun, err));
+            note_failure(self, trm_typed_file_read(self->own, self->piece, !self->begun, self->cut, err));
         self->begun = true;
         if (status != TRM_OK || self->own->batch.rows)
             return status;

@@ -20,6 +20,7 @@ typedef struct trm_typed_table {
     trm_typed_file *own;        /* the file that is being read; NULL: none yet */
     uint64_t begin, piece, end; /* the task's pieces of it, and the current one */
     trm_row_text text;
+    trm_cut cut; /* of the boxes; the caller sets it with each begin */
     bool failed;
 
     /* Private. */
@@ -46,7 +47,5 @@ void trm_typed_table_skip(trm_typed_table *self, uint64_t pieces);
 
 /* Returns the number of pieces that belong to the bytes before `offset`. */
 uint64_t trm_pieces_before(uint64_t offset, uint64_t file_bytes, uint64_t pieces);
-/* Returns the number in its file of a row of a batch. */
-uint64_t trm_batch_row_number(const trm_batch *batch, size_t row);
 
 #endif

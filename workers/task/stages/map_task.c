@@ -23,6 +23,7 @@ static trm_status map_split(trm_attempt *self, bool sample)
     trm_record_reader *reader = &self->reader;
     if (self->job->in[self->task.source].map_batch && !sample)
         return trm_attempt_map_batches(self);
+    reader->cut = TRM_CUT_RECORDS;
     trm_status status = TRM_OK;
     while (status == TRM_OK && (status = trm_record_reader_next(reader, &self->err)) == TRM_OK) {
         int result = map(&self->task, &reader->record);
@@ -59,6 +60,9 @@ static trm_status write_skipped(trm_attempt *self, uint32_t number)
     self->counters.value[TRM_COUNTER_MAP_RECORDS_SKIPPED]++;
     if (self->order.probe)
         return TRM_OK;
+    trm_status status = trm_record_reader_show_box(&self->reader, &self->err);
+    if (status != TRM_OK)
+        return status;
     const trm_executor_env *env = self->env;
     trm_skipped what = {.state_dir = env->spec->state_dir,
                         .epoch = env->epoch,
@@ -82,6 +86,7 @@ static trm_status map_body_numbered(trm_attempt *self, void *context)
     __atomic_store_n(at, 0, __ATOMIC_RELAXED);
     trm_status status = begin_records(self);
     unsigned skips = 0;
+    reader->cut = TRM_CUT_RECORDS;
     for (uint64_t number = 0; status == TRM_OK; number++) {
         status = number < end ? trm_record_reader_next(reader, &self->err) : TRM_EOF;
         if (status != TRM_OK && status != TRM_EOF)

@@ -63,7 +63,7 @@ static void point_at_row(trm_attempt *self, const trm_batches *batches, size_t r
 {
     trm_record_reader *reader = &self->reader;
     if (batches->is_typed) {
-        trm_record_reader_point(reader, trm_batch_row_number(&batches->batch, row), 1);
+        trm_record_reader_point(reader, trm_box_record_of(&batches->batch, batches->whole, row), 1);
         return;
     }
     trm_string line = batches->line[row];
@@ -79,7 +79,7 @@ static void point_at_row(trm_attempt *self, const trm_batches *batches, size_t r
 
 static void point_at_batch(const access *self)
 {
-    trm_record_reader_point(&self->attempt->reader, self->batches->batch.first, self->rows);
+    trm_batches_point(self->batches, &self->attempt->reader);
 }
 
 static inline trm_string text_at(const access *self, size_t row)

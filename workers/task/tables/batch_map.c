@@ -10,7 +10,7 @@ static int call(trm_attempt *self, trm_batches *batches, size_t rows)
     batch->rows = rows;
     batch->path = self->reader.record.path;
     batch->is_sample = self->mode == TRM_EMIT_SAMPLE;
-    trm_record_reader_point(&self->reader, batch->first, rows);
+    trm_batches_point(batches, &self->reader);
     int result = self->job->in[self->task.source].map_batch(&self->task, batch);
     batch->rows = 0;
     return result;
@@ -18,8 +18,10 @@ static int call(trm_attempt *self, trm_batches *batches, size_t rows)
 
 /* ---- File formats -------------------------------------------------------------------------------------- */
 
-static void take_typed(trm_batches *self, const trm_batch *all)
+static void take_typed(trm_batches *self, const trm_typed_table *table)
 {
+    const trm_batch *all = &table->own->batch;
+    self->whole = table->names.whole;
     for (size_t i = 0; i < self->batch.count; i++)
         self->column[i] = all->column[self->own[i].like.column];
     self->batch.axis = all->axis;
@@ -29,11 +31,12 @@ static void take_typed(trm_batches *self, const trm_batch *all)
     self->first_row = 0;
 }
 
-static void take_typed_row(trm_batches *self, const trm_batch *all, size_t row)
+static void take_typed_row(trm_batches *self, const trm_typed_table *table, size_t row)
 {
-    take_typed(self, all);
+    const trm_batch *all = &table->own->batch;
+    take_typed(self, table);
     self->first_row = row;
-    self->batch.first = trm_batch_row_number(all, row);
+    self->batch.first = trm_box_record_of(all, 0, row);
     self->batch.axis = self->cell;
     for (trm_column *column = self->column; column < self->column + self->batch.count; column++) {
         if (column->type == TRM_COLUMN_TEXT)
@@ -61,7 +64,8 @@ static trm_status read_typed(trm_attempt *self, trm_batches *batches, size_t *ro
     trm_status status = trm_record_reader_next_batch(&self->reader, &self->err);
     if (status != TRM_OK)
         return status;
-    take_typed(batches, &self->reader.typed->own->batch);
+    take_typed(batches, self->reader.typed);
+    self->env->has_met_boxes |= batches->batch.axes && !self->job->in[self->task.source].whole;
     *rows = self->reader.typed->own->batch.rows;
     return TRM_OK;
 }
@@ -117,6 +121,11 @@ static inline void take_line(trm_attempt *self, trm_batches *batches, size_t row
 static void take_first_line(trm_attempt *self, trm_batches *batches)
 {
     const trm_input_table *table = &self->tables->of[self->task.source];
+    if (table->rules->whole && self->reader.typed && self->reader.typed->names.lead)
+        trm_refuse_input(&self->task,
+                         "input '%s' holds arrays, whose whole rows cannot be read among text files: choose "
+                         "one kind with a pattern",
+                         self->reader.record.path);
     trm_writer_reset(&batches->unquoted);
     batches->is_verbatim = self->reader.lines && !self->reader.typed;
     take_line(self, batches, 0);
@@ -158,8 +167,12 @@ int trm_map_as_batch(trm_task *task, const trm_record *record)
     trm_attempt *self = trm_attempt_of(task);
     trm_batches *batches = trm_attempt_batches(self, task->source);
     assert(record == &self->reader.record);
+    if (batches->is_typed && self->reader.typed->names.whole) {
+        take_typed(batches, self->reader.typed);
+        return call(self, batches, self->reader.typed->own->batch.rows);
+    }
     if (batches->is_typed)
-        take_typed_row(batches, &self->reader.typed->own->batch, self->reader.row - 1);
+        take_typed_row(batches, self->reader.typed, self->reader.row - 1);
     else
         take_first_line(self, batches);
     return call(self, batches, 1);
@@ -169,6 +182,8 @@ trm_status trm_attempt_map_batches(trm_attempt *self)
 {
     trm_batches *batches = trm_attempt_batches(self, self->task.source);
     trm_batch_blocks_begin(&batches->blocks);
+    if (self->env->varies_boxes && !self->job->in[self->task.source].whole)
+        self->reader.cut = TRM_CUT_LINES;
     for (;;) {
         size_t rows = 0;
         trm_status status =

@@ -5,7 +5,7 @@
  *
  * The first row of a text batch, and any unusual one, comes from trm_fields; batch_blocks.c takes the others.
  * Text becomes numbers only when the kernel asks, a column at a time and straight to the type. Where Trireme
- * must count single records, as in a sample or with --skip-bad-records, a batch has one row. */
+ * must count single records, as in a sample or with --skip-bad-records, a batch has one record. */
 #ifndef TRM_WORKERS_TASK_BATCH_STATE_H
 #define TRM_WORKERS_TASK_BATCH_STATE_H
 
@@ -61,6 +61,7 @@ typedef struct trm_batches {
     trm_batch_column *own;
     bool is_typed;
     size_t first_row; /* then: in the module's batch */
+    uint64_t whole;   /* the axes of a record: box_records.h */
     trm_axis cell[TRM_AXES_MAX];
     size_t rows_max;     /* else: of a batch … */
     trm_string *cells;   /* … which has this many for each column in turn */
@@ -71,7 +72,18 @@ typedef struct trm_batches {
     trm_text_vectors vectors;
     trm_batch_blocks blocks;
     trm_writer joined[TRM_JOINED_BUFFERS];
+    trm_matrix matrix;
+    trm_view matrix_numbers; /* its serial is that of `matrix` */
+    trm_writer record_cells; /* the first cell of each of its rows */
 } trm_batches;
+
+/* Makes the batch the place that a failure is reported at. */
+static inline void trm_batches_point(const trm_batches *self, trm_record_reader *reader)
+{
+    const trm_batch *batch = &self->batch;
+    trm_record_reader_point(reader, trm_box_record_of(batch, self->whole, 0),
+                            batch->rows / trm_box_cells(batch, self->whole));
+}
 
 /* The `data` of a cell that its row lacks. */
 extern const char trm_absent_cell[TRM_PAD_BYTES];

@@ -52,6 +52,7 @@ trm_input_table *trm_attempt_table(trm_attempt *self, unsigned source)
     table->rules = &self->reader.rules[table->source];
     table->prefers_names =
         !(self->env->rules & TRM_RULE_POSITIONS) && prefers_names(&self->job->in[source], self->env->spec);
+    table->takes_all_arrays = self->job->in[source].reading & TRM_READ_WHOLE_ROWS;
     trm_status status = trm_input_table_prepare(table, self, self->job->in[source].fields);
     if (status != TRM_OK)
         trm_attempt_escape(self, status);

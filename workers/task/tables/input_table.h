@@ -31,13 +31,14 @@ typedef struct trm_input_table {
     size_t needed;       /* fields that a row must have */
     size_t allowed;      /* and may have, if "*" stands for those of the first row */
     trm_parsed columns, row;
-    bool prefers_names; /* TRM_READ_NAMES; set before trm_input_table_prepare */
-    bool has_names;     /* a column was chosen by its name */
-    uint32_t overruled; /* a number that was taken as the name of another column, or 0 */
-    bool renames;       /* `own` has other names than `first`, and is read by position */
-    uint32_t surveyed;  /* 1 + the column at which first.head.cells begin; 0: not set */
-    bool rearranges;    /* `own` differs from `first` */
-    uint32_t *order;    /* then, with a header: for each column of `first`, its index in `own` */
+    bool prefers_names;    /* TRM_READ_NAMES; set before trm_input_table_prepare */
+    bool takes_all_arrays; /* numbers in `fields` mean "*" for whole rows of arrays; likewise */
+    bool has_names;        /* a column was chosen by its name */
+    uint32_t overruled;    /* a number that was taken as the name of another column, or 0 */
+    bool renames;          /* `own` has other names than `first`, and is read by position */
+    uint32_t surveyed;     /* 1 + the column at which first.head.cells begin; 0: not set */
+    bool rearranges;       /* `own` differs from `first` */
+    uint32_t *order;       /* then, with a header: for each column of `first`, its index in `own` */
     trm_splitter split, arranged;
     trm_writer line;
     struct trm_batches *batches; /* batch_state.h; NULL until needed */

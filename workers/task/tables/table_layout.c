@@ -260,6 +260,39 @@ static trm_status ask_for(trm_input_table *self, size_t *count, column_range ran
     return TRM_OK;
 }
 
+/* Returns the names of a source that reads arrays by whole rows, or NULL. */
+static const trm_typed_names *names_of_rows(const trm_input_table *self, const trm_attempt *attempt)
+{
+    const trm_typed_table *typed = attempt->reader.typed_tables[self->source];
+    if (!self->rules->whole || !self->first.head.typed || !typed->names.lead)
+        return NULL;
+    return &typed->names;
+}
+
+static bool is_by_position(const trm_input_table *self, trm_field item)
+{
+    for (size_t i = 0; i < item.len; i++)
+        if (!strchr("0123456789-:*", item.data[i]))
+            return false;
+    return find_name(&self->first.names, item) == NO_COLUMN;
+}
+
+/* The first positions are the axes, and a row of indexes would pass for data. */
+static trm_status ask_for_arrays(trm_input_table *self, size_t *count, const trm_typed_names *names,
+                                 trm_field item, trm_err *err)
+{
+    trm_status status = TRM_OK;
+    if (!self->takes_all_arrays && (item.len != 1 || *item.data != '*'))
+        return trm_err_set(err, TRM_ETEXT,
+                           "input '%s' is read by whole rows, so it has no field '%.*s': name its variables, "
+                           "such as '%.100s', or give *",
+                           self->first.file->path, trm_shown_len(item.len), item.data, names->lead->name);
+    for (uint32_t i = 0; i < names->all.count && status == TRM_OK; i++)
+        if (names->are_axes_chosen || trm_axis_of_column(names, i) == TRM_NOT_FOUND)
+            status = ask_for(self, count, (column_range){i, i}, err);
+    return status;
+}
+
 static trm_status choose_columns(trm_input_table *self, trm_attempt *attempt, const char *fields)
 {
     trm_err *err = &attempt->err;
@@ -277,14 +310,24 @@ static trm_status choose_columns(trm_input_table *self, trm_attempt *attempt, co
     self->needed = 0;
     self->allowed = SIZE_MAX;
     size_t count = 0;
+    const trm_typed_names *arrays = names_of_rows(self, attempt);
+    bool has_arrays = false;
     for (size_t i = 0; i < chosen->count; i++) {
         column_range range = {0};
-        trm_status status = find_range(self, attempt, &range, chosen->field[i]);
-        if (status == TRM_OK)
-            status = ask_for(self, &count, range, err);
+        trm_status status = TRM_OK;
+        if (!arrays || !is_by_position(self, chosen->field[i])) {
+            status = find_range(self, attempt, &range, chosen->field[i]);
+            if (status == TRM_OK)
+                status = ask_for(self, &count, range, err);
+        } else if (!has_arrays || !self->takes_all_arrays) {
+            status = ask_for_arrays(self, &count, arrays, chosen->field[i], err);
+            has_arrays = true;
+        }
         if (status != TRM_OK)
             return status;
     }
+    if (chosen->count > count)
+        chosen->count = count;
     return trm_splitter_pad(chosen, count) ? TRM_OK : no_memory(err);
 }
 

@@ -33,6 +33,8 @@ _Noreturn static void reject(trm_attempt *self, const trm_field *field, const ch
         advice = " (correct it; if it is a date, the jobs sort and group order it as text)";
     if (!advice && placed && !reader->header && reader->record.offset == reader->head.preamble)
         advice = " (use --header to skip a header line)";
+    if (!advice && reader->source >= self->env->plan->sources_count)
+        advice = " (correct it: a side input's matrix takes only numbers)";
     if (!advice)
         advice = " (correct it, or leave out its row with --skip-bad-records)";
     trm_attempt_reject(self, "%s in field %u: \"%.*s\"%s%s", what, field->column + 1,

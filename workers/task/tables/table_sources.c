@@ -17,6 +17,7 @@ static trm_text_rules rules_of(const trm_source *in, const trm_executor_env *env
     const uint64_t others = TRM_READ_NAMES | TRM_READ_CHOSEN | TRM_READ_WHOLE_ROWS;
     trm_text_rules rules = {.reading = in->reading & ~others,
                             .fields = in->fields,
+                            .whole = in->whole,
                             .batches = in->map_batch,
                             .csv = in->input == TRM_CSV || is_typed,
                             .header = spec->header || is_typed,
@@ -54,6 +55,8 @@ void trm_batches_destroy(trm_batches *self)
             trm_writer_close(&self->own[i].view[kind].memory);
     }
     trm_writer_close(&self->unquoted);
+    trm_writer_close(&self->matrix_numbers.memory);
+    trm_writer_close(&self->record_cells);
     trm_writer_close(&self->blocks.ends);
     for (size_t i = 0; i < TRM_JOINED_BUFFERS; i++)
         trm_writer_close(&self->joined[i]);
