@@ -111,6 +111,22 @@ static void say_place(trm_record_reader *self, const char *path, uint64_t offset
     __atomic_store_n(&self->board->place_offset, offset, __ATOMIC_RELAXED);
 }
 
+void trm_record_reader_stand_at(trm_record_reader *self, const trm_plan_file *file, const trm_file_head *head,
+                                uint64_t records_in, uint64_t bytes_in)
+{
+    assert(!self->opened);
+    if (file && file != self->file) {
+        say_place(self, file->path, 0, file->typed ? TRM_PLACE_ROW : TRM_PLACE_BYTE);
+        self->file = file;
+        self->head = *head;
+        self->record.path = file->path;
+    }
+    self->records_in = records_in;
+    self->bytes_before = bytes_in;
+    __atomic_store_n(&self->board->bytes_in, bytes_in, __ATOMIC_RELAXED);
+    __atomic_store_n(&self->board->records_in, records_in, __ATOMIC_RELAXED);
+}
+
 static void close_piece(trm_record_reader *self)
 {
     trm_piece *piece = &self->ahead[self->piece];

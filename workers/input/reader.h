@@ -168,6 +168,10 @@ static inline void trm_record_reader_point(trm_record_reader *self, uint64_t off
     self->batch_rows = rows;
     __atomic_store_n(&self->board->place_offset, offset, __ATOMIC_RELAXED);
 }
+/* For a task whose records come from elsewhere: sets the counters, and the file, which may be NULL, without
+ * opening it. The reader must begin again before it reads. */
+void trm_record_reader_stand_at(trm_record_reader *self, const trm_plan_file *file, const trm_file_head *head,
+                                uint64_t records_in, uint64_t bytes_in);
 /* Before end: returns TRM_EINPUT if a file whose path was a record has changed. */
 trm_status trm_record_reader_check_paths(const trm_record_reader *self, trm_err *err);
 /* Closes what is open; safe in every state. */

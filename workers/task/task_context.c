@@ -273,6 +273,7 @@ trm_status trm_attempt_end(trm_attempt *self, trm_status status, trm_report *rep
     for (uint32_t i = 0; i < TRM_OUTPUTS_MAX; i++)
         self->route[i].buffer = NULL;
     self->vectors = NULL;
+    self->kept_batch = NULL;
     trm_elastic_arena_shrink(&self->sampled_growth.arena);
     memset(self->unchecked_below, 0, sizeof self->unchecked_below);
     self->takes_lines = false;

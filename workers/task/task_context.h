@@ -199,6 +199,7 @@ struct trm_attempt {
     struct trm_tables *tables; /* input_table.h; NULL until the job asks for fields */
     trm_records *cursors;      /* over side inputs */
     unsigned cursors_count;
+    const struct trm_kept_batch *kept_batch; /* that map_batch is running on; or NULL */
     trm_part_writer *part[TRM_OUTPUTS_MAX];  /* NULL until the output's first pair */
     uint32_t to_examine[TRM_OUTPUTS_MAX];    /* pairs of each part, for row_mistakes.h */
     size_t unchecked_below[TRM_OUTPUTS_MAX]; /* the part is open, and shorter values are within the limits */

@@ -38,7 +38,8 @@ static trm_status map_split(trm_attempt *self, bool sample)
 static trm_status map_body(trm_attempt *self, void *context)
 {
     const bool *sample = context;
-    trm_status status = begin_records(self);
+    bool opens_nothing = trm_input_cache_find(self->env, self->order.task);
+    trm_status status = opens_nothing ? trm_attempt_set_up_map(self) : begin_records(self);
     if (status == TRM_OK)
         status = map_split(self, *sample);
     while (status == TRM_EOF && *sample && trm_sample_visit(self))

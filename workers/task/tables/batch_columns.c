@@ -3,6 +3,7 @@
 #include "workers/task/tables/batch_state.h"
 
 #include "workers/input/plain_numbers.h"
+#include "workers/task/rounds/kept_batches.h"
 
 #include <math.h>
 
@@ -15,28 +16,48 @@ typedef struct access {
     size_t rows;
 } access;
 
-trm_batches *trm_attempt_current_batches(trm_attempt *self, size_t row)
+trm_batches *trm_attempt_viewed_batches(trm_attempt *self)
 {
+    if (!self->reader.opened && self->kept_batch)
+        trm_attempt_reach_kept_batch(self);
     trm_batches *batches = self->tables ? self->tables->of[self->task.source].batches : NULL;
     if (self->pairs_matrix)
         trm_attempt_reject(self, "in a batch of a data set, read the keys straight from column[0], and the "
                                  "values with trm_batch_matrix");
     if (!batches || !self->reader.opened || !batches->batch.rows)
         trm_attempt_reject(self, "the functions for a batch work only inside map_batch");
-    if (row >= batches->batch.rows)
-        trm_attempt_reject(self, "row %zu was requested, but the batch has %zu", row, batches->batch.rows);
     return batches;
 }
 
-static inline access access_to(trm_task *task, const trm_column *column, size_t row)
+trm_batches *trm_attempt_current_batches(trm_attempt *self, size_t row)
 {
-    trm_attempt *self = trm_attempt_of(task);
-    trm_batches *batches = trm_attempt_current_batches(self, row);
-    size_t number = ((uintptr_t)column - (uintptr_t)batches->column) / sizeof *column;
+    trm_batches *batches = trm_attempt_viewed_batches(self);
+    if (row >= batches->batch.rows)
+        trm_attempt_reject(self, "row %zu was requested, but the batch has %zu", row, batches->batch.rows);
+    batches->needs_reader = true;
+    return batches;
+}
+
+static size_t number_in(const trm_batch *batch, const trm_column *column)
+{
+    return ((uintptr_t)column - (uintptr_t)batch->column) / sizeof *column;
+}
+
+static inline access access_to(trm_attempt *self, trm_batches *batches, const trm_column *column)
+{
+    size_t number = number_in(&batches->batch, column);
+    if (number >= batches->batch.count && self->kept_batch)
+        number = number_in(&self->kept_batch->batch, column);
     if (number >= batches->batch.count)
         trm_attempt_reject(self, "a column was requested that the batch lacks: it has the %zu of .fields",
                            batches->batch.count);
-    return (access){self, batches, column, &batches->own[number], batches->batch.rows};
+    return (access){self, batches, &batches->column[number], &batches->own[number], batches->batch.rows};
+}
+
+size_t trm_attempt_column_number(trm_attempt *self, const trm_column *column)
+{
+    trm_batches *batches = trm_attempt_viewed_batches(self);
+    return number_in(&batches->batch, access_to(self, batches, column).column);
 }
 
 static bool has_view(const access *self, trm_view_kind kind)
@@ -79,7 +100,7 @@ static void point_at_row(trm_attempt *self, const trm_batches *batches, size_t r
 
 static void point_at_batch(const access *self)
 {
-    trm_batches_point(self->batches, &self->attempt->reader);
+    trm_batch_point(&self->batches->batch, self->batches->whole, &self->attempt->reader);
 }
 
 static inline trm_string text_at(const access *self, size_t row)
@@ -104,7 +125,8 @@ static trm_field field_at(const access *self, size_t row)
 
 trm_field trm_batch_field(trm_task *task, const trm_column *column, size_t row)
 {
-    access self = access_to(task, column, row);
+    trm_attempt *attempt = trm_attempt_of(task);
+    access self = access_to(attempt, trm_attempt_current_batches(attempt, row), column);
     return field_at(&self, row);
 }
 
@@ -125,9 +147,9 @@ const trm_parsed *trm_batch_row(trm_task *task, size_t row)
 
 /* ---- Columns ------------------------------------------------------------------------------------------- */
 
-const trm_string *trm_column_text(trm_task *task, const trm_column *column)
+static const void *as_text(access self)
 {
-    access self = access_to(task, column, 0);
+    const trm_column *column = self.column;
     if (column->type == TRM_COLUMN_TEXT)
         return column->text;
     bool is_done = has_view(&self, TRM_VIEW_TEXT);
@@ -158,9 +180,8 @@ static const trm_column *numbers_of(const access *self)
     return own->numbers.i64 ? &own->numbers : NULL;
 }
 
-const trm_column *trm_column_numbers(trm_task *task, const trm_column *column)
+static const void *as_numbers(access self)
 {
-    access self = access_to(task, column, 0);
     return numbers_of(&self);
 }
 
@@ -188,9 +209,9 @@ static bool widen(double *restrict out, const trm_column *numbers, size_t rows)
     return is_exact;
 }
 
-const double *trm_column_f64(trm_task *task, const trm_column *column)
+static const void *as_f64(access self)
 {
-    access self = access_to(task, column, 0);
+    const trm_column *column = self.column;
     const trm_column *numbers = column->type == TRM_COLUMN_BOOL ? column : numbers_of(&self);
     if (numbers && numbers->type == TRM_COLUMN_F64)
         return numbers->f64;
@@ -200,7 +221,7 @@ const double *trm_column_f64(trm_task *task, const trm_column *column)
         return out;
     for (size_t i = 0; i < self.rows; i++) {
         trm_field field = field_at(&self, i);
-        out[i] = trm_field_is_null(&field) ? NAN : trm_field_f64(task, &field);
+        out[i] = trm_field_is_null(&field) ? NAN : trm_field_f64(&self.attempt->task, &field);
     }
     point_at_batch(&self);
     return out;
@@ -221,9 +242,9 @@ static bool narrow(int64_t *out, const trm_column *numbers, size_t row)
     return (double)*out == numbers->f64[row];
 }
 
-const int64_t *trm_column_i64(trm_task *task, const trm_column *column)
+static const void *as_i64(access self)
 {
-    access self = access_to(task, column, 0);
+    const trm_column *column = self.column;
     const trm_column *numbers = column->type == TRM_COLUMN_BOOL ? column : numbers_of(&self);
     if (numbers && numbers->type == TRM_COLUMN_I64 && !numbers->missing)
         return numbers->i64;
@@ -235,8 +256,49 @@ const int64_t *trm_column_i64(trm_task *task, const trm_column *column)
         if (narrow(&out[i], numbers, i))
             continue;
         trm_field field = field_at(&self, i);
-        out[i] = trm_field_i64(task, &field);
+        out[i] = trm_field_i64(&self.attempt->task, &field);
         point_at_batch(&self);
     }
     return out;
+}
+
+const double *trm_attempt_column_f64(trm_attempt *self, const trm_column *column)
+{
+    return as_f64(access_to(self, trm_attempt_viewed_batches(self), column));
+}
+
+static inline const void *give(trm_task *task, const trm_column *column, trm_view_kind kind,
+                               const void *(*make)(access self))
+{
+    trm_attempt *attempt = trm_attempt_of(task);
+    const trm_kept_batch *kept = attempt->kept_batch;
+    if (kept) {
+        size_t number = number_in(&kept->batch, column);
+        if (number < kept->batch.count && kept->given[number].has[kind])
+            return kept->given[number].view[kind];
+    }
+    access self = access_to(attempt, trm_attempt_viewed_batches(attempt), column);
+    self.own->given.view[kind] = make(self);
+    self.own->given.has[kind] = true;
+    return self.own->given.view[kind];
+}
+
+const trm_string *trm_column_text(trm_task *task, const trm_column *column)
+{
+    return give(task, column, TRM_VIEW_TEXT, as_text);
+}
+
+const trm_column *trm_column_numbers(trm_task *task, const trm_column *column)
+{
+    return give(task, column, TRM_VIEW_NUMBERS, as_numbers);
+}
+
+const double *trm_column_f64(trm_task *task, const trm_column *column)
+{
+    return give(task, column, TRM_VIEW_F64, as_f64);
+}
+
+const int64_t *trm_column_i64(trm_task *task, const trm_column *column)
+{
+    return give(task, column, TRM_VIEW_I64, as_i64);
 }

@@ -1,16 +1,27 @@
 /* Makes batches of a task's input, and calls map_batch: see batch_state.h. */
 #include "workers/task/tables/batch_state.h"
 
+#include "workers/task/rounds/kept_batches.h"
+
 #include <assert.h>
 
-static int call(trm_attempt *self, trm_batches *batches, size_t rows)
+static void present(trm_attempt *self, trm_batches *batches, size_t rows)
 {
     trm_batch *batch = &batches->batch;
     batches->serial++;
     batch->rows = rows;
     batch->path = self->reader.record.path;
     batch->is_sample = self->mode == TRM_EMIT_SAMPLE;
-    trm_batches_point(batches, &self->reader);
+    batches->needs_reader = false;
+    for (size_t i = 0; i < batch->count; i++)
+        batches->own[i].given = (trm_given_views){0};
+    trm_batch_point(batch, batches->whole, &self->reader);
+}
+
+static int call(trm_attempt *self, trm_batches *batches, size_t rows)
+{
+    trm_batch *batch = &batches->batch;
+    present(self, batches, rows);
     int result = self->job->in[self->task.source].map_batch(&self->task, batch);
     batch->rows = 0;
     return result;
@@ -178,20 +189,93 @@ int trm_map_as_batch(trm_task *task, const trm_record *record)
     return call(self, batches, 1);
 }
 
-trm_status trm_attempt_map_batches(trm_attempt *self)
+static trm_batches *begin_batches(trm_attempt *self)
 {
     trm_batches *batches = trm_attempt_batches(self, self->task.source);
     trm_batch_blocks_begin(&batches->blocks);
     if (self->env->varies_boxes && !self->job->in[self->task.source].whole)
         self->reader.cut = TRM_CUT_LINES;
+    return batches;
+}
+
+static trm_status read_batch(trm_attempt *self, trm_batches *batches, size_t *rows)
+{
+    return batches->is_typed ? read_typed(self, batches, rows) : read_text(self, batches, rows);
+}
+
+static trm_status map_the_rest(trm_attempt *self, trm_batches *batches, trm_batch_keeper *keeper)
+{
     for (;;) {
         size_t rows = 0;
-        trm_status status =
-            batches->is_typed ? read_typed(self, batches, &rows) : read_text(self, batches, &rows);
+        batches->batch.rows = 0;
+        trm_status status = read_batch(self, batches, &rows);
+        if (status == TRM_EOF)
+            trm_batch_keeper_finish(keeper, &self->reader);
         if (status != TRM_OK)
             return status;
-        int result = call(self, batches, rows);
+        present(self, batches, rows);
+        int result = self->job->in[self->task.source].map_batch(&self->task, &batches->batch);
         if (!trm_attempt_went_well(self, result))
             return trm_attempt_refuse(self, "map_batch", result);
+        trm_batch_keeper_add(keeper, batches, &self->reader);
     }
+}
+
+trm_status trm_attempt_read_batches(trm_attempt *self)
+{
+    return map_the_rest(self, begin_batches(self), &(trm_batch_keeper){0});
+}
+
+/* ---- In a loop ----------------------------------------------------------------------------------------- */
+
+void trm_attempt_reach_kept_batch(trm_attempt *self)
+{
+    const trm_kept_batch *kept = self->kept_batch;
+    trm_attempt_begin_reading(self, self->number);
+    trm_attempt_typed_schema(self, self->task.source);
+    trm_batches *batches = begin_batches(self);
+    trm_status status = TRM_OK;
+    size_t rows = 0;
+    for (uint64_t i = 0; i <= kept->number && status == TRM_OK; i++)
+        status = read_batch(self, batches, &rows);
+    bool is_same = rows == kept->batch.rows && batches->batch.first == kept->batch.first;
+    if (status == TRM_EOF || (status == TRM_OK && !is_same))
+        status =
+            trm_err_set(&self->err, TRM_EINPUT,
+                        "input '%s' has changed since an earlier round: run the job again", kept->batch.path);
+    if (status != TRM_OK)
+        trm_attempt_escape(self, status);
+    present(self, batches, rows);
+}
+
+static void stand_at(trm_attempt *self, const trm_kept_place *place)
+{
+    trm_record_reader_stand_at(&self->reader, place->file, place->head, place->records_in, place->bytes_in);
+}
+
+static trm_status map_kept(trm_attempt *self, const trm_kept_batches *all)
+{
+    for (const trm_kept_batch *kept = all->first; kept; kept = kept->next) {
+        stand_at(self, &kept->place);
+        trm_batch_point(&kept->batch, kept->whole, &self->reader);
+        self->kept_batch = kept;
+        int result = self->job->in[self->task.source].map_batch(&self->task, &kept->batch);
+        self->kept_batch = NULL;
+        if (!trm_attempt_went_well(self, result))
+            return trm_attempt_refuse(self, "map_batch", result);
+        if (self->reader.opened) /* by trm_attempt_reach_kept_batch */
+            return map_the_rest(self, trm_attempt_batches(self, self->task.source), &(trm_batch_keeper){0});
+    }
+    stand_at(self, &all->end);
+    return TRM_EOF;
+}
+
+trm_status trm_attempt_map_batches(trm_attempt *self)
+{
+    const trm_cached_input *entry = trm_input_cache_find(self->env, self->order.task);
+    if (entry)
+        return map_kept(self, (const void *)entry->bytes);
+    trm_batch_keeper keeper;
+    trm_batch_keeper_begin(&keeper, self);
+    return map_the_rest(self, begin_batches(self), &keeper);
 }

@@ -1,7 +1,7 @@
 /* A batch of a file as a matrix. One array whose last axes are the whole ones already is that. */
 #include "workers/task/tables/file_matrix.h"
 
-#include "workers/task/tables/batch_state.h"
+#include "workers/task/rounds/kept_batches.h"
 
 #define TILE 8u /* columns that are copied together: a cache line of each row */
 
@@ -50,7 +50,7 @@ static const double *arrange(trm_attempt *self, trm_batches *batches)
     for (size_t row = 0; row < rows; row++)
         cell[row] = trm_box_cell_along(batch, ~batches->whole, row);
     for (size_t i = 0; i < batch->count; i++) {
-        const double *numbers = trm_column_f64(&self->task, &batch->column[i]);
+        const double *numbers = trm_attempt_column_f64(self, &batch->column[i]);
         uint64_t axes = axes_of(self, batches, i);
         for (size_t k = 0, count = trm_box_cells(batch, axes); k < count; k++) {
             tile[held++] = numbers + trm_box_cell_along(batch, axes, k);
@@ -66,7 +66,9 @@ static const double *arrange(trm_attempt *self, trm_batches *batches)
 
 const trm_matrix *trm_attempt_file_batch_matrix(trm_attempt *self)
 {
-    trm_batches *batches = trm_attempt_current_batches(self, 0);
+    if (self->kept_batch && self->kept_batch->matrix.rows)
+        return &self->kept_batch->matrix;
+    trm_batches *batches = trm_attempt_viewed_batches(self);
     const trm_batch *batch = &batches->batch;
     trm_matrix *matrix = &batches->matrix;
     if (batches->matrix_numbers.serial == batches->serial)
@@ -81,7 +83,7 @@ const trm_matrix *trm_attempt_file_batch_matrix(trm_attempt *self)
                      .first = trm_attempt_place_of_file(self) + trm_box_record_of(batch, batches->whole, 0)};
     for (size_t i = 0; i < batch->count; i++)
         matrix->columns += trm_box_cells(batch, axes_of(self, batches, i));
-    matrix->at = is_matrix(batches) ? trm_column_f64(&self->task, batch->column) : arrange(self, batches);
+    matrix->at = is_matrix(batches) ? trm_attempt_column_f64(self, batch->column) : arrange(self, batches);
     batches->matrix_numbers.serial = batches->serial;
     return matrix;
 }

@@ -122,7 +122,7 @@ const trm_string *trm_batch_join(trm_task *task, const trm_column *column, size_
     trm_string *out = room_in(self, &batches->joined[TRM_JOINED_ROWS], of.rows * sizeof *out);
     bool is_verbatim = batches->is_verbatim && count > 1 && written.separator == read.separator &&
                        written.quotes == read.quotes;
-    if (is_verbatim && are_neighbours(&batches->own[column - batches->column], count)) {
+    if (is_verbatim && are_neighbours(&batches->own[trm_attempt_column_number(self, column)], count)) {
         span_neighbours(out, of);
         return out;
     }

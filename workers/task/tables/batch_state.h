@@ -27,6 +27,12 @@ typedef struct trm_view {
     uint64_t serial; /* of the batch that it is of */
 } trm_view;
 
+/* What trm_column_… have returned to the kernel for a column of one batch. */
+typedef struct trm_given_views {
+    const void *view[TRM_VIEWS];
+    bool has[TRM_VIEWS];
+} trm_given_views;
+
 typedef struct trm_batch_column {
     trm_field like; /* its number and decimal marks */
     size_t in_file; /* its number in the current file of text */
@@ -34,6 +40,7 @@ typedef struct trm_batch_column {
     char *name;
     trm_column numbers; /* without values: it has others than plain numbers */
     trm_view view[TRM_VIEWS];
+    trm_given_views given;
 } trm_batch_column;
 
 /* The state of batch_blocks.c. */
@@ -60,8 +67,9 @@ typedef struct trm_batches {
     trm_column *column; /* of the batch, then of the schema */
     trm_batch_column *own;
     bool is_typed;
-    size_t first_row; /* then: in the module's batch */
-    uint64_t whole;   /* the axes of a record: box_records.h */
+    bool needs_reader; /* the kernel has asked this batch for more than its views and its matrix */
+    size_t first_row;  /* then: in the module's batch */
+    uint64_t whole;    /* the axes of a record: box_records.h */
     trm_axis cell[TRM_AXES_MAX];
     size_t rows_max;     /* else: of a batch … */
     trm_string *cells;   /* … which has this many for each column in turn */
@@ -78,11 +86,10 @@ typedef struct trm_batches {
 } trm_batches;
 
 /* Makes the batch the place that a failure is reported at. */
-static inline void trm_batches_point(const trm_batches *self, trm_record_reader *reader)
+static inline void trm_batch_point(const trm_batch *batch, uint64_t whole, trm_record_reader *reader)
 {
-    const trm_batch *batch = &self->batch;
-    trm_record_reader_point(reader, trm_box_record_of(batch, self->whole, 0),
-                            batch->rows / trm_box_cells(batch, self->whole));
+    trm_record_reader_point(reader, trm_box_record_of(batch, whole, 0),
+                            batch->rows / trm_box_cells(batch, whole));
 }
 
 /* The `data` of a cell that its row lacks. */
@@ -94,6 +101,12 @@ void trm_batches_destroy(trm_batches *self); /* NULL is allowed */
 
 /* Returns the state behind the running map_batch. Ends the attempt if there is none, or it lacks the row. */
 trm_batches *trm_attempt_current_batches(trm_attempt *self, size_t row);
+/* The same for a call whose result kept_batches.h keeps. */
+trm_batches *trm_attempt_viewed_batches(trm_attempt *self);
+/* Returns the number of a column of that batch. Ends the attempt if it is none. */
+size_t trm_attempt_column_number(trm_attempt *self, const trm_column *column);
+/* trm_column_f64 for Trireme's own use. */
+const double *trm_attempt_column_f64(trm_attempt *self, const trm_column *column);
 /* Returns room in `unquoted` that stays in place during the batch. A row may take as much as its length. */
 char *trm_batches_keep(trm_batches *self, trm_attempt *attempt, size_t len);
 
@@ -106,6 +119,10 @@ size_t trm_batches_take_blocks(trm_batches *self, trm_attempt *attempt, size_t f
 /* The `map` of a source that has map_batch: passes one record on. */
 int trm_map_as_batch(trm_task *task, const trm_record *record);
 /* Gives all of the reader's records to map_batch. Call it under a guard. Returns TRM_EOF on success. */
+trm_status trm_attempt_read_batches(trm_attempt *self);
+/* The same for the whole input of a map task, which in a loop may come from the input cache. */
 trm_status trm_attempt_map_batches(trm_attempt *self);
+/* During a batch from that cache: reads the files up to the same batch. Ends the attempt on failure. */
+void trm_attempt_reach_kept_batch(trm_attempt *self);
 
 #endif

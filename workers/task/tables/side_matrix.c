@@ -84,7 +84,7 @@ static trm_status read_all(trm_attempt *attempt, void *context)
     reading *self = context;
     trm_attempt_typed_schema(attempt, 0);
     check_header(attempt);
-    trm_status status = trm_attempt_map_batches(attempt);
+    trm_status status = trm_attempt_read_batches(attempt);
     if (status != TRM_EOF)
         return status;
     uint64_t bytes = bytes_of(self->size);
