@@ -1,4 +1,4 @@
-/* kmeans: groups points, given as lines "x TAB y", into K clusters.
+/* kmeans: groups points, given as lines "x TAB y" or as the rows of a matrix, into K clusters.
  *
  *     trireme run kmeans points.tsv -o centres -p k=8
  *
@@ -52,31 +52,93 @@ static double *room_for(size_t coordinates)
 /* ---- Points --------------------------------------------------------------------------------- */
 
 /* A point's key is a hash of its coordinates, so the result does not depend on how the file spells them. */
-static int read_point(trm_task *task, const trm_record *line)
+static void emit_point(trm_task *task, const double *point, size_t coordinates, uint64_t offset)
 {
-    const trm_parsed *row = trm_fields(task, line);
-    double *point = room_for(row->count);
     uint64_t hash = 1, bits;
-    for (size_t i = columns; takes_all && i < row->width; i++)
-        if (row->all[i].len)
-            return trm_fail(task,
-                            "expected %llu numbers: \"%.80s\" (set -p columns, or choose with -p fields)",
-                            (unsigned long long)columns, line->data);
-    for (uint64_t i = 0; i < row->count; i++) {
-        if (trm_field_is_null(&row->field[i])) {
-            trm_warning(task, "points with a missing value were left out: \"%.80s\" [missing-values]",
-                        line->data);
-            return 0;
-        }
-        point[i] = trm_field_f64(task, &row->field[i]);
-        if (!isfinite(point[i]))
-            return trm_fail(task, "expected finite numbers: \"%.80s\"", line->data);
+    for (size_t i = 0; i < coordinates; i++) {
         memcpy(&bits, &point[i], sizeof bits);
         hash = (hash ^ bits ^ bits >> 32) * 0x9e3779b97f4a7c15u;
         hash = (hash ^ hash >> 32) * 0xbf58476d1ce4e5b9u;
     }
-    uint64_t key = by_offset ? line->offset : hash;
-    trm_emit(task, &key, sizeof key, point, row->count * sizeof *point);
+    uint64_t key = by_offset ? offset : hash;
+    trm_emit(task, &key, sizeof key, point, coordinates * sizeof *point);
+}
+
+static int read_fields(trm_task *task, const trm_parsed *row, uint64_t offset)
+{
+    const trm_field *field = takes_all ? row->all : row->field;
+    size_t coordinates = takes_all ? columns : row->count;
+    double *point = room_for(coordinates);
+    for (size_t i = columns; takes_all && i < row->width; i++)
+        if (row->all[i].len)
+            return trm_fail(task,
+                            "expected %llu numbers: \"%.80s\" (set -p columns, or choose with -p fields)",
+                            (unsigned long long)columns, row->line);
+    for (size_t i = 0; i < coordinates; i++) {
+        if (trm_field_is_null(&field[i])) {
+            trm_warning(task, "points with a missing value were left out: \"%.80s\" [missing-values]",
+                        row->line);
+            return 0;
+        }
+        point[i] = trm_field_f64(task, &field[i]);
+        if (!isfinite(point[i]))
+            return trm_fail(task, "expected finite numbers: \"%.80s\"", row->line);
+    }
+    emit_point(task, point, coordinates, offset);
+    return 0;
+}
+
+static int read_point(trm_task *task, const trm_record *line)
+{
+    return read_fields(task, trm_fields(task, line), line->offset);
+}
+
+static int read_matrix(trm_task *task, const trm_matrix *points)
+{
+    for (size_t row = 0; row < points->rows; row++) {
+        const double *point = points->at + row * points->columns;
+        unsigned long long number = points->first + row + 1;
+        size_t i = 0;
+        while (i < points->columns && isfinite(point[i]))
+            i++;
+        if (i == points->columns)
+            emit_point(task, point, points->columns, 0);
+        else if (isnan(point[i]))
+            trm_warning(task, "points with a missing value were left out: row %llu [missing-values]", number);
+        else
+            return trm_fail(task, "expected finite numbers in point %llu", number);
+    }
+    return 0;
+}
+
+/* Whether the input is an array whose first field, as a table of cells, would be a mere index. */
+static bool begins_with_index(trm_task *task)
+{
+    const trm_batch *array = trm_schema(task, 0);
+    if (!array || !array->axes || array->axis->has_coordinates)
+        return false;
+    const trm_field *name = trm_columns(task, 0)->all;
+    return name->len == strlen(array->axis->name) && memcmp(name->data, array->axis->name, name->len) == 0;
+}
+
+static int read_points(trm_task *task, const trm_batch *batch)
+{
+    int failed = 0;
+    size_t names = trm_columns(task, 0)->width; /* 0 without a header; two are x and y, in an array too */
+    if (names == 1 || (batch->axes && names > 2) || begins_with_index(task))
+        return read_matrix(task, trm_batch_matrix(task));
+    for (size_t row = 0; row < batch->rows && !failed; row++)
+        failed = read_fields(task, trm_batch_row(task, row), 0);
+    return failed;
+}
+
+static int refuse_indexes(trm_task *task)
+{
+    if (!*fields && begins_with_index(task))
+        trm_refuse_input(task,
+                         "input '%s' is an array: leave out -p columns and -p by-offset to cluster its rows, "
+                         "or choose fields of its cells with -p fields",
+                         trm_schema(task, 0)->path);
     return 0;
 }
 
@@ -222,6 +284,14 @@ static const char *choose_fields(trm_job *job)
     job->in[0].fields = *fields ? fields : first;
     job->in[0].separator = job->in[0].input == TRM_CSV ? NULL : "\t;, ";
     job->in[0].reading = TRM_READ_TABLE | TRM_READ_COMMENTS | TRM_READ_ANY_COMMENTS;
+    if (takes_all && !by_offset) {
+        job->in[0].map = NULL;
+        job->in[0].map_batch = read_points;
+        job->in[0].whole = "*";
+        job->in[0].reading |= TRM_READ_WHOLE_ROWS;
+    } else {
+        job->in[0].setup = refuse_indexes;
+    }
     return NULL;
 }
 

@@ -1,5 +1,7 @@
-/* matmul: computes the product C = A B. Each file holds a matrix as raw doubles, row by row.
+/* matmul: computes the product C = A B. Each file holds a matrix as .npy, HDF5 or NetCDF, or as raw doubles,
+ * row by row.
  *
+ *     trireme run matmul a=a.npy b=b.h5 --single -o c.bin
  *     trireme run matmul a=a.bin b=b.bin -p rows=3000 --single -o c.bin
  *
  * C is computed in bands of several rows. A band receives and keeps its rows of A. It then receives all
@@ -12,7 +14,7 @@
 
 #define DEPTH 64u /* rows of B that are multiplied at once */
 
-TRM_PARAM(uint64_t, rows, 0, "of A");
+TRM_PARAM(uint64_t, rows, 0, "of A, if the inputs are raw doubles");
 TRM_PARAM(uint64_t, inner, 0, "columns of A, which are the rows of B (0: as many as rows)");
 TRM_PARAM(uint64_t, columns, 0, "columns of B (0: as many as rows)");
 TRM_PARAM(uint64_t, band, 256, "rows of the product computed at once; B is sent to each band");
@@ -24,7 +26,7 @@ static int check_format(trm_task *task, const trm_record *row)
 {
     return row->offset || memcmp(row->data, "\x93NUMPY", 6) != 0
                ? 0
-               : trm_fail(task, "this is a .npy file: write raw doubles with numpy's tofile()");
+               : trm_fail(task, "this is a .npy file: leave out -p rows");
 }
 
 static int give_to_band(trm_task *task, const trm_record *row)
@@ -37,11 +39,57 @@ static int give_to_band(trm_task *task, const trm_record *row)
     return check_format(task, row);
 }
 
-static int give_to_all(trm_task *task, const trm_record *row)
+static void emit_to_all(trm_task *task, const void *row)
 {
     for (uint64_t at = 0; at * band < rows; at++)
-        trm_emit(task, &at, sizeof at, row->data, row->len);
+        trm_emit(task, &at, sizeof at, row, columns * sizeof(double));
+}
+
+static int give_to_all(trm_task *task, const trm_record *row)
+{
+    emit_to_all(task, row->data);
     return check_format(task, row);
+}
+
+static int give_rows(trm_task *task, const trm_batch *batch)
+{
+    const trm_matrix *matrix = trm_batch_matrix(task);
+    if (matrix->first != batch->axis->first || batch->axis->size != (task->source == A ? rows : inner))
+        trm_refuse_input(task, "input '%s' is a second file of one matrix: join them first", batch->path);
+    for (size_t i = 0; i < matrix->rows; i++) {
+        const double *row = matrix->at + i * matrix->columns;
+        uint64_t at = (matrix->first + i) / band;
+        if (task->source == A)
+            trm_emit(task, &at, sizeof at, row, inner * sizeof *row);
+        else
+            emit_to_all(task, row);
+    }
+    return 0;
+}
+
+static const trm_axis *axes_of(trm_task *task, unsigned source)
+{
+    const trm_batch *array = trm_schema(task, source);
+    if (!array)
+        trm_refuse_input(task, "input %c is no .npy, HDF5 or NetCDF file: for raw doubles, give -p rows=N",
+                         "ab"[source]);
+    if (array->axes != 2 || array->count != 1 || !array->axis[1].size)
+        trm_refuse_input(task, "input '%s' is not one matrix: choose an array of two axes with --columns",
+                         array->path);
+    return array->axis;
+}
+
+static int take_sizes(trm_task *task)
+{
+    const trm_axis *a = axes_of(task, A), *b = axes_of(task, B);
+    rows = a[0].size;
+    inner = a[1].size;
+    columns = b[1].size;
+    if (b[0].size != inner)
+        trm_refuse_input(task,
+                         "b has %" PRIu64 " rows, but a has %" PRIu64 " columns: swap or transpose them",
+                         b[0].size, inner);
+    return 0;
 }
 
 /* Copies up to `room` rows to `out` and returns their count. */
@@ -88,6 +136,12 @@ static int multiply(trm_task *task, const void *key, size_t key_len, trm_records
 
 static const char *configure(trm_job *job)
 {
+    if (!rows && !inner && !columns && band) {
+        job->setup = take_sizes;
+        job->in[A] = (trm_source){.from = "a", .map_batch = give_rows, .whole = "*"};
+        job->in[B] = (trm_source){.from = "b", .map_batch = give_rows, .whole = "*"};
+        return NULL;
+    }
     inner = inner ? inner : rows;
     columns = columns ? columns : rows;
     job->in[A].bytes = inner * sizeof(double);
