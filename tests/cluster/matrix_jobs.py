@@ -20,6 +20,7 @@ SPLIT_BYTES_MIN = 16
 EXCEPTIONS = {
     "each": ("each.md", "echo"),
     "boxes": ("examples/boxes.md", r".*\.so"),
+    "pairs": ("numerics.md", r"\./pairs\.so"),
     "stream": ("streaming.md", "--map"),
     "teravalidate": ("examples/terasort.md", "teravalidate"),
 }
@@ -39,7 +40,7 @@ class Unavailable(Exception):
 
 
 def all_jobs():
-    jobs = {page.stem for page in SOURCE.glob("docs/examples/*.md")} - {"README"}
+    jobs = {page.stem for page in SOURCE.glob("docs/examples/*.md")} - {"README"} | set(EXCEPTIONS)
     for makefile in [*SOURCE.glob("kernels/**/Makefile.inc"), *SOURCE.glob("examples/**/Makefile.inc")]:
         for line in re.findall(r"^kernel_LTLIBRARIES.*", makefile.read_text(), re.MULTILINE):
             jobs.update(re.findall(r"([\w-]+)\.la", line))

@@ -2,3 +2,5 @@
 cluster_scripts += tests/cases/arrays/collapse.sh tests/cases/arrays/conventions.sh
 cluster_scripts += tests/cases/arrays/grids.sh
 EXTRA_DIST += tests/cases/arrays/array_files.sh
+cluster_scripts += tests/cases/arrays/whole_rows.sh tests/cases/arrays/kept_batches.sh tests/cases/arrays/numerics.sh
+EXTRA_DIST += tests/cases/arrays/matrix_files.sh tests/cases/arrays/matrix_printer.c tests/cases/arrays/batch_digest.c

@@ -136,4 +136,20 @@ case_booleans_add_up_and_a_null_column_has_no_type() {
         trireme run group -p sum=b -p mean=b -p max=b -p min=t a.parquet b.parquet -o -
 }
 
+case_a_matrix_numbers_the_rows_of_all_files_and_is_kept_in_a_loop() {
+    compile_kernel rows <"$srcdir/tests/cases/arrays/matrix_printer.c"
+    compile_kernel digest <"$srcdir/tests/cases/arrays/batch_digest.c"
+    cp "$work/parquet/sales" a
+    cp a b
+    awk -F'|' 'NF > 1 { print n++ "\t" $4 "\t" ($3 == "" ? "nan" : $3) }' "$work/sales" "$work/sales" >expected
+    exits 0 trireme run ./rows.so -p fields=price,items --tasks 5 a b -o -
+    cmp expected "$work/stdout"
+    echo 1 >one
+    exits 0 trireme run ./rows.so -p side=b:price,items one b=a b=b -o -
+    cmp expected "$work/stdout"
+    exits 0 trireme run -n 1 --executors 1 --tasks 1 ./digest.so -p fields=price,items -p asks=lmmlm a b -o -
+    awk '!seen[$1, $2]++ { kinds++ } END { print kinds, $3 }' "$work/stdout" >got
+    holds got '2 0\n'
+}
+
 run_cases
