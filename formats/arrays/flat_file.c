@@ -86,10 +86,37 @@ static const char *read_range(const flat_file *self, void *out, const flat_layou
     return wrong;
 }
 
+/* Returns how many of the part's runs at a time have equal distances: those along one axis. */
+static uint64_t even_runs(const box *part, uint64_t run)
+{
+    uint64_t cells = 1;
+    assert(run);
+    for (size_t a = part->axes; a-- > 0 && cells <= run;)
+        cells *= part->count[a];
+    return cells / run;
+}
+
+/* A row of a wide matrix in Fortran's order would otherwise take a call per cell. */
+static const char *read_spaced_runs(const flat_file *self, char *out, uint64_t begin, const box *whole,
+                                    const box *part, size_t cell_bytes)
+{
+    uint64_t cells = box_cells(part), run = box_run(whole, part), step = run * even_runs(part, run);
+    uint64_t stride = box_position(whole, part, run) - box_position(whole, part, 0);
+    const char *wrong = NULL;
+    for (uint64_t done = 0; done < cells && !wrong; done += step) {
+        flat_layout spaced = {begin + box_position(whole, part, done) * cell_bytes, run * cell_bytes,
+                              stride * cell_bytes};
+        wrong = read_range(self, out + done * cell_bytes, &spaced, 0, step * cell_bytes);
+    }
+    return wrong;
+}
+
 const char *flat_file_read_box(const flat_file *self, void *out, const flat_layout *layout, const box *whole,
                                const box *part, size_t cell_bytes)
 {
     uint64_t cells = box_cells(part), run = box_run(whole, part);
+    if (run < cells && layout->run_bytes == layout->stride_bytes)
+        return read_spaced_runs(self, out, layout->begin, whole, part, cell_bytes);
     const char *wrong = NULL;
     for (uint64_t done = 0; done < cells && !wrong; done += run)
         wrong = read_range(self, (char *)out + done * cell_bytes, layout,
