@@ -190,7 +190,7 @@ typedef struct trm_source {
     /* For map_batch: the axes of an array that no batch cuts, such as "lat,lon", or "*" for all but the
      * first. A record is then all cells along them, and a batch may exceed TRM_BATCH_ROWS_MAX cells. In
      * `fields`, "*" leaves out the axes, and numbers are refused; with TRM_READ_WHOLE_ROWS they mean "*".
-     * None of this affects tables. */
+     * In a table it only makes "*" leave out the empty fields that end the first line. */
     const char *whole;
 } trm_source;
 

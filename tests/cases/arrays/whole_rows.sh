@@ -66,6 +66,50 @@ case_a_table_gives_its_fields_in_rising_places() {
     holds got '2.5\t1\nnan\t3\n6.5\t5\n'
 }
 
+case_a_separator_that_ends_each_line_adds_no_column() {
+    numbers 500 2 | sed 's/$/\t/' >table
+    numbers 500 2 | sed 1d >expected
+    for option in --header --skip-lines=1; do
+        exits 0 rows $option table
+        cut -f 2- "$work/stdout" | cmp - expected
+        sed '400s/$/7/' table >more
+        exits 1 rows $option more
+        says 'line 400: the row has 3 fields'
+    done
+}
+
+case_long_rows_that_the_file_interleaves_are_gathered() {
+    numbers 600 200 >table
+    as_npy table f.npy True
+    numbered table >expected
+    gives expected rows f.npy
+}
+
+case_a_module_that_cuts_rows_is_refused() {
+    compile_kernel cuts <<'END'
+#include <trireme_format.h>
+static trm_axis all[] = {{"y", 1}, {"x", 2}}, box[] = {{.count = 1}, {.count = 1}};
+static trm_variable v = {"v", .axis = all, .axes = 2};
+static trm_column column = {"v", TRM_COLUMN_F64, .f64 = (double[]){7}};
+static const char *list(void **file, const char *path, trm_contents *out) { *out = (trm_contents){&v, 1, true}; return NULL; }
+static const char *choose(void *file, const trm_choice *choice, trm_batch *out, uint64_t *pieces)
+{
+    *out = (trm_batch){0, &column, 1, all, *pieces = 2};
+    return NULL;
+}
+static const char *next(void *file, uint64_t piece, bool begin, trm_batch *out)
+{
+    *out = (trm_batch){begin, &column, 1, box, 2, .first = box[1].first = piece};
+    return NULL;
+}
+TRM_FILE_FORMAT(.open = list, .choose = choose, .read = next, .close = free);
+END
+    echo x >a.cut
+    prints '0\t7\n1\t7\n' rows --file-format .cut=./cuts.so -p whole=y a.cut
+    exits 3 rows --file-format .cut=./cuts.so a.cut
+    says 'follow choice->whole'
+}
+
 case_what_would_not_be_whole_rows_is_refused() {
     for day in 1 2; do
         netcdf $day.nc nc3 "dimensions: time = 1; x = 2; variables: int time(time), v(time, x); data: time = $day; v = 1, 2;"

@@ -148,6 +148,8 @@ static trm_status make(trm_file *out, void *context, trm_err *err)
         trm_record_reader_say_record(&self->attempt.reader, &self->attempt.err);
         status = TRM_ETEXT;
     }
+    if (status != TRM_OK && strstr(self->attempt.err.text, "--skip-lines"))
+        trm_err_wrap(&self->attempt.err, "a side input takes no --skip-lines, so delete any title");
     if (status != TRM_OK)
         *err = self->attempt.err;
     trm_attempt_close_tables(&self->attempt);

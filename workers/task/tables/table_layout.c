@@ -185,12 +185,20 @@ static trm_status find_ends(trm_input_table *self, column_range *out, const trm_
     return status;
 }
 
+/* A separator at the end of each line would give a matrix a column of NaN. A value there is refused. */
+static void leave_out_empty_end(trm_input_table *self, column_range *all, const trm_splitter *first_line)
+{
+    while (self->rules->whole && !self->first.head.typed && all->last && !first_line->field[all->last].len)
+        self->allowed = all->last--;
+}
+
 /* Without a header, the first row tells how many columns there are. */
 static trm_status find_all(trm_input_table *self, trm_attempt *attempt, column_range *out)
 {
     const trm_layout *first = &self->first;
     trm_layout row = {0};
     *out = (column_range){0, first->header ? (uint32_t)first->names.count - 1 : 0};
+    leave_out_empty_end(self, out, &first->names);
     if (first->header || !first->file)
         return TRM_OK;
     trm_status status = trm_record_reader_look(&attempt->reader, attempt->env->plan, self->source,
@@ -203,6 +211,8 @@ static trm_status find_all(trm_input_table *self, trm_attempt *attempt, column_r
                                     row.header, strlen(row.header));
     out->last = (uint32_t)row.names.count - 1;
     self->allowed = row.names.count;
+    if (result == TRM_SPLIT_DONE)
+        leave_out_empty_end(self, out, &row.names);
     trm_layout_close(&row);
     return result == TRM_SPLIT_DONE ? TRM_OK : no_memory(&attempt->err);
 }
