@@ -72,8 +72,8 @@ case_a_separator_that_ends_each_line_adds_no_column() {
     for option in --header --skip-lines=1; do
         exits 0 rows $option table
         cut -f 2- "$work/stdout" | cmp - expected
-        sed '400s/$/7/' table >more
-        exits 1 rows $option more
+        sed '400s/$/7/' table >wider
+        exits 1 rows $option wider
         says 'line 400: the row has 3 fields'
     done
 }
@@ -174,6 +174,26 @@ case_a_side_input_is_one_matrix_of_all_its_files() {
     gives expected trireme test "$work/matrix_printer.so" one -p side=b b=c.npy b=f.npy
     : >empty
     prints '' rows one -p side=b b=empty
+}
+
+case_all_ranks_of_a_host_map_one_file_of_a_side_input() {
+    compile_kernel mapping <<'END'
+static int map(trm_task *task, const trm_record *none)
+{
+    unsigned long at = (unsigned long)trm_side_matrix(task, "b")->at, begin, inode;
+    char mode[5];
+    FILE *maps = fopen("/proc/self/maps", "r");
+    while (fscanf(maps, "%lx-%*x %4s %*s %*s %lu%*[^\n]", &begin, mode, &inode) == 3)
+        if (begin == at && inode && mode[1] == '-')
+            trm_emit_u64(task, &inode, sizeof inode, 1);
+    return fclose(maps);
+}
+TRM_JOB(mapping, .key = "u", .in = {{.map = map, .input = TRM_NONE, .value = "u", .fold = trm_sum}}, .side = {"b"});
+END
+    numbers 100 3 >table
+    exits 0 trireme run -n 2 --executors 2 --tasks 40 ./mapping.so b=table -o -
+    cut -f 2 "$work/stdout" >tasks
+    holds tasks '40\n'
 }
 
 case_a_side_table_follows_the_rules_of_tables() {
