@@ -166,3 +166,11 @@ uint64_t trm_number_decode(char type, bool descending, uint64_t bytes)
         return number ^ SIGN;
     return type == 'f' ? number ^ (number & SIGN ? SIGN : UINT64_MAX) : number;
 }
+
+bool trm_row_is_doubles(const trm_row *self)
+{
+    for (uint32_t i = 0; i < self->pieces; i++)
+        if (self->piece[i].type != 'f')
+            return false;
+    return self->pieces && !self->text;
+}

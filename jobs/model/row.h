@@ -28,6 +28,8 @@ typedef struct trm_row {
 
 /* Parses a description such as "<2us". Returns TRM_EJOB with a message that quotes it. */
 trm_status trm_row_parse(trm_row *self, const char *text, trm_err *err);
+/* Whether the row has doubles, and nothing else. */
+bool trm_row_is_doubles(const trm_row *self);
 bool trm_row_same(const trm_row *a, const trm_row *b);
 /* Whether the same numbers are marked, in the same way. */
 bool trm_row_same_marks(const trm_row *a, const trm_row *b);

@@ -313,6 +313,9 @@ static void sweep(uint32_t task)
                 break;
             if (job.status == TRM_OK && saves_sides) /* it leaves them to the side task */
                 CHECK(job.report.output[0].bytes == run.bytes && job.report.output[0].crc < run.crc);
+            else if (job.status == TRM_OK && now.kind == ALLOCATION &&
+                     trm_stages_has(&job.stages, task, TRM_STAGE_SPLIT))
+                CHECK(got == right); /* it has sorted in place */
             else
                 check_failure();
             CHECK(open_descriptors() == open_before);

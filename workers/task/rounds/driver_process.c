@@ -258,7 +258,7 @@ static _Noreturn void end_like(int how)
     _exit(WEXITSTATUS(how));
 }
 
-bool trm_driver_process_awaits(const trm_executor_env *env, const trm_order *order)
+static bool is_awaited(const trm_executor_env *env, const trm_order *order)
 {
     if (!process.pid || order->is_capped || env->stages->count != process.shared->stages)
         return false;
@@ -286,7 +286,7 @@ trm_status trm_driver_process_run(trm_executor_env *env, const trm_order *order,
     shared->outcome = NO_REPORT;
     shared->report = *report;
     fflush(stdout);
-    if (!trm_driver_process_awaits(env, order) || !resume(env)) {
+    if (!is_awaited(env, order) || !resume(env)) {
         trm_driver_process_release(NULL);
         trm_status status = start(env, order, replay, err);
         if (status != TRM_OK)

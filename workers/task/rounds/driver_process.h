@@ -17,10 +17,8 @@
 typedef trm_status trm_driver_replay(trm_executor_env *env, const trm_order *order, int printed,
                                      trm_report *report, trm_err *err);
 
-/* In the executor: whether a paused driver can go on with this attempt. */
-bool trm_driver_process_awaits(const trm_executor_env *env, const trm_order *order);
-/* Runs the attempt, by `replay` unless it is awaited. If the driver crashes or exits, the executor ends in
- * the same way. */
+/* Runs the attempt, by `replay` unless a paused driver can go on with it. If the driver crashes or exits, the
+ * executor ends in the same way. */
 trm_status trm_driver_process_run(trm_executor_env *env, const trm_order *order, trm_driver_replay *replay,
                                   trm_report *report, trm_err *err);
 /* Ends a paused driver that has missed an attempt, or with NULL any. */

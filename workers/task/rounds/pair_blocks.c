@@ -89,18 +89,10 @@ static bool show_keys(trm_pair_blocks *self, const trm_row *row, trm_column *out
     return text != NULL;
 }
 
-static bool has_only_doubles(const trm_row *row)
-{
-    for (uint32_t i = 0; i < row->pieces; i++)
-        if (row->piece[i].type != 'f')
-            return false;
-    return !row->text;
-}
-
 static trm_status call_map_batch(trm_pair_blocks *self, trm_attempt *attempt)
 {
     trm_column keys;
-    if (!has_only_doubles(&attempt->data->shape.value[0]))
+    if (!trm_row_is_doubles(&attempt->data->shape.value[0]))
         return trm_err_set(
             &attempt->err, TRM_EREFUSED,
             "map_batch takes a data set only if its values are doubles, as in \"*f\": use .map");

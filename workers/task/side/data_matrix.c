@@ -71,14 +71,6 @@ static trm_status convert(trm_file *file, void *context, trm_err *err)
     return status;
 }
 
-static bool has_only_doubles(const trm_row *row)
-{
-    for (uint32_t i = 0; i < row->pieces; i++)
-        if (row->piece[i].type != 'f')
-            return false;
-    return row->pieces && !row->text;
-}
-
 static bool describe(trm_matrix *out, const trm_host_file *file)
 {
     if (file->len < END_BYTES)
@@ -95,7 +87,7 @@ static trm_status map_matrix(trm_executor_env *env, trm_matrix *out, uint32_t st
     const trm_data_set *of = &env->data->at[env->stages->at[stage].source];
     const trm_host_file *file;
     conversion first = {.env = env, .stage = stage, .name = of->name, .columns = of->value.numbers};
-    if (!has_only_doubles(&of->value))
+    if (!trm_row_is_doubles(&of->value))
         return trm_err_set(err, TRM_EREFUSED,
                            "trm_side_matrix: the values of the data set '%s' are not all doubles: declare "
                            "them as \"*f\", or use trm_side",

@@ -4,9 +4,8 @@
  * It has the partitions in order, in pieces. A piece ends with the partition that fills it, and readers hold
  * one piece at a time.
  *
- *   piece: u32 its bytes · u32 1 if it is the last, else 0 · pairs · u32 magic "TRMK" · u32 CRC-32C of all
- * before it pair:  u32 key length · u32 value length · key · value, each zero-terminated and padded to 8
- * bytes
+ *   piece: u32 its bytes · u32 1 if it is the last, else 0 · pairs · u32 magic "TRMK" · u32 its CRC-32C
+ *   pair:  u32 key length · u32 value length · key · value, each zero-terminated and padded to 8 bytes
  *
  * A large data set has instead one such file for each task of its stage but the first (trm_stage_gathers).
  * Up to 0.3.0, a side stage had one task and one file per partition: a piece without its first two numbers.
