@@ -17,6 +17,10 @@ kernel_LTLIBRARIES += kernels/mean.la
 kernels_mean_la_SOURCES = examples/mean.c
 kernels_mean_la_LIBADD = -lm
 kernels_mean_la_LDFLAGS = $(kernel_ldflags)
+kernel_LTLIBRARIES += kernels/logistic.la
+kernels_logistic_la_SOURCES = examples/logistic.c
+kernels_logistic_la_LDFLAGS = $(kernel_ldflags)
+kernels_logistic_la_LIBADD = -lm
 kernel_LTLIBRARIES += kernels/montecarlo.la
 kernels_montecarlo_la_SOURCES = examples/montecarlo.c
 kernels_montecarlo_la_LDFLAGS = $(kernel_ldflags)
@@ -59,7 +63,7 @@ kernels_wordcount_la_LDFLAGS = $(kernel_ldflags)
 
 # Users start from these, so they are installed where the manual links to them.
 nobase_dist_doc_DATA += examples/components.c examples/invertedindex.c examples/kmeans.c examples/letters.h
-nobase_dist_doc_DATA += examples/matmul.c examples/mean.c examples/montecarlo.c examples/pagerank.c
+nobase_dist_doc_DATA += examples/logistic.c examples/matmul.c examples/mean.c examples/montecarlo.c examples/pagerank.c
 nobase_dist_doc_DATA += examples/pagerank_blocked.c examples/sample.c examples/sessions.c examples/suggest.c
 nobase_dist_doc_DATA += examples/teragen.c examples/terasort.c examples/teravalidate.c examples/trajectory.c
 nobase_dist_doc_DATA += examples/wordcount.c
