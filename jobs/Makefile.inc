@@ -42,6 +42,7 @@ libtrm_la_SOURCES += jobs/plan/result_doubts.c jobs/plan/result_doubts.h
 libtrm_la_SOURCES += jobs/plan/signatures.c jobs/plan/signatures.h
 libtrm_la_SOURCES += jobs/plan/stores.c jobs/plan/stores.h
 libtrm_la_SOURCES += jobs/plan/typed_sources.c jobs/plan/typed_sources.h
+libtrm_la_SOURCES += jobs/plan/bundled_inputs.c jobs/plan/bundled_inputs.h
 libtrm_la_SOURCES += jobs/plan/input_contents.c
 libtrm_la_SOURCES += jobs/plan/starts.c jobs/plan/starts.h
 libtrm_la_SOURCES += jobs/plan/stage_layout.c

@@ -3,6 +3,7 @@
 
 #include "jobs/model/job_rules.h"
 #include "jobs/plan/blocks.h"
+#include "jobs/plan/bundled_inputs.h"
 #include "jobs/plan/inputs.h"
 #include "jobs/plan/path_tasks.h"
 #include "jobs/plan/record_begins.h"
@@ -457,6 +458,8 @@ static trm_status plan_input(trm_plan *self, const trm_spec *spec, const trm_met
     /* The split size decides which files are examined, and those decide whether it may be larger. */
     uint64_t whole_tasks = choose_sizes(self, spec, metadata, capacity, false);
     trm_status status = trm_inputs_look(self, spec, self->split_bytes / WHOLE_FILES_A_SPLIT, executors, err);
+    if (status == TRM_OK)
+        status = trm_bundled_inputs_check(self, metadata, err);
     if (status == TRM_OK)
         status = trm_typed_sources_check(self, spec, metadata, err);
     if (status == TRM_OK)

@@ -2,6 +2,7 @@
 #include "scheduler/state/submission.h"
 
 #include "jobs/model/job_rules.h"
+#include "jobs/plan/bundled_inputs.h"
 #include "jobs/plan/input_file.h"
 #include "runtime/base/diag.h"
 
@@ -52,7 +53,7 @@ trm_status trm_submission_init(trm_submission *self, const trm_spec *spec, const
     memcpy(identity->name, metadata->name, sizeof identity->name);
     add_reading(&made.metadata, &made.plan);
     identity->params_hash = made.metadata.params_hash;
-    identity->kernel_crc = metadata->kernel_crc;
+    identity->kernel_crc = metadata->kernel_crc + trm_bundled_inputs_revisions(&made.plan, spec, metadata);
     identity->asked_partitions = spec->partitions;
     identity->asked_split_bytes = spec->split_bytes;
     identity->metadata_crc = trm_metadata_checksum(metadata);

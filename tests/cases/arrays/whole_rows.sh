@@ -224,6 +224,21 @@ case_kmeans_clusters_the_rows_of_a_matrix() {
     says 'leave out -p columns'
 }
 
+# Prints the byte before the tag of jobs/model/kernel_identity.c in a new job's state.
+revision_of_kmeans() {
+    rm -rf out
+    trireme run kmeans -p rounds=1 "$@" -o out
+    od -An -v -tx1 out/.trireme/identity | tr -d '\n' | sed 's/.* \(..\) ed d1 b0.*/\1/'
+}
+
+case_kmeans_continues_no_job_that_took_a_matrix_for_cells() {
+    numbers 9 2 >table
+    as_npy table c.npy
+    prints 02 revision_of_kmeans table
+    prints 02 revision_of_kmeans c.npy -p fields=1,3
+    prints 03 revision_of_kmeans c.npy
+}
+
 case_matmul_takes_its_sizes_from_the_files() {
     numbers 30 20 >a && numbers 20 7 >b
     for name in a b; do
@@ -239,7 +254,8 @@ case_matmul_takes_its_sizes_from_the_files() {
     cp a.npy again.npy
     exits 3 trireme run matmul a=a.npy a=again.npy b=b.nc -o -
     says 'a second file'
-    exits 3 trireme run matmul a=a.bin b=b.bin -o -
+    exits 2 trireme test matmul a=a.npy b=b.bin
+    exits 2 trireme run matmul a=a.bin b=b.bin -o -
     says '-p rows=N'
 }
 

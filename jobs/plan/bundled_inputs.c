@@ -1,0 +1,53 @@
+/* See bundled_inputs.h. */
+#include "jobs/plan/bundled_inputs.h"
+
+#include "jobs/model/kernel_identity.h"
+#include "jobs/plan/signatures.h"
+
+#include <string.h>
+
+static bool is_bundled(const trm_metadata *metadata, const char *name)
+{
+    return trm_kernel_revision(metadata->kernel_crc) && strcmp(metadata->name, name) == 0;
+}
+
+trm_status trm_bundled_inputs_check(const trm_plan *plan, const trm_metadata *metadata, trm_err *err)
+{
+    if (!is_bundled(metadata, "matmul"))
+        return TRM_OK;
+    for (uint32_t i = 0; i < plan->sources_count; i++)
+        if (plan->source[i].form.form != TRM_FORM_BYTES && !plan->source[i].typed)
+            return trm_err_set(err, TRM_EUSAGE,
+                               "input %s is no .npy, HDF5 or NetCDF file: for raw doubles, give -p rows=N",
+                               metadata->source[i].from);
+    return TRM_OK;
+}
+
+/* Goes by the name, because a plan does not keep a file's format. */
+static bool may_hold_arrays(const trm_plan_file *file)
+{
+    if (!file->typed)
+        return false;
+    const trm_signature *named = trm_signature_of_name(file->path, strlen(file->path));
+    return !named || strcmp(named->name, "Parquet") != 0;
+}
+
+static bool chooses_fields(const trm_spec *spec)
+{
+    for (unsigned i = 0; i < spec->params_count; i++)
+        if (strcmp(spec->params[i].name, "fields") == 0 && spec->params[i].value[0])
+            return true;
+    return false;
+}
+
+/* Up to 0.3.0, kmeans took each cell of an array for a point. It still does with -p fields. */
+unsigned trm_bundled_inputs_revisions(const trm_plan *plan, const trm_spec *spec,
+                                      const trm_metadata *metadata)
+{
+    if (!is_bundled(metadata, "kmeans") || chooses_fields(spec))
+        return 0;
+    for (uint32_t i = 0; i < plan->files_count; i++)
+        if (may_hold_arrays(&plan->files[i]))
+            return 1;
+    return 0;
+}
