@@ -1,10 +1,9 @@
 /* See data_matrix.h. The host's copy has the numbers, followed by u64 rows and u64 columns. */
 #include "workers/task/side/data_matrix.h"
 
-#include "runtime/host/machine.h"
+#include "workers/task/shared/matrix_memory.h"
 
 #define END_BYTES 16u
-#define MEMORY_SHARE 2u /* a matrix may take this fraction of --memory, or else of the host's */
 
 typedef struct conversion {
     const trm_executor_env *env;
@@ -47,7 +46,7 @@ static trm_status finish(conversion *self, trm_file *file, trm_err *err)
         return trm_err_set(
             err, TRM_EREFUSED,
             "trm_side_matrix: the data set '%s' needs --memory %lluM: give that, or use trm_side", self->name,
-            (MEMORY_SHARE * bytes >> 20) + 1);
+            (unsigned long long)trm_matrix_memory_mib(bytes));
     trm_put_u64(&self->unwritten, self->rows);
     trm_put_u64(&self->unwritten, self->columns);
     return flush(self, file, err);
@@ -59,8 +58,7 @@ static trm_status convert(trm_file *file, void *context, trm_err *err)
     trm_side_cursor cursor;
     trm_record pair;
     trm_status status = TRM_OK;
-    uint64_t memory_bytes = self.env->spec->memory_bytes;
-    self.bytes_max = (memory_bytes ? memory_bytes : trm_machine_memory_bytes()) / MEMORY_SHARE;
+    self.bytes_max = trm_matrix_bytes_max(self.env->spec);
     trm_side_cursor_init(&cursor, self.env, self.stage);
     while (status == TRM_OK && (status = trm_side_cursor_next(&cursor, &pair, err)) == TRM_OK)
         status = put_row(&self, file, &pair, err);

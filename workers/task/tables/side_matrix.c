@@ -4,15 +4,13 @@
  *     the numbers · the warnings of that reading, which every task repeats · a trailer */
 #include "workers/task/tables/file_matrix.h"
 
-#include "runtime/host/machine.h"
+#include "workers/task/shared/matrix_memory.h"
 #include "workers/task/tables/batch_state.h"
 
 #include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
-
-#define MEMORY_SHARE 2u /* a matrix may take this fraction of --memory, or else of the host's */
 
 typedef struct trailer {
     uint64_t rows, columns;
@@ -89,11 +87,11 @@ static trm_status read_all(trm_attempt *attempt, void *context)
         return status;
     uint64_t bytes = bytes_of(self->size);
     if (bytes > self->bytes_max)
-        return trm_err_set(
-            &attempt->err, TRM_ETEXT,
-            "the %" PRIu64 " by %" PRIu64 " numbers of the side input '%s' need --memory %" PRIu64
-            "M: give that, or read it as a source",
-            self->size.rows, self->size.columns, self->of->name, (MEMORY_SHARE * bytes >> 20) + 1);
+        return trm_err_set(&attempt->err, TRM_ETEXT,
+                           "the %" PRIu64 " by %" PRIu64
+                           " numbers of the side input '%s' need --memory %" PRIu64
+                           "M: give that, or read it as a source",
+                           self->size.rows, self->size.columns, self->of->name, trm_matrix_memory_mib(bytes));
     write_at(self, bytes, attempt->warnings.bytes, attempt->warnings.len);
     write_at(self, bytes + attempt->warnings.len, &self->size, sizeof self->size);
     return TRM_OK;
@@ -135,13 +133,12 @@ static void begin_attempt(reading *self)
 static trm_status make(trm_file *out, void *context, trm_err *err)
 {
     const request *of = context;
-    uint64_t memory_bytes = of->user->env->spec->memory_bytes;
     reading *self = calloc(1, sizeof *self);
     if (!self)
         return trm_err_set(err, TRM_ENOMEM, "no memory to read the side input '%s'", of->name);
     self->of = of;
     self->out = out;
-    self->bytes_max = (memory_bytes ? memory_bytes : trm_machine_memory_bytes()) / MEMORY_SHARE;
+    self->bytes_max = trm_matrix_bytes_max(of->user->env->spec);
     begin_attempt(self);
     trm_status status = trm_attempt_guard(&self->attempt, read_all, self);
     if (status == TRM_EREFUSED) {
