@@ -117,6 +117,32 @@ case_a_driver_is_seldom_replayed_and_prints_each_line_once() {
     [ "$(wc -l <starts)" -le 12 ] || wrong "it began $(wc -l <starts) times"
 }
 
+case_an_unfinished_cursor_holds_little_more_than_a_partition() {
+    [ "$sanitized" = 0 ] || skip_case 'a sanitizer takes memory of its own'
+    compile_kernel peek <<'END'
+#include <sys/resource.h>
+static int fill(trm_task *task, const trm_record *none)
+{
+    for (uint64_t key = 0; key < 250; key++)
+        trm_emit(task, &key, sizeof key, (char[4000]){0}, 4000);
+    return 0;
+}
+TRM_JOB(load, .key = "u", .in = {{.input = TRM_NONE, .map = fill}}, .out = {{.to = "all"}});
+static int peek(trm_driver *driver)
+{
+    struct rusage usage;
+    trm_run(driver, &load);
+    for (int i = 0; i < 200; i++)
+        trm_next(trm_read(driver, "all"));
+    getrusage(RUSAGE_SELF, &usage);
+    return printf("%ld\n", usage.ru_maxrss >> 10) < 0;
+}
+TRM_DRIVER(peek, "prints its memory");
+END
+    exits 0 trireme run ./peek.so --executors 1 --partitions 32 -o -
+    [ "$(cat "$work/stdout")" -lt 100 ] || wrong "the driver took $(cat "$work/stdout") MB"
+}
+
 case_a_kernel_may_wait_for_all_its_children() { prints 'right\n' $loop --executors 1 --task-timeout 1m -p how=fork -o -; }
 
 case_other_numbers_in_a_replay_are_refused() {

@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#define COPY_BYTES_MAX (1ul << 20)
 #define COPY_READERS_MIN 8u /* per host; fewer read the shared file faster than they agree on a copy */
 
 static const trm_stage *stage_of(const trm_side_cursor *self)
@@ -62,8 +63,8 @@ static trm_status load(trm_side_cursor *self, trm_err *err)
     return load_piece(self, err);
 }
 
-/* Writes all pairs as one piece. Leaves the copy empty if they are more: then the bytes cost more than the
- * calls, and the page cache shares those. */
+/* Writes all pairs as one piece. Leaves the copy empty if they are too many: then the bytes cost more than
+ * the calls, and the page cache shares those. */
 static trm_status copy_pairs(trm_file *file, void *context, trm_err *err)
 {
     trm_side_cursor cursor = *(const trm_side_cursor *)context;
@@ -71,7 +72,7 @@ static trm_status copy_pairs(trm_file *file, void *context, trm_err *err)
     trm_writer all = {0};
     trm_status status;
     trm_side_piece_begin(&all, true);
-    while ((status = load(&cursor, err)) == TRM_OK && all.len + piece->len <= TRM_SIDE_PIECE_BYTES)
+    while ((status = load(&cursor, err)) == TRM_OK && all.len + piece->len <= COPY_BYTES_MAX)
         trm_put_bytes(&all, piece->bytes + piece->at, piece->end - piece->at);
     trm_side_piece_end(&all, true, true);
     if (status == TRM_EOF)

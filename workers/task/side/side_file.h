@@ -17,7 +17,8 @@
 
 #define TRM_SIDE_HEAD_BYTES 8u
 #define TRM_SIDE_END_BYTES 8u
-#define TRM_SIDE_PIECE_BYTES (1ul << 20) /* that fill a piece */
+/* So many fill a piece. A driver keeps one for each cursor that it has not read to the end. */
+#define TRM_SIDE_PIECE_BYTES (64ul << 10)
 #define TRM_SIDE_PARTITION_BYTES_MAX (64ul << 20)
 
 typedef struct trm_side_piece {
