@@ -93,6 +93,32 @@ case_every_round_gets_its_arrays_and_the_unchanged_pairs() {
     done
 }
 
+case_each_call_keeps_the_large_array_of_its_time() {
+    compile_kernel calls <<'END'
+static int first(trm_task *task, const trm_record *none) { return trm_emit(task, "k", 1, &(double){0}, 8), 0; }
+static int append(trm_task *task, const trm_record *pair)
+{
+    double digits = 10 * *(double *)pair->value + trm_side_matrix(task, "digit")->at[2999];
+    return trm_emit(task, "k", 1, &digits, 8), 0;
+}
+TRM_JOB(load, .key = "s", .in = {{.input = TRM_NONE, .map = first, .value = "f"}}, .out = {{.to = "all"}});
+TRM_JOB(step, .key = "s", .in = {{.from = "all", .map = append, .value = "f"}}, .out = {{.to = "all"}});
+TRM_JOB(show, .key = "s", .in = {{.from = "all", .map = append, .value = "f"}});
+static int calls(trm_driver *driver)
+{
+    static double digit[3000];
+    trm_run(driver, &load);
+    while (++digit[2999] <= 5) {
+        trm_share(driver, "digit", digit, 3000, 1);
+        trm_run(driver, digit[2999] == 4 ? &show : &step);
+    }
+    return 0;
+}
+TRM_DRIVER(calls, "never waits");
+END
+    prints 'k\t1234\n' trireme run ./calls.so --executors 1 -o -
+}
+
 case_later_rounds_do_not_read_the_runs() {
     mkdir scratch
     exits 0 $loop --executors 1 --partitions 1 --scratch scratch --checkpoints off -p how=remove -o out
