@@ -97,13 +97,15 @@ static int read_matrix(trm_task *task, const trm_matrix *points)
 {
     for (size_t row = 0; row < points->rows; row++) {
         const double *point = points->at + row * points->columns;
-        unsigned long long number = points->first + row + 1;
         size_t i = 0;
         while (i < points->columns && isfinite(point[i]))
             i++;
-        if (i == points->columns)
+        if (i == points->columns) {
             emit_point(task, point, points->columns, 0);
-        else if (isnan(point[i]))
+            continue;
+        }
+        unsigned long long number = trm_batch_place(task) + row + 1;
+        if (isnan(point[i]))
             trm_warning(task, "points with a missing value were left out: row %llu [missing-values]", number);
         else
             return trm_fail(task, "expected finite numbers in point %llu", number);

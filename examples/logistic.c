@@ -40,7 +40,6 @@ static int add_gradient(trm_task *task, const trm_batch *batch)
 static const char *choose_fields(trm_job *job)
 {
     job->in[0].fields = fields;
-    job->in[0].separator = job->in[0].input == TRM_CSV ? NULL : "\t;, ";
     return NULL;
 }
 

@@ -54,11 +54,12 @@ static int give_to_all(trm_task *task, const trm_record *row)
 static int give_rows(trm_task *task, const trm_batch *batch)
 {
     const trm_matrix *matrix = trm_batch_matrix(task);
-    if (matrix->first != batch->axis->first || batch->axis->size != (task->source == A ? rows : inner))
+    uint64_t first = trm_batch_place(task);
+    if (first != batch->axis->first || batch->axis->size != (task->source == A ? rows : inner))
         trm_refuse_input(task, "input '%s' is a second file of one matrix: join them first", batch->path);
     for (size_t i = 0; i < matrix->rows; i++) {
         const double *row = matrix->at + i * matrix->columns;
-        uint64_t at = (matrix->first + i) / band;
+        uint64_t at = (first + i) / band;
         if (task->source == A)
             trm_emit(task, &at, sizeof at, row, inner * sizeof *row);
         else

@@ -190,7 +190,8 @@ typedef struct trm_source {
     /* For map_batch: the axes of an array that no batch cuts, such as "lat,lon", or "*" for all but the
      * first. A record is then all cells along them, and a batch may exceed TRM_BATCH_ROWS_MAX cells. In
      * `fields`, "*" leaves out the axes, and numbers are refused; with TRM_READ_WHOLE_ROWS they mean "*".
-     * In a table it only makes "*" leave out the empty fields that end the first line. */
+     * In a table, "*" then leaves out the empty fields that end the first line. Outside CSV, the default
+     * `separator` becomes "\t;, ". */
     const char *whole;
 } trm_source;
 
@@ -637,9 +638,6 @@ TRM_API trm_date trm_date_of(trm_task *task, const char *const *attributes, doub
 typedef struct trm_matrix { /* read only */
     const double *at;       /* row i, column j is at[i * columns + j]. A missing value is NaN */
     size_t rows, columns;
-    /* Row i is record first + i of all files of its source, from 0. In text these numbers rise, but have
-     * gaps that depend on the batches. A side input has 0. */
-    uint64_t first;
     const void *reserved[4];
 } trm_matrix;
 
@@ -647,6 +645,11 @@ typedef struct trm_matrix { /* read only */
  * Arrays need `whole`: each gives its numbers along those of the whole axes that it has, the last running
  * fastest. Reads text, and fails, as trm_column_f64() does. */
 TRM_API const trm_matrix *trm_batch_matrix(trm_task *task);
+
+/* Returns how many records of all files of its source precede the batch: row i of its matrix is record
+ * place + i. For that, each host opens every file once, and reads all text. Arrays need `whole`. In a sample
+ * of text the place is an estimate. A data set has no places. */
+TRM_API uint64_t trm_batch_place(trm_task *task);
 
 /* Returns all of a side input, valid until the task ends. A table or an array is read as by .whole = "*",
  * once per host. "name:x,y" chooses its fields. The rows of a data set are its values, in the order of

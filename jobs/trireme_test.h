@@ -641,6 +641,13 @@ const trm_matrix *trm_batch_matrix(trm_task *task)
     return &matrix;
 }
 
+/* Each call of trm_test_map_batch is an input of its own. */
+uint64_t trm_batch_place(trm_task *task)
+{
+    (void)task;
+    return 0;
+}
+
 const trm_batch *trm_whole_array(trm_task *task, unsigned source, const char *name)
 {
     (void)task, (void)source, (void)name;

@@ -40,7 +40,7 @@ static const struct {
     {"axis-direction", TRM_WARNING_GUESS, "An axis ascends in one input, and descends in another."},
     {"binary-as-rows", TRM_WARNING_GUESS, "--map got the rows of a binary file, not its bytes."},
     {"binary-input", TRM_WARNING_GUESS, "A file of a known binary format was read as plain bytes."},
-    {"column-name", TRM_WARNING_GUESS, "A number or a letter was taken as a column's name."},
+    {"column-name", TRM_WARNING_GUESS, "A number, a letter or a # was taken as a column's name."},
     {"column-types", TRM_WARNING_GUESS, "A column has different types in different files."},
     {"columns-by-position", TRM_WARNING_GUESS, "Files with different column names were matched by position."},
     {"comment-or-row", TRM_WARNING_GUESS, "A line could be a comment or a row."},

@@ -92,7 +92,7 @@ static int map(trm_task *task, const trm_batch *batch)
     }
     if (asks[turn] != 'v') {
         const trm_matrix *matrix = trm_batch_matrix(task);
-        add(&matrix->first, sizeof matrix->first);
+        add(&(uint64_t){trm_batch_place(task)}, sizeof(uint64_t));
         add(matrix->at, matrix->rows * matrix->columns * sizeof(double));
     }
     for (size_t i = 0; i < batch->count; i++) {

@@ -15,7 +15,7 @@ static int print(trm_task *task, const trm_batch *batch)
     if (writes)
         *(double *)(uintptr_t)matrix->at = 1;
     for (size_t i = 0; i < matrix->rows; i++) {
-        uint64_t number = matrix->first + i;
+        uint64_t number = *side ? i : trm_batch_place(task) + i;
         if ((int64_t)number == bad)
             return trm_fail(task, "a bad row");
         trm_emit(task, &number, sizeof number, matrix->at + i * matrix->columns,

@@ -58,12 +58,38 @@ case_a_variable_over_fewer_axes_adds_only_its_own_numbers() {
     prints '0\t7\t5\t6\t1\t2\n1\t9\t5\t6\t3\t4\n' rows -p fields=t,w,v b.nc
 }
 
-case_a_table_gives_its_fields_in_rising_places() {
+case_a_table_gives_its_fields_and_places() {
     printf 'x,name,y\n1,a,2.5\n3,b,NA\n' >a.csv
     printf 'y;x;name\n6,5;5;c\n' | gzip >b.csv.gz
     exits 0 rows -p fields=y,x -p sorted --records csv --header a.csv b.csv.gz
-    cut -f 2- "$work/stdout" >got
-    holds got '2.5\t1\nnan\t3\n6.5\t5\n'
+    holds "$work/stdout" '0\t2.5\t1\n1\tnan\t3\n2\t6.5\t5\n'
+}
+
+case_places_in_text_count_only_rows() {
+    numbers 9000 2 >table
+    numbered table table >expected
+    awk 'BEGIN { print "x,y,note" } { print $1 "," $2 (NR % 700 ? ",a" : ",\"b\nc\"\n") }' table >a.csv
+    gzip <a.csv >b.csv.gz
+    set -- -p fields=x,y --records csv --header --split-size 20K a.csv b.csv.gz
+    gives expected rows "$@"
+    gives expected rows -p sorted "$@"
+    sed 5001d expected >good
+    gives good rows -p bad=5000 --skip-bad-records "$@"
+}
+
+case_numbers_may_have_any_usual_separator() {
+    numbers 50 3 >table
+    numbered table >expected
+    for separator in ' ' , ';'; do
+        tr '\t' "$separator" <table >saved
+        gives expected rows saved
+    done
+}
+
+case_a_comment_mark_that_shifts_the_names_is_reported() {
+    printf '# a b c\n1 2 3\n4 5 6\n' >saved
+    exits 3 rows --strict --header -p fields=a saved
+    says "begins with '# '.*column-name"
 }
 
 case_a_separator_that_ends_each_line_adds_no_column() {

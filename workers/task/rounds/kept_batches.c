@@ -230,8 +230,10 @@ void trm_batch_keeper_add(trm_batch_keeper *self, const trm_batches *batches, co
     if (!self->cache)
         return;
     const trm_kept_batch *like = self->last;
-    trm_kept_batch made = {
-        .number = like ? like->number + 1 : 0, .batch = batches->batch, .whole = batches->whole};
+    trm_kept_batch made = {.number = like ? like->number + 1 : 0,
+                           .batch = batches->batch,
+                           .whole = batches->whole,
+                           .records_before = batches->records_before};
     if (like && like->place.file != reader->file)
         like = NULL;
     made.place = keep_place(self, reader, like);

@@ -19,7 +19,7 @@ typedef struct trm_kept_batch {
     const struct trm_kept_batch *next;
     uint64_t number; /* in its task */
     trm_batch batch;
-    uint64_t whole;
+    uint64_t whole, records_before;
     trm_matrix matrix;            /* without rows: not asked for */
     const trm_given_views *given; /* by column */
     trm_kept_place place;

@@ -13,6 +13,7 @@ static void present(trm_attempt *self, trm_batches *batches, size_t rows)
     batch->path = self->reader.record.path;
     batch->is_sample = self->mode == TRM_EMIT_SAMPLE;
     batches->needs_reader = false;
+    batches->records_before = TRM_NO_PLACE;
     for (size_t i = 0; i < batch->count; i++)
         batches->own[i].given = (trm_given_views){0};
     trm_batch_point(batch, batches->whole, &self->reader);

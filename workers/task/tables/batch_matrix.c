@@ -64,23 +64,27 @@ static const double *arrange(trm_attempt *self, trm_batches *batches)
     return out;
 }
 
+trm_batches *trm_attempt_batches_of_rows(trm_attempt *self, const char *function)
+{
+    trm_batches *batches = trm_attempt_viewed_batches(self);
+    if (self->reader.typed && self->reader.typed->names.lead && !self->job->in[self->task.source].whole)
+        trm_refuse_input(
+            &self->task,
+            "input '%s' holds arrays, so %s must know their rows: give the source .whole = \"*\"",
+            batches->batch.path, function);
+    return batches;
+}
+
 const trm_matrix *trm_attempt_file_batch_matrix(trm_attempt *self)
 {
     if (self->kept_batch && self->kept_batch->matrix.rows)
         return &self->kept_batch->matrix;
-    trm_batches *batches = trm_attempt_viewed_batches(self);
+    trm_batches *batches = trm_attempt_batches_of_rows(self, "trm_batch_matrix");
     const trm_batch *batch = &batches->batch;
     trm_matrix *matrix = &batches->matrix;
     if (batches->matrix_numbers.serial == batches->serial)
         return matrix;
-    if (self->reader.typed && self->reader.typed->names.lead && !self->job->in[self->task.source].whole)
-        trm_refuse_input(&self->task,
-                         "input '%s' holds arrays, so trm_batch_matrix must know their rows: give the source "
-                         ".whole = \"*\"",
-                         batch->path);
-    *matrix =
-        (trm_matrix){.rows = batch->rows / trm_box_cells(batch, batches->whole),
-                     .first = trm_attempt_place_of_file(self) + trm_box_record_of(batch, batches->whole, 0)};
+    *matrix = (trm_matrix){.rows = batch->rows / trm_box_cells(batch, batches->whole)};
     for (size_t i = 0; i < batch->count; i++)
         matrix->columns += trm_box_cells(batch, axes_of(self, batches, i));
     matrix->at = is_matrix(batches) ? trm_attempt_column_f64(self, batch->column) : arrange(self, batches);

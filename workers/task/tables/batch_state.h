@@ -12,6 +12,8 @@
 #include "workers/input/row_block.h"
 #include "workers/task/tables/input_table.h"
 
+#define TRM_NO_PLACE UINT64_MAX /* the kernel has not asked for it */
+
 typedef enum trm_view_kind {
     TRM_VIEW_F64,
     TRM_VIEW_I64,
@@ -80,6 +82,7 @@ typedef struct trm_batches {
     trm_text_vectors vectors;
     trm_batch_blocks blocks;
     trm_writer joined[TRM_JOINED_BUFFERS];
+    uint64_t records_before; /* the result of trm_batch_place, or TRM_NO_PLACE */
     trm_matrix matrix;
     trm_view matrix_numbers; /* its serial is that of `matrix` */
     trm_writer record_cells; /* the first cell of each of its rows */

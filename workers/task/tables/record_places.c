@@ -1,8 +1,10 @@
-/* Numbers the records of all files of a source. The planner opens no file with a format, so the first
- * executor of a host that needs the numbers counts the records of each file. To count the lines of text
- * would mean reading it all on every host, so there each file gets an equal range for its byte offsets. */
+/* trm_batch_place of trireme.h. The planner counts no records, so the first executor of a host that needs
+ * a place counts them: by file if all have a format, else by task. */
 #include "workers/task/tables/file_matrix.h"
 
+#include "workers/task/rounds/kept_batches.h"
+
+#include <assert.h>
 #include <stdio.h>
 
 static uint64_t records_of_array(const trm_format_file *file, const trm_typed_names *names)
@@ -47,7 +49,7 @@ static trm_status add_records(uint64_t *sum, const trm_record_reader *reader, co
 }
 
 /* Writes the place of each file but the first. Each write shows those who wait that the maker lives. */
-static trm_status write_places(trm_file *out, void *context, trm_err *err)
+static trm_status write_places_of_files(trm_file *out, void *context, trm_err *err)
 {
     const trm_record_reader *reader = context;
     const trm_plan *plan = reader->plan;
@@ -62,23 +64,44 @@ static trm_status write_places(trm_file *out, void *context, trm_err *err)
     return status;
 }
 
-uint64_t trm_attempt_place_of_file(trm_attempt *self)
+/* Returns the records before file or task `index` of the reader's source. */
+static uint64_t records_before(trm_attempt *self, uint64_t index, trm_host_file_make count)
 {
     trm_record_reader *reader = &self->reader;
-    const trm_plan *plan = reader->plan;
-    uint32_t first = trm_plan_first_file(plan, reader->source);
-    uint64_t index = (uint64_t)(reader->file - &plan->files[first]);
-    if (!index || reader->source >= plan->sources_count)
+    if (!index)
         return 0;
-    if (plan->source[reader->source].typed != TRM_TYPED_ALL)
-        return UINT64_MAX / (plan->source[reader->source].files_end - first) * index;
     char name[TRM_KEPT_NAME_BYTES];
     trm_kept_file *places;
     snprintf(name, sizeof name, "places-%u", reader->source);
-    trm_status status = trm_kept_files_get(self->env, &places, name, write_places, reader, &self->err);
+    trm_status status = trm_kept_files_get(self->env, &places, name, count, reader, &self->err);
     if (status != TRM_OK) {
         __atomic_store_n(&self->board->record, 0, __ATOMIC_RELAXED); /* no single record is to blame */
         trm_attempt_escape(self, status);
     }
     return ((const uint64_t *)(void *)places->file.bytes)[index - 1];
+}
+
+static uint64_t find_place(trm_attempt *self, const trm_batches *batches)
+{
+    const trm_record_reader *reader = &self->reader;
+    const trm_plan *plan = reader->plan;
+    if (batches->is_typed) {
+        uint64_t file = (uint64_t)(reader->file - plan->files) - trm_plan_first_file(plan, reader->source);
+        return records_before(self, file, write_places_of_files) +
+               trm_box_record_of(&batches->batch, batches->whole, 0);
+    }
+    assert(reader->records_in >= batches->batch.rows);
+    uint64_t task = reader->task - trm_plan_first_task(plan, reader->source);
+    return records_before(self, task, trm_write_places_of_tasks) + reader->records_in - batches->batch.rows;
+}
+
+uint64_t trm_batch_place(trm_task *task)
+{
+    trm_attempt *self = trm_attempt_of(task);
+    if (self->kept_batch && self->kept_batch->records_before != TRM_NO_PLACE)
+        return self->kept_batch->records_before;
+    trm_batches *batches = trm_attempt_batches_of_rows(self, "trm_batch_place");
+    if (batches->records_before == TRM_NO_PLACE)
+        batches->records_before = find_place(self, batches);
+    return batches->records_before;
 }

@@ -55,7 +55,9 @@ static int add_batch(trm_task *task, const trm_batch *batch)
     if (self->file != self->attempt.reader.file || !batch->axes)
         self->rows_before = self->size.rows;
     self->file = self->attempt.reader.file;
-    trailer before = {self->rows_before + (batch->axes ? rows->first : 0), rows->columns};
+    trailer before = {self->rows_before, rows->columns};
+    if (batch->axes)
+        before.rows += trm_box_record_of(batch, self->attempt.reader.typed->names.whole, 0);
     self->size = (trailer){self->size.rows + rows->rows, rows->columns};
     if (bytes_of(self->size) <= self->bytes_max)
         write_at(self, bytes_of(before), rows->at, bytes_of((trailer){rows->rows, rows->columns}));
@@ -109,8 +111,6 @@ static void begin_attempt(reading *self)
                        .reading = TRM_READ_TABLE | TRM_READ_COMMENTS};
     if (user->env->spec->records.csv)
         in->input = TRM_CSV;
-    else
-        in->separator = "\t;, ";
     self->job.name = user->job->name;
     self->shape.sources = 1;
     self->about.files = (uint8_t)self->of->source;

@@ -11,6 +11,17 @@ uint32_t trm_attempt_source_in_plan(const trm_attempt *self, unsigned source)
     return of_plan;
 }
 
+static const char *separators_of(const trm_source *in, const trm_spec *spec, const trm_text_rules *rules)
+{
+    if (spec->separator[0])
+        return spec->separator;
+    if (in->separator && *in->separator)
+        return in->separator;
+    if (rules->csv)
+        return rules->header ? ",;\t|" : ",;\t";
+    return in->whole ? "\t;, " : "\t";
+}
+
 static trm_text_rules rules_of(const trm_source *in, const trm_executor_env *env, bool is_typed)
 {
     const trm_spec *spec = env->spec;
@@ -27,11 +38,7 @@ static trm_text_rules rules_of(const trm_source *in, const trm_executor_env *env
     if (in->fields) {
         rules.reading |= !rules.reading || rules.csv || rules.header ? TRM_READ_TABLE : 0;
         rules.reading |= rules.reading & (TRM_READ_COMMENTS | TRM_READ_ANY_COMMENTS) ? TRM_READ_NOTES : 0;
-        rules.separators = spec->separator[0]                ? spec->separator
-                           : in->separator && *in->separator ? in->separator
-                           : !rules.csv                      ? "\t"
-                           : rules.header                    ? ",;\t|"
-                                                             : ",;\t";
+        rules.separators = separators_of(in, spec, &rules);
     }
     if (in->bytes || in->end || in->input == TRM_FILE || in->input == TRM_PATH || in->input == TRM_NONE)
         rules.reading &= TRM_READ_RAGGED;

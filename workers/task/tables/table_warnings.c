@@ -88,6 +88,11 @@ void trm_input_table_warn(const trm_input_table *self, trm_attempt *attempt, con
                     "the inputs have different column names, and were matched by position: '%s' has "
                     "\"%.200s\", but '%s' has \"%.200s\" [columns-by-position]",
                     first->file->path, first->header, own->file->path, own->header);
+    if (own->header && own->dialect.separator == ' ' && strncmp(own->header, "# ", 2) == 0)
+        trm_warning(&attempt->task,
+                    "the header of input '%s' begins with '# ', which counts as the name of column 1: if it "
+                    "only marks a comment, as NumPy's does, delete it [column-name]",
+                    own->file->path);
     if (own->head.hides_row)
         trm_warning(&attempt->task,
                     "input '%s' begins with a comment that has the fields of a row: if it is one, move it "
