@@ -80,7 +80,7 @@ case_places_in_text_count_only_rows() {
 case_numbers_may_have_any_usual_separator() {
     numbers 50 3 >table
     numbered table >expected
-    for separator in ' ' , ';'; do
+    for separator in ' ' ',' ';'; do
         tr '\t' "$separator" <table >saved
         gives expected rows saved
     done
