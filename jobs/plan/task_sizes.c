@@ -150,11 +150,13 @@ static uint64_t folds_per_executor(const problem *job)
 }
 
 /* With several tasks each, the last quarter of the input is cut in halves, so that executors finish together.
- */
+ * A driver's tasks stay equal, because each rank keeps the same range of them in every round. */
 static void split_with_fold(const problem *job, trm_task_sizes *out)
 {
     uint64_t each = folds_per_executor(job), wanted = split_for(job, each);
     uint64_t tasks = set_split(job, wanted, out);
+    if (job->metadata->has_driver)
+        return;
     if (each > 1 && wanted >= 2 * TRM_SPLIT_BYTES_MIN)
         out->whole_tasks = tasks - smaller(tasks / 4, job->capacity.executors);
 }

@@ -107,6 +107,9 @@ static void a_fold_gets_few_large_splits(void **state)
     assert_int_equal(maps(&folds, 500 * GB, 128), 4 * 128);
     assert_int_equal(maps(&folds, 100 * GB, 2), 94);
     assert_int_equal(choose(&folds, 100 * GB, 1, 2).whole_tasks, 92);
+    trm_metadata folds_in_a_loop = folds;
+    folds_in_a_loop.has_driver = true;
+    assert_int_equal(choose(&folds_in_a_loop, 100 * GB, 1, 2).whole_tasks, UINT64_MAX);
     spec.maps_by_command = true;
     assert_int_equal(maps(&folds, GB, 128), 4 * 128);
 }
