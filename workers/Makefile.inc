@@ -84,6 +84,7 @@ libtrm_la_SOURCES += workers/task/tables/batch_matrix.c workers/task/tables/side
 libtrm_la_SOURCES += workers/task/tables/record_places.c
 libtrm_la_SOURCES += workers/task/tables/text_places.c workers/task/shared/kept_files.c workers/task/shared/kept_files.h
 libtrm_la_SOURCES += workers/task/shared/matrix_memory.h
+libtrm_la_SOURCES += workers/task/rounds/batch_checksum.c workers/task/rounds/batch_checksum.h
 libtrm_la_SOURCES += workers/task/rounds/kept_batches.c workers/task/rounds/kept_batches.h
 libtrm_la_SOURCES += workers/task/tables/batch_blocks.c workers/task/tables/batch_rows.c
 libtrm_la_SOURCES += workers/task/tables/batch_columns.c workers/task/tables/batch_map.c workers/task/tables/batch_state.c workers/task/tables/batch_state.h

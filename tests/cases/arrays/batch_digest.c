@@ -6,7 +6,8 @@
 
 TRM_PARAM(const char *, fields, "*", "of the source");
 TRM_PARAM(const char *, asks, "mmmm",
-          "by round: m matrix, v views, l fields from a task's second batch on, x fails");
+          "by round: m matrix, v views, l fields from a task's second batch on, x fails, M V C write to the "
+          "matrix, a view, a column");
 TRM_PARAM(uint64_t, turn, 0, "the round");
 
 enum { DIGEST, READERS };
@@ -81,6 +82,13 @@ static void add_views(trm_task *task, const trm_column *column, size_t rows)
     add_strings(trm_column_text(task, column), rows);
 }
 
+static void write_to(const void *constant)
+{
+    char *byte;
+    memcpy(&byte, &constant, sizeof byte);
+    *byte ^= 1;
+}
+
 static int map(trm_task *task, const trm_batch *batch)
 {
     if (asks[turn] == 'x' && batches)
@@ -106,6 +114,12 @@ static int map(trm_task *task, const trm_batch *batch)
     }
     add(&batch->first, sizeof batch->first);
     add_text(batch->path);
+    if (asks[turn] == 'M')
+        write_to(trm_batch_matrix(task)->at);
+    if (asks[turn] == 'V')
+        write_to(trm_column_f64(task, batch->column));
+    if (asks[turn] == 'C')
+        write_to(batch->column->text->data);
     batches++;
     return 0;
 }

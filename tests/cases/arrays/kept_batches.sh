@@ -52,6 +52,13 @@ case_axes_and_attributes_outlive_their_file() {
     is_kept -p fields=v,y,t 1.nc 2.nc
 }
 
+case_a_batch_that_the_kernel_changes_is_not_kept() {
+    numbers 3000 3 >table
+    for turns in mMm mVm mCm; do
+        reads_in 111 $turns table
+    done
+}
+
 case_a_failure_names_the_same_place() {
     numbers 3000 3 >table
     for turns in x mmx; do

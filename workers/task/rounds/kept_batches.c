@@ -1,6 +1,8 @@
 /* See kept_batches.h. Any call of `keep` may unmap the entry, so each write to it checks self->cache. */
 #include "workers/task/rounds/kept_batches.h"
 
+#include "workers/task/rounds/batch_checksum.h"
+
 #define LINE_BYTES 64u
 
 static void *take_room(trm_batch_keeper *self, size_t len)
@@ -223,9 +225,17 @@ void trm_batch_keeper_begin(trm_batch_keeper *self, trm_attempt *attempt)
     self->all = take_room(self, sizeof *self->all);
 }
 
+void trm_batch_keeper_expect(const trm_batch_keeper *self, trm_batches *batches)
+{
+    batches->has_checksum = self->cache != NULL;
+    if (batches->has_checksum)
+        batches->checksum = trm_checksum_of_batch(batches);
+}
+
 void trm_batch_keeper_add(trm_batch_keeper *self, const trm_batches *batches, const trm_record_reader *reader)
 {
-    if (batches->needs_reader)
+    bool was_written = batches->has_checksum && batches->checksum != trm_checksum_of_batch(batches);
+    if (batches->needs_reader || was_written)
         take_room(self, SIZE_MAX / 2); /* the cache then does not try this task again */
     if (!self->cache)
         return;

@@ -40,6 +40,8 @@ typedef struct trm_batch_keeper {
 
 /* Begins an entry for the attempt's task, if the cache wants one. */
 void trm_batch_keeper_begin(trm_batch_keeper *self, trm_attempt *attempt);
+/* Call it before map_batch gets a batch. */
+void trm_batch_keeper_expect(const trm_batch_keeper *self, trm_batches *batches);
 /* Adds the batch that map_batch has just had. Gives the entry up if it has no room, or cannot serve the
  * kernel. */
 void trm_batch_keeper_add(trm_batch_keeper *self, const trm_batches *batches,

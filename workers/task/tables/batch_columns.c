@@ -3,6 +3,7 @@
 #include "workers/task/tables/batch_state.h"
 
 #include "workers/input/plain_numbers.h"
+#include "workers/task/rounds/batch_checksum.h"
 #include "workers/task/rounds/kept_batches.h"
 
 #include <math.h>
@@ -279,6 +280,8 @@ static inline const void *give(trm_task *task, const trm_column *column, trm_vie
     }
     access self = access_to(attempt, trm_attempt_viewed_batches(attempt), column);
     self.own->given.view[kind] = make(self);
+    if (self.batches->has_checksum && !self.own->given.has[kind])
+        self.batches->checksum += trm_checksum_of_view(kind, self.own->given.view[kind], self.rows);
     self.own->given.has[kind] = true;
     return self.own->given.view[kind];
 }

@@ -12,7 +12,7 @@ static void present(trm_attempt *self, trm_batches *batches, size_t rows)
     batch->rows = rows;
     batch->path = self->reader.record.path;
     batch->is_sample = self->mode == TRM_EMIT_SAMPLE;
-    batches->needs_reader = false;
+    batches->needs_reader = batches->has_checksum = false;
     batches->records_before = TRM_NO_PLACE;
     for (size_t i = 0; i < batch->count; i++)
         batches->own[i].given = (trm_given_views){0};
@@ -215,6 +215,7 @@ static trm_status map_the_rest(trm_attempt *self, trm_batches *batches, trm_batc
         if (status != TRM_OK)
             return status;
         present(self, batches, rows);
+        trm_batch_keeper_expect(keeper, batches);
         int result = self->job->in[self->task.source].map_batch(&self->task, &batches->batch);
         if (!trm_attempt_went_well(self, result))
             return trm_attempt_refuse(self, "map_batch", result);

@@ -1,6 +1,7 @@
 /* A batch of a file as a matrix. One array whose last axes are the whole ones already is that. */
 #include "workers/task/tables/file_matrix.h"
 
+#include "workers/task/rounds/batch_checksum.h"
 #include "workers/task/rounds/kept_batches.h"
 
 #define TILE 8u /* columns that are copied together: a cache line of each row */
@@ -89,5 +90,7 @@ const trm_matrix *trm_attempt_file_batch_matrix(trm_attempt *self)
         matrix->columns += trm_box_cells(batch, axes_of(self, batches, i));
     matrix->at = is_matrix(batches) ? trm_attempt_column_f64(self, batch->column) : arrange(self, batches);
     batches->matrix_numbers.serial = batches->serial;
+    if (batches->has_checksum)
+        batches->checksum += trm_checksum_of_matrix(matrix);
     return matrix;
 }

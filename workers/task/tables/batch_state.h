@@ -68,6 +68,8 @@ typedef struct trm_batches {
     uint64_t serial;
     trm_column *column; /* of the batch, then of the schema */
     trm_batch_column *own;
+    bool has_checksum; /* the batch may be kept */
+    uint64_t checksum; /* then: of what the kernel has got, as it was given */
     bool is_typed;
     bool needs_reader; /* the kernel has asked this batch for more than its views and its matrix */
     size_t first_row;  /* then: in the module's batch */
