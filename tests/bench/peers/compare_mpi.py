@@ -1,6 +1,6 @@
 """The section `mpi` of bench.sh: Trireme beside plain MPI programs (tests/bench/mpi), and with many executors.
 
-BENCH_WORKLOADS   some of kmeans,logistic-pairs,logistic,logistic-10x,empty-round,sort,wordcount,
+BENCH_WORKLOADS   some of kmeans,logistic-pairs,logistic,logistic-10x,logistic-example,empty-round,sort,wordcount,
                   wide-kmeans,wide-join,wide-parquet [all]
 BENCH_BASELINE    another build's trireme, which then runs too
 BENCH_RUNS        [3]
@@ -15,7 +15,6 @@ import shutil
 import struct
 import subprocess
 import sys
-from pathlib import Path
 from statistics import median
 
 import format_workloads
@@ -28,7 +27,8 @@ PLAIN = f"{setting('MPIRUN', 'mpirun')} -n 2 {shlex.quote(str(MPI / 'plain'))}"
 # Open MPI would otherwise spend its start on looking for networks.
 ONE_HOST = "OMPI_MCA_pml=ob1 OMPI_MCA_btl=self,vader"
 KMEANS = "kmeans -p columns=8 -p precision=-1"
-LOGISTIC = "logistic -p precision=-1"
+EXAMPLE = "logistic -p precision=-1"  # it takes any width, unlike the plain program
+LOGISTIC = shlex.quote(str(MPI / ".libs/logistic_rows.so"))
 PAIRS = shlex.quote(str(MPI / ".libs/logistic_pairs.so"))
 SHORT_ROUNDS = 4  # caches are full by then
 COUNTERS = [f"{place} {call}" for place in ("shared", "scratch", "input")
@@ -132,9 +132,7 @@ def column(figures, key, factor=1):
 
 
 def loop(job, plain_job, points, rounds):
-    is_new = job == LOGISTIC  # 0.3.0 lacks it
-    if is_new and not (Path(os.environ["TRIREME_KERNEL_DIR"]) / "logistic.so").exists():
-        raise Skipped("the job logistic")
+    is_new = job in (LOGISTIC, EXAMPLE)  # 0.3.0 cannot run them
     path = input_path(points)
     commands = builds(f"{job} {path} -p rounds=", baseline=not is_new)
     figures = race_rounds({"MPI": f"{ONE_HOST} {PLAIN} {plain_job} {path} ", **commands}, rounds)
@@ -191,6 +189,7 @@ WORKLOADS = {
     "logistic-pairs": lambda: loop(PAIRS, "logistic", "points", 80),
     "logistic": lambda: loop(LOGISTIC, "logistic", "points", 150),
     "logistic-10x": lambda: loop(LOGISTIC, "logistic", "10x-points", 50),
+    "logistic-example": lambda: loop(EXAMPLE, "logistic", "points", 150),
     "empty-round": lambda: loop(PAIRS, "logistic", "few-points", 200),
     "sort": lambda: one_pass("terasort", "sort", "mpi-records", "ordered"),
     "wordcount": lambda: one_pass("wordcount", "wordcount", "mpi-text", "set"),
