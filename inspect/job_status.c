@@ -383,7 +383,10 @@ static void print_tasks(FILE *out, const trm_json_doc *doc, const trm_json_value
     trm_human_bytes((double)bytes_in, in);
     trm_human_bytes((double)bytes_total, total);
     print_longest(out, doc, record);
-    fprintf(out, "  input     %s%s of %s\n", in, bytes_in > bytes_total ? " (unpacked)" : "", total);
+    if (trm_json_find(doc, record, "called")) /* a loop reads its input many times */
+        fprintf(out, "  input     %s in all runs, from files of %s\n", in, total);
+    else
+        fprintf(out, "  input     %s%s of %s\n", in, bytes_in > bytes_total ? " (unpacked)" : "", total);
 }
 
 static void print_progress(FILE *out, const trm_json_doc *doc, const trm_json_value *record, standing now)

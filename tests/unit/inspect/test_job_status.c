@@ -223,6 +223,7 @@ static void each_line_appears_when_it_has_something_to_say(void **state)
         {"{'running':[{'rank':2}]}", "on rank 2\n"},
         {"{'tasks':{'sample':{'total':3,'done':2,'running':1}}}", "  samples   2 of 3 done, 1 running\n"},
         {"{'bytes_in':310000001,'bytes_total':310000000}", "MB (unpacked) of"},
+        {"{'called':'step','bytes_in':9000,'bytes_total':1000}", "kB in all runs"},
         {"{'bytes_in':310000000,'bytes_total':310000000}", "MB of"},
         {"{'tasks_failed':2,'records_skipped':3}", "  failed    2 after the last attempt\n  skipped   3 bad"},
         {"{'copies_missing':2}", "without one: 2\n"},
