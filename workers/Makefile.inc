@@ -28,6 +28,7 @@ include workers/input/Makefile.inc
 
 libtrm_la_SOURCES += workers/runs/compress_policy.c workers/runs/compress_policy.h
 libtrm_la_SOURCES += workers/runs/reduce_inputs.c workers/runs/reduce_inputs.h
+libtrm_la_SOURCES += workers/runs/shared_lists.c workers/runs/shared_lists.h
 libtrm_la_SOURCES += workers/runs/record.h workers/runs/run.h
 libtrm_la_SOURCES += workers/runs/run_columns.c workers/runs/run_columns.h
 libtrm_la_SOURCES += workers/runs/run_format.c workers/runs/run_format.h

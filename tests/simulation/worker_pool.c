@@ -94,6 +94,11 @@ const char *trm_pool_scratch(const trm_pool *self)
     return self->store;
 }
 
+struct trm_shared_lists *trm_pool_lists(const trm_pool *self)
+{
+    return NULL; /* so every list is a file, which can fail */
+}
+
 const char *trm_pool_run_store(const trm_pool *self)
 {
     return self->store;

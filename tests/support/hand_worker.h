@@ -249,6 +249,11 @@ const char *trm_pool_bindings(const trm_pool *self)
     return "two cores";
 }
 
+struct trm_shared_lists *trm_pool_lists(const trm_pool *self)
+{
+    return NULL; /* so every list is a file */
+}
+
 const char *trm_pool_run_store(const trm_pool *self)
 {
     return w.store;

@@ -3,6 +3,7 @@
 
 #include "runtime/base/crc32c.h"
 #include "runtime/os/shared_segment.h"
+#include "workers/runs/shared_lists.h"
 
 #include <assert.h>
 #include <string.h>
@@ -16,9 +17,15 @@ _Static_assert(sizeof(trm_channel) % PAGE_BYTES == 0, "lanes are unmapped one by
 _Static_assert((TRM_RING_BYTES & (TRM_RING_BYTES - 1)) == 0, "positions wrap");
 _Static_assert(TRM_RING_RECORD_BYTES_MAX * 2 < TRM_RING_BYTES, "a record always fits at last");
 
+static size_t lists_offset(unsigned count)
+{
+    size_t page = (size_t)getpagesize();
+    return (count * sizeof(trm_channel) + PAGE_BYTES + page - 1) / page * page;
+}
+
 static size_t bytes_for(unsigned count)
 {
-    return count * sizeof(trm_channel) + PAGE_BYTES;
+    return lists_offset(count) + sizeof(trm_shared_lists);
 }
 
 static void lay_out(trm_channels *self, void *memory, unsigned count, int segment_id)
@@ -27,6 +34,7 @@ static void lay_out(trm_channels *self, void *memory, unsigned count, int segmen
         .channel = memory, .count = count, .bytes = bytes_for(count), .segment_id = segment_id};
     self->keep_scratch = (uint32_t *)(void *)(self->channel + count);
     self->left_behind = (char *)(self->keep_scratch + 1);
+    self->lists = (void *)((char *)memory + lists_offset(count));
 }
 
 static void reset_all(trm_channels *self)
@@ -82,8 +90,9 @@ void trm_channels_keep_only(trm_channels *self, unsigned index)
     size_t end = ((index + 1) * sizeof(trm_channel) + page - 1) / page * page;
     if (begin > 0)
         munmap(self->channel, begin);
-    if (end < self->bytes)
-        munmap((char *)self->channel + end, self->bytes - end);
+    if (end < lists_offset(self->count))
+        munmap((char *)self->channel + end, lists_offset(self->count) - end);
+    mprotect(self->lists, sizeof *self->lists, PROT_READ);
     self->keep_scratch = NULL;
     self->left_behind = NULL;
 }

@@ -7,7 +7,7 @@
  *             │         which reads their pipe
  *             └ ring    its messages (READY, REPORT); executor → rank
  *
- * Mapped before the forks. An executor unmaps all but its own channel. User
+ * Mapped before the forks. An executor unmaps the others' channels. User
  * code may write anywhere in that, so readers check bounds, copy data before validating it, and verify the
  * ring's checksums.
  *
@@ -57,8 +57,9 @@ typedef struct trm_channel {
 typedef struct trm_channels {
     trm_channel *channel;
     unsigned count;
-    uint32_t *keep_scratch; /* shared, after the channels; not mapped in executors */
-    char *left_behind;      /* likewise; TRM_LEFT_BEHIND_BYTES, see trm_pool_leaves */
+    uint32_t *keep_scratch;         /* shared, after the channels; not mapped in executors */
+    char *left_behind;              /* likewise; TRM_LEFT_BEHIND_BYTES, see trm_pool_leaves */
+    struct trm_shared_lists *lists; /* last; read only in executors */
     size_t bytes;
     int segment_id; /* for trm_channels_attach; -1: only forks can have them */
 } trm_channels;
@@ -70,7 +71,7 @@ trm_status trm_channels_init_attachable(trm_channels *self, unsigned count, trm_
 /* Maps such channels again after exec. Returns false if that fails. */
 bool trm_channels_attach(trm_channels *self, unsigned count, int segment_id);
 void trm_channels_close(trm_channels *self);
-/* Unmaps everything but channel number `index`. */
+/* Unmaps everything but channel number `index` and the lists. */
 void trm_channels_keep_only(trm_channels *self, unsigned index);
 
 /* Prepares a dead executor's channel for its replacement: empties the ring and the captured output, and marks

@@ -356,6 +356,7 @@ _Noreturn void trm_executor_serve(const trm_executor_args *given)
     self.args = &args;
     self.channel = &args.channels.channel[args.place.executor];
     args.place.board = &self.channel->board;
+    args.place.lists = args.channels.lists;
     trm_file_calls_record(&self.channel->calls);
     self.setup_status = trm_err_set(&self.setup_err, TRM_EPEER, "received a task before the plan");
     trm_writer_init(&self.out);

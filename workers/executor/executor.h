@@ -33,6 +33,7 @@ typedef struct trm_executor_place {
     unsigned executor;
     uint64_t memory_bytes;
     trm_board *board;
+    const struct trm_shared_lists *lists;
 } trm_executor_place;
 
 typedef struct trm_executor_ops {

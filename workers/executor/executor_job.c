@@ -60,6 +60,7 @@ static trm_status job_open(const trm_executor_place *place, void **out, trm_meta
         .executor = place->executor,
         .host_count = 1,
         .board = place->board,
+        .lists = place->lists,
     };
     if (!self->env.is_bundled)
         trm_kernel_libraries_list(self->kernel.handle, place->run_store);

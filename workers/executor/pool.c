@@ -40,6 +40,11 @@ const char *trm_pool_scratch(const trm_pool *self)
 {
     return self->scratch.path;
 }
+struct trm_shared_lists *trm_pool_lists(const trm_pool *self)
+{
+    return self->channels.lists;
+}
+
 const char *trm_pool_run_store(const trm_pool *self)
 {
     return self->scratch.runs;

@@ -81,6 +81,7 @@ void trm_pool_keep_scratch(trm_pool *self, bool keep);
 void trm_pool_leaves(trm_pool *self, const char *path);
 /* The directory of this rank's runs, inside its scratch directory. It exists from the start. */
 const char *trm_pool_run_store(const trm_pool *self);
+struct trm_shared_lists *trm_pool_lists(const trm_pool *self);
 
 /* Stores the SETUP data for the executors: the plan, the split points and the epoch. Every executor,
  * including replacements, receives it before its first order. Call it again when split points exist or a

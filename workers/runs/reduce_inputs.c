@@ -61,15 +61,29 @@ void trm_reduce_list_again(trm_reduce_list *self, uint32_t file, uint32_t task, 
     trm_put_varint(&self->out, task - before);
 }
 
+/* Fills in the number of inputs, and the checksum after `len` bytes. */
+static void seal(const trm_reduce_list *self, uint8_t *bytes, size_t len)
+{
+    trm_store_u32(bytes + FILES_AT, self->maps);
+    trm_store_u32(bytes + len, trm_crc32c(0, bytes, len));
+}
+
+size_t trm_reduce_list_copy(const trm_reduce_list *self, uint8_t *out, size_t room)
+{
+    if (!trm_writer_ok(&self->out) || self->out.len + CRC_BYTES > room)
+        return 0;
+    memcpy(out, self->out.data, self->out.len);
+    seal(self, out, self->out.len);
+    return self->out.len + CRC_BYTES;
+}
+
 trm_status trm_reduce_list_write(trm_reduce_list *self, trm_fs *fs, const char *path, trm_err *err)
 {
     trm_writer *out = &self->out;
+    trm_put_u32(out, 0);
     if (!trm_writer_ok(out))
         return trm_err_set(err, TRM_ENOMEM, "no memory for the list of inputs of reduce %u", self->task);
-    trm_store_u32(out->data + FILES_AT, self->maps);
-    trm_put_u32(out, trm_crc32c(0, out->data, out->len));
-    if (!trm_writer_ok(out))
-        return trm_err_set(err, TRM_ENOMEM, "no memory for the list of inputs of reduce %u", self->task);
+    seal(self, out->data, out->len - CRC_BYTES);
     if (out->len > TRM_REDUCE_LIST_BYTES_MAX)
         return trm_err_set(err, TRM_ELIMIT, "reduce %u has too many inputs (%u)", self->task, self->files);
     trm_file *file;

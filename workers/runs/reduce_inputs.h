@@ -1,6 +1,6 @@
 /* The list of a reduce's inputs: a file in the run store (trm_reduce_list_name) that the rank writes
  * when all of them are on this host, and that the executor reads. Lives and dies with the attempt,
- * never leaves the host, is not synced.
+ * never leaves the host, is not synced. A short one stays in memory (shared_lists.h).
  *
  *   u32 magic "TRML" · u16 version · u16 0 · u32 reduce task · u32 attempt · u32 inputs ·
  *   per input, in the order of the edges of the task's stage, and of the tasks of each, either of:
@@ -92,6 +92,8 @@ uint32_t trm_reduce_list_file(trm_reduce_list *self, uint32_t edge, const char *
                               const trm_output_at *output, bool fetched);
 /* Adds another output of the same edge as the last, in a pack that is already listed. */
 void trm_reduce_list_again(trm_reduce_list *self, uint32_t file, uint32_t task, bool fetched);
+/* Copies the list as its file would hold it. Returns the length, or 0 if that exceeds `room`. */
+size_t trm_reduce_list_copy(const trm_reduce_list *self, uint8_t *out, size_t room);
 /* Ends the list and writes it to `path`, which is replaced. TRM_ELIMIT above
  * TRM_REDUCE_LIST_BYTES_MAX; TRM_ENOMEM, TRM_EIO, TRM_ENOSPACE. */
 trm_status trm_reduce_list_write(trm_reduce_list *self, trm_fs *fs, const char *path, trm_err *err);

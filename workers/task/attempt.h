@@ -46,11 +46,12 @@ typedef struct trm_executor_env {
     bool varies_boxes;    /* for a trial: cuts the boxes of a source without .whole */
     bool has_met_boxes;   /* map_batch has had such a box */
     trm_board *board;
-    trm_side_copies sides;       /* initially zero */
-    trm_input_cache inputs;      /* initially zero */
-    trm_task_arrays arrays;      /* initially zero */
-    trm_kept_files kept;         /* initially zero */
-    struct trm_attempt *attempt; /* state reused across attempts; initially NULL */
+    const struct trm_shared_lists *lists; /* may be NULL */
+    trm_side_copies sides;                /* initially zero */
+    trm_input_cache inputs;               /* initially zero */
+    trm_task_arrays arrays;               /* initially zero */
+    trm_kept_files kept;                  /* initially zero */
+    struct trm_attempt *attempt;          /* state reused across attempts; initially NULL */
 } trm_executor_env;
 
 /* An executor prints a line to standard error and exits with this status if user code emits outside a task:

@@ -2,6 +2,7 @@
  * reports unreadable runs to the rank. */
 #include "workers/runs/reduce_inputs.h"
 #include "workers/runs/run_store.h"
+#include "workers/runs/shared_lists.h"
 #include "workers/task/task_context.h"
 
 #include <limits.h>
@@ -16,6 +17,10 @@ trm_status trm_attempt_list_inputs(trm_attempt *self, trm_reduce_inputs *out)
     trm_writer_reset(&self->lost);
     if (order->lacks_inputs)
         return TRM_OK;
+    size_t len;
+    const uint8_t *shared = trm_shared_lists_find(env->lists, order, &len);
+    if (shared)
+        return trm_reduce_inputs_decode(out, shared, len, "shared memory", &self->err);
     if (trm_reduce_list_name(env->run_store, env->epoch, order->task, order->attempt, path, sizeof path) !=
         TRM_OK)
         return trm_err_set(&self->err, TRM_ELIMIT, "the path of the run store is too long: %s",

@@ -3,6 +3,7 @@
 #include "workers/worker/worker_self.h"
 
 #include "workers/runs/run_store.h"
+#include "workers/runs/shared_lists.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -15,7 +16,7 @@ struct worker_list {
     trm_order order;
     trm_reduce_list list;
     uint32_t map; /* index of the next input to list */
-    bool is_composed;
+    bool is_composed, needs_no_file;
     trm_status status; /* TRM_AGAIN: an input was lost while listing */
     trm_err err;
     char path[TRM_FETCH_PATH_BYTES];
@@ -53,20 +54,36 @@ bool worker_list_begin(trm_worker *self, const trm_order *order)
     return true;
 }
 
+static trm_shared_lists *shared_lists(const trm_worker *self)
+{
+    return self->pool ? trm_pool_lists(self->pool) : NULL;
+}
+
+void worker_list_remove(trm_worker *self, const trm_order *order)
+{
+    char path[TRM_FETCH_PATH_BYTES];
+    if (trm_shared_lists_remove(shared_lists(self), order))
+        return;
+    if (trm_reduce_list_name(self->run_store, self->sender.epoch, order->task, order->attempt, path,
+                             sizeof path) == TRM_OK)
+        worker_remove(self, path);
+}
+
 /* Builds the lists one batch per step, because there may be a million maps. */
 bool worker_lists_step(trm_worker *self)
 {
     bool any = false;
     for (unsigned i = 0; i < self->lists_count; i++) {
         worker_list *at = self->lists[i];
-        if (at->is_composed || at->order.lacks_inputs || at->status != TRM_OK)
+        if (at->is_composed || at->needs_no_file || at->status != TRM_OK)
             continue;
         any = true;
         at->status = trm_shuffle_state(self->shuffle, at->order.task, &at->err);
         if (at->status != TRM_OK || !trm_shuffle_list(self->shuffle, at->order.task, &at->map, &at->list))
             continue;
         at->order.lacks_inputs = !at->list.maps;
-        if (at->order.lacks_inputs)
+        at->needs_no_file = at->order.lacks_inputs || trm_shared_lists_put(shared_lists(self), &at->list);
+        if (at->needs_no_file)
             continue;
         at->is_composed = true;
         trm_background_submit(self->background, &at->work);
@@ -78,7 +95,7 @@ static bool has_ended(const worker_list *self)
 {
     if (self->is_composed)
         return trm_work_is_done(&self->work);
-    return self->order.lacks_inputs || self->status != TRM_OK;
+    return self->needs_no_file || self->status != TRM_OK;
 }
 
 bool worker_list_next(trm_worker *self, trm_order *order, trm_status *status, trm_err *err)

@@ -225,10 +225,7 @@ void worker_order(trm_worker *self, const trm_order *order)
  * it. */
 static void end_reduce(trm_worker *self, const trm_order *order)
 {
-    char path[TRM_FETCH_PATH_BYTES];
-    if (trm_reduce_list_name(self->run_store, self->sender.epoch, order->task, order->attempt, path,
-                             sizeof path) == TRM_OK)
-        worker_remove(self, path);
+    worker_list_remove(self, order);
     trm_shuffle_done(self->shuffle, order->task);
 }
 

@@ -147,6 +147,7 @@ bool worker_list_begin(trm_worker *self, const trm_order *order);
 bool worker_lists_step(trm_worker *self);
 /* Gets the next list that is written or has failed. *status is TRM_AGAIN if inputs were lost meanwhile. */
 bool worker_list_next(trm_worker *self, trm_order *order, trm_status *status, trm_err *err);
+void worker_list_remove(trm_worker *self, const trm_order *order);
 void worker_remove(trm_worker *self, const char *path);
 void worker_removals_step(trm_worker *self);
 void worker_files_close(trm_worker *self);

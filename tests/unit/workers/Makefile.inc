@@ -58,6 +58,7 @@ tests_unit_workers_test_executor_parts_LDFLAGS += -Wl,--wrap=trm_kernel_open_kep
 workers_tests += tests/unit/workers/test_part_writer
 workers_tests += tests/unit/workers/test_reader
 workers_tests += tests/unit/workers/test_reduce_inputs
+workers_tests += tests/unit/workers/test_shared_lists
 workers_tests += tests/unit/workers/test_side
 workers_tests += tests/unit/workers/test_collector
 tests_unit_workers_test_collector_LDFLAGS = $(nth_call_ldflags)

@@ -7,6 +7,7 @@
 #include "jobs/model/split_points.h"
 #include "tests/support/temp_tree.h"
 #include "runtime/os/descriptors.h"
+#include "workers/runs/shared_lists.h"
 #include "workers/task/kernel.h"
 
 #include <fcntl.h>
@@ -140,16 +141,20 @@ WRAP(int, munmap, char *address, size_t len)
 /* Many ARM and POWER systems have pages of 64 KiB. */
 static void an_executor_keeps_its_whole_channel_with_any_page_size(void **state)
 {
-    assert_int_equal(trm_channels_init(&channels, 3, NULL), TRM_OK);
-    for (page_bytes = 4096; page_bytes <= 65536; page_bytes *= 4)
+    for (size_t bytes = 4096; bytes <= 65536; bytes *= 4) {
+        page_bytes = bytes;
+        assert_int_equal(trm_channels_init(&channels, 3, NULL), TRM_OK);
+        assert_int_equal((size_t)((char *)channels.lists - (char *)channels.channel) % page_bytes, 0);
         for (unsigned i = 3; i-- > 0;) {
             own_begin = i * sizeof channel;
             unmapped_bytes = 0;
             trm_channels_keep_only(&channels, i);
-            assert_true(channels.bytes - unmapped_bytes <= sizeof channel + 2 * (page_bytes - 4096));
+            assert_in_range(channels.bytes - unmapped_bytes - sizeof *channels.lists, sizeof channel,
+                            sizeof channel + 2 * (page_bytes - 4096));
         }
-    page_bytes = 0;
-    trm_channels_close(&channels);
+        page_bytes = 0;
+        trm_channels_close(&channels);
+    }
 }
 
 WRAP(long, syscall, long number, ...)
@@ -218,7 +223,8 @@ static void attempts_see_the_latest_setup(void **state)
     temp_tree tree;
     void *job;
     temp_tree_init(&tree);
-    trm_executor_place place = {&(trm_spec){.state_dir = tree.path}, tree.path, 3, 4711, &channel.board};
+    trm_executor_place place = {
+        &(trm_spec){.state_dir = tree.path}, tree.path, 3, 4711, &channel.board, NULL};
     const char *own = temp_tree_dir(&tree, "x3"), *other = temp_tree_dir(&tree, "x0");
     temp_tree_text(&tree, "x3/of-a-killed-merge", "");
     assert_int_equal(ops->open(&place, &job, &metadata, &err), TRM_OK);
