@@ -17,8 +17,9 @@ static uint32_t target_of(const trm_dispatch *self, const trm_rank *rank, uint32
 {
     const trm_soft_stage *in = trm_tasks_stage(self->tasks, stage);
     uint32_t each = 2, executors = trm_ranks_sums(self->ranks)->executors; /* one running, one queued */
-    if (in->task_us && AHEAD_US / in->task_us > 1)
-        each = 1 + (uint32_t)(AHEAD_US / in->task_us);
+    uint64_t task_us = in->task_us ? in->task_us : trm_tasks_stage(self->tasks, in->last_round)->task_us;
+    if (task_us && AHEAD_US / task_us > 1)
+        each = 1 + (uint32_t)(AHEAD_US / task_us);
     if (each > TRM_AHEAD_TASKS_MAX)
         each = TRM_AHEAD_TASKS_MAX;
     uint64_t fair = ((uint64_t)in->waiting + in->running + executors - 1) / executors;

@@ -37,6 +37,7 @@ static bool make_stage(trm_tasks *self, uint32_t number)
     stage *made = &self->stage[number];
     uint32_t ranks = self->turn->config->ranks;
     made->queue = TRM_TASK_LIST_EMPTY;
+    made->is.last_round = trm_stages_last_round(self->stages, number);
     if (!trm_stages_reads_runs(self->stages, number) && !trm_stages_repeats(self->stages, number))
         return true;
     made->preferred = malloc(ranks * sizeof *made->preferred);

@@ -43,6 +43,7 @@ typedef struct trm_soft_stage {
     uint64_t task_us;          /* estimated task duration; 0: none has finished */
     uint64_t run_bytes;        /* the size of the runs that a task read in that time */
     uint64_t out_bytes;        /* and of the output that it wrote */
+    uint32_t last_round;       /* the stage of a loop that mapped the same input, or this one */
 } trm_soft_stage;
 
 typedef struct trm_tasks trm_tasks;
