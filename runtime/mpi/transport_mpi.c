@@ -624,6 +624,10 @@ static unsigned take_receives(transport *self)
         if (self->receives[i] == MPI_REQUEST_NULL)
             post_receive(self, i);
     int result = test_some(self, self->receives, RECEIVES, &count);
+    /* Open MPI looks at the requests first and at the network after that, so a message would wait for the
+     * end of the next sleep. */
+    if (result == MPI_SUCCESS && count == 0)
+        result = test_some(self, self->receives, RECEIVES, &count);
     if (!any_completed(result, count))
         return 0;
     /* MPI_Testsome lists completions by slot, not in matching order. The sequence numbers restore the
