@@ -322,6 +322,54 @@ static void a_known_call_without_a_result_is_waited_for(void **state)
     assert_int_equal(job.stages.at[job.stages.count - 1].edge[0].stage, trm_stages_of_call(&job.stages, 2));
 }
 
+/* Prints in each round how many calls were known when its process started. */
+static int tells_its_start(trm_driver *driver)
+{
+    unsigned known = job.calls.count;
+    number[0] = 3;
+    trm_run(driver, &counts);
+    for (unsigned i = 0; i < 10; i++) {
+        trm_run(driver, &step);
+        trm_total(driver, &step, 0);
+        printf("%u;", known);
+    }
+    return 0;
+}
+
+static trm_status order_next_driver(void)
+{
+    job.printed[0] = 0;
+    return whole_job_order(&job, TRM_STAGE_DRIVER, trm_stages_tasks(&job.stages) - 1);
+}
+
+static void run_until_paused(void)
+{
+    begin(tells_its_start);
+    assert_int_equal(whole_job_open(&job), TRM_OK);
+    for (uint32_t call = 1; call <= 5; call++) {
+        assert_int_equal(order_next_driver(), TRM_OK);
+        assert_int_equal(trm_calls_answer(&job.calls, call, (double[]){0, 0}), TRM_OK);
+    }
+}
+
+/* Each change stands for another attempt, which was committed in place of the paused one. */
+static void a_paused_driver_goes_on_only_after_its_own_request(void **state)
+{
+    run_until_paused();
+    assert_int_equal(order_next_driver(), TRM_OK);
+    assert_string_equal(job.printed, "5;");
+
+    run_until_paused();
+    job.stages.at[job.stages.count - 1].edge[0].stage = trm_stages_of_call(&job.stages, job.calls.count - 1);
+    assert_int_equal(order_next_driver(), TRM_OK);
+    assert_non_null(strstr(job.printed, "6;"));
+
+    run_until_paused();
+    job.calls.at[job.calls.count - 1].value[0] = 4;
+    assert_int_equal(order_next_driver(), TRM_EREFUSED);
+    assert_non_null(strstr(job.err.text, "with a=4 before and is 'step' with a=3 now"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -332,6 +380,7 @@ int main(void)
         PROGRAM_TEST(an_attempt_leaves_only_its_report),
         PROGRAM_TEST(the_executor_ends_as_its_driver_did),
         PROGRAM_TEST(a_known_call_without_a_result_is_waited_for),
+        PROGRAM_TEST(a_paused_driver_goes_on_only_after_its_own_request),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
