@@ -15,9 +15,19 @@ static bool names_program(const trm_token *word)
     char name[PATH_MAX], path[PATH_MAX];
     const char *dirs = getenv("PATH");
     snprintf(name, sizeof name, "%.*s", (int)word->len, word->at);
+    if (trm_token_is(word, "cd"))
+        return true;
     if (strchr(name, '/'))
         return strchr("./~", name[0]) || trm_path_is_program(name);
     return dirs && trm_path_search(path, dirs, name, trm_path_is_program);
+}
+
+/* An option or a path begins like an operator, but no blank or number follows that. */
+static bool is_argument(const trm_token *word)
+{
+    if (word->at[0] == '~')
+        return true;
+    return word->len > 1 && strchr("-/", word->at[0]) && !strchr("0123456789=", word->at[1]);
 }
 
 bool trm_farm_is_arithmetic(const char *text, char mark)
@@ -33,6 +43,8 @@ bool trm_farm_is_arithmetic(const char *text, char mark)
         depth -= token.kind == TRM_TOKEN_CLOSE;
         words += is_word;
         if (is_word && words == 1 && names_program(&token))
+            return false;
+        if (is_word && words == 2 && follows_operand && is_argument(&token))
             return false;
         if (is_word && follows_operand && !strchr(OPERATORS, token.at[0]))
             return false;

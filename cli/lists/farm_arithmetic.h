@@ -4,8 +4,8 @@
 
 #include <stdbool.h>
 
-/* Whether the text after (( is arithmetic: it names no program first, and has an operator between any two
- * operands. A value stands in it as the byte `mark`. Searches PATH. */
+/* Whether the text after (( is arithmetic: it names no program first, no option or path second, and has an
+ * operator between any two operands. A value stands in it as the byte `mark`. Searches PATH. */
 bool trm_farm_is_arithmetic(const char *text, char mark);
 
 #endif
