@@ -31,6 +31,7 @@ typedef enum feature {
     BASH_VARIABLE,
     BASH_BRACES,
     BRACE_LIST,
+    TWO_SUBSHELLS,
     REPEAT_COUNT,
     ECHO,
     ESCAPE,
@@ -68,6 +69,7 @@ static const struct {
                      "|" LIST IN_WORD MARK,
                      "{"},
     [BRACE_LIST] = {VIEW_BARE, "\\{[^ \t\n{}]*(,|\\.\\.)[^ \t\n{}]*\\}", "{"},
+    [TWO_SUBSHELLS] = {VIEW_EXPANDED, COMMAND "\\(\\(.*\\)\\)", "("},
     [REPEAT_COUNT] = {VIEW_BARE, /* in the first operand, which is a pattern and cannot be two words */
                       "\\<((z|bz|xz|zstd)?e?grep|rg|sed|[gm]?awk)( +-[a-eg-zA-Z0-9-]+| +-[ABCm] +[0-9]+)* "
                       "+([^- \t\n;&|<>()]" IN_WORD ")?\\{[0-9]*,[0-9]*\\}",
@@ -282,6 +284,14 @@ static void warn_of_braces(choice *self)
                  "%s is not expanded: give --shell bash for that, or put it in quotes", self->in.found);
 }
 
+/* A variable may have the name of a program, as in ((sum > 3)). */
+static void warn_of_subshells(choice *self)
+{
+    if (!self->shell->warning[0] && has(&self->in, TWO_SUBSHELLS))
+        snprintf(self->shell->warning, sizeof self->shell->warning,
+                 "((…)) runs as a command: give --shell bash for arithmetic, or write ( (…) )");
+}
+
 static bool expands_braces(choice *self)
 {
     if (self->keeps_braces || trm_farm_rules_precede_0_3(self->rules) || !has(&self->in, BASH_BRACES))
@@ -300,6 +310,7 @@ static bool needs_bash(const char *command, void *context)
         return true;
     }
     warn_of_braces(self);
+    warn_of_subshells(self);
     return has(in, BASH_SYNTAX) || has_bash_variable(in) || expands_braces(self);
 }
 

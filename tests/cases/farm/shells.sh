@@ -96,6 +96,7 @@ case_two_subshells_are_no_arithmetic() {
         prints 'a\n' trireme each "$command" ::: a
     done
     prints 'a\n' trireme each '(({}))' ::: ./prog
+    says 'give --shell bash for arithmetic'
 }
 
 case_bash_runs_its_own_syntax() {

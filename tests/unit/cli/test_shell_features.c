@@ -21,6 +21,7 @@ static const struct {
     [BASH_BRACES] = {{"a {1..9}", "a {a..z..2}", "a " MARK ".{b,c}", "a {b,c}/" MARK},
                      {"a {b,c} " MARK, "a '{1..9}'"}},
     [BRACE_LIST] = {{"a {b,c}", "a {1..n}"}, {"a {b}", "a \"{b,c}\"", "{ a,b; }"}},
+    [TWO_SUBSHELLS] = {{"((a))", "if ((sum > 3)); then a; fi"}, {"a $((1))", "( (a) )", "awk '{((a))}'"}},
     [REPEAT_COUNT] = {{"grep -cE " MARK "{3,} a", "a | egrep -m 1 ^" MARK "{2,4}b"},
                       {"grep -c a " MARK "{1,2}", "grep -f " MARK "{1,2}", "cat " MARK "{1,2}"}},
     [ECHO] = {{"echo", "a | echo b"}, {"/bin/echo", "echoes", "a 'echo'"}},
