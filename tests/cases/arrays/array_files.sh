@@ -2,7 +2,7 @@
 # Writes the files of these cases. Sourced.
 # shellcheck source=tests/cases/cases.sh
 . "${srcdir:-.}/tests/cases/cases.sh"
-modules=$PWD/formats/.libs
+modules=$builddir/formats/.libs
 
 # netcdf FILE KIND CDL: KIND is nc3, nc5 or nc4.
 netcdf() {
