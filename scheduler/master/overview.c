@@ -1,5 +1,7 @@
 #include "scheduler/master/overview.h"
 
+#include <assert.h>
+
 /* The first stage that is still needed and has unfinished tasks: at the latest, one that writes parts or the
  * driver. Such a stage exists until all parts are committed. */
 static uint32_t stage_now(const trm_table_job *job)
@@ -42,18 +44,20 @@ static bool is_mapping(const trm_turn *turn, const trm_attempts *attempts, uint3
     return false;
 }
 
-/* The first of the stages that the driver added most recently; 0 if there is no driver. */
+/* The first of the stages that the driver added most recently; 0 if there is no driver, or if its own stage
+ * is the last. */
 static uint32_t first_asked(const trm_table_job *job)
 {
     uint32_t stage = job->stages.count;
     while (stage && (job->stages.at[stage - 1].kind != TRM_STAGE_DRIVER || !job->stage[stage - 1].committed))
         stage--;
-    return stage;
+    return stage < job->stages.count ? stage : 0;
 }
 
 /* A driver or side stage has no job of its own: it counts for the job whose result it reads. */
 static trm_working working_of(const trm_table_job *job, uint32_t stage)
 {
+    assert(stage < job->stages.count);
     const trm_stage *owner = &job->stages.at[stage];
     while (!trm_stage_kind_has_job(owner->kind) && owner->edges)
         owner = &job->stages.at[owner->edge[0].stage];

@@ -449,6 +449,11 @@ static void a_driver_shows_its_newest_calls(void **state)
         assert_true(!at.job && at.of[TRM_STAGE_MAP].total == 12);
         assert_string_equal(trm_overview_phase(&turn), turn.life == TRM_LIFE_END ? "ending" : "ended");
     }
+    trm_progress at = {0};
+    turn.life = TRM_LIFE_RUN;
+    job.stages.count = 5; /* the driver has ended without another call */
+    trm_overview_add_job(&turn, NULL, NULL, NULL, &at);
+    assert_true(!at.job && at.of[TRM_STAGE_MAP].total == 5);
 }
 
 int main(void)
