@@ -2,7 +2,6 @@
 
 #include "cli/lists/farm_shell.h"
 
-#include "cli/lists/farm_arithmetic.h"
 #include "cli/lists/farm_variables.h"
 #include "jobs/queue/queue_list.h"
 
@@ -125,9 +124,6 @@ static void put_view(trm_writer *out, const char *command, view in)
             trm_put_u8(out, *HIDDEN);
         else if (*at != '#' || next == at + 1)
             trm_put_bytes(out, at, (size_t)(next - at));
-        bool opens_sum = !hidden && *at == '(' && shell.open[shell.depth] == SHELL_SUM;
-        if (in == VIEW_BARE && opens_sum && trm_farm_is_arithmetic(at + 2, *MARK))
-            trm_put_u8(out, '('); /* the second of (( is hidden with the sum */
     }
     trm_put_u8(out, 0);
 }

@@ -97,11 +97,13 @@ case_two_subshells_are_no_arithmetic() {
     done
     prints 'a\n' trireme each '(({}))' ::: ./prog
     says 'give --shell bash for arithmetic'
+    prints 'a\n' env P=cat trireme each '(($P < {}))' ::: a
+    prints 'yes\n' trireme each --shell bash 'if (({} == 1)); then echo yes; else echo no; fi' ::: 1
+    exits 3 trireme each --strict 'if (({} == 1)); then echo yes; else echo no; fi' ::: 1
 }
 
 case_bash_runs_its_own_syntax() {
     prints 'yes\n' trireme each 'if [[ {} == a ]]; then echo yes; else echo no; fi' ::: a
-    prints 'yes\n' trireme each 'if (({} == 1)); then echo yes; else echo no; fi' ::: 1
     prints 's_1.fq s_2.fq\n' trireme each 'echo {}_{1,2}.fq' ::: s
     says 'in quotes to keep it'
     prints 'a\n' trireme each 'test -n "$RANDOM" && echo {}' ::: a

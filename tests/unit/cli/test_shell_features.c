@@ -11,11 +11,10 @@
 static const struct {
     const char *with[EXAMPLES_MAX], *without[EXAMPLES_MAX];
 } examples[FEATURES] = {
-    [BASH_SYNTAX] = {{"[[ -e a ]]", "a; source b", "if ((1)); then a; fi", "(( (n + 1) * 2 >= $m ))",
-                      "((n++))", "((n -1 > -m))", "((n/2<3))", "A=1 echo -e a", "[ a == b ]", "a+=b", "a &>b",
-                      "a |& b", "a <<<b", "a <(b)", "a=(b)", "a $'b'"},
+    [BASH_SYNTAX] = {{"[[ -e a ]]", "a; source b", "A=1 echo -e a", "[ a == b ]", "a+=b", "a &>b", "a |& b",
+                      "a <<<b", "a <(b)", "a=(b)", "a $'b'"},
                      {"echo source a", "a '&>'", "[ a = b ]", "a # <(b)", "a $(((1)))", "( (a); (b))",
-                      "((cd / && a))", "(($A -v))", "((a --all))", "(($A /b))", "(($A ~/b))"}},
+                      "(($A < b))"}},
     [BASH_VARIABLE] = {{"a \"$RANDOM\"", "a ${PIPESTATUS[0]}", "a $[1]"},
                        {"a '$RANDOM'", "a $RANDOMS", "a ${RANDOM:-1}"}},
     [BASH_BRACES] = {{"a {1..9}", "a {a..z..2}", "a " MARK ".{b,c}", "a {b,c}/" MARK},
