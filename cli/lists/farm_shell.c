@@ -30,7 +30,6 @@ typedef enum feature {
     BASH_VARIABLE,
     BASH_BRACES,
     BRACE_LIST,
-    TWO_SUBSHELLS,
     REPEAT_COUNT,
     ECHO,
     ESCAPE,
@@ -68,7 +67,6 @@ static const struct {
                      "|" LIST IN_WORD MARK,
                      "{"},
     [BRACE_LIST] = {VIEW_BARE, "\\{[^ \t\n{}]*(,|\\.\\.)[^ \t\n{}]*\\}", "{"},
-    [TWO_SUBSHELLS] = {VIEW_EXPANDED, COMMAND "\\(\\(.*\\)\\)", "("},
     [REPEAT_COUNT] = {VIEW_BARE, /* in the first operand, which is a pattern and cannot be two words */
                       "\\<((z|bz|xz|zstd)?e?grep|rg|sed|[gm]?awk)( +-[a-eg-zA-Z0-9-]+| +-[ABCm] +[0-9]+)* "
                       "+([^- \t\n;&|<>()]" IN_WORD ")?\\{[0-9]*,[0-9]*\\}",
@@ -280,10 +278,26 @@ static void warn_of_braces(choice *self)
                  "%s is not expanded: give --shell bash for that, or put it in quotes", self->in.found);
 }
 
-/* A variable may have the name of a program, as in ((sum > 3)). */
+/* Whether there is a ((…)) outside quotes and $((…)). Other shells than bash take it for two subshells. */
+static bool has_arithmetic_command(const char *command)
+{
+    shell_reader shell = {.text = command};
+    unsigned inner = 0; /* the depth within the last (( while it is open */
+    for (const char *at = command; *at; at = shell_step(&shell, at)) {
+        if (!inner && shell.open[shell.depth] == SHELL_BARE && strncmp(at, "((", 2) == 0)
+            inner = shell.depth + 2;
+        if (!inner || shell.depth != inner || *at != ')')
+            continue;
+        if (at[1] == ')')
+            return true;
+        inner = 0;
+    }
+    return false;
+}
+
 static void warn_of_subshells(choice *self)
 {
-    if (!self->shell->warning[0] && has(&self->in, TWO_SUBSHELLS))
+    if (!self->shell->warning[0] && has_arithmetic_command(self->in.command))
         snprintf(self->shell->warning, sizeof self->shell->warning,
                  "((…)) runs as a command: give --shell bash for arithmetic, or write ( (…) )");
 }

@@ -20,7 +20,6 @@ static const struct {
     [BASH_BRACES] = {{"a {1..9}", "a {a..z..2}", "a " MARK ".{b,c}", "a {b,c}/" MARK},
                      {"a {b,c} " MARK, "a '{1..9}'"}},
     [BRACE_LIST] = {{"a {b,c}", "a {1..n}"}, {"a {b}", "a \"{b,c}\"", "{ a,b; }"}},
-    [TWO_SUBSHELLS] = {{"((a))", "if ((sum > 3)); then a; fi"}, {"a $((1))", "( (a) )", "awk '{((a))}'"}},
     [REPEAT_COUNT] = {{"grep -cE " MARK "{3,} a", "a | egrep -m 1 ^" MARK "{2,4}b"},
                       {"grep -c a " MARK "{1,2}", "grep -f " MARK "{1,2}", "cat " MARK "{1,2}"}},
     [ECHO] = {{"echo", "a | echo b"}, {"/bin/echo", "echoes", "a 'echo'"}},
@@ -58,8 +57,28 @@ static void every_pattern_tells_its_examples_apart(void **state)
     trm_writer_close(&in.viewed);
 }
 
+static void arithmetic_commands_are_told_from_other_parentheses(void **state)
+{
+    static const char *const with[] = {"((a))",
+                                       "if((n > 3)); then a; fi",
+                                       "for ((;;)); do a; done",
+                                       "(((a + 1) * 2))",
+                                       "((a); b); ((c))",
+                                       "a \"$(b; ((c)))\"",
+                                       NULL};
+    static const char *const without[] = {
+        "a $((1))",   "a $(( ((1 + 2)) ))",  "( (a) )",         "awk '{((a))}'", "a \"if ((b))\"",
+        "((a); (b))", "((a) | b); c $((1))", "a <<E\n((b))\nE", "a # ((b))",     "((",
+        NULL};
+    for (const char *const *command = with; *command; command++)
+        assert_true(has_arithmetic_command(*command));
+    for (const char *const *command = without; *command; command++)
+        assert_false(has_arithmetic_command(*command));
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(every_pattern_tells_its_examples_apart)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(every_pattern_tells_its_examples_apart),
+                                       cmocka_unit_test(arithmetic_commands_are_told_from_other_parentheses)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
