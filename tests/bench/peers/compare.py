@@ -27,7 +27,7 @@ SLOW, LIMIT = 20, 600  # seconds: a slower contender runs only once; is stopped
 DATA = Path(os.environ["BENCH_DATA"]).resolve() / str(SIZE)
 # A contender's working directory: it reads ../NAME, writes `out`, and may use `tmp`.
 WORK = DATA / f"work-{os.getpid()}"
-MODULES = ("polars", "pyspark", "netCDF4")  # needs that are Python's; the others are programs
+MODULES = ("polars", "pyspark", "netCDF4", "xarray")  # needs that are Python's; the others are programs
 # Of digest's weighted sum over all numbers of a result. Tables have all digits, the others nine decimals.
 TOLERANCE, TABLE_TOLERANCE = 1e-4, 5e-7
 

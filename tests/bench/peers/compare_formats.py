@@ -1,6 +1,6 @@
 """The section `formats` of bench.sh. It measures as compare.py does, and has its settings.
 
-BENCH_PARTS       some of arrays,parquet,baseline,memory [all]
+BENCH_PARTS       some of arrays,climate,parquet,tables,baseline,memory [all]
 BENCH_BASELINE    another build's trireme, for the text jobs of the part `baseline`
 BENCH_MEMORY_MIB  --memory in the part `memory` [128]
 """
@@ -8,6 +8,7 @@ import sys
 
 import compare
 import format_workloads as jobs
+import science_workloads as science
 from workloads import BUILD, python_with, setting
 
 
@@ -17,12 +18,18 @@ def report_memory(results):
          f"{run.mib / jobs.MEMORY_MIB:.0%}"] for job, runs in results for run in runs.get("trireme", [])])
 
 
+def workloads_of(part):
+    return [job for module in (jobs, science) if hasattr(module, part) for job in getattr(module, part)()]
+
+
 def main():
     config = (BUILD / "config.h").read_text()
     arrays = {"netCDF4": python_with("netCDF4"),
               "a build with HDF5 and NetCDF": "HAVE_HDF5 1" in config and "HAVE_NETCDF 1" in config}
     parquet = {"pyarrow": python_with("pyarrow"), "a build with Parquet": "HAVE_PARQUET 1" in config}
     parts = {"arrays": ("Mean over time", arrays, compare.report_with_mean, compare.RUNS),
+             "climate": ("Groups of dates, and a box", arrays, compare.report, compare.RUNS),
+             "tables": ("Parquet to Parquet, and few rows", parquet, compare.report, compare.RUNS),
              "parquet": ("Parquet", parquet, compare.report_with_mean, compare.RUNS),
              "baseline": ("Text, beside another build", {"BENCH_BASELINE": setting("BENCH_BASELINE", "")},
                           compare.report_with_mean, compare.RUNS),
@@ -37,7 +44,7 @@ def main():
         if absent:
             print("- skipped, it needs " + " and ".join(absent))
         else:
-            problems += compare.compare(getattr(jobs, part)(), report, turns)
+            problems += compare.compare(workloads_of(part), report, turns)
         print(flush=True)
         if "interrupted" in problems:
             break

@@ -16,11 +16,12 @@ def python(module, file):
 for name, amount, separator, columns in [
         ("stations", SIZE, ";", "name:string t:float64"),
         ("pairs", SIZE * 14 // 25, "\t", "id:int64 amount:int64"),
+        ("more-pairs", SIZE, "\t", "id:int64 amount:int64"),
         ("sales", SIZE, ",", "id:int64 name:string cents:int64 day:date32 town:string"),
         ("orders", SIZE // 50, "\t", "id:int64 number:int64 cents:int64"),
         ("customers", SIZE // 500, "\t", "id:int64 name:string town:string")]:
     for prefix, times in ("", 1), ("10x-", 10):
-        INPUTS[f"{prefix}{name}.parquet"] = (f"{MAKE} {name} {times * amount} | "
+        INPUTS[f"{prefix}{name}.parquet"] = (f"{MAKE} {name.removeprefix('more-')} {times * amount} | "
                                              f"{python('pyarrow', 'make_formats.py')} parquet '{separator}' {columns}")
 for layout in LAYOUTS:
     for prefix, times in ("", 1), ("10x-", 10):
@@ -71,9 +72,11 @@ def baseline():
     return [beside_baseline(job) for job in workloads() if job.name in [*HEADLINE, "tiny"]]
 
 
+def limited(job):
+    """Gives Trireme little memory. One peer checks the result."""
+    own, peer = job.contenders[:2]
+    return job._replace(contenders=[own._replace(command=f"{own.command} --memory {MEMORY_MIB}M"), peer])
+
+
 def memory():
-    """One peer checks the result."""
-    def limited(job):
-        own, peer = job.contenders[:2]
-        return job._replace(contenders=[own._replace(command=f"{own.command} --memory {MEMORY_MIB}M"), peer])
     return [limited(job) for prefix in ("", "10x-") for job in [*parquet(prefix)[1:3], array_job(prefix + "netcdf4")]]

@@ -2,6 +2,8 @@
 
 make_formats.py parquet SEPARATOR NAME:TYPE...      of the text on standard input, with pyarrow's defaults
 make_formats.py netcdf LAYOUT STEPS                 tas(time, lat, lon), of which a tenth is missing
+make_formats.py wide COLUMNS ROWS                   Parquet of random integers
+make_formats.py lines FILE                          the rows of a Parquet result, for digest.c
 """
 import shutil
 import sys
@@ -18,6 +20,22 @@ def parquet(separator, *columns):
     table = csv.read_csv(sys.stdin.buffer, csv.ReadOptions(column_names=list(types)),
                          csv.ParseOptions(delimiter=separator), csv.ConvertOptions(column_types=types))
     pq.write_table(table, sys.stdout.buffer)
+
+
+def wide(columns, rows):
+    import numpy as np
+    import pyarrow as pa
+    import pyarrow.parquet as pq
+    random = np.random.default_rng(1)
+    table = pa.table({f"c{i}": random.integers(10**15, size=int(rows)) for i in range(int(columns))})
+    pq.write_table(table, sys.stdout.buffer)
+
+
+def lines(path):
+    import pyarrow.csv as csv
+    import pyarrow.parquet as pq
+    for batch in pq.ParquetFile(path).iter_batches():
+        csv.write_csv(batch, sys.stdout.buffer, csv.WriteOptions(include_header=False))
 
 
 def netcdf(layout, steps):

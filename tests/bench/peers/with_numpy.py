@@ -43,10 +43,12 @@ def lines(path):
     result = netCDF4.Dataset(path)
     means = next(array for name, array in result.variables.items() if name.endswith("tas"))[:].squeeze()
     longitudes = result["lon"][:].tolist()
-    for lat, row in zip(result["lat"][:].tolist(), np.ma.masked_invalid(means).tolist()):
-        for lon, value in zip(longitudes, row):
-            if value is not None:
-                print(f"{lat},{lon}\t{value / 1000}")
+    latitudes = result["lat"][:].tolist()
+    for step, field in enumerate(np.ma.masked_invalid(means).reshape(-1, len(latitudes), len(longitudes))):
+        for lat, row in zip(latitudes, field.tolist()):
+            for lon, value in zip(longitudes, row):
+                if value is not None:
+                    print(f"{step},{lat},{lon}\t{value / 1000}")
 
 
 globals()[sys.argv[1]](*sys.argv[2:])

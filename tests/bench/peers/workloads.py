@@ -90,10 +90,11 @@ def shell(name, needs, command):
     return Contender(name, needs.split(), command)
 
 
-def duckdb(query, before="", separator="\t", name="duckdb", feed=None, header=False):
+def duckdb(query, before="", separator="\t", name="duckdb", feed=None, header=False, options=None):
+    options = options or f"FORMAT csv, HEADER {header}, DELIMITER '{separator}', QUOTE '', ESCAPE ''"
     sql = f"""SET autoinstall_known_extensions = false; SET autoload_known_extensions = false;
               SET threads = 2; SET preserve_insertion_order = false; SET temp_directory = 'tmp'; {before}
-              COPY ({query}) TO 'out' (FORMAT csv, HEADER {header}, DELIMITER '{separator}', QUOTE '', ESCAPE '')"""
+              COPY ({query}) TO 'out' ({options})"""
     command = f"duckdb -init {os.devnull} -bail -c {shlex.quote(sql)}"
     if feed:
         return Contender(name, ["duckdb", feed.split()[0]], f"{feed} | {command}")
