@@ -542,7 +542,8 @@ typedef struct trm_column {
     uint64_t codes, dictionary;
     const trm_numeric_attribute *numeric; /* the other attributes, up to one without a name; or NULL */
     bool is_float32;                      /* an array that is stored so */
-    bool is_broadcast; /* an array that lacks some axes and repeats along them, or has another order */
+    bool is_broadcast;     /* an array that lacks some axes and repeats along them, or has another order */
+    uint32_t out_of_range; /* for format modules: so many values are missing only by a valid range */
     const void *reserved[3];
 } trm_column;
 

@@ -53,7 +53,8 @@ typedef struct trm_choice {
      * TRM_BATCH_ROWS_MAX records that are consecutive along the other axes. Trireme refuses other boxes. */
     uint64_t whole;
     uint64_t *needed_bytes; /* unless NULL: before you fail for lack of memory_bytes, set what would do */
-    const void *reserved[3];
+    bool ignores_ranges;    /* --valid-range off */
+    const void *reserved[2];
 } trm_choice;
 
 typedef struct trm_file_format {

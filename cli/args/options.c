@@ -448,6 +448,10 @@ static const trm_option options[] = {
     {0, "file-format", "SUFFIX=MODULE", read_file_format, 0, 0, 0,
      "Read the files whose names end with SUFFIX through a module of your own; may be repeated.",
      .taken_by = TRM_IN_RUN | TRM_IN_TEST, .ignored_by = TRM_IN_EACH},
+    {0, "valid-range", "on|off", read_off, SPEC(ignores_ranges), 0, 0,
+     "Take the values of an array that lie outside its valid range as missing [on]. The attributes "
+     "valid_range, valid_min and valid_max state that range.",
+     OF_KERNELS},
     {0, "separator", "C", read_separator, 0, 0, 0,
      "The character between fields [tab; detected for CSV]. A space matches any run of blanks.", OF_KERNELS,
      .remedy = {TRM_IN_EACH, "use --colsep"}},

@@ -36,6 +36,7 @@ typedef struct array {
     uint64_t scratch_bytes; /* the memory that `read` needs besides its result */
     /* conventions.h sets these. */
     cell_rules *rules;
+    bool has_other_sign; /* than it is stored with, and so have its attributes */
     const char *units, **texts;
     trm_numeric_attribute *numeric;
 } array;
@@ -56,6 +57,7 @@ struct array_file {
     array **arrays, **by_name; /* the second once array_file_index() has sorted them */
     size_t count;
     bool column_major;
+    bool ignores_ranges; /* as in trm_choice */
     struct allocation *allocations;
     struct pieces *pieces;
 };

@@ -46,15 +46,17 @@ static const char *convert(broadcast *self)
 {
     const array *from = self->from;
     self->has_missing = false;
+    self->out_of_range = 0;
     for (uint64_t done = 0; done < self->held_cells; done += TRM_BATCH_ROWS_MAX) {
         cell_values room = {(char *)self->values.value + done * value_bytes(self),
                             self->values.missing + done};
-        trm_column column;
+        trm_column column = {0};
         const char *wrong = cells_convert(&from->type, from->rules, self->cells + done * from->type.bytes,
                                           least(self->held_cells - done, TRM_BATCH_ROWS_MAX), &room, &column);
         if (wrong)
             return complain("'%s' has %s: " COPY_AGAIN, from->name, wrong);
         self->has_missing |= column.missing != NULL;
+        self->out_of_range += column.out_of_range;
     }
     return NULL;
 }
@@ -114,6 +116,7 @@ void broadcast_spread(const broadcast *self, const box *part, const cell_values 
             ((cell_number *)room->value)[i] = ((const cell_number *)self->values.value)[position[i]];
     for (size_t i = 0; self->has_missing && i < rows; i++)
         room->missing[i] = self->values.missing[position[i]];
+    out->out_of_range = self->out_of_range;
     out->i64 = room->value;
     out->missing = self->has_missing ? room->missing : NULL;
 }

@@ -14,6 +14,7 @@ typedef struct broadcast {
     char *cells;
     cell_values values;
     bool has_missing;
+    uint32_t out_of_range; /* of the held cells */
 } broadcast;
 
 /* `self` is zeroed, `from` is described, and `shape` is that of the lead's pieces. */

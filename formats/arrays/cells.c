@@ -58,33 +58,40 @@ LOOPS double hide_f64(double value, bool is_missing)
     return is_missing ? NAN : value;
 }
 
+/* These loops return the number of values that are no fill, but out of range. */
 #define DEFINE_WIDEN_FLOATS(name, type, hide)                                                                \
-    LOOPS void name(const cell_rules *rules, const type *restrict in, size_t count, double *restrict out)    \
+    LOOPS size_t name(const cell_rules *rules, const type *restrict in, size_t count, double *restrict out)  \
     {                                                                                                        \
         type fill = rules->fills ? (type)rules->fill[0].f : NAN;                                             \
-        type low = (type)rules->low.f, high = (type)rules->high.f;                                           \
         for (size_t i = 0; i < count; i++)                                                                   \
             out[i] = hide(in[i], in[i] == fill);                                                             \
-        if (low > -INFINITY || high < INFINITY)                                                              \
-            keep_range(out, count, low, high);                                                               \
         for (size_t f = 1; f < rules->fills; f++) {                                                          \
             double other = rules->fill[f].f;                                                                 \
             for (size_t i = 0; i < count; i++)                                                               \
                 out[i] = out[i] == other ? NAN : out[i];                                                     \
         }                                                                                                    \
+        return keep_range(out, count, (type)rules->low.f, (type)rules->high.f);                              \
     }
 
 #define DEFINE_WIDEN_INTEGERS(name, type)                                                                    \
-    LOOPS void name(const cell_rules *rules, const type *restrict in, size_t count, void *restrict out,      \
-                    uint8_t *restrict missing)                                                               \
+    LOOPS size_t name(const cell_rules *rules, const type *restrict in, size_t count, void *restrict out,    \
+                      uint8_t *restrict missing)                                                             \
     {                                                                                                        \
         type low = (type)rules->low.u, high = (type)rules->high.u;                                           \
+        uint16_t removed = 0;                                                                                \
         for (size_t i = 0; i < count; i++)                                                                   \
             missing[i] = (in[i] < low) | (in[i] > high);                                                     \
+        if (rules->has_range)                                                                                \
+            for (size_t i = 0; i < count; i++)                                                               \
+                removed += missing[i];                                                                       \
         for (size_t f = 0; f < rules->fills; f++) {                                                          \
             type fill = (type)rules->fill[f].u;                                                              \
-            for (size_t i = 0; i < count; i++)                                                               \
-                missing[i] |= in[i] == fill;                                                                 \
+            if (fill >= low && fill <= high)                                                                 \
+                for (size_t i = 0; i < count; i++)                                                           \
+                    missing[i] |= in[i] == fill;                                                             \
+            else if (removed)                                                                                \
+                for (size_t i = 0; i < count; i++)                                                           \
+                    removed -= in[i] == fill;                                                                \
         }                                                                                                    \
         if (rules->packed)                                                                                   \
             for (size_t i = 0; i < count; i++)                                                               \
@@ -92,12 +99,22 @@ LOOPS double hide_f64(double value, bool is_missing)
         else                                                                                                 \
             for (size_t i = 0; i < count; i++)                                                               \
                 ((int64_t *)out)[i] = (int64_t)(in[i] & (type)(missing[i] - 1));                             \
+        return removed;                                                                                      \
     }
+_Static_assert(TRM_BATCH_ROWS_MAX <= UINT16_MAX, "16 bits count the cells of a batch");
 
-LOOPS void keep_range(double *values, size_t count, double low, double high)
+LOOPS size_t keep_range(double *values, size_t count, double low, double high)
 {
+    size_t removed = 0;
+    if (low == -INFINITY && high == INFINITY)
+        return 0;
+    for (size_t i = 0; i < count; i++)
+        removed += (values[i] < low) | (values[i] > high);
+    if (!removed)
+        return 0;
     for (size_t i = 0; i < count; i++)
         values[i] = ((values[i] < low) | (values[i] > high)) ? NAN : values[i];
+    return removed;
 }
 
 DEFINE_WIDEN_FLOATS(widen_f32, float, hide_f32)
@@ -111,7 +128,7 @@ DEFINE_WIDEN_INTEGERS(widen_u16, uint16_t)
 DEFINE_WIDEN_INTEGERS(widen_u32, uint32_t)
 DEFINE_WIDEN_INTEGERS(widen_u64, uint64_t)
 
-LOOPS void widen_f16(const cell_rules *rules, const uint16_t *in, size_t count, double *out)
+LOOPS size_t widen_f16(const cell_rules *rules, const uint16_t *in, size_t count, double *out)
 {
     static float single[TRM_BATCH_ROWS_MAX];
     for (size_t i = 0; i < count; i++) {
@@ -122,55 +139,56 @@ LOOPS void widen_f16(const cell_rules *rules, const uint16_t *in, size_t count, 
         memcpy(&value, &bits, sizeof value);
         single[i] = value * 0x1p112f; /* the difference between the exponents' biases */
     }
-    widen_f32(rules, single, count, out);
+    return widen_f32(rules, single, count, out);
 }
 
-LOOPS void unpack(const cell_rules *rules, double *values, size_t count)
+LOOPS size_t unpack(const cell_rules *rules, double *values, size_t count)
 {
     double scale = rules->scale, offset = rules->offset;
     for (size_t i = 0; i < count; i++)
         values[i] = values[i] * scale + offset;
-    if (rules->unpacked_low > -INFINITY || rules->unpacked_high < INFINITY)
-        keep_range(values, count, rules->unpacked_low, rules->unpacked_high);
+    return keep_range(values, count, rules->unpacked_low, rules->unpacked_high);
 }
 
-LOOPS void widen(const cell_type *type, const cell_rules *rules, void *cells, size_t count,
-                 const cell_values *room)
+LOOPS size_t widen(const cell_type *type, const cell_rules *rules, void *cells, size_t count,
+                   const cell_values *room)
 {
     uint8_t *missing = (uint8_t *)room->missing;
+    size_t removed;
     bool is_float = type->kind == CELL_FLOAT, is_unsigned = type->kind == CELL_UNSIGNED;
     if (type->swapped)
         swap_bytes(cells, count, type->bytes);
     if (is_float && type->bytes == 2)
-        widen_f16(rules, cells, count, room->value);
+        removed = widen_f16(rules, cells, count, room->value);
     else if (is_float && type->bytes == 4)
-        widen_f32(rules, cells, count, room->value);
+        removed = widen_f32(rules, cells, count, room->value);
     else if (is_float)
-        widen_f64(rules, cells, count, room->value);
+        removed = widen_f64(rules, cells, count, room->value);
     else if (is_unsigned && type->bytes == 1)
-        widen_u8(rules, cells, count, room->value, missing);
+        removed = widen_u8(rules, cells, count, room->value, missing);
     else if (is_unsigned && type->bytes == 2)
-        widen_u16(rules, cells, count, room->value, missing);
+        removed = widen_u16(rules, cells, count, room->value, missing);
     else if (is_unsigned && type->bytes == 4)
-        widen_u32(rules, cells, count, room->value, missing);
+        removed = widen_u32(rules, cells, count, room->value, missing);
     else if (is_unsigned)
-        widen_u64(rules, cells, count, room->value, missing);
+        removed = widen_u64(rules, cells, count, room->value, missing);
     else if (type->bytes == 1)
-        widen_i8(rules, cells, count, room->value, missing);
+        removed = widen_i8(rules, cells, count, room->value, missing);
     else if (type->bytes == 2)
-        widen_i16(rules, cells, count, room->value, missing);
+        removed = widen_i16(rules, cells, count, room->value, missing);
     else if (type->bytes == 4)
-        widen_i32(rules, cells, count, room->value, missing);
+        removed = widen_i32(rules, cells, count, room->value, missing);
     else
-        widen_i64(rules, cells, count, room->value, missing);
+        removed = widen_i64(rules, cells, count, room->value, missing);
     if (rules->packed)
-        unpack(rules, room->value, count);
+        removed += unpack(rules, room->value, count);
+    return removed;
 }
 
-WIDE_VECTORS static void widen_wide(const cell_type *type, const cell_rules *rules, void *cells, size_t count,
-                                    const cell_values *room)
+WIDE_VECTORS static size_t widen_wide(const cell_type *type, const cell_rules *rules, void *cells,
+                                      size_t count, const cell_values *room)
 {
-    widen(type, rules, cells, count, room);
+    return widen(type, rules, cells, count, room);
 }
 
 /* ---- Times and text ---------------------------------------------------------------------------------- */
@@ -277,9 +295,9 @@ const char *cells_convert(const cell_type *type, const cell_rules *rules, void *
         return NULL;
     }
     if (HAS_WIDE_VECTORS())
-        widen_wide(type, rules, cells, count, room);
+        out->out_of_range += widen_wide(type, rules, cells, count, room);
     else
-        widen(type, rules, cells, count, room);
+        out->out_of_range += widen(type, rules, cells, count, room);
     if (cell_column_type(type, rules) != TRM_COLUMN_F64 && memchr(room->missing, true, count))
         out->missing = room->missing;
     if (!cell_is_number(type))

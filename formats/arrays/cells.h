@@ -51,8 +51,8 @@ typedef union cell_number {
 typedef struct cell_rules {
     cell_number fill[CELL_FILLS_MAX], low, high; /* each is a value of the cell's type */
     size_t fills;
-    const char *text_fill; /* or NULL */
-    bool packed;
+    const char *text_fill;  /* or NULL */
+    bool packed, has_range; /* the second: attributes have set limits */
     double scale, offset, unpacked_low, unpacked_high;
 } cell_rules;
 
@@ -86,8 +86,9 @@ void cells_release(const cell_type *type, void *cells, uint64_t count);
 
 trm_column_type cell_column_type(const cell_type *type, const cell_rules *rules);
 
-/* Converts up to TRM_BATCH_ROWS_MAX aligned cells into `room`, and sets the column's values and `missing`. It
- * overwrites the cells, and text points into them. Returns NULL, or what is wrong with a cell. */
+/* Converts up to TRM_BATCH_ROWS_MAX aligned cells into `room`, sets the column's values and `missing`, and
+ * adds to its `out_of_range`. It overwrites the cells, and text points into them. Returns NULL, or what is
+ * wrong with a cell. */
 const char *cells_convert(const cell_type *type, const cell_rules *rules, void *cells, size_t count,
                           const cell_values *room, trm_column *out);
 

@@ -98,18 +98,57 @@ static const attribute *find_numbers(const array *self, const char *name)
     return one && one->count ? one : NULL;
 }
 
-static bool is_declared_unsigned(const array *self)
+/* Returns the attribute with the lower (0) or upper (1) limit, or NULL. Sets *index to its place there. */
+static const attribute *find_limit(const array *self, size_t *index)
 {
-    const attribute *one = find(self, "_Unsigned");
-    return one && one->text && !strcasecmp(one->text, "true");
+    const attribute *one = find_numbers(self, "valid_range");
+    if (one && one->count == 2)
+        return one;
+    one = find_numbers(self, *index ? "valid_max" : "valid_min");
+    *index = 0;
+    return one && one->count == 1 ? one : NULL;
 }
 
-/* The attributes of an array with _Unsigned are stored signed too. */
+/* The NetCDF User's Guide lets a range in a wider type say that bytes are unsigned. */
+static bool has_unsigned_range(const array *self)
+{
+    size_t lower = 0, upper = 1;
+    const attribute *low = find_limit(self, &lower), *high = find_limit(self, &upper);
+    if (self->type.bytes != 1 || !low || !high || high->is_float || high->text)
+        return false;
+    return low->number[lower] >= 0 && high->number[upper] > INT8_MAX && high->number[upper] <= UINT8_MAX;
+}
+
+static bool has_unsigned_as(const array *self, const char *truth)
+{
+    const attribute *one = find(self, "_Unsigned");
+    return one && one->text && !strcasecmp(one->text, truth);
+}
+
+static void read_sign(array *self)
+{
+    cell_kind stored = self->type.kind;
+    if (stored != CELL_SIGNED && stored != CELL_UNSIGNED)
+        return;
+    if (has_unsigned_as(self, "false"))
+        self->type.kind = CELL_SIGNED;
+    else if (has_unsigned_as(self, "true") || has_unsigned_range(self))
+        self->type.kind = CELL_UNSIGNED;
+    self->has_other_sign = self->type.kind != stored || has_unsigned_as(self, "true");
+    if (self->type.kind != stored)
+        self->has_default_fill = false; /* that of the stored type lies in the middle of the range */
+}
+
 static long double number_of(const array *self, const attribute *one, size_t index)
 {
     long double number = one->number[index];
-    if (number < 0 && !one->is_float && self->type.kind == CELL_UNSIGNED && is_declared_unsigned(self))
-        return number + highest(&self->type) + 1;
+    if (one->is_float || !self->has_other_sign)
+        return number;
+    long double values = highest(&self->type) - lowest(&self->type) + 1;
+    if (self->type.kind == CELL_UNSIGNED && number < 0)
+        return number + values;
+    if (number > highest(&self->type) && number < values)
+        return number - values;
     return number;
 }
 
@@ -143,8 +182,10 @@ static void add_fill(array *self, long double number)
     if (self->type.kind != CELL_FLOAT && number != floorl(number))
         return;
     cell_number fill = in_type(&self->type, number);
-    if (!rules->fills || rules->fill[0].u != fill.u)
-        rules->fill[rules->fills++] = fill;
+    for (size_t i = 0; i < rules->fills; i++)
+        if (rules->fill[i].u == fill.u)
+            return;
+    rules->fill[rules->fills++] = fill;
 }
 
 static const char *read_fills(array *self)
@@ -178,15 +219,12 @@ static const char *read_packing(array *self, const char *name, double *out)
 
 /* Narrows the range of stored values. A limit in floating point for packed integers is meant for the
  * unpacked values, as in NCEP's reanalyses. */
-static void read_limit(array *self, const char *name, size_t index, long double *stored, double *unpacked)
+static void read_limit(array *self, size_t index, long double *stored, double *unpacked)
 {
-    const attribute *one = find_numbers(self, "valid_range");
-    if (!one || one->count != 2) {
-        one = find_numbers(self, name);
-        index = 0;
-        if (!one || one->count != 1)
-            return;
-    }
+    const attribute *one = find_limit(self, &index);
+    if (!one)
+        return;
+    self->rules->has_range = true;
     if (self->rules->packed && one->is_float && self->type.kind != CELL_FLOAT)
         *unpacked = (double)one->number[index];
     else
@@ -201,12 +239,14 @@ static bool unpacks_into_range(const array *self)
     return !(fmaxl(one, other) < rules->unpacked_low || fminl(one, other) > rules->unpacked_high);
 }
 
-static const char *read_range(array *self)
+static const char *read_range(const array_file *file, array *self)
 {
     cell_rules *rules = self->rules;
     long double low = -INFINITY, high = INFINITY;
-    read_limit(self, "valid_min", 0, &low, &rules->unpacked_low);
-    read_limit(self, "valid_max", 1, &high, &rules->unpacked_high);
+    if (!file->ignores_ranges) {
+        read_limit(self, 0, &low, &rules->unpacked_low);
+        read_limit(self, 1, &high, &rules->unpacked_high);
+    }
     if (!unpacks_into_range(self)) { /* then the limits can only be meant for the stored values */
         low = fmaxl(low, rules->unpacked_low);
         high = fminl(high, rules->unpacked_high);
@@ -226,7 +266,8 @@ static const char *read_range(array *self)
         high = floorl(high);
     }
     if (low > high)
-        return complain("the valid range of '%s' is empty: correct that attribute, or add _Unsigned",
+        return complain("the valid range of '%s' is empty: correct that attribute, add _Unsigned, or give "
+                        "--valid-range off",
                         self->name);
     rules->low = in_type(&self->type, low);
     rules->high = in_type(&self->type, high);
@@ -278,16 +319,13 @@ const char *conventions_apply(array_file *file, array *self)
     const char *wrong = list_attributes(file, self);
     if (wrong || cell_is_text(&self->type) || self->type.kind == CELL_BOOL)
         return wrong;
-    if (self->type.kind == CELL_SIGNED && is_declared_unsigned(self)) {
-        self->type.kind = CELL_UNSIGNED;
-        self->has_default_fill = false; /* the signed one lies in the middle of the range */
-    }
+    read_sign(self);
     wrong = read_fills(self);
     if (!wrong)
         wrong = read_packing(self, "scale_factor", &rules->scale);
     if (!wrong)
         wrong = read_packing(self, "add_offset", &rules->offset);
     if (!wrong)
-        wrong = read_range(self);
+        wrong = read_range(file, self);
     return wrong;
 }

@@ -207,6 +207,7 @@ const char *pieces_choose(void *context, const trm_choice *choice, trm_batch *sc
     pieces *self = file->pieces = array_file_alloc(file, sizeof *self);
     if (!self)
         return NO_MEMORY;
+    file->ignores_ranges = choice->ignores_ranges;
     self->uncut = choice->whole;
     uint64_t spare_bytes = choice->memory_bytes;
     const char *wrong = choose_arrays(self, file, choice);
@@ -289,6 +290,7 @@ static const char *convert(const pieces *self, const chosen *one, const box *par
     uint64_t cells = box_cells(part), run = least(box_run(&self->piece, part), TRM_BATCH_ROWS_MAX);
     bool has_missing = false;
     box slice;
+    out->out_of_range = 0;
     for (uint64_t done = 0; done < cells; done += box_cells(&slice)) {
         cell_values room = {(char *)one->room.value + done * value_bytes, one->room.missing + done};
         const char *wrong = NULL;

@@ -91,6 +91,7 @@ typedef struct trm_spec {
     char *columns;       /* those that files with a format show; NULL: all */
     trm_own_format own_formats[TRM_OWN_FORMATS_MAX];
     unsigned own_formats_count;
+    bool ignores_ranges;         /* --valid-range off */
     uint32_t rules, rules_given; /* --rule (job_rules.h): its values, and which it names */
 
     char **inputs; /* patterns, files, directories, as given */

@@ -70,6 +70,8 @@ trm_status trm_modules_checksum(uint32_t *crc, const trm_spec *spec, trm_err *er
         if (status != TRM_OK)
             return status;
     }
+    if (spec->ignores_ranges)
+        sum = trm_crc32c(sum, "--valid-range", strlen("--valid-range"));
     *crc = sum + !sum;
     return TRM_OK;
 }

@@ -93,6 +93,7 @@ trm_status trm_record_reader_open_typed(trm_record_reader *self, trm_err *err)
         return status;
     table->cut = self->cut == TRM_CUT_RECORDS && !table->names.whole ? TRM_CUT_NONE : self->cut;
     self->typed = table;
+    table->own->raw.losses = (trm_range_losses){0};
     self->row = self->places_seen = 0;
     self->head = head_of_typed(table);
     self->owes_header = !self->header && !piece->offset;
@@ -114,6 +115,9 @@ trm_status trm_record_reader_read_batch(trm_record_reader *self, trm_err *err)
 {
     const trm_typed_table *table = self->typed;
     trm_status status = trm_typed_table_next(self->typed, err);
+    const trm_format_file *raw = &table->own->raw;
+    if (status == TRM_EOF)
+        trm_range_losses_warn(&raw->losses, self->user, &raw->schema, raw->file->path);
     uint64_t done = piece_of(self)->bytes;
     if (status == TRM_OK)
         done = (uint64_t)((double)done * (double)(table->piece - table->begin) /

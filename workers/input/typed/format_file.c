@@ -112,6 +112,7 @@ trm_status trm_format_file_choose(trm_format_file *self, const uint32_t *variabl
     uint64_t needed_bytes = 0;
     const trm_choice choice = {.variable = variables,
                                .count = count,
+                               .ignores_ranges = self->context->spec->ignores_ranges,
                                .memory_bytes = self->context->memory_bytes,
                                .whole = self->whole,
                                .needed_bytes = &needed_bytes};
@@ -182,6 +183,7 @@ trm_status trm_format_file_read(trm_format_file *self, trm_batch *batch, uint64_
         wrong = check_batch(batch, &self->schema, self->whole);
     if (wrong || !batch->rows)
         return leave(self, wrong, err);
+    trm_range_losses_add(&self->losses, batch);
     add_sizes(self, batch);
     if (self->whole && !has_whole_records(batch, self->whole))
         wrong = "the job needs whole rows, but the module gave another box: follow choice->whole";

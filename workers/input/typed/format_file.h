@@ -9,6 +9,7 @@
 #include "jobs/plan/plan.h"
 #include "jobs/trireme_format.h"
 #include "workers/input/progress_record.h"
+#include "workers/input/typed/range_losses.h"
 
 #define TRM_FORMAT_SHARE 4u /* modules get this fraction of an executor's memory */
 
@@ -32,6 +33,7 @@ typedef struct trm_format_file {
     trm_batch schema;
     uint64_t pieces;
     trm_axis axis[TRM_AXES_MAX]; /* of the last batch, with their sizes */
+    trm_range_losses losses;     /* since the caller zeroed it */
 } trm_format_file;
 
 /* Checks that the file is as planned, and opens it. Borrows `context` and `file`. */
