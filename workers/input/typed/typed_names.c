@@ -64,9 +64,21 @@ uint32_t trm_find_variable(const trm_contents *contents, trm_field name, size_t 
     return TRM_NOT_FOUND;
 }
 
+/* Returns the length of the group that holds the first `len` bytes of a path, with its slash. */
+static size_t group_above(const char *path, size_t len)
+{
+    len -= len > 0;
+    while (len && path[len - 1] != '/')
+        len--;
+    return len;
+}
+
 uint32_t trm_find_beside(const trm_contents *contents, const char *owner, trm_field name)
 {
-    for (size_t group = strlen(owner); group > 0; group--) {
+    size_t group = group_above(owner, strlen(owner));
+    for (; name.len > 3 && memcmp(name.data, "../", 3) == 0; name.data += 3, name.len -= 3)
+        group = group_above(owner, group);
+    for (; group > 0; group--) {
         for (uint32_t i = 0; owner[group - 1] == '/' && i < contents->count; i++) {
             const char *own = contents->variable[i].name;
             if (strncmp(own, owner, group) == 0 && is_called(own + group, name))
