@@ -13,8 +13,7 @@
 const char *const conventions_references[] = {"bounds",        "climatology",   "coordinates", "grid_mapping",
                                               "cell_measures", "formula_terms", NULL};
 
-/* A name refers to an array in its owner's group or in one above it. */
-static array *find_beside(const array_file *file, const array *owner, const char *name, size_t len)
+array *conventions_find_beside(const array_file *file, const array *owner, const char *name, size_t len)
 {
     array *found = NULL;
     for (size_t group = strlen(owner->name); !found && group-- > 0;) {
@@ -32,7 +31,7 @@ void conventions_mark_auxiliary(array_file *file, const array *owner, const char
 {
     while (*names) {
         size_t len = strcspn(names, " ");
-        array *named = find_beside(file, owner, names, len);
+        array *named = conventions_find_beside(file, owner, names, len);
         if (named && !array_has_same_axes(owner, named))
             named->auxiliary = true;
         names += len + strspn(names + len, " ");

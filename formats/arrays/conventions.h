@@ -17,6 +17,9 @@ bool conventions_is_time(const array *self);
 /* The attributes that name arrays which describe their owner, up to a NULL. */
 extern const char *const conventions_references[];
 
+/* Returns the array of that name in the owner's group or in one above it, or NULL. */
+array *conventions_find_beside(const array_file *file, const array *owner, const char *name, size_t len);
+
 /* Marks the arrays in such an attribute as auxiliary, unless they can be columns beside their owner. */
 void conventions_mark_auxiliary(array_file *file, const array *owner, const char *names);
 

@@ -10,14 +10,22 @@
 
 #define STEP_CELLS (1u << 16)
 
-array *coordinates_find(const array_file *file, const trm_axis *axis)
+static bool lies_along(const array *found, const trm_axis *axis)
 {
-    array *found = array_file_find(file, axis->name);
     if (!found || found->unreadable || found->axes != 1)
-        return NULL;
-    if (strcmp(found->axis->name, axis->name) != 0 || found->axis->size != axis->size)
-        return NULL;
-    return found;
+        return false;
+    return strcmp(found->axis->name, axis->name) == 0 && found->axis->size == axis->size;
+}
+
+/* CF conventions, section 2.7: the nearest array of that name counts, even below the group of the axis. */
+array *coordinates_find(const array_file *file, const array *owner, const trm_axis *axis)
+{
+    const char *slash = strrchr(axis->name, '/'), *name = slash ? slash + 1 : axis->name;
+    array *found = conventions_find_beside(file, owner, name, strlen(name));
+    if (found != owner && lies_along(found, axis))
+        return found;
+    found = array_file_find(file, axis->name);
+    return lies_along(found, axis) ? found : NULL;
 }
 
 /* How many are read at once: whole chunks. */

@@ -13,8 +13,8 @@ typedef struct coordinates {
     int64_t last; /* the integer that was converted last */
 } coordinates;
 
-/* Returns the array with the axis's coordinates or labels, or NULL. */
-array *coordinates_find(const array_file *file, const trm_axis *axis);
+/* Returns the array with the coordinates or labels of an axis of `owner`, or NULL. */
+array *coordinates_find(const array_file *file, const array *owner, const trm_axis *axis);
 
 /* Returns the memory that coordinates_read() will allocate. */
 uint64_t coordinates_bytes(const coordinates *self);

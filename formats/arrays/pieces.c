@@ -83,7 +83,7 @@ static const char *choose_axis(pieces *self, array_file *file, size_t a, uint64_
     trm_axis *axis = &self->whole_axis[a];
     *axis = self->arrays->from->axis[a];
     axis->count = axis->size;
-    array *from = coordinates_find(file, axis);
+    array *from = coordinates_find(file, self->arrays->from, axis);
     if (!from)
         return NULL;
     const char *wrong = describe(file, from);

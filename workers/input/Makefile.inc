@@ -29,6 +29,7 @@ libtrm_la_SOURCES += workers/input/typed/time_units.c workers/input/typed/time_u
 libtrm_la_SOURCES += workers/input/typed/typed_file.c workers/input/typed/typed_file.h
 libtrm_la_SOURCES += workers/input/typed/typed_names.c workers/input/typed/typed_names.h
 libtrm_la_SOURCES += workers/input/typed/typed_table.c workers/input/typed/typed_table.h
+libtrm_la_SOURCES += workers/input/typed/unit_spellings.c workers/input/typed/unit_spellings.h
 libtrm_la_SOURCES += workers/input/typed/value_text.c workers/input/typed/value_text.h
 libtrm_la_SOURCES += workers/input/reader_paths.c workers/input/reader_typed.c
 libtrm_la_SOURCES += workers/input/typed/box_records.c workers/input/typed/box_records.h

@@ -3,11 +3,16 @@
 
 #include "workers/input/typed/axis_match.h"
 
+#include "workers/input/typed/unit_spellings.h"
+
 #include <assert.h>
 #include <float.h>
 #include <math.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <strings.h>
+
+#define SPACING_SHARE 1e-3 /* round-off moves a coordinate at most so far towards its neighbour */
 
 typedef struct pairing {
     const char *first, *own; /* paths */
@@ -48,6 +53,62 @@ bool trm_is_same_coordinate(double one, double other, bool as_float32)
     return one == other || (isnan(one) && isnan(other)) || (as_float32 && (float)one == (float)other);
 }
 
+bool trm_is_near_coordinate(double one, double other, double tolerance)
+{
+    if (one == rint(one) && other == rint(other))
+        return one == other;
+    return isfinite(tolerance) && fabs(one - other) <= tolerance;
+}
+
+/* Returns the distance to the nearest neighbour, on an axis that has one. */
+static double spacing_at(const trm_axis *axis, uint64_t i)
+{
+    double spacing = INFINITY;
+    if (i > 0)
+        spacing = fabs(axis->at[i] - axis->at[i - 1]);
+    if (i + 1 < axis->size)
+        spacing = fmin(spacing, fabs(axis->at[i + 1] - axis->at[i]));
+    return spacing;
+}
+
+/* Times are large numbers that lie close together, so they get no tolerance. */
+static bool is_same_place(const trm_axis *first, const trm_axis *own, uint64_t i)
+{
+    if (trm_is_same_coordinate(first->at[i], own->at[i], first->is_float32 != own->is_float32))
+        return true;
+    if (trm_is_time(first->name, first->units))
+        return false;
+    double largest = fmax(fabs(first->at[0]), fabs(first->at[first->size - 1]));
+    double tolerance = largest * TRM_ROUND_OFF;
+    if (first->size > 1)
+        tolerance = fmin(largest * FLT_EPSILON, spacing_at(first, i) * SPACING_SHARE);
+    return trm_is_near_coordinate(first->at[i], own->at[i], tolerance);
+}
+
+/* For times that are equal as floats: whether a float is precise enough to prove them the same steps. */
+static bool has_same_steps(const trm_axis *first, const trm_axis *own)
+{
+    const trm_axis *exact = first->is_float32 ? own : first;
+    if (exact->size == 1) {
+        char digits[TRM_NUMBER_BYTES];
+        snprintf(digits, sizeof digits, "%.*g", FLT_DIG, *exact->at);
+        return strtod(digits, NULL) == *exact->at;
+    }
+    for (uint64_t i = 0; i < exact->size; i++)
+        if (fabs(first->at[i] - own->at[i]) > spacing_at(exact, i) * SPACING_SHARE)
+            return false;
+    return true;
+}
+
+static trm_status match_direction(const pairing *self, const trm_axis *first, const trm_axis *own)
+{
+    const char *way[] = {trm_attribute(first->attributes, "positive"),
+                         trm_attribute(own->attributes, "positive")};
+    if (way[0] && way[1] && strcasecmp(way[0], way[1]) != 0)
+        return differ(self, "the direction of", first->name, way[0], way[1]);
+    return TRM_OK;
+}
+
 static trm_status match_units(const pairing *self, trm_axis_shift *shift, const trm_axis *first,
                               const trm_axis *own)
 {
@@ -62,11 +123,11 @@ static trm_status match_units(const pairing *self, trm_axis_shift *shift, const 
     shift->converts =
         parsed && (shift->from.unit_ns != shift->to.unit_ns || shift->from.origin_s != shift->to.origin_s);
     bool is_stuck = shift->converts && !own->has_coordinates;
-    if ((!parsed || is_stuck) && !is_same_text(first->units, own->units))
+    if ((!parsed || is_stuck) && !trm_is_same_unit(first->units, own->units))
         return differ(self, "the unit of", first->name, first->units, own->units);
     if (is_stuck) /* an origin before 1582 */
         return differ(self, "the calendar of", first->name, calendar[0], calendar[1]);
-    return TRM_OK;
+    return match_direction(self, first, own);
 }
 
 /* As a column of Parquet's null type says of itself. */
@@ -128,7 +189,7 @@ static trm_status match_coordinates(const pairing *self, const trm_axis *first, 
         return differ_in_number(self, "the size of axis", first->name, (double)first->size,
                                 (double)own->size);
     for (uint64_t i = 0; first->at && own->at && i < first->size; i++)
-        if (!trm_is_same_coordinate(first->at[i], own->at[i], first->is_float32 != own->is_float32))
+        if (!is_same_place(first, own, i))
             return differ_in_number(self, "a coordinate of axis", first->name, first->at[i], own->at[i]);
     return match_labels(self, first, own);
 }
@@ -172,10 +233,6 @@ static trm_status match_axis(const pairing *self, trm_axis_shift *shift, const t
     trm_status status = match_units(self, shift, first, own);
     if (status != TRM_OK)
         return status;
-    const char *way[] = {trm_attribute(first->attributes, "positive"),
-                         trm_attribute(own->attributes, "positive")};
-    if (way[0] && way[1] && strcasecmp(way[0], way[1]) != 0)
-        return differ(self, "the direction of", first->name, way[0], way[1]);
     if (shift->converts) {
         shift->adopts = has_same_times(shift, first, own);
         shift->differs = !shift->adopts;
@@ -190,8 +247,11 @@ static trm_status match_axis(const pairing *self, trm_axis_shift *shift, const t
     } else {
         status = match_coordinates(self, first, own);
     }
-    shift->adopts = !shift->differs && !is_time && first->at && first->is_float32 != own->is_float32;
-    return status;
+    if (status != TRM_OK || shift->differs || !first->at || !own->at)
+        return status;
+    bool is_rounded = memcmp(first->at, own->at, first->size * sizeof *own->at) != 0;
+    shift->adopts = is_rounded && (!is_time || has_same_steps(first, own));
+    return TRM_OK;
 }
 
 trm_status trm_axes_match(trm_axis_shift *shift, const trm_format_file *first, const trm_format_file *own,

@@ -24,5 +24,9 @@ trm_status trm_units_match(const trm_format_file *first, const trm_column *one, 
 /* Of an axis or an array. `units` may be NULL. */
 bool trm_is_time(const char *name, const char *units);
 bool trm_is_same_coordinate(double one, double other, bool as_float32);
+/* Whether two coordinates are at most `tolerance` apart. Different integers never are: they may be names. */
+bool trm_is_near_coordinate(double one, double other, double tolerance);
+
+#define TRM_ROUND_OFF 1e-13 /* of coordinates that were computed in doubles, as a share of their size */
 
 #endif

@@ -2,6 +2,12 @@
 #include "workers/input/typed/grid_match.h"
 
 #include "workers/input/typed/typed_names.h"
+#include "workers/input/typed/unit_spellings.h"
+
+#include <ctype.h>
+#include <math.h>
+
+#define DEGREES_MAX 360
 
 typedef struct matching {
     const trm_format_file *file[2]; /* the first, and the one that is compared with it */
@@ -66,6 +72,23 @@ static bool is_same_label(trm_string one, trm_string other)
     return one.len == other.len && memcmp(one.data, other.data, one.len) == 0;
 }
 
+static bool have_same_numbers(const trm_column *one, const trm_column *other, size_t rows)
+{
+    double largest = 0;
+    if (memcmp(one->f64, other->f64, rows * sizeof *one->f64) == 0)
+        return true;
+    for (size_t i = 0; i < rows; i++)
+        largest = fmax(largest, fabs(one->f64[i]));
+    for (size_t i = 0; i < rows; i++) {
+        /* The size is that of the array for a value near 0, but an undeclared fill value must not set it. */
+        double size = fmax(fabs(one->f64[i]), fmin(largest, DEGREES_MAX));
+        if (!trm_is_same_coordinate(one->f64[i], other->f64[i], one->is_float32 != other->is_float32) &&
+            !trm_is_near_coordinate(one->f64[i], other->f64[i], size * TRM_ROUND_OFF))
+            return false;
+    }
+    return true;
+}
+
 static trm_places compare_values(const trm_batch *first, const trm_batch *own)
 {
     if (!own->rows || !first->rows)
@@ -75,12 +98,10 @@ static trm_places compare_values(const trm_batch *first, const trm_batch *own)
     same &= first->axes == own->axes;
     for (size_t a = 0; same && a < first->axes; a++)
         same = strcmp(first->axis[a].name, own->axis[a].name) == 0;
-    for (size_t i = 0; same && i < first->rows; i++) {
-        if (one->type == TRM_COLUMN_TEXT)
-            same = is_same_label(one->text[i], other->text[i]);
-        else
-            same = trm_is_same_coordinate(one->f64[i], other->f64[i], one->is_float32 != other->is_float32);
-    }
+    if (same && one->type != TRM_COLUMN_TEXT)
+        same = have_same_numbers(one, other, first->rows);
+    for (size_t i = 0; same && one->type == TRM_COLUMN_TEXT && i < first->rows; i++)
+        same = is_same_label(one->text[i], other->text[i]);
     return same ? TRM_PLACES_SAME : TRM_PLACES_DIFFER;
 }
 
@@ -137,7 +158,7 @@ static trm_status match_coordinate(const matching *self, int side, const trm_col
         return status;
     status = get(self, &other, !side, trm_find_beside(&self->file[!side]->contents, owner->name, name));
     if (other && one->column->units && other->column->units &&
-        strcmp(one->column->units, other->column->units) != 0)
+        !trm_is_same_unit(one->column->units, other->column->units))
         self->doubts->differing = array->name; /* a warning, because a unit has many spellings */
     if (other)
         return judge(self, owner, array, compare_values(one, other));
@@ -145,11 +166,33 @@ static trm_status match_coordinate(const matching *self, int side, const trm_col
     return status;
 }
 
+static bool has_bare_axis(const trm_batch *schema)
+{
+    for (const trm_axis *axis = schema->axis; axis < schema->axis + schema->axes; axis++)
+        if (!axis->has_coordinates && !axis->label && !trm_is_time(axis->name, axis->units))
+            return true;
+    return false;
+}
+
+/* Tools that cut files leave such names behind. They matter if nothing else places the cells. */
+static void note_dangling(const matching *self, const trm_column *owner, const char *names)
+{
+    if (!names || !*names || !has_bare_axis(&self->file[0]->schema))
+        return;
+    for (const char *at = names; *at;) {
+        uint32_t index = trm_find_beside(&self->file[0]->contents, owner->name, next_name(&at));
+        if (index != TRM_NOT_FOUND)
+            return;
+    }
+    self->doubts->dangling = names;
+}
+
 static trm_status match_coordinates(const matching *self, const trm_column *const owner[2])
 {
     const char *names[] = {trm_attribute(owner[0]->attributes, "coordinates"),
                            trm_attribute(owner[1]->attributes, "coordinates")};
     trm_status status = TRM_OK;
+    note_dangling(self, owner[0], names[0]);
     if (names[0] && names[1] && strcmp(names[0], names[1]) == 0)
         names[1] = NULL;
     for (int side = 0; side < 2; side++) {
@@ -157,6 +200,68 @@ static trm_status match_coordinates(const matching *self, const trm_column *cons
             status = match_coordinate(self, side, owner[side], next_name(&at));
     }
     return status;
+}
+
+/* ---- Arrays that an axis names ------------------------------------------------------------------------- */
+
+/* CF conventions, section 4.3.3. Terms with other axes, such as the surface pressure, are data. */
+static trm_status match_formula(const matching *self, size_t a)
+{
+    const trm_format_file *first = self->file[0];
+    const trm_column *owner = first->schema.column;
+    const char *at = trm_attribute(first->schema.axis[a].attributes, "formula_terms");
+    trm_status status = TRM_OK;
+    while (at && *at && status == TRM_OK) {
+        trm_field name = next_name(&at);
+        uint32_t index = trm_find_beside(&first->contents, owner->name, name);
+        if (index == TRM_NOT_FOUND)
+            continue;
+        const trm_variable *term = &first->contents.variable[index];
+        if (!term->axes || (term->axes == 1 && has_axis(self, term, a)))
+            status = match_coordinate(self, 0, owner, name);
+    }
+    return status;
+}
+
+/* Radar files count "seconds since time_reference", which is an array. */
+static trm_status match_origin(const matching *self, const trm_axis *axis)
+{
+    const char *at = axis->units ? strstr(axis->units, " since ") : NULL;
+    const trm_batch *origin[2];
+    if (!at)
+        return TRM_OK;
+    at += strlen(" since ");
+    if (!isalpha((unsigned char)*at))
+        return TRM_OK;
+    trm_field name = next_name(&at);
+    for (int side = 0; side < 2; side++) {
+        trm_status status =
+            get(self, &origin[side], side, trm_find_beside(&self->file[side]->contents, axis->name, name));
+        if (status != TRM_OK)
+            return status;
+    }
+    if (!origin[0] || !origin[1])
+        self->doubts->dangling = axis->units;
+    else if (compare_values(origin[0], origin[1]) != TRM_PLACES_SAME ||
+             !trm_is_same_unit(origin[0]->column->units, origin[1]->column->units))
+        self->doubts->differing = origin[0]->column->name;
+    return TRM_OK;
+}
+
+/* Walks two ascending axes side by side. */
+static void note_rounded(const matching *self, size_t a)
+{
+    const trm_axis *one = &self->file[0]->schema.axis[a], *other = &self->file[1]->schema.axis[a];
+    if (one->is_float32 == other->is_float32 || self->shift[a].adopts || self->shift[a].converts)
+        return;
+    for (uint64_t i = 0, k = 0; one->at && other->at && i < one->size && k < other->size;) {
+        if (one->at[i] != other->at[k] && (float)one->at[i] == (float)other->at[k])
+            self->doubts->rounded = one->name;
+        if (one->at[i] < other->at[k])
+            i++;
+        else
+            k++;
+    }
 }
 
 /* ---- Grid mappings ------------------------------------------------------------------------------------- */
@@ -210,7 +315,7 @@ static trm_status match_mapping(const matching *self, const trm_column *const ow
     return status == TRM_OK ? match_parameters(self, mapping[1]->column, mapping[0]->column) : status;
 }
 
-/* ---- Both ---------------------------------------------------------------------------------------------- */
+/* ---- All ----------------------------------------------------------------------------------------------- */
 
 trm_status trm_grids_match(trm_grid_doubts *doubts, const trm_format_file *first, trm_whole_arrays *known,
                            const trm_format_file *own, const trm_axis_shift *shift, trm_err *err)
@@ -223,6 +328,12 @@ trm_status trm_grids_match(trm_grid_doubts *doubts, const trm_format_file *first
         status = match_coordinates(&self, owner);
         if (status == TRM_OK)
             status = match_mapping(&self, owner);
+    }
+    for (size_t a = 0; a < first->schema.axes && own->pieces && status == TRM_OK; a++) {
+        note_rounded(&self, a);
+        status = match_formula(&self, a);
+        if (status == TRM_OK)
+            status = match_origin(&self, &first->schema.axis[a]);
     }
     trm_whole_arrays_close(&arrays);
     return status;
@@ -240,6 +351,16 @@ void trm_grid_doubts_warn(const trm_grid_doubts *self, trm_task *user, const cha
         trm_warning(
             user, "only one of the inputs '%s' and '%s' has %.80s, so their grids may differ [grids-differ]",
             first_path, own_path, self->lacking);
+    if (self->dangling)
+        trm_warning(user,
+                    "inputs '%s' and '%s' may have other places or times, because \"%.80s\" names no array "
+                    "to compare [not-compared]",
+                    first_path, own_path, self->dangling);
+    if (self->rounded)
+        trm_warning(user,
+                    "only one of the inputs '%s' and '%s' stores '%.80s' as floats, so one step may count as "
+                    "two: convert one of them [grids-differ]",
+                    first_path, own_path, self->rounded);
     if (self->too_large)
         trm_warning(
             user,

@@ -1,5 +1,5 @@
-/* Whether a file's cells lie where the first file's do, by the arrays that the attributes `coordinates` and
- * `grid_mapping` name (CF conventions, chapter 5). */
+/* Whether a file's cells lie where the first file's do, by the arrays that the attributes `coordinates`,
+ * `formula_terms` and `grid_mapping` name (CF conventions, chapter 5). */
 #ifndef TRM_WORKERS_INPUT_GRID_MATCH_H
 #define TRM_WORKERS_INPUT_GRID_MATCH_H
 
@@ -11,6 +11,8 @@ typedef struct trm_grid_doubts {
     const char *differing; /* a scalar, or one whose places the job reads */
     const char *lacking;   /* only one file has it */
     const char *too_large; /* to be compared */
+    const char *dangling;  /* an attribute that names no array */
+    const char *rounded;   /* an axis that has the same place as a float and as another double */
     trm_places places[TRM_AXES_MAX];
 } trm_grid_doubts;
 
