@@ -1,21 +1,13 @@
 #include "accumulate.h"
 
+#include "spread.h"
+
 #include <assert.h>
 #include <math.h>
 
 #define LANES 64u /* a long line that goes to one cell is first folded to this length, with vectors */
 
-#ifdef __x86_64__
-#define WIDE_VECTORS __attribute__((target("avx2")))
-#define HAS_WIDE_VECTORS() __builtin_cpu_supports("avx2")
-#else
-#define WIDE_VECTORS
-#define HAS_WIDE_VECTORS() false
-#endif
-/* Compiled once for each operation and each width of vectors. */
-#define LOOPS __attribute__((always_inline)) static inline
-
-const char *const operation_names[OPERATIONS] = {"mean", "sum", "min", "max", "count"};
+const char *const operation_names[OPERATIONS] = {"mean", "sum", "min", "max", "count", "sd", "integral"};
 
 void loop_nest_wrap(loop_nest *self, loop outer)
 {
@@ -35,7 +27,9 @@ void loop_nest_wrap(loop_nest *self, loop outer)
 
 size_t state_planes(operation op)
 {
-    return op == MEAN || op == SUM ? 2 : 1;
+    if (op == SD)
+        return SPREAD_PLANES;
+    return op == MEAN || op == SUM || op == INTEGRAL ? 2 : 1;
 }
 
 void state_begin(operation op, double *state, size_t cells)
@@ -148,13 +142,20 @@ static void add_nest(operation op, double *state, size_t cells, const double *va
 
 void state_add(operation op, double *state, size_t cells, const double *values, const loop_nest *loops)
 {
+    assert(op != SD && op != INTEGRAL);
     add_nest(op, state, cells, values, loops->loop, loops->depth);
 }
 
 void state_merge(operation op, double *state, size_t cells, const double *other)
 {
-    for (size_t i = 0; i < cells; i++)
-        merge_cell(op, state + i, cells, other + i, cells);
+    if (op == SD)
+        spread_merge(state, cells, other);
+    else if (op == MIN || op == MAX)
+        for (size_t i = 0; i < cells; i++)
+            merge_cell(op, state + i, cells, other + i, cells);
+    else
+        for (size_t i = 0, count = state_planes(op) * cells; i < count; i++)
+            state[i] += other[i];
 }
 
 double state_result(operation op, const double *state, size_t cells)
@@ -164,5 +165,7 @@ double state_result(operation op, const double *state, size_t cells)
         return NAN;
     if (op == MEAN)
         result /= state[cells];
+    if (op == SD)
+        result = spread_result(state, cells);
     return isnan(result) ? NAN : result; /* the bits of a NaN depend on the file and the host */
 }

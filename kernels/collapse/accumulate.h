@@ -1,9 +1,9 @@
-/* The arithmetic. The state of an aggregate is one or two planes, each with a double per cell of the result.
+/* The arithmetic. The state of an aggregate is a few planes, each with a double per cell of the result.
  * NaN is a missing value. Every host adds in the same order, whatever its vectors. */
 #ifndef TRM_COLLAPSE_ACCUMULATE_H
 #define TRM_COLLAPSE_ACCUMULATE_H
 
-#include <trireme.h>
+#include "wide_loops.h"
 
 typedef enum operation {
     MEAN,
@@ -11,21 +11,13 @@ typedef enum operation {
     MIN,
     MAX,
     COUNT,
+    SD,
+    INTEGRAL,
     OPERATIONS,
     BARE_SUM /* one plane of a weighted mean */
 } operation;
 
 extern const char *const operation_names[OPERATIONS];
-
-/* Nested loops over values and the cells that they go to, the innermost first. */
-typedef struct loop {
-    size_t count, value_step, cell_step;
-} loop;
-
-typedef struct loop_nest {
-    size_t depth;
-    loop loop[TRM_AXES_MAX];
-} loop_nest;
 
 /* Puts a loop around the others. `depth` starts as 0. */
 void loop_nest_wrap(loop_nest *self, loop outer);
@@ -33,7 +25,7 @@ void loop_nest_wrap(loop_nest *self, loop outer);
 size_t state_planes(operation op);
 /* Prepares planes of `cells` zeros. */
 void state_begin(operation op, double *state, size_t cells);
-/* `state` points at the first value's cell. */
+/* `state` points at the first value's cell. spread.h adds to an SD, and weights.h to an INTEGRAL. */
 void state_add(operation op, double *state, size_t cells, const double *values, const loop_nest *loops);
 void state_merge(operation op, double *state, size_t cells, const double *other);
 /* Returns the aggregate of the cell that `state` points at. */

@@ -1,23 +1,30 @@
-/* collapse: the mean, sum, minimum, maximum or count of arrays over some of their axes.
+/* collapse: the mean, sum, extremes and other aggregates of arrays over some of their axes.
  *
  * Maps add batches to tiles of the result in place (scatter.c), a fold merges the tiles of different maps
  * (tile.c), and reduce checks that the files fit together (coverage.c) and writes the tiles (result.h). */
 #include "config.h"
 
 #include "coverage.h"
+#include "intervals.h"
 #include "result.h"
 #include "scatter.h"
-#include "weights.h"
+#include "size_advice.h"
 
 TRM_PARAM(const char *, over, "all",
           "the axes to collapse, such as time or lat,lon; none combines files cell by cell");
+TRM_PARAM(const char *, by, "",
+          "parts of dates with a result each, such as time.month or time.year,time.month");
 TRM_PARAM(const char *, mean, "", "variables to average");
 TRM_PARAM(const char *, sum, "", "variables to add up");
 TRM_PARAM(const char *, min, "", "variables whose minimum is wanted");
 TRM_PARAM(const char *, max, "", "variables whose maximum is wanted");
 TRM_PARAM(const char *, count, "", "variables whose values are counted, without the missing ones");
+TRM_PARAM(const char *, sd, "", "variables whose sample standard deviation is wanted");
+TRM_PARAM(const char *, integral, "", "variables to add up with their weights");
 TRM_PARAM(const char *, weight, "",
-          "the weights of means: a variable, such as the areas of cells, or cos(lat)");
+          "the weights of mean, sd and integral: @size, @size:NAME with sizes=FILE, a variable, or cos(lat)");
+TRM_PARAM(bool, cf, false,
+          "NetCDF keeps collapsed axes with size 1, an unlimited time, and the variables' names");
 TRM_PARAM(const char *, format, "table", "table, netcdf or npy; --format sets it");
 
 static bool has_begun;
@@ -29,6 +36,7 @@ static int setup(trm_task *task)
         return trm_fail(task, "one task writes an array file: use --partitions 1");
     reduction_begin(task, over);
     coverage_begin();
+    intervals_begin();
     has_begun = false;
     results = 0;
     return 0;
@@ -43,7 +51,8 @@ static int reduce(trm_task *task, const void *key, size_t key_len, trm_records *
                    [AS_NETCDF] = {netcdf_write_header, netcdf_write},
                    [AS_NPY] = {npy_write_header, npy_write}};
     if (be64toh(*(const uint64_t *)key) < SECTION_AXES) {
-        coverage_check(task, key, key_len);
+        if (!intervals_take(task, key, key_len))
+            coverage_check(task, key, key_len);
         return 0;
     }
     const tile *from = trm_next(values)->value;
@@ -52,7 +61,7 @@ static int reduce(trm_task *task, const void *key, size_t key_len, trm_records *
                          wanted.schema->path);
     if (!has_begun) {
         writers[wanted.format].begin(task);
-        weights_advise(task);
+        size_advice_give(task);
     }
     has_begun = true;
     writers[wanted.format].write(task, from);
@@ -81,11 +90,19 @@ static int cleanup(trm_task *task)
 
 static const char *configure(trm_job *job)
 {
-    const char *const variables[] = {[MEAN] = mean, [SUM] = sum, [MIN] = min, [MAX] = max, [COUNT] = count};
+    const char *const variables[] = {[MEAN] = mean,   [SUM] = sum, [MIN] = min,          [MAX] = max,
+                                     [COUNT] = count, [SD] = sd,   [INTEGRAL] = integral};
     const char *wrong = reduction_configure(&job->in[0].fields, variables, weight, format);
+    if (wrong)
+        return wrong;
+    if (cf && wanted.format != AS_NETCDF)
+        return "-p cf shapes a NetCDF file: add --format netcdf";
+    wanted.has_frame = cf;
+    if (wanted.side_sizes)
+        job->side[0] = "sizes";
     if (wanted.format != AS_TABLE)
         job->out[0] = (trm_output){.key = "", .format = TRM_RAW};
-    return wrong;
+    return grouping_configure(&wanted.by, by);
 }
 
 TRM_JOB(collapse, .help = "averages, sums or counts arrays over axes, or finds their extremes",

@@ -2,6 +2,8 @@
 
 #include "coverage.h"
 
+#include "intervals.h"
+
 #include <assert.h>
 #include <limits.h>
 #include <math.h>
@@ -174,7 +176,8 @@ static void report_overlap(trm_task *task, const note *own, bool is_same)
 {
     size_t a = be64toh(own->axis);
     const trm_axis *axis = &wanted.schema->axis[a];
-    if (is_same && wanted.kept == wanted.schema->axes) /* to combine such files is all that the job does */
+    bool keeps_all = wanted.kept == wanted.schema->axes && !wanted.by.parts;
+    if (is_same && keeps_all) /* to combine such files is all that the job does */
         return;
     bool is_unknown = own->span.end == UINT64_MAX || previous.span.end == UINT64_MAX;
     if (!wanted.is_collapsed[a] && is_unknown)
@@ -231,6 +234,8 @@ void coverage_check(trm_task *task, const void *key, size_t key_len)
 uint64_t coverage_size(size_t k)
 {
     size_t a = wanted.kept_axis[k];
+    if (a == wanted.grouped)
+        return intervals_count(a);
     return wanted.joins[a] ? sizes[a] : wanted.schema->axis[a].size;
 }
 

@@ -2,7 +2,9 @@
 
 #include "grid.h"
 
+#include "axis_edges.h"
 #include "coverage.h"
+#include "intervals.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -24,7 +26,8 @@ size_t grid_kept_axis(const trm_axis *axis)
 {
     for (size_t k = 0; k < wanted.kept; k++) {
         const trm_axis *kept = &wanted.schema->axis[wanted.kept_axis[k]];
-        if (!strcmp(kept->name, axis->name) && kept->size == axis->size)
+        if (wanted.kept_axis[k] != wanted.grouped && !strcmp(kept->name, axis->name) &&
+            kept->size == axis->size)
             return k;
     }
     return NOT_KEPT;
@@ -58,6 +61,8 @@ static const char *why_left_out(const grid *self, const trm_batch *array, grid_r
             return "it also has an axis that the result lacks";
         if (coverage_size(k) != array->axis[a].size)
             return "files were joined along it";
+        if (a && wanted.kept_axis[k] == wanted.record_axis)
+            return "time is not its first axis";
     }
     return array->rows ? NULL : "it needs more --memory";
 }
@@ -81,6 +86,8 @@ static void add(grid *self, trm_task *task, const trm_batch *array, grid_role ro
 static void add_bounds(grid *self, trm_task *task, const char *const *attributes, size_t axes)
 {
     const char *names = trm_attribute(attributes, "bounds");
+    if (!names)
+        names = trm_attribute(attributes, "climatology");
     const trm_batch *bounds = grid_next_named(task, &names);
     if (bounds && bounds->axes == axes + 1)
         add(self, task, bounds, AS_BOUNDS);
@@ -102,6 +109,25 @@ static bool describes_result(const trm_batch *array)
     return !array->axes || grid_kept_axes(array);
 }
 
+static void add_axis_bounds(grid *self, trm_task *task, size_t a)
+{
+    const trm_axis *axis = &wanted.schema->axis[a];
+    if (trm_attribute(axis->attributes, "compress"))
+        trm_warning(task,
+                    "the result lacks the axes that '%s' of input '%s' compresses, so other tools cannot "
+                    "place its cells [lost-metadata]",
+                    axis->name, wanted.schema->path);
+    if (intervals_apply(a))
+        return;
+    if (!coverage_has_several_files() || !is_time(axis->name, axis->units))
+        add_bounds(self, task, axis->attributes, 1);
+    else if (trm_attribute(axis->attributes, "climatology") || edges_end_at_stamps(task, a))
+        trm_warning(task,
+                    "the result lacks the bounds of '%s', without which other tools take its steps for other "
+                    "periods: add -p cf [lost-metadata]",
+                    axis->name);
+}
+
 /* Bounds come last, as they are the largest and the least needed. */
 void grid_find(grid *self, trm_task *task)
 {
@@ -115,11 +141,8 @@ void grid_find(grid *self, trm_task *task)
             if (describes_result(array))
                 add(self, task, array, AS_COORDINATE);
     }
-    for (size_t k = 0; k < wanted.kept; k++) {
-        const trm_axis *axis = &wanted.schema->axis[wanted.kept_axis[k]];
-        if (!coverage_has_several_files() || !is_time(axis->name, axis->units))
-            add_bounds(self, task, axis->attributes, 1);
-    }
+    for (size_t k = 0; k < wanted.kept; k++)
+        add_axis_bounds(self, task, wanted.kept_axis[k]);
     for (size_t i = 0; i < self->count; i++)
         if (self->role[i] == AS_COORDINATE)
             add_bounds(self, task, self->array[i]->column->attributes, self->array[i]->axes);

@@ -19,14 +19,39 @@ static size_t count_names(const char *list)
     return count;
 }
 
+size_t reduction_find(operation op)
+{
+    size_t i = 0;
+    while (i < wanted.aggregates && wanted.operation[i] != op)
+        i++;
+    return i;
+}
+
+size_t reduction_find_weighted(void)
+{
+    size_t i = 0;
+    while (i < wanted.aggregates && !takes_weights(wanted.operation[i]))
+        i++;
+    return i;
+}
+
 static const char *append_weight(char *end, size_t room, const char *weight)
 {
     size_t len = strlen(weight);
     wanted.weighting = UNWEIGHTED;
+    wanted.side_sizes = NULL;
+    if (!len && reduction_find(INTEGRAL) < wanted.aggregates)
+        return "-p integral needs weights: add -p weight=@size, or name a variable with -p weight";
     if (!len)
         return NULL;
-    if (wanted.operation[0] != MEAN)
-        return "-p weight applies to means: name a variable with -p mean=";
+    if (reduction_find_weighted() == wanted.aggregates)
+        return "-p weight applies to means, sd and integrals: for a weighted sum use -p integral=";
+    if (!strncmp(weight, "@size:", strlen("@size:")))
+        wanted.side_sizes = weight + strlen("@size:");
+    if (wanted.side_sizes || !strcmp(weight, "@size")) {
+        wanted.weighting = BY_SIZE;
+        return NULL;
+    }
     wanted.weighting = BY_VALUE;
     if (!strncmp(weight, "cos(", 4) && weight[len - 1] == ')') {
         wanted.weighting = BY_COSINE;
@@ -34,7 +59,7 @@ static const char *append_weight(char *end, size_t room, const char *weight)
         len -= strlen("cos()");
     }
     if (!len || count_names(weight) != 1 || (size_t)snprintf(end, room, ",%.*s", (int)len, weight) >= room)
-        return "-p weight takes one variable, or the cosine of a latitude, as in 'cos(lat)'";
+        return "-p weight takes @size, one variable, or the cosine of a latitude, as in 'cos(lat)'";
     return NULL;
 }
 
@@ -54,7 +79,7 @@ const char *reduction_configure(const char **fields, const char *const variables
             wanted.operation[wanted.aggregates++] = op;
     }
     if (!wanted.aggregates)
-        return "name a variable with -p mean=, sum=, min=, max= or count=";
+        return "name a variable with -p mean=, sd=, sum=, integral=, min=, max= or count=";
     *fields = list + 1;
     if (!strcmp(format, "table"))
         wanted.format = AS_TABLE;
@@ -70,7 +95,7 @@ const char *reduction_configure(const char **fields, const char *const variables
 static void name_aggregates(trm_task *task)
 {
     const trm_batch *schema = wanted.schema;
-    if (schema->count != wanted.aggregates + (wanted.weighting != UNWEIGHTED))
+    if (schema->count != wanted.aggregates + has_weight_column())
         trm_refuse_input(task, "collapse takes no ranges: name each variable of input '%s'", schema->path);
     for (size_t i = 0; i < wanted.aggregates; i++) {
         const char *name = schema->column[i].name;
@@ -126,6 +151,62 @@ bool is_time(const char *name, const char *units)
     return !strcasecmp(name, "time") || (units && strcasestr(units, " since "));
 }
 
+const char *base_name(const char *name)
+{
+    const char *slash = strrchr(name, '/');
+    return slash ? slash + 1 : name;
+}
+
+size_t reduction_axis(const char *name)
+{
+    for (size_t a = 0; a < wanted.schema->axes; a++)
+        if (!strcmp(wanted.schema->axis[a].name, name))
+            return a;
+    return NO_AXIS;
+}
+
+static size_t find_grouped_axis(trm_task *task)
+{
+    const trm_batch *schema = wanted.schema;
+    trm_string name = wanted.by.axis;
+    for (size_t a = 0; a < schema->axes; a++)
+        if (is_called(&schema->axis[a], name.data, name.len) && schema->axis[a].has_coordinates)
+            return a;
+    trm_refuse_input(task,
+                     "'%s' of input '%s' has no axis '%.*s' with coordinates: give -p by an axis of time "
+                     "that `trireme describe` shows, or use the job group",
+                     schema->column->name, schema->path, (int)name.len, name.data);
+}
+
+static size_t find_record_axis(void)
+{
+    if (wanted.format != AS_NETCDF)
+        return NO_AXIS;
+    if (wanted.by.parts)
+        return wanted.grouped;
+    for (size_t a = 0; wanted.has_frame && a < wanted.schema->axes; a++)
+        if (is_time(wanted.schema->axis[a].name, wanted.schema->axis[a].units))
+            return a;
+    return NO_AXIS;
+}
+
+static void choose_kept_axes(trm_task *task)
+{
+    wanted.kept = 0;
+    wanted.grouped = NO_AXIS;
+    if (wanted.by.parts) {
+        wanted.grouped = wanted.kept_axis[wanted.kept++] = find_grouped_axis(task);
+        wanted.is_collapsed[wanted.grouped] = true;
+        periods_begin();
+    }
+    wanted.record_axis = find_record_axis();
+    if (wanted.record_axis != NO_AXIS && !wanted.is_collapsed[wanted.record_axis])
+        wanted.kept_axis[wanted.kept++] = wanted.record_axis;
+    for (size_t a = 0; a < wanted.schema->axes; a++)
+        if (!wanted.is_collapsed[a] && a != wanted.record_axis)
+            wanted.kept_axis[wanted.kept++] = a;
+}
+
 void reduction_begin(trm_task *task, const char *over)
 {
     const trm_batch *schema = wanted.schema = trm_schema(task, 0);
@@ -143,8 +224,5 @@ void reduction_begin(trm_task *task, const char *over)
         collapse_axis(task, over, len);
         over += len + strspn(over + len, ", ");
     }
-    wanted.kept = 0;
-    for (size_t a = 0; a < schema->axes; a++)
-        if (!wanted.is_collapsed[a])
-            wanted.kept_axis[wanted.kept++] = a;
+    choose_kept_axes(task);
 }

@@ -3,25 +3,32 @@
 #define TRM_COLLAPSE_REDUCTION_H
 
 #include "accumulate.h"
+#include "periods.h"
 
 #define AGGREGATES_MAX 200u
 #define NAME_BYTES 257u /* NetCDF's limit, and a zero byte */
+#define NO_AXIS SIZE_MAX
 
 typedef enum result_format { AS_TABLE, AS_NETCDF, AS_NPY } result_format;
 
-typedef enum weighting { UNWEIGHTED = 0, BY_VALUE, BY_COSINE } weighting;
+typedef enum weighting { UNWEIGHTED = 0, BY_VALUE, BY_COSINE, BY_SIZE } weighting;
 
 typedef struct reduction {
     result_format format;
     size_t aggregates; /* each reads the column of its own number */
     operation operation[AGGREGATES_MAX];
-    weighting weighting; /* of means, by the column after those */
+    weighting weighting;    /* by value or cosine: of the column after those */
+    const char *side_sizes; /* by size: the array of the side input that has them, or NULL */
+    grouping by;
+    bool has_frame; /* -p cf */
     /* The rest is valid for one task. */
     const trm_batch *schema;
     char name[AGGREGATES_MAX][NAME_BYTES]; /* such as mean_tas */
     bool is_collapsed[TRM_AXES_MAX];
     bool joins[TRM_AXES_MAX];             /* files may differ along this axis */
     size_t kept, kept_axis[TRM_AXES_MAX]; /* the axes of the result */
+    size_t grouped;     /* the axis of -p by, which is collapsed and also the result's first; or NO_AXIS */
+    size_t record_axis; /* NetCDF's unlimited one, which is the result's first if it is kept; or NO_AXIS */
 } reduction;
 
 extern reduction wanted;
@@ -32,6 +39,26 @@ const char *reduction_configure(const char **fields, const char *const variables
 
 /* Begins a task, or refuses the input. `over` lists axes, or is "all" or "none". */
 void reduction_begin(trm_task *task, const char *over);
+
+static inline bool has_weight_column(void)
+{
+    return wanted.weighting == BY_VALUE || wanted.weighting == BY_COSINE;
+}
+
+static inline bool takes_weights(operation op)
+{
+    return op == MEAN || op == SD || op == INTEGRAL;
+}
+
+/* Returns the first aggregate with that operation, or that takes weights; else wanted.aggregates. */
+size_t reduction_find(operation op);
+size_t reduction_find_weighted(void);
+
+/* Returns the axis of the input that has this name, or NO_AXIS. */
+size_t reduction_axis(const char *name);
+
+/* Returns the name without its group. */
+const char *base_name(const char *name);
 
 /* As trm_schema() means it. `units` may be NULL. */
 bool is_time(const char *name, const char *units);

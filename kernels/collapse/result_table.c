@@ -5,9 +5,10 @@
 
 #include <assert.h>
 #include <math.h>
+#include <stdio.h>
 #include <string.h>
 
-#define FIELDS_MAX (TRM_AXES_MAX + AGGREGATES_MAX)
+#define FIELDS_MAX (DATE_PARTS + TRM_AXES_MAX + AGGREGATES_MAX)
 
 typedef struct spelling {
     double number;
@@ -20,14 +21,26 @@ static trm_field field_of(const char *text)
     return (trm_field){.data = text, .len = strlen(text)};
 }
 
+/* The parts of a period take the place of the first axis, and so many fields before it. */
+static size_t further_fields(void)
+{
+    return wanted.by.parts ? wanted.by.parts - 1 : 0;
+}
+
 const char *table_header(trm_task *task)
 {
-    trm_field field[FIELDS_MAX];
+    char name[DATE_PARTS][NAME_BYTES + sizeof ".season"];
+    trm_field row[FIELDS_MAX], *field = row + further_fields();
     for (size_t k = 0; k < wanted.kept; k++)
         field[k] = field_of(wanted.schema->axis[wanted.kept_axis[k]].name);
     for (size_t i = 0; i < wanted.aggregates; i++)
         field[wanted.kept + i] = field_of(wanted.name[i]);
-    return trm_join(task, field, wanted.kept + wanted.aggregates).data;
+    for (size_t i = 0; i < wanted.by.parts; i++) {
+        snprintf(name[i], sizeof name[i], "%.*s.%s", (int)wanted.by.axis.len, wanted.by.axis.data,
+                 date_part_names[wanted.by.part[i]]);
+        row[i] = field_of(name[i]);
+    }
+    return trm_join(task, row, further_fields() + wanted.kept + wanted.aggregates).data;
 }
 
 /* A table has no place for units, and a time means nothing without them. */
@@ -36,7 +49,7 @@ void table_begin(trm_task *task)
     for (size_t k = 0; k < wanted.kept; k++) {
         const trm_axis *axis = &wanted.schema->axis[wanted.kept_axis[k]];
         const char *calendar = trm_attribute(axis->attributes, "calendar");
-        if (axis->units && is_time(axis->name, axis->units))
+        if (wanted.kept_axis[k] != wanted.grouped && axis->units && is_time(axis->name, axis->units))
             trm_warning(task,
                         "the column '%s' counts %s, in the %s calendar; --format netcdf keeps that with the "
                         "result [lost-metadata]",
@@ -65,10 +78,21 @@ static trm_field spell_place(trm_task *task, spelling *last, size_t k, double at
     return spell(task, last, at);
 }
 
+static void spell_period(trm_task *task, trm_field *out, uint64_t period)
+{
+    static spelling parts[DATE_PARTS];
+    for (size_t i = 0; i < wanted.by.parts; i++) {
+        if (wanted.by.part[i] == SEASON)
+            out[i] = field_of(period_season(period).data);
+        else
+            out[i] = spell(task, &parts[i], (double)period_part(period, wanted.by.part[i]));
+    }
+}
+
 void table_write(trm_task *task, const tile *from)
 {
     static spelling columns[FIELDS_MAX], inner[TILE_CELLS + TRM_AXES_MAX];
-    trm_field field[FIELDS_MAX];
+    trm_field row[FIELDS_MAX], *field = row + further_fields();
     double result[AGGREGATES_MAX];
     size_t cut = from->shape.leading;
     for (size_t k = 0; k < cut; k++)
@@ -88,6 +112,8 @@ void table_write(trm_task *task, const tile *from)
         tile_results(from, result, cell);
         for (size_t i = 0; i < wanted.aggregates; i++)
             field[wanted.kept + i] = spell(task, &columns[wanted.kept + i], result[i]);
-        trm_emit_row(task, field, wanted.kept + wanted.aggregates);
+        if (wanted.by.parts)
+            spell_period(task, row, (uint64_t)from->number[0]);
+        trm_emit_row(task, row, further_fields() + wanted.kept + wanted.aggregates);
     }
 }

@@ -2,8 +2,13 @@
 
 #include "scatter.h"
 
+#include "cell_sizes.h"
 #include "coverage.h"
+#include "intervals.h"
+#include "spread.h"
 #include "weights.h"
+
+#include <string.h>
 
 #define EXACT_MAX (1ull << 53) /* a double holds every integer up to this */
 
@@ -24,7 +29,9 @@ typedef struct visit {
     const span *spans;
     const double *values[AGGREGATES_MAX], *weights; /* the second may be NULL */
     uint64_t first[TRM_AXES_MAX], count[TRM_AXES_MAX];
-    uint64_t key[1 + 3 * TRM_AXES_MAX];
+    uint64_t period;
+    uint64_t key[2 + PLACE_WORDS * TRM_AXES_MAX];
+    size_t aggregate_word; /* of the key */
 } visit;
 
 static uint64_t least(uint64_t a, uint64_t b)
@@ -35,6 +42,7 @@ static uint64_t least(uint64_t a, uint64_t b)
 int scatter_begin(trm_task *task)
 {
     warned_of_rounding = false;
+    cell_sizes_begin();
     tiling.aggregates = wanted.format == AS_NETCDF ? 1 : wanted.aggregates;
     tiling.range = TILE_CELLS / tiling.aggregates;
     tiling.rest = 1;
@@ -43,7 +51,10 @@ int scatter_begin(trm_task *task)
     for (tiling.cut = wanted.kept; tiling.cut > 0;) {
         size_t a = wanted.kept_axis[--tiling.cut];
         uint64_t size = wanted.schema->axis[a].size;
-        tiling.cell_step[a] = tiling.rest;
+        if (a == wanted.grouped || a == wanted.record_axis)
+            tiling.range = 1;
+        if (a != wanted.grouped)
+            tiling.cell_step[a] = tiling.rest;
         if (!tiling.cut || wanted.joins[a] || !size || size > tiling.range)
             break;
         tiling.rest *= size;
@@ -68,6 +79,10 @@ static void set_coordinates(const visit *self, tile *into)
     for (size_t k = 0; k <= tiling.cut && k < wanted.kept; k++) {
         size_t a = wanted.kept_axis[k], position = k;
         const trm_axis *axis = &self->batch->axis[a];
+        if (a == wanted.grouped) {
+            tile_set_coordinates(into, position, &(double){(double)self->period}, 1);
+            continue;
+        }
         if (k == tiling.cut)
             position += self->first[a] % tiling.range;
         tile_set_coordinates(into, position, axis->at + (self->first[a] - axis->first), self->count[a]);
@@ -79,10 +94,14 @@ static void add_values(const visit *self, size_t aggregate, size_t value, double
                        const loop_nest *loops)
 {
     const double *values = self->values[aggregate] + value;
-    if (self->weights && wanted.operation[aggregate] == MEAN)
-        weights_add(state, cells, values, self->weights + value, loops);
+    const double *weights = self->weights ? self->weights + value : NULL;
+    operation op = wanted.operation[aggregate];
+    if (op == SD)
+        spread_add(state, cells, values, weights, loops);
+    else if (weights && takes_weights(op))
+        weights_add(op, state, cells, values, weights, loops);
     else
-        state_add(wanted.operation[aggregate], state, cells, values, loops);
+        state_add(op, state, cells, values, loops);
 }
 
 /* The tile has `range` indexes of the cut axis, from `origin`. */
@@ -103,7 +122,7 @@ static void add_part(visit *self, size_t words, uint64_t origin, uint64_t range)
     tile_shape shape = {
         .leading = tiling.cut, .range = range, .cells = range * tiling.rest, .aggregates = tiling.aggregates};
     for (; shape.first_aggregate < wanted.aggregates; shape.first_aggregate += shape.aggregates) {
-        self->key[0] = htobe64(SECTION_CELLS + shape.first_aggregate);
+        self->key[self->aggregate_word] = htobe64(SECTION_CELLS + shape.first_aggregate);
         tile *into = tile_find(self->task, self->key, words * sizeof *self->key, shape);
         set_coordinates(self, into);
         size_t at = tile_states(&shape) + cell;
@@ -114,6 +133,14 @@ static void add_part(visit *self, size_t words, uint64_t origin, uint64_t range)
     }
 }
 
+/* A record has all aggregates, so they follow its place in the key. */
+static size_t end_place(visit *self, size_t words, size_t a)
+{
+    if (a == wanted.record_axis)
+        self->aggregate_word = words++;
+    return words;
+}
+
 /* Divides the batch along the result's axes from `k` to the cut one. */
 static void divide(visit *self, size_t k, size_t words)
 {
@@ -122,7 +149,7 @@ static void divide(visit *self, size_t k, size_t words)
     uint64_t range = k == tiling.cut ? tiling.range : 1, end = axis->first + axis->count;
     for (self->first[a] = axis->first; self->first[a] < end; self->first[a] += self->count[a]) {
         uint64_t origin = self->first[a] / range * range;
-        size_t more = put_place(self, words, a, origin);
+        size_t more = end_place(self, put_place(self, words, a, origin), a);
         self->count[a] = least(origin + range, end) - self->first[a];
         if (k == tiling.cut)
             add_part(self, more, origin, least(range, axis->size - origin));
@@ -131,14 +158,62 @@ static void divide(visit *self, size_t k, size_t words)
     }
 }
 
+/* Sets self->period to that of the batch's step `from`, and returns how many steps in a row have it. */
+static size_t take_period(visit *self, size_t from)
+{
+    const trm_axis *axis = &self->batch->axis[wanted.grouped];
+    size_t end = from + 1;
+    self->period = period_of_step(&wanted.by, self->task, axis, from);
+    while (end < axis->count && period_of_step(&wanted.by, self->task, axis, end) == self->period)
+        end++;
+    return end - from;
+}
+
+static void divide_by_periods(visit *self)
+{
+    size_t a = wanted.grouped, words = end_place(self, 2, a);
+    for (size_t done = 0; done < self->batch->axis[a].count; done += self->count[a]) {
+        self->first[a] = self->batch->axis[a].first + done;
+        self->count[a] = take_period(self, done);
+        self->key[1] = htobe64(self->period);
+        if (tiling.cut == 0)
+            add_part(self, words, 0, 1);
+        else
+            divide(self, 1, words);
+    }
+}
+
 /* The batches along one edge of a file give an axis its coordinates. */
+static bool is_at_edge(const trm_batch *batch, size_t a)
+{
+    for (size_t other = 0; other < batch->axes; other++)
+        if (other != a && batch->axis[other].first)
+            return false;
+    return true;
+}
+
+static void add_intervals(visit *self, size_t a)
+{
+    const trm_axis *axis = &self->batch->axis[a];
+    for (size_t done = 0, count = axis->count; done < axis->count; done += count) {
+        memset(self->key, 0, PLACE_WORDS * sizeof *self->key);
+        if (a == wanted.grouped) {
+            count = take_period(self, done);
+            self->key[0] = htobe64(self->period);
+        } else if (!wanted.is_collapsed[a]) {
+            count = 1;
+            put_place(self, 0, a, axis->first + done);
+        }
+        intervals_note(self->task, self->batch, a, self->key, done, count);
+    }
+}
+
 static void add_axis(visit *self, size_t k)
 {
     size_t a = wanted.kept_axis[k];
     const trm_axis *axis = &self->batch->axis[a];
-    for (size_t other = 0; other < self->batch->axes; other++)
-        if (other != a && self->batch->axis[other].first)
-            return;
+    if (intervals_apply(a) || !is_at_edge(self->batch, a))
+        return;
     self->key[0] = htobe64(SECTION_AXES + k);
     for (uint64_t done = 0, count; axis->has_coordinates && done < axis->count; done += count) {
         uint64_t within = (axis->first + done) % TILE_CELLS, origin = axis->first + done - within;
@@ -185,16 +260,24 @@ int scatter_batch(trm_task *task, const trm_batch *batch)
     for (size_t i = 0; i < wanted.aggregates; i++)
         self.values[i] = numbers_of(task, batch, i);
     self.weights = NULL;
-    if (wanted.weighting)
+    if (wanted.weighting == BY_SIZE)
+        self.weights = cell_sizes_of(task, batch);
+    else if (wanted.weighting)
         self.weights = weights_of(task, batch, numbers_of(task, batch, wanted.aggregates));
     self.spans = coverage_note(task, batch);
     for (size_t a = 0; a < batch->axes; a++) {
         self.first[a] = batch->axis[a].first;
         self.count[a] = batch->axis[a].count;
+        if (intervals_apply(a) && is_at_edge(batch, a))
+            add_intervals(&self, a);
     }
     for (size_t k = 0; k < wanted.kept && wanted.format == AS_NETCDF; k++)
         add_axis(&self, k);
-    if (wanted.kept)
+    self.key[0] = htobe64(SECTION_CELLS);
+    self.aggregate_word = 0;
+    if (wanted.by.parts)
+        divide_by_periods(&self);
+    else if (wanted.kept)
         divide(&self, 0, 1);
     else
         add_part(&self, 1, 0, 1);

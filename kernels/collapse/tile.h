@@ -2,12 +2,15 @@
  * written, so that reduce holds one tile at a time. A key is a row of big-endian words:
  *
  *     SECTION_SEVERAL                     there is more than one file, with an empty tile
+ *     SECTION_SEVERAL, axis, interval     what a cell of a new axis covers (intervals.h), likewise
  *     SECTION_EXTENTS, SECTION_OVERLAPS   which coordinates a file covers (coverage.h), with an empty tile
  *     SECTION_AXES + k, place             for NetCDF, coordinates of the result's axis k, without cells
  *     SECTION_CELLS + aggregate, places   cells. In NetCDF each aggregate has its own tiles
+ *     SECTION_CELLS, place, SECTION_CELLS + aggregate, places      the same, along a record axis
  *
  * A tile has one index of each leading axis of the result, a range of the next, which is the cut axis, and
- * all of the other axes. A place is such an index or range, after the file's span if the axis joins files. */
+ * all of the other axes. A place is such an index or range, after the file's span if the axis joins files.
+ * Along the axis of -p by, the place and the coordinate are one period. */
 #ifndef TRM_COLLAPSE_TILE_H
 #define TRM_COLLAPSE_TILE_H
 

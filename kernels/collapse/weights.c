@@ -2,7 +2,7 @@
 
 #include "weights.h"
 
-#include "grid.h"
+#include "axis_edges.h"
 
 #include <assert.h>
 #include <math.h>
@@ -22,7 +22,7 @@ const double *weights_of(trm_task *task, const trm_batch *batch, const double *n
                              "axis '%s' of input '%s' has no coordinates: name the variable with the "
                              "latitudes in -p weight",
                              axis->name, batch->path);
-    double radians = column->units && !strncasecmp(column->units, "rad", 3) ? 1 : M_PI / 180;
+    double radians = radians_of(column->units);
     for (size_t i = 0; i < batch->rows;) {
         double latitude = numbers[i], weight = fabs(cos(latitude * radians));
         if (fabs(latitude * radians) > M_PI_2 * POLE_SLACK)
@@ -35,7 +35,7 @@ const double *weights_of(trm_task *task, const trm_batch *batch, const double *n
     return cosine;
 }
 
-void weights_add(double *state, size_t cells, const double *values, const double *weights,
+void weights_add(operation op, double *state, size_t cells, const double *values, const double *weights,
                  const loop_nest *loops)
 {
     static double products[TRM_BATCH_ROWS_MAX], counted[TRM_BATCH_ROWS_MAX];
@@ -48,51 +48,9 @@ void weights_add(double *state, size_t cells, const double *values, const double
         products[i] = isnan(product) ? 0 : product;
         counted[i] = isnan(product) ? 0 : weight;
     }
+    if (op == INTEGRAL) /* its weights may add up to 0 */
+        for (size_t i = 0; i < count; i++)
+            counted[i] = isnan(values[i] * weights[i]) ? 0 : 1;
     state_add(BARE_SUM, state, cells, products, loops);
     state_add(BARE_SUM, state + cells, cells, counted, loops);
-}
-
-/* CF conventions, section 4.1, and the usual names. */
-static bool is_latitude(const char *name, const char *const *attributes)
-{
-    const char *units = trm_attribute(attributes, "units"),
-               *standard = trm_attribute(attributes, "standard_name");
-    if (units && !strncmp(units, "degree", 6) && strpbrk(units, "nN"))
-        return true;
-    return (standard && strstr(standard, "latitude")) || !strcasecmp(name, "lat") ||
-           !strcasecmp(name, "latitude");
-}
-
-static void advise_on(trm_task *task, const trm_column *column)
-{
-    const trm_batch *schema = wanted.schema;
-    bool spans_space = false;
-    for (size_t a = 0; a < schema->axes; a++) {
-        const trm_axis *axis = &schema->axis[a];
-        if (!wanted.is_collapsed[a] || axis->size < 2)
-            continue;
-        spans_space |= !is_time(axis->name, axis->units);
-        if (axis->has_coordinates && is_latitude(axis->name, axis->attributes)) {
-            trm_warning(task,
-                        "the mean over '%s' has no weights, though cells shrink towards the poles: add -p "
-                        "'weight=cos(%s)' [no-weights]",
-                        axis->name, axis->name);
-            return;
-        }
-    }
-    const char *names = trm_attribute(column->attributes, "coordinates");
-    for (const trm_batch *array; spans_space && (array = grid_next_named(task, &names));)
-        if (array->axes > 1 && !grid_kept_axes(array) &&
-            is_latitude(array->column->name, array->column->attributes))
-            trm_warning(task,
-                        "the mean of '%s' has no weights, though its cells may differ in area: name their "
-                        "areas with -p weight [no-weights]",
-                        column->name);
-}
-
-void weights_advise(trm_task *task)
-{
-    for (size_t i = 0; i < wanted.aggregates && !wanted.weighting; i++)
-        if (wanted.operation[i] == MEAN)
-            advise_on(task, &wanted.schema->column[i]);
 }

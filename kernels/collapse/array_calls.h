@@ -1,0 +1,21 @@
+/* What the library does for collapse (workers/task/tables/private_arrays.c). It is no part of the interface.
+ * `of` stands for a file: it is the schema, or the batch that map has. */
+#ifndef TRM_COLLAPSE_ARRAY_CALLS_H
+#define TRM_COLLAPSE_ARRAY_CALLS_H
+
+#include <trireme.h>
+
+/* Like trm_whole_array(), for that file. The array is valid while the task reads the file. */
+TRM_API const trm_batch *trm_private_array_of(trm_task *task, const trm_batch *of, const char *name);
+/* The same for the job's only side input. Refuses it unless it is one file with a format. */
+TRM_API const trm_batch *trm_private_side_array(trm_task *task, const char *name);
+
+/* Converts times to the units that the axis has in the first file: from `units`, or if these are NULL or have
+ * no date, from those of the axis in that file. Does nothing for other axes. */
+TRM_API void trm_private_convert_times(trm_task *task, const trm_batch *of, size_t axis, const char *units,
+                                       double *times, size_t count);
+/* The inverse of trm_date_of(). A day beyond its month lies in the next one. NaN if the units have no date.
+ */
+TRM_API double trm_private_time_of(const char *const *attributes, trm_date date);
+
+#endif

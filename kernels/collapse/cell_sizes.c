@@ -1,0 +1,327 @@
+#include "config.h"
+
+#include "cell_sizes.h"
+
+#include "array_calls.h"
+#include "axis_edges.h"
+
+#include <assert.h>
+#include <math.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define EARTH_RADIUS_M 6371000.0
+#define EVEN_SHARE 1e-3 /* of a step: by so much may even steps, or the same coordinates, differ */
+#define UNITS_BYTES 400u
+
+/* Of the file that is being read. */
+static struct {
+    const char *path;
+    const trm_batch *measure;            /* or NULL */
+    uint64_t origin, step[TRM_AXES_MAX]; /* of the file's cells in it */
+    double *width[TRM_AXES_MAX];         /* or NULL */
+    char absent[NAME_BYTES];
+} sizes;
+
+void cell_sizes_begin(void)
+{
+    for (size_t a = 0; a < TRM_AXES_MAX; a++)
+        free(sizes.width[a]);
+    memset(&sizes, 0, sizeof sizes);
+}
+
+/* ---- The measure --------------------------------------------------------------------------------------- */
+
+static bool has_collapsed_space(const trm_batch *array)
+{
+    for (size_t m = 0; m < array->axes; m++) {
+        size_t a = reduction_axis(array->axis[m].name);
+        if (a != NO_AXIS && wanted.is_collapsed[a] && kind_of_axis(&wanted.schema->axis[a]) != TIME)
+            return true;
+    }
+    return false;
+}
+
+const trm_batch *cell_sizes_measure(trm_task *task, char absent[NAME_BYTES], const trm_batch *of,
+                                    const trm_column *column)
+{
+    static const char *const kinds[] = {"volume:", "area:"};
+    const char *text = trm_attribute(column->attributes, "cell_measures");
+    *absent = 0;
+    if (!text || !has_collapsed_space(of))
+        return NULL;
+    for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
+        const char *name = strstr(text, kinds[i]);
+        if (!name)
+            continue;
+        name += strlen(kinds[i]);
+        name += strspn(name, " ");
+        snprintf(absent, NAME_BYTES, "%.*s", (int)strcspn(name, " "), name);
+        const trm_batch *measure = trm_private_array_of(task, of, absent);
+        if (measure)
+            *absent = 0;
+        if (measure && has_collapsed_space(measure))
+            return measure;
+    }
+    return NULL;
+}
+
+_Noreturn static void refuse_measure(trm_task *task, const trm_batch *of, const char *axis)
+{
+    trm_refuse_input(task,
+                     "'%s' of '%s' does not fit input '%s' along '%s': give the sizes of that input's grid",
+                     sizes.measure->column->name, sizes.measure->path, of->path, axis);
+}
+
+static bool has_coordinates_at(const trm_axis *axis, const double *at)
+{
+    double tolerance = axis->size > 1 ? fabs(axis->at[1] - axis->at[0]) * EVEN_SHARE : 0;
+    for (uint64_t i = 0; i < axis->size; i++)
+        if (!(fabs(axis->at[i] - at[i]) <= tolerance) && (float)axis->at[i] != (float)at[i])
+            return false;
+    return true;
+}
+
+/* Returns where the input's axis begins in that of the measure: a side input may cover more. */
+static uint64_t find_offset(trm_task *task, const trm_batch *of, const trm_axis *axis, uint64_t size)
+{
+    const trm_batch *along = NULL;
+    if (wanted.side_sizes && axis->at)
+        along = trm_private_side_array(task, axis->name);
+    if (!along || along->axes != 1 || along->column->type != TRM_COLUMN_F64) {
+        if (size != axis->size)
+            refuse_measure(task, of, axis->name);
+        return 0;
+    }
+    for (uint64_t offset = 0; along->rows == size && offset + axis->size <= size; offset++)
+        if (has_coordinates_at(axis, along->column->f64 + offset))
+            return offset;
+    refuse_measure(task, of, axis->name);
+}
+
+static void take_measure(trm_task *task, const trm_batch *of)
+{
+    const trm_batch *measure;
+    if (wanted.side_sizes)
+        measure = trm_private_side_array(task, wanted.side_sizes);
+    else
+        measure =
+            cell_sizes_measure(task, sizes.absent, of, &wanted.schema->column[reduction_find_weighted()]);
+    if (!measure && wanted.side_sizes)
+        trm_refuse_input(task, "the input sizes= has no array '%s': `trireme describe` shows its names",
+                         wanted.side_sizes);
+    if (!measure)
+        return;
+    if (measure->column->type != TRM_COLUMN_F64)
+        trm_refuse_input(task, "'%s' of '%s' holds text, not sizes: correct -p weight", measure->column->name,
+                         measure->path);
+    if (!measure->rows)
+        trm_refuse_input(task, "the sizes '%s' of '%s' do not fit the memory: raise --memory",
+                         measure->column->name, measure->path);
+    sizes.measure = measure;
+    uint64_t step = 1;
+    for (size_t m = measure->axes; m-- > 0; step *= measure->axis[m].size) {
+        size_t a = reduction_axis(measure->axis[m].name);
+        if (a == NO_AXIS || sizes.step[a])
+            refuse_measure(task, of, measure->axis[m].name);
+        sizes.step[a] = step;
+        sizes.origin += step * find_offset(task, of, &of->whole[a], measure->axis[m].size);
+    }
+}
+
+/* ---- Widths -------------------------------------------------------------------------------------------- */
+
+/* Two steps cannot show that an axis is even, and numbers without a unit are no lengths. */
+static bool can_guess_edges(const trm_axis *axis)
+{
+    if (!axis->at || axis->size < 2)
+        return false;
+    if (kind_of_axis(axis) <= LONGITUDE)
+        return true;
+    if (axis->size < 3 || !axis->units || !*axis->units || !strcmp(axis->units, "1"))
+        return false;
+    double step = axis->at[1] - axis->at[0];
+    for (uint64_t i = 2; i < axis->size; i++)
+        if (!(fabs(axis->at[i] - axis->at[i - 1] - step) < fabs(step) * EVEN_SHARE))
+            return false;
+    return true;
+}
+
+static double sine_of_latitude(double radians)
+{
+    return sin(fabs(radians) > M_PI_2 ? copysign(M_PI_2, radians) : radians);
+}
+
+/* The widths along a latitude and a longitude multiply to the area on a sphere. */
+static double width_of(const double edges[2], const trm_axis *axis, uint64_t i)
+{
+    double radians = radians_of(axis->units);
+    axis_kind kind = kind_of_axis(axis);
+    if (kind == LATITUDE)
+        return EARTH_RADIUS_M *
+               fabs(sine_of_latitude(edges[1] * radians) - sine_of_latitude(edges[0] * radians));
+    if (kind == LONGITUDE)
+        return EARTH_RADIUS_M * radians * edges_width(edges, axis, i);
+    return edges_width(edges, axis, i);
+}
+
+_Noreturn static void refuse_axis(trm_task *task, const trm_batch *of, const trm_axis *axis)
+{
+    if (*sizes.absent && kind_of_axis(axis) != TIME)
+        trm_refuse_input(task,
+                         "input '%s' has no bounds of '%s', and its sizes '%s' lie in another file: give -p "
+                         "weight=@size:%s sizes=FILE",
+                         of->path, axis->name, sizes.absent, sizes.absent);
+    trm_refuse_input(task,
+                     "input '%s' does not state the sizes of its cells along '%s': name a variable with -p "
+                     "weight, or collapse that axis in a job of its own",
+                     of->path, axis->name);
+}
+
+static void take_widths(trm_task *task, const trm_batch *of, size_t a)
+{
+    const trm_axis *axis = &of->whole[a];
+    const trm_batch *bounds = edges_find(task, of, a, "bounds");
+    if (!bounds && !can_guess_edges(axis))
+        refuse_axis(task, of, axis);
+    if (!bounds || bounds->rows)
+        sizes.width[a] = calloc(axis->size, sizeof(double));
+    if (!sizes.width[a])
+        trm_refuse_input(task, "the bounds of '%s' in input '%s' do not fit the memory: raise --memory",
+                         axis->name, of->path);
+    double total = 0;
+    for (uint64_t i = 0; i < axis->size; i++) {
+        double edges[1][2];
+        if (bounds)
+            edges_read(task, edges, of, a, bounds, i, 1);
+        else
+            edges_guess(*edges, axis, i);
+        sizes.width[a][i] = width_of(*edges, axis, i);
+        total += sizes.width[a][i];
+    }
+    if (!isnormal(total))
+        refuse_axis(task, of, axis);
+}
+
+static size_t find_kind(axis_kind kind)
+{
+    for (size_t a = 0; a < wanted.schema->axes; a++)
+        if (kind_of_axis(&wanted.schema->axis[a]) == kind)
+            return a;
+    return NO_AXIS;
+}
+
+/* An integral over a latitude or a longitude adds up areas, so it needs both. */
+static bool needs_widths(trm_task *task, size_t a)
+{
+    const trm_axis *axis = &wanted.schema->axis[a];
+    axis_kind kind = kind_of_axis(axis);
+    if (sizes.step[a] && kind != TIME)
+        return false;
+    if (reduction_find(INTEGRAL) == wanted.aggregates)
+        return wanted.is_collapsed[a] && (axis->size > 1 || wanted.joins[a]);
+    if (kind > LONGITUDE)
+        return wanted.is_collapsed[a];
+    size_t other = find_kind(kind == LATITUDE ? LONGITUDE : LATITUDE);
+    if (other == NO_AXIS && wanted.is_collapsed[a])
+        refuse_axis(task, wanted.schema, axis);
+    return other != NO_AXIS && (wanted.is_collapsed[a] || wanted.is_collapsed[other]);
+}
+
+/* ---- Both ---------------------------------------------------------------------------------------------- */
+
+/* A measure may have any unit, so it cannot be mixed with another file's widths or units. */
+static void check_like_first(trm_task *task, const trm_batch *of)
+{
+    char absent[NAME_BYTES];
+    const trm_batch *first =
+        cell_sizes_measure(task, absent, wanted.schema, &wanted.schema->column[reduction_find_weighted()]);
+    bool differs = !first != !sizes.measure;
+    if (first && sizes.measure && first->column->units && sizes.measure->column->units)
+        differs = strcmp(first->column->units, sizes.measure->column->units) != 0;
+    if (differs)
+        trm_refuse_input(task,
+                         "inputs '%s' and '%s' state the sizes of their cells in different ways: give -p "
+                         "weight=@size:NAME sizes=FILE",
+                         wanted.schema->path, of->path);
+}
+
+static void begin_file(trm_task *task, const trm_batch *of)
+{
+    cell_sizes_begin();
+    if (!of->axes)
+        trm_refuse_input(task, "'%s' of input '%s' has no axes, so no sizes: name a variable with -p weight",
+                         of->column->name, of->path);
+    take_measure(task, of);
+    if (!wanted.side_sizes)
+        check_like_first(task, of);
+    for (size_t a = 0; a < of->axes; a++)
+        if (needs_widths(task, a))
+            take_widths(task, of, a);
+    sizes.path = of->path;
+}
+
+static void fill_line(double *restrict out, const trm_axis *axis, size_t a, uint64_t position, double factor)
+{
+    for (size_t i = 0, count = axis->count; i < count; i++)
+        out[i] = factor;
+    if (sizes.width[a])
+        for (size_t i = 0; i < axis->count; i++)
+            out[i] *= sizes.width[a][axis->first + i];
+    if (sizes.measure)
+        for (size_t i = 0; i < axis->count; i++)
+            out[i] *= sizes.measure->column->f64[position + (axis->first + i) * sizes.step[a]];
+}
+
+/* Writes the sizes along the axes from `a` on, and returns their end. */
+static double *fill(double *out, const trm_batch *batch, size_t a, uint64_t position, double factor)
+{
+    const trm_axis *axis = &batch->axis[a];
+    if (a + 1 == batch->axes) {
+        fill_line(out, axis, a, position, factor);
+        return out + axis->count;
+    }
+    for (uint64_t i = axis->first; i < axis->first + axis->count; i++) {
+        double width = sizes.width[a] ? sizes.width[a][i] : 1;
+        out = fill(out, batch, a + 1, position + i * sizes.step[a], factor * width);
+    }
+    return out;
+}
+
+const double *cell_sizes_of(trm_task *task, const trm_batch *batch)
+{
+    static double size[TRM_BATCH_ROWS_MAX];
+    assert(batch->rows <= TRM_BATCH_ROWS_MAX);
+    if (batch->path != sizes.path)
+        begin_file(task, batch);
+    fill(size, batch, 0, sizes.origin, 1);
+    return size;
+}
+
+static bool append_units(char text[UNITS_BYTES], const char *units)
+{
+    if (!units)
+        return false;
+    const char *since = strcasestr(units, " since ");
+    size_t used = strlen(text), len = since ? (size_t)(since - units) : strlen(units);
+    return (size_t)snprintf(text + used, UNITS_BYTES - used, " %.*s", (int)len, units) < UNITS_BYTES - used;
+}
+
+const char *cell_sizes_units(trm_task *task)
+{
+    static char text[UNITS_BYTES];
+    *text = 0;
+    cell_sizes_begin();
+    take_measure(task, wanted.schema);
+    if (sizes.measure && !append_units(text, sizes.measure->column->units))
+        return NULL;
+    for (size_t a = 0; a < wanted.schema->axes; a++) {
+        const trm_axis *axis = &wanted.schema->axis[a];
+        if (!needs_widths(task, a) || kind_of_axis(axis) == LONGITUDE)
+            continue;
+        if (!append_units(text, kind_of_axis(axis) == LATITUDE ? "m2" : axis->units))
+            return NULL;
+    }
+    return *text ? text + 1 : "1";
+}

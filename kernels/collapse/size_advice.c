@@ -1,0 +1,190 @@
+#include "config.h"
+
+#include "size_advice.h"
+
+#include "axis_edges.h"
+#include "cell_sizes.h"
+#include "grid.h"
+
+#include <math.h>
+#include <string.h>
+
+#define UNEVEN_RATIO 1.05 /* months differ by more; years, and the rows of a Gaussian grid, by less */
+#define SAME_SHARE 1e-6
+#define CELLS_EXAMINED_MAX 10000u
+
+static bool is_at_pole(const trm_axis *axis, uint64_t i)
+{
+    return kind_of_axis(axis) == LATITUDE && (i == 0 || i + 1 == axis->size) &&
+           fabs(axis->at[i]) * radians_of(axis->units) > M_PI_2 / UNEVEN_RATIO;
+}
+
+/* Whether cells that go into one result differ in width. Those at the poles are cut short on any grid. */
+static bool is_uneven(trm_task *task, size_t a)
+{
+    const trm_axis *axis = &wanted.schema->axis[a];
+    const trm_batch *bounds = edges_find(task, wanted.schema, a, "bounds");
+    bool has_bounds = bounds && bounds->rows;
+    double least = INFINITY, most = 0, edges[1][2];
+    if (!axis->at || (!has_bounds && kind_of_axis(axis) > LONGITUDE))
+        return false;
+    for (uint64_t i = 0; i < axis->size && i < CELLS_EXAMINED_MAX; i++) {
+        if (is_at_pole(axis, i))
+            continue;
+        if (has_bounds)
+            edges_read(task, edges, wanted.schema, a, bounds, i, 1);
+        else
+            edges_guess(*edges, axis, i);
+        double width = edges_width(*edges, axis, i);
+        if (a == wanted.grouped && i &&
+            period_of_step(&wanted.by, task, axis, i) != period_of_step(&wanted.by, task, axis, i - 1))
+            least = most = width;
+        least = fmin(least, width);
+        most = fmax(most, width);
+        if (most > least * UNEVEN_RATIO)
+            return true;
+    }
+    return false;
+}
+
+/* Returns whether it warned of the cells' areas. */
+static bool advise_on_axis(trm_task *task, size_t a)
+{
+    const trm_axis *axis = &wanted.schema->axis[a];
+    if (!wanted.is_collapsed[a] || axis->size < 2)
+        return false;
+    if (is_uneven(task, a)) {
+        trm_warning(task,
+                    "the cells along '%s' differ in size, which the result ignores: give -p weight=@size "
+                    "[no-weights]",
+                    axis->name);
+        return kind_of_axis(axis) <= LONGITUDE;
+    }
+    if (wanted.weighting || kind_of_axis(axis) != LATITUDE)
+        return false;
+    trm_warning(task,
+                "the mean over '%s' has no weights, though cells shrink towards the poles: add -p "
+                "'weight=cos(%s)' [no-weights]",
+                axis->name, axis->name);
+    return true;
+}
+
+/* Returns how many axes other than time the array has, or 0 if the result keeps one of them. */
+static size_t collapsed_space_of(const trm_batch *array)
+{
+    size_t count = 0;
+    for (size_t m = 0; m < array->axes; m++) {
+        size_t a = reduction_axis(array->axis[m].name);
+        if (a == NO_AXIS || kind_of_axis(&wanted.schema->axis[a]) == TIME)
+            continue;
+        if (!wanted.is_collapsed[a])
+            return 0;
+        count++;
+    }
+    return count;
+}
+
+/* Whether latitudes place the cells of a curved grid or a mesh, rather than stations. */
+static bool has_curved_grid(trm_task *task, const trm_column *column)
+{
+    const char *names = trm_attribute(column->attributes, "coordinates");
+    for (const trm_batch *array; (array = grid_next_named(task, &names));) {
+        const trm_column *own = array->column;
+        bool has_cells =
+            trm_attribute(own->attributes, "bounds") || trm_attribute(column->attributes, "cell_measures");
+        if (kind_of(own->name, own->attributes) != LATITUDE || array->rows == 1 ||
+            reduction_axis(own->name) != NO_AXIS)
+            continue;
+        if (collapsed_space_of(array) + has_cells > 1)
+            return true;
+    }
+    return false;
+}
+
+static bool collapses_space(void)
+{
+    for (size_t a = 0; a < wanted.schema->axes; a++)
+        if (wanted.is_collapsed[a] && wanted.schema->axis[a].size > 1 &&
+            kind_of_axis(&wanted.schema->axis[a]) != TIME)
+            return true;
+    return false;
+}
+
+/* Whether neighbours along a collapsed axis differ. A measure that does not fit the memory may. */
+static bool varies(const trm_batch *measure)
+{
+    const double *size = measure->column->f64;
+    uint64_t step = 1;
+    if (!measure->rows || measure->column->type != TRM_COLUMN_F64)
+        return true;
+    for (size_t m = measure->axes; m-- > 0; step *= measure->axis[m].size) {
+        size_t a = reduction_axis(measure->axis[m].name);
+        for (size_t i = 0; a != NO_AXIS && wanted.is_collapsed[a] && i < measure->rows; i++)
+            if (i / step % measure->axis[m].size && fabs(size[i] - size[i - step]) > size[i] * SAME_SHARE)
+                return true;
+    }
+    return false;
+}
+
+static void advise_on_areas(trm_task *task, const trm_column *column, bool has_warned)
+{
+    char absent[NAME_BYTES];
+    const trm_batch *measure = cell_sizes_measure(task, absent, wanted.schema, column);
+    bool is_curved = has_curved_grid(task, column);
+    bool ignores_areas = !wanted.weighting || (wanted.weighting == BY_COSINE && is_curved);
+    if (*absent && is_curved)
+        trm_warning(task,
+                    "the true sizes of the cells of '%s' lie in another file: give -p weight=@size:%s "
+                    "sizes=FILE [no-weights]",
+                    column->name, absent);
+    else if (measure && ignores_areas && varies(measure))
+        trm_warning(task,
+                    "the result ignores '%s', which has the sizes of the cells of '%s': give -p weight=@size "
+                    "[no-weights]",
+                    measure->column->name, column->name);
+    else if (!measure && is_curved && !wanted.weighting && !has_warned)
+        trm_warning(task,
+                    "the mean of '%s' has no weights, though its cells may differ in area: name their "
+                    "areas with -p weight [no-weights]",
+                    column->name);
+}
+
+/* A model may date January's mean on the first of February. */
+static void advise_on_stamps(trm_task *task, size_t a)
+{
+    const trm_axis *axis = &wanted.schema->axis[a];
+    if (!edges_end_at_stamps(task, a))
+        return;
+    const trm_batch *bounds = edges_find(task, wanted.schema, a, "bounds");
+    for (uint64_t i = 0; i < axis->size && i < CELLS_EXAMINED_MAX; i++) {
+        double edges[1][2];
+        edges_read(task, edges, wanted.schema, a, bounds, i, 1);
+        double middle = (edges[0][0] + edges[0][1]) / 2;
+        if (isnan(middle) || period_of_date(&wanted.by, trm_date_of(task, axis->attributes, middle)) ==
+                                 period_of_step(&wanted.by, task, axis, i))
+            continue;
+        trm_warning(task,
+                    "input '%s' dates the steps of '%s' at their end, so -p by counts some in the next "
+                    "period: move the times first, as with `cdo shifttime` [time-stamps]",
+                    wanted.schema->path, axis->name);
+        return;
+    }
+}
+
+void size_advice_give(trm_task *task)
+{
+    size_t weighted = reduction_find_weighted(), sum = reduction_find(SUM);
+    bool has_warned = false;
+    if (wanted.by.parts)
+        advise_on_stamps(task, wanted.grouped);
+    if (wanted.weighting && sum < wanted.aggregates && reduction_find(INTEGRAL) == wanted.aggregates)
+        trm_warning(task, "-p weight does not apply to %s: -p integral gives the weighted sum [no-weights]",
+                    wanted.name[sum]);
+    if (weighted == wanted.aggregates || wanted.weighting == BY_VALUE || wanted.side_sizes)
+        return;
+    for (size_t a = 0; a < wanted.schema->axes && wanted.weighting != BY_SIZE; a++)
+        has_warned |= advise_on_axis(task, a);
+    for (size_t i = weighted; i < wanted.aggregates && collapses_space(); i++)
+        if (takes_weights(wanted.operation[i]))
+            advise_on_areas(task, &wanted.schema->column[i], has_warned);
+}

@@ -1,0 +1,92 @@
+/* The functions of kernels/collapse/array_calls.h, which has their contracts. */
+#include "workers/task/tables/input_table.h"
+
+#include <assert.h>
+#include <inttypes.h>
+#include <math.h>
+#include <stdio.h>
+
+TRM_API const trm_batch *trm_private_array_of(trm_task *task, const trm_batch *of, const char *name);
+TRM_API const trm_batch *trm_private_side_array(trm_task *task, const char *name);
+TRM_API void trm_private_convert_times(trm_task *task, const trm_batch *of, size_t axis, const char *units,
+                                       double *times, size_t count);
+TRM_API double trm_private_time_of(const char *const *attributes, trm_date date);
+
+static trm_typed_table *table_of(trm_attempt *self, uint32_t source)
+{
+    trm_typed_table *table;
+    trm_status status = trm_record_reader_table(&self->reader, source, &table, &self->err);
+    if (status != TRM_OK)
+        trm_attempt_escape(self, status);
+    return table;
+}
+
+static const trm_batch *read_array(trm_attempt *self, trm_typed_file *file, const char *owner,
+                                   const char *name)
+{
+    const trm_batch *array;
+    if (!file->raw.contents.arrays)
+        return NULL;
+    uint32_t variable =
+        trm_find_beside(&file->raw.contents, owner, (trm_field){.data = name, .len = strlen(name)});
+    trm_status status = trm_whole_arrays_get(&file->arrays, &array, &file->raw, variable, &self->err);
+    if (status != TRM_OK)
+        trm_attempt_escape(self, status);
+    return array;
+}
+
+static trm_typed_file *file_of(trm_attempt *self, const trm_batch *of)
+{
+    trm_typed_table *table = table_of(self, trm_attempt_source_in_plan(self, 0));
+    return of->rows ? table->own : &table->first;
+}
+
+const trm_batch *trm_private_array_of(trm_task *task, const trm_batch *of, const char *name)
+{
+    trm_attempt *self = trm_attempt_of(task);
+    trm_typed_file *file = file_of(self, of);
+    return read_array(self, file, of->column->name + (*of->column->name == '/'), name);
+}
+
+const trm_batch *trm_private_side_array(trm_task *task, const char *name)
+{
+    trm_attempt *self = trm_attempt_of(task);
+    const trm_plan *plan = self->env->plan;
+    uint32_t source = plan->sources_count;
+    assert(plan->sides_count == 1);
+    if (plan->source[source].typed != TRM_TYPED_ALL ||
+        plan->source[source].files_end != trm_plan_first_file(plan, source) + 1)
+        trm_refuse_input(task, "%s= takes one NetCDF or HDF5 file: name the one with '%s'",
+                         self->env->metadata->side[0], name);
+    return read_array(self, &table_of(self, source)->first, "", name);
+}
+
+static bool parse(trm_time_units *out, const char *units, const char *const *attributes)
+{
+    return units &&
+           trm_time_units_parse(out, units, trm_calendar_named(trm_attribute(attributes, "calendar")));
+}
+
+void trm_private_convert_times(trm_task *task, const trm_batch *of, size_t axis, const char *units,
+                               double *times, size_t count)
+{
+    const trm_axis *stored = &file_of(trm_attempt_of(task), of)->raw.schema.axis[axis];
+    trm_time_units from, to;
+    if (!parse(&to, of->whole[axis].units, of->whole[axis].attributes))
+        return;
+    if (!parse(&from, units, stored->attributes) && !parse(&from, stored->units, stored->attributes))
+        return;
+    for (size_t i = 0; i < count; i++)
+        times[i] = trm_time_convert(times[i], &from, &to);
+}
+
+double trm_private_time_of(const char *const *attributes, trm_date date)
+{
+    char since[100];
+    trm_time_units from, to;
+    snprintf(since, sizeof since, "seconds since %" PRId64 "-%" PRId64 "-%" PRId64, date.year, date.month,
+             date.day);
+    if (!parse(&from, since, attributes) || !parse(&to, trm_attribute(attributes, "units"), attributes))
+        return NAN;
+    return trm_time_convert(date.second, &from, &to);
+}
