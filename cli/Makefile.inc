@@ -23,6 +23,14 @@ libtrm_la_SOURCES += cli/args/queue_options.c cli/args/queue_options.h
 libtrm_la_SOURCES += cli/args/sbatch_options.c cli/args/sbatch_options.h
 libtrm_la_SOURCES += cli/args/usage.c cli/args/usage.h
 
+libtrm_la_SOURCES += cli/describe/describe_command.c cli/describe/describe_command.h
+libtrm_la_SOURCES += cli/describe/describe_print.c cli/describe/describe_print.h
+libtrm_la_SOURCES += cli/describe/describe_text.c cli/describe/describe_text.h
+libtrm_la_SOURCES += cli/describe/describe_typed.c cli/describe/describe_typed.h
+libtrm_la_SOURCES += cli/describe/describers.c cli/describe/describers.h
+libtrm_la_SOURCES += cli/describe/description.c cli/describe/description.h
+libtrm_la_SOURCES += cli/describe/text_guesses.c cli/describe/text_guesses.h
+
 libtrm_la_SOURCES += cli/develop/gen.c cli/develop/gen.h
 libtrm_la_SOURCES += cli/develop/gen_random.h
 libtrm_la_SOURCES += cli/develop/gen_records.c cli/develop/gen_records.h

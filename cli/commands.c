@@ -8,6 +8,7 @@
 #include "jobs/trireme.h"
 #include "runtime/base/diag.h"
 #include "runtime/host/machine.h"
+#include "cli/describe/describe_command.h"
 #include "cli/farm/each_command.h"
 #include "cli/parent.h"
 #include "cli/queue/queue_commands.h"
@@ -57,6 +58,7 @@ static const struct {
     {"wait", trm_wait_command, "wait for submissions, and print their output"},
     {"cancel", trm_cancel_command, "cancel submissions"},
     {"sbatch", trm_sbatch_command, "generate a Slurm batch script for a job"},
+    {"describe", trm_describe_command, "show how input files are read"},
     {"new", trm_new_command, "create a kernel, with a Makefile and a test"},
     {"test", trm_test_command, "run a job in one process, without MPI"},
     {"status", trm_status_command, "show a job's progress"},
