@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define STEP_BYTES (3 * sizeof(interval)) /* with its coordinates in the file's contents */
+#define INTERVALS_MAX (1u << 25) /* of one axis */
 
 typedef struct note {
     uint64_t section, axis;
@@ -88,7 +88,7 @@ static void make_room(trm_task *task, size_t a)
 {
     size_t room = along[a].room + along[a].room / 4 + 16;
     interval *grown = NULL;
-    if (room * STEP_BYTES <= trm_task_spare_bytes(task))
+    if (room <= INTERVALS_MAX)
         grown = realloc(along[a].at, room * sizeof *grown);
     if (!grown)
         trm_refuse_input(task,
