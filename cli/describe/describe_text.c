@@ -13,6 +13,7 @@
 
 #define SAMPLE_BYTES TRM_READER_BUFFER_BYTES
 #define MEMORY_BYTES (1u << 30) /* at most, for a record and a decompressor */
+#define BYTES_PER_CONTROL 64u   /* text may have a stray zero byte, but not more often */
 #define DETECTED ",;\t"         /* by --records csv, with or without a header */
 
 typedef struct text_column {
@@ -79,7 +80,12 @@ static const char *newline_of(const describing *self, const trm_text_stream *tex
 
 static bool is_binary(const describing *self)
 {
-    return memchr(self->text, 0, self->len);
+    size_t controls = 0;
+    if (!memchr(self->text, 0, self->len))
+        return false;
+    for (size_t i = 0; i < self->len; i++)
+        controls += (unsigned char)self->text[i] < '\t';
+    return controls > self->len / BYTES_PER_CONTROL;
 }
 
 static void say_storage(describing *self, const trm_text_stream *text, trm_compression compression)

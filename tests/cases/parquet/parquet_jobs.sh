@@ -23,6 +23,11 @@ same() {
     $filter <"$work/stdout" | diff expected - >difference || wrong "$*: $(head -n 8 difference)"
 }
 
+case_describe() {
+    exits 0 trireme describe --json "$work/parquet/sales"
+    grep -q '"format":"Parquet","rows":6000,.*"name":"town","type":"text".*"name":"price","type":"double"' "$work/stdout"
+}
+
 case_group() {
     same sort group -p by=town -p sum=items -p min=price -p max=id -p mean=price sales
     same sort group -p by=items,town -p max=town sales --split-size 20K
