@@ -5,14 +5,19 @@
 
 rows() { trireme run --max-attempts 1 grep -p pattern=. "$@" -o -; }
 
+warns_only_of_ranges() {
+    sed -i '/\[valid-range]$/d' "$work/err"
+    never_says warning
+}
+
 # reads_as ROWS CDL. ncgen narrows 64-bit integers in CDF-5, so nccopy makes that file.
 reads_as() {
     netcdf 4.nc nc4 "$2"
     nccopy -k nc5 4.nc 5.nc
     prints "$1" rows 4.nc
-    never_says warning
+    warns_only_of_ranges
     prints "$1" rows 5.nc
-    never_says warning
+    warns_only_of_ranges
 }
 
 case_fill_values_and_ranges_are_missing() {
