@@ -72,11 +72,19 @@ static double step_after(const trm_axis *axis, uint64_t i)
     return step;
 }
 
-void edges_guess(double out[2], const trm_axis *axis, uint64_t i)
+void edges_guess(trm_task *task, double out[2], const trm_batch *of, size_t a, uint64_t i, uint64_t *cursor)
 {
-    assert(axis->at && axis->size > 1);
-    out[0] = axis->at[i] - step_after(axis, i - (i > 0)) / 2;
-    out[1] = axis->at[i] + step_after(axis, i - (i + 1 == axis->size)) / 2;
+    const trm_axis *stored = trm_private_stored_axis(task, of, a), *seen = &of->whole[a];
+    assert(stored->at && stored->size > 1);
+    while (*cursor < stored->size) {
+        uint64_t own = (*cursor)++;
+        out[0] = stored->at[own] - step_after(stored, own - (own > 0)) / 2;
+        out[1] = stored->at[own] + step_after(stored, own - (own + 1 == stored->size)) / 2;
+        trm_private_convert_times(task, of, a, NULL, out, 2);
+        if (stored->size == seen->size || (seen->at[i] - out[0]) * (seen->at[i] - out[1]) <= 0)
+            return;
+    }
+    out[0] = out[1] = NAN;
 }
 
 double edges_width(const double edges[2], const trm_axis *axis, uint64_t i)

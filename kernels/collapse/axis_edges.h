@@ -19,8 +19,9 @@ const trm_batch *edges_find(trm_task *task, const trm_batch *of, size_t a, const
 /* Copies those of `count` cells, from `first` on, in the units of the first file. */
 void edges_read(trm_task *task, double (*out)[2], const trm_batch *of, size_t a, const trm_batch *bounds,
                 uint64_t first, size_t count);
-/* Sets those of cell `i` halfway to its neighbours. The axis is whole, and has at least two coordinates. */
-void edges_guess(double out[2], const trm_axis *axis, uint64_t i);
+/* Sets those of cell `i` halfway to its neighbours in the file, which the job may not see. The stored axis
+ * has at least two coordinates. Call it with ascending `i`, and the same *cursor, which starts as 0. */
+void edges_guess(trm_task *task, double out[2], const trm_batch *of, size_t a, uint64_t i, uint64_t *cursor);
 /* Returns the distance between the edges of cell `i`. Longitudes may wrap around. */
 double edges_width(const double edges[2], const trm_axis *axis, uint64_t i);
 

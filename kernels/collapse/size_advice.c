@@ -2,6 +2,7 @@
 
 #include "size_advice.h"
 
+#include "array_calls.h"
 #include "axis_edges.h"
 #include "cell_sizes.h"
 #include "grid.h"
@@ -26,15 +27,16 @@ static bool is_uneven(trm_task *task, size_t a)
     const trm_batch *bounds = edges_find(task, wanted.schema, a, "bounds");
     bool has_bounds = bounds && bounds->rows;
     double least = INFINITY, most = 0, edges[1][2];
-    if (!axis->at || (!has_bounds && kind_of_axis(axis) > LONGITUDE))
+    bool can_guess = kind_of_axis(axis) <= LONGITUDE && trm_private_stored_axis(task, wanted.schema, a)->at;
+    if (!axis->at || (!has_bounds && !can_guess))
         return false;
-    for (uint64_t i = 0; i < axis->size && i < CELLS_EXAMINED_MAX; i++) {
-        if (is_at_pole(axis, i))
-            continue;
+    for (uint64_t i = 0, cursor = 0; i < axis->size && i < CELLS_EXAMINED_MAX; i++) {
         if (has_bounds)
             edges_read(task, edges, wanted.schema, a, bounds, i, 1);
         else
-            edges_guess(*edges, axis, i);
+            edges_guess(task, *edges, wanted.schema, a, i, &cursor);
+        if (is_at_pole(axis, i))
+            continue;
         double width = edges_width(*edges, axis, i);
         if (a == wanted.grouped && i &&
             period_of_step(&wanted.by, task, axis, i) != period_of_step(&wanted.by, task, axis, i - 1))

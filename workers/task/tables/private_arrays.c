@@ -8,6 +8,7 @@
 
 TRM_API const trm_batch *trm_private_array_of(trm_task *task, const trm_batch *of, const char *name);
 TRM_API const trm_batch *trm_private_side_array(trm_task *task, const char *name);
+TRM_API const trm_axis *trm_private_stored_axis(trm_task *task, const trm_batch *of, size_t axis);
 TRM_API void trm_private_convert_times(trm_task *task, const trm_batch *of, size_t axis, const char *units,
                                        double *times, size_t count);
 TRM_API double trm_private_time_of(const char *const *attributes, trm_date date);
@@ -61,6 +62,11 @@ const trm_batch *trm_private_side_array(trm_task *task, const char *name)
     return read_array(self, &table_of(self, source)->first, "", name);
 }
 
+const trm_axis *trm_private_stored_axis(trm_task *task, const trm_batch *of, size_t axis)
+{
+    return &file_of(trm_attempt_of(task), of)->raw.schema.axis[axis];
+}
+
 static bool parse(trm_time_units *out, const char *units, const char *const *attributes)
 {
     return units &&
@@ -70,7 +76,7 @@ static bool parse(trm_time_units *out, const char *units, const char *const *att
 void trm_private_convert_times(trm_task *task, const trm_batch *of, size_t axis, const char *units,
                                double *times, size_t count)
 {
-    const trm_axis *stored = &file_of(trm_attempt_of(task), of)->raw.schema.axis[axis];
+    const trm_axis *stored = trm_private_stored_axis(task, of, axis);
     trm_time_units from, to;
     if (!parse(&to, of->whole[axis].units, of->whole[axis].attributes))
         return;
