@@ -4,7 +4,7 @@
 . "${srcdir:-.}/tests/cases/arrays/array_files.sh"
 
 collapse() { trireme run collapse "$@" -o -; }
-rounded() { collapse "$@" | awk -F, 'NR > 1 { printf "%.4g ", $NF }'; }
+rounded() { collapse "$@" >exact && awk -F, 'NR > 1 { printf "%.4g ", $NF }' exact; }
 
 # dumps FILE TEXT…: without blanks, ncdump shows each.
 dumps() {
