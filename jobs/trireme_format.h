@@ -15,7 +15,7 @@
  *  - Call nothing of Trireme's, use one thread, and let no exception escape. A module whose libraries
  *    clash with the executor's is loaded with a C library of its own.
  *  - Results start zeroed. What they point to belongs to the module, and stays valid until `close`; a batch
- *    only until the next `read` of its file. */
+ *    only until the next call for its file. */
 #ifndef TRIREME_FORMAT_H
 #define TRIREME_FORMAT_H
 
@@ -53,8 +53,17 @@ typedef struct trm_choice {
      * TRM_BATCH_ROWS_MAX records that are consecutive along the other axes. Trireme refuses other boxes. */
     uint64_t whole;
     uint64_t *needed_bytes; /* unless NULL: before you fail for lack of memory_bytes, set what would do */
-    const void *reserved[3];
+    /* NULL, or a flag per chosen column, valid until `close`, which may change before a piece begins. If the
+     * module has `pick`, `read` may leave the flagged columns without values. */
+    const bool *deferred;
+    const void *reserved[2];
 } trm_choice;
+
+#if defined(__cplusplus) && __cplusplus >= 201402L
+#define TRM_OPTIONAL = nullptr /* so that a module without it compiles without a warning */
+#else
+#define TRM_OPTIONAL
+#endif
 
 typedef struct trm_file_format {
     uint32_t abi, bytes; /* TRM_FILE_FORMAT sets these two */
@@ -70,8 +79,21 @@ typedef struct trm_file_format {
      * `dictionary` need only be unique within the file. */
     const char *(*read)(void *file, uint64_t piece, bool begin, trm_batch *batch);
     void (*close)(void *file);
-    const void *reserved[7];
+    /* The last two are optional, and only save time. They follow `choose`, and end the piece being read.
+     *
+     * Tells what a piece holds, so that --where can skip it. The answer must be the same on every host; leave
+     * `bounds` zeroed if you have none. For arrays, sets `axes`, and in `axis` the `first` and `count` of a
+     * box around the piece. For a table, sets `count` to 1, and `column` to two `rows`: a lower and an upper
+     * bound of the `chosen`th column, without nulls and NaN, and of text by its bytes. No rows mean only
+     * nulls. */
+    const char *(*bounds)(void *file, uint64_t piece, size_t chosen, trm_batch *bounds)TRM_OPTIONAL;
+    /* Gives a batch of a table with just these rows, in all chosen columns. They ascend, are numbered as by
+     * `first`, which `read` must then set, and are from 1 to TRM_BATCH_ROWS_MAX in number. */
+    const char *(*pick)(void *file, const uint64_t *rows, size_t count, trm_batch *batch)TRM_OPTIONAL;
+    const void *reserved[5];
 } trm_file_format;
+
+#undef TRM_OPTIONAL
 
 extern TRM_API const trm_file_format trm_module_format;
 

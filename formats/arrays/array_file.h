@@ -63,7 +63,7 @@ struct array_file {
 /* Formats a message, which is valid until the next call. */
 const char *complain(const char *format, ...) TRM_PRINTF(1, 2) __attribute__((returns_nonnull));
 
-/* Does the work of trm_file_format's `open`. pieces.h has the other three functions. */
+/* Does the work of trm_file_format's `open`. pieces.h has the other functions. */
 const char *array_file_open(void **out, const array_reader *reader, const char *path, trm_contents *contents);
 void array_file_destroy(array_file *file);
 

@@ -174,4 +174,5 @@ static const char *open_file(void **file, const char *path, trm_contents *conten
     return array_file_open(file, &reader, path, contents);
 }
 
-TRM_FILE_FORMAT(.open = open_file, .choose = pieces_choose, .read = pieces_read, .close = pieces_close);
+TRM_FILE_FORMAT(.open = open_file, .choose = pieces_choose, .read = pieces_read, .close = pieces_close,
+                .bounds = pieces_bounds);

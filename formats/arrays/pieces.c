@@ -335,6 +335,21 @@ const char *pieces_read(void *context, uint64_t piece, bool begin, trm_batch *ba
     return wrong;
 }
 
+const char *pieces_bounds(void *context, uint64_t piece, size_t column, trm_batch *bounds)
+{
+    pieces *self = ((array_file *)context)->pieces;
+    box part;
+    (void)column;
+    box_tile(&self->whole, &part, self->shape, piece);
+    for (size_t a = 0; a < part.axes; a++) {
+        self->axis[a].first = part.first[a];
+        self->axis[a].count = part.count[a];
+    }
+    bounds->axis = self->axis;
+    bounds->axes = part.axes;
+    return NULL;
+}
+
 void pieces_close(void *context)
 {
     array_file *file = context;

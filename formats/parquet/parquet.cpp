@@ -1,12 +1,15 @@
 /* Parquet, through libparquet's column readers: no Arrow arrays, no threads and no copies of text. The module
  * is one translation unit, because libparquet's headers take most of the time to compile it. */
-#include "parquet_cursor.hpp"
+#include "parquet_bounds.hpp"
 #include "parquet_durations.hpp"
+#include "parquet_picks.hpp"
 #include "parquet_pieces.hpp"
 
 #include <arrow/io/file.h>
 #include <parquet/file_reader.h>
 #include <trireme_format.h>
+
+#include <map>
 
 namespace trm_parquet
 {
@@ -55,22 +58,21 @@ class table
     /* Returns the number of pieces. */
     uint64_t choose(const trm_choice &choice, trm_batch &schema)
     {
-        batch_rows = std::clamp<int64_t>(BATCH_VALUES / (choice.count + 1), BATCH_ROWS_MIN, BATCH_ROWS_MAX);
-        std::vector<int> leaves;
+        deferred = choice.deferred;
         units_by_name units = durations_of(*from.footer);
         described.resize(choice.count);
         for (size_t i = 0; i < choice.count; i++) {
             const field &chosen = fields[choice.variable[i]];
             assert(!chosen.unreadable);
             leaves.push_back(chosen.leaf);
-            cursors.push_back(std::make_unique<cursor>(from, chosen.leaf, batch_rows));
+            const parquet::ColumnDescriptor &stored = *from.footer->schema()->Column(chosen.leaf);
+            described[i].is_float32 = stored.physical_type() == parquet::Type::FLOAT;
             described[i].name = chosen.name.c_str();
-            described[i].type = cursors[i]->type().type;
-            described[i].scale = cursors[i]->type().scale;
+            described[i].type = type_of(stored).type;
+            described[i].scale = type_of(stored).scale;
             described[i].units = units[chosen.name];
             described[i].attributes = content_of(*from.footer->schema()->Column(chosen.leaf));
         }
-        columns = described;
         schema.column = described.data();
         schema.count = described.size();
         pieces = pieces_of(*from.footer, leaves);
@@ -84,13 +86,14 @@ class table
         const piece &part = pieces[index];
         if (begin) {
             row = part.first;
+            make_cursors();
             for (auto &column : cursors)
                 column->seek(part.group, row);
         }
         const int64_t limit = std::min(part.end, (row / batch_rows + 1) * batch_rows);
         int64_t end = limit;
         for (size_t i = 0; i < cursors.size() && row < limit; i++)
-            end = std::min(end, cursors[i]->show(columns[i], row, limit));
+            end = std::min(end, cursors[i]->show(columns[active[i]], row, limit));
         batch.rows = end - row;
         batch.first = part.rows_before + row;
         batch.column = columns.data();
@@ -98,12 +101,55 @@ class table
         row = end;
     }
 
+    void bound(uint64_t index, size_t chosen, trm_batch &batch)
+    {
+        assert(index < pieces.size() && chosen < leaves.size());
+        bounds[chosen].show(batch, *from.footer, pieces[index].group, leaves[chosen]);
+    }
+
+    void pick(const uint64_t *rows, size_t count, trm_batch &batch)
+    {
+        std::vector<row_place> places;
+        for (const piece &part : pieces)
+            for (; places.size() < count && static_cast<int64_t>(*rows) < part.rows_before + part.end; rows++)
+                places.push_back({part.group, static_cast<int64_t>(*rows) - part.rows_before});
+        expect(places.size() == count, "it has fewer rows than before");
+        columns = described;
+        picked.resize(leaves.size());
+        for (size_t i = 0; i < leaves.size(); i++)
+            picked[i].read(columns[i], from, leaves[i], places);
+        batch.rows = count;
+        batch.column = columns.data();
+        batch.count = columns.size();
+    }
+
   private:
+    void make_cursors()
+    {
+        std::vector<size_t> wanted;
+        for (size_t i = 0; i < leaves.size(); i++)
+            if (!deferred || !deferred[i])
+                wanted.push_back(i);
+        columns = described;
+        batch_rows = std::clamp<int64_t>(BATCH_VALUES / (wanted.size() + 1), BATCH_ROWS_MIN, BATCH_ROWS_MAX);
+        if (wanted == active)
+            return;
+        active = wanted;
+        cursors.clear();
+        for (size_t i : active)
+            cursors.push_back(std::make_unique<cursor>(from, leaves[i], batch_rows));
+    }
+
     source from;
     std::vector<field> fields;
     std::vector<trm_variable> variables;
     std::vector<trm_column> described, columns; /* the chosen ones, without and with values */
+    std::vector<int> leaves;
+    const bool *deferred = nullptr;
+    std::vector<size_t> active; /* the others, each of which has a cursor */
     std::vector<std::unique_ptr<cursor>> cursors;
+    std::map<size_t, chunk_bounds> bounds;
+    std::vector<picked_column> picked;
     std::vector<piece> pieces;
     int64_t batch_rows = 0;
     int64_t row = 0; /* the next one, in its row group */
@@ -127,6 +173,16 @@ static const char *read_batch(void *file, uint64_t piece, bool begin, trm_batch 
     return attempt([&] { static_cast<table *>(file)->read(piece, begin, *batch); });
 }
 
+static const char *bound_piece(void *file, uint64_t piece, size_t chosen, trm_batch *bounds)
+{
+    return attempt([&] { static_cast<table *>(file)->bound(piece, chosen, *bounds); });
+}
+
+static const char *pick_rows(void *file, const uint64_t *rows, size_t count, trm_batch *batch)
+{
+    return attempt([&] { static_cast<table *>(file)->pick(rows, count, *batch); });
+}
+
 static void close_file(void *file)
 {
     delete static_cast<table *>(file);
@@ -135,4 +191,5 @@ static void close_file(void *file)
 } // namespace trm_parquet
 
 TRM_FILE_FORMAT(.open = trm_parquet::open_file, .choose = trm_parquet::choose,
-                .read = trm_parquet::read_batch, .close = trm_parquet::close_file);
+                .read = trm_parquet::read_batch, .close = trm_parquet::close_file,
+                .bounds = trm_parquet::bound_piece, .pick = trm_parquet::pick_rows);

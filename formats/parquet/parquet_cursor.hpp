@@ -21,8 +21,6 @@ class cursor
         types.with_array([&](auto array, auto) { (window.*array).resize(capacity); });
     }
 
-    column_type type() const { return types.to; }
-
     /* Prepares a jump to `row`. Going on within a row group keeps the page and the dictionary. */
     void seek(int to_group, int64_t row)
     {
@@ -59,12 +57,7 @@ class cursor
   private:
     void point(trm_column &column, size_t at) const
     {
-        if (types.to.type == TRM_COLUMN_TEXT)
-            column.text = &window.text[at];
-        else if (types.to.type == TRM_COLUMN_F64)
-            column.f64 = &window.f64[at];
-        else
-            column.i64 = &window.i64[at];
+        window.point(column, at);
         column.missing = present < end - first ? &missing[at] : nullptr;
         column.code = nullptr;
         column.codes = column.dictionary = 0;

@@ -201,6 +201,17 @@ struct values {
     std::vector<double> f64;
     std::vector<trm_string> text;
     std::string spelled; /* the text that is not in the file as it is */
+
+    /* Points a column, which has its type, at the values from `at` on. */
+    void point(trm_column &column, size_t at) const
+    {
+        if (column.type == TRM_COLUMN_TEXT)
+            column.text = &text[at];
+        else if (column.type == TRM_COLUMN_F64)
+            column.f64 = &f64[at];
+        else
+            column.i64 = &i64[at];
+    }
 };
 
 /* Converts values as libparquet gives them. Text may point into them. */

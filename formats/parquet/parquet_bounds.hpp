@@ -1,0 +1,95 @@
+/* The least and the greatest value of a column chunk, by its statistics. libparquet withholds those that old
+ * writers ordered wrongly. Truncated text is still a bound. */
+#ifndef TRM_PARQUET_BOUNDS_HPP
+#define TRM_PARQUET_BOUNDS_HPP
+
+#include "parquet_types.hpp"
+
+#include <parquet/metadata.h>
+#include <parquet/statistics.h>
+
+namespace trm_parquet
+{
+
+class chunk_bounds
+{
+  public:
+    /* Sets `out` as trm_file_format.bounds does, valid until the next call. */
+    void show(trm_batch &out, const parquet::FileMetaData &footer, int group, int leaf)
+    {
+        if (group != known_group)
+            find(footer, group, leaf);
+        known_group = group;
+        out.column = &column;
+        out.count = is_null || column.text;
+        out.rows = column.text ? 2 : 0;
+    }
+
+  private:
+    void find(const parquet::FileMetaData &footer, int group, int leaf)
+    {
+        auto row_group = footer.RowGroup(group);
+        auto chunk = row_group->ColumnChunk(leaf);
+        const converter types(*footer.schema()->Column(leaf));
+        column = {};
+        is_null = false;
+        try {
+            statistics = chunk->statistics();
+            if (statistics && statistics->HasMinMax())
+                take(types);
+            else if (statistics && statistics->HasNullCount())
+                is_null = statistics->null_count() == row_group->num_rows();
+        } catch (const parquet::ParquetException &error) {  /* the rows are readable without statistics */
+            if (std::strstr(error.what(), "Out of memory")) /* but all hosts must skip the same */
+                throw;
+        }
+    }
+
+    void take(const converter &types)
+    {
+        const parquet::LogicalType &logical = *types.column.logical_type();
+        switch (statistics->physical_type()) {
+        case parquet::Type::BOOLEAN:
+            return take_as<parquet::BoolStatistics>(types);
+        case parquet::Type::INT32:
+            return take_as<parquet::Int32Statistics>(types);
+        case parquet::Type::INT64:
+            return take_as<parquet::Int64Statistics>(types);
+        case parquet::Type::FLOAT:
+            return take_as<parquet::FloatStatistics>(types);
+        case parquet::Type::DOUBLE:
+            return take_as<parquet::DoubleStatistics>(types);
+        case parquet::Type::BYTE_ARRAY:
+            if (!logical.is_decimal())
+                take_as<parquet::ByteArrayStatistics>(types);
+            return;
+        case parquet::Type::FIXED_LEN_BYTE_ARRAY:
+            if (types.to.type == TRM_COLUMN_DECIMAL)
+                take_as<parquet::FLBAStatistics>(types);
+            return;
+        default:
+            return;
+        }
+    }
+
+    template <class Typed> void take_as(const converter &types)
+    {
+        const Typed &typed = static_cast<const Typed &>(*statistics);
+        const typename Typed::T raw[] = {typed.min(), typed.max()};
+        types.with_array([&](auto array, auto) { (both.*array).resize(2); });
+        types.convert(both, raw, 2);
+        column.type = types.to.type;
+        column.scale = types.to.scale;
+        both.point(column, 0);
+    }
+
+    int known_group = -1;
+    std::shared_ptr<parquet::Statistics> statistics; /* it holds the text */
+    values both;
+    trm_column column = {};
+    bool is_null = false;
+};
+
+} // namespace trm_parquet
+
+#endif
