@@ -11,6 +11,7 @@ libtrm_la_SOURCES += jobs/model/manifest.c jobs/model/manifest.h
 libtrm_la_SOURCES += jobs/model/metadata.c jobs/model/metadata.h
 libtrm_la_SOURCES += jobs/model/names.c jobs/model/names.h
 libtrm_la_SOURCES += jobs/model/job_rules.c jobs/model/job_rules.h
+libtrm_la_SOURCES += jobs/plan/conditions.c jobs/plan/conditions.h
 libtrm_la_SOURCES += jobs/model/old_defaults.c jobs/model/old_defaults.h
 libtrm_la_SOURCES += jobs/model/params.c jobs/model/params.h
 libtrm_la_SOURCES += jobs/model/placement.h

@@ -8,6 +8,7 @@
 #include "cli/args/options_implied.h"
 #include "jobs/model/params.h"
 #include "jobs/model/shape.h"
+#include "jobs/plan/conditions.h"
 #include "runtime/base/codec.h"
 #include "cli/args/arguments.h"
 #include "jobs/protocol/launched.h"
@@ -225,6 +226,11 @@ static trm_status read_records(void *target, const trm_option *option, const cha
             "--records takes lines:N, bytes:N, begin:TEXT, end:TEXT, csv, file or path, not '%s'", value);
     }
     return TRM_OK;
+}
+
+static trm_status read_where(void *target, const trm_option *option, const char *value, trm_err *err)
+{
+    return trm_conditions_add(&((trm_options *)target)->spec, value, err);
 }
 
 static trm_status read_file_format(void *target, const trm_option *option, const char *value, trm_err *err)
@@ -445,6 +451,11 @@ static const trm_option options[] = {
     {0, "columns", "LIST", read_text, SPEC(columns), 0, 0,
      "Read only these columns or variables of Parquet, NetCDF, HDF5 and .npy files [all].",
      .taken_by = TRM_IN_RUN | TRM_IN_TEST, .ignored_by = TRM_IN_EACH},
+    {0, "where", "CONDITION", read_where, 0, 0, 0,
+     "Read only the rows or cells that match, such as 'price>=10'; may be repeated. The operators are = != < "
+     "<= > >=. "
+     "Dates are written as in 'time>=2000-01-01', and their parts as in time.month=1.",
+     .taken_by = TRM_IN_RUN | TRM_IN_TEST},
     {0, "file-format", "SUFFIX=MODULE", read_file_format, 0, 0, 0,
      "Read the files whose names end with SUFFIX through a module of your own; may be repeated.",
      .taken_by = TRM_IN_RUN | TRM_IN_TEST, .ignored_by = TRM_IN_EACH},
@@ -688,6 +699,7 @@ void trm_options_close(trm_options *self)
         free(spec->own_formats[i].module);
     }
     free(spec->columns);
+    free(spec->where);
     free(spec->params);
     free(spec->queue.dir);
     free(spec->inputs);

@@ -97,7 +97,7 @@ uint32_t trm_rules_asked(const trm_spec *spec)
     /* The variable brings back results, but no refusals and no nonsense. */
     if (!spec->skips_max)
         rules &= ~(uint32_t)TRM_RULE_TEXT_IS_BAD;
-    if (!spec->maps_by_command || spec->columns || spec->header)
+    if (!spec->maps_by_command || spec->columns || spec->where || spec->header)
         rules &= ~(uint32_t)TRM_RULE_BYTES;
     return (rules & ~spec->rules_given) | spec->rules;
 }

@@ -89,6 +89,7 @@ typedef struct trm_spec {
     char decimal[2];     /* "." or ","; "": not given */
     uint64_t skip_bytes; /* before the first record of each file, if records have a fixed size */
     char *columns;       /* those that files with a format show; NULL: all */
+    char *where;         /* the conditions of --where, each followed by a newline (conditions.h); or NULL */
     trm_own_format own_formats[TRM_OWN_FORMATS_MAX];
     unsigned own_formats_count;
     uint32_t rules, rules_given; /* --rule (job_rules.h): its values, and which it names */

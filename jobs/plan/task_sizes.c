@@ -10,7 +10,8 @@
 
 #define FOLD_SPLIT_BYTES (32ull << 20) /* in a smaller split, the table costs more than balance gains */
 #define FOLD_SPLIT_BYTES_MAX (1ull << 30)
-#define FOLD_TASKS_MIN 8u /* in all, so that an interrupted job keeps some of its work */
+#define FOLD_TASKS_MIN 8u      /* in all, so that an interrupted job keeps some of its work */
+#define FILTERED_FOLDS_MAX 32u /* per executor */
 
 #define PARTITION_BYTES (1ull << 30) /* of input: the most that a failed reduce should repeat */
 #define FOLD_PARTITIONS_MAX 512u     /* by growth: each reduce opens each run, however little is in it */
@@ -146,7 +147,11 @@ static uint64_t folds_per_executor(const problem *job)
     if (!suits_large_folds(job))
         return TRM_PLAN_FOLDS_AN_EXECUTOR;
     uint64_t least = divide_up(FOLD_TASKS_MIN, job->capacity.executors);
-    return smaller(larger(split_for(job, 1) / FOLD_SPLIT_BYTES, least), TRM_PLAN_FOLDS_AN_EXECUTOR);
+    uint64_t each = smaller(larger(split_for(job, 1) / FOLD_SPLIT_BYTES, least), TRM_PLAN_FOLDS_AN_EXECUTOR);
+    if (!job->spec->where)
+        return each;
+    /* The files that match often lie together, and a few large splits would have them all. */
+    return larger(each, smaller(split_for(job, 1) / FOLD_SPLIT_BYTES, FILTERED_FOLDS_MAX));
 }
 
 /* With several tasks each, the last quarter of the input is cut in halves, so that executors finish together.

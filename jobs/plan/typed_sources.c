@@ -104,7 +104,7 @@ static trm_status decide_source(trm_plan *plan, uint32_t source, const trm_spec 
             "input '%s' is %s, but '%s' is not: choose one kind with a pattern, or use --records csv "
             "--header if both are tables",
             path, name, plan->files[found.text.first].path);
-    bool expects_rows = spec->columns || spec->header || spec->records.csv || found.has_own ||
+    bool expects_rows = spec->columns || spec->where || spec->header || spec->records.csv || found.has_own ||
                         spec->rules_given & TRM_RULE_BYTES;
     if (spec->maps_by_command && !expects_rows)
         trm_warn_named(

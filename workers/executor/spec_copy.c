@@ -35,7 +35,7 @@ static void copy_pointers(copier *self, trm_spec *spec)
 {
     char **texts[] = {&spec->kernel_name, &spec->kernel_path, &spec->queue.dir,  &spec->records.begin,
                       &spec->records.end, &spec->columns,     &spec->output_dir, &spec->state_dir,
-                      &spec->scratch_dir, &spec->stdin_path,  &spec->result};
+                      &spec->scratch_dir, &spec->stdin_path,  &spec->result,     &spec->where};
     for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++)
         *texts[i] = copy_text(self, *texts[i]);
     spec->array_format = copy_text(self, spec->array_format);

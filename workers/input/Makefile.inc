@@ -16,6 +16,18 @@ libtrm_la_SOURCES += workers/input/scan.c workers/input/scan.h
 libtrm_la_SOURCES += workers/input/table_cells.c workers/input/table_cells.h
 libtrm_la_SOURCES += workers/input/text_stream.c workers/input/text_stream.h
 
+# --where, and parts of dates.
+libtrm_la_SOURCES += workers/input/filter/axis_cut.c workers/input/filter/axis_cut.h
+libtrm_la_SOURCES += workers/input/filter/comparison.h
+libtrm_la_SOURCES += workers/input/filter/comparison_constant.c
+libtrm_la_SOURCES += workers/input/filter/comparison_values.c
+libtrm_la_SOURCES += workers/input/filter/constants.c workers/input/filter/constants.h
+libtrm_la_SOURCES += workers/input/filter/date_parts.c workers/input/filter/date_parts.h
+libtrm_la_SOURCES += workers/input/filter/file_filter.c workers/input/filter/file_filter.h
+libtrm_la_SOURCES += workers/input/filter/filtered_batch.c
+libtrm_la_SOURCES += workers/input/filter/hidden_columns.c workers/input/filter/hidden_columns.h
+libtrm_la_SOURCES += workers/input/typed/civil_dates.h
+
 # Files with a format, and paths.
 libtrm_la_SOURCES += workers/input/typed/axis_match.c workers/input/typed/axis_match.h
 libtrm_la_SOURCES += workers/input/typed/grid_match.c workers/input/typed/grid_match.h

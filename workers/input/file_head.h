@@ -28,6 +28,7 @@ typedef struct trm_text_rules {
     bool accepts_bytes;        /* trm_rules_accept_bytes */
     trm_column_sample *sample; /* if not NULL, a survey fills it from column `surveyed_from` */
     const char *whole;         /* of the source */
+    bool needs_filter; /* --where applies, and some files are text, which the reader does not filter */
 } trm_text_rules;
 
 typedef struct trm_file_head {

@@ -56,6 +56,7 @@ static void begin(trm_record_reader *self, const trm_plan *plan, uint32_t source
     self->lines = self->form->form == TRM_FORM_LINE || self->quotes;
     self->picky = self->quotes || self->rules[source].reading &
                                       ~(uint64_t)(TRM_READ_UTF16 | TRM_READ_MARKS | TRM_READ_RAGGED);
+    self->needs_filter = self->rules[source].needs_filter;
     self->drops_cr = self->rules[source].reading & TRM_READ_CRLF;
     self->head = (trm_file_head){0};
     memset(self->nothing, 0, sizeof self->nothing);
@@ -86,6 +87,8 @@ void trm_record_reader_end(trm_record_reader *self)
 {
     trm_input_stream_close(&self->stream);
     if (self->plan) {
+        if (self->typed_tables[self->source])
+            self->typed_tables[self->source]->defers = false;
         self->bytes_before = trm_record_reader_bytes_in(self);
         __atomic_store_n(&self->board->bytes_in, self->bytes_before, __ATOMIC_RELAXED);
         __atomic_store_n(&self->board->records_in, self->records_in, __ATOMIC_RELAXED);

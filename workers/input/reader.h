@@ -51,11 +51,12 @@ typedef struct trm_record_reader {
     uint64_t line_bytes_max;
     uint64_t records_in;
     trm_board *board;
-    bool lines;    /* a record is a line, as a rule */
-    bool picky;    /* some lines need more than cutting: see trm_record_reader_is_plain */
-    bool quotes;   /* CSV */
-    bool drops_cr; /* TRM_READ_CRLF */
-    bool examined; /* the caller may set it; another task or file clears it */
+    bool lines;        /* a record is a line, as a rule */
+    bool picky;        /* some lines need more than cutting: see trm_record_reader_is_plain */
+    bool quotes;       /* CSV */
+    bool drops_cr;     /* TRM_READ_CRLF */
+    bool needs_filter; /* as in the rules of its source */
+    bool examined;     /* the caller may set it; another task or file clears it */
     /* The caller may set it, to keep earlier records valid: where that ends, next returns TRM_AGAIN. */
     bool held;
     trm_typed_table *typed; /* of the open piece, if its file has a format; else NULL */

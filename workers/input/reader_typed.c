@@ -138,13 +138,11 @@ static trm_status no_memory(const trm_record_reader *self, trm_err *err)
 trm_status trm_record_reader_show_row(trm_record_reader *self, size_t row, trm_err *err)
 {
     trm_typed_table *table = self->typed;
-    const trm_batch *batch = &table->own->batch;
-    if (!trm_row_text_write(&table->text, batch->column, table->wanted.column, table->wanted.count, row))
+    if (!trm_typed_table_write_row(table, row))
         return no_memory(self, err);
     self->record.data = table->text.line;
     self->record.len = table->text.len;
-    trm_record_reader_point(
-        self, batch->axes ? trm_box_record_of(batch, table->names.whole, row) : batch->first + row, 1);
+    trm_record_reader_point(self, trm_typed_file_record(table->own, row), 1);
     return TRM_OK;
 }
 
@@ -198,7 +196,7 @@ static trm_status give_block(trm_record_reader *self, trm_err *err)
         if (status != TRM_OK)
             return status;
     } while (!self->one_line && self->row < batch->rows && self->made.len < BLOCK_BYTES);
-    trm_record_reader_point(self, trm_box_record_of(batch, 0, first), self->row - first);
+    trm_record_reader_point(self, trm_typed_file_record(self->typed->own, first), self->row - first);
     return give_made(self, err);
 }
 

@@ -1,5 +1,7 @@
 #include "workers/task/kernel_jobs.h"
 
+#include "jobs/plan/conditions.h"
+
 #include "jobs/model/kernel_identity.h"
 #include "jobs/model/old_defaults.h"
 #include "jobs/model/params.h"
@@ -236,7 +238,7 @@ static void note_named_fields(trm_kernel *self)
 static trm_status check_table_options(const trm_kernel *self, const trm_spec *spec, trm_err *err)
 {
     const trm_metadata *metadata = &self->metadata;
-    bool fields = false, lines = true, bytes = false;
+    bool fields = spec->where, lines = true, bytes = false;
     for (uint32_t i = 0; i < metadata->jobs_count; i++)
         for (unsigned source = 0; source < TRM_SOURCES_MAX; source++)
             fields |= self->jobs[i].job->in[source].fields != NULL;
@@ -300,5 +302,7 @@ trm_status trm_kernel_take_jobs(trm_kernel *self, const trm_spec *spec, bool to_
         note_named_fields(self);
     if (status == TRM_OK && to_run)
         status = check_table_options(self, spec, err);
+    if (status == TRM_OK && to_run)
+        status = trm_conditions_check(spec, &self->metadata, err);
     return status;
 }

@@ -84,12 +84,14 @@ trm_status trm_format_file_open(trm_format_file *self, const trm_format_context 
     return leave(self, check_contents(&self->contents), err);
 }
 
-static const char *check_columns(const trm_batch *batch, size_t count, size_t axes)
+static const char *check_columns(const trm_batch *batch, size_t count, size_t axes, const bool *deferred)
 {
     if (batch->count != count || batch->axes != axes || (count && !batch->column) || (axes && !batch->axis))
         return "the module gave other columns or axes than were chosen";
     for (size_t i = 0; i < count; i++) {
         const trm_column *column = &batch->column[i];
+        if (deferred && deferred[i] && !column->text)
+            continue;
         if (column->type > TRM_COLUMN_UTC || column->scale > SCALE_MAX || (batch->rows && !column->text))
             return "the module gave a column without values, or of an unknown type or scale";
     }
@@ -114,7 +116,8 @@ trm_status trm_format_file_choose(trm_format_file *self, const uint32_t *variabl
                                .count = count,
                                .memory_bytes = self->context->memory_bytes,
                                .whole = self->whole,
-                               .needed_bytes = &needed_bytes};
+                               .needed_bytes = &needed_bytes,
+                               .deferred = self->deferred};
     assert(self->file && !self->chosen);
     TRM_FILE_CALL("read", self->file->path);
     enter(self);
@@ -123,7 +126,8 @@ trm_status trm_format_file_choose(trm_format_file *self, const uint32_t *variabl
     if (wrong && needed_bytes && self->whole)
         return refuse_rows(self, variables[0], needed_bytes, err);
     if (!wrong)
-        wrong = check_columns(&self->schema, count, count ? self->contents.variable[variables[0]].axes : 0);
+        wrong =
+            check_columns(&self->schema, count, count ? self->contents.variable[variables[0]].axes : 0, NULL);
     for (size_t i = 0; i < count && !wrong; i++) {
         const char *name = self->schema.column[i].name;
         if (name && strcmp(name, self->contents.variable[variables[i]].name) != 0)
@@ -133,9 +137,10 @@ trm_status trm_format_file_choose(trm_format_file *self, const uint32_t *variabl
     return leave(self, wrong, err);
 }
 
-static const char *check_batch(const trm_batch *batch, const trm_batch *schema, uint64_t whole)
+static const char *check_batch(const trm_batch *batch, const trm_batch *schema, uint64_t whole,
+                               const bool *deferred)
 {
-    const char *wrong = check_columns(batch, schema->count, schema->axes);
+    const char *wrong = check_columns(batch, schema->count, schema->axes, deferred);
     uint64_t cells = 1;
     if (wrong)
         return wrong;
@@ -179,12 +184,42 @@ trm_status trm_format_file_read(trm_format_file *self, trm_batch *batch, uint64_
     enter(self);
     const char *wrong = self->module->read(self->state, piece, begin, batch);
     if (!wrong && batch->rows)
-        wrong = check_batch(batch, &self->schema, self->whole);
+        wrong = check_batch(batch, &self->schema, self->whole, self->deferred);
     if (wrong || !batch->rows)
         return leave(self, wrong, err);
     add_sizes(self, batch);
     if (self->whole && !has_whole_records(batch, self->whole))
         wrong = "the job needs whole rows, but the module gave another box: follow choice->whole";
+    return leave(self, wrong, err);
+}
+
+trm_status trm_format_file_bounds(trm_format_file *self, trm_batch *bounds, uint64_t piece, size_t chosen,
+                                  trm_err *err)
+{
+    assert(self->chosen && piece < self->pieces && chosen < self->schema.count);
+    TRM_FILE_CALL("read", self->file->path);
+    *bounds = (trm_batch){0};
+    enter(self);
+    const char *wrong = self->module->bounds(self->state, piece, chosen, bounds);
+    if (!wrong && (bounds->count || bounds->axes))
+        wrong = check_columns(bounds, !self->contents.arrays, self->schema.axes, NULL);
+    if (!wrong && bounds->count && bounds->rows && bounds->rows != 2)
+        wrong = "the module gave bounds that are not two rows";
+    return leave(self, wrong, err);
+}
+
+trm_status trm_format_file_pick(trm_format_file *self, trm_batch *batch, const uint64_t *rows, size_t count,
+                                trm_err *err)
+{
+    assert(self->chosen && count && count <= TRM_BATCH_ROWS_MAX);
+    TRM_FILE_CALL("read", self->file->path);
+    *batch = (trm_batch){0};
+    enter(self);
+    const char *wrong = self->module->pick(self->state, rows, count, batch);
+    if (!wrong && batch->rows != count)
+        wrong = "the module picked other rows than were asked for";
+    if (!wrong)
+        wrong = check_columns(batch, self->schema.count, 0, NULL);
     return leave(self, wrong, err);
 }
 

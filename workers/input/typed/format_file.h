@@ -12,12 +12,23 @@
 
 #define TRM_FORMAT_SHARE 4u /* modules get this fraction of an executor's memory */
 
+struct trm_format_context;
+struct trm_naming;
+
+/* Moves *file, which is not the last of its source, to the next of which --where leaves a cell, if any. */
+typedef trm_status trm_first_finder(const struct trm_format_context *context, uint32_t *file, uint32_t source,
+                                    const struct trm_naming *naming, trm_err *err);
+
 /* What all files of an executor share. */
 typedef struct trm_format_context {
     const trm_spec *spec;
     const trm_plan *plan;
     trm_board *board;
     uint64_t memory_bytes;
+    /* Only --where needs the rest. */
+    const trm_metadata *metadata;
+    trm_first_finder *find_first;
+    void *owner; /* for that function */
 } trm_format_context;
 
 typedef struct trm_format_file {
@@ -27,8 +38,9 @@ typedef struct trm_format_file {
     const char *format; /* its name */
     void *state;
     trm_contents contents;
-    uint64_t whole; /* as in trm_choice; the caller may set it before choosing */
-    bool chosen;    /* the next two are set */
+    uint64_t whole;       /* as in trm_choice; the caller may set it before choosing */
+    const bool *deferred; /* likewise */
+    bool chosen;          /* the next two are set */
     trm_batch schema;
     uint64_t pieces;
     trm_axis axis[TRM_AXES_MAX]; /* of the last batch, with their sizes */
@@ -40,6 +52,11 @@ trm_status trm_format_file_open(trm_format_file *self, const trm_format_context 
 trm_status trm_format_file_choose(trm_format_file *self, const uint32_t *variables, size_t count,
                                   trm_err *err);
 trm_status trm_format_file_read(trm_format_file *self, trm_batch *batch, uint64_t piece, bool begin,
+                                trm_err *err);
+/* These two need a module that has the function. */
+trm_status trm_format_file_bounds(trm_format_file *self, trm_batch *bounds, uint64_t piece, size_t chosen,
+                                  trm_err *err);
+trm_status trm_format_file_pick(trm_format_file *self, trm_batch *batch, const uint64_t *rows, size_t count,
                                 trm_err *err);
 void trm_format_file_close(trm_format_file *self); /* safe on a zeroed one */
 

@@ -14,10 +14,14 @@
 
 trm_calendar trm_calendar_named(const char *name)
 {
-    static const char *const names[][2] = {{"standard", "gregorian"}, {"proleptic_gregorian"}, {"julian"},
-                                           {"365_day", "noleap"},     {"366_day", "all_leap"}, {"360_day"}};
+    static const char *const names[][3] = {{"standard", "gregorian", "utc"},
+                                           {"proleptic_gregorian"},
+                                           {"julian"},
+                                           {"365_day", "noleap"},
+                                           {"366_day", "all_leap"},
+                                           {"360_day"}};
     for (trm_calendar calendar = 0; calendar < TRM_CALENDAR_UNKNOWN; calendar++)
-        for (int i = 0; i < 2 && names[calendar][i]; i++)
+        for (int i = 0; i < 3 && names[calendar][i]; i++)
             if (!name || strcasecmp(name, names[calendar][i]) == 0)
                 return calendar;
     return TRM_CALENDAR_UNKNOWN;
@@ -67,8 +71,8 @@ static int read_number(const char **at, int64_t *out)
     return digits;
 }
 
-/* Returns 0 for an unknown unit, and for months and years, whose length varies. */
-static double read_unit_ns(const char **at)
+/* Returns 0 for an unknown unit, and for years and months, except for the 30 days of 360_day. */
+static double read_unit_ns(const char **at, trm_calendar calendar)
 {
     static const struct {
         const char *name;
@@ -77,6 +81,8 @@ static double read_unit_ns(const char **at)
                  {"millisecond", 1e6}, {"ms", 1e6},      {"second", 1e9},      {"sec", 1e9},
                  {"s", 1e9},           {"minute", 60e9}, {"min", 60e9},        {"hour", 3600e9},
                  {"hr", 3600e9},       {"h", 3600e9},    {"day", 86400e9},     {"d", 86400e9}};
+    if (calendar == TRM_CALENDAR_360_DAYS && (skip(at, "month ") || skip(at, "months ")))
+        return 30 * 86400e9;
     for (size_t i = 0; i < sizeof units / sizeof units[0]; i++) {
         const char *after = *at;
         if (skip(&after, units[i].name) && (skip(&after, " ") || skip(&after, "s "))) {
@@ -122,7 +128,7 @@ bool trm_time_units_parse(trm_time_units *self, const char *units, trm_calendar 
     const char *at = units;
     int64_t year, month, day;
     skip_blanks(&at);
-    double unit_ns = read_unit_ns(&at);
+    double unit_ns = read_unit_ns(&at, calendar);
     skip_blanks(&at);
     if (unit_ns == 0 || !skip(&at, "since ") || calendar == TRM_CALENDAR_UNKNOWN)
         return false;
@@ -158,13 +164,34 @@ bool trm_time_date(trm_date *out, double time, const trm_time_units *units)
     if (!(days >= day_number(calendar, 0, 1, 1) && days < day_number(calendar, YEARS_MAX, 1, 1)))
         return false;
     int64_t number = (int64_t)days;
+    int64_t zero = day_number(calendar, 0, 1, 1), span = day_number(calendar, YEARS_MAX, 1, 1) - zero;
     *out = (trm_date){.month = 12, .day = 31, .second = (double)(ms - days * MS_PER_DAY) / 1000};
-    for (int64_t step = YEARS_MAX / 2; step; step /= 2)
-        if (day_number(calendar, out->year + step, 1, 1) <= number)
-            out->year += step;
+    out->year = (int64_t)((double)(number - zero) / (double)span * YEARS_MAX) + 1;
+    while (day_number(calendar, out->year, 1, 1) > number)
+        out->year--;
     while (day_number(calendar, out->year, out->month, 1) > number)
         out->month--;
     while (day_number(calendar, out->year, out->month, out->day) > number)
         out->day--;
     return true;
+}
+
+bool trm_time_since_origin(long double *seconds, trm_date date, const trm_time_units *units)
+{
+    trm_calendar calendar = units->calendar;
+    int64_t number = day_number(calendar, date.year, date.month, date.day);
+    bool is_reform = calendar == TRM_CALENDAR_STANDARD && date.year == 1582 && date.month == 10;
+    *seconds = (long double)(number * 86400) - units->origin_s;
+    if (is_reform && date.day > 4 && date.day < 15)
+        return false;
+    return number < day_number(calendar, date.year + date.month / 12, date.month % 12 + 1, 1);
+}
+
+bool trm_days_since_1970(int64_t *days, trm_date date)
+{
+    const trm_time_units units = {.calendar = TRM_CALENDAR_PROLEPTIC};
+    long double seconds;
+    bool exists = trm_time_since_origin(&seconds, date, &units);
+    *days = (int64_t)seconds / 86400 - day_number(units.calendar, 1970, 1, 1);
+    return exists;
 }

@@ -34,4 +34,8 @@ double trm_time_convert(double time, const trm_time_units *from, const trm_time_
 /* Returns false for NaN, and for a time before the year 0 or after a billion years. */
 bool trm_time_date(trm_date *out, double time, const trm_time_units *units);
 
+/* These take the midnight of a date from the year 0, and return false if the calendar lacks that day. */
+bool trm_time_since_origin(long double *seconds, trm_date date, const trm_time_units *units);
+bool trm_days_since_1970(int64_t *days, trm_date date); /* proleptic Gregorian */
+
 #endif

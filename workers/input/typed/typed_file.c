@@ -6,15 +6,17 @@
 #include <assert.h>
 #include <stdlib.h>
 
-typedef enum origin_kind { FROM_VARIABLE, FROM_AXIS, FROM_DIRECTORY } origin_kind;
+typedef enum origin_kind { FROM_VARIABLE, FROM_AXIS, FROM_DIRECTORY, FROM_DATE } origin_kind;
 
 /* Where the values of a column come from. */
 typedef struct trm_origin {
     origin_kind kind;
-    uint32_t index;      /* among the chosen variables, the axes or the directories */
+    uint32_t index;      /* among the chosen variables, the axes or the directories; or the column of dates */
     void *values;        /* of a batch, unless the module has them */
     size_t cells_max;    /* that `values` has room for, of an axis */
     uint64_t dictionary; /* the module's, in the last batch */
+    trm_part_reader part;
+    trm_writer parts; /* of a batch */
 } origin;
 
 typedef struct repeated_text {
@@ -51,10 +53,14 @@ trm_status trm_typed_file_open(trm_typed_file *self, const trm_format_context *c
 
 void trm_typed_file_close(trm_typed_file *self)
 {
+    trm_file_filter_destroy(self->filter);
     trm_whole_arrays_close(&self->arrays);
     trm_format_file_close(&self->raw);
-    for (size_t i = 0; self->origin && i < self->wanted->count; i++)
+    for (size_t i = 0; self->origin && i < self->wanted->count; i++) {
         free(self->origin[i].values);
+        trm_writer_close(&self->origin[i].parts);
+    }
+    free(self->deferred);
     for (size_t i = 0; i < TRM_AXES_MAX; i++) {
         free(self->whole_at[i]);
         free(self->at[i]);
@@ -116,7 +122,8 @@ static bool needs_lead(const binding *self)
     const trm_contents *first = &self->first->raw.contents;
     for (size_t i = 0; i < self->file->wanted->count; i++) {
         uint32_t column = self->file->wanted->column[i];
-        if (trm_axis_of_column(self->names, column) != TRM_NOT_FOUND)
+        if (trm_axis_of_column(self->names, column) != TRM_NOT_FOUND ||
+            trm_derived_of_column(self->names, column))
             continue;
         uint32_t variable = trm_find_variable(first, self->names->all.field[column], column);
         assert(variable != TRM_NOT_FOUND);
@@ -128,6 +135,11 @@ static bool needs_lead(const binding *self)
 static trm_status find_origin(binding *self, origin *out, uint32_t column)
 {
     trm_field name = self->names->all.field[column];
+    const trm_derived *derived = trm_derived_of_column(self->names, column);
+    if (derived) {
+        *out = (origin){.kind = FROM_DATE, .index = derived->base, .part.part = derived->part};
+        return TRM_OK;
+    }
     *out = (origin){.kind = FROM_AXIS, .index = trm_axis_of_column(self->names, column)};
     if (out->index != TRM_NOT_FOUND)
         return TRM_OK;
@@ -203,7 +215,8 @@ static trm_status choose_variables(binding *self)
     if (status != TRM_OK)
         return status;
     for (size_t i = 0; lead && i < file->wanted->count; i++)
-        file->axes_of[file->wanted->column[i]] = axes_of(self, &file->origin[i]);
+        if (file->origin[i].kind != FROM_DATE)
+            file->axes_of[file->wanted->column[i]] = axes_of(self, &file->origin[i]);
     if (lead && self->lead->axes == lead->axes) /* otherwise `match` refuses the file */
         file->raw.whole = self->names->whole;
     return trm_format_file_choose(&file->raw, self->chosen, self->count, self->err);
@@ -256,6 +269,10 @@ static bool describe_directory(trm_column *column, origin *from, trm_string valu
 
 static bool describe_column(trm_typed_file *self, trm_column *column, origin *from)
 {
+    if (from->kind == FROM_DATE) {
+        *column = (trm_column){.type = from->part.part == TRM_DATE_SEASON ? TRM_COLUMN_TEXT : TRM_COLUMN_I64};
+        return true;
+    }
     if (from->kind == FROM_DIRECTORY)
         return describe_directory(column, from, self->hive.value[from->index]);
     if (from->kind == FROM_VARIABLE) {
@@ -283,7 +300,7 @@ static bool describe(trm_typed_file *self, const trm_typed_file *first, const tr
         if (!describe_column(self, &self->column[number], &self->origin[i]))
             return false;
         self->column[number].name = names->field[number].data;
-        self->column[names->count + number] = self->column[number];
+        self->column[self->names->count + number] = self->column[number];
     }
     self->schema = (trm_batch){.column = self->column,
                                .count = names->count,
@@ -292,9 +309,49 @@ static bool describe(trm_typed_file *self, const trm_typed_file *first, const tr
                                .whole = self->whole,
                                .path = self->raw.file->path};
     self->batch = self->schema;
-    self->batch.column += names->count;
-    self->batch.axis = self->axis;
     return true;
+}
+
+static trm_status prepare_parts(trm_typed_file *self, trm_err *err)
+{
+    trm_status status = TRM_OK;
+    for (size_t i = 0; i < self->wanted->count && status == TRM_OK; i++) {
+        origin *from = &self->origin[i];
+        if (from->kind != FROM_DATE)
+            continue;
+        self->axes_of[self->wanted->column[i]] = self->axes_of[from->index];
+        status = trm_part_reader_init(&from->part, from->part.part, &self->column[from->index],
+                                      self->schema.path, err);
+    }
+    return status;
+}
+
+static uint32_t chosen_for(const trm_typed_file *self, uint32_t column)
+{
+    for (size_t i = 0; i < self->wanted->count; i++)
+        if (self->wanted->column[i] == column && self->origin[i].kind == FROM_VARIABLE)
+            return self->origin[i].index;
+    return TRM_NOT_FOUND;
+}
+
+static trm_status prepare_filter(trm_typed_file *self, const trm_typed_file *first, trm_err *err)
+{
+    const trm_typed_names *names = self->names;
+    self->pieces = self->raw.pieces;
+    if (!names->where.count)
+        return TRM_OK;
+    trm_filtered of = {.names = names,
+                       .wanted = self->wanted,
+                       .raw = &self->raw,
+                       .first = &first->raw,
+                       .shift = self->shift,
+                       .axes_of = self->axes_of};
+    for (size_t i = 0; i < names->where.count; i++)
+        of.chosen[i] = chosen_for(self, names->subject[i].column);
+    trm_status status = trm_file_filter_create(&self->filter, &self->schema, &of, err);
+    if (status == TRM_OK)
+        self->pieces = self->filter->pieces;
+    return status;
 }
 
 static trm_status match(trm_typed_file *self, trm_typed_file *first, trm_err *err)
@@ -350,10 +407,12 @@ trm_status trm_typed_file_bind(trm_typed_file *self, trm_typed_file *first, cons
     assert(!self->wanted);
     size_t variables = self->raw.contents.count + 1;
     self->wanted = wanted;
+    self->names = names;
+    self->raw.deferred = self->deferred = calloc(variables, sizeof *self->deferred);
     self->origin = calloc(wanted->count + 1, sizeof *self->origin);
-    self->column = calloc(2 * names->all.count, sizeof *self->column);
-    self->axes_of = calloc(names->all.count, sizeof *self->axes_of);
-    if (!self->origin || !self->column || !self->axes_of)
+    self->column = calloc(2 * names->count, sizeof *self->column);
+    self->axes_of = calloc(names->count, sizeof *self->axes_of);
+    if (!self->origin || !self->column || !self->axes_of || !self->deferred)
         return no_memory(self, err);
     uint32_t *indexes = calloc(2 * variables, sizeof *indexes);
     if (!indexes)
@@ -371,7 +430,11 @@ trm_status trm_typed_file_bind(trm_typed_file *self, trm_typed_file *first, cons
     if (status == TRM_OK && !describe(self, first, &names->all))
         return no_memory(self, err);
     if (status == TRM_OK)
+        status = prepare_parts(self, err);
+    if (status == TRM_OK)
         status = match_records(self, first, err);
+    if (status == TRM_OK)
+        status = prepare_filter(self, first, err);
     return status;
 }
 
@@ -457,25 +520,79 @@ static trm_status read_box(trm_typed_file *self, trm_batch *out, uint64_t piece,
     return trm_box_cutter_next(&self->cutter, out) ? TRM_OK : no_memory(self, err);
 }
 
-trm_status trm_typed_file_read(trm_typed_file *self, uint64_t piece, bool begin, trm_cut cut, trm_err *err)
+static trm_status take_batch(trm_typed_file *self, const trm_batch *given, trm_err *err)
 {
-    trm_batch given;
-    trm_status status = read_box(self, &given, piece, begin, cut, err);
-    if (status != TRM_OK)
-        return status;
-    self->batch.rows = given.rows;
-    self->batch.first = given.first;
-    if (!given.rows)
-        return TRM_OK;
-    for (size_t i = 0; i < given.axes; i++)
-        take_axis(self, i, &given.axis[i]);
+    trm_column *columns = self->column + self->names->count;
+    self->batch.column = columns;
+    self->batch.axis = self->axis;
+    self->batch.rows = given->rows;
+    self->batch.first = given->first;
+    for (size_t i = 0; i < given->axes; i++)
+        take_axis(self, i, &given->axis[i]);
     for (size_t i = 0; i < self->wanted->count; i++) {
         origin *from = &self->origin[i];
-        trm_column *column = &self->column[self->batch.count + self->wanted->column[i]];
+        trm_column *column = &columns[self->wanted->column[i]];
         if (from->kind == FROM_AXIS && !take_axis_values(column, from, &self->batch))
             return no_memory(self, err);
         if (from->kind == FROM_VARIABLE)
-            take_values(column, from, &given.column[from->index]);
+            take_values(column, from, &given->column[from->index]);
+        if (from->kind == FROM_DATE)
+            column->text = NULL;
     }
     return TRM_OK;
+}
+
+/* This follows the filter, which may have left out what is no date. */
+static trm_status take_parts(trm_typed_file *self, trm_column *columns, trm_err *err)
+{
+    trm_status status = TRM_OK;
+    for (size_t i = 0; self->names->derived_count && i < self->wanted->count && status == TRM_OK; i++) {
+        origin *from = &self->origin[i];
+        if (from->kind == FROM_DATE && columns[from->index].text)
+            status = trm_part_reader_fill(&from->part, &columns[self->wanted->column[i]], &from->parts,
+                                          &columns[from->index], self->batch.rows, err);
+    }
+    return status;
+}
+
+trm_status trm_typed_file_read(trm_typed_file *self, uint64_t piece, bool begin, trm_cut cut, trm_err *err)
+{
+    if (self->filter)
+        piece = trm_file_filter_piece(self->filter, piece);
+    for (self->batch.rows = 0; !self->batch.rows; begin = false) {
+        trm_batch given;
+        trm_status status = read_box(self, &given, piece, begin, cut, err);
+        if (status != TRM_OK || !given.rows)
+            return status;
+        status = take_batch(self, &given, err);
+        if (status == TRM_OK && self->filter)
+            status = trm_file_filter_apply(self->filter, &self->batch, err);
+        if (status != TRM_OK)
+            return status;
+    }
+    return take_parts(self, self->filter ? self->filter->column : self->column + self->names->count, err);
+}
+
+uint64_t trm_typed_file_record(const trm_typed_file *self, size_t row)
+{
+    if (self->names->lead)
+        return trm_box_record_of(&self->batch, self->names->whole, row);
+    return self->filter ? trm_file_filter_row(self->filter, row) : self->batch.first + row;
+}
+
+void trm_typed_file_defer(trm_typed_file *self, const bool *marks)
+{
+    memset(self->deferred, marks && self->raw.module->pick, self->raw.schema.count);
+    for (size_t i = 0; marks && i < self->wanted->count; i++)
+        if (self->origin[i].kind == FROM_VARIABLE && marks[self->wanted->column[i]])
+            self->deferred[self->origin[i].index] = false;
+}
+
+trm_status trm_typed_file_pick(trm_typed_file *self, const uint64_t *rows, size_t count, trm_err *err)
+{
+    trm_batch given;
+    trm_status status = trm_format_file_pick(&self->raw, &given, rows, count, err);
+    if (status == TRM_OK)
+        status = take_batch(self, &given, err);
+    return status == TRM_OK ? take_parts(self, self->column + self->names->count, err) : status;
 }

@@ -2,28 +2,27 @@
 #ifndef TRM_WORKERS_INPUT_TYPED_FILE_H
 #define TRM_WORKERS_INPUT_TYPED_FILE_H
 
+#include "workers/input/filter/file_filter.h"
 #include "workers/input/typed/box_records.h"
 #include "workers/input/typed/grid_match.h"
 #include "workers/input/typed/typed_names.h"
 
-/* The columns that are read. */
-typedef struct trm_wanted {
-    uint32_t *column; /* ascending indexes into trm_typed_names.all */
-    size_t count;
-    bool narrowed; /* the job or --columns has chosen them, so a file may have further ones */
-} trm_wanted;
-
 typedef struct trm_typed_file {
     trm_format_file raw;
     trm_hive_path hive;
-    /* These have all the source's columns, of which only the wanted ones are set. */
+    /* These have all the source's columns, of which only the wanted ones are set. The hidden ones follow
+     * beyond their `count`. */
     trm_batch schema, batch;
-    uint64_t *axes_of; /* by column: a mask of the lead's axes that it has */
+    uint64_t pieces;         /* without those that cannot match */
+    trm_file_filter *filter; /* NULL without conditions */
+    uint64_t *axes_of;       /* by column: a mask of the lead's axes that it has */
     trm_grid_doubts doubts;
     trm_whole_arrays arrays;
 
     /* Private. */
     const trm_wanted *wanted;
+    const trm_typed_names *names;
+    bool *deferred;            /* by chosen variable */
     struct trm_origin *origin; /* by wanted column */
     trm_column *column;        /* of the schema, then of the batch */
     trm_axis whole[TRM_AXES_MAX], axis[TRM_AXES_MAX];
@@ -41,6 +40,13 @@ trm_status trm_typed_file_bind(trm_typed_file *self, trm_typed_file *first, cons
                                const trm_wanted *wanted, trm_err *err);
 /* Sets self->batch; it has no rows at the piece's end. */
 trm_status trm_typed_file_read(trm_typed_file *self, uint64_t piece, bool begin, trm_cut cut, trm_err *err);
+/* Returns the number in the file of the record that has this row of the batch. */
+uint64_t trm_typed_file_record(const trm_typed_file *self, size_t row);
+/* Before a piece: lets batches lack the values of columns without a mark, if the module can pick rows. NULL
+ * marks all. */
+void trm_typed_file_defer(trm_typed_file *self, const bool *marks);
+/* Sets self->batch to these rows, as trm_file_format.pick has them. */
+trm_status trm_typed_file_pick(trm_typed_file *self, const uint64_t *rows, size_t count, trm_err *err);
 void trm_typed_file_close(trm_typed_file *self); /* safe on a zeroed one */
 
 #endif

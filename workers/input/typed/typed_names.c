@@ -108,6 +108,14 @@ uint32_t trm_axis_of_column(const trm_typed_names *names, uint32_t column)
     return TRM_NOT_FOUND;
 }
 
+const trm_derived *trm_derived_of_column(const trm_typed_names *names, uint32_t column)
+{
+    for (size_t i = 0; i < names->derived_count; i++)
+        if (names->derived[i].name == names->all.field[column].data)
+            return &names->derived[i];
+    return NULL;
+}
+
 bool trm_have_same_axes(const trm_variable *one, const trm_variable *other)
 {
     if (one->axes != other->axes)
@@ -330,6 +338,34 @@ static uint32_t find_axis_column(const trm_typed_names *names, trm_field name)
     return TRM_NOT_FOUND;
 }
 
+const char *trm_find_spelling(const trm_typed_names *names, const trm_format_file *file,
+                              const trm_hive_path *hive, trm_field name)
+{
+    uint32_t found = find_axis_column(names, name);
+    if (found != TRM_NOT_FOUND)
+        return names->axis_name[found];
+    found = trm_find_variable(&file->contents, name, 0);
+    if (found != TRM_NOT_FOUND)
+        return file->contents.variable[found].name;
+    found = trm_find_directory(hive, name);
+    return found == TRM_NOT_FOUND ? NULL : hive->name[found];
+}
+
+const char *trm_typed_names_derive(trm_typed_names *self, const trm_format_file *file,
+                                   const trm_hive_path *hive, trm_field name)
+{
+    trm_field base = name;
+    trm_date_part part = trm_date_part_take(&base);
+    for (size_t i = 0; i < self->derived_count; i++)
+        if (is_called(self->derived[i].name, name))
+            return self->derived[i].name;
+    if (!part || !trm_find_spelling(self, file, hive, base) || self->derived_count == TRM_DERIVED_MAX)
+        return NULL;
+    trm_derived *made = &self->derived[self->derived_count++];
+    *made = (trm_derived){.part = part};
+    return memcpy(made->name, name.data, name.len);
+}
+
 /* Sets *found to the file's spelling of a name, or leaves it if the name may be absent. */
 static trm_status resolve(const chooser *self, trm_field name, const char **found)
 {
@@ -348,9 +384,11 @@ static trm_status resolve(const chooser *self, trm_field name, const char **foun
         *found = lead ? as_asked(self, own->name) : own->name;
     } else if (directory != TRM_NOT_FOUND) {
         *found = self->hive->name[directory];
-    } else if (!may_be_absent(self, name)) {
-        return trm_refuse_absent(self->file, name, self->err);
+    } else {
+        *found = trm_typed_names_derive(self->names, self->file, self->hive, name);
     }
+    if (!*found && !may_be_absent(self, name))
+        return trm_refuse_absent(self->file, name, self->err);
     return TRM_OK;
 }
 
@@ -367,6 +405,17 @@ static bool is_taken(const chooser *self, const trm_variable *lead, const char *
            (is_asked(self, name) && trm_fits_lead(lead, array, self->names->whole));
 }
 
+static bool is_part_asked(const chooser *self, const char *axis)
+{
+    for (size_t i = 0; i < self->asked.count; i++) {
+        trm_field name = self->asked.field[i];
+        if (trm_find_variable(&self->file->contents, name, 0) == TRM_NOT_FOUND && trm_date_part_take(&name) &&
+            is_array_called(axis, name))
+            return true;
+    }
+    return false;
+}
+
 static void add_axes(const chooser *self, const trm_variable *lead)
 {
     trm_typed_names *names = self->names;
@@ -377,6 +426,7 @@ static void add_axes(const chooser *self, const trm_variable *lead)
             names->axis_name[i] = names->unnamed[i];
         }
         names->are_axes_chosen |= self->naming->columns && is_asked(self, names->axis_name[i]);
+        names->are_axes_chosen |= self->naming->columns && is_part_asked(self, names->axis_name[i]);
     }
     for (size_t i = 0; i < lead->axes && !names->are_axes_chosen; i++)
         add(self, names->axis_name[i]);
@@ -505,6 +555,7 @@ trm_status trm_typed_names_choose(trm_typed_names *self, const trm_format_file *
         status = choose(&state);
     if (status == TRM_OK && naming->columns)
         status = check_fields_are_chosen(&state);
+    self->count = self->all.count;
     trm_splitter_close(&state.asked);
     return status;
 }

@@ -9,11 +9,21 @@
 #ifndef TRM_WORKERS_INPUT_TYPED_NAMES_H
 #define TRM_WORKERS_INPUT_TYPED_NAMES_H
 
+#include "jobs/plan/conditions.h"
 #include "workers/input/dialect.h"
+#include "workers/input/filter/date_parts.h"
 #include "workers/input/typed/format_file.h"
 #include "workers/input/typed/hive_path.h"
 
 #define TRM_NOT_FOUND UINT32_MAX
+
+/* What a condition compares. */
+typedef struct trm_subject {
+    uint64_t axes; /* the lead's of that name; if there are none, it is a column */
+    uint32_t column;
+    trm_date_part part;
+    bool is_directory; /* in the first file */
+} trm_subject;
 
 typedef struct trm_typed_names {
     trm_splitter all;         /* each ends with a zero byte, and is borrowed from the file or its Hive path */
@@ -24,7 +34,20 @@ typedef struct trm_typed_names {
     /* The column of an axis has this very pointer as its name: dim_N if an array has taken the axis's own. */
     const char *axis_name[TRM_AXES_MAX];
     char unnamed[TRM_AXES_MAX][sizeof "dim_255"];
+    size_t count; /* with the hidden columns, which lie beyond all.count (hidden_columns.h) */
+    trm_derived derived[TRM_DERIVED_MAX];
+    size_t derived_count;
+    trm_conditions where;
+    trm_subject subject[TRM_CONDITIONS_MAX];
 } trm_typed_names;
+
+/* The columns that are read. */
+typedef struct trm_wanted {
+    uint32_t *column; /* ascending indexes into trm_typed_names.all */
+    size_t count;
+    size_t shown;  /* how many of them are not hidden */
+    bool narrowed; /* the job or --columns has chosen them, so a file may have further ones */
+} trm_wanted;
 
 typedef struct trm_naming {
     const char *columns; /* --columns, or NULL */
@@ -48,6 +71,17 @@ uint32_t trm_find_directory(const trm_hive_path *hive, trm_field name);
 uint32_t trm_find_column(const trm_typed_names *self, trm_field name);
 /* Returns the axis of the lead that a column is, or TRM_NOT_FOUND. */
 uint32_t trm_axis_of_column(const trm_typed_names *names, uint32_t column);
+
+/* Returns what part of a date a column is, or NULL. */
+const trm_derived *trm_derived_of_column(const trm_typed_names *names, uint32_t column);
+
+/* Returns the name of an axis, a variable or a directory as the file has it, or NULL. */
+const char *trm_find_spelling(const trm_typed_names *names, const trm_format_file *file,
+                              const trm_hive_path *hive, trm_field name);
+/* Lists a name such as time.month in self->derived, and returns the copy there. Returns NULL if it is no part
+ * of one of those, or the list is full. */
+const char *trm_typed_names_derive(trm_typed_names *self, const trm_format_file *file,
+                                   const trm_hive_path *hive, trm_field name);
 
 /* For a name in an attribute of the array `owner`: looks in its group, then in those above. */
 uint32_t trm_find_beside(const trm_contents *contents, const char *owner, trm_field name);

@@ -2,6 +2,7 @@
 #include "workers/input/typed/typed_table.h"
 
 #include "jobs/plan/input_file.h"
+#include "workers/input/filter/hidden_columns.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -18,10 +19,13 @@ uint64_t trm_pieces_before(uint64_t offset, uint64_t file_bytes, uint64_t pieces
 static bool want_all(trm_typed_table *self)
 {
     const trm_splitter *names = &self->names.all;
-    self->wanted.column = calloc(names->count, sizeof *self->wanted.column);
-    if (!self->wanted.column || !trm_splitter_pad(&self->text.fields, names->count))
+    size_t count = self->names.count;
+    self->wanted.column = calloc(count, sizeof *self->wanted.column);
+    self->marks = calloc(count, sizeof *self->marks);
+    if (!self->wanted.column || !self->marks || !trm_splitter_pad(&self->text.fields, count))
         return false;
-    for (uint32_t i = 0; i < names->count; i++) {
+    self->text.fields.count = self->wanted.shown = names->count;
+    for (uint32_t i = 0; i < count; i++) {
         self->wanted.column[self->wanted.count++] = i;
         self->text.fields.field[i].missing = false;
     }
@@ -29,21 +33,24 @@ static bool want_all(trm_typed_table *self)
                             &self->header);
 }
 
-trm_status trm_typed_table_create(trm_typed_table **out, const trm_format_context *context, uint32_t source,
-                                  const trm_naming *naming, char separator, trm_err *err)
+static trm_status create_at(trm_typed_table **out, const trm_format_context *context, uint32_t first,
+                            const trm_naming *naming, char separator, trm_err *err)
 {
     const trm_plan *plan = context->plan;
-    uint32_t first = trm_plan_first_file(plan, source), end = plan->source[source].files_end;
-    while (first + 1 < end && !plan->files[first].typed)
-        first++;
+    uint32_t source = trm_plan_source_of_file(plan, first);
     trm_typed_table *self = calloc(1, sizeof *self);
     if (!self)
         return trm_err_set(err, TRM_ENOMEM, "no memory to read input '%s'", plan->files[first].path);
-    self->has_others = first + 1 < end;
+    self->naming = *naming;
+    self->has_others = trm_plan_first_file(plan, source) + 1 < plan->source[source].files_end;
+    trm_conditions_of(&self->names.where, context->spec, context->metadata, source);
     self->wanted.narrowed = naming->columns;
     trm_status status = trm_typed_file_open(&self->first, context, &plan->files[first], err);
     if (status == TRM_OK)
         status = trm_typed_names_choose(&self->names, &self->first.raw, &self->first.hive, naming, err);
+    if (status == TRM_OK)
+        status =
+            trm_hidden_columns_add(&self->names, &self->first.raw, &self->first.hive, naming->fields, err);
     self->text = (trm_row_text){.separator = separator, .in_array = self->names.lead};
     if (status == TRM_OK && !want_all(self))
         status = trm_err_set(err, TRM_ENOMEM, "no memory to read input '%s'", plan->files[first].path);
@@ -55,6 +62,43 @@ trm_status trm_typed_table_create(trm_typed_table **out, const trm_format_contex
     return TRM_OK;
 }
 
+trm_status trm_typed_table_count(uint64_t *records, const trm_format_context *context, uint32_t file,
+                                 const trm_naming *naming, trm_err *err)
+{
+    trm_typed_table *self = NULL;
+    const trm_batch *schema;
+    trm_status status = create_at(&self, context, file, naming, ',', err);
+    if (!self)
+        return status;
+    trm_typed_table_narrow(self, NULL, 0);
+    status = trm_typed_table_schema(self, &schema, err);
+    if (status == TRM_OK)
+        *records = trm_box_cells(schema, ~self->names.whole);
+    trm_typed_table_destroy(self);
+    return status;
+}
+
+trm_status trm_typed_table_create(trm_typed_table **out, const trm_format_context *context, uint32_t source,
+                                  const trm_naming *naming, char separator, trm_err *err)
+{
+    const trm_plan *plan = context->plan;
+    uint32_t first = trm_plan_first_file(plan, source), end = plan->source[source].files_end;
+    while (first + 1 < end && !plan->files[first].typed)
+        first++;
+    trm_status status = create_at(out, context, first, naming, separator, err);
+    if (status != TRM_OK || !(*out)->names.lead || !(*out)->names.where.count || first + 1 == end)
+        return status;
+    uint64_t records = 0;
+    status = trm_typed_table_count(&records, context, first, naming, err);
+    if (records)
+        return status;
+    trm_typed_table_destroy(*out);
+    *out = NULL;
+    if (status == TRM_OK)
+        status = context->find_first(context, &first, source, naming, err);
+    return status == TRM_OK ? create_at(out, context, first, naming, separator, err) : status;
+}
+
 void trm_typed_table_destroy(trm_typed_table *self)
 {
     if (!self)
@@ -64,6 +108,7 @@ void trm_typed_table_destroy(trm_typed_table *self)
     trm_splitter_close(&self->names.all);
     trm_writer_close(&self->header);
     trm_row_text_close(&self->text);
+    free(self->marks);
     free(self->wanted.column);
     free(self);
 }
@@ -73,16 +118,21 @@ void trm_typed_table_narrow(trm_typed_table *self, const trm_field *fields, size
     trm_wanted *wanted = &self->wanted;
     if (self->first.wanted)
         return;
-    memset(wanted->column, 0, self->names.all.count * sizeof *wanted->column);
-    for (size_t i = 0; i < count; i++) {
-        assert(fields[i].column < self->names.all.count);
-        wanted->column[fields[i].column] = true;
-    }
-    wanted->count = 0;
+    trm_hidden_columns_mark(&self->names, self->marks, fields, count);
+    wanted->count = wanted->shown = 0;
     wanted->narrowed = true;
-    for (uint32_t i = 0; i < self->names.all.count; i++)
-        if (wanted->column[i])
-            wanted->column[wanted->count++] = i;
+    for (uint32_t i = 0; i < self->names.count; i++) {
+        if (!self->marks[i])
+            continue;
+        wanted->column[wanted->count++] = i;
+        wanted->shown += i < self->names.all.count;
+    }
+}
+
+void trm_typed_table_defer(trm_typed_table *self, const trm_field *fields, size_t count)
+{
+    trm_hidden_columns_mark(&self->names, self->marks, fields, count);
+    self->defers = !self->names.lead && memchr(self->marks, false, self->names.count);
 }
 
 static trm_status note_failure(trm_typed_table *self, trm_status status)
@@ -133,7 +183,7 @@ static void warn(const trm_typed_table *self, trm_task *user)
             "input '%s' has arrays of several kinds, and was read as %.200s, without '%.80s': choose with "
             "--columns [other-arrays]",
             first->path, (const char *)self->header.data, self->names.left_out);
-    for (size_t i = 0; i < self->wanted.count; i++) {
+    for (size_t i = 0; i < self->wanted.shown; i++) {
         uint32_t number = self->wanted.column[i];
         if (!are_written_alike(&first->column[number], &own->column[number]))
             trm_warning(user,
@@ -147,11 +197,18 @@ trm_status trm_typed_table_begin(trm_typed_table *self, const trm_piece *bytes, 
 {
     const trm_batch *schema;
     trm_status status = trm_typed_table_schema(self, &schema, err);
+    if (status == TRM_OK && trm_filter_excludes_path(&self->names, bytes->file->path)) {
+        self->own = &self->first;
+        self->piece = self->begin = self->end = 0;
+        trm_typed_table_skip(self, 0);
+        return TRM_OK;
+    }
     if (status == TRM_OK)
         status = note_failure(self, turn_to(self, bytes->file, err));
     if (status != TRM_OK)
         return status;
-    uint64_t pieces = self->own->raw.pieces;
+    trm_typed_file_defer(self->own, self->defers ? self->marks : NULL);
+    uint64_t pieces = self->own->pieces;
     self->piece = self->begin = trm_pieces_before(bytes->offset, bytes->file->bytes, pieces);
     self->end = trm_pieces_before(bytes->offset + bytes->bytes, bytes->file->bytes, pieces);
     trm_typed_table_skip(self, 0);
@@ -179,4 +236,33 @@ trm_status trm_typed_table_next(trm_typed_table *self, trm_err *err)
     }
     trm_status status = note_failure(self, trm_input_file_check_path(self->own->raw.file, err));
     return status == TRM_OK ? TRM_EOF : status;
+}
+
+trm_status trm_typed_table_pick(trm_typed_table *self, const trm_plan_file *file, const uint64_t *rows,
+                                size_t count, trm_err *err)
+{
+    assert(!self->failed && self->first.wanted);
+    trm_status status = turn_to(self, file, err);
+    if (status == TRM_OK)
+        status = trm_typed_file_pick(self->own, rows, count, err);
+    if (status == TRM_OK)
+        status = trm_input_file_check_path(file, err);
+    return note_failure(self, status);
+}
+
+bool trm_typed_table_write_row(trm_typed_table *self, size_t row)
+{
+    const trm_column *columns = self->own->batch.column;
+    for (size_t i = 0; i < self->names.derived_count; i++) {
+        uint32_t number = self->names.derived[i].column;
+        trm_string text = {self->part_text[i], 0};
+        if (number < self->names.all.count || !columns[number].text)
+            continue;
+        if (columns[number].type == TRM_COLUMN_TEXT)
+            text = columns[number].text[row];
+        else
+            text.len = trm_value_text(self->part_text[i], &columns[number], row, false);
+        self->text.fields.field[number] = (trm_field){.data = text.data, .len = text.len, .column = number};
+    }
+    return trm_row_text_write(&self->text, columns, self->wanted.column, self->wanted.shown, row);
 }

@@ -3,7 +3,8 @@
  *     create: the first file gives the names ─▶ [narrow] ─▶ begin a task's bytes of a file ─▶ batches
  *
  * The planner knows no pieces, since no library runs in a rank. Piece k of n belongs to the task that has
- * byte (2k + 1) * size / 2n of the file. So every piece is read once, and a task may get none.
+ * byte (2k + 1) * size / 2n of the file. So every piece is read once, and a task may get none. Pieces that
+ * --where skips do not count, so all tasks of a file share the others.
  *
  * The first file and the last one that was read stay open between tasks. Failures are those of format_file.h;
  * after one, only trm_typed_table_destroy may follow. */
@@ -15,6 +16,7 @@
 
 typedef struct trm_typed_table {
     trm_typed_names names;
+    trm_naming naming;
     trm_writer header; /* the names as a line, followed by a zero byte */
     trm_wanted wanted;
     trm_typed_file *own;        /* the file that is being read; NULL: none yet */
@@ -22,14 +24,18 @@ typedef struct trm_typed_table {
     trm_row_text text;
     trm_cut cut; /* of the boxes; the caller sets it with each begin */
     bool failed;
+    bool defers; /* set by trm_typed_table_defer; the caller clears it after its task */
 
     /* Private. */
     bool begun; /* `piece` */
     bool has_others;
+    bool *marks; /* by column: the fields or the conditions need it */
+    char part_text[TRM_DERIVED_MAX][TRM_VALUE_TEXT_BYTES];
     trm_typed_file first, other;
 } trm_typed_table;
 
-/* `source` has a typed file. Borrows `context`. */
+/* `source` has a typed file. Borrows `context`. Files of arrays that --where leaves nothing of do not count
+ * as the first. */
 trm_status trm_typed_table_create(trm_typed_table **out, const trm_format_context *context, uint32_t source,
                                   const trm_naming *naming, char separator, trm_err *err);
 void trm_typed_table_destroy(trm_typed_table *self); /* NULL is allowed */
@@ -44,6 +50,20 @@ trm_status trm_typed_table_begin(trm_typed_table *self, const trm_piece *bytes, 
 trm_status trm_typed_table_next(trm_typed_table *self, trm_err *err);
 /* Leaves the current piece, and goes on `pieces` later. */
 void trm_typed_table_skip(trm_typed_table *self, uint64_t pieces);
+
+/* Sets self->text to a row of the batch, with hidden parts of dates beyond its fields. Returns false if out
+ * of memory. */
+bool trm_typed_table_write_row(trm_typed_table *self, size_t row);
+
+/* After the schema, before begin: lets batches lack the columns that these fields do not need. */
+void trm_typed_table_defer(trm_typed_table *self, const trm_field *fields, size_t count);
+/* Sets self->own->batch as trm_typed_file_pick does. Only begin may read on. */
+trm_status trm_typed_table_pick(trm_typed_table *self, const trm_plan_file *file, const uint64_t *rows,
+                                size_t count, trm_err *err);
+
+/* Counts the records that --where leaves of a file of arrays in the plan. Reads only coordinates. */
+trm_status trm_typed_table_count(uint64_t *records, const trm_format_context *context, uint32_t file,
+                                 const trm_naming *naming, trm_err *err);
 
 /* Returns the number of pieces that belong to the bytes before `offset`. */
 uint64_t trm_pieces_before(uint64_t offset, uint64_t file_bytes, uint64_t pieces);

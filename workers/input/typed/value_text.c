@@ -5,6 +5,7 @@
 
 #include "runtime/base/decimal.h"
 #include "workers/input/field_copy.h"
+#include "workers/input/typed/civil_dates.h"
 
 #include <math.h>
 
@@ -42,34 +43,13 @@ static char *put_decimal(char *to, int64_t value, unsigned scale)
     return put_digits(to, size % one, scale);
 }
 
-/* Divides, rounding down, and leaves the remainder in *value. */
-static inline int64_t take_whole(int64_t *value, int64_t unit)
-{
-    int64_t whole = *value / unit;
-    *value %= unit;
-    if (*value >= 0)
-        return whole;
-    *value += unit;
-    return whole - 1;
-}
-
-/* Counts eras of 400 years, and years from March, so that a leap day is the last (Hinnant, "chrono-Compatible
- * Low-Level Date Algorithms"). */
 static char *put_date(char *to, int64_t days)
 {
-    const uint32_t era_days = 146097;
-    int64_t era = take_whole(&days, era_days);
-    uint32_t day = (uint32_t)days + 719468; /* from 1 March of the year 0 to 1970 */
-    era += day / era_days;
-    day %= era_days;
-    uint32_t years = (day - day / 1460 + day / 36524 - day / (era_days - 1)) / 365;
-    day -= 365 * years + years / 4 - years / 100;
-    uint32_t months = (5 * day + 2) / 153;
-    uint64_t year = put_sign(&to, era * 400 + years + (months >= 10));
+    trm_date date = trm_civil_date(days);
+    uint64_t year = put_sign(&to, date.year);
     if (year > 9999)
         to += trm_decimal_u64(year / 10000, to);
-    uint64_t packed =
-        year % 10000 * 10000 + (uint64_t)((months + 2) % 12 + 1) * 100 + day - (153 * months + 2) / 5 + 1;
+    uint64_t packed = year % 10000 * 10000 + (uint64_t)(date.month * 100 + date.day);
     uint64_t digits = trm_decimal_eight(packed) | 0x3030303030303030u;
     trm_store_u32(to, (uint32_t)digits);
     trm_store_u32(to + 4, (uint32_t)(digits >> 32) << 8 | '-');
@@ -124,8 +104,8 @@ static char *put_time(char *to, int64_t value, unsigned scale)
 
 static char *put_timestamp(char *to, int64_t value, unsigned scale)
 {
-    int64_t seconds = take_whole(&value, trm_powers_of_ten[scale]);
-    to = put_recent_date(to, take_whole(&seconds, DAY_S));
+    int64_t seconds = trm_take_whole(&value, trm_powers_of_ten[scale]);
+    to = put_recent_date(to, trm_take_whole(&seconds, DAY_S));
     *to++ = ' ';
     return put_clock(to, (uint64_t)seconds, (uint64_t)value, scale);
 }

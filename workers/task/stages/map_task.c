@@ -1,10 +1,12 @@
 /* split → reader → MAP → collect → sort | fold → run, or for a map-only job → part. */
+#include "workers/task/filter/text_filter.h"
 #include "workers/task/tables/batch_state.h"
 #include "workers/task/stages/skipped.h"
 
 static trm_status begin_records(trm_attempt *self)
 {
     trm_attempt_typed_schema(self, self->task.source);
+    trm_attempt_prepare_filter(self, self->task.source);
     return trm_attempt_set_up_map(self);
 }
 
@@ -26,6 +28,8 @@ static trm_status map_split(trm_attempt *self, bool sample)
     reader->cut = TRM_CUT_RECORDS;
     trm_status status = TRM_OK;
     while (status == TRM_OK && (status = trm_record_reader_next(reader, &self->err)) == TRM_OK) {
+        if (!trm_attempt_keeps_record(self))
+            continue;
         int result = map(&self->task, &reader->record);
         if (!trm_attempt_went_well(self, result))
             status = trm_attempt_refuse(self, "map", result);
@@ -98,6 +102,8 @@ static trm_status map_body_numbered(trm_attempt *self, void *context)
             status = write_skipped(self, (uint32_t)number);
         } else if (!order->probe || number >= order->first) {
             __atomic_store_n(at, number + 1, __ATOMIC_RELAXED);
+            if (!trm_attempt_keeps_record(self))
+                continue;
             int result = job->in[self->task.source].map(&self->task, &reader->record);
             if (!trm_attempt_went_well(self, result))
                 status = trm_attempt_refuse(self, "map", result);

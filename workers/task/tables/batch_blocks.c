@@ -7,11 +7,13 @@
 #include "workers/task/tables/batch_state.h"
 
 #include "jobs/plan/record_begins.h"
+#include "workers/task/filter/text_filter.h"
 
 #include <assert.h>
 
 #define BLOCK_ENDS 2048u /* they and their text stay in the first-level cache */
 #define BLOCK_ROWS_MIN 4u
+#define BLOCK_ROWS_MAX (BLOCK_ENDS + BLOCK_ROWS_MIN)
 #define PAUSE_ROWS_MAX 64u
 
 /* ---- Rows that may be no data -------------------------------------------------------------------------- */
@@ -144,8 +146,64 @@ static bool reader_agrees(const trm_record_reader *reader, const trm_row_block *
     return !block->has_quotes || !reader->quotes || trm_csv_is_separator(block->dialect.separator);
 }
 
-static size_t take_block(trm_attempt *self, trm_batches *batches, size_t first, size_t rows)
+/* These two return the number of rows before the first that needs a decision. */
+static size_t judge_rows(trm_attempt *self, trm_batches *batches, bool *keep, size_t rows)
 {
+    const trm_input_table *table = &self->tables->of[self->task.source];
+    static trm_string cells[BLOCK_ROWS_MAX];
+    memset(keep, true, rows);
+    for (size_t i = 0; i < table->filter->where.count; i++) {
+        size_t column = trm_input_table_in_file(table, table->filter->column[i]);
+        if (column >= batches->blocks.block.width)
+            return 0;
+        take_cells(self, batches, cells, rows, column);
+        rows = trm_attempt_judge_cells(self, keep, i, cells, rows);
+    }
+    return rows;
+}
+
+static size_t take_parts(trm_string *cells, size_t rows, trm_date_part part)
+{
+    for (size_t i = 0; i < rows; i++) {
+        int64_t value = trm_date_part_of_text(part, (trm_field){.data = cells[i].data, .len = cells[i].len});
+        if (value == TRM_DATE_INVALID)
+            return i;
+        cells[i] = trm_date_part_text(part, value);
+    }
+    return rows;
+}
+
+static size_t close_gaps(trm_string *cells, const bool *keep, size_t rows)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < rows; kept += keep[i++])
+        cells[kept] = cells[i];
+    return kept;
+}
+
+/* Applies --where and makes the parts of dates. Shortens *rows likewise, and returns how many remain. */
+static size_t refine(trm_attempt *self, trm_batches *batches, size_t first, size_t *rows)
+{
+    const trm_input_table *table = &self->tables->of[self->task.source];
+    bool keep[BLOCK_ROWS_MAX];
+    for (size_t i = 0; table->hidden && i < batches->batch.count; i++) {
+        const trm_derived *derived = trm_input_table_derived(table, batches->own[i].like.column);
+        if (derived)
+            *rows = take_parts(batches->cells + i * batches->rows_max + first, *rows, derived->part);
+    }
+    if (!table->filter)
+        return *rows;
+    *rows = judge_rows(self, batches, keep, *rows);
+    for (size_t i = 0; i < batches->batch.count; i++)
+        close_gaps(batches->cells + i * batches->rows_max + first, keep, *rows);
+    return close_gaps(batches->line + first, keep, *rows);
+}
+
+/* Appends to the *count rows of the batch. Returns how many rows it has read. */
+static size_t take_block(trm_attempt *self, trm_batches *batches, size_t *count, size_t rows)
+{
+    const trm_input_table *table = &self->tables->of[self->task.source];
+    const size_t first = *count;
     trm_record_reader *reader = &self->reader;
     trm_row_block *block = &batches->blocks.block;
     if (reader->at >= reader->limit)
@@ -154,6 +212,8 @@ static size_t take_block(trm_attempt *self, trm_batches *batches, size_t first, 
     len = at_most(len, at_most(reader->line_bytes_max, reader->record_bytes_max)); /* so no row is too long */
     rows = trm_row_block_find(block, reader->at, len, rows);
     if (!reader_agrees(reader, block))
+        return 0;
+    if (block->has_doubled_quotes && (table->filter || table->hidden)) /* there is room to copy a cell once */
         return 0;
     if (block->has_crs) /* a constant gives each case a loop of its own */
         rows = take_lines(self, batches, first, rows, true);
@@ -168,9 +228,10 @@ static size_t take_block(trm_attempt *self, trm_batches *batches, size_t first, 
             memcpy(cells + i * batches->rows_max, cells + own->same * batches->rows_max,
                    rows * sizeof *cells);
     }
+    *count += refine(self, batches, first, &rows);
     batches->is_verbatim &= !block->has_quotes;
     reader->at += block->ends[rows * block->width] + 1;
-    reader->records_in += rows;
+    reader->records_in += *count - first;
     return rows;
 }
 
@@ -219,16 +280,16 @@ size_t trm_batches_take_blocks(trm_batches *self, trm_attempt *attempt, size_t f
         blocks->paused_rows--;
         return first;
     }
-    size_t row = first;
+    size_t row = first, read = 0;
     for (bool goes_on = prepare(attempt, self); goes_on && row < self->rows_max;) {
-        size_t wanted = at_most(blocks->run_rows + row - first + BLOCK_ROWS_MIN, self->rows_max - row);
+        size_t wanted = at_most(blocks->run_rows + read + BLOCK_ROWS_MIN, self->rows_max - row);
         wanted = at_most(wanted, block_rows_max(&blocks->block));
-        size_t taken = take_block(attempt, self, row, wanted);
-        row += taken;
+        size_t taken = take_block(attempt, self, &row, wanted);
+        read += taken;
         goes_on = taken == wanted;
     }
-    blocks->run_rows = (blocks->run_rows + row - first) / 2;
-    if (row - first >= BLOCK_ROWS_MIN || row == self->rows_max) {
+    blocks->run_rows = (blocks->run_rows + read) / 2;
+    if (read >= BLOCK_ROWS_MIN || row == self->rows_max) {
         blocks->next_pause_rows = 0;
     } else {
         blocks->paused_rows = blocks->next_pause_rows;

@@ -85,7 +85,8 @@ static void point_at_row(trm_attempt *self, const trm_batches *batches, size_t r
 {
     trm_record_reader *reader = &self->reader;
     if (batches->is_typed) {
-        trm_record_reader_point(reader, trm_box_record_of(&batches->batch, batches->whole, row), 1);
+        trm_record_reader_point(reader, trm_typed_file_record(reader->typed->own, batches->first_row + row),
+                                1);
         return;
     }
     trm_string line = batches->line[row];

@@ -1,6 +1,7 @@
 /* Makes batches of a task's input, and calls map_batch: see batch_state.h. */
 #include "workers/task/tables/batch_state.h"
 
+#include "workers/task/filter/text_filter.h"
 #include "workers/task/rounds/kept_batches.h"
 
 #include <assert.h>
@@ -48,7 +49,7 @@ static void take_typed_row(trm_batches *self, const trm_typed_table *table, size
     const trm_batch *all = &table->own->batch;
     take_typed(self, table);
     self->first_row = row;
-    self->batch.first = trm_box_record_of(all, 0, row);
+    self->batch.first = trm_typed_file_record(table->own, row);
     self->batch.axis = self->cell;
     for (trm_column *column = self->column; column < self->column + self->batch.count; column++) {
         if (column->type == TRM_COLUMN_TEXT)
@@ -141,11 +142,11 @@ static void take_first_line(trm_attempt *self, trm_batches *batches)
     trm_writer_reset(&batches->unquoted);
     batches->is_verbatim = self->reader.lines && !self->reader.typed;
     take_line(self, batches, 0);
-    batches->is_verbatim &= trm_row_block_reads(table->own.dialect);
+    batches->is_verbatim &= trm_row_block_reads(table->own.dialect) && !table->hidden;
     batches->batch.first = self->reader.record.offset;
     for (size_t i = 0; i < batches->batch.count; i++) {
         trm_field *like = &batches->own[i].like;
-        uint32_t in_file = table->own.header ? table->order[like->column] : like->column;
+        uint32_t in_file = trm_input_table_in_file(table, like->column);
         uint64_t bit = trm_column_bit(in_file);
         batches->own[i].in_file = in_file;
         like->comma = table->own.head.commas & bit;
@@ -153,11 +154,21 @@ static void take_first_line(trm_attempt *self, trm_batches *batches)
     }
 }
 
+/* A batch begins with a row that matches. */
+static trm_status read_first_line(trm_attempt *self)
+{
+    trm_status status;
+    do
+        status = trm_record_reader_next(&self->reader, &self->err);
+    while (status == TRM_OK && !trm_attempt_keeps_record(self));
+    return status;
+}
+
 static trm_status read_text(trm_attempt *self, trm_batches *batches, size_t *rows)
 {
     trm_record_reader *reader = &self->reader;
     reader->batch_rows = 1;
-    trm_status status = trm_record_reader_next(reader, &self->err);
+    trm_status status = read_first_line(self);
     if (status != TRM_OK)
         return status;
     take_first_line(self, batches);
@@ -166,7 +177,8 @@ static trm_status read_text(trm_attempt *self, trm_batches *batches, size_t *row
     memset(batches->mark_bytes, 0, most);
     while (row < most && (row = trm_batches_take_blocks(batches, self, row)) < most &&
            (status = trm_record_reader_next(reader, &self->err)) == TRM_OK)
-        take_line(self, batches, row++);
+        if (trm_attempt_keeps_record(self))
+            take_line(self, batches, row++);
     reader->held = false;
     *rows = row;
     return status == TRM_AGAIN ? TRM_OK : status;
@@ -193,6 +205,7 @@ int trm_map_as_batch(trm_task *task, const trm_record *record)
 static trm_batches *begin_batches(trm_attempt *self)
 {
     trm_batches *batches = trm_attempt_batches(self, self->task.source);
+    trm_attempt_prepare_filter(self, self->task.source);
     trm_batch_blocks_begin(&batches->blocks);
     if (self->env->varies_boxes && !self->job->in[self->task.source].whole)
         self->reader.cut = TRM_CUT_LINES;

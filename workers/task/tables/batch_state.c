@@ -10,7 +10,7 @@
 
 const char trm_absent_cell[TRM_PAD_BYTES];
 
-/* Sets `same` in all columns. A row has `width` fields or more. */
+/* Sets `same` in all columns. Their numbers are below `width`. */
 static bool find_repeated(trm_batches *self, size_t width)
 {
     size_t *first = calloc(width + 1, sizeof *first);
@@ -54,7 +54,8 @@ trm_batches *trm_attempt_batches(trm_attempt *self, unsigned source)
     if (table->batches)
         return table->batches;
     trm_batches *made = calloc(1, sizeof *made);
-    if (!made || !allocate(made, &table->columns) || !find_repeated(made, table->needed)) {
+    if (!made || !allocate(made, &table->columns) ||
+        !find_repeated(made, table->needed + table->columns.width + table->hidden)) {
         trm_batches_destroy(made);
         trm_attempt_lack_memory(self);
     }
@@ -108,6 +109,8 @@ const trm_batch *trm_whole_array(trm_task *task, unsigned source, const char *na
                                         (trm_field){.data = name, .len = strlen(name)});
     trm_status status =
         trm_whole_arrays_get(&table->first.arrays, &array, &table->first.raw, variable, &self->err);
+    if (status == TRM_OK && array && table->first.filter)
+        status = trm_file_filter_cut_array(table->first.filter, &array, &self->err);
     if (status != TRM_OK)
         trm_attempt_escape(self, status);
     return array;

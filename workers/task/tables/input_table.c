@@ -40,9 +40,15 @@ static bool prefers_names(const trm_source *in, const trm_spec *spec)
     return in->reading & TRM_READ_NAMES;
 }
 
+static bool has_fields(const trm_attempt *self, unsigned source)
+{
+    return self->job->in[source].fields ||
+           self->reader.rules[trm_attempt_source_in_plan(self, source)].needs_filter;
+}
+
 trm_input_table *trm_attempt_table(trm_attempt *self, unsigned source)
 {
-    if (source >= self->shape->sources || self->about->data[source] || !self->job->in[source].fields)
+    if (source >= self->shape->sources || self->about->data[source] || !has_fields(self, source))
         trm_attempt_reject(
             self, "fields of source %u were requested, but it reads no files or has no .fields", source);
     trm_input_table *table = &trm_attempt_tables(self)->of[source];
@@ -53,7 +59,7 @@ trm_input_table *trm_attempt_table(trm_attempt *self, unsigned source)
     table->prefers_names =
         !(self->env->rules & TRM_RULE_POSITIONS) && prefers_names(&self->job->in[source], self->env->spec);
     table->takes_all_arrays = self->job->in[source].reading & TRM_READ_WHOLE_ROWS;
-    trm_status status = trm_input_table_prepare(table, self, self->job->in[source].fields);
+    trm_status status = trm_input_table_prepare(table, self, table->rules->fields);
     if (status != TRM_OK)
         trm_attempt_escape(self, status);
     return table;
@@ -117,6 +123,9 @@ trm_content trm_column_content(trm_task *task, unsigned source, uint32_t column)
     trm_attempt *self = trm_attempt_of(task);
     trm_input_table *table = trm_attempt_table(self, source);
     trm_file_head *head = &table->first.head;
+    const trm_derived *derived = trm_input_table_derived(table, column);
+    if (derived)
+        return derived->part == TRM_DATE_SEASON ? TRM_CONTENT_TEXT : TRM_CONTENT_NUMBERS;
     if (head->typed)
         return content_by_type(self, source, column);
     uint32_t from = column - column % 63; /* the last bit stands for several columns */
@@ -261,8 +270,8 @@ __attribute__((noinline)) static void split_any(trm_attempt *self, trm_input_tab
         reject_quotes(self, table, result, record);
 }
 
-static inline const trm_splitter *split_text(trm_attempt *self, trm_input_table *table,
-                                             const trm_record *record)
+__attribute__((always_inline)) static inline const trm_splitter *
+split_text(trm_attempt *self, trm_input_table *table, const trm_record *record)
 {
     trm_splitter *split = &table->split;
     if (!trm_splitter_split_plain(split, table->own.dialect, record->data, record->len))
@@ -290,9 +299,32 @@ static inline void copy_field(trm_field *to, const trm_field *from)
                   trm_load_u64((const char *)from + offsetof(trm_field, column)));
 }
 
-const trm_parsed *trm_fields(trm_task *task, const trm_record *record)
+/* Appends the parts of dates to the row, unless the reader has. */
+__attribute__((noinline)) static void extend_row(trm_attempt *self, trm_input_table *table)
 {
-    trm_attempt *self = trm_attempt_of(task);
+    trm_parsed *row = &table->row;
+    if (self->reader.lines && self->env->plan->source[table->source].typed == TRM_TYPED_ALL)
+        return;
+    if (!trm_splitter_reserve(&table->extended, row->width + table->hidden))
+        trm_attempt_lack_memory(self);
+    row->all = memcpy(table->extended.field, row->all, row->width * sizeof *row->all);
+    for (const trm_derived *one = table->derived; one < table->derived + table->derived_count; one++) {
+        trm_field date = row->all[one->base];
+        int64_t value = trm_date_part_of_text(one->part, date);
+        if (value == TRM_DATE_INVALID)
+            trm_attempt_reject(self,
+                               "'%s' needs a date like 2000-01-31, not \"%.*s\" (correct it, or leave out "
+                               "its row with --skip-bad-records)",
+                               one->name, trm_shown_len(date.len), date.data);
+        trm_string text = trm_date_part_text(one->part, value);
+        table->extended.field[one->column] =
+            (trm_field){.data = text.data, .len = text.len, .column = one->column};
+    }
+}
+
+__attribute__((always_inline)) static inline trm_input_table *split_record(trm_attempt *self,
+                                                                           const trm_record *record)
+{
     trm_input_table *table =
         self->tables && record == &self->reader.record ? &self->tables->of[record->source] : NULL;
     if (!table || !table->ready || table->own.file != self->reader.file || !self->reader.examined)
@@ -309,8 +341,23 @@ const trm_parsed *trm_fields(trm_task *task, const trm_record *record)
     row->width = split->count;
     if (table->rearranges)
         rearrange(self, table);
+    return table;
+}
+
+const trm_parsed *trm_attempt_split_record(trm_attempt *self, const trm_record *record)
+{
+    return &split_record(self, record)->row;
+}
+
+const trm_parsed *trm_fields(trm_task *task, const trm_record *record)
+{
+    trm_attempt *self = trm_attempt_of(task);
+    trm_input_table *table = split_record(self, record);
+    const trm_parsed *row = &table->row;
+    if (table->hidden)
+        extend_row(self, table);
     const trm_field *all = row->all, *asked = table->asked;
-    const size_t width = row->width;
+    const size_t width = row->width + table->hidden;
     for (trm_field *to = table->chosen.field, *end = to + row->count; to < end; to++, asked++)
         copy_field(to, asked->column < width ? &all[asked->column] : asked);
     return row;

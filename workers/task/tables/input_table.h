@@ -41,8 +41,33 @@ typedef struct trm_input_table {
     uint32_t *order;       /* then, with a header: for each column of `first`, its index in `own` */
     trm_splitter split, arranged;
     trm_writer line;
-    struct trm_batches *batches; /* batch_state.h; NULL until needed */
+    struct trm_batches *batches;    /* batch_state.h; NULL until needed */
+    struct trm_text_filter *filter; /* text_filter.h; or NULL */
+    /* Parts of dates among the fields. Their columns lie beyond the width of the header and of a row. */
+    size_t hidden; /* columns there */
+    size_t derived_count;
+    const trm_typed_names *typed_names; /* during trm_input_table_prepare, if the reader makes the parts */
+    trm_splitter extended;              /* else: a row with them */
+    trm_derived derived[TRM_DERIVED_MAX];
 } trm_input_table;
+
+/* Returns the part of a date that a column beyond the header is, or NULL. */
+static inline const trm_derived *trm_input_table_derived(const trm_input_table *self, uint32_t column)
+{
+    for (size_t i = 0; i < self->derived_count; i++)
+        if (self->derived[i].column == column)
+            return &self->derived[i];
+    return NULL;
+}
+
+/* Returns the position in the current file of text of a column, or of the date that it is a part of. */
+static inline uint32_t trm_input_table_in_file(const trm_input_table *self, uint32_t column)
+{
+    const trm_derived *derived = trm_input_table_derived(self, column);
+    if (derived)
+        column = derived->base;
+    return self->own.header ? self->order[column] : column;
+}
 
 /* An executor's state for the sources of its current job. */
 typedef struct trm_tables {
@@ -55,13 +80,19 @@ typedef struct trm_tables {
 /* Returns the index in the plan of a source of files of the job. */
 uint32_t trm_attempt_source_in_plan(const trm_attempt *self, unsigned source);
 
+/* Lets a zeroed attempt with `job`, `shape` and `about` read inputs while `user` is within its own. Close its
+ * tables and its reader afterwards. */
+void trm_attempt_read_beside(trm_attempt *self, const trm_attempt *user);
+
 /* These end the attempt on failure, so only user code may be their caller. */
 trm_tables *trm_attempt_tables(trm_attempt *self);
-/* `source` is a source of the job that has .fields. */
+/* `source` is a source of the job that has .fields, or text to filter. */
 trm_input_table *trm_attempt_table(trm_attempt *self, unsigned source);
 /* If all files of the source have a format: settles which columns are read, and returns the first file's
  * schema (typed_file.h). Otherwise returns NULL. */
 const trm_batch *trm_attempt_typed_schema(trm_attempt *self, unsigned source);
+/* Like trm_fields, but does not set the chosen fields. */
+const trm_parsed *trm_attempt_split_record(trm_attempt *self, const trm_record *record);
 /* Returns the dialect of trm_join. */
 trm_dialect trm_attempt_written_dialect(trm_attempt *self);
 /* Ends the attempt because of the current record. Such a failure is not retried. */
@@ -92,6 +123,10 @@ void trm_layout_close(trm_layout *self);
 trm_status trm_input_table_turn_to(trm_input_table *self, trm_attempt *attempt, const trm_plan_file *file);
 /* Reads the first file's layout, finds the columns that `fields` names, and compares the next files. */
 trm_status trm_input_table_prepare(trm_input_table *self, trm_attempt *attempt, const char *fields);
+/* Afterwards: finds a column of the first file by its name or number, which a part of a date may follow.
+ * Returns TRM_ETEXT if there is none. */
+trm_status trm_input_table_find(trm_input_table *self, uint32_t *column, trm_date_part *part, trm_field name,
+                                trm_err *err);
 
 /* A hash that ignores case. The field is not empty. */
 static inline size_t trm_name_mark(const trm_field *name)

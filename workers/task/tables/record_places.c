@@ -1,7 +1,8 @@
 /* trm_batch_place of trireme.h. The planner counts no records, so the first executor of a host that needs
- * a place counts them: by file if all have a format, else by task. */
+ * a place counts them: by file if all have a format and --where drops no rows, else by task. */
 #include "workers/task/tables/file_matrix.h"
 
+#include "workers/task/filter/filtered_places.h"
 #include "workers/task/rounds/kept_batches.h"
 
 #include <assert.h>
@@ -39,6 +40,13 @@ static trm_status add_records(uint64_t *sum, const trm_record_reader *reader, co
     trm_format_file file = {0};
     if (!of->typed || !of->bytes)
         return TRM_OK;
+    if (names->where.count) {
+        uint64_t records = 0;
+        trm_status counted = trm_typed_table_count(
+            &records, &reader->formats, (uint32_t)(of - reader->plan->files), &reader->typed->naming, err);
+        *sum += records;
+        return counted;
+    }
     trm_status status = trm_format_file_open(&file, &reader->formats, of, err);
     if (status == TRM_OK && !file.contents.arrays)
         status = add_rows_of_table(sum, &file, err);
@@ -85,14 +93,18 @@ static uint64_t find_place(trm_attempt *self, const trm_batches *batches)
 {
     const trm_record_reader *reader = &self->reader;
     const trm_plan *plan = reader->plan;
-    if (batches->is_typed) {
+    bool drops_rows = reader->needs_filter;
+    if (batches->is_typed)
+        drops_rows = reader->typed->names.where.count && !reader->typed->names.lead;
+    if (batches->is_typed && !drops_rows) {
         uint64_t file = (uint64_t)(reader->file - plan->files) - trm_plan_first_file(plan, reader->source);
         return records_before(self, file, write_places_of_files) +
                trm_box_record_of(&batches->batch, batches->whole, 0);
     }
     assert(reader->records_in >= batches->batch.rows);
     uint64_t task = reader->task - trm_plan_first_task(plan, reader->source);
-    return records_before(self, task, trm_write_places_of_tasks) + reader->records_in - batches->batch.rows;
+    trm_host_file_make count = drops_rows ? trm_write_filtered_places : trm_write_places_of_tasks;
+    return records_before(self, task, count) + reader->records_in - batches->batch.rows;
 }
 
 uint64_t trm_batch_place(trm_task *task)

@@ -114,16 +114,10 @@ static void begin_attempt(reading *self)
     self->job.name = user->job->name;
     self->shape.sources = 1;
     self->about.files = (uint8_t)self->of->source;
-    attempt->env = user->env;
-    attempt->thread = user->thread;
-    attempt->board = &attempt->no_board;
     attempt->job = &self->job;
     attempt->shape = &self->shape;
     attempt->about = &self->about;
-    trm_record_reader_init(reader, user->reader.line_bytes_max, user->reader.record_bytes_max,
-                           user->reader.room_max);
-    trm_attempt_take_sources(attempt);
-    reader->formats.board = user->board;
+    trm_attempt_read_beside(attempt, user);
     reader->rules[self->of->source].skip_lines = 0; /* a title fails as no number, but a lost row would not */
     trm_record_reader_begin_side(reader, user->env->plan, self->of->source);
     reader->header = reader->rules[self->of->source].header;

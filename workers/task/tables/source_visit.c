@@ -1,6 +1,6 @@
 /* trm_visit and trm_visit_sample of trireme.h. They borrow the reader of a map task before its first record,
  * so that trm_fields and the messages about records work as in map. */
-#include "workers/task/tables/input_table.h"
+#include "workers/task/filter/text_filter.h"
 
 #include <stdio.h>
 
@@ -28,6 +28,7 @@ static uint32_t borrow_reader(trm_attempt *self, visit *it)
         trm_attempt_reject(self, "trm_visit was called for source %u, which reads no files", it->source);
     it->one_line = reader->one_line;
     trm_attempt_typed_schema(self, it->source);
+    trm_attempt_prepare_filter(self, it->source);
     return trm_attempt_source_in_plan(self, it->source);
 }
 
@@ -40,6 +41,8 @@ static void return_reader(trm_attempt *self, const visit *it)
 static trm_status visit_record(trm_attempt *self, void *context)
 {
     const visit *it = context;
+    if (!trm_attempt_keeps_record(self))
+        return TRM_OK;
     int result = it->function(&self->task, &self->reader.record);
     if (trm_attempt_went_well(self, result))
         return TRM_OK;
@@ -66,7 +69,7 @@ static void visit_records(trm_attempt *self, visit *it, uint64_t most)
     reader->one_line = it->is_sample; /* the size of a block depends on earlier tasks */
     if (self->failed)
         status = TRM_EREFUSED;
-    while (status == TRM_OK && reader->records_in < most) {
+    for (uint64_t read = 0; status == TRM_OK && read < most; read++) {
         status = trm_record_reader_next(reader, &self->err);
         if (status == TRM_OK)
             status = it->is_sample ? sample_record(self, it) : visit_record(self, it);

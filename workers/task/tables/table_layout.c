@@ -63,6 +63,8 @@ trm_status trm_layout_read(trm_layout *self, trm_attempt *attempt, const trm_inp
         return status == TRM_EOF ? TRM_OK : status;
     self->file = file;
     self->dialect = (trm_dialect){self->head.separator, table->rules->csv || self->head.quotes};
+    if (self->header && attempt->env->plan->source[table->source].form.form == TRM_FORM_BLOCK)
+        self->header[strcspn(self->header, "\r\n")] = 0;
     return self->header ? split_header(self, &attempt->err) : TRM_OK;
 }
 
@@ -142,6 +144,65 @@ static bool is_column(const trm_input_table *self, trm_field name)
     if (trm_read_u64(name.data, name.len, &number) && number && number <= most)
         return true;
     return name.len && find_name(&self->first.names, name) != NO_COLUMN;
+}
+
+trm_status trm_input_table_find(trm_input_table *self, uint32_t *column, trm_date_part *part, trm_field name,
+                                trm_err *err)
+{
+    trm_field base = name;
+    *part = trm_date_part_take(&base);
+    if (is_column(self, name) || !is_column(self, base))
+        *part = TRM_DATE_WHOLE;
+    return find_column(self, *part ? base : name, column, err);
+}
+
+/* Gives a part of a date its name beyond those of the header. */
+static trm_status add_derived(trm_input_table *self, trm_derived made, trm_err *err)
+{
+    trm_splitter *names = &self->first.names;
+    size_t width = names->count;
+    if (trm_input_table_derived(self, made.column))
+        return TRM_OK;
+    if (self->derived_count == TRM_DERIVED_MAX)
+        return trm_err_set(err, TRM_ETEXT, "the fields have more than %u parts of dates: choose fewer",
+                           TRM_DERIVED_MAX);
+    if (made.column >= width + self->hidden)
+        self->hidden = made.column + 1 - width;
+    if (!trm_splitter_reserve(names, width + self->hidden))
+        return no_memory(err);
+    trm_derived *kept = &self->derived[self->derived_count++];
+    *kept = made;
+    names->field[made.column] =
+        (trm_field){.data = kept->name, .len = strlen(kept->name), .column = made.column};
+    return TRM_OK;
+}
+
+static const trm_derived *find_derived(const trm_derived *list, size_t count, trm_field name)
+{
+    for (size_t i = 0; i < count; i++)
+        if (is_same((trm_field){.data = list[i].name, .len = strlen(list[i].name)}, trm_field_trim(name),
+                    false))
+            return &list[i];
+    return NULL;
+}
+
+/* Finds a column, or a part of the dates in one. */
+static trm_status find_field(trm_input_table *self, trm_field name, uint32_t *column, trm_err *err)
+{
+    const trm_typed_names *typed = self->typed_names;
+    const trm_derived *known = typed ? find_derived(typed->derived, typed->derived_count, name)
+                                     : find_derived(self->derived, self->derived_count, name);
+    if (!self->first.header || is_column(self, name) || (typed && !known))
+        return find_column(self, name, column, err);
+    trm_derived made = {.column = (uint32_t)(self->first.names.count + self->hidden)};
+    trm_status status = TRM_OK;
+    if (known)
+        made = (trm_derived){.column = known->column, .part = known->part};
+    else
+        status = trm_input_table_find(self, &made.base, &made.part, name, err);
+    snprintf(made.name, sizeof made.name, "%.*s", (int)name.len, name.data);
+    *column = made.column;
+    return status == TRM_OK ? add_derived(self, made, err) : status;
 }
 
 /* IL-2 is rather a name that is missing than a range. */
@@ -230,7 +291,7 @@ static trm_status find_range(trm_input_table *self, trm_attempt *attempt, column
     for (const char *mark = ":-"; *mark && !ways && !is_name; mark++)
         ways = split_range(self, ends, item, *mark);
     if (!ways) {
-        trm_status status = find_column(self, item, &out->first, err);
+        trm_status status = find_field(self, item, &out->first, err);
         out->last = out->first;
         return status;
     }
@@ -265,7 +326,7 @@ static trm_status ask_for(trm_input_table *self, size_t *count, column_range ran
         field->continues = column > range.first;
     }
     asked[end] = (trm_field){0};
-    if (range.last >= self->needed)
+    if (range.last >= self->needed && !trm_input_table_derived(self, range.last))
         self->needed = range.last + 1;
     return TRM_OK;
 }
@@ -317,7 +378,9 @@ static trm_status choose_columns(trm_input_table *self, trm_attempt *attempt, co
     free(self->asked);
     if (result != TRM_SPLIT_DONE || !(self->asked = calloc(1, sizeof *self->asked)))
         return no_memory(err);
-    self->needed = 0;
+    self->needed = self->hidden = self->derived_count = 0;
+    if (self->first.file && attempt->env->plan->source[self->source].typed == TRM_TYPED_ALL)
+        self->typed_names = &attempt->reader.typed_tables[self->source]->names;
     self->allowed = SIZE_MAX;
     size_t count = 0;
     const trm_typed_names *arrays = names_of_rows(self, attempt);
@@ -403,7 +466,7 @@ trm_status trm_input_table_turn_to(trm_input_table *self, trm_attempt *attempt, 
 {
     trm_layout *own = &self->own;
     trm_status status = trm_layout_read(own, attempt, self, file);
-    if (status == TRM_OK && own->file && own->head.rival && self->chosen.count)
+    if (status == TRM_OK && own->file && own->head.rival && (self->chosen.count || self->rules->needs_filter))
         status = trm_err_set(
             &attempt->err, TRM_ETEXT,
             "the fields of input '%s' may be separated by ',' or by '%s': choose with --separator",

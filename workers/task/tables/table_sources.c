@@ -1,6 +1,8 @@
 /* How the sources of a job are read, and the lifetime of their tables. */
 #include "workers/task/tables/batch_state.h"
 
+#include "workers/task/filter/first_match.h"
+
 #include <stdlib.h>
 
 uint32_t trm_attempt_source_in_plan(const trm_attempt *self, unsigned source)
@@ -22,9 +24,10 @@ static const char *separators_of(const trm_source *in, const trm_spec *spec, con
     return in->whole ? "\t;, " : "\t";
 }
 
-static trm_text_rules rules_of(const trm_source *in, const trm_executor_env *env, bool is_typed)
+static trm_text_rules rules_of(const trm_source *in, const trm_executor_env *env, uint32_t source)
 {
     const trm_spec *spec = env->spec;
+    const bool is_typed = env->plan->source[source].typed == TRM_TYPED_ALL;
     const uint64_t others = TRM_READ_NAMES | TRM_READ_CHOSEN | TRM_READ_WHOLE_ROWS;
     trm_text_rules rules = {.reading = in->reading & ~others,
                             .fields = in->fields,
@@ -35,7 +38,12 @@ static trm_text_rules rules_of(const trm_source *in, const trm_executor_env *env
                             .skip_lines = spec->skip_lines,
                             .of_job = env->rules,
                             .accepts_bytes = trm_rules_accept_bytes(env->rules, spec)};
-    if (in->fields) {
+    trm_conditions where;
+    trm_conditions_of(&where, spec, env->metadata, source);
+    rules.needs_filter = where.count && !is_typed;
+    if (rules.needs_filter && !in->fields)
+        rules.fields = "";
+    if (rules.fields) {
         rules.reading |= !rules.reading || rules.csv || rules.header ? TRM_READ_TABLE : 0;
         rules.reading |= rules.reading & (TRM_READ_COMMENTS | TRM_READ_ANY_COMMENTS) ? TRM_READ_NOTES : 0;
         rules.separators = separators_of(in, spec, &rules);
@@ -89,6 +97,8 @@ void trm_attempt_close_tables(trm_attempt *self)
         trm_writer_close(&table->line);
         free(table->asked);
         free(table->order);
+        free(table->filter);
+        trm_splitter_close(&table->extended);
         trm_batches_destroy(table->batches);
     }
     trm_splitter_close(&tables->converted);
@@ -104,12 +114,26 @@ void trm_attempt_take_sources(trm_attempt *self)
     trm_attempt_close_tables(self);
     trm_record_reader_close_tables(&self->reader);
     self->reader.user = &self->task;
-    self->reader.formats = (trm_format_context){env->spec, env->plan, self->board, trm_format_share(env)};
+    self->reader.formats = (trm_format_context){
+        env->spec, env->plan, self->board, trm_format_share(env), env->metadata, trm_find_first_match,
+        self->env};
     for (unsigned i = 0; i < self->shape->sources; i++) {
         if (self->about->data[i])
             continue;
         uint32_t source = trm_attempt_source_in_plan(self, i);
-        bool is_typed = env->plan->source[source].typed == TRM_TYPED_ALL;
-        self->reader.rules[source] = rules_of(&self->job->in[i], env, is_typed);
+        self->reader.rules[source] = rules_of(&self->job->in[i], env, source);
     }
+}
+
+void trm_attempt_read_beside(trm_attempt *self, const trm_attempt *user)
+{
+    const trm_record_reader *like = &user->reader;
+    self->env = user->env;
+    self->thread = user->thread;
+    self->board = &self->no_board;
+    trm_record_reader_init(&self->reader, like->line_bytes_max, like->record_bytes_max, like->room_max);
+    trm_attempt_take_sources(self);
+    self->reader.formats.board = user->board;
+    self->reader.find_starts = like->find_starts;
+    self->reader.starts_context = like->starts_context;
 }

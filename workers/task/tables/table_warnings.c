@@ -1,6 +1,6 @@
 /* Warns of guesses about a table's file. Every task repeats them, because the attempt that first read the
  * file may not count. */
-#include "workers/task/tables/input_table.h"
+#include "workers/task/filter/text_filter.h"
 
 static bool is_separator_named(const trm_attempt *attempt, const trm_record *record)
 {
@@ -106,11 +106,11 @@ void trm_input_table_warn(const trm_input_table *self, trm_attempt *attempt, con
     bool copies_cells = attempt->job->out[0].format == TRM_RECORDS && !attempt->job->in[record->source].fold;
     for (unsigned source = 0; copies_cells && source < attempt->shape->sources; source++)
         warn_of_marks(attempt, own, &attempt->tables->of[source].first);
-    if (self->chosen.count && attempt->reader.lines && !own->head.typed &&
+    if ((self->chosen.count || self->filter) && attempt->reader.lines && !own->head.typed &&
         !is_separator_named(attempt, record))
         warn_of_one_column(self, attempt, record);
-    for (size_t i = 0; i < self->chosen.count; i++) {
-        uint32_t column = self->asked[i].column;
-        warn_of_points(self, attempt, own->header ? self->order[column] : column);
-    }
+    for (size_t i = 0; i < self->chosen.count; i++)
+        warn_of_points(self, attempt, trm_input_table_in_file(self, self->asked[i].column));
+    for (size_t i = 0; self->filter && i < self->filter->where.count; i++)
+        warn_of_points(self, attempt, trm_input_table_in_file(self, self->filter->column[i]));
 }

@@ -51,8 +51,8 @@ static size_t count_newlines(const char *at, size_t len)
 static bool has_plain_lines(const trm_attempt *self)
 {
     const trm_record_reader *reader = &self->reader;
-    return reader->lines && !reader->picky && reader->at < reader->limit && !reader->one_line &&
-           !reader->rules[reader->source].batches && self->mode != TRM_EMIT_SAMPLE &&
+    return reader->lines && !reader->picky && !reader->needs_filter && reader->at < reader->limit &&
+           !reader->one_line && !reader->rules[reader->source].batches && self->mode != TRM_EMIT_SAMPLE &&
            self->mode != TRM_EMIT_COMBINE;
 }
 

@@ -1,0 +1,66 @@
+/* Parts of dates, as in time.month: of dates and timestamps, of CF times, and of ISO dates in text. */
+#ifndef TRM_WORKERS_INPUT_DATE_PARTS_H
+#define TRM_WORKERS_INPUT_DATE_PARTS_H
+
+#include "runtime/base/bytes.h"
+#include "runtime/base/status.h"
+#include "workers/input/filter/constants.h"
+#include "workers/input/typed/time_units.h"
+
+#define TRM_DERIVED_MAX 32u /* parts that one source reads */
+#define TRM_DERIVED_NAME_BYTES 272u
+#define TRM_SEASONS 4
+#define TRM_DATE_MISSING INT64_MIN /* two results in place of a part */
+#define TRM_DATE_INVALID (INT64_MIN + 1)
+
+typedef enum trm_date_part {
+    TRM_DATE_WHOLE = 0, /* no part */
+    TRM_DATE_YEAR,
+    TRM_DATE_MONTH,
+    TRM_DATE_DAY,
+    TRM_DATE_HOUR,
+    TRM_DATE_SEASON /* as a number, DJF is 0 */
+} trm_date_part;
+
+/* A column that is a part of the dates in another. */
+typedef struct trm_derived {
+    char name[TRM_DERIVED_NAME_BYTES];
+    trm_date_part part;
+    uint32_t column, base;
+} trm_derived;
+
+/* Removes an ending such as ".month" from a name that fits a trm_derived, and returns its part. */
+trm_date_part trm_date_part_take(trm_field *name);
+
+/* Like trm_moment_read, but a time zone moves the Gregorian date, so that the clock is within the day. */
+bool trm_moment_read_in_utc(trm_moment *out, trm_field text);
+int64_t trm_date_part_of_text(trm_date_part part, trm_field text);
+/* Spells a season, or a valid result of that function. The text is static, and followed by TRM_PAD_BYTES. For
+ * one thread. */
+trm_string trm_date_part_text(trm_date_part part, int64_t value);
+
+/* Whether the column has numbers with CF units of time. */
+bool trm_column_time_units(trm_time_units *out, const trm_column *column);
+
+/* Reads one part from the batches of one column. */
+typedef struct trm_part_reader {
+    trm_date_part part;
+    const char *path;
+    trm_time_units units;
+} trm_part_reader;
+
+/* Returns TRM_ETEXT if the column cannot hold dates. Borrows `path`, for messages. */
+trm_status trm_part_reader_init(trm_part_reader *self, trm_date_part part, const trm_column *column,
+                                const char *path, trm_err *err);
+int64_t trm_part_reader_at(const trm_part_reader *self, const trm_column *column, size_t row);
+/* Returns TRM_ETEXT for a row whose part is TRM_DATE_INVALID. */
+trm_status trm_part_reader_refuse(const trm_part_reader *self, const trm_column *column, size_t row,
+                                  trm_err *err);
+/* Sets the values of `out`, in `memory`: text for seasons, else integers. Returns TRM_ETEXT or TRM_ENOMEM. */
+trm_status trm_part_reader_fill(const trm_part_reader *self, trm_column *out, trm_writer *memory,
+                                const trm_column *column, size_t rows, trm_err *err);
+
+/* Whether the column's attribute `content` says this (docs/own-formats.md). */
+bool trm_column_holds(const trm_column *column, const char *content);
+
+#endif

@@ -1,0 +1,70 @@
+/* --where on one file with a format.
+ *
+ *     create: cut the axes ─▶ list the pieces that may match
+ *     a batch of a table     compare ─▶ copy the rows that match
+ *     a box of an array      copy the cells within the cuts ─▶ compare ─▶ make the others missing
+ *
+ * Files are compared with each other before they are cut. A module's bounds only save reading: every row that
+ * it gives is compared. Failures are those of comparison.h and format_file.h, or TRM_ENOMEM. */
+#ifndef TRM_WORKERS_INPUT_FILE_FILTER_H
+#define TRM_WORKERS_INPUT_FILE_FILTER_H
+
+#include "workers/input/filter/axis_cut.h"
+#include "workers/input/typed/axis_match.h"
+#include "workers/input/typed/typed_names.h"
+#include "workers/input/typed/whole_array.h"
+
+/* A file whose columns are found (typed_file.h). The filter borrows all of this. */
+typedef struct trm_filtered {
+    const trm_typed_names *names;
+    const trm_wanted *wanted;
+    trm_format_file *raw;
+    const trm_format_file *first;
+    const trm_axis_shift *shift;
+    const uint64_t *axes_of;
+    uint32_t chosen[TRM_CONDITIONS_MAX]; /* each condition's column in `raw`, or TRM_NOT_FOUND */
+} trm_filtered;
+
+typedef struct trm_file_filter {
+    uint64_t pieces;    /* that may match */
+    trm_column *column; /* of the last result; the caller may fill those without values */
+
+    /* Private. */
+    trm_filtered of;
+    uint64_t first_row;                      /* of a table: of the module's last batch */
+    trm_writer live;                         /* the numbers of those pieces; empty if they are all */
+    trm_comparison test[TRM_CONDITIONS_MAX]; /* by condition; `where` is NULL for one on an axis */
+    bool has_tests;
+    uint64_t tested_axes; /* of their columns */
+    trm_axis_cut cut[TRM_AXES_MAX];
+    trm_axis whole[TRM_AXES_MAX], axis[TRM_AXES_MAX];
+    void *whole_values[TRM_AXES_MAX]; /* coordinates or labels */
+    trm_writer at[TRM_AXES_MAX];
+    trm_writer keep, kept; /* a flag per row; the positions of those that remain */
+    trm_writer *values;    /* by wanted column */
+    struct trm_cut_array *arrays;
+} trm_file_filter;
+
+/* Gives the schema the axes that remain. Destroy *out even after a failure. */
+trm_status trm_file_filter_create(trm_file_filter **out, trm_batch *schema, const trm_filtered *of,
+                                  trm_err *err);
+void trm_file_filter_destroy(trm_file_filter *self); /* NULL is allowed */
+
+/* Returns the module's number for one of self->pieces. */
+uint64_t trm_file_filter_piece(const trm_file_filter *self, uint64_t index);
+
+/* Replaces a result of trm_whole_arrays_get by what the cuts leave of it, which lives as long as `self`. */
+trm_status trm_file_filter_cut_array(trm_file_filter *self, const trm_batch **array, trm_err *err);
+
+/* Whether the directories of a path show that no row of its file matches. */
+bool trm_filter_excludes_path(const trm_typed_names *names, const char *path);
+
+/* filtered_batch.c. Replaces a batch by what remains, perhaps no row, which is valid until the next call.
+ * Columns without values stay so. */
+trm_status trm_file_filter_apply(trm_file_filter *self, trm_batch *batch, trm_err *err);
+/* Returns the number in the file of a row of that result, for a table. */
+uint64_t trm_file_filter_row(const trm_file_filter *self, size_t row);
+/* Copies these rows of a column to `memory`, and points it there. Returns false if out of memory. */
+bool trm_column_gather(trm_column *column, trm_writer *memory, const uint32_t *rows, size_t count);
+
+#endif
