@@ -48,14 +48,18 @@ static void prefer_name(trm_task *task, part *by, const trm_parsed *header)
                 (int)by->text.len, by->text.data, (int)by->text.len, by->text.data);
 }
 
-/* Where files have types, numbers sort as numbers without a letter. */
-static void follow_types(trm_task *task, const trm_field *next)
+/* Where files have types, numbers sort as numbers without a letter. So do parts of dates, which lie beyond
+ * the header. */
+static void follow_types(trm_task *task, const trm_parsed *header)
 {
+    const trm_field *next = header->field;
+    size_t first_typed = trm_schema(task, 0) ? 0 : header->width;
     for (part *by = parts; by < parts + parts_count; by++) {
         const trm_field *field = by->name.len ? next++ : NULL;
         if (by->named)
             field = by->named;
-        if (field && !by->numeric && trm_column_content(task, 0, field->column) == TRM_CONTENT_NUMBERS)
+        if (field && field->column >= first_typed && !by->numeric &&
+            trm_column_content(task, 0, field->column) == TRM_CONTENT_NUMBERS)
             by->numeric = by->general = true;
     }
 }
@@ -72,8 +76,8 @@ static int setup(trm_task *task)
     }
     if (header->count > named)
         return trm_fail(task, "-p key takes no range: list its fields, such as 2n,3n,4r");
-    if (trm_schema(task, 0))
-        follow_types(task, header->field);
+    if (header->line)
+        follow_types(task, header);
     return 0;
 }
 

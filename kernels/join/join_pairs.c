@@ -90,13 +90,13 @@ int join_divide(const join_layout *self, trm_task *task, join_pair *pair, unsign
 {
     const key_columns *keys = &self->keys[side];
     for (size_t i = 0; i < keys->count; i++)
-        if (keys->at[i] >= row->width)
+        if (keys->at[i] >= row->width && !trm_columns(task, side)->line) /* else a part of a date */
             return trm_fail(task, "no field %u in \"%.80s\"", keys->at[i] + 1, row->line);
     if (keys->count > 1)
         pair->key = spell_key(keys, task, row);
     else
         pair->key = (trm_string){row->all[keys->at[0]].data, row->all[keys->at[0]].len};
-    if (keys->count == 1 && is_plain(self, row))
+    if (keys->count == 1 && keys->at[0] < row->width && is_plain(self, row))
         pair->others = cut_key_out(row, pair->key);
     else
         pair->others = spell_others(keys, task, row);
