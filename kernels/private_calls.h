@@ -13,6 +13,15 @@ TRM_API bool trm_private_columns_meet(trm_task *task, const uint32_t column[2]);
 /* Counts pairs that a map has folded by itself, as if it had emitted them. */
 TRM_API void trm_private_count_pairs(trm_task *task, uint64_t pairs, uint64_t bytes);
 
+/* For the `setup` of a job with one source that keeps few of its rows (workers/task/filter/late_rows.c): lets
+ * a format read only the fields. */
+TRM_API void trm_private_defer_rows(trm_task *task);
+/* If it does so for this batch, gets a row's place and returns true. trm_batch_row() is then not allowed. */
+TRM_API bool trm_private_row_place(trm_task *task, size_t row, uint64_t *file, uint64_t *number);
+/* For reduce: gives `take` the lines of such rows of one file, whose numbers ascend. */
+TRM_API void trm_private_read_rows(trm_task *task, uint64_t file, const uint64_t *numbers, size_t count,
+                                   void (*take)(size_t index, trm_string line));
+
 /* For `setup`: maps a file that the host's first caller writes in `make`, which returns as `setup` does. The
  * bytes are read only, and the caller unmaps them. They are NULL if scratch fails; `make` may have run then,
  * even twice. */

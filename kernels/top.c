@@ -2,11 +2,25 @@
  *
  * All pairs have one key, and values that are marked, ">f>is": they arrive by number. A map keeps its N
  * largest numbers so far, and emits only rows that are among them. Its combiner passes on the first N of
- * those. */
+ * those.
+ *
+ * Of a format with columns, maps read only the field and emit places. Reduce reads the rows that have won. */
 #include "exact_column.h"
 #include "fields.h"
 
-#define HEAP_MAX (64u << 10) /* with a larger N, maps emit every row */
+#define HEAP_MAX (64u << 10)   /* with a larger N, maps emit every row */
+#define LATE_ROWS_MAX 64u      /* one task reads a page of each column for each of them */
+#define PLACE_MARK "\"\"place" /* no row of a format begins so */
+
+typedef struct place {
+    char mark[sizeof PLACE_MARK];
+    uint64_t file, row;
+} place;
+
+typedef struct winner {
+    place at;
+    size_t rank;
+} winner;
 
 TRM_PARAM(uint64_t, n, 10, "how many");
 TRM_PARAM(const char *, field, "2", "the field with the number, by number or name");
@@ -14,6 +28,8 @@ TRM_PARAM(const char *, field, "2", "the field with the number, by number or nam
 static bool warned;
 static exact heap[HEAP_MAX]; /* the largest numbers, with the least of them first */
 static uint64_t taken;       /* rows that have entered it */
+static const winner *being_read;
+static buffer lines[LATE_ROWS_MAX]; /* by rank */
 
 static int setup(trm_task *task)
 {
@@ -22,6 +38,8 @@ static int setup(trm_task *task)
     heap[0] = (exact){-INFINITY, 0};
     for (uint64_t i = 1; n <= HEAP_MAX && i < n; i++)
         heap[i] = heap[0];
+    if (n <= LATE_ROWS_MAX)
+        trm_private_defer_rows(task);
     return expect_one_field(task, 0, "field");
 }
 
@@ -44,9 +62,16 @@ static bool enter(exact number)
     return true;
 }
 
-static void leave_out(trm_task *task, size_t row)
+static void leave_out(trm_task *task, const trm_batch *batch, size_t row)
 {
-    if (!warned)
+    place at;
+    if (warned)
+        return;
+    if (trm_private_row_place(task, row, &at.file, &at.row))
+        trm_warning(task,
+                    "rows with a missing value were left out, such as row %llu of '%s' [missing-values]",
+                    (unsigned long long)at.row + 1, batch->path);
+    else
         trm_warning(task, "rows with a missing value were left out, such as \"%.80s\" [missing-values]",
                     trm_batch_row(task, row)->line);
     warned = true;
@@ -61,7 +86,7 @@ static void read_cells(trm_task *task, exact_column *out, const trm_batch *batch
         exact number = {NAN, 0};
         if (!read_exact(task, &cell, &number)) {
             expect_null(task, &cell);
-            leave_out(task, row);
+            leave_out(task, batch, row);
         }
         out->converted[row] = number.nearest;
         out->rest[row] = number.rest;
@@ -71,10 +96,15 @@ static void read_cells(trm_task *task, exact_column *out, const trm_batch *batch
 static void emit_row(trm_task *task, size_t row, exact number)
 {
     static buffer item;
-    const trm_parsed *whole = trm_batch_row(task, row);
+    place at = {.mark = PLACE_MARK};
     item.len = 0;
     append(&item, &number, sizeof number);
-    append(&item, whole->line, whole->len);
+    if (trm_private_row_place(task, row, &at.file, &at.row)) {
+        append(&item, &at, sizeof at);
+    } else {
+        const trm_parsed *whole = trm_batch_row(task, row);
+        append(&item, whole->line, whole->len);
+    }
     trm_emit(task, "", 0, item.data, item.len);
 }
 
@@ -92,7 +122,7 @@ static int map(trm_task *task, const trm_batch *batch)
         if (__builtin_expect(column.nearest[row] < heap[0].nearest, 1))
             continue;
         if (isnan(column.nearest[row]))
-            leave_out(task, row);
+            leave_out(task, batch, row);
         else if (enter(exact_at(&column, row)))
             entered[count++] = row;
     }
@@ -112,10 +142,62 @@ static int combine(trm_task *task, const void *key, size_t key_len, trm_records 
     return 0;
 }
 
+static int by_place(const void *one, const void *other)
+{
+    const place *a = one, *b = other;
+    if (a->file != b->file)
+        return a->file < b->file ? -1 : 1;
+    return (a->row > b->row) - (a->row < b->row);
+}
+
+static void keep_line(size_t rank, trm_string line)
+{
+    lines[rank].len = 0;
+    append(&lines[rank], line.data, line.len);
+}
+
+static void take_line(size_t index, trm_string line)
+{
+    keep_line(being_read[index].rank, line);
+}
+
+static void read_winners(trm_task *task, winner *all, size_t count)
+{
+    uint64_t rows[LATE_ROWS_MAX];
+    qsort(all, count, sizeof *all, by_place);
+    for (size_t first = 0, end = 0; first < count; first = end) {
+        for (; end < count && all[end].at.file == all[first].at.file; end++)
+            rows[end] = all[end].at.row;
+        being_read = all + first;
+        trm_private_read_rows(task, being_read->at.file, rows + first, end - first, take_line);
+    }
+}
+
+/* Other formats, and the maps of earlier releases, give lines among the places. */
+static int reduce_places(trm_task *task, trm_records *items)
+{
+    static winner unread[LATE_ROWS_MAX];
+    size_t ranks = 0, count = 0;
+    for (const trm_record *item; ranks < n && (item = trm_next(items)); ranks++) {
+        trm_string line = {item->data + sizeof(exact), item->len - sizeof(exact)};
+        keep_line(ranks, line);
+        if (line.len != sizeof(place) || memcmp(line.data, PLACE_MARK, sizeof PLACE_MARK) != 0)
+            continue;
+        memcpy(&unread[count].at, line.data, line.len);
+        unread[count++].rank = ranks;
+    }
+    read_winners(task, unread, count);
+    for (size_t i = 0; i < ranks; i++)
+        trm_emit_record(task, lines[i].data, lines[i].len);
+    return 0;
+}
+
 static int reduce(trm_task *task, const void *key, size_t key_len, trm_records *items)
 {
     const trm_record *item;
     (void)key, (void)key_len;
+    if (n <= LATE_ROWS_MAX && trm_schema(task, 0))
+        return reduce_places(task, items);
     for (uint64_t i = 0; i < n && (item = trm_next(items)); i++)
         trm_emit_record(task, item->data + sizeof(exact), item->len - sizeof(exact));
     return 0;
