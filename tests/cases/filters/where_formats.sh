@@ -1,0 +1,91 @@
+#!/bin/sh
+# --where and parts of dates on arrays, and on the tables of modules.
+# shellcheck source=tests/cases/arrays/matrix_files.sh
+. "${srcdir:-.}/tests/cases/arrays/matrix_files.sh"
+
+rows() { trireme run -q grep -p pattern=^ "$@" -o -; }
+
+# year YEAR: January, February and December, on three latitudes.
+year() {
+    netcdf "$1.nc" nc4 "dimensions: time = 3; lat = 3; nv = 2; variables: double time(time), edges(lat, nv); float lat(lat);
+        int v(time, lat), land(lat); time:units = \"days since $1-01-01\"; time:calendar = \"360_day\"; lat:bounds = \"edges\";
+        data: time = 0, 59, 330.5; lat = 10.1, 20.1, 30.1; edges = 5, 15, 15, 25, 25, 35; land = 1, 0, 1;
+        v = 1, 2, 3, 4, 5, 6, 7, 8, $1;"
+}
+
+case_a_module_of_an_earlier_release_is_filtered() {
+    for header in "$srcdir"/tests/interface/releases/0.3.0/*.header; do cp "$header" "$(basename "$header" .header).h"; done
+    ${CC:-cc} -fPIC -shared -I. "$srcdir/tests/cases/filters/counting_format.c" -o old.so
+    rm ./*.h
+    mkdir -p t/m=01 t/m=02 t/m=10
+    seq 100 | tee t/m=01/a.n t/m=02/closed.n >t/m=10/a.n
+    set -- --file-format .n=./old.so --where 'm!=2' --where 'n>997.5' t
+    prints 'n,m\n998,01\n999,01\n998,10\n999,10\n' rows "$@"
+    set -- "$(kernel_of matrix_printer)" -p fields=n --tasks 4 "$@" -o -
+    prints '0\t998\n1\t999\n2\t998\n3\t999\n' trireme run -q "$@"
+    prints '0\t998\n2\t998\n3\t999\n' trireme run -q -p bad=1 --skip-bad-records "$@"
+}
+
+case_tasks_share_the_pieces_that_may_match() {
+    { echo '#define HAS_BOUNDS' && cat "$srcdir/tests/cases/filters/counting_format.c"; } | compile_kernel new
+    head -c 4000 /dev/zero >a.n
+    prints '9\n10\n10\n10\n' trireme run -q --file-format .n=./new.so --map 'grep -c ^5' --tasks 4 --where 'n>500' --where 'n<540' a.n -o -
+}
+
+case_an_axis_is_cut_and_a_variable_masks() {
+    year 2000
+    prints 'time.month,time.day,v\n2,30,4\n' rows --columns time.month,time.day,v --where lat=10.1 --where time=2000-02-30 2000.nc
+    prints 'time.hour,v\n12,\n12,\n12,2000\n' rows --columns time.hour,v --where land=1 --where 'v>7' --where 'time>59' 2000.nc
+    prints_sorted 'DJF,9,2036\ntime.season,count,sum_v\n' trireme run -q group -p by=time.season -p sum=v 2000.nc -o -
+    exits 3 rows --where 'time<=2000-12-31' 2000.nc
+    says 'a calendar without that day'
+    exits 3 rows --where 'lat>north' 2000.nc
+    says "'lat' of input .* holds numbers"
+    exits 3 rows --where 'lon>1' 2000.nc
+    says "has no variable 'lon'"
+}
+
+case_the_result_has_the_axes_and_bounds_that_remain() {
+    for n in 2000 2001 2002 2003; do year $n; done
+    exits 0 trireme run collapse -p over=none -p max=v --format netcdf --single 200?.nc -o out.nc \
+        --where 'time>=2002-01-01' --where 'time.month!=2' --where 'lat!=20.1'
+    ncdump out.nc | tr -d ' \n\t' >"$work/err"
+    says 'dayssince2002-01-01'
+    says 'time=0,330.5,360,690.5;'
+    says 'edges=5,15,25,35;'
+    says '=1,3,7,2002,1,3,7,2003;'
+    exits 3 rows --where 'time>5' 200?.nc
+    says 'different units: give a date'
+    prints 'time,lat,v\n' rows --columns v --where time.year=1999 200?.nc
+}
+
+case_months_of_360_days_and_utc_have_dates() {
+    netcdf a.nc nc3 'dimensions: t = 2; variables: double t(t), u(t); t:units = "months since 1960-01-01";
+        t:calendar = "360_day"; u:units = "hours since 2000-02-28"; u:calendar = "utc"; data: t = 0.5, 13.5; u = 0, 25;'
+    prints 't.year,t.month,t.day,u.day\n1961,2,16,29\n' rows --columns t.year,t.month,t.day,u.day --where 't>1961-01-01' a.nc
+}
+
+case_a_matrix_loses_rows_and_columns() {
+    numbers 4 3 >table
+    as_npy table a.npy
+    as_npy table b.npy True
+    set -- --where 'dim_0>0' --where 'dim_0!=2' --where 'dim_1!=1'
+    prints '0\t3\t5\n1\t9\t11\n2\t3\t5\n3\t9\t11\n' trireme run -q "$(kernel_of matrix_printer)" "$@" a.npy b.npy -o -
+    prints 'dim_0,sum_value\n1,8\n3,20\n' trireme run -q collapse -p over=dim_1 -p sum=value "$@" a.npy -o -
+    exits 0 trireme test collapse -p sum=value "$@" a.npy
+    grep -qx 28 "$work/stdout"
+}
+
+case_later_rounds_get_the_same_rows() {
+    [ -r /proc/self/io ] || skip_case 'this system does not count reads'
+    numbers 5000 3 >table
+    as_npy table a.npy
+    for input in 'table --where 2>4000' 'a.npy --where dim_0>1000 --where value!=9000'; do
+        # shellcheck disable=SC2086
+        exits 0 trireme run -n 1 --executors 1 --tasks 1 "$(kernel_of batch_digest)" -p asks=lmmlm $input -o -
+        awk '$1 in seen && seen[$1] != $2 { printf "(differs)" } { seen[$1] = $2; printf "%d", ($3 > 0) }' "$work/stdout" >reads
+        holds reads 11010
+    done
+}
+
+run_cases

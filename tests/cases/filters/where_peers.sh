@@ -1,0 +1,23 @@
+#!/bin/sh
+# Seeded conditions give what DuckDB and xarray give. TRM_TEST_SEED chooses others.
+# shellcheck source=tests/cases/cases.sh
+. "${srcdir:-.}/tests/cases/cases.sh"
+
+# beside SCRIPT MODULE PACKAGE…
+beside() {
+    script=$srcdir/tests/cases/filters/$1
+    [ -e "$builddir/formats/.libs/$2.so" ] || skip_case "built without $2"
+    shift 2
+    python3 -c 'import importlib.util as u, sys; sys.exit(not all(map(u.find_spec, sys.argv[1:])))' "$@" ||
+        skip_case "python3 lacks one of: $*"
+    python3 -B "$script" "${TRM_TEST_SEED:-1}" 2>"$work/err" || wrong "$(tail -n 3 "$work/err")"
+}
+
+case_tables_agree_with_duckdb() {
+    command -v duckdb >/dev/null || skip_case 'duckdb is not installed'
+    beside where_duckdb.py parquet pyarrow
+}
+
+case_arrays_agree_with_xarray() { beside where_xarray.py hdf5 xarray netCDF4; }
+
+run_cases
