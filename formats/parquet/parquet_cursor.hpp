@@ -48,6 +48,7 @@ class cursor
             int64_t stop = end < row ? row : limit;
             first = end;
             end = std::min({stop, pages->end_row(), first + capacity});
+            is_passed = end <= row;
             decode();
         }
         point(column, row - first);
@@ -96,7 +97,8 @@ class cursor
             read_codes(static_cast<Reader &>(*reader));
         else
             read_values(static_cast<Reader &>(*reader));
-        spread_values();
+        if (!is_passed)
+            spread_values();
     }
 
     template <class Reader> void read_values(Reader &typed)
@@ -123,6 +125,8 @@ class cursor
         auto *into = reinterpret_cast<int32_t *>(code.data());
         mark_missing(
             typed.ReadBatchWithDictionary(end - first, levels, nullptr, into, &present, &raw, &entries));
+        if (is_passed)
+            return;
         bool fresh = codes == 0;
         codes = entries + 1u; /* the last one stands for a missing value */
         check_codes();
@@ -220,6 +224,7 @@ class cursor
     uint32_t codes = 0; /* 0 until the dictionary is read */
 
     int64_t first = 0, end = 0, present = 0; /* the window's rows, and how many of them have a value */
+    bool is_passed = false;                  /* they lie before the wanted row, and need no values */
     values window;
     std::vector<uint32_t> code;
     std::unique_ptr<bool[]> missing;
