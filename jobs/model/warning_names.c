@@ -51,7 +51,7 @@ static const struct {
     {"json-as-table", TRM_WARNING_GUESS, "JSON was read as a table."},
     {"lost-quotes", TRM_WARNING_GUESS, "The shell reads a command of several words without their quotes."},
     {"mixed-outputs", TRM_WARNING_GUESS, "Several outputs of one job were read as one input."},
-    {"no-matches", TRM_WARNING_GUESS, "No key of a join matched."},
+    {"no-matches", TRM_WARNING_GUESS, "No key of a join matched, or --where left nothing."},
     {"no-weights", TRM_WARNING_GUESS, "A mean over cells of different sizes has no weights."},
     {"not-compared", TRM_WARNING_GUESS, "Coordinates or overlaps of the inputs could not be checked."},
     {"not-numbers", TRM_WARNING_GUESS, "Text stood where numbers were expected, or numbers among text."},

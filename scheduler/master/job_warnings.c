@@ -45,6 +45,9 @@ static void warn_of_counters(trm_warnings *out, const trm_counters *counters, co
 {
     uint64_t skipped = counters->value[TRM_COUNTER_MAP_RECORDS_SKIPPED],
              escaped = counters->value[TRM_COUNTER_PAIRS_ESCAPED];
+    if (spec->where && !counters->value[TRM_COUNTER_MAP_RECORDS_IN])
+        trm_warnings_addf(out, "nothing in the input matches --where: check the spelling and the units of "
+                               "its constants [no-matches]");
     if (escaped)
         trm_warnings_addf(out,
                           "%" PRIu64

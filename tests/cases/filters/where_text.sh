@@ -48,6 +48,7 @@ case_mistakes_get_one_sentence_and_the_output_stays() {
     sales
     set -- trireme run group -p by=town --records csv --header sales.csv -o out
     exits 0 "$@" --where 'price>9'
+    never_says no-matches
     cat out/part-* >before
     exits 2 "$@" --where price
     says 'write it in quotes'
@@ -58,6 +59,8 @@ case_mistakes_get_one_sentence_and_the_output_stays() {
     exits 1 "$@" --overwrite --where 'price>ten'
     says 'the constant is no number'
     cat out/part-* | cmp - before
+    exits 0 "$@" --overwrite --where price=ten
+    says 'nothing in the input matches'
     exits 2 trireme run --map cat --records file --where 1=1 sales.csv -o -
     says 'reads other records'
 }
