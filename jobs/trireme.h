@@ -509,7 +509,8 @@ typedef enum trm_column_type {
     TRM_COLUMN_DATE,      /* days since 1970 */
     TRM_COLUMN_TIME,      /* since midnight, in units of 10^-scale seconds */
     TRM_COLUMN_TIMESTAMP, /* since 1970 in the same units, without a time zone */
-    TRM_COLUMN_UTC        /* the same in UTC */
+    TRM_COLUMN_UTC,       /* the same in UTC */
+    TRM_COLUMN_LIST       /* read it with trm_column_list() */
 } trm_column_type;
 
 typedef struct trm_string {
@@ -541,9 +542,10 @@ typedef struct trm_column {
     const uint32_t *code;
     uint64_t codes, dictionary;
     const trm_numeric_attribute *numeric; /* the other attributes, up to one without a name; or NULL */
-    bool is_float32;                      /* an array that is stored so */
+    bool is_float32;                      /* it is stored so */
     bool is_broadcast; /* an array that lacks some axes and repeats along them, or has another order */
-    const void *reserved[3];
+    const struct trm_column *items; /* of a list */
+    const void *reserved[2];
 } trm_column;
 
 typedef enum trm_places { TRM_PLACES_SAME = 0, TRM_PLACES_DIFFER, TRM_PLACES_UNKNOWN } trm_places;
@@ -574,7 +576,8 @@ struct trm_batch {
     const trm_axis *axis;
     size_t axes;
     const trm_axis *whole; /* the same axes over the whole file */
-    /* The number of the first row in its file, from 0; in an array row-major. In text, its byte offset. */
+    /* The number of the first row in its file, from 0; in an array row-major. In text, its byte offset.
+     * With --where, a table's rows may have gaps, and an array counts only the cells that remain. */
     uint64_t first;
     const char *path;
     bool is_sample; /* its pairs only choose the partitions of a sorted job */
@@ -590,6 +593,15 @@ TRM_API const trm_string *trm_column_text(trm_task *task, const trm_column *colu
 /* Returns the column as U64, F64, I64 or DECIMAL, whichever is cheapest and keeps every 64-bit integer exact.
  * Returns NULL if some value is neither a plain number nor missing: go by trm_batch_field() then. */
 TRM_API const trm_column *trm_column_numbers(trm_task *task, const trm_column *column);
+
+typedef struct trm_list {
+    const uint64_t *start;   /* row i has the items from start[i] to start[i + 1] - 1; start[0] is 0 */
+    const trm_column *items; /* the four functions above take it like a column of the batch */
+} trm_list;
+
+/* Returns a list that `fields` names, such as "Jet.pt" in Parquet, and refuses the input for any other
+ * column. A missing list is empty. */
+TRM_API trm_list trm_column_list(trm_task *task, const trm_column *column);
 
 /* Return one value, or with TRM_READ_WHOLE_ROWS one row, as trm_fields() would. From then on a failure names
  * that row. The result of trm_batch_row() is valid until its next call. */

@@ -39,7 +39,11 @@ typedef struct trm_contents {
     const trm_variable *variable;
     size_t count;
     bool arrays; /* else the file is one table */
-    const void *reserved[5];
+    /* Of a table: how many lists follow the `count` variables. Only a kernel that names one gets it, as a
+     * TRM_COLUMN_LIST with `items`. Its `u64` has where each row begins among those, and where the last ends.
+     */
+    size_t lists;
+    const void *reserved[4];
 } trm_contents;
 
 typedef struct trm_choice {

@@ -627,6 +627,12 @@ const trm_column *trm_column_numbers(trm_task *task, const trm_column *column)
     return NULL;
 }
 
+trm_list trm_column_list(trm_task *task, const trm_column *column)
+{
+    (void)column;
+    trm_refuse_input(task, "text has no lists");
+}
+
 const trm_matrix *trm_batch_matrix(trm_task *task)
 {
     static trm_matrix matrix;

@@ -2,6 +2,7 @@
  * is one translation unit, because libparquet's headers take most of the time to compile it. */
 #include "parquet_bounds.hpp"
 #include "parquet_durations.hpp"
+#include "parquet_lists.hpp"
 #include "parquet_picks.hpp"
 #include "parquet_pieces.hpp"
 
@@ -46,13 +47,16 @@ class table
     {
         open_source(from, path);
         fields = fields_of(*from.footer->schema());
+        contents.count = fields.size();
+        for (field &list : lists_of(*from.footer->schema()))
+            fields.push_back(std::move(list));
         variables.resize(fields.size());
         for (size_t i = 0; i < fields.size(); i++) {
             variables[i].name = fields[i].name.c_str();
             variables[i].unreadable = fields[i].unreadable;
         }
         contents.variable = variables.data();
-        contents.count = variables.size();
+        contents.lists = variables.size() - contents.count;
     }
 
     /* Returns the number of pieces. */
@@ -72,6 +76,8 @@ class table
             described[i].scale = type_of(stored).scale;
             described[i].units = units[chosen.name];
             described[i].attributes = content_of(*from.footer->schema()->Column(chosen.leaf));
+            if (stored.max_repetition_level())
+                lists.try_emplace(i, from, chosen.leaf).first->second.describe(described[i]);
         }
         schema.column = described.data();
         schema.count = described.size();
@@ -89,11 +95,17 @@ class table
             make_cursors();
             for (auto &column : cursors)
                 column->seek(part.group, row);
+            for (auto &[i, list] : lists)
+                list.seek(part.group, row);
         }
         const int64_t limit = std::min(part.end, (row / batch_rows + 1) * batch_rows);
         int64_t end = limit;
         for (size_t i = 0; i < cursors.size() && row < limit; i++)
             end = std::min(end, cursors[i]->show(columns[active[i]], row, limit));
+        for (auto &[i, list] : lists)
+            end = std::min(end, row + list.rows_max);
+        for (auto &[i, list] : lists)
+            list.show(columns[i], end - row);
         batch.rows = end - row;
         batch.first = part.rows_before + row;
         batch.column = columns.data();
@@ -109,6 +121,7 @@ class table
 
     void pick(const uint64_t *rows, size_t count, trm_batch &batch)
     {
+        assert(lists.empty());
         std::vector<row_place> places;
         for (const piece &part : pieces)
             for (; places.size() < count && static_cast<int64_t>(*rows) < part.rows_before + part.end; rows++)
@@ -128,7 +141,7 @@ class table
     {
         std::vector<size_t> wanted;
         for (size_t i = 0; i < leaves.size(); i++)
-            if (!deferred || !deferred[i])
+            if (!lists.count(i) && !(deferred && deferred[i]))
                 wanted.push_back(i);
         columns = described;
         batch_rows = std::clamp<int64_t>(BATCH_VALUES / (wanted.size() + 1), BATCH_ROWS_MIN, BATCH_ROWS_MAX);
@@ -145,6 +158,7 @@ class table
     std::vector<trm_variable> variables;
     std::vector<trm_column> described, columns; /* the chosen ones, without and with values */
     std::vector<int> leaves;
+    std::map<size_t, list_cursor> lists;
     const bool *deferred = nullptr;
     std::vector<size_t> active; /* the others, each of which has a cursor */
     std::vector<std::unique_ptr<cursor>> cursors;

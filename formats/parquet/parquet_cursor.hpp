@@ -71,32 +71,12 @@ class cursor
 
     void decode()
     {
-        switch (reader->type()) {
-        case parquet::Type::BOOLEAN:
-            return decode_as<parquet::BoolReader>();
-        case parquet::Type::INT32:
-            return decode_as<parquet::Int32Reader>();
-        case parquet::Type::INT64:
-            return decode_as<parquet::Int64Reader>();
-        case parquet::Type::INT96:
-            return decode_as<parquet::Int96Reader>();
-        case parquet::Type::FLOAT:
-            return decode_as<parquet::FloatReader>();
-        case parquet::Type::DOUBLE:
-            return decode_as<parquet::DoubleReader>();
-        case parquet::Type::BYTE_ARRAY:
-            return decode_as<parquet::ByteArrayReader>();
-        default:
-            return decode_as<parquet::FixedLenByteArrayReader>();
-        }
-    }
-
-    template <class Reader> void decode_as()
-    {
-        if (pages->uses_dictionary())
-            read_codes(static_cast<Reader &>(*reader));
-        else
-            read_values(static_cast<Reader &>(*reader));
+        with_reader(*reader, [&](auto &typed) {
+            if (pages->uses_dictionary())
+                read_codes(typed);
+            else
+                read_values(typed);
+        });
         if (!is_passed)
             spread_values();
     }
@@ -118,7 +98,8 @@ class cursor
         }
     }
 
-    template <class Reader> void read_codes(Reader &typed)
+    /* Inlined, it draws a false warning of dangling pointers from GCC 12. */
+    template <class Reader> [[gnu::noinline]] void read_codes(Reader &typed)
     {
         const typename Reader::T *raw = nullptr;
         int32_t entries = 0;

@@ -118,7 +118,30 @@ inline byte_range range_of(const source &from, const parquet::ColumnChunkMetaDat
     return range;
 }
 
-/* For a column that is not repeated, so that a value is a row. Rows count from the start of the row group. */
+/* Calls `action` with the reader in its own type. */
+template <class Action> void with_reader(parquet::ColumnReader &reader, Action action)
+{
+    switch (reader.type()) {
+    case parquet::Type::BOOLEAN:
+        return action(static_cast<parquet::BoolReader &>(reader));
+    case parquet::Type::INT32:
+        return action(static_cast<parquet::Int32Reader &>(reader));
+    case parquet::Type::INT64:
+        return action(static_cast<parquet::Int64Reader &>(reader));
+    case parquet::Type::INT96:
+        return action(static_cast<parquet::Int96Reader &>(reader));
+    case parquet::Type::FLOAT:
+        return action(static_cast<parquet::FloatReader &>(reader));
+    case parquet::Type::DOUBLE:
+        return action(static_cast<parquet::DoubleReader &>(reader));
+    case parquet::Type::BYTE_ARRAY:
+        return action(static_cast<parquet::ByteArrayReader &>(reader));
+    default:
+        return action(static_cast<parquet::FixedLenByteArrayReader &>(reader));
+    }
+}
+
+/* Rows count from the start of the row group. In a list, each value counts as one. */
 class chunk_pages final : public parquet::PageReader
 {
   public:
@@ -129,7 +152,7 @@ class chunk_pages final : public parquet::PageReader
         auto row_group = from.footer->RowGroup(group);
         auto chunk = row_group->ColumnChunk(leaf);
         const parquet::ColumnDescriptor &column = *from.footer->schema()->Column(leaf);
-        rows = row_group->num_rows();
+        rows = column.max_repetition_level() ? chunk->num_values() : row_group->num_rows();
         expect(chunk->num_values() == rows, "a column and its row group differ in length");
         expect(chunk->type() == column.physical_type(), "a column and the schema differ in type");
         parquet::Compression::type codec = chunk->compression();

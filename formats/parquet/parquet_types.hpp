@@ -22,13 +22,9 @@ struct field {
     const char *unreadable;
 };
 
-inline const char *unreadable_kind(const parquet::schema::Node &node)
+inline const char *unreadable_value(const parquet::schema::Node &node)
 {
     const parquet::LogicalType &logical = *node.logical_type();
-    if (logical.is_map())
-        return "a map";
-    if (logical.is_list() || node.is_repeated())
-        return "a list";
     if (logical.is_interval())
         return "an interval";
     if (node.is_group() && !logical.is_none())
@@ -39,7 +35,16 @@ inline const char *unreadable_kind(const parquet::schema::Node &node)
     return nullptr;
 }
 
-/* Each member of a struct is a field. All leaves of a list or map are one. */
+inline const char *unreadable_kind(const parquet::schema::Node &node)
+{
+    if (node.logical_type()->is_map())
+        return "a map";
+    if (node.logical_type()->is_list() || node.is_repeated())
+        return "a list";
+    return unreadable_value(node);
+}
+
+/* Each member of a struct is a field. All leaves of a list or map are one, which no row can show. */
 inline std::vector<field> fields_of(const parquet::SchemaDescriptor &schema)
 {
     std::vector<field> fields;

@@ -29,6 +29,7 @@ typedef struct trm_text_rules {
     trm_column_sample *sample; /* if not NULL, a survey fills it from column `surveyed_from` */
     const char *whole;         /* of the source */
     bool needs_filter; /* --where applies, and some files are text, which the reader does not filter */
+    bool takes_lists;  /* `fields` may name them */
 } trm_text_rules;
 
 typedef struct trm_file_head {

@@ -17,7 +17,9 @@ static bool takes_columns(const trm_plan *plan, uint32_t source)
 static trm_status create_table(trm_record_reader *self, uint32_t source, trm_err *err)
 {
     const trm_format_context *formats = &self->formats;
-    trm_naming naming = {.fields = self->rules[source].fields, .whole = self->rules[source].whole};
+    trm_naming naming = {.fields = self->rules[source].fields,
+                         .whole = self->rules[source].whole,
+                         .takes_lists = self->rules[source].takes_lists};
     char separator = formats->spec->separator[0];
     if (!separator || separator == ' ') /* runs of blanks cannot show an empty field */
         separator = ',';

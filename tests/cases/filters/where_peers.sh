@@ -1,5 +1,5 @@
 #!/bin/sh
-# Seeded conditions give what DuckDB and xarray give. TRM_TEST_SEED chooses others.
+# Seeded conditions give what DuckDB, pyarrow and xarray give. TRM_TEST_SEED chooses others.
 # shellcheck source=tests/cases/cases.sh
 . "${srcdir:-.}/tests/cases/cases.sh"
 
@@ -16,6 +16,11 @@ beside() {
 case_tables_agree_with_duckdb() {
     command -v duckdb >/dev/null || skip_case 'duckdb is not installed'
     beside where_duckdb.py parquet pyarrow
+}
+
+case_lists_agree_with_pyarrow() {
+    compile_kernel lists <"$srcdir/tests/cases/filters/list_printer.c"
+    beside lists_pyarrow.py parquet pyarrow
 }
 
 case_arrays_agree_with_xarray() { beside where_xarray.py hdf5 xarray netCDF4; }

@@ -7,7 +7,7 @@
 #include "workers/input/filter/constants.h"
 #include "workers/input/typed/time_units.h"
 
-#define TRM_DERIVED_MAX 32u /* parts that one source reads */
+#define TRM_DERIVED_MAX 128u /* parts and lists that one source reads */
 #define TRM_DERIVED_NAME_BYTES 272u
 #define TRM_SEASONS 4
 #define TRM_DATE_MISSING INT64_MIN /* two results in place of a part */
@@ -22,7 +22,7 @@ typedef enum trm_date_part {
     TRM_DATE_SEASON /* as a number, DJF is 0 */
 } trm_date_part;
 
-/* A column that is a part of the dates in another. */
+/* A column that exists because the job names it: a part of the dates in `base`, or without a part, a list. */
 typedef struct trm_derived {
     char name[TRM_DERIVED_NAME_BYTES];
     trm_date_part part;

@@ -196,7 +196,7 @@ trm_status trm_file_filter_create(trm_file_filter **out, trm_batch *schema, cons
         return no_memory(of, err);
     self->of = *of;
     self->column = calloc(of->names->count, sizeof *self->column);
-    self->values = calloc(of->wanted->count + 1, sizeof *self->values);
+    self->values = calloc(2 * of->wanted->count + 1, sizeof *self->values);
     if (!self->column || !self->values)
         return no_memory(of, err);
     memcpy(self->whole, schema->axis, schema->axes * sizeof *schema->axis);
@@ -225,7 +225,7 @@ void trm_file_filter_destroy(trm_file_filter *self)
         trm_writer_close(&self->at[a]);
         free(self->whole_values[a]);
     }
-    for (size_t i = 0; self->values && i < self->of.wanted->count; i++)
+    for (size_t i = 0; self->values && i < 2 * self->of.wanted->count; i++)
         trm_writer_close(&self->values[i]);
     trm_writer_close(&self->live);
     trm_writer_close(&self->keep);

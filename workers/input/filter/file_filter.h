@@ -41,7 +41,7 @@ typedef struct trm_file_filter {
     void *whole_values[TRM_AXES_MAX]; /* coordinates or labels */
     trm_writer at[TRM_AXES_MAX];
     trm_writer keep, kept; /* a flag per row; the positions of those that remain */
-    trm_writer *values;    /* by wanted column */
+    trm_writer *values;    /* two per wanted column: the second for the items of a list */
     struct trm_cut_array *arrays;
 } trm_file_filter;
 

@@ -57,13 +57,39 @@ bool trm_column_gather(trm_column *column, trm_writer *memory, const uint32_t *r
     return true;
 }
 
+static bool gather_lists(trm_column *column, trm_writer *memory, const uint32_t *rows, size_t count)
+{
+    const trm_column from = *column;
+    size_t most = from.u64[rows[count - 1] + 1], items = 0;
+    trm_column *kept =
+        room_in(memory, sizeof *kept + (count + 1) * (sizeof(uint64_t) + sizeof(bool)) + most * sizeof *rows);
+    if (!kept || most > UINT32_MAX)
+        return false;
+    uint64_t *start = (uint64_t *)(kept + 1);
+    uint32_t *item = (uint32_t *)(start + count + 1);
+    bool *missing = (bool *)(item + most);
+    for (size_t i = 0; i < count; i++) {
+        start[i] = items;
+        missing[i] = from.missing && from.missing[rows[i]];
+        for (uint64_t k = from.u64[rows[i]]; k < from.u64[rows[i] + 1]; k++)
+            item[items++] = (uint32_t)k;
+    }
+    start[count] = items;
+    *kept = *from.items;
+    column->items = kept;
+    column->u64 = start;
+    column->missing = missing;
+    return !items || trm_column_gather(kept, memory + 1, item, items);
+}
+
 static trm_status gather(trm_file_filter *self, trm_batch *batch, const uint32_t *rows, size_t count,
                          trm_err *err)
 {
     const trm_wanted *wanted = self->of.wanted;
     for (size_t i = 0; i < wanted->count && count && count < batch->rows; i++) {
         trm_column *column = &self->column[wanted->column[i]];
-        if (column->text && !trm_column_gather(column, &self->values[i], rows, count))
+        if (column->text && !(column->type == TRM_COLUMN_LIST ? gather_lists : trm_column_gather)(
+                                column, &self->values[2 * i], rows, count))
             return no_memory(batch, err);
     }
     batch->rows = count;
@@ -200,7 +226,7 @@ static trm_status mask_cells(trm_file_filter *self, const trm_batch *box, trm_er
         return status;
     for (size_t i = 0; i < wanted->count; i++)
         if (is_masked(self, wanted->column[i]) &&
-            !mask_column(&self->column[wanted->column[i]], &self->values[i], self->keep.data, box->rows))
+            !mask_column(&self->column[wanted->column[i]], &self->values[2 * i], self->keep.data, box->rows))
             return no_memory(box, err);
     return TRM_OK;
 }

@@ -14,22 +14,32 @@ static uint32_t column_for(trm_typed_names *names, const char *name)
     return (uint32_t)names->count++;
 }
 
-static void add_parts(trm_typed_names *names, const trm_format_file *file, const trm_hive_path *hive,
-                      const char *fields)
+static void add_list(trm_typed_names *names, trm_field name)
+{
+    if (names->derived_count == TRM_DERIVED_MAX || name.len >= TRM_DERIVED_NAME_BYTES)
+        return; /* the table misses it */
+    memcpy(names->derived[names->derived_count++].name, name.data, name.len);
+}
+
+static void add_derived(trm_typed_names *names, const trm_format_file *file, const trm_hive_path *hive,
+                        const trm_naming *naming)
 {
     trm_splitter list = {0};
     trm_err ignored; /* the table reports it */
-    if (trm_names_split(&list, fields, &ignored) != TRM_OK)
+    if (trm_names_split(&list, naming->fields, &ignored) != TRM_OK)
         list.count = 0;
     for (size_t i = 0; i < list.count; i++)
-        if (!trm_find_spelling(names, file, hive, list.field[i]))
+        if (naming->takes_lists && trm_find_list(&file->contents, list.field[i]) != TRM_NOT_FOUND)
+            add_list(names, list.field[i]);
+        else if (!trm_find_spelling(names, file, hive, list.field[i]))
             trm_typed_names_derive(names, file, hive, list.field[i]);
     trm_splitter_close(&list);
     for (trm_derived *one = names->derived; one < names->derived + names->derived_count; one++) {
         trm_field base = {.data = one->name, .len = strlen(one->name)};
         trm_date_part_take(&base);
-        one->column = column_for(names, one->name);
-        one->base = column_for(names, trm_find_spelling(names, file, hive, base));
+        one->base = one->column = column_for(names, one->name);
+        if (one->part)
+            one->base = column_for(names, trm_find_spelling(names, file, hive, base));
     }
 }
 
@@ -71,11 +81,11 @@ static bool find_subject(trm_typed_names *names, trm_subject *out, const trm_for
 }
 
 trm_status trm_hidden_columns_add(trm_typed_names *names, const trm_format_file *file,
-                                  const trm_hive_path *hive, const char *fields, trm_err *err)
+                                  const trm_hive_path *hive, const trm_naming *naming, trm_err *err)
 {
     if (!trm_splitter_reserve(&names->all, names->count + 2 * (size_t)TRM_DERIVED_MAX + TRM_CONDITIONS_MAX))
         return trm_err_set(err, TRM_ENOMEM, "no memory for the columns of an input");
-    add_parts(names, file, hive, fields);
+    add_derived(names, file, hive, naming);
     for (size_t i = 0; i < names->where.count; i++) {
         if (find_subject(names, &names->subject[i], file, hive, names->where.at[i].column))
             continue;

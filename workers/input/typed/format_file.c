@@ -49,7 +49,7 @@ static trm_status recognise(trm_recognised *out, const trm_spec *spec, const trm
 
 static const char *check_contents(const trm_contents *contents)
 {
-    for (size_t i = 0; i < contents->count; i++) {
+    for (size_t i = 0; i < contents->count + contents->lists; i++) {
         const trm_variable *variable = &contents->variable[i];
         if (!variable->name || (variable->axes > TRM_AXES_MAX && !variable->unreadable))
             return "the module lists a variable without a name, or with too many axes";
@@ -92,6 +92,8 @@ static const char *check_columns(const trm_batch *batch, size_t count, size_t ax
         const trm_column *column = &batch->column[i];
         if (deferred && deferred[i] && !column->text)
             continue;
+        if (column->type == TRM_COLUMN_LIST && column->items && !axes && (column->u64 || !batch->rows))
+            column = column->items;
         if (column->type > TRM_COLUMN_UTC || column->scale > SCALE_MAX || (batch->rows && !column->text))
             return "the module gave a column without values, or of an unknown type or scale";
     }

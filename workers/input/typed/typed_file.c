@@ -136,14 +136,15 @@ static trm_status find_origin(binding *self, origin *out, uint32_t column)
 {
     trm_field name = self->names->all.field[column];
     const trm_derived *derived = trm_derived_of_column(self->names, column);
-    if (derived) {
+    if (derived && derived->part) {
         *out = (origin){.kind = FROM_DATE, .index = derived->base, .part.part = derived->part};
         return TRM_OK;
     }
     *out = (origin){.kind = FROM_AXIS, .index = trm_axis_of_column(self->names, column)};
     if (out->index != TRM_NOT_FOUND)
         return TRM_OK;
-    uint32_t variable = find_own_variable(self, column);
+    uint32_t variable =
+        derived ? trm_find_list(&self->file->raw.contents, name) : find_own_variable(self, column);
     if (variable != TRM_NOT_FOUND) {
         trm_status status = choose_variable(self, variable);
         *out = (origin){.kind = FROM_VARIABLE, .index = self->place[variable] - 1};
@@ -405,7 +406,7 @@ trm_status trm_typed_file_bind(trm_typed_file *self, trm_typed_file *first, cons
                                const trm_wanted *wanted, trm_err *err)
 {
     assert(!self->wanted);
-    size_t variables = self->raw.contents.count + 1;
+    size_t variables = self->raw.contents.count + self->raw.contents.lists + 1;
     self->wanted = wanted;
     self->names = names;
     self->raw.deferred = self->deferred = calloc(variables, sizeof *self->deferred);
@@ -484,6 +485,7 @@ static void take_values(trm_column *column, origin *from, const trm_column *give
     column->type = given->type;
     column->scale = given->scale;
     column->text = given->text;
+    column->items = given->items;
     column->missing = given->missing;
     column->code = given->dictionary ? given->code : NULL;
     column->codes = given->codes;

@@ -64,6 +64,13 @@ uint32_t trm_find_variable(const trm_contents *contents, trm_field name, size_t 
     return TRM_NOT_FOUND;
 }
 
+uint32_t trm_find_list(const trm_contents *contents, trm_field name)
+{
+    uint32_t found =
+        find(contents->variable + contents->count, sizeof *contents->variable, contents->lists, name);
+    return found == TRM_NOT_FOUND ? found : (uint32_t)contents->count + found;
+}
+
 uint32_t trm_find_beside(const trm_contents *contents, const char *owner, trm_field name)
 {
     for (size_t group = strlen(owner); group > 0; group--) {
@@ -203,6 +210,15 @@ trm_status trm_refuse_absent(const trm_format_file *file, trm_field name, trm_er
 
 trm_status trm_refuse_unreadable(const trm_format_file *file, const trm_variable *variable, trm_err *err)
 {
+    size_t len = strlen(variable->name);
+    for (size_t i = 0; i < file->contents.lists; i++) {
+        const char *list = file->contents.variable[file->contents.count + i].name;
+        if (strncmp(list, variable->name, len) == 0 && (!list[len] || list[len] == '.'))
+            return trm_err_set(err, TRM_ETEXT,
+                               "'%.100s' of input '%s' is %s, which only a kernel's map_batch reads, as "
+                               "'%.100s' in .fields: choose others with --columns",
+                               variable->name, file->file->path, variable->unreadable, list);
+    }
     return trm_err_set(
         err, TRM_ETEXT,
         "'%.100s' of input '%s' is %s, which trireme does not read: choose others with --columns",
@@ -527,6 +543,8 @@ static trm_status check_fields_are_chosen(chooser *self)
         return TRM_OK; /* the table reports it */
     for (size_t i = 0; i < self->asked.count; i++) {
         trm_field name = self->asked.field[i];
+        if (trm_find_list(&self->file->contents, name) != TRM_NOT_FOUND)
+            continue;
         uint64_t position;
         if (trm_read_u64(name.data, name.len, &position) ||
             trm_find_column(self->names, name) != TRM_NOT_FOUND)

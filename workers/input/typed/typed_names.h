@@ -54,6 +54,7 @@ typedef struct trm_naming {
     const char *fields;  /* of the source, or NULL */
     const char *whole;   /* likewise */
     bool shared;         /* `columns` may also name those of other sources */
+    bool takes_lists;    /* among `fields` */
 } trm_naming;
 
 /* `self` is zeroed; close self->all in any case. Returns TRM_ETEXT for a name that does not fit the file. */
@@ -66,13 +67,14 @@ trm_status trm_names_split(trm_splitter *out, const char *list, trm_err *err);
 /* Return the index of a name, or in a table of the only one that differs by case, or TRM_NOT_FOUND. `hint` is
  * tried first. */
 uint32_t trm_find_variable(const trm_contents *contents, trm_field name, size_t hint);
+uint32_t trm_find_list(const trm_contents *contents, trm_field name);
 uint32_t trm_find_axis(const trm_variable *array, trm_field name);
 uint32_t trm_find_directory(const trm_hive_path *hive, trm_field name);
 uint32_t trm_find_column(const trm_typed_names *self, trm_field name);
 /* Returns the axis of the lead that a column is, or TRM_NOT_FOUND. */
 uint32_t trm_axis_of_column(const trm_typed_names *names, uint32_t column);
 
-/* Returns what part of a date a column is, or NULL. */
+/* Returns the part of a date or the list that a column is, or NULL. */
 const trm_derived *trm_derived_of_column(const trm_typed_names *names, uint32_t column);
 
 /* Returns the name of an axis, a variable or a directory as the file has it, or NULL. */

@@ -49,8 +49,7 @@ static trm_status create_at(trm_typed_table **out, const trm_format_context *con
     if (status == TRM_OK)
         status = trm_typed_names_choose(&self->names, &self->first.raw, &self->first.hive, naming, err);
     if (status == TRM_OK)
-        status =
-            trm_hidden_columns_add(&self->names, &self->first.raw, &self->first.hive, naming->fields, err);
+        status = trm_hidden_columns_add(&self->names, &self->first.raw, &self->first.hive, naming, err);
     self->text = (trm_row_text){.separator = separator, .in_array = self->names.lead};
     if (status == TRM_OK && !want_all(self))
         status = trm_err_set(err, TRM_ENOMEM, "no memory to read input '%s'", plan->files[first].path);
@@ -256,7 +255,7 @@ bool trm_typed_table_write_row(trm_typed_table *self, size_t row)
     for (size_t i = 0; i < self->names.derived_count; i++) {
         uint32_t number = self->names.derived[i].column;
         trm_string text = {self->part_text[i], 0};
-        if (number < self->names.all.count || !columns[number].text)
+        if (number < self->names.all.count || !columns[number].text || !self->names.derived[i].part)
             continue;
         if (columns[number].type == TRM_COLUMN_TEXT)
             text = columns[number].text[row];

@@ -7,6 +7,7 @@
 #include "workers/task/rounds/kept_batches.h"
 
 #include <math.h>
+#include <stdlib.h>
 
 /* A column of the current batch. */
 typedef struct access {
@@ -15,6 +16,7 @@ typedef struct access {
     const trm_column *column;
     trm_batch_column *own;
     size_t rows;
+    bool is_items; /* of a list; they count as `rows` */
 } access;
 
 trm_batches *trm_attempt_viewed_batches(trm_attempt *self)
@@ -52,7 +54,18 @@ static inline access access_to(trm_attempt *self, trm_batches *batches, const tr
     if (number >= batches->batch.count)
         trm_attempt_reject(self, "a column was requested that the batch lacks: it has the %zu of .fields",
                            batches->batch.count);
-    return (access){self, batches, &batches->column[number], &batches->own[number], batches->batch.rows};
+    return (access){self, batches, &batches->column[number], &batches->own[number], batches->batch.rows,
+                    false};
+}
+
+/* Also takes the items of a list. */
+static inline access access_to_values(trm_attempt *self, trm_batches *batches, const trm_column *column)
+{
+    size_t number = ((uintptr_t)column - (uintptr_t)batches->lists) / sizeof *batches->lists;
+    if (!batches->lists || number >= batches->batch.count || batches->lists[number].serial != batches->serial)
+        return access_to(self, batches, column);
+    trm_batch_list *list = &batches->lists[number];
+    return (access){self, batches, column, &list->own, list->count, true};
 }
 
 size_t trm_attempt_column_number(trm_attempt *self, const trm_column *column)
@@ -66,14 +79,14 @@ static bool has_view(const access *self, trm_view_kind kind)
     return self->own->view[kind].serial == self->batches->serial;
 }
 
-/* Returns the view's memory, which keeps its content during the batch. */
+/* Returns the view's memory, with a spare row, which keeps its content during the batch. */
 static void *view_of(const access *self, trm_view_kind kind, size_t row_bytes)
 {
     trm_view *view = &self->own->view[kind];
     if (has_view(self, kind))
         return view->memory.data;
     trm_writer_reset(&view->memory);
-    if (!trm_writer_extend(&view->memory, self->rows * row_bytes))
+    if (!trm_writer_extend(&view->memory, (self->rows + 1) * row_bytes))
         trm_attempt_lack_memory(self->attempt);
     view->serial = self->batches->serial;
     return view->memory.data;
@@ -109,6 +122,10 @@ static inline trm_string text_at(const access *self, size_t row)
 {
     if (self->column->type == TRM_COLUMN_TEXT)
         return self->column->text[row];
+    if (self->column->type == TRM_COLUMN_LIST)
+        trm_refuse_input(&self->attempt->task,
+                         "'%.100s' of input '%s' is a list: read it with trm_column_list", self->column->name,
+                         self->batches->batch.path);
     char *out = (char *)view_of(self, TRM_VIEW_DIGITS, TRM_VALUE_TEXT_BYTES) + row * TRM_VALUE_TEXT_BYTES;
     return (trm_string){out,
                         trm_value_text(out, self->column, row, self->attempt->reader.typed->text.in_array)};
@@ -121,7 +138,8 @@ static trm_field field_at(const access *self, size_t row)
     field.data = text.data;
     field.len = text.len;
     field.missing = text.data == trm_absent_cell;
-    point_at_row(self->attempt, self->batches, row);
+    if (!self->is_items)
+        point_at_row(self->attempt, self->batches, row);
     return field;
 }
 
@@ -279,7 +297,7 @@ static inline const void *give(trm_task *task, const trm_column *column, trm_vie
         if (number < kept->batch.count && kept->given[number].has[kind])
             return kept->given[number].view[kind];
     }
-    access self = access_to(attempt, trm_attempt_viewed_batches(attempt), column);
+    access self = access_to_values(attempt, trm_attempt_viewed_batches(attempt), column);
     self.own->given.view[kind] = make(self);
     if (self.batches->has_checksum && !self.own->given.has[kind])
         self.batches->checksum += trm_checksum_of_view(kind, self.own->given.view[kind], self.rows);
@@ -305,4 +323,26 @@ const double *trm_column_f64(trm_task *task, const trm_column *column)
 const int64_t *trm_column_i64(trm_task *task, const trm_column *column)
 {
     return give(task, column, TRM_VIEW_I64, as_i64);
+}
+
+trm_list trm_column_list(trm_task *task, const trm_column *column)
+{
+    trm_attempt *attempt = trm_attempt_of(task);
+    trm_batches *batches = trm_attempt_viewed_batches(attempt);
+    access self = access_to(attempt, batches, column);
+    if (column->type != TRM_COLUMN_LIST)
+        trm_refuse_input(task, "'%.100s' of input '%s' is no list: correct the job's .fields", column->name,
+                         batches->batch.path);
+    if (!batches->lists && !(batches->lists = calloc(batches->batch.count, sizeof *batches->lists)))
+        trm_attempt_lack_memory(attempt);
+    uint64_t *start = view_of(&self, TRM_VIEW_DIGITS, sizeof *start);
+    for (size_t i = 0; i <= self.rows; i++)
+        start[i] = column->u64[i] - column->u64[0];
+    trm_batch_list *list = &batches->lists[number_in(&batches->batch, column)];
+    list->items = *column->items;
+    list->count = start[self.rows];
+    list->serial = batches->serial;
+    list->own.like = self.own->like;
+    trm_column_advance(&list->items, column->u64[0]);
+    return (trm_list){start, &list->items};
 }

@@ -15,8 +15,10 @@ static void present(trm_attempt *self, trm_batches *batches, size_t rows)
     batch->is_sample = self->mode == TRM_EMIT_SAMPLE;
     batches->needs_reader = batches->has_checksum = false;
     batches->records_before = TRM_NO_PLACE;
-    for (size_t i = 0; i < batch->count; i++)
+    for (size_t i = 0; i < batch->count; i++) {
         batches->own[i].given = (trm_given_views){0};
+        batches->needs_reader |= batch->column[i].type == TRM_COLUMN_LIST; /* a loop keeps no items */
+    }
     trm_batch_point(batch, batches->whole, &self->reader);
 }
 
@@ -51,16 +53,8 @@ static void take_typed_row(trm_batches *self, const trm_typed_table *table, size
     self->first_row = row;
     self->batch.first = trm_typed_file_record(table->own, row);
     self->batch.axis = self->cell;
-    for (trm_column *column = self->column; column < self->column + self->batch.count; column++) {
-        if (column->type == TRM_COLUMN_TEXT)
-            column->text += row;
-        else
-            column->i64 += row;
-        if (column->missing)
-            column->missing += row;
-        if (column->code)
-            column->code += row;
-    }
+    for (size_t i = 0; i < self->batch.count; i++)
+        trm_column_advance(&self->column[i], row);
     for (size_t i = all->axes; i-- > 0; row /= all->axis[i].count) {
         trm_axis *axis = &self->cell[i];
         *axis = all->axis[i];

@@ -45,6 +45,27 @@ typedef struct trm_batch_column {
     trm_given_views given;
 } trm_batch_column;
 
+/* The items of a list, as trm_column_list has given them. */
+typedef struct trm_batch_list {
+    trm_column items; /* first, so that it leads to the rest */
+    size_t count;
+    uint64_t serial;
+    trm_batch_column own;
+} trm_batch_list;
+
+/* Leaves out the first rows of a column. */
+static inline void trm_column_advance(trm_column *column, size_t rows)
+{
+    if (column->type == TRM_COLUMN_TEXT)
+        column->text += rows;
+    else
+        column->i64 += rows;
+    if (column->missing)
+        column->missing += rows;
+    if (column->code)
+        column->code += rows;
+}
+
 /* The state of batch_blocks.c. */
 typedef struct trm_batch_blocks {
     trm_row_block block;
@@ -68,8 +89,9 @@ typedef struct trm_batches {
     uint64_t serial;
     trm_column *column; /* of the batch, then of the schema */
     trm_batch_column *own;
-    bool has_checksum; /* the batch may be kept */
-    uint64_t checksum; /* then: of what the kernel has got, as it was given */
+    trm_batch_list *lists; /* by column; NULL until needed */
+    bool has_checksum;     /* the batch may be kept */
+    uint64_t checksum;     /* then: of what the kernel has got, as it was given */
     bool is_typed;
     bool needs_reader; /* the kernel has asked this batch for more than its views and its matrix */
     size_t first_row;  /* then: in the module's batch */

@@ -124,7 +124,7 @@ trm_content trm_column_content(trm_task *task, unsigned source, uint32_t column)
     trm_input_table *table = trm_attempt_table(self, source);
     trm_file_head *head = &table->first.head;
     const trm_derived *derived = trm_input_table_derived(table, column);
-    if (derived)
+    if (derived && derived->part)
         return derived->part == TRM_DATE_SEASON ? TRM_CONTENT_TEXT : TRM_CONTENT_NUMBERS;
     if (head->typed)
         return content_by_type(self, source, column);

@@ -43,7 +43,8 @@ typedef struct trm_input_table {
     trm_writer line;
     struct trm_batches *batches;    /* batch_state.h; NULL until needed */
     struct trm_text_filter *filter; /* text_filter.h; or NULL */
-    /* Parts of dates among the fields. Their columns lie beyond the width of the header and of a row. */
+    /* Parts of dates and lists among the fields. Their columns lie beyond the width of the header and of a
+     * row. */
     size_t hidden; /* columns there */
     size_t derived_count;
     const trm_typed_names *typed_names; /* during trm_input_table_prepare, if the reader makes the parts */

@@ -186,13 +186,14 @@ static const trm_derived *find_derived(const trm_derived *list, size_t count, tr
     return NULL;
 }
 
-/* Finds a column, or a part of the dates in one. */
+/* Finds a column, a list, or a part of the dates in one. */
 static trm_status find_field(trm_input_table *self, trm_field name, uint32_t *column, trm_err *err)
 {
     const trm_typed_names *typed = self->typed_names;
     const trm_derived *known = typed ? find_derived(typed->derived, typed->derived_count, name)
                                      : find_derived(self->derived, self->derived_count, name);
-    if (!self->first.header || is_column(self, name) || (typed && !known))
+    bool is_list = known && !known->part; /* the header has its name too, as a column that no row shows */
+    if (!self->first.header || (is_column(self, name) && !is_list) || (typed && !known))
         return find_column(self, name, column, err);
     trm_derived made = {.column = (uint32_t)(self->first.names.count + self->hidden)};
     trm_status status = TRM_OK;

@@ -38,6 +38,7 @@ static trm_text_rules rules_of(const trm_source *in, const trm_executor_env *env
                             .skip_lines = spec->skip_lines,
                             .of_job = env->rules,
                             .accepts_bytes = trm_rules_accept_bytes(env->rules, spec)};
+    rules.takes_lists = in->map_batch && !(in->reading & TRM_READ_WHOLE_ROWS) && is_typed && !env->is_bundled;
     trm_conditions where;
     trm_conditions_of(&where, spec, env->metadata, source);
     rules.needs_filter = where.count && !is_typed;
@@ -68,6 +69,8 @@ void trm_batches_destroy(trm_batches *self)
         free(self->own[i].name);
         for (size_t kind = 0; kind < TRM_VIEWS; kind++)
             trm_writer_close(&self->own[i].view[kind].memory);
+        for (size_t kind = 0; self->lists && kind < TRM_VIEWS; kind++)
+            trm_writer_close(&self->lists[i].own.view[kind].memory);
     }
     trm_writer_close(&self->unquoted);
     trm_writer_close(&self->matrix_numbers.memory);
@@ -75,6 +78,7 @@ void trm_batches_destroy(trm_batches *self)
     trm_writer_close(&self->blocks.ends);
     for (size_t i = 0; i < TRM_JOINED_BUFFERS; i++)
         trm_writer_close(&self->joined[i]);
+    free(self->lists);
     free(self->mark_bytes);
     free(self->column);
     free(self->own);
