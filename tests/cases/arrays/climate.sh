@@ -103,6 +103,19 @@ case_a_measure_may_lie_in_another_file() {
     says "does not fit.*along 'c'"
 }
 
+case_cells_keep_their_sizes_and_bounds_in_a_cut() {
+    months a.nc 2001 '1, 2'
+    months b.nc 2002 '3, 4'
+    exits 0 trireme run collapse -p by=time.year -p integral=v -p weight=@size --where time.month=2 a.nc b.nc -o out.nc
+    dumps out.nc 'time_bnds=31,59,396,424;' 'integral_v=56,112;'
+    netcdf c.nc nc3 'dimensions: lat = 3; lon = 2; variables: int lat(lat), lon(lon), v(lat, lon);
+        data: lat = 60, 0, -60; lon = 0, 180; v = 1, 1, 1, 1, 1, 1;'
+    prints '1.275e+14 ' rounded -p integral=v -p weight=@size --where 'lat!=0' --where lon=180 c.nc
+    netcdf area.nc nc3 'dimensions: lat = 3; lon = 2; variables: int lat(lat), lon(lon), area(lat, lon);
+        data: lat = 60, 0, -60; lon = 0, 180; area = 1, 2, 4, 8, 16, 32;'
+    prints '40 ' rounded -p integral=v -p weight=@size:area --where 'lat<60' --where lon=180 c.nc sizes=area.nc
+}
+
 peers() {
     netcdf probe.nc nc4 ''
     for python in python3 /usr/bin/python3; do

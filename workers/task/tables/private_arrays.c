@@ -31,6 +31,8 @@ static const trm_batch *read_array(trm_attempt *self, trm_typed_file *file, cons
     uint32_t variable =
         trm_find_beside(&file->raw.contents, owner, (trm_field){.data = name, .len = strlen(name)});
     trm_status status = trm_whole_arrays_get(&file->arrays, &array, &file->raw, variable, &self->err);
+    if (status == TRM_OK && array && file->filter)
+        status = trm_file_filter_cut_array(file->filter, &array, &self->err);
     if (status != TRM_OK)
         trm_attempt_escape(self, status);
     return array;
