@@ -26,9 +26,10 @@ typedef struct describing {
 
 static const char *type_of(const trm_column *column, char room[TYPE_BYTES])
 {
-    static const char *const names[] = {"text",    "unsigned", "double", "integer",   "decimal",
-                                        "boolean", "date",     "time",   "timestamp", "timestamp-utc"};
-    _Static_assert(sizeof names / sizeof *names == TRM_COLUMN_UTC + 1, "a name for each type");
+    static const char *const names[] = {"text",      "unsigned",      "double", "integer",
+                                        "decimal",   "boolean",       "date",   "time",
+                                        "timestamp", "timestamp-utc", "list"};
+    _Static_assert(sizeof names / sizeof *names == TRM_COLUMN_LIST + 1, "a name for each type");
     if (column->is_float32)
         return "float";
     if (column->type != TRM_COLUMN_DECIMAL)
@@ -151,7 +152,9 @@ static void add_variable(describing *self, uint32_t index)
 {
     const trm_variable *variable = &self->file.raw.contents.variable[index];
     char type[TYPE_BYTES];
-    if (self->is_done[index])
+    trm_field name = {.data = variable->name, .len = strlen(variable->name)};
+    if (self->is_done[index] ||
+        (variable->unreadable && trm_find_list(&self->file.raw.contents, name) != TRM_NOT_FOUND))
         return;
     if (variable->unreadable) {
         snprintf(type, sizeof type, "unreadable: %s", variable->unreadable);
@@ -176,6 +179,9 @@ static void add_variables(describing *self)
     for (uint32_t i = 0; i < contents->count; i++)
         if (!trm_is_coordinate(&contents->variable[i]) || !find_axis(self, contents->variable[i].name))
             add_variable(self, i);
+    for (size_t i = 0; i < contents->lists; i++)
+        trm_description_say(self->out, TRM_ENTRY_COLUMN, contents->variable[contents->count + i].name,
+                            "list");
     for (size_t i = contents->count; !contents->arrays && i < self->names.all.count; i++) /* of directories */
         trm_description_say(self->out, TRM_ENTRY_COLUMN, self->names.all.field[i].data, "text");
 }
