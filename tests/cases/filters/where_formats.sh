@@ -8,7 +8,8 @@ rows() { trireme run -q grep -p pattern=^ "$@" -o -; }
 # year YEAR: January, February and December, on three latitudes.
 year() {
     netcdf "$1.nc" nc4 "dimensions: time = 3; lat = 3; nv = 2; variables: double time(time), edges(lat, nv); float lat(lat);
-        int v(time, lat), land(lat); time:units = \"days since $1-01-01\"; time:calendar = \"360_day\"; lat:bounds = \"edges\";
+        int v(time, lat), land(lat); v:coordinates = \"land\";
+        time:units = \"days since $1-01-01\"; time:calendar = \"360_day\"; lat:bounds = \"edges\";
         data: time = 0, 59, 330.5; lat = 10.1, 20.1, 30.1; edges = 5, 15, 15, 25, 25, 35; land = 1, 0, 1;
         v = 1, 2, 3, 4, 5, 6, 7, 8, $1;"
 }

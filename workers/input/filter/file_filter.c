@@ -274,8 +274,9 @@ static bool fill_array(const trm_file_filter *self, cut_array *made, const trm_b
     return is_done;
 }
 
-trm_status trm_file_filter_cut_array(trm_file_filter *self, const trm_batch **array, trm_err *err)
+trm_status trm_file_filter_cut_array(void *context, const trm_batch **array, trm_err *err)
 {
+    trm_file_filter *self = context;
     cut_array *found = self->arrays;
     while (found && found->uncut != *array)
         found = found->next;

@@ -53,8 +53,8 @@ void trm_file_filter_destroy(trm_file_filter *self); /* NULL is allowed */
 /* Returns the module's number for one of self->pieces. */
 uint64_t trm_file_filter_piece(const trm_file_filter *self, uint64_t index);
 
-/* Replaces a result of trm_whole_arrays_get by what the cuts leave of it, which lives as long as `self`. */
-trm_status trm_file_filter_cut_array(trm_file_filter *self, const trm_batch **array, trm_err *err);
+/* The `cut` of trm_whole_arrays. Its context is the filter, which owns the result. */
+trm_status trm_file_filter_cut_array(void *context, const trm_batch **array, trm_err *err);
 
 /* Whether the directories of a path show that no row of its file matches. */
 bool trm_filter_excludes_path(const trm_typed_names *names, const char *path);

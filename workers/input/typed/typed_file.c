@@ -55,6 +55,7 @@ void trm_typed_file_close(trm_typed_file *self)
 {
     trm_file_filter_destroy(self->filter);
     trm_whole_arrays_close(&self->arrays);
+    trm_whole_arrays_close(&self->uncut);
     trm_format_file_close(&self->raw);
     for (size_t i = 0; self->origin && i < self->wanted->count; i++) {
         free(self->origin[i].values);
@@ -350,9 +351,12 @@ static trm_status prepare_filter(trm_typed_file *self, const trm_typed_file *fir
     for (size_t i = 0; i < names->where.count; i++)
         of.chosen[i] = chosen_for(self, names->subject[i].column);
     trm_status status = trm_file_filter_create(&self->filter, &self->schema, &of, err);
-    if (status == TRM_OK)
-        self->pieces = self->filter->pieces;
-    return status;
+    if (status != TRM_OK)
+        return status;
+    self->pieces = self->filter->pieces;
+    self->arrays.cut = trm_file_filter_cut_array;
+    self->arrays.context = self->filter;
+    return TRM_OK;
 }
 
 static trm_status match(trm_typed_file *self, trm_typed_file *first, trm_err *err)
@@ -367,7 +371,8 @@ static trm_status match(trm_typed_file *self, trm_typed_file *first, trm_err *er
     status = trm_axes_match(self->shift, &first->raw, &self->raw, err);
     if (status != TRM_OK)
         return status;
-    return trm_grids_match(&self->doubts, &first->raw, &first->arrays, &self->raw, self->shift, err);
+    trm_whole_arrays *known = first->filter ? &first->uncut : &first->arrays;
+    return trm_grids_match(&self->doubts, &first->raw, known, &self->raw, self->shift, err);
 }
 
 static bool is_same_axis(const trm_axis *one, const trm_axis *other)

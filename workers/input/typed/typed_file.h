@@ -17,7 +17,7 @@ typedef struct trm_typed_file {
     trm_file_filter *filter; /* NULL without conditions */
     uint64_t *axes_of;       /* by column: a mask of the lead's axes that it has */
     trm_grid_doubts doubts;
-    trm_whole_arrays arrays;
+    trm_whole_arrays arrays; /* cut like the schema */
 
     /* Private. */
     const trm_wanted *wanted;
@@ -29,6 +29,7 @@ typedef struct trm_typed_file {
     trm_axis_shift shift[TRM_AXES_MAX];
     double *whole_at[TRM_AXES_MAX], *at[TRM_AXES_MAX]; /* converted times, or indexes; NULL if not needed */
     trm_box_cutter cutter;
+    trm_whole_arrays uncut; /* with a filter: for comparing grids */
 } trm_typed_file;
 
 /* All these fail as format_file.h says. */

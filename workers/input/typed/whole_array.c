@@ -147,8 +147,8 @@ static trm_status add(trm_whole_arrays *self, trm_format_file *file, const trm_v
     return status;
 }
 
-trm_status trm_whole_arrays_get(trm_whole_arrays *self, const trm_batch **out, const trm_format_file *file,
-                                uint32_t variable, trm_err *err)
+static trm_status get_uncut(trm_whole_arrays *self, const trm_batch **out, const trm_format_file *file,
+                            uint32_t variable, trm_err *err)
 {
     *out = NULL;
     for (const whole *array = self->first; array; array = array->next)
@@ -165,6 +165,15 @@ trm_status trm_whole_arrays_get(trm_whole_arrays *self, const trm_batch **out, c
     if (status == TRM_OK)
         *out = &self->first->batch;
     trm_format_file_close(&again);
+    return status;
+}
+
+trm_status trm_whole_arrays_get(trm_whole_arrays *self, const trm_batch **out, const trm_format_file *file,
+                                uint32_t variable, trm_err *err)
+{
+    trm_status status = get_uncut(self, out, file, variable, err);
+    if (status == TRM_OK && *out && self->cut)
+        status = self->cut(self->context, out, err);
     return status;
 }
 

@@ -9,6 +9,9 @@ typedef struct trm_whole_arrays {
     struct trm_whole *first;
     struct trm_whole_block *blocks;
     uint64_t bytes;
+    /* If set, it replaces each result by what --where leaves of it. */
+    trm_status (*cut)(void *context, const trm_batch **array, trm_err *err);
+    void *context;
 } trm_whole_arrays;
 
 /* Sets *out as trm_whole_array() of trireme.h returns it, valid until close. `variable` may be TRM_NOT_FOUND.

@@ -109,8 +109,6 @@ const trm_batch *trm_whole_array(trm_task *task, unsigned source, const char *na
                                         (trm_field){.data = name, .len = strlen(name)});
     trm_status status =
         trm_whole_arrays_get(&table->first.arrays, &array, &table->first.raw, variable, &self->err);
-    if (status == TRM_OK && array && table->first.filter)
-        status = trm_file_filter_cut_array(table->first.filter, &array, &self->err);
     if (status != TRM_OK)
         trm_attempt_escape(self, status);
     return array;
