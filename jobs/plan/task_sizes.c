@@ -129,6 +129,7 @@ static void choose_partitions(const problem *job, trm_task_sizes *out)
 
 static uint64_t split_for(const problem *job, uint64_t tasks_per_executor)
 {
+    assert(tasks_per_executor > 0);
     return job->input.bytes / (job->capacity.executors * tasks_per_executor) + 1;
 }
 

@@ -24,7 +24,8 @@ def spell(items, take=lambda item: item):
 
 
 def run(*arguments, job="./lists.so", status=0):
-    done = subprocess.run(["trireme", "run", "-q", job, "--tasks=3", *arguments, "-o", "-"], capture_output=True, text=True)
+    done = subprocess.run(["trireme", "run", "-q", job, "--tasks=3", *arguments, "-o", "-"],
+                          capture_output=True, text=True)
     assert done.returncode == status, done.stderr
     return done.stderr if status else done.stdout.splitlines()
 

@@ -140,7 +140,7 @@ static trm_field cell_at(const trm_column *column, size_t row)
 static trm_status apply_to_text(const trm_comparison *self, bool *keep, const trm_column *column, size_t rows,
                                 trm_err *err)
 {
-    trm_field last = {0};
+    trm_field last = {.data = "", .len = SIZE_MAX};
     trm_relation relation = TRM_IS_MISSING;
     for (size_t row = 0; row < rows; row++) {
         trm_field cell = cell_at(column, row);

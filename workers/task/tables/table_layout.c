@@ -380,7 +380,7 @@ static trm_status choose_columns(trm_input_table *self, trm_attempt *attempt, co
     if (result != TRM_SPLIT_DONE || !(self->asked = calloc(1, sizeof *self->asked)))
         return no_memory(err);
     self->needed = self->hidden = self->derived_count = 0;
-    if (self->first.file && attempt->env->plan->source[self->source].typed == TRM_TYPED_ALL)
+    if (self->first.head.typed && attempt->env->plan->source[self->source].typed == TRM_TYPED_ALL)
         self->typed_names = &attempt->reader.typed_tables[self->source]->names;
     self->allowed = SIZE_MAX;
     size_t count = 0;
