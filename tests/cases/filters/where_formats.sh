@@ -8,7 +8,8 @@ rows() { trireme run -q grep -p pattern=^ "$@" -o -; }
 # year YEAR: January, February and December, on three latitudes.
 year() {
     netcdf "$1.nc" nc4 "dimensions: time = 3; lat = 3; nv = 2; variables: double time(time), edges(lat, nv); float lat(lat);
-        int v(time, lat), land(lat); time:units = \"days since $1-01-01\"; time:calendar = \"360_day\"; lat:bounds = \"edges\";
+        int v(time, lat), land(lat); v:coordinates = \"land\";
+        time:units = \"days since $1-01-01\"; time:calendar = \"360_day\"; lat:bounds = \"edges\";
         data: time = 0, 59, 330.5; lat = 10.1, 20.1, 30.1; edges = 5, 15, 15, 25, 25, 35; land = 1, 0, 1;
         v = 1, 2, 3, 4, 5, 6, 7, 8, $1;"
 }
@@ -80,11 +81,12 @@ case_later_rounds_get_the_same_rows() {
     [ -r /proc/self/io ] || skip_case 'this system does not count reads'
     numbers 5000 3 >table
     as_npy table a.npy
-    for input in 'table --where 2>4000' 'a.npy --where dim_0>1000 --where value!=9000'; do
+    for input in 'table --where 2>3000' 'a.npy --where dim_0>=1000 --where value!=9000'; do
         # shellcheck disable=SC2086
-        exits 0 trireme run -n 1 --executors 1 --tasks 1 "$(kernel_of batch_digest)" -p asks=lmmlm $input -o -
-        awk '$1 in seen && seen[$1] != $2 { printf "(differs)" } { seen[$1] = $2; printf "%d", ($3 > 0) }' "$work/stdout" >reads
+        exits 0 trireme run -n 1 --executors 1 --tasks 1 "$(kernel_of batch_digest)" -p asks=lmmlm $input -o out --overwrite
+        awk '$1 in seen && seen[$1] != $2 { printf "(differs)" } { seen[$1] = $2; printf "%d", ($3 > 0) }' out/part-* >reads
         holds reads 11010
+        grep -Eq '"map_records_in": *20000[^0-9]' out/_SUCCESS
     done
 }
 
