@@ -36,6 +36,7 @@ typedef struct array {
     uint64_t scratch_bytes; /* the memory that `read` needs besides its result */
     /* conventions.h sets these. */
     cell_rules *rules;
+    bool has_other_sign; /* than it is stored with, and so have its attributes */
     const char *units, **texts;
     trm_numeric_attribute *numeric;
 } array;
@@ -56,6 +57,7 @@ struct array_file {
     array **arrays, **by_name; /* the second once array_file_index() has sorted them */
     size_t count;
     bool column_major;
+    bool ignores_ranges; /* as in trm_choice */
     struct allocation *allocations;
     struct pieces *pieces;
 };
@@ -63,7 +65,7 @@ struct array_file {
 /* Formats a message, which is valid until the next call. */
 const char *complain(const char *format, ...) TRM_PRINTF(1, 2) __attribute__((returns_nonnull));
 
-/* Does the work of trm_file_format's `open`. pieces.h has the other three functions. */
+/* Does the work of trm_file_format's `open`. pieces.h has the other functions. */
 const char *array_file_open(void **out, const array_reader *reader, const char *path, trm_contents *contents);
 void array_file_destroy(array_file *file);
 

@@ -83,7 +83,7 @@ static const char *choose_axis(pieces *self, array_file *file, size_t a, uint64_
     trm_axis *axis = &self->whole_axis[a];
     *axis = self->arrays->from->axis[a];
     axis->count = axis->size;
-    array *from = coordinates_find(file, axis);
+    array *from = coordinates_find(file, self->arrays->from, axis);
     if (!from)
         return NULL;
     const char *wrong = describe(file, from);
@@ -207,6 +207,7 @@ const char *pieces_choose(void *context, const trm_choice *choice, trm_batch *sc
     pieces *self = file->pieces = array_file_alloc(file, sizeof *self);
     if (!self)
         return NO_MEMORY;
+    file->ignores_ranges = choice->ignores_ranges;
     self->uncut = choice->whole;
     uint64_t spare_bytes = choice->memory_bytes;
     const char *wrong = choose_arrays(self, file, choice);
@@ -289,6 +290,7 @@ static const char *convert(const pieces *self, const chosen *one, const box *par
     uint64_t cells = box_cells(part), run = least(box_run(&self->piece, part), TRM_BATCH_ROWS_MAX);
     bool has_missing = false;
     box slice;
+    out->out_of_range = 0;
     for (uint64_t done = 0; done < cells; done += box_cells(&slice)) {
         cell_values room = {(char *)one->room.value + done * value_bytes, one->room.missing + done};
         const char *wrong = NULL;
@@ -333,6 +335,21 @@ const char *pieces_read(void *context, uint64_t piece, bool begin, trm_batch *ba
     batch->axes = part.axes;
     batch->first = box_position(&self->whole, &part, 0);
     return wrong;
+}
+
+const char *pieces_bounds(void *context, uint64_t piece, size_t column, trm_batch *bounds)
+{
+    pieces *self = ((array_file *)context)->pieces;
+    box part;
+    (void)column;
+    box_tile(&self->whole, &part, self->shape, piece);
+    for (size_t a = 0; a < part.axes; a++) {
+        self->axis[a].first = part.first[a];
+        self->axis[a].count = part.count[a];
+    }
+    bounds->axis = self->axis;
+    bounds->axes = part.axes;
+    return NULL;
 }
 
 void pieces_close(void *context)

@@ -21,8 +21,6 @@ class cursor
         types.with_array([&](auto array, auto) { (window.*array).resize(capacity); });
     }
 
-    column_type type() const { return types.to; }
-
     /* Prepares a jump to `row`. Going on within a row group keeps the page and the dictionary. */
     void seek(int to_group, int64_t row)
     {
@@ -50,6 +48,7 @@ class cursor
             int64_t stop = end < row ? row : limit;
             first = end;
             end = std::min({stop, pages->end_row(), first + capacity});
+            is_passed = end <= row;
             decode();
         }
         point(column, row - first);
@@ -59,12 +58,7 @@ class cursor
   private:
     void point(trm_column &column, size_t at) const
     {
-        if (types.to.type == TRM_COLUMN_TEXT)
-            column.text = &window.text[at];
-        else if (types.to.type == TRM_COLUMN_F64)
-            column.f64 = &window.f64[at];
-        else
-            column.i64 = &window.i64[at];
+        window.point(column, at);
         column.missing = present < end - first ? &missing[at] : nullptr;
         column.code = nullptr;
         column.codes = column.dictionary = 0;
@@ -77,33 +71,14 @@ class cursor
 
     void decode()
     {
-        switch (reader->type()) {
-        case parquet::Type::BOOLEAN:
-            return decode_as<parquet::BoolReader>();
-        case parquet::Type::INT32:
-            return decode_as<parquet::Int32Reader>();
-        case parquet::Type::INT64:
-            return decode_as<parquet::Int64Reader>();
-        case parquet::Type::INT96:
-            return decode_as<parquet::Int96Reader>();
-        case parquet::Type::FLOAT:
-            return decode_as<parquet::FloatReader>();
-        case parquet::Type::DOUBLE:
-            return decode_as<parquet::DoubleReader>();
-        case parquet::Type::BYTE_ARRAY:
-            return decode_as<parquet::ByteArrayReader>();
-        default:
-            return decode_as<parquet::FixedLenByteArrayReader>();
-        }
-    }
-
-    template <class Reader> void decode_as()
-    {
-        if (pages->uses_dictionary())
-            read_codes(static_cast<Reader &>(*reader));
-        else
-            read_values(static_cast<Reader &>(*reader));
-        spread_values();
+        with_reader(*reader, [&](auto &typed) {
+            if (pages->uses_dictionary())
+                read_codes(typed);
+            else
+                read_values(typed);
+        });
+        if (!is_passed)
+            spread_values();
     }
 
     template <class Reader> void read_values(Reader &typed)
@@ -123,13 +98,16 @@ class cursor
         }
     }
 
-    template <class Reader> void read_codes(Reader &typed)
+    /* Inlined, it draws a false warning of dangling pointers from GCC 12. */
+    template <class Reader> [[gnu::noinline]] void read_codes(Reader &typed)
     {
         const typename Reader::T *raw = nullptr;
         int32_t entries = 0;
         auto *into = reinterpret_cast<int32_t *>(code.data());
         mark_missing(
             typed.ReadBatchWithDictionary(end - first, levels, nullptr, into, &present, &raw, &entries));
+        if (is_passed)
+            return;
         bool fresh = codes == 0;
         codes = entries + 1u; /* the last one stands for a missing value */
         check_codes();
@@ -227,6 +205,7 @@ class cursor
     uint32_t codes = 0; /* 0 until the dictionary is read */
 
     int64_t first = 0, end = 0, present = 0; /* the window's rows, and how many of them have a value */
+    bool is_passed = false;                  /* they lie before the wanted row, and need no values */
     values window;
     std::vector<uint32_t> code;
     std::unique_ptr<bool[]> missing;

@@ -16,6 +16,18 @@ libtrm_la_SOURCES += workers/input/scan.c workers/input/scan.h
 libtrm_la_SOURCES += workers/input/table_cells.c workers/input/table_cells.h
 libtrm_la_SOURCES += workers/input/text_stream.c workers/input/text_stream.h
 
+# --where, and parts of dates.
+libtrm_la_SOURCES += workers/input/filter/axis_cut.c workers/input/filter/axis_cut.h
+libtrm_la_SOURCES += workers/input/filter/comparison.h
+libtrm_la_SOURCES += workers/input/filter/comparison_constant.c
+libtrm_la_SOURCES += workers/input/filter/comparison_values.c
+libtrm_la_SOURCES += workers/input/filter/constants.c workers/input/filter/constants.h
+libtrm_la_SOURCES += workers/input/filter/date_parts.c workers/input/filter/date_parts.h
+libtrm_la_SOURCES += workers/input/filter/file_filter.c workers/input/filter/file_filter.h
+libtrm_la_SOURCES += workers/input/filter/filtered_batch.c
+libtrm_la_SOURCES += workers/input/filter/hidden_columns.c workers/input/filter/hidden_columns.h
+libtrm_la_SOURCES += workers/input/typed/civil_dates.h
+
 # Files with a format, and paths.
 libtrm_la_SOURCES += workers/input/typed/axis_match.c workers/input/typed/axis_match.h
 libtrm_la_SOURCES += workers/input/typed/grid_match.c workers/input/typed/grid_match.h
@@ -24,10 +36,12 @@ libtrm_la_SOURCES += workers/input/typed/format_file.c workers/input/typed/forma
 libtrm_la_SOURCES += workers/input/typed/format_loader.c workers/input/typed/format_loader.h
 libtrm_la_SOURCES += workers/input/typed/hive_path.c workers/input/typed/hive_path.h
 libtrm_la_SOURCES += workers/input/plain_numbers.c workers/input/plain_numbers.h
+libtrm_la_SOURCES += workers/input/typed/range_losses.c workers/input/typed/range_losses.h
 libtrm_la_SOURCES += workers/input/typed/time_units.c workers/input/typed/time_units.h
 libtrm_la_SOURCES += workers/input/typed/typed_file.c workers/input/typed/typed_file.h
 libtrm_la_SOURCES += workers/input/typed/typed_names.c workers/input/typed/typed_names.h
 libtrm_la_SOURCES += workers/input/typed/typed_table.c workers/input/typed/typed_table.h
+libtrm_la_SOURCES += workers/input/typed/unit_spellings.c workers/input/typed/unit_spellings.h
 libtrm_la_SOURCES += workers/input/typed/value_text.c workers/input/typed/value_text.h
 libtrm_la_SOURCES += workers/input/reader_paths.c workers/input/reader_typed.c
 libtrm_la_SOURCES += workers/input/typed/box_records.c workers/input/typed/box_records.h

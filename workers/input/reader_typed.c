@@ -17,7 +17,9 @@ static bool takes_columns(const trm_plan *plan, uint32_t source)
 static trm_status create_table(trm_record_reader *self, uint32_t source, trm_err *err)
 {
     const trm_format_context *formats = &self->formats;
-    trm_naming naming = {.fields = self->rules[source].fields, .whole = self->rules[source].whole};
+    trm_naming naming = {.fields = self->rules[source].fields,
+                         .whole = self->rules[source].whole,
+                         .takes_lists = self->rules[source].takes_lists};
     char separator = formats->spec->separator[0];
     if (!separator || separator == ' ') /* runs of blanks cannot show an empty field */
         separator = ',';
@@ -93,6 +95,7 @@ trm_status trm_record_reader_open_typed(trm_record_reader *self, trm_err *err)
         return status;
     table->cut = self->cut == TRM_CUT_RECORDS && !table->names.whole ? TRM_CUT_NONE : self->cut;
     self->typed = table;
+    table->own->raw.losses = (trm_range_losses){0};
     self->row = self->places_seen = 0;
     self->head = head_of_typed(table);
     self->owes_header = !self->header && !piece->offset;
@@ -114,6 +117,9 @@ trm_status trm_record_reader_read_batch(trm_record_reader *self, trm_err *err)
 {
     const trm_typed_table *table = self->typed;
     trm_status status = trm_typed_table_next(self->typed, err);
+    const trm_format_file *raw = &table->own->raw;
+    if (status == TRM_EOF)
+        trm_range_losses_warn(&raw->losses, self->user, &raw->schema, raw->file->path);
     uint64_t done = piece_of(self)->bytes;
     if (status == TRM_OK)
         done = (uint64_t)((double)done * (double)(table->piece - table->begin) /
@@ -138,13 +144,11 @@ static trm_status no_memory(const trm_record_reader *self, trm_err *err)
 trm_status trm_record_reader_show_row(trm_record_reader *self, size_t row, trm_err *err)
 {
     trm_typed_table *table = self->typed;
-    const trm_batch *batch = &table->own->batch;
-    if (!trm_row_text_write(&table->text, batch->column, table->wanted.column, table->wanted.count, row))
+    if (!trm_typed_table_write_row(table, row))
         return no_memory(self, err);
     self->record.data = table->text.line;
     self->record.len = table->text.len;
-    trm_record_reader_point(
-        self, batch->axes ? trm_box_record_of(batch, table->names.whole, row) : batch->first + row, 1);
+    trm_record_reader_point(self, trm_typed_file_record(table->own, row), 1);
     return TRM_OK;
 }
 
@@ -198,7 +202,7 @@ static trm_status give_block(trm_record_reader *self, trm_err *err)
         if (status != TRM_OK)
             return status;
     } while (!self->one_line && self->row < batch->rows && self->made.len < BLOCK_BYTES);
-    trm_record_reader_point(self, trm_box_record_of(batch, 0, first), self->row - first);
+    trm_record_reader_point(self, trm_typed_file_record(self->typed->own, first), self->row - first);
     return give_made(self, err);
 }
 
