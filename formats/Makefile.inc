@@ -1,4 +1,4 @@
-# formats/: modules that read file formats. They see only the installed headers, and only executors load them.
+# formats/: modules that read and write file formats. They see only trireme*.h, and no rank loads them.
 formatdir = $(pkglibdir)/formats
 format_LTLIBRARIES =
 format_ldflags = $(AM_LDFLAGS) -module -avoid-version

@@ -100,3 +100,12 @@ libtrm_la_SOURCES += jobs/queue/queue_table_offers.c
 libtrm_la_SOURCES += jobs/queue/queue_table_self.h
 libtrm_la_SOURCES += jobs/queue/queue_table_snapshot.c
 
+
+libtrm_la_SOURCES += jobs/trireme_writer.h
+libtrm_la_SOURCES += jobs/output/array_layout.c jobs/output/array_layout.h
+libtrm_la_SOURCES += jobs/output/array_list.c jobs/output/array_list.h
+libtrm_la_SOURCES += jobs/output/cell_parts.h
+libtrm_la_SOURCES += jobs/output/cell_text.c jobs/output/cell_text.h
+libtrm_la_SOURCES += jobs/output/column_list.c jobs/output/column_list.h
+libtrm_la_SOURCES += jobs/output/output_check.c jobs/output/output_check.h
+libtrm_la_SOURCES += jobs/output/writer_files.c jobs/output/writer_files.h

@@ -228,7 +228,14 @@ typedef struct trm_output {
      * parts are concatenated into one file, the header appears only once. It runs inside the file's first
      * emit, which has copied its data by then. */
     const char *(*header)(trm_task *task);
-    const void *reserved[10];
+    /* The names of the fields of key and value, or of a record, for Parquet and for the header of CSV:
+     * "vertex,distance". Further names divide a last "s" at its TABs. A name may have a type for Parquet, as
+     * in "day:date,price:decimal(9,2)". */
+    const char *columns;
+    /* Alternatively, the arrays that trm_put() fills, for NetCDF and .npy. Output 0 alone may have them. */
+    const char *arrays;
+    const char *chunks; /* such as "lat=30,lon=30", which makes it NetCDF-4; other axes are not cut */
+    const void *reserved[7];
 } trm_output;
 
 typedef struct trm_job {
@@ -655,6 +662,32 @@ TRM_API uint64_t trm_batch_place(trm_task *task);
  * once per host. "name:x,y" chooses its fields. The rows of a data set are its values, in the order of
  * trm_side(); they must be doubles, and equally long. */
 TRM_API const trm_matrix *trm_side_matrix(trm_task *task, const char *name);
+
+/* ---- Arrays as the output ------------------------------------------------------------------------------
+ *
+ *     .out = {{.arrays = "float mean(month=12, lat, lon) like sst; mean:long_name = 'monthly mean'"}}
+ *
+ * An array is float, double or int. It has the attributes of the source's variable after `like`, or else of
+ * the one with its own name; without parentheses it has that variable's axes too. An array with the name of
+ * its only axis holds the coordinates of that axis. An axis is one of these:
+ *  - new, with a size;
+ *  - that of a source of the job, with its coordinates and attributes, joined over all files;
+ *  - new, without a size. As an array's first axis it ends with the last cell that is put. Elsewhere each box
+ *    must span it.
+ *
+ * A cell that is NaN, or that no task puts, is missing. A cell that is put twice fails the job. */
+
+/* Writes a box of cells, in which the last axis runs fastest. `first` and `count` have a number for each axis
+ * of the array. Call it from reduce, or from map in a map-only job, with boxes of any shape and order. */
+TRM_API void trm_put(trm_task *task, const char *array, const uint64_t *first, const uint64_t *count,
+                     const double *cells);
+
+/* The same for the place of the batch that map_batch was given. The array has some or all of the batch's
+ * axes, in their order. The box spans any others. */
+TRM_API void trm_put_batch(trm_task *task, const char *array, const double *cells);
+
+/* Returns a whole axis that the output takes from a source, over all files; valid until the task ends. */
+TRM_API const trm_axis *trm_output_axis(trm_task *task, const char *name);
 
 /* ---- A driver ----------------------------------------------------------------------------------------
  *

@@ -648,6 +648,25 @@ uint64_t trm_batch_place(trm_task *task)
     return 0;
 }
 
+/* A unit test knows no .arrays, so these fail: use `trireme test`. */
+const trm_axis *trm_output_axis(trm_task *task, const char *name)
+{
+    trm_refuse_input(task, "a unit test has no output with '%s': use `trireme test`", name);
+}
+
+void trm_put_batch(trm_task *task, const char *array, const double *cells)
+{
+    (void)cells;
+    trm_output_axis(task, array);
+}
+
+void trm_put(trm_task *task, const char *array, const uint64_t *first, const uint64_t *count,
+             const double *cells)
+{
+    (void)first, (void)count;
+    trm_put_batch(task, array, cells);
+}
+
 const trm_batch *trm_whole_array(trm_task *task, unsigned source, const char *name)
 {
     (void)task, (void)source, (void)name;

@@ -39,3 +39,19 @@ formats_hdf5_la_SOURCES += formats/arrays/hdf5_list.c formats/arrays/hdf5_types.
 formats_hdf5_la_CFLAGS = $(vector_cflags) $(HDF5_CFLAGS) $(MPI_CFLAGS)
 formats_hdf5_la_LDFLAGS = $(format_ldflags)
 formats_hdf5_la_LIBADD = formats/libarrays.la $(HDF5_LIBS) $(LIBDEFLATE_LIBS) $(ZLIB_LIBS)
+
+# Only the writer of NetCDF-4 needs a library.
+writer_sources = formats/arrays/writers/stored_cells.h
+format_LTLIBRARIES += formats/write_npy.la formats/write_netcdf.la
+formats_write_npy_la_SOURCES = formats/arrays/writers/npy_writer.c $(writer_sources)
+formats_write_npy_la_LDFLAGS = $(format_ldflags)
+formats_write_netcdf_la_SOURCES = formats/arrays/writers/netcdf_writer.c $(writer_sources)
+formats_write_netcdf_la_CFLAGS = $(vector_cflags)
+formats_write_netcdf_la_LDFLAGS = $(format_ldflags)
+if HAVE_NETCDF
+format_LTLIBRARIES += formats/write_netcdf4.la
+endif
+formats_write_netcdf4_la_SOURCES = formats/arrays/writers/netcdf4_writer.c $(writer_sources)
+formats_write_netcdf4_la_CFLAGS = $(vector_cflags) $(NETCDF_CFLAGS)
+formats_write_netcdf4_la_LDFLAGS = $(format_ldflags)
+formats_write_netcdf4_la_LIBADD = $(NETCDF_LIBS)

@@ -11,3 +11,14 @@ formats_parquet_la_CXXFLAGS = $(TRM_PLAIN_FLAGS) $(parquet_sanitizers) $(PARQUET
 formats_parquet_la_CFLAGS = -std=gnu11 $(TRM_PLAIN_FLAGS) $(parquet_sanitizers)
 formats_parquet_la_LDFLAGS = -module -avoid-version
 formats_parquet_la_LIBADD = $(PARQUET_LIBS)
+formats_parquet_la_SOURCES += formats/parquet/parquet_type_names.hpp
+
+if HAVE_PARQUET
+format_LTLIBRARIES += formats/write_parquet.la formats/join_parquet.la
+endif
+formats_write_parquet_la_SOURCES = formats/parquet/parquet_writer.cpp formats/parquet/parquet_stored.hpp
+formats_write_parquet_la_CXXFLAGS = $(formats_parquet_la_CXXFLAGS)
+formats_write_parquet_la_LDFLAGS = -module -avoid-version
+formats_write_parquet_la_LIBADD = $(PARQUET_LIBS)
+formats_join_parquet_la_SOURCES = formats/parquet/parquet_joiner.c
+formats_join_parquet_la_LDFLAGS = $(format_ldflags)

@@ -3,6 +3,7 @@
 #include "parquet_cursor.hpp"
 #include "parquet_durations.hpp"
 #include "parquet_pieces.hpp"
+#include "parquet_type_names.hpp"
 
 #include <arrow/io/file.h>
 #include <parquet/file_reader.h>
@@ -68,7 +69,7 @@ class table
             described[i].type = cursors[i]->type().type;
             described[i].scale = cursors[i]->type().scale;
             described[i].units = units[chosen.name];
-            described[i].attributes = content_of(*from.footer->schema()->Column(chosen.leaf));
+            described[i].attributes = attributes_of(*from.footer->schema()->Column(chosen.leaf));
         }
         columns = described;
         schema.column = described.data();

@@ -231,6 +231,8 @@ void trm_kernel_identify(trm_metadata *metadata, const trm_params *defaults, boo
     const uint8_t table[] = {(uint8_t)spec->separator[0], (uint8_t)spec->decimal[0]};
     if (table[0] || table[1] || spec->skip_lines)
         more += mix(mix(HASH_START, table, sizeof table), &spec->skip_lines, sizeof spec->skip_lines);
+    if (spec->written)
+        more += mix(HASH_START, (const uint8_t[]){'w', (uint8_t)spec->written, (uint8_t)spec->pack}, 3);
     if (bundled) {
         struct bundled kernel = find_bundled(metadata->name);
         metadata->kernel_crc = REVISION_TAG | revision_for(kernel, spec);

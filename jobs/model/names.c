@@ -23,7 +23,7 @@ static trm_status name_format(char *out, size_t out_bytes, const char *format, .
 trm_status trm_part_name(const char *output_dir, uint32_t part, uint32_t parts, trm_pack pack, char *out,
                          size_t out_bytes)
 {
-    static const char *const endings[] = {"", ".gz", ".zst", ".xz", ".bz2"};
+    static const char *const endings[] = {"", ".gz", ".zst", ".xz", ".bz2", ".parquet"};
     int digits = PART_DIGITS_MIN;
     for (uint32_t more = (parts - 1) / 100000; parts && more; more /= 10)
         digits++;

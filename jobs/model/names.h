@@ -78,7 +78,8 @@ typedef enum trm_pack {
     TRM_PACK_GZIP = 1,
     TRM_PACK_ZSTD = 2,
     TRM_PACK_XZ = 3,
-    TRM_PACK_BZIP2 = 4
+    TRM_PACK_BZIP2 = 4,
+    TRM_PACK_PARQUET = 5 /* only in a job's identity, for the names of its parts */
 } trm_pack;
 #define TRM_PACK_LAST TRM_PACK_BZIP2
 

@@ -19,6 +19,13 @@ typedef enum trm_compress_mode {
     TRM_COMPRESS_ZSTD
 } trm_compress_mode;
 typedef enum trm_bind_mode { TRM_BIND_CORE = 0, TRM_BIND_NUMA, TRM_BIND_NONE } trm_bind_mode;
+/* The file format that a module writes (trireme_writer.h). The values are part of a job's identity. */
+typedef enum trm_written {
+    TRM_WRITES_PLAIN = 0,
+    TRM_WRITES_PARQUET,
+    TRM_WRITES_NETCDF,
+    TRM_WRITES_NPY
+} trm_written;
 
 #define TRM_ATTEMPTS_DEFAULT 4u
 #define TRM_IO_TIMEOUT_MS_DEFAULT 330000u /* a file server may need five minutes to recover */
@@ -107,6 +114,8 @@ typedef struct trm_spec {
     trm_pack pack;            /* --gzip, --zstd, --xz, --bzip2 */
     trm_format format;        /* of outputs that are text: TRM_TEXT_CSV, _JSON or _SHEET; 0: not given */
     const char *array_format; /* --format netcdf or npy, which is also among `params`; static, or NULL */
+    trm_written written;      /* in place of those two; `pack` then applies inside the file */
+    bool is_misnamed;         /* the output is named like such a file, but gets text */
 
     uint32_t partitions;  /* 0: chosen from the total number of executors */
     uint64_t tasks;       /* --tasks; 0: not given */
@@ -187,6 +196,11 @@ static inline bool trm_spec_pipe_path(const trm_spec *spec, unsigned number, cha
 static inline bool trm_spec_is_passed_on(const trm_spec *spec)
 {
     return spec->result && spec->result[0] == '-';
+}
+
+static inline bool trm_spec_writes_arrays(const trm_spec *spec)
+{
+    return spec->written == TRM_WRITES_NETCDF || spec->written == TRM_WRITES_NPY;
 }
 
 static inline bool trm_spec_can_resume(const trm_spec *spec)

@@ -21,6 +21,7 @@ static const struct {
     {"escaped-text", TRM_WARNING_LEFT_OUT, "A newline or a tab in a column was written as an escape."},
     {"failed-commands", TRM_WARNING_LEFT_OUT,
      "An input directory is a farm whose commands have not all succeeded."},
+    {"lost-empty-text", TRM_WARNING_LEFT_OUT, "Empty texts were written to Parquet as nulls."},
     {"lost-metadata", TRM_WARNING_LEFT_OUT,
      "The result lacks coordinates, units or a calendar of the input."},
     {"missing-values", TRM_WARNING_LEFT_OUT, "Missing values, or their rows, were left out."},

@@ -6,6 +6,7 @@
  *   TRIREME_KEEP         set on a relaunch after the output was complete: disables --overwrite, which
  *                        applied only to the earlier contents
  *   TRIREME_OUTPUT       where ranks write the output for `-o -`
+ *   TRIREME_WRITES       what the launcher has found out about the output (cli/args/output_format.h)
  *   TRIREME_RELAUNCH     set when the launcher would start another launch after this one
  *   TRIREME_COORDINATOR  the rank that coordinates this launch, if it is not rank 0
  *   TRIREME_LOCAL        set when the launcher has started the only rank itself, without mpirun
@@ -44,6 +45,7 @@
 #define TRM_TERMINAL_VARIABLE "TRIREME_TERMINAL"
 #define TRM_KEEP_VARIABLE "TRIREME_KEEP"
 #define TRM_OUTPUT_VARIABLE "TRIREME_OUTPUT"
+#define TRM_WRITES_VARIABLE "TRIREME_WRITES"
 #define TRM_RELAUNCH_VARIABLE "TRIREME_RELAUNCH"
 #define TRM_COORDINATOR_VARIABLE "TRIREME_COORDINATOR"
 #define TRM_LOCAL_VARIABLE "TRIREME_LOCAL"

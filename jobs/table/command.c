@@ -90,7 +90,7 @@ void trm_identity_decode(trm_identity *self, trm_reader *in)
     self->totals = (uint32_t)trm_get_varint_max(in, TRM_TOTALS_MAX);
     self->without_input = get_bool(in);
     self->sorted = get_bool(in);
-    self->pack = (trm_pack)trm_get_varint_max(in, TRM_PACK_LAST);
+    self->pack = (trm_pack)trm_get_varint_max(in, TRM_PACK_PARQUET);
     if (!self->outputs)
         trm_reader_fail(in);
 }
