@@ -90,3 +90,5 @@ libtrm_la_SOURCES += cli/queue/submit_doubts.c cli/queue/submit_doubts.h
 libtrm_la_SOURCES += cli/queue/submit_list.c cli/queue/submit_list.h
 libtrm_la_SOURCES += cli/queue/submit_sizes.c cli/queue/submit_sizes.h
 libtrm_la_SOURCES += cli/queue/wait_command.c
+libtrm_la_SOURCES += cli/args/output_format.c cli/args/output_format.h
+libtrm_la_SOURCES += cli/args/kernel_path.c

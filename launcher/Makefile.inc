@@ -20,3 +20,7 @@ libtrm_la_SOURCES += launcher/single_file.c launcher/single_file.h
 libtrm_la_SOURCES += launcher/slurm_gpus.c launcher/slurm_gpus.h
 libtrm_la_SOURCES += launcher/slurm_hosts.c launcher/slurm_hosts.h
 libtrm_la_SOURCES += launcher/stop_signals.c launcher/stop_signals.h
+libtrm_la_SOURCES += launcher/typed/array_assembly.c launcher/typed/array_assembly.h
+libtrm_la_SOURCES += launcher/typed/cell_index.c launcher/typed/cell_index.h
+libtrm_la_SOURCES += launcher/typed/table_tail.c launcher/typed/table_tail.h
+libtrm_la_SOURCES += launcher/typed/writer_symbol.c launcher/typed/writer_symbol.h

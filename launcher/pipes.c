@@ -4,6 +4,8 @@
 
 #include "jobs/model/exit_code.h"
 #include "launcher/single_file.h"
+#include "launcher/typed/array_assembly.h"
+#include "launcher/typed/table_tail.h"
 #include "runtime/os/child.h"
 #include "runtime/base/crc32c.h"
 #include "runtime/os/file_calls.h"
@@ -181,11 +183,34 @@ static trm_status put(void *context, uint64_t offset, const char *bytes, size_t 
     return trm_err_errno(err, TRM_EIO, errno, "the result cannot be written to standard output");
 }
 
+/* Its writer needs a file in which it can seek. */
+static trm_status pass_arrays_on(trm_pipes *self, const trm_result_parts *parts, trm_err *err)
+{
+    char piece[PIECE_BYTES / 16];
+    char path[TRM_FS_PATH_BYTES_MAX + sizeof "/whole"];
+    trm_file *file;
+    snprintf(path, sizeof path, "%s/whole", self->spec->state_dir);
+    trm_status status = trm_array_file_assemble(&file, path, self->spec->written, parts, err);
+    if (status != TRM_OK)
+        return status;
+    for (size_t at = 0, len = 1; len && status == TRM_OK; at += len) {
+        status = file->fs->ops->read_at(file, at, piece, sizeof piece, &len, err);
+        if (status == TRM_OK)
+            status = put(self, at, piece, len, err);
+    }
+    file->fs->ops->close(file);
+    return self->unread ? TRM_OK : status;
+}
+
 static trm_status pass_on(trm_pipes *self, const trm_result_parts *parts, trm_err *err)
 {
+    if (trm_spec_writes_arrays(self->spec))
+        return pass_arrays_on(self, parts, err);
     trm_status status = TRM_OK;
     for (uint32_t i = 0; i < parts->count && status == TRM_OK; i++)
         status = trm_result_parts_read(parts, i, put, self, err);
+    if (status == TRM_OK)
+        status = trm_table_tail_write(self->spec, parts, NULL, put, self, err);
     return self->unread ? TRM_OK : status;
 }
 

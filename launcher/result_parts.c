@@ -65,6 +65,23 @@ trm_status trm_result_parts_path(const trm_result_parts *self, uint32_t index,
     return TRM_OK;
 }
 
+trm_status trm_result_parts_open_file(const trm_result_parts *self, uint32_t index, trm_file **out,
+                                      trm_err *err)
+{
+    char path[TRM_FS_PATH_BYTES_MAX];
+    trm_fs *fs = trm_fs_posix();
+    trm_status status = trm_result_parts_path(self, index, path, err);
+    return status == TRM_OK ? fs->ops->open(fs, path, TRM_FS_READ, out, err) : status;
+}
+
+trm_status trm_result_parts_damaged(const trm_result_parts *self, uint32_t index, trm_err *err)
+{
+    return trm_err_set(
+        err, TRM_EIO,
+        "'%s/%s' was damaged after it had been written: remove its directory, and run the job again",
+        self->dir, self->at[index].name);
+}
+
 /* The part begins at `from` in `file`. `sink` may be NULL. */
 static trm_status read_checked(const trm_result_parts *self, const trm_result_part *part, trm_file *file,
                                uint64_t from, trm_result_sink *sink, void *context, trm_err *err)
@@ -89,26 +106,19 @@ static trm_status read_checked(const trm_result_parts *self, const trm_result_pa
     }
     free(piece);
     if (status == TRM_OK && (done != part->bytes || crc != part->crc))
-        return trm_err_set(
-            err, TRM_EIO,
-            "'%s/%s' was damaged after it had been written: remove its directory, and run the job again",
-            self->dir, part->name);
+        return trm_result_parts_damaged(self, (uint32_t)(part - self->at), err);
     return status;
 }
 
 trm_status trm_result_parts_read(const trm_result_parts *self, uint32_t index, trm_result_sink *sink,
                                  void *context, trm_err *err)
 {
-    char path[TRM_FS_PATH_BYTES_MAX];
-    trm_fs *fs = trm_fs_posix();
     trm_file *file = NULL;
-    trm_status status = trm_result_parts_path(self, index, path, err);
-    if (status == TRM_OK)
-        status = fs->ops->open(fs, path, TRM_FS_READ, &file, err);
+    trm_status status = trm_result_parts_open_file(self, index, &file, err);
     if (status != TRM_OK)
         return status;
     status = read_checked(self, &self->at[index], file, 0, sink, context, err);
-    fs->ops->close(file);
+    trm_fs_posix()->ops->close(file);
     return status;
 }
 

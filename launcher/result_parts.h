@@ -30,6 +30,11 @@ void trm_result_parts_close(trm_result_parts *self);
 /* The others may run on any thread. */
 trm_status trm_result_parts_path(const trm_result_parts *self, uint32_t index,
                                  char out[TRM_FS_PATH_BYTES_MAX], trm_err *err);
+/* Opens a part for reading; the caller closes it. */
+trm_status trm_result_parts_open_file(const trm_result_parts *self, uint32_t index, trm_file **out,
+                                      trm_err *err);
+/* Returns TRM_EIO with a message that names the part. */
+trm_status trm_result_parts_damaged(const trm_result_parts *self, uint32_t index, trm_err *err);
 /* Gives a part to `sink`. Returns TRM_EIO afterwards if it was damaged. */
 trm_status trm_result_parts_read(const trm_result_parts *self, uint32_t index, trm_result_sink *sink,
                                  void *context, trm_err *err);

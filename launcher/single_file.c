@@ -2,6 +2,8 @@
 
 #include "launcher/single_file.h"
 
+#include "launcher/typed/array_assembly.h"
+#include "launcher/typed/table_tail.h"
 #include "runtime/os/file_calls.h"
 #include "runtime/os/parallel.h"
 
@@ -82,13 +84,21 @@ static trm_status open_whole(assembly *self, const char *path, trm_err *err)
     return fs->ops->open(fs, path, TRM_FS_READ | TRM_FS_WRITE, &self->file, err);
 }
 
+static trm_status copy_parts(assembly *self, const trm_spec *spec, trm_err *err)
+{
+    trm_status status = trm_fs_posix()->ops->truncate(self->file, self->parts->bytes, err);
+    if (status == TRM_OK)
+        status = trm_parallel_long(self->parts->count, place_part, self, err);
+    if (status == TRM_OK)
+        status = trm_table_tail_write(spec, self->parts, self->file, put, self->file, err);
+    return status;
+}
+
 /* Steps 2 and 3. Closes the file. */
 static trm_status complete(assembly *self, const trm_spec *spec, const char *path, trm_err *err)
 {
     trm_fs *fs = trm_fs_posix();
-    trm_status status = fs->ops->truncate(self->file, self->parts->bytes, err);
-    if (status == TRM_OK)
-        status = trm_parallel_long(self->parts->count, place_part, self, err);
+    trm_status status = trm_spec_writes_arrays(spec) ? TRM_OK : copy_parts(self, spec, err);
     if (status == TRM_OK)
         status = fs->ops->sync(self->file, err);
     fs->ops->close(self->file);
@@ -109,7 +119,8 @@ static bool is_delivered(const trm_spec *spec, const trm_result_parts *parts)
     uint64_t bytes;
     if (fs->ops->open(fs, spec->result, TRM_FS_READ, &found.file, &ignored) != TRM_OK)
         return false;
-    bool is_same = fs->ops->size(found.file, &bytes, &ignored) == TRM_OK && bytes == parts->bytes &&
+    bool is_same = fs->ops->size(found.file, &bytes, &ignored) == TRM_OK &&
+                   (bytes == parts->bytes || spec->written) &&
                    trm_parallel_long(parts->count, place_part, &found, &ignored) == TRM_OK;
     fs->ops->close(found.file);
     return is_same;
@@ -121,7 +132,14 @@ trm_status trm_single_file_make(const trm_spec *spec, const trm_result_parts *pa
     assembly self = {.parts = parts};
     if ((size_t)snprintf(path, sizeof path, "%s/whole", spec->state_dir) >= sizeof path)
         return trm_err_set(err, TRM_EOUTPUT, "the output's path is too long");
-    trm_status status = open_whole(&self, path, err);
+    trm_status status;
+    if (trm_spec_writes_arrays(spec))
+        status = trm_array_file_assemble(&self.file, path, spec->written, parts, err);
+    else
+        status = open_whole(&self, path, err);
+    if (status ==
+        TRM_EREFUSED) /* there is nothing to resume, and it would be in the way of the corrected job */
+        trm_fs_remove_tree(trm_fs_posix(), spec->output_dir, NULL);
     if (status == TRM_OK)
         status = complete(&self, spec, path, err);
     else if (status == TRM_ELOST && is_delivered(spec, parts))

@@ -5,6 +5,9 @@
  *     3. It is renamed to the result.
  *     4. The job's directory is removed.
  *
+ * Parquet also gets a footer in step 2. An array file is assembled in place of steps 1 and 2
+ * (launcher/typed/).
+ *
  * After a failure or a crash the next delivery continues. Step 2 can be repeated, because the manifest gives
  * each part's place. If step 3 was done, the result must have the manifest's checksums. */
 #ifndef TRM_LAUNCHER_SINGLE_FILE_H

@@ -149,3 +149,13 @@ libtrm_la_SOURCES += workers/worker/worker_files.c
 libtrm_la_SOURCES += workers/worker/worker_parts.c
 libtrm_la_SOURCES += workers/worker/worker_orders.c
 libtrm_la_SOURCES += workers/worker/worker_self.h
+
+libtrm_la_SOURCES += workers/task/outputs/array_calls.c
+libtrm_la_SOURCES += workers/task/outputs/array_cells.c
+libtrm_la_SOURCES += workers/task/outputs/array_grid.c
+libtrm_la_SOURCES += workers/task/outputs/array_part.c workers/task/outputs/array_part.h
+libtrm_la_SOURCES += workers/task/outputs/joined_axes.c workers/task/outputs/joined_axes.h
+libtrm_la_SOURCES += workers/task/outputs/packed_rows.c
+libtrm_la_SOURCES += workers/task/outputs/table_part.c workers/task/outputs/table_part.h
+libtrm_la_SOURCES += workers/task/outputs/table_rows.c
+libtrm_la_SOURCES += workers/task/outputs/table_schema.c

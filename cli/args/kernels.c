@@ -24,27 +24,6 @@
 
 #define LOAD_MS_MAX 10000u /* per kernel */
 
-trm_status trm_kernel_find(trm_spec *spec, trm_err *err)
-{
-    if (spec->own_program)
-        return TRM_OK;
-    char dir[TRM_OWN_DIR_BYTES], path[2 * PATH_MAX];
-    if (strchr(spec->kernel_name, '/')) {
-        if (!realpath(spec->kernel_name, path))
-            snprintf(path, sizeof path, "%s", spec->kernel_name); /* the loader reports the error */
-    } else {
-        trm_own_dir(dir, "kernels", TRM_KERNEL_DIR_VARIABLE);
-        snprintf(path, sizeof path, "%s/%s.so", dir, spec->kernel_name);
-        if (access(path, F_OK) != 0)
-            return trm_err_set(err, TRM_EJOB,
-                               "no job '%s' in %s (`trireme jobs` lists the installed jobs; a path must "
-                               "contain a '/': ./%s)",
-                               spec->kernel_name, dir, spec->kernel_name);
-    }
-    spec->kernel_path = strdup(path);
-    return spec->kernel_path ? TRM_OK : trm_err_set(err, TRM_ENOMEM, "no memory for the path of the kernel");
-}
-
 /* Runs `call` in a child process, because loading a kernel runs arbitrary code. Within LOAD_MS_MAX, `call`
  * must return an exit code or lift the limit by writing a byte. */
 static int in_child(trm_child_main *call, const void *context, const char *path)

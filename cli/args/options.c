@@ -245,6 +245,7 @@ static trm_status read_file_format(void *target, const trm_option *option, const
 static trm_status read_format(void *target, const trm_option *option, const char *value, trm_err *err)
 {
     trm_options *self = target;
+    self->spec.written = strcmp(value, "parquet") == 0 ? TRM_WRITES_PARQUET : TRM_WRITES_PLAIN;
     self->spec.array_format = NULL;
     if (strcmp(value, "netcdf") == 0)
         self->spec.array_format = "netcdf";
@@ -254,10 +255,11 @@ static trm_status read_format(void *target, const trm_option *option, const char
                         : strcmp(value, "json") == 0        ? TRM_TEXT_JSON
                         : strcmp(value, "spreadsheet") == 0 ? TRM_TEXT_SHEET
                                                             : TRM_TEXT;
-    return self->spec.format || self->spec.array_format
+    return self->spec.format || self->spec.array_format || self->spec.written
                ? TRM_OK
                : trm_err_set(err, TRM_EUSAGE,
-                             "--format takes csv, json, spreadsheet, netcdf or npy, not '%s'", value);
+                             "--format takes csv, json, spreadsheet, parquet, netcdf or npy, not '%s'",
+                             value);
 }
 
 static trm_status read_separator(void *target, const trm_option *option, const char *value, trm_err *err)
@@ -460,10 +462,9 @@ static const trm_option options[] = {
      "commas. Warnings name the rule that applies, and compatibility.md lists all.",
      OF_KERNELS},
     {0, "format", "FORMAT", read_format, 0, 0, 0,
-     "Write each pair or row as csv, json (an array per line) or spreadsheet [key, tab, value]. spreadsheet "
-     "is "
-     "CSV in which text that begins with =, +, - or @ stays text. With netcdf or npy, the job collapse "
-     "writes one array file, named by -o.",
+     "Write rows as csv, json, spreadsheet or parquet, and arrays as netcdf or npy [key, tab, value]. json "
+     "has an array per line. spreadsheet is CSV in which text that begins with =, +, - or @ stays text. An "
+     "output named *.parquet, *.nc or *.npy is one file in that format.",
      OF_KERNELS},
     {0, "format", "FORMAT", read_format, 0, 0, 0,
      "Write DIR/log and DIR/failed as csv, json or spreadsheet [tabs].", .taken_by = TRM_IN_EACH},

@@ -3,6 +3,7 @@
 #include "cli/args/options_implied.h"
 
 #include "cli/args/option_values.h"
+#include "cli/args/output_format.h"
 #include "cli/args/temporary_place.h"
 #include "jobs/model/names.h"
 #include "jobs/model/old_defaults.h"
@@ -145,7 +146,7 @@ static void choose_for_collapse(trm_spec *spec)
     if (!spec->partitions)
         spec->partitions = 1; /* its result is small, and to sort it among several would read chunks twice */
     const char *suffix = spec->output_dir ? strrchr(spec->output_dir, '.') : NULL;
-    if (!suffix || spec->format || spec->array_format)
+    if (!suffix || spec->format || spec->array_format || spec->written)
         return;
     for (unsigned i = 0; i < spec->params_count; i++)
         if (strcmp(spec->params[i].name, "format") == 0)
@@ -162,8 +163,11 @@ trm_status trm_options_fill_in(trm_options *self, trm_err *err)
     trm_status status = take_job(spec, err);
     if (status == TRM_OK)
         status = trm_old_defaults_check(err);
-    if (spec->kernel_name && strcmp(spec->kernel_name, "collapse") == 0)
+    bool is_collapse = spec->kernel_name && strcmp(spec->kernel_name, "collapse") == 0;
+    if (is_collapse)
         choose_for_collapse(spec);
+    if (status == TRM_OK && !(is_collapse && spec->array_format))
+        status = trm_output_format_choose(self, err);
     if (status == TRM_OK && spec->array_format)
         status = take_array_format(self, err);
     if (status != TRM_OK)

@@ -122,6 +122,7 @@ static trm_status prepare(trial *self, trm_err *err)
     self->spec.result = self->out; /* the parts are concatenated */
     self->spec.partitions = 1;
     self->spec.pack = TRM_PACK_NONE;
+    self->spec.written = TRM_WRITES_PLAIN;
     self->spec.skips_max = 0;
     self->env = (trm_executor_env){.fs = trm_fs_posix(),
                                    .rules = trm_rules_of_new_job(&self->spec, self->kernel.metadata.name),

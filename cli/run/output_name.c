@@ -8,19 +8,20 @@
 #include <strings.h>
 
 #define NO_TABLES "Trireme does not write it, so give --format csv and convert that"
-#define ONLY_COLLAPSE "among the bundled jobs only collapse writes it"
+#define ONLY_ARRAYS "only collapse and jobs with .arrays write it"
 
 static const struct promise {
     const char *suffix, *remedy;
     trm_pack pack;
+    trm_written written;
     const char *writer; /* the bundled job that goes by this suffix */
 } promises[] = {
-    {".parquet", .remedy = NO_TABLES},
+    {".parquet", "give --format parquet", .written = TRM_WRITES_PARQUET},
     {".xlsx", .remedy = NO_TABLES},
     {".h5", .remedy = NO_TABLES},
     {".hdf5", .remedy = NO_TABLES},
-    {".nc", ONLY_COLLAPSE, .writer = "collapse"},
-    {".npy", ONLY_COLLAPSE, .writer = "collapse"},
+    {".nc", ONLY_ARRAYS, .written = TRM_WRITES_NETCDF, .writer = "collapse"},
+    {".npy", ONLY_ARRAYS, .written = TRM_WRITES_NPY, .writer = "collapse"},
     {".gz", "give --gzip", .pack = TRM_PACK_GZIP},
     {".zst", "give --zstd", .pack = TRM_PACK_ZSTD},
     {".xz", "give --xz", .pack = TRM_PACK_XZ},
@@ -39,11 +40,15 @@ static const struct promise *find_promise(const char *path)
 /* The commands of a farm, and a kernel of the user's, may write any bytes. */
 static bool chooses_its_format(const trm_spec *spec)
 {
+    if (spec->is_misnamed || spec->written)
+        return false;
     return spec->farm || spec->own_program || strchr(spec->kernel_name, '/');
 }
 
 static bool keeps(const trm_spec *spec, const struct promise *promise)
 {
+    if (spec->written)
+        return spec->written == promise->written;
     if (promise->pack != TRM_PACK_NONE)
         return spec->pack == promise->pack;
     return promise->writer && strcmp(spec->kernel_name, promise->writer) == 0;

@@ -29,7 +29,7 @@ bool trm_variable_is_internal(const char *variable)
     return matches(variable, "TRIREME_LAUNCH TRIREME_TERMINAL TRIREME_KEEP TRIREME_OUTPUT TRIREME_RELAUNCH "
                              "TRIREME_COORDINATOR TRIREME_DEADLINE TRIREME_CHILD TRIREME_LOCAL "
                              "TRIREME_NETWORK TRIREME_UNBOUND TRIREME_WRAPPED TRIREME_INHERITED "
-                             "TRIREME_KEEPER TRIREME_PACKED*");
+                             "TRIREME_KEEPER TRIREME_WRITES TRIREME_PACKED*");
 }
 
 bool trm_variable_is_of_rank(const char *variable)

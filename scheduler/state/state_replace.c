@@ -212,7 +212,7 @@ static bool is_result(const char *name)
 {
     char part[32];
     size_t digits = strncmp(name, "part-", 5) == 0 ? strspn(name + 5, "0123456789") : 0;
-    for (trm_pack pack = TRM_PACK_NONE; digits >= 5 && pack <= TRM_PACK_LAST; pack++)
+    for (trm_pack pack = TRM_PACK_NONE; digits >= 5 && pack <= TRM_PACK_PARQUET; pack++)
         if (trm_part_name("", 0, 1, pack, part, sizeof part) == TRM_OK &&
             strcmp(name + 5 + digits, part + strcspn(part, ".")) == 0)
             return true;

@@ -63,7 +63,7 @@ trm_status trm_submission_init(trm_submission *self, const trm_spec *spec, const
     if (spec->tasks && !spec->split_bytes && !identity->without_input)
         identity->asked_split_bytes = TRM_ASKED_TASKS + spec->tasks;
     identity->sorted = metadata->sorted;
-    identity->pack = spec->pack;
+    identity->pack = spec->written == TRM_WRITES_PARQUET ? TRM_PACK_PARQUET : spec->pack;
     identity->plan_crc = crc_of_plan(&made.plan);
     if (!take_plan(&made) || !identity->plan_crc || !identity->metadata_crc) {
         trm_submission_close(&made);
@@ -181,7 +181,7 @@ bool trm_identity_same_job(const trm_identity *saved, const trm_identity *now, t
     if (saved->without_input && now->without_input && saved->tasks != now->tasks)
         return differ(err, "--tasks", saved->tasks, now->tasks);
     if (saved->pack != now->pack) {
-        static const char *const options[] = {"", "--gzip", "--zstd", "--xz", "--bzip2"};
+        static const char *const options[] = {"", "--gzip", "--zstd", "--xz", "--bzip2", "--format parquet"};
         char what[64];
         snprintf(what, sizeof what, saved->pack ? "%s was given and is not now" : "%s was not given",
                  options[saved->pack ? saved->pack : now->pack]);

@@ -5,8 +5,8 @@
 
 case_a_name_that_promises_another_format_gets_one_warning() {
     echo a >in
-    exits 0 trireme run wordcount in -o x.Parquet
-    [ "$(grep -c 'warning: .* ends in .parquet.*--format csv' "$work/err")" = 1 ]
+    exits 0 trireme run wordcount in -o x.Xlsx
+    [ "$(grep -c 'warning: .* ends in .xlsx.*--format csv' "$work/err")" = 1 ]
     exits 0 trireme run --map cat in --single -o x.tsv.gz
     says 'give --gzip'
     holds x.tsv.gz 'a\n'
@@ -15,7 +15,7 @@ case_a_name_that_promises_another_format_gets_one_warning() {
     exits 0 trireme run wordcount in -o run.nc/out
     never_says warning
     exits 0 trireme run "$TRIREME_KERNEL_DIR/wordcount.so" in -o own.npy
-    never_says warning
+    says 'warning: .* ends in .npy'
 }
 
 case_overwrite_needs_no_old_state_directory() {

@@ -28,6 +28,7 @@ typedef struct trm_text_rules {
     bool accepts_bytes;        /* trm_rules_accept_bytes */
     trm_column_sample *sample; /* if not NULL, a survey fills it from column `surveyed_from` */
     const char *whole;         /* of the source */
+    bool marks_empty;          /* rows of a file format have TRM_EMPTY_MARK */
 } trm_text_rules;
 
 typedef struct trm_file_head {

@@ -68,6 +68,8 @@ trm_status trm_record_reader_table(trm_record_reader *self, uint32_t source, trm
         status = check_columns(self, err);
     assert(status != TRM_OK || self->typed_tables[source]);
     *out = self->typed_tables[source];
+    if (*out)
+        (*out)->text.marks_empty = self->rules[source].marks_empty && !(*out)->text.in_array;
     return status;
 }
 

@@ -3,6 +3,8 @@
 
 #include "workers/input/table_cells.h"
 
+#include "workers/input/typed/value_text.h"
+
 #include <ctype.h>
 #include <strings.h>
 
@@ -43,7 +45,7 @@ bool trm_field_is_null(const trm_field *field)
     if (field->len && (unsigned)(*field->data - '0') <= 9)
         return false;
     trm_field bare = trm_cell_bare(*field);
-    if (!bare.len)
+    if (!bare.len || trm_is_empty_mark(bare.data, bare.len))
         return true;
     for (size_t i = 0; i < sizeof words / sizeof words[0]; i++)
         if (bare.len == strlen(words[i]) && strncasecmp(bare.data, words[i], bare.len) == 0)

@@ -3,6 +3,7 @@
 #include "jobs/model/kernel_identity.h"
 #include "jobs/model/old_defaults.h"
 #include "jobs/model/params.h"
+#include "jobs/output/output_check.h"
 #include "workers/task/tables/batch_state.h"
 
 #include <assert.h>
@@ -90,14 +91,6 @@ bool trm_kernel_is_bundled(const trm_kernel *self)
     return self->handle && dlsym(self->handle, TRM_BUNDLED_SYMBOL);
 }
 
-static bool declares(const trm_declared *declared, const char *name)
-{
-    for (uint32_t i = 0; i < declared->params_count; i++)
-        if (strcmp(declared->param[i].name, name) == 0)
-            return true;
-    return false;
-}
-
 /* Applies the command line to the jobs. */
 static trm_status configure(trm_kernel *self, const trm_job **jobs, const trm_spec *spec, trm_err *err)
 {
@@ -105,10 +98,6 @@ static trm_status configure(trm_kernel *self, const trm_job **jobs, const trm_sp
                        spec->records.end || spec->records.file || spec->records.csv || spec->records.path;
     unsigned set = 0, formats = 0;
     uint64_t hash;
-    if (spec->array_format && !declares(&self->declared, "format"))
-        return trm_err_set(err, TRM_EUSAGE,
-                           "job '%s' cannot write --format %s: leave it out, or use the job collapse",
-                           trm_declared_name(&self->declared), spec->array_format);
     if (trm_kernel_is_bundled(self))
         trm_old_defaults_apply(&self->declared);
     trm_status status = trm_params_set(&self->declared, spec->params, spec->params_count, &hash, err);
@@ -294,6 +283,8 @@ trm_status trm_kernel_take_jobs(trm_kernel *self, const trm_spec *spec, bool to_
         status = adapt_batches(self, jobs, i, err);
     if (status == TRM_OK)
         status = read_jobs(self, jobs, err);
+    if (status == TRM_OK && to_run)
+        status = trm_outputs_check(self->jobs, &self->metadata, spec->written, err);
     if (status == TRM_OK && to_run && spec->header)
         status = check_header(&self->metadata, err);
     if (status == TRM_OK && to_run && !spec->header)

@@ -277,6 +277,9 @@ trm_status trm_attempt_end(trm_attempt *self, trm_status status, trm_report *rep
     trm_elastic_arena_shrink(&self->sampled_growth.arena);
     memset(self->unchecked_below, 0, sizeof self->unchecked_below);
     self->takes_lines = false;
+    if (self->release_outputs)
+        self->release_outputs(self);
+    self->release_outputs = NULL;
     close_cursors(self);
     report_totals(self, report);
     if (status == TRM_ECORRUPT && !report->unreadable_len && trm_err_is_transient(self->err.text))

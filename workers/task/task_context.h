@@ -214,8 +214,11 @@ struct trm_attempt {
     trm_pair_trace traces[TRM_OUTPUTS_MAX];
     trm_compress_policy policy;
     trm_rooms *rooms;
-    trm_writer text, combined_text; /* trm_emitf buffers; combine may run inside an emit */
-    trm_writer first_pair;          /* of the part that was opened last */
+    trm_writer text, combined_text;                /* trm_emitf buffers; combine may run inside an emit */
+    struct trm_table_part *table[TRM_OUTPUTS_MAX]; /* outputs/table_part.h; NULL until needed */
+    struct trm_array_part *arrays;                 /* outputs/array_part.h; likewise */
+    void (*release_outputs)(trm_attempt *self);    /* frees those when the attempt ends; or NULL */
+    trm_writer first_pair;                         /* of the part that was opened last */
 };
 
 static inline uint64_t trm_record_bytes_max(const trm_executor_env *env)
@@ -232,7 +235,7 @@ static inline uint64_t trm_record_share(const trm_executor_env *env)
 /* The memory that is left to format modules. */
 static inline uint64_t trm_format_share(const trm_executor_env *env)
 {
-    return trm_plan_has_formats(env->plan) ? env->memory_bytes / TRM_FORMAT_SHARE : 0;
+    return trm_plan_has_formats(env->plan) || env->spec->written ? env->memory_bytes / TRM_FORMAT_SHARE : 0;
 }
 
 static inline bool trm_row_is_one(const trm_row *row, char type)
@@ -321,6 +324,8 @@ trm_status trm_attempt_finish_run(trm_attempt *self, trm_collector_stats *stats,
 /* task_parts.c: writes a pair to one of the job's outputs. */
 trm_status trm_attempt_put(trm_attempt *self, uint32_t output, const void *key, size_t key_len,
                            const void *value, size_t value_len);
+/* Opens the output's part unless it is open. Ends the attempt on failure. */
+void trm_attempt_need_part(trm_attempt *self, uint32_t output);
 /* Finishes all parts and records them in the report. If one fails, none remains. */
 trm_status trm_attempt_finish_parts(trm_attempt *self, trm_report *report);
 

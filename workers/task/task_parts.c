@@ -3,6 +3,8 @@
 #include "workers/task/tables/input_table.h"
 
 #include "jobs/model/names.h"
+#include "workers/task/outputs/array_part.h"
+#include "workers/task/outputs/table_part.h"
 #include "workers/task/tables/row_mistakes.h"
 
 #include <limits.h>
@@ -24,15 +26,48 @@ static bool is_first(const trm_attempt *self)
     return self->order.task == trm_stages_parts_of(self->env->stages, self->stage.job, &tasks);
 }
 
+static bool writes_table(const trm_attempt *self)
+{
+    return self->env->spec->written == TRM_WRITES_PARQUET;
+}
+
+static bool has_header(const trm_attempt *self, uint32_t output)
+{
+    const trm_output *out = &self->job->out[output];
+    trm_format format = out->format == TRM_RECORDS ? self->env->spec->format : out->format;
+    return out->header || (out->columns && (format == TRM_TEXT_CSV || format == TRM_TEXT_SHEET));
+}
+
 /* Whether the part starts with a header line. If the parts are joined into one file, only the first does. */
 static bool begins_file(const trm_attempt *self, uint32_t output)
 {
-    return self->job->out[output].header && (is_first(self) || !self->env->spec->result);
+    return writes_table(self) || (has_header(self, output) && (is_first(self) || !self->env->spec->result));
+}
+
+static trm_status put_column_names(trm_attempt *self, uint32_t output)
+{
+    trm_splitter *names = &trm_attempt_tables(self)->converted;
+    size_t count = 0;
+    for (const char *list = self->job->out[output].columns; list; count++) {
+        trm_listed_column column;
+        if (trm_column_list_next(&column, &list, &self->err) != TRM_OK)
+            return TRM_EREFUSED;
+        if (!trm_splitter_reserve(names, count + 1))
+            trm_attempt_lack_memory(self);
+        names->field[count] = (trm_field){.data = column.name.data, .len = column.name.len};
+    }
+    return trm_part_writer_put_columns(self->part[output], names->field, count, &self->err);
 }
 
 static trm_status call_header(trm_attempt *self, void *context)
 {
     const uint32_t *output = context;
+    if (writes_table(self)) {
+        trm_table_part_ready(self, *output);
+        return TRM_OK;
+    }
+    if (!self->job->out[*output].header)
+        return put_column_names(self, *output);
     bool failed_before = self->failed; /* then the function that emits decides about a retry */
     const char *header = self->job->out[*output].header(&self->task);
     if (self->failed && !failed_before)
@@ -62,16 +97,23 @@ static trm_status put_header(trm_attempt *self, uint32_t output)
 __attribute__((noinline)) static trm_status open_part(trm_attempt *self, uint32_t output)
 {
     const trm_executor_env *env = self->env;
-    const trm_shape *shape = self->shape;
+    static const trm_row name = {.text = true},
+                         numbers = {.piece = {{.type = 'f'}}, .pieces = 1, .open = true};
+    const trm_row *key = &self->shape->out_key[output], *value = &self->shape->out_value[output];
+    if (self->job->out[output].arrays) {
+        key = &name;
+        value = &numbers;
+    }
+    trm_pack pack = env->spec->written ? TRM_PACK_NONE : env->spec->pack;
     trm_format format = self->job->out[output].format;
     trm_status status = TRM_OK;
     self->to_examine[output] = trm_pairs_to_examine(self, output);
     if (format == TRM_RECORDS)
         format = env->spec->format ? env->spec->format : TRM_RAW;
     if (!self->part[output])
-        status = trm_part_writer_create(&self->part[output], env->fs, format, &shape->out_key[output],
-                                        &shape->out_value[output], env->spec->pack, &self->err);
-    if (status == TRM_OK && env->spec->result && !is_first(self)) /* the launcher appends it to the first */
+        status = trm_part_writer_create(&self->part[output], env->fs, format, key, value, pack, &self->err);
+    bool is_copied = !is_first(self) || trm_spec_writes_arrays(env->spec); /* by the launcher */
+    if (status == TRM_OK && env->spec->result && is_copied)
         trm_part_writer_keep_cached(self->part[output]);
     char path[PATH_MAX];
     if (status == TRM_OK)
@@ -84,6 +126,13 @@ __attribute__((noinline)) static trm_status open_part(trm_attempt *self, uint32_
 static bool is_open(const trm_attempt *self, uint32_t output)
 {
     return self->part[output] && trm_part_writer_is_open(self->part[output]);
+}
+
+void trm_attempt_need_part(trm_attempt *self, uint32_t output)
+{
+    trm_status status = is_open(self, output) ? TRM_OK : open_part(self, output);
+    if (status != TRM_OK)
+        trm_attempt_escape(self, status);
 }
 
 /* Copies a part's first pair, because the header's function may use the kernel's buffer that holds it, and
@@ -110,7 +159,7 @@ static bool writes_plain_lines(const trm_attempt *self)
     for (uint32_t i = 0; i < self->shape->sources; i++)
         if (self->job->in[i].end || self->job->in[i].bytes)
             return false;
-    return !self->env->spec->format;
+    return !self->env->spec->format && !writes_table(self);
 }
 
 __attribute__((noinline)) static trm_status emit_any_record(trm_attempt *self, const void *data, size_t len)
@@ -119,7 +168,9 @@ __attribute__((noinline)) static trm_status emit_any_record(trm_attempt *self, c
     trm_status status = TRM_OK;
     if (!is_open(self, 0))
         status = open_for_pair(self, 0, &no_key, 0, &data, len);
-    if (status == TRM_OK)
+    if (status == TRM_OK && writes_table(self))
+        trm_table_part_put_record(self->table[0], (trm_string){data, len});
+    else if (status == TRM_OK)
         status = trm_attempt_put_record(self, self->part[0], data, len);
     if (status == TRM_OK)
         trm_part_writer_count(self->part[0], len);
@@ -141,6 +192,10 @@ static trm_status check_pair(trm_attempt *self, uint32_t output, size_t key_len,
     uint64_t most = spec->record_bytes_max ? spec->record_bytes_max : TRM_RECORD_BYTES_DEFAULT;
     if (!self->shape->out_value[output].text) /* --record-max does not limit a fold, so neither its result */
         most = TRM_ROW_OPEN_NUMBERS_MAX * 8ull;
+    if (self->job->out[output].arrays)
+        return trm_err_set(&self->err, TRM_EREFUSED,
+                           "a pair was emitted to an output with .arrays: call trm_put, from a reduce if the "
+                           "job has a fold");
     if (key_len > TRM_KEY_BYTES_MAX)
         return trm_err_set(&self->err, TRM_ERECORD, "a key of %zu bytes was emitted, the limit is %u",
                            key_len, TRM_KEY_BYTES_MAX);
@@ -198,8 +253,14 @@ __attribute__((noinline)) static trm_status put_checked(trm_attempt *self, uint3
     if (self->to_examine[output]) {
         self->to_examine[output]--;
         trm_warn_of_row_mistakes(self, output, key, key_len, value, value_len);
-    } else {
+    } else if (!writes_table(self)) {
         self->unchecked_below[output] = value_len + 1;
+    }
+    if (writes_table(self)) {
+        trm_table_part_put_pair(self->table[output], (trm_string){key, key_len},
+                                (trm_string){value, value_len});
+        trm_part_writer_count(self->part[output], key_len + value_len);
+        return TRM_OK;
     }
     return trm_part_writer_put(self->part[output], key, key_len, value, value_len, &self->err);
 }
@@ -223,11 +284,26 @@ static void remove_part(trm_attempt *self, uint32_t output)
         self->env->fs->ops->remove(self->env->fs, path, NULL);
 }
 
+static trm_status finish_format(trm_attempt *self, void *context)
+{
+    const uint32_t *output = context;
+    if (writes_table(self)) {
+        trm_table_part_finish(self->table[*output]);
+        return TRM_OK;
+    }
+    if (is_first(self) && self->env->spec->written == TRM_WRITES_NETCDF)
+        trm_array_part_describe(trm_array_part_of(self));
+    trm_array_part_finish(trm_array_part_of(self));
+    return TRM_OK;
+}
+
 static trm_status finish_part(trm_attempt *self, uint32_t output, trm_output_file *file)
 {
     trm_part_totals totals;
     uint64_t *value = self->counters.value;
-    trm_status status = trm_part_writer_finish(self->part[output], &totals, &self->err);
+    trm_status status = self->env->spec->written ? trm_attempt_guard(self, finish_format, &output) : TRM_OK;
+    if (status == TRM_OK)
+        status = trm_part_writer_finish(self->part[output], &totals, &self->err);
     if (status != TRM_OK)
         return status;
     if (totals.file_bytes == 0) /* only empty raw pairs: leave no part */
@@ -254,7 +330,8 @@ trm_status trm_attempt_finish_parts(trm_attempt *self, trm_report *report)
     for (; i < self->shape->outputs && status == TRM_OK; i++) {
         bool open = is_open(self, i);
         /* An empty result still has its header, and one compressed file is never valid with 0 bytes. */
-        bool needed = self->job->out[i].header || (self->env->spec->result && self->env->spec->pack);
+        bool needed = has_header(self, i) || self->env->spec->written ||
+                      (self->env->spec->result && self->env->spec->pack);
         if (!open && needed && is_first(self)) {
             status = open_part(self, i);
             open = status == TRM_OK;

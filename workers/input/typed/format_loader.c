@@ -93,7 +93,7 @@ static void *open_apart(const char *path)
 
 /* A kernel or another library may have brought in a libstdc++ that is too old for the module's libraries.
  * In a namespace of its own, the module gets those that it was linked with. */
-static void *open_module(const char *path, trm_err *err)
+void *trm_module_open(const char *path, trm_err *err)
 {
     void *handle = dlopen(path, RTLD_LAZY | RTLD_LOCAL);
     if (handle)
@@ -139,7 +139,7 @@ trm_status trm_format_load(const trm_file_format **out, const trm_recognised *fo
     if (status != TRM_OK)
         return status;
     trm_err why = {""};
-    void *handle = open_module(module, &why);
+    void *handle = trm_module_open(module, &why);
     if (!handle)
         return trm_err_set(
             err, TRM_EINPUT,

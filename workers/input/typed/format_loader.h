@@ -10,4 +10,7 @@
 trm_status trm_format_load(const trm_file_format **out, const trm_recognised *format,
                            const trm_format_context *context, const char *path, trm_err *err);
 
+/* Returns a handle for dlsym, or NULL with the loader's message. */
+void *trm_module_open(const char *path, trm_err *err);
+
 #endif

@@ -198,10 +198,11 @@ static inline bool write_plain(trm_row_text *self, const trm_column *columns, co
         if (column->type == TRM_COLUMN_I64 && !column->missing && column->i64[row] >= 0) {
             len = trm_decimal_u64(column->u64[row], to);
         } else if (column->type == TRM_COLUMN_TEXT) {
-            len = column->text[row].len;
+            trm_string text = trm_text_or_mark(column, row, self->marks_empty);
+            len = text.len;
             if (__builtin_sub_overflow(spare, len, &spare))
                 return false;
-            doubt |= trm_field_copy(to, column->text[row], separator);
+            doubt |= trm_field_copy(to, text, separator);
         } else {
             len = trm_value_text(to, column, row, self->in_array);
         }

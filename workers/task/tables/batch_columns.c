@@ -104,10 +104,15 @@ static void point_at_batch(const access *self)
     trm_batch_point(&self->batches->batch, self->batches->whole, &self->attempt->reader);
 }
 
+static inline bool marks_empty(const access *self)
+{
+    return self->batches->is_typed && self->attempt->reader.typed->text.marks_empty;
+}
+
 static inline trm_string text_at(const access *self, size_t row)
 {
     if (self->column->type == TRM_COLUMN_TEXT)
-        return self->column->text[row];
+        return trm_text_or_mark(self->column, row, marks_empty(self));
     char *out = (char *)view_of(self, TRM_VIEW_DIGITS, TRM_VALUE_TEXT_BYTES) + row * TRM_VALUE_TEXT_BYTES;
     return (trm_string){out,
                         trm_value_text(out, self->column, row, self->attempt->reader.typed->text.in_array)};
@@ -151,7 +156,7 @@ const trm_parsed *trm_batch_row(trm_task *task, size_t row)
 static const void *as_text(access self)
 {
     const trm_column *column = self.column;
-    if (column->type == TRM_COLUMN_TEXT)
+    if (column->type == TRM_COLUMN_TEXT && !marks_empty(&self))
         return column->text;
     bool is_done = has_view(&self, TRM_VIEW_TEXT);
     trm_string *out = view_of(&self, TRM_VIEW_TEXT, sizeof *out);

@@ -43,7 +43,8 @@ size_t trm_spell_number(trm_task *task, char *text, size_t len)
     const trm_spec *spec = self->env->spec;
     trm_dialect dialect = dialect_of(self);
     const trm_input_table *table = self->tables->written;
-    if (spec->format || spec->decimal[0] == '.' || !table || self->env->rules & TRM_RULE_PLAIN_NUMBERS)
+    if (spec->format || spec->written || spec->decimal[0] == '.' || !table ||
+        self->env->rules & TRM_RULE_PLAIN_NUMBERS)
         return len;
     if (!spec->decimal[0] && (dialect.separator != ';' || !table->first.head.unsure))
         return len;

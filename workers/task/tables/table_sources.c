@@ -98,6 +98,13 @@ void trm_attempt_close_tables(trm_attempt *self)
     self->tables = NULL;
 }
 
+/* Only bundled jobs expect the mark, and grep's patterns would see it. */
+static bool keeps_nulls(const trm_attempt *self)
+{
+    return self->env->spec->written == TRM_WRITES_PARQUET && self->env->is_bundled &&
+           self->job->out[0].format == TRM_RECORDS && strcmp(self->job->name, "grep") != 0;
+}
+
 void trm_attempt_take_sources(trm_attempt *self)
 {
     const trm_executor_env *env = self->env;
@@ -111,5 +118,6 @@ void trm_attempt_take_sources(trm_attempt *self)
         uint32_t source = trm_attempt_source_in_plan(self, i);
         bool is_typed = env->plan->source[source].typed == TRM_TYPED_ALL;
         self->reader.rules[source] = rules_of(&self->job->in[i], env, is_typed);
+        self->reader.rules[source].marks_empty = is_typed && keeps_nulls(self);
     }
 }
