@@ -21,4 +21,28 @@ TRM_API trm_string trm_private_host_map(trm_task *task, const char *name, int (*
  * seconds. */
 TRM_API void trm_private_host_write(uint64_t offset, const void *bytes, size_t len);
 
+/* ---- An output in Parquet (workers/task/outputs/packed_rows.c) ----
+ * trm_emit_record() needs none of this. Its fields get the types of the input's columns with their names. An
+ * empty field is null, and an empty text has come to the kernel as a mark. */
+
+/* Whether the output is such. Only then may the others be called. */
+TRM_API bool trm_private_has_types(trm_task *task);
+/* For `setup`: gives the output's next column a type as in .columns, or with NULL that of a source's column.
+ */
+TRM_API void trm_private_add_column(trm_task *task, const char *type, unsigned source, uint32_t column);
+/* Ends that list, calls `header`, and returns the output's columns, of which only the types count. */
+TRM_API const trm_column *trm_private_output_columns(trm_task *task);
+/* Packs 1 to `rows` rows of a batch, from `first` on, as the output's first `count` columns. The result has
+ * them in those types, and in column[count] each row as bytes. It is valid until the next call. */
+TRM_API const trm_batch *trm_private_pack(trm_task *task, const trm_column *columns, size_t count,
+                                          size_t first, size_t rows);
+/* The same for map's record of a file format, and for some that follow. Map is not called for those. */
+TRM_API const trm_batch *trm_private_take_rows(trm_task *task);
+/* Returns a text as a record would have it. */
+TRM_API trm_string trm_private_text_or_mark(const trm_column *column, size_t row);
+/* Begins a row of the output with packed cells. One of the next two follows for each further column. */
+TRM_API void trm_private_put_packed(trm_task *task, const void *cells, size_t len);
+TRM_API void trm_private_put_number(trm_task *task, const void *number); /* 8 bytes in the column's type */
+TRM_API void trm_private_put_field(trm_task *task, const char *text, size_t len);
+
 #endif

@@ -3,7 +3,7 @@
  * Trireme orders keys as memcmp does, so the kernel only builds a key whose bytes have the requested order.
  */
 #include "long_keys.h"
-#include "sort_key.h"
+#include "sort_typed.h"
 
 #define FIELDS_MAX 16
 
@@ -20,12 +20,14 @@ typedef struct part {
     bool numeric, general, reverse;
     trm_field text, stem;   /* as it was given, and the same without its letters */
     const trm_field *named; /* the header's field, if it overrules `name` */
+    uint32_t column;        /* if rows are packed */
 } part;
 
 static part parts[FIELDS_MAX];
 static unsigned parts_count;
 static bool is_table; /* CSV or --header; other input is sorted exactly as by sort(1) */
 static bool refuses_text;
+static bool packs_rows; /* from a file format to one: they never become text */
 
 /* A column may be called n, 2r or 0. */
 static void prefer_name(trm_task *task, part *by, const trm_parsed *header)
@@ -60,6 +62,24 @@ static void follow_types(trm_task *task, const trm_field *next)
     }
 }
 
+/* Returns whether each part of the key sorts a column as its type does. */
+static bool find_typed_columns(trm_task *task, const trm_field *next)
+{
+    const trm_column *all = trm_private_output_columns(task);
+    for (part *by = parts; by < parts + parts_count; by++) {
+        const trm_field *field = by->name.len ? next++ : NULL;
+        if (by->named)
+            field = by->named;
+        if (!field || field->column >= trm_columns(task, 0)->width)
+            return false;
+        by->column = field->column;
+        uint32_t type = all[by->column].type;
+        if (by->numeric != (type != TRM_COLUMN_TEXT && type <= TRM_COLUMN_DECIMAL))
+            return false;
+    }
+    return parts_count > 0;
+}
+
 static int setup(trm_task *task)
 {
     const trm_parsed *header = trm_columns(task, 0);
@@ -72,8 +92,11 @@ static int setup(trm_task *task)
     }
     if (header->count > named)
         return trm_fail(task, "-p key takes no range: list its fields, such as 2n,3n,4r");
-    if (trm_schema(task, 0))
+    const trm_batch *schema = trm_schema(task, 0);
+    if (schema)
         follow_types(task, header->field);
+    packs_rows =
+        schema && !schema->axes && trm_private_has_types(task) && find_typed_columns(task, header->field);
     return 0;
 }
 
@@ -139,8 +162,36 @@ static void map_fields(trm_task *task, const trm_parsed *row)
     emit_keyed(task, made.data, made.len, row->line, row->len);
 }
 
+static void map_packed(trm_task *task, const trm_batch *batch)
+{
+    static buffer made;
+    const trm_string *packed = batch->column[batch->count].text;
+    for (size_t row = 0; row < batch->rows; row++) {
+        made.len = 0;
+        for (const part *by = parts; by < parts + parts_count; by++) {
+            const trm_column *column = &batch->column[by->column];
+            size_t begin = made.len;
+            if (column->type == TRM_COLUMN_TEXT) {
+                trm_string text = trm_private_text_or_mark(column, row);
+                put_text(&made, text.data, text.len, by + 1 == parts + parts_count && !by->reverse);
+            } else {
+                put_typed(&made, column, row, by->numeric && !by->general);
+            }
+            if (is_nan_at(column, row))
+                trm_add(task, NOT_NUMBERS, 1);
+            if (by->reverse)
+                flip_from(&made, begin);
+        }
+        emit_keyed(task, made.data, made.len, packed[row].data, packed[row].len);
+    }
+}
+
 static int map(trm_task *task, const trm_record *line)
 {
+    if (packs_rows) {
+        map_packed(task, trm_private_take_rows(task));
+        return 0;
+    }
     const trm_parsed *row = parts_count || is_table ? trm_fields(task, line) : NULL;
     if (!row) {
         emit_keyed(task, line->data, line->len, "", 0);
@@ -158,7 +209,10 @@ static int map(trm_task *task, const trm_record *line)
 static void write_line(trm_task *task, const char *its_key, size_t key_len, const char *line, size_t len)
 {
     bool is_key = !parts_count && !len;
-    trm_emit_record(task, is_key ? its_key : line, is_key ? key_len : len);
+    if (packs_rows)
+        trm_private_put_packed(task, line, len);
+    else
+        trm_emit_record(task, is_key ? its_key : line, is_key ? key_len : len);
 }
 
 static int reduce(trm_task *task, const void *its_key, size_t len, trm_records *lines)

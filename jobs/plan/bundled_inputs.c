@@ -40,10 +40,13 @@ static bool chooses_fields(const trm_spec *spec)
     return false;
 }
 
-/* Up to 0.3.0, kmeans took each cell of an array for a point. It still does with -p fields. */
+/* Up to 0.3.0, kmeans took each cell of an array for a point. It still does with -p fields. And group added
+ * decimals as doubles. */
 unsigned trm_bundled_inputs_revisions(const trm_plan *plan, const trm_spec *spec,
                                       const trm_metadata *metadata)
 {
+    if (is_bundled(metadata, "group"))
+        return trm_plan_has_formats(plan);
     if (!is_bundled(metadata, "kmeans") || chooses_fields(spec))
         return 0;
     for (uint32_t i = 0; i < plan->files_count; i++)

@@ -2,6 +2,8 @@
  * minimum, BIAS minus them. So all begin as 0. */
 #include "group_compact.h"
 
+#include "group_decimals.h"
+
 #define BIAS (1ull << 62)
 #define ROW_COST_MIN (1ull << 32) /* so that a count of rows fits in 32 bits */
 
@@ -30,6 +32,8 @@ bool group_compact_takes(const trm_column *const *numbers, size_t rows)
     uint64_t row_cost = ROW_COST_MIN;
     for (size_t i = 0; i < plan.count; i++) {
         const trm_column *it = numbers[i];
+        if (!it || plan.aggregates[i].places > PLACES_MIN)
+            return false;
         if (plan.aggregates[i].what == SD || it->missing || it->type < TRM_COLUMN_I64 || unit_of(it) > SCALE)
             return false;
         uint64_t bound = bound_of(it->u64, rows), unit = (uint64_t)unit_of(it);
@@ -90,7 +94,8 @@ void group_compact_fold(uint64_t *value, const index_entry *entry)
         uint64_t *state = value + plan.aggregates[i].at, word = entry->word[i];
         if (is_extreme(what)) {
             int64_t millionths = (int64_t)(what == MIN ? BIAS - word : word - BIAS);
-            fold_extreme_number(state, (exact){(double)millionths / SCALE, 0}, what == MIN);
+            double unit = plan.aggregates[i].places ? 1 : SCALE;
+            fold_extreme_number(state, (exact){(double)millionths / unit, 0}, what == MIN);
             continue;
         }
         fold_total((total *)state, &(total){.millionths = (int64_t)word});

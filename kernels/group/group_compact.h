@@ -10,8 +10,8 @@
 
 /* Begins a task. */
 void group_compact_begin(void);
-/* Returns whether compact states can take the batch. `numbers` has the plain_numbers of each aggregate, and
- * is borrowed for the batch. */
+/* Returns whether compact states can take the batch. `numbers` has the plain_numbers of each aggregate or
+ * NULL, and is borrowed for the batch. */
 bool group_compact_takes(const trm_column *const *numbers, size_t rows);
 /* Adds `count` rows of that batch, from `first` on, to these entries of the index. */
 void group_compact_add(const key_index *index, const uint32_t *groups, size_t first, size_t count);

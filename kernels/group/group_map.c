@@ -1,7 +1,7 @@
 /* Adds a batch to the values of its groups. Columns of plain numbers go one after the other, in tight loops.
  * The others go cell by cell and row by row, so that a failure names the first bad row. Both ways give the
  * same states. */
-#include "group_table.h"
+#include "group_decimals.h"
 
 typedef struct step {
     aggregate of;
@@ -92,7 +92,7 @@ static int add_cells(trm_task *task, const slice *rows, const trm_batch *batch)
 {
     for (size_t i = 0; i < rows->count; i++)
         for (const step *it = steps; it < steps + plan.count; it++) {
-            if (it->numbers)
+            if (it->numbers || it->of.places)
                 continue;
             trm_field cell = trm_batch_field(task, &batch->column[it->of.field], rows->first + i);
             if (add_cell(task, rows->values + rows->at[i] + it->of.at, it, &cell))
@@ -196,7 +196,9 @@ static void add_columns(trm_task *task, const slice *rows, const trm_batch *batc
     size_t field = SIZE_MAX;
     for (const step *it = steps; it < steps + plan.count; it++) {
         uint64_t *states = rows->values + it->of.at;
-        if (!it->numbers)
+        if (it->of.places)
+            missing_values += decimals_add(task, &it->of, rows, &batch->column[it->of.field]);
+        if (!it->numbers || it->of.places)
             continue;
         if (it->of.field != field)
             convert(&column, task, rows, batch, it);
@@ -231,7 +233,7 @@ static bool find_numbers(trm_task *task, const trm_batch *batch)
         else
             it->numbers = plain_numbers(task, &batch->column[it->of.field]);
         planned_numbers[it->number] = it->numbers;
-        all &= it->numbers != NULL;
+        all &= it->numbers || it->of.places;
     }
     return all;
 }

@@ -1,9 +1,7 @@
 /* Writes group's values as rows. */
-#include "group_plan.h"
+#include "group_decimals.h"
 
 #include <stdio.h>
-
-#define SUM_BYTES (40u + TRM_NUMBER_BYTES) /* for writing a sum: its whole part, then its decimals */
 
 static const char *const kind_names[KINDS] = {"sum", "min", "max", "mean", "sd"};
 
@@ -54,12 +52,15 @@ static size_t write_millionths(char out[SUM_BYTES], wide millionths)
     return len;
 }
 
-static size_t write_aggregate(char out[SUM_BYTES], kind what, const uint64_t *state)
+static size_t write_aggregate(char out[SUM_BYTES], const aggregate *of, const uint64_t *state)
 {
+    const kind what = of->what;
     if (is_extreme(what)) {
         if (holding_of(state) == HOLDS_NOTHING)
             return 0;
         exact number = load_number(state);
+        if (of->places)
+            return decimal_write(out, whole_of(number), of->places);
         double size = fabs(number.nearest);
         if (size <= 0x1p64 && floor(size) == size)
             return write_millionths(out, whole_of(number) * SCALE);
@@ -70,11 +71,13 @@ static size_t write_aggregate(char out[SUM_BYTES], kind what, const uint64_t *st
         return all->count > 1 ? trm_write_f64(out, deviation_of(all)) : 0;
     }
     const total *all = (const total *)state;
+    if (what == SUM && of->places && all->others == 0 && !signbit(all->others))
+        return decimal_write(out, all->millionths, of->places);
     if (what == SUM && all->others == 0)
         return signbit(all->others) ? 0 : write_millionths(out, all->millionths);
     double count = what == MEAN ? (double)state[TOTAL_WORDS] : 1;
-    return count > 0 ? trm_write_f64(out, (double)all->millionths / (SCALE * count) + all->others / count)
-                     : 0;
+    double unit = of->places ? (double)power_of_ten(of->places) : SCALE;
+    return count > 0 ? trm_write_f64(out, mean_of(all, count, unit)) : 0;
 }
 
 static bool holds_text(const aggregate *of, const uint64_t *value)
@@ -98,6 +101,23 @@ static int take_text(trm_task *task, trm_field *text, const aggregate *of, const
     return 0;
 }
 
+static bool has_overflowed(const aggregate *of, const uint64_t *value)
+{
+    return of->places && !is_extreme(of->what) && isnan(((const total *)(value + of->at))->others);
+}
+
+int group_spell_aggregate(trm_task *task, trm_field *out, char room[SUM_BYTES], const aggregate *of,
+                          const uint64_t *value)
+{
+    if (holds_text(of, value))
+        return take_text(task, out, of, value + of->at);
+    *out = (trm_field){.data = room, .len = write_aggregate(room, of, value + of->at)};
+    if (has_overflowed(of, value))
+        return trm_fail(task, "the sum of field %u has more than 38 digits: store it as doubles",
+                        trm_columns(task, 0)->field[of->field].column + 1);
+    return 0;
+}
+
 /* The short way, for a row that needs no quotes. Returns its length, or 0 for any other row. */
 static size_t write_plain_row(char *out, const char *key, size_t len, const uint64_t *value)
 {
@@ -114,10 +134,10 @@ static size_t write_plain_row(char *out, const char *key, size_t len, const uint
     else
         len += trm_write_u64(out + len, *value);
     for (const aggregate *it = plan.aggregates; it < plan.aggregates + plan.count; it++) {
-        if (holds_text(it, value))
+        if (holds_text(it, value) || has_overflowed(it, value))
             return 0;
         out[len++] = separator;
-        len += write_aggregate(out + len, it->what, value + it->at);
+        len += write_aggregate(out + len, it, value + it->at);
     }
     return len;
 }
@@ -145,14 +165,11 @@ __attribute__((noinline)) static int emit_any_row(trm_task *task, char *text, co
     fields[1] = (trm_field){.data = text, .len = trm_write_u64(text, *value)};
     for (size_t i = 0; i < plan.count; i++) {
         const aggregate *it = &plan.aggregates[i];
-        if (holds_text(it, value)) {
-            if (take_text(task, &fields[2 + i], it, value + it->at))
-                return -1;
-            continue;
-        }
         text += SUM_BYTES;
-        size_t digits = write_aggregate(text, it->what, value + it->at);
-        fields[2 + i] = (trm_field){.data = text, .len = spell(task, text, digits)};
+        if (group_spell_aggregate(task, &fields[2 + i], text, it, value))
+            return -1;
+        if (!holds_text(it, value))
+            fields[2 + i].len = spell(task, text, fields[2 + i].len);
     }
     row.len = 0;
     if (plan.keys > 1) { /* the key is already a row */
@@ -169,6 +186,8 @@ int group_reduce(trm_task *task, const void *key, size_t len, trm_records *value
 {
     static buffer room;
     const uint64_t *value = trm_next(values)->value;
+    if (plan.has_types)
+        return group_write_typed(task, key, len, value);
     char *text = array_in(&room, len + (plan.count + 1) * (SUM_BYTES + 1), 1);
     size_t written = write_plain_row(text, key, len, value);
     if (!written)

@@ -1,5 +1,8 @@
 #include "group_plan.h"
 
+#include "../private_calls.h"
+#include "group_decimals.h"
+
 #include <stdio.h>
 
 #define QUICK_WORDS (TRM_FOLD_BYTES_MAX / sizeof(uint64_t))
@@ -164,6 +167,16 @@ static bool is_key(const trm_parsed *columns, size_t field)
     return false;
 }
 
+static aggregate aggregate_of(const trm_batch *schema, kind what, size_t field)
+{
+    aggregate made = {.what = what, .field = field};
+    uint32_t scale = schema ? decimal_scale_of(&schema->column[field]) : NO_DECIMAL;
+    bool counts_units = is_extreme(what) ? plan.has_types && !plan.as_text : what != SD;
+    if (scale != NO_DECIMAL && counts_units)
+        made.places = scale > PLACES_MIN ? scale : PLACES_MIN;
+    return made;
+}
+
 int group_plan_make(trm_task *task)
 {
     static buffer room, all;
@@ -175,6 +188,8 @@ int group_plan_make(trm_task *task)
     begin[found] = columns->count;
     if (found != listed_count)
         return trm_fail(task, "write the name of a column in double quotes if it contains a comma");
+    const trm_batch *schema = trm_schema(task, 0);
+    plan.has_types = trm_private_has_types(task);
     array_in(&all, 0, sizeof(aggregate));
     for (const list_item *it = items; it < items + items_count; it++) {
         size_t first = begin[it->listed], end = begin[it->listed + 1];
@@ -184,7 +199,7 @@ int group_plan_make(trm_task *task)
             if (it->what == KEY)
                 plan.keys = field + 1;
             else if (!spares_keys || !is_key(columns, field))
-                append(&all, &(aggregate){.what = it->what, .field = field}, sizeof(aggregate));
+                append(&all, (aggregate[]){aggregate_of(schema, it->what, field)}, sizeof(aggregate));
     }
     lay_out((aggregate *)(void *)all.data, all.len / sizeof(aggregate));
     return 0;

@@ -6,14 +6,17 @@
 #include "extremes.h"
 #include "group_sums.h"
 
+#define SUM_BYTES (40u + TRM_NUMBER_BYTES) /* for writing a sum: its whole part, then its decimals */
+
 enum { MISSING_VALUES }; /* the job's totals */
 
 typedef enum kind { SUM, MIN, MAX, MEAN, SD, KINDS } kind;
 
 typedef struct aggregate {
     kind what;
-    size_t field; /* among the source's fields */
-    size_t at;    /* the first word of its state */
+    size_t field;    /* among the source's fields */
+    size_t at;       /* the first word of its state */
+    uint32_t places; /* group_decimals.h; 0: its column has no decimals */
 } aggregate;
 
 typedef struct group_plan {
@@ -24,6 +27,7 @@ typedef struct group_plan {
     size_t extreme_words;
     const uint64_t *no_rows; /* the value with which a group begins */
     bool as_text;
+    bool has_types; /* the output has: group_typed.c */
 } group_plan;
 
 extern group_plan plan __attribute__((visibility("hidden")));
@@ -48,6 +52,13 @@ int group_end_map(trm_task *task);
 void group_begin_output(trm_task *task);
 int group_reduce(trm_task *task, const void *key, size_t len, trm_records *values);
 const char *group_header(trm_task *task);
+/* Sets *out to an aggregate's text, which may lie in `room`. Returns as trm_fail does. */
+int group_spell_aggregate(trm_task *task, trm_field *out, char room[SUM_BYTES], const aggregate *of,
+                          const uint64_t *value);
+
+/* group_typed.c. Every task declares the columns, after it has made the plan. */
+void group_declare_columns(trm_task *task);
+int group_write_typed(trm_task *task, const void *key, size_t len, const uint64_t *value);
 
 static inline bool is_extreme(kind what)
 {

@@ -8,7 +8,8 @@
  *     group_table.c   rows → their groups' values → pairs
  *     group_map.c     adds the columns of a batch to those values
  *     group_compact.c the short way for small exact numbers
- *     group_output.c  a value → a row of the result */
+ *     group_output.c  a value → a row of the result; group_typed.c for Parquet
+ *     group_decimals.c  exact aggregates of decimals */
 #include "../fields.h"
 #include "group_plan.h"
 
@@ -28,7 +29,11 @@ static int setup(trm_task *task)
 {
     if (task->reducing)
         group_begin_output(task);
-    return group_plan_make(task);
+    if (group_plan_make(task))
+        return -1;
+    if (plan.has_types)
+        group_declare_columns(task);
+    return 0;
 }
 
 static const char *configure(trm_job *job)

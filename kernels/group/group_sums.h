@@ -21,6 +21,17 @@ static inline wide whole_of(exact number)
     return (wide)number.nearest + number.rest;
 }
 
+static inline exact exact_of(wide whole)
+{
+    return (exact){(double)whole, (int64_t)(whole - (wide)(double)whole)};
+}
+
+/* `unit` is the millionths that make 1. */
+static inline double mean_of(const total *all, double count, double unit)
+{
+    return (double)all->millionths / (unit * count) + all->others / count;
+}
+
 static inline total total_of(exact number)
 {
     double size = fabs(number.nearest);
@@ -36,7 +47,8 @@ static inline total total_of(exact number)
 
 static inline void fold_total(total *all, const total *more)
 {
-    all->millionths += more->millionths;
+    if (__builtin_add_overflow(all->millionths, more->millionths, &all->millionths))
+        all->others = NAN; /* only group_decimals.h can get so far */
     all->others += more->others;
 }
 

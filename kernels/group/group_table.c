@@ -1,6 +1,6 @@
-/* A group is known by its key as text. Typed columns have two caches in front of that, so that only the first
- * row with a value needs its text: an array for the codes of one column, and an index of the codes or bits of
- * several. */
+/* A group is known by its key as text, or as packed cells for an output with types. Typed columns have two
+ * caches in front of that, so that only the first row with a value needs its text: an array for the codes of
+ * one column, and an index of the codes or bits of several. */
 #include "group_table.h"
 
 #include "../private_calls.h"
@@ -109,6 +109,8 @@ static bool review(void)
 /* Converts only this row, and makes a failure name it. */
 static trm_string key_of_row(trm_task *task, const trm_batch *batch, size_t row)
 {
+    if (plan.has_types)
+        return *trm_private_pack(task, batch->column, plan.keys, row, 1)->column[plan.keys].text;
     for (size_t i = 0; i < plan.keys; i++)
         cells[i] = trm_batch_field(task, &batch->column[i], row);
     trm_field key = plan.keys == 1 ? cells[0] : trm_join(task, cells, plan.keys);
@@ -139,6 +141,12 @@ static void join_batch(trm_task *task, const trm_batch *batch)
 static void need_keys(trm_task *task, slice *rows, const trm_batch *batch)
 {
     static trm_string only;
+    if (plan.has_types) {
+        const trm_batch *packed = trm_private_pack(task, batch->column, plan.keys, rows->first, rows->count);
+        slice_keys = packed->column[plan.keys].text;
+        rows->count = packed->rows;
+        return;
+    }
     if (!knows_keys)
         join_batch(task, batch);
     if (batch_keys) {

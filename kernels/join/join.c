@@ -44,6 +44,18 @@ static bool has_right_columns(void)
     return !unpaired || right_outer;
 }
 
+/* Names would not tell the sides apart. */
+static void declare_columns(trm_task *task)
+{
+    unsigned keyed = trm_columns(task, LEFT)->line ? LEFT : RIGHT;
+    for (size_t i = 0; i < layout.keys[keyed].count && trm_columns(task, keyed)->line; i++)
+        trm_private_add_column(task, NULL, keyed, layout.keys[keyed].at[i]);
+    for (unsigned side = LEFT + 1; side-- > RIGHT;)
+        for (uint32_t i = 0; i < trm_columns(task, side)->width; i++)
+            if (!is_key_column(&layout.keys[side], i) && (side == LEFT || has_right_columns()))
+                trm_private_add_column(task, NULL, side, i);
+}
+
 static int setup(trm_task *task)
 {
     const char *const given[] = {[LEFT] = left_field == not_given ? NULL : left_field,
@@ -62,6 +74,8 @@ static int setup(trm_task *task)
         memset(extend(&layout.missing[side], others), layout.between, others);
         layout.lacks_header[side] = !trm_columns(task, side)->line && trm_columns(task, !side)->line;
     }
+    if (trm_private_has_types(task))
+        declare_columns(task);
     if (has_shares && !task->reducing)
         join_shares_begin(task, &layout, balance || unsorted);
     return 0;
