@@ -5,6 +5,7 @@ include tests/cases/queue/Makefile.inc
 include tests/cases/hosts/Makefile.inc
 include tests/cases/arrays/Makefile.inc
 include tests/cases/inputs/Makefile.inc
+include tests/cases/outputs/Makefile.inc
 include tests/cases/parquet/Makefile.inc
 include tests/cases/values/Makefile.inc
 include tests/cases/tables/Makefile.inc

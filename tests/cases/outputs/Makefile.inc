@@ -1,0 +1,3 @@
+# Cases of outputs in Parquet, NetCDF and .npy.
+cluster_scripts += tests/cases/outputs/array_outputs.sh tests/cases/outputs/table_outputs.sh
+EXTRA_DIST += tests/cases/outputs/with_peers.sh tests/cases/outputs/round_trips.py tests/cases/outputs/box_putter.c
