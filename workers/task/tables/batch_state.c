@@ -10,7 +10,7 @@
 
 const char trm_absent_cell[TRM_PAD_BYTES];
 
-/* Sets `same` in all columns. A row has `width` fields or more. */
+/* Sets `same` in all columns. Their numbers are below `width`. */
 static bool find_repeated(trm_batches *self, size_t width)
 {
     size_t *first = calloc(width + 1, sizeof *first);
@@ -54,7 +54,8 @@ trm_batches *trm_attempt_batches(trm_attempt *self, unsigned source)
     if (table->batches)
         return table->batches;
     trm_batches *made = calloc(1, sizeof *made);
-    if (!made || !allocate(made, &table->columns) || !find_repeated(made, table->needed)) {
+    if (!made || !allocate(made, &table->columns) ||
+        !find_repeated(made, table->needed + table->columns.width + table->hidden)) {
         trm_batches_destroy(made);
         trm_attempt_lack_memory(self);
     }
