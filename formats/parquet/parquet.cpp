@@ -5,6 +5,7 @@
 #include "parquet_lists.hpp"
 #include "parquet_picks.hpp"
 #include "parquet_pieces.hpp"
+#include "parquet_type_names.hpp"
 
 #include <arrow/io/file.h>
 #include <parquet/file_reader.h>
@@ -75,7 +76,7 @@ class table
             described[i].type = type_of(stored).type;
             described[i].scale = type_of(stored).scale;
             described[i].units = units[chosen.name];
-            described[i].attributes = content_of(*from.footer->schema()->Column(chosen.leaf));
+            described[i].attributes = attributes_of(*from.footer->schema()->Column(chosen.leaf));
             if (stored.max_repetition_level())
                 lists.try_emplace(i, from, chosen.leaf).first->second.describe(described[i]);
         }

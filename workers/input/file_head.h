@@ -30,6 +30,7 @@ typedef struct trm_text_rules {
     const char *whole;         /* of the source */
     bool needs_filter; /* --where applies, and some files are text, which the reader does not filter */
     bool takes_lists;  /* `fields` may name them */
+    bool marks_empty;  /* rows of a file format have TRM_EMPTY_MARK */
 } trm_text_rules;
 
 typedef struct trm_file_head {
