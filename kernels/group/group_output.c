@@ -52,6 +52,22 @@ static size_t write_millionths(char out[SUM_BYTES], wide millionths)
     return len;
 }
 
+/* A sum that is no whole number of millionths is spelled like a double, as it is from text, if that is exact.
+ */
+static size_t write_decimal_sum(char out[SUM_BYTES], wide units, uint32_t places)
+{
+    const wide exact_max = 1000000000000000;
+    size_t len = decimal_write(out, units, places);
+    double number;
+    if (plan.has_types || places == PLACES_MIN || units % power_of_ten(places - PLACES_MIN) == 0)
+        return len;
+    while (units % 10 == 0)
+        units /= 10;
+    if (units >= exact_max || units <= -exact_max || !trm_read_f64(out, len, &number))
+        return len;
+    return trm_write_f64(out, number);
+}
+
 static size_t write_aggregate(char out[SUM_BYTES], const aggregate *of, const uint64_t *state)
 {
     const kind what = of->what;
@@ -72,7 +88,7 @@ static size_t write_aggregate(char out[SUM_BYTES], const aggregate *of, const ui
     }
     const total *all = (const total *)state;
     if (what == SUM && of->places && all->others == 0 && !signbit(all->others))
-        return decimal_write(out, all->millionths, of->places);
+        return write_decimal_sum(out, all->millionths, of->places);
     if (what == SUM && all->others == 0)
         return signbit(all->others) ? 0 : write_millionths(out, all->millionths);
     double count = what == MEAN ? (double)state[TOTAL_WORDS] : 1;
