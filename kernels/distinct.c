@@ -82,6 +82,10 @@ static int setup(trm_task *task)
         trm_warning(
             task,
             "-p field=0 means the column of that name: leave it out to compare whole rows [column-name]");
+    for (size_t i = 0; i < columns->count; i++)
+        trm_private_use_as_key(task, columns->field[i].column);
+    for (uint32_t i = 0; !columns->count && i < columns->width; i++)
+        trm_private_use_as_key(task, i);
     names.len = 0;
     if ((is_csv || trm_schema(task, 0)) && columns->line && columns->count > 1) {
         trm_field row = trm_join(task, columns->field, columns->count);

@@ -26,6 +26,34 @@ static inline const trm_column *plain_numbers(trm_task *task, const trm_column *
     return column->type <= TRM_COLUMN_DECIMAL ? trm_column_numbers(task, column) : NULL;
 }
 
+/* Whether an `exact` tells a plain number from all others of its length. */
+static inline bool has_few_digits(trm_string text)
+{
+    const char *at = text.data, *end = at + text.len, *point = memchr(at, '.', text.len);
+    while (at < end && *at <= '0') /* also the sign and the point */
+        at++;
+    while (point && end > point && end[-1] <= '0')
+        end--;
+    if (!point || end == point)
+        return end - at <= 19;
+    return end - at - (at < point) <= 15;
+}
+
+/* Decimals of more than 18 digits come as text. */
+static inline void warn_of_long_decimals(trm_task *task, const trm_column *column, size_t rows)
+{
+    if (column->type != TRM_COLUMN_TEXT || !trm_attribute(column->attributes, "content"))
+        return;
+    size_t row = 0;
+    while (row < rows && has_few_digits(column->text[row]))
+        row++;
+    if (row < rows)
+        trm_warning(task,
+                    "'%s' has decimals such as %.*s, which were rounded to doubles: sort orders them exactly "
+                    "[rounded]",
+                    column->name, (int)column->text[row].len, column->text[row].data);
+}
+
 /* The integer that stands for 1. */
 static inline int64_t unit_of(const trm_column *numbers)
 {

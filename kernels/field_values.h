@@ -19,6 +19,16 @@ static inline void expect_null(trm_task *task, const trm_field *field)
         trm_field_f64(task, field);
 }
 
+/* The text of a typed date has its order only from the year 0 to 9999. Returns any other year, or 0. */
+static inline int64_t far_year_of(const char *date, size_t len)
+{
+    int64_t year;
+    if (len < strlen("2000-01-01") || date[4] == '-')
+        return 0;
+    const char *end = memchr(date + 1, '-', len - 1);
+    return end && trm_read_i64(date, (size_t)(end - date), &year) ? year : 0;
+}
+
 typedef struct buffer {
     char *data;
     size_t len, room;

@@ -13,6 +13,14 @@ TRM_API bool trm_private_columns_meet(trm_task *task, const uint32_t column[2]);
 /* Counts pairs that a map has folded by itself, as if it had emitted them. */
 TRM_API void trm_private_count_pairs(trm_task *task, uint64_t pairs, uint64_t bytes);
 
+/* For `setup`: these tell what the job does with a column of source 0, so that the library warns where its
+ * text misleads (workers/task/columns/column_uses.c). They ignore a source of text. */
+TRM_API void trm_private_use_as_key(trm_task *task, uint32_t column);
+TRM_API void trm_private_show_column(trm_task *task, uint32_t column);
+TRM_API bool trm_private_sort_as_text(trm_task *task, uint32_t column); /* returns whether it has dates */
+/* Likewise for keys of sources 0 (right) and 1 (left) that must be equal. It converts times to one unit. */
+TRM_API void trm_private_pair_keys(trm_task *task, const uint32_t column[2]);
+
 /* For the `setup` of a job with one source that keeps few of its rows (workers/task/filter/late_rows.c): lets
  * a format read only the fields. */
 TRM_API void trm_private_defer_rows(trm_task *task);

@@ -18,6 +18,7 @@ TRM_PARAM(bool, unique, false, "keep only the first line for each key");
 typedef struct part {
     trm_field name; /* its number or name; empty: the whole line */
     bool numeric, general, reverse;
+    bool has_dates;         /* by its type */
     trm_field text, stem;   /* as it was given, and the same without its letters */
     const trm_field *named; /* the header's field, if it overrules `name` */
     uint32_t column;        /* if rows are packed */
@@ -63,6 +64,7 @@ static void follow_types(trm_task *task, const trm_parsed *header)
         if (field && field->column >= first_typed && !by->numeric &&
             trm_column_content(task, 0, field->column) == TRM_CONTENT_NUMBERS)
             by->numeric = by->general = true;
+        by->has_dates = field && !by->numeric && trm_private_sort_as_text(task, field->column);
     }
 }
 
@@ -156,6 +158,8 @@ static void map_fields(trm_task *task, const trm_parsed *row)
             trm_add(task, WITHOUT_FIELD, 1);
         field.len -=
             field.len && field.data + field.len == row->line + row->len && field.data[field.len - 1] == '\r';
+        if (by->has_dates)
+            put_far_year(&made, field.data, field.len);
         if (!by->numeric)
             put_text(&made, field.data, field.len, by + 1 == parts + parts_count && !by->reverse);
         else if (!put_whole(&made, field.data, field.len))

@@ -18,6 +18,16 @@ static inline bool is_nan_at(const trm_column *column, size_t row)
     return column->type == TRM_COLUMN_F64 && isnan(column->f64[row]) && !is_null_at(column, row);
 }
 
+/* Goes before the text of a typed date. */
+static inline void put_far_year(buffer *key, const char *date, size_t len)
+{
+    int64_t year = far_year_of(date, len);
+    if (!year)
+        return;
+    *extend(key, 1) = year < 0 ? '0' - 1 : '9' + 1;
+    put_word(key, (uint64_t)year);
+}
+
 /* The column is not text. With `null_is_zero`, null sorts as an empty field does in `sort -n`. */
 static inline void put_typed(buffer *key, const trm_column *column, size_t row, bool null_is_zero)
 {

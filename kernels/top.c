@@ -40,6 +40,8 @@ static int setup(trm_task *task)
         heap[i] = heap[0];
     if (n <= LATE_ROWS_MAX)
         trm_private_defer_rows(task);
+    for (uint32_t i = 0; task->reducing && i < trm_columns(task, 0)->width; i++)
+        trm_private_show_column(task, i);
     return expect_one_field(task, 0, "field");
 }
 
@@ -114,6 +116,7 @@ static int map(trm_task *task, const trm_batch *batch)
     static size_t entered[TRM_BATCH_ROWS_MAX];
     size_t count = 0;
     const trm_column *numbers = plain_numbers(task, batch->column);
+    warn_of_long_decimals(task, batch->column, batch->rows);
     if (numbers)
         exact_column_take(&column, task, batch->column, numbers, 0, batch->rows);
     else

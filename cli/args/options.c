@@ -8,6 +8,7 @@
 #include "cli/args/options_implied.h"
 #include "jobs/model/params.h"
 #include "jobs/model/shape.h"
+#include "jobs/output/column_list.h"
 #include "jobs/plan/conditions.h"
 #include "runtime/base/codec.h"
 #include "cli/args/arguments.h"
@@ -138,6 +139,21 @@ static trm_status read_off(void *target, const trm_option *option, const char *v
         return trm_err_set(err, TRM_EUSAGE, "--%s takes on or off, not '%s'", option->name, value);
     *(bool *)((char *)target + option->at) = !on;
     return TRM_OK;
+}
+
+static trm_status read_types(void *target, const trm_option *option, const char *value, trm_err *err)
+{
+    trm_listed_column listed;
+    if (*(char **)place(target, option))
+        return trm_err_set(err, TRM_EUSAGE, "--%s is given twice: write one list with commas", option->name);
+    for (const char *list = value; list;)
+        if (trm_column_list_next(&listed, &list, NULL) != TRM_OK || !listed.has_type)
+            return trm_err_set(
+                err, TRM_EUSAGE,
+                "--%s takes a list of NAME:TYPE, not '%.200s': write types such as text, int64, "
+                "float, double, decimal(9,2), date or timestamp(6)",
+                option->name, value);
+    return read_text(target, option, value, err);
 }
 
 static trm_status read_allow(void *target, const trm_option *option, const char *value, trm_err *err)
@@ -453,6 +469,15 @@ static const trm_option options[] = {
     {0, "columns", "LIST", read_text, SPEC(columns), 0, 0,
      "Read only these columns or variables of Parquet, NetCDF, HDF5 and .npy files [all].",
      .taken_by = TRM_IN_RUN | TRM_IN_TEST, .ignored_by = TRM_IN_EACH},
+    {0, "column-types", "LIST", read_types, SPEC(column_types), 0, 0,
+     "Convert these columns of such files, as in 'month:int32,price:double'.",
+     .taken_by = TRM_IN_RUN | TRM_IN_TEST},
+    {0, "absent-as-null", NULL, trm_option_flag, SPEC(absent_is_null), 0, 0,
+     "Read a column that only some of those files have as null in the others.",
+     .taken_by = TRM_IN_RUN | TRM_IN_TEST},
+    {0, "common-times", NULL, trm_option_flag, SPEC(common_times), 0, 0,
+     "Give a kernel the times of all its sources in one unit and calendar.",
+     .taken_by = TRM_IN_RUN | TRM_IN_TEST},
     {0, "where", "CONDITION", read_where, 0, 0, 0,
      "Read only the rows or cells that match, such as 'price>=10'; may be repeated. The operators are = != < "
      "<= > >=. "
@@ -704,6 +729,7 @@ void trm_options_close(trm_options *self)
         free(spec->own_formats[i].module);
     }
     free(spec->columns);
+    free(spec->column_types);
     free(spec->where);
     free(spec->params);
     free(spec->queue.dir);

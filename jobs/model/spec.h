@@ -97,6 +97,9 @@ typedef struct trm_spec {
     uint64_t skip_bytes; /* before the first record of each file, if records have a fixed size */
     char *columns;       /* those that files with a format show; NULL: all */
     char *where;         /* the conditions of --where, each followed by a newline (conditions.h); or NULL */
+    char *column_types;  /* NAME:TYPE,… for files with a format; or NULL */
+    bool absent_is_null; /* --absent-as-null */
+    bool common_times;   /* --common-times */
     trm_own_format own_formats[TRM_OWN_FORMATS_MAX];
     unsigned own_formats_count;
     bool ignores_ranges;         /* --valid-range off */

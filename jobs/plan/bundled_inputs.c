@@ -32,22 +32,24 @@ static bool may_hold_arrays(const trm_plan_file *file)
     return !named || strcmp(named->name, "Parquet") != 0;
 }
 
-static bool chooses_fields(const trm_spec *spec)
+static bool is_given(const trm_spec *spec, const char *name)
 {
     for (unsigned i = 0; i < spec->params_count; i++)
-        if (strcmp(spec->params[i].name, "fields") == 0 && spec->params[i].value[0])
+        if (strcmp(spec->params[i].name, name) == 0 && spec->params[i].value && spec->params[i].value[0])
             return true;
     return false;
 }
 
-/* Up to 0.3.0, kmeans took each cell of an array for a point. It still does with -p fields. And group added
- * decimals as doubles. */
+/* Up to 0.3.0, kmeans took each cell of an array for a point. It still does with -p fields. group added
+ * decimals as doubles, sort took some numbers and dates for text, and join ignored the units of times. */
 unsigned trm_bundled_inputs_revisions(const trm_plan *plan, const trm_spec *spec,
                                       const trm_metadata *metadata)
 {
-    if (is_bundled(metadata, "group"))
+    if (is_bundled(metadata, "group") || (is_bundled(metadata, "sort") && is_given(spec, "key")))
         return trm_plan_has_formats(plan);
-    if (!is_bundled(metadata, "kmeans") || chooses_fields(spec))
+    if (is_bundled(metadata, "join"))
+        return plan->source[0].typed && plan->source[1].typed;
+    if (!is_bundled(metadata, "kmeans") || is_given(spec, "fields"))
         return 0;
     for (uint32_t i = 0; i < plan->files_count; i++)
         if (may_hold_arrays(&plan->files[i]))

@@ -70,6 +70,12 @@ trm_status trm_modules_checksum(uint32_t *crc, const trm_spec *spec, trm_err *er
         if (status != TRM_OK)
             return status;
     }
+    if (spec->column_types)
+        sum = trm_crc32c(sum, spec->column_types, strlen(spec->column_types));
+    if (spec->absent_is_null)
+        sum = trm_crc32c(sum, "--absent-as-null", strlen("--absent-as-null"));
+    if (spec->common_times)
+        sum = trm_crc32c(sum, "--common-times", strlen("--common-times"));
     if (spec->ignores_ranges)
         sum = trm_crc32c(sum, "--valid-range", strlen("--valid-range"));
     *crc = sum + !sum;

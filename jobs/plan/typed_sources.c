@@ -86,6 +86,10 @@ static trm_status decide_source(trm_plan *plan, uint32_t source, const trm_spec 
     if (found.text.files && !found.complete)
         return TRM_AGAIN;
     if (found.text.files && !spec->header && !found.has_own) {
+        trm_warn_named(
+            "input '%s' is text, so '%s' counts as text too, although it is %s: choose one kind with a "
+            "pattern [binary-input]",
+            plan->files[found.text.first].path, path, name);
         mark_files(plan, &found, looks, TRM_TYPED_NONE);
         return TRM_OK;
     }
@@ -164,17 +168,32 @@ static const trm_signature *named_like(const trm_plan_file *file)
     return named;
 }
 
+static const trm_plan_file *find_other_name(const trm_plan *plan, uint32_t source)
+{
+    for (uint32_t i = trm_plan_first_file(plan, source); i < plan->source[source].files_end; i++)
+        if (plan->files[i].bytes && !named_like(&plan->files[i]))
+            return &plan->files[i];
+    return NULL;
+}
+
 /* For a source of text whose fields have names, without --header. */
 static trm_status refuse_names(const trm_plan *plan, uint32_t source, const trm_metadata *metadata,
                                trm_err *err)
 {
     for (uint32_t i = trm_plan_first_file(plan, source); i < plan->source[source].files_end; i++) {
         const trm_signature *named = named_like(&plan->files[i]);
-        if (named && trm_form_is_text(plan->source[source].form.form))
+        if (!named || !trm_form_is_text(plan->source[source].form.form))
+            continue;
+        const trm_plan_file *other = find_other_name(plan, source);
+        if (other)
             return trm_err_set(err, TRM_EINPUT,
-                               "input '%s' is named like %s, but counts as text: leave out inputs of other "
-                               "kinds, decompress it, or see whether its download has failed",
-                               plan->files[i].path, named->name);
+                               "input '%s' is named like %s, but counts as text, like '%s': leave out inputs "
+                               "of other kinds with a pattern",
+                               plan->files[i].path, named->name, other->path);
+        return trm_err_set(err, TRM_EINPUT,
+                           "input '%s' is named like %s, but counts as text: leave out inputs of other "
+                           "kinds, decompress it, or see whether its download has failed",
+                           plan->files[i].path, named->name);
     }
     return trm_err_set(err, TRM_EUSAGE,
                        "job '%s' has no fields '%s': number them from 1, or use --header to name them",
@@ -226,6 +245,11 @@ trm_status trm_typed_sources_check(const trm_plan *plan, const trm_spec *spec, c
             err, TRM_EUSAGE,
             "--columns chooses from Parquet, NetCDF and other binary formats, but the job reads "
             "text or bytes: leave it out");
+    if ((spec->column_types || spec->absent_is_null) && !trm_plan_has_formats(plan))
+        return trm_err_set(err, TRM_EUSAGE,
+                           "%s is for Parquet, NetCDF and other binary formats, but the job reads text or "
+                           "bytes: leave it out",
+                           spec->column_types ? "--column-types" : "--absent-as-null");
     if (spec->skip_lines && typed == plan->sources_count)
         return trm_err_set(err, TRM_EUSAGE,
                            "the inputs are binary files without lines: leave out --skip-lines");

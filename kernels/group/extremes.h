@@ -23,6 +23,8 @@ typedef enum holding {
     HOLDS_BOTH   /* a text that has met a number */
 } holding;
 
+typedef enum text_order { BY_SPELLING = 0, BY_BYTES, BY_TYPED_DATE } text_order;
+
 static inline holding holding_of(const uint64_t *state)
 {
     return (holding)(state[0] & 0xff);
@@ -101,11 +103,16 @@ static inline void spell_alike(char *out, const uint64_t *state)
 }
 
 /* Bytes break a tie, so that the order of folding does not matter. */
-static inline int compare_texts(const uint64_t *one, const uint64_t *other, size_t words, bool as_bytes)
+static inline int compare_texts(const uint64_t *one, const uint64_t *other, size_t words, text_order by)
 {
     char alike[2][DATE_BYTES];
     int order = 0;
-    if (!as_bytes) {
+    if (by == BY_TYPED_DATE) {
+        int64_t year = far_year_of((const char *)one + 1, text_room(words)),
+                other_year = far_year_of((const char *)other + 1, text_room(words));
+        order = (year > other_year) - (year < other_year);
+    }
+    if (by != BY_BYTES && !order) {
         spell_alike(alike[0], one);
         spell_alike(alike[1], other);
         order = memcmp(alike[0], alike[1], DATE_BYTES);
@@ -117,14 +124,14 @@ static inline int compare_texts(const uint64_t *one, const uint64_t *other, size
 }
 
 __attribute__((noinline, unused)) static void fold_other(uint64_t *best, const uint64_t *one, size_t words,
-                                                         bool least, bool as_bytes)
+                                                         bool least, text_order by)
 {
     holding held = holding_of(best), given = holding_of(one);
     if (given == HOLDS_NOTHING || held == HOLDS_BOTH)
         return;
     bool wins = true;
     if (held >= HOLDS_TEXT && (given == HOLDS_TEXT || given == HOLDS_START)) {
-        int order = compare_texts(one, best, words, as_bytes);
+        int order = compare_texts(one, best, words, by);
         if (!order)
             order = (int)given - (int)held;
         wins = least ? order < 0 : order > 0;
@@ -146,12 +153,12 @@ static inline void fold_extreme_number(uint64_t *best, exact given, bool least)
         store_number(best, given);
 }
 
-static inline void fold_extreme(uint64_t *best, const uint64_t *one, size_t words, bool least, bool as_bytes)
+static inline void fold_extreme(uint64_t *best, const uint64_t *one, size_t words, bool least, text_order by)
 {
     if (holding_of(one) == HOLDS_NUMBER)
         fold_extreme_number(best, load_number(one), least);
     else
-        fold_other(best, one, words, least, as_bytes);
+        fold_other(best, one, words, least, by);
 }
 
 /* ---- Texts whose order is not that of their bytes ------------------------------------------------------ */

@@ -53,8 +53,8 @@ static void add_extreme(trm_task *task, uint64_t *state, const aggregate *to, co
     exact number = exact_of(one->millionths);
     if (one->others != 0)
         trm_refuse_input(task,
-                         "'%s' has the value %g, which the decimals of the output cannot hold: begin with a "
-                         "file of doubles, or write CSV",
+                         "'%s' has the value %g, which the decimals of the output cannot hold: read it as "
+                         "a double with --column-types, or write CSV",
                          column->name, one->others);
     if (fabs(number.nearest) >= EXTREME_MAX) {
         char text[SUM_BYTES];

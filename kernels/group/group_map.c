@@ -80,7 +80,9 @@ static int add_cell(trm_task *task, uint64_t *state, const step *it, const trm_f
     bool is_text = cell->len && (it->content == TRM_CONTENT_TEXT || !trm_field_is_null(cell));
     if (is_text && it->content != TRM_CONTENT_NUMBERS) {
         store_text(text_state, plan.extreme_words, cell);
-        fold_extreme(state, text_state, plan.extreme_words, it->of.what == MIN, plan.as_text);
+        fold_extreme(state, text_state, plan.extreme_words, it->of.what == MIN, it->of.order);
+        if (it->of.order == BY_TYPED_DATE && far_year_of(cell->data, cell->len))
+            return 0;
         return check_order(task, cell, it->content);
     }
     expect_null(task, cell);
@@ -232,6 +234,8 @@ static bool find_numbers(trm_task *task, const trm_batch *batch)
             it->numbers = it[-1].numbers;
         else
             it->numbers = plain_numbers(task, &batch->column[it->of.field]);
+        if (!it->of.places && it->content != TRM_CONTENT_TEXT)
+            warn_of_long_decimals(task, &batch->column[it->of.field], batch->rows);
         planned_numbers[it->number] = it->numbers;
         all &= it->numbers || it->of.places;
     }

@@ -29,7 +29,7 @@ static void fold(void *into, const void *value)
         uint64_t *to = (uint64_t *)into + it->at;
         const uint64_t *from = (const uint64_t *)value + it->at;
         if (is_extreme(it->what))
-            fold_extreme(to, from, plan.extreme_words, it->what == MIN, plan.as_text);
+            fold_extreme(to, from, plan.extreme_words, it->what == MIN, it->order);
         else if (it->what == SD)
             fold_spread((spread *)to, *(const spread *)from);
         else
@@ -174,6 +174,10 @@ static aggregate aggregate_of(const trm_batch *schema, kind what, size_t field)
     bool counts_units = is_extreme(what) ? plan.has_types && !plan.as_text : what != SD;
     if (scale != NO_DECIMAL && counts_units)
         made.places = scale > PLACES_MIN ? scale : PLACES_MIN;
+    if (plan.as_text)
+        made.order = BY_BYTES;
+    else if (schema && schema->column[field].type >= TRM_COLUMN_DATE)
+        made.order = BY_TYPED_DATE;
     return made;
 }
 

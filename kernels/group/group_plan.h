@@ -17,6 +17,7 @@ typedef struct aggregate {
     size_t field;    /* among the source's fields */
     size_t at;       /* the first word of its state */
     uint32_t places; /* group_decimals.h; 0: its column has no decimals */
+    text_order order;
 } aggregate;
 
 typedef struct group_plan {

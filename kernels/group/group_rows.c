@@ -25,12 +25,24 @@ TRM_PARAM(bool, as_text, false, "min and max compare all cells as text, also num
 TRM_PARAM(uint64_t, text_bytes, 0,
           "the longest text that a min or max can be; 0: 39, or 15 with many aggregates");
 
+static void tell_uses(trm_task *task)
+{
+    const trm_field *field = trm_columns(task, 0)->field;
+    for (size_t i = 0; i < plan.keys; i++) {
+        trm_private_use_as_key(task, field[i].column);
+        trm_private_show_column(task, field[i].column);
+    }
+    for (size_t i = 0; i < plan.count; i++)
+        trm_private_show_column(task, field[plan.aggregates[i].field].column);
+}
+
 static int setup(trm_task *task)
 {
     if (task->reducing)
         group_begin_output(task);
     if (group_plan_make(task))
         return -1;
+    tell_uses(task);
     if (plan.has_types)
         group_declare_columns(task);
     return 0;

@@ -34,6 +34,8 @@ TRM_PARAM(uint64_t, shares, 256, "into how many shares each key of spread is div
 TRM_PARAM(bool, balance, false, "find the frequent keys of left in a sample, and spread them");
 TRM_PARAM(bool, unsorted, false,
           "keep the order of left and look its keys up in right; faster if right is small");
+TRM_PARAM(bool, match_nulls, true,
+          "null or empty keys match each other; false: they match nothing, as in SQL");
 
 static join_layout layout;
 static uint64_t counts[TOTALS]; /* of keys, in this task */
@@ -64,6 +66,10 @@ static int setup(trm_task *task)
         return -1;
     if (*spread && layout.keys[LEFT].count > 1)
         return trm_fail(task, "-p spread needs a key of one field: use -p balance");
+    for (size_t i = 0; i < layout.keys[LEFT].count; i++)
+        trm_private_pair_keys(
+            task, (uint32_t[]){[LEFT] = layout.keys[LEFT].at[i], [RIGHT] = layout.keys[RIGHT].at[i]});
+    layout.matches_nulls = match_nulls;
     memset(counts, 0, sizeof counts);
     layout.between = trm_columns(task, LEFT)->separator;
     for (unsigned side = RIGHT; side <= LEFT; side++) {
@@ -238,23 +244,13 @@ static int refuse_file(trm_task *task, const char *key)
     return 1;
 }
 
-static int reduce(trm_task *task, const void *key, size_t len, trm_records *values)
+/* Joins the kept values with `left`, which may be NULL, and those that follow it. */
+static inline int write_key(trm_task *task, trm_string key, const trm_record *left, trm_records *values,
+                            bool is_copy)
 {
     static buffer row;
     const trm_record none = {.data = layout.missing[LEFT].data, .len = layout.missing[LEFT].len};
-    bool is_copy = false;
-    if (has_shares && !len)
-        return join_shares_compare(task, values);
-    if (has_shares) {
-        len -= JOIN_SHARE_BYTES;
-        is_copy = memcmp((const char *)key + len, "\0\0", JOIN_SHARE_BYTES) != 0;
-    }
-    forget();
     row.len = 0;
-    for (const trm_record *right; (right = trm_next_from(values, RIGHT));)
-        if (!keep(right->data, right->len))
-            return refuse_file(task, key);
-    const trm_record *left = trm_next_from(values, LEFT);
     if (left && kept.count)
         counts[MATCHED] += !is_copy;
     else
@@ -267,14 +263,40 @@ static int reduce(trm_task *task, const void *key, size_t len, trm_records *valu
         keep(layout.missing[RIGHT].data, layout.missing[RIGHT].len);
     if (!left || !kept.count)
         return 0;
-    join_append_key(&layout, task, &row, (trm_string){key, len});
-    for (size_t key_end = row.len; left; left = trm_next_from(values, LEFT)) {
+    join_append_key(&layout, task, &row, key);
+    for (size_t key_end = row.len; left; left = left == &none ? NULL : trm_next_from(values, LEFT)) {
         row.len = key_end;
         append(&row, left->data, left->len);
         if (!write_rows(task, &row))
-            return refuse_file(task, key);
+            return refuse_file(task, key.data);
     }
     return 0;
+}
+
+static int reduce(trm_task *task, const void *key, size_t len, trm_records *values)
+{
+    bool is_copy = false;
+    if (has_shares && !len)
+        return join_shares_compare(task, values);
+    if (has_shares) {
+        len -= JOIN_SHARE_BYTES;
+        is_copy = memcmp((const char *)key + len, "\0\0", JOIN_SHARE_BYTES) != 0;
+    }
+    forget();
+    for (const trm_record *right; (right = trm_next_from(values, RIGHT));)
+        if (!keep(right->data, right->len))
+            return refuse_file(task, key);
+    const trm_record *left = trm_next_from(values, LEFT);
+    const trm_string text = {key, len};
+    bool has_nulls = left && kept.count && join_is_null(&layout, text);
+    if (has_nulls && match_nulls) {
+        join_warn_of_nulls(task);
+    } else if (has_nulls) {
+        if (write_key(task, text, NULL, values, is_copy))
+            return 1;
+        forget();
+    }
+    return write_key(task, text, left, values, is_copy);
 }
 
 static const char *configure(trm_job *job)

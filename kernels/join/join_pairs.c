@@ -20,6 +20,28 @@ trm_field join_list(trm_task *task, const buffer *list)
     return trm_join(task, (const trm_field *)(const void *)list->data, list->len / sizeof(trm_field));
 }
 
+bool join_has_empty_field(const join_layout *self, trm_string key)
+{
+    bool is_quoted = false;
+    for (const char *at = key.data, *begin = at, *end = at + key.len; at <= end; at++) {
+        if (at < end && (*at != self->between || is_quoted)) {
+            is_quoted ^= *at == '"' && *begin == '"';
+            continue;
+        }
+        if (at == begin || (at == begin + 2 && memcmp(begin, "\"\"", 2) == 0))
+            return true;
+        begin = at + 1;
+    }
+    return false;
+}
+
+void join_warn_of_nulls(trm_task *task)
+{
+    trm_warning(task,
+                "null or empty keys have matched each other: with -p match-nulls=false they match nothing, "
+                "as in SQL [null-keys]");
+}
+
 void join_expect_header(const join_layout *self, trm_task *task, unsigned side, const char *path)
 {
     if (self->lacks_header[side])

@@ -19,7 +19,8 @@ typedef struct key_columns {
 
 typedef struct join_layout {
     key_columns keys[2];
-    char between;         /* the output's separator */
+    char between; /* the output's separator */
+    bool matches_nulls;
     bool lacks_header[2]; /* although the other side has one */
     buffer missing[2];    /* the others of an unmatched side: empty columns with --header */
 } join_layout;
@@ -35,6 +36,15 @@ static inline bool is_key_column(const key_columns *self, size_t column)
         if (self->at[i] == column)
             return true;
     return false;
+}
+
+/* Whether a key of several fields has an empty one. */
+bool join_has_empty_field(const join_layout *self, trm_string key);
+void join_warn_of_nulls(trm_task *task);
+
+static inline bool join_is_null(const join_layout *self, trm_string key)
+{
+    return !key.len || (self->keys[LEFT].count > 1 && join_has_empty_field(self, key));
 }
 
 /* These append the join fields, or the others, to a list of trm_field, and make a row of such a list. */

@@ -38,6 +38,7 @@ static void copy_pointers(copier *self, trm_spec *spec)
                       &spec->scratch_dir, &spec->stdin_path,  &spec->result,     &spec->where};
     for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++)
         *texts[i] = copy_text(self, *texts[i]);
+    spec->column_types = copy_text(self, spec->column_types);
     spec->array_format = copy_text(self, spec->array_format);
     for (unsigned i = 0; i < spec->own_formats_count; i++) {
         spec->own_formats[i].suffix = copy_text(self, spec->own_formats[i].suffix);

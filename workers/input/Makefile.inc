@@ -16,6 +16,14 @@ libtrm_la_SOURCES += workers/input/scan.c workers/input/scan.h
 libtrm_la_SOURCES += workers/input/table_cells.c workers/input/table_cells.h
 libtrm_la_SOURCES += workers/input/text_stream.c workers/input/text_stream.h
 
+# One type and unit for a column in all files.
+libtrm_la_SOURCES += workers/input/columns/column_survey.c workers/input/columns/column_survey.h
+libtrm_la_SOURCES += workers/input/columns/common_type.c workers/input/columns/common_type.h
+libtrm_la_SOURCES += workers/input/columns/key_doubts.c workers/input/columns/key_doubts.h
+libtrm_la_SOURCES += workers/input/columns/settled_columns.c workers/input/columns/settled_columns.h
+libtrm_la_SOURCES += workers/input/columns/time_cast.c workers/input/columns/time_cast.h
+libtrm_la_SOURCES += workers/input/columns/type_cast.c workers/input/columns/type_cast.h
+
 # --where, and parts of dates.
 libtrm_la_SOURCES += workers/input/filter/axis_cut.c workers/input/filter/axis_cut.h
 libtrm_la_SOURCES += workers/input/filter/comparison.h

@@ -406,8 +406,10 @@ trm_status trm_file_head_read(trm_file_head *self, const trm_text_rules *rules, 
     for (size_t want = HEAD_BYTES; status == TRM_OK; want *= 2) {
         status = read_until(&text, &input, &bytes, want, err);
         if (status == TRM_OK && is_parquet(&bytes))
-            status =
-                trm_err_set(err, TRM_ETEXT, "input '%s' is a Parquet file: export it as CSV", file->path);
+            status = trm_err_set(err, TRM_ETEXT,
+                                 "input '%s' is a Parquet file, but counts as text: leave out inputs of "
+                                 "other kinds, or export it as CSV",
+                                 file->path);
         if (status == TRM_OK)
             status = trm_file_head_examine(self, rules, (char *)bytes.data, bytes.len,
                                            bytes.len < want || want == HEAD_BYTES_MAX);

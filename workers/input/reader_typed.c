@@ -30,7 +30,8 @@ static trm_status create_table(trm_record_reader *self, uint32_t source, trm_err
     return trm_typed_table_create(&self->typed_tables[source], formats, source, &naming, separator, err);
 }
 
-static trm_status check_some_source_has(trm_record_reader *self, trm_field name, trm_err *err)
+static trm_status check_some_source_has(trm_record_reader *self, trm_field name, const char *option,
+                                        trm_err *err)
 {
     const trm_plan *plan = self->formats.plan;
     for (uint32_t i = 0; i < plan->sources_count; i++) {
@@ -40,8 +41,8 @@ static trm_status check_some_source_has(trm_record_reader *self, trm_field name,
         if (status != TRM_OK || trm_find_column(&self->typed_tables[i]->names, name) != TRM_NOT_FOUND)
             return status;
     }
-    return trm_err_set(err, TRM_ETEXT, "no input has a column '%.*s': correct --columns", (int)name.len,
-                       name.data);
+    return trm_err_set(err, TRM_ETEXT, "no input has a column '%.*s': correct %s", (int)name.len, name.data,
+                       option);
 }
 
 static trm_status check_columns(trm_record_reader *self, trm_err *err)
@@ -49,7 +50,12 @@ static trm_status check_columns(trm_record_reader *self, trm_err *err)
     trm_splitter names = {0};
     trm_status status = trm_names_split(&names, self->formats.spec->columns, err);
     for (size_t i = 0; i < names.count && status == TRM_OK; i++)
-        status = check_some_source_has(self, names.field[i], err);
+        status = check_some_source_has(self, names.field[i], "--columns", err);
+    const char *list = self->formats.spec->column_types;
+    trm_listed_column listed;
+    while (list && status == TRM_OK && (status = trm_column_list_next(&listed, &list, err)) == TRM_OK)
+        status = check_some_source_has(self, (trm_field){.data = listed.name.data, .len = listed.name.len},
+                                       "--column-types", err);
     trm_splitter_close(&names);
     self->columns_checked = status == TRM_OK;
     return status;

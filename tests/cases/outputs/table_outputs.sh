@@ -81,15 +81,21 @@ END
     holds x.parquet 'old\n'
 }
 
-case_the_first_file_sets_the_types() {
+case_the_order_of_the_files_does_not_change_the_types() {
     printf '3\n1\n' >a
     echo 2.5 >b
     exits 0 typer a -p columns=at,n:int8 -o a.parquet
     exits 0 typer b -p columns=at,n:double -o b.parquet
-    exits 3 trireme run sort -p key=n a.parquet b.parquet -o x.parquet
-    says 'is int8, which cannot hold "2.5"'
+    exits 0 trireme run sort -p key=n a.parquet b.parquet -o x.parquet
     exits 0 trireme run sort -p key=n b.parquet a.parquet -o y.parquet
     prints 'at,n\n2,1\n0,2.5\n0,3\n' rows y.parquet
+    cmp x.parquet y.parquet
+}
+
+case_tiny_sums_of_decimals_have_an_exponent() {
+    printf '0.0000001\n0.000001\n' >in
+    exits 0 typer in -p 'columns=at,v:decimal(18,8)' -o a.parquet
+    prints_sorted '0,1,1e-07\n10,1,0.000001\nat,count,sum_v\n' trireme run group -p by=at -p sum=v a.parquet -o -
 }
 
 case_text_is_grouped_into_numbers() {

@@ -15,10 +15,16 @@
 
 struct trm_format_context;
 struct trm_naming;
+struct trm_survey;
+struct trm_typed_names;
 
 /* Moves *file, which is not the last of its source, to the next of which --where leaves a cell, if any. */
 typedef trm_status trm_first_finder(const struct trm_format_context *context, uint32_t *file, uint32_t source,
                                     const struct trm_naming *naming, trm_err *err);
+
+/* Gets the survey of column_survey.h, which is valid as long as the context. */
+typedef trm_status trm_surveyor(const struct trm_format_context *context, struct trm_survey *out,
+                                uint32_t source, const struct trm_typed_names *names, trm_err *err);
 
 /* What all files of an executor share. */
 typedef struct trm_format_context {
@@ -26,10 +32,11 @@ typedef struct trm_format_context {
     const trm_plan *plan;
     trm_board *board;
     uint64_t memory_bytes;
-    /* Only --where needs the rest. */
+    /* Only tasks need the rest. */
     const trm_metadata *metadata;
     trm_first_finder *find_first;
-    void *owner; /* for that function */
+    void *owner; /* for these functions */
+    trm_surveyor *survey;
 } trm_format_context;
 
 typedef struct trm_format_file {

@@ -46,7 +46,8 @@ static bool prepend(trm_hive_path *self, char *directory)
 void trm_hive_path_parse(trm_hive_path *self, const char *path)
 {
     unsigned skipped = 1; /* the file's own name, and then one directory for each ".." */
-    self->count = 0;
+    bool is_far = false;
+    self->count = self->far = 0;
     snprintf(self->text, sizeof self->text, "%s", path);
     for (char *name; (name = strrchr(self->text, '/'));) {
         *name++ = 0;
@@ -57,6 +58,8 @@ void trm_hive_path_parse(trm_hive_path *self, const char *path)
         else if (skipped)
             skipped--;
         else if (!prepend(self, name))
-            return;
+            is_far = true;
+        else
+            self->far += is_far;
     }
 }

@@ -3,10 +3,12 @@
 
 #include "workers/input/typed/typed_file.h"
 
+#include "workers/input/columns/time_cast.h"
+
 #include <assert.h>
 #include <stdlib.h>
 
-typedef enum origin_kind { FROM_VARIABLE, FROM_AXIS, FROM_DIRECTORY, FROM_DATE } origin_kind;
+typedef enum origin_kind { FROM_VARIABLE, FROM_AXIS, FROM_DIRECTORY, FROM_DATE, FROM_NOWHERE } origin_kind;
 
 /* Where the values of a column come from. */
 typedef struct trm_origin {
@@ -78,11 +80,13 @@ void trm_typed_file_close(trm_typed_file *self)
 static trm_status refuse_columns(const binding *self, const char *name, bool has_it)
 {
     const char *paths[] = {self->first->raw.file->path, self->file->raw.file->path};
-    return trm_err_set(
-        self->err, TRM_ETEXT,
-        "the inputs have different columns: '%s' has '%.100s', but '%s' has not; choose the common "
-        "ones with --columns, or run the job on each",
-        paths[has_it], name, paths[!has_it]);
+    const char *remedy =
+        "read it as null there with --absent-as-null, or choose the common ones with --columns";
+    if (self->file->raw.context->spec->absent_is_null)
+        remedy = "list a file that has it first, or choose the common ones with --columns";
+    return trm_err_set(self->err, TRM_ETEXT,
+                       "the inputs have different columns: '%s' has '%.100s', but '%s' has not; %s",
+                       paths[has_it], name, paths[!has_it], remedy);
 }
 
 static trm_status choose_variable(binding *self, uint32_t index)
@@ -152,7 +156,18 @@ static trm_status find_origin(binding *self, origin *out, uint32_t column)
         return status;
     }
     *out = (origin){.kind = FROM_DIRECTORY, .index = trm_find_directory(&self->file->hive, name)};
-    return out->index == TRM_NOT_FOUND ? refuse_columns(self, name.data, false) : TRM_OK;
+    if (out->index != TRM_NOT_FOUND)
+        return TRM_OK;
+    out->kind = FROM_NOWHERE;
+    if (!self->file->raw.context->spec->absent_is_null)
+        return refuse_columns(self, name.data, false);
+    if (derived || self->lead)
+        return trm_err_set(
+            self->err, TRM_ETEXT,
+            "input '%s' has no '%.100s', and --absent-as-null fills in no list or array: read it in "
+            "a job of its own",
+            self->file->raw.file->path, name.data);
+    return TRM_OK;
 }
 
 /* A job on whole rows would silently lose a column that the first file lacks. */
@@ -167,7 +182,7 @@ static trm_status check_surplus(const binding *self)
         if (is_column && !self->place[i])
             return refuse_columns(self, own->name, true);
     }
-    for (size_t i = 0; i < hive->count; i++)
+    for (size_t i = hive->far; i < hive->count; i++)
         if (trm_find_column(self->names, (trm_field){.data = hive->name[i], .len = strlen(hive->name[i])}) ==
             TRM_NOT_FOUND)
             return refuse_columns(self, hive->name[i], true);
@@ -202,9 +217,10 @@ static trm_status choose_variables(binding *self)
         own_lead = trm_find_variable(&file->raw.contents,
                                      (trm_field){.data = lead->name, .len = strlen(lead->name)}, 0);
         if (own_lead == TRM_NOT_FOUND)
-            return trm_err_set(self->err, TRM_ETEXT,
-                               "input '%s' has no variable '%.100s', unlike '%s': leave it out",
-                               file->raw.file->path, lead->name, self->first->raw.file->path);
+            return trm_err_set(
+                self->err, TRM_ETEXT,
+                "input '%s' has no variable '%.100s', unlike '%s': leave it out, or give --absent-as-null",
+                file->raw.file->path, lead->name, self->first->raw.file->path);
         self->lead = &file->raw.contents.variable[own_lead];
     }
     trm_status status = TRM_OK;
@@ -274,6 +290,12 @@ static bool describe_column(trm_typed_file *self, trm_column *column, origin *fr
     if (from->kind == FROM_DATE) {
         *column = (trm_column){.type = from->part.part == TRM_DATE_SEASON ? TRM_COLUMN_TEXT : TRM_COLUMN_I64};
         return true;
+    }
+    if (from->kind == FROM_NOWHERE) {
+        static const char *const nothing[] = {"content", "nothing", NULL};
+        bool is_done = describe_directory(column, from, (trm_string){"", 0});
+        column->attributes = nothing;
+        return is_done;
     }
     if (from->kind == FROM_DIRECTORY)
         return describe_directory(column, from, self->hive.value[from->index]);
@@ -359,11 +381,24 @@ static trm_status prepare_filter(trm_typed_file *self, const trm_typed_file *fir
     return TRM_OK;
 }
 
+/* Whether settled_columns.h converts the column. --where would see it unconverted. */
+static bool is_converted(const trm_typed_file *self, const trm_typed_file *first, size_t wanted)
+{
+    uint32_t number = self->wanted->column[wanted];
+    for (size_t i = 0; i < self->names->where.count; i++)
+        if (self->names->subject[i].column == number)
+            return false;
+    const trm_time_scale to = trm_time_scale_of(&first->column[number]),
+                         from = trm_time_scale_of(&self->raw.schema.column[self->origin[wanted].index]);
+    return to.kind == TRM_INSTANT && from.kind == TRM_INSTANT &&
+           trm_calendars_agree(to.parsed.calendar, from.parsed.calendar);
+}
+
 static trm_status match(trm_typed_file *self, trm_typed_file *first, trm_err *err)
 {
     trm_status status = TRM_OK;
     for (size_t i = 0; i < self->wanted->count && status == TRM_OK; i++)
-        if (self->origin[i].kind == FROM_VARIABLE)
+        if (self->origin[i].kind == FROM_VARIABLE && !is_converted(self, first, i))
             status = trm_units_match(&first->raw, &first->column[self->wanted->column[i]], &self->raw,
                                      &self->raw.schema.column[self->origin[i].index], err);
     if (status != TRM_OK || !self->raw.contents.arrays)

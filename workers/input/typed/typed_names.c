@@ -208,6 +208,17 @@ trm_status trm_names_split(trm_splitter *out, const char *list, trm_err *err)
 
 /* ---- Messages ------------------------------------------------------------------------------------------ */
 
+const char *trm_absent_advice(const trm_format_context *context, const trm_plan_file *file)
+{
+    const trm_plan *plan = context->plan;
+    uint32_t source = trm_plan_source_of_file(plan, (uint32_t)(file - plan->files));
+    if (trm_plan_first_file(plan, source) + 1 >= plan->source[source].files_end)
+        return "";
+    if (context->spec->absent_is_null)
+        return "; if only a few files have it, list one of them first";
+    return "; if other files have it, give --absent-as-null";
+}
+
 trm_status trm_refuse_absent(const trm_format_file *file, trm_field name, trm_err *err)
 {
     char list[LIST_BYTES] = "";
@@ -215,9 +226,9 @@ trm_status trm_refuse_absent(const trm_format_file *file, trm_field name, trm_er
     for (size_t i = 0; i < file->contents.count && len < sizeof list; i++)
         len += (size_t)snprintf(list + len, sizeof list - len, "%s%s", i ? "," : "",
                                 file->contents.variable[i].name);
-    return trm_err_set(err, TRM_ETEXT, "input '%s' has no %s '%.*s': choose among %s%s", file->file->path,
+    return trm_err_set(err, TRM_ETEXT, "input '%s' has no %s '%.*s': choose among %s%s%s", file->file->path,
                        file->contents.arrays ? "variable" : "column", (int)name.len, name.data, list,
-                       len < sizeof list ? "" : "…");
+                       len < sizeof list ? "" : "…", trm_absent_advice(file->context, file->file));
 }
 
 trm_status trm_refuse_unreadable(const trm_format_file *file, const trm_variable *variable, trm_err *err)
@@ -479,13 +490,26 @@ static void add_arrays(const chooser *self, const trm_variable *lead)
             add(self, as_asked(self, array->name));
 }
 
+static bool is_field(const chooser *self, const char *name)
+{
+    trm_splitter list = {0};
+    bool is_found = false;
+    if (trm_names_split(&list, self->naming->fields, NULL) != TRM_OK)
+        list.count = 0; /* the table reports it */
+    for (size_t i = 0; i < list.count; i++)
+        is_found |= is_called(name, list.field[i]);
+    trm_splitter_close(&list);
+    return is_found;
+}
+
 static void add_columns(const chooser *self)
 {
     const trm_contents *contents = &self->file->contents;
     for (size_t i = 0; i < contents->count; i++)
         add(self, contents->variable[i].name);
     for (size_t i = 0; i < self->hive->count; i++)
-        if (trm_find_variable(contents, field_of(self->hive->name[i]), 0) == TRM_NOT_FOUND)
+        if (trm_find_variable(contents, field_of(self->hive->name[i]), 0) == TRM_NOT_FOUND &&
+            (i >= self->hive->far || is_field(self, self->hive->name[i])))
             add(self, self->hive->name[i]);
 }
 

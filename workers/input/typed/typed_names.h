@@ -93,6 +93,8 @@ bool trm_have_same_axes(const trm_variable *one, const trm_variable *other);
 /* Whether the array has the lead's axes, or can be repeated along those that it lacks. */
 bool trm_fits_lead(const trm_variable *lead, const trm_variable *array, uint64_t whole);
 
+/* Returns the end of the message for a name that the first file of a source lacks. */
+const char *trm_absent_advice(const trm_format_context *context, const trm_plan_file *file);
 /* These return TRM_ETEXT with their message. */
 trm_status trm_refuse_absent(const trm_format_file *file, trm_field name, trm_err *err);
 trm_status trm_refuse_unreadable(const trm_format_file *file, const trm_variable *variable, trm_err *err);

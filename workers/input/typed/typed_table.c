@@ -2,6 +2,7 @@
 #include "workers/input/typed/typed_table.h"
 
 #include "jobs/plan/input_file.h"
+#include "workers/input/columns/key_doubts.h"
 #include "workers/input/filter/hidden_columns.h"
 
 #include <assert.h>
@@ -33,6 +34,25 @@ static bool want_all(trm_typed_table *self)
                             &self->header);
 }
 
+static trm_status choose_names(trm_typed_table *self, uint32_t source, trm_err *err)
+{
+    trm_format_file all = self->first.raw;
+    const trm_format_context *context = all.context;
+    const trm_hive_path *hive = &self->first.hive;
+    trm_status status = TRM_OK;
+    if (context->spec->absent_is_null && self->has_others && !all.contents.arrays) {
+        trm_survey survey;
+        status = context->survey(context, &survey, source, NULL, err);
+        if (status == TRM_OK && !trm_survey_extend(&survey, &all.contents, &self->all_variables))
+            return trm_err_set(err, TRM_ENOMEM, "no memory to read input '%s'", all.file->path);
+    }
+    if (status == TRM_OK)
+        status = trm_typed_names_choose(&self->names, &all, hive, &self->naming, err);
+    if (status == TRM_OK)
+        status = trm_hidden_columns_add(&self->names, &all, hive, &self->naming, err);
+    return status;
+}
+
 static trm_status create_at(trm_typed_table **out, const trm_format_context *context, uint32_t first,
                             const trm_naming *naming, char separator, trm_err *err)
 {
@@ -47,9 +67,7 @@ static trm_status create_at(trm_typed_table **out, const trm_format_context *con
     self->wanted.narrowed = naming->columns;
     trm_status status = trm_typed_file_open(&self->first, context, &plan->files[first], err);
     if (status == TRM_OK)
-        status = trm_typed_names_choose(&self->names, &self->first.raw, &self->first.hive, naming, err);
-    if (status == TRM_OK)
-        status = trm_hidden_columns_add(&self->names, &self->first.raw, &self->first.hive, naming, err);
+        status = choose_names(self, source, err);
     self->text = (trm_row_text){.separator = separator, .in_array = self->names.lead};
     if (status == TRM_OK && !want_all(self))
         status = trm_err_set(err, TRM_ENOMEM, "no memory to read input '%s'", plan->files[first].path);
@@ -67,6 +85,10 @@ trm_status trm_typed_table_count(uint64_t *records, const trm_format_context *co
     trm_typed_table *self = NULL;
     const trm_batch *schema;
     trm_status status = create_at(&self, context, file, naming, ',', err);
+    if (status == TRM_ETEXT && context->spec->absent_is_null) {
+        *records = 0;
+        return TRM_OK;
+    }
     if (!self)
         return status;
     trm_typed_table_narrow(self, NULL, 0);
@@ -74,6 +96,24 @@ trm_status trm_typed_table_count(uint64_t *records, const trm_format_context *co
     if (status == TRM_OK)
         *records = trm_box_cells(schema, ~self->names.whole);
     trm_typed_table_destroy(self);
+    return status;
+}
+
+/* For a first file that lacks the job's arrays. Leaves `err` if the whole sample does. */
+static trm_status create_at_later(trm_typed_table **out, const trm_format_context *context, uint32_t *first,
+                                  const trm_naming *naming, char separator, trm_err *err)
+{
+    uint32_t files[TRM_SURVEY_FILES_MAX];
+    uint32_t count =
+        trm_survey_sample(files, context->plan, trm_plan_source_of_file(context->plan, *first), NULL);
+    trm_status status = TRM_ETEXT;
+    trm_err why = {""};
+    for (uint32_t i = 1; i < count && status == TRM_ETEXT; i++) {
+        *first = files[i];
+        status = create_at(out, context, *first, naming, separator, &why);
+    }
+    if (status != TRM_OK && status != TRM_ETEXT)
+        *err = why;
     return status;
 }
 
@@ -85,6 +125,8 @@ trm_status trm_typed_table_create(trm_typed_table **out, const trm_format_contex
     while (first + 1 < end && !plan->files[first].typed)
         first++;
     trm_status status = create_at(out, context, first, naming, separator, err);
+    if (status == TRM_ETEXT && context->spec->absent_is_null)
+        status = create_at_later(out, context, &first, naming, separator, err);
     if (status != TRM_OK || !(*out)->names.lead || !(*out)->names.where.count || first + 1 == end)
         return status;
     uint64_t records = 0;
@@ -102,6 +144,8 @@ void trm_typed_table_destroy(trm_typed_table *self)
 {
     if (!self)
         return;
+    trm_settled_close(&self->settled);
+    trm_writer_close(&self->all_variables);
     trm_typed_file_close(&self->other);
     trm_typed_file_close(&self->first);
     trm_splitter_close(&self->names.all);
@@ -143,11 +187,29 @@ static trm_status note_failure(trm_typed_table *self, trm_status status)
 trm_status trm_typed_table_schema(trm_typed_table *self, const trm_batch **out, trm_err *err)
 {
     assert(!self->failed);
-    *out = &self->first.schema;
+    *out = &self->settled.schema;
     if (self->first.wanted)
         return TRM_OK;
-    return note_failure(self,
-                        trm_typed_file_bind(&self->first, &self->first, &self->names, &self->wanted, err));
+    trm_status status = trm_typed_file_bind(&self->first, &self->first, &self->names, &self->wanted, err);
+    if (status == TRM_OK)
+        status = trm_settled_init(&self->settled, &self->first, &self->names, &self->wanted, err);
+    return note_failure(self, status);
+}
+
+/* Whether the open file has none of the arrays that are read, and may therefore count as having no cells. */
+static bool is_absent(const trm_typed_table *self, const trm_format_file *raw)
+{
+    const trm_variable *lead = self->names.lead;
+    if (!lead || !raw->contents.arrays || !raw->context->spec->absent_is_null)
+        return false;
+    for (size_t i = 0; i < self->wanted.count; i++) {
+        uint32_t column = self->wanted.column[i];
+        if (trm_axis_of_column(&self->names, column) == TRM_NOT_FOUND &&
+            trm_find_variable(&raw->contents, self->names.all.field[column], 0) != TRM_NOT_FOUND)
+            return false;
+    }
+    return trm_find_variable(&raw->contents, (trm_field){.data = lead->name, .len = strlen(lead->name)}, 0) ==
+           TRM_NOT_FOUND;
 }
 
 /* Among several files even the first is read as `other`, so that only one has buffers. */
@@ -159,17 +221,10 @@ static trm_status turn_to(trm_typed_table *self, const trm_plan_file *file, trm_
     assert(self->has_others);
     trm_typed_file_close(self->own);
     trm_status status = trm_typed_file_open(self->own, self->first.raw.context, file, err);
-    if (status != TRM_OK)
+    if (status != TRM_OK || is_absent(self, &self->own->raw))
         return status;
-    return trm_typed_file_bind(self->own, &self->first, &self->names, &self->wanted, err);
-}
-
-/* Whether equal values of the two columns have the same text. */
-static bool are_written_alike(const trm_column *one, const trm_column *other)
-{
-    if (one->type <= TRM_COLUMN_I64 && other->type <= TRM_COLUMN_I64)
-        return true;
-    return one->type == other->type && (one->type != TRM_COLUMN_DECIMAL || one->scale == other->scale);
+    status = trm_typed_file_bind(self->own, &self->first, &self->names, &self->wanted, err);
+    return status == TRM_OK ? trm_settled_check(&self->settled, self->own, err) : status;
 }
 
 static void warn(const trm_typed_table *self, trm_task *user)
@@ -182,30 +237,25 @@ static void warn(const trm_typed_table *self, trm_task *user)
             "input '%s' has arrays of several kinds, and was read as %.200s, without '%.80s': choose with "
             "--columns [other-arrays]",
             first->path, (const char *)self->header.data, self->names.left_out);
-    for (size_t i = 0; i < self->wanted.shown; i++) {
-        uint32_t number = self->wanted.column[i];
-        if (!are_written_alike(&first->column[number], &own->column[number]))
-            trm_warning(user,
-                        "column '%.80s' has another type in input '%s' than in '%s', so equal values may be "
-                        "different keys [column-types]",
-                        own->column[number].name, own->path, first->path);
-    }
+    trm_key_doubts_of_file(&self->settled, self->own, user);
 }
 
 trm_status trm_typed_table_begin(trm_typed_table *self, const trm_piece *bytes, trm_task *user, trm_err *err)
 {
     const trm_batch *schema;
     trm_status status = trm_typed_table_schema(self, &schema, err);
-    if (status == TRM_OK && trm_filter_excludes_path(&self->names, bytes->file->path)) {
+    bool is_excluded = trm_filter_excludes_path(&self->names, bytes->file->path);
+    if (status == TRM_OK && !is_excluded)
+        status = note_failure(self, turn_to(self, bytes->file, err));
+    if (status != TRM_OK)
+        return status;
+    self->user = user;
+    if (is_excluded || is_absent(self, &self->own->raw)) {
         self->own = &self->first;
         self->piece = self->begin = self->end = 0;
         trm_typed_table_skip(self, 0);
         return TRM_OK;
     }
-    if (status == TRM_OK)
-        status = note_failure(self, turn_to(self, bytes->file, err));
-    if (status != TRM_OK)
-        return status;
     trm_typed_file_defer(self->own, self->defers ? self->marks : NULL);
     uint64_t pieces = self->own->pieces;
     self->piece = self->begin = trm_pieces_before(bytes->offset, bytes->file->bytes, pieces);
@@ -223,6 +273,14 @@ void trm_typed_table_skip(trm_typed_table *self, uint64_t pieces)
     self->own->batch.rows = 0;
 }
 
+static trm_status settle_batch(trm_typed_table *self, trm_err *err)
+{
+    trm_status status = trm_settled_convert(&self->settled, self->own, err);
+    if (status == TRM_OK && self->user)
+        trm_key_doubts_of_batch(&self->settled, &self->own->batch, self->user);
+    return note_failure(self, status);
+}
+
 trm_status trm_typed_table_next(trm_typed_table *self, trm_err *err)
 {
     assert(!self->failed);
@@ -230,8 +288,10 @@ trm_status trm_typed_table_next(trm_typed_table *self, trm_err *err)
         trm_status status =
             note_failure(self, trm_typed_file_read(self->own, self->piece, !self->begun, self->cut, err));
         self->begun = true;
-        if (status != TRM_OK || self->own->batch.rows)
+        if (status != TRM_OK)
             return status;
+        if (self->own->batch.rows)
+            return settle_batch(self, err);
     }
     trm_status status = note_failure(self, trm_input_file_check_path(self->own->raw.file, err));
     return status == TRM_OK ? TRM_EOF : status;
@@ -244,6 +304,8 @@ trm_status trm_typed_table_pick(trm_typed_table *self, const trm_plan_file *file
     trm_status status = turn_to(self, file, err);
     if (status == TRM_OK)
         status = trm_typed_file_pick(self->own, rows, count, err);
+    if (status == TRM_OK)
+        status = trm_settled_convert(&self->settled, self->own, err);
     if (status == TRM_OK)
         status = trm_input_file_check_path(file, err);
     return note_failure(self, status);

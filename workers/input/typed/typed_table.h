@@ -11,7 +11,7 @@
 #ifndef TRM_WORKERS_INPUT_TYPED_TABLE_H
 #define TRM_WORKERS_INPUT_TYPED_TABLE_H
 
-#include "workers/input/typed/typed_file.h"
+#include "workers/input/columns/settled_columns.h"
 #include "workers/input/typed/value_text.h"
 
 typedef struct trm_typed_table {
@@ -19,17 +19,21 @@ typedef struct trm_typed_table {
     trm_naming naming;
     trm_writer header; /* the names as a line, followed by a zero byte */
     trm_wanted wanted;
+    trm_settled settled;        /* set with the schema */
     trm_typed_file *own;        /* the file that is being read; NULL: none yet */
     uint64_t begin, piece, end; /* the task's pieces of it, and the current one */
     trm_row_text text;
     trm_cut cut; /* of the boxes; the caller sets it with each begin */
     bool failed;
-    bool defers; /* set by trm_typed_table_defer; the caller clears it after its task */
+    bool has_matched_times; /* for the caller: with those of the other sources */
+    bool defers;            /* set by trm_typed_table_defer; the caller clears it after its task */
 
     /* Private. */
     bool begun; /* `piece` */
     bool has_others;
-    bool *marks; /* by column: the fields or the conditions need it */
+    trm_task *user;
+    trm_writer all_variables; /* with --absent-as-null */
+    bool *marks;              /* by column: the fields or the conditions need it */
     char part_text[TRM_DERIVED_MAX][TRM_VALUE_TEXT_BYTES];
     trm_typed_file first, other;
 } trm_typed_table;
@@ -42,7 +46,7 @@ void trm_typed_table_destroy(trm_typed_table *self); /* NULL is allowed */
 
 /* Reads only the columns of these fields. It has no effect after the next two functions. */
 void trm_typed_table_narrow(trm_typed_table *self, const trm_field *fields, size_t count);
-/* Gets the first file's schema, as in trm_typed_file. */
+/* Gets the first file's schema, as in trm_typed_file, with the settled types and units. */
 trm_status trm_typed_table_schema(trm_typed_table *self, const trm_batch **out, trm_err *err);
 /* Begins the pieces that belong to these bytes. Warnings go to `user`, unless it is NULL. */
 trm_status trm_typed_table_begin(trm_typed_table *self, const trm_piece *bytes, trm_task *user, trm_err *err);

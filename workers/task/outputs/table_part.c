@@ -110,7 +110,7 @@ void trm_table_part_refuse(const trm_table_part *self, const trm_table_column *c
     char type[TRM_TYPE_NAME_BYTES];
     const char *remedy = "give it another type in .columns";
     if (self->attempt->env->is_bundled)
-        remedy = "the first input file sets the types, so begin with one whose type is wider, or write CSV";
+        remedy = "give the input's column a wider type with --column-types, or write CSV";
     trm_refuse_input(&self->attempt->task,
                      "the output's column '%.80s' is %s, which cannot hold \"%.*s\": %s", column->type.name,
                      trm_column_type_name(type, &column->type), trm_shown_len(value.len), value.data, remedy);

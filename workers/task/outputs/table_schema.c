@@ -14,34 +14,28 @@
 
 /* ---- Types ---- */
 
-static trm_stored_column type_of(const trm_column *from, bool in_array)
+static void inherit_from_text(trm_attempt *attempt, trm_table_column *column, unsigned source,
+                              uint32_t number)
 {
-    trm_stored_column type = {.type = from->type, .bits = 64};
-    const char *named = trm_attribute(from->attributes, "type");
-    if (named && !in_array && trm_column_type_parse(&type, named, strlen(named)))
-        return type;
-    if (from->type == TRM_COLUMN_TEXT)
-        return (trm_stored_column){0};
-    if (from->type == TRM_COLUMN_DECIMAL)
-        return (trm_stored_column){.type = from->type, .scale = from->scale, .digits = 18};
-    if (from->type == TRM_COLUMN_BOOL)
-        type.bits = 1;
-    if (from->type == TRM_COLUMN_DATE)
-        type.bits = 32;
-    if (from->type > TRM_COLUMN_DATE)
-        type.scale = from->scale > 6 ? 9 : 6;
-    return type;
+    const trm_derived *derived = trm_input_table_derived(trm_attempt_table(attempt, source), number);
+    if (derived && derived->part != TRM_DATE_SEASON)
+        column->type = (trm_stored_column){.type = TRM_COLUMN_I64, .bits = 64};
 }
 
 void trm_table_part_inherit(trm_table_part *self, trm_table_column *column, unsigned source, uint32_t number)
 {
     trm_attempt *attempt = self->attempt;
     const trm_batch *schema = trm_attempt_typed_schema(attempt, source);
-    if (!schema)
+    if (!schema) {
+        inherit_from_text(attempt, column, source, number);
         return;
+    }
     const trm_column *from = &schema->column[number];
-    column->type = type_of(from, schema->axes);
-    column->is_inherited = true;
+    const trm_settling *settling =
+        attempt->reader.typed_tables[trm_attempt_source_in_plan(attempt, source)]->settled.of[number];
+    bool is_declared = settling && settling->cast.is_declared;
+    column->type = trm_stored_type_of(from, schema->axes && !is_declared);
+    column->is_inherited = !is_declared || !from->is_float32; /* such a float has its shortest digits */
     column->loses_empty = from->type == TRM_COLUMN_TEXT && column->type.spelling <= TRM_SPELLS_BYTES &&
                           !attempt->reader.rules[trm_attempt_source_in_plan(attempt, source)].marks_empty;
     if (from->units && (!schema->axes || strstr(from->units, " since ")))
@@ -72,12 +66,25 @@ static uint32_t find_named(trm_attempt *attempt, unsigned source, trm_string nam
     return TRM_NOT_FOUND;
 }
 
+static void inherit_part_by_name(trm_attempt *attempt, trm_table_column *column, unsigned source,
+                                 trm_string name)
+{
+    if (attempt->about->data[source] || !attempt->job->in[source].fields)
+        return;
+    const trm_input_table *table = trm_attempt_table(attempt, source);
+    for (size_t i = 0; i < table->derived_count; i++)
+        if (is_named(&(trm_column){.name = table->derived[i].name}, name))
+            inherit_from_text(attempt, column, source, table->derived[i].column);
+}
+
 static void inherit_by_name(trm_table_part *self, trm_table_column *column, trm_string name)
 {
     for (unsigned source = self->attempt->shape->sources; source-- > 0;) {
         const trm_batch *schema = trm_attempt_typed_schema(self->attempt, source);
-        if (!schema)
+        if (!schema) {
+            inherit_part_by_name(self->attempt, column, source, name);
             continue;
+        }
         uint32_t number = find_named(self->attempt, source, name, (size_t)(column - self->column));
         if (number != TRM_NOT_FOUND) {
             trm_table_part_inherit(self, column, source, number);

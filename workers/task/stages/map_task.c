@@ -5,7 +5,7 @@
 
 static trm_status begin_records(trm_attempt *self)
 {
-    trm_attempt_typed_schema(self, self->task.source);
+    trm_attempt_begin_source(self, self->task.source);
     trm_attempt_prepare_filter(self, self->task.source);
     return trm_attempt_set_up_map(self);
 }

@@ -2,6 +2,7 @@
 #include "workers/task/tables/input_table.h"
 
 #include "workers/input/plain_row.h"
+#include "workers/task/columns/source_times.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -90,12 +91,40 @@ static const trm_batch *schema_of(trm_attempt *self, unsigned source, bool narro
     return schema;
 }
 
-const trm_batch *trm_attempt_typed_schema(trm_attempt *self, unsigned source)
+static const trm_batch *typed_schema(trm_attempt *self, unsigned source)
 {
     if (self->about->data[source] ||
         self->env->plan->source[trm_attempt_source_in_plan(self, source)].typed != TRM_TYPED_ALL)
         return NULL;
     return schema_of(self, source, reads_only_fields(&self->job->in[source]));
+}
+
+/* Bundled jobs know which times they compare. */
+static bool has_times_to_match(const trm_attempt *self, unsigned source)
+{
+    if (self->shape->sources < 2 || self->env->is_bundled)
+        return false;
+    return !self->reader.typed_tables[trm_attempt_source_in_plan(self, source)]->has_matched_times;
+}
+
+const trm_batch *trm_attempt_typed_schema(trm_attempt *self, unsigned source)
+{
+    const trm_batch *schema = typed_schema(self, source);
+    if (!schema || !has_times_to_match(self, source))
+        return schema;
+    trm_typed_table *tables[TRM_SOURCES_MAX] = {0};
+    for (unsigned i = 0; i < self->shape->sources; i++)
+        if (typed_schema(self, i))
+            tables[i] = self->reader.typed_tables[trm_attempt_source_in_plan(self, i)];
+    trm_attempt_match_times(self, tables);
+    return schema;
+}
+
+void trm_attempt_begin_source(trm_attempt *self, unsigned source)
+{
+    if (typed_schema(self, source))
+        self->reader.typed_tables[trm_attempt_source_in_plan(self, source)]->has_matched_times = false;
+    trm_attempt_typed_schema(self, source);
 }
 
 static trm_content content_by_type(trm_attempt *self, unsigned source, uint32_t column)

@@ -26,10 +26,11 @@ typedef struct trm_input_table {
     const trm_text_rules *rules;
     uint32_t source; /* in the plan */
     trm_layout first, own;
-    trm_splitter chosen; /* the fields that the source asks for */
-    trm_field *asked;    /* the same of the header */
-    size_t needed;       /* fields that a row must have */
-    size_t allowed;      /* and may have, if "*" stands for those of the first row */
+    const char *absent_advice; /* if `first` has a format */
+    trm_splitter chosen;       /* the fields that the source asks for */
+    trm_field *asked;          /* the same of the header */
+    size_t needed;             /* fields that a row must have */
+    size_t allowed;            /* and may have, if "*" stands for those of the first row */
     trm_parsed columns, row;
     bool prefers_names;    /* TRM_READ_NAMES; set before trm_input_table_prepare */
     bool takes_all_arrays; /* numbers in `fields` mean "*" for whole rows of arrays; likewise */
@@ -92,6 +93,8 @@ trm_input_table *trm_attempt_table(trm_attempt *self, unsigned source);
 /* If all files of the source have a format: settles which columns are read, and returns the first file's
  * schema (typed_file.h). Otherwise returns NULL. */
 const trm_batch *trm_attempt_typed_schema(trm_attempt *self, unsigned source);
+/* The same for the start of a map, which repeats the warnings: those of a failed attempt are lost. */
+void trm_attempt_begin_source(trm_attempt *self, unsigned source);
 /* Like trm_fields, but does not set the chosen fields. */
 const trm_parsed *trm_attempt_split_record(trm_attempt *self, const trm_record *record);
 /* Returns the dialect of trm_join. */

@@ -116,8 +116,9 @@ static trm_status find_column(trm_input_table *self, trm_field name, uint32_t *c
         return trm_err_set(err, TRM_ETEXT, "input '%s' has two columns '%.*s': choose one by its number",
                            first->file->path, trm_shown_len(name.len), name.data);
     if (*column == NO_COLUMN && first->head.typed)
-        return trm_err_set(err, TRM_ETEXT, "input '%s' has no column '%.*s': choose among %.400s",
-                           first->file->path, trm_shown_len(name.len), name.data, first->header);
+        return trm_err_set(err, TRM_ETEXT, "input '%s' has no column '%.*s': choose among %.400s%s",
+                           first->file->path, trm_shown_len(name.len), name.data, first->header,
+                           self->absent_advice);
     if (*column == NO_COLUMN && trm_line_is_json(first->header, strlen(first->header)))
         return trm_err_set(err, TRM_ETEXT, "'%s' has no column '%.*s'; " TRM_JSON_ADVICE, first->file->path,
                            trm_shown_len(name.len), name.data);
@@ -491,6 +492,8 @@ trm_status trm_input_table_prepare(trm_input_table *self, trm_attempt *attempt, 
         status = trm_layout_read(first, attempt, self, &plan->files[file]);
     if (!first->file)
         first->dialect = (trm_dialect){self->rules->separators[0], self->rules->csv};
+    if (first->file && first->head.typed)
+        self->absent_advice = trm_absent_advice(&attempt->reader.formats, first->file);
     if (status == TRM_OK)
         status = choose_columns(self, attempt, fields);
     if (plan->source[self->source].typed) /* such files cost more to open, and their reader compares them */

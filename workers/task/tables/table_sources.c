@@ -1,6 +1,7 @@
 /* How the sources of a job are read, and the lifetime of their tables. */
 #include "workers/task/tables/batch_state.h"
 
+#include "workers/task/columns/shared_survey.h"
 #include "workers/task/filter/first_match.h"
 
 #include <stdlib.h>
@@ -126,8 +127,8 @@ void trm_attempt_take_sources(trm_attempt *self)
     trm_record_reader_close_tables(&self->reader);
     self->reader.user = &self->task;
     self->reader.formats = (trm_format_context){
-        env->spec, env->plan, self->board, trm_format_share(env), env->metadata, trm_find_first_match,
-        self->env};
+        env->spec, env->plan,        self->board, trm_format_share(env), env->metadata, trm_find_first_match,
+        self->env, trm_shared_survey};
     for (unsigned i = 0; i < self->shape->sources; i++) {
         if (self->about->data[i])
             continue;

@@ -1,0 +1,14 @@
+/* The stored types of columns, and the type that holds the values of two. */
+#ifndef TRM_WORKERS_INPUT_COMMON_TYPE_H
+#define TRM_WORKERS_INPUT_COMMON_TYPE_H
+
+#include "jobs/output/column_list.h"
+
+/* The result has no name. */
+trm_stored_column trm_stored_type_of(const trm_column *column, bool in_array);
+bool trm_is_same_type(const trm_stored_column *one, const trm_stored_column *other);
+bool trm_is_number_type(const trm_stored_column *type);
+/* Widens `self` for the values of `other`. Returns false, and leaves it, if no type holds both. */
+bool trm_type_widen(trm_stored_column *self, const trm_stored_column *other);
+
+#endif

@@ -1,0 +1,229 @@
+/* See type_cast.h. Except between binary numbers, a value goes through its text. */
+#include "workers/input/columns/type_cast.h"
+
+#include "jobs/output/cell_text.h"
+#include "workers/input/typed/value_text.h"
+
+#include <ctype.h>
+#include <float.h>
+#include <math.h>
+#include <stdio.h>
+
+#define TEXT_BYTES 128u
+
+_Static_assert(TEXT_BYTES >= TRM_VALUE_TEXT_BYTES, "it holds any value");
+
+/* Returns the double with the fewest digits that is this float, so that 10.1 stays 10.1. */
+static double shortest_of(float number)
+{
+    if (!isfinite(number) || number == 0)
+        return number;
+    int whole_digits = (int)floor(log10(fabs((double)number))) + 1;
+    for (int places = FLT_DIG - whole_digits; places <= 18; places++) {
+        double one = (double)trm_powers_of_ten[places > 0 ? places : 0], near = rint(number * one) / one;
+        if ((float)near == number)
+            return near;
+    }
+    return number;
+}
+
+/* An exact type needs digits without an exponent. */
+static size_t write_fixed(char room[TEXT_BYTES], const trm_column *column, size_t row, uint32_t scale)
+{
+    double number = column->f64[row], back;
+    if (column->is_float32 && (float)number == number)
+        number = shortest_of((float)number);
+    for (int places = 0; places <= (int)scale; places++) {
+        size_t len = (size_t)snprintf(room, TEXT_BYTES, "%.*f", places, number + 0.0);
+        if (len < TEXT_BYTES && trm_read_f64(room, len, &back) && back == number)
+            return len;
+    }
+    return trm_value_text(room, column, row, false);
+}
+
+static size_t write_timestamp(char room[TEXT_BYTES], int64_t time, uint32_t scale, uint32_t as)
+{
+    trm_column one = {.type = as == TRM_COLUMN_UTC ? as : TRM_COLUMN_TIMESTAMP, .scale = scale, .i64 = &time};
+    size_t len = trm_value_text(room, &one, 0, false);
+    room[len] = 0;
+    return as == TRM_COLUMN_DATE ? strcspn(room, " ") : len;
+}
+
+static trm_string text_of(const trm_type_cast *self, char room[TEXT_BYTES], const trm_column *column,
+                          size_t row)
+{
+    uint32_t to = self->to.type;
+    bool is_real = column->type == TRM_COLUMN_F64;
+    size_t len;
+    if (column->type == TRM_COLUMN_TEXT)
+        return column->text[row];
+    if (self->from_milliseconds && !is_real)
+        len = write_timestamp(room, column->i64[row], 3, to);
+    else if (self->from_milliseconds && fabs(column->f64[row]) < 0x1p62)
+        len = write_timestamp(room, llrint(column->f64[row]), 3, to);
+    else if (column->type >= TRM_COLUMN_TIMESTAMP && to >= TRM_COLUMN_DATE && self->is_declared)
+        len = write_timestamp(room, column->i64[row], column->scale, to);
+    else if (is_real && to != TRM_COLUMN_F64 && trm_is_number_type(&self->to))
+        len = write_fixed(room, column, row, self->to.scale);
+    else if (column->type == TRM_COLUMN_BOOL && trm_is_number_type(&self->to))
+        len = trm_write_u64(room, column->u64[row]);
+    else
+        len = trm_value_text(room, column, row, false);
+    return (trm_string){room, len};
+}
+
+/* Appends a plain number with exactly `scale` decimals. Returns false for any other text. */
+static bool put_decimal(trm_writer *out, trm_string text, uint32_t scale)
+{
+    const char *at = text.data + (*text.data == '-'), *end = text.data + text.len, *point = at;
+    while (point < end && isdigit((unsigned char)*point))
+        point++;
+    if (point == at || (point < end && *point != '.'))
+        return false;
+    while (at + 1 < point && *at == '0')
+        at++;
+    trm_put_bytes(out, "-", *text.data == '-');
+    trm_put_bytes(out, at, (size_t)(point - at));
+    trm_put_bytes(out, ".", scale > 0);
+    for (at = point + (point < end); at < end || scale; scale -= scale > 0) {
+        const char *digit = at < end ? at++ : "0";
+        if (!isdigit((unsigned char)*digit) || (!scale && *digit != '0'))
+            return false;
+        trm_put_bytes(out, digit, scale > 0);
+    }
+    return true;
+}
+
+/* These return false if the type cannot hold the value. A text gets only its length. */
+static bool cast_to_text(trm_type_cast *self, trm_string *out, const trm_column *column, size_t row)
+{
+    char room[TEXT_BYTES];
+    trm_string text = text_of(self, room, column, row);
+    size_t begin = self->texts.len;
+    if (!self->to.digits)
+        trm_put_bytes(&self->texts, text.data, text.len);
+    else if (!put_decimal(&self->texts, text, self->to.scale))
+        return false;
+    out->len = self->texts.len - begin;
+    return true;
+}
+
+static bool cast_to_real(const trm_type_cast *self, double *out, const trm_column *column, size_t row)
+{
+    char room[TEXT_BYTES];
+    bool is_exact = true;
+    if (column->type == TRM_COLUMN_F64) {
+        *out = column->f64[row];
+    } else if (column->type == TRM_COLUMN_I64) {
+        *out = (double)column->i64[row];
+        is_exact = *out < 0x1p63 && (int64_t)*out == column->i64[row];
+    } else if (column->type == TRM_COLUMN_U64) {
+        *out = (double)column->u64[row];
+        is_exact = *out < 0x1p64 && (uint64_t)*out == column->u64[row];
+    } else {
+        trm_string text = text_of(self, room, column, row);
+        if (!trm_read_f64(text.data, text.len, out))
+            return false;
+    }
+    if (!self->is_declared)
+        return is_exact;
+    if (self->to.bits == 32 && isfinite(*out) && isinf((float)*out))
+        return false;
+    if (self->to.bits == 32)
+        *out = shortest_of((float)*out);
+    *out += 0.0;
+    return true;
+}
+
+static bool cast_to_word(const trm_type_cast *self, uint64_t *out, const trm_column *column, size_t row)
+{
+    char room[TEXT_BYTES];
+    return trm_cell_parse(out, self->to.type, self->to.scale, text_of(self, room, column, row));
+}
+
+static bool is_missing(const trm_type_cast *self, const trm_column *column, size_t row)
+{
+    if (column->missing && column->missing[row])
+        return true;
+    if (column->type == TRM_COLUMN_TEXT)
+        return !column->text[row].len;
+    return self->in_array && column->type == TRM_COLUMN_F64 && isnan(column->f64[row]);
+}
+
+/* Returns the first row that fails, or `rows`. `values` are zeroed. */
+static size_t cast_rows(trm_type_cast *self, void *values, bool *missing, const trm_column *column,
+                        size_t rows)
+{
+    for (size_t row = 0; row < rows; row++) {
+        bool is_done = missing[row] = is_missing(self, column, row);
+        if (is_done && self->to.type == TRM_COLUMN_F64)
+            ((double *)values)[row] = NAN;
+        if (is_done)
+            continue;
+        if (self->to.type == TRM_COLUMN_TEXT)
+            is_done = cast_to_text(self, (trm_string *)values + row, column, row);
+        else if (self->to.type == TRM_COLUMN_F64)
+            is_done = cast_to_real(self, (double *)values + row, column, row);
+        else
+            is_done = cast_to_word(self, (uint64_t *)values + row, column, row);
+        if (!is_done)
+            return row;
+    }
+    return rows;
+}
+
+static bool keeps_values(const trm_type_cast *self, const trm_column *column)
+{
+    if (column->type != self->to.type)
+        return false;
+    if (column->type == TRM_COLUMN_TEXT)
+        return !self->to.digits;
+    return column->type == TRM_COLUMN_F64 ? !self->is_declared : column->scale == self->to.scale;
+}
+
+static trm_status refuse(const trm_type_cast *self, const trm_column *column, size_t row, const char *path,
+                         trm_err *err)
+{
+    char room[TEXT_BYTES], type[TRM_TYPE_NAME_BYTES];
+    trm_string text = text_of(self, room, column, row);
+    return trm_err_set(
+        err, TRM_ETEXT,
+        "'%.80s' is read as %s, which cannot hold \"%.*s\" of input '%s': give it a wider type "
+        "with --column-types",
+        column->name, trm_column_type_name(type, &self->to), text.len < 80 ? (int)text.len : 80, text.data,
+        path);
+}
+
+trm_status trm_type_cast_apply(trm_type_cast *self, trm_column *column, size_t rows, const char *path,
+                               trm_err *err)
+{
+    if (column->type == TRM_COLUMN_LIST || keeps_values(self, column))
+        return TRM_OK;
+    bool is_text = self->to.type == TRM_COLUMN_TEXT;
+    size_t bytes = (rows + 1) * (is_text ? sizeof(trm_string) : sizeof(uint64_t));
+    trm_writer_reset(&self->values);
+    trm_writer_reset(&self->texts);
+    trm_string *values = (void *)trm_writer_extend(&self->values, bytes + rows);
+    if (!values)
+        return trm_err_set(err, TRM_ENOMEM, "no memory for the columns of input '%s'", path);
+    bool *missing = (bool *)values + bytes;
+    size_t done = cast_rows(self, memset(values, 0, bytes), missing, column, rows);
+    if (done < rows)
+        return refuse(self, column, done, path, err);
+    if (!trm_writer_extend(&self->texts, TRM_PAD_BYTES))
+        return trm_err_set(err, TRM_ENOMEM, "no memory for the columns of input '%s'", path);
+    const char *at = (const char *)self->texts.data;
+    for (size_t row = 0; is_text && row < rows; at += values[row++].len)
+        values[row].data = at;
+    column->type = self->to.type;
+    column->scale = is_text ? 0 : self->to.scale;
+    column->text = values;
+    column->missing = memchr(missing, true, rows) ? missing : NULL;
+    return TRM_OK;
+}
+
+void trm_type_cast_close(trm_type_cast *self)
+{
+    trm_writer_close(&self->values);
+    trm_writer_close(&self->texts);
+}
