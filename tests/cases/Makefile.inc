@@ -4,6 +4,7 @@ include tests/cases/farm/Makefile.inc
 include tests/cases/queue/Makefile.inc
 include tests/cases/hosts/Makefile.inc
 include tests/cases/arrays/Makefile.inc
+include tests/cases/columns/Makefile.inc
 include tests/cases/filters/Makefile.inc
 include tests/cases/inputs/Makefile.inc
 include tests/cases/outputs/Makefile.inc

@@ -33,6 +33,29 @@ static void check_numbers(const trm_string *cell, size_t count)
     }
 }
 
+/* The text of a converted value converts to itself. */
+static void check_cast(trm_column column, const char *type)
+{
+    trm_type_cast cast[2] = {{.is_declared = true}};
+    char room[2][TRM_VALUE_TEXT_BYTES];
+    trm_string text[2];
+    size_t done = 0;
+    trm_column_type_parse(&cast->to, type, strlen(type));
+    cast[1] = cast[0];
+    for (column.name = "v"; done < 2 && trm_type_cast_apply(&cast[done], &column, 1, "", NULL) == TRM_OK;
+         done++) {
+        if (column.type == TRM_COLUMN_TEXT)
+            text[done] = *column.text;
+        else
+            text[done] = (trm_string){room[done], trm_value_text(room[done], &column, 0, false)};
+        column = (trm_column){.name = "v", .text = &text[done]};
+    }
+    assert(!done ||
+           (done == 2 && text[0].len == text[1].len && memcmp(text[0].data, text[1].data, text[0].len) == 0));
+    trm_type_cast_close(&cast[0]);
+    trm_type_cast_close(&cast[1]);
+}
+
 static void check_row(const trm_string *cell, size_t count, char separator)
 {
     trm_row_text row = {.separator = separator};
@@ -57,6 +80,9 @@ static void check_row(const trm_string *cell, size_t count, char separator)
     for (size_t i = 0; i < count; i++) {
         char text[TRM_VALUE_TEXT_BYTES];
         trm_string value = cell[i];
+        static const char *const types[] = {"decimal(38,3)", "decimal(18,2)", "int64", "float", "text"};
+        for (size_t k = 0; k < sizeof types / sizeof *types; k++)
+            check_cast(column[i], types[k]);
         if (column[i].type)
             value = (trm_string){text, trm_value_text(text, &column[i], 0, false)};
         assert(again.field[i].len == value.len && memcmp(again.field[i].data, value.data, value.len) == 0);
