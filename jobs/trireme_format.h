@@ -61,6 +61,7 @@ typedef struct trm_choice {
      * module has `pick`, `read` may leave the flagged columns without values. */
     const bool *deferred;
     bool ignores_ranges; /* --valid-range off */
+    bool began_in_0_3;   /* the job did; only bundled modules need this */
     const void *reserved[1];
 } trm_choice;
 

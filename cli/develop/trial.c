@@ -125,7 +125,8 @@ static trm_status prepare(trial *self, trm_err *err)
     self->spec.written = TRM_WRITES_PLAIN;
     self->spec.skips_max = 0;
     self->env = (trm_executor_env){.fs = trm_fs_posix(),
-                                   .rules = trm_rules_of_new_job(&self->spec, self->kernel.metadata.name),
+                                   .rules = trm_rules_of_new_job(&self->spec, self->kernel.metadata.name) |
+                                            TRM_RULE_ARRAY_MEANINGS,
                                    .spec = &self->spec,
                                    .jobs = self->kernel.jobs,
                                    .data = &self->kernel.data,

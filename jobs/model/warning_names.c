@@ -52,6 +52,8 @@ static const struct {
     {"join-column", TRM_WARNING_GUESS, "join chose between two columns that could be the key."},
     {"json-as-table", TRM_WARNING_GUESS, "JSON was read as a table."},
     {"lost-quotes", TRM_WARNING_GUESS, "The shell reads a command of several words without their quotes."},
+    {"merged-times", TRM_WARNING_GUESS,
+     "Files of different times were combined, because no axis has the time."},
     {"mixed-outputs", TRM_WARNING_GUESS, "Several outputs of one job were read as one input."},
     {"no-matches", TRM_WARNING_GUESS, "No key of a join matched, or --where left nothing."},
     {"no-weights", TRM_WARNING_GUESS, "A mean or sum ignores that cells differ in size."},

@@ -35,7 +35,7 @@ static int setup(trm_task *task)
     if (wanted.format != AS_TABLE && trm_task_partitions(task) > 1)
         return trm_fail(task, "one task writes an array file: use --partitions 1");
     reduction_begin(task, over);
-    coverage_begin();
+    coverage_begin(over);
     intervals_begin();
     has_begun = false;
     results = 0;

@@ -2,6 +2,7 @@
 
 #include "coverage.h"
 
+#include "grid.h"
 #include "intervals.h"
 
 #include <assert.h>
@@ -21,11 +22,12 @@ typedef struct note {
 static const char *noted_path;
 static span spans[TRM_AXES_MAX];
 static note previous;
-static bool has_several_files;
+static bool has_several_files, names_axes;
 static uint64_t sizes[TRM_AXES_MAX];
 
-void coverage_begin(void)
+void coverage_begin(const char *over)
 {
+    names_axes = strcmp(over, "all") != 0 && strcmp(over, "none") != 0;
     noted_path = NULL;
     has_several_files = false;
     *previous.path = 0;
@@ -138,6 +140,21 @@ static void check_kept_axis(trm_task *task, const char *path, const trm_axis *ow
                     own->name, first_path, path);
 }
 
+/* A user who names only the axes of space expects a series. */
+static void check_scalar_time(trm_task *task, const trm_batch *batch)
+{
+    for (size_t a = 0; a < batch->axes; a++)
+        if (is_time(batch->whole[a].name, batch->whole[a].units))
+            return;
+    const char *names = trm_attribute(wanted.schema->column->attributes, "coordinates");
+    for (const trm_batch *array; (array = grid_next_named(task, &names));)
+        if (!array->axes && is_time(array->column->name, array->column->units))
+            trm_warning(task,
+                        "'%s' is no axis, so the inputs '%s' and '%s' were combined: for a series use the "
+                        "job group, with -p by=%s [merged-times]",
+                        array->column->name, wanted.schema->path, batch->path, array->column->name);
+}
+
 static void begin_file(trm_task *task, const trm_batch *batch)
 {
     for (size_t i = 0; i < wanted.aggregates; i++)
@@ -155,6 +172,8 @@ static void begin_file(trm_task *task, const trm_batch *batch)
         if (wanted.joins[a])
             spans[a] = span_of(own, first);
     }
+    if (names_axes && strcmp(batch->path, wanted.schema->path) != 0)
+        check_scalar_time(task, batch);
     noted_path = batch->path;
 }
 

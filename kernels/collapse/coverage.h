@@ -10,7 +10,8 @@ typedef struct span {
     uint64_t begin, digest, end, size;
 } span;
 
-void coverage_begin(void);
+/* `over` is the parameter. */
+void coverage_begin(const char *over);
 
 /* For map, once per batch. Returns the spans of its file, by axis, for the axes that join files. */
 const span *coverage_note(trm_task *task, const trm_batch *batch);

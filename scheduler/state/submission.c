@@ -52,6 +52,8 @@ trm_status trm_submission_init(trm_submission *self, const trm_spec *spec, const
         return status;
     memcpy(identity->name, metadata->name, sizeof identity->name);
     add_reading(&made.metadata, &made.plan);
+    if (trm_plan_has_formats(&made.plan))
+        made.rules |= TRM_RULE_ARRAY_MEANINGS;
     identity->params_hash = made.metadata.params_hash;
     identity->kernel_crc = metadata->kernel_crc + trm_bundled_inputs_revisions(&made.plan, spec, metadata);
     identity->asked_partitions = spec->partitions;

@@ -28,6 +28,11 @@ libtrm_la_SOURCES += workers/input/filter/filtered_batch.c
 libtrm_la_SOURCES += workers/input/filter/hidden_columns.c workers/input/filter/hidden_columns.h
 libtrm_la_SOURCES += workers/input/typed/civil_dates.h
 
+# The files of arrays as a set.
+libtrm_la_SOURCES += workers/input/sets/footprint.c workers/input/sets/footprint.h
+libtrm_la_SOURCES += workers/input/sets/overlaps.c workers/input/sets/overlaps.h
+libtrm_la_SOURCES += workers/input/sets/survey_claim.c workers/input/sets/survey_claim.h
+
 # Files with a format, and paths.
 libtrm_la_SOURCES += workers/input/typed/axis_match.c workers/input/typed/axis_match.h
 libtrm_la_SOURCES += workers/input/typed/grid_match.c workers/input/typed/grid_match.h

@@ -54,23 +54,23 @@ s,kg m-2 s-1,kg/kg,|s/kg/mol/g|3|the unit of
 END
 }
 
-case_fluxes_of_other_directions_are_refused() {
-    echo 's/v:units/v:positive = "up"; &/|s/up/down/|3|direction of' | pairs "$plain"
+case_fluxes_of_other_directions_are_doubted() {
+    echo 's/v:units/v:positive = "up"; &/|s/up/down/|0|direction of' | pairs "$plain"
 }
 
-case_other_hybrid_levels_are_refused() {
+case_other_hybrid_levels_are_doubted() {
     pairs 'dimensions: lev = 1; x = 1; variables: int lev(lev), a(lev), ps(x), v(lev, x); lev:formula_terms = "a: a ps: ps";
         data: lev = 1; a = 2; ps = 3; v = 4;' <<'END'
 |s/ps = 3/ps = 9/|0|
-|s/a = 2/a = 9/|3|'a' differs
+|s/a = 2/a = 9/|0|'a' has other values
 END
 }
 
 case_coordinates_in_groups_are_compared() {
     pairs 'dimensions: t = 1; y = 2; group: geo { variables: int lat(y); data: lat = 10, 11; }
         group: g { variables: int y(y), v(t, y); v:coordinates = "../geo/lat"; data: y = 20, 21; v = 1, 2; }' g/v <<'END'
-|s/10, 11/50, 51/|3|'geo/lat' differs
-|s/20, 21/50, 51/|3|coordinate of axis 'y'
+|s/10, 11/50, 51/|0|'geo/lat' has other values
+|s/20, 21/50, 51/|3|other coordinates than
 s,/geo/,/none/,||0|names no array
 END
 }

@@ -3,6 +3,7 @@
 
 #include "workers/input/typed/axis_match.h"
 
+#include "workers/input/typed/typed_names.h"
 #include "workers/input/typed/unit_spellings.h"
 
 #include <assert.h>
@@ -71,6 +72,32 @@ static double spacing_at(const trm_axis *axis, uint64_t i)
     return spacing;
 }
 
+double trm_coordinate_tolerance(const trm_axis *axis, uint64_t index)
+{
+    double largest = fmax(fabs(axis->at[0]), fabs(axis->at[axis->size - 1]));
+    if (axis->size == 1)
+        return largest * TRM_ROUND_OFF;
+    return fmin(largest * FLT_EPSILON, spacing_at(axis, index) * SPACING_SHARE);
+}
+
+double trm_time_tolerance(const trm_axis *axis, uint64_t index, bool as_float32)
+{
+    double precision = as_float32 && axis->size > 1 ? FLT_EPSILON : TRM_ROUND_OFF;
+    return fmin(fabs(axis->at[index]) * precision, spacing_at(axis, index) * SPACING_SHARE);
+}
+
+trm_limits trm_extent_of(const double *at, uint64_t count)
+{
+    trm_limits extent = {INFINITY, -INFINITY};
+    for (uint64_t i = 0; i < count; i++) {
+        if (at[i] < extent.low)
+            extent.low = at[i];
+        if (at[i] > extent.high)
+            extent.high = at[i];
+    }
+    return extent;
+}
+
 /* Times are large numbers that lie close together, so they get no tolerance. */
 static bool is_same_place(const trm_axis *first, const trm_axis *own, uint64_t i)
 {
@@ -78,11 +105,7 @@ static bool is_same_place(const trm_axis *first, const trm_axis *own, uint64_t i
         return true;
     if (trm_is_time(first->name, first->units))
         return false;
-    double largest = fmax(fabs(first->at[0]), fabs(first->at[first->size - 1]));
-    double tolerance = largest * TRM_ROUND_OFF;
-    if (first->size > 1)
-        tolerance = fmin(largest * FLT_EPSILON, spacing_at(first, i) * SPACING_SHARE);
-    return trm_is_near_coordinate(first->at[i], own->at[i], tolerance);
+    return trm_is_near_coordinate(first->at[i], own->at[i], trm_coordinate_tolerance(first, i));
 }
 
 /* For times that are equal as floats: whether a float is precise enough to prove them the same steps. */
@@ -127,7 +150,15 @@ static trm_status match_units(const pairing *self, trm_axis_shift *shift, const 
         return differ(self, "the unit of", first->name, first->units, own->units);
     if (is_stuck) /* an origin before 1582 */
         return differ(self, "the calendar of", first->name, calendar[0], calendar[1]);
-    return match_direction(self, first, own);
+    return TRM_OK;
+}
+
+trm_status trm_axis_units_match(trm_axis_shift *shift, const trm_format_file *first, const trm_axis *one,
+                                const trm_format_file *own, const trm_axis *other, trm_err *err)
+{
+    const pairing self = {first->file->path, own->file->path, err};
+    trm_status status = match_units(&self, shift, one, other);
+    return status == TRM_OK ? match_direction(&self, one, other) : status;
 }
 
 /* As a column of Parquet's null type says of itself. */
@@ -231,6 +262,8 @@ static trm_status match_axis(const pairing *self, trm_axis_shift *shift, const t
     if (strcmp(kind_of(first), kind_of(own)) != 0)
         return differ(self, "axis", first->name, kind_of(first), kind_of(own));
     trm_status status = match_units(self, shift, first, own);
+    if (status == TRM_OK)
+        status = match_direction(self, first, own);
     if (status != TRM_OK)
         return status;
     if (shift->converts) {
@@ -254,6 +287,42 @@ static trm_status match_axis(const pairing *self, trm_axis_shift *shift, const t
     return TRM_OK;
 }
 
+/* Another resolution of the same region is no tile. */
+static bool is_tile(const trm_axis *first, const trm_axis *own)
+{
+    return first->at && own->at &&
+           !trm_extents_meet(trm_extent_of(first->at, first->size), trm_extent_of(own->at, own->size));
+}
+
+static bool has_coordinates_at_axis(const trm_format_file *file, const trm_axis *axis)
+{
+    trm_field name = {.data = axis->name, .len = strlen(axis->name)};
+    return trm_find_variable(&file->contents, name, 0) != TRM_NOT_FOUND;
+}
+
+static trm_status match_for_job(trm_axis_shift *shift, const trm_format_file *first,
+                                const trm_format_file *own, size_t a, trm_err *err)
+{
+    const pairing self = {first->file->path, own->file->path, err};
+    const trm_axis *one = &first->schema.axis[a], *other = &own->schema.axis[a];
+    bool may_differ = a == 0 || (own->context->takes_tiles && is_tile(one, other));
+    trm_status status = match_axis(&self, shift, one, other, may_differ);
+    bool is_time = trm_is_time(one->name, one->units);
+    if (own->context->began_in_0_3 && !shift->converts && (is_time || a == 0))
+        shift->adopts &= !is_time && one->is_float32 != other->is_float32;
+    if (status == TRM_OK)
+        return status;
+    if (!strchr(first->schema.column->name, '/') || has_coordinates_at_axis(first, one) ||
+        has_coordinates_at_axis(own, other))
+        return status;
+    if (!one->label != !other->label) /* a column has one type */
+        return status;
+    const trm_axis bare[] = {{.name = one->name, .size = one->size},
+                             {.name = other->name, .size = other->size}};
+    *shift = (trm_axis_shift){.is_doubted = true};
+    return match_axis(&self, shift, &bare[0], &bare[1], a == 0);
+}
+
 trm_status trm_axes_match(trm_axis_shift *shift, const trm_format_file *first, const trm_format_file *own,
                           trm_err *err)
 {
@@ -265,7 +334,7 @@ trm_status trm_axes_match(trm_axis_shift *shift, const trm_format_file *first, c
                                 (double)other->axes);
     trm_status status = TRM_OK;
     for (size_t i = 0; i < one->axes && status == TRM_OK; i++) {
-        status = match_axis(&self, &shift[i], &one->axis[i], &other->axis[i], i == 0);
+        status = match_for_job(&shift[i], first, own, i, err);
         if (status == TRM_OK && shift[i].converts && reads_bounds(other, &other->axis[i]))
             status = differ(&self, "the unit of the bounds of", one->axis[i].name, one->axis[i].units,
                             other->axis[i].units);

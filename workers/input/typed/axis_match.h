@@ -10,6 +10,7 @@ typedef struct trm_axis_shift {
     trm_time_units from, to;
     bool differs; /* files may differ along this axis, and its size or coordinates are not the first file's */
     bool adopts;  /* the first file's coordinates replace this file's, which differ only by rounding */
+    bool is_doubted; /* its coordinates in a group differ, which release 0.3.0 accepted */
 } trm_axis_shift;
 
 /* Compares two files in which the same names were chosen in the same order, and sets one shift per axis.
@@ -20,6 +21,27 @@ trm_status trm_axes_match(trm_axis_shift *shift, const trm_format_file *first, c
 /* Likewise for the units and calendar of a column that both have. */
 trm_status trm_units_match(const trm_format_file *first, const trm_column *one, const trm_format_file *own,
                            const trm_column *other, trm_err *err);
+
+/* Likewise for those of two axes. Sets only the conversion in *shift. */
+trm_status trm_axis_units_match(trm_axis_shift *shift, const trm_format_file *first, const trm_axis *one,
+                                const trm_format_file *own, const trm_axis *other, trm_err *err);
+
+typedef struct trm_limits {
+    double low, high; /* without any number, `low` is the greater */
+} trm_limits;
+
+/* NaN does not count. */
+trm_limits trm_extent_of(const double *at, uint64_t count);
+
+static inline bool trm_extents_meet(trm_limits one, trm_limits other)
+{
+    return one.low <= other.high && other.low <= one.high;
+}
+
+/* Returns how far round-off may have moved a coordinate of a whole axis that is no time. */
+double trm_coordinate_tolerance(const trm_axis *axis, uint64_t index);
+/* Likewise for a time, in the precision of floats or doubles. */
+double trm_time_tolerance(const trm_axis *axis, uint64_t index, bool as_float32);
 
 /* Of an axis or an array. `units` may be NULL. */
 bool trm_is_time(const char *name, const char *units);

@@ -117,6 +117,7 @@ trm_status trm_format_file_choose(trm_format_file *self, const uint32_t *variabl
     const trm_choice choice = {.variable = variables,
                                .count = count,
                                .ignores_ranges = self->context->spec->ignores_ranges,
+                               .began_in_0_3 = self->context->began_in_0_3,
                                .memory_bytes = self->context->memory_bytes,
                                .whole = self->whole,
                                .needed_bytes = &needed_bytes,

@@ -26,10 +26,14 @@ typedef struct trm_format_context {
     const trm_plan *plan;
     trm_board *board;
     uint64_t memory_bytes;
-    /* Only --where needs the rest. */
+    /* Only a job needs the rest. */
     const trm_metadata *metadata;
     trm_first_finder *find_first;
-    void *owner; /* for that function */
+    void *owner;       /* for that function */
+    bool began_in_0_3; /* so the job keeps that release's reading of arrays */
+    bool takes_tiles;  /* the job sees only rows, so files may continue each other along any axis */
+    bool checks_axes;  /* the job finds overlaps along axes itself */
+    trm_fs *fs;        /* of the state directory; NULL if there is none */
 } trm_format_context;
 
 typedef struct trm_format_file {

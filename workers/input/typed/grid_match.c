@@ -1,4 +1,6 @@
 /* See grid_match.h. */
+#include "config.h"
+
 #include "workers/input/typed/grid_match.h"
 
 #include "workers/input/typed/typed_names.h"
@@ -6,6 +8,7 @@
 
 #include <ctype.h>
 #include <math.h>
+#include <strings.h>
 
 #define DEGREES_MAX 360
 
@@ -32,7 +35,7 @@ static trm_status get(const matching *self, const trm_batch **out, int side, uin
 
 /* ---- Auxiliary coordinates ----------------------------------------------------------------------------- */
 
-static trm_field next_name(const char **at)
+trm_field trm_next_name(const char **at)
 {
     trm_field name = {.data = *at, .len = strcspn(*at, " ,")};
     *at += name.len + strspn(*at + name.len, " ,");
@@ -62,8 +65,7 @@ static bool is_left_to_job(const matching *self, const trm_variable *array)
     return schema->axes && has_axis(self, array, 0) && !schema->axis->has_coordinates && !schema->axis->label;
 }
 
-/* Fortran pads with blanks. */
-static bool is_same_label(trm_string one, trm_string other)
+bool trm_is_same_label(trm_string one, trm_string other)
 {
     while (one.len && one.data[one.len - 1] == ' ')
         one.len--;
@@ -101,7 +103,7 @@ static trm_places compare_values(const trm_batch *first, const trm_batch *own)
     if (same && one->type != TRM_COLUMN_TEXT)
         same = have_same_numbers(one, other, first->rows);
     for (size_t i = 0; same && one->type == TRM_COLUMN_TEXT && i < first->rows; i++)
-        same = is_same_label(one->text[i], other->text[i]);
+        same = trm_is_same_label(one->text[i], other->text[i]);
     return same ? TRM_PLACES_SAME : TRM_PLACES_DIFFER;
 }
 
@@ -110,7 +112,7 @@ static bool reads_places(const matching *self, const trm_column *owner, const tr
 {
     const trm_format_file *first = self->file[0];
     for (const char *at = trm_attribute(owner->attributes, "coordinates"); at && *at;) {
-        uint32_t index = trm_find_beside(&first->contents, owner->name, next_name(&at));
+        uint32_t index = trm_find_beside(&first->contents, owner->name, trm_next_name(&at));
         if (index == TRM_NOT_FOUND || !trm_have_same_axes(&first->contents.variable[index], array))
             continue;
         for (size_t i = 0; i < first->schema.count; i++)
@@ -121,7 +123,7 @@ static bool reads_places(const matching *self, const trm_column *owner, const tr
 }
 
 static trm_status judge(const matching *self, const trm_column *owner, const trm_variable *array,
-                        trm_places places)
+                        trm_places places, bool only_warns)
 {
     if (places == TRM_PLACES_SAME)
         return TRM_OK;
@@ -133,6 +135,10 @@ static trm_status judge(const matching *self, const trm_column *owner, const trm
         self->doubts->too_large = array->name;
         return TRM_OK;
     }
+    if (only_warns) {
+        self->doubts->differing = array->name;
+        return TRM_OK;
+    }
     if (array->axes && !reads_places(self, owner, array)) /* a scalar may be the member of an ensemble */
         return refuse(self, "the coordinate", array->name);
     self->doubts->differing = array->name;
@@ -142,15 +148,44 @@ static trm_status judge(const matching *self, const trm_column *owner, const trm
     return TRM_OK;
 }
 
-/* The owner names it in the file `side`. */
-static trm_status match_coordinate(const matching *self, int side, const trm_column *owner, trm_field name)
+bool trm_counts_steps(const trm_axis *axis)
+{
+    return !axis->has_coordinates && !axis->label && strcasestr(axis->name, "time");
+}
+
+static bool repeats_for_steps(const matching *self, const trm_variable *array)
+{
+    const trm_batch *schema = &self->file[0]->schema;
+    return schema->axes && array->axes > 1 && trm_counts_steps(schema->axis) &&
+           strcmp(array->axis->name, schema->axis->name) == 0;
+}
+
+/* WRF repeats its grid for each step. A nest may move, so another grid is only a doubt. */
+static void compare_first_steps(const matching *self, trm_batch one, trm_batch other)
+{
+    if (!one.rows || !other.rows || !other.axes) {
+        self->doubts->too_large = one.column->name;
+        return;
+    }
+    one.rows /= one.axis->size;
+    other.rows /= other.axis->size;
+    if (compare_values(&one, &other) == TRM_PLACES_DIFFER)
+        self->doubts->differing = one.column->name;
+}
+
+/* The owner names it in the file `side`. Release 0.3.0 did not compare the terms of a formula or follow
+ * "../". A count or a maximum was right all the same, so these only warn. */
+static trm_status match_coordinate(const matching *self, int side, const trm_column *owner, trm_field name,
+                                   bool is_term)
 {
     uint32_t index = trm_find_beside(&self->file[side]->contents, owner->name, name);
     if (index == TRM_NOT_FOUND)
         return TRM_OK;
     const trm_variable *array = &self->file[side]->contents.variable[index];
-    if (!must_agree(self, array) ||
-        (is_left_to_job(self, array) && self->doubts->places[0] == TRM_PLACES_DIFFER))
+    bool repeats = repeats_for_steps(self, array) && !reads_places(self, owner, array);
+    bool is_settled = !must_agree(self, array) ||
+                      (is_left_to_job(self, array) && self->doubts->places[0] == TRM_PLACES_DIFFER);
+    if (is_settled && !repeats)
         return TRM_OK;
     const trm_batch *one, *other;
     trm_status status = get(self, &one, side, index);
@@ -160,10 +195,16 @@ static trm_status match_coordinate(const matching *self, int side, const trm_col
     if (other && one->column->units && other->column->units &&
         !trm_is_same_unit(one->column->units, other->column->units))
         self->doubts->differing = array->name; /* a warning, because a unit has many spellings */
-    if (other)
-        return judge(self, owner, array, compare_values(one, other));
-    self->doubts->lacking = array->name;
-    return status;
+    if (!other) {
+        self->doubts->lacking = array->name;
+        return status;
+    }
+    if (repeats)
+        compare_first_steps(self, *one, *other);
+    if (is_settled)
+        return TRM_OK;
+    return judge(self, owner, array, compare_values(one, other),
+                 is_term || strncmp(name.data, "../", 3) == 0);
 }
 
 static bool has_bare_axis(const trm_batch *schema)
@@ -180,7 +221,7 @@ static void note_dangling(const matching *self, const trm_column *owner, const c
     if (!names || !*names || !has_bare_axis(&self->file[0]->schema))
         return;
     for (const char *at = names; *at;) {
-        uint32_t index = trm_find_beside(&self->file[0]->contents, owner->name, next_name(&at));
+        uint32_t index = trm_find_beside(&self->file[0]->contents, owner->name, trm_next_name(&at));
         if (index != TRM_NOT_FOUND)
             return;
     }
@@ -197,7 +238,7 @@ static trm_status match_coordinates(const matching *self, const trm_column *cons
         names[1] = NULL;
     for (int side = 0; side < 2; side++) {
         for (const char *at = names[side]; at && *at && status == TRM_OK;)
-            status = match_coordinate(self, side, owner[side], next_name(&at));
+            status = match_coordinate(self, side, owner[side], trm_next_name(&at), false);
     }
     return status;
 }
@@ -212,13 +253,13 @@ static trm_status match_formula(const matching *self, size_t a)
     const char *at = trm_attribute(first->schema.axis[a].attributes, "formula_terms");
     trm_status status = TRM_OK;
     while (at && *at && status == TRM_OK) {
-        trm_field name = next_name(&at);
+        trm_field name = trm_next_name(&at);
         uint32_t index = trm_find_beside(&first->contents, owner->name, name);
         if (index == TRM_NOT_FOUND)
             continue;
         const trm_variable *term = &first->contents.variable[index];
         if (!term->axes || (term->axes == 1 && has_axis(self, term, a)))
-            status = match_coordinate(self, 0, owner, name);
+            status = match_coordinate(self, 0, owner, name, true);
     }
     return status;
 }
@@ -233,7 +274,7 @@ static trm_status match_origin(const matching *self, const trm_axis *axis)
     at += strlen(" since ");
     if (!isalpha((unsigned char)*at))
         return TRM_OK;
-    trm_field name = next_name(&at);
+    trm_field name = trm_next_name(&at);
     for (int side = 0; side < 2; side++) {
         trm_status status =
             get(self, &origin[side], side, trm_find_beside(&self->file[side]->contents, axis->name, name));
@@ -315,7 +356,27 @@ static trm_status match_mapping(const matching *self, const trm_column *const ow
     return status == TRM_OK ? match_parameters(self, mapping[1]->column, mapping[0]->column) : status;
 }
 
+trm_status trm_grid_mappings_match(const trm_format_file *const file[2], trm_whole_arrays *const arrays[2],
+                                   trm_err *err)
+{
+    trm_grid_doubts ignored = {0};
+    const matching self = {{file[0], file[1]}, {arrays[0], arrays[1]}, NULL, &ignored, err};
+    const trm_column *const owner[] = {file[0]->schema.column, file[1]->schema.column};
+    return match_mapping(&self, owner);
+}
+
 /* ---- All ----------------------------------------------------------------------------------------------- */
+
+/* If the first file states no direction, the others may contradict each other unseen. */
+static void note_direction(const matching *self, const char *name, const char *const *first,
+                           const char *const *own)
+{
+    const char *way[] = {trm_attribute(first, "positive"), trm_attribute(own, "positive")};
+    if (!way[0] && way[1])
+        self->doubts->lacking = "the attribute 'positive'";
+    if (way[0] && way[1] && strcasecmp(way[0], way[1]) != 0)
+        self->doubts->reversed = name;
+}
 
 trm_status trm_grids_match(trm_grid_doubts *doubts, const trm_format_file *first, trm_whole_arrays *known,
                            const trm_format_file *own, const trm_axis_shift *shift, trm_err *err)
@@ -325,15 +386,20 @@ trm_status trm_grids_match(trm_grid_doubts *doubts, const trm_format_file *first
     trm_status status = TRM_OK;
     for (size_t i = 0; i < first->schema.count && own->pieces && status == TRM_OK; i++) {
         const trm_column *const owner[] = {&first->schema.column[i], &own->schema.column[i]};
+        note_direction(&self, owner[0]->name, owner[0]->attributes, owner[1]->attributes);
         status = match_coordinates(&self, owner);
         if (status == TRM_OK)
             status = match_mapping(&self, owner);
     }
     for (size_t a = 0; a < first->schema.axes && own->pieces && status == TRM_OK; a++) {
+        const trm_axis *axis = &first->schema.axis[a];
+        if (shift[a].is_doubted)
+            doubts->differing = axis->name;
+        note_direction(&self, axis->name, axis->attributes, own->schema.axis[a].attributes);
         note_rounded(&self, a);
         status = match_formula(&self, a);
         if (status == TRM_OK)
-            status = match_origin(&self, &first->schema.axis[a]);
+            status = match_origin(&self, axis);
     }
     trm_whole_arrays_close(&arrays);
     return status;
@@ -347,6 +413,11 @@ void trm_grid_doubts_warn(const trm_grid_doubts *self, trm_task *user, const cha
                     "the coordinate '%.80s' has other values or units in input '%s' than in '%s', and both "
                     "were read [grids-differ]",
                     self->differing, own_path, first_path);
+    if (self->reversed)
+        trm_warning(user,
+                    "the direction of '%.80s' in input '%s' is not that in '%s', and both were read: convert "
+                    "one of them [grids-differ]",
+                    self->reversed, own_path, first_path);
     if (self->lacking)
         trm_warning(
             user, "only one of the inputs '%s' and '%s' has %.80s, so their grids may differ [grids-differ]",

@@ -102,6 +102,7 @@ void trm_typed_table_destroy(trm_typed_table *self)
 {
     if (!self)
         return;
+    trm_footprint_close(&self->last);
     trm_typed_file_close(&self->other);
     trm_typed_file_close(&self->first);
     trm_splitter_close(&self->names.all);
@@ -213,6 +214,8 @@ trm_status trm_typed_table_begin(trm_typed_table *self, const trm_piece *bytes, 
     trm_typed_table_skip(self, 0);
     if (user)
         warn(self, user);
+    if (user && self->names.lead && self->has_others && !bytes->offset)
+        return note_failure(self, trm_overlaps_check(&self->last, self->own, &self->first, user, err));
     return TRM_OK;
 }
 

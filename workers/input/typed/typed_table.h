@@ -11,6 +11,7 @@
 #ifndef TRM_WORKERS_INPUT_TYPED_TABLE_H
 #define TRM_WORKERS_INPUT_TYPED_TABLE_H
 
+#include "workers/input/sets/overlaps.h"
 #include "workers/input/typed/typed_file.h"
 #include "workers/input/typed/value_text.h"
 
@@ -32,6 +33,7 @@ typedef struct trm_typed_table {
     bool *marks; /* by column: the fields or the conditions need it */
     char part_text[TRM_DERIVED_MAX][TRM_VALUE_TEXT_BYTES];
     trm_typed_file first, other;
+    trm_footprint last; /* for overlaps.h */
 } trm_typed_table;
 
 /* `source` has a typed file. Borrows `context`. Files of arrays that --where leaves nothing of do not count

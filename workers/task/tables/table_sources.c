@@ -125,9 +125,18 @@ void trm_attempt_take_sources(trm_attempt *self)
     trm_attempt_close_tables(self);
     trm_record_reader_close_tables(&self->reader);
     self->reader.user = &self->task;
-    self->reader.formats = (trm_format_context){
-        env->spec, env->plan, self->board, trm_format_share(env), env->metadata, trm_find_first_match,
-        self->env};
+    bool collapses = env->is_bundled && strcmp(self->job->name, "collapse") == 0;
+    self->reader.formats = (trm_format_context){.spec = env->spec,
+                                                .plan = env->plan,
+                                                .board = self->board,
+                                                .memory_bytes = trm_format_share(env),
+                                                .metadata = env->metadata,
+                                                .find_first = trm_find_first_match,
+                                                .owner = self->env,
+                                                .began_in_0_3 = !(env->rules & TRM_RULE_ARRAY_MEANINGS),
+                                                .takes_tiles = env->is_bundled && !collapses,
+                                                .checks_axes = collapses,
+                                                .fs = env->fs};
     for (unsigned i = 0; i < self->shape->sources; i++) {
         if (self->about->data[i])
             continue;

@@ -1,0 +1,224 @@
+/* See footprint.h. */
+#include "workers/input/sets/footprint.h"
+
+#include "runtime/base/crc32c.h"
+
+#include <math.h>
+#include <stdlib.h>
+
+#define NO_AXIS SIZE_MAX
+
+/* The first extents. Files at other places may have any times, so those come second. */
+enum { OF_PLACES, OF_STEPS, OF_OTHERS };
+
+static void add_extent(trm_footprint *self, trm_limits extent)
+{
+    if (self->extents < TRM_EXTENTS_MAX)
+        self->extent[self->extents++] = extent;
+}
+
+static trm_limits converted(trm_limits extent, const trm_axis_shift *shift)
+{
+    if (!shift->converts || extent.low > extent.high)
+        return extent;
+    return (trm_limits){trm_time_convert(extent.low, &shift->from, &shift->to),
+                        trm_time_convert(extent.high, &shift->from, &shift->to)};
+}
+
+static void put_step(trm_footprint *self, double step)
+{
+    if (!isnan(step))
+        trm_put_bytes(&self->steps, &step, sizeof step);
+}
+
+/* ---- Axes ---- */
+
+/* Labels and indexes have no order, so they are one point. */
+static trm_limits extent_along(const trm_axis *axis)
+{
+    if (axis->at)
+        return trm_extent_of(axis->at, axis->size);
+    uint32_t digest = (uint32_t)axis->size;
+    for (uint64_t i = 0; axis->label && i < axis->size; i++)
+        digest = trm_crc32c(digest + 1, axis->label[i].data, axis->label[i].len);
+    return (trm_limits){digest, digest};
+}
+
+static size_t find_time_axis(const trm_batch *schema)
+{
+    for (size_t a = 0; a < schema->axes; a++)
+        if (schema->axis[a].has_coordinates && trm_is_time(schema->axis[a].name, schema->axis[a].units))
+            return a;
+    return NO_AXIS;
+}
+
+static void take_axis_steps(trm_footprint *self, const trm_typed_file *file, const trm_typed_file *first,
+                            size_t a)
+{
+    const trm_axis *left = &file->schema.axis[a];
+    self->along = first->schema.axis[a].name;
+    self->extent[OF_STEPS] = extent_along(&file->whole[a]);
+    for (uint64_t i = 0; left->at && i < left->size; i++)
+        put_step(self, left->at[i]);
+}
+
+/* ---- Times that are no axis ---- */
+
+static trm_status read_uncut(const trm_batch **out, trm_typed_file *file, trm_field name, trm_err *err)
+{
+    uint32_t variable = trm_find_beside(&file->raw.contents, file->raw.schema.column->name, name);
+    return trm_whole_arrays_get(file->filter ? &file->uncut : &file->arrays, out, &file->raw, variable, err);
+}
+
+/* Observations in different files may well share a time, so only an axis of steps counts. */
+static bool may_be_steps(const trm_format_file *first, trm_field name)
+{
+    uint32_t index = trm_find_beside(&first->contents, first->schema.column->name, name);
+    if (index == TRM_NOT_FOUND)
+        return false;
+    const trm_variable *array = &first->contents.variable[index];
+    if (array->axes != 1 || !first->schema.axes)
+        return !array->axes;
+    return trm_counts_steps(first->schema.axis) && strcmp(array->axis->name, first->schema.axis->name) == 0;
+}
+
+static trm_axis as_axis(const trm_column *column)
+{
+    return (trm_axis){.name = column->name,
+                      .units = column->units,
+                      .attributes = column->attributes,
+                      .has_coordinates = true};
+}
+
+static void take_array_steps(trm_footprint *self, const trm_typed_file *file, const trm_batch *times,
+                             const trm_axis_shift *shift)
+{
+    trm_writer_reset(&self->steps);
+    self->is_auxiliary = true;
+    for (size_t i = 0; i < times->rows; i++) {
+        double time = times->column->f64[i];
+        if (file->filter && times->axes &&
+            !trm_axis_cut_count(file->filter->cut, &(trm_axis){.first = i, .count = 1}))
+            continue;
+        put_step(self, converted((trm_limits){time, time}, shift).low);
+    }
+}
+
+static trm_status take_time(trm_footprint *self, trm_typed_file *file, trm_typed_file *first, trm_field name,
+                            trm_err *err)
+{
+    const trm_batch *model, *times;
+    trm_status status = read_uncut(&model, first, name, err);
+    if (status != TRM_OK || !model || !trm_is_time(model->column->name, model->column->units))
+        return status;
+    status = read_uncut(&times, file, name, err);
+    if (status != TRM_OK || !times || times->column->type != TRM_COLUMN_F64)
+        return status;
+    const trm_axis to = as_axis(model->column), from = as_axis(times->column);
+    trm_axis_shift shift = {0};
+    trm_err ignored;
+    if (trm_axis_units_match(&shift, &first->raw, &to, &file->raw, &from, &ignored) != TRM_OK)
+        return TRM_OK;
+    add_extent(self, converted(trm_extent_of(times->column->f64, times->rows), &shift));
+    if (self->along && (!model->axes || !self->is_auxiliary))
+        return TRM_OK;
+    self->along = to.name;
+    if (model->axes)
+        self->counter = first->schema.axis->name;
+    take_array_steps(self, file, times, &shift);
+    return TRM_OK;
+}
+
+static trm_status take_times(trm_footprint *self, trm_typed_file *file, trm_typed_file *first, trm_err *err)
+{
+    const char *at = trm_attribute(first->raw.schema.column->attributes, "coordinates");
+    trm_status status = TRM_OK;
+    while (at && *at && status == TRM_OK) {
+        trm_field name = trm_next_name(&at);
+        if (may_be_steps(&first->raw, name))
+            status = take_time(self, file, first, name, err);
+    }
+    return status;
+}
+
+/* ---- Footprints ---- */
+
+static int compare_steps(const void *one, const void *other)
+{
+    double a = *(const double *)one, b = *(const double *)other;
+    return (a > b) - (a < b);
+}
+
+static void sort_steps(trm_footprint *self)
+{
+    double *step = TRM_ITEMS(&self->steps, double);
+    size_t count = TRM_ITEMS_COUNT(&self->steps, double), sorted = 1;
+    while (sorted < count && step[sorted - 1] <= step[sorted])
+        sorted++;
+    if (sorted < count)
+        qsort(step, count, sizeof *step, compare_steps);
+}
+
+trm_status trm_footprint_take(trm_footprint *self, trm_typed_file *file, trm_typed_file *first, trm_err *err)
+{
+    const trm_batch *schema = &file->schema;
+    size_t time = find_time_axis(schema);
+    trm_writer_reset(&self->steps);
+    *self = (trm_footprint){.extents = OF_OTHERS, .steps = self->steps};
+    if (time != NO_AXIS)
+        take_axis_steps(self, file, first, time);
+    trm_status status = take_times(self, file, first, err);
+    if (status != TRM_OK)
+        return status;
+    if (!self->along && schema->axes && schema->axis->has_coordinates)
+        take_axis_steps(self, file, first, 0);
+    for (size_t a = 0; a < schema->axes; a++) {
+        self->is_cut_off |= !schema->axis[a].size;
+        if (a || !self->counter)
+            add_extent(self, extent_along(&file->whole[a]));
+    }
+    if (file->doubts.differing || file->doubts.places[0] == TRM_PLACES_DIFFER) {
+        double unique = (double)(file->raw.file - file->raw.context->plan->files) + 1;
+        self->extent[OF_PLACES] = (trm_limits){unique, unique};
+    }
+    if (!trm_writer_ok(&self->steps))
+        return trm_err_set(err, TRM_ENOMEM, "no memory for the steps of input '%s'", schema->path);
+    sort_steps(self);
+    self->file = file->raw.file;
+    return TRM_OK;
+}
+
+void trm_footprint_close(trm_footprint *self)
+{
+    trm_writer_close(&self->steps);
+    *self = (trm_footprint){0};
+}
+
+bool trm_footprint_precedes(const trm_footprint *one, const trm_footprint *other)
+{
+    for (size_t i = 0; one->extents == other->extents && i < one->extents; i++) {
+        trm_limits before = one->extent[i], after = other->extent[i];
+        if (before.low != after.low || before.high != after.high)
+            return before.low <= before.high && before.high < after.low && after.low <= after.high;
+    }
+    return false;
+}
+
+uint64_t trm_footprint_shared(const trm_footprint *one, const trm_footprint *other)
+{
+    if (one->is_cut_off || other->is_cut_off || one->extents != other->extents)
+        return 0;
+    for (size_t i = 0; i < one->extents; i++)
+        if (!trm_extents_meet(one->extent[i], other->extent[i]))
+            return 0;
+    const double *left = TRM_ITEMS(&one->steps, double), *right = TRM_ITEMS(&other->steps, double);
+    uint64_t shared = 0;
+    size_t i = 0, k = 0;
+    while (i < TRM_ITEMS_COUNT(&one->steps, double) && k < TRM_ITEMS_COUNT(&other->steps, double)) {
+        int order = compare_steps(&left[i], &right[k]);
+        shared += order == 0;
+        i += order <= 0;
+        k += order >= 0;
+    }
+    return shared;
+}

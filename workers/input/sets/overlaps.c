@@ -1,0 +1,141 @@
+/* See overlaps.h. */
+#include "workers/input/sets/overlaps.h"
+
+#include "workers/input/sets/survey_claim.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+#define SURVEY_FILES_MAX 2000u /* one task opens them in turn, and the job waits for it */
+
+typedef struct checker {
+    trm_typed_file *first;
+    const trm_format_context *context;
+    const trm_plan_file *begin, *end; /* of the source */
+    trm_task *user;
+    trm_err *err;
+} checker;
+
+static bool has_arrays(const trm_plan_file *file)
+{
+    return file->typed && file->bytes;
+}
+
+static trm_status look_at(const checker *self, trm_footprint *out, const trm_plan_file *of)
+{
+    trm_typed_file file = {0}, *first = self->first;
+    if (of == first->raw.file)
+        return trm_footprint_take(out, first, first, self->err);
+    trm_status status = trm_typed_file_open(&file, self->context, of, self->err);
+    if (status == TRM_OK)
+        status = trm_typed_file_bind(&file, first, first->names, first->wanted, self->err);
+    if (status == TRM_OK)
+        status = trm_footprint_take(out, &file, first, self->err);
+    trm_typed_file_close(&file);
+    return status;
+}
+
+static bool warn_of_overlap(const checker *self, const trm_footprint *one, const trm_footprint *other)
+{
+    uint64_t shared = trm_footprint_shared(one, other);
+    if (shared)
+        trm_warning(self->user,
+                    "inputs '%s' and '%s' share %" PRIu64
+                    " of their steps along '%.80s', which were counted twice: cut one of them, unless they "
+                    "are members of an ensemble [overlap]",
+                    one->file->path, other->file->path, shared, one->along);
+    return shared;
+}
+
+static void warn_of_limit(const checker *self, const char *along)
+{
+    trm_warning(self->user,
+                "'%s' and the other inputs are too many to check for repeated steps: give them in the order "
+                "of '%.80s' [not-compared]",
+                self->begin->path, along);
+}
+
+static trm_status survey(const checker *self, const char *along)
+{
+    size_t files = (size_t)(self->end - self->begin);
+    trm_footprint *all = calloc(files, sizeof *all);
+    if (!all)
+        return trm_err_set(self->err, TRM_ENOMEM, "no memory to compare the inputs");
+    trm_status status = TRM_OK;
+    uint64_t bytes = 0;
+    bool has_warned = false;
+    for (size_t i = 0; i < files && status == TRM_OK && !has_warned; i++) {
+        if (bytes > self->context->memory_bytes / 2) {
+            warn_of_limit(self, along);
+            break;
+        }
+        if (has_arrays(&self->begin[i]))
+            status = look_at(self, &all[i], &self->begin[i]);
+        bytes += all[i].steps.len;
+        for (size_t k = 0; k < i && status == TRM_OK && !has_warned; k++)
+            has_warned = warn_of_overlap(self, &all[k], &all[i]);
+    }
+    for (size_t i = 0; i < files; i++)
+        trm_footprint_close(&all[i]);
+    free(all);
+    return status;
+}
+
+static bool reads(const trm_typed_file *file, const char *name)
+{
+    for (size_t i = 0; i < file->wanted->count; i++)
+        if (strcmp(file->names->all.field[file->wanted->column[i]].data, name) == 0)
+            return true;
+    return false;
+}
+
+static void warn_of_indexes(const checker *self, const trm_footprint *own)
+{
+    const trm_typed_file *first = self->first;
+    if (own->counter && first->wanted->narrowed && reads(first, own->counter) && !reads(first, own->along))
+        trm_warning(self->user,
+                    "'%.80s' counts from 0 again in input '%s', so it does not tell the steps apart: name "
+                    "'%.80s' in its place [merged-times]",
+                    own->counter, own->file->path, own->along);
+}
+
+static trm_status compare(const checker *self, trm_footprint *before, const trm_footprint *own)
+{
+    const trm_plan_file *previous = own->file;
+    if (!own->along || (self->context->checks_axes && !own->is_auxiliary))
+        return TRM_OK;
+    do {
+        if (previous == self->begin)
+            return TRM_OK;
+    } while (!has_arrays(--previous));
+    warn_of_indexes(self, own);
+    trm_status status = before->file == previous ? TRM_OK : look_at(self, before, previous);
+    if (status != TRM_OK || trm_footprint_precedes(before, own) || warn_of_overlap(self, before, own))
+        return status;
+    size_t files = (size_t)(self->end - self->begin);
+    if (files > SURVEY_FILES_MAX)
+        warn_of_limit(self, own->along);
+    else if (files > 2 && trm_survey_claim(self->context, (uint32_t)(own->file - self->context->plan->files)))
+        status = survey(self, own->along);
+    return status;
+}
+
+trm_status trm_overlaps_check(trm_footprint *last, trm_typed_file *own, trm_typed_file *first, trm_task *user,
+                              trm_err *err)
+{
+    const trm_plan *plan = first->raw.context->plan;
+    uint32_t source = trm_plan_source_of_file(plan, (uint32_t)(own->raw.file - plan->files));
+    const checker self = {.first = first,
+                          .context = first->raw.context,
+                          .begin = &plan->files[trm_plan_first_file(plan, source)],
+                          .end = &plan->files[plan->source[source].files_end],
+                          .user = user,
+                          .err = err};
+    trm_footprint taken = {0};
+    trm_status status = trm_footprint_take(&taken, own, first, err);
+    if (status == TRM_OK)
+        status = compare(&self, last, &taken);
+    trm_footprint_close(last);
+    *last = taken;
+    return status;
+}
