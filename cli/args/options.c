@@ -233,6 +233,18 @@ static trm_status read_where(void *target, const trm_option *option, const char 
     return trm_conditions_add(&((trm_options *)target)->spec, value, err);
 }
 
+static trm_status read_beside(void *target, const trm_option *option, const char *value, trm_err *err)
+{
+    trm_spec *spec = &((trm_options *)target)->spec;
+    if (!*value)
+        return trm_err_set(err, TRM_EUSAGE, "--beside is empty: give it a file or a pattern");
+    if (spec->besides_count == TRM_SIDES_MAX)
+        return trm_err_set(err, TRM_EUSAGE, "--beside is given more than %u times: merge some of the files",
+                           TRM_SIDES_MAX);
+    spec->beside[spec->besides_count] = strdup(value);
+    return spec->beside[spec->besides_count++] ? TRM_OK : trm_options_no_memory(err);
+}
+
 static trm_status read_file_format(void *target, const trm_option *option, const char *value, trm_err *err)
 {
     trm_spec *spec = &((trm_options *)target)->spec;
@@ -457,6 +469,10 @@ static const trm_option options[] = {
      "Read only the rows or cells that match, such as 'price>=10'; may be repeated. The operators are = != < "
      "<= > >=. "
      "Dates are written as in 'time>=2000-01-01', and their parts as in time.month=1.",
+     .taken_by = TRM_IN_RUN | TRM_IN_TEST},
+    {0, "beside", "FILES", read_beside, 0, 0, 0,
+     "Read the arrays of these files as if the inputs held them; may be repeated. Cells are matched by their "
+     "coordinates. FILES is one file, or a series in time as a quoted pattern, a directory or an @LIST.",
      .taken_by = TRM_IN_RUN | TRM_IN_TEST},
     {0, "file-format", "SUFFIX=MODULE", read_file_format, 0, 0, 0,
      "Read the files whose names end with SUFFIX through a module of your own; may be repeated.",
@@ -703,6 +719,8 @@ void trm_options_close(trm_options *self)
         free(spec->own_formats[i].suffix);
         free(spec->own_formats[i].module);
     }
+    for (unsigned i = 0; i < spec->besides_count; i++)
+        free(spec->beside[i]);
     free(spec->columns);
     free(spec->where);
     free(spec->params);

@@ -104,6 +104,8 @@ typedef struct trm_spec {
 
     char **inputs; /* patterns, files, directories, as given */
     unsigned inputs_count;
+    char *beside[TRM_SIDES_MAX]; /* --beside, likewise */
+    unsigned besides_count;
     char *output_dir;  /* absolute */
     char *state_dir;   /* absolute; output_dir/.trireme unless --state */
     char *scratch_dir; /* absolute; where private directories are made */

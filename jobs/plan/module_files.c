@@ -72,6 +72,8 @@ trm_status trm_modules_checksum(uint32_t *crc, const trm_spec *spec, trm_err *er
     }
     if (spec->ignores_ranges)
         sum = trm_crc32c(sum, "--valid-range", strlen("--valid-range"));
+    if (spec->besides_count)
+        sum = trm_crc32c(sum, &spec->besides_count, sizeof spec->besides_count);
     *crc = sum + !sum;
     return TRM_OK;
 }

@@ -158,6 +158,12 @@ static inline uint32_t trm_plan_first_file(const trm_plan *self, uint32_t source
     return source ? self->source[source - 1].files_end : 0;
 }
 
+/* Returns the index of the side input with the files of a --beside. These follow the job's own. */
+static inline uint32_t trm_plan_beside(const trm_plan *self, const trm_spec *spec, uint32_t option)
+{
+    return self->sources_count + self->sides_count - spec->besides_count + option;
+}
+
 /* Returns the offset, in the concatenation of all files, at which a source of tasks ends. */
 static inline uint64_t trm_plan_source_end(const trm_plan *self, uint32_t source)
 {

@@ -401,6 +401,11 @@ static uint32_t crc_of_names(const trm_spec *spec, const trm_metadata *metadata)
             return 0;
         crc = trm_crc32c(crc, spec->inputs[i], strlen(spec->inputs[i]) + 1);
     }
+    for (unsigned i = 0; i < spec->besides_count; i++) {
+        if (spec->beside[i][0] == '@')
+            return 0;
+        crc = trm_crc32c(crc, spec->beside[i], strlen(spec->beside[i]) + 1);
+    }
     return crc;
 }
 
@@ -444,6 +449,10 @@ static trm_status list_files(trm_plan *self, const trm_spec *spec, const trm_met
                 trm_err_set(err, TRM_EUSAGE, "job '%s' reads an input, and none is given", metadata->name);
         self->source[owner].files_end = self->files_count;
     }
+    for (uint32_t i = 0; i < spec->besides_count && status == TRM_OK; i++) {
+        status = trm_inputs_expand(spec, &spec->beside[i], 1, self, err);
+        self->source[count + i].files_end = self->files_count;
+    }
     free(words);
     return status;
 }
@@ -478,8 +487,13 @@ trm_status trm_plan_build_for(trm_plan *self, const trm_spec *spec, const trm_me
     if (spec->partitions > trm_partitions_max(metadata))
         return trm_err_set(err, TRM_EUSAGE, "--partitions %u is more than the %u that job '%s' may have",
                            spec->partitions, trm_partitions_max(metadata), metadata->name);
+    if (metadata->sides_count + spec->besides_count > TRM_SIDES_MAX)
+        return trm_err_set(
+            err, TRM_EUSAGE,
+            "job '%s' has side inputs, so it takes --beside at most %u times: merge some of the files",
+            metadata->name, TRM_SIDES_MAX - metadata->sides_count);
     trm_plan plan = {.sources_count = metadata->sources_count,
-                     .sides_count = metadata->sides_count,
+                     .sides_count = metadata->sides_count + spec->besides_count,
                      .spare_bytes = metadata->folds ? trm_spare_bytes(spec, capacity->memory_bytes) : 0,
                      .skip_bytes = spec->skip_bytes,
                      .named_crc = crc_of_names(spec, metadata)};

@@ -139,6 +139,27 @@ static void warn_of_unused_modules(const trm_plan *plan, const trm_spec *spec)
     }
 }
 
+static trm_status check_besides(const trm_plan *plan, const trm_spec *spec, trm_err *err)
+{
+    bool has_formats = false;
+    for (uint32_t i = 0; i < plan->sources_count; i++)
+        has_formats |= plan->source[i].typed == TRM_TYPED_ALL;
+    if (spec->besides_count && !has_formats)
+        return trm_err_set(err, TRM_EUSAGE, "--beside is for arrays, but the job reads none: leave it out");
+    for (uint32_t i = 0; i < spec->besides_count; i++) {
+        uint32_t source = trm_plan_beside(plan, spec, i);
+        bool are_typed = plan->source[source].typed == TRM_TYPED_ALL;
+        for (uint32_t k = trm_plan_first_file(plan, source); k < plan->source[source].files_end; k++)
+            are_typed &= plan->files[k].typed;
+        if (!are_typed)
+            return trm_err_set(
+                err, TRM_EINPUT,
+                "--beside '%s' names a file that holds no arrays: choose NetCDF or HDF5 files with a pattern",
+                spec->beside[i]);
+    }
+    return TRM_OK;
+}
+
 trm_status trm_typed_sources_decide(trm_plan *plan, const trm_spec *spec, const trm_file_look *looks,
                                     trm_err *err)
 {
@@ -148,6 +169,8 @@ trm_status trm_typed_sources_decide(trm_plan *plan, const trm_spec *spec, const 
     warn_of_bytes(plan, looks);
     for (uint32_t i = 0; i < plan->sources_count + plan->sides_count && status == TRM_OK; i++)
         status = decide_source(plan, i, spec, looks, err);
+    if (status == TRM_OK)
+        status = check_besides(plan, spec, err);
     if (status == TRM_OK)
         warn_of_unused_modules(plan, spec);
     if (status == TRM_OK && trm_plan_has_formats(plan))

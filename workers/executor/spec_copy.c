@@ -43,6 +43,8 @@ static void copy_pointers(copier *self, trm_spec *spec)
         spec->own_formats[i].suffix = copy_text(self, spec->own_formats[i].suffix);
         spec->own_formats[i].module = copy_text(self, spec->own_formats[i].module);
     }
+    for (unsigned i = 0; i < spec->besides_count; i++)
+        spec->beside[i] = copy_text(self, spec->beside[i]);
     spec->params = copy_bytes(self, spec->params, spec->params_count * sizeof *spec->params);
     for (unsigned i = 0; spec->params && i < spec->params_count; i++) {
         spec->params[i].name = copy_text(self, spec->params[i].name);

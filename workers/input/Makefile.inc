@@ -28,7 +28,12 @@ libtrm_la_SOURCES += workers/input/filter/filtered_batch.c
 libtrm_la_SOURCES += workers/input/filter/hidden_columns.c workers/input/filter/hidden_columns.h
 libtrm_la_SOURCES += workers/input/typed/civil_dates.h
 
-# The files of arrays as a set.
+# The files of arrays as a set, and --beside.
+libtrm_la_SOURCES += workers/input/sets/beside_cells.c workers/input/sets/beside_cells.h
+libtrm_la_SOURCES += workers/input/sets/beside_file.c workers/input/sets/beside_file.h
+libtrm_la_SOURCES += workers/input/sets/beside_match.c workers/input/sets/beside_match.h
+libtrm_la_SOURCES += workers/input/sets/beside_series.c workers/input/sets/beside_series.h
+libtrm_la_SOURCES += workers/input/sets/beside_tiles.c workers/input/sets/beside_tiles.h
 libtrm_la_SOURCES += workers/input/sets/footprint.c workers/input/sets/footprint.h
 libtrm_la_SOURCES += workers/input/sets/overlaps.c workers/input/sets/overlaps.h
 libtrm_la_SOURCES += workers/input/sets/survey_claim.c workers/input/sets/survey_claim.h

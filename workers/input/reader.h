@@ -104,6 +104,7 @@ typedef struct trm_record_reader {
     unsigned guesses;     /* a bit for each trm_guess of this task */
     trm_splitter comment; /* the fields of a line that may be one */
     trm_typed_table *typed_tables[TRM_SOURCES_MAX + TRM_SIDES_MAX]; /* NULL until needed */
+    trm_besides besides;
     bool columns_checked; /* each name of --columns is in one of them */
     bool owes_header;     /* the next record is the names of `typed` */
     uint64_t places_seen; /* of a sample, in the open piece of `typed` */

@@ -82,6 +82,7 @@ void trm_record_reader_close_tables(trm_record_reader *self)
         self->typed_tables[i] = NULL;
     }
     self->typed = NULL;
+    trm_besides_close(&self->besides);
 }
 
 /* ---- Pieces -------------------------------------------------------------------------------------------- */

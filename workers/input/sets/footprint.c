@@ -6,8 +6,6 @@
 #include <math.h>
 #include <stdlib.h>
 
-#define NO_AXIS SIZE_MAX
-
 /* The first extents. Files at other places may have any times, so those come second. */
 enum { OF_PLACES, OF_STEPS, OF_OTHERS };
 
@@ -49,7 +47,7 @@ static size_t find_time_axis(const trm_batch *schema)
     for (size_t a = 0; a < schema->axes; a++)
         if (schema->axis[a].has_coordinates && trm_is_time(schema->axis[a].name, schema->axis[a].units))
             return a;
-    return NO_AXIS;
+    return TRM_NO_AXIS;
 }
 
 static void take_axis_steps(trm_footprint *self, const trm_typed_file *file, const trm_typed_file *first,
@@ -82,14 +80,6 @@ static bool may_be_steps(const trm_format_file *first, trm_field name)
     return trm_counts_steps(first->schema.axis) && strcmp(array->axis->name, first->schema.axis->name) == 0;
 }
 
-static trm_axis as_axis(const trm_column *column)
-{
-    return (trm_axis){.name = column->name,
-                      .units = column->units,
-                      .attributes = column->attributes,
-                      .has_coordinates = true};
-}
-
 static void take_array_steps(trm_footprint *self, const trm_typed_file *file, const trm_batch *times,
                              const trm_axis_shift *shift)
 {
@@ -114,15 +104,14 @@ static trm_status take_time(trm_footprint *self, trm_typed_file *file, trm_typed
     status = read_uncut(&times, file, name, err);
     if (status != TRM_OK || !times || times->column->type != TRM_COLUMN_F64)
         return status;
-    const trm_axis to = as_axis(model->column), from = as_axis(times->column);
     trm_axis_shift shift = {0};
     trm_err ignored;
-    if (trm_axis_units_match(&shift, &first->raw, &to, &file->raw, &from, &ignored) != TRM_OK)
+    if (trm_times_match(&shift, &first->raw, model->column, &file->raw, times->column, &ignored) != TRM_OK)
         return TRM_OK;
     add_extent(self, converted(trm_extent_of(times->column->f64, times->rows), &shift));
     if (self->along && (!model->axes || !self->is_auxiliary))
         return TRM_OK;
-    self->along = to.name;
+    self->along = model->column->name;
     if (model->axes)
         self->counter = first->schema.axis->name;
     take_array_steps(self, file, times, &shift);
@@ -165,7 +154,7 @@ trm_status trm_footprint_take(trm_footprint *self, trm_typed_file *file, trm_typ
     size_t time = find_time_axis(schema);
     trm_writer_reset(&self->steps);
     *self = (trm_footprint){.extents = OF_OTHERS, .steps = self->steps};
-    if (time != NO_AXIS)
+    if (time != TRM_NO_AXIS)
         take_axis_steps(self, file, first, time);
     trm_status status = take_times(self, file, first, err);
     if (status != TRM_OK)

@@ -161,6 +161,14 @@ trm_status trm_axis_units_match(trm_axis_shift *shift, const trm_format_file *fi
     return status == TRM_OK ? match_direction(&self, one, other) : status;
 }
 
+trm_status trm_times_match(trm_axis_shift *shift, const trm_format_file *first, const trm_column *one,
+                           const trm_format_file *own, const trm_column *other, trm_err *err)
+{
+    const trm_axis to = {.name = one->name, .units = one->units, .attributes = one->attributes};
+    const trm_axis from = {.units = other->units, .attributes = other->attributes, .has_coordinates = true};
+    return trm_axis_units_match(shift, first, &to, own, &from, err);
+}
+
 /* As a column of Parquet's null type says of itself. */
 static bool holds_nothing(const trm_column *column)
 {
@@ -328,7 +336,7 @@ trm_status trm_axes_match(trm_axis_shift *shift, const trm_format_file *first, c
 {
     const pairing self = {first->file->path, own->file->path, err};
     const trm_batch *one = &first->schema, *other = &own->schema;
-    assert(one->count && one->count == other->count);
+    assert(one->count && other->count);
     if (one->axes != other->axes)
         return differ_in_number(&self, "the number of axes of", one->column->name, (double)one->axes,
                                 (double)other->axes);

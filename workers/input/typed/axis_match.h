@@ -5,6 +5,8 @@
 #include "workers/input/typed/format_file.h"
 #include "workers/input/typed/time_units.h"
 
+#define TRM_NO_AXIS SIZE_MAX
+
 typedef struct trm_axis_shift {
     bool converts; /* the coordinates are times in other units than the first file's */
     trm_time_units from, to;
@@ -25,6 +27,9 @@ trm_status trm_units_match(const trm_format_file *first, const trm_column *one, 
 /* Likewise for those of two axes. Sets only the conversion in *shift. */
 trm_status trm_axis_units_match(trm_axis_shift *shift, const trm_format_file *first, const trm_axis *one,
                                 const trm_format_file *own, const trm_axis *other, trm_err *err);
+/* The same for two arrays of times that the caller converts. */
+trm_status trm_times_match(trm_axis_shift *shift, const trm_format_file *first, const trm_column *one,
+                           const trm_format_file *own, const trm_column *other, trm_err *err);
 
 typedef struct trm_limits {
     double low, high; /* without any number, `low` is the greater */

@@ -81,6 +81,7 @@ trm_status trm_format_file_open(trm_format_file *self, const trm_format_context 
     if (wrong)
         return leave(&opened, wrong, err);
     *self = opened;
+    self->own_variables = self->contents.count;
     return leave(self, check_contents(&self->contents), err);
 }
 
@@ -138,17 +139,18 @@ trm_status trm_format_file_choose(trm_format_file *self, const uint32_t *variabl
             wrong = "the module gave another column than was chosen: follow choice->variable";
     }
     self->chosen = !wrong;
+    self->own_columns = count;
     return leave(self, wrong, err);
 }
 
-static const char *check_batch(const trm_batch *batch, const trm_batch *schema, uint64_t whole,
-                               const bool *deferred)
+static const char *check_batch(const trm_format_file *self, const trm_batch *batch)
 {
-    const char *wrong = check_columns(batch, schema->count, schema->axes, deferred);
+    const trm_batch *schema = &self->schema;
+    const char *wrong = check_columns(batch, self->own_columns, schema->axes, self->deferred);
     uint64_t cells = 1;
     if (wrong)
         return wrong;
-    if (batch->rows > (whole ? WHOLE_CELLS_MAX : TRM_BATCH_ROWS_MAX))
+    if (batch->rows > (self->whole ? WHOLE_CELLS_MAX : TRM_BATCH_ROWS_MAX))
         return "the module gave a batch of more than TRM_BATCH_ROWS_MAX rows";
     for (size_t i = 0; i < batch->axes; i++) {
         const trm_axis *axis = &batch->axis[i];
@@ -188,7 +190,7 @@ trm_status trm_format_file_read(trm_format_file *self, trm_batch *batch, uint64_
     enter(self);
     const char *wrong = self->module->read(self->state, piece, begin, batch);
     if (!wrong && batch->rows)
-        wrong = check_batch(batch, &self->schema, self->whole, self->deferred);
+        wrong = check_batch(self, batch);
     if (wrong || !batch->rows)
         return leave(self, wrong, err);
     trm_range_losses_add(&self->losses, batch);

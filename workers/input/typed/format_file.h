@@ -13,6 +13,7 @@
 
 #define TRM_FORMAT_SHARE 4u /* modules get this fraction of an executor's memory */
 
+struct trm_beside;
 struct trm_format_context;
 struct trm_naming;
 
@@ -29,12 +30,18 @@ typedef struct trm_format_context {
     /* Only a job needs the rest. */
     const trm_metadata *metadata;
     trm_first_finder *find_first;
-    void *owner;       /* for that function */
-    bool began_in_0_3; /* so the job keeps that release's reading of arrays */
-    bool takes_tiles;  /* the job sees only rows, so files may continue each other along any axis */
-    bool checks_axes;  /* the job finds overlaps along axes itself */
-    trm_fs *fs;        /* of the state directory; NULL if there is none */
+    void *owner;                 /* for that function */
+    bool began_in_0_3;           /* so the job keeps that release's reading of arrays */
+    bool takes_tiles;            /* the job sees only rows, so files may continue each other along any axis */
+    bool checks_axes;            /* the job finds overlaps along axes itself */
+    trm_fs *fs;                  /* of the state directory; NULL if there is none */
+    struct trm_besides *besides; /* beside_file.h */
 } trm_format_context;
+
+/* Describes a variable that --beside has added, or leaves *out if it does not lie on the chosen axes. It has
+ * values, valid until the next call, if they are at most `cells_max`. */
+typedef trm_status trm_whole_lender(struct trm_beside *self, trm_column *out, uint32_t variable,
+                                    uint64_t cells_max, trm_err *err);
 
 typedef struct trm_format_file {
     const trm_plan_file *file; /* NULL: closed */
@@ -50,6 +57,10 @@ typedef struct trm_format_file {
     uint64_t pieces;
     trm_axis axis[TRM_AXES_MAX]; /* of the last batch, with their sizes */
     trm_range_losses losses;     /* since the caller zeroed it */
+    /* --beside may add to the contents and the schema (beside_file.h). These count what the module has. */
+    size_t own_variables, own_columns;
+    struct trm_beside *beside; /* or NULL */
+    trm_whole_lender *lend_whole;
 } trm_format_file;
 
 /* Checks that the file is as planned, and opens it. Borrows `context` and `file`. */

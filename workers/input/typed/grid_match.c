@@ -30,6 +30,8 @@ static trm_status refuse(const matching *self, const char *what, const char *nam
 
 static trm_status get(const matching *self, const trm_batch **out, int side, uint32_t variable)
 {
+    if (variable >= self->file[side]->own_variables)
+        variable = TRM_NOT_FOUND;
     return trm_whole_arrays_get(self->arrays[side], out, self->file[side], variable, self->err);
 }
 
@@ -384,7 +386,8 @@ trm_status trm_grids_match(trm_grid_doubts *doubts, const trm_format_file *first
     trm_whole_arrays arrays = {0};
     const matching self = {{first, own}, {known, &arrays}, shift, doubts, err};
     trm_status status = TRM_OK;
-    for (size_t i = 0; i < first->schema.count && own->pieces && status == TRM_OK; i++) {
+    for (size_t i = 0; i < first->own_columns && i < own->own_columns && own->pieces && status == TRM_OK;
+         i++) {
         const trm_column *const owner[] = {&first->schema.column[i], &own->schema.column[i]};
         note_direction(&self, owner[0]->name, owner[0]->attributes, owner[1]->attributes);
         status = match_coordinates(&self, owner);

@@ -48,7 +48,7 @@ trm_status trm_typed_file_open(trm_typed_file *self, const trm_format_context *c
     trm_status status = trm_format_file_open(&self->raw, context, file, err);
     if (status == TRM_OK && !self->raw.contents.arrays)
         trm_hive_path_parse(&self->hive, file->path);
-    return status;
+    return status == TRM_OK ? trm_beside_attach(&self->raw, err) : status;
 }
 
 void trm_typed_file_close(trm_typed_file *self)
@@ -56,6 +56,7 @@ void trm_typed_file_close(trm_typed_file *self)
     trm_file_filter_destroy(self->filter);
     trm_whole_arrays_close(&self->arrays);
     trm_whole_arrays_close(&self->uncut);
+    trm_beside_destroy(self->raw.beside);
     trm_format_file_close(&self->raw);
     for (size_t i = 0; self->origin && i < self->wanted->count; i++) {
         free(self->origin[i].values);
@@ -188,6 +189,17 @@ static uint64_t axes_of(const binding *self, const origin *from)
     return axes;
 }
 
+static trm_status choose_with_beside(const binding *self)
+{
+    trm_typed_file *file = self->file;
+    uint32_t *columns = self->place; /* it has done its work */
+    trm_status status = trm_beside_choose(file->raw.beside, columns, self->chosen, self->count, self->err);
+    for (size_t i = 0; i < file->wanted->count && status == TRM_OK; i++)
+        if (file->origin[i].kind == FROM_VARIABLE)
+            file->origin[i].index = columns[file->origin[i].index];
+    return status;
+}
+
 static trm_status choose_variables(binding *self)
 {
     trm_typed_file *file = self->file;
@@ -203,7 +215,8 @@ static trm_status choose_variables(binding *self)
                                      (trm_field){.data = lead->name, .len = strlen(lead->name)}, 0);
         if (own_lead == TRM_NOT_FOUND)
             return trm_err_set(self->err, TRM_ETEXT,
-                               "input '%s' has no variable '%.100s', unlike '%s': leave it out",
+                               "input '%s' has no variable '%.100s', unlike '%s': leave it out, or give the "
+                               "files of another variable with --beside 'PATTERN'",
                                file->raw.file->path, lead->name, self->first->raw.file->path);
         self->lead = &file->raw.contents.variable[own_lead];
     }
@@ -221,6 +234,8 @@ static trm_status choose_variables(binding *self)
             file->axes_of[file->wanted->column[i]] = axes_of(self, &file->origin[i]);
     if (lead && self->lead->axes == lead->axes) /* otherwise `match` refuses the file */
         file->raw.whole = self->names->whole;
+    if (file->raw.beside)
+        return choose_with_beside(self);
     return trm_format_file_choose(&file->raw, self->chosen, self->count, self->err);
 }
 
@@ -356,6 +371,8 @@ static trm_status prepare_filter(trm_typed_file *self, const trm_typed_file *fir
     self->pieces = self->filter->pieces;
     self->arrays.cut = trm_file_filter_cut_array;
     self->arrays.context = self->filter;
+    if (self->raw.beside)
+        trm_beside_cut(self->raw.beside, self->filter->cut);
     return TRM_OK;
 }
 
@@ -520,6 +537,8 @@ static trm_status read_box(trm_typed_file *self, trm_batch *out, uint64_t piece,
         self->cutter.cells_left = 0;
     if (!self->cutter.cells_left) {
         trm_status status = trm_format_file_read(&self->raw, out, piece, begin, err);
+        if (status == TRM_OK && out->rows && self->raw.beside)
+            status = trm_beside_complete(self->raw.beside, out, err);
         if (status != TRM_OK || !out->rows || !out->axes || cut == TRM_CUT_NONE)
             return status;
         trm_box_cutter_begin(&self->cutter, out, cut, self->raw.whole);

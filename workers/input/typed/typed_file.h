@@ -3,6 +3,7 @@
 #define TRM_WORKERS_INPUT_TYPED_FILE_H
 
 #include "workers/input/filter/file_filter.h"
+#include "workers/input/sets/beside_file.h"
 #include "workers/input/typed/box_records.h"
 #include "workers/input/typed/grid_match.h"
 #include "workers/input/typed/typed_names.h"

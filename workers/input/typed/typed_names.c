@@ -215,9 +215,10 @@ trm_status trm_refuse_absent(const trm_format_file *file, trm_field name, trm_er
     for (size_t i = 0; i < file->contents.count && len < sizeof list; i++)
         len += (size_t)snprintf(list + len, sizeof list - len, "%s%s", i ? "," : "",
                                 file->contents.variable[i].name);
-    return trm_err_set(err, TRM_ETEXT, "input '%s' has no %s '%.*s': choose among %s%s", file->file->path,
+    return trm_err_set(err, TRM_ETEXT, "input '%s' has no %s '%.*s': choose among %s%s%s", file->file->path,
                        file->contents.arrays ? "variable" : "column", (int)name.len, name.data, list,
-                       len < sizeof list ? "" : "…");
+                       len < sizeof list ? "" : "…",
+                       file->contents.arrays ? ", or give its files with --beside 'PATTERN'" : "");
 }
 
 trm_status trm_refuse_unreadable(const trm_format_file *file, const trm_variable *variable, trm_err *err)

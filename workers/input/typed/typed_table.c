@@ -205,6 +205,8 @@ trm_status trm_typed_table_begin(trm_typed_table *self, const trm_piece *bytes, 
     }
     if (status == TRM_OK)
         status = note_failure(self, turn_to(self, bytes->file, err));
+    if (status == TRM_OK && self->own->raw.beside)
+        status = note_failure(self, trm_beside_begin(self->own->raw.beside, !bytes->offset, err));
     if (status != TRM_OK)
         return status;
     trm_typed_file_defer(self->own, self->defers ? self->marks : NULL);

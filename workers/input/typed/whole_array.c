@@ -124,13 +124,14 @@ static trm_status read_values(trm_whole_arrays *self, whole *array, trm_format_f
     return TRM_OK;
 }
 
-static trm_status add(trm_whole_arrays *self, trm_format_file *file, const trm_variable *about,
-                      uint32_t variable, trm_err *err)
+/* Returns an array without rows that is not yet in the list, or NULL. */
+static whole *describe(trm_whole_arrays *self, trm_column column, const trm_format_file *file,
+                       uint32_t variable)
 {
-    trm_column column = *file->schema.column;
+    const trm_variable *about = &file->contents.variable[variable];
     whole *array = keep(self, NULL, 0, sizeof *array);
     if (!array || !keep_attributes(self, &column))
-        return trm_err_set(err, TRM_ENOMEM, "no memory for the grid of input '%s'", file->file->path);
+        return NULL;
     column.name = about->name;
     if (column.type != TRM_COLUMN_TEXT)
         column.type = TRM_COLUMN_F64;
@@ -141,10 +142,53 @@ static trm_status add(trm_whole_arrays *self, trm_format_file *file, const trm_v
                                .axes = about->axes,
                                .whole = about->axis,
                                .path = file->file->path};
-    trm_status status = read_values(self, array, file, err);
+    return array;
+}
+
+static trm_status no_memory(const trm_format_file *file, trm_err *err)
+{
+    return trm_err_set(err, TRM_ENOMEM, "no memory for the grid of input '%s'", file->file->path);
+}
+
+static trm_status add(trm_whole_arrays *self, trm_format_file *chosen, const trm_format_file *file,
+                      uint32_t variable, trm_err *err)
+{
+    whole *array = describe(self, *chosen->schema.column, file, variable);
+    if (!array)
+        return no_memory(file, err);
+    trm_status status = read_values(self, array, chosen, err);
     if (status == TRM_OK)
         self->first = array;
     return status;
+}
+
+static trm_status borrow(trm_whole_arrays *self, const trm_batch **out, const trm_format_file *file,
+                         uint32_t variable, trm_err *err)
+{
+    uint64_t bytes_max = file->context->memory_bytes / 2, cells_max = 0;
+    if (self->bytes < bytes_max) /* the lender has a copy */
+        cells_max = (bytes_max - self->bytes) / (2 * sizeof(double));
+    trm_column lent = {0};
+    trm_status status = file->lend_whole(file->beside, &lent, variable, cells_max, err);
+    if (status != TRM_OK || !lent.name)
+        return status;
+    whole *array = describe(self, lent, file, variable);
+    if (!array)
+        return no_memory(file, err);
+    size_t cells = lent.u64 != NULL;
+    for (size_t a = 0; a < array->batch.axes; a++)
+        cells *= array->batch.axis[a].size;
+    double *values = keep(self, NULL, 0, cells * sizeof *values);
+    if (!values)
+        return no_memory(file, err);
+    for (size_t i = 0; i < cells; i++)
+        values[i] = number_at(&lent, i);
+    array->column.f64 = values;
+    array->column.missing = NULL;
+    array->batch.rows = cells;
+    self->first = array;
+    *out = &array->batch;
+    return TRM_OK;
 }
 
 static trm_status get_uncut(trm_whole_arrays *self, const trm_batch **out, const trm_format_file *file,
@@ -156,12 +200,14 @@ static trm_status get_uncut(trm_whole_arrays *self, const trm_batch **out, const
             *out = &array->batch;
     if (*out || variable == TRM_NOT_FOUND || file->contents.variable[variable].unreadable)
         return TRM_OK;
+    if (variable >= file->own_variables)
+        return borrow(self, out, file, variable, err);
     trm_format_file again = {0};
     trm_status status = trm_format_file_open(&again, file->context, file->file, err);
     if (status == TRM_OK)
         status = trm_format_file_choose(&again, &variable, 1, err);
     if (status == TRM_OK)
-        status = add(self, &again, &file->contents.variable[variable], variable, err);
+        status = add(self, &again, file, variable, err);
     if (status == TRM_OK)
         *out = &self->first->batch;
     trm_format_file_close(&again);

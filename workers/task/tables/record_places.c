@@ -40,7 +40,7 @@ static trm_status add_records(uint64_t *sum, const trm_record_reader *reader, co
     trm_format_file file = {0};
     if (!of->typed || !of->bytes)
         return TRM_OK;
-    if (names->where.count) {
+    if (names->where.count || reader->typed->first.raw.beside) {
         uint64_t records = 0;
         trm_status counted = trm_typed_table_count(
             &records, &reader->formats, (uint32_t)(of - reader->plan->files), &reader->typed->naming, err);

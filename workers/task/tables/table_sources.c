@@ -136,7 +136,9 @@ void trm_attempt_take_sources(trm_attempt *self)
                                                 .began_in_0_3 = !(env->rules & TRM_RULE_ARRAY_MEANINGS),
                                                 .takes_tiles = env->is_bundled && !collapses,
                                                 .checks_axes = collapses,
-                                                .fs = env->fs};
+                                                .fs = env->fs,
+                                                .besides = &self->reader.besides};
+    self->reader.besides.user = &self->task;
     for (unsigned i = 0; i < self->shape->sources; i++) {
         if (self->about->data[i])
             continue;
