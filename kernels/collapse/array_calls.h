@@ -7,8 +7,6 @@
 
 /* Like trm_whole_array(), for that file. The array is valid while the task reads the file. */
 TRM_API const trm_batch *trm_private_array_of(trm_task *task, const trm_batch *of, const char *name);
-/* The same for the job's only side input. Refuses it unless it is one file with a format. */
-TRM_API const trm_batch *trm_private_side_array(trm_task *task, const char *name);
 
 /* Returns an axis as that file stores it: with all its coordinates, in its own units. */
 TRM_API const trm_axis *trm_private_stored_axis(trm_task *task, const trm_batch *of, size_t axis);

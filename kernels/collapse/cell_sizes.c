@@ -12,15 +12,15 @@
 #include <string.h>
 
 #define EARTH_RADIUS_M 6371000.0
-#define EVEN_SHARE 1e-3 /* of a step: by so much may even steps, or the same coordinates, differ */
+#define EVEN_SHARE 1e-3 /* of a step: by so much may even steps differ */
 #define UNITS_BYTES 400u
 
 /* Of the file that is being read. */
 static struct {
     const char *path;
-    const trm_batch *measure;            /* or NULL */
-    uint64_t origin, step[TRM_AXES_MAX]; /* of the file's cells in it */
-    double *width[TRM_AXES_MAX];         /* or NULL */
+    const trm_batch *measure;    /* or NULL */
+    uint64_t step[TRM_AXES_MAX]; /* of the file's cells in it */
+    double *width[TRM_AXES_MAX]; /* or NULL */
     char absent[NAME_BYTES];
 } sizes;
 
@@ -74,43 +74,19 @@ _Noreturn static void refuse_measure(trm_task *task, const trm_batch *of, const 
                      sizes.measure->column->name, sizes.measure->path, of->path, axis);
 }
 
-static bool has_coordinates_at(const trm_axis *axis, const double *at)
+static const trm_batch *find_measure(trm_task *task, char absent[NAME_BYTES], const trm_batch *of)
 {
-    double tolerance = axis->size > 1 ? fabs(axis->at[1] - axis->at[0]) * EVEN_SHARE : 0;
-    for (uint64_t i = 0; i < axis->size; i++)
-        if (!(fabs(axis->at[i] - at[i]) <= tolerance) && (float)axis->at[i] != (float)at[i])
-            return false;
-    return true;
-}
-
-/* Returns where the input's axis begins in that of the measure: a side input may cover more. */
-static uint64_t find_offset(trm_task *task, const trm_batch *of, const trm_axis *axis, uint64_t size)
-{
-    const trm_batch *along = NULL;
-    if (wanted.side_sizes && axis->at)
-        along = trm_private_side_array(task, axis->name);
-    if (!along || along->axes != 1 || along->column->type != TRM_COLUMN_F64) {
-        if (size != axis->size)
-            refuse_measure(task, of, axis->name);
-        return 0;
-    }
-    for (uint64_t offset = 0; along->rows == size && offset + axis->size <= size; offset++)
-        if (has_coordinates_at(axis, along->column->f64 + offset))
-            return offset;
-    refuse_measure(task, of, axis->name);
+    if (wanted.named_sizes)
+        return trm_private_array_of(task, of, wanted.named_sizes);
+    return cell_sizes_measure(task, absent, of, &wanted.schema->column[reduction_find_weighted()]);
 }
 
 static void take_measure(trm_task *task, const trm_batch *of)
 {
-    const trm_batch *measure;
-    if (wanted.side_sizes)
-        measure = trm_private_side_array(task, wanted.side_sizes);
-    else
-        measure =
-            cell_sizes_measure(task, sizes.absent, of, &wanted.schema->column[reduction_find_weighted()]);
-    if (!measure && wanted.side_sizes)
-        trm_refuse_input(task, "the input sizes= has no array '%s': `trireme describe` shows its names",
-                         wanted.side_sizes);
+    const trm_batch *measure = find_measure(task, sizes.absent, of);
+    if (!measure && wanted.named_sizes)
+        trm_refuse_input(task, "input '%s' has no array '%s' on its grid: give its file with --beside",
+                         of->path, wanted.named_sizes);
     if (!measure)
         return;
     if (measure->column->type != TRM_COLUMN_F64)
@@ -123,10 +99,9 @@ static void take_measure(trm_task *task, const trm_batch *of)
     uint64_t step = 1;
     for (size_t m = measure->axes; m-- > 0; step *= measure->axis[m].size) {
         size_t a = reduction_axis(measure->axis[m].name);
-        if (a == NO_AXIS || sizes.step[a])
+        if (a == NO_AXIS || sizes.step[a] || measure->axis[m].size != of->whole[a].size)
             refuse_measure(task, of, measure->axis[m].name);
         sizes.step[a] = step;
-        sizes.origin += step * find_offset(task, of, &of->whole[a], measure->axis[m].size);
     }
 }
 
@@ -169,10 +144,10 @@ static double width_of(const double edges[2], const trm_axis *axis, uint64_t i)
 _Noreturn static void refuse_axis(trm_task *task, const trm_batch *of, const trm_axis *axis)
 {
     if (*sizes.absent && kind_of_axis(axis) != TIME)
-        trm_refuse_input(task,
-                         "input '%s' has no bounds of '%s', and its sizes '%s' lie in another file: give -p "
-                         "weight=@size:%s sizes=FILE",
-                         of->path, axis->name, sizes.absent, sizes.absent);
+        trm_refuse_input(
+            task,
+            "input '%s' has no bounds of '%s', and its sizes '%s' lie in another file: give it with --beside",
+            of->path, axis->name, sizes.absent);
     trm_refuse_input(task,
                      "input '%s' does not state the sizes of its cells along '%s': name a variable with -p "
                      "weight, or collapse that axis in a job of its own",
@@ -235,15 +210,14 @@ static bool needs_widths(trm_task *task, size_t a)
 static void check_like_first(trm_task *task, const trm_batch *of)
 {
     char absent[NAME_BYTES];
-    const trm_batch *first =
-        cell_sizes_measure(task, absent, wanted.schema, &wanted.schema->column[reduction_find_weighted()]);
+    const trm_batch *first = find_measure(task, absent, wanted.schema);
     bool differs = !first != !sizes.measure;
     if (first && sizes.measure && first->column->units && sizes.measure->column->units)
         differs = strcmp(first->column->units, sizes.measure->column->units) != 0;
     if (differs)
         trm_refuse_input(task,
                          "inputs '%s' and '%s' state the sizes of their cells in different ways: give -p "
-                         "weight=@size:NAME sizes=FILE",
+                         "weight=@size:NAME --beside FILE",
                          wanted.schema->path, of->path);
 }
 
@@ -254,8 +228,7 @@ static void begin_file(trm_task *task, const trm_batch *of)
         trm_refuse_input(task, "'%s' of input '%s' has no axes, so no sizes: name a variable with -p weight",
                          of->column->name, of->path);
     take_measure(task, of);
-    if (!wanted.side_sizes)
-        check_like_first(task, of);
+    check_like_first(task, of);
     for (size_t a = 0; a < of->axes; a++)
         if (needs_widths(task, a))
             take_widths(task, of, a);
@@ -295,7 +268,7 @@ const double *cell_sizes_of(trm_task *task, const trm_batch *batch)
     assert(batch->rows <= TRM_BATCH_ROWS_MAX);
     if (batch->path != sizes.path)
         begin_file(task, batch);
-    fill(size, batch, 0, sizes.origin, 1);
+    fill(size, batch, 0, 0, 1);
     return size;
 }
 

@@ -22,7 +22,7 @@ TRM_PARAM(const char *, count, "", "variables whose values are counted, without 
 TRM_PARAM(const char *, sd, "", "variables whose sample standard deviation is wanted");
 TRM_PARAM(const char *, integral, "", "variables to add up with their weights");
 TRM_PARAM(const char *, weight, "",
-          "the weights of mean, sd and integral: @size, @size:NAME with sizes=FILE, a variable, or cos(lat)");
+          "the weights of mean, sd and integral: @size, @size:NAME, a variable, or cos(lat)");
 TRM_PARAM(bool, cf, false,
           "NetCDF keeps collapsed axes with size 1, an unlimited time, and the variables' names");
 TRM_PARAM(const char *, format, "table", "table, netcdf or npy; --format sets it");
@@ -98,8 +98,6 @@ static const char *configure(trm_job *job)
     if (cf && wanted.format != AS_NETCDF)
         return "-p cf shapes a NetCDF file: add --format netcdf";
     wanted.has_frame = cf;
-    if (wanted.side_sizes)
-        job->side[0] = "sizes";
     if (wanted.format != AS_TABLE)
         job->out[0] = (trm_output){.key = "", .format = TRM_RAW};
     return grouping_configure(&wanted.by, by);

@@ -39,7 +39,7 @@ static const char *append_weight(char *end, size_t room, const char *weight)
 {
     size_t len = strlen(weight);
     wanted.weighting = UNWEIGHTED;
-    wanted.side_sizes = NULL;
+    wanted.named_sizes = NULL;
     if (!len && reduction_find(INTEGRAL) < wanted.aggregates)
         return "-p integral needs weights: add -p weight=@size, or name a variable with -p weight";
     if (!len)
@@ -47,8 +47,8 @@ static const char *append_weight(char *end, size_t room, const char *weight)
     if (reduction_find_weighted() == wanted.aggregates)
         return "-p weight applies to means, sd and integrals: for a weighted sum use -p integral=";
     if (!strncmp(weight, "@size:", strlen("@size:")))
-        wanted.side_sizes = weight + strlen("@size:");
-    if (wanted.side_sizes || !strcmp(weight, "@size")) {
+        wanted.named_sizes = weight + strlen("@size:");
+    if (wanted.named_sizes || !strcmp(weight, "@size")) {
         wanted.weighting = BY_SIZE;
         return NULL;
     }

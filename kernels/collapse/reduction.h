@@ -17,8 +17,8 @@ typedef struct reduction {
     result_format format;
     size_t aggregates; /* each reads the column of its own number */
     operation operation[AGGREGATES_MAX];
-    weighting weighting;    /* by value or cosine: of the column after those */
-    const char *side_sizes; /* by size: the array of the side input that has them, or NULL */
+    weighting weighting;     /* by value or cosine: of the column after those */
+    const char *named_sizes; /* by size: the array that has them, or NULL */
     grouping by;
     bool has_frame; /* -p cf */
     /* The rest is valid for one task. */

@@ -136,8 +136,8 @@ static void advise_on_areas(trm_task *task, const trm_column *column, bool has_w
     bool ignores_areas = !wanted.weighting || (wanted.weighting == BY_COSINE && is_curved);
     if (*absent && is_curved)
         trm_warning(task,
-                    "the true sizes of the cells of '%s' lie in another file: give -p weight=@size:%s "
-                    "sizes=FILE [no-weights]",
+                    "the true sizes of the cells of '%s' lie in another file: give -p weight=@size, and "
+                    "the file of '%s' with --beside [no-weights]",
                     column->name, absent);
     else if (measure && ignores_areas && varies(measure))
         trm_warning(task,
@@ -182,7 +182,7 @@ void size_advice_give(trm_task *task)
     if (wanted.weighting && sum < wanted.aggregates && reduction_find(INTEGRAL) == wanted.aggregates)
         trm_warning(task, "-p weight does not apply to %s: -p integral gives the weighted sum [no-weights]",
                     wanted.name[sum]);
-    if (weighted == wanted.aggregates || wanted.weighting == BY_VALUE || wanted.side_sizes)
+    if (weighted == wanted.aggregates || wanted.weighting == BY_VALUE || wanted.named_sizes)
         return;
     for (size_t a = 0; a < wanted.schema->axes && wanted.weighting != BY_SIZE; a++)
         has_warned |= advise_on_axis(task, a);

@@ -90,17 +90,17 @@ case_a_measure_may_lie_in_another_file() {
     netcdf a.nc nc3 "$start int area(c); data: c = 5, 6; v = 1, 3; area = 10, 30;"
     netcdf b.nc nc3 "$start data: c = 5, 6; v = 1, 3;"
     netcdf wide.nc nc4 'dimensions: c = 3; variables: int c(c), area(c); data: c = 4, 5, 6; area = 7, 10, 30;'
-    netcdf other.nc nc3 'dimensions: c = 2; variables: int c(c), area(c); data: c = 6, 5; area = 30, 10;'
+    netcdf other.nc nc3 'dimensions: c = 2; variables: int c(c), area(c); data: c = 6, 7; area = 30, 10;'
     prints '2 ' rounded -p mean=v a.nc
     says "ignores 'area'"
     prints '4 ' rounded -p mean=v -p sum=v -p weight=area a.nc
     says '-p integral'
     prints 'mean_v,integral_v\n2.5,100\n' collapse --strict -p mean=v -p integral=v -p weight=@size a.nc
     exits 3 collapse -p mean=v -p weight=@size b.nc
-    says 'weight=@size:area sizes=FILE'
-    prints '2.5 ' rounded --strict -p mean=v -p weight=@size:area b.nc sizes=wide.nc
-    exits 3 collapse -p mean=v -p weight=@size:area b.nc sizes=other.nc
-    says "does not fit.*along 'c'"
+    says "'area'.*--beside"
+    prints '2.5 ' rounded --strict -p mean=v -p weight=@size b.nc --beside wide.nc
+    exits 3 collapse -p mean=v -p weight=@size:area b.nc --beside other.nc
+    says 'no single cell at c=5'
 }
 
 case_cells_keep_their_sizes_and_bounds_in_a_cut() {
@@ -113,7 +113,7 @@ case_cells_keep_their_sizes_and_bounds_in_a_cut() {
     prints '1.275e+14 ' rounded -p integral=v -p weight=@size --where 'lat!=0' --where lon=180 c.nc
     netcdf area.nc nc3 'dimensions: lat = 3; lon = 2; variables: int lat(lat), lon(lon), area(lat, lon);
         data: lat = 60, 0, -60; lon = 0, 180; area = 1, 2, 4, 8, 16, 32;'
-    prints '40 ' rounded -p integral=v -p weight=@size:area --where 'lat<60' --where lon=180 c.nc sizes=area.nc
+    prints '40 ' rounded -p integral=v -p weight=@size:area --where 'lat<60' --where lon=180 c.nc --beside area.nc
 }
 
 peers() {

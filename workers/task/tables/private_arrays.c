@@ -1,13 +1,11 @@
 /* The functions of kernels/collapse/array_calls.h, which has their contracts. */
 #include "workers/task/tables/input_table.h"
 
-#include <assert.h>
 #include <inttypes.h>
 #include <math.h>
 #include <stdio.h>
 
 TRM_API const trm_batch *trm_private_array_of(trm_task *task, const trm_batch *of, const char *name);
-TRM_API const trm_batch *trm_private_side_array(trm_task *task, const char *name);
 TRM_API const trm_axis *trm_private_stored_axis(trm_task *task, const trm_batch *of, size_t axis);
 TRM_API void trm_private_convert_times(trm_task *task, const trm_batch *of, size_t axis, const char *units,
                                        double *times, size_t count);
@@ -47,19 +45,6 @@ const trm_batch *trm_private_array_of(trm_task *task, const trm_batch *of, const
     trm_attempt *self = trm_attempt_of(task);
     trm_typed_file *file = file_of(self, of);
     return read_array(self, file, of->column->name + (*of->column->name == '/'), name);
-}
-
-const trm_batch *trm_private_side_array(trm_task *task, const char *name)
-{
-    trm_attempt *self = trm_attempt_of(task);
-    const trm_plan *plan = self->env->plan;
-    uint32_t source = plan->sources_count;
-    assert(plan->sides_count == 1);
-    if (plan->source[source].typed != TRM_TYPED_ALL ||
-        plan->source[source].files_end != trm_plan_first_file(plan, source) + 1)
-        trm_refuse_input(task, "%s= takes one NetCDF or HDF5 file: name the one with '%s'",
-                         self->env->metadata->side[0], name);
-    return read_array(self, &table_of(self, source)->first, "", name);
 }
 
 const trm_axis *trm_private_stored_axis(trm_task *task, const trm_batch *of, size_t axis)
