@@ -72,7 +72,7 @@ static target target_of(const trm_beside_match *self, size_t a, uint64_t index)
         return (target){.label = axis->label[index]};
     target made = {.label = {"", 0}, .at = axis->at[index]};
     if (trm_is_time(axis->name, axis->units))
-        made.tolerance = trm_time_tolerance(axis, index, as_float32);
+        made.tolerance = fmax(trm_time_tolerance(axis, index, as_float32), trm_time_grain(&shift->from));
     else
         made.tolerance =
             fmax(trm_coordinate_tolerance(axis, index), as_float32 * fabs(made.at) * FLT_EPSILON / 2);
@@ -94,7 +94,7 @@ static int compare_with(const trm_axis *axis, uint64_t index, const target *want
     return axis->at[index] < wanted->at ? -1 : 1;
 }
 
-/* A coordinate that occurs twice is not found. */
+/* Returns a place in `order`. A coordinate that occurs twice is not found. */
 static uint64_t search(const trm_axis *axis, const uint32_t *order, target wanted)
 {
     uint64_t low = 0, high = axis->size;
@@ -109,7 +109,7 @@ static uint64_t search(const trm_axis *axis, const uint32_t *order, target wante
         return TRM_NO_POSITION;
     if (low + 1 < axis->size && compare_with(axis, order[low + 1], &wanted) == 0)
         return TRM_NO_POSITION;
-    return order[low];
+    return low;
 }
 
 static bool is_same_axis(const trm_beside_match *self, size_t a)
@@ -160,6 +160,9 @@ static trm_status pair_axis(trm_beside_match *self, size_t a, trm_err *err)
         pair->position[i] =
             a == series->time ? TRM_NO_POSITION : search(own, series->order[a], target_of(self, a, i));
     note_gaps(self, axis, pair->position);
+    for (uint64_t i = 0; i < axis->size; i++)
+        if (pair->position[i] != TRM_NO_POSITION)
+            pair->position[i] = series->order[a][pair->position[i]];
     return TRM_OK;
 }
 

@@ -15,12 +15,31 @@ static void add_extent(trm_footprint *self, trm_limits extent)
         self->extent[self->extents++] = extent;
 }
 
-static trm_limits converted(trm_limits extent, const trm_axis_shift *shift)
+static double grain_of(const char *units, const char *const *attributes)
 {
-    if (!shift->converts || extent.low > extent.high)
-        return extent;
-    return (trm_limits){trm_time_convert(extent.low, &shift->from, &shift->to),
-                        trm_time_convert(extent.high, &shift->from, &shift->to)};
+    trm_time_units parsed;
+    if (!units ||
+        !trm_time_units_parse(&parsed, units, trm_calendar_named(trm_attribute(attributes, "calendar"))))
+        return 0;
+    return trm_time_grain(&parsed);
+}
+
+/* Makes equal times equal numbers. */
+typedef struct scale {
+    trm_axis_shift shift;
+    double grain;
+} scale;
+
+static double scaled(double time, const scale *by)
+{
+    if (by->shift.converts && isfinite(time))
+        time = trm_time_convert(time, &by->shift.from, &by->shift.to);
+    return by->grain > 0 ? rint(time / by->grain) : time;
+}
+
+static trm_limits scaled_extent(trm_limits extent, const scale *by)
+{
+    return (trm_limits){scaled(extent.low, by), scaled(extent.high, by)};
 }
 
 static void put_step(trm_footprint *self, double step)
@@ -54,10 +73,11 @@ static void take_axis_steps(trm_footprint *self, const trm_typed_file *file, con
                             size_t a)
 {
     const trm_axis *left = &file->schema.axis[a];
+    const scale by = {.grain = grain_of(left->units, left->attributes)};
     self->along = first->schema.axis[a].name;
-    self->extent[OF_STEPS] = extent_along(&file->whole[a]);
+    self->extent[OF_STEPS] = scaled_extent(extent_along(&file->whole[a]), &by);
     for (uint64_t i = 0; left->at && i < left->size; i++)
-        put_step(self, left->at[i]);
+        put_step(self, scaled(left->at[i], &by));
 }
 
 /* ---- Times that are no axis ---- */
@@ -81,7 +101,7 @@ static bool may_be_steps(const trm_format_file *first, trm_field name)
 }
 
 static void take_array_steps(trm_footprint *self, const trm_typed_file *file, const trm_batch *times,
-                             const trm_axis_shift *shift)
+                             const scale *by)
 {
     trm_writer_reset(&self->steps);
     self->is_auxiliary = true;
@@ -90,7 +110,7 @@ static void take_array_steps(trm_footprint *self, const trm_typed_file *file, co
         if (file->filter && times->axes &&
             !trm_axis_cut_count(file->filter->cut, &(trm_axis){.first = i, .count = 1}))
             continue;
-        put_step(self, converted((trm_limits){time, time}, shift).low);
+        put_step(self, scaled(time, by));
     }
 }
 
@@ -104,17 +124,17 @@ static trm_status take_time(trm_footprint *self, trm_typed_file *file, trm_typed
     status = read_uncut(&times, file, name, err);
     if (status != TRM_OK || !times || times->column->type != TRM_COLUMN_F64)
         return status;
-    trm_axis_shift shift = {0};
+    scale by = {.grain = grain_of(model->column->units, model->column->attributes)};
     trm_err ignored;
-    if (trm_times_match(&shift, &first->raw, model->column, &file->raw, times->column, &ignored) != TRM_OK)
+    if (trm_times_match(&by.shift, &first->raw, model->column, &file->raw, times->column, &ignored) != TRM_OK)
         return TRM_OK;
-    add_extent(self, converted(trm_extent_of(times->column->f64, times->rows), &shift));
+    add_extent(self, scaled_extent(trm_extent_of(times->column->f64, times->rows), &by));
     if (self->along && (!model->axes || !self->is_auxiliary))
         return TRM_OK;
     self->along = model->column->name;
     if (model->axes)
         self->counter = first->schema.axis->name;
-    take_array_steps(self, file, times, &shift);
+    take_array_steps(self, file, times, &by);
     return TRM_OK;
 }
 
@@ -163,7 +183,7 @@ trm_status trm_footprint_take(trm_footprint *self, trm_typed_file *file, trm_typ
         take_axis_steps(self, file, first, 0);
     for (size_t a = 0; a < schema->axes; a++) {
         self->is_cut_off |= !schema->axis[a].size;
-        if (a || !self->counter)
+        if (a != time && (a || !self->counter))
             add_extent(self, extent_along(&file->whole[a]));
     }
     if (file->doubts.differing || file->doubts.places[0] == TRM_PLACES_DIFFER) {

@@ -17,7 +17,7 @@ typedef struct trm_footprint {
     bool is_cut_off;                    /* --where leaves no cell */
     trm_limits extent[TRM_EXTENTS_MAX]; /* without regard to --where */
     size_t extents;
-    trm_writer steps; /* those that --where leaves: ascending doubles, in the first file's units */
+    trm_writer steps; /* those that --where leaves: ascending doubles, on one scale for all files */
 } trm_footprint;
 
 /* Both files are bound, and `self` is zeroed or was taken before. Fails as format_file.h says. */

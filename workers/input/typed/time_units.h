@@ -31,6 +31,13 @@ bool trm_time_units_parse(trm_time_units *self, const char *units, trm_calendar 
 /* Returns a time of `from` in the units of `to`. */
 double trm_time_convert(double time, const trm_time_units *from, const trm_time_units *to);
 
+/* Returns by how much the same time may differ after conversions: a millisecond, in these units. Returns 0
+ * for seconds and less, whose steps may be so short, and for zeroed units. */
+static inline double trm_time_grain(const trm_time_units *units)
+{
+    return units->unit_ns > 1e9 ? 1e6 / units->unit_ns : 0;
+}
+
 /* Returns false for NaN, and for a time before the year 0 or after a billion years. */
 bool trm_time_date(trm_date *out, double time, const trm_time_units *units);
 
