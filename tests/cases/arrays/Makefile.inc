@@ -1,6 +1,8 @@
 # Cases of array files and collapse.
 cluster_scripts += tests/cases/arrays/collapse.sh tests/cases/arrays/conventions.sh
 cluster_scripts += tests/cases/arrays/grids.sh
+cluster_scripts += tests/cases/arrays/sets.sh
+EXTRA_DIST += tests/cases/arrays/beside_xarray.py
 cluster_scripts += tests/cases/arrays/climate.sh tests/cases/arrays/meanings.sh
 cluster_scripts += tests/cases/arrays/describe.sh
 EXTRA_DIST += tests/cases/arrays/climate_peers.py

@@ -70,7 +70,7 @@ case_coordinates_in_groups_are_compared() {
     pairs 'dimensions: t = 1; y = 2; group: geo { variables: int lat(y); data: lat = 10, 11; }
         group: g { variables: int y(y), v(t, y); v:coordinates = "../geo/lat"; data: y = 20, 21; v = 1, 2; }' g/v <<'END'
 |s/10, 11/50, 51/|0|'geo/lat' has other values
-|s/20, 21/50, 51/|3|other coordinates than
+|s/20, 21/50, 51/|0|'y' has other values
 s,/geo/,/none/,||0|names no array
 END
 }
