@@ -83,7 +83,8 @@ ok "links in what is installed lead somewhere" links
     grep '^extern TRM_API const trm_fold' "$top/compat/trireme1.h" | grep -o 'trm_fold_[a-z0-9_]*'
     echo main             # of a program that only declares a job
     echo trm_command_main # of the `trireme` program, in no header for users
-    grep -oh 'trm_private_[a-z_]*' "$top/jobs/commands/farm_tasks.h" "$top/kernels/private_calls.h"
+    grep -oh 'trm_private_[a-z_]*' "$top/jobs/commands/farm_tasks.h" "$top/kernels/private_calls.h" \
+        "$top/kernels/collapse/array_calls.h"
 } | sort -u >"$work/declared"
 nm -D --defined-only "$library" | awk '$2 != "A" { sub(/@.*/, "", $3); print $3 }' | sort >"$work/shown"
 
