@@ -2,8 +2,9 @@
  *
  *     a table    executors: trm_table_writer, a file per part ─▶ launcher: trm_table_joiner, for one file
  *     arrays     executors: cells, by block (jobs/output/cell_parts.h) ─▶ launcher: trm_array_writer
+ *     collapse   one executor, which has all cells in order: trm_array_streamer, into its part
  *
- * A module exports one of the three structs. Its functions return NULL, or the cause and the remedy of a
+ * A module exports the structs of its format. Its functions return NULL, or the cause and the remedy of a
  * failure. They call nothing of Trireme's but what they are given, and let no exception escape. */
 #ifndef TRIREME_WRITER_H
 #define TRIREME_WRITER_H
@@ -79,7 +80,7 @@ typedef enum trm_stored_type {
 
 #define TRM_STORED_INT_MISSING (-2147483647) /* the other types have NaN, and characters 0 */
 #define TRM_STORED_AXES_MAX 128u
-#define TRM_STORED_ARRAYS_MAX 256u
+#define TRM_STORED_ARRAYS_MAX 384u
 #define TRM_OF_FILE TRM_STORED_ARRAYS_MAX /* in place of an attribute's array */
 
 static inline size_t trm_stored_bytes(uint32_t type)
@@ -129,9 +130,34 @@ typedef struct trm_array_writer {
     const char *(*close)(void *file); /* Trireme syncs the file */
 } trm_array_writer;
 
+/* All cells of an array, or with both NULL none. */
+typedef struct trm_held_cells {
+    const double *number;
+    const trm_string *text; /* of TRM_STORED_CHAR: each is padded to the size of the last axis */
+} trm_held_cells;
+
+typedef struct trm_array_stream {
+    const trm_stored_arrays *all; /* none is empty, and blocks do not count */
+    const trm_held_cells *held;   /* by array; .npy takes none. The other arrays have TRM_STORED_DOUBLE */
+    void (*append)(void *context, const void *bytes, size_t len); /* on failure it does not return */
+    void *context;
+} trm_array_stream;
+
+/* Writes a file from front to back. A process has one such file at a time, and may abandon it. */
+typedef struct trm_array_streamer {
+    /* Borrows what `stream` points at until the last `write`. */
+    const char *(*begin)(const trm_array_stream *stream);
+    /* Takes the next cells that are not held, and may change them. The last one completes the file, and
+     * the caller must discard a file that got more or fewer. In .npy, the arrays take turns cell by cell. In
+     * NetCDF they follow each other: first those without the unlimited axis, then the others for each index.
+     */
+    void (*write)(double *cells, size_t count);
+} trm_array_streamer;
+
 extern TRM_API const trm_table_writer trm_module_table_writer;
 extern TRM_API const trm_table_joiner trm_module_table_joiner;
 extern TRM_API const trm_array_writer trm_module_array_writer;
+extern TRM_API const trm_array_streamer trm_module_array_streamer;
 
 #ifdef __cplusplus
 }

@@ -12,7 +12,7 @@ nth_call_ldflags = $(AM_LDFLAGS) -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc,
 kernel_host_ldflags = $(AM_LDFLAGS) -export-dynamic -Wl,-u,trm_emit,-u,trm_field_f64,-u,trm_emit_record,-u,trm_task_partitions,-u,trm_warning
 kernel_host_ldflags += -Wl,-u,trm_put,-u,trm_private_pack
 kernel_host_ldflags += -Wl,-u,trm_batch_join,-u,trm_column_numbers,-u,trm_vector,-u,trm_batch_matrix
-kernel_host_ldflags += -Wl,-u,trm_private_array_of
+kernel_host_ldflags += -Wl,-u,trm_private_array_of,-u,trm_private_array_streamer
 kernel_host_ldflags += -Wl,-u,trm_private_defer_rows
 kernel_host_ldflags += -Wl,-u,trm_take_lines,-u,trm_visit,-u,trm_private_has_rule,-u,trm_private_host_map
 

@@ -158,6 +158,7 @@ libtrm_la_SOURCES += workers/task/outputs/array_calls.c
 libtrm_la_SOURCES += workers/task/outputs/array_cells.c
 libtrm_la_SOURCES += workers/task/outputs/array_grid.c
 libtrm_la_SOURCES += workers/task/outputs/array_part.c workers/task/outputs/array_part.h
+libtrm_la_SOURCES += workers/task/outputs/array_streamer.c
 libtrm_la_SOURCES += workers/task/outputs/joined_axes.c workers/task/outputs/joined_axes.h
 libtrm_la_SOURCES += workers/task/outputs/packed_rows.c
 libtrm_la_SOURCES += workers/task/outputs/table_part.c workers/task/outputs/table_part.h

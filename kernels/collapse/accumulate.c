@@ -158,14 +158,24 @@ void state_merge(operation op, double *state, size_t cells, const double *other)
             state[i] += other[i];
 }
 
-double state_result(operation op, const double *state, size_t cells)
+LOOPS double result_of(operation op, const double *state, size_t cells)
 {
     double result = *state;
-    if (state_planes(op) == 2 && state[cells] == 0)
-        return NAN;
     if (op == MEAN)
         result /= state[cells];
     if (op == SD)
         result = spread_result(state, cells);
+    if (state_planes(op) == 2 && state[cells] == 0)
+        result = NAN;
     return isnan(result) ? NAN : result; /* the bits of a NaN depend on the file and the host */
+}
+
+void state_results(operation op, double *out, size_t step, const double *state, size_t cells)
+{
+    if (op == MEAN) /* divides with vectors */
+        for (size_t i = 0; i < cells; i++)
+            out[i * step] = result_of(MEAN, state + i, cells);
+    else
+        for (size_t i = 0; i < cells; i++)
+            out[i * step] = result_of(op, state + i, cells);
 }

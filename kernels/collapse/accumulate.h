@@ -28,7 +28,7 @@ void state_begin(operation op, double *state, size_t cells);
 /* `state` points at the first value's cell. spread.h adds to an SD, and weights.h to an INTEGRAL. */
 void state_add(operation op, double *state, size_t cells, const double *values, const loop_nest *loops);
 void state_merge(operation op, double *state, size_t cells, const double *other);
-/* Returns the aggregate of the cell that `state` points at. */
-double state_result(operation op, const double *state, size_t cells);
+/* Sets the aggregate of each cell, `step` numbers apart. */
+void state_results(operation op, double *out, size_t step, const double *state, size_t cells);
 
 #endif

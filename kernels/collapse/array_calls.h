@@ -3,7 +3,7 @@
 #ifndef TRM_COLLAPSE_ARRAY_CALLS_H
 #define TRM_COLLAPSE_ARRAY_CALLS_H
 
-#include <trireme.h>
+#include <trireme_writer.h>
 
 /* Like trm_whole_array(), for that file. The array is valid while the task reads the file. */
 TRM_API const trm_batch *trm_private_array_of(trm_task *task, const trm_batch *of, const char *name);
@@ -19,5 +19,9 @@ TRM_API void trm_private_convert_times(trm_task *task, const trm_batch *of, size
 /* The inverse of trm_date_of(). A day beyond its month lies in the next one. NaN if the units have no date.
  */
 TRM_API double trm_private_time_of(const char *const *attributes, trm_date date);
+
+/* Loads the module that writes classic NetCDF or else .npy, or ends the attempt
+ * (workers/task/outputs/array_streamer.c). */
+TRM_API const trm_array_streamer *trm_private_array_streamer(trm_task *task, bool is_netcdf);
 
 #endif

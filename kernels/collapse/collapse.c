@@ -48,8 +48,8 @@ static int reduce(trm_task *task, const void *key, size_t key_len, trm_records *
         void (*begin)(trm_task *task);
         void (*write)(trm_task *task, const tile *from);
     } writers[] = {[AS_TABLE] = {table_begin, table_write},
-                   [AS_NETCDF] = {netcdf_write_header, netcdf_write},
-                   [AS_NPY] = {npy_write_header, npy_write}};
+                   [AS_NETCDF] = {array_begin, array_write},
+                   [AS_NPY] = {array_begin, array_write}};
     if (be64toh(*(const uint64_t *)key) < SECTION_AXES) {
         if (!intervals_take(task, key, key_len))
             coverage_check(task, key, key_len);

@@ -5,6 +5,7 @@
 #include "cell_methods.h"
 #include "cell_sizes.h"
 #include "coverage.h"
+#include "grid.h"
 #include "intervals.h"
 
 #include <assert.h>
@@ -15,6 +16,22 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define DIMENSIONS_MAX (TRM_AXES_MAX + GRID_ARRAYS_MAX + 2)
+#define VARIABLES_MAX (2 * TRM_AXES_MAX + GRID_ARRAYS_MAX + DATE_PARTS + AGGREGATES_MAX)
+_Static_assert(DIMENSIONS_MAX <= TRM_STORED_AXES_MAX && VARIABLES_MAX <= TRM_STORED_ARRAYS_MAX,
+               "a module takes any result");
+
+typedef struct result_attribute {
+    struct result_attribute *next;
+    trm_stored_attribute value;
+} result_attribute;
+
+typedef struct result_variable {
+    trm_stored_array array;
+    trm_held_cells held;
+    result_attribute *attributes;
+} result_variable;
+
 typedef struct allocation {
     struct allocation *next;
     double data[];
@@ -22,7 +39,10 @@ typedef struct allocation {
 
 typedef struct builder {
     trm_task *task;
-    result_contents file;
+    trm_stored_arrays file; /* gets its arrays and attributes last, when their order is known */
+    size_t variables, attributes_made;
+    result_variable variable[VARIABLES_MAX];
+    result_attribute *attributes; /* of the file */
     grid grid;
     size_t axes, dimension_of[TRM_AXES_MAX]; /* the aggregates have the first `axes` dimensions */
     const char *parts;                       /* the names of the variables of -p by, each after a blank */
@@ -76,27 +96,28 @@ static void check_differ(const builder *self, const char *one, const char *other
 
 static size_t add_dimension(builder *self, const char *name, uint64_t size)
 {
-    result_contents *file = &self->file;
-    assert(file->dimensions < DIMENSIONS_MAX);
+    trm_stored_arrays *file = &self->file;
+    assert(file->axes < DIMENSIONS_MAX);
     name = legal_name(self, name);
-    for (size_t d = 0; d < file->dimensions; d++)
-        check_differ(self, name, file->dimension[d].name);
-    file->dimension[file->dimensions].name = name;
-    file->dimension[file->dimensions].size = size;
-    return file->dimensions++;
+    for (size_t d = 0; d < file->axes; d++)
+        check_differ(self, name, file->axis[d].name);
+    file->axis[file->axes].name = name;
+    file->axis[file->axes].size = size;
+    return file->axes++;
 }
 
 /* Appends a dimension that is no axis, and that variables share. It has at least this size afterwards. */
 static void use_further(builder *self, result_variable *variable, const char *name, uint64_t size)
 {
     size_t d = self->axes;
-    while (d < self->file.dimensions && strcmp(self->file.dimension[d].name, name) != 0)
+    while (d < self->file.axes && strcmp(self->file.axis[d].name, name) != 0)
         d++;
-    if (d == self->file.dimensions)
+    if (d == self->file.axes)
         add_dimension(self, name, size);
-    if (self->file.dimension[d].size < size)
-        self->file.dimension[d].size = size;
-    variable->dimension[variable->dimensions++] = d;
+    if (self->file.axis[d].size < size)
+        self->file.axis[d].size = size;
+    assert(variable->array.axes < TRM_AXES_MAX);
+    variable->array.axis[variable->array.axes++] = d;
 }
 
 static void use_corners(builder *self, result_variable *variable, uint64_t corners)
@@ -107,37 +128,41 @@ static void use_corners(builder *self, result_variable *variable, uint64_t corne
 /* It lies along the input's axis `a`, unless that is NO_AXIS. */
 static result_variable *add_variable(builder *self, const char *name, size_t a)
 {
-    assert(self->file.variables < VARIABLES_MAX);
-    result_variable *made = &self->file.variable[self->file.variables++];
-    made->name = legal_name(self, name);
-    for (const result_variable *other = self->file.variable; other < made; other++)
-        check_differ(self, made->name, other->name);
+    assert(self->variables < VARIABLES_MAX);
+    result_variable *made = &self->variable[self->variables++];
+    made->array =
+        (trm_stored_array){.name = legal_name(self, name), .type = TRM_STORED_DOUBLE, .is_auxiliary = true};
+    for (const result_variable *other = self->variable; other < made; other++)
+        check_differ(self, made->array.name, other->array.name);
     for (size_t d = 0; d < self->axes; d++)
         if (a == NO_AXIS || d != self->dimension_of[a])
-            check_differ(self, made->name, self->file.dimension[d].name);
+            check_differ(self, made->array.name, self->file.axis[d].name);
     if (a != NO_AXIS)
-        made->dimension[made->dimensions++] = self->dimension_of[a];
+        made->array.axis[made->array.axes++] = self->dimension_of[a];
     return made;
 }
 
 /* ---- Attributes ---------------------------------------------------------------------------------------- */
 
 /* Replaces one of that name. One without text or numbers only removes it. */
-static void set_attribute(builder *self, result_attribute **list, result_attribute value)
+static void set_attribute(builder *self, result_attribute **list, trm_stored_attribute value)
 {
     while (*list) {
-        if (!strcmp((*list)->name, value.name))
+        if (!strcmp((*list)->value.name, value.name))
             *list = (*list)->next;
         else
             list = &(*list)->next;
     }
-    if (value.text || value.number)
-        *list = memcpy(allocate(self, sizeof value), &value, sizeof value);
+    if (!value.text && !value.number)
+        return;
+    *list = allocate(self, sizeof **list);
+    (*list)->value = value;
+    self->attributes_made++;
 }
 
 static void set_text(builder *self, result_variable *variable, const char *name, const char *text)
 {
-    set_attribute(self, &variable->attributes, (result_attribute){.name = name, .text = text});
+    set_attribute(self, &variable->attributes, (trm_stored_attribute){.name = name, .text = text});
 }
 
 /* Not those that describe the stored values, or name other variables. */
@@ -166,7 +191,7 @@ static void copy_attributes(builder *self, result_variable *variable, const char
  * coordinate that the file's own attribute names. */
 static bool is_named_by_file(const builder *self, const trm_batch *array, grid_role role)
 {
-    return self->file.has_records && role == AS_COORDINATE && !array->axes &&
+    return self->file.axis[0].is_unlimited && role == AS_COORDINATE && !array->axes &&
            array->column->type == TRM_COLUMN_TEXT;
 }
 
@@ -209,20 +234,21 @@ static void set_labels(builder *self, result_variable *variable, const trm_strin
     for (uint64_t i = 0; i < count; i++)
         if (label[i].len > longest)
             longest = label[i].len;
-    variable->type = LABELS;
-    variable->label = label;
+    variable->array.type = TRM_STORED_CHAR;
+    variable->held.text = label;
     use_further(self, variable, "label_length", longest / 4 * 4 + 4);
     set_text(self, variable, "_Encoding", "utf-8");
 }
 
 static void set_mapping(builder *self, result_variable *variable, const trm_column *mapping)
 {
-    variable->type = INTEGERS;
-    variable->number = allocate(self, sizeof(double));
+    variable->array.type = TRM_STORED_INT;
+    variable->held.number = allocate(self, sizeof(double));
     for (const trm_numeric_attribute *one = mapping->numeric; one->name; one++)
         if (is_copied(one->name))
-            set_attribute(self, &variable->attributes,
-                          (result_attribute){.name = one->name, .number = one->number, .count = one->count});
+            set_attribute(
+                self, &variable->attributes,
+                (trm_stored_attribute){.name = one->name, .number = one->number, .count = one->count});
 }
 
 static void add_grid_array(builder *self, const trm_batch *array, grid_role role)
@@ -235,17 +261,17 @@ static void add_grid_array(builder *self, const trm_batch *array, grid_role role
         return;
     }
     if (is_named_by_file(self, array, role))
-        self->labels = print(self, "%s %s", self->labels, made->name);
+        self->labels = print(self, "%s %s", self->labels, made->array.name);
     copy_references(self, made, column->attributes, "");
     for (size_t a = 0; a + (role == AS_BOUNDS) < array->axes; a++)
-        made->dimension[made->dimensions++] =
+        made->array.axis[made->array.axes++] =
             self->dimension_of[wanted.kept_axis[grid_kept_axis(&array->axis[a])]];
     if (role == AS_BOUNDS)
         use_corners(self, made, array->axis[array->axes - 1].size);
     if (column->type == TRM_COLUMN_TEXT)
         set_labels(self, made, column->text, array->rows);
     else
-        made->number = column->f64;
+        made->held.number = column->f64;
 }
 
 static result_variable *add_axis_variable(builder *self, size_t a)
@@ -278,14 +304,14 @@ static void add_new_bounds(builder *self, result_variable *owner, size_t a)
         edges[2 * i] = isnan(cell->lower) ? cell->first : cell->lower;
         edges[2 * i + 1] = isnan(cell->upper) ? cell->last : cell->upper;
     }
-    result_variable *made = add_variable(self, print(self, "%s_bnds", owner->name), a);
-    made->number = edges;
+    result_variable *made = add_variable(self, print(self, "%s_bnds", owner->array.name), a);
+    made->held.number = edges;
     use_corners(self, made, 2);
     bool stays_cyclic =
         !wanted.is_collapsed[a] && trm_attribute(wanted.schema->axis[a].attributes, "climatology");
     bool is_cyclic = stays_cyclic || (a == wanted.grouped && cell_methods_cycle());
     self->keeps_climatology |= stays_cyclic;
-    set_text(self, owner, is_cyclic ? "climatology" : "bounds", made->name);
+    set_text(self, owner, is_cyclic ? "climatology" : "bounds", made->array.name);
 }
 
 static void add_new_axis(builder *self, size_t a)
@@ -301,7 +327,7 @@ static void add_new_axis(builder *self, size_t a)
             at[i] =
                 period_time(&wanted.by, self->task, &wanted.schema->axis[a], be64toh(*cell[i].place), first);
     result_variable *made = add_axis_variable(self, a);
-    made->number = at;
+    made->held.number = at;
     add_new_bounds(self, made, a);
 }
 
@@ -311,8 +337,8 @@ static void add_date_part(builder *self, date_part part)
     size_t count = intervals_count(wanted.grouped);
     result_variable *made = add_variable(self, date_part_names[part], wanted.grouped);
     const char **names = part == SEASON ? &self->labels : &self->parts;
-    *names = print(self, "%s %s", *names, made->name);
-    set_text(self, made, "long_name", made->name);
+    *names = print(self, "%s %s", *names, made->array.name);
+    set_text(self, made, "long_name", made->array.name);
     if (part == SEASON) {
         trm_string *label = allocate(self, count * sizeof *label);
         for (size_t i = 0; i < count; i++)
@@ -323,8 +349,8 @@ static void add_date_part(builder *self, date_part part)
     double *number = allocate(self, count * sizeof *number);
     for (size_t i = 0; i < count; i++)
         number[i] = (double)period_part(be64toh(*cell[i].place), part);
-    made->type = INTEGERS;
-    made->number = number;
+    made->array.type = TRM_STORED_INT;
+    made->held.number = number;
 }
 
 /* ---- Aggregates ---------------------------------------------------------------------------------------- */
@@ -361,12 +387,12 @@ static const char *units_of_integral(builder *self, const char *own)
 static void add_aggregate(builder *self, size_t i)
 {
     static const char *const of_count[] = {"long_name", "number of values", "units", "1", NULL};
-    static const double fill = FILL;
     const trm_column *column = &wanted.schema->column[i];
     const char *const *attributes = wanted.operation[i] == COUNT ? of_count : column->attributes;
     result_variable *made = add_variable(self, name_of_aggregate(i), NO_AXIS);
+    made->array.is_auxiliary = false;
     for (size_t d = 0; d < self->axes; d++)
-        made->dimension[made->dimensions++] = d;
+        made->array.axis[made->array.axes++] = d;
     copy_attributes(self, made, attributes);
     copy_references(self, made, column->attributes, self->parts);
     if (wanted.operation[i] == INTEGRAL) {
@@ -377,8 +403,6 @@ static void add_aggregate(builder *self, size_t i)
                                           self->keeps_climatology);
     if (*methods)
         set_text(self, made, "cell_methods", print(self, "%s", methods));
-    set_attribute(self, &made->attributes,
-                  (result_attribute){.name = "_FillValue", .number = &fill, .count = 1});
 }
 
 /* ---- The file ------------------------------------------------------------------------------------------ */
@@ -398,8 +422,8 @@ static void add_axis_dimension(builder *self, size_t a)
 
 static void add_dimensions(builder *self)
 {
-    self->file.has_records = wanted.record_axis != NO_AXIS;
-    if (self->file.has_records)
+    self->file.axis[0].is_unlimited = wanted.record_axis != NO_AXIS;
+    if (self->file.axis[0].is_unlimited)
         add_axis_dimension(self, wanted.record_axis);
     for (size_t a = 0; a < wanted.schema->axes; a++)
         if (a != wanted.record_axis && (wanted.has_frame || !wanted.is_collapsed[a]))
@@ -418,29 +442,81 @@ static void begin(builder *self, trm_task *task)
     self->parts = self->labels = "";
 }
 
-const result_contents *contents_describe(trm_task *task)
+static void add_netcdf(builder *self)
+{
+    add_dimensions(self);
+    grid_find(&self->grid, self->task);
+    for (size_t a = 0; a < wanted.schema->axes; a++) {
+        if (intervals_apply(a))
+            add_new_axis(self, a);
+        else if (!wanted.is_collapsed[a])
+            add_kept_axis(self, a);
+    }
+    for (size_t i = 0; i < self->grid.count; i++)
+        add_grid_array(self, self->grid.array[i], self->grid.role[i]);
+    for (size_t i = 0; i < wanted.by.parts; i++)
+        add_date_part(self, wanted.by.part[i]);
+    for (size_t i = 0; i < wanted.aggregates; i++)
+        add_aggregate(self, i);
+    if (*self->labels)
+        set_attribute(self, &self->attributes,
+                      (trm_stored_attribute){.name = "coordinates", .text = self->labels + 1});
+    if (cell_methods_conform())
+        set_attribute(self, &self->attributes,
+                      (trm_stored_attribute){.name = "Conventions", .text = "CF-1.8"});
+}
+
+static void add_npy(builder *self)
+{
+    trm_stored_array array = {.type = TRM_STORED_DOUBLE, .axes = wanted.kept};
+    for (size_t k = 0; k < wanted.kept; k++) {
+        self->file.axis[self->file.axes++].size = coverage_size(k);
+        array.axis[k] = k;
+    }
+    for (size_t i = 0; i < wanted.aggregates; i++) {
+        array.name = wanted.name[i];
+        self->variable[self->variables++].array = array;
+    }
+}
+
+static void list_attributes(builder *self, trm_stored_attribute *out, const result_attribute *one,
+                            uint32_t array)
+{
+    for (; one; one = one->next) {
+        assert(self->file.attributes < self->attributes_made);
+        out[self->file.attributes] = one->value;
+        out[self->file.attributes++].array = array;
+    }
+}
+
+/* Held variables come first. Some tools go by the order, so it must stay. */
+static const trm_held_cells *list_variables(builder *self)
+{
+    trm_stored_arrays *file = &self->file;
+    trm_held_cells *held = allocate(self, self->variables * sizeof *held);
+    trm_stored_attribute *attributes = allocate(self, self->attributes_made * sizeof *attributes);
+    for (int from_tiles = 0; from_tiles <= 1; from_tiles++) {
+        for (const result_variable *it = self->variable; it < self->variable + self->variables; it++) {
+            if ((!it->held.number && !it->held.text) != from_tiles)
+                continue;
+            list_attributes(self, attributes, it->attributes, file->arrays);
+            held[file->arrays] = it->held;
+            file->array[file->arrays++] = it->array;
+        }
+    }
+    list_attributes(self, attributes, self->attributes, TRM_OF_FILE);
+    file->attribute = attributes;
+    return held;
+}
+
+void contents_describe(trm_array_stream *out, trm_task *task)
 {
     static builder self;
     begin(&self, task);
-    add_dimensions(&self);
-    grid_find(&self.grid, task);
-    for (size_t a = 0; a < wanted.schema->axes; a++) {
-        if (intervals_apply(a))
-            add_new_axis(&self, a);
-        else if (!wanted.is_collapsed[a])
-            add_kept_axis(&self, a);
-    }
-    for (size_t i = 0; i < self.grid.count; i++)
-        add_grid_array(&self, self.grid.array[i], self.grid.role[i]);
-    for (size_t i = 0; i < wanted.by.parts; i++)
-        add_date_part(&self, wanted.by.part[i]);
-    for (size_t i = 0; i < wanted.aggregates; i++)
-        add_aggregate(&self, i);
-    if (*self.labels)
-        set_attribute(&self, &self.file.attributes,
-                      (result_attribute){.name = "coordinates", .text = self.labels + 1});
-    if (cell_methods_conform())
-        set_attribute(&self, &self.file.attributes,
-                      (result_attribute){.name = "Conventions", .text = "CF-1.8"});
-    return &self.file;
+    if (wanted.format == AS_NETCDF)
+        add_netcdf(&self);
+    else
+        add_npy(&self);
+    out->held = list_variables(&self);
+    out->all = &self.file;
 }

@@ -55,6 +55,8 @@ static const char *why_left_out(const grid *self, const trm_batch *array, grid_r
         return "there are too many such arrays";
     if (role == AS_MAPPING)
         return NULL;
+    if (array->axes + (array->column->type == TRM_COLUMN_TEXT) > TRM_AXES_MAX)
+        return "it has too many axes";
     for (size_t a = 0; a + (role == AS_BOUNDS) < array->axes; a++) {
         size_t k = grid_kept_axis(&array->axis[a]);
         if (k == NOT_KEPT)

@@ -1,4 +1,4 @@
-/* The writers of the result. They get its tiles in order, and an array's header comes before the first. */
+/* The writers of the result. They get its tiles in order, after one call of `begin`. */
 #ifndef TRM_COLLAPSE_RESULT_H
 #define TRM_COLLAPSE_RESULT_H
 
@@ -8,10 +8,7 @@ const char *table_header(trm_task *task);
 void table_begin(trm_task *task);
 void table_write(trm_task *task, const tile *from);
 
-void netcdf_write_header(trm_task *task);
-void netcdf_write(trm_task *task, const tile *from);
-
-void npy_write_header(trm_task *task);
-void npy_write(trm_task *task, const tile *from);
+void array_begin(trm_task *task);
+void array_write(trm_task *task, const tile *from);
 
 #endif

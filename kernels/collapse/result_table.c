@@ -93,8 +93,9 @@ void table_write(trm_task *task, const tile *from)
 {
     static spelling columns[FIELDS_MAX], inner[TILE_CELLS + TRM_AXES_MAX];
     trm_field row[FIELDS_MAX], *field = row + further_fields();
-    double result[AGGREGATES_MAX];
+    static double results[TILE_CELLS];
     size_t cut = from->shape.leading;
+    tile_results(from, results);
     for (size_t k = 0; k < cut; k++)
         field[k] = spell_place(task, &columns[k], k, from->number[k]);
     for (uint32_t cell = 0; cell < from->shape.cells; cell++) {
@@ -109,7 +110,7 @@ void table_write(trm_task *task, const tile *from)
         }
         if (wanted.kept)
             field[cut] = spell_place(task, &columns[cut], cut, from->number[cut + rest]);
-        tile_results(from, result, cell);
+        const double *result = results + cell * wanted.aggregates;
         for (size_t i = 0; i < wanted.aggregates; i++)
             field[wanted.kept + i] = spell(task, &columns[wanted.kept + i], result[i]);
         if (wanted.by.parts)

@@ -37,14 +37,16 @@ void tile_set_coordinates(tile *self, size_t first, const double *at, size_t cou
     }
 }
 
-void tile_results(const tile *self, double *out, size_t cell)
+size_t tile_results(const tile *self, double out[TILE_CELLS])
 {
     const operation *op = wanted.operation + self->shape.first_aggregate;
-    size_t at = tile_states(&self->shape) + cell;
+    size_t at = tile_states(&self->shape), count = (size_t)self->shape.cells * self->shape.aggregates;
+    assert(count <= TILE_CELLS);
     for (size_t i = 0; i < self->shape.aggregates; i++) {
-        out[i] = state_result(op[i], self->number + at, self->shape.cells);
+        state_results(op[i], out + i, self->shape.aggregates, self->number + at, self->shape.cells);
         at += state_planes(op[i]) * self->shape.cells;
     }
+    return count;
 }
 
 void tile_fold(void *into, const void *value)

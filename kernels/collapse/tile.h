@@ -50,8 +50,8 @@ static inline size_t tile_states(const tile_shape *shape)
     return shape->leading + shape->range;
 }
 
-/* Sets one result for each of the tile's aggregates. */
-void tile_results(const tile *self, double *out, size_t cell);
+/* Sets the aggregates of each cell in turn, and returns the number of all. */
+size_t tile_results(const tile *self, double out[TILE_CELLS]);
 
 void tile_fold(void *into, const void *value);
 

@@ -1,9 +1,11 @@
-/* Writes classic NetCDF without a library, so that threads can write at once. It is CDF-2, or CDF-5 if a size
- * needs more than 31 bits.
+/* Writes classic NetCDF without a library, so that threads can write at once, or one can write a stream. It
+ * is CDF-2, or CDF-5 if an axis needs more than 31 bits or a slab more than 32.
  *
  *     header · each array without the unlimited axis · for each index of that axis, a slab of each other
  * array */
 #include "stored_cells.h"
+
+#include <assert.h>
 
 enum { TAG_DIMENSIONS = 10, TAG_VARIABLES, TAG_ATTRIBUTES };
 
@@ -57,20 +59,24 @@ static void put_list(classic *self, unsigned tag, size_t count)
     put_count(self, count);
 }
 
+static uint64_t bits_of(uint32_t type, double number)
+{
+    uint64_t bits = 0;
+    if (type == TRM_STORED_DOUBLE)
+        memcpy(&bits, &number, sizeof(double));
+    else if (type == TRM_STORED_FLOAT)
+        memcpy(&bits, &(float){(float)number}, sizeof(float));
+    else
+        bits = (uint32_t)(int32_t)number;
+    return bits;
+}
+
 static void put_values(classic *self, uint32_t type, const double *numbers, size_t count)
 {
     put_number(self, type, 4);
     put_count(self, count);
-    for (size_t i = 0; i < count; i++) {
-        uint64_t bits = 0;
-        if (type == TRM_STORED_DOUBLE)
-            memcpy(&bits, &numbers[i], sizeof(double));
-        else if (type == TRM_STORED_FLOAT)
-            memcpy(&bits, &(float){(float)numbers[i]}, sizeof(float));
-        else
-            bits = (uint32_t)(int32_t)numbers[i];
-        put_number(self, bits, (unsigned)trm_stored_bytes(type));
-    }
+    for (size_t i = 0; i < count; i++)
+        put_number(self, bits_of(type, numbers[i]), (unsigned)trm_stored_bytes(type));
 }
 
 static void put_attributes(classic *self, uint32_t array)
@@ -141,18 +147,18 @@ static uint64_t place_arrays(classic *self, uint64_t offset, bool with_records)
 static const char *lay_out(classic *self)
 {
     const trm_stored_arrays *all = self->all;
-    uint64_t sizes = 0;
+    uint64_t sizes = 0, slabs = 0;
     for (const trm_stored_axis *it = all->axis; it < all->axis + all->axes; it++) {
         sizes |= it->size;
         if (it->is_unlimited)
             self->records = it->size;
     }
     for (uint32_t i = 0; i < all->arrays; i++) {
-        sizes |= slab_bytes(self, &all->array[i]);
+        slabs |= slab_bytes(self, &all->array[i]);
         if (slab_bytes(self, &all->array[i]) % 4)
             return "texts must be padded to a multiple of four bytes";
     }
-    self->count_bytes = sizes > INT32_MAX ? 8 : 4;
+    self->count_bytes = sizes > INT32_MAX || slabs > UINT32_MAX ? 8 : 4;
     put_header(self);
     uint64_t records_begin = place_arrays(self, self->header_bytes, false);
     self->record_bytes = place_arrays(self, records_begin, true) - records_begin;
@@ -163,7 +169,7 @@ static const char *lay_out(classic *self)
     return NULL;
 }
 
-/* ---- The module ---- */
+/* ---- Blocks in any order ---- */
 
 static const char *create(void **file, bool *is_concurrent, const char *path, const trm_stored_arrays *all)
 {
@@ -214,3 +220,84 @@ static const char *close_file(void *file)
 }
 
 const trm_array_writer trm_module_array_writer = {create, put, close_file};
+
+/* ---- A stream ---- */
+
+static struct {
+    trm_array_stream to;
+    classic file;
+    uint64_t round; /* 0 for the arrays without records, and then one for each record */
+    uint32_t array;
+    uint64_t cells_left; /* of that array's slab; 0 at the end of the file */
+} stream;
+
+static void append_held(const trm_stored_array *array, const trm_held_cells *held, uint64_t slab)
+{
+    uint64_t bytes = trm_stored_bytes(array->type);
+    if (held->text)
+        bytes = stream.to.all->axis[array->axis[array->axes - 1]].size;
+    uint64_t count = slab_bytes(&stream.file, array) / bytes;
+    for (uint64_t i = slab * count; i < (slab + 1) * count; i++) {
+        if (held->number) {
+            uint64_t bits = bits_of(array->type, held->number[i]);
+            swap_bytes(&bits, 1, bytes);
+            append_all(&stream.to, &bits, bytes);
+            continue;
+        }
+        assert(held->text && held->text[i].len <= bytes);
+        append_all(&stream.to, held->text[i].data, held->text[i].len);
+        for (uint64_t at = held->text[i].len; at < bytes; at++)
+            append_all(&stream.to, "", 1);
+    }
+}
+
+/* Appends held slabs from stream.array on, up to the next that the caller must write. */
+static void advance(void)
+{
+    for (; stream.round <= stream.file.records; stream.round++, stream.array = 0) {
+        for (; stream.array < stream.to.all->arrays; stream.array++) {
+            const trm_stored_array *array = &stream.to.all->array[stream.array];
+            const trm_held_cells *held = &stream.to.held[stream.array];
+            bool is_record = stream.round > 0;
+            if (has_records(&stream.file, array) != is_record)
+                continue;
+            if (!held->number && !held->text) {
+                assert(array->type == TRM_STORED_DOUBLE);
+                stream.cells_left = slab_bytes(&stream.file, array) / sizeof(double);
+                return;
+            }
+            append_held(array, held, stream.round - is_record);
+        }
+    }
+}
+
+static const char *begin_stream(const trm_array_stream *to)
+{
+    free(stream.file.header);
+    memset(&stream, 0, sizeof stream);
+    stream.to = *to;
+    stream.file.all = to->all;
+    const char *wrong = lay_out(&stream.file);
+    if (wrong)
+        return wrong;
+    append_all(to, stream.file.header, stream.file.header_bytes);
+    advance();
+    return NULL;
+}
+
+static void write_stream(double *cells, size_t count)
+{
+    for (size_t now; count && stream.cells_left; cells += now, count -= now) {
+        now = count < stream.cells_left ? count : stream.cells_left;
+        fill_missing(&stream.to.all->array[stream.array], cells, now);
+        swap_bytes(cells, now, sizeof *cells);
+        append_all(&stream.to, cells, now * sizeof *cells);
+        stream.cells_left -= now;
+        if (!stream.cells_left) {
+            stream.array++;
+            advance();
+        }
+    }
+}
+
+const trm_array_streamer trm_module_array_streamer = {begin_stream, write_stream};

@@ -10,6 +10,7 @@
 typedef struct npy {
     const trm_stored_arrays *all;
     int fd;
+    char *header;
     bool keeps_auxiliary; /* there is no other */
     size_t members, header_bytes, cell_bytes, offset[TRM_STORED_ARRAYS_MAX];
 } npy;
@@ -66,29 +67,23 @@ static void put_start(char *text, size_t len)
         text[6] = 3;
 }
 
-static const char *write_header(npy *self)
+static const char *make_header(npy *self)
 {
-    char *text = NULL;
-    const char *wrong = strerror(ENOMEM);
-    FILE *out = open_memstream(&text, &self->header_bytes);
+    FILE *out = open_memstream(&self->header, &self->header_bytes);
     if (!out)
-        return wrong;
+        return strerror(ENOMEM);
     print_header(out, self);
     bool is_whole = !ferror(out);
-    if (fclose(out) == 0 && is_whole) {
-        put_start(text, self->header_bytes);
-        wrong = write_at(self->fd, 0, text, self->header_bytes);
-    }
-    free(text);
-    return wrong;
+    if (fclose(out) != 0 || !is_whole)
+        return strerror(ENOMEM);
+    put_start(self->header, self->header_bytes);
+    return NULL;
 }
 
-static const char *create(void **file, bool *is_concurrent, const char *path, const trm_stored_arrays *all)
+/* The caller frees self->header, also after a failure. */
+static const char *lay_out(npy *self, const trm_stored_arrays *all)
 {
-    npy *self = *file = malloc(sizeof *self);
-    if (!self)
-        return strerror(ENOMEM);
-    *self = (npy){.all = all, .keeps_auxiliary = true};
+    *self = (npy){.all = all, .fd = -1, .keeps_auxiliary = true};
     for (uint32_t i = 0; i < all->arrays; i++)
         self->keeps_auxiliary &= all->array[i].is_auxiliary;
     for (uint32_t i = 0; i < all->arrays; i++) {
@@ -96,9 +91,21 @@ static const char *create(void **file, bool *is_concurrent, const char *path, co
         self->members += is_member(self, &all->array[i]);
         self->cell_bytes += is_member(self, &all->array[i]) * trm_stored_bytes(all->array[i].type);
     }
+    return make_header(self);
+}
+
+/* ---- Blocks in any order ---- */
+
+static const char *create(void **file, bool *is_concurrent, const char *path, const trm_stored_arrays *all)
+{
+    npy *self = *file = malloc(sizeof *self);
+    if (!self)
+        return strerror(ENOMEM);
+    const char *wrong = lay_out(self, all);
     *is_concurrent = self->members == 1;
-    const char *wrong = create_empty(&self->fd, path);
-    return wrong ? wrong : write_header(self);
+    if (!wrong)
+        wrong = create_empty(&self->fd, path);
+    return wrong ? wrong : write_at(self->fd, 0, self->header, self->header_bytes);
 }
 
 /* The first member has made the cells that the others read back. */
@@ -134,9 +141,33 @@ static const char *put(void *file, uint32_t index, const uint64_t *first, const 
 
 static const char *close_file(void *file)
 {
-    const char *wrong = close_written(((npy *)file)->fd);
-    free(file);
+    npy *self = file;
+    const char *wrong = close_written(self->fd);
+    free(self->header);
+    free(self);
     return wrong;
 }
 
 const trm_array_writer trm_module_array_writer = {create, put, close_file};
+
+/* ---- A stream ---- */
+
+static trm_array_stream stream;
+
+static const char *begin_stream(const trm_array_stream *to)
+{
+    static npy file;
+    free(file.header);
+    stream = *to;
+    const char *wrong = lay_out(&file, to->all);
+    if (!wrong)
+        append_all(to, file.header, file.header_bytes);
+    return wrong;
+}
+
+static void write_stream(double *cells, size_t count)
+{
+    append_all(&stream, cells, count * sizeof *cells);
+}
+
+const trm_array_streamer trm_module_array_streamer = {begin_stream, write_stream};

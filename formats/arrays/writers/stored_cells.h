@@ -12,6 +12,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#define APPEND_BYTES_MAX (32u << 10)
 #define NETCDF_FILL 9.9692099683868690e+36 /* its default; NCO does not take NaN for missing */
 
 static inline size_t cells_of_box(const trm_stored_array *array, const uint64_t *count)
@@ -48,6 +49,13 @@ static inline void fill_missing(const trm_stored_array *array, void *cells, size
     if (array->type == TRM_STORED_DOUBLE && !array->is_auxiliary)
         for (size_t i = 0; i < count; i++)
             doubles[i] = isnan(doubles[i]) ? NETCDF_FILL : doubles[i];
+}
+
+static inline void append_all(const trm_array_stream *to, const void *bytes, size_t len)
+{
+    for (size_t done = 0; done < len; done += APPEND_BYTES_MAX)
+        to->append(to->context, (const char *)bytes + done,
+                   len - done < APPEND_BYTES_MAX ? len - done : APPEND_BYTES_MAX);
 }
 
 /* These return NULL, or the system's message. */
