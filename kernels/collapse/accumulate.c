@@ -5,6 +5,7 @@
 #include <assert.h>
 #include <math.h>
 
+#define VECTOR_BYTES 32u
 #define LANES 64u /* a long line that goes to one cell is first folded to this length, with vectors */
 
 const char *const operation_names[OPERATIONS] = {"mean", "sum", "min", "max", "count", "sd", "integral"};
@@ -63,6 +64,16 @@ LOOPS void add_line(operation op, double *restrict first, double *restrict secon
         add_value(op, first + i, second + i, values[i]);
 }
 
+/* A vector that lies across two cache lines costs twice as much. */
+LOOPS void add_aligned_line(operation op, double *first, double *second, const double *values, size_t count)
+{
+    size_t head = 0;
+    if (count >= LANES)
+        for (; (uintptr_t)(first + head) % VECTOR_BYTES; head++)
+            add_value(op, first + head, second + head, values[head]);
+    add_line(op, first + head, second + head, values + head, count - head);
+}
+
 LOOPS void merge_cell(operation op, double *state, size_t cells, const double *other, size_t other_cells)
 {
     if (op == MIN || op == MAX)
@@ -92,7 +103,7 @@ LOOPS void add_lines(operation op, double *state, size_t cells, const double *va
         double *first = state + n * lines.cell_step, *second = first + (state_planes(op) - 1) * cells;
         const double *from = values + n * lines.value_step;
         if (line.value_step == 1 && line.cell_step == 1)
-            add_line(op, first, second, from, line.count);
+            add_aligned_line(op, first, second, from, line.count);
         else if (line.value_step == 1 && line.cell_step == 0 && line.count >= LANES)
             add_to_one(op, first, cells, from, line.count);
         else
