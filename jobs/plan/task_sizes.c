@@ -9,6 +9,7 @@
 #define SHUFFLED_MAPS_MAX 32768u    /* every rank hears of every map and fetches a slice of it */
 
 #define FOLD_SPLIT_BYTES (32ull << 20) /* in a smaller split, the table costs more than balance gains */
+#define WIDE_FOLD_SPLIT_BYTES (128ull << 20)
 #define FOLD_SPLIT_BYTES_MAX (1ull << 30)
 #define FOLD_TASKS_MIN 8u      /* in all, so that an interrupted job keeps some of its work */
 #define FILTERED_FOLDS_MAX 32u /* per executor */
@@ -149,6 +150,8 @@ static uint64_t folds_per_executor(const problem *job)
         return TRM_PLAN_FOLDS_AN_EXECUTOR;
     uint64_t least = divide_up(FOLD_TASKS_MIN, job->capacity.executors);
     uint64_t each = smaller(larger(split_for(job, 1) / FOLD_SPLIT_BYTES, least), TRM_PLAN_FOLDS_AN_EXECUTOR);
+    if (job->spec->has_wide_fold)
+        each = smaller(each, larger(split_for(job, 1) / WIDE_FOLD_SPLIT_BYTES, 1));
     if (!job->spec->where)
         return each;
     /* The files that match often lie together, and a few large splits would have them all. */

@@ -66,6 +66,14 @@ static void an_unsorted_result_in_one_file_keeps_its_order(void **state)
     assert_int_equal(choose(&(trm_metadata){.sorted = true}, 25 * GB, 1, 2).partitions, 24);
 }
 
+static void a_wide_fold_gets_fewer_maps_but_all_executors(void **state)
+{
+    spec.has_wide_fold = true;
+    assert_int_equal(maps(&folds, 250 * MB, 2), 2);
+    assert_int_equal(maps(&folds, 2 * GB, 2), 8);
+    assert_int_equal(maps(&folds, 2 * GB, 128), 128);
+}
+
 static void capped_partitions_load_the_ranks_evenly(void **state)
 {
     assert_int_equal(choose(&sorts, 10 * TB, 800, 12800).partitions, 4000);
@@ -136,6 +144,7 @@ int main(void)
         cmocka_unit_test_setup(partitions_grow_with_the_input, reset),
         cmocka_unit_test_setup(some_jobs_keep_one_partition_per_executor, reset),
         cmocka_unit_test_setup(an_unsorted_result_in_one_file_keeps_its_order, reset),
+        cmocka_unit_test_setup(a_wide_fold_gets_fewer_maps_but_all_executors, reset),
         cmocka_unit_test_setup(capped_partitions_load_the_ranks_evenly, reset),
         cmocka_unit_test_setup(the_maps_of_a_shuffle_do_not_grow_with_the_hosts, reset),
         cmocka_unit_test_setup(a_cap_is_reported_if_it_leaves_executors_idle, reset),
