@@ -35,6 +35,7 @@ static int setup(trm_task *task)
     if (wanted.format != AS_TABLE && trm_task_partitions(task) > 1)
         return trm_fail(task, "one task writes an array file: use --partitions 1");
     reduction_begin(task, over);
+    table_set_types(task);
     coverage_begin();
     intervals_begin();
     has_begun = false;

@@ -4,6 +4,8 @@
 
 #include "tile.h"
 
+/* For `setup`. Only Parquet has types. */
+void table_set_types(trm_task *task);
 const char *table_header(trm_task *task);
 void table_begin(trm_task *task);
 void table_write(trm_task *task, const tile *from);

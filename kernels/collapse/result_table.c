@@ -3,6 +3,8 @@
 
 #include "result.h"
 
+#include "../private_calls.h"
+
 #include <assert.h>
 #include <math.h>
 #include <stdio.h>
@@ -41,6 +43,26 @@ const char *table_header(trm_task *task)
         row[i] = field_of(name[i]);
     }
     return trm_join(task, row, further_fields() + wanted.kept + wanted.aggregates).data;
+}
+
+static const char *type_of_axis(const trm_axis *axis)
+{
+    if (axis->label)
+        return "text";
+    return axis->has_coordinates ? "double" : "int64";
+}
+
+void table_set_types(trm_task *task)
+{
+    if (!trm_private_has_types(task))
+        return;
+    for (size_t i = 0; i < wanted.by.parts; i++)
+        trm_private_add_column(task, wanted.by.part[i] == SEASON ? "text" : "int64", 0, 0);
+    for (size_t k = 0; k < wanted.kept; k++)
+        if (wanted.kept_axis[k] != wanted.grouped)
+            trm_private_add_column(task, type_of_axis(&wanted.schema->axis[wanted.kept_axis[k]]), 0, 0);
+    for (size_t i = 0; i < wanted.aggregates; i++)
+        trm_private_add_column(task, wanted.operation[i] == COUNT ? "int64" : "double", 0, 0);
 }
 
 /* A table has no place for units, and a time means nothing without them. */
