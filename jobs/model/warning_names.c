@@ -90,6 +90,7 @@ static const struct {
     {"unrecorded", TRM_WARNING_UNKNOWN_PAST,
      "Release 0.3.0 or earlier worked on the result, so its warnings are not known."},
 
+    {"no-cf", TRM_WARNING_ADVICE, "collapse wrote NetCDF with other names or axes than its input has."},
     {"overwrite-resumed", TRM_WARNING_ADVICE,
      "--overwrite went on with an unfinished farm, and kept its results."},
     {"slow-join", TRM_WARNING_ADVICE, "Another way of joining may be faster."},

@@ -356,10 +356,10 @@ static void add_date_part(builder *self, date_part part)
 /* ---- Aggregates ---------------------------------------------------------------------------------------- */
 
 /* In the CF frame a variable's only aggregate has its name. */
-static const char *name_of_aggregate(size_t i)
+static const char *name_in_frame(size_t i)
 {
     const char *own = base_name(wanted.schema->column[i].name);
-    if (!wanted.has_frame || reduction_axis(own) != NO_AXIS)
+    if (reduction_axis(own) != NO_AXIS)
         return wanted.name[i];
     for (size_t other = 0; other < wanted.aggregates; other++)
         if (other != i && !strcmp(own, base_name(wanted.schema->column[other].name)))
@@ -389,7 +389,7 @@ static void add_aggregate(builder *self, size_t i)
     static const char *const of_count[] = {"long_name", "number of values", "units", "1", NULL};
     const trm_column *column = &wanted.schema->column[i];
     const char *const *attributes = wanted.operation[i] == COUNT ? of_count : column->attributes;
-    result_variable *made = add_variable(self, name_of_aggregate(i), NO_AXIS);
+    result_variable *made = add_variable(self, wanted.has_frame ? name_in_frame(i) : wanted.name[i], NO_AXIS);
     made->array.is_auxiliary = false;
     for (size_t d = 0; d < self->axes; d++)
         made->array.axis[made->array.axes++] = d;
@@ -442,8 +442,36 @@ static void begin(builder *self, trm_task *task)
     self->parts = self->labels = "";
 }
 
+/* One warning is enough, since the remedy is the same. Arrays without coordinates are not for those tools. */
+static void advise_on_frame(trm_task *task)
+{
+    bool has_coordinates = false;
+    for (size_t a = 0; a < wanted.schema->axes; a++) {
+        const trm_axis *axis = &wanted.schema->axis[a];
+        has_coordinates |= axis->has_coordinates;
+        if (!axis->has_coordinates || !wanted.is_collapsed[a] || a == wanted.grouped)
+            continue;
+        trm_warning(task,
+                    "the result has '%s' without the axis '%s', so CDO and NCO may skip it when they merge "
+                    "or subtract files: -p cf keeps axes and names [no-cf]",
+                    wanted.name[0], axis->name);
+        return;
+    }
+    for (size_t i = 0; has_coordinates && i < wanted.aggregates; i++) {
+        if (name_in_frame(i) == wanted.name[i])
+            continue;
+        trm_warning(task,
+                    "the result has '%s' in place of '%s', so NCO and xarray skip it when they subtract "
+                    "files: -p cf keeps the name [no-cf]",
+                    wanted.name[i], name_in_frame(i));
+        return;
+    }
+}
+
 static void add_netcdf(builder *self)
 {
+    if (!wanted.has_frame)
+        advise_on_frame(self->task);
     add_dimensions(self);
     grid_find(&self->grid, self->task);
     for (size_t a = 0; a < wanted.schema->axes; a++) {
