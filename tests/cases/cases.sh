@@ -23,6 +23,14 @@ skip_case() {
     exit 0
 }
 
+# need_python MODULE…: sets $python to one that has them. TRM_TEST_PYTHON names a further one.
+need_python() {
+    for python in "${TRM_TEST_PYTHON:-python3}" python3 /usr/bin/python3; do
+        "$python" -c 'import importlib.util as u, sys; sys.exit(not all(map(u.find_spec, sys.argv[1:])))' "$@" 2>/dev/null && return
+    done
+    skip_case "no Python has $*"
+}
+
 # exits STATUS COMMAND…: its output is then in $work/stdout, and its messages in $work/err.
 exits() {
     wanted_status=$1 status=0

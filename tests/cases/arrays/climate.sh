@@ -118,13 +118,8 @@ case_cells_keep_their_sizes_and_bounds_in_a_cut() {
 
 peers() {
     netcdf probe.nc nc4 ''
-    for python in python3 /usr/bin/python3; do
-        if "$python" -c 'import netCDF4, xarray' 2>/dev/null; then
-            exits 0 "$python" "$srcdir/tests/cases/arrays/climate_peers.py" "$@"
-            return
-        fi
-    done
-    skip_case 'xarray or netCDF4 is not installed'
+    need_python netCDF4 xarray
+    exits 0 "$python" "$srcdir/tests/cases/arrays/climate_peers.py" "$@"
 }
 
 case_random_jobs_agree_with_xarray() { peers xarray 0 12; }

@@ -8,6 +8,7 @@ from pathlib import Path
 
 import pyarrow as pa
 import pyarrow.parquet as pq
+from duckdb import execute
 
 ROWS, GROUP = 3000, 100
 rng = random.Random(int(sys.argv[1]))
@@ -30,7 +31,7 @@ def output(*command):
 
 
 def duckdb(sql):
-    return output("duckdb", "-init", "/dev/null", "-list", "-noheader", "-c", sql)
+    return [row[0] for statement in sql.split(";") for row in execute(statement).fetchall()]
 
 
 def trireme(*arguments):

@@ -8,15 +8,11 @@ beside() {
     script=$srcdir/tests/cases/filters/$1
     [ -e "$builddir/formats/.libs/$2.so" ] || skip_case "built without $2"
     shift 2
-    python3 -c 'import importlib.util as u, sys; sys.exit(not all(map(u.find_spec, sys.argv[1:])))' "$@" ||
-        skip_case "python3 lacks one of: $*"
-    python3 -B "$script" "${TRM_TEST_SEED:-1}" 2>"$work/err" || wrong "$(tail -n 3 "$work/err")"
+    need_python "$@"
+    "$python" -B "$script" "${TRM_TEST_SEED:-1}" 2>"$work/err" || wrong "$(tail -n 3 "$work/err")"
 }
 
-case_tables_agree_with_duckdb() {
-    command -v duckdb >/dev/null || skip_case 'duckdb is not installed'
-    beside where_duckdb.py parquet pyarrow
-}
+case_tables_agree_with_duckdb() { beside where_duckdb.py parquet duckdb pyarrow; }
 
 case_lists_agree_with_pyarrow() {
     compile_kernel lists <"$srcdir/tests/cases/filters/list_printer.c"

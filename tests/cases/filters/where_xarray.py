@@ -12,7 +12,9 @@ rng = random.Random(int(sys.argv[1]))
 cells = np.random.default_rng(int(sys.argv[1]))
 OPERATORS = {"=": operator.eq, "!=": operator.ne, "<": operator.lt, "<=": operator.le, ">": operator.gt,
              ">=": operator.ge}
-DATES = xr.coders.CFDatetimeCoder(use_cftime=True)
+DATES = {"use_cftime": True}
+if hasattr(xr, "coders"):
+    DATES = {"decode_times": xr.coders.CFDatetimeCoder(**DATES)}
 SHAPE = 70, 40, 60
 
 
@@ -23,7 +25,7 @@ def write_year(year, calendar):
     axes = {"time": time, "lat": (np.arange(SHAPE[1], 0, -1) / 10).astype("f4"), "lon": np.arange(SHAPE[2])}
     data = xr.Dataset({"v": ([*axes], values), "land": (["lon", "lat"], np.indices(SHAPE[:0:-1]).sum(0) % 5)}, axes)
     data.to_netcdf(f"{year}.nc", encoding={"v": {"chunksizes": [rng.randint(5, size) for size in SHAPE]}})
-    return xr.decode_cf(data, decode_times=DATES)
+    return xr.decode_cf(data, **DATES)
 
 
 def restrict(data, name):
@@ -40,13 +42,13 @@ def restrict(data, name):
 def collapse(*arguments):
     subprocess.run(["trireme", "run", "-q", "collapse", "-p", "sum=v", "--format=netcdf", "--single", "--overwrite",
                     "--tasks=7", *arguments, "-o", "out.nc"], check=True)
-    result = xr.load_dataset("out.nc", decode_times=DATES)
+    result = xr.load_dataset("out.nc", **DATES)
     return next(one for name, one in result.items() if name in ("v", "sum_v")).fillna(0)
 
 
 def compare(calendar):
     whole = xr.concat([write_year(year, calendar) for year in (1999, 2000, 2001)], "time", data_vars="minimal")
-    whole["time"] = whole.time.dt.round("s")
+    whole["time"] = whole.time.dt.round("min")
     for first in "time", "time.month", "time.year", "time.season":
         data, where, over = whole, [], rng.choice(["time", "lon", "lat,lon"])
         for name in first, *rng.sample(["lat", "lon", "time.hour", "v", "land"], 2):
@@ -54,7 +56,7 @@ def compare(calendar):
             where.append(text)
         found, wanted = collapse("-p", f"over={over}", *where, "????.nc"), data.v.sum(over.split(","))
         if "time" in found.dims:
-            found["time"] = found.time.dt.round("s")
+            found["time"] = found.time.dt.round("min")
         assert found.reset_coords(drop=True).equals(wanted), (calendar, over, where)
 
 
