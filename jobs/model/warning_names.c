@@ -51,6 +51,8 @@ static const struct {
     {"header-as-data", TRM_WARNING_GUESS, "A line that looks like a header was taken for data."},
     {"join-column", TRM_WARNING_GUESS, "join chose between two columns that could be the key."},
     {"json-as-table", TRM_WARNING_GUESS, "JSON was read as a table."},
+    {"longitudes", TRM_WARNING_GUESS,
+     "--where has a longitude such as -10 for a grid from 0 to 360, or the reverse."},
     {"lost-quotes", TRM_WARNING_GUESS, "The shell reads a command of several words without their quotes."},
     {"mixed-outputs", TRM_WARNING_GUESS, "Several outputs of one job were read as one input."},
     {"no-matches", TRM_WARNING_GUESS, "No key of a join matched, or --where left nothing."},

@@ -66,6 +66,22 @@ case_months_of_360_days_and_utc_have_dates() {
     prints 't.year,t.month,t.day,u.day\n1961,2,16,29\n' rows --columns t.year,t.month,t.day,u.day --where 't>1961-01-01' a.nc
 }
 
+case_a_year_is_not_taken_for_a_number_of_days() {
+    year 2000
+    exits 3 rows --where 'time<2001' 2000.nc
+    says 'compare its .year'
+    exits 3 rows --where 'time<20010101' 2000.nc
+    exits 0 rows --where 'time<2001.0' 2000.nc
+}
+
+case_a_longitude_of_the_other_convention_is_a_warning() {
+    netcdf a.nc nc3 'dimensions: lon = 3; variables: double lon(lon), v(lon); lon:units = "degrees_east";
+        data: lon = 5, 180, 355; v = 1, 2, 3;'
+    prints 'lon,v\n5,1\n' trireme run grep -p pattern=^ --where 'lon>=-10' --where 'lon<40' a.nc -o -
+    says "'lon>=-10' does not wrap"
+    exits 0 rows --strict --where 'lon>=0' --where 'lon<=360' a.nc
+}
+
 case_a_matrix_loses_rows_and_columns() {
     numbers 4 3 >table
     as_npy table a.npy

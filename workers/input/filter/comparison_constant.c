@@ -71,6 +71,13 @@ static const char *take_cf_time(trm_comparison *self, const trm_time_units *unit
     return NULL;
 }
 
+/* As 2000 or 20000131 do. */
+static bool looks_like_date(trm_field text)
+{
+    uint64_t number;
+    return (text.len == 4 || text.len == 8) && trm_read_u64(text.data, text.len, &number);
+}
+
 static const char *take_number(trm_comparison *self, const trm_column *column)
 {
     trm_time_units units;
@@ -82,6 +89,8 @@ static const char *take_number(trm_comparison *self, const trm_column *column)
             return take_cf_time(self, &units);
         return "numbers without units such as 'days since 2000-01-01' in a known calendar: give a number";
     }
+    if (is_time && looks_like_date(self->where->constant))
+        return "dates: give one such as 2000-01-31, compare its .year, or add .0 to a number in its units";
     const char *wrong =
         column->type == TRM_COLUMN_F64 ? take_double(self, column->is_float32) : take_integer(self, 0);
     return wrong && is_time ? NEEDS_DATE : wrong;

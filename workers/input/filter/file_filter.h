@@ -35,7 +35,8 @@ typedef struct trm_file_filter {
     trm_writer live;                         /* the numbers of those pieces; empty if they are all */
     trm_comparison test[TRM_CONDITIONS_MAX]; /* by condition; `where` is NULL for one on an axis */
     bool has_tests;
-    uint64_t tested_axes; /* of their columns */
+    const trm_where *wrapping; /* a condition on longitudes of the other convention, or NULL */
+    uint64_t tested_axes;      /* of their columns */
     trm_axis_cut cut[TRM_AXES_MAX];
     trm_axis whole[TRM_AXES_MAX], axis[TRM_AXES_MAX];
     void *whole_values[TRM_AXES_MAX]; /* coordinates or labels */
@@ -49,6 +50,9 @@ typedef struct trm_file_filter {
 trm_status trm_file_filter_create(trm_file_filter **out, trm_batch *schema, const trm_filtered *of,
                                   trm_err *err);
 void trm_file_filter_destroy(trm_file_filter *self); /* NULL is allowed */
+
+/* Warns of conditions that may not mean what they say. `self` may be NULL. */
+void trm_file_filter_warn(const trm_file_filter *self, trm_task *user);
 
 /* Returns the module's number for one of self->pieces. */
 uint64_t trm_file_filter_piece(const trm_file_filter *self, uint64_t index);
