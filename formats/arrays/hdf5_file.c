@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 /* The cache counts bytes in the file, and its entries take about ten times as many in memory. */
 #define METADATA_CACHE_BYTES (256u << 10)
@@ -24,6 +25,7 @@ static void disable_locks(hid_t access)
 }
 #endif
 
+static hdf5_file *open_files;
 static char cause[300];
 static bool lacks_memory; /* the library has many words for that */
 
@@ -75,6 +77,32 @@ static void limit_caches(hid_t access)
     H5Pset_cache(access, 0, 1, 0, 1); /* each chunk is read once */
 }
 
+/* A file that is open twice has one id. With two, the library lets the type of a data set of strings point at
+ * the later one, and crashes after that is closed. */
+static hid_t open_shared(hdf5_file *self, const char *path, hid_t access)
+{
+    struct stat about;
+    if (stat(path, &about) == 0) {
+        self->device = about.st_dev;
+        self->inode = about.st_ino;
+        self->next_open = open_files;
+        open_files = self;
+    }
+    for (const hdf5_file *it = self->next_open; it; it = it->next_open)
+        if (it->device == self->device && it->inode == self->inode && it->id > 0 && H5Iinc_ref(it->id) > 0)
+            return it->id;
+    return H5Fopen(path, H5F_ACC_RDONLY, access);
+}
+
+static void forget_open(const hdf5_file *self)
+{
+    hdf5_file **link = &open_files;
+    while (*link && *link != self)
+        link = &(*link)->next_open;
+    if (*link)
+        *link = self->next_open;
+}
+
 static const char *list(array_file *file, const char *path)
 {
     hdf5_file *self = (hdf5_file *)file;
@@ -84,7 +112,7 @@ static const char *list(array_file *file, const char *path)
     disable_locks(access); /* Lustre and NFS may refuse them */
     limit_caches(access);
     hdf5_forget_errors();
-    self->id = H5Fopen(path, H5F_ACC_RDONLY, access);
+    self->id = open_shared(self, path, access);
     H5Pclose(access);
     return self->id < 0 ? hdf5_failure(NULL) : hdf5_list(self);
 }
@@ -106,6 +134,7 @@ static void close_file(array_file *file)
     for (const hdf5_set *set = self->sets; set; set = set->next)
         release(set->type);
     release(self->id);
+    forget_open(self);
     free(self->scratch);
 }
 

@@ -64,6 +64,8 @@ typedef struct hdf5_file {
     bool is_netcdf;
     uint8_t *scratch; /* for a raw chunk */
     size_t scratch_bytes;
+    uint64_t device, inode;
+    struct hdf5_file *next_open;
 } hdf5_file;
 
 /* Returns a message about the library's first error since hdf5_forget_errors(). `name` may be NULL. */
