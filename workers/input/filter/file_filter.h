@@ -68,6 +68,8 @@ bool trm_filter_excludes_path(const trm_typed_names *names, const char *path);
 trm_status trm_file_filter_apply(trm_file_filter *self, trm_batch *batch, trm_err *err);
 /* Returns the number in the file of a row of that result, for a table. */
 uint64_t trm_file_filter_row(const trm_file_filter *self, size_t row);
+/* Returns the index in the file of one that remains along an axis. */
+uint64_t trm_file_filter_index(const trm_file_filter *self, size_t axis, uint64_t index);
 /* Copies these rows of a column to `memory`, and points it there. Returns false if out of memory. */
 bool trm_column_gather(trm_column *column, trm_writer *memory, const uint32_t *rows, size_t count);
 
