@@ -12,6 +12,8 @@ TRM_API const trm_batch *trm_private_side_array(trm_task *task, const char *name
 
 /* Returns an axis as that file stores it: with all its coordinates, in its own units. */
 TRM_API const trm_axis *trm_private_stored_axis(trm_task *task, const trm_batch *of, size_t axis);
+/* Returns where an index of what --where leaves lies along that axis. */
+TRM_API uint64_t trm_private_stored_index(trm_task *task, const trm_batch *of, size_t axis, uint64_t index);
 /* Converts times to the units that the axis has in the first file: from `units`, or if these are NULL or have
  * no date, from those of the axis in that file. Does nothing for other axes. */
 TRM_API void trm_private_convert_times(trm_task *task, const trm_batch *of, size_t axis, const char *units,

@@ -72,19 +72,14 @@ static double step_after(const trm_axis *axis, uint64_t i)
     return step;
 }
 
-void edges_guess(trm_task *task, double out[2], const trm_batch *of, size_t a, uint64_t i, uint64_t *cursor)
+void edges_guess(trm_task *task, double out[2], const trm_batch *of, size_t a, uint64_t i)
 {
-    const trm_axis *stored = trm_private_stored_axis(task, of, a), *seen = &of->whole[a];
+    const trm_axis *stored = trm_private_stored_axis(task, of, a);
     assert(stored->at && stored->size > 1);
-    while (*cursor < stored->size) {
-        uint64_t own = (*cursor)++;
-        out[0] = stored->at[own] - step_after(stored, own - (own > 0)) / 2;
-        out[1] = stored->at[own] + step_after(stored, own - (own + 1 == stored->size)) / 2;
-        trm_private_convert_times(task, of, a, NULL, out, 2);
-        if (stored->size == seen->size || (seen->at[i] - out[0]) * (seen->at[i] - out[1]) <= 0)
-            return;
-    }
-    out[0] = out[1] = NAN;
+    uint64_t own = trm_private_stored_index(task, of, a, i);
+    out[0] = stored->at[own] - step_after(stored, own - (own > 0)) / 2;
+    out[1] = stored->at[own] + step_after(stored, own - (own + 1 == stored->size)) / 2;
+    trm_private_convert_times(task, of, a, NULL, out, 2);
 }
 
 double edges_width(const double edges[2], const trm_axis *axis, uint64_t i)

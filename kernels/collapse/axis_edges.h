@@ -20,8 +20,8 @@ const trm_batch *edges_find(trm_task *task, const trm_batch *of, size_t a, const
 void edges_read(trm_task *task, double (*out)[2], const trm_batch *of, size_t a, const trm_batch *bounds,
                 uint64_t first, size_t count);
 /* Sets those of cell `i` halfway to its neighbours in the file, which the job may not see. The stored axis
- * has at least two coordinates. Call it with ascending `i`, and the same *cursor, which starts as 0. */
-void edges_guess(trm_task *task, double out[2], const trm_batch *of, size_t a, uint64_t i, uint64_t *cursor);
+ * has at least two coordinates. */
+void edges_guess(trm_task *task, double out[2], const trm_batch *of, size_t a, uint64_t i);
 /* Returns the distance between the edges of cell `i`. Longitudes may wrap around. */
 double edges_width(const double edges[2], const trm_axis *axis, uint64_t i);
 

@@ -191,12 +191,12 @@ static void take_widths(trm_task *task, const trm_batch *of, size_t a)
         trm_refuse_input(task, "the bounds of '%s' in input '%s' do not fit the memory: raise --memory",
                          axis->name, of->path);
     double total = 0;
-    for (uint64_t i = 0, cursor = 0; i < axis->size; i++) {
+    for (uint64_t i = 0; i < axis->size; i++) {
         double edges[1][2];
         if (bounds)
             edges_read(task, edges, of, a, bounds, i, 1);
         else
-            edges_guess(task, *edges, of, a, i, &cursor);
+            edges_guess(task, *edges, of, a, i);
         sizes.width[a][i] = width_of(*edges, axis, i);
         total += sizes.width[a][i];
     }

@@ -76,7 +76,9 @@ static int cleanup(trm_task *task)
     if (!task->reducing || wanted.format == AS_TABLE)
         return 0;
     if (!results)
-        trm_refuse_input(task, "'%s' is empty in '%s' and in all other inputs, so there is no array to write",
+        trm_refuse_input(task,
+                         "'%s' is empty in '%s' and in all other inputs, so there is no array to write: "
+                         "check them, and any --where",
                          wanted.schema->column->name, wanted.schema->path);
     uint64_t needed = wanted.aggregates;
     for (size_t k = 0; k < wanted.kept; k++)

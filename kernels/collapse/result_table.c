@@ -4,6 +4,7 @@
 #include "result.h"
 
 #include "../private_calls.h"
+#include "array_calls.h"
 
 #include <assert.h>
 #include <math.h>
@@ -17,6 +18,8 @@ typedef struct spelling {
     size_t len;
     char text[TRM_NUMBER_BYTES + 1];
 } spelling;
+
+static spelling inner[TILE_CELLS + TRM_AXES_MAX]; /* along the axes that every tile spans */
 
 static trm_field field_of(const char *text)
 {
@@ -68,6 +71,7 @@ void table_set_types(trm_task *task)
 /* A table has no place for units, and a time means nothing without them. */
 void table_begin(trm_task *task)
 {
+    memset(inner, 0, sizeof inner);
     for (size_t k = 0; k < wanted.kept; k++) {
         const trm_axis *axis = &wanted.schema->axis[wanted.kept_axis[k]];
         const char *calendar = trm_attribute(axis->attributes, "calendar");
@@ -100,6 +104,20 @@ static trm_field spell_place(trm_task *task, spelling *last, size_t k, double at
     return spell(task, last, at);
 }
 
+/* An axis without coordinates shows the indexes of the file, also under --where. */
+static trm_field spell_inner(trm_task *task, spelling *own, size_t k, uint32_t index)
+{
+    const trm_axis *axis = &wanted.schema->axis[wanted.kept_axis[k]];
+    if (axis->label)
+        return spell_place(task, own, k, index);
+    if (own->len)
+        return spell(task, own, own->number);
+    if (axis->at)
+        return spell(task, own, axis->at[index]);
+    return spell(task, own,
+                 (double)trm_private_stored_index(task, wanted.schema, wanted.kept_axis[k], index));
+}
+
 static void spell_period(trm_task *task, trm_field *out, uint64_t period)
 {
     static spelling parts[DATE_PARTS];
@@ -113,7 +131,7 @@ static void spell_period(trm_task *task, trm_field *out, uint64_t period)
 
 void table_write(trm_task *task, const tile *from)
 {
-    static spelling columns[FIELDS_MAX], inner[TILE_CELLS + TRM_AXES_MAX];
+    static spelling columns[FIELDS_MAX];
     trm_field row[FIELDS_MAX], *field = row + further_fields();
     static double results[TILE_CELLS];
     size_t cut = from->shape.leading;
@@ -126,7 +144,7 @@ void table_write(trm_task *task, const tile *from)
             const trm_axis *axis = &wanted.schema->axis[wanted.kept_axis[k]];
             uint32_t size = (uint32_t)axis->size, index = rest % size;
             assert(before + index < sizeof inner / sizeof *inner);
-            field[k] = spell_place(task, &inner[before + index], k, axis->at ? axis->at[index] : index);
+            field[k] = spell_inner(task, &inner[before + index], k, index);
             rest /= size;
             before += size;
         }

@@ -85,7 +85,12 @@ static void set_coordinates(const visit *self, tile *into)
         }
         if (k == tiling.cut)
             position += self->first[a] % tiling.range;
-        tile_set_coordinates(into, position, axis->at + (self->first[a] - axis->first), self->count[a]);
+        if (!axis->label) {
+            tile_set_coordinates(into, position, axis->at + (self->first[a] - axis->first), self->count[a]);
+            continue;
+        }
+        for (uint64_t i = 0; i < self->count[a]; i++) /* `at` also counts the labels that --where removes */
+            tile_set_coordinates(into, position + i, &(double){(double)(self->first[a] + i)}, 1);
     }
 }
 

@@ -30,11 +30,11 @@ static bool is_uneven(trm_task *task, size_t a)
     bool can_guess = kind_of_axis(axis) <= LONGITUDE && trm_private_stored_axis(task, wanted.schema, a)->at;
     if (!axis->at || (!has_bounds && !can_guess))
         return false;
-    for (uint64_t i = 0, cursor = 0; i < axis->size && i < CELLS_EXAMINED_MAX; i++) {
+    for (uint64_t i = 0; i < axis->size && i < CELLS_EXAMINED_MAX; i++) {
         if (has_bounds)
             edges_read(task, edges, wanted.schema, a, bounds, i, 1);
         else
-            edges_guess(task, *edges, wanted.schema, a, i, &cursor);
+            edges_guess(task, *edges, wanted.schema, a, i);
         if (is_at_pole(axis, i))
             continue;
         double width = edges_width(*edges, axis, i);

@@ -131,10 +131,10 @@ static bool place(const trm_array_part *self, uint32_t *axis, const trm_batch *a
         if (axis[a] == TRM_NOT_LAID_OUT)
             return false;
         const trm_joined_axis *joined = &self->joined[axis[a]];
-        if (!joined->whole.name || joined->source != source)
+        if (!joined->whole.name || joined->source != source || !joined->whole.size)
             return false;
         if (joined->how != TRM_JOINED_SAME || joined->whole.size != array->axis[a].size)
-            why = "files were joined or cut along it";
+            why = "files were joined along it";
     }
     if (why)
         warn_of_loss(self, array->column->name, why);

@@ -9,6 +9,7 @@
 TRM_API const trm_batch *trm_private_array_of(trm_task *task, const trm_batch *of, const char *name);
 TRM_API const trm_batch *trm_private_side_array(trm_task *task, const char *name);
 TRM_API const trm_axis *trm_private_stored_axis(trm_task *task, const trm_batch *of, size_t axis);
+TRM_API uint64_t trm_private_stored_index(trm_task *task, const trm_batch *of, size_t axis, uint64_t index);
 TRM_API void trm_private_convert_times(trm_task *task, const trm_batch *of, size_t axis, const char *units,
                                        double *times, size_t count);
 TRM_API double trm_private_time_of(const char *const *attributes, trm_date date);
@@ -65,6 +66,12 @@ const trm_batch *trm_private_side_array(trm_task *task, const char *name)
 const trm_axis *trm_private_stored_axis(trm_task *task, const trm_batch *of, size_t axis)
 {
     return &file_of(trm_attempt_of(task), of)->raw.schema.axis[axis];
+}
+
+uint64_t trm_private_stored_index(trm_task *task, const trm_batch *of, size_t axis, uint64_t index)
+{
+    const trm_file_filter *filter = file_of(trm_attempt_of(task), of)->filter;
+    return filter ? trm_file_filter_index(filter, axis, index) : index;
 }
 
 static bool parse(trm_time_units *out, const char *units, const char *const *attributes)
