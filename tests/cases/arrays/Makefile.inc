@@ -5,5 +5,7 @@ cluster_scripts += tests/cases/arrays/climate.sh tests/cases/arrays/meanings.sh
 cluster_scripts += tests/cases/arrays/describe.sh
 EXTRA_DIST += tests/cases/arrays/climate_peers.py
 EXTRA_DIST += tests/cases/arrays/array_files.sh
+cluster_scripts += tests/cases/arrays/results.sh
+EXTRA_DIST += tests/cases/arrays/cut_outputs.py
 cluster_scripts += tests/cases/arrays/whole_rows.sh tests/cases/arrays/kept_batches.sh tests/cases/arrays/numerics.sh
 EXTRA_DIST += tests/cases/arrays/matrix_files.sh tests/cases/arrays/matrix_printer.c tests/cases/arrays/batch_digest.c
