@@ -276,7 +276,7 @@ static const char *begin_stream(const trm_array_stream *to)
     free(stream.file.header);
     memset(&stream, 0, sizeof stream);
     stream.to = *to;
-    stream.file.all = to->all;
+    stream.file = (classic){.all = to->all};
     const char *wrong = lay_out(&stream.file);
     if (wrong)
         return wrong;
