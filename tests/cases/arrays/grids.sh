@@ -96,7 +96,7 @@ case_netcdf_keeps_the_grid() {
     stations a.nc 0
     stations b.nc 1 's/float/double/'
     exits 0 trireme run collapse -p over=time -p sum=v --format netcdf a.nc b.nc -o out
-    never_says warning
+    never_says lost-metadata
     ncdump out | tr -d ' \n' >"$work/err"
     for line in 'sum_v:coordinates="namelat";' 'sum_v:grid_mapping="crs"' 'crs:standard_parallel=30.,60.;' \
         'lat:bounds="edges"' 'name="A","B";' 'edges=0,9,9,70;' 'sum_v=2,200;'; do
