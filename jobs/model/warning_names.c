@@ -51,6 +51,8 @@ static const struct {
     {"header-as-data", TRM_WARNING_GUESS, "A line that looks like a header was taken for data."},
     {"join-column", TRM_WARNING_GUESS, "join chose between two columns that could be the key."},
     {"json-as-table", TRM_WARNING_GUESS, "JSON was read as a table."},
+    {"longitudes", TRM_WARNING_GUESS,
+     "--where has a longitude such as -10 for a grid from 0 to 360, or the reverse."},
     {"lost-quotes", TRM_WARNING_GUESS, "The shell reads a command of several words without their quotes."},
     {"merged-times", TRM_WARNING_GUESS,
      "Files of different times were combined, because no axis has the time."},
@@ -92,6 +94,7 @@ static const struct {
     {"unrecorded", TRM_WARNING_UNKNOWN_PAST,
      "Release 0.3.0 or earlier worked on the result, so its warnings are not known."},
 
+    {"no-cf", TRM_WARNING_ADVICE, "collapse wrote NetCDF with other names or axes than its input has."},
     {"overwrite-resumed", TRM_WARNING_ADVICE,
      "--overwrite went on with an unfinished farm, and kept its results."},
     {"slow-join", TRM_WARNING_ADVICE, "Another way of joining may be faster."},
