@@ -22,7 +22,7 @@ TRM_PARAM(const char *, count, "", "variables whose values are counted, without 
 TRM_PARAM(const char *, sd, "", "variables whose sample standard deviation is wanted");
 TRM_PARAM(const char *, integral, "", "variables to add up with their weights");
 TRM_PARAM(const char *, weight, "",
-          "the weights of mean, sd and integral: @size, @size:NAME with sizes=FILE, a variable, or cos(lat)");
+          "the weights of mean, sd and integral: @size, @size:NAME, a variable, or cos(lat)");
 TRM_PARAM(bool, cf, false,
           "NetCDF keeps collapsed axes with size 1, an unlimited time, and the variables' names");
 TRM_PARAM(const char *, format, "table", "table, netcdf or npy; --format sets it");
@@ -35,7 +35,8 @@ static int setup(trm_task *task)
     if (wanted.format != AS_TABLE && trm_task_partitions(task) > 1)
         return trm_fail(task, "one task writes an array file: use --partitions 1");
     reduction_begin(task, over);
-    coverage_begin();
+    table_set_types(task);
+    coverage_begin(over);
     intervals_begin();
     has_begun = false;
     results = 0;
@@ -48,8 +49,8 @@ static int reduce(trm_task *task, const void *key, size_t key_len, trm_records *
         void (*begin)(trm_task *task);
         void (*write)(trm_task *task, const tile *from);
     } writers[] = {[AS_TABLE] = {table_begin, table_write},
-                   [AS_NETCDF] = {netcdf_write_header, netcdf_write},
-                   [AS_NPY] = {npy_write_header, npy_write}};
+                   [AS_NETCDF] = {array_begin, array_write},
+                   [AS_NPY] = {array_begin, array_write}};
     if (be64toh(*(const uint64_t *)key) < SECTION_AXES) {
         if (!intervals_take(task, key, key_len))
             coverage_check(task, key, key_len);
@@ -75,7 +76,9 @@ static int cleanup(trm_task *task)
     if (!task->reducing || wanted.format == AS_TABLE)
         return 0;
     if (!results)
-        trm_refuse_input(task, "'%s' is empty in '%s' and in all other inputs, so there is no array to write",
+        trm_refuse_input(task,
+                         "'%s' is empty in '%s' and in all other inputs, so there is no array to write: "
+                         "check them, and any --where",
                          wanted.schema->column->name, wanted.schema->path);
     uint64_t needed = wanted.aggregates;
     for (size_t k = 0; k < wanted.kept; k++)
@@ -98,8 +101,6 @@ static const char *configure(trm_job *job)
     if (cf && wanted.format != AS_NETCDF)
         return "-p cf shapes a NetCDF file: add --format netcdf";
     wanted.has_frame = cf;
-    if (wanted.side_sizes)
-        job->side[0] = "sizes";
     if (wanted.format != AS_TABLE)
         job->out[0] = (trm_output){.key = "", .format = TRM_RAW};
     return grouping_configure(&wanted.by, by);

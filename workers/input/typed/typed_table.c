@@ -146,6 +146,7 @@ void trm_typed_table_destroy(trm_typed_table *self)
         return;
     trm_settled_close(&self->settled);
     trm_writer_close(&self->all_variables);
+    trm_footprint_close(&self->last);
     trm_typed_file_close(&self->other);
     trm_typed_file_close(&self->first);
     trm_splitter_close(&self->names.all);
@@ -231,6 +232,7 @@ static void warn(const trm_typed_table *self, trm_task *user)
 {
     const trm_batch *first = &self->first.schema, *own = &self->own->schema;
     trm_grid_doubts_warn(&self->own->doubts, user, first->path, own->path);
+    trm_file_filter_warn(self->first.filter, user);
     if (self->names.left_out)
         trm_warning(
             user,
@@ -256,6 +258,10 @@ trm_status trm_typed_table_begin(trm_typed_table *self, const trm_piece *bytes, 
         trm_typed_table_skip(self, 0);
         return TRM_OK;
     }
+    if (self->own->raw.beside)
+        status = note_failure(self, trm_beside_begin(self->own->raw.beside, !bytes->offset, err));
+    if (status != TRM_OK)
+        return status;
     trm_typed_file_defer(self->own, self->defers ? self->marks : NULL);
     uint64_t pieces = self->own->pieces;
     self->piece = self->begin = trm_pieces_before(bytes->offset, bytes->file->bytes, pieces);
@@ -263,6 +269,8 @@ trm_status trm_typed_table_begin(trm_typed_table *self, const trm_piece *bytes, 
     trm_typed_table_skip(self, 0);
     if (user)
         warn(self, user);
+    if (user && self->names.lead && self->has_others && !bytes->offset)
+        return note_failure(self, trm_overlaps_check(&self->last, self->own, &self->first, user, err));
     return TRM_OK;
 }
 
