@@ -89,6 +89,7 @@ case_jobs_on_rows_take_tiles() {
     says '\[overlap]'
     exits 3 group -p max=v a.nc finer.nc
     exits 3 collapse -p max=v a.nc b.nc
+    says "coordinate of axis 'x'"
 }
 
 winds() {
@@ -199,20 +200,24 @@ case_a_job_of_0_3_keeps_its_reading() {
     netcdf a.nc nc5 "$cdl"
     netcdf b.nc nc5 "$(echo "$cdl" | sed s/double/float/)"
     compile_kernel rows <<'END'
+#include <unistd.h>
 static int map(trm_task *task, const trm_record *record)
 {
-    if (strstr(record->path, "/b.nc") && getenv("STOPS"))
+    if (strstr(record->path, "/b.nc") && getenv("STOPS")) {
+        while (access("out/part-00000", F_OK) != 0)
+            usleep(10000);
         return trm_fail(task, "not yet");
+    }
     trm_emit(task, "row", 3, record->data, record->len);
     return 0;
 }
 TRM_JOB(rows, .in = {{.map = map, .fields = "v"}});
 END
-    set -- trireme run ./rows.so --executors 1 --tasks 2 a.nc b.nc
+    set -- trireme run ./rows.so --executors 2 --tasks 2 a.nc b.nc
     exits 1 env STOPS=1 "$@" -o out
     as_of_0_3 out
     exits 0 "$@" -o out
-    prints 'row\t0.1,-2\nrow\t0.10000000149011612,254\n' cat out/part-*
+    holds out/part-00001 'row\t0.10000000149011612,254\n'
 }
 
 case_variables_beside_agree_with_xarray() {

@@ -266,7 +266,7 @@ static trm_status compare_coordinates(trm_beside_match *self, trm_whole_arrays *
                                       trm_find_beside(&own->contents, own->schema.column->name, name), err);
         if (status == TRM_OK && both.own)
             status = trm_whole_arrays_get(arrays, &both.input, input, variable, err);
-        if (status == TRM_OK && both.input)
+        if (status == TRM_OK && both.own && both.input)
             status = compare_twins(self, &both, err);
     }
     return status;

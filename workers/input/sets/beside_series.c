@@ -103,7 +103,7 @@ static trm_status match_first(trm_series *self, trm_axis_shift *shift, trm_task 
 static trm_status open_file(trm_series *self, uint32_t file, trm_task *user, trm_err *err)
 {
     const char *name = self->first.schema.column->name;
-    trm_axis_shift shift[TRM_AXES_MAX] = {{0}};
+    trm_axis_shift shift[TRM_AXES_MAX] = {0};
     trm_status status = trm_format_file_open(&self->open, self->first.context, self->first.file + file, err);
     if (status != TRM_OK)
         return status;

@@ -37,6 +37,8 @@ static trm_status look_at(const checker *self, trm_footprint *out, const trm_pla
 
 static bool warn_of_overlap(const checker *self, const trm_footprint *one, const trm_footprint *other)
 {
+    if (!one->file || !other->file)
+        return false;
     uint64_t shared = trm_footprint_shared(one, other);
     if (shared)
         trm_warning(self->user,

@@ -8,8 +8,8 @@
 #define TRM_NO_AXIS SIZE_MAX
 
 typedef struct trm_axis_shift {
-    bool converts; /* the coordinates are times in other units than the first file's */
     trm_time_units from, to;
+    bool converts; /* the coordinates are times in other units than the first file's */
     bool differs; /* files may differ along this axis, and its size or coordinates are not the first file's */
     bool adopts;  /* the first file's coordinates replace this file's, which differ only by rounding */
     bool is_doubted; /* its coordinates in a group differ, which release 0.3.0 accepted */
