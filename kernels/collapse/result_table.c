@@ -3,6 +3,9 @@
 
 #include "result.h"
 
+#include "../private_calls.h"
+#include "array_calls.h"
+
 #include <assert.h>
 #include <math.h>
 #include <stdio.h>
@@ -15,6 +18,8 @@ typedef struct spelling {
     size_t len;
     char text[TRM_NUMBER_BYTES + 1];
 } spelling;
+
+static spelling inner[TILE_CELLS + TRM_AXES_MAX]; /* along the axes that every tile spans */
 
 static trm_field field_of(const char *text)
 {
@@ -43,9 +48,30 @@ const char *table_header(trm_task *task)
     return trm_join(task, row, further_fields() + wanted.kept + wanted.aggregates).data;
 }
 
+static const char *type_of_axis(const trm_axis *axis)
+{
+    if (axis->label)
+        return "text";
+    return axis->has_coordinates ? "double" : "int64";
+}
+
+void table_set_types(trm_task *task)
+{
+    if (!trm_private_has_types(task))
+        return;
+    for (size_t i = 0; i < wanted.by.parts; i++)
+        trm_private_add_column(task, wanted.by.part[i] == SEASON ? "text" : "int64", 0, 0);
+    for (size_t k = 0; k < wanted.kept; k++)
+        if (wanted.kept_axis[k] != wanted.grouped)
+            trm_private_add_column(task, type_of_axis(&wanted.schema->axis[wanted.kept_axis[k]]), 0, 0);
+    for (size_t i = 0; i < wanted.aggregates; i++)
+        trm_private_add_column(task, wanted.operation[i] == COUNT ? "int64" : "double", 0, 0);
+}
+
 /* A table has no place for units, and a time means nothing without them. */
 void table_begin(trm_task *task)
 {
+    memset(inner, 0, sizeof inner);
     for (size_t k = 0; k < wanted.kept; k++) {
         const trm_axis *axis = &wanted.schema->axis[wanted.kept_axis[k]];
         const char *calendar = trm_attribute(axis->attributes, "calendar");
@@ -78,6 +104,20 @@ static trm_field spell_place(trm_task *task, spelling *last, size_t k, double at
     return spell(task, last, at);
 }
 
+/* An axis without coordinates shows the indexes of the file, also under --where. */
+static trm_field spell_inner(trm_task *task, spelling *own, size_t k, uint32_t index)
+{
+    const trm_axis *axis = &wanted.schema->axis[wanted.kept_axis[k]];
+    if (axis->label)
+        return spell_place(task, own, k, index);
+    if (own->len)
+        return spell(task, own, own->number);
+    if (axis->at)
+        return spell(task, own, axis->at[index]);
+    return spell(task, own,
+                 (double)trm_private_stored_index(task, wanted.schema, wanted.kept_axis[k], index));
+}
+
 static void spell_period(trm_task *task, trm_field *out, uint64_t period)
 {
     static spelling parts[DATE_PARTS];
@@ -91,10 +131,11 @@ static void spell_period(trm_task *task, trm_field *out, uint64_t period)
 
 void table_write(trm_task *task, const tile *from)
 {
-    static spelling columns[FIELDS_MAX], inner[TILE_CELLS + TRM_AXES_MAX];
+    static spelling columns[FIELDS_MAX];
     trm_field row[FIELDS_MAX], *field = row + further_fields();
-    double result[AGGREGATES_MAX];
+    static double results[TILE_CELLS];
     size_t cut = from->shape.leading;
+    tile_results(from, results);
     for (size_t k = 0; k < cut; k++)
         field[k] = spell_place(task, &columns[k], k, from->number[k]);
     for (uint32_t cell = 0; cell < from->shape.cells; cell++) {
@@ -103,13 +144,13 @@ void table_write(trm_task *task, const tile *from)
             const trm_axis *axis = &wanted.schema->axis[wanted.kept_axis[k]];
             uint32_t size = (uint32_t)axis->size, index = rest % size;
             assert(before + index < sizeof inner / sizeof *inner);
-            field[k] = spell_place(task, &inner[before + index], k, axis->at ? axis->at[index] : index);
+            field[k] = spell_inner(task, &inner[before + index], k, index);
             rest /= size;
             before += size;
         }
         if (wanted.kept)
             field[cut] = spell_place(task, &columns[cut], cut, from->number[cut + rest]);
-        tile_results(from, result, cell);
+        const double *result = results + cell * wanted.aggregates;
         for (size_t i = 0; i < wanted.aggregates; i++)
             field[wanted.kept + i] = spell(task, &columns[wanted.kept + i], result[i]);
         if (wanted.by.parts)
