@@ -89,6 +89,7 @@ case_jobs_on_rows_take_tiles() {
     says '\[overlap]'
     exits 3 group -p max=v a.nc finer.nc
     exits 3 collapse -p max=v a.nc b.nc
+    says "coordinate of axis 'x'"
 }
 
 winds() {
