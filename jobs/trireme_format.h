@@ -12,8 +12,8 @@
  *  - Return NULL, or the cause and the remedy as a message that is valid until the next call. Trireme puts
  *    "input 'PATH' cannot be read as FORMAT: " before it, and the job ends with status 3 after its retries.
  *    Nothing follows a failed `open`, and only `close` any other failure.
- *  - Call nothing of Trireme's, use one thread, and let no exception escape. A module whose libraries
- *    clash with the executor's is loaded with a C library of its own.
+ *  - Call nothing of Trireme's but a trm_sieve, use one thread, and let no exception escape. A module whose
+ * libraries clash with the executor's is loaded with a C library of its own.
  *  - Results start zeroed. What they point to belongs to the module, and stays valid until `close`; a batch
  *    only until the next call for its file. */
 #ifndef TRIREME_FORMAT_H
@@ -46,6 +46,16 @@ typedef struct trm_contents {
     const void *reserved[4];
 } trm_contents;
 
+/* Lets `read` skip rows of a table that --where would drop, before it decodes their other columns. A module
+ * need not use it. */
+typedef struct trm_sieve {
+    const uint32_t *tested; /* indexes among the chosen columns */
+    size_t count;           /* 0: skip nothing */
+    /* Takes all chosen columns, of which the tested ones have 1 to TRM_BATCH_ROWS_MAX rows. */
+    bool (*any_matches)(void *context, const trm_column *columns, size_t rows);
+    void *context;
+} trm_sieve;
+
 typedef struct trm_choice {
     /* Different indexes into trm_contents.variable. Of arrays there is at least one, and the first gives the
      * axes. Another may have only some of these, in any order: repeat its values, or fail. Of a table there
@@ -60,9 +70,9 @@ typedef struct trm_choice {
     /* NULL, or a flag per chosen column, valid until `close`, which may change before a piece begins. If the
      * module has `pick`, `read` may leave the flagged columns without values. */
     const bool *deferred;
-    bool ignores_ranges; /* --valid-range off */
-    bool began_in_0_3;   /* the job did; only bundled modules need this */
-    const void *reserved[1];
+    bool ignores_ranges;    /* --valid-range off */
+    bool began_in_0_3;      /* the job did; only bundled modules need this */
+    const trm_sieve *sieve; /* NULL, or valid until `close`, and filled in before the first `read` */
 } trm_choice;
 
 #if defined(__cplusplus) && __cplusplus >= 201402L

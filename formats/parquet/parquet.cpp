@@ -64,6 +64,7 @@ class table
     uint64_t choose(const trm_choice &choice, trm_batch &schema)
     {
         deferred = choice.deferred;
+        sieve = choice.sieve;
         units_by_name units = durations_of(*from.footer);
         described.resize(choice.count);
         for (size_t i = 0; i < choice.count; i++) {
@@ -96,19 +97,23 @@ class table
             make_cursors();
             for (auto &column : cursors)
                 column->seek(part.group, row);
-            for (auto &[i, list] : lists)
-                list.seek(part.group, row);
         }
-        const int64_t limit = std::min(part.end, (row / batch_rows + 1) * batch_rows);
+        skip_unwanted(part);
+        batch.first = part.rows_before + row;
+        batch.rows = 0;
+        if (row == part.end)
+            return;
+        for (auto &[i, list] : lists)
+            list.seek(part.group, row);
+        const int64_t limit = limit_in(part);
         int64_t end = limit;
-        for (size_t i = 0; i < cursors.size() && row < limit; i++)
+        for (size_t i = 0; i < cursors.size(); i++)
             end = std::min(end, cursors[i]->show(columns[active[i]], row, limit));
         for (auto &[i, list] : lists)
             end = std::min(end, row + list.rows_max);
         for (auto &[i, list] : lists)
             list.show(columns[i], end - row);
         batch.rows = end - row;
-        batch.first = part.rows_before + row;
         batch.column = columns.data();
         batch.count = columns.size();
         row = end;
@@ -138,6 +143,24 @@ class table
     }
 
   private:
+    int64_t limit_in(const piece &part) const { return std::min(part.end, (row / batch_rows + 1) * batch_rows); }
+
+    /* The other cursors stay behind, and later pass whole pages without reading them. */
+    void skip_unwanted(const piece &part)
+    {
+        while (sieve && sieve->count && row < part.end) {
+            int64_t end = limit_in(part);
+            for (const uint32_t *it = sieve->tested; it < sieve->tested + sieve->count; it++) {
+                const size_t i = std::lower_bound(active.begin(), active.end(), *it) - active.begin();
+                assert(i < active.size() && active[i] == *it);
+                end = std::min(end, cursors[i]->show(columns[*it], row, limit_in(part)));
+            }
+            if (sieve->any_matches(sieve->context, columns.data(), end - row))
+                return;
+            row = end;
+        }
+    }
+
     void make_cursors()
     {
         std::vector<size_t> wanted;
@@ -165,6 +188,7 @@ class table
     std::vector<std::unique_ptr<cursor>> cursors;
     std::map<size_t, chunk_bounds> bounds;
     std::vector<picked_column> picked;
+    const trm_sieve *sieve = nullptr;
     std::vector<piece> pieces;
     int64_t batch_rows = 0;
     int64_t row = 0; /* the next one, in its row group */

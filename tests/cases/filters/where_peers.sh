@@ -14,6 +14,8 @@ beside() {
 
 case_tables_agree_with_duckdb() { beside where_duckdb.py parquet duckdb pyarrow; }
 
+case_pages_without_a_match_are_not_read() { beside needles_pyarrow.py parquet pyarrow; }
+
 case_lists_agree_with_pyarrow() {
     compile_kernel lists <"$srcdir/tests/cases/filters/list_printer.c"
     beside lists_pyarrow.py parquet pyarrow

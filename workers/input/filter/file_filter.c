@@ -233,6 +233,8 @@ trm_status trm_file_filter_create(trm_file_filter **out, trm_batch *schema, cons
     for (size_t i = 0; i < of->names->where.count && status == TRM_OK; i++)
         if (!of->names->subject[i].axes)
             status = prepare_test(self, i, schema, err);
+    if (!of->names->lead)
+        of->raw->sieve = trm_file_filter_sieve(self);
     return status == TRM_OK ? list_pieces(self, err) : status;
 }
 

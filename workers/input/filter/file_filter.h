@@ -35,8 +35,9 @@ typedef struct trm_file_filter {
     trm_writer live;                         /* the numbers of those pieces; empty if they are all */
     trm_comparison test[TRM_CONDITIONS_MAX]; /* by condition; `where` is NULL for one on an axis */
     bool has_tests;
-    const trm_where *wrapping; /* a condition on longitudes of the other convention, or NULL */
-    uint64_t tested_axes;      /* of their columns */
+    const trm_where *wrapping;           /* a condition on longitudes of the other convention, or NULL */
+    uint32_t sieved[TRM_CONDITIONS_MAX]; /* for trm_sieve.tested */
+    uint64_t tested_axes;                /* of their columns */
     trm_axis_cut cut[TRM_AXES_MAX];
     trm_axis whole[TRM_AXES_MAX], axis[TRM_AXES_MAX];
     void *whole_values[TRM_AXES_MAX]; /* coordinates or labels */
@@ -62,6 +63,9 @@ trm_status trm_file_filter_cut_array(void *context, const trm_batch **array, trm
 
 /* Whether the directories of a path show that no row of its file matches. */
 bool trm_filter_excludes_path(const trm_typed_names *names, const char *path);
+
+/* row_sieve.c. Returns the sieve for a table, which borrows the filter. */
+trm_sieve trm_file_filter_sieve(trm_file_filter *self);
 
 /* filtered_batch.c. Replaces a batch by what remains, perhaps no row, which is valid until the next call.
  * Columns without values stay so. */

@@ -122,7 +122,8 @@ trm_status trm_format_file_choose(trm_format_file *self, const uint32_t *variabl
                                .memory_bytes = self->context->memory_bytes,
                                .whole = self->whole,
                                .needed_bytes = &needed_bytes,
-                               .deferred = self->deferred};
+                               .deferred = self->deferred,
+                               .sieve = &self->sieve};
     assert(self->file && !self->chosen);
     TRM_FILE_CALL("read", self->file->path);
     enter(self);

@@ -63,6 +63,7 @@ typedef struct trm_format_file {
     trm_batch schema;
     uint64_t pieces;
     trm_axis axis[TRM_AXES_MAX]; /* of the last batch, with their sizes */
+    trm_sieve sieve;             /* the caller may set it before reading */
     trm_range_losses losses;     /* since the caller zeroed it */
     /* --beside may add to the contents and the schema (beside_file.h). These count what the module has. */
     size_t own_variables, own_columns;
