@@ -104,6 +104,13 @@ size_t decimals_add(trm_task *task, const aggregate *to, const slice *rows, cons
     return missing;
 }
 
+double decimal_mean(total all, double count, uint32_t places)
+{
+    for (; places > PLACES_MIN && all.millionths % 10 == 0; places--)
+        all.millionths /= 10;
+    return mean_of(&all, count, (double)power_of_ten(places));
+}
+
 size_t decimal_write(char out[SUM_BYTES], wide units, uint32_t places)
 {
     char digits[SUM_BYTES], *end = digits + sizeof digits, *first = end, *point = end - places;

@@ -13,6 +13,8 @@
 uint32_t decimal_scale_of(const trm_column *column);
 /* Adds a slice of any column to an aggregate that has `places`. Returns how many values were missing. */
 size_t decimals_add(trm_task *task, const aggregate *to, const slice *rows, const trm_column *column);
+/* Its digits do not depend on places that the sum does not use. */
+double decimal_mean(total all, double count, uint32_t places);
 /* Writes so many units without trailing zeros, and returns the length. */
 size_t decimal_write(char out[SUM_BYTES], wide units, uint32_t places);
 

@@ -92,8 +92,10 @@ static size_t write_aggregate(char out[SUM_BYTES], const aggregate *of, const ui
     if (what == SUM && all->others == 0)
         return signbit(all->others) ? 0 : write_millionths(out, all->millionths);
     double count = what == MEAN ? (double)state[TOTAL_WORDS] : 1;
-    double unit = of->places ? (double)power_of_ten(of->places) : SCALE;
-    return count > 0 ? trm_write_f64(out, mean_of(all, count, unit)) : 0;
+    if (count == 0)
+        return 0;
+    return trm_write_f64(out,
+                         of->places ? decimal_mean(*all, count, of->places) : mean_of(all, count, SCALE));
 }
 
 static bool holds_text(const aggregate *of, const uint64_t *value)

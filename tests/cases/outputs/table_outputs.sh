@@ -112,4 +112,10 @@ case_group_adds_decimals_exactly() {
     prints 'count,sum_v,sum_w\n100000,200004999951000,10000.001\n' trireme run group -p sum=v,w in.parquet -o -
 }
 
+case_unused_places_do_not_change_a_mean() {
+    printf '999477.49\n330040.32\n' >in
+    exits 0 typer in -p 'columns=at,v:decimal(38,18)' -o a.parquet
+    prints 'count,mean_v\n2,664758.905\n' trireme run group -p mean=v a.parquet -o -
+}
+
 run_cases
