@@ -98,7 +98,7 @@ void group_compact_fold(uint64_t *value, const index_entry *entry)
             fold_extreme_number(state, (exact){(double)millionths / unit, 0}, what == MIN);
             continue;
         }
-        fold_total((total *)state, &(total){.millionths = (int64_t)word});
+        fold_units((total *)state, &(total){.millionths = (int64_t)word}, PLACES_MIN);
         if (what == MEAN)
             state[TOTAL_WORDS] += entry->number;
     }

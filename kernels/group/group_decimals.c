@@ -96,7 +96,7 @@ size_t decimals_add(trm_task *task, const aggregate *to, const slice *rows, cons
         } else if (is_extreme(to->what)) {
             add_extreme(task, state, to, &one, column);
         } else {
-            fold_total((total *)state, &one);
+            fold_units((total *)state, &one, to->places);
             if (to->what == MEAN)
                 state[TOTAL_WORDS]++;
         }

@@ -26,4 +26,18 @@ static inline wide power_of_ten(uint32_t exponent)
     return power;
 }
 
+/* As fold_total, for any aggregate's `places`. Whole numbers that would overflow go on as a double. */
+static inline void fold_units(total *all, const total *more, uint32_t places)
+{
+    wide sum;
+    if (__builtin_add_overflow(all->millionths, more->millionths, &sum)) {
+        wide unit = power_of_ten(places ? places : PLACES_MIN);
+        wide whole = all->millionths / unit + more->millionths / unit;
+        all->others += (double)whole;
+        sum = all->millionths % unit + more->millionths % unit;
+    }
+    all->millionths = sum;
+    all->others += more->others;
+}
+
 #endif

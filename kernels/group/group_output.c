@@ -119,9 +119,9 @@ static int take_text(trm_task *task, trm_field *text, const aggregate *of, const
     return 0;
 }
 
-static bool has_overflowed(const aggregate *of, const uint64_t *value)
+static bool has_rounded_decimals(const aggregate *of, const uint64_t *value)
 {
-    return of->places && !is_extreme(of->what) && isnan(((const total *)(value + of->at))->others);
+    return of->places && !is_extreme(of->what) && ((const total *)(value + of->at))->others != 0;
 }
 
 int group_spell_aggregate(trm_task *task, trm_field *out, char room[SUM_BYTES], const aggregate *of,
@@ -130,9 +130,9 @@ int group_spell_aggregate(trm_task *task, trm_field *out, char room[SUM_BYTES], 
     if (holds_text(of, value))
         return take_text(task, out, of, value + of->at);
     *out = (trm_field){.data = room, .len = write_aggregate(room, of, value + of->at)};
-    if (has_overflowed(of, value))
-        return trm_fail(task, "the sum of field %u has more than 38 digits: store it as doubles",
-                        trm_columns(task, 0)->field[of->field].column + 1);
+    if (has_rounded_decimals(of, value))
+        trm_warning(task, "a sum of field %u has too many digits, and was rounded to a double [rounded]",
+                    trm_columns(task, 0)->field[of->field].column + 1);
     return 0;
 }
 
@@ -152,7 +152,7 @@ static size_t write_plain_row(char *out, const char *key, size_t len, const uint
     else
         len += trm_write_u64(out + len, *value);
     for (const aggregate *it = plan.aggregates; it < plan.aggregates + plan.count; it++) {
-        if (holds_text(it, value) || has_overflowed(it, value))
+        if (holds_text(it, value) || has_rounded_decimals(it, value))
             return 0;
         out[len++] = separator;
         len += write_aggregate(out + len, it, value + it->at);

@@ -33,7 +33,7 @@ static void fold(void *into, const void *value)
         else if (it->what == SD)
             fold_spread((spread *)to, *(const spread *)from);
         else
-            fold_total((total *)to, (const total *)from);
+            fold_units((total *)to, (const total *)from, it->places);
         if (it->what == MEAN)
             to[TOTAL_WORDS] += from[TOTAL_WORDS];
     }

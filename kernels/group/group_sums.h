@@ -47,8 +47,7 @@ static inline total total_of(exact number)
 
 static inline void fold_total(total *all, const total *more)
 {
-    if (__builtin_add_overflow(all->millionths, more->millionths, &all->millionths))
-        all->others = NAN; /* only group_decimals.h can get so far */
+    all->millionths += more->millionths;
     all->others += more->others;
 }
 

@@ -118,4 +118,12 @@ case_unused_places_do_not_change_a_mean() {
     prints 'count,mean_v\n2,664758.905\n' trireme run group -p mean=v a.parquet -o -
 }
 
+case_a_sum_beyond_38_digits_is_rounded() {
+    yes 9000000.5 | head -n 40 >in
+    exits 0 typer in -p 'columns=at,v:decimal(38,30)' -o a.parquet
+    cp a.parquet b.parquet
+    prints 'count,sum_v\n80,720000040\n' trireme run group -p sum=v --tasks 2 a.parquet b.parquet -o -
+    says 'rounded to a double'
+}
+
 run_cases
