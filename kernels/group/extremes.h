@@ -1,6 +1,7 @@
 /* The state of a minimum or maximum in group's fold: two or more words, whose first byte says what they hold.
  *
- *     a number    the upper half of word 0 is exact.rest · word 1 is exact.nearest
+ *     a number    exact.rest is the upper half of word 0, plus 2^32 times bytes 1 to 3, both with a sign ·
+ *                 word 1 is exact.nearest
  *     a text      its bytes from byte 1, padded with zeros
  *
  * A text that does not fit keeps its start, which is enough to lose against others. Words are little-endian,
@@ -38,13 +39,15 @@ static inline size_t text_room(size_t words)
 /* Leaves any further words as they are. */
 static inline void store_number(uint64_t *state, exact number)
 {
-    state[0] = (uint64_t)number.rest << 32 | HOLDS_NUMBER;
+    uint64_t high = (uint64_t)(number.rest - (int32_t)number.rest) >> 32;
+    state[0] = (uint64_t)number.rest << 32 | (uint32_t)(high << 8) | HOLDS_NUMBER;
     memcpy(&state[1], &number.nearest, sizeof number.nearest);
 }
 
 static inline exact load_number(const uint64_t *state)
 {
-    exact number = {.rest = (int32_t)(state[0] >> 32)};
+    int64_t high = (int32_t)state[0] >> 8;
+    exact number = {.rest = (int32_t)(state[0] >> 32) + high * (INT64_C(1) << 32)};
     memcpy(&number.nearest, &state[1], sizeof number.nearest);
     return number;
 }

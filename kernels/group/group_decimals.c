@@ -1,7 +1,7 @@
 /* See group_decimals.h. */
 #include "group_decimals.h"
 
-#define EXTREME_MAX 0x1p84 /* below it, the rest fits an extreme's state */
+#define EXTREME_MAX 0x1p107 /* below it, the rest fits an extreme's state */
 
 uint32_t decimal_scale_of(const trm_column *column)
 {

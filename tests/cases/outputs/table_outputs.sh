@@ -126,4 +126,12 @@ case_a_sum_beyond_38_digits_is_rounded() {
     says 'rounded to a double'
 }
 
+case_extremes_of_long_decimals_are_exact() {
+    start=98765432109876.12345678901234567
+    printf '%s\n' "${start}1" "${start}3" "-${start}1" "-${start}2" "${start}2" >in
+    exits 0 typer in -p 'columns=at,v:decimal(38,18)' -o a.parquet
+    exits 0 trireme run group -p min=v -p max=v a.parquet -o x.parquet
+    prints "count,min_v,max_v\n5,-${start}2,${start}3\n" rows x.parquet
+}
+
 run_cases
