@@ -50,6 +50,8 @@ static bool has_right_columns(void)
 static void declare_columns(trm_task *task)
 {
     unsigned keyed = trm_columns(task, LEFT)->line ? LEFT : RIGHT;
+    if (right_outer && trm_columns(task, RIGHT)->line && !trm_schema(task, RIGHT))
+        keyed = RIGHT; /* its unmatched 02 must not become left's 2 */
     for (size_t i = 0; i < layout.keys[keyed].count && trm_columns(task, keyed)->line; i++)
         trm_private_add_column(task, NULL, keyed, layout.keys[keyed].at[i]);
     for (unsigned side = LEFT + 1; side-- > RIGHT;)

@@ -183,4 +183,11 @@ case_a_text_file_among_tables_is_named() {
     done
 }
 
+case_unmatched_keys_of_text_keep_their_spelling() {
+    table a '1|5 2|6' k:i32 v:i32
+    printf 'k,w\n1,a\n02,b\n' >b
+    exits 0 trireme run join left=a right=b -p right-outer --records csv --header --partitions 1 -o x.parquet
+    prints 'k,v,w\n02,,b\n1,5,a\n' rows x.parquet
+}
+
 run_cases
