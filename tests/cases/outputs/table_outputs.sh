@@ -134,4 +134,19 @@ case_extremes_of_long_decimals_are_exact() {
     prints "count,min_v,max_v\n5,-${start}2,${start}3\n" rows x.parquet
 }
 
+case_a_copied_row_is_not_taken_for_one_field() {
+    compile_kernel copier <<'END'
+TRM_PARAM(const char *, fields, "", "");
+static int map(trm_task *task, const trm_record *row) { return trm_emit_record(task, row->data, row->len), 0; }
+static const char *configure(trm_job *job) { return job->in[0].fields = *fields ? fields : NULL, NULL; }
+TRM_JOB(copier, .in = {{.map = map}}, .out = {{.format = TRM_RECORDS, .columns = "a,b"}}, .configure = configure);
+END
+    echo Oslo >in
+    exits 0 typer in -p columns=at,town -o a.parquet
+    exits 1 trireme run ./copier.so a.parquet -o x.parquet
+    says 'has no TAB.*\.fields'
+    exits 0 trireme run ./copier.so -p fields=1 a.parquet -o y.parquet
+    prints 'a,b\n0,Oslo\n' rows y.parquet
+}
+
 run_cases

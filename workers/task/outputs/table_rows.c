@@ -45,12 +45,26 @@ static void put_fields(trm_table_part *self, trm_dialect dialect, trm_string lin
         trm_table_part_put_field(self, (trm_string){fields->field[i].data, fields->field[i].len});
 }
 
+/* A job without .fields has no dialect, so a row that it copies from CSV or Parquet would be one field. */
+static void expect_tabs(const trm_table_part *self, trm_string record)
+{
+    if (self->end - self->column > 1 && record.len && !memchr(record.data, '\t', record.len))
+        trm_attempt_reject(self->attempt,
+                           "the output has several columns, but the row \"%.*s\" has no TAB: put TABs "
+                           "between its fields, or give the source .fields to use the input's separator",
+                           trm_shown_len(record.len), record.data);
+}
+
 void trm_table_part_put_record(trm_table_part *self, trm_string record)
 {
-    if (self->is_one_field)
+    if (self->is_one_field) {
         put_text(self, record);
-    else
-        put_fields(self, trm_attempt_written_dialect(self->attempt), record);
+        return;
+    }
+    trm_dialect dialect = trm_attempt_written_dialect(self->attempt);
+    if (!self->attempt->tables->written)
+        expect_tabs(self, record);
+    put_fields(self, dialect, record);
 }
 
 /* Returns the bytes that follow. */
