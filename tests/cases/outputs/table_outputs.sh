@@ -149,4 +149,10 @@ END
     prints 'a,b\n0,Oslo\n' rows y.parquet
 }
 
+case_a_sum_of_durations_names_its_unit() {
+    echo 1000 | write_parquet a.parquet d:i64 duration=1
+    exits 0 trireme run group -p sum=d a.parquet -o x.parquet
+    says "without its unit 'milliseconds'"
+}
+
 run_cases

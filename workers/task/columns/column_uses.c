@@ -2,6 +2,7 @@
 #include "workers/input/columns/key_doubts.h"
 #include "workers/input/typed/unit_spellings.h"
 #include "workers/task/columns/source_times.h"
+#include "workers/task/outputs/table_part.h"
 
 TRM_API void trm_private_use_as_key(trm_task *task, uint32_t column);
 TRM_API bool trm_private_sort_as_text(trm_task *task, uint32_t column);
@@ -59,7 +60,9 @@ static void name_unit(trm_task *task, const trm_column *column)
 void trm_private_show_column(trm_task *task, uint32_t column)
 {
     const trm_settled *settled = settled_with(task, 0, column);
-    if (settled)
+    if (settled && trm_attempt_of(task)->env->spec->written == TRM_WRITES_PARQUET)
+        trm_table_warn_of_unit(task, &settled->schema, column);
+    else if (settled)
         name_unit(task, &settled->schema.column[column]);
 }
 

@@ -105,6 +105,8 @@ static inline void trm_table_part_advance(trm_table_part *self, trm_table_column
 
 /* table_schema.c. Gives a column the type of one of a source; it stays text if the source is. */
 void trm_table_part_inherit(trm_table_part *self, trm_table_column *column, unsigned source, uint32_t number);
+/* Warns if values of that column, or computed from it, need a unit that the output lacks. */
+void trm_table_warn_of_unit(trm_task *task, const trm_batch *schema, uint32_t number);
 /* Returns the output's table with its columns settled. It may call the output's `header`. */
 trm_table_part *trm_table_part_ready(trm_attempt *attempt, uint32_t output);
 

@@ -22,6 +22,14 @@ static void inherit_from_text(trm_attempt *attempt, trm_table_column *column, un
         column->type = (trm_stored_column){.type = TRM_COLUMN_I64, .bits = 64};
 }
 
+void trm_table_warn_of_unit(trm_task *task, const trm_batch *schema, uint32_t number)
+{
+    const trm_column *from = &schema->column[number];
+    if (from->units && (!schema->axes || strstr(from->units, " since ")))
+        trm_warning(task, "the output has '%.80s' as bare numbers, without its unit '%.80s' [lost-metadata]",
+                    from->name, from->units);
+}
+
 void trm_table_part_inherit(trm_table_part *self, trm_table_column *column, unsigned source, uint32_t number)
 {
     trm_attempt *attempt = self->attempt;
@@ -38,10 +46,7 @@ void trm_table_part_inherit(trm_table_part *self, trm_table_column *column, unsi
     column->is_inherited = !is_declared || !from->is_float32; /* such a float has its shortest digits */
     column->loses_empty = from->type == TRM_COLUMN_TEXT && column->type.spelling <= TRM_SPELLS_BYTES &&
                           !attempt->reader.rules[trm_attempt_source_in_plan(attempt, source)].marks_empty;
-    if (from->units && (!schema->axes || strstr(from->units, " since ")))
-        trm_warning(&attempt->task,
-                    "the output has '%.80s' as bare numbers, without its unit '%.80s' [lost-metadata]",
-                    from->name, from->units);
+    trm_table_warn_of_unit(&attempt->task, schema, number);
 }
 
 static bool is_named(const trm_column *column, trm_string name)
