@@ -41,8 +41,9 @@ static trm_status check_some_source_has(trm_record_reader *self, trm_field name,
         if (status != TRM_OK || trm_find_column(&self->typed_tables[i]->names, name) != TRM_NOT_FOUND)
             return status;
     }
-    return trm_err_set(err, TRM_ETEXT, "no input has a column '%.*s': correct %s", (int)name.len, name.data,
-                       option);
+    bool is_narrowed = self->formats.spec->columns && strcmp(option, "--columns") != 0;
+    return trm_err_set(err, TRM_ETEXT, "no input has a column '%.*s'%s: correct %s", (int)name.len, name.data,
+                       is_narrowed ? " among --columns" : "", option);
 }
 
 static trm_status check_columns(trm_record_reader *self, trm_err *err)

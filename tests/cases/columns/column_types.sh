@@ -190,4 +190,10 @@ case_unmatched_keys_of_text_keep_their_spelling() {
     prints 'k,v,w\n02,,b\n1,5,a\n' rows x.parquet
 }
 
+case_a_type_is_for_a_chosen_column() {
+    table a '1|5' k:i32 v:i32
+    exits 3 job sort a --columns k --column-types v:double
+    says "'v' among --columns"
+}
+
 run_cases
