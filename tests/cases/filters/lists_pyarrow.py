@@ -51,6 +51,7 @@ pq.write_table(pa.table({"x": long}), "long.parquet", data_page_size=10000)
 assert run("-p", "fields=x", "long.parquet") == [*map(spell, long)]
 
 assert "is no list" in run("-p", "fields=k", "1.parquet", status=3)
+assert "cannot convert the list" in run("-p", "fields=x", "--column-types=x:date", "1.parquet", status=3)
 assert "does not read" in run("-p", "fields=deep", "1.parquet", status=3)
 assert "'Jet.pt' in .fields" in run("-p", "fields=Jet", "1.parquet", status=3)
 assert "trm_column_list" in run("-p", "fields=x", "-p", "as-numbers", "1.parquet", status=3)

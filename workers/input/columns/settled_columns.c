@@ -135,8 +135,12 @@ static trm_status take_declared(trm_settled *self, const char *list, trm_err *er
     trm_status status = TRM_OK;
     trm_listed_column listed;
     while (list && status == TRM_OK && (status = trm_column_list_next(&listed, &list, err)) == TRM_OK) {
-        uint32_t number =
-            trm_find_column(self->names, (trm_field){.data = listed.name.data, .len = listed.name.len});
+        const trm_field name = {.data = listed.name.data, .len = listed.name.len};
+        if (trm_find_list(&self->first->raw.contents, name) != TRM_NOT_FOUND)
+            return trm_err_set(err, TRM_ETEXT,
+                               "--column-types cannot convert the list '%.*s' of input '%s': leave it out",
+                               (int)name.len, name.data, self->schema.path);
+        uint32_t number = trm_find_column(self->names, name);
         if (number != TRM_NOT_FOUND && self->column[number].name)
             status = declare(self, number, &listed.type, err);
     }
