@@ -1,7 +1,7 @@
 /* See group_decimals.h. */
 #include "group_decimals.h"
 
-#define EXTREME_MAX 0x1p84 /* below it, the rest fits an extreme's state */
+#define EXTREME_MAX 0x1p107 /* below it, the rest fits an extreme's state */
 
 uint32_t decimal_scale_of(const trm_column *column)
 {
@@ -96,12 +96,19 @@ size_t decimals_add(trm_task *task, const aggregate *to, const slice *rows, cons
         } else if (is_extreme(to->what)) {
             add_extreme(task, state, to, &one, column);
         } else {
-            fold_total((total *)state, &one);
+            fold_units((total *)state, &one, to->places);
             if (to->what == MEAN)
                 state[TOTAL_WORDS]++;
         }
     }
     return missing;
+}
+
+double decimal_mean(total all, double count, uint32_t places)
+{
+    for (; places > PLACES_MIN && all.millionths % 10 == 0; places--)
+        all.millionths /= 10;
+    return mean_of(&all, count, (double)power_of_ten(places));
 }
 
 size_t decimal_write(char out[SUM_BYTES], wide units, uint32_t places)

@@ -92,8 +92,10 @@ static size_t write_aggregate(char out[SUM_BYTES], const aggregate *of, const ui
     if (what == SUM && all->others == 0)
         return signbit(all->others) ? 0 : write_millionths(out, all->millionths);
     double count = what == MEAN ? (double)state[TOTAL_WORDS] : 1;
-    double unit = of->places ? (double)power_of_ten(of->places) : SCALE;
-    return count > 0 ? trm_write_f64(out, mean_of(all, count, unit)) : 0;
+    if (count == 0)
+        return 0;
+    return trm_write_f64(out,
+                         of->places ? decimal_mean(*all, count, of->places) : mean_of(all, count, SCALE));
 }
 
 static bool holds_text(const aggregate *of, const uint64_t *value)
@@ -117,9 +119,9 @@ static int take_text(trm_task *task, trm_field *text, const aggregate *of, const
     return 0;
 }
 
-static bool has_overflowed(const aggregate *of, const uint64_t *value)
+static bool has_rounded_decimals(const aggregate *of, const uint64_t *value)
 {
-    return of->places && !is_extreme(of->what) && isnan(((const total *)(value + of->at))->others);
+    return of->places && !is_extreme(of->what) && ((const total *)(value + of->at))->others != 0;
 }
 
 int group_spell_aggregate(trm_task *task, trm_field *out, char room[SUM_BYTES], const aggregate *of,
@@ -128,9 +130,9 @@ int group_spell_aggregate(trm_task *task, trm_field *out, char room[SUM_BYTES], 
     if (holds_text(of, value))
         return take_text(task, out, of, value + of->at);
     *out = (trm_field){.data = room, .len = write_aggregate(room, of, value + of->at)};
-    if (has_overflowed(of, value))
-        return trm_fail(task, "the sum of field %u has more than 38 digits: store it as doubles",
-                        trm_columns(task, 0)->field[of->field].column + 1);
+    if (has_rounded_decimals(of, value))
+        trm_warning(task, "a sum of field %u has too many digits, and was rounded to a double [rounded]",
+                    trm_columns(task, 0)->field[of->field].column + 1);
     return 0;
 }
 
@@ -150,7 +152,7 @@ static size_t write_plain_row(char *out, const char *key, size_t len, const uint
     else
         len += trm_write_u64(out + len, *value);
     for (const aggregate *it = plan.aggregates; it < plan.aggregates + plan.count; it++) {
-        if (holds_text(it, value) || has_overflowed(it, value))
+        if (holds_text(it, value) || has_rounded_decimals(it, value))
             return 0;
         out[len++] = separator;
         len += write_aggregate(out + len, it, value + it->at);

@@ -112,4 +112,47 @@ case_group_adds_decimals_exactly() {
     prints 'count,sum_v,sum_w\n100000,200004999951000,10000.001\n' trireme run group -p sum=v,w in.parquet -o -
 }
 
+case_unused_places_do_not_change_a_mean() {
+    printf '999477.49\n330040.32\n' >in
+    exits 0 typer in -p 'columns=at,v:decimal(38,18)' -o a.parquet
+    prints 'count,mean_v\n2,664758.905\n' trireme run group -p mean=v a.parquet -o -
+}
+
+case_a_sum_beyond_38_digits_is_rounded() {
+    yes 9000000.5 | head -n 40 >in
+    exits 0 typer in -p 'columns=at,v:decimal(38,30)' -o a.parquet
+    cp a.parquet b.parquet
+    prints 'count,sum_v\n80,720000040\n' trireme run group -p sum=v --tasks 2 a.parquet b.parquet -o -
+    says 'rounded to a double'
+}
+
+case_extremes_of_long_decimals_are_exact() {
+    start=98765432109876.12345678901234567
+    printf '%s\n' "${start}1" "${start}3" "-${start}1" "-${start}2" "${start}2" >in
+    exits 0 typer in -p 'columns=at,v:decimal(38,18)' -o a.parquet
+    exits 0 trireme run group -p min=v -p max=v a.parquet -o x.parquet
+    prints "count,min_v,max_v\n5,-${start}2,${start}3\n" rows x.parquet
+}
+
+case_a_copied_row_is_not_taken_for_one_field() {
+    compile_kernel copier <<'END'
+TRM_PARAM(const char *, fields, "", "");
+static int map(trm_task *task, const trm_record *row) { return trm_emit_record(task, row->data, row->len), 0; }
+static const char *configure(trm_job *job) { return job->in[0].fields = *fields ? fields : NULL, NULL; }
+TRM_JOB(copier, .in = {{.map = map}}, .out = {{.format = TRM_RECORDS, .columns = "a,b"}}, .configure = configure);
+END
+    echo Oslo >in
+    exits 0 typer in -p columns=at,town -o a.parquet
+    exits 1 trireme run ./copier.so a.parquet -o x.parquet
+    says 'has no TAB.*\.fields'
+    exits 0 trireme run ./copier.so -p fields=1 a.parquet -o y.parquet
+    prints 'a,b\n0,Oslo\n' rows y.parquet
+}
+
+case_a_sum_of_durations_names_its_unit() {
+    echo 1000 | write_parquet a.parquet d:i64 duration=1
+    exits 0 trireme run group -p sum=d a.parquet -o x.parquet
+    says "without its unit 'milliseconds'"
+}
+
 run_cases
