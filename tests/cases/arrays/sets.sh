@@ -228,4 +228,15 @@ case_variables_beside_agree_with_xarray() {
         wrong "$(tail -n 9 "$work/err")"
 }
 
+case_a_file_without_the_variable_is_passed_over() {
+    steps a.nc v 0 1
+    steps none.nc u 1 2
+    steps c.nc v 2 4
+    prints 'count,sum_v\n2,5\n' group -p sum=v --absent-as-null --strict none.nc c.nc none.nc a.nc
+    exits 0 group -p sum=v --absent-as-null --tasks 3 a.nc none.nc a.nc
+    says '\[overlap]'
+    netcdf land.nc nc3 'dimensions: x = 1; variables: double x(x), land(x); data: x = 5; land = 1;'
+    prints 'sum_v\n5\n' collapse -p sum=v --absent-as-null --beside land.nc --where land=1 a.nc none.nc c.nc
+}
+
 run_cases

@@ -173,4 +173,21 @@ case_text_is_no_array_file() {
     says 'writes a table'
 }
 
+# station FILE NAME PLACE TIME [CHANGE]: one value, at a place that the coordinate NAME gives. CHANGE is for sed.
+station() {
+    netcdf "$1" nc3 "$(echo "dimensions: at = 1; time = 1; variables: double $2(at), time(time), v(at, time);
+        v:coordinates = \"$2\"; data: $2 = $3; time = $4; v = $4;" | sed "${5:-}")"
+}
+copy() { putter -p copy=v -p 'arrays=float x like v' --overwrite -o x.nc "$@"; }
+
+case_files_without_cells_add_no_coordinates() {
+    station a.nc at 10 1
+    station b.nc at 20 2
+    station none.nc at 30 3 's/\<v\>/u/g'
+    exits 0 copy a.nc b.nc --where at=20
+    dumps x.nc 'x=2;at=20;time=2;'
+    exits 0 copy a.nc none.nc b.nc --absent-as-null
+    dumps x.nc 'x=1,_,_,2;at=10,20;time=1,2;'
+}
+
 run_cases

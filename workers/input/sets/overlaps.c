@@ -16,21 +16,20 @@ typedef struct checker {
     trm_err *err;
 } checker;
 
-static bool has_arrays(const trm_plan_file *file)
-{
-    return file->typed && file->bytes;
-}
-
+/* Leaves *out as it is if the file has none of the job's arrays. */
 static trm_status look_at(const checker *self, trm_footprint *out, const trm_plan_file *of)
 {
     trm_typed_file file = {0}, *first = self->first;
     if (of == first->raw.file)
         return trm_footprint_take(out, first, first, self->err);
+    if (!of->typed || !of->bytes)
+        return TRM_OK;
     trm_status status = trm_typed_file_open(&file, self->context, of, self->err);
-    if (status == TRM_OK)
+    if (status == TRM_OK && !trm_typed_file_is_absent(&file, first)) {
         status = trm_typed_file_bind(&file, first, first->names, first->wanted, self->err);
-    if (status == TRM_OK)
-        status = trm_footprint_take(out, &file, first, self->err);
+        if (status == TRM_OK)
+            status = trm_footprint_take(out, &file, first, self->err);
+    }
     trm_typed_file_close(&file);
     return status;
 }
@@ -71,8 +70,7 @@ static trm_status survey(const checker *self, const char *along)
             warn_of_limit(self, along);
             break;
         }
-        if (has_arrays(&self->begin[i]))
-            status = look_at(self, &all[i], &self->begin[i]);
+        status = look_at(self, &all[i], &self->begin[i]);
         bytes += all[i].steps.len;
         for (size_t k = 0; k < i && status == TRM_OK && !has_warned; k++)
             has_warned = warn_of_overlap(self, &all[k], &all[i]);
@@ -106,12 +104,15 @@ static trm_status compare(const checker *self, trm_footprint *before, const trm_
     const trm_plan_file *previous = own->file;
     if (!own->along || (self->context->checks_axes && !own->is_auxiliary))
         return TRM_OK;
+    trm_status status = TRM_OK;
     do {
         if (previous == self->begin)
             return TRM_OK;
-    } while (!has_arrays(--previous));
+        previous--;
+        if (before->file != previous)
+            status = look_at(self, before, previous);
+    } while (status == TRM_OK && before->file != previous);
     warn_of_indexes(self, own);
-    trm_status status = before->file == previous ? TRM_OK : look_at(self, before, previous);
     if (status != TRM_OK || trm_footprint_precedes(before, own) || warn_of_overlap(self, before, own))
         return status;
     size_t files = (size_t)(self->end - self->begin);

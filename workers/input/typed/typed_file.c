@@ -78,6 +78,22 @@ void trm_typed_file_close(trm_typed_file *self)
 
 /* ---- Finding the columns ------------------------------------------------------------------------------- */
 
+bool trm_typed_file_is_absent(const trm_typed_file *self, const trm_typed_file *first)
+{
+    const trm_format_file *raw = &self->raw;
+    const trm_typed_names *names = first->names;
+    if (!names->lead || !raw->contents.arrays || !raw->context->spec->absent_is_null)
+        return false;
+    for (size_t i = 0; i < first->wanted->count; i++) {
+        uint32_t column = first->wanted->column[i];
+        if (trm_axis_of_column(names, column) == TRM_NOT_FOUND &&
+            trm_find_variable(&raw->contents, names->all.field[column], 0) < raw->own_variables)
+            return false;
+    }
+    trm_field lead = {.data = names->lead->name, .len = strlen(names->lead->name)};
+    return trm_find_variable(&raw->contents, lead, 0) == TRM_NOT_FOUND;
+}
+
 static trm_status refuse_columns(const binding *self, const char *name, bool has_it)
 {
     const char *paths[] = {self->first->raw.file->path, self->file->raw.file->path};
@@ -88,6 +104,14 @@ static trm_status refuse_columns(const binding *self, const char *name, bool has
     return trm_err_set(self->err, TRM_ETEXT,
                        "the inputs have different columns: '%s' has '%.100s', but '%s' has not; %s",
                        paths[has_it], name, paths[!has_it], remedy);
+}
+
+static trm_status refuse_to_fill(const binding *self, const char *name)
+{
+    return trm_err_set(self->err, TRM_ETEXT,
+                       "input '%s' has no '%.100s', and --absent-as-null fills in no list or array: read it "
+                       "in a job of its own",
+                       self->file->raw.file->path, name);
 }
 
 static trm_status choose_variable(binding *self, uint32_t index)
@@ -163,11 +187,7 @@ static trm_status find_origin(binding *self, origin *out, uint32_t column)
     if (!self->file->raw.context->spec->absent_is_null)
         return refuse_columns(self, name.data, false);
     if (derived || self->lead)
-        return trm_err_set(
-            self->err, TRM_ETEXT,
-            "input '%s' has no '%.100s', and --absent-as-null fills in no list or array: read it in "
-            "a job of its own",
-            self->file->raw.file->path, name.data);
+        return refuse_to_fill(self, name.data);
     return TRM_OK;
 }
 
@@ -228,6 +248,8 @@ static trm_status choose_variables(binding *self)
     if (lead) {
         own_lead = trm_find_variable(&file->raw.contents,
                                      (trm_field){.data = lead->name, .len = strlen(lead->name)}, 0);
+        if (own_lead == TRM_NOT_FOUND && file->raw.context->spec->absent_is_null)
+            return refuse_to_fill(self, lead->name);
         if (own_lead == TRM_NOT_FOUND)
             return trm_err_set(self->err, TRM_ETEXT,
                                "input '%s' has no variable '%.100s', unlike '%s': leave it out, as "

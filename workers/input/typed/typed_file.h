@@ -36,6 +36,9 @@ typedef struct trm_typed_file {
 /* All these fail as format_file.h says. */
 trm_status trm_typed_file_open(trm_typed_file *self, const trm_format_context *context,
                                const trm_plan_file *file, trm_err *err);
+/* Whether --absent-as-null leaves out the open file, because it holds none of the arrays that the bound
+ * `first` reads. It then has no cells, and cannot be bound. */
+bool trm_typed_file_is_absent(const trm_typed_file *self, const trm_typed_file *first);
 /* Finds the wanted columns, and sets self->schema. `first` is the source's first file: `self`, or one that is
  * bound. Returns TRM_ETEXT if the two do not fit. Borrows its arguments until close. */
 trm_status trm_typed_file_bind(trm_typed_file *self, trm_typed_file *first, const trm_typed_names *names,

@@ -197,22 +197,6 @@ trm_status trm_typed_table_schema(trm_typed_table *self, const trm_batch **out, 
     return note_failure(self, status);
 }
 
-/* Whether the open file has none of the arrays that are read, and may therefore count as having no cells. */
-static bool is_absent(const trm_typed_table *self, const trm_format_file *raw)
-{
-    const trm_variable *lead = self->names.lead;
-    if (!lead || !raw->contents.arrays || !raw->context->spec->absent_is_null)
-        return false;
-    for (size_t i = 0; i < self->wanted.count; i++) {
-        uint32_t column = self->wanted.column[i];
-        if (trm_axis_of_column(&self->names, column) == TRM_NOT_FOUND &&
-            trm_find_variable(&raw->contents, self->names.all.field[column], 0) != TRM_NOT_FOUND)
-            return false;
-    }
-    return trm_find_variable(&raw->contents, (trm_field){.data = lead->name, .len = strlen(lead->name)}, 0) ==
-           TRM_NOT_FOUND;
-}
-
 /* Among several files even the first is read as `other`, so that only one has buffers. */
 static trm_status turn_to(trm_typed_table *self, const trm_plan_file *file, trm_err *err)
 {
@@ -222,7 +206,7 @@ static trm_status turn_to(trm_typed_table *self, const trm_plan_file *file, trm_
     assert(self->has_others);
     trm_typed_file_close(self->own);
     trm_status status = trm_typed_file_open(self->own, self->first.raw.context, file, err);
-    if (status != TRM_OK || is_absent(self, &self->own->raw))
+    if (status != TRM_OK || trm_typed_file_is_absent(self->own, &self->first))
         return status;
     status = trm_typed_file_bind(self->own, &self->first, &self->names, &self->wanted, err);
     return status == TRM_OK ? trm_settled_check(&self->settled, self->own, err) : status;
@@ -252,7 +236,7 @@ trm_status trm_typed_table_begin(trm_typed_table *self, const trm_piece *bytes, 
     if (status != TRM_OK)
         return status;
     self->user = user;
-    if (is_excluded || is_absent(self, &self->own->raw)) {
+    if (is_excluded || trm_typed_file_is_absent(self->own, &self->first)) {
         self->own = &self->first;
         self->piece = self->begin = self->end = 0;
         trm_typed_table_skip(self, 0);

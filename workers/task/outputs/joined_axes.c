@@ -85,8 +85,7 @@ static trm_status add_axis(survey *all, trm_typed_file *file, size_t number, trm
 {
     tally *self = &all->of[number];
     const trm_axis *axis = &file->schema.axis[number];
-    if (!axis->size ||
-        (number && !trm_is_time(axis->name, axis->units))) /* the reader lets no other differ */
+    if (number && !trm_is_time(axis->name, axis->units)) /* the reader lets no other differ */
         return TRM_OK;
     bool differs = !is_same(axis, &all->table->first.schema.axis[number]);
     self->differs |= differs;
@@ -99,6 +98,17 @@ static trm_status add_axis(survey *all, trm_typed_file *file, size_t number, trm
     return TRM_OK;
 }
 
+static trm_status add_axes(survey *self, trm_typed_file *file, trm_err *err)
+{
+    trm_typed_table *table = self->table;
+    trm_status status = trm_typed_file_bind(file, &table->first, &table->names, &table->wanted, err);
+    if (status != TRM_OK || !trm_box_cells(&file->schema, UINT64_MAX))
+        return status;
+    for (size_t a = 0; status == TRM_OK && a < file->schema.axes; a++)
+        status = add_axis(self, file, a, err);
+    return status;
+}
+
 static trm_status add_file(survey *self, const trm_plan_file *of, trm_err *err)
 {
     trm_typed_table *table = self->table;
@@ -108,10 +118,8 @@ static trm_status add_file(survey *self, const trm_plan_file *of, trm_err *err)
         return TRM_OK;
     trm_typed_file file = {0};
     trm_status status = trm_typed_file_open(&file, table->first.raw.context, of, err);
-    if (status == TRM_OK)
-        status = trm_typed_file_bind(&file, &table->first, &table->names, &table->wanted, err);
-    for (size_t a = 0; status == TRM_OK && a < file.schema.axes; a++)
-        status = add_axis(self, &file, a, err);
+    if (status == TRM_OK && !trm_typed_file_is_absent(&file, &table->first))
+        status = add_axes(self, &file, err);
     trm_typed_file_close(&file);
     return status;
 }
