@@ -190,4 +190,28 @@ case_files_without_cells_add_no_coordinates() {
     dumps x.nc 'x=1,_,_,2;at=10,20;time=1,2;'
 }
 
+case_cells_do_not_get_the_place_or_time_of_another_file() {
+    station a.nc lat 10 1
+    station later.nc lat 10 2
+    station elsewhere.nc lat 20 2
+    exits 0 copy a.nc later.nc --strict
+    dumps x.nc 'x=1,2;time=1,2;lat=10;'
+    exits 0 copy a.nc elsewhere.nc
+    dumps x.nc 'x=1,_,_,2;time=1,2;}'
+    for day in 1 2; do station $day.nc start $day $day 's/data:/start:units = "days since 2000-01-01"; &/'; done
+    exits 0 copy 1.nc 2.nc
+    says "lacks 'start'"
+    dumps x.nc 'x=1,2;time=1,2;}'
+}
+
+case_steps_along_an_axis_of_space_get_a_warning() {
+    for day in 1 2; do
+        netcdf $day.nc nc3 "dimensions: y = 1; variables: int time, v(y); v:coordinates = \"time\"; data: time = $day; v = 1;"
+    done
+    exits 0 copy 1.nc 2.nc
+    says "along 'y'.*\[merged-times]"
+    exits 0 copy 1.nc 1.nc
+    never_says merged-times
+}
+
 run_cases

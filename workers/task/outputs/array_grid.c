@@ -212,6 +212,10 @@ static bool add_auxiliary(trm_array_part *self, uint32_t index, const trm_batch 
         return true;
     if (!place(self, axis, named, named->axes, source))
         return false;
+    if (has_several_files(self, source) && trm_is_time(named->column->name, named->column->units)) {
+        warn_of_loss(self, named->column->name, "times may differ between its files");
+        return false;
+    }
     add_bounds(self, add_whole(self, named->column, axis, (uint32_t)named->axes), named->column->attributes,
                source);
     return true;

@@ -4,12 +4,15 @@
  *     STACKED    the indexes before each file · its labels, as blobs */
 #include "workers/task/outputs/joined_axes.h"
 
+#include "workers/input/sets/footprint.h"
+
 #include <math.h>
 #include <stdlib.h>
 
 typedef struct entry {
     uint64_t size, offset;
-    uint32_t how, has_bounds;
+    uint32_t how;
+    bool has_bounds, stacks_times;
 } entry;
 
 typedef struct point {
@@ -27,6 +30,8 @@ typedef struct survey {
     trm_typed_table *table;
     const trm_plan_file *files, *files_end;
     tally of[TRM_AXES_MAX];
+    trm_footprint first, own;
+    bool scalar_times_differ;
 } survey;
 
 static bool is_same(const trm_axis *one, const trm_axis *other)
@@ -88,6 +93,8 @@ static trm_status add_axis(survey *all, trm_typed_file *file, size_t number, trm
     if (number && !trm_is_time(axis->name, axis->units)) /* the reader lets no other differ */
         return TRM_OK;
     bool differs = !is_same(axis, &all->table->first.schema.axis[number]);
+    if (!number && !axis->at && !axis->label)
+        differs |= axis->places == TRM_PLACES_DIFFER;
     self->differs |= differs;
     self->is_unknown |= !axis->at;
     self->size += axis->size;
@@ -98,12 +105,24 @@ static trm_status add_axis(survey *all, trm_typed_file *file, size_t number, trm
     return TRM_OK;
 }
 
+static trm_status compare_scalar_times(survey *self, trm_typed_file *file, trm_err *err)
+{
+    const trm_writer *first = &self->first.steps, *own = &self->own.steps;
+    if (!self->first.is_auxiliary || self->first.counter || self->scalar_times_differ)
+        return TRM_OK;
+    trm_status status = trm_footprint_take(&self->own, file, &self->table->first, err);
+    if (status == TRM_OK && first->len && own->len)
+        self->scalar_times_differ = *TRM_ITEMS(first, double) != *TRM_ITEMS(own, double);
+    return status;
+}
+
 static trm_status add_axes(survey *self, trm_typed_file *file, trm_err *err)
 {
     trm_typed_table *table = self->table;
     trm_status status = trm_typed_file_bind(file, &table->first, &table->names, &table->wanted, err);
     if (status != TRM_OK || !trm_box_cells(&file->schema, UINT64_MAX))
         return status;
+    status = compare_scalar_times(self, file, err);
     for (size_t a = 0; status == TRM_OK && a < file->schema.axes; a++)
         status = add_axis(self, file, a, err);
     return status;
@@ -173,6 +192,7 @@ static trm_status write_survey(trm_file *file, survey *self, trm_err *err)
         if (entries[a].how == TRM_JOINED_MERGED && !out.failed)
             put_merged(&entries[a], &out, of);
         if (entries[a].how == TRM_JOINED_STACKED) {
+            entries[a].stacks_times = self->scalar_times_differ && !trm_counts_steps(&first->axis[a]);
             trm_put_bytes(&out, of->before.data, of->before.len);
             trm_put_bytes(&out, of->labels.data, of->labels.len);
             trm_put_bytes(&out, &(uint64_t){0}, -out.len % sizeof(uint64_t));
@@ -190,7 +210,7 @@ static trm_status write_survey(trm_file *file, survey *self, trm_err *err)
 static trm_status make_file(trm_file *file, void *context, trm_err *err)
 {
     survey self = *(const survey *)context;
-    trm_status status = TRM_OK;
+    trm_status status = trm_footprint_take(&self.first, &self.table->first, &self.table->first, err);
     for (const trm_plan_file *it = self.files; it < self.files_end && status == TRM_OK; it++) {
         status = add_file(&self, it, err);
         if (status == TRM_OK) /* shows those who wait that the maker lives */
@@ -198,6 +218,8 @@ static trm_status make_file(trm_file *file, void *context, trm_err *err)
     }
     if (status == TRM_OK)
         status = write_survey(file, &self, err);
+    trm_footprint_close(&self.first);
+    trm_footprint_close(&self.own);
     for (tally *it = self.of; it < self.of + TRM_AXES_MAX; it++) {
         trm_writer_close(&it->points);
         trm_writer_close(&it->before);
@@ -230,6 +252,11 @@ static void take_entry(trm_joined_axis *self, trm_attempt *attempt, const trm_ho
             self->bounds = self->whole.at + about->size;
         return;
     }
+    if (about->stacks_times)
+        trm_warning(&attempt->task,
+                    "the inputs' time is no axis, so in the output their steps follow each other along "
+                    "'%.80s': give them an axis of time, as ncecat does [merged-times]",
+                    self->whole.name);
     self->whole.at = NULL;
     self->before = data;
     if (self->whole.label)
