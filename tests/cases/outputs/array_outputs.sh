@@ -214,4 +214,15 @@ case_steps_along_an_axis_of_space_get_a_warning() {
     never_says merged-times
 }
 
+case_other_coordinates_in_a_group_are_neither_cut_nor_written() {
+    for lat in 1 5; do
+        netcdf $lat.nc nc4 "dimensions: time = 1; lat = 2;
+            group: g { variables: double lat(lat), v(time, lat); data: lat = ${lat}0, ${lat}1; v = 1, 2; }"
+    done
+    exits 3 putter 1.nc 5.nc -p copy=g/v -p 'arrays=float x like g/v' -o x.nc
+    says "'lat' is 50, not 10"
+    exits 3 trireme run collapse -p over=time -p sum=g/v --where 'lat>10' 1.nc 5.nc -o -
+    says "'lat' is 50, not 10"
+}
+
 run_cases

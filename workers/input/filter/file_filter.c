@@ -105,6 +105,8 @@ static trm_status cut_axis(trm_file_filter *self, size_t a, trm_err *err)
             tests[count++] = comparison_for(of->names, i, of->raw->file->path);
     if (!count)
         return TRM_OK;
+    if (of->shift[a].is_doubted) /* the job counts on one size, which the cuts would not keep */
+        return trm_refuse_doubted(of->first, of->raw, a, err);
     /* Files that differ only by rounding must keep the same indexes. */
     trm_axis axis = of->shift[a].adopts ? of->first->schema.axis[a] : of->raw->schema.axis[a];
     trm_whole_arrays memory = {0};

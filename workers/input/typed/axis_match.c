@@ -331,6 +331,16 @@ static trm_status match_for_job(trm_axis_shift *shift, const trm_format_file *fi
     return match_axis(&self, shift, &bare[0], &bare[1], a == 0);
 }
 
+trm_status trm_refuse_doubted(const trm_format_file *first, const trm_format_file *own, size_t a,
+                              trm_err *err)
+{
+    const pairing self = {first->file->path, own->file->path, err};
+    trm_status status =
+        match_axis(&self, &(trm_axis_shift){0}, &first->schema.axis[a], &own->schema.axis[a], false);
+    assert(status != TRM_OK);
+    return status;
+}
+
 trm_status trm_axes_match(trm_axis_shift *shift, const trm_format_file *first, const trm_format_file *own,
                           trm_err *err)
 {

@@ -56,4 +56,8 @@ bool trm_is_near_coordinate(double one, double other, double tolerance);
 
 #define TRM_ROUND_OFF 1e-13 /* of coordinates that were computed in doubles, as a share of their size */
 
+/* For a use that needs the coordinates of an axis that `is_doubted`. Returns TRM_ETEXT. */
+trm_status trm_refuse_doubted(const trm_format_file *first, const trm_format_file *own, size_t a,
+                              trm_err *err);
+
 #endif

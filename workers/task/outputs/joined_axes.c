@@ -90,6 +90,8 @@ static trm_status add_axis(survey *all, trm_typed_file *file, size_t number, trm
 {
     tally *self = &all->of[number];
     const trm_axis *axis = &file->schema.axis[number];
+    if (file->shift[number].is_doubted)
+        return trm_refuse_doubted(&all->table->first.raw, &file->raw, number, err);
     if (number && !trm_is_time(axis->name, axis->units)) /* the reader lets no other differ */
         return TRM_OK;
     bool differs = !is_same(axis, &all->table->first.schema.axis[number]);
