@@ -239,4 +239,17 @@ case_a_file_without_the_variable_is_passed_over() {
     prints 'sum_v\n5\n' collapse -p sum=v --absent-as-null --beside land.nc --where land=1 a.nc none.nc c.nc
 }
 
+case_a_counter_without_units_is_no_time() {
+    for step in 1,0 2,0 3,1; do
+        netcdf "${step%,*}.nc" nc3 "dimensions: time_counter = 1; variables: int time_counter(time_counter), t(time_counter), v(time_counter);
+            t:units = \"days since 2000-01-01\"; v:coordinates = \"t\"; data: t = ${step%,*}; time_counter = ${step#*,}; v = 1;"
+    done
+    exits 0 group --strict -p sum=v 1.nc 2.nc
+    exits 0 group --strict -p by=time_counter -p sum=v 1.nc 3.nc
+    exits 0 group -p by=time_counter -p sum=v 1.nc 2.nc
+    says "name 't'.*\[merged-times]"
+    exits 0 group -p sum=v 1.nc 1.nc
+    says "along 't'.*\[overlap]"
+}
+
 run_cases

@@ -97,7 +97,10 @@ static bool may_be_steps(const trm_format_file *first, trm_field name)
     const trm_variable *array = &first->contents.variable[index];
     if (array->axes != 1 || !first->schema.axes)
         return !array->axes;
-    return trm_counts_steps(first->schema.axis) && strcmp(array->axis->name, first->schema.axis->name) == 0;
+    trm_axis axis = *first->schema.axis;
+    if (!axis.units && !trm_is_time(axis.name, NULL)) /* NEMO's time_counter may be 0 in every file */
+        axis.has_coordinates = false;
+    return trm_counts_steps(&axis) && strcmp(array->axis->name, axis.name) == 0;
 }
 
 static void take_array_steps(trm_footprint *self, const trm_typed_file *file, const trm_batch *times,
@@ -112,6 +115,11 @@ static void take_array_steps(trm_footprint *self, const trm_typed_file *file, co
             continue;
         put_step(self, scaled(time, by));
     }
+}
+
+static bool counts_again(const trm_axis *own, const trm_axis *first)
+{
+    return !own->at || trm_extents_meet(extent_along(own), extent_along(first));
 }
 
 static trm_status take_time(trm_footprint *self, trm_typed_file *file, trm_typed_file *first, trm_field name,
@@ -132,8 +140,10 @@ static trm_status take_time(trm_footprint *self, trm_typed_file *file, trm_typed
     if (self->along && (!model->axes || !self->is_auxiliary))
         return TRM_OK;
     self->along = model->column->name;
-    if (model->axes)
+    if (model->axes) {
         self->counter = first->schema.axis->name;
+        self->counts_again = counts_again(file->whole, first->whole);
+    }
     take_array_steps(self, file, times, &by);
     return TRM_OK;
 }

@@ -12,7 +12,8 @@
 typedef struct trm_footprint {
     const trm_plan_file *file;          /* NULL: none is taken */
     const char *along;                  /* the name of the steps, from the first file; NULL: it has none */
-    const char *counter;                /* the axis without coordinates along which they lie, or NULL */
+    const char *counter;                /* the axis without times along which they lie, or NULL */
+    bool counts_again;                  /* that axis repeats numbers of the first file */
     bool is_auxiliary;                  /* they are no axis */
     bool is_cut_off;                    /* --where leaves no cell */
     trm_limits extent[TRM_EXTENTS_MAX]; /* without regard to --where */

@@ -92,7 +92,8 @@ static bool reads(const trm_typed_file *file, const char *name)
 static void warn_of_indexes(const checker *self, const trm_footprint *own)
 {
     const trm_typed_file *first = self->first;
-    if (own->counter && first->wanted->narrowed && reads(first, own->counter) && !reads(first, own->along))
+    if (own->counts_again && first->wanted->narrowed && reads(first, own->counter) &&
+        !reads(first, own->along))
         trm_warning(self->user,
                     "'%.80s' counts from 0 again in input '%s', so it does not tell the steps apart: name "
                     "'%.80s' in its place [merged-times]",
