@@ -30,6 +30,12 @@ TRM_PARAM(const char *, format, "table", "table, netcdf or npy; --format sets it
 static bool has_begun;
 static uint64_t results;
 
+static int map(trm_task *task, const trm_batch *batch)
+{
+    size_advice_note(task, batch);
+    return scatter_batch(task, batch);
+}
+
 static int setup(trm_task *task)
 {
     if (wanted.format != AS_TABLE && trm_task_partitions(task) > 1)
@@ -107,7 +113,7 @@ static const char *configure(trm_job *job)
 }
 
 TRM_JOB(collapse, .help = "averages, sums or counts arrays over axes, or finds their extremes",
-        .in = {{.map_batch = scatter_batch,
+        .in = {{.map_batch = map,
                 .setup = scatter_begin,
                 .fields = "",
                 .reading = TRM_READ_TABLE | TRM_READ_NAMES,

@@ -11,6 +11,7 @@
 #include <string.h>
 
 #define UNEVEN_RATIO 1.05 /* months differ by more; years, and the rows of a Gaussian grid, by less */
+#define MONTH_DAYS_MIN 27
 #define SAME_SHARE 1e-6
 #define CELLS_EXAMINED_MAX 10000u
 
@@ -49,6 +50,14 @@ static bool is_uneven(trm_task *task, size_t a)
     return false;
 }
 
+static void warn_of_widths(trm_task *task, const trm_axis *axis)
+{
+    trm_warning(task,
+                "the cells along '%s' differ in size, which the result ignores: give -p weight=@size "
+                "[no-weights]",
+                axis->name);
+}
+
 /* Returns whether it warned of the cells' areas. */
 static bool advise_on_axis(trm_task *task, size_t a)
 {
@@ -56,10 +65,7 @@ static bool advise_on_axis(trm_task *task, size_t a)
     if (!wanted.is_collapsed[a] || axis->size < 2)
         return false;
     if (is_uneven(task, a)) {
-        trm_warning(task,
-                    "the cells along '%s' differ in size, which the result ignores: give -p weight=@size "
-                    "[no-weights]",
-                    axis->name);
+        warn_of_widths(task, axis);
         return kind_of_axis(axis) <= LONGITUDE;
     }
     if (wanted.weighting || kind_of_axis(axis) != LATITUDE)
@@ -189,4 +195,44 @@ void size_advice_give(trm_task *task)
     for (size_t i = weighted; i < wanted.aggregates && collapses_space(); i++)
         if (takes_weights(wanted.operation[i]))
             advise_on_areas(task, &wanted.schema->column[i], has_warned);
+}
+
+/* Of a file's first step, or NaN. */
+static double days_of_step(trm_task *task, const trm_batch *of, size_t a)
+{
+    const char *const *attributes = of->whole[a].attributes;
+    const trm_batch *bounds = edges_find(task, of, a, "bounds");
+    double edges[1][2];
+    if (!bounds || !bounds->rows)
+        return NAN;
+    edges_read(task, edges, of, a, bounds, 0, 1);
+    double day = trm_private_time_of(attributes, (trm_date){2000, 1, 2, 0}) -
+                 trm_private_time_of(attributes, (trm_date){2000, 1, 1, 0});
+    return fabs(edges[0][1] - edges[0][0]) / day;
+}
+
+static void compare_steps(trm_task *task, const trm_batch *batch, size_t a)
+{
+    double first = days_of_step(task, wanted.schema, a);
+    if (!(first > MONTH_DAYS_MIN)) /* shorter steps are even, and not worth opening each file again */
+        return;
+    double own = days_of_step(task, batch, a);
+    if (fmax(first, own) > fmin(first, own) * UNEVEN_RATIO)
+        warn_of_widths(task, &wanted.schema->axis[a]);
+}
+
+void size_advice_note(trm_task *task, const trm_batch *batch)
+{
+    for (size_t a = 0; a < batch->axes; a++)
+        if (batch->axis[a].first)
+            return;
+    if (wanted.weighting && wanted.weighting != BY_COSINE)
+        return;
+    if (reduction_find_weighted() == wanted.aggregates || wanted.by.has[MONTH])
+        return;
+    for (size_t a = 0; a < batch->axes; a++) {
+        const trm_axis *axis = &wanted.schema->axis[a];
+        if (wanted.is_collapsed[a] && axis->size == 1 && kind_of_axis(axis) == TIME)
+            compare_steps(task, batch, a);
+    }
 }

@@ -130,4 +130,14 @@ case_cdo_and_nco_agree_and_take_the_results() {
     peers tools 0 1
 }
 
+case_files_of_one_month_differ_in_size() {
+    months jan.nc 2001 0 's/= 2; n/= 1; n/; s/, 45//; s/, 31, 59//'
+    months feb.nc 2001 59 's/= 2; n/= 1; n/; s/15, //; s/0, 31, //'
+    prints '29.5 ' rounded -p mean=v jan.nc feb.nc
+    says "along 'time' differ.*@size"
+    prints '28 ' rounded --strict -p mean=v -p weight=@size jan.nc feb.nc
+    exits 0 collapse --strict -p mean=v -p by=time.month jan.nc feb.nc
+    exits 0 collapse --strict -p mean=v jan.nc
+}
+
 run_cases
