@@ -71,7 +71,7 @@ static const struct {
     {"placeholder", TRM_WARNING_GUESS, "Braces could be a placeholder or text."},
     {"shell-choice", TRM_WARNING_GUESS, "A command means different things to bash and to /bin/sh."},
     {"split-quotes", TRM_WARNING_GUESS, "A column in quotes was split at the separator."},
-    {"time-stamps", TRM_WARNING_GUESS, "A time step is dated in another period than its bounds cover."},
+    {"time-stamps", TRM_WARNING_GUESS, "A time step is dated in another period than it belongs to."},
     {"time-units", TRM_WARNING_GUESS, "The sources of a kernel count time in different units or calendars."},
     {"unused-format", TRM_WARNING_GUESS, "--file-format matched no input."},
     {"value-split", TRM_WARNING_GUESS, "An argument after ::: could be one value or several."},

@@ -179,12 +179,30 @@ static void advise_on_stamps(trm_task *task, size_t a)
     }
 }
 
+/* The reader does this for the parts that it computes itself (coarse_times.h). */
+static void advise_on_floats(trm_task *task, const trm_axis *axis)
+{
+    for (uint64_t i = 0; axis->is_float32 && axis->at && i < axis->size && i < CELLS_EXAMINED_MAX; i++) {
+        double latest = (axis->at[i] + nextafterf((float)axis->at[i], INFINITY)) / 2;
+        if (period_of_date(&wanted.by, trm_date_of(task, axis->attributes, latest)) ==
+            period_of_step(&wanted.by, task, axis, i))
+            continue;
+        trm_warning(task,
+                    "input '%s' stores '%s' as floats, so -p by counts some steps in the period before: "
+                    "give it exact times, as with `cdo settaxis` [time-stamps]",
+                    wanted.schema->path, axis->name);
+        return;
+    }
+}
+
 void size_advice_give(trm_task *task)
 {
     size_t weighted = reduction_find_weighted(), sum = reduction_find(SUM);
     bool has_warned = false;
-    if (wanted.by.parts)
+    if (wanted.by.parts) {
         advise_on_stamps(task, wanted.grouped);
+        advise_on_floats(task, &wanted.schema->axis[wanted.grouped]);
+    }
     if (wanted.weighting && sum < wanted.aggregates && reduction_find(INTEGRAL) == wanted.aggregates)
         trm_warning(task, "-p weight does not apply to %s: -p integral gives the weighted sum [no-weights]",
                     wanted.name[sum]);

@@ -54,6 +54,7 @@ libtrm_la_SOURCES += workers/input/typed/format_file.c workers/input/typed/forma
 libtrm_la_SOURCES += workers/input/typed/format_loader.c workers/input/typed/format_loader.h
 libtrm_la_SOURCES += workers/input/typed/hive_path.c workers/input/typed/hive_path.h
 libtrm_la_SOURCES += workers/input/plain_numbers.c workers/input/plain_numbers.h
+libtrm_la_SOURCES += workers/input/filter/coarse_times.c workers/input/filter/coarse_times.h
 libtrm_la_SOURCES += workers/input/typed/range_losses.c workers/input/typed/range_losses.h
 libtrm_la_SOURCES += workers/input/typed/time_units.c workers/input/typed/time_units.h
 libtrm_la_SOURCES += workers/input/typed/typed_file.c workers/input/typed/typed_file.h

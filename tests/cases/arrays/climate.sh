@@ -140,4 +140,17 @@ case_files_of_one_month_differ_in_size() {
     exits 0 collapse --strict -p mean=v jan.nc
 }
 
+case_hours_that_floats_round_down_get_a_warning() {
+    months rounded.nc 2001 '1, 2' 's/double/float/; s/15, 45/15, 45.083333333/'
+    months exact.nc 2001 '1, 2' 's/double/float/; s/15, 45/15, 45.25/'
+    for job in 'collapse -p by=time.hour' 'group -p by=time.hour' 'group --where time.hour=0'; do
+        # shellcheck disable=SC2086
+        set -- $job -p sum=v -o -
+        exits 0 trireme run "$@" rounded.nc
+        says 'as floats.*\[time-stamps]'
+        exits 0 trireme run "$@" --strict exact.nc
+    done
+    exits 0 collapse --strict -p by=time.day -p sum=v rounded.nc
+}
+
 run_cases

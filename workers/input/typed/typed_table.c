@@ -3,6 +3,7 @@
 
 #include "jobs/plan/input_file.h"
 #include "workers/input/columns/key_doubts.h"
+#include "workers/input/filter/coarse_times.h"
 #include "workers/input/filter/hidden_columns.h"
 
 #include <assert.h>
@@ -217,6 +218,7 @@ static void warn(const trm_typed_table *self, trm_task *user)
     const trm_batch *first = &self->first.schema, *own = &self->own->schema;
     trm_grid_doubts_warn(&self->own->doubts, user, first->path, own->path);
     trm_file_filter_warn(self->first.filter, user);
+    trm_coarse_times_warn(&self->own->raw, &self->names, user);
     if (self->names.left_out)
         trm_warning(
             user,
