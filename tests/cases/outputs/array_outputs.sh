@@ -225,4 +225,12 @@ case_other_coordinates_in_a_group_are_neither_cut_nor_written() {
     says "'lat' is 50, not 10"
 }
 
+case_the_warning_names_all_that_is_lost() {
+    netcdf a.nc nc3 'dimensions: Time = 1; y = 1; variables: float XTIME(Time), XLAT(Time, y), y(y), v(Time, y);
+        v:coordinates = "XLAT XTIME"; y:compress = "a b"; data: XTIME = 0; XLAT = 1; y = 0; v = 1;'
+    exits 0 copy a.nc a.nc
+    says "lacks 'compress'.*'XLAT'.*'XTIME'"
+    dumps x.nc 'floaty(y);data'
+}
+
 run_cases

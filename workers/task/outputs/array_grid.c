@@ -17,10 +17,13 @@ static void add_text(trm_array_part *self, uint32_t array, const char *name, con
 /* Not those that describe the stored values, or name other variables. */
 static bool is_copied(const char *name)
 {
-    static const char *const dropped[] = {
-        "actual_range",  "ancillary_variables", "bounds",    "cell_measures", "climatology", "coordinates",
-        "formula_terms", "grid_mapping",        "valid_max", "valid_min",     "valid_range", "CLASS",
-        "NAME"};
+    static const char *const dropped[] = {"actual_range",  "ancillary_variables",
+                                          "bounds",        "cell_measures",
+                                          "climatology",   "coordinates",
+                                          "formula_terms", "grid_mapping",
+                                          "valid_max",     "valid_min",
+                                          "valid_range",   "CLASS",
+                                          "NAME",          "compress"};
     for (size_t i = 0; i < sizeof dropped / sizeof *dropped; i++)
         if (!strcmp(name, dropped[i]))
             return false;
@@ -39,12 +42,14 @@ static void copy_attributes(trm_array_part *self, uint32_t array, const trm_colu
                 self->layout, (trm_stored_attribute){array, it->name, NULL, it->number, it->count});
 }
 
-static void warn_of_loss(const trm_array_part *self, const char *name, const char *why)
+/* A job shows one warning of each kind, so that one has to name them all. */
+static void note_loss(trm_array_part *self, const char *name, const char *why)
 {
-    trm_warning(&self->attempt->task,
-                "the result lacks '%s' of the input, because %s, so other tools may misplace its cells "
-                "[lost-metadata]",
-                name, why);
+    char loss[sizeof self->losses];
+    size_t len = (size_t)snprintf(loss, sizeof loss, ", '%.80s' (%s)", name, why);
+    size_t used = strlen(self->losses);
+    if (used + len < sizeof self->losses && !strstr(self->losses, loss))
+        memcpy(self->losses + used, loss, len + 1);
 }
 
 /* ---- Arrays that describe others ---- */
@@ -122,8 +127,7 @@ static bool has_array(const trm_array_part *self, const char *name)
 
 /* Finds the first `axes` axes of a source's array in the output. Returns whether the first file's array holds
  * there, and warns if it is needed but does not. */
-static bool place(const trm_array_part *self, uint32_t *axis, const trm_batch *array, size_t axes,
-                  unsigned source)
+static bool place(trm_array_part *self, uint32_t *axis, const trm_batch *array, size_t axes, unsigned source)
 {
     const char *why = array->rows && axes + 2 < TRM_AXES_MAX ? NULL : "it needs more --memory";
     for (size_t a = 0; a < axes; a++) {
@@ -137,7 +141,7 @@ static bool place(const trm_array_part *self, uint32_t *axis, const trm_batch *a
             why = "files were joined along it";
     }
     if (why)
-        warn_of_loss(self, array->column->name, why);
+        note_loss(self, array->column->name, why);
     return !why;
 }
 
@@ -175,12 +179,14 @@ static void add_coordinates(trm_array_part *self, uint32_t index)
         column.type = TRM_COLUMN_TEXT;
         column.text = axis->label;
     } else if (!axis->at && axis->size) {
-        warn_of_loss(self, axis->name, "it has over a million coordinates in one file, or missing ones");
+        note_loss(self, axis->name, "it has over a million coordinates in one file, or missing ones");
         return;
     }
     add_bounds(self, add_whole(self, &column, &index, 1), axis->attributes, joined->source);
     if (trm_attribute(axis->attributes, "formula_terms"))
-        warn_of_loss(self, "formula_terms", "it names further variables");
+        note_loss(self, "formula_terms", "it names further variables");
+    if (trm_attribute(axis->attributes, "compress"))
+        note_loss(self, "compress", "it names further axes");
 }
 
 static bool has_several_files(const trm_array_part *self, unsigned source)
@@ -213,7 +219,7 @@ static bool add_auxiliary(trm_array_part *self, uint32_t index, const trm_batch 
     if (!place(self, axis, named, named->axes, source))
         return false;
     if (has_several_files(self, source) && trm_is_time(named->column->name, named->column->units)) {
-        warn_of_loss(self, named->column->name, "times may differ between its files");
+        note_loss(self, named->column->name, "times may differ between its files");
         return false;
     }
     add_bounds(self, add_whole(self, named->column, axis, (uint32_t)named->axes), named->column->attributes,
@@ -280,4 +286,8 @@ void trm_array_part_describe(trm_array_part *self)
         if (all->axis[i].is_unlimited)
             break;
     }
+    if (*self->losses)
+        trm_warning(&self->attempt->task,
+                    "the result lacks %s, so other tools may misplace its cells [lost-metadata]",
+                    self->losses + strlen(", "));
 }

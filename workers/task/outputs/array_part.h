@@ -24,7 +24,10 @@ typedef struct trm_array_part {
     trm_joined_axis joined[TRM_STORED_AXES_MAX];
     bool is_open[TRM_STORED_AXES_MAX]; /* the axis takes its size from the boxes */
     trm_array_model model[TRM_STORED_ARRAYS_MAX];
-    trm_writer scratch; /* of array_grid.c */
+
+    /* Of array_grid.c: */
+    trm_writer scratch;
+    char losses[256]; /* what the output lacks of the input */
 
     /* Of array_cells.c: */
     trm_writer runs, pieces, head;
