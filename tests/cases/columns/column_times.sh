@@ -25,6 +25,15 @@ case_join_pairs_equal_times() {
     prints 'time,a,b\n60,2,3\n' joined
 }
 
+case_converted_times_are_chosen_by_date() {
+    series a 'days since 2000-01-01' '0, 1, 2'
+    series b 'days since 2000-01-02' '0, 1, 2'
+    exits 3 joined --where 'time>=1'
+    says 'b\.nc.*give a date'
+    prints 'time,a,b\n1,2,1\n2,3,2\n' joined --where 'time>=2000-01-02'
+    prints 'time,a,b\n2,3,2\n' joined --where 'left.time>1'
+}
+
 case_join_pairs_the_dates_of_two_calendars() {
     series a 'days since 2000-02-28' '0, 1, 2' noleap
     series b 'days since 2000-02-28' '0, 1, 2'

@@ -234,13 +234,26 @@ trm_status trm_settled_widen(trm_settled *self, uint32_t column, const trm_store
     return status;
 }
 
+/* --where sees the times as they are stored. */
+static trm_status check_conditions(const trm_settled *self, const trm_column *times, uint32_t axis,
+                                   uint32_t column, const trm_time_scale *to, trm_err *err)
+{
+    const trm_time_scale from = trm_time_scale_of(times);
+    if (from.kind != TRM_INSTANT || trm_is_same_scale(&from, to))
+        return TRM_OK;
+    return trm_file_filter_expect_dates(self->first->filter, axis, column, err);
+}
+
 trm_status trm_settled_rescale(trm_settled *self, uint32_t column, const trm_time_scale *to, trm_err *err)
 {
     trm_column *described = &self->column[column], converted = *described;
     trm_settling *it = settling_of(self, column);
     if (!it)
         return no_memory(self, err);
-    trm_status status = trm_time_cast(&converted, &it->times, 0, to, self->schema.path, err);
+    trm_status status =
+        check_conditions(self, described, trm_axis_of_column(self->names, column), column, to, err);
+    if (status == TRM_OK)
+        status = trm_time_cast(&converted, &it->times, 0, to, self->schema.path, err);
     if (status == TRM_OK && !it->cast.is_declared)
         status = set_type(self, column, &(trm_stored_column){.type = converted.type, .bits = 64}, err);
     if (status == TRM_OK && !set_scale(it, &described->units, &described->attributes, to))
@@ -266,6 +279,10 @@ trm_status trm_settled_rescale_axis(trm_settled *self, size_t axis, const trm_ti
 {
     assert(axis < self->schema.axes);
     trm_axis described = self->first->schema.axis[axis];
+    const trm_column times = trm_axis_as_column(&described);
+    trm_status status = check_conditions(self, &times, (uint32_t)axis, TRM_NOT_FOUND, to, err);
+    if (status != TRM_OK)
+        return status;
     trm_settling *it = settling_of(self, self->names->count + axis);
     memmove(self->first_axis, self->schema.axis, self->schema.axes * sizeof described);
     self->first_axis[axis] = described;

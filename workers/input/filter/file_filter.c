@@ -119,6 +119,9 @@ static trm_status cut_axis(trm_file_filter *self, size_t a, trm_err *err)
         if (wraps_around(&tests[i], &axis))
             self->wrapping = tests[i].where;
     trm_whole_arrays_close(&memory);
+    for (size_t i = 0; i < count; i++)
+        if (!tests[i].is_by_date)
+            self->by_number[a] = tests[i].where;
     for (size_t i = 0; i < count && status == TRM_OK; i++)
         if (of->shift[a].converts && !tests[i].is_by_date)
             status = trm_err_set(err, TRM_ETEXT,
@@ -236,6 +239,23 @@ trm_status trm_file_filter_create(trm_file_filter **out, trm_batch *schema, cons
         if (!of->names->subject[i].axes)
             status = prepare_test(self, i, schema, err);
     return status == TRM_OK ? list_pieces(self, err) : status;
+}
+
+trm_status trm_file_filter_expect_dates(const trm_file_filter *self, uint32_t axis, uint32_t column,
+                                        trm_err *err)
+{
+    if (!self)
+        return TRM_OK;
+    const trm_where *where = axis == TRM_NOT_FOUND ? NULL : self->by_number[axis];
+    for (size_t i = 0; i < self->of.names->where.count; i++)
+        if (self->test[i].where && !self->test[i].is_by_date && self->of.names->subject[i].column == column)
+            where = self->test[i].where;
+    if (!where)
+        return TRM_OK;
+    return trm_err_set(err, TRM_ETEXT,
+                       "--where '%.*s': the job converts the times of input '%s' to other units: give a date "
+                       "such as 2000-01-31",
+                       (int)where->text.len, where->text.data, self->of.raw->file->path);
 }
 
 void trm_file_filter_destroy(trm_file_filter *self)

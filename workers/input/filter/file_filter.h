@@ -35,8 +35,9 @@ typedef struct trm_file_filter {
     trm_writer live;                         /* the numbers of those pieces; empty if they are all */
     trm_comparison test[TRM_CONDITIONS_MAX]; /* by condition; `where` is NULL for one on an axis */
     bool has_tests;
-    const trm_where *wrapping; /* a condition on longitudes of the other convention, or NULL */
-    uint64_t tested_axes;      /* of their columns */
+    const trm_where *by_number[TRM_AXES_MAX]; /* a condition that depends on the axis's units, or NULL */
+    const trm_where *wrapping;                /* a condition on longitudes of the other convention, or NULL */
+    uint64_t tested_axes;                     /* of their columns */
     trm_axis_cut cut[TRM_AXES_MAX];
     trm_axis whole[TRM_AXES_MAX], axis[TRM_AXES_MAX];
     void *whole_values[TRM_AXES_MAX]; /* coordinates or labels */
@@ -45,6 +46,11 @@ typedef struct trm_file_filter {
     trm_writer *values;    /* two per wanted column: the second for the items of a list */
     struct trm_cut_array *arrays;
 } trm_file_filter;
+
+/* For times that are converted after the filter: returns TRM_ETEXT if a condition compares them with a
+ * number. One of `axis` and `column` may be TRM_NOT_FOUND, and `self` may be NULL. */
+trm_status trm_file_filter_expect_dates(const trm_file_filter *self, uint32_t axis, uint32_t column,
+                                        trm_err *err);
 
 /* Gives the schema the axes that remain. Destroy *out even after a failure. */
 trm_status trm_file_filter_create(trm_file_filter **out, trm_batch *schema, const trm_filtered *of,
