@@ -130,4 +130,27 @@ case_cdo_and_nco_agree_and_take_the_results() {
     peers tools 0 1
 }
 
+case_files_of_one_month_differ_in_size() {
+    months jan.nc 2001 0 's/= 2; n/= 1; n/; s/, 45//; s/, 31, 59//'
+    months feb.nc 2001 59 's/= 2; n/= 1; n/; s/15, //; s/0, 31, //'
+    prints '29.5 ' rounded -p mean=v jan.nc feb.nc
+    says "along 'time' differ.*@size"
+    prints '28 ' rounded --strict -p mean=v -p weight=@size jan.nc feb.nc
+    exits 0 collapse --strict -p mean=v -p by=time.month jan.nc feb.nc
+    exits 0 collapse --strict -p mean=v jan.nc
+}
+
+case_hours_that_floats_round_down_get_a_warning() {
+    months rounded.nc 2001 '1, 2' 's/double/float/; s/15, 45/15, 45.083333333/'
+    months exact.nc 2001 '1, 2' 's/double/float/; s/15, 45/15, 45.25/'
+    for job in 'collapse -p by=time.hour' 'group -p by=time.hour' 'group --where time.hour=0'; do
+        # shellcheck disable=SC2086
+        set -- $job -p sum=v -o -
+        exits 0 trireme run "$@" rounded.nc
+        says 'as floats.*\[time-stamps]'
+        exits 0 trireme run "$@" --strict exact.nc
+    done
+    exits 0 collapse --strict -p by=time.day -p sum=v rounded.nc
+}
+
 run_cases

@@ -173,4 +173,64 @@ case_text_is_no_array_file() {
     says 'writes a table'
 }
 
+# station FILE NAME PLACE TIME [CHANGE]: one value, at a place that the coordinate NAME gives. CHANGE is for sed.
+station() {
+    netcdf "$1" nc3 "$(echo "dimensions: at = 1; time = 1; variables: double $2(at), time(time), v(at, time);
+        v:coordinates = \"$2\"; data: $2 = $3; time = $4; v = $4;" | sed "${5:-}")"
+}
+copy() { putter -p copy=v -p 'arrays=float x like v' --overwrite -o x.nc "$@"; }
+
+case_files_without_cells_add_no_coordinates() {
+    station a.nc at 10 1
+    station b.nc at 20 2
+    station none.nc at 30 3 's/\<v\>/u/g'
+    exits 0 copy a.nc b.nc --where at=20
+    dumps x.nc 'x=2;at=20;time=2;'
+    exits 0 copy a.nc none.nc b.nc --absent-as-null
+    dumps x.nc 'x=1,_,_,2;at=10,20;time=1,2;'
+}
+
+case_cells_do_not_get_the_place_or_time_of_another_file() {
+    station a.nc lat 10 1
+    station later.nc lat 10 2
+    station elsewhere.nc lat 20 2
+    exits 0 copy a.nc later.nc --strict
+    dumps x.nc 'x=1,2;time=1,2;lat=10;'
+    exits 0 copy a.nc elsewhere.nc
+    dumps x.nc 'x=1,_,_,2;time=1,2;}'
+    for day in 1 2; do station $day.nc start $day $day 's/data:/start:units = "days since 2000-01-01"; &/'; done
+    exits 0 copy 1.nc 2.nc
+    says "lacks 'start'"
+    dumps x.nc 'x=1,2;time=1,2;}'
+}
+
+case_steps_along_an_axis_of_space_get_a_warning() {
+    for day in 1 2; do
+        netcdf $day.nc nc3 "dimensions: y = 1; variables: int time, v(y); v:coordinates = \"time\"; data: time = $day; v = 1;"
+    done
+    exits 0 copy 1.nc 2.nc
+    says "along 'y'.*\[merged-times]"
+    exits 0 copy 1.nc 1.nc
+    never_says merged-times
+}
+
+case_other_coordinates_in_a_group_are_neither_cut_nor_written() {
+    for lat in 1 5; do
+        netcdf $lat.nc nc4 "dimensions: time = 1; lat = 2;
+            group: g { variables: double lat(lat), v(time, lat); data: lat = ${lat}0, ${lat}1; v = 1, 2; }"
+    done
+    exits 3 putter 1.nc 5.nc -p copy=g/v -p 'arrays=float x like g/v' -o x.nc
+    says "'lat' is 50, not 10"
+    exits 3 trireme run collapse -p over=time -p sum=g/v --where 'lat>10' 1.nc 5.nc -o -
+    says "'lat' is 50, not 10"
+}
+
+case_the_warning_names_all_that_is_lost() {
+    netcdf a.nc nc3 'dimensions: Time = 1; y = 1; variables: float XTIME(Time), XLAT(Time, y), y(y), v(Time, y);
+        v:coordinates = "XLAT XTIME"; y:compress = "a b"; data: XTIME = 0; XLAT = 1; y = 0; v = 1;'
+    exits 0 copy a.nc a.nc
+    says "lacks 'compress'.*'XLAT'.*'XTIME'"
+    dumps x.nc 'floaty(y);data'
+}
+
 run_cases
