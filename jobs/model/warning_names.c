@@ -57,6 +57,8 @@ static const struct {
     {"lost-quotes", TRM_WARNING_GUESS, "The shell reads a command of several words without their quotes."},
     {"merged-times", TRM_WARNING_GUESS,
      "Files of different times were combined, because no axis has the time."},
+    {"midnight", TRM_WARNING_GUESS,
+     "--where took a date for its midnight, although that day has later steps."},
     {"mixed-outputs", TRM_WARNING_GUESS, "Several outputs of one job were read as one input."},
     {"negative-zero", TRM_WARNING_GUESS, "A key is -0, which differs from the key 0."},
     {"no-matches", TRM_WARNING_GUESS, "No key of a join matched, or --where left nothing."},

@@ -1,4 +1,6 @@
 /* See conditions.h. */
+#include "config.h"
+
 #include "jobs/plan/conditions.h"
 
 #include <assert.h>
@@ -66,6 +68,18 @@ static bool take_operand(scanner *self, trm_field *out, bool *is_quoted)
     return out->len;
 }
 
+/* With `!=`, all rows would match such a text. With `=`, none does, and the job warns. */
+static bool may_exclude_list(const trm_where *self)
+{
+    static const char *const marks[] = {",", " and ", " or ", "“", "‘"};
+    if (self->is_quoted || !(self->accepts & TRM_IS_UNEQUAL))
+        return false;
+    for (size_t i = 0; i < sizeof marks / sizeof *marks; i++)
+        if (memmem(self->constant.data, self->constant.len, marks[i], strlen(marks[i])))
+            return true;
+    return false;
+}
+
 trm_status trm_where_parse(trm_where *self, trm_string text, trm_err *err)
 {
     scanner rest = {text.data, text.data + text.len};
@@ -77,13 +91,14 @@ trm_status trm_where_parse(trm_where *self, trm_string text, trm_err *err)
     if (!read.accepts || !take_operand(&rest, &read.constant, &read.is_quoted))
         return trm_err_set(err, TRM_EUSAGE,
                            "--where takes a column, one of = != < <= > >= and a constant, not '%.*s': write "
-                           "it in quotes, as in --where 'price>=10'",
+                           "it as in --where 'price>=10'",
                            (int)text.len, text.data);
-    if (rest.at < rest.end)
-        return trm_err_set(err, TRM_EUSAGE,
-                           "--where takes one comparison, not '%.*s': repeat it for each condition, or put "
-                           "the constant in double quotes",
-                           (int)text.len, text.data);
+    if (rest.at < rest.end || may_exclude_list(&read))
+        return trm_err_set(
+            err, TRM_EUSAGE,
+            "--where takes one comparison, not '%.*s': there is no \"or\" and no list, so repeat "
+            "it for each condition that must hold, or put the constant in double quotes",
+            (int)text.len, text.data);
     *self = read;
     return TRM_OK;
 }

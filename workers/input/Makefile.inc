@@ -35,6 +35,7 @@ libtrm_la_SOURCES += workers/input/filter/file_filter.c workers/input/filter/fil
 libtrm_la_SOURCES += workers/input/filter/filtered_batch.c
 libtrm_la_SOURCES += workers/input/filter/hidden_columns.c workers/input/filter/hidden_columns.h
 libtrm_la_SOURCES += workers/input/filter/row_sieve.c
+libtrm_la_SOURCES += workers/input/filter/cut_doubts.c workers/input/filter/cut_doubts.h
 libtrm_la_SOURCES += workers/input/typed/civil_dates.h
 
 # The files of arrays as a set, and --beside.

@@ -80,6 +80,14 @@ case_a_longitude_of_the_other_convention_is_a_warning() {
     prints 'lon,v\n5,1\n' trireme run grep -p pattern=^ --where 'lon>=-10' --where 'lon<40' a.nc -o -
     says "'lon>=-10' does not wrap"
     exits 0 rows --strict --where 'lon>=0' --where 'lon<=360' a.nc
+    exits 3 rows --strict --where 'lon>=-5' a.nc
+}
+
+case_a_period_that_ends_at_midnight_of_its_last_day_is_a_warning() {
+    year 2000
+    exits 3 rows --columns v --strict --where 'time<=2000-12-01' 2000.nc
+    says 'allow midnight'
+    exits 0 rows --columns v --strict --where 'time<2000-12-01' --where 'time<=2000-12-01T00:00' --where 'time>2000-02-29' 2000.nc
 }
 
 case_a_matrix_loses_rows_and_columns() {

@@ -15,6 +15,7 @@ case_the_constant_decides_how_cells_compare() {
     sales
     prints 'a d\n' ids --where 'price >= 10' sales.csv
     prints 'b d\n' ids --where 'price!=10.0' sales.csv
+    prints 'a b c\n' ids --where 'town!="A, B"' sales.csv
     prints 'b c\n' ids --where 'price>"5"' sales.csv
     prints 'd\n' ids --where 'town==A, B' --where 'day>=2001-01-01' sales.csv
     prints 'b\n' ids --where day.season=DJF --where 2.hour=6 sales.csv
@@ -51,7 +52,9 @@ case_mistakes_get_one_sentence_and_the_output_stays() {
     never_says no-matches
     cat out/part-* >before
     exits 2 "$@" --where price
-    says 'write it in quotes'
+    says 'write it as in'
+    exits 2 csv group --where 'town!=Oslo,Bonn' sales.csv
+    says 'no list'
     exits 2 "$@" --where 'price>1 and price<3'
     says 'one comparison'
     exits 3 "$@" --overwrite --where 'cost>1'

@@ -140,7 +140,7 @@ static const char *take_part(trm_comparison *self)
     self->how = TRM_COMPARE_PARTS;
     self->is_by_date = true;
     if (self->part != TRM_DATE_SEASON)
-        return take_integer(self, 0);
+        return take_integer(self, 0) ? "whole numbers: give one such as 1 for January" : NULL;
     for (int season = 0; season < TRM_SEASONS; season++) {
         trm_string name = trm_date_part_text(self->part, season);
         self->least = self->most = season;

@@ -121,13 +121,15 @@ trm_status trm_comparison_refuse(const trm_comparison *self, trm_field cell, trm
     const char *cause = "the value is no date like 2000-01-31";
     if (self->how == TRM_COMPARE_NUMERALS)
         cause = "only the constant is a number";
-    if (self->how == TRM_COMPARE_WORDS)
+    const char *remedy =
+        "correct one of them, or first leave that value out with --where 'COLUMN!=\"VALUE\"'";
+    if (self->how == TRM_COMPARE_WORDS) {
         cause = is_date(cell) ? "the constant is no such date" : "the constant is no number";
-    return trm_err_set(
-        err, TRM_ETEXT, "--where '%.*s' cannot compare \"%.*s\", because %s: %s", (int)self->where->text.len,
-        self->where->text.data, cell.len < 80 ? (int)cell.len : 80, cell.data, cause,
-        self->part ? "correct it, or name another column"
-                   : "correct one of them, or put the constant in double quotes to compare text");
+        remedy = "write the constant like 1000.5 or 2000-01-31";
+    }
+    return trm_err_set(err, TRM_ETEXT, "--where '%.*s' cannot compare \"%.*s\", because %s: %s",
+                       (int)self->where->text.len, self->where->text.data, cell.len < 80 ? (int)cell.len : 80,
+                       cell.data, cause, remedy);
 }
 
 /* ---- Columns ------------------------------------------------------------------------------------------- */

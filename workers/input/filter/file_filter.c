@@ -1,10 +1,7 @@
 /* What a filter does once per file: see file_filter.h. */
 #include "workers/input/filter/file_filter.h"
 
-#include "workers/input/typed/unit_spellings.h"
-
 #include <assert.h>
-#include <math.h>
 #include <stdlib.h>
 
 typedef struct trm_cut_array {
@@ -75,26 +72,6 @@ static bool shrink_axis(trm_file_filter *self, size_t a, const double *coordinat
     return true;
 }
 
-/* As -10 does on a grid from 0 to 360. */
-static bool wraps_around(const trm_comparison *test, const trm_axis *axis)
-{
-    const double turn = 360;
-    if (!axis->at || !axis->size || !trm_is_same_unit(axis->units, "degrees_east"))
-        return false;
-    double west = fmin(axis->at[0], axis->at[axis->size - 1]),
-           east = fmax(axis->at[0], axis->at[axis->size - 1]);
-    return test->high < fmin(west, east - turn) || test->low > fmax(east, west + turn);
-}
-
-void trm_file_filter_warn(const trm_file_filter *self, trm_task *user)
-{
-    if (self && self->wrapping)
-        trm_warning(user,
-                    "--where '%.*s' does not wrap around the longitudes of input '%s': add or subtract 360, "
-                    "or shift the grid first if the box crosses its edge [longitudes]",
-                    (int)self->wrapping->text.len, self->wrapping->text.data, self->of.raw->file->path);
-}
-
 static trm_status cut_axis(trm_file_filter *self, size_t a, trm_err *err)
 {
     const trm_filtered *of = &self->of;
@@ -116,8 +93,7 @@ static trm_status cut_axis(trm_file_filter *self, size_t a, trm_err *err)
     if (status == TRM_OK && !shrink_axis(self, a, axis.at))
         status = no_memory(of, err);
     for (size_t i = 0; i < count && status == TRM_OK; i++)
-        if (wraps_around(&tests[i], &axis))
-            self->wrapping = tests[i].where;
+        trm_cut_doubts_add(&self->doubts, &tests[i], &axis);
     trm_whole_arrays_close(&memory);
     for (size_t i = 0; i < count; i++)
         if (!tests[i].is_by_date)

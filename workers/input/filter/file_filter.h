@@ -10,6 +10,7 @@
 #define TRM_WORKERS_INPUT_FILE_FILTER_H
 
 #include "workers/input/filter/axis_cut.h"
+#include "workers/input/filter/cut_doubts.h"
 #include "workers/input/typed/axis_match.h"
 #include "workers/input/typed/typed_names.h"
 #include "workers/input/typed/whole_array.h"
@@ -28,6 +29,7 @@ typedef struct trm_filtered {
 typedef struct trm_file_filter {
     uint64_t pieces;    /* that may match */
     trm_column *column; /* of the last result; the caller may fill those without values */
+    trm_cut_doubts doubts;
 
     /* Private. */
     trm_filtered of;
@@ -36,7 +38,6 @@ typedef struct trm_file_filter {
     trm_comparison test[TRM_CONDITIONS_MAX]; /* by condition; `where` is NULL for one on an axis */
     bool has_tests;
     const trm_where *by_number[TRM_AXES_MAX]; /* a condition that depends on the axis's units, or NULL */
-    const trm_where *wrapping;                /* a condition on longitudes of the other convention, or NULL */
     uint64_t tested_axes;                     /* of their columns */
     uint32_t sieved[TRM_CONDITIONS_MAX];      /* for trm_sieve.tested */
     trm_axis_cut cut[TRM_AXES_MAX];
@@ -57,9 +58,6 @@ trm_status trm_file_filter_expect_dates(const trm_file_filter *self, uint32_t ax
 trm_status trm_file_filter_create(trm_file_filter **out, trm_batch *schema, const trm_filtered *of,
                                   trm_err *err);
 void trm_file_filter_destroy(trm_file_filter *self); /* NULL is allowed */
-
-/* Warns of conditions that may not mean what they say. `self` may be NULL. */
-void trm_file_filter_warn(const trm_file_filter *self, trm_task *user);
 
 /* Returns the module's number for one of self->pieces. */
 uint64_t trm_file_filter_piece(const trm_file_filter *self, uint64_t index);

@@ -217,7 +217,8 @@ static void warn(const trm_typed_table *self, trm_task *user)
 {
     const trm_batch *first = &self->first.schema, *own = &self->own->schema;
     trm_grid_doubts_warn(&self->own->doubts, user, first->path, own->path);
-    trm_file_filter_warn(self->first.filter, user);
+    if (self->own->filter)
+        trm_cut_doubts_warn(&self->own->filter->doubts, user);
     trm_coarse_times_warn(&self->own->raw, &self->names, user);
     if (self->names.left_out)
         trm_warning(
