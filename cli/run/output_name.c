@@ -17,6 +17,9 @@ static const struct promise {
     const char *writer; /* the bundled job that goes by this suffix */
 } promises[] = {
     {".parquet", "give --format parquet", .written = TRM_WRITES_PARQUET},
+    {".pq", "give --format parquet", .written = TRM_WRITES_PARQUET},
+    {".nc4", "name it *.nc", .written = TRM_WRITES_NETCDF},
+    {".zarr", .remedy = NO_TABLES},
     {".xlsx", .remedy = NO_TABLES},
     {".h5", .remedy = NO_TABLES},
     {".hdf5", .remedy = NO_TABLES},
@@ -49,6 +52,8 @@ static bool keeps(const trm_spec *spec, const struct promise *promise)
 {
     if (spec->written)
         return spec->written == promise->written;
+    if (spec->array_format && strcmp(spec->array_format, "netcdf") == 0)
+        return promise->written == TRM_WRITES_NETCDF;
     if (promise->pack != TRM_PACK_NONE)
         return spec->pack == promise->pack;
     return promise->writer && strcmp(spec->kernel_name, promise->writer) == 0;

@@ -271,7 +271,7 @@ trm_status trm_typed_sources_check(const trm_plan *plan, const trm_spec *spec, c
     if ((spec->column_types || spec->absent_is_null) && !trm_plan_has_formats(plan))
         return trm_err_set(err, TRM_EUSAGE,
                            "%s is for Parquet, NetCDF and other binary formats, but the job reads text or "
-                           "bytes: leave it out",
+                           "bytes: leave it out, or first write the table as Parquet",
                            spec->column_types ? "--column-types" : "--absent-as-null");
     if (spec->skip_lines && typed == plan->sources_count)
         return trm_err_set(err, TRM_EUSAGE,

@@ -78,7 +78,7 @@ void table_begin(trm_task *task)
         if (wanted.kept_axis[k] != wanted.grouped && axis->units && is_time(axis->name, axis->units))
             trm_warning(task,
                         "the column '%s' counts %s, in the %s calendar; --format netcdf keeps that with the "
-                        "result [lost-metadata]",
+                        "result, and -p by gives parts of dates [lost-metadata]",
                         axis->name, axis->units, calendar ? calendar : "standard");
     }
 }

@@ -78,7 +78,7 @@ static trm_status refuse_cell(const lane *self, uint64_t cell, trm_err *err)
             sprintf(end, ", %.30s=%" PRIu64, self->of->index.layout.all.axis[array->axis[a]].name, index[a]);
     return trm_err_set(err, TRM_EREFUSED,
                        "the cell %s[%s] was written twice, so the output was not made: put each cell once, "
-                       "and leave out inputs that overlap",
+                       "by its index over all files, and leave out any inputs that overlap",
                        array->name, place + strlen(", "));
 }
 

@@ -3,6 +3,7 @@
 #include "workers/task/tables/input_table.h"
 
 #include "jobs/model/names.h"
+#include "jobs/output/output_check.h"
 #include "workers/task/outputs/array_part.h"
 #include "workers/task/outputs/table_part.h"
 #include "workers/task/tables/row_mistakes.h"
@@ -44,6 +45,15 @@ static bool begins_file(const trm_attempt *self, uint32_t output)
     return writes_table(self) || (has_header(self, output) && (is_first(self) || !self->env->spec->result));
 }
 
+static bool is_bare_in_text(const trm_attempt *self, uint32_t output, size_t number,
+                            const trm_listed_column *column)
+{
+    if (!column->type.scale && column->type.type != TRM_COLUMN_DATE)
+        return false;
+    return self->job->out[output].format != TRM_RECORDS &&
+           trm_output_field_type(self->shape, output, number) != 's';
+}
+
 static trm_status put_column_names(trm_attempt *self, uint32_t output)
 {
     trm_splitter *names = &trm_attempt_tables(self)->converted;
@@ -54,6 +64,12 @@ static trm_status put_column_names(trm_attempt *self, uint32_t output)
             return TRM_EREFUSED;
         if (!trm_splitter_reserve(names, count + 1))
             trm_attempt_lack_memory(self);
+        if (is_bare_in_text(self, output, count, &column))
+            trm_warning(
+                &self->task,
+                "CSV has '%.*s' as the integers that were emitted, without the scale or the dates of its "
+                "type: write Parquet [lost-metadata]",
+                (int)column.name.len, column.name.data);
         names->field[count] = (trm_field){.data = column.name.data, .len = column.name.len};
     }
     return trm_part_writer_put_columns(self->part[output], names->field, count, &self->err);

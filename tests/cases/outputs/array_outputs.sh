@@ -122,6 +122,20 @@ case_files_without_coordinates_follow_each_other() {
     { npy_header '<i4' '2, 2, ' && printf '%s\000\000\000' a b c d; } | cmp - x.npy
 }
 
+case_the_histogram_of_the_manual_warns_of_counters_and_of_text() {
+    steps . "$srcdir/docs/typed-outputs.md"
+    compile_kernel sky <sky.c
+    sed 's/double .stars = trm_vector_f64/uint64_t *stars = trm_vector_u64/; s/"\*f"/"*u"/' sky.c | compile_kernel counters
+    printf 'ra\tdec\n3.5\t-88\n3\t-87.5\n' >in
+    exits 0 trireme run ./sky.so --strict --header in -o sky.npy
+    prints 'dim_0,dim_1,value\n2,3,2\n' trireme run -q top -p n=1 -p field=value sky.npy -o -
+    exits 0 trireme run ./counters.so --header in -o zeros.npy
+    says 'look like integers'
+    exits 0 trireme run ./sky.so --header in -o sky.zarr
+    says 'written as text'
+    exits 0 trireme run ./sky.so --strict --header in -o -
+}
+
 case_the_anomaly_of_the_manual_agrees_with_xarray_and_opens_in_cdo_and_nco() {
     need_netcdf
     need_python xarray netCDF4

@@ -20,6 +20,18 @@ TRM_JOB(typer, .key = "u", .in = {{.map = map}}, .configure = configure);
 END
 typer() { trireme run "$work/typer.so" "$@"; }
 
+case_numbers_that_lose_their_type_are_a_warning() {
+    printf 'town,price\nOslo,12.5\n7,NA\n' >a.csv
+    exits 0 trireme run sort --records csv --header a.csv --partitions 1 -o a.parquet
+    says "the numbers of 'price' come from text"
+    never_says "'town'"
+    exits 0 typer -p 'columns=at:decimal(9,2),line' a.csv --format csv -o -
+    says "CSV has 'at' as the integers"
+    exits 0 typer -p columns=at:int32,line:date --strict a.csv --format csv -o -
+    exits 0 trireme run sort a.csv -o a.pq
+    says 'ends in .pq'
+}
+
 case_seeded_round_trips_agree_with_duckdb_and_open_in_pandas() {
     need_python duckdb pandas pyarrow
     exits 0 "$python" "$srcdir/tests/cases/outputs/round_trips.py" 1

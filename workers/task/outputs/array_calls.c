@@ -40,6 +40,19 @@ static void fit_axis(trm_array_part *self, const trm_stored_array *array, uint32
     *is_sized |= a > 0;
 }
 
+/* A value's pointer has no type, so counters compile as well as doubles. */
+static void doubt_integers(trm_task *task, const char *name, const double *cells, uint64_t count)
+{
+    uint64_t bits = 0;
+    for (uint64_t i = 0; i < count && bits <= UINT32_MAX; i++)
+        bits |= trm_load_u64(&cells[i]);
+    if (bits && bits <= UINT32_MAX)
+        trm_warning(task,
+                    "the cells for '%.80s' look like integers, but trm_put takes doubles for any array: "
+                    "convert them, or count in doubles [row-types]",
+                    name);
+}
+
 void trm_put(trm_task *task, const char *name, const uint64_t *first, const uint64_t *count,
              const double *cells)
 {
@@ -49,11 +62,14 @@ void trm_put(trm_task *task, const char *name, const uint64_t *first, const uint
     for (uint32_t a = 0; a < array->axes; a++)
         if (!count[a])
             return;
+    uint64_t total = 1;
     for (uint32_t a = 0; a < array->axes; a++) {
         fit_axis(self, array, a, first[a], count[a]);
+        total *= count[a];
         box.first[a] = first[a];
         box.count[a] = count[a];
     }
+    doubt_integers(task, name, cells, total);
     trm_attempt_need_part(self->attempt, 0);
     trm_array_part_put(self, &box);
 }

@@ -107,10 +107,10 @@ static int32_t integer_of(const trm_array_part *self, const trm_stored_array *ar
     if (isnan(cell))
         return TRM_STORED_INT_MISSING;
     if (cell <= TRM_STORED_INT_MISSING || cell > INT32_MAX || (int32_t)cell != cell)
-        trm_attempt_reject(
-            self->attempt,
-            "the array '%s' is int, which cannot hold %.17g: round the value, or declare it as double",
-            array->name, cell);
+        trm_attempt_reject(self->attempt,
+                           "the array '%s' is int, which cannot hold %.17g: pass whole numbers as doubles, "
+                           "or declare it as double",
+                           array->name, cell);
     return (int32_t)cell;
 }
 

@@ -115,6 +115,15 @@ static void expect_one_shape(const trm_array_part *self)
     }
 }
 
+static void doubt_text(trm_attempt *attempt)
+{
+    const trm_spec *spec = attempt->env->spec;
+    const char *path = spec->result ? spec->result : spec->output_dir;
+    if (path && !spec->format && strchr(trm_base_name(path), '.'))
+        trm_warning(&attempt->task, "the arrays were written as text: name the output *.nc or *.npy, or give "
+                                    "--format [lost-metadata]");
+}
+
 trm_array_part *trm_array_part_of(trm_attempt *attempt)
 {
     const trm_output *out = &attempt->job->out[0];
@@ -140,6 +149,8 @@ trm_array_part *trm_array_part_of(trm_attempt *attempt)
         take_axis(self, i);
     for (uint32_t i = 0; i < all->arrays && out->chunks && format == TRM_WRITES_NETCDF; i++)
         take_chunks(self, &all->array[i]);
+    if (format == TRM_WRITES_PLAIN)
+        doubt_text(attempt);
     if (format == TRM_WRITES_NPY)
         expect_one_shape(self);
     return self;

@@ -212,6 +212,27 @@ static void complete_texts(const trm_table_part *self, trm_table_column *column)
         check_utf8(self, column->type.name, column->text[row]);
 }
 
+/* The next tool would compare and sort them as text. A kernel chooses its types itself. */
+static void doubt_numerals(const trm_table_part *self, const trm_table_column *column)
+{
+    size_t numerals = 0;
+    double number;
+    if (column->is_inherited || column->type.spelling != TRM_SPELLS_UTF8 || !self->attempt->env->is_bundled)
+        return;
+    for (const trm_string *it = column->text; it < column->text + self->rows; it++) {
+        if (trm_read_f64(it->data, it->len, &number))
+            numerals++;
+        else if (!trm_field_is_null(&(trm_field){.data = it->data, .len = it->len}))
+            return;
+    }
+    if (numerals)
+        trm_warning(
+            &self->attempt->task,
+            "the numbers of '%.80s' come from text, so Parquet has them as text: convert them in a job "
+            "on the result, with --column-types '%.80s:double' [not-numbers]",
+            column->type.name, column->type.name);
+}
+
 /* ---- The module ---- */
 
 static bool append(void *context, const void *bytes, size_t len)
@@ -270,6 +291,7 @@ static void need_file(trm_table_part *self)
 void trm_table_part_flush(trm_table_part *self)
 {
     assert(self->next == self->column);
+    bool is_first = !self->file;
     need_file(self);
     for (trm_table_column *it = self->column; it < self->end; it++) {
         self->batch[it - self->column].missing = it->has_missing ? it->missing : NULL;
@@ -277,6 +299,8 @@ void trm_table_part_flush(trm_table_part *self)
             complete_texts(self, it);
         else
             check_numbers(self, it);
+        if (it->is_text && is_first)
+            doubt_numerals(self, it);
     }
     heed(self, module->write(self->file, self->batch, self->rows));
     for (trm_table_column *it = self->column; it < self->end; it++) {
