@@ -4,6 +4,7 @@
 
 #include "cli/describe/description.h"
 #include "jobs/plan/signatures.h"
+#include "workers/input/columns/common_type.h"
 #include "workers/input/typed/typed_file.h"
 
 #include <math.h>
@@ -24,18 +25,14 @@ typedef struct describing {
     unsigned choices;
 } describing;
 
-static const char *type_of(const trm_column *column, char room[TYPE_BYTES])
+static const char *type_of(const trm_column *column, bool in_array, char room[TYPE_BYTES])
 {
-    static const char *const names[] = {"text",      "unsigned",      "double", "integer",
-                                        "decimal",   "boolean",       "date",   "time",
-                                        "timestamp", "timestamp-utc", "list"};
-    _Static_assert(sizeof names / sizeof *names == TRM_COLUMN_LIST + 1, "a name for each type");
+    const trm_stored_column type = trm_stored_type_of(column, in_array);
+    if (trm_column_holds(column, "nothing"))
+        return "null";
     if (column->is_float32)
         return "float";
-    if (column->type != TRM_COLUMN_DECIMAL)
-        return names[column->type];
-    snprintf(room, TYPE_BYTES, "decimal(%u)", column->scale);
-    return room;
+    return trm_column_type_name(room, &type);
 }
 
 /* ---- Entries ------------------------------------------------------------------------------------------- */
@@ -124,7 +121,8 @@ static trm_status add_chosen(describing *self, size_t count, trm_err *err)
     for (size_t a = 0; status == TRM_OK && self->names.lead && a < again.schema.axes; a++)
         add_axis(self, &again.schema.axis[a], &self->file.raw.contents.variable[*self->chosen].axis[a]);
     for (size_t i = 0; status == TRM_OK && i < count; i++)
-        add_column(self, self->chosen[i], type_of(&again.schema.column[i], type), &again.schema.column[i]);
+        add_column(self, self->chosen[i], type_of(&again.schema.column[i], self->names.lead, type),
+                   &again.schema.column[i]);
     trm_format_file_close(&again);
     return status;
 }
