@@ -119,6 +119,7 @@ static trm_status read_output(void *target, const trm_option *option, const char
         return read_path(self, option, value, err);
     free(self->spec.output_dir);
     self->spec.output_dir = strdup(value);
+    self->names_directory = *value && value[strlen(value) - 1] == '/';
     return self->spec.output_dir ? TRM_OK : trm_options_no_memory(err);
 }
 

@@ -82,9 +82,11 @@ static trm_written format_of_name(const char *path)
     return TRM_WRITES_PLAIN;
 }
 
-static bool can_be_one_file(const trm_spec *spec, findings found)
+static bool can_be_one_file(const trm_options *options, findings found)
 {
-    return found.offer != TRM_OFFERS_TABLES && found.place != IS_DIRECTORY && !spec->state_dir;
+    if (options->names_directory || options->spec.state_dir)
+        return false;
+    return found.offer != TRM_OFFERS_TABLES && found.place != IS_DIRECTORY;
 }
 
 /* Where the name cannot stand for such a file, it stays a directory of text, as in 0.3. */
@@ -95,7 +97,7 @@ static void follow_name(trm_options *options, trm_written named)
     if (found.offer == TRM_OFFERS_BYTES)
         return;
     bool is_possible =
-        can_be_one_file(spec, found) && (named == TRM_WRITES_PARQUET || found.offer == OFFERS_UNKNOWN);
+        can_be_one_file(options, found) && (named == TRM_WRITES_PARQUET || found.offer == OFFERS_UNKNOWN);
     spec->is_misnamed = !is_possible && !options->single && found.offer != TRM_OFFERS_ARRAYS;
     if (spec->is_misnamed)
         return;
@@ -135,7 +137,7 @@ trm_status trm_output_format_choose(trm_options *options, trm_err *err)
         spec->array_format = NULL;
         options->single = true;
     } else if (spec->written) {
-        options->single |= named == spec->written && can_be_one_file(spec, find_out(spec));
+        options->single |= named == spec->written && can_be_one_file(options, find_out(spec));
     } else if (named && !spec->format && !runs_commands(spec)) {
         follow_name(options, named);
     }

@@ -23,6 +23,7 @@ typedef struct trm_options {
     uint64_t start_timeout_ms; /* for mpirun to start ranks, and again for them to start MPI */
     uint64_t time_left_ms;     /* time limit of the command; 0: not given */
     bool single;               /* the output is one file: spec.result */
+    bool names_directory;      /* the output ends with a slash */
     bool whole_hosts;          /* one rank per host, unless `ranks` is given */
     bool shuffles;             /* no option: the job has a shuffle; set only where the launcher needs it */
     char *mpirun;              /* the program; NULL: found on the PATH */

@@ -54,7 +54,7 @@ static void warn_of_counters(trm_warnings *out, const trm_counters *counters, co
                           " pair%s a newline or a tab in a column; the output has \\n and \\t there "
                           "(--format csv keeps them) [escaped-text]",
                           escaped, escaped == 1 ? " had" : "s had");
-    if (skipped && !trm_spec_can_resume(spec))
+    if (skipped && (spec->result || !trm_spec_can_resume(spec))) /* its state will be removed */
         trm_warnings_addf(out,
                           "%" PRIu64 " bad record%s skipped: a job with -o DIR keeps a copy [bad-records]",
                           skipped, skipped == 1 ? " was" : "s were");

@@ -37,11 +37,20 @@ case_seeded_round_trips_agree_with_duckdb_and_open_in_pandas() {
     exits 0 "$python" "$srcdir/tests/cases/outputs/round_trips.py" 1
 }
 
+case_one_file_promises_no_copy_of_skipped_records() {
+    printf '1\nx\n' >in
+    exits 0 trireme run group -p sum=1 --skip-bad-records in -o x.parquet
+    says 'a job with -o DIR keeps a copy'
+}
+
 case_a_kernel_names_its_columns() {
     printf '1.5\t2024-02-29T01:02:03Z\n\n' >in
     set -- in -p 'columns=day:date, price:decimal(20, 2), at:utc(3)'
     exits 0 typer "$@" -o x.parquet
     prints 'day,price,at\n1970-01-01,1.50,2024-02-29 01:02:03+00:00\n1970-01-26,,\n' rows x.parquet
+    trireme describe x.parquet | grep -q 'price  *decimal(20,2)'
+    exits 0 typer "$@" --format parquet -o parts.parquet/
+    [ -f parts.parquet/part-00000.parquet ]
     echo a >in
     prints 'offset,word\n0,a\n' typer in -p columns=offset,word --format csv -o -
     exits 0 trireme run wordcount in -o words.parquet
