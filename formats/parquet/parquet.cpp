@@ -143,7 +143,10 @@ class table
     }
 
   private:
-    int64_t limit_in(const piece &part) const { return std::min(part.end, (row / batch_rows + 1) * batch_rows); }
+    int64_t limit_in(const piece &part) const
+    {
+        return std::min(part.end, (row / batch_rows + 1) * batch_rows);
+    }
 
     /* The other cursors stay behind, and later pass whole pages without reading them. */
     void skip_unwanted(const piece &part)
