@@ -115,11 +115,11 @@ static trm_status read_path(void *self, const trm_option *option, const char *va
 static trm_status read_output(void *target, const trm_option *option, const char *value, trm_err *err)
 {
     trm_options *self = target;
+    self->names_directory = *value && value[strlen(value) - 1] == '/';
     if (strcmp(value, "-") != 0)
         return read_path(self, option, value, err);
     free(self->spec.output_dir);
     self->spec.output_dir = strdup(value);
-    self->names_directory = *value && value[strlen(value) - 1] == '/';
     return self->spec.output_dir ? TRM_OK : trm_options_no_memory(err);
 }
 
