@@ -198,12 +198,18 @@ class chunk_pages final : public parquet::PageReader
 
     std::shared_ptr<parquet::Page> NextPage() override
     {
-        std::shared_ptr<parquet::Page> page = pages->NextPage();
+        std::shared_ptr<parquet::Page> page = following ? std::move(following) : pages->NextPage();
+        if (page && page->type() == parquet::PageType::DICTIONARY_PAGE && wanted > 0) {
+            set_aside(static_cast<const parquet::DictionaryPage &>(*page));
+            page = pages->NextPage();
+        }
         if (page && page->type() != parquet::PageType::DICTIONARY_PAGE) {
             parquet::Encoding::type encoding = static_cast<const parquet::DataPage &>(*page).encoding();
             coded = encoding == parquet::Encoding::RLE_DICTIONARY ||
                     encoding == parquet::Encoding::PLAIN_DICTIONARY;
         }
+        if (page && coded && dictionary)
+            following = std::exchange(page, std::move(dictionary));
         if (page && snappy)
             return decompress(decompressed, page);
         return page;
@@ -215,6 +221,14 @@ class chunk_pages final : public parquet::PageReader
     }
 
   private:
+    /* Writers give up a dictionary that grows too large, so a jump often lands where no page needs it. */
+    void set_aside(const parquet::DictionaryPage &page)
+    {
+        expect(!dictionary, "a column has two dictionaries");
+        auto bytes = arrow::Buffer::FromString(page.buffer()->ToString());
+        dictionary = std::make_shared<parquet::DictionaryPage>(bytes, page.num_values(), page.encoding());
+    }
+
     bool skips(const parquet::DataPageStats &page)
     {
         first = end;
@@ -229,6 +243,7 @@ class chunk_pages final : public parquet::PageReader
     chunk_stream &stream;
     page_memory &decompressed;
     std::unique_ptr<parquet::PageReader> pages;
+    std::shared_ptr<parquet::Page> dictionary, following; /* not yet given; the second needs the first */
     int64_t rows = 0, wanted = 0, first = 0, end = 0;
     bool snappy = false, coded = false;
 };
