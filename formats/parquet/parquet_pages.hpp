@@ -164,6 +164,8 @@ class chunk_pages final : public parquet::PageReader
                 "it is compressed with " + arrow::util::Codec::GetCodecAsString(codec) +
                 ", which this libparquet lacks: write it with another codec, or install a libparquet "
                 "that has this one");
+        for (const parquet::PageEncodingStats &kind : chunk->encoding_stats())
+            falls_back |= kind.page_type != parquet::PageType::DICTIONARY_PAGE && !is_coded(kind.encoding);
         byte_range range = range_of(from, *chunk);
         stream->start(range.first, range.bytes);
         bool always_compressed = from.footer->writer_version().VersionLt(
@@ -199,15 +201,12 @@ class chunk_pages final : public parquet::PageReader
     std::shared_ptr<parquet::Page> NextPage() override
     {
         std::shared_ptr<parquet::Page> page = following ? std::move(following) : pages->NextPage();
-        if (page && page->type() == parquet::PageType::DICTIONARY_PAGE && wanted > 0) {
+        if (page && page->type() == parquet::PageType::DICTIONARY_PAGE && wanted > 0 && falls_back) {
             set_aside(static_cast<const parquet::DictionaryPage &>(*page));
             page = pages->NextPage();
         }
-        if (page && page->type() != parquet::PageType::DICTIONARY_PAGE) {
-            parquet::Encoding::type encoding = static_cast<const parquet::DataPage &>(*page).encoding();
-            coded = encoding == parquet::Encoding::RLE_DICTIONARY ||
-                    encoding == parquet::Encoding::PLAIN_DICTIONARY;
-        }
+        if (page && page->type() != parquet::PageType::DICTIONARY_PAGE)
+            coded = is_coded(static_cast<const parquet::DataPage &>(*page).encoding());
         if (page && coded && dictionary)
             following = std::exchange(page, std::move(dictionary));
         if (page && snappy)
@@ -221,6 +220,12 @@ class chunk_pages final : public parquet::PageReader
     }
 
   private:
+    static bool is_coded(parquet::Encoding::type encoding)
+    {
+        return encoding == parquet::Encoding::RLE_DICTIONARY ||
+               encoding == parquet::Encoding::PLAIN_DICTIONARY;
+    }
+
     /* Writers give up a dictionary that grows too large, so a jump often lands where no page needs it. */
     void set_aside(const parquet::DictionaryPage &page)
     {
@@ -245,6 +250,7 @@ class chunk_pages final : public parquet::PageReader
     std::unique_ptr<parquet::PageReader> pages;
     std::shared_ptr<parquet::Page> dictionary, following; /* not yet given; the second needs the first */
     int64_t rows = 0, wanted = 0, first = 0, end = 0;
+    bool falls_back = false; /* by the footer, some data pages do without the dictionary */
     bool snappy = false, coded = false;
 };
 

@@ -9,11 +9,11 @@ import pyarrow.parquet as pq
 
 ROWS = 60000
 rng = random.Random(int(sys.argv[1]))
-needles = sorted({*rng.sample(range(5000, 15000), 2), *rng.sample(range(45000, ROWS), 3), ROWS - 1})
+needles = sorted({rng.randrange(5000, 7000), 14000, *rng.sample(range(45000, ROWS), 3), ROWS - 1})
 table = pa.table({"hit": [i in needles for i in range(ROWS)], "name": [f"row{i}" for i in range(ROWS)],
                   "kind": [f"k{i % 11}" if i % 3 else None for i in range(ROWS)]})
 path = Path("a.parquet")
-pq.write_table(table, path, compression="none", dictionary_pagesize_limit=9000, write_statistics=False,
+pq.write_table(table, path, compression="none", dictionary_pagesize_limit=99000, write_statistics=False,
                write_page_checksum=True, data_page_size=3000, write_batch_size=700)
 path.write_bytes(path.read_bytes().replace(b"row30000", b"damaged!"))
 
