@@ -36,6 +36,7 @@ case_every_destination_gets_the_same_bytes() {
 
 case_parquet_has_the_types_of_the_result() {
     [ -e "$modules/write_parquet.so" ] || skip_case 'built without Parquet'
+    [ "$sanitized" = 0 ] || skip_case 'a sanitizer cannot follow a module that gets its own C library'
     need_python pyarrow
     stations a.nc '0, 70'
     exits 0 collapse -p over=time -p by=time.year,time.season -p mean=v -p count=v --where site=c a.nc -o x.parquet

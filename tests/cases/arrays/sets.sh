@@ -222,9 +222,8 @@ END
 
 case_variables_beside_agree_with_xarray() {
     [ -e "$modules/hdf5.so" ] || skip_case 'built without HDF5'
-    python3 -c 'import importlib.util as u, sys; sys.exit(not all(map(u.find_spec, ["xarray", "netCDF4"])))' ||
-        skip_case 'python3 lacks xarray or netCDF4'
-    python3 -B "$srcdir/tests/cases/arrays/beside_xarray.py" "${TRM_TEST_SEED:-1}" 2>"$work/err" ||
+    need_python xarray netCDF4
+    "$python" -B "$srcdir/tests/cases/arrays/beside_xarray.py" "${TRM_TEST_SEED:-1}" 2>"$work/err" ||
         wrong "$(tail -n 9 "$work/err")"
 }
 

@@ -4,7 +4,7 @@
 . "${srcdir:-.}/tests/cases/arrays/matrix_files.sh"
 
 csv() { trireme run -q --records csv --header "$@" -o -; }
-ids() { csv --map 'cut -d, -f1' "$@" | grep -v id | paste -sd' '; }
+ids() { csv --map 'cut -d, -f1' "$@" >kept && grep -v id kept | paste -sd' '; }
 
 sales() {
     printf '%s\n' id,day,town,price a,2000-10-31,Oslo,10 b,2000-02-01T06:30,Bonn,9.5 c,,Oslo,NA \
