@@ -94,7 +94,7 @@ static const trm_option table[] = {
      "With 'serve', store no variables, and use those of the allocation [submit].",
      .taken_by = TRM_IN_SUBMIT},
     {0, "limits", "WHOSE", trm_option_string, AT(limits), 0, 0,
-     "The commands' ulimit: yours with 'submit', the allocation's with 'serve', or the higher one [higher].",
+     "The commands' ulimit: yours with 'submit', the allocation's with 'serve', or the 'higher' one [serve].",
      .taken_by = TRM_IN_SUBMIT},
     {0, "literal", NULL, trm_option_flag, AT(is_literal), 0, 0,
      "There is no list: braces and ::: belong to COMMAND.", .taken_by = TRM_IN_SUBMIT},

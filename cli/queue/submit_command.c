@@ -110,8 +110,6 @@ static trm_status read_limits(submission *self, trm_err *err)
     const char *rule = self->given.limits;
     if (!rule && self->given.again_id)
         return TRM_OK;
-    if (!rule)
-        rule = "higher";
     if (trm_queue_limits_capture(&self->annex.limits, rule))
         return TRM_OK;
     return trm_err_set(err, TRM_EUSAGE, "--limits '%.40s': write submit, serve or higher", rule);

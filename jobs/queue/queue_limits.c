@@ -9,12 +9,14 @@
 
 _Static_assert(RLIM_INFINITY == UINT64_MAX, "no limit is the highest one");
 
+enum { STACK = 0 }; /* its place in `kinds` */
+
 /* Those that Slurm passes on, with the letters and units of bash's ulimit. */
 static const struct {
     int resource;
     unsigned unit;
     char letter;
-    bool is_chosen; /* by users. The others differ between hosts anyway, so by default they get no warning */
+    bool is_chosen; /* by users. The others differ between hosts anyway, so `higher` gives no warning */
 } kinds[TRM_QUEUE_LIMITS] = {{RLIMIT_STACK, 1024, 's', true},    {RLIMIT_NOFILE, 1, 'n', true},
                              {RLIMIT_MEMLOCK, 1024, 'l', false}, {RLIMIT_AS, 1024, 'v', false},
                              {RLIMIT_DATA, 1024, 'd', false},    {RLIMIT_CPU, 1, 't', false},
@@ -23,7 +25,9 @@ static const struct {
 
 bool trm_queue_limits_capture(trm_queue_limits *self, const char *rule)
 {
-    if (strcmp(rule, "higher") == 0)
+    if (!rule)
+        self->rule = TRM_LIMITS_UNSTATED;
+    else if (strcmp(rule, "higher") == 0)
         self->rule = TRM_LIMITS_HIGHER;
     else if (strcmp(rule, "submit") == 0)
         self->rule = TRM_LIMITS_SUBMIT;
@@ -48,7 +52,7 @@ void trm_queue_limits_decode(trm_queue_limits *self, trm_reader *in)
 {
     self->rule = (trm_limits_rule)trm_get_u8(in);
     unsigned count = trm_get_u8(in);
-    if (self->rule > TRM_LIMITS_SUBMIT || count < TRM_QUEUE_LIMITS)
+    if (self->rule > TRM_LIMITS_UNSTATED || count < TRM_QUEUE_LIMITS)
         trm_reader_fail(in);
     for (unsigned i = 0; i < count; i++) {
         uint64_t soft = trm_get_varint(in) - 1;
@@ -70,6 +74,10 @@ void trm_queue_limits_grant(const trm_queue_limits *self, trm_granted_limits *ou
 {
     bool is_exact = self->rule == TRM_LIMITS_SUBMIT;
     memset(out, 0, sizeof *out);
+    if (self->rule == TRM_LIMITS_UNSTATED) {
+        out->lacks_stack = self->soft[STACK] > trm_process_limit(kinds[STACK].resource);
+        return;
+    }
     for (unsigned i = 0; i < TRM_QUEUE_LIMITS && self->rule != TRM_LIMITS_SERVE; i++) {
         struct rlimit own;
         uint64_t wanted = self->soft[i];

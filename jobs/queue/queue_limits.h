@@ -15,7 +15,8 @@
 typedef enum trm_limits_rule {
     TRM_LIMITS_SERVE = 0, /* the allocation's */
     TRM_LIMITS_HIGHER,    /* of each limit, the higher one */
-    TRM_LIMITS_SUBMIT     /* the submitter's */
+    TRM_LIMITS_SUBMIT,    /* the submitter's */
+    TRM_LIMITS_UNSTATED   /* the allocation's; the submitter's are stored only to explain a crash */
 } trm_limits_rule;
 
 typedef struct trm_queue_limits {
@@ -23,7 +24,8 @@ typedef struct trm_queue_limits {
     uint64_t soft[TRM_QUEUE_LIMITS]; /* UINT64_MAX: none */
 } trm_queue_limits;
 
-/* Takes this process's limits, with the rule that --limits names. Returns false for an unknown name. */
+/* Takes this process's limits, with the rule that --limits names, or NULL. Returns false for an unknown name.
+ */
 bool trm_queue_limits_capture(trm_queue_limits *self, const char *rule);
 void trm_queue_limits_encode(const trm_queue_limits *self, trm_writer *out);
 /* Fails the reader if the bytes are malformed. */
@@ -33,6 +35,7 @@ typedef struct trm_granted_limits {
     program_limit changed[TRM_QUEUE_LIMITS]; /* those that differ from this process's */
     unsigned count;
     char shortfall[128]; /* for a warning: a limit that a hard limit has cut; or "" */
+    bool lacks_stack;    /* the submitter had a larger one, and stated no rule */
 } trm_granted_limits;
 
 /* Finds the limits for a child of this process. `has_memory`: --memory has set the limit on data. */

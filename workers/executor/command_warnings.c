@@ -6,6 +6,7 @@
 #include "jobs/model/exit_code.h"
 #include "runtime/os/file_calls.h"
 
+#include <signal.h>
 #include <stdio.h>
 #include <unistd.h>
 
@@ -70,14 +71,25 @@ static trm_status give(trm_command_warnings *self, trm_queue_result *result, trm
     return trm_queue_notice_write(self->recorder->dir, trm_queue_ref_id(result->ref), source, notice, err);
 }
 
+/* A stack that overflows shows only as SIGSEGV. */
+static trm_status explain_crash(trm_command_warnings *self, const trm_queue_result *result, trm_err *err)
+{
+    static const char line[] = "trireme: this command had a smaller stack (ulimit -s) than its submitter: "
+                               "if it needs more, submit it with --limits higher\n";
+    bool has_crashed = result->signal == SIGSEGV || result->status == 128 + SIGSEGV;
+    if (!has_crashed || !self->limits.lacks_stack)
+        return TRM_OK;
+    return trm_queue_recorder_print(self->recorder, 1, line, sizeof line - 1, err);
+}
+
 trm_status trm_command_warnings_end(trm_command_warnings *self, trm_queue_result *result,
                                     const trm_queue_command *command, trm_err *err)
 {
     trm_warnings *list = &self->notice.warnings;
-    trm_status status = TRM_OK;
+    trm_status status = explain_crash(self, result, err);
     if (!self->changed && trm_queue_succeeded(result))
         self->changed = trm_submitted_files_after(&self->files);
-    if (trm_queue_killed_rest(result)) {
+    if (status == TRM_OK && trm_queue_killed_rest(result)) {
         list->len = 0;
         trm_warnings_addf(list, "'%.100s': " PROGRAM_HELPERS_KILLED " [background-killed]", command->text);
         status = give(self, result, TRM_NOTICE_BACKGROUND, err);

@@ -10,6 +10,7 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 trm_status trm_slots_init(trm_slots *self, uint32_t local_rank, uint32_t local_ranks, unsigned gpus,
                           unsigned host_cores, trm_err *err)
@@ -68,13 +69,27 @@ static void confine_mpirun(void)
         setenv(settings[i][0], settings[i][1], 0);
 }
 
-/* So must its srun, for which workers/wrappers/srun stands in. */
-static void confine_srun(const char *cores)
+/* Remembers its last answer, because a search asks the file server. */
+static bool has_srun(const char *path)
+{
+    static char *searched;
+    static bool was_found;
+    char found[PATH_MAX];
+    if (searched && strcmp(searched, path) == 0)
+        return was_found;
+    free(searched);
+    searched = strdup(path);
+    was_found = trm_path_search(found, path, "srun", trm_path_is_program) != NULL;
+    return was_found;
+}
+
+/* Puts workers/wrappers/srun before Slurm's. A script that asks whether there is an srun gets the truth. */
+static void wrap_srun(const char *cores)
 {
     static char dir[TRM_OWN_DIR_BYTES];
     const char *job = getenv("SLURM_JOB_ID"), *tasks = getenv("SLURM_NTASKS"), *path = getenv("PATH");
     char shape[64], *longer;
-    if (!job || !path)
+    if (!job || !path || !has_srun(path))
         return;
     if (!dir[0])
         trm_own_dir(dir, "wrappers", NULL);
@@ -110,7 +125,7 @@ static void enter(const trm_slots *self, unsigned executor, unsigned cores)
         unbind_openmp();
     if (self->starts_mpi) {
         confine_mpirun();
-        confine_srun(number);
+        wrap_srun(number);
     }
 }
 

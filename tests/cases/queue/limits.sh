@@ -11,9 +11,31 @@ with_stack() {
     prlimit --stack=$bytes: trireme "$@" >id
 }
 
-case_a_command_gets_the_higher_limit_or_the_one_that_was_chosen() {
-    with_stack 20000 submit 'ulimit -s'
+case_the_limits_around_serve_bind_its_commands_by_default() {
+    with_stack 20000 submit --strict 'ulimit -s'
     with_stack 4000 submit 'ulimit -s'
+    exits 0 prlimit --stack=8192000:10240000 trireme serve -j 1 --idle 0
+    prints '8000\n8000\n' trireme wait --print
+    never_says limit
+}
+
+case_a_crash_with_less_stack_than_the_submitter_had_names_the_option() {
+    with_stack 20000 submit 'kill -SEGV $$'
+    with_stack 20000 submit 'exit 139'
+    with_stack 20000 submit false
+    with_stack 9000 submit 'kill -SEGV $$'
+    with_stack 9000 serve -q --idle 0
+    for id in 1 2; do
+        exits 1 trireme wait --print $id
+        says 'smaller stack.*--limits higher'
+    done
+    exits 1 trireme wait --print 3 4
+    never_says 'smaller stack'
+}
+
+case_a_command_gets_the_limit_that_was_chosen() {
+    with_stack 20000 submit --limits higher 'ulimit -s'
+    with_stack 4000 submit --limits higher 'ulimit -s'
     with_stack 4000 submit --limits submit 'ulimit -s'
     with_stack 20000 submit --limits serve 'ulimit -s'
     with_stack 9000 serve -q -j 1 --idle 0
@@ -34,7 +56,7 @@ case_a_low_limit_binds_the_command_but_not_its_saved_output() {
 }
 
 case_a_repeat_keeps_the_limits_of_its_original() {
-    with_stack 20000 submit 'ulimit -s >>seen; false'
+    with_stack 20000 submit --limits higher 'ulimit -s >>seen; false'
     serve
     with_stack 30000 submit --again 1
     serve
@@ -44,7 +66,7 @@ case_a_repeat_keeps_the_limits_of_its_original() {
 }
 
 case_a_repair_keeps_the_limits_of_its_original() {
-    with_stack 20000 submit 'ulimit -s >>seen; false'
+    with_stack 20000 submit --limits higher 'ulimit -s >>seen; false'
     serve
     with_stack 30000 repair 1
     serve
@@ -52,9 +74,9 @@ case_a_repair_keeps_the_limits_of_its_original() {
 }
 
 case_a_limit_that_cannot_be_given_has_a_warning() {
-    with_stack 20000 submit 'ulimit -s'
-    with_stack 20000 submit --strict touch refused
-    with_stack 20000 submit --strict --allow lower-limit true
+    with_stack 20000 submit --limits higher 'ulimit -s'
+    with_stack 20000 submit --limits higher --strict touch refused
+    with_stack 20000 submit --limits higher --strict --allow lower-limit true
     exits 0 prlimit --stack=8192000:10240000 trireme serve --idle 0
     prints '10000\n' trireme wait --print 1
     says 'ulimit -s 20000, but the allocation allows only 10000.*\[lower-limit\]'
