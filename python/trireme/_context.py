@@ -3,16 +3,15 @@ from __future__ import annotations
 
 import os
 import sys
-import time
 from typing import Any, NamedTuple
 
 from . import _hashing, _modules
 from ._pickles import Pickler
+from ._settings import Settings
 from ._variables import Blob, Piece, Variables
 
 OF_WORKER = {b"CUDA_VISIBLE_DEVICES", b"ROCR_VISIBLE_DEVICES", b"PWD"}
 DEFAULT_DECIMALS = 28, "ROUND_HALF_EVEN"
-SETTINGS_SHARE, SETTINGS_CREDIT_SECONDS = 0.02, 0.1  # of the script's time, for comparing the variables of modules
 
 
 class Snapshot(NamedTuple):
@@ -35,24 +34,25 @@ class Script:
         self.count = self.reloads = 0
         self.specs: list[tuple[dict[str, Any], Any]] = []
         self.described: Any = None
-        self.due = 0.0
+        self.settings = Settings()
         self.last: Any = None
 
     def look_at_modules(self) -> None:
-        began = time.monotonic()
         was_reloaded = not all(_modules.is_current(*pair) for pair in self.specs)
+        if was_reloaded:
+            self.settings.finish()
+            self.reloads, self.settings = self.reloads + 1, Settings()
+        self.settings.look()
         if was_reloaded or self.count != len(sys.modules):
-            self.count, self.loaded = len(sys.modules), _modules.loaded()
-            self.specs = [(names, names.get("__spec__")) for names in self.loaded.values()]
-            self.reloads += was_reloaded
-        elif began < self.due or not self.loaded:
-            return
-        described = {**_modules.sources(self.loaded), **self.sources}, _modules.settings(self.loaded)
+            self.count, loaded = len(sys.modules), _modules.loaded()
+            self.specs = [(names, names.get("__spec__")) for names in loaded.values()]
+            self.texts = {**_modules.sources(loaded), **self.sources}
+            self.settings.watch(loaded)
+        described = self.texts, self.settings.digests
         if described != self.described:
-            self.described, self.modules = described, Blob(self.directory)
+            self.modules = Blob(self.directory)
             self.modules.fill(Pickler(self.modules, {}, False), described, "the modules")
-        earliest = began - SETTINGS_CREDIT_SECONDS / SETTINGS_SHARE
-        self.due = max(self.due, earliest) + (time.monotonic() - began) / SETTINGS_SHARE
+        self.described = described  # the next comparison then ends at their identity
 
     def snapshot(self, names: dict[str, Any]) -> Snapshot:
         """With the definitions in `names`. Returns the last one again if nothing has changed."""

@@ -103,6 +103,7 @@ class Futures(Calls):
                 ready.set_result(None)
                 while not self.is_closed or self.unfinished:
                     self.step()
+                self.script.settings.finish()
         except BaseException as error:
             with self.changed:
                 self.error = as_broken(error)

@@ -52,13 +52,16 @@ def sources(modules: dict[str, dict[str, Any]]) -> dict[str, bytes]:
     return found
 
 
+def variables_in(names: dict[str, Any]) -> list[tuple[str, Any]]:
+    return [(name, value) for name, value in list(names.items()) if name[:2] != "__" and type(value) is not type(sys)]
+
+
 def settings_in(names: dict[str, Any]) -> dict[str, bytes]:
-    return {name: setting(names["__name__"], value) for name, value in list(names.items())
-            if name[:2] != "__" and type(value) is not type(sys)}
+    return {name: setting(names["__name__"], value) for name, value in variables_in(names)}
 
 
-def settings(modules: dict[str, dict[str, Any]] | None = None) -> dict[str, dict[str, bytes]]:
-    return {path: settings_in(names) for path, names in (loaded() if modules is None else modules).items()}
+def settings() -> dict[str, dict[str, bytes]]:
+    return {path: settings_in(names) for path, names in loaded().items()}
 
 
 def flat(by_file: dict[str, dict[str, bytes]]) -> dict[str, bytes]:

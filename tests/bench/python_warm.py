@@ -9,10 +9,17 @@ import os
 import statistics
 import subprocess
 import sys
+import tempfile
 import time
 
 CORES = len(os.sched_getaffinity(0))
 WARMING_SECONDS, SECONDS = 1.0, 1.5
+TABLE = bytearray(8 << 20)
+OWN_MODULE = "".join(f"n{i} = {i}\nd{i} = dict(k={i})\ndef f{i}(): return n{i}\n" for i in range(100))
+
+
+def looked_up(x):
+    return TABLE[x]
 
 
 def trivial(x):
@@ -29,6 +36,16 @@ def one_call(pool):
 
 def round_of_32(pool):
     return list(pool.map(trivial, range(32)))
+
+
+def round_with_table(pool):
+    return list(pool.map(looked_up, range(32)))
+
+
+def call_in_module(pool):
+    """It comes last, because the module stays loaded."""
+    import own_module
+    return pool.submit(own_module.f1).result()
 
 
 def evolution(pool):
@@ -75,7 +92,9 @@ CLIENTS = {"one call": (one_call, []), "a round of 32": (round_of_32, []),
            "SciPy: 10 rounds of differential evolution": (evolution, ["scipy"]),
            "emcee: 5 steps": (sampling, ["emcee"]), "Dask: an array of 4 chunks": (dask_array, ["dask"]),
            "xarray: monthly means": (monthly_means, ["dask", "xarray"]),
-           "scikit-learn: a grid search of 12 fits": (grid_search, ["sklearn"])}
+           "scikit-learn: a grid search of 12 fits": (grid_search, ["sklearn"]),
+           "a round of 32 that read a variable of 8 MiB": (round_with_table, []),
+           "one call in your own module of 300 variables": (call_in_module, [])}
 
 
 def cpu_seconds(process):
@@ -117,7 +136,11 @@ def measure(tool):
 def run(tool):
     launcher = ["mpirun", "--bind-to", "none", "-n", "1"] if "MPI" in tool else []
     words = [*launcher, sys.executable, "-Wignore", __file__, tool]
-    return json.loads(subprocess.check_output(words, env=dict(os.environ, OMP_NUM_THREADS="1")))
+    with tempfile.TemporaryDirectory() as folder:
+        with open(f"{folder}/own_module.py", "w") as file:
+            file.write(OWN_MODULE)
+        path = os.pathsep.join(filter(None, [folder, os.environ.get("PYTHONPATH")]))
+        return json.loads(subprocess.check_output(words, env=dict(os.environ, OMP_NUM_THREADS="1", PYTHONPATH=path)))
 
 
 def compare(runs):
