@@ -262,6 +262,7 @@ static trm_status open_piece(trm_record_reader *self, trm_err *err)
     if (status == TRM_OK)
         status = skip_preamble(self, err);
     trm_record_reader_set_limit(self);
+    trm_record_reader_show_progress(self);
     return status;
 }
 

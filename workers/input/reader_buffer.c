@@ -92,6 +92,13 @@ void trm_record_reader_set_limit(trm_record_reader *self)
         self->limit = end > position(self, self->at) ? self->buffer + (end - self->base) : self->at;
 }
 
+void trm_record_reader_show_progress(const trm_record_reader *self)
+{
+    uint64_t bytes_in = trm_record_reader_bytes_in(self) + (uint64_t)(self->limit - self->at);
+    __atomic_store_n(&self->board->bytes_in, bytes_in, __ATOMIC_RELAXED);
+    __atomic_store_n(&self->board->records_in, self->records_in, __ATOMIC_RELAXED);
+}
+
 trm_status trm_record_reader_refill(trm_record_reader *self, trm_err *err)
 {
     size_t have = (size_t)(self->end - self->at);
@@ -117,7 +124,6 @@ trm_status trm_record_reader_refill(trm_record_reader *self, trm_err *err)
     self->end += got;
     self->ended = got == 0;
     trm_record_reader_set_limit(self);
-    __atomic_store_n(&self->board->bytes_in, trm_record_reader_bytes_in(self) + got, __ATOMIC_RELAXED);
-    __atomic_store_n(&self->board->records_in, self->records_in, __ATOMIC_RELAXED);
+    trm_record_reader_show_progress(self);
     return TRM_OK;
 }

@@ -78,6 +78,8 @@ trm_status trm_record_reader_grow(trm_record_reader *self, uint64_t want, trm_er
 trm_status trm_record_reader_refill(trm_record_reader *self, trm_err *err);
 /* Updates `self->limit` after the buffer or the piece has changed. */
 void trm_record_reader_set_limit(trm_record_reader *self);
+/* Counts on the board the bytes up to the limit, which has just been set. Those beyond are another task's. */
+void trm_record_reader_show_progress(const trm_record_reader *self);
 /* Returns TRM_ELIMIT for the record at `self->at`, with the advice to raise `option`. */
 trm_status trm_record_reader_too_large(const trm_record_reader *self, uint64_t max, const char *option,
                                        trm_err *err);

@@ -303,6 +303,19 @@ static void the_board_shows_progress_and_the_end_of_a_long_path(void **state)
     assert_true(!board.place[0] && !board.place_offset);
 }
 
+static void the_board_leaves_out_what_is_read_ahead(void **state)
+{
+    static trm_board board;
+    uint64_t sum = 0;
+    plan_file(LINE, TRM_PLAIN, "a\nb\nc\nd\ne\nf\ng\nh\n", 16, 4);
+    for (uint32_t task = 0; task < plan.tasks; task++) {
+        trm_record_reader_begin(&reader, &plan, task, &board);
+        assert_int_equal(trm_record_reader_next(&reader, &err), TRM_OK);
+        sum += board.bytes_in;
+    }
+    assert_in_range(sum, 16 - plan.tasks, 16);
+}
+
 static void an_empty_input_has_no_header(void **state)
 {
     const char *header = "";
@@ -339,6 +352,7 @@ int main(void)
         READER_TEST(the_dictionary_of_xz_has_a_bound),
         READER_TEST(adjacent_blocks_must_line_up),
         READER_TEST(a_zero_byte_is_a_delimiter),
+        READER_TEST(the_board_leaves_out_what_is_read_ahead),
         READER_TEST(the_board_shows_progress_and_the_end_of_a_long_path),
         READER_TEST(an_empty_input_has_no_header),
         READER_TEST(a_plain_file_after_a_compressed_one),
