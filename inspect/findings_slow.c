@@ -37,6 +37,12 @@ static const char *scratch_of(const trm_history *history)
     return history->scratch ? history->scratch : "$TMPDIR";
 }
 
+/* NULL until the job has ended. */
+static const trm_json_value *counters_of(const trm_history *history)
+{
+    return history->has_end ? trm_json_find(&history->end, trm_json_root(&history->end), "counters") : NULL;
+}
+
 static const char *kind_name(const trm_stage_sum *stage)
 {
     return trm_stage_kind_name(stage->kind);
@@ -417,6 +423,18 @@ static void add_short_tasks(trm_findings *self, const trm_history *history, cons
 /* ---- Between the stages
  * ------------------------------------------------------------------------------------ */
 
+/* The history does not say whether a job has a fold, but the counters of a single job show its effect. */
+static const char *help_emit_less(const trm_history *history)
+{
+    const trm_json_value *counters = counters_of(history);
+    uint64_t emitted = trm_json_get_u64(&history->end, counters, "map_records_out", 0);
+    uint64_t written = trm_json_get_u64(&history->end, counters, "combine_records_out", emitted);
+    if (history->jobs_count <= 1 && written < emitted)
+        return "Emit fewer keys or smaller values.";
+    return "Emit less. If the job has no `.fold` or `.combine` yet, one merges the values of a key before "
+           "the shuffle.";
+}
+
 /* Reports the time for which blocks queued in the network during the last launch. Returns whether it did. */
 static bool add_network(trm_findings *self, const trm_history *history)
 {
@@ -429,23 +447,23 @@ static bool add_network(trm_findings *self, const trm_history *history)
     WHAT(made, "The network was the limit for %s: %s of pairs crossed between hosts.",
          trm_text_ms(full_ms).is,
          trm_text_bytes(trm_json_get_u64(doc, trm_json_root(doc), "network_bytes", 0)).is);
-    HELP(made,
-         "%sEmit less: a `.fold` or `.combine` merges the values of a key before the shuffle. Check that "
-         "MPI uses the fast network (docs/network.md).",
-         strcmp(history->compress, "none") == 0 ? "Leave `--compress none` out. " : "");
+    HELP(made, "%s%s Check that MPI uses the fast network (docs/network.md).",
+         strcmp(history->compress, "none") == 0 ? "Leave `--compress none` out. " : "",
+         help_emit_less(history));
     return true;
 }
 
 /* Reports idle time between the last map and the first reduce. */
-static void add_shuffle(trm_findings *self, const trm_stage_sum *stage)
+static void add_shuffle(trm_findings *self, const trm_history *history, const trm_stage_sum *stage)
 {
     if (!stage->shuffle_ms || !stage->remote_bytes)
         return;
     trm_finding *made = trm_findings_add(self, "shuffle", UINT32_MAX, stage->shuffle_ms);
     WHAT(made, "All executors waited %s before the first reduce task, for pairs from other hosts (%s).",
          trm_text_ms(stage->shuffle_ms).is, trm_text_bytes(stage->remote_bytes).is);
-    HELP(made, "Emit less: a `.fold` or `.combine` merges the values of a key before the shuffle. Check that "
-               "MPI uses the fast network (docs/network.md), and that `--scratch` is on a fast disk.");
+    HELP(made,
+         "%s Check that MPI uses the fast network (docs/network.md), and that `--scratch` is on a fast disk.",
+         help_emit_less(history));
 }
 
 static void add_driver(trm_findings *self, const trm_stage_sum *stage)
@@ -482,8 +500,7 @@ void trm_findings_losses(trm_findings *self, const trm_history *history)
  * transfers to other hosts. */
 static void add_compression(trm_findings *self, const trm_history *history)
 {
-    const trm_json_value *counters =
-        history->has_end ? trm_json_find(&history->end, trm_json_root(&history->end), "counters") : NULL;
+    const trm_json_value *counters = counters_of(history);
     uint64_t raw = trm_json_get_u64(&history->end, counters, "run_bytes_raw", 0),
              stored = trm_json_get_u64(&history->end, counters, "run_bytes_stored", 0),
              remote = trm_json_get_u64(&history->end, counters, "shuffle_remote_bytes", 0);
@@ -536,7 +553,7 @@ void trm_findings_slow(trm_findings *self, const trm_history *history)
         add_waiting(self, history, stage);
         add_short_tasks(self, history, stage);
         if (!is_network)
-            add_shuffle(self, stage);
+            add_shuffle(self, history, stage);
     }
     if (!is_network) /* else every byte saved was worth it */
         add_compression(self, history);

@@ -247,6 +247,26 @@ static void compressed(const char *ms)
     read_back(DONE);
 }
 
+static void shuffled(unsigned written)
+{
+    begin();
+    even_maps();
+    for (unsigned i = 0; i < RANKS; i++)
+        task("reduce", i, i, 9000, 100, ",\"cpu_ms\":99,\"remote_bytes\":1000");
+    event(9100, "\"event\":\"end\",\"counters\":{\"map_records_out\":100,\"combine_records_out\":%u}",
+          written);
+    read_back(DONE);
+}
+
+static void a_job_that_folds_is_not_told_to(void **state)
+{
+    shuffled(100);
+    expect("shuffle", "before the first reduce", "If the job has no `.fold`");
+    shuffled(99);
+    assert_null(strstr(findings.at[0].help, "fold"));
+    expect("shuffle", "before the first reduce", "fewer keys");
+}
+
 static void useless_compression(void **state)
 {
     compressed(",\"cpu_ms\":980,\"write_ms\":10,\"compress_ms\":470,\"bytes_in\":98305100");
@@ -508,6 +528,7 @@ int main(void)
         cmocka_unit_test(little_memory),
         cmocka_unit_test(waiting_for_no_file),
         cmocka_unit_test(useless_compression),
+        cmocka_unit_test(a_job_that_folds_is_not_told_to),
         cmocka_unit_test(failures),
         cmocka_unit_test(a_host_that_finishes_nothing),
         cmocka_unit_test(the_first_task_is_not_the_only_one),
