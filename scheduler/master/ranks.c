@@ -543,6 +543,9 @@ static void lose(trm_ranks *self, uint32_t number)
     else if (came)
         trm_warn("rank %u on %s has been silent for %u s: its tasks are reassigned", number,
                  trm_ranks_host(self, number), trm_silence_lost_ms(self->turn->config) / 1000);
+    else if (self->turn->follows)
+        trm_warn("rank %u has not answered the new leader within %u s: the job continues without it", number,
+                 register_ms(self) / 1000);
     else
         trm_warn("rank %u has not registered within %u s: the job continues without it", number,
                  register_ms(self) / 1000);

@@ -141,10 +141,10 @@ static void a_rank_that_never_registers_is_given_up(void **state)
     join(1, 2);
     assert_int_equal(in_hand(1), 4);
     fail_over("1000");
-    assert_between(9900, 10300, said("rank 1 has not registered within 10 s"));
+    assert_between(9900, 10300, said("rank 1 has not answered the new leader within 10 s"));
     assert_int_equal(events("'pid':101,'executors':0,'why':'it never registered'"), 1);
     assert_int_equal(events("'rank_ready'"), 3);
-    assert_int_equal(said("rank 1 has not registered"), 2);
+    assert_int_equal(said("rank 1 has not registered"), 1);
 }
 
 static void a_suspended_master_blames_nobody(void **state)
