@@ -244,6 +244,11 @@ static void print_number(FILE *out, const trm_json_doc *doc, const trm_json_valu
         putc('?', out);
 }
 
+static bool runs_commands(const trm_json_doc *doc, const trm_json_value *record)
+{
+    return trm_json_find(doc, record, "commands") && strcmp(phase_of(doc, record), "mapping") == 0;
+}
+
 static void print_head(FILE *out, const trm_standing *self, standing now, const char *how_far)
 {
     const trm_json_doc *doc = &self->doc;
@@ -265,6 +270,8 @@ static void print_head(FILE *out, const trm_standing *self, standing now, const 
         fprintf(out, ": done; its status record is out of date");
     } else if (now == RESUMABLE) {
         fprintf(out, ": %s; %s", strcmp(state, "running") == 0 ? "lost" : state, resumable);
+    } else if (strcmp(state, "running") == 0 && !how_far && runs_commands(doc, record)) {
+        fprintf(out, ": running");
     } else if (strcmp(state, "running") == 0) {
         fprintf(out, ": %s", how_far ? "" : "running, ");
         print_text(out, how_far ? how_far : trm_json_get_string(doc, record, "phase", "?"));
@@ -313,10 +320,13 @@ static void print_longest(FILE *out, const trm_json_doc *doc, const trm_json_val
         return;
     trm_human_seconds((double)trm_json_get_u64(doc, at, "ms", 0) / 1e3, took);
     fprintf(out, "  longest   %s, ", took);
-    print_member(out, doc, at, "stage");
-    fprintf(out, " task ");
-    print_number(out, doc, at, "task");
-    fprintf(out, " on rank ");
+    if (!trm_json_find(doc, record, "commands")) { /* a farm's task numbers are not those of its commands */
+        print_member(out, doc, at, "stage");
+        fprintf(out, " task ");
+        print_number(out, doc, at, "task");
+        putc(' ', out);
+    }
+    fprintf(out, "on rank ");
     print_number(out, doc, at, "rank");
     if (trm_json_find(doc, at, "file")) {
         fprintf(out, ": ");
@@ -383,6 +393,8 @@ static void print_tasks(FILE *out, const trm_json_doc *doc, const trm_json_value
     trm_human_bytes((double)bytes_in, in);
     trm_human_bytes((double)bytes_total, total);
     print_longest(out, doc, record);
+    if (!bytes_in && !bytes_total && trm_json_find(doc, record, "bytes_total"))
+        return;
     if (trm_json_find(doc, record, "called")) /* a loop reads its input many times */
         fprintf(out, "  input     %s in all runs, from files of %s\n", in, total);
     else
@@ -397,7 +409,7 @@ static void print_progress(FILE *out, const trm_json_doc *doc, const trm_json_va
                 trm_json_get_u64(doc, commands, "done", 0), trm_json_get_u64(doc, commands, "total", 0),
                 trm_json_get_u64(doc, commands, "failed", 0));
         if (now == RUNS && trm_json_find(doc, commands, "running"))
-            fprintf(out, ", %" PRIu64 " running", trm_json_get_u64(doc, commands, "running", 0));
+            fprintf(out, ", %" PRIu64 " running or about to", trm_json_get_u64(doc, commands, "running", 0));
         putc('\n', out);
         print_longest(out, doc, record);
     } else {

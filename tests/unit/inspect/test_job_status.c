@@ -226,6 +226,10 @@ static void each_line_appears_when_it_has_something_to_say(void **state)
         {"{'called':'step','bytes_in':9000,'bytes_total':1000}", "kB in all runs"},
         {"{'bytes_in':310000000,'bytes_total':310000000}", "MB of"},
         {"{'tasks_failed':2,'records_skipped':3}", "  failed    2 after the last attempt\n  skipped   3 bad"},
+        {"{'called':'step','bytes_in':0,'bytes_total':0}", "now step\n  attempts"},
+        {"{'state':'running','phase':'mapping','commands':{'total':9,'running':4}}",
+         ": running\n  commands  0 of 9 done, 0 failed, 4 running or about to\n"},
+        {"{'commands':{},'running':[{'ms':12000,'stage':'map','task':3,'rank':2}]}", "12 s, on rank 2\n"},
         {"{'copies_missing':2}", "without one: 2\n"},
         {"{'outputs_copied':2}", "2 made"},
     };
