@@ -34,7 +34,7 @@ static bool selects(const char *release)
 
 trm_status trm_old_defaults_check(trm_err *err)
 {
-    if (!selected_release()[0] || selects("0.1") || selects("0.2") || selects("0.3"))
+    if (!selected_release()[0] || selects("0.1") || selects("0.2") || selects("0.3") || selects("0.4"))
         return TRM_OK;
     return trm_err_set(err, TRM_EUSAGE,
                        TRM_DEFAULTS_VARIABLE

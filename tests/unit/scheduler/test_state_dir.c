@@ -641,7 +641,7 @@ static void a_newer_release_is_refused_by_name(void **state)
         assert_refused(&self, TRM_EVERSION, "Trireme 0.100.0 wrote it");
         assert_true(there(&self, "out/.trireme/plan") && !there(&self, "out/.trireme/old"));
     }
-    write_identity_of(&self, 3, "0.3.99"); /* mends faults only */
+    write_identity_of(&self, 3, "0.4.99"); /* mends faults only */
     assert_int_equal(open_it(&self), TRM_OK);
     assert_int_equal(self.dir.found, TRM_STATE_RESUME);
     close_it(&self);
