@@ -324,11 +324,6 @@ trm_status trm_queue_log_find_end_from(const trm_queue_dir *dir, uint64_t hint, 
     return status;
 }
 
-trm_status trm_queue_log_find_end(const trm_queue_dir *dir, uint64_t *next, trm_err *err)
-{
-    return trm_queue_log_find_end_from(dir, 0, next, err);
-}
-
 trm_status trm_queue_log_check_end(const trm_queue_dir *dir, uint64_t next, trm_err *err)
 {
     trm_queue_path path;

@@ -26,9 +26,7 @@ trm_status trm_queue_log_read(const trm_queue_dir *dir, uint64_t first, uint64_t
 /* Whether the first file of this entry's span is missing. False if unknown. */
 bool trm_queue_log_lacks_span(const trm_queue_dir *dir, uint64_t number);
 
-/* Finds the first free number, in logarithmic time. */
-trm_status trm_queue_log_find_end(const trm_queue_dir *dir, uint64_t *next, trm_err *err);
-/* The same, in the logarithm of the distance from the entry `hint`. Any hint is safe. */
+/* Finds the first free number, in the logarithm of the distance from the entry `hint`. Any hint is safe. */
 trm_status trm_queue_log_find_end_from(const trm_queue_dir *dir, uint64_t hint, uint64_t *next, trm_err *err);
 /* Checks that `next`, where a reading has ended, is no hole that a lost file has left. */
 trm_status trm_queue_log_check_end(const trm_queue_dir *dir, uint64_t next, trm_err *err);

@@ -115,7 +115,7 @@ static void fuzz_log(void)
     put_frame(&file, TRM_QUEUE_ENTRY, 0, next_chunk(), 0);
     store("log", "3");
     trm_queue_entries_read(&dir, 1, UINT64_MAX, apply, &table, NULL);
-    require(trm_queue_log_find_end(&dir, &next, NULL) != TRM_OK || next <= 4);
+    require(trm_queue_log_find_end_from(&dir, 0, &next, NULL) != TRM_OK || next <= 4);
     trm_queue_table_close(&table);
     trm_writer_close(&index);
     trm_writer_close(&entries);

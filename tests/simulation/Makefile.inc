@@ -37,7 +37,7 @@ tests_simulation_plane_sim_SOURCES += tests/simulation/plane_world.c
 
 # Several allocations on one queue (QUEUE_HISTORIES, SIM_PROCESSES).
 unit_tests += tests/simulation/queue_sim
-tests_simulation_queue_sim_SOURCES = tests/simulation/queue_world.h
+tests_simulation_queue_sim_SOURCES = tests/simulation/queue_world.h tests/simulation/violation.h
 tests_simulation_queue_sim_SOURCES += tests/simulation/queue_check.c tests/simulation/queue_launch.c tests/simulation/queue_leases.c
 tests_simulation_queue_sim_SOURCES += tests/simulation/queue_process.c tests/simulation/queue_rank.c
 tests_simulation_queue_sim_SOURCES += tests/simulation/queue_sim.c tests/simulation/queue_upkeep.c tests/simulation/queue_users.c

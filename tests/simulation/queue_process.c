@@ -23,16 +23,6 @@ void trace(const process *who, const char *format, ...)
     fputc('\n', stderr);
 }
 
-void violation(const char *format, ...)
-{
-    va_list values;
-    va_start(values, format);
-    vfprintf(stderr, format, values);
-    va_end(values);
-    fputc('\n', stderr);
-    abort();
-}
-
 uint64_t slack_ns(void)
 {
     uint64_t ns = (NOW - world.active_ns) / 2;

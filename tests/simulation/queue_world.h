@@ -7,6 +7,7 @@
 #include "jobs/queue/queue_recorder.h"
 #include "runtime/base/clock.h"
 #include "scheduler/queue/dealer.h"
+#include "tests/simulation/violation.h"
 #include "tests/support/draw.h"
 #include "tests/support/file_fiber.h"
 #include "tests/support/fs_client.h"
@@ -140,8 +141,6 @@ static inline bool often(unsigned permille)
 
 /* queue_process.c */
 void trace(const process *who, const char *format, ...) __attribute__((format(printf, 2, 3)));
-_Noreturn void violation(const char *format, ...) __attribute__((format(printf, 1, 2)));
-#define REQUIRE(condition, ...) ((condition) ? (void)0 : violation(__VA_ARGS__))
 /* Returns a zeroed struct of `bytes`, which `body` gets and the world owns. It dies with `parent`. */
 void *process_start(size_t bytes, const char *role, process *parent, void (*body)(void *self));
 /* Waits out a suspension, and returns whether it lives. */

@@ -7,7 +7,6 @@
 #include "jobs/model/exit_code.h"
 
 #include <inttypes.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -16,16 +15,6 @@
 static trm_queue_dir dir;
 static trm_queue_table table;
 static unsigned results[VALUES_MAX];
-
-void violation(const char *format, ...)
-{
-    va_list values;
-    va_start(values, format);
-    vfprintf(stderr, format, values);
-    va_end(values);
-    fputc('\n', stderr);
-    abort();
-}
 
 /* A launch that was evicted before its first entry joins again without a process ID. */
 static const member *member_of(const trm_queue_profile *profile)

@@ -5,6 +5,7 @@
 
 #include "cli/farm/farm.h"
 #include "runtime/base/clock.h"
+#include "tests/simulation/violation.h"
 #include "tests/support/draw.h"
 #include "tests/support/fibers.h"
 #include "tests/support/fs_client.h"
@@ -89,8 +90,6 @@ void strike(member *victim, sim_fault fault);
 void wake_all(void);
 
 /* farm_check.c */
-_Noreturn void violation(const char *format, ...) __attribute__((format(printf, 1, 2)));
-#define REQUIRE(condition, ...) ((condition) ? (void)0 : violation(__VA_ARGS__))
 void check_begin(void); /* also after a loss of power */
 trm_status check_log(void *context, trm_fs_call call);
 void check_wait(member *self, uint64_t ns);

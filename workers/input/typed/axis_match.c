@@ -54,6 +54,20 @@ bool trm_is_same_coordinate(double one, double other, bool as_float32)
     return one == other || (isnan(one) && isnan(other)) || (as_float32 && (float)one == (float)other);
 }
 
+bool trm_is_same_axis(const trm_axis *one, const trm_axis *other)
+{
+    if (one->size != other->size)
+        return false;
+    for (uint64_t i = 0; one->label && other->label && i < one->size; i++)
+        if (one->label[i].len != other->label[i].len ||
+            memcmp(one->label[i].data, other->label[i].data, one->label[i].len) != 0)
+            return false;
+    for (uint64_t i = 0; one->at && other->at && i < one->size; i++)
+        if (!trm_is_same_coordinate(one->at[i], other->at[i], false))
+            return false;
+    return true;
+}
+
 bool trm_is_near_coordinate(double one, double other, double tolerance)
 {
     if (one == rint(one) && other == rint(other))

@@ -51,6 +51,8 @@ double trm_time_tolerance(const trm_axis *axis, uint64_t index, bool as_float32)
 /* Of an axis or an array. `units` may be NULL. */
 bool trm_is_time(const char *name, const char *units);
 bool trm_is_same_coordinate(double one, double other, bool as_float32);
+/* Compares their sizes, and exactly the labels and coordinates that both have. */
+bool trm_is_same_axis(const trm_axis *one, const trm_axis *other);
 /* Whether two coordinates are at most `tolerance` apart. Different integers never are: they may be names. */
 bool trm_is_near_coordinate(double one, double other, double tolerance);
 

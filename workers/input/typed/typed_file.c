@@ -449,26 +449,12 @@ static trm_status match(trm_typed_file *self, trm_typed_file *first, trm_err *er
     return trm_grids_match(&self->doubts, &first->raw, known, &self->raw, self->shift, err);
 }
 
-static bool is_same_axis(const trm_axis *one, const trm_axis *other)
-{
-    if (one->size != other->size)
-        return false;
-    for (uint64_t i = 0; one->label && other->label && i < one->size; i++)
-        if (one->label[i].len != other->label[i].len ||
-            memcmp(one->label[i].data, other->label[i].data, one->label[i].len) != 0)
-            return false;
-    for (uint64_t i = 0; one->at && other->at && i < one->size; i++)
-        if (!trm_is_same_coordinate(one->at[i], other->at[i], false))
-            return false;
-    return true;
-}
-
 /* Files may differ along the first axis and in time. If that is a whole axis, each has a part of a row. */
 static trm_status match_records(const trm_typed_file *self, const trm_typed_file *first, trm_err *err)
 {
     const char *differs = NULL;
     for (size_t a = 0; a < self->schema.axes; a++)
-        if (self->raw.whole >> a & 1 && !is_same_axis(&self->whole[a], &first->whole[a]))
+        if (self->raw.whole >> a & 1 && !trm_is_same_axis(&self->whole[a], &first->whole[a]))
             differs = self->whole[a].name;
     for (size_t i = 0; i < self->schema.count; i++)
         if ((self->axes_of[i] ^ first->axes_of[i]) & self->raw.whole)

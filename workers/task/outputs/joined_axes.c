@@ -34,20 +34,6 @@ typedef struct survey {
     bool scalar_times_differ;
 } survey;
 
-static bool is_same(const trm_axis *one, const trm_axis *other)
-{
-    if (one->size != other->size)
-        return false;
-    for (uint64_t i = 0; one->label && other->label && i < one->size; i++)
-        if (one->label[i].len != other->label[i].len ||
-            memcmp(one->label[i].data, other->label[i].data, one->label[i].len) != 0)
-            return false;
-    for (uint64_t i = 0; one->at && other->at && i < one->size; i++)
-        if (!trm_is_same_coordinate(one->at[i], other->at[i], false))
-            return false;
-    return true;
-}
-
 /* Leaves *out NULL if the file has none that fit. */
 static trm_status read_bounds(const double **out, trm_typed_file *file, const trm_axis *axis, trm_err *err)
 {
@@ -94,7 +80,7 @@ static trm_status add_axis(survey *all, trm_typed_file *file, size_t number, trm
         return trm_refuse_doubted(&all->table->first.raw, &file->raw, number, err);
     if (number && !trm_is_time(axis->name, axis->units)) /* the reader lets no other differ */
         return TRM_OK;
-    bool differs = !is_same(axis, &all->table->first.schema.axis[number]);
+    bool differs = !trm_is_same_axis(axis, &all->table->first.schema.axis[number]);
     if (!number && !axis->at && !axis->label)
         differs |= axis->places == TRM_PLACES_DIFFER;
     self->differs |= differs;
