@@ -8,7 +8,7 @@
 #
 #   BENCH_BYTES    size of the inputs; 250000000, or with K, M or G
 #   BENCH_ONLY     sections, with commas: peers,questions,shapes,growth,plans,formats,mpi,memory,programs,bgzf,tasks,chain,
-#                  sweep,queue,python,idle,failover,cluster,shuffle,hosts; and, not by default, core.
+#                  sweep,queue,python,idle,failover,cluster,shuffle,hosts; and, not by default, core and headline.
 #                  peers/compare*.py and bench_cluster.py have more settings
 #   BENCH_DATA     keeps the inputs of the first seven sections for the next time; default: a temporary directory
 #   BENCH_RUNS     runs of each; 5
@@ -404,15 +404,33 @@ section_hosts() {
     echo
 }
 
-section_python() {
+section_python() { python_parts calls warm; }
+python_parts() {
     python=${TRM_PYTHON:-/usr/bin/python3}
     "$python" -c 'import cloudpickle' || { say "bench: skipped, because $python lacks cloudpickle" && return; }
     cp -R "$source/python" "$dir"
     "$python" -m compileall -q "$dir/python"
-    for part in calls warm; do
+    for part; do
         PATH=$here:$PATH PYTHONPATH=$dir/python "$python" "$source/tests/bench/python_$part.py" "$runs"
     done
 }
+
+# The README's table: some rows of the other sections.
+section_headline() (
+    export BENCH_WORKLOADS=groupby,sort-csv
+    section_peers
+    export BENCH_PARTS=arrays BENCH_WORKLOADS=by-step
+    section_formats
+    BENCH_PARTS=tables BENCH_WORKLOADS=parquet-where
+    section_formats
+    BENCH_WORKLOADS=grep-word
+    section_shapes
+    BENCH_WORKLOADS=kmeans,logistic,sort,wordcount
+    section_mpi
+    beside_xargs
+    echo
+    python_parts warm
+)
 
 section_core() {
     echo "## Consensus and the log by themselves"

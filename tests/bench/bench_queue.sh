@@ -77,6 +77,12 @@ run_short_served() (
     "$trireme" serve -q -j"$(nproc)" --idle 0 && "$trireme" wait --print >"$dir/steps/out"
 )
 
+beside_xargs() {
+    in_turn short_xargs short_each short_served
+    echo "$short_commands short commands, as a share of the $(median short_xargs) s of \`xargs -P\` (target 0.95):" \
+        "\`each\` $(ratio short_xargs short_each), \`submit\` and \`serve\` $(ratio short_xargs short_served)."
+}
+
 # Each submission has its own variables and key, which is the most files that one can have.
 queue_old_age() (
     export TRIREME_QUEUE="$dir/old-queue"
@@ -94,7 +100,6 @@ queue_old_age() (
 
 section_queue() {
     live_delay || die "serve failed"
-    in_turn short_xargs short_each short_served
     queue_latency
     in_turn make steps served
     echo "## A queue"
@@ -102,8 +107,7 @@ section_queue() {
     echo "From \`submit\` to the start on idle cores: $(median latency) s ($(spread latency))."
     echo "Three dependent steps of 0.2 s for each of $samples samples, submitted and then served: $(median steps) s," \
         "$(ratio make steps) of the time of \`make -j\`. With \`serve\` started first: $(median served) s, $(ratio make served)."
-    echo "$short_commands short commands, as a share of the $(median short_xargs) s of \`xargs -P\` (target 0.95):" \
-        "\`each\` $(ratio short_xargs short_each), \`submit\` and \`serve\` $(ratio short_xargs short_served)."
+    beside_xargs
     echo "A running command's output appears on its host after $(median live) s, and at most $(sort -n "$dir/times/live" | tail -n 1) s" \
         "(target 5 s). An NFS client sends it to others every 4 s."
     queue_old_age 10000 || die "the old queue failed"
