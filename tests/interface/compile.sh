@@ -11,8 +11,10 @@ cp "$here/releases/1d356ee.header" "$work/1d356ee/trireme.h"
 cp "$here/releases/8e393cf.header" "$work/8e393cf/trireme.h"
 cp "$here/releases/8e393cf.test-header" "$work/8e393cf/trireme_test.h"
 cp "$here/releases/9ba0ea7.header" "$work/9ba0ea7/trireme.h"
-mkdir "$work/0.3.0"
-for header in "$here"/releases/0.3.0/*.header; do cp "$header" "$work/0.3.0/$(basename "$header" .header).h"; done
+for release in 0.3.0 0.4.0; do
+    mkdir "$work/$release"
+    for header in "$here/releases/$release"/*.header; do cp "$header" "$work/$release/$(basename "$header" .header).h"; done
+done
 for name in trireme trireme-1; do
     sed "s|^libdir=.*|libdir=$builddir/.libs|; s|^includedir=.*|includedir=$work/include|" "$builddir/$name.pc" \
         >"$work/pkgconfig/$name.pc"

@@ -300,5 +300,35 @@ int main(void)
     VALUE(TRM_PLACES_DIFFER);
     VALUE(TRM_PLACES_UNKNOWN);
 #endif
+#if RELEASE >= 400
+    FIELD(trm_source, whole);
+    FIELD(trm_output, columns);
+    FIELD(trm_output, arrays);
+    FIELD(trm_output, chunks);
+    FIELD(trm_column, out_of_range);
+    FIELD(trm_column, items);
+    SIZE(trm_list);
+    FIELD(trm_list, start);
+    FIELD(trm_list, items);
+    SIZE(trm_matrix);
+    FIELD(trm_matrix, at);
+    FIELD(trm_matrix, rows);
+    FIELD(trm_matrix, columns);
+    FIELD(trm_contents, lists);
+    SIZE(trm_sieve);
+    FIELD(trm_sieve, tested);
+    FIELD(trm_sieve, count);
+    FIELD(trm_sieve, any_matches);
+    FIELD(trm_sieve, context);
+    FIELD(trm_choice, whole);
+    FIELD(trm_choice, needed_bytes);
+    FIELD(trm_choice, deferred);
+    FIELD(trm_choice, ignores_ranges);
+    FIELD(trm_choice, began_in_0_3);
+    FIELD(trm_choice, sieve);
+    FIELD(trm_file_format, bounds);
+    FIELD(trm_file_format, pick);
+    VALUE(TRM_COLUMN_LIST);
+#endif
     return 0;
 }

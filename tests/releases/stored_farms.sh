@@ -2,7 +2,7 @@
 # The import of farms that earlier releases have left (make-stored-farms).
 # shellcheck source=tests/cases/queue/queue.sh
 . "${srcdir:-.}/tests/cases/queue/queue.sh"
-releases='8e393cf 9ba0ea7 0.3.0'
+releases='8e393cf 9ba0ea7 0.3.0 0.4.0'
 
 unpack() {
     rm -rf ./*

@@ -66,6 +66,15 @@ is_resumed() {
 # Its runs have an earlier format, so only the tasks that wrote them run again.
 is_recomputed() { is_resumed "$1" "$2" '"map"\|"reduce"\|"sample"'; }
 
+is_restored() {
+    mv scratch other-scratch && mkdir scratch
+    again "$1" "$2"
+    rm -r scratch && mv other-scratch scratch
+    [ "$status" = 0 ] && says 'restoring intermediate data from the checkpoint' || return 1
+    why='it could not use the checkpoint'
+    ! grep -q 'cannot restore\|starting again' "$work/err" && is_undisturbed "$@"
+}
+
 # A farm's tasks start again, and find their commands' results.
 is_continued() {
     if [ -e "$1.each" ]; then
@@ -93,7 +102,7 @@ check() {
     if "$@"; then pass "$name"; else fail "$name" "$why"; fi
 }
 
-for release in 1d356ee 8e393cf 9ba0ea7 0.3.0; do
+for release in 1d356ee 8e393cf 9ba0ea7 0.3.0 0.4.0; do
     unpack $release
     grep "^$release " "$here/jobs.txt" >"$work/jobs"
     while read -r _ job expected arguments; do

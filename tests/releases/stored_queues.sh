@@ -15,8 +15,8 @@ unpack() {
     tar -xpJ --no-same-owner -f "$here/$1-queues.tar.xz"
 }
 
-case_a_queue_goes_on_with_its_results_keys_and_variables() {
-    unpack 0.3.0
+goes_on_with_results_keys_and_variables() {
+    unpack "$1"
     prints '1\n' trireme submit --once first true
     prints '2\n' trireme queue --failed 1
     again=$(trireme submit --again 1)
@@ -25,11 +25,29 @@ case_a_queue_goes_on_with_its_results_keys_and_variables() {
     trireme queue --all | prints '130\n' grep -c cancelled
 }
 
-case_results_of_Python_calls_still_count() {
+case_a_queue_of_0_3_goes_on() { goes_on_with_results_keys_and_variables 0.3.0; }
+case_a_queue_of_0_4_goes_on() { goes_on_with_results_keys_and_variables 0.4.0; }
+
+case_a_cleaned_queue_goes_on_with_its_repairs_and_limits() {
+    unpack 0.4.0
+    export TRIREME_QUEUE=aged
+    prints '1\n' trireme submit --once removed false
+    prints '4000\nstored-2-old\n' trireme logs -c 2
+    serve
+    exits 0 trireme wait
+    exits 0 trireme wait --print
+    grep -x -B1 stored-2-new "$work/stdout" | grep -qx 4000
+    grep -qx stored-8-new "$work/stdout"
+}
+
+calls_still_count() {
     python=${TRM_PYTHON:-/usr/bin/python3}
     "$python" -c 'import cloudpickle' 2>/dev/null || skip_case 'there is no cloudpickle'
-    unpack 0.3.0
+    unpack "$1"
     prints 'old old new\n' env PYTHONPATH="$srcdir/python" PYTHONDONTWRITEBYTECODE=1 "$python" calls.py 3
 }
+
+case_Python_results_of_0_3_still_count() { calls_still_count 0.3.0; }
+case_Python_results_of_0_4_still_count() { calls_still_count 0.4.0; }
 
 run_cases
