@@ -34,20 +34,18 @@ class Script:
         self.count = self.reloads = 0
         self.specs: list[tuple[dict[str, Any], Any]] = []
         self.described: Any = None
-        self.settings = Settings()
+        self.settings = Settings(directory)
         self.last: Any = None
 
     def look_at_modules(self) -> None:
         was_reloaded = not all(_modules.is_current(*pair) for pair in self.specs)
-        if was_reloaded:
-            self.settings.finish()
-            self.reloads, self.settings = self.reloads + 1, Settings()
-        self.settings.look()
         if was_reloaded or self.count != len(sys.modules):
             self.count, loaded = len(sys.modules), _modules.loaded()
             self.specs = [(names, names.get("__spec__")) for names in loaded.values()]
             self.texts = {**_modules.sources(loaded), **self.sources}
+            self.reloads += was_reloaded
             self.settings.watch(loaded)
+        self.settings.look()
         described = self.texts, self.settings.digests
         if described != self.described:
             self.modules = Blob(self.directory)

@@ -120,9 +120,14 @@ def stand_in(value: Any) -> Any:
 
 
 def setting(module: str, value: Any) -> bytes:
+    return sized_setting(module, value)[0]
+
+
+def sized_setting(module: str, value: Any) -> tuple[bytes, int]:
+    """Returns the digest, and the number of bytes that it covers."""
     pickler = Setting(module)
     try:
         pickler.dump(value)
     except Exception as error:
         pickler.sink.write(f"{type(value)} {type(error)}".encode())
-    return pickler.sink.hash.digest()[:8]
+    return pickler.sink.hash.digest()[:8], pickler.sink.bytes

@@ -68,6 +68,11 @@ def flat(by_file: dict[str, dict[str, bytes]]) -> dict[str, bytes]:
     return {f"{name} of {path}": digest for path, digests in by_file.items() for name, digest in digests.items()}
 
 
+def import_mark(inputs: str, path: str) -> str:
+    """The directory that exists once a worker has imported this file."""
+    return os.path.join(inputs, "imported-" + setting("", path).hex())
+
+
 class Imports:
     """Makes a worker import the script's versions of the sources, and compares what that gives."""
 
@@ -96,6 +101,10 @@ class Imports:
 
     def note(self, path: str, names: dict[str, Any]) -> None:
         self.imported[path], self.is_compared = names, False
+        mark = import_mark(self.inputs, path)
+        with contextlib.suppress(OSError):
+            if not os.path.isdir(mark):  # a host's cache can answer this
+                os.mkdir(mark)
         if path in self.sources:
             first_read[path] = names, names.get("__spec__"), self.sources[path]
         if path in self.callers:

@@ -17,7 +17,7 @@ from typing import IO, Any, NamedTuple
 from ._fingerprints import Fingerprint
 from ._pickles import ATOMS, DEFINITIONS, Pickler, closure_of, globals_of, names_in
 from ._places import Input
-from ._surface import Surface, surface_of
+from ._sketch import sketch
 
 INLINE_BYTES_MAX = 64 << 10
 SMALL_BYTES_MAX = 4 << 10  # such a variable is compared at every call
@@ -67,7 +67,7 @@ class Variable:
         self.value, self.serial = value, next(serials)
         self.digest, self.bytes, self.needs = pickler.sink.hash.digest(), pickler.sink.bytes, pickler.names.keys()
         self.codes, self.is_shallow, self.outline = pickler.codes, is_shallow(value), outline(value)
-        self.surface: Surface | None = None  # once it is too costly to compare at every call
+        self.sketch = sketch(value) if self.bytes > SMALL_BYTES_MAX else None
         parts = [part for _, part in pickler.memo.copy().values()]
         kinds = set(filter(has_identity, set(map(type, parts))))
         self.objects = {id(part): part for part in parts
@@ -149,14 +149,13 @@ class Variables:
     def look_at(self, name: str, value: Any, path: str) -> Variable:
         known = self.latest.get(name)
         looks = self.looks[name] = self.looks.get(name, -1) + 1
-        is_costly = False
         if known and known.value is value:
             if is_constant(value) or (known.is_shallow and known.has_same_outline(begins_round=not looks)):
                 return known
             cost = (looks - 2) * (known.bytes + OBJECT_COST_BYTES * len(known.objects))
             is_costly = known.bytes > SMALL_BYTES_MAX and cost > ROUND_BYTES_MAX
             may_skip = is_costly and not known.is_shallow and looks & (looks - 1)
-            if may_skip and known.surface and known.surface.is_same():
+            if may_skip and (not known.sketch or known.sketch == sketch(value)):
                 self.skipped.add(name)
                 return known
         self.check_skipped(name)
@@ -165,8 +164,7 @@ class Variables:
         is_same = known and known.is_same(pickler)
         if known and known.value is value and is_same:
             known.outline = outline(value)
-            if is_costly:
-                known.surface = surface_of(value, "__main__")
+            known.sketch = known.sketch and sketch(value)
             return known
         self.has_changed |= (bool(known) or name in self.deleted) and not is_same and name.isidentifier()
         self.latest[name], self.looks[name] = Variable(value, pickler), 0

@@ -4,10 +4,12 @@ from pathlib import Path
 import pytest
 from conftest import script
 
+pytest.importorskip("numpy")
 MODULE = """
-import array, types
+import numpy, types
 K, options, layers, seen = 0, {"solver": {"k": 0}}, [1, 2], set()
-config, weights, large = types.SimpleNamespace(k=0), array.array("d", [0]), bytearray(1 << 20)
+config, weights, large = types.SimpleNamespace(k=0), numpy.zeros(1, "M8[D]"), {"t": numpy.zeros(1 << 17)}
+keys = {0: 1}
 class Model:
     k = 0
 def work(): return K
@@ -16,12 +18,14 @@ def work(): return K
 
 def warnings_after(statements):
     Path("cfg.py").write_text(MODULE)
+    Path("driver.py").write_text(MODULE)
     return script(f"""
-        import cfg
+        import cfg, driver, importlib, trireme._settings
         def call(): pool.submit(cfg.work).result()
         with trireme.Executor(1) as pool:
             call()
-            pool._futures.script.settings.due = float("inf")
+            settings = pool._futures.script.settings
+            settings.due = float("inf")
             {statements}
         sys.exit(7)
     """, status=7)
@@ -30,30 +34,43 @@ def warnings_after(statements):
 def test_a_setting_for_only_one_call_is_named():
     changes = {"K": ".K = {}", "options": ".options['solver']['k'] = {}", "config": ".config.k = {}",
                "weights": ".weights[0] = {}", "Model": ".Model.k = {}", "layers": ".layers[2:] = [3] * {}",
-               "seen": ".seen ^= {{1}}"}
-    said = warnings_after("; ".join(f"cfg{one.format(1)}; call(); cfg{one.format(0)}" for one in changes.values()))
+               "seen": ".seen ^= {{1}}", "keys": ".keys[{}] = cfg.keys.popitem()[1]"}
+    said = warnings_after("; ".join(f"cfg{one.format(1)}; call(); cfg{one.format(0)}" for one in changes.values())
+                          + "; call()")
     assert [line.split()[2] for line in said.splitlines()] == list(changes)
     assert said.count("is not the same in tasks") == len(changes)
 
 
-@pytest.mark.parametrize("later", ["pass", "pool._futures.script.settings.due = 0; call(); cfg.large[0] = 0"])
-def test_a_change_inside_a_large_setting_is_named_later(later):
-    assert "cfg.py was changed in place" in warnings_after(f"cfg.large[0] = 1; call(); {later}")
+@pytest.mark.parametrize("later", ["pass", "settings.due = 0; call(); call(); cfg.large['t'][0] = 0", "del cfg.large",
+                                   "cfg.large['done'] = True", "importlib.reload(driver); call()"])
+def test_a_change_inside_a_large_setting_is_named_later_and_once(later):
+    assert warnings_after(f"cfg.large['t'][0] = 1; call(); {later}").count("cfg.py has changed in the script") == 1
 
 
-def test_an_equal_value_or_a_setting_after_the_last_call_has_no_warning():
-    assert warnings_after("cfg.layers = [1, 2]; call(); cfg.K = 1") == ""
+def test_what_no_call_can_have_missed_has_no_warning():
+    assert warnings_after("cfg.layers = [1, 2]; driver.large['t'][0] = 1; call(); cfg.K = 1") == ""
+
+
+def test_no_object_of_a_module_is_kept_alive():
+    warnings_after("driver.out = open('f', 'w'); driver.out.write('x'); call(); driver.out = None; "
+                   "assert open('f').read() == 'x'; driver.weights.resize(6)")
+
+
+def test_digests_take_only_their_share_of_the_time():
+    warnings_after("trireme._settings.monotonic = iter(range(99)).__next__; settings.due = 0; call(); "
+                   "assert not settings.has_skipped; call(); assert settings.has_skipped")
 
 
 def test_a_growing_variable_is_not_read_for_ever_and_hides_no_other():
-    said = warnings_after("[(cfg.layers.append(0), call()) for _ in range(20)]; last = pool._futures.script.last; "
+    said = warnings_after("[(cfg.layers.append(0), call()) for _ in range(300)]; last = pool._futures.script.last; "
                           "cfg.layers.append(0); call(); assert pool._futures.script.last is last; cfg.K = 1; call()")
     assert "K, layers of" in said
 
 
 def test_a_setting_beside_large_data_reaches_its_one_call():
     script("""
-        state = {"table": bytearray(20 << 20), "k": 0}
+        import numpy
+        state = {"table": numpy.zeros(3 << 20), "k": 0}
         def work(): return state["k"]
         with trireme.Executor(1) as pool:
             pool.submit(os.system, "gate a")
