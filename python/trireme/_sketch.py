@@ -1,9 +1,10 @@
 """Shows most changes in place at a bounded cost, and keeps no object alive.
 
-A sketch has the plain data of a value. Large arrays and the objects of libraries count only by their addresses."""
+A sketch has the plain data of a value. Large arrays count by a sample, and other objects by their addresses."""
 from __future__ import annotations
 
 import functools
+import gc
 import pickle
 import sys
 from typing import Any
@@ -12,25 +13,37 @@ from ._modules import is_users
 from ._pickles import PROTOCOL
 
 SKETCH_BYTES_MAX, ARRAY_BYTES_MAX = 8 << 10, 1 << 10
-MODULES_KEPT = 1024
+SAMPLED_CELLS = 8
+KINDS_KEPT = 1024
+SCALARS = {"complex", "range", "generic", "Decimal", "Fraction", "PurePath", "date", "time", "timedelta"}
 
 
-@functools.lru_cache(MODULES_KEPT)
-def is_users_module(name: str) -> bool:
-    return name == "__main__" or is_users(getattr(sys.modules.get(name), "__file__", None))
+@functools.lru_cache(KINDS_KEPT)
+def is_record(kind: type) -> bool:
+    if kind.__name__.endswith("Namespace") or kind.__module__ == "__main__":
+        return True
+    return is_users(getattr(sys.modules.get(kind.__module__), "__file__", None))
+
+
+@functools.lru_cache(KINDS_KEPT)
+def is_scalar(kind: type) -> bool:
+    return any(base.__name__ in SCALARS for base in kind.__mro__)
 
 
 def plain_data(value: Any) -> Any:
-    """What a sketch has of an object that can change in place, or else None."""
-    kind = type(value)
+    """What a sketch has of this object, or None for only its address."""
+    kind: Any = type(value)
     if kind in (dict, list, tuple, set, bytearray):
         return value
     if issubclass(kind, dict):
         return list(dict.items(value)) if len(value) <= SKETCH_BYTES_MAX else None
     if kind.__name__ == "ndarray":
-        return (value.shape, value.tobytes()) if value.nbytes <= ARRAY_BYTES_MAX else None
-    is_record = kind.__name__.endswith("Namespace") or is_users_module(str(kind.__module__))
-    return vars(value) if is_record and kind.__dictoffset__ else None
+        if value.nbytes <= ARRAY_BYTES_MAX:
+            return value.shape, value.tobytes()
+        return id(value), value.shape, value.flat[::value.size // SAMPLED_CELLS + 1].tobytes()
+    if is_scalar(kind):
+        return repr(value)
+    return gc.get_referents(value) if is_record(kind) else None
 
 
 class Page(bytearray):

@@ -12,6 +12,10 @@ config, weights, large = types.SimpleNamespace(k=0), numpy.zeros(1, "M8[D]"), {"
 keys = {0: 1}
 class Model:
     k = 0
+class Slots:
+    __slots__ = "k",
+slots, step, field = Slots(), [numpy.float64(0)], numpy.zeros(200)
+slots.k = 0
 def work(): return K
 """
 
@@ -34,21 +38,23 @@ def warnings_after(statements):
 def test_a_setting_for_only_one_call_is_named():
     changes = {"K": ".K = {}", "options": ".options['solver']['k'] = {}", "config": ".config.k = {}",
                "weights": ".weights[0] = {}", "Model": ".Model.k = {}", "layers": ".layers[2:] = [3] * {}",
-               "seen": ".seen ^= {{1}}", "keys": ".keys[{}] = cfg.keys.popitem()[1]"}
+               "seen": ".seen ^= {{1}}", "keys": ".keys[{}] = cfg.keys.popitem()[1]", "slots": ".slots.k = {}",
+               "step": ".step[0] = None; cfg.step[0] = cfg.numpy.float64({})",  # at the same address
+               "field": ".field[:] = {}"}
     said = warnings_after("; ".join(f"cfg{one.format(1)}; call(); cfg{one.format(0)}" for one in changes.values())
                           + "; call()")
     assert [line.split()[2] for line in said.splitlines()] == list(changes)
     assert said.count("is not the same in tasks") == len(changes)
 
 
-@pytest.mark.parametrize("later", ["pass", "settings.due = 0; call(); call(); cfg.large['t'][0] = 0", "del cfg.large",
+@pytest.mark.parametrize("later", ["pass", "settings.due = 0; call(); call(); cfg.large['t'][1] = 0", "del cfg.large",
                                    "cfg.large['done'] = True", "importlib.reload(driver); call()"])
 def test_a_change_inside_a_large_setting_is_named_later_and_once(later):
-    assert warnings_after(f"cfg.large['t'][0] = 1; call(); {later}").count("cfg.py has changed in the script") == 1
+    assert warnings_after(f"cfg.large['t'][1] = 1; call(); {later}").count("cfg.py has changed in the script") == 1
 
 
 def test_what_no_call_can_have_missed_has_no_warning():
-    assert warnings_after("cfg.layers = [1, 2]; driver.large['t'][0] = 1; call(); cfg.K = 1") == ""
+    assert warnings_after("cfg.layers = [1, 2]; driver.large['t'][1] = 1; call(); cfg.K = 1") == ""
 
 
 def test_no_object_of_a_module_is_kept_alive():
