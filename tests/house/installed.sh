@@ -218,7 +218,8 @@ moved() {
     ok "moved: by a link to the program" sh -c "ln -s '$bin/trireme' linked && ./linked jobs | grep -q wordcount"
     mkdir slurm && printf '#!/bin/sh\nfor word; do [ ! -x "${word#--task-prolog=}" ] || exit 0; done; exit 1\n' >slurm/srun
     chmod +x slurm/srun
-    ok "moved: a command's srun is confined" env SLURM_JOB_ID=1 PATH="$PWD/slurm:$PATH" "$bin/trireme" each srun ::: sim
+    ok "moved: a command's srun is confined" \
+        env TRIREME_SRUN=command SLURM_JOB_ID=1 PATH="$PWD/slurm:$PATH" "$bin/trireme" each srun ::: sim
     ok "moved: a kernel that was linked with the library before" \
         "$bin/trireme" run -n 2 ./linked_before.so "$words/data" -o before
     flags=$(PKG_CONFIG_PATH=$pc pkg-config --cflags --libs trireme) # pkg-config puts a backslash before the blank
