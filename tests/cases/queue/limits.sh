@@ -12,7 +12,7 @@ with_stack() {
 }
 
 case_the_limits_around_serve_bind_its_commands_by_default() {
-    with_stack 20000 submit --strict 'ulimit -s'
+    with_stack 20000 submit 'ulimit -s'
     with_stack 4000 submit 'ulimit -s'
     exits 0 prlimit --stack=8192000:10240000 trireme serve -j 1 --idle 0
     prints '8000\n8000\n' trireme wait --print
