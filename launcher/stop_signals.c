@@ -5,6 +5,7 @@
 
 #include <errno.h>
 #include <signal.h>
+#include <stddef.h>
 #include <sys/signalfd.h>
 
 /* Leaves ignored signals ignored: nohup ignores SIGHUP, and a shell ignores SIGINT for a script's background
