@@ -27,6 +27,8 @@ prepare_its_tests() {
     cd "$old/source" || exit
     # These cases run into a limit that has since grown 64-fold, which takes minutes.
     sed -i '/^wrong .*limit of 1024 stages/d' tests/cluster/*.sh
+    # Either rank may be the one that says this.
+    sed -i '/have loaded different kernels/s/rank [01] /rank [01] /g' tests/cluster/*.sh
     # This commit ends a race in a test of the releases before it.
     git -C "$history" show 5d717614 | patch -p1 --forward --batch || :
     cd ../build || exit
