@@ -112,7 +112,7 @@ run_readme() {
     [ "$prefix" = /usr ] || PYTHONPATH=$(echo "$prefix"/lib/python3*/*-packages)
     as_user env PYTHONPATH="${PYTHONPATH:-}" "${TRM_PYTHON:-/usr/bin/python3}" -c 'import trireme; assert trireme.map(abs, [-1]) == [1]'
     cat data/* | LC_ALL=C tr -cs '[:alnum:]' '\n' | grep -cx the >want
-    awk '$1 == "the" { print $2 }' counts/part-* | cmp - want
+    awk '$1 == "the" { print $2 }' frequencies/part-* | cmp - want
 }
 
 failed=0

@@ -3,7 +3,7 @@
 BENCH_WORKLOADS   some of kmeans,logistic-pairs,logistic,logistic-10x,logistic-example,empty-round,sort,wordcount,
                   wide-kmeans,wide-join,wide-parquet [all]
 BENCH_BASELINE    another build's trireme, which then runs too
-BENCH_RUNS        [3]
+BENCH_RUNS        [5]
 
 A round is the difference between a long and a short job, divided by the extra rounds. Calls are counted in runs
 that are not timed. Every result is compared with the others of its row; the exit status is 1 if one differs.
@@ -21,7 +21,7 @@ import format_workloads
 from compare import DATA, LIMIT, WORK, Failed, chosen, generate, say, table
 from workloads import BUILD, BUILT, INPUTS, MAKE, SIZE, baseline_command, python_with, setting
 
-RUNS = int(setting("BENCH_RUNS", 3))
+RUNS = int(setting("BENCH_RUNS", 5))
 MPI = BUILD / "tests/bench/mpi"
 PLAIN = f"{setting('MPIRUN', 'mpirun')} -n 2 {shlex.quote(str(MPI / 'plain'))}"
 # Open MPI would otherwise spend its start on looking for networks.
