@@ -65,11 +65,15 @@ class Map(Calls):
         return code
 
     def resume(self, queue: Path, review: Review) -> None:
-        """A result whose inputs are as they were goes before any other for its item."""
+        """A result whose inputs are as they were goes before any other for its item. Otherwise the latest counts,
+        because it has replaced the earlier ones, whatever changes the user has accepted since."""
         missing = {key: index for index, key in enumerate(self.keys)}
         outdated: dict[bytes, tuple[str, str]] = {}
         for key, outcome, change in saved_results(queue, review):
-            if key not in missing or review.rejects(change):
+            if key not in missing:
+                continue
+            if review.rejects(change):
+                outdated.pop(key, None)
                 continue
             with contextlib.suppress(AttributeError, ImportError):  # its class is gone
                 self.results[missing[key]] = decode(outcome)

@@ -21,6 +21,7 @@ NAMED_PARTS_MAX = 16  # of an item that is a tuple, list or dict
 USES_MAX = 100_000  # of a task
 NOT_DATA = re.compile(r"^/(proc|sys|etc|usr/(lib|share)|dev(?!/shm))/|/(\.cache|__pycache__|\.trireme-python-\w+)/")
 ALL = sys.maxsize
+ACCEPTED = "accepted", ""  # in place of a change that is in .kept, or of an input that is gone
 
 
 def stamp(kind: str, path: str) -> Any:
@@ -123,24 +124,32 @@ class Review:
         self.present.update((("value", name), digest) for name, digest in _modules.flat(_modules.settings()).items())
 
     def changed(self, record: dict[tuple[str, str], Any], calls: int) -> list[tuple[str, str] | None]:
-        """The gravest change for each call. The kinds sort by that."""
-        found: list[Any] = [None] * calls
+        """The gravest change for each call. The kinds sort by that, and ACCEPTED is the mildest."""
+        accepted, others = [], []
         for key, (then, first, last) in sorted(record.items(), reverse=True):
             if key not in self.present and key[0] in ("file", "code"):
                 self.present[key] = stamp(*key)
             now = self.present.get(key)
             line, may_be_kept = ascii((key, then, now)), key[0] != "file" or self.on_change != "recompute"
-            if now not in (None, then) and not (may_be_kept and line in self.kept):
+            if now == then:
+                continue
+            if now is None or (may_be_kept and line in self.kept):
+                accepted.append((ACCEPTED, first, last))
+            else:
                 self.met.add(line)
-                found[first:last + 1] = [key] * len(found[first:last + 1])
+                others.append((key, first, last))
+        found: list[Any] = [None] * calls
+        for change, first, last in accepted + others:
+            found[first:last + 1] = [change] * len(found[first:last + 1])
         return found
 
     def rejects(self, change: tuple[str, str] | None) -> bool:
         """A module's variable may hold the batch job's ID, so recomputing for it might never end."""
-        return change is not None and change[0] != "value" and self.on_change == "recompute"
+        return change is not None and change[0] not in ("value", ACCEPTED[0]) and self.on_change == "recompute"
 
     def tell(self, kept: set[tuple[str, str]]) -> None:
         """Gets the changes of the results that are to be returned."""
+        kept = kept - {ACCEPTED}
         if kept and self.on_change == "keep":
             with open(os.open(self.file, os.O_WRONLY | os.O_CREAT | os.O_APPEND | os.O_NOFOLLOW, 0o600), "a") as file:
                 file.writelines(f"{line}\n" for line in self.met)

@@ -192,6 +192,26 @@ def test_only_the_items_of_a_changed_file_are_computed_again():
     assert ran() == sorted([*names, "3.txt"])
 
 
+def test_keeping_results_does_not_bring_back_those_that_were_replaced():
+    text = "import own\nprint(*apply(lambda x: note(x) or own.f(x), ['a'], output='o', on_change=sys.argv[1]))"
+    code = "def f(path): return open(path).read()\n"
+
+    def step(on_change, data, comments):
+        Path("a").write_text(data)
+        Path("own.py").write_text(code + "#\n" * comments)
+        return run("map", text, on_change), len(ran())
+
+    assert step("error", "1", 0) == (("1", ""), 1)
+    assert step("recompute", "2", 0) == (("2", ""), 1)
+    for on_change in "keep", "error", "recompute":
+        assert step(on_change, "2", 1) == (("2", ""), 0)
+    assert step("recompute", "1", 1) == (("1", ""), 1)  # and not the first one, which the next run would pass over
+    assert step("error", "1", 1) == (("1", ""), 0)
+    assert step("recompute", "3", 1) == (("3", ""), 1)
+    Path("a").unlink()
+    assert run("map", text, "error") == ("3", "")
+
+
 UNCHANGED = {
     "enum": """
         def make():
