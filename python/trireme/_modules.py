@@ -53,7 +53,11 @@ def sources(modules: dict[str, dict[str, Any]]) -> dict[str, bytes]:
 
 
 def variables_in(names: dict[str, Any]) -> list[tuple[str, Any]]:
-    return [(name, value) for name, value in list(names.items()) if name[:2] != "__" and type(value) is not type(sys)]
+    """Without a package's own submodules, which appear only in the processes that import them."""
+    def is_submodule(name: str, value: Any) -> bool:
+        return issubclass(type(value), type(sys)) and sys.modules.get(f"{names['__name__']}.{name}") is value
+
+    return [(name, value) for name, value in list(names.items()) if name[:2] != "__" and not is_submodule(name, value)]
 
 
 def settings_in(names: dict[str, Any]) -> dict[str, bytes]:
@@ -119,6 +123,13 @@ class Imports:
     def now(self, path: str, name: str) -> bytes:
         return setting(self.imported[path]["__name__"], self.imported[path].get(name))
 
+    def deleted(self, path: str) -> list[str]:
+        """The variables that the import has given this worker, and that only the script has lost."""
+        if path not in self.callers:
+            return []
+        return [name for name in self.first.get(path, ())
+                if name not in self.callers[path] and name in self.imported[path]]
+
     def warn(self) -> None:
         """A worker that has filled a cache, or made the setting itself, had the caller's value at first or has now."""
         for path, name in self.generators[:]:
@@ -129,6 +140,7 @@ class Imports:
         for path in () if self.is_compared else list(self.imported):
             names = [name for name, digest in self.callers.get(path, {}).items()
                      if digest != self.first.get(path, {}).get(name) and digest != self.now(path, name)]
+            names += self.deleted(path)
             if names:
                 self.say(f"{', '.join(names[:5])} of {path} is not the same in tasks, which import it anew: make "
                          "settings inside the function or an initializer, and reload an edited module")

@@ -35,8 +35,17 @@ class Variable:
         self.is_atom = type(value) in ATOMS or type(value) is str
         self.atom = value if self.is_atom else None  # the next one must not get its address
         is_own_class = issubclass(type(value), type) and value.__module__ == self.module
-        self.members = vars(value).values() if is_own_class else ()
-        self.digest, self.addresses, self.sketch = digest, [id(value), *map(id, self.members)], sketch(value)
+        members = vars(value) if is_own_class else {}
+        self.members = members.values() if members else ()
+        self.data_members = [name for name, part in list(members.items()) if name[:2] != "__" and sketch(part)]
+        self.digest, self.addresses = digest, [id(value), *map(id, self.members)]
+        self.sketch = sketch(self.data_of(value))
+
+    def data_of(self, value: Any) -> Any:
+        """A class counts by the attributes that have plain data, because its methods would slow down each look."""
+        if not self.data_members or not issubclass(type(value), type):
+            return value
+        return list(map(vars(value).get, self.data_members))
 
     def follow(self, value: Any, is_thorough: bool) -> bool:
         """Returns whether it has changed in a way that only the digest shows."""
@@ -44,7 +53,7 @@ class Variable:
             return False
         seems_same, before = self.addresses == [id(value), *map(id, self.members)], self.digest
         if seems_same and self.sketch:
-            seems_same = self.sketch == sketch(value)
+            seems_same = self.sketch == sketch(self.data_of(value))
         if is_thorough or not seems_same:
             self.read(value)
         return seems_same and self.digest != before
@@ -60,8 +69,8 @@ class Module:
 
     def glance(self) -> Any:
         """Does for all variables at once what `Variable.follow` does for one."""
-        data = self.sketched and sketch(list(map(self.names.get, self.sketched)),
-                                        2 * SKETCH_BYTES_MAX * len(self.sketched))
+        values = [self.variables[name].data_of(self.names.get(name)) for name in self.sketched]
+        data = values and sketch(values, 2 * SKETCH_BYTES_MAX * len(values))
         return list(map(id, chain(*self.views))), object() if data is None else data
 
     def follow(self, is_thorough: bool) -> list[str]:

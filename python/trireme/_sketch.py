@@ -7,6 +7,7 @@ import functools
 import gc
 import pickle
 import sys
+from collections import OrderedDict
 from typing import Any
 
 from ._modules import is_users
@@ -16,6 +17,7 @@ SKETCH_BYTES_MAX, ARRAY_BYTES_MAX = 8 << 10, 1 << 10
 SAMPLED_CELLS = 8
 KINDS_KEPT = 1024
 SCALARS = {"complex", "range", "generic", "Decimal", "Fraction", "PurePath", "date", "time", "timedelta"}
+ATOM_BASES: tuple[Any, ...] = int, float, str, bytes
 
 
 @functools.lru_cache(KINDS_KEPT)
@@ -36,14 +38,19 @@ def plain_data(value: Any) -> Any:
     if kind in (dict, list, tuple, set, bytearray):
         return value
     if issubclass(kind, dict):
-        return list(dict.items(value)) if len(value) <= SKETCH_BYTES_MAX else None
+        if len(value) > SKETCH_BYTES_MAX:
+            return None
+        items = OrderedDict.items(value) if issubclass(kind, OrderedDict) else dict.items(value)
+        return list(items), gc.get_referents(value) if is_record(kind) else None
     if kind.__name__ == "ndarray":
         if value.nbytes <= ARRAY_BYTES_MAX:
-            return value.shape, value.tobytes()
-        return id(value), value.shape, value.flat[::value.size // SAMPLED_CELLS + 1].tobytes()
+            return value.shape, value.dtype.str, value.tobytes()
+        return id(value), value.shape, value.dtype.str, value.flat[::value.size // SAMPLED_CELLS + 1].tobytes()
     if is_scalar(kind):
         return repr(value)
-    return gc.get_referents(value) if is_record(kind) else None
+    if not is_record(kind):
+        return None
+    return [base.__getnewargs__(value) for base in ATOM_BASES if issubclass(kind, base)], gc.get_referents(value)
 
 
 class Page(bytearray):

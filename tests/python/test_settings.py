@@ -6,12 +6,19 @@ from conftest import script
 
 pytest.importorskip("numpy")
 MODULE = """
-import numpy, types
+import collections, math as backend, numpy, types
 K, options, layers, seen = 0, {"solver": {"k": 0}}, [1, 2], set()
 config, weights, large = types.SimpleNamespace(k=0), numpy.zeros(1, "M8[D]"), {"t": numpy.zeros(1 << 17)}
 keys = {0: 1}
 class Model:
     k = 0
+class Solver:
+    options = {"k": 0}
+class Config(dict): pass
+class Metres(float): pass
+attributes, lengths, zeros = Config(), [Metres(0)], [numpy.zeros(1, "i8")]
+attributes.k = 0
+order = collections.OrderedDict.fromkeys([0, 1])
 class Slots:
     __slots__ = "k",
 slots, step, field = Slots(), [numpy.float64(0)], numpy.zeros(200)
@@ -40,11 +47,25 @@ def test_a_setting_for_only_one_call_is_named():
                "weights": ".weights[0] = {}", "Model": ".Model.k = {}", "layers": ".layers[2:] = [3] * {}",
                "seen": ".seen ^= {{1}}", "keys": ".keys[{}] = cfg.keys.popitem()[1]", "slots": ".slots.k = {}",
                "step": ".step[0] = None; cfg.step[0] = cfg.numpy.float64({})",  # at the same address
-               "field": ".field[:] = {}"}
+               "field": ".field[:] = {}", "Solver": ".Solver.options['k'] = {}", "attributes": ".attributes.k = {}",
+               "lengths": ".lengths[0] = None; cfg.lengths[0] = cfg.Metres({})",
+               "zeros": ".zeros[0].dtype = ['i8', 'f8'][{}]", "order": ".order.move_to_end({}, last=False)",
+               "backend": ".backend = importlib.import_module(['math', 'cmath'][{}])"}
     said = warnings_after("; ".join(f"cfg{one.format(1)}; call(); cfg{one.format(0)}" for one in changes.values())
                           + "; call()")
     assert [line.split()[2] for line in said.splitlines()] == list(changes)
     assert said.count("is not the same in tasks") == len(changes)
+
+
+def test_a_deleted_variable_is_named():
+    assert "warning: layers of" in warnings_after("del cfg.layers; call()")
+
+
+def test_a_submodule_that_only_the_script_imports_is_no_setting():
+    Path("package").mkdir()
+    Path("package/__init__.py").write_text("def work(_): return 1")
+    Path("package/plots.py").touch()
+    assert script("import package.plots; trireme.map(package.work, [0]); sys.exit(7)", status=7) == ""
 
 
 @pytest.mark.parametrize("later", ["pass", "settings.due = 0; call(); call(); cfg.large['t'][1] = 0", "del cfg.large",
