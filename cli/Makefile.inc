@@ -70,6 +70,7 @@ libtrm_la_SOURCES += cli/farm/farm_launch.c cli/farm/farm_launch.h
 libtrm_la_SOURCES += cli/farm/farm_time.c cli/farm/farm_time.h
 libtrm_la_SOURCES += cli/farm/upgrade/farm_log.c cli/farm/upgrade/farm_log.h
 libtrm_la_SOURCES += cli/farm/farm_output.c cli/farm/farm_output.h
+libtrm_la_SOURCES += cli/lists/farm_names.c cli/lists/farm_names.h
 libtrm_la_SOURCES += cli/lists/farm_pieces.c cli/lists/farm_pieces.h
 libtrm_la_SOURCES += cli/farm/farm_plan.c cli/farm/farm_plan.h
 libtrm_la_SOURCES += cli/farm/farm_repair.c cli/farm/farm_repair.h

@@ -2,6 +2,8 @@
 
 #include "cli/lists/farm_pieces.h"
 
+#include "cli/lists/farm_names.h"
+
 #include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -179,25 +181,34 @@ static trm_status check_name(const finder *self, const piece *found, trm_err *er
 {
     const trm_farm_row *names = &self->values->names;
     int len = (int)name_length(found->text.at);
-    if (found->is_mark || !len)
-        return TRM_OK;
+    char columns[TRM_FARM_NAMES_TEXT_BYTES];
     if (!names->count) {
-        if (self->values->options->csv && found->quotes == SHELL_BARE)
+        if (len && self->values->options->csv && found->quotes == SHELL_BARE)
             snprintf(self->out->warning, sizeof self->out->warning,
                      "%.*s is passed on as text: give `--header :` if the first row names the columns", len,
                      found->text.at);
         return TRM_OK;
     }
-    if (found->quotes == SHELL_BARE)
+    if (len && found->quotes == SHELL_BARE)
         return trm_err_set(err, TRM_EUSAGE,
-                           "the header has no column for %.*s: it has %zu, and the first is '%.*s'. Check "
-                           "the name and --colsep",
-                           len, found->text.at, names->count,
-                           (int)(names->at[0].len < 80 ? names->at[0].len : 80), names->at[0].at);
-    snprintf(self->out->warning, sizeof self->out->warning,
-             "the header has no column for %.*s, so it is passed on as text: check the name and --colsep",
-             len, found->text.at);
+                           "the header has no column for %.*s: it has %s. Check the name and --colsep", len,
+                           found->text.at, trm_farm_names_list(names, columns));
+    if (!len && byte_before(self, found->text.at) != '$')
+        len = (int)trm_farm_names_lookalike(names, found->text.at);
+    if (len)
+        snprintf(self->out->warning, sizeof self->out->warning,
+                 "the header has no column for %.*s, so it is passed on as text: check the name and --colsep",
+                 len, found->text.at);
     return TRM_OK;
+}
+
+static void check_repeated_name(const finder *self, const piece *mark)
+{
+    size_t other = trm_farm_names_repeated(&self->values->names, mark->column, mark->text);
+    if (other)
+        snprintf(self->out->warning, sizeof self->out->warning,
+                 "%.*s names columns %ld and %zu, and is replaced by the first: write {%ld} or {%zu}",
+                 (int)mark->text.len, mark->text.at, mark->column, other, mark->column, other);
 }
 
 static trm_status check_piece(const finder *self, const piece *found, trm_err *err)
@@ -207,7 +218,12 @@ static trm_status check_piece(const finder *self, const piece *found, trm_err *e
     if (*found->text.at != '{')
         return TRM_OK;
     trm_status status = check_perl(self, found, err);
-    return status == TRM_OK ? check_name(self, found, err) : status;
+    if (status != TRM_OK)
+        return status;
+    if (!found->is_mark)
+        return check_name(self, found, err);
+    check_repeated_name(self, found);
+    return TRM_OK;
 }
 
 static piece begin_piece(const shell_reader *shell, const char *at)

@@ -68,4 +68,29 @@ case_a_name_without_a_header_gets_a_warning() {
     exits 0 trireme each --strict --csv "echo {1} \${HOME} | awk '{print}'" :::: named.csv
 }
 
+case_a_mistyped_name_of_any_form_gets_a_warning() {
+    printf 'Case name,T-max,Größe,dose\nA,5,6,7\n' >named.csv
+    set -- trireme each --dry-run --strict --csv --header :
+    for name in 'case name' 'Case title' T-min ' T-max ' rate.2 größe 'dose(mg)'; do
+        exits 3 "$@" "echo {T-max} >'{$name}.txt'" :::: named.csv
+        says 'no column for .*\[placeholder\]'
+    done
+    for own in "awk '{print dose}'" "awk '{print \$name}'" "echo '\${x-y}' '{a..c}' '{a,b}' 'a{9}' '{ }'"; do
+        exits 0 "$@" "echo {Case name} {Größe} | $own" :::: named.csv
+    done
+}
+
+case_an_unknown_name_is_answered_with_the_columns() {
+    { seq -s , -f 'column%g' 99 && seq -s , 99; } >wide.csv
+    exits 2 trireme each --csv --header : echo '{colum}' :::: wide.csv
+    says "it has 'column1', 'column2', .*', and more\. Check"
+}
+
+case_a_name_of_two_columns_gets_a_warning() {
+    printf 'a,b,a\n1,2,3\n' >twice.csv
+    prints '1\n' trireme each --csv --header : 'echo {a}' :::: twice.csv
+    says 'columns 1 and 3.*\[placeholder\]'
+    prints '1 2 3\n' trireme each --strict --csv --header : 'echo {1} {b} {3}' :::: twice.csv
+}
+
 run_cases

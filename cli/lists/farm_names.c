@@ -1,0 +1,101 @@
+#include "config.h" /* system extensions, before any header of the system */
+
+#include "cli/lists/farm_names.h"
+
+#include <ctype.h>
+#include <stdio.h>
+#include <string.h>
+#include <strings.h>
+
+#define NAME_BYTES_MAX 80u
+#define NAME_PUNCTUATION " _-./()[]%" /* as in "Dose (mg/kg)" */
+#define MORE ", and more"
+
+const char *trm_farm_names_list(const trm_farm_row *names, char out[TRM_FARM_NAMES_TEXT_BYTES])
+{
+    size_t len = 0;
+    out[0] = '\0';
+    for (size_t i = 0; i < names->count; i++) {
+        size_t room = TRM_FARM_NAMES_TEXT_BYTES - len, shown = names->at[i].len;
+        if (shown > NAME_BYTES_MAX)
+            shown = NAME_BYTES_MAX;
+        if (strlen(", ''") + shown + sizeof MORE > room) {
+            snprintf(out + len, room, MORE);
+            break;
+        }
+        len += (size_t)snprintf(out + len, room, "%s'%.*s'", i ? ", " : "", (int)shown, names->at[i].at);
+    }
+    return out;
+}
+
+static bool is_in_word(char byte)
+{
+    return isalnum((unsigned char)byte) || (unsigned char)byte >= 0x80;
+}
+
+/* Takes the next word from `rest`. It is empty at the end. */
+static trm_span take_word(trm_span *rest)
+{
+    const char *begin = rest->at, *limit = rest->at + rest->len;
+    while (begin < limit && !is_in_word(*begin))
+        begin++;
+    const char *end = begin;
+    while (end < limit && is_in_word(*end))
+        end++;
+    *rest = (trm_span){end, (size_t)(limit - end)};
+    return (trm_span){begin, (size_t)(end - begin)};
+}
+
+static bool has_word(trm_span text, trm_span wanted)
+{
+    for (trm_span word = take_word(&text); word.len; word = take_word(&text))
+        if (word.len == wanted.len && strncasecmp(word.at, wanted.at, word.len) == 0)
+            return true;
+    return false;
+}
+
+/* A name of one word does not count, because awk's {print dose} may well stand beside a column `dose`. */
+static bool shares_word(trm_span name, trm_span text)
+{
+    bool shares = false;
+    unsigned words = 0;
+    for (trm_span word = take_word(&name); word.len; word = take_word(&name)) {
+        shares |= has_word(text, word);
+        words++;
+    }
+    return shares && words > 1;
+}
+
+size_t trm_farm_names_lookalike(const trm_farm_row *names, const char *at)
+{
+    size_t len = 1;
+    while (len <= NAME_BYTES_MAX && at[len] && (is_in_word(at[len]) || strchr(NAME_PUNCTUATION, at[len])))
+        len++;
+    if (at[len] != '}')
+        return 0;
+    trm_span text = {at + 1 + strspn(at + 1, " "), 0};
+    text.len = (size_t)(at + len - text.at);
+    while (text.len && text.at[text.len - 1] == ' ')
+        text.len--;
+    if (!is_in_word(text.at[0]) || isdigit((unsigned char)text.at[0]))
+        return 0;
+    if (memmem(text.at, text.len, "..", 2)) /* bash's {a..z} */
+        return 0;
+    bool is_alike = !memchr(text.at, ' ', text.len);
+    for (size_t i = 0; i < names->count && !is_alike; i++)
+        is_alike = shares_word(names->at[i], text);
+    return is_alike ? len + 1 : 0;
+}
+
+size_t trm_farm_names_repeated(const trm_farm_row *names, long column, trm_span mark)
+{
+    if (column < 1 || (size_t)column > names->count)
+        return 0;
+    trm_span name = names->at[column - 1];
+    if (!name.len || name.len >= mark.len || memcmp(mark.at + 1, name.at, name.len) != 0)
+        return 0;
+    for (size_t i = (size_t)column; i < names->count; i++)
+        if (names->at[i].len == name.len && memcmp(names->at[i].at, name.at, name.len) == 0)
+            return i + 1;
+    return 0;
+}
