@@ -7,8 +7,8 @@
 static const char *const helps[TRM_REASON_NONE] = {
     [TRM_REASON_NO_ALLOCATION] = "Start an allocation with `trireme serve` or `trireme sbatch serve`, unless "
                                  "one already waits in the batch system.",
-    [TRM_REASON_SIZE] = "Serve the queue on a larger host, or cancel the submission and submit it with "
-                        "smaller `--cores`, `--memory` or `--gpus`.",
+    [TRM_REASON_SIZE] = "Serve the queue on a larger host. Or cancel the submission, and run `trireme submit "
+                        "--again ID` with smaller `--cores`, `--memory` or `--gpus`.",
     [TRM_REASON_TIME] =
         "Start an allocation with a longer time limit, or submit it again with a shorter `--takes`.",
     [TRM_REASON_STARTING] = "",

@@ -172,7 +172,10 @@ static void set_reason(trm_queue_row *row, trm_queue_reason reason, trm_needs ne
     char takes[32];
     trm_human_seconds(seconds, takes);
     row->reason = reason;
-    if (reason == TRM_REASON_NO_ALLOCATION)
+    bool is_small = needs.cores <= 1 && !needs.memory_mib && !needs.gpus;
+    if (reason == TRM_REASON_NO_ALLOCATION && !is_small)
+        name_needs("nothing serves the queue; it needs", needs, row->why);
+    else if (reason == TRM_REASON_NO_ALLOCATION)
         snprintf(row->why, sizeof row->why, "nothing serves the queue");
     else if (reason == TRM_REASON_STARTING)
         snprintf(row->why, sizeof row->why, "an allocation is starting");

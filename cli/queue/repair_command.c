@@ -24,7 +24,8 @@ static trm_status repair(const trm_queue_arguments *given, trm_queue *queue, int
     if (!given->ids.len && queue->table.failures.count)
         trm_info("nothing is submitted: to repeat what you have cancelled, give its ID");
     else if (queue->table.submissions.count)
-        trm_info("nothing is submitted: a submission can be repaired only after it has ended");
+        trm_info("nothing is submitted: the work has its repeat already, or has not ended yet; "
+                 "`trireme queue` lists what is unfinished");
     else
         trm_info("nothing needs repair");
     return TRM_OK;

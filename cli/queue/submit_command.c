@@ -149,7 +149,7 @@ static trm_status read_again(submission *self, trm_queue_dir *dir, trm_err *err)
         trm_submit_sizes_have_column(&self->sizes))
         return trm_err_set(err, TRM_EUSAGE,
                            "--again repeats the commands as they were: it takes no command, values, column, "
-                           "--shell, --tag or --dry-run");
+                           "--shell, --tag or --dry-run. To correct a command or a value, submit it anew");
     trm_status status = trm_queue_arguments_open(&self->given, false, dir, err);
     if (status == TRM_OK)
         status = trm_submit_again_read(&self->again, dir, self->given.again_id, &self->sizes, err);

@@ -16,7 +16,7 @@ case_a_queue_says_why_it_waits() {
     exits 4 trireme status q
     tells '^queue: waiting; 0 commands succeeded, 0 failed, 0 running, 3 waiting'
     exits 0 trireme explain q
-    tells '2 submissions wait like submission 1: nothing serves.*Submission 2 waits: it runs after 1'
+    tells '2 submissions wait like submission 1: nothing serves the queue; it needs 3 cores.*Submission 2 waits: it runs after 1'
 
     submit gate open
     start trireme serve -j 1 --idle 0 --metrics metrics
