@@ -128,7 +128,7 @@ static void put_record(const composing *c, const trm_standing *at, bool serves)
     put_sample(c, "info", "name", serves ? "serve" : trm_json_get_string(doc, record, "job", ""), 1);
     put_one(c, "updated_timestamp_seconds", "gauge", "When the job last wrote its status.",
             (double)trm_json_get_u64(doc, record, "written_ms", 0) / 1e3);
-    put_one(c, "launches_total", "counter", "How often mpirun was started for the job.",
+    put_one(c, "launches_total", "counter", "How often the job was launched.",
             (double)trm_json_get_u64(doc, record, "epoch", 0));
     put_one(c, "leader_changes_total", "counter", "Changes of the leader within a launch.",
             (double)trm_json_get_u64(doc, record, "failovers", 0));

@@ -114,7 +114,7 @@ static const trm_option table[] = {
     {0, "finished", NULL, trm_option_flag, AT(finished), 0, 0,
      "Print the output so far of the farm in -o DIR, which may be running.", .taken_by = TRM_IN_EACH},
     {'k', "keep-order", NULL, trm_option_flag, AT(keep_order), 0, 0,
-     "Has no effect: the output is always in order.", OF_BOTH},
+     "Has no effect: the output is in order without it.", OF_BOTH},
     {'I', "replace", "TEXT", trm_option_string, AT(mark[TRM_MARK_VALUE]), 0, 0, "Use TEXT in place of {}.",
      OF_BOTH},
     {0, "extensionreplace", "TEXT", trm_option_string, AT(mark[TRM_MARK_STEM]), 0, 0,

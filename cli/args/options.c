@@ -520,8 +520,9 @@ static const trm_option options[] = {
      OF_KERNELS},
     {0, "format", "FORMAT", read_format, 0, 0, 0,
      "Write rows as csv, json, spreadsheet or parquet, and arrays as netcdf or npy [key, tab, value]. json "
-     "has an array per line. spreadsheet is CSV in which text that begins with =, +, - or @ stays text. An "
-     "output named *.parquet, *.nc or *.npy is one file in that format.",
+     "has an array per line. spreadsheet is CSV in which text that begins with =, +, - or @ stays text. A "
+     "table named *.parquet, or an array named *.nc or *.npy, is one file in that format. With --map, the "
+     "name chooses no format.",
      OF_KERNELS},
     {0, "format", "FORMAT", read_format, 0, 0, 0,
      "Write DIR/log and DIR/failed as csv, json or spreadsheet [tabs].", .taken_by = TRM_IN_EACH},
