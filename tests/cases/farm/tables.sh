@@ -73,7 +73,7 @@ case_a_mistyped_name_of_any_form_gets_a_warning() {
     set -- trireme each --dry-run --strict --csv --header :
     for name in 'case name' 'Case title' T-min ' T-max ' rate.2 größe 'dose(mg)'; do
         exits 3 "$@" "echo {T-max} >'{$name}.txt'" :::: named.csv
-        says 'no column for .*\[placeholder\]'
+        says 'no column for .*--allow placeholder'
     done
     for own in "awk '{print dose}'" "awk '{print \$name}'" "echo '\${x-y}' '{a..c}' '{a,b}' 'a{9}' '{ }'"; do
         exits 0 "$@" "echo {Case name} {Größe} | $own" :::: named.csv
