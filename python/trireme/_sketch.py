@@ -41,7 +41,7 @@ def plain_data(value: Any) -> Any:
         if len(value) > SKETCH_BYTES_MAX:
             return None
         items = OrderedDict.items(value) if issubclass(kind, OrderedDict) else dict.items(value)
-        return list(items), gc.get_referents(value) if is_record(kind) else None
+        return list(items), vars(value) if kind.__dictoffset__ else None
     if kind.__name__ == "ndarray":
         if value.nbytes <= ARRAY_BYTES_MAX:
             return value.shape, value.dtype.str, value.tobytes()

@@ -124,7 +124,9 @@ class Review:
         self.present.update((("value", name), digest) for name, digest in _modules.flat(_modules.settings()).items())
 
     def changed(self, record: dict[tuple[str, str], Any], calls: int) -> list[tuple[str, str] | None]:
-        """The gravest change for each call. The kinds sort by that, and ACCEPTED is the mildest."""
+        """The gravest change for each call. The kinds sort by that, and ACCEPTED is the mildest.
+
+        With "keep" a file is the gravest, because only that is still named."""
         accepted, others = [], []
         for key, (then, first, last) in sorted(record.items(), reverse=True):
             if key not in self.present and key[0] in ("file", "code"):
@@ -138,6 +140,8 @@ class Review:
             else:
                 self.met.add(line)
                 others.append((key, first, last))
+        if self.on_change == "keep":
+            others.sort(key=lambda other: other[0][0] == "file")
         found: list[Any] = [None] * calls
         for change, first, last in accepted + others:
             found[first:last + 1] = [change] * len(found[first:last + 1])

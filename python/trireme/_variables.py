@@ -67,7 +67,7 @@ class Variable:
         self.value, self.serial = value, next(serials)
         self.digest, self.bytes, self.needs = pickler.sink.hash.digest(), pickler.sink.bytes, pickler.names.keys()
         self.codes, self.is_shallow, self.outline = pickler.codes, is_shallow(value), outline(value)
-        self.sketch = sketch(value) if self.bytes > SMALL_BYTES_MAX else None
+        self.sketch = sketch_of(value) if self.bytes > SMALL_BYTES_MAX else None
         parts = [part for _, part in pickler.memo.copy().values()]
         kinds = set(filter(has_identity, set(map(type, parts))))
         self.objects = {id(part): part for part in parts
@@ -82,6 +82,10 @@ class Variable:
             return False
         now = outline(self.value)
         return now[0] == self.outline[0] and all(map(operator.is_, now[1], self.outline[1]))
+
+
+def sketch_of(value: Any) -> bytearray | None:
+    return sketch(list(vars(value).values()) if isinstance(value, type) else value)
 
 
 def has_identity(kind: type) -> bool:
@@ -155,7 +159,7 @@ class Variables:
             cost = (looks - 2) * (known.bytes + OBJECT_COST_BYTES * len(known.objects))
             is_costly = known.bytes > SMALL_BYTES_MAX and cost > ROUND_BYTES_MAX
             may_skip = is_costly and not known.is_shallow and looks & (looks - 1)
-            if may_skip and (not known.sketch or known.sketch == sketch(value)):
+            if may_skip and (not known.sketch or known.sketch == sketch_of(value)):
                 self.skipped.add(name)
                 return known
         self.check_skipped(name)
@@ -164,7 +168,7 @@ class Variables:
         is_same = known and known.is_same(pickler)
         if known and known.value is value and is_same:
             known.outline = outline(value)
-            known.sketch = known.sketch and sketch(value)
+            known.sketch = known.sketch and sketch_of(value)
             return known
         self.has_changed |= (bool(known) or name in self.deleted) and not is_same and name.isidentifier()
         self.latest[name], self.looks[name] = Variable(value, pickler), 0

@@ -210,6 +210,8 @@ def test_keeping_results_does_not_bring_back_those_that_were_replaced():
     assert step("recompute", "3", 1) == (("3", ""), 1)
     Path("a").unlink()
     assert run("map", text, "error") == ("3", "")
+    assert "an input has changed (a)" in step("keep", "4", 2)[0][1]
+    assert step("error", "4", 2) == (("3", ""), 0)
 
 
 UNCHANGED = {

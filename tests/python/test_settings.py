@@ -16,7 +16,8 @@ class Solver:
     options = {"k": 0}
 class Config(dict): pass
 class Metres(float): pass
-attributes, lengths, zeros = Config(), [Metres(0)], [numpy.zeros(1, "i8")]
+attributes = Config({f"key{n}": n + 0.5 for n in range(350)})
+lengths, zeros = [Metres(0)], [numpy.zeros(1, "i8")]
 attributes.k = 0
 order = collections.OrderedDict.fromkeys([0, 1])
 class Slots:
@@ -94,16 +95,19 @@ def test_a_growing_variable_is_not_read_for_ever_and_hides_no_other():
     assert "K, layers of" in said
 
 
-def test_a_setting_beside_large_data_reaches_its_one_call():
-    script("""
+@pytest.mark.parametrize("definition, setting", [
+    ("state = {'table': numpy.zeros(3 << 20), 'k': 0}", "state['k']"),
+    ("class State: table, options = numpy.zeros(3 << 20), {'k': 0}", "State.options['k']")])
+def test_a_setting_beside_large_data_reaches_its_one_call(definition, setting):
+    script(f"""
         import numpy
-        state = {"table": numpy.zeros(3 << 20), "k": 0}
-        def work(): return state["k"]
+        {definition}
+        def work(): return {setting}
         with trireme.Executor(1) as pool:
             pool.submit(os.system, "gate a")
             futures = []
             for n in range(14):
-                state["k"] = int(n == 11)
+                {setting} = int(n == 11)
                 futures.append(pool.submit(work))
             open("a", "w")
         assert [future.result() for future in futures] == [0] * 11 + [1, 0, 0]
