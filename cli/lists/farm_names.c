@@ -54,16 +54,32 @@ static bool has_word(trm_span text, trm_span wanted)
     return false;
 }
 
-/* A name of one word does not count, because awk's {print dose} may well stand beside a column `dose`. */
-static bool shares_word(trm_span name, trm_span text)
+static bool is_number(trm_span word)
+{
+    size_t digits = 0;
+    while (digits < word.len && isdigit((unsigned char)word.at[digits]))
+        digits++;
+    return digits == word.len;
+}
+
+/* Whether `name` has at least `words_min` words, of which one is in `text` and is no number. */
+static bool shares_word(trm_span name, unsigned words_min, trm_span text)
 {
     bool shares = false;
     unsigned words = 0;
     for (trm_span word = take_word(&name); word.len; word = take_word(&name)) {
-        shares |= has_word(text, word);
+        shares |= !is_number(word) && has_word(text, word);
         words++;
     }
-    return shares && words > 1;
+    return shares && words >= words_min;
+}
+
+static bool is_ascii(trm_span text)
+{
+    for (size_t i = 0; i < text.len; i++)
+        if ((unsigned char)text.at[i] >= 0x80)
+            return false;
+    return true;
 }
 
 size_t trm_farm_names_lookalike(const trm_farm_row *names, const char *at)
@@ -77,13 +93,14 @@ size_t trm_farm_names_lookalike(const trm_farm_row *names, const char *at)
     text.len = (size_t)(at + len - text.at);
     while (text.len && text.at[text.len - 1] == ' ')
         text.len--;
-    if (!is_in_word(text.at[0]) || isdigit((unsigned char)text.at[0]))
-        return 0;
     if (memmem(text.at, text.len, "..", 2)) /* bash's {a..z} */
         return 0;
-    bool is_alike = !memchr(text.at, ' ', text.len);
+    bool is_alike = !is_ascii(text); /* the header may have another encoding */
+    unsigned words_min = 1;
+    if (memchr(text.at, ' ', text.len)) /* awk's {print dose} may well stand beside a column `dose` */
+        words_min = 2;
     for (size_t i = 0; i < names->count && !is_alike; i++)
-        is_alike = shares_word(names->at[i], text);
+        is_alike = shares_word(names->at[i], words_min, text);
     return is_alike ? len + 1 : 0;
 }
 

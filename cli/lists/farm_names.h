@@ -10,7 +10,7 @@
 const char *trm_farm_names_list(const trm_farm_row *names, char out[TRM_FARM_NAMES_TEXT_BYTES]);
 
 /* `at` is a `{` that begins no placeholder. Returns the length of the text in braces, with them, if it may be
- * a mistyped name: a single word, or words of which one is in a name of several words. Otherwise 0. */
+ * a mistyped name: it shares a word with a name, or is not ASCII. Otherwise 0. */
 size_t trm_farm_names_lookalike(const trm_farm_row *names, const char *at);
 
 /* If the placeholder `mark` has chosen `column` by a name that a later column has too, returns the number of

@@ -193,7 +193,7 @@ static trm_status check_name(const finder *self, const piece *found, trm_err *er
         return trm_err_set(err, TRM_EUSAGE,
                            "the header has no column for %.*s: it has %s. Check the name and --colsep", len,
                            found->text.at, trm_farm_names_list(names, columns));
-    if (!len && byte_before(self, found->text.at) != '$')
+    if (!len && !self->out->warning[0] && byte_before(self, found->text.at) != '$')
         len = (int)trm_farm_names_lookalike(names, found->text.at);
     if (len)
         snprintf(self->out->warning, sizeof self->out->warning,
@@ -205,10 +205,10 @@ static trm_status check_name(const finder *self, const piece *found, trm_err *er
 static void check_repeated_name(const finder *self, const piece *mark)
 {
     size_t other = trm_farm_names_repeated(&self->values->names, mark->column, mark->text);
-    if (other)
+    if (other && !self->out->warning[0])
         snprintf(self->out->warning, sizeof self->out->warning,
-                 "%.*s names columns %ld and %zu, and is replaced by the first: write {%ld} or {%zu}",
-                 (int)mark->text.len, mark->text.at, mark->column, other, mark->column, other);
+                 "%.*s names columns %ld and %zu, and is replaced by the first: rename one of them",
+                 (int)mark->text.len, mark->text.at, mark->column, other);
 }
 
 static trm_status check_piece(const finder *self, const piece *found, trm_err *err)

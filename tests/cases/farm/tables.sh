@@ -69,15 +69,18 @@ case_a_name_without_a_header_gets_a_warning() {
 }
 
 case_a_mistyped_name_of_any_form_gets_a_warning() {
-    printf 'Case name,T-max,Größe,dose\nA,5,6,7\n' >named.csv
+    printf 'Case name,T-max,Größe,dose,rate.1\nA,5,6,7,8\n' >named.csv
     set -- trireme each --dry-run --strict --csv --header :
-    for name in 'case name' 'Case title' T-min ' T-max ' rate.2 größe 'dose(mg)'; do
+    for name in 'case name' 'Case title' T-min ' T-max ' rate.2 größe Grüße 'dose(mg)'; do
         exits 3 "$@" "echo {T-max} >'{$name}.txt'" :::: named.csv
         says 'no column for .*--allow placeholder'
     done
-    for own in "awk '{print dose}'" "awk '{print \$name}'" "echo '\${x-y}' '{a..c}' '{a,b}' 'a{9}' '{ }'"; do
+    for own in "awk '{print dose}'" "awk '{print \$name}'" "echo '\${x-y}' '{a..c}' '{a,b}' 'a{9}' '{ }'" \
+        "awk '/#/ { next } {n--} { print }'" "sed '/x/{s/a/b/p}'" "echo '{sys.argv[1]}'"; do
         exits 0 "$@" "echo {Case name} {Größe} | $own" :::: named.csv
     done
+    exits 3 "$@" "echo '{dsoe}' '{T-min}'" :::: named.csv
+    says 'no column for \{dsoe\}'
 }
 
 case_an_unknown_name_is_answered_with_the_columns() {
