@@ -2,7 +2,7 @@
 
 #include "cli/lists/farm_pieces.h"
 
-#include "cli/lists/farm_names.h"
+#include "cli/lists/header_doubts.h"
 
 #include <ctype.h>
 #include <stdio.h>
@@ -181,7 +181,7 @@ static trm_status check_name(const finder *self, const piece *found, trm_err *er
 {
     const trm_farm_row *names = &self->values->names;
     int len = (int)name_length(found->text.at);
-    char columns[TRM_FARM_NAMES_TEXT_BYTES];
+    char columns[TRM_HEADER_TEXT_BYTES];
     if (!names->count) {
         if (len && self->values->options->csv && found->quotes == SHELL_BARE)
             snprintf(self->out->warning, sizeof self->out->warning,
@@ -192,9 +192,9 @@ static trm_status check_name(const finder *self, const piece *found, trm_err *er
     if (len && found->quotes == SHELL_BARE)
         return trm_err_set(err, TRM_EUSAGE,
                            "the header has no column for %.*s: it has %s. Check the name and --colsep", len,
-                           found->text.at, trm_farm_names_list(names, columns));
+                           found->text.at, trm_header_list(names, columns));
     if (!len && !self->out->warning[0] && byte_before(self, found->text.at) != '$')
-        len = (int)trm_farm_names_lookalike(names, found->text.at);
+        len = (int)trm_header_lookalike(names, found->text.at);
     if (len)
         snprintf(self->out->warning, sizeof self->out->warning,
                  "the header has no column for %.*s, so it is passed on as text: check the name and --colsep",
@@ -204,7 +204,7 @@ static trm_status check_name(const finder *self, const piece *found, trm_err *er
 
 static void check_repeated_name(const finder *self, const piece *mark)
 {
-    size_t other = trm_farm_names_repeated(&self->values->names, mark->column, mark->text);
+    size_t other = trm_header_repeated(&self->values->names, mark->column, mark->text);
     if (other && !self->out->warning[0])
         snprintf(self->out->warning, sizeof self->out->warning,
                  "%.*s names columns %ld and %zu, and is replaced by the first: rename one of them",

@@ -1,6 +1,6 @@
 #include "config.h" /* system extensions, before any header of the system */
 
-#include "cli/lists/farm_names.h"
+#include "cli/lists/header_doubts.h"
 
 #include <ctype.h>
 #include <stdio.h>
@@ -11,12 +11,12 @@
 #define NAME_PUNCTUATION " _-./()[]%" /* as in "Dose (mg/kg)" */
 #define MORE ", and more"
 
-const char *trm_farm_names_list(const trm_farm_row *names, char out[TRM_FARM_NAMES_TEXT_BYTES])
+const char *trm_header_list(const trm_farm_row *names, char out[TRM_HEADER_TEXT_BYTES])
 {
     size_t len = 0;
     out[0] = '\0';
     for (size_t i = 0; i < names->count; i++) {
-        size_t room = TRM_FARM_NAMES_TEXT_BYTES - len, shown = names->at[i].len;
+        size_t room = TRM_HEADER_TEXT_BYTES - len, shown = names->at[i].len;
         if (shown > NAME_BYTES_MAX)
             shown = NAME_BYTES_MAX;
         if (strlen(", ''") + shown + sizeof MORE > room) {
@@ -82,7 +82,7 @@ static bool is_ascii(trm_span text)
     return true;
 }
 
-size_t trm_farm_names_lookalike(const trm_farm_row *names, const char *at)
+size_t trm_header_lookalike(const trm_farm_row *names, const char *at)
 {
     size_t len = 1;
     while (len <= NAME_BYTES_MAX && at[len] && (is_in_word(at[len]) || strchr(NAME_PUNCTUATION, at[len])))
@@ -104,7 +104,7 @@ size_t trm_farm_names_lookalike(const trm_farm_row *names, const char *at)
     return is_alike ? len + 1 : 0;
 }
 
-size_t trm_farm_names_repeated(const trm_farm_row *names, long column, trm_span mark)
+size_t trm_header_repeated(const trm_farm_row *names, long column, trm_span mark)
 {
     if (column < 1 || (size_t)column > names->count)
         return 0;
