@@ -68,8 +68,10 @@ limited=$!
 "$trireme" gen text --bytes 8M -o "$work/text" || exit 1
 mkdir "$work/small"
 if mount -t tmpfs -o size=1m trireme-test "$work/small" 2>/dev/null; then
-    job -n 2 --reduce cat --split-size 1M --scratch "$work/small" "$work/text"
+    # Compressed, the output of one map fits, and the failed job keeps it for a resume.
+    job -n 2 --reduce cat --split-size 1M --compress zlib --scratch "$work/small" "$work/text"
     told 'full scratch' 5
+    rm -rf "$work"/small/trireme-*
     timeout -k 60 "$JOB_SECONDS" "$trireme" run -n 2 --reduce cat "$work/text" -o "$work/small/out" >"$work/stdout" 2>"$work/err"
     got=$?
     told 'full output' 5
