@@ -75,7 +75,7 @@ def choose(script, args, listed):
     if args.scripts and script.name not in args.scripts:
         return []
     before = {}
-    for old_script in (args.old / "source/tests/cases").rglob(script.name):
+    for old_script in args.checked.rglob(script.name):
         before = cases_of(old_script)
     due = [case for case, text in cases_of(script).items()
            if args.full or text != before.get(case) or (script.name, case) in listed]
@@ -85,6 +85,7 @@ def choose(script, args, listed):
 def main():
     parser = argparse.ArgumentParser(prog="breaks.sh")
     parser.add_argument("old", type=Path, help=argparse.SUPPRESS)
+    parser.add_argument("checked", type=Path, help=argparse.SUPPRESS)
     parser.add_argument("--full", action="store_true")
     parser.add_argument("--cases", type=Path, default=SOURCE / "tests/cases")
     parser.add_argument("--corrections", type=Path, default=SOURCE / "tests/releases/corrections.txt")
