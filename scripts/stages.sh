@@ -133,7 +133,8 @@ later_tests="\$(filter-out \$(quick_tests) $one_host_tests,\$(filter $slow_kinds
 first_tests="\$(filter-out \$(quick_tests) $later_tests,\$(all_tests))"
 job_programs='$(filter-out $(all_tests),$(check_PROGRAMS))'
 # Unit tests load few of the bundled kernels, formats and commands. The cases of hosts need other MPIs.
-sanitized_cases='$(filter-out tests/cases/hosts/%,$(filter tests/cases/%,$(all_tests)))'
+# The first case of grep_blocks.sh takes minutes under the sanitizers.
+sanitized_cases='$(filter-out tests/cases/hosts/% %/grep_blocks.sh,$(filter tests/cases/%,$(all_tests)))'
 case_programs='trireme $(filter tests/cases/% tests/kernels/% tests/support/%,$(check_PROGRAMS))'
 
 # whole_jobs NAME DIRECTORY TESTS PROGRAMS: both lists are expressions of make.
