@@ -598,7 +598,7 @@ static const trm_option options[] = {
     {0, "memory", "SIZE", read_size, SPEC(memory_bytes), TRM_MEMORY_BYTES_MIN, 1ull << 50,
      "Memory for each rank's commands [four fifths of the host's].", .taken_by = TRM_IN_SERVE},
     {0, "memory-overcommit", "on|off", read_off, SPEC(no_overcommit), 0, 0,
-     "Let a kernel reserve memory that it does not use [on]. With off, or with --skip-bad-records, malloc "
+     "Let a task reserve memory that it does not use [on]. With off, or with --skip-bad-records, malloc "
      "fails at the limit.",
      .taken_by = TRM_IN_RUN | TRM_IN_EACH},
     {0, "max-attempts", "N", trm_option_u32, SPEC(attempts_max), 1, 100,
