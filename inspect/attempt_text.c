@@ -42,6 +42,8 @@ const char *trm_attempt_describe(const trm_queue_result *attempt, char out[TRM_A
         text = wording_of(&(trm_queue_result){.cause = attempt->lost_to}).text;
     if (text)
         return text;
+    if (attempt->has_timed_out)
+        return "ran out of time";
     if (attempt->signal)
         snprintf(out, TRM_ATTEMPT_TEXT_BYTES, "signal %u", attempt->signal);
     else

@@ -8,6 +8,9 @@
 #include "jobs/queue/queue_scan.h"
 #include "runtime/base/clock.h"
 
+#include <assert.h>
+#include <inttypes.h>
+
 #define ROWS_MAX 100u /* each of running, waiting and ended submissions */
 
 trm_status trm_commands_open_farm(trm_commands *self, const char *output, trm_err *err)
@@ -86,6 +89,21 @@ static void name_all(const trm_commands *self, trm_named_command *list)
         trm_commands_name(self, list[i].ref, list[i].text, sizeof list[i].text);
 }
 
+/* In a queue, the text begins with what `trireme logs -c` takes. */
+static void describe_failure(const trm_commands *self, const trm_queue_result *result, char *out,
+                             size_t out_bytes)
+{
+    char text[TRM_QUEUE_TEXT_BYTES];
+    trm_queue_output output = {.dir = &self->view.queue.dir};
+    uint32_t number = trm_commands_name(self, result->ref, text, sizeof text);
+    size_t len = 0;
+    if (!self->submission)
+        len = (size_t)snprintf(out, out_bytes, "%" PRIu64 ".%u ", trm_queue_ref_id(result->ref), number + 1);
+    assert(len < out_bytes);
+    trm_queue_output_describe(&output, text, result, out + len, out_bytes - len);
+    trm_queue_output_close(&output);
+}
+
 static void add_result(trm_commands *self, const trm_queue_result *result)
 {
     self->done++;
@@ -94,14 +112,8 @@ static void add_result(trm_commands *self, const trm_queue_result *result)
     if (trm_queue_succeeded(result) ||
         trm_queue_past_next(&self->view.queue.table.past, trm_queue_ref_id(result->ref)))
         return;
-    if (self->failed < TRM_COMMANDS_NAMED_MAX) {
-        char text[TRM_QUEUE_TEXT_BYTES];
-        trm_queue_output output = {.dir = &self->view.queue.dir};
-        trm_commands_name(self, result->ref, text, sizeof text);
-        trm_queue_output_describe(&output, text, result, self->failure[self->failed],
-                                  sizeof self->failure[0]);
-        trm_queue_output_close(&output);
-    }
+    if (self->failed < TRM_COMMANDS_NAMED_MAX)
+        describe_failure(self, result, self->failure[self->failed], sizeof self->failure[0]);
     self->failed++;
 }
 

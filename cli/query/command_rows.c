@@ -59,6 +59,7 @@ static void put_attempt(trm_json *json, const trm_queue_result *attempt)
     if (attempt->cause == TRM_CAUSE_NONE || attempt->cause == TRM_CAUSE_FAILED) {
         trm_json_u64(json, "status", attempt->status);
         trm_json_u64(json, "signal", attempt->signal);
+        trm_json_bool(json, "timed_out", attempt->has_timed_out);
     }
     trm_json_string(json, "host", attempt->host);
     trm_json_u64(json, "began_ms", attempt->began_ms);

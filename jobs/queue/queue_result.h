@@ -77,6 +77,7 @@ typedef struct trm_queue_result {
     uint8_t status, signal, flags;
     uint8_t cause;             /* trm_queue_cause */
     uint8_t lost_to;           /* with TRM_RESULT_LOST: the last cause; 0: unknown */
+    bool has_timed_out;        /* --timeout has ended its last try */
     uint32_t attempt;          /* from 1; 0: unknown */
     uint64_t cpu_ms, peak_kib; /* 0: unknown */
     trm_queue_key key;         /* of its words */

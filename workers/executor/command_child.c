@@ -244,6 +244,7 @@ static void finish(child *self, trm_queue_result *result)
     result->status = WIFEXITED(status) ? (uint8_t)WEXITSTATUS(status) : 0;
     result->signal =
         (uint8_t)(WIFSIGNALED(status) ? WTERMSIG(status) : self->sent); /* it may exit 0 after a timeout */
+    result->has_timed_out = self->sent != 0;
     bool left = trm_program_kill_rest(&self->running, self->sent == SIGTERM ? self->signal_ns : 0);
     bool cut_short = left && (self->sent || trm_program_lost_work(&self->running, self->shell, self->script));
     if (cut_short && (self->sent || trm_queue_succeeded(result)))
@@ -280,6 +281,7 @@ trm_status trm_command_child_run(const trm_queue_command *command, const trm_que
     result->began_ms = trm_clock_wall_ms();
     result->status = 127;
     result->signal = 0;
+    result->has_timed_out = false;
     trm_command_processes_begin(&self.processes);
     if (is_retry)
         announce(&self);

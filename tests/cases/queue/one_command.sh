@@ -8,6 +8,18 @@ row() { pattern=$1 && shift && trireme status -c "$@" 2>/dev/null | grep -Eq -e 
 figure() { trireme status --json -c "$1" | sed "s/.*\"$2\":\([0-9]*\).*/\1/"; }
 between() { [ "$1" -le "$2" ] && [ "$2" -le "$3" ] || wrong "$2 is not between $1 and $3"; }
 
+case_a_timeout_is_told_from_a_signal() {
+    submit --timeout 0.2 gate a
+    submit --timeout 100 'kill -TERM $$'
+    submit --timeout 2 --retries 2 'mkdir tried && gate a; exit 7'
+    serve -j 3
+    row 'failed .*[(]ran out of time[)]$' 1
+    row 'failed .*[(]signal 15[)]$' 2
+    row 'failed +2 .*[(]status 7[)]$' 3
+    trireme status --json -c 1 | grep -q '"signal":15,"timed_out":true'
+    trireme status --json -c 2 | grep -q '"signal":15,"timed_out":false'
+}
+
 case_rows_follow_the_values_and_not_the_sizes() {
     submit --colsep , --cores '{1}' 'echo out{2}; echo err >&2; exit {2}' ::: 1,0 9,1 1,7
     submit --after 1 true
@@ -22,6 +34,7 @@ case_rows_follow_the_values_and_not_the_sizes() {
     says 'its state is waiting'
     exits 4 trireme status
     exits 0 trireme explain
+    tells "failed: 1.3 'echo out7"
     exits 0 trireme report
 
     for bad in 0 1.0 1. .1 1.1.1 1x all '' 1.4 3 99999999999999999999; do exits 2 trireme status -c "$bad"; done
