@@ -130,11 +130,13 @@ is_full() { [ -n "${TRM_TEST_FULL:-}" ]; }
 one_host_tests='tests/cluster/local.sh tests/cluster/examples.sh tests/cluster/failover.sh'
 slow_kinds='tests/cluster/% tests/simulation/% tests/house/lint.sh'
 later_tests="\$(filter-out \$(quick_tests) $one_host_tests,\$(filter $slow_kinds,\$(all_tests)))"
-first_tests="\$(filter-out \$(quick_tests) $later_tests,\$(all_tests))"
+longest_test=tests/python/pytest.sh # it starts first, or it would run alone at the end
+first_tests="$longest_test \$(filter-out \$(quick_tests) $later_tests $longest_test,\$(all_tests))"
 job_programs='$(filter-out $(all_tests),$(check_PROGRAMS))'
-# Unit tests load few of the bundled kernels, formats and commands. The cases of hosts need other MPIs.
-# The first case of grep_blocks.sh takes minutes under the sanitizers.
-sanitized_cases='$(filter-out tests/cases/hosts/% %/grep_blocks.sh,$(filter tests/cases/%,$(all_tests)))'
+# Unit tests load few of the bundled kernels, formats and commands, so the sanitizers also run a script of each subject.
+sanitized_cases='$(patsubst %,tests/cases/%.sh,checkpoints kernel_rules map_commands arrays/numerics columns/column_times'
+sanitized_cases="$sanitized_cases farm/endings filters/where_formats inputs/batches outputs/table_outputs parquet/parquet_jobs"
+sanitized_cases="$sanitized_cases queue/attempts queue/serving tables/table_chains values/aggregates)"
 case_programs='trireme $(filter tests/cases/% tests/kernels/% tests/support/%,$(check_PROGRAMS))'
 
 # whole_jobs NAME DIRECTORY TESTS PROGRAMS: both lists are expressions of make.
