@@ -135,7 +135,7 @@ first_tests="$longest_test \$(filter-out \$(quick_tests) $later_tests $longest_t
 job_programs='$(filter-out $(all_tests),$(check_PROGRAMS))'
 # Unit tests load few of the bundled kernels, formats and commands, so the sanitizers also run a script of each subject.
 sanitized_cases='$(patsubst %,tests/cases/%.sh,checkpoints kernel_rules map_commands arrays/numerics columns/column_times'
-sanitized_cases="$sanitized_cases farm/endings filters/where_formats inputs/batches outputs/table_outputs"
+sanitized_cases="$sanitized_cases farm/endings filters/where_formats inputs/batches output_places"
 sanitized_cases="$sanitized_cases queue/attempts queue/serving tables/table_chains values/aggregates)"
 case_programs='trireme $(filter tests/cases/% tests/kernels/% tests/support/%,$(check_PROGRAMS))'
 
