@@ -13,6 +13,7 @@ libtrm_la_SOURCES += cli/commands.c cli/commands.h
 
 libtrm_la_SOURCES += cli/args/arguments.c cli/args/arguments.h
 libtrm_la_SOURCES += cli/args/borrowed_options.c cli/args/borrowed_options.h
+libtrm_la_SOURCES += cli/args/declared_help.c cli/args/declared_help.h
 libtrm_la_SOURCES += cli/args/farm_options.c cli/args/farm_options.h
 libtrm_la_SOURCES += cli/args/help.c cli/args/help.h
 libtrm_la_SOURCES += cli/args/kernels.c cli/args/kernels.h

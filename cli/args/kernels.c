@@ -8,8 +8,8 @@
 #include "runtime/os/own_files.h"
 #include "runtime/base/diag.h"
 #include "cli/args/arguments.h"
+#include "cli/args/declared_help.h"
 #include "jobs/protocol/launched.h"
-#include "cli/args/options.h"
 #include "workers/task/kernel.h"
 
 #include <dirent.h>

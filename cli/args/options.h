@@ -5,7 +5,6 @@
 #ifndef TRM_CLI_ARGS_OPTIONS_H
 #define TRM_CLI_ARGS_OPTIONS_H
 
-#include "jobs/model/declared.h"
 #include "jobs/protocol/launch_options.h"
 
 /* Parses the arguments from argv[1] on; argv[0] is the command's name. With `own_program` there is no JOB
@@ -16,10 +15,5 @@ trm_status trm_options_read(trm_options *self, int argc, char **argv, bool own_p
 void trm_options_close(trm_options *self);
 /* The table of the options. */
 const struct trm_syntax *trm_options_syntax(void);
-
-/* Prints the help of a standalone job program. */
-void trm_options_print_own_help(const char *program, const trm_declared *own);
-/* Prints a driver's jobs and the program's inputs and parameters, one per line. */
-void trm_declared_print(const trm_declared *declared);
 
 #endif

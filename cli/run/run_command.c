@@ -13,6 +13,7 @@
 #include "runtime/host/allocation.h"
 #include "runtime/mpi/process_manager.h"
 #include "launcher/deadline.h"
+#include "cli/args/declared_help.h"
 #include "cli/args/help.h"
 #include "cli/args/kernels.h"
 #include "launcher/launch.h"

@@ -3,6 +3,7 @@
 #include "config.h" /* system extensions, before any header of the system */
 
 #include "tests/support/command_case.h"
+#include "cli/args/declared_help.h"
 #include "cli/args/kernels.h"
 #include "cli/run/under_mpirun.h"
 #include "launcher/launch.h"
