@@ -9,6 +9,7 @@ $(libtrm_la_OBJECTS): | inspect/report_page.inc
 
 libtrm_la_SOURCES += inspect/attempt_sums.c inspect/attempt_sums.h
 libtrm_la_SOURCES += inspect/attempt_text.c inspect/attempt_text.h
+libtrm_la_SOURCES += inspect/command_label.c inspect/command_label.h
 libtrm_la_SOURCES += inspect/command_bars.c inspect/command_bars.h
 libtrm_la_SOURCES += inspect/command_states.c inspect/command_states.h
 libtrm_la_SOURCES += inspect/command_sums.c inspect/command_sums.h

@@ -2,6 +2,7 @@
 
 #include "inspect/command_sums.h"
 
+#include "inspect/command_label.h"
 #include "jobs/farm/farm_submissions.h"
 #include "jobs/queue/queue_output.h"
 #include "jobs/queue/queue_purge.h"
@@ -9,7 +10,7 @@
 #include "runtime/base/clock.h"
 
 #include <assert.h>
-#include <inttypes.h>
+#include <stdio.h>
 
 #define ROWS_MAX 100u /* each of running, waiting and ended submissions */
 
@@ -93,12 +94,13 @@ static void name_all(const trm_commands *self, trm_named_command *list)
 static void describe_failure(const trm_commands *self, const trm_queue_result *result, char *out,
                              size_t out_bytes)
 {
-    char text[TRM_QUEUE_TEXT_BYTES];
+    char text[TRM_QUEUE_TEXT_BYTES], label[TRM_COMMAND_LABEL_BYTES];
     trm_queue_output output = {.dir = &self->view.queue.dir};
     uint32_t number = trm_commands_name(self, result->ref, text, sizeof text);
     size_t len = 0;
     if (!self->submission)
-        len = (size_t)snprintf(out, out_bytes, "%" PRIu64 ".%u ", trm_queue_ref_id(result->ref), number + 1);
+        len = (size_t)snprintf(out, out_bytes, "%s ",
+                               trm_command_label(trm_queue_ref_id(result->ref), number, label));
     assert(len < out_bytes);
     trm_queue_output_describe(&output, text, result, out + len, out_bytes - len);
     trm_queue_output_close(&output);

@@ -3,6 +3,7 @@
 #include "config.h" /* system extensions, before any header of the system */
 
 #include "inspect/attempt_text.h"
+#include "inspect/command_label.h"
 #include "inspect/findings_self.h"
 
 #define MEMORY_STEP_MIB 64u
@@ -96,14 +97,13 @@ static bool is_repeated(const trm_commands *all, const trm_interrupted *one)
 
 static void name_interrupted(trm_finding *made, const trm_commands *all, const trm_interrupted *one)
 {
-    char text[120], cause[TRM_ATTEMPT_TEXT_BYTES], id[24] = "";
+    char text[120], cause[TRM_ATTEMPT_TEXT_BYTES], label[TRM_COMMAND_LABEL_BYTES];
     size_t len = strlen(made->what);
     uint32_t number = trm_commands_name(all, one->ref, text, sizeof text);
-    if (!all->submission)
-        snprintf(id, sizeof id, "%" PRIu64 ".", trm_queue_ref_id(one->ref));
+    trm_command_label(all->submission ? 0 : trm_queue_ref_id(one->ref), number, label);
     snprintf(made->what + len, sizeof made->what - len,
-             "%sCommand %s%u, '%s', was interrupted %u times, after up to %s (last: %s).", len ? " " : "", id,
-             number + 1, text, one->times, trm_text_ms(one->longest_ms).is,
+             "%sCommand %s, '%s', was interrupted %u times, after up to %s (last: %s).", len ? " " : "",
+             label, text, one->times, trm_text_ms(one->longest_ms).is,
              trm_attempt_describe(&(trm_queue_result){.cause = one->cause}, cause));
 }
 

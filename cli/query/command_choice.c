@@ -102,11 +102,7 @@ trm_status trm_command_choice_open(trm_command_choice *self, const char *dir, co
 const char *trm_command_choice_label(const trm_command_choice *self, char out[TRM_COMMAND_LABEL_BYTES],
                                      uint32_t number)
 {
-    if (self->omits_id)
-        snprintf(out, TRM_COMMAND_LABEL_BYTES, "%u", number + 1);
-    else
-        snprintf(out, TRM_COMMAND_LABEL_BYTES, "%" PRIu64 ".%u", self->states.is.id, number + 1);
-    return out;
+    return trm_command_label(self->omits_id ? 0 : self->states.is.id, number, out);
 }
 
 int trm_command_choice_close(trm_command_choice *self, trm_status status, const trm_err *err)
