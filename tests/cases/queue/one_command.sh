@@ -20,6 +20,13 @@ case_a_timeout_is_told_from_a_signal() {
     trireme status --json -c 2 | grep -q '"signal":15,"timed_out":false'
 }
 
+case_a_retry_that_cannot_start_has_not_timed_out() {
+    mkdir doomed
+    (cd doomed && TRIREME_QUEUE=../q submit --timeout 2 --retries 2 'rmdir ../doomed && exec tail -f /dev/null')
+    serve
+    row 'failed .*[(]status 127[)]$' 1
+}
+
 case_rows_follow_the_values_and_not_the_sizes() {
     submit --colsep , --cores '{1}' 'echo out{2}; echo err >&2; exit {2}' ::: 1,0 9,1 1,7
     submit --after 1 true
