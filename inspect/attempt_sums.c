@@ -38,6 +38,7 @@ static void add_interruption(trm_attempt_sums *self, uint64_t key, const trm_que
         *one = (trm_interrupted){.key = key};
     one->times++;
     one->ref = attempt->ref;
+    one->number = attempt->number;
     one->cause = attempt->cause;
     if (attempt->took_us / 1000 > one->longest_ms)
         one->longest_ms = attempt->took_us / 1000;

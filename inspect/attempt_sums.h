@@ -21,8 +21,9 @@ typedef struct trm_usage {
 typedef struct trm_interrupted {
     uint64_t key;
     trm_queue_ref ref;
-    uint32_t times; /* 0: unused */
-    uint8_t cause;  /* the last */
+    uint32_t number; /* as in trm_queue_result */
+    uint32_t times;  /* 0: unused */
+    uint8_t cause;   /* the last */
     uint64_t longest_ms;
 } trm_interrupted;
 

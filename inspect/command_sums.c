@@ -60,7 +60,7 @@ bool trm_commands_include(const trm_commands *self, uint64_t id)
     return !self->submission || id == self->submission;
 }
 
-uint32_t trm_commands_name(const trm_commands *self, trm_queue_ref ref, char *out, size_t out_bytes)
+void trm_commands_name(const trm_commands *self, trm_queue_ref ref, char *out, size_t out_bytes)
 {
     trm_queue_scan scan;
     trm_queue_command command;
@@ -69,7 +69,6 @@ uint32_t trm_commands_name(const trm_commands *self, trm_queue_ref ref, char *ou
                    trm_queue_list_get(&scan.list, trm_queue_ref_position(ref), &command, NULL) == TRM_OK;
     snprintf(out, out_bytes, "%s", is_read ? command.text : "?");
     trm_queue_scan_close(&scan);
-    return is_read ? command.number : trm_queue_ref_position(ref);
 }
 
 static void keep_if_long(trm_named_command *list, trm_queue_ref ref, uint64_t began_ms, uint64_t took_ms,
@@ -96,11 +95,11 @@ static void describe_failure(const trm_commands *self, const trm_queue_result *r
 {
     char text[TRM_QUEUE_TEXT_BYTES], label[TRM_COMMAND_LABEL_BYTES];
     trm_queue_output output = {.dir = &self->view.queue.dir};
-    uint32_t number = trm_commands_name(self, result->ref, text, sizeof text);
+    trm_commands_name(self, result->ref, text, sizeof text);
     size_t len = 0;
     if (!self->submission)
         len = (size_t)snprintf(out, out_bytes, "%s ",
-                               trm_command_label(trm_queue_ref_id(result->ref), number, label));
+                               trm_command_label(trm_queue_ref_id(result->ref), result->number, label));
     assert(len < out_bytes);
     trm_queue_output_describe(&output, text, result, out + len, out_bytes - len);
     trm_queue_output_close(&output);

@@ -36,8 +36,8 @@ trm_status trm_commands_open_queue(trm_commands *self, const char *path, trm_err
 
 /* Whether a submission counts. */
 bool trm_commands_include(const trm_commands *self, uint64_t id);
-/* Writes a command's text, and returns its number. A damaged list gives "?" and its position. */
-uint32_t trm_commands_name(const trm_commands *self, trm_queue_ref ref, char *out, size_t out_bytes);
+/* Writes a command's text, or "?" if its list is missing or damaged. */
+void trm_commands_name(const trm_commands *self, trm_queue_ref ref, char *out, size_t out_bytes);
 
 /* `by` has run the command. Returns false if out of memory. */
 typedef bool trm_commands_visitor(void *context, const trm_queue_result *result, const trm_queue_profile *by);

@@ -99,8 +99,8 @@ static void name_interrupted(trm_finding *made, const trm_commands *all, const t
 {
     char text[120], cause[TRM_ATTEMPT_TEXT_BYTES], label[TRM_COMMAND_LABEL_BYTES];
     size_t len = strlen(made->what);
-    uint32_t number = trm_commands_name(all, one->ref, text, sizeof text);
-    trm_command_label(all->submission ? 0 : trm_queue_ref_id(one->ref), number, label);
+    trm_commands_name(all, one->ref, text, sizeof text);
+    trm_command_label(all->submission ? 0 : trm_queue_ref_id(one->ref), one->number, label);
     snprintf(made->what + len, sizeof made->what - len,
              "%sCommand %s, '%s', was interrupted %u times, after up to %s (last: %s).", len ? " " : "",
              label, text, one->times, trm_text_ms(one->longest_ms).is,

@@ -26,6 +26,22 @@ case_old_packs_cost_only_history() {
     exits 3 submit true
 }
 
+# The sizes put these commands into the list in another order than their values.
+case_explain_names_commands_without_their_list() {
+    submit --colsep , --cores '{1}' '{2} a' ::: 2,true 1,true 2,false 2,gate 1,true 1,true
+    for attempt in 1 2; do
+        start trireme serve -j 6
+        eventually has_lines a.began $attempt
+        eventually sh -c 'trireme status -c 1.3 | grep -q failed'
+        kill "$job"
+        ends 4 "$job"
+    done
+    rm q/lists/*
+    exits 0 trireme explain
+    tells "failed: 1.3 '[?]'"
+    tells "Command 1.4, '[?]', was interrupted"
+}
+
 case_work_behind_a_gap_is_refused() {
     fill_to 20
     rm q/log/3
