@@ -133,7 +133,7 @@ later_tests="\$(filter-out \$(quick_tests) $one_host_tests,\$(filter $slow_kinds
 longest_test=tests/python/pytest.sh # it starts first, or it would run alone at the end
 first_tests="$longest_test \$(filter-out \$(quick_tests) $later_tests $longest_test,\$(all_tests))"
 job_programs='$(filter-out $(all_tests),$(check_PROGRAMS))'
-# Unit tests load few of the bundled kernels, formats and commands, so the sanitizers also run a script of each subject.
+# Unit tests load few of the bundled kernels, formats and commands, so the sanitizers also run some scripts of cases.
 sanitized_cases='$(patsubst %,tests/cases/%.sh,checkpoints kernel_rules map_commands arrays/numerics columns/column_times'
 sanitized_cases="$sanitized_cases farm/endings filters/where_formats inputs/batches output_places"
 sanitized_cases="$sanitized_cases queue/attempts queue/serving tables/table_chains values/aggregates)"

@@ -71,21 +71,25 @@ def judge(subject, found, listed):
     return "skipped" if found["skipped"] or found["stalled"] else "passed"
 
 
-def choose(script, args, listed):
+def listed_in(tree):
+    return {(entry.script, entry.case) for path in tree.rglob("corrections.txt") for entry in read_corrections(path)}
+
+
+def choose(script, args, differing):
     if args.scripts and script.name not in args.scripts:
         return []
     before = {}
     for old_script in args.checked.rglob(script.name):
         before = cases_of(old_script)
     due = [case for case, text in cases_of(script).items()
-           if args.full or text != before.get(case) or (script.name, case) in listed]
+           if args.full or text != before.get(case) or (script.name, case) in differing]
     return fnmatch.filter(due, os.environ.get("TRM_TEST_CASE", "*"))
 
 
 def main():
     parser = argparse.ArgumentParser(prog="breaks.sh")
     parser.add_argument("old", type=Path, help=argparse.SUPPRESS)
-    parser.add_argument("checked", type=Path, help=argparse.SUPPRESS)
+    parser.add_argument("--checked", type=Path, required=True, help=argparse.SUPPRESS)
     parser.add_argument("--full", action="store_true")
     parser.add_argument("--cases", type=Path, default=SOURCE / "tests/cases")
     parser.add_argument("--corrections", type=Path, default=SOURCE / "tests/releases/corrections.txt")
@@ -100,11 +104,12 @@ def main():
     for subject in listed.keys() - {(script.name, case) for script in scripts for case in cases_of(script)}:
         print("FAILED: listed, but there is no such case:", *subject)
         counts["failed"] += 1
+    differing = listed.keys() | listed_in(args.checked)  # a line that was deleted by mistake must be missed
     logs = args.old / "cases"
     logs.mkdir(exist_ok=True)
     with ThreadPoolExecutor(len(os.sched_getaffinity(0)) + 2) as pool:
         runs = {script.name: pool.submit(run, script, cases, logs)
-                for script in scripts if (cases := choose(script, args, listed))}
+                for script in scripts if (cases := choose(script, args, differing))}
         for name, running in runs.items():
             for case, found in running.result().items():
                 counts[judge(f"{name} {case}", found, listed[name, case])] += 1

@@ -3,9 +3,9 @@
 #
 #   srcdir=.. ../tests/releases/breaks.sh [--full] [SCRIPT.sh]…
 #
-# Without --full, it runs only the cases that are listed, or are new or changed since the commit in last-checked: the
-# release gives an unchanged case the same result. TRM_TEST_CASE selects among them. corrections.txt must list each
-# difference with its reason, and none that is gone.
+# corrections.txt must list each difference with its reason, and none that is gone. Without --full, only two kinds of
+# cases run: those that are new or changed since the commit in last-checked, and those listed now or in that commit.
+# The release gives an unchanged case the same result. TRM_TEST_CASE selects among them.
 JOB_SECONDS=${JOB_SECONDS:-30} # the release may hang where this build does not
 # shellcheck source=tests/cluster/lib.sh
 . "${srcdir:-.}/tests/cluster/lib.sh"
@@ -26,7 +26,8 @@ ln -s "$old/prefix/lib/trireme/formats" "$view/formats/.libs"
 ${CC:-cc} -shared -fPIC -I"$builddir" "$srcdir/tests/releases/note_status.c" -o "$view/note_status.so" -ldl || exit 99
 
 mkdir "$work/checked"
-git -C "$history" archive "$(cat "$srcdir/tests/releases/last-checked")" tests/cases | tar -x -C "$work/checked" || exit 99
+git -C "$history" archive "$(cat "$srcdir/tests/releases/last-checked")" tests/cases tests/releases/corrections.txt |
+    tar -x -C "$work/checked" || exit 99
 
 export srcdir JOB_SECONDS
-builddir=$view TMPDIR=${work%/*} python3 "$srcdir/tests/releases/breaks.py" "$old" "$work/checked" "$@"
+builddir=$view TMPDIR=${work%/*} python3 "$srcdir/tests/releases/breaks.py" "$old" --checked "$work/checked" "$@"

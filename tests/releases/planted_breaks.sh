@@ -14,11 +14,13 @@ plant() {
     : >list
 }
 
-# finds STATUS TEXT
+# finds STATUS TEXT [OPTION]…
 finds() {
-    exits "$1" env -u TRM_TEST_CASE "$srcdir/tests/releases/breaks.sh" --cases . --corrections list
+    wanted_status=$1 wanted_text=$2
+    shift 2
+    exits "$wanted_status" env -u TRM_TEST_CASE "$srcdir/tests/releases/breaks.sh" --cases . --corrections list "$@"
     sed -n 's/planted.sh x | //; s/^FAILED: //p' "$work/stdout" >found
-    holds found "$2"
+    holds found "$wanted_text"
 }
 
 case_breaks_are_found_behind_refusals_and_each_other() {
@@ -45,6 +47,16 @@ case_the_list_has_all_differences_and_no_others() {
     finds 0 ''
     printf 'planted.sh %s | other | it was wrong\n' x y >>list
     finds 1 'listed, but there is no such case: planted.sh y\nlisted, but gone: other\n'
+}
+
+case_an_unchanged_case_runs_only_if_it_is_or_was_listed() {
+    mkdir checked today
+    cd today || return
+    echo 'exits 3 trireme version' | plant
+    cp planted.sh ../checked
+    finds 0 '' --checked ../checked
+    echo 'planted.sh x | status 0, not 3 | it was wrong' >../checked/corrections.txt
+    finds 1 'not listed: version => status 0, not 3\n' --checked ../checked
 }
 
 case_a_hang_ends_and_hides_nothing() {
