@@ -54,10 +54,11 @@ release
 ended 0 && nothing_left "$title" && pass "$title"
 
 title='a rank has left, and the record stands still, but the output is locked'
-fake "$(tell "began 0")$(tell "ready 0")$(tell "left 0")sleep 20; exit 9"
+fake "$(tell "began 0")$(tell "ready 0")$(tell "left 0")sleep 20; : >'$work/slept'; exit 9"
+is_decided() { [ -e "$work/slept" ] || says 'has no leader'; }
 hold
 launch --relaunch 0
-until_true says 'ended with status|has no leader|still locked'
+until_true is_decided
 release
 ended 5 && if says 'has no leader'; then fail "$title" 'mpirun was ended'; else pass "$title"; fi
 
