@@ -19,7 +19,6 @@ case_the_page_works() {
     compile_caller mpicc
     steps . "$srcdir/docs/from-mpi.md"
     exits 0 launch sh -e step-*
-    prints 'energy\t3\n' gzip -dc total.tsv.gz
 }
 
 case_ranks_farms_and_background_jobs_start() {

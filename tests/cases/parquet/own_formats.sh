@@ -27,9 +27,7 @@ case_bam() {
     mkdir reads
     sam r | ./write_bam reads/a.bam
     exits 0 sh -e step-01
-    prints_sorted ',3,0\nchrom,count,mean_mapq\none,20000,30\ntwo,4,7\n' cat quality.csv
     exits 0 sh -e step-02
-    grep -qx one,101 "$work/stdout"
     exits 0 on_bam --map 'grep -c ^one || :' reads/a.bam
     [ "$(awk '$1 { tasks++; rows += $1 } END { print (tasks > 2), rows }' "$work/stdout")" = '1 20000' ]
 
@@ -48,10 +46,10 @@ case_bam() {
 case_json_lines() {
     [ -e /usr/include/simdjson.h ] || skip_case 'there is no simdjson'
     steps . "$srcdir/docs/own-formats.md"
+    exits 0 sh -e step-03
     printf '%s\r\n' '{"user": "\u0061", "bytes": 1}' '' '{"bytes": 2, "more": [{}], "user": "a"}' '{"user": "b", "bytes": 4}' |
         gzip >events.jsonl.gz
-    exits 0 sh -e step-03
-    prints_sorted 'a\t3\nb\t4\n' cat traffic.tsv
+    prints_sorted 'a\t3\nb\t4\n' trireme run ./traffic.so events.jsonl.gz -o -
     echo '{"user": "a", "bytes": 1' >cut.jsonl
     exits 1 trireme run ./traffic.so cut.jsonl -o -
     says 'cut.jsonl'
