@@ -24,6 +24,7 @@
 #include "runtime/base/diag.h"
 #include "runtime/mpi/call_watchdog.h"
 #include "runtime/mpi/pmix_socket.h"
+#include "runtime/mpi/tcp_tuning.h"
 #include "runtime/host/machine.h"
 
 #include <mpi.h>
@@ -844,21 +845,12 @@ static const trm_transport_ops mpi_ops = {.send = mpi_send,
                                           .forget = mpi_forget,
                                           .close = mpi_close};
 
-/* Over TCP, Open MPI sends a message of more than 64 KiB only after a handshake. Its reply queues behind the
- * blocks that travel the other way, which leaves half of the link idle. The receiver has asked for each
- * block, so it needs no such protection. The user's own setting wins. */
-static void avoid_handshakes(void)
-{
-    _Static_assert(HEAD_BYTES + TRM_MESSAGE_BYTES_MAX + 1024 < 270000, "a message and MPI's header must fit");
-    setenv("OMPI_MCA_btl_tcp_eager_limit", "270000", 0);
-}
-
 static trm_status begin_mpi(int *rank, int *ranks, trm_err *err)
 {
     int begun = 0, provided = 0;
     if (MPI_Initialized(&begun) != MPI_SUCCESS || begun)
         return trm_err_set(err, TRM_ELAUNCH, "MPI has been started already");
-    avoid_handshakes();
+    trm_tcp_tuning_apply();
     /* Other threads (the log's writer) do not call MPI. */
     if (MPI_Init_thread(NULL, NULL, MPI_THREAD_FUNNELED, &provided) != MPI_SUCCESS)
         return trm_err_set(err, TRM_ELAUNCH, "MPI cannot be started");

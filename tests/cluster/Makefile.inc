@@ -15,7 +15,7 @@ soak-slow:
 	TRM_TEST_SLOW_MS=50 JOB_SECONDS=600 $(MAKE) check TESTS='$(cluster_scripts)' TEST_LIMIT=7200
 
 # Real mpirun, whole processes: a script each, which says what it has skipped.
-check_PROGRAMS += tests/cluster/transport_stress tests/cluster/transport_stalled
+check_PROGRAMS += tests/cluster/transport_stress tests/cluster/transport_stalled tests/cluster/transport_survivors
 tests_cluster_transport_stalled_CPPFLAGS = $(AM_CPPFLAGS) $(MPI_CFLAGS)
 tests_cluster_transport_stalled_LDADD = $(LDADD) $(MPI_LIBS)
 

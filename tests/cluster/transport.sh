@@ -37,8 +37,10 @@ run 4 4 "$seed" 150
 OMPI_MCA_btl=self,tcp OMPI_MCA_btl_tcp_if_include=lo run 3 3 "$seed" 100
 recovery=--enable-recovery
 run 4 3 "$seed" 150 2
+program=transport_survivors
+OMPI_MCA_btl=self,tcp OMPI_MCA_btl_tcp_if_include=lo run 3 2 "$work/answered"
 recovery=
 program=transport_stalled
 run 2 2 "$work/dropped"
 ! sanitizers_found || exit 1
-echo "transport: 6 runs passed (TRM_TEST_SEED=$seed)"
+echo "transport: 7 runs passed (TRM_TEST_SEED=$seed)"

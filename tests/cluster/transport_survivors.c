@@ -1,0 +1,97 @@
+/* After sends to a dead rank, a message that has arrived is still received within a few polls.
+ * Run by mpirun with three ranks over TCP; see transport.sh.
+ *
+ *   transport_survivors FILE     holds the counter through which ranks 0 and 1 take turns */
+#include "config.h" /* system extensions, before any header of the system */
+
+#include "runtime/mpi/transport.h"
+
+#include <fcntl.h>
+#include <sched.h>
+#include <signal.h>
+#include <stdio.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+enum { RECEIVER, SENDER, VICTIM, RANKS };
+enum { END_S = 100, ROUNDS = 200, POLLS_MAX = 50 };
+
+static trm_transport *net;
+
+static void send_to(uint32_t rank)
+{
+    while (net->ops->send(net, rank, "x", 1) != TRM_OK)
+        net->ops->poll(net);
+}
+
+/* Returns the number of polls. */
+static uint64_t receive(void)
+{
+    const uint8_t *bytes;
+    uint32_t from;
+    size_t len;
+    uint64_t polls = 0;
+    for (; net->ops->receive(net, &from, &bytes, &len) != TRM_OK; polls++)
+        net->ops->poll(net);
+    return polls;
+}
+
+static void answer(unsigned *answered)
+{
+    for (unsigned round = 1; round <= ROUNDS; round++) {
+        receive();
+        send_to(RECEIVER);
+        while (net->ops->pending_bytes(net, RECEIVER))
+            net->ops->poll(net);
+        __atomic_store_n(answered, round, __ATOMIC_RELEASE);
+    }
+}
+
+/* Returns the number of answers that took too many polls. */
+static unsigned ask(const unsigned *answered)
+{
+    unsigned late = 0;
+    for (unsigned round = 1; round <= ROUNDS; round++) {
+        send_to(VICTIM);
+        send_to(SENDER);
+        while (__atomic_load_n(answered, __ATOMIC_ACQUIRE) < round) {
+            net->ops->poll(net);
+            sched_yield();
+        }
+        late += receive() > POLLS_MAX;
+    }
+    return late;
+}
+
+int main(int argc, char **argv)
+{
+    trm_err err;
+    alarm(END_S);
+    if (argc != 2 || trm_transport_mpi_open(&net, &err) != TRM_OK || net->ranks != RANKS)
+        return 1;
+    int fd = open(argv[1], O_RDWR | O_CREAT, 0600);
+    if (fd < 0 || ftruncate(fd, sizeof(unsigned)) != 0)
+        return 1;
+    unsigned *answered = mmap(NULL, sizeof *answered, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
+    if (answered == MAP_FAILED)
+        return 1;
+
+    unsigned late = 0;
+    if (net->rank == VICTIM) {
+        receive();
+        raise(SIGKILL);
+    } else if (net->rank == SENDER) {
+        answer(answered);
+    } else {
+        late = ask(answered);
+    }
+    /* On a loaded host, Linux may deliver a packet some time after its send has returned. */
+    if (late > ROUNDS / 4)
+        printf("%u of %u answers took more than %u polls\n", late, ROUNDS, POLLS_MAX);
+    else
+        printf("rank %u got messages to each of the survivors\n", net->rank);
+    fflush(stdout);
+    trm_transport_mpi_exit_status(0, 0);
+    net->ops->close(net, 0);
+    return 0;
+}
