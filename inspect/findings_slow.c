@@ -16,6 +16,7 @@
 #define DRIVER_SLOW_MS 500u
 #define SHORT_TASK_MS 20u
 #define SHORT_TASKS_PER_EXECUTOR 50u
+#define SMALL_SHUFFLE_BYTES (64u << 10) /* latency, not size, decides how long it takes */
 #define NETWORK_FULL_MS_MIN 1000u
 #define LINK_BYTES_MS 100e3 /* assumed bandwidth between hosts, in bytes per ms */
 
@@ -131,6 +132,8 @@ static void add_tail(trm_findings *self, const trm_history *history, const trm_s
         return;
     const trm_past *task = &history->tasks[stage->tail];
     if (trm_past_ms(task) < 3 * stage->median_ms / 2 && !task->key_records)
+        return;
+    if (trm_past_ms(task) < SHORT_MS && trm_past_ms(task) < stage->tail_ms / 2) /* it only began late */
         return;
     trm_findings_name(history, task, name);
     trm_findings_why_slow(self, history, task, why);
@@ -411,6 +414,8 @@ static void add_short_tasks(trm_findings *self, const trm_history *history, cons
 {
     uint64_t stage_ms = stage->to_ms > stage->from_ms ? stage->to_ms - stage->from_ms : 0;
     uint64_t busy_ms = shared(self, stage->busy_ms), cost_ms = stage_ms > busy_ms ? stage_ms - busy_ms : 0;
+    if (stage->has_later) /* its time includes the stages between its rounds */
+        return;
     if (stage->kind != TRM_STAGE_MAP || stage->median_ms > SHORT_TASK_MS || !cost_ms ||
         stage->tasks < (uint64_t)SHORT_TASKS_PER_EXECUTOR * self->executors || cost_ms < stage_ms / 3)
         return;
@@ -461,9 +466,12 @@ static void add_shuffle(trm_findings *self, const trm_history *history, const tr
     trm_finding *made = trm_findings_add(self, "shuffle", UINT32_MAX, stage->shuffle_ms);
     WHAT(made, "All executors waited %s before the first reduce task, for pairs from other hosts (%s).",
          trm_text_ms(stage->shuffle_ms).is, trm_text_bytes(stage->remote_bytes).is);
-    HELP(made,
-         "%s Check that MPI uses the fast network (docs/network.md), and that `--scratch` is on a fast disk.",
-         help_emit_less(history));
+    const char *check =
+        "Check that MPI uses the fast network (docs/network.md), and that `--scratch` is on a fast disk.";
+    if (stage->remote_bytes < SMALL_SHUFFLE_BYTES)
+        HELP(made, "%s", check);
+    else
+        HELP(made, "%s %s", help_emit_less(history), check);
 }
 
 static void add_driver(trm_findings *self, const trm_stage_sum *stage)

@@ -252,7 +252,7 @@ static void shuffled(unsigned written)
     begin();
     even_maps();
     for (unsigned i = 0; i < RANKS; i++)
-        task("reduce", i, i, 9000, 100, ",\"cpu_ms\":99,\"remote_bytes\":1000");
+        task("reduce", i, i, 9000, 100, ",\"cpu_ms\":99,\"remote_bytes\":1000000");
     event(9100, "\"event\":\"end\",\"counters\":{\"map_records_out\":100,\"combine_records_out\":%u}",
           written);
     read_back(DONE);
@@ -265,6 +265,41 @@ static void a_job_that_folds_is_not_told_to(void **state)
     shuffled(99);
     assert_null(strstr(findings.at[0].help, "fold"));
     expect("shuffle", "before the first reduce", "fewer keys");
+}
+
+static void a_job_that_sends_little_is_not_told_to_emit_less(void **state)
+{
+    begin();
+    even_maps();
+    for (unsigned i = 0; i < RANKS; i++)
+        task("reduce", i, i, 9000, 100, ",\"cpu_ms\":99,\"remote_bytes\":1000");
+    read_back(DONE);
+    assert_null(strstr(findings.at[0].help, "Emit"));
+    expect("shuffle", "before the first reduce", "fast network");
+}
+
+static void a_short_task_is_not_blamed_for_a_long_wait(void **state)
+{
+    begin();
+    for (unsigned i = 0; i < RANKS; i++)
+        task("reduce", i, i, i ? 0 : 9000, i ? 1 : 3, "");
+    read_back(DONE);
+    assert_int_equal(findings.count, 0);
+    end();
+}
+
+static void the_rounds_of_a_long_loop_are_not_one_stage_of_short_tasks(void **state)
+{
+    begin();
+    for (unsigned i = 0; i < RANKS * (TRM_FINDINGS_STAGES_APART + 200); i++) {
+        char call[32];
+        snprintf(call, sizeof call, ",\"call\":%u,\"cpu_ms\":1", 1 + i / RANKS);
+        task("map", i, i % RANKS, i / RANKS * 10u, 1, call);
+    }
+    read_back(DONE);
+    assert_true(findings.stage[findings.stages - 1].has_later);
+    assert_int_equal(findings.count, 0);
+    end();
 }
 
 static void useless_compression(void **state)
@@ -529,6 +564,9 @@ int main(void)
         cmocka_unit_test(waiting_for_no_file),
         cmocka_unit_test(useless_compression),
         cmocka_unit_test(a_job_that_folds_is_not_told_to),
+        cmocka_unit_test(a_job_that_sends_little_is_not_told_to_emit_less),
+        cmocka_unit_test(a_short_task_is_not_blamed_for_a_long_wait),
+        cmocka_unit_test(the_rounds_of_a_long_loop_are_not_one_stage_of_short_tasks),
         cmocka_unit_test(failures),
         cmocka_unit_test(a_host_that_finishes_nothing),
         cmocka_unit_test(the_first_task_is_not_the_only_one),
