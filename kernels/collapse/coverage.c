@@ -161,7 +161,7 @@ static void begin_file(trm_task *task, const trm_batch *batch)
         if (batch->column[i].is_broadcast)
             trm_refuse_input(task,
                              "'%s' of input '%s' has other axes than the job's largest variable: collapse it "
-                             "in a job of its own",
+                             "in a job of its own, or use the job group, which repeats its values",
                              batch->column[i].name, batch->path);
     if (wanted.format == AS_NETCDF && strcmp(batch->path, wanted.schema->path) != 0)
         tile_find(task, &(uint64_t){htobe64(SECTION_SEVERAL)}, sizeof(uint64_t), (tile_shape){0});

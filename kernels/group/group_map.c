@@ -300,6 +300,7 @@ int group_end_map(trm_task *task)
     group_table_end(task);
     trm_add(task, MISSING_VALUES, (double)missing_values);
     if (missing_values)
-        trm_warning(task, "missing values count for no aggregate, but their rows count [missing-values]");
+        trm_warning(task, "missing values were left out of the aggregates, but the column 'count' includes "
+                          "their rows [missing-values]");
     return 0;
 }

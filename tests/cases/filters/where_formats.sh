@@ -46,6 +46,18 @@ case_an_axis_is_cut_and_a_variable_masks() {
     says "has no variable 'lon'"
 }
 
+case_a_condition_with_more_axes_needs_its_column() {
+    year 2000
+    set -- trireme run -q group -p by=time.month -p sum=land --where 'v>2' 2000.nc -o -
+    exits 3 "$@"
+    says 'different axes: .*or list v and .* in --columns'
+    prints_sorted '1,3,1\n12,3,2\n2,3,2\ntime.month,count,sum_land\n' "$@" --columns time.month,land,v
+    exits 3 trireme run collapse -p over=lat -p sum=land -p max=v --where 'v>2' 2000.nc -o -
+    says 'the job group'
+    exits 3 trireme run group -p sum=v --where 'edges>2' 2000.nc -o -
+    says 'separate jobs$'
+}
+
 case_the_result_has_the_axes_and_bounds_that_remain() {
     for n in 2000 2001 2002 2003; do year $n; done
     exits 0 trireme run collapse -p over=none -p max=v --format netcdf --single 200?.nc -o out.nc \

@@ -259,14 +259,38 @@ static const char *write_axes(char out[LIST_BYTES], const trm_variable *array)
     return out;
 }
 
+/* Returns the array with the fewest axes along which both can be repeated, or NULL. */
+static const trm_variable *find_common_lead(const trm_contents *contents, const trm_variable *one,
+                                            const trm_variable *other)
+{
+    const trm_variable *found = NULL;
+    for (const trm_variable *array = contents->variable; array < contents->variable + contents->count;
+         array++) {
+        if (array->unreadable || array->axes <= one->axes)
+            continue;
+        if (found && found->axes <= array->axes)
+            continue;
+        if (trm_fits_lead(array, one, 0) && trm_fits_lead(array, other, 0))
+            found = array;
+    }
+    return found;
+}
+
 trm_status trm_refuse_shapes(const trm_format_file *file, const trm_variable *one, const trm_variable *other,
                              trm_err *err)
 {
-    char axes[2][LIST_BYTES];
+    char axes[2][LIST_BYTES], advice[LIST_BYTES] = "";
+    const trm_variable *lead = find_common_lead(&file->contents, one, other);
+    if (lead)
+        snprintf(advice, sizeof advice,
+                 ", or list %.100s and the job's other columns in --columns, which repeats their values "
+                 "along its axes",
+                 lead->name);
     return trm_err_set(
         err, TRM_ETEXT,
-        "%.100s(%.150s) and %.100s(%.150s) of input '%s' have different axes: read them in separate jobs",
-        one->name, write_axes(axes[0], one), other->name, write_axes(axes[1], other), file->file->path);
+        "%.100s(%.150s) and %.100s(%.150s) of input '%s' have different axes: read them in separate jobs%s",
+        one->name, write_axes(axes[0], one), other->name, write_axes(axes[1], other), file->file->path,
+        advice);
 }
 
 /* ---- Choosing ------------------------------------------------------------------------------------------ */
