@@ -17,7 +17,7 @@ prints() {
 prints 'each of four hosts sees only its own scratch' 'host1 host2 host3 host4' \
     "$mpirun" -n 4 sh -c 'touch "$TMPDIR/$(hostname)" && ls "$TMPDIR"'
 prints 'the next allocation has empty scratch, and 1 GB per core' '1024 1024 1024 1024' \
-    "$mpirun" -n 4 sh -c 'ls "$TMPDIR"; echo $(($(grep MemAvailable /proc/meminfo | tr -cd 0-9) / 1024 / $(nproc)))'
+    "$mpirun" --bind-to none -n 4 sh -c 'ls "$TMPDIR"; echo $(($(grep MemAvailable /proc/meminfo | tr -cd 0-9) / 1024 / $(nproc)))'
 prints 'a lost host refuses logins' 'host1 host3' \
     sh -c '"$0" --lose 2; for h in 1 2 3; do "$OMPI_MCA_plm_rsh_agent" 10.77.0.$h hostname; done' "$on_cluster"
 finish
