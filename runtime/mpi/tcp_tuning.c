@@ -16,16 +16,24 @@ static void avoid_handshakes(void)
     setenv("OMPI_MCA_btl_tcp_eager_limit", "270000", 0);
 }
 
-/* Open MPI reads its sockets in every call only while it counts open connections, and otherwise every 10 ms.
- * Sends to a dead rank spoil that count, so every later message would wait. The rate is in microseconds,
- * and 0 means never. */
-static void read_sockets_at_every_poll(void)
+/* Open MPI reads its sockets in every call only while it counts open connections, and sends to a dead rank
+ * spoil that count. It then reads them in every eighth call, but at most once per tick, which is 10 ms by
+ * default. The tick is in microseconds, and 0 would mean a minute. */
+static void shorten_tick(void)
 {
     setenv("OMPI_MCA_mpi_event_tick_rate", "1", 0);
+}
+
+/* If a send finds its peer dead, Open MPI closes the socket and then watches it. With poll, the default of
+ * Open MPI 4, the next call never returns. epoll refuses the closed socket, and libevent prefers epoll. */
+static void prefer_epoll(void)
+{
+    setenv("OMPI_MCA_opal_event_include", "epoll,poll", 0);
 }
 
 void trm_tcp_tuning_apply(void)
 {
     avoid_handshakes();
-    read_sockets_at_every_poll();
+    shorten_tick();
+    prefer_epoll();
 }

@@ -1,4 +1,4 @@
-/* Open MPI's settings for TCP, where its defaults would slow a job down. */
+/* Open MPI's settings for TCP, where its defaults would slow a job down or freeze a rank. */
 #ifndef TRM_RUNTIME_MPI_TCP_TUNING_H
 #define TRM_RUNTIME_MPI_TCP_TUNING_H
 

@@ -38,7 +38,8 @@ OMPI_MCA_btl=self,tcp OMPI_MCA_btl_tcp_if_include=lo run 3 3 "$seed" 100
 recovery=--enable-recovery
 run 4 3 "$seed" 150 2
 program=transport_survivors
-OMPI_MCA_btl=self,tcp OMPI_MCA_btl_tcp_if_include=lo run 3 2 "$work/answered"
+# Without fault tolerance, Open MPI 5 aborts at a broken connection.
+OMPI_MCA_mpi_ft_enable=1 OMPI_MCA_btl=self,tcp OMPI_MCA_btl_tcp_if_include=lo run 3 2 "$work/shared"
 recovery=
 program=transport_stalled
 run 2 2 "$work/dropped"

@@ -1,11 +1,12 @@
-/* After sends to a dead rank, a message that has arrived is still received within a few polls.
+/* Sends to a dead rank do not freeze the sender, which still receives a message within a few polls.
  * Run by mpirun with three ranks over TCP; see transport.sh.
  *
- *   transport_survivors FILE     holds the counter through which ranks 0 and 1 take turns */
+ *   transport_survivors FILE     holds what the ranks share without MPI */
 #include "config.h" /* system extensions, before any header of the system */
 
 #include "runtime/mpi/transport.h"
 
+#include <assert.h>
 #include <fcntl.h>
 #include <sched.h>
 #include <signal.h>
@@ -14,9 +15,13 @@
 #include <unistd.h>
 
 enum { RECEIVER, SENDER, VICTIM, RANKS };
-enum { END_S = 100, ROUNDS = 200, POLLS_MAX = 50 };
+enum { END_S = 100, ROUNDS = 200, POLLS_MAX = 20, BURST = 3 };
 
 static trm_transport *net;
+static struct {
+    pid_t victim;
+    unsigned answered; /* rounds */
+} * shared;
 
 static void send_to(uint32_t rank)
 {
@@ -36,25 +41,38 @@ static uint64_t receive(void)
     return polls;
 }
 
-static void answer(unsigned *answered)
+/* Without a poll after the death, it is a send that finds the connection broken. */
+static void kill_and_send(void)
+{
+    receive();
+    pid_t victim = __atomic_load_n(&shared->victim, __ATOMIC_ACQUIRE);
+    assert(victim > 0);
+    kill(victim, SIGKILL);
+    while (kill(victim, 0) == 0)
+        sched_yield();
+    for (unsigned i = 0; i < BURST; i++)
+        send_to(VICTIM);
+}
+
+static void answer(void)
 {
     for (unsigned round = 1; round <= ROUNDS; round++) {
         receive();
         send_to(RECEIVER);
         while (net->ops->pending_bytes(net, RECEIVER))
             net->ops->poll(net);
-        __atomic_store_n(answered, round, __ATOMIC_RELEASE);
+        __atomic_store_n(&shared->answered, round, __ATOMIC_RELEASE);
     }
 }
 
 /* Returns the number of answers that took too many polls. */
-static unsigned ask(const unsigned *answered)
+static unsigned ask(void)
 {
     unsigned late = 0;
     for (unsigned round = 1; round <= ROUNDS; round++) {
         send_to(VICTIM);
         send_to(SENDER);
-        while (__atomic_load_n(answered, __ATOMIC_ACQUIRE) < round) {
+        while (__atomic_load_n(&shared->answered, __ATOMIC_ACQUIRE) < round) {
             net->ops->poll(net);
             sched_yield();
         }
@@ -67,23 +85,26 @@ int main(int argc, char **argv)
 {
     trm_err err;
     alarm(END_S);
+    signal(SIGPIPE, SIG_IGN); /* as a rank does */
     if (argc != 2 || trm_transport_mpi_open(&net, &err) != TRM_OK || net->ranks != RANKS)
         return 1;
     int fd = open(argv[1], O_RDWR | O_CREAT, 0600);
-    if (fd < 0 || ftruncate(fd, sizeof(unsigned)) != 0)
+    if (fd < 0 || ftruncate(fd, sizeof *shared) != 0)
         return 1;
-    unsigned *answered = mmap(NULL, sizeof *answered, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
-    if (answered == MAP_FAILED)
+    shared = mmap(NULL, sizeof *shared, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
+    if (shared == MAP_FAILED)
         return 1;
 
     unsigned late = 0;
     if (net->rank == VICTIM) {
-        receive();
-        raise(SIGKILL);
+        __atomic_store_n(&shared->victim, getpid(), __ATOMIC_RELEASE);
+        send_to(RECEIVER);
+        receive(); /* until it is killed */
     } else if (net->rank == SENDER) {
-        answer(answered);
+        answer();
     } else {
-        late = ask(answered);
+        kill_and_send();
+        late = ask();
     }
     /* On a loaded host, Linux may deliver a packet some time after its send has returned. */
     if (late > ROUNDS / 4)
