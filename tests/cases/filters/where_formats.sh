@@ -50,11 +50,13 @@ case_a_condition_with_more_axes_needs_its_column() {
     year 2000
     set -- trireme run -q group -p by=time.month -p sum=land --where 'v>2' 2000.nc -o -
     exits 3 "$@"
-    says 'different axes: .*or list v and .* in --columns'
+    says 'different axes: .*axes of v, list it and .* in --columns'
     prints_sorted '1,3,1\n12,3,2\n2,3,2\ntime.month,count,sum_land\n' "$@" --columns time.month,land,v
     exits 3 trireme run collapse -p over=lat -p sum=land -p max=v --where 'v>2' 2000.nc -o -
     says 'the job group'
     exits 3 trireme run group -p sum=v --where 'edges>2' 2000.nc -o -
+    says 'separate jobs$'
+    exits 3 trireme run group -p by=time -p sum=land --where land=1 2000.nc -o -
     says 'separate jobs$'
 }
 

@@ -259,38 +259,35 @@ static const char *write_axes(char out[LIST_BYTES], const trm_variable *array)
     return out;
 }
 
-/* Returns the array with the fewest axes along which both can be repeated, or NULL. */
-static const trm_variable *find_common_lead(const trm_contents *contents, const trm_variable *one,
-                                            const trm_variable *other)
+/* Returns an array that --where tests, and along which both can be repeated, or NULL. Repeating them along
+ * any other array would multiply their sums. */
+static const trm_variable *find_tested_lead(const trm_format_file *file, const trm_conditions *where,
+                                            const trm_variable *one, const trm_variable *other)
 {
-    const trm_variable *found = NULL;
-    for (const trm_variable *array = contents->variable; array < contents->variable + contents->count;
-         array++) {
-        if (array->unreadable || array->axes <= one->axes)
+    for (size_t i = 0; i < where->count; i++) {
+        uint32_t found = trm_find_variable(&file->contents, where->at[i].column, 0);
+        if (found == TRM_NOT_FOUND)
             continue;
-        if (found && found->axes <= array->axes)
-            continue;
-        if (trm_fits_lead(array, one, 0) && trm_fits_lead(array, other, 0))
-            found = array;
+        const trm_variable *array = &file->contents.variable[found];
+        if (array->axes > one->axes && trm_fits_lead(array, one, 0) && trm_fits_lead(array, other, 0))
+            return array;
     }
-    return found;
+    return NULL;
 }
 
-trm_status trm_refuse_shapes(const trm_format_file *file, const trm_variable *one, const trm_variable *other,
-                             trm_err *err)
+trm_status trm_refuse_shapes(const trm_format_file *file, const trm_conditions *where,
+                             const trm_variable *one, const trm_variable *other, trm_err *err)
 {
-    char axes[2][LIST_BYTES], advice[LIST_BYTES] = "";
-    const trm_variable *lead = find_common_lead(&file->contents, one, other);
-    if (lead)
-        snprintf(advice, sizeof advice,
-                 ", or list %.100s and the job's other columns in --columns, which repeats their values "
-                 "along its axes",
-                 lead->name);
+    char axes[2][LIST_BYTES], remedy[LIST_BYTES] = "read them in separate jobs";
+    const trm_variable *tested = find_tested_lead(file, where, one, other);
+    if (tested)
+        snprintf(remedy, sizeof remedy,
+                 "to repeat values along the axes of %.100s, list it and the job's other columns in "
+                 "--columns (and use group in place of collapse)",
+                 tested->name);
     return trm_err_set(
-        err, TRM_ETEXT,
-        "%.100s(%.150s) and %.100s(%.150s) of input '%s' have different axes: read them in separate jobs%s",
-        one->name, write_axes(axes[0], one), other->name, write_axes(axes[1], other), file->file->path,
-        advice);
+        err, TRM_ETEXT, "%.100s(%.150s) and %.100s(%.150s) of input '%s' have different axes: %s", one->name,
+        write_axes(axes[0], one), other->name, write_axes(axes[1], other), file->file->path, remedy);
 }
 
 /* ---- Choosing ------------------------------------------------------------------------------------------ */
@@ -445,7 +442,7 @@ static trm_status resolve(const chooser *self, trm_field name, const char **foun
         if (own->unreadable)
             return trm_refuse_unreadable(self->file, own, self->err);
         if (lead && !trm_fits_lead(lead, own, self->names->whole))
-            return trm_refuse_shapes(self->file, lead, own, self->err);
+            return trm_refuse_shapes(self->file, &self->names->where, lead, own, self->err);
         *found = lead ? as_asked(self, own->name) : own->name;
     } else if (directory != TRM_NOT_FOUND) {
         *found = self->hive->name[directory];
