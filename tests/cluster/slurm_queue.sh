@@ -91,7 +91,7 @@ case_srun_gets_the_tasks_and_hosts_that_it_asks_for() {
     chmod +x prolog
     submit --cores 2 'hostname >own; srun -n 2 hostname >pair; srun --mpi=pmix -n 2 ./caller "echo once" >mpi
         srun --export=NONE --task-prolog "$PWD/prolog" /usr/bin/printenv MINE SLURM_CPUS_PER_TASK >variables
-        export SLURM_OVERLAP=1; srun -N 2 hostname >both; srun -n 4 hostname >four; TRIREME_SRUN=job srun hostname >all'
+        export SLURM_OVERLAP=1; srun -N 2 hostname >both; srun -n 4 -c 1 hostname >four; TRIREME_SRUN=job srun hostname >all'
     mpicc "$srcdir/tests/cases/calling_rank.c" -o caller
     batch -N 2 -c 2 serve -j 2 --idle 0 --submit
     completes "$id"
