@@ -302,14 +302,15 @@ static uint64_t counter(const trm_history *history, const char *name)
     return trm_json_get_u64(&history->end, counters, name, 0);
 }
 
-/* With a driver the status has only the tasks of its last calls. */
+/* Until a job with a driver is done, its status has only the tasks of the driver's last calls. */
 static uint64_t tasks_done(const trm_history *history, const char *kind, uint64_t by_events)
 {
     const trm_json_doc *doc = &history->status;
+    bool is_done = strcmp(trm_json_get_string(doc, trm_json_root(doc), "state", ""), "done") == 0;
+    if (history->jobs_count > 1 && !is_done)
+        return by_events;
     const trm_json_value *tasks = trm_json_find(doc, trm_json_root(doc), "tasks");
-    return history->jobs_count > 1
-               ? by_events
-               : trm_json_get_u64(doc, trm_json_find(doc, tasks, kind), "done", by_events);
+    return trm_json_get_u64(doc, trm_json_find(doc, tasks, kind), "done", by_events);
 }
 
 static void summarise(trm_findings *self, const trm_history *history, uint64_t now_ms)

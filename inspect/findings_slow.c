@@ -497,6 +497,10 @@ void trm_findings_losses(trm_findings *self, const trm_history *history)
     int len = history->ranks_lost > 1
                   ? WHAT(made, "The job lost %" PRIu64 " ranks. %.600s.", history->ranks_lost, last)
                   : WHAT(made, "%.600s.", history->ranks_lost ? last : "Files in scratch were lost");
+    if (history->failovers)
+        len += snprintf(made->what + len, sizeof made->what - (size_t)len,
+                        " The job had %" PRIu32 " change%s of leader.", history->failovers,
+                        history->failovers == 1 ? "" : "s");
     if (!history->outputs_lost)
         return;
     snprintf(made->what + len, sizeof made->what - (size_t)len, " %" PRIu64 " map output%s made again.",

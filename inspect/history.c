@@ -208,6 +208,7 @@ static void take_launch(const reading *r)
     self->scratch = text(r, "scratch")[0] ? trm_history_keep(self, text(r, "scratch")) : NULL;
     self->transport = text(r, "transport")[0] ? trm_history_keep(self, text(r, "transport")) : NULL;
     if (follows) {
+        self->failovers++;
         mark(r, UINT32_MAX, true, "Rank %" PRIu64 " is the new leader, in term %" PRIu64, number(r, "leader"),
              number(r, "term"));
     } else {

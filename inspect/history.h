@@ -82,6 +82,7 @@ typedef struct trm_history {
     char *jobs[TRM_HISTORY_JOBS_MAX];
     uint32_t jobs_count;
     uint32_t launches, leaders; /* `leaders` includes the first of each launch */
+    uint32_t failovers;         /* changes of leader within a launch */
     uint64_t begun_ms, first_order_ms, ended_ms;
     uint64_t leader_ms;      /* when the last leader began */
     uint64_t worked_ms;      /* last non-rank event; rank events may precede `launch` */

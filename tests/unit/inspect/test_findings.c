@@ -468,6 +468,26 @@ static void lost_ranks(void **state)
     expect("lost-ranks", "Rank 2 (c) was lost: silence. 4 map outputs had to be made again.", "--replicas 2");
 }
 
+static void a_loop_loses_its_leader(void **state)
+{
+    static const struct {
+        const char *state, *summary;
+    } cases[] = {{"done", ": 20 map tasks."}, {"failed", ": 16 map tasks done."}};
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        char record[128];
+        begin();
+        even_maps(); /* the events of four more died with the leader */
+        event(4000, "\"event\":\"rank_lost\",\"rank\":0,\"why\":\"silence\"");
+        event(4000, "\"event\":\"launch\",\"epoch\":1,\"term\":2,\"jobs\":[\"load\",\"step\"]");
+        snprintf(record, sizeof record, "\"state\":\"%s\",\"tasks\":{\"map\":{\"done\":20}}", cases[i].state);
+        read_back(record);
+        assert_non_null(strstr(findings.summary, cases[i].summary));
+        assert_non_null(
+            strstr(findings.at[findings.count - 1].what, "silence. The job had 1 change of leader."));
+        end();
+    }
+}
+
 static void nobody_waits_between_a_task_and_its_recomputation(void **state)
 {
     begin();
@@ -579,6 +599,7 @@ int main(void)
         cmocka_unit_test(interrupted),
         cmocka_unit_test(a_kernel_that_loops),
         cmocka_unit_test(lost_ranks),
+        cmocka_unit_test(a_loop_loses_its_leader),
         cmocka_unit_test(nobody_waits_between_a_task_and_its_recomputation),
         cmocka_unit_test(a_farm_names_its_lost_rank),
         cmocka_unit_test(the_largest_cause_comes_first),
