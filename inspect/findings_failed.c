@@ -30,10 +30,23 @@ static shell_word quoted(const char *path, const char *instead)
     return out;
 }
 
+/* How the advice names the user's code, and how `trireme test` takes it. */
+typedef struct user_code {
+    const char *name, *argument;
+} user_code;
+
+static user_code code_of(const trm_history *history)
+{
+    if (history->job && strcmp(history->job, "stream") == 0)
+        return (user_code){"command", "--map COMMAND"};
+    return (user_code){"kernel", "KERNEL"};
+}
+
 /* Writes the advice for `task`, which failed with `status`. */
 static void put_help(trm_finding *out, const trm_history *history, const trm_past *task, const char *status)
 {
     shell_word dir = quoted(history->look.output_dir, "DIR");
+    user_code code = code_of(history);
     bool is_map = task->kind == TRM_STAGE_MAP;
     trm_piece piece;
     bool has_file = trm_history_piece(history, task, &piece);
@@ -45,10 +58,10 @@ static void put_help(trm_finding *out, const trm_history *history, const trm_pas
                   "`--executors N`. The same command then resumes the job.");
     else if (strcmp(status, "TRM_ETIMEOUT") == 0)
         HELP(out,
-             "If the kernel is slow and not stuck, raise `--task-timeout`. If one record makes it loop, "
+             "If the %s is slow and not stuck, raise `--task-timeout`. If one record makes it loop, "
              "`--skip-bad-records` finds that record and leaves it out. `trireme logs --task %" PRIu32
-             " %s` prints the kernel's messages.",
-             task->task, dir.is);
+             " %s` prints its messages.",
+             code.name, task->task, dir.is);
     else if (strcmp(status, "TRM_ERECORD") == 0)
         HELP(out, "Raise the limit that the message names: `--line-max SIZE` for lines, `--record-max SIZE` "
                   "for files and values. The same command then resumes the job. The limit for keys is fixed: "
@@ -64,20 +77,20 @@ static void put_help(trm_finding *out, const trm_history *history, const trm_pas
     else if (is_map && has_file)
         HELP(out,
              "`trireme logs --task %" PRIu32
-             " %s` prints the kernel's messages. `trireme test KERNEL %s` runs it here, in one process, "
-             "under a debugger if you like. If the input is bad, the same command with `--skip-bad-records` "
-             "skips the records on which the kernel fails.",
-             task->task, dir.is, quoted(piece.file->path, "FILE").is);
+             " %s` prints the %s's messages. `trireme test %s %s` runs it here, without MPI, "
+             "under a debugger if you like. If the input is bad, the option `--skip-bad-records` "
+             "skips the records on which the %s fails.",
+             task->task, dir.is, code.name, code.argument, quoted(piece.file->path, "FILE").is, code.name);
     else if (task->kind == TRM_STAGE_REDUCE && !history->farm)
         HELP(out,
              "`trireme logs --task %" PRIu32
-             " %s` prints the kernel's messages. A reduce that fails for one key fails the job: change the "
-             "kernel so that it ignores this key, and start again with `--overwrite`.",
-             task->task, dir.is);
+             " %s` prints the %s's messages. A reduce that fails for one key fails the job: change the "
+             "%s so that it ignores this key, and start again with `--overwrite`.",
+             task->task, dir.is, code.name, code.name);
     else
         HELP(out,
              "`trireme logs --task %" PRIu32
-             " %s` prints the kernel's messages. After you fix the cause, the same command resumes the job.",
+             " %s` prints the task's messages. After you fix the cause, the same command resumes the job.",
              task->task, dir.is);
 }
 
@@ -123,8 +136,8 @@ static void add_failures(trm_findings *self, const trm_history *history)
         if (strcmp(self->state, "done") != 0)
             put_help(made, history, last, status);
         else
-            HELP(made, "The job finished despite that. `trireme logs %s` prints the kernel's messages.",
-                 quoted(history->look.output_dir, "DIR").is);
+            HELP(made, "The job finished despite that. `trireme logs %s` prints the %s's messages.",
+                 quoted(history->look.output_dir, "DIR").is, code_of(history).name);
     }
 }
 
@@ -167,7 +180,7 @@ static void add_crashes(trm_findings *self, const trm_history *history)
 /* Adds findings for gaps in the result: failed commands and skipped records. */
 static void add_left_out(trm_findings *self, const trm_history *history)
 {
-    if (history->skipped) {
+    if (history->skipped && !history->warns_of_skipped) {
         trm_finding *made = trm_findings_add(self, "skipped", UINT32_MAX, 0);
         made->always = true;
         WHAT(made, "The job skipped %" PRIu64 " bad record%s.", history->skipped,

@@ -240,8 +240,10 @@ static void take_warning(trm_history *self, const trm_json_doc *doc, const trm_j
     for (uint32_t i = 0; i < self->warnings; i++)
         if (strcmp(self->warning[i], warning) == 0)
             return;
-    if (self->warnings < TRM_HISTORY_WARNINGS_MAX)
-        self->warning[self->warnings++] = trm_history_keep(self, warning);
+    if (self->warnings == TRM_HISTORY_WARNINGS_MAX)
+        return;
+    self->warning[self->warnings++] = trm_history_keep(self, warning);
+    self->warns_of_skipped |= strcmp(name, "bad-records") == 0;
 }
 
 static void take_other(const reading *r, const char *what)

@@ -102,6 +102,7 @@ typedef struct trm_history {
     uint64_t skipped, outputs_lost, ranks_lost;
     const char *warning[TRM_HISTORY_WARNINGS_MAX]; /* all differ */
     uint32_t warnings;
+    bool warns_of_skipped;                   /* one of them counts the skipped records */
     const char *scratch;                     /* of the last launch; NULL: not known */
     const char *transport;                   /* of the last launch; NULL: none, or not known */
     const char *last_loss;                   /* mark text for the last lost rank, or NULL */

@@ -413,6 +413,19 @@ static void failures(void **state)
     }
 }
 
+static void skipped_records_are_named_once(void **state)
+{
+    for (unsigned has_ended = 0; has_ended <= 1; has_ended++) {
+        begin();
+        event(10, "\"event\":\"skipped\",\"task\":7,\"record\":2");
+        if (has_ended)
+            event(20, "\"event\":\"warning\",\"name\":\"bad-records\",\"text\":\"1 bad record was skipped\"");
+        read_back(DONE);
+        assert_int_equal(findings.count, 1);
+        expect(has_ended ? "warning" : "skipped", "1 bad record", "");
+    }
+}
+
 static void a_failed_attempt_is_not_the_cause(void **state)
 {
     begin();
@@ -588,6 +601,7 @@ int main(void)
         cmocka_unit_test(a_short_task_is_not_blamed_for_a_long_wait),
         cmocka_unit_test(the_rounds_of_a_long_loop_are_not_one_stage_of_short_tasks),
         cmocka_unit_test(failures),
+        cmocka_unit_test(skipped_records_are_named_once),
         cmocka_unit_test(a_host_that_finishes_nothing),
         cmocka_unit_test(the_first_task_is_not_the_only_one),
         cmocka_unit_test(compression_hides_a_slow_scratch),
