@@ -60,6 +60,30 @@ case_a_condition_with_more_axes_needs_its_column() {
     says 'separate jobs$'
 }
 
+# Only the stations a and b are ever hot.
+stations() {
+    netcdf a.nc nc4 'types: int(*) list; dimensions: time = 2; station = 3; level = 1; variables: string name(station);
+        double height(station), tas(time, station), ta(time, level, station), top(level, station), thaw(time, station);
+        list ragged(time, station); thaw:units = "days since 2000-01-01";
+        data: name = "a", "b", "c"; height = 1, 10, 100; tas = 35, 1, 1, 36, 31, 1; thaw = 0, 40, 0, 0, 0, 40;'
+}
+
+case_repeating_is_advised_only_where_it_works() {
+    stations
+    set -- trireme run -q group -p sum=height a.nc -o -
+    exits 3 "$@" --where 'tas>30' --where 'ta>0'
+    says 'axes of ta, list it'
+    exits 3 "$@" --where thaw.month=2
+    says 'axes of thaw, list it'
+    prints 'count,sum_height\n6,110\n' "$@" --where thaw.month=2 --columns height,thaw
+    for other in 'top>0' 'ragged>0'; do
+        exits 3 "$@" --where 'tas>30' --where "$other"
+        never_says 'to repeat'
+    done
+    exits 3 trireme run "$(kernel_of matrix_printer)" -p fields=top --where 'ta>0' a.nc -o -
+    says 'separate jobs$'
+}
+
 case_the_result_has_the_axes_and_bounds_that_remain() {
     for n in 2000 2001 2002 2003; do year $n; done
     exits 0 trireme run collapse -p over=none -p max=v --format netcdf --single 200?.nc -o out.nc \

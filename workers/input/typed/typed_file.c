@@ -121,9 +121,9 @@ static trm_status choose_variable(binding *self, uint32_t index)
     if (variable->unreadable)
         return trm_refuse_unreadable(raw, variable, self->err);
     if (self->lead && !trm_fits_lead(self->lead, variable, self->names->whole))
-        return trm_refuse_shapes(raw, &self->names->where, self->lead, variable, self->err);
+        return trm_refuse_shapes(raw, self->names, self->lead, variable, self->err);
     if (self->lead && !self->count && !trm_have_same_axes(self->lead, variable))
-        return trm_refuse_shapes(raw, &self->names->where, self->lead, variable, self->err);
+        return trm_refuse_shapes(raw, self->names, self->lead, variable, self->err);
     if (!self->place[index]) {
         self->chosen[self->count++] = index;
         self->place[index] = self->count;

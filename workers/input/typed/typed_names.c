@@ -259,35 +259,53 @@ static const char *write_axes(char out[LIST_BYTES], const trm_variable *array)
     return out;
 }
 
-/* Returns an array that --where tests, and along which both can be repeated, or NULL. Repeating them along
- * any other array would multiply their sums. */
-static const trm_variable *find_tested_lead(const trm_format_file *file, const trm_conditions *where,
-                                            const trm_variable *one, const trm_variable *other)
+/* Returns the array that a condition tests, whole or in a part of its dates, or NULL. */
+static const trm_variable *find_tested(const trm_contents *contents, const trm_where *condition)
 {
-    for (size_t i = 0; i < where->count; i++) {
-        uint32_t found = trm_find_variable(&file->contents, where->at[i].column, 0);
-        if (found == TRM_NOT_FOUND)
-            continue;
-        const trm_variable *array = &file->contents.variable[found];
-        if (array->axes > one->axes && trm_fits_lead(array, one, 0) && trm_fits_lead(array, other, 0))
-            return array;
-    }
-    return NULL;
+    trm_field name = condition->column;
+    uint32_t found = trm_find_variable(contents, name, 0);
+    if (found == TRM_NOT_FOUND && trm_date_part_take(&name))
+        found = trm_find_variable(contents, name, 0);
+    if (found == TRM_NOT_FOUND)
+        return NULL;
+    return &contents->variable[found];
 }
 
-trm_status trm_refuse_shapes(const trm_format_file *file, const trm_conditions *where,
-                             const trm_variable *one, const trm_variable *other, trm_err *err)
+/* Returns the tested array along which `lead` and all other tested arrays can be repeated, or NULL. Repeating
+ * them along an array that is not tested would multiply their sums. */
+static const trm_variable *find_tested_lead(const trm_contents *contents, const trm_conditions *where,
+                                            const trm_variable *lead)
+{
+    const trm_variable *largest = lead;
+    for (size_t i = 0; i < where->count; i++) {
+        const trm_variable *array = find_tested(contents, &where->at[i]);
+        if (array && array->axes > largest->axes)
+            largest = array;
+    }
+    for (size_t i = 0; i < where->count; i++) {
+        const trm_variable *array = find_tested(contents, &where->at[i]);
+        if (array && (array->unreadable || !trm_fits_lead(largest, array, 0)))
+            return NULL;
+    }
+    if (largest == lead || !trm_fits_lead(largest, lead, 0))
+        return NULL;
+    return largest;
+}
+
+trm_status trm_refuse_shapes(const trm_format_file *file, const trm_typed_names *names,
+                             const trm_variable *lead, const trm_variable *other, trm_err *err)
 {
     char axes[2][LIST_BYTES], remedy[LIST_BYTES] = "read them in separate jobs";
-    const trm_variable *tested = find_tested_lead(file, where, one, other);
-    if (tested)
+    const trm_variable *tested = find_tested_lead(&file->contents, &names->where, lead);
+    /* In whole rows, a condition does not mask the values that repeat. */
+    if (tested && !names->whole && trm_fits_lead(tested, other, 0))
         snprintf(remedy, sizeof remedy,
                  "to repeat values along the axes of %.100s, list it and the job's other columns in "
-                 "--columns (and use group in place of collapse)",
+                 "--columns (group can aggregate such values, but collapse cannot)",
                  tested->name);
     return trm_err_set(
-        err, TRM_ETEXT, "%.100s(%.150s) and %.100s(%.150s) of input '%s' have different axes: %s", one->name,
-        write_axes(axes[0], one), other->name, write_axes(axes[1], other), file->file->path, remedy);
+        err, TRM_ETEXT, "%.100s(%.150s) and %.100s(%.150s) of input '%s' have different axes: %s", lead->name,
+        write_axes(axes[0], lead), other->name, write_axes(axes[1], other), file->file->path, remedy);
 }
 
 /* ---- Choosing ------------------------------------------------------------------------------------------ */
@@ -442,7 +460,7 @@ static trm_status resolve(const chooser *self, trm_field name, const char **foun
         if (own->unreadable)
             return trm_refuse_unreadable(self->file, own, self->err);
         if (lead && !trm_fits_lead(lead, own, self->names->whole))
-            return trm_refuse_shapes(self->file, &self->names->where, lead, own, self->err);
+            return trm_refuse_shapes(self->file, self->names, lead, own, self->err);
         *found = lead ? as_asked(self, own->name) : own->name;
     } else if (directory != TRM_NOT_FOUND) {
         *found = self->hive->name[directory];

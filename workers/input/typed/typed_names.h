@@ -98,7 +98,7 @@ const char *trm_absent_advice(const trm_format_context *context, const trm_plan_
 /* These return TRM_ETEXT with their message. */
 trm_status trm_refuse_absent(const trm_format_file *file, trm_field name, trm_err *err);
 trm_status trm_refuse_unreadable(const trm_format_file *file, const trm_variable *variable, trm_err *err);
-trm_status trm_refuse_shapes(const trm_format_file *file, const trm_conditions *where,
-                             const trm_variable *one, const trm_variable *other, trm_err *err);
+trm_status trm_refuse_shapes(const trm_format_file *file, const trm_typed_names *names,
+                             const trm_variable *lead, const trm_variable *other, trm_err *err);
 
 #endif
