@@ -69,6 +69,16 @@ compile_kernel() {
         -x c - -o "$1.so"
 }
 
+# follow_page PAGE: runs the commands of a page in docs/, which must print what the page shows.
+follow_page() {
+    (. "$srcdir/tests/support/steps.sh" && steps . "$srcdir/docs/$1")
+    for step in step-*; do
+        sed "s|\$(pkg-config --cflags trireme)|-I'$srcdir/jobs'|" "$step" >script
+        exits 0 sh -e script
+        rm "$step"
+    done
+}
+
 run_case() {
     title=$(echo "$1" | tr _ ' ')
     rm -f "$work/wrong" "$work/skipped" "$work/err"

@@ -12,7 +12,7 @@ sed "s|^includedir=.*|includedir=$srcdir/jobs|" "$builddir/trireme.pc" >"$work/t
 export PKG_CONFIG_PATH="$work${PKG_CONFIG_PATH:+:$PKG_CONFIG_PATH}"
 
 cd "$srcdir/docs" || exit 1
-for page in ${TRM_TEST_PAGES:- launching.md inputs.md filters.md batches.md numerics.md outputs.md batch-systems.md failures.md monitoring.md warnings.md compatibility.md attempts.md each.md command-resources.md queue.md one-command.md repair.md clean.md streaming.md examples/*.md}; do
+for page in ${TRM_TEST_PAGES:- launching.md inputs.md batches.md numerics.md outputs.md batch-systems.md failures.md monitoring.md warnings.md compatibility.md attempts.md each.md command-resources.md queue.md one-command.md repair.md clean.md streaming.md examples/*.md}; do
     ! grep -q 'run if ncgen' "$srcdir/docs/$page" || continue # tests/cases/arrays runs it, if the modules are built
     page=$srcdir/docs/$page
     name=$(basename "$page" .md)

@@ -154,14 +154,7 @@ case_mistakes_name_their_remedy() {
 
 case_the_pages_show_what_their_commands_print() {
     netcdf probe.nc nc4 ''
-    for page in examples/boxes.md examples/collapse.md arrays.md; do
-        (. "$srcdir/tests/support/steps.sh" && steps . "$srcdir/docs/$page")
-        for step in step-*; do
-            sed "s|\$(pkg-config --cflags trireme)|-I'$srcdir/jobs'|" "$step" >script
-            exits 0 sh -e script
-            rm "$step"
-        done
-    done
+    for page in examples/boxes.md examples/collapse.md arrays.md filters.md; do follow_page $page; done
 }
 
 # In Fortran's order, batches lie across tiles.

@@ -176,4 +176,9 @@ case_a_sum_of_durations_names_its_unit() {
     says "without its unit 'milliseconds'"
 }
 
+case_the_pages_show_what_their_commands_print() {
+    follow_page file-formats.md
+    follow_page typed-outputs.md
+}
+
 run_cases
