@@ -61,6 +61,7 @@ static const struct {
      "--where took a date for its midnight, although that day has later steps."},
     {"mixed-outputs", TRM_WARNING_GUESS, "Several outputs of one job were read as one input."},
     {"negative-zero", TRM_WARNING_GUESS, "A key is -0, which differs from the key 0."},
+    {"no-effect", TRM_WARNING_GUESS, "--where masks none of the values that the job reads from an array."},
     {"no-matches", TRM_WARNING_GUESS, "No key of a join matched, or --where left nothing."},
     {"no-weights", TRM_WARNING_GUESS, "A mean or sum ignores that cells differ in size."},
     {"not-compared", TRM_WARNING_GUESS, "Coordinates or overlaps of the inputs could not be checked."},

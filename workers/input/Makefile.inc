@@ -34,6 +34,7 @@ libtrm_la_SOURCES += workers/input/filter/date_parts.c workers/input/filter/date
 libtrm_la_SOURCES += workers/input/filter/file_filter.c workers/input/filter/file_filter.h
 libtrm_la_SOURCES += workers/input/filter/filtered_batch.c
 libtrm_la_SOURCES += workers/input/filter/hidden_columns.c workers/input/filter/hidden_columns.h
+libtrm_la_SOURCES += workers/input/filter/idle_mask.c workers/input/filter/idle_mask.h
 libtrm_la_SOURCES += workers/input/filter/row_sieve.c
 libtrm_la_SOURCES += workers/input/filter/cut_doubts.c workers/input/filter/cut_doubts.h
 libtrm_la_SOURCES += workers/input/typed/civil_dates.h

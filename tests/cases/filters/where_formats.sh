@@ -84,6 +84,28 @@ case_repeating_is_advised_only_where_it_works() {
     says 'separate jobs$'
 }
 
+case_a_mask_that_changes_nothing_is_a_warning() {
+    stations
+    set -- --where 'tas>30' a.nc -o -
+    for key in name time; do
+        exits 0 trireme run group -p by=$key --columns $key,tas "$@"
+        says "'tas>30' has no effect.* read 'tas' too"
+    done
+    exits 0 trireme run "$(kernel_of matrix_printer)" -p fields=top --columns top,ta --where 'ta>0' a.nc -o -
+    says no-effect
+    prints_sorted 'a,2,2\nb,2,10\nc,2,\nname,count,sum_height\n' \
+        trireme run group -p by=name -p sum=height --columns name,height,tas "$@"
+    never_says no-effect
+    exits 0 trireme run group -p by=thaw.month "$@" --columns thaw.month,tas
+    never_says no-effect
+    exits 0 trireme run group -p by=name -p max=tas "$@"
+    never_says no-effect
+    exits 0 trireme run sort --columns name,tas "$@"
+    never_says no-effect
+    exits 0 trireme run group -p by=name --columns name,tas --where time=0 a.nc -o -
+    never_says no-effect
+}
+
 case_the_result_has_the_axes_and_bounds_that_remain() {
     for n in 2000 2001 2002 2003; do year $n; done
     exits 0 trireme run collapse -p over=none -p max=v --format netcdf --single 200?.nc -o out.nc \

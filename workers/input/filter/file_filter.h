@@ -74,6 +74,8 @@ trm_sieve trm_file_filter_sieve(trm_file_filter *self);
 /* filtered_batch.c. Replaces a batch by what remains, perhaps no row, which is valid until the next call.
  * Columns without values stay so. */
 trm_status trm_file_filter_apply(trm_file_filter *self, trm_batch *batch, trm_err *err);
+/* Whether an array's column, which `own` describes, becomes missing in the cells that fail. */
+bool trm_file_filter_masks(const trm_file_filter *self, const trm_column *own, uint32_t column);
 /* Returns the number in the file of a row of that result, for a table. */
 uint64_t trm_file_filter_row(const trm_file_filter *self, size_t row);
 /* Returns the index in the file of one that remains along an axis. */

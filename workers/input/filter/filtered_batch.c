@@ -200,14 +200,19 @@ static trm_status cut_box(trm_file_filter *self, trm_batch *box, trm_err *err)
 
 /* The name of a station, a time, or the label of a matrix's row, describes more cells than the one that
  * fails. */
-static bool is_masked(const trm_file_filter *self, uint32_t column)
+bool trm_file_filter_masks(const trm_file_filter *self, const trm_column *own, uint32_t column)
 {
     const trm_typed_names *names = self->of.names;
-    const trm_column *own = &self->column[column];
-    if (!own->text || trm_axis_of_column(names, column) != TRM_NOT_FOUND)
+    if (trm_axis_of_column(names, column) != TRM_NOT_FOUND)
         return false;
     bool is_label = own->type == TRM_COLUMN_TEXT || trm_is_time(own->name, own->units) || names->whole;
     return !is_label || !(self->tested_axes & ~self->of.axes_of[column]);
+}
+
+static bool is_masked(const trm_file_filter *self, uint32_t column)
+{
+    const trm_column *own = &self->column[column];
+    return own->text && trm_file_filter_masks(self, own, column);
 }
 
 /* The values may be in `memory` already. Returns false if out of memory. */

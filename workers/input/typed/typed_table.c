@@ -5,6 +5,7 @@
 #include "workers/input/columns/key_doubts.h"
 #include "workers/input/filter/coarse_times.h"
 #include "workers/input/filter/hidden_columns.h"
+#include "workers/input/filter/idle_mask.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -24,12 +25,15 @@ static bool want_all(trm_typed_table *self)
     size_t count = self->names.count;
     self->wanted.column = calloc(count, sizeof *self->wanted.column);
     self->marks = calloc(count, sizeof *self->marks);
-    if (!self->wanted.column || !self->marks || !trm_splitter_pad(&self->text.fields, count))
+    self->is_used = calloc(count, sizeof *self->is_used);
+    if (!self->wanted.column || !self->marks || !self->is_used ||
+        !trm_splitter_pad(&self->text.fields, count))
         return false;
     self->text.fields.count = self->wanted.shown = names->count;
     for (uint32_t i = 0; i < count; i++) {
         self->wanted.column[self->wanted.count++] = i;
         self->text.fields.field[i].missing = false;
+        self->is_used[i] = i < names->count || trm_derived_of_column(&self->names, i);
     }
     return trm_dialect_join((trm_dialect){self->text.separator, true}, names->field, names->count,
                             &self->header);
@@ -154,6 +158,7 @@ void trm_typed_table_destroy(trm_typed_table *self)
     trm_writer_close(&self->header);
     trm_row_text_close(&self->text);
     free(self->marks);
+    free(self->is_used);
     free(self->wanted.column);
     free(self);
 }
@@ -164,6 +169,9 @@ void trm_typed_table_narrow(trm_typed_table *self, const trm_field *fields, size
     if (self->first.wanted)
         return;
     trm_hidden_columns_mark(&self->names, self->marks, fields, count);
+    memset(self->is_used, false, self->names.count);
+    for (size_t i = 0; i < count; i++)
+        self->is_used[fields[i].column] = true;
     wanted->count = wanted->shown = 0;
     wanted->narrowed = true;
     for (uint32_t i = 0; i < self->names.count; i++) {
@@ -217,8 +225,10 @@ static void warn(const trm_typed_table *self, trm_task *user)
 {
     const trm_batch *first = &self->first.schema, *own = &self->own->schema;
     trm_grid_doubts_warn(&self->own->doubts, user, first->path, own->path);
-    if (self->own->filter)
+    if (self->own->filter) {
         trm_cut_doubts_warn(&self->own->filter->doubts, user);
+        trm_idle_mask_warn(self->own->filter, own, self->is_used, user);
+    }
     trm_coarse_times_warn(&self->own->raw, &self->names, user);
     if (self->names.left_out)
         trm_warning(

@@ -36,6 +36,7 @@ typedef struct trm_typed_table {
     trm_task *user;
     trm_writer all_variables; /* with --absent-as-null */
     bool *marks;              /* by column: the fields or the conditions need it */
+    bool *is_used;            /* by column: the job reads it, and not only a condition */
     char part_text[TRM_DERIVED_MAX][TRM_VALUE_TEXT_BYTES];
     trm_typed_file first, other;
     trm_footprint last; /* for overlaps.h */

@@ -1,0 +1,13 @@
+/* A condition on an array masks values, and drops no cell. So it changes nothing for a job that reads only
+ * coordinates and labels, although the user expects fewer rows. */
+#ifndef TRM_WORKERS_INPUT_IDLE_MASK_H
+#define TRM_WORKERS_INPUT_IDLE_MASK_H
+
+#include "workers/input/filter/file_filter.h"
+
+/* Warns if the filter masks none of the columns that the job reads for itself. `is_used` marks those among
+ * the columns of `schema`, which describes the filter's file. */
+void trm_idle_mask_warn(const trm_file_filter *filter, const trm_batch *schema, const bool *is_used,
+                        trm_task *user);
+
+#endif
