@@ -180,7 +180,7 @@ static void add_crashes(trm_findings *self, const trm_history *history)
 /* Adds findings for gaps in the result: failed commands and skipped records. */
 static void add_left_out(trm_findings *self, const trm_history *history)
 {
-    if (history->skipped && !history->warns_of_skipped) {
+    if (history->skipped) {
         trm_finding *made = trm_findings_add(self, "skipped", UINT32_MAX, 0);
         made->always = true;
         WHAT(made, "The job skipped %" PRIu64 " bad record%s.", history->skipped,

@@ -499,7 +499,7 @@ void trm_findings_losses(trm_findings *self, const trm_history *history)
                   : WHAT(made, "%.600s.", history->ranks_lost ? last : "Files in scratch were lost");
     if (history->failovers)
         len += snprintf(made->what + len, sizeof made->what - (size_t)len,
-                        " The job had %" PRIu32 " change%s of leader.", history->failovers,
+                        " The job had %" PRIu64 " change%s of leader.", history->failovers,
                         history->failovers == 1 ? "" : "s");
     if (!history->outputs_lost)
         return;

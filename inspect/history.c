@@ -234,16 +234,16 @@ static void take_warning(trm_history *self, const trm_json_doc *doc, const trm_j
 {
     char warning[TRM_WARNING_BYTES];
     const char *name = trm_json_get_string(doc, of, "name", "");
+    if (strcmp(name, "bad-records") == 0) /* `skipped` says it, and the warning's path may be stale */
+        return;
     int len = snprintf(warning, sizeof warning, "%.950s", trm_json_get_string(doc, of, "text", ""));
     if (name[0])
         snprintf(warning + len, sizeof warning - (size_t)len, " [%.40s]", name);
     for (uint32_t i = 0; i < self->warnings; i++)
         if (strcmp(self->warning[i], warning) == 0)
             return;
-    if (self->warnings == TRM_HISTORY_WARNINGS_MAX)
-        return;
-    self->warning[self->warnings++] = trm_history_keep(self, warning);
-    self->warns_of_skipped |= strcmp(name, "bad-records") == 0;
+    if (self->warnings < TRM_HISTORY_WARNINGS_MAX)
+        self->warning[self->warnings++] = trm_history_keep(self, warning);
 }
 
 static void take_other(const reading *r, const char *what)
@@ -404,10 +404,16 @@ static void mark_speculative(trm_history *self)
         }
 }
 
-/* A leader's last events may have died with it, but the status has the warnings of the job table. */
-static void take_status_warnings(trm_history *self)
+/* A leader's last events may have died with it, but the status has the job table's warnings and counts. */
+static void take_status(trm_history *self)
 {
     const trm_json_doc *doc = &self->status;
+    uint64_t skipped = trm_json_get_u64(doc, trm_json_root(doc), "records_skipped", 0);
+    uint64_t failovers = trm_json_get_u64(doc, trm_json_root(doc), "failovers", 0);
+    if (skipped > self->skipped)
+        self->skipped = skipped;
+    if (failovers > self->failovers)
+        self->failovers = failovers;
     const trm_json_value *item = trm_json_first(doc, trm_json_find(doc, trm_json_root(doc), "warnings"));
     for (; item; item = trm_json_next(doc, item))
         take_warning(self, doc, item);
@@ -428,7 +434,7 @@ static trm_status read_job(trm_history *self, const char *dir, trm_err *err)
         trm_record_read(self->look.state_dir, fs, &self->status, &self->status_bytes, &len, NULL) == TRM_OK;
     if (self->has_status) {
         trm_record_update(&self->status, &self->status_bytes, &len, &self->look);
-        take_status_warnings(self);
+        take_status(self);
     }
     fs->ops->list(fs, self->look.state_dir, take_crash, self, NULL);
     if (status == TRM_OK && !self->has_status && !self->crashes && self->lines == self->damaged)

@@ -82,7 +82,7 @@ typedef struct trm_history {
     char *jobs[TRM_HISTORY_JOBS_MAX];
     uint32_t jobs_count;
     uint32_t launches, leaders; /* `leaders` includes the first of each launch */
-    uint32_t failovers;         /* changes of leader within a launch */
+    uint64_t failovers;         /* changes of leader within a launch */
     uint64_t begun_ms, first_order_ms, ended_ms;
     uint64_t leader_ms;      /* when the last leader began */
     uint64_t worked_ms;      /* last non-rank event; rank events may precede `launch` */
@@ -102,7 +102,6 @@ typedef struct trm_history {
     uint64_t skipped, outputs_lost, ranks_lost;
     const char *warning[TRM_HISTORY_WARNINGS_MAX]; /* all differ */
     uint32_t warnings;
-    bool warns_of_skipped;                   /* one of them counts the skipped records */
     const char *scratch;                     /* of the last launch; NULL: not known */
     const char *transport;                   /* of the last launch; NULL: none, or not known */
     const char *last_loss;                   /* mark text for the last lost rank, or NULL */

@@ -45,7 +45,7 @@ job 'a bad record' 1 -n 1 --max-attempts 1 "$slow" "$work/a file" &&
 name='its message cannot steer the terminal'
 for command in explain logs status; do "$trireme" $command "$work/out"; done >"$work/said"
 LC_ALL=C grep -q "$(printf '[\033\233\377]')" "$work/said" && fail "$name" "$(cat -v "$work/said")" || pass "$name"
-job 'a record that is skipped' 0 -n 1 --skip-bad-records "$slow" "$work/a file" && explained '1 bad record was skipped'
+job 'a record that is skipped' 0 -n 1 --skip-bad-records "$slow" "$work/a file" && explained 'skipped 1 bad record'
 job 'a command that fails' 1 -n 1 --max-attempts 1 --map false "$work/a file" &&
     explained "trireme test --map COMMAND '$work/a file'" 'on which the command fails'
 

@@ -415,15 +415,20 @@ static void failures(void **state)
 
 static void skipped_records_are_named_once(void **state)
 {
-    for (unsigned has_ended = 0; has_ended <= 1; has_ended++) {
-        begin();
-        event(10, "\"event\":\"skipped\",\"task\":7,\"record\":2");
-        if (has_ended)
-            event(20, "\"event\":\"warning\",\"name\":\"bad-records\",\"text\":\"1 bad record was skipped\"");
-        read_back(DONE);
-        assert_int_equal(findings.count, 1);
-        expect(has_ended ? "warning" : "skipped", "1 bad record", "");
-    }
+    begin();
+    event(10, "\"event\":\"skipped\",\"task\":7,\"record\":2"); /* another such event was lost */
+    event(20, "\"event\":\"warning\",\"name\":\"bad-records\",\"text\":\"2 bad records were skipped\"");
+    read_back(DONE ",\"records_skipped\":2");
+    assert_int_equal(findings.count, 1);
+    expect("skipped", "2 bad records", tree.path);
+}
+
+static void a_leader_dies_before_its_first_event_is_written(void **state)
+{
+    begin();
+    event(10, "\"event\":\"rank_lost\",\"rank\":0,\"why\":\"silence\"");
+    read_back(DONE ",\"failovers\":1");
+    expect("lost-ranks", "1 change of leader", "");
 }
 
 static void a_failed_attempt_is_not_the_cause(void **state)
@@ -602,6 +607,7 @@ int main(void)
         cmocka_unit_test(the_rounds_of_a_long_loop_are_not_one_stage_of_short_tasks),
         cmocka_unit_test(failures),
         cmocka_unit_test(skipped_records_are_named_once),
+        cmocka_unit_test(a_leader_dies_before_its_first_event_is_written),
         cmocka_unit_test(a_host_that_finishes_nothing),
         cmocka_unit_test(the_first_task_is_not_the_only_one),
         cmocka_unit_test(compression_hides_a_slow_scratch),
