@@ -66,7 +66,8 @@ static trm_status submit(trm_preparation *self, trm_err *err)
                            "host has its own copy",
                            registry->other_kernel);
     if (self->spec->result && registry->metadata.outputs_count > 1)
-        return trm_err_set(err, TRM_EUSAGE, "the job has %u outputs, which need a directory: -o DIR",
+        return trm_err_set(err, TRM_EUSAGE,
+                           "the job has %u outputs, which need a directory: give -o DIR, without --single",
                            registry->metadata.outputs_count);
     uint32_t executors = registry->executors < UINT32_MAX ? (uint32_t)registry->executors : UINT32_MAX;
     trm_capacity capacity = {

@@ -89,8 +89,11 @@ case_a_mask_that_changes_nothing_is_a_warning() {
     set -- --where 'tas>30' a.nc -o -
     for key in name time; do
         exits 0 trireme run group -p by=$key --columns $key,tas "$@"
-        says "'tas>30' has no effect.* read 'tas' too"
+        says "'tas>30' has no effect.* collapse -p count=tas "
     done
+    prints 'station,count_tas\n0,2\n1,1\n2,0\n' trireme run collapse -p over=time -p count=tas "$@"
+    exits 0 trireme run group -p by=name --columns name,tas --where name=a "$@" --where height=1
+    says "'tas>30' has no effect"
     exits 0 trireme run "$(kernel_of matrix_printer)" -p fields=top --columns top,ta --where 'ta>0' a.nc -o -
     says no-effect
     prints_sorted 'a,2,2\nb,2,10\nc,2,\nname,count,sum_height\n' \
@@ -104,6 +107,18 @@ case_a_mask_that_changes_nothing_is_a_warning() {
     never_says no-effect
     exits 0 trireme run group -p by=name --columns name,tas --where time=0 a.nc -o -
     never_says no-effect
+}
+
+case_a_mask_may_serve_only_one_job_of_a_program() {
+    stations
+    compile_kernel both <<'END'
+static int map(trm_task *task, const trm_batch *batch) { return trm_emitf(task, "", 0, "%zu", batch->rows), 0; }
+TRM_JOB(cells, .in = {{.map_batch = map, .fields = "time"}}, .out = {{.file = "cells"}});
+TRM_JOB(hot, .in = {{.map_batch = map, .fields = "tas"}}, .out = {{.file = "hot"}});
+END
+    exits 0 trireme run ./both.so --strict --columns time,tas --where 'tas>30' a.nc -o out
+    exits 2 trireme run ./both.so --single --columns time,tas a.nc -o one
+    says 'without --single'
 }
 
 case_the_result_has_the_axes_and_bounds_that_remain() {

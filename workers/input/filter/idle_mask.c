@@ -1,34 +1,49 @@
 /* See idle_mask.h. */
 #include "workers/input/filter/idle_mask.h"
 
-/* Returns the first condition on a variable, or NULL if all are on axes. */
-static const trm_where *find_mask(const trm_typed_names *names)
+static bool is_masked(const trm_file_filter *filter, const trm_batch *schema, uint32_t column)
 {
-    for (size_t i = 0; i < names->where.count; i++)
-        if (!names->subject[i].axes)
-            return &names->where.at[i];
-    return NULL;
+    const trm_derived *derived = trm_derived_of_column(filter->of.names, column);
+    if (derived)
+        column = derived->base;
+    return trm_file_filter_masks(filter, &schema->column[column], column);
+}
+
+/* Returns a condition on a variable, or TRM_NOT_FOUND if all are on axes. The message advises reading that
+ * variable, so it should be masked itself. */
+static uint32_t find_mask(const trm_file_filter *filter, const trm_batch *schema)
+{
+    const trm_typed_names *names = filter->of.names;
+    uint32_t found = TRM_NOT_FOUND;
+    for (uint32_t i = 0; i < names->where.count; i++) {
+        if (names->subject[i].axes)
+            continue;
+        if (is_masked(filter, schema, names->subject[i].column))
+            return i;
+        found = i;
+    }
+    return found;
 }
 
 void trm_idle_mask_warn(const trm_file_filter *filter, const trm_batch *schema, const bool *is_used,
                         trm_task *user)
 {
     const trm_typed_names *names = filter->of.names;
-    const trm_where *mask = find_mask(names);
-    if (!names->lead || !mask)
+    if (!names->lead)
         return;
-    for (uint32_t column = 0; column < names->count; column++) {
-        if (!is_used[column])
-            continue;
-        const trm_derived *derived = trm_derived_of_column(names, column);
-        uint32_t source = derived ? derived->base : column;
-        if (trm_file_filter_masks(filter, &schema->column[source], source))
+    if (filter->of.raw->context->plan->sources_count > 1) /* the condition may be meant for another source */
+        return;
+    uint32_t mask = find_mask(filter, schema);
+    if (mask == TRM_NOT_FOUND)
+        return;
+    for (uint32_t column = 0; column < names->count; column++)
+        if (is_used[column] && is_masked(filter, schema, column))
             return;
-    }
-    trm_warning(
-        user,
-        "--where '%.*s' has no effect, because the cells that fail keep their coordinates and labels, "
-        "and the job reads nothing else: let it read '%.*s' too, which is missing in those cells "
-        "[no-effect]",
-        (int)mask->text.len, mask->text.data, (int)mask->column.len, mask->column.data);
+    const trm_string text = names->where.at[mask].text;
+    const char *variable = names->all.field[names->subject[mask].column].data;
+    trm_warning(user,
+                "--where '%.*s' has no effect, because it drops no cell and the job uses none of the values "
+                "that it makes missing: name '%.100s' in the job's parameters or .fields, or count the cells "
+                "that match with collapse -p count=%.100s [no-effect]",
+                (int)text.len, text.data, variable, variable);
 }
