@@ -70,13 +70,18 @@ else
     fail "$title" "$why"
 fi
 
+# If Slurm kills the ranks before they record the stop, the job counts as running until its status file is old.
+is_resumable() {
+    "$trireme" status out >status
+    [ $? = 4 ]
+}
 title='scancel ends a batch job'
 id=$(gated --submit 2>err | sed -n 's/^Submitted batch job //p')
 if until_true test -e gate.waiting && scancel "$id" && until_true is_state CANCELLED; then
     batch_says
     if ! scontrol -o show job "$id" | grep -q 'Restarts=0'; then fail "$title" 'it was queued again'
     elif ! no_process_left; then fail "$title" "$why"
-    elif "$trireme" status out >status; [ $? != 4 ]; then fail "$title" 'it does not go on'
+    elif ! until_true is_resumable; then fail "$title" 'it does not go on'
     else tried "$title"; fi
 else
     batch_says
