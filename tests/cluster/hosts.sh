@@ -89,12 +89,11 @@ start_over --executors 1 --split-size 21 --partitions 3 -p gate="$gate" -p after
 job=$!
 is_waiting() { [ -e "$gate.waiting" ]; }
 is_lost() { [ "$(events rank_lost)" -gt 0 ]; }
-only_rank() {
-    for pid in $(pids_of_host 3); do
-        [ "$(cat "/proc/$pid/comm" 2>/dev/null)" != trireme ] || { echo "$pid"; return; }
-    done
-}
-if await 'the job reaches its gate' is_waiting && kill -9 "$(only_rank)" && await 'the rank is lost' is_lost; then
+# The job's record names the process, because a cut-off rank of an earlier job may stay on the host for some seconds.
+only_rank() { sed -n 's/.*"event":"rank_ready".*"host":"host3","pid":\([0-9]*\).*/\1/p' "$event_record" 2>/dev/null | tail -1; }
+is_ready() { [ -n "$(only_rank)" ]; }
+if await 'the job reaches its gate' is_waiting && await 'the rank is ready' is_ready &&
+    kill -9 "$(only_rank)" && await 'the rank is lost' is_lost; then
     : >"$gate"
     wait $job
     [ "$(parts "$work/out" | awk '{n += $2} END {print n}')" = 300 ] || fail "$title" 'not 300 words'
