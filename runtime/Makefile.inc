@@ -30,6 +30,7 @@ libtrm_la_SOURCES += runtime/consensus/raft_snapshot.c
 libtrm_la_SOURCES += runtime/consensus/raft_transfer.c
 
 libtrm_la_SOURCES += runtime/mpi/call_watchdog.c runtime/mpi/call_watchdog.h
+libtrm_la_SOURCES += runtime/mpi/leak_check.c runtime/mpi/leak_check.h
 libtrm_la_SOURCES += runtime/mpi/pmix_socket.c runtime/mpi/pmix_socket.h
 libtrm_la_SOURCES += runtime/mpi/tcp_tuning.c runtime/mpi/tcp_tuning.h
 libtrm_la_SOURCES += runtime/mpi/mpi_version.c runtime/mpi/mpi_version.h

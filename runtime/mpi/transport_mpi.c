@@ -23,6 +23,7 @@
 #include "runtime/base/clock.h"
 #include "runtime/base/diag.h"
 #include "runtime/mpi/call_watchdog.h"
+#include "runtime/mpi/leak_check.h"
 #include "runtime/mpi/pmix_socket.h"
 #include "runtime/mpi/tcp_tuning.h"
 #include "runtime/host/machine.h"
@@ -852,7 +853,10 @@ static trm_status begin_mpi(int *rank, int *ranks, trm_err *err)
         return trm_err_set(err, TRM_ELAUNCH, "MPI has been started already");
     trm_tcp_tuning_apply();
     /* Other threads (the log's writer) do not call MPI. */
-    if (MPI_Init_thread(NULL, NULL, MPI_THREAD_FUNNELED, &provided) != MPI_SUCCESS)
+    trm_leak_check_pause();
+    int result = MPI_Init_thread(NULL, NULL, MPI_THREAD_FUNNELED, &provided);
+    trm_leak_check_resume();
+    if (result != MPI_SUCCESS)
         return trm_err_set(err, TRM_ELAUNCH, "MPI cannot be started");
     MPI_Comm_set_errhandler(MPI_COMM_WORLD, MPI_ERRORS_RETURN);
     MPI_Comm_set_errhandler(MPI_COMM_SELF, MPI_ERRORS_RETURN); /* MPI 4: for errors without a communicator */

@@ -5,7 +5,7 @@
 #
 # Crashes of kernels are provoked, so they stay what they are. MPI's own leaks are forgiven:
 # tests/support/mpi_leaks.supp.
-sanitizer_options="log_path=$work/sanitizer:fast_unwind_on_malloc=0"
+sanitizer_options="log_path=$work/sanitizer"
 sanitizer_options="$sanitizer_options:handle_segv=0:handle_sigbus=0:handle_sigfpe=0:handle_sigill=0"
 # They guess the size of a plugin's thread-local block from its address, and the leak check crashes on a wrong guess.
 sanitizer_options="$sanitizer_options:intercept_tls_get_addr=0"
