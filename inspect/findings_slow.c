@@ -483,10 +483,24 @@ static void add_driver(trm_findings *self, const trm_stage_sum *stage)
     HELP(made, "Move its work into a job: a driver should only decide what runs next.");
 }
 
+#define FAILOVERS_TEXT "The job had %" PRIu64 " change%s of leader."
+
+static void add_failovers(trm_findings *self, const trm_history *history)
+{
+    if (!history->failovers)
+        return;
+    trm_finding *made = trm_findings_add(self, "failovers", UINT32_MAX, 0);
+    made->always = true;
+    WHAT(made, FAILOVERS_TEXT, history->failovers, history->failovers == 1 ? "" : "s");
+    HELP(made, "If the leader's host only paused, raise `--election-timeout`.");
+}
+
 void trm_findings_losses(trm_findings *self, const trm_history *history)
 {
-    if (!history->outputs_lost && !history->ranks_lost)
+    if (!history->outputs_lost && !history->ranks_lost) {
+        add_failovers(self, history);
         return;
+    }
     uint64_t lost_ms = 0;
     for (uint32_t i = 0; i < self->stages; i++)
         lost_ms +=
@@ -498,9 +512,8 @@ void trm_findings_losses(trm_findings *self, const trm_history *history)
                   ? WHAT(made, "The job lost %" PRIu64 " ranks. %.600s.", history->ranks_lost, last)
                   : WHAT(made, "%.600s.", history->ranks_lost ? last : "Files in scratch were lost");
     if (history->failovers)
-        len += snprintf(made->what + len, sizeof made->what - (size_t)len,
-                        " The job had %" PRIu64 " change%s of leader.", history->failovers,
-                        history->failovers == 1 ? "" : "s");
+        len += snprintf(made->what + len, sizeof made->what - (size_t)len, " " FAILOVERS_TEXT,
+                        history->failovers, history->failovers == 1 ? "" : "s");
     if (!history->outputs_lost)
         return;
     snprintf(made->what + len, sizeof made->what - (size_t)len, " %" PRIu64 " map output%s made again.",

@@ -239,7 +239,7 @@ static void compressed(const char *ms)
 {
     begin();
     event(0,
-          "\"event\":\"launch\",\"job\":\"words\",\"epoch\":1,\"term\":1,\"ranks\":4,\"compress\":\"zlib\"");
+          "\"event\":\"launch\",\"job\":\"words\",\"epoch\":2,\"term\":1,\"ranks\":4,\"compress\":\"zlib\"");
     for (unsigned i = 0; i < 16; i++)
         task("map", i, i % RANKS, i / RANKS * 1000u, 1000, ms);
     event(4000, "\"event\":\"end\",\"state\":\"done\",\"counters\":{\"run_bytes_raw\":1604321280,"
@@ -431,6 +431,14 @@ static void a_leader_dies_before_its_first_event_is_written(void **state)
     expect("lost-ranks", "1 change of leader", "");
 }
 
+static void the_leader_changes_although_no_rank_is_lost(void **state)
+{
+    begin();
+    read_back(DONE ",\"failovers\":2");
+    assert_int_equal(findings.count, 1);
+    expect("failovers", "2 changes of leader", "--election-timeout");
+}
+
 static void a_failed_attempt_is_not_the_cause(void **state)
 {
     begin();
@@ -552,7 +560,7 @@ static void leaders_and_launches(void **state)
         read_back(DONE);
         assert_int_equal(history.marks_count, 1);
         assert_non_null(strstr(history.marks[0].text, epoch == 1 ? "term 2" : "Launch 2"));
-        assert_int_equal(findings.count, epoch == 1);
+        assert_int_equal(findings.count, epoch == 1 ? 2 : 0); /* the failure and the change of leader */
         end();
     }
 }
@@ -608,6 +616,7 @@ int main(void)
         cmocka_unit_test(failures),
         cmocka_unit_test(skipped_records_are_named_once),
         cmocka_unit_test(a_leader_dies_before_its_first_event_is_written),
+        cmocka_unit_test(the_leader_changes_although_no_rank_is_lost),
         cmocka_unit_test(a_host_that_finishes_nothing),
         cmocka_unit_test(the_first_task_is_not_the_only_one),
         cmocka_unit_test(compression_hides_a_slow_scratch),
