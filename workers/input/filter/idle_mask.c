@@ -1,12 +1,18 @@
 /* See idle_mask.h. */
 #include "workers/input/filter/idle_mask.h"
 
-static bool is_masked(const trm_file_filter *filter, const trm_batch *schema, uint32_t column)
+#include <stdio.h>
+
+static uint32_t base_of(const trm_file_filter *filter, uint32_t column)
 {
     const trm_derived *derived = trm_derived_of_column(filter->of.names, column);
-    if (derived)
-        column = derived->base;
-    return trm_file_filter_masks(filter, &schema->column[column], column);
+    return derived ? derived->base : column;
+}
+
+static bool is_masked(const trm_file_filter *filter, const trm_batch *schema, uint32_t column)
+{
+    uint32_t base = base_of(filter, column);
+    return trm_file_filter_masks(filter, &schema->column[base], base);
 }
 
 /* Returns a condition on a variable, or TRM_NOT_FOUND if all are on axes. The message advises reading that
@@ -40,10 +46,14 @@ void trm_idle_mask_warn(const trm_file_filter *filter, const trm_batch *schema, 
         if (is_used[column] && is_masked(filter, schema, column))
             return;
     const trm_string text = names->where.at[mask].text;
-    const char *variable = names->all.field[names->subject[mask].column].data;
+    uint32_t tested = names->subject[mask].column;
+    const char *variable = names->all.field[tested].data;
+    char counting[160] = "";
+    if (schema->column[base_of(filter, tested)].type != TRM_COLUMN_TEXT) /* collapse refuses text */
+        snprintf(counting, sizeof counting, ", or count the cells that match with collapse -p count=%.100s",
+                 variable);
     trm_warning(user,
                 "--where '%.*s' has no effect, because it drops no cell and the job uses none of the values "
-                "that it makes missing: name '%.100s' in the job's parameters or .fields, or count the cells "
-                "that match with collapse -p count=%.100s [no-effect]",
-                (int)text.len, text.data, variable, variable);
+                "that it makes missing: name '%.100s' in the job's parameters or .fields%s [no-effect]",
+                (int)text.len, text.data, variable, counting);
 }
