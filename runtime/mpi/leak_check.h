@@ -5,7 +5,7 @@
 #ifndef TRM_RUNTIME_MPI_LEAK_CHECK_H
 #define TRM_RUNTIME_MPI_LEAK_CHECK_H
 
-/* Call it before MPI_Init. What this thread allocates until the next call is never reported as a leak. */
+/* Call it before MPI_Init. The check ignores what this thread allocates until trm_leak_check_resume. */
 void trm_leak_check_pause(void);
 
 /* Call it after MPI_Init. It also keeps all loaded libraries until the process ends, because a suppression
