@@ -241,6 +241,7 @@ echo '# better' >>"$work/my files/tokens"
 run_job "$name" 3 -n 2 $sizes --map "'$work/my files/tokens'" --reduce sum "$work/text" -o "$work/out"
 
 name='a rank dies'
+no_process_left || fail "$name" "$why" # the victim must be this job's
 waits_then 3 "$work/tokens"
 # shellcheck disable=SC2086
 begin -n 3 $sizes --map "$work/mine" --reduce "$work/add"
