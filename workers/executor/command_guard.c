@@ -4,8 +4,8 @@
 
 #include "jobs/protocol/wire.h"
 #include "runtime/base/clock.h"
+#include "runtime/os/process_stat.h"
 #include "runtime/os/process_tree.h"
-#include "workers/executor/command_processes.h"
 
 #include <signal.h>
 #include <unistd.h>
@@ -33,7 +33,7 @@ static void pause_descendants(pid_t executor, uint64_t hurry_ns)
         for (unsigned i = first; i < end; i++)
             kill(tree.pid[i], SIGSTOP);
         for (unsigned i = first; i < end; i++) {
-            while (trm_clock_now_ns() < hurry_ns && trm_command_process_state(tree.pid[i]) == 'R')
+            while (trm_clock_now_ns() < hurry_ns && trm_process_state(tree.pid[i]) == 'R')
                 usleep(STOPPING_LOOK_US);
             trm_process_tree_add_children(&tree, tree.pid[i], true);
         }
@@ -61,7 +61,7 @@ static void continue_commands(const trm_channels *channels, bool only_stopped)
             continue;
         trm_process_tree_list(&tree, (pid_t)one->pid, 0);
         for (unsigned i = tree.count - 1; i > 0; i--)
-            if (!only_stopped || trm_command_process_state(tree.pid[i]) == 'T')
+            if (!only_stopped || trm_process_is_stopped(tree.pid[i]))
                 kill(tree.pid[i], SIGCONT);
     }
 }

@@ -3,74 +3,19 @@
 #include "workers/executor/command_processes.h"
 
 #include "runtime/base/clock.h"
+#include "runtime/os/process_stat.h"
 #include "runtime/os/process_tree.h"
 
-#include <fcntl.h>
 #include <signal.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
-#define TEXT_BYTES 1024u
 #define RSS_ERROR_KIB 1024u /* the kernel counts resident pages in batches */
 
-/* The fields of /proc/PID/stat, as proc(5) numbers them. */
-enum { PARENT = 4, GROUP = 5, FIRST_TIME = 14, LAST_TIME = 17, START = 22, RESIDENT = 24 };
-
-typedef struct process {
-    pid_t pid, parent, group;
-    uint64_t began_ticks, cpu_ticks, resident_kib;
-    char state;
-} process;
-
 typedef struct process_list {
-    process at[TRM_PROCESS_LIST_MAX];
+    trm_process_stat at[TRM_PROCESS_LIST_MAX];
     unsigned count;
 } process_list;
-
-static void read_text(char text[TEXT_BYTES], pid_t pid, const char *name)
-{
-    char path[64];
-    snprintf(path, sizeof path, "/proc/%d/%s", (int)pid, name);
-    text[0] = 0;
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
-    if (fd < 0)
-        return;
-    ssize_t len = read(fd, text, TEXT_BYTES - 1);
-    close(fd);
-    if (len > 0)
-        text[len] = 0;
-}
-
-static bool read_process(process *out, pid_t pid)
-{
-    char text[TEXT_BYTES];
-    uint64_t field[RESIDENT + 1];
-    read_text(text, pid, "stat");
-    char *at = strrchr(text, ')'); /* the name before it may hold anything */
-    if (!at || strlen(at) < strlen(") S"))
-        return false;
-    *out = (process){.pid = pid, .state = at[2]};
-    at += strlen(") S");
-    for (unsigned i = PARENT; i <= RESIDENT; i++)
-        field[i] = strtoull(at, &at, 10);
-    for (unsigned i = FIRST_TIME; i <= LAST_TIME; i++)
-        out->cpu_ticks += field[i];
-    out->parent = (pid_t)field[PARENT];
-    out->group = (pid_t)field[GROUP];
-    out->began_ticks = field[START];
-    out->resident_kib = field[RESIDENT] * ((uint64_t)getpagesize() >> 10);
-    return true;
-}
-
-char trm_command_process_state(pid_t pid)
-{
-    process one = {0};
-    read_process(&one, pid);
-    return one.state;
-}
 
 static bool has_process(const process_list *list, pid_t pid)
 {
@@ -89,8 +34,8 @@ static void list_processes(const trm_command_processes *self, process_list *out)
         return;
     trm_process_tree_list(&tree, executor, 0);
     for (unsigned i = 1; i < tree.count; i++) {
-        process one;
-        if (!read_process(&one, tree.pid[i]))
+        trm_process_stat one;
+        if (!trm_process_stat_read(&one, tree.pid[i]))
             continue;
         bool is_new_child = one.parent == executor && one.began_ticks >= self->began_ticks;
         if (is_new_child || has_process(out, one.parent))
@@ -102,16 +47,8 @@ static void list_processes(const trm_command_processes *self, process_list *out)
 static uint64_t sum_proportional_kib(const process_list *list)
 {
     uint64_t kib = 0;
-    for (unsigned i = 0; i < list->count; i++) {
-        char text[TEXT_BYTES];
-        process again;
-        read_text(text, list->at[i].pid, "smaps_rollup");
-        const char *line = strstr(text, "\nPss:");
-        if (line)
-            kib += strtoull(line + strlen("\nPss:"), NULL, 10);
-        else if (read_process(&again, list->at[i].pid))
-            kib += again.resident_kib;
-    }
+    for (unsigned i = 0; i < list->count; i++)
+        kib += trm_process_proportional_kib(list->at[i].pid);
     return kib;
 }
 
@@ -171,7 +108,7 @@ bool trm_command_processes_signal(const trm_command_processes *self, int number,
     process_list list;
     bool any = false;
     list_processes(self, &list);
-    for (const process *one = list.at; one < list.at + list.count; one++)
+    for (const trm_process_stat *one = list.at; one < list.at + list.count; one++)
         if (one->group != getpgrp() && one->group != spared_group)
             any |= kill(one->pid, number) == 0 && one->state != 'Z';
     return any;

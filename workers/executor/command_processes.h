@@ -25,7 +25,4 @@ void trm_command_processes_end(trm_command_processes *self, uint64_t largest_kib
  * whether there was one. */
 bool trm_command_processes_signal(const trm_command_processes *self, int number, pid_t spared_group);
 
-/* Returns the letter of proc(5), or 0 if the process is gone. */
-char trm_command_process_state(pid_t pid);
-
 #endif

@@ -1,0 +1,28 @@
+/* What /proc says of one process. */
+#ifndef TRM_RUNTIME_OS_PROCESS_STAT_H
+#define TRM_RUNTIME_OS_PROCESS_STAT_H
+
+#include <stdbool.h>
+#include <stdint.h>
+#include <sys/types.h>
+
+typedef struct trm_process_stat {
+    pid_t pid, parent, group;
+    uint64_t began_ticks; /* since the host booted */
+    uint64_t cpu_ticks;   /* with those of the children that it has reaped */
+    uint64_t resident_kib;
+    char state; /* of its main thread: the letter of proc(5) */
+} trm_process_stat;
+
+/* Returns false, and leaves `out` unchanged, if the process is gone. */
+bool trm_process_stat_read(trm_process_stat *out, pid_t pid);
+/* Returns only the state, or 0 if the process is gone. */
+char trm_process_state(pid_t pid);
+/* Whether a signal has stopped the process. One that a tracer holds does not count. */
+bool trm_process_is_stopped(pid_t pid);
+
+/* Returns the proportional set size, which divides each shared page among its users. A kernel that does not
+ * tell it gives the resident size, and a process that is gone gives 0. It walks the page tables. */
+uint64_t trm_process_proportional_kib(pid_t pid);
+
+#endif
