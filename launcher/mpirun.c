@@ -14,6 +14,7 @@
 #include "launcher/find_mpirun.h"
 #include "jobs/protocol/launched.h"
 #include "runtime/os/descriptors.h"
+#include "runtime/os/process_stat.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -181,9 +182,13 @@ void trm_mpirun_leave_to_guard(trm_mpirun_process *process)
     process->pid = process->guard = 0;
 }
 
+/* SIGCONT harms a process that runs: it discards a pending SIGSTOP, so a tracer that is attaching waits for
+ * ever. The address sanitizer's leak check attaches to each rank that exits. */
 static void wake(const trm_instance *process, void *token)
 {
-    if (strcmp(trm_instance_value(process, TRM_LAUNCH_VARIABLE), token) == 0)
+    if (strcmp(trm_instance_value(process, TRM_LAUNCH_VARIABLE), token) != 0)
+        return;
+    if (trm_process_is_stopped(process->pid))
         kill(process->pid, SIGCONT);
 }
 

@@ -17,6 +17,7 @@ tests_unit_launcher_test_pipes_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=fork,--wrap=po
 launcher_tests += tests/unit/launcher/test_deadline
 launcher_tests += tests/unit/launcher/test_outlet
 launcher_tests += tests/unit/launcher/test_relay
+launcher_tests += tests/unit/launcher/test_wake_ranks
 
 unit_tests += $(launcher_tests)
 check-launcher:
