@@ -15,6 +15,7 @@ runtime_tests += tests/unit/runtime/test_json
 runtime_tests += tests/unit/runtime/test_json_reader
 runtime_tests += tests/unit/runtime/test_file_calls
 tests_unit_runtime_test_file_calls_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=trm_clock_now_ns,--wrap=unlinkat
+runtime_tests += tests/unit/runtime/test_leak_check
 runtime_tests += tests/unit/runtime/test_linear
 runtime_tests += tests/unit/runtime/test_mpi_version
 runtime_tests += tests/unit/runtime/test_parallel
