@@ -182,13 +182,23 @@ void trm_mpirun_leave_to_guard(trm_mpirun_process *process)
     process->pid = process->guard = 0;
 }
 
-/* SIGCONT harms a process that runs: it discards a pending SIGSTOP, so a tracer that is attaching waits for
- * ever. The address sanitizer's leak check attaches to each rank that exits. */
+/* Under strace, a suspended process has the state 't'. In a call to a file server it has 'D', and stops only
+ * when the call returns. */
+static bool may_be_suspended(pid_t pid)
+{
+    char state = trm_process_state(pid);
+    if (state == 'R' || state == 'S')
+        return false;
+    return !trm_process_traces_itself(pid);
+}
+
+/* SIGCONT discards a pending SIGSTOP, so a tracer that is just attaching would wait for ever. The address
+ * sanitizer's leak check attaches to each rank that exits. */
 static void wake(const trm_instance *process, void *token)
 {
     if (strcmp(trm_instance_value(process, TRM_LAUNCH_VARIABLE), token) != 0)
         return;
-    if (trm_process_is_stopped(process->pid))
+    if (may_be_suspended(process->pid))
         kill(process->pid, SIGCONT);
 }
 

@@ -55,8 +55,8 @@ void trm_mpirun_end_guard(trm_mpirun_process *process);
  * exited. Nobody reaps the two until then. Sets `pid` to 0; the caller still closes `out_fd` and `err_fd`. */
 void trm_mpirun_leave_to_guard(trm_mpirun_process *process);
 
-/* Continues the suspended processes of the last launch on this host, and signals no others. A suspended rank
- * would not notice that mpirun is gone, and would keep its locks. */
+/* Continues the suspended processes of the last launch on this host, and signals none that runs. A suspended
+ * rank would not notice that mpirun is gone, and would keep its locks. */
 void trm_mpirun_wake_ranks(void);
 
 /* Removes the temporary directory left by a killed mpirun with this `pid`. */

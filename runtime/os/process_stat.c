@@ -55,9 +55,16 @@ char trm_process_state(pid_t pid)
     return one.state;
 }
 
-bool trm_process_is_stopped(pid_t pid)
+bool trm_process_traces_itself(pid_t pid)
 {
-    return trm_process_state(pid) == 'T';
+    char text[TEXT_BYTES];
+    read_text(text, pid, "status");
+    const char *line = strstr(text, "\nTracerPid:");
+    if (!line)
+        return false;
+    trm_process_stat tracer = {0};
+    trm_process_stat_read(&tracer, (pid_t)strtol(line + strlen("\nTracerPid:"), NULL, 10));
+    return tracer.parent == pid;
 }
 
 uint64_t trm_process_proportional_kib(pid_t pid)

@@ -18,8 +18,8 @@ typedef struct trm_process_stat {
 bool trm_process_stat_read(trm_process_stat *out, pid_t pid);
 /* Returns only the state, or 0 if the process is gone. */
 char trm_process_state(pid_t pid);
-/* Whether a signal has stopped the process. One that a tracer holds does not count. */
-bool trm_process_is_stopped(pid_t pid);
+/* Whether a child of the process traces it, as the address sanitizer's leak check does. */
+bool trm_process_traces_itself(pid_t pid);
 
 /* Returns the proportional set size, which divides each shared page among its users. A kernel that does not
  * tell it gives the resident size, and a process that is gone gives 0. It walks the page tables. */

@@ -61,7 +61,7 @@ static void continue_commands(const trm_channels *channels, bool only_stopped)
             continue;
         trm_process_tree_list(&tree, (pid_t)one->pid, 0);
         for (unsigned i = tree.count - 1; i > 0; i--)
-            if (!only_stopped || trm_process_is_stopped(tree.pid[i]))
+            if (!only_stopped || trm_process_state(tree.pid[i]) == 'T')
                 kill(tree.pid[i], SIGCONT);
     }
 }

@@ -18,6 +18,7 @@ launcher_tests += tests/unit/launcher/test_deadline
 launcher_tests += tests/unit/launcher/test_outlet
 launcher_tests += tests/unit/launcher/test_relay
 launcher_tests += tests/unit/launcher/test_wake_ranks
+tests_unit_launcher_test_wake_ranks_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=kill
 
 unit_tests += $(launcher_tests)
 check-launcher:

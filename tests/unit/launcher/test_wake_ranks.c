@@ -5,40 +5,55 @@
 #include "jobs/protocol/launched.h"
 #include "launcher/mpirun.h"
 #include "runtime/os/child.h"
+#include "runtime/os/process_stat.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
 
 #include <cmocka.h>
+#include <sched.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ptrace.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
-/* A blocked SIGCONT continues the process all the same, and stays pending. */
-static _Noreturn void be_rank(void)
+static trm_child rank;
+static bool is_woken;
+
+int __real_kill(pid_t pid, int number);
+int __wrap_kill(pid_t pid, int number);
+int __wrap_kill(pid_t pid, int number)
 {
-    sigset_t set;
-    int number;
-    sigemptyset(&set);
-    sigaddset(&set, SIGCONT);
-    sigaddset(&set, SIGUSR1);
-    sigprocmask(SIG_BLOCK, &set, NULL);
-    if (write(STDOUT_FILENO, "r", 1) != 1)
-        _exit(EXIT_FAILURE);
-    sigdelset(&set, SIGCONT);
-    sigwait(&set, &number);
-    sigpending(&set);
-    _exit(sigismember(&set, SIGCONT) ? SIGCONT : EXIT_SUCCESS);
+    is_woken |= pid == rank.pid && number == SIGCONT;
+    return __real_kill(pid, number);
 }
 
-static int execute_rank(int fd, const void *unused)
+/* Each role has the name of the state that it reaches. The rank says 'y', or 'n' if the system forbids it. */
+static _Noreturn void be_rank(char role)
 {
+    bool works = true;
+    if (role == 'D')
+        syscall(SYS_clone, CLONE_VFORK | SIGCHLD, 0, 0, 0, 0); /* the parent waits until the child ends */
+    if (role == 't' && fork() != 0)
+        pause();
+    if (role == 't')
+        works = ptrace(PTRACE_ATTACH, getppid(), NULL, NULL) == 0;
+    if (write(STDOUT_FILENO, works ? "y" : "n", 1) != 1)
+        _exit(EXIT_FAILURE);
+    for (;;)
+        if (role != 'R')
+            pause();
+}
+
+static int execute_rank(int fd, const void *role)
+{
+    setpgid(0, 0);
     dup2(fd, STDOUT_FILENO);
-    execl("/proc/self/exe", "rank", "rank", (char *)NULL);
+    execl("/proc/self/exe", "rank", "--role", (const char *)role, (char *)NULL);
     return EXIT_FAILURE;
 }
 
@@ -49,86 +64,95 @@ static void begin_launch(char digit)
     assert_int_equal(setenv(TRM_LAUNCH_VARIABLE, token, 1), 0);
 }
 
-static trm_child start_rank(void)
+static void await_state(char state)
 {
-    trm_child rank;
-    char byte;
+    while (trm_process_state(rank.pid) != state) {
+        assert_false(trm_child_wait(&rank, 0));
+        sched_yield();
+    }
+}
+
+static void start_rank(const char *role)
+{
+    char works;
     uint64_t left_ms = TRM_CHILD_FOREVER;
-    assert_true(trm_child_start(&rank, execute_rank, NULL));
-    assert_int_equal(trm_child_read(&rank, &byte, 1, &left_ms), 1);
-    return rank;
-}
-
-static void await_stop(const trm_child *rank)
-{
-    int status;
-    assert_int_equal(waitpid(rank->pid, &status, WUNTRACED), rank->pid);
-    assert_true(WIFSTOPPED(status));
-}
-
-/* Both end the rank, and return whether it had got SIGCONT. */
-static bool was_signalled(trm_child *rank)
-{
-    kill(rank->pid, SIGUSR1);
-    int status = trm_child_end(rank, TRM_CHILD_FOREVER);
-    assert_true(WIFEXITED(status));
-    return WEXITSTATUS(status) == SIGCONT;
-}
-
-static bool was_continued(trm_child *rank)
-{
-    int status;
-    bool continued = waitpid(rank->pid, &status, WCONTINUED | WNOHANG) == rank->pid;
-    trm_child_end(rank, 0);
-    return continued;
-}
-
-static void only_a_suspended_rank_of_the_last_launch_is_continued(void **state)
-{
     begin_launch('1');
-    trm_child other = start_rank();
-    begin_launch('2');
-    trm_child own = start_rank();
-    kill(other.pid, SIGSTOP);
-    kill(own.pid, SIGSTOP);
-    await_stop(&other);
-    await_stop(&own);
+    assert_true(trm_child_start(&rank, execute_rank, role));
+    assert_int_equal(trm_child_read(&rank, &works, 1, &left_ms), 1);
+    if (works != 'y')
+        skip();
+    await_state(role[0]);
+}
+
+static bool launcher_wakes_rank(void)
+{
+    is_woken = false;
     trm_mpirun_wake_ranks();
-    assert_true(was_continued(&own));
-    assert_false(was_continued(&other));
+    return is_woken;
+}
+
+static int end_rank(void **state)
+{
+    trm_child_end(&rank, 0);
+    return 0;
+}
+
+static void a_suspended_rank_is_woken_by_its_own_launcher(void **state)
+{
+    start_rank("S");
+    kill(rank.pid, SIGSTOP);
+    await_state('T');
+    begin_launch('2');
+    assert_false(launcher_wakes_rank());
+    begin_launch('1');
+    assert_true(launcher_wakes_rank());
+}
+
+static void a_rank_under_strace_is_woken(void **state)
+{
+    start_rank("S");
+    if (ptrace(PTRACE_ATTACH, rank.pid, NULL, NULL) != 0)
+        skip();
+    assert_int_equal(waitpid(rank.pid, NULL, 0), rank.pid);
+    assert_true(launcher_wakes_rank());
+}
+
+static void a_rank_that_cannot_stop_yet_is_woken(void **state)
+{
+    start_rank("D");
+    assert_true(launcher_wakes_rank());
 }
 
 static void a_rank_that_runs_gets_no_signal(void **state)
 {
-    begin_launch('3');
-    trm_child rank = start_rank();
-    trm_mpirun_wake_ranks();
-    assert_false(was_signalled(&rank));
+    start_rank("R");
+    assert_false(launcher_wakes_rank());
 }
 
-/* The tracer may still be attaching to the other threads. */
-static void a_rank_that_a_tracer_holds_gets_no_signal(void **state)
+static void a_rank_that_sleeps_gets_no_signal(void **state)
 {
-    begin_launch('4');
-    trm_child rank = start_rank();
-    if (ptrace(PTRACE_ATTACH, rank.pid, NULL, NULL) != 0) {
-        trm_child_end(&rank, 0);
-        skip();
-    }
-    await_stop(&rank);
-    trm_mpirun_wake_ranks();
-    assert_int_equal(ptrace(PTRACE_DETACH, rank.pid, NULL, NULL), 0);
-    assert_false(was_signalled(&rank));
+    start_rank("S");
+    assert_false(launcher_wakes_rank());
+}
+
+/* The check may still be attaching to the other threads. */
+static void a_rank_in_its_leak_check_gets_no_signal(void **state)
+{
+    start_rank("t");
+    assert_false(launcher_wakes_rank());
 }
 
 int main(int argc, char **argv)
 {
-    if (argc > 1 && strcmp(argv[1], "rank") == 0)
-        be_rank();
+    if (argc == 3 && strcmp(argv[1], "--role") == 0)
+        be_rank(argv[2][0]);
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(only_a_suspended_rank_of_the_last_launch_is_continued),
-        cmocka_unit_test(a_rank_that_runs_gets_no_signal),
-        cmocka_unit_test(a_rank_that_a_tracer_holds_gets_no_signal),
+        cmocka_unit_test_teardown(a_suspended_rank_is_woken_by_its_own_launcher, end_rank),
+        cmocka_unit_test_teardown(a_rank_under_strace_is_woken, end_rank),
+        cmocka_unit_test_teardown(a_rank_that_cannot_stop_yet_is_woken, end_rank),
+        cmocka_unit_test_teardown(a_rank_that_runs_gets_no_signal, end_rank),
+        cmocka_unit_test_teardown(a_rank_that_sleeps_gets_no_signal, end_rank),
+        cmocka_unit_test_teardown(a_rank_in_its_leak_check_gets_no_signal, end_rank),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
