@@ -94,7 +94,10 @@ case_a_mask_that_changes_nothing_is_a_warning() {
     prints 'station,count_tas\n0,2\n1,1\n2,0\n' trireme run collapse -p over=time -p count=tas "$@"
     exits 0 trireme run group -p by=time --columns time,tas,name --where name=a a.nc -o -
     says "'name=a' has no effect"
-    never_says collapse # it refuses text
+    never_says collapse # it refuses text and dates
+    exits 0 trireme run group -p by=time --columns time,tas,thaw --column-types thaw:date --where thaw.month=2 a.nc -o -
+    says "'thaw.month=2' has no effect"
+    never_says collapse
     exits 0 trireme run group -p by=name --columns name,tas --where name=a "$@" --where height=1
     says "'tas>30' has no effect"
     exits 0 trireme run "$(kernel_of matrix_printer)" -p fields=top --columns top,ta --where 'ta>0' a.nc -o -

@@ -15,6 +15,11 @@ static bool is_masked(const trm_file_filter *filter, const trm_batch *schema, ui
     return trm_file_filter_masks(filter, &schema->column[base], base);
 }
 
+static bool has_numbers(const trm_column *column)
+{
+    return column->type != TRM_COLUMN_TEXT && column->type <= TRM_COLUMN_BOOL;
+}
+
 /* Returns a condition on a variable, or TRM_NOT_FOUND if all are on axes. The message advises reading that
  * variable, so it should be masked itself. */
 static uint32_t find_mask(const trm_file_filter *filter, const trm_batch *schema)
@@ -31,8 +36,8 @@ static uint32_t find_mask(const trm_file_filter *filter, const trm_batch *schema
     return found;
 }
 
-void trm_idle_mask_warn(const trm_file_filter *filter, const trm_batch *schema, const bool *is_used,
-                        trm_task *user)
+void trm_idle_mask_warn(const trm_file_filter *filter, const trm_batch *schema, const trm_batch *settled,
+                        const bool *is_used, trm_task *user)
 {
     const trm_typed_names *names = filter->of.names;
     if (!names->lead)
@@ -49,7 +54,7 @@ void trm_idle_mask_warn(const trm_file_filter *filter, const trm_batch *schema, 
     uint32_t tested = names->subject[mask].column;
     const char *variable = names->all.field[tested].data;
     char counting[160] = "";
-    if (schema->column[base_of(filter, tested)].type != TRM_COLUMN_TEXT) /* collapse refuses text */
+    if (has_numbers(&settled->column[base_of(filter, tested)])) /* collapse refuses text and dates */
         snprintf(counting, sizeof counting, ", or count the cells that match with collapse -p count=%.100s",
                  variable);
     trm_warning(user,

@@ -6,8 +6,9 @@
 #include "workers/input/filter/file_filter.h"
 
 /* In a job with one source, warns if the filter masks none of the columns that the job reads for itself.
- * `is_used` marks those among the columns of `schema`, which describes the filter's file. */
-void trm_idle_mask_warn(const trm_file_filter *filter, const trm_batch *schema, const bool *is_used,
-                        trm_task *user);
+ * `is_used` marks those among the columns of `schema`, which describes the filter's file. `settled`
+ * has the same columns, with the types that the job sees. */
+void trm_idle_mask_warn(const trm_file_filter *filter, const trm_batch *schema, const trm_batch *settled,
+                        const bool *is_used, trm_task *user);
 
 #endif

@@ -227,7 +227,7 @@ static void warn(const trm_typed_table *self, trm_task *user)
     trm_grid_doubts_warn(&self->own->doubts, user, first->path, own->path);
     if (self->own->filter) {
         trm_cut_doubts_warn(&self->own->filter->doubts, user);
-        trm_idle_mask_warn(self->own->filter, own, self->is_used, user);
+        trm_idle_mask_warn(self->own->filter, own, &self->settled.schema, self->is_used, user);
     }
     trm_coarse_times_warn(&self->own->raw, &self->names, user);
     if (self->names.left_out)
