@@ -35,6 +35,7 @@ tests_unit_runtime_test_threads_LDFLAGS = $(nth_call_ldflags) -Wl,--wrap=pthread
 	-Wl,--wrap=pthread_cond_wait,--wrap=pthread_cond_timedwait
 runtime_tests += tests/unit/runtime/test_transport_mpi
 tests_unit_runtime_test_transport_mpi_LDFLAGS = $(nth_call_ldflags) -Wl,--wrap=trm_clock_now_ns
+tests_unit_runtime_test_transport_mpi_LDFLAGS += -Wl,--wrap=trm_leak_check_pause,--wrap=trm_leak_check_resume
 tests_unit_runtime_test_transport_mpi_CPPFLAGS = $(AM_CPPFLAGS) $(MPI_CFLAGS)
 tests_unit_runtime_test_transport_mpi_LDADD = $(LDADD) $(MPI_LIBS)
 tests_unit_runtime_test_bytes_LDFLAGS = $(nth_call_ldflags)

@@ -33,6 +33,7 @@ static struct {
     unsigned started, finalized, refusals, sent;
     unsigned flood; /* messages that must be received before any send completes */
     bool errors_return, eager, hangs, stuck;
+    bool forgives_leaks;
     uint64_t now_ns, tick_ns;
 } mpi;
 static trm_transport *net;
@@ -62,7 +63,6 @@ static int post(request made, MPI_Request *out)
 
 /* clang-format off */
 int MPI_Initialized(int *out) { return *out = (int)mpi.started, MPI_SUCCESS; }
-int MPI_Init_thread(int *argc, char ***argv, int wanted, int *given) { return mpi.started++, MPI_SUCCESS; }
 int MPI_Comm_rank(MPI_Comm all, int *out) { return *out = SELF, MPI_SUCCESS; }
 int MPI_Comm_size(MPI_Comm all, int *out) { return *out = RANKS, MPI_SUCCESS; }
 int MPI_Error_class(int error, int *out) { return *out = error, MPI_SUCCESS; }
@@ -70,8 +70,28 @@ int MPI_Get_count(const MPI_Status *of, MPI_Datatype type, int *out) { return *o
 int MPI_Cancel(MPI_Request *handle) { return mpi.all[(intptr_t)*handle].done = !mpi.stuck, MPI_SUCCESS; }
 /* clang-format on */
 
+void __wrap_trm_leak_check_pause(void);
+void __wrap_trm_leak_check_pause(void)
+{
+    mpi.forgives_leaks = true;
+}
+
+void __wrap_trm_leak_check_resume(void);
+void __wrap_trm_leak_check_resume(void)
+{
+    mpi.forgives_leaks = false;
+}
+
+int MPI_Init_thread(int *argc, char ***argv, int wanted, int *given)
+{
+    assert_true(mpi.forgives_leaks);
+    mpi.started++;
+    return MPI_SUCCESS;
+}
+
 int MPI_Comm_set_errhandler(MPI_Comm all, MPI_Errhandler handler)
 {
+    assert_false(mpi.forgives_leaks);
     mpi.errors_return |= all == MPI_COMM_WORLD && handler == MPI_ERRORS_RETURN;
     return MPI_SUCCESS;
 }
