@@ -407,7 +407,7 @@ static void add_waiting(trm_findings *self, const trm_history *history, const tr
          "The %s tasks waited %s of their %s, neither for a file nor for a processor: the kernel sleeps, or "
          "waits for a program or a service.",
          kind_name(stage), trm_text_ms(stage->wait_ms).is, trm_text_ms(stage->busy_ms).is);
-    HELP(made, "If that can serve more at once, use more executors than there are cores: `--executors N`.");
+    HELP(made, "If more tasks can wait at the same time, use more executors than cores: `--executors N`.");
 }
 
 static void add_short_tasks(trm_findings *self, const trm_history *history, const trm_stage_sum *stage)
@@ -495,8 +495,20 @@ static void add_failovers(trm_findings *self, const trm_history *history)
     HELP(made, "If the leader's host only paused, raise `--election-timeout`.");
 }
 
+static void add_lost_launches(trm_findings *self, const trm_history *history)
+{
+    if (!history->launches_lost)
+        return;
+    trm_finding *made = trm_findings_add(self, "lost-launches", UINT32_MAX, 0);
+    made->always = true;
+    WHAT(made, "%" PRIu32 " earlier launch%s lost, as happens when mpirun or most ranks are killed.",
+         history->launches_lost, history->launches_lost == 1 ? " was" : "es were");
+    HELP(made, "The messages of `trireme run`, or the batch system's log, may name the cause.");
+}
+
 void trm_findings_losses(trm_findings *self, const trm_history *history)
 {
+    add_lost_launches(self, history);
     if (!history->outputs_lost && !history->ranks_lost) {
         add_failovers(self, history);
         return;

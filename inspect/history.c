@@ -15,6 +15,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define UNKNOWN_HOST "host unknown"
 #define UNLISTED_MS 1100u /* interval between `tasks` summary events */
 #define CRASH_BYTES_MAX (1u << 20)
 #define TIME_MS_MAX (UINT64_C(1) << 43) /* the year 2248: a later time is damaged */
@@ -161,6 +162,24 @@ static void mark(const reading *r, uint32_t rank, bool is_bad, const char *forma
         (trm_mark){.at_ms = r->at_ms, .rank = rank, .is_bad = is_bad, .text = strdup(line)};
 }
 
+/* A leader's last events may have died with it, but the status names the hosts of the last launch. */
+static const char *name_host(const trm_history *self, uint32_t rank)
+{
+    const trm_json_doc *doc = &self->status;
+    if (self->ranks[rank].host)
+        return self->ranks[rank].host;
+    if (!self->has_status)
+        return UNKNOWN_HOST;
+    uint32_t launch = self->launches ? self->launches : 1; /* rank events may precede `launch` */
+    if (trm_json_get_u64(doc, trm_json_root(doc), "epoch", 0) != launch)
+        return UNKNOWN_HOST;
+    const trm_json_value *item = trm_json_first(doc, trm_json_find(doc, trm_json_root(doc), "ranks"));
+    while (item && trm_json_get_u64(doc, item, "rank", UINT64_MAX) != rank)
+        item = trm_json_next(doc, item);
+    const char *host = trm_json_get_string(doc, item, "host", "");
+    return host[0] ? host : UNKNOWN_HOST;
+}
+
 static void take_rank(const reading *r, const char *what)
 {
     uint32_t number = small(r, "rank");
@@ -188,7 +207,7 @@ static void take_rank(const reading *r, const char *what)
                       : strcmp(what, "rank_excluded") == 0 ? "gets no more tasks"
                                                            : "cannot run tasks";
     mark(r, number, strcmp(what, "rank_back") != 0, "Rank %u (%s) %s%s%.300s", number,
-         rank->host ? rank->host : "host unknown", how, why[0] ? ": " : "", why);
+         name_host(r->to, number), how, why[0] ? ": " : "", why);
     r->to->ranks_lost += rank->lost;
     if (rank->lost && r->to->marks_count < TRM_HISTORY_MARKS_MAX)
         r->to->last_loss = r->to->marks[r->to->marks_count - 1].text;
@@ -215,6 +234,7 @@ static void take_launch(const reading *r)
         if (self->leaders > 1)
             mark(r, UINT32_MAX, false, "Launch %" PRIu64 " resumes the job", epoch);
         self->launches = (uint32_t)epoch;
+        self->launches_lost += self->leaders > 1 && !self->has_end;
         self->paused_ms += self->leaders > 1 && r->at_ms > self->worked_ms ? r->at_ms - self->worked_ms : 0;
     }
     for (uint32_t i = 0; i < self->jobs_count; i++)
@@ -279,6 +299,14 @@ static void take_other(const reading *r, const char *what)
     }
 }
 
+/* A replaced leader that wakes after the job is done takes the departed ranks for lost. */
+static bool is_stale(const trm_history *self, const char *what)
+{
+    if (!self->has_end || strncmp(what, "rank_", 5) != 0)
+        return false;
+    return strcmp(trm_json_get_string(&self->end, trm_json_root(&self->end), "state", ""), "done") == 0;
+}
+
 /* Returns whether `doc` is kept. */
 static bool take(trm_history *self, const trm_json_doc *doc)
 {
@@ -290,6 +318,8 @@ static bool take(trm_history *self, const trm_json_doc *doc)
         return false;
     }
     if (number(&r, "commands")) /* the farm's queue has these, and those of other allocations too */
+        return false;
+    if (is_stale(self, what))
         return false;
     self->begun_ms = self->begun_ms ? self->begun_ms : r.at_ms;
     if (strcmp(what, "launch") == 0)
@@ -404,6 +434,18 @@ static void mark_speculative(trm_history *self)
         }
 }
 
+/* For a job whose first leader may have died before it wrote any event. */
+static void take_start_of_status(trm_history *self)
+{
+    const trm_json_doc *doc = &self->status;
+    uint64_t written_ms = trm_json_get_u64(doc, trm_json_root(doc), "written_ms", 0);
+    uint64_t launch_ms = trm_json_get_u64(doc, trm_json_root(doc), "launch_ms", 0);
+    if (trm_json_get_u64(doc, trm_json_root(doc), "epoch", 0) != 1 || launch_ms >= written_ms)
+        return;
+    if (written_ms - launch_ms < self->begun_ms)
+        self->begun_ms = written_ms - launch_ms;
+}
+
 /* A leader's last events may have died with it, but the status has the job table's warnings and counts. */
 static void take_status(trm_history *self)
 {
@@ -412,8 +454,10 @@ static void take_status(trm_history *self)
     uint64_t failovers = trm_json_get_u64(doc, trm_json_root(doc), "failovers", 0);
     if (skipped > self->skipped)
         self->skipped = skipped;
-    if (failovers > self->failovers)
+    if (failovers > self->failovers) {
         self->failovers = failovers;
+        take_start_of_status(self);
+    }
     const trm_json_value *item = trm_json_first(doc, trm_json_find(doc, trm_json_root(doc), "warnings"));
     for (; item; item = trm_json_next(doc, item))
         take_warning(self, doc, item);
@@ -429,9 +473,9 @@ static trm_status read_job(trm_history *self, const char *dir, trm_err *err)
     self->marks = malloc(TRM_HISTORY_MARKS_MAX * sizeof *self->marks);
     if (!self->marks)
         return trm_err_set(err, TRM_ENOMEM, "No memory for the record of the job");
-    status = read_events(self, err);
     self->has_status =
         trm_record_read(self->look.state_dir, fs, &self->status, &self->status_bytes, &len, NULL) == TRM_OK;
+    status = read_events(self, err);
     if (self->has_status) {
         trm_record_update(&self->status, &self->status_bytes, &len, &self->look);
         take_status(self);

@@ -83,6 +83,7 @@ typedef struct trm_history {
     uint32_t jobs_count;
     uint32_t launches, leaders; /* `leaders` includes the first of each launch */
     uint64_t failovers;         /* changes of leader within a launch */
+    uint32_t launches_lost;     /* earlier launches that recorded no end */
     uint64_t begun_ms, first_order_ms, ended_ms;
     uint64_t leader_ms;      /* when the last leader began */
     uint64_t worked_ms;      /* last non-rank event; rank events may precede `launch` */

@@ -238,6 +238,7 @@ static void waiting_for_no_file(void **state)
 static void compressed(const char *ms)
 {
     begin();
+    event(0, "\"event\":\"end\",\"state\":\"stopped\"");
     event(0,
           "\"event\":\"launch\",\"job\":\"words\",\"epoch\":2,\"term\":1,\"ranks\":4,\"compress\":\"zlib\"");
     for (unsigned i = 0; i < 16; i++)
@@ -431,6 +432,46 @@ static void a_leader_dies_before_its_first_event_is_written(void **state)
     expect("lost-ranks", "1 change of leader", "");
 }
 
+static void the_status_replaces_all_events_of_the_first_leader(void **state)
+{
+    char record[256];
+    for (unsigned epoch = 1; epoch <= 2; epoch++) { /* the status of a later launch cannot */
+        begin();
+        fclose(events);
+        events = open_file("events.jsonl");
+        event(3000, "\"event\":\"rank_lost\",\"rank\":1,\"host\":\"\",\"why\":\"silence\"");
+        event(3000, "\"event\":\"launch\",\"job\":\"words\",\"epoch\":1,\"term\":2");
+        event(4000, "\"event\":\"end\",\"state\":\"done\"");
+        snprintf(record, sizeof record,
+                 DONE ",\"epoch\":%u,\"failovers\":1,\"launch_ms\":4000,\"written_ms\":%" PRIu64
+                      ",\"ranks\":[{\"rank\":0,\"host\":\"a\"},{\"rank\":1,\"host\":\"b\"}]",
+                 epoch, (uint64_t)BEGIN_MS + 4000);
+        read_back(record);
+        assert_non_null(strstr(findings.summary, epoch == 1 ? "took 4.0 s" : "took 1.0 s"));
+        expect("lost-ranks", epoch == 1 ? "Rank 1 (b) was lost" : "Rank 1 (host unknown) was lost", "");
+    }
+}
+
+static void a_replaced_leader_wakes_after_the_job_is_done(void **state)
+{
+    begin();
+    event(4000, "\"event\":\"end\",\"state\":\"done\"");
+    event(9000, "\"event\":\"rank_lost\",\"rank\":2,\"why\":\"its process is gone\"");
+    read_back(DONE ",\"failovers\":1");
+    assert_non_null(strstr(findings.summary, "took 4.0 s"));
+    expect("failovers", "1 change of leader", "");
+}
+
+static void a_lost_launch_is_named_but_no_stopped_one(void **state)
+{
+    begin();
+    event(1000, "\"event\":\"end\",\"state\":\"stopped\"");
+    event(2000, "\"event\":\"launch\",\"job\":\"words\",\"epoch\":2");
+    event(3000, "\"event\":\"launch\",\"job\":\"words\",\"epoch\":3");
+    read_back(DONE);
+    expect("lost-launches", "1 earlier launch was lost", "batch system");
+}
+
 static void the_leader_changes_although_no_rank_is_lost(void **state)
 {
     begin();
@@ -560,7 +601,8 @@ static void leaders_and_launches(void **state)
         read_back(DONE);
         assert_int_equal(history.marks_count, 1);
         assert_non_null(strstr(history.marks[0].text, epoch == 1 ? "term 2" : "Launch 2"));
-        assert_int_equal(findings.count, epoch == 1 ? 2 : 0); /* the failure and the change of leader */
+        assert_int_equal(findings.count,
+                         epoch == 1 ? 2 : 1); /* a new leader keeps the failure, a launch not */
         end();
     }
 }
@@ -616,6 +658,9 @@ int main(void)
         cmocka_unit_test(failures),
         cmocka_unit_test(skipped_records_are_named_once),
         cmocka_unit_test(a_leader_dies_before_its_first_event_is_written),
+        cmocka_unit_test(the_status_replaces_all_events_of_the_first_leader),
+        cmocka_unit_test(a_replaced_leader_wakes_after_the_job_is_done),
+        cmocka_unit_test(a_lost_launch_is_named_but_no_stopped_one),
         cmocka_unit_test(the_leader_changes_although_no_rank_is_lost),
         cmocka_unit_test(a_host_that_finishes_nothing),
         cmocka_unit_test(the_first_task_is_not_the_only_one),
