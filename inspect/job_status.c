@@ -257,9 +257,10 @@ static void print_head(FILE *out, const trm_standing *self, standing now, const 
     const char *state = trm_json_get_string(doc, record, "state", "?");
     print_member(out, doc, record, "job");
     if (self->failed) {
-        fprintf(out,
-                ": %" PRIu64 " commands have failed, exit status %d; the same command runs only these again",
-                self->failed, TRM_EXIT_FAILED);
+        bool is_one = self->failed == 1;
+        fprintf(out, ": %" PRIu64 " %s failed, exit status %d; the same command runs only %s again",
+                self->failed, is_one ? "command has" : "commands have", TRM_EXIT_FAILED,
+                is_one ? "that one" : "these");
     } else if (now == ENDED) {
         fprintf(out, ": %s, exit status %d%s", state, own_exit_status(doc, record),
                 strcmp(state, "failed")
@@ -312,11 +313,11 @@ static void print_stage(FILE *out, const trm_json_doc *doc, const trm_json_value
     putc('\n', out);
 }
 
-static void print_longest(FILE *out, const trm_json_doc *doc, const trm_json_value *record)
+static void print_longest(FILE *out, const trm_json_doc *doc, const trm_json_value *record, standing now)
 {
     char took[32];
     const trm_json_value *at = trm_json_first(doc, trm_json_find(doc, record, "running"));
-    if (!at)
+    if (!at || now != RUNS) /* nothing runs in a lost job, whatever its record says */
         return;
     trm_human_seconds((double)trm_json_get_u64(doc, at, "ms", 0) / 1e3, took);
     fprintf(out, "  longest   %s, ", took);
@@ -392,7 +393,7 @@ static void print_tasks(FILE *out, const trm_json_doc *doc, const trm_json_value
              bytes_total = trm_json_get_u64(doc, record, "bytes_total", 0);
     trm_human_bytes((double)bytes_in, in);
     trm_human_bytes((double)bytes_total, total);
-    print_longest(out, doc, record);
+    print_longest(out, doc, record, now);
     if (!bytes_in && !bytes_total && trm_json_find(doc, record, "bytes_total"))
         return;
     if (trm_json_find(doc, record, "called")) /* a loop reads its input many times */
@@ -411,7 +412,7 @@ static void print_progress(FILE *out, const trm_json_doc *doc, const trm_json_va
         if (now == RUNS && trm_json_find(doc, commands, "running"))
             fprintf(out, ", %" PRIu64 " running or about to", trm_json_get_u64(doc, commands, "running", 0));
         putc('\n', out);
-        print_longest(out, doc, record);
+        print_longest(out, doc, record, now);
     } else {
         print_tasks(out, doc, record, now);
     }

@@ -239,6 +239,7 @@ static void each_line_appears_when_it_has_something_to_say(void **state)
     assert_has(print(json("{'state':'running','written_ms':999999}"), false, true),
                "done; its status record is out of date");
     assert_has(print(NULL, false, true), "done; there is no");
+    assert_null(strstr(print(json("{'state':'stopped','running':[{'rank':2}]}"), false, false), "longest"));
     for (unsigned i = 1; i <= TRM_STATUS_RANKS_MAX; i++)
         APPEND(many, ",{'pid':%u}%s", i, i == TRM_STATUS_RANKS_MAX ? "]}" : "");
     assert_has(print(json(many), true, false), "pid 63\n    … (--json lists them all)\n  written");
