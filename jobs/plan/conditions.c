@@ -96,8 +96,8 @@ trm_status trm_where_parse(trm_where *self, trm_string text, trm_err *err)
     if (rest.at < rest.end || may_exclude_list(&read))
         return trm_err_set(
             err, TRM_EUSAGE,
-            "--where takes one comparison, not '%.*s': there is no \"or\" and no list, so repeat "
-            "it for each condition that must hold, or put the constant in double quotes",
+            "--where takes one comparison, not '%.*s': there is no \"and\", no \"or\" and no list, so "
+            "repeat it for each condition that must hold, or put the constant in double quotes",
             (int)text.len, text.data);
     *self = read;
     return TRM_OK;

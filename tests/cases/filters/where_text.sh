@@ -56,7 +56,7 @@ case_mistakes_get_one_sentence_and_the_output_stays() {
     exits 2 csv group --where 'town!=Oslo,Bonn' sales.csv
     says 'no list'
     exits 2 "$@" --where 'price>1 and price<3'
-    says 'one comparison'
+    says 'one comparison.* no "and"'
     exits 3 "$@" --overwrite --where 'cost>1'
     says "--where 'cost>1': input .* has no column 'cost'"
     exits 1 "$@" --overwrite --where 'price>ten'
