@@ -165,6 +165,7 @@ CLEANFILES += $(noinst_SCRIPTS)
 $(noinst_SCRIPTS): $(dist_wrapper_SCRIPTS)
 	$(AM_V_GEN)$(MKDIR_P) $(@D) && $(INSTALL_SCRIPT) $(srcdir)/workers/wrappers/$(@F) $@
 
+libtrm_la_SOURCES += workers/worker/order_queue.c workers/worker/order_queue.h
 libtrm_la_SOURCES += workers/worker/worker_end.c
 libtrm_la_SOURCES += workers/worker/worker_files.c
 libtrm_la_SOURCES += workers/worker/worker_parts.c

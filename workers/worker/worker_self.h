@@ -4,6 +4,7 @@
 #define TRM_WORKERS_WORKER_SELF_H
 
 #include "workers/checkpoint/transfer_queue.h"
+#include "workers/worker/order_queue.h"
 #include "workers/shuffle/copies.h"
 #include "workers/shuffle/fetch_serve.h"
 #include "workers/shuffle/recover.h"
@@ -29,12 +30,6 @@
 #define KEPT_BYTES_MAX (64u << 20)   /* likewise for all unacknowledged reports */
 #define AHEAD_US 20000u              /* work queued in an executor behind its running task */
 #define TASK_US_MIN 50u              /* assumed for a task too short to measure */
-
-/* A ring of orders. */
-typedef struct order_queue {
-    trm_order *items;
-    uint32_t first, count, room; /* room: a power of two, or 0 */
-} order_queue;
 
 typedef struct worker_list worker_list;
 typedef struct worker_parts worker_parts;
@@ -118,12 +113,6 @@ struct trm_worker {
     uint64_t end_due_ns;     /* timeout of the current end_stage */
     worker_closing *closing; /* preallocated, so shutdown cannot lack memory for it */
 };
-
-bool order_queue_put(order_queue *self, const trm_order *order); /* false: no memory */
-bool order_queue_put_first(order_queue *self, const trm_order *order);
-bool order_queue_remove(order_queue *self, const trm_order *order); /* false: not found */
-bool order_queue_take(order_queue *self, trm_order *out);
-void order_queue_close(order_queue *self);
 
 /* Queues a report for the master. */
 void worker_report(trm_worker *self, const trm_report *report);
