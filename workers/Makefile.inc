@@ -170,6 +170,7 @@ libtrm_la_SOURCES += workers/worker/worker_end.c
 libtrm_la_SOURCES += workers/worker/worker_files.c
 libtrm_la_SOURCES += workers/worker/worker_parts.c
 libtrm_la_SOURCES += workers/worker/worker_orders.c
+libtrm_la_SOURCES += workers/worker/worker_repeats.c workers/worker/worker_repeats.h
 libtrm_la_SOURCES += workers/worker/worker_self.h
 
 libtrm_la_SOURCES += workers/task/outputs/array_calls.c

@@ -210,6 +210,7 @@ typedef struct trm_order {
     bool has_command;
     bool is_capped;    /* allocations fail at the memory limit; only a rank tells its executor so */
     bool lacks_inputs; /* no run has pairs for it, so it has no list; likewise */
+    uint16_t executor; /* of an order that its rank repeats: where; never sent */
     uint32_t task;     /* as numbered through all stages */
     uint32_t attempt;  /* from 0; unique per task across all launches */
     uint32_t first, end;

@@ -57,7 +57,7 @@ typedef struct trm_pool_event {
     const trm_order *lost;
     unsigned lost_count;
     const char *last_words; /* tail of its standard error, may be "" */
-    bool is_inconclusive;   /* DIED: run lost[0] again instead of reporting it */
+    bool is_inconclusive;   /* DIED: run lost[0] again in the replacement instead of reporting it */
 } trm_pool_event;
 
 /* Forks the supervisor and the executors. Call it before MPI_Init and before starting any thread. `rank_hint`

@@ -99,6 +99,7 @@ void trm_worker_destroy(trm_worker *self)
     worker_end_destroy(self);
     order_queue_close(&self->ready);
     order_queue_close(&self->reduces);
+    order_queue_close(&self->repeats);
     trm_unacked_close(&self->unacked);
     trm_writer_close(&self->report);
     trm_sender_close(&self->sender);
@@ -501,8 +502,8 @@ static uint64_t fetched_bytes(const trm_worker *self)
 static void say_pulse(trm_worker *self, uint64_t now_ns)
 {
     trm_blocked blocked;
-    trm_pulse pulse = {.queued =
-                           self->ready.count + self->reduces.count + self->lists_count + self->unsynced_count,
+    trm_pulse pulse = {.queued = self->ready.count + self->reduces.count + self->repeats.count +
+                                 self->lists_count + self->unsynced_count,
                        .dropped = self->dropped,
                        .blocked = is_blocked(self, now_ns, &blocked)};
     if (self->pool) {

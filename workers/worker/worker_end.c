@@ -124,6 +124,9 @@ static void end_pool(trm_worker *self, uint64_t now_ns)
     for (uint32_t i = 0; self->pool && i < self->executors; i++)
         if (trm_pool_begun(self->pool, i, now_ns, &begun))
             worker_remove_rest(self, &(trm_order){.task = begun.task, .attempt = begun.attempt});
+    trm_order repeat;
+    while (order_queue_take(&self->repeats, &repeat))
+        worker_remove_rest(self, &repeat);
     self->closing->rest = self->useless;
     trm_writer_init(&self->useless);
     self->closing->pool = self->pool;

@@ -11,6 +11,7 @@
 #include "jobs/model/names.h"
 #include "runtime/base/diag.h"
 #include "workers/runs/run_store.h"
+#include "workers/worker/worker_repeats.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -179,6 +180,10 @@ static bool unqueue(trm_worker *self, const trm_order *order)
 {
     if (self->commands && worker_commands_unqueue(self->commands, order))
         return true;
+    if (order_queue_remove(&self->repeats, order)) {
+        worker_remove_rest(self, order);
+        return true;
+    }
     return order_queue_remove(&self->ready, order) || order_queue_remove(&self->reduces, order);
 }
 
@@ -306,6 +311,16 @@ static void on_report(trm_worker *self, trm_report *report)
         worker_report(self, report);
 }
 
+/* Called when a replacement may never come. */
+static void return_repeats(trm_worker *self)
+{
+    trm_order order;
+    while (order_queue_take(&self->repeats, &order)) {
+        worker_remove_rest(self, &order);
+        end_unbegun(self, &order, TRM_AGAIN, "an executor could not be replaced");
+    }
+}
+
 static void no_executor_left(trm_worker *self, trm_status status, const char *why)
 {
     self->executors_failed = self->executors;
@@ -336,18 +351,9 @@ static void on_ready(trm_worker *self, const trm_pool_event *event)
         self->hello_due = true;
         return;
     }
+    return_repeats(self);
     if (++self->executors_failed >= self->executors)
         no_executor_left(self, event->status, event->err.text);
-}
-
-static void warn_of_repeat(trm_worker *self, const char *death)
-{
-    if (self->has_warned_of_repeat)
-        return;
-    self->has_warned_of_repeat = true;
-    trm_warn("%s; such a task runs again with a malloc that fails at the limit, as all tasks do with "
-             "--memory-overcommit off",
-             death);
 }
 
 /* The running order has failed; those queued behind it never started and return to the ready queue. If the
@@ -356,24 +362,26 @@ static void warn_of_repeat(trm_worker *self, const char *death)
 static void on_died(trm_worker *self, const trm_pool_event *event)
 {
     char text[TRM_TEXT_BYTES_MAX];
-    if (event->is_inconclusive && event->lost[0].is_capped)
-        warn_of_repeat(self, event->err.text);
     for (unsigned i = event->lost_count; i-- > 0;) {
         const trm_order *order = &event->lost[i];
         bool ran = i == 0 && event->running;
+        bool is_cancelled = trm_unacked_is_cancelled(&self->unacked, order);
+        bool repeats = ran && event->is_inconclusive && !is_cancelled;
+        if (repeats && worker_repeats_add(self, event))
+            continue;
         if (ran)
             worker_remove_rest(self, order);
-        if (trm_unacked_is_cancelled(&self->unacked, order)) {
+        if (is_cancelled) {
             end_unbegun(self, order, TRM_EFENCED, "it was cancelled");
             continue;
         }
-        if ((!ran || event->is_inconclusive) && order_queue_put_first(&self->ready, order))
+        if (!ran && order_queue_put_first(&self->ready, order))
             continue;
         snprintf(text, sizeof text, "%s%s%s", event->err.text,
                  event->last_words[0] ? "\nit had printed:\n" : "", event->last_words);
         if (ran && event->cancelled)
             worker_refuse(self, order, TRM_AGAIN, "its executor was killed because of another task");
-        else if (ran)
+        else if (ran && !repeats)
             worker_died(self, order, event->status, event->record, text);
         else
             worker_refuse(self, order, TRM_EPEER, "no memory to keep it");
@@ -409,6 +417,8 @@ bool worker_pool_step(trm_worker *self)
             break;
         }
     }
+    if (self->executors_failed == self->executors)
+        return_repeats(self);
     trm_order order;
     while (self->executors_failed == self->executors && has_room(self) &&
            (order_queue_take(&self->ready, &order) || order_queue_take(&self->reduces, &order)))
@@ -463,9 +473,11 @@ static bool feed_as_before(trm_worker *self, unsigned most)
 
 bool worker_feed(trm_worker *self)
 {
-    bool any = false;
-    if (!self->pool || !self->set_up || self->ready.count == 0)
+    if (!self->pool || !self->set_up)
         return false;
+    bool any = worker_repeats_feed(self);
+    if (self->ready.count == 0)
+        return any;
     unsigned target = queue_target(self), total = self->ready.count;
     for (uint32_t i = 0; i < self->executors; i++)
         total += trm_pool_queued(self->pool, i);
@@ -473,7 +485,7 @@ bool worker_feed(trm_worker *self)
     unsigned fair = (total + self->executors - 1) / self->executors;
     unsigned most = target < fair ? target : fair;
     if (self->metadata.has_driver && self->executors > 1)
-        any = feed_as_before(self, most);
+        any |= feed_as_before(self, most);
     for (uint32_t i = 0; i < self->executors && self->ready.count; i++) {
         unsigned queued = trm_pool_queued(self->pool, i);
         if (queued >= most)

@@ -78,6 +78,7 @@ struct trm_worker {
     /* Orders. */
     order_queue ready;   /* to be given to an executor */
     order_queue reduces; /* waiting for their inputs */
+    order_queue repeats; /* waiting for a new executor (worker_repeats.h) */
     uint32_t executors, executors_failed;
     uint32_t running_us;                /* moving average of task durations */
     trm_order held[TRM_POOL_QUEUE_MAX]; /* buffer for one batch */

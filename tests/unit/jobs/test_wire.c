@@ -52,8 +52,8 @@ static trm_reader *first_bytes(size_t len)
 
 static void plain_messages_arrive(void **state)
 {
-    ARRIVES(order, true, 16, false, true, true, TASK, U32(0), U32(2), U32(1),
-            .skip = {0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, U32(3)});
+    ARRIVES(order, .probe = true, .skips_count = 16, .is_capped = true, .lacks_inputs = true, .task = TASK,
+            U32(0), U32(2), U32(1), .skip = {0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, U32(3)});
     ARRIVES(order, .probe = true, .first = 4, .end = 4);
     ARRIVES(order, .skips_count = 1);
     ARRIVES(order, .has_command = true, .task = TRM_COMMAND_TASKS_FIRST,

@@ -46,6 +46,8 @@ workers_tests += tests/unit/workers/test_unacked
 workers_tests += tests/unit/workers/test_worker
 workers_tests += tests/unit/workers/test_worker_orders
 tests_unit_workers_test_worker_orders_LDFLAGS = $(hand_worker_ldflags)
+workers_tests += tests/unit/workers/test_worker_repeats
+tests_unit_workers_test_worker_repeats_LDFLAGS = $(hand_worker_ldflags)
 workers_tests += tests/unit/workers/test_worker_data
 tests_unit_workers_test_worker_data_LDFLAGS = $(hand_worker_ldflags) -Wl,--wrap=geteuid
 workers_tests += tests/unit/workers/test_executor
