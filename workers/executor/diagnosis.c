@@ -81,6 +81,10 @@ static trm_status describe_exit(const trm_diagnosis *self, const trm_channel *ch
         snprintf(how, HOW_BYTES, "was killed because its kernel emitted outside a task");
         return TRM_EKERNEL;
     }
+    if (code == TRM_EXIT_OUT_OF_MEMORY && !channel->fault.called_exit) {
+        snprintf(how, HOW_BYTES, "ran out of memory");
+        return TRM_ELIMIT;
+    }
     if (channel->fault.called_exit && was_its_memory(self, channel, false)) {
         snprintf(how, HOW_BYTES, "exited with status %d at its memory limit of %.0f MiB", code,
                  (double)self->memory_bytes / MIB);

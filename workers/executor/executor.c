@@ -189,6 +189,7 @@ static void begin_order(executor *self, const trm_order *order, uint64_t now_ns)
     trm_board *board = &self->channel->board;
     board->bytes_in = board->records_in = board->record = board->place_offset = board->run_bytes = 0;
     board->place[0] = 0;
+    board->lacked_memory = 0;
     board->kind = TRM_STAGE_KINDS; /* the task code fills it in */
     board->number = order->task;
     __atomic_store_n(&board->attempt, order->attempt, __ATOMIC_RELAXED);
@@ -245,6 +246,16 @@ static void count_effort(executor *self, trm_report *report)
     self->fs = *now;
 }
 
+/* Whether the order may have failed because earlier orders have leaked memory. The bundled kernels leak none,
+ * and the commands that some of them run must not be repeated for this. */
+static bool may_blame_leak(const executor *self, trm_status status)
+{
+    const trm_board *board = &self->channel->board;
+    if (status == TRM_OK || board->orders_done == 0 || board->is_bundled)
+        return false;
+    return status == TRM_ENOMEM || board->lacked_memory;
+}
+
 static void run_order(executor *self, const trm_order *order, uint64_t now_ns)
 {
     trm_report *report = &self->report;
@@ -260,6 +271,8 @@ static void run_order(executor *self, const trm_order *order, uint64_t now_ns)
     if (status == TRM_OK) {
         errno = 0;
         status = self->args->ops->run(self->job, order, report, &err);
+        if (may_blame_leak(self, status))
+            leave(TRM_EXIT_OUT_OF_MEMORY);
     } else {
         err = self->setup_err;
     }

@@ -389,15 +389,15 @@ static void list_lost(trm_pool *self, unsigned executor, trm_pool_event *out)
     out->lost_count = member->queued;
 }
 
-/* Only a capped order has had the chance to react to the limit. And memory adds up, so a kill, or the death
- * of a trial, proves nothing if the executor has run other orders. Each repeat thus ends an executor that has
- * made progress, or is the order's first. */
-static void judge_death_at_limit(const trm_board *board, trm_order *order, trm_pool_event *death)
+/* Only a capped order has had the chance to react to the limit. And memory adds up, so a death at the limit
+ * proves nothing if the executor has run other orders. A repeat is a new executor's first order. */
+static void judge_death_at_limit(const trm_pool *self, trm_order *order, trm_pool_event *death)
 {
-    if (board->over_memory && !order->is_capped)
+    bool was_killed = self->channels.channel[death->executor].board.over_memory;
+    if (was_killed && !order->is_capped)
         death->is_inconclusive = order->is_capped = true;
-    else if (board->over_memory || (order->probe && death->status == TRM_ELIMIT))
-        death->is_inconclusive = board->orders_done > 0;
+    else if (was_killed || death->status == TRM_ELIMIT)
+        death->is_inconclusive = self->member[death->executor].finished > 0;
 }
 
 /* Reports the executor's death. Call it only after draining its ring. */
@@ -413,7 +413,7 @@ static void tell_death(trm_pool *self, unsigned executor, trm_pool_event *out)
     out->last_words = self->last_words;
     list_lost(self, executor, out);
     if (out->running)
-        judge_death_at_limit(&self->channels.channel[executor].board, &self->lost[0], out);
+        judge_death_at_limit(self, &self->lost[0], out);
     out->cancelled = member->cancelled;
 
     bool unready = !member->ready && !member->failed;

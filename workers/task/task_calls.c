@@ -2,6 +2,7 @@
 #include "workers/task/task_context.h"
 
 #include <assert.h>
+#include <errno.h>
 #include <stdio.h>
 #include <unistd.h>
 
@@ -35,6 +36,7 @@ _Noreturn void trm_attempt_escape(trm_attempt *self, trm_status status)
 
 trm_status trm_attempt_refuse(trm_attempt *self, const char *function, int result)
 {
+    self->board->lacked_memory |= errno == ENOMEM;
     if (!self->failed)
         return trm_err_set(&self->err, TRM_EKERNEL, "%s returned %d", function, result);
     return result > 0 ? TRM_EKERNEL : TRM_EREFUSED;

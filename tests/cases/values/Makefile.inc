@@ -2,6 +2,7 @@
 cluster_scripts += tests/cases/values/aggregates.sh
 cluster_scripts += tests/cases/values/changed_libraries.sh
 cluster_scripts += tests/cases/values/kernel_memory.sh
+cluster_scripts += tests/cases/values/leaking_kernels.sh
 cluster_scripts += tests/cases/values/linked_libraries.sh
 cluster_scripts += tests/cases/values/science_examples.sh
 cluster_scripts += tests/cases/values/typed_groups.sh

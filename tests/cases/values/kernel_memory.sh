@@ -172,7 +172,7 @@ case_exactly_the_records_that_exceed_the_memory_are_skipped() {
 # One block fits into the share of 84 MiB, and two exceed the limit.
 case_a_record_is_not_skipped_for_what_earlier_tasks_left_in_its_executor() {
     records=1200
-    with_spikes 0 -p keeps=true -p bytes=64M --executors 2 --memory 192M --split-size 200 --max-attempts 30
+    with_spikes 0 -p keeps=true -p bytes=64M --executors 2 --memory 192M --split-size 200
     prints '' missing_numbers
 }
 
