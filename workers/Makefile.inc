@@ -19,6 +19,7 @@ libtrm_la_SOURCES += workers/task/shared/memory_file.c workers/task/shared/memor
 libtrm_la_SOURCES += workers/task/shared/kernel_host_file.c
 libtrm_la_SOURCES += workers/executor/executor_start.c
 libtrm_la_SOURCES += workers/executor/memory_cap.c workers/executor/memory_cap.h
+libtrm_la_SOURCES += workers/executor/shortage.c workers/executor/shortage.h
 libtrm_la_SOURCES += workers/executor/memory_watch.c workers/executor/memory_watch.h
 libtrm_la_SOURCES += workers/executor/pool.c workers/executor/pool.h
 libtrm_la_SOURCES += workers/executor/pool_self.h

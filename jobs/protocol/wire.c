@@ -216,6 +216,7 @@ void trm_setup_close(trm_setup *self)
 /* Flags for the optional fields of orders and reports. */
 enum { WITH_PROBE = 1, WITH_SKIPS = 2, WITH_RECORD = 2, WITH_ASKED = 4, WITH_EFFORT = 8, WITH_WARNINGS = 16 };
 enum { WITH_COMMAND = 32, WITH_RESULT = 32, WITH_CAP = 64, WITH_PARTITIONS = 64, WITH_NO_INPUTS = 128 };
+enum { WITH_ONLY_ENDS = 16 };
 
 static void put_command(const trm_command_order *self, trm_writer *out)
 {
@@ -269,6 +270,7 @@ void trm_order_encode(const trm_order *self, trm_writer *out)
     with |= self->has_command ? WITH_COMMAND : 0;
     with |= self->is_capped ? WITH_CAP : 0;
     with |= self->lacks_inputs ? WITH_NO_INPUTS : 0;
+    with |= self->only_ends ? WITH_ONLY_ENDS : 0;
     trm_put_u8(out, (uint8_t)with);
     trm_put_varint(out, self->task);
     trm_put_varint(out, self->attempt);
@@ -287,7 +289,9 @@ void trm_order_encode(const trm_order *self, trm_writer *out)
 void trm_order_decode(trm_order *self, trm_reader *in)
 {
     memset(self, 0, sizeof *self);
-    unsigned with = get_flags(in, WITH_PROBE | WITH_SKIPS | WITH_COMMAND | WITH_CAP | WITH_NO_INPUTS);
+    unsigned with =
+        get_flags(in, WITH_PROBE | WITH_SKIPS | WITH_COMMAND | WITH_CAP | WITH_NO_INPUTS | WITH_ONLY_ENDS);
+    self->only_ends = (with & WITH_ONLY_ENDS) != 0;
     self->lacks_inputs = (with & WITH_NO_INPUTS) != 0;
     self->is_capped = (with & WITH_CAP) != 0;
     self->task = get_task(in);

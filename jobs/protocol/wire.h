@@ -206,6 +206,7 @@ typedef struct trm_command_order {
 #define TRM_ORDER_BYTES_MAX 120u /* encoded */
 typedef struct trm_order {
     bool probe;          /* of a map: records [first, end) only */
+    bool only_ends;      /* of a trial run: just the first and the last of those */
     uint8_t skips_count; /* of a map */
     bool has_command;
     bool is_capped;    /* allocations fail at the memory limit; only a rank tells its executor so */

@@ -13,14 +13,15 @@ _Static_assert(TRM_BISECTION_TRIALS_MAX + TRM_TASK_RETURNS_MAX + TRM_ORDER_SKIPS
                    TRM_MASTER_ATTEMPTS,
                "a master has numbers for all attempts of a task that it may give out");
 
-typedef enum search_stage { ALONE, NONE, PREFIX, HALVES, CONFIRM, FOUND } search_stage;
+typedef enum search_stage { ALONE, NONE, PREFIX, HALVES, PAIR, CONFIRM, FOUND } search_stage;
 
 typedef struct search {
     struct search *next;
     search_stage stage;
     uint32_t last;      /* the record at which the kernel fails */
     uint32_t low, high; /* HALVES: a trial from low fails, one from high succeeds */
-    uint32_t found;     /* ALONE, NONE, CONFIRM, FOUND: the suspected record */
+    uint32_t found;     /* ALONE, NONE, PAIR, CONFIRM, FOUND: the suspected record */
+    bool is_at_limit;   /* PREFIX ran out of memory or descriptors */
     uint32_t rank;      /* rank of the attempt that failed */
     trm_report failure; /* that attempt's report; its text is in `text` */
     char alone[1024]; /* how `found` fails by itself: a program that reads ahead first fails at a later place
@@ -191,7 +192,10 @@ void trm_bisection_order(const trm_bisection *self, trm_order *order)
         return;
     order->probe = true;
     order->end = at->stage == ALONE ? at->found + 1 : at->stage == NONE ? 0 : at->last + 1;
-    order->first = at->stage == ALONE ? at->found : at->stage == HALVES ? middle(at) : 0;
+    order->only_ends = at->stage == PAIR;
+    order->first = at->stage == HALVES ? middle(at) : 0;
+    if (at->stage == ALONE || at->stage == PAIR)
+        order->first = at->found;
     if (at->stage == CONFIRM)
         leave_out(order, at->found);
 }
@@ -261,10 +265,21 @@ static result try(trm_bisection *self, search *at, search_stage stage)
     return GOES_ON;
 }
 
+static bool is_skipped(const trm_bisection *self, uint32_t task, uint32_t record)
+{
+    uint32_t skipped[TRM_ORDER_SKIPS_MAX];
+    for (uint32_t i = trm_table_skips(self->turn->job, task, skipped); i-- > 0;)
+        if (skipped[i] == record)
+            return true;
+    return false;
+}
+
 static result halve(trm_bisection *self, search *at)
 {
     if (at->high - at->low > 1)
         return try(self, at, HALVES);
+    if (is_skipped(self, at->failure.task, at->low))
+        return in_vain(at, "the kernel fails only sometimes on the same records");
     at->found = at->low;
     return try(self, at, at->low == at->last ? NONE : ALONE); /* a trial of `last` alone has already failed */
 }
@@ -279,7 +294,7 @@ static result advance(trm_bisection *self, search *at, const trm_report *report)
         if (died)
             return try(self, at, NONE);
         if (at->high) /* bisection found this record */
-            return try(self, at, CONFIRM);
+            return try(self, at, at->is_at_limit ? PAIR : CONFIRM);
         return at->last ? try(self, at, PREFIX)
                         : in_vain(at, "the kernel succeeds on the record at which it failed");
     case NONE:
@@ -288,6 +303,7 @@ static result advance(trm_bisection *self, search *at, const trm_report *report)
     case PREFIX:
         if (!died)
             return in_vain(at, "the kernel succeeds on all records up to the one at which it failed");
+        at->is_at_limit = report->status == TRM_ELIMIT;
         at->low = 0;
         at->high = at->last;
         if (report->record && report->record - 1 < at->last)
@@ -299,6 +315,8 @@ static result advance(trm_bisection *self, search *at, const trm_report *report)
         if (died)
             shorten(at, report);
         return halve(self, at);
+    case PAIR:
+        return died ? try(self, at, CONFIRM) : in_vain(at, "many records reach the limit together");
     case CONFIRM:
         return died ? in_vain(at, "no single record causes the failure") : found(self, at);
     case FOUND:

@@ -6,6 +6,8 @@
  *       ─▶ PREFIX [0, r]              survives ─▶ not the record's fault: the failure counts
  *       ─▶ HALVES [m, r]              bisects for the greatest m at which the trial still dies
  *       ─▶ ALONE [m]                  dies ─▶ NONE (m is the last, if there are several bad records)
+ *       ─▶ PAIR m and r               only at a limit, where removing any record of a steady leak would help
+ *                                     survives ─▶ no single record's fault: the failure counts
  *       ─▶ CONFIRM [0, r] without m   survives ─▶ skip m: it corrupted memory, causing the crash at r
  *                                     dies ─▶ no single record's fault: the failure counts
  *          NONE (no records)          survives ─▶ skip the suspected record

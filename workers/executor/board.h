@@ -35,6 +35,7 @@ typedef struct trm_fault {
     uint32_t signal;      /* 0: none was seen */
     uint32_t called_exit; /* 1: exit() ran */
     uint32_t refused;     /* 1: errno was ENOMEM */
+    uint32_t shortage;    /* trm_shortage */
     uint64_t address;     /* of the fault */
     uint64_t data_bytes;  /* mapped memory, as RLIMIT_DATA counts it */
     uint64_t used_bytes;  /* resident memory, excluding mapped files */

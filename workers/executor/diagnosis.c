@@ -81,8 +81,8 @@ static trm_status describe_exit(const trm_diagnosis *self, const trm_channel *ch
         snprintf(how, HOW_BYTES, "was killed because its kernel emitted outside a task");
         return TRM_EKERNEL;
     }
-    if (code == TRM_EXIT_OUT_OF_MEMORY && !channel->fault.called_exit) {
-        snprintf(how, HOW_BYTES, "ran out of memory");
+    if (code == TRM_EXIT_SHORTAGE && !channel->fault.called_exit) {
+        snprintf(how, HOW_BYTES, "ran out of memory or file descriptors");
         return TRM_ELIMIT;
     }
     if (channel->fault.called_exit && was_its_memory(self, channel, false)) {

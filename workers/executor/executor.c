@@ -11,6 +11,7 @@
 
 #include "runtime/base/clock.h"
 #include "workers/executor/executor_commands.h"
+#include "workers/executor/shortage.h"
 #include "workers/runs/timed_fs.h"
 
 #include <errno.h>
@@ -246,14 +247,24 @@ static void count_effort(executor *self, trm_report *report)
     self->fs = *now;
 }
 
-/* Whether the order may have failed because earlier orders have leaked memory. The bundled kernels leak none,
- * and the commands that some of them run must not be repeated for this. */
-static bool may_blame_leak(const executor *self, trm_status status)
+/* The bundled kernels leak nothing, and the commands that some of them run must not be repeated for this. */
+static trm_shortage find_shortage(const trm_board *board, trm_status failure)
 {
-    const trm_board *board = &self->channel->board;
-    if (status == TRM_OK || board->orders_done == 0 || board->is_bundled)
-        return false;
-    return status == TRM_ENOMEM || board->lacked_memory;
+    if (board->is_bundled || failure == TRM_ELOST)
+        return TRM_SHORTAGE_NONE;
+    if (failure == TRM_ENOMEM || board->lacked_memory)
+        return TRM_SHORTAGE_SEVERE;
+    return trm_shortage_measure();
+}
+
+/* Makes way for a new executor if earlier orders may have caused the failure. Otherwise returns the status to
+ * report. */
+static trm_status judge_failure(const trm_board *board, const trm_order *order, trm_status failure)
+{
+    trm_shortage shortage = find_shortage(board, failure);
+    if (shortage != TRM_SHORTAGE_NONE && board->orders_done > 0)
+        leave(TRM_EXIT_SHORTAGE);
+    return order->probe ? trm_shortage_trial_status(shortage, failure) : failure;
 }
 
 static void run_order(executor *self, const trm_order *order, uint64_t now_ns)
@@ -271,8 +282,8 @@ static void run_order(executor *self, const trm_order *order, uint64_t now_ns)
     if (status == TRM_OK) {
         errno = 0;
         status = self->args->ops->run(self->job, order, report, &err);
-        if (may_blame_leak(self, status))
-            leave(TRM_EXIT_OUT_OF_MEMORY);
+        if (status != TRM_OK)
+            status = judge_failure(&self->channel->board, order, status);
     } else {
         err = self->setup_err;
     }

@@ -25,8 +25,8 @@
 #define TRM_EXECUTOR_MEMORY_REMEDY " (raise --memory, or lower --executors)"
 #define TRM_EXECUTOR_ORDER_FD 3 /* after trm_executor_prepare */
 #define TRM_EXECUTOR_WAKE_FD 4
-/* The status with which an executor makes way for a new one, if an order after its first lacks memory. */
-#define TRM_EXIT_OUT_OF_MEMORY 114
+/* The status with which an executor makes way for a new one, after a failure that a leak may explain. */
+#define TRM_EXIT_SHORTAGE 114
 
 /* An executor's identity and resources in the pool. */
 typedef struct trm_executor_place {

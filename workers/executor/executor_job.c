@@ -10,7 +10,6 @@
 #include "workers/task/kernel_libraries.h"
 #include "workers/task/kernel_jobs.h"
 
-#include <inttypes.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
@@ -151,6 +150,12 @@ static trm_status job_setup(void *job, trm_pool_setup_msg *setup, trm_err *err)
 
 /* ---- Run ------------------------------------------------------------------------------ */
 
+static void name_memory_limit(const trm_executor_env *env, trm_err *err)
+{
+    trm_err_wrap(err, "at its memory limit of %.0f MiB" TRM_EXECUTOR_MEMORY_REMEDY,
+                 (double)env->memory_bytes / (1 << 20));
+}
+
 /* The order has been killed at the limit before, which explains a failure better than the kernel may. */
 static trm_status run_capped(trm_executor_env *env, const trm_order *order, trm_report *report, trm_err *err)
 {
@@ -161,8 +166,7 @@ static trm_status run_capped(trm_executor_env *env, const trm_order *order, trm_
     __atomic_store_n(&env->board->is_capped, 0, __ATOMIC_RELAXED);
     if (status != TRM_EKERNEL && status != TRM_ENOMEM)
         return status;
-    trm_err_wrap(err, "at its memory limit of %" PRIu64 " MiB" TRM_EXECUTOR_MEMORY_REMEDY,
-                 env->memory_bytes >> 20);
+    name_memory_limit(env, err);
     return TRM_EKERNEL;
 }
 
@@ -171,7 +175,10 @@ static trm_status job_run(void *job, const trm_order *order, trm_report *report,
     executor_job *self = job;
     if (order->is_capped)
         return run_capped(&self->env, order, report, err);
-    return trm_task_run(&self->env, order, report, err);
+    trm_status status = trm_task_run(&self->env, order, report, err);
+    if (status == TRM_EKERNEL && self->is_always_capped && self->env.board->lacked_memory)
+        name_memory_limit(&self->env, err);
+    return status;
 }
 
 const trm_executor_ops *trm_executor_job_ops(void)

@@ -5,6 +5,7 @@
 
 #include "runtime/os/background.h"
 #include "runtime/base/clock.h"
+#include "workers/executor/shortage.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -389,14 +390,18 @@ static void list_lost(trm_pool *self, unsigned executor, trm_pool_event *out)
     out->lost_count = member->queued;
 }
 
-/* Only a capped order has had the chance to react to the limit. And memory adds up, so a death at the limit
+/* Only a capped order has had the chance to react to the limit. And leaks add up, so a death near a limit
  * proves nothing if the executor has run other orders. A repeat is a new executor's first order. */
 static void judge_death_at_limit(const trm_pool *self, trm_order *order, trm_pool_event *death)
 {
-    bool was_killed = self->channels.channel[death->executor].board.over_memory;
+    const trm_channel *channel = &self->channels.channel[death->executor];
+    bool was_killed = channel->board.over_memory;
+    trm_shortage shortage = (trm_shortage)channel->fault.shortage;
+    if (order->probe)
+        death->status = trm_shortage_trial_status(shortage, death->status);
     if (was_killed && !order->is_capped)
         death->is_inconclusive = order->is_capped = true;
-    else if (was_killed || death->status == TRM_ELIMIT)
+    else if (was_killed || death->status == TRM_ELIMIT || shortage != TRM_SHORTAGE_NONE)
         death->is_inconclusive = self->member[death->executor].finished > 0;
 }
 

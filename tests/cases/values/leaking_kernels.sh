@@ -1,5 +1,5 @@
 #!/bin/sh
-# Memory that a task leaves in its executor is not the fault of a later task, or of that task's records.
+# What a kernel leaks is not the fault of a later task, or of a good record.
 # shellcheck source=tests/cases/cases.sh
 . "${srcdir:-.}/tests/cases/cases.sh"
 
@@ -8,6 +8,12 @@
 leaks() {
     [ "$sanitized" = 0 ] || skip_case 'a sanitizer needs unlimited memory'
     [ -f leak.so ] || compile_kernel leak <<'END'
+#include <errno.h>
+TRM_PARAM(uint64_t, bytes, 64 << 20, "of a block");
+TRM_PARAM(uint64_t, every, 100, "one in so many numbers leaks");
+TRM_PARAM(bool, files, false, "leaks descriptors instead");
+TRM_PARAM(bool, keeps_errno, false, "as few libraries do");
+TRM_PARAM(uint64_t, hog, 0, "the only number that does not free its block");
 TRM_PARAM(const char *, reaction, "crash", "to a refused allocation");
 TRM_PARAM(uint64_t, too_large, 0, "the number whose block never fits");
 TRM_PARAM(uint64_t, malformed, 0, "the number that is rejected without a block");
@@ -26,8 +32,12 @@ static int map(trm_task *task, const trm_record *line)
     }
     if (number == too_large)
         note("calls");
-    if (number % 100 == 25) {
-        char *block = malloc(number == too_large ? 1 << 30 : 64 << 20);
+    if (number % every == 25 % every) {
+        char *block = malloc(number == too_large ? 1 << 30 : bytes);
+        if (files && !fopen("/dev/null", "r"))
+            block = NULL;
+        if (!keeps_errno)
+            errno = 0;
         if (!block && !strcmp(reaction, "exit"))
             exit(1);
         if (!block && !strcmp(reaction, "return"))
@@ -35,6 +45,8 @@ static int map(trm_task *task, const trm_record *line)
         if (!block && !strcmp(reaction, "fail"))
             return trm_fail(task, "there is no block");
         *block = 1;
+        if (hog && number != hog)
+            free(block);
     }
     trm_emit(task, "", 0, line->data, line->len);
     return 0;
@@ -73,14 +85,35 @@ case_a_record_that_never_fits_is_still_skipped() {
 }
 
 case_a_task_that_never_fits_fails_after_one_repeat() {
-    leaks 1 1 --memory-overcommit off -p reaction=fail -p too-large=625
-    says 'error: .*failed 1 time.*there is no block'
+    leaks 1 1 --memory-overcommit off -p reaction=return -p too-large=625 -p bytes=1 -p keeps-errno
+    says 'error: .*failed 1 time.*at its memory limit of 84 MiB .raise --memory.*map returned 1'
     holds calls 'x\nx\n'
 }
 
 case_other_failures_are_not_repeated() {
-    leaks 1 1 --memory-overcommit off -p reaction=fail -p too-large=425 -p malformed=475
+    leaks 1 1 --memory-overcommit off -p reaction=fail -p too-large=425 -p malformed=475 -p bytes=1 -p keeps-errno
     holds calls 'x\nx\nx\n' # the record that never fits twice, and the malformed one once
+}
+
+case_no_record_is_skipped_for_descriptors_that_earlier_tasks_leaked() {
+    # shellcheck disable=SC3045 # dash and bash have this option
+    ulimit -n 256
+    for reaction in crash fail; do
+        leaks 0 1 --skip-bad-records -p reaction=$reaction -p files -p every=1 -p bytes=1
+        prints '' missing_numbers
+    done
+}
+
+case_records_that_fill_the_memory_only_together_are_not_skipped() {
+    for reaction in crash fail; do
+        leaks 1 1 --skip-bad-records -p reaction=$reaction -p every=30 -p bytes=8M --split-size 1M
+        never_says 'is skipped'
+    done
+}
+
+case_a_record_whose_own_leak_leaves_no_room_for_another_is_skipped() {
+    leaks 0 1 --skip-bad-records -p hog=225 -p keeps-errno --split-size 1M
+    prints '225\n' missing_numbers
 }
 
 run_cases

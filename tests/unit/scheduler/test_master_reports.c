@@ -476,6 +476,16 @@ static void a_trial_skips_known_records_and_the_suspect(void **state)
     assert_int_equal(skipped(map(0)), 1 << 5 | 1); /* so does a speculative attempt */
 }
 
+static void a_skipped_record_is_not_suspected_again(void **state)
+{
+    START("11", .tasks = 1);
+    w->spec.skips_max = 5;
+    play("00+");
+    play("1+1");
+    assert_false(map(0)->order.probe);
+    assert_int_equal(progress().attempts_failed, 1);
+}
+
 static void only_the_kernel_of_a_map_is_searched(void **state)
 {
     static const trm_status statuses[] = {TRM_EKERNEL, TRM_ETIMEOUT, TRM_ELIMIT,
@@ -607,6 +617,7 @@ int main(void)
         cmocka_unit_test(skipped_records_are_limited),
         cmocka_unit_test(a_record_is_skipped_only_on_evidence),
         cmocka_unit_test(a_trial_skips_known_records_and_the_suspect),
+        cmocka_unit_test(a_skipped_record_is_not_suspected_again),
         cmocka_unit_test(only_the_kernel_of_a_map_is_searched),
         cmocka_unit_test(trials_are_limited),
         cmocka_unit_test(a_slow_trial_moves_unless_tasks_have_a_timeout),

@@ -51,9 +51,8 @@ static void a_death_is_explained_by_its_cause(void **state)
         {TRM_EKERNEL, "status 2 (a kernel must return", W_EXITCODE(2, 0), .fault = {.refused = 1}},
         {TRM_EKERNEL, "status 0 (a kernel must return", 0, {.called_exit = 1}, 64 * MIB},
         {TRM_EKERNEL, "emitted outside a task", .wait_status = W_EXITCODE(TRM_EXIT_EMIT_AFTER_END, 0)},
-        {TRM_ELIMIT, "ran out of memory", .wait_status = W_EXITCODE(TRM_EXIT_OUT_OF_MEMORY, 0)},
-        {TRM_EKERNEL, "a kernel must return", W_EXITCODE(TRM_EXIT_OUT_OF_MEMORY, 0),
-         .fault = {.called_exit = 1}},
+        {TRM_ELIMIT, "ran out of memory", .wait_status = W_EXITCODE(TRM_EXIT_SHORTAGE, 0)},
+        {TRM_EKERNEL, "a kernel must return", W_EXITCODE(TRM_EXIT_SHORTAGE, 0), .fault = {.called_exit = 1}},
     };
     for (unsigned i = 0; i < COUNT(cases); i++) {
         if (cases[i].status == TRM_ELIMIT && !trm_executor_data_limit_bytes(1))

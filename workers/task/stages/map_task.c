@@ -60,6 +60,13 @@ static bool is_skipped(const trm_order *order, uint64_t record, unsigned *next)
     return skipped;
 }
 
+static bool is_on_trial(const trm_order *order, uint64_t record)
+{
+    if (order->only_ends)
+        return record == order->first || record + 1 == order->end;
+    return record >= order->first;
+}
+
 static trm_status write_skipped(trm_attempt *self, uint32_t number)
 {
     self->counters.value[TRM_COUNTER_MAP_RECORDS_SKIPPED]++;
@@ -100,7 +107,7 @@ static trm_status map_body_numbered(trm_attempt *self, void *context)
             break;
         if (is_skipped(order, number, &skips)) {
             status = write_skipped(self, (uint32_t)number);
-        } else if (!order->probe || number >= order->first) {
+        } else if (!order->probe || is_on_trial(order, number)) {
             __atomic_store_n(at, number + 1, __ATOMIC_RELAXED);
             if (!trm_attempt_keeps_record(self))
                 continue;
