@@ -11,7 +11,7 @@
 
 #include "runtime/base/clock.h"
 #include "workers/executor/executor_commands.h"
-#include "workers/executor/shortage.h"
+#include "workers/task/shortage.h"
 #include "workers/runs/timed_fs.h"
 
 #include <errno.h>
@@ -190,7 +190,7 @@ static void begin_order(executor *self, const trm_order *order, uint64_t now_ns)
     trm_board *board = &self->channel->board;
     board->bytes_in = board->records_in = board->record = board->place_offset = board->run_bytes = 0;
     board->place[0] = 0;
-    board->lacked_memory = 0;
+    board->kernel_errno = 0;
     board->kind = TRM_STAGE_KINDS; /* the task code fills it in */
     board->number = order->task;
     __atomic_store_n(&board->attempt, order->attempt, __ATOMIC_RELAXED);
@@ -252,9 +252,7 @@ static trm_shortage find_shortage(const trm_board *board, trm_status failure)
 {
     if (board->is_bundled || failure == TRM_ELOST)
         return TRM_SHORTAGE_NONE;
-    if (failure == TRM_ENOMEM || board->lacked_memory)
-        return TRM_SHORTAGE_SEVERE;
-    return trm_shortage_measure();
+    return trm_shortage_measure(failure == TRM_ENOMEM ? ENOMEM : board->kernel_errno);
 }
 
 /* Makes way for a new executor if earlier orders may have caused the failure. Otherwise returns the status to

@@ -10,6 +10,7 @@
 #include "workers/task/kernel_libraries.h"
 #include "workers/task/kernel_jobs.h"
 
+#include <errno.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
@@ -176,7 +177,7 @@ static trm_status job_run(void *job, const trm_order *order, trm_report *report,
     if (order->is_capped)
         return run_capped(&self->env, order, report, err);
     trm_status status = trm_task_run(&self->env, order, report, err);
-    if (status == TRM_EKERNEL && self->is_always_capped && self->env.board->lacked_memory)
+    if (status == TRM_EKERNEL && self->is_always_capped && self->env.board->kernel_errno == ENOMEM)
         name_memory_limit(&self->env, err);
     return status;
 }

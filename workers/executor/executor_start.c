@@ -6,7 +6,7 @@
 #include "runtime/base/diag.h"
 #include "runtime/host/environment.h"
 #include "workers/executor/memory_cap.h"
-#include "workers/executor/shortage.h"
+#include "workers/task/shortage.h"
 #include "workers/executor/slots.h"
 #include "runtime/host/machine.h"
 #include "runtime/os/descriptors.h"
@@ -163,7 +163,7 @@ static void note(int number, uint64_t address, int error)
         return;
     note_memory(noted);
     noted->refused = error == ENOMEM;
-    noted->shortage = noted->refused ? TRM_SHORTAGE_SEVERE : trm_shortage_measure();
+    noted->shortage = trm_shortage_measure(error);
     noted->address = address;
     __atomic_store_n(&noted->signal, (uint32_t)number, __ATOMIC_RELEASE);
 }

@@ -5,7 +5,7 @@
 
 #include "runtime/os/background.h"
 #include "runtime/base/clock.h"
-#include "workers/executor/shortage.h"
+#include "workers/task/shortage.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -397,12 +397,12 @@ static void judge_death_at_limit(const trm_pool *self, trm_order *order, trm_poo
     const trm_channel *channel = &self->channels.channel[death->executor];
     bool was_killed = channel->board.over_memory;
     trm_shortage shortage = (trm_shortage)channel->fault.shortage;
-    if (order->probe)
-        death->status = trm_shortage_trial_status(shortage, death->status);
     if (was_killed && !order->is_capped)
         death->is_inconclusive = order->is_capped = true;
     else if (was_killed || death->status == TRM_ELIMIT || shortage != TRM_SHORTAGE_NONE)
         death->is_inconclusive = self->member[death->executor].finished > 0;
+    if (order->probe)
+        death->status = trm_shortage_trial_status(shortage, death->status);
 }
 
 /* Reports the executor's death. Call it only after draining its ring. */

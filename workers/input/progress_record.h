@@ -31,7 +31,7 @@ typedef struct trm_board {
     uint32_t is_bundled, reads_formats; /* 1: the kernel comes with Trireme; inputs have a file format */
     uint32_t is_capped;                 /* 1: as the running order says */
     uint32_t over_memory;               /* 1: the supervisor has killed it for that; set after its death */
-    uint32_t lacked_memory;             /* 1: user code has failed in this attempt with errno ENOMEM */
+    int32_t kernel_errno;               /* when user code returned a failure in this attempt; else 0 */
 } trm_board;
 
 static inline void trm_board_set_place(char place[TRM_PLACE_BYTES], const char *path)

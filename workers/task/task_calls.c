@@ -1,6 +1,8 @@
 /* Calls user code, and leaves it after a failure or a misuse. See task_context.h. */
 #include "workers/task/task_context.h"
 
+#include "workers/task/shortage.h"
+
 #include <assert.h>
 #include <errno.h>
 #include <stdio.h>
@@ -36,7 +38,7 @@ _Noreturn void trm_attempt_escape(trm_attempt *self, trm_status status)
 
 trm_status trm_attempt_refuse(trm_attempt *self, const char *function, int result)
 {
-    self->board->lacked_memory |= errno == ENOMEM;
+    self->board->kernel_errno = errno;
     if (!self->failed)
         return trm_err_set(&self->err, TRM_EKERNEL, "%s returned %d", function, result);
     return result > 0 ? TRM_EKERNEL : TRM_EREFUSED;
@@ -53,7 +55,10 @@ trm_status trm_attempt_set_up_map(trm_attempt *self)
     trm_status status = trm_attempt_call(self, self->job->setup, "setup");
     if (status != TRM_OK)
         return status;
-    return trm_attempt_call(self, self->job->in[self->task.source].setup, "the source's setup");
+    status = trm_attempt_call(self, self->job->in[self->task.source].setup, "the source's setup");
+    if (status == TRM_OK)
+        trm_shortage_note_setup();
+    return status;
 }
 
 trm_status trm_attempt_clean_up_map(trm_attempt *self)

@@ -3,10 +3,12 @@
 # shellcheck source=tests/cases/cases.sh
 . "${srcdir:-.}/tests/cases/cases.sh"
 
+needs_limits() { [ "$sanitized" = 0 ] || skip_case 'a sanitizer needs unlimited memory'; }
+
 # leaks STATUS EXECUTORS OPTION…: maps 600 numbers in 12 tasks, of which every second one leaks a block.
 # One block fits into an executor's share of 84 MiB, and two exceed its limit.
 leaks() {
-    [ "$sanitized" = 0 ] || skip_case 'a sanitizer needs unlimited memory'
+    needs_limits
     [ -f leak.so ] || compile_kernel leak <<'END'
 #include <errno.h>
 TRM_PARAM(uint64_t, bytes, 64 << 20, "of a block");
@@ -114,6 +116,77 @@ case_records_that_fill_the_memory_only_together_are_not_skipped() {
 case_a_record_whose_own_leak_leaves_no_room_for_another_is_skipped() {
     leaks 0 1 --skip-bad-records -p hog=225 -p keeps-errno --split-size 1M
     prints '225\n' missing_numbers
+}
+
+# skips_with_kernel TEXT OPTION…: runs the kernel on standard input, whose function `check` sees each number.
+skips_with_kernel() {
+    needs_limits
+    {
+        cat
+        cat <<'END'
+static int map(trm_task *task, const trm_record *line)
+{
+    trm_emit(task, "", 0, line->data, line->len);
+    return check(atoi(line->data));
+}
+TRM_JOB(checks, .setup = setup, .in = {{.map = map}});
+END
+    } | compile_kernel checks
+    seq 100 399 >numbers
+    skipped_numbers=$1
+    shift
+    exits 0 trireme run -n 1 --executors 1 --memory 96M --max-attempts 1 --speculate off --skip-bad-records \
+        ./checks.so numbers -o out "$@"
+    prints "$skipped_numbers" missing_numbers
+}
+
+case_a_table_from_setup_is_no_leak() {
+    skips_with_kernel '150\n250\n350\n' --split-size 200 <<'END'
+static int setup(trm_task *task)
+{
+    static char *table;
+    if (table)
+        return 0;
+    table = malloc(60 << 20);
+    return system("echo x >>loads");
+}
+static int check(int number) { return number % 100 == 50; }
+END
+    holds loads 'x\n'
+}
+
+case_a_record_that_corrupts_a_later_length_is_no_leak() {
+    skips_with_kernel '225\n' --split-size 1M <<'END'
+static size_t lengths[4], count;
+static int setup(trm_task *task) { return !memset(lengths, 0, sizeof lengths); }
+static int check(int number)
+{
+    size_t *length = &lengths[count++ % 4];
+    char *block = malloc(*length + 1);
+    *block = 1;
+    free(block);
+    *length = number == 225 ? 1 << 30 : 0;
+    return 0;
+}
+END
+}
+
+case_a_leak_is_noticed_although_the_failed_call_has_closed_many_files() {
+    # shellcheck disable=SC3045 # dash and bash have this option
+    ulimit -n 256
+    skips_with_kernel '' --split-size 200 <<'END'
+#include <unistd.h>
+static int setup(trm_task *task) { return 0; }
+static int check(int number)
+{
+    int files[30], count = 0;
+    while (count < 30 && (files[count] = dup(0)) >= 0)
+        count++;
+    for (int i = 1; i < count; i++)
+        close(files[i]);
+    return count < 30;
+}
+END
 }
 
 run_cases

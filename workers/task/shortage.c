@@ -1,7 +1,7 @@
 /* Tries out how much memory and how many descriptors are left. See shortage.h. */
 #include "config.h" /* system extensions, before any header of the system */
 
-#include "workers/executor/shortage.h"
+#include "workers/task/shortage.h"
 
 #include "runtime/os/process_memory.h"
 
@@ -14,6 +14,18 @@
 #define DESCRIPTORS_WANTED 16u /* more than a failed map has closed again */
 #define SEVERE_DIVISOR 8u
 #define POSSIBLE_DIVISOR 2u
+
+static bool has_noted_setup;
+static uint64_t setup_bytes;
+
+void trm_shortage_note_setup(void)
+{
+    if (has_noted_setup)
+        return;
+    has_noted_setup = true;
+    if (trm_process_limit(RLIMIT_DATA) != UINT64_MAX)
+        setup_bytes = trm_process_memory_of_tree(getpid()).data_bytes;
+}
 
 static bool lacks_descriptors(void)
 {
@@ -30,8 +42,14 @@ static bool lacks_descriptors(void)
     return lacks;
 }
 
-static bool can_reserve(uint64_t bytes)
+static bool has_part_of_room(unsigned divisor)
 {
+    uint64_t cap_bytes = trm_process_limit(RLIMIT_DATA);
+    if (cap_bytes == UINT64_MAX)
+        return true;
+    if (cap_bytes <= setup_bytes)
+        return false;
+    uint64_t bytes = (cap_bytes - setup_bytes) / divisor;
     void *block =
         mmap(NULL, bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
     if (block == MAP_FAILED)
@@ -40,18 +58,22 @@ static bool can_reserve(uint64_t bytes)
     return true;
 }
 
-trm_shortage trm_shortage_measure(void)
+trm_shortage trm_shortage_measure(int error)
 {
-    if (lacks_descriptors())
+    if (error == EMFILE || lacks_descriptors())
         return TRM_SHORTAGE_SEVERE;
-    uint64_t cap_bytes = trm_process_limit(RLIMIT_DATA);
-    if (cap_bytes == UINT64_MAX || can_reserve(cap_bytes / POSSIBLE_DIVISOR))
-        return TRM_SHORTAGE_NONE;
-    return can_reserve(cap_bytes / SEVERE_DIVISOR) ? TRM_SHORTAGE_POSSIBLE : TRM_SHORTAGE_SEVERE;
+    if (has_part_of_room(POSSIBLE_DIVISOR))
+        return error == ENOMEM ? TRM_SHORTAGE_POSSIBLE : TRM_SHORTAGE_NONE;
+    if (error == ENOMEM || !has_part_of_room(SEVERE_DIVISOR))
+        return TRM_SHORTAGE_SEVERE;
+    return TRM_SHORTAGE_POSSIBLE;
 }
 
 trm_status trm_shortage_trial_status(trm_shortage shortage, trm_status failure)
 {
-    bool is_of_user_code = failure == TRM_EKERNEL || failure == TRM_EREFUSED;
-    return is_of_user_code && shortage == TRM_SHORTAGE_SEVERE ? TRM_ELIMIT : failure;
+    if (failure != TRM_EKERNEL && failure != TRM_EREFUSED && failure != TRM_ELIMIT)
+        return failure;
+    if (shortage == TRM_SHORTAGE_SEVERE)
+        return TRM_ELIMIT;
+    return failure == TRM_ELIMIT ? TRM_EKERNEL : failure;
 }
