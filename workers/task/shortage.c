@@ -15,16 +15,30 @@
 #define SEVERE_DIVISOR 8u
 #define POSSIBLE_DIVISOR 2u
 
-static bool has_noted_setup;
-static uint64_t setup_bytes;
+typedef struct baseline {
+    bool is_noted;
+    uint64_t bytes;
+} baseline;
+
+static baseline after_setup, after_record;
+
+static void note_once(baseline *self)
+{
+    if (self->is_noted)
+        return;
+    self->is_noted = true;
+    if (trm_process_limit(RLIMIT_DATA) != UINT64_MAX)
+        self->bytes = trm_process_memory_of_tree(getpid()).data_bytes;
+}
 
 void trm_shortage_note_setup(void)
 {
-    if (has_noted_setup)
-        return;
-    has_noted_setup = true;
-    if (trm_process_limit(RLIMIT_DATA) != UINT64_MAX)
-        setup_bytes = trm_process_memory_of_tree(getpid()).data_bytes;
+    note_once(&after_setup);
+}
+
+void trm_shortage_note_record(void)
+{
+    note_once(&after_record);
 }
 
 static bool lacks_descriptors(void)
@@ -42,14 +56,14 @@ static bool lacks_descriptors(void)
     return lacks;
 }
 
-static bool has_part_of_room(unsigned divisor)
+static bool has_part_of_room(const baseline *held, unsigned divisor)
 {
     uint64_t cap_bytes = trm_process_limit(RLIMIT_DATA);
     if (cap_bytes == UINT64_MAX)
         return true;
-    if (cap_bytes <= setup_bytes)
+    if (cap_bytes <= held->bytes)
         return false;
-    uint64_t bytes = (cap_bytes - setup_bytes) / divisor;
+    uint64_t bytes = (cap_bytes - held->bytes) / divisor;
     void *block =
         mmap(NULL, bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
     if (block == MAP_FAILED)
@@ -62,11 +76,10 @@ trm_shortage trm_shortage_measure(int error)
 {
     if (error == EMFILE || lacks_descriptors())
         return TRM_SHORTAGE_SEVERE;
-    if (has_part_of_room(POSSIBLE_DIVISOR))
+    if (has_part_of_room(&after_setup, POSSIBLE_DIVISOR))
         return error == ENOMEM ? TRM_SHORTAGE_POSSIBLE : TRM_SHORTAGE_NONE;
-    if (error == ENOMEM || !has_part_of_room(SEVERE_DIVISOR))
-        return TRM_SHORTAGE_SEVERE;
-    return TRM_SHORTAGE_POSSIBLE;
+    unsigned divisor = error == ENOMEM ? POSSIBLE_DIVISOR : SEVERE_DIVISOR;
+    return has_part_of_room(&after_record, divisor) ? TRM_SHORTAGE_POSSIBLE : TRM_SHORTAGE_SEVERE;
 }
 
 trm_status trm_shortage_trial_status(trm_shortage shortage, trm_status failure)

@@ -18,6 +18,9 @@ typedef enum trm_shortage {
 
 /* Call it after a map's setup. What the process holds at the first call, such as a table, is no leak. */
 void trm_shortage_note_setup(void);
+/* Call it after map has accepted a record. What the first record takes may be a table or a leak, so it does
+ * not count towards a severe shortage. */
+void trm_shortage_note_record(void);
 /* Measures this process after a failure that left `error` in errno. A signal handler may call it. It changes
  * errno. */
 trm_shortage trm_shortage_measure(int error);

@@ -161,6 +161,9 @@ static size_t lengths[4], count;
 static int setup(trm_task *task) { return !memset(lengths, 0, sizeof lengths); }
 static int check(int number)
 {
+    static char *table;
+    if (!table)
+        table = malloc(60 << 20);
     size_t *length = &lengths[count++ % 4];
     char *block = malloc(*length + 1);
     *block = 1;

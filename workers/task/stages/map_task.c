@@ -1,5 +1,6 @@
 /* split → reader → MAP → collect → sort | fold → run, or for a map-only job → part. */
 #include "workers/task/filter/text_filter.h"
+#include "workers/task/shortage.h"
 #include "workers/task/tables/batch_state.h"
 #include "workers/task/stages/skipped.h"
 
@@ -114,6 +115,8 @@ static trm_status map_body_numbered(trm_attempt *self, void *context)
             int result = job->in[self->task.source].map(&self->task, &reader->record);
             if (!trm_attempt_went_well(self, result))
                 status = trm_attempt_refuse(self, "map", result);
+            else
+                trm_shortage_note_record();
         }
     }
     return end_records(self, status);
