@@ -55,6 +55,7 @@ static void plain_messages_arrive(void **state)
     ARRIVES(order, .probe = true, .skips_count = 16, .is_capped = true, .lacks_inputs = true, .task = TASK,
             U32(0), U32(2), U32(1), .skip = {0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, U32(3)});
     ARRIVES(order, .probe = true, .first = 4, .end = 4);
+    ARRIVES(order, .probe = true, .only_ends = true, .first = 4, .end = 9);
     ARRIVES(order, .skips_count = 1);
     ARRIVES(order, .has_command = true, .task = TRM_COMMAND_TASKS_FIRST,
             .command = {1ull << 40, U64(0), {2, 3, 4}, 10, 9, 5, true, 1, {6, 7, 8, U64(1)}, U64(2)});
