@@ -26,8 +26,9 @@ ln -s "$old/prefix/lib/trireme/formats" "$view/formats/.libs"
 ${CC:-cc} -shared -fPIC -I"$builddir" "$srcdir/tests/releases/note_status.c" -o "$view/note_status.so" -ldl || exit 99
 
 mkdir "$work/checked"
-git -C "$history" archive "$(cat "$srcdir/tests/releases/last-checked")" tests/cases tests/releases/corrections.txt |
-    tar -x -C "$work/checked" || exit 99
+checked=$(cat "$srcdir/tests/releases/last-checked")
+git -C "$history" archive "$checked" tests/cases tests/releases/corrections.txt | tar -x -C "$work/checked" || exit 99
+[ "$checked" != "$release" ] || rm "$work/checked/tests/releases/corrections.txt" # those are about the release before it
 
 export srcdir JOB_SECONDS
 builddir=$view TMPDIR=${work%/*} python3 "$srcdir/tests/releases/breaks.py" "$old" --checked "$work/checked" "$@"
