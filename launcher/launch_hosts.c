@@ -10,6 +10,7 @@
 #include "launcher/slurm_hosts.h"
 #include "runtime/host/machine.h"
 #include "runtime/host/topology.h"
+#include "runtime/mpi/mpi_version.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -124,12 +125,9 @@ static trm_status report_silent(const trm_hosts *hosts, bool undisturbed, trm_er
 
 /* ---- Hosts that the user names ---------------------------------------------------------------- */
 
-/* Writes a hostfile without the unreachable hosts to a memfd, which mpirun can read and which needs no
- * cleanup. */
-static trm_status make_hostfile(trm_launch_hosts *self, const trm_hosts *hosts, trm_err *err)
+/* Writes a hostfile to a memfd, which mpirun can read and which needs no cleanup. Frees `text`. */
+static trm_status write_hostfile(trm_launch_hosts *self, char *text, size_t len, trm_err *err)
 {
-    size_t len;
-    char *text = trm_hosts_rest_of_file(hosts, self->command->launcher->host_format, &len);
     if (!text)
         return no_memory(err);
     if (self->hostfile_fd >= 0)
@@ -142,6 +140,37 @@ static trm_status make_hostfile(trm_launch_hosts *self, const trm_hosts *hosts, 
     snprintf(self->hostfile, sizeof self->hostfile, "/proc/%d/fd/%d", (int)getpid(), self->hostfile_fd);
     self->where.hostfile = self->hostfile;
     return TRM_OK;
+}
+
+/* Without the unreachable hosts. */
+static trm_status make_hostfile(trm_launch_hosts *self, const trm_hosts *hosts, trm_err *err)
+{
+    size_t len;
+    char *text = trm_hosts_rest_of_file(hosts, self->command->launcher->host_format, &len);
+    return write_hostfile(self, text, len, err);
+}
+
+/* Intel's hydra ignores the slots in -hosts and -f, but follows those in -machinefile. */
+static bool needs_machinefile(const trm_launch_hosts *self, const trm_hosts *hosts)
+{
+    trm_mpi_version mpi;
+    trm_mpi_version_of_library(&mpi);
+    bool has_slots = hosts->list ? strchr(hosts->list, ':') != NULL : trm_hosts_slots(hosts, false) > 0;
+    bool is_placed = self->where.per_host || trm_launcher_has_option(self->options, MAPPING_OPTIONS);
+    return mpi.is_intel && self->command->launcher->kind == TRM_LAUNCHER_HYDRA && has_slots && !is_placed;
+}
+
+static trm_status make_machinefile(trm_launch_hosts *self, trm_err *err)
+{
+    char *lines;
+    self->where.machinefile = self->hostfile;
+    if (!self->list)
+        return TRM_OK;
+    if (asprintf(&lines, "%s\n", self->list) < 0)
+        return no_memory(err);
+    for (char *comma = lines; (comma = strchr(comma, ','));)
+        *comma = '\n';
+    return write_hostfile(self, lines, strlen(lines), err);
 }
 
 static uint32_t count_answers(const trm_hosts *hosts)
@@ -177,6 +206,8 @@ static trm_status take_named(trm_launch_hosts *self, bool probes, int signal_fd,
     if (status == TRM_OK)
         place(self, (trm_host_sizes){.hosts = count_answers(&hosts)}, trm_hosts_slots(&hosts, false),
               trm_hosts_slots(&hosts, true));
+    if (status == TRM_OK && needs_machinefile(self, &hosts))
+        status = make_machinefile(self, err);
     trm_hosts_close(&hosts);
     return status;
 }

@@ -80,6 +80,11 @@ bool trm_launcher_has_option(const trm_options *options, const char *names)
 
 /* ---- Open MPI --------------------------------------------------------------------------------- */
 
+#define FORWARDED_VARIABLE "OMPI_MCA_mca_base_env_list" /* Open MPI refuses -x beside it */
+/* scancel signals mpirun and its daemons too, which then kill the ranks after twice this many seconds. It is
+ * less than TRM_MPIRUN_END_MS, because their own SIGTERM comes after the first half. */
+#define KILL_DELAY_S "4"
+
 /* Open MPI forwards only the variables that are named. The executors get the user's environment in packed
  * form, but the loader needs its variables when a rank starts. The user's own program may read any variable
  * then, as the constructors of OpenMP and BLAS libraries do. */
@@ -107,13 +112,31 @@ static void compose_open(trm_arguments *args, const trm_options *options, const 
     put_pair(args, "--bind-to", "none");
     put_pair(args, "--host", where->hosts);
     put_pair(args, "--hostfile", where->hostfile);
-    for (char **at = environ; at && *at; at++)
+    bool has_list = getenv(FORWARDED_VARIABLE);
+    for (char **at = environ; at && *at && !has_list; at++)
         if (is_forwarded(options, *at)) /* names only: a value would show in `ps` */
             put_pair(args, "-x", text_of(args, "%.*s", (int)strcspn(*at, "="), *at));
     if (where->per_host)
         put_pair(args, "--map-by", text_of(args, "ppr:%u:node", where->per_host));
     else
         put_count(args, "-np", where->ranks);
+}
+
+static void extend_forwarded(const trm_options *options, const char *list)
+{
+    const char *delimiter = getenv(FORWARDED_VARIABLE "_delimiter");
+    char *text = NULL;
+    size_t len;
+    FILE *out = open_memstream(&text, &len);
+    if (!out)
+        return;
+    fputs(list, out);
+    for (char **at = environ; *at; at++)
+        if (is_forwarded(options, *at))
+            fprintf(out, "%s%.*s", delimiter ? delimiter : ";", (int)strcspn(*at, "="), *at);
+    if (fclose(out) == 0)
+        setenv(FORWARDED_VARIABLE, text, 1);
+    free(text);
 }
 
 /* With more ranks than slots, Open MPI assumes that cores are short and gives up the core at every poll. */
@@ -123,6 +146,10 @@ static void prepare_open(const trm_options *options, const trm_mpirun_where *whe
         setenv("OMPI_MCA_mpi_yield_when_idle", "0", 0);
     if (where->per_host)
         trm_slurm_cover_all_hosts();
+    if (trm_allocation_system() != TRM_BATCH_NONE)
+        setenv("OMPI_MCA_odls_base_sigkill_timeout", KILL_DELAY_S, 0);
+    if (getenv(FORWARDED_VARIABLE))
+        extend_forwarded(options, getenv(FORWARDED_VARIABLE));
 }
 
 /* In recovery mode Open MPI's mpirun exits with 0 up to version 4, and with a rank's status from 5 on. srun
@@ -138,8 +165,12 @@ static bool has_other_status(int wait_status, int result)
 static void compose_hydra(trm_arguments *args, const trm_options *options, const trm_mpirun_where *where)
 {
     put(args, "-disable-auto-cleanup");
-    put_pair(args, "-hosts", where->hosts);
-    put_pair(args, "-f", where->hostfile);
+    if (where->machinefile) {
+        put_pair(args, "-machinefile", where->machinefile);
+    } else {
+        put_pair(args, "-hosts", where->hosts);
+        put_pair(args, "-f", where->hostfile);
+    }
     put_count(args, "-ppn", where->per_host);
     put_count(args, "-np", where->per_host ? 0 : where->ranks);
 }

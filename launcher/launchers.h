@@ -17,6 +17,7 @@ typedef struct trm_mpirun_where {
     uint32_t per_host;            /* 0: mpirun decides */
     uint32_t hosts_count;         /* 0: unknown */
     const char *hosts, *hostfile; /* NULL: not given; both are in this mpirun's format */
+    const char *machinefile;      /* for Intel MPI, in place of those; or NULL */
 } trm_mpirun_where;
 
 typedef enum trm_launcher_kind {

@@ -24,6 +24,8 @@ bool trm_network_told(trm_network *self, const char *kind, const char *text)
         self->choice.is_trial = strcmp(text, "trial") == 0;
     } else if (strcmp(kind, "settings") == 0) {
         snprintf(self->choice.settings, sizeof self->choice.settings, "%s", text);
+    } else if (strcmp(kind, "fragile") == 0) {
+        self->is_fragile = true;
     } else if (strcmp(kind, "froze") == 0) {
         if (!self->froze)
             trm_warn("%s: ending this launch; finished tasks are kept", text);
@@ -39,7 +41,7 @@ bool trm_network_is_suspect(const trm_network *self, trm_network_loss loss)
 {
     if (loss == TRM_NETWORK_UNSTARTED)
         return self->choice.is_trial;
-    return self->choice.may_fall_back && (self->froze || loss == TRM_NETWORK_LEADERLESS);
+    return self->choice.may_fall_back && (self->froze || self->is_fragile || loss == TRM_NETWORK_LEADERLESS);
 }
 
 const char *trm_network_fall_back(const trm_network *self, trm_network_loss loss)

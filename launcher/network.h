@@ -13,6 +13,7 @@
 typedef struct trm_network {
     trm_network_choice choice; /* rank 0's */
     bool froze;                /* a rank was stuck in an MPI call: the launch must be ended */
+    bool is_fragile;           /* its settings survive no death */
 } trm_network;
 
 /* How a launch was lost. */

@@ -6,6 +6,7 @@
 #include "jobs/protocol/launched.h"
 #include "runtime/base/diag.h"
 #include "runtime/mpi/call_watchdog.h"
+#include "runtime/mpi/process_manager.h"
 #include "runtime/mpi/transport.h"
 #include "runtime/host/machine.h"
 
@@ -15,21 +16,26 @@
 
 static uint32_t own_rank;
 static char transport_name[TRM_NETWORK_NAME_BYTES];
+static trm_mpi_version mpi;
+static trm_network_choice choice;
+static bool expects_failover; /* from one host to another */
 
-/* Under the user's own launcher nothing would relaunch the job, so MPI chooses unless an option says
- * otherwise. */
 void trm_rank_network_choose(const trm_options *options, unsigned number, unsigned started)
 {
-    trm_network_choice choice = {.may_fall_back = false};
-    trm_mpi_version mpi;
     uint32_t local_rank, local_ranks;
+    trm_network_mode mode = options->network;
     trm_mpi_version_of_library(&mpi);
     trm_machine_local_rank(&local_rank, &local_ranks);
-    if (trm_launch_token() || options->network == TRM_NETWORK_TCP)
-        trm_network_choose(&choice, getenv(TRM_NETWORK_VARIABLE) ? TRM_NETWORK_TCP : options->network, &mpi,
-                           local_ranks == started);
+    if (trm_launch_token() && getenv(TRM_NETWORK_VARIABLE))
+        mode = TRM_NETWORK_TCP;
+    bool one_host = local_ranks == started;
+    bool srun_ends_all = trm_launched_by_srun() && !trm_manager_is_slurm_pmi2();
+    expects_failover = mode == TRM_NETWORK_AUTO && !srun_ends_all && !one_host;
+    /* Under the user's own launcher MPI chooses, unless that would cost the failover. */
+    if (trm_launch_token() || mode == TRM_NETWORK_TCP || expects_failover)
+        trm_network_choose(&choice, mode, &mpi, one_host);
     if (trm_launch_has_keeper() && !trm_launched_by_srun())
-        trm_network_tolerate_deaths(&mpi, local_ranks == started);
+        trm_network_tolerate_deaths(&mpi, one_host);
     if (number == 0 && choice.may_fall_back)
         trm_launch_tell("network", choice.is_trial ? "trial" : "other");
     if (number == 0 && choice.settings[0])
@@ -55,6 +61,17 @@ static void on_stuck(uint32_t peer, uint64_t timeout_ms)
     trm_transport_mpi_exit();
 }
 
+static void warn_of_obstacle(void)
+{
+    const char *settings = trm_network_obstacle(&choice, &mpi, transport_name);
+    if (!settings[0])
+        return;
+    trm_warn("with %s, this launch cannot survive the death of a rank: remove that setting, "
+             "give --network tcp, or accept it with --network fast",
+             settings);
+    trm_launch_tell("fragile", "");
+}
+
 const char *trm_rank_network_watch(const trm_spec *spec, uint32_t rank)
 {
     uint64_t timeout_ms = TRM_STUCK_ELECTIONS * spec->election_timeout_ms;
@@ -62,6 +79,8 @@ const char *trm_rank_network_watch(const trm_spec *spec, uint32_t rank)
     trm_network_name(transport_name);
     if (rank == 0)
         trm_debug("transport: %s", transport_name);
+    if (rank == 0 && expects_failover)
+        warn_of_obstacle();
     trm_call_watchdog_start(timeout_ms > TRM_STUCK_MS_MIN ? timeout_ms : TRM_STUCK_MS_MIN, on_stuck);
     return transport_name;
 }

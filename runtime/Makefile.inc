@@ -40,6 +40,7 @@ libtrm_la_SOURCES += runtime/mpi/process_manager.c runtime/mpi/process_manager.h
 libtrm_la_SOURCES += runtime/mpi/transport.h
 libtrm_la_SOURCES += runtime/mpi/transport_local.c
 libtrm_la_SOURCES += runtime/mpi/transport_mpi.c
+libtrm_la_SOURCES += runtime/mpi/ucx_settings.c runtime/mpi/ucx_settings.h
 
 libtrm_la_SOURCES += runtime/host/allocation.c runtime/host/allocation.h
 libtrm_la_SOURCES += runtime/host/ask.c runtime/host/ask.h

@@ -17,6 +17,7 @@
  *   0x1e TOKEN " ready " RANK \n        … MPI and all ranks have started
  *   0x1e TOKEN " network " WHO \n       it may not be TCP: by Trireme's choice ("trial") or not ("other")
  *   0x1e TOKEN " settings " TEXT \n     these settings of the user or the site choose the network
+ *   0x1e TOKEN " fragile " \n           the settings of the network survive no death
  *   0x1e TOKEN " froze " TEXT \n        this rank was stuck in an MPI call, and exits
  *   0x1e TOKEN " died " TEXT \n         this rank ("1 on HOST") has died before MPI had started
  *   0x1e TOKEN " successor " RANK \n    rank 0 cannot prepare the job: relaunch with this coordinator

@@ -56,6 +56,7 @@ void trm_mpi_version_read(const char *text, trm_mpi_version *out)
     size_t len = number ? strspn(number, "0123456789.") : 0;
     snprintf(out->name, sizeof out->name, "%s%s%.*s", name, len ? " " : "", (int)(len < 16 ? len : 16),
              len ? number : "");
+    out->is_intel = strcmp(name, "Intel MPI") == 0;
     out->is_cray = strcmp(name, "Cray MPICH") == 0;
     out->by_prrte = strcmp(name, "PRRTE") == 0 || (strcmp(name, "Open MPI") == 0 && len && atoi(number) >= 5);
 }

@@ -17,6 +17,7 @@ typedef struct trm_mpi_version {
     char name[64]; /* for messages: "Open MPI 4.1.4"; "an unknown MPI" */
     bool by_prrte; /* PRRTE starts its ranks: Open MPI from 5 on */
     bool is_cray;  /* Cray MPICH: srun or PALS starts its ranks */
+    bool is_intel;
 } trm_mpi_version;
 
 void trm_mpi_version_read(const char *text, trm_mpi_version *out);

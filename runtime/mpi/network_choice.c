@@ -4,6 +4,7 @@
 
 #include "runtime/mpi/transport.h"
 #include "runtime/host/rdma.h"
+#include "runtime/mpi/ucx_settings.h"
 
 #include <dlfcn.h>
 #include <limits.h>
@@ -26,9 +27,10 @@ static void name_setting(trm_network_choice *self, const char *name, const char 
  * Three frameworks decide: pml is ucx, cm (which uses an mtl) or ob1 (which uses btls). The value of each is
  * a list of the components to use, or after "^" a list of those to leave out. */
 
-enum { PML, BTL, MTL, FRAMEWORKS, UCT_DEVICES = FRAMEWORKS, PARAMETERS };
+enum { PML, BTL, MTL, FRAMEWORKS, UCT_DEVICES = FRAMEWORKS, UCT_TRANSPORTS, PARAMETERS };
 static const char *const variables[PARAMETERS] = {"OMPI_MCA_pml", "OMPI_MCA_btl", "OMPI_MCA_mtl",
-                                                  "OMPI_MCA_btl_uct_memory_domains"};
+                                                  "OMPI_MCA_btl_uct_memory_domains",
+                                                  "OMPI_MCA_btl_uct_transports"};
 #define UCT_DEVICES_DEFAULT "mlx5_0,mlx4_0"
 #define PREFIX_BYTES (sizeof "OMPI_MCA_" - 1)
 
@@ -233,6 +235,8 @@ static void choose_for_open_mpi(trm_network_choice *out, trm_network_mode mode, 
         use_tcp(&settings);
     if (out->may_fall_back && mpi->by_prrte && !tuning_variable())
         name_uct_devices(&settings);
+    if (out->may_fall_back && mpi->by_prrte && is_auto && !settings.file[UCT_TRANSPORTS])
+        setenv(variables[UCT_TRANSPORTS], "ud_mlx5,ud_verbs", 0); /* the btl ignores UCX_TLS */
 }
 
 /* Slingshot's devices are not among those of RDMA. */
@@ -264,7 +268,36 @@ void trm_network_tolerate_deaths(const trm_mpi_version *mpi, bool one_host)
 /* ---- MPICH and its derivatives ---------------------------------------------------------------------------
  * Each is built for either UCX or libfabric, and ignores the variables of the other. */
 
-static void choose_for_mpich(trm_network_choice *out, trm_network_mode mode, const trm_mpi_version *mpi)
+/* Intel MPI brings its own libfabric, whose providers are files. */
+static bool has_psm3(void)
+{
+    char path[PATH_MAX];
+    for (const char *at = getenv("FI_PROVIDER_PATH"); at && *at; at += *at == ':') {
+        int len = (int)strcspn(at, ":");
+        snprintf(path, sizeof path, "%.*s/libpsm3-fi.so", len, at);
+        if (access(path, R_OK) == 0)
+            return true;
+        at += len;
+    }
+    return false;
+}
+
+/* With the provider tcp, Intel MPI's send to a dead rank never returns. PSM3 can use TCP too. */
+static bool use_psm3_sockets(const trm_mpi_version *mpi)
+{
+    if (!mpi->is_intel || !has_psm3())
+        return false;
+    const char *interface = getenv("FI_TCP_IFACE");
+    if (interface)
+        setenv("PSM3_NIC", interface, 0);
+    setenv("FI_PROVIDER", "psm3", 1);
+    setenv("I_MPI_OFI_PROVIDER", "psm3", 1);
+    setenv("PSM3_HAL", "sockets", 1);
+    return true;
+}
+
+static void choose_for_mpich(trm_network_choice *out, trm_network_mode mode, const trm_mpi_version *mpi,
+                             bool one_host)
 {
     static const char *const names[] = {"UCX_TLS", "FI_PROVIDER", "I_MPI_FABRICS", "I_MPI_OFI_PROVIDER"};
     if (mode != TRM_NETWORK_TCP) {
@@ -272,12 +305,16 @@ static void choose_for_mpich(trm_network_choice *out, trm_network_mode mode, con
             if (getenv(names[i]))
                 name_setting(out, names[i], getenv(names[i]), NULL);
         out->may_fall_back = strncmp(mpi->name, "Cray", 4) != 0; /* it is made for its own network */
+        if (mode == TRM_NETWORK_AUTO && !one_host && !out->settings[0] && !has_fast_device())
+            use_psm3_sockets(mpi);
         return;
     }
     const char *devices = getenv("UCX_NET_DEVICES");
     if (devices && strchr(devices, ':')) /* "mlx5_0:1" is no interface for TCP */
         unsetenv("UCX_NET_DEVICES");
     setenv("UCX_TLS", "tcp,sm,self", 1);
+    if (!one_host && use_psm3_sockets(mpi))
+        return;
     setenv("FI_PROVIDER", "tcp", 1);
     setenv("I_MPI_OFI_PROVIDER", "tcp", 1);
 }
@@ -289,7 +326,22 @@ void trm_network_choose(trm_network_choice *out, trm_network_mode mode, const tr
     if (mpi->family == TRM_MPI_OPEN)
         choose_for_open_mpi(out, mode, mpi, one_host);
     else if (mpi->family == TRM_MPI_MPICH)
-        choose_for_mpich(out, mode, mpi);
+        choose_for_mpich(out, mode, mpi, one_host);
+    if (mode == TRM_NETWORK_AUTO && out->may_fall_back && !one_host)
+        trm_ucx_settings_apply(out->ucx_obstacle, sizeof out->ucx_obstacle);
+}
+
+const char *trm_network_obstacle(const trm_network_choice *self, const trm_mpi_version *mpi, const char *name)
+{
+    const char *provider = getenv("I_MPI_OFI_PROVIDER");
+    if (!provider)
+        provider = getenv("FI_PROVIDER");
+    bool may_be_ucx = strstr(name, "ucx") || strstr(name, "chosen by");
+    bool open_mpi_fails = mpi->family == TRM_MPI_OPEN && (strstr(name, "ofi") || strstr(name, "openib"));
+    bool intel_freezes = mpi->is_intel && provider && (lists(provider, "tcp") || lists(provider, "verbs"));
+    if (open_mpi_fails || intel_freezes)
+        return self->settings;
+    return may_be_ucx ? self->ucx_obstacle : "";
 }
 
 /* ---- The name ------------------------------------------------------------------------------------------ */
@@ -350,11 +402,14 @@ static bool name_open_mpi(char out[TRM_NETWORK_NAME_BYTES])
     return false;
 }
 
-/* MPICH states its device in its version text. It does not tell what UCX or libfabric have chosen. */
+/* MPICH states its device in its version text. It does not tell what UCX or libfabric have chosen, nor which
+ * of the two it uses if it has both. */
 static bool name_mpich(char out[TRM_NETWORK_NAME_BYTES], const char *version)
 {
     const char *device = strstr(version, "MPICH Device:");
-    if (!device || sscanf(device, "MPICH Device: %63s", out) != 1)
+    if (!device || sscanf(device, "MPICH Device: %63[^\n]", out) != 1)
+        return false;
+    if (strstr(out, "ucx") && strstr(out, "ofi"))
         return false;
     const char *narrowed = strstr(out, "ucx")   ? getenv("UCX_TLS")
                            : strstr(out, "ofi") ? getenv("FI_PROVIDER")

@@ -23,6 +23,7 @@ typedef struct trm_network_choice {
     bool is_trial;      /* Trireme itself has allowed a fast network, which may not work here */
     /* For messages: the settings of the user or the site that decide, "OMPI_MCA_pml=ucx"; "": none. */
     char settings[TRM_NETWORK_SETTINGS_BYTES];
+    char ucx_obstacle[TRM_NETWORK_SETTINGS_BYTES]; /* as in ucx_settings.h */
 } trm_network_choice;
 
 /* Sets the variables. `one_host`: all ranks run on this host. May fork, so call it before any thread
@@ -39,5 +40,10 @@ void trm_network_tolerate_deaths(const trm_mpi_version *mpi, bool one_host);
  * after MPI_Init. */
 #define TRM_NETWORK_NAME_BYTES 128u
 void trm_network_name(char out[TRM_NETWORK_NAME_BYTES]);
+
+/* Returns the settings of the user or the site with which the transport of that name is known not to survive
+ * a death on another host, or "". The text is part of `self`. */
+const char *trm_network_obstacle(const trm_network_choice *self, const trm_mpi_version *mpi,
+                                 const char *name);
 
 #endif

@@ -12,7 +12,8 @@
  *
  * MPI (Open MPI 4) does not report dead ranks: messages to one stay in flight for ever, and its queue
  * fills to QUEUE_BYTES_MAX. After STALL_MS without progress, the transport empties the queue and drops
- * further messages until a send completes (the rank was only suspended).
+ * further messages until a send completes (the rank was only suspended). A rank that dies within a message
+ * keeps the receive that it has matched, so further ones are posted.
  */
 #include "config.h" /* system extensions, before any header of the system */
 
@@ -45,10 +46,13 @@
 #define TAG 1
 #define HEAD_BYTES TRM_PACKET_HEAD_BYTES
 #define RECEIVES 16u
-#define READY_MAX 16u              /* receiving pauses when this many messages are ready */
-#define IN_FLIGHT_MAX 8u           /* to one rank */
-#define WINDOW 64u                 /* span from the oldest unfinished send; bits in `left` */
-#define HELD_MAX 256u              /* how far ahead a message may arrive; above WINDOW, for two routes */
+#define RECEIVES_MAX 1024u    /* with those that dead ranks keep */
+#define BLOCKED_LOOK_MS 200u  /* between looks for those */
+#define REFUSED_PAUSE_PART 8u /* a refused send waits for this part of the time since the first refusal */
+#define READY_MAX 16u         /* receiving pauses when this many messages are ready */
+#define IN_FLIGHT_MAX 8u      /* to one rank */
+#define WINDOW 64u            /* span from the oldest unfinished send; bits in `left` */
+#define HELD_MAX 256u         /* how far ahead a message may arrive; above WINDOW, for two routes */
 #define QUEUE_BYTES_MAX (4u << 20) /* to one rank, in flight included */
 #ifndef STALL_MS                   /* a test sets a shorter time */
 #define STALL_MS 30000u
@@ -77,6 +81,8 @@ typedef struct peer {
     bool dead;              /* the same, for good */
     packet *held;           /* packets that arrived early, sorted by sequence */
     uint64_t moved_ns;      /* when a send last completed, or sending started */
+    uint64_t refused_ns;    /* since when MPI has refused the first packet of the queue; 0: it has not */
+    uint64_t retry_ns;      /* when to offer it again */
 } peer;
 
 typedef struct transport {
@@ -86,9 +92,14 @@ typedef struct transport {
     unsigned ready_count;
     packet *current; /* the packet that receive last returned */
     size_t self_bytes;
-    MPI_Request receives[RECEIVES];
-    packet *receiving[RECEIVES];
-    MPI_Request *sends; /* sends in flight, without gaps */
+    MPI_Request receives[RECEIVES_MAX];
+    packet *receiving[RECEIVES_MAX];
+    unsigned receives_count;
+    uint64_t posted_as[RECEIVES_MAX]; /* receives are numbered in the order in which MPI matches them */
+    uint64_t posted, matched;         /* the last number; one up to which all have matched */
+    uint64_t matched_then, look_ns;   /* that one at the last look for blocked receives; the next look */
+    uint64_t retry_ns;                /* the earliest of the peers'; 0: no send is refused */
+    MPI_Request *sends;               /* sends in flight, without gaps */
     packet **sending;
     unsigned sends_count, sends_room;
     int *indices; /* output buffer for MPI_Testsome */
@@ -325,6 +336,50 @@ bool trm_transport_mpi_has_ulfm(void)
 #endif
 }
 
+/* ---- Sends that MPICH refuses ------------------------------------------------------------- */
+
+/* MPICH repeats a send for as long as libfabric says "try again", which is for ever if the peer is dead. A
+ * control variable bounds that. It holds only during MPI_Isend: MPICH's own messages must not fail. */
+#ifdef MPIX_ERR_EAGAIN
+static MPI_T_cvar_handle retries;
+static bool has_retries;
+
+static void allow_refusals(void)
+{
+    int provided, index, count;
+    MPI_Info hints;
+    has_retries = MPI_T_init_thread(MPI_THREAD_FUNNELED, &provided) == MPI_SUCCESS &&
+                  MPI_T_cvar_get_index("MPIR_CVAR_CH4_OFI_MAX_EAGAIN_RETRY", &index) == MPI_SUCCESS &&
+                  MPI_T_cvar_handle_alloc(index, NULL, &retries, &count) == MPI_SUCCESS;
+    if (!has_retries || MPI_Info_create(&hints) != MPI_SUCCESS)
+        return;
+    MPI_Info_set(hints, "eagain", "true"); /* older versions need it too */
+    MPI_Comm_set_info(MPI_COMM_WORLD, hints);
+    MPI_Info_free(&hints);
+}
+
+static void bound_tries(int tries)
+{
+    if (has_retries)
+        MPI_T_cvar_write(retries, &tries);
+}
+
+static bool is_refusal(int result)
+{
+    return has_retries && class_of(result) == MPIX_ERR_EAGAIN;
+}
+#else
+static void allow_refusals(void) {}
+
+static void bound_tries(int tries) {}
+
+static bool is_refusal(int result)
+{
+    return false;
+}
+#endif
+#define TRIES_UNBOUNDED (-1)
+
 /* ---- Sending ------------------------------------------------------------------------------ */
 
 static bool sends_grow(transport *self)
@@ -334,7 +389,7 @@ static bool sends_grow(transport *self)
     self->sends = sends ? sends : self->sends;
     packet **sending = realloc(self->sending, room * sizeof *sending);
     self->sending = sending ? sending : self->sending;
-    unsigned told = room > RECEIVES ? room : RECEIVES;
+    unsigned told = room > RECEIVES_MAX ? room : RECEIVES_MAX;
     int *indices = realloc(self->indices, told * sizeof *indices);
     self->indices = indices ? indices : self->indices;
     MPI_Status *statuses = realloc(self->statuses, told * sizeof *statuses);
@@ -345,39 +400,77 @@ static bool sends_grow(transport *self)
     return true;
 }
 
-/* Passes a packet to MPI_Isend. False: MPI failed or memory ran out; the packet is then lost, as if the peer
- * were dead. */
-static bool put_in_flight(transport *self, packet *out)
+/* Passes a packet to MPI_Isend. TRM_AGAIN: MPI has refused it for now. After any other error the packet is
+ * lost, as if the peer were dead. */
+static trm_status put_in_flight(transport *self, packet *out)
 {
     peer *to = &self->peers[out->peer];
     if (self->sends_count == self->sends_room && !sends_grow(self))
-        return false;
+        return TRM_ENOMEM;
     uint8_t *head = out->bytes + out->skip;
     trm_store_u32(head, to->sequence_next);
     trm_store_u32(head + 4, out->len);
     trm_call_begin(out->peer);
+    bound_tries(1);
     int result = MPI_Isend(head, (int)(HEAD_BYTES + out->len), MPI_BYTE, (int)out->peer, TAG, MPI_COMM_WORLD,
                            &self->sends[self->sends_count]);
+    bound_tries(TRIES_UNBOUNDED);
     trm_call_end();
     if (result != MPI_SUCCESS)
-        return false;
+        return is_refusal(result) ? TRM_AGAIN : TRM_EPEER;
     self->sending[self->sends_count++] = out;
     to->sequence_next++;
     to->in_flight++;
-    return true;
+    return TRM_OK;
+}
+
+static void await_retry(transport *self, const peer *to)
+{
+    if (!self->retry_ns || to->retry_ns < self->retry_ns)
+        self->retry_ns = to->retry_ns;
+}
+
+/* A connection that is being made is tried again soon, and a dead rank ever more rarely. */
+static void postpone(transport *self, peer *to)
+{
+    uint64_t now_ns = trm_clock_now_ns();
+    if (!to->refused_ns)
+        to->refused_ns = now_ns;
+    to->retry_ns = now_ns + (now_ns - to->refused_ns) / REFUSED_PAUSE_PART;
+    await_retry(self, to);
 }
 
 /* Sends a peer's queued packets, as far as its window allows. */
 static void pump(transport *self, peer *to)
 {
     while (to->in_flight < IN_FLIGHT_MAX && to->sequence_next - to->sequence_left < WINDOW &&
-           to->queue.first) {
+           to->queue.first && !to->retry_ns) {
+        trm_status status = put_in_flight(self, to->queue.first);
+        if (status == TRM_AGAIN) {
+            postpone(self, to);
+            return;
+        }
+        to->refused_ns = 0;
         packet *out = list_take(&to->queue);
-        if (put_in_flight(self, out))
+        if (status == TRM_OK)
             continue;
         to->pending_bytes -= out->len;
         self->dropped++;
         packet_give(self, out);
+    }
+}
+
+static void retry_refused(transport *self, uint64_t now_ns)
+{
+    self->retry_ns = 0;
+    for (peer *to = self->peers; to < self->peers + self->base.ranks; to++) {
+        if (to->retry_ns > now_ns) {
+            await_retry(self, to);
+        } else if (to->retry_ns) {
+            to->retry_ns = 0;
+            to->swallowing = to->dead; /* no send is in flight whose completion would end that */
+            pump(self, to);
+        }
     }
 }
 
@@ -436,7 +529,7 @@ static bool has_room(const peer *to, size_t len)
 static void enqueue(transport *self, packet *out)
 {
     peer *to = &self->peers[out->peer];
-    if (to->in_flight == 0)
+    if (to->in_flight == 0 && !to->refused_ns)
         to->moved_ns = trm_clock_now_ns();
     to->pending_bytes += out->len;
     list_add(&to->queue, out);
@@ -540,6 +633,7 @@ static void post_receive(transport *self, unsigned slot)
     if (!self->receiving[slot])
         self->receiving[slot] = packet_take(self, TRM_MESSAGE_BYTES_MAX);
     packet *room = self->receiving[slot];
+    self->posted_as[slot] = ++self->posted;
     trm_call_begin(TRM_CALL_NO_PEER);
     if (!room || MPI_Irecv(room->bytes, (int)(HEAD_BYTES + room->room), MPI_BYTE, MPI_ANY_SOURCE, TAG,
                            MPI_COMM_WORLD, &self->receives[slot]) != MPI_SUCCESS)
@@ -622,14 +716,14 @@ static void take_message(transport *self, packet *in, MPI_Status *status)
 static unsigned take_receives(transport *self)
 {
     int count = 0;
-    for (unsigned i = 0; i < RECEIVES && self->ready_count < READY_MAX; i++)
+    for (unsigned i = 0; i < self->receives_count && self->ready_count < READY_MAX; i++)
         if (self->receives[i] == MPI_REQUEST_NULL)
             post_receive(self, i);
-    int result = test_some(self, self->receives, RECEIVES, &count);
+    int result = test_some(self, self->receives, self->receives_count, &count);
     /* Open MPI looks at the requests first and at the network after that, so a message would wait for the
      * end of the next sleep. */
     if (result == MPI_SUCCESS && count == 0)
-        result = test_some(self, self->receives, RECEIVES, &count);
+        result = test_some(self, self->receives, self->receives_count, &count);
     if (!any_completed(result, count))
         return 0;
     /* MPI_Testsome lists completions by slot, not in matching order. The sequence numbers restore the
@@ -639,6 +733,8 @@ static unsigned take_receives(transport *self)
         int error = result == MPI_SUCCESS ? MPI_SUCCESS : self->statuses[i].MPI_ERROR;
         if (stays_posted(error))
             continue;
+        if (self->posted_as[slot] > self->matched)
+            self->matched = self->posted_as[slot];
         packet *in = self->receiving[slot];
         self->receiving[slot] = NULL;
         if (error != MPI_SUCCESS) {
@@ -651,6 +747,30 @@ static unsigned take_receives(transport *self)
             post_receive(self, slot);
     }
     return (unsigned)count;
+}
+
+/* A message waits only if every posted receive has matched another. */
+static bool has_unmatched_message(void)
+{
+    int waits = 0;
+    trm_call_begin(TRM_CALL_NO_PEER);
+    int result = MPI_Iprobe(MPI_ANY_SOURCE, TAG, MPI_COMM_WORLD, &waits, MPI_STATUS_IGNORE);
+    trm_call_end();
+    return result == MPI_SUCCESS && waits;
+}
+
+/* A receive is blocked if it had matched at the last look, and is still not complete. */
+static void replace_blocked_receives(transport *self, uint64_t now_ns)
+{
+    unsigned wanted = RECEIVES;
+    for (unsigned i = 0; i < self->receives_count; i++)
+        wanted += self->receives[i] != MPI_REQUEST_NULL && self->posted_as[i] <= self->matched_then;
+    while (self->receives_count < wanted && self->receives_count < RECEIVES_MAX)
+        self->receives[self->receives_count++] = MPI_REQUEST_NULL; /* take_receives posts it */
+    if (self->matched == self->matched_then && has_unmatched_message())
+        self->matched = self->posted;
+    self->matched_then = self->matched;
+    self->look_ns = now_ns + BLOCKED_LOOK_MS * TRM_NS_PER_MS;
 }
 
 static void release(transport *self)
@@ -693,8 +813,13 @@ static unsigned mpi_poll(trm_transport *base)
 {
     transport *self = (transport *)base;
     release(self);
-    unsigned sent = take_sends(self);
-    return sent + take_receives(self);
+    uint64_t now_ns = trm_clock_now_ns();
+    if (self->retry_ns && now_ns >= self->retry_ns)
+        retry_refused(self, now_ns);
+    unsigned sent = take_sends(self), received = take_receives(self);
+    if (now_ns >= self->look_ns)
+        replace_blocked_receives(self, now_ns);
+    return sent + received;
 }
 
 static size_t mpi_pending_bytes(trm_transport *base, uint32_t to)
@@ -757,7 +882,7 @@ static void leave_to_mpi(packet *left)
 static void cancel_receives(transport *self)
 {
     int done;
-    for (unsigned i = 0; i < RECEIVES; i++) {
+    for (unsigned i = 0; i < self->receives_count; i++) {
         if (self->receives[i] == MPI_REQUEST_NULL)
             continue;
         MPI_Cancel(&self->receives[i]);
@@ -784,7 +909,7 @@ static void free_all(transport *self)
 {
     for (unsigned i = 0; i < self->sends_count; i++)
         leave_to_mpi(self->sending[i]);
-    for (unsigned i = 0; i < RECEIVES; i++)
+    for (unsigned i = 0; i < self->receives_count; i++)
         free(self->receiving[i]);
     for (uint32_t i = 0; self->peers && i < self->base.ranks; i++) {
         free_packets(self->peers[i].queue.first);
@@ -863,6 +988,7 @@ static trm_status begin_mpi(int *rank, int *ranks, trm_err *err)
     if (MPI_Comm_rank(MPI_COMM_WORLD, rank) != MPI_SUCCESS ||
         MPI_Comm_size(MPI_COMM_WORLD, ranks) != MPI_SUCCESS)
         return trm_err_set(err, TRM_ELAUNCH, "cannot get this process's rank from MPI");
+    allow_refusals();
     find_segment();
     return TRM_OK;
 }
@@ -878,6 +1004,7 @@ trm_status trm_transport_mpi_open(trm_transport **out, trm_err *err)
         self->base = (trm_transport){.ops = &mpi_ops, .rank = (uint32_t)rank, .ranks = (uint32_t)ranks};
         for (unsigned i = 0; i < RECEIVES; i++)
             self->receives[i] = MPI_REQUEST_NULL;
+        self->receives_count = RECEIVES;
         self->peers = calloc((size_t)ranks, sizeof *self->peers);
         if (self->peers && sends_grow(self)) {
             for (unsigned i = 0; i < RECEIVES; i++)

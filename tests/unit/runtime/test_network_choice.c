@@ -14,6 +14,8 @@
 #define TCP "pml=ob1 btl=self,vader,tcp "
 #define DEBIAN "# pml = cm\nbtl_base_warn=0\nmtl = ^ofi\nbtl = ^uct,openib,ofi\npml = ^ucx\n"
 
+static trm_mpi_version mpi;
+static trm_network_choice choice;
 static unsigned probes;
 static bool only_tolerates; /* as under the user's own mpirun */
 
@@ -32,8 +34,7 @@ static const char *choose(const char *library, trm_network_mode mode, bool one_h
         "UCX_TLS",      "UCX_NET_DEVICES", "FI_PROVIDER",  "I_MPI_OFI_PROVIDER"};
     static char text[2048];
     char words[256], *rest;
-    trm_mpi_version mpi;
-    trm_network_choice choice = {.may_fall_back = false};
+    choice = (trm_network_choice){.may_fall_back = false};
     clearenv();
     snprintf(words, sizeof words, "%s", variables);
     for (char *word = strtok_r(words, " ", &rest); word; word = strtok_r(NULL, " ", &rest)) {
@@ -184,6 +185,8 @@ static void the_name_is_that_of_what_is_open(void **state)
     setenv("UCX_TLS", "rc", 1);
     assert_string_equal(name_of("MPICH Version: 4.0\nMPICH Device:\tch4:ucx\nMPICH", ""), "ch4:ucx (rc)");
     assert_string_equal(name_of("MPICH Version: 4.0\nMPICH Device:  ch4:ofi\n", ""), "ch4:ofi");
+    assert_string_equal(name_of("MPICH Version: 5.0\nMPICH Device:  ch4:ucx ofi\n", ""),
+                        "chosen by MPICH 5.0");
     assert_string_equal(name_of("Intel(R) MPI Library 2021.17", ""), "chosen by Intel MPI 2021.17");
 }
 
@@ -232,6 +235,53 @@ static void uct_gets_the_active_devices_and_is_named_only_with_one(void **state)
     assert_string_equal(uct_with(""), "none: ob1 (tcp)");
 }
 
+static const char *ucx_with(const char *library, trm_network_mode mode, const char *variables)
+{
+    static const char *const names[] = {"UCX_TLS", "UCX_UD_TIMEOUT", "UCX_RNDV_THRESH"};
+    static char text[1024];
+    choose(library, mode, false, variables);
+    text[0] = 0;
+    for (size_t i = 0; i < COUNT(names); i++)
+        APPEND(text, "%s ", getenv(names[i]) ? getenv(names[i]) : "-");
+    APPEND(text, "%s", trm_network_obstacle(&choice, &mpi, "ucx"));
+    return text;
+}
+
+#define UCX(variables, expected) assert_string_equal(ucx_with(OPEN4, TRM_NETWORK_AUTO, variables), expected)
+
+static void ucx_gets_datagrams_and_no_timeout_unless_others_have_chosen(void **state)
+{
+    UCX("", "- - - ");
+    put_port("mlx5_0", "4: ACTIVE\n", "InfiniBand\n");
+    UCX("", "ud,tcp,self 525600m inf ");
+    assert_string_equal(getenv("UCX_MAX_RNDV_RAILS"), "0");
+    assert_string_equal(ucx_with("MPICH 4.0", TRM_NETWORK_AUTO, ""), "ud,tcp,self 525600m inf ");
+    assert_string_equal(ucx_with(OPEN4, TRM_NETWORK_FAST, ""), "- - - ");
+    UCX("OMPI_MCA_pml=ucx UCX_NET_DEVICES=mlx5_0:1 UCX_RNDV_THRESH=8k", "ud,self 525600m 8k ");
+    UCX("UCX_NET_DEVICES=eth0", "- - - ");
+    UCX("UCX_TLS=tcp,self", "tcp,self - - ");
+    UCX("UCX_TLS=^rc,dc", "^rc,dc 525600m - ");
+    UCX("UCX_TLS=^dc", "^dc - - UCX_TLS=^dc");
+    UCX("UCX_TLS=ud_x UCX_UD_TIMEOUT=5m", "ud_x 5m - UCX_UD_TIMEOUT=5m");
+    UCX("UCX_TLS=ud_x UCX_UD_TIMEOUT=10000m", "ud_x 10000m - ");
+    put_file("conf/ucx.conf", "[site]\r\n# UCX_TLS=ud\r\nUCX_TLS = sm,dc_x\r\n");
+    UCX("UCX_CONFIG_DIR=conf", "- - - UCX_TLS=sm,dc_x in conf/ucx.conf");
+    assert_string_equal(trm_network_obstacle(&choice, &mpi, "ob1 (sm, tcp)"), "");
+    UCX("UCX_CONFIG_DIR=conf UCX_TLS=ud", "ud 525600m - ");
+}
+
+static void intel_mpi_uses_psm3_for_tcp_if_it_has_that(void **state)
+{
+#define INTEL "Intel(R) MPI Library 2021.17"
+#define PSM3 "FI_PROVIDER=psm3 I_MPI_OFI_PROVIDER=psm3 "
+    HOSTS(INTEL, TCP, "FI_PROVIDER_PATH=none:lib", "UCX_TLS=tcp,sm,self " MPICH_TCP);
+    put_file("lib/libpsm3-fi.so", "");
+    HOSTS(INTEL, TCP, "FI_PROVIDER_PATH=none:lib", "UCX_TLS=tcp,sm,self " PSM3);
+    HOSTS(INTEL, AUTO, "FI_PROVIDER_PATH=lib", PSM3 "| ");
+    HOSTS(INTEL, AUTO, "FI_PROVIDER_PATH=lib FI_PROVIDER=tcp", "FI_PROVIDER=tcp | FI_PROVIDER=tcp");
+    assert_string_equal(trm_network_obstacle(&choice, &mpi, "chosen by Intel MPI"), "FI_PROVIDER=tcp");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -244,6 +294,8 @@ int main(void)
         command_test(mpich_keeps_its_default),
         command_test(the_name_is_that_of_what_is_open),
         command_test(uct_gets_the_active_devices_and_is_named_only_with_one),
+        command_test(ucx_gets_datagrams_and_no_timeout_unless_others_have_chosen),
+        command_test(intel_mpi_uses_psm3_for_tcp_if_it_has_that),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -33,7 +33,7 @@ static struct {
     unsigned started, finalized, refusals, sent;
     unsigned flood; /* messages that must be received before any send completes */
     bool errors_return, eager, hangs, stuck;
-    bool forgives_leaks;
+    bool forgives_leaks, is_unmatched;
     uint64_t now_ns, tick_ns;
 } mpi;
 static trm_transport *net;
@@ -68,6 +68,7 @@ int MPI_Comm_size(MPI_Comm all, int *out) { return *out = RANKS, MPI_SUCCESS; }
 int MPI_Error_class(int error, int *out) { return *out = error, MPI_SUCCESS; }
 int MPI_Get_count(const MPI_Status *of, MPI_Datatype type, int *out) { return *out = of->MPI_TAG, MPI_SUCCESS; }
 int MPI_Cancel(MPI_Request *handle) { return mpi.all[(intptr_t)*handle].done = !mpi.stuck, MPI_SUCCESS; }
+int MPI_Iprobe(int from, int tag, MPI_Comm all, int *out, MPI_Status *status) { return *out = mpi.is_unmatched, MPI_SUCCESS; }
 /* clang-format on */
 
 void __wrap_trm_leak_check_pause(void);
@@ -502,6 +503,37 @@ static void buffers_of_unfinished_requests_are_not_freed(void **state)
     memset(mpi.all, 0, sizeof mpi.all);
 }
 
+static void pass_a_second(void)
+{
+    for (unsigned i = 0; i < 10; i++) {
+        mpi.now_ns += 100 * TRM_NS_PER_MS;
+        net->ops->poll(net);
+        mpi.is_unmatched &= !pending(MPI_ANY_SOURCE, 0);
+    }
+}
+
+/* Rank 5 matches receives and dies. Returns how many there were. */
+static unsigned block_receives(unsigned most)
+{
+    unsigned count = 0;
+    for (request *it; count < most && (it = pending(MPI_ANY_SOURCE, 0)); count++)
+        it->peer = 5;
+    return count;
+}
+
+static void receives_that_a_dead_rank_keeps_are_replaced(void **state)
+{
+    pass_a_second();
+    assert_int_equal(block_receives(UINT32_MAX), 16);
+    mpi.is_unmatched = true;
+    pass_a_second();
+    assert_int_equal(block_receives(10), 10);
+    arrive(1, 0); /* overtakes those ten */
+    expect(1, 0, 1);
+    pass_a_second();
+    assert_int_equal(block_receives(UINT32_MAX), 16);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -520,6 +552,7 @@ int main(void)
         TEST(closing_ends_the_process_and_removes_only_its_segment),
         TEST(closing_goes_on_receiving_until_all_is_sent),
         TEST(buffers_of_unfinished_requests_are_not_freed),
+        TEST(receives_that_a_dead_rank_keeps_are_replaced),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,0 +1,172 @@
+/* See ucx_settings.h. */
+#include "config.h" /* system extensions, before any header of the system */
+
+#include "runtime/mpi/ucx_settings.h"
+
+#include "runtime/host/rdma.h"
+
+#include <dlfcn.h>
+#include <libgen.h>
+#include <limits.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#define VALUE_BYTES 256u
+#define BLANKS " \t\r\n"
+#define A_YEAR "525600m" /* UCX counts it in cycles of the processor, which must fit into 64 bits */
+#define SECONDS_PER_DAY 86400
+
+enum { TRANSPORTS, DEVICES, TIMEOUT, THRESHOLD, SETTINGS };
+static const char *const names[SETTINGS] = {"UCX_TLS", "UCX_NET_DEVICES", "UCX_UD_TIMEOUT",
+                                            "UCX_RNDV_THRESH"};
+
+typedef struct setting {
+    char value[VALUE_BYTES]; /* "": not given */
+    char file[PATH_MAX];     /* "": it is from the environment */
+} setting;
+
+/* ---- What is given ---- */
+
+static void read_line(setting given[SETTINGS], const char *path, char *line)
+{
+    char *rest;
+    const char *name = strtok_r(line, BLANKS "=", &rest);
+    if (!name)
+        return;
+    const char *value = strtok_r(NULL, BLANKS "=", &rest);
+    for (unsigned i = 0; value && i < SETTINGS; i++) {
+        if (strcmp(name, names[i]) != 0)
+            continue;
+        snprintf(given[i].value, sizeof given[i].value, "%s", value);
+        snprintf(given[i].file, sizeof given[i].file, "%s", path);
+    }
+}
+
+static void read_file(setting given[SETTINGS], const char *dir, const char *below)
+{
+    char path[PATH_MAX], line[2 * VALUE_BYTES];
+    if (!dir || (size_t)snprintf(path, sizeof path, "%s%s/ucx.conf", dir, below) >= sizeof path)
+        return;
+    FILE *file = fopen(path, "re");
+    if (!file)
+        return;
+    while (fgets(line, sizeof line, file))
+        read_line(given, path, line);
+    fclose(file);
+}
+
+/* Open MPI 4 loads UCX only in MPI_Init, but a site's module puts it on the library path. */
+static const char *find_library_dir(char out[PATH_MAX])
+{
+    Dl_info loaded;
+    void *symbol = dlsym(RTLD_DEFAULT, "ucs_status_string");
+    if (symbol && dladdr(symbol, &loaded)) {
+        snprintf(out, PATH_MAX, "%s", loaded.dli_fname);
+        return dirname(out);
+    }
+    for (const char *at = getenv("LD_LIBRARY_PATH"); at && *at; at += *at == ':') {
+        int len = (int)strcspn(at, ":");
+        snprintf(out, PATH_MAX, "%.*s/libucs.so.0", len, at);
+        if (access(out, F_OK) == 0)
+            return dirname(out);
+        at += len;
+    }
+    return NULL;
+}
+
+/* In the order of UCX's ucs_config_parse_config_files: the last one wins. */
+static void read_given(setting given[SETTINGS])
+{
+    char path[PATH_MAX];
+    const char *library_dir = find_library_dir(path);
+    read_file(given, "/etc/ucx", "");
+    read_file(given, library_dir, "/../etc");
+    read_file(given, library_dir, "/../etc/ucx");
+    read_file(given, getenv("HOME"), "");
+    read_file(given, getenv("UCX_CONFIG_DIR"), "");
+    read_file(given, ".", "");
+    for (unsigned i = 0; i < SETTINGS; i++) {
+        const char *value = getenv(names[i]);
+        if (!value)
+            continue;
+        snprintf(given[i].value, sizeof given[i].value, "%s", value);
+        given[i].file[0] = 0;
+    }
+}
+
+/* ---- What it means ---- */
+
+/* `family` is "rc", "dc" or "ud", with which the names of all its transports begin. */
+static bool allows(const char *transports, const char *family)
+{
+    bool is_listed = false;
+    for (const char *at = transports; *(at += strspn(at, "^,\\")); at += strcspn(at, ","))
+        is_listed |= strncmp(at, family, 2) == 0 || strncmp(at, "ib", 2) == 0 || strncmp(at, "all", 3) == 0;
+    return is_listed != (transports[0] == '^');
+}
+
+static bool outlasts_a_job(const char *timeout)
+{
+    char *unit;
+    double number = strtod(timeout, &unit);
+    if (strcmp(unit, "m") == 0)
+        return number * 60 >= SECONDS_PER_DAY;
+    return (!unit[0] || unit[0] == 's') && number >= SECONDS_PER_DAY;
+}
+
+static void describe(const setting given[SETTINGS], unsigned which, char *out, size_t out_bytes)
+{
+    const setting *one = &given[which];
+    if (one->file[0])
+        snprintf(out, out_bytes, "%s=%s in %s", names[which], one->value, one->file);
+    else
+        snprintf(out, out_bytes, "%s=%s", names[which], one->value);
+}
+
+/* ---- Choosing ---- */
+
+/* TCP reaches hosts without a device, but UCX warns of a transport whose devices are all left out. Shared
+ * memory is left out: a writer that dies can block its queue. */
+static void choose_transports(const setting given[SETTINGS], bool has_only_ports)
+{
+    setenv(names[TRANSPORTS], has_only_ports ? "ud,self" : "ud,tcp,self", 1);
+    if (!given[THRESHOLD].value[0])
+        setenv(names[THRESHOLD], "inf", 1);
+    if (has_only_ports)
+        return;
+    /* Beside datagrams, UCX would open TCP for large data, and a dead peer's reset would fail both. */
+    setenv("UCX_MAX_RNDV_RAILS", "0", 0);
+    setenv("UCX_MAX_RMA_RAILS", "0", 0);
+    setenv("UCX_WARN_UNUSED_ENV_VARS", "n", 0); /* an older UCX knows only the first */
+}
+
+void trm_ucx_settings_apply(char *obstacle, size_t obstacle_bytes)
+{
+    char active[VALUE_BYTES];
+    setting given[SETTINGS] = {0};
+    obstacle[0] = 0;
+    trm_rdma_list_active(active, sizeof active, "");
+    if (!active[0])
+        return;
+    read_given(given);
+    const char *devices = given[DEVICES].value, *transports = given[TRANSPORTS].value;
+    bool names_devices = devices[0] && devices[0] != '^' && strcmp(devices, "all") != 0;
+    if (names_devices && !strchr(devices, ':')) /* "eth0" is for TCP, and "mlx5_0:1" is a port */
+        return;
+    bool connects = allows(transports, "rc") || allows(transports, "dc");
+    if (connects) {
+        describe(given, TRANSPORTS, obstacle, obstacle_bytes);
+        return;
+    }
+    if (!transports[0])
+        choose_transports(given, names_devices);
+    else if (!allows(transports, "ud"))
+        return;
+    if (!given[TIMEOUT].value[0])
+        setenv(names[TIMEOUT], A_YEAR, 1);
+    else if (!outlasts_a_job(given[TIMEOUT].value))
+        describe(given, TIMEOUT, obstacle, obstacle_bytes);
+}

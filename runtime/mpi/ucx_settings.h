@@ -1,0 +1,17 @@
+/* Settings with which UCX outlives a dead peer on InfiniBand and RoCE.
+ *
+ * MPI gives UCX no error handler, so UCX aborts the process when a transport gives up on a peer. The
+ * connected transports, RC and DC, give up after at most seven retries, and their timeout is also the timer
+ * of retransmission. UD retransmits in software, on a timer of its own, so its timeout can be endless.
+ * docs/internals/launcher.md has each setting with its reason. */
+#ifndef TRM_RUNTIME_MPI_UCX_SETTINGS_H
+#define TRM_RUNTIME_MPI_UCX_SETTINGS_H
+
+#include <stddef.h>
+
+/* Sets the variables that neither the environment nor a ucx.conf has, if this host has an active RDMA device.
+ * Call it before MPI_Init and any thread. `obstacle` gets a given setting with which a death aborts other
+ * ranks, as "UCX_TLS=rc in ./ucx.conf", or else "". */
+void trm_ucx_settings_apply(char *obstacle, size_t obstacle_bytes);
+
+#endif
