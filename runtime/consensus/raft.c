@@ -158,6 +158,7 @@ void raft_set_hard(trm_raft *self, uint64_t term, uint64_t vote)
     self->term = term;
     self->vote = vote;
     self->hard_dirty = true;
+    self->hard_ns = self->now_ns;
 }
 
 uint64_t raft_hard_after(const trm_raft *self)
@@ -175,7 +176,8 @@ void raft_reset_election_timer(trm_raft *self)
 {
     uint64_t least_ns = self->options.election_ns;
     if (self->leader != TRM_RAFT_NONE)
-        self->hurries = self->waited_for = 0;
+        self->hurries = self->doublings = self->waited_for = 0;
+    least_ns <<= self->doublings;
     if (self->hurries > 0) {
         self->hurries--;
         least_ns = (least_ns + RAFT_HURRY_PART - 1) / RAFT_HURRY_PART;
@@ -425,6 +427,20 @@ static trm_status tick_leader(trm_raft *self, trm_err *err)
     return raft_mend(self, err);
 }
 
+/* An election takes two writes in a row: the candidate's vote, and then the others'. Another election would
+ * only queue a further write behind them. */
+static trm_status time_out(trm_raft *self, trm_err *err)
+{
+    bool writes_vote = self->leader == TRM_RAFT_NONE && self->vote != TRM_RAFT_NONE && raft_hard_after(self);
+    if (writes_vote) {
+        raft_reset_election_timer(self);
+        return TRM_OK;
+    }
+    if (self->role == TRM_RAFT_CANDIDATE && !self->hurries && self->doublings < RAFT_DOUBLINGS_MAX)
+        self->doublings++;
+    return raft_campaign(self, false, err);
+}
+
 trm_status trm_raft_tick(trm_raft *self, uint64_t now_ns, trm_err *err)
 {
     if (now_ns > self->now_ns)
@@ -432,7 +448,7 @@ trm_status trm_raft_tick(trm_raft *self, uint64_t now_ns, trm_err *err)
     if (self->role == TRM_RAFT_LEADER)
         return tick_leader(self, err);
     if (self->now_ns >= self->election_at_ns)
-        return raft_campaign(self, false, err);
+        return time_out(self, err);
     return TRM_OK;
 }
 
@@ -456,12 +472,24 @@ uint64_t trm_raft_wake_ns(const trm_raft *self)
 
 /* ---- The disk. ---- */
 
+/* The other voters probably share this node's file server. */
+static void allow_for_slow_votes(trm_raft *self)
+{
+    uint64_t allowance_ns = RAFT_VOTE_WRITES * (self->now_ns - self->hard_ns);
+    uint64_t most_ns = RAFT_VOTE_TIMEOUTS_MAX * self->options.election_ns;
+    if (self->leader == TRM_RAFT_NONE && self->vote != TRM_RAFT_NONE)
+        self->election_at_ns += allowance_ns < most_ns ? allowance_ns : most_ns;
+}
+
 void trm_raft_persisted(trm_raft *self, uint64_t sequence)
 {
     assert(sequence <= self->sequence);
     if (sequence <= self->persisted)
         return;
+    bool was_writing_hard = raft_hard_after(self) != 0;
     self->persisted = sequence;
+    if (was_writing_hard && raft_hard_after(self) == 0)
+        allow_for_slow_votes(self);
     if (raft_log_written(&self->log, sequence))
         raft_on_durable(self);
     if (raft_hard_after(self) == 0)

@@ -103,6 +103,7 @@ static void become_leader(trm_raft *self)
     self->role = TRM_RAFT_LEADER;
     self->leader = self->options.node;
     self->counts.elections_won++;
+    self->doublings = 0;
     self->heartbeat_at_ns = self->now_ns + self->options.heartbeat_ns;
     self->transfer_to = TRM_RAFT_NONE;
     self->peers_len = 0;

@@ -18,8 +18,11 @@
 
 /* Limit on small messages that wait for trm_raft_take or for a disk write. */
 #define RAFT_PENDING_MAX 256u
-#define RAFT_HURRIES_MAX 8u /* consecutive elections with a shortened timeout */
-#define RAFT_HURRY_PART 4u  /* divisor of the shortened timeout */
+#define RAFT_HURRIES_MAX 8u        /* consecutive elections with a shortened timeout */
+#define RAFT_HURRY_PART 4u         /* divisor of the shortened timeout */
+#define RAFT_DOUBLINGS_MAX 3u      /* of the timeout, after elections that got no answer in time */
+#define RAFT_VOTE_WRITES 2u        /* other voters may need this many times as long to write a vote */
+#define RAFT_VOTE_TIMEOUTS_MAX 20u /* bounds that allowance */
 #define RAFT_HINTS_MAX (4u * TRM_RAFT_NODES_MAX)
 /* Chunks of a snapshot in flight. */
 #define RAFT_CHUNKS_AHEAD 4u
@@ -87,6 +90,7 @@ struct trm_raft {
     uint64_t vote;
     bool hard_dirty;        /* term and vote are not in an update yet */
     uint64_t hard_sequence; /* the write that makes them durable */
+    uint64_t hard_ns;       /* when they last changed */
     uint64_t hard_commit;   /* commit index last handed out for writing */
     uint64_t sequence;      /* number of the last update with data to persist */
     uint64_t persisted;
@@ -114,6 +118,7 @@ struct trm_raft {
     uint64_t election_at_ns;
     uint64_t waited_for; /* bits: pre-candidates waited for since the last leader or term */
     uint32_t hurries;    /* shortened timeouts left after the leader's known death */
+    uint32_t doublings;  /* of the timeout, since the last leader */
     uint64_t heard_ns;   /* last message from a leader; RAFT_NEVER: none */
     uint64_t verified;   /* the log matches this term's leader up to here */
     uint64_t acked;      /* last index acknowledged to the leader */
