@@ -7,6 +7,7 @@
 #include "inspect/history_commands.h"
 #include "inspect/history_store.h"
 #include "inspect/job_status.h"
+#include "scheduler/state/interim.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -354,13 +355,14 @@ static bool take(trm_history *self, const trm_json_doc *doc)
 
 /* ---- The files --------------------------------------------------------------------------------------- */
 
-trm_status trm_read_events(const char *state_dir, bool (*one)(void *context, trm_json_doc *event),
-                           void *context, uint64_t *damaged, trm_err *err)
+static trm_status read_events_of(const char *state_dir, uint64_t term,
+                                 bool (*one)(void *context, trm_json_doc *event), void *context,
+                                 uint64_t *damaged, trm_err *err)
 {
-    char path[TRM_FS_PATH_BYTES_MAX + 32], *line = NULL;
+    char path[TRM_INTERIM_PATH_BYTES], *line = NULL;
     size_t room = 0;
     ssize_t len;
-    snprintf(path, sizeof path, "%s/" TRM_EVENTS_NAME, state_dir);
+    trm_interim_path(path, state_dir, term, TRM_EVENTS_NAME);
     FILE *events = fopen(path, "re");
     if (!events)
         return trm_err_errno(err, errno == ENOENT ? TRM_ELOST : TRM_EINPUT, errno,
@@ -375,6 +377,16 @@ trm_status trm_read_events(const char *state_dir, bool (*one)(void *context, trm
     trm_status status = ferror(events) ? trm_err_set(err, TRM_EINPUT, "'%s' cannot be read", path) : TRM_OK;
     free(line);
     fclose(events);
+    return status;
+}
+
+trm_status trm_read_events(const char *state_dir, bool (*one)(void *context, trm_json_doc *event),
+                           void *context, uint64_t *damaged, trm_err *err)
+{
+    trm_status status = read_events_of(state_dir, 0, one, context, damaged, err);
+    for (uint64_t term = 0; (term = trm_interim_next(trm_fs_posix(), state_dir, term));)
+        if (read_events_of(state_dir, term, one, context, damaged, NULL) == TRM_OK && status == TRM_ELOST)
+            status = TRM_OK;
     return status;
 }
 

@@ -8,6 +8,7 @@
 #include "jobs/model/names.h"
 #include "runtime/base/clock.h"
 #include "runtime/base/human.h"
+#include "scheduler/state/interim.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -39,7 +40,7 @@ trm_status trm_record_read(const char *state_dir, trm_fs *fs, trm_json_doc *doc,
     char path[TRM_FS_PATH_BYTES_MAX];
     if ((size_t)snprintf(path, sizeof path, "%s/" TRM_STATUS_NAME, state_dir) >= sizeof path)
         return trm_err_set(err, TRM_EINPUT, "the path is too long: %.200s…", state_dir);
-    trm_status status = trm_fs_read_whole(fs, path, TRM_RECORD_BYTES_MAX, bytes, len, err);
+    trm_status status = trm_interim_read_status(fs, state_dir, bytes, len, err);
     if (status != TRM_OK)
         return status;
     status = trm_json_parse(doc, *bytes, *len, err);

@@ -17,7 +17,6 @@
 #include <stdio.h>
 
 #define TRM_RECORD_VERSION 1u
-#define TRM_RECORD_BYTES_MAX (64u * 1024u * 1024u)
 #define TRM_RECORD_OLD_MS 10000u /* a running job writes its status every second */
 #define TRM_STATUS_RANKS_MAX 64u /* ranks listed in the text output */
 

@@ -34,6 +34,8 @@
 #include "runtime/base/clock.h"
 #include "runtime/base/diag.h"
 #include "runtime/base/json.h"
+#include "runtime/os/shared_files.h"
+#include "scheduler/state/interim.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -736,6 +738,8 @@ static void run_report(trm_work *work)
 {
     const report_work *self = (const report_work *)work;
     trm_err err;
+    if (trm_interim_next(trm_fs_posix(), self->state_dir, 0)) /* a dead host may hold the last report too */
+        return;
     if (trm_report_write(self->state_dir, NULL, &err) != TRM_OK)
         trm_debug("there is no report: %s", err.text);
 }
@@ -758,7 +762,7 @@ trm_work *trm_report_begin(trm_background *background, const char *state_dir, tr
 trm_status trm_report_check_path(const char *path, trm_err *err)
 {
     struct stat found;
-    if (strcmp(path, "-") == 0 || (lstat(path, &found) == 0 && !S_ISREG(found.st_mode)))
+    if (strcmp(path, "-") == 0 || (trm_shared_stat(path, false, &found) == 0 && !S_ISREG(found.st_mode)))
         return trm_err_set(err, TRM_EOUTPUT, "cannot write to '%s': it is not a regular file", path);
     return TRM_OK;
 }

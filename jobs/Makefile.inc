@@ -65,6 +65,7 @@ libtrm_la_SOURCES += jobs/table/table_use.c
 libtrm_la_SOURCES += jobs/model/decimal_digits.c jobs/model/decimal_digits.h
 libtrm_la_SOURCES += jobs/model/needs.h
 libtrm_la_SOURCES += jobs/model/number_text.c jobs/plan/text_encoding.c jobs/plan/text_encoding.h
+libtrm_la_SOURCES += jobs/model/launch_mark.c jobs/model/launch_mark.h
 
 libtrm_la_SOURCES += jobs/commands/child_program.c jobs/commands/child_program.h
 libtrm_la_SOURCES += jobs/commands/command_files.c jobs/commands/command_files.h

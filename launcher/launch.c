@@ -8,6 +8,8 @@
 #include "runtime/base/clock.h"
 #include "runtime/base/diag.h"
 #include "runtime/os/file_calls.h"
+#include "runtime/os/file_changes.h"
+#include "runtime/os/shared_files.h"
 #include "scheduler/state/state_clear.h"
 #include "scheduler/state/state_dir.h"
 #include "scheduler/state/state_look.h"
@@ -22,6 +24,7 @@
 #include "launcher/stop_signals.h"
 #include "runtime/os/terminal.h"
 #include "runtime/os/watchdog.h"
+#include "scheduler/state/takeover.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -588,7 +591,7 @@ static bool wait_ms_undisturbed(launch *self, uint64_t ms)
 }
 
 /* Waits for the output lock to be released. The ranks of a lost launch exit when they see that mpirun is
- * gone. The file server releases a dead host's lock only after a delay. */
+ * gone. A dead host's lock is taken away. */
 static bool wait_for_ranks(launch *self, uint64_t wait_ms)
 {
     uint64_t written_ms = 0;
@@ -597,8 +600,10 @@ static bool wait_for_ranks(launch *self, uint64_t wait_ms)
         if (!trm_state_in_use(self->options->spec.output_dir, trm_fs_posix()))
             return true;
         if (waited_ms == LEAVE_WAIT_MS) {
+            if (trm_takeover_output(&self->options->spec, trm_fs_posix(), NULL) == TRM_OK)
+                return true;
             written_ms = record_written_ms(self);
-            trm_warn("the output is still locked: waiting up to %u s for the lock of a host that has died",
+            trm_warn("the output is still locked: waiting up to %u s for its holder to end",
                      (unsigned)(wait_ms - LEAVE_WAIT_MS) / 1000);
         } else if (waited_ms > LEAVE_WAIT_MS && record_written_ms(self) != written_ms) {
             return true; /* the lock holder is alive */
@@ -614,8 +619,8 @@ static bool stat_success(const launch *self, struct stat *out)
 {
     char path[TRM_FS_PATH_BYTES_MAX + sizeof TRM_SUCCESS_NAME + 1];
     snprintf(path, sizeof path, "%s/%s", self->options->spec.output_dir, TRM_SUCCESS_NAME);
-    TRM_FILE_CALL("stat", path);
-    if (stat(path, out) == 0)
+    trm_shared_refresh(trm_fs_posix(), self->options->spec.output_dir);
+    if (trm_shared_stat(path, true, out) == 0)
         return true;
     *out = (struct stat){.st_ino = 0};
     return errno == ENOENT;
@@ -629,7 +634,7 @@ static bool is_done(const launch *self)
     stat_success(self, &now);
     return self->success_known && now.st_ino &&
            (now.st_ino != then->st_ino || now.st_dev != then->st_dev ||
-            now.st_mtim.tv_sec != then->st_mtim.tv_sec || now.st_mtim.tv_nsec != then->st_mtim.tv_nsec);
+            trm_file_stamp_of(&now).mtime_ns != trm_file_stamp_of(then).mtime_ns);
 }
 
 /* Treats a signal that arrived while probing the hosts like any other interrupt. */

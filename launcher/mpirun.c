@@ -15,6 +15,7 @@
 #include "jobs/protocol/launched.h"
 #include "runtime/os/descriptors.h"
 #include "runtime/os/process_stat.h"
+#include "runtime/os/shared_files.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -354,7 +355,7 @@ void trm_mpirun_remove_files(const trm_mpirun *self, pid_t pid)
     glob(pattern, GLOB_NOSORT | GLOB_APPEND, NULL, &found);
     for (size_t i = 0; i < found.gl_pathc; i++) {
         struct stat about;
-        if (lstat(found.gl_pathv[i], &about) || about.st_uid != geteuid())
+        if (trm_shared_stat(found.gl_pathv[i], false, &about) || about.st_uid != geteuid())
             continue;
         trm_fs_remove_tree(trm_fs_posix(), found.gl_pathv[i], NULL);
         char *parent = dirname(found.gl_pathv[i]);

@@ -10,6 +10,7 @@
 #include "runtime/base/crc32c.h"
 #include "runtime/os/file_calls.h"
 #include "runtime/os/fs.h"
+#include "runtime/os/shared_files.h"
 #include "scheduler/state/state_look.h"
 #include "jobs/protocol/launched.h"
 #include "runtime/os/watchdog.h"
@@ -66,6 +67,9 @@ static int be_remover(int until_fd, const void *context)
     for (unsigned i = 1; i <= self->spec->more_pipes && trm_spec_pipe_path(self->spec, i, path, sizeof path);
          i++)
         trm_fs_remove_tree(trm_fs_posix(), path, NULL);
+    if (self->input_fd >= 0 &&
+        trm_spec_is_passed_on(self->spec)) /* on NFS an open file keeps its directory */
+        close(self->input_fd);
     trm_fs_remove_tree(trm_fs_posix(), what->path, NULL);
     return 0;
 }
@@ -228,6 +232,7 @@ trm_status trm_pipes_open(trm_pipes *self, const trm_spec *spec, trm_err *err)
     char parent[TRM_FS_PATH_BYTES_MAX];
     bool passes_on = trm_spec_is_passed_on(spec);
     *self = (trm_pipes){.spec = spec, .input_fd = -1, .remover_fd = -1};
+    trm_shared_refresh(trm_fs_posix(), spec->output_dir);
     trm_status status = spec->result && !passes_on ? trm_single_file_check(spec, err) : TRM_OK;
     if (status != TRM_OK || (!passes_on && !spec->stdin_path))
         return status;
@@ -254,6 +259,7 @@ trm_status trm_pipes_open(trm_pipes *self, const trm_spec *spec, trm_err *err)
 
 trm_status trm_pipes_deliver(trm_pipes *self, trm_err *err)
 {
+    trm_shared_refresh(trm_fs_posix(), self->spec->output_dir); /* also for the user's next command */
     if (!self->spec->result)
         return TRM_OK;
     heed_signals();

@@ -5,6 +5,7 @@
 
 #include "jobs/protocol/launched.h"
 #include "runtime/mpi/process_manager.h"
+#include "runtime/os/shared_files.h"
 
 #include <assert.h>
 #include <inttypes.h>
@@ -56,12 +57,6 @@ static bool pause_again(const trm_rendezvous *self, uint64_t *waited_ms)
     poll(NULL, 0, (int)ms);
     *waited_ms += ms;
     return true;
-}
-
-static void refresh(trm_fs *fs, const char *dir)
-{
-    if (fs->ops->refresh)
-        fs->ops->refresh(fs, dir, NULL);
 }
 
 /* ---- The first process ---- */
@@ -142,7 +137,7 @@ static trm_status await_receipts(const trm_rendezvous *self, const char *dir, tr
     unsigned informed = 1;
     while (informed < self->count && pause_again(self, &waited_ms)) {
         informed = 1;
-        refresh(fs, dir);
+        trm_fs_refresh(fs, dir, NULL);
         fs->ops->list(fs, dir, count_receipt, &informed, NULL);
     }
     if (informed >= self->count)
@@ -181,10 +176,10 @@ static bool take(const trm_rendezvous *self, const char *place, uint8_t **bytes,
     names at;
     uint8_t *found;
     name_all(self, &at, place);
-    refresh(fs, place);
+    trm_shared_refresh(fs, place);
     if (fs->ops->check_own(fs, at.dir, NULL) != TRM_OK)
         return false;
-    refresh(fs, at.dir);
+    trm_fs_refresh(fs, at.dir, NULL);
     if (trm_fs_read_whole(fs, at.message, TRM_RENDEZVOUS_BYTES_MAX, &found, len, NULL) != TRM_OK)
         return false;
     if (fs->ops->make_dir(fs, at.receipt, 0, NULL) != TRM_OK) { /* NFS could not remove an open file */

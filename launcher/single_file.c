@@ -6,6 +6,7 @@
 #include "launcher/typed/table_tail.h"
 #include "runtime/os/file_calls.h"
 #include "runtime/os/parallel.h"
+#include "runtime/os/shared_files.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -23,7 +24,7 @@ trm_status trm_single_file_check(const trm_spec *spec, trm_err *err)
 {
     struct stat about;
     TRM_FILE_CALL("lstat", spec->result);
-    if (lstat(spec->result, &about))
+    if (trm_shared_stat(spec->result, false, &about))
         return errno == ENOENT || errno == ENOTDIR
                    ? TRM_OK
                    : trm_err_errno(err, TRM_EOUTPUT, errno, "the output '%s' cannot be accessed",
@@ -43,7 +44,8 @@ static trm_status keep_mode(const char *old, const char *path, trm_err *err)
 {
     struct stat about;
     TRM_FILE_CALL("stat", old);
-    if (stat(old, &about) == 0 ? chmod(path, about.st_mode & ACCESSPERMS) == 0 : errno == ENOENT)
+    if (trm_shared_stat(old, true, &about) == 0 ? chmod(path, about.st_mode & ACCESSPERMS) == 0
+                                                : errno == ENOENT)
         return TRM_OK;
     if (errno == EPERM || errno == ENOTSUP || errno == ENOSYS) /* a file system without permissions */
         return TRM_OK;

@@ -21,7 +21,7 @@ struct trm_leader {
     const trm_spec *spec;
     const trm_platform *platform;
     trm_node *node;
-    uint64_t epoch;
+    uint64_t epoch, mark;
     trm_registry registry; /* until there is a master */
     trm_load_job *loading; /* pending load of the job, or NULL */
     uint64_t load_until_ns;
@@ -74,6 +74,7 @@ static trm_status make_master(trm_leader *self, uint64_t wall_ms, trm_err *err)
                                 .outbox = {.send = send, .context = platform->transport},
                                 .ranks = platform->transport->ranks,
                                 .epoch = self->epoch,
+                                .mark = self->mark,
                                 .is_voter = is_voter,
                                 .is_voter_context = self,
                                 .may_be_followed = trm_node_voters(self->node) > 1,
@@ -236,6 +237,7 @@ trm_status trm_leader_create(trm_leader **out, const trm_spec *spec, const trm_p
     self->platform = platform;
     self->node = node;
     self->epoch = state.epoch;
+    self->mark = state.mark;
     self->dead = calloc(platform->transport->ranks, 1);
     trm_status status = self->dead
                             ? trm_registry_init(&self->registry, platform->transport->ranks, false, err)

@@ -2,6 +2,7 @@
 
 #include "rank/leader_files.h"
 
+#include "jobs/model/launch_mark.h"
 #include "scheduler/state/epochs.h"
 
 #include <stdlib.h>
@@ -11,6 +12,7 @@
 static void run_load(trm_work *work)
 {
     trm_load_job *self = (trm_load_job *)work;
+    trm_launch_refresh(self->spec, self->platform->fs); /* the last leader may have been on another host */
     self->status = trm_state_dir_submission(&self->submission, self->spec, &self->metadata,
                                             self->platform->fs, &self->err);
     self->loaded = self->status == TRM_OK;

@@ -2,6 +2,7 @@
 
 #include "rank/node.h"
 
+#include "jobs/model/launch_mark.h"
 #include "jobs/protocol/launched.h"
 #include "runtime/base/clock.h"
 #include "runtime/base/diag.h"
@@ -15,7 +16,7 @@ struct trm_node {
     const trm_spec *spec;
     const trm_platform *platform;
     bool begun, failed;
-    uint64_t epoch;
+    uint64_t epoch, mark;
     uint32_t voters_wanted;
     trm_raft_members told;    /* the voters according to BEGIN, later LEADS */
     struct open_log *opening; /* pending open of the log, or NULL */
@@ -54,23 +55,26 @@ typedef struct open_log {
     trm_replog_raft_config config;
     char dir[TRM_FS_PATH_BYTES_MAX];
     trm_raft_members first; /* initial members; empty if this rank joins later */
-    uint64_t now_ns, owner;
+    uint64_t now_ns, owner, mark;
     trm_replog *log; /* result; set to NULL to take ownership */
     trm_status status;
     trm_err err;
 } open_log;
 
 /* Without its mount, a rank would create its log under the mount point, and vote with a log that no later
- * launch can find. */
+ * launch can find. With a stale one, it would vote with the log of another job. */
 static trm_status check_mounted(const open_log *self, trm_err *err)
 {
     char number[16];
-    if (!trm_fs_is_void(self->config.fs, self->spec->state_dir))
-        return TRM_OK;
+    trm_status status = trm_launch_mark_join(self->spec, self->mark, self->config.fs, err);
+    if (status != TRM_ELOST)
+        return status;
     snprintf(number, sizeof number, "%u", self->config.rank);
     trm_launch_tell("unmounted", number);
-    return trm_err_set(err, TRM_EIO, "'%s' does not exist on this host: is its file system mounted?",
-                       self->spec->state_dir);
+    return trm_err_set(
+        err, TRM_EIO,
+        "'%s' does not exist on this host, or is another directory there: is its file system mounted?",
+        self->spec->state_dir);
 }
 
 static void run_open(trm_work *work)
@@ -120,6 +124,7 @@ static void begin_open(trm_node *self, const trm_raft_members *first, uint64_t n
                                  .send = send,
                                  .context = self},
                       .now_ns = now_ns,
+                      .mark = self->mark,
                       .owner = platform->entropy(platform->context)};
     if (first)
         now->first = *first;
@@ -175,6 +180,8 @@ trm_status trm_node_begin(trm_node *self, uint64_t epoch, const trm_begin *begin
         return status;
     self->begun = true;
     self->epoch = epoch;
+    self->mark = begin->mark;
+    trm_takeovers_heed(self->spec, begin->mark & TRM_TAKEOVERS_MAX, self->platform->fs);
     self->voters_wanted = begin->voters_wanted;
     self->told = members;
     const trm_raft_member *own = trm_raft_members_find(&members, self->platform->transport->rank);
@@ -254,8 +261,11 @@ void trm_node_hear_leader(trm_node *self, uint32_t from, uint64_t epoch, uint64_
 
 void trm_node_state_get(const trm_node *self, trm_node_state *out)
 {
-    *out = (trm_node_state){
-        .begun = self->begun, .epoch = self->epoch, .leader = self->leader, .term = self->leader_term};
+    *out = (trm_node_state){.begun = self->begun,
+                            .epoch = self->epoch,
+                            .mark = self->mark,
+                            .leader = self->leader,
+                            .term = self->leader_term};
     out->leaderless = self->failed && !self->log && self->leader == TRM_REPLOG_NOBODY;
     if (!self->log || self->failed)
         return;

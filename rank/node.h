@@ -27,7 +27,7 @@ typedef struct trm_node trm_node;
 
 typedef struct trm_node_state {
     bool begun; /* BEGIN has arrived: the epoch is known */
-    uint64_t epoch;
+    uint64_t epoch, mark;
     bool elected;    /* a majority has elected this rank */
     bool leads;      /* elected, and all earlier commits are in the replica */
     uint32_t leader; /* TRM_REPLOG_NOBODY: none is known */

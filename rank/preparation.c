@@ -2,6 +2,7 @@
 
 #include "rank/preparation.h"
 
+#include "jobs/model/launch_mark.h"
 #include "rank/idle_cores.h"
 #include "jobs/model/kernel_identity.h"
 #include "jobs/queue/queue_warnings.h"
@@ -140,6 +141,9 @@ static trm_status begin_launch(trm_preparation *self, trm_err *err)
         config.warnings = &self->warnings;
     if (status == TRM_OK)
         status = trm_epochs_begin(&config, &begun, err);
+    if (status == TRM_OK)
+        status = trm_launch_mark_make(&self->begin.mark, self->spec, entropy, self->state_dir.takeovers,
+                                      config.fs, err);
     if (status == TRM_ELOST || status == TRM_ECORRUPT) /* the state directory is incomplete or damaged */
         status = TRM_EOUTPUT;
     if (status != TRM_OK)
@@ -158,6 +162,7 @@ static trm_status recall_farm_warnings(trm_preparation *self, trm_err *err)
 
 static trm_status prepare_all(trm_preparation *self, trm_err *err)
 {
+    trm_launch_refresh(self->spec, self->platform->fs);
     trm_warnings_capture(&self->warnings);
     trm_status status = submit(self, err);
     trm_warnings_capture(NULL);

@@ -2,6 +2,7 @@
 
 #include "rank/rank.h"
 
+#include "jobs/commands/command_files.h"
 #include "jobs/model/exit_code.h"
 #include "runtime/base/clock.h"
 #include "runtime/base/diag.h"
@@ -18,6 +19,7 @@
 #include "rank/rank_exec.h"
 #include "rank/roll_call.h"
 #include "inspect/report.h"
+#include "runtime/os/fence.h"
 #include "runtime/os/watchdog.h"
 #include "workers/runs/scratch.h"
 #include "workers/worker/worker.h"
@@ -235,11 +237,11 @@ static void report(rank *self)
 
 /* Nothing here may block on a file system: this thread handles the heartbeats that keep the leader
  * elected. */
-static void loop(rank *self, trm_end *end)
+static trm_status loop(rank *self, trm_end *end, trm_err *err)
 {
     self->report_ns = trm_clock_now_ns() + REPORT_MS * TRM_NS_PER_MS;
     trm_blocking_forbid(true);
-    while (!trm_control_is_over(self->control, end)) {
+    while (!trm_control_is_over(self->control, end) && !trm_fence_is_found()) {
         uint64_t now_ns = trm_clock_now_ns();
         uint64_t wake_ns = UINT64_MAX;
         if (signalled)
@@ -261,6 +263,12 @@ static void loop(rank *self, trm_end *end)
             sleep_a_little(self, now_ns, wake_ns);
     }
     trm_blocking_forbid(false);
+    if (!trm_fence_is_found())
+        return TRM_OK;
+    return trm_err_set(
+        err, TRM_EFENCED,
+        "another launch has taken over '%s' while this one was silent: `trireme status` shows that one",
+        self->spec->output_dir);
 }
 
 /* ---- Start-up and shutdown --------------------------------------------------------------------------- */
@@ -307,6 +315,14 @@ static void tell_ready(rank *self)
         trm_launch_tell("ready", "0");
 }
 
+/* The executors read these files as soon as they start. */
+static void refresh_files_of_commands(const trm_spec *spec)
+{
+    for (unsigned i = 0; spec->has_commands && i < spec->params_count; i++)
+        if (spec->params[i].value)
+            trm_command_files_refresh(spec->params[i].value);
+}
+
 static trm_status begin(rank *self, const trm_options *options, trm_err *err)
 {
     trm_pool *pool = NULL;
@@ -320,6 +336,7 @@ static trm_status begin(rank *self, const trm_options *options, trm_err *err)
     bool local = trm_launch_is_local();
     pid_t watcher = local ? 0 : trm_launch_watch_begin();
     trm_machine_raise_files(); /* for executors, MPI, neighbours and logs */
+    refresh_files_of_commands(self->spec);
     /* Fork before MPI_Init: a process forked later may not even exit cleanly. */
     trm_status pool_status =
         trm_scratch_prepare(self->spec->scratch_dir, trm_spec_io_notice_ms(self->spec), &pool_err);
@@ -455,9 +472,9 @@ int trm_rank_run(const trm_options *options)
         trm_rank_become_child();
     if (status == TRM_OK)
         status = begin(&self, options, &err);
-    if (status == TRM_OK) {
-        loop(&self, &end);
-    } else {
+    if (status == TRM_OK)
+        status = loop(&self, &end, &err);
+    if (status != TRM_OK) {
         end.exit_code = (uint32_t)trm_exit_code_of(status);
         if (!self.all_refuse || number == 0)
             trm_error("%s", err.text);

@@ -73,6 +73,9 @@ libtrm_la_SOURCES += runtime/os/terminal.c runtime/os/terminal.h
 libtrm_la_SOURCES += runtime/host/topology.c runtime/host/topology.h
 libtrm_la_SOURCES += runtime/host/variables.c runtime/host/variables.h
 libtrm_la_SOURCES += runtime/os/watchdog.c runtime/os/watchdog.h
+libtrm_la_SOURCES += runtime/os/shared_files.c runtime/os/shared_files.h
+libtrm_la_SOURCES += runtime/os/file_changes.c runtime/os/file_changes.h
+libtrm_la_SOURCES += runtime/os/fence.c runtime/os/fence.h
 
 libtrm_la_SOURCES += runtime/replog/replog.h
 libtrm_la_SOURCES += runtime/replog/replog_queue.c runtime/replog/replog_queue.h

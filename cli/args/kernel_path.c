@@ -5,6 +5,7 @@
 
 #include "jobs/protocol/launched.h"
 #include "runtime/os/own_files.h"
+#include "runtime/os/shared_files.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -16,6 +17,7 @@ trm_status trm_kernel_find(trm_spec *spec, trm_err *err)
         return TRM_OK;
     char dir[TRM_OWN_DIR_BYTES], path[2 * PATH_MAX];
     if (strchr(spec->kernel_name, '/')) {
+        trm_shared_refresh(trm_fs_posix(), spec->kernel_name);
         if (!realpath(spec->kernel_name, path))
             snprintf(path, sizeof path, "%s", spec->kernel_name); /* the loader reports the error */
     } else {

@@ -10,6 +10,7 @@
 #include "jobs/protocol/launched.h"
 #include "launcher/rendezvous.h"
 #include "runtime/base/clock.h"
+#include "runtime/os/shared_files.h"
 
 #include <assert.h>
 #include <inttypes.h>
@@ -123,7 +124,8 @@ static bool can_deliver_file(const trm_options *self)
     struct stat about;
     if (trm_launch_token() || trm_launched_as(self->ranks) == TRM_LAUNCHED_ALONE)
         return true;
-    if (self->spec.output_dir && stat(self->spec.output_dir, &about) == 0 && S_ISDIR(about.st_mode))
+    if (self->spec.output_dir && trm_shared_stat(self->spec.output_dir, true, &about) == 0 &&
+        S_ISDIR(about.st_mode))
         return false;
     return trm_rendezvous_is_possible();
 }

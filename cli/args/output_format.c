@@ -7,6 +7,7 @@
 #include "jobs/output/output_check.h"
 #include "jobs/protocol/launched.h"
 #include "runtime/os/child.h"
+#include "runtime/os/shared_files.h"
 #include "workers/task/kernel.h"
 
 #include <stdlib.h>
@@ -39,7 +40,7 @@ static int look(int fd, const void *context)
         trm_kernel_open(&kernel, &spec, &err) != TRM_OK)
         return 1;
     found.offer = (char)trm_outputs_offer(kernel.jobs, &kernel.metadata);
-    if (stat(spec.output_dir, &about) == 0 && S_ISDIR(about.st_mode))
+    if (trm_shared_stat(spec.output_dir, true, &about) == 0 && S_ISDIR(about.st_mode))
         found.place = IS_DIRECTORY;
     return write(fd, &found, sizeof found) < 0;
 }

@@ -14,6 +14,7 @@
 #include "runtime/base/clock.h"
 #include "scheduler/state/state_dir.h"
 #include "scheduler/state/state_look.h"
+#include "scheduler/state/takeover.h"
 
 #include <assert.h>
 #include <poll.h>
@@ -30,6 +31,13 @@
 static bool is_held(const trm_farm *self)
 {
     return trm_state_in_use(self->output, trm_fs_posix());
+}
+
+/* Takes the lock away if a dead host holds it, which takes a while. Returns whether it has become free. */
+static bool frees_output(const trm_farm *self)
+{
+    return is_held(self) && trm_takeover_output(&self->run.spec, trm_fs_posix(), NULL) == TRM_OK &&
+           !is_held(self);
 }
 
 /* Also sees a holder on another host where locks are local. The first launch creates the lock's directory. */
@@ -230,6 +238,8 @@ static trm_status await_writer(joining *self, int *code, const char *what)
         *code = TRM_EXIT_INTERRUPTED;
         return TRM_OK;
     }
+    if (is_long)
+        frees_output(self->farm);
     poll(NULL, 0, self->wait_ms);
     self->wait_ms += self->wait_ms < WAIT_MS_MAX ? self->wait_ms / 4 : 0;
     return TRM_AGAIN;
@@ -303,6 +313,8 @@ trm_status trm_farm_join(trm_farm *self, int *code, trm_err *err)
         poll(NULL, 0, DOUBT_MS);
         return TRM_AGAIN;
     }
+    if (frees_output(self))
+        return TRM_AGAIN;
     trm_status status = check_same_farm(self, err);
     if (status == TRM_ELAUNCH && seems_abandoned(self) && outwait_silent(self))
         return TRM_AGAIN;

@@ -4,6 +4,7 @@
 
 #include "cli/lists/farm_variables.h"
 #include "jobs/queue/queue_list.h"
+#include "runtime/os/shared_files.h"
 
 #include <inttypes.h>
 #include <limits.h>
@@ -231,7 +232,8 @@ static bool is_bash(const char *shell)
     if (!strchr(shell, '/') || !realpath(shell, path))
         return strstr(shell, "bash");
     return strstr(strrchr(path, '/'), "bash") ||
-           (!stat(path, &own) && !stat(TRM_QUEUE_BASH, &bash) && own.st_size == bash.st_size);
+           (!trm_shared_stat(path, true, &own) && !trm_shared_stat(TRM_QUEUE_BASH, true, &bash) &&
+            own.st_size == bash.st_size);
 }
 
 bool trm_farm_shell_init(trm_farm_shell *self, const trm_farm_options *options)

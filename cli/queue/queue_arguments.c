@@ -7,6 +7,7 @@
 #include "jobs/model/exit_code.h"
 #include "runtime/base/diag.h"
 #include "runtime/os/fs_retrying.h"
+#include "runtime/os/shared_files.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -46,6 +47,7 @@ trm_status trm_queue_arguments_open(const trm_queue_arguments *self, bool works,
     if (!given || !given[0])
         return trm_err_set(err, TRM_EUSAGE,
                            "name the queue's directory with --queue DIR, or export TRIREME_QUEUE");
+    trm_shared_refresh(trm_fs_posix(), given);
     bool is_missing = !realpath(given, path) && errno == ENOENT;
     if (is_missing && !works)
         return no_queue(given, err);

@@ -215,6 +215,7 @@ trm_status trm_queue_wait(const trm_queue_dir *dir, int *code, uint64_t id, bool
     trm_queue_summary outcome = watch.submission;
     if (had_failed)
         status = await_repairs(&queue, dir, id, &outcome, err);
+    trm_fs_refresh(dir->fs, ".", NULL); /* the caller goes on to read what other hosts have written */
     if (outcome.id != watch.submission.id)
         watch.repaired = &queue;
     if (status == TRM_OK)
@@ -257,6 +258,7 @@ trm_status trm_queue_wait_for_all(const trm_queue_dir *dir, trm_err *err)
         }
         status = trm_queue_view_refresh(&view, err);
     }
+    trm_fs_refresh(dir->fs, ".", NULL); /* the caller goes on to read what other hosts have written */
     uint64_t unsuccessful = status == TRM_OK ? trm_queue_totals_of(&view).unsuccessful : 0;
     if (unsuccessful)
         status = trm_err_set(err, TRM_EFAILED,

@@ -6,6 +6,7 @@
 #include "runtime/host/environment.h"
 #include "runtime/host/variables.h"
 #include "runtime/os/file_calls.h"
+#include "runtime/os/shared_files.h"
 
 #include <glob.h>
 #include <limits.h>
@@ -55,7 +56,7 @@ static bool visit_file(const visit *self, const trm_command_name *name)
     struct stat about;
     char real[PATH_MAX];
     TRM_FILE_CALL("examine", name->path);
-    if (stat(name->path, &about) || !S_ISREG(about.st_mode) || !realpath(name->path, real))
+    if (trm_shared_stat(name->path, true, &about) || !S_ISREG(about.st_mode) || !realpath(name->path, real))
         return false;
     if (!trm_name_finder_skips(&self->finder, real))
         self->visitor->file(self->visitor->context, name, real, &about);
@@ -83,6 +84,23 @@ static void take_name(void *context, const trm_command_name *name)
         return;
     if (!visit_file(self, name) && name->is_pattern)
         visit_matches(self, *name);
+}
+
+static void refresh_name(void *done, const trm_command_name *name)
+{
+    trm_shared_refresh_above(done, name->path);
+}
+
+void trm_command_files_refresh(const char *command)
+{
+    char dir[PATH_MAX];
+    trm_int_map done = {0};
+    if (!getcwd(dir, sizeof dir))
+        return;
+    trm_name_finder finder = {
+        .is_thorough = true, .directory = dir, .lookup = lookup, .found = refresh_name, .context = &done};
+    trm_name_finder_read_script(&finder, command);
+    trm_int_map_close(&done);
 }
 
 void trm_command_files_visit(const char *command, const trm_name_visitor *visitor)

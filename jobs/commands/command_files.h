@@ -17,5 +17,7 @@ typedef struct trm_name_visitor {
 
 /* Uses the user's environment (runtime/host/environment.h) and the working directory. Makes file calls. */
 void trm_command_files_visit(const char *command, const trm_name_visitor *visitor);
+/* Likewise, but only refreshes their names (runtime/os/shared_files.h). */
+void trm_command_files_refresh(const char *command);
 
 #endif

@@ -1,6 +1,7 @@
 #include "jobs/commands/path_search.h"
 
 #include "runtime/os/file_calls.h"
+#include "runtime/os/shared_files.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -12,7 +13,7 @@ bool trm_path_is_file(const char *path)
 {
     struct stat about;
     TRM_FILE_CALL("examine", path);
-    return stat(path, &about) == 0 && S_ISREG(about.st_mode);
+    return trm_shared_stat(path, true, &about) == 0 && S_ISREG(about.st_mode);
 }
 
 bool trm_path_is_program(const char *path)

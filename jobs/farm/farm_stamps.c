@@ -2,7 +2,9 @@
 
 #include "jobs/farm/farm_stamps.h"
 
-#include "runtime/os/file_calls.h"
+#include "runtime/base/clock.h"
+#include "runtime/os/file_changes.h"
+#include "runtime/os/shared_files.h"
 
 #include <stdio.h>
 #include <sys/stat.h>
@@ -10,18 +12,24 @@
 #define STAMP_BYTES 8u
 #define STATE_OFFSET 4u
 #define WRITTEN 0u
-#define COUNTED (1ull << 32) /* beside a state in `states` */
 
-uint32_t trm_farm_file_state(const char *path)
+/* The lower half is stored. The upper half is what 0.4.0 and earlier stored, without the tiebreak. */
+trm_farm_state trm_farm_file_state(const char *path)
 {
     struct stat about;
     trm_queue_key hash = {{0}};
-    TRM_FILE_CALL("examine", path);
-    if (stat(path, &about) || !S_ISREG(about.st_mode))
+    if (trm_shared_stat(path, true, &about) || !S_ISREG(about.st_mode))
         return TRM_FILE_ABSENT;
-    const int64_t facts[] = {about.st_size, about.st_mtim.tv_sec, about.st_mtim.tv_nsec};
+    trm_file_stamp stamp = trm_file_stamp_of(&about);
+    const uint64_t facts[] = {stamp.bytes, stamp.mtime_ns / TRM_NS_PER_S, stamp.mtime_ns % TRM_NS_PER_S};
     trm_queue_key_add(&hash, facts, sizeof facts);
-    return (uint32_t)hash.half[0] | 1;
+    uint32_t plain = (uint32_t)hash.half[0] | 1;
+    return (uint64_t)plain << 32 | (plain ^ trm_file_tiebreak(path, &about) << 1);
+}
+
+bool trm_farm_state_is(trm_farm_state now, uint32_t stored)
+{
+    return (uint32_t)now == stored || (now != TRM_FILE_ABSENT && now >> 32 == stored);
 }
 
 /* Keeps only the stamped names, in the order of their stamps. */
@@ -33,7 +41,7 @@ void trm_farm_stamps_begin(trm_farm_names *names, trm_queue_result *result, cons
         trm_farm_name name = names->name[i];
         if (name.use == TRM_USE_WRITTEN)
             continue;
-        uint32_t state = trm_farm_file_state(trm_farm_names_path(names, &name));
+        uint32_t state = (uint32_t)trm_farm_file_state(trm_farm_names_path(names, &name));
         if (state == TRM_FILE_ABSENT)
             continue;
         trm_store_u32(result->stamps + kept * STAMP_BYTES, (uint32_t)name.hash);
@@ -50,7 +58,7 @@ void trm_farm_stamps_end(const trm_farm_names *names, trm_queue_result *result)
         const trm_farm_name *name = &names->name[i];
         uint8_t *state = result->stamps + i * STAMP_BYTES + STATE_OFFSET;
         if (name->use != TRM_USE_READ &&
-            trm_farm_file_state(trm_farm_names_path(names, name)) != trm_load_u32(state))
+            !trm_farm_state_is(trm_farm_file_state(trm_farm_names_path(names, name)), trm_load_u32(state)))
             trm_store_u32(state, WRITTEN);
     }
 }
@@ -71,12 +79,12 @@ static bool differs(trm_farm_changes *self, const trm_farm_name *name, uint32_t 
     uint64_t now = trm_int_map_get(&self->states, name->hash);
     if (!now)
         now = trm_farm_file_state(path);
-    bool has_changed = now != TRM_FILE_ABSENT && (uint32_t)now != then;
-    if (has_changed && !(now & COUNTED)) {
+    bool has_changed = now != TRM_FILE_ABSENT && !trm_farm_state_is(now, then);
+    if (has_changed && !trm_int_map_get(&self->counted, name->hash)) {
         if (self->files < TRM_FARM_CHANGES_NAMED)
             snprintf(self->path[self->files], sizeof self->path[0], "%s", path);
         self->files++;
-        now |= COUNTED;
+        self->lacks_memory |= !trm_int_map_put(&self->counted, name->hash, 1);
     }
     self->lacks_memory |= !trm_int_map_put(&self->states, name->hash, now);
     return has_changed;
@@ -102,4 +110,5 @@ void trm_farm_changes_close(trm_farm_changes *self)
     trm_farm_names_close(&self->names);
     trm_int_map_close(&self->written);
     trm_int_map_close(&self->states);
+    trm_int_map_close(&self->counted);
 }

@@ -1,6 +1,6 @@
 /* Tells whether the files that a finished command names have changed. Its result holds a *stamp* for each:
  *
- *     u32 hash of the path · u32 hash of the size and modification time at the command's start, or 0
+ *     u32 hash of the path · u32 its state at the command's start, or 0
  *
  * 0 marks a file that the command is taken to have written, because it changed meanwhile and is no script.
  * Such a file counts for no command of the farm: a shared log stays the same while some of them run. */
@@ -12,8 +12,11 @@
 #define TRM_FARM_CHANGES_NAMED 3u
 #define TRM_FILE_ABSENT 2u
 
-/* Returns an odd hash of a plain file's size and modification time, or TRM_FILE_ABSENT. */
-uint32_t trm_farm_file_state(const char *path);
+/* An odd hash of what tells a plain file's versions apart (runtime/os/file_changes.h), or TRM_FILE_ABSENT.
+ * Cast it to uint32_t to store it. */
+typedef uint64_t trm_farm_state;
+trm_farm_state trm_farm_file_state(const char *path);
+bool trm_farm_state_is(trm_farm_state now, uint32_t stored);
 
 /* Call these before and after the command runs. `names` belongs to them in between. */
 void trm_farm_stamps_begin(trm_farm_names *names, trm_queue_result *result, const trm_queue_command *command);
@@ -28,7 +31,7 @@ typedef struct trm_farm_changes {
 
     /* Private. */
     trm_farm_names names;
-    trm_int_map written, states; /* by the hash of a path */
+    trm_int_map written, states, counted; /* by the hash of a path */
 } trm_farm_changes;
 
 /* Call it for all results that count, also failures, before the first check. */

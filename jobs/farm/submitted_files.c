@@ -13,7 +13,7 @@ static bool stamp_names(trm_submitted_files *self, trm_writer *out, bool only_re
         const char *path = trm_farm_names_path(&self->names, name);
         if (!counts || strstr(path, PYTHON_FILES) || trm_int_map_get(&self->states, name->hash))
             continue;
-        uint32_t state = trm_farm_file_state(path);
+        uint32_t state = (uint32_t)trm_farm_file_state(path);
         if (!trm_int_map_put(&self->states, name->hash, state))
             return false;
         if (state == TRM_FILE_ABSENT)
@@ -70,12 +70,12 @@ const char *trm_submitted_files_before(trm_submitted_files *self, const trm_queu
         uint64_t then = trm_int_map_get(&self->states, name->hash);
         if (!then || name->use == TRM_USE_WRITTEN)
             continue;
-        uint32_t now = trm_farm_file_state(path);
-        if (now == then || now == TRM_FILE_ABSENT)
+        trm_farm_state now = trm_farm_file_state(path);
+        if (trm_farm_state_is(now, (uint32_t)then) || now == TRM_FILE_ABSENT)
             continue;
         if (name->use == TRM_USE_READ)
             return path;
-        self->changed_to[i] = now;
+        self->changed_to[i] = (uint32_t)now;
     }
     return NULL;
 }
@@ -84,7 +84,7 @@ const char *trm_submitted_files_after(const trm_submitted_files *self)
 {
     for (unsigned i = 0; i < self->names.count; i++) {
         const char *path = trm_farm_names_path(&self->names, &self->names.name[i]);
-        if (self->changed_to[i] && trm_farm_file_state(path) == self->changed_to[i])
+        if (self->changed_to[i] && trm_farm_state_is(trm_farm_file_state(path), self->changed_to[i]))
             return path;
     }
     return NULL;

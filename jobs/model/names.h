@@ -5,6 +5,7 @@
  *   OUT/_SUCCESS              the manifest, last of all
  *   OUT/.trireme/             private; also the state directory, unless --state names another
  *       lock                  held by the launch that writes
+ *       takeover-N            fences the launches before it (launch_mark.h)
  *       attempts/             parts that are prepared and not committed
  *       elsewhere             with --state: the path of the state directory
  *       old, replaced         with --overwrite: the result that is being replaced
@@ -23,6 +24,7 @@
  *       stderr/               the end of stderr of failed attempts
  *       skipped/              skipped records (--skip-bad-records)
  *       status.json           the job's status, rewritten in full
+ *       trireme.interim/TERM/ status and events, while a dead host holds the usual files
  *       bindings              each executor's core
  *       report.html           the page of `trireme report`, updated every minute and at the end
  *       trireme.crash-HOST-PID  the report of a crash of Trireme itself
@@ -55,6 +57,7 @@
 #define TRM_STARTS_NAME "task-starts"
 #define TRM_SIDE_NAME "side-"                    /* the numbers of a task and a data set follow */
 #define TRM_CHECKPOINT_NAME "trireme.checkpoint" /* a plainer name may be the user's, with --state */
+#define TRM_INTERIM_NAME "trireme.interim"
 #define TRM_REPORT_NAME "report.html"
 #define TRM_CRASH_NAME "trireme.crash-" /* the host and the PID follow */
 #define TRM_SCRATCH_PREFIX "trireme-"   /* of a rank's directory in scratch; six characters follow */

@@ -51,7 +51,7 @@ static const uint8_t *look_at(window *self, uint64_t at, size_t len)
         size_t want = !self->len || at > self->begin + self->len + JUMP_BYTES ? GLANCE_BYTES : self->length;
         want = left < want ? (size_t)left : want;
         TRM_FILE_CALL("read", self->file->path);
-        ssize_t got = trm_input_file_read(self->fd, self->bytes, want, at);
+        ssize_t got = trm_shared_read(self->fd, self->bytes, want, at);
         if (got != (ssize_t)want) {
             self->error = got < 0 ? errno : ENODATA;
             return NULL;
@@ -121,7 +121,7 @@ void trm_blocks_find(const trm_plan_file *file, uint64_t *at, uint64_t *unpacked
 {
     uint64_t begin = 0, before = 0;
     uint32_t done = 0;
-    int fd = trm_input_file_open(file->path, 0);
+    int fd = trm_input_file_open(file);
     window *on = fd >= 0 ? create_window(file, fd, WINDOW_BYTES) : NULL;
     const uint8_t *head = on ? look_at(on, 0, HEAD_BYTES) : NULL;
     for (; head && done < count && trm_block_begins(head, HEAD_BYTES); done++)

@@ -55,7 +55,7 @@ static trm_status look_at_bytes(const looking *self, uint32_t index, const trm_r
         compression != TRM_PLAIN || ambiguous || (text && trm_input_file_needs_converting(file, fd));
     file->blocks =
         (compression == TRM_BGZF || compression == TRM_ZSTD) && !ambiguous && is_cut_at_blocks(self, index);
-    file->sample_crc = trm_input_file_sample(file, fd);
+    file->sample_crc = trm_file_sample(fd, file->bytes);
     return status;
 }
 
@@ -73,7 +73,7 @@ static trm_status look_into_file(void *context, uint32_t index, trm_err *err)
         file->whole = true;
         return TRM_OK;
     }
-    int fd = trm_input_file_open(file->path, 0);
+    int fd = trm_shared_open(file->path, 0);
     if (fd < 0)
         return trm_inputs_refuse(file->path, errno, err);
     look->examined = true;

@@ -4,90 +4,17 @@
 #include "jobs/plan/input_file.h"
 
 #include "jobs/plan/text_encoding.h"
-#include "runtime/base/crc32c.h"
-#include "runtime/os/background.h"
 #include "runtime/os/file_calls.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
-#include <sys/vfs.h>
 #include <unistd.h>
 
 #define HEAD_BYTES 16u
-#define SAMPLE_BLOCKS 8u
-#define SAMPLE_BLOCK_BYTES 4096u
-#define NS_PER_S 1000000000u
-#define FUSE_MAGIC 0x65735546
 
 #define BGZF_END_BYTES 28u /* the empty block that ends a file */
 #define BGZF_BLOCK_BYTES_MAX 65536u
-
-#define TRIES_MAX 4u
-#define LEASE_POLL_US 10000u
-#define LEASE_POLLS_MAX 6000u /* a minute; Linux breaks a lease after 45 s by default */
-
-static bool may_try_again(int number, unsigned *tries)
-{
-    bool passes = number == EINTR || number == ESTALE || number == EIO || number == ETIMEDOUT;
-    if (!passes || ++*tries >= TRIES_MAX)
-        return false;
-    usleep(1000u << 2 * *tries);
-    return true;
-}
-
-int trm_input_file_stat(const char *path, bool follow, struct stat *about)
-{
-    unsigned tries = 0;
-    TRM_FILE_CALL("stat", path);
-    while (fstatat(AT_FDCWD, path, about, follow ? 0 : AT_SYMLINK_NOFOLLOW) != 0)
-        if (!may_try_again(errno, &tries))
-            return errno;
-    return 0;
-}
-
-/* A file server that exports the file may hold a lease on it. The failed open has asked for it back. */
-static bool waits_for_lease(int number, unsigned *polls)
-{
-    if (number != EWOULDBLOCK || ++*polls > LEASE_POLLS_MAX)
-        return false;
-    trm_file_call_progress();
-    usleep(LEASE_POLL_US);
-    return true;
-}
-
-/* O_NONBLOCK keeps a pipe in the file's place from blocking the call. Reads must not have it: Lustre fails
- * them under a group lock. */
-int trm_input_file_open(const char *path, int more_flags)
-{
-    unsigned tries = 0, polls = 0;
-    int fd;
-    TRM_FILE_CALL("open", path);
-    do
-        fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY | more_flags);
-    while (fd < 0 && (waits_for_lease(errno, &polls) || may_try_again(errno, &tries)));
-    if (fd >= 0)
-        fcntl(fd, F_SETFL, 0);
-    return fd;
-}
-
-ssize_t trm_input_file_read(int fd, void *out, size_t bytes, uint64_t offset)
-{
-    unsigned tries = 0;
-    size_t done = 0;
-    trm_blocking("read", NULL); /* a long scan of one file is progress */
-    trm_file_call_progress();
-    while (done < bytes) { /* callers take a short read for the end of the file */
-        ssize_t got = pread(fd, (char *)out + done, bytes - done, (off_t)(offset + done));
-        if (got == 0)
-            break;
-        if (got > 0)
-            done += (size_t)got;
-        else if (!may_try_again(errno, &tries))
-            return -1;
-    }
-    return (ssize_t)done;
-}
 
 /* ---- Detecting compression ------------------------------------------------------------------- */
 
@@ -165,8 +92,8 @@ static bool lacks_bgzf_end(const trm_plan_file *file, int fd)
 {
     uint8_t tail[BGZF_BLOCK_BYTES_MAX];
     size_t len = file->bytes < sizeof tail ? (size_t)file->bytes : sizeof tail;
-    if (len < BGZF_END_BYTES || trm_input_file_read(fd, tail, 4, file->bytes - 4) != 4 ||
-        !trm_load_u32(tail) || trm_input_file_read(fd, tail, len, file->bytes - len) != (ssize_t)len)
+    if (len < BGZF_END_BYTES || trm_shared_read(fd, tail, 4, file->bytes - 4) != 4 || !trm_load_u32(tail) ||
+        trm_shared_read(fd, tail, len, file->bytes - len) != (ssize_t)len)
         return false;
     for (size_t at = 0; at + BGZF_END_BYTES <= len; at++)
         if (trm_block_begins(tail + at, len - at) &&
@@ -180,12 +107,11 @@ bool trm_input_file_needs_converting(const trm_plan_file *file, int fd)
     uint8_t head[TRM_SNIFF_BYTES];
     size_t most = file->bytes < sizeof head ? (size_t)file->bytes : sizeof head;
     TRM_FILE_CALL("read", file->path);
-    ssize_t got =
-        trm_input_file_read(fd, head, most < TRM_SNIFF_FIRST_BYTES ? most : TRM_SNIFF_FIRST_BYTES, 0);
+    ssize_t got = trm_shared_read(fd, head, most < TRM_SNIFF_FIRST_BYTES ? most : TRM_SNIFF_FIRST_BYTES, 0);
     if (got < 0 || trm_text_encoding(head, (size_t)got))
         return true; /* an unreadable file stays whole, and its reader looks again */
     if (got == TRM_SNIFF_FIRST_BYTES && trm_text_needs_more(head, (size_t)got))
-        got = trm_input_file_read(fd, head, most, 0);
+        got = trm_shared_read(fd, head, most, 0);
     return got < 0 || trm_text_has_cr_lines(head, (size_t)got);
 }
 
@@ -194,7 +120,7 @@ trm_status trm_input_file_look(const trm_plan_file *file, int fd, bool whole_fil
 {
     uint8_t head[HEAD_BYTES];
     TRM_FILE_CALL("read", file->path);
-    ssize_t got = file->bytes ? trm_input_file_read(fd, head, sizeof head, 0) : 0;
+    ssize_t got = file->bytes ? trm_shared_read(fd, head, sizeof head, 0) : 0;
     if (got < 0)
         return trm_err_errno(err, TRM_EINPUT, errno, "input '%s' cannot be read", file->path);
     trm_compression found = trm_compression_of(head, (size_t)got);
@@ -222,54 +148,40 @@ trm_status trm_input_file_look(const trm_plan_file *file, int fd, bool whole_fil
 
 trm_plan_file trm_input_file_of(const struct stat *about)
 {
-    return (trm_plan_file){
-        .bytes = (uint64_t)about->st_size,
-        .mtime_ns = (uint64_t)about->st_mtim.tv_sec * NS_PER_S + (uint64_t)about->st_mtim.tv_nsec,
-        .inode = about->st_ino,
-    };
+    trm_file_stamp stamp = trm_file_stamp_of(about);
+    return (trm_plan_file){.bytes = stamp.bytes, .mtime_ns = stamp.mtime_ns, .inode = stamp.inode};
 }
 
-uint32_t trm_input_file_sample(const trm_plan_file *file, int fd)
+static trm_file_stamp stamp_of(const trm_plan_file *file)
 {
-    uint8_t block[SAMPLE_BLOCK_BYTES];
-    size_t len = file->bytes < sizeof block ? (size_t)file->bytes : sizeof block;
-    uint64_t last = file->bytes - len, step = last / (SAMPLE_BLOCKS - 1) + 1;
-    step = last > (SAMPLE_BLOCKS - 1) * sizeof block ? step : sizeof block;
-    uint32_t crc = 0;
-    for (uint64_t at = 0; at < last + step; at += step) {
-        trm_file_call_progress();
-        if (trm_input_file_read(fd, block, len, at < last ? at : last) != (ssize_t)len)
-            return 0;
-        crc = trm_crc32c(crc, block, len);
-    }
-    return crc ? crc : 1;
+    return (trm_file_stamp){file->bytes, file->mtime_ns, file->inode, file->sample_crc};
 }
 
-/* Some file systems, or some of the hosts, keep only whole seconds. */
-static bool is_same_time(uint64_t a, uint64_t b)
+bool trm_input_file_is_as(const trm_plan_file *one, const trm_plan_file *other)
 {
-    return a == b || (a / NS_PER_S == b / NS_PER_S && (a % NS_PER_S == 0 || b % NS_PER_S == 0));
+    return trm_file_stamps_agree(stamp_of(one), stamp_of(other));
 }
 
-/* On FUSE, inode numbers differ between hosts. */
-static bool is_same_inode(const trm_plan_file *file, int fd, const trm_plan_file *now)
+static bool may_be_stale(const trm_plan_file *file, int fd)
 {
-    struct statfs about;
-    return file->inode == now->inode || (fstatfs(fd, &about) == 0 && about.f_type == FUSE_MAGIC);
+    struct stat about;
+    if (fd < 0)
+        return errno == ENOENT;
+    TRM_FILE_CALL("stat", file->path);
+    trm_file_stamp planned = stamp_of(file);
+    planned.sample_crc = 0; /* a stale name leads to another inode, so nothing need be read */
+    return fstat(fd, &about) == 0 && !trm_file_is_intact(planned, fd, &about);
 }
 
-/* Two files can share a whole-second mtime, so in that case this compares inodes too. */
-static bool is_untouched(const trm_plan_file *file, int fd, const trm_plan_file *now)
+int trm_input_file_open(const trm_plan_file *file)
 {
-    return is_same_time(file->mtime_ns, now->mtime_ns) &&
-           (now->mtime_ns % NS_PER_S != 0 || is_same_inode(file, fd, now));
-}
-
-/* Ignores read errors: the reader reports them when it reads the data. */
-static bool has_grown(const trm_plan_file *file, int fd, const trm_plan_file *now)
-{
-    uint32_t sample_crc = file->sample_crc ? trm_input_file_sample(file, fd) : 0;
-    return is_same_inode(file, fd, now) && (!sample_crc || sample_crc == file->sample_crc);
+    int fd = trm_shared_open(file->path, 0);
+    if (!may_be_stale(file, fd))
+        return fd;
+    if (fd >= 0)
+        close(fd);
+    trm_shared_refresh(trm_fs_posix(), file->path);
+    return trm_shared_open(file->path, 0);
 }
 
 trm_status trm_input_file_check(const trm_plan_file *file, int fd, trm_err *err)
@@ -289,8 +201,7 @@ trm_status trm_input_file_check(const trm_plan_file *file, int fd, trm_err *err)
         return trm_err_set(err, TRM_EINPUT,
                            "input '%s' has changed: it had %llu bytes when the job was planned, now %llu",
                            file->path, (unsigned long long)file->bytes, (unsigned long long)now.bytes);
-    bool same = now.bytes == file->bytes ? is_untouched(file, fd, &now) : has_grown(file, fd, &now);
-    if (same)
+    if (trm_file_is_intact(stamp_of(file), fd, &about))
         return TRM_OK;
     return trm_err_set(err, TRM_EINPUT, "input '%s' has changed since the job was planned: %s", file->path,
                        file->fixed ? "start again with --overwrite" : "only appending is allowed");
@@ -298,7 +209,7 @@ trm_status trm_input_file_check(const trm_plan_file *file, int fd, trm_err *err)
 
 trm_status trm_input_file_check_path(const trm_plan_file *file, trm_err *err)
 {
-    int fd = trm_input_file_open(file->path, 0);
+    int fd = trm_input_file_open(file);
     if (fd < 0)
         return trm_err_errno(err, TRM_EINPUT, errno, "input '%s' cannot be opened", file->path);
     trm_status status = trm_input_file_check(file, fd, err);

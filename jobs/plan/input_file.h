@@ -2,26 +2,13 @@
  * planning.
  *
  * Many tasks, attempts and launches read the same input, and all must see the same data. A file may grow
- * unless it is `fixed`: bytes beyond the planned size are ignored. Any other change ends the job. Detection
- * depends on the size:
- *
- *     smaller      always a change
- *     the same     compare the modification time
- *     larger       compare the inode (file replaced) and a sample of the planned bytes (file rewritten) */
+ * unless it is `fixed`: bytes beyond the planned size are ignored. Any other change ends the job. */
 #ifndef TRM_JOBS_PLAN_INPUT_FILE_H
 #define TRM_JOBS_PLAN_INPUT_FILE_H
 
 #include "jobs/plan/plan.h"
-
-#include <sys/stat.h>
-#include <sys/types.h>
-
-/* These read-only calls retry a few times, because a busy shared file system has transient errors. stat
- * returns 0 or an errno, and follows symbolic links if `follow`. open waits for a lease to be given up,
- * and returns a descriptor, or -1 and sets errno. */
-int trm_input_file_stat(const char *path, bool follow, struct stat *about);
-int trm_input_file_open(const char *path, int more_flags);
-ssize_t trm_input_file_read(int fd, void *out, size_t bytes, uint64_t offset); /* as pread */
+#include "runtime/os/file_changes.h"
+#include "runtime/os/shared_files.h"
 
 /* Returns a plan entry with the file's size, mtime and inode; the other fields are zero. */
 trm_plan_file trm_input_file_of(const struct stat *about);
@@ -49,9 +36,11 @@ trm_status trm_input_file_look(const trm_plan_file *file, int fd, bool whole_fil
 /* Whether a plain file is text that a reader may have to convert from its start (text_encoding.h). */
 bool trm_input_file_needs_converting(const trm_plan_file *file, int fd);
 
-/* A checksum of a few evenly spaced blocks of the first file->bytes, including the first and the last block.
- * It is 0 only if they cannot be read. */
-uint32_t trm_input_file_sample(const trm_plan_file *file, int fd);
+/* Opens the file as trm_shared_open does. If its name does not lead to the planned file, this host may have
+ * cached the name, so it refreshes that and tries once more. */
+int trm_input_file_open(const trm_plan_file *file);
+/* Whether two plans have seen the same version of a file, as far as they tell without a file call. */
+bool trm_input_file_is_as(const trm_plan_file *one, const trm_plan_file *other);
 
 /* Checks that `fd` is the planned file, unchanged or appended to. Otherwise returns TRM_EINPUT and describes
  * the change. Returns TRM_EIO if fstat fails. */

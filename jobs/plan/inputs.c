@@ -61,6 +61,7 @@ typedef struct expansion {
     bool in_result;   /* a directory above the current one is a finished job's */
     uint64_t results; /* job manifests seen; a result may have no other file */
     trm_err *err;
+    trm_int_map fresh; /* the directories that have been refreshed */
 } expansion;
 
 trm_status trm_inputs_refuse(const char *path, int number, trm_err *err)
@@ -84,7 +85,7 @@ static place place_of(const struct stat *about)
 static trm_status find_place(place *out, const char *path, trm_err *err)
 {
     struct stat about;
-    int number = path && path[0] ? trm_input_file_stat(path, true, &about) : ENOENT;
+    int number = path && path[0] ? trm_shared_stat(path, true, &about) : ENOENT;
     *out = number == 0 ? place_of(&about) : (place){.there = false};
     if (number == 0 || number == ENOENT || number == ENOTDIR)
         return TRM_OK;
@@ -156,8 +157,8 @@ static trm_status find_manifest(const named *at, bool *out, trm_err *err)
     *out = false;
     if (strncmp(name, TRM_SUCCESS_NAME, sizeof TRM_SUCCESS_NAME - 1) != 0)
         return TRM_OK;
-    int fd = trm_input_file_open(at->path, 0);
-    ssize_t got = fd < 0 ? -1 : trm_input_file_read(fd, head, sizeof head - 1, 0);
+    int fd = trm_shared_open(at->path, 0);
+    ssize_t got = fd < 0 ? -1 : trm_shared_read(fd, head, sizeof head - 1, 0);
     trm_status status = got < 0 ? trm_inputs_refuse(at->path, errno, err) : TRM_OK;
     if (fd >= 0)
         close(fd);
@@ -171,15 +172,14 @@ static bool skips(expansion *self, const char *path, const char *name)
     struct stat about;
     char upto[PATH_MAX];
     /* If it cannot be examined, it stays among the inputs, and so gets its error. */
-    if (trm_input_is_partition(name) &&
-        (trm_input_file_stat(path, true, &about) != 0 || S_ISDIR(about.st_mode)))
+    if (trm_input_is_partition(name) && (trm_shared_stat(path, true, &about) != 0 || S_ISDIR(about.st_mode)))
         return false;
     self->names_left_out++;
     if (self->data_left_out[0] || trm_input_is_bookkeeping(name))
         return true;
     snprintf(upto, sizeof upto, "%.*s", (int)(strchrnul(name, '/') - path), path);
     place found = {.there = false};
-    if (trm_input_file_stat(upto, true, &about) == 0)
+    if (trm_shared_stat(upto, true, &about) == 0)
         found = place_of(&about);
     if (!is_same_place(&found, &self->output) && !is_same_place(&found, &self->state) &&
         !is_same_place(&found, &self->result) && !is_same_place(&found, &self->scratch))
@@ -292,7 +292,7 @@ static trm_status find_type(expansion *self, const entry *at, unsigned char *out
     if (at->type != DT_UNKNOWN &&
         !(self->result.there && strcmp(at->name, basename(self->spec->result)) == 0))
         return TRM_OK;
-    int number = trm_input_file_stat(self->path, false, &about);
+    int number = trm_shared_stat(self->path, false, &about);
     if (number != 0)
         return trm_inputs_refuse(self->path, number, self->err);
     place found = place_of(&about);
@@ -307,7 +307,7 @@ static trm_status walk(expansion *self, int fd, unsigned depth);
 
 static trm_status walk_below(expansion *self, unsigned depth)
 {
-    int fd = trm_input_file_open(self->path, O_DIRECTORY | O_NOFOLLOW);
+    int fd = trm_shared_open(self->path, O_DIRECTORY | O_NOFOLLOW);
     return fd < 0 ? trm_inputs_refuse(self->path, errno, self->err) : walk(self, fd, depth + 1);
 }
 
@@ -492,12 +492,12 @@ static int glob_result_of(int number)
 
 static int glob_stat(const char *path, struct stat *about)
 {
-    return glob_result_of(trm_input_file_stat(path, true, about));
+    return glob_result_of(trm_shared_stat(path, true, about));
 }
 
 static int glob_lstat(const char *path, struct stat *about)
 {
-    return glob_result_of(trm_input_file_stat(path, false, about));
+    return glob_result_of(trm_shared_stat(path, false, about));
 }
 
 static trm_status keep_matches(expansion *self, const char *pattern)
@@ -542,7 +542,7 @@ static trm_status keep_matches(expansion *self, const char *pattern)
 
 static trm_status read_list(const char *path, char **out, size_t *len, trm_err *err)
 {
-    int fd = trm_input_file_open(path, 0);
+    int fd = trm_shared_open(path, 0);
     if (fd < 0)
         return trm_err_errno(err, TRM_EINPUT, errno, "the list of inputs '%s' cannot be read", path);
     struct stat about;
@@ -611,12 +611,21 @@ static trm_status keep_list(expansion *self, const char *path)
     return status;
 }
 
+static trm_status refresh_above(expansion *self, const char *path)
+{
+    if (trm_shared_refresh_above(&self->fresh, path))
+        return TRM_OK;
+    return trm_err_set(self->err, TRM_ENOMEM, "no memory to examine the inputs");
+}
+
 static trm_status keep_input(expansion *self, const char *input)
 {
     struct stat about;
+    if (refresh_above(self, input + (input[0] == '@')) != TRM_OK)
+        return TRM_ENOMEM;
     if (input[0] == '@')
         return keep_list(self, input + 1);
-    int number = strpbrk(input, "*?[") ? trm_input_file_stat(input, false, &about) : 0;
+    int number = strpbrk(input, "*?[") ? trm_shared_stat(input, false, &about) : 0;
     if (says_nothing_of_path(number) && number != EINVAL) /* SMB allows no '*' in a name */
         return trm_inputs_refuse(input, number, self->err);
     return number ? keep_matches(self, input) : keep_name(self, input, (named){.list = NULL});
@@ -630,10 +639,10 @@ static trm_status look_at_named(void *context, uint32_t index, trm_err *err)
     named *at = &((expansion *)context)->named[index];
     struct stat about;
     trm_status status = TRM_OK;
-    int number = trm_input_file_stat(at->path, false, &about);
+    int number = trm_shared_stat(at->path, false, &about);
     at->linked = number == 0 && S_ISLNK(about.st_mode);
     if (at->linked)
-        number = trm_input_file_stat(at->path, true, &about);
+        number = trm_shared_stat(at->path, true, &about);
     if (number != 0)
         status = trm_inputs_refuse(at->path, number, err);
     else if (!S_ISREG(about.st_mode) && !S_ISDIR(about.st_mode))
@@ -653,7 +662,7 @@ static trm_status add_directory(expansion *self, const named *at)
 {
     uint32_t before = self->plan->files_count;
     uint64_t links = self->links_left_out, results = self->results, names = self->names_left_out;
-    int fd = trm_input_file_open(at->path, O_DIRECTORY);
+    int fd = trm_shared_open(at->path, O_DIRECTORY);
     if (fd < 0)
         return trm_inputs_refuse(at->path, errno, self->err);
     strcpy(self->path, at->path);
@@ -726,7 +735,7 @@ static trm_status look_at_file(void *context, uint32_t index, trm_err *err)
     struct stat about;
     if (file->inode) /* look_at_named has done it */
         return TRM_OK;
-    int number = trm_input_file_stat(file->path, false, &about);
+    int number = trm_shared_stat(file->path, false, &about);
     if (number != 0)
         return trm_inputs_refuse(file->path, number, err);
     if (!S_ISREG(about.st_mode))
@@ -752,6 +761,21 @@ static void say_left_out(const expansion *self)
         trm_info("the output directory is among the inputs and is skipped");
 }
 
+static trm_status look_at_all_named(expansion *self)
+{
+    char target[PATH_MAX];
+    for (uint32_t i = 0; i < self->named_count; i++)
+        if (refresh_above(self, self->named[i].path) != TRM_OK)
+            return TRM_ENOMEM;
+    trm_status status = trm_parallel(self->named_count, look_at_named, self, self->err);
+    size_t directories = self->fresh.count;
+    for (uint32_t i = 0; i < self->named_count && status == TRM_OK; i++)
+        if (self->named[i].linked && realpath(self->named[i].path, target))
+            status = refresh_above(self, target);
+    bool links_lead_elsewhere = status == TRM_OK && self->fresh.count > directories;
+    return links_lead_elsewhere ? trm_parallel(self->named_count, look_at_named, self, self->err) : status;
+}
+
 static trm_status expand(expansion *self)
 {
     trm_status status = TRM_OK;
@@ -759,7 +783,7 @@ static trm_status expand(expansion *self)
     for (unsigned i = 0; i < self->inputs_count && status == TRM_OK; i++)
         status = keep_input(self, self->inputs[i]);
     if (status == TRM_OK)
-        status = trm_parallel(self->named_count, look_at_named, self, self->err);
+        status = look_at_all_named(self);
     for (uint32_t i = 0; i < self->named_count && status == TRM_OK; i++)
         status = add_named(self, &self->named[i]);
     /* Nothing tells an earlier result, which must not be read, from data, which must not be lost. */
@@ -805,6 +829,7 @@ trm_status trm_inputs_expand(const trm_spec *spec, char *const *inputs, unsigned
     for (uint32_t i = 0; i < self->named_count; i++)
         free(self->named[i].path);
     free(self->named);
+    trm_int_map_close(&self->fresh);
     free(self);
     return status;
 }

@@ -37,7 +37,7 @@ trm_status trm_module_find(char out[TRM_MODULE_PATH_BYTES], const trm_recognised
             path, known->name);
     trm_own_dir(dir, "formats", TRM_FORMAT_DIR_VARIABLE);
     snprintf(out, TRM_MODULE_PATH_BYTES, "%s/%s.so", dir, known->module);
-    if (trm_input_file_stat(out, true, &about) == ENOENT)
+    if (trm_shared_stat(out, true, &about) == ENOENT)
         return trm_err_set(err, TRM_EINPUT, "input '%s' is %s, but trireme was built without it: %s", path,
                            known->name, known->remedy);
     return TRM_OK;
@@ -47,9 +47,9 @@ static trm_status add_module(uint32_t *crc, const trm_own_format *own, trm_err *
 {
     uint8_t piece[PIECE_BYTES];
     ssize_t got = -1;
-    int fd = trm_input_file_open(own->module, 0);
+    int fd = trm_shared_open(own->module, 0);
     *crc = trm_crc32c(*crc, own->suffix, strlen(own->suffix) + 1);
-    for (uint64_t at = 0; fd >= 0 && (got = trm_input_file_read(fd, piece, sizeof piece, at)) > 0; at += got)
+    for (uint64_t at = 0; fd >= 0 && (got = trm_shared_read(fd, piece, sizeof piece, at)) > 0; at += got)
         *crc = trm_crc32c(*crc, piece, (size_t)got);
     int number = errno;
     if (fd >= 0)

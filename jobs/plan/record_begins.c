@@ -32,7 +32,7 @@ static window *open_window(const trm_plan_file *file, uint64_t at, uint64_t end)
     window *self = malloc(sizeof *self);
     if (!self)
         return NULL;
-    self->fd = trm_input_file_open(file->path, 0);
+    self->fd = trm_input_file_open(file);
     self->at = at;
     self->end = end;
     return self;
@@ -50,8 +50,8 @@ static size_t read_on(window *self)
 {
     uint64_t left = self->end - self->at;
     ssize_t got = self->fd < 0 ? 0
-                               : trm_input_file_read(self->fd, self->bytes,
-                                                     left < WINDOW_BYTES ? left : WINDOW_BYTES, self->at);
+                               : trm_shared_read(self->fd, self->bytes,
+                                                 left < WINDOW_BYTES ? left : WINDOW_BYTES, self->at);
     self->at += got > 0 ? (uint64_t)got : 0;
     return got > 0 ? (size_t)got : 0;
 }

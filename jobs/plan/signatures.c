@@ -102,7 +102,7 @@ static bool has_user_block(const trm_plan_file *file, int fd)
 {
     char magic[sizeof HDF5_MAGIC - 1];
     for (uint64_t at = USER_BLOCK_BYTES_MIN; at < file->bytes; at *= 2)
-        if (trm_input_file_read(fd, magic, sizeof magic, at) == sizeof magic &&
+        if (trm_shared_read(fd, magic, sizeof magic, at) == sizeof magic &&
             memcmp(magic, HDF5_MAGIC, sizeof magic) == 0)
             return true;
     return false;
@@ -141,7 +141,7 @@ trm_status trm_signature_recognise(trm_recognised *out, const trm_spec *spec, co
     }
     uint8_t head[HEAD_BYTES];
     TRM_FILE_CALL("read", file->path);
-    ssize_t got = trm_input_file_read(fd, head, file->bytes < sizeof head ? file->bytes : sizeof head, 0);
+    ssize_t got = trm_shared_read(fd, head, file->bytes < sizeof head ? file->bytes : sizeof head, 0);
     if (got < 0)
         return trm_err_errno(err, TRM_EINPUT, errno, "input '%s' cannot be read", file->path);
     *out = (trm_recognised){.signature = trm_signature_find(head, (size_t)got)};

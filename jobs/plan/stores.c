@@ -43,7 +43,7 @@ static bool holds(directory self, const char *name)
     char path[PATH_MAX + 32];
     struct stat about;
     snprintf(path, sizeof path, "%.*s/%s", (int)self.len, self.path, name);
-    return trm_input_file_stat(path, true, &about) == 0;
+    return trm_shared_stat(path, true, &about) == 0;
 }
 
 static bool is_iceberg(directory self)

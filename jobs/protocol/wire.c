@@ -128,6 +128,7 @@ void trm_setup_encode_head(const trm_setup *self, trm_writer *out)
     trm_put_u32(out, self->plan_crc);
     trm_put_u32(out, self->rules);
     trm_put_u32(out, self->split_points_crc);
+    trm_put_varint(out, self->mark);
     trm_put_varint(out, self->ranks);
     trm_put_varint(out, self->hosts);
     trm_put_varint(out, self->peers_count);
@@ -173,6 +174,7 @@ trm_status trm_setup_decode(trm_setup *self, trm_reader *in)
     found.plan_crc = trm_get_u32(in);
     found.rules = trm_get_u32(in);
     found.split_points_crc = trm_get_u32(in);
+    found.mark = trm_get_varint(in);
     if (trm_reader_ok(in) && self->stages.count && found.plan_crc != self->plan_crc)
         return TRM_EJOB;
     found.ranks = (uint32_t)trm_get_varint_max(in, TRM_RANKS_MAX);
@@ -724,6 +726,7 @@ void trm_begin_encode(const trm_begin *self, trm_writer *out)
         trm_put_varint(out, self->neighbour[i].rank);
         trm_put_varint(out, self->neighbour[i].pid);
     }
+    trm_put_varint(out, self->mark);
 }
 
 void trm_begin_decode(trm_begin *self, trm_reader *in)
@@ -740,6 +743,7 @@ void trm_begin_decode(trm_begin *self, trm_reader *in)
         self->neighbour[i].rank = (uint32_t)trm_get_varint_max(in, TRM_RANKS_MAX - 1);
         self->neighbour[i].pid = trm_get_varint(in);
     }
+    self->mark = trm_get_varint(in);
 }
 
 void trm_end_encode(const trm_end *self, trm_writer *out)

@@ -58,7 +58,7 @@
 #include "runtime/base/status.h"
 
 #define TRM_WIRE_MAGIC 0x574d5254u /* "TRMW" */
-#define TRM_WIRE_VERSION 30u
+#define TRM_WIRE_VERSION 31u
 #define TRM_WIRE_HEADER_BYTES 28u
 #define TRM_PULSE_MS 200u
 #define TRM_MASTER_PULSE_MS 1000u
@@ -149,6 +149,7 @@ typedef struct trm_peer { /* in SETUP: a rank of the receiver's host, which may 
 
 /* A frame carries one update of the stages and calls (update.h). A rank answers only the last. */
 typedef struct trm_setup {
+    uint64_t mark; /* jobs/model/launch_mark.h */
     uint32_t plan_crc;
     uint32_t rules;            /* jobs/model/job_rules.h */
     uint32_t split_points_crc; /* of state_dir/split-points-CRC; 0: no split points (yet) */
@@ -167,6 +168,7 @@ typedef struct trm_setup {
 #define TRM_BEGIN_MEMBERS_BYTES 1024u
 #define TRM_BEGIN_NEIGHBOURS_MAX 1024u
 typedef struct trm_begin {
+    uint64_t mark; /* jobs/model/launch_mark.h */
     uint32_t voters_wanted;
     uint32_t members_len;
     uint8_t members[TRM_BEGIN_MEMBERS_BYTES]; /* the initial voters: an encoded trm_raft_members */

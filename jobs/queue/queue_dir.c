@@ -66,7 +66,7 @@ const char *trm_queue_name(const trm_queue_dir *self, trm_queue_path out, const 
 
 trm_status trm_queue_refresh(const trm_queue_dir *self, const char *path, trm_err *err)
 {
-    return self->fs->ops->refresh ? self->fs->ops->refresh(self->fs, path, err) : TRM_OK;
+    return trm_fs_refresh(self->fs, path, err);
 }
 
 trm_status trm_queue_file_open(const trm_queue_dir *self, const char *path, int flags, trm_file **out,
@@ -116,7 +116,7 @@ trm_status trm_queue_file_load(const trm_queue_dir *self, const char *path, trm_
 
 bool trm_queue_is_stale(trm_status status, const trm_err *err)
 {
-    return status == TRM_EIO && err && strstr(err->text, strerror(ESTALE));
+    return status == TRM_EIO && err && trm_err_names(err->text, ESTALE);
 }
 
 /* ---- The directory ---- */

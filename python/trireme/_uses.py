@@ -35,6 +35,8 @@ def stamp(kind: str, path: str) -> Any:
         if not stat.S_ISREG(about.st_mode):
             return None
         if kind == "file" and about.st_size > HASHED_BYTES_MAX:
+            with open(path, "rb") as file:  # NFS fetches the attributes only then
+                about = os.fstat(file.fileno())
             return about.st_size, about.st_mtime_ns
         return hashlib.sha256(_modules.source_of(path) if kind == "code" else _modules.read_file(path)).digest()[:16]
     except (OSError, ValueError):

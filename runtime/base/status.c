@@ -75,6 +75,11 @@ bool trm_err_is_transient(const char *text)
     return false;
 }
 
+bool trm_err_names(const char *text, int error_number)
+{
+    return strstr(text, strerror(error_number)) != NULL;
+}
+
 trm_status trm_err_errno(trm_err *err, trm_status status, int error_number, const char *format, ...)
 {
     for (size_t i = 0; i < sizeof transient / sizeof transient[0]; i++)

@@ -74,6 +74,8 @@ trm_status trm_err_set(trm_err *err, trm_status status, const char *format, ...)
 
 /* Whether `text` is a trm_err_errno message for a transient error, such as a busy file server returns. */
 bool trm_err_is_transient(const char *text);
+/* Whether a message has the system's text for this errno. */
+bool trm_err_names(const char *text, int error_number);
 
 /* Like trm_err_set, but appends ": " and the text of `error_number`. ENOSPC and EDQUOT turn TRM_EIO into
  * TRM_ENOSPACE; ENOMEM turns it into TRM_ENOMEM. A transient error is not the job's fault, so it turns

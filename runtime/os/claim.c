@@ -72,7 +72,7 @@ void trm_claim_close(trm_claim *self)
     if (self->by_rename) {
         /* After a rename whose reply was lost, a cached temporary name would lead into the claimed directory.
          */
-        if (ops->refresh && ops->refresh(self->fs, self->dir, NULL) != TRM_OK)
+        if (trm_fs_refresh(self->fs, self->dir, NULL) != TRM_OK)
             return;
         ops->remove(self->fs, temporary(self, TRM_CLAIM_DATA, path), NULL);
     }
@@ -88,8 +88,8 @@ trm_status trm_claim_settle(trm_claim *self, const char *path, size_t max, uint8
     trm_status tried = trm_claim_try(self, path, &why);
     trm_claim_close(self);
     trm_status status = ops->sync_dir(self->fs, self->dir, err);
-    if (status == TRM_OK && ops->refresh)
-        status = ops->refresh(self->fs, self->dir, err);
+    if (status == TRM_OK)
+        status = trm_fs_refresh(self->fs, self->dir, err);
     snprintf(data, sizeof data, "%s%s", path, self->by_rename ? TRM_CLAIM_DATA : "");
     if (status == TRM_OK)
         status = trm_fs_read_whole(self->fs, data, max, out, len, err);

@@ -5,6 +5,7 @@
 
 #include "runtime/base/clock.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,6 +13,7 @@
 
 #define LISTINGS_MAX 100u /* passes over a directory in trm_fs_remove_some */
 #define PROBE_TRIES 100u  /* to remove the directory that trm_fs_is_void has made */
+#define STALE_TRIES_MAX 3u
 #define PROBE_PAUSE_US 20000u
 
 /* The directory that `path` lies in: "a/b/" and "a/b" → "a", "a" → ".", "/a" → "/". */
@@ -76,8 +78,8 @@ trm_status trm_fs_write_whole(trm_fs *fs, const char *path, const void *bytes, s
     return fs->ops->sync_dir(fs, parent, err);
 }
 
-trm_status trm_fs_read_whole(trm_fs *fs, const char *path, size_t max, uint8_t **out, size_t *len,
-                             trm_err *err)
+static trm_status read_once(trm_fs *fs, const char *path, size_t max, uint8_t **out, size_t *len,
+                            trm_err *err)
 {
     trm_file *file;
     trm_status status = fs->ops->open(fs, path, TRM_FS_READ, &file, err);
@@ -112,6 +114,23 @@ free_bytes:
 close_file:
     fs->ops->close(file);
     return status;
+}
+
+trm_status trm_fs_read_whole(trm_fs *fs, const char *path, size_t max, uint8_t **out, size_t *len,
+                             trm_err *err)
+{
+    trm_err why = {""};
+    trm_status status = read_once(fs, path, max, out, len, &why);
+    for (unsigned i = 0; i < STALE_TRIES_MAX && status == TRM_EIO && trm_err_names(why.text, ESTALE); i++)
+        status = read_once(fs, path, max, out, len, &why);
+    if (status != TRM_OK && err)
+        *err = why;
+    return status;
+}
+
+trm_status trm_fs_refresh(trm_fs *fs, const char *dir, trm_err *err)
+{
+    return fs->ops->refresh ? fs->ops->refresh(fs, dir, err) : TRM_OK;
 }
 
 static trm_status stop_listing(const char *name, void *context)

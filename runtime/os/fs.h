@@ -26,8 +26,11 @@ enum {
     TRM_FS_CREATE = 1 << 2,    /* create the file if it is missing */
     TRM_FS_EXCLUSIVE = 1 << 3, /* with CREATE: TRM_AGAIN if the file exists */
     TRM_FS_TRUNCATE = 1 << 4,
-    TRM_FS_SHARED = 1 << 5,    /* permissions by umask */
-    TRM_FS_CONCURRENT = 1 << 6 /* only for trm_fs_write_whole */
+    TRM_FS_SHARED = 1 << 5,     /* permissions by umask */
+    TRM_FS_CONCURRENT = 1 << 6, /* only for trm_fs_write_whole */
+    /* A dead host may have the file open, for which an NFS 4 server waits until that host's lease ends. The
+     * wait does not count as a hung call, and does not hold up other calls in the directory. */
+    TRM_FS_CONTESTED = 1 << 7
 };
 
 /* Limits on path length and directory depth. */
@@ -47,7 +50,7 @@ typedef struct trm_fs_ops {
     trm_status (*write_at)(trm_file *file, uint64_t offset, const void *bytes, size_t len, trm_err *err);
     trm_status (*size)(trm_file *file, uint64_t *out, trm_err *err);
     trm_status (*truncate)(trm_file *file, uint64_t len, trm_err *err);
-    /* Reserves and zero-writes [0, len), so that later writes change no metadata. */
+    /* Writes zeros to [0, len), so that later writes change no metadata. */
     trm_status (*allocate)(trm_file *file, uint64_t len, trm_err *err);
     /* Content and length are durable when it returns TRM_OK. After a failure the
      * file must be treated as lost: a second sync proves nothing. */
@@ -131,6 +134,12 @@ trm_fs_bound *trm_fs_posix_bound_state(void);
 /* Whether there is such a bound, and less than 1/16 of it is left. */
 bool trm_fs_posix_is_near_bound(void);
 
+/* Whether `lock` has met a file system without locks, where it succeeds. */
+bool trm_fs_posix_lacks_locks(void);
+/* From now on, every call that changes a path first asks `guard`, and fails as that does. For fence.h. */
+typedef trm_status trm_fs_guard(const char *path, trm_err *err);
+void trm_fs_posix_guard(trm_fs_guard *guard);
+
 /* Helpers built on trm_fs_ops, the same for every backend. */
 
 /* Replaces `path` atomically and durably: writes a temporary file, syncs it, renames it and syncs the
@@ -140,9 +149,12 @@ bool trm_fs_posix_is_near_bound(void);
 trm_status trm_fs_write_whole(trm_fs *fs, const char *path, const void *bytes, size_t len, int flags,
                               trm_err *err);
 /* Reads `path` whole into memory from malloc, which the caller frees; refuses
- * files above `max` with TRM_ELIMIT. One byte more is allocated and set to 0. */
+ * files above `max` with TRM_ELIMIT. One byte more is allocated and set to 0. Starts again if another host
+ * replaces the file meanwhile. */
 trm_status trm_fs_read_whole(trm_fs *fs, const char *path, size_t max, uint8_t **out, size_t *len,
                              trm_err *err);
+/* Calls `refresh` if there is one. shared_files.h does so for a whole path. */
+trm_status trm_fs_refresh(trm_fs *fs, const char *dir, trm_err *err);
 /* Syncs the parent directory, so that the creation or removal of `path` is durable. */
 trm_status trm_fs_sync_name(trm_fs *fs, const char *path, trm_err *err);
 

@@ -6,7 +6,6 @@
 
 #include "runtime/os/fs.h"
 
-#include "runtime/base/diag.h"
 #include "runtime/os/file_calls.h"
 
 #include <dirent.h>
@@ -129,6 +128,20 @@ static trm_status check_bound(const char *path, size_t len, trm_err *err)
 
 /* ---- The operations ---- */
 
+static trm_fs_guard *_Atomic guard;
+
+void trm_fs_posix_guard(trm_fs_guard *given)
+{
+    guard = given;
+}
+
+#define RETURN_IF_GUARDED(path)                                                                              \
+    do {                                                                                                     \
+        trm_status verdict = guard ? guard(path, err) : TRM_OK;                                              \
+        if (verdict != TRM_OK)                                                                               \
+            return verdict;                                                                                  \
+    } while (0)
+
 static int open_flags(int flags)
 {
     int out = O_CLOEXEC | O_NOFOLLOW | O_NOCTTY | O_NONBLOCK;
@@ -139,9 +152,8 @@ static int open_flags(int flags)
     return out;
 }
 
-static trm_status posix_open(trm_fs *fs, const char *path, int flags, trm_file **out, trm_err *err)
+static trm_status open_file(trm_fs *fs, const char *path, int flags, trm_file **out, trm_err *err)
 {
-    TRM_FILE_CALL("open", path);
     size_t path_bytes = strlen(path) + 1;
     posix_file *file = malloc(sizeof *file + path_bytes);
     if (!file)
@@ -173,6 +185,24 @@ free_file:
     return status;
 }
 
+static bool is_there(const char *path)
+{
+    struct stat about;
+    TRM_FILE_CALL("open", path);
+    return lstat(path, &about) == 0;
+}
+
+static trm_status posix_open(trm_fs *fs, const char *path, int flags, trm_file **out, trm_err *err)
+{
+    if (flags & TRM_FS_WRITE)
+        RETURN_IF_GUARDED(path);
+    /* Linux locks the directory during an open, unless the name is cached and nothing may be created. */
+    if (flags & TRM_FS_CONTESTED && is_there(path))
+        return open_file(fs, path, flags & ~TRM_FS_CREATE, out, err);
+    TRM_FILE_CALL("open", path);
+    return open_file(fs, path, flags, out, err);
+}
+
 static void posix_close(trm_file *file)
 {
     TRM_FILE_CALL("close", path_of(file));
@@ -202,6 +232,7 @@ static trm_status posix_read_at(trm_file *file, uint64_t offset, void *out, size
 static trm_status posix_write_at(trm_file *file, uint64_t offset, const void *bytes, size_t len, trm_err *err)
 {
     TRM_FILE_CALL("write", path_of(file));
+    RETURN_IF_GUARDED(path_of(file));
     trm_status status = check_bound(path_of(file), len, err);
     if (status != TRM_OK)
         return status;
@@ -230,6 +261,7 @@ static trm_status posix_size(trm_file *file, uint64_t *out, trm_err *err)
 static trm_status posix_truncate(trm_file *file, uint64_t len, trm_err *err)
 {
     TRM_FILE_CALL("truncate", path_of(file));
+    RETURN_IF_GUARDED(path_of(file));
     while (ftruncate(fd_of(file), (off_t)len) != 0)
         if (errno != EINTR)
             return failed(err, "set the length of", path_of(file));
@@ -239,6 +271,7 @@ static trm_status posix_truncate(trm_file *file, uint64_t len, trm_err *err)
 static trm_status posix_punch(trm_file *file, uint64_t offset, uint64_t len, trm_err *err)
 {
     TRM_FILE_CALL("punch", path_of(file));
+    RETURN_IF_GUARDED(path_of(file));
     while (fallocate(fd_of(file), FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, (off_t)offset, (off_t)len) !=
            0) {
         if (errno == EOPNOTSUPP || errno == ENOSYS)
@@ -252,15 +285,6 @@ static trm_status posix_punch(trm_file *file, uint64_t offset, uint64_t len, trm
 static trm_status posix_allocate(trm_file *file, uint64_t len, trm_err *err)
 {
     TRM_FILE_CALL("allocate", path_of(file));
-    /* Reserve the space first, to detect a full disk before writing. If the file system cannot reserve,
-     * writing the zeros allocates it. */
-    while (fallocate(fd_of(file), 0, 0, (off_t)len) != 0) {
-        if (errno == EINTR)
-            continue;
-        if (errno == EOPNOTSUPP || errno == ENOSYS)
-            break;
-        return failed(err, "reserve space for", path_of(file));
-    }
     static const uint8_t zeros[ZERO_BYTES];
     trm_status status = TRM_OK;
     for (uint64_t at = 0; at < len && status == TRM_OK; at += ZERO_BYTES)
@@ -355,6 +379,7 @@ static trm_status posix_sync_dir(trm_fs *fs, const char *path, trm_err *err)
 static trm_status posix_rename(trm_fs *fs, const char *from, const char *to, trm_err *err)
 {
     TRM_FILE_CALL("rename", from);
+    RETURN_IF_GUARDED(to);
     for (unsigned waited_ms = 0; rename(from, to) != 0; waited_ms += BUSY_LOOK_MS) {
         if (errno != EBUSY || waited_ms >= TRM_FS_BUSY_MS)
             return failed_to(err, "rename", from, to);
@@ -391,6 +416,7 @@ static trm_status posix_refresh(trm_fs *fs, const char *path, trm_err *err)
 static trm_status posix_link(trm_fs *fs, const char *from, const char *to, trm_err *err)
 {
     TRM_FILE_CALL("link", from);
+    RETURN_IF_GUARDED(to);
     if (link(from, to) == 0)
         return TRM_OK;
     if (errno == EEXIST) {
@@ -414,6 +440,7 @@ static trm_status failed_as_dir(trm_err *err, const char *path)
 static trm_status posix_remove(trm_fs *fs, const char *path, trm_err *err)
 {
     TRM_FILE_CALL("remove", path);
+    RETURN_IF_GUARDED(path);
     if (unlink(path) == 0)
         return TRM_OK;
     if (errno != EISDIR && errno != EPERM)
@@ -424,6 +451,7 @@ static trm_status posix_remove(trm_fs *fs, const char *path, trm_err *err)
 static trm_status posix_make_dir(trm_fs *fs, const char *path, int flags, trm_err *err)
 {
     TRM_FILE_CALL("mkdir", path);
+    RETURN_IF_GUARDED(path);
     if (mkdir(path, flags & TRM_FS_SHARED ? 0777 : 0700) == 0)
         return TRM_OK;
     if (errno != EEXIST)
@@ -558,10 +586,18 @@ static trm_status remove_below(int parent, const char *name, unsigned depth, trm
 static trm_status posix_remove_tree(trm_fs *fs, const char *path, trm_err *err)
 {
     TRM_FILE_CALL("remove", path);
+    RETURN_IF_GUARDED(path);
     trm_status status = remove_below(AT_FDCWD, path, 0, err);
     if (status != TRM_OK)
         trm_err_wrap(err, "%s", path);
     return status;
+}
+
+static _Atomic bool lacks_locks;
+
+bool trm_fs_posix_lacks_locks(void)
+{
+    return lacks_locks;
 }
 
 static trm_status posix_lock(trm_file *file, trm_err *err)
@@ -575,9 +611,7 @@ static trm_status posix_lock(trm_file *file, trm_err *err)
     if (errno == EAGAIN || errno == EACCES)
         return trm_err_set(err, TRM_AGAIN, "%s is locked by another process", path_of(file));
     if (errno == ENOSYS || errno == EOPNOTSUPP || errno == ENOLCK) {
-        trm_warn(
-            "%s: this file system has no locks; two launches at the same time would not notice each other",
-            path_of(file));
+        lacks_locks = true;
         return TRM_OK;
     }
     return failed(err, "lock", path_of(file));

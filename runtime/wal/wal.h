@@ -106,6 +106,8 @@ typedef struct trm_wal_config {
 trm_status trm_wal_exists(trm_fs *fs, const char *dir, bool *out, trm_err *err);
 /* TRM_EFENCED: a process has the log in `dir` open; the message names it. Takes no lock. */
 trm_status trm_wal_check_idle(trm_fs *fs, const char *dir, trm_err *err);
+/* Takes the lock away from any process that has the log open. That process must be unable to write. */
+trm_status trm_wal_unlock(trm_fs *fs, const char *dir, trm_err *err);
 
 /* Opens the log in `dir` exclusively, repairs it and loads it. Borrows only `fs`. Close it with
  * trm_wal_close. TRM_EFENCED: the log is already open; the message names the owner. TRM_ELOST: there is no

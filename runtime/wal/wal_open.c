@@ -55,6 +55,16 @@ trm_status trm_wal_check_idle(trm_fs *fs, const char *dir, trm_err *err)
     return status;
 }
 
+trm_status trm_wal_unlock(trm_fs *fs, const char *dir, trm_err *err)
+{
+    char path[TRM_FS_PATH_BYTES_MAX];
+    trm_status status = trm_wal_check_idle(fs, dir, err);
+    if (status != TRM_EFENCED)
+        return status;
+    wal_path(path, dir, WAL_LOCK_NAME);
+    return fs->ops->remove(fs, path, err);
+}
+
 /* Locks a separate file, which also holds the owner's name. */
 static trm_status lock_dir(trm_wal *self, const char *owner, trm_err *err)
 {
@@ -74,6 +84,8 @@ static trm_status lock_dir(trm_wal *self, const char *owner, trm_err *err)
         owner = "another process";
     if (self->fs->ops->truncate(self->lock, 0, NULL) == TRM_OK)
         self->fs->ops->write_at(self->lock, 0, owner, strnlen(owner, OWNER_BYTES_MAX - 1), NULL);
+    if (self->fs->ops->flush) /* or the name would die with this host */
+        self->fs->ops->flush(self->lock, NULL);
     return TRM_OK;
 }
 

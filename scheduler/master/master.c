@@ -504,6 +504,8 @@ static bool begin_step(trm_master *self)
         return false;
     }
     self->turn.follows = table->epoch_masters > 1;
+    if (self->turn.follows)
+        trm_journal_follow(trm_events_journal(self->events), self->turn.term, self->turn.now_ns);
     trm_status status = begin_job(self, &err);
     if (status == TRM_OK)
         begin_to_run(self);

@@ -712,7 +712,8 @@ bool trm_ranks_hello(trm_ranks *self, uint32_t from, const trm_hello *hello)
 static bool send_setup(trm_ranks *self, uint32_t number)
 {
     const trm_table_job *job = self->turn->job;
-    trm_setup setup = {.plan_crc = job->identity.plan_crc,
+    trm_setup setup = {.mark = self->turn->config->mark,
+                       .plan_crc = job->identity.plan_crc,
                        .rules = self->turn->config->submission->rules,
                        .split_points_crc = job->split_points_crc,
                        .stages = job->stages,

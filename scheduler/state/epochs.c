@@ -636,7 +636,10 @@ trm_status trm_epochs_join(trm_fs *fs, const char *store_dir, uint64_t entropy, 
 
 /* ---- Checking for logs in use ------------------------------------------------------------------------ */
 
+typedef trm_status log_call(trm_fs *fs, const char *dir, trm_err *err);
+
 typedef struct asking {
+    log_call *call;
     trm_fs *fs;
     const char *dir;
     trm_err *err;
@@ -651,17 +654,27 @@ static trm_status ask_one(const char *name, void *context)
     if (!parse_store(name, &epoch, &rank) ||
         snprintf(path, sizeof path, "%s/%s", self->dir, name) >= (int)sizeof path)
         return TRM_OK;
-    return trm_wal_check_idle(self->fs, path, self->err);
+    return self->call(self->fs, path, self->err);
 }
 
-trm_status trm_epochs_check_idle(trm_fs *fs, const char *state_dir, trm_err *err)
+static trm_status ask_all(log_call *call, trm_fs *fs, const char *state_dir, trm_err *err)
 {
     char dir[PATH_BYTES];
-    asking all = {.fs = fs, .dir = dir, .err = err};
+    asking all = {.call = call, .fs = fs, .dir = dir, .err = err};
     trm_status status = format(dir, err, snprintf(dir, sizeof dir, "%s/" TRM_LOG_NAME, state_dir));
     if (status == TRM_OK)
         status = fs->ops->list(fs, dir, ask_one, &all, err);
     return status == TRM_ELOST ? TRM_OK : status;
+}
+
+trm_status trm_epochs_check_idle(trm_fs *fs, const char *state_dir, trm_err *err)
+{
+    return ask_all(trm_wal_check_idle, fs, state_dir, err);
+}
+
+trm_status trm_epochs_unlock(trm_fs *fs, const char *state_dir, trm_err *err)
+{
+    return ask_all(trm_wal_unlock, fs, state_dir, err);
 }
 
 /* ---- Removing old epochs ---------------------------------------------------------------------------- */

@@ -56,6 +56,8 @@ trm_status trm_epochs_begin(const trm_epochs_config *config, trm_epochs_begun *o
  * state: the output directory's lock is released when just one rank dies. Takes no lock. TRM_EFENCED: a log
  * is open; the message names the process. */
 trm_status trm_epochs_check_idle(trm_fs *fs, const char *state_dir, trm_err *err);
+/* Takes those locks away. Their holders must be fenced (takeover.h). */
+trm_status trm_epochs_unlock(trm_fs *fs, const char *state_dir, trm_err *err);
 /* Removes the files of launches before `epoch`. Call it once this launch is certain to proceed. */
 void trm_epochs_forget(trm_fs *fs, const char *state_dir, uint64_t epoch);
 

@@ -3,6 +3,7 @@
 #include "jobs/model/names.h"
 #include "runtime/base/clock.h"
 #include "runtime/base/diag.h"
+#include "scheduler/state/interim.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,7 +11,14 @@
 
 /* ---- Writing, in the background ----------------------------------------------------------------------- */
 
-typedef enum write_kind { WRITE_APPEND = 0, WRITE_NEW, WRITE_REPLACE, WRITE_DURABLE } write_kind;
+typedef enum write_kind {
+    WRITE_APPEND = 0,
+    WRITE_NEW,
+    WRITE_REPLACE,
+    WRITE_DURABLE,
+    WRITE_AWAIT,
+    WRITE_SETTLE
+} write_kind;
 
 typedef struct record_write {
     trm_work work;
@@ -19,34 +27,19 @@ typedef struct record_write {
     trm_writer bytes;
     trm_status status;
     trm_err err;
-    char path[TRM_FS_PATH_BYTES_MAX];
+    const char *state_dir;
+    uint64_t term; /* of the interim record; 0: the write goes to a usual file */
+    char path[TRM_INTERIM_PATH_BYTES];
 } record_write;
 
-/* Appends after the events of earlier launches. First ends any line that a crash cut short. */
-static trm_status append(record_write *self, trm_file *file)
-{
-    uint64_t at = 0;
-    uint8_t last = '\n';
-    size_t got;
-    trm_status status = self->fs->ops->size(file, &at, &self->err);
-    if (status == TRM_OK && at)
-        status = self->fs->ops->read_at(file, at - 1, &last, 1, &got, &self->err);
-    if (status == TRM_OK && last != '\n')
-        status = self->fs->ops->write_at(file, at++, "\n", 1, &self->err);
-    return status == TRM_OK ? self->fs->ops->write_at(file, at, self->bytes.data, self->bytes.len, &self->err)
-                            : status;
-}
-
-static trm_status write_file(record_write *self, const char *path, int flags)
+static trm_status write_file(record_write *self, const char *path)
 {
     trm_file *file;
-    trm_status status =
-        self->fs->ops->open(self->fs, path, TRM_FS_WRITE | TRM_FS_CREATE | flags, &file, &self->err);
+    trm_status status = self->fs->ops->open(self->fs, path, TRM_FS_WRITE | TRM_FS_CREATE | TRM_FS_TRUNCATE,
+                                            &file, &self->err);
     if (status != TRM_OK)
         return status;
-    status = self->kind == WRITE_APPEND
-                 ? append(self, file)
-                 : self->fs->ops->write_at(file, 0, self->bytes.data, self->bytes.len, &self->err);
+    status = self->fs->ops->write_at(file, 0, self->bytes.data, self->bytes.len, &self->err);
     self->fs->ops->close(file);
     return status;
 }
@@ -57,19 +50,27 @@ static trm_status replace(record_write *self)
     char aside[TRM_FS_PATH_BYTES_MAX];
     if ((size_t)snprintf(aside, sizeof aside, "%s.new", self->path) >= sizeof aside)
         return trm_err_set(&self->err, TRM_EOUTPUT, "the path is too long: %.200s…", self->path);
-    trm_status status = write_file(self, aside, TRM_FS_TRUNCATE);
+    trm_status status = write_file(self, aside);
     return status == TRM_OK ? self->fs->ops->rename(self->fs, aside, self->path, &self->err) : status;
 }
 
 static void run(trm_work *work)
 {
     record_write *self = (record_write *)work;
+    if (self->term && self->bytes.len)
+        trm_interim_make(self->fs, self->state_dir, self->term);
     switch (self->kind) {
+    case WRITE_AWAIT:
+        trm_interim_await(self->fs, self->state_dir, self->term);
+        break;
+    case WRITE_SETTLE:
+        trm_interim_settle(self->fs, self->state_dir, self->term);
+        break;
     case WRITE_APPEND:
-        self->status = write_file(self, self->path, 0);
+        self->status = trm_lines_append(self->fs, self->path, self->bytes.data, self->bytes.len, &self->err);
         break;
     case WRITE_NEW:
-        self->status = write_file(self, self->path, TRM_FS_TRUNCATE);
+        self->status = write_file(self, self->path);
         break;
     case WRITE_REPLACE:
         self->status = replace(self);
@@ -113,31 +114,75 @@ static void look_at_last(trm_journal *self)
     self->last = NULL;
 }
 
-/* Takes ownership of the bytes in `from`. */
-static void submit(trm_journal *self, write_kind kind, const char *name, trm_writer *from)
+static record_write *create_write(const trm_journal *self, write_kind kind)
 {
-    record_write *now = trm_writer_ok(from) ? calloc(1, sizeof *now) : NULL;
-    if (!now ||
-        (size_t)snprintf(now->path, sizeof now->path, "%s/%s", self->state_dir, name) >= sizeof now->path) {
-        free(now); /* drop the write: no memory, or the path is too long */
-        trm_writer_reset(from);
-        return;
-    }
+    record_write *now = calloc(1, sizeof *now);
+    if (!now)
+        return NULL;
     now->work = (trm_work){.run = run, .destroy = destroy};
     now->fs = self->fs;
     now->kind = kind;
-    now->bytes = *from;
-    trm_writer_init(from);
+    now->state_dir = self->state_dir;
+    now->term = kind == WRITE_NEW ? 0 : self->interim_term; /* nobody holds a new file */
+    return now;
+}
+
+static void enqueue(trm_journal *self, record_write *now)
+{
     look_at_last(self);
     trm_background_submit_after(self->background, &now->work, self->last);
     trm_work_detach(self->last);
     self->last = &now->work;
 }
 
+void trm_journal_follow(trm_journal *self, uint64_t term, uint64_t now_ns)
+{
+    record_write *now = create_write(self, WRITE_AWAIT);
+    if (!now)
+        return;
+    self->interim_term = now->term = term;
+    self->awaiting = &now->work;
+    self->is_patient = true;
+    self->patient_until_ns = now_ns + TRM_INTERIM_AFTER_MS * TRM_NS_PER_MS;
+    trm_background_submit(self->background, self->awaiting);
+}
+
+static void settle_if_possible(trm_journal *self)
+{
+    if (!self->awaiting || !trm_work_is_done(self->awaiting))
+        return;
+    record_write *now = create_write(self, WRITE_SETTLE);
+    if (!now)
+        return;
+    trm_work_detach(self->awaiting);
+    self->awaiting = NULL;
+    self->interim_term = 0;
+    self->is_patient = false;
+    enqueue(self, now);
+    look_at_last(self);
+}
+
+/* Takes ownership of the bytes in `from`. */
+static void submit(trm_journal *self, write_kind kind, const char *name, trm_writer *from)
+{
+    settle_if_possible(self);
+    record_write *now = trm_writer_ok(from) ? create_write(self, kind) : NULL;
+    if (!now ||
+        strlen(trm_interim_path(now->path, self->state_dir, now->term, name)) >= TRM_FS_PATH_BYTES_MAX) {
+        free(now); /* drop the write: no memory, or the path is too long */
+        trm_writer_reset(from);
+        return;
+    }
+    now->bytes = *from;
+    trm_writer_init(from);
+    enqueue(self, now);
+}
+
 bool trm_journal_is_written(trm_journal *self)
 {
     look_at_last(self);
-    return !self->last;
+    settle_if_possible(self);
+    return !self->last && !self->is_patient;
 }
 
 void trm_journal_flush(trm_journal *self)
@@ -168,6 +213,9 @@ void trm_journal_end(trm_journal *self)
 
 void trm_journal_step(trm_journal *self, uint64_t now_ns, uint64_t *wake_ns)
 {
+    self->is_patient &= now_ns < self->patient_until_ns;
+    if (self->is_patient && self->patient_until_ns < *wake_ns)
+        *wake_ns = self->patient_until_ns;
     if (!self->gathered.len) {
         self->flush_ns = now_ns + TRM_EVENTS_FLUSH_MS * TRM_NS_PER_MS;
     } else if (now_ns < self->flush_ns) {
@@ -200,6 +248,7 @@ void trm_journal_close(trm_journal *self)
 {
     trm_journal_flush(self);
     trm_work_detach(self->last);
-    self->last = NULL;
+    trm_work_detach(self->awaiting);
+    self->last = self->awaiting = NULL;
     trm_writer_close(&self->gathered);
 }

@@ -17,9 +17,10 @@
 #define TRM_EVENTS_FLUSH_MS 1000u        /* append buffered events after this time */
 #define TRM_EVENTS_BYTES_MAX (16u << 20) /* if writes stall, a buffer beyond this size is discarded */
 #define TRM_EVENT_TASKS_MAX                                                                                  \
-    20000u                       /* attempts of a launch with an event each; beyond: counts once a second    \
-                                  */
-#define TRM_WORDS_FILES_MAX 100u /* files in stderr/ per launch */
+    20000u                         /* attempts of a launch with an event each; beyond: counts once a second  \
+                                    */
+#define TRM_INTERIM_AFTER_MS 1000u /* a later leader waits so long for the usual files */
+#define TRM_WORDS_FILES_MAX 100u   /* files in stderr/ per launch */
 
 typedef struct trm_journal {
     trm_fs *fs;
@@ -29,12 +30,18 @@ typedef struct trm_journal {
     uint64_t flush_ns;
     trm_writer gathered;
     trm_json json;
-    bool given_up;  /* an append failed: no more events are written */
-    unsigned words; /* files written to stderr/ */
+    bool given_up;         /* an append failed: no more events are written */
+    unsigned words;        /* files written to stderr/ */
+    trm_work *awaiting;    /* ends when the usual files can be written; NULL: they can */
+    uint64_t interim_term; /* meanwhile; otherwise 0 */
+    bool is_patient;       /* writes that can wait for that do so */
+    uint64_t patient_until_ns;
 } trm_journal;
 
 /* Borrows fs, background and state_dir, which must outlive the work items in `background`. */
 void trm_journal_init(trm_journal *self, trm_fs *fs, trm_background *background, const char *state_dir);
+/* For a leader that follows another in its launch, before it writes anything (interim.h). */
+void trm_journal_follow(trm_journal *self, uint64_t term, uint64_t now_ns);
 /* Still appends any buffered events, in the background. */
 void trm_journal_close(trm_journal *self);
 

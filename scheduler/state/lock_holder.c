@@ -2,12 +2,14 @@
 
 #include "scheduler/state/lock_holder.h"
 
+#include "jobs/model/launch_mark.h"
 #include "jobs/model/names.h"
 #include "runtime/base/clock.h"
 #include "runtime/base/crc32c.h"
 #include "runtime/base/diag.h"
 #include "runtime/base/json_reader.h"
 #include "runtime/host/machine.h"
+#include "scheduler/state/interim.h"
 #include "scheduler/state/launch_claims.h"
 #include "scheduler/state/state_look.h"
 
@@ -21,20 +23,18 @@
 #define LINE_BYTES                                                                                           \
     TRM_LAUNCH_CLAIM_BYTES /* the line is padded to this, so that it replaces the last one in one write */
 #define CRC_AT (LINE_BYTES - 9u) /* eight digits and a newline */
-#define RECORD_BYTES_MAX (64u << 20)
 #define LOOK_MS 250u
 #define CLAIMS_MAX 8u /* that a launch loses before it gives up */
 #define DIR_BYTES (TRM_FS_PATH_BYTES_MAX + sizeof TRM_STATE_DIR_NAME)
 
 typedef struct holder {
-    char boot[64], host[128];
+    char boot[64], host[TRM_HOLDER_HOST_BYTES];
     uint64_t taken_ms;
     uint32_t record_crc;
 } holder;
 
 typedef struct record {
     uint32_t crc; /* 0: there is none, or it cannot be read */
-    uint64_t written_ms;
     bool has_ended;
 } record;
 
@@ -59,17 +59,14 @@ static bool read_holder(const char *line, holder *out)
 
 static record read_record(trm_fs *fs, const char *state_dir)
 {
-    char path[TRM_FS_PATH_BYTES_MAX + sizeof TRM_STATUS_NAME];
     record out = {.crc = 0};
     trm_json_doc doc;
     uint8_t *bytes;
     size_t len;
-    snprintf(path, sizeof path, "%s/" TRM_STATUS_NAME, state_dir);
-    if (trm_fs_read_whole(fs, path, RECORD_BYTES_MAX, &bytes, &len, NULL) != TRM_OK)
+    if (trm_interim_read_status(fs, state_dir, &bytes, &len, NULL) != TRM_OK)
         return out;
     if (trm_json_parse(&doc, bytes, len, NULL) == TRM_OK) {
         out.crc = trm_crc32c(0, bytes, len);
-        out.written_ms = trm_json_get_u64(&doc, trm_json_root(&doc), "written_ms", 0);
         out.has_ended =
             strcmp(trm_json_get_string(&doc, trm_json_root(&doc), "state", "running"), "running") != 0;
         trm_json_doc_close(&doc);
@@ -110,13 +107,6 @@ static bool is_here(const holder *last)
     return !boot[0] || strcmp(boot, last->boot) == 0;
 }
 
-static bool is_old(const holder *last, const record *seen)
-{
-    uint64_t sign_ms = seen->written_ms > last->taken_ms ? seen->written_ms : last->taken_ms;
-    uint64_t now_ms = trm_clock_wall_ms();
-    return now_ms > sign_ms && now_ms - sign_ms > TRM_HOLDER_OLD_MS;
-}
-
 /* The other launch may keep its state elsewhere, and may not have said so yet. */
 static record read_record_of_output(trm_fs *fs, const char *output_dir)
 {
@@ -130,8 +120,6 @@ static record read_record_of_output(trm_fs *fs, const char *output_dir)
 static bool keeps_writing(trm_fs *fs, const char *output_dir, const holder *last, uint64_t quiet_ms)
 {
     record seen = read_record_of_output(fs, output_dir);
-    if (is_old(last, &seen))
-        return false;
     uint64_t until_ms = seen.crc == last->record_crc ? quiet_ms + TRM_HOLDER_START_MS : quiet_ms;
     for (uint64_t waited_ms = LOOK_MS; waited_ms <= until_ms; waited_ms += LOOK_MS) {
         if (seen.has_ended && seen.crc != last->record_crc)
@@ -149,6 +137,33 @@ static bool keeps_writing(trm_fs *fs, const char *output_dir, const holder *last
         seen = now;
     }
     return false;
+}
+
+trm_holder_signs trm_lock_holder_signs(trm_file *lock, const char *output_dir)
+{
+    char line[LINE_BYTES + 1];
+    holder last;
+    read_line(lock, line);
+    record seen = read_record_of_output(lock->fs, output_dir);
+    trm_holder_signs signs = {.sum = trm_crc32c(seen.crc, line, LINE_BYTES)};
+    if (read_holder(line, &last) && !is_here(&last)) {
+        snprintf(signs.other_host, sizeof signs.other_host, "%s", last.host);
+        signs.is_starting = !seen.crc || seen.crc == last.record_crc;
+    }
+    return signs;
+}
+
+/* It may only be suspended. */
+static void fence_if_unended(const char *line, trm_fs *fs, const trm_spec *spec)
+{
+    holder last;
+    uint32_t takeovers;
+    if (!read_holder(line, &last) || is_here(&last))
+        return;
+    record seen = read_record_of_output(fs, spec->output_dir);
+    bool has_ended = seen.has_ended && seen.crc != last.record_crc;
+    if (!has_ended && trm_takeovers_count(&takeovers, spec, fs, NULL) == TRM_OK)
+        trm_takeovers_add(spec, takeovers, fs, NULL);
 }
 
 static const char *claims_dir(const trm_spec *spec, char out[DIR_BYTES])
@@ -224,6 +239,7 @@ trm_status trm_lock_holder_enter(trm_file *lock, const trm_spec *spec, uint64_t 
         compose_line(lock->fs, spec, own.line);
     if (status != TRM_OK)
         return status;
+    fence_if_unended(last, lock->fs, spec);
     write_line(lock, own.line);
     *claim = own.number;
     return TRM_OK;

@@ -7,7 +7,8 @@
 #include "runtime/base/bytes.h"
 #include "runtime/base/crc32c.h"
 #include "runtime/base/diag.h"
-#include "runtime/os/file_calls.h"
+#include "runtime/os/file_changes.h"
+#include "runtime/os/shared_files.h"
 #include "scheduler/state/state_clear.h"
 
 #include <limits.h>
@@ -23,14 +24,13 @@
 #define CONTENT_BYTES_MAX (64u << 20) /* a larger file is known by its size and time, as an input is */
 
 typedef struct survey {
-    trm_fs *fs;
     const char *option;
     const char *command;
     trm_writer found;
     const uint8_t *saved; /* entries to compare with */
     size_t saved_len;
     bool only_warns;
-    int64_t worked_ns; /* when the stored job last wrote its status or its result */
+    uint64_t worked_ns; /* when the stored job last wrote its status or its result */
     bool warned, warned_of_file;
     trm_status status;
     trm_err *err;
@@ -104,43 +104,32 @@ static bool is_binding(const char *command, const trm_command_name *name, const 
     return !name->is_direct && !name->is_intricate && !is_log && !is_in_memory;
 }
 
-static int64_t ns_of(struct timespec time)
-{
-    return (int64_t)time.tv_sec * 1000000000 + time.tv_nsec;
-}
-
 static void note_work(survey *self, const char *dir, const char *name)
 {
     char path[TRM_FS_PATH_BYTES_MAX];
     struct stat about;
     if (trm_state_path(path, dir, name, NULL) != TRM_OK)
         return;
-    TRM_FILE_CALL("stat", path);
-    if (stat(path, &about) == 0 && ns_of(about.st_mtim) > self->worked_ns)
-        self->worked_ns = ns_of(about.st_mtim);
+    if (trm_shared_stat(path, true, &about) == 0 && trm_file_stamp_of(&about).mtime_ns > self->worked_ns)
+        self->worked_ns = trm_file_stamp_of(&about).mtime_ns;
 }
 
 /* An argument that changed while the job ran, and not since, is most likely the command's own output. */
 static bool is_output(const survey *self, const trm_command_name *name, const struct stat *about)
 {
-    return name->use != TRM_USE_READ && ns_of(about->st_ctim) <= self->worked_ns;
+    return name->use != TRM_USE_READ && trm_file_changed_ns(about) <= self->worked_ns;
 }
 
 static void take_file(void *context, const trm_command_name *name, const char *real, const struct stat *about)
 {
     survey *self = context;
-    const int64_t stamp[] = {about->st_size, about->st_mtim.tv_sec};
-    uint32_t content = trm_crc32c(0, stamp, sizeof stamp);
+    uint32_t content;
     if (self->status != TRM_OK)
         return;
-    if (about->st_size <= CONTENT_BYTES_MAX && access(real, R_OK) == 0) {
-        uint8_t *bytes;
-        size_t len;
-        self->status = trm_fs_read_whole(self->fs, real, 2ul * CONTENT_BYTES_MAX, &bytes, &len, self->err);
-        if (self->status != TRM_OK)
-            return;
-        content = trm_crc32c(0, bytes, len);
-        free(bytes);
+    int number = trm_file_version(&content, real, about, CONTENT_BYTES_MAX);
+    if (number) {
+        self->status = trm_err_errno(self->err, TRM_EIO, number, "cannot read %s", real);
+        return;
     }
     bool binds = is_binding(self->command, name, real);
     if (!add_entry(self, binds ? "file" : "other file", name->word, content))
@@ -189,7 +178,7 @@ trm_status trm_named_files_save(const trm_spec *spec, trm_fs *fs, trm_err *err)
     char path[TRM_FS_PATH_BYTES_MAX];
     if (!spec->has_commands || trm_spec_is_passed_on(spec))
         return TRM_OK;
-    survey self = {.fs = fs, .err = err};
+    survey self = {.err = err};
     self.status = trm_state_path(path, spec->state_dir, TRM_NAMED_FILES_NAME, err);
     trm_put_u32(&self.found, MAGIC);
     trm_put_u32(&self.found, TRM_NAMED_FILES_VERSION);
@@ -219,7 +208,7 @@ trm_status trm_named_files_compare(const trm_spec *spec, const char *state_dir, 
     char path[TRM_FS_PATH_BYTES_MAX];
     uint8_t *bytes = NULL;
     size_t len = 0;
-    survey self = {.fs = fs, .err = err};
+    survey self = {.err = err};
     self.status = trm_state_path(path, state_dir, TRM_NAMED_FILES_NAME, err);
     if (self.status == TRM_OK)
         self.status = trm_fs_read_whole(fs, path, SAVED_BYTES_MAX, &bytes, &len, err);

@@ -3,9 +3,10 @@
 #include "scheduler/state/saved_libraries.h"
 
 #include "jobs/model/library_list.h"
-#include "jobs/plan/input_file.h"
 #include "runtime/base/crc32c.h"
 #include "runtime/base/diag.h"
+#include "runtime/os/file_changes.h"
+#include "runtime/os/shared_files.h"
 #include "scheduler/state/state_clear.h"
 #include "scheduler/state/state_look.h"
 
@@ -19,7 +20,6 @@
 #define END_BYTES 4u
 #define FILE_BYTES_MAX (TRM_LIBRARIES_MAX * sizeof(trm_library))
 #define CONTENT_BYTES_MAX (16u << 20) /* a larger library is known by its size and time, as an input is */
-#define PIECE_BYTES 32768u
 
 typedef struct lists {
     uint8_t *loaded, *saved; /* NULL: there is no such file */
@@ -57,21 +57,10 @@ static void close_lists(lists *self)
 static uint32_t version_of_file(const char *path)
 {
     struct stat about;
-    if (trm_input_file_stat(path, true, &about) != 0)
+    uint32_t version;
+    if (trm_shared_stat(path, true, &about) || trm_file_version(&version, path, &about, CONTENT_BYTES_MAX))
         return TRM_LIBRARY_UNKNOWN;
-    const int64_t stamp[] = {about.st_size, about.st_mtim.tv_sec};
-    if (about.st_size > CONTENT_BYTES_MAX)
-        return trm_crc32c(0, stamp, sizeof stamp);
-    int fd = trm_input_file_open(path, 0);
-    if (fd < 0)
-        return TRM_LIBRARY_UNKNOWN;
-    uint8_t piece[PIECE_BYTES];
-    uint32_t crc = 0;
-    ssize_t got;
-    for (uint64_t at = 0; (got = trm_input_file_read(fd, piece, sizeof piece, at)) > 0; at += (uint64_t)got)
-        crc = trm_crc32c(crc, piece, (size_t)got);
-    close(fd);
-    return crc;
+    return version;
 }
 
 static bool get_loaded(const lists *self, size_t index, trm_library *out)

@@ -4,6 +4,7 @@
 #include "jobs/model/library_list.h"
 #include "jobs/model/names.h"
 #include "jobs/model/split_points.h"
+#include "scheduler/state/interim.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -35,6 +36,7 @@ static const char *const state_names[] = {TRM_IDENTITY_NAME,
                                           TRM_STATUS_NAME,
                                           TRM_BINDINGS_NAME,
                                           TRM_REPORT_NAME,
+                                          TRM_INTERIM_NAME,
                                           TRM_ELSEWHERE_NAME,
                                           TRM_REPLACED_NAME,
                                           "plan.new",
@@ -130,6 +132,7 @@ void trm_state_tidy(trm_fs *fs, const trm_spec *spec)
     trm_err err = {""};
     if (trm_state_path(private_dir, spec->output_dir, TRM_STATE_DIR_NAME, &err) != TRM_OK)
         return;
+    trm_interim_settle(fs, spec->state_dir, UINT64_MAX);
     const char *dirs[] = {private_dir, spec->state_dir};
     for (unsigned i = 0; i < 2; i++) {
         clearing at = {fs, dirs[i], &err};

@@ -2,6 +2,7 @@
 #include "scheduler/state/state_dir.h"
 
 #include "jobs/farm/farm_submissions.h"
+#include "jobs/model/launch_mark.h"
 #include "jobs/model/manifest.h"
 #include "jobs/plan/result_doubts.h"
 #include "jobs/model/warnings_json.h"
@@ -17,6 +18,7 @@
 #include "scheduler/state/state_clear.h"
 #include "scheduler/state/state_look.h"
 #include "scheduler/state/state_replace.h"
+#include "scheduler/state/takeover.h"
 
 #include <assert.h>
 #include <libgen.h>
@@ -180,6 +182,10 @@ static trm_status take_lock(trm_state_dir *self, trm_err *err)
         status = make_one(self, dir, &self->made_private, err);
     if (status == TRM_OK)
         status = trm_state_path(path, dir, TRM_LOCK_NAME, err);
+    if (status == TRM_OK && !self->made_private && trm_state_in_use(self->spec->output_dir, self->fs))
+        status = trm_takeover_output(self->spec, self->fs, err);
+    if (status == TRM_EFENCED)
+        return status;
     if (status == TRM_OK)
         status = self->fs->ops->open(self->fs, path, TRM_FS_WRITE | TRM_FS_CREATE, &self->lock, err);
     if (status != TRM_OK) {
@@ -198,6 +204,14 @@ static trm_status take_lock(trm_state_dir *self, trm_err *err)
         return status;
     }
     self->holds = status == TRM_OK;
+    if (self->holds && trm_fs_posix_lacks_locks())
+        trm_warn(
+            "%s: this file system has no locks; two launches at the same time would not notice each other",
+            path);
+    if (status == TRM_OK)
+        status = trm_takeovers_count(&self->takeovers, self->spec, self->fs, err);
+    if (status == TRM_OK)
+        trm_takeovers_heed(self->spec, self->takeovers, self->fs);
     self->elsewhere = !is_same_place(self, dir, self->spec->state_dir);
     if (status == TRM_OK && self->elsewhere && lies_in_output(self))
         return trm_err_set(err, TRM_EOUTPUT,
@@ -335,7 +349,7 @@ static trm_status begin_anew(trm_state_dir *self, const saved_job *saved, const 
     if (found->names)
         status = trm_state_may_clear(self->fs, self->spec->output_dir, err);
     if (status == TRM_OK)
-        status = trm_epochs_check_idle(self->fs, lies, err);
+        status = trm_takeover_logs(self->spec, lies, &self->takeovers, self->fs, err);
     if (status == TRM_OK && self->elsewhere)
         status = trm_epochs_check_idle(self->fs, self->spec->state_dir, err);
     if (status == TRM_EFENCED)
@@ -619,6 +633,8 @@ trm_status trm_state_dir_open(trm_state_dir *self, const trm_spec *spec, trm_sub
     free(saved);
     if (status == TRM_OK)
         status = judge_saved_work(self, err);
+    if (status == TRM_OK && self->found == TRM_STATE_RESUME) /* if they stay locked, the epoch cannot begin */
+        trm_takeover_logs(spec, spec->state_dir, &self->takeovers, fs, NULL);
     if (status == TRM_OK && self->found != TRM_STATE_FRESH)
         trm_state_tidy(self->fs, self->spec);
     if (status == TRM_OK && self->found == TRM_STATE_FRESH)
@@ -672,7 +688,7 @@ static trm_status open_locked(trm_file **out, const trm_spec *spec, trm_fs *fs, 
     if (status == TRM_OK)
         status = trm_state_path(path, dir, TRM_LOCK_NAME, err);
     if (status == TRM_OK)
-        status = fs->ops->open(fs, path, TRM_FS_WRITE | TRM_FS_CREATE, &file, err);
+        status = fs->ops->open(fs, path, TRM_FS_WRITE | TRM_FS_CREATE | TRM_FS_CONTESTED, &file, err);
     if (status != TRM_OK)
         return status;
     status = fs->ops->lock(file, err);
@@ -776,6 +792,7 @@ void trm_state_dir_undo(trm_state_dir *self)
                 trm_launch_claims_remove(self->fs, private_dir, self->claim + 2); /* with its release */
             if (trm_state_path(path, private_dir, TRM_LOCK_NAME, NULL) == TRM_OK)
                 self->fs->ops->remove(self->fs, path, NULL);
+            trm_state_dir_close(self); /* on NFS an open file keeps its directory */
             self->fs->ops->remove(self->fs, private_dir, NULL);
         }
     }

@@ -26,7 +26,8 @@
  * identity, not by path. The state directory is private (0700); the output directory follows the umask. A
  * lock file in the output directory excludes concurrent launches, from trm_state_dir_open to
  * trm_state_dir_close. That lock dies with the rank that holds it, so the logs must also be unlocked
- * before anything is removed. lock_holder.h covers locks that are local to a host. */
+ * before anything is removed. lock_holder.h covers locks that are local to a host, and takeover.h those of a
+ * dead one. */
 #ifndef TRM_SCHEDULER_STATE_STATE_DIR_H
 #define TRM_SCHEDULER_STATE_STATE_DIR_H
 
@@ -46,6 +47,7 @@ typedef struct trm_state_dir {
     trm_file *lock;
     bool holds;                             /* the lock file names this process */
     uint64_t claim;                         /* as in lock_holder.h */
+    uint32_t takeovers;                     /* as in launch_mark.h */
     bool elsewhere;                         /* the state directory is not the output's own */
     bool replaces;                          /* the old result remains; its state was moved aside */
     bool made_private, made_state;          /* created by this launch; undo removes them */

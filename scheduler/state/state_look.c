@@ -3,6 +3,8 @@
 #include "jobs/model/names.h"
 #include "jobs/plan/plan.h"
 #include "runtime/base/json_reader.h"
+#include "runtime/os/shared_files.h"
+#include "scheduler/state/interim.h"
 #include "scheduler/state/saved_identity.h"
 #include "scheduler/state/state_replace.h"
 
@@ -11,7 +13,6 @@
 #include <string.h>
 
 #define PATH_BYTES TRM_FS_PATH_BYTES_MAX
-#define RECORD_BYTES_MAX (64u << 20) /* of status.json */
 
 static trm_status join(char out[PATH_BYTES], const char *dir, const char *name, trm_err *err)
 {
@@ -88,12 +89,10 @@ static bool says_nothing_done(const trm_json_doc *doc, bool but_maps)
 
 static bool has_nothing_done(const char *state_dir, trm_fs *fs, bool but_maps)
 {
-    char path[PATH_BYTES];
     trm_json_doc doc;
     uint8_t *bytes = NULL;
     size_t len;
-    if (join(path, state_dir, TRM_STATUS_NAME, NULL) != TRM_OK ||
-        trm_fs_read_whole(fs, path, RECORD_BYTES_MAX, &bytes, &len, NULL) != TRM_OK)
+    if (trm_interim_read_status(fs, state_dir, &bytes, &len, NULL) != TRM_OK)
         return false;
     bool read = trm_json_parse(&doc, bytes, len, NULL) == TRM_OK;
     bool nothing = read && says_nothing_done(&doc, but_maps);
@@ -184,6 +183,7 @@ trm_status trm_state_look_at(trm_state_look *self, const char *dir, trm_fs *fs, 
     trm_status status = join(private_dir, dir, TRM_STATE_DIR_NAME, err);
     if (status != TRM_OK)
         return status;
+    trm_shared_refresh(fs, private_dir);
     if (is_there(&probes, dir, TRM_IDENTITY_NAME)) {
         snprintf(self->state_dir, sizeof self->state_dir, "%s", dir);
         status = read_output_dir(self, fs, err);

@@ -200,7 +200,7 @@ bool trm_identity_same_job(const trm_identity *saved, const trm_identity *now, t
 static bool is_same_file(const trm_plan_file *saved, const trm_plan_file *now, bool goes_on)
 {
     if (saved->bytes == now->bytes && saved->mtime_ns == now->mtime_ns)
-        return true;
+        return trm_input_file_is_as(saved, now);
     return (goes_on || saved->bytes == now->bytes) && trm_input_file_check_path(saved, NULL) == TRM_OK;
 }
 

@@ -87,5 +87,6 @@ check_PROGRAMS += tests/cluster/read_log
 tests_cluster_read_log_LDADD =
 mostlyclean-local: # what slurm.sh has unpacked, and the pictures of report.sh
 	rm -rf slurm-packages slurm-packages.log tests/cluster/report-pages
+cluster_scripts += tests/cluster/slow_syncs.sh
 cluster_scripts += tests/cluster/fabrics.sh
 EXTRA_DIST += tests/support/conda_mpi.sh

@@ -1,5 +1,5 @@
 #!/bin/sh
-# File systems as clusters have them: scratch in memory, and locks that are local to each host.
+# File systems as clusters have them: scratch in memory, locks that are local to each host, and locks of dead hosts.
 . "${srcdir:-.}/tests/cluster/lib.sh"
 LC_ALL=C
 export LC_ALL
@@ -57,5 +57,34 @@ if [ -n "${TRM_TEST_FULL:-}" ] && start_elsewhere; then
     no_process_left || fail "$name" "$why"
     launch
     done_after 0
+fi
+
+# hold_lock stands for a file server that keeps the lock of a dead host.
+name='a log that stays locked does not keep a job from resuming'
+if start -n 3 && kill -TERM "$job" && ended 4 0; then
+    mkfifo "$work/release" "$work/held"
+    env -u TRIREME_TEST_ID "$builddir/tests/cluster/hold_lock" "$work/out/.trireme/log/e1.r2/lock" <"$work/release" >"$work/held" &
+    exec 3>"$work/release"
+    read -r _ <"$work/held"
+    launch -n 3 3>&-
+    done_after 0
+    exec 3>&-
+fi
+
+# The second job has the same names for its files.
+name='a suspended launch that has lost its lock changes nothing when it wakes'
+sums() { find "$work/out" -type f | sort | xargs cksum; }
+on=$work/elsewhere
+if start; then
+    suspended=$(own_processes | cut -d ' ' -f 1)
+    # shellcheck disable=SC2086 # numbers, one a word
+    kill -STOP $suspended
+    timeout "$JOB_SECONDS" "$trireme" run --overwrite --partitions 3 wordcount "$0" -o "$work/out" 2>"$work/second" ||
+        fail "$name" "$(cat "$work/second")"
+    before=$(sums)
+    : >"$gate"
+    # shellcheck disable=SC2086
+    kill -CONT $suspended
+    if ended 5 0 && grep -q 'has taken over' "$work/err" && [ "$(sums)" = "$before" ]; then pass "$name"; else fail "$name" 'it has'; fi
 fi
 finish

@@ -66,7 +66,7 @@ mkdir "$work/below"
 mv "$work/ssh" "$work/in-place-of-ssh"
 rm -rf "$work/out" && mv "$work/mount/out" "$work/out"
 if rmdir "$work/below"; then
-    says 2 'does not exist on this host: is its file system mounted' && is_right
+    says 2 'does not exist on this host, .* is its file system mounted' && is_right
 else
     fail "$name" 'files were made under the mount point'
 fi

@@ -49,16 +49,10 @@ static int look(const char *path, struct stat *out)
     return 0;
 }
 
-int __wrap_lstat(const char *path, struct stat *out);
-int __wrap_lstat(const char *path, struct stat *out)
+int __wrap_trm_shared_stat(const char *path, bool follow, struct stat *out);
+int __wrap_trm_shared_stat(const char *path, bool follow, struct stat *out)
 {
-    return look(path, out);
-}
-
-int __wrap_stat(const char *path, struct stat *out);
-int __wrap_stat(const char *path, struct stat *out)
-{
-    return look(path, out);
+    return look(path, out) ? errno : 0;
 }
 
 /* ---- Life ---------------------------------------------------------------------------------------------- */

@@ -45,6 +45,7 @@ endif
 check_LTLIBRARIES += tests/support/crash_at.la
 tests_support_crash_at_la_LDFLAGS = $(test_kernel_flags)
 check_LTLIBRARIES += tests/support/hostile_fs.la
+tests_support_hostile_fs_la_SOURCES = tests/support/hostile_fs.c tests/support/hostile_cache.c tests/support/hostile_cache.h
 tests_support_hostile_fs_la_LDFLAGS = $(test_kernel_flags)
 check_LTLIBRARIES += tests/support/finalize_seen.la
 tests_support_finalize_seen_la_LDFLAGS = $(test_kernel_flags)

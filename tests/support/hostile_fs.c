@@ -13,6 +13,8 @@
  *
  *   TRM_HOSTILE_MB_S    each process writes at most so many megabytes per second; 0: no limit; 0
  *
+ *   TRM_HOSTILE_SYNC_MS each sync takes exactly so many milliseconds longer; 0
+ *
  *   TRM_HOSTILE_HANG    a file. While it holds "RANK PATH", that rank's calls of any kind hang on paths that
  * begin with PATH, as on a hard NFS mount without its server. RANK `*`: all processes; `@NAME`: the ranks on
  * that host
@@ -20,6 +22,8 @@
  *   TRM_HOSTILE_STALE   if set, those calls fail with ESTALE instead
  *
  *   TRM_HOSTILE_NOTE    a file that gets a line for each failure
+ *
+ * hostile_cache.h has the variables for stale names, stale attributes and whole seconds.
  *
  * A call that fails may have been done all the same, as on a network file system that loses the answer: half
  * of the failures of rename, link, unlink, mkdir and an open that creates are such. Reads and writes fail and
@@ -31,6 +35,7 @@
 #include "config.h" /* system extensions, before any header of the system */
 
 #include "tests/support/draw.h"
+#include "tests/support/hostile_cache.h"
 
 #include <dirent.h>
 #include <dlfcn.h>
@@ -67,7 +72,8 @@ typedef struct fate {
 static const char *under; /* NULL: nothing is touched */
 static const char *note, *hang;
 static uint64_t rank; /* UINT32_MAX: this is no rank */
-static unsigned longest_ms, errors, megabytes_s;
+static unsigned longest_ms, errors, megabytes_s, sync_ms;
+static bool has_cache;
 static bool is_chosen[KINDS];
 static uint64_t stream, calls, children;
 static bool is_launcher;
@@ -146,6 +152,8 @@ __attribute__((constructor)) static void begin(void)
     choose_calls(getenv("TRM_HOSTILE_CALLS"));
     hang = getenv("TRM_HOSTILE_HANG");
     rank = number_of("OMPI_COMM_WORLD_RANK", UINT32_MAX);
+    sync_ms = (unsigned)number_of("TRM_HOSTILE_SYNC_MS", 0);
+    has_cache = hostile_cache_begin(rank);
     is_launcher = rank == UINT32_MAX && (strcmp(own, "trireme") == 0 || strcmp(own, "lt-trireme") == 0);
     stream = substream(substream(number_of("TRM_HOSTILE_SEED", 1), number_of(LAUNCH_VARIABLE, 0)), rank);
     if (pthread_atfork(count_child, NULL, be_child) == 0)
@@ -266,6 +274,8 @@ static fate meet(call_kind kind, bool changes, int dir_fd, const char *path)
         trm_draw draw = trm_draw_from(substream(stream, number));
         if (longest_ms && kind != READ && kind != WRITE)
             delay(&draw);
+        if (sync_ms && kind == SYNC)
+            sleep_us(sync_ms * 1000ull);
         if (trm_draw_below(&draw, 10000) < errors) {
             out.error = draw_error(&draw, changes);
             out.done = changes && kind != SYNC && kind != WRITE && trm_draw_often(&draw, 500);
@@ -292,6 +302,44 @@ static int refuse(int error)
         return met.error && result == 0 ? refuse(met.error) : result;                                        \
     } while (0)
 
+/* ---- The client's caches ---------------------------------------------------------------------- */
+
+static bool is_cached(int dir_fd, const char *path, char where[PATH_MAX])
+{
+    return has_cache && under && resolve(dir_fd, path, where) && is_below(where);
+}
+
+/* The server decides about a name that a call `changes`. */
+static const char *see(int dir_fd, const char *path, bool changes, char where[PATH_MAX])
+{
+    if (!is_cached(dir_fd, path, where))
+        return path;
+    if (changes) {
+        char *slash = strrchr(where, '/');
+        *slash = '\0';
+        hostile_cache_forget_in(where);
+        *slash = '/';
+    }
+    return hostile_cache_follow(where) ? where : path;
+}
+#define SEEN(dir_fd, path, changes) see(dir_fd, path, changes, (char[PATH_MAX]){0})
+
+/* Passes on the result of a lookup. `about` is NULL for an open. */
+static int learn(int result, int dir_fd, const char *path, bool is_fresh, struct stat *about)
+{
+    char where[PATH_MAX];
+    int error = errno;
+    bool counts = is_cached(dir_fd, path, where);
+    if (counts && result < 0 && error == ENOENT)
+        hostile_cache_note_missing(where);
+    else if (counts && result >= 0 && about)
+        hostile_cache_adjust(where, is_fresh, about);
+    else if (counts && result >= 0)
+        hostile_cache_forget_in(where);
+    errno = error;
+    return result;
+}
+
 /* ---- Files ---------------------------------------------------------------------------------- */
 
 static int open_met(int dir_fd, const char *path, int flags, mode_t mode)
@@ -299,7 +347,8 @@ static int open_met(int dir_fd, const char *path, int flags, mode_t mode)
     fate met = meet(OPEN, flags & O_CREAT, dir_fd, path);
     if (met.error && !met.done)
         return refuse(met.error);
-    int fd = REAL(openat)(dir_fd, path, flags, mode);
+    path = SEEN(dir_fd, path, flags & O_CREAT);
+    int fd = learn(REAL(openat)(dir_fd, path, flags, mode), dir_fd, path, true, NULL);
     if (!met.error || fd < 0)
         return fd;
     close(fd);
@@ -380,22 +429,42 @@ SHOWN int fallocate(int fd, int mode, off_t offset, off_t len)
 
 SHOWN int stat(const char *restrict path, struct stat *restrict out)
 {
-    DO(meet(STAT, false, AT_FDCWD, path), REAL(stat)(path, out));
+    return fstatat(AT_FDCWD, path, out, 0);
 }
 
 SHOWN int lstat(const char *restrict path, struct stat *restrict out)
 {
-    DO(meet(STAT, false, AT_FDCWD, path), REAL(lstat)(path, out));
+    return fstatat(AT_FDCWD, path, out, AT_SYMLINK_NOFOLLOW);
 }
 
 SHOWN int fstat(int fd, struct stat *out)
 {
-    DO(meet(STAT, false, fd, NULL), REAL(fstat)(fd, out));
+    DO(meet(STAT, false, fd, NULL), learn(REAL(fstat)(fd, out), fd, NULL, true, out));
 }
 
 SHOWN int fstatat(int dir_fd, const char *restrict path, struct stat *restrict out, int flags)
 {
-    DO(meet(STAT, false, dir_fd, path), REAL(fstatat)(dir_fd, path, out, flags));
+    const char *seen = SEEN(dir_fd, path, false);
+    DO(meet(STAT, false, dir_fd, path),
+       learn(REAL(fstatat)(dir_fd, seen, out, flags), dir_fd, seen, false, out));
+}
+
+static int statx_seen(int dir_fd, const char *path, int flags, unsigned mask, struct statx *out)
+{
+    if (REAL(statx)(dir_fd, path, flags, mask, out) != 0)
+        return learn(-1, dir_fd, path, false, NULL);
+    struct stat about = {.st_size = (off_t)out->stx_size,
+                         .st_mtim = {out->stx_mtime.tv_sec, out->stx_mtime.tv_nsec}};
+    learn(0, dir_fd, path, flags & AT_STATX_FORCE_SYNC, &about);
+    out->stx_size = (uint64_t)about.st_size;
+    out->stx_mtime.tv_sec = about.st_mtim.tv_sec;
+    out->stx_mtime.tv_nsec = (uint32_t)about.st_mtim.tv_nsec;
+    return 0;
+}
+
+SHOWN int statx(int dir_fd, const char *restrict path, int flags, unsigned mask, struct statx *restrict out)
+{
+    DO(meet(STAT, false, dir_fd, path), statx_seen(dir_fd, SEEN(dir_fd, path, false), flags, mask, out));
 }
 
 SHOWN int statvfs(const char *restrict path, struct statvfs *restrict out)
@@ -410,7 +479,7 @@ SHOWN int access(const char *path, int mode)
 
 SHOWN int rename(const char *from, const char *to)
 {
-    DO(meet(RENAME, true, AT_FDCWD, to), REAL(rename)(from, to));
+    DO(meet(RENAME, true, AT_FDCWD, to), REAL(rename)(SEEN(AT_FDCWD, from, false), SEEN(AT_FDCWD, to, true)));
 }
 
 SHOWN int renameat(int from_fd, const char *from, int to_fd, const char *to)
@@ -420,17 +489,17 @@ SHOWN int renameat(int from_fd, const char *from, int to_fd, const char *to)
 
 SHOWN int link(const char *from, const char *to)
 {
-    DO(meet(LINK, true, AT_FDCWD, to), REAL(link)(from, to));
+    DO(meet(LINK, true, AT_FDCWD, to), REAL(link)(SEEN(AT_FDCWD, from, false), SEEN(AT_FDCWD, to, true)));
 }
 
 SHOWN int unlink(const char *path)
 {
-    DO(meet(UNLINK, true, AT_FDCWD, path), REAL(unlink)(path));
+    DO(meet(UNLINK, true, AT_FDCWD, path), REAL(unlink)(SEEN(AT_FDCWD, path, false)));
 }
 
 SHOWN int unlinkat(int dir_fd, const char *path, int flags)
 {
-    DO(meet(UNLINK, true, dir_fd, path), REAL(unlinkat)(dir_fd, path, flags));
+    DO(meet(UNLINK, true, dir_fd, path), REAL(unlinkat)(dir_fd, SEEN(dir_fd, path, false), flags));
 }
 
 SHOWN int rmdir(const char *path)
@@ -440,7 +509,7 @@ SHOWN int rmdir(const char *path)
 
 SHOWN int mkdir(const char *path, mode_t mode)
 {
-    DO(meet(MKDIR, true, AT_FDCWD, path), REAL(mkdir)(path, mode));
+    DO(meet(MKDIR, true, AT_FDCWD, path), REAL(mkdir)(SEEN(AT_FDCWD, path, true), mode));
 }
 
 SHOWN int mkdirat(int dir_fd, const char *path, mode_t mode)

@@ -3,6 +3,7 @@
 
 #include "tests/support/draw.h"
 
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -18,6 +19,7 @@ typedef struct entry {
 } entry;
 
 struct trm_log_disk {
+    const char *why_full;
     bool hung;
     uint64_t delay_ns;
     entry *entries; /* command number i has index i + 1 */
@@ -83,6 +85,13 @@ void trm_log_disk_set_delay(trm_log_disk *self, uint64_t delay_ns)
 void trm_log_disk_set_full(trm_log_disk *self, bool full)
 {
     self->full = full;
+    self->why_full = "the disk is full";
+}
+
+void trm_log_disk_exceed_quota(trm_log_disk *self)
+{
+    self->full = true;
+    self->why_full = strerror(EDQUOT);
 }
 
 void trm_log_disk_forget(trm_log_disk *self, bool forget)
@@ -186,7 +195,7 @@ static void mem_state(const trm_replog *base, trm_replog_state *out)
                               .proposed = self->disk->count + self->pending_count,
                               .committed = self->disk->count,
                               .health = self->disk->full ? TRM_ENOSPACE : TRM_OK,
-                              .why = self->disk->full ? "the disk is full" : ""};
+                              .why = self->disk->full ? self->disk->why_full : ""};
 }
 
 static int mem_fd(const trm_replog *base)

@@ -16,6 +16,7 @@ trm_log_disk *trm_log_disk_create(void); /* aborts without memory, as all of thi
 void trm_log_disk_destroy(trm_log_disk *self);
 /* Nothing new is taken while it is full. */
 void trm_log_disk_set_full(trm_log_disk *self, bool full);
+void trm_log_disk_exceed_quota(trm_log_disk *self);
 /* Nothing is committed while it hangs. */
 void trm_log_disk_set_hung(trm_log_disk *self, bool hung);
 /* Commands that are proposed from now on take this much longer. */

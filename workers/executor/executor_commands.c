@@ -6,6 +6,7 @@
 #include "jobs/queue/queue_environment.h"
 #include "jobs/queue/queue_output.h"
 #include "runtime/os/fs_retrying.h"
+#include "runtime/os/shared_files.h"
 #include "workers/executor/command_child.h"
 #include "workers/executor/command_warnings.h"
 #include "workers/executor/full_disk.h"
@@ -16,6 +17,8 @@
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <unistd.h>
+
+#define FRESH_DIRECTORIES_MAX 65536u
 
 _Static_assert(TRM_QUEUE_RESULT_BYTES_MAX <= TRM_RESULT_BYTES_MAX, "a result fits into a report");
 
@@ -28,6 +31,7 @@ static struct {
     trm_output_pace pace;
     trm_queue_output output;
     trm_farm_names names;
+    trm_int_map fresh; /* the directories that have been refreshed for this submission */
     trm_writer result;
     char host[64];
     uint64_t proven_list; /* of the last command that has succeeded here */
@@ -105,8 +109,7 @@ static trm_status enter(const trm_executor_args *args, const trm_command_order *
     trm_program_set_limits(self.warnings.limits.changed, self.warnings.limits.count);
     if (settings->directory[0])
         umask((mode_t)settings->umask & 077);
-    if (settings->directory[0]) /* NFS may not show yet what an earlier step has written on another host */
-        trm_queue_refresh(&self.dir, settings->directory, NULL);
+    trm_int_map_close(&self.fresh);
     self.entered = *order;
     return TRM_OK;
 }
@@ -141,10 +144,28 @@ static trm_status run_tries(const trm_command_order *order, const trm_queue_comm
     return status;
 }
 
+/* An earlier step may have written these files on another host. */
+static void refresh_names(const trm_queue_command *command, const char *directory)
+{
+    char path[2 * TRM_FS_PATH_BYTES_MAX];
+    if (self.fresh.count > FRESH_DIRECTORIES_MAX)
+        trm_int_map_close(&self.fresh);
+    snprintf(path, sizeof path, "%s/", directory);
+    trm_shared_refresh_above(&self.fresh, path);
+    trm_farm_names_find(&self.names, command);
+    for (unsigned i = 0; i < self.names.count; i++) {
+        const char *name = trm_farm_names_path(&self.names, &self.names.name[i]);
+        snprintf(path, sizeof path, "%s/%s", directory, name);
+        trm_shared_refresh_above(&self.fresh, name[0] == '/' ? name : path);
+    }
+}
+
 static trm_status run(const trm_command_order *order, const trm_queue_command *command,
                       trm_queue_result *result, trm_err *err)
 {
     trm_status status = TRM_OK;
+    if (self.list.settings.directory[0])
+        refresh_names(command, self.list.settings.directory);
     if (trm_command_warnings_begin(&self.warnings, command, &self.list.settings))
         status = run_tries(order, command, result, err);
     else
@@ -167,6 +188,9 @@ static trm_status check_directory(const trm_command_order *order, trm_err *err)
 {
     const char *directory = self.list.settings.directory;
     if (!order->may_move || !directory[0] || chdir(directory) == 0)
+        return TRM_OK;
+    trm_shared_refresh(trm_fs_posix(), directory);
+    if (chdir(directory) == 0)
         return TRM_OK;
     return trm_err_set(err, TRM_AGAIN,
                        "%s cannot enter '%.700s', so it leaves submission %" PRIu64 " to other hosts",

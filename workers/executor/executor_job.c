@@ -1,5 +1,6 @@
 /* Carries out an executor's orders: runs the job's kernel on the tasks of its plan. */
 #include "jobs/model/placement.h"
+#include "jobs/model/launch_mark.h"
 #include "jobs/model/split_points.h"
 #include "workers/executor/executor.h"
 #include "workers/executor/memory_cap.h"
@@ -83,14 +84,16 @@ static bool partition_is_remote(const trm_executor_env *env, uint32_t partition)
 }
 
 /* A different plan means a different job: discards all state from earlier attempts. */
-static trm_status take_plan(executor_job *self, uint32_t crc, trm_err *err)
+static trm_status take_plan(executor_job *self, uint32_t crc, uint64_t mark, trm_err *err)
 {
     if (self->shared.plan.tasks && self->plan_crc == crc)
         return TRM_OK;
     trm_executor_env_close(&self->env);
     trm_shared_plan_close(&self->shared);
-    trm_status status = trm_shared_plan_load(&self->shared, self->env.fs, self->env.spec->state_dir, crc,
-                                             self->env.run_store, err);
+    trm_status status = trm_launch_mark_join(self->env.spec, mark, trm_fs_posix(), err);
+    if (status == TRM_OK)
+        status = trm_shared_plan_load(&self->shared, self->env.fs, self->env.spec->state_dir, crc,
+                                      self->env.run_store, err);
     if (status == TRM_ELOST) { /* the leader has read it, so no task is to blame */
         trm_err_wrap(err, "the state directory is not mounted on this host, or was removed");
         status = TRM_EPEER;
@@ -127,7 +130,7 @@ static void cap_memory(const trm_executor_env *env)
 static trm_status job_setup(void *job, trm_pool_setup_msg *setup, trm_err *err)
 {
     executor_job *self = job;
-    trm_status status = take_plan(self, setup->plan_crc, err);
+    trm_status status = take_plan(self, setup->plan_crc, setup->mark, err);
     if (status == TRM_OK)
         status = take_split_points(self, setup->split_points_crc, err);
     if (status != TRM_OK)

@@ -6,6 +6,7 @@
 #include "runtime/host/environment.h"
 #include "runtime/os/child.h"
 #include "runtime/os/process_memory.h"
+#include "runtime/os/shared_files.h"
 
 #include <dirent.h>
 #include <dlfcn.h>
@@ -31,7 +32,8 @@ static const trm_signature *format_of_file(const char *path)
 {
     char head[HEAD_BYTES];
     struct stat about;
-    if (!trm_signature_of_name(path, strlen(path)) || stat(path, &about) != 0 || !S_ISREG(about.st_mode))
+    if (!trm_signature_of_name(path, strlen(path)) || trm_shared_stat(path, true, &about) != 0 ||
+        !S_ISREG(about.st_mode))
         return NULL;
     int fd = open(path, O_RDONLY);
     if (fd < 0)

@@ -5,6 +5,7 @@
 #include "jobs/queue/queue_recorder.h"
 #include "jobs/queue/upkeep/queue_space.h"
 #include "runtime/os/file_calls.h"
+#include "runtime/os/shared_files.h"
 
 #include <poll.h>
 #include <sys/stat.h>
@@ -29,7 +30,8 @@ static bool holds_space(const trm_queue_dir *dir, trm_queue_place place)
     struct stat about;
     trm_queue_name(dir, path, TRM_QUEUE_OUTPUT_NAME, place.allocation, place.file);
     TRM_FILE_CALL("measure", path);
-    return stat(path, &about) == 0 && (uint64_t)about.st_blocks * S_BLKSIZE > 2ull * TRM_QUEUE_PRINTED_BYTES;
+    return trm_shared_stat(path, true, &about) == 0 &&
+           (uint64_t)about.st_blocks * S_BLKSIZE > 2ull * TRM_QUEUE_PRINTED_BYTES;
 }
 
 void trm_output_pace_wait(trm_output_pace *self, const trm_queue_dir *dir)

@@ -130,6 +130,7 @@ trm_status trm_pool_setup(trm_pool *self, const trm_setup *setup, uint64_t epoch
                                        .rules = setup->rules,
                                        .split_points_crc = setup->split_points_crc,
                                        .epoch = epoch,
+                                       .mark = setup->mark,
                                        .hosts = setup->hosts,
                                        .ranks = setup->ranks};
     find_near(&self->setup, setup);
@@ -580,6 +581,7 @@ void trm_pool_stop(trm_pool *self, uint64_t grace_ms)
     }
     bool keeps = __atomic_load_n(self->channels.keep_scratch, __ATOMIC_RELAXED);
     if (self->scratch.path[0] && !keeps && !cleans) {
+        trm_scratch_close(&self->scratch);        /* on NFS an open file keeps its directory */
         trm_scratch_remove(&self->scratch, NULL); /* when the supervisor could not */
         trm_scratch_sweep(&self->scratch);        /* scratch kept for jobs that have since finished */
     }

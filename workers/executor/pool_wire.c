@@ -26,6 +26,7 @@ void trm_pool_setup_encode(const trm_pool_setup_msg *self, trm_update_mark *sent
     trm_put_u32(out, self->rules);
     trm_put_u32(out, self->split_points_crc);
     trm_put_u64(out, self->epoch);
+    trm_put_u64(out, self->mark);
     trm_put_varint(out, self->hosts);
     trm_put_varint(out, self->ranks);
     trm_put_varint(out, self->near_count);
@@ -43,6 +44,7 @@ static void decode_place(trm_pool_setup_msg *self, trm_reader *in)
     self->rules = trm_get_u32(in);
     self->split_points_crc = trm_get_u32(in);
     self->epoch = trm_get_u64(in);
+    self->mark = trm_get_u64(in);
     self->hosts = (uint32_t)trm_get_varint_max(in, TRM_RANKS_MAX);
     self->ranks = (uint32_t)trm_get_varint_max(in, TRM_RANKS_MAX);
     self->near_count = (uint32_t)trm_get_varint_max(in, TRM_POOL_NEAR_MAX);

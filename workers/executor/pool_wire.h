@@ -43,7 +43,7 @@ typedef struct trm_pool_setup_msg {
     uint32_t plan_crc;
     uint32_t rules;
     uint32_t split_points_crc;
-    uint64_t epoch;
+    uint64_t epoch, mark;
     trm_stages stages;
     trm_calls calls;
     trm_update_mark received; /* set by decoding */

@@ -7,6 +7,7 @@
 
 #include "runtime/base/crc32c.h"
 #include "runtime/os/file_calls.h"
+#include "runtime/os/shared_files.h"
 
 #include <fcntl.h>
 #include <limits.h>
@@ -152,8 +153,7 @@ static bool is_large(const char *state_dir)
     char path[PATH_MAX];
     struct stat about;
     snprintf(path, sizeof path, "%s/" TRM_PLAN_NAME, state_dir);
-    TRM_FILE_CALL("stat", path);
-    return stat(path, &about) == 0 && about.st_size >= TRM_SHARED_PLAN_BYTES_MIN;
+    return trm_shared_stat(path, true, &about) == 0 && about.st_size >= TRM_SHARED_PLAN_BYTES_MIN;
 }
 
 /* Returns a descriptor that holds the lock, or -1. The wait is no file call of this process: the holder's are

@@ -72,7 +72,7 @@ trm_status trm_input_stream_open(trm_input_stream *self, const trm_piece *piece,
     const trm_plan_file *file = piece->file;
     assert(!self->file && offset <= file->bytes && !(file->whole && !file->blocks && offset));
     uint64_t begun_ns = trm_clock_now_ns();
-    int fd = trm_input_file_open(file->path, 0);
+    int fd = trm_input_file_open(file);
     if (fd < 0)
         return refuse_open(file, errno, err);
     self->fd = fd;

@@ -5,11 +5,14 @@
 
 #include "jobs/model/names.h"
 #include "jobs/model/spec.h"
+#include "runtime/base/clock.h"
 #include "runtime/os/background.h"
 #include "runtime/os/child.h"
 #include "runtime/os/file_calls.h"
+#include "runtime/os/file_changes.h"
 #include "runtime/os/fs.h"
 #include "runtime/host/machine.h"
+#include "runtime/os/shared_files.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -54,7 +57,7 @@ static bool look_at(const char *dir, const char *name, struct stat *about)
 {
     char path[TRM_FS_PATH_BYTES_MAX + STAMP_BYTES + 64];
     snprintf(path, sizeof path, "%s/%s", dir, name);
-    return lstat(path, about) == 0;
+    return trm_shared_stat(path, false, about) == 0;
 }
 
 static bool is_there(const char *dir, const char *name)
@@ -71,7 +74,8 @@ static void stamp_of_job(const char *output_dir, char out[STAMP_BYTES])
     out[0] = 0;
     if (look_at(output_dir, TRM_STATE_DIR_NAME "/" TRM_IDENTITY_NAME, &about) ||
         look_at(output_dir, TRM_STATE_DIR_NAME "/" TRM_ELSEWHERE_NAME, &about))
-        snprintf(out, STAMP_BYTES, "%lld.%ld", (long long)about.st_mtim.tv_sec, about.st_mtim.tv_nsec);
+        snprintf(out, STAMP_BYTES, "%llu.%llu", trm_file_stamp_of(&about).mtime_ns / TRM_NS_PER_S,
+                 trm_file_stamp_of(&about).mtime_ns % TRM_NS_PER_S);
 }
 
 /* Whether the directory is kept for a job that is not finished, removed or replaced. The mark alone is not
@@ -266,6 +270,8 @@ trm_status trm_scratch_create(trm_scratch *out, const char *base, trm_err *err)
         return trm_err_set(err, TRM_ELIMIT, "the scratch directory's name is longer than %u bytes: %.200s…",
                            TRM_SCRATCH_PATH_BYTES - NAME_BYTES - 16, base);
     snprintf(self.path, sizeof self.path, "%s/%sXXXXXX", base, NAME_PREFIX);
+    if (access(base, F_OK) != 0) /* as with --scratch /local/$USER; a missing parent may be a missing mount */
+        mkdir(base, 0700);
     if (!mkdtemp(self.path))
         return trm_err_errno(err, TRM_EIO, errno,
                              "cannot make a private directory in the scratch directory %s", base);

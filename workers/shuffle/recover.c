@@ -4,6 +4,7 @@
 #include "workers/shuffle/recover.h"
 
 #include "runtime/base/diag.h"
+#include "runtime/os/shared_files.h"
 #include "workers/runs/run_reader.h"
 #include "workers/runs/run_store.h"
 
@@ -195,8 +196,9 @@ static bool is_believable(const place *at)
     struct stat about, own;
     const char *path = at->from.path;
     trm_blocking("look at", path); /* not recorded: an old store that hangs must not block this rank */
-    return path[0] == '/' && lstat(path, &about) == 0 && S_ISDIR(about.st_mode) &&
-           about.st_uid == geteuid() && (about.st_mode & 077) == 0 && stat(at->own, &own) == 0 &&
+    return path[0] == '/' && trm_shared_stat(path, false, &about) == 0 && S_ISDIR(about.st_mode) &&
+           about.st_uid == geteuid() && (about.st_mode & 077) == 0 &&
+           trm_shared_stat(at->own, true, &own) == 0 &&
            (own.st_dev != about.st_dev || own.st_ino != about.st_ino);
 }
 

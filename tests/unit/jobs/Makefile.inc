@@ -18,7 +18,7 @@ jobs_tests += tests/unit/jobs/test_command_names
 jobs_tests += tests/unit/jobs/test_row
 jobs_tests += tests/unit/jobs/test_shell_tokens
 jobs_tests += tests/unit/jobs/test_input_faults
-tests_unit_jobs_test_input_faults_LDFLAGS = $(one_failure_ldflags) -Wl,--wrap=pread,--wrap=trm_input_file_open
+tests_unit_jobs_test_input_faults_LDFLAGS = $(one_failure_ldflags) -Wl,--wrap=pread,--wrap=trm_shared_open
 jobs_tests += tests/unit/jobs/test_plan_splits
 tests_unit_jobs_test_plan_splits_LDFLAGS = $(one_failure_ldflags)
 jobs_tests += tests/unit/jobs/test_stage

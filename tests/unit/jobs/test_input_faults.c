@@ -44,6 +44,11 @@ int fstatat(int at, const char *path, struct stat *about, int flags)
     return system_fails("stat") ? -1 : REAL(fstatat)(at, path, about, flags);
 }
 
+int statx(int at, const char *path, int flags, unsigned mask, struct statx *about)
+{
+    return system_fails("stat") ? -1 : REAL(statx)(at, path, flags, mask, about);
+}
+
 struct dirent *readdir(DIR *dir)
 {
     struct dirent *entry = fails_now("readdir") ? NULL : REAL(readdir)(dir);
@@ -68,9 +73,9 @@ WRAP(ssize_t, pread, (int fd, void *out, size_t len, off_t at))
     return system_fails("read") ? -1 : __real_pread(fd, out, len, at);
 }
 
-WRAP(int, trm_input_file_open, (const char *path, int flags))
+WRAP(int, trm_shared_open, (const char *path, int flags))
 {
-    return outage && fails_now("open") ? -1 : __real_trm_input_file_open(path, flags);
+    return outage && fails_now("open") ? -1 : __real_trm_shared_open(path, flags);
 }
 
 static unsigned count_descriptors(void)
@@ -327,9 +332,9 @@ static void transient_errors_are_retried_three_times(void **state)
         failure.number = numbers[i % 5];
         outage = 2 + i / 5;
         fail_call(0);
-        assert_int_equal(trm_input_file_stat("a", true, &about), passes ? 0 : failure.number);
+        assert_int_equal(trm_shared_stat("a", true, &about), passes ? 0 : failure.number);
         fail_call(0);
-        assert_int_equal(trm_input_file_read(fd, &byte, 1, 0), passes ? 1 : -1);
+        assert_int_equal(trm_shared_read(fd, &byte, 1, 0), passes ? 1 : -1);
     }
     close(fd);
 }
@@ -392,7 +397,7 @@ static void a_grown_file_is_known_by_its_last_bytes(void **state)
         assert_int_equal(trm_input_file_check_path(plan.files, &err), at < 10000 ? TRM_EINPUT : TRM_OK);
         bytes[at] = 0;
     }
-    fail_call(0); /* an unreadable end proves no change */
+    fail_call(1); /* after the open: an unreadable end proves no change */
     assert_int_equal(trm_input_file_check_path(plan.files, &err), TRM_OK);
     plan.files->sample_crc = 0; /* nor does one that the planner has not read */
     assert_int_equal(trm_input_file_check_path(plan.files, &err), TRM_OK);
@@ -497,7 +502,7 @@ static void every_read_of_a_scan_counts_as_progress(void **state)
     int fd = open(temp_tree_file(&tree, "scanned", "abc", 3), O_RDONLY);
     for (uint64_t at = 0; at < 3; at++) {
         uint64_t calls = trm_blocking_calls();
-        assert_int_equal(trm_input_file_read(fd, &byte, 1, at), 1);
+        assert_int_equal(trm_shared_read(fd, &byte, 1, at), 1);
         assert_true(trm_blocking_calls() > calls);
     }
     close(fd);
@@ -516,7 +521,7 @@ static void a_file_under_a_lease_is_opened(void **state)
     leased = open(path, O_RDWR);
     void (*before)(int) = signal(SIGIO, give_up_lease);
     bool has_lease = fcntl(leased, F_SETLEASE, F_WRLCK) == 0;
-    int fd = trm_input_file_open(path, 0), flags = fcntl(fd, F_GETFL);
+    int fd = trm_shared_open(path, 0), flags = fcntl(fd, F_GETFL);
     close(fd);
     close(leased);
     signal(SIGIO, before);

@@ -68,7 +68,7 @@ static void plain_messages_arrive(void **state)
     ARRIVES(blocked, U32(0), true, "read /in");
     ARRIVES(begun, TASK, U32(0), U32(1), TRM_EXECUTORS_MAX - 1, U64(0));
     ARRIVES(leads, 3, {0, 1, RANK}, true);
-    ARRIVES(begin, 5, 3, "abc", 2, {{RANK, U64(0)}, {1, 2}});
+    ARRIVES(begin, U64(1), 5, 3, "abc", 2, {{RANK, U64(0)}, {1, 2}});
     ARRIVES(begin, .neighbours = TRM_BEGIN_NEIGHBOURS_MAX);
     ARRIVES(end, 255, true, "why", true);
     ARRIVES(fetch, TASK, U32(0), TRM_PARTITIONS_MAX - 1, TRM_PARTITIONS_MAX, U64(0), TRM_FETCH_BLOCK_BYTES, 0,

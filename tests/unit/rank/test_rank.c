@@ -80,9 +80,10 @@ uint64_t trm_cores_given(const trm_topology *topology) { return 0; }
 void trm_transport_mpi_version(char *out, size_t bytes)
 { strcpy(out, given("MPICH") ? "MPICH" : given("PRRTE") ? "Open MPI v5.0.7" : "Open MPI"); }
 void trm_network_choose(trm_network_choice *out, trm_network_mode mode, const trm_mpi_version *mpi, bool one_host)
-{ *out = (trm_network_choice){given("FAST"), given("FAST") > 1, ""};
+{ *out = (trm_network_choice){given("FAST"), given("FAST") > 1, "", ""};
   if (given("FAST")) { NOTE("network(%d,%d) ", mode, one_host); strcpy(out->settings, given("FAST") > 1 ? "" : "A=b"); } }
 void trm_network_tolerate_deaths(const trm_mpi_version *mpi, bool one_host) { NOTE("tolerate "); }
+const char *trm_network_obstacle(const trm_network_choice *self, const trm_mpi_version *mpi, const char *name) { return ""; }
 void trm_network_name(char out[TRM_NETWORK_NAME_BYTES]) { strcpy(out, "ucx"); }
 void trm_call_watchdog_start(uint64_t timeout_ms, trm_call_stuck_cb *stuck) { world.stuck_ms = timeout_ms; world.stuck = stuck; }
 bool trm_transport_mpi_give_up(int status) { world.watchdog_code = given("ENDED") ? 0 : status; return !given("ENDED"); }
@@ -235,7 +236,7 @@ static void from_start_to_end(void **state)
         {"TRIREME_KEEPER=999 LEFT=1 CODE=4", 4,
          "pool tolerate mpi segment worker control ~worker ~control finalize(4)", ""},
         {"TRIREME_KEEPER=999 MPI_LOCALRANKID=0 PMI_FD=998 LEFT=1 CODE=4", 4, "exit(4)", ""},
-        {"FAST=1", 0, "pool mpi", ""},
+        {"FAST=1", 0, "pool network(0,0) mpi", ""},
         {"FAILS=pool", 0, "pool mpi no-pool worker control", ""},
         {TOKEN "FAILS=mpi PMI_RANK=2", 5, "pool mpi ~pool ", "trireme[2]: error: no-mpi \nresult 5\n"},
         {"FAILS=worker", 5, "segment worker finalize(5)", "trireme: error: no-worker"},

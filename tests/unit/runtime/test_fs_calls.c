@@ -178,7 +178,7 @@ static void each_error_has_its_status(void **state)
     }
     WHEN(fstat, EIO, TRM_EIO, size(handle, &size, &err));
     WHEN(ftruncate, EINTR, TRM_OK, truncate(handle, 0, &err));
-    WHEN(fallocate, ENOSPC, TRM_ENOSPACE, allocate(handle, 1, &err));
+    WHEN(pwrite, ENOSPC, TRM_ENOSPACE, allocate(handle, 1, &err));
     WHEN(pwrite, ENOSPC, TRM_ENOSPACE, allocate(handle, 600000, &err));
     WHEN(rename, EXDEV, TRM_EIO, rename(fs, "f", "g", &err));
     WHEN(link, EPERM, TRM_EIO, link(fs, "f", "g", &err));
@@ -223,14 +223,10 @@ static void short_and_interrupted_transfers_are_completed(void **state)
     assert_int_equal(got, 5);
     assert_string_equal(text, "bcdef");
     sys.bytewise = false;
-    for (const int *number = (const int[]){EINTR, EOPNOTSUPP, ENOSYS, 0}; *number; number++) {
-        OK(fs->ops->truncate(handle, 0, &err));
-        OK(fs->ops->write_at(handle, 0, "x", 1, &err));
-        WHEN(fallocate, *number, TRM_OK, allocate(handle, 300001, &err));
-        OK(fs->ops->size(handle, &size, &err));
-        OK(fs->ops->read_at(handle, 0, text, 1, &got, &err));
-        assert_true(size == 300001 && text[0] == 0);
-    }
+    OK(fs->ops->allocate(handle, 300001, &err));
+    OK(fs->ops->size(handle, &size, &err));
+    OK(fs->ops->read_at(handle, 4, text, 1, &got, &err));
+    assert_true(size == 300001 && text[0] == 0);
 }
 
 #define ADDS_ONE(count, ...)                                                                                 \

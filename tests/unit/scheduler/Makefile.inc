@@ -5,6 +5,7 @@ scheduler_tests += tests/unit/scheduler/test_queue_placement
 scheduler_tests += tests/unit/scheduler/test_events
 scheduler_tests += tests/unit/scheduler/test_epochs
 scheduler_tests += tests/unit/scheduler/test_state_dir
+tests_unit_scheduler_test_state_dir_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=poll
 scheduler_tests += tests/unit/scheduler/test_state_clear
 scheduler_tests += tests/unit/scheduler/test_lock_holder
 tests_unit_scheduler_test_lock_holder_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=poll,--wrap=__poll_chk

@@ -11,6 +11,7 @@
 #include "tests/support/one_job.h"
 #include "tests/support/temp_tree.h"
 
+#include <poll.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -516,6 +517,18 @@ static void what_others_may_write_to_is_not_used(void **state)
     place_close(&self);
 }
 
+static const char *living_state; /* whose leader writes its status whenever the test waits */
+
+__typeof__(poll) __wrap_poll;
+int __wrap_poll(struct pollfd *fds, nfds_t count, int ms)
+{
+    static unsigned written;
+    char path[TRM_FS_PATH_BYTES_MAX], text[64];
+    snprintf(path, sizeof path, "%s/status.json", living_state);
+    int len = snprintf(text, sizeof text, "{\"written_ms\":%u}", ++written);
+    return (int)trm_fs_write_whole(trm_fs_posix(), path, text, (size_t)len, 0, NULL);
+}
+
 /* The rank that had the output's lock is dead, and the next leader has not taken it yet: the job lives. */
 static void what_a_living_job_has_made_is_not_cleared(void **state)
 {
@@ -525,6 +538,7 @@ static void what_a_living_job_has_made_is_not_cleared(void **state)
     trm_fs *fs = trm_fs_posix();
     for (unsigned i = 0; i < 2; i++) {
         self.spec.state_dir = i ? self.other_state : self.state;
+        living_state = self.spec.state_dir;
         const char *path = i ? "state/log/e1.r2/lock" : "out/.trireme/log/e1.r2/lock";
         run_to_success(&self);
         temp_tree_dir(&self.tree, i ? "state/log" : "out/.trireme/log");

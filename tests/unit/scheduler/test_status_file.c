@@ -6,6 +6,7 @@
 #include "runtime/base/diag.h"
 #include "runtime/base/json_reader.h"
 #include "scheduler/master/overview.h"
+#include "scheduler/state/interim.h"
 #include "tests/support/hand_master.h"
 #include "tests/support/one_failure.h"
 
@@ -456,6 +457,60 @@ static void a_driver_shows_its_newest_calls(void **state)
     assert_true(!at.job && at.of[TRM_STAGE_MAP].total == 5);
 }
 
+#define WRITER(term) "{\"epoch\":1,\"term\":" #term "}"
+#define NOTED(what) "{'v':1,'t':5,'event':'" what "'}\n"
+
+static void expect_newest(const char *text)
+{
+    uint8_t *bytes;
+    size_t len;
+    assert_int_equal(trm_interim_read_status(fs, "/out/.trireme", &bytes, &len, &err), TRM_OK);
+    assert_string_equal((char *)bytes, text);
+    free(bytes);
+}
+
+/* The wait for the usual files stays in the pool, and all other writes run at once. */
+static void follow_a_dead_host(uint64_t term)
+{
+    uint64_t wake_ns = UINT64_MAX;
+    trm_journal_close(&journal);
+    finish_writes();
+    trm_journal_init(&journal, fs, background, "/out/.trireme");
+    trm_journal_follow(&journal, term, 0);
+    journal.background = NULL;
+    assert_false(trm_journal_is_written(&journal));
+    trm_journal_step(&journal, TRM_INTERIM_AFTER_MS * MS, &wake_ns);
+    assert_true(trm_journal_is_written(&journal));
+}
+
+static void later_leaders_write_aside_until_the_usual_files_are_free(void **state)
+{
+    open_journal();
+    note("a");
+    replace(WRITER(1), false);
+    follow_a_dead_host(9);
+    note("b");
+    replace(WRITER(9), false);
+    follow_a_dead_host(10);
+    note("c");
+    trm_journal_flush(&journal);
+    replace(WRITER(10), true);
+    assert_string_equal(text_of(fs, STATUS), WRITER(1));
+    assert_string_equal(json_of(fs, EVENTS), NOTED("a"));
+    expect_newest(WRITER(10));
+    finish_writes();
+    assert_true(trm_journal_is_written(&journal));
+    assert_string_equal(text_of(fs, STATUS), WRITER(10));
+    assert_string_equal(json_of(fs, EVENTS), NOTED("a") NOTED("b") NOTED("c"));
+    assert_false(path_exists(fs, "/out/.trireme/trireme.interim"));
+    follow_a_dead_host(9); /* it was only suspended */
+    replace(WRITER(9), false);
+    expect_newest(WRITER(10));
+    trm_interim_settle(fs, "/out/.trireme", UINT64_MAX);
+    assert_string_equal(text_of(fs, STATUS), WRITER(10));
+    close_journal();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -470,6 +525,7 @@ int main(void)
         WITHOUT_LEAKS(the_maps_of_two_sources_are_one_stage),
         WITHOUT_LEAKS(a_driver_shows_its_newest_calls),
         WITHOUT_LEAKS(many_stages_work_at_once),
+        WITHOUT_LEAKS(later_leaders_write_aside_until_the_usual_files_are_free),
     };
     trm_diag_configure(TRM_DIAG_SILENT, -1);
     return cmocka_run_group_tests(tests, NULL, NULL);

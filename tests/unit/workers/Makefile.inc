@@ -41,7 +41,7 @@ workers_tests += tests/unit/workers/test_driver
 workers_tests += tests/unit/workers/test_task_faults
 tests_unit_workers_test_task_faults_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc,--wrap=strdup,--wrap=free
 workers_tests += tests/unit/workers/test_reader_faults
-tests_unit_workers_test_reader_faults_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=pread,--wrap=trm_input_file_open
+tests_unit_workers_test_reader_faults_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=pread,--wrap=trm_shared_open
 workers_tests += tests/unit/workers/test_unacked
 workers_tests += tests/unit/workers/test_worker
 workers_tests += tests/unit/workers/test_worker_orders

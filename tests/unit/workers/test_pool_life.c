@@ -107,7 +107,7 @@ static void what_cannot_be_is_refused(void **state)
     assert_int_equal(trm_pool_start_with(&it.pool, &it.spec, 0, &misdeeds, &err), TRM_EUSAGE);
     assert_says(err.text, "16 MiB");
     it.spec.memory_bytes = 0;
-    it.spec.scratch_dir = temp_tree_name(&it.tree, "missing");
+    it.spec.scratch_dir = temp_tree_name(&it.tree, "missing/mine");
     assert_int_equal(trm_pool_start_with(&it.pool, &it.spec, 0, &misdeeds, &err), TRM_EIO);
     assert_says(err.text, "missing");
     assert_int_equal(entries(it.tree.path), 0);

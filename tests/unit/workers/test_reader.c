@@ -830,7 +830,7 @@ static void a_change_within_a_second_is_seen(void **state)
         trm_err err = {""};
         strcpy(path, temp_tree_text(&tree, "f", "one\n"));
         set_time(path, 1000, cases[i].before_ns);
-        assert_int_equal(trm_input_file_stat(path, true, &about), 0);
+        assert_int_equal(trm_shared_stat(path, true, &about), 0);
         trm_plan_file planned = trm_input_file_of(&about);
         planned.path = path;
         if (cases[i].anew)

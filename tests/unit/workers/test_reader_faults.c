@@ -21,7 +21,7 @@ static struct {
 } disk;
 
 ssize_t __real_pread(int, void *, size_t, off_t), __wrap_pread(int, void *, size_t, off_t);
-int __real_trm_input_file_open(const char *, int), __wrap_trm_input_file_open(const char *, int);
+int __real_trm_shared_open(const char *, int), __wrap_trm_shared_open(const char *, int);
 
 ssize_t __wrap_pread(int fd, void *out, size_t len, off_t at)
 {
@@ -31,10 +31,10 @@ ssize_t __wrap_pread(int fd, void *out, size_t len, off_t at)
     return fails && errno ? -1 : __real_pread(fd, out, fails ? (len + 1) / 2 : len, at);
 }
 
-int __wrap_trm_input_file_open(const char *path, int flags)
+int __wrap_trm_shared_open(const char *path, int flags)
 {
     errno = disk.open_error;
-    return disk.fd = errno ? -1 : __real_trm_input_file_open(path, flags);
+    return disk.fd = errno ? -1 : __real_trm_shared_open(path, flags);
 }
 
 static temp_tree tree;

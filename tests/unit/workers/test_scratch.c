@@ -1,4 +1,6 @@
 /* workers/scratch: private, removed, and what others abandoned is removed too. */
+#include "config.h" /* system extensions, before any header of the system */
+
 #include "workers/runs/scratch.h"
 
 #include "tests/support/temp_tree.h"
@@ -7,6 +9,7 @@
 #include <fcntl.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 
 #include <setjmp.h>
@@ -140,13 +143,13 @@ static void kept_ones_go_when_their_job_is_replaced(void **state)
 static const char *not_answered; /* a look at this name fails; NULL: none does */
 
 /* In place of the system's. */
-int lstat(const char *path, struct stat *about)
+int statx(int at, const char *path, int flags, unsigned mask, struct statx *about)
 {
     if (not_answered && strstr(path, not_answered)) {
         errno = EIO;
         return -1;
     }
-    return fstatat(AT_FDCWD, path, about, AT_SYMLINK_NOFOLLOW);
+    return (int)syscall(SYS_statx, at, path, flags, mask, about);
 }
 
 /* Whether its job is done is not known now: then it may go on. */

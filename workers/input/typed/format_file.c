@@ -37,7 +37,7 @@ static trm_status leave(const trm_format_file *self, const char *wrong, trm_err 
 static trm_status recognise(trm_recognised *out, const trm_spec *spec, const trm_plan_file *file,
                             trm_err *err)
 {
-    int fd = trm_input_file_open(file->path, 0);
+    int fd = trm_input_file_open(file);
     if (fd < 0)
         return trm_err_errno(err, TRM_EINPUT, errno, "input '%s' cannot be opened", file->path);
     trm_status status = trm_input_file_check(file, fd, err);

@@ -5,6 +5,8 @@
 #include "workers/task/shared/host_file.h"
 
 #include "runtime/os/file_calls.h"
+#include "runtime/os/file_changes.h"
+#include "runtime/os/shared_files.h"
 #include "workers/runs/scratch.h"
 #include "workers/task/attempt.h"
 #include "workers/task/shared/memory_file.h"
@@ -80,7 +82,7 @@ static trm_status try_lock(int fd, const char *draft, struct stat *about)
     bool is_locked = flock(fd, LOCK_EX | LOCK_NB) == 0;
     if (!is_locked && errno != EWOULDBLOCK)
         return TRM_EIO;
-    if (fstat(fd, about) != 0 || stat(draft, &named) != 0 || named.st_ino != about->st_ino)
+    if (fstat(fd, about) != 0 || trm_shared_stat(draft, true, &named) != 0 || named.st_ino != about->st_ino)
         return TRM_ELOST;
     return is_locked ? TRM_OK : TRM_AGAIN;
 }
@@ -89,16 +91,16 @@ static trm_status try_lock(int fd, const char *draft, struct stat *about)
  * maker. */
 static bool lock_draft(int fd, const char *draft)
 {
-    time_t changed = 0;
+    uint64_t changed = 0;
     unsigned pause_us = PAUSE_US_MIN;
     for (uint64_t idle_us = 0; idle_us < TRM_HOST_FILE_WAIT_MS * 1000ull; idle_us += pause_us) {
         struct stat about;
         trm_status status = try_lock(fd, draft, &about);
         if (status != TRM_AGAIN)
             return status == TRM_OK;
-        if (about.st_mtime != changed)
+        if (trm_file_stamp_of(&about).mtime_ns != changed)
             idle_us = 0;
-        changed = about.st_mtime;
+        changed = trm_file_stamp_of(&about).mtime_ns;
         usleep(pause_us);
         if (pause_us < PAUSE_US_MAX)
             pause_us += pause_us / 4;
