@@ -9,6 +9,7 @@
 #include "scheduler/state/checkpoint_sweep.h"
 
 #include <assert.h>
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -45,6 +46,7 @@ struct trm_checkpoints {
     trm_work *sweep;
 
     /* A full disk. */
+    bool is_over_quota;       /* the latest lack of space was a quota's */
     trm_same_disk *full_disk; /* the open question whether it is the checkpoint's */
     bool makes_room;
     uint64_t room_ns;
@@ -295,6 +297,22 @@ static bool is_freeing(const trm_checkpoints *self)
     return self->phase != IDLE || self->turn->now_ns < self->room_ns;
 }
 
+void trm_checkpoints_note_full(trm_checkpoints *self, const char *why)
+{
+    self->is_over_quota = trm_err_names(why, EDQUOT);
+}
+
+static bool is_log_full(trm_checkpoints *self)
+{
+    trm_replog_state log;
+    if (!trm_proposals_lack_space(self->on->proposals))
+        return false;
+    trm_replog_state_get(self->turn->config->replica->log, &log);
+    if (log.health == TRM_ENOSPACE)
+        trm_checkpoints_note_full(self, log.why);
+    return true;
+}
+
 void trm_checkpoints_task_failed(trm_checkpoints *self, const trm_failure *failure)
 {
     const trm_master_config *config = self->turn->config;
@@ -328,9 +346,11 @@ static bool take_full_disk(trm_checkpoints *self)
 static void make_room(trm_checkpoints *self)
 {
     static const char why[] = "the job needs the disk space (free some, or choose another --state)";
+    bool has_last = self->phase == RECORDING || (!is_freeing(self) && has_files(self));
+    bool keeps_last = self->is_over_quota && !self->turn->config->spec->no_checkpoints;
     if (self->phase == COPYING) {
         fail(self, why);
-    } else if (self->phase == RECORDING || (!is_freeing(self) && has_files(self))) {
+    } else if (has_last && !keeps_last) {
         warn(self, "removing the checkpoint", why);
         propose_checkpoint(self, &no_stages);
         sweep(self, &no_stages);
@@ -396,7 +416,7 @@ bool trm_checkpoints_step(trm_checkpoints *self, uint64_t *wake_ns)
     phase before = self->phase;
     if (self->has_new_data_set)
         trm_holds_advance(&self->holds);
-    if (take_full_disk(self) || trm_proposals_lack_space(self->on->proposals))
+    if (take_full_disk(self) || is_log_full(self))
         make_room(self);
     else if (!is_freeing(self) && !self->turn->config->spec->no_checkpoints && is_due(self))
         begin(self);

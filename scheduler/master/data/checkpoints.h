@@ -8,7 +8,8 @@
  * and when a program stops. It copies only the runs that the last one lacks. The last one stays until the log
  * has the new one, so a leader's death costs only the checkpoint in progress.
  *
- * A failure is a warning. If the job itself runs out of space on that disk, the checkpoint is removed. */
+ * A failure is a warning. If the job itself runs out of space on that disk, the checkpoint is removed. But at
+ * a full quota the last one stays: others may share the quota, and keep it full whatever this job frees. */
 #ifndef TRM_SCHEDULER_MASTER_CHECKPOINTS_H
 #define TRM_SCHEDULER_MASTER_CHECKPOINTS_H
 
@@ -26,6 +27,8 @@ void trm_checkpoints_destroy(trm_checkpoints *self); /* NULL is fine */
 /* Call these when the table has accepted a commit, or a failure. */
 void trm_checkpoints_committed(trm_checkpoints *self, uint32_t task);
 void trm_checkpoints_task_failed(trm_checkpoints *self, const trm_failure *failure);
+/* Call it with the message of a task that has found no space. */
+void trm_checkpoints_note_full(trm_checkpoints *self, const char *why);
 /* Handles the answer to a request to save. Returns false if there was no such request. */
 bool trm_checkpoints_answered(trm_checkpoints *self, uint32_t from, const trm_transferred *answer);
 /* For a running job. Returns whether it did anything. */

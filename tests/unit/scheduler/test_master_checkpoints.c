@@ -522,6 +522,19 @@ static void a_replicated_round_stays_until_a_later_one_is_replicated(void **stat
     assert_true(run_of(3)->dropped && !run_of(4)->dropped);
 }
 
+static void a_full_quota_costs_the_checkpoint_only_if_checkpoints_are_off(void **state)
+{
+    start_loop(1);
+    uint32_t round = save_a_round();
+    trm_log_disk_exceed_quota(w->disk);
+    ask_for_round();
+    run_ms(3000);
+    assert_true(has_files(round) && run_of(round)->saved);
+    w->spec.no_checkpoints = true;
+    run_ms(200);
+    assert_false(has_files(round));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -552,6 +565,7 @@ int main(void)
         cmocka_unit_test(a_loop_does_not_stake_its_launch_on_an_assumed_speed),
         cmocka_unit_test(with_replicas_a_lost_host_costs_no_round),
         cmocka_unit_test(a_replicated_round_stays_until_a_later_one_is_replicated),
+        cmocka_unit_test(a_full_quota_costs_the_checkpoint_only_if_checkpoints_are_off),
     };
     return cmocka_run_group_tests(tests, NULL, tear_down);
 }
