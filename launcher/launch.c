@@ -57,6 +57,7 @@ typedef struct launch {
     const trm_options *options;
     trm_mpirun command;
     trm_launch_hosts hosts;
+    trm_deadline deadline;
     int signal_fd;            /* -1: not open */
     struct stat success_then; /* _SUCCESS before the first launch; st_ino 0: absent */
     bool success_known;       /* false: the file system did not say whether it was there */
@@ -455,6 +456,7 @@ static void set_environment(launch *self, bool is_last)
 {
     snprintf(self->token, sizeof self->token, "%016" PRIx64, trm_clock_entropy());
     setenv(TRM_LAUNCH_VARIABLE, self->token, 1);
+    trm_deadline_tell(self->deadline, trm_clock_now_ns());
     unsetenv(TRM_RELAUNCH_VARIABLE);
     if (!is_last)
         setenv(TRM_RELAUNCH_VARIABLE, "1", 1);
@@ -771,7 +773,7 @@ int trm_launch(const trm_options *options, int argc, char **argv)
     trm_outlet_init(&self->err_shown, STDERR_FILENO);
     trm_diag_redirect(show_err, self);
     trm_diag_configure(trm_spec_diag_level(&options->spec), -1);
-    trm_deadline_tell(options->time_left_ms, trm_clock_wall_ms());
+    self->deadline = trm_deadline_find(options->time_left_ms, trm_clock_wall_ms(), trm_clock_now_ns());
     trm_status status = trm_mpirun_init(&self->command, options, argc, argv, &err);
     if (status == TRM_OK)
         status = trm_pipes_open(&pipes, &options->spec, &err);

@@ -57,4 +57,23 @@ case_a_suspended_rank_of_a_lost_launch_does_not_stop_the_next() {
     prints 'a\n' parts "$work/out"
 }
 
+case_the_last_directory_of_scratch_is_made() {
+    echo a >in
+    prints 'a\t1\n' trireme run --scratch "$PWD/mine" wordcount in -o -
+}
+
+case_open_mpi_forwards_the_users_list_of_variables() {
+    echo a >in
+    export OMPI_MCA_mca_base_env_list='LANG;PATH' LANG=C
+    prints 'a\t1\n' trireme run -n 2 wordcount in -o -
+}
+
+case_a_silent_squeue_is_warned_of() {
+    printf '#!/bin/sh\nexit 1\n' >squeue
+    chmod +x squeue
+    echo a >in
+    exits 0 env PATH="$PWD:$PATH" SLURM_JOB_ID=7 OMPI_MCA_ras=^slurm OMPI_MCA_plm=^slurm trireme run --strict -n 1 wordcount in -o out
+    says 'squeue has not answered.*--time-left'
+}
+
 run_cases

@@ -31,14 +31,19 @@ static int forget(void **state)
     return 0;
 }
 
+static void tell(uint64_t time_left_ms, uint64_t wall_ms)
+{
+    trm_deadline_tell(trm_deadline_find(time_left_ms, wall_ms, NOW_NS), NOW_NS);
+}
+
 /* Whether a rank of a launcher, `later_ms` after its command began, has so much time left, all of it or not.
  */
 static void expect(uint64_t later_ms, uint64_t left_ms, bool full)
 {
     trm_options options = {0};
     setenv(TRM_LAUNCH_VARIABLE, "0123456789abcdef", 1);
-    trm_deadline_take(&options, WALL_MS + later_ms, NOW_NS);
-    assert_int_equal(options.spec.deadline_ns, left_ms ? NOW_NS + left_ms * TRM_NS_PER_MS : 0);
+    trm_deadline_take(&options, WALL_MS + 99 * HOUR_MS, NOW_NS + later_ms * TRM_NS_PER_MS);
+    assert_int_equal(options.spec.deadline_ns, left_ms ? NOW_NS + (later_ms + left_ms) * TRM_NS_PER_MS : 0);
     assert_int_equal(options.spec.has_full_time, full);
 }
 
@@ -46,28 +51,35 @@ static void expect(uint64_t later_ms, uint64_t left_ms, bool full)
 static void the_option_counts_over_all_launches(void **state)
 {
     setenv("SLURM_JOB_END_TIME", "1700000600", 1); /* the option wins */
-    trm_deadline_tell(2 * HOUR_MS, WALL_MS);
+    tell(2 * HOUR_MS, WALL_MS);
     expect(1000, 2 * HOUR_MS - 1000, true);
     expect(720000, 2 * HOUR_MS - 720000, true); /* nine tenths */
     expect(720001, 2 * HOUR_MS - 720001, false);
     trm_options late = {0};
-    trm_deadline_take(&late, WALL_MS + 3 * HOUR_MS, NOW_NS);
-    assert_int_equal(late.spec.deadline_ns, NOW_NS); /* over, and not "no limit" */
+    trm_deadline_take(&late, WALL_MS, NOW_NS + 3 * HOUR_MS * TRM_NS_PER_MS);
+    assert_int_equal(late.spec.deadline_ns,
+                     NOW_NS + 3 * HOUR_MS * TRM_NS_PER_MS); /* over, and not "no limit" */
+}
+
+static void another_host_counts_from_its_own_start(void **state)
+{
+    setenv(TRM_DEADLINE_VARIABLE, "60000000000 60000 999000000000000 another-boot", 1);
+    expect(HOUR_MS, 60000, true);
 }
 
 static void slurm_says_when_its_job_ends(void **state)
 {
     setenv("SLURM_JOB_END_TIME", "1700003600", 1);
-    trm_deadline_tell(0, WALL_MS);
+    tell(0, WALL_MS);
     expect(0, HOUR_MS, false); /* of what, is not known */
     setenv("SLURM_JOB_START_TIME", "1699999990", 1);
-    trm_deadline_tell(0, WALL_MS);
+    tell(0, WALL_MS);
     expect(0, HOUR_MS, true);
     setenv("SLURM_JOB_START_TIME", "1699990000", 1); /* another command of the batch script was first */
-    trm_deadline_tell(0, WALL_MS);
+    tell(0, WALL_MS);
     expect(0, HOUR_MS, false);
     setenv("SLURM_JOB_END_TIME", "99999999999", 1); /* too far for nanoseconds */
-    trm_deadline_tell(0, WALL_MS);
+    tell(0, WALL_MS);
     expect(0, 0, false);
 }
 
@@ -112,7 +124,9 @@ static void squeue_is_asked_where_the_environment_does_not_say(void **state)
                  {"echo 1:2:3:4:5 1:00:00", 0, false},
                  {"yes", 0, false},
                  {"exit 1", 0, false},
-                 {"sleep 1000 & echo $! >\"$0.pid\"; wait", 0, false}};
+                 {"mkdir \"$0.failed\" || echo 0:50 10:00", 50000, false},
+                 {"[ ! -e \"$0.pid\" ] || exec echo 0:40 10:00; sleep 1000 & echo $! >\"$0.pid\"; wait",
+                  40000, false}};
     char *path = strdup(getenv("PATH")), with_ours[4096];
     temp_tree tree;
     temp_tree_init(&tree);
@@ -122,14 +136,14 @@ static void squeue_is_asked_where_the_environment_does_not_say(void **state)
     setenv("SLURM_JOB_END_TIME", "1699999999", 1); /* past: the limit has been raised since */
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         install_squeue(&tree, "77", cases[i].answer);
-        trm_deadline_tell(0, WALL_MS);
+        tell(0, WALL_MS);
         expect(0, cases[i].left_ms, cases[i].full);
     }
     assert_false(child_lives(&tree));
     setenv("SLURM_ARRAY_JOB_ID", "70", 1);
     setenv("SLURM_ARRAY_TASK_ID", "3", 1);
     install_squeue(&tree, "70_3", "echo 1:00 2:00");
-    trm_deadline_tell(0, WALL_MS);
+    tell(0, WALL_MS);
     expect(0, 60000, false);
     setenv("PATH", path, 1);
     free(path);
@@ -150,15 +164,15 @@ static void qstat_says_when_a_job_of_openpbs_ends(void **state)
                          "    resources_used.walltime = 00:09:01\n    Resource_List.walltime = 01:00:00\n"
                          "    stime = Tue Nov 14 23:03:20 2023\n    Submit_arguments = job.pbs'\n"),
           0700);
-    trm_deadline_tell(0, WALL_MS);
+    tell(0, WALL_MS);
     expect(0, HOUR_MS - 600000, false);
     setenv("TZ", "GMT0SUMMER,M10.1.0,M3.1.0", 1); /* the same offset, by daylight saving time */
-    trm_deadline_tell(0, WALL_MS);
+    tell(0, WALL_MS);
     expect(0, HOUR_MS - 600000, false);
-    trm_deadline_tell(0, WALL_MS + HOUR_MS); /* the job has outlived it, so it is wrong */
+    tell(0, WALL_MS + HOUR_MS); /* the job has outlived it, so it is wrong */
     expect(HOUR_MS, 0, false);
     setenv("PBS_JOBID", "8.server", 1);
-    trm_deadline_tell(0, WALL_MS);
+    tell(0, WALL_MS);
     expect(0, 0, false);
     unsetenv("TZ");
     setenv("PATH", path, 1);
@@ -186,6 +200,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup(the_option_counts_over_all_launches, forget),
+        cmocka_unit_test_setup(another_host_counts_from_its_own_start, forget),
         cmocka_unit_test_setup(slurm_says_when_its_job_ends, forget),
         cmocka_unit_test_setup(squeue_is_asked_where_the_environment_does_not_say, forget),
         cmocka_unit_test_setup(qstat_says_when_a_job_of_openpbs_ends, forget),
