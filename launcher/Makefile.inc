@@ -24,3 +24,4 @@ libtrm_la_SOURCES += launcher/typed/array_assembly.c launcher/typed/array_assemb
 libtrm_la_SOURCES += launcher/typed/cell_index.c launcher/typed/cell_index.h
 libtrm_la_SOURCES += launcher/typed/table_tail.c launcher/typed/table_tail.h
 libtrm_la_SOURCES += launcher/typed/writer_symbol.c launcher/typed/writer_symbol.h
+libtrm_la_SOURCES += launcher/stuck_mpirun.c launcher/stuck_mpirun.h

@@ -7,6 +7,7 @@
 #include "jobs/protocol/launched.h"
 #include "launcher/job_watch.h"
 #include "launcher/stop_signals.h"
+#include "launcher/stuck_mpirun.h"
 #include "runtime/base/diag.h"
 #include "runtime/base/signals.h"
 #include "runtime/mpi/mpi_version.h"
@@ -315,6 +316,8 @@ static trm_kept see_through(keeper *self)
         return give_up(self, "too many ranks are gone, and the job has no leader");
     if (!has_seen_end && (self->number == 0 || self->result != TRM_EXIT_DONE))
         await_unlock(self);
+    if (self->number == 0 && !self->has_finalized)
+        trm_stuck_mpirun_watch(self->result);
     sign_off(self);
     return (trm_kept){.code = self->result};
 }
