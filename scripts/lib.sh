@@ -265,3 +265,9 @@ allow_mpirun_as_root() {
     [ "$(id -u)" = 0 ] || return 0
     export OMPI_ALLOW_RUN_AS_ROOT=1 OMPI_ALLOW_RUN_AS_ROOT_CONFIRM=1
 }
+
+# The input of the demos. Prints a link in each direction for each #include.
+list_includes() {
+    tree_files | grep '\.[ch]$' | (cd "$top" && xargs -d '\n' awk -F '["<>]' \
+        '/^#include ["<]/ { file = substr(FILENAME, 3); print file "\t" $2; print $2 "\t" file }')
+}

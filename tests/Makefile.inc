@@ -32,6 +32,7 @@ include tests/simulation/Makefile.inc
 include tests/fuzz/Makefile.inc
 include tests/cluster/Makefile.inc
 include tests/cases/Makefile.inc
+include tests/machines/Makefile.inc
 include tests/python/Makefile.inc
 include tests/differential/Makefile.inc
 include tests/house/Makefile.inc

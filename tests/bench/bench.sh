@@ -8,7 +8,7 @@
 #
 #   BENCH_BYTES    size of the inputs; 250000000, or with K, M or G
 #   BENCH_ONLY     sections, with commas: peers,questions,shapes,growth,plans,formats,mpi,memory,programs,bgzf,tasks,chain,
-#                  sweep,queue,python,idle,failover,cluster,shuffle,hosts; and, not by default, core and headline.
+#                  sweep,queue,python,idle,failover,cluster,shuffle,hosts; and, not by default, core, headline and rdma.
 #                  peers/compare*.py and bench_cluster.py have more settings
 #   BENCH_DATA     keeps the inputs of the first seven sections for the next time; default: a temporary directory
 #   BENCH_RUNS     runs of each; 5
@@ -383,6 +383,11 @@ section_shuffle() {
     builddir=$here "$source/tests/bench/bench_shuffle.sh" || die "the shuffle failed"
     builddir=$here "$source/tests/bench/bench_costs.sh" || die "the shuffle failed"
     echo
+}
+
+section_rdma() {
+    echo "## The shuffle over emulated RDMA"
+    "$source/scripts/cluster" bench || die "the virtual cluster failed"
 }
 
 section_cluster() {
