@@ -3,7 +3,7 @@ dist_doc_DATA = README.md NEWS.md LICENSE
 # Where the links in README find them.
 nobase_dist_doc_DATA += CONTRIBUTING.md
 nobase_dist_doc_DATA += docs/batch-systems.md
-nobase_dist_doc_DATA += docs/compatibility.md
+nobase_dist_doc_DATA += docs/compatibility.md docs/earlier-news.md
 nobase_dist_doc_DATA += docs/column-types.md docs/concepts.md docs/start.md docs/other-tools.md
 nobase_dist_doc_DATA += docs/debugging.md docs/describe.md
 nobase_dist_doc_DATA += docs/each.md
@@ -76,6 +76,7 @@ nobase_dist_doc_DATA += docs/internals/formats.md
 nobase_dist_doc_DATA += docs/internals/queue-design.md
 nobase_dist_doc_DATA += docs/internals/queue-upkeep.md
 nobase_dist_doc_DATA += docs/internals/testing.md
+nobase_dist_doc_DATA += docs/internals/machines.md docs/internals/shared-files.md
 
 nobase_dist_doc_DATA += docs/warnings.md
 warnings-page: trireme$(EXEEXT)
