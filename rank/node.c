@@ -181,7 +181,7 @@ trm_status trm_node_begin(trm_node *self, uint64_t epoch, const trm_begin *begin
     self->begun = true;
     self->epoch = epoch;
     self->mark = begin->mark;
-    trm_takeovers_heed(self->spec, begin->mark & TRM_TAKEOVERS_MAX, self->platform->fs);
+    trm_launch_mark_heed(self->spec, begin->mark, self->platform->fs);
     self->voters_wanted = begin->voters_wanted;
     self->told = members;
     const trm_raft_member *own = trm_raft_members_find(&members, self->platform->transport->rank);

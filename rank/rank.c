@@ -265,10 +265,9 @@ static trm_status loop(rank *self, trm_end *end, trm_err *err)
     trm_blocking_forbid(false);
     if (!trm_fence_is_found())
         return TRM_OK;
-    return trm_err_set(
-        err, TRM_EFENCED,
-        "another launch has taken over '%s' while this one was silent: `trireme status` shows that one",
-        self->spec->output_dir);
+    return trm_err_set(err, TRM_EFENCED,
+                       "another launch has taken over '%s': `trireme status` shows that launch",
+                       self->spec->output_dir);
 }
 
 /* ---- Start-up and shutdown --------------------------------------------------------------------------- */

@@ -69,7 +69,7 @@ void trm_takeovers_heed(const trm_spec *spec, uint32_t count, trm_fs *fs)
 {
     char path[PATH_BYTES];
     if (fs == trm_fs_posix())
-        trm_fence_guard(fence_after(spec, count, path), spec->output_dir, spec->state_dir);
+        trm_fence_guard(fence_after(spec, count, path), "", spec->output_dir, spec->state_dir);
 }
 
 /* ---- The mark ---- */
@@ -95,6 +95,14 @@ trm_status trm_launch_mark_make(uint64_t *out, const trm_spec *spec, uint64_t en
     return fs->ops->make_dir(fs, mark_path(spec, *out, path), 0, err);
 }
 
+void trm_launch_mark_heed(const trm_spec *spec, uint64_t mark, trm_fs *fs)
+{
+    char fence[PATH_BYTES], anchor[PATH_BYTES];
+    if (mark && fs == trm_fs_posix())
+        trm_fence_guard(fence_after(spec, mark & TRM_TAKEOVERS_MAX, fence), mark_path(spec, mark, anchor),
+                        spec->output_dir, spec->state_dir);
+}
+
 /* No cache has the mark's name. So if it is found, the names above it are right, and need no refresh. */
 trm_status trm_launch_mark_join(const trm_spec *spec, uint64_t mark, trm_fs *fs, trm_err *err)
 {
@@ -109,6 +117,6 @@ trm_status trm_launch_mark_join(const trm_spec *spec, uint64_t mark, trm_fs *fs,
         status = find(fs, path, err);
     }
     if (status == TRM_OK)
-        trm_takeovers_heed(spec, mark & TRM_TAKEOVERS_MAX, fs);
+        trm_launch_mark_heed(spec, mark, fs);
     return status;
 }

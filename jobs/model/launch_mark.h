@@ -25,6 +25,8 @@ void trm_takeovers_heed(const trm_spec *spec, uint32_t count, trm_fs *fs);
 /* For the coordinator, once its epoch has begun. Removes earlier marks. */
 trm_status trm_launch_mark_make(uint64_t *out, const trm_spec *spec, uint64_t entropy, uint32_t takeovers,
                                 trm_fs *fs, trm_err *err);
+/* Makes this process heed the next takeover, and a state directory without the mark. Does not block. */
+void trm_launch_mark_heed(const trm_spec *spec, uint64_t mark, trm_fs *fs);
 /* For any other process, before it uses the state: refreshes its names, finds the mark, and heeds the next
  * takeover. TRM_ELOST: this host does not see the launch's state. A mark of 0 stands for no launch. */
 trm_status trm_launch_mark_join(const trm_spec *spec, uint64_t mark, trm_fs *fs, trm_err *err);

@@ -4,6 +4,7 @@
 #include "runtime/os/fence.h"
 
 #include "runtime/base/clock.h"
+#include "runtime/os/file_calls.h"
 #include "runtime/os/fs_retrying.h"
 #include "runtime/os/shared_files.h"
 
@@ -12,12 +13,18 @@
 #include <pthread.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #define PATH_BYTES TRM_FS_PATH_BYTES_MAX
+#define LEASE_NS (TRM_FENCE_LEASE_MS * TRM_NS_PER_MS)
 #define LOOKS_MAX 2u /* a look that outlasts the lease was suspended; a second one is merely slow */
 
+typedef struct paths {
+    char fence[PATH_BYTES], anchor[PATH_BYTES], one_dir[PATH_BYTES], other_dir[PATH_BYTES];
+} paths;
+
 static pthread_mutex_t paths_mutex = PTHREAD_MUTEX_INITIALIZER;
-static char fence_path[PATH_BYTES], guarded[2][PATH_BYTES];
+static paths guarded;
 static _Atomic uint64_t lease_end_ns;
 static _Atomic bool is_found;
 
@@ -28,33 +35,43 @@ static bool lies_in(const char *path, const char *dir)
 }
 
 /* Returns false if `path` is not guarded. */
-static bool fence_of(const char *path, char out[PATH_BYTES])
+static bool guard_of(const char *path, paths *out)
 {
     pthread_mutex_lock(&paths_mutex);
-    bool is_guarded = lies_in(path, guarded[0]) || lies_in(path, guarded[1]);
+    bool is_guarded = lies_in(path, guarded.one_dir) || lies_in(path, guarded.other_dir);
     if (is_guarded)
-        memcpy(out, fence_path, PATH_BYTES);
+        *out = guarded;
     pthread_mutex_unlock(&paths_mutex);
     return is_guarded;
 }
 
-static trm_status look(const char *fence, trm_err *err)
+/* TRM_ELOST: it does not exist. */
+static trm_status find(const char *path, trm_err *err)
+{
+    struct stat about;
+    int number = trm_shared_stat(path, false, &about);
+    if (number == ENOENT || number == ENOTDIR)
+        return TRM_ELOST;
+    return number ? trm_err_errno(err, TRM_EIO, number, "cannot look at %s", path) : TRM_OK;
+}
+
+/* TRM_EFENCED: it exists. */
+static trm_status forbid(const char *path, trm_err *err)
+{
+    trm_status status = find(path, err);
+    if (status == TRM_OK)
+        return TRM_EFENCED;
+    return status == TRM_ELOST ? TRM_OK : status;
+}
+
+static trm_status look_for_fence(const paths *at, trm_err *err)
 {
     char dir[PATH_BYTES];
-    struct stat about;
-    uint64_t began_ns = trm_clock_now_ns();
-    snprintf(dir, sizeof dir, "%s", fence);
+    snprintf(dir, sizeof dir, "%s", at->fence);
     trm_status status = trm_fs_refresh(trm_fs_retrying(), dirname(dir), err);
-    if (status != TRM_OK && status != TRM_ELOST)
-        return status;
-    int number = trm_shared_stat(fence, false, &about);
-    if (!number)
-        is_found = true;
-    else if (number == ENOENT || number == ENOTDIR)
-        lease_end_ns = began_ns + TRM_FENCE_LEASE_MS * TRM_NS_PER_MS;
-    else
-        return trm_err_errno(err, TRM_EIO, number, "cannot look at %s", fence);
-    return TRM_OK;
+    if (status == TRM_OK)
+        return forbid(at->fence, err);
+    return status == TRM_ELOST ? TRM_OK : status;
 }
 
 static bool has_lease(void)
@@ -62,25 +79,53 @@ static bool has_lease(void)
     return !is_found && trm_clock_now_ns() < lease_end_ns;
 }
 
-static trm_status check(const char *path, trm_err *err)
+static trm_status renew_lease(const paths *at, trm_err *err)
 {
-    char fence[PATH_BYTES];
-    trm_status status = TRM_OK;
-    if (has_lease() || !fence_of(path, fence))
-        return TRM_OK;
-    for (unsigned i = 0; i < LOOKS_MAX && status == TRM_OK && !is_found && !has_lease(); i++)
-        status = look(fence, err);
-    if (is_found)
-        return trm_err_set(err, TRM_EFENCED, "cannot change %s: another launch has taken over", path);
-    return status;
+    for (unsigned i = 0; i < LOOKS_MAX && !has_lease(); i++) {
+        uint64_t began_ns = trm_clock_now_ns();
+        trm_status status = look_for_fence(at, err);
+        if (status != TRM_OK)
+            return status;
+        lease_end_ns = began_ns + LEASE_NS;
+    }
+    return TRM_OK;
 }
 
-void trm_fence_guard(const char *fence, const char *one_dir, const char *other_dir)
+/* The cache may answer, because the change will follow the same cached names. If the whole directory is
+ * missing, as without its mount, the change fails by itself. */
+static trm_status look_for_anchor(const paths *at, trm_err *err)
+{
+    TRM_FILE_CALL("look at", at->other_dir);
+    if (!at->anchor[0] || access(at->anchor, F_OK) == 0)
+        return TRM_OK;
+    trm_shared_refresh(trm_fs_retrying(), at->anchor);
+    trm_status status = find(at->anchor, err);
+    if (status != TRM_ELOST)
+        return status;
+    return forbid(at->other_dir, err);
+}
+
+static trm_status check(const char *path, bool is_open, trm_err *err)
+{
+    paths at;
+    if ((is_open && has_lease()) || !guard_of(path, &at))
+        return TRM_OK;
+    trm_status status = is_found ? TRM_EFENCED : renew_lease(&at, err);
+    if (status == TRM_OK && !is_open)
+        status = look_for_anchor(&at, err);
+    if (status != TRM_EFENCED)
+        return status;
+    is_found = true;
+    return trm_err_set(err, status, "cannot change %s: another launch has taken over", path);
+}
+
+void trm_fence_guard(const char *fence, const char *anchor, const char *one_dir, const char *other_dir)
 {
     pthread_mutex_lock(&paths_mutex);
-    snprintf(fence_path, PATH_BYTES, "%s", fence);
-    snprintf(guarded[0], PATH_BYTES, "%s", one_dir);
-    snprintf(guarded[1], PATH_BYTES, "%s", other_dir);
+    snprintf(guarded.fence, PATH_BYTES, "%s", fence);
+    snprintf(guarded.anchor, PATH_BYTES, "%s", anchor);
+    snprintf(guarded.one_dir, PATH_BYTES, "%s", one_dir);
+    snprintf(guarded.other_dir, PATH_BYTES, "%s", other_dir);
     lease_end_ns = 0;
     is_found = false;
     pthread_mutex_unlock(&paths_mutex);

@@ -137,7 +137,7 @@ bool trm_fs_posix_is_near_bound(void);
 /* Whether `lock` has met a file system without locks, where it succeeds. */
 bool trm_fs_posix_lacks_locks(void);
 /* From now on, every call that changes a path first asks `guard`, and fails as that does. For fence.h. */
-typedef trm_status trm_fs_guard(const char *path, trm_err *err);
+typedef trm_status trm_fs_guard(const char *path, bool is_open, trm_err *err);
 void trm_fs_posix_guard(trm_fs_guard *guard);
 
 /* Helpers built on trm_fs_ops, the same for every backend. */

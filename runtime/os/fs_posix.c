@@ -135,9 +135,9 @@ void trm_fs_posix_guard(trm_fs_guard *given)
     guard = given;
 }
 
-#define RETURN_IF_GUARDED(path)                                                                              \
+#define RETURN_IF_GUARDED(path, is_open)                                                                     \
     do {                                                                                                     \
-        trm_status verdict = guard ? guard(path, err) : TRM_OK;                                              \
+        trm_status verdict = guard ? guard(path, is_open, err) : TRM_OK;                                     \
         if (verdict != TRM_OK)                                                                               \
             return verdict;                                                                                  \
     } while (0)
@@ -195,7 +195,7 @@ static bool is_there(const char *path)
 static trm_status posix_open(trm_fs *fs, const char *path, int flags, trm_file **out, trm_err *err)
 {
     if (flags & TRM_FS_WRITE)
-        RETURN_IF_GUARDED(path);
+        RETURN_IF_GUARDED(path, false);
     /* Linux locks the directory during an open, unless the name is cached and nothing may be created. */
     if (flags & TRM_FS_CONTESTED && is_there(path))
         return open_file(fs, path, flags & ~TRM_FS_CREATE, out, err);
@@ -232,7 +232,7 @@ static trm_status posix_read_at(trm_file *file, uint64_t offset, void *out, size
 static trm_status posix_write_at(trm_file *file, uint64_t offset, const void *bytes, size_t len, trm_err *err)
 {
     TRM_FILE_CALL("write", path_of(file));
-    RETURN_IF_GUARDED(path_of(file));
+    RETURN_IF_GUARDED(path_of(file), true);
     trm_status status = check_bound(path_of(file), len, err);
     if (status != TRM_OK)
         return status;
@@ -261,7 +261,7 @@ static trm_status posix_size(trm_file *file, uint64_t *out, trm_err *err)
 static trm_status posix_truncate(trm_file *file, uint64_t len, trm_err *err)
 {
     TRM_FILE_CALL("truncate", path_of(file));
-    RETURN_IF_GUARDED(path_of(file));
+    RETURN_IF_GUARDED(path_of(file), true);
     while (ftruncate(fd_of(file), (off_t)len) != 0)
         if (errno != EINTR)
             return failed(err, "set the length of", path_of(file));
@@ -271,7 +271,7 @@ static trm_status posix_truncate(trm_file *file, uint64_t len, trm_err *err)
 static trm_status posix_punch(trm_file *file, uint64_t offset, uint64_t len, trm_err *err)
 {
     TRM_FILE_CALL("punch", path_of(file));
-    RETURN_IF_GUARDED(path_of(file));
+    RETURN_IF_GUARDED(path_of(file), true);
     while (fallocate(fd_of(file), FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, (off_t)offset, (off_t)len) !=
            0) {
         if (errno == EOPNOTSUPP || errno == ENOSYS)
@@ -379,7 +379,7 @@ static trm_status posix_sync_dir(trm_fs *fs, const char *path, trm_err *err)
 static trm_status posix_rename(trm_fs *fs, const char *from, const char *to, trm_err *err)
 {
     TRM_FILE_CALL("rename", from);
-    RETURN_IF_GUARDED(to);
+    RETURN_IF_GUARDED(to, false);
     for (unsigned waited_ms = 0; rename(from, to) != 0; waited_ms += BUSY_LOOK_MS) {
         if (errno != EBUSY || waited_ms >= TRM_FS_BUSY_MS)
             return failed_to(err, "rename", from, to);
@@ -416,7 +416,7 @@ static trm_status posix_refresh(trm_fs *fs, const char *path, trm_err *err)
 static trm_status posix_link(trm_fs *fs, const char *from, const char *to, trm_err *err)
 {
     TRM_FILE_CALL("link", from);
-    RETURN_IF_GUARDED(to);
+    RETURN_IF_GUARDED(to, false);
     if (link(from, to) == 0)
         return TRM_OK;
     if (errno == EEXIST) {
@@ -440,7 +440,7 @@ static trm_status failed_as_dir(trm_err *err, const char *path)
 static trm_status posix_remove(trm_fs *fs, const char *path, trm_err *err)
 {
     TRM_FILE_CALL("remove", path);
-    RETURN_IF_GUARDED(path);
+    RETURN_IF_GUARDED(path, false);
     if (unlink(path) == 0)
         return TRM_OK;
     if (errno != EISDIR && errno != EPERM)
@@ -451,7 +451,7 @@ static trm_status posix_remove(trm_fs *fs, const char *path, trm_err *err)
 static trm_status posix_make_dir(trm_fs *fs, const char *path, int flags, trm_err *err)
 {
     TRM_FILE_CALL("mkdir", path);
-    RETURN_IF_GUARDED(path);
+    RETURN_IF_GUARDED(path, false);
     if (mkdir(path, flags & TRM_FS_SHARED ? 0777 : 0700) == 0)
         return TRM_OK;
     if (errno != EEXIST)
@@ -586,7 +586,7 @@ static trm_status remove_below(int parent, const char *name, unsigned depth, trm
 static trm_status posix_remove_tree(trm_fs *fs, const char *path, trm_err *err)
 {
     TRM_FILE_CALL("remove", path);
-    RETURN_IF_GUARDED(path);
+    RETURN_IF_GUARDED(path, false);
     trm_status status = remove_below(AT_FDCWD, path, 0, err);
     if (status != TRM_OK)
         trm_err_wrap(err, "%s", path);

@@ -29,6 +29,24 @@ case_a_replaced_directory_of_inputs_is_read() {
     has_words 200
 }
 
+case_a_running_job_that_was_moved_away_leaves_the_next_alone() {
+    echo x >in
+    # shellcheck disable=SC2016
+    echo 'touch "began-$1"; until [ -e "go-$1" ]; do sleep 0.05; done; echo "$1"' >map.sh
+    trap 'touch go-old go-new' EXIT
+    trireme run --map 'sh map.sh old' --reduce cat in -o out 2>old.err &
+    old=$! job=$!
+    await "a map" test -e began-old
+    mv out kept
+    trireme run --map 'sh map.sh new' --reduce cat in -o out 2>"$work/err" &
+    await "a map" test -e began-new
+    touch go-old
+    exits 5 wait $old
+    touch go-new
+    wait $!
+    prints 'new\n' parts out
+}
+
 keep_a_result() {
     seq 300 >in
     exits 0 trireme run -n 3 --tasks 6 wordcount in -o out

@@ -206,6 +206,21 @@ static void a_silent_holder_loses_its_locks_and_can_change_nothing(void **state)
     trm_fs_posix_guard(NULL);
 }
 
+static void a_launch_leaves_a_new_output_of_the_same_name_alone(void **state)
+{
+    trm_fs *fs = trm_fs_posix();
+    uint64_t mark;
+    put_file(LOG_LOCK, "");
+    assert_int_equal(trm_launch_mark_make(&mark, &spec, UINT64_MAX, 0, fs, NULL), TRM_OK);
+    assert_int_equal(trm_launch_mark_join(&spec, mark, fs, NULL), TRM_OK);
+    assert_int_equal(fs->ops->make_dir(fs, "out/new", 0, NULL), TRM_OK);
+    assert_int_equal(rename("out", "kept"), 0);
+    assert_int_equal(fs->ops->make_dir(fs, "out/new", 0, NULL), TRM_ELOST);
+    put_file(OUTPUT_LOCK, "");
+    assert_int_equal(fs->ops->make_dir(fs, "out/new", 0, NULL), TRM_EFENCED);
+    trm_fs_posix_guard(NULL);
+}
+
 static void only_one_process_takes_a_log_away(void **state)
 {
     trm_fs *fs = trm_fs_posix();
@@ -231,6 +246,7 @@ int main(void)
         command_test(a_clock_that_is_ahead_makes_no_launch_dead),
         command_test(a_holder_that_writes_or_is_on_this_host_keeps_its_locks),
         command_test(a_silent_holder_loses_its_locks_and_can_change_nothing),
+        command_test(a_launch_leaves_a_new_output_of_the_same_name_alone),
         command_test(only_one_process_takes_a_log_away),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
