@@ -611,17 +611,18 @@ static trm_status keep_list(expansion *self, const char *path)
     return status;
 }
 
-static trm_status refresh_above(expansion *self, const char *path)
+static trm_status refresh_above(expansion *self, const char *path, trm_err *err)
 {
     if (trm_shared_refresh_above(&self->fresh, path))
         return TRM_OK;
-    return trm_err_set(self->err, TRM_ENOMEM, "no memory to examine the inputs");
+    return trm_err_set(err, TRM_ENOMEM, "no memory to examine the inputs");
 }
 
 static trm_status keep_input(expansion *self, const char *input)
 {
     struct stat about;
-    if (refresh_above(self, input + (input[0] == '@')) != TRM_OK)
+    bool is_read_now = input[0] == '@' || strpbrk(input, "*?[");
+    if (is_read_now && refresh_above(self, input + (input[0] == '@'), self->err) != TRM_OK)
         return TRM_ENOMEM;
     if (input[0] == '@')
         return keep_list(self, input + 1);
@@ -638,9 +639,14 @@ static trm_status look_at_named(void *context, uint32_t index, trm_err *err)
 {
     named *at = &((expansion *)context)->named[index];
     struct stat about;
-    trm_status status = TRM_OK;
+    char target[PATH_MAX];
+    trm_status status = refresh_above(context, at->path, err);
+    if (status != TRM_OK)
+        return status;
     int number = trm_shared_stat(at->path, false, &about);
     at->linked = number == 0 && S_ISLNK(about.st_mode);
+    if (at->linked && realpath(at->path, target))
+        status = refresh_above(context, target, err);
     if (at->linked)
         number = trm_shared_stat(at->path, true, &about);
     if (number != 0)
@@ -761,21 +767,6 @@ static void say_left_out(const expansion *self)
         trm_info("the output directory is among the inputs and is skipped");
 }
 
-static trm_status look_at_all_named(expansion *self)
-{
-    char target[PATH_MAX];
-    for (uint32_t i = 0; i < self->named_count; i++)
-        if (refresh_above(self, self->named[i].path) != TRM_OK)
-            return TRM_ENOMEM;
-    trm_status status = trm_parallel(self->named_count, look_at_named, self, self->err);
-    size_t directories = self->fresh.count;
-    for (uint32_t i = 0; i < self->named_count && status == TRM_OK; i++)
-        if (self->named[i].linked && realpath(self->named[i].path, target))
-            status = refresh_above(self, target);
-    bool links_lead_elsewhere = status == TRM_OK && self->fresh.count > directories;
-    return links_lead_elsewhere ? trm_parallel(self->named_count, look_at_named, self, self->err) : status;
-}
-
 static trm_status expand(expansion *self)
 {
     trm_status status = TRM_OK;
@@ -783,7 +774,7 @@ static trm_status expand(expansion *self)
     for (unsigned i = 0; i < self->inputs_count && status == TRM_OK; i++)
         status = keep_input(self, self->inputs[i]);
     if (status == TRM_OK)
-        status = look_at_all_named(self);
+        status = trm_parallel(self->named_count, look_at_named, self, self->err);
     for (uint32_t i = 0; i < self->named_count && status == TRM_OK; i++)
         status = add_named(self, &self->named[i]);
     /* Nothing tells an earlier result, which must not be read, from data, which must not be lost. */

@@ -11,6 +11,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -18,6 +19,7 @@
 #include <unistd.h>
 
 #define TRIES_MAX 4u
+#define WITH_LINKS (1ull << 62) /* in a key: the targets of the links are fresh too */
 #define LEASE_POLL_US 10000u
 #define LEASE_POLLS_MAX 6000u /* a minute; Linux breaks a lease after 45 s by default */
 
@@ -122,18 +124,35 @@ typedef struct walk {
     bool lacks_memory;
 } walk;
 
+static pthread_mutex_t done_mutex = PTHREAD_MUTEX_INITIALIZER;
+
+static bool is_done(const walk *self, uint64_t key)
+{
+    pthread_mutex_lock(&done_mutex);
+    bool is_there = trm_int_map_get(self->done, key);
+    pthread_mutex_unlock(&done_mutex);
+    return is_there;
+}
+
+static void note_done(walk *self, uint64_t key)
+{
+    pthread_mutex_lock(&done_mutex);
+    self->lacks_memory |= !trm_int_map_put(self->done, key, 1);
+    pthread_mutex_unlock(&done_mutex);
+}
+
 /* Of the first `len` bytes of `path`. Returns false if that is no directory. */
 static bool refresh_once(walk *self, const char *path, size_t len)
 {
     char dir[PATH_MAX] = ".";
     uint64_t key = key_of(path, len);
-    if (trm_int_map_get(self->done, key))
+    if (is_done(self, key))
         return true;
     if (len)
         snprintf(dir, sizeof dir, "%.*s", (int)len, path);
     if (trm_fs_refresh(self->fs, dir, NULL) == TRM_ELOST)
         return false;
-    self->lacks_memory |= !trm_int_map_put(self->done, key, 1);
+    note_done(self, key);
     return true;
 }
 
@@ -172,9 +191,11 @@ bool trm_shared_refresh_above(trm_int_map *done, const char *path)
     walk above = {.fs = trm_fs_retrying(), .done = done};
     const char *slash = strrchr(path, '/');
     size_t len = slash ? (size_t)(slash - path) : 0;
-    if (trm_int_map_get(done, key_of(path, len)))
+    uint64_t key = key_of(path, len) | WITH_LINKS;
+    if (is_done(&above, key))
         return true;
     snprintf(dir, sizeof dir, "%.*s", (int)len, path);
     refresh_with_links(&above, dir);
+    note_done(&above, key);
     return !above.lacks_memory;
 }

@@ -28,7 +28,8 @@ ssize_t trm_shared_read(int fd, void *out, size_t bytes, uint64_t offset); /* as
  * Does the same for the target of its links. Errors are left to the call that then uses the path. */
 void trm_shared_refresh(trm_fs *fs, const char *path);
 /* For many paths: refreshes those directories above `path` that are not in `done` yet, and adds them. Returns
- * false if there was no memory for that, which only costs later calls their shortcut. */
+ * false if there was no memory for that, which only costs later calls their shortcut.
+ * Threads may share `done`. */
 bool trm_shared_refresh_above(trm_int_map *done, const char *path);
 
 #endif
