@@ -11,6 +11,7 @@
 #include "jobs/model/exit_code.h"
 #include "jobs/queue/queue_attempts.h"
 #include "jobs/queue/queue_patrol.h"
+#include "launcher/job_watch.h"
 #include "runtime/base/clock.h"
 #include "scheduler/state/state_dir.h"
 #include "scheduler/state/state_look.h"
@@ -25,12 +26,19 @@
 #define SAYS_WAIT_MS 1000     /* the pause has grown to this after some seconds */
 #define DYING_LOOKS_MAX 1500u /* of WAIT_MS_MIN, for the ranks of a dead launcher */
 #define DYING_LOOKS_QUIET 50u
+#define RECENT_MS 2000u /* a leader writes its status every second */
 
 /* ---- Who has died ---- */
 
 static bool is_held(const trm_farm *self)
 {
     return trm_state_in_use(self->output, trm_fs_posix());
+}
+
+/* Only saves a joiner the watch: with a wrong clock, await_writer frees the output later. */
+static bool has_just_written(const trm_farm *self)
+{
+    return trm_job_record_read(&self->run.spec).written_ms + RECENT_MS > trm_clock_wall_ms();
 }
 
 /* Takes the lock away if a dead host holds it, which takes a while. Returns whether it has become free. */
@@ -313,7 +321,7 @@ trm_status trm_farm_join(trm_farm *self, int *code, trm_err *err)
         poll(NULL, 0, DOUBT_MS);
         return TRM_AGAIN;
     }
-    if (frees_output(self))
+    if (!has_just_written(self) && frees_output(self))
         return TRM_AGAIN;
     trm_status status = check_same_farm(self, err);
     if (status == TRM_ELAUNCH && seems_abandoned(self) && outwait_silent(self))

@@ -173,8 +173,34 @@ static bool lies_in_output(const trm_state_dir *self)
            trm_fs_lies_in(self->fs, state, dir) || trm_fs_lies_in(self->fs, dirname(parent), dir);
 }
 
+/* A job with the same maps may differ in a corrected reduce. */
+static bool holds_other_job(trm_state_dir *self, const trm_submission *submission, saved_job *saved)
+{
+    trm_job_age age;
+    read_identity(self, self->spec->state_dir, saved);
+    if (saved->status != TRM_OK)
+        return false;
+    if (saved->file.maps_hash && saved->file.maps_hash == submission->metadata.maps_hash)
+        saved->file.params_hash = submission->identity.params_hash;
+    return trm_saved_job_compare(&saved->file, self->spec->state_dir, self->fs, submission, false, &age,
+                                 &(trm_err){""}) == TRM_EOUTPUT;
+}
+
+/* A command that will be refused must not end a launch that is only suspended. */
+static trm_status take_over(trm_state_dir *self, const trm_submission *submission, saved_job *saved,
+                            trm_err *err)
+{
+    if (self->spec->overwrite || self->spec->farm || !holds_other_job(self, submission, saved))
+        return trm_takeover_output(self->spec, self->fs, err);
+    return trm_err_set(err, TRM_EFENCED,
+                       "another launch is writing to the output directory '%s', for another job: name "
+                       "another output or, if its host has died, give --overwrite",
+                       self->spec->output_dir);
+}
+
 /* Locks the output directory against other launches. */
-static trm_status take_lock(trm_state_dir *self, trm_err *err)
+static trm_status take_lock(trm_state_dir *self, const trm_submission *submission, saved_job *saved,
+                            trm_err *err)
 {
     char dir[PATH_BYTES], path[PATH_BYTES];
     trm_status status = private_path(self, dir, err);
@@ -183,7 +209,7 @@ static trm_status take_lock(trm_state_dir *self, trm_err *err)
     if (status == TRM_OK)
         status = trm_state_path(path, dir, TRM_LOCK_NAME, err);
     if (status == TRM_OK && !self->made_private && trm_state_in_use(self->spec->output_dir, self->fs))
-        status = trm_takeover_output(self->spec, self->fs, err);
+        status = take_over(self, submission, saved, err);
     if (status == TRM_EFENCED)
         return status;
     if (status == TRM_OK)
@@ -613,7 +639,7 @@ trm_status trm_state_dir_open(trm_state_dir *self, const trm_spec *spec, trm_sub
         return trm_err_set(err, TRM_ENOMEM, "no memory to examine the output directory");
     trm_status status = take_output(self, err);
     if (status == TRM_OK)
-        status = take_lock(self, err);
+        status = take_lock(self, submission, saved, err);
     if (status == TRM_OK)
         status = TRM_AGAIN;
     trm_warnings *outer = trm_warnings_capture(&self->warnings);

@@ -79,6 +79,8 @@ if start; then
     suspended=$(own_processes | cut -d ' ' -f 1)
     # shellcheck disable=SC2086 # numbers, one a word
     kill -STOP $suspended
+    timeout "$JOB_SECONDS" "$trireme" run wordcount "$0" -o "$work/out" 2>"$work/second"
+    [ $? = 5 ] && [ ! -e "$work/out/.trireme/takeover-1" ] || fail "$name" 'a refused job has taken over'
     timeout "$JOB_SECONDS" "$trireme" run --overwrite --partitions 3 wordcount "$0" -o "$work/out" 2>"$work/second" ||
         fail "$name" "$(cat "$work/second")"
     before=$(sums)
