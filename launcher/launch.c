@@ -28,6 +28,7 @@
 
 #include <errno.h>
 #include <inttypes.h>
+#include <limits.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
@@ -51,6 +52,8 @@
 #define PAUSE_MS_MAX 30000u
 #define LEAVE_WAIT_MS 30000u    /* for the ranks of a lost launch to unlock the output */
 #define HANDOVER_WAIT_MS 15000u /* for a rank 0 that has named a successor to unlock it */
+#define LATE_START_MS 5000u     /* ranks on other hosts count the time left from their own start, */
+#define LATE_STOP_MS 15000u     /* so after a later one, the launcher stops them this long before the limit */
 #define LOCK_LOOK_MS 100u       /* interval between checks of the lock */
 
 typedef struct launch {
@@ -87,6 +90,8 @@ typedef struct launch {
     char unmounted[16];    /* a rank whose host lacks the state directory; "": none */
     const char *stuck;     /* why mpirun was ended before MPI had started; NULL: it was not */
     uint64_t dismissed_ns; /* when to leave mpirun to its guard; 0: the ranks were not dismissed */
+    uint64_t told_ns;      /* when the ranks' time left was computed */
+    uint64_t limit_ns;     /* when to stop ranks that have started late; 0: they stop in time */
     uint64_t next_ns;      /* when the next signal goes to mpirun; 0: none is due */
     int next_signal;       /* 0: stop waiting for mpirun */
 } launch;
@@ -195,6 +200,13 @@ static bool told_of_network(launch *self, const char *kind, const char *text)
     return true;
 }
 
+static void note_beginning(launch *self)
+{
+    bool is_late = trm_clock_now_ns() - self->told_ns > LATE_START_MS * TRM_NS_PER_MS;
+    if (is_late && self->deadline.end_ns)
+        self->limit_ns = self->deadline.end_ns - LATE_STOP_MS * TRM_NS_PER_MS;
+}
+
 static void told(void *context, const char *kind, const char *text)
 {
     launch *self = context;
@@ -209,6 +221,8 @@ static void told(void *context, const char *kind, const char *text)
     self->rank_died |= died;
     if (died || strcmp(kind, "began") == 0)
         expect_sign(self);
+    if (strcmp(kind, "began") == 0)
+        note_beginning(self);
     self->mpi_runs |= strcmp(kind, "ready") == 0;
     self->out.mpi_runs = self->mpi_runs; /* UCX prints to standard output */
     if (strcmp(kind, "ready") == 0 && is_stopping(self))
@@ -310,6 +324,18 @@ static void start_step(launch *self)
     send_signal(self, self->command.launcher->end_signal);
 }
 
+static void limit_step(launch *self)
+{
+    if (!self->mpirun.pid || !self->limit_ns || trm_clock_now_ns() < self->limit_ns)
+        return;
+    self->limit_ns = 0;
+    if (self->result >= 0 || self->pushed)
+        return;
+    trm_info("stopping before the time limit; finished tasks are kept");
+    send_signal(self, self->command.launcher->stop_signal);
+    self->interrupted = true;
+}
+
 /* Reaps mpirun if it has exited. Kills the rest of its process group first, while its pid cannot be
  * reused. */
 static void reap(launch *self)
@@ -384,10 +410,12 @@ static int wait_ms(const launch *self)
         return may_read(self) || self->interrupted ? (int)DRAIN_WAIT_MS : -1;
     uint64_t next_ns =
         earlier(earlier(self->next_ns, self->dismissed_ns), earlier(self->look_ns, self->start_ns));
+    next_ns = earlier(next_ns, self->limit_ns);
     if (!next_ns)
         return -1;
     uint64_t now_ns = trm_clock_now_ns();
-    return now_ns >= next_ns ? 0 : (int)((next_ns - now_ns) / TRM_NS_PER_MS + 1);
+    uint64_t ms = now_ns >= next_ns ? 0 : (next_ns - now_ns) / TRM_NS_PER_MS + 1;
+    return ms < INT_MAX ? (int)ms : INT_MAX;
 }
 
 /* Waits until mpirun has exited and its output has been read. */
@@ -415,6 +443,7 @@ static void wait_for_end(launch *self)
             send_signal(self, self->next_signal);
         look_step(self);
         start_step(self);
+        limit_step(self);
         if (ready == 0 && may_leave_early(self)) {
             trm_mpirun_leave_to_guard(&self->mpirun);
             break;
@@ -456,7 +485,9 @@ static void set_environment(launch *self, bool is_last)
 {
     snprintf(self->token, sizeof self->token, "%016" PRIx64, trm_clock_entropy());
     setenv(TRM_LAUNCH_VARIABLE, self->token, 1);
-    trm_deadline_tell(self->deadline, trm_clock_now_ns());
+    self->told_ns = trm_clock_now_ns();
+    self->limit_ns = 0;
+    trm_deadline_tell(self->deadline, self->told_ns);
     unsetenv(TRM_RELAUNCH_VARIABLE);
     if (!is_last)
         setenv(TRM_RELAUNCH_VARIABLE, "1", 1);

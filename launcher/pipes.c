@@ -232,7 +232,8 @@ trm_status trm_pipes_open(trm_pipes *self, const trm_spec *spec, trm_err *err)
     char parent[TRM_FS_PATH_BYTES_MAX];
     bool passes_on = trm_spec_is_passed_on(spec);
     *self = (trm_pipes){.spec = spec, .input_fd = -1, .remover_fd = -1};
-    trm_shared_refresh(trm_fs_posix(), spec->output_dir);
+    if (spec->result || spec->stdin_path)
+        trm_shared_refresh(trm_fs_posix(), spec->output_dir);
     trm_status status = spec->result && !passes_on ? trm_single_file_check(spec, err) : TRM_OK;
     if (status != TRM_OK || (!passes_on && !spec->stdin_path))
         return status;

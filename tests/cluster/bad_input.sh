@@ -115,7 +115,7 @@ ln -s "$work/foreign" "$work/link"
 run_job 'output is a link' 3 -n 2 wordcount "$in/good" -o "$work/link" --overwrite
 [ -e "$work/foreign/file" ] && pass 'a link is not followed by --overwrite' || fail 'a link is not followed by --overwrite' 'the file is gone'
 refused 'input within the output' 3 'out/x' -n 2 wordcount "$work/out/x"
-if run_job 'no such scratch' 5 -n 2 --scratch "$work/noscratch" wordcount "$in/good" -o "$work/out"; then
+if run_job 'no such scratch' 5 -n 2 --scratch "$work/noscratch/mine" wordcount "$in/good" -o "$work/out"; then
     grep -q 'noscratch' "$work/err" && pass 'no such scratch' || fail 'no such scratch' 'not named'
 fi
 

@@ -100,7 +100,7 @@ name='the output hangs from the start'
 rm -rf "$work/out"
 hang '*' "$work/out"
 start -n 1
-ends 5 && says "error: .*has not answered 'stat $work/out/_SUCCESS' for 8 s" &&
+ends 5 && says "error: .*has not answered 'open $work/out' for 8 s" &&
     if [ -e "$work/out" ]; then fail "$name" 'the output directory was made'; else pass "$name"; fi
 
 name='the launcher is told to stop while its call hangs'

@@ -68,6 +68,15 @@ case_open_mpi_forwards_the_users_list_of_variables() {
     prints 'a\t1\n' trireme run -n 2 wordcount in -o -
 }
 
+# On another host, ranks count the time left from their own start. The script plays a slow start there.
+case_ranks_that_start_late_stop_before_the_time_limit() {
+    printf '#!/bin/sh\nsleep 6\nTRIREME_DEADLINE="999000000000 0 0 other" exec mpirun "$@"\n' >late
+    chmod +x late
+    echo a >in
+    exits 4 trireme run --mpirun ./late -n 1 --time-left 30s --map 'sleep 60' in -o out
+    says 'stopping before the time limit; finished'
+}
+
 case_a_silent_squeue_is_warned_of() {
     printf '#!/bin/sh\nexit 1\n' >squeue
     chmod +x squeue
