@@ -638,8 +638,11 @@ static bool on_reports(trm_master *self, uint32_t from, trm_reader *body)
         trm_report_decode(&report, body);
         if (!trm_reader_ok(body))
             return false;
-        if (report.status == TRM_ENOSPACE && self->checkpoints)
-            trm_checkpoints_note_full(self->checkpoints, report.text);
+        if (report.status == TRM_ENOSPACE && report.text_len && self->checkpoints) {
+            trm_err why; /* the report's text is not terminated */
+            trm_err_set(&why, TRM_ENOSPACE, "%.*s", (int)report.text_len, report.text);
+            trm_checkpoints_note_full(self->checkpoints, why.text);
+        }
         if (trm_serving_owns(&self->serving, report.task))
             trm_serving_report(&self->serving, from, &report);
         else
