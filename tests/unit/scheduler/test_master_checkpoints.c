@@ -7,6 +7,8 @@
 #include "scheduler/master/time_limit.h"
 #include "tests/support/timed_master.h"
 
+#include <errno.h>
+
 #define PARTITIONS 2u
 #define REQUESTS_MAX 256u
 #define PAYS_MS (TRM_CHECKPOINT_WORK_MS_MIN + 100u)
@@ -535,6 +537,23 @@ static void a_full_quota_costs_the_checkpoint_only_if_checkpoints_are_off(void *
     assert_false(has_files(round));
 }
 
+static void a_task_that_exceeds_a_quota_keeps_the_checkpoint(void **state)
+{
+    const char *why = strerror(EDQUOT);
+    start_loop(1);
+    uint32_t round = save_a_round();
+    ask_for_round();
+    trm_spec before = w->spec;
+    w->spec.state_dir = w->spec.scratch_dir = "/dev";
+    given *order = &w->given[w->count - 1];
+    if (order->to != 0) /* only the leader's host can share the checkpoint's disk */
+        order--;
+    send_report(order, (trm_report){.status = TRM_ENOSPACE, .text = why, .text_len = (uint32_t)strlen(why)});
+    run_ms(10 * SOON_MS);
+    w->spec = before;
+    assert_true(run_of(round)->saved);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -565,6 +584,7 @@ int main(void)
         cmocka_unit_test(a_loop_does_not_stake_its_launch_on_an_assumed_speed),
         cmocka_unit_test(with_replicas_a_lost_host_costs_no_round),
         cmocka_unit_test(a_replicated_round_stays_until_a_later_one_is_replicated),
+        cmocka_unit_test(a_task_that_exceeds_a_quota_keeps_the_checkpoint),
         cmocka_unit_test(a_full_quota_costs_the_checkpoint_only_if_checkpoints_are_off),
     };
     return cmocka_run_group_tests(tests, NULL, tear_down);
