@@ -3,7 +3,7 @@
 
 #include "launcher/job_watch.h"
 
-#include "inspect/job_status.h"
+#include "inspect/status/job_status.h"
 #include "runtime/base/clock.h"
 #include "scheduler/state/state_look.h"
 

@@ -18,7 +18,7 @@
 #include "rank/rank_network.h"
 #include "rank/rank_exec.h"
 #include "rank/roll_call.h"
-#include "inspect/report.h"
+#include "inspect/export/report.h"
 #include "runtime/os/fence.h"
 #include "runtime/os/watchdog.h"
 #include "workers/runs/scratch.h"

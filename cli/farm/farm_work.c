@@ -7,7 +7,7 @@
 #include "cli/farm/farm_output.h"
 #include "cli/farm/farm_plan.h"
 #include "cli/farm/farm_warnings.h"
-#include "inspect/metrics.h"
+#include "inspect/export/metrics.h"
 #include "jobs/model/exit_code.h"
 #include "jobs/model/manifest.h"
 

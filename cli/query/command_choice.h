@@ -3,8 +3,8 @@
 #define TRM_CLI_QUERY_COMMAND_CHOICE_H
 
 #include "cli/args/arguments.h"
-#include "inspect/command_label.h"
-#include "inspect/command_states.h"
+#include "inspect/commands/command_label.h"
+#include "inspect/commands/command_states.h"
 
 /* As trm_syntax_parse_one, for a directory that defaults to TRIREME_QUEUE. */
 bool trm_query_parse(const trm_syntax *syntax, void *target, const char **dir, int argc, char **argv);

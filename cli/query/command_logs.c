@@ -3,7 +3,7 @@
 #include "cli/query/command_logs.h"
 
 #include "cli/query/command_choice.h"
-#include "inspect/attempt_text.h"
+#include "inspect/commands/attempt_text.h"
 #include "jobs/queue/queue_output.h"
 #include "runtime/base/diag.h"
 

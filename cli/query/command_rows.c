@@ -3,7 +3,7 @@
 #include "cli/query/command_rows.h"
 
 #include "cli/query/command_choice.h"
-#include "inspect/attempt_text.h"
+#include "inspect/commands/attempt_text.h"
 #include "runtime/base/diag.h"
 #include "runtime/base/human.h"
 

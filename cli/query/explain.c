@@ -6,7 +6,7 @@
 #include "runtime/base/clock.h"
 #include "runtime/base/diag.h"
 #include "cli/query/command_choice.h"
-#include "inspect/findings.h"
+#include "inspect/findings/findings.h"
 #include "runtime/os/terminal.h"
 
 #include <stdio.h>

@@ -11,7 +11,7 @@
 #include "cli/query/command_choice.h"
 #include "cli/query/command_logs.h"
 #include "cli/args/usage.h"
-#include "inspect/history.h"
+#include "inspect/history/history.h"
 #include "runtime/os/terminal.h"
 
 #include <errno.h>

@@ -2,7 +2,7 @@
 #ifndef TRM_CLI_QUERY_QUEUE_STATUS_H
 #define TRM_CLI_QUERY_QUEUE_STATUS_H
 
-#include "inspect/queue_totals.h"
+#include "inspect/commands/queue_totals.h"
 
 /* Reads the queue in `dir`, and sets *text, which the caller frees, and *totals. The first line of plain text
  * sums it up. Returns the errors of jobs/queue. */

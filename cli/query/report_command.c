@@ -6,8 +6,8 @@
 #include "jobs/model/names.h"
 #include "runtime/base/diag.h"
 #include "cli/query/command_choice.h"
-#include "inspect/report.h"
-#include "inspect/trace.h"
+#include "inspect/export/report.h"
+#include "inspect/export/trace.h"
 
 typedef struct report_options {
     const char *page, *trace;

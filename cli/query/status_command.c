@@ -6,7 +6,7 @@
 #include "runtime/base/diag.h"
 #include "cli/query/command_choice.h"
 #include "cli/query/command_rows.h"
-#include "inspect/job_status.h"
+#include "inspect/status/job_status.h"
 #include "cli/args/usage.h"
 #include "cli/query/queue_status.h"
 #include "cli/query/watch.h"

@@ -6,8 +6,8 @@
 #include "jobs/model/exit_code.h"
 #include "runtime/base/clock.h"
 #include "runtime/base/diag.h"
-#include "inspect/findings.h"
-#include "inspect/job_status.h"
+#include "inspect/findings/findings.h"
+#include "inspect/status/job_status.h"
 #include "rank/progress.h"
 #include "runtime/os/terminal.h"
 

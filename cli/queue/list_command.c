@@ -6,7 +6,7 @@
 
 #include "cli/queue/queue_arguments.h"
 #include "cli/queue/queue_results.h"
-#include "inspect/queue_view.h"
+#include "inspect/commands/queue_view.h"
 #include "jobs/queue/queue_scan.h"
 #include "jobs/queue/upkeep/queue_chain.h"
 #include "runtime/base/clock.h"

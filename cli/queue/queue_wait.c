@@ -3,7 +3,7 @@
 #include "cli/queue/queue_wait.h"
 
 #include "cli/farm/farm_watch.h"
-#include "inspect/queue_totals.h"
+#include "inspect/commands/queue_totals.h"
 #include "jobs/model/exit_code.h"
 #include "jobs/queue/queue_warnings.h"
 #include "runtime/base/clock.h"

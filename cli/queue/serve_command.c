@@ -11,7 +11,7 @@
 #include "cli/queue/queue_arguments.h"
 #include "cli/run/serve_options.h"
 #include "cli/run/under_mpirun.h"
-#include "inspect/queue_view.h"
+#include "inspect/commands/queue_view.h"
 #include "jobs/model/exit_code.h"
 #include "runtime/base/clock.h"
 #include "runtime/os/watchdog.h"

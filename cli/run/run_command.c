@@ -18,7 +18,7 @@
 #include "cli/args/kernels.h"
 #include "launcher/launch.h"
 #include "jobs/protocol/launched.h"
-#include "inspect/metrics.h"
+#include "inspect/export/metrics.h"
 #include "launcher/rendezvous.h"
 #include "cli/args/options.h"
 #include "rank/rank.h"

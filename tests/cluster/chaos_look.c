@@ -4,7 +4,7 @@
 #include "tests/cluster/chaos.h"
 
 #include "runtime/os/fs.h"
-#include "inspect/job_status.h"
+#include "inspect/status/job_status.h"
 
 #include <dirent.h>
 #include <errno.h>

@@ -1,6 +1,6 @@
 /* All decoders of a queue. The first byte chooses one. The rest are chunks, each after a byte of its length,
  * which get sound checksums. A first byte from 128 on also changes one byte of the finished file. */
-#include "inspect/running_attempts.h"
+#include "inspect/commands/running_attempts.h"
 #include "jobs/farm/submitted_files.h"
 #include "jobs/queue/queue_environment.h"
 #include "jobs/queue/queue_output.h"

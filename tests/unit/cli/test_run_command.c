@@ -7,7 +7,7 @@
 #include "cli/args/kernels.h"
 #include "cli/run/under_mpirun.h"
 #include "launcher/launch.h"
-#include "inspect/metrics.h"
+#include "inspect/export/metrics.h"
 #include "cli/args/options.h"
 #include "rank/rank.h"
 #include "cli/run/run_command.h"

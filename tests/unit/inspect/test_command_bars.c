@@ -1,4 +1,4 @@
-#include "inspect/command_bars.h"
+#include "inspect/commands/command_bars.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -3,7 +3,7 @@
 #include "config.h" /* system extensions, before any header of the system */
 
 #include "tests/support/temp_tree.h"
-#include "inspect/findings.h"
+#include "inspect/findings/findings.h"
 
 #include <inttypes.h>
 #include <setjmp.h>

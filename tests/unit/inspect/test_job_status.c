@@ -3,7 +3,7 @@
 #include "config.h" /* system extensions, before any header of the system */
 
 #include "tests/support/command_case.h"
-#include "inspect/job_status.h"
+#include "inspect/status/job_status.h"
 #include "cli/query/report_command.h"
 #include "cli/query/status_command.h"
 

@@ -3,7 +3,7 @@
 #include "config.h" /* system extensions, before any header of the system */
 
 #include "tests/support/temp_tree.h"
-#include "inspect/report.h"
+#include "inspect/export/report.h"
 
 #include <inttypes.h>
 #include <setjmp.h>

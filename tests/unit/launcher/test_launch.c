@@ -5,7 +5,7 @@
 #include "runtime/base/clock.h"
 #include "scheduler/state/state_dir.h"
 #include "tests/support/command_case.h"
-#include "inspect/job_status.h"
+#include "inspect/status/job_status.h"
 #include "launcher/hosts.h"
 #include "launcher/launch.h"
 #include "jobs/protocol/launched.h"

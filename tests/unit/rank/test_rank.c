@@ -10,7 +10,7 @@
 #include "rank/idle_cores.h"
 #include "rank/neighbours.h"
 #include "rank/rank.h"
-#include "inspect/report.h"
+#include "inspect/export/report.h"
 #include "runtime/os/watchdog.h"
 #include "rank/roll_call.h"
 #include "workers/worker/worker.h"

@@ -1,6 +1,6 @@
 /* An executor's recorder on a client that sends its writes late, as NFS does, and the rules for a full disk.
  */
-#include "inspect/running_attempts.h"
+#include "inspect/commands/running_attempts.h"
 #include "jobs/queue/queue_output.h"
 #include "tests/support/fs_mem.h"
 #include "workers/executor/full_disk.h"
