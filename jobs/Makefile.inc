@@ -2,6 +2,7 @@
 include_HEADERS = jobs/trireme.h jobs/trireme_cxx.h jobs/trireme_format.h jobs/trireme_macros.h jobs/trireme_test.h
 
 libtrm_la_SOURCES += jobs/model/calls.c jobs/model/calls.h
+libtrm_la_SOURCES += jobs/model/civil_dates.h
 libtrm_la_SOURCES += jobs/model/counters.c jobs/model/counters.h
 libtrm_la_SOURCES += jobs/model/declared.c jobs/model/declared.h
 libtrm_la_SOURCES += jobs/model/exit_code.h

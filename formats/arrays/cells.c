@@ -2,6 +2,8 @@
 
 #include "cells.h"
 
+#include "jobs/model/civil_dates.h"
+
 #include <assert.h>
 #include <math.h>
 #include <stdlib.h>
@@ -194,13 +196,10 @@ WIDE_VECTORS static size_t widen_wide(const cell_type *type, const cell_rules *r
 /* ---- Times and text ---------------------------------------------------------------------------------- */
 
 /* Returns the first day of a month; both count from 1970. */
-static int64_t first_day(int32_t month)
+static int64_t first_day(int64_t month)
 {
-    /* Years begin in March here, so that a leap day is last, and so many eras ago that none is negative. */
-    const int64_t eras = 1 << 20, era_years = 400, era_days = 146097, days_until_1970 = 719468;
-    int64_t months = (eras * era_years + 1970) * 12 + month - 2, year = months / 12;
-    int64_t days = year * 365 + year / 4 - year / 100 + year / 400 + (months % 12 * 153 + 2) / 5;
-    return days - eras * era_days - days_until_1970;
+    int64_t years = trm_take_whole(&month, 12);
+    return trm_civil_days(1970 + years, month + 1, 1);
 }
 
 static const char *scale_times(const cell_type *type, int64_t *times, const bool *missing, size_t count)

@@ -1,6 +1,7 @@
 /* See cell_text.h. */
 #include "jobs/output/cell_text.h"
 
+#include "jobs/model/civil_dates.h"
 #include "jobs/model/decimal_digits.h"
 
 #include <assert.h>
@@ -64,10 +65,7 @@ static int64_t take_days(cursor *self, int sign)
     bool has_leap_day = month == 2 && year % 4 == 0 && (year % 100 || year % 400 == 0);
     int64_t day = (int64_t)take_number(self, "-", lengths[month] + has_leap_day);
     self->failed |= !day;
-    const int64_t eras = YEARS_MAX / 400 + 1; /* they make the year positive */
-    year += eras * 400 - (month <= 2);
-    day += (153 * ((month + 9) % 12) + 2) / 5 - 1;
-    return year * 365 + year / 4 - year / 100 + year / 400 + day - eras * 146097 - 719468;
+    return trm_civil_days(year, month, day);
 }
 
 static wide take_seconds(cursor *self, wide hours_max)

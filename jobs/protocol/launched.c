@@ -6,6 +6,7 @@
 #include "runtime/os/child.h"
 #include "runtime/host/machine.h"
 #include "runtime/host/mpi_caller.h"
+#include "runtime/os/process_stat.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -117,16 +118,8 @@ static bool step_is_mpi(void)
  * process group. A script or container keeps its commands in its own group. */
 static bool is_typed_into(pid_t task)
 {
-    char path[64], line[512];
-    int group = 0, terminal = 0;
-    snprintf(path, sizeof path, "/proc/%d/stat", (int)task);
-    FILE *file = fopen(path, "re");
-    if (!file)
-        return false;
-    const char *after_name = fgets(line, sizeof line, file) ? strrchr(line, ')') : NULL;
-    fclose(file);
-    return after_name && sscanf(after_name, ") %*c %*d %d %*d %d", &group, &terminal) == 2 && terminal != 0 &&
-           group != (int)getpgrp();
+    trm_process_stat shell;
+    return trm_process_stat_read(&shell, task) && shell.has_terminal && shell.group != getpgrp();
 }
 
 /* Whether the task is an sbatch script. It has no step, but inherits the step variables of the shell that

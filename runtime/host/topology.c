@@ -3,6 +3,8 @@
 
 #include "runtime/host/topology.h"
 
+#include "runtime/os/process_stat.h"
+
 #include <assert.h>
 #include <errno.h>
 #include <hwloc.h>
@@ -177,37 +179,16 @@ static bool is_launcher(const char *command)
     return false;
 }
 
-/* The name and the parent of a process, from /proc/PID/stat: "PID (NAME) STATE PPID …". */
-static bool read_process(pid_t pid, char *name, size_t name_bytes, pid_t *parent)
-{
-    char path[64], text[512];
-    snprintf(path, sizeof path, "/proc/%ld/stat", (long)pid);
-    FILE *file = fopen(path, "re");
-    if (!file)
-        return false;
-    size_t len = fread(text, 1, sizeof text - 1, file);
-    fclose(file);
-    text[len] = 0;
-    char *open = strchr(text, '('), *close = strrchr(text, ')');
-    long number = 0;
-    if (!open || !close || close < open || sscanf(close + 1, " %*c %ld", &number) != 1)
-        return false;
-    *close = 0;
-    snprintf(name, name_bytes, "%s", open + 1);
-    *parent = (pid_t)number;
-    return true;
-}
-
 pid_t trm_topology_launcher_of(pid_t process)
 {
-    pid_t at = process, parent = 0;
-    char name[64];
+    pid_t at = process;
+    trm_process_stat one;
     for (unsigned i = 0; i <= ANCESTORS_MAX && at > 1; i++) {
-        if (!read_process(at, name, sizeof name, &parent))
+        if (!trm_process_stat_read(&one, at))
             break;
-        if (i && is_launcher(name))
+        if (i && is_launcher(one.name))
             return at;
-        at = parent;
+        at = one.parent;
     }
     return 0;
 }
@@ -216,12 +197,11 @@ pid_t trm_topology_launcher_of(pid_t process)
 static pid_t find_launcher(void)
 {
     pid_t launcher = trm_topology_launcher_of(getpid());
-    pid_t above;
-    char name[64];
+    trm_process_stat above;
     if (launcher)
         return launcher;
-    if (read_process(getppid(), name, sizeof name, &above) && strcmp(name, TRM_KEEPER_NAME) == 0)
-        return above;
+    if (trm_process_stat_read(&above, getppid()) && strcmp(above.name, TRM_KEEPER_NAME) == 0)
+        return above.parent;
     return getppid();
 }
 

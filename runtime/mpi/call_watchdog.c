@@ -4,13 +4,10 @@
 
 #include "runtime/base/clock.h"
 #include "runtime/base/signals.h"
+#include "runtime/os/process_stat.h"
 
-#include <fcntl.h>
 #include <poll.h>
 #include <pthread.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -19,7 +16,7 @@ static struct {
     uint32_t peer;
     uint64_t timeout_ms;
     trm_call_stuck_cb *stuck;
-    char stat_path[64];
+    pid_t thread;
 } watched;
 
 void trm_call_begin(uint32_t peer)
@@ -45,34 +42,15 @@ uint64_t trm_call_observe(trm_call_observer *self, const trm_call_look *look)
     return self->stuck_ns;
 }
 
-/* In /proc/PID/task/TID/stat, the state follows the name, and ten fields later come the user and system
- * time. */
-static void read_stat(char *text, trm_call_look *out)
-{
-    char *rest, *after_name = strrchr(text, ')');
-    const char *field = after_name ? strtok_r(after_name + 1, " ", &rest) : NULL;
-    out->sleeps = field && field[0] == 'S';
-    for (unsigned i = 1; field && i <= 12; i++) {
-        field = strtok_r(NULL, " ", &rest);
-        if (field && i >= 11)
-            out->cpu_ns += strtoull(field, NULL, 10) * (TRM_NS_PER_S / (uint64_t)sysconf(_SC_CLK_TCK));
-    }
-}
-
 static trm_call_look look_at_thread(void)
 {
-    char text[512];
+    trm_process_stat thread;
     uint64_t calls = __atomic_load_n(&watched.calls, __ATOMIC_ACQUIRE);
-    trm_call_look look = {.call = 0};
-    int fd = calls % 2 ? open(watched.stat_path, O_RDONLY | O_CLOEXEC) : -1;
-    if (fd < 0)
-        return look;
-    ssize_t len = read(fd, text, sizeof text - 1);
-    close(fd);
-    text[len > 0 ? len : 0] = 0;
-    look.call = len > 0 ? calls : 0;
-    read_stat(text, &look);
-    return look;
+    if (calls % 2 == 0 || !trm_thread_stat_read(&thread, watched.thread))
+        return (trm_call_look){.call = 0};
+    uint64_t tick_ns = TRM_NS_PER_S / (uint64_t)sysconf(_SC_CLK_TCK);
+    return (trm_call_look){
+        .call = calls, .sleeps = thread.state == 'S', .cpu_ns = thread.own_ticks * tick_ns};
 }
 
 static void *watch(void *unused)
@@ -93,7 +71,7 @@ void trm_call_watchdog_start(uint64_t timeout_ms, trm_call_stuck_cb *stuck)
     pthread_t thread;
     watched.timeout_ms = timeout_ms;
     watched.stuck = stuck;
-    snprintf(watched.stat_path, sizeof watched.stat_path, "/proc/self/task/%ld/stat", syscall(SYS_gettid));
+    watched.thread = (pid_t)syscall(SYS_gettid);
     trm_signals_but_crashes(&all);
     pthread_sigmask(SIG_BLOCK, &all, &before);
     if (pthread_create(&thread, NULL, watch, NULL) == 0)

@@ -11,7 +11,7 @@
 #define TEXT_BYTES 1024u
 
 /* The fields of /proc/PID/stat, as proc(5) numbers them. */
-enum { PARENT = 4, GROUP = 5, FIRST_TIME = 14, LAST_TIME = 17, START = 22, RESIDENT = 24 };
+enum { PARENT = 4, GROUP = 5, TERMINAL = 7, FIRST_TIME = 14, LAST_TIME = 17, START = 22, RESIDENT = 24 };
 
 static void read_text(char text[TEXT_BYTES], pid_t pid, const char *name)
 {
@@ -27,25 +27,41 @@ static void read_text(char text[TEXT_BYTES], pid_t pid, const char *name)
         text[len] = 0;
 }
 
-bool trm_process_stat_read(trm_process_stat *out, pid_t pid)
+static bool read_stat(trm_process_stat *out, pid_t pid, const char *file)
 {
     char text[TEXT_BYTES];
     uint64_t field[RESIDENT + 1];
-    read_text(text, pid, "stat");
+    read_text(text, pid, file);
     char *at = strrchr(text, ')'); /* the name before it may hold anything */
-    if (!at || strlen(at) < strlen(") S"))
+    const char *name = strchr(text, '(');
+    if (!name || !at || strlen(at) < strlen(") S"))
         return false;
     *out = (trm_process_stat){.pid = pid, .state = at[2]};
+    snprintf(out->name, sizeof out->name, "%.*s", (int)(at - name - 1), name + 1);
     at += strlen(") S");
     for (unsigned i = PARENT; i <= RESIDENT; i++)
         field[i] = strtoull(at, &at, 10);
     for (unsigned i = FIRST_TIME; i <= LAST_TIME; i++)
         out->cpu_ticks += field[i];
+    out->own_ticks = field[FIRST_TIME] + field[FIRST_TIME + 1];
+    out->has_terminal = field[TERMINAL];
     out->parent = (pid_t)field[PARENT];
     out->group = (pid_t)field[GROUP];
     out->began_ticks = field[START];
     out->resident_kib = field[RESIDENT] * ((uint64_t)getpagesize() >> 10);
     return true;
+}
+
+bool trm_process_stat_read(trm_process_stat *out, pid_t pid)
+{
+    return read_stat(out, pid, "stat");
+}
+
+bool trm_thread_stat_read(trm_process_stat *out, pid_t thread)
+{
+    char file[32];
+    snprintf(file, sizeof file, "task/%d/stat", (int)thread);
+    return read_stat(out, getpid(), file);
 }
 
 char trm_process_state(pid_t pid)

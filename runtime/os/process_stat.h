@@ -10,12 +10,17 @@ typedef struct trm_process_stat {
     pid_t pid, parent, group;
     uint64_t began_ticks; /* since the host booted */
     uint64_t cpu_ticks;   /* with those of the children that it has reaped */
+    uint64_t own_ticks;   /* without those */
     uint64_t resident_kib;
+    char name[16];
+    bool has_terminal;
     char state; /* of its main thread: the letter of proc(5) */
 } trm_process_stat;
 
 /* Returns false, and leaves `out` unchanged, if the process is gone. */
 bool trm_process_stat_read(trm_process_stat *out, pid_t pid);
+/* The same for a thread of this process. */
+bool trm_thread_stat_read(trm_process_stat *out, pid_t thread);
 /* Returns only the state, or 0 if the process is gone. */
 char trm_process_state(pid_t pid);
 /* Whether a child of the process traces it, as the address sanitizer's leak check does. */

@@ -37,7 +37,6 @@ libtrm_la_SOURCES += workers/input/filter/hidden_columns.c workers/input/filter/
 libtrm_la_SOURCES += workers/input/filter/idle_mask.c workers/input/filter/idle_mask.h
 libtrm_la_SOURCES += workers/input/filter/row_sieve.c
 libtrm_la_SOURCES += workers/input/filter/cut_doubts.c workers/input/filter/cut_doubts.h
-libtrm_la_SOURCES += workers/input/typed/civil_dates.h
 
 # The files of arrays as a set, and --beside.
 libtrm_la_SOURCES += workers/input/sets/beside_cells.c workers/input/sets/beside_cells.h

@@ -2,7 +2,7 @@
 #include "workers/input/filter/date_parts.h"
 
 #include "workers/input/table_cells.h"
-#include "workers/input/typed/civil_dates.h"
+#include "jobs/model/civil_dates.h"
 #include "workers/input/typed/value_text.h"
 
 #include <assert.h>

@@ -1,6 +1,8 @@
 /* See time_units.h. */
 #include "workers/input/typed/time_units.h"
 
+#include "jobs/model/civil_dates.h"
+
 #include <assert.h>
 #include <math.h>
 #include <stdint.h>
@@ -38,15 +40,16 @@ static int64_t day_number(trm_calendar calendar, int64_t year, int64_t month, in
     if (calendar == TRM_CALENDAR_360_DAYS)
         return year * 360 + month * 30 + day;
     bool is_reformed = year * 10000 + month * 100 + day >= 15821015;
+    bool is_proleptic = calendar == TRM_CALENDAR_PROLEPTIC || calendar == TRM_CALENDAR_UNKNOWN;
+    if (is_proleptic || (calendar == TRM_CALENDAR_STANDARD && is_reformed))
+        return trm_civil_days(year + 400, month, day) + TRM_DAYS_UNTIL_1970 + 1;
     year += 400 - (month <= 2);
-    int64_t days = year * 365 + (153 * ((month + 9) % 12) + 2) / 5 + day;
+    int64_t days = year * 365 + trm_days_from_march(month) + day;
     if (calendar == TRM_CALENDAR_365_DAYS)
         return days;
     if (calendar == TRM_CALENDAR_366_DAYS)
         return days + year;
-    if (calendar == TRM_CALENDAR_JULIAN || (calendar == TRM_CALENDAR_STANDARD && !is_reformed))
-        return days + year / 4 - 5; /* 4 October 1582 is then the day before the Gregorian 15 October */
-    return days + year / 4 - year / 100 + year / 400;
+    return days + year / 4 - 5; /* 4 October 1582 is then the day before the Gregorian 15 October */
 }
 
 static bool skip(const char **at, const char *word)
