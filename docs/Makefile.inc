@@ -85,9 +85,9 @@ warnings-page: trireme$(EXEEXT)
 .PHONY: warnings-page
 
 # The sources that the pages link to, besides those of examples/. The tools' lists of sources overlap, and
-# install(1) refuses a file that is named twice, hence the patterns.
+# install(1) refuses a file that is named twice, hence the patterns. kernels/stream compiles only within the tree.
 nobase_dist_doc_DATA += jobs/trireme.h jobs/trireme_format.h
-tool_folders = kernels kernels/collapse kernels/grep kernels/group kernels/join kernels/stream
+tool_folders = kernels kernels/collapse kernels/grep kernels/group kernels/join
 install-tool-sources:
 	for folder in $(tool_folders); do $(MKDIR_P) "$(DESTDIR)$(docdir)/$$folder" && \
 	    $(INSTALL_DATA) $(srcdir)/$$folder/*.[ch] "$(DESTDIR)$(docdir)/$$folder" || exit 1; done

@@ -6,7 +6,7 @@
  *
  * C is computed in bands of several rows. A band receives and keeps its rows of A. It then receives all
  * rows of B, and processes them in batches that fit in the cache. */
-#include <trireme.h>
+#include <trireme_private.h>
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -153,3 +153,4 @@ static const char *configure(trm_job *job)
 TRM_JOB(matmul, .help = "multiplies two matrices", .configure = configure,
         .in = {[A] = {.from = "a", .map = give_to_band}, [B] = {.from = "b", .map = give_to_all}}, .key = "u",
         .reduce = multiply, .sorted = true, .out = {{.key = "", .format = TRM_RAW}});
+TRM_TRAITS(TRM_TRAITS_OF_TOOLS | TRM_TRAIT_MATRICES | TRM_TRAIT_OWN_TIMES);

@@ -1,7 +1,7 @@
 /* mean: reads lines such as "Hamburg;12.0" and computes the mean and count for each place.
  *
  * A value is a sum and a count, "fu"; trm_sum adds each field separately. */
-#include <trireme.h>
+#include <trireme_private.h>
 
 #include <inttypes.h>
 #include <math.h>
@@ -57,3 +57,4 @@ TRM_JOB(mean, .help = "computes the mean of the numbers for each name", .reduce 
                 .value = "fu",
                 .fold = trm_sum,
                 .reading = TRM_READ_TABLE | TRM_READ_CHOSEN | TRM_READ_COMMENTS | TRM_READ_MARKED_ROWS}});
+TRM_TRAITS(TRM_TRAITS_OF_TOOLS | TRM_TRAIT_NAN);

@@ -6,7 +6,7 @@
  *
  *     records ─┬─▶ count ─▶ counts ─┐
  *              └────────────────────┴─▶ sample ─▶ files */
-#include <trireme.h>
+#include <trireme_private.h>
 
 #include <stdlib.h>
 #include <string.h>
@@ -166,3 +166,4 @@ TRM_JOB(count, .key = "",
 TRM_JOB(sample, .help = "draws lines at random", .key = "", .setup = setup, .reduce = reduce,
         .configure = configure, .in = {{.map = map, .value = "<us", .combine = combine, RECORDS}},
         .side = {"counts"}, .out = {{.format = TRM_RECORDS, .value = "s", .header = header}});
+TRM_TRAITS(TRM_TRAITS_OF_TOOLS | TRM_TRAIT_NULLS);

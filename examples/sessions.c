@@ -7,7 +7,7 @@
  * An event's value is marked, "<i": a key's events arrive by time, whatever their order in the input. The
  * user comes first, since its value has no mark. So a user with a billion events needs no memory.
  */
-#include <trireme.h>
+#include <trireme_private.h>
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -79,3 +79,4 @@ TRM_JOB(
     .in = {[USERS] = {.from = "users", .map = map}, [EVENTS] = {.from = "events", .map = map, .value = "<i"}},
     .reduce = reduce, .configure = configure,
     .out = {{.file = "sessions"}, {.file = "unknown", .value = ""}});
+TRM_TRAITS(TRM_TRAITS_OF_TOOLS | TRM_TRAIT_OWN_TIMES);

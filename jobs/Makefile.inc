@@ -1,5 +1,6 @@
 # jobs/: what is to be done.
 include_HEADERS = jobs/trireme.h jobs/trireme_cxx.h jobs/trireme_format.h jobs/trireme_macros.h jobs/trireme_test.h
+include_HEADERS += jobs/trireme_private.h jobs/trireme_writer.h
 
 libtrm_la_SOURCES += jobs/model/calls.c jobs/model/calls.h
 libtrm_la_SOURCES += jobs/model/civil_dates.h
@@ -71,7 +72,6 @@ libtrm_la_SOURCES += jobs/model/launch_mark.c jobs/model/launch_mark.h
 libtrm_la_SOURCES += jobs/commands/child_program.c jobs/commands/child_program.h
 libtrm_la_SOURCES += jobs/commands/command_files.c jobs/commands/command_files.h
 libtrm_la_SOURCES += jobs/commands/command_names.c jobs/commands/command_names.h
-libtrm_la_SOURCES += jobs/commands/farm_tasks.h
 libtrm_la_SOURCES += jobs/commands/path_search.c jobs/commands/path_search.h
 libtrm_la_SOURCES += jobs/commands/shell.h
 libtrm_la_SOURCES += jobs/commands/shell_scope.c jobs/commands/shell_scope.h
@@ -120,7 +120,6 @@ libtrm_la_SOURCES += jobs/queue/queue_table_self.h
 libtrm_la_SOURCES += jobs/queue/queue_table_snapshot.c
 
 
-libtrm_la_SOURCES += jobs/trireme_writer.h
 libtrm_la_SOURCES += jobs/output/array_layout.c jobs/output/array_layout.h
 libtrm_la_SOURCES += jobs/output/array_list.c jobs/output/array_list.h
 libtrm_la_SOURCES += jobs/output/cell_parts.h

@@ -1,4 +1,4 @@
-/* trireme_writer.h: the modules that write file formats. Only bundled ones exist, so it is not installed.
+/* trireme_writer.h: the modules that write file formats. It is private, as trireme_private.h is.
  *
  *     a table    executors: trm_table_writer, a file per part ─▶ launcher: trm_table_joiner, for one file
  *     arrays     executors: cells, by block (jobs/output/cell_parts.h) ─▶ launcher: trm_array_writer

@@ -4,6 +4,8 @@
  * A pair is a key without a value. The map drops repeats that it still remembers, the combiner all others. */
 #include "long_keys.h"
 
+#include <trireme_private.h>
+
 #define RECENT_BITS 15u
 #define RECENT_BYTES (1u << 20)
 #define RECENT_KEY_BYTES_MAX 256u
@@ -191,3 +193,4 @@ TRM_JOB(distinct, .help = "counts distinct lines", .in = {{.map = map, .combine 
         .setup = setup, .cleanup = cleanup, .reduce = reduce, .configure = configure,
         .out = {{.format = TRM_RECORDS, .header = header}},
         .totals = {[DISTINCT] = "distinct", [ALL] = "lines"});
+TRM_TRAITS(TRM_TRAITS_OF_TOOLS | TRM_TRAIT_NULLS);

@@ -1,6 +1,6 @@
 /* each: writes the output of a farm, in the order of its values, after its launch has run the commands.
  * `trireme each` starts it. */
-#include "jobs/commands/farm_tasks.h"
+#include <trireme_private.h>
 
 TRM_PARAM(const char *, place, NULL, "set by `trireme each`: the directory of its queue");
 TRM_PARAM(uint64_t, rounds, 0, "set by `trireme each`: the ID of this run");

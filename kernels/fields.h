@@ -3,9 +3,9 @@
 #define TRM_KERNELS_FIELDS_H
 
 #include "field_values.h"
-#include "private_calls.h"
 
 #include <strings.h>
+#include <trireme_private.h>
 
 TRM_PARAM(const char *, separator, "",
           "field separator; a space matches any run of blanks; default: tab, or detected with --records csv");

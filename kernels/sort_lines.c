@@ -5,6 +5,8 @@
 #include "long_keys.h"
 #include "sort_typed.h"
 
+#include <trireme_private.h>
+
 #define FIELDS_MAX 16
 
 enum { WITHOUT_FIELD, NOT_NUMBERS };
@@ -289,3 +291,4 @@ TRM_JOB(sort, .help = "sorts lines, whole or by fields",
         .in = {{.map = map, .fields = "", .reading = TRM_READ_UTF16 | TRM_READ_RAGGED}}, .setup = setup,
         .reduce = reduce, .sorted = true, .out = {{.format = TRM_RECORDS, .header = same_header}},
         .configure = configure, .totals = {[WITHOUT_FIELD] = "without_field", [NOT_NUMBERS] = "not_numbers"});
+TRM_TRAITS(TRM_TRAITS_OF_TOOLS | TRM_TRAIT_NULLS);

@@ -8,6 +8,8 @@
 #include "exact_column.h"
 #include "fields.h"
 
+#include <trireme_private.h>
+
 #define HEAP_MAX (64u << 10)   /* with a larger N, maps emit every row */
 #define LATE_ROWS_MAX 64u      /* one task reads a page of each column for each of them */
 #define PLACE_MARK "\"\"place" /* no row of a format begins so */
@@ -228,3 +230,4 @@ TRM_JOB(top, .help = "finds the lines with the largest numbers", .key = "", .set
                 .combine = combine,
                 .reading = TRM_READ_TABLE | TRM_READ_NOTES | TRM_READ_WHOLE_ROWS}},
         .configure = configure);
+TRM_TRAITS(TRM_TRAITS_OF_TOOLS | TRM_TRAIT_NULLS);

@@ -16,7 +16,7 @@
 #define OF_BOTH .taken_by = (TRM_IN_EACH | TRM_IN_SUBMIT)
 #define PER_COMMAND_MAX 65536u
 
-static trm_status add_source(trm_farm_options *self, trm_farm_source source, trm_err *err)
+static trm_status add_source(trm_farm_options *self, trm_list_source source, trm_err *err)
 {
     if (self->sources == TRM_FARM_SOURCES_MAX)
         return trm_err_set(err, TRM_EUSAGE, "there are more than %u lists of values", TRM_FARM_SOURCES_MAX);
@@ -27,7 +27,7 @@ static trm_status add_source(trm_farm_options *self, trm_farm_source source, trm
 
 static trm_status take_file(void *target, const trm_option *option, const char *value, trm_err *err)
 {
-    return add_source(target, (trm_farm_source){.file = value}, err);
+    return add_source(target, (trm_list_source){.file = value}, err);
 }
 
 static trm_status take_header(void *target, const trm_option *option, const char *value, trm_err *err)
@@ -284,14 +284,14 @@ static trm_status take_sources(trm_farm_options *self, int argc, char **argv, in
         bool linked = false, files = source_mark(self, argv[at], &linked) == 2;
         end = next_source(self, argc, argv, ++at);
         if (!files)
-            status = add_source(self, (trm_farm_source){NULL, argv + at, (unsigned)(end - at), linked}, err);
+            status = add_source(self, (trm_list_source){NULL, argv + at, (unsigned)(end - at), linked}, err);
         else if (at == end)
             status = trm_err_set(err, TRM_EUSAGE, "%s needs a file after it", argv[at - 1]);
         for (; files && at < end && status == TRM_OK; at++)
-            status = add_source(self, (trm_farm_source){.file = argv[at], .linked = linked}, err);
+            status = add_source(self, (trm_list_source){.file = argv[at], .linked = linked}, err);
     }
     self->names_list = self->sources;
-    return status == TRM_OK && !self->sources ? add_source(self, (trm_farm_source){.file = "-"}, err)
+    return status == TRM_OK && !self->sources ? add_source(self, (trm_list_source){.file = "-"}, err)
                                               : status;
 }
 

@@ -30,17 +30,17 @@ typedef enum trm_mark_kind {
     TRM_MARK_KINDS
 } trm_mark_kind;
 
-typedef struct trm_farm_source {
+typedef struct trm_list_source {
     const char *file; /* "-": standard input; NULL: `words` */
     char **words;
     unsigned words_count;
     bool linked; /* goes in step with the source before */
-} trm_farm_source;
+} trm_list_source;
 
 /* Strings point into argv, except for `command` and the array `run`. */
 typedef struct trm_farm_options {
     char *command; /* its words joined by blanks; "": the values are the commands */
-    trm_farm_source source[TRM_FARM_SOURCES_MAX];
+    trm_list_source source[TRM_FARM_SOURCES_MAX];
     unsigned sources;
     const char **run; /* the arguments for `trireme run` */
     int run_count;

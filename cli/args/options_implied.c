@@ -143,38 +143,13 @@ static trm_status take_array_format(trm_options *self, trm_err *err)
     return trm_options_add_param(spec, "format", strlen("format"), spec->array_format, err);
 }
 
-static bool has_param(const trm_spec *spec, const char *name)
-{
-    for (unsigned i = 0; i < spec->params_count; i++)
-        if (strcmp(spec->params[i].name, name) == 0)
-            return true;
-    return false;
-}
-
-static void choose_for_collapse(trm_spec *spec)
-{
-    spec->has_wide_fold = has_param(spec, "by"); /* a grid for each period */
-    if (!spec->partitions)
-        spec->partitions = 1; /* its result is small, and to sort it among several would read chunks twice */
-    const char *suffix = spec->output_dir ? strrchr(spec->output_dir, '.') : NULL;
-    if (!suffix || spec->format || spec->array_format || spec->written || has_param(spec, "format"))
-        return;
-    if (strcmp(suffix, ".nc") == 0)
-        spec->array_format = "netcdf";
-    if (strcmp(suffix, ".npy") == 0)
-        spec->array_format = "npy";
-}
-
 trm_status trm_options_fill_in(trm_options *self, trm_err *err)
 {
     trm_spec *spec = &self->spec;
     trm_status status = take_job(spec, err);
     if (status == TRM_OK)
         status = trm_old_defaults_check(err);
-    bool is_collapse = spec->kernel_name && strcmp(spec->kernel_name, "collapse") == 0;
-    if (is_collapse)
-        choose_for_collapse(spec);
-    if (status == TRM_OK && !(is_collapse && spec->array_format))
+    if (status == TRM_OK)
         status = trm_output_format_choose(self, err);
     if (status == TRM_OK && spec->array_format)
         status = take_array_format(self, err);

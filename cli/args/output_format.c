@@ -18,6 +18,7 @@
 /* In place of a trm_offer: */
 #define OFFERS_UNKNOWN '?'   /* the kernel does not load, and the ranks will say why */
 #define OFFERS_PARAMETER 'p' /* it takes -p format */
+#define OFFERS_OWN_FILE 'o'  /* likewise, and also for the output's name */
 #define IS_DIRECTORY 'd'
 
 /* It is also a string. */
@@ -25,21 +26,45 @@ typedef struct findings {
     char offer, place, end;
 } findings;
 
+typedef struct question {
+    const trm_spec *spec;
+    const char *format; /* to try as a parameter, or NULL */
+} question;
+
+/* What a job with TRM_TRAIT_ARRAY_FILE gets as -p format; NULL: nothing. */
+static const char *array_format_of(const trm_spec *spec)
+{
+    const char *suffix = strrchr(spec->output_dir, '.');
+    bool is_chosen = spec->format || spec->array_format || spec->written || trm_spec_param(spec, "format");
+    if (is_chosen || !suffix)
+        return spec->array_format;
+    if (strcmp(suffix, ".nc") == 0)
+        return "netcdf";
+    return strcmp(suffix, ".npy") == 0 ? "npy" : NULL;
+}
+
 static int look(int fd, const void *context)
 {
-    trm_spec spec = *(const trm_spec *)context;
+    const question *asked = context;
+    trm_spec spec = *asked->spec;
     trm_kernel kernel;
     trm_err err;
     struct stat about;
     findings found = {0};
     spec.written = TRM_WRITES_PLAIN;
+    spec.array_format = asked->format;
     if (spec.array_format &&
         trm_options_add_param(&spec, "format", strlen("format"), spec.array_format, &err) != TRM_OK)
         return 1;
-    if (!trm_child_isolate() || trm_kernel_find(&spec, &err) != TRM_OK ||
-        trm_kernel_open(&kernel, &spec, &err) != TRM_OK)
+    if (!trm_child_isolate() || trm_kernel_find(&spec, &err) != TRM_OK)
         return 1;
-    found.offer = (char)trm_outputs_offer(kernel.jobs, &kernel.metadata);
+    trm_status opened = trm_kernel_open(&kernel, &spec, &err); /* its parameters may need the format */
+    if (trm_declared_get().traits & TRM_TRAIT_ARRAY_FILE && array_format_of(asked->spec))
+        found.offer = OFFERS_OWN_FILE;
+    else if (opened == TRM_OK)
+        found.offer = (char)trm_outputs_offer(kernel.jobs, &kernel.metadata);
+    else
+        return 1;
     if (trm_shared_stat(spec.output_dir, true, &about) == 0 && S_ISDIR(about.st_mode))
         found.place = IS_DIRECTORY;
     return write(fd, &found, sizeof found) < 0;
@@ -47,12 +72,10 @@ static int look(int fd, const void *context)
 
 static findings probe(const trm_spec *spec, const char *array_format)
 {
-    trm_spec tried = *spec;
     trm_child child;
     findings found = {.offer = OFFERS_UNKNOWN};
     uint64_t left_ms = trm_spec_io_timeout_ms(spec);
-    tried.array_format = array_format;
-    if (trm_child_start(&child, look, &tried)) {
+    if (trm_child_start(&child, look, &(question){spec, array_format})) {
         trm_child_read(&child, &found, sizeof found, &left_ms);
         trm_child_end(&child, 0);
     }
@@ -65,7 +88,7 @@ static findings find_out(const trm_spec *spec)
     if (trm_launch_is_watched() && told && *told)
         return (findings){.offer = told[0], .place = told[1]};
     findings found = probe(spec, NULL);
-    if (spec->array_format && found.offer != TRM_OFFERS_ARRAYS &&
+    if (spec->array_format && found.offer != TRM_OFFERS_ARRAYS && found.offer != OFFERS_OWN_FILE &&
         probe(spec, spec->array_format).offer != OFFERS_UNKNOWN)
         found.offer = OFFERS_PARAMETER;
     setenv(TRM_WRITES_VARIABLE, (const char *)&found, true);
@@ -95,7 +118,9 @@ static void follow_name(trm_options *options, trm_written named)
 {
     trm_spec *spec = &options->spec;
     findings found = find_out(spec);
-    if (found.offer == TRM_OFFERS_BYTES)
+    if (found.offer == OFFERS_OWN_FILE)
+        spec->array_format = array_format_of(spec);
+    if (found.offer == OFFERS_OWN_FILE || found.offer == TRM_OFFERS_BYTES)
         return;
     bool is_possible =
         can_be_one_file(options, found) && (named == TRM_WRITES_PARQUET || found.offer == OFFERS_UNKNOWN);
@@ -132,7 +157,8 @@ trm_status trm_output_format_choose(trm_options *options, trm_err *err)
         return TRM_OK;
     trm_written named = format_of_name(spec->output_dir);
     if (spec->array_format) {
-        if (find_out(spec).offer == OFFERS_PARAMETER)
+        char offer = find_out(spec).offer;
+        if (offer == OFFERS_PARAMETER || offer == OFFERS_OWN_FILE)
             return TRM_OK;
         spec->written = strcmp(spec->array_format, "npy") == 0 ? TRM_WRITES_NPY : TRM_WRITES_NETCDF;
         spec->array_format = NULL;

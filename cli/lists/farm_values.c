@@ -167,7 +167,7 @@ static trm_status read_table(trm_farm_values *self, const char *name, const trm_
     return status;
 }
 
-static trm_status read_list(trm_farm_values *self, const trm_farm_source *source, trm_err *err)
+static trm_status read_list(trm_farm_values *self, const trm_list_source *source, trm_err *err)
 {
     trm_writer file = {0};
     trm_status status = source->file ? read_file(&file, source->file, err) : TRM_OK;

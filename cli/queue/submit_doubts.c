@@ -48,7 +48,7 @@ void trm_submit_warn_of_words(const trm_submit_list *list, char **argv)
     const trm_farm_options *options = &list->options;
     char **words = argv + options->first_word;
     const char *late = find_late_option(&options->others, words, words + options->words);
-    for (const trm_farm_source *source = options->source;
+    for (const trm_list_source *source = options->source;
          source < options->source + options->sources && !late; source++)
         if (source->words)
             late = find_late_option(&options->others, source->words, source->words + source->words_count);

@@ -94,7 +94,7 @@ trm_status trm_submit_list_read(trm_submit_list *self, int argc, char **argv, bo
     trm_put_bytes(&self->text, text, strlen(text) + 1);
     if (!has_list) { /* a list of one command */
         options->command[0] = 0;
-        options->source[0] = (trm_farm_source){.words = words, .words_count = 1};
+        options->source[0] = (trm_list_source){.words = words, .words_count = 1};
         options->sources = options->names_list = 1;
     }
     return trm_writer_ok(&self->text) ? take_list(self, !has_list, err) : trm_queue_no_memory(err);

@@ -14,7 +14,6 @@ static const struct promise {
     const char *suffix, *remedy;
     trm_pack pack;
     trm_written written;
-    const char *writer; /* the bundled job that goes by this suffix */
 } promises[] = {
     {".parquet", "give --format parquet", .written = TRM_WRITES_PARQUET},
     {".pq", "give --format parquet", .written = TRM_WRITES_PARQUET},
@@ -23,8 +22,8 @@ static const struct promise {
     {".xlsx", .remedy = NO_TABLES},
     {".h5", .remedy = NO_TABLES},
     {".hdf5", .remedy = NO_TABLES},
-    {".nc", ONLY_ARRAYS, .written = TRM_WRITES_NETCDF, .writer = "collapse"},
-    {".npy", ONLY_ARRAYS, .written = TRM_WRITES_NPY, .writer = "collapse"},
+    {".nc", ONLY_ARRAYS, .written = TRM_WRITES_NETCDF},
+    {".npy", ONLY_ARRAYS, .written = TRM_WRITES_NPY},
     {".gz", "give --gzip", .pack = TRM_PACK_GZIP},
     {".zst", "give --zstd", .pack = TRM_PACK_ZSTD},
     {".xz", "give --xz", .pack = TRM_PACK_XZ},
@@ -56,7 +55,7 @@ static bool keeps(const trm_spec *spec, const struct promise *promise)
         return promise->written == TRM_WRITES_NETCDF;
     if (promise->pack != TRM_PACK_NONE)
         return spec->pack == promise->pack;
-    return promise->writer && strcmp(spec->kernel_name, promise->writer) == 0;
+    return promise->written > TRM_WRITES_PARQUET && trm_spec_param(spec, "format");
 }
 
 void trm_output_name_check(const trm_spec *spec)

@@ -1,11 +1,15 @@
 #include "jobs/model/declared.h"
 
+#include "jobs/trireme_private.h"
+
 static trm_declared declared;
 
 void trm_declare(uint32_t abi, int what, const char *name, const char *help, const void *address)
 {
     if (abi < TRM_ABI_OLDEST || abi > TRM_ABI) {
         declared.abi = abi;
+    } else if (what == TRM_DECLARE_TRAITS) {
+        declared.traits |= *(const uint32_t *)address;
     } else if (what < TRM_DECLARE_JOB || what > TRM_DECLARE_REQUIRED) {
         declared.unknown_kind = true;
     } else if (what == TRM_DECLARE_REQUIRED) {

@@ -25,6 +25,7 @@ typedef struct trm_declared {
     int (*driver)(trm_driver *driver); /* NULL: there is none */
     const char *driver_name, *driver_help;
     uint32_t drivers;
+    uint32_t traits; /* trireme_private.h */
     uint32_t params_count;
     uint32_t abi;      /* ABI of a declaration that this release cannot read; 0: none */
     bool unknown_kind; /* a declaration is of a kind that a later release has added */

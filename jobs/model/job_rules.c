@@ -102,10 +102,10 @@ uint32_t trm_rules_asked(const trm_spec *spec)
     return (rules & ~spec->rules_given) | spec->rules;
 }
 
-uint32_t trm_rules_of_new_job(const trm_spec *spec, const char *job)
+uint32_t trm_rules_of_new_job(const trm_spec *spec, uint32_t sources)
 {
     uint32_t rules = trm_rules_asked(spec);
-    if (spec->header && strcmp(job, "join") == 0)
+    if (spec->header && sources > 1)
         rules |= TRM_RULE_COMPARE_KEYS;
     return rules;
 }

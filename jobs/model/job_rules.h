@@ -55,7 +55,7 @@ bool trm_rules_have(uint32_t rules, const char *setting);
 /* Returns the rules that the command line and the user's environment ask for. */
 uint32_t trm_rules_asked(const trm_spec *spec);
 /* Returns the rules of a new job with this name. */
-uint32_t trm_rules_of_new_job(const trm_spec *spec, const char *job);
+uint32_t trm_rules_of_new_job(const trm_spec *spec, uint32_t sources);
 
 /* Whether the job gets the bytes of a binary file for which Trireme has no rows. */
 static inline bool trm_rules_accept_bytes(uint32_t rules, const trm_spec *spec)

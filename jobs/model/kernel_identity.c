@@ -192,14 +192,6 @@ static bool has_word_edge(const trm_spec *spec)
     return false;
 }
 
-static bool is_given(const trm_spec *spec, const char *name)
-{
-    for (unsigned i = 0; i < spec->params_count; i++)
-        if (strcmp(spec->params[i].name, name) == 0)
-            return true;
-    return false;
-}
-
 /* With --header these have one more revision: earlier ones took a repeated header for a row, and some names
  * for positions. */
 static bool reads_columns(const char *name, const trm_spec *spec)
@@ -210,7 +202,7 @@ static bool reads_columns(const char *name, const trm_spec *spec)
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
         if (strcmp(names[i], name) == 0)
             return true;
-    return strcmp(name, "stream") == 0 && !is_given(spec, "map");
+    return strcmp(name, "stream") == 0 && !trm_spec_param(spec, "map");
 }
 
 /* grep writes other parts than at revision 1 only for --records, --header, \< and \>, and stream has other

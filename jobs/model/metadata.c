@@ -483,6 +483,7 @@ void trm_metadata_encode(const trm_metadata *self, trm_writer *out)
     trm_put_u64(out, self->maps_hash);
     trm_put_u64(out, self->old_defaults_hash);
     trm_put_u64(out, self->typed_fields_hash);
+    trm_put_u32(out, self->traits);
     for (uint32_t i = 0; i < self->sources_count; i++)
         trm_put_string(out, self->source[i].named_fields);
 }
@@ -570,6 +571,7 @@ void trm_metadata_decode(trm_metadata *self, trm_reader *in)
     self->maps_hash = trm_get_u64(in);
     self->old_defaults_hash = trm_get_u64(in);
     self->typed_fields_hash = trm_get_u64(in);
+    self->traits = trm_get_u32(in);
     for (uint32_t i = 0; i < self->sources_count; i++)
         trm_get_string(in, self->source[i].named_fields, TRM_NAMED_FIELDS_BYTES);
     if (!is_printable_name(self->name, TRM_JOB_NAME_BYTES) || flags & ~FLAGS || !self->sources_count ||

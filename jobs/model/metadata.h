@@ -5,6 +5,7 @@
 
 #include "jobs/model/shape.h"
 #include "jobs/model/spec.h"
+#include "jobs/trireme_private.h"
 #include "runtime/base/bytes.h"
 
 #define TRM_JOB_NAME_BYTES 64u
@@ -90,6 +91,7 @@ typedef struct trm_metadata {
     bool folds;                    /* every source of files has a fold */
     bool sorted;                   /* true of some job */
     bool one_group;                /* true of all jobs */
+    uint32_t traits;               /* trireme_private.h */
     uint64_t params_hash;          /* of names and values, set with them; must match on resume */
     uint64_t maps_hash;            /* see kernel_identity.h; 0: none */
     uint64_t params_hash_version1; /* the same as a state of version 1 has it */
@@ -99,6 +101,14 @@ typedef struct trm_metadata {
      */
     uint32_t kernel_crc;
 } trm_metadata;
+
+/* Returns the number that the command or the program asks for; 0: neither does. */
+static inline uint32_t trm_partitions_asked(const trm_metadata *self, const trm_spec *spec)
+{
+    if (spec->partitions)
+        return spec->partitions;
+    return self->traits & TRM_TRAIT_ONE_PART ? 1 : 0;
+}
 
 /* Validates `job`, whose shape is already known, and appends its metadata to the program's. Zero `self`
  * before the first job. On failure returns TRM_EJOB with the reason and leaves `self` unchanged. */

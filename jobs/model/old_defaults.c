@@ -1,6 +1,7 @@
 #include "jobs/model/old_defaults.h"
 
 #include "jobs/model/job_rules.h"
+#include "jobs/trireme_private.h"
 #include "runtime/host/environment.h"
 
 #include <assert.h>
@@ -83,4 +84,10 @@ void trm_old_defaults_apply(const trm_declared *declared)
     for (uint32_t i = 0; i < declared->params_count; i++)
         if (params >> i & 1)
             *(bool *)declared->param[i].variable = true;
+}
+
+uint32_t trm_old_defaults_traits(const trm_declared *declared)
+{
+    const char *name = trm_declared_name(declared);
+    return strcmp(name, "mean") == 0 || strcmp(name, "stream") == 0 ? TRM_TRAIT_NAN : 0;
 }

@@ -49,4 +49,7 @@ uint64_t trm_old_defaults_params(const trm_declared *declared);
 /* Sets those parameters if the old defaults are selected. Call it before the command line is applied. */
 void trm_old_defaults_apply(const trm_declared *declared);
 
+/* Returns what 0.4.0 gave a program for its name, which a copy of its `mean` still relies on. */
+uint32_t trm_old_defaults_traits(const trm_declared *declared);
+
 #endif

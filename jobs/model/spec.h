@@ -11,6 +11,7 @@
 #include "runtime/base/status.h"
 
 #include <stdio.h>
+#include <string.h>
 
 typedef enum trm_compress_mode {
     TRM_COMPRESS_AUTO = 0,
@@ -122,7 +123,6 @@ typedef struct trm_spec {
     trm_format format;        /* of outputs that are text: TRM_TEXT_CSV, _JSON or _SHEET; 0: not given */
     const char *array_format; /* --format netcdf or npy, which is also among `params`; static, or NULL */
     trm_written written;      /* in place of those two; `pack` then applies inside the file */
-    bool has_wide_fold;       /* each map writes a table of many megabytes, however little it reads */
     bool is_misnamed;         /* the output is named like such a file, but gets text */
 
     uint32_t partitions;  /* 0: chosen from the total number of executors */
@@ -160,6 +160,15 @@ typedef struct trm_spec {
     trm_warning_policy warnings;
     bool quiet, verbose, report_bindings;
 } trm_spec;
+
+/* Returns the value of -p NAME: "" if it has none, and NULL if it is not given. */
+static inline const char *trm_spec_param(const trm_spec *self, const char *name)
+{
+    for (unsigned i = 0; i < self->params_count; i++)
+        if (strcmp(self->params[i].name, name) == 0)
+            return self->params[i].value ? self->params[i].value : "";
+    return NULL;
+}
 
 /* How many commands may use one GPU at a time. */
 static inline uint32_t trm_spec_gpu_shares(const trm_spec *self)

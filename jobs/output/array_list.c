@@ -14,7 +14,7 @@ typedef struct parser {
     char word[TRM_STORED_NAME_BYTES];
 } parser;
 
-bool trm_attribute_is_of_storage(const char *name)
+static bool is_of_storage(const char *name)
 {
     return *name == '_' || !strcmp(name, "missing_value") || !strcmp(name, "scale_factor") ||
            !strcmp(name, "add_offset");
@@ -143,8 +143,7 @@ static void take_attribute(parser *self)
         it.array = trm_array_layout_find_array(self->layout, self->word);
     expect(self, it.array != TRM_NOT_LAID_OUT, "an array that was declared before");
     expect(self, take(self, ':'), "':'");
-    expect(self, !trm_attribute_is_of_storage(take_name(self)),
-           "an attribute that does not change how values are stored");
+    expect(self, !is_of_storage(take_name(self)), "an attribute that does not change how values are stored");
     it.name = trm_array_layout_keep(self->layout, self->word, strlen(self->word));
     expect(self, take(self, '='), "'='");
     if (peek(self) == '"' || peek(self) == '\'')

@@ -19,7 +19,4 @@ typedef struct trm_array_list {
 /* `chunks` may be NULL. Its axes are added even if no array names them. Fails with TRM_EJOB. */
 trm_status trm_array_list_parse(trm_array_list *self, const char *arrays, const char *chunks, trm_err *err);
 
-/* Whether an attribute says how values are stored, which the writer decides. */
-bool trm_attribute_is_of_storage(const char *name);
-
 #endif

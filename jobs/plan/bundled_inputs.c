@@ -13,7 +13,7 @@ static bool is_bundled(const trm_metadata *metadata, const char *name)
 
 trm_status trm_bundled_inputs_check(const trm_plan *plan, const trm_metadata *metadata, trm_err *err)
 {
-    if (!is_bundled(metadata, "matmul"))
+    if (!(metadata->traits & TRM_TRAIT_MATRICES))
         return TRM_OK;
     for (uint32_t i = 0; i < plan->sources_count; i++)
         if (plan->source[i].form.form != TRM_FORM_BYTES && !plan->source[i].typed)
@@ -34,10 +34,8 @@ static bool may_hold_arrays(const trm_plan_file *file)
 
 static bool is_given(const trm_spec *spec, const char *name)
 {
-    for (unsigned i = 0; i < spec->params_count; i++)
-        if (strcmp(spec->params[i].name, name) == 0 && spec->params[i].value && spec->params[i].value[0])
-            return true;
-    return false;
+    const char *value = trm_spec_param(spec, name);
+    return value && *value;
 }
 
 /* Up to 0.3.0, kmeans took each cell of an array for a point. It still does with -p fields. group added

@@ -114,8 +114,8 @@ static void choose_partitions(const problem *job, trm_task_sizes *out)
         partitions = 0;
     } else if (metadata->one_group) {
         partitions = 1;
-    } else if (job->spec->partitions) {
-        partitions = job->spec->partitions;
+    } else if (trm_partitions_asked(metadata, job->spec)) {
+        partitions = trm_partitions_asked(metadata, job->spec);
     } else if (follows_data && partitions > partitions_cap(job)) {
         partitions = partitions_cap(job);
         out->are_partitions_capped = true;
@@ -150,7 +150,7 @@ static uint64_t folds_per_executor(const problem *job)
         return TRM_PLAN_FOLDS_AN_EXECUTOR;
     uint64_t least = divide_up(FOLD_TASKS_MIN, job->capacity.executors);
     uint64_t each = smaller(larger(split_for(job, 1) / FOLD_SPLIT_BYTES, least), TRM_PLAN_FOLDS_AN_EXECUTOR);
-    if (job->spec->has_wide_fold)
+    if (job->metadata->traits & TRM_TRAIT_WIDE_FOLD)
         each = smaller(each, larger(split_for(job, 1) / WIDE_FOLD_SPLIT_BYTES, 1));
     if (!job->spec->where)
         return each;

@@ -1,12 +1,9 @@
-#include "config.h"
-
 #include "axis_edges.h"
-
-#include "array_calls.h"
 
 #include <assert.h>
 #include <math.h>
 #include <string.h>
+#include <trireme_private.h>
 
 static bool is_angle(const char *name, const char *const *attributes, const char *word,
                      const char *directions)
@@ -25,7 +22,7 @@ static bool is_angle(const char *name, const char *const *attributes, const char
 
 axis_kind kind_of(const char *name, const char *const *attributes)
 {
-    if (is_time(name, trm_attribute(attributes, "units")))
+    if (trm_is_time(name, trm_attribute(attributes, "units")))
         return TIME;
     if (is_angle(name, attributes, "latitude", "nN"))
         return LATITUDE;

@@ -1,5 +1,3 @@
-#include "config.h"
-
 #include "cell_methods.h"
 
 #include "axis_edges.h"
@@ -27,7 +25,7 @@ static const char *name_of(size_t a)
     const trm_axis *axis = &wanted.schema->axis[a];
     const char *standard = trm_attribute(axis->attributes, "standard_name");
     if (wanted.has_frame || a == wanted.grouped)
-        return base_name(axis->name);
+        return trm_base_name(axis->name);
     return standard ? standard : names[kind_of_axis(axis)];
 }
 
@@ -51,7 +49,7 @@ static char *put_axis(char *end, size_t a)
 {
     const char *name = name_of(a);
     if (!name)
-        name = base_name(wanted.schema->axis[a].name);
+        name = trm_base_name(wanted.schema->axis[a].name);
     return end + sprintf(end, " %.*s:", (int)NAME_BYTES, name);
 }
 

@@ -1,8 +1,6 @@
-#include "config.h"
-
+#define _GNU_SOURCE
 #include "cell_sizes.h"
 
-#include "array_calls.h"
 #include "axis_edges.h"
 
 #include <assert.h>
@@ -10,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <trireme_private.h>
 
 #define EARTH_RADIUS_M 6371000.0
 #define EVEN_SHARE 1e-3 /* of a step: by so much may even steps differ */

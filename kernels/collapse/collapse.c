@@ -2,13 +2,13 @@
  *
  * Maps add batches to tiles of the result in place (scatter.c), a fold merges the tiles of different maps
  * (tile.c), and reduce checks that the files fit together (coverage.c) and writes the tiles (result.h). */
-#include "config.h"
-
 #include "coverage.h"
 #include "intervals.h"
 #include "result.h"
 #include "scatter.h"
 #include "size_advice.h"
+
+#include <trireme_private.h>
 
 TRM_PARAM(const char *, over, "all",
           "the axes to collapse, such as time or lat,lon; none combines files cell by cell");
@@ -109,6 +109,8 @@ static const char *configure(trm_job *job)
     wanted.has_frame = cf;
     if (wanted.format != AS_TABLE)
         job->out[0] = (trm_output){.key = "", .format = TRM_RAW};
+    if (*by) /* a grid for each period */
+        trm_add_traits(TRM_TRAIT_WIDE_FOLD);
     return grouping_configure(&wanted.by, by);
 }
 
@@ -121,3 +123,6 @@ TRM_JOB(collapse, .help = "averages, sums or counts arrays over axes, or finds t
                 .fold = tile_fold}},
         .out = {{.format = TRM_RECORDS, .header = table_header}}, .sorted = true, .setup = setup,
         .reduce = reduce, .cleanup = cleanup, .configure = configure);
+/* The result is small, and to sort it among several parts would read chunks twice. */
+TRM_TRAITS(TRM_TRAIT_INPUT_TEXT | TRM_TRAIT_NULLS | TRM_TRAIT_NO_LISTS | TRM_TRAIT_OWN_AXES |
+           TRM_TRAIT_ARRAY_FILE | TRM_TRAIT_ONE_PART);

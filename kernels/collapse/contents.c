@@ -1,5 +1,3 @@
-#include "config.h"
-
 #include "contents.h"
 
 #include "cell_methods.h"
@@ -165,19 +163,11 @@ static void set_text(builder *self, result_variable *variable, const char *name,
     set_attribute(self, &variable->attributes, (trm_stored_attribute){.name = name, .text = text});
 }
 
-/* Not those that describe the stored values, or name other variables. */
+/* An aggregate has its own methods, and no flags. */
 static bool is_copied(const char *name)
 {
-    static const char *const dropped[] = {"actual_range",  "add_offset",    "ancillary_variables",
-                                          "bounds",        "cell_measures", "cell_methods",
-                                          "climatology",   "compress",      "coordinates",
-                                          "flag_meanings", "formula_terms", "grid_mapping",
-                                          "missing_value", "scale_factor",  "valid_max",
-                                          "valid_min",     "valid_range"};
-    for (size_t i = 0; i < sizeof dropped / sizeof *dropped; i++)
-        if (!strcmp(name, dropped[i]))
-            return false;
-    return isalnum((uint8_t)*name) && !strchr(name, '/') && strlen(name) < NAME_BYTES;
+    return trm_attribute_is_copied(name) && strcmp(name, "cell_methods") != 0 &&
+           strcmp(name, "flag_meanings") != 0;
 }
 
 static void copy_attributes(builder *self, result_variable *variable, const char *const *attributes)
@@ -201,13 +191,13 @@ static bool copy_reference(builder *self, result_variable *variable, const char 
 {
     bool is_listed[GRID_ARRAYS_MAX] = {false};
     const char *names = trm_attribute(attributes, name);
-    for (const trm_batch *array; (array = grid_next_named(self->task, &names));) {
+    for (const trm_batch *array; (array = trm_next_named_array(self->task, 0, &names));) {
         size_t index = grid_index(&self->grid, array);
         if (index == NOT_KEPT || is_listed[index] || is_named_by_file(self, array, role) ||
             (role != AS_COORDINATE && self->grid.role[index] != role))
             continue;
         is_listed[index] = true;
-        list = print(self, "%s %s", list, legal_name(self, base_name(array->column->name)));
+        list = print(self, "%s %s", list, legal_name(self, trm_base_name(array->column->name)));
     }
     if (*list)
         set_text(self, variable, name, list + 1);
@@ -254,7 +244,7 @@ static void set_mapping(builder *self, result_variable *variable, const trm_colu
 static void add_grid_array(builder *self, const trm_batch *array, grid_role role)
 {
     const trm_column *column = array->column;
-    result_variable *made = add_variable(self, base_name(column->name), NO_AXIS);
+    result_variable *made = add_variable(self, trm_base_name(column->name), NO_AXIS);
     copy_attributes(self, made, column->attributes);
     if (role == AS_MAPPING) {
         set_mapping(self, made, column);
@@ -277,7 +267,7 @@ static void add_grid_array(builder *self, const trm_batch *array, grid_role role
 static result_variable *add_axis_variable(builder *self, size_t a)
 {
     const trm_axis *axis = &wanted.schema->axis[a];
-    result_variable *made = add_variable(self, base_name(axis->name), a);
+    result_variable *made = add_variable(self, trm_base_name(axis->name), a);
     copy_attributes(self, made, axis->attributes);
     return made;
 }
@@ -358,11 +348,11 @@ static void add_date_part(builder *self, date_part part)
 /* In the CF frame a variable's only aggregate has its name. */
 static const char *name_in_frame(size_t i)
 {
-    const char *own = base_name(wanted.schema->column[i].name);
+    const char *own = trm_base_name(wanted.schema->column[i].name);
     if (reduction_axis(own) != NO_AXIS)
         return wanted.name[i];
     for (size_t other = 0; other < wanted.aggregates; other++)
-        if (other != i && !strcmp(own, base_name(wanted.schema->column[other].name)))
+        if (other != i && !strcmp(own, trm_base_name(wanted.schema->column[other].name)))
             return wanted.name[i];
     return own;
 }
@@ -416,7 +406,7 @@ static void add_axis_dimension(builder *self, size_t a)
     if (intervals_apply(a) && intervals_count(a) != size)
         trm_refuse_input(self->task, "'%s' and the other inputs leave gaps along '%s': write a table",
                          wanted.schema->path, wanted.schema->axis[a].name);
-    self->dimension_of[a] = add_dimension(self, base_name(wanted.schema->axis[a].name), size);
+    self->dimension_of[a] = add_dimension(self, trm_base_name(wanted.schema->axis[a].name), size);
     self->axes++;
 }
 

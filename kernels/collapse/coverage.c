@@ -1,5 +1,3 @@
-#include "config.h"
-
 #include "coverage.h"
 
 #include "grid.h"
@@ -144,11 +142,11 @@ static void check_kept_axis(trm_task *task, const char *path, const trm_axis *ow
 static void check_scalar_time(trm_task *task, const trm_batch *batch)
 {
     for (size_t a = 0; a < batch->axes; a++)
-        if (is_time(batch->whole[a].name, batch->whole[a].units))
+        if (trm_is_time(batch->whole[a].name, batch->whole[a].units))
             return;
     const char *names = trm_attribute(wanted.schema->column->attributes, "coordinates");
-    for (const trm_batch *array; (array = grid_next_named(task, &names));)
-        if (!array->axes && is_time(array->column->name, array->column->units))
+    for (const trm_batch *array; (array = trm_next_named_array(task, 0, &names));)
+        if (!array->axes && trm_is_time(array->column->name, array->column->units))
             trm_warning(task,
                         "'%s' is no axis, so the inputs '%s' and '%s' were combined: for a series use the "
                         "job group, with -p by=%s [merged-times]",

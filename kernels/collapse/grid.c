@@ -1,5 +1,3 @@
-#include "config.h"
-
 #include "grid.h"
 
 #include "axis_edges.h"
@@ -8,19 +6,6 @@
 
 #include <stdio.h>
 #include <string.h>
-
-const trm_batch *grid_next_named(trm_task *task, const char **names)
-{
-    const trm_batch *array = NULL;
-    while (!array && *names && **names) {
-        char name[NAME_BYTES];
-        size_t len = strcspn(*names, " ,:");
-        snprintf(name, sizeof name, "%.*s", (int)len, *names);
-        *names += len + strspn(*names + len, " ,:");
-        array = trm_whole_array(task, 0, name);
-    }
-    return array;
-}
 
 size_t grid_kept_axis(const trm_axis *axis)
 {
@@ -90,7 +75,7 @@ static void add_bounds(grid *self, trm_task *task, const char *const *attributes
     const char *names = trm_attribute(attributes, "bounds");
     if (!names)
         names = trm_attribute(attributes, "climatology");
-    const trm_batch *bounds = grid_next_named(task, &names);
+    const trm_batch *bounds = trm_next_named_array(task, 0, &names);
     if (bounds && bounds->axes == axes + 1)
         add(self, task, bounds, AS_BOUNDS);
     if (trm_attribute(attributes, "formula_terms"))
@@ -104,7 +89,7 @@ static void add_bounds(grid *self, trm_task *task, const char *const *attributes
 static bool describes_result(const trm_batch *array)
 {
     const trm_column *column = array->column;
-    if (coverage_has_several_files() && (!array->axes || is_time(column->name, column->units)))
+    if (coverage_has_several_files() && (!array->axes || trm_is_time(column->name, column->units)))
         return false;
     if (array->axes == 1 && !strcmp(array->axis->name, column->name))
         return false; /* the result has it as an axis */
@@ -121,7 +106,7 @@ static void add_axis_bounds(grid *self, trm_task *task, size_t a)
                     axis->name, wanted.schema->path);
     if (intervals_apply(a))
         return;
-    if (!coverage_has_several_files() || !is_time(axis->name, axis->units))
+    if (!coverage_has_several_files() || !trm_is_time(axis->name, axis->units))
         add_bounds(self, task, axis->attributes, 1);
     else if (trm_attribute(axis->attributes, "climatology") || edges_end_at_stamps(task, a))
         trm_warning(task,
@@ -137,9 +122,9 @@ void grid_find(grid *self, trm_task *task)
     for (size_t i = 0; i < wanted.aggregates; i++) {
         const char *const *attributes = wanted.schema->column[i].attributes;
         const char *names = trm_attribute(attributes, "grid_mapping");
-        add(self, task, grid_next_named(task, &names), AS_MAPPING);
+        add(self, task, trm_next_named_array(task, 0, &names), AS_MAPPING);
         names = trm_attribute(attributes, "coordinates");
-        for (const trm_batch *array; (array = grid_next_named(task, &names));)
+        for (const trm_batch *array; (array = trm_next_named_array(task, 0, &names));)
             if (describes_result(array))
                 add(self, task, array, AS_COORDINATE);
     }

@@ -22,10 +22,6 @@ void grid_find(grid *self, trm_task *task);
 /* Returns the array's index, or NOT_KEPT. */
 size_t grid_index(const grid *self, const trm_batch *array);
 
-/* Returns the next array that an attribute names and moves *names past it, or returns NULL at the end.
- * *names may be NULL. */
-const trm_batch *grid_next_named(trm_task *task, const char **names);
-
 /* Returns which axis of the result it is, or NOT_KEPT. */
 size_t grid_kept_axis(const trm_axis *axis);
 size_t grid_kept_axes(const trm_batch *array);

@@ -1,5 +1,3 @@
-#include "config.h"
-
 #include "intervals.h"
 
 #include "axis_edges.h"

@@ -1,11 +1,9 @@
-#include "config.h"
-
+#define _GNU_SOURCE
 #include "periods.h"
-
-#include "array_calls.h"
 
 #include <math.h>
 #include <string.h>
+#include <trireme_private.h>
 
 #define PART_BITS 5u
 #define REMEMBERED_STEPS 4096u

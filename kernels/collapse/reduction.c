@@ -1,5 +1,3 @@
-#include "config.h"
-
 #include "reduction.h"
 
 #include <stdio.h>
@@ -146,17 +144,6 @@ static void collapse_axis(trm_task *task, const char *name, size_t len)
                      schema->column->name, schema->path, (int)len, name, list);
 }
 
-bool is_time(const char *name, const char *units)
-{
-    return !strcasecmp(name, "time") || (units && strcasestr(units, " since "));
-}
-
-const char *base_name(const char *name)
-{
-    const char *slash = strrchr(name, '/');
-    return slash ? slash + 1 : name;
-}
-
 size_t reduction_axis(const char *name)
 {
     for (size_t a = 0; a < wanted.schema->axes; a++)
@@ -185,7 +172,7 @@ static size_t find_record_axis(void)
     if (wanted.by.parts)
         return wanted.grouped;
     for (size_t a = 0; wanted.has_frame && a < wanted.schema->axes; a++)
-        if (is_time(wanted.schema->axis[a].name, wanted.schema->axis[a].units))
+        if (trm_is_time(wanted.schema->axis[a].name, wanted.schema->axis[a].units))
             return a;
     return NO_AXIS;
 }
@@ -216,7 +203,7 @@ void reduction_begin(trm_task *task, const char *over)
     name_aggregates(task);
     for (size_t a = 0; a < schema->axes; a++) {
         wanted.is_collapsed[a] = false;
-        wanted.joins[a] = a == 0 || is_time(schema->axis[a].name, schema->axis[a].units);
+        wanted.joins[a] = a == 0 || trm_is_time(schema->axis[a].name, schema->axis[a].units);
     }
     while (*over) {
         over += *over == '/';

@@ -5,8 +5,10 @@
 #include "accumulate.h"
 #include "periods.h"
 
+#include <trireme_private.h>
+
 #define AGGREGATES_MAX 200u
-#define NAME_BYTES 257u /* NetCDF's limit, and a zero byte */
+#define NAME_BYTES TRM_NETCDF_NAME_BYTES
 #define NO_AXIS SIZE_MAX
 
 typedef enum result_format { AS_TABLE, AS_NETCDF, AS_NPY } result_format;
@@ -56,11 +58,5 @@ size_t reduction_find_weighted(void);
 
 /* Returns the axis of the input that has this name, or NO_AXIS. */
 size_t reduction_axis(const char *name);
-
-/* Returns the name without its group. */
-const char *base_name(const char *name);
-
-/* As trm_schema() means it. `units` may be NULL. */
-bool is_time(const char *name, const char *units);
 
 #endif

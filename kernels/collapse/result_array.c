@@ -1,11 +1,9 @@
 /* Gives the result to the module of its format, and emits the module's bytes. */
-#include "config.h"
-
-#include "array_calls.h"
 #include "contents.h"
 #include "result.h"
 
 #include <string.h>
+#include <trireme_private.h>
 
 static const trm_array_streamer *module;
 

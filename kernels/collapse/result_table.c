@@ -1,15 +1,11 @@
 /* A row for each cell: its coordinates, then its aggregates. A missing value is an empty field. */
-#include "config.h"
-
 #include "result.h"
-
-#include "../private_calls.h"
-#include "array_calls.h"
 
 #include <assert.h>
 #include <math.h>
 #include <stdio.h>
 #include <string.h>
+#include <trireme_private.h>
 
 #define FIELDS_MAX (DATE_PARTS + TRM_AXES_MAX + AGGREGATES_MAX)
 
@@ -75,7 +71,7 @@ void table_begin(trm_task *task)
     for (size_t k = 0; k < wanted.kept; k++) {
         const trm_axis *axis = &wanted.schema->axis[wanted.kept_axis[k]];
         const char *calendar = trm_attribute(axis->attributes, "calendar");
-        if (wanted.kept_axis[k] != wanted.grouped && axis->units && is_time(axis->name, axis->units))
+        if (wanted.kept_axis[k] != wanted.grouped && axis->units && trm_is_time(axis->name, axis->units))
             trm_warning(task,
                         "the column '%s' counts %s, in the %s calendar; --format netcdf keeps that with the "
                         "result, and -p by gives parts of dates [lost-metadata]",

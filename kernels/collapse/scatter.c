@@ -1,5 +1,3 @@
-#include "config.h"
-
 #include "scatter.h"
 
 #include "cell_sizes.h"

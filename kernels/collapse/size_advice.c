@@ -1,14 +1,12 @@
-#include "config.h"
-
 #include "size_advice.h"
 
-#include "array_calls.h"
 #include "axis_edges.h"
 #include "cell_sizes.h"
 #include "grid.h"
 
 #include <math.h>
 #include <string.h>
+#include <trireme_private.h>
 
 #define UNEVEN_RATIO 1.05 /* months differ by more; years, and the rows of a Gaussian grid, by less */
 #define MONTH_DAYS_MIN 27
@@ -96,7 +94,7 @@ static size_t collapsed_space_of(const trm_batch *array)
 static bool has_curved_grid(trm_task *task, const trm_column *column)
 {
     const char *names = trm_attribute(column->attributes, "coordinates");
-    for (const trm_batch *array; (array = grid_next_named(task, &names));) {
+    for (const trm_batch *array; (array = trm_next_named_array(task, 0, &names));) {
         const trm_column *own = array->column;
         bool has_cells =
             trm_attribute(own->attributes, "bounds") || trm_attribute(column->attributes, "cell_measures");

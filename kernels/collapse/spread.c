@@ -1,5 +1,3 @@
-#include "config.h"
-
 #include "spread.h"
 
 #include <math.h>

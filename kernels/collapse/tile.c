@@ -1,5 +1,3 @@
-#include "config.h"
-
 #include "tile.h"
 
 #include <assert.h>

@@ -1,5 +1,3 @@
-#include "config.h"
-
 #include "weights.h"
 
 #include "axis_edges.h"

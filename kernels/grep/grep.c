@@ -5,7 +5,7 @@
  */
 #include "grep_search.h"
 
-#include <trireme.h>
+#include <trireme_private.h>
 
 #include <inttypes.h>
 #include <locale.h>
@@ -221,3 +221,4 @@ TRM_JOB(grep, .help = "writes the lines that match a regular expression",
         .in = {{.map = map, .fields = "", .reading = TRM_READ_UTF16}}, .key = "",
         .out = {{.format = TRM_RECORDS, .header = header}}, .configure = configure, .setup = setup,
         .cleanup = cleanup, .totals = {[LINES] = "lines", [MATCHES] = "matches"});
+TRM_TRAITS(TRM_TRAITS_OF_TOOLS);

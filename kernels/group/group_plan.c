@@ -1,9 +1,9 @@
 #include "group_plan.h"
 
-#include "../private_calls.h"
 #include "group_decimals.h"
 
 #include <stdio.h>
+#include <trireme_private.h>
 
 #define QUICK_WORDS (TRM_FOLD_BYTES_MAX / sizeof(uint64_t))
 #define TEXT_BYTES_DEFAULT 39u

@@ -13,6 +13,8 @@
 #include "../fields.h"
 #include "group_plan.h"
 
+#include <trireme_private.h>
+
 #define TEXT_BYTES_MAX 65535u
 
 TRM_PARAM(const char *, by, "", "the key columns, by number or name, such as town,year; default: one group");
@@ -65,3 +67,4 @@ TRM_JOB(group, .help = "counts, adds up and averages columns for each key",
                 .reading = TRM_READ_TABLE | TRM_READ_TABLE_NOTES | TRM_READ_NAMES}},
         .setup = setup, .reduce = group_reduce, .out = {{.format = TRM_RECORDS, .header = group_header}},
         .configure = configure, .totals = {[MISSING_VALUES] = "missing_values"});
+TRM_TRAITS(TRM_TRAITS_OF_TOOLS | TRM_TRAIT_NULLS | TRM_TRAIT_NO_LISTS);

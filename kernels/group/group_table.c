@@ -3,9 +3,8 @@
  * one column, and an index of the codes or bits of several. */
 #include "group_table.h"
 
-#include "../private_calls.h"
-
 #include <assert.h>
+#include <trireme_private.h>
 
 #define TABLE_BYTES_MIN (4u << 20)
 #define BITS_BYTES (2u << 20)       /* of the index of codes and bits */

@@ -3,10 +3,10 @@
  *     keys, min, max    as in the input; from text, a min or max of numbers is a double
  *     sum               of integers 64 bits, of decimals 38 digits, else a double
  *     mean, sd          double */
-#include "../private_calls.h"
 #include "group_decimals.h"
 
 #include <stdio.h>
+#include <trireme_private.h>
 
 static const trm_column *columns; /* of the aggregates in the output */
 

@@ -15,6 +15,7 @@
 #include "join_shares.h"
 
 #include <errno.h>
+#include <trireme_private.h>
 
 #define ROWS_AT_ONCE 32u
 #define KEPT_BYTES_MAX (2u << 20) /* in memory */
@@ -322,3 +323,4 @@ TRM_JOB(join, .help = "joins lines of two inputs by a field", .setup = setup, .r
         .configure = configure,
         .totals = {
             [MATCHED] = "keys_matched", [ONLY_LEFT] = "keys_only_left", [ONLY_RIGHT] = "keys_only_right"});
+TRM_TRAITS(TRM_TRAITS_OF_TOOLS | TRM_TRAIT_NULLS | TRM_TRAIT_OWN_TIMES);

@@ -1,10 +1,10 @@
 #include "join_lookup.h"
 
-#include "../private_calls.h"
 #include "join_scratch.h"
 #include "join_table.h"
 
 #include <errno.h>
+#include <trireme_private.h>
 
 #define SPARE_MEMORY_FACTOR 4u /* a map-only job needs no memory for sorting */
 #define HEARTBEAT_ROWS 16384u

@@ -5,13 +5,12 @@
  * key, up to the first tab, and the rest. The rest keeps its tab: reduce gets the very lines that map wrote.
  */
 #define _GNU_SOURCE
-#include "../private_calls.h"
 #include "jobs/commands/child_program.h"
 #include "stream_files.h"
 #include "stream_headers.h"
 #include "stream_reducers.h"
 
-#include <trireme.h>
+#include <trireme_private.h>
 
 #include <inttypes.h>
 #include <limits.h>
@@ -589,3 +588,4 @@ static int map_block(trm_task *task, const trm_record *block)
 TRM_JOB(stream, .help = "runs programs in any language: trireme run --map COMMAND --reduce COMMAND",
         .setup = begin, .cleanup = end, .in = {{.map = map_block, .input = TRM_BLOCK}},
         .configure = configure);
+TRM_TRAITS(TRM_TRAITS_OF_TOOLS | TRM_TRAIT_NAN);

@@ -151,7 +151,7 @@ static bool try_stored(trial *self, const trm_spec *spec, const trm_submission *
     stored.rules |= self->saved.rules & TRM_RULE_BYTES;
     if (trm_submission_init(&self->submission, &stored, metadata, capacity, &ignored) != TRM_OK)
         return false;
-    self->submission.rules = trm_rules_of_new_job(spec, metadata->name);
+    self->submission.rules = trm_rules_of_new_job(spec, metadata->sources_count);
     self->submission.has_stored_formats =
         !asked || asked->plan.formats_crc != self->submission.plan.formats_crc;
     if (self->submission.has_stored_formats && is_kept(&self->saved, spec, &self->submission, fs))

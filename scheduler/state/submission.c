@@ -42,7 +42,8 @@ static void add_reading(trm_metadata *metadata, const trm_plan *plan)
 trm_status trm_submission_init(trm_submission *self, const trm_spec *spec, const trm_metadata *metadata,
                                const trm_capacity *capacity, trm_err *err)
 {
-    trm_submission made = {.metadata = *metadata, .rules = trm_rules_of_new_job(spec, metadata->name)};
+    trm_submission made = {.metadata = *metadata,
+                           .rules = trm_rules_of_new_job(spec, metadata->sources_count)};
     trm_identity *identity = &made.identity;
     const char *kernel = spec->kernel_path ? spec->kernel_path : ""; /* a standalone job has none */
     if ((size_t)snprintf(identity->kernel, sizeof identity->kernel, "%s", kernel) >= sizeof identity->kernel)
@@ -56,7 +57,7 @@ trm_status trm_submission_init(trm_submission *self, const trm_spec *spec, const
         made.rules |= TRM_RULE_ARRAY_MEANINGS;
     identity->params_hash = made.metadata.params_hash;
     identity->kernel_crc = metadata->kernel_crc + trm_bundled_inputs_revisions(&made.plan, spec, metadata);
-    identity->asked_partitions = spec->partitions;
+    identity->asked_partitions = trm_partitions_asked(metadata, spec);
     identity->asked_split_bytes = spec->split_bytes;
     identity->metadata_crc = trm_metadata_checksum(metadata);
     identity->outputs = metadata->outputs_count;

@@ -90,3 +90,5 @@ mostlyclean-local: # what slurm.sh has unpacked, and the pictures of report.sh
 cluster_scripts += tests/cluster/slow_syncs.sh
 cluster_scripts += tests/cluster/fabrics.sh
 EXTRA_DIST += tests/support/conda_mpi.sh
+cluster_scripts += tests/cluster/copies.sh
+EXTRA_DIST += tests/cluster/copies.py

@@ -54,6 +54,11 @@ typedef struct trm_executor_env {
     struct trm_attempt *attempt;          /* state reused across attempts; initially NULL */
 } trm_executor_env;
 
+static inline bool trm_has_trait(const trm_executor_env *env, uint32_t trait)
+{
+    return env->metadata->traits & trait;
+}
+
 /* An executor prints a line to standard error and exits with this status if user code emits outside a task:
  * after the task's end, from another thread, or from an exit handler. */
 #define TRM_EXIT_EMIT_AFTER_END 113

@@ -2,6 +2,7 @@
 
 #include "compat/interface1.h"
 #include "jobs/model/kernel_identity.h"
+#include "jobs/model/old_defaults.h"
 #include "jobs/model/params.h"
 #include "workers/task/kernel_jobs.h"
 #include "workers/task/kernel_note.h"
@@ -102,6 +103,17 @@ static trm_status check_declared(const trm_declared *declared, trm_err *err)
     return status;
 }
 
+/* Call it after `configure`, which may declare more. */
+static uint32_t traits_of(const trm_kernel *self)
+{
+    uint32_t declared = trm_declared_get().traits;
+    if (declared)
+        return declared;
+    if (trm_kernel_is_bundled(self))
+        return TRM_TRAITS_OF_TOOLS;
+    return trm_old_defaults_traits(&self->declared);
+}
+
 static trm_status open_kernel(trm_kernel *self, const trm_spec *spec, bool to_run, trm_err *err)
 {
     trm_kernel kernel = {.handle = NULL};
@@ -124,6 +136,7 @@ static trm_status open_kernel(trm_kernel *self, const trm_spec *spec, bool to_ru
         trm_kernel_close(&kernel);
         return status;
     }
+    kernel.metadata.traits = traits_of(&kernel);
     if (to_run)
         trm_kernel_identify(&kernel.metadata, &kernel.params, trm_kernel_is_bundled(&kernel), spec);
     *self = kernel;

@@ -68,10 +68,11 @@ static void an_unsorted_result_in_one_file_keeps_its_order(void **state)
 
 static void a_wide_fold_gets_fewer_maps_but_all_executors(void **state)
 {
-    spec.has_wide_fold = true;
-    assert_int_equal(maps(&folds, 250 * MB, 2), 2);
-    assert_int_equal(maps(&folds, 2 * GB, 2), 8);
-    assert_int_equal(maps(&folds, 2 * GB, 128), 128);
+    trm_metadata wide = folds;
+    wide.traits = TRM_TRAIT_WIDE_FOLD;
+    assert_int_equal(maps(&wide, 250 * MB, 2), 2);
+    assert_int_equal(maps(&wide, 2 * GB, 2), 8);
+    assert_int_equal(maps(&wide, 2 * GB, 128), 128);
 }
 
 static void capped_partitions_load_the_ranks_evenly(void **state)

@@ -44,11 +44,6 @@ static bool is_same_text(const char *one, const char *other)
     return strcmp(one ? one : "", other ? other : "") == 0;
 }
 
-bool trm_is_time(const char *name, const char *units)
-{
-    return strcasecmp(name, "time") == 0 || (units && strcasestr(units, " since "));
-}
-
 bool trm_is_same_coordinate(double one, double other, bool as_float32)
 {
     return one == other || (isnan(one) && isnan(other)) || (as_float32 && (float)one == (float)other);

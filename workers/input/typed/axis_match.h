@@ -3,6 +3,7 @@
 #define TRM_WORKERS_INPUT_AXIS_MATCH_H
 
 #include "workers/input/typed/format_file.h"
+#include "jobs/trireme_private.h"
 #include "workers/input/typed/time_units.h"
 
 #define TRM_NO_AXIS SIZE_MAX
@@ -48,8 +49,6 @@ double trm_coordinate_tolerance(const trm_axis *axis, uint64_t index);
 /* Likewise for a time, in the precision of floats or doubles. */
 double trm_time_tolerance(const trm_axis *axis, uint64_t index, bool as_float32);
 
-/* Of an axis or an array. `units` may be NULL. */
-bool trm_is_time(const char *name, const char *units);
 bool trm_is_same_coordinate(double one, double other, bool as_float32);
 /* Compares their sizes, and exactly the labels and coordinates that both have. */
 bool trm_is_same_axis(const trm_axis *one, const trm_axis *other);

@@ -1,13 +1,9 @@
-/* The functions of kernels/private_calls.h by which a job says what it does with a column. */
+/* The functions of jobs/trireme_private.h by which a job says what it does with a column. */
 #include "workers/input/columns/key_doubts.h"
+#include "jobs/trireme_private.h"
 #include "workers/input/typed/unit_spellings.h"
 #include "workers/task/columns/source_times.h"
 #include "workers/task/outputs/table_part.h"
-
-TRM_API void trm_private_use_as_key(trm_task *task, uint32_t column);
-TRM_API bool trm_private_sort_as_text(trm_task *task, uint32_t column);
-TRM_API void trm_private_show_column(trm_task *task, uint32_t column);
-TRM_API void trm_private_pair_keys(trm_task *task, const uint32_t column[2]);
 
 /* Returns NULL unless the source has a format, and the job reads that column. */
 static trm_settled *settled_with(trm_task *task, unsigned source, uint32_t column)

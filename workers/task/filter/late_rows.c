@@ -1,13 +1,10 @@
-/* Reads the other columns of a table only for the rows that a bundled job chooses. kernels/private_calls.h
+/* Reads the other columns of a table only for the rows that a bundled job chooses. jobs/trireme_private.h
  * has the contracts. */
 #include "workers/task/tables/batch_state.h"
 
-#include <assert.h>
+#include "jobs/trireme_private.h"
 
-TRM_API void trm_private_defer_rows(trm_task *task);
-TRM_API bool trm_private_row_place(trm_task *task, size_t row, uint64_t *file, uint64_t *number);
-TRM_API void trm_private_read_rows(trm_task *task, uint64_t file, const uint64_t *numbers, size_t count,
-                                   void (*take)(size_t index, trm_string line));
+#include <assert.h>
 
 void trm_private_defer_rows(trm_task *task)
 {

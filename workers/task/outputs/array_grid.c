@@ -1,7 +1,6 @@
 /* trm_array_part_describe of array_part.h. */
 #include "workers/task/outputs/array_part.h"
 
-#include <ctype.h>
 #include <inttypes.h>
 
 #define REFERENCES_BYTES 4096u
@@ -14,21 +13,10 @@ static void add_text(trm_array_part *self, uint32_t array, const char *name, con
                                    (trm_stored_attribute){.array = array, .name = name, .text = text});
 }
 
-/* Not those that describe the stored values, or name other variables. */
 static bool is_copied(const char *name)
 {
-    static const char *const dropped[] = {"actual_range",  "ancillary_variables",
-                                          "bounds",        "cell_measures",
-                                          "climatology",   "coordinates",
-                                          "formula_terms", "grid_mapping",
-                                          "valid_max",     "valid_min",
-                                          "valid_range",   "CLASS",
-                                          "NAME",          "compress"};
-    for (size_t i = 0; i < sizeof dropped / sizeof *dropped; i++)
-        if (!strcmp(name, dropped[i]))
-            return false;
-    return isalnum((uint8_t)*name) && !strchr(name, '/') && strlen(name) < TRM_STORED_NAME_BYTES &&
-           !trm_attribute_is_of_storage(name);
+    bool is_reserved = !strcmp(name, "CLASS") || !strcmp(name, "NAME"); /* in NetCDF-4 */
+    return trm_attribute_is_copied(name) && !is_reserved && strlen(name) < TRM_STORED_NAME_BYTES;
 }
 
 static void copy_attributes(trm_array_part *self, uint32_t array, const trm_column *from)
@@ -244,12 +232,10 @@ static void add_named(trm_array_part *self, uint32_t index, const char *attribut
                       bool (*add)(trm_array_part *self, uint32_t index, const trm_batch *named))
 {
     const char *names = trm_attribute(self->model[index].column->attributes, attribute);
-    char kept[REFERENCES_BYTES] = "", name[TRM_STORED_NAME_BYTES];
-    for (size_t used = 0; names && *names && used + sizeof name < sizeof kept;) {
-        size_t len = strcspn(names, " ,:");
-        snprintf(name, sizeof name, "%.*s", (int)len, names);
-        names += len + strspn(names + len, " ,:");
-        const trm_batch *named = trm_whole_array(&self->attempt->task, self->model[index].source, name);
+    char kept[REFERENCES_BYTES] = "";
+    for (size_t used = 0; names && *names && used + TRM_NETCDF_NAME_BYTES < sizeof kept;) {
+        const trm_batch *named =
+            trm_next_named_array(&self->attempt->task, self->model[index].source, &names);
         if (named && add(self, index, named))
             used +=
                 (size_t)snprintf(kept + used, sizeof kept - used, " %s", trm_base_name(named->column->name));

@@ -45,13 +45,6 @@ typedef struct trm_cell_box {
 /* Returns the arrays of output 0, which last until the attempt ends. */
 trm_array_part *trm_array_part_of(trm_attempt *attempt);
 
-/* A name in the output has no group. */
-static inline const char *trm_base_name(const char *name)
-{
-    const char *slash = strrchr(name, '/');
-    return slash ? slash + 1 : name;
-}
-
 /* The others need the attempt's part open. array_cells.c: writes a box that is not empty, and lies within the
  * axes. All but the array's first axis have their final sizes. */
 void trm_array_part_put(trm_array_part *self, const trm_cell_box *box);

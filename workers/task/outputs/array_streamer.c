@@ -1,12 +1,11 @@
-/* trm_private_array_streamer of kernels/collapse/array_calls.h. */
+/* trm_private_array_streamer of jobs/trireme_private.h. */
 #include "workers/task/outputs/array_part.h"
 
 #include "jobs/output/writer_files.h"
+#include "jobs/trireme_private.h"
 #include "workers/input/typed/format_loader.h"
 
 #include <dlfcn.h>
-
-TRM_API const trm_array_streamer *trm_private_array_streamer(trm_task *task, bool is_netcdf);
 
 const trm_array_streamer *trm_private_array_streamer(trm_task *task, bool is_netcdf)
 {

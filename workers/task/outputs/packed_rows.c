@@ -1,4 +1,4 @@
-/* The functions of kernels/private_calls.h for an output in Parquet. Cells travel through the shuffle in the
+/* The functions of jobs/trireme_private.h for an output in Parquet. Cells travel through the shuffle in the
  * output's types, and equal cells have equal bytes:
  *
  *     null      255
@@ -6,22 +6,12 @@
  *     text      its length below 254, or 254 and u32 · its bytes */
 #include "workers/task/outputs/table_part.h"
 
+#include "jobs/trireme_private.h"
 #include "workers/sort/key.h"
 
 #include <assert.h>
 #include <math.h>
 #include <stdlib.h>
-
-TRM_API bool trm_private_has_types(trm_task *task);
-TRM_API void trm_private_add_column(trm_task *task, const char *type, unsigned source, uint32_t column);
-TRM_API const trm_column *trm_private_output_columns(trm_task *task);
-TRM_API const trm_batch *trm_private_pack(trm_task *task, const trm_column *columns, size_t count,
-                                          size_t first, size_t rows);
-TRM_API const trm_batch *trm_private_take_rows(trm_task *task);
-TRM_API void trm_private_put_packed(trm_task *task, const void *cells, size_t len);
-TRM_API void trm_private_put_number(trm_task *task, const void *number);
-TRM_API void trm_private_put_field(trm_task *task, const char *text, size_t len);
-TRM_API trm_string trm_private_text_or_mark(const trm_column *column, size_t row);
 
 #define TAG_NULL 255u
 #define TAG_LONG 254u

@@ -109,7 +109,7 @@ void trm_table_part_refuse(const trm_table_part *self, const trm_table_column *c
 {
     char type[TRM_TYPE_NAME_BYTES];
     const char *remedy = "give it another type in .columns";
-    if (self->attempt->env->is_bundled)
+    if (trm_has_trait(self->attempt->env, TRM_TRAIT_INPUT_TEXT))
         remedy = "give the input's column a wider type with --column-types, or write CSV";
     trm_refuse_input(&self->attempt->task,
                      "the output's column '%.80s' is %s, which cannot hold \"%.*s\": %s", column->type.name,
@@ -217,7 +217,8 @@ static void doubt_numerals(const trm_table_part *self, const trm_table_column *c
 {
     size_t numerals = 0;
     double number;
-    if (column->is_inherited || column->type.spelling != TRM_SPELLS_UTF8 || !self->attempt->env->is_bundled)
+    if (column->is_inherited || column->type.spelling != TRM_SPELLS_UTF8 ||
+        !trm_has_trait(self->attempt->env, TRM_TRAIT_INPUT_TEXT))
         return;
     for (const trm_string *it = column->text; it < column->text + self->rows; it++) {
         if (trm_read_f64(it->data, it->len, &number))

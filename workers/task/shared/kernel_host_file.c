@@ -1,13 +1,11 @@
-/* Host files for bundled kernels. kernels/private_calls.h has the contracts. */
+/* Host files for bundled kernels. jobs/trireme_private.h has the contracts. */
 #include "workers/task/shared/host_file.h"
+#include "jobs/trireme_private.h"
 #include "workers/task/tables/input_table.h"
 
 #include <stdio.h>
 
 #define NAME_BYTES 64u
-
-TRM_API trm_string trm_private_host_map(trm_task *task, const char *name, int (*make)(trm_task *task));
-TRM_API void trm_private_host_write(uint64_t offset, const void *bytes, size_t len);
 
 static struct {
     int (*function)(trm_task *task);

@@ -1,6 +1,6 @@
 #include "config.h" /* system extensions, before any header of the system */
 
-#include "jobs/commands/farm_tasks.h"
+#include "jobs/trireme_private.h"
 
 #include "jobs/commands/child_program.h"
 #include "jobs/farm/farm_stamps.h"

@@ -99,10 +99,9 @@ static const trm_batch *typed_schema(trm_attempt *self, unsigned source)
     return schema_of(self, source, reads_only_fields(&self->job->in[source]));
 }
 
-/* Bundled jobs know which times they compare. */
 static bool has_times_to_match(const trm_attempt *self, unsigned source)
 {
-    if (self->shape->sources < 2 || self->env->is_bundled)
+    if (self->shape->sources < 2 || trm_has_trait(self->env, TRM_TRAIT_OWN_TIMES))
         return false;
     return !self->reader.typed_tables[trm_attempt_source_in_plan(self, source)]->has_matched_times;
 }

@@ -1,16 +1,11 @@
-/* The functions of kernels/collapse/array_calls.h, which has their contracts. */
+/* The functions of jobs/trireme_private.h, which has their contracts. */
 #include "workers/task/tables/input_table.h"
+
+#include "jobs/trireme_private.h"
 
 #include <inttypes.h>
 #include <math.h>
 #include <stdio.h>
-
-TRM_API const trm_batch *trm_private_array_of(trm_task *task, const trm_batch *of, const char *name);
-TRM_API const trm_axis *trm_private_stored_axis(trm_task *task, const trm_batch *of, size_t axis);
-TRM_API uint64_t trm_private_stored_index(trm_task *task, const trm_batch *of, size_t axis, uint64_t index);
-TRM_API void trm_private_convert_times(trm_task *task, const trm_batch *of, size_t axis, const char *units,
-                                       double *times, size_t count);
-TRM_API double trm_private_time_of(const char *const *attributes, trm_date date);
 
 static trm_typed_table *table_of(trm_attempt *self, uint32_t source)
 {

@@ -1,10 +1,8 @@
-/* The functions of kernels/private_calls.h, which has their contracts. That header is installed with the
+/* The functions of jobs/trireme_private.h, which has their contracts. That header is installed with the
  * kernels' sources, and the library may not include it. */
 #include "workers/task/tables/input_table.h"
 
-TRM_API bool trm_private_has_rule(trm_task *task, const char *setting);
-TRM_API bool trm_private_columns_meet(trm_task *task, const uint32_t column[2]);
-TRM_API void trm_private_count_pairs(trm_task *task, uint64_t pairs, uint64_t bytes);
+#include "jobs/trireme_private.h"
 
 bool trm_private_has_rule(trm_task *task, const char *setting)
 {

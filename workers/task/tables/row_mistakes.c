@@ -1,7 +1,5 @@
 #include "workers/task/tables/row_mistakes.h"
 
-#include "jobs/model/kernel_identity.h"
-
 #include <math.h>
 #include <string.h>
 
@@ -15,7 +13,7 @@ uint32_t trm_pairs_to_examine(const trm_attempt *self, uint32_t output)
     trm_format format = self->job->out[output].format;
     if (format == TRM_PAIRS || format == TRM_RAW || format == TRM_RECORDS)
         return 0;
-    return trm_kernel_revision(self->env->metadata->kernel_crc) ? 0 : TRM_PAIRS_EXAMINED;
+    return trm_has_trait(self->env, TRM_TRAIT_INPUT_TEXT) ? 0 : TRM_PAIRS_EXAMINED;
 }
 
 static bool has_control_byte(const uint8_t *text, size_t len)

@@ -228,12 +228,12 @@ __attribute__((noinline)) static double try_slowly(trm_attempt *self, const trm_
     return value;
 }
 
-/* Only these two jobs have ever computed with NaN. The others count on the contract of trm_field_try_f64. */
+/* Jobs without the trait count on the contract of trm_field_try_f64. */
 __attribute__((noinline)) static bool take_nan(trm_attempt *self, const trm_field *field, double *out)
 {
     if (!(self->env->rules & TRM_RULE_NAN_IS_NUMBER))
         return false;
-    if (strcmp(self->job->name, "mean") != 0 && strcmp(self->job->name, "stream") != 0)
+    if (!trm_has_trait(self->env, TRM_TRAIT_NAN))
         return false;
     trm_field bare = trm_cell_bare(*field);
     return trm_read_f64(bare.data, bare.len, out);

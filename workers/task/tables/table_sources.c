@@ -39,7 +39,8 @@ static trm_text_rules rules_of(const trm_source *in, const trm_executor_env *env
                             .skip_lines = spec->skip_lines,
                             .of_job = env->rules,
                             .accepts_bytes = trm_rules_accept_bytes(env->rules, spec)};
-    rules.takes_lists = in->map_batch && !(in->reading & TRM_READ_WHOLE_ROWS) && is_typed && !env->is_bundled;
+    rules.takes_lists = in->map_batch && !(in->reading & TRM_READ_WHOLE_ROWS) && is_typed &&
+                        !trm_has_trait(env, TRM_TRAIT_NO_LISTS);
     trm_conditions where;
     trm_conditions_of(&where, spec, env->metadata, source);
     rules.needs_filter = where.count && !is_typed;
@@ -113,11 +114,10 @@ void trm_attempt_close_tables(trm_attempt *self)
     self->tables = NULL;
 }
 
-/* Only bundled jobs expect the mark, and grep's patterns would see it. */
 static bool keeps_nulls(const trm_attempt *self)
 {
-    return self->env->spec->written == TRM_WRITES_PARQUET && self->env->is_bundled &&
-           self->job->out[0].format == TRM_RECORDS && strcmp(self->job->name, "grep") != 0;
+    return self->env->spec->written == TRM_WRITES_PARQUET && trm_has_trait(self->env, TRM_TRAIT_NULLS) &&
+           self->job->out[0].format == TRM_RECORDS;
 }
 
 void trm_attempt_take_sources(trm_attempt *self)
@@ -126,7 +126,6 @@ void trm_attempt_take_sources(trm_attempt *self)
     trm_attempt_close_tables(self);
     trm_record_reader_close_tables(&self->reader);
     self->reader.user = &self->task;
-    bool collapses = env->is_bundled && strcmp(self->job->name, "collapse") == 0;
     self->reader.formats = (trm_format_context){.spec = env->spec,
                                                 .plan = env->plan,
                                                 .board = self->board,
@@ -136,8 +135,8 @@ void trm_attempt_take_sources(trm_attempt *self)
                                                 .survey = trm_shared_survey,
                                                 .owner = self->env,
                                                 .began_in_0_3 = !(env->rules & TRM_RULE_ARRAY_MEANINGS),
-                                                .takes_tiles = env->is_bundled && !collapses,
-                                                .checks_axes = collapses,
+                                                .takes_tiles = trm_has_trait(env, TRM_TRAIT_TILES),
+                                                .checks_axes = trm_has_trait(env, TRM_TRAIT_OWN_AXES),
                                                 .fs = env->fs,
                                                 .besides = &self->reader.besides};
     self->reader.besides.user = &self->task;
