@@ -330,7 +330,7 @@ trm_kept trm_keeper_run(const trm_options *options, trm_keeper_execute *execute,
                    .rank_fd = -1,
                    .watch = {.spec = &options->spec},
                    .result = NO_RESULT};
-    trm_err err = {""};
+    trm_err err = {0};
     trm_kept kept;
     if (self.number == 0)
         self.earlier_ms = trm_job_record_read(&options->spec).written_ms;

@@ -789,7 +789,7 @@ static int exit_code(launch *self)
 
 int trm_launch(const trm_options *options, int argc, char **argv)
 {
-    trm_err err = {""};
+    trm_err err = {0};
     trm_pipes pipes = {.input_fd = -1, .remover_fd = -1};
     launch *self = calloc(1, sizeof *self);
     if (!self) {

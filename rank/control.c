@@ -101,7 +101,7 @@ static bool is_for_leader(const trm_wire_header *header)
 
 static void begin_launch(trm_control *self, uint64_t epoch, const trm_begin *begin, uint64_t now_ns)
 {
-    trm_err err = {""};
+    trm_err err = {0};
     trm_node_state node;
     trm_node_state_get(self->node, &node);
     if (node.begun)
@@ -245,7 +245,7 @@ static const char too_few[] = "too few voters are left to elect a leader";
 /* Creates the leader immediately, because ranks send HELLO as soon as they learn of the election. */
 static void begin_to_lead(trm_control *self)
 {
-    trm_err err = {""};
+    trm_err err = {0};
     if (trm_leader_create(&self->leader, self->spec, self->platform, self->node, &err) != TRM_OK)
         trm_node_leave(self->node, err.text);
     for (uint32_t i = 0; self->leader && i < self->transport->ranks; i++)
@@ -295,7 +295,7 @@ static void make_way(trm_control *self, const trm_end *end, uint64_t now_ns)
 /* Starts leading when elected. Stops when another rank leads, this rank cannot, or the job is over. */
 static void follow_election(trm_control *self, const trm_node_state *node, uint64_t now_ns)
 {
-    trm_err why = {""};
+    trm_err why = {0};
     trm_end end;
     if (node->elected && !self->leader && !self->left_alone)
         begin_to_lead(self);

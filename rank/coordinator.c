@@ -286,7 +286,7 @@ static uint32_t choose_successor(const trm_coordinator *self)
 
 static bool registry_step(trm_coordinator *self, uint64_t now_ns, uint64_t *wake_ns)
 {
-    trm_err err = {""};
+    trm_err err = {0};
     if (!self->registry_until_ns)
         self->registry_until_ns = now_ns + TRM_REGISTRY_FIRST_MS * TRM_NS_PER_MS;
     introduce(self);

@@ -147,7 +147,7 @@ static bool fail(trm_leader *self, trm_status status, const trm_err *err)
 
 static bool load_step(trm_leader *self, uint64_t now_ns, uint64_t wall_ms, uint64_t *wake_ns)
 {
-    trm_err err = {""};
+    trm_err err = {0};
     if (!trm_work_is_done(&self->loading->work)) {
         *wake_ns = self->load_until_ns < *wake_ns ? self->load_until_ns : *wake_ns;
         if (now_ns < self->load_until_ns)
@@ -188,7 +188,7 @@ static trm_status say_nobody(const trm_leader *self, trm_err *err)
 
 static bool registry_step(trm_leader *self, uint64_t now_ns, uint64_t wall_ms, uint64_t *wake_ns)
 {
-    trm_err err = {""};
+    trm_err err = {0};
     trm_node_state node;
     trm_node_state_get(self->node, &node);
     if (self->failed || !node.leads)

@@ -328,7 +328,7 @@ static trm_status begin(rank *self, const trm_options *options, trm_err *err)
     trm_background *files = NULL; /* the worker's own pool, so a hung scratch blocks nothing else */
     unsigned started = trm_launched_count(),
              number = trm_launched_number(); /* read now: MPI_Init may set these variables */
-    trm_err pool_err = {""};
+    trm_err pool_err = {0};
     name_rank(self->spec, number);
     if (number == 0)
         trm_launch_tell("began", "0");
@@ -456,7 +456,7 @@ static void close_all(rank *self, int code, bool others_stay)
 int trm_rank_run(const trm_options *options)
 {
     rank self = {.spec = &options->spec, .ended_by = NO_RANK, .sleep_us = TRM_LOOP_SLEEP_US_MIN};
-    trm_err err = {""};
+    trm_err err = {0};
     trm_end end = {0};
     trm_mpi_version mpi;
     unsigned number = trm_launched_number(); /* the launcher's index: to MPI, every process may be rank 0 */

@@ -237,7 +237,7 @@ static trm_status take_only_operand(void *target, const char *arg, trm_err *err)
 bool trm_syntax_parse_one(const trm_syntax *self, void *target, const char **operand, const char *required,
                           int argc, char **argv)
 {
-    trm_err err = {""};
+    trm_err err = {0};
     trm_syntax syntax = *self;
     syntax.take_operand = take_only_operand;
     *operand = NULL;

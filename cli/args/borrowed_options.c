@@ -47,5 +47,5 @@ trm_status trm_borrowed_options_check(trm_option_scope command, const char *cons
 void trm_borrowed_options_warn(trm_option_scope command, const char *const *words, int count)
 {
     trm_syntax syntax = trm_syntax_for(trm_options_syntax(), command);
-    trm_syntax_visit(&syntax, words, count, warn, &syntax, &(trm_err){""});
+    trm_syntax_visit(&syntax, words, count, warn, &syntax, &(trm_err){0});
 }

@@ -51,7 +51,7 @@ static int in_child(trm_child_main *call, const void *context, const char *path)
 static int check_in_child(int fd, const void *context)
 {
     const trm_spec *spec = context;
-    trm_err err = {""};
+    trm_err err = {0};
     trm_kernel kernel;
     trm_plan plan;
     trm_status status = trm_kernel_open(&kernel, spec, &err);
@@ -84,7 +84,7 @@ typedef struct listed {
 static int show_in_child(int fd, const void *context)
 {
     const listed *self = context;
-    trm_err err = {""};
+    trm_err err = {0};
     trm_kernel kernel = {0};
     trm_spec spec = {.kernel_path = (char *)(uintptr_t)self->path};
     /* Only describe the kernel: missing required parameters are not an error here. */
@@ -143,7 +143,7 @@ int trm_jobs_command(int argc, char **argv)
         return TRM_EXIT_USAGE;
     if (!name)
         return list_all();
-    trm_err err = {""};
+    trm_err err = {0};
     trm_spec spec = {.kernel_name = (char *)(uintptr_t)name};
     trm_status status = trm_kernel_find(&spec, &err);
     if (status != TRM_OK) {

@@ -132,7 +132,7 @@ static bool report_errors(const trm_description *group)
 int trm_describe_command(int argc, char **argv)
 {
     command self = {0};
-    trm_err err = {""};
+    trm_err err = {0};
     trm_status status = read_options(&self, argc, argv, &err);
     if (status == TRM_OK)
         status = describe_all(&self, &err);

@@ -131,7 +131,7 @@ static trm_status add_chosen(describing *self, size_t count, trm_err *err)
 static void add_family(describing *self, uint32_t first)
 {
     const trm_contents *contents = &self->file.raw.contents;
-    trm_err err = {""};
+    trm_err err = {0};
     size_t count = 0;
     self->chosen[count++] = first;
     for (uint32_t i = 0; i < contents->count; i++) {

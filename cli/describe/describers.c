@@ -20,7 +20,7 @@
 static void describe(trm_writer *out, trm_plan_file file, const trm_spec *spec)
 {
     trm_plan plan = {.sources_count = 1, .source = {{.files_end = 1}}, .files = &file, .files_count = 1};
-    trm_err err = {""};
+    trm_err err = {0};
     trm_status status = trm_plan_lay_files(&plan, &err);
     if (status == TRM_OK)
         status = trm_inputs_look(&plan, spec, 0, 1, &err);

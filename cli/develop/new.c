@@ -171,7 +171,7 @@ static const language *find_language(const char *name)
 
 int trm_new_command(int argc, char **argv)
 {
-    trm_err err = {""};
+    trm_err err = {0};
     static const trm_option option = {0, "language", "c|c++", .read = trm_option_string};
     const char *dir, *wanted = "c";
     if (!trm_syntax_parse_one(&(trm_syntax){.options = &option, .count = 1}, &wanted, &dir,

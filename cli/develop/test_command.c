@@ -140,7 +140,7 @@ static void set_signals(void (*handler)(int))
 static _Noreturn void run_plainly(test *self)
 {
     char words[PATH_MAX + 16];
-    trm_err err = {""};
+    trm_err err = {0};
     trm_board here = {0};
     set_signals(SIG_DFL);
     snprintf(words, sizeof words, "%s/words", self->dir);
@@ -426,7 +426,7 @@ static trm_status check_plainly(const test *self, trm_err *err)
 int trm_test_command(int argc, char **argv)
 {
     static test self; /* static, so a sanitizer does not report its contents as leaks */
-    trm_err err = {""};
+    trm_err err = {0};
     trm_status status = read_options(&self, argc, argv, &err);
     if (status == TRM_OK && self.options.help) {
         trm_help_print("test", false);

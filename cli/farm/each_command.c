@@ -260,7 +260,7 @@ static int report_error(trm_status status, const trm_err *err)
 
 int trm_each_command(int argc, char **argv)
 {
-    trm_err err = {""};
+    trm_err err = {0};
     trm_farm *self = calloc(1, sizeof *self);
     if (!self) {
         trm_error("no memory for the farm");

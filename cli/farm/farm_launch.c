@@ -56,7 +56,7 @@ trm_status trm_farm_launch(trm_farm *self, int *code, uint64_t allocation, bool 
                             .submission = self->latest,
                             .shows_output = self->is_temporary,
                             .frees_output = self->is_temporary};
-    trm_err why = {""};
+    trm_err why = {0};
     assert(allocation);
     trm_queue_checkpoint(&self->queue);
     if (writes_output)

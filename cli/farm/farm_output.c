@@ -36,7 +36,7 @@ static trm_status open_queue(trm_farm *self, trm_err *err)
         return trm_queue_open(&self->queue, &dir, err);
     if (status != TRM_EIO && status != TRM_ELOST)
         return status;
-    bool is_passing = trm_err_is_transient(err->text);
+    bool is_passing = trm_err_is_transient(err);
     trm_err_wrap(err, "the output directory '%s' cannot be written", self->output);
     return is_passing ? TRM_EIO : TRM_EOUTPUT;
 }
@@ -142,7 +142,7 @@ static int say_failures(const trm_farm *self, const trm_each_counts *counts)
 int trm_farm_output_report(const trm_farm *self)
 {
     trm_each_counts counts;
-    trm_err err = {""};
+    trm_err err = {0};
     trm_queue_refresh(&self->queue.dir, self->output, NULL); /* another host has written it */
     if (trm_each_read_counts(&counts, self->output, &err) == TRM_OK)
         return say_failures(self, &counts);

@@ -97,7 +97,7 @@ static bool has_other_state(const trm_farm *farm)
     free(dir);
     if (status != TRM_ELOST)
         return !is_named;
-    status = trm_saved_identity_load(&saved, fs, path_of(farm, path, TRM_STATE_DIR_NAME), &(trm_err){""});
+    status = trm_saved_identity_load(&saved, fs, path_of(farm, path, TRM_STATE_DIR_NAME), &(trm_err){0});
     return status != TRM_ELOST && status != TRM_ECORRUPT;
 }
 

@@ -86,7 +86,7 @@ void trm_farm_space_free_replaced(const trm_farm *farm)
 {
     const trm_farm_submission *published = &farm->submissions.published;
     freeing self = {.farm = farm, .space = {.dir = &farm->queue.dir, .batch_bytes = UINT64_MAX}};
-    trm_err err = {""};
+    trm_err err = {0};
     assert(published->id == farm->latest.id);
     if (published->since < published->id && find_kept(&self, &err) == TRM_OK)
         trm_queue_entries_read(&farm->queue.dir, published->since, published->id - 1, free_entry, &self,

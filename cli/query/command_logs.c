@@ -150,7 +150,7 @@ static trm_status print(printing *self, trm_err *err)
 int trm_command_logs_show(const char *dir, const char *chosen, uint32_t attempt, bool follows)
 {
     printing self = {.wanted = attempt, .follows = follows, .output.dir = &self.choice.view.queue.dir};
-    trm_err err = {""};
+    trm_err err = {0};
     trm_status status = trm_command_choice_open(&self.choice, dir, chosen, &err);
     if (status == TRM_OK)
         status = print(&self, &err);

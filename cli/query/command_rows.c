@@ -110,7 +110,7 @@ static trm_status print_range(trm_command_choice *choice, uint32_t first, uint32
 int trm_command_rows_show(const char *dir, const char *chosen, bool json)
 {
     trm_command_choice choice = {0};
-    trm_err err = {""};
+    trm_err err = {0};
     trm_status status = trm_command_choice_open(&choice, dir, chosen, &err);
     if (status == TRM_OK && !json)
         printf(ROW "COMMAND\n", "ID", "STATE", "ATTEMPT", "TIME", "CPU", "PEAK", "HOST");

@@ -41,7 +41,7 @@ int trm_explain_command(int argc, char **argv)
         return TRM_EXIT_USAGE;
     static trm_history history;
     static trm_findings findings;
-    trm_err err = {""};
+    trm_err err = {0};
     trm_status status = trm_history_read(&history, dir, &err);
     if (status == TRM_OK)
         status = trm_findings_make(&findings, &history, trm_clock_wall_ms(), &err);

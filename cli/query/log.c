@@ -44,7 +44,7 @@ static trm_status dump_each(trm_fs *fs, const char *dir, const stores *found, bo
     char path[PATH_MAX];
     trm_status first = TRM_OK;
     for (size_t i = 0; i < found->count; i++) {
-        trm_err why = {""};
+        trm_err why = {0};
         bool is_log = false;
         if (snprintf(path, sizeof path, "%s/%s", dir, found->names[i]) >= (int)sizeof path)
             continue;
@@ -108,7 +108,7 @@ int trm_log_command(int argc, char **argv)
     if (!trm_syntax_parse_one(&(trm_syntax){.options = &option, .count = 1}, &entries, &dir,
                               TRM_JOB_DIRECTORY, argc, argv))
         return TRM_EXIT_USAGE;
-    trm_err err = {""};
+    trm_err err = {0};
     trm_status status = dump(trm_fs_posix(), dir, entries, &err);
     if (status == TRM_OK)
         return TRM_EXIT_DONE;

@@ -85,7 +85,7 @@ static int show_tasks(const char *dir, uint64_t task)
 {
     static logs self;
     uint64_t damaged = 0;
-    trm_err err = {""};
+    trm_err err = {0};
     self.task = task;
     trm_status status = trm_state_look_at(&self.look, dir, trm_fs_posix(), &err);
     if (status == TRM_OK)

@@ -83,7 +83,7 @@ trm_status trm_queue_status_read(char **text, trm_queue_totals *totals, const ch
 int trm_queue_status_show(const char *dir, bool json)
 {
     trm_queue_totals totals;
-    trm_err err = {""};
+    trm_err err = {0};
     char *text;
     if (trm_queue_status_read(&text, &totals, dir, json, &err) != TRM_OK) {
         trm_error("%s", err.text);

@@ -30,7 +30,7 @@ int trm_report_command(int argc, char **argv)
     static const trm_syntax syntax = {.options = options, .count = sizeof options / sizeof options[0]};
     report_options given = {0};
     const char *dir;
-    trm_err err = {""};
+    trm_err err = {0};
     if (!trm_query_parse(&syntax, &given, &dir, argc, argv))
         return TRM_EXIT_USAGE;
     bool trace = given.trace != NULL;

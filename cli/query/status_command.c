@@ -14,7 +14,7 @@
 static int show(const char *dir, bool json)
 {
     static trm_standing at;
-    trm_err err = {""};
+    trm_err err = {0};
     if (trm_standing_read(&at, dir, &err) != TRM_OK) {
         trm_error("%s", err.text);
         return TRM_EXIT_REFUSED;

@@ -188,7 +188,7 @@ int trm_watch(const char *dir)
 {
     static trm_standing at;
     trm_progress_view view = {0};
-    trm_err err = {""};
+    trm_err err = {0};
     char line[TRM_PROGRESS_TEXT_BYTES] = "";
     bool draws = trm_terminal_look(STDOUT_FILENO, NULL), drawn = false, was_joined = false;
     unsigned misses = MISSES_MAX;
@@ -233,7 +233,7 @@ static void tell_queue(char *text, char before[TRM_QUEUE_TOTALS_TEXT_BYTES], uin
 int trm_watch_queue(const char *dir)
 {
     trm_queue_totals totals;
-    trm_err err = {""};
+    trm_err err = {0};
     trm_status status;
     char *text, line[TRM_QUEUE_TOTALS_TEXT_BYTES] = "";
     uint64_t due_ns = 0;

@@ -61,7 +61,7 @@ static trm_status cancel(cancellation *self, trm_err *err)
 int trm_cancel_command(int argc, char **argv)
 {
     cancellation self = {0};
-    trm_err err = {""};
+    trm_err err = {0};
     trm_status status = trm_queue_arguments_read(&self.given, TRM_IN_CANCEL, argc, argv, &err);
     if (status == TRM_OK)
         status = cancel(&self, &err);

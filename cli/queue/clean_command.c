@@ -48,7 +48,7 @@ int trm_clean_command(int argc, char **argv)
 {
     trm_queue_arguments given = {0};
     trm_queue queue = {0};
-    trm_err err = {""};
+    trm_err err = {0};
     trm_status status = trm_queue_arguments_read(&given, TRM_IN_CLEAN, argc, argv, &err);
     if (status == TRM_OK)
         status = clean(&given, &queue, &err);

@@ -159,7 +159,7 @@ static trm_status show(listing *self, trm_err *err)
 int trm_queue_list_command(int argc, char **argv)
 {
     listing self = {0};
-    trm_err err = {""};
+    trm_err err = {0};
     trm_status status = trm_queue_arguments_read(&self.given, TRM_IN_QUEUE, argc, argv, &err);
     if (status == TRM_OK)
         status = show(&self, &err);

@@ -25,7 +25,7 @@ static trm_status make_directory(trm_fs *fs, const char *given, trm_err *err)
         status = fs->ops->make_dir(fs, given, 0, err);
     if (status == TRM_OK || status == TRM_AGAIN)
         return TRM_OK;
-    return status == TRM_ENOSPACE || trm_err_is_transient(err->text) ? status : TRM_EOUTPUT;
+    return status == TRM_ENOSPACE || trm_err_is_transient(err) ? status : TRM_EOUTPUT;
 }
 
 static trm_status no_queue(const char *given, trm_err *err)

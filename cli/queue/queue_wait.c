@@ -123,7 +123,7 @@ static void take_notice(void *context, uint64_t id, const trm_queue_annex *notic
 {
     late_warnings *self = context;
     trm_named_warning one;
-    trm_err why = {""};
+    trm_err why = {0};
     if (notice->policy.is_strict && trm_queue_past_next(self->past, id))
         return;
     if (!self->is_refused && trm_warnings_judge(&notice->warnings, &notice->policy, &why) != TRM_OK) {
@@ -202,7 +202,7 @@ trm_status trm_queue_wait(const trm_queue_dir *dir, int *code, uint64_t id, bool
 {
     trm_farm_watch watch = {
         .dir = *dir, .submission.id = id, .shows_output = prints, .hides_failure = prints};
-    trm_err why = {""};
+    trm_err why = {0};
     if (id == trm_queue_own_id(dir))
         return refuse_own(err);
     trm_status status =
@@ -221,7 +221,7 @@ trm_status trm_queue_wait(const trm_queue_dir *dir, int *code, uint64_t id, bool
     if (status == TRM_OK)
         status = show_end(&watch, &outcome, code, err);
     if (waited != TRM_OK)
-        status = trm_err_set(err, waited, "%s", why.text);
+        status = trm_err_pass(err, waited, &why);
     if (status == TRM_OK && *code == TRM_EXIT_DONE) {
         *code = say_outcome(&outcome, passes_status && watch.submission.commands == 1);
         status = warn_of_chain(&watch, &queue.table.past, code, outcome.id, err);

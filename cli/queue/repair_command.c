@@ -35,7 +35,7 @@ int trm_repair_command(int argc, char **argv)
 {
     trm_queue_arguments given = {0};
     trm_queue queue = {0};
-    trm_err err = {""};
+    trm_err err = {0};
     int code = TRM_EXIT_DONE;
     trm_status status = trm_queue_arguments_read(&given, TRM_IN_REPAIR, argc, argv, &err);
     if (status == TRM_OK)

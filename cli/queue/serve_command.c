@@ -56,7 +56,7 @@ static trm_status join(const trm_queue_dir *dir, service *self, trm_err *err)
 static void leave(const trm_queue_dir *dir, const service *self, int code)
 {
     trm_queue_view view = {0};
-    trm_err err = {""};
+    trm_err err = {0};
     trm_status status = trm_queue_open(&view.queue, dir, &err);
     if (status == TRM_OK && code == TRM_EXIT_DONE)
         say_what_remains(&view);
@@ -96,7 +96,7 @@ static trm_status serve(trm_serve_options *options, int *code, trm_err *err)
 int trm_serve_command(int argc, char **argv)
 {
     trm_serve_options options;
-    trm_err err = {""};
+    trm_err err = {0};
     trm_status status = trm_serve_options_read(&options, argc, argv, &err);
     int code = TRM_EXIT_DONE;
     if (status == TRM_OK)

@@ -219,7 +219,7 @@ static trm_status write_list(submission *self, const trm_queue_dir *dir, trm_err
 /* The submission exists already, so a failure must not hide its ID. */
 static void post_warnings(const submission *self, const trm_queue_dir *dir, uint64_t id)
 {
-    trm_err err = {""};
+    trm_err err = {0};
     if (trm_queue_notice_write(dir, id, TRM_NOTICE_SUBMIT, &self->annex, &err) != TRM_OK)
         trm_warn("%s, so `trireme status` will not show this submission's warnings", err.text);
 }
@@ -360,7 +360,7 @@ static trm_status carry_out(submission *self, int *code, int argc, char **argv, 
 int trm_submit_command(int argc, char **argv)
 {
     submission self = {0};
-    trm_err err = {""};
+    trm_err err = {0};
     int code = TRM_EXIT_DONE;
     trm_status status = carry_out(&self, &code, argc, argv, &err);
     trm_submit_list_close(&self.list);

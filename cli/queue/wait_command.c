@@ -120,7 +120,7 @@ static trm_status wait_for(trm_queue_arguments *self, int *code, trm_err *err)
 int trm_wait_command(int argc, char **argv)
 {
     trm_queue_arguments self = {0};
-    trm_err err = {""};
+    trm_err err = {0};
     trm_status status = trm_queue_arguments_read(&self, TRM_IN_WAIT, argc, argv, &err);
     int code = TRM_EXIT_DONE;
     if (status == TRM_OK)

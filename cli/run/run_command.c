@@ -126,7 +126,7 @@ int trm_run_job(int argc, char **argv, const char *command, bool own_program)
 {
     static trm_file_calls calls; /* a hung thread may outlive this function */
     trm_options options;
-    trm_err err = {""};
+    trm_err err = {0};
     int code = TRM_EXIT_DONE;
     trm_metrics metrics = {0}; /* the first process writes them for all ranks */
     trm_declared own = trm_declared_get();

@@ -344,7 +344,7 @@ static trm_status write_script(batch *self, trm_err *err)
 int trm_sbatch_command(int argc, char **argv)
 {
     batch self = {.given.submit = false};
-    trm_err err = {""};
+    trm_err err = {0};
     trm_status status = read_command(&self, argc, argv, &err);
     bool read = status == TRM_OK;
     int code = TRM_EXIT_DONE;

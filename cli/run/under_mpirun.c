@@ -189,7 +189,7 @@ static int follow(const trm_options *options)
 {
     uint8_t *message = NULL;
     size_t len = 0;
-    trm_err err = {""};
+    trm_err err = {0};
     int code = TRM_EXIT_DONE;
     trm_child reader;
     bool discards = trm_launched_by_srun() && trm_child_start(&reader, discard_input, NULL);
@@ -214,7 +214,7 @@ static int follow(const trm_options *options)
 
 bool trm_under_mpirun_divide(const trm_options *options, const char *shared, trm_digest_scope same, int *code)
 {
-    trm_err err = {""};
+    trm_err err = {0};
     trm_launched launched = trm_launched_as(options->ranks);
     assert(!process.has_divided);
     if (launched == TRM_LAUNCHED_ALONE)
@@ -282,7 +282,7 @@ static trm_status send_launch(const trm_spec *spec, char *const *arguments, trm_
 int trm_under_mpirun_launch(const trm_options *options, int argc, char **argv)
 {
     const trm_spec *spec = &options->spec;
-    trm_err err = {""};
+    trm_err err = {0};
     trm_pipes pipes;
     trm_kept kept = {.code = TRM_EXIT_LAUNCH};
     char *const *arguments = argv + argc;
@@ -310,7 +310,7 @@ int trm_under_mpirun_launch(const trm_options *options, int argc, char **argv)
 
 static void release_others(void)
 {
-    trm_err err = {""};
+    trm_err err = {0};
     uint8_t digest[DIGEST_BYTES];
     trm_store_u32(digest, process.digest);
     if (send_message(digest, sizeof digest, &err) != TRM_OK)

@@ -247,7 +247,7 @@ static trm_status check_replaceable(const char *path, trm_err *err)
 static void write_metrics(writing *self, const char *state, int exit_status)
 {
     static trm_standing at;
-    trm_err err = {""};
+    trm_err err = {0};
     char *text = NULL;
     size_t len;
     at = (trm_standing){.now_ms = 0};

@@ -150,7 +150,7 @@ static bool has_older_events(const trm_history *self)
 
 void trm_history_add_farm(trm_history *self)
 {
-    trm_err err = {""};
+    trm_err err = {0};
     self->commands = calloc(1, sizeof *self->commands);
     if (!self->commands)
         return;

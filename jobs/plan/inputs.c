@@ -342,7 +342,7 @@ static bool is_own(expansion *self, const place *here)
 
 static trm_status check_complete(expansion *self)
 {
-    trm_err why = {""};
+    trm_err why = {0};
     trm_result_warn_of_doubts(self->spec, trm_fs_posix(), self->path);
     trm_status status = trm_manifest_check(trm_fs_posix(), self->path, &why);
     if (status == TRM_OK)

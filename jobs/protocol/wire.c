@@ -453,6 +453,8 @@ void trm_report_encode(const trm_report *self, trm_writer *out)
     trm_put_varint(out, self->task);
     trm_put_varint(out, self->attempt);
     trm_put_varint(out, self->status);
+    if (self->status == TRM_ENOSPACE)
+        trm_put_varint(out, self->is_over_quota);
     if (self->record)
         trm_put_varint(out, self->record);
     trm_put_varint(out, self->executor);
@@ -483,6 +485,8 @@ void trm_report_decode(trm_report *self, trm_reader *in)
     self->task = get_task(in);
     self->attempt = get_u32_varint(in);
     self->status = get_status(in);
+    if (self->status == TRM_ENOSPACE)
+        self->is_over_quota = trm_get_varint_max(in, 1);
     self->probe = (with & WITH_PROBE) != 0;
     self->record = with & WITH_RECORD ? get_u32_varint(in) : 0;
     if (with & WITH_RECORD && (!self->record || self->status == TRM_OK))

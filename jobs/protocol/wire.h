@@ -256,8 +256,9 @@ typedef struct trm_effort {
 typedef struct trm_report {
     uint32_t task;
     uint32_t attempt;
-    uint32_t status; /* trm_status; TRM_OK: prepared, ready to be committed */
-    bool probe;      /* a trial run, which has no output */
+    uint32_t status;    /* trm_status; TRM_OK: prepared, ready to be committed */
+    bool probe;         /* a trial run, which has no output */
+    bool is_over_quota; /* with TRM_ENOSPACE: it was EDQUOT */
     /* with --skip-bad-records: 1 + the last record given to the failed map; 0: unknown or none */
     uint32_t record;
     uint32_t executor;

@@ -86,7 +86,7 @@ static trm_status skip_to_floor(trm_queue *self, trm_err *err)
 {
     trm_queue_path path;
     trm_queue_floor floor;
-    trm_err why = {""};
+    trm_err why = {0};
     trm_status status = trm_queue_floor_read(&self->dir, &floor, err);
     if (status != TRM_OK || floor.number <= self->table.applied + 1)
         return status;

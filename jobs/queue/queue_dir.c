@@ -116,7 +116,7 @@ trm_status trm_queue_file_load(const trm_queue_dir *self, const char *path, trm_
 
 bool trm_queue_is_stale(trm_status status, const trm_err *err)
 {
-    return status == TRM_EIO && err && trm_err_names(err->text, ESTALE);
+    return status == TRM_EIO && err && err->number == ESTALE;
 }
 
 /* ---- The directory ---- */
@@ -154,15 +154,15 @@ trm_status trm_queue_dir_open_to_read(trm_queue_dir *self, trm_fs *fs, const cha
 
 trm_status trm_queue_dir_open(trm_queue_dir *self, trm_fs *fs, const char *path, trm_err *err)
 {
-    trm_err why = {""};
+    trm_err why = {0};
     trm_status status = set_path(self, fs, path, &why);
     if (status == TRM_OK)
         status = fs->ops->check_own(fs, path, &why);
-    if (status == TRM_EIO && !trm_err_is_transient(why.text))
+    if (status == TRM_EIO && !trm_err_is_transient(&why))
         return trm_err_set(err, TRM_EOUTPUT, "%s: a queue needs a directory that only you may write to",
                            why.text);
     if (status != TRM_OK)
-        return trm_err_set(err, status, "%s", why.text);
+        return trm_err_pass(err, status, &why);
     return read_format(self, err);
 }
 

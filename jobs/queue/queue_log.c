@@ -184,7 +184,7 @@ static trm_status read_span(reading *self, bool *is_end, trm_err *err)
     const trm_queue_dir *dir = self->dir;
     trm_queue_path path;
     trm_file *pack = NULL;
-    trm_err why = {""};
+    trm_err why = {0};
     uint64_t head = head_of(dir, self->next);
     trm_status fetched = TRM_OK;
     self->count = 0;
@@ -210,14 +210,14 @@ static trm_status read_span(reading *self, bool *is_end, trm_err *err)
         return trm_queue_damaged(file_name(dir, head, path), err);
     status = deliver_singles(self, err);
     if (status == TRM_OK && fetched != TRM_OK && !*is_end)
-        return trm_err_set(err, fetched, "%s", why.text);
+        return trm_err_pass(err, fetched, &why);
     return status;
 }
 
 /* On NFS, an open file becomes unreadable when another host renames a pack over it. */
 static trm_status read_span_afresh(reading *self, bool *is_end, trm_err *err)
 {
-    trm_err why = {""};
+    trm_err why = {0};
     trm_status status = TRM_OK;
     for (unsigned i = 0; i < STALE_TRIES_MAX; i++) {
         *is_end = false;
@@ -366,7 +366,7 @@ static void remove_single(const trm_queue_dir *dir, uint64_t number)
 static trm_status compete(race *self, const trm_queue_dir *dir, uint64_t number, trm_err *err)
 {
     trm_queue_path path;
-    trm_err why = {""};
+    trm_err why = {0};
     trm_status tried = TRM_OK, status = sync_names(dir, err);
     self->outcome = UNSEEN;
     for (unsigned i = 0; i < UNSEEN_TRIES_MAX && status == TRM_OK && self->outcome == UNSEEN; i++) {
@@ -382,7 +382,7 @@ static trm_status compete(race *self, const trm_queue_dir *dir, uint64_t number,
     if (tried == TRM_OK || tried == TRM_AGAIN)
         return trm_err_set(err, TRM_EIO,
                            "'%.700s' exists but cannot be seen: mount its file system without nocto", path);
-    return trm_err_set(err, tried == TRM_ELOST ? TRM_EIO : tried, "%s", why.text);
+    return trm_err_pass(err, tried == TRM_ELOST ? TRM_EIO : tried, &why);
 }
 
 trm_status trm_queue_log_append(const trm_queue_dir *dir, const trm_writer *bytes, uint64_t *number,

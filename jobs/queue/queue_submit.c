@@ -164,12 +164,12 @@ static trm_status find_removed_twin(const search *self, uint64_t *next, trm_err 
 static trm_status find_twin(search *self, uint64_t *next, trm_err *err)
 {
     trm_status claimed = find_first_try(self, next, err); /* fails if a clean-up removes the file meanwhile */
-    trm_err why = {""};
+    trm_err why = {0};
     trm_status status = find_removed_twin(self, next, &why);
     if (status == TRM_AGAIN)
         return status;
     if (status != TRM_OK)
-        return trm_err_set(err, status, "%s", why.text);
+        return trm_err_pass(err, status, &why);
     if (claimed != TRM_OK)
         return claimed;
     status = read_on(self, next, err);

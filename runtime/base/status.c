@@ -59,33 +59,38 @@ trm_status trm_err_set(trm_err *err, trm_status status, const char *format, ...)
         va_start(args, format);
         vsnprintf(err->text, sizeof err->text, format, args);
         va_end(args);
+        err->number = 0;
     }
+    return status;
+}
+
+trm_status trm_err_pass(trm_err *err, trm_status status, const trm_err *cause)
+{
+    if (err)
+        *err = *cause;
     return status;
 }
 
 /* The last four: a FUSE daemon has died, or a client has lost its server (Lustre, SMB). */
 static const int transient[] = {EIO, ESTALE, ETIMEDOUT, EINTR, ENOTCONN, ECONNABORTED, ESHUTDOWN, EHOSTDOWN};
 
-bool trm_err_is_transient(const char *text)
+static bool is_transient(int error_number)
 {
-    const char *reason = strrchr(text, ':');
-    for (size_t i = 0; reason && reason[1] && i < sizeof transient / sizeof transient[0]; i++)
-        if (strcmp(reason + 2, strerror(transient[i])) == 0)
+    for (size_t i = 0; i < sizeof transient / sizeof transient[0]; i++)
+        if (error_number == transient[i])
             return true;
     return false;
 }
 
-bool trm_err_names(const char *text, int error_number)
+bool trm_err_is_transient(const trm_err *err)
 {
-    return strstr(text, strerror(error_number)) != NULL;
+    return is_transient(err->number);
 }
 
 trm_status trm_err_errno(trm_err *err, trm_status status, int error_number, const char *format, ...)
 {
-    for (size_t i = 0; i < sizeof transient / sizeof transient[0]; i++)
-        if (error_number == transient[i] &&
-            (status == TRM_EINPUT || status == TRM_EOUTPUT || status == TRM_EJOB))
-            status = TRM_EIO;
+    if (is_transient(error_number) && (status == TRM_EINPUT || status == TRM_EOUTPUT || status == TRM_EJOB))
+        status = TRM_EIO;
     if (status == TRM_EIO && (error_number == ENOSPC || error_number == EDQUOT))
         status = TRM_ENOSPACE;
     if (status == TRM_EIO && error_number == ENOMEM)
@@ -98,6 +103,7 @@ trm_status trm_err_errno(trm_err *err, trm_status status, int error_number, cons
     va_end(args);
     size_t len = strlen(err->text);
     snprintf(err->text + len, sizeof err->text - len, ": %s", strerror(error_number));
+    err->number = error_number;
     return status;
 }
 

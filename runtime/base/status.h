@@ -59,6 +59,7 @@ typedef enum trm_status {
 #define TRM_ERR_TEXT_BYTES 1024u
 typedef struct trm_err {
     char text[TRM_ERR_TEXT_BYTES];
+    int number; /* the errno of trm_err_errno; 0 after trm_err_set */
 } trm_err;
 
 /* A short constant name, such as "TRM_EIO"; "TRM_?" for an invalid status. */
@@ -72,10 +73,11 @@ bool trm_status_valid(uint32_t value);
 trm_status trm_err_set(trm_err *err, trm_status status, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
-/* Whether `text` is a trm_err_errno message for a transient error, such as a busy file server returns. */
-bool trm_err_is_transient(const char *text);
-/* Whether a message has the system's text for this errno. */
-bool trm_err_names(const char *text, int error_number);
+/* The same with the message and the errno of `cause`. */
+trm_status trm_err_pass(trm_err *err, trm_status status, const trm_err *cause);
+
+/* Whether its errno is one that a busy file server returns. */
+bool trm_err_is_transient(const trm_err *err);
 
 /* Like trm_err_set, but appends ": " and the text of `error_number`. ENOSPC and EDQUOT turn TRM_EIO into
  * TRM_ENOSPACE; ENOMEM turns it into TRM_ENOMEM. A transient error is not the job's fault, so it turns
@@ -85,6 +87,7 @@ trm_status trm_err_errno(trm_err *err, trm_status status, int error_number, cons
 
 #ifdef __clang_analyzer__ /* it reads one file at a time, and would take a failure for a success */
 #define trm_err_set(err, status, ...) (trm_err_set(err, status, __VA_ARGS__), trm_same_status(status))
+#define trm_err_pass(err, status, cause) (trm_err_pass(err, status, cause), trm_same_status(status))
 #define trm_err_errno(err, status, ...) (trm_err_errno(err, status, __VA_ARGS__), trm_same_status(status))
 static inline trm_status trm_same_status(trm_status status)
 {

@@ -84,7 +84,7 @@ trm_status trm_claim_settle(trm_claim *self, const char *path, size_t max, uint8
 {
     char data[PATH_BYTES];
     const trm_fs_ops *ops = self->fs->ops;
-    trm_err why = {""};
+    trm_err why = {0};
     trm_status tried = trm_claim_try(self, path, &why);
     trm_claim_close(self);
     trm_status status = ops->sync_dir(self->fs, self->dir, err);
@@ -94,6 +94,6 @@ trm_status trm_claim_settle(trm_claim *self, const char *path, size_t max, uint8
     if (status == TRM_OK)
         status = trm_fs_read_whole(self->fs, data, max, out, len, err);
     if (status == TRM_ELOST && tried != TRM_OK && tried != TRM_AGAIN)
-        return trm_err_set(err, tried, "%s", why.text);
+        return trm_err_pass(err, tried, &why);
     return status;
 }

@@ -119,9 +119,9 @@ close_file:
 trm_status trm_fs_read_whole(trm_fs *fs, const char *path, size_t max, uint8_t **out, size_t *len,
                              trm_err *err)
 {
-    trm_err why = {""};
+    trm_err why = {0};
     trm_status status = read_once(fs, path, max, out, len, &why);
-    for (unsigned i = 0; i < STALE_TRIES_MAX && status == TRM_EIO && trm_err_names(why.text, ESTALE); i++)
+    for (unsigned i = 0; i < STALE_TRIES_MAX && status == TRM_EIO && why.number == ESTALE; i++)
         status = read_once(fs, path, max, out, len, &why);
     if (status != TRM_OK && err)
         *err = why;
@@ -160,7 +160,7 @@ trm_status trm_fs_make_dir(trm_fs *fs, const char *path, int flags, trm_err *err
 
 trm_status trm_fs_make_own_dir(trm_fs *fs, const char *path, trm_err *err)
 {
-    trm_err why = {""};
+    trm_err why = {0};
     trm_status status = fs->ops->make_dir(fs, path, 0, err);
     if (status == TRM_OK) {
         status = trm_fs_sync_name(fs, path, err);

@@ -13,7 +13,7 @@ static bool should_repeat(trm_status status, unsigned tries, const trm_err *why,
 {
     if (status == TRM_OK)
         return false;
-    bool is_busy = status == TRM_EIO && tries < TRIES_MAX && trm_err_is_transient(why->text);
+    bool is_busy = status == TRM_EIO && tries < TRIES_MAX && trm_err_is_transient(why);
     bool is_full = status == TRM_ENOSPACE && tries < FULL_TRIES_MAX;
     if (is_busy || is_full)
         usleep(1000u << tries);

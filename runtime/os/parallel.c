@@ -37,7 +37,7 @@ static void *work(void *context)
 {
     calls *self = context;
     for (;;) {
-        trm_err err = {""};
+        trm_err err = {0};
         uint32_t index = __atomic_fetch_add(&self->next, 1, __ATOMIC_RELAXED);
         if (index >= __atomic_load_n(&self->end, __ATOMIC_RELAXED))
             return NULL;

@@ -199,7 +199,7 @@ static void install_step(raft_log *self)
                              .config = self->incoming_config.data,
                              .config_len = self->incoming_config.len};
     uint8_t *copy = malloc(self->incoming.len + 1);
-    trm_err err = {""};
+    trm_err err = {0};
     trm_status status = TRM_ENOMEM;
     if (copy) {
         memcpy(copy, self->incoming.bytes, self->incoming.len);
@@ -289,6 +289,7 @@ static bool writer_step(raft_log *self)
     if (self->health != TRM_ENOMEM && news.health != self->health) {
         trm_raft_disk_full(self->raft, news.health != TRM_OK);
         fail(self, news.health, news.why);
+        self->why.number = news.error_number;
     }
     if (news.image_ended)
         image_ended(self, &news);
@@ -354,7 +355,7 @@ static trm_status raft_propose(trm_replog *base, const void *command, size_t len
     raft_log *self = (raft_log *)base;
     uint64_t term;
     if (self->health != TRM_OK)
-        return trm_err_set(err, self->health, "%s", self->why.text);
+        return trm_err_pass(err, self->health, &self->why);
     if (len > TRM_REPLOG_COMMAND_BYTES_MAX)
         return trm_err_set(err, TRM_ELIMIT, "cannot log a command of %zu bytes; the limit is %u", len,
                            TRM_REPLOG_COMMAND_BYTES_MAX);
@@ -402,6 +403,7 @@ static void raft_state(const trm_replog *base, trm_replog_state *out)
         .committed = core.applied,
         .health = self->health,
         .why = self->health == TRM_OK ? "" : self->why.text,
+        .error_number = self->why.number,
     };
 }
 
@@ -426,7 +428,7 @@ static trm_status raft_snapshot(trm_replog *base, const void *bytes, size_t len,
     raft_log *self = (raft_log *)base;
     trm_wal_snapshot meta;
     if (self->health == TRM_ENOMEM) /* the core may have handed out items that never reached the queue */
-        return trm_err_set(err, self->health, "%s", self->why.text);
+        return trm_err_pass(err, self->health, &self->why);
     trm_raft_snapshot_describe(self->raft, &meta);
     if (self->saving.bytes || self->installing || self->restore_due || replog_queue_peek(&self->queue) != 0 ||
         self->delivered_index <= self->image_index)

@@ -196,7 +196,7 @@ static trm_status replay_record(wal_scan *self, wal_segment *segment, const wal_
     if (status == TRM_ECORRUPT)
         return corrupt_at(self, segment, record->at, why.text, err);
     if (status != TRM_OK)
-        return trm_err_set(err, status, "%s", why.text);
+        return trm_err_pass(err, status, &why);
     if (self->state.last_index > segment->max_index)
         segment->max_index = self->state.last_index;
     if (self->each)

@@ -323,6 +323,7 @@ bool trm_wal_writer_step(trm_wal_writer *self, trm_wal_writer_news *out)
     *out = (trm_wal_writer_news){.durable = self->durable,
                                  .health = self->health,
                                  .why = self->health == TRM_OK ? "" : self->told_why.text,
+                                 .error_number = self->told_why.number,
                                  .image_ended = self->image_ended,
                                  .image = self->image_status};
     self->image_ended = false;

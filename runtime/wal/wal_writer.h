@@ -21,6 +21,7 @@ typedef struct trm_wal_writer_news {
     uint64_t durable;  /* the newest mark that is durable; 0: none */
     trm_status health; /* TRM_OK, TRM_ENOSPACE, or a permanent failure */
     const char *why;   /* valid until step or close */
+    int error_number;  /* likewise, its errno */
     bool image_ended;  /* a snapshot finished since the last step; result in `image` */
     trm_status image;
 } trm_wal_writer_news;

@@ -91,7 +91,7 @@ static void say_how_to_start_again(const trm_job_warnings *self)
     const trm_spec *spec = self->turn->config->spec;
     if (spec->queue.dir || !trm_spec_can_resume(spec))
         return;
-    if (trm_warnings_judge(&self->all, &spec->warnings, &(trm_err){""}) != TRM_OK)
+    if (trm_warnings_judge(&self->all, &spec->warnings, &(trm_err){0}) != TRM_OK)
         trm_info("the unfinished job keeps the warnings of earlier launches, also if their cause is gone: to "
                  "start again, remove '%s'",
                  spec->output_dir);

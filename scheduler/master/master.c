@@ -491,7 +491,7 @@ static void begin_to_run(trm_master *self)
 static bool begin_step(trm_master *self)
 {
     const trm_table *table = self->turn.table;
-    trm_err err = {""};
+    trm_err err = {0};
     if (table->epoch > self->turn.epoch)
         give_up(self, TRM_EFENCED, "a later launch owns the job");
     bool is_master = table->epoch == self->turn.epoch && table->master_term == self->turn.term;
@@ -638,11 +638,8 @@ static bool on_reports(trm_master *self, uint32_t from, trm_reader *body)
         trm_report_decode(&report, body);
         if (!trm_reader_ok(body))
             return false;
-        if (report.status == TRM_ENOSPACE && report.text_len && self->checkpoints) {
-            trm_err why; /* the report's text is not terminated */
-            trm_err_set(&why, TRM_ENOSPACE, "%.*s", (int)report.text_len, report.text);
-            trm_checkpoints_note_full(self->checkpoints, why.text);
-        }
+        if (report.status == TRM_ENOSPACE && self->checkpoints)
+            trm_checkpoints_note_full(self->checkpoints, report.is_over_quota);
         if (trm_serving_owns(&self->serving, report.task))
             trm_serving_report(&self->serving, from, &report);
         else

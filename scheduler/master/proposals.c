@@ -177,7 +177,7 @@ bool trm_proposals_step(trm_proposals *self, uint64_t *wake_ns)
 static bool propose(trm_proposals *self, const command *first, uint64_t *wake_ns)
 {
     uint64_t index;
-    trm_err err = {""};
+    trm_err err = {0};
     trm_status status = trm_replog_propose(self->log, first->bytes, first->len, &index, &err);
     if (status == TRM_OK && first->is_commit)
         self->commit_index = index;

@@ -70,14 +70,14 @@ void trm_publish_destroy(trm_publish *self)
 
 /* If this host's mount or memory may be at fault, lets another rank try. A full file system or a modified
  * part affects all ranks, so the master gives up; rerunning the command later may succeed. */
-static void cannot(const trm_publish *self, trm_status status, const char *why)
+static void cannot(const trm_publish *self, trm_status status, const trm_err *why)
 {
     if (status == TRM_EIO || status == TRM_ELOST)
         trm_turn_end(self->turn, TRM_ENDING_UNABLE, trm_err_is_transient(why) ? TRM_EIO : TRM_EOUTPUT, "%s",
-                     why);
+                     why->text);
     else
         trm_turn_end(self->turn, status == TRM_ENOMEM ? TRM_ENDING_UNABLE : TRM_ENDING_GIVE_UP, status, "%s",
-                     why);
+                     why->text);
 }
 
 static patience begin_to_wait(const trm_publish *self)
@@ -109,7 +109,7 @@ void trm_publish_add(trm_publish *self, uint32_t task)
         uint32_t room = self->room ? self->room * 2 : 256;
         uint32_t *grown = realloc(self->tasks, room * sizeof *grown);
         if (!grown) {
-            cannot(self, TRM_ENOMEM, "no memory to put parts into place");
+            cannot(self, TRM_ENOMEM, &(trm_err){.text = "no memory to put parts into place"});
             return;
         }
         self->tasks = grown;
@@ -142,14 +142,14 @@ static bool room_step(trm_publish *self, uint64_t *wake_ns)
         if (self->make_room)
             trm_background_submit(config->background, &self->make_room->work);
         else
-            cannot(self, TRM_ENOMEM, "no memory to move the old result");
+            cannot(self, TRM_ENOMEM, &(trm_err){.text = "no memory to move the old result"});
         return true;
     }
     if (!trm_work_is_done(&self->make_room->work))
         return is_stuck(self, &self->room_patience, &self->make_room->moved, wake_ns);
     self->waits = self->make_room->status != TRM_OK;
     if (self->waits)
-        cannot(self, self->make_room->status, self->make_room->err.text);
+        cannot(self, self->make_room->status, &self->make_room->err);
     trm_work_detach(&self->make_room->work);
     self->make_room = NULL;
     return true;
@@ -215,7 +215,7 @@ static bool batches_step(trm_publish *self, uint64_t *wake_ns)
             if ((*parts)->done)
                 propose_published(self, *parts);
             if ((*parts)->status != TRM_OK)
-                cannot(self, (*parts)->status, (*parts)->err.text);
+                cannot(self, (*parts)->status, &(*parts)->err);
             trm_work_detach(&(*parts)->work);
             *parts = NULL;
             any = true;
@@ -227,7 +227,7 @@ static bool batches_step(trm_publish *self, uint64_t *wake_ns)
         *parts = take_batch(self);
         self->batch[i].patience = begin_to_wait(self);
         if (!*parts) {
-            cannot(self, TRM_ENOMEM, "no memory to put parts into place");
+            cannot(self, TRM_ENOMEM, &(trm_err){.text = "no memory to put parts into place"});
             return true;
         }
         trm_background_submit(self->turn->config->background, &(*parts)->work);
@@ -254,7 +254,7 @@ static void begin_manifest(trm_publish *self, bool restore)
     self->manifest = trm_write_manifest_create(config->fs, config->spec->output_dir, self->turn->job,
                                                &config->submission->metadata);
     if (!self->manifest) {
-        cannot(self, TRM_ENOMEM, "no memory for the manifest");
+        cannot(self, TRM_ENOMEM, &(trm_err){.text = "no memory for the manifest"});
         return;
     }
     if (self->turn->warnings)
@@ -284,7 +284,7 @@ static bool manifest_step(trm_publish *self, uint64_t *wake_ns)
         return is_stuck(self, &self->manifest_patience, &self->manifest->moved, wake_ns);
     self->done = self->manifest->status == TRM_OK;
     if (!self->done)
-        cannot(self, self->manifest->status, self->manifest->err.text);
+        cannot(self, self->manifest->status, &self->manifest->err);
     trm_work_detach(&self->manifest->work);
     self->manifest = NULL;
     return true;

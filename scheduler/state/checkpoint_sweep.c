@@ -30,7 +30,7 @@ static void run(trm_work *work)
 {
     sweep *self = (sweep *)work;
     char dir[TRM_FS_PATH_BYTES_MAX], path[TRM_FS_PATH_BYTES_MAX], name[16];
-    trm_err err = {""};
+    trm_err err = {0};
     if (trm_state_path(dir, self->state_dir, TRM_CHECKPOINT_NAME, &err) != TRM_OK)
         return;
     if (self->fs->ops->check_own(self->fs, dir, &err) != TRM_OK)

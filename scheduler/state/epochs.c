@@ -252,7 +252,7 @@ static trm_status open_store(const trm_epochs_config *config, last_launch *self,
         return TRM_ENOMEM;
     self->stores = stores;
     store *at = &self->stores[self->count];
-    trm_err why = {""};
+    trm_err why = {0};
     *at = (store){.rank = rank};
     trm_status status = trm_epoch_store_name(config->state_dir, self->epoch, rank, at->dir, err);
     if (status != TRM_OK)
@@ -445,7 +445,7 @@ static trm_status decide(const trm_epochs_config *config, const last_launch *las
     trm_paxos_proposer_init(&proposer, &begin, now_ns);
     bool own = false;
     trm_status failed = TRM_OK; /* the latest store failure; its message is in `why` */
-    trm_err why = {""};
+    trm_err why = {0};
     for (unsigned round = 0; round < DECIDE_ROUNDS_MAX; round++) {
         uint32_t to;
         trm_paxos_message request;

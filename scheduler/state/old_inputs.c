@@ -13,7 +13,7 @@ static bool may_be_old(const char *output_dir, trm_fs *fs)
 {
     trm_warnings warnings = {0};
     trm_named_warning one;
-    if (trm_warnings_read_result(&warnings, fs, output_dir, &(trm_err){""}) != TRM_OK)
+    if (trm_warnings_read_result(&warnings, fs, output_dir, &(trm_err){0}) != TRM_OK)
         return true;
     for (uint32_t at = 0; trm_warnings_next(&warnings, &at, &one);)
         if (strcmp(one.name, "unrecorded") == 0)

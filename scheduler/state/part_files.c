@@ -144,7 +144,7 @@ static void rename_all(trm_work *work)
 {
     trm_rename_parts *self = (trm_rename_parts *)work;
     uint32_t files = 0, at = 0;
-    trm_err err = {""};
+    trm_err err = {0};
     for (uint32_t i = 0; i < self->outputs.count && self->status == TRM_OK; i++)
         self->status = make_output(self, i);
     while (at < self->count && self->status == TRM_OK) {

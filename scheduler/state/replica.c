@@ -38,7 +38,7 @@ static void apply(trm_replica *self, const trm_replog_item *item)
 static void save_image(trm_replica *self)
 {
     trm_writer image;
-    trm_err err = {""};
+    trm_err err = {0};
     trm_writer_init(&image);
     trm_table_encode(&self->table, &image);
     if (trm_writer_ok(&image)) { /* without a snapshot, the log just keeps growing */

@@ -39,7 +39,7 @@ static trm_status read_list(trm_fs *fs, const char *dir, uint8_t **out, size_t *
 static trm_status open_lists(lists *self, const char *state_dir, const char *run_store, trm_fs *fs,
                              trm_err *err)
 {
-    trm_err why = {""};
+    trm_err why = {0};
     *self = (lists){0};
     if (run_store[0] && read_list(fs, run_store, &self->loaded, &self->loaded_len, &why) != TRM_OK)
         trm_warn("a changed library may go unnoticed: %s", why.text);

@@ -118,7 +118,7 @@ static bool is_kept(const trm_saved_identity *saved, const trm_spec *spec, const
                     trm_fs *fs)
 {
     trm_job_age age;
-    trm_err ignored = {""};
+    trm_err ignored = {0};
     bool done = is_finished(spec, fs);
     if (trm_saved_job_compare(saved, spec->state_dir, fs, submission, done, &age, &ignored) != TRM_OK ||
         trm_saved_rules_compare(saved, spec, submission, &ignored) != TRM_OK)
@@ -139,7 +139,7 @@ typedef struct trial {
 static bool try_stored(trial *self, const trm_spec *spec, const trm_submission *asked,
                        const trm_metadata *metadata, const trm_capacity *capacity, trm_fs *fs)
 {
-    trm_err ignored = {""};
+    trm_err ignored = {0};
     if (trm_saved_identity_load(&self->saved, fs, spec->state_dir, &ignored) != TRM_OK)
         return false;
     if (!((self->saved.rules ^ trm_rules_asked(spec)) & TRM_RULE_BYTES))

@@ -129,7 +129,7 @@ static trm_status remove_aside(const char *name, void *context)
 void trm_state_tidy(trm_fs *fs, const trm_spec *spec)
 {
     char private_dir[TRM_FS_PATH_BYTES_MAX], path[TRM_FS_PATH_BYTES_MAX];
-    trm_err err = {""};
+    trm_err err = {0};
     if (trm_state_path(private_dir, spec->output_dir, TRM_STATE_DIR_NAME, &err) != TRM_OK)
         return;
     trm_interim_settle(fs, spec->state_dir, UINT64_MAX);

@@ -46,7 +46,7 @@ static bool is_same_place(const trm_state_dir *self, const char *a, const char *
 /* Maps file system errors to TRM_EOUTPUT, except for transient errors and a full disk. */
 static trm_status blame_output(trm_status status, const trm_err *err)
 {
-    if (status == TRM_EIO && err && trm_err_is_transient(err->text))
+    if (status == TRM_EIO && err && trm_err_is_transient(err))
         return status;
     return status == TRM_EIO || status == TRM_ELOST || status == TRM_ELIMIT ? TRM_EOUTPUT : status;
 }
@@ -183,7 +183,7 @@ static bool holds_other_job(trm_state_dir *self, const trm_submission *submissio
     if (saved->file.maps_hash && saved->file.maps_hash == submission->metadata.maps_hash)
         saved->file.params_hash = submission->identity.params_hash;
     return trm_saved_job_compare(&saved->file, self->spec->state_dir, self->fs, submission, false, &age,
-                                 &(trm_err){""}) == TRM_EOUTPUT;
+                                 &(trm_err){0}) == TRM_EOUTPUT;
 }
 
 /* A command that will be refused must not end a launch that is only suspended. */
@@ -306,9 +306,12 @@ static trm_status refuse(trm_state_dir *self, const saved_job *saved, trm_status
 {
     const char *dir = self->spec->output_dir;
     trm_err why = saved->status != TRM_OK ? saved->why : *err;
-    if (status != TRM_EOUTPUT)
-        return trm_err_set(err, status, "the state of the job in '%.300s' cannot be read: %.640s%s", dir,
-                           why.text, status == TRM_ECORRUPT ? "; use --overwrite to start again" : "");
+    if (status != TRM_EOUTPUT) {
+        trm_err_set(err, status, "the state of the job in '%.300s' cannot be read: %.640s%s", dir, why.text,
+                    status == TRM_ECORRUPT ? "; use --overwrite to start again" : "");
+        err->number = why.number;
+        return status;
+    }
     return trm_err_set(
         err, status,
         "the output directory '%.300s' belongs to another job: %.600s; use --overwrite to start again", dir,
@@ -398,7 +401,7 @@ static bool return_to_old(trm_state_dir *self, const char *lies, const trm_submi
                           trm_err *err)
 {
     char old[PATH_BYTES];
-    trm_err why = {""};
+    trm_err why = {0};
     if (!trm_replace_pending(self->fs, self->spec->output_dir) ||
         trm_state_path(old, self->spec->state_dir, TRM_OLD_NAME, &why) != TRM_OK)
         return false;
@@ -436,9 +439,9 @@ static trm_status correct_reduce(trm_state_dir *self, saved_job *saved, const tr
         !trm_state_has_no_reduce_done(self->spec->state_dir, self->fs))
         return TRM_OK;
     saved->file.params_hash = submission->identity.params_hash;
-    if (compare(self, self->spec->state_dir, saved, submission, false, &age, &(trm_err){""}) != TRM_OK ||
+    if (compare(self, self->spec->state_dir, saved, submission, false, &age, &(trm_err){0}) != TRM_OK ||
         age != TRM_JOB_CURRENT ||
-        trm_epochs_check_idle(self->fs, self->spec->state_dir, &(trm_err){""}) != TRM_OK) {
+        trm_epochs_check_idle(self->fs, self->spec->state_dir, &(trm_err){0}) != TRM_OK) {
         saved->file.params_hash = before;
         return TRM_OK;
     }
@@ -609,11 +612,12 @@ static trm_status make_rest(trm_state_dir *self, trm_err *err)
 static trm_status confirm_done(trm_state_dir *self, trm_err *err)
 {
     const char *dir = self->spec->output_dir;
-    trm_err why = {""};
+    trm_err why = {0};
     trm_status status = self->spec->result ? TRM_OK : trm_manifest_check(self->fs, dir, &why);
+    if (status == TRM_ELOST)
+        return trm_err_set(err, status, "%s: use --overwrite to compute it again", why.text);
     if (status != TRM_OK)
-        return trm_err_set(err, status, "%s%s", why.text,
-                           status == TRM_ELOST ? ": use --overwrite to compute it again" : "");
+        return trm_err_pass(err, status, &why);
     return self->fs->ops->sync_dir(self->fs, dir, err);
 }
 
@@ -692,7 +696,7 @@ static bool is_unfinished_record(const char *name)
 void trm_state_dir_remove_attempts(const trm_spec *spec, trm_fs *fs)
 {
     char path[PATH_BYTES];
-    trm_err err = {""};
+    trm_err err = {0};
     int len = snprintf(path, sizeof path, "%s/" TRM_STATE_DIR_NAME "/" TRM_ATTEMPTS_NAME, spec->output_dir);
     trm_status status = len < (int)sizeof path ? trm_fs_remove_tree(fs, path, &err) : TRM_OK;
     if (status != TRM_OK && status != TRM_ELOST)
@@ -800,7 +804,7 @@ void trm_state_dir_undo(trm_state_dir *self)
 {
     char private_dir[PATH_BYTES], path[PATH_BYTES];
     bool fresh = self->found == TRM_STATE_FRESH && !self->replaces;
-    trm_err err = {""};
+    trm_err err = {0};
     if (self->holds && self->lock)
         trm_lock_holder_clear(self->lock, self->spec, self->claim);
     if (self->replaces &&

@@ -40,7 +40,7 @@ static bool is_there(trm_fs *fs, const char *path)
 static trm_status find_name(trm_fs *fs, const char *path, bool *out, trm_err *err)
 {
     bool same;
-    trm_err why = {""};
+    trm_err why = {0};
     trm_status status = fs->ops->same(fs, path, path, &same, &why);
     *out = status == TRM_OK;
     if (status == TRM_OK || status == TRM_ELOST)
@@ -56,7 +56,7 @@ static trm_status find_own_dir(trm_fs *fs, const char *path, bool *out, trm_err 
     trm_status status = find_name(fs, path, out, err);
     if (status == TRM_OK && *out)
         status = fs->ops->check_own(fs, path, err);
-    return status == TRM_EIO && err && !trm_err_is_transient(err->text) ? TRM_EOUTPUT : status;
+    return status == TRM_EIO && err && !trm_err_is_transient(err) ? TRM_EOUTPUT : status;
 }
 
 /* Builds the paths and checks which exist. Callers remove state based on the result. */
@@ -448,7 +448,7 @@ trm_status trm_replace_make_room(trm_fs *fs, const char *output_dir, const trm_m
     if (status == TRM_OK)
         return fs->ops->list(fs, at.output, remove_if_empty,
                              &(switching){.top = &files, .metadata = metadata}, err);
-    trm_err why = {""};
+    trm_err why = {0};
     if (look(fs, dir, &at, &why) != TRM_OK || restore_result(fs, output_dir, &at, &why) != TRM_OK)
         trm_warn("a part of the old result is in %s: %s", at.output, why.text);
     return status;
@@ -526,7 +526,7 @@ trm_status trm_replace_discard(trm_fs *fs, const trm_spec *spec, trm_err *err)
 void trm_replace_end(trm_fs *fs, const trm_spec *spec)
 {
     char manifest[PATH_BYTES];
-    trm_err err = {""};
+    trm_err err = {0};
     bool complete = false;
     trm_status status = trm_state_path(manifest, spec->output_dir, TRM_SUCCESS_NAME, &err);
     if (status == TRM_OK)

@@ -81,7 +81,7 @@ static trm_status await_silence(watch *self, uint64_t silence_ms)
 /* Returns TRM_AGAIN once the holder is fenced. */
 static trm_status fence_if_silent(watch *self, uint64_t silence_ms, uint32_t takeovers)
 {
-    trm_err why = {""};
+    trm_err why = {0};
     trm_status status = trm_state_path(self->lock_path, self->spec->output_dir,
                                        TRM_STATE_DIR_NAME "/" TRM_LOCK_NAME, &self->holder);
     if (status == TRM_OK)
@@ -92,7 +92,7 @@ static trm_status fence_if_silent(watch *self, uint64_t silence_ms, uint32_t tak
     if (status == TRM_AGAIN)
         return TRM_EFENCED;
     if (status != TRM_OK)
-        return trm_err_set(&self->holder, status, "%s", why.text);
+        return trm_err_pass(&self->holder, status, &why);
     for (unsigned waited_ms = 0; waited_ms <= TRM_FENCE_LEASE_MS;)
         if (poll(NULL, 0, LOOK_MS) == 0)
             waited_ms += LOOK_MS;
@@ -121,7 +121,7 @@ trm_status trm_takeover_output(const trm_spec *spec, trm_fs *fs, trm_err *err)
         status = fence_if_silent(&self, TRM_TAKEOVER_OUTPUT_MS, takeovers);
     if (status == TRM_AGAIN)
         status = remove_output_lock(&self);
-    return trm_err_set(err, status, "%s", self.holder.text);
+    return trm_err_pass(err, status, &self.holder);
 }
 
 trm_status trm_takeover_logs(const trm_spec *spec, const char *state_dir, uint32_t *takeovers, trm_fs *fs,
@@ -133,7 +133,7 @@ trm_status trm_takeover_logs(const trm_spec *spec, const char *state_dir, uint32
         return status;
     status = fence_if_silent(&self, TRM_TAKEOVER_LOGS_MS, *takeovers);
     if (status != TRM_AGAIN)
-        return trm_err_set(err, status, "%s", self.holder.text);
+        return trm_err_pass(err, status, &self.holder);
     trm_takeovers_heed(spec, ++*takeovers, fs);
     return trm_epochs_unlock(fs, state_dir, err);
 }

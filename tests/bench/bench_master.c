@@ -481,7 +481,7 @@ static void make_chain(trm_metadata *self, uint32_t jobs)
 static void make(bench *self)
 {
     static char out[] = OUT, state[] = STATE;
-    trm_err err = {""};
+    trm_err err = {0};
     uint32_t crc;
     self->spec = (trm_spec){.output_dir = out,
                             .state_dir = state,
@@ -515,7 +515,7 @@ static void make(bench *self)
 
 static void start(bench *self)
 {
-    trm_err err = {""};
+    trm_err err = {0};
     trm_master_config config = {.spec = &self->spec,
                                 .submission = &self->submission,
                                 .fs = self->fs,

@@ -132,7 +132,7 @@ static trm_wal *open_longest(const char *dir, uint64_t epoch, trm_err *err)
 static bool read_table(chaos_play *self, trm_table *out, history *past)
 {
     char dir[CHAOS_PATH_BYTES + 64];
-    trm_err err = {"there is no log"};
+    trm_err err = {.text = "there is no log"};
     snprintf(dir, sizeof dir, "%s/log", self->state);
     trm_wal *wal = open_longest(dir, newest_epoch(dir), &err);
     trm_status status = wal ? apply_log(wal, out, past, &err) : TRM_ELOST;

@@ -56,7 +56,7 @@ static bool is_longer(const trm_wal *a, const trm_wal *b)
 
 static void replay(trm_wal *wal, trm_table *table)
 {
-    trm_err err = {""};
+    trm_err err = {0};
     trm_wal_snapshot snapshot;
     trm_wal_snapshot_get(wal, &snapshot);
     if (snapshot.index) {
@@ -94,7 +94,7 @@ static void show(const trm_table *table)
 int main(int argc, char **argv)
 {
     static stores found;
-    trm_err err = {""};
+    trm_err err = {0};
     trm_diag_configure(TRM_DIAG_ERROR, -1);
     if (argc != 2)
         return 2;

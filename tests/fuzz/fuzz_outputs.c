@@ -24,7 +24,7 @@ static bool decodes(const uint8_t *bytes, size_t len)
     trm_reader_init(&in, bytes, len);
     trm_array_layout_decode(&layout, &in);
     for (uint32_t i = 0; trm_reader_done(&in) && i < layout.all.arrays; i++)
-        trm_array_layout_divide(&layout, i, &(trm_err){""});
+        trm_array_layout_divide(&layout, i, &(trm_err){0});
     trm_array_layout_close(&layout);
     return trm_reader_done(&in);
 }

@@ -90,7 +90,7 @@ static void draw_job(history *self)
 static void make_history(history *self, uint64_t seed)
 {
     *self = (history){.seed = seed, .draw = trm_draw_from(seed), .now_ns = TRM_NS_PER_S, .leader = NOBODY};
-    trm_err err = {""};
+    trm_err err = {0};
     draw_job(self);
     self->fs = trm_fs_mem_create(seed);
     self->disk = trm_log_disk_create();

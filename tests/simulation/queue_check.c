@@ -265,7 +265,7 @@ static trm_status see_entry(void *context, uint64_t number, const trm_queue_entr
 
 void check_log(void)
 {
-    trm_err err = {""};
+    trm_err err = {0};
     if (!seen.dir.span && trm_queue_dir_open(&seen.dir, world.disk, QUEUE_PATH, &err) == TRM_ELOST)
         return;
     REQUIRE(seen.dir.span && trm_queue_entries_read(&seen.dir, seen.table.applied + 1, UINT64_MAX, see_entry,
@@ -463,7 +463,7 @@ static void check_results(const submission *of)
     trm_queue_output output = {.dir = &seen.dir};
     trm_queue_summary summary = of->summary;
     trm_queue_scan scan;
-    trm_err err = {""};
+    trm_err err = {0};
     uint64_t before = world.count[RESULTS];
     trm_queue_has_ended(&seen.dir, of->id, &summary);
     trm_status status = trm_queue_scan_open(&scan, &seen.dir, &summary, &err);
@@ -490,7 +490,7 @@ void check_end(void)
 {
     for (unsigned replays = 0; replays < 2; replays++) {
         trm_queue queue;
-        trm_err err = {""};
+        trm_err err = {0};
         trm_status status = replays ? trm_queue_replay(&queue, &seen.dir, NULL, &err)
                                     : trm_queue_open(&queue, &seen.dir, &err);
         REQUIRE(status == TRM_OK && queue.table.applied == seen.table.applied, "the log is not whole: %s",

@@ -187,7 +187,7 @@ void launcher_run(void *context)
     sim_launcher *self = context;
     trm_queue queue = {0};
     trm_queue_dir dir;
-    trm_err err = {""};
+    trm_err err = {0};
     self->by.allocation = self->is.number;
     trm_status status = trm_queue_dir_create(&dir, &self->is.client.fs, QUEUE_PATH, world.span, &err);
     if (status == TRM_OK)

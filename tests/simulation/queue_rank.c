@@ -38,7 +38,7 @@ static trm_status read_command(sim_rank *self, sim_order *order, trm_err *err)
 static trm_status save(sim_rank *self, sim_order *order)
 {
     trm_queue_result *result = &order->result;
-    trm_err err = {""};
+    trm_err err = {0};
     trm_status status = read_command(self, order, &err);
     if (status == TRM_OK)
         status = trm_queue_recorder_print(&self->recorder, 0, &result->ref, sizeof result->ref, &err);

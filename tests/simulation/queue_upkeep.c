@@ -101,7 +101,7 @@ void upkeep_check_files(const trm_queue_dir *dir, uint64_t list)
 {
     trm_queue_list commands = {0};
     trm_queue_environment variables = {0};
-    trm_err err = {""};
+    trm_err err = {0};
     if (!world.has_upkeep)
         return;
     trm_status status = trm_queue_list_open(&commands, dir, list, &err);
@@ -132,7 +132,7 @@ void upkeep_check_end(const trm_queue_dir *dir)
 {
     static const char *const folders[] = {"ended", "output", "journals"};
     trm_queue queue;
-    trm_err err = {""};
+    trm_err err = {0};
     trm_status status = trm_queue_open(&queue, dir, &err);
     if (status == TRM_OK)
         status = trm_queue_clean_run(&(trm_queue_clean){.takes_failures = true}, &queue,

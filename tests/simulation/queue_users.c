@@ -111,7 +111,7 @@ static trm_status look(user *self, trm_err *err)
 static void user_run(void *context)
 {
     user *self = context;
-    trm_err err = {""};
+    trm_err err = {0};
     unsigned *next = &world.next_request[self->number];
     if (self->number > READER && !world.has_upkeep) {
         *next = world.requests;

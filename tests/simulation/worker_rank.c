@@ -66,7 +66,7 @@ static uint64_t files_ns(void *context)
 sim_worker *sim_worker_create(const sim_worker_config *config)
 {
     sim_worker *self = calloc(1, sizeof *self);
-    trm_err err = {""};
+    trm_err err = {0};
     if (!self)
         abort();
     self->config = *config;

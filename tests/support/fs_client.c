@@ -2,6 +2,7 @@
 
 #include "tests/support/fs_mem_internal.h"
 
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -15,7 +16,7 @@ typedef struct trm_client_file {
 static trm_status begin(const trm_fs_client *self, trm_fs_call call, const char *path, trm_err *err)
 {
     trm_status status = self->before(self->context, call, path);
-    return status == TRM_OK ? TRM_OK : trm_err_set(err, status, "%s: Input/output error", path);
+    return status == TRM_OK ? TRM_OK : trm_err_errno(err, status, EIO, "%s", path);
 }
 
 /* ---- The cache ---- */
@@ -105,7 +106,7 @@ static trm_status begin_on(trm_file *base, trm_fs_call call, trm_err *err)
     const client_file *file = (client_file *)base;
     trm_status status = begin((trm_fs_client *)base->fs, call, file->path, err);
     if (status == TRM_OK && call == TRM_CALL_LOOK && is_stale((trm_fs_client *)base->fs, file))
-        return trm_err_set(err, TRM_EIO, "%s: Stale file handle", file->path);
+        return trm_err_errno(err, TRM_EIO, ESTALE, "%s", file->path);
     return status;
 }
 

@@ -368,7 +368,7 @@ typedef struct shape {
 /* The table of `epoch` goes on; 0: another launch begins. */
 static inline void make_master(world *self, uint64_t epoch)
 {
-    trm_err err = {""};
+    trm_err err = {0};
     self->log = trm_replog_mem_follow(self->disk, 1, MS, MS, 0);
     trm_replog_mem_lead(self->log, self->leader);
     trm_replica_init(&self->replica, self->log);
@@ -407,7 +407,7 @@ static inline world *begin(const shape *of)
     static char out[] = "/out", state[] = "/out/.trireme";
     static world whole;
     world *self = &whole;
-    trm_err err = {""};
+    trm_err err = {0};
     uint32_t crc;
     memset(self, 0, sizeof *self); /* a compound literal would overflow the stack without optimisation */
     self->now_ns = BEGIN_S * TRM_NS_PER_S;

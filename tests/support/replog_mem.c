@@ -19,7 +19,7 @@ typedef struct entry {
 } entry;
 
 struct trm_log_disk {
-    const char *why_full;
+    int why_full;
     bool hung;
     uint64_t delay_ns;
     entry *entries; /* command number i has index i + 1 */
@@ -85,13 +85,13 @@ void trm_log_disk_set_delay(trm_log_disk *self, uint64_t delay_ns)
 void trm_log_disk_set_full(trm_log_disk *self, bool full)
 {
     self->full = full;
-    self->why_full = "the disk is full";
+    self->why_full = ENOSPC;
 }
 
 void trm_log_disk_exceed_quota(trm_log_disk *self)
 {
     self->full = true;
-    self->why_full = strerror(EDQUOT);
+    self->why_full = EDQUOT;
 }
 
 void trm_log_disk_forget(trm_log_disk *self, bool forget)
@@ -195,7 +195,8 @@ static void mem_state(const trm_replog *base, trm_replog_state *out)
                               .proposed = self->disk->count + self->pending_count,
                               .committed = self->disk->count,
                               .health = self->disk->full ? TRM_ENOSPACE : TRM_OK,
-                              .why = self->disk->full ? self->disk->why_full : ""};
+                              .why = self->disk->full ? "the disk is full" : "",
+                              .error_number = self->disk->why_full};
 }
 
 static int mem_fd(const trm_replog *base)

@@ -130,7 +130,7 @@ static uint32_t drive(driver *self)
 void sim_drive(const trm_spec *spec, const trm_metadata *metadata, const trm_stages *stages,
                const trm_calls *calls, trm_writer *out)
 {
-    trm_err err = {""};
+    trm_err err = {0};
     driver *self = calloc(1, sizeof *self);
     if (!self || trm_plan_build(&self->plan, spec, metadata, 4, 64u << 20, &err) != TRM_OK)
         abort();

@@ -106,7 +106,7 @@ static inline unsigned written(const char *name, const char *text)
     snprintf(quoted, sizeof quoted, "%s", text);
     for (char *at; (at = strchr(quoted, '\''));)
         *at = '"';
-    assert_int_equal(trm_fs_read_whole(w->fs, path, 1u << 20, &bytes, &len, &(trm_err){""}), TRM_OK);
+    assert_int_equal(trm_fs_read_whole(w->fs, path, 1u << 20, &bytes, &len, &(trm_err){0}), TRM_OK);
     unsigned count = occurrences((const char *)bytes, len, quoted);
     free(bytes);
     return count;

@@ -127,6 +127,7 @@ static void describe_failure(executor *self, const trm_err *err)
     static const char title[] = "\nit had printed:\n";
     size_t len = strlen(err->text);
     memcpy(self->text, err->text, len);
+    self->report.is_over_quota = err->number == EDQUOT;
     char words[TRM_LAST_WORDS_BYTES];
     size_t words_len = trm_channel_words(self->channel, self->channel->words_since, words, sizeof words);
     if (words_len > 0) {
@@ -268,7 +269,7 @@ static trm_status judge_failure(const trm_board *board, const trm_order *order, 
 static void run_order(executor *self, const trm_order *order, uint64_t now_ns)
 {
     trm_report *report = &self->report;
-    trm_err err = {""};
+    trm_err err = {0};
     memset(report, 0, sizeof *report);
     report->task = order->task;
     report->attempt = order->attempt;
@@ -301,7 +302,7 @@ static void run_order(executor *self, const trm_order *order, uint64_t now_ns)
 /* A command's output and times are in its result. */
 static void run_command(executor *self, const trm_order *order, uint64_t now_ns)
 {
-    trm_err err = {""};
+    trm_err err = {0};
     self->report =
         (trm_report){.task = order->task, .attempt = order->attempt, .executor = self->args->place.executor};
     begin_order(self, order, now_ns);

@@ -189,7 +189,7 @@ trm_status trm_fetcher_want_packed(trm_fetcher *self, const trm_slice_id *id, ui
 /* ---- Finishing a slice ------------------------------------------------------------------------ */
 
 /* The result is reported only after the file is closed or removed: see file_step. */
-static void finish(trm_fetcher *self, uint32_t number, trm_status status, const char *why)
+static void finish(trm_fetcher *self, uint32_t number, trm_status status, const trm_err *why)
 {
     slice *ended = &self->slices[number];
     assert(!ended->ended && ended->file);
@@ -197,7 +197,9 @@ static void finish(trm_fetcher *self, uint32_t number, trm_status status, const 
     fetch_list_remove(self, number);
     ended->ended = true;
     ended->status = status;
-    ended->why = why ? strdup(why) : NULL;
+    ended->why = why ? malloc(sizeof *why) : NULL;
+    if (ended->why)
+        *ended->why = *why;
     self->open--;
 }
 
@@ -210,7 +212,10 @@ bool trm_fetcher_next(trm_fetcher *self, trm_slice_id *id, trm_status *status, t
     *id = ended->id;
     *status = ended->status;
     self->last_pack = ended->status == TRM_OK ? ended->pack : 0;
-    trm_err_set(err, ended->status, "%s", ended->why ? ended->why : "");
+    if (ended->why)
+        trm_err_pass(err, ended->status, ended->why);
+    else
+        trm_err_set(err, ended->status, "%s", "");
     fetch_slice_free(self, number);
     return true;
 }
@@ -280,7 +285,7 @@ static void file_done(trm_fetcher *self, trm_fetch_file *file)
     file->on_its_way = false;
     if (!self->slices[file->slice].ended) {
         if (file->status != TRM_OK)
-            finish(self, file->slice, file->status, file->err.text);
+            finish(self, file->slice, file->status, &file->err);
         else if (file->close)
             finish(self, file->slice, TRM_OK, NULL);
     }
@@ -347,7 +352,7 @@ static void refused(trm_fetcher *self, uint32_t number, trm_status status)
     const slice *of = &self->slices[number];
     trm_err_set(&err, status, "rank %u cannot read the run of task %u, attempt %u (%s)", of->from,
                 of->id.task, of->id.attempt, trm_status_name(status));
-    finish(self, number, status == TRM_ECORRUPT ? TRM_ECORRUPT : TRM_ELOST, err.text);
+    finish(self, number, status == TRM_ECORRUPT ? TRM_ECORRUPT : TRM_ELOST, &err);
 }
 
 static trm_fetch_buffer *take_spare(trm_fetcher *self)
@@ -520,7 +525,7 @@ static void give_up(trm_fetcher *self, uint32_t number)
 {
     trm_err err;
     trm_err_set(&err, TRM_ELOST, "rank %u does not answer", self->slices[number].from);
-    finish(self, number, TRM_ELOST, err.text);
+    finish(self, number, TRM_ELOST, &err);
 }
 
 /* Resends requests that timed out or were only partly answered. If the transport is full, a try is counted

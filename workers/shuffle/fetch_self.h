@@ -31,7 +31,7 @@ typedef struct slice {
     uint64_t asked, got;
     trm_fetch_file *file; /* from the first request until closed or removed */
     trm_status status;
-    char *why; /* error message; may be NULL */
+    trm_err *why; /* may be NULL */
 } slice;
 
 typedef struct list {

@@ -240,8 +240,7 @@ static trm_status link_or_move(taking *self, const char *from, const char *to)
 {
     trm_fs *fs = self->at.fs;
     trm_status status = fs->ops->link(fs, from, to, &self->err);
-    bool refused = status == TRM_EIO &&
-                   (strstr(self->err.text, strerror(EPERM)) || strstr(self->err.text, strerror(EOPNOTSUPP)));
+    bool refused = status == TRM_EIO && (self->err.number == EPERM || self->err.number == EOPNOTSUPP);
     return refused ? fs->ops->rename(fs, from, to, &self->err) : status;
 }
 

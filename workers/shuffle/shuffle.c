@@ -285,12 +285,12 @@ static void place(trm_shuffle *self, range *of, uint32_t task)
 }
 
 /* Handles a local failure: retries later, and fails the reduces after TRM_SHUFFLE_TRIES. */
-static void failed_here(trm_shuffle *self, range *of, uint32_t task, trm_status status, const char *why)
+static void failed_here(trm_shuffle *self, range *of, uint32_t task, trm_status status, const trm_err *why)
 {
     input *in = input_of(of, task);
     clear(self, of, task, self->known[task].attempt);
     if (++in->tries >= TRM_SHUFFLE_TRIES && of->failure == TRM_OK) {
-        of->failure = trm_err_set(&of->why, status, "%s", why);
+        of->failure = trm_err_pass(&of->why, status, why);
         in->tries = 0;
     }
     look_again(self, of, task, TRM_SHUFFLE_AGAIN_MS);
@@ -370,7 +370,8 @@ static bool take_fetched(trm_shuffle *self)
             continue;
         uint32_t number = trm_fetcher_pack(self->fetcher);
         if (number && !shuffle_packs_arrived(self, of, id.task, number)) {
-            failed_here(self, of, id.task, TRM_ENOMEM, "no memory to keep track of a pack");
+            failed_here(self, of, id.task, TRM_ENOMEM,
+                        &(trm_err){.text = "no memory to keep track of a pack"});
         } else if (status == TRM_OK) {
             add_ready(of, id.task, true);
             shuffle_packs_offer(self, of, id.task);
@@ -378,7 +379,7 @@ static bool take_fetched(trm_shuffle *self)
             lose(self, of, id.task, err.text);
         } else {
             trm_debug("the run of task %u cannot be fetched: %s", id.task, err.text);
-            failed_here(self, of, id.task, status, err.text);
+            failed_here(self, of, id.task, status, &err);
         }
     }
     return any;

@@ -282,7 +282,7 @@ trm_status trm_attempt_end(trm_attempt *self, trm_status status, trm_report *rep
     self->release_outputs = NULL;
     close_cursors(self);
     report_totals(self, report);
-    if (status == TRM_ECORRUPT && !report->unreadable_len && trm_err_is_transient(self->err.text))
+    if (status == TRM_ECORRUPT && !report->unreadable_len && trm_err_is_transient(&self->err))
         status = TRM_EIO; /* the disk failed under the attempt's own spills: there is no run to recompute */
     if (status != TRM_OK) {
         if (self->collector)

@@ -177,7 +177,7 @@ static bool take_setup(trm_worker *self, trm_reader *body, uint64_t now_ns)
 
 static void on_setup(trm_worker *self, const trm_wire_header *header, trm_reader *body, uint64_t now_ns)
 {
-    trm_err err = {""};
+    trm_err err = {0};
     if (!take_setup(self, body, now_ns))
         return;
     self->sender.epoch = header->epoch;

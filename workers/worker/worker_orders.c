@@ -14,6 +14,7 @@
 #include "workers/worker/worker_repeats.h"
 
 #include <assert.h>
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -104,24 +105,31 @@ void worker_report(trm_worker *self, const trm_report *report)
     trm_error("no memory for the report of task %u", report->task);
 }
 
-void worker_refuse(trm_worker *self, const trm_order *order, trm_status status, const char *text)
-{
-    worker_died(self, order, status, 0, text);
-}
-
-void worker_died(trm_worker *self, const trm_order *order, trm_status status, uint32_t record,
-                 const char *text)
+/* `record` is as in trm_report. */
+static void report_end(trm_worker *self, const trm_order *order, trm_status status, uint32_t record,
+                       const char *text, int error_number)
 {
     size_t len = strlen(text);
     trm_report report = {.task = order->task,
                          .attempt = order->attempt,
                          .status = (uint32_t)status,
                          .probe = order->probe,
+                         .is_over_quota = error_number == EDQUOT,
                          .record =
                              trm_stages_has(&self->setup.stages, order->task, TRM_STAGE_MAP) ? record : 0,
                          .text = text,
                          .text_len = (uint32_t)(len < TRM_TEXT_BYTES_MAX ? len : TRM_TEXT_BYTES_MAX)};
     worker_report(self, &report);
+}
+
+void worker_refuse(trm_worker *self, const trm_order *order, trm_status status, const char *text)
+{
+    report_end(self, order, status, 0, text, 0);
+}
+
+void worker_fail(trm_worker *self, const trm_order *order, trm_status status, const trm_err *why)
+{
+    report_end(self, order, status, 0, why->text, why->number);
 }
 
 /* ---- Orders in ------------------------------------------------------------------------------ */
@@ -169,11 +177,18 @@ static void end_reduce(trm_worker *self, const trm_order *order)
 
 /* ---- Cancelled and recalled orders ------------------------------------------------------------ */
 
-static void end_unbegun(trm_worker *self, const trm_order *order, trm_status status, const char *text)
+static void fail_unbegun(trm_worker *self, const trm_order *order, trm_status status, const trm_err *why)
 {
-    worker_refuse(self, order, status, text);
+    worker_fail(self, order, status, why);
     if (reads_runs(self, order->task))
         end_reduce(self, order);
+}
+
+static void end_unbegun(trm_worker *self, const trm_order *order, trm_status status, const char *text)
+{
+    trm_err why;
+    trm_err_set(&why, status, "%s", text);
+    fail_unbegun(self, order, status, &why);
 }
 
 static bool unqueue(trm_worker *self, const trm_order *order)
@@ -231,12 +246,12 @@ void worker_remove_rest(trm_worker *self, const trm_order *order)
 }
 
 /* Called when a reduce's input list is written or has failed. */
-static void end_list(trm_worker *self, const trm_order *order, trm_status status, const char *text)
+static void end_list(trm_worker *self, const trm_order *order, trm_status status, const trm_err *why)
 {
     if (trm_unacked_is_cancelled(&self->unacked, order)) {
         end_unbegun(self, order, TRM_EFENCED, "it was cancelled");
     } else if (status != TRM_OK && status != TRM_AGAIN) {
-        end_unbegun(self, order, status, text);
+        fail_unbegun(self, order, status, why);
     } else if (!order_queue_put(status == TRM_AGAIN ? &self->reduces : &self->ready, order)) {
         end_unbegun(self, order, TRM_ENOMEM, "no memory for another task");
     }
@@ -246,10 +261,10 @@ bool worker_reduces_step(trm_worker *self)
 {
     bool any = worker_lists_step(self);
     trm_order order;
-    trm_err err = {""};
+    trm_err err = {0};
     trm_status status;
     while (has_room(self) && worker_list_next(self, &order, &status, &err)) {
-        end_list(self, &order, status, err.text);
+        end_list(self, &order, status, &err);
         any = true;
     }
     for (uint32_t i = self->reduces.count; i > 0 && has_room(self); i--) {
@@ -260,7 +275,7 @@ bool worker_reduces_step(trm_worker *self)
         } else if (status == TRM_OK || status == TRM_AGAIN) {
             order_queue_put(&self->reduces, &order); /* cannot fail: reuses the slot just freed */
         } else {
-            end_unbegun(self, &order, status, err.text);
+            fail_unbegun(self, &order, status, &err);
             any = true;
         }
     }
@@ -382,7 +397,7 @@ static void on_died(trm_worker *self, const trm_pool_event *event)
         if (ran && event->cancelled)
             worker_refuse(self, order, TRM_AGAIN, "its executor was killed because of another task");
         else if (ran && !repeats)
-            worker_died(self, order, event->status, event->record, text);
+            report_end(self, order, event->status, event->record, text, 0);
         else
             worker_refuse(self, order, TRM_EPEER, "no memory to keep it");
         if (reads_runs(self, order->task))

@@ -86,13 +86,13 @@ static void sync_batch(trm_work *work)
 {
     worker_sync *self = (worker_sync *)work;
     char path[TRM_FS_PATH_BYTES_MAX] = "";
-    trm_err err = {""};
+    trm_err err = {0};
     for (worker_parts *at = self->first; at; at = at->next)
         at->status = sync_files(self, at, path);
     trm_status status = trm_fs_sync_name(self->fs, path, &err); /* all attempts share one directory */
     for (worker_parts *at = self->first; at && status != TRM_OK; at = at->next)
         if (at->status == TRM_OK)
-            at->status = trm_err_set(&at->err, status == TRM_ELOST ? TRM_EIO : status, "%s", err.text);
+            at->status = trm_err_pass(&at->err, status == TRM_ELOST ? TRM_EIO : status, &err);
 }
 
 static void free_parts(worker_parts *first)
@@ -112,10 +112,10 @@ static void destroy_batch(trm_work *work)
 
 /* ---- The control loop's side ----------------------------------------------------------------------- */
 
-static void fail(trm_worker *self, const trm_order *order, trm_status status, const char *why)
+static void fail(trm_worker *self, const trm_order *order, trm_status status, const trm_err *why)
 {
     worker_remove_rest(self, order);
-    worker_refuse(self, order, status, why);
+    worker_fail(self, order, status, why);
 }
 
 bool worker_parts_hold(trm_worker *self, const trm_report *report)
@@ -132,7 +132,7 @@ bool worker_parts_hold(trm_worker *self, const trm_report *report)
     trm_report_encode(report, &self->report);
     worker_parts *made = trm_writer_ok(&self->report) ? malloc(sizeof *made + self->report.len) : NULL;
     if (!made) {
-        fail(self, &order, TRM_EPEER, "no memory to sync its parts");
+        fail(self, &order, TRM_EPEER, &(trm_err){.text = "no memory to sync its parts"});
         return true;
     }
     *made = (worker_parts){.order = order,
@@ -153,7 +153,7 @@ static void end_batch(trm_worker *self, worker_sync *batch)
     for (const worker_parts *at = batch->first; at; at = at->next) {
         self->unsynced_count--;
         if (at->status != TRM_OK)
-            fail(self, &at->order, at->status, at->err.text);
+            fail(self, &at->order, at->status, &at->err);
         else if (!trm_unacked_report(&self->unacked, &at->order, at->report, at->len))
             trm_error("no memory for the report of task %u", at->order.task);
     }

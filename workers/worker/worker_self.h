@@ -158,8 +158,7 @@ bool worker_reports_send(trm_worker *self);
 bool worker_resync_send(trm_worker *self);
 /* Ends an order without running it. */
 void worker_refuse(trm_worker *self, const trm_order *order, trm_status status, const char *text);
-/* Reports an attempt that started and then died; `record` is as in trm_report. */
-void worker_died(trm_worker *self, const trm_order *order, trm_status status, uint32_t record,
-                 const char *text);
+/* The same for an error, whose errno the master may need. */
+void worker_fail(trm_worker *self, const trm_order *order, trm_status status, const trm_err *why);
 
 #endif

@@ -51,7 +51,7 @@ trm_status trm_farm_adopt_rules(trm_farm *farm, trm_err *err)
     trm_farm_options *options = &farm->options;
     trm_farm_submissions stored = {0};
     trm_status status = read_stored(&stored, farm->output, err);
-    if (status == TRM_ENOMEM || (status == TRM_EIO && trm_err_is_transient(err->text)))
+    if (status == TRM_ENOMEM || (status == TRM_EIO && trm_err_is_transient(err)))
         return status;
     const trm_farm_submission *base = find_continued(farm, &stored);
     if (!base)

@@ -297,9 +297,9 @@ static bool is_freeing(const trm_checkpoints *self)
     return self->phase != IDLE || self->turn->now_ns < self->room_ns;
 }
 
-void trm_checkpoints_note_full(trm_checkpoints *self, const char *why)
+void trm_checkpoints_note_full(trm_checkpoints *self, bool is_over_quota)
 {
-    self->is_over_quota = trm_err_names(why, EDQUOT);
+    self->is_over_quota = is_over_quota;
 }
 
 static bool is_log_full(trm_checkpoints *self)
@@ -309,7 +309,7 @@ static bool is_log_full(trm_checkpoints *self)
         return false;
     trm_replog_state_get(self->turn->config->replica->log, &log);
     if (log.health == TRM_ENOSPACE)
-        trm_checkpoints_note_full(self, log.why);
+        trm_checkpoints_note_full(self, log.error_number == EDQUOT);
     return true;
 }
 

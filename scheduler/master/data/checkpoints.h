@@ -27,8 +27,8 @@ void trm_checkpoints_destroy(trm_checkpoints *self); /* NULL is fine */
 /* Call these when the table has accepted a commit, or a failure. */
 void trm_checkpoints_committed(trm_checkpoints *self, uint32_t task);
 void trm_checkpoints_task_failed(trm_checkpoints *self, const trm_failure *failure);
-/* Call it with the message of a task that has found no space. */
-void trm_checkpoints_note_full(trm_checkpoints *self, const char *why);
+/* Call it when a task has found no space. */
+void trm_checkpoints_note_full(trm_checkpoints *self, bool is_over_quota);
 /* Handles the answer to a request to save. Returns false if there was no such request. */
 bool trm_checkpoints_answered(trm_checkpoints *self, uint32_t from, const trm_transferred *answer);
 /* For a running job. Returns whether it did anything. */

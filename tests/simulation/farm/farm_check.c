@@ -64,7 +64,7 @@ static trm_status check_entry(void *by, uint64_t number, const trm_queue_entry *
 
 trm_status check_log(void *context, trm_fs_call call)
 {
-    trm_err err = {""};
+    trm_err err = {0};
     trm_status status = table.applied ? TRM_OK : trm_queue_dir_open(&dir, world.disk, QUEUE_PATH, &err);
     if (status == TRM_OK)
         status =

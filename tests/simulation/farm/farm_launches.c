@@ -171,7 +171,7 @@ static int write_output(const launch *self)
 {
     const trm_queue_summary *ended = &self->broker->answer.farm;
     trm_queue_scan scan;
-    trm_err err = {""};
+    trm_err err = {0};
     unsigned sum = 0;
     if (ended->stop)
         return TRM_EXIT_FAILED;

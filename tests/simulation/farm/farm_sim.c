@@ -28,7 +28,7 @@ static void read_command_line(trm_farm *farm, unsigned values)
 {
     static char words[][8] = {"each", "./sim", ":::", "1", "2", "3", "4"};
     static char *argv[3 + VALUES_MAX];
-    trm_err err = {""};
+    trm_err err = {0};
     for (unsigned i = 0; i < 3 + VALUES_MAX; i++)
         argv[i] = words[i];
     trm_status status = trm_farm_options_read(&farm->options, 3 + (int)values, argv, &err);
@@ -46,7 +46,7 @@ static void run_member(void *context)
 {
     member *self = world.current = context;
     trm_farm *farm = self->farm = calloc(1, sizeof *farm);
-    trm_err err = {""};
+    trm_err err = {0};
     int code = 0;
     REQUIRE(farm, "no memory");
     trace("starts on host %u with %u values", self->host, self->values);

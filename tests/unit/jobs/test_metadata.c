@@ -478,7 +478,7 @@ static void begin_program(void)
 static void add_job(const trm_job *job, const char *refusal)
 {
     trm_shape shape;
-    trm_err err = {""};
+    trm_err err = {0};
     trm_status status = trm_shape_of(&shape, job, &data, &err);
     if (status == TRM_OK)
         status = trm_metadata_add(&program, job, &shape, &err);

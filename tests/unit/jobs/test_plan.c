@@ -74,7 +74,7 @@ static void expect_refusal(const trm_metadata *metadata, trm_status status, cons
                            const char *sentence)
 {
     trm_plan plan;
-    trm_err err = {""};
+    trm_err err = {0};
     assert_int_equal(build_one(&plan, metadata, 0, &err, input), status);
     if (!strstr(err.text, sentence))
         fail_msg("'%s' does not say '%s'", err.text, sentence);
@@ -287,7 +287,7 @@ static const char manifest[] = "{\"version\":1,\"job\":\"t\",\"partitions\":1}\n
 static void expect_plan(unsigned inputs_count, char **inputs, unsigned count, const char *const *names)
 {
     trm_plan plan;
-    trm_err err = {""};
+    trm_err err = {0};
     if (build(&plan, &lines, 0, &err, inputs_count, inputs) != TRM_OK)
         fail_msg("%s", err.text);
     expect_files(&plan, count, names);
@@ -352,7 +352,7 @@ static void the_output_is_no_input(void **state)
     trm_spec spec = {.inputs = inputs, .inputs_count = 1, .output_dir = out, .state_dir = state_dir};
     for (unsigned i = 0; i < 6; i++) {
         trm_plan plan;
-        trm_err err = {""};
+        trm_err err = {0};
         spec.overwrite = i & 1;
         spec.inputs = i == 4 ? pattern : inputs;
         spec.inputs_count = i == 5 ? 2 : 1; /* as a shell expands it */
@@ -376,7 +376,7 @@ static void the_output_is_no_input(void **state)
     static const char *const names[] = {"d/out", "way", "d/./out/../out", "way/part-00000", "part"};
     for (unsigned i = 0; i < 5; i++) {
         trm_plan plan;
-        trm_err err = {""};
+        trm_err err = {0};
         char *named[] = {inputs[0], kept(names[i])};
         spec.overwrite = true;
         spec.inputs = named;
@@ -412,7 +412,7 @@ static void compressed_inputs(void **state)
         char *path = temp_tree_file(&tree, "f", kinds[i].head, kinds[i].len), sentence[64];
         for (unsigned k = 0; k < 2; k++) {
             trm_plan plan;
-            trm_err err = {""};
+            trm_err err = {0};
             trm_status status = build_one(&plan, jobs[k], 1, &err, path);
             assert_int_equal(status, kinds[i].is_there ? TRM_OK : TRM_EINPUT);
             snprintf(sentence, sizeof sentence, "was built without %s", kinds[i].library);
@@ -441,7 +441,7 @@ static void other_compressions_are_refused(void **state)
     for (unsigned i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {
         char sentence[64];
         trm_plan plan;
-        trm_err err = {""};
+        trm_err err = {0};
         snprintf(sentence, sizeof sentence, "d/b' is compressed by %s, which is not supported",
                  kinds[i].name);
         temp_tree_file(&tree, "d/b", kinds[i].head, kinds[i].len);
@@ -562,7 +562,7 @@ static void inputs_that_are_missing_or_unknown(void **state)
     };
     for (unsigned i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         trm_plan plan;
-        trm_err err = {""};
+        trm_err err = {0};
         char *words[4];
         unsigned count = 0;
         while (count < 4 && cases[i].words[count]) {
@@ -621,7 +621,7 @@ static void many_small_files(void **state)
 {
     enum { COUNT = TRM_INPUTS_LOOKS_MAX + 1000 };
     trm_plan plan;
-    trm_err err = {""};
+    trm_err err = {0};
     temp_tree_dir(&tree, "d");
     for (unsigned i = 0; i < COUNT; i++) {
         char name[32], text[32];
@@ -935,7 +935,7 @@ static void files_in_blocks_are_cut(void **state)
     char *inputs[] = {a, b, a, c, d};
     for (uint64_t split = 1; split < 2 * len; split += 3) {
         trm_plan plan, back;
-        trm_err err = {""};
+        trm_err err = {0};
         if (build(&plan, &metadata, split, &err, 5, inputs) != TRM_OK)
             fail_msg("%s", err.text);
         check_cover(&plan);

@@ -37,7 +37,7 @@ static uint64_t submit(const trm_queue_dir *dir, uint32_t commands, uint64_t key
 {
     trm_writer variables = {0}, groups = {0};
     trm_queue_settings settings = {.commands = commands};
-    trm_err err = {""};
+    trm_err err = {0};
     uint64_t id = 0;
     if (commands)
         trm_queue_group_encode(&(trm_queue_group){commands, {.cores = 1}}, &groups);
@@ -59,7 +59,7 @@ static uint64_t submit(const trm_queue_dir *dir, uint32_t commands, uint64_t key
 static trm_status clean(const trm_queue_dir *dir)
 {
     trm_queue queue;
-    trm_err err = {""};
+    trm_err err = {0};
     trm_status status = trm_queue_open(&queue, dir, &err);
     if (status == TRM_OK)
         status = trm_queue_clean_run(&(trm_queue_clean){0}, &queue, &(trm_queue_cleaned){0}, &err);

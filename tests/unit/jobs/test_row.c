@@ -86,7 +86,7 @@ static void others_are_refused(void **state)
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         char sentence[200];
         trm_row row = {.numbers = 77};
-        trm_err err = {""};
+        trm_err err = {0};
         snprintf(sentence, sizeof sentence, "the row \"%s\" %s", cases[i].text, cases[i].why);
         assert_int_equal(trm_row_parse(&row, cases[i].text, &err), TRM_EJOB);
         assert_string_equal(err.text, sentence);

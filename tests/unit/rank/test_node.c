@@ -57,7 +57,7 @@ static void begin_with(bool one_disk, bool pools)
     trm_writer members = {0};
     trm_raft_members first = {0};
     trm_begin launch = {.voters_wanted = VOTERS};
-    trm_err err = {""};
+    trm_err err = {0};
     memset(&world, 0, sizeof world);
     world.now_ns = TRM_NS_PER_S;
     world.dead = ~0u << (VOTERS + 1); /* most tests need only one learner */

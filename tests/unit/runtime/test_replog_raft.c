@@ -78,7 +78,7 @@ static void start(world *self, uint32_t rank, const trm_raft_members *members, c
 {
     node *at = &self->nodes[rank];
     char dir[320];
-    trm_err err = {""};
+    trm_err err = {0};
     snprintf(dir, sizeof dir, "%.300s/n%u", self->tree.path, rank);
     trm_replog_raft_config config = {.fs = files,
                                      .dir = dir,

@@ -61,7 +61,7 @@ static void send_nowhere(void *context, uint32_t to, const void *bytes, size_t l
 static trm_replog *open_log(world *self, uint64_t epoch, uint32_t rank)
 {
     char dir[TRM_FS_PATH_BYTES_MAX];
-    trm_err err = {""};
+    trm_err err = {0};
     trm_replog *log = NULL;
     assert_int_equal(trm_epoch_store_name(self->tree.path, epoch, rank, dir, &err), TRM_OK);
     trm_replog_raft_config config = {
@@ -75,7 +75,7 @@ static trm_replog *open_log(world *self, uint64_t epoch, uint32_t rank)
 static void run_launch(trm_replog *log, uint64_t epoch, trm_table *table)
 {
     uint64_t now_ns = TRM_NS_PER_S, index = 0;
-    trm_err err = {""};
+    trm_err err = {0};
     for (unsigned i = 0; i < TURNS_MAX && table->epoch != epoch; i++) {
         uint64_t wake_ns = UINT64_MAX;
         bool any = trm_replog_step(log, now_ns, &wake_ns);
@@ -226,7 +226,7 @@ static void put_entry(trm_wal_batch *batch, uint64_t index, uint64_t term, const
 static void write_log(world *self, uint32_t rank, bool was_cut_off)
 {
     char dir[TRM_FS_PATH_BYTES_MAX];
-    trm_err err = {""};
+    trm_err err = {0};
     trm_wal *wal;
     trm_wal_batch batch;
     trm_writer launch = {0}, master = {0};

@@ -86,7 +86,7 @@ static void other_begins(const char *state, uint64_t from_ms, uint64_t until_ms,
 static void expect(trm_status status, uint64_t after_ms)
 {
     trm_file *lock;
-    trm_err err = {""};
+    trm_err err = {0};
     assert_int_equal(trm_state_dir_hold(&lock, &spec, trm_fs_posix(), &err), status);
     assert_int_equal(world.now_ms, after_ms);
     if (status == TRM_OK)

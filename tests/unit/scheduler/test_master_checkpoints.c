@@ -50,8 +50,8 @@ static void answer_last(trm_status status)
     trm_writer body = {0};
     struct request one = requests[--requests_count];
     if (!one.what.restores)
-        assert_int_equal(trm_fs_make_dirs(w->fs, dir_of(one.what.stage), 0, &(trm_err){""}), TRM_OK);
-    trm_transferred_encode(&(trm_transferred){one.what, status, {"the reason"}}, &body);
+        assert_int_equal(trm_fs_make_dirs(w->fs, dir_of(one.what.stage), 0, &(trm_err){0}), TRM_OK);
+    trm_transferred_encode(&(trm_transferred){one.what, status, {.text = "the reason"}}, &body);
     send_frame(one.to, TRM_WIRE_TRANSFERRED, &body);
 }
 

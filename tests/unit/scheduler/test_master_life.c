@@ -110,7 +110,7 @@ static trm_status try_master(uint64_t epoch)
                                 .replica = &w->replica,
                                 .ranks = 1,
                                 .epoch = epoch};
-    trm_status status = trm_master_create(&master, &config, &(trm_err){""});
+    trm_status status = trm_master_create(&master, &config, &(trm_err){0});
     assert_null(master);
     return status;
 }
@@ -164,7 +164,7 @@ static bool has_manifest(void)
     uint8_t *bytes = NULL;
     size_t len;
     trm_status status =
-        trm_fs_read_whole(w->fs, "/out/" TRM_SUCCESS_NAME, 1u << 20, &bytes, &len, &(trm_err){""});
+        trm_fs_read_whole(w->fs, "/out/" TRM_SUCCESS_NAME, 1u << 20, &bytes, &len, &(trm_err){0});
     free(bytes);
     return status == TRM_OK;
 }

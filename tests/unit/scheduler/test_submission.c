@@ -46,7 +46,7 @@ static void plan_of(trm_plan *plan, const char *first, const char *second)
     bool named = strchr(first, '=') || (second && strchr(second, '='));
     char names[2][1024], *inputs[] = {names[0], names[1]};
     trm_spec spec = {.inputs = inputs, .inputs_count = second ? 2 : 1};
-    trm_err err = {""};
+    trm_err err = {0};
     path_of(names[0], first);
     path_of(names[1], second ? second : "");
     if (trm_plan_build(plan, &spec, named ? &two : &lines, 4, 1u << 30, &err) != TRM_OK)
@@ -56,7 +56,7 @@ static void plan_of(trm_plan *plan, const char *first, const char *second)
 /* `sentence`: what is said; NULL: they are the same. */
 static void compare(const trm_plan *saved, const trm_plan *now, bool goes_on, const char *sentence)
 {
-    trm_err err = {""};
+    trm_err err = {0};
     bool same = trm_plan_same_inputs(saved, now, goes_on, &err);
     if (same != !sentence || (sentence && !strstr(err.text, sentence)))
         fail_msg("'%s', not '%s'", err.text, sentence ? sentence : "");
@@ -210,7 +210,7 @@ static void the_kernel_and_the_options_identify_a_job(void **state)
     trm_metadata metadata = lines;
     metadata.source[0].form.form = TRM_FORM_NONE;
     for (unsigned i = 0; i < sizeof cases / sizeof cases[0]; i++) {
-        trm_err err = {""};
+        trm_err err = {0};
         for (unsigned k = 0; k < 2; k++) {
             metadata.kernel_crc = cases[i].crc[k];
             assert_int_equal(trm_submission_init(&of[k], &cases[i].spec[k], one_job(&metadata),

@@ -23,7 +23,7 @@
 static void refuse(const char *path, const char *sentence)
 {
     trm_kernel kernel;
-    trm_err err = {""};
+    trm_err err = {0};
     trm_spec spec = {.kernel_path = (char *)path};
     assert_int_equal(trm_kernel_open(&kernel, &spec, &err), TRM_EJOB);
     if (!strstr(err.text, sentence))
@@ -165,7 +165,7 @@ static void all_executors_load_the_same(void **state)
             free(bytes);
         }
         trm_kernel kernel;
-        trm_err err = {""};
+        trm_err err = {0};
         trm_spec spec = {.kernel_path = path};
         trm_param_arg arg = {"n", "42"};
         spec.params = &arg;
@@ -191,7 +191,7 @@ static trm_kernel own;
 /* Opens the declared program as `own`. */
 static void expect_open(trm_spec spec, trm_status status, const char *message)
 {
-    trm_err err = {""};
+    trm_err err = {0};
     spec.own_program = true;
     trm_kernel_close(&own);
     if (trm_kernel_open(&own, &spec, &err) != status || !strstr(err.text, message))

@@ -274,7 +274,7 @@ static void a_data_set_is_folded_if_all_fold_it_alike(void **state)
                     {{&sum, &each, &sum}, false, false},
                     {{&sum}, false, true}};
     for (unsigned i = 0; i < sizeof programs / sizeof programs[0]; i++) {
-        trm_err err = {""};
+        trm_err err = {0};
         trm_data_sets data = {0};
         const trm_job writes = {.name = "writes",
                                 .in = {{.map = map_nothing}},

@@ -407,7 +407,7 @@ static void others_are_refused(void **state)
         {{&write_x, &read_x, &same_place}, "another job writes its files there, too"}};
     for (unsigned i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         trm_kernel kernel;
-        trm_err err = {""};
+        trm_err err = {0};
         const trm_spec spec = {.own_program = true};
         declare(cases[i].job, cases[i].job[2] ? 3 : cases[i].job[1] ? 2 : 1);
         assert_int_equal(trm_kernel_open(&kernel, &spec, &err), TRM_EJOB);
@@ -425,7 +425,7 @@ static void records_of_a_data_set_stay_pairs(void **state)
                          read = {WHOLE_JOB("read"), READS({.from = "counts", .map = turn})};
     const trm_spec spec = {.own_program = true, .records = {.lines = 4}};
     trm_kernel kernel;
-    trm_err err = {""};
+    trm_err err = {0};
     declare((const trm_job *[]){&counts, &read}, 2);
     assert_int_equal(trm_kernel_open(&kernel, &spec, &err), TRM_OK);
     assert_int_equal(kernel.metadata.source[0].form.size, 4);

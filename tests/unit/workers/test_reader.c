@@ -279,7 +279,7 @@ static void large_files_with_long_lines(void **state)
 static void expect_error(const setting *with, char *path, trm_status status, const char *sentence)
 {
     trm_plan plan;
-    trm_err err = {""};
+    trm_err err = {0};
     trm_writer got = {0};
     plan_files(&plan, with, 1, &path);
     assert_int_equal(read_plan(&plan, with, &got, &err), status);
@@ -411,7 +411,7 @@ static uint32_t read_records(const trm_record_form *form, unsigned count, char *
     with.split_bytes = split_bytes;
     with.buffer_bytes = buffer_bytes;
     trm_plan plan;
-    trm_err err = {""};
+    trm_err err = {0};
     plan_files(&plan, &with, count, paths);
     trm_status status = read_plan(&plan, &with, &got, &err);
     if (status != (file == count ? TRM_OK : form->form == TRM_FORM_CSV ? TRM_ETEXT : TRM_EINPUT))
@@ -804,7 +804,7 @@ static void an_input_may_grow_and_no_more(void **state)
                  {"two\none\nthree\n", false, TRM_EINPUT}};
     for (unsigned i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         trm_writer got = {0};
-        trm_err err = {""};
+        trm_err err = {0};
         trm_status status = read_changed("one\ntwo\n", cases[i].after, cases[i].anew, &got, &err);
         if (status != cases[i].status ||
             (status && !strstr(err.text, "/f' has changed since the job was planned")))
@@ -827,7 +827,7 @@ static void a_change_within_a_second_is_seen(void **state)
     for (unsigned i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         char path[1024];
         struct stat about;
-        trm_err err = {""};
+        trm_err err = {0};
         strcpy(path, temp_tree_text(&tree, "f", "one\n"));
         set_time(path, 1000, cases[i].before_ns);
         assert_int_equal(trm_shared_stat(path, true, &about), 0);
@@ -849,7 +849,7 @@ static void an_input_that_changes_while_it_is_read(void **state)
     strcpy(path, temp_tree_text(&tree, "f", "one\ntwo\n"));
     set_time(path, 1000, 1);
     trm_plan plan;
-    trm_err err = {""};
+    trm_err err = {0};
     plan_files(&plan, &with, 1, paths);
     trm_record_reader reader;
     trm_record_reader_init(&reader, 100, 100, 1u << 20);
@@ -972,7 +972,7 @@ static void a_file_that_nobody_has_looked_into(void **state)
         char path[1024], *paths[] = {path};
         strcpy(path, temp_tree_text(&tree, "f", texts[i]));
         trm_plan plan;
-        trm_err err = {""};
+        trm_err err = {0};
         trm_writer got = {0};
         plan_files(&plan, &with, 1, paths);
         plan.files[0].whole = true;
@@ -1101,7 +1101,7 @@ static void each_compressed_file_begins_anew(void **state)
         assert_int_equal(plan.tasks, 2);
         for (unsigned most = 1; most <= 3; most++) {
             trm_record_reader reader;
-            trm_err err = {""};
+            trm_err err = {0};
             trm_record_reader_init(&reader, with.line_bytes_max, with.record_bytes_max, with.memory_bytes);
             reader.buffer_bytes = 2;
             for (uint32_t task = 0; task < 2; task++) {
@@ -1138,7 +1138,7 @@ static void flipped_bits_are_noticed(const char *text, const uint8_t *bytes, siz
         copy[bit / 8] ^= (uint8_t)(1u << bit % 8);
         char *path = temp_tree_file(&tree, "f", copy, len);
         trm_plan plan;
-        trm_err err = {""};
+        trm_err err = {0};
         trm_writer got = {0};
         plan_files(&plan, &with, 1, &path);
         trm_status status = read_plan(&plan, &with, &got, &err);
@@ -1253,7 +1253,7 @@ static void blocks_at_every_split(void **state)
                 put_lines(&expected, 0, 0, text, text_len);
             for (with.split_bytes = 1; with.split_bytes < len + 20; with.split_bytes += 9) {
                 trm_plan plan;
-                trm_err err = {""};
+                trm_err err = {0};
                 trm_writer got = {0};
                 with.buffer_bytes = 1 + with.split_bytes % 7;
                 plan_files(&plan, &with, 1, &path);
@@ -1294,7 +1294,7 @@ static void damaged_blocks_lose_nothing(void **state)
             with.split_bytes = splits[i];
             with.buffer_bytes = 4;
             trm_plan plan;
-            trm_err err = {""};
+            trm_err err = {0};
             trm_writer got = {0};
             plan_files(&plan, &with, 1, &path);
             trm_status status = read_plan(&plan, &with, i ? &got : &whole, &err);

@@ -16,7 +16,7 @@ static bool is_cancelled;
 static trm_status transfer(bool restores, uint32_t attempt)
 {
     trm_run_places places = {fs, "/state", restores ? "/new" : "/old", 1 + restores, 0, &is_cancelled};
-    return trm_saved_run_transfer(&places, &(trm_transfer){2, 7, attempt, restores}, &(trm_err){""});
+    return trm_saved_run_transfer(&places, &(trm_transfer){2, 7, attempt, restores}, &(trm_err){0});
 }
 
 static void make_run(uint32_t records)
@@ -39,7 +39,7 @@ static void make_run(uint32_t records)
 static uint8_t *read_file(const char *path, size_t *len)
 {
     uint8_t *bytes;
-    assert_int_equal(trm_fs_read_whole(fs, path, SIZE_MAX / 2, &bytes, len, &(trm_err){""}), TRM_OK);
+    assert_int_equal(trm_fs_read_whole(fs, path, SIZE_MAX / 2, &bytes, len, &(trm_err){0}), TRM_OK);
     return bytes;
 }
 
@@ -63,7 +63,7 @@ static void a_saved_run_survives_a_loss_of_power(void **state)
 
 static void assert_refused(const uint8_t *bytes, size_t len)
 {
-    assert_int_equal(trm_fs_write_whole(fs, SAVED, bytes, len, 0, &(trm_err){""}), TRM_OK);
+    assert_int_equal(trm_fs_write_whole(fs, SAVED, bytes, len, 0, &(trm_err){0}), TRM_OK);
     trm_status status = transfer(true, 3);
     assert_true(status == TRM_ECORRUPT || status == TRM_EVERSION);
     assert_string_equal(tree_of(fs, "/new"), "()");
@@ -75,7 +75,7 @@ static void every_damage_is_noticed(void **state)
     make_run(1);
     assert_int_equal(transfer(false, 3), TRM_OK);
     uint8_t *saved = read_file(SAVED, &len);
-    assert_int_equal(fs->ops->rename(fs, SAVED, SAVED_DIR "/7.a4", &(trm_err){""}), TRM_OK);
+    assert_int_equal(fs->ops->rename(fs, SAVED, SAVED_DIR "/7.a4", &(trm_err){0}), TRM_OK);
     assert_int_equal(transfer(true, 4), TRM_ECORRUPT);
     assert_int_equal(transfer(true, 3), TRM_ELOST);
     for (size_t i = 0; i < len; i++) {

@@ -361,7 +361,7 @@ static void what_is_written_aside_is_durable(void **state)
     for (uint64_t seed = 0; seed < 16; seed++) {
         trm_fs *fs = trm_fs_mem_create(seed);
         trm_file *file;
-        trm_err err = {""};
+        trm_err err = {0};
         assert_int_equal(trm_fs_make_dirs(fs, "/state", 0, &err), TRM_OK);
         assert_int_equal(fs->ops->make_dir(fs, "/state/" TRM_SKIPPED_NAME, 0, &err), TRM_OK);
         assert_int_equal(trm_skipped_write(&skipped, fs, &err), TRM_OK);

@@ -138,7 +138,7 @@ trm_status trm_format_load(const trm_file_format **out, const trm_recognised *fo
     trm_status status = trm_module_find(module, format, path, err);
     if (status != TRM_OK)
         return status;
-    trm_err why = {""};
+    trm_err why = {0};
     void *handle = trm_module_open(module, &why);
     if (!handle)
         return trm_err_set(

@@ -112,7 +112,7 @@ static trm_status create_at_later(trm_typed_table **out, const trm_format_contex
     uint32_t count =
         trm_survey_sample(files, context->plan, trm_plan_source_of_file(context->plan, *first), NULL);
     trm_status status = TRM_ETEXT;
-    trm_err why = {""};
+    trm_err why = {0};
     for (uint32_t i = 1; i < count && status == TRM_ETEXT; i++) {
         *first = files[i];
         status = create_at(out, context, *first, naming, separator, &why);

@@ -11,7 +11,7 @@ const trm_array_streamer *trm_private_array_streamer(trm_task *task, bool is_net
 {
     trm_attempt *attempt = trm_attempt_of(task);
     char path[TRM_MODULE_PATH_BYTES];
-    trm_err why = {"it is of another release"};
+    trm_err why = {.text = "it is of another release"};
     void *handle = NULL;
     if (trm_writer_module_find(path, is_netcdf ? TRM_MODULE_NETCDF : TRM_MODULE_NPY, &why) == TRM_OK)
         handle = trm_module_open(path, &why);

@@ -256,7 +256,7 @@ static void heed(const trm_table_part *self, const char *wrong)
 static void load_module(trm_attempt *attempt)
 {
     char path[TRM_MODULE_PATH_BYTES];
-    trm_err why = {""};
+    trm_err why = {0};
     void *handle = NULL;
     if (trm_writer_module_find(path, TRM_MODULE_PARQUET, &why) == TRM_OK)
         handle = trm_module_open(path, &why);

@@ -86,7 +86,7 @@ static trm_status emit_piece(void *task, unsigned stream, const char *bytes, siz
 static trm_status emit_result(trm_task *task, const trm_queue_command *command,
                               const trm_queue_result *result, trm_err *err)
 {
-    trm_err why = {""};
+    trm_err why = {0};
     self.number = command->number;
     trm_status status = trm_queue_output_read(&self.output, result, command->tag, emit_piece, task, &why);
     if (status != TRM_OK)
@@ -134,7 +134,7 @@ static trm_status collect(void *task, const trm_queue_command *command, const tr
 
 int trm_private_farm_map(trm_task *task, const trm_farm_source *submission)
 {
-    trm_err err = {""};
+    trm_err err = {0};
     trm_status status = open_submission(submission, &err);
     if (status != TRM_OK)
         return conclude(task, status, &err);
@@ -174,7 +174,7 @@ static trm_status check_halt(uint64_t guard, trm_err *err)
 
 int trm_private_farm_guard(trm_task *task, const trm_farm_source *submission)
 {
-    trm_err err = {""};
+    trm_err err = {0};
     trm_status status = open_submission(submission, &err);
     if (status == TRM_OK && self.summary.stop)
         status = check_halt(submission->guard, &err);
