@@ -49,29 +49,30 @@ static const struct {
     const char *name;
     int (*call)(int argc, char **argv); /* argv[0]: the command's name */
     const char *help;
+    const char *heading; /* of the group that it begins */
 } commands[] = {
-    {"run", run, "run a job"},
-    {"each", trm_each_command, "run a command for each of many values"},
-    {"submit", trm_submit_command, "add commands to a queue"},
-    {"serve", trm_serve_command, "run a queue's commands on this host or allocation"},
-    {"queue", trm_queue_list_command, "show a queue's submissions and allocations"},
-    {"wait", trm_wait_command, "wait for submissions, and print their output"},
-    {"cancel", trm_cancel_command, "cancel submissions"},
-    {"repair", trm_repair_command, "repeat what has failed in a queue, and all that waited for it"},
-    {"clean", trm_clean_command, "remove a queue's ended submissions"},
-    {"sbatch", trm_sbatch_command, "generate a Slurm batch script for a job"},
-    {"describe", trm_describe_command, "show how input files are read"},
-    {"new", trm_new_command, "create a kernel, with a Makefile and a test"},
-    {"test", trm_test_command, "run a job in one process, without MPI"},
-    {"status", trm_status_command, "show a job's progress"},
-    {"explain", trm_explain_command, "explain why a job failed, is stalled or is slow"},
-    {"report", trm_report_command, "write an HTML report on a job"},
-    {"logs", trm_logs_command, "show what a job's kernels printed"},
-    {"jobs", trm_jobs_command, "list the installed kernels, or show one"},
-    {"gen", trm_gen_command, "generate test input"},
-    {"log", trm_log_command, "check the log of a job and print it"},
-    {"version", version, "print the version"},
-    {"help", help, "list the commands, or explain one"},
+    {"run", run, "run a job", "Running jobs"},
+    {"each", trm_each_command, "run a command for each of many values", NULL},
+    {"sbatch", trm_sbatch_command, "generate a Slurm batch script for a job", NULL},
+    {"status", trm_status_command, "show a job's progress", "Watching jobs"},
+    {"explain", trm_explain_command, "explain why a job failed, is stalled or is slow", NULL},
+    {"report", trm_report_command, "write an HTML report on a job", NULL},
+    {"logs", trm_logs_command, "show what a job's kernels printed", NULL},
+    {"log", trm_log_command, "check the log of a job and print it", NULL},
+    {"jobs", trm_jobs_command, "list the installed kernels, or show one", "Kernels and inputs"},
+    {"new", trm_new_command, "create a kernel, with a Makefile and a test", NULL},
+    {"test", trm_test_command, "run a job in one process, without MPI", NULL},
+    {"describe", trm_describe_command, "show how input files are read", NULL},
+    {"gen", trm_gen_command, "generate test input", NULL},
+    {"submit", trm_submit_command, "add commands to a queue", "Queues"},
+    {"serve", trm_serve_command, "run a queue's commands on this host or allocation", NULL},
+    {"queue", trm_queue_list_command, "show a queue's submissions and allocations", NULL},
+    {"wait", trm_wait_command, "wait for submissions, and print their output", NULL},
+    {"cancel", trm_cancel_command, "cancel submissions", NULL},
+    {"repair", trm_repair_command, "repeat what has failed in a queue, and all that waited for it", NULL},
+    {"clean", trm_clean_command, "remove a queue's ended submissions", NULL},
+    {"version", version, "print the version", "About Trireme"},
+    {"help", help, "list the commands, or explain one", NULL},
 };
 #define COMMANDS_COUNT (sizeof commands / sizeof commands[0])
 
@@ -93,9 +94,11 @@ static int help(int argc, char **argv)
         return refuse(argv[1]);
     printf("Usage: trireme COMMAND [ARGUMENT]...\n\n");
     trm_help_print(NULL, false);
-    printf("\nCommands:\n");
-    for (size_t i = 0; i < COMMANDS_COUNT; i++)
+    for (size_t i = 0; i < COMMANDS_COUNT; i++) {
+        if (commands[i].heading)
+            printf("\n%s:\n", commands[i].heading);
         printf("  %-10s %s\n", commands[i].name, commands[i].help);
+    }
     printf("\n`trireme COMMAND --help` explains a command.\n");
     return TRM_EXIT_DONE;
 }

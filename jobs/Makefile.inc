@@ -4,6 +4,7 @@ include_HEADERS += jobs/trireme_private.h jobs/trireme_writer.h
 
 libtrm_la_SOURCES += jobs/model/calls.c jobs/model/calls.h
 libtrm_la_SOURCES += jobs/model/civil_dates.h
+libtrm_la_SOURCES += jobs/model/spec_memory.c jobs/model/spec_memory.h
 libtrm_la_SOURCES += jobs/model/counters.c jobs/model/counters.h
 libtrm_la_SOURCES += jobs/model/declared.c jobs/model/declared.h
 libtrm_la_SOURCES += jobs/model/exit_code.h
@@ -68,6 +69,7 @@ libtrm_la_SOURCES += jobs/model/decimal_digits.c jobs/model/decimal_digits.h
 libtrm_la_SOURCES += jobs/model/needs.h
 libtrm_la_SOURCES += jobs/model/number_text.c jobs/plan/text_encoding.c jobs/plan/text_encoding.h
 libtrm_la_SOURCES += jobs/model/launch_mark.c jobs/model/launch_mark.h
+libtrm_la_SOURCES += jobs/model/settings.c jobs/model/settings.h
 
 libtrm_la_SOURCES += jobs/commands/child_program.c jobs/commands/child_program.h
 libtrm_la_SOURCES += jobs/commands/command_files.c jobs/commands/command_files.h

@@ -26,7 +26,6 @@ libtrm_la_SOURCES += workers/executor/pool_self.h
 libtrm_la_SOURCES += workers/executor/pool_start.c
 libtrm_la_SOURCES += workers/executor/pool_wire.c workers/executor/pool_wire.h
 libtrm_la_SOURCES += workers/executor/slots.c workers/executor/slots.h
-libtrm_la_SOURCES += workers/executor/spec_copy.c workers/executor/spec_copy.h
 libtrm_la_SOURCES += workers/executor/supervisor.c workers/executor/supervisor.h
 
 include workers/input/Makefile.inc

@@ -10,20 +10,17 @@
 #include <inttypes.h>
 #include <string.h>
 
-static void *field(void *target, const trm_option *option)
-{
-    return (char *)target + option->at;
-}
+#define BRIEF_OPTIONS_MAX 32u
 
 trm_status trm_option_string(void *target, const trm_option *option, const char *value, trm_err *err)
 {
-    *(const char **)field(target, option) = value;
+    *(const char **)trm_option_field(target, option) = value;
     return TRM_OK;
 }
 
 trm_status trm_option_flag(void *target, const trm_option *option, const char *value, trm_err *err)
 {
-    *(bool *)field(target, option) = true;
+    *(bool *)trm_option_field(target, option) = true;
     return TRM_OK;
 }
 
@@ -49,7 +46,7 @@ trm_status trm_option_u32(void *target, const trm_option *option, const char *va
     uint64_t number = 0;
     trm_status status = read_number(option, value, &number, err);
     if (status == TRM_OK)
-        *(uint32_t *)field(target, option) = (uint32_t)number;
+        *(uint32_t *)trm_option_field(target, option) = (uint32_t)number;
     return status;
 }
 
@@ -58,7 +55,7 @@ trm_status trm_option_u64(void *target, const trm_option *option, const char *va
     uint64_t number = 0;
     trm_status status = read_number(option, value, &number, err);
     if (status == TRM_OK)
-        *(uint64_t *)field(target, option) = number;
+        *(uint64_t *)trm_option_field(target, option) = number;
     return status;
 }
 
@@ -252,11 +249,37 @@ bool trm_syntax_parse_one(const trm_syntax *self, void *target, const char **ope
     return false;
 }
 
-void trm_syntax_print(const trm_syntax *self, bool brief)
+static size_t count_shown(const trm_syntax *tables, size_t count)
 {
-    for (size_t i = 0; i < self->count; i++) {
-        const trm_option *option = &self->options[i];
-        if (option->help && takes(self, option))
-            trm_help_option(option->letter, option->name, option->argument, option->help, brief);
+    size_t shown = 0;
+    for (const trm_syntax *table = tables; table < tables + count; table++)
+        for (size_t i = 0; i < table->count; i++)
+            shown += table->options[i].help && takes(table, &table->options[i]);
+    return shown;
+}
+
+void trm_syntax_print(const trm_syntax *tables, size_t count, trm_help_depth depth)
+{
+    static const char *const headings[TRM_GROUPS] = {
+        "Options",          "Input options",        "Output options",           "Launch options",
+        "Resource options", "Options for failures", "Options for placeholders", "Options for messages"};
+    bool only_common = depth == TRM_HELP_COMMON && count_shown(tables, count) > BRIEF_OPTIONS_MAX;
+    const char *heading = NULL;
+    for (trm_option_group group = 0; group < TRM_GROUPS; group++) {
+        if (depth != TRM_HELP_COMMON || group == TRM_GROUP_MAIN)
+            heading = headings[group];
+        for (const trm_syntax *table = tables; table < tables + count; table++) {
+            for (const trm_option *row = table->options; row < table->options + table->count; row++) {
+                bool is_wanted = row->group == group && (row->is_common || !only_common);
+                if (!is_wanted || !row->help || !takes(table, row))
+                    continue;
+                if (heading)
+                    printf("\n%s:\n", heading);
+                heading = NULL;
+                trm_help_option(row->letter, row->name, row->argument, row->help, depth != TRM_HELP_FULL);
+            }
+        }
     }
+    if (only_common)
+        printf("\nThese are the common options. --help explains all %zu.\n", count_shown(tables, count));
 }

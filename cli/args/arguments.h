@@ -27,6 +27,25 @@ typedef enum trm_option_scope {
     TRM_IN_SBATCH = 1 << 10,
 } trm_option_scope;
 
+typedef enum trm_option_kind {
+    TRM_DECIDES_LAUNCH = 0, /* it may change when a job is resumed */
+    TRM_DECIDES_RESULT,     /* it is part of the job's identity (jobs/model/settings.h) */
+    TRM_DECIDES_HOST        /* it may also differ between the ranks of one mpirun */
+} trm_option_kind;
+
+/* The headings of --help, in their order. */
+typedef enum trm_option_group {
+    TRM_GROUP_MAIN = 0,
+    TRM_GROUP_INPUT,
+    TRM_GROUP_OUTPUT,
+    TRM_GROUP_HOSTS,
+    TRM_GROUP_RESOURCES,
+    TRM_GROUP_FAILURES,
+    TRM_GROUP_SPELLING,
+    TRM_GROUP_MESSAGES,
+    TRM_GROUPS
+} trm_option_group;
+
 typedef struct trm_option trm_option;
 
 /* Stores `value` in `target`. `value` points into argv, and is NULL for a switch or an omitted value. Returns
@@ -41,6 +60,8 @@ struct trm_option {
     size_t at; /* offset in the target */
     uint64_t min, max;
     const char *help; /* NULL: trm_syntax_print omits the option */
+    trm_option_group group;
+    bool is_common; /* -h shows it even among many options */
 
     /* Only in shared tables. An option that means something else to another command has a second row. */
     unsigned taken_by;   /* a set of trm_option_scope */
@@ -49,7 +70,16 @@ struct trm_option {
         unsigned commands;
         const char *text;
     } remedy; /* ends the refusal of these commands */
+
+    /* Only in the table of options.h. */
+    trm_option_kind kind; /* that of the file with its row */
+    bool is_frozen;       /* 0.4.0 had it, and stored jobs have it in their identity in that release's way */
 };
+
+static inline void *trm_option_field(void *target, const trm_option *option)
+{
+    return (char *)target + option->at;
+}
 
 typedef struct trm_syntax {
     const trm_option *options;
@@ -94,8 +124,14 @@ bool trm_syntax_parse_one(const trm_syntax *self, void *target, const char **ope
                           int argc, char **argv);
 #define TRM_JOB_DIRECTORY "directory (the output directory of a job, or its state directory)"
 
-/* Prints the options that the command takes, for --help. */
-void trm_syntax_print(const trm_syntax *self, bool brief);
+typedef enum trm_help_depth {
+    TRM_HELP_FULL,
+    TRM_HELP_LINES, /* one line for each option */
+    TRM_HELP_COMMON /* the same without headings, and of many options only the common ones */
+} trm_help_depth;
+
+/* Prints the options that the commands of these tables take, by group. */
+void trm_syntax_print(const trm_syntax *tables, size_t count, trm_help_depth depth);
 
 /* Readers for the field at option->at: a bool, a borrowed string, and numbers from option->min to
  * option->max. */

@@ -70,6 +70,6 @@ void trm_options_print_own_help(const char *program, const trm_declared *own)
         printf("%s: %s\n", trm_declared_name(own), trm_declared_help(own));
     printf("\nInputs and parameters:\n");
     trm_declared_print(own);
-    printf("\nOptions (see `trireme run --help` for details):\n");
-    trm_syntax_print(trm_options_syntax(), true);
+    trm_syntax_print(trm_options_syntax(), 1, TRM_HELP_LINES);
+    printf("\n`trireme run --help` has the details.\n");
 }

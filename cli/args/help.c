@@ -43,8 +43,6 @@ static const struct {
      "\n"
      "Sizes take K, M, G or T, which are powers of 1024. Times take ms, s, m, h or d, as in 1h30m; a bare "
      "number means seconds.\n"
-     "\n"
-     "Options:\n"
      "@\n"
      "\n"
      "Exit status:\n"
@@ -85,8 +83,6 @@ static const struct {
      "With -o DIR the results are kept: the same `trireme each`, also with other values, runs only "
      "the commands that have "
      "not succeeded. Options may also follow a COMMAND that is one quoted argument.\n"
-     "\n"
-     "Options:\n"
      "@\n"
      "\n"
      "Placeholders in COMMAND:\n"
@@ -120,8 +116,6 @@ static const struct {
      "\n"
      "With a list, or a placeholder and values on standard input, there is a command for each value, as with "
      "`trireme each`.\n"
-     "\n"
-     "Options:\n"
      "@\n"
      "\n"
      "Examples:\n"
@@ -131,8 +125,6 @@ static const struct {
               "\n"
               "Runs a queue's commands on all cores of this host, or of the batch job. Any number of "
               "allocations may serve one queue.\n"
-              "\n"
-              "Options:\n"
               "@\n"
               "\n"
               "Exit status:\n"
@@ -143,14 +135,10 @@ static const struct {
               "\n"
               "Shows a queue's current submissions, or those named, why they wait, and the allocations that "
               "serve it.\n"
-              "\n"
-              "Options:\n"
               "@\n"},
     {"wait", "Usage: trireme wait [OPTION]... [ID]...\n"
              "\n"
              "Waits until these submissions have ended, or without an ID until all have.\n"
-             "\n"
-             "Options:\n"
              "@\n"
              "\n"
              "Exit status:\n"
@@ -159,16 +147,12 @@ static const struct {
                "\n"
                "Cancels these submissions, and those that come --after them. Running commands get SIGTERM, "
                "and five seconds later SIGKILL. Finished ones keep their output.\n"
-               "\n"
-               "Options:\n"
                "@\n"},
     {"repair", "Usage: trireme repair [OPTION]... [ID]...\n"
                "\n"
                "Submits again the commands of these submissions that have not succeeded, and all submissions "
                "that were cancelled because of them. Without an ID, it repairs every failure. It prints the "
                "new IDs, and the old ones then stand for those.\n"
-               "\n"
-               "Options:\n"
                "@\n"
                "\n"
                "Exit status:\n"
@@ -177,8 +161,6 @@ static const struct {
               "\n"
               "Removes these ended submissions with their output, or without an ID all that have succeeded. "
               "The queue may be in use.\n"
-              "\n"
-              "Options:\n"
               "@\n"},
     {"sbatch",
      "Usage: trireme sbatch [OPTION]... JOB [INPUT]... -o DIR\n"
@@ -193,8 +175,6 @@ static const struct {
      "All other options are those of `trireme run`. Everything after the word each belongs to "
      "`trireme each`. The options of `trireme serve`, such as --queue and --idle, follow the word serve. "
      "-n also sets the number of Slurm tasks; without it, Trireme chooses the ranks per host.\n"
-     "\n"
-     "Options:\n"
      "@\n"
      "\n"
      "Examples:\n"
@@ -238,8 +218,6 @@ static const struct {
              "\n"
              "It runs the job twice: with several map tasks and early combining, and with one map task "
              "and none. If the results differ, the exit status is 1.\n"
-             "\n"
-             "Options:\n"
              "@\n"
              "\n"
              "Examples:\n"
@@ -334,22 +312,20 @@ static const struct {
     {"help", "Usage: trireme help [COMMAND]\n"
              "\n"
              "Lists the commands, or prints the same as `trireme COMMAND --help`. Use -h instead of --help "
-             "for one line per option.\n"},
+             "for the common options, one per line.\n"},
 };
 
 static void print_options(const char *name, bool brief)
 {
-    const trm_syntax *tables[] = {trm_queue_options_syntax(), trm_farm_options_syntax(),
-                                  trm_options_syntax()};
     trm_option_scope command = TRM_IN_RUN;
     while (strcmp(trm_option_scope_name(command), name) != 0)
         command <<= 1;
-    if (command == TRM_IN_SBATCH)
-        trm_sbatch_print_options(brief);
-    for (size_t i = 0; i < sizeof tables / sizeof tables[0]; i++) {
-        trm_syntax syntax = trm_syntax_for(tables[i], command);
-        trm_syntax_print(&syntax, brief);
-    }
+    const trm_syntax tables[] = {
+        {.options = trm_sbatch_options, .count = command == TRM_IN_SBATCH ? TRM_SBATCH_OPTIONS_COUNT : 0},
+        trm_syntax_for(trm_queue_options_syntax(), command),
+        trm_syntax_for(trm_farm_options_syntax(), command),
+        trm_syntax_for(trm_options_syntax(), command)};
+    trm_syntax_print(tables, sizeof tables / sizeof tables[0], brief ? TRM_HELP_COMMON : TRM_HELP_FULL);
 }
 
 static void print_line(const char *command, char *line, bool brief)
@@ -386,7 +362,7 @@ bool trm_help_print(const char *command, bool brief)
         in_options = is_heading ? strcmp(line, "Options:") == 0 : in_options;
         if (brief && is_heading && in_options)
             putchar('\n');
-        if (!brief || in_options || number == 0)
+        if (!brief || in_options || number == 0 || line[0] == '@')
             print_line(command ? command : "", line, brief);
     }
     return text != NULL;

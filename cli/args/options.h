@@ -13,7 +13,7 @@
  * set, checks nothing else. The caller closes `self`, even after a failure. */
 trm_status trm_options_read(trm_options *self, int argc, char **argv, bool own_program, trm_err *err);
 void trm_options_close(trm_options *self);
-/* The table of the options. */
+/* The table of the options, which it joins from job_options/. Only for the main thread. */
 const struct trm_syntax *trm_options_syntax(void);
 
 #endif

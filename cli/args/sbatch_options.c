@@ -77,8 +77,3 @@ trm_status trm_sbatch_read(trm_sbatch_arguments *self, int argc, char **argv, tr
             self->argv[self->argc++] = argv[i];
     return status;
 }
-
-void trm_sbatch_print_options(bool brief)
-{
-    trm_syntax_print(&syntax, brief);
-}

@@ -36,7 +36,4 @@ trm_status trm_sbatch_read(trm_sbatch_arguments *self, int argc, char **argv, tr
 
 extern const trm_option trm_sbatch_options[TRM_SBATCH_OPTIONS_COUNT];
 
-/* Prints this command's own options, for `--help`. */
-void trm_sbatch_print_options(bool brief);
-
 #endif

@@ -3,6 +3,8 @@
 
 #include "cli/run/command_digest.h"
 
+#include "cli/args/arguments.h"
+#include "cli/args/options.h"
 #include "runtime/base/crc32c.h"
 
 #include <stdbool.h>
@@ -12,13 +14,8 @@
 
 static bool is_host_option(const char *word)
 {
-    static const char *const names[] = {"--scratch", "--memory", "--executors",
-                                        "--cores",   "--gpus",   "--bind"};
-    size_t len = strcspn(word, "=");
-    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
-        if (strlen(names[i]) == len && memcmp(word, names[i], len) == 0)
-            return true;
-    return false;
+    const trm_option *option = trm_syntax_find(trm_options_syntax(), word);
+    return option && option->kind == TRM_DECIDES_HOST;
 }
 
 uint32_t trm_command_digest(trm_digest_scope scope)

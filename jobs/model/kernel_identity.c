@@ -216,8 +216,9 @@ static uint8_t revision_for(struct bundled kernel, const trm_spec *spec)
             (strcmp(kernel.name, "stream") == 0 && spec->records.csv));
 }
 
-void trm_kernel_identify(trm_metadata *metadata, const trm_params *defaults, bool bundled,
-                         const trm_spec *spec)
+/* Stored jobs have this sum, and that of trm_modules_checksum. A new option needs no term in either
+ * (settings.h). */
+static uint64_t hash_frozen(const trm_spec *spec)
 {
     uint64_t more = spec->format + (spec->header ? HEADER_HASH : 0);
     const uint8_t table[] = {(uint8_t)spec->separator[0], (uint8_t)spec->decimal[0]};
@@ -227,6 +228,13 @@ void trm_kernel_identify(trm_metadata *metadata, const trm_params *defaults, boo
         more += mix(HASH_START, spec->where, strlen(spec->where));
     if (spec->written)
         more += mix(HASH_START, (const uint8_t[]){'w', (uint8_t)spec->written, (uint8_t)spec->pack}, 3);
+    return more;
+}
+
+void trm_kernel_identify(trm_metadata *metadata, const trm_params *defaults, bool bundled,
+                         const trm_spec *spec)
+{
+    uint64_t more = hash_frozen(spec) + spec->settings_hash;
     if (bundled) {
         struct bundled kernel = find_bundled(metadata->name);
         metadata->kernel_crc = REVISION_TAG | revision_for(kernel, spec);

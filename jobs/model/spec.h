@@ -57,6 +57,7 @@ typedef struct trm_own_format {
 
 #define TRM_OWN_FORMATS_MAX 8u
 #define TRM_PIPES_MAX 64u /* inputs such as <(command) */
+#define TRM_SPEC_TEXTS_MAX 32u
 #define TRM_REPLICAS_MAX 2u
 #define TRM_VOTERS_MAX 15u /* ranks that vote on the log */
 
@@ -73,6 +74,8 @@ typedef struct trm_spec {
     bool transient;         /* a farm without -o: it shows only warnings and errors, and keeps nothing */
     trm_param_arg *params;
     unsigned params_count;
+    char *settings;         /* settings.h; NULL: none */
+    uint64_t settings_hash; /* of those that are not frozen */
 
     /* The queue whose commands the launch runs before any task. */
     struct {
@@ -159,6 +162,9 @@ typedef struct trm_spec {
 
     trm_warning_policy warnings;
     bool quiet, verbose, report_bindings;
+
+    uint16_t text_at[TRM_SPEC_TEXTS_MAX]; /* for spec_memory.h */
+    unsigned texts_count;
 } trm_spec;
 
 /* Returns the value of -p NAME: "" if it has none, and NULL if it is not given. */

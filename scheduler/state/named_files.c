@@ -29,7 +29,7 @@ typedef struct survey {
     trm_writer found;
     const uint8_t *saved; /* entries to compare with */
     size_t saved_len;
-    bool only_warns;
+    bool only_warns, only_finds;
     uint64_t worked_ns; /* when the stored job last wrote its status or its result */
     bool warned, warned_of_file;
     trm_status status;
@@ -134,7 +134,10 @@ static void take_file(void *context, const trm_command_name *name, const char *r
     bool binds = is_binding(self->command, name, real);
     if (!add_entry(self, binds ? "file" : "other file", name->word, content))
         return;
-    if (binds && !self->only_warns && !is_output(self, name, about)) {
+    if (self->only_finds) {
+        self->status = trm_err_set(self->err, TRM_EOUTPUT, "'%.400s', which --%s names, has changed",
+                                   name->path, self->option);
+    } else if (binds && !self->only_warns && !is_output(self, name, about)) {
         self->status = trm_err_set(self->err, TRM_EOUTPUT,
                                    "'%.400s', which --%s names, has changed (if the command writes it, give "
                                    "--rule changed-file=warn)",
@@ -151,7 +154,7 @@ static void take_file(void *context, const trm_command_name *name, const char *r
 static void take_variable(void *context, const char *name, const char *value)
 {
     survey *self = context;
-    if (!add_entry(self, "variable", name, add_text(0, value)) || self->warned)
+    if (!add_entry(self, "variable", name, add_text(0, value)) || self->warned || self->only_finds)
         return;
     self->warned = true;
     trm_warn_named(
@@ -202,13 +205,13 @@ static trm_status check_saved(const char *path, const uint8_t *bytes, size_t len
     return TRM_OK;
 }
 
-trm_status trm_named_files_compare(const trm_spec *spec, const char *state_dir, trm_fs *fs, bool with_reduce,
-                                   trm_err *err)
+static trm_status compare(survey self, const trm_spec *spec, const char *state_dir, trm_fs *fs,
+                          bool with_reduce)
 {
     char path[TRM_FS_PATH_BYTES_MAX];
     uint8_t *bytes = NULL;
     size_t len = 0;
-    survey self = {.err = err};
+    trm_err *err = self.err;
     self.status = trm_state_path(path, state_dir, TRM_NAMED_FILES_NAME, err);
     if (self.status == TRM_OK)
         self.status = trm_fs_read_whole(fs, path, SAVED_BYTES_MAX, &bytes, &len, err);
@@ -227,4 +230,15 @@ trm_status trm_named_files_compare(const trm_spec *spec, const char *state_dir, 
     trm_writer_close(&self.found);
     free(bytes);
     return self.status;
+}
+
+trm_status trm_named_files_compare(const trm_spec *spec, const char *state_dir, trm_fs *fs, bool with_reduce,
+                                   trm_err *err)
+{
+    return compare((survey){.err = err}, spec, state_dir, fs, with_reduce);
+}
+
+bool trm_named_files_find_change(const trm_spec *spec, const char *state_dir, trm_fs *fs, trm_err *err)
+{
+    return compare((survey){.err = err, .only_finds = true}, spec, state_dir, fs, true) == TRM_EOUTPUT;
 }

@@ -25,4 +25,7 @@ trm_status trm_named_files_save(const trm_spec *spec, trm_fs *fs, trm_err *err);
 trm_status trm_named_files_compare(const trm_spec *spec, const char *state_dir, trm_fs *fs, bool with_reduce,
                                    trm_err *err);
 
+/* Returns whether any of the files has changed, and then names it in `err`. It prints no warning. */
+bool trm_named_files_find_change(const trm_spec *spec, const char *state_dir, trm_fs *fs, trm_err *err);
+
 #endif

@@ -19,14 +19,14 @@ void trm_saved_identity_encode(const trm_saved_identity *self, trm_writer *out)
 {
     size_t at = out->len;
     trm_put_u32(out, IDENTITY_MAGIC);
-    trm_put_u32(out, self->rules ? TRM_STATE_VERSION : VERSION_WITHOUT_RULES);
+    trm_put_u32(out, TRM_STATE_VERSION);
     trm_put_string(out, PACKAGE_VERSION);
     trm_put_string(out, self->output_dir);
     trm_identity_encode(&self->identity, out);
     trm_put_u64(out, self->params_hash);
     trm_put_u64(out, self->maps_hash);
-    if (self->rules)
-        trm_put_u32(out, self->rules);
+    trm_put_u32(out, self->rules);
+    trm_put_string(out, self->settings);
     if (trm_writer_ok(out))
         trm_put_u32(out, trm_crc32c(0, out->data + at, out->len - at));
 }
@@ -95,6 +95,9 @@ trm_status trm_saved_identity_decode(trm_saved_identity *self, const void *bytes
     self->params_hash = self->version >= 3 ? trm_get_u64(&in) : self->identity.params_hash;
     self->maps_hash = self->version >= 3 ? trm_get_u64(&in) : 0;
     self->rules = self->version > VERSION_WITHOUT_RULES ? trm_get_u32(&in) : rules_of(release);
+    self->settings[0] = 0;
+    if (self->version >= TRM_STATE_VERSION_WITH_SETTINGS)
+        trm_get_string(&in, self->settings, sizeof self->settings);
     return trm_reader_done(&in) ? TRM_OK : trm_err_set(err, TRM_ECORRUPT, "it is damaged");
 }
 

@@ -1,18 +1,20 @@
 /* STATE/identity, the file by which a launch recognises the job of a state directory:
  *
  *   u32 magic "TRMI" · u32 version · string release · string output directory · identity as in SUBMIT ·
- *   u64 hash of the parameters now · u64 hash of the maps · u32 rules · u32 CRC-32C
+ *   u64 hash of the parameters now · u64 hash of the maps · u32 rules · string settings · u32 CRC-32C
  *
  * Every later version keeps the first three fields and the checksum at the end, so that this release can name
  * the one that wrote it. Versions 1 and 2 have no release and no hashes; version 1 has a shorter identity.
- * Version 3 has no rules, and is still written if they are 0. */
+ * Version 3 has no rules, and version 4 no settings. */
 #ifndef TRM_SCHEDULER_STATE_SAVED_IDENTITY_H
 #define TRM_SCHEDULER_STATE_SAVED_IDENTITY_H
 
 #include "jobs/table/command.h"
+#include "jobs/model/settings.h"
 #include "runtime/os/fs.h"
 
-#define TRM_STATE_VERSION 4u
+#define TRM_STATE_VERSION 5u
+#define TRM_STATE_VERSION_WITH_SETTINGS 5u
 #define TRM_SAVED_IDENTITY_BYTES_MAX (64ul * 1024u)
 
 typedef struct trm_saved_identity {
@@ -23,6 +25,7 @@ typedef struct trm_saved_identity {
     /* The identity stays as the log has it, even if the parameters of the reduce are corrected. */
     uint64_t params_hash, maps_hash;
     uint32_t rules; /* jobs/model/job_rules.h */
+    char settings[TRM_SETTINGS_BYTES];
     char output_dir[TRM_FS_PATH_BYTES_MAX];
 } trm_saved_identity;
 

@@ -2,6 +2,7 @@
 
 #include "jobs/model/kernel_identity.h"
 #include "runtime/base/diag.h"
+#include "scheduler/state/named_files.h"
 #include "scheduler/state/old_inputs.h"
 
 #include <stdio.h>
@@ -109,6 +110,25 @@ trm_status trm_saved_job_compare(const trm_saved_identity *saved, const char *st
         return status;
     *age = found;
     return TRM_OK;
+}
+
+void trm_saved_job_explain(const trm_saved_identity *saved, const char *state_dir, trm_fs *fs,
+                           const trm_spec *spec, const trm_submission *submission, trm_err *err)
+{
+    const trm_identity *now = &submission->identity;
+    trm_identity then;
+    translate(&then, saved, submission);
+    bool is_same_kernel = strcmp(then.name, now->name) == 0 && then.kernel_crc == now->kernel_crc;
+    bool has_same_hashes = then.params_hash == now->params_hash && then.metadata_crc == now->metadata_crc;
+    if (saved->version < TRM_STATE_VERSION_WITH_SETTINGS || !is_same_kernel || has_same_hashes)
+        return;
+    if (trm_settings_differ(saved->settings, spec->settings, err) || then.params_hash == now->params_hash)
+        return;
+    if (spec->has_commands && trm_named_files_find_change(spec, state_dir, fs, err))
+        return;
+    trm_err_set(
+        err, TRM_EOUTPUT,
+        "the options are the same, but a file that they name, the inputs' format or a default has changed");
 }
 
 void trm_saved_job_say_age(const trm_saved_identity *saved, trm_job_age age, bool done)

@@ -19,6 +19,11 @@ typedef enum trm_job_age {
 trm_status trm_saved_job_compare(const trm_saved_identity *saved, const char *state_dir, trm_fs *fs,
                                  const trm_submission *submission, bool done, trm_job_age *age, trm_err *err);
 
+/* After TRM_EOUTPUT from that: where only a hash differs, replaces the message with one that names the option
+ * or the file. */
+void trm_saved_job_explain(const trm_saved_identity *saved, const char *state_dir, trm_fs *fs,
+                           const trm_spec *spec, const trm_submission *submission, trm_err *err);
+
 /* Tells the user what becomes of a job that is not current. */
 void trm_saved_job_say_age(const trm_saved_identity *saved, trm_job_age age, bool done);
 

@@ -65,10 +65,11 @@ static void read_identity(const trm_state_dir *self, const char *dir, saved_job 
     out->status = trm_saved_identity_load(&out->file, self->fs, dir, &out->why);
 }
 
-static trm_status save_identity(trm_state_dir *self, const trm_saved_identity *saved, trm_err *err)
+static trm_status save_identity(trm_state_dir *self, trm_saved_identity *saved, trm_err *err)
 {
     char path[PATH_BYTES];
     trm_writer out;
+    snprintf(saved->settings, sizeof saved->settings, "%s", self->spec->settings ? self->spec->settings : "");
     trm_writer_init(&out);
     trm_saved_identity_encode(saved, &out);
     trm_status status = trm_writer_ok(&out)
@@ -276,6 +277,8 @@ static trm_status compare(const trm_state_dir *self, const char *dir, const save
         return trm_err_set(err, TRM_EOUTPUT, "the state directory '%.400s' belongs to the output '%.400s'",
                            self->spec->state_dir, saved->file.output_dir);
     trm_status status = trm_saved_job_compare(&saved->file, dir, self->fs, submission, done, age, err);
+    if (status == TRM_EOUTPUT)
+        trm_saved_job_explain(&saved->file, dir, self->fs, self->spec, submission, err);
     if (status == TRM_OK)
         status = trm_saved_rules_compare(&saved->file, self->spec, submission, err);
     bool is_replaced = done && self->spec->overwrite && !self->spec->result;

@@ -3,7 +3,7 @@
 # shellcheck source=tests/cases/cases.sh
 . "${srcdir:-.}/tests/cases/cases.sh"
 
-listed() { trireme "$1" -h | sed -n 's/^  \(-., \)*\(--[a-z0-9-]*\).*/\2/p'; }
+listed() { trireme "$1" --help | sed -n 's/^  \(-., \)*\(--[a-z0-9-]*\).*/\2/p'; }
 
 case_no_help_lists_an_option_twice() {
     for command in run each test sbatch submit serve queue wait cancel repair clean; do
@@ -75,6 +75,20 @@ case_sbatch_turns_a_duration_into_minutes() {
 case_test_takes_the_tasks_that_its_help_lists() {
     seq 1000 >in
     exits 0 trireme test --tasks 2 wordcount in
+}
+
+case_a_refusal_names_the_setting_that_has_changed() {
+    printf 'k,v\na,1\n' >t.csv
+    exits 0 trireme run group -p by=k --records csv --header t.csv -o g
+    exits 3 trireme run group -p by=v --records csv --header t.csv -o g
+    says 'another job: -p by was k and is now v; '
+    exits 0 trireme run group --header --records=csv --param by=k --skip-lines 0 --memory 1G t.csv -o g
+    says 'done already'
+    echo cat >map.sh
+    exits 0 trireme run --map 'sh map.sh' t.csv -o m
+    echo tac >map.sh
+    exits 3 trireme run --map 'sh map.sh' t.csv -o m
+    says "map.sh', which --map names, has changed"
 }
 
 run_cases

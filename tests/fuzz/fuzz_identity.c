@@ -25,7 +25,7 @@ static void identity(const uint8_t *bytes, size_t len)
         found.identity.params_hash != read_back.identity.params_hash)
         abort();
     size_t body = len - 12; /* of version 2: all but magic, version and checksum */
-    if (found.version == 2 && memcmp(again.data + again.len - 24 - body, bytes + 8, body) != 0)
+    if (found.version == 2 && memcmp(again.data + again.len - 25 - body, bytes + 8, body) != 0)
         abort();
     trm_writer_close(&again);
 }

@@ -15,7 +15,7 @@ check() { # NAME COMMAND…: it prints what is wrong
 }
 commands=$(./trireme help | sed -n 's/^  \([a-z]*\)  .*/\1/p')
 # options COMMAND: that its help lists
-options() { ./trireme "$1" -h | sed -n '/^Options:/,$s/^  \(-[a-zA-Z0], \)*\(--[a-z0-9-]*\).*/\2/p'; }
+options() { ./trireme "$1" --help | sed -n 's/^  \(-[a-zA-Z0], \)*\(--[a-z0-9-]*\).*/\2/p'; }
 
 has_help() {
     for command in $commands; do
@@ -24,6 +24,14 @@ has_help() {
     done
 }
 check 'each command has a help' has_help
+
+is_brief() {
+    for command in $commands; do
+        [ "$(./trireme "$command" -h | wc -l)" -le 40 ] || echo "$command -h has more than 40 lines"
+    done
+    ./trireme run -h | grep -q -e '-o, --output' || echo 'run -h lacks -o'
+}
+check '-h fits on a screen' is_brief
 
 has_page() {
     for command in $commands; do
@@ -39,7 +47,7 @@ check 'each command and option is in the manual' has_page
 # The tables of options that have no help text of their own could differ from the help.
 is_listed() {
     for command in $commands; do ./trireme "$command" --help; done >"$work/all"
-    grep -l 'trm_option ' "$srcdir"/cli/*.c "$srcdir"/cli/*/*.c | while read -r file; do
+    grep -l 'trm_option ' "$srcdir"/cli/*.c "$srcdir"/cli/*/*.c "$srcdir"/cli/*/*/*.c | while read -r file; do
         sed -En "s/.*\{(0,|'.',|\.name =) \"([a-z0-9-]+)\",.*/--\2/p" "$file"
     done | grep -vx -e --farm -e --whole-hosts -e --transient -e '--work-.*' -e --dryrun | # for the ranks of `each` and `serve`; a second spelling
         sort -u | while read -r option; do grep -q -- "$option\b" "$work/all" || echo "no help has $option"; done
@@ -77,7 +85,7 @@ known() {
     for command in $commands; do
         case $command in sbatch) both="$command run" ;; *) both=$command ;; esac
         for one in $both; do
-            ./trireme "$one" -h | grep '^  -' | grep -o -- '^  -[a-zA-Z], --[a-z0-9-]*\|^  -[a-zA-Z]\|^  --[a-z0-9-]*' | tr -d ',' | tr -s ' ' '\n' | sed "/./s/^/$command /"
+            ./trireme "$one" --help | grep '^  -' | grep -o -- '^  -[a-zA-Z], --[a-z0-9-]*\|^  -[a-zA-Z]\|^  --[a-z0-9-]*' | tr -d ',' | tr -s ' ' '\n' | sed "/./s/^/$command /"
         done
     done >"$work/known"
     # shellcheck disable=SC2086

@@ -9,7 +9,7 @@
 #include "runtime/base/clock.h"
 #include "runtime/host/machine.h"
 #include "runtime/os/shared_segment.h"
-#include "workers/executor/spec_copy.h"
+#include "jobs/model/spec_memory.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -142,7 +142,8 @@ case_executors_get_every_pointer_of_the_options() {
         grep -o '\*[a-z_][a-z_0-9]*' | tr -d '*' >pointers
     [ -s pointers ]
     while read -r name; do
-        grep -q "[>.]$name\>" "$srcdir/workers/executor/spec_copy.c" || wrong "spec_copy.c does not copy $name"
+        grep -q "[>.]$name\>" "$srcdir/jobs/model/spec_memory.c" || grep -qE "SPEC\((\w+\.)?$name\)" "$srcdir"/cli/args/job_options/*.c ||
+            wrong "neither spec_memory.c nor an option's row has $name"
     done <pointers
 }
 

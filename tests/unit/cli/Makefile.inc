@@ -6,6 +6,7 @@ cli_tests += tests/unit/cli/test_run_command
 tests_unit_cli_test_run_command_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=trm_launch,--wrap=trm_rank_run,--wrap=poll,--wrap=trm_under_mpirun_launch
 tests_unit_cli_test_run_command_LDFLAGS += -Wl,--wrap=trm_metrics_begin,--wrap=trm_metrics_end,--wrap=trm_kernel_open
 cli_tests += tests/unit/cli/test_options
+cli_tests += tests/unit/cli/test_option_rows
 cli_tests += tests/unit/cli/test_farm_election
 
 unit_tests += $(cli_tests)

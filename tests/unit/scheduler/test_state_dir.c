@@ -335,7 +335,7 @@ static void another_job_is_refused_by_what_differs(void **state)
     place_init(&self);
     run_to_success(&self);
     self.metadata.params_hash = 8;
-    assert_refused(&self, TRM_EOUTPUT, "parameter (-p)");
+    assert_refused(&self, TRM_EOUTPUT, "a file that they name");
     self.metadata.params_hash = 7;
     strcpy(self.metadata.name, "grep");
     assert_refused(&self, TRM_EOUTPUT, "the job was 'count' and is now 'grep'");
@@ -681,7 +681,7 @@ static void a_revised_kernel_redoes_only_an_unfinished_job(void **state)
     assert_refused(&self, TRM_EVERSION, "a newer Trireme began it, with revision 2 of 'count'");
     self.metadata.kernel_crc += 2;
     self.metadata.params_hash++;
-    assert_refused(&self, TRM_EOUTPUT, "a parameter");
+    assert_refused(&self, TRM_EOUTPUT, "a file that they name");
     self.metadata.params_hash--;
     self.metadata.folds = false; /* a revision may describe the job differently */
     assert_int_equal(open_with_revision(&self, 3), TRM_STATE_FRESH);
