@@ -7,7 +7,7 @@
  *
  *     lines ─▶ load ─▶ points ─┬─▶ seed ─▶ centres
  *                              └─▶ step ─▶ centres ─▶ step … ─▶ show ─▶ files */
-#include <trireme.h>
+#include <trireme_private.h>
 
 #include <float.h>
 #include <math.h>
@@ -326,3 +326,4 @@ static int kmeans(trm_driver *driver)
     return 0;
 }
 TRM_DRIVER(kmeans, "finds the centres of clusters of points");
+TRM_TRAITS(TRM_TRAITS_OF_TOOLS);

@@ -3,7 +3,7 @@
  *     trireme run logistic samples.npy -o weights
  *
  * The driver shares the weights, the maps add up the gradient, and the driver reads it back. */
-#include <trireme.h>
+#include <trireme_private.h>
 
 #include <math.h>
 #include <stdio.h>
@@ -75,3 +75,4 @@ static int logistic(trm_driver *driver)
     return 0;
 }
 TRM_DRIVER(logistic, "fits a logistic regression");
+TRM_TRAITS(TRM_TRAITS_OF_TOOLS | TRM_TRAIT_NO_LISTS);

@@ -8,7 +8,7 @@
 #include <strings.h>
 
 #define NO_TABLES "Trireme does not write it, so give --format csv and convert that"
-#define ONLY_ARRAYS "only collapse and jobs with .arrays write it"
+#define ONLY_ARRAYS "that needs collapse or a job with .arrays, and --format netcdf or npy"
 
 static const struct promise {
     const char *suffix, *remedy;
@@ -51,8 +51,9 @@ static bool keeps(const trm_spec *spec, const struct promise *promise)
 {
     if (spec->written)
         return spec->written == promise->written;
-    if (spec->array_format && strcmp(spec->array_format, "netcdf") == 0)
-        return promise->written == TRM_WRITES_NETCDF;
+    if (spec->array_format && !promise->pack)
+        return promise->written ==
+               (strcmp(spec->array_format, "npy") == 0 ? TRM_WRITES_NPY : TRM_WRITES_NETCDF);
     if (promise->pack != TRM_PACK_NONE)
         return spec->pack == promise->pack;
     return promise->written > TRM_WRITES_PARQUET && trm_spec_param(spec, "format");

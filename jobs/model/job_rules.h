@@ -54,7 +54,7 @@ bool trm_rules_have(uint32_t rules, const char *setting);
 
 /* Returns the rules that the command line and the user's environment ask for. */
 uint32_t trm_rules_asked(const trm_spec *spec);
-/* Returns the rules of a new job with this name. */
+/* Returns the rules of a new job with so many sources of files. */
 uint32_t trm_rules_of_new_job(const trm_spec *spec, uint32_t sources);
 
 /* Whether the job gets the bytes of a binary file for which Trireme has no rows. */

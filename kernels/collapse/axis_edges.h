@@ -1,5 +1,5 @@
 /* Where the cells along an axis begin and end (CF conventions, sections 4 and 7.1). `of` is as in
- * array_calls.h. */
+ * trireme_private.h. */
 #ifndef TRM_COLLAPSE_AXIS_EDGES_H
 #define TRM_COLLAPSE_AXIS_EDGES_H
 

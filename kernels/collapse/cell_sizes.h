@@ -12,7 +12,7 @@ const double *cell_sizes_of(trm_task *task, const trm_batch *batch);
 /* For reduce: returns their units, or NULL if some are unknown. */
 const char *cell_sizes_units(trm_task *task);
 
-/* Returns the column's measure in the file `of` (array_calls.h), if it varies along a collapsed axis.
+/* Returns the column's measure in the file `of` (trireme_private.h), if it varies along a collapsed axis.
  * Otherwise returns NULL, and sets `absent` to "" or to the name of a measure that the file lacks. */
 const trm_batch *cell_sizes_measure(trm_task *task, char absent[NAME_BYTES], const trm_batch *of,
                                     const trm_column *column);

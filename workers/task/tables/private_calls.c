@@ -1,5 +1,4 @@
-/* The functions of jobs/trireme_private.h, which has their contracts. That header is installed with the
- * kernels' sources, and the library may not include it. */
+/* Functions of jobs/trireme_private.h, which has their contracts. */
 #include "workers/task/tables/input_table.h"
 
 #include "jobs/trireme_private.h"
