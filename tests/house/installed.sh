@@ -94,6 +94,9 @@ ok "the library shows what the header declares and nothing else" diff "$work/dec
 recipe=$top/packaging/spack/spack_repo/trireme/packages/trireme/package.py
 command -v python3 >/dev/null 2>&1 &&
     ok "the Spack recipe is Python" python3 -c "compile(open('$recipe').read(), 'package.py', 'exec')"
+# shellcheck source=tests/releases/list.sh
+. "$top/tests/releases/list.sh"
+ok "the Spack recipe has the last release" grep -q "commit=\"$last_release" "$recipe"
 ok "configure has the options of the Spack recipe" sh -c "
     sed -n 's/^    \"\([^\"]*\)\": .*/\1/p' '$recipe' | grep . >'$work/options' &&
     '$top/configure' --help >'$work/help' &&

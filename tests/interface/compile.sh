@@ -4,6 +4,8 @@
 plain_file_system
 here=$srcdir/tests/interface
 CC=$(sed -n 's/^CC = //p' "$builddir/Makefile")
+# shellcheck source=tests/releases/list.sh
+. "$srcdir/tests/releases/list.sh"
 mkdir -p "$work/include/trireme-1" "$work/pkgconfig" "$work/1d356ee" "$work/8e393cf" "$work/9ba0ea7"
 find "$srcdir/jobs" -name 'trireme*.h' -exec cp {} "$work/include" \;
 cp "$builddir/compat/include/trireme.h" "$work/include/trireme-1"
@@ -11,7 +13,7 @@ cp "$here/releases/1d356ee.header" "$work/1d356ee/trireme.h"
 cp "$here/releases/8e393cf.header" "$work/8e393cf/trireme.h"
 cp "$here/releases/8e393cf.test-header" "$work/8e393cf/trireme_test.h"
 cp "$here/releases/9ba0ea7.header" "$work/9ba0ea7/trireme.h"
-for release in 0.3.0 0.4.0; do
+for release in $(releases_since 0.3.0); do
     mkdir "$work/$release"
     for header in "$here/releases/$release"/*.header; do cp "$header" "$work/$release/$(basename "$header" .header).h"; done
 done

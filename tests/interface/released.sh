@@ -8,7 +8,7 @@
 library=$builddir/.libs/libtrireme.so
 if command -v python3 >/dev/null; then
     python3 "$here/surface.py" "$trireme" "$library" "$srcdir" >surface
-    for release in 1d356ee 8e393cf 9ba0ea7 0.3.0 0.4.0; do
+    for release in $release_names; do
         # shellcheck disable=SC2016
         prints "$release: symbols, flags and JSON keys" '' \
             awk 'NR == FNR { offered[$0] = 1; next } !($0 in offered)' surface "$here/releases/$release.surface"
@@ -23,7 +23,7 @@ moved_symbols() { # RELEASE LAST-MINOR
         grep -q " $symbol@@TRIREME_0\.[1-$2]\$" versions || echo "$symbol"
     done
 }
-for release in 1d356ee:1 8e393cf:1 9ba0ea7:2 0.3.0:3 0.4.0:4; do
+for release in $(echo "$releases" | cut -d : -f 2,3); do
     prints "${release%:*}: symbols keep their version" '' moved_symbols "${release%:*}" "${release#*:}"
 done
 
@@ -38,21 +38,17 @@ same_prototypes() {
     { echo '#include <trireme.h>' && awk '/^(extern )?TRM_API/ { inside = 1 } inside; /;/ { inside = 0 }' "$1/trireme.h"; } >again.c
     grep -q trm_emit_u64 again.c && compile -I"$2" -fsyntax-only again.c
 }
-ok '1d356ee: structs and constants' same_layout 1d356ee include/trireme-1 100
-ok '8e393cf: structs and constants' same_layout 8e393cf include 100
-ok '1d356ee: prototypes' same_prototypes 1d356ee include/trireme-1
-ok '8e393cf: prototypes' same_prototypes 8e393cf include
-ok '9ba0ea7: structs and constants' same_layout 9ba0ea7 include 200
-ok '9ba0ea7: prototypes' same_prototypes 9ba0ea7 include
-ok '0.3.0: structs and constants' same_layout 0.3.0 include 300
-ok '0.3.0: prototypes' same_prototypes 0.3.0 include
-ok '0.4.0: structs and constants' same_layout 0.4.0 include 400
-ok '0.4.0: prototypes' same_prototypes 0.4.0 include
+for release in $(echo "$releases" | cut -d : -f 2,3); do
+    headers=include
+    [ "${release%:*}" != 1d356ee ] || headers=include/trireme-1
+    ok "${release%:*}: structs and constants" same_layout "${release%:*}" $headers "${release#*:}00"
+    ok "${release%:*}: prototypes" same_prototypes "${release%:*}" $headers
+done
 
 # ---- Kernels of interface 2 ----
 printf 'a 1\nb 2\na 3\n' >numbers
 echo a >words
-for header in 8e393cf 9ba0ea7 0.3.0 0.4.0 include; do
+for header in $(releases_since 8e393cf) include; do
     compile -I$header -fPIC -shared "$here/interface2_job.c" -o "$header.so"
     prints "$header: a kernel" 'a\tsum 8\n' "$trireme" test "./$header.so" -p factor=2 numbers wanted=words
 done

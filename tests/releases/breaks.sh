@@ -11,7 +11,9 @@ JOB_SECONDS=${JOB_SECONDS:-30} # the release may hang where this build does not
 . "${srcdir:-.}/tests/cluster/lib.sh"
 plain_file_system
 unset TRM_TEST_FULL # the longest cases would look like hangs
-release=$(cat "$srcdir/tests/releases/last-release")
+# shellcheck source=tests/releases/list.sh
+. "$srcdir/tests/releases/list.sh"
+release=$last_release
 # shellcheck source=tests/releases/release.sh
 . "$srcdir/tests/releases/release.sh"
 once install_release

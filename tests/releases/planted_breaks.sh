@@ -2,7 +2,9 @@
 # breaks.sh must find each break that these cases plant, and nothing else.
 # shellcheck source=tests/cases/cases.sh
 . "${srcdir:-.}/tests/cases/cases.sh"
-release=$(cat "$srcdir/tests/releases/last-release")
+# shellcheck source=tests/releases/list.sh
+. "$srcdir/tests/releases/list.sh"
+release=$last_release
 # shellcheck source=tests/releases/release.sh
 . "$srcdir/tests/releases/release.sh"
 once install_release

@@ -2,7 +2,9 @@
 # The import of farms that earlier releases have left (make-stored-farms).
 # shellcheck source=tests/cases/queue/queue.sh
 . "${srcdir:-.}/tests/cases/queue/queue.sh"
-releases='8e393cf 9ba0ea7 0.3.0 0.4.0'
+# shellcheck source=tests/releases/list.sh
+. "$srcdir/tests/releases/list.sh"
+releases=$(releases_since 8e393cf)
 
 unpack() {
     rm -rf ./*

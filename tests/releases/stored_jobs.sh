@@ -102,7 +102,9 @@ check() {
     if "$@"; then pass "$name"; else fail "$name" "$why"; fi
 }
 
-for release in 1d356ee 8e393cf 9ba0ea7 0.3.0 0.4.0; do
+# shellcheck source=tests/releases/list.sh
+. "$srcdir/tests/releases/list.sh"
+for release in $release_names; do
     unpack $release
     grep "^$release " "$here/jobs.txt" >"$work/jobs"
     while read -r _ job expected arguments; do
