@@ -70,7 +70,7 @@ include tests/Makefile.inc
 # Test programs contain the library's code, so they too must find a site's codecs (m4/trm_library.sh).
 LDADD += $(uninstalled_run_path)
 
-EXTRA_DIST += libtrireme.map trireme.pc.in autogen.sh .clang-format .clang-tidy .editorconfig .ci/run
+EXTRA_DIST += libtrireme.map trireme.pc.in autogen.sh .clang-format .clang-tidy .editorconfig .ci/run .github/workflows/ci.yml
 EXTRA_DIST += scripts/demo scripts/test scripts/lint scripts/lib.sh scripts/stages.sh scripts/check-includes scripts/in-debian13
 
 # Nobody links to kernels and formats: only the shared objects stay. Without bytecode, every task would compile the Python package.

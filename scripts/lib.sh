@@ -184,6 +184,7 @@ parquet_source() {
 
 # Starts the download, if one is needed. await_parquet must follow.
 download_seconds=600
+arrow_version=25.0.0
 downloader=
 fetch_parquet() {
     installer=$(parquet_source)
@@ -192,7 +193,7 @@ fetch_parquet() {
     rm -rf "$builds/build-parquet"
     download_log=$(mktemp)
     timeout $download_seconds "$installer" create -q -y -p "$builds/build-parquet" --override-channels -c conda-forge \
-        'libparquet>=16' 'libarrow=*=*cpu' </dev/null >"$download_log" 2>&1 &
+        "libparquet=$arrow_version" "libarrow=$arrow_version=*cpu" </dev/null >"$download_log" 2>&1 &
     downloader=$!
     trap '[ -z "$downloader" ] || kill "$downloader" 2>/dev/null; rm -f "$download_log"' EXIT
     trap 'exit 1' HUP INT TERM

@@ -16,6 +16,23 @@ note_failure() {
   $1"
 }
 
+# note_skip TEXT: the caller counts it. Otherwise a failed download would turn tests off, and CI would pass.
+note_skip() {
+    say "SKIP: $1"
+    [ "${CI:-}" = true ] || return 0
+    say "SKIP: $1" | grep -qE -e "$(grep '^[^#]' "$top/tests/expected-skips.txt")" ||
+        note_failure "not in tests/expected-skips.txt: $1"
+}
+
+# note_skips WHAT LOG COUNT: for the lines of scripts and of cmocka. COUNT is what the test itself has counted.
+note_skips() {
+    reasons=$(sed -n 's/^skipped: //p; /listed below/d; s/^\[  SKIPPED \] //p' "$2" | sort -u)
+    [ -n "$reasons" ] || [ "$3" != 0 ] || return 0
+    while read -r reason; do note_skip "$1: ${reason:-it gives no reason}"; done <<END
+$reasons
+END
+}
+
 # check WHAT COMMAND…: a test of its own; 77 means skipped, and the output why.
 check() {
     what=$1
@@ -24,8 +41,12 @@ check() {
     status=0
     "$@" >"$output" 2>&1 || status=$?
     case $status in
-    0) passed=$((passed + 1)) && say "PASS: $what" ;;
-    77) skipped=$((skipped + 1)) && say "SKIP: $what: $(tail -n 1 "$output")" ;;
+    0)
+        passed=$((passed + 1)) skipped=$((skipped + $(grep -c '^skipped: ' "$output" || :)))
+        say "PASS: $what"
+        note_skips "$what" "$output" 0
+        ;;
+    77) skipped=$((skipped + 1)) && note_skip "$what: $(tail -n 1 "$output")" ;;
     *)
         note_failure "$what"
         say "FAIL: $what"
@@ -42,8 +63,8 @@ count_of() {
     result=$(sed -n 's/^:test-result: *\([A-Z]*\).*/\1/p' "$1.trs" | head -n 1)
     awk -v result="$result" '
     /^\[  PASSED  \] [0-9]+ test/ { passed += $4; told = 1 }
-    /^\[  FAILED  \] .* [0-9]+ test\(s\), listed below/ { failed += $(NF - 3); told = 1 }
-    /^\[  SKIPPED \] .* [0-9]+ test\(s\), listed below/ { skipped += $(NF - 3); told = 1 }
+    /^\[  FAILED  \] (.* )?[0-9]+ test\(s\), listed below/ { failed += $(NF - 3); told = 1 }
+    /^\[  SKIPPED \] (.* )?[0-9]+ test\(s\), listed below/ { skipped += $(NF - 3); told = 1 }
     /^([a-z_]+: )?[0-9]+ passed, [0-9]+ failed(, [0-9]+ skipped)?$/ {
         sub(/^[a-z_]+: /, "")
         passed += $1; failed += $3; skipped += $5; told = 1
@@ -54,6 +75,15 @@ count_of() {
         if (result != "PASS" && result != "SKIP" && failed == 0) failed = 1
         print passed + 0, failed + 0, skipped + 0
     }' "$1.log"
+}
+
+# A test's log is created when it starts, and its .trs is written when it ends. Not every file system knows the first.
+say_slowest() {
+    say "The slowest, beside others that ran at the same time:"
+    find "$1" -name '*.trs' -printf '%Ts %P\n' | while read -r ended test; do
+        started=$(stat -c %W "$1/${test%.trs}.log")
+        [ "$started" = 0 ] || printf '%5d s  %s\n' $((ended - started)) "${test%.trs}"
+    done | sort -nr | head -n 10
 }
 
 # suite NAME DIRECTORY TARGET [MAKE ARGUMENT…]: runs it and adds up what its .trs files say. $inside: a command
@@ -76,8 +106,7 @@ suite() {
         passed=$((passed + ${count%% *})) failed=$((failed + $(echo "$count" | cut -d' ' -f2)))
         skipped=$((skipped + ${count##* }))
         case $count in
-        *' 0 0') ;;
-        *' 0 '*) say "SKIP: ${test#"$directory"/}: $(grep -i 'skipped' "$test.log" | head -n 1)" ;;
+        *' 0 '*) note_skips "$name: ${test#"$directory"/}" "$test.log" "${count##* }" ;;
         *)
             failures="$failures
   $name: ${test#"$directory"/}"
@@ -87,6 +116,7 @@ suite() {
         esac
     done
     say "$name: $ran test programs"
+    [ $ran -le 10 ] || say_slowest "$directory"
     if [ $ran = 0 ] || { [ $status != 0 ] && ! grep -q '^# FAIL: *[1-9]\|^# ERROR: *[1-9]' "$output"; }; then
         note_failure "$name: make $target"
         say "FAIL: make $target ended with status $status"
@@ -133,17 +163,11 @@ later_tests="\$(filter-out \$(quick_tests) $one_host_tests,\$(filter $slow_kinds
 longest_test=tests/python/pytest.sh # it starts first, or it would run alone at the end
 first_tests="$longest_test \$(filter-out \$(quick_tests) $later_tests $longest_test,\$(all_tests))"
 job_programs='$(filter-out $(all_tests),$(check_PROGRAMS))'
-# Unit tests load few of the bundled kernels, formats and commands, so the sanitizers also run some scripts of cases.
-sanitized_cases='$(patsubst %,tests/cases/%.sh,checkpoints kernel_rules map_commands arrays/numerics columns/column_times'
-sanitized_cases="$sanitized_cases farm/endings filters/where_formats inputs/batches output_places"
-sanitized_cases="$sanitized_cases queue/attempts queue/serving tables/table_chains values/aggregates)"
-case_programs='trireme $(filter tests/cases/% tests/kernels/% tests/support/%,$(check_PROGRAMS))'
 
 # whole_jobs NAME DIRECTORY TESTS PROGRAMS: both lists are expressions of make.
 whole_jobs() {
     # Scanning the PCI bus is a sixth of a launch. With this, hwloc ignores a described topology, so such tests unset it.
-    # These seven schedules of chaos have every job, and one has several hosts.
-    is_full || inside='env HWLOC_COMPONENTS=-linuxio CHAOS_FIRST=2 CHAOS_COUNT=7 CRASH_EACH=3'
+    is_full || inside='env HWLOC_COMPONENTS=-linuxio CHAOS_COUNT=7 CRASH_EACH=3'
     suite "$1" "$2" check-whole T="$3" P="$4"
     inside=
 }
@@ -161,5 +185,8 @@ if ! is_full; then
     # mpirun and every rank would load these and look for devices. The tests describe their devices in files.
     export HWLOC_PLUGINS_BLACKLIST=hwloc_pci,hwloc_opencl,hwloc_gl,hwloc_xml_libxml
 fi
+# With relative paths, the copy of scripts/mutate and other clones find the objects of this tree.
+for compilers in /usr/lib/ccache /usr/lib64/ccache; do PATH=$compilers:$PATH; done
+export CCACHE_BASEDIR="$top" CCACHE_NOHASHDIR=1 CCACHE_DEPEND=1
 ! have_command dash || CONFIG_SHELL=$(command -v dash)
 export CONFIG_SHELL

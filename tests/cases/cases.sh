@@ -105,7 +105,7 @@ run_case() {
 
 run_cases() {
     cases=$(sed -n 's/^case_\([A-Za-z0-9_]*\)() .*/\1/p' "$0")
-    cases=$(echo "$cases" | awk -v step="${TRM_TEST_CASE_STEP:-1}" '(NR - 1) % step == 0')
+    [ -z "${TRM_TEST_SAMPLE:-}" ] || cases=$(sed -n "s|^.*/${0##*/} ||p" "$TRM_TEST_SAMPLE") # of sample_cases.py
     for one in $cases; do
         # shellcheck disable=SC2254
         case $one in ${TRM_TEST_CASE:-*}) run_case "$one" ;; esac

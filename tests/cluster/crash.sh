@@ -13,7 +13,7 @@
 . "${srcdir:-.}/tests/cluster/lib.sh"
 LC_ALL=C
 export LC_ALL
-seed=${TRM_TEST_SEED:-1}
+seed=${TRM_TEST_SEED:-${TRM_SAMPLE_SEED:-1}}
 each=${CRASH_EACH:-7}
 shim=$builddir/tests/support/.libs/crash_at.so
 committed=$builddir/tests/cluster/committed

@@ -25,7 +25,7 @@ from cluster_launch import HOSTS, EndedEarly, Failure
 from matrix_faults import FAULTS, GATE_LIBRARY, Trial
 from matrix_jobs import SCRIPTED, SOURCE, WORK, Unavailable, all_jobs, commands_of, loops, page_of, run_script
 
-SEED = os.environ.get("TRM_TEST_SEED", "1")
+SEED = os.environ.get("TRM_TEST_SEED") or os.environ.get("TRM_SAMPLE_SEED", "1")
 AT_ONCE = int(os.environ.get("MATRIX_AT_ONCE", 2))
 REPLICAS = ("1", "2")
 MESSAGE_LINES = 20

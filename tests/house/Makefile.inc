@@ -15,3 +15,5 @@ dist_check_SCRIPTS += tests/house/lint.sh
 all_tests += tests/house/lint.sh
 dist_check_SCRIPTS += tests/house/libraries.sh
 all_tests += tests/house/libraries.sh
+dist_check_SCRIPTS += tests/house/stages.sh
+all_tests += tests/house/stages.sh

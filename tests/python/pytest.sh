@@ -8,9 +8,10 @@ python=${TRM_PYTHON:-/usr/bin/python3}
 
 cp -R "$srcdir/python" "$work" # so that its bytecode is kept, but not among the sources
 chmod -R u+w "$work/python"
-PYTHONPATH=$work/python JOB_SECONDS=$JOB_SECONDS "$python" -B -m pytest -q -rpf -p no:cacheprovider --basetemp "$work/cases" \
+PYTHONPATH=$work/python JOB_SECONDS=$JOB_SECONDS "$python" -B -m pytest -q -rpfs -p no:cacheprovider --basetemp "$work/cases" \
     "$srcdir/tests/python" "$@" >"$work/report" 2>&1 || fail pytest "exit status $?"
-grep -v '^PASSED ' "$work/report"
+sed '/^PASSED /d; s/^SKIPPED /skipped: /' "$work/report"
+skipped=$(grep -c '^SKIPPED ' "$work/report")
 passed=$(grep -c '^PASSED ' "$work/report")
 nothing_left 'after all'
 finish

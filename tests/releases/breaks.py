@@ -9,9 +9,9 @@ import sys
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+from case_texts import cases_of, changed_cases
+
 SOURCE = Path(os.environ["srcdir"])
-# A case reaches to the last closing brace before the next one, because it may contain C code.
-CASE = re.compile(r"^case_(\w+)\(\) (?:[^\n]*\}$|(?:(?!^case_|^\w+\(\) \{).)*^\}$)", re.M | re.S)
 Correction = collections.namedtuple("Correction", "script case text reason")
 
 
@@ -21,14 +21,6 @@ def read_corrections(path):
             yield Correction(*match.groups())
         elif line and not line.startswith("#"):
             sys.exit(f"{path}: this is not 'SCRIPT CASE | TEXT | REASON': {line}")
-
-
-def cases_of(script):
-    """Returns each case's text, with the code that all cases of the script share."""
-    text = script.read_text(errors="replace")
-    shared = [line for line in CASE.sub("", text).splitlines() if line and not line.startswith("# ")]
-    bodies = {match[1]: match[0] for match in CASE.finditer(text)}
-    return {name: (bodies.get(name), shared) for name in re.findall(r"^case_(\w+)\(\) ", text, re.M)}
 
 
 def run(script, cases, logs):
@@ -78,11 +70,8 @@ def listed_in(tree):
 def choose(script, args, differing):
     if args.scripts and script.name not in args.scripts:
         return []
-    before = {}
-    for old_script in args.checked.rglob(script.name):
-        before = cases_of(old_script)
-    due = [case for case, text in cases_of(script).items()
-           if args.full or text != before.get(case) or (script.name, case) in differing]
+    changed = changed_cases(script, args.checked)
+    due = [case for case in cases_of(script) if args.full or case in changed or (script.name, case) in differing]
     return fnmatch.filter(due, os.environ.get("TRM_TEST_CASE", "*"))
 
 

@@ -33,4 +33,5 @@ git -C "$history" archive "$checked" tests/cases tests/releases/corrections.txt 
 [ "$checked" != "$release" ] || rm "$work/checked/tests/releases/corrections.txt" # those are about the release before it
 
 export srcdir JOB_SECONDS
-builddir=$view TMPDIR=${work%/*} python3 "$srcdir/tests/releases/breaks.py" "$old" --checked "$work/checked" "$@"
+builddir=$view TMPDIR=${work%/*} PYTHONPATH=$srcdir/tests/support \
+    python3 -B "$srcdir/tests/releases/breaks.py" "$old" --checked "$work/checked" "$@"
