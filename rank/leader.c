@@ -284,6 +284,9 @@ static void say_resumed(const trm_leader *self)
     const trm_table *table = &trm_node_replica(self->node)->table;
     if (self->epoch == 1 || self->spec->queue.dir || table->epoch_masters != 1)
         return;
+    if (self->spec->overwrite)
+        trm_info("--overwrite keeps the work of an unfinished job; to compute all again, name another output "
+                 "or remove this one");
     if (at.calls) /* the tasks would be those of one round */
         trm_info("launch %" PRIu64 " resumes the job: its driver has finished %u job%s", self->epoch,
                  at.calls, at.calls == 1 ? "" : "s");

@@ -13,10 +13,17 @@
 #define DIFFERENCES_MAX 3u /* in one message */
 #define HIDDEN "…"
 
-static void show_value(char out[VALUE_BYTES], const char *value)
+/* A command's arguments may hold a password. */
+static bool may_be_secret(const char *name, const char *value)
+{
+    bool is_command = !strcmp(name, "--map") || !strcmp(name, "--combine") || !strcmp(name, "--reduce");
+    return is_command && strchr(value, ' ');
+}
+
+static void show_value(char out[VALUE_BYTES], const char *name, const char *value)
 {
     size_t len = strlen(value);
-    bool is_shown = len < VALUE_BYTES - strlen("''");
+    bool is_shown = len < VALUE_BYTES - strlen("''") && !may_be_secret(name, value);
     for (size_t i = 0; is_shown && i < len; i++)
         is_shown = !iscntrl((unsigned char)value[i]);
     if (!is_shown)
@@ -71,7 +78,7 @@ bool trm_settings_add(trm_spec *spec, const char *option, const char *value, boo
     }
     for (char *at; (at = strchr(name, '_'));)
         *at = '-';
-    show_value(shown, value ? value : "given");
+    show_value(shown, name, value ? value : "given");
     size_t len = (size_t)snprintf(line, sizeof line, "%s=%s\n", name, shown);
     size_t used = spec->settings ? strlen(spec->settings) : 0;
     if (!is_frozen)
@@ -96,7 +103,9 @@ static bool say_difference(trm_err *said, const char *then, const char *now, con
     const trm_err before = *said;
     const char *joint = *before.text ? "; " : "";
     int name_len = (int)strcspn(line, "=");
-    if (strstr(was, HIDDEN) || strstr(is, HIDDEN) || strlen(was) + strlen(is) > 2ul * VALUE_BYTES)
+    if (!first_then)
+        trm_err_set(said, TRM_EOUTPUT, "%s%s%.*s was not given before", before.text, joint, name_len, line);
+    else if (strstr(was, HIDDEN) || strstr(is, HIDDEN) || strlen(was) + strlen(is) > 2ul * VALUE_BYTES)
         trm_err_set(said, TRM_EOUTPUT, "%s%s%.*s has changed", before.text, joint, name_len, line);
     else
         trm_err_set(said, TRM_EOUTPUT, "%s%s%.*s was %s and is now %s", before.text, joint, name_len, line,

@@ -122,13 +122,16 @@ void trm_saved_job_explain(const trm_saved_identity *saved, const char *state_di
     bool has_same_hashes = then.params_hash == now->params_hash && then.metadata_crc == now->metadata_crc;
     if (saved->version < TRM_STATE_VERSION_WITH_SETTINGS || !is_same_kernel || has_same_hashes)
         return;
-    if (trm_settings_differ(saved->settings, spec->settings, err) || then.params_hash == now->params_hash)
-        return;
-    if (spec->has_commands && trm_named_files_find_change(spec, state_dir, fs, err))
-        return;
-    trm_err_set(
-        err, TRM_EOUTPUT,
-        "the options are the same, but a file that they name, the inputs' format or a default has changed");
+    trm_err file;
+    bool differs = trm_settings_differ(saved->settings, spec->settings, err); /* perhaps only in spelling */
+    if (spec->has_commands && trm_named_files_find_change(spec, state_dir, fs, &file)) {
+        const trm_err options = *err;
+        trm_err_set(err, TRM_EOUTPUT, differs ? "%s; %s" : "%s", file.text, options.text);
+    } else if (!differs && then.params_hash != now->params_hash) {
+        trm_err_set(err, TRM_EOUTPUT,
+                    "the options are the same, but a file that they name, the inputs' format or a default "
+                    "has changed");
+    }
 }
 
 void trm_saved_job_say_age(const trm_saved_identity *saved, trm_job_age age, bool done)

@@ -169,11 +169,12 @@ bool trm_identity_same_job(const trm_identity *saved, const trm_identity *now, t
 {
     if (strcmp(saved->name, now->name) != 0)
         return differ_text(err, "the job", saved->name, now->name);
+    bool has_same_content = saved->kernel_crc && saved->kernel_crc == now->kernel_crc;
+    if (strcmp(saved->kernel, now->kernel) != 0 && !has_same_content)
+        return differ_text(err, "the kernel", saved->kernel, now->kernel);
     if (saved->kernel_crc != now->kernel_crc)
         return differ_plain(err, now->kernel[0] ? "the kernel's file has changed"
                                                 : "the program has been rebuilt");
-    if (strcmp(saved->kernel, now->kernel) != 0 && !saved->kernel_crc)
-        return differ_text(err, "the kernel", saved->kernel, now->kernel);
     if (saved->params_hash != now->params_hash)
         return differ_plain(err, "a parameter (-p), --format, --header, another option for reading, a "
                                  "command or a file that it names has changed");
@@ -186,7 +187,7 @@ bool trm_identity_same_job(const trm_identity *saved, const trm_identity *now, t
     if (saved->pack != now->pack) {
         static const char *const options[] = {"", "--gzip", "--zstd", "--xz", "--bzip2", "--format parquet"};
         char what[64];
-        snprintf(what, sizeof what, saved->pack ? "%s was given and is not now" : "%s was not given",
+        snprintf(what, sizeof what, saved->pack ? "%s was given and is not now" : "%s was not given before",
                  options[saved->pack ? saved->pack : now->pack]);
         return differ_plain(err, what);
     }

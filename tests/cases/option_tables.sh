@@ -87,8 +87,16 @@ case_a_refusal_names_the_setting_that_has_changed() {
     echo cat >map.sh
     exits 0 trireme run --map 'sh map.sh' t.csv -o m
     echo tac >map.sh
-    exits 3 trireme run --map 'sh map.sh' t.csv -o m
+    exits 1 grep -q 'sh map' m/.trireme/identity
+    exits 3 trireme run --map 'sh map.sh' --skip-lines 0 t.csv -o m
     says "map.sh', which --map names, has changed"
+}
+
+case_overwrite_says_that_it_resumes() {
+    seq 2 >in
+    exits 1 trireme run --map 'grep 1' --reduce false --max-attempts 1 in -o out
+    exits 1 trireme run --map 'grep 1' --reduce false --max-attempts 1 in -o out --overwrite
+    says 'keeps the work of an unfinished job'
 }
 
 run_cases

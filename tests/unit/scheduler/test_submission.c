@@ -201,10 +201,11 @@ static void the_kernel_and_the_options_identify_a_job(void **state)
         {{{.kernel_path = "/a"}, {.kernel_path = "/b"}}, {1, 1}, ""},
         {{{.kernel_path = "/a"}, {.kernel_path = "/b"}}, {0, 0}, "the kernel was '/a' and is now '/b'"},
         {{{.kernel_path = "/a"}, {.kernel_path = "/a"}}, {1, 2}, "the kernel's file has changed"},
+        {{{.kernel_path = "/a"}, {.kernel_path = "/b"}}, {1, 2}, "the kernel was '/a' and is now '/b'"},
         {{{.tasks = 1}, {.tasks = 1}}, {1, 2}, "the program has been rebuilt"},
         {{{.tasks = 2}, {.tasks = 3}}, {0, 0}, "--tasks was 2 and is now 3"},
         {{{.pack = TRM_PACK_ZSTD}, {.pack = TRM_PACK_XZ}}, {0, 0}, "--zstd was given and is not now"},
-        {{{.pack = TRM_PACK_NONE}, {.pack = TRM_PACK_BZIP2}}, {0, 0}, "--bzip2 was not given"},
+        {{{.pack = TRM_PACK_NONE}, {.pack = TRM_PACK_BZIP2}}, {0, 0}, "--bzip2 was not given before"},
     };
     static trm_submission of[2];
     trm_metadata metadata = lines;
