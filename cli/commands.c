@@ -92,14 +92,18 @@ static int help(int argc, char **argv)
         return TRM_EXIT_DONE;
     if (argc > 1)
         return refuse(argv[1]);
-    printf("Usage: trireme COMMAND [ARGUMENT]...\n\n");
-    trm_help_print(NULL, false);
+    printf("Usage: trireme COMMAND [ARGUMENT]...\n");
+    if (strcmp(argv[0], "-h") != 0) {
+        putchar('\n');
+        trm_help_print(NULL, false);
+    }
     for (size_t i = 0; i < COMMANDS_COUNT; i++) {
         if (commands[i].heading)
             printf("\n%s:\n", commands[i].heading);
         printf("  %-10s %s\n", commands[i].name, commands[i].help);
     }
-    printf("\n`trireme COMMAND --help` explains a command.\n");
+    printf("\n`trireme COMMAND --help` explains a command, and -h lists its common options.\n"
+           "`trireme jobs JOB` lists the parameters of a job.\n");
     return TRM_EXIT_DONE;
 }
 

@@ -63,13 +63,13 @@ void trm_declared_print(const trm_declared *declared)
     }
 }
 
-void trm_options_print_own_help(const char *program, const trm_declared *own)
+void trm_options_print_own_help(const char *program, const trm_declared *own, bool brief)
 {
     printf("Usage: %s [OPTION]... [INPUT]... -o DIR\n", program);
     if (trm_declared_help(own)[0])
         printf("%s: %s\n", trm_declared_name(own), trm_declared_help(own));
     printf("\nInputs and parameters:\n");
     trm_declared_print(own);
-    trm_syntax_print(trm_options_syntax(), 1, TRM_HELP_LINES);
+    trm_syntax_print(trm_options_syntax(), 1, brief ? TRM_HELP_COMMON : TRM_HELP_LINES);
     printf("\n`trireme run --help` has the details.\n");
 }

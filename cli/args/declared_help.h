@@ -5,7 +5,7 @@
 #include "jobs/model/declared.h"
 
 /* Prints the help of a standalone job program. */
-void trm_options_print_own_help(const char *program, const trm_declared *own);
+void trm_options_print_own_help(const char *program, const trm_declared *own, bool brief);
 /* Prints a driver's jobs and the program's inputs and parameters, one per line. */
 void trm_declared_print(const trm_declared *declared);
 

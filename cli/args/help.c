@@ -312,7 +312,7 @@ static const struct {
     {"help", "Usage: trireme help [COMMAND]\n"
              "\n"
              "Lists the commands, or prints the same as `trireme COMMAND --help`. Use -h instead of --help "
-             "for the common options, one per line.\n"},
+             "for the common options, one per line. `trireme help warnings` lists the named warnings.\n"},
 };
 
 static void print_options(const char *name, bool brief)
@@ -362,7 +362,8 @@ bool trm_help_print(const char *command, bool brief)
         in_options = is_heading ? strcmp(line, "Options:") == 0 : in_options;
         if (brief && is_heading && in_options)
             putchar('\n');
-        if (!brief || in_options || number == 0 || line[0] == '@')
+        bool is_usage = number == 0 || line[0] == ' ';
+        if (!brief || in_options || is_usage || line[0] == '@')
             print_line(command ? command : "", line, brief);
     }
     return text != NULL;

@@ -138,7 +138,8 @@ int trm_run_job(int argc, char **argv, const char *command, bool own_program)
     trm_status status = trm_options_read(&options, argc, argv, own_program, &err);
     if (status == TRM_OK && options.help) {
         if (trm_launched_number() == 0)
-            own_program ? trm_options_print_own_help(command, &own) : (void)trm_help_print("run", false);
+            own_program ? trm_options_print_own_help(command, &own, strcmp(argv[argc - 1], "-h") == 0)
+                        : (void)trm_help_print("run", false);
     } else {
         trm_launched launched = trm_launched_as(options.ranks);
         if (status == TRM_OK)

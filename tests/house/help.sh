@@ -29,6 +29,8 @@ is_brief() {
     for command in $commands; do
         [ "$(./trireme "$command" -h | wc -l)" -le 40 ] || echo "$command -h has more than 40 lines"
     done
+    [ "$(./trireme -h | wc -l)" -le 40 ] || echo '-h has more than 40 lines'
+    ./trireme gen -h | grep -q 'gen records' || echo 'gen -h lacks its second form'
     ./trireme run -h | grep -q -e '-o, --output' || echo 'run -h lacks -o'
 }
 check '-h fits on a screen' is_brief
