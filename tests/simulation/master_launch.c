@@ -350,7 +350,8 @@ static void do_troubles(history *self, uint64_t *wake_ns)
     if (self->interrupt_ns && self->now_ns >= self->interrupt_ns && master_of(self)) {
         trm_master_interrupt(master_of(self), "a person said so");
         self->interrupted = true;
-        self->interrupt_ns = 0;
+        /* A master that is deposed during its farewell may leave only ranks whose tasks never end. */
+        self->interrupt_ns = self->now_ns + 600 * TRM_NS_PER_S;
     }
     if (self->full_ns && self->now_ns >= self->full_ns) {
         trm_log_disk_set_full(self->disk, true);
