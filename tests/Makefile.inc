@@ -70,7 +70,7 @@ plane_tests += tests/simulation/master_sim tests/simulation/worker_sim tests/sim
 queue_tests = tests/unit/jobs/test_queue_files tests/unit/jobs/test_queue_table tests/unit/runtime/test_int_map
 queue_tests += tests/unit/jobs/test_queue_patrol tests/unit/scheduler/test_queue_placement
 queue_tests += tests/unit/jobs/test_queue_upkeep
-queue_tests += tests/unit/scheduler/test_dealer tests/simulation/queue_sim
+queue_tests += tests/unit/scheduler/test_broker tests/unit/scheduler/test_dealer tests/simulation/queue_sim
 queue_tests += tests/simulation/farm/farm_sim
 .PHONY: list-consensus-tests list-plane-tests list-queue-tests
 list-queue-tests:

@@ -1,6 +1,6 @@
 # The unit tests of scheduler/.
 scheduler_tests =
-scheduler_tests += tests/unit/scheduler/test_dealer
+scheduler_tests += tests/unit/scheduler/test_broker tests/unit/scheduler/test_dealer
 scheduler_tests += tests/unit/scheduler/test_queue_placement
 scheduler_tests += tests/unit/scheduler/test_events
 scheduler_tests += tests/unit/scheduler/test_epochs
