@@ -2,8 +2,7 @@
  *
  *     -p by=k            a line for each
  *     --header=given
- *     --map=…1a2b3c4d    the CRC-32C of a command with arguments, a long value, or one with a control
- * character
+ *     --map=…1a2b3c4d    the CRC-32C of a command with arguments, or of a long or unprintable value
  *
  * Each is part of the job's identity. A *frozen* one counts as it did in 0.4.0 (kernel_identity.h), for which
  * 1K is 1024, so its line only explains a refusal. All others count by their line. */

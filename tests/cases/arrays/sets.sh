@@ -180,20 +180,6 @@ case_finer_steps_beside_are_doubted() {
     done
 }
 
-# as_of_0_3 OUTPUT: clears the rules, which precede the checksum of the identity.
-as_of_0_3() {
-    python3 - "$1/.trireme/identity" <<'END'
-import pathlib, sys
-file = pathlib.Path(sys.argv[1])
-body, crc = file.read_bytes()[:-8] + bytes(4), 0xFFFFFFFF
-for byte in body:
-    crc ^= byte
-    for _ in range(8):
-        crc = crc >> 1 ^ 0x82F63B78 * (crc & 1)
-file.write_bytes(body + (crc ^ 0xFFFFFFFF).to_bytes(4, "little"))
-END
-}
-
 case_a_job_of_0_3_keeps_its_reading() {
     command -v python3 >/dev/null || skip_case 'python3 is not installed'
     cdl='dimensions: time = 1; variables: double time(time); ubyte v(time); v:_Unsigned = "false"; data: time = 0.1; v = 254;'
@@ -215,7 +201,7 @@ TRM_JOB(rows, .in = {{.map = map, .fields = "v"}});
 END
     set -- trireme run ./rows.so --executors 2 --tasks 2 a.nc b.nc
     exits 1 env STOPS=1 "$@" -o out
-    as_of_0_3 out
+    python3 "$srcdir/tests/support/date_back.py" out 0.3.0
     exits 0 "$@" -o out
     holds out/part-00001 'row\t0.10000000149011612,254\n'
 }

@@ -19,22 +19,7 @@ chooses() {
 
 make_array() { printf '\223NUMPY\1\0\70\0%s\n\1\2' "{'descr': '|u1', 'fortran_order': False, 'shape': (2,)}" >a.npy; }
 
-# Rewrites the identity in out, which has rules, as 0.2.0 wrote it (scheduler/state/saved_identity.h).
-date_back() {
-    python3 - out/.trireme/identity <<'END'
-import pathlib, sys
-path = pathlib.Path(sys.argv[1])
-data = path.read_bytes()
-assert data[4] == 4
-data = b"TRMI\3\0\0\0\5" + b"0.2.0" + data[9 + data[8]:-8]
-crc = 0xFFFFFFFF
-for byte in data:
-    crc ^= byte
-    for _ in range(8):
-        crc = crc >> 1 ^ 0x82F63B78 * (crc & 1)
-path.write_bytes(data + (crc ^ 0xFFFFFFFF).to_bytes(4, "little"))
-END
-}
+date_back() { python3 "$srcdir/tests/support/date_back.py" out 0.2.0; }
 
 case_column_numbers() {
     printf '0,1,2\na,1,100\nb,9,1\n' >in

@@ -539,7 +539,6 @@ static void a_full_quota_costs_the_checkpoint_only_if_checkpoints_are_off(void *
 
 static void a_task_that_exceeds_a_quota_keeps_the_checkpoint(void **state)
 {
-    const char *why = strerror(EDQUOT);
     start_loop(1);
     uint32_t round = save_a_round();
     ask_for_round();
@@ -548,7 +547,7 @@ static void a_task_that_exceeds_a_quota_keeps_the_checkpoint(void **state)
     given *order = &w->given[w->count - 1];
     if (order->to != 0) /* only the leader's host can share the checkpoint's disk */
         order--;
-    send_report(order, (trm_report){.status = TRM_ENOSPACE, .text = why, .text_len = (uint32_t)strlen(why)});
+    send_report(order, (trm_report){.status = TRM_ENOSPACE, .is_over_quota = true});
     run_ms(10 * SOON_MS);
     w->spec = before;
     assert_true(run_of(round)->saved);
