@@ -69,6 +69,7 @@ static trm_status evict_writer(trm_farm *self, trm_queue_allocation writer, trm_
     if (!is_surely_free(self))
         return TRM_OK;
     trm_status status = trm_queue_follow(&self->queue, err);
+    self->doubts_writer = trm_farm_writer_of(table); /* a successor has not been judged yet */
     const trm_queue_allocation *now = trm_queue_table_allocation(table, writer.by.allocation);
     if (status != TRM_OK || !now)
         return status;

@@ -127,7 +127,8 @@ static bool take_lock(member *self)
 {
     uint64_t until_ns = NOW + TRM_FENCED_WAIT_MS * MS;
     while (world.locker) {
-        self->was_locked_out |= NOW >= until_ns && world.locker->was_suspended;
+        bool may_refuse = world.locker->was_suspended || world.locker->values != self->values;
+        self->was_locked_out |= NOW >= until_ns && may_refuse;
         if (NOW >= until_ns || !goes_on(self, SECOND))
             return false;
     }

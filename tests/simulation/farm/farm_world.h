@@ -44,7 +44,7 @@ typedef struct member {
     bool is_dead, has_returned, stops;
     bool was_suspended;
     bool is_concluding;  /* it has freed the lock, and has written no entry since */
-    bool was_locked_out; /* its launch has waited for the lock of a writer that was suspended */
+    bool was_locked_out; /* a writer that was suspended, or has another list, has kept the lock from it */
     bool saw_own_output; /* at some time of its life, the output was that of its list */
     uint64_t resume_ns;  /* it is suspended until then */
     uint64_t vain_ns;    /* for how long it has waited while no writer lived */
