@@ -61,7 +61,6 @@ struct trm_option {
     uint64_t min, max;
     const char *help; /* NULL: trm_syntax_print omits the option */
     trm_option_group group;
-    bool is_common; /* -h shows it even among many options */
 
     /* Only in shared tables. An option that means something else to another command has a second row. */
     unsigned taken_by;   /* a set of trm_option_scope */
@@ -74,6 +73,8 @@ struct trm_option {
     /* Only in the table of options.h. */
     trm_option_kind kind; /* that of the file with its row */
     bool is_frozen;       /* 0.4.0 had it, and stored jobs have it in their identity in that release's way */
+
+    bool is_common; /* -h shows it even among many options */
 };
 
 static inline void *trm_option_field(void *target, const trm_option *option)

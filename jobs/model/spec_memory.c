@@ -59,7 +59,7 @@ static void *copy_bytes(copier *self, const void *from, size_t len)
 {
     if (!from)
         return NULL;
-    if (self->out) {
+    if (!self->in) {
         trm_put_blob(self->out, from, len);
         return (void *)(uintptr_t)from;
     }

@@ -20,7 +20,7 @@ extern const trm_option_rows trm_result_rows, trm_launch_rows, trm_host_rows;
 /* The usual sets of commands. `test` starts no ranks, `serve` has no job, and `each` reads no input. */
 #define OF_LAUNCHES .taken_by = TRM_IN_RUN | TRM_IN_EACH | TRM_IN_SERVE, .ignored_by = TRM_IN_TEST
 #define OF_FULL_JOBS .taken_by = TRM_IN_RUN | TRM_IN_EACH, .ignored_by = TRM_IN_TEST
-#define OF_KERNELS .taken_by = TRM_IN_RUN | TRM_IN_TEST
+#define OF_KERNELS .taken_by = (TRM_IN_RUN | TRM_IN_TEST)
 
 /* For a uint64_t of bytes, one of milliseconds, and a bool that is true for "off". */
 trm_option_reader trm_option_size, trm_option_duration, trm_option_off;
