@@ -151,7 +151,7 @@ for release in 1d356ee 8e393cf 9ba0ea7; do
     check "$release: another input" is_refused wordcount 'run wordcount -p lower edges' 'an input file was'
     check "$release: an unfinished job" is_refused grep-begun 'run grep -p pattern=x --split-size 1K text' 'a parameter'
     [ "$(uname -m)" != x86_64 ] || check "$release: a user's copy of a bundled kernel" \
-        is_refused grep-begun 'run ./own-grep.so -p pattern=e --split-size 1K text' 'has changed'
+        is_refused grep-begun 'run ./own-grep.so -p pattern=e --split-size 1K text' 'the kernel was'
     echo more >>text
     check "$release: a changed input" is_refused wordcount 'run wordcount -p lower text' 'has changed'
 done
