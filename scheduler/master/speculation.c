@@ -37,11 +37,12 @@ struct trm_speculation {
     uint32_t useless_count;
     uint32_t looked;
     uint64_t look_ns, made, won;
+    uint32_t dropped[]; /* by rank: speculative attempts that were overdue there since its last win */
 };
 
 trm_status trm_speculation_create(trm_speculation **out, const trm_dispatch *on, trm_err *err)
 {
-    trm_speculation *self = calloc(1, sizeof *self);
+    trm_speculation *self = calloc(1, sizeof *self + on->turn->config->ranks * sizeof *self->dropped);
     if (self) {
         *self = (trm_speculation){.turn = on->turn,
                                   .events = on->events,
@@ -129,6 +130,8 @@ void trm_speculation_decided(trm_speculation *self, uint32_t number, bool succes
     trm_running loser = *trm_attempts_at(self->attempts, other);
     bool won = success && winner.speculative, slowly = loser.begun && is_overdue(self, &loser);
     self->won += won;
+    if (won)
+        self->dropped[winner.rank] = 0;
     if (won && self->useless[winner.stage]) /* an earlier master's attempts were not counted */
         self->useless[winner.stage]--;
     trm_attempts_cancel(self->attempts, other);
@@ -188,14 +191,14 @@ static bool is_idle_beside_hung(const trm_speculation *self, uint32_t number)
            busy_executors(self, number, true) < rank->executors;
 }
 
-/* Picks the idle rank with the fewest lost races, then the most idle executors. Falls back to `has_it`, which
- * already runs the task. Returns TRM_RANK_NONE if no rank is idle. */
+/* Picks the idle rank with the fewest lost or dropped races, then the most idle executors. Falls back to
+ * `has_it`, which already runs the task. Returns TRM_RANK_NONE if no rank is idle. */
 static uint32_t idle_rank(const trm_speculation *self, uint32_t has_it)
 {
     uint32_t best = TRM_RANK_NONE, most = 0, least = 0;
     for (uint32_t i = 0; i < self->turn->config->ranks; i++) {
         uint32_t idle = i == has_it ? 0 : idle_executors(self, i),
-                 lost = trm_ranks_at(self->ranks, i)->races_lost;
+                 lost = trm_ranks_at(self->ranks, i)->races_lost + self->dropped[i];
         if (!idle || (best != TRM_RANK_NONE && (lost > least || (lost == least && idle <= most))))
             continue;
         most = idle;
@@ -300,17 +303,18 @@ static bool may_run_twice(const trm_speculation *self, const trm_running *at)
     return share && trm_time_limit_tasks(self->turn, self->tasks, at->stage) && is_overdue(self, at);
 }
 
-/* Cancels an overdue speculative attempt; a third attempt may be faster. It went to an idle executor, so its
- * rank loses a race even if the attempt has not begun. */
-static void drop_slow(trm_speculation *self, const trm_running *first)
+/* If the speculative attempt is overdue too, cancels one of the two, because a third may be faster. No rank
+ * is to blame, since the task may be long everywhere. Returns whether the first attempt remains. */
+static bool drop_slow(trm_speculation *self, uint32_t number)
 {
-    trm_running second = *trm_attempts_at(self->attempts, first->other);
-    uint32_t rank = first->rank;
+    trm_running first = *trm_attempts_at(self->attempts, number);
+    trm_running second = *trm_attempts_at(self->attempts, first.other);
     if (!is_overdue(self, &second))
-        return;
-    trm_attempts_cancel(self->attempts, first->other);
-    if (second.rank != rank)
-        trm_ranks_lost_race(self->ranks, second.rank);
+        return true;
+    bool keeps_first = first.begun || !second.begun;
+    self->dropped[second.rank] += keeps_first;
+    trm_attempts_cancel(self->attempts, keeps_first ? first.other : number);
+    return keeps_first;
 }
 
 /* Moves a slow trial run to another rank instead of duplicating it. With a task timeout the trial gets its
@@ -326,8 +330,6 @@ static bool move_slow_trial(trm_speculation *self, uint32_t number)
     trm_attempts_cancel(self->attempts, number);
     trm_tasks_keep_from(self->tasks, it.task, it.rank);
     trm_tasks_return(self->tasks, it.task, false, "its executor is slow");
-    if (it.begun)
-        trm_ranks_lost_race(self->ranks, it.rank);
     return true;
 }
 
@@ -346,7 +348,8 @@ static bool look_at_rank(trm_speculation *self, uint32_t stage, uint32_t number)
             continue;
         }
         if (it->other != TRM_RUNNING_NONE) {
-            drop_slow(self, it);
+            if (!drop_slow(self, at))
+                return true; /* the list has changed */
             next = trm_attempts_at(self->attempts, at)->next;
         }
         if (it->other != TRM_RUNNING_NONE || !may_run_twice(self, it))

@@ -4,7 +4,7 @@
  *     one attempt succeeds, or the kernel fails in it ─▶ cancel the other; if that is the original,
  *                                                        its rank has lost a race
  *     one fails for another reason, or loses its rank ─▶ the other continues alone
- *     the speculative attempt is overdue too          ─▶ cancel it; a third may be faster
+ *     the speculative attempt is overdue too          ─▶ cancel it, or the original if only that still waits
  *
  * As with any two attempts, the job table commits only one. Speculation is soft state: a new master learns
  * of both attempts at resync. It uses only idle executors. A rank that keeps losing races is excluded
