@@ -71,6 +71,7 @@ libtrm_la_SOURCES += jobs/model/number_text.c jobs/plan/text_encoding.c jobs/pla
 libtrm_la_SOURCES += jobs/model/launch_mark.c jobs/model/launch_mark.h
 libtrm_la_SOURCES += jobs/model/settings.c jobs/model/settings.h
 
+libtrm_la_SOURCES += jobs/model/save_interval.c jobs/model/save_interval.h
 libtrm_la_SOURCES += jobs/commands/child_program.c jobs/commands/child_program.h
 libtrm_la_SOURCES += jobs/commands/command_files.c jobs/commands/command_files.h
 libtrm_la_SOURCES += jobs/commands/command_names.c jobs/commands/command_names.h

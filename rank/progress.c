@@ -271,7 +271,7 @@ void trm_progress_kept(const trm_progress *progress, const trm_spec *spec, uint3
 {
     const trm_stage_progress *maps = &progress->of[TRM_STAGE_MAP], *reduces = &progress->of[TRM_STAGE_REDUCE];
     bool beside_old = spec->overwrite && !spec->result;
-    char of_reduces[64] = "", place[TRM_FS_PATH_BYTES_MAX + 32] = "";
+    char of_reduces[64] = "", place[TRM_FS_PATH_BYTES_MAX + 96] = " and kept";
     if ((!maps->done && !reduces->done) || !trm_spec_can_resume(spec))
         return;
     if (spec->queue.dir) {
@@ -283,16 +283,17 @@ void trm_progress_kept(const trm_progress *progress, const trm_spec *spec, uint3
     if (reduces->done)
         snprintf(of_reduces, sizeof of_reduces, " and %u of %u reduce tasks%s", reduces->done, reduces->total,
                  progress->has_driver ? " so far" : "");
-    if (reduces->done < reduces->total && !progress->has_checkpoint)
-        snprintf(place, sizeof place, " (map output in %s on each host)", spec->scratch_dir);
+    if (progress->unsaved)
+        snprintf(place, sizeof place, ", but the output of %u is only in scratch (%s on each host)",
+                 progress->unsaved, spec->scratch_dir);
     if (exit_code == TRM_EXIT_FAILED ||
         exit_code == TRM_EXIT_REFUSED) { /* without a fix, the same command may fail again */
-        trm_info("%u of %u map tasks%s are done and kept%s; fix the error, then run the same command to do "
+        trm_info("%u of %u map tasks%s are done%s; fix the error, then run the same command to do "
                  "the rest; if the kernel, an option or an input has changed, start again with --overwrite",
                  maps->done, maps->total, of_reduces, place);
         return;
     }
-    trm_info("%u of %u map tasks%s are done and kept%s; run the same command to do the rest, or remove "
+    trm_info("%u of %u map tasks%s are done%s; run the same command to do the rest, or remove "
              "'%s%s' to abandon the job%s",
              maps->done, maps->total, of_reduces, place, spec->output_dir,
              beside_old ? "/" TRM_STATE_DIR_NAME : "", beside_old ? ": the older result there is kept" : "");

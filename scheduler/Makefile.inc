@@ -28,6 +28,7 @@ libtrm_la_SOURCES += scheduler/master/task_list.h
 libtrm_la_SOURCES += scheduler/master/tasks.c scheduler/master/tasks.h
 libtrm_la_SOURCES += scheduler/master/time_limit.c scheduler/master/time_limit.h
 libtrm_la_SOURCES += scheduler/master/data/transfers.c scheduler/master/data/transfers.h
+libtrm_la_SOURCES += scheduler/master/data/bundler.c scheduler/master/data/bundler.h
 libtrm_la_SOURCES += scheduler/master/turn.c scheduler/master/turn.h
 
 libtrm_la_SOURCES += scheduler/state/checkpoint_sweep.c scheduler/state/checkpoint_sweep.h
@@ -51,6 +52,7 @@ libtrm_la_SOURCES += scheduler/state/saved_libraries.c scheduler/state/saved_lib
 libtrm_la_SOURCES += scheduler/state/interim.c scheduler/state/interim.h
 libtrm_la_SOURCES += scheduler/state/takeover.c scheduler/state/takeover.h
 
+libtrm_la_SOURCES += scheduler/state/run_bundles.c scheduler/state/run_bundles.h
 libtrm_la_SOURCES += scheduler/queue/broker.c scheduler/queue/broker.h
 libtrm_la_SOURCES += scheduler/queue/dealer.c scheduler/queue/dealer.h
 libtrm_la_SOURCES += scheduler/queue/dealer_leases.c

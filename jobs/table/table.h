@@ -64,6 +64,12 @@ static inline bool trm_table_is_live(const trm_table_task *task, uint64_t epoch)
     return task->state != TRM_TASK_PENDING && task->epoch == epoch && !task->dropped;
 }
 
+/* For a task that leaves a run: whether only scratch has it. */
+static inline bool trm_table_is_unsaved(const trm_table_task *task)
+{
+    return task->state == TRM_TASK_COMMITTED && !task->empty && !task->saved;
+}
+
 /* Progress of one stage, or the sum of several. */
 typedef struct trm_table_stage {
     uint32_t tasks;

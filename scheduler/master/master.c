@@ -64,6 +64,7 @@ struct trm_master {
     trm_end end;
     bool is_out_of_time; /* the time limit has interrupted the job, and no signal */
     uint64_t flush_ns;   /* interrupted job: deadline for the log flush; 0: not started */
+    bool owes_finish;    /* the job has failed, but the table takes no checkpoint after FINISH */
     bool bye_begun;
     trm_bye bye;
     trm_status_file status;
@@ -261,6 +262,17 @@ static void set_end(trm_master *self, uint32_t exit_code, bool keep_runs, const 
     snprintf(self->end.text, sizeof self->end.text, "%s", text);
 }
 
+static void propose_finish(trm_master *self, trm_job_state state)
+{
+    trm_finish command = {.epoch = self->turn.epoch,
+                          .state = (uint32_t)state,
+                          .exit_code = self->end.exit_code,
+                          .wall_ms = self->turn.wall_ms};
+    memcpy(command.text, self->end.text, sizeof command.text);
+    trm_finish_encode(&command, trm_proposals_begin(self->proposals, TRM_COMMAND_FINISH));
+    trm_proposals_end(self->proposals);
+}
+
 static void finish(trm_master *self, trm_job_state state, uint32_t exit_code, const char *text)
 {
     if (self->turn.life >= TRM_LIFE_FLUSH)
@@ -269,13 +281,9 @@ static void finish(trm_master *self, trm_job_state state, uint32_t exit_code, co
     set_end(self, exit_code, state == TRM_JOB_FAILED && keeps_runs(self), text);
     if (self->turn.job->state != TRM_JOB_RUNNING)
         return; /* the log already records the end */
-    trm_finish command = {.epoch = self->turn.epoch,
-                          .state = (uint32_t)state,
-                          .exit_code = exit_code,
-                          .wall_ms = self->turn.wall_ms};
-    memcpy(command.text, self->end.text, sizeof command.text);
-    trm_finish_encode(&command, trm_proposals_begin(self->proposals, TRM_COMMAND_FINISH));
-    trm_proposals_end(self->proposals);
+    self->owes_finish = self->end.keep_runs && self->stalls;
+    if (!self->owes_finish)
+        propose_finish(self, state);
 }
 
 void trm_master_interrupt(trm_master *self, const char *why)
@@ -855,6 +863,13 @@ static void stop_step(trm_master *self, uint64_t *wake_ns)
         self->flush_ns = trm_turn_in(&self->turn, SAVED_FLUSH_MS);
 }
 
+static void fail_step(trm_master *self, uint64_t *wake_ns)
+{
+    self->owes_finish = self->turn.is_saving = trm_checkpoints_stop(self->checkpoints, false, wake_ns);
+    if (!self->owes_finish)
+        propose_finish(self, TRM_JOB_FAILED);
+}
+
 static void end_flush(trm_master *self)
 {
     self->turn.life = TRM_LIFE_END;
@@ -959,6 +974,8 @@ bool trm_master_step(trm_master *self, uint64_t now_ns, uint64_t wall_ms, uint64
     settle(self);
     if (self->turn.life == TRM_LIFE_FLUSH && self->turn.interrupted && !has_stepped_down(self))
         stop_step(self, wake_ns);
+    if (self->turn.life == TRM_LIFE_FLUSH && self->owes_finish && !has_stepped_down(self))
+        fail_step(self, wake_ns);
     if (self->publish && self->turn.life < TRM_LIFE_END)
         publish_step(self, &any, wake_ns);
     any |= trm_proposals_flush(self->proposals, wake_ns);

@@ -129,6 +129,17 @@ static void put_working(const trm_turn *turn, const trm_tasks *tasks, trm_progre
         }
 }
 
+static uint32_t count_unsaved(const trm_table_job *job)
+{
+    trm_stage_set frontier;
+    uint32_t count = 0;
+    trm_table_frontier(job, &frontier);
+    for (uint32_t i = job->stages.count; trm_stage_set_previous(&frontier, &i);)
+        for (uint32_t task = job->stages.at[i].begin; task < job->stages.at[i].end; task++)
+            count += trm_table_is_unsaved(&job->task[task]);
+    return count;
+}
+
 void trm_overview_add_job(const trm_turn *turn, const trm_ranks *ranks, const trm_tasks *tasks,
                           const trm_attempts *attempts, trm_progress *out)
 {
@@ -145,7 +156,7 @@ void trm_overview_add_job(const trm_turn *turn, const trm_ranks *ranks, const tr
         out->outputs_lost += job->stage[i].lost;
     }
     out->has_driver = trm_table_has_driver(job);
-    out->has_checkpoint = trm_table_has_checkpoint(job);
+    out->unsaved = turn->life >= TRM_LIFE_END ? count_unsaved(job) : 0;
     count_stages(job, out);
     put_working(turn, tasks, out);
     const trm_metadata *metadata = &turn->config->submission->metadata;

@@ -5,7 +5,7 @@
 
 #define END_MS 20000u /* to save a checkpoint, sync the log, tell all ranks and end MPI */
 
-_Static_assert(END_MS >= TRM_CHECKPOINT_STOP_MS + TRM_FLUSH_MS + TRM_BYE_MS, "a launch can end in time");
+_Static_assert(END_MS >= TRM_SAVE_STOP_MS + TRM_FLUSH_MS + TRM_BYE_MS, "a launch can end in time");
 
 uint64_t trm_time_limit_ns(const trm_spec *spec)
 {

@@ -15,11 +15,11 @@
 #define TRM_SCHEDULER_MASTER_TIME_LIMIT_H
 
 #include "scheduler/master/attempts.h"
+#include "jobs/model/save_interval.h"
 #include "scheduler/master/tasks.h"
 
-#define TRM_CHECKPOINT_STOP_MS 5000u /* for saving after a signal, and at least before a time limit */
-#define TRM_FLUSH_MS 5000u           /* how long an interrupted job waits for its log */
-#define TRM_BYE_MS 10000u            /* how long an ended job waits for its ranks */
+#define TRM_FLUSH_MS 5000u /* how long an interrupted job waits for its log */
+#define TRM_BYE_MS 10000u  /* how long an ended job waits for its ranks */
 
 /* How many tasks of the stage one executor can finish before the launch must end; UINT64_MAX if unknown. */
 uint64_t trm_time_limit_tasks(const trm_turn *turn, const trm_tasks *tasks, uint32_t stage);

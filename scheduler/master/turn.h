@@ -49,7 +49,7 @@ typedef struct trm_turn {
     trm_life life;
     bool follows;     /* this launch had an earlier master */
     bool interrupted; /* stopping early; committed parts are still published */
-    bool is_saving;   /* interrupted, and writing its last checkpoint */
+    bool is_saving;   /* interrupted or failed, and writing its last checkpoint */
     trm_verdict *verdict;
 } trm_turn;
 

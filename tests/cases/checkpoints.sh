@@ -100,7 +100,7 @@ resumes_at() { # ROUND OPTION…
 case_other_ranks_go_on_with_the_interrupted_round() {
     stop_and_lose_scratch -n 3
     says 'so far are done and kept;'
-    [ "$(find $checkpoint -type f | wc -l)" = 4 ] || wrong 'the checkpoint is not one round'
+    [ "$(find $checkpoint -type f | wc -l)" = 1 ] || wrong 'the checkpoint is not one round'
     resumes_at 6 -n 2
     never_says 'repeating'
     never_says 'outputs_lost'
@@ -117,7 +117,7 @@ case_a_damaged_checkpoint_costs_a_warning_and_the_rounds() {
 }
 
 case_a_stop_saves_the_runs_that_are_left() {
-    reach_round_6 -n 1
+    reach_round_6 -n 1 -p bytes=512
     rm "$(printf '%s\n' scratch/trireme-*/runs/m*.run | sort -V | tail -n 1)"
     kill "$job"
     ends_with 4
@@ -125,7 +125,7 @@ case_a_stop_saves_the_runs_that_are_left() {
     no_process_left || wrong "$why"
     rm -rf scratch/* closed
     # shellcheck disable=SC2086
-    exits 0 $loop
+    exits 0 $loop -p bytes=512
     result_is_right
 }
 

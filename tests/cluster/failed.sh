@@ -29,7 +29,7 @@ all_but_7='0 1 2 3 4 5 6 8 9 10 11'
 anew
 : >"$cases/broken.7"
 if sweep 'one case fails' 1 && says 'error: map task 7 failed 4 times' && says 'case 7 has no licence' &&
-    says "11 of 12 map tasks are done and kept .map output in $work/scratch .*the same command.*--overwrite"; then
+    says "11 of 12 map tasks are done and kept; .*the same command.*--overwrite"; then
     no_process_left || fail "$name" "$why"
     [ "$(ran 1)" = "$all_but_7" ] && [ "$(ran 4)" = 7 ] && pass "$name" || fail "$name" "once ran: $(ran 1)"
     "$trireme" status "$work/out" >"$work/err"

@@ -36,6 +36,15 @@ static bool fits(int len)
     return len > 0 && len < (int)PATH_BYTES;
 }
 
+static int name_saved(copying *self)
+{
+    const trm_transfer *what = self->what;
+    if (what->place.bytes)
+        return snprintf(self->saved, PATH_BYTES, "%s/" TRM_BUNDLE_NAME "%" PRIu64, self->dir,
+                        what->place.bundle);
+    return snprintf(self->saved, PATH_BYTES, "%s/%u.a%u", self->dir, what->task, what->attempt);
+}
+
 static bool make_names(copying *self)
 {
     const trm_run_places *at = self->at;
@@ -43,8 +52,7 @@ static bool make_names(copying *self)
     self->source = what->restores ? self->saved : self->run;
     self->target = what->restores ? self->run : self->saved;
     return fits(snprintf(self->top, PATH_BYTES, "%s/" TRM_CHECKPOINT_NAME, at->state_dir)) &&
-           fits(snprintf(self->dir, PATH_BYTES, "%s/%u", self->top, what->stage)) &&
-           fits(snprintf(self->saved, PATH_BYTES, "%s/%u.a%u", self->dir, what->task, what->attempt)) &&
+           fits(snprintf(self->dir, PATH_BYTES, "%s/%u", self->top, what->stage)) && fits(name_saved(self)) &&
            trm_run_name(at->run_store, at->epoch, what->task, what->attempt, self->run, PATH_BYTES) ==
                TRM_OK &&
            fits(snprintf(self->aside, PATH_BYTES, "%s.e%" PRIu64 ".r%u.new", self->target, at->epoch,
@@ -61,7 +69,8 @@ static trm_status read_piece(copying *self, uint64_t offset, size_t len)
     size_t got = 0;
     if (__atomic_load_n(self->at->is_cancelled, __ATOMIC_RELAXED))
         return trm_err_set(self->err, TRM_EFENCED, "the rank is leaving");
-    trm_status status = self->ops->read_at(self->from, offset, self->piece, len, &got, self->err);
+    trm_status status =
+        self->ops->read_at(self->from, self->what->place.offset + offset, self->piece, len, &got, self->err);
     return status == TRM_OK && got < len ? damaged(self) : status;
 }
 
@@ -112,6 +121,20 @@ static trm_status write_saved(copying *self, uint64_t bytes)
     return status == TRM_OK ? self->ops->sync(self->to, self->err) : status;
 }
 
+static trm_status hand_over(copying *self, size_t bytes)
+{
+    trm_status status = check_source(self);
+    if (status == TRM_OK)
+        status = read_piece(self, 0, bytes);
+    if (status != TRM_OK)
+        return status;
+    self->crc = trm_crc32c(0, self->piece, bytes);
+    make_trailer(self, self->piece + bytes);
+    trm_put_bytes(self->at->small, self->piece, bytes + TRM_SAVED_RUN_TRAILER_BYTES);
+    return trm_writer_ok(self->at->small) ? TRM_OK
+                                          : trm_err_set(self->err, TRM_ENOMEM, "no memory to copy a run");
+}
+
 static trm_status write_restored(copying *self, uint64_t bytes)
 {
     uint8_t trailer[TRM_SAVED_RUN_TRAILER_BYTES];
@@ -153,9 +176,12 @@ static trm_status open_aside(copying *self)
 
 static trm_status write_target(copying *self)
 {
-    uint64_t bytes = 0;
+    uint64_t bytes = self->what->place.bytes;
     trm_fs *fs = self->at->fs;
-    trm_status status = self->ops->size(self->from, &bytes, self->err);
+    trm_status status = bytes ? TRM_OK : self->ops->size(self->from, &bytes, self->err);
+    bool is_small = self->at->small && bytes + TRM_SAVED_RUN_TRAILER_BYTES <= TRM_BUNDLED_BYTES_MAX;
+    if (status == TRM_OK && is_small && !self->what->restores)
+        return hand_over(self, bytes);
     if (status == TRM_OK)
         status = open_aside(self);
     if (status != TRM_OK)

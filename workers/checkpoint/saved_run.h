@@ -1,4 +1,4 @@
-/* A run in the checkpoint, STATE/trireme.checkpoint/STAGE/TASK.aATTEMPT:
+/* A run in the checkpoint, STATE/trireme.checkpoint/STAGE/TASK.aATTEMPT or a range of a bundle:
  *
  *   the run's bytes (workers/runs/run.h) · u32 magic "TRMC" · u32 version · u32 task · u32 attempt ·
  *   u32 CRC-32C of all before it
@@ -20,11 +20,12 @@ typedef struct trm_run_places {
     uint64_t epoch;
     uint32_t rank;
     const bool *is_cancelled; /* another thread may set it atomically */
+    trm_writer *small;        /* unless NULL, it gets a run that fits a bundle, in place of a file */
 } trm_run_places;
 
-/* Carries out a transfer, and blocks meanwhile. A saved run is durable on TRM_OK. A failure leaves no partial
- * file. TRM_ELOST: the source is missing. TRM_ECORRUPT, TRM_EVERSION: it is damaged, or of another format.
- * TRM_EFENCED: cancelled. Also the file system's errors. */
+/* Carries out a transfer, and blocks meanwhile. A saved file is durable on TRM_OK. A failure leaves no
+ * partial file. TRM_ELOST: the source is missing. TRM_ECORRUPT, TRM_EVERSION: it is damaged, or of another
+ * format. TRM_EFENCED: cancelled. Also the file system's errors. */
 trm_status trm_saved_run_transfer(const trm_run_places *places, const trm_transfer *what, trm_err *err);
 
 #endif

@@ -11,6 +11,7 @@ typedef struct trm_transfer_work {
     trm_work work;
     trm_run_places places;
     trm_transferred answer;
+    trm_writer small;
     bool is_cancelled;
     char run_store[TRM_STORE_PATH_BYTES];
 } transfer_work;
@@ -19,10 +20,13 @@ static void run(trm_work *work)
 {
     transfer_work *self = (transfer_work *)work;
     self->answer.status = trm_saved_run_transfer(&self->places, &self->answer.of, &self->answer.why);
+    self->answer.run = self->small.data;
+    self->answer.run_len = self->small.len;
 }
 
 static void destroy(trm_work *work)
 {
+    trm_writer_close(&((transfer_work *)work)->small);
     free(work);
 }
 
@@ -37,6 +41,7 @@ void trm_transfer_queue_add(trm_transfer_queue *self, const trm_run_places *plac
     *made = (transfer_work){.work = {.run = run, .destroy = destroy}, .places = *places, .answer.of = *what};
     snprintf(made->run_store, sizeof made->run_store, "%s", places->run_store);
     made->places.run_store = made->run_store;
+    made->places.small = &made->small;
     made->places.is_cancelled = &made->is_cancelled;
     self->at[self->count++] = made;
 }

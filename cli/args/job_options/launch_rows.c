@@ -190,8 +190,8 @@ static const trm_option rows[] = {
      "a host is lost.",
      OF_FULL_JOBS, .group = TRM_GROUP_FAILURES},
     {0, "checkpoints", "on|off", trm_option_off, SPEC(no_checkpoints), 0, 0,
-     "Save intermediate data in the state directory [on]. A program does so from time to time and when it "
-     "stops, and any job before a time limit. The next launch then needs no scratch from this one.",
+     "Save intermediate data in the state directory [on]. A job does so whenever that is much cheaper than "
+     "computing it again, and before a time limit. The next launch then needs no scratch from this one.",
      .taken_by = TRM_IN_RUN, .group = TRM_GROUP_FAILURES},
     {0, "state", "DIR", trm_option_path, SPEC(state_dir), 0, 0,
      "Directory for the job's log, status and events [.trireme in the output].", OF_FULL_JOBS,

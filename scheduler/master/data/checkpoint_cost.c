@@ -1,6 +1,7 @@
 /* See checkpoint_cost.h. */
 #include "scheduler/master/data/checkpoint_cost.h"
 
+#include "jobs/model/save_interval.h"
 #include "runtime/base/clock.h"
 
 #include <assert.h>
@@ -9,8 +10,9 @@
 #define HOSTS_MAX 10u         /* … and 1 GB/s in all */
 #define SLOWER_MAX 4.0        /* per measurement: one pause of the file server must not end all checkpoints */
 #define DOUBLINGS_MAX 5u
-#define MARGIN 2.0         /* on the estimate, before a time limit */
-#define GUESS_MARGIN 16.0  /* the same if the speed is only assumed, and being late would lose all */
+#define UNNOTICED_NS TRM_NS_PER_S /* as a delay of a stop */
+#define MARGIN 2.0                /* on the estimate, before a time limit */
+#define GUESS_MARGIN 16.0         /* the same if the speed is only assumed, and being late would lose all */
 #define WORKED_PER_LEFT 3u /* where a part is of use, only a launch's last quarter is urgent; else half */
 
 static double ns_per_byte(const trm_checkpoint_cost *self, uint32_t hosts)
@@ -36,11 +38,16 @@ void trm_checkpoint_cost_learn(trm_checkpoint_cost *self, uint64_t weight, uint3
     self->failures = 0;
 }
 
-bool trm_checkpoint_pays(const trm_checkpoint_cost *self, uint64_t cost_ns, uint64_t unsaved_ns)
+bool trm_checkpoint_pays(const trm_checkpoint_cost *self, uint64_t cost_ns, uint64_t unsaved_ns,
+                         uint64_t age_ns)
 {
     unsaved_ns >>= self->failures < DOUBLINGS_MAX ? self->failures : DOUBLINGS_MAX;
-    return unsaved_ns >= TRM_CHECKPOINT_WORK_MS_MIN * TRM_NS_PER_MS &&
-           unsaved_ns / TRM_CHECKPOINT_WORK_FACTOR >= cost_ns;
+    return unsaved_ns >= trm_save_interval_ns(cost_ns, age_ns);
+}
+
+bool trm_checkpoint_pays_at_stop(uint64_t cost_ns, uint64_t unsaved_ns)
+{
+    return cost_ns <= unsaved_ns + UNNOTICED_NS;
 }
 
 bool trm_checkpoint_is_urgent(const trm_checkpoint_cost *self, uint64_t cost_ns,

@@ -6,10 +6,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define TRM_CHECKPOINT_WORK_FACTOR 25u /* unsaved time over the time to save it, so at most 4% is lost */
-#define TRM_CHECKPOINT_WORK_MS_MIN 2000u
-/* A run weighs its size, and this much for its file and syncs. */
+/* A run weighs its size, and this much for its file and syncs. Small runs share them. */
 #define TRM_CHECKPOINT_FILE_BYTES (1u << 20)
+#define TRM_CHECKPOINT_SMALL_RUN_BYTES (2u << 10) /* for its messages */
 
 /* All zero: nothing is measured yet. */
 typedef struct trm_checkpoint_cost {
@@ -21,8 +20,12 @@ typedef struct trm_checkpoint_cost {
 uint64_t trm_checkpoint_cost_ns(const trm_checkpoint_cost *self, uint64_t weight, uint32_t hosts);
 /* Learns from a checkpoint of `weight` > 0 that has succeeded. */
 void trm_checkpoint_cost_learn(trm_checkpoint_cost *self, uint64_t weight, uint32_t hosts, uint64_t took_ns);
-/* Whether `unsaved_ns` of work outweigh `cost_ns`. Each failure in a row doubles the work needed. */
-bool trm_checkpoint_pays(const trm_checkpoint_cost *self, uint64_t cost_ns, uint64_t unsaved_ns);
+/* Whether `unsaved_ns` of work outweigh `cost_ns` (jobs/model/save_interval.h). Each failure in a row doubles
+ * the work needed. */
+bool trm_checkpoint_pays(const trm_checkpoint_cost *self, uint64_t cost_ns, uint64_t unsaved_ns,
+                         uint64_t age_ns);
+/* The same when a launch stops, and the loss is certain. */
+bool trm_checkpoint_pays_at_stop(uint64_t cost_ns, uint64_t unsaved_ns);
 
 typedef struct trm_checkpoint_deadline {
     uint64_t worked_ns, left_ns; /* of the launch, until it stops */

@@ -3,6 +3,7 @@
 
 #include "runtime/base/diag.h"
 #include "runtime/os/same_disk.h"
+#include "scheduler/master/data/bundler.h"
 #include "scheduler/master/data/checkpoint_cost.h"
 #include "scheduler/master/data/holds.h"
 #include "scheduler/master/time_limit.h"
@@ -14,7 +15,7 @@
 #include <stdlib.h>
 
 #define REFS_MAX 4096u /* runs per SAVED command */
-#define LOOK_MS 1000u  /* interval between looks at the time limit */
+#define LOOK_MS 1000u  /* interval between surveys */
 #define ROOM_MS 1000u  /* after a removal, for the log and running tasks to find the space */
 
 typedef enum phase { IDLE, COPYING, RECORDING, SWEEPING } phase;
@@ -30,9 +31,11 @@ struct trm_checkpoints {
     const trm_turn *turn;
     trm_holds holds;
     trm_transfers transfers;
+    trm_bundler bundler;
     trm_checkpoint_cost cost;
     phase phase;
-    uint64_t idle_ns, look_ns; /* since when no checkpoint is in progress; the next look at the time limit */
+    uint64_t idle_ns, look_ns; /* since when no checkpoint is in progress; the next survey */
+    uint64_t saved_ns;         /* when the last complete checkpoint began */
     bool has_new_data_set, keeps_progress, has_warned;
 
     /* The checkpoint in progress. */
@@ -53,7 +56,7 @@ struct trm_checkpoints {
 
     /* The stop. */
     uint64_t stop_ns;
-    bool is_last, has_stopped;
+    bool is_last, is_declined, has_stopped;
 };
 
 static const trm_stage_set no_stages;
@@ -67,7 +70,8 @@ trm_status trm_checkpoints_create(trm_checkpoints **out, const trm_dispatch *on,
     self->on = on;
     self->turn = on->turn;
     self->transfers = (trm_transfers){.turn = on->turn, .ranks = on->ranks};
-    self->idle_ns = on->turn->now_ns;
+    self->bundler.turn = on->turn;
+    self->idle_ns = self->saved_ns = on->turn->now_ns;
     self->recorded = on->turn->job->checkpoints;
     trm_holds_init(&self->holds, on->turn, on->proposals, on->ranks, replicas);
     *out = self;
@@ -79,11 +83,18 @@ void trm_checkpoints_destroy(trm_checkpoints *self)
     if (!self)
         return;
     trm_transfers_close(&self->transfers);
+    trm_bundler_close(&self->bundler);
     trm_work_detach(self->sweep);
     if (self->full_disk)
         trm_work_detach(&self->full_disk->work);
     free(self->copied);
     free(self);
+}
+
+/* The tasks of a farm only copy results that its queue keeps. */
+static bool is_enabled(const trm_checkpoints *self)
+{
+    return !self->turn->config->spec->no_checkpoints && !self->turn->config->spec->queue.dir;
 }
 
 static uint32_t hosts(const trm_checkpoints *self)
@@ -99,11 +110,6 @@ static void warn(trm_checkpoints *self, const char *what, const char *why)
 
 /* ---- Copying ------------------------------------------------------------------------------------------ */
 
-static bool is_unsaved(const trm_table_task *task)
-{
-    return task->state == TRM_TASK_COMMITTED && !task->empty && !task->saved;
-}
-
 static bool is_at_hand(const trm_checkpoints *self, const trm_table_task *task)
 {
     return trm_table_is_live(task, self->turn->epoch) &&
@@ -116,11 +122,12 @@ static void survey_frontier(trm_checkpoints *self)
     const trm_table_job *job = self->turn->job;
     assert(self->phase == IDLE);
     trm_table_frontier(job, &self->stages);
-    self->unsaved = (survey){0};
+    self->unsaved = (survey){.weight = TRM_CHECKPOINT_FILE_BYTES};
     for (uint32_t i = job->stages.count; trm_stage_set_previous(&self->stages, &i);) {
-        uint64_t weight = trm_tasks_stage(self->on->tasks, i)->out_bytes + TRM_CHECKPOINT_FILE_BYTES;
+        uint64_t weight = trm_tasks_stage(self->on->tasks, i)->out_bytes;
+        weight += weight < TRM_BUNDLED_BYTES_MAX ? TRM_CHECKPOINT_SMALL_RUN_BYTES : TRM_CHECKPOINT_FILE_BYTES;
         for (uint32_t task = job->stages.at[i].begin; task < job->stages.at[i].end; task++) {
-            if (!is_unsaved(&job->task[task]))
+            if (!trm_table_is_unsaved(&job->task[task]))
                 continue;
             bool at_hand = is_at_hand(self, &job->task[task]);
             self->unsaved.at_hand += at_hand;
@@ -145,8 +152,8 @@ static bool request_all(trm_checkpoints *self)
     for (uint32_t i = job->stages.count; trm_stage_set_previous(&self->stages, &i);) {
         for (uint32_t task = job->stages.at[i].begin; task < job->stages.at[i].end; task++) {
             const trm_table_task *at = &job->task[task];
-            if (is_unsaved(at) && is_at_hand(self, at) &&
-                !trm_transfers_add(&self->transfers, task, at->rank))
+            if (trm_table_is_unsaved(at) && is_at_hand(self, at) &&
+                !trm_transfers_add(&self->transfers, trm_transfers_of_task(&self->transfers, task), at->rank))
                 return false;
         }
     }
@@ -169,14 +176,36 @@ static void begin(trm_checkpoints *self)
         fail(self, "the leader is out of memory");
 }
 
+static void note_copied(trm_checkpoints *self, const trm_transfer *run)
+{
+    assert(self->phase == COPYING && self->copied_count < self->unsaved.at_hand);
+    self->copied[self->copied_count++] =
+        (trm_output_ref){.epoch = self->turn->epoch, .task = run->task, .attempt = run->attempt};
+}
+
+static void take_bundled(trm_checkpoints *self, trm_bundle_work *done)
+{
+    size_t count;
+    const trm_transfer *run = trm_bundle_runs(done, &count);
+    for (size_t i = 0; i < count && done->status == TRM_OK; i++)
+        note_copied(self, &run[i]);
+    if (done->status != TRM_OK)
+        fail(self, done->err.text);
+    trm_work_detach(&done->work);
+}
+
 bool trm_checkpoints_answered(trm_checkpoints *self, uint32_t from, const trm_transferred *answer)
 {
+    bool is_small = answer->status == TRM_OK && answer->run_len;
+    trm_bundle_work *bundle = is_small ? trm_bundler_room(&self->bundler) : NULL;
+    if (is_small && !bundle)
+        return true;
     if (!trm_transfers_answered(&self->transfers, from, &answer->of))
         return false;
-    assert(self->phase == COPYING && self->copied_count < self->unsaved.at_hand);
-    if (answer->status == TRM_OK)
-        self->copied[self->copied_count++] = (trm_output_ref){
-            .epoch = self->turn->epoch, .task = answer->of.task, .attempt = answer->of.attempt};
+    if (is_small)
+        trm_bundle_append_add(bundle, answer);
+    else if (answer->status == TRM_OK)
+        note_copied(self, &answer->of);
     else if (answer->status == TRM_ELOST) /* dropped before the HOLD, or its readers will miss it too */
         self->has_gaps = true;
     else
@@ -245,6 +274,7 @@ static void record_whole(trm_checkpoints *self)
                               self->turn->now_ns - self->begun_ns);
     trm_events_count(self->on->events, "checkpoint", self->copied_count);
     self->keeps_progress = true;
+    self->saved_ns = self->begun_ns;
     self->has_warned = false;
 }
 
@@ -276,7 +306,9 @@ static void advance(trm_checkpoints *self, uint64_t *wake_ns)
 {
     for (uint32_t task; trm_transfers_step(&self->transfers, &task, wake_ns);)
         self->has_gaps = true;
-    if (self->phase == COPYING && !self->transfers.count)
+    for (trm_bundle_work *done; (done = trm_bundler_step(&self->bundler, self->transfers.count, wake_ns));)
+        take_bundled(self, done);
+    if (self->phase == COPYING && !self->transfers.count && trm_bundler_is_idle(&self->bundler))
         end_copying(self);
     if (self->phase == RECORDING && self->turn->job->checkpoints >= self->recorded)
         sweep(self, &self->turn->job->saved);
@@ -375,33 +407,36 @@ void trm_checkpoints_committed(trm_checkpoints *self, uint32_t task)
         job->stages.at[stage].names && job->stage[stage].committed == job->stage[stage].tasks;
 }
 
+static bool pays(const trm_checkpoints *self, uint64_t cost_ns)
+{
+    const trm_turn *turn = self->turn;
+    return trm_checkpoint_pays(&self->cost, cost_ns, turn->now_ns - self->idle_ns,
+                               turn->now_ns - turn->begun_ns);
+}
+
 static bool is_urgent(const trm_checkpoints *self, uint64_t cost_ns)
 {
     const trm_turn *turn = self->turn;
     uint64_t limit_ns = trm_time_limit_ns(turn->config->spec);
     if (limit_ns <= turn->now_ns || !trm_spec_can_resume(turn->config->spec))
         return false;
-    if (self->cost.failures && !trm_checkpoint_pays(&self->cost, 0, turn->now_ns - self->idle_ns))
+    if (self->cost.failures && !pays(self, 0))
         return false;
     uint64_t worked_ms = turn->wall_ms > turn->table->epoch_ms ? turn->wall_ms - turn->table->epoch_ms : 0;
     trm_checkpoint_deadline deadline = {.worked_ns = worked_ms * TRM_NS_PER_MS,
                                         .left_ns = limit_ns - turn->now_ns,
-                                        .stop_ns = TRM_CHECKPOINT_STOP_MS * TRM_NS_PER_MS,
+                                        .stop_ns = TRM_SAVE_STOP_MS * TRM_NS_PER_MS,
                                         .needs_all = trm_table_has_driver(turn->job)};
     return trm_checkpoint_is_urgent(&self->cost, cost_ns, &deadline);
 }
 
-static bool pays(const trm_checkpoints *self, uint64_t cost_ns)
-{
-    return self->has_new_data_set &&
-           trm_checkpoint_pays(&self->cost, cost_ns, self->turn->now_ns - self->idle_ns);
-}
-
-/* A survey visits every run, so it is left out where no cost could change the answer. */
+/* A survey visits every run, so it is left out where no cost could change the answer. A loop has the least to
+ * save when a data set is complete. */
 static bool is_due(trm_checkpoints *self)
 {
-    bool looks = self->turn->now_ns >= self->look_ns && is_urgent(self, UINT64_MAX);
-    if (!looks && !pays(self, 0))
+    if (self->turn->now_ns < self->look_ns && !self->has_new_data_set)
+        return false;
+    if (!pays(self, 0) && !(self->turn->now_ns >= self->look_ns && is_urgent(self, UINT64_MAX)))
         return false;
     self->look_ns = trm_turn_in(self->turn, LOOK_MS);
     survey_frontier(self);
@@ -418,7 +453,7 @@ bool trm_checkpoints_step(trm_checkpoints *self, uint64_t *wake_ns)
         trm_holds_advance(&self->holds);
     if (take_full_disk(self) || is_log_full(self))
         make_room(self);
-    else if (!is_freeing(self) && !self->turn->config->spec->no_checkpoints && is_due(self))
+    else if (!is_freeing(self) && is_enabled(self) && is_due(self))
         begin(self);
     self->has_new_data_set = false;
     advance(self, wake_ns);
@@ -428,47 +463,33 @@ bool trm_checkpoints_step(trm_checkpoints *self, uint64_t *wake_ns)
 
 /* ---- The stop ------------------------------------------------------------------------------------------ */
 
-static bool has_data_sets(const trm_table_job *job)
-{
-    for (uint32_t i = 0; i < job->stages.count; i++)
-        if (job->stages.at[i].names)
-            return true;
-    return false;
-}
-
-/* The map output of a single job may be as large as its input, so it is saved only where a time limit
- * shows that scratch belongs to an allocation. */
-static bool saves_at_stop(const trm_checkpoints *self)
-{
-    const trm_spec *spec = self->turn->config->spec;
-    if (spec->no_checkpoints || !trm_spec_can_resume(spec) || spec->queue.dir)
-        return false;
-    return spec->deadline_ns || has_data_sets(self->turn->job);
-}
-
 /* A launch that stops well before its limit may use the rest. */
 static uint64_t saving_ends_ns(const trm_checkpoints *self, bool is_out_of_time)
 {
     uint64_t from_ns = self->stop_ns, limit_ns = trm_time_limit_ns(self->turn->config->spec);
     if (is_out_of_time && limit_ns > from_ns)
         from_ns = limit_ns;
-    return from_ns + TRM_CHECKPOINT_STOP_MS * TRM_NS_PER_MS;
+    return from_ns + TRM_SAVE_STOP_MS * TRM_NS_PER_MS;
 }
 
-static void begin_last(trm_checkpoints *self)
+/* A launch that runs out of time must save at any cost, or the next one would get no further. */
+static void begin_last(trm_checkpoints *self, bool is_out_of_time)
 {
     self->is_last = true;
     self->has_warned = self->has_failed = false;
     survey_frontier(self);
     self->has_gaps = self->unsaved.out_of_reach > 0;
-    if (self->unsaved.at_hand)
+    uint64_t cost_ns = trm_checkpoint_cost_ns(&self->cost, self->unsaved.weight, hosts(self));
+    self->is_declined =
+        !is_out_of_time && !trm_checkpoint_pays_at_stop(cost_ns, self->turn->now_ns - self->saved_ns);
+    if (self->unsaved.at_hand && !self->is_declined)
         begin(self);
 }
 
 static void cut_short(trm_checkpoints *self)
 {
     char why[128];
-    snprintf(why, sizeof why, "there was time for %u of its %u files", self->copied_count,
+    snprintf(why, sizeof why, "there was time for %u of its %u runs", self->copied_count,
              self->unsaved.at_hand);
     warn(self, "the last checkpoint is incomplete", why);
     record_part(self);
@@ -476,7 +497,7 @@ static void cut_short(trm_checkpoints *self)
 
 static void end_stop(trm_checkpoints *self)
 {
-    if (self->has_failed)
+    if (self->has_failed || self->is_declined)
         return;
     if (self->phase == COPYING)
         cut_short(self);
@@ -491,13 +512,13 @@ bool trm_checkpoints_stop(trm_checkpoints *self, bool is_out_of_time, uint64_t *
 {
     if (!self->stop_ns) {
         self->stop_ns = self->turn->now_ns;
-        self->has_stopped = !saves_at_stop(self);
+        self->has_stopped = !is_enabled(self) || !trm_spec_can_resume(self->turn->config->spec);
     }
     if (self->has_stopped)
         return false;
     advance(self, wake_ns);
     if (self->phase == IDLE && !self->is_last && trm_proposals_are_decided(self->on->proposals)) {
-        begin_last(self);
+        begin_last(self, is_out_of_time);
         advance(self, wake_ns);
     }
     uint64_t end_ns = saving_ends_ns(self, is_out_of_time);

@@ -4,9 +4,9 @@
  *     IDLE ─ HOLD ─▶ COPYING ─ SAVED, CHECKPOINT ─▶ RECORDING ─▶ SWEEPING the old one ─▶ IDLE
  *                       └─ a copy fails, or its rank is lost ──▶ SWEEPING the new one ─▶ IDLE
  *
- * A checkpoint begins when a data set is complete and saving pays (checkpoint_cost.h), before the time limit,
- * and when a program stops. It copies only the runs that the last one lacks. The last one stays until the log
- * has the new one, so a leader's death costs only the checkpoint in progress.
+ * A checkpoint begins whenever saving pays (checkpoint_cost.h), also when the job stops or fails. It copies
+ * only the runs that the last one lacks. The last one stays until the log has the new one, so a leader's
+ * death costs only the checkpoint in progress.
  *
  * A failure is a warning. If the job itself runs out of space on that disk, the checkpoint is removed. But at
  * a full quota the last one stays: others may share the quota, and keep it full whatever this job frees. */

@@ -6,6 +6,8 @@
 
 #include <assert.h>
 
+#define SEARCHES_MAX 3u /* that fail */
+
 void trm_restores_init(trm_restores *self, const trm_turn *turn, trm_events *events, trm_ranks *ranks)
 {
     *self = (trm_restores){.transfers = {.turn = turn, .ranks = ranks, .restores = true}, .events = events};
@@ -15,6 +17,7 @@ void trm_restores_close(trm_restores *self)
 {
     trm_transfers_close(&self->transfers);
     trm_writer_close(&self->waiting);
+    trm_work_detach(self->search ? &self->search->work : NULL);
 }
 
 static void no_memory(const trm_restores *self)
@@ -24,7 +27,8 @@ static void no_memory(const trm_restores *self)
 
 void trm_restores_add(trm_restores *self, uint32_t task)
 {
-    trm_put_u32(&self->waiting, task);
+    trm_transfer what = trm_transfers_of_task(&self->transfers, task);
+    trm_put_bytes(&self->waiting, &what, sizeof what);
     if (!trm_writer_ok(&self->waiting))
         no_memory(self);
 }
@@ -106,19 +110,47 @@ static uint32_t choose_rank(trm_restores *self, uint32_t task)
     return fallback;
 }
 
-static void assign(trm_restores *self)
+static void begin_search(trm_restores *self)
 {
-    while (self->waiting.len) {
-        uint32_t task = trm_load_u32(self->waiting.data + self->waiting.len - sizeof task);
-        uint32_t rank = choose_rank(self, task);
-        if (rank == TRM_RANK_NONE || trm_ranks_at(self->transfers.ranks, rank)->setup_due)
-            return;
-        if (!trm_transfers_add(&self->transfers, task, rank)) {
-            no_memory(self);
-            return;
-        }
-        self->waiting.len -= sizeof task;
+    const trm_master_config *config = self->transfers.turn->config;
+    self->search = trm_bundle_search_create(config->fs, config->spec->state_dir);
+    if (!self->search) {
+        no_memory(self);
+        return;
     }
+    self->search->runs = self->waiting;
+    self->waiting = (trm_writer){0};
+    trm_background_submit(config->background, &self->search->work);
+}
+
+/* A passing error must not cost the saved work. After the last try, the runs that were not found are lost. */
+static bool has_searched(trm_restores *self)
+{
+    if (self->search->status == TRM_OK)
+        return true;
+    if (++self->failed_searches < SEARCHES_MAX) {
+        trm_background_submit(self->transfers.turn->config->background, &self->search->work);
+        return false;
+    }
+    give_up(self, self->search->err.text);
+    return true;
+}
+
+/* Returns whether all runs of the search have a rank. */
+static bool assign(trm_restores *self)
+{
+    size_t count;
+    const trm_transfer *run = trm_bundle_runs(self->search, &count);
+    for (; count--; self->search->runs.len -= sizeof *run) {
+        uint32_t rank = choose_rank(self, run[count].task);
+        if (rank == TRM_RANK_NONE || trm_ranks_at(self->transfers.ranks, rank)->setup_due)
+            return false;
+        if (!trm_transfers_add(&self->transfers, run[count], rank)) {
+            no_memory(self);
+            return false;
+        }
+    }
+    return true;
 }
 
 void trm_restores_step(trm_restores *self, uint64_t *wake_ns)
@@ -126,7 +158,13 @@ void trm_restores_step(trm_restores *self, uint64_t *wake_ns)
     if (self->waiting.len && !self->has_announced)
         trm_info("restoring intermediate data from the checkpoint");
     self->has_announced |= self->waiting.len > 0;
-    assign(self);
+    if (!self->search && self->waiting.len)
+        begin_search(self);
+    if (self->search && trm_work_is_done(&self->search->work) && has_searched(self) && assign(self)) {
+        trm_work_detach(&self->search->work);
+        self->search = NULL;
+        trm_wake_at(wake_ns, self->transfers.turn->now_ns);
+    }
     for (uint32_t task; trm_transfers_step(&self->transfers, &task, wake_ns);) {
         trm_restores_add(self, task);
         trm_wake_at(wake_ns, self->transfers.turn->now_ns);

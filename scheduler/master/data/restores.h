@@ -4,16 +4,20 @@
  *                     ▲                   │
  *                     └───────────────────┘ the rank is lost, or fails and another one may not
  *
+ * The master first looks for the run in the bundles.
  * If no rank has room for a run, the job fails and keeps its checkpoint. */
 #ifndef TRM_SCHEDULER_MASTER_RESTORES_H
 #define TRM_SCHEDULER_MASTER_RESTORES_H
 
 #include "scheduler/master/data/transfers.h"
+#include "scheduler/state/run_bundles.h"
 
 typedef struct trm_restores {
     trm_transfers transfers;
     trm_events *events;
-    trm_writer waiting;                        /* u32 tasks */
+    trm_writer waiting;      /* trm_transfer */
+    trm_bundle_work *search; /* in progress, or with runs that still need a rank; or NULL */
+    uint32_t failed_searches;
     uint32_t next_rank;                        /* for runs whose preferred rank cannot take them */
     uint32_t restored;                         /* since the last event */
     uint8_t has_failed[TRM_RANKS_MAX / 8 + 1]; /* a bit per rank; this bounds the retries */

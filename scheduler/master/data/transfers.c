@@ -21,10 +21,19 @@ void trm_transfers_close(trm_transfers *self)
     self->of = NULL;
 }
 
-bool trm_transfers_add(trm_transfers *self, uint32_t task, uint32_t rank)
+trm_transfer trm_transfers_of_task(const trm_transfers *self, uint32_t task)
 {
     const trm_table_job *job = self->turn->job;
-    assert(rank < self->turn->config->ranks && job->task[task].state == TRM_TASK_COMMITTED);
+    assert(job->task[task].state == TRM_TASK_COMMITTED);
+    return (trm_transfer){.stage = trm_stages_find(&job->stages, task),
+                          .task = task,
+                          .attempt = job->task[task].attempt,
+                          .restores = self->restores};
+}
+
+bool trm_transfers_add(trm_transfers *self, trm_transfer what, uint32_t rank)
+{
+    assert(rank < self->turn->config->ranks);
     if (!self->of)
         self->of = calloc(self->turn->config->ranks, sizeof *self->of);
     if (!self->of)
@@ -38,10 +47,7 @@ bool trm_transfers_add(trm_transfers *self, uint32_t task, uint32_t rank)
         list->at = grown;
         list->room = room;
     }
-    list->at[list->count++] = (trm_transfer){.stage = trm_stages_find(&job->stages, task),
-                                             .task = task,
-                                             .attempt = job->task[task].attempt,
-                                             .restores = self->restores};
+    list->at[list->count++] = what;
     self->count++;
     self->look_ns = 0;
     return true;

@@ -22,8 +22,10 @@ typedef struct trm_transfers {
 } trm_transfers;
 
 void trm_transfers_close(trm_transfers *self);
-/* Requests the transfer of the task's committed run. Returns false if out of memory. */
-bool trm_transfers_add(trm_transfers *self, uint32_t task, uint32_t rank);
+/* Returns a request for the task's committed run. */
+trm_transfer trm_transfers_of_task(const trm_transfers *self, uint32_t task);
+/* Returns false if out of memory. */
+bool trm_transfers_add(trm_transfers *self, trm_transfer what, uint32_t rank);
 /* Withdraws the requests that no rank has been sent. */
 void trm_transfers_withdraw(trm_transfers *self);
 /* Ends the request that `from` has answered. Returns false if there is no such request. */

@@ -11,7 +11,7 @@
 
 #define PARTITIONS 2u
 #define REQUESTS_MAX 256u
-#define PAYS_MS (TRM_CHECKPOINT_WORK_MS_MIN + 100u)
+#define PAYS_MS (TRM_SAVE_WORK_MS_MIN + 100u)
 #define STOP_MS 20000u /* before the time limit */
 
 static struct request {
@@ -51,7 +51,8 @@ static void answer_last(trm_status status)
     struct request one = requests[--requests_count];
     if (!one.what.restores)
         assert_int_equal(trm_fs_make_dirs(w->fs, dir_of(one.what.stage), 0, &(trm_err){0}), TRM_OK);
-    trm_transferred_encode(&(trm_transferred){one.what, status, {.text = "the reason"}}, &body);
+    trm_transferred_encode(&(trm_transferred){.of = one.what, .status = status, .why.text = "the reason"},
+                           &body);
     send_frame(one.to, TRM_WIRE_TRANSFERRED, &body);
 }
 
@@ -275,8 +276,8 @@ static void a_slow_file_server_gets_fewer_checkpoints(void **state)
     const uint64_t weight = 100000000, took_ns = 3 * TRM_NS_PER_S;
     trm_checkpoint_cost_learn(&cost, weight, 1, took_ns);
     assert_int_equal(trm_checkpoint_cost_ns(&cost, 2 * weight, 1), 2 * took_ns);
-    assert_false(trm_checkpoint_pays(&cost, took_ns, 20 * took_ns));
-    assert_true(trm_checkpoint_pays(&cost, took_ns, 25 * took_ns));
+    assert_false(trm_checkpoint_pays(&cost, took_ns, 20 * took_ns, 0));
+    assert_true(trm_checkpoint_pays(&cost, took_ns, 25 * took_ns, 0));
     trm_checkpoint_cost_learn(&cost, weight, 1, 100 * took_ns);
     assert_int_equal(trm_checkpoint_cost_ns(&cost, weight, 1), 4 * took_ns);
 }
@@ -337,8 +338,8 @@ static void a_stop_does_not_wait_long_and_keeps_the_old_checkpoint(void **state)
     trm_master_interrupt(w->master, "stopped");
     run_ms(SOON_MS);
     answer_last(TRM_OK);
-    assert_between(TRM_CHECKPOINT_STOP_MS - 100, TRM_CHECKPOINT_STOP_MS + 100, is_over());
-    assert_int_equal(said("there was time for 1 of its 2 files"), 1);
+    assert_between(TRM_SAVE_STOP_MS - 100, TRM_SAVE_STOP_MS + 100, is_over());
+    assert_int_equal(said("there was time for 1 of its 2 runs"), 1);
     assert_true(has_files(old) && run_of(old)->saved);
 }
 
