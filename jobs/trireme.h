@@ -267,7 +267,10 @@ typedef struct trm_job {
      * tasks, each of which gets a consecutive range of its values. Set it only if concatenating what they
      * emit gives the same result as one call of `reduce`. */
     bool divisible;
-    const void *reserved[6];
+    /* The keys, of the row "u" or "i", number things from 0 up. They are then dealt evenly over the partitions, and for the data sets that the job writes with such keys, row i of trm_side_matrix() is key i. */
+    bool dense __attribute__((aligned(8)));
+
+    const void *reserved[5];
 } trm_job;
 
 /* Declares a job at file scope: TRM_JOB(words, .in = …, .reduce = …); `words` is both the job's name and a
@@ -318,7 +321,7 @@ TRM_API void *trm_vector(trm_task *task, const void *key, size_t key_len, size_t
 TRM_API void trm_emitf(trm_task *task, const void *key, size_t key_len, const char *format, ...)
     TRM_PRINTF(4, 5);
 
-/* Emits a pair to the given output. Call it from reduce, or from map in a map-only job. */
+/* Emits a pair to the given output. Call it from reduce, or from map in a map-only job that writes files. */
 TRM_API void trm_emit_to(trm_task *task, unsigned output, const void *key, size_t key_len, const void *value,
                          size_t value_len);
 
@@ -673,7 +676,7 @@ TRM_API uint64_t trm_batch_place(trm_task *task);
 
 /* Returns all of a side input, valid until the task ends. A table or an array is read as by .whole = "*",
  * once per host. "name:x,y" chooses its fields. The rows of a data set are its values, in the order of
- * trm_side(); they must be doubles, and equally long. */
+ * trm_side(), or of their keys if a `dense` job writes it; they must be doubles, and equally long. */
 TRM_API const trm_matrix *trm_side_matrix(trm_task *task, const char *name);
 
 /* ---- Arrays as the output ------------------------------------------------------------------------------

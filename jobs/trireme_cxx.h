@@ -140,21 +140,22 @@ template <class Job> void guard_all(Job *job, bool on)
  * and TRM_JOB picks one by the text of its arguments. A new field of trm_job belongs in each of them. */
 template <int order> struct fields;
 #define TRM_FIELD(name) decltype(trm_job::name) name{}; /* NOLINT(bugprone-macro-parentheses) */
-#define TRM_ORDER(order, a, b, c, d, e, f, g, h, i, j, k, l)                                                 \
+#define TRM_ORDER(order, a, b, c, d, e, f, g, h, i, j, k, l, m)                                              \
     template <> struct fields<order> {                                                                       \
-        [[maybe_unused]] static constexpr const char *names[] = {#a, #b, #c, #d, #e, #f,     #g,             \
-                                                                 #h, #i, #j, #k, #l, nullptr};               \
+        [[maybe_unused]] static constexpr const char *names[] = {#a, #b, #c, #d, #e, #f, #g,                 \
+                                                                 #h, #i, #j, #k, #l, #m, nullptr};           \
         TRM_FIELD(a)                                                                                         \
         TRM_FIELD(b)                                                                                         \
         TRM_FIELD(c)                                                                                         \
         TRM_FIELD(d)                                                                                         \
         TRM_FIELD(e)                                                                                         \
-        TRM_FIELD(f) TRM_FIELD(g) TRM_FIELD(h) TRM_FIELD(i) TRM_FIELD(j) TRM_FIELD(k) TRM_FIELD(l)           \
+        TRM_FIELD(f)                                                                                         \
+        TRM_FIELD(g) TRM_FIELD(h) TRM_FIELD(i) TRM_FIELD(j) TRM_FIELD(k) TRM_FIELD(l) TRM_FIELD(m)           \
     }
-TRM_ORDER(0, help, in, out, side, totals, key, setup, cleanup, reduce, sorted, divisible, configure);
-TRM_ORDER(1, help, in, key, setup, reduce, cleanup, sorted, divisible, configure, out, side, totals);
-TRM_ORDER(2, help, key, setup, reduce, cleanup, sorted, divisible, configure, out, side, totals, in);
-TRM_ORDER(3, help, configure, key, setup, in, reduce, cleanup, sorted, divisible, out, side, totals);
+TRM_ORDER(0, help, in, out, side, totals, key, dense, setup, cleanup, reduce, sorted, divisible, configure);
+TRM_ORDER(1, help, in, key, dense, setup, reduce, cleanup, sorted, divisible, configure, out, side, totals);
+TRM_ORDER(2, help, key, dense, setup, reduce, cleanup, sorted, divisible, configure, out, side, totals, in);
+TRM_ORDER(3, help, configure, key, dense, setup, in, reduce, cleanup, sorted, divisible, out, side, totals);
 #undef TRM_ORDER
 #undef TRM_FIELD
 
@@ -215,6 +216,7 @@ template <class Fields> trm_job job_of(const char *name, const Fields &given) no
     job.reduce = given.reduce;
     job.sorted = given.sorted;
     job.divisible = given.divisible;
+    job.dense = given.dense;
     job.configure = given.configure;
     guard_all(&job, true);
     return job;

@@ -30,6 +30,10 @@ typedef struct trm_row {
 trm_status trm_row_parse(trm_row *self, const char *text, trm_err *err);
 /* Whether the row has doubles, and nothing else. */
 bool trm_row_is_doubles(const trm_row *self);
+static inline bool trm_row_is_integer(const trm_row *self)
+{
+    return self->numbers == 1 && !self->text && !self->open && self->piece[0].type != 'f';
+}
 bool trm_row_same(const trm_row *a, const trm_row *b);
 /* Whether the same numbers are marked, in the same way. */
 bool trm_row_same_marks(const trm_row *a, const trm_row *b);

@@ -262,6 +262,21 @@ static trm_status read_output(trm_shape *self, const trm_job *job, uint32_t outp
     return status;
 }
 
+static trm_status take_dense(const trm_shape *self, const trm_job *job, trm_data_sets *data, trm_err *err)
+{
+    bool has_integers = trm_row_is_integer(&self->key);
+    for (uint32_t i = 0; self->writes_data && i < self->outputs; i++) {
+        data->at[self->writes[i]].is_dense = trm_row_is_integer(&self->out_key[i]);
+        has_integers |= data->at[self->writes[i]].is_dense;
+    }
+    data->has_dense_job = true;
+    if (!has_integers)
+        return trm_err_set(err, TRM_EJOB,
+                           "job '%s' is .dense, so its keys must be integers: give it .key = \"u\"",
+                           job->name);
+    return TRM_OK;
+}
+
 trm_status trm_shape_of(trm_shape *self, const trm_job *job, trm_data_sets *data, trm_err *err)
 {
     trm_data_sets none = {0};
@@ -300,6 +315,8 @@ trm_status trm_shape_of(trm_shape *self, const trm_job *job, trm_data_sets *data
                         job->name);
     for (uint32_t i = 0; i < shape.outputs && shape.writes_data && status == TRM_OK; i++)
         status = add_data(&shape, job, i, data, err);
+    if (status == TRM_OK && job->dense)
+        status = take_dense(&shape, job, data, err);
     if (status == TRM_OK)
         *self = shape;
     return status;

@@ -9,13 +9,15 @@
 typedef struct trm_data_set {
     const char *name; /* borrowed from the job */
     trm_row key, value;
+    bool is_dense;    /* a dense job writes it, with integer keys */
     uint32_t readers; /* sources and side inputs that read it */
     /* The fold that all readers apply to it without a map, or NULL. If set, one value per key is enough. */
     void (*fold)(void *into, const void *value);
 } trm_data_set;
 
 typedef struct trm_data_sets {
-    bool again; /* with a driver: each may be written several times */
+    bool has_dense_job; /* then all integer keys are dealt evenly, because jobs share their partitions */
+    bool again;         /* with a driver: each may be written several times */
     uint32_t count;
     trm_data_set at[TRM_DATA_SETS_MAX];
 } trm_data_sets;

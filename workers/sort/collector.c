@@ -53,6 +53,7 @@ static void init_buffer(trm_collector *self, uint32_t data_set, const trm_fold *
                                        .seed = o->seed,
                                        .partitions = o->partitions,
                                        .hashes = !o->split_points,
+                                       .dealing = o->order[data_set]->dealing,
                                        .tail = o->order[data_set]->tail[o->source],
                                        .at_once = o->folds_at_once && fold && fold->op == TRM_FOLD_OP_CALL,
                                        .loops = o->traces != NULL};

@@ -87,13 +87,15 @@ __attribute__((always_inline)) static inline void make_entries(const spilling *s
     const trm_stored_pair first = s->first;
     const size_t count = s->count, suffix = s->suffix;
     const size_t tail = s->collector->order->tail[s->collector->options.source];
+    const trm_dealing dealing = s->collector->order->dealing;
     const uint8_t *records = s->records, *at = records;
     trm_sort_entry *entries = s->entries;
     uint32_t *partition = (uint32_t *)(entries + count);
     memset(ends, 0, partitions * sizeof *ends);
     for (size_t i = 0; partitions > 1 && i < count; i++) {
         trm_stored_pair p = pair_at(at, first, alike);
-        partition[i] = trm_key_partition_padded(p.key, p.key_len - tail, partitions);
+        partition[i] = dealing.is_even ? trm_dealt_partition(dealing, p.key, partitions)
+                                       : trm_key_partition_padded(p.key, p.key_len - tail, partitions);
         at = p.value + p.value_len;
     }
     for (size_t i = 0; partitions > 1 && i < count; i++) /* on its own, or each count waits for a hash */
@@ -439,6 +441,8 @@ uint32_t trm_collector_partition_of(const trm_collector *self, const void *key, 
     const trm_collector_options *o = &self->options;
     if (o->split_points)
         return self->first_partition + trm_split_points_find(o->split_points, key, key_len);
+    if (self->order->dealing.is_even)
+        return self->first_partition + trm_dealt_partition(self->order->dealing, key, o->partitions);
     return self->first_partition +
            trm_key_partition(key, trm_key_group_len(self->order, key, key_len), o->partitions);
 }

@@ -125,4 +125,19 @@ __attribute__((always_inline)) static inline uint32_t trm_key_partition_padded(c
     return trm_key_hash_partition(trm_key16_hash(words, len, TRM_KEY_HASH_SEED), partitions);
 }
 
+/* How encoded integers are dealt over the partitions in a program with a dense job. */
+typedef struct trm_dealing {
+    bool is_even;  /* otherwise keys are hashed */
+    uint64_t zero; /* encoded */
+} trm_dealing;
+
+/* Each round of `partitions` numbers gives every partition one, and the first gives partition i the number i.
+ * Later rounds begin anywhere, so that multiples of a number are spread too. */
+static inline uint32_t trm_dealt_partition(trm_dealing dealing, const void *key, uint32_t partitions)
+{
+    uint64_t number = __builtin_bswap64(trm_load_u64(key) ^ dealing.zero);
+    uint32_t first = trm_hash_partition(number / partitions * 0x9e3779b97f4a7c15u, partitions);
+    return (first + (uint32_t)(number % partitions)) % partitions;
+}
+
 #endif

@@ -32,7 +32,13 @@ typedef struct trm_key_order {
     uint8_t tail[TRM_SOURCES_MAX]; /* tail length by source; 0 unless ordered */
     trm_key_form form;
     uint64_t flip[2]; /* of integers: the encoding of 0 */
+    trm_dealing dealing;
 } trm_key_order;
+
+static inline void trm_key_order_deal(trm_key_order *self, bool evenly)
+{
+    self->dealing = (trm_dealing){evenly && self->form == TRM_KEY_INTEGER, self->flip[0]};
+}
 
 /* Borrows the shape. `reduces`: the job has a reduce, or a combine that takes its place, which may ask from
  * which source a value comes. */

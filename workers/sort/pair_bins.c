@@ -74,6 +74,7 @@ bool trm_pair_bins_open(trm_pair_bins *self, const trm_pair_bins_options *option
     trm_pair_bins made = {.base = options->base,
                           .count = options->partitions << levels,
                           .partitions = options->partitions,
+                          .dealing = options->dealing,
                           .tail = options->tail,
                           .staging_bytes = options->wanted_bytes / STAGING_SHARE,
                           .capacity = options->capacity};
@@ -180,6 +181,15 @@ __attribute__((noinline)) static bool read_numbers(const trm_pair_bins *self, ba
     return true;
 }
 
+/* Replaces the hashed partitions, in a pass of its own that other jobs do not pay for. */
+__attribute__((noinline)) static void deal(const trm_pair_bins *self, batch *some)
+{
+    for (size_t i = 0; i < some->count; i++)
+        some->bin[i] =
+            trm_dealt_partition(self->dealing, trm_record_load(some->record[i]).key, self->partitions)
+            << self->ranges.levels;
+}
+
 __attribute__((noinline)) static void copy_records(trm_pair_bins *self, const batch *from)
 {
     uint8_t *base = self->base;
@@ -214,6 +224,8 @@ void trm_pair_bins_scatter(trm_pair_bins *self, const uint8_t *end)
             read_keys(self, &some, end, ranges->depth, true);
         else if (!read_numbers(self, &some, end))
             read_keys(self, &some, end, 0, false);
+        if (self->dealing.is_even)
+            deal(self, &some);
         trm_key_ranges_find(ranges, some.bin, some.words, some.count + -some.count % TRM_RANGES_LANES);
         copy_records(self, &some);
     }

@@ -8,6 +8,7 @@
 #define TRM_WORKERS_PAIR_BINS_H
 
 #include "workers/sort/key_ranges.h"
+#include "workers/sort/key.h"
 
 /* Unless a record needs more. With an odd number of lines, the ends of bins use all sets of the cache. */
 #define TRM_PAIR_CHUNK_BYTES (17ul * 64)
@@ -30,6 +31,7 @@ typedef struct trm_pair_bins {
     trm_pair_bin *bin; /* by partition and range */
     uint32_t count;    /* 0: not open */
     uint32_t partitions;
+    trm_dealing dealing;
     size_t tail;
     size_t staging_bytes; /* the room for staged records */
     size_t used, capacity;
@@ -42,7 +44,8 @@ typedef struct trm_pair_bins_options {
     size_t capacity;     /* at most TRM_SORT_BYTES_MAX, with 256 more bytes of slack */
     size_t wanted_bytes; /* of the records that will come */
     uint32_t partitions; /* by hash */
-    size_t tail;         /* of every key */
+    trm_dealing dealing;
+    size_t tail; /* of every key */
 } trm_pair_bins_options;
 
 /* Chooses bins for records like the `count` staged ones, which end at `end` and have room for their sort

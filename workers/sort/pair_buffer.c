@@ -33,6 +33,7 @@ static void open_bins(trm_pair_buffer *self)
                                      .capacity = self->capacity,
                                      .wanted_bytes = self->limit,
                                      .partitions = self->hashed_partitions,
+                                     .dealing = self->dealing,
                                      .tail = self->tail};
     if (options.wanted_bytes > self->capacity / 2)
         options.wanted_bytes = self->capacity / 2;
@@ -135,6 +136,7 @@ void trm_pair_buffer_init(trm_pair_buffer *self, const trm_pair_buffer_options *
     self->at_once = options->at_once;
     self->hashed_partitions = options->hashes ? options->partitions : 1;
     self->tail = options->tail;
+    self->dealing = options->dealing;
     self->slots_max = slots;
     self->records = arena.base;
     self->tables_end = (uint64_t *)(arena.base + arena.bytes);

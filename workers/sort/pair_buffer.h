@@ -25,6 +25,7 @@
 #include "workers/runs/record.h"
 #include "workers/sort/arena.h"
 #include "workers/sort/folds.h"
+#include "workers/sort/key.h"
 #include "workers/sort/pair_bins.h"
 
 #define TRM_PAIR_KEY_SHORT 16u /* keys up to this length are handled as two words */
@@ -79,6 +80,7 @@ typedef struct trm_pair_buffer {
     size_t withheld;        /* from `room`, so that it ends with the sample for bins */
     bool may_bin;           /* in this attempt */
     uint32_t hashed_partitions;
+    trm_dealing dealing;
     size_t tail;
     trm_pair_bins bins;
     size_t trace_room;
@@ -95,7 +97,8 @@ typedef struct trm_pair_buffer_options {
     const trm_fold *fold; /* NULL: none */
     uint64_t seed;
     uint32_t partitions;
-    bool hashes;  /* to find a key's partition */
+    bool hashes; /* to find a key's partition */
+    trm_dealing dealing;
     size_t tail;  /* of every key (key_order.h) */
     bool at_once; /* no pair waits in the queue */
     bool loops;   /* with a fold: keep a trace, and therefore spill as late as possible */

@@ -123,6 +123,7 @@ static void take_job(trm_attempt *self)
     self->about = &self->env->metadata->job[self->stage.job];
     trm_attempt_take_sources(self);
     trm_key_order_init(&self->keys, self->shape, job->reduce || job->in[0].combine);
+    trm_key_order_deal(&self->keys, self->env->data && self->env->data->has_dense_job);
     memset(self->fold, 0, sizeof self->fold);
     for (uint32_t i = 0; i < self->shape->sources; i++)
         if (job->in[i].fold)
@@ -152,6 +153,7 @@ static trm_status take_data(trm_attempt *self)
                                       : reads ? shape->data[self->stage.source] - 1
                                               : shape->writes[i]];
         trm_key_order_of_data(&self->data[i].order, &self->data[i].shape, &of->key, &of->value);
+        trm_key_order_deal(&self->data[i].order, self->env->data->has_dense_job);
         self->data[i].folds = of->fold != NULL;
         if (of->fold)
             trm_fold_init(&self->data[i].fold, of->fold, &of->value);
