@@ -51,6 +51,7 @@ libtrm_la_SOURCES += jobs/plan/input_contents.c
 libtrm_la_SOURCES += jobs/plan/starts.c jobs/plan/starts.h
 libtrm_la_SOURCES += jobs/plan/stage_layout.c
 
+libtrm_la_SOURCES += jobs/plan/record_tasks.c jobs/plan/record_tasks.h
 libtrm_la_SOURCES += jobs/protocol/launch_options.h
 libtrm_la_SOURCES += jobs/protocol/launched.c jobs/protocol/launched.h
 libtrm_la_SOURCES += jobs/protocol/partition_set.c jobs/protocol/partition_set.h

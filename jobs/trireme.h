@@ -56,6 +56,7 @@ TRM_API const char *trm_version(void);
 #define TRM_KEY_BYTES_MAX (64u << 10) /* limit for a key plus the marked numbers of its value */
 #define TRM_FOLD_BYTES_MAX 256u       /* folds up to this size are quickest; no limit */
 #define TRM_PAD_BYTES 64u             /* readable bytes after a map's record; contents unspecified */
+#define TRM_TASK_RECORDS_MAX 65535u
 #define TRM_SOURCES_MAX 8
 #define TRM_OUTPUTS_MAX 8
 #define TRM_SIDES_MAX 8
@@ -187,12 +188,16 @@ typedef struct trm_source {
      * A data set's values must be doubles, which trm_batch_matrix() returns. Its keys are column[0]: numbers
      * if their row is one number, else their bytes as text. */
     int (*map_batch)(trm_task *task, const trm_batch *batch);
+    union {
     /* For map_batch: the axes of an array that no batch cuts, such as "lat,lon", or "*" for all but the
      * first. A record is then all cells along them, and a batch may exceed TRM_BATCH_ROWS_MAX cells. In
      * `fields`, "*" leaves out the axes, and numbers are refused; with TRM_READ_WHOLE_ROWS they mean "*".
      * In a table, "*" then leaves out the empty fields that end the first line. Outside CSV, the default
      * `separator` becomes "\t;, ". */
     const char *whole;
+    /* For `map`, if records are costly: the default of --task-records, up to TRM_TASK_RECORDS_MAX. Each task gets so many records of text, bytes or files, and tasks start in input order. */
+    uintptr_t task_records;
+    };
 } trm_source;
 
 typedef enum trm_format {

@@ -55,7 +55,7 @@ void trm_idle_cores_hint(const trm_spec *spec, const trm_plan *plan, uint64_t ex
     explain_caps(plan, executors);
     bool is_small = plan->bytes >= HINT_BYTES_MIN && plan->bytes <= TRM_SPLIT_BYTES_MIN;
     if (!spec->maps_by_command || spec->tasks || spec->split_bytes || !is_small || plan->tasks > 1 ||
-        executors < 2 || plan->files[0].fixed)
+        executors < 2 || plan->files[0].fixed || spec->task_records)
         return;
     trm_info("one process gets this small input; if each line is slow and stands alone, --tasks %" PRIu64
              " uses all cores",

@@ -4,6 +4,7 @@
 #define TRM_RANK_PLATFORM_H
 
 #include "runtime/os/background.h"
+#include "jobs/plan/task_sizes.h"
 #include "runtime/os/fs.h"
 #include "runtime/mpi/transport.h"
 #include "scheduler/state/replica.h"
@@ -22,6 +23,7 @@ typedef struct trm_platform {
     const uint64_t *longest_turn_ns; /* longest control loop iteration; NULL: not measured */
     uint32_t coordinator;            /* the rank that prepares this launch; the same on all ranks */
     uint64_t cores_given;            /* for the coordinator: as in idle_cores.h; 0: unknown */
+    trm_status (*read_records)(struct trm_record_cutter *cutter, trm_err *err); /* for trm_capacity */
     /* Asks for another launch, with `rank` as its coordinator; NULL: there will be none. */
     void (*hand_over)(void *context, uint32_t rank);
     void *context;

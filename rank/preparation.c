@@ -71,8 +71,10 @@ static trm_status submit(trm_preparation *self, trm_err *err)
                            "the job has %u outputs, which need a directory: give -o DIR, without --single",
                            registry->metadata.outputs_count);
     uint32_t executors = registry->executors < UINT32_MAX ? (uint32_t)registry->executors : UINT32_MAX;
-    trm_capacity capacity = {
-        .ranks = registry->ranks, .executors = executors, .memory_bytes = registry->executor_memory_bytes};
+    trm_capacity capacity = {.ranks = registry->ranks,
+                             .executors = executors,
+                             .memory_bytes = registry->executor_memory_bytes,
+                             .read_records = self->platform->read_records};
     trm_status status = trm_saved_rules_submit(&self->submission, self->spec, &registry->metadata, &capacity,
                                                self->platform->fs, err);
     self->submitted = status == TRM_OK;

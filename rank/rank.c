@@ -21,6 +21,7 @@
 #include "inspect/export/report.h"
 #include "runtime/os/fence.h"
 #include "runtime/os/watchdog.h"
+#include "workers/input/record_count.h"
 #include "workers/runs/scratch.h"
 #include "workers/worker/worker.h"
 
@@ -344,8 +345,10 @@ static trm_status begin(rank *self, const trm_options *options, trm_err *err)
     if (!local)
         trm_rank_network_choose(options, number, started);
     catch_signals(self->under_hydra);
-    self->platform =
-        (trm_platform){.fs = trm_fs_posix(), .entropy = entropy, .longest_turn_ns = &self->longest_turn_ns};
+    self->platform = (trm_platform){.fs = trm_fs_posix(),
+                                    .read_records = trm_read_records_to_cut,
+                                    .entropy = entropy,
+                                    .longest_turn_ns = &self->longest_turn_ns};
     trm_status status = trm_background_create(&self->platform.background, err);
     if (status == TRM_OK)
         status = trm_background_create(&files, err);

@@ -6,6 +6,7 @@
 #include "jobs/model/names.h"
 #include "jobs/model/total.h"
 #include "runtime/base/diag.h"
+#include "workers/input/record_count.h"
 #include "workers/runs/reduce_inputs.h"
 #include "workers/runs/run_store.h"
 #include "workers/task/kernel.h"
@@ -67,6 +68,7 @@ static trm_status make_plan(trial *self, trm_err *err)
 {
     trm_spec *spec = &self->spec;
     const trm_metadata *metadata = &self->kernel.metadata;
+    const trm_capacity capacity = {1, 1, MEMORY_BYTES, trm_read_records_to_cut};
     bool tasks_are_input = false;
     for (uint32_t i = 0; i < metadata->sources_count; i++)
         tasks_are_input |= metadata->source[i].form.form == TRM_FORM_NONE && spec->tasks > 1;
@@ -74,11 +76,11 @@ static trm_status make_plan(trial *self, trm_err *err)
         spec->tasks = 0;
         spec->split_bytes = ONE_SPLIT_BYTES;
     }
-    trm_status status = trm_plan_build(&self->plan, spec, metadata, 1, MEMORY_BYTES, err);
+    trm_status status = trm_plan_build_for(&self->plan, spec, metadata, &capacity, err);
     if (status == TRM_OK && !spec->split_bytes && spec->tasks <= 1 && self->plan.bytes) {
         spec->split_bytes = self->plan.bytes / TRM_TRIAL_TASKS + 1;
         trm_plan_close(&self->plan);
-        status = trm_plan_build(&self->plan, spec, metadata, 1, MEMORY_BYTES, err);
+        status = trm_plan_build_for(&self->plan, spec, metadata, &capacity, err);
     }
     if (status != TRM_OK)
         return status;

@@ -360,14 +360,16 @@ trm_status trm_metadata_add(trm_metadata *self, const trm_job *job, const trm_sh
 
 enum { FLAG_MAP_ONLY = 1, FLAG_FOLDS = 2, FLAG_SORTED = 4, FLAG_ONE_GROUP = 8, FLAG_DRIVER = 16, FLAGS = 31 };
 
-enum { JOB_MAP_ONLY = 1, JOB_SORTED = 2, JOB_ONE_GROUP = 4, JOB_REDUCES_DATA = 8, JOB_FLAGS = 15 };
+enum { JOB_MAP_ONLY = 1, JOB_SORTED = 2, JOB_ONE_GROUP = 4, JOB_REDUCES_DATA = 8 };
+enum { JOB_BY_RECORDS = 16, JOB_COLLECTS = 32, JOB_FLAGS = 63 };
 
 static void encode_job(const trm_metadata_job *self, trm_writer *out)
 {
     trm_put_string(out, self->name);
-    trm_put_u8(out, (uint8_t)((self->map_only ? JOB_MAP_ONLY : 0) | (self->sorted ? JOB_SORTED : 0) |
-                              (self->one_group ? JOB_ONE_GROUP : 0) |
-                              (self->reduces_data ? JOB_REDUCES_DATA : 0)));
+    trm_put_u8(out,
+               (uint8_t)((self->map_only ? JOB_MAP_ONLY : 0) | (self->sorted ? JOB_SORTED : 0) |
+                         (self->one_group ? JOB_ONE_GROUP : 0) | (self->reduces_data ? JOB_REDUCES_DATA : 0) |
+                         (self->by_records ? JOB_BY_RECORDS : 0) | (self->collects ? JOB_COLLECTS : 0)));
     trm_put_u8(out, self->sources_count);
     for (uint32_t i = 0; i < self->sources_count; i++)
         trm_put_u8(out, (uint8_t)(2 * self->data[i] + self->maps[i]));
@@ -390,6 +392,8 @@ static void decode_job(trm_metadata *self, uint32_t *data, trm_reader *in)
     job->sorted = flags & JOB_SORTED;
     job->one_group = flags & JOB_ONE_GROUP;
     job->reduces_data = flags & JOB_REDUCES_DATA;
+    job->by_records = flags & JOB_BY_RECORDS;
+    job->collects = flags & JOB_COLLECTS;
     job->sources_count = (uint8_t)trm_get_varint_max(in, TRM_SOURCES_MAX);
     uint32_t files = before ? before->files : 0;
     for (uint32_t i = 0; before && i < before->sources_count; i++)
@@ -476,6 +480,24 @@ static void encode_description(const trm_metadata *self, trm_writer *out)
         encode_job(&self->job[i], out);
 }
 
+static void encode_cut(const trm_record_cut *self, trm_writer *out)
+{
+    trm_put_varint(out, self->records);
+    trm_put_varint(out, self->reading);
+    trm_put_varint(out, self->is_table);
+    trm_put_varint(out, self->has_whole);
+    trm_put_string(out, self->separator);
+}
+
+static void decode_cut(trm_record_cut *self, trm_reader *in)
+{
+    self->records = (uint32_t)trm_get_varint_max(in, UINT32_MAX);
+    self->reading = trm_get_varint(in);
+    self->is_table = trm_get_varint_max(in, 1);
+    self->has_whole = trm_get_varint_max(in, 1);
+    trm_get_string(in, self->separator, sizeof self->separator);
+}
+
 void trm_metadata_encode(const trm_metadata *self, trm_writer *out)
 {
     encode_description(self, out);
@@ -486,6 +508,8 @@ void trm_metadata_encode(const trm_metadata *self, trm_writer *out)
     trm_put_u32(out, self->traits);
     for (uint32_t i = 0; i < self->sources_count; i++)
         trm_put_string(out, self->source[i].named_fields);
+    for (uint32_t i = 0; i < self->sources_count && trm_metadata_cuts_by_records(self); i++)
+        encode_cut(&self->source[i].cut, out);
 }
 
 uint32_t trm_metadata_checksum(const trm_metadata *self)
@@ -574,6 +598,8 @@ void trm_metadata_decode(trm_metadata *self, trm_reader *in)
     self->traits = trm_get_u32(in);
     for (uint32_t i = 0; i < self->sources_count; i++)
         trm_get_string(in, self->source[i].named_fields, TRM_NAMED_FIELDS_BYTES);
+    for (uint32_t i = 0; i < self->sources_count && trm_metadata_cuts_by_records(self); i++)
+        decode_cut(&self->source[i].cut, in);
     if (!is_printable_name(self->name, TRM_JOB_NAME_BYTES) || flags & ~FLAGS || !self->sources_count ||
         !self->outputs_count || contradicts_itself(self))
         trm_reader_fail(in);

@@ -50,12 +50,22 @@ typedef struct trm_record_form {
     char begin[TRM_BEGIN_BYTES]; /* for BEGIN and END (there "" means a zero byte); else "" */
 } trm_record_form;
 
+/* Of a source whose tasks are cut by records: what it takes to count them as its maps will read them. */
+typedef struct trm_record_cut {
+    uint32_t records; /* per task; 0: the source is cut by bytes, and the rest is zero */
+    uint64_t reading;
+    bool is_table, has_whole;
+    char separator[16];
+} trm_record_cut;
+
 /* One job of a program. Its file sources, outputs and totals are ranges of the program's lists. */
 typedef struct trm_metadata_job {
     char name[TRM_JOB_NAME_BYTES];
     bool map_only;     /* what map emits is the output */
     bool sorted;       /* needs split points before its maps run */
     bool one_group;    /* all pairs have the same key */
+    bool by_records;   /* some source is cut by records */
+    bool collects;     /* the kernel is map-only, but reduce tasks write the output of its many maps */
     bool reduces_data; /* its reduce reads a data set without a map */
     uint8_t sources_count;
     uint8_t data[TRM_SOURCES_MAX];   /* 1 + the data set that the source reads; 0: files */
@@ -77,6 +87,7 @@ typedef struct trm_metadata {
     struct {
         char from[TRM_INPUT_NAME_BYTES]; /* "": the inputs without a name */
         trm_record_form form;
+        trm_record_cut cut;
         /* The start of .fields, if it has names and there is no --header: its files then need a format. */
         char named_fields[TRM_NAMED_FIELDS_BYTES];
     } source[TRM_SOURCES_MAX];
@@ -108,6 +119,20 @@ static inline uint32_t trm_partitions_asked(const trm_metadata *self, const trm_
     if (spec->partitions)
         return spec->partitions;
     return self->traits & TRM_TRAIT_ONE_PART ? 1 : 0;
+}
+
+/* A sample would map costly records twice, so a job that is sorted and cut by records has one reduce task. */
+static inline bool trm_job_has_one_reduce(const trm_metadata_job *self)
+{
+    return (self->one_group && !self->reduces_data && !self->collects) || (self->sorted && self->by_records);
+}
+
+static inline bool trm_metadata_cuts_by_records(const trm_metadata *self)
+{
+    for (uint32_t i = 0; i < self->jobs_count; i++)
+        if (self->job[i].by_records)
+            return true;
+    return false;
 }
 
 /* Validates `job`, whose shape is already known, and appends its metadata to the program's. Zero `self`

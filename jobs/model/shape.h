@@ -47,6 +47,17 @@ typedef struct trm_shaped_job {
  * names the job. */
 trm_status trm_shape_of(trm_shape *self, const trm_job *job, trm_data_sets *data, trm_err *err);
 
+/* trm_source had no word left, so .task_records shares that of .whole. No text has so low an address. */
+static inline uint32_t trm_source_task_records(const trm_source *in)
+{
+    return in->task_records <= TRM_TASK_RECORDS_MAX ? (uint32_t)in->task_records : 0;
+}
+
+static inline const char *trm_source_whole(const trm_source *in)
+{
+    return trm_source_task_records(in) ? NULL : in->whole;
+}
+
 /* Whether the job writes a data set of that name. */
 bool trm_job_writes(const trm_job *job, const char *name);
 /* Reorders the jobs so that each follows the writers of the data sets it reads, and otherwise keeps their

@@ -128,9 +128,10 @@ typedef struct trm_spec {
     trm_written written;      /* in place of those two; `pack` then applies inside the file */
     bool is_misnamed;         /* the output is named like such a file, but gets text */
 
-    uint32_t partitions;  /* 0: chosen from the total number of executors */
-    uint64_t tasks;       /* --tasks; 0: not given */
-    uint64_t split_bytes; /* 0: chosen by trm_plan_build */
+    uint32_t partitions;   /* 0: chosen from the total number of executors */
+    uint64_t tasks;        /* --tasks; 0: not given */
+    uint32_t task_records; /* --task-records; 0: not given */
+    uint64_t split_bytes;  /* 0: chosen by trm_plan_build */
     uint64_t line_bytes_max;
     uint64_t record_bytes_max;
 

@@ -65,7 +65,9 @@ trm_status trm_plan_lay_files(trm_plan *self, trm_err *err)
         file->begin = end;
         bool is_path = self->source[trm_plan_source_of_file(self, i)].form.form == TRM_FORM_PATH;
         file->fixed = file->typed || is_path;
-        end += file->bytes + (is_path && !file->bytes && end < INT64_MAX);
+        const trm_plan_source *source = &self->source[trm_plan_source_of_file(self, i)];
+        bool is_counted = is_path || (source->task_records && source->form.form == TRM_FORM_FILE);
+        end += file->bytes + (is_counted && !file->bytes && end < INT64_MAX);
     }
     self->bytes = mapped < self->files_count ? self->files[mapped].begin : end;
     return TRM_OK;
@@ -132,6 +134,12 @@ unsigned trm_plan_pieces_between(const trm_plan *self, uint32_t task, const trm_
     /* Empty files at the very end belong to the last task. */
     bool last = task + 1 == self->source[source].tasks_end;
     uint32_t high = last ? files_end : first_file_from(self, files, files_end, end);
+    bool has_windows = self->source[source].task_records;
+    bool ends_in_window = has_windows && !last && starts[1].unpacked;
+    if (ends_in_window) { /* empty files may begin at the same place */
+        high = first_file_from(self, files, files_end, end + 1);
+        end += self->files[high - 1].bytes;
+    }
     unsigned count = 0;
     for (uint64_t i = (uint64_t)low + first; i < high && count < max; i++) {
         const trm_plan_file *file = &self->files[i];
@@ -144,6 +152,10 @@ unsigned trm_plan_pieces_between(const trm_plan *self, uint32_t task, const trm_
         }
         if (file->blocks && to < file->begin + file->bytes)
             out[count].unpacked_end = starts[1].unpacked + 1;
+        if (has_windows && file->begin == begin)
+            out[count].window = starts[0].unpacked;
+        if (ends_in_window && i + 1 == high)
+            out[count].window_end = starts[1].unpacked;
         count++;
     }
     return count;
@@ -164,6 +176,8 @@ bool trm_plan_needs_scan(const trm_plan *self, uint32_t task, trm_piece *piece)
 {
     if (task < self->scan_first || task >= self->scan_end || !trm_plan_pieces(self, task, 0, piece, 1) ||
         !piece->offset)
+        return false;
+    if (self->source[trm_plan_source_of_task(self, task)].task_records)
         return false;
     return piece->file->blocks ? piece->unpacked == TRM_UNPACKED_UNKNOWN
                                : trm_plan_counts_lines(self, trm_plan_source_of_task(self, task));

@@ -14,9 +14,12 @@
  * its bytes (workers/input/typed/typed_table.h). In a source of paths an empty file takes one byte of the
  * space.
  *
- * The planner does not read whole files. If a task's start depends on all that precedes it in its file, as in
- * BGZF or with records of several lines, the plan only says roughly where it is, and a scan stage finds it
- * (workers/input/scan.h).
+ * A source may instead be cut by records (record_tasks.h). Tasks inside a file that cannot be split then all
+ * begin with that file, and `unpacked` tells them apart.
+ *
+ * Otherwise the planner does not read whole files. If a task's start depends on all that precedes it in its
+ * file, as in BGZF or with records of several lines, the plan only says roughly where it is, and a scan stage
+ * finds it (workers/input/scan.h).
  *
  *      source 0                                     source 1
  *      file 0 ────────────────┤ file 1 ─┤ file 2 ──┤ file 3 ─────────────────┤
@@ -65,6 +68,7 @@ typedef struct trm_plan_source {
     trm_record_form form;
     uint32_t files_end, tasks_end; /* each range starts at the previous source's end */
     trm_typed typed;
+    uint32_t task_records; /* 0: its tasks are cut by bytes */
 } trm_plan_source;
 
 #define TRM_UNPACKED_UNKNOWN UINT64_MAX
@@ -110,6 +114,9 @@ typedef struct trm_piece {
      * first. */
     uint64_t unpacked, unpacked_end;
     uint32_t lines; /* see trm_task_start */
+    /* In a whole file that is cut by records: the offsets of the first record and of the next task's, or 0.
+     */
+    uint64_t window, window_end;
 } trm_piece;
 
 /* Expands the inputs (inputs.h), checks that each exists and is readable, and computes the splits.

@@ -7,6 +7,7 @@
 #include "jobs/plan/inputs.h"
 #include "jobs/plan/path_tasks.h"
 #include "jobs/plan/record_begins.h"
+#include "jobs/plan/record_tasks.h"
 #include "jobs/plan/typed_sources.h"
 #include "runtime/base/crc32c.h"
 #include "runtime/os/parallel.h"
@@ -131,7 +132,9 @@ static trm_status cut_source(cutter *self, uint32_t number)
     uint32_t first = plan->tasks;
     uint64_t end = trm_plan_source_end(plan, number);
     bool by_paths = source->form.form == TRM_FORM_PATH && !self->spec->split_bytes;
-    trm_status status = by_paths ? cut_paths(self, number) : cut_files(self, number);
+    trm_status status = TRM_OK;
+    if (!source->task_records)
+        status = by_paths ? cut_paths(self, number) : cut_files(self, number);
     if (status == TRM_OK)
         status = cut_at(self, end);
     if (status == TRM_OK && plan->tasks == first)
@@ -497,14 +500,24 @@ trm_status trm_plan_build_for(trm_plan *self, const trm_spec *spec, const trm_me
                      .spare_bytes = metadata->folds ? trm_spare_bytes(spec, capacity->memory_bytes) : 0,
                      .skip_bytes = spec->skip_bytes,
                      .named_crc = crc_of_names(spec, metadata)};
-    for (uint32_t i = 0; i < metadata->sources_count; i++)
+    for (uint32_t i = 0; i < metadata->sources_count; i++) {
         plan.source[i].form = metadata->source[i].form;
+        if (plan.source[i].form.form != TRM_FORM_NONE)
+            plan.source[i].task_records = metadata->source[i].cut.records;
+    }
     trm_status status = list_files(&plan, spec, metadata, err);
     if (status == TRM_OK)
         status = trm_plan_lay_files(&plan, err);
     if (status == TRM_OK)
         status = trm_plan_is_without_input(&plan) ? plan_without_input(&plan, spec, metadata, capacity, err)
                                                   : plan_input(&plan, spec, metadata, capacity, err);
+    bool by_records = trm_metadata_cuts_by_records(metadata);
+    if (status == TRM_OK && by_records && plan.begin)
+        status = trm_plan_cut_by_records(&plan, spec, metadata, capacity, err);
+    if (status == TRM_OK && by_records) {
+        plan.partitions = trm_partitions_by_records(spec, metadata, plan.partitions, plan.tasks);
+        plan.are_maps_capped = plan.are_partitions_capped = false;
+    }
     if (status != TRM_OK) {
         trm_plan_close(&plan);
         return status;

@@ -10,7 +10,11 @@
  * the concatenated files } · per task that begins within a file in blocks { varint uncompressed offset; 2^64
  * - 1: unknown } · u32 CRC-32C of everything before
  *
- * A plan has version 7 if it has spare bytes, or else version 6 if it has paths, typed files or skipped
+ * Version 8 is for a plan with a source that is cut by records. It has { varint spare bytes · per source
+ * varint records per task } in place of version 7's field, and an uncompressed offset for each task of such a
+ * source but its first.
+ *
+ * Another plan has version 7 if it has spare bytes, or else version 6 if it has paths, typed files or skipped
  * bytes, or else version 5 if some task needs a scan. Otherwise it has version 4, in which every task begins
  * at a known offset, and in the last line of a record or directly after it.
  *
@@ -33,6 +37,7 @@
 #define PLAN_VERSION_SCANNED 5u
 #define PLAN_VERSION_BINARY 6u
 #define PLAN_VERSION_SPARE 7u
+#define PLAN_VERSION_RECORDS 8u
 #define FILE_TYPED 3u
 #define PATH_BYTES_MAX PATH_MAX
 #define PLAN_FILE_BYTES_MAX ((size_t)8 << 30)
@@ -51,8 +56,17 @@ static bool begins_in_blocks(const trm_plan *self, uint32_t task)
     return trm_plan_pieces(self, task, 0, &piece, 1) && piece.offset && piece.file->blocks;
 }
 
+static bool may_have_window(const trm_plan *self, uint32_t task)
+{
+    uint32_t source = trm_plan_source_of_task(self, task);
+    return self->source[source].task_records && task > trm_plan_first_task(self, source);
+}
+
 static unsigned version_of(const trm_plan *self)
 {
+    for (uint32_t i = 0; i < self->sources_count; i++)
+        if (self->source[i].task_records)
+            return PLAN_VERSION_RECORDS;
     if (self->spare_bytes)
         return PLAN_VERSION_SPARE;
     bool is_binary = self->skip_bytes || trm_plan_has_formats(self);
@@ -99,7 +113,9 @@ void trm_plan_encode(const trm_plan *self, trm_writer *out)
     if (version_of(self) >= PLAN_VERSION_BINARY)
         encode_binary(self, out);
     if (version_of(self) >= PLAN_VERSION_SPARE)
-        trm_put_varint(out, self->spare_bytes - 1);
+        trm_put_varint(out, self->spare_bytes - (version_of(self) == PLAN_VERSION_SPARE));
+    for (uint32_t i = 0; version_of(self) >= PLAN_VERSION_RECORDS && i < self->sources_count; i++)
+        trm_put_varint(out, self->source[i].task_records);
     const char *before = "";
     for (uint32_t i = 0; i < self->files_count; i++) {
         const trm_plan_file *file = &self->files[i];
@@ -116,7 +132,7 @@ void trm_plan_encode(const trm_plan *self, trm_writer *out)
     for (uint32_t k = 0; self->begin && k < self->tasks; k++)
         trm_put_varint(out, self->begin[k + 1] - self->begin[k]);
     for (uint32_t k = 1; self->unpacked && k < self->tasks; k++)
-        if (begins_in_blocks(self, k))
+        if (may_have_window(self, k) || begins_in_blocks(self, k))
             trm_put_varint(out, self->unpacked[k]);
     if (trm_writer_ok(out))
         trm_put_u32(out, trm_crc32c(0, out->data + at, out->len - at));
@@ -181,6 +197,21 @@ static uint64_t decode_unpacked(unsigned version, trm_reader *in)
     return unpacked;
 }
 
+/* A window lies in a whole file that begins with its task, and after the window before it. */
+static void decode_window(trm_plan *self, uint32_t task, trm_reader *in)
+{
+    uint64_t window = trm_get_varint_max(in, INT64_MAX), begin = self->begin[task];
+    trm_piece piece = {0};
+    const trm_task_start byte[2] = {{.begin = begin}, {.begin = begin + 1}};
+    for (unsigned i = 0; window && !piece.bytes && trm_plan_pieces_between(self, task, byte, i, &piece, 1);)
+        i++;
+    bool is_in_file = !window || (piece.bytes && !piece.offset && piece.file->whole && !piece.file->blocks);
+    if (is_in_file && (begin > self->begin[task - 1] || window > self->unpacked[task - 1]))
+        self->unpacked[task] = window;
+    else
+        trm_reader_fail(in);
+}
+
 static trm_status decode_tasks(trm_plan *self, unsigned version, trm_reader *in, trm_err *err)
 {
     if (trm_plan_is_without_input(self))
@@ -198,7 +229,7 @@ static trm_status decode_tasks(trm_plan *self, unsigned version, trm_reader *in,
         uint64_t bytes = trm_get_varint_max(in, self->bytes - self->begin[k]);
         uint32_t source = trm_plan_source_of_task(self, k);
         bool reads_files = self->source[source].form.form != TRM_FORM_NONE;
-        if (bytes == 0 && reads_files &&
+        if (bytes == 0 && reads_files && !self->source[source].task_records &&
             self->source[source].tasks_end - trm_plan_first_task(self, source) > 1)
             trm_reader_fail(in);
         self->begin[k + 1] = self->begin[k] + bytes;
@@ -209,6 +240,8 @@ static trm_status decode_tasks(trm_plan *self, unsigned version, trm_reader *in,
     for (uint32_t k = 1; k < self->tasks && trm_reader_ok(in); k++) {
         if (!begins_soundly(self, k))
             trm_reader_fail(in);
+        else if (may_have_window(self, k))
+            decode_window(self, k, in);
         else if (begins_in_blocks(self, k))
             self->unpacked[k] = decode_unpacked(version, in);
     }
@@ -247,7 +280,9 @@ static trm_status decode_body(trm_plan *self, unsigned version, trm_reader *in, 
     if (version >= PLAN_VERSION_BINARY)
         decode_binary(self, in);
     if (version >= PLAN_VERSION_SPARE)
-        self->spare_bytes = trm_get_varint_max(in, INT64_MAX) + 1;
+        self->spare_bytes = trm_get_varint_max(in, INT64_MAX) + (version == PLAN_VERSION_SPARE);
+    for (uint32_t i = 0; version >= PLAN_VERSION_RECORDS && trm_reader_ok(in) && i < self->sources_count; i++)
+        self->source[i].task_records = (uint32_t)trm_get_varint_max(in, UINT32_MAX);
     if (!trm_reader_ok(in))
         return TRM_OK;
     trm_status status = decode_files(self, files, version, in, err);
@@ -283,7 +318,7 @@ static trm_status decode(trm_plan *self, const void *bytes, size_t len, unsigned
         return trm_err_set(err, TRM_ECORRUPT, "not a valid plan");
     unsigned version = trm_get_u16(&in);
     if (version != expected &&
-        (version < PLAN_VERSION || version > PLAN_VERSION_SPARE || expected != PLAN_VERSION))
+        (version < PLAN_VERSION || version > PLAN_VERSION_RECORDS || expected != PLAN_VERSION))
         return trm_err_set(err, TRM_EVERSION, "the plan has version %u; this program reads version %u",
                            version, expected);
     trm_plan plan = {.crc = trm_load_u32((const uint8_t *)bytes + len - 4)};

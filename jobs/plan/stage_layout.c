@@ -81,7 +81,7 @@ static bool add_split_points(const layout *self, const trm_stages_job *job)
     const trm_metadata_job *of = &self->metadata->job[job->job];
     const trm_plan *plan = self->plan;
     uint32_t samples = TRM_STAGE_SAMPLES_MAX;
-    if (!of->sorted || of->one_group || plan->partitions < 2)
+    if (!of->sorted || trm_job_has_one_reduce(of) || plan->partitions < 2)
         return false;
     uint32_t maps =
         plan->source[of->files + of->sources_count - 1].tasks_end - trm_plan_first_task(plan, of->files);
@@ -96,7 +96,7 @@ static bool add_split_points(const layout *self, const trm_stages_job *job)
 static uint32_t reduces(const layout *self, uint32_t job)
 {
     const trm_metadata_job *of = &self->metadata->job[job];
-    return of->map_only ? 0 : of->one_group && !of->reduces_data ? 1 : self->plan->partitions;
+    return of->map_only ? 0 : trm_job_has_one_reduce(of) ? 1 : self->plan->partitions;
 }
 
 /* Returns the first map stage added. */

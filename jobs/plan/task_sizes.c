@@ -20,6 +20,8 @@
 #define PARTITIONS_CAP_MIN 4096u
 #define PARTITIONS_CAP_AT_1_TB 1300.0 /* it grows with the square root of the input */
 
+#define SEGMENTS_MAX (1u << 24) /* maps times partitions, for small runs */
+
 #define SPARE_SHARE 16u                        /* half of what an executor keeps free for a large record */
 #define SPARE_BYTES_DEFAULT_MAX (128ull << 20) /* without --memory */
 
@@ -124,6 +126,17 @@ static void choose_partitions(const problem *job, trm_task_sizes *out)
     }
     assert(partitions <= trm_partitions_max(metadata));
     out->partitions = (uint32_t)partitions;
+}
+
+uint32_t trm_partitions_by_records(const trm_spec *spec, const trm_metadata *metadata, uint32_t partitions,
+                                   uint32_t maps)
+{
+    bool is_asked = trm_partitions_asked(metadata, spec);
+    if (!partitions || metadata->jobs_count > 1)
+        return partitions;
+    if (trm_job_has_one_reduce(metadata->job) || (metadata->job->collects && !is_asked))
+        return 1;
+    return is_asked ? partitions : (uint32_t)smaller(partitions, larger(SEGMENTS_MAX / maps, 1));
 }
 
 /* ---- Splits ---------------------------------------------------------------------------------------- */

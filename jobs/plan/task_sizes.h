@@ -10,11 +10,15 @@
 /* At most, for a job that folds: every map task sorts and writes its whole table, and the merge reads it. */
 #define TRM_PLAN_FOLDS_AN_EXECUTOR 4u
 
+struct trm_record_cutter;
+
 /* What a launch offers to a job. No count is 0. */
 typedef struct trm_capacity {
     uint32_t ranks;
     uint32_t executors;    /* over all ranks */
     uint64_t memory_bytes; /* of one executor */
+    /* See record_tasks.h. NULL: the plan only serves as a check, and records are not counted. */
+    trm_status (*read_records)(struct trm_record_cutter *cutter, trm_err *err);
 } trm_capacity;
 
 typedef struct trm_input_size {
@@ -36,6 +40,10 @@ uint32_t trm_partitions_max(const trm_metadata *metadata);
 /* spec->partitions must not exceed trm_partitions_max. */
 trm_task_sizes trm_task_sizes_choose(const trm_spec *spec, const trm_metadata *metadata,
                                      const trm_capacity *capacity, trm_input_size input);
+
+/* Lowers the chosen partitions for a program with so many map tasks that are cut by records. */
+uint32_t trm_partitions_by_records(const trm_spec *spec, const trm_metadata *metadata, uint32_t partitions,
+                                   uint32_t maps);
 
 /* The part of an executor's memory for a kernel's own table. It is coarse, because the memory that happens to
  * be free differs from run to run, and the size of a table can decide how doubles are rounded. */

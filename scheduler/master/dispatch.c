@@ -4,6 +4,7 @@
 #include "scheduler/master/time_limit.h"
 
 #define AHEAD_US 50000u   /* work assigned ahead, per executor */
+#define COSTLY_US 10000u  /* beside such a task, an order's way costs little */
 #define LOOK_AHEAD_MAX 8u /* tasks examined to find one that suits the rank */
 #define IDLE_MS 100u      /* retry interval for idle ranks while tasks wait for others */
 
@@ -20,6 +21,8 @@ static uint32_t target_of(const trm_dispatch *self, const trm_rank *rank, uint32
     uint64_t task_us = in->task_us ? in->task_us : trm_tasks_stage(self->tasks, in->last_round)->task_us;
     if (task_us && AHEAD_US / task_us > 1)
         each = 1 + (uint32_t)(AHEAD_US / task_us);
+    if (trm_turn_maps_by_records(self->turn, stage) && (!task_us || task_us >= COSTLY_US))
+        each = 1; /* a queued task might wait behind a long one */
     if (each > TRM_AHEAD_TASKS_MAX)
         each = TRM_AHEAD_TASKS_MAX;
     uint64_t fair = ((uint64_t)in->waiting + in->running + executors - 1) / executors;
@@ -34,7 +37,7 @@ static bool is_shared_out(const trm_dispatch *self, uint32_t stage)
     const trm_stages *stages = &self->turn->job->stages;
     return trm_ranks_sums(self->ranks)->hosts > 1 && stages->at[stage].kind == TRM_STAGE_MAP &&
            stages->at[stage].partitions && !trm_stages_reads_runs(stages, stage) &&
-           stage + 1 >= self->share_stage;
+           stage + 1 >= self->share_stage && !trm_turn_maps_by_records(self->turn, stage);
 }
 
 /* Limits the `room` that a rank has for tasks to what is left of its share, until the wait is over. */

@@ -10,6 +10,7 @@
 #include "runtime/base/diag.h"
 #include "scheduler/master/bye.h"
 #include "scheduler/master/data/checkpoints.h"
+#include "scheduler/master/idle_advice.h"
 #include "scheduler/master/overview.h"
 #include "scheduler/master/reclaim.h"
 #include "scheduler/master/reports.h"
@@ -51,6 +52,7 @@ struct trm_master {
     trm_checkpoints *checkpoints;
     trm_stalls *stalls;
     uint64_t progress; /* trm_time_limit_progress when this master began */
+    trm_idle_advice idle_advice;
     bool submitted;
     bool may_reclaim;          /* a rank is back, or a run was lost */
     bool late[TRM_STAGES_MAX]; /* stages whose tasks would not finish in the time left */
@@ -818,6 +820,7 @@ static bool run_step(trm_master *self, uint64_t *wake_ns)
     if (!trm_checkpoints_are_making_room(self->checkpoints))
         any |= trm_dispatch_step(self->dispatch, wake_ns);
     trm_speculation_step(self->speculation, wake_ns);
+    trm_idle_advice_step(&self->idle_advice, self->dispatch);
     any |= trm_attempts_step(self->attempts, wake_ns);
     return any;
 }

@@ -38,7 +38,8 @@ static bool make_stage(trm_tasks *self, uint32_t number)
     uint32_t ranks = self->turn->config->ranks;
     made->queue = TRM_TASK_LIST_EMPTY;
     made->is.last_round = trm_stages_last_round(self->stages, number);
-    if (!trm_stages_reads_runs(self->stages, number) && !trm_stages_repeats(self->stages, number))
+    bool stays = trm_stages_repeats(self->stages, number) && !trm_turn_maps_by_records(self->turn, number);
+    if (!trm_stages_reads_runs(self->stages, number) && !stays)
         return true;
     made->preferred = malloc(ranks * sizeof *made->preferred);
     for (uint32_t i = 0; made->preferred && i < ranks; i++)
@@ -320,7 +321,7 @@ uint64_t trm_tasks_expected_us(const trm_tasks *self, uint32_t task)
     const trm_stage *in = &self->stages->at[number];
     uint64_t us = self->stage[number].is.task_us;
     if (in->kind != TRM_STAGE_MAP || in->begin == in->end || !plan->begin ||
-        trm_stages_reads_runs(self->stages, number))
+        trm_turn_maps_by_records(self->turn, number) || trm_stages_reads_runs(self->stages, number))
         return us;
     uint32_t first = in->planned, map = first + task - in->begin;
     double all = (double)(plan->begin[first + in->end - in->begin] - plan->begin[first]);
@@ -354,5 +355,5 @@ void trm_task_name(const trm_turn *turn, uint32_t task, char out[TRM_TASK_NAME_B
                        trm_stages_job_label(stages, job, &turn->config->submission->metadata, task));
     if (trm_task_piece(turn, task, &piece))
         snprintf(out + len, TRM_TASK_NAME_BYTES - (size_t)len, " ('%.400s' from byte %llu)", piece.file->path,
-                 (unsigned long long)piece.offset);
+                 (unsigned long long)piece.offset + piece.window);
 }

@@ -80,4 +80,11 @@ static inline void trm_wake_at(uint64_t *wake_ns, uint64_t at_ns)
         *wake_ns = at_ns;
 }
 
+/* Whether the stage maps a job that is cut by records, whose tasks may differ widely in cost. */
+static inline bool trm_turn_maps_by_records(const trm_turn *self, uint32_t stage)
+{
+    const trm_stage *at = &self->job->stages.at[stage];
+    return at->kind == TRM_STAGE_MAP && self->config->submission->metadata.job[at->job].by_records;
+}
+
 #endif

@@ -66,3 +66,5 @@ libtrm_la_SOURCES += workers/input/typed/unit_spellings.c workers/input/typed/un
 libtrm_la_SOURCES += workers/input/typed/value_text.c workers/input/typed/value_text.h
 libtrm_la_SOURCES += workers/input/reader_paths.c workers/input/reader_typed.c
 libtrm_la_SOURCES += workers/input/typed/box_records.c workers/input/typed/box_records.h
+libtrm_la_SOURCES += workers/input/source_rules.c workers/input/source_rules.h
+libtrm_la_SOURCES += workers/input/record_count.c workers/input/record_count.h

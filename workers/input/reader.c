@@ -33,8 +33,16 @@ void trm_record_reader_close(trm_record_reader *self)
     *self = (trm_record_reader){0};
 }
 
+void trm_record_reader_unpark(trm_record_reader *self)
+{
+    if (self->parked.at)
+        trm_input_stream_close(&self->stream);
+    self->parked.at = NULL;
+}
+
 static void drop_buffer(trm_record_reader *self)
 {
+    trm_record_reader_unpark(self);
     free(self->buffer);
     self->buffer = self->at = self->end = self->limit = NULL;
     self->room = 0;
@@ -85,7 +93,8 @@ void trm_record_reader_begin_side(trm_record_reader *self, const trm_plan *plan,
 
 void trm_record_reader_end(trm_record_reader *self)
 {
-    trm_input_stream_close(&self->stream);
+    if (!self->parked.at)
+        trm_input_stream_close(&self->stream);
     if (self->plan) {
         if (self->typed_tables[self->source])
             self->typed_tables[self->source]->defers = false;
@@ -134,7 +143,14 @@ static void close_piece(trm_record_reader *self)
 {
     trm_piece *piece = &self->ahead[self->piece];
     self->bytes_before = trm_record_reader_bytes_in(self);
-    trm_input_stream_close(&self->stream);
+    if (piece->window_end) {
+        self->parked.at = self->at;
+        self->parked.end = self->end;
+        self->parked.base = self->base;
+        self->parked.ended = self->ended;
+    } else if (!self->parked.at) {
+        trm_input_stream_close(&self->stream);
+    }
     self->opened = false;
     self->typed = NULL;
     self->lent = NULL;
@@ -183,15 +199,21 @@ static trm_status read_head(trm_record_reader *self, const trm_plan_file *file, 
     return TRM_OK;
 }
 
-static trm_status skip_preamble(trm_record_reader *self, trm_err *err)
+static trm_status skip_to(trm_record_reader *self, uint64_t offset, trm_err *err)
 {
     trm_status status = TRM_OK;
-    while (status == TRM_OK && position(self, self->end) < self->head.preamble && !self->ended) {
+    while (status == TRM_OK && position(self, self->end) < offset && !self->ended) {
         self->at = self->end;
         status = trm_record_reader_refill(self, err);
     }
-    if (position(self, self->at) < self->head.preamble && position(self, self->end) >= self->head.preamble)
-        self->at = self->buffer + (self->head.preamble - self->base);
+    if (position(self, self->at) < offset && position(self, self->end) >= offset)
+        self->at = self->buffer + (offset - self->base);
+    return status;
+}
+
+static trm_status skip_preamble(trm_record_reader *self, trm_err *err)
+{
+    trm_status status = skip_to(self, self->head.preamble, err);
     if (status == TRM_OK && self->form->form == TRM_FORM_BYTES &&
         position(self, self->at) < self->head.preamble)
         return trm_err_set(err, TRM_EINPUT, TRM_SHORT_OF_SKIPPED, self->record.path);
@@ -233,6 +255,36 @@ static void leave_out_skipped_bytes(trm_record_reader *self)
     self->bytes_before += self->stride ? 0 : skipped;
 }
 
+/* Returns whether the parked stream now serves the piece. */
+static bool resume_parked(trm_record_reader *self)
+{
+    const trm_piece *piece = piece_of(self);
+    bool is_before = self->parked.at && self->stream.file == piece->file &&
+                     self->parked.base + (uint64_t)(self->parked.at - self->buffer) <= piece->window;
+    if (!is_before) {
+        trm_record_reader_unpark(self);
+        return false;
+    }
+    enter_piece(self, self->parked.base);
+    self->at = self->parked.at;
+    self->end = self->parked.end;
+    self->ended = self->parked.ended;
+    self->parked.at = NULL;
+    return true;
+}
+
+/* Batches and blocks end with the buffer, so a window begins with a full one, whatever was read before. */
+static trm_status enter_window(trm_record_reader *self, trm_err *err)
+{
+    self->from = piece_of(self)->window;
+    trm_status status = skip_to(self, self->from, err);
+    while (status == TRM_OK && !self->ended && (size_t)(self->end - self->at) < self->room &&
+           position(self, self->end) < piece_end(self))
+        status = trm_record_reader_refill(self, err);
+    trm_record_reader_set_limit(self);
+    return status;
+}
+
 static trm_status open_piece(trm_record_reader *self, trm_err *err)
 {
     const trm_piece *piece = piece_of(self);
@@ -242,6 +294,8 @@ static trm_status open_piece(trm_record_reader *self, trm_err *err)
     uint64_t at = piece->offset - (skip && !blocks), from = blocks ? piece->unpacked : at;
     say_place(self, piece->file->path, from + skip, TRM_PLACE_BYTE);
     trm_status status = read_head(self, piece->file, err);
+    if (status == TRM_OK && resume_parked(self))
+        return enter_window(self, err);
     if (status == TRM_OK)
         status = trm_input_stream_open(&self->stream, piece, at, self->form->form == TRM_FORM_FILE, err);
     if (status == TRM_OK)
@@ -260,7 +314,7 @@ static trm_status open_piece(trm_record_reader *self, trm_err *err)
         self->from = position(self, self->at);
     }
     if (status == TRM_OK)
-        status = skip_preamble(self, err);
+        status = piece->window ? enter_window(self, err) : skip_preamble(self, err);
     trm_record_reader_set_limit(self);
     trm_record_reader_show_progress(self);
     return status;

@@ -23,6 +23,7 @@
 #include "workers/input/typed/typed_table.h"
 
 #define TRM_READER_BUFFER_BYTES (256u * 1024u)
+#define TRM_RECORD_SHARE 8u /* of an executor's memory, for a large record */
 #define TRM_READER_PIECES 16u
 #define TRM_READER_PLACE_BYTES (16u * 1024u)
 #define TRM_READER_ALL UINT32_MAX
@@ -109,6 +110,12 @@ typedef struct trm_record_reader {
     bool owes_header;     /* the next record is the names of `typed` */
     uint64_t places_seen; /* of a sample, in the open piece of `typed` */
     trm_writer made;      /* a record that is not in the buffer */
+    /* After a window, the stream stays open, so that an executor unpacks a file once for all its tasks. */
+    struct {
+        char *at, *end; /* NULL: there is no such stream */
+        uint64_t base;
+        bool ended;
+    } parked;
     trm_input_stream stream;
     trm_text_stream text;
     trm_board no_board;
@@ -176,7 +183,10 @@ void trm_record_reader_stand_at(trm_record_reader *self, const trm_plan_file *fi
                                 uint64_t records_in, uint64_t bytes_in);
 /* Before end: returns TRM_EINPUT if a file whose path was a record has changed. */
 trm_status trm_record_reader_check_paths(const trm_record_reader *self, trm_err *err);
-/* Closes what is open; safe in every state. */
+/* Between tasks: frees `stream` for another use. */
+void trm_record_reader_unpark(trm_record_reader *self);
+
+/* Closes what is open, unless it is parked; safe in every state. */
 void trm_record_reader_end(trm_record_reader *self);
 /* Uncompressed bytes of the records given out so far, newlines included. */
 uint64_t trm_record_reader_bytes_in(const trm_record_reader *self);

@@ -41,6 +41,8 @@ static inline unsigned long long piece_end(const trm_record_reader *self)
     const trm_piece *piece = piece_of(self);
     uint64_t place = self->stride < TRM_READER_PLACE_BYTES ? self->stride : TRM_READER_PLACE_BYTES;
     bool cut = is_read_in_places(self) && piece->bytes > place;
+    if (piece->window_end)
+        return piece->window_end;
     if (self->stream.compression || trm_text_stream_converts(&self->text))
         return piece->unpacked_end ? piece->unpacked_end + delimiter_len(self) - 1 : UINT64_MAX;
     return piece->offset + (cut ? place : piece->bytes) + delimiter_len(self) - 1;

@@ -6,6 +6,7 @@
 #include "jobs/model/old_defaults.h"
 #include "jobs/model/params.h"
 #include "jobs/output/output_check.h"
+#include "workers/task/kernel_cuts.h"
 #include "workers/task/tables/batch_state.h"
 
 #include <assert.h>
@@ -133,9 +134,11 @@ static trm_status configure(trm_kernel *self, const trm_job **jobs, const trm_sp
 static trm_status adapt_batches(trm_kernel *self, const trm_job **jobs, uint32_t number, trm_err *err)
 {
     for (unsigned source = 0; source < TRM_SOURCES_MAX; source++) {
-        if (jobs[number]->in[source].whole && !jobs[number]->in[source].map_batch)
-            return trm_err_set(err, TRM_EJOB, "job '%s': source %u has .whole, which needs .map_batch",
-                               jobs[number]->name, source);
+        if (trm_source_whole(&jobs[number]->in[source]) && !jobs[number]->in[source].map_batch)
+            return trm_err_set(
+                err, TRM_EJOB,
+                "job '%s': source %u has .whole, which needs .map_batch, or a .task_records above %u",
+                jobs[number]->name, source, TRM_TASK_RECORDS_MAX);
         if (!jobs[number]->in[source].map_batch)
             continue;
         trm_job *job = &self->configured[number];
@@ -147,6 +150,11 @@ static trm_status adapt_batches(trm_kernel *self, const trm_job **jobs, uint32_t
             return trm_err_set(err, TRM_EJOB,
                                "job '%s': source %u has map_batch, which reads rows: it cannot have "
                                ".map, TRM_BLOCK or TRM_NONE too",
+                               job->name, source);
+        if (trm_source_task_records(in))
+            return trm_err_set(err, TRM_EJOB,
+                               "job '%s': source %u has .task_records, which needs .map: with map_batch, "
+                               "give --task-records instead",
                                job->name, source);
         if (in->whole && !*in->whole)
             return trm_err_set(err, TRM_EJOB,
@@ -295,5 +303,7 @@ trm_status trm_kernel_take_jobs(trm_kernel *self, const trm_spec *spec, bool to_
         status = check_table_options(self, spec, err);
     if (status == TRM_OK && to_run)
         status = trm_conditions_check(spec, &self->metadata, err);
+    if (status == TRM_OK && to_run)
+        status = trm_kernel_choose_cuts(self, spec, err);
     return status;
 }

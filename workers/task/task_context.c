@@ -32,8 +32,10 @@ static void destroy(trm_attempt *self)
 {
     trm_collector_destroy(self->collector);
     trm_merge_destroy(self->merge);
-    for (uint32_t i = 0; i < TRM_OUTPUTS_MAX; i++)
+    for (uint32_t i = 0; i < TRM_OUTPUTS_MAX; i++) {
         trm_part_writer_destroy(self->part[i]);
+        trm_writer_close(&self->headers[i]);
+    }
     trm_attempt_close_tables(self);
     trm_record_reader_close(&self->reader);
     if (self->arena.base)
@@ -114,6 +116,18 @@ static void find_task(trm_attempt *self)
                             .reducing = of->kind == TRM_STAGE_REDUCE || of->kind == TRM_STAGE_SPLIT};
 }
 
+/* The shuffle of a job that collects has the items of stages/collected.h in place of pairs. */
+static void take_items(trm_attempt *self)
+{
+    trm_shape *shape = &self->item_shape;
+    *shape = (trm_shape){.sources = self->shape->sources,
+                         .key = {.piece = {{.count = 1, .type = 'u'}}, .pieces = 1, .numbers = 1}};
+    for (uint32_t i = 0; i < shape->sources; i++)
+        shape->value[i].text = true;
+    trm_key_order_init(&self->keys, shape, true);
+    trm_key_order_deal(&self->keys, true);
+}
+
 static void take_job(trm_attempt *self)
 {
     const trm_shaped_job *of = &self->env->jobs[self->stage.job];
@@ -124,6 +138,8 @@ static void take_job(trm_attempt *self)
     trm_attempt_take_sources(self);
     trm_key_order_init(&self->keys, self->shape, job->reduce || job->in[0].combine);
     trm_key_order_deal(&self->keys, self->env->data && self->env->data->has_dense_job);
+    if (self->about->collects)
+        take_items(self);
     memset(self->fold, 0, sizeof self->fold);
     for (uint32_t i = 0; i < self->shape->sources; i++)
         if (job->in[i].fold)
@@ -213,7 +229,7 @@ trm_status trm_attempt_begin(trm_attempt **out, trm_executor_env *env, const trm
     self->err.text[0] = 0;
     self->key_records = 0;
     self->warnings.len = 0;
-    self->pairs_put = 0;
+    self->pairs_put = self->headed = 0;
     memset(&self->counters, 0, sizeof self->counters);
     *out = self;
     return TRM_OK;

@@ -219,6 +219,10 @@ struct trm_attempt {
     struct trm_array_part *arrays;                 /* outputs/array_part.h; likewise */
     void (*release_outputs)(trm_attempt *self);    /* frees those when the attempt ends; or NULL */
     trm_writer first_pair;                         /* of the part that was opened last */
+    /* stages/collected.h */
+    trm_shape item_shape;
+    trm_writer headers[TRM_OUTPUTS_MAX];
+    uint32_t headed; /* the outputs whose header this attempt has met, as bits */
 };
 
 static inline uint64_t trm_record_bytes_max(const trm_executor_env *env)
@@ -229,7 +233,7 @@ static inline uint64_t trm_record_bytes_max(const trm_executor_env *env)
 /* The memory that is left for a large record. */
 static inline uint64_t trm_record_share(const trm_executor_env *env)
 {
-    return env->memory_bytes / 8;
+    return env->memory_bytes / TRM_RECORD_SHARE;
 }
 
 /* The memory that is left to format modules. */

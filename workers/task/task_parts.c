@@ -6,6 +6,7 @@
 #include "jobs/output/output_check.h"
 #include "workers/task/outputs/array_part.h"
 #include "workers/task/outputs/table_part.h"
+#include "workers/task/stages/collected.h"
 #include "workers/task/tables/row_mistakes.h"
 
 #include <limits.h>
@@ -85,29 +86,12 @@ static trm_status call_header(trm_attempt *self, void *context)
     if (!self->job->out[*output].header)
         return put_column_names(self, *output);
     bool failed_before = self->failed; /* then the function that emits decides about a retry */
-    const char *header = self->job->out[*output].header(&self->task);
+    const char *header = trm_attempt_header_of(self, *output);
     if (self->failed && !failed_before)
         return TRM_EREFUSED;
     if (header && self->job->out[*output].format == TRM_RECORDS)
         return trm_attempt_put_record(self, self->part[*output], header, strlen(header));
     return header ? trm_part_writer_put_header(self->part[*output], header, &self->err) : TRM_OK;
-}
-
-/* The header's function gets buffers of its own for trm_join and trm_field_number, because the function that
- * emits may still use their results. */
-static trm_status put_header(trm_attempt *self, uint32_t output)
-{
-    trm_tables *tables = self->tables;
-    if (!tables)
-        return trm_attempt_guard(self, call_header, &output);
-    trm_writer joined = tables->joined, number = tables->number;
-    tables->joined = tables->number = (trm_writer){0};
-    trm_status status = trm_attempt_guard(self, call_header, &output);
-    trm_writer_close(&tables->joined);
-    trm_writer_close(&tables->number);
-    tables->joined = joined;
-    tables->number = number;
-    return status;
 }
 
 __attribute__((noinline)) static trm_status open_part(trm_attempt *self, uint32_t output)
@@ -136,7 +120,8 @@ __attribute__((noinline)) static trm_status open_part(trm_attempt *self, uint32_
         status = part_path(self, output, path);
     if (status == TRM_OK)
         status = trm_part_writer_open(self->part[output], path, &self->err);
-    return status == TRM_OK && begins_file(self, output) ? put_header(self, output) : status;
+    return status == TRM_OK && begins_file(self, output) ? trm_attempt_guard_header(self, call_header, output)
+                                                         : status;
 }
 
 static bool is_open(const trm_attempt *self, uint32_t output)
@@ -182,6 +167,8 @@ __attribute__((noinline)) static trm_status emit_any_record(trm_attempt *self, c
 {
     const void *no_key = "";
     trm_status status = TRM_OK;
+    if (trm_attempt_makes_items(self))
+        return trm_attempt_put_item(self, TRM_ITEM_RECORD, 0, (trm_string){"", 0}, (trm_string){data, len});
     if (!is_open(self, 0))
         status = open_for_pair(self, 0, &no_key, 0, &data, len);
     if (status == TRM_OK && writes_table(self))
@@ -262,6 +249,9 @@ __attribute__((noinline)) static trm_status put_checked(trm_attempt *self, uint3
                                                         size_t key_len, const void *value, size_t value_len)
 {
     trm_status status = check_pair(self, output, key_len, value_len);
+    if (status == TRM_OK && trm_attempt_makes_items(self))
+        return trm_attempt_put_item(self, TRM_ITEM_PAIR, output, (trm_string){key, key_len},
+                                    (trm_string){value, value_len});
     if (status == TRM_OK && !is_open(self, output))
         status = open_for_pair(self, output, &key, key_len, &value, value_len);
     if (status != TRM_OK)

@@ -445,10 +445,10 @@ bool worker_pool_step(trm_worker *self)
 
 /* How many orders an executor may hold, including the running one. Queued orders cannot be taken back, so
  * none is queued until a task duration is known. None is ever queued if tasks may not run twice, because no
- * speculative attempt could rescue a stuck one. */
+ * speculative attempt could rescue a stuck one, or if any record may be costly. */
 static unsigned queue_target(const trm_worker *self)
 {
-    if (self->spec->never_twice)
+    if (self->spec->never_twice || trm_metadata_cuts_by_records(&self->metadata))
         return 1;
     uint32_t us = self->running_us > TASK_US_MIN ? self->running_us : TASK_US_MIN;
     uint32_t target = self->running_us ? 1 + AHEAD_US / us : 1;

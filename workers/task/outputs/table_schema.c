@@ -8,6 +8,7 @@
 #include "workers/task/outputs/table_part.h"
 
 #include "jobs/output/output_check.h"
+#include "workers/task/stages/collected.h"
 
 #include <stdlib.h>
 #include <strings.h>
@@ -165,7 +166,7 @@ static bool split_header(trm_table_part *self)
     trm_attempt *attempt = self->attempt;
     const trm_output *out = output_of(self);
     bool failed_before = attempt->failed;
-    const char *header = out->header ? out->header(&attempt->task) : NULL;
+    const char *header = trm_attempt_header_of(attempt, self->output);
     if (attempt->failed && !failed_before)
         trm_attempt_escape(attempt, TRM_EREFUSED);
     if (!header)

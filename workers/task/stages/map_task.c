@@ -1,6 +1,7 @@
 /* split → reader → MAP → collect → sort | fold → run, or for a map-only job → part. */
 #include "workers/task/filter/text_filter.h"
 #include "workers/task/shortage.h"
+#include "workers/task/stages/collected.h"
 #include "workers/task/tables/batch_state.h"
 #include "workers/task/stages/skipped.h"
 
@@ -164,7 +165,7 @@ static trm_status finish_run(trm_attempt *self, trm_report *report)
     trm_collector_stats stats;
     uint64_t *value = self->counters.value;
     trm_status status = trm_attempt_finish_run(self, &stats, report);
-    if (status != TRM_OK)
+    if (status != TRM_OK || self->about->collects)
         return status;
     value[TRM_COUNTER_MAP_RECORDS_OUT] += stats.records_in;
     value[TRM_COUNTER_MAP_BYTES_OUT] += stats.bytes_in;
@@ -178,12 +179,14 @@ trm_status trm_map_task_run(trm_executor_env *env, const trm_order *order, trm_r
     trm_status status = trm_attempt_begin(&self, env, order, err);
     if (status != TRM_OK)
         return status;
-    self->mode = self->about->map_only ? TRM_EMIT_PART : TRM_EMIT_COLLECT_FIRST;
+    self->mode = self->shape->map_only ? TRM_EMIT_PART : TRM_EMIT_COLLECT_FIRST;
     status = trm_stages_reads_runs(env->stages, self->stage_number) ? trm_attempt_map_pairs(self, report)
                                                                     : trm_attempt_map_records(self, false);
     self->mode = TRM_EMIT_ENDED;
     if (order->probe && status == TRM_OK)
         return trm_attempt_discard(self, report, err);
+    if (status == TRM_OK && self->about->collects)
+        status = trm_attempt_end_items(self);
     if (status == TRM_OK && self->about->map_only)
         status = trm_attempt_finish_parts(self, report);
     else if (status == TRM_OK && self->begun)

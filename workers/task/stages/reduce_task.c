@@ -1,7 +1,9 @@
 /* list of inputs → their segments → merge → group → REDUCE | finish | fold → part, or run of data sets. */
 #include "workers/runs/reduce_inputs.h"
 #include "workers/task/side/side_writer.h"
+#include "workers/task/stages/collected.h"
 
+#include <assert.h>
 #include <string.h>
 
 #define GROUPS_BETWEEN_SHOWN 256u /* groups between progress updates */
@@ -137,6 +139,38 @@ static trm_status reduce_body(trm_attempt *self, void *context)
     return status == TRM_OK ? call_hook(self, job->cleanup, "cleanup") : status;
 }
 
+static trm_status write_item(trm_attempt *self, const uint8_t *item, size_t len)
+{
+    uint32_t output = item[1], key_len = trm_load_u32(item + 2);
+    const uint8_t *key = item + TRM_ITEM_HEAD_BYTES, *value = key + key_len;
+    assert(len >= TRM_ITEM_HEAD_BYTES + key_len && output < self->shape->outputs);
+    len -= TRM_ITEM_HEAD_BYTES + key_len;
+    if (item[0] == TRM_ITEM_PAIR)
+        return trm_attempt_put(self, output, key, key_len, value, len);
+    if (item[0] == TRM_ITEM_RECORD)
+        return trm_attempt_emit_record(self, value, len);
+    trm_writer *header = &self->headers[output];
+    trm_writer_reset(header);
+    trm_put_bytes(header, value, len);
+    self->headed |= 1u << output;
+    return trm_writer_ok(header) ? TRM_OK : trm_err_set(&self->err, TRM_ENOMEM, "no memory for a header");
+}
+
+/* In place of reduce_body (collected.h). All items have the same key. */
+static trm_status collect_body(trm_attempt *self, void *context)
+{
+    const reducing *it = context;
+    trm_group *group;
+    const void *item;
+    size_t len;
+    trm_status status = trm_attempt_open_merge(self, &it->inputs);
+    if (status == TRM_OK)
+        status = trm_merge_next(self->merge, &group, &self->err);
+    while (status == TRM_OK && (status = trm_group_next(group, &item, &len, &self->err)) == TRM_OK)
+        status = write_item(self, item, len);
+    return status == TRM_EOF ? TRM_OK : status;
+}
+
 static void count_merge(trm_attempt *self)
 {
     trm_merge_stats stats;
@@ -151,7 +185,7 @@ static void count_merge(trm_attempt *self)
 static trm_status reduce_all(trm_attempt *self, reducing *it)
 {
     self->mode = TRM_EMIT_PART;
-    trm_status status = trm_attempt_guard(self, reduce_body, it);
+    trm_status status = trm_attempt_guard(self, self->about->collects ? collect_body : reduce_body, it);
     self->mode = TRM_EMIT_ENDED;
     if ((status == TRM_EKERNEL || status == TRM_EREFUSED || status == TRM_ERECORD) && it->group)
         trm_attempt_say_key(self, &self->keys, it->group->key, it->group->key_len);

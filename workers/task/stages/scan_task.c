@@ -12,6 +12,7 @@
 
 static trm_scanner scanner_of(trm_attempt *self)
 {
+    trm_record_reader_unpark(&self->reader);
     return (trm_scanner){
         .plan = self->env->plan, .stream = &self->reader.stream, .bytes_read = &self->board->bytes_in};
 }

@@ -1,6 +1,7 @@
 /* How the sources of a job are read, and the lifetime of their tables. */
 #include "workers/task/tables/batch_state.h"
 
+#include "workers/input/source_rules.h"
 #include "workers/task/columns/shared_survey.h"
 #include "workers/task/filter/first_match.h"
 
@@ -12,55 +13,6 @@ uint32_t trm_attempt_source_in_plan(const trm_attempt *self, unsigned source)
     for (unsigned i = 0; i < source; i++)
         of_plan += !self->about->data[i];
     return of_plan;
-}
-
-static const char *separators_of(const trm_source *in, const trm_spec *spec, const trm_text_rules *rules)
-{
-    if (spec->separator[0])
-        return spec->separator;
-    if (in->separator && *in->separator)
-        return in->separator;
-    if (rules->csv)
-        return rules->header ? ",;\t|" : ",;\t";
-    return in->whole ? "\t;, " : "\t";
-}
-
-static trm_text_rules rules_of(const trm_source *in, const trm_executor_env *env, uint32_t source)
-{
-    const trm_spec *spec = env->spec;
-    const bool is_typed = env->plan->source[source].typed == TRM_TYPED_ALL;
-    const uint64_t others = TRM_READ_NAMES | TRM_READ_CHOSEN | TRM_READ_WHOLE_ROWS;
-    trm_text_rules rules = {.reading = in->reading & ~others,
-                            .fields = in->fields,
-                            .whole = in->whole,
-                            .batches = in->map_batch,
-                            .csv = in->input == TRM_CSV || is_typed,
-                            .header = spec->header || is_typed,
-                            .skip_lines = spec->skip_lines,
-                            .of_job = env->rules,
-                            .accepts_bytes = trm_rules_accept_bytes(env->rules, spec)};
-    rules.takes_lists = in->map_batch && !(in->reading & TRM_READ_WHOLE_ROWS) && is_typed &&
-                        !trm_has_trait(env, TRM_TRAIT_NO_LISTS);
-    trm_conditions where;
-    trm_conditions_of(&where, spec, env->metadata, source);
-    rules.needs_filter = where.count && !is_typed;
-    if (rules.needs_filter && !in->fields)
-        rules.fields = "";
-    if (rules.fields) {
-        rules.reading |= !rules.reading || rules.csv || rules.header ? TRM_READ_TABLE : 0;
-        rules.reading |= rules.reading & (TRM_READ_COMMENTS | TRM_READ_ANY_COMMENTS) ? TRM_READ_NOTES : 0;
-        rules.separators = separators_of(in, spec, &rules);
-    }
-    if (in->bytes || in->end || in->input == TRM_FILE || in->input == TRM_PATH || in->input == TRM_NONE)
-        rules.reading &= TRM_READ_RAGGED;
-    else if (in->lines || in->begin || in->input == TRM_BLOCK)
-        rules.reading &= TRM_READ_RAGGED | TRM_READ_UTF16 | TRM_READ_MARKS;
-    if (env->rules & TRM_RULE_KEEP_EMPTY_ROWS && !(rules.reading & TRM_READ_NOTES))
-        rules.reading &= ~(uint64_t)TRM_READ_TABLE_NOTES;
-    if (env->rules & TRM_RULE_SKIP_MARKED_ROWS)
-        rules.reading &= ~(uint64_t)TRM_READ_MARKED_ROWS;
-    rules.surveys = rules.reading & TRM_READ_MARKED_ROWS;
-    return rules;
 }
 
 void trm_batches_destroy(trm_batches *self)
@@ -144,7 +96,8 @@ void trm_attempt_take_sources(trm_attempt *self)
         if (self->about->data[i])
             continue;
         uint32_t source = trm_attempt_source_in_plan(self, i);
-        self->reader.rules[source] = rules_of(&self->job->in[i], env, source);
+        self->reader.rules[source] =
+            trm_text_rules_of(&self->job->in[i], &self->reader.formats, source, env->rules);
         bool is_typed = env->plan->source[source].typed == TRM_TYPED_ALL;
         self->reader.rules[source].marks_empty = is_typed && keeps_nulls(self);
     }

@@ -1,0 +1,58 @@
+/* See source_rules.h. */
+#include "config.h" /* system extensions, before any header of the system */
+
+#include "workers/input/source_rules.h"
+
+#include "jobs/model/job_rules.h"
+#include "jobs/plan/conditions.h"
+#include "jobs/trireme_private.h"
+
+static const char *separators_of(const trm_source *in, const trm_spec *spec, const trm_text_rules *rules)
+{
+    if (spec->separator[0])
+        return spec->separator;
+    if (in->separator && *in->separator)
+        return in->separator;
+    if (rules->csv)
+        return rules->header ? ",;\t|" : ",;\t";
+    return trm_source_whole(in) ? "\t;, " : "\t";
+}
+
+trm_text_rules trm_text_rules_of(const trm_source *in, const trm_format_context *of, uint32_t source,
+                                 uint32_t job_rules)
+{
+    const trm_spec *spec = of->spec;
+    const bool is_typed = of->plan->source[source].typed == TRM_TYPED_ALL;
+    const uint64_t others = TRM_READ_NAMES | TRM_READ_CHOSEN | TRM_READ_WHOLE_ROWS;
+    trm_text_rules rules = {.reading = in->reading & ~others,
+                            .fields = in->fields,
+                            .whole = trm_source_whole(in),
+                            .batches = in->map_batch,
+                            .csv = in->input == TRM_CSV || is_typed,
+                            .header = spec->header || is_typed,
+                            .skip_lines = spec->skip_lines,
+                            .of_job = job_rules,
+                            .accepts_bytes = trm_rules_accept_bytes(job_rules, spec)};
+    rules.takes_lists = in->map_batch && !(in->reading & TRM_READ_WHOLE_ROWS) && is_typed &&
+                        !(of->metadata->traits & TRM_TRAIT_NO_LISTS);
+    trm_conditions where;
+    trm_conditions_of(&where, spec, of->metadata, source);
+    rules.needs_filter = where.count && !is_typed;
+    if (rules.needs_filter && !in->fields)
+        rules.fields = "";
+    if (rules.fields) {
+        rules.reading |= !rules.reading || rules.csv || rules.header ? TRM_READ_TABLE : 0;
+        rules.reading |= rules.reading & (TRM_READ_COMMENTS | TRM_READ_ANY_COMMENTS) ? TRM_READ_NOTES : 0;
+        rules.separators = separators_of(in, spec, &rules);
+    }
+    if (in->bytes || in->end || in->input == TRM_FILE || in->input == TRM_PATH || in->input == TRM_NONE)
+        rules.reading &= TRM_READ_RAGGED;
+    else if (in->lines || in->begin || in->input == TRM_BLOCK)
+        rules.reading &= TRM_READ_RAGGED | TRM_READ_UTF16 | TRM_READ_MARKS;
+    if (job_rules & TRM_RULE_KEEP_EMPTY_ROWS && !(rules.reading & TRM_READ_NOTES))
+        rules.reading &= ~(uint64_t)TRM_READ_TABLE_NOTES;
+    if (job_rules & TRM_RULE_SKIP_MARKED_ROWS)
+        rules.reading &= ~(uint64_t)TRM_READ_MARKED_ROWS;
+    rules.surveys = rules.reading & TRM_READ_MARKED_ROWS;
+    return rules;
+}

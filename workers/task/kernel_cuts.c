@@ -1,0 +1,65 @@
+/* See kernel_cuts.h. */
+#include "config.h" /* system extensions, before any header of the system */
+
+#include "workers/task/kernel_cuts.h"
+
+#include <stdio.h>
+
+/* Beside a source without input, --tasks is meant for that. */
+static bool asks_for_bytes(const trm_metadata *metadata, const trm_spec *spec)
+{
+    bool counts_tasks = false;
+    for (uint32_t i = 0; i < metadata->sources_count; i++)
+        counts_tasks |= metadata->source[i].form.form == TRM_FORM_NONE;
+    return spec->split_bytes || (spec->tasks && !counts_tasks);
+}
+
+static trm_record_cut cut_of(const trm_source *in, const trm_spec *spec)
+{
+    trm_record_cut cut = {.records = spec->task_records ? spec->task_records : trm_source_task_records(in),
+                          .reading = in->reading,
+                          .is_table = in->fields,
+                          .has_whole = trm_source_whole(in)};
+    snprintf(cut.separator, sizeof cut.separator, "%s", in->separator ? in->separator : "");
+    return cut.records ? cut : (trm_record_cut){0};
+}
+
+/* Arrays, and tables whose columns the header's function declares, are written where the kernel runs. */
+static bool can_collect(const trm_job *job, const trm_spec *spec)
+{
+    const trm_output *out = &job->out[0];
+    return !out->arrays && !(spec->written && out->header && out->format == TRM_RECORDS);
+}
+
+static trm_status choose_for_job(trm_metadata *all, trm_metadata_job *about, const trm_job *job,
+                                 const trm_spec *spec, trm_err *err)
+{
+    for (uint32_t i = 0, number = about->files; i < about->sources_count; i++) {
+        if (about->data[i] && trm_source_task_records(&job->in[i]))
+            return trm_err_set(err, TRM_EJOB,
+                               "job '%s': source %u reads a data set, which has one task per partition: "
+                               "leave out .task_records, and make its writer .dense",
+                               job->name, i);
+        if (about->data[i] || asks_for_bytes(all, spec))
+            continue;
+        all->source[number].cut = cut_of(&job->in[i], spec);
+        about->by_records |= all->source[number++].cut.records > 0;
+    }
+    about->collects = about->by_records && about->map_only && can_collect(job, spec);
+    if (about->collects)
+        about->map_only = all->map_only = all->one_group = false;
+    return TRM_OK;
+}
+
+trm_status trm_kernel_choose_cuts(trm_kernel *self, const trm_spec *spec, trm_err *err)
+{
+    trm_metadata *all = &self->metadata;
+    trm_status status = TRM_OK;
+    if (spec->task_records && asks_for_bytes(all, spec))
+        return trm_err_set(err, TRM_EUSAGE,
+                           "--task-records and %s both say how to cut the input: leave out one",
+                           spec->split_bytes ? "--split-size" : "--tasks");
+    for (uint32_t i = 0; i < all->jobs_count && status == TRM_OK; i++)
+        status = choose_for_job(all, &all->job[i], self->jobs[i].job, spec, err);
+    return status;
+}

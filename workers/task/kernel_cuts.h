@@ -1,0 +1,10 @@
+/* Decides which sources of a kernel are cut by records, from their .task_records and the command line. */
+#ifndef TRM_WORKERS_TASK_KERNEL_CUTS_H
+#define TRM_WORKERS_TASK_KERNEL_CUTS_H
+
+#include "workers/task/kernel.h"
+
+/* Completes the metadata of a kernel whose jobs have been read. TRM_EJOB, TRM_EUSAGE. */
+trm_status trm_kernel_choose_cuts(trm_kernel *self, const trm_spec *spec, trm_err *err);
+
+#endif
