@@ -218,7 +218,7 @@ void trm_setup_close(trm_setup *self)
 /* Flags for the optional fields of orders and reports. */
 enum { WITH_PROBE = 1, WITH_SKIPS = 2, WITH_RECORD = 2, WITH_ASKED = 4, WITH_EFFORT = 8, WITH_WARNINGS = 16 };
 enum { WITH_COMMAND = 32, WITH_RESULT = 32, WITH_CAP = 64, WITH_PARTITIONS = 64, WITH_NO_INPUTS = 128 };
-enum { WITH_ONLY_ENDS = 16 };
+enum { WITH_LIST = 4, WITH_ONLY_ENDS = 16 };
 
 static void put_command(const trm_command_order *self, trm_writer *out)
 {
@@ -273,6 +273,7 @@ void trm_order_encode(const trm_order *self, trm_writer *out)
     with |= self->is_capped ? WITH_CAP : 0;
     with |= self->lacks_inputs ? WITH_NO_INPUTS : 0;
     with |= self->only_ends ? WITH_ONLY_ENDS : 0;
+    with |= self->listed_skips ? WITH_LIST : 0;
     trm_put_u8(out, (uint8_t)with);
     trm_put_varint(out, self->task);
     trm_put_varint(out, self->attempt);
@@ -284,6 +285,8 @@ void trm_order_encode(const trm_order *self, trm_writer *out)
         trm_put_varint(out, self->skips_count);
     for (unsigned i = 0; i < self->skips_count; i++)
         trm_put_varint(out, self->skip[i]);
+    if (self->listed_skips)
+        trm_put_varint(out, self->listed_skips - 1);
     if (self->has_command)
         put_command(&self->command, out);
 }
@@ -291,8 +294,8 @@ void trm_order_encode(const trm_order *self, trm_writer *out)
 void trm_order_decode(trm_order *self, trm_reader *in)
 {
     memset(self, 0, sizeof *self);
-    unsigned with =
-        get_flags(in, WITH_PROBE | WITH_SKIPS | WITH_COMMAND | WITH_CAP | WITH_NO_INPUTS | WITH_ONLY_ENDS);
+    unsigned with = get_flags(in, WITH_PROBE | WITH_SKIPS | WITH_COMMAND | WITH_CAP | WITH_NO_INPUTS |
+                                      WITH_ONLY_ENDS | WITH_LIST);
     self->only_ends = (with & WITH_ONLY_ENDS) != 0;
     self->lacks_inputs = (with & WITH_NO_INPUTS) != 0;
     self->is_capped = (with & WITH_CAP) != 0;
@@ -314,6 +317,8 @@ void trm_order_decode(trm_order *self, trm_reader *in)
     }
     if (with & WITH_SKIPS && !self->skips_count)
         trm_reader_fail(in);
+    if (with & WITH_LIST)
+        self->listed_skips = 1 + (uint32_t)trm_get_varint_max(in, TRM_SKIPS_MAX - 1);
     self->has_command = with & WITH_COMMAND;
     if (self->has_command && (with != WITH_COMMAND || self->task < TRM_COMMAND_TASKS_FIRST))
         trm_reader_fail(in);

@@ -204,7 +204,7 @@ typedef struct trm_command_order {
 
 /* Records are numbered from 0 within the map task. A trial run (`probe`) maps some of them to see whether the
  * kernel survives. It writes no output and is never committed. */
-#define TRM_ORDER_SKIPS_MAX 16u  /* records of one task that are skipped */
+#define TRM_ORDER_SKIPS_MAX 16u  /* in the order itself */
 #define TRM_ORDER_BYTES_MAX 120u /* encoded */
 typedef struct trm_order {
     bool probe;          /* of a map: records [first, end) only */
@@ -217,6 +217,8 @@ typedef struct trm_order {
     uint32_t task;     /* as numbered through all stages */
     uint32_t attempt;  /* from 0; unique per task across all launches */
     uint32_t first, end;
+    /* Further records to skip. In ORDER they follow, each as a varint of its distance from the one before. */
+    uint32_t listed_skips;
     union {
         uint32_t skip[TRM_ORDER_SKIPS_MAX]; /* ascending: records that are left out */
         trm_command_order command;

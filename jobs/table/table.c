@@ -478,12 +478,11 @@ static uint32_t skip_position(const trm_table_job *job, uint32_t task, uint32_t 
     return low;
 }
 
-unsigned trm_table_skips(const trm_table_job *job, uint32_t task, uint32_t out[TRM_ORDER_SKIPS_MAX])
+uint32_t trm_table_skips(const trm_table_job *job, uint32_t task, const trm_table_skip **out)
 {
-    unsigned count = 0;
-    for (uint32_t i = skip_position(job, task, 0); i < job->skips_count && job->skips[i].task == task; i++)
-        out[count++] = job->skips[i].record; /* apply_skip bounds them */
-    return count;
+    uint32_t first = skip_position(job, task, 0);
+    *out = job->skips ? job->skips + first : NULL;
+    return skip_position(job, task + 1, 0) - first;
 }
 
 static trm_status skip_insert(trm_table_job *job, const trm_skip *skip, trm_err *err)
@@ -510,21 +509,23 @@ static trm_status apply_skip(trm_table *self, uint32_t number, trm_table_job *jo
     trm_skip_decode(&skip, body);
     if (!trm_reader_done(body))
         return malformed(err, "SKIP");
-    uint32_t of_task[TRM_ORDER_SKIPS_MAX], at = skip_position(job, skip.task, skip.record);
+    uint32_t at = skip_position(job, skip.task, skip.record);
     bool there =
         at < job->skips_count && job->skips[at].task == skip.task && job->skips[at].record == skip.record;
     uint32_t stage;
     trm_table_task *task = job_task(job, skip.task, &stage);
     bool accepted = task && job->stages.at[stage].kind == TRM_STAGE_MAP &&
                     !job_is_closed(self, job, skip.epoch) && task->state == TRM_TASK_PENDING && !there &&
-                    job->skips_count < TRM_SKIPS_MAX &&
-                    trm_table_skips(job, skip.task, of_task) < TRM_ORDER_SKIPS_MAX;
+                    job->skips_count < TRM_SKIPS_MAX;
     if (accepted) {
         trm_status status = skip_insert(job, &skip, err);
         if (status != TRM_OK)
             return status;
         if (skip.fence > task->attempt)
             task->attempt = skip.fence;
+        if (skip.fence > trm_table_first_attempt(self) + TRM_SKIPPING_ATTEMPTS &&
+            self->masters < TRM_TABLE_MASTERS_MAX)
+            self->masters++;
     }
     self->refused += !accepted;
     if (watch && watch->skipped)

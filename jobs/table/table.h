@@ -34,6 +34,7 @@
 #define TRM_TABLE_VERSION_MIN 8u /* is only read: it has no warnings or marks of runs */
 /* Attempt numbers per task that one master may use: see trm_table_first_attempt. */
 #define TRM_MASTER_ATTEMPTS 1024u
+#define TRM_SKIPPING_ATTEMPTS 100u /* of those, after which a SKIP adds a range for the next search */
 #define TRM_TABLE_MASTERS_MAX (UINT32_MAX / TRM_MASTER_ATTEMPTS)
 #define TRM_TABLE_MASTERS_UNKNOWN 1024u /* upper bound on masters in missing logs */
 #define TRM_TABLE_JOBS_MAX 4096u
@@ -212,11 +213,13 @@ void trm_table_frontier(const trm_table_job *job, trm_stage_set *out);
 bool trm_table_add_origins(const trm_table_job *job, trm_stage_set *out);
 /* Validates a driver's request, which comes from a process that runs user code. Errors: TRM_ECORRUPT. */
 trm_status trm_table_check_asked(const trm_table_job *job, const uint8_t *asked, uint32_t len);
-/* The records of a map task that are skipped, ascending; returns how many. */
-unsigned trm_table_skips(const trm_table_job *job, uint32_t task, uint32_t out[TRM_ORDER_SKIPS_MAX]);
+/* The records of a map task that are skipped, ascending; returns how many. *out is valid until the next
+ * command. */
+uint32_t trm_table_skips(const trm_table_job *job, uint32_t task, const trm_table_skip **out);
 /* Returns the first of the newest master's TRM_MASTER_ATTEMPTS attempt numbers, the same for every task. No
  * other master of any launch uses this range. All attempts fenced or committed earlier have lower numbers,
- * and two runs with the same name come from the same attempt, wherever they are stored. */
+ * and two runs with the same name come from the same attempt, wherever they are stored. A SKIP may give the
+ * master the next range too. */
 uint32_t trm_table_first_attempt(const trm_table *self);
 /* Skips the attempt numbers of later masters that only missing logs may record. This changes the launch's
  * initial snapshot instead of using a command, because the launch may die before it logs one. */

@@ -215,7 +215,7 @@ static void job_encode(const trm_table_job *job, trm_writer *out)
 /* Enforces the same limits as apply_skip. */
 static trm_status skips_decode(trm_table_job *job, trm_reader *in)
 {
-    uint32_t count = (uint32_t)trm_get_varint_max(in, TRM_SKIPS_MAX), of_task = 0;
+    uint32_t count = (uint32_t)trm_get_varint_max(in, TRM_SKIPS_MAX);
     if (!trm_reader_ok(in) || count > trm_reader_left(in) / 2)
         return TRM_ECORRUPT;
     job->skips = count ? malloc(count * sizeof *job->skips) : NULL;
@@ -226,11 +226,9 @@ static trm_status skips_decode(trm_table_job *job, trm_reader *in)
         trm_table_skip *skip = &job->skips[i], *before = i ? skip - 1 : NULL;
         skip->task = (uint32_t)trm_get_varint_max(in, TRM_TASK_NUMBERS_MAX - 1);
         skip->record = (uint32_t)trm_get_varint_max(in, UINT32_MAX);
-        of_task = before && before->task == skip->task ? of_task + 1 : 1;
         bool behind = !before || before->task < skip->task ||
                       (before->task == skip->task && before->record < skip->record);
-        if (!trm_reader_ok(in) || !behind || of_task > TRM_ORDER_SKIPS_MAX ||
-            !trm_stages_has(&job->stages, skip->task, TRM_STAGE_MAP))
+        if (!trm_reader_ok(in) || !behind || !trm_stages_has(&job->stages, skip->task, TRM_STAGE_MAP))
             return TRM_ECORRUPT;
         job->skips_count = i + 1;
     }

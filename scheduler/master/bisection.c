@@ -3,13 +3,14 @@
 
 #include "runtime/base/diag.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #define SEARCHES_MAX 4096u /* concurrent; further failures count without a search */
 
-_Static_assert(TRM_BISECTION_TRIALS_MAX + TRM_TASK_RETURNS_MAX + TRM_ORDER_SKIPS_MAX + 200 <
+_Static_assert(TRM_BISECTION_TRIALS_MAX + TRM_TASK_RETURNS_MAX + TRM_SKIPPING_ATTEMPTS + 200 <
                    TRM_MASTER_ATTEMPTS,
                "a master has numbers for all attempts of a task that it may give out");
 
@@ -39,7 +40,7 @@ struct trm_bisection {
     trm_attempts *attempts;
     search *first;
     uint32_t count;
-    uint16_t *trials; /* per task: finished trials | SEARCHED; NULL: no search yet */
+    uint16_t *trials; /* per task: trials since its last skip | SEARCHED; NULL: no search yet */
     uint32_t trials_count;
 };
 
@@ -174,19 +175,15 @@ static uint32_t middle(const search *at)
 static void leave_out(trm_order *order, uint32_t record)
 {
     unsigned at = order->skips_count;
-    if (at == TRM_ORDER_SKIPS_MAX)
-        return; /* the trial will fail, and so will the search */
+    assert(at < TRM_ORDER_SKIPS_MAX);
     for (; at > 0 && order->skip[at - 1] > record; at--)
         order->skip[at] = order->skip[at - 1];
     order->skip[at] = record;
     order->skips_count++;
 }
 
-void trm_bisection_order(const trm_bisection *self, trm_order *order)
+static void set_trial(const trm_bisection *self, trm_order *order)
 {
-    const trm_table_job *job = self->turn->job;
-    if (job->skips_count)
-        order->skips_count = (uint8_t)trm_table_skips(job, order->task, order->skip);
     const search *at = search_of(self, order->task);
     if (!at)
         return;
@@ -198,6 +195,19 @@ void trm_bisection_order(const trm_bisection *self, trm_order *order)
         order->first = at->found;
     if (at->stage == CONFIRM)
         leave_out(order, at->found);
+}
+
+void trm_bisection_put_order(const trm_bisection *self, trm_order order, trm_writer *frame)
+{
+    const trm_table_skip *skip;
+    uint32_t count = trm_table_skips(self->turn->job, order.task, &skip);
+    order.listed_skips = count < TRM_ORDER_SKIPS_MAX ? 0 : count; /* a trial may add one */
+    for (uint32_t i = order.listed_skips; i < count; i++)
+        leave_out(&order, skip[i].record);
+    set_trial(self, &order);
+    trm_order_encode(&order, frame);
+    for (uint32_t i = 0; i < order.listed_skips; i++)
+        trm_put_varint(frame, skip[i].record - (i ? skip[i - 1].record : 0));
 }
 
 /* ---- Results of trials ----------------------------------------------------------------------------- */
@@ -226,16 +236,13 @@ static const char *harm_of(const search *at)
 
 static result found(trm_bisection *self, search *at)
 {
-    uint32_t task = at->failure.task, record = at->found, others[TRM_ORDER_SKIPS_MAX],
-             max = self->turn->config->spec->skips_max;
-    bool all_of_job = skips_so_far(self) >= max;
-    if (all_of_job || trm_table_skips(self->turn->job, task, others) == TRM_ORDER_SKIPS_MAX) {
-        trm_turn_end(self->turn, TRM_ENDING_FAIL, (trm_status)at->failure.status,
-                     "record %u of map task %u %s, and %u records %s are skipped already: %.*s", record,
-                     trm_stages_number(&self->turn->job->stages, task), harm_of(at),
-                     all_of_job ? max : TRM_ORDER_SKIPS_MAX,
-                     all_of_job ? "(--skip-bad-records)" : "of this task (the limit per task)",
-                     (int)at->failure.text_len, at->text);
+    uint32_t task = at->failure.task, record = at->found, max = self->turn->config->spec->skips_max;
+    if (skips_so_far(self) >= max) {
+        trm_turn_end(
+            self->turn, TRM_ENDING_FAIL, (trm_status)at->failure.status,
+            "record %u of map task %u %s, and %u records (--skip-bad-records) are skipped already: %.*s",
+            record, trm_stages_number(&self->turn->job->stages, task), harm_of(at), max,
+            (int)at->failure.text_len, at->text);
         return GOES_ON;
     }
     at->stage = FOUND;
@@ -267,9 +274,9 @@ static result try(trm_bisection *self, search *at, search_stage stage)
 
 static bool is_skipped(const trm_bisection *self, uint32_t task, uint32_t record)
 {
-    uint32_t skipped[TRM_ORDER_SKIPS_MAX];
-    for (uint32_t i = trm_table_skips(self->turn->job, task, skipped); i-- > 0;)
-        if (skipped[i] == record)
+    const trm_table_skip *skipped;
+    for (uint32_t i = trm_table_skips(self->turn->job, task, &skipped); i-- > 0;)
+        if (skipped[i].record == record)
             return true;
     return false;
 }
@@ -380,6 +387,7 @@ void trm_bisection_skipped(trm_bisection *self, const trm_skip *skip, bool accep
     if (!at || at->stage != FOUND || at->found != skip->record)
         return;
     if (accepted) {
+        self->trials[skip->task] = SEARCHED;
         say_skip(self, skip, at);
         trm_events_skip(self->events, skip, at->text, at->failure.text_len);
     }

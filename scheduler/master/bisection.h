@@ -24,7 +24,7 @@
 #include "scheduler/master/proposals.h"
 #include "scheduler/master/tasks.h"
 
-#define TRM_BISECTION_TRIALS_MAX 600u /* per task and master */
+#define TRM_BISECTION_TRIALS_MAX 600u /* per task and master, between two skips */
 
 typedef struct trm_bisection trm_bisection;
 
@@ -39,8 +39,8 @@ bool trm_bisection_has(const trm_bisection *self, uint32_t task);
 /* Starts a search after a map attempt has failed at a record. False: no search was started, and the failure
  * counts. */
 bool trm_bisection_begin(trm_bisection *self, uint32_t from, const trm_report *report);
-/* Sets the records that the order skips and, for a trial, its range of records. */
-void trm_bisection_order(const trm_bisection *self, trm_order *order);
+/* Encodes the order with the records that it skips and, for a trial, its range of records. */
+void trm_bisection_put_order(const trm_bisection *self, trm_order order, trm_writer *frame);
 /* Whether `report` repeats the failure that started the search. */
 bool trm_bisection_knows(const trm_bisection *self, uint32_t from, const trm_report *report);
 /* Handles a trial's report. Returns NULL if the search continues or has found the record. Otherwise the

@@ -3,10 +3,11 @@
 
 #include "scheduler/master/time_limit.h"
 
-#define AHEAD_US 50000u   /* work assigned ahead, per executor */
-#define COSTLY_US 10000u  /* beside such a task, an order's way costs little */
-#define LOOK_AHEAD_MAX 8u /* tasks examined to find one that suits the rank */
-#define IDLE_MS 100u      /* retry interval for idle ranks while tasks wait for others */
+#define AHEAD_US 50000u          /* work assigned ahead, per executor */
+#define COSTLY_US 10000u         /* beside such a task, an order's way costs little */
+#define FILLED_BYTES (48u << 10) /* of a frame: it still has room for the longest list of skips */
+#define LOOK_AHEAD_MAX 8u        /* tasks examined to find one that suits the rank */
+#define IDLE_MS 100u             /* retry interval for idle ranks while tasks wait for others */
 
 _Static_assert(TRM_ORDERS_FRAME_MAX *TRM_ORDER_BYTES_MAX + TRM_WIRE_HEADER_BYTES < 256 * 1024,
                "all orders fit into a frame");
@@ -203,13 +204,12 @@ static bool feed(trm_dispatch *self, uint32_t number, uint32_t stage, bool *any,
     if (shared_out)
         room = within_share(self, number, stage, room, wake_ns);
     trm_writer *frame = trm_ranks_frame(self->ranks, TRM_WIRE_ORDER);
-    while (count < room) {
+    while (count < room && frame->len < FILLED_BYTES) {
         uint32_t task = pick(self, stage, number, has + count);
         if (task == TRM_TASK_NONE)
             break;
         trm_order order = {.task = task, .attempt = trm_tasks_at(self->tasks, task)->attempts};
-        trm_bisection_order(self->bisection, &order);
-        trm_order_encode(&order, frame);
+        trm_bisection_put_order(self->bisection, order, frame);
         self->picked[count++] = task;
     }
     if (!count)

@@ -275,10 +275,9 @@ static bool run_twice(trm_speculation *self, const trm_running *first, uint32_t 
 {
     trm_running it = *first;
     trm_order order = {.task = it.task, .attempt = trm_tasks_at(self->tasks, it.task)->attempts};
-    trm_bisection_order(self->bisection, &order);
     if (!trm_attempts_reserve(self->attempts, 1))
         return false;
-    trm_order_encode(&order, trm_ranks_frame(self->ranks, TRM_WIRE_ORDER));
+    trm_bisection_put_order(self->bisection, order, trm_ranks_frame(self->ranks, TRM_WIRE_ORDER));
     if (trm_ranks_send(self->ranks, to) != TRM_OK)
         return false;
     trm_attempts_add(self->attempts, it.task, to, trm_tasks_start_another(self->tasks, it.task));

@@ -176,13 +176,15 @@ void check_output(history *self)
 static unsigned check_skips(history *self, uint32_t task)
 {
     const trm_stages *stages = &job_of(self)->stages;
-    uint32_t bad[2], skipped[TRM_ORDER_SKIPS_MAX];
+    uint32_t bad[2];
+    const trm_table_skip *skipped;
     if (!trm_stages_has(stages, task, TRM_STAGE_MAP) ||
         trm_stages_reads_runs(stages, trm_stages_find(stages, task)))
         return 0;
     unsigned count = sim_bad_records(&self->habits, trm_stages_number(stages, task), bad);
-    bool same = trm_table_skips(job_of(self), task, skipped) == count &&
-                memcmp(bad, skipped, count * sizeof *bad) == 0;
+    bool same = trm_table_skips(job_of(self), task, &skipped) == count;
+    for (unsigned i = 0; i < count && same; i++)
+        same = skipped[i].record == bad[i];
     if (!same)
         fail(self, "not its bad records are left out of a task", task);
     self->skips += count;

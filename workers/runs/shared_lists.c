@@ -1,6 +1,8 @@
 /* See shared_lists.h. */
 #include "workers/runs/shared_lists.h"
 
+#include <stdlib.h>
+
 #define FREE 0u
 #define NO_SLOT TRM_SHARED_LISTS_MAX
 
@@ -45,4 +47,36 @@ const uint8_t *trm_shared_lists_find(const trm_shared_lists *self, const trm_ord
         return NULL;
     *len = self->len[slot];
     return self->bytes[slot];
+}
+
+void trm_shared_lists_add_skip(trm_shared_lists *self, trm_int_map *known, uint32_t task, uint32_t record)
+{
+    uint64_t skip = (uint64_t)task << 32 | record;
+    if (!self || self->skips_count == TRM_SKIPS_MAX || trm_int_map_get(known, skip + 1))
+        return;
+    if (!trm_int_map_put(known, skip + 1, 1))
+        return;
+    self->skip[self->skips_count] = skip;
+    __atomic_store_n(&self->skips_count, self->skips_count + 1, __ATOMIC_RELEASE);
+}
+
+static int compare_records(const void *one, const void *other)
+{
+    const uint32_t *a = one, *b = other;
+    return (*a > *b) - (*a < *b);
+}
+
+bool trm_shared_lists_skips(const trm_shared_lists *self, const trm_order *order, trm_writer *out)
+{
+    uint32_t shared = self && order->listed_skips ? __atomic_load_n(&self->skips_count, __ATOMIC_ACQUIRE) : 0;
+    trm_writer_reset(out);
+    for (uint32_t i = 0; i < order->skips_count; i++)
+        trm_put_bytes(out, &order->skip[i], sizeof(uint32_t));
+    for (uint32_t i = 0; i < shared; i++)
+        if (self->skip[i] >> 32 == order->task)
+            trm_put_bytes(out, &(uint32_t){(uint32_t)self->skip[i]}, sizeof(uint32_t));
+    size_t count = out->len / sizeof(uint32_t);
+    if (count)
+        qsort(out->data, count, sizeof(uint32_t), compare_records);
+    return count == (size_t)order->skips_count + order->listed_skips;
 }

@@ -44,6 +44,7 @@ static void destroy(trm_attempt *self)
     trm_writer_close(&self->totals_out);
     trm_writer_close(&self->first_pair);
     trm_writer_close(&self->lost);
+    trm_writer_close(&self->skips);
     trm_writer_close(&self->text);
     trm_writer_close(&self->combined_text);
     free(self->totals);

@@ -195,6 +195,7 @@ struct trm_attempt {
     trm_vector_growth sampled_growth;
     trm_split_points split_points; /* borrows those of `env`, and adds the running map's place */
     trm_writer lost;
+    trm_writer skips; /* uint32_t: the records that the order skips */
     trm_record_reader reader;
     struct trm_tables *tables; /* input_table.h; NULL until the job asks for fields */
     trm_records *cursors;      /* over side inputs */

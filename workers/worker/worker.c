@@ -102,6 +102,7 @@ void trm_worker_destroy(trm_worker *self)
     order_queue_close(&self->repeats);
     trm_unacked_close(&self->unacked);
     trm_writer_close(&self->report);
+    trm_int_map_close(&self->skips);
     trm_sender_close(&self->sender);
     trm_setup_close(&self->setup);
     free(self);
@@ -231,6 +232,11 @@ static void on_order(trm_worker *self, trm_reader *in, bool obey)
 {
     trm_order order;
     trm_order_decode(&order, in);
+    for (uint32_t i = 0, record = 0; i < order.listed_skips && trm_reader_ok(in); i++) {
+        record += (uint32_t)trm_get_varint_max(in, UINT32_MAX - record);
+        if (obey && self->pool)
+            trm_shared_lists_add_skip(trm_pool_lists(self->pool), &self->skips, order.task, record);
+    }
     if (obey)
         worker_order(self, &order);
 }

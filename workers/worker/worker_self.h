@@ -4,6 +4,7 @@
 #define TRM_WORKERS_WORKER_SELF_H
 
 #include "workers/checkpoint/transfer_queue.h"
+#include "workers/runs/shared_lists.h"
 #include "workers/worker/order_queue.h"
 #include "workers/shuffle/copies.h"
 #include "workers/shuffle/fetch_serve.h"
@@ -86,6 +87,7 @@ struct trm_worker {
     trm_writer report;                  /* buffer for encoding a report */
     worker_commands *commands;          /* NULL without a queue, and at the end */
     trm_needs capacity;
+    trm_int_map skips; /* for trm_shared_lists_add_skip */
 
     /* Files. */
     trm_file_observer observer; /* of this process and the executors */

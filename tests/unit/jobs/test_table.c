@@ -526,9 +526,10 @@ static void make_skip(uint64_t epoch, uint32_t task, uint32_t record, uint32_t f
 
 static void assert_skips(const trm_table *table, uint32_t task, const uint32_t *expected, unsigned count)
 {
-    uint32_t skips[TRM_ORDER_SKIPS_MAX];
-    assert_int_equal(trm_table_skips(table->jobs[0], task, skips), count);
-    assert_memory_equal(skips, expected, count * sizeof *expected);
+    const trm_table_skip *skips;
+    assert_int_equal(trm_table_skips(table->jobs[0], task, &skips), count);
+    for (unsigned i = 0; i < count; i++)
+        assert_int_equal(skips[i].record, expected[i]);
 }
 
 static void skipped_records_fence_and_stay(void **state)
@@ -572,19 +573,18 @@ static void skipped_records_fence_and_stay(void **state)
     trm_table_close(&table);
 }
 
-static void a_task_has_a_bound_of_skipped_records(void **state)
+static void a_task_has_attempt_numbers_for_any_number_of_skips(void **state)
 {
     trm_table table;
-    uint32_t expected[TRM_ORDER_SKIPS_MAX];
+    uint32_t expected[1000];
     begin(&table, 2, 1);
-    for (uint32_t i = 0; i <= TRM_ORDER_SKIPS_MAX; i++) {
-        make_skip(1, 1, 1000 - i, i);
+    for (uint32_t i = 0; i < 1000; i++) {
+        expected[i] = i + 1;
+        assert_true(7 * i + 900 < trm_table_first_attempt(&table) + TRM_MASTER_ATTEMPTS);
+        make_skip(1, 1, 1000 - i, 7 * i);
         assert_int_equal(apply(&table, NULL), TRM_OK);
     }
-    for (uint32_t i = 0; i < TRM_ORDER_SKIPS_MAX; i++)
-        expected[i] = 1000 - (TRM_ORDER_SKIPS_MAX - 1) + i;
-    assert_int_equal(table.refused, 1);
-    assert_skips(&table, 1, expected, TRM_ORDER_SKIPS_MAX);
+    assert_skips(&table, 1, expected, 1000);
     trm_table_close(&table);
 }
 
@@ -920,7 +920,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(masters_are_bounded),
         cmocka_unit_test(failures_of_late_masters_count_once),
         cmocka_unit_test(skipped_records_fence_and_stay),
-        cmocka_unit_test(a_task_has_a_bound_of_skipped_records),
+        cmocka_unit_test(a_task_has_attempt_numbers_for_any_number_of_skips),
         cmocka_unit_test(a_job_is_done_when_its_parts_are_in_place),
         cmocka_unit_test(a_failed_job_may_be_tried_again),
         cmocka_unit_test(what_is_lost_is_wanted_upward),

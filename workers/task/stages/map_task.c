@@ -1,5 +1,6 @@
 /* split → reader → MAP → collect → sort | fold → run, or for a map-only job → part. */
 #include "workers/task/filter/text_filter.h"
+#include "workers/runs/shared_lists.h"
 #include "workers/task/shortage.h"
 #include "workers/task/stages/collected.h"
 #include "workers/task/tables/batch_state.h"
@@ -55,9 +56,10 @@ static trm_status map_body(trm_attempt *self, void *context)
 
 /* ---- With --skip-bad-records ---------------------------------------------------------- */
 
-static bool is_skipped(const trm_order *order, uint64_t record, unsigned *next)
+static bool is_skipped(const trm_writer *skips, uint64_t record, unsigned *next)
 {
-    bool skipped = *next < order->skips_count && order->skip[*next] == record;
+    bool skipped =
+        *next < skips->len / sizeof(uint32_t) && ((const uint32_t *)(void *)skips->data)[*next] == record;
     *next += skipped;
     return skipped;
 }
@@ -98,6 +100,8 @@ static trm_status map_body_numbered(trm_attempt *self, void *context)
     uint64_t *at = &self->board->record, end = order->probe ? order->end : UINT64_MAX;
     reader->one_line = true;
     __atomic_store_n(at, 0, __ATOMIC_RELAXED);
+    if (!trm_shared_lists_skips(self->env->lists, order, &self->skips))
+        return trm_err_set(&self->err, TRM_EPEER, "this rank lacks the list of the records to skip");
     trm_status status = begin_records(self);
     unsigned skips = 0;
     reader->cut = TRM_CUT_RECORDS;
@@ -107,7 +111,7 @@ static trm_status map_body_numbered(trm_attempt *self, void *context)
             __atomic_store_n(at, 0, __ATOMIC_RELAXED); /* do not blame the previous record */
         if (status != TRM_OK)
             break;
-        if (is_skipped(order, number, &skips)) {
+        if (is_skipped(&self->skips, number, &skips)) {
             status = write_skipped(self, (uint32_t)number);
         } else if (!order->probe || is_on_trial(order, number)) {
             __atomic_store_n(at, number + 1, __ATOMIC_RELAXED);
@@ -139,7 +143,8 @@ trm_status trm_attempt_map_records(trm_attempt *self, bool sample)
         trm_sample_visit(self);
     else
         trm_attempt_begin_reading(self, self->number);
-    bool left_out = self->order.probe || self->order.skips_count; /* skips may come from an earlier launch */
+    /* Skips may come from an earlier launch. */
+    bool left_out = self->order.probe || self->order.skips_count || self->order.listed_skips;
     bool numbered = self->stage.kind == TRM_STAGE_MAP && (env->spec->skips_max || left_out);
     trm_status status = trm_attempt_guard(self, numbered ? map_body_numbered : map_body, &sample);
     /* Add the input position to errors caused by user code. */

@@ -45,12 +45,18 @@ static trm_status write_file(const trm_skipped *self, trm_fs *fs, const char *di
                                         (unsigned long long)self->epoch, self->attempt);
     if (len >= sizeof path || aside_len >= sizeof aside)
         return trm_err_set(err, TRM_EOUTPUT, "the path is too long: %.200s…", dir);
+    if (fs->ops->check_owner(fs, path, NULL) == TRM_OK) /* a task runs again for each further bad record */
+        return TRM_OK;
+    trm_status status = fs->ops->make_dir(fs, dir, 0, err);
+    if (status == TRM_OK || status == TRM_AGAIN) /* its creator may have died before syncing */
+        status = fs->ops->sync_dir(fs, self->state_dir, err);
+    if (status != TRM_OK)
+        return status;
     trm_writer head;
     trm_writer_init(&head);
     compose_head(self, &head);
-    trm_status status = trm_writer_ok(&head)
-                            ? write_durable(self, fs, aside, &head, err)
-                            : trm_err_set(err, TRM_ENOMEM, "no memory to save a skipped record");
+    status = trm_writer_ok(&head) ? write_durable(self, fs, aside, &head, err)
+                                  : trm_err_set(err, TRM_ENOMEM, "no memory to save a skipped record");
     trm_writer_close(&head);
     if (status == TRM_OK)
         status = fs->ops->rename(fs, aside, path, err);
@@ -66,8 +72,5 @@ trm_status trm_skipped_write(const trm_skipped *self, trm_fs *fs, trm_err *err)
     char dir[TRM_FS_PATH_BYTES_MAX];
     if ((size_t)snprintf(dir, sizeof dir, "%s/" TRM_SKIPPED_NAME, self->state_dir) >= sizeof dir)
         return trm_err_set(err, TRM_EOUTPUT, "the path is too long: %.200s…", self->state_dir);
-    trm_status status = fs->ops->make_dir(fs, dir, 0, err);
-    if (status == TRM_OK || status == TRM_AGAIN) /* its creator may have died before syncing */
-        status = fs->ops->sync_dir(fs, self->state_dir, err);
-    return status == TRM_OK ? write_file(self, fs, dir, err) : status;
+    return write_file(self, fs, dir, err);
 }
