@@ -392,6 +392,22 @@ TRM_API __attribute__((noreturn)) void trm_refuse_input(trm_task *task, const ch
  * Warn in every task, not once per process: the warnings of a sample or a failed attempt are dropped. */
 TRM_API void trm_warning(trm_task *task, const char *format, ...) TRM_PRINTF(2, 3);
 
+/* ---- A task that saves itself --------------------------------------------------------------------------
+ *
+ *     const model *saved = trm_saved(task, NULL);
+ *     for (model m = saved ? *saved : first_state(record); m.step < steps; advance(&m))
+ *         if (trm_save_due(task))
+ *             trm_save(task, &m, sizeof m);
+ *
+ * These are for a map task of one record, whose source has TRM_NONE or .task_records = 1, until it emits or adds to a total. The next attempt goes on from the last state, on any host and in any launch. So the state must hold all that the rest depends on, random generators too, and no pointers. */
+
+/* Returns the state that an earlier attempt has saved, and sets *len unless that is NULL. Returns NULL and 0 if there is none. The state is aligned as by malloc, and stays as it is until the task ends. */
+TRM_API const void *trm_saved(trm_task *task, size_t *len);
+/* Whether to save now, because the unsaved work far outweighs a save or the launch is about to stop. It takes a few nanoseconds. */
+TRM_API bool trm_save_due(trm_task *task);
+/* Replaces the task's state, atomically and durably. If that fails, Trireme warns and keeps the last one. */
+TRM_API void trm_save(trm_task *task, const void *state, size_t len);
+
 /* ---- Fields and numbers ------------------------------------------------------------------------------
  *
  *     static int map(trm_task *task, const trm_record *line)

@@ -29,6 +29,7 @@ libtrm_la_SOURCES += scheduler/master/tasks.c scheduler/master/tasks.h
 libtrm_la_SOURCES += scheduler/master/time_limit.c scheduler/master/time_limit.h
 libtrm_la_SOURCES += scheduler/master/data/transfers.c scheduler/master/data/transfers.h
 libtrm_la_SOURCES += scheduler/master/data/bundler.c scheduler/master/data/bundler.h
+libtrm_la_SOURCES += scheduler/master/data/state_sweeper.c scheduler/master/data/state_sweeper.h
 libtrm_la_SOURCES += scheduler/master/turn.c scheduler/master/turn.h
 
 libtrm_la_SOURCES += scheduler/master/idle_advice.c scheduler/master/idle_advice.h

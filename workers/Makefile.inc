@@ -174,6 +174,7 @@ libtrm_la_SOURCES += workers/worker/worker_orders.c
 libtrm_la_SOURCES += workers/worker/worker_repeats.c workers/worker/worker_repeats.h
 libtrm_la_SOURCES += workers/worker/worker_self.h
 
+libtrm_la_SOURCES += workers/worker/worker_saves.c
 libtrm_la_SOURCES += workers/task/outputs/array_calls.c
 libtrm_la_SOURCES += workers/task/outputs/array_cells.c
 libtrm_la_SOURCES += workers/task/outputs/array_grid.c
@@ -185,3 +186,5 @@ libtrm_la_SOURCES += workers/task/outputs/table_part.c workers/task/outputs/tabl
 libtrm_la_SOURCES += workers/task/outputs/table_rows.c
 libtrm_la_SOURCES += workers/task/outputs/table_schema.c
 libtrm_la_SOURCES += workers/task/kernel_cuts.c workers/task/kernel_cuts.h
+libtrm_la_SOURCES += workers/task/saving/task_state.c workers/task/saving/task_state.h
+libtrm_la_SOURCES += workers/task/saving/save_calls.c

@@ -263,6 +263,8 @@ static bool options_follow(const trm_syntax *others, const char *command, int en
         const trm_option *option = find(&syntax, argv[at], &words);
         if (!option && !(option = find(others, argv[at], &words)))
             return false;
+        if (option->precedes_command)
+            return false;
         has_output |= option->letter == 'o';
     }
     return has_output;

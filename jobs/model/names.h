@@ -19,7 +19,8 @@
  *       task-starts           where the maps start, if the input had to be scanned
  *       named-files           checksums of the scripts that commands name indirectly
  *       side-TASK             data sets that every task of a job can read in full
- *       trireme.checkpoint/STAGE/TASK.aATTEMPT  copies of the runs that the remaining work starts from
+ *       trireme.checkpoint/   copies of the runs that the remaining work starts from
+ *       trireme.tasks/TASK    the state that an unfinished task has saved
  *       events.jsonl          the event history (docs/events.md)
  *       stderr/               the end of stderr of failed attempts
  *       skipped/              skipped records (--skip-bad-records)
@@ -57,6 +58,7 @@
 #define TRM_STARTS_NAME "task-starts"
 #define TRM_SIDE_NAME "side-"                    /* the numbers of a task and a data set follow */
 #define TRM_CHECKPOINT_NAME "trireme.checkpoint" /* a plainer name may be the user's, with --state */
+#define TRM_TASK_STATES_NAME "trireme.tasks"
 #define TRM_INTERIM_NAME "trireme.interim"
 #define TRM_REPORT_NAME "report.html"
 #define TRM_CRASH_NAME "trireme.crash-" /* the host and the PID follow */

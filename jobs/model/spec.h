@@ -147,6 +147,7 @@ typedef struct trm_spec {
     uint64_t io_timeout_ms;   /* read it with trm_spec_io_timeout_ms; 0: the default */
     uint32_t skips_max;       /* --skip-bad-records, per job; 0: none */
     bool never_twice;         /* --speculate off */
+    bool is_restartable;      /* --restartable */
     bool no_overcommit;       /* --memory-overcommit off */
     bool no_checkpoints;      /* --checkpoints off */
     uint32_t replicas;        /* hosts on which a finished map output is kept: 1 or 2 */

@@ -714,6 +714,7 @@ void trm_begun_encode(const trm_begun *self, trm_writer *out)
     trm_put_varint(out, self->ms);
     trm_put_varint(out, self->executor);
     trm_put_varint(out, self->run_bytes);
+    trm_put_varint(out, self->has_saved);
 }
 
 void trm_begun_decode(trm_begun *self, trm_reader *in)
@@ -724,6 +725,7 @@ void trm_begun_decode(trm_begun *self, trm_reader *in)
     self->ms = get_u32_varint(in);
     self->executor = get_u32_varint(in);
     self->run_bytes = trm_get_varint(in);
+    self->has_saved = get_bool(in);
 }
 
 void trm_begin_encode(const trm_begin *self, trm_writer *out)

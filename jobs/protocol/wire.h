@@ -350,6 +350,7 @@ typedef struct trm_begun {
     uint32_t ms; /* since it began, saturating */
     uint32_t executor;
     uint64_t run_bytes; /* stored bytes of the runs that it reads; 0: none, or not known yet */
+    bool has_saved;     /* with trm_save */
 } trm_begun;
 
 typedef struct trm_end {

@@ -10,6 +10,7 @@
 #include "runtime/base/diag.h"
 #include "scheduler/master/bye.h"
 #include "scheduler/master/data/checkpoints.h"
+#include "scheduler/master/data/state_sweeper.h"
 #include "scheduler/master/idle_advice.h"
 #include "scheduler/master/overview.h"
 #include "scheduler/master/reclaim.h"
@@ -53,6 +54,7 @@ struct trm_master {
     trm_stalls *stalls;
     uint64_t progress; /* trm_time_limit_progress when this master began */
     trm_idle_advice idle_advice;
+    trm_state_sweeper state_sweeper;
     bool submitted;
     bool may_reclaim;          /* a rank is back, or a run was lost */
     bool late[TRM_STAGES_MAX]; /* stages whose tasks would not finish in the time left */
@@ -226,6 +228,7 @@ void trm_master_destroy(trm_master *self)
         self->replica->context = NULL;
     }
     trm_bye_close(&self->bye);
+    trm_state_sweeper_close(&self->state_sweeper);
     trm_status_file_close(&self->status);
     trm_serving_close(&self->serving);
     trm_stalls_destroy(self->stalls);
@@ -600,6 +603,8 @@ static bool on_pulse(trm_master *self, uint32_t from, trm_reader *body)
     while (runs && trm_reader_left(body)) {
         trm_begun_decode(&begun, body);
         trm_attempts_begun(self->attempts, from, &begun);
+        if (begun.has_saved)
+            trm_tasks_note_saved(self->tasks, begun.task);
     }
     if (runs && pulse.fetched_bytes != trm_ranks_at(self->ranks, from)->pulse.fetched_bytes)
         trm_attempts_fetching(self->attempts, from);
@@ -817,6 +822,8 @@ static bool run_step(trm_master *self, uint64_t *wake_ns)
     bool settled = trm_outputs_are_settled(self->outputs) && !trm_ranks_await_resync(self->ranks, wake_ns);
     any |= trm_replicas_step(self->replicas, settled, wake_ns);
     any |= trm_checkpoints_step(self->checkpoints, wake_ns);
+    if (trm_tasks_keep_progress(self->tasks))
+        trm_state_sweeper_step(&self->state_sweeper, &self->turn);
     if (!trm_checkpoints_are_making_room(self->checkpoints))
         any |= trm_dispatch_step(self->dispatch, wake_ns);
     trm_speculation_step(self->speculation, wake_ns);
@@ -852,6 +859,8 @@ static void publish_step(trm_master *self, bool *any, uint64_t *wake_ns)
 static bool keeps_nothing(const trm_master *self)
 {
     if (!self->is_out_of_time || !self->config.spec->has_full_time || self->turn.follows)
+        return false;
+    if (trm_tasks_keep_progress(self->tasks))
         return false;
     return trm_outputs_were_missing(self->outputs) && !trm_checkpoints_keep_progress(self->checkpoints) &&
            trm_time_limit_progress(&self->turn) == self->progress;

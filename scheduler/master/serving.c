@@ -62,21 +62,21 @@ trm_status trm_serving_init(trm_serving *self, const trm_turn *turn, trm_ranks *
     if (!spec->queue.dir)
         return TRM_OK;
     self->idle_pulses = calloc(config->ranks, sizeof *self->idle_pulses);
-    self->dealer = trm_dealer_create(
-        &(trm_dealer_config){.ops = &ops,
-                             .context = self,
-                             .fs = config->fs == trm_fs_posix() ? trm_fs_retrying() : config->fs,
-                             .path = spec->queue.dir,
-                             .background = config->background,
-                             .by = {spec->queue.allocation, turn->epoch, turn->term},
-                             .ranks = config->ranks,
-                             .gpu_shares = spec->gpu_shares,
-                             .farm = spec->queue.farm,
-                             .idle_ms = spec->queue.idle_ms,
-                             .deadline_ns = trm_time_limit_ns(spec),
-                             .is_last_chance = spec->transient && spec->queue.writes_output,
-                             .io_timeout_ms = trm_spec_io_timeout_ms(spec),
-                             .attempts_max = spec->attempts_max});
+    self->dealer = trm_dealer_create(&(trm_dealer_config){
+        .ops = &ops,
+        .context = self,
+        .fs = config->fs == trm_fs_posix() ? trm_fs_retrying() : config->fs,
+        .path = spec->queue.dir,
+        .background = config->background,
+        .by = {spec->queue.allocation, turn->epoch, turn->term},
+        .ranks = config->ranks,
+        .gpu_shares = spec->gpu_shares,
+        .farm = spec->queue.farm,
+        .idle_ms = spec->queue.idle_ms,
+        .deadline_ns = trm_time_limit_ns(spec),
+        .starts_all = spec->is_restartable || (spec->transient && spec->queue.writes_output),
+        .io_timeout_ms = trm_spec_io_timeout_ms(spec),
+        .attempts_max = spec->attempts_max});
     return self->dealer && self->idle_pulses ? TRM_OK : trm_queue_no_memory(err);
 }
 
@@ -123,12 +123,14 @@ static void stop_for_time(const trm_turn *turn, const trm_dealer_status *status)
     const trm_spec *spec = turn->config->spec;
     const char *goes_on =
         spec->transient && spec->queue.writes_output ? "" : "; run the same command to resume the job";
-    bool is_in_vain = spec->has_full_time && !turn->follows && !status->results;
+    bool has_advanced = status->results || (spec->is_restartable && status->dealt);
+    bool is_in_vain = spec->has_full_time && !turn->follows && !has_advanced;
     if (is_in_vain && status->dealt)
         trm_turn_end(
             turn, TRM_ENDING_FAIL, TRM_EFAILED,
             "no task finished before the time limit, and a command is still running: give the job more time, "
-            "or start it again with smaller tasks (shorter commands)");
+            "or start it again with smaller tasks (shorter commands); if they keep restart files, add "
+            "--restartable");
     else if (is_in_vain && !spec->queue.farm && turn->now_ns >= trm_time_limit_ns(spec))
         trm_turn_end(
             turn, TRM_ENDING_FAIL, TRM_EFAILED,

@@ -28,6 +28,7 @@ struct trm_tasks {
     uint32_t tasks, stages_count; /* initialised so far */
     stage *stage;
     uint64_t learnt_ns;
+    bool has_saved;
 };
 
 /* ---- Creation ---------------------------------------------------------------------------------- */
@@ -300,6 +301,17 @@ void trm_tasks_learn(trm_tasks *self, const trm_report *report)
     if (*mean < TASK_US_MIN)
         *mean = TASK_US_MIN;
     self->learnt_ns = self->turn->now_ns;
+}
+
+void trm_tasks_note_saved(trm_tasks *self, uint32_t task)
+{
+    if (task < self->tasks)
+        self->has_saved = self->stage[trm_stages_find(self->stages, task)].is.saves = true;
+}
+
+bool trm_tasks_keep_progress(const trm_tasks *self)
+{
+    return self->has_saved || self->turn->config->spec->is_restartable;
 }
 
 uint64_t trm_tasks_learnt_ns(const trm_tasks *self)

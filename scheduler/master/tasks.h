@@ -44,6 +44,7 @@ typedef struct trm_soft_stage {
     uint64_t run_bytes;        /* the size of the runs that a task read in that time */
     uint64_t out_bytes;        /* and of the output that it wrote */
     uint32_t last_round;       /* the stage of a loop that mapped the same input, or this one */
+    bool saves;                /* one of its tasks has saved itself */
 } trm_soft_stage;
 
 typedef struct trm_tasks trm_tasks;
@@ -89,6 +90,9 @@ bool trm_tasks_lost(trm_tasks *self, uint32_t task, uint8_t returns);
 
 void trm_tasks_learn(trm_tasks *self, const trm_report *report); /* updates the stage's duration estimate */
 uint64_t trm_tasks_learnt_ns(const trm_tasks *self);             /* when a task last finished; 0: never */
+void trm_tasks_note_saved(trm_tasks *self, uint32_t task);       /* with trm_save; any number is safe */
+/* Whether tasks keep their progress when they are cut off: one has saved itself, or --restartable says so. */
+bool trm_tasks_keep_progress(const trm_tasks *self);
 /* Whether no task has finished for 10 s, and for twice as long as the stage's tasks take. */
 bool trm_tasks_are_stalled(const trm_tasks *self, uint32_t stage);
 /* The task's estimated duration in microseconds; 0: unknown. It is scaled up for a map with a larger

@@ -3,26 +3,26 @@
 
 #include <stdio.h>
 
-#define END_MS 20000u /* to save a checkpoint, sync the log, tell all ranks and end MPI */
-
-_Static_assert(END_MS >= TRM_SAVE_STOP_MS + TRM_FLUSH_MS + TRM_BYE_MS, "a launch can end in time");
+_Static_assert(TRM_LAUNCH_END_MS >= TRM_SAVE_STOP_MS + TRM_FLUSH_MS + TRM_BYE_MS, "a launch can end in time");
 
 uint64_t trm_time_limit_ns(const trm_spec *spec)
 {
-    uint64_t end_ns = END_MS * TRM_NS_PER_MS;
+    uint64_t end_ns = TRM_LAUNCH_END_MS * TRM_NS_PER_MS;
     return spec->deadline_ns > end_ns ? spec->deadline_ns - end_ns : spec->deadline_ns != 0;
 }
 
 /* The time left for running tasks. */
 static uint64_t left_ns(const trm_turn *turn)
 {
-    uint64_t until_ns = trm_turn_in(turn, END_MS), deadline_ns = turn->config->spec->deadline_ns;
+    uint64_t until_ns = trm_turn_in(turn, TRM_LAUNCH_END_MS), deadline_ns = turn->config->spec->deadline_ns;
     return deadline_ns > until_ns ? deadline_ns - until_ns : 0;
 }
 
 uint64_t trm_time_limit_tasks(const trm_turn *turn, const trm_tasks *tasks, uint32_t stage)
 {
     uint64_t us = trm_tasks_stage(tasks, stage)->task_us;
+    if (trm_tasks_stage(tasks, stage)->saves || turn->config->spec->is_restartable)
+        return UINT64_MAX;
     return turn->config->spec->deadline_ns && us ? left_ns(turn) / 1000 / us : UINT64_MAX;
 }
 
@@ -53,6 +53,8 @@ static bool is_in_vain(const trm_turn *turn, const trm_tasks *tasks)
 {
     if (turn->config->spec->queue.dir) /* its commands had the time */
         return false;
+    if (trm_tasks_keep_progress(tasks))
+        return false;
     return turn->config->spec->has_full_time && !turn->follows && !trm_tasks_learnt_ns(tasks);
 }
 
@@ -81,7 +83,8 @@ static void stop_late(const trm_turn *turn, const trm_tasks *tasks, const trm_at
     trm_task_name(turn, running, name);
     trm_turn_end(turn, TRM_ENDING_FAIL, TRM_EFAILED,
                  "no task finished before the time limit, and %s is still running: give the job more time, "
-                 "or start it again with smaller tasks (--split-size, --tasks, --partitions)",
+                 "or start it again with smaller tasks (--split-size, --tasks, --partitions, "
+                 "--task-records); if tasks keep restart files, add --restartable",
                  name);
 }
 
@@ -91,7 +94,7 @@ static void stop_early(const trm_turn *turn, const trm_tasks *tasks, uint32_t st
     trm_turn_end(turn, TRM_ENDING_INTERRUPT, TRM_OK,
                  "stopped %s before the time limit (%u s are reserved for shutdown): another %s task takes "
                  "about %s and would be cut off%s",
-                 time_text(left_ns(turn) / TRM_NS_PER_MS + END_MS, left), END_MS / 1000,
+                 time_text(left_ns(turn) / TRM_NS_PER_MS + TRM_LAUNCH_END_MS, left), TRM_LAUNCH_END_MS / 1000,
                  trm_stage_kind_name(turn->job->stages.at[stage].kind),
                  time_text(trm_tasks_stage(tasks, stage)->task_us / 1000, takes), goes_on(turn));
 }
@@ -107,7 +110,7 @@ void trm_time_limit_step(const trm_turn *turn, trm_ranks *ranks, const trm_tasks
         stop_late(turn, tasks, attempts);
         return;
     }
-    trm_wake_at(wake_ns, turn->config->spec->deadline_ns - END_MS * TRM_NS_PER_MS);
+    trm_wake_at(wake_ns, turn->config->spec->deadline_ns - TRM_LAUNCH_END_MS * TRM_NS_PER_MS);
     for (uint32_t i = trm_attempts_next_stage(attempts, 0); i < turn->job->stages.count;
          i = trm_attempts_next_stage(attempts, i + 1))
         goes_on |= trm_attempts_go_on(attempts, i);

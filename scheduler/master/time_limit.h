@@ -10,7 +10,9 @@
  * There is no safety margin: a task that is cut off wastes only an executor that would have been idle.
  *
  * If a launch with the full time finishes no task, the next would not either, and the batch system would
- * requeue the job for ever. The job therefore fails and tells the user what to change. */
+ * requeue the job for ever. The job therefore fails and tells the user what to change.
+ *
+ * A task that saves itself always starts, and a save counts as progress. */
 #ifndef TRM_SCHEDULER_MASTER_TIME_LIMIT_H
 #define TRM_SCHEDULER_MASTER_TIME_LIMIT_H
 
@@ -21,7 +23,8 @@
 #define TRM_FLUSH_MS 5000u /* how long an interrupted job waits for its log */
 #define TRM_BYE_MS 10000u  /* how long an ended job waits for its ranks */
 
-/* How many tasks of the stage one executor can finish before the launch must end; UINT64_MAX if unknown. */
+/* How many tasks of the stage one executor can finish before the launch must end; UINT64_MAX if that is
+ * unknown or does not matter. */
 uint64_t trm_time_limit_tasks(const trm_turn *turn, const trm_tasks *tasks, uint32_t stage);
 /* May end the job. late[i]: stage i has waiting tasks that cannot finish in time. The caller zero-initialises
  * `late` and keeps it between calls. */

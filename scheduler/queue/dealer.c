@@ -326,7 +326,7 @@ static void keep_time(trm_dealer *self, uint64_t *wake_ns)
         self->status.state = self->has_work ? TRM_DEALING_LATE : TRM_DEALING_DONE;
         return;
     }
-    if (!self->config.is_last_chance && !ignores_mean(self))
+    if (!self->config.starts_all && !ignores_mean(self))
         self->seconds = (uint32_t)earlier((deadline_ns - self->now_ns) / TRM_NS_PER_S, UINT32_MAX);
     *wake_ns = earlier(*wake_ns, deadline_ns);
 }

@@ -45,7 +45,7 @@ typedef struct trm_dealer_config {
     uint32_t ranks;
     uint64_t farm, idle_ms; /* as in trm_spec */
     uint64_t deadline_ns;   /* for commands; 0: none */
-    bool is_last_chance;    /* nobody can resume, so it also starts commands that the deadline may cut off */
+    bool starts_all;        /* it also starts commands that the deadline may cut off */
     uint64_t io_timeout_ms;
     uint32_t attempts_max;
     uint32_t gpu_shares; /* commands that may use one GPU at a time; 0 means 1 */

@@ -104,7 +104,9 @@ static bool has_nothing_done(const char *state_dir, trm_fs *fs, bool but_maps)
 
 bool trm_state_has_nothing_done(const char *state_dir, trm_fs *fs)
 {
-    return has_nothing_done(state_dir, fs, false);
+    char path[TRM_FS_PATH_BYTES_MAX];
+    snprintf(path, sizeof path, "%s/" TRM_TASK_STATES_NAME, state_dir);
+    return has_nothing_done(state_dir, fs, false) && fs->ops->check_owner(fs, path, NULL) == TRM_ELOST;
 }
 
 bool trm_state_has_no_reduce_done(const char *state_dir, trm_fs *fs)

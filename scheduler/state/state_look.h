@@ -21,8 +21,8 @@ trm_status trm_state_look_at(trm_state_look *self, const char *dir, trm_fs *fs, 
  * does not count, because a refused launch creates it too. Returns false if unknown. */
 bool trm_state_shows_job(const char *output_dir, trm_fs *fs);
 
-/* Whether the last launch recorded that it ended with no task done, so that another job can replace it
- * without loss. Returns false if unknown. */
+/* Whether the last launch recorded that it ended with no task done or saved, so that another job can replace
+ * it without loss. Returns false if unknown. */
 bool trm_state_has_nothing_done(const char *state_dir, trm_fs *fs);
 /* The same, but maps may be done. */
 bool trm_state_has_no_reduce_done(const char *state_dir, trm_fs *fs);

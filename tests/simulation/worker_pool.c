@@ -188,6 +188,11 @@ void trm_pool_progress(const trm_pool *self, uint64_t *bytes_in, uint64_t *recor
         *running += self->at[i].end_ns != 0;
 }
 
+struct trm_channel *trm_pool_channel(const trm_pool *self, uint32_t executor)
+{
+    return NULL;
+}
+
 void trm_pool_set_link(trm_pool *self, uint64_t bytes_s)
 {
     /* These executors do not compress. */

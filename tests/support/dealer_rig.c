@@ -136,7 +136,7 @@ static void set_up(allocation *self)
                              .by = {self->number + 1, 1, 1},
                              .ranks = self->ranks,
                              .idle_ms = rig->idle_ms,
-                             .is_last_chance = rig->is_last_chance,
+                             .starts_all = rig->starts_all,
                              .deadline_ns = rig->deadline_ms ? start_ns + rig->deadline_ms * MS : 0});
     self->slot = calloc(slots, sizeof *self->slot);
     self->used = calloc(self->ranks, sizeof *self->used);

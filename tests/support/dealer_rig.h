@@ -25,7 +25,7 @@ typedef struct trm_dealer_rig {
     uint32_t allocations, hosts; /* in all */
     int32_t cores;               /* per host */
     uint64_t deadline_ms;        /* 0: none */
-    bool is_last_chance;
+    bool starts_all;
     uint64_t idle_ms;
     uint64_t from_ms, until_ms; /* the measurement; the run ends with it */
     trm_rig_submission submission[TRM_RIG_SUBMISSIONS_MAX];

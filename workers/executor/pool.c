@@ -349,8 +349,14 @@ bool trm_pool_begun(const trm_pool *self, uint32_t executor, uint64_t now_ns, tr
         .attempt = order->attempt,
         .ms = ms < UINT32_MAX ? (uint32_t)ms : UINT32_MAX,
         .executor = executor,
+        .has_saved = __atomic_load_n(&self->channels.channel[executor].board.has_saved, __ATOMIC_RELAXED),
         .run_bytes = __atomic_load_n(&self->channels.channel[executor].board.run_bytes, __ATOMIC_RELAXED)};
     return true;
+}
+
+trm_channel *trm_pool_channel(const trm_pool *self, uint32_t executor)
+{
+    return &self->channels.channel[executor];
 }
 
 void trm_pool_set_link(trm_pool *self, uint64_t bytes_s)

@@ -114,6 +114,9 @@ void trm_pool_progress(const trm_pool *self, uint64_t *bytes_in, uint64_t *recor
 /* Gets the executor's running attempt and its age; `now_ns` is from trm_clock_now_ns. Returns false if the
  * executor is idle. */
 bool trm_pool_begun(const trm_pool *self, uint32_t executor, uint64_t now_ns, trm_begun *out);
+/* Returns the memory that the rank shares with the executor (board.h); NULL if it has none. */
+struct trm_channel *trm_pool_channel(const trm_pool *self, uint32_t executor);
+
 /* Tells each executor its share of the rank's measured link to other hosts, for --compress auto. */
 void trm_pool_set_link(trm_pool *self, uint64_t bytes_s);
 /* Whether a running attempt is in a file call that `observer` considers hung. If so, describes it in *out. */

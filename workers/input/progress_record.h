@@ -5,6 +5,7 @@
 #include <string.h>
 
 #define TRM_PLACE_BYTES 512u
+#define TRM_TICK_STOP UINT64_MAX
 
 typedef enum trm_place_unit { TRM_PLACE_BYTE = 0, TRM_PLACE_ROW, TRM_PLACE_FILE } trm_place_unit;
 
@@ -32,6 +33,12 @@ typedef struct trm_board {
     uint32_t is_capped;                 /* 1: as the running order says */
     uint32_t over_memory;               /* 1: the supervisor has killed it for that; set after its death */
     int32_t kernel_errno;               /* when user code returned a failure in this attempt; else 0 */
+    /* For a task that saves itself. */
+    uint64_t tick_ns;   /* the time, which the rank sets with each heartbeat; TRM_TICK_STOP: it is leaving */
+    uint64_t save_ns;   /* a save is due after this tick; 0: the attempt does not save */
+    uint32_t has_saved; /* 1: in this attempt */
+    uint32_t has_trouble; /* 1: the rank has yet to show this warning */
+    char trouble[TRM_PLACE_BYTES];
 } trm_board;
 
 static inline void trm_board_set_place(char place[TRM_PLACE_BYTES], const char *path)

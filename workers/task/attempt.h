@@ -21,6 +21,13 @@
 #include "workers/task/side/side_copies.h"
 #include "workers/task/shared/kept_files.h"
 
+/* How a trial treats tasks that save themselves. */
+typedef struct trm_saving_trial {
+    const char *state_dir; /* NULL: no state is kept */
+    uint64_t progress;     /* not 0: from there on a save is due, and the process exits with 0 after it */
+    bool is_used;          /* a task has called one of the functions */
+} trm_saving_trial;
+
 /* The context of all attempts. Created once per executor, before the first order. */
 typedef struct trm_executor_env {
     trm_fs *fs;
@@ -42,9 +49,10 @@ typedef struct trm_executor_env {
     uint32_t executor;
     uint32_t host_count; /* hosts of the job, for the compression policy */
     bool (*partition_is_remote)(const struct trm_executor_env *env, uint32_t partition); /* may be NULL */
-    uint32_t pairs_first; /* see trm_collector_options; usually 0 */
-    bool varies_boxes;    /* for a trial: cuts the boxes of a source without .whole */
-    bool has_met_boxes;   /* map_batch has had such a box */
+    uint32_t pairs_first;                  /* see trm_collector_options; usually 0 */
+    bool varies_boxes;                     /* for a trial: cuts the boxes of a source without .whole */
+    bool has_met_boxes;                    /* map_batch has had such a box */
+    struct trm_saving_trial *saving_trial; /* NULL outside a trial */
     trm_board *board;
     const struct trm_shared_lists *lists; /* may be NULL */
     trm_side_copies sides;                /* initially zero */

@@ -299,6 +299,12 @@ trm_status trm_attempt_end(trm_attempt *self, trm_status status, trm_report *rep
     if (self->release_outputs)
         self->release_outputs(self);
     self->release_outputs = NULL;
+    free(self->saving.state);
+    self->saving.state = NULL;
+    self->saving.len = 0;
+    self->saving.has_begun = false;
+    __atomic_store_n(&self->board->save_ns, 0, __ATOMIC_RELAXED);
+    __atomic_store_n(&self->board->has_saved, 0, __ATOMIC_RELAXED);
     close_cursors(self);
     report_totals(self, report);
     if (status == TRM_ECORRUPT && !report->unreadable_len && trm_err_is_transient(&self->err))

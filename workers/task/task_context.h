@@ -23,6 +23,7 @@
 #include "jobs/model/split_points.h"
 #include "workers/task/attempt.h"
 #include "workers/task/part_writer.h"
+#include "workers/task/saving/task_state.h"
 #include "workers/task/side/side_cursor.h"
 #include "workers/input/reader.h"
 
@@ -220,6 +221,13 @@ struct trm_attempt {
     struct trm_array_part *arrays;                 /* outputs/array_part.h; likewise */
     void (*release_outputs)(trm_attempt *self);    /* frees those when the attempt ends; or NULL */
     trm_writer first_pair;                         /* of the part that was opened last */
+    struct {                                       /* saving/save_calls.c */
+        bool has_begun, has_asked;                 /* in this attempt; trm_save_due since the last save */
+        trm_task_state file;
+        uint8_t *state; /* that an earlier attempt has saved; or NULL */
+        size_t len;
+        uint64_t first_ns, cost_ns; /* of this executor: its first such attempt, and its last save */
+    } saving;
     /* stages/collected.h */
     trm_shape item_shape;
     trm_writer headers[TRM_OUTPUTS_MAX];

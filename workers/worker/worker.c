@@ -541,6 +541,8 @@ static void say_pulse(trm_worker *self, uint64_t now_ns)
             trm_begun_encode(&begun, frame);
     trm_sender_send(&self->sender, self->master); /* losing one to a full queue is harmless */
     self->pulse_ns = now_ns + stretched_ns(self, TRM_PULSE_MS);
+    if (!self->ending)
+        worker_saves_tick(self, now_ns);
 }
 
 static bool say_lost(trm_worker *self)

@@ -1,14 +1,16 @@
 /* Shuts a worker down. All steps that may block on a file system run in the background, in this order:
  *
- *     END ─▶ data path I/O stops ─▶ release taken-over stores, stop executors, clean scratch ─▶ BYE
+ *     END ─▶ I/O stops, tasks save ─▶ release taken-over stores, stop executors, clean scratch ─▶ BYE
  *
  * The order matters: on a network file system an open file prevents the removal of its directory, and a
  * pending write would recreate files in it. */
 #include "workers/worker/worker_self.h"
 
 #include "jobs/model/exit_code.h"
+#include "jobs/model/save_interval.h"
 #include "runtime/base/clock.h"
 #include "runtime/base/diag.h"
+#include "workers/input/progress_record.h"
 #include "workers/runs/scratch.h"
 
 #include <stdio.h>
@@ -114,6 +116,8 @@ static void begin_to_end(trm_worker *self, uint64_t now_ns)
         if (!trm_writer_ok(&closing->stores)) /* no memory: later launches sweep them */
             trm_writer_reset(&closing->stores);
     }
+    if (self->end.exit_code != TRM_EXIT_DONE && (closing->keep || trm_spec_can_resume(self->spec)))
+        self->saves_due_ns = now_ns + TRM_SAVE_STOP_MS * TRM_NS_PER_MS;
     close_data(self);
     self->end_due_ns = now_ns + SETTLE_WAIT_MS * TRM_NS_PER_MS;
 }
@@ -143,6 +147,8 @@ bool worker_end_step(trm_worker *self, uint64_t now_ns, uint64_t *wake_ns)
         begin_to_end(self, now_ns);
         break;
     case WORKER_SETTLES:
+        if (worker_saves_tick(self, self->saves_due_ns ? TRM_TICK_STOP : 0) && now_ns < self->saves_due_ns)
+            return false;
         if (!trm_background_is_idle(self->background) && !late)
             return false;
         end_pool(self, now_ns);

@@ -113,6 +113,8 @@ struct trm_worker {
     bool ending;
     trm_end end;
     worker_end_stage end_stage;
+    uint64_t saves_due_ns; /* until when tasks may save themselves; 0: their states are of no use */
+    unsigned save_warnings;
     uint64_t end_due_ns;     /* timeout of the current end_stage */
     worker_closing *closing; /* preallocated, so shutdown cannot lack memory for it */
 };
@@ -148,6 +150,10 @@ void worker_files_close(trm_worker *self);
 bool worker_parts_hold(trm_worker *self, const trm_report *report);
 bool worker_parts_step(trm_worker *self);
 void worker_parts_close(trm_worker *self); /* removes the parts that were never reported */
+
+/* Gives the executors the time, or TRM_TICK_STOP, and shows their warnings. Returns whether a task is due to
+ * save. */
+bool worker_saves_tick(trm_worker *self, uint64_t tick_ns);
 
 /* Preallocates the shutdown state. Returns false if out of memory. */
 bool worker_end_create(trm_worker *self);

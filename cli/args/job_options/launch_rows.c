@@ -112,6 +112,14 @@ static trm_status read_farm(void *target, const trm_option *option, const char *
     return TRM_OK;
 }
 
+/* Two attempts at once would write the same restart files. */
+static trm_status read_restartable(void *target, const trm_option *option, const char *value, trm_err *err)
+{
+    trm_options *self = target;
+    self->spec.is_restartable = self->spec.never_twice = true;
+    return TRM_OK;
+}
+
 static const trm_option rows[] = {
     {'n', "ranks", "N", read_ranks, IN(ranks), 1, TRM_RANKS_MAX,
      "Number of ranks to start [one on this host]. With hosts, the default is their slots. In an allocation "
@@ -189,6 +197,10 @@ static const trm_option rows[] = {
      "Number of hosts that store each map output, 1 or 2 [1]. With 2, replicated maps do not run again when "
      "a host is lost.",
      OF_FULL_JOBS, .group = TRM_GROUP_FAILURES},
+    {0, "restartable", NULL, read_restartable, 0, 0, 0,
+     "Tasks or commands keep restart files of their own. They start even if the time limit will cut them "
+     "off, which gives status 4. It implies --speculate off.",
+     OF_LAUNCHES, .group = TRM_GROUP_FAILURES, .precedes_command = true},
     {0, "checkpoints", "on|off", trm_option_off, SPEC(no_checkpoints), 0, 0,
      "Save intermediate data in the state directory [on]. A job does so whenever that is much cheaper than "
      "computing it again, and before a time limit. The next launch then needs no scratch from this one.",

@@ -75,7 +75,7 @@ static void no_estimate_holds_back_what_nobody_can_resume(void **state)
 {
     trm_dealer_rig rig = small_cluster;
     rig.deadline_ms = 20000;
-    rig.is_last_chance = true;
+    rig.starts_all = true;
     rig.submission[0] = (trm_rig_submission){.count = 100, .cores = 8, .least_ms = 7000, .most_ms = 7000};
     trm_dealer_rig_run(&rig);
     assert_int_equal(rig.submission[0].started, 6);

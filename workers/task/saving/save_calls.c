@@ -1,0 +1,160 @@
+/* trm_saved, trm_save_due and trm_save of trireme.h. The rank keeps the time on the board, so that asking
+ * costs no system call. Progress counts the calls of trm_save_due, and saves without one. */
+#include "config.h" /* system extensions, before any header of the system */
+
+#include "jobs/model/save_interval.h"
+#include "runtime/base/clock.h"
+#include "workers/task/tables/input_table.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+static bool has_one_record(const trm_attempt *self)
+{
+    if (self->stage.kind != TRM_STAGE_MAP || self->about->data[self->task.source])
+        return false;
+    const trm_plan_source *source =
+        &self->env->plan->source[trm_attempt_source_in_plan(self, self->task.source)];
+    return source->form.form == TRM_FORM_NONE || (source->task_records == 1 && self->reader.records_in <= 1);
+}
+
+static bool has_effects(const trm_attempt *self)
+{
+    return self->begun || self->pairs_put || self->added || self->vectors ||
+           (self->part[0] && trm_part_writer_is_open(self->part[0]));
+}
+
+/* A sample is refused too, so it yields no keys, and its task is not computed twice. */
+static void check_use(trm_attempt *self, const char *function)
+{
+    if (has_one_record(self) && !has_effects(self))
+        return;
+    __atomic_store_n(&self->board->record, 0, __ATOMIC_RELAXED); /* the record is good, so never skip it */
+    if (!has_one_record(self))
+        trm_attempt_reject(self,
+                           "%s works only in a map task of one record: give its source TRM_NONE, or "
+                           ".task_records = 1 and neither --tasks nor --split-size",
+                           function);
+    trm_attempt_reject(self,
+                       "%s was called after the task had emitted or added to a total, which the next attempt "
+                       "would lack: keep the results in the state, and emit them at the end",
+                       function);
+}
+
+/* Unlike a kernel's warning, it appears at once, and says nothing about the result. */
+static void warn(trm_attempt *self, const char *what, const trm_err *why)
+{
+    trm_board *board = self->board;
+    if (__atomic_load_n(&board->has_trouble, __ATOMIC_ACQUIRE))
+        return;
+    snprintf(board->trouble, sizeof board->trouble, "map task %u %s: %.400s", board->number, what, why->text);
+    __atomic_store_n(&board->has_trouble, 1, __ATOMIC_RELEASE);
+}
+
+/* A slow save would not fit into the stop, so one begins ahead of the time limit. */
+static void plan_save(trm_attempt *self, uint64_t now_ns)
+{
+    uint64_t due_ns = now_ns + trm_save_interval_ns(self->saving.cost_ns, now_ns - self->saving.first_ns);
+    uint64_t ahead_ns = TRM_LAUNCH_END_MS * TRM_NS_PER_MS + 2 * self->saving.cost_ns + TRM_NS_PER_S;
+    uint64_t deadline_ns = self->env->spec->deadline_ns;
+    if (now_ns + ahead_ns < deadline_ns && deadline_ns < due_ns + ahead_ns)
+        due_ns = deadline_ns - ahead_ns;
+    __atomic_store_n(&self->board->save_ns, due_ns, __ATOMIC_RELAXED);
+}
+
+static void load(trm_attempt *self)
+{
+    trm_err why = {0};
+    trm_status status = trm_task_state_load(&self->saving.file, &self->saving.state, &self->saving.len, &why);
+    if (status == TRM_ECORRUPT)
+        warn(self, "starts again without its saved state", &why);
+    else if (status != TRM_OK && status != TRM_ELOST) /* another attempt may be able to read it */
+        trm_attempt_escape(self, trm_err_pass(&self->err, status, &why));
+}
+
+static void begin(trm_attempt *self, const char *function)
+{
+    const trm_executor_env *env = self->env;
+    if (self->mode == TRM_EMIT_ENDED)
+        trm_called_outside("saved after its task ended");
+    check_use(self, function);
+    if (self->saving.has_begun)
+        return;
+    self->saving.has_begun = true;
+    self->saving.has_asked = false;
+    self->saving.file = (trm_task_state){.fs = env->fs,
+                                         .state_dir = env->spec->state_dir,
+                                         .job = env->metadata->params_hash + env->plan->crc,
+                                         .task = self->order.task,
+                                         .attempt = self->order.attempt,
+                                         .warnings = &self->warnings};
+    if (env->saving_trial) {
+        env->saving_trial->is_used = true;
+        self->saving.file.state_dir = env->saving_trial->state_dir;
+    }
+    if (self->saving.file.state_dir)
+        load(self);
+    uint64_t now_ns = trm_clock_now_ns();
+    if (!self->saving.first_ns)
+        self->saving.first_ns = now_ns;
+    plan_save(self, now_ns);
+}
+
+static bool ends_trial(const trm_attempt *self)
+{
+    const trm_saving_trial *trial = self->env->saving_trial;
+    return trial && trial->progress && self->saving.file.progress >= trial->progress;
+}
+
+const void *trm_saved(trm_task *task, size_t *len)
+{
+    trm_attempt *self = trm_attempt_of(task);
+    begin(self, "trm_saved");
+    if (len)
+        *len = self->saving.len;
+    return self->saving.state;
+}
+
+bool trm_save_due(trm_task *task)
+{
+    trm_attempt *self = trm_attempt_of(task);
+    if (!self->saving.has_begun || has_effects(self))
+        begin(self, "trm_save_due");
+    self->saving.file.progress++;
+    self->saving.has_asked = true;
+    return __atomic_load_n(&self->board->tick_ns, __ATOMIC_RELAXED) > self->board->save_ns ||
+           ends_trial(self);
+}
+
+static void save(trm_attempt *self, const void *state, size_t len)
+{
+    trm_err why = {0};
+    trm_status status = trm_task_state_save(&self->saving.file, state, len, &why);
+    if (status == TRM_OK)
+        __atomic_store_n(&self->board->has_saved, 1, __ATOMIC_RELAXED);
+    else if (self->env->saving_trial)
+        trm_attempt_escape(self, trm_err_pass(&self->err, status, &why));
+    else
+        warn(self, "cannot save its state, and goes on", &why);
+    if (ends_trial(self))
+        _exit(0);
+}
+
+void trm_save(trm_task *task, const void *state, size_t len)
+{
+    trm_attempt *self = trm_attempt_of(task);
+    begin(self, "trm_save");
+    uint64_t began_ns = trm_clock_now_ns();
+    self->saving.file.progress += !self->saving.has_asked;
+    self->saving.has_asked = false;
+    bool is_kept =
+        self->env->saving_trial ? ends_trial(self) : !self->failed; /* the next attempt must fail too */
+    if (is_kept)
+        save(self, len ? state : "", len);
+    self->saving.cost_ns = trm_clock_now_ns() - began_ns;
+    if (__atomic_load_n(&self->board->tick_ns, __ATOMIC_RELAXED) == TRM_TICK_STOP)
+        __atomic_store_n(&self->board->save_ns, TRM_TICK_STOP, __ATOMIC_RELAXED);
+    else
+        plan_save(self, began_ns + self->saving.cost_ns);
+}
