@@ -175,6 +175,7 @@ libtrm_la_SOURCES += workers/worker/worker_repeats.c workers/worker/worker_repea
 libtrm_la_SOURCES += workers/worker/worker_self.h
 
 libtrm_la_SOURCES += workers/worker/worker_saves.c
+libtrm_la_SOURCES += workers/worker/worker_printed.c
 libtrm_la_SOURCES += workers/task/outputs/array_calls.c
 libtrm_la_SOURCES += workers/task/outputs/array_cells.c
 libtrm_la_SOURCES += workers/task/outputs/array_grid.c

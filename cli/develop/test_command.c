@@ -22,6 +22,7 @@
 #include "cli/args/options.h"
 #include "cli/develop/trial.h"
 #include "cli/args/usage.h"
+#include "runtime/os/stack_limit.h"
 
 #include <ctype.h>
 #include <dlfcn.h>
@@ -227,7 +228,7 @@ static trm_status keep_pipes(const trm_spec *spec, trm_err *err)
 
 static void say_place(const char *what, const char *more)
 {
-    char line[sizeof board.place + 200];
+    char line[sizeof board.place + 300];
     int len = snprintf(line, sizeof line, "trireme: error: the kernel %s%s in %s task %u", what, more,
                        trm_stage_kind_name(board.kind), board.number);
     bool by_rows = board.place_unit == TRM_PLACE_ROW;
@@ -240,10 +241,12 @@ static void say_place(const char *what, const char *more)
 }
 
 /* Reports where the kernel crashed; the process then dies of the same signal. */
-static void on_fault(int number)
+static void on_fault(int number, siginfo_t *info, void *context)
 {
     char room[TRM_SIGNAL_NAME_BYTES];
-    if (board.began_ns)
+    if (board.began_ns && number == SIGSEGV && trm_stack_overflow_bytes(context))
+        say_place("died of SIGSEGV, ", "a stack overflow (" TRM_STACK_REMEDY ")");
+    else if (board.began_ns)
         say_place("died of ", trm_signal_name(number, room));
 }
 
@@ -261,11 +264,14 @@ static void watch_faults(void)
     static const int numbers[] = {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGABRT};
     static char stack[FAULT_STACK_BYTES];
     sigaltstack(&(stack_t){.ss_sp = stack, .ss_size = sizeof stack}, NULL);
-    struct sigaction action = {.sa_handler = on_fault, .sa_flags = (int)SA_RESETHAND | SA_ONSTACK}, before;
+    struct sigaction action = {.sa_sigaction = on_fault,
+                               .sa_flags = (int)SA_RESETHAND | SA_SIGINFO | SA_ONSTACK},
+                     before;
     for (size_t i = 0; i < sizeof numbers / sizeof numbers[0]; i++)
         if (sigaction(numbers[i], NULL, &before) == 0 && before.sa_handler == SIG_DFL)
             sigaction(numbers[i], &action, NULL);
     atexit(on_exit_of_kernel);
+    trm_stack_limit_note();
 }
 
 static trm_status print_file(const char *dir, const char *name, FILE *to, trm_err *err)

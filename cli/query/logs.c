@@ -6,7 +6,9 @@
 
 #include "jobs/model/exit_code.h"
 #include "jobs/model/names.h"
+#include "runtime/base/crc32c.h"
 #include "runtime/base/diag.h"
+#include "runtime/base/int_map.h"
 #include "runtime/base/json_reader.h"
 #include "cli/query/command_choice.h"
 #include "cli/query/command_logs.h"
@@ -21,12 +23,16 @@
 #include <string.h>
 
 #define WORDS_BYTES_MAX 65536u
+#define PRINTED_BYTES_MAX (4u << 20)
+
+enum { SHOWN = 1, ABANDONED };
 
 typedef struct logs {
     trm_state_look look;
     uint64_t task; /* UINT64_MAX: all */
     uint64_t epoch;
-    bool any; /* something was printed */
+    bool any;             /* something was printed */
+    trm_int_map attempts; /* key_of → what has become of it */
 } logs;
 
 /* Prints text without letting it control the terminal. */
@@ -52,27 +58,95 @@ static void print_failure(const logs *self, const trm_json_doc *doc, const trm_j
     free(words);
 }
 
-static void show_event(logs *self, const trm_json_doc *doc)
+static uint64_t key_of(const trm_json_doc *doc, const trm_json_value *event)
 {
-    const trm_json_value *event = trm_json_root(doc);
-    const char *what = trm_json_get_string(doc, event, "event", "");
-    bool failed = strcmp(what, "failed") == 0;
+    char text[128];
+    int len = snprintf(text, sizeof text, "%.16s %.64s %" PRIu64 " %" PRIu64,
+                       trm_json_get_string(doc, event, "stage", ""),
+                       trm_json_get_string(doc, event, "job_name", ""),
+                       trm_json_get_u64(doc, event, "call", 0), trm_json_get_u64(doc, event, "attempt", 0));
+    return (trm_json_get_u64(doc, event, "task", 0) + 1) << 32 | trm_crc32c(0, text, (size_t)len) | 1;
+}
+
+/* Returns false if another task was asked for. */
+static bool print_title(logs *self, const trm_json_doc *doc, const trm_json_value *event, const char *remark)
+{
     uint64_t task = trm_json_get_u64(doc, event, "task", 0);
-    if (strcmp(what, "launch") == 0)
-        self->epoch = trm_json_get_u64(doc, event, "epoch", 0);
-    if ((!failed && strcmp(what, "printed") != 0) || (self->task != UINT64_MAX && self->task != task))
-        return;
+    if (self->task != UINT64_MAX && self->task != task)
+        return false;
     self->any = true;
     char job[TRM_JOB_LABEL_BYTES];
     trm_job_label(job, trm_json_get_string(doc, event, "job_name", NULL),
                   (uint32_t)trm_json_get_u64(doc, event, "call", 0));
     printf("==> %.16s task %" PRIu64 "%s on rank %" PRIu64 "%s <==\n",
            trm_json_get_string(doc, event, "stage", ""), task, job, trm_json_get_u64(doc, event, "rank", 0),
-           failed ? ", an attempt that failed" : "");
+           remark);
+    return true;
+}
+
+static void show_event(logs *self, const trm_json_doc *doc)
+{
+    const trm_json_value *event = trm_json_root(doc);
+    const char *what = trm_json_get_string(doc, event, "event", "");
+    bool failed = strcmp(what, "failed") == 0;
+    if (strcmp(what, "launch") == 0)
+        self->epoch = trm_json_get_u64(doc, event, "epoch", 0);
+    if (strcmp(what, "abandoned") == 0)
+        trm_int_map_put(&self->attempts, key_of(doc, event), ABANDONED);
+    if ((!failed && strcmp(what, "printed") != 0) ||
+        !print_title(self, doc, event, failed ? ", an attempt that failed" : ""))
+        return;
+    trm_int_map_put(&self->attempts, key_of(doc, event), SHOWN);
     if (failed)
         print_failure(self, doc, event);
     else
         print_text(trm_json_get_string(doc, event, "text", ""));
+}
+
+static void show_unfinished(logs *self, uint32_t epoch, uint32_t rank)
+{
+    char path[TRM_FS_PATH_BYTES_MAX + 128];
+    trm_json_doc doc;
+    uint8_t *bytes;
+    size_t len;
+    snprintf(path, sizeof path, "%s/" TRM_PRINTED_NAME "/%u.%u", self->look.state_dir, epoch, rank);
+    if (trm_fs_read_whole(trm_fs_posix(), path, PRINTED_BYTES_MAX, &bytes, &len, NULL) != TRM_OK)
+        return;
+    if (trm_json_parse(&doc, bytes, len, NULL) == TRM_OK) {
+        for (const trm_json_value *at = trm_json_first(&doc, trm_json_root(&doc)); at;
+             at = trm_json_next(&doc, at)) {
+            uint64_t known = trm_int_map_get(&self->attempts, key_of(&doc, at));
+            bool runs = self->look.in_use && epoch >= self->epoch && known != ABANDONED;
+            if (known != SHOWN &&
+                print_title(self, &doc, at, runs ? ", still running" : ", an attempt that was interrupted"))
+                print_text(trm_json_get_string(&doc, at, "text", ""));
+        }
+        trm_json_doc_close(&doc);
+    }
+    free(bytes);
+}
+
+static trm_status note_file(const char *name, void *files)
+{
+    char *rest;
+    uint64_t epoch = (uint32_t)strtoul(name, &rest, 10);
+    if (epoch && *rest == '.')
+        trm_int_map_put(files, epoch << 32 | (uint32_t)strtoul(rest + 1, NULL, 10), 1);
+    return TRM_OK;
+}
+
+/* The files of workers/worker/worker_printed.c, by launch and rank. */
+static void show_all_unfinished(logs *self)
+{
+    char dir[TRM_FS_PATH_BYTES_MAX + 128];
+    trm_int_map files = {0};
+    snprintf(dir, sizeof dir, "%s/" TRM_PRINTED_NAME, self->look.state_dir);
+    trm_fs_posix()->ops->list(trm_fs_posix(), dir, note_file, &files, NULL);
+    trm_int_pair *file = trm_int_map_sorted(&files);
+    for (size_t i = 0; file && i < files.count; i++)
+        show_unfinished(self, (uint32_t)(file[i].key >> 32), (uint32_t)file[i].key);
+    free(file);
+    trm_int_map_close(&files);
 }
 
 static bool take(void *context, trm_json_doc *event)
@@ -90,6 +164,9 @@ static int show_tasks(const char *dir, uint64_t task)
     trm_status status = trm_state_look_at(&self.look, dir, trm_fs_posix(), &err);
     if (status == TRM_OK)
         status = trm_read_events(self.look.state_dir, take, &self, &damaged, &err);
+    if (status == TRM_OK)
+        show_all_unfinished(&self);
+    trm_int_map_close(&self.attempts);
     if (status != TRM_OK)
         trm_error("%s", err.text);
     else if (!self.any)

@@ -21,6 +21,7 @@
  *       side-TASK             data sets that every task of a job can read in full
  *       trireme.checkpoint/   copies of the runs that the remaining work starts from
  *       trireme.tasks/TASK    the state that an unfinished task has saved
+ *       trireme.printed/EPOCH.RANK  what the unfinished attempts of a rank have printed
  *       events.jsonl          the event history (docs/events.md)
  *       stderr/               the end of stderr of failed attempts
  *       skipped/              skipped records (--skip-bad-records)
@@ -59,6 +60,7 @@
 #define TRM_SIDE_NAME "side-"                    /* the numbers of a task and a data set follow */
 #define TRM_CHECKPOINT_NAME "trireme.checkpoint" /* a plainer name may be the user's, with --state */
 #define TRM_TASK_STATES_NAME "trireme.tasks"
+#define TRM_PRINTED_NAME "trireme.printed"
 #define TRM_INTERIM_NAME "trireme.interim"
 #define TRM_REPORT_NAME "report.html"
 #define TRM_CRASH_NAME "trireme.crash-" /* the host and the PID follow */

@@ -705,7 +705,7 @@ void trm_state_dir_remove_attempts(const trm_spec *spec, trm_fs *fs)
     if (status != TRM_OK && status != TRM_ELOST)
         trm_debug("cannot remove obsolete attempt files: %s", err.text);
     trm_fs_remove_some(fs, spec->state_dir, trm_state_is_side_name, &err);
-    static const char *const unfinished[] = {TRM_CHECKPOINT_NAME, TRM_TASK_STATES_NAME};
+    static const char *const unfinished[] = {TRM_CHECKPOINT_NAME, TRM_TASK_STATES_NAME, TRM_PRINTED_NAME};
     for (size_t i = 0; i < sizeof unfinished / sizeof unfinished[0]; i++)
         if (trm_state_path(path, spec->state_dir, unfinished[i], &err) == TRM_OK)
             trm_fs_remove_tree(fs, path, &err);

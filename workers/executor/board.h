@@ -39,6 +39,7 @@ typedef struct trm_fault {
     uint64_t address;     /* of the fault */
     uint64_t data_bytes;  /* mapped memory, as RLIMIT_DATA counts it */
     uint64_t used_bytes;  /* resident memory, excluding mapped files */
+    uint64_t stack_bytes; /* the size of its stack, if that has overflowed */
 } trm_fault;
 
 typedef struct trm_channel {

@@ -5,6 +5,7 @@
 
 #include "runtime/base/signals.h"
 #include "runtime/os/process_memory.h"
+#include "runtime/os/stack_limit.h"
 
 #include <assert.h>
 #include <inttypes.h>
@@ -103,6 +104,11 @@ static trm_status describe_signal(const trm_diagnosis *self, const trm_channel *
     if (number == SIGXFSZ && file_bytes_max != UINT64_MAX) {
         snprintf(how, HOW_BYTES, "died of %s at the file size limit of %" PRIu64 " KiB (raise `ulimit -f`)",
                  name, file_bytes_max >> 10);
+        return TRM_EKERNEL;
+    }
+    if (number == SIGSEGV && channel->fault.signal == SIGSEGV && channel->fault.stack_bytes) {
+        snprintf(how, HOW_BYTES, "died of %s, a stack overflow beyond %g MiB (" TRM_STACK_REMEDY ")", name,
+                 (double)channel->fault.stack_bytes / MIB);
         return TRM_EKERNEL;
     }
     if (was_its_memory(self, channel, number == SIGKILL)) {

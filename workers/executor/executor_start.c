@@ -5,6 +5,7 @@
 
 #include "runtime/base/diag.h"
 #include "runtime/host/environment.h"
+#include "runtime/os/stack_limit.h"
 #include "workers/executor/memory_cap.h"
 #include "workers/task/shortage.h"
 #include "workers/executor/slots.h"
@@ -199,7 +200,8 @@ static void print_stack(void *const *frames, int count)
 static void on_fault(int number, siginfo_t *info, void *context)
 {
     int error = errno;
-    (void)context;
+    if (noted && getpid() == noting_pid && number == SIGSEGV)
+        noted->stack_bytes = trm_stack_overflow_bytes(context);
     note(number, (uint64_t)(uintptr_t)info->si_addr, error);
     static const char title[] = "stack, innermost first:\n";
     void *frames[BACKTRACE_MAX];
@@ -226,6 +228,7 @@ void trm_executor_watch_faults(trm_fault *fault)
     noted = fault;
     noting_pid = getpid();
     atexit(on_exit_called);
+    trm_stack_limit_note();
     static char stack[SIGNAL_STACK_BYTES];
     stack_t alternative = {.ss_sp = stack, .ss_size = sizeof stack};
     void *frame;

@@ -214,7 +214,7 @@ void trm_pool_progress(const trm_pool *self, uint64_t *bytes_in, uint64_t *recor
         const trm_board *board = &self->channels.channel[i].board;
         if (!self->member[i].queued || !__atomic_load_n(&board->began_ns, __ATOMIC_RELAXED))
             continue;
-        *bytes_in += __atomic_load_n(&board->bytes_in, __ATOMIC_RELAXED);
+        *bytes_in += trm_board_bytes_done(board);
         *records_in += __atomic_load_n(&board->records_in, __ATOMIC_RELAXED);
         (*running)++;
     }

@@ -24,6 +24,7 @@ typedef struct trm_board {
     uint64_t record;       /* 1 + the number of the record that map was given last; 0: none (yet), or
                               records are not counted (--skip-bad-records) */
     uint64_t place_offset; /* where the record being mapped begins, uncompressed */
+    uint64_t read_offset;  /* how far in that file bytes_in counts, if it is ahead of the record; else 0 */
     /* the record's file, updated when the file changes; "": none. Messages use it for "FILE at byte
      * place_offset", best effort */
     char place[TRM_PLACE_BYTES];
@@ -40,6 +41,16 @@ typedef struct trm_board {
     uint32_t has_trouble; /* 1: the rank has yet to show this warning */
     char trouble[TRM_PLACE_BYTES];
 } trm_board;
+
+/* Returns the bytes of the records that are done. */
+static inline uint64_t trm_board_bytes_done(const trm_board *board)
+{
+    uint64_t bytes = __atomic_load_n(&board->bytes_in, __ATOMIC_ACQUIRE);
+    uint64_t read = __atomic_load_n(&board->read_offset, __ATOMIC_RELAXED);
+    uint64_t place = __atomic_load_n(&board->place_offset, __ATOMIC_RELAXED);
+    uint64_t ahead = read > place ? read - place : 0;
+    return bytes > ahead ? bytes - ahead : 0;
+}
 
 static inline void trm_board_set_place(char place[TRM_PLACE_BYTES], const char *path)
 {

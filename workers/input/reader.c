@@ -99,6 +99,7 @@ void trm_record_reader_end(trm_record_reader *self)
         if (self->typed_tables[self->source])
             self->typed_tables[self->source]->defers = false;
         self->bytes_before = trm_record_reader_bytes_in(self);
+        __atomic_store_n(&self->board->read_offset, 0, __ATOMIC_RELAXED);
         __atomic_store_n(&self->board->bytes_in, self->bytes_before, __ATOMIC_RELAXED);
         __atomic_store_n(&self->board->records_in, self->records_in, __ATOMIC_RELAXED);
     }
@@ -119,6 +120,7 @@ static void say_place(trm_record_reader *self, const char *path, uint64_t offset
 {
     trm_board_set_place(self->board->place, path);
     self->board->place_unit = unit;
+    __atomic_store_n(&self->board->read_offset, 0, __ATOMIC_RELAXED);
     self->batch_rows = 1;
     __atomic_store_n(&self->board->place_offset, offset, __ATOMIC_RELAXED);
 }

@@ -95,7 +95,8 @@ void trm_record_reader_set_limit(trm_record_reader *self)
 void trm_record_reader_show_progress(const trm_record_reader *self)
 {
     uint64_t bytes_in = trm_record_reader_bytes_in(self) + (uint64_t)(self->limit - self->at);
-    __atomic_store_n(&self->board->bytes_in, bytes_in, __ATOMIC_RELAXED);
+    __atomic_store_n(&self->board->read_offset, position(self, self->limit), __ATOMIC_RELAXED);
+    __atomic_store_n(&self->board->bytes_in, bytes_in, __ATOMIC_RELEASE);
     __atomic_store_n(&self->board->records_in, self->records_in, __ATOMIC_RELAXED);
 }
 

@@ -118,6 +118,8 @@ static void begin_to_end(trm_worker *self, uint64_t now_ns)
     }
     if (self->end.exit_code != TRM_EXIT_DONE && (closing->keep || trm_spec_can_resume(self->spec)))
         self->saves_due_ns = now_ns + TRM_SAVE_STOP_MS * TRM_NS_PER_MS;
+    if (self->saves_due_ns)
+        worker_printed_write(self, now_ns);
     close_data(self);
     self->end_due_ns = now_ns + SETTLE_WAIT_MS * TRM_NS_PER_MS;
 }
@@ -176,6 +178,7 @@ void worker_end_destroy(trm_worker *self)
 {
     close_data(self);
     trm_work_detach(self->mark);
+    trm_work_detach(self->printed.work);
     trm_work_detach(self->closing ? &self->closing->work : NULL);
     trm_background_destroy(self->background, STOP_WAIT_MS);
     trm_pool_stop(self->pool, STOP_GRACE_MS);

@@ -100,6 +100,11 @@ struct trm_worker {
     trm_writer useless;      /* NUL-terminated paths to remove */
     worker_removal *removal; /* the batch of removals in flight */
     trm_work *mark;          /* writes scratch's keep mark; NULL: not requested */
+    struct {
+        trm_work *work; /* the last one, or NULL */
+        uint64_t first_ns, due_ns;
+        uint32_t crc; /* of the file; 0: there is none */
+    } printed;
 
     /* Data path. */
     trm_shuffle *shuffle; /* created by the first SETUP */
@@ -154,6 +159,9 @@ void worker_parts_close(trm_worker *self); /* removes the parts that were never 
 /* Gives the executors the time, or TRM_TICK_STOP, and shows their warnings. Returns whether a task is due to
  * save. */
 bool worker_saves_tick(trm_worker *self, uint64_t tick_ns);
+
+/* Records what long attempts have printed, if that has changed, and sets printed.due_ns. */
+void worker_printed_write(trm_worker *self, uint64_t now_ns);
 
 /* Preallocates the shutdown state. Returns false if out of memory. */
 bool worker_end_create(trm_worker *self);
