@@ -4,11 +4,14 @@
  * ends.
  *
  *     test ──┬─ strict run ─ result on standard output ─▶ go ─┐           ┌▶ compare ─ end
- *            └─ keeper ─ waits ───────────────────────────────┴ plain run ┴ waits, removes files */
+ *            └─ keeper ─ waits ───────────────────────────────┴ plain run ┴ waits, removes files
+ *
+ * The keeper also starts further runs: with several partitions, and with a task that is interrupted. */
 #include "config.h" /* system extensions, before any header of the system */
 
 #include "cli/develop/test_command.h"
 
+#include "cli/develop/result_difference.h"
 #include "jobs/model/exit_code.h"
 #include "runtime/os/child.h"
 #include "runtime/base/clock.h"
@@ -24,12 +27,10 @@
 #include "cli/args/usage.h"
 #include "runtime/os/stack_limit.h"
 
-#include <ctype.h>
 #include <dlfcn.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <limits.h>
-#include <math.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -39,17 +40,22 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define ROUNDING 1e-9                        /* relative tolerance for doubles added in another order */
 #define PRELOAD_VARIABLE "TRIREME_PRELOADED" /* the sanitizer that was put first in LD_PRELOAD */
-#define SHOWN_BYTES 200
 #define KERNEL_BYTES_MAX (1u << 30)
 #define FAULT_STACK_BYTES (64u * 1024u)
+
+/* A run that the keeper starts. */
+typedef struct request {
+    bool plain, keeps_states;
+    uint32_t partitions;
+    uint64_t stops_at; /* the progress of trm_saving_trial */
+} request;
 
 static trm_board board; /* progress of the strict run; signal handlers read it */
 
 typedef struct test {
     trm_options options;
-    char dir[PATH_MAX], strict[PATH_MAX + 8], plain[PATH_MAX + 8];
+    char dir[PATH_MAX], strict[PATH_MAX + 8], other[PATH_MAX + 8];
     pid_t keeper;
     int keeper_fd;
     trm_trial trial;
@@ -137,8 +143,8 @@ static void set_signals(void (*handler)(int))
         signal(numbers[i], handler);
 }
 
-/* Saves the plain run's messages in a file, which is shown only on failure. */
-static _Noreturn void run_plainly(test *self)
+/* Saves the run's messages in a file, which is shown only on failure. */
+static _Noreturn void run_again(test *self, const request *asked)
 {
     char words[PATH_MAX + 16];
     trm_err err = {0};
@@ -147,7 +153,14 @@ static _Noreturn void run_plainly(test *self)
     snprintf(words, sizeof words, "%s/words", self->dir);
     if (!freopen(words, "we", stderr) || dup2(STDERR_FILENO, STDOUT_FILENO) < 0)
         _exit(TRM_EXIT_LAUNCH);
-    trm_trial trial = {.spec = &self->options.spec, .dir = self->plain, .plain = true, .board = &here};
+    trm_trial trial = {
+        .spec = &self->options.spec,
+        .dir = self->other,
+        .plain = asked->plain,
+        .board = &here,
+        .partitions = asked->partitions,
+        .saving = {.state_dir = asked->keeps_states ? self->dir : NULL, .progress = asked->stops_at}};
+    trm_fs_remove_tree(trm_fs_posix(), self->other, NULL);
     trm_status status = trm_trial_run(&trial, &err);
     if (status != TRM_OK)
         trm_error("%s", err.text);
@@ -157,12 +170,12 @@ static _Noreturn void run_plainly(test *self)
 
 static _Noreturn void keep(test *self, int fd)
 {
-    char go;
+    request asked;
     set_signals(SIG_IGN);
-    while (read(fd, &go, 1) > 0) {
+    while (recv(fd, &asked, sizeof asked, MSG_WAITALL) == (ssize_t)sizeof asked) {
         pid_t child = fork();
         if (child == 0)
-            run_plainly(self);
+            run_again(self, &asked);
         int how = child > 0 ? trm_child_reap(child) : -1;
         if (send(fd, &how, sizeof how, MSG_NOSIGNAL) < 0)
             break;
@@ -177,7 +190,7 @@ static trm_status start_keeper(test *self, trm_err *err)
     if (mkdir(self->dir, 0700))
         return trm_err_errno(err, TRM_EIO, errno, "the directory '%s' cannot be created (TMPDIR)", self->dir);
     snprintf(self->strict, sizeof self->strict, "%s/strict", self->dir);
-    snprintf(self->plain, sizeof self->plain, "%s/plain", self->dir);
+    snprintf(self->other, sizeof self->other, "%s/plain", self->dir);
     fflush(NULL);
     self->keeper = socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, fds) ? -1 : fork();
     if (self->keeper < 0) {
@@ -310,76 +323,6 @@ static trm_status run_strictly(test *self, trm_err *err)
 
 /* ---- The comparison ------------------------------------------------------------------------------------ */
 
-typedef struct text {
-    char *begin, *at, *end; /* NUL-terminated */
-} text;
-
-static bool is_of_number(char c)
-{
-    return isdigit((unsigned char)c) || (c && strchr("+-.eE", c));
-}
-
-/* Skips two numbers that differ only by rounding. The cursors may already be inside them. */
-static bool pass_rounded(text *a, text *b)
-{
-    const char *a_begin = a->at, *b_begin = b->at;
-    char *a_end, *b_end;
-    while (a_begin > a->begin && is_of_number(a_begin[-1])) {
-        a_begin--;
-        b_begin--;
-    }
-    double x = strtod(a_begin, &a_end), y = strtod(b_begin, &b_end);
-    size_t a_len = (size_t)(a_end - a_begin), b_len = (size_t)(b_end - b_begin);
-    bool whole = !memchr(a_begin, '.', a_len) && !memchr(b_begin, '.', b_len);
-    if (whole || a_end < a->at || b_end < b->at || !(fabs(x - y) <= ROUNDING * fmax(fabs(x), fabs(y))))
-        return false;
-    bool moved = a_end > a->at || b_end > b->at; /* else the difference is behind the numbers */
-    a->at = a_end;
-    b->at = b_end;
-    return moved;
-}
-
-/* Leaves both cursors at the first difference. */
-static bool are_same(text *a, text *b)
-{
-    for (;;) {
-        while (a->at < a->end && b->at < b->end && *a->at == *b->at) {
-            a->at++;
-            b->at++;
-        }
-        if (a->at == a->end && b->at == b->end)
-            return true;
-        if (!pass_rounded(a, b))
-            return false;
-    }
-}
-
-/* Copies the line that differs, truncating it if needed. */
-static void copy_line(const text *it, char out[SHOWN_BYTES])
-{
-    const char *begin = it->at;
-    size_t len = 0;
-    while (begin > it->begin && begin[-1] != '\n')
-        begin--;
-    for (; begin < it->end && *begin != '\n' && len < SHOWN_BYTES - 1; begin++)
-        out[len++] = (unsigned char)*begin < ' ' && *begin != '\t' ? '?' : *begin;
-    out[len] = 0;
-}
-
-static trm_status read_text(const char *dir, const char *name, text *out, trm_err *err)
-{
-    char path[PATH_MAX + 32];
-    size_t len;
-    snprintf(path, sizeof path, "%s/%s", dir, name);
-    trm_status status =
-        trm_fs_read_whole(trm_fs_posix(), path, SIZE_MAX / 2, (uint8_t **)&out->begin, &len, err);
-    if (status != TRM_OK)
-        return status;
-    out->at = out->begin;
-    out->end = out->begin + len;
-    return TRM_OK;
-}
-
 static const char *boxes_advice(const test *self)
 {
     if (!self->trial.has_boxes)
@@ -387,42 +330,97 @@ static const char *boxes_advice(const test *self)
     return "; that run also cut the arrays into other boxes: if the kernel needs whole rows, set .whole";
 }
 
-static trm_status compare(const test *self, const char *name, trm_err *err)
+/* Returns the run's wait status, or -1. Shows its messages unless that is 0. */
+static int run_in_keeper(const test *self, request asked)
 {
-    text strict = {0}, plain = {0};
-    trm_status status = read_text(self->strict, name, &strict, err);
-    if (status == TRM_OK)
-        status = read_text(self->plain, name, &plain, err);
-    if (status == TRM_OK && !are_same(&strict, &plain)) {
-        char one[SHOWN_BYTES], other[SHOWN_BYTES];
-        copy_line(&strict, one);
-        copy_line(&plain, other);
-        status = trm_err_set(err, TRM_EKERNEL,
-                             "the %s depends on how the input is divided: '%s' with %u map tasks and "
-                             "combining, but '%s' with one map task and no combining%s%s",
-                             name, one, self->trial.tasks, other,
-                             self->trial.has_driver ? " (or on a global that the driver has changed: tasks "
-                                                      "see only its changes to TRM_PARAM parameters)"
-                                                    : "",
-                             boxes_advice(self));
+    int how = -1;
+    if (write(self->keeper_fd, &asked, sizeof asked) < 0 ||
+        TEMP_FAILURE_RETRY(read(self->keeper_fd, &how, sizeof how)) < 0)
+        how = -1;
+    if (how != 0)
+        print_file(self->dir, "words", stderr, NULL);
+    return how;
+}
+
+typedef struct comparison {
+    bool only_totals, in_any_order;
+    const char *name; /* of the file that differs */
+    trm_result_difference found;
+} comparison;
+
+/* Compares the keeper's last run with the strict one. */
+static trm_status compare(const test *self, comparison *it, trm_err *err)
+{
+    static const char *const names[] = {"result", "totals"};
+    trm_status status = TRM_OK;
+    for (size_t i = it->only_totals; i < 2 && status == TRM_OK && !it->found.differs; i++) {
+        it->name = names[i];
+        status = trm_results_compare(&it->found, (const char *[]){self->strict, self->other}, it->name,
+                                     it->in_any_order, err);
     }
-    free(strict.begin);
-    free(plain.begin);
     return status;
+}
+
+/* Each interruption ends the process, so that what the state lacks is really lost. */
+static trm_status check_saving(const test *self, trm_err *err)
+{
+    static const uint64_t stops[] = {1, 2, 5, 0};
+    comparison it = {0};
+    for (size_t i = 0; i < sizeof stops / sizeof stops[0]; i++)
+        if (run_in_keeper(self, (request){.keeps_states = true, .stops_at = stops[i]}) != 0)
+            return trm_err_set(err, TRM_EKERNEL,
+                               "the kernel fails when a task saves itself and goes on in a new process: its "
+                               "state must hold no pointers");
+    trm_status status = compare(self, &it, err);
+    if (!it.found.differs)
+        return status;
+    return trm_err_set(
+        err, TRM_EKERNEL,
+        "the %s changes from '%s' to '%s' when a task goes on from its saved state: give trm_save all that "
+        "the rest depends on, including random generators and static variables",
+        it.name, it.found.line[0], it.found.line[1]);
+}
+
+/* Only a warning, because a program may be meant for one partition. */
+static trm_status check_partitions(const test *self, trm_err *err)
+{
+    static const char advice[] = "a data set is read partition by partition, so go by its keys, or for "
+                                 "trm_side_matrix make its writer .dense";
+    comparison it = {.only_totals = self->trial.is_binary, .in_any_order = true};
+    if (run_in_keeper(self, (request){.partitions = TRM_TRIAL_PARTITIONS}) != 0) {
+        trm_warn("the kernel fails with %u partitions: %s", TRM_TRIAL_PARTITIONS, advice);
+        return TRM_OK;
+    }
+    trm_status status = compare(self, &it, err);
+    if (it.found.differs)
+        trm_warn("the %s depends on the partitions: '%s' with one, but '%s' with %u; %s", it.name,
+                 it.found.line[0], it.found.line[1], TRM_TRIAL_PARTITIONS, advice);
+    return status;
+}
+
+static trm_status compare_plainly(const test *self, trm_err *err)
+{
+    comparison it = {.only_totals = self->trial.has_doubles};
+    trm_status status = compare(self, &it, err);
+    if (!it.found.differs)
+        return status;
+    return trm_err_set(err, TRM_EKERNEL,
+                       "the %s depends on how the input is divided: '%s' with %u map tasks and "
+                       "combining, but '%s' with %s and no combining%s%s",
+                       it.name, it.found.line[0], self->trial.tasks, it.found.line[1],
+                       self->trial.keeps_tasks ? "those tasks in reverse order" : "one map task",
+                       self->trial.has_driver ? " (or on a global that the driver has changed: tasks "
+                                                "see only its changes to TRM_PARAM parameters)"
+                                              : "",
+                       boxes_advice(self));
 }
 
 static trm_status check_plainly(const test *self, trm_err *err)
 {
-    int how = -1;
     char room[TRM_SIGNAL_NAME_BYTES];
-    ssize_t got = write(self->keeper_fd, "g", 1);
-    if (got > 0)
-        got = TEMP_FAILURE_RETRY(read(self->keeper_fd, &how, sizeof how));
-    if (got == (ssize_t)sizeof how && how == 0) {
-        trm_status status = self->trial.has_doubles ? TRM_OK : compare(self, "result", err);
-        return status == TRM_OK ? compare(self, "totals", err) : status;
-    }
-    print_file(self->dir, "words", stderr, NULL);
+    int how = run_in_keeper(self, (request){.plain = true});
+    if (how == 0)
+        return compare_plainly(self, err);
     return trm_err_set(
         err, TRM_EKERNEL, "the kernel fails when each input is one map task and nothing is combined%s%s%s",
         how > 0 && WIFSIGNALED(how) ? ": it dies of " : "",
@@ -451,6 +449,10 @@ int trm_test_command(int argc, char **argv)
             status = run_strictly(&self, &err);
         if (status == TRM_OK)
             status = check_plainly(&self, &err);
+        if (status == TRM_OK && self.trial.saving.is_used)
+            status = check_saving(&self, &err);
+        if (status == TRM_OK && self.trial.sees_partitions)
+            status = check_partitions(&self, &err);
         end_keeper(&self);
     }
     if (status != TRM_OK)

@@ -4,6 +4,7 @@
 
 #include "jobs/model/job_rules.h"
 #include "jobs/model/names.h"
+#include "jobs/model/split_points.h"
 #include "jobs/model/total.h"
 #include "runtime/base/diag.h"
 #include "workers/input/record_count.h"
@@ -36,6 +37,7 @@ typedef struct trial {
     trm_exact_total totals[TRM_TOTALS_MAX];
     trm_reduce_list list;
     trm_warnings warned;
+    trm_split_points split_points;
     trm_report *report; /* one per task */
     char runs[PATH_MAX], out[PATH_MAX];
 } trial;
@@ -88,6 +90,7 @@ static trm_status make_plan(trial *self, trm_err *err)
         self->report = calloc(trm_stages_tasks(&self->stages), sizeof *self->report);
     self->how->tasks = self->plan.tasks;
     self->how->has_driver = metadata->has_driver;
+    self->how->keeps_tasks = tasks_are_input || trm_metadata_cuts_by_records(metadata);
     return self->report ? TRM_OK : trm_err_set(err, TRM_ENOMEM, "no memory for the tasks");
 }
 
@@ -118,11 +121,15 @@ static trm_status prepare(trial *self, trm_err *err)
             leave_out_combiners(&self->jobs[i]);
         job->job = &self->jobs[i];
         self->how->has_doubles |= has_doubles(job);
+        self->how->sees_partitions |= self->kernel.metadata.has_driver || self->kernel.metadata.job[i].sides;
+        for (uint32_t output = 0; output < job->shape.outputs; output++)
+            self->how->is_binary |=
+                job->job->out[output].format == TRM_PAIRS || job->job->out[output].format == TRM_RAW;
     }
     self->spec.output_dir = self->out;
     self->spec.state_dir = self->out;
     self->spec.result = self->out; /* the parts are concatenated */
-    self->spec.partitions = 1;
+    self->spec.partitions = self->how->partitions ? self->how->partitions : 1;
     self->spec.pack = TRM_PACK_NONE;
     self->spec.written = TRM_WRITES_PLAIN;
     self->spec.skips_max = 0;
@@ -143,6 +150,7 @@ static trm_status prepare(trial *self, trm_err *err)
         .host_count = 1,
         .varies_boxes = self->how->plain && !(self->kernel.metadata.traits & TRM_TRAITS_OF_TOOLS),
         .pairs_first = self->how->plain ? 0 : PAIRS_FIRST,
+        .saving_trial = &self->how->saving,
         .board = self->how->board};
     return make_plan(self, err);
 }
@@ -199,6 +207,9 @@ static trm_status run_task(trial *self, uint32_t task, trm_err *err)
     self->how->board->began_ns = 1;
     trm_status status = trm_task_run(&self->env, &order, report, err);
     self->how->board->began_ns = 0;
+    if (status == TRM_EREFUSED &&
+        trm_stages_has(&self->stages, task, TRM_STAGE_SAMPLE)) /* as the master does */
+        return TRM_OK;
     if (status != TRM_OK) {
         char job[TRM_JOB_LABEL_BYTES];
         trm_err_wrap(err, "%s task %u%s", trm_stages_kind_name(&self->stages, task),
@@ -214,6 +225,12 @@ static trm_status run_task(trial *self, uint32_t task, trm_err *err)
     trm_reader_init(&in, report->totals, report->totals_len);
     if (report->totals_len)
         trm_totals_decode(self->totals, self->kernel.metadata.totals_count, &in);
+    if (trm_stages_has(&self->stages, task, TRM_STAGE_SPLIT)) {
+        trm_split_points_close(&self->split_points);
+        self->env.split_points = &self->split_points;
+        return trm_split_points_load(&self->split_points, self->env.fs, self->out, report->output[0].crc,
+                                     err);
+    }
     return report->asked_len ? take_asked(self, report, err) : TRM_OK;
 }
 
@@ -323,6 +340,7 @@ trm_status trm_trial_run(trm_trial *how, trm_err *err)
     trm_plan_close(&self->plan);
     trm_stages_close(&self->stages);
     trm_calls_close(&self->calls);
+    trm_split_points_close(&self->split_points);
     trm_reduce_list_close(&self->list);
     free(self->report);
     free(self->kernel.configured);

@@ -18,17 +18,24 @@
 
 #define TRM_TRIAL_TASKS 5u /* approximate maps in a strict trial, without --split-size */
 
+#define TRM_TRIAL_PARTITIONS 3u
+
 typedef struct trm_trial {
     /* Set by the caller. */
     const trm_spec *spec;
     const char *dir; /* an empty directory for the result and totals */
     bool plain;
+    uint32_t partitions; /* 0: one */
+    trm_saving_trial saving;
     trm_board *board; /* records the current position of user code */
 
     uint32_t tasks; /* how many maps there were */
     bool has_driver;
-    bool has_boxes;   /* of arrays, which a plain trial cuts */
-    bool has_doubles; /* in binary output; the low bits depend on summation order */
+    bool keeps_tasks;     /* a plain trial has the same */
+    bool sees_partitions; /* user code may read a data set as a whole */
+    bool is_binary;       /* the result does not consist of lines */
+    bool has_boxes;       /* of arrays, which a plain trial cuts */
+    bool has_doubles;     /* in binary output; the low bits depend on summation order */
 } trm_trial;
 
 /* Runs the job. DIR/result gets all its output, in order; if there are several outputs, a line "==> NAME <=="
