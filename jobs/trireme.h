@@ -189,14 +189,15 @@ typedef struct trm_source {
      * if their row is one number, else their bytes as text. */
     int (*map_batch)(trm_task *task, const trm_batch *batch);
     union {
-    /* For map_batch: the axes of an array that no batch cuts, such as "lat,lon", or "*" for all but the
-     * first. A record is then all cells along them, and a batch may exceed TRM_BATCH_ROWS_MAX cells. In
-     * `fields`, "*" leaves out the axes, and numbers are refused; with TRM_READ_WHOLE_ROWS they mean "*".
-     * In a table, "*" then leaves out the empty fields that end the first line. Outside CSV, the default
-     * `separator` becomes "\t;, ". */
-    const char *whole;
-    /* For `map`, if records are costly: the default of --task-records, up to TRM_TASK_RECORDS_MAX. Each task gets so many records of text, bytes or files, and tasks start in input order. */
-    uintptr_t task_records;
+        /* For map_batch: the axes of an array that no batch cuts, such as "lat,lon", or "*" for all but the
+         * first. A record is then all cells along them, and a batch may exceed TRM_BATCH_ROWS_MAX cells. In
+         * `fields`, "*" leaves out the axes, and numbers are refused; with TRM_READ_WHOLE_ROWS they mean "*".
+         * In a table, "*" then leaves out the empty fields that end the first line. Outside CSV, the default
+         * `separator` becomes "\t;, ". */
+        const char *whole;
+        /* For `map`, if records are costly: the default of --task-records, up to TRM_TASK_RECORDS_MAX. Each
+         * task gets so many records of text, bytes or files, and tasks start in input order. */
+        uintptr_t task_records;
     };
 } trm_source;
 
@@ -272,7 +273,8 @@ typedef struct trm_job {
      * tasks, each of which gets a consecutive range of its values. Set it only if concatenating what they
      * emit gives the same result as one call of `reduce`. */
     bool divisible;
-    /* The keys, of the row "u" or "i", number things from 0 up. They are then dealt evenly over the partitions, and for the data sets that the job writes with such keys, row i of trm_side_matrix() is key i. */
+    /* The keys, of the row "u" or "i", number things from 0 up. They are then dealt evenly over the
+     * partitions. In the data sets that the job writes with them, row i of trm_side_matrix() is key i. */
     bool dense __attribute__((aligned(8)));
 
     const void *reserved[5];
@@ -399,11 +401,15 @@ TRM_API void trm_warning(trm_task *task, const char *format, ...) TRM_PRINTF(2, 
  *         if (trm_save_due(task))
  *             trm_save(task, &m, sizeof m);
  *
- * These are for a map task of one record, whose source has TRM_NONE or .task_records = 1, until it emits or adds to a total. The next attempt goes on from the last state, on any host and in any launch. So the state must hold all that the rest depends on, random generators too, and no pointers. */
+ * These are for a map task of one record, whose source has TRM_NONE or .task_records = 1, until it emits or
+ * adds to a total. The next attempt goes on from the last state, on any host and in any launch. So the state
+ * must hold all that the rest depends on, random generators too, and no pointers. */
 
-/* Returns the state that an earlier attempt has saved, and sets *len unless that is NULL. Returns NULL and 0 if there is none. The state is aligned as by malloc, and stays as it is until the task ends. */
+/* Returns the state that an earlier attempt has saved, and sets *len unless that is NULL. Returns NULL and 0
+ * if there is none. The state is aligned as by malloc, and stays as it is until the task ends. */
 TRM_API const void *trm_saved(trm_task *task, size_t *len);
-/* Whether to save now, because the unsaved work far outweighs a save or the launch is about to stop. It takes a few nanoseconds. */
+/* Whether to save now, because the unsaved work far outweighs a save or the launch is about to stop. It takes
+ * a few nanoseconds. */
 TRM_API bool trm_save_due(trm_task *task);
 /* Replaces the task's state, atomically and durably. If that fails, Trireme warns and keeps the last one. */
 TRM_API void trm_save(trm_task *task, const void *state, size_t len);

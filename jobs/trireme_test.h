@@ -229,6 +229,28 @@ void trm_warning(trm_task *task, const char *format, ...)
     va_end(args);
 }
 
+/* No state is kept here: `trireme test` interrupts and restores a task. */
+const void *trm_saved(trm_task *task, size_t *len)
+{
+    (void)task;
+    if (len)
+        *len = 0;
+    return NULL;
+}
+
+bool trm_save_due(trm_task *task)
+{
+    (void)task;
+    return false;
+}
+
+void trm_save(trm_task *task, const void *state, size_t len)
+{
+    (void)task;
+    (void)state;
+    (void)len;
+}
+
 __attribute__((noreturn)) static inline void trm_test_leave(void)
 {
     if (trm_test_escape)
