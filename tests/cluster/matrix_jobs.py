@@ -14,6 +14,7 @@ WORK = Path(os.environ["work"])
 SKIPPED = 77
 MAP_TASKS = 12
 SPLIT_BYTES_MIN = 16
+CUT_BY_RECORDS = ("screen",)
 
 # A job's commands are those in docs/examples/JOB.md that have its name as an argument. These have another page, or
 # another pattern for that argument.
@@ -104,7 +105,7 @@ def input_bytes(arguments, files):
 def spread(arguments, files):
     """The pages' inputs are so small that one host would do all the work."""
     size = input_bytes(arguments, files)
-    if arguments[0] != "run" or size == 0:
+    if arguments[0] != "run" or size == 0 or arguments[1] in CUT_BY_RECORDS:
         return arguments
     return ("run", "--split-size", str(max(size // MAP_TASKS, SPLIT_BYTES_MIN)), *arguments[1:])
 
