@@ -47,6 +47,7 @@ bench_needs += tests/bench/kernel_blobs.la tests/bench/shuffle_probe.la tests/be
 bench_needs += tests/bench/bench_dealer$(EXEEXT)
 bench_needs += tests/bench/bench_master$(EXEEXT) tests/bench/sort_model$(EXEEXT)
 include tests/bench/mpi/Makefile.inc
+include tests/bench/costly/Makefile.inc
 bench: $(bench_needs)
 	@srcdir='$(srcdir)' builddir=. CC='$(CC)' $(srcdir)/tests/bench/bench.sh
 .PHONY: bench

@@ -8,7 +8,7 @@
 #
 #   BENCH_BYTES    size of the inputs; 250000000, or with K, M or G
 #   BENCH_ONLY     sections, with commas: peers,questions,shapes,growth,plans,formats,mpi,memory,programs,bgzf,tasks,chain,
-#                  sweep,queue,python,idle,failover,cluster,shuffle,hosts; and, not by default, core, headline and rdma.
+#                  costly,sweep,queue,python,idle,failover,cluster,shuffle,hosts; and, not by default, core, headline and rdma.
 #                  peers/compare*.py and bench_cluster.py have more settings
 #   BENCH_DATA     keeps the inputs of the first seven sections for the next time; default: a temporary directory
 #   BENCH_RUNS     runs of each; 5
@@ -26,7 +26,7 @@ bytes=${BENCH_BYTES:-250000000}
 runs=${BENCH_RUNS:-5}
 tasks=${BENCH_TASKS:-1000000}
 limit=${BENCH_LIMIT:-128M}
-sections=${BENCH_ONLY:-peers,questions,shapes,growth,plans,formats,mpi,memory,programs,bgzf,tasks,chain,sweep,queue,python,idle,failover,cluster,shuffle,hosts}
+sections=${BENCH_ONLY:-peers,questions,shapes,growth,plans,formats,mpi,memory,programs,bgzf,tasks,chain,costly,sweep,queue,python,idle,failover,cluster,shuffle,hosts}
 trireme=$here/trireme
 TRIREME_KERNEL_DIR=$here/kernels/.libs
 OMPI_ALLOW_RUN_AS_ROOT=1 OMPI_ALLOW_RUN_AS_ROOT_CONFIRM=1
@@ -185,6 +185,12 @@ section_growth() { compared 'Ten times the data' compare_tables.py growth; }
 section_plans() { compared 'Plans for many executors' compare_tables.py plans; }
 section_formats() { compared 'File formats' compare_formats.py; }
 section_mpi() { compared 'Beside plain MPI, and with many executors' compare_mpi.py; }
+
+section_costly() {
+    printf '## Costly kernels\n\n'
+    python3 -B "$source/tests/bench/costly/bench_costly.py" "$here" || die "a job failed, or its result is wrong"
+    echo
+}
 
 # peak FIELD RANK NAME FILE: the largest of a field over the processes of a report.
 peak() {
