@@ -187,7 +187,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len)
     trm_put_bytes(&file, bytes + 1, len - 1);
     trm_put_u32(&file, trm_crc32c(0, file.data, file.len));
     (kind == 0 ? plan : kind == 1 ? split_points : launch)(file.data, file.len);
-    for (unsigned later = 0; kind < 2 && later + kind < 3;
+    for (unsigned later = 0; kind < 2 && later < (kind ? 2 : 4);
          later++) { /* the same body under the later versions */
         file.data[4]++;
         trm_store_u32(file.data + file.len - 4, trm_crc32c(0, file.data, file.len - 4));

@@ -23,6 +23,35 @@ case_requeues_at_its_limit() {
     is_right
 }
 
+# Each state notes its progress, here in steps, at byte 24.
+saved_steps() { on_server 'for state in out/.trireme/trireme.tasks/[01]; do od -An -tu8 -j24 -N8 $state; done | sort -n | sed -n 1p'; }
+has_saved_beyond() { [ "$(saved_steps)" -gt "$1" ]; }
+
+requeue_at_limit() {
+    await "sleep 2; squeue -h -j $id -o %r | grep -q BeginTime"
+    has_saved_beyond "$steps" || wrong "the allocation got no further"
+    steps=$(saved_steps)
+    for_each "$nodes" on 'rm -rf /tmp/trireme-*'
+    on head "scontrol update jobid=$id StartTime=now+2"
+}
+
+# A member gets about 80 seconds of steps.
+case_ensemble_outlasts_limits_and_power_cut() {
+    local steps=0 began=$SECONDS ensemble
+    on n1 'trireme run -q ensemble -p steps=1000000 -o -'
+    ensemble="ensemble --tasks 2 -p steps=$((100000000 / (SECONDS - began)))"
+    submit '' "trireme sbatch -N 2 -c 1 -t 1 $ensemble -o out"
+    requeue_at_limit
+    await "squeue -h -j $id -o %T | grep -q RUNNING"
+    requeue_at_limit
+    eventually has_saved_beyond "$steps"
+    power_off n1 n2 n3
+    on head "scancel $id"
+    on_server 'cat log; [ ! -e out/_SUCCESS ]'
+    on head "trireme run --executors 2 $ensemble -o out"
+    on_server 'cat out/part-*' | cmp - <(eval "$software/trireme/bin/trireme run -q $ensemble -o -")
+}
+
 case_scancel_leaves_five_seconds() {
     on head 'echo "trap \"sleep 4; touch cleaned.\$1; exit 1\" TERM; touch began.\$1; sleep 600 & wait" >work'
     submit '' "trireme sbatch -N 2 -c 1 -t 10 each -o out 'exec sh work {}' ::: 1 2"
