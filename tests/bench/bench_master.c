@@ -499,7 +499,7 @@ static void make(bench *self)
     self->workers = calloc(self->ranks, sizeof *self->workers);
     must(self->workers, "no memory");
     must(trm_submission_init(&self->submission, &self->spec, &self->metadata,
-                             &(trm_capacity){self->ranks, self->ranks * EXECUTORS, 64u << 20},
+                             &(trm_capacity){self->ranks, self->ranks * EXECUTORS, 64u << 20, NULL},
                              &err) == TRM_OK &&
              trm_fs_make_dirs(self->fs, STATE "/" TRM_ATTEMPTS_NAME, 0, &err) == TRM_OK &&
              trm_plan_save(&self->submission.plan, self->fs, STATE, &crc, &err) == TRM_OK,

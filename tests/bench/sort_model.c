@@ -38,9 +38,9 @@ static void print_row(uint32_t hosts)
     static const trm_metadata sort = {.sorted = true};
     trm_host_sizes cluster = {.hosts = hosts, .cores_least = CORES, .cores_most = CORES};
     uint32_t ranks = hosts * trm_ranks_per_host(&options, &cluster), executors = hosts * CORES;
-    trm_task_sizes sizes =
-        trm_task_sizes_choose(&options.spec, &sort, &(trm_capacity){ranks, executors, CORE_MEMORY_BYTES},
-                              (trm_input_size){(uint64_t)BYTES, true});
+    trm_task_sizes sizes = trm_task_sizes_choose(&options.spec, &sort,
+                                                 &(trm_capacity){ranks, executors, CORE_MEMORY_BYTES, NULL},
+                                                 (trm_input_size){(uint64_t)BYTES, true});
     double maps = ceil(BYTES / (double)sizes.split_bytes), parts = sizes.partitions;
     double received = largest_share(parts, ranks);
     double files = fmin(maps, received / TRM_FETCH_BLOCK_BYTES); /* small slices arrive in packs */

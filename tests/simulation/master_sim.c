@@ -97,7 +97,7 @@ static void make_history(history *self, uint64_t seed)
     trm_table_init(&self->table);
     uint32_t crc;
     trm_status status = trm_submission_init(&self->submission, &self->spec, &self->metadata,
-                                            &(trm_capacity){1, 4, 64u << 20}, &err);
+                                            &(trm_capacity){1, 4, 64u << 20, NULL}, &err);
     if (status == TRM_OK)
         status = trm_fs_make_dirs(self->fs, STATE "/" TRM_ATTEMPTS_NAME, 0, &err);
     if (status == TRM_OK)

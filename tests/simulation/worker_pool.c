@@ -188,7 +188,7 @@ void trm_pool_progress(const trm_pool *self, uint64_t *bytes_in, uint64_t *recor
         *running += self->at[i].end_ns != 0;
 }
 
-struct trm_channel *trm_pool_channel(const trm_pool *self, uint32_t executor)
+struct trm_channel *trm_pool_channel(const trm_pool *self, uint32_t number)
 {
     return NULL;
 }

@@ -439,7 +439,7 @@ static inline world *begin(const shape *of)
     self->fs = trm_fs_mem_create(1);
     self->disk = trm_log_disk_create();
     assert_int_equal(trm_submission_init(&self->submission, &self->spec, &self->metadata,
-                                         &(trm_capacity){1, 4, 64u << 20}, &err),
+                                         &(trm_capacity){1, 4, 64u << 20, NULL}, &err),
                      TRM_OK);
     self->submission.replaces = of->replaces;
     assert_int_equal(trm_fs_make_dirs(self->fs, "/out/.trireme/" TRM_ATTEMPTS_NAME, 0, &err), TRM_OK);

@@ -820,7 +820,8 @@ static void a_plan_records_its_caps(void **state)
     char *path = sparse_file("capped", 1ull << 40);
     trm_spec spec = {.inputs = &path, .inputs_count = 1};
     assert_int_equal(
-        trm_plan_build_for(&plan, &spec, &sorts, &(trm_capacity){4000, 128000, big_memory}, NULL), TRM_OK);
+        trm_plan_build_for(&plan, &spec, &sorts, &(trm_capacity){4000, 128000, big_memory, NULL}, NULL),
+        TRM_OK);
     assert_true(plan.tasks == 32768 && plan.are_maps_capped);
     assert_true(plan.partitions == 4000 && plan.are_partitions_capped);
     trm_plan_close(&plan);

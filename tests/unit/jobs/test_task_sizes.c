@@ -27,7 +27,7 @@ static int reset(void **state)
 
 static trm_task_sizes choose(const trm_metadata *job, uint64_t bytes, uint32_t ranks, uint32_t executors)
 {
-    return trm_task_sizes_choose(&spec, job, &(trm_capacity){ranks, executors, GB},
+    return trm_task_sizes_choose(&spec, job, &(trm_capacity){ranks, executors, GB, NULL},
                                  (trm_input_size){bytes, true});
 }
 
@@ -44,7 +44,7 @@ static void partitions_grow_with_the_input(void **state)
     assert_int_equal(choose(&folds, 25 * GB, 1, 2).partitions, 24);
     assert_int_equal(choose(&folds, 10 * TB, 1, 3).partitions, 510);
     assert_int_equal(choose(&sorts, 10 * TB, 1, 128).partitions, 4096);
-    trm_capacity small = {1, 2, 8u << 20};
+    trm_capacity small = {1, 2, 8u << 20, NULL};
     assert_int_equal(trm_task_sizes_choose(&spec, &sorts, &small, (trm_input_size){TB, true}).partitions, 64);
 }
 

@@ -66,7 +66,7 @@ static void plain_messages_arrive(void **state)
     ARRIVES(copied, TASK, U32(0), U64(0), TRM_ENOSPACE, U64(1));
     ARRIVES(pulse, U32(0), U32(1), U64(0), U64(1), U64(2), U64(3), U64(4), U64(5), true);
     ARRIVES(blocked, U32(0), true, "read /in");
-    ARRIVES(begun, TASK, U32(0), U32(1), TRM_EXECUTORS_MAX - 1, U64(0));
+    ARRIVES(begun, TASK, U32(0), U32(1), TRM_EXECUTORS_MAX - 1, U64(0), true);
     ARRIVES(leads, 3, {0, 1, RANK}, true);
     ARRIVES(begin, U64(1), 5, 3, "abc", 2, {{RANK, U64(0)}, {1, 2}});
     ARRIVES(begin, .neighbours = TRM_BEGIN_NEIGHBOURS_MAX);

@@ -76,7 +76,7 @@ static void place_close(place *self)
 static trm_status open_it(place *self)
 {
     trm_status status = trm_submission_init(&self->submission, &self->spec, one_job(&self->metadata),
-                                            &(trm_capacity){1, 2, 64u << 20}, &self->err);
+                                            &(trm_capacity){1, 2, 64u << 20, NULL}, &self->err);
     assert_int_equal(status, TRM_OK);
     self->err.text[0] = '\0';
     status = trm_state_dir_open(&self->dir, &self->spec, &self->submission, trm_fs_posix(), &self->err);
@@ -167,7 +167,7 @@ static void the_same_job_is_resumed_with_its_plan(void **state)
     temp_tree_text(&self.tree, "out/part-00000", "x\n");
     self.spec.overwrite = true; /* an unfinished run goes on all the same */
     trm_status status = trm_submission_init(&self.submission, &self.spec, one_job(&self.metadata),
-                                            &(trm_capacity){1, 9, 64u << 20}, &self.err);
+                                            &(trm_capacity){1, 9, 64u << 20, NULL}, &self.err);
     assert_int_equal(status, TRM_OK);
     assert_int_not_equal(self.submission.plan.partitions, partitions);
     status = trm_state_dir_open(&self.dir, &self.spec, &self.submission, trm_fs_posix(), &self.err);
@@ -849,8 +849,8 @@ static trm_status open_in_memory(trm_state_dir *dir, const trm_spec *spec, trm_f
                              .outputs_count = 1};
     trm_submission submission;
     trm_err err;
-    trm_status status =
-        trm_submission_init(&submission, spec, one_job(&metadata), &(trm_capacity){1, 2, 64u << 20}, &err);
+    trm_status status = trm_submission_init(&submission, spec, one_job(&metadata),
+                                            &(trm_capacity){1, 2, 64u << 20, NULL}, &err);
     assert_int_equal(status, TRM_OK);
     status = trm_state_dir_open(dir, spec, &submission, fs, &err);
     trm_submission_close(&submission);
@@ -1221,7 +1221,7 @@ static trm_status open_unsurely(place *self, unsigned looks)
     unsure.looks_left = looks;
     unsure.failed = false;
     trm_status status = trm_submission_init(&self->submission, &self->spec, one_job(&self->metadata),
-                                            &(trm_capacity){1, 2, 64u << 20}, &self->err);
+                                            &(trm_capacity){1, 2, 64u << 20, NULL}, &self->err);
     assert_int_equal(status, TRM_OK);
     status = trm_state_dir_open(&self->dir, &self->spec, &self->submission, &unsure.fs, &self->err);
     if (status == TRM_OK)

@@ -39,8 +39,8 @@ static trm_status open_job(int job)
     spec.overwrite = isupper(job);
     spec.partitions = (uint32_t)tolower(job);
     err.text[0] = 0;
-    trm_status status =
-        trm_submission_init(&submission, &spec, one_job(&metadata), &(trm_capacity){1, 2, 64u << 20}, &err);
+    trm_status status = trm_submission_init(&submission, &spec, one_job(&metadata),
+                                            &(trm_capacity){1, 2, 64u << 20, NULL}, &err);
     if (status != TRM_OK)
         return status;
     status = trm_state_dir_open(&dir, &spec, &submission, fs, &err);

@@ -159,7 +159,8 @@ static void another_description_is_another_job(void **state)
     trm_err err;
     path_of(name, "d");
     assert_int_equal(
-        trm_submission_init(&saved, &spec, one_job(&first), &(trm_capacity){1, 4, 1u << 30}, &err), TRM_OK);
+        trm_submission_init(&saved, &spec, one_job(&first), &(trm_capacity){1, 4, 1u << 30, NULL}, &err),
+        TRM_OK);
     for (unsigned i = 0; i <= 7; i++) {
         static const char *const description = "the job's own description has changed";
         static const char *const says[] = {NULL, "the job was 't' and is now 'u'",
@@ -181,7 +182,7 @@ static void another_description_is_another_job(void **state)
         else if (i == 7)
             metadata.folds = false;
         assert_int_equal(
-            trm_submission_init(&now, &spec, one_job(&metadata), &(trm_capacity){1, 4, 1u << 30}, &err),
+            trm_submission_init(&now, &spec, one_job(&metadata), &(trm_capacity){1, 4, 1u << 30, NULL}, &err),
             TRM_OK);
         assert_int_equal(trm_identity_same_job(&saved.identity, &now.identity, &err), i == 0);
         if (i)
@@ -215,7 +216,7 @@ static void the_kernel_and_the_options_identify_a_job(void **state)
         for (unsigned k = 0; k < 2; k++) {
             metadata.kernel_crc = cases[i].crc[k];
             assert_int_equal(trm_submission_init(&of[k], &cases[i].spec[k], one_job(&metadata),
-                                                 &(trm_capacity){1, 1 + k, 1u << 30}, &err),
+                                                 &(trm_capacity){1, 1 + k, 1u << 30, NULL}, &err),
                              TRM_OK);
             trm_submission_close(&of[k]);
         }
@@ -235,9 +236,9 @@ static void other_executors_resume_the_saved_tasks(void **state)
     path_of(name, "d/b");
     assert_int_equal(truncate(name, 100 << 20), 0);
     assert_int_equal(
-        trm_submission_init(&saved, &spec, one_job(&metadata), &(trm_capacity){1, 2, 1u << 30}, &err),
+        trm_submission_init(&saved, &spec, one_job(&metadata), &(trm_capacity){1, 2, 1u << 30, NULL}, &err),
         TRM_OK);
-    assert_int_equal(trm_submission_init(&now, &spec, &metadata, &(trm_capacity){1, 5, 1u << 30}, &err),
+    assert_int_equal(trm_submission_init(&now, &spec, &metadata, &(trm_capacity){1, 5, 1u << 30, NULL}, &err),
                      TRM_OK);
     assert_true(saved.plan.tasks != now.plan.tasks &&
                 trm_identity_same_job(&saved.identity, &now.identity, &err));

@@ -15,7 +15,7 @@ static bool is_cancelled;
 
 static trm_status transfer(bool restores, uint32_t attempt)
 {
-    trm_run_places places = {fs, "/state", restores ? "/new" : "/old", 1 + restores, 0, &is_cancelled};
+    trm_run_places places = {fs, "/state", restores ? "/new" : "/old", 1 + restores, 0, &is_cancelled, NULL};
     return trm_saved_run_transfer(&places, &(trm_transfer){2, 7, attempt, restores, {0}}, &(trm_err){0});
 }
 
