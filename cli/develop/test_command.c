@@ -13,6 +13,7 @@
 
 #include "cli/develop/result_difference.h"
 #include "jobs/model/exit_code.h"
+#include "jobs/model/names.h"
 #include "runtime/os/child.h"
 #include "runtime/base/clock.h"
 #include "runtime/base/diag.h"
@@ -48,7 +49,7 @@
 typedef struct request {
     bool plain, keeps_states;
     uint32_t partitions;
-    uint64_t stops_at; /* the progress of trm_saving_trial */
+    uint64_t stops_at, whole; /* as `progress` and `whole` of trm_saving_trial */
 } request;
 
 static trm_board board; /* progress of the strict run; signal handlers read it */
@@ -153,13 +154,14 @@ static _Noreturn void run_again(test *self, const request *asked)
     snprintf(words, sizeof words, "%s/words", self->dir);
     if (!freopen(words, "we", stderr) || dup2(STDERR_FILENO, STDOUT_FILENO) < 0)
         _exit(TRM_EXIT_LAUNCH);
-    trm_trial trial = {
-        .spec = &self->options.spec,
-        .dir = self->other,
-        .plain = asked->plain,
-        .board = &here,
-        .partitions = asked->partitions,
-        .saving = {.state_dir = asked->keeps_states ? self->dir : NULL, .progress = asked->stops_at}};
+    trm_trial trial = {.spec = &self->options.spec,
+                       .dir = self->other,
+                       .plain = asked->plain,
+                       .board = &here,
+                       .partitions = asked->partitions,
+                       .saving = {.state_dir = asked->keeps_states ? self->dir : NULL,
+                                  .progress = asked->stops_at,
+                                  .whole = asked->whole}};
     trm_fs_remove_tree(trm_fs_posix(), self->other, NULL);
     trm_status status = trm_trial_run(&trial, &err);
     if (status != TRM_OK)
@@ -364,13 +366,18 @@ static trm_status compare(const test *self, comparison *it, trm_err *err)
 /* Each interruption ends the process, so that what the state lacks is really lost. */
 static trm_status check_saving(const test *self, trm_err *err)
 {
-    static const uint64_t stops[] = {1, 2, 5, 0};
+    const uint64_t whole = self->trial.saving.reached, stops[] = {1, 2, whole / 2 + 1, whole, 0};
+    char states[sizeof self->dir + 32];
     comparison it = {0};
     for (size_t i = 0; i < sizeof stops / sizeof stops[0]; i++)
-        if (run_in_keeper(self, (request){.keeps_states = true, .stops_at = stops[i]}) != 0)
+        if (run_in_keeper(self, (request){.keeps_states = true, .stops_at = stops[i], .whole = whole}) != 0)
             return trm_err_set(err, TRM_EKERNEL,
-                               "the kernel fails when a task saves itself and goes on in a new process: its "
-                               "state must hold no pointers");
+                               "the kernel fails when a task saves itself and goes on in a new process: it "
+                               "must use its state, which must hold no pointers");
+    snprintf(states, sizeof states, "%s/" TRM_TASK_STATES_NAME, self->dir);
+    if (access(states, F_OK) != 0)
+        return trm_err_set(err, TRM_EKERNEL,
+                           "the kernel never saves: call trm_save when trm_save_due returns true");
     trm_status status = compare(self, &it, err);
     if (!it.found.differs)
         return status;
@@ -449,7 +456,7 @@ int trm_test_command(int argc, char **argv)
             status = run_strictly(&self, &err);
         if (status == TRM_OK)
             status = check_plainly(&self, &err);
-        if (status == TRM_OK && self.trial.saving.is_used)
+        if (status == TRM_OK && self.trial.saving.reached)
             status = check_saving(&self, &err);
         if (status == TRM_OK && self.trial.sees_partitions)
             status = check_partitions(&self, &err);

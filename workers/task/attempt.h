@@ -25,7 +25,9 @@
 typedef struct trm_saving_trial {
     const char *state_dir; /* NULL: no state is kept */
     uint64_t progress;     /* not 0: from there on a save is due, and the process exits with 0 after it */
-    bool is_used;          /* a task has called one of the functions */
+    uint64_t whole;        /* the progress of `task` in an undisturbed run; 0: unknown */
+    uint32_t task;         /* the first that has made progress */
+    uint64_t reached;      /* its progress; 0: there is no such task */
 } trm_saving_trial;
 
 /* The context of all attempts. Created once per executor, before the first order. */

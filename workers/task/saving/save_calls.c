@@ -10,6 +10,8 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#define TELLING_PROGRESS_MIN 8u /* each interruption may rightly repeat a call */
+
 static bool has_one_record(const trm_attempt *self)
 {
     if (self->stage.kind != TRM_STAGE_MAP || self->about->data[self->task.source])
@@ -34,7 +36,7 @@ static void check_use(trm_attempt *self, const char *function)
     if (!has_one_record(self))
         trm_attempt_reject(self,
                            "%s works only in a map task of one record: give its source TRM_NONE, or "
-                           ".task_records = 1 and neither --tasks nor --split-size",
+                           "cut the input with --task-records 1 alone",
                            function);
     trm_attempt_reject(self,
                        "%s was called after the task had emitted or added to a total, which the next attempt "
@@ -89,10 +91,8 @@ static void begin(trm_attempt *self, const char *function)
                                          .task = self->order.task,
                                          .attempt = self->order.attempt,
                                          .warnings = &self->warnings};
-    if (env->saving_trial) {
-        env->saving_trial->is_used = true;
+    if (env->saving_trial)
         self->saving.file.state_dir = env->saving_trial->state_dir;
-    }
     if (self->saving.file.state_dir)
         load(self);
     uint64_t now_ns = trm_clock_now_ns();
@@ -105,6 +105,24 @@ static bool ends_trial(const trm_attempt *self)
 {
     const trm_saving_trial *trial = self->env->saving_trial;
     return trial && trial->progress && self->saving.file.progress >= trial->progress;
+}
+
+/* A task that ignores its state would report progress at every time limit, and never end. */
+static void follow_trial(trm_attempt *self, trm_saving_trial *trial)
+{
+    if (trial->reached && trial->task != self->order.task)
+        return;
+    trial->task = self->order.task;
+    trial->reached = self->saving.file.progress;
+    if (trial->whole >= TELLING_PROGRESS_MIN && trial->reached >= 2 * trial->whole)
+        trm_attempt_reject(self, "it has repeated all its work: go on from the state that trm_saved returns");
+}
+
+static void count_progress(trm_attempt *self)
+{
+    self->saving.file.progress++;
+    if (self->env->saving_trial)
+        follow_trial(self, self->env->saving_trial);
 }
 
 const void *trm_saved(trm_task *task, size_t *len)
@@ -121,7 +139,7 @@ bool trm_save_due(trm_task *task)
     trm_attempt *self = trm_attempt_of(task);
     if (!self->saving.has_begun || has_effects(self))
         begin(self, "trm_save_due");
-    self->saving.file.progress++;
+    count_progress(self);
     self->saving.has_asked = true;
     return __atomic_load_n(&self->board->tick_ns, __ATOMIC_RELAXED) > self->board->save_ns ||
            ends_trial(self);
@@ -146,7 +164,8 @@ void trm_save(trm_task *task, const void *state, size_t len)
     trm_attempt *self = trm_attempt_of(task);
     begin(self, "trm_save");
     uint64_t began_ns = trm_clock_now_ns();
-    self->saving.file.progress += !self->saving.has_asked;
+    if (!self->saving.has_asked)
+        count_progress(self);
     self->saving.has_asked = false;
     bool is_kept =
         self->env->saving_trial ? ends_trial(self) : !self->failed; /* the next attempt must fail too */
