@@ -308,7 +308,8 @@ static bool drop_slow(trm_speculation *self, uint32_t number)
 {
     trm_running first = *trm_attempts_at(self->attempts, number);
     trm_running second = *trm_attempts_at(self->attempts, first.other);
-    if (!is_overdue(self, &second))
+    bool has_loaded_state = first.begun && second.begun && trm_tasks_stage(self->tasks, first.stage)->saves;
+    if (has_loaded_state || !is_overdue(self, &second))
         return true;
     bool keeps_first = first.begun || !second.begun;
     self->dropped[second.rank] += keeps_first;

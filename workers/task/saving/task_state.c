@@ -11,6 +11,7 @@
 #include <string.h>
 
 #define MAGIC 0x534d5254u               /* "TRMS" */
+#define LARGE_BYTES (1ul << 20)         /* a look costs less than a useless write */
 #define UNSYNCED_BYTES_MAX (64ul << 20) /* a longer sync on a slow file server would look like a hung one */
 
 enum { VERSION_AT = 4, JOB_AT = 8, TASK_AT = 16, WARNINGS_AT = 20, PROGRESS_AT = 24, LEN_AT = 32 };
@@ -142,6 +143,8 @@ trm_status trm_task_state_save(const trm_task_state *self, const void *bytes, si
     trm_file *file;
     names of;
     make_names(&of, self);
+    if (len >= LARGE_BYTES && is_overtaken(self, of.path))
+        return TRM_OK;
     trm_status status = open_aside(fs, &of, &file, err);
     if (status != TRM_OK)
         return status;
