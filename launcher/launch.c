@@ -266,7 +266,7 @@ static void on_person(launch *self, const struct signalfd_siginfo *info)
     self->unread |=
         info->ssi_signo == SIGTERM && info->ssi_code == SI_QUEUE && info->ssi_pid == (uint32_t)getpid();
     if (!self->interrupted)
-        trm_info("stopping; finished tasks are kept. Press Ctrl-C again to stop immediately");
+        trm_info("stopping; press Ctrl-C again to stop immediately");
     send_signal(self,
                 self->interrupted ? self->command.launcher->end_signal : self->command.launcher->stop_signal);
     self->interrupted = true;
@@ -331,7 +331,7 @@ static void limit_step(launch *self)
     self->limit_ns = 0;
     if (self->result >= 0 || self->pushed)
         return;
-    trm_info("stopping before the time limit; finished tasks are kept");
+    trm_info("stopping before the time limit");
     send_signal(self, self->command.launcher->stop_signal);
     self->interrupted = true;
 }

@@ -28,7 +28,7 @@ bool trm_network_told(trm_network *self, const char *kind, const char *text)
         self->is_fragile = true;
     } else if (strcmp(kind, "froze") == 0) {
         if (!self->froze)
-            trm_warn("%s: ending this launch; finished tasks are kept", text);
+            trm_warn("%s: ending this launch", text);
         self->froze = true;
     } else {
         return false;

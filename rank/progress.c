@@ -58,7 +58,8 @@ static double fraction_done(const trm_progress *progress, const trm_stage_progre
 {
     if (progress->commands)
         return (double)progress->commands_done / (double)progress->commands;
-    if (!reads_input(progress))
+    bool is_unpacked = progress->bytes_in > progress->bytes_total;
+    if (!reads_input(progress) || (progress->has_record_tasks && is_unpacked))
         return (double)stage->done / stage->total;
     double bytes = (double)progress->bytes_in / (double)progress->bytes_total;
     double begun = (double)(stage->done + stage->running) / stage->total;
@@ -272,6 +273,9 @@ void trm_progress_kept(const trm_progress *progress, const trm_spec *spec, uint3
     const trm_stage_progress *maps = &progress->of[TRM_STAGE_MAP], *reduces = &progress->of[TRM_STAGE_REDUCE];
     bool beside_old = spec->overwrite && !spec->result;
     char of_reduces[64] = "", place[TRM_FS_PATH_BYTES_MAX + 96] = " and kept";
+    if (progress->has_saved_states && trm_spec_can_resume(spec))
+        trm_info("tasks have saved their states: the same command goes on from them, and --overwrite "
+                 "discards them");
     if ((!maps->done && !reduces->done) || !trm_spec_can_resume(spec))
         return;
     if (spec->queue.dir) {
@@ -291,6 +295,9 @@ void trm_progress_kept(const trm_progress *progress, const trm_spec *spec, uint3
         trm_info("%u of %u map tasks%s are done%s; fix the error, then run the same command to do "
                  "the rest; if the kernel, an option or an input has changed, start again with --overwrite",
                  maps->done, maps->total, of_reduces, place);
+        if (progress->has_record_tasks && maps->done < maps->total && !spec->skips_max)
+            trm_info(
+                "to keep that work if a record is bad, leave the input as it is and add --skip-bad-records");
         return;
     }
     trm_info("%u of %u map tasks%s are done%s; run the same command to do the rest, or remove "

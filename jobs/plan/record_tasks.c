@@ -53,10 +53,11 @@ static trm_status cut_source(trm_record_cutter *self, trm_plan *plan, const trm_
     for (uint32_t i = trm_plan_first_file(plan, self->source); i < source->files_end && status == TRM_OK;
          i++) {
         if (plan->files[i].typed)
-            return trm_err_set(err, TRM_EUSAGE,
-                               "input '%s' has a file format, which cannot be cut by records: convert it to "
-                               "CSV, or give --tasks in place of --task-records",
-                               plan->files[i].path);
+            return trm_err_set(
+                err, TRM_EUSAGE,
+                "input '%s' has a format such as Parquet or NetCDF, which cannot be cut by records: convert "
+                "it to CSV, or give --tasks to cut it by row groups or chunks",
+                plan->files[i].path);
         plan->files[i].blocks = false; /* a block has many records */
         if (is_per_file)
             status = trm_record_cutter_take(self, &plan->files[i], 0, err);

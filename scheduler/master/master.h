@@ -101,8 +101,9 @@ typedef struct trm_progress {
     uint64_t launch_ms; /* since this launch began, by the wall clock; 0 if that was set back */
     uint64_t failovers; /* leader changes within a launch, summed over all launches */
     uint64_t dropped;   /* frames and items that were ignored */
-    bool has_driver;
-    uint32_t unsaved; /* at the end: finished tasks whose output is needed, and only in scratch */
+    bool has_driver, has_record_tasks;
+    bool has_saved_states; /* with trm_save */
+    uint32_t unsaved;      /* at the end: finished tasks whose output is needed, and only in scratch */
 } trm_progress;
 
 /* Creates a master and reads the log. Borrows everything that `config` points to. Afterwards, call

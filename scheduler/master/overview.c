@@ -156,6 +156,8 @@ void trm_overview_add_job(const trm_turn *turn, const trm_ranks *ranks, const tr
         out->outputs_lost += job->stage[i].lost;
     }
     out->has_driver = trm_table_has_driver(job);
+    out->has_record_tasks = trm_metadata_cuts_by_records(&turn->config->submission->metadata);
+    out->has_saved_states = tasks && trm_tasks_keep_progress(tasks) && !turn->config->spec->is_restartable;
     out->unsaved = turn->life >= TRM_LIFE_END ? count_unsaved(job) : 0;
     count_stages(job, out);
     put_working(turn, tasks, out);

@@ -84,7 +84,7 @@ static void stop_late(const trm_turn *turn, const trm_tasks *tasks, const trm_at
     trm_turn_end(turn, TRM_ENDING_FAIL, TRM_EFAILED,
                  "no task finished before the time limit, and %s is still running: give the job more time, "
                  "or start it again with smaller tasks (--split-size, --tasks, --partitions, "
-                 "--task-records); if tasks keep restart files, add --restartable",
+                 "--task-records); a longer task needs trm_save, or restart files and --restartable",
                  name);
 }
 

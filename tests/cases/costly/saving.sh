@@ -14,14 +14,14 @@ static uint64_t state[4 << 20], forgotten;
 static int map(trm_task *task, const trm_record *record)
 {
     size_t len;
-    const void *saved = trm_saved(task, &len);
+    const void *saved = strcmp(fault, "ignores") ? trm_saved(task, &len) : NULL;
     memcpy(state, saved ? saved : (uint64_t[]){0, task->index}, saved ? len : 16);
     for (forgotten = 0; state[0] < 10;) {
         if (state[0] == 5 && access("open", F_OK)) {
             usleep(10000);
         } else {
             state[1] += ++state[0];
-            forgotten += !strcmp(fault, "forgets");
+            forgotten += !strcmp(fault, "forgets") && state[0] > 7;
             printf("step %d\n", (int)state[0]);
             fflush(stdout);
             FILE *steps = fopen("steps", "a");
@@ -32,7 +32,7 @@ static int map(trm_task *task, const trm_record *record)
             trm_emit_u64(task, "", 0, 1);
         if (!strcmp(fault, "adds"))
             trm_add(task, 0, 1);
-        if (trm_save_due(task))
+        if (trm_save_due(task) && strcmp(fault, "asks"))
             trm_save(task, state, bytes);
     }
     trm_emit_u64(task, "", 0, state[1] + forgotten);
@@ -100,8 +100,10 @@ case_saving_is_progress_at_a_time_limit() {
     trireme each --restartable --time-left 30 -o farm 'sleep {}' ::: 600 2>farm.err &
     farm=$!
     seq 1 >in
-    start trireme run --restartable --time-left 30 --map 'sleep 600' in -o own
+    trireme run --restartable --time-left 30 --map 'sleep 600' in -o own 2>own.err &
+    job=$!
     exits 4 $members --time-left 30
+    says 'tasks have saved their states'
     exits 4 wait $farm
     ends_with 4
     finishes_with_steps 20
@@ -145,7 +147,11 @@ case_the_test_finds_an_incomplete_state() {
     : >open
     prints '55\n' trireme test "$work/member.so"
     exits 1 trireme test "$work/member.so" -p fault=forgets
-    says "changes from '65' to '60' when a task goes on"
+    says "changes from '58' to '55' when a task goes on"
+    exits 1 trireme test "$work/member.so" -p fault=ignores
+    says 'has repeated all its work'
+    exits 1 trireme test "$work/member.so" -p fault=asks
+    says 'never saves'
 }
 
 # The last of 40 tasks runs COMMAND until the file `open` exists.
@@ -170,6 +176,7 @@ case_finished_tasks_are_saved_at_a_failure() {
     screen 'exit 1'
     ends_with 1
     says '39 of 40 map tasks are done and kept;'
+    says 'add --skip-bad-records'
     repeats_nothing
 }
 

@@ -74,7 +74,7 @@ case_ranks_that_start_late_stop_before_the_time_limit() {
     chmod +x late
     echo a >in
     exits 4 trireme run --mpirun ./late -n 1 --time-left 30s --map 'sleep 60' in -o out
-    says 'stopping before the time limit; finished'
+    says 'stopping before the time limit'
 }
 
 case_a_silent_squeue_is_warned_of() {
