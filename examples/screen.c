@@ -44,7 +44,7 @@ static int map(trm_task *task, const trm_record *line)
     const trm_field *name = trm_fields(task, line)->field, *bases = name + 1;
     bool is_rna = bases->len > 0;
     for (size_t i = 0; i < bases->len; i++)
-        is_rna &= memchr("ACGU", bases->data[i], 4) != NULL;
+        is_rna &= bases->data[i] && strchr("ACGU", bases->data[i]);
     if (!is_rna)
         return trm_fail(task, "the sequence of '%.*s' must consist of A, C, G and U", (int)name->len,
                         name->data);

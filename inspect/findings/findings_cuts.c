@@ -54,6 +54,13 @@ void trm_findings_help_cut(trm_finding *out, const trm_history *history, const t
         return;
     }
     uint32_t form = plan->source[trm_plan_source_of_task(plan, task->task)].form.form;
+    uint32_t records = plan->source[trm_plan_source_of_task(plan, task->task)].task_records;
+    if (records) {
+        HELP(out, "%s",
+             records > 1 ? "Lower `--task-records`."
+                         : "Each record is a task already: put the longest first.");
+        return;
+    }
     if (help_whole(out, history, task, form))
         return;
     if (form == TRM_FORM_PATH && tasks > plan->files_count)
@@ -61,5 +68,8 @@ void trm_findings_help_cut(trm_finding *out, const trm_history *history, const t
     bool may_be_list = form <= TRM_FORM_BLOCK && plan->files_count == 1 && !piece.file->typed &&
                        plan->bytes < executors * TRM_SPLIT_BYTES_MIN;
     HELP(out, "Cut the input into more tasks: `--tasks %" PRIu64 "`, in place of any `--split-size`.%s",
-         tasks, may_be_list ? " If its lines are names of files, use `--records path @LIST`." : "");
+         tasks,
+         may_be_list ? " If its lines are names of files, use `--records path @LIST`. If each is costly, use "
+                       "`--task-records 1`."
+                     : "");
 }

@@ -152,8 +152,8 @@ static void add_end(trm_findings *self, const trm_history *history)
         /* cut off the advice after the ';' */
         int len = strncmp(why, "interrupted", 11) == 0 ? 0 : (int)strcspn(why, ";");
         WHAT(made, "The job was interrupted%s%.*s.", len ? ": " : "", len < 800 ? len : 800, why);
-        HELP(made, "Run the same command to resume it: finished %s are kept.",
-             history->farm ? "commands" : "tasks");
+        HELP(made, "Run the same command to resume it%s.",
+             history->farm ? ": finished commands are kept" : "");
     } else if (strcmp(self->state, "failed") == 0 && !history->commands_failed &&
                (!self->count || trm_json_get_u64(&history->status, record, "tasks_failed", 1) == 0)) {
         trm_finding *made = trm_findings_add(self, "failed", UINT32_MAX, TRM_FINDING_ENDS);

@@ -523,8 +523,8 @@ static trm_status apply_skip(trm_table *self, uint32_t number, trm_table_job *jo
             return status;
         if (skip.fence > task->attempt)
             task->attempt = skip.fence;
-        if (skip.fence > trm_table_first_attempt(self) + TRM_SKIPPING_ATTEMPTS &&
-            self->masters < TRM_TABLE_MASTERS_MAX)
+        bool runs_short = skip.fence > trm_table_first_attempt(self) + TRM_SKIPPING_ATTEMPTS;
+        if (runs_short && trm_table_renews_attempts(job, skip.task) && self->masters < TRM_TABLE_MASTERS_MAX)
             self->masters++;
     }
     self->refused += !accepted;

@@ -35,6 +35,7 @@
 /* Attempt numbers per task that one master may use: see trm_table_first_attempt. */
 #define TRM_MASTER_ATTEMPTS 1024u
 #define TRM_SKIPPING_ATTEMPTS 100u /* of those, after which a SKIP adds a range for the next search */
+#define TRM_FIRST_SKIPS 16u
 #define TRM_TABLE_MASTERS_MAX (UINT32_MAX / TRM_MASTER_ATTEMPTS)
 #define TRM_TABLE_MASTERS_UNKNOWN 1024u /* upper bound on masters in missing logs */
 #define TRM_TABLE_JOBS_MAX 4096u
@@ -216,6 +217,13 @@ trm_status trm_table_check_asked(const trm_table_job *job, const uint8_t *asked,
 /* The records of a map task that are skipped, ascending; returns how many. *out is valid until the next
  * command. */
 uint32_t trm_table_skips(const trm_table_job *job, uint32_t task, const trm_table_skip **out);
+/* Whether a SKIP of this task may add attempt numbers. Logs of 0.4.0 have no such task, so they mean the
+ * same. */
+static inline bool trm_table_renews_attempts(const trm_table_job *job, uint32_t task)
+{
+    const trm_table_skip *skips;
+    return trm_table_skips(job, task, &skips) > TRM_FIRST_SKIPS;
+}
 /* Returns the first of the newest master's TRM_MASTER_ATTEMPTS attempt numbers, the same for every task. No
  * other master of any launch uses this range. All attempts fenced or committed earlier have lower numbers,
  * and two runs with the same name come from the same attempt, wherever they are stored. A SKIP may give the

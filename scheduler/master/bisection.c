@@ -40,7 +40,7 @@ struct trm_bisection {
     trm_attempts *attempts;
     search *first;
     uint32_t count;
-    uint16_t *trials; /* per task: trials since its last skip | SEARCHED; NULL: no search yet */
+    uint16_t *trials; /* per task: trials since its attempts were renewed | SEARCHED; NULL: no search yet */
     uint32_t trials_count;
 };
 
@@ -387,7 +387,8 @@ void trm_bisection_skipped(trm_bisection *self, const trm_skip *skip, bool accep
     if (!at || at->stage != FOUND || at->found != skip->record)
         return;
     if (accepted) {
-        self->trials[skip->task] = SEARCHED;
+        if (trm_table_renews_attempts(self->turn->job, skip->task))
+            self->trials[skip->task] = SEARCHED;
         say_skip(self, skip, at);
         trm_events_skip(self->events, skip, at->text, at->failure.text_len);
     }

@@ -24,7 +24,7 @@
 #include "scheduler/master/proposals.h"
 #include "scheduler/master/tasks.h"
 
-#define TRM_BISECTION_TRIALS_MAX 600u /* per task and master, between two skips */
+#define TRM_BISECTION_TRIALS_MAX 600u /* per task and master, until trm_table_renews_attempts */
 
 typedef struct trm_bisection trm_bisection;
 

@@ -47,6 +47,7 @@ typedef struct given {
     trm_order order;
     trm_stage_kind kind; /* of its task … */
     uint32_t number;     /* … and its number among those */
+    uint64_t listed;     /* skips, as bits */
 } given;
 
 typedef struct asked { /* COPY */
@@ -148,6 +149,10 @@ static inline trm_status outbox_send(void *context, uint32_t to, const void *fra
         trm_order_decode(&order, &body);
         assert_true(trm_reader_ok(&body));
         take_order(self, to, header.type, &order);
+        for (uint64_t i = 0, record = 0; i < order.listed_skips; i++) {
+            record += trm_get_varint(&body);
+            self->given[self->count - 1].listed |= 1ull << record;
+        }
     }
     self->setups += header.type == TRM_WIRE_SETUP;
     if (header.type == TRM_WIRE_SETUP && to < self->full_below)

@@ -14,6 +14,7 @@ import subprocess
 import sys
 import tempfile
 import time
+from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 from pathlib import Path
@@ -35,7 +36,8 @@ class Job:
         command = [*MPIRUN, 4, BUILD / "trireme", "run", "--executors", self.executors // 4, "--scratch", "scratch",
                    PROGRAMS / f".libs/sleeping_{kernel}.so", *options, "-o", "out"]
         with open(self.place / "said", "a") as said:
-            return subprocess.Popen(map(str, command), cwd=self.place, stdin=subprocess.DEVNULL, stdout=said, stderr=said)
+            return subprocess.Popen(map(str, command), cwd=self.place, stdin=subprocess.DEVNULL,
+                                    stdout=said, stderr=said)
 
     def run(self, *arguments, status=0):
         began = time.monotonic()
@@ -56,7 +58,7 @@ def costs_of(count, mean):
     draw = random.Random(6)
     costs = [draw.lognormvariate(0, 1) for _ in range(count)]
     scale = mean * count / sum(costs)
-    return [round(cost * scale, 3) for cost in costs]
+    return [round(cost * scale, 6) for cost in costs]
 
 
 def screen(order, job):
@@ -83,20 +85,28 @@ def family_of(pid):
 
 
 def repeated(stop, seconds, job):
-    """Stops the job half way with the signal `stop`, or else lets a bad record fail it."""
+    """Stops the job half way with the signal `stop`, or else lets a bad record fail it.
+
+    The figure in brackets includes the records that ended during the stop.
+    """
     costs = costs_of(seconds * job.executors * 2, 0.5)
     job.write_input(costs if stop else [*costs[:50], "bad", *costs[50:]])
     launch = job.start("screen", "in")
     if stop:
         time.sleep(seconds / 2)
-        for pid in family_of(launch.pid) if stop == signal.SIGKILL else [launch.pid]:
+        victims = family_of(launch.pid) if stop == signal.SIGKILL else [launch.pid]
+        finished = job.numbers("ledger")
+        for pid in victims:
             with contextlib.suppress(ProcessLookupError):
                 os.kill(pid, stop)
     assert launch.wait() != 0
-    finished = sum(job.numbers("ledger"))
+    if not stop:
+        finished = job.numbers("ledger")
     job.run("screen", "in", "--skip-bad-records")
     assert job.numbers("out/part-*") == sorted(costs)
-    return f"{abs(sum(job.numbers('ledger')) - sum(costs)) / finished:.1%}"
+    twice = Counter(job.numbers("ledger")) - Counter(costs)
+    again = sum((twice & Counter(finished)).elements())
+    return f"{again / sum(finished):.1%} ({sum(twice.elements()) / sum(finished):.1%})"
 
 
 def dismissed(job):
@@ -136,7 +146,8 @@ def main(pattern=""):
     print("| | 16 executors | 32 executors |\n| --- | --- | --- |")
     for rows, at_once in (TIMED, 1), (COUNTED, 4):
         with ThreadPoolExecutor(at_once) as pool:
-            cells = {title: pool.map(partial(measure, row), EXECUTORS) for title, row in rows.items() if re.search(pattern, title)}
+            cells = {title: pool.map(partial(measure, row), EXECUTORS)
+                     for title, row in rows.items() if re.search(pattern, title)}
             for title, values in cells.items():
                 print("|", " | ".join([title, *values]), "|", flush=True)
 

@@ -36,14 +36,14 @@ case_the_pages_hold() {
 }
 
 case_tasks_span_files_of_every_kind() {
-    printf 'a\nb\nc' >1
-    : >2
-    printf 'd\ne\nf\ng\n' | gzip >3.gz
-    printf 'h\ni\n' >4
-    prints 'a\t0\nb\t0\nc\t1\nd\t1\ne\t2\nf\t2\ng\t3\nh\t3\ni\t4\n' $tell --task-records 2 1 2 3.gz 4 -o -
-    prints '' $tell 2 -o -
-    prints 'h\t0\ni\t0\n' $tell --tasks 1 4 -o -
-    exits 2 $tell --tasks 2 --task-records 2 4 -o -
+    printf 'a\nb\nc' >f1
+    : >f2
+    printf 'd\ne\nf\ng\n' | gzip >f3.gz
+    printf 'h\ni\n' >f4
+    prints 'a\t0\nb\t0\nc\t1\nd\t1\ne\t2\nf\t2\ng\t3\nh\t3\ni\t4\n' $tell --task-records 2 f1 f2 f3.gz f4 -o -
+    prints '' $tell f2 -o -
+    prints 'h\t0\ni\t0\n' $tell --tasks 1 f4 -o -
+    exits 2 $tell --tasks 2 --task-records 2 f4 -o -
     says 'leave out one'
 }
 

@@ -17,7 +17,7 @@ static int map(trm_task *task, const trm_record *record)
     const void *saved = strcmp(fault, "ignores") ? trm_saved(task, &len) : NULL;
     memcpy(state, saved ? saved : (uint64_t[]){0, task->index}, saved ? len : 16);
     for (forgotten = 0; state[0] < 10;) {
-        if (state[0] == 5 && access("open", F_OK)) {
+        if (state[0] == 5 && access("open", F_OK) && (task->index || access("open.0", F_OK))) {
             usleep(10000);
         } else {
             state[1] += ++state[0];
@@ -94,6 +94,15 @@ case_tasks_save_now_and_then_and_can_be_watched() {
     ends_with 137
     trireme logs out | grep -q 'task 1 .*was interrupted' || wrong 'the log omits the attempt'
     finishes_with_steps 20
+}
+
+case_a_state_is_removed_once_its_result_is_safe() {
+    stop_at_step_5
+    : >open.0
+    start $members
+    eventually "[ -e out/part-00000 ] && [ ! -e $states/0 ] && [ -e $states/1 ]"
+    : >open
+    ends_with 0
 }
 
 case_saving_is_progress_at_a_time_limit() {

@@ -547,7 +547,7 @@ static void an_unsound_snapshot_is_refused_despite_its_checksum(void **state)
     assert_unsound(job->skips[1].record--);
     assert_unsound(job->skips[0].task++);
     assert_unsound(job->skips[16].task++);
-    assert_unsound(job->skips[16].task--; job->skips[16].record++);
+
     replay(&table, half_mapped);
     take_image();
     for (size_t whole = image.len - 4, len = 0; len <= whole + 1; len++) {

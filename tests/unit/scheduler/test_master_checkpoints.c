@@ -150,8 +150,9 @@ static void start_loop(uint32_t replicas)
 /* Returns the round that the master is saving. */
 static uint32_t run_until_it_pays(void)
 {
-    run_ms(PAYS_MS);
     run_rounds(1);
+    for (unsigned ms = 0; !requests_count && ms < 2 * PAYS_MS; ms += 100)
+        run_ms(100);
     assert_int_equal(requests_count, PARTITIONS);
     assert_int_equal(requests[0].what.stage, stage_of_round[rounds - 1]);
     return rounds - 1;
@@ -380,20 +381,22 @@ static void a_launch_that_can_keep_nothing_does_not_ask_for_another(void **state
     }
 }
 
-static void a_single_job_saves_its_maps_only_under_a_time_limit(void **state)
+static void every_ending_saves_maps_that_are_worth_it(void **state)
 {
-    for (unsigned has_limit = 0; has_limit < 2; has_limit++) {
-        start((shape){.tasks = 40, .partitions = PARTITIONS});
-        if (has_limit)
-            limit_time(60000);
+    enum { NONE, SIGNAL, FAILURE, ENDINGS };
+    for (unsigned ending = NONE; ending < ENDINGS; ending++) {
+        start((shape){.tasks = 40, .partitions = 1});
         finish_maps();
-        run_ms(PAYS_MS);
         assert_int_equal(requests_count, 0);
-        trm_master_interrupt(w->master, "stopped");
-        run_ms(SOON_MS);
-        assert_int_equal(answer_all(TRM_OK), 40 * has_limit);
-        assert_true(is_over());
+        if (ending == SIGNAL)
+            trm_master_interrupt(w->master, "stopped");
+        if (ending == FAILURE)
+            fail_with(order_of(w, TRM_STAGE_REDUCE, 0), TRM_EREFUSED);
+        run_ms(ending == NONE ? PAYS_MS : 100);
+        assert_int_equal(answer_all(TRM_OK), 40);
+        assert_true(job()->task[39].saved && is_over() == (ending != NONE));
     }
+    assert_false(trm_checkpoint_pays_at_stop(60000 * MS, 10000 * MS));
 }
 
 /* At the assumed rate, this run takes ten seconds. */
@@ -572,7 +575,7 @@ int main(void)
         cmocka_unit_test(a_stop_does_not_wait_long_and_keeps_the_old_checkpoint),
         cmocka_unit_test(the_checkpoint_yields_to_a_full_log),
         cmocka_unit_test(a_launch_that_can_keep_nothing_does_not_ask_for_another),
-        cmocka_unit_test(a_single_job_saves_its_maps_only_under_a_time_limit),
+        cmocka_unit_test(every_ending_saves_maps_that_are_worth_it),
         cmocka_unit_test(large_runs_are_saved_ahead_of_the_time_limit),
         cmocka_unit_test(another_rank_restores_what_one_has_no_room_for),
         cmocka_unit_test(full_scratch_everywhere_fails_the_job_and_keeps_the_checkpoint),

@@ -361,6 +361,16 @@ static void a_task_goes_on_if_one_of_its_two_ranks_dies(void **state)
     }
 }
 
+static void tasks_that_are_long_everywhere_exclude_no_rank(void **state)
+{
+    START("99", .tasks = 8);
+    speculate();
+    succeed(map(7), 100);
+    run_ms(20000);
+    assert_true(progress().speculated > 7);
+    assert_false(said("gets no more tasks"));
+}
+
 static void four_lost_races_in_a_row_exclude_a_rank(void **state)
 {
     enum { LOST, INTERRUPTED, ALL_FAIL, QUEUED, JUST_BEGUN, CASES };
@@ -591,6 +601,7 @@ int main(void)
         cmocka_unit_test(the_second_attempt_goes_to_the_most_promising_rank),
         cmocka_unit_test(speculation_that_does_not_win_is_limited),
         cmocka_unit_test(a_task_goes_on_if_one_of_its_two_ranks_dies),
+        cmocka_unit_test(tasks_that_are_long_everywhere_exclude_no_rank),
         cmocka_unit_test(four_lost_races_in_a_row_exclude_a_rank),
         cmocka_unit_test(a_slow_rank_is_used_again_if_no_other_makes_progress),
         cmocka_unit_test(a_rank_that_has_lost_a_race_yields_to_an_idle_one),

@@ -101,7 +101,8 @@ static trm_status map_body_numbered(trm_attempt *self, void *context)
     reader->one_line = true;
     __atomic_store_n(at, 0, __ATOMIC_RELAXED);
     if (!trm_shared_lists_skips(self->env->lists, order, &self->skips))
-        return trm_err_set(&self->err, TRM_EPEER, "this rank lacks the list of the records to skip");
+        return trm_err_set(&self->err, trm_writer_ok(&self->skips) ? TRM_EPEER : TRM_ENOMEM,
+                           "this rank lacks the list of the records to skip");
     trm_status status = begin_records(self);
     unsigned skips = 0;
     reader->cut = TRM_CUT_RECORDS;

@@ -45,8 +45,12 @@ static trm_status write_file(const trm_skipped *self, trm_fs *fs, const char *di
                                         (unsigned long long)self->epoch, self->attempt);
     if (len >= sizeof path || aside_len >= sizeof aside)
         return trm_err_set(err, TRM_EOUTPUT, "the path is too long: %.200s…", dir);
-    if (fs->ops->check_owner(fs, path, NULL) == TRM_OK) /* a task runs again for each further bad record */
+    trm_file *earlier; /* a task runs again for each further bad record */
+    bool is_ours = fs->ops->check_owner(fs, path, NULL) == TRM_OK;
+    if (is_ours && fs->ops->open(fs, path, TRM_FS_READ, &earlier, NULL) == TRM_OK) {
+        fs->ops->close(earlier);
         return TRM_OK;
+    }
     trm_status status = fs->ops->make_dir(fs, dir, 0, err);
     if (status == TRM_OK || status == TRM_AGAIN) /* its creator may have died before syncing */
         status = fs->ops->sync_dir(fs, self->state_dir, err);
