@@ -95,7 +95,7 @@ case_a_changed_variable_gets_a_warning() {
 case_a_resume_without_its_scratch_says_that_it_repeats_maps() {
     echo x >in
     mkdir scratch
-    set -- trireme run --max-attempts 1 --scratch scratch --map cat in -o out
+    set -- trireme run --max-attempts 1 --checkpoints off --scratch scratch --map cat in -o out
     exits 1 "$@" --reduce false
     rm -r scratch/*
     exits 0 "$@" --reduce cat

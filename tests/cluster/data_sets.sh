@@ -81,7 +81,7 @@ else
 fi
 
 name='all runs vanish under it'
-if begin 2; then
+if begin 2 --checkpoints off; then
     rm -f "$work/scratch"/trireme-*/runs/m*
     : >"$gate"
     ends "$name" 0 && nothing_left "$name" && { [ "$(event_sum lost count)" -gt 0 ] && pass "$name" || fail "$name" 'no run was lost'; }

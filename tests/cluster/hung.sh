@@ -149,7 +149,7 @@ if [ $got -lt 124 ]; then is_right; else fail "$name" 'mpirun does not end'; fi
 name='the runs of an earlier launch hang when the job resumes'
 rm -rf "$work/out" "$gate" "$gate.waiting"
 mkdir "$work/scratch/earlier"
-start -n 1 --scratch "$work/scratch/earlier"
+start -n 1 --scratch "$work/scratch/earlier" --checkpoints off
 await 'the rank is at the gate' are_at_gate 1 || fail "$name" "$why"
 kill "$job"
 ends 4 && {

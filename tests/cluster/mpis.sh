@@ -9,7 +9,7 @@ export LC_ALL
 . "$srcdir/tests/support/probe.sh"
 
 # mpirun nearly always ends with the host, and is relaunched. If it survives, the remaining ranks continue.
-goes_on() { is_waiting || [ "$(events lost)" -gt 0 ]; }
+goes_on() { is_waiting || [ "$(events lost)" -gt 0 ] || [ "$(events restored)" -gt 0 ]; }
 
 # over_hosts MPI: the same over TCP, and a host that is lost with all that runs there.
 over_hosts() {

@@ -64,8 +64,8 @@ if poisoned 'it dies once' -p once="$work/once"; then
     fi
 fi
 yes die | head -50 >"$work/lines"
-refused 'every record' 1 'kills the kernel, and 16 records of this task .* are skipped already: .*SIGSEGV' \
-    -n 1 --executors 1 --skip-bad-records "$kernel" "$work/lines"
+refused 'every record' 1 'kills the kernel, and 20 records .* are skipped already: .*SIGSEGV' \
+    -n 1 --executors 1 --skip-bad-records=20 "$kernel" "$work/lines"
 cp "$work/all" "$work/lines"
 refused 'more than may be' 1 'kills the kernel, and 2 records .--skip-bad-records. are skipped already' \
     -n 1 --executors 1 --skip-bad-records=2 "$kernel" "$work/lines"

@@ -38,7 +38,7 @@ is_lost() { [ "$(events rank_lost)" -ge "$1" ] || [ "$(events launch)" -gt "$lau
 # A launch waits at the gate as soon as it has begun: that no twin runs there is --speculate off.
 launch() {
     exec timeout --foreground -k 5 "$JOB_SECONDS" sh "$srcdir/tests/cluster/chaos_hosts.sh" run $$ "$world" "$trireme" run -n 5 \
-        --executors 1 --split-size 21 --partitions 5 --speculate off -p begin="$gate.begin" -p gate="$gate" -p after=$before "$@" \
+        --executors 1 --split-size 21 --partitions 5 --speculate off --checkpoints off -p begin="$gate.begin" -p gate="$gate" -p after=$before "$@" \
         "$kernels/kernel_gate.so" "$work/gate/input" -o "$work/out" >"$work/stdout" 2>"$work/err"
 }
 

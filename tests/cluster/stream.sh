@@ -231,7 +231,7 @@ got=$?
     fail "$name" "exit status $got"
 name='another version goes on'
 run_job "$name" 3 -n 1 --executors 1 --split-size 200K --map "$work/mine" "$work/text" -o "$work/out" &&
-    { grep -q 'a file that it names has changed' "$work/err" && pass "$name" || fail "$name" 'it is not said that it has changed'; }
+    { grep -q 'which --map names, has changed' "$work/err" && pass "$name" || fail "$name" 'it is not said that it has changed'; }
 name='a changed program whose name has a space'
 mkdir "$work/my files"
 cp "$work/tokens" "$work/my files/tokens"
