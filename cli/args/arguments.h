@@ -52,8 +52,8 @@ typedef struct trm_option trm_option;
  * TRM_EUSAGE for a bad value, or TRM_AGAIN to ignore the remaining arguments. */
 typedef trm_status trm_option_reader(void *target, const trm_option *option, const char *value, trm_err *err);
 
-struct trm_option { /* NOLINT(clang-analyzer-optin.performance.Padding): the order is that of the rows */
-    char letter; /* 0: none */
+struct trm_option { /* NOLINT(clang-analyzer-optin.performance.Padding): in the order of the rows */
+    char letter;    /* 0: none */
     const char *name;
     const char *argument; /* as shown by --help; NULL: a switch; in brackets: optional, given after '=' */
     trm_option_reader *read;
