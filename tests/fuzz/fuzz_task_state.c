@@ -22,7 +22,8 @@ static void check(bool holds)
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len)
 {
     trm_err err;
-    trm_task_state state = {.fs = trm_fs_mem_create(1), .state_dir = "/s", .warnings = &(trm_warnings){0}};
+    trm_task_state_file state = {
+        .fs = trm_fs_mem_create(1), .state_dir = "/s", .warnings = &(trm_warnings){0}};
     uint8_t *file, *loaded;
     size_t file_len, loaded_len;
     check(state.fs && trm_fs_make_dir(state.fs, "/s", 0, &err) == TRM_OK);

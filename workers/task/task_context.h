@@ -223,7 +223,7 @@ struct trm_attempt {
     trm_writer first_pair;                         /* of the part that was opened last */
     struct {                                       /* saving/save_calls.c */
         bool has_begun, has_asked;                 /* in this attempt; trm_save_due since the last save */
-        trm_task_state file;
+        trm_task_state_file file;
         uint8_t *state; /* that an earlier attempt has saved; or NULL */
         size_t len;
         uint64_t first_ns, cost_ns; /* of this executor: its first such attempt, and its last save */

@@ -85,12 +85,12 @@ static void begin(trm_attempt *self, const char *function)
         return;
     self->saving.has_begun = true;
     self->saving.has_asked = false;
-    self->saving.file = (trm_task_state){.fs = env->fs,
-                                         .state_dir = env->spec->state_dir,
-                                         .job = env->metadata->params_hash + env->plan->crc,
-                                         .task = self->order.task,
-                                         .attempt = self->order.attempt,
-                                         .warnings = &self->warnings};
+    self->saving.file = (trm_task_state_file){.fs = env->fs,
+                                              .state_dir = env->spec->state_dir,
+                                              .job = env->metadata->params_hash + env->plan->crc,
+                                              .task = self->order.task,
+                                              .attempt = self->order.attempt,
+                                              .warnings = &self->warnings};
     if (env->saving_trial)
         self->saving.file.state_dir = env->saving_trial->state_dir;
     if (self->saving.file.state_dir)

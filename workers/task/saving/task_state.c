@@ -21,14 +21,14 @@ typedef struct names {
     char dir[TRM_FS_PATH_BYTES_MAX + 16], path[TRM_FS_PATH_BYTES_MAX + 32], aside[TRM_FS_PATH_BYTES_MAX + 64];
 } names;
 
-static void make_names(names *out, const trm_task_state *self)
+static void make_names(names *out, const trm_task_state_file *self)
 {
     snprintf(out->dir, sizeof out->dir, "%s/" TRM_TASK_STATES_NAME, self->state_dir);
     snprintf(out->path, sizeof out->path, "%s/%u", out->dir, self->task);
     snprintf(out->aside, sizeof out->aside, "%s.a%u.new", out->path, self->attempt);
 }
 
-static trm_status check_head(const trm_task_state *self, const uint8_t *head, size_t len)
+static trm_status check_head(const trm_task_state_file *self, const uint8_t *head, size_t len)
 {
     if (len < HEAD_BYTES || trm_load_u32(head) != MAGIC ||
         trm_load_u32(head + HEAD_CRC_AT) != trm_crc32c(0, head, HEAD_CRC_AT))
@@ -40,7 +40,7 @@ static trm_status check_head(const trm_task_state *self, const uint8_t *head, si
 }
 
 /* Leaves the state alone in `file`. */
-static trm_status decode(trm_task_state *self, uint8_t *file, size_t *len)
+static trm_status decode(trm_task_state_file *self, uint8_t *file, size_t *len)
 {
     trm_status status = check_head(self, file, *len);
     if (status != TRM_OK)
@@ -57,7 +57,7 @@ static trm_status decode(trm_task_state *self, uint8_t *file, size_t *len)
     return TRM_OK;
 }
 
-trm_status trm_task_state_load(trm_task_state *self, uint8_t **bytes, size_t *len, trm_err *err)
+trm_status trm_task_state_load(trm_task_state_file *self, uint8_t **bytes, size_t *len, trm_err *err)
 {
     names of;
     uint8_t *file;
@@ -81,7 +81,7 @@ trm_status trm_task_state_load(trm_task_state *self, uint8_t **bytes, size_t *le
     return trm_err_set(err, status, "%.300s is damaged", of.path);
 }
 
-static bool is_overtaken(const trm_task_state *self, const char *path)
+static bool is_overtaken(const trm_task_state_file *self, const char *path)
 {
     uint8_t head[HEAD_BYTES];
     trm_file *file;
@@ -94,7 +94,8 @@ static bool is_overtaken(const trm_task_state *self, const char *path)
            trm_load_u64(head + PROGRESS_AT) > self->progress;
 }
 
-static void encode_head(const trm_task_state *self, const void *bytes, size_t len, uint8_t head[HEAD_BYTES])
+static void encode_head(const trm_task_state_file *self, const void *bytes, size_t len,
+                        uint8_t head[HEAD_BYTES])
 {
     trm_store_u32(head, MAGIC);
     trm_store_u32(head + VERSION_AT, TRM_TASK_STATE_VERSION);
@@ -108,8 +109,8 @@ static void encode_head(const trm_task_state *self, const void *bytes, size_t le
     trm_store_u32(head + HEAD_CRC_AT, trm_crc32c(0, head, HEAD_CRC_AT));
 }
 
-static trm_status write_file(const trm_task_state *self, trm_file *file, const uint8_t *bytes, size_t len,
-                             trm_err *err)
+static trm_status write_file(const trm_task_state_file *self, trm_file *file, const uint8_t *bytes,
+                             size_t len, trm_err *err)
 {
     const trm_fs_ops *ops = self->fs->ops;
     uint8_t head[HEAD_BYTES];
@@ -137,7 +138,7 @@ static trm_status open_aside(trm_fs *fs, const names *of, trm_file **out, trm_er
     return status == TRM_OK || status == TRM_AGAIN ? fs->ops->open(fs, of->aside, flags, out, err) : status;
 }
 
-trm_status trm_task_state_save(const trm_task_state *self, const void *bytes, size_t len, trm_err *err)
+trm_status trm_task_state_save(const trm_task_state_file *self, const void *bytes, size_t len, trm_err *err)
 {
     trm_fs *fs = self->fs;
     trm_file *file;
