@@ -23,7 +23,7 @@ libtrm_la_SOURCES += jobs/model/shape.c jobs/model/shape.h
 libtrm_la_SOURCES += jobs/model/spec.h
 libtrm_la_SOURCES += jobs/model/split_points.c jobs/model/split_points.h
 libtrm_la_SOURCES += jobs/model/stage.c jobs/model/stage.h
-libtrm_la_SOURCES += jobs/model/stage_set.h
+libtrm_la_SOURCES +=
 libtrm_la_SOURCES += jobs/model/total.c jobs/model/total.h
 libtrm_la_SOURCES += jobs/model/update.c jobs/model/update.h
 libtrm_la_SOURCES += jobs/model/warning_names.c jobs/model/warning_names.h
@@ -73,6 +73,7 @@ libtrm_la_SOURCES += jobs/model/launch_mark.c jobs/model/launch_mark.h
 libtrm_la_SOURCES += jobs/model/settings.c jobs/model/settings.h
 
 libtrm_la_SOURCES += jobs/model/save_interval.c jobs/model/save_interval.h
+libtrm_la_SOURCES += jobs/model/stage_set.c jobs/model/stage_set.h
 libtrm_la_SOURCES += jobs/commands/child_program.c jobs/commands/child_program.h
 libtrm_la_SOURCES += jobs/commands/command_files.c jobs/commands/command_files.h
 libtrm_la_SOURCES += jobs/commands/command_names.c jobs/commands/command_names.h

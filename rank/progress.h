@@ -13,7 +13,7 @@
 typedef struct trm_progress_view { /* zero-initialise */
     const char *phase;             /* the phase shown last */
     uint8_t job;                   /* the job of that phase */
-    uint16_t call;
+    uint32_t call;
     bool driven; /* a driver runs the jobs, so phases change often */
     uint64_t phase_ns, next_ns;
     uint64_t rate_ns, rate_bytes; /* at the last sample */

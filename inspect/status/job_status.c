@@ -176,7 +176,7 @@ static void take_working(const trm_json_doc *doc, const trm_json_value *at, trm_
 {
     const char *stage = trm_json_get_string(doc, at, "stage", "");
     *out = (trm_working){.job = (uint8_t)small(doc, at, "job"),
-                         .call = (uint16_t)small(doc, at, "call"),
+                         .call = small(doc, at, "call"),
                          .reads_input = trm_json_get_bool(doc, at, "reads_input", false),
                          .is = take_stage(doc, at)};
     while (out->kind < TRM_STAGE_KINDS && strcmp(stage, trm_stage_kind_name(out->kind)) != 0)

@@ -58,7 +58,7 @@ trm_status trm_calls_answer(trm_calls *self, uint32_t call, const double *total)
                   sizeof *self->total) ||
         !has_room((void **)&self->answered, &self->answers_room, self->answers + 1, sizeof *self->answered))
         return TRM_ENOMEM;
-    self->answered[self->answers++] = (uint16_t)call;
+    self->answered[self->answers++] = call;
     at->is_done = true;
     at->answer = self->totals_count;
     for (uint32_t i = 0; i < at->totals_count; i++)

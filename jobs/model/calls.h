@@ -32,7 +32,7 @@ typedef struct trm_calls {
     trm_call *at;
     double *total; /* totals of all finished calls */
     uint32_t totals_count, totals_room;
-    uint16_t *answered; /* the finished calls, in the order in which this list learnt their results */
+    uint32_t *answered; /* the finished calls, in the order in which this list learnt their results */
     uint32_t answers, answers_room;
 } trm_calls;
 

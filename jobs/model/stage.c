@@ -241,7 +241,7 @@ static bool is_sound(const trm_stages *self, uint32_t stage)
 static void decode_edges(trm_stage *self, trm_reader *in)
 {
     for (uint32_t i = 0; i < self->edges; i++) {
-        self->edge[i].stage = (uint16_t)trm_get_varint_max(in, TRM_STAGES_MAX - 1);
+        self->edge[i].stage = (uint32_t)trm_get_varint_max(in, TRM_STAGES_MAX - 1);
         self->edge[i].data = trm_get_u8(in);
         self->edge[i].partition = (uint32_t)trm_get_varint_max(in, TRM_PARTITIONS_MAX);
     }
@@ -253,11 +253,11 @@ static void decode_one(trm_stage *self, uint32_t begin, trm_reader *in)
     self->job = trm_get_u8(in);
     self->source = trm_get_u8(in);
     self->edges = (uint8_t)trm_get_varint_max(in, TRM_SOURCES_MAX);
-    self->call = (uint16_t)trm_get_varint_max(in, UINT16_MAX);
+    self->call = (uint32_t)trm_get_varint_max(in, TRM_STAGES_MAX);
     decode_edges(self, in);
     self->sides = (uint8_t)trm_get_varint_max(in, TRM_SIDES_MAX);
     for (uint32_t side = 0; side < self->sides; side++)
-        self->side[side] = (uint16_t)trm_get_varint_max(in, TRM_STAGES_MAX - 1);
+        self->side[side] = (uint32_t)trm_get_varint_max(in, TRM_STAGES_MAX - 1);
     self->planned = (uint32_t)trm_get_varint_max(in, TRM_TASKS_MAX - 1);
     self->end = begin + (uint32_t)trm_get_varint_max(in, TRM_TASK_NUMBERS_MAX - begin);
     self->partitions = (uint32_t)trm_get_varint_max(in, TRM_PARTITIONS_MAX);

@@ -28,8 +28,8 @@
 #include "jobs/trireme.h"
 #include "runtime/base/bytes.h"
 
-#define TRM_STAGES_MAX 65535u   /* of a program; indexes have 16 bits */
-#define TRM_STAGE_BYTES_MIN 14u /* encoded */
+#define TRM_STAGES_MAX ((1u << 20) - 1) /* of a program; every rank and executor lists them all */
+#define TRM_STAGE_BYTES_MIN 14u         /* encoded */
 #define TRM_STAGE_BYTES_MAX (28u + 8u * TRM_SOURCES_MAX + 3u * TRM_SIDES_MAX)
 #define TRM_STAGES_JOBS_MAX 64u         /* of all jobs, without a driver's (trm_metadata_add checks) */
 #define TRM_TASK_NUMBERS_MAX (1u << 31) /* across all stages */
@@ -51,8 +51,8 @@ typedef enum trm_stage_kind {
 
 /* A stage's dependency on another stage. */
 typedef struct trm_edge {
-    uint16_t stage;
-    uint8_t data;       /* 1 + the source that reads it without a map; 0: own map output */
+    uint32_t stage : 24;
+    uint32_t data : 8;  /* 1 + the source that reads it without a map; 0: own map output */
     uint32_t partition; /* task p reads partition `partition` + p of the runs */
 } trm_edge;
 
@@ -61,9 +61,9 @@ typedef struct trm_stage {
     uint8_t job;
     uint8_t source; /* MAP: the job's source; SIDE: the data set; DRIVER: 1 if it writes the part */
     uint8_t edges;  /* 0: it reads files */
-    uint16_t call;  /* 1 + the driver call that added it, or TRM_CALL_NONE */
+    uint32_t call;  /* 1 + the driver call that added it, or TRM_CALL_NONE */
     trm_edge edge[TRM_SOURCES_MAX];
-    uint16_t side[TRM_SIDES_MAX]; /* SIDE stages whose data sets it reads whole */
+    uint32_t side[TRM_SIDES_MAX]; /* SIDE stages whose data sets it reads whole */
     uint8_t sides;                /* entries in `side` */
     uint32_t begin, end;          /* its tasks */
     uint32_t planned; /* if it reads files: its first task's index in the plan; SIDE: see trm_stage_gathers */
@@ -104,9 +104,9 @@ bool trm_stages_of_plan(trm_stages *self, const struct trm_plan *plan, const str
 /* A job to add stages for, with the locations of the data sets that it reads. */
 typedef struct trm_stages_job {
     uint8_t job;
-    uint16_t call;
+    uint32_t call;
     trm_edge data[TRM_DATA_SETS_MAX]; /* updated with the data sets that it writes */
-    uint16_t side[TRM_SIDES_MAX];     /* private */
+    uint32_t side[TRM_SIDES_MAX];     /* private */
 } trm_stages_job;
 /* Adds the stages of `jobs`, which may read data sets already in `self` but not each other's. Stages that
  * write parts come last. Returns false, and changes nothing, if there is no room. */

@@ -29,7 +29,7 @@ static trm_stage *add(const layout *self, const trm_stages_job *of, trm_stage_ki
 
 static void read_stage(trm_stage *self, uint32_t stage)
 {
-    self->edge[self->edges++] = (trm_edge){.stage = (uint16_t)stage};
+    self->edge[self->edges++] = (trm_edge){.stage = stage};
 }
 
 /* Returns the stage that completes the scan, or `count` if there is none. */
@@ -131,8 +131,7 @@ static void leave_data(const layout *self, trm_stages_job *job, uint32_t reduce)
 {
     const trm_metadata_job *of = &self->metadata->job[job->job];
     for (uint32_t i = 0; i < of->data_sets; i++)
-        job->data[of->writes[i]] =
-            (trm_edge){.stage = (uint16_t)reduce, .partition = i * self->plan->partitions};
+        job->data[of->writes[i]] = (trm_edge){.stage = reduce, .partition = i * self->plan->partitions};
 }
 
 /* The new stage reads the job's map stages, from `maps` on, and the data sets that have no map. */
@@ -189,8 +188,7 @@ static void add_sides(const layout *self, trm_stages_job *job)
 {
     const trm_metadata_job *of = &self->metadata->job[job->job];
     for (uint32_t i = 0; i < of->sides; i++)
-        job->side[i] =
-            (uint16_t)trm_stages_add_side(self->stages, self->plan, of->side[i], &job->data[of->side[i]]);
+        job->side[i] = trm_stages_add_side(self->stages, self->plan, of->side[i], &job->data[of->side[i]]);
 }
 
 static uint32_t count_stages(const trm_metadata_job *of)

@@ -125,7 +125,7 @@ static trm_status apply_runs(trm_table *self, trm_command_type type, uint32_t nu
 
 static void hold(trm_table_job *job, const trm_stage_set *stages)
 {
-    job->held = *stages;
+    trm_stage_set_copy(&job->held, stages);
     trm_stage_set_unite(&job->active, stages);
 }
 
@@ -147,7 +147,8 @@ trm_status trm_table_apply_to_runs(trm_table *self, trm_command_type type, uint3
     if (type != TRM_COMMAND_HOLD && type != TRM_COMMAND_CHECKPOINT)
         return apply_runs(self, type, number, body, watch, err);
     trm_table_job *job = self->jobs[number];
-    trm_stage_set stages = {{0}};
+    trm_stage_set stages;
+    trm_stage_set_clear(&stages);
     uint64_t epoch = trm_get_varint(body);
     trm_stage_set_decode(&stages, job->stages.count, body);
     if (!trm_reader_done(body))

@@ -79,7 +79,7 @@ void trm_table_find_use(trm_table_job *job)
 {
     for (uint32_t i = 0; i < job->stages.count; i++)
         trm_stage_set_add(&job->active, i);
-    job->stored = job->active;
+    trm_stage_set_copy(&job->stored, &job->active);
     trm_table_update_use(job);
 }
 
@@ -121,7 +121,7 @@ static bool has_runs(const trm_table_job *job, uint32_t stage)
 
 void trm_table_frontier(const trm_table_job *job, trm_stage_set *out)
 {
-    *out = (trm_stage_set){{0}};
+    trm_stage_set_clear(out);
     for (uint32_t i = job->stages.count; trm_stage_set_previous(&job->active, &i);)
         if (job->use[i] & (TRM_USE_NOW | TRM_USE_CURRENT) && has_runs(job, i))
             trm_stage_set_add(out, i);
@@ -137,7 +137,8 @@ static bool is_saved(const trm_table_job *job, uint32_t stage)
 
 bool trm_table_add_origins(const trm_table_job *job, trm_stage_set *out)
 {
-    trm_stage_set lineage = {{0}};
+    trm_stage_set lineage;
+    trm_stage_set_clear(&lineage);
     bool any = false;
     for (uint32_t i = job->stages.count; trm_stage_set_previous(&job->active, &i);) {
         bool awaits_reader = job->use[i] & TRM_USE_CURRENT && !trm_table_wants(job, i);

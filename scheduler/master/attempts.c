@@ -203,7 +203,7 @@ bool trm_attempts_add(trm_attempts *self, uint32_t task, uint32_t rank, uint32_t
                                      .next = TRM_RUNNING_NONE,
                                      .previous = of->last,
                                      .other = TRM_RUNNING_NONE,
-                                     .stage = (uint16_t)trm_stages_find(self->stages, task),
+                                     .stage = trm_stages_find(self->stages, task),
                                      .speculative = first != TRM_RUNNING_NONE};
     *(of->last == TRM_RUNNING_NONE ? &of->first : &self->at[of->last].next) = number;
     of->last = number;

@@ -18,7 +18,7 @@ typedef struct trm_running {
     uint32_t other;                     /* the task's other attempt, or TRM_RUNNING_NONE */
     uint32_t executor, seen_ms, ran_ms; /* from its last heartbeat: executor, time, run time so far */
     uint32_t run_mib;                   /* likewise: the size of the runs that it reads, saturating */
-    uint16_t stage;
+    uint32_t stage;
     bool begun;       /* its executor has begun it */
     bool fetching;    /* input has arrived at its rank while it waited */
     bool recalled;    /* the master has asked the rank to give it back */

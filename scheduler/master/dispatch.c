@@ -157,7 +157,7 @@ static uint32_t take(trm_dispatch *self, uint32_t stage, uint32_t preferred, uin
 static uint32_t busy_rank(trm_dispatch *self, uint32_t stage)
 {
     uint32_t ranks = self->turn->config->ranks;
-    for (uint32_t *left = &self->busy_left[stage]; *left; --*left) {
+    for (uint32_t *left = &self->busy_left[stage % TRM_DISPATCH_STAGES]; *left; --*left) {
         uint32_t at = self->busy_at = (self->busy_at + 1) % ranks;
         if (!trm_tasks_preferring(self->tasks, stage, at) ||
             trm_attempts_count_of(self->attempts, at, stage) < trm_ranks_at(self->ranks, at)->executors)
@@ -260,7 +260,7 @@ static bool feed_all(trm_dispatch *self, const uint32_t *ranks, uint32_t count, 
         self->any_idle = false;
         for (uint32_t stage = trm_table_next_active(job, 0); stage < job->stages.count;
              stage = trm_table_next_active(job, stage + 1))
-            self->busy_left[stage] = round ? self->turn->config->ranks : 0;
+            self->busy_left[stage % TRM_DISPATCH_STAGES] = round ? self->turn->config->ranks : 0;
         for (uint32_t i = 0; i < count && trm_turn_runs(self->turn); i++)
             any |= feed_rank(self, ranks[i], wake_ns);
     }

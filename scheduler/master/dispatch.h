@@ -21,6 +21,8 @@
 #define TRM_SHARE_WAIT_MS_MAX 500u
 #define TRM_SPREAD_MAPS_MIN 256u /* fewer have too little output to be worth a wait */
 
+#define TRM_DISPATCH_STAGES 65536u /* far more than have tasks to run at one time */
+
 typedef struct trm_dispatch_share {
     uint32_t stage, given; /* the last stage of maps that the rank got tasks of, and how many */
 } trm_dispatch_share;
@@ -35,7 +37,7 @@ typedef struct trm_dispatch {
     trm_bisection *bisection;
     uint32_t idle_rank; /* the idle rank that the last search found */
     /* search for busy ranks to steal tasks from: last rank examined; ranks left per stage */
-    uint32_t busy_at, busy_left[TRM_STAGES_MAX];
+    uint32_t busy_at, busy_left[TRM_DISPATCH_STAGES]; /* by stage, modulo that number */
     bool any_idle;                         /* a rank got nothing while tasks wait for other ranks */
     uint64_t idle_ns;                      /* when to retry those idle ranks; 0: there are none */
     uint32_t picked[TRM_ORDERS_FRAME_MAX]; /* tasks in the frame being built */

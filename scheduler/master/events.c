@@ -17,7 +17,7 @@
 
 typedef struct stage_count {
     uint8_t kind, job;
-    uint16_t call;
+    uint32_t call;
     uint64_t tasks, ms; /* totals for this launch */
     struct {
         uint64_t tasks, bytes, bytes_in, records, ms;
@@ -115,7 +115,7 @@ void trm_events_rank(trm_events *self, const char *what, const trm_event_rank *r
 
 /* ---- Tasks ---------------------------------------------------------------------------------- */
 
-static void put_job(const trm_events *self, trm_json *json, uint8_t job, uint16_t call)
+static void put_job(const trm_events *self, trm_json *json, uint8_t job, uint32_t call)
 {
     if (self->turn->config->submission->metadata.jobs_count > 1)
         trm_json_u64(json, "job", job);

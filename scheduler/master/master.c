@@ -56,8 +56,8 @@ struct trm_master {
     trm_idle_advice idle_advice;
     trm_state_sweeper state_sweeper;
     bool submitted;
-    bool may_reclaim;          /* a rank is back, or a run was lost */
-    bool late[TRM_STAGES_MAX]; /* stages whose tasks would not finish in the time left */
+    bool may_reclaim;   /* a rank is back, or a run was lost */
+    trm_stage_set late; /* stages whose tasks would not finish in the time left */
     uint64_t step_ns;
     uint64_t dropped;
 
@@ -812,7 +812,7 @@ static void forgive_silence(trm_master *self)
 /* Steps the modules of a running job, from locating runs to assigning tasks. */
 static bool run_step(trm_master *self, uint64_t *wake_ns)
 {
-    trm_time_limit_step(&self->turn, self->ranks, self->tasks, self->attempts, self->late, wake_ns);
+    trm_time_limit_step(&self->turn, self->ranks, self->tasks, self->attempts, &self->late, wake_ns);
     if (!trm_turn_runs(&self->turn))
         return true;
     if (self->may_reclaim)

@@ -69,7 +69,7 @@ typedef struct trm_stage_progress {
 typedef struct trm_working {
     uint8_t kind; /* trm_stage_kind */
     uint8_t job;
-    uint16_t call;    /* as in trm_stage */
+    uint32_t call;    /* as in trm_stage */
     bool reads_input; /* reads all input files, so bytes_in shows its progress */
     trm_stage_progress is;
 } trm_working;

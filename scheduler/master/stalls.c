@@ -52,7 +52,8 @@ static bool is_stuck(const trm_stalls *self, uint32_t rank, const trm_pulse *now
         now->fetched_bytes != trm_ranks_at(on->ranks, rank)->pulse.fetched_bytes ||
         !trm_outputs_are_told(self->outputs, rank))
         return false;
-    for (uint32_t i = 0; i < job->stages.count; i++)
+    for (uint32_t i = trm_attempts_next_stage(on->attempts, 0); i < job->stages.count;
+         i = trm_attempts_next_stage(on->attempts, i + 1))
         if (trm_stages_reads_runs(&job->stages, i) && trm_attempts_count_of(on->attempts, rank, i) &&
             trm_table_has_inputs(job, i))
             return true;

@@ -100,7 +100,7 @@ static void stop_early(const trm_turn *turn, const trm_tasks *tasks, uint32_t st
 }
 
 void trm_time_limit_step(const trm_turn *turn, trm_ranks *ranks, const trm_tasks *tasks,
-                         const trm_attempts *attempts, bool late[TRM_STAGES_MAX], uint64_t *wake_ns)
+                         const trm_attempts *attempts, trm_stage_set *late, uint64_t *wake_ns)
 {
     uint32_t first_late = turn->job->stages.count;
     bool goes_on = false, faster = false;
@@ -119,8 +119,8 @@ void trm_time_limit_step(const trm_turn *turn, trm_ranks *ranks, const trm_tasks
         bool waits = trm_tasks_may_run(tasks, i), in_time = trm_time_limit_tasks(turn, tasks, i);
         goes_on |= waits && in_time;
         bool is_late = waits && !in_time;
-        faster |= late[i] && !is_late;
-        late[i] = is_late;
+        faster |= trm_stage_set_has(late, i) && !is_late;
+        (is_late ? trm_stage_set_add : trm_stage_set_remove)(late, i);
         first_late = is_late && i < first_late ? i : first_late;
     }
     if (faster)

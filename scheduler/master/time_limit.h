@@ -29,7 +29,7 @@ uint64_t trm_time_limit_tasks(const trm_turn *turn, const trm_tasks *tasks, uint
 /* May end the job. late[i]: stage i has waiting tasks that cannot finish in time. The caller zero-initialises
  * `late` and keeps it between calls. */
 void trm_time_limit_step(const trm_turn *turn, trm_ranks *ranks, const trm_tasks *tasks,
-                         const trm_attempts *attempts, bool late[TRM_STAGES_MAX], uint64_t *wake_ns);
+                         const trm_attempts *attempts, trm_stage_set *late, uint64_t *wake_ns);
 
 /* The number of tasks that have ever finished. A launch that does not raise it has only repeated work. */
 uint64_t trm_time_limit_progress(const trm_turn *turn);

@@ -155,7 +155,7 @@ static void forget_gone(trm_worker *self)
     }
     for (; self->marked < stages->count; self->marked++)
         stages->at[self->marked].is_gone = !trm_stage_set_has(kept, self->marked);
-    self->kept = *kept;
+    trm_stage_set_copy(&self->kept, kept);
 }
 
 /* Returns whether the frame completes self->setup. */

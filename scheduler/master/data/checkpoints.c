@@ -59,7 +59,7 @@ struct trm_checkpoints {
     bool is_last, is_declined, has_stopped;
 };
 
-static const trm_stage_set no_stages;
+static trm_stage_set no_stages; /* not const, which would add its zeros to the library */
 
 trm_status trm_checkpoints_create(trm_checkpoints **out, const trm_dispatch *on, const trm_replicas *replicas,
                                   trm_err *err)

@@ -3,33 +3,34 @@
 
 #include <string.h>
 
-static const trm_stage_set none;
-
 void trm_holds_init(trm_holds *self, const trm_turn *turn, trm_proposals *proposals, const trm_ranks *ranks,
                     const trm_replicas *replicas)
 {
-    *self = (trm_holds){.turn = turn,
-                        .proposals = proposals,
-                        .ranks = ranks,
-                        .replicas = replicas,
-                        .replicated = turn->job->held,
-                        .proposed = turn->job->held};
+    self->turn = turn;
+    self->proposals = proposals;
+    self->ranks = ranks;
+    self->replicas = replicas;
+    trm_stage_set_copy(&self->replicated, &turn->job->held);
+    trm_stage_set_copy(&self->proposed, &turn->job->held);
 }
 
 static void propose(trm_holds *self)
 {
-    trm_stage_set all = self->saving;
+    trm_stage_set all;
+    trm_stage_set_copy(&all, &self->saving);
     trm_stage_set_unite(&all, &self->replicating);
     trm_stage_set_unite(&all, &self->replicated);
-    if (!trm_table_has_driver(self->turn->job) || memcmp(&all, &self->proposed, sizeof all) == 0)
+    if (!trm_table_has_driver(self->turn->job) || trm_stage_set_equals(&all, &self->proposed))
         return;
-    self->proposed = all;
+    trm_stage_set_copy(&self->proposed, &all);
     trm_proposals_stages(self->proposals, TRM_COMMAND_HOLD, &all);
 }
 
 void trm_holds_save(trm_holds *self, const trm_stage_set *stages)
 {
-    self->saving = stages ? *stages : none;
+    trm_stage_set_clear(&self->saving);
+    if (stages)
+        trm_stage_set_unite(&self->saving, stages);
     propose(self);
 }
 
@@ -58,7 +59,7 @@ static void follow_replicas(trm_holds *self)
     if (found == UNDER_WAY)
         return;
     if (found == COMPLETE)
-        self->replicated = self->replicating;
+        trm_stage_set_copy(&self->replicated, &self->replicating);
     trm_table_frontier(self->turn->job, &self->replicating);
     self->is_replicating = true;
 }
@@ -68,6 +69,6 @@ void trm_holds_advance(trm_holds *self)
     if (self->turn->config->spec->replicas > 1 && trm_ranks_sums(self->ranks)->hosts > 1)
         follow_replicas(self);
     else
-        self->replicated = none;
+        trm_stage_set_clear(&self->replicated);
     propose(self);
 }

@@ -22,7 +22,7 @@ typedef struct trm_holds {
     bool is_replicating; /* `replicating` is a frontier */
 } trm_holds;
 
-/* For turn->job. Borrows all arguments. */
+/* For turn->job; `self` is all zero. Borrows all arguments. */
 void trm_holds_init(trm_holds *self, const trm_turn *turn, trm_proposals *proposals, const trm_ranks *ranks,
                     const trm_replicas *replicas);
 /* Holds these stages for a checkpoint, in place of those before. NULL: none. */

@@ -228,7 +228,7 @@ void trm_run(trm_driver *self, const trm_job *job)
         run_last(self, &call);
         return;
     }
-    trm_stages_job next = {.job = call.job, .call = (uint16_t)(self->made + 1)};
+    trm_stages_job next = {.job = call.job, .call = self->made + 1};
     memcpy(next.data, self->data, sizeof next.data);
     if (self->made < self->env->calls->count) {
         compare(self, &call);
@@ -309,7 +309,7 @@ static trm_status ask_for_files(trm_driver *self, trm_err *err)
     if (!self->files)
         return trm_stages_add_printing(self->stages) ? TRM_OK : no_room(self, err);
     for (uint32_t i = 0; i < self->files; i++) {
-        self->file[i].call = (uint16_t)(self->made + i + 1);
+        self->file[i].call = self->made + i + 1;
         if (trm_calls_add(&self->calls, &self->file_call[i]) != TRM_OK)
             return trm_err_set(err, TRM_ENOMEM, "no memory for a call of the driver");
     }
