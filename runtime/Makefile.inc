@@ -16,6 +16,7 @@ libtrm_la_SOURCES += runtime/base/random.h
 libtrm_la_SOURCES += runtime/base/signals.c runtime/base/signals.h
 libtrm_la_SOURCES += runtime/base/status.c runtime/base/status.h
 
+libtrm_la_SOURCES += runtime/base/sparse_array.c runtime/base/sparse_array.h
 libtrm_la_SOURCES += runtime/consensus/paxos.c runtime/consensus/paxos.h
 libtrm_la_SOURCES += runtime/consensus/paxos_store.c runtime/consensus/paxos_store.h
 libtrm_la_SOURCES += runtime/consensus/raft.c runtime/consensus/raft.h

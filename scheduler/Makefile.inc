@@ -30,9 +30,11 @@ libtrm_la_SOURCES += scheduler/master/time_limit.c scheduler/master/time_limit.h
 libtrm_la_SOURCES += scheduler/master/data/transfers.c scheduler/master/data/transfers.h
 libtrm_la_SOURCES += scheduler/master/data/bundler.c scheduler/master/data/bundler.h
 libtrm_la_SOURCES += scheduler/master/data/state_sweeper.c scheduler/master/data/state_sweeper.h
+libtrm_la_SOURCES += scheduler/master/data/locations.c scheduler/master/data/locations.h
 libtrm_la_SOURCES += scheduler/master/turn.c scheduler/master/turn.h
 
 libtrm_la_SOURCES += scheduler/master/idle_advice.c scheduler/master/idle_advice.h
+libtrm_la_SOURCES += scheduler/master/past_rounds.c scheduler/master/past_rounds.h
 libtrm_la_SOURCES += scheduler/state/checkpoint_sweep.c scheduler/state/checkpoint_sweep.h
 libtrm_la_SOURCES += scheduler/state/epochs.c scheduler/state/epochs.h
 libtrm_la_SOURCES += scheduler/state/journal.c scheduler/state/journal.h

@@ -177,6 +177,14 @@ static inline trm_stage_span trm_stage_span_of(const trm_stage *self, uint32_t t
     uint32_t first = (uint32_t)((number - 1) * self->planned / others);
     return (trm_stage_span){first, (uint32_t)(number * self->planned / others) - first};
 }
+/* The tasks whose runs a task of `reader` reads on an edge. */
+static inline trm_stage_span trm_stages_sources(const trm_stages *self, const trm_stage *reader,
+                                                uint32_t task, uint32_t edge)
+{
+    const trm_stage *source = &self->at[reader->edge[edge].stage];
+    return (trm_stage_span){source->begin, source->end - source->begin};
+}
+
 static inline bool trm_stage_prints(const trm_stage *self)
 {
     return self->kind == TRM_STAGE_DRIVER && self->source;

@@ -16,6 +16,7 @@
  *   HOLD       the runs of these stages, and of no others, stay in scratch even if no task needs them
  *   SAVED      these runs have a durable copy in the state directory
  *   CHECKPOINT the copies of all stages but these may be removed
+ *   FORGET     these stages of past rounds need no row for each task
  *   PUBLISHED  these parts are in place
  *   SKIP       from now on, a map task skips this record, which crashes the kernel
  *   WARN       the result gets these warnings: a list as in jobs/model/warnings.h
@@ -34,7 +35,7 @@
 #include "jobs/protocol/wire.h"
 
 #define TRM_ASKED_TASKS (1ull << 62)
-#define TRM_COMMAND_VERSION 8u
+#define TRM_COMMAND_VERSION 9u
 #define TRM_COMMAND_VERSION_MIN 7u /* is only read: it has the types up to SKIP */
 #define TRM_COMMAND_ITEMS_MAX 65536u
 #define TRM_IDENTITY_PATH_BYTES 4096u
@@ -55,9 +56,10 @@ typedef enum trm_command_type {
     TRM_COMMAND_HOLD,
     TRM_COMMAND_SAVED,
     TRM_COMMAND_CHECKPOINT,
-    TRM_COMMAND_WARN
+    TRM_COMMAND_WARN,
+    TRM_COMMAND_FORGET
 } trm_command_type;
-#define TRM_COMMAND_TYPE_MAX TRM_COMMAND_WARN
+#define TRM_COMMAND_TYPE_MAX TRM_COMMAND_FORGET
 
 /* Identifies a job across launches. */
 typedef struct trm_identity {
@@ -172,7 +174,7 @@ void trm_skip_decode(trm_skip *self, trm_reader *in);
 void trm_finish_encode(const trm_finish *self, trm_writer *out); /* FINISH */
 void trm_finish_decode(trm_finish *self, trm_reader *in);
 
-/* HOLD and CHECKPOINT have the epoch and a set of stages (stage_set.h).
+/* HOLD, CHECKPOINT and FORGET have the epoch and a set of stages (stage_set.h).
  *
  * Lists: a head (COMMIT, LOST, SAVED, PUBLISHED: the epoch; MOVE, FOUND: the epoch and the rank),
  * then items until the end of the command. `previous` is the task of the item

@@ -5,6 +5,7 @@
 #include "jobs/table/table_self.h"
 
 #include "runtime/base/array.h"
+#include "runtime/base/sparse_array.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -23,7 +24,7 @@ static void job_destroy(trm_table_job *job)
 {
     if (!job)
         return;
-    free(job->task);
+    trm_sparse_array_free(job->task);
     free(job->part);
     free(job->skips);
     free(job->text);
@@ -97,11 +98,11 @@ static trm_status no_memory(trm_err *err)
 
 /* ---- jobs, launches, members --------------------------------------------------------- */
 
-bool trm_table_job_make(trm_table_job *job)
+bool trm_table_job_allocate(trm_table_job *job)
 {
     uint32_t tasks = trm_stages_tasks(&job->stages), first = trm_stages_parts(&job->stages);
     uint32_t parts_begin = first < job->stages.count ? job->stages.at[first].begin : tasks;
-    if (!trm_array_grow((void **)&job->task, job->tasks, tasks, sizeof *job->task) ||
+    if (!trm_sparse_array_grow((void **)&job->task, tasks, sizeof *job->task) ||
         !trm_array_grow((void **)&job->part, 0,
                         (size_t)(tasks - parts_begin) * job->identity.outputs, /* all added at once */
                         sizeof *job->part) ||
@@ -122,6 +123,15 @@ bool trm_table_job_make(trm_table_job *job)
     job->stages_made = job->stages.count;
     trm_table_update_use(job);
     return job->totals != NULL;
+}
+
+bool trm_table_job_make(trm_table_job *job)
+{
+    uint32_t first = job->tasks;
+    bool is_made = trm_table_job_allocate(job);
+    for (uint32_t i = first; i < job->tasks; i++)
+        job->task[i].state = TRM_TASK_PENDING;
+    return is_made;
 }
 
 /* Whether the stages are in their initial state, before any driver call. */
@@ -172,6 +182,8 @@ static void job_begin_epoch(trm_table_job *job, uint64_t epoch)
 {
     for (uint32_t i = 0; i < job->stages.count; i++) {
         const trm_stage *at = &job->stages.at[i];
+        if (job->stage[i].is_forgotten)
+            continue;
         job->stage[i].live = 0;
         for (uint32_t task = at->begin; task < at->end; task++) {
             trm_table_task *known = &job->task[task];

@@ -19,6 +19,9 @@
  * A driver's commit adds the stages it requested. Each call's totals accumulate separately until all its
  * tasks have finished once. That fixes the call's result, whatever is lost later.
  *
+ * FORGET frees the rows of an inactive stage. The command that makes it active again brings them back, as
+ * dropped runs (table_history.c).
+ *
  * A side task that is not needed is committed without an attempt (table_sides.c).
  *
  * The table also lists skipped bad records, so all later attempts skip the same ones under any master.
@@ -30,7 +33,7 @@
 #include "jobs/table/command.h"
 #include "jobs/model/spec.h"
 
-#define TRM_TABLE_VERSION 9u
+#define TRM_TABLE_VERSION 10u
 #define TRM_TABLE_VERSION_MIN 8u /* is only read: it has no warnings or marks of runs */
 /* Attempt numbers per task that one master may use: see trm_table_first_attempt. */
 #define TRM_MASTER_ATTEMPTS 1024u
@@ -42,9 +45,10 @@
 #define TRM_TABLE_MEMBERS_MAX (4u * TRM_RANKS_MAX)
 
 typedef enum trm_table_task_state {
-    TRM_TASK_PENDING = 0,
-    TRM_TASK_COMMITTED = 1,
-    TRM_TASK_PUBLISHED = 2
+    TRM_TASK_FORGOTTEN = 0, /* finished in a past round; its whole row is zero */
+    TRM_TASK_PENDING,
+    TRM_TASK_COMMITTED,
+    TRM_TASK_PUBLISHED
 } trm_table_task_state;
 
 typedef struct trm_table_task {
@@ -83,6 +87,9 @@ typedef struct trm_table_stage {
     uint64_t data_bytes; /* of all data sets that it writes, at its first commits */
     uint64_t failures;   /* all launches */
     uint64_t lost;       /* lost outputs, all launches */
+    bool is_forgotten;   /* then these two stand for its tasks: */
+    bool is_void;        /* all their runs were empty */
+    uint32_t last_attempt; /* the highest that was committed */
 } trm_table_stage;
 
 typedef struct trm_table_skip {
@@ -109,7 +116,7 @@ typedef struct trm_table_job {
     trm_calls calls;         /* the driver's calls */
     trm_exact_total **added; /* partial totals per call; NULL: none yet, or call done */
     uint32_t added_room;
-    trm_table_task *task; /* of all stages: `tasks` of them */
+    trm_table_task *task; /* of all stages: `tasks` of them, in a sparse array */
     uint32_t tasks;
     uint32_t parts_begin;  /* the first task that writes parts */
     trm_output_file *part; /* all parts: see trm_table_parts */
@@ -149,7 +156,7 @@ typedef struct trm_table_watch {
 
 void trm_table_init(trm_table *self);
 /* Allocates the tasks of a job whose identity, stages and calls are set, or those of newly added stages.
- * Returns false if out of memory. For table_image.c. */
+ * Returns false if out of memory. */
 bool trm_table_job_make(trm_table_job *job);
 trm_exact_total *trm_table_added(trm_table_job *job,
                                  uint32_t call); /* the call's partial totals; NULL: no memory */
@@ -206,6 +213,9 @@ static inline uint32_t trm_table_next_active(const trm_table_job *job, uint32_t 
 {
     return trm_stage_set_next(&job->active, stage, job->stages.count);
 }
+/* Whether FORGET would free the stage's rows. */
+bool trm_table_may_forget(const trm_table_job *job, uint32_t stage);
+
 /* Sets *out to the stages whose runs all remaining work starts from. With their committed runs, no finished
  * task has to run again. */
 void trm_table_frontier(const trm_table_job *job, trm_stage_set *out);

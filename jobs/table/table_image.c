@@ -7,7 +7,8 @@
  *   job:     identity · stages · calls · varint state, exit code, submitted epoch, finished ms ·
  *            u32 split points · u8 has text · [string] · counters · totals ·
  *            totals of each unfinished call · each stage · skips · runs
- *   stage:   varint failures, lost · per task: u8 flags, then the fields that they select
+ *   stage:   varint failures, lost · from version 10, u8 its form · if it is forgotten, varint last attempt;
+ *            else per task: u8 flags, then the fields that they select
  *   skips:   varint count, then each as varint task · varint record, in ascending order
  *   runs:    varint checkpoints · the held stages · the saved stages ·
  *            varint `shared` and `data_bytes` of each stage that writes data sets ·
@@ -19,11 +20,13 @@
  * A task in its initial state takes one byte. */
 #include "jobs/table/table.h"
 
+#include "jobs/table/table_self.h"
 #include "runtime/base/crc32c.h"
 
 #include <stdlib.h>
 #include <string.h>
 
+#define VERSION_OF_0_4 9u
 #define IMAGE_MAGIC 0x544d5254u /* "TRMT" */
 
 enum {
@@ -48,7 +51,8 @@ static void task_encode(const trm_table_task *task, const trm_output_file *part,
                         trm_writer *out)
 {
     trm_output_file parts[TRM_OUTPUTS_MAX];
-    unsigned flags = task->state | (task->empty ? TASK_EMPTY : 0) | (task->attempt ? TASK_ATTEMPT : 0);
+    unsigned flags = (task->state - TRM_TASK_PENDING) | (task->empty ? TASK_EMPTY : 0) |
+                     (task->attempt ? TASK_ATTEMPT : 0);
     flags |= task->counted ? TASK_COUNTED : 0;
     flags |= task->failures || task->failed_high ? TASK_FAILED : 0;
     flags |= task->rank || task->epoch ? TASK_WHERE : 0;
@@ -73,7 +77,7 @@ static void task_decode(trm_table_task *task, trm_output_file *part, uint32_t ou
 {
     trm_output_file parts[TRM_OUTPUTS_MAX];
     unsigned flags = trm_get_u8(in);
-    task->state = flags & TASK_STATE;
+    task->state = (flags + TRM_TASK_PENDING) & TASK_STATE;
     task->empty = (flags & TASK_EMPTY) != 0;
     task->counted = (flags & TASK_COUNTED) != 0;
     if (flags & TASK_ATTEMPT)
@@ -92,26 +96,44 @@ static void task_decode(trm_table_task *task, trm_output_file *part, uint32_t ou
         if (!trm_output_files_count(parts) || trm_output_files_count(parts) > outputs)
             trm_reader_fail(in);
     }
-    if (task->state > TRM_TASK_PUBLISHED || (flags & TASK_PART && !part) ||
+    if (task->state == TRM_TASK_FORGOTTEN || (flags & TASK_PART && !part) ||
         (task->state == TRM_TASK_PUBLISHED && !part))
         trm_reader_fail(in);
 }
+
+enum { STAGE_ROWS, STAGE_FORGOTTEN, STAGE_VOID };
 
 static void stage_encode(const trm_table_job *job, uint32_t stage, trm_writer *out)
 {
     trm_put_varint(out, job->stage[stage].failures);
     trm_put_varint(out, job->stage[stage].lost);
+    if (job->stage[stage].is_forgotten) {
+        trm_put_u8(out, job->stage[stage].is_void ? STAGE_VOID : STAGE_FORGOTTEN);
+        trm_put_varint(out, job->stage[stage].last_attempt);
+        return;
+    }
+    trm_put_u8(out, STAGE_ROWS);
     for (uint32_t i = job->stages.at[stage].begin; i < job->stages.at[stage].end; i++)
         task_encode(&job->task[i], trm_table_parts(job, i), job->identity.outputs, out);
 }
 
 /* The sums are not stored: they follow from the tasks. */
-static void stage_decode(trm_table_job *job, uint32_t stage, uint64_t epoch, trm_reader *in)
+static void stage_decode(trm_table_job *job, uint32_t stage, uint32_t version, uint64_t epoch, trm_reader *in)
 {
     trm_table_stage *sum = &job->stage[stage];
     sum->failures = trm_get_varint(in);
     sum->lost = trm_get_varint(in);
-    for (uint32_t i = job->stages.at[stage].begin; i < job->stages.at[stage].end; i++) {
+    uint64_t last_form = trm_stage_leaves_parts(&job->stages.at[stage]) ? STAGE_ROWS : STAGE_VOID;
+    uint64_t form = version > VERSION_OF_0_4 ? trm_get_varint_max(in, last_form) : STAGE_ROWS;
+    if (form != STAGE_ROWS) {
+        sum->is_forgotten = true;
+        sum->is_void = form == STAGE_VOID;
+        sum->last_attempt = (uint32_t)trm_get_varint_max(in, UINT32_MAX);
+        sum->committed = sum->counted = sum->tasks;
+        sum->live = sum->is_void ? sum->tasks : 0;
+        return;
+    }
+    for (uint32_t i = job->stages.at[stage].begin; i < job->stages.at[stage].end && trm_reader_ok(in); i++) {
         trm_table_task *task = &job->task[i];
         task_decode(task, trm_table_parts(job, i), job->identity.outputs, in);
         sum->committed += task->state != TRM_TASK_PENDING;
@@ -132,6 +154,20 @@ static uint8_t marks_of(const trm_table_job *job, uint32_t number)
     return (uint8_t)marks;
 }
 
+/* Returns the first task from `begin` on that has other marks. */
+static uint32_t marks_end(const trm_table_job *job, uint32_t begin, uint8_t marks)
+{
+    for (uint32_t stage = trm_stages_find(&job->stages, begin); stage < job->stages.count; stage++) {
+        uint32_t end = job->stages.at[stage].end;
+        if (!marks && job->stage[stage].is_forgotten)
+            begin = end;
+        for (; begin < end; begin++)
+            if (marks_of(job, begin) != marks)
+                return begin;
+    }
+    return begin;
+}
+
 static void runs_encode(const trm_table_job *job, trm_writer *out)
 {
     trm_put_varint(out, job->checkpoints);
@@ -145,8 +181,7 @@ static void runs_encode(const trm_table_job *job, trm_writer *out)
     }
     for (uint32_t begin = 0, end = 0; begin < job->tasks; begin = end) {
         uint8_t marks = marks_of(job, begin);
-        while (end < job->tasks && marks_of(job, end) == marks)
-            end++;
+        end = marks_end(job, begin, marks);
         trm_put_u8(out, marks);
         trm_put_varint(out, end - begin);
         for (uint32_t i = begin; i < end && marks & MARK_PARTITIONS; i++) {
@@ -169,8 +204,11 @@ static trm_status runs_decode(trm_table_job *job, uint64_t epoch, trm_reader *in
     }
     for (uint32_t i = 0; i < job->tasks && trm_reader_ok(in);) {
         uint64_t marks = trm_get_varint_max(in, MARKS);
-        for (uint64_t left = trm_get_varint_max(in, job->tasks - i); left; left--, i++) {
+        uint32_t end = i + (uint32_t)trm_get_varint_max(in, job->tasks - i);
+        for (i = marks ? i : end; i < end; i++) {
             trm_table_task *task = &job->task[i];
+            if (task->state == TRM_TASK_FORGOTTEN)
+                return TRM_ECORRUPT;
             if (marks & MARK_DROPPED && trm_table_is_live(task, epoch))
                 job->stage[trm_stages_find(&job->stages, i)].live--;
             task->dropped = (marks & MARK_DROPPED) != 0;
@@ -287,16 +325,19 @@ static trm_status job_decode(trm_table_job *job, uint32_t version, uint64_t epoc
     trm_counters_decode(&job->counters, in);
     if (!trm_reader_ok(in))
         return TRM_ECORRUPT;
-    if (trm_stages_tasks(&job->stages) > trm_reader_left(in) || /* a task takes a byte at the least */
+    uint32_t parts = 0;
+    for (uint32_t i = trm_stages_parts(&job->stages); i < job->stages.count; i++)
+        parts += job->stages.at[i].end - job->stages.at[i].begin;
+    if (parts > trm_reader_left(in) || /* each takes a byte at the least */
         !calls_are_sound(job))
         return TRM_ECORRUPT;
-    if (!trm_table_job_make(job))
+    if (!trm_table_job_allocate(job))
         return TRM_ENOMEM;
     trm_totals_decode(job->totals, job->identity.totals, in);
     if (added_decode(job, in) != TRM_OK)
         return TRM_ENOMEM;
     for (uint32_t i = 0; i < job->stages.count; i++)
-        stage_decode(job, i, epoch, in);
+        stage_decode(job, i, version, epoch, in);
     trm_status status = trm_reader_ok(in) ? skips_decode(job, in) : TRM_ECORRUPT;
     if (status == TRM_OK && version > TRM_TABLE_VERSION_MIN)
         status = runs_decode(job, epoch, in);

@@ -144,7 +144,7 @@ static void replace_checkpoint(trm_table_job *job, const trm_stage_set *stages)
 trm_status trm_table_apply_to_runs(trm_table *self, trm_command_type type, uint32_t number, trm_reader *body,
                                    const trm_table_watch *watch, trm_err *err)
 {
-    if (type != TRM_COMMAND_HOLD && type != TRM_COMMAND_CHECKPOINT)
+    if (type != TRM_COMMAND_HOLD && type != TRM_COMMAND_CHECKPOINT && type != TRM_COMMAND_FORGET)
         return apply_runs(self, type, number, body, watch, err);
     trm_table_job *job = self->jobs[number];
     trm_stage_set stages;
@@ -152,11 +152,13 @@ trm_status trm_table_apply_to_runs(trm_table *self, trm_command_type type, uint3
     uint64_t epoch = trm_get_varint(body);
     trm_stage_set_decode(&stages, job->stages.count, body);
     if (!trm_reader_done(body))
-        return malformed(err, "HOLD or CHECKPOINT");
+        return malformed(err, "HOLD, CHECKPOINT or FORGET");
     if (job_is_closed(self, job, epoch))
         self->refused++;
     else if (type == TRM_COMMAND_HOLD)
         hold(job, &stages);
+    else if (type == TRM_COMMAND_FORGET)
+        trm_table_forget(job, &stages);
     else
         replace_checkpoint(job, &stages);
     return TRM_OK;

@@ -22,7 +22,7 @@ void trm_table_update_use(trm_table_job *job);
 /* The same, and drops the runs of a driver's inactive stages. Call it only at the end of a command, so that
  * all replicas drop the same runs. */
 void trm_table_drop_unused(trm_table_job *job, uint64_t epoch);
-/* Applies LOST, MOVE, FOUND, SAVED, HOLD or CHECKPOINT to job `number`. Errors: TRM_ECORRUPT. */
+/* Applies LOST, MOVE, FOUND, SAVED, HOLD, CHECKPOINT or FORGET to job `number`. Errors: TRM_ECORRUPT. */
 trm_status trm_table_apply_to_runs(trm_table *self, trm_command_type type, uint32_t number, trm_reader *body,
                                    const trm_table_watch *watch, trm_err *err);
 
@@ -39,5 +39,13 @@ trm_status trm_table_answer(trm_table_job *job, uint32_t stage);
 /* Call this when the first commit of a task has been counted. */
 void trm_table_choose_side_tasks(trm_table_job *job, uint32_t stage, const trm_commit *commit,
                                  uint64_t epoch);
+
+/* Like trm_table_job_make, but leaves the new rows zero. */
+bool trm_table_job_allocate(trm_table_job *job);
+
+/* Forgets those of the stages that may be forgotten. */
+void trm_table_forget(trm_table_job *job, const trm_stage_set *stages);
+/* Brings back the rows of all forgotten stages that are active. */
+void trm_table_recall(trm_table_job *job, uint64_t epoch);
 
 #endif

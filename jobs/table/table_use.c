@@ -101,10 +101,11 @@ void trm_table_drop_unused(trm_table_job *job, uint64_t epoch)
     trm_table_update_use(job);
     if (!trm_table_has_driver(job))
         return;
+    trm_table_recall(job, epoch);
     for (uint32_t i = job->stages.count; trm_stage_set_previous(&job->stored, &i);) {
         if (trm_stage_set_has(&job->active, i))
             continue;
-        if (job->stages.at[i].partitions)
+        if (job->stages.at[i].partitions && !job->stage[i].is_forgotten)
             drop(job, i, epoch);
         trm_stage_set_remove(&job->stored, i);
     }
@@ -129,6 +130,8 @@ void trm_table_frontier(const trm_table_job *job, trm_stage_set *out)
 
 static bool is_saved(const trm_table_job *job, uint32_t stage)
 {
+    if (job->stage[stage].is_void)
+        return true;
     for (uint32_t i = job->stages.at[stage].begin; i < job->stages.at[stage].end; i++)
         if (!job->task[i].saved && !job->task[i].empty)
             return false;

@@ -3,6 +3,7 @@
 
 #include <assert.h>
 #include "runtime/base/array.h"
+#include "runtime/base/sparse_array.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -31,14 +32,16 @@ struct trm_attempts {
     const trm_stages *stages;
     trm_running *at; /* free ones are linked by `next` */
     uint32_t room, used, free;
-    uint32_t *of_task;            /* each task's first attempt */
-    uint32_t tasks, stages_count; /* allocated sizes of of_task and of_stage */
+    uint32_t *of_task;     /* each task's first attempt */
+    uint32_t stages_count; /* that the arrays have room for */
     held *of_rank;
     uint32_t *of_stage; /* attempts per stage and rank */
     stage_sum *stage;
     trm_stage_set busy; /* stages with attempts */
     uint32_t *telling;  /* ranks with ACKs to be sent */
     uint32_t telling_count;
+    trm_attempts_added *added; /* may be NULL */
+    void *context;
 };
 
 trm_status trm_attempts_create(trm_attempts **out, const trm_turn *turn, trm_ranks *ranks, trm_events *events,
@@ -60,29 +63,36 @@ trm_status trm_attempts_create(trm_attempts **out, const trm_turn *turn, trm_ran
         return trm_err_set(err, TRM_ENOMEM, "no memory for the attempts of %u tasks",
                            trm_stages_tasks(&turn->job->stages));
     }
-    for (uint32_t i = 0; i < count; i++)
-        self->of_rank[i].first = self->of_rank[i].last = TRM_RUNNING_NONE;
+
     *out = self;
     return TRM_OK;
 }
 
 bool trm_attempts_grow(trm_attempts *self)
 {
-    uint32_t tasks = trm_stages_tasks(self->stages), stages = self->stages->count;
-    size_t ranks = self->turn->config->ranks;
-    uint32_t *of_task = realloc(self->of_task, ((size_t)tasks + 1) * sizeof *of_task);
-    self->of_task = of_task ? of_task : self->of_task;
-    uint32_t *of_stage = realloc(self->of_stage, ranks * stages * sizeof *of_stage);
-    self->of_stage = of_stage ? of_stage : self->of_stage;
-    if (!of_task || !of_stage ||
+    size_t ranks = self->turn->config->ranks, stages = self->stages->count;
+    if (!trm_sparse_array_grow((void **)&self->of_task, trm_stages_tasks(self->stages),
+                               sizeof *self->of_task) ||
+        !trm_sparse_array_grow((void **)&self->of_stage, stages, ranks * sizeof *self->of_stage) ||
         !trm_array_grow((void **)&self->stage, self->stages_count, stages, sizeof *self->stage))
         return false;
-    memset(of_task + self->tasks, 0xff, (tasks - self->tasks) * sizeof *of_task); /* TRM_RUNNING_NONE */
-    memset(of_stage + ranks * self->stages_count, 0,
-           ranks * (stages - self->stages_count) * sizeof *of_stage);
-    self->tasks = tasks;
-    self->stages_count = stages;
+    self->stages_count = self->stages->count;
     return true;
+}
+
+void trm_attempts_watch(trm_attempts *self, trm_attempts_added *added, void *context)
+{
+    self->added = added;
+    self->context = context;
+}
+
+void trm_attempts_release(trm_attempts *self, uint32_t stage)
+{
+    assert(!self->stage[stage].count);
+    trm_sparse_array_clear(self->of_task, self->stages->at[stage].begin, self->stages->at[stage].end,
+                           sizeof *self->of_task);
+    trm_sparse_array_clear(self->of_stage, stage, stage + 1,
+                           self->turn->config->ranks * sizeof *self->of_stage);
 }
 
 void trm_attempts_destroy(trm_attempts *self)
@@ -92,9 +102,9 @@ void trm_attempts_destroy(trm_attempts *self)
     for (uint32_t i = 0; self->of_rank && i < self->turn->config->ranks; i++)
         free(self->of_rank[i].ended);
     free(self->at);
-    free(self->of_task);
+    trm_sparse_array_free(self->of_task);
     free(self->of_rank);
-    free(self->of_stage);
+    trm_sparse_array_free(self->of_stage);
     free(self->stage);
     free(self->telling);
     free(self);
@@ -169,7 +179,7 @@ static bool grow(trm_attempts *self)
     trm_running *grown = realloc(self->at, room * sizeof *grown);
     if (!grown)
         return false;
-    for (uint32_t i = room; i-- > self->room;) {
+    for (uint32_t i = room; i-- > self->room && i != TRM_RUNNING_NONE;) {
         grown[i].next = self->free;
         self->free = i;
     }
@@ -180,7 +190,7 @@ static bool grow(trm_attempts *self)
 
 bool trm_attempts_reserve(trm_attempts *self, uint32_t count)
 {
-    while (self->room - self->used < count)
+    while (self->room - self->used <= count)
         if (!grow(self))
             return false;
     return true;
@@ -213,6 +223,8 @@ bool trm_attempts_add(trm_attempts *self, uint32_t task, uint32_t rank, uint32_t
     trm_stage_set_add(&self->busy, self->at[number].stage);
     self->stage[self->at[number].stage].doubled += first != TRM_RUNNING_NONE;
     *(first == TRM_RUNNING_NONE ? &self->of_task[task] : &self->at[first].other) = number;
+    if (self->added)
+        self->added(self->context, task, rank);
     return true;
 }
 

@@ -8,7 +8,7 @@
 
 #include "scheduler/master/ranks.h"
 
-#define TRM_RUNNING_NONE UINT32_MAX
+#define TRM_RUNNING_NONE 0u
 
 typedef struct trm_running {
     uint32_t task, attempt, rank;
@@ -32,6 +32,13 @@ trm_status trm_attempts_create(trm_attempts **out, const trm_turn *turn, trm_ran
                                trm_err *err);
 bool trm_attempts_grow(trm_attempts *self);    /* call after stages were added; false: no memory */
 void trm_attempts_destroy(trm_attempts *self); /* NULL is fine */
+
+/* From now on, `added` is called for every new attempt. */
+typedef void trm_attempts_added(void *context, uint32_t task, uint32_t rank);
+void trm_attempts_watch(trm_attempts *self, trm_attempts_added *added, void *context);
+
+/* Frees what a stage without attempts takes for each task and rank. */
+void trm_attempts_release(trm_attempts *self, uint32_t stage);
 
 /* The pointer is valid until the next attempt is added. */
 const trm_running *trm_attempts_at(const trm_attempts *self, uint32_t number);

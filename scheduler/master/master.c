@@ -13,6 +13,7 @@
 #include "scheduler/master/data/state_sweeper.h"
 #include "scheduler/master/idle_advice.h"
 #include "scheduler/master/overview.h"
+#include "scheduler/master/past_rounds.h"
 #include "scheduler/master/reclaim.h"
 #include "scheduler/master/reports.h"
 #include "scheduler/master/serving.h"
@@ -54,6 +55,7 @@ struct trm_master {
     trm_stalls *stalls;
     uint64_t progress; /* trm_time_limit_progress when this master began */
     trm_idle_advice idle_advice;
+    trm_past_rounds past_rounds;
     trm_state_sweeper state_sweeper;
     bool submitted;
     bool may_reclaim;   /* a rank is back, or a run was lost */
@@ -390,7 +392,7 @@ static void settle(trm_master *self)
     const char *why;
     while (trm_ranks_news(self->ranks, &rank, &news, &why)) {
         if (news & TRM_RANK_BACK)
-            trm_outputs_tell_again(self->outputs, rank);
+            trm_locations_tell_again(trm_outputs_locations(self->outputs), rank);
         if (!self->stalls)
             continue;
         self->may_reclaim |= (news & TRM_RANK_BACK) != 0;
@@ -428,12 +430,20 @@ static trm_status make_dispatch(trm_master *self, trm_err *err)
     return TRM_OK;
 }
 
+static void on_attempt(void *context, uint32_t task, uint32_t rank)
+{
+    const trm_master *self = context;
+    trm_locations_add_reader(trm_outputs_locations(self->outputs), task, rank);
+}
+
 static trm_status make_job(trm_master *self, trm_err *err)
 {
     const trm_turn *turn = &self->turn;
     trm_status status = trm_tasks_create(&self->tasks, turn, self->ranks, err);
     if (status == TRM_OK)
         status = trm_attempts_create(&self->attempts, turn, self->ranks, self->events, err);
+    if (status == TRM_OK)
+        trm_attempts_watch(self->attempts, on_attempt, self);
     if (status == TRM_OK)
         status = trm_replicas_create(&self->replicas, turn, self->events, self->ranks, self->tasks, err);
     if (status == TRM_OK)
@@ -570,7 +580,7 @@ static void take_hello(trm_master *self, uint32_t from, const trm_hello *hello)
     else if (status == TRM_OK && trm_ranks_hello(self->ranks, from, hello))
         welcome(self, from, hello);
     else if (status == TRM_OK) /* it ignores OUTPUTS while it lacks a SETUP */
-        trm_outputs_tell_again(self->outputs, from);
+        trm_locations_tell_again(trm_outputs_locations(self->outputs), from);
 }
 
 /* If memory runs out, the frame is ignored and the rank resends it. */
@@ -827,6 +837,8 @@ static bool run_step(trm_master *self, uint64_t *wake_ns)
     if (!trm_checkpoints_are_making_room(self->checkpoints))
         any |= trm_dispatch_step(self->dispatch, wake_ns);
     trm_speculation_step(self->speculation, wake_ns);
+    if (trm_turn_runs(&self->turn))
+        trm_past_rounds_step(&self->past_rounds, self->dispatch, self->speculation, self->replicas);
     trm_idle_advice_step(&self->idle_advice, self->dispatch);
     any |= trm_attempts_step(self->attempts, wake_ns);
     return any;

@@ -22,7 +22,7 @@ void trm_proposals_destroy(trm_proposals *self); /* NULL is fine */
  * another. Running out of memory ends this master. */
 trm_writer *trm_proposals_begin(trm_proposals *self, trm_command_type type);
 void trm_proposals_end(trm_proposals *self);
-/* Proposes a whole HOLD or CHECKPOINT. */
+/* Proposes a whole HOLD, CHECKPOINT or FORGET. */
 void trm_proposals_stages(trm_proposals *self, trm_command_type type, const trm_stage_set *stages);
 void trm_proposals_commit(trm_proposals *self, const trm_commit *commit, bool ends_stage);
 

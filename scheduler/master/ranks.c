@@ -1,6 +1,7 @@
 /* See ranks.h. */
 #include "scheduler/master/ranks.h"
 
+#include "jobs/model/placement.h"
 #include "runtime/base/crc32c.h"
 #include "runtime/base/diag.h"
 
@@ -200,6 +201,11 @@ bool trm_ranks_begin(trm_ranks *self)
         self->at[i].is.pid = member->pid;
     }
     return true;
+}
+
+uint32_t trm_ranks_home(const trm_ranks *self, uint32_t number, uint32_t tasks)
+{
+    return trm_partition_home(number, tasks, self->count);
 }
 
 bool trm_ranks_are_apart(const trm_ranks *self, uint32_t a, uint32_t b)

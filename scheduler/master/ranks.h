@@ -85,6 +85,9 @@ static inline bool trm_rank_has_left(const trm_rank *self)
 {
     return self->host_name && !trm_rank_serves(self) && self->state != TRM_RANK_ABSENT;
 }
+/* The rank that task `number` of a stage with `tasks` prefers (jobs/model/placement.h). */
+uint32_t trm_ranks_home(const trm_ranks *self, uint32_t number, uint32_t tasks);
+
 /* Whether two ranks are unlikely to share a fault: they are on different hosts, or differ at all if the job
  * has only one host. */
 bool trm_ranks_are_apart(const trm_ranks *self, uint32_t a, uint32_t b);

@@ -172,9 +172,9 @@ static bool is_awaited(const trm_table_job *job, uint32_t stage)
 /* A driver has added stages. Every rank gets a new SETUP before any of their tasks is assigned. */
 static void grow(trm_reports *self)
 {
+    trm_outputs_grow(self->outputs);
     if (trm_tasks_grow(self->on->tasks) && trm_attempts_grow(self->on->attempts) &&
-        trm_speculation_grow(self->speculation) && trm_replicas_grow(self->replicas) &&
-        trm_outputs_grow(self->outputs))
+        trm_speculation_grow(self->speculation) && trm_replicas_grow(self->replicas))
         trm_ranks_set_up_all(self->on->ranks);
     else
         trm_turn_end(self->on->turn, TRM_ENDING_UNABLE, TRM_ENOMEM, "no memory for the driver's requests");

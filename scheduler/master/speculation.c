@@ -1,6 +1,7 @@
 /* See speculation.h. */
 #include "scheduler/master/speculation.h"
 
+#include "runtime/base/sparse_array.h"
 #include "scheduler/master/time_limit.h"
 
 #include "runtime/base/array.h"
@@ -31,9 +32,8 @@ struct trm_speculation {
     trm_tasks *tasks;
     trm_attempts *attempts;
     trm_bisection *bisection;
-    uint8_t *times;       /* by task: speculative attempts so far */
-    uint32_t times_count; /* number of tasks in `times` */
-    uint32_t *useless;    /* by stage: speculative attempts so far that have not won */
+    uint8_t *times;    /* by task: speculative attempts so far */
+    uint32_t *useless; /* by stage: speculative attempts so far that have not won */
     uint32_t useless_count;
     uint32_t looked;
     uint64_t look_ns, made, won;
@@ -67,20 +67,20 @@ bool trm_speculation_grow(trm_speculation *self)
     if (!trm_array_grow((void **)&self->useless, self->useless_count, stages, sizeof *self->useless))
         return false;
     self->useless_count = stages;
-    uint8_t *times = realloc(self->times, (size_t)tasks + 1);
-    if (!times)
-        return false;
-    memset(times + self->times_count, 0, tasks + 1 - self->times_count);
-    self->times = times;
-    self->times_count = tasks;
-    return true;
+    return trm_sparse_array_grow((void **)&self->times, tasks, sizeof *self->times);
+}
+
+void trm_speculation_release(trm_speculation *self, uint32_t stage)
+{
+    const trm_stage *at = &self->turn->job->stages.at[stage];
+    trm_sparse_array_clear(self->times, at->begin, at->end, sizeof *self->times);
 }
 
 void trm_speculation_destroy(trm_speculation *self)
 {
     if (!self)
         return;
-    free(self->times);
+    trm_sparse_array_free(self->times);
     free(self->useless);
     free(self);
 }

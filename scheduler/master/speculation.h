@@ -32,4 +32,7 @@ uint64_t trm_speculation_made(const trm_speculation *self); /* speculative attem
 uint64_t trm_speculation_won(const trm_speculation *self);  /* speculative attempts that won */
 void trm_speculation_step(trm_speculation *self, uint64_t *wake_ns);
 
+/* Frees what the stage takes for each task. */
+void trm_speculation_release(trm_speculation *self, uint32_t stage);
+
 #endif

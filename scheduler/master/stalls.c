@@ -50,7 +50,7 @@ static bool is_stuck(const trm_stalls *self, uint32_t rank, const trm_pulse *now
     const trm_table_job *job = on->turn->job;
     if (now->running || !now->queued ||
         now->fetched_bytes != trm_ranks_at(on->ranks, rank)->pulse.fetched_bytes ||
-        !trm_outputs_are_told(self->outputs, rank))
+        !trm_locations_are_told(trm_outputs_locations(self->outputs), rank))
         return false;
     for (uint32_t i = trm_attempts_next_stage(on->attempts, 0); i < job->stages.count;
          i = trm_attempts_next_stage(on->attempts, i + 1))
@@ -64,7 +64,7 @@ static void tell_again(trm_stalls *self, uint32_t rank, const char *why)
 {
     stall *of = &self->of[rank];
     of->idle_pulses = of->stuck_pulses = 0;
-    trm_outputs_tell_again(self->outputs, rank);
+    trm_locations_tell_again(trm_outputs_locations(self->outputs), rank);
     if (of->retells++ < RETELLS_MAX)
         return;
     of->retells = 0;

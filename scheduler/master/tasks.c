@@ -1,8 +1,8 @@
 /* See tasks.h. */
 #include "scheduler/master/tasks.h"
 
-#include "jobs/model/placement.h"
 #include "runtime/base/array.h"
+#include "runtime/base/sparse_array.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -17,6 +17,8 @@ typedef struct stage {
     trm_soft_stage is;
     trm_task_list queue;
     trm_task_list *preferred; /* by rank; NULL: its tasks run as well anywhere */
+    bool is_released;         /* its rows are zero, and `like` stands for each */
+    trm_soft_task like;
 } stage;
 
 struct trm_tasks {
@@ -38,7 +40,12 @@ static bool make_stage(trm_tasks *self, uint32_t number)
     stage *made = &self->stage[number];
     uint32_t ranks = self->turn->config->ranks;
     made->queue = TRM_TASK_LIST_EMPTY;
+    made->like =
+        (trm_soft_task){.rank = TRM_RANK_NONE, .attempts = trm_table_first_attempt(self->turn->table)};
+    made->is_released = true;
     made->is.last_round = trm_stages_last_round(self->stages, number);
+    if (self->turn->job->stage[number].is_forgotten)
+        return true;
     bool stays = trm_stages_repeats(self->stages, number) && !trm_turn_maps_by_records(self->turn, number);
     if (!trm_stages_reads_runs(self->stages, number) && !stays)
         return true;
@@ -46,6 +53,16 @@ static bool make_stage(trm_tasks *self, uint32_t number)
     for (uint32_t i = 0; made->preferred && i < ranks; i++)
         made->preferred[i] = TRM_TASK_LIST_EMPTY;
     return made->preferred != NULL;
+}
+
+/* Call before changing a row of the stage. */
+static void need_rows(trm_tasks *self, uint32_t number)
+{
+    stage *in = &self->stage[number];
+    for (uint32_t i = self->stages->at[number].begin; in->is_released && i < self->stages->at[number].end;
+         i++)
+        self->at[i] = in->like;
+    in->is_released = false;
 }
 
 trm_status trm_tasks_create(trm_tasks **out, const trm_turn *turn, trm_ranks *ranks, trm_err *err)
@@ -66,24 +83,44 @@ trm_status trm_tasks_create(trm_tasks **out, const trm_turn *turn, trm_ranks *ra
 
 bool trm_tasks_grow(trm_tasks *self)
 {
-    uint32_t tasks = trm_stages_tasks(self->stages), before = self->tasks;
-    trm_soft_task *at = realloc(self->at, ((size_t)tasks + 1) * sizeof *at);
-    self->at = at ? at : self->at;
-    trm_task_link *links = realloc(self->links, ((size_t)tasks + 1) * sizeof *links);
-    self->links = links ? links : self->links;
-    if (!at || !links ||
+    const trm_table_job *job = self->turn->job;
+    uint32_t tasks = trm_stages_tasks(self->stages), first = self->stages_count;
+    if (!trm_sparse_array_grow((void **)&self->at, tasks, sizeof *self->at) ||
+        !trm_sparse_array_grow((void **)&self->links, tasks, sizeof *self->links) ||
         !trm_array_grow((void **)&self->stage, self->stages_count, self->stages->count, sizeof *self->stage))
         return false;
     for (; self->stages_count < self->stages->count; self->stages_count++)
         if (!make_stage(self, self->stages_count))
             return false;
     self->tasks = tasks;
-    for (uint32_t i = before; i < tasks; i++) {
-        at[i] =
-            (trm_soft_task){.rank = TRM_RANK_NONE, .attempts = trm_table_first_attempt(self->turn->table)};
-        if (self->turn->job->task[i].state == TRM_TASK_PENDING)
-            trm_tasks_queue(self, i, false);
+    for (uint32_t number = first; number < self->stages_count; number++) {
+        if (job->stage[number].is_forgotten)
+            continue;
+        need_rows(self, number);
+        for (uint32_t i = self->stages->at[number].begin; i < self->stages->at[number].end; i++)
+            if (job->task[i].state == TRM_TASK_PENDING)
+                trm_tasks_queue(self, i, false);
     }
+    return true;
+}
+
+bool trm_tasks_release(trm_tasks *self, uint32_t number)
+{
+    const trm_stage *of = &self->stages->at[number];
+    stage *in = &self->stage[number];
+    for (const trm_soft_task *at = &self->at[of->begin]; at < &self->at[of->end]; at++) {
+        if (at->state != TRM_SOFT_IDLE)
+            return false;
+        if (at->attempts > in->like.attempts)
+            in->like.attempts = at->attempts;
+        if (at->returns > in->like.returns)
+            in->like.returns = at->returns;
+    }
+    trm_sparse_array_clear(self->at, of->begin, of->end, sizeof *self->at);
+    trm_sparse_array_clear(self->links, of->begin, of->end, sizeof *self->links);
+    free(in->preferred);
+    in->preferred = NULL;
+    in->is_released = true;
     return true;
 }
 
@@ -94,8 +131,8 @@ void trm_tasks_destroy(trm_tasks *self)
     for (uint32_t i = 0; i < self->stages_count; i++)
         free(self->stage[i].preferred);
     free(self->stage);
-    free(self->at);
-    free(self->links);
+    trm_sparse_array_free(self->at);
+    trm_sparse_array_free(self->links);
     free(self);
 }
 
@@ -124,7 +161,7 @@ static uint32_t preferred_rank(const trm_tasks *self, uint32_t number, uint32_t 
     const trm_stage *at = &self->stages->at[number];
     if (at->kind == TRM_STAGE_DRIVER) /* there its orders and reports cross no network */
         return self->turn->own_rank;
-    return trm_partition_home(task - at->begin, at->end - at->begin, self->turn->config->ranks);
+    return trm_ranks_home(self->ranks, task - at->begin, at->end - at->begin);
 }
 
 static trm_task_list *list_of(trm_tasks *self, uint32_t number, uint32_t task)
@@ -138,6 +175,7 @@ static uint32_t leave(trm_tasks *self, uint32_t task)
 {
     uint32_t number = trm_stages_find(self->stages, task);
     trm_soft_task *at = &self->at[task];
+    need_rows(self, number);
     if (at->state == TRM_SOFT_QUEUED) {
         trm_task_list_remove(list_of(self, number, task), self->links, task);
         self->stage[number].is.waiting--;
@@ -192,6 +230,7 @@ bool trm_tasks_hung(trm_tasks *self, uint32_t task)
 
 bool trm_tasks_lost(trm_tasks *self, uint32_t task, uint8_t returns)
 {
+    need_rows(self, trm_stages_find(self->stages, task));
     if (self->at[task].returns > TRM_TASK_RETURNS_MAX - returns)
         return false;
     self->at[task].returns += returns;

@@ -54,6 +54,9 @@ trm_status trm_tasks_create(trm_tasks **out, const trm_turn *turn, trm_ranks *ra
 void trm_tasks_destroy(trm_tasks *self); /* NULL is fine */
 bool trm_tasks_grow(trm_tasks *self);    /* call after stages are added; false: no memory */
 
+/* Frees what the stage takes for each task and rank. Returns false unless all its tasks are IDLE. */
+bool trm_tasks_release(trm_tasks *self, uint32_t stage);
+
 const trm_soft_task *trm_tasks_at(const trm_tasks *self, uint32_t task);
 const trm_soft_stage *trm_tasks_stage(const trm_tasks *self, uint32_t stage);
 /* Whether the stage has waiting tasks that need only a rank to run. */

@@ -4,6 +4,7 @@
 #include "jobs/model/placement.h"
 #include "runtime/base/clock.h"
 #include "runtime/base/diag.h"
+#include "runtime/base/sparse_array.h"
 #include "workers/runs/run_store.h"
 
 #include <assert.h>
@@ -95,12 +96,8 @@ static bool make_known(trm_shuffle *self)
     for (uint32_t i = self->preferred; i < self->stages.count; i++)
         tasks =
             self->stages.at[i].partitions && self->stages.at[i].end > tasks ? self->stages.at[i].end : tasks;
-    known *grown = realloc(self->known, tasks * sizeof *grown + 1);
-    if (!grown)
+    if (!trm_sparse_array_grow((void **)&self->known, tasks, sizeof *self->known))
         return false;
-    for (uint32_t i = self->tasks; i < tasks; i++)
-        grown[i] = (known){.rank = NOWHERE};
-    self->known = grown;
     self->tasks = tasks;
     return true;
 }
@@ -160,7 +157,7 @@ void trm_shuffle_destroy(trm_shuffle *self)
     for (uint32_t i = 0; self->store && i < self->ranks; i++)
         free(self->store[i]);
     free(self->store);
-    free(self->known);
+    trm_sparse_array_free(self->known);
     trm_partition_sets_close(&self->partitions);
     trm_stages_close(&self->stages);
     free(self->later);
@@ -265,7 +262,7 @@ static void place(trm_shuffle *self, range *of, uint32_t task)
     const known *at = &self->known[task];
     input *in = input_of(of, task);
     in->state = UNKNOWN;
-    if (at->rank == NOWHERE)
+    if (!at->is_located)
         return;
     if (at->rank == EMPTY || !has_pairs(self, of, task, of->first, of->last)) {
         in->is_void = true;
@@ -484,7 +481,7 @@ void trm_shuffle_forget(trm_shuffle *self, uint32_t stage, void (*remove)(void *
     }
     for (uint32_t task = at->begin; task < at->end; task++) {
         const known *it = &self->known[task];
-        if (it->rank == EMPTY)
+        if (!it->is_located)
             continue;
         if (it->rank == self->rank &&
             trm_run_name(self->run_store, self->sender->epoch, task, it->attempt, run, sizeof run) == TRM_OK)
@@ -492,8 +489,9 @@ void trm_shuffle_forget(trm_shuffle *self, uint32_t stage, void (*remove)(void *
         for (range *of = self->ranges; of; of = of->next)
             if (reads(of, task))
                 clear(self, of, task, it->attempt);
-        self->known[task] = (known){.rank = NOWHERE}; /* a reader must wait until it is made again */
     }
+    /* A reader must wait until they are announced again. */
+    trm_sparse_array_clear(self->known, at->begin, at->end, sizeof *self->known);
 }
 
 /* Whether an input stays valid when the same attempt's output moves to `rank`. */
@@ -506,10 +504,11 @@ void trm_shuffle_output(trm_shuffle *self, const trm_output_at *at, trm_partitio
 {
     if (at->task >= self->tasks || at->rank >= self->ranks)
         return;
-    known old = self->known[at->task], new = {.attempt = at->attempt, .rank = at->empty ? EMPTY : at->rank};
-    if (old.attempt == new.attempt && old.rank == new.rank)
+    known old = self->known[at->task],
+          new = {.is_located = true, .attempt = at->attempt, .rank = at->empty ? EMPTY : at->rank};
+    if (old.is_located && old.attempt == new.attempt &&old.rank == new.rank)
         return;
-    bool moved = old.rank != NOWHERE && old.attempt == new.attempt &&new.rank != EMPTY &&old.rank != EMPTY;
+    bool moved = old.is_located && old.attempt == new.attempt &&new.rank != EMPTY &&old.rank != EMPTY;
     for (range *of = self->ranges; of; of = of->next) {
         if (!reads(of, at->task))
             continue;

@@ -5,7 +5,6 @@
 #include "workers/shuffle/packer.h"
 #include "workers/shuffle/shuffle.h"
 
-#define NOWHERE UINT32_MAX     /* known.rank: no commit is known */
 #define EMPTY (UINT32_MAX - 1) /* known.rank: committed, but emitted nothing */
 #define RANGES_MAX 4096u       /* reduces of other ranks' partitions at once */
 
@@ -18,11 +17,12 @@ typedef enum input_state {
 
 typedef struct known {
     uint32_t attempt, rank;
+    bool is_located; /* else no commit is known, and all is zero */
     /* These flags outlive the range that set them: */
-    bool fetch_only; /* it cannot be opened in place */
-    bool was_bad;    /* a task could not read a fetched slice of it */
-    bool alone;      /* it was in a pack that a task could not read */
-    bool is_lost;    /* reported as LOST; cleared at the next retry */
+    bool fetch_only : 1; /* it cannot be opened in place */
+    bool was_bad : 1;    /* a task could not read a fetched slice of it */
+    bool alone : 1;      /* it was in a pack that a task could not read */
+    bool is_lost : 1;    /* reported as LOST; cleared at the next retry */
 } known;
 
 /* The state of one task's output within a range. */
@@ -82,7 +82,7 @@ struct trm_shuffle {
     uint32_t rank, ranks;
     uint32_t tasks;                /* size of `known`: up to the last task whose run is read */
     char **store;                  /* by rank; NULL: cannot be opened here */
-    known *known;                  /* by task */
+    known *known;                  /* by task; a sparse array */
     trm_partition_sets partitions; /* of the runs in `known` */
     range *ranges;                 /* those that prefer this rank first */
     uint32_t ranges_count;

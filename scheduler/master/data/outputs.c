@@ -5,14 +5,12 @@
 
 #include "runtime/base/crc32c.h"
 #include "runtime/base/diag.h"
+#include "runtime/base/sparse_array.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define FRAME_MAX 4096u          /* runs in one OUTPUTS */
-#define FRAME_BYTES 131072u      /* it takes no further run beyond this size */
-#define TELL_RANK_US 10u         /* pause per rank between OUTPUTS, so large jobs batch more */
 #define REFS_MAX 4096u           /* runs per LOST or MOVE command */
 #define LOOK_STEP_MAX 32768u     /* tasks checked per step for runs of lost ranks */
 #define UNREADABLE_MAX 10u       /* times that an unreadable run is replaced before the job fails */
@@ -49,11 +47,8 @@ struct trm_outputs {
     trm_ranks *ranks;
     trm_tasks *tasks;
     trm_replicas *replicas;
-    uint32_t *list; /* tasks whose runs are announced, in order */
-    size_t count, room;
-    size_t *told;    /* per rank: entries of `list` sent so far */
-    bool due;        /* some rank has not been sent the whole list */
-    uint64_t due_ns; /* earliest time for the next OUTPUTS */
+    trm_locations *locations;
+
     trm_left_store *stores;
     trm_left_store *bucket[STORE_BUCKETS]; /* by epoch and path */
     /* time of the last RECOVER or RECOVERED; per rank, because a rank takes over one store at a time, and a
@@ -121,95 +116,9 @@ static bool room_for_one(void **items, size_t *room, size_t count, size_t item_b
     return true;
 }
 
-/* ---- Announcing run locations ------------------------------------------------------------------- */
-
-static void tell(trm_outputs *self, uint32_t task)
+trm_locations *trm_outputs_locations(const trm_outputs *self)
 {
-    if (!room_for_one((void **)&self->list, &self->room, self->count, sizeof *self->list)) {
-        no_memory(self);
-        return;
-    }
-    self->list[self->count++] = task;
-    self->due = true;
-}
-
-/* Skips a run that is no longer live. It is announced when it is live again. */
-static void put_output(const trm_outputs *self, uint32_t number, trm_partition_set *latest, trm_writer *frame)
-{
-    const trm_table_task *task = known(self, number);
-    /* An empty run has no location, and its rank may come from a launch with more ranks. */
-    trm_output_at output = {
-        .task = number, .attempt = task->attempt, .rank = task->empty ? 0 : task->rank, .empty = task->empty};
-    if (is_live(self, number))
-        trm_location_encode(&output, trm_table_partitions(self->turn->job, number), latest, frame);
-}
-
-/* Builds an OUTPUTS frame from list[at] on. Returns the index where the next frame begins. */
-static size_t compose(trm_outputs *self, size_t at)
-{
-    size_t end = self->count - at > FRAME_MAX ? at + FRAME_MAX : self->count;
-    trm_writer *frame = trm_ranks_frame(self->ranks, TRM_WIRE_OUTPUTS);
-    trm_partition_set latest = {0};
-    for (; at < end && frame->len < FRAME_BYTES; at++)
-        put_output(self, self->list[at], &latest, frame);
-    return at;
-}
-
-/* Sends a moved run's location to this rank only. Every rank may complain about the run, and a broadcast per
- * complaint would repeat it to all. If the send queue is full, the rank will complain again. */
-static void tell_one(trm_outputs *self, uint32_t task, uint32_t rank)
-{
-    if (!trm_outputs_are_told(self, rank) || trm_ranks_at(self->ranks, rank)->setup_due)
-        return; /* tell_all will send it */
-    put_output(self, task, &(trm_partition_set){0}, trm_ranks_frame(self->ranks, TRM_WIRE_OUTPUTS));
-    trm_ranks_send(self->ranks, rank);
-}
-
-/* Ranks are usually at the same position in the list, so one frame serves many. */
-static bool tell_all(trm_outputs *self, uint64_t *wake_ns)
-{
-    bool any = false, left = false;
-    size_t begin = SIZE_MAX, end = 0;
-    for (uint32_t i = 0; i < self->turn->config->ranks; i++) {
-        const trm_rank *rank = trm_ranks_at(self->ranks, i);
-        if (rank->state != TRM_RANK_READY || self->told[i] == self->count)
-            continue;
-        if (!rank->setup_due && self->told[i] != begin) {
-            begin = self->told[i];
-            end = compose(self, begin);
-        }
-        if (!rank->setup_due && trm_ranks_send(self->ranks, i) == TRM_OK) {
-            self->told[i] = end;
-            any = true;
-        } else {
-            trm_wake_at(wake_ns, trm_turn_in(self->turn, TRM_SEND_AGAIN_MS));
-        }
-        left |= self->told[i] != self->count;
-    }
-    self->due = left;
-    self->due_ns = self->turn->now_ns + (uint64_t)self->turn->config->ranks * TELL_RANK_US * 1000;
-    return any;
-}
-
-static bool tell_step(trm_outputs *self, uint64_t *wake_ns)
-{
-    if (!self->due || !self->count)
-        return false;
-    if (self->turn->now_ns >= self->due_ns)
-        return tell_all(self, wake_ns);
-    trm_wake_at(wake_ns, self->due_ns);
-    return false;
-}
-
-void trm_outputs_tell_again(trm_outputs *self, uint32_t rank)
-{
-    self->told[rank] = 0;
-    self->due = true;
-}
-
-bool trm_outputs_are_told(const trm_outputs *self, uint32_t rank)
-{
-    return self->told[rank] == self->count;
+    return self->locations;
 }
 
 /* ---- Changes ---------------------------------------------------------------------------------------- */
@@ -351,14 +260,15 @@ void trm_outputs_lost(trm_outputs *self, const trm_output_ref *ref)
         return;
     trm_tasks_rest(self->tasks, ref->task);
     const trm_table_task *was = known(self, ref->task);
+    look_again(self); /* its inputs may be needed again; after FORGET, the table may have refused */
     if (was->state != TRM_TASK_PENDING)
         return;
     /* A working rank that has lost a run may have a bad disk, and lose the next one too. */
-    bool suspect = was->epoch == self->turn->epoch && was->rank < self->turn->config->ranks &&
+    bool suspect = !was->dropped && was->epoch == self->turn->epoch &&
+                   was->rank < self->turn->config->ranks &&
                    trm_rank_works(trm_ranks_at(self->ranks, was->rank));
     trm_tasks_keep_from(self->tasks, ref->task, suspect ? was->rank : TRM_RANK_NONE);
     trm_tasks_queue(self->tasks, ref->task, true);
-    look_again(self); /* the task's inputs may be needed again */
 }
 
 /* ---- Reports of unreadable runs ---------------------------------------------------------------------- */
@@ -373,7 +283,7 @@ void trm_outputs_complaint(trm_outputs *self, uint32_t from, const trm_output_at
     if (rank && (rank->state == TRM_RANK_ABSENT || trm_rank_has_left(rank)))
         return; /* the owner may still come; else its store is taken over */
     if (known(self, task)->attempt != at->attempt || has_it != at->rank) {
-        tell_one(self, task, from); /* the run has moved */
+        trm_locations_tell_one(self->locations, task, from); /* the run has moved */
         return;
     }
     if (!is_of_use(self, task))
@@ -437,9 +347,8 @@ static void store_free(trm_outputs *self, trm_left_store *gone)
 /* Adds the task's run to those to take over from `store`. False: no memory. */
 static bool store_put(trm_outputs *self, trm_left_store *store, uint32_t task)
 {
-    if (!self->links)
-        self->links = malloc(self->turn->job->parts_begin * sizeof *self->links);
-    if (!self->links || !store)
+    if (!store ||
+        !trm_sparse_array_grow((void **)&self->links, self->turn->job->parts_begin, sizeof *self->links))
         return false;
     trm_task_list_put(&store->tasks, self->links, task);
     trm_tasks_decide(self->tasks, task, TRM_SOFT_RECOVERED, store->rank, known(self, task)->attempt);
@@ -511,9 +420,9 @@ trm_status trm_outputs_create(trm_outputs **out, const trm_turn *turn, trm_event
     if (made) {
         *self = (trm_outputs){.turn = turn, .events = events, .proposals = proposals, .ranks = ranks};
         trm_restores_init(&self->restores, turn, events, ranks);
-        self->told = calloc(turn->config->ranks, sizeof *self->told);
+        self->locations = trm_locations_create(turn, ranks);
         self->heard_ns = calloc(turn->config->ranks, sizeof *self->heard_ns);
-        made = self->told && self->heard_ns;
+        made = self->locations && self->heard_ns;
     }
     for (uint32_t i = 0; made && i < turn->table->members_count; i++) {
         const trm_member *member = &turn->table->members[i];
@@ -538,10 +447,9 @@ void trm_outputs_destroy(trm_outputs *self)
         self->stores = next;
     }
     trm_restores_close(&self->restores);
-    free(self->list);
-    free(self->told);
+    trm_locations_destroy(self->locations);
     free(self->heard_ns);
-    free(self->links);
+    trm_sparse_array_free(self->links);
     free(self->changes);
     free(self);
 }
@@ -550,24 +458,24 @@ trm_status trm_outputs_begin(trm_outputs *self, trm_tasks *tasks, trm_replicas *
 {
     self->tasks = tasks;
     self->replicas = replicas;
-    for (uint32_t i = 0; i < self->turn->job->parts_begin; i++) {
-        if (!has_run(self, i) || !is_live(self, i))
-            continue;
-        tell(self, i);
-        trm_replicas_want(replicas, i);
+    const trm_table_job *job = self->turn->job;
+    for (uint32_t stage = trm_table_next_active(job, 0); stage < job->stages.count;
+         stage = trm_table_next_active(job, stage + 1)) {
+        const trm_stage *at = &job->stages.at[stage];
+        for (uint32_t i = at->begin; at->partitions && i < at->end; i++) {
+            if (!is_live(self, i))
+                continue;
+            trm_locations_add(self->locations, i);
+            trm_replicas_want(replicas, i);
+        }
     }
     look_again(self); /* for runs of ranks already lost, and of earlier launches */
     return TRM_OK;
 }
 
-bool trm_outputs_grow(trm_outputs *self)
+void trm_outputs_grow(trm_outputs *self)
 {
-    trm_task_link *links =
-        self->links ? realloc(self->links, self->turn->job->parts_begin * sizeof *links) : NULL;
-    bool grown = links || !self->links;
-    self->links = links ? links : self->links;
     look_again(self); /* a driver may ask for runs that were long unneeded */
-    return grown;
 }
 
 /* ---- Ranks that are gone ---------------------------------------------------------------------------- */
@@ -659,7 +567,7 @@ static bool look_step(trm_outputs *self, uint64_t *wake_ns)
 /* The rank may have left since it reported the run. */
 void trm_outputs_committed(trm_outputs *self, uint32_t task, uint32_t rank)
 {
-    tell(self, task);
+    trm_locations_add(self->locations, task);
     trm_replicas_want(self->replicas, task);
     if (trm_rank_has_left(trm_ranks_at(self->ranks, rank)) && !known(self, task)->empty &&
         trm_turn_runs(self->turn) && !take_over(self, task, rank))
@@ -817,5 +725,5 @@ bool trm_outputs_step(trm_outputs *self, uint64_t *wake_ns)
     }
     trm_restores_step(&self->restores, wake_ns);
     any |= changes_step(self);
-    return tell_step(self, wake_ns) || any;
+    return trm_locations_step(self->locations, wake_ns) || any;
 }

@@ -1,6 +1,6 @@
 /* Tracks the location of each task's run, and recovers runs that are lost.
  *
- *     committed ─▶ OUTPUTS to all ranks, in commit order; each rank has its own position in that list
+ *     committed ─▶ OUTPUTS to its readers (locations.h)
  *     LOST from a rank ─▶ LOST command ─▶ the task runs again
  *     runs of an earlier launch or a silent rank ─▶ RECOVER to a rank on the same host ─▶ RECOVERED
  *          ├─ found:   MOVE command ─▶ OUTPUTS
@@ -13,6 +13,7 @@
 #define TRM_SCHEDULER_MASTER_OUTPUTS_H
 
 #include "scheduler/master/proposals.h"
+#include "scheduler/master/data/locations.h"
 #include "scheduler/master/data/replicas.h"
 #include "scheduler/master/data/restores.h"
 
@@ -42,14 +43,12 @@ bool trm_outputs_restored(trm_outputs *self, uint32_t from, const trm_transferre
 /* Call when the table has recorded that the task's run is on `rank`. */
 void trm_outputs_committed(trm_outputs *self, uint32_t task, uint32_t rank);
 void trm_outputs_adopted(trm_outputs *self, uint32_t rank, const trm_output_ref *ref, bool accepted);
-/* Call after stages were added. False: no memory. */
-bool trm_outputs_grow(trm_outputs *self);
+/* Call after stages were added. */
+void trm_outputs_grow(trm_outputs *self);
 void trm_outputs_lost(trm_outputs *self, const trm_output_ref *ref);
 
 void trm_outputs_rank_left(trm_outputs *self, uint32_t rank);
-void trm_outputs_tell_again(trm_outputs *self, uint32_t rank);
-/* the rank has been sent all run locations */
-bool trm_outputs_are_told(const trm_outputs *self, uint32_t rank);
+trm_locations *trm_outputs_locations(const trm_outputs *self);
 /* Whether all run locations are known, with no scan or takeover pending. */
 bool trm_outputs_are_settled(const trm_outputs *self);
 /* Whether this launch has had to restore runs, or to repeat the tasks of an earlier one. */

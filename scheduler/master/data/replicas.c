@@ -2,6 +2,7 @@
 #include "scheduler/master/data/replicas.h"
 
 #include "runtime/base/diag.h"
+#include "runtime/base/sparse_array.h"
 
 #include <stdlib.h>
 
@@ -64,11 +65,19 @@ static const trm_table_task *known(const trm_replicas *self, uint32_t task)
     return &self->turn->job->task[task];
 }
 
+/* Skips the rest of a forgotten stage. */
+static uint32_t next_task(const trm_replicas *self, uint32_t task)
+{
+    const trm_stages *stages = &self->turn->job->stages;
+    return known(self, task)->state == TRM_TASK_FORGOTTEN ? stages->at[trm_stages_find(stages, task)].end
+                                                          : task + 1;
+}
+
 /* Also true for a job resumed with --replicas 1: the previous launch may have left replicas. */
 static bool are_of_use(const trm_replicas *self)
 {
     bool any = self->turn->config->spec->replicas > 1;
-    for (uint32_t i = 0; i < self->count && !any; i++)
+    for (uint32_t i = 0; i < self->count && !any; i = next_task(self, i))
         any = known(self, i)->state == TRM_TASK_COMMITTED && known(self, i)->epoch != self->turn->epoch;
     return any;
 }
@@ -90,15 +99,16 @@ trm_status trm_replicas_create(trm_replicas **out, const trm_turn *turn, trm_eve
         *out = self;
         return TRM_OK;
     }
-    self->of = calloc(self->count, sizeof *self->of);
+    trm_sparse_array_grow((void **)&self->of, self->count, sizeof *self->of);
     self->copier = calloc(turn->config->ranks, sizeof *self->copier);
     if (!self->of || !self->copier) {
         trm_replicas_destroy(self);
         return trm_err_set(err, TRM_ENOMEM, "no memory for the copies of %u runs", turn->job->parts_begin);
     }
-    for (uint32_t i = 0; i < self->count; i++)
-        self->of[i].epoch =
-            known(self, i)->state == TRM_TASK_COMMITTED ? known(self, i)->epoch : (uint32_t)turn->epoch;
+    for (uint32_t i = 0; i < self->count; i = next_task(self, i))
+        if (known(self, i)->state != TRM_TASK_FORGOTTEN)
+            self->of[i].epoch =
+                known(self, i)->state == TRM_TASK_COMMITTED ? known(self, i)->epoch : (uint32_t)turn->epoch;
     *out = self;
     return TRM_OK;
 }
@@ -107,14 +117,22 @@ bool trm_replicas_grow(trm_replicas *self)
 {
     uint32_t count = self->turn->job->parts_begin;
     if (self->of) {
-        copy *of = realloc(self->of, ((size_t)count + 1) * sizeof *of);
-        if (!of)
+        if (!trm_sparse_array_grow((void **)&self->of, count, sizeof *self->of))
             return false;
         for (uint32_t i = self->count; i < count; i++)
-            of[i] = (copy){.epoch = (uint32_t)self->turn->epoch};
-        self->of = of;
+            self->of[i] = (copy){.epoch = (uint32_t)self->turn->epoch};
     }
     self->count = count;
+    return true;
+}
+
+bool trm_replicas_release(trm_replicas *self, uint32_t stage)
+{
+    const trm_stage *at = &self->turn->job->stages.at[stage];
+    for (uint32_t i = at->begin; self->of && i < at->end; i++)
+        if (self->of[i].queued || self->of[i].state == COPY_ASKED)
+            return false;
+    trm_sparse_array_clear(self->of, at->begin, at->end, sizeof *self->of);
     return true;
 }
 
@@ -122,7 +140,7 @@ void trm_replicas_destroy(trm_replicas *self)
 {
     if (!self)
         return;
-    free(self->of);
+    trm_sparse_array_free(self->of);
     free(self->copier);
     free(self);
 }
@@ -207,11 +225,14 @@ bool trm_replicas_may_come(const trm_replicas *self)
 uint64_t trm_replicas_missing(const trm_replicas *self)
 {
     uint64_t missing = 0;
-    for (uint32_t i = 0; self->of && i < self->count; i++) {
-        bool has_one = self->of[i].state == COPY_HELD && self->of[i].held_epoch == self->turn->epoch;
-        missing += known(self, i)->state == TRM_TASK_COMMITTED && !known(self, i)->empty && !has_one &&
-                   is_kept_twice(self, i);
-    }
+    const trm_table_job *job = self->turn->job;
+    for (uint32_t stage = job->stages.count; self->of && trm_stage_set_previous(&job->active, &stage);)
+        for (uint32_t i = job->stages.at[stage].begin; i < job->stages.at[stage].end && i < self->count;
+             i++) {
+            bool has_one = self->of[i].state == COPY_HELD && self->of[i].held_epoch == self->turn->epoch;
+            missing += known(self, i)->state == TRM_TASK_COMMITTED && !known(self, i)->empty && !has_one &&
+                       is_kept_twice(self, i);
+        }
     return missing;
 }
 

@@ -53,4 +53,7 @@ void trm_replicas_rank_left(trm_replicas *self, uint32_t rank);
 /* `settled`: the locations of the runs are known. No replicas are requested until then. */
 bool trm_replicas_step(trm_replicas *self, bool settled, uint64_t *wake_ns);
 
+/* Frees what a dropped stage takes for each task. Returns false while a copy is under way. */
+bool trm_replicas_release(trm_replicas *self, uint32_t stage);
+
 #endif

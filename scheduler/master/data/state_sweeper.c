@@ -51,7 +51,8 @@ static bool is_useless(const trm_turn *turn, const char *name)
     if (rest == name || task >= job->tasks || job->task[task].state == TRM_TASK_PENDING)
         return false;
     uint32_t stage = trm_stages_find(&job->stages, (uint32_t)task);
-    if (!job->stages.at[stage].partitions || !trm_table_is_unsaved(&job->task[task]))
+    bool may_run_again = job->stage[stage].is_forgotten || trm_table_is_unsaved(&job->task[task]);
+    if (!job->stages.at[stage].partitions || !may_run_again)
         return true;
     bool has_later_checkpoint =
         trm_stage_set_next(&job->saved, stage + 1, job->stages.count) < job->stages.count;
