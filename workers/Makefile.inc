@@ -43,6 +43,7 @@ libtrm_la_SOURCES += workers/runs/run_writer.c workers/runs/run_writer.h
 libtrm_la_SOURCES += workers/runs/scratch.c workers/runs/scratch.h
 libtrm_la_SOURCES += workers/runs/timed_fs.c workers/runs/timed_fs.h
 
+libtrm_la_SOURCES += workers/runs/logged_runs.c workers/runs/logged_runs.h
 libtrm_la_SOURCES += workers/shuffle/copies.c workers/shuffle/copies.h
 libtrm_la_SOURCES += workers/shuffle/fetch.c workers/shuffle/fetch.h
 libtrm_la_SOURCES += workers/shuffle/fetch_file.c workers/shuffle/fetch_file.h
@@ -112,6 +113,8 @@ libtrm_la_SOURCES += workers/task/rounds/pair_blocks.c workers/task/rounds/pair_
 libtrm_la_SOURCES += workers/task/shared/share_file.c workers/task/shared/share_file.h
 libtrm_la_SOURCES += workers/task/shared/driver_arrays.c workers/task/shared/driver_arrays.h
 libtrm_la_SOURCES += workers/task/shared/task_arrays.c workers/task/shared/task_arrays.h
+libtrm_la_SOURCES += workers/task/shared/value_file.c workers/task/shared/value_file.h
+libtrm_la_SOURCES += workers/task/shared/array_uses.c workers/task/shared/array_uses.h
 libtrm_la_SOURCES += workers/task/kernel_jobs.c workers/task/kernel_jobs.h
 libtrm_la_SOURCES += workers/task/kernel_note.c workers/task/kernel_note.h
 libtrm_la_SOURCES += workers/task/kernel_libraries.c workers/task/kernel_libraries.h

@@ -231,6 +231,8 @@ static trm_status run_task(trial *self, uint32_t task, trm_err *err)
         return trm_split_points_load(&self->split_points, self->env.fs, self->out, report->output[0].crc,
                                      err);
     }
+    if (trm_values_append(&self->calls.values, report->values, report->values_len) != TRM_OK)
+        return trm_err_set(err, TRM_ENOMEM, "no memory for the results of a task");
     return report->asked_len ? take_asked(self, report, err) : TRM_OK;
 }
 

@@ -9,6 +9,7 @@ void trm_calls_close(trm_calls *self)
     free(self->at);
     free(self->total);
     free(self->answered);
+    trm_values_close(&self->values);
     *self = (trm_calls){0};
 }
 

@@ -9,6 +9,7 @@
 
 #include "jobs/model/spec.h"
 #include "jobs/model/stage.h"
+#include "jobs/model/values.h"
 #include "jobs/trireme.h"
 #include "runtime/base/bytes.h"
 
@@ -22,7 +23,7 @@ typedef struct trm_call {
     uint8_t params_count;
     uint8_t param[TRM_CALL_PARAMS_MAX];  /* parameters that differ from the command line */
     uint64_t value[TRM_CALL_PARAMS_MAX]; /* their values, as raw bits */
-    uint64_t shared; /* the hash that names the file of its shared arrays; 0: it has none */
+    uint64_t shared;                     /* the key of the value with its shared arrays; 0: it has none */
     bool is_done;
     uint32_t answer; /* if is_done: index of its totals in trm_calls.total */
 } trm_call;
@@ -34,6 +35,7 @@ typedef struct trm_calls {
     uint32_t totals_count, totals_room;
     uint32_t *answered; /* the finished calls, in the order in which this list learnt their results */
     uint32_t answers, answers_room;
+    trm_values values; /* also of a program without a driver; only trm_calls_close touches them here */
 } trm_calls;
 
 void trm_calls_close(trm_calls *self); /* leaves an empty list */

@@ -152,4 +152,15 @@ void trm_metadata_decode(trm_metadata *self, trm_reader *in);
 /* Returns the CRC of the description without its parameters and its kernel, or 0 if out of memory. */
 uint32_t trm_metadata_checksum(const trm_metadata *self);
 
+/* The data sets that a job reads, as sources or side inputs, as bits. */
+static inline uint32_t trm_job_data_read(const trm_metadata_job *of)
+{
+    uint32_t read = 0;
+    for (uint32_t i = 0; i < of->sources_count; i++)
+        read |= of->data[i] ? 1u << (of->data[i] - 1) : 0;
+    for (uint32_t i = 0; i < of->sides; i++)
+        read |= 1u << of->side[i];
+    return read;
+}
+
 #endif

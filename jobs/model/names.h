@@ -57,6 +57,7 @@
 #define TRM_BINDINGS_NAME "bindings"
 #define TRM_NAMED_FILES_NAME "named-files"
 #define TRM_STARTS_NAME "task-starts"
+#define TRM_VALUES_NAME "side-0."                /* the number of a file of values follows */
 #define TRM_SIDE_NAME "side-"                    /* the numbers of a task and a data set follow */
 #define TRM_CHECKPOINT_NAME "trireme.checkpoint" /* a plainer name may be the user's, with --state */
 #define TRM_TASK_STATES_NAME "trireme.tasks"

@@ -17,10 +17,13 @@ void trm_update_encode(const trm_stages *stages, const trm_calls *calls, trm_upd
     uint32_t answers_end = end_of(sent->answers, calls->answers, TRM_UPDATE_CALLS_MAX);
     while (to.answers < answers_end && calls->answered[to.answers] < to.calls)
         to.answers++;
-    to.is_whole = to.stages == stages->count && to.calls == calls->count && to.answers == calls->answers;
+    size_t values_len = trm_values_next_len(&calls->values, sent->values);
+    to.values = sent->values + values_len;
+    to.is_whole = trm_update_mark_equals(to, trm_update_mark_of(stages, calls));
     trm_put_varint(out, sent->stages);
     trm_put_varint(out, sent->calls);
     trm_put_varint(out, sent->answers);
+    trm_put_varint(out, sent->values);
     trm_stages_encode_range(stages, sent->stages, to.stages, out);
     trm_put_varint(out, to.calls - sent->calls);
     for (uint32_t i = sent->calls; i < to.calls; i++)
@@ -32,6 +35,7 @@ void trm_update_encode(const trm_stages *stages, const trm_calls *calls, trm_upd
         if (call->totals_count)
             trm_put_bytes(out, &calls->total[call->answer], call->totals_count * sizeof(double));
     }
+    trm_put_blob(out, values_len ? calls->values.entries.data + sent->values : NULL, values_len);
     trm_put_u8(out, to.is_whole);
     *sent = to;
 }
@@ -78,22 +82,28 @@ trm_status trm_update_decode(trm_stages *stages, trm_calls *calls, trm_update_ma
     trm_update_mark at = {.stages = (uint32_t)trm_get_varint_max(in, TRM_STAGES_MAX)};
     at.calls = (uint32_t)trm_get_varint_max(in, TRM_CALLS_MAX);
     at.answers = (uint32_t)trm_get_varint_max(in, TRM_CALLS_MAX);
-    bool follows =
-        at.stages == received->stages && at.calls == received->calls && at.answers == received->answers;
+    at.values = trm_get_varint(in);
+    bool follows = trm_update_mark_equals(at, *received);
     if (!trm_reader_ok(in))
         return TRM_ECORRUPT;
-    if (!follows && (at.stages || at.calls || at.answers))
+    if (!follows && (at.stages || at.calls || at.answers || at.values))
         return TRM_AGAIN;
     trm_status status = trm_stages_decode_range(stages, &at.stages, in);
     if (status == TRM_OK)
         status = decode_calls(calls, &at.calls, in);
     if (status == TRM_OK)
         status = decode_answers(calls, &at.answers, in);
+    size_t values_len = 0;
+    const uint8_t *values = trm_get_blob(in, TRM_NEW_VALUES_BYTES_MAX, &values_len);
     at.is_whole = trm_get_varint_max(in, 1);
     if (status == TRM_OK && (!trm_reader_done(in) || !at.stages))
         status = TRM_ECORRUPT;
     if (status == TRM_OK && at.is_whole && at.stages < stages->count)
         status = TRM_EJOB;
+    size_t known = calls->values.entries.len - at.values;
+    if (status == TRM_OK && values_len > known)
+        status = trm_values_append(&calls->values, values + known, values_len - known);
+    at.values += values_len;
     if (status == TRM_OK) {
         *received = at;
         return TRM_OK;

@@ -43,11 +43,13 @@ trm_partition_set trm_partition_set_make(trm_writer *room, const uint32_t *numbe
     assert(covered <= partitions);
     if (!covered || !trm_writer_ok(room) || (partitions - covered) * SPARED_SHARE_MIN < partitions)
         return (trm_partition_set){0};
-    return (trm_partition_set){room->data, (uint32_t)room->len};
+    return (trm_partition_set){.bytes = room->data, .len = (uint32_t)room->len};
 }
 
 bool trm_partition_set_meets(trm_partition_set self, uint32_t first, uint32_t last)
 {
+    if (self.is_run)
+        return true;
     trm_reader in;
     if (!self.len)
         return true;
@@ -61,8 +63,28 @@ bool trm_partition_set_meets(trm_partition_set self, uint32_t first, uint32_t la
     return false;
 }
 
+void trm_partition_set_encode(trm_partition_set self, trm_writer *out)
+{
+    if (self.is_run)
+        trm_put_u8(out, 0);
+    trm_put_blob(out, self.bytes, self.len);
+}
+
+static trm_partition_set decode_run(trm_reader *in)
+{
+    size_t len = 0;
+    trm_get_u8(in);
+    const uint8_t *bytes = trm_get_blob(in, TRM_LOGGED_RUN_BYTES_MAX, &len);
+    if (len && trm_reader_ok(in))
+        return (trm_partition_set){.bytes = bytes, .len = (uint32_t)len, .is_run = true};
+    trm_reader_fail(in);
+    return (trm_partition_set){0};
+}
+
 trm_partition_set trm_partition_set_decode(trm_reader *in)
 {
+    if (trm_reader_left(in) && !*in->at)
+        return decode_run(in);
     trm_reader spans;
     size_t len = 0;
     uint64_t end = 0;
@@ -73,7 +95,7 @@ trm_partition_set trm_partition_set_decode(trm_reader *in)
         end += trm_get_varint_max(&spans, TRM_PARTITIONS_MAX) + 1;
     }
     if (len && trm_reader_done(&spans) && end <= TRM_PARTITIONS_MAX)
-        return (trm_partition_set){bytes, (uint32_t)len};
+        return (trm_partition_set){.bytes = bytes, .len = (uint32_t)len};
     trm_reader_fail(in);
     return (trm_partition_set){0};
 }
@@ -82,6 +104,7 @@ trm_partition_set trm_partition_set_decode(trm_reader *in)
 
 typedef struct kept_set {
     uint32_t len;
+    bool is_run;
     uint8_t bytes[];
 } kept_set;
 
@@ -133,6 +156,7 @@ bool trm_partition_sets_put(trm_partition_sets *self, const trm_stages *stages, 
     if (!copy)
         return false;
     copy->len = set.len;
+    copy->is_run = set.is_run;
     memcpy(copy->bytes, set.bytes, set.len);
     *find_slot(self, stage, task) = copy;
     return true;
@@ -143,7 +167,7 @@ trm_partition_set trm_partition_sets_get(const trm_partition_sets *self, uint32_
     kept_set **slot = find_slot(self, stage, task);
     if (!slot || !*slot)
         return (trm_partition_set){0};
-    return (trm_partition_set){(*slot)->bytes, (*slot)->len};
+    return (trm_partition_set){(*slot)->bytes, (*slot)->len, (*slot)->is_run};
 }
 
 void trm_partition_sets_forget(trm_partition_sets *self, uint32_t stage)

@@ -10,7 +10,8 @@
 
 #define CRC_AT (TRM_WIRE_HEADER_BYTES - 4u)
 #define TYPE_AT 6u
-#define PEER_BYTES_MIN 2u /* smallest encoded peer */
+#define KEPT_BYTES_MAX 66000u /* while a loop repeats more stages than this, no runs are removed */
+#define PEER_BYTES_MIN 2u     /* smallest encoded peer */
 
 static uint32_t frame_crc(const uint8_t *frame, size_t len)
 {
@@ -142,9 +143,14 @@ void trm_setup_encode_peer(uint32_t rank, const char *run_store, trm_writer *out
 
 void trm_setup_encode_tail(const trm_setup *self, trm_update_mark *sent, trm_writer *out)
 {
-    uint32_t count = self->drops_runs ? self->stages.count : 0;
-    trm_put_u8(out, self->drops_runs);
-    trm_stage_set_encode(&self->kept, count, out);
+    size_t begin = out->len;
+    trm_put_u8(out, true);
+    trm_stage_set_encode(&self->kept, self->stages.count, out);
+    if (!self->drops_runs || out->len - begin > KEPT_BYTES_MAX) {
+        out->len = begin;
+        trm_put_u8(out, false);
+        trm_stage_set_encode(&self->kept, 0, out);
+    }
     trm_update_encode(&self->stages, &self->calls, sent, out);
 }
 
@@ -156,10 +162,18 @@ void trm_setup_encode(const trm_setup *self, trm_writer *out)
     trm_setup_encode_tail(self, &(trm_update_mark){0}, out);
 }
 
-static void decode_kept(trm_setup *self, trm_reader *in)
+trm_status trm_setup_decode_tail(trm_setup *self, trm_reader *in)
 {
-    self->drops_runs = trm_get_varint_max(in, 1);
-    trm_stage_set_decode(&self->kept, TRM_STAGES_MAX, in);
+    trm_stage_set kept;
+    bool drops_runs = get_bool(in);
+    trm_stage_set_clear(&kept);
+    trm_stage_set_decode(&kept, TRM_STAGES_MAX, in);
+    trm_status status = trm_update_decode(&self->stages, &self->calls, &self->received, in);
+    if (status != TRM_OK)
+        return status;
+    self->drops_runs = drops_runs;
+    trm_stage_set_copy(&self->kept, &kept);
+    return TRM_OK;
 }
 
 static int by_rank(const void *a, const void *b)
@@ -193,8 +207,7 @@ trm_status trm_setup_decode(trm_setup *self, trm_reader *in)
     }
     if (found.peers)
         qsort(found.peers, found.peers_count, sizeof *found.peers, by_rank);
-    decode_kept(&found, in);
-    trm_status status = trm_update_decode(&self->stages, &self->calls, &self->received, in);
+    trm_status status = trm_setup_decode_tail(self, in);
     if (status != TRM_OK) {
         free(found.peers);
         return status;
@@ -203,6 +216,8 @@ trm_status trm_setup_decode(trm_setup *self, trm_reader *in)
     found.stages = self->stages;
     found.calls = self->calls;
     found.received = self->received;
+    found.drops_runs = self->drops_runs;
+    trm_stage_set_copy(&found.kept, &self->kept);
     *self = found;
     return TRM_OK;
 }
@@ -218,7 +233,7 @@ void trm_setup_close(trm_setup *self)
 /* Flags for the optional fields of orders and reports. */
 enum { WITH_PROBE = 1, WITH_SKIPS = 2, WITH_RECORD = 2, WITH_ASKED = 4, WITH_EFFORT = 8, WITH_WARNINGS = 16 };
 enum { WITH_COMMAND = 32, WITH_RESULT = 32, WITH_CAP = 64, WITH_PARTITIONS = 64, WITH_NO_INPUTS = 128 };
-enum { WITH_LIST = 4, WITH_ONLY_ENDS = 16 };
+enum { WITH_LIST = 4, WITH_ONLY_ENDS = 16, WITH_VALUES = 128 };
 
 static void put_command(const trm_command_order *self, trm_writer *out)
 {
@@ -454,6 +469,8 @@ void trm_report_encode(const trm_report *self, trm_writer *out)
         with |= WITH_RESULT;
     if (self->partitions.len)
         with |= WITH_PARTITIONS;
+    if (self->values_len)
+        with |= WITH_VALUES;
     trm_put_u8(out, (uint8_t)with);
     trm_put_varint(out, self->task);
     trm_put_varint(out, self->attempt);
@@ -479,14 +496,16 @@ void trm_report_encode(const trm_report *self, trm_writer *out)
     if (self->result_len)
         trm_put_blob(out, self->result, self->result_len);
     if (self->partitions.len)
-        trm_put_blob(out, self->partitions.bytes, self->partitions.len);
+        trm_partition_set_encode(self->partitions, out);
+    if (self->values_len)
+        trm_put_blob(out, self->values, self->values_len);
 }
 
 void trm_report_decode(trm_report *self, trm_reader *in)
 {
     memset(self, 0, sizeof *self);
     unsigned with = get_flags(in, WITH_PROBE | WITH_RECORD | WITH_ASKED | WITH_EFFORT | WITH_WARNINGS |
-                                      WITH_RESULT | WITH_PARTITIONS);
+                                      WITH_RESULT | WITH_PARTITIONS | WITH_VALUES);
     self->task = get_task(in);
     self->attempt = get_u32_varint(in);
     self->status = get_status(in);
@@ -529,6 +548,8 @@ void trm_report_decode(trm_report *self, trm_reader *in)
     }
     if (with & WITH_PARTITIONS)
         self->partitions = trm_partition_set_decode(in);
+    if (with & WITH_VALUES)
+        self->values = trm_new_values_get(&self->values_len, in);
     if (self->probe && (self->output[0].bytes || self->output[0].records))
         trm_reader_fail(in);
 }
@@ -563,13 +584,13 @@ void trm_location_encode(const trm_output_at *at, trm_partition_set partitions, 
 {
     trm_output_at head = *at;
     if (!at->empty && partitions.len) {
-        bool repeats =
-            partitions.len == latest->len && memcmp(partitions.bytes, latest->bytes, latest->len) == 0;
+        bool repeats = !partitions.is_run && !latest->is_run && partitions.len == latest->len &&
+                       memcmp(partitions.bytes, latest->bytes, latest->len) == 0;
         head.empty = repeats ? HAS_LATEST : HAS_SET;
     }
     trm_output_at_encode(&head, out);
     if (head.empty == HAS_SET)
-        trm_put_blob(out, partitions.bytes, partitions.len);
+        trm_partition_set_encode(partitions, out);
     if (!at->empty)
         *latest = partitions;
 }

@@ -5,6 +5,7 @@
  *       │ ◀───────────────── BEGIN ── │   from the coordinator: the launch's epoch and voters
  *       │ ◀───────────────── SETUP ── │   the plan is in the state directory (checksum)
  *       │ ── RESYNC ────────────────▶ │   the attempts that the rank still holds
+ *       │ ◀──────────────── UPDATE ── │   the tail of a SETUP: what a loop has added and dropped since
  *       │ ◀───────────────── ORDER ── │   run these attempts
  *       │ ◀──────────────── CANCEL ── │   stop these: another attempt finished first
  *       │ ◀──────────────── RECALL ── │   return these if they have not started: an executor is idle
@@ -58,7 +59,7 @@
 #include "runtime/base/status.h"
 
 #define TRM_WIRE_MAGIC 0x574d5254u /* "TRMW" */
-#define TRM_WIRE_VERSION 33u
+#define TRM_WIRE_VERSION 34u
 #define TRM_WIRE_HEADER_BYTES 28u
 #define TRM_PULSE_MS 200u
 #define TRM_MASTER_PULSE_MS 1000u
@@ -117,9 +118,10 @@ typedef enum trm_wire_type {
     TRM_WIRE_TRANSFERRED,
     TRM_WIRE_KILL,
     TRM_WIRE_LEASE,
-    TRM_WIRE_ROLL
+    TRM_WIRE_ROLL,
+    TRM_WIRE_UPDATE
 } trm_wire_type;
-#define TRM_WIRE_TYPE_MAX TRM_WIRE_ROLL
+#define TRM_WIRE_TYPE_MAX TRM_WIRE_UPDATE
 
 typedef struct trm_wire_header {
     uint8_t type;
@@ -281,6 +283,8 @@ typedef struct trm_report {
     const uint8_t *result; /* of a command, as in jobs/queue/queue_result.h; not copied */
     uint32_t result_len;
     trm_partition_set partitions; /* of its run */
+    const uint8_t *values;        /* its entries for jobs/model/values.h; not copied */
+    uint32_t values_len;
 } trm_report;
 
 typedef struct trm_output_at { /* a committed run */
@@ -411,6 +415,8 @@ void trm_setup_encode_tail(const trm_setup *self, trm_update_mark *sent, trm_wri
 /* Updates `self`, which is zeroed or holds the earlier frames, from the rest of `in`. Errors: those of
  * trm_update_decode; a frame of another plan is TRM_EJOB. Call trm_setup_close even after an error. */
 trm_status trm_setup_decode(trm_setup *self, trm_reader *in);
+/* The same for an UPDATE. */
+trm_status trm_setup_decode_tail(trm_setup *self, trm_reader *in);
 void trm_setup_close(trm_setup *self);
 void trm_order_encode(const trm_order *self, trm_writer *out); /* ORDER, RESYNC, ACK, CANCEL */
 void trm_order_decode(trm_order *self, trm_reader *in);

@@ -221,7 +221,14 @@ uint32_t trm_task_number_decode(uint32_t *previous, trm_reader *in)
 }
 
 /* Optional fields: most tasks write no file or add to no total, and few run a driver. */
-enum { COMMIT_FILES = 1, COMMIT_TOTALS = 2, COMMIT_ASKED = 4, COMMIT_PARTITIONS = 8, COMMIT_FLAGS = 15 };
+enum {
+    COMMIT_FILES = 1,
+    COMMIT_TOTALS = 2,
+    COMMIT_ASKED = 4,
+    COMMIT_PARTITIONS = 8,
+    COMMIT_VALUES = 16,
+    COMMIT_FLAGS = 31
+};
 
 void trm_commit_encode(const trm_commit *self, uint32_t *previous, trm_writer *out)
 {
@@ -229,6 +236,7 @@ void trm_commit_encode(const trm_commit *self, uint32_t *previous, trm_writer *o
     flags |= self->totals_len ? COMMIT_TOTALS : 0;
     flags |= self->asked_len ? COMMIT_ASKED : 0;
     flags |= self->partitions.len ? COMMIT_PARTITIONS : 0;
+    flags |= self->values_len ? COMMIT_VALUES : 0;
     trm_task_number_encode(self->task, previous, out);
     trm_put_u8(out, (uint8_t)flags);
     trm_put_varint(out, self->attempt);
@@ -241,7 +249,9 @@ void trm_commit_encode(const trm_commit *self, uint32_t *previous, trm_writer *o
     if (flags & COMMIT_ASKED)
         trm_put_blob(out, self->asked, self->asked_len);
     if (flags & COMMIT_PARTITIONS)
-        trm_put_blob(out, self->partitions.bytes, self->partitions.len);
+        trm_partition_set_encode(self->partitions, out);
+    if (flags & COMMIT_VALUES)
+        trm_put_blob(out, self->values, self->values_len);
 }
 
 void trm_commit_decode(trm_commit *self, uint32_t *previous, trm_reader *in)
@@ -262,6 +272,8 @@ void trm_commit_decode(trm_commit *self, uint32_t *previous, trm_reader *in)
     self->asked_len = (uint32_t)len;
     if (flags & COMMIT_PARTITIONS)
         self->partitions = trm_partition_set_decode(in);
+    if (flags & COMMIT_VALUES)
+        self->values = trm_new_values_get(&self->values_len, in);
     bool hollow = (flags & COMMIT_FILES && !trm_output_files_count(self->output)) ||
                   (flags & COMMIT_TOTALS && !self->totals_len) || (flags & COMMIT_ASKED && !len);
     if (hollow || flags & ~(unsigned)COMMIT_FLAGS)

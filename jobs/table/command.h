@@ -113,6 +113,8 @@ typedef struct trm_commit {
     const uint8_t *asked; /* not copied; as in trm_report */
     uint32_t asked_len;
     trm_partition_set partitions; /* of its run */
+    const uint8_t *values;        /* its entries for jobs/model/values.h; not copied */
+    uint32_t values_len;
 } trm_commit;
 
 typedef struct trm_failure {

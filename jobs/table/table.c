@@ -188,9 +188,9 @@ static void job_begin_epoch(trm_table_job *job, uint64_t epoch)
         for (uint32_t task = at->begin; task < at->end; task++) {
             trm_table_task *known = &job->task[task];
             known->failures = 0;
-            if (!at->partitions || known->state != TRM_TASK_COMMITTED || !known->empty)
+            if (!at->partitions || known->state != TRM_TASK_COMMITTED || trm_table_has_file(known))
                 continue;
-            known->epoch = (uint32_t)epoch; /* an empty output is readable everywhere */
+            known->epoch = (uint32_t)epoch; /* it is readable everywhere */
             job->stage[i].live++;
         }
     }
@@ -253,7 +253,7 @@ static void want_members(const trm_table *self, const trm_table_job *job, uint8_
         bool is_read = at->partitions && trm_table_may_want(job, i);
         for (uint32_t number = at->begin; is_read && number < at->end; number++) {
             const trm_table_task *task = &job->task[number];
-            if (task->state != TRM_TASK_COMMITTED || task->empty)
+            if (task->state != TRM_TASK_COMMITTED || !trm_table_has_file(task))
                 continue;
             uint32_t member = member_position(self, task->epoch, task->rank);
             if (member < self->members_count && self->members[member].epoch == task->epoch &&
@@ -410,6 +410,7 @@ static trm_status commit_apply(trm_table *self, trm_table_job *job, const trm_co
     task->empty = 1;
     for (uint32_t i = 0; i < (parts ? job->identity.outputs : 1); i++)
         task->empty &= commit->output[i].bytes == 0;
+    task->is_logged = commit->partitions.is_run && !task->empty && job->stages.at[stage].partitions;
     if (parts)
         memcpy(parts, commit->output, job->identity.outputs * sizeof *parts);
     if (job->stages.at[stage].kind == TRM_STAGE_SPLIT)
@@ -420,6 +421,8 @@ static trm_status commit_apply(trm_table *self, trm_table_job *job, const trm_co
     trm_stage_set_add(&job->stored, stage);
     if (task->counted)
         return TRM_OK;
+    if (trm_values_append(&job->calls.values, commit->values, commit->values_len) != TRM_OK)
+        return TRM_ENOMEM;
     trm_status status = count(job, stage, commit);
     trm_table_choose_side_tasks(job, stage, commit, self->epoch);
     return status;

@@ -52,17 +52,24 @@ typedef enum trm_table_task_state {
 } trm_table_task_state;
 
 typedef struct trm_table_task {
-    uint32_t attempt;     /* PENDING: attempts below it are fenced; else the committed one */
-    uint32_t epoch;       /* epoch of the commit or adoption */
-    uint32_t failed_high; /* 1 + the highest attempt whose failure was counted, saturating */
-    uint16_t rank;        /* rank of the commit or adoption */
-    uint8_t failures;     /* counted attempts of this epoch, saturating */
-    uint8_t state : 2;    /* trm_table_task_state */
-    uint8_t empty : 1;    /* nothing was written */
-    uint8_t counted : 1;  /* its counters were added; a recomputation adds none */
-    uint8_t dropped : 1;  /* ranks may have deleted its run and any replica */
-    uint8_t saved : 1;    /* the checkpoint has its run */
+    uint32_t attempt;      /* PENDING: attempts below it are fenced; else the committed one */
+    uint32_t epoch;        /* epoch of the commit or adoption */
+    uint32_t failed_high;  /* 1 + the highest attempt whose failure was counted, saturating */
+    uint16_t rank;         /* rank of the commit or adoption */
+    uint8_t failures;      /* counted attempts of this epoch, saturating */
+    uint8_t state : 2;     /* trm_table_task_state */
+    uint8_t empty : 1;     /* nothing was written */
+    uint8_t counted : 1;   /* its counters were added; a recomputation adds none */
+    uint8_t dropped : 1;   /* ranks may have deleted its run and any replica */
+    uint8_t saved : 1;     /* the checkpoint has its run */
+    uint8_t is_logged : 1; /* the table has its run, and no rank does (jobs/protocol/partition_set.h) */
 } trm_table_task;
+
+/* For a committed task that leaves a run: whether it needs a rank's store. */
+static inline bool trm_table_has_file(const trm_table_task *task)
+{
+    return !task->empty && !task->is_logged;
+}
 
 /* Whether the task is committed and launch `epoch` can read its output where the table says. */
 static inline bool trm_table_is_live(const trm_table_task *task, uint64_t epoch)
@@ -73,7 +80,7 @@ static inline bool trm_table_is_live(const trm_table_task *task, uint64_t epoch)
 /* For a task that leaves a run: whether only scratch has it. */
 static inline bool trm_table_is_unsaved(const trm_table_task *task)
 {
-    return task->state == TRM_TASK_COMMITTED && !task->empty && !task->saved;
+    return task->state == TRM_TASK_COMMITTED && trm_table_has_file(task) && !task->saved;
 }
 
 /* Progress of one stage, or the sum of several. */

@@ -6,7 +6,7 @@
  *   members: varint count, then each as in a MEMBER command
  *   job:     identity · stages · calls · varint state, exit code, submitted epoch, finished ms ·
  *            u32 split points · u8 has text · [string] · counters · totals ·
- *            totals of each unfinished call · each stage · skips · runs
+ *            totals of each unfinished call · each stage · skips · runs · from version 10, blob values
  *   stage:   varint failures, lost · from version 10, u8 its form · if it is forgotten, varint last attempt;
  *            else per task: u8 flags, then the fields that they select
  *   skips:   varint count, then each as varint task · varint record, in ascending order
@@ -186,7 +186,7 @@ static void runs_encode(const trm_table_job *job, trm_writer *out)
         trm_put_varint(out, end - begin);
         for (uint32_t i = begin; i < end && marks & MARK_PARTITIONS; i++) {
             trm_partition_set set = trm_table_partitions(job, i);
-            trm_put_blob(out, set.bytes, set.len);
+            trm_partition_set_encode(set, out);
         }
     }
 }
@@ -217,6 +217,7 @@ static trm_status runs_decode(trm_table_job *job, uint64_t epoch, trm_reader *in
                 !trm_partition_sets_put(&job->partitions, &job->stages, trm_stages_find(&job->stages, i), i,
                                         trm_partition_set_decode(in)))
                 return TRM_ENOMEM;
+            task->is_logged = marks & MARK_PARTITIONS && trm_table_partitions(job, i).is_run;
         }
     }
     return TRM_OK;
@@ -248,6 +249,7 @@ static void job_encode(const trm_table_job *job, trm_writer *out)
         trm_put_varint(out, job->skips[i].record);
     }
     runs_encode(job, out);
+    trm_put_blob(out, job->calls.values.entries.data, job->calls.values.entries.len);
 }
 
 /* Enforces the same limits as apply_skip. */
@@ -341,6 +343,11 @@ static trm_status job_decode(trm_table_job *job, uint32_t version, uint64_t epoc
     trm_status status = trm_reader_ok(in) ? skips_decode(job, in) : TRM_ECORRUPT;
     if (status == TRM_OK && version > TRM_TABLE_VERSION_MIN)
         status = runs_decode(job, epoch, in);
+    if (status == TRM_OK && version > VERSION_OF_0_4) {
+        size_t len = 0;
+        const uint8_t *values = trm_get_blob(in, trm_reader_left(in), &len);
+        status = trm_reader_ok(in) ? trm_values_append(&job->calls.values, values, len) : TRM_ECORRUPT;
+    }
     trm_table_find_use(job);
     return status;
 }

@@ -29,6 +29,10 @@ static bool lose(const change *self)
     self->task->attempt++;
     self->task->state = TRM_TASK_PENDING;
     self->task->saved = 0;
+    if (self->task->is_logged) /* cannot fail */
+        trm_partition_sets_put(&self->job->partitions, &self->job->stages, self->stage, self->ref.task,
+                               (trm_partition_set){0});
+    self->task->is_logged = 0;
     trm_stage_set_add(&self->job->active, self->stage);
     return true;
 }

@@ -92,6 +92,7 @@ static void drop(trm_table_job *job, uint32_t stage, uint64_t epoch)
             continue;
         job->stage[stage].live -= trm_table_is_live(task, epoch);
         task->dropped = 1;
+        task->is_logged = 0;
     }
     trm_partition_sets_forget(&job->partitions, stage);
 }

@@ -214,7 +214,8 @@ static bool feed(trm_dispatch *self, uint32_t number, uint32_t stage, bool *any,
     }
     if (!count)
         return true;
-    if (!trm_attempts_reserve(self->attempts, count) || trm_ranks_send(self->ranks, number) != TRM_OK) {
+    if (!trm_attempts_reserve(self->attempts, count) ||
+        trm_ranks_send_orders(self->ranks, number) != TRM_OK) {
         unpick(self, count);
         return false;
     }

@@ -56,7 +56,7 @@ struct trm_master {
     uint64_t progress; /* trm_time_limit_progress when this master began */
     trm_idle_advice idle_advice;
     trm_past_rounds past_rounds;
-    trm_state_sweeper state_sweeper;
+    trm_state_sweeper state_sweeper, array_sweeper;
     bool submitted;
     bool may_reclaim;   /* a rank is back, or a run was lost */
     trm_stage_set late; /* stages whose tasks would not finish in the time left */
@@ -231,6 +231,7 @@ void trm_master_destroy(trm_master *self)
     }
     trm_bye_close(&self->bye);
     trm_state_sweeper_close(&self->state_sweeper);
+    trm_state_sweeper_close(&self->array_sweeper);
     trm_status_file_close(&self->status);
     trm_serving_close(&self->serving);
     trm_stalls_destroy(self->stalls);
@@ -834,6 +835,7 @@ static bool run_step(trm_master *self, uint64_t *wake_ns)
     any |= trm_checkpoints_step(self->checkpoints, wake_ns);
     if (trm_tasks_keep_progress(self->tasks))
         trm_state_sweeper_step(&self->state_sweeper, &self->turn);
+    trm_array_sweeper_step(&self->array_sweeper, &self->turn, self->attempts);
     if (!trm_checkpoints_are_making_room(self->checkpoints))
         any |= trm_dispatch_step(self->dispatch, wake_ns);
     trm_speculation_step(self->speculation, wake_ns);
@@ -989,6 +991,8 @@ bool trm_master_step(trm_master *self, uint64_t now_ns, uint64_t wall_ms, uint64
     settle(self);
     if (has_stepped_down(self))
         return any;
+    if (trm_turn_runs(&self->turn) && trm_table_has_driver(self->turn.job))
+        trm_ranks_keep(self->ranks, &self->turn.job->active);
     any |= trm_ranks_step(self->ranks, wake_ns);
     settle(self);
     if (trm_turn_runs(&self->turn) && self->serving.dealer)

@@ -25,7 +25,8 @@ typedef struct rank {
     bool suspected;         /* another rank reported it dead, perhaps wrongly */
     bool greeted;           /* has sent HELLO to this master */
     bool end_due;
-    bool wants; /* wants tasks: it is in `wanting` */
+    bool needs_setup; /* an UPDATE will not do */
+    bool wants;       /* wants tasks: it is in `wanting` */
     uint8_t news;
     const char *news_why;
     uint64_t heard_ns, setup_ns;
@@ -59,7 +60,9 @@ struct trm_ranks {
     uint32_t wanting_count;
     uint32_t *news; /* ranks with pending events */
     uint32_t news_count;
-    trm_writer frame; /* being composed */
+    trm_writer frame;       /* being composed */
+    trm_writer other_frame; /* that must go first */
+    trm_setup setup;        /* borrows the job's lists */
 };
 
 /* ---- Creation -------------------------------------------------------------------------------- */
@@ -107,6 +110,7 @@ void trm_ranks_destroy(trm_ranks *self)
     free(self->taken);
     free(self->news);
     trm_writer_close(&self->frame);
+    trm_writer_close(&self->other_frame);
     free(self);
 }
 
@@ -665,7 +669,26 @@ void trm_ranks_set_up(trm_ranks *self, uint32_t number)
     if (at->resynced || !at->resync_ns)
         at->resync_ns = self->turn->now_ns;
     at->resynced = false;
-    at->setup_due = self->any_setup_due = true;
+    at->setup_due = self->any_setup_due = self->at[number].needs_setup = true;
+}
+
+void trm_ranks_update_all(trm_ranks *self)
+{
+    for (uint32_t i = 0; i < self->count; i++)
+        if (self->at[i].is.state == TRM_RANK_READY)
+            self->at[i].is.setup_due = self->any_setup_due = true;
+}
+
+void trm_ranks_keep(trm_ranks *self, const trm_stage_set *stages)
+{
+    const trm_stages *all = &self->turn->job->stages;
+    bool frees_runs = false;
+    for (uint32_t i = all->count; trm_stage_set_previous(&self->setup.kept, &i);)
+        frees_runs |= all->at[i].partitions && !trm_stage_set_has(stages, i);
+    if (frees_runs)
+        trm_ranks_update_all(self);
+    self->setup.drops_runs = true;
+    trm_stage_set_copy(&self->setup.kept, stages);
 }
 
 void trm_ranks_set_up_all(trm_ranks *self)
@@ -714,35 +737,64 @@ bool trm_ranks_hello(trm_ranks *self, uint32_t from, const trm_hello *hello)
     return first;
 }
 
-/* Returns false if the send must be retried, or if more frames must follow. */
-static bool send_setup(trm_ranks *self, uint32_t number)
+static void put_setup_head(trm_ranks *self, uint32_t number, trm_writer *frame)
 {
-    const trm_table_job *job = self->turn->job;
-    trm_setup setup = {.mark = self->turn->config->mark,
-                       .plan_crc = job->identity.plan_crc,
-                       .rules = self->turn->config->submission->rules,
-                       .split_points_crc = job->split_points_crc,
-                       .stages = job->stages,
-                       .calls = job->calls,
-                       .ranks = self->count,
-                       .hosts = self->sum.hosts + (self->named < self->count), /* the rest may be elsewhere */
-                       .drops_runs = trm_table_has_driver(job),
-                       .kept = job->active};
-    trm_update_mark sent = self->at[number].sent;
-    trm_writer *frame = trm_ranks_frame(self, TRM_WIRE_SETUP);
+    trm_setup *setup = &self->setup;
     uint32_t first = self->host_first[self->at[number].is.host];
+    setup->mark = self->turn->config->mark;
+    setup->plan_crc = self->turn->job->identity.plan_crc;
+    setup->rules = self->turn->config->submission->rules;
+    setup->split_points_crc = self->turn->job->split_points_crc;
+    setup->ranks = self->count;
+    setup->hosts = self->sum.hosts + (self->named < self->count); /* the rest may be elsewhere */
+    setup->peers_count = 0;
     for (uint32_t i = first; i != TRM_RANK_NONE; i = self->at[i].is.next_on_host)
-        setup.peers_count++;
-    trm_setup_encode_head(&setup, frame);
+        setup->peers_count++;
+    trm_setup_encode_head(setup, frame);
     for (uint32_t i = first; i != TRM_RANK_NONE; i = self->at[i].is.next_on_host)
         trm_setup_encode_peer(i, self->at[i].run_store, frame);
-    trm_setup_encode_tail(&setup, &sent, frame);
+}
+
+/* Sends a SETUP or an UPDATE. Returns false if the send must be retried, or if more frames must follow. */
+static bool send_setup(trm_ranks *self, uint32_t number)
+{
+    rank *to = &self->at[number];
+    trm_update_mark sent = to->sent;
+    trm_writer *frame = trm_ranks_frame(self, to->needs_setup ? TRM_WIRE_SETUP : TRM_WIRE_UPDATE);
+    if (to->needs_setup)
+        put_setup_head(self, number, frame);
+    self->setup.stages = self->turn->job->stages;
+    self->setup.calls = self->turn->job->calls;
+    trm_setup_encode_tail(&self->setup, &sent, frame);
     if (trm_ranks_send(self, number) != TRM_OK)
         return false;
-    self->at[number].sent = sent;
-    self->at[number].is.resynced = false; /* any RESYNC so far answered the previous SETUP */
-    self->at[number].setup_ns = self->turn->now_ns;
+    to->sent = sent;
+    if (to->needs_setup) {
+        to->is.resynced = false; /* any RESYNC so far answered the previous SETUP */
+        to->setup_ns = self->turn->now_ns;
+        to->needs_setup = !sent.is_whole;
+    }
     return sent.is_whole;
+}
+
+static void swap_frames(trm_ranks *self)
+{
+    trm_writer frame = self->frame;
+    self->frame = self->other_frame;
+    self->other_frame = frame;
+}
+
+trm_status trm_ranks_send_orders(trm_ranks *self, uint32_t to)
+{
+    const trm_table_job *job = self->turn->job;
+    bool is_informed =
+        trm_update_mark_equals(self->at[to].sent, trm_update_mark_of(&job->stages, &job->calls));
+    if (!is_informed) {
+        swap_frames(self);
+        is_informed = send_setup(self, to);
+        swap_frames(self);
+    }
+    return is_informed ? trm_ranks_send(self, to) : TRM_AGAIN;
 }
 
 /* When thousands of ranks join at once, only some SETUPs are sent per step. */
@@ -763,8 +815,7 @@ static bool setup_step(trm_ranks *self, uint64_t *wake_ns)
         setups++;
         trm_update_mark before = self->at[number].sent;
         at->setup_due = !send_setup(self, number);
-        any |= !at->setup_due || self->at[number].sent.stages != before.stages ||
-               self->at[number].sent.answers != before.answers;
+        any |= !at->setup_due || !trm_update_mark_equals(self->at[number].sent, before);
         left |= at->setup_due;
         trm_ranks_want(self, number);
     }

@@ -38,9 +38,9 @@ typedef enum trm_rank_exclusion {
 typedef struct trm_rank {
     uint8_t state;    /* trm_rank_state */
     uint8_t excluded; /* trm_rank_exclusion */
-    bool setup_due;
-    bool resynced; /* has reported its held attempts since the last SETUP */
-    bool has_done; /* has finished a task for this master */
+    bool setup_due;   /* or an UPDATE */
+    bool resynced;    /* has reported its held attempts since the last SETUP */
+    bool has_done;    /* has finished a task for this master */
     uint32_t executors;
     uint32_t host;         /* host number; TRM_RANK_NONE: unknown */
     uint32_t next_on_host; /* the next rank of its host; TRM_RANK_NONE: none */
@@ -147,6 +147,12 @@ trm_writer *trm_ranks_frame(trm_ranks *self, trm_wire_type type);
 trm_status trm_ranks_send(trm_ranks *self, uint32_t to);
 void trm_ranks_set_up(trm_ranks *self, uint32_t rank); /* schedules sending or resending SETUP */
 void trm_ranks_set_up_all(trm_ranks *self);
+void trm_ranks_update_all(trm_ranks *self); /* schedules an UPDATE */
+/* Ranks keep the runs of these stages of a loop, and remove all others. Call it before every step in which
+ * they have changed. */
+void trm_ranks_keep(trm_ranks *self, const trm_stage_set *stages);
+/* Like trm_ranks_send, after the results and values that the rank lacks. */
+trm_status trm_ranks_send_orders(trm_ranks *self, uint32_t to);
 bool trm_ranks_step(trm_ranks *self, uint64_t *wake_ns);
 void trm_ranks_forgive_silence(trm_ranks *self); /* call after the control loop has stalled */
 

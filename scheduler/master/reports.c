@@ -154,28 +154,22 @@ static void prepared(trm_reports *self, uint32_t from, const trm_report *report)
                          .totals_len = report->totals_len,
                          .asked = report->asked,
                          .asked_len = report->asked_len,
-                         .partitions = report->partitions};
+                         .partitions = report->partitions,
+                         .values = report->values,
+                         .values_len = report->values_len};
     memcpy(commit.output, report->output, sizeof commit.output);
     const trm_soft_stage *left =
         trm_tasks_stage(self->on->tasks, trm_stages_find(&self->on->turn->job->stages, report->task));
     trm_proposals_commit(self->on->proposals, &commit, !left->waiting && !left->running);
 }
 
-/* Whether the driver waits for the call that this stage belongs to, and the result is now available. */
-static bool is_awaited(const trm_table_job *job, uint32_t stage)
-{
-    uint32_t last = job->stages.count - 1, call = job->stages.at[stage].call;
-    return call != TRM_CALL_NONE && job->stages.at[last].kind == TRM_STAGE_DRIVER &&
-           job->stage[stage].counted == job->stage[stage].tasks && trm_table_has_inputs(job, last);
-}
-
-/* A driver has added stages. Every rank gets a new SETUP before any of their tasks is assigned. */
+/* A driver has added stages. Every rank gets an UPDATE before any of their tasks is assigned. */
 static void grow(trm_reports *self)
 {
     trm_outputs_grow(self->outputs);
     if (trm_tasks_grow(self->on->tasks) && trm_attempts_grow(self->on->attempts) &&
         trm_speculation_grow(self->speculation) && trm_replicas_grow(self->replicas))
-        trm_ranks_set_up_all(self->on->ranks);
+        trm_ranks_update_all(self->on->ranks);
     else
         trm_turn_end(self->on->turn, TRM_ENDING_UNABLE, TRM_ENOMEM, "no memory for the driver's requests");
 }
@@ -221,12 +215,6 @@ void trm_reports_committed(trm_reports *self, const trm_commit *commit, bool acc
         unqueue_spared(self, stage);
     if (job->stage[stage].committed == job->stage[stage].tasks)
         trm_ranks_all_want(self->on->ranks); /* for the next stage */
-    if (is_awaited(job, stage))
-        trm_ranks_set_up_all(self->on->ranks); /* the rank that runs the driver needs the result */
-    bool frees_runs = job->stages.at[stage].names || job->stage[stage].lost;
-    if (job->stages.at[stage].call != TRM_CALL_NONE && frees_runs &&
-        job->stage[stage].committed == job->stage[stage].tasks)
-        trm_ranks_set_up_all(self->on->ranks); /* else only the driver's next request would free scratch */
 }
 
 /* ---- Failed --------------------------------------------------------------------------------------- */

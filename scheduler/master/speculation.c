@@ -278,7 +278,7 @@ static bool run_twice(trm_speculation *self, const trm_running *first, uint32_t 
     if (!trm_attempts_reserve(self->attempts, 1))
         return false;
     trm_bisection_put_order(self->bisection, order, trm_ranks_frame(self->ranks, TRM_WIRE_ORDER));
-    if (trm_ranks_send(self->ranks, to) != TRM_OK)
+    if (trm_ranks_send_orders(self->ranks, to) != TRM_OK)
         return false;
     trm_attempts_add(self->attempts, it.task, to, trm_tasks_start_another(self->tasks, it.task));
     self->times[it.task]++;

@@ -383,14 +383,15 @@ static void drop_runs(sim_worker *self)
         run->gone = is_known && !trm_stage_set_has(&setup->kept, trm_stages_find(&setup->stages, run->task));
     }
     for (uint32_t i = 0; i < self->tasks; i++)
-        if (!self->known[i].empty && !trm_stage_set_has(&setup->kept, trm_stages_find(&setup->stages, i)))
+        if (!trm_stage_set_has(&setup->kept, trm_stages_find(&setup->stages, i)))
             self->known[i] = NO_OUTPUT;
 }
 
 static void on_setup(sim_worker *self, const trm_wire_header *header, trm_reader *body)
 {
     uint32_t before = self->tasks;
-    trm_status status = trm_setup_decode(&self->setup, body);
+    bool is_update = header->type == TRM_WIRE_UPDATE;
+    trm_status status = (is_update ? trm_setup_decode_tail : trm_setup_decode)(&self->setup, body);
     if (status != TRM_OK) {
         self->attached &= status != TRM_AGAIN;
         self->dropped++;
@@ -407,6 +408,8 @@ static void on_setup(sim_worker *self, const trm_wire_header *header, trm_reader
     }
     if (self->setup.drops_runs)
         drop_runs(self);
+    if (is_update)
+        return;
     self->epoch = header->epoch;
     self->term = header->term;
     self->set_up = self->attached = self->resync_due = self->copies_due = true;
@@ -618,6 +621,8 @@ static void obey(sim_worker *self, const trm_wire_header *header, trm_reader *bo
         on_setup(self, header, body);
     } else if (!self->attached || header->term != self->term) {
         self->dropped += header->type != TRM_WIRE_LEADS;
+    } else if (header->type == TRM_WIRE_UPDATE) {
+        on_setup(self, header, body);
     } else if (header->type == TRM_WIRE_ORDER) {
         on_orders(self, body);
     } else if (header->type == TRM_WIRE_CANCEL) {

@@ -224,6 +224,21 @@ trm_status whole_job_attempt(whole_job *self, uint32_t task)
     return self->status;
 }
 
+/* A logged run gets a file here, like all others. */
+static void add_values(whole_job *self, uint32_t task)
+{
+    char path[PATH_MAX];
+    trm_partition_set run = self->report.partitions;
+    trm_run_name(self->run_store, WHOLE_JOB_EPOCH, task, self->attempt, path, sizeof path);
+    if (run.is_run && trm_fs_write_whole(trm_fs_posix(), path, run.bytes, run.len, 0, NULL) != TRM_OK)
+        abort();
+    if (trm_values_append(&self->calls.values, self->report.values, self->report.values_len) != TRM_OK)
+        abort();
+    self->setup.calls = self->calls;
+    if (self->pool && self->report.values_len)
+        trm_pool_update(self->pool);
+}
+
 static trm_status order_task(whole_job *self, uint32_t task)
 {
     if (whole_job_attempt(self, task) != TRM_OK)
@@ -231,6 +246,7 @@ static trm_status order_task(whole_job *self, uint32_t task)
     trm_counters_add(&self->counters, &self->report.counters);
     add_totals(self);
     self->run_bytes[task] = self->report.output[0].bytes;
+    add_values(self, task);
     if (self->report.asked_len)
         add_asked(self);
     return trm_stages_has(&self->stages, task, TRM_STAGE_SPLIT) ? take_split_points(self) : TRM_OK;

@@ -60,6 +60,7 @@ static trm_status job_open(const trm_executor_place *place, void **out, trm_meta
         .is_bundled = trm_kernel_is_bundled(&self->kernel),
         .executor = place->executor,
         .host_count = 1,
+        .logs_runs = true,
         .board = place->board,
         .lists = place->lists,
     };

@@ -135,9 +135,14 @@ trm_status trm_pool_setup(trm_pool *self, const trm_setup *setup, uint64_t epoch
                                        .ranks = setup->ranks};
     find_near(&self->setup, setup);
     self->program = setup;
+    trm_pool_update(self);
+    return TRM_OK;
+}
+
+void trm_pool_update(trm_pool *self)
+{
     for (unsigned i = 0; i < self->executors; i++)
         self->member[i].set_up = false;
-    return TRM_OK; /* each executor gets it before its next orders */
 }
 
 trm_status trm_pool_submit(trm_pool *self, uint32_t executor, const trm_order *orders, unsigned count)

@@ -89,6 +89,8 @@ struct trm_shared_lists *trm_pool_lists(const trm_pool *self);
  * reason. After TRM_ENOMEM the pool accepts no orders until this is called again. */
 /* The pool reads the stages and calls of `setup` until the next call; they may grow meanwhile. */
 trm_status trm_pool_setup(trm_pool *self, const trm_setup *setup, uint64_t epoch);
+/* Call when the lists of that setup have grown. Each executor gets them before its next orders. */
+void trm_pool_update(trm_pool *self);
 
 /* Sends `count` orders (at most TRM_POOL_QUEUE_MAX) to one executor, all or none; it runs them in order. A
  * reduce order needs its list of input files (reduce_inputs.h). Returns TRM_AGAIN if they do not all fit in

@@ -5,6 +5,7 @@
 #include "workers/runs/run_reader.h"
 
 #include <assert.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -49,6 +50,16 @@ uint32_t trm_reduce_list_file(trm_reduce_list *self, uint32_t edge, const char *
     trm_put_varint(&self->out, output->rank);
     trm_put_string(&self->out, path);
     return self->files++;
+}
+
+void trm_reduce_list_run(trm_reduce_list *self, uint32_t edge, trm_partition_set run,
+                         const trm_output_at *output)
+{
+    char path[sizeof TRM_LOGGED_RUN_PATH + 10];
+    assert(run.is_run);
+    snprintf(path, sizeof path, TRM_LOGGED_RUN_PATH "%u", self->files);
+    trm_reduce_list_file(self, edge, path, output, false);
+    trm_put_blob(&self->out, run.bytes, run.len);
 }
 
 void trm_reduce_list_again(trm_reduce_list *self, uint32_t file, uint32_t task, bool fetched)
@@ -126,6 +137,14 @@ static void get_file(trm_reduce_input *file, trm_reader *in, char **paths, uint6
     file->path = *paths;
     *paths += len + 1;
     *next = place_of(file->edge, &file->output) + 1;
+    file->run = NULL;
+    if (strncmp(file->path, TRM_LOGGED_RUN_PATH, sizeof TRM_LOGGED_RUN_PATH - 1) != 0)
+        return;
+    const uint8_t *run = trm_get_blob(in, TRM_LOGGED_RUN_BYTES_MAX, &file->run_len);
+    if (!trm_reader_ok(in))
+        return;
+    file->run = memcpy(*paths, run, file->run_len);
+    *paths += file->run_len;
 }
 
 static void get_map(trm_reduce_inputs *self, trm_reader *in, char **paths, uint64_t *next)

@@ -5,7 +5,8 @@
  *   u32 magic "TRML" · u16 version · u16 0 · u32 reduce task · u32 attempt · u32 inputs ·
  *   per input, in the order of the edges of the task's stage, and of the tasks of each, either of:
  *       varint fetched (0 it is from this host, 1 from another) · u8 2 * edge + is a pack · varint map task ·
- *           varint map attempt · varint the rank that has the output · blob path (no 0 in it)
+ *           varint map attempt · varint the rank that has the output · blob path (no 0 in it) ·
+ *           if that is TRM_LOGGED_RUN_PATH and a number, blob the run
  *       varint 2 * (1 + the number of an earlier file, a pack) + fetched · varint map task, less the one
  * before u32 CRC-32C of everything before it
  *
@@ -23,7 +24,8 @@
 #include <stdbool.h>
 
 #define TRM_REDUCE_LIST_MAGIC 0x4c4d5254u /* "TRML" */
-#define TRM_REDUCE_LIST_VERSION 4u
+#define TRM_REDUCE_LIST_VERSION 5u
+#define TRM_LOGGED_RUN_PATH "logged run " /* its index among the files follows */
 #define TRM_REDUCE_LIST_BYTES_MAX (1u << 30)
 #define TRM_REDUCE_LIST_PATH_BYTES 2048u /* limit for a run's path */
 
@@ -34,6 +36,8 @@ typedef struct trm_reduce_input {
     trm_output_at output; /* of a pack: the first that is listed, marked `empty`, which no other is */
     uint8_t edge;
     bool fetched;
+    const uint8_t *run; /* of a logged run */
+    size_t run_len;
 } trm_reduce_input;
 
 typedef struct trm_reduce_map {
@@ -52,7 +56,7 @@ typedef struct trm_reduce_inputs {
     uint64_t local_bytes;     /* stored bytes of segments opened in place */
     uint64_t remote_bytes;    /* stored bytes of segments fetched from other hosts */
     uint64_t raw_bytes;       /* of both, uncompressed */
-    char *paths;              /* private: storage for the files' paths */
+    char *paths;              /* private: storage for the files' paths and runs */
 } trm_reduce_inputs;
 
 /* Reads the list at `path`, which must belong to this attempt. The caller closes `self`. Errors: TRM_ELOST if
@@ -90,6 +94,10 @@ void trm_reduce_list_begin(trm_reduce_list *self, uint32_t task, uint32_t attemp
  * increasing order. Returns the file's number. */
 uint32_t trm_reduce_list_file(trm_reduce_list *self, uint32_t edge, const char *path,
                               const trm_output_at *output, bool fetched);
+/* The same for a logged run. */
+void trm_reduce_list_run(trm_reduce_list *self, uint32_t edge, trm_partition_set run,
+                         const trm_output_at *output);
+
 /* Adds another output of the same edge as the last, in a pack that is already listed. */
 void trm_reduce_list_again(trm_reduce_list *self, uint32_t file, uint32_t task, bool fetched);
 /* Copies the list as its file would hold it. Returns the length, or 0 if that exceeds `room`. */

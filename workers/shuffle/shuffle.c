@@ -269,6 +269,8 @@ static void place(trm_shuffle *self, range *of, uint32_t task)
         add_ready(of, task, false);
     } else if (at->is_lost) { /* else each new reduce would fail on it at once */
         miss(self, of, task);
+    } else if (at->is_logged) {
+        add_ready(of, task, false);
     } else if (is_near(self, at->rank) && !at->fetch_only) {
         add_ready(of, task, false);
         shuffle_packs_offer(self, of, task);
@@ -321,7 +323,8 @@ static void failed_to_read(trm_shuffle *self, range *of, uint32_t task, bool dam
         at->was_bad = true;
         clear(self, of, task, at->attempt);
         place(self, of, task);
-    } else if (!in->fetched && !damaged && at->rank != self->rank) { /* only its rank can read it */
+    } else if (!in->fetched && !damaged && !at->is_logged &&
+               at->rank != self->rank) { /* only its rank can read it */
         at->fetch_only = true;
         clear(self, of, task, at->attempt);
         place(self, of, task);
@@ -483,7 +486,7 @@ void trm_shuffle_forget(trm_shuffle *self, uint32_t stage, void (*remove)(void *
         const known *it = &self->known[task];
         if (!it->is_located)
             continue;
-        if (it->rank == self->rank &&
+        if (it->rank == self->rank && !it->is_logged &&
             trm_run_name(self->run_store, self->sender->epoch, task, it->attempt, run, sizeof run) == TRM_OK)
             remove(context, run);
         for (range *of = self->ranges; of; of = of->next)
@@ -519,8 +522,9 @@ void trm_shuffle_output(trm_shuffle *self, const trm_output_at *at, trm_partitio
         in->tries = 0;
     }
     self->known[at->task] = new;
-    trm_partition_sets_put(&self->partitions, &self->stages, trm_stages_find(&self->stages, at->task),
-                           at->task, partitions);
+    bool is_kept = trm_partition_sets_put(&self->partitions, &self->stages,
+                                          trm_stages_find(&self->stages, at->task), at->task, partitions);
+    self->known[at->task].is_logged = is_kept && partitions.is_run && !at->empty;
     for (range *of = self->ranges; of; of = of->next)
         if (reads(of, at->task) && of->users && input_of(of, at->task)->state == UNKNOWN)
             place(self, of, at->task);
@@ -594,6 +598,11 @@ static void list_input(trm_shuffle *self, const range *of, uint32_t edge, uint32
     char path[TRM_FETCH_PATH_BYTES];
     const input *in = input_of(of, task);
     const known *it = &self->known[task];
+    if (it->is_logged) {
+        trm_reduce_list_run(out, edge, trm_partition_sets_get(&self->partitions, of->stage, task),
+                            &(trm_output_at){.task = task, .attempt = it->attempt, .rank = it->rank});
+        return;
+    }
     pack *holder = in->pack ? &self->packs[in->pack - 1] : NULL;
     if (holder && holder->listed_in == self->batches) {
         trm_reduce_list_again(out, holder->listed_as, task, in->fetched);

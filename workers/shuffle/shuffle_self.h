@@ -18,6 +18,7 @@ typedef enum input_state {
 typedef struct known {
     uint32_t attempt, rank;
     bool is_located; /* else no commit is known, and all is zero */
+    bool is_logged;  /* its place in `partitions` has the run */
     /* These flags outlive the range that set them: */
     bool fetch_only : 1; /* it cannot be opened in place */
     bool was_bad : 1;    /* a task could not read a fetched slice of it */

@@ -48,6 +48,7 @@ typedef struct trm_executor_env {
     uint64_t memory_bytes;                       /* of this executor: the stages share it */
     uint32_t rules;                              /* jobs/model/job_rules.h */
     bool is_bundled;                             /* the kernel needs no memory set aside for it */
+    bool logs_runs;                              /* reports may carry small runs */
     uint32_t executor;
     uint32_t host_count; /* hosts of the job, for the compression policy */
     bool (*partition_is_remote)(const struct trm_executor_env *env, uint32_t partition); /* may be NULL */

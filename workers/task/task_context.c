@@ -44,6 +44,8 @@ static void destroy(trm_attempt *self)
     trm_writer_close(&self->totals_out);
     trm_writer_close(&self->first_pair);
     trm_writer_close(&self->lost);
+    trm_logged_runs_close(&self->runs);
+    trm_values_close(&self->values);
     trm_writer_close(&self->skips);
     trm_writer_close(&self->text);
     trm_writer_close(&self->combined_text);
@@ -87,6 +89,7 @@ static trm_status create(trm_executor_env *env, trm_err *err)
     self->policy.has_zstd = trm_codec_has_zstd();
     self->stage_number = UINT32_MAX;
     env->attempt = self;
+    trm_logged_runs_init(&self->runs, env->fs);
     return TRM_OK;
 }
 
@@ -230,6 +233,7 @@ trm_status trm_attempt_begin(trm_attempt **out, trm_executor_env *env, const trm
     self->err.text[0] = 0;
     self->key_records = 0;
     self->warnings.len = 0;
+    trm_values_close(&self->values);
     self->pairs_put = self->headed = 0;
     memset(&self->counters, 0, sizeof self->counters);
     *out = self;
@@ -321,6 +325,8 @@ trm_status trm_attempt_end(trm_attempt *self, trm_status status, trm_report *rep
             *err = self->err;
     }
     report->counters = self->counters;
+    report->values = self->values.entries.data;
+    report->values_len = status == TRM_OK ? (uint32_t)self->values.entries.len : 0;
     report->warnings = self->warnings.bytes;
     report->warnings_len = status == TRM_OK ? self->warnings.len : 0;
     report_key(self, report);

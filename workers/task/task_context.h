@@ -16,6 +16,7 @@
 #define TRM_WORKERS_TASK_CONTEXT_H
 
 #include "workers/sort/collector.h"
+#include "workers/runs/logged_runs.h"
 #include "workers/sort/group_out.h"
 #include "workers/sort/merge.h"
 #include "workers/sort/pair_buffer.h"
@@ -24,6 +25,7 @@
 #include "workers/task/attempt.h"
 #include "workers/task/part_writer.h"
 #include "workers/task/saving/task_state.h"
+#include "workers/task/shared/value_file.h"
 #include "workers/task/side/side_cursor.h"
 #include "workers/input/reader.h"
 
@@ -196,7 +198,10 @@ struct trm_attempt {
     trm_vector_growth sampled_growth;
     trm_split_points split_points; /* borrows those of `env`, and adds the running map's place */
     trm_writer lost;
-    trm_writer skips; /* uint32_t: the records that the order skips */
+    trm_logged_runs runs;
+    trm_values values;         /* that this attempt has stored */
+    trm_value_file value_file; /* of this executor */
+    trm_writer skips;          /* uint32_t: the records that the order skips */
     trm_record_reader reader;
     struct trm_tables *tables; /* input_table.h; NULL until the job asks for fields */
     trm_records *cursors;      /* over side inputs */

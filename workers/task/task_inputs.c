@@ -14,6 +14,7 @@ trm_status trm_attempt_list_inputs(trm_attempt *self, trm_reduce_inputs *out)
     const trm_order *order = &self->order;
     char path[PATH_MAX];
     *out = (trm_reduce_inputs){0};
+    self->runs.inputs = out;
     trm_writer_reset(&self->lost);
     if (order->lacks_inputs)
         return TRM_OK;
@@ -33,7 +34,7 @@ trm_status trm_attempt_open_inputs(trm_attempt *self, trm_reduce_inputs *out)
     trm_status status = trm_attempt_list_inputs(self, out);
     if (status != TRM_OK)
         return status;
-    return trm_reduce_inputs_find(out, self->env->fs, &self->stage, self->order.task - self->stage.begin,
+    return trm_reduce_inputs_find(out, &self->runs.fs, &self->stage, self->order.task - self->stage.begin,
                                   &self->lost, &self->err);
 }
 
@@ -82,6 +83,7 @@ void trm_attempt_close_inputs(trm_attempt *self, trm_reduce_inputs *inputs, trm_
     }
     self->merging = false;
     trm_reduce_inputs_close(inputs);
+    self->runs.inputs = NULL;
     if ((status != TRM_ELOST && status != TRM_ECORRUPT) || !trm_writer_ok(&self->lost))
         return;
     report->unreadable = self->lost.data;

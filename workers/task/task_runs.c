@@ -123,7 +123,7 @@ trm_status trm_attempt_need_collector(trm_attempt *self)
     if (status != TRM_OK)
         return status;
     trm_collector_options options = {
-        .fs = env->fs,
+        .fs = &self->runs.fs,
         .arena = share_of(self, false),
         .arena_bytes_max = share_bytes_max(self),
         .record_bytes_max = trm_record_bytes_max(env),
@@ -163,7 +163,7 @@ trm_status trm_attempt_create_merge(trm_attempt *self, trm_merge **out, const tr
     if (status != TRM_OK)
         return status;
     trm_merge_options options = {
-        .fs = env->fs,
+        .fs = &self->runs.fs,
         .arena = share_of(self, true),
         .arena_bytes_max = share_bytes_max(self),
         .scratch_dir = scratch_dir,
@@ -192,6 +192,29 @@ trm_status trm_attempt_need_merge(trm_attempt *self)
 
 /* ---- The output run -------------------------------------------------------------------- */
 
+static bool is_a_source(const trm_metadata *metadata, uint32_t data)
+{
+    for (uint32_t job = 0; job < metadata->jobs_count; job++)
+        for (uint32_t i = 0; i < metadata->job[job].sources_count; i++)
+            if (metadata->job[job].data[i] == data + 1)
+                return true;
+    return false;
+}
+
+/* The size up to which the run goes into the log. It must have one reader. And no checkpoint copies it, so no
+ * later round may be computed from it. */
+static size_t logged_bytes_max(const trm_attempt *self)
+{
+    const trm_metadata_job *of = self->about;
+    if (!self->env->logs_runs || self->stage.call == TRM_CALL_NONE || !trm_job_has_one_reduce(of))
+        return 0;
+    for (uint32_t i = 0; i < of->data_sets; i++)
+        if (is_a_source(self->env->metadata, of->writes[i]))
+            return 0;
+    size_t share = TRM_LOGGED_STAGE_BYTES_MAX / (self->stage.end - self->stage.begin);
+    return share < TRM_LOGGED_RUN_BYTES_MAX ? share : TRM_LOGGED_RUN_BYTES_MAX;
+}
+
 trm_status trm_attempt_begin_run(trm_attempt *self)
 {
     const trm_executor_env *env = self->env;
@@ -208,6 +231,7 @@ trm_status trm_attempt_begin_run(trm_attempt *self)
         TRM_OK)
         return trm_err_set(&self->err, TRM_ELIMIT, "the path of the run store is too long: %s",
                            env->run_store);
+    trm_logged_runs_expect(&self->runs, path, logged_bytes_max(self));
     status = trm_collector_begin(self->collector, path, self->order.task, self->order.attempt, &self->err);
     self->begun = status == TRM_OK;
     return status;
@@ -258,6 +282,7 @@ trm_status trm_attempt_finish_run(trm_attempt *self, trm_collector_stats *stats,
     if (self->env->data &&
         self->env->data->count) /* a single job may have a million runs, and packs serve it */
         report->partitions = stats->run.partitions;
+    trm_logged_runs_take(&self->runs, &report->partitions);
     report->effort.sort_ms = (uint32_t)(stats->sort_ns / TRM_NS_PER_MS);
     value[TRM_COUNTER_SPILLS] = stats->run.spills;
     value[TRM_COUNTER_RUN_BYTES_RAW] = stats->run.raw_bytes;

@@ -170,7 +170,7 @@ static bool take_setup(trm_worker *self, trm_reader *body, uint64_t now_ns)
         return false;
     }
     self->pool_setup_due |= !self->set_up || self->setup.split_points_crc != split_points_crc ||
-                            self->setup.stages.at[0].kind == TRM_STAGE_DRIVER;
+                            self->setup.stages.at[0].kind == TRM_STAGE_DRIVER || self->setup.received.values;
     if (!self->setup.received.is_whole)
         self->hello_ns = now_ns + HELLO_AGAIN_MS * MS; /* a HELLO would restart the frames */
     return self->setup.received.is_whole;
@@ -211,6 +211,22 @@ static void on_setup(trm_worker *self, const trm_wire_header *header, trm_reader
     free(self->setup.peers); /* a kilobyte per rank */
     self->setup.peers = NULL;
     self->setup.peers_count = 0;
+}
+
+static void on_update(trm_worker *self, trm_reader *body)
+{
+    trm_status status = trm_setup_decode_tail(&self->setup, body);
+    if (status == TRM_OK && self->setup.received.is_whole) {
+        forget_gone(self);
+        status = trm_shuffle_set_up(self->shuffle, &self->setup);
+    }
+    if (self->pool)
+        trm_pool_update(self->pool);
+    if (status == TRM_OK)
+        return;
+    self->attached = false; /* HELLO requests all of it again */
+    self->hello_due = true;
+    self->dropped++;
 }
 
 /* Applies a list entirely or not at all: `one` first decodes every item with `obey` false. */
@@ -398,6 +414,9 @@ void trm_worker_receive(trm_worker *self, uint32_t from, const trm_wire_header *
     switch (header->type) {
     case TRM_WIRE_SETUP:
         on_setup(self, header, body, now_ns);
+        break;
+    case TRM_WIRE_UPDATE:
+        on_update(self, body);
         break;
     case TRM_WIRE_ORDER:
         on_list(self, body, on_order);

@@ -211,8 +211,9 @@ static void review(trm_locations *self)
 static uint32_t remover_of(const trm_locations *self, uint32_t task)
 {
     const trm_table_task *known = &self->turn->job->task[task];
-    return trm_table_has_driver(self->turn->job) && is_live(self, task) && !known->empty ? known->rank
-                                                                                         : TRM_RANK_NONE;
+    return trm_table_has_driver(self->turn->job) && is_live(self, task) && trm_table_has_file(known)
+               ? known->rank
+               : TRM_RANK_NONE;
 }
 
 void trm_locations_add(trm_locations *self, uint32_t task)
@@ -283,9 +284,11 @@ static bool has_room(const frame *to)
 static void put(const trm_locations *self, uint32_t number, frame *to)
 {
     const trm_table_task *task = &self->turn->job->task[number];
-    /* An empty run has no location, and its rank may come from a launch with more ranks. */
-    trm_output_at output = {
-        .task = number, .attempt = task->attempt, .rank = task->empty ? 0 : task->rank, .empty = task->empty};
+    /* The rank of a run without a file may come from a launch with more ranks. */
+    trm_output_at output = {.task = number,
+                            .attempt = task->attempt,
+                            .rank = trm_table_has_file(task) ? task->rank : 0,
+                            .empty = task->empty};
     to->visited++;
     if (is_live(self, number))
         trm_location_encode(&output, trm_table_partitions(self->turn->job, number), &to->latest, to->out);

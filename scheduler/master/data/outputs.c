@@ -278,6 +278,15 @@ void trm_outputs_complaint(trm_outputs *self, uint32_t from, const trm_output_at
     uint32_t task = at->task, ranks = self->turn->config->ranks;
     if (!has_run(self, task) || !is_live(self, task) || !is_idle(self, task) || known(self, task)->empty)
         return; /* already known and being handled */
+    if (known(self, task)->is_logged) {
+        if (known(self, task)->attempt != at->attempt)
+            trm_locations_tell_one(self->locations, task, from);
+        else if (trm_tasks_lost(self->tasks, task, TRM_TASK_RETURNS_MAX / UNREADABLE_MAX))
+            propose(self, task, TRM_RANK_NONE, LOST);
+        else
+            give_up_reading(self, task, from, from);
+        return;
+    }
     uint32_t has_it = known(self, task)->rank;
     const trm_rank *rank = has_it < ranks ? trm_ranks_at(self->ranks, has_it) : NULL;
     if (rank && (rank->state == TRM_RANK_ABSENT || trm_rank_has_left(rank)))
@@ -508,8 +517,8 @@ static bool is_spare(const trm_outputs *self, uint32_t task)
 static bool look_at(trm_outputs *self, uint32_t task)
 {
     const trm_table_task *at = known(self, task);
-    if (!has_run(self, task) || at->state != TRM_TASK_COMMITTED || at->empty || !is_idle(self, task) ||
-        !is_of_use(self, task))
+    if (!has_run(self, task) || at->state != TRM_TASK_COMMITTED || !trm_table_has_file(at) ||
+        !is_idle(self, task) || !is_of_use(self, task))
         return true;
     if ((at->dropped || at->saved || is_spare(self, task)) && !is_wanted(self, task))
         return true; /* nothing is lost by waiting for a reader */
@@ -569,7 +578,7 @@ void trm_outputs_committed(trm_outputs *self, uint32_t task, uint32_t rank)
 {
     trm_locations_add(self->locations, task);
     trm_replicas_want(self->replicas, task);
-    if (trm_rank_has_left(trm_ranks_at(self->ranks, rank)) && !known(self, task)->empty &&
+    if (trm_rank_has_left(trm_ranks_at(self->ranks, rank)) && trm_table_has_file(known(self, task)) &&
         trm_turn_runs(self->turn) && !take_over(self, task, rank))
         no_memory(self);
 }

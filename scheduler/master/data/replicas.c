@@ -230,8 +230,8 @@ uint64_t trm_replicas_missing(const trm_replicas *self)
         for (uint32_t i = job->stages.at[stage].begin; i < job->stages.at[stage].end && i < self->count;
              i++) {
             bool has_one = self->of[i].state == COPY_HELD && self->of[i].held_epoch == self->turn->epoch;
-            missing += known(self, i)->state == TRM_TASK_COMMITTED && !known(self, i)->empty && !has_one &&
-                       is_kept_twice(self, i);
+            missing += known(self, i)->state == TRM_TASK_COMMITTED && trm_table_has_file(known(self, i)) &&
+                       !has_one && is_kept_twice(self, i);
         }
     return missing;
 }
@@ -283,7 +283,7 @@ void trm_replicas_forget(trm_replicas *self, uint32_t task)
 void trm_replicas_want(trm_replicas *self, uint32_t task)
 {
     copy *at = self->of ? &self->of[task] : NULL;
-    if (!at || known(self, task)->empty)
+    if (!at || !trm_table_has_file(known(self, task)))
         return;
     bool has_one = at->state == COPY_HELD || at->state == COPY_ASKED;
     if (has_one && !is_near(self, task, at->rank)) {

@@ -10,6 +10,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define ARRAYS_MS 250u /* between sweeps */
+
+typedef bool name_test(const trm_turn *turn, const char *name);
+
 typedef struct trm_state_sweep {
     trm_work work;
     trm_fs *fs;
@@ -43,7 +47,7 @@ static void destroy(trm_work *work)
     free(work);
 }
 
-static bool is_useless(const trm_turn *turn, const char *name)
+static bool is_useless_state(const trm_turn *turn, const char *name)
 {
     const trm_table_job *job = turn->job;
     char *rest;
@@ -59,7 +63,17 @@ static bool is_useless(const trm_turn *turn, const char *name)
     return !trm_table_wants(job, stage) && (has_later_checkpoint || turn->config->spec->no_checkpoints);
 }
 
-static void keep_useless(trm_writer *list, const trm_turn *turn)
+static bool is_released(const trm_turn *turn, const char *name)
+{
+    static const char prefix[] = TRM_VALUES_NAME;
+    trm_value value;
+    if (strncmp(name, prefix, sizeof prefix - 1) != 0)
+        return false;
+    return trm_values_find(&turn->job->calls.values, strtoull(name + sizeof prefix - 1, NULL, 10), &value) &&
+           value.form == TRM_VALUE_RELEASED;
+}
+
+static void keep_useless(trm_writer *list, const trm_turn *turn, name_test *is_useless)
 {
     char *names = (char *)list->data;
     size_t kept = 0;
@@ -73,27 +87,51 @@ static void keep_useless(trm_writer *list, const trm_turn *turn)
     list->len = kept;
 }
 
-static sweep *create(const trm_master_config *config)
+static sweep *create(const trm_master_config *config, const char *below)
 {
     sweep *self = malloc(sizeof *self);
     if (!self)
         return NULL;
     *self = (sweep){.work = {.run = run, .destroy = destroy}, .fs = config->fs};
-    snprintf(self->dir, sizeof self->dir, "%s/" TRM_TASK_STATES_NAME, config->spec->state_dir);
+    snprintf(self->dir, sizeof self->dir, "%s%s", config->spec->state_dir, below);
     return self;
+}
+
+static void step(trm_state_sweeper *self, const trm_turn *turn, const char *below, name_test *is_useless,
+                 uint64_t interval_ns)
+{
+    if (turn->now_ns < self->due_ns || (self->sweep && !trm_work_is_done(&self->sweep->work)))
+        return;
+    self->due_ns = turn->now_ns + interval_ns;
+    if (!self->sweep)
+        self->sweep = create(turn->config, below);
+    if (!self->sweep)
+        return;
+    keep_useless(&self->sweep->names, turn, is_useless);
+    trm_background_submit(turn->config->background, &self->sweep->work);
 }
 
 void trm_state_sweeper_step(trm_state_sweeper *self, const trm_turn *turn)
 {
-    if (turn->now_ns < self->due_ns || (self->sweep && !trm_work_is_done(&self->sweep->work)))
+    step(self, turn, "/" TRM_TASK_STATES_NAME, is_useless_state,
+         trm_save_interval_ns(0, turn->now_ns - turn->begun_ns));
+}
+
+void trm_array_sweeper_step(trm_state_sweeper *self, const trm_turn *turn, const trm_attempts *attempts)
+{
+    const trm_table_job *job = turn->job;
+    if (self->released != job->calls.values.released)
+        self->sweeps_left = 2;
+    self->released = job->calls.values.released;
+    if (!self->sweeps_left)
         return;
-    self->due_ns = turn->now_ns + trm_save_interval_ns(0, turn->now_ns - turn->begun_ns);
-    if (!self->sweep)
-        self->sweep = create(turn->config);
-    if (!self->sweep)
-        return;
-    keep_useless(&self->sweep->names, turn);
-    trm_background_submit(turn->config->background, &self->sweep->work);
+    for (uint32_t i = trm_attempts_next_stage(attempts, 0); i < job->stages.count;
+         i = trm_attempts_next_stage(attempts, i + 1))
+        if (!trm_table_wants(job, i)) /* nobody needs that attempt, but its failure would count */
+            return;
+    uint64_t due_ns = self->due_ns;
+    step(self, turn, "", is_released, ARRAYS_MS * TRM_NS_PER_MS);
+    self->sweeps_left -= self->due_ns != due_ns;
 }
 
 void trm_state_sweeper_close(trm_state_sweeper *self)

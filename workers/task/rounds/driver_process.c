@@ -34,6 +34,7 @@ typedef struct exchange {
     trm_report report;
     uint32_t stages, request_crc; /* of a paused driver, with what it has asked for */
     uint8_t asked[TRM_ASKED_BYTES_MAX];
+    uint8_t values[TRM_NEW_VALUES_BYTES_MAX];
     char text[TRM_TEXT_BYTES_MAX];
 } exchange;
 
@@ -71,6 +72,9 @@ static void hand_over(outcome how)
     if (out->report.asked_len)
         memcpy(out->asked, out->report.asked, out->report.asked_len);
     out->report.asked = out->asked;
+    if (out->report.values_len)
+        memcpy(out->values, out->report.values, out->report.values_len);
+    out->report.values = out->values;
     out->outcome = how;
 }
 
@@ -180,7 +184,7 @@ static trm_status start(trm_executor_env *env, const trm_order *order, trm_drive
         close(output[1]);
         return TRM_ENOMEM;
     }
-    process.known = (trm_update_mark){env->stages->count, env->calls->count, env->calls->answers, true};
+    process.known = trm_update_mark_of(env->stages, env->calls);
     advise_large_memory(env, MADV_DONTFORK);
     pid_t parent = getpid(), child = fork();
     int error = errno;

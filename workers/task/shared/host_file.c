@@ -164,7 +164,7 @@ static trm_status map_in_store(trm_host_file *self, const file_names *names, trm
     return status;
 }
 
-static trm_status make_copy(trm_host_file *self, trm_host_file_make make, void *context, trm_err *err)
+trm_status trm_host_file_map_copy(trm_host_file *self, trm_host_file_make make, void *context, trm_err *err)
 {
     trm_memory_file file;
     trm_memory_file_init(&file);
@@ -197,7 +197,7 @@ trm_status trm_host_file_map(trm_host_file *self, const trm_executor_env *env, c
 {
     trm_status status = trm_host_file_map_shared(self, env, name, make, context, err);
     if (status == TRM_ELOST || status == TRM_ENOSPACE || status == TRM_EIO)
-        status = make_copy(self, make, context, err);
+        status = trm_host_file_map_copy(self, make, context, err);
     return status;
 }
 

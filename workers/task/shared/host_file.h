@@ -33,6 +33,9 @@ trm_status trm_host_file_map(trm_host_file *self, const struct trm_executor_env 
  * then. */
 trm_status trm_host_file_map_shared(trm_host_file *self, const struct trm_executor_env *env, const char *name,
                                     trm_host_file_make make, void *context, trm_err *err);
+/* Makes a copy at once, for bytes that are not worth a file. */
+trm_status trm_host_file_map_copy(trm_host_file *self, trm_host_file_make make, void *context, trm_err *err);
+
 /* Keeps only `is_writable`. Does nothing if nothing is mapped. */
 void trm_host_file_unmap(trm_host_file *self);
 /* Removes the file, if any. Its mappings stay valid, and a later trm_host_file_map makes it again. */

@@ -1,11 +1,9 @@
 /* See share_file.h. */
 #include "workers/task/shared/share_file.h"
 
-#include "jobs/model/names.h"
 #include "jobs/queue/queue_result.h"
 
 #include <assert.h>
-#include <inttypes.h>
 #include <stdio.h>
 
 #define MAGIC 0x414d5254u /* "TRMA" */
@@ -74,10 +72,4 @@ bool trm_share_file_find(trm_array_entry *out, const uint8_t *bytes, size_t len,
         if (strcmp(out->name, name) == 0)
             return true;
     return false;
-}
-
-const char *trm_share_file_path(char out[TRM_FS_PATH_BYTES_MAX], const char *state_dir, uint64_t hash)
-{
-    snprintf(out, TRM_FS_PATH_BYTES_MAX, "%.4060s/" TRM_SIDE_NAME "0.%" PRIu64, state_dir, hash);
-    return strrchr(out, '/') + 1;
 }

@@ -1,11 +1,11 @@
-/* A file of the state directory with arrays that a driver has shared: side-0.HASH. It stays until the program
- * ends.
+/* A value (jobs/model/values.h) with arrays that a driver has shared. Its key is its hash. Release 0.4.0
+ * stored it as side-0.HASH.
  *
  *     u32 magic "TRMA" · u32 version · entries · u64 hash of all before it
- *     entry:  name, padded with zeros · u64 rows · u64 columns · u64 hash of another file, or 0 and the
+ *     entry:  name, padded with zeros · u64 rows · u64 columns · u64 hash of another value, or 0 and the
  * numbers
  *
- * A call names one file, which lists all its arrays. A large array has a file of its own, so that it is
+ * A call names one value, which lists all its arrays. A large array is a value of its own, so that it is
  * written once however often the others change. */
 #ifndef TRM_WORKERS_TASK_SHARED_SHARE_FILE_H
 #define TRM_WORKERS_TASK_SHARED_SHARE_FILE_H
@@ -33,8 +33,5 @@ uint64_t trm_share_file_end(trm_writer *out);
 bool trm_share_file_is_sound(const uint8_t *bytes, size_t len, uint64_t hash);
 /* Finds an entry, which then points into `bytes`. They must be aligned to 8, and may be anything. */
 bool trm_share_file_find(trm_array_entry *out, const uint8_t *bytes, size_t len, const char *name);
-
-/* Returns the base name within `out`. */
-const char *trm_share_file_path(char out[TRM_FS_PATH_BYTES_MAX], const char *state_dir, uint64_t hash);
 
 #endif

@@ -3,6 +3,7 @@
 
 #include "jobs/model/names.h"
 #include "workers/task/attempt.h"
+#include "workers/task/side/side_file.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -24,10 +25,13 @@ trm_status trm_side_copy_map(trm_executor_env *env, const trm_host_file **out, u
     *out = &copy->file;
     if (copy->stage == stage)
         return TRM_OK;
-    trm_host_file_unmap(&copy->file);
-    if (copy->stage && copy->stage < stage)
+    if (copy->stage && copy->stage < stage && !copy->file.is_copy)
         trm_host_file_remove(env, name_of(name, copy->stage, form));
-    trm_status status = trm_host_file_map(&copy->file, env, name_of(name, stage, form), make, context, err);
+    trm_host_file_unmap(&copy->file);
+    trm_status status =
+        trm_side_is_listed(env, stage)
+            ? trm_host_file_map_copy(&copy->file, make, context, err)
+            : trm_host_file_map(&copy->file, env, name_of(name, stage, form), make, context, err);
     copy->stage = status == TRM_OK ? stage : 0;
     return status;
 }

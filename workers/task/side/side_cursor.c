@@ -18,8 +18,16 @@ void trm_side_cursor_init(trm_side_cursor *self, const trm_executor_env *env, ui
 
 void trm_side_cursor_close(trm_side_cursor *self)
 {
-    free(self->piece.bytes);
-    self->piece = (trm_side_piece){0};
+    trm_side_piece_close(&self->piece);
+}
+
+void trm_side_cursor_page_out(const trm_side_cursor *self)
+{
+    trm_side_place place;
+    if (!self->piece.mapped_bytes)
+        return;
+    trm_side_place_find(&place, self->env, self->piece_task);
+    trm_side_piece_page_out(&self->piece, &place, self->piece_offset);
 }
 
 /* Whether the present file has the whole data set. */
@@ -30,6 +38,8 @@ static bool is_whole(const trm_side_cursor *self)
 
 static void pass_piece(trm_side_cursor *self)
 {
+    self->piece_task = self->task;
+    self->piece_offset = self->offset;
     self->offset += self->piece.len;
     if (self->piece.is_last) {
         self->task = is_whole(self) ? stage_of(self)->end : self->task + 1;
@@ -40,14 +50,13 @@ static void pass_piece(trm_side_cursor *self)
 /* Keeps no file open, because a driver may have any number of cursors. */
 static trm_status load_piece(trm_side_cursor *self, trm_err *err)
 {
-    char path[TRM_FS_PATH_BYTES_MAX];
+    trm_side_place place;
     trm_side_cursor_close(self);
     if (self->task == stage_of(self)->end)
         return TRM_EOF;
-    trm_status status = trm_side_path_of_task(self->env, path, self->task, err);
-    if (status == TRM_OK)
-        status = trm_side_piece_read(&self->piece, self->env->fs, path, self->offset,
-                                     trm_stage_gathers(stage_of(self)), err);
+    trm_side_place_find(&place, self->env, self->task);
+    trm_status status = trm_side_piece_read(&self->piece, self->env->fs, &place, self->offset,
+                                            trm_stage_gathers(stage_of(self)), self->may_page_out, err);
     if (status == TRM_OK)
         pass_piece(self);
     return status;
@@ -101,14 +110,15 @@ static bool load_copy(trm_side_cursor *self, trm_executor_env *env)
 
 static trm_status check_later_files(const trm_side_cursor *self, trm_err *err)
 {
-    char path[TRM_FS_PATH_BYTES_MAX];
+    trm_side_place place;
     trm_fs *fs = self->env->fs;
     trm_file *file;
     trm_status status = TRM_OK;
     for (uint32_t task = self->task + 1; task < stage_of(self)->end && status == TRM_OK; task++) {
-        status = trm_side_path_of_task(self->env, path, task, err);
-        if (status == TRM_OK)
-            status = fs->ops->open(fs, path, TRM_FS_READ, &file, err);
+        trm_side_place_find(&place, self->env, task);
+        if (place.is_known)
+            continue;
+        status = fs->ops->open(fs, place.path, TRM_FS_READ, &file, err);
         if (status == TRM_OK)
             fs->ops->close(file);
     }
@@ -119,12 +129,13 @@ trm_status trm_side_cursor_open(trm_side_cursor *self, trm_executor_env *env, ui
                                 trm_err *err)
 {
     trm_side_cursor_init(self, env, stage);
+    self->may_page_out = !by_host;
     trm_status status = trm_stage_gathers(stage_of(self)) ? TRM_OK : check_later_files(self, err);
     if (status != TRM_OK)
         return status;
     uint32_t hosts = env->host_count ? env->host_count : 1;
     bool has_many_readers = env->plan->partitions / COPY_READERS_MIN >= hosts;
-    if (by_host && has_many_readers && load_copy(self, env))
+    if (by_host && has_many_readers && !trm_side_is_listed(env, stage) && load_copy(self, env))
         return TRM_OK;
     return load(self, err);
 }

@@ -10,6 +10,9 @@ typedef struct trm_side_cursor {
     uint32_t task;   /* whose file has the next piece … */
     uint64_t offset; /* … here */
     trm_side_piece piece;
+    uint32_t piece_task; /* the same for `piece` */
+    uint64_t piece_offset;
+    bool may_page_out;
 } trm_side_cursor;
 
 /* Reads nothing yet. */
@@ -20,6 +23,10 @@ trm_status trm_side_cursor_open(trm_side_cursor *self, trm_executor_env *env, ui
                                 trm_err *err);
 /* Returns TRM_EOF after the last pair. The caller may write to the record's bytes. */
 trm_status trm_side_cursor_next(trm_side_cursor *self, trm_record *out, trm_err *err);
+/* For a cursor without `by_host` that may never be used again: frees what memory it can. Its record stays
+ * valid. */
+void trm_side_cursor_page_out(const trm_side_cursor *self);
+
 void trm_side_cursor_close(trm_side_cursor *self);
 
 /* Whether a driver whose attempt knows `known` stages may open the side stage. Its file alone does not tell,

@@ -1,38 +1,73 @@
 /* See side_file.h. */
+#include "config.h" /* system extensions, before any header of the system */
+
 #include "workers/task/side/side_file.h"
 
 #include "jobs/model/names.h"
 #include "runtime/base/crc32c.h"
+#include "runtime/os/file_calls.h"
+#include "workers/task/shared/value_file.h"
 
 #include <assert.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/mman.h>
+#include <unistd.h>
 
 #define SIDE_MAGIC 0x4b4d5254u /* "TRMK" */
+#define PAGED_BYTES_MIN (16u << 10)
+#define PAGED_PIECES_MAX 30000u /* each may split a mapping, and Linux allows a process 65,530 */
 
-static trm_status check_path(const trm_executor_env *env, int len, trm_err *err)
+/* The stage of reduces whose whole data set the task saves, or NULL if it saves a part. */
+static const trm_stage *whole_of(const trm_stages *stages, const trm_stage *side, uint32_t task)
 {
-    if (len > 0 && len < (int)TRM_FS_PATH_BYTES_MAX)
-        return TRM_OK;
-    return trm_err_set(err, TRM_EOUTPUT, "%s: the path is too long", env->spec->state_dir);
+    return trm_stage_gathers(side) && task == side->begin ? &stages->at[side->edge[0].stage] : NULL;
 }
 
-trm_status trm_side_path(const trm_executor_env *env, char out[TRM_FS_PATH_BYTES_MAX],
-                         const trm_stage *reduces, uint32_t data, trm_err *err)
+uint64_t trm_side_key_of_task(const trm_stages *stages, uint32_t task)
 {
-    int len = snprintf(out, TRM_FS_PATH_BYTES_MAX, "%s/" TRM_SIDE_NAME "%u.%u", env->spec->state_dir,
-                       reduces->begin, data);
-    return check_path(env, len, err);
+    const trm_stage *side = &stages->at[trm_stages_find(stages, task)],
+                    *reduces = whole_of(stages, side, task);
+    return reduces ? trm_side_key(reduces->begin, side->source) : trm_side_key(task, TRM_DATA_SETS_MAX);
 }
 
-trm_status trm_side_path_of_task(const trm_executor_env *env, char out[TRM_FS_PATH_BYTES_MAX], uint32_t task,
-                                 trm_err *err)
+void trm_side_place_find(trm_side_place *out, const trm_executor_env *env, uint32_t task)
 {
-    const trm_stage *side = &env->stages->at[trm_stages_find(env->stages, task)];
-    if (trm_stage_gathers(side) && task == side->begin)
-        return trm_side_path(env, out, &env->stages->at[side->edge[0].stage], side->source, err);
-    int len = snprintf(out, TRM_FS_PATH_BYTES_MAX, "%s/" TRM_SIDE_NAME "%u", env->spec->state_dir, task);
-    return check_path(env, len, err);
+    const trm_stage *side = &env->stages->at[trm_stages_find(env->stages, task)],
+                    *reduces = whole_of(env->stages, side, task);
+    const char *dir = env->spec->state_dir;
+    out->value = (trm_value){0};
+    out->is_known =
+        trm_values_find(&env->calls->values, trm_side_key_of_task(env->stages, task), &out->value);
+    if (out->value.bytes)
+        snprintf(out->path, sizeof out->path, "a data set in the job's log");
+    else if (out->is_known)
+        trm_value_file_path(out->path, dir, out->value.file);
+    else if (reduces)
+        snprintf(out->path, sizeof out->path, "%.4060s/" TRM_SIDE_NAME "%u.%u", dir, reduces->begin,
+                 side->source);
+    else
+        snprintf(out->path, sizeof out->path, "%.4060s/" TRM_SIDE_NAME "%u", dir, task);
+}
+
+bool trm_side_is_listed(const trm_executor_env *env, uint32_t stage)
+{
+    trm_value value;
+    const trm_stage *at = &env->stages->at[stage];
+    return trm_stage_gathers(at) &&
+           trm_values_find(&env->calls->values, trm_side_key_of_task(env->stages, at->begin), &value) &&
+           value.bytes;
+}
+
+uint32_t trm_side_digest(const trm_executor_env *env, uint32_t stage)
+{
+    trm_value value;
+    uint32_t digest = 0;
+    for (uint32_t task = env->stages->at[stage].begin; task < env->stages->at[stage].end; task++)
+        if (trm_values_find(&env->calls->values, trm_side_key_of_task(env->stages, task), &value))
+            digest = trm_crc32c(digest, &value.digest, sizeof value.digest);
+    return digest;
 }
 
 /* ---- Writing ------------------------------------------------------------------------------------ */
@@ -101,30 +136,108 @@ static trm_status read_length(trm_file *file, uint64_t *out, uint64_t offset, bo
     return status;
 }
 
-trm_status trm_side_piece_read(trm_side_piece *self, trm_fs *fs, const char *path, uint64_t offset,
-                               bool has_head, trm_err *err)
+/* A piece lies in its pages as it does in its file's. */
+static size_t page_offset(uint64_t at)
+{
+    return at % (size_t)getpagesize();
+}
+
+static void allocate(trm_side_piece *self, size_t len, uint64_t offset, bool may_page_out)
+{
+    if (!may_page_out || len < PAGED_BYTES_MIN) {
+        self->bytes = malloc(len);
+        return;
+    }
+    size_t bytes = page_offset(offset) + len;
+    uint8_t *pages =
+        mmap(NULL, bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_POPULATE, -1, 0);
+    if (pages == MAP_FAILED)
+        return;
+    self->bytes = pages + page_offset(offset);
+    self->mapped_bytes = bytes;
+}
+
+void trm_side_piece_close(trm_side_piece *self)
+{
+    if (self->mapped_bytes)
+        munmap(self->bytes - page_offset((uintptr_t)self->bytes), self->mapped_bytes);
+    else
+        free(self->bytes);
+    *self = (trm_side_piece){0};
+}
+
+void trm_side_piece_page_out(const trm_side_piece *self, const trm_side_place *from, uint64_t offset)
+{
+    static unsigned paged;
+    trm_side_piece unchanged = *self;
+    if (!self->mapped_bytes || paged == PAGED_PIECES_MAX || !trm_side_piece_open(&unchanged, false))
+        return;
+    TRM_FILE_CALL("open", from->path);
+    int fd = open(from->path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
+    if (fd < 0)
+        return;
+    size_t before = page_offset(from->value.offset + offset);
+    /* Not MAP_FIXED, which may remove the old pages and then fail. */
+    void *pages = mmap(NULL, self->mapped_bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_NORESERVE, fd,
+                       (off_t)(from->value.offset + offset - before));
+    close(fd);
+    if (pages == MAP_FAILED)
+        return;
+    if (mremap(pages, self->mapped_bytes, self->mapped_bytes, MREMAP_MAYMOVE | MREMAP_FIXED,
+               self->bytes - before) == MAP_FAILED)
+        munmap(pages, self->mapped_bytes);
+    paged++;
+}
+
+/* Leaves the piece without a length if the file has none there. */
+static trm_status read_file(trm_side_piece *self, trm_fs *fs, const trm_side_place *from, uint64_t offset,
+                            bool has_head, bool may_page_out, trm_err *err)
 {
     trm_file *file;
-    trm_side_piece piece = {0};
-    uint64_t len;
-    trm_status status = fs->ops->open(fs, path, TRM_FS_READ, &file, err);
+    uint64_t len = from->value.len;
+    size_t got = 0;
+    trm_status status = fs->ops->open(fs, from->path, TRM_FS_READ, &file, err);
     if (status != TRM_OK)
-        return status;
-    status = read_length(file, &len, offset, has_head, err);
+        return status == TRM_ELOST && from->is_known ? TRM_EIO : status;
+    if (has_head || !from->is_known)
+        status = read_length(file, &len, offset, has_head, err);
     if (status == TRM_OK && len && len <= 2 * TRM_SIDE_PARTITION_BYTES_MAX) {
-        piece.bytes = malloc(len);
-        if (piece.bytes)
-            status = fs->ops->read_at(file, offset, piece.bytes, len, &piece.len, err);
+        allocate(self, len, offset, may_page_out);
+        if (self->bytes)
+            status = fs->ops->read_at(file, offset, self->bytes, len, &got, err);
         else
-            status = trm_err_set(err, TRM_ENOMEM, "no memory to read %s", path);
+            status = trm_err_set(err, TRM_ENOMEM, "no memory to read %s", from->path);
     }
     fs->ops->close(file);
-    if (status == TRM_OK && (!piece.bytes || piece.len != len || !trm_side_piece_open(&piece, has_head)))
-        status = trm_err_set(err, TRM_ECORRUPT, "%s is damaged", path);
+    self->len = got == len ? got : 0;
+    return status;
+}
+
+static trm_status copy_listed(trm_side_piece *self, const trm_value *from, trm_err *err)
+{
+    self->bytes = malloc(from->len + 1);
+    if (!self->bytes)
+        return trm_err_set(err, TRM_ENOMEM, "no memory to read a data set");
+    self->len = from->len;
+    memcpy(self->bytes, from->bytes, from->len);
+    return TRM_OK;
+}
+
+trm_status trm_side_piece_read(trm_side_piece *self, trm_fs *fs, const trm_side_place *from, uint64_t offset,
+                               bool has_head, bool may_page_out, trm_err *err)
+{
+    trm_side_piece piece = {0};
+    trm_status status = TRM_OK;
+    if (!from->value.bytes)
+        status = read_file(&piece, fs, from, from->value.offset + offset, has_head, may_page_out, err);
+    else if (!offset)
+        status = copy_listed(&piece, &from->value, err);
+    if (status == TRM_OK && (!piece.bytes || !trm_side_piece_open(&piece, has_head)))
+        status = trm_err_set(err, TRM_ECORRUPT, "%s is damaged", from->path);
     if (status == TRM_OK)
         *self = piece;
     else
-        free(piece.bytes);
+        trm_side_piece_close(&piece);
     return status;
 }
 

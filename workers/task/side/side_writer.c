@@ -1,7 +1,7 @@
 /* See side_writer.h. */
 #include "workers/task/side/side_writer.h"
 
-#include "runtime/base/clock.h"
+#include "runtime/base/crc32c.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -12,47 +12,45 @@ typedef struct side_writer {
     const trm_key_order *order;
     uint32_t data;
     bool has_heads;
-    trm_file *file;
+    trm_value value;
     trm_writer piece;
-    uint64_t bytes, stored_bytes_read;
+    uint64_t stored_bytes_read;
 } side_writer;
 
-/* ---- The file ----------------------------------------------------------------------------------- */
-
-static trm_status create(side_writer *self, const char *path)
-{
-    trm_fs *fs = self->attempt->env->fs;
-    trm_status status = fs->ops->open(fs, path, TRM_FS_WRITE | TRM_FS_CREATE | TRM_FS_EXCLUSIVE, &self->file,
-                                      &self->attempt->err);
-    if (status == TRM_OK)
-        trm_side_piece_begin(&self->piece, self->has_heads);
-    return status;
-}
+/* ---- The value ---------------------------------------------------------------------------------- */
 
 static trm_status write_piece(side_writer *self, bool is_last)
 {
-    const trm_fs_ops *ops = self->file->fs->ops;
-    trm_err *err = &self->attempt->err;
-    trm_side_piece_end(&self->piece, self->has_heads, is_last);
-    if (!trm_writer_ok(&self->piece))
-        return trm_err_set(err, TRM_ENOMEM, "no memory for a data set that all tasks read");
-    trm_status status = ops->write_at(self->file, self->bytes, self->piece.data, self->piece.len, err);
-    if (!is_last && ops->write_back)
-        ops->write_back(self->file, self->bytes, self->piece.len);
-    self->bytes += self->piece.len;
-    trm_side_piece_begin(&self->piece, self->has_heads);
+    trm_attempt *attempt = self->attempt;
+    const trm_executor_env *env = attempt->env;
+    trm_writer *piece = &self->piece;
+    trm_side_piece_end(piece, self->has_heads, is_last);
+    if (!trm_writer_ok(piece))
+        return trm_err_set(&attempt->err, TRM_ENOMEM, "no memory for a data set that all tasks read");
+    self->value.digest = trm_crc32c(self->value.digest, piece->data + piece->len - 4, 4);
+    self->value.len += piece->len;
+    if (is_last && trm_values_may_list(&env->calls->values, &attempt->values, self->value.len)) {
+        self->value.bytes = piece->data;
+        return TRM_OK;
+    }
+    trm_status status = trm_value_file_put(&attempt->value_file, env->fs, env->spec->state_dir, piece->data,
+                                           piece->len, &attempt->err);
+    trm_side_piece_begin(piece, self->has_heads);
     return status;
 }
 
-/* Closes the file, whatever the `status` so far. */
+_Static_assert(TRM_LISTED_BYTES_MAX < TRM_SIDE_PIECE_BYTES, "a listed value has one piece");
+
+/* Ends the value, whatever the `status` so far. */
 static trm_status finish(side_writer *self, trm_status status)
 {
-    const trm_fs_ops *ops = self->file->fs->ops;
+    trm_attempt *attempt = self->attempt;
     if (status == TRM_OK)
         status = write_piece(self, true);
-    if (status == TRM_OK)
-        status = ops->sync(self->file, &self->attempt->err);
-    ops->close(self->file);
+    if (!self->value.bytes)
+        status = trm_value_file_end(&attempt->value_file, status, &self->value, &attempt->err);
+    if (status == TRM_OK && trm_values_add(&attempt->values, &self->value) != TRM_OK)
+        status = trm_err_set(&attempt->err, TRM_ENOMEM, "no memory for a data set that all tasks read");
     trm_writer_close(&self->piece);
     return status;
 }
@@ -116,7 +114,7 @@ static trm_status put_inputs(side_writer *self, trm_reduce_inputs *inputs)
         if (width > end - first)
             width = end - first;
         trm_reduce_window window = {first, width, TRM_SIDE_SEGMENTS_MAX};
-        trm_status status = trm_reduce_inputs_find_window(inputs, attempt->env->fs, &attempt->stage, window,
+        trm_status status = trm_reduce_inputs_find_window(inputs, &attempt->runs.fs, &attempt->stage, window,
                                                           &attempt->lost, &attempt->err);
         if (status == TRM_ELIMIT) {
             width /= 2;
@@ -133,29 +131,16 @@ static trm_status put_inputs(side_writer *self, trm_reduce_inputs *inputs)
 
 trm_status trm_side_save(trm_attempt *self, uint64_t *bytes, trm_reduce_inputs *inputs)
 {
-    char path[TRM_FS_PATH_BYTES_MAX], draft[TRM_FS_PATH_BYTES_MAX + 32];
-    trm_fs *fs = self->env->fs;
     side_writer writer = {.attempt = self,
                           .merge = self->merge,
                           .order = &self->data->order,
                           .data = self->stage.source,
-                          .has_heads = trm_stage_gathers(&self->stage)};
-    trm_status status = trm_side_path_of_task(self->env, path, self->order.task, &self->err);
-    if (status != TRM_OK)
-        return status;
-    snprintf(draft, sizeof draft, "%s.%llu.new", path, (unsigned long long)trm_clock_entropy());
-    status = create(&writer, draft);
-    if (status != TRM_OK)
-        return status;
-    status = finish(&writer, put_inputs(&writer, inputs));
-    if (status == TRM_OK)
-        status = fs->ops->rename(fs, draft, path, &self->err);
-    if (status != TRM_OK) {
-        fs->ops->remove(fs, draft, NULL);
-        return status;
-    }
-    *bytes = writer.bytes;
-    return trm_fs_sync_name(fs, path, &self->err);
+                          .has_heads = trm_stage_gathers(&self->stage),
+                          .value.key = trm_side_key_of_task(self->env->stages, self->order.task)};
+    trm_side_piece_begin(&writer.piece, writer.has_heads);
+    trm_status status = finish(&writer, put_inputs(&writer, inputs));
+    *bytes = writer.value.len;
+    return status;
 }
 
 /* ---- In the only reduce ------------------------------------------------------------------------- */
@@ -165,6 +150,9 @@ static bool is_expected(const trm_attempt *self, uint32_t data)
 {
     const trm_stages *stages = self->env->stages;
     uint32_t own = self->stage_number, before = own;
+    trm_value saved;
+    if (trm_values_find(&self->env->calls->values, trm_side_key(self->stage.begin, data), &saved))
+        return false;
     for (uint32_t i = own; i-- > 0 && before == own && own - i <= TRM_ROUND_STAGES_MAX;)
         if (stages->at[i].names >> data & 1)
             before = i;
@@ -176,22 +164,20 @@ static bool is_expected(const trm_attempt *self, uint32_t data)
     return false;
 }
 
-/* Leaves its file even after a failure: by then the name may belong to a side task's. */
 static trm_status save_segments(trm_attempt *self, uint32_t output, const trm_segment_at *segments,
                                 size_t count)
 {
-    char path[TRM_FS_PATH_BYTES_MAX];
+    uint32_t data = self->shape->writes[output];
     side_writer writer = {.attempt = self,
                           .order = &self->data[output].order,
-                          .data = self->shape->writes[output],
-                          .has_heads = true};
-    trm_status status = trm_side_path(self->env, path, &self->stage, writer.data, &self->err);
-    if (status == TRM_OK)
-        status = trm_attempt_create_merge(self, &writer.merge, &self->data[output]);
-    if (status == TRM_OK)
-        status = create(&writer, path);
-    if (status == TRM_OK)
-        status = finish(&writer, put_segments(&writer, segments, count));
+                          .data = data,
+                          .has_heads = true,
+                          .value.key = trm_side_key(self->stage.begin, data)};
+    trm_status status = trm_attempt_create_merge(self, &writer.merge, &self->data[output]);
+    if (status != TRM_OK)
+        return status;
+    trm_side_piece_begin(&writer.piece, true);
+    status = finish(&writer, put_segments(&writer, segments, count));
     trm_merge_destroy(writer.merge);
     return status;
 }
@@ -205,7 +191,7 @@ static trm_status save_from_run(trm_attempt *self, uint32_t output)
     trm_status status =
         trm_run_name(env->run_store, env->epoch, self->order.task, self->order.attempt, run, sizeof run);
     if (status == TRM_OK)
-        status = trm_run_index_load(&index, env->fs, run, first, last, &self->err);
+        status = trm_run_index_load(&index, &self->runs.fs, run, first, last, &self->err);
     if (status != TRM_OK)
         return status;
     uint64_t bytes = 0;
@@ -224,7 +210,6 @@ static trm_status save_from_run(trm_attempt *self, uint32_t output)
 
 uint32_t trm_side_save_early(trm_attempt *self, bool has_run)
 {
-    trm_fs *fs = self->env->fs;
     uint32_t saved = 0;
     if (self->stage.end - self->stage.begin != 1)
         return 0;
@@ -237,7 +222,6 @@ uint32_t trm_side_save_early(trm_attempt *self, bool has_run)
         if (status == TRM_OK)
             saved |= 1u << self->shape->writes[i];
     }
-    if (saved && fs->ops->sync_dir(fs, self->env->spec->state_dir, NULL) != TRM_OK)
-        return 0;
+
     return saved;
 }

@@ -1,9 +1,7 @@
-/* Merges the partitions of a data set, one after the other, into a side file (side_file.h).
+/* Merges the partitions of a data set, one after the other, into a value (side_file.h).
  *
- * A side task reads committed runs, so it does not matter which of its attempts renames its file last. The
- * only reduce of a job can spare that task, but its attempts may differ. It therefore creates the file only
- * if there is none, and reports that. Unless that very attempt is committed, the side task runs and replaces
- * the file before anyone reads it. */
+ * The only reduce of a job can spare the side task. Its attempts may differ, but only the value of the first
+ * commit counts. */
 #ifndef TRM_WORKERS_TASK_SIDE_SIDE_WRITER_H
 #define TRM_WORKERS_TASK_SIDE_SIDE_WRITER_H
 

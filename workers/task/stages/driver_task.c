@@ -19,6 +19,7 @@
 
 /* An attempt that has added this many stages waits for them, so that its request stays small. */
 #define NEW_STAGES_MAX 256u
+#define CURSORS_IN_MEMORY 2u
 /* The last call may exceed that, and the jobs that write files follow; the scan has two stages. */
 #define NEW_STAGES_ROOM (NEW_STAGES_MAX + 2 + 2 * (TRM_STAGES_JOBS_MAX + TRM_JOBS_MAX * TRM_SIDES_MAX))
 
@@ -113,12 +114,7 @@ static void compare(trm_driver *self, const trm_call *call)
 
 static void check_data(trm_driver *self, const trm_metadata_job *of)
 {
-    uint32_t read = 0;
-    for (uint32_t i = 0; i < of->sources_count; i++)
-        read |= of->data[i] ? 1u << (of->data[i] - 1) : 0;
-    for (uint32_t i = 0; i < of->sides; i++)
-        read |= 1u << of->side[i];
-    read &= ~self->written;
+    uint32_t read = trm_job_data_read(of) & ~self->written;
     if (read)
         refuse(self, "trm_run(%s): no job has written the data set '%s' yet", of->name,
                self->env->data->at[__builtin_ctz(read)].name);
@@ -170,8 +166,10 @@ static trm_status report_asked(const trm_driver *self, trm_report *report, trm_e
     trm_asked_encode(&self->calls, self->stages, self->known_stages, out);
     if (!trm_writer_ok(out))
         return trm_err_set(err, TRM_ENOMEM, "no memory for the driver's requests");
-    if (out->len > TRM_ASKED_BYTES_MAX)
+    if (out->len > TRM_ASKED_BYTES_MAX || self->attempt->values.entries.len > TRM_NEW_VALUES_BYTES_MAX)
         return trm_err_set(err, TRM_EREFUSED, "the driver runs too many jobs without waiting for a total");
+    report->values = self->attempt->values.entries.data;
+    report->values_len = (uint32_t)self->attempt->values.entries.len;
     report->asked = out->data;
     report->asked_len = (uint32_t)out->len;
     return TRM_OK;
@@ -193,6 +191,7 @@ static void wait_for(trm_driver *self, uint32_t stage)
         trm_attempt_escape(self->attempt, TRM_AGAIN);
     trm_driver_process_pause(self->attempt->env, &self->calls);
     trm_calls_truncate(&self->calls, 0, 0);
+    trm_values_close(&self->attempt->values);
     self->known_stages = self->stages->count;
 }
 
@@ -211,12 +210,30 @@ void trm_share(trm_driver *self, const char *name, const double *numbers, size_t
         trm_attempt_escape(self->attempt, status);
 }
 
+static void note_arrays(trm_driver *self, uint32_t job)
+{
+    trm_status status =
+        trm_driver_arrays_note(&self->arrays, self->env, job, is_replay(self), &self->attempt->err);
+    if (status != TRM_OK)
+        trm_attempt_escape(self->attempt, status);
+}
+
+/* Whether the attempt must end before it makes another call. */
+static bool has_asked_enough(const trm_driver *self)
+{
+    if (self->calls.count && self->attempt->values.entries.len >= TRM_NEW_VALUES_FULL_BYTES)
+        return true;
+    return self->stages->count - self->known_stages >= NEW_STAGES_MAX;
+}
+
 void trm_run(trm_driver *self, const trm_job *job)
 {
     const trm_metadata *metadata = self->env->metadata;
     uint32_t number = find_job(self, job, "trm_run");
     const trm_metadata_job *of = &metadata->job[number];
     trm_call call = {.job = (uint8_t)number, .totals = of->totals, .totals_count = of->totals_count};
+    if (of->data_sets && has_asked_enough(self))
+        wait_for(self, trm_stages_of_call(self->stages, self->made));
     trm_status status = trm_params_compare(self->env->params, &call, &self->attempt->err);
     if (status == TRM_OK)
         status =
@@ -226,6 +243,7 @@ void trm_run(trm_driver *self, const trm_job *job)
     check_data(self, of);
     if (!of->data_sets) {
         run_last(self, &call);
+        note_arrays(self, number);
         return;
     }
     trm_stages_job next = {.job = call.job, .call = self->made + 1};
@@ -236,9 +254,8 @@ void trm_run(trm_driver *self, const trm_job *job)
     } else {
         if (of->sorted && self->last[number])
             refuse(self, "trm_run(%s): a .sorted job can be run only once", of->name);
-        if (self->stages->count - self->known_stages >= NEW_STAGES_MAX)
-            wait_for(self, trm_stages_of_call(self->stages, self->made));
-        if (self->shown_from) /* the last attempt stopped just above */
+
+        if (self->shown_from) /* the last attempt stopped above */
             show_output(self);
         add_call(self, &call);
         if (!trm_stages_add(self->stages, self->env->plan, metadata, &next, 1))
@@ -247,6 +264,7 @@ void trm_run(trm_driver *self, const trm_job *job)
     memcpy(self->data, next.data, sizeof next.data);
     for (uint32_t i = 0; i < of->data_sets; i++)
         self->written |= 1u << of->writes[i];
+    note_arrays(self, number);
     self->last[number] = ++self->made;
 }
 
@@ -272,6 +290,15 @@ double trm_total(trm_driver *self, const trm_job *job, unsigned total)
     return calls->total[calls->at[call].answer + total];
 }
 
+/* A loop opens a cursor in every round, and all stay valid. */
+static void page_out_older(const trm_records *cursor)
+{
+    for (unsigned i = 0; cursor && i < CURSORS_IN_MEMORY; i++)
+        cursor = cursor->next;
+    if (cursor)
+        trm_side_cursor_page_out(cursor->side);
+}
+
 trm_records *trm_read(trm_driver *self, const char *name)
 {
     const trm_data_sets *all = self->env->data;
@@ -295,6 +322,7 @@ trm_records *trm_read(trm_driver *self, const char *name)
         trm_attempt_escape(self->attempt, status);
     if (self->shown_from == stage + 1)
         show_output(self);
+    page_out_older(records);
     return records;
 }
 
@@ -377,6 +405,7 @@ static trm_status run_here(trm_executor_env *env, const trm_order *order, int pr
     } else {
         driver->attempt = self;
         driver->env = env;
+        driver->arrays.added = &self->values;
         driver->report = report;
         driver->stages = env->stages;
         driver->known_stages = env->stages->count;
