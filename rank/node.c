@@ -121,6 +121,7 @@ static void begin_open(trm_node *self, const trm_raft_members *first, uint64_t n
                                  .segment_bytes = platform->segment_bytes,
                                  .snapshot_bytes = platform->snapshot_bytes,
                                  .disk_ns = platform->disk_ns ? disk_ns : NULL,
+                                 .runs_ahead = self->spec->queue.dir ? NULL : trm_command_runs_ahead,
                                  .send = send,
                                  .context = self},
                       .now_ns = now_ns,
@@ -443,15 +444,14 @@ bool trm_node_hand_over(trm_node *self, const uint8_t *going, uint64_t now_ns)
 /* Returns the voter that is furthest ahead of this rank's durable log, or TRM_RAFT_NONE. */
 static uint64_t find_roomy(trm_node *self, trm_raft *core)
 {
-    trm_raft_state state;
     trm_raft_peer peer;
-    trm_raft_state_get(core, &state);
-    uint64_t best = TRM_RAFT_NONE, most = state.durable;
+    uint64_t best = TRM_RAFT_NONE, most = trm_replog_raft_durable(self->log, self->platform->transport->rank);
     for (uint32_t rank = 0; rank < self->platform->transport->ranks; rank++) {
-        if (!trm_raft_peer_get(core, rank, &peer) || !peer.voter || !peer.active || peer.match <= most)
+        uint64_t durable = trm_replog_raft_durable(self->log, rank);
+        if (!trm_raft_peer_get(core, rank, &peer) || !peer.voter || !peer.active || durable <= most)
             continue;
         best = peer.node;
-        most = peer.match;
+        most = durable;
     }
     return best;
 }

@@ -83,6 +83,7 @@ libtrm_la_SOURCES += runtime/replog/replog.h
 libtrm_la_SOURCES += runtime/replog/replog_queue.c runtime/replog/replog_queue.h
 libtrm_la_SOURCES += runtime/replog/replog_raft.c runtime/replog/replog_raft.h
 
+libtrm_la_SOURCES += runtime/replog/disk_lag.c runtime/replog/disk_lag.h
 libtrm_la_SOURCES += runtime/wal/wal.c runtime/wal/wal.h
 libtrm_la_SOURCES += runtime/wal/wal_batch.c
 libtrm_la_SOURCES += runtime/wal/wal_dump.c

@@ -31,6 +31,7 @@ libtrm_la_SOURCES += scheduler/master/data/transfers.c scheduler/master/data/tra
 libtrm_la_SOURCES += scheduler/master/data/bundler.c scheduler/master/data/bundler.h
 libtrm_la_SOURCES += scheduler/master/data/state_sweeper.c scheduler/master/data/state_sweeper.h
 libtrm_la_SOURCES += scheduler/master/data/locations.c scheduler/master/data/locations.h
+libtrm_la_SOURCES += scheduler/master/data/kept_stages.c scheduler/master/data/kept_stages.h
 libtrm_la_SOURCES += scheduler/master/turn.c scheduler/master/turn.h
 
 libtrm_la_SOURCES += scheduler/master/idle_advice.c scheduler/master/idle_advice.h

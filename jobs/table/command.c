@@ -12,6 +12,18 @@ void trm_command_begin(trm_writer *out, trm_command_type type, uint32_t job)
     trm_put_varint(out, job);
 }
 
+#define RUNS_AHEAD 128u
+
+void trm_command_let_run_ahead(uint8_t *command)
+{
+    command[1] |= RUNS_AHEAD;
+}
+
+bool trm_command_runs_ahead(const void *command, size_t len)
+{
+    return len > 1 && ((const uint8_t *)command)[1] & RUNS_AHEAD;
+}
+
 trm_status trm_command_open(const void *bytes, size_t len, trm_command_type *type, uint32_t *job,
                             trm_reader *body)
 {
@@ -20,7 +32,7 @@ trm_status trm_command_open(const void *bytes, size_t len, trm_command_type *typ
     uint8_t version = trm_get_u8(&in);
     if (trm_reader_ok(&in) && (version < TRM_COMMAND_VERSION_MIN || version > TRM_COMMAND_VERSION))
         return TRM_EVERSION;
-    uint8_t kind = trm_get_u8(&in);
+    uint8_t kind = trm_get_u8(&in) % RUNS_AHEAD;
     uint32_t number = (uint32_t)trm_get_varint_max(&in, UINT32_MAX);
     if (!trm_reader_ok(&in) || kind < TRM_COMMAND_SUBMIT || kind > TRM_COMMAND_TYPE_MAX)
         return TRM_ECORRUPT;

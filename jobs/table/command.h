@@ -1,7 +1,7 @@
 /* The commands of the job table: the only way in which it changes. They travel through
  * the replicated log, which delivers each committed one to every replica, in one order.
  *
- *   u8 version · u8 type · varint job · body (below), to the last byte
+ *   u8 version · u8 type, plus 128 if it runs ahead · varint job · body (below), to the last byte
  *
  *   SUBMIT     adds a job: its identity (trm_identity) and stages
  *   EPOCH      a launch starts and owns the table; attempt counts restart at 0
@@ -156,6 +156,11 @@ typedef struct trm_finish {
 
 /* Writes the header of a command. */
 void trm_command_begin(trm_writer *out, trm_command_type type, uint32_t job); /* resets out first */
+/* A command that runs ahead may be applied before it is on disk, so nothing that cannot be undone may rest on
+ * it. */
+void trm_command_let_run_ahead(uint8_t *command);
+bool trm_command_runs_ahead(const void *command, size_t len);
+
 /* Reads the header and points `body` at the rest. Errors: TRM_EVERSION, TRM_ECORRUPT. */
 trm_status trm_command_open(const void *bytes, size_t len, trm_command_type *type, uint32_t *job,
                             trm_reader *body);

@@ -49,8 +49,9 @@ typedef struct trm_replog_state {
     /* TRM_OK; TRM_ENOSPACE: refuses new proposals until there is space, keeps and retries earlier ones; else:
      * failed permanently */
     trm_status health;
-    const char *why;  /* error message for `health`; valid until step or close */
-    int error_number; /* likewise, its errno */
+    const char *why;   /* error message for `health`; valid until step or close */
+    int error_number;  /* likewise, its errno */
+    uint64_t unstable; /* on the leader: so many of the last committed entries may not outlive the launch */
 } trm_replog_state;
 
 typedef struct trm_replog_ops {

@@ -3,6 +3,7 @@
 #include "runtime/replog/replog_raft.h"
 
 #include "runtime/base/diag.h"
+#include "runtime/replog/disk_lag.h"
 #include "runtime/replog/replog_queue.h"
 #include "runtime/wal/wal_writer.h"
 
@@ -14,6 +15,9 @@
 
 #define FRAME_MAGIC 0x524d5254u /* "TRMR": marks our messages on the shared network */
 #define FRAME_HEAD_BYTES 4u
+#define DURABLE_MAGIC                                                                                        \
+    0x444d5254u /* "TRMD", then u64 group, index and term of the sender's last durable entry */
+#define DURABLE_BYTES 28u
 #define SNAPSHOT_BYTES (16u * 1024u * 1024u)
 #define COMMAND_COST_BYTES 24u /* per-command overhead in the queue and the log */
 #define TAKES_MAX 256u         /* updates of the core in one step */
@@ -36,8 +40,11 @@ typedef struct raft_log {
     trm_wal_writer *writer;
     trm_raft_entry *room; /* entries of the message being decoded */
     trm_writer frame;     /* the message being encoded */
-    uint64_t persisted;   /* the newest sequence that is durable */
-    uint64_t disk_ns;     /* without a thread: the disk is busy until then */
+    uint64_t persisted;   /* the newest sequence that the core was told of */
+    trm_disk_lag lag;
+    trm_wal_hard_state hard; /* as last given to the writer */
+    uint64_t now_ns;
+    uint64_t disk_ns; /* without a thread: the disk is busy until then */
 
     /* Items for raft_next. */
     replog_queue queue;
@@ -75,6 +82,37 @@ static void fail(raft_log *self, trm_status status, const char *why)
     snprintf(self->why.text, sizeof self->why.text, "%s", why);
 }
 
+static bool entry_awaits_disk(const raft_log *self, const trm_raft_entry *entry)
+{
+    return entry->type != TRM_RAFT_COMMAND || !self->config.runs_ahead ||
+           !self->config.runs_ahead(entry->payload, entry->len);
+}
+
+static bool awaits_disk(const raft_log *self, const trm_raft_update *update)
+{
+    if (!self->config.runs_ahead || self->installing)
+        return true;
+    if (update->hard_changed &&
+        (update->hard.term != self->hard.term || update->hard.vote != self->hard.vote))
+        return true;
+    for (size_t i = 0; i < update->entries_len; i++)
+        if (entry_awaits_disk(self, &update->entries[i]))
+            return true;
+    return false;
+}
+
+/* Returns whether the core has news. */
+static bool confirm(raft_log *self)
+{
+    uint64_t sequence =
+        self->health == TRM_OK ? trm_disk_lag_persisted(&self->lag, self->now_ns) : self->lag.synced;
+    if (sequence <= self->persisted)
+        return false;
+    self->persisted = sequence;
+    trm_raft_persisted(self->raft, sequence);
+    return true;
+}
+
 static void persist(raft_log *self, const trm_raft_update *update)
 {
     if (!update->persist_sequence)
@@ -85,7 +123,11 @@ static void persist(raft_log *self, const trm_raft_update *update)
     for (size_t i = 0; i < update->entries_len; i++)
         trm_wal_batch_entry(batch, &update->entries[i]);
     bool ok = trm_wal_batch_ok(batch);
-    trm_wal_writer_put(self->writer, update->persist_sequence);
+    bool awaits = awaits_disk(self, update);
+    (awaits ? trm_wal_writer_put : trm_wal_writer_hold)(self->writer, update->persist_sequence);
+    ok &= trm_disk_lag_add(&self->lag, update, awaits, self->now_ns);
+    if (update->hard_changed)
+        self->hard = update->hard;
     if (!ok) /* the core would have entries that the disk lacks */
         fail(self, TRM_ENOMEM, "no memory for the log's entries");
     for (size_t i = 0; i < update->entries_len; i++)
@@ -122,6 +164,8 @@ static void apply(raft_log *self, const trm_raft_update *update)
 {
     for (size_t i = 0; i < update->apply_len; i++) {
         const trm_raft_entry *entry = &update->apply[i];
+        if (entry_awaits_disk(self, entry))
+            self->lag.stable = entry->index;
         if (entry->type != TRM_RAFT_COMMAND)
             continue;
         replog_queued item = {.index = entry->index, .term = entry->term, .len = entry->len};
@@ -270,11 +314,51 @@ static bool take_updates(raft_log *self)
         send_messages(self, &update);
         apply(self, &update);
         take_chunk(self, &update.snapshot);
-        if (!update.more)
+        if (!confirm(self) && !update.more)
             break;
     }
     install_step(self);
     return any;
+}
+
+/* If the message is lost, the next sync makes up for it. */
+static void report_durable(raft_log *self)
+{
+    trm_raft_state core;
+    uint8_t frame[DURABLE_BYTES];
+    trm_disk_lag_hear(&self->lag, self->config.rank, self->lag.durable);
+    trm_raft_state_get(self->raft, &core);
+    if (core.leader == TRM_RAFT_NONE || core.leader == core.node)
+        return;
+    trm_store_u32(frame, DURABLE_MAGIC);
+    trm_store_u64(frame + 4, self->config.group);
+    trm_store_u64(frame + 12, self->lag.durable.index);
+    trm_store_u64(frame + 20, self->lag.durable.term);
+    self->config.send(self->config.context, (uint32_t)core.leader, frame, sizeof frame);
+}
+
+static bool is_report(const void *bytes, size_t len)
+{
+    return len == DURABLE_BYTES && trm_load_u32(bytes) == DURABLE_MAGIC;
+}
+
+static bool take_report(raft_log *self, uint32_t from, const uint8_t *frame)
+{
+    trm_log_position durable = {trm_load_u64(frame + 12), trm_load_u64(frame + 20)};
+    if (trm_load_u64(frame + 4) != self->config.group || durable.term > self->hard.term)
+        return false;
+    trm_disk_lag_hear(&self->lag, from, durable);
+    return true;
+}
+
+static void lag_step(raft_log *self, uint64_t *wake_ns)
+{
+    trm_raft_state core;
+    if (trm_disk_lag_take_sync(&self->lag, self->now_ns, wake_ns))
+        trm_wal_writer_flush(self->writer);
+    trm_raft_state_get(self->raft, &core);
+    if (core.role == TRM_RAFT_LEADER)
+        trm_disk_lag_count(&self->lag, trm_raft_members_now(self->raft), core.term, core.applied);
 }
 
 static bool writer_step(raft_log *self)
@@ -282,15 +366,14 @@ static bool writer_step(raft_log *self)
     trm_wal_writer_news news;
     if (!trm_wal_writer_step(self->writer, &news))
         return false;
-    if (news.durable > self->persisted) {
-        self->persisted = news.durable;
-        trm_raft_persisted(self->raft, news.durable);
-    }
+    if (trm_disk_lag_synced(&self->lag, news.durable) && self->config.runs_ahead)
+        report_durable(self);
     if (self->health != TRM_ENOMEM && news.health != self->health) {
         trm_raft_disk_full(self->raft, news.health != TRM_OK);
         fail(self, news.health, news.why);
         self->why.number = news.error_number;
     }
+    confirm(self);
     if (news.image_ended)
         image_ended(self, &news);
     return true;
@@ -306,11 +389,13 @@ static bool raft_step(trm_replog *base, uint64_t now_ns, uint64_t *wake_ns)
 {
     raft_log *self = (raft_log *)base;
     trm_err err;
+    self->now_ns = now_ns;
     disk_step(self, now_ns);
     bool any = writer_step(self);
     if (now_ns >= trm_raft_wake_ns(self->raft))
         trm_raft_tick(self->raft, now_ns, &err); /* retried later if memory runs out */
     any |= take_updates(self);
+    lag_step(self, wake_ns);
     any |= writer_step(self); /* wakes the writer thread for the new batch */
     uint64_t due_ns = trm_raft_wake_ns(self->raft);
     if (self->config.disk_ns && trm_wal_writer_waits(self->writer) && self->disk_ns < due_ns)
@@ -324,6 +409,8 @@ bool trm_replog_raft_receive(trm_replog *log, uint32_t from, const void *bytes, 
     raft_log *self = (raft_log *)log;
     trm_raft_message message;
     trm_err err;
+    if (is_report(bytes, len))
+        return take_report(self, from, bytes);
     if (!trm_replog_raft_is_message(bytes, len) ||
         trm_raft_message_decode(&message, self->room, (const uint8_t *)bytes + FRAME_HEAD_BYTES,
                                 len - FRAME_HEAD_BYTES, &err) != TRM_OK ||
@@ -339,7 +426,18 @@ bool trm_replog_raft_receive(trm_replog *log, uint32_t from, const void *bytes, 
 
 bool trm_replog_raft_is_message(const void *bytes, size_t len)
 {
-    return len >= FRAME_HEAD_BYTES && trm_load_u32(bytes) == FRAME_MAGIC;
+    return is_report(bytes, len) || (len >= FRAME_HEAD_BYTES && trm_load_u32(bytes) == FRAME_MAGIC);
+}
+
+uint64_t trm_replog_raft_durable(trm_replog *log, uint32_t rank)
+{
+    const raft_log *self = (raft_log *)log;
+    trm_raft_peer peer;
+    if (rank == self->config.rank)
+        return self->lag.durable.index;
+    if (self->config.runs_ahead)
+        return trm_int_map_get(&self->lag.peers, rank + 1ull);
+    return trm_raft_peer_get(self->raft, rank, &peer) ? peer.match : 0;
 }
 
 trm_raft *trm_replog_raft_core(trm_replog *log)
@@ -401,6 +499,7 @@ static void raft_state(const trm_replog *base, trm_replog_state *out)
         .term = core.term,
         .proposed = self->proposed,
         .committed = core.applied,
+        .unstable = leads ? core.applied - self->lag.stable : 0,
         .health = self->health,
         .why = self->health == TRM_OK ? "" : self->why.text,
         .error_number = self->why.number,
@@ -462,6 +561,7 @@ static void raft_close(trm_replog *base)
         take_updates(self);
     trm_wal_writer_close(self->writer);
     trm_raft_destroy(self->raft);
+    trm_disk_lag_close(&self->lag);
     replog_queue_close(&self->queue);
     image_free(&self->restore);
     image_free(&self->saved);

@@ -33,6 +33,8 @@ typedef struct trm_replog_raft_config {
     /* NULL: a thread writes the log. Otherwise (in simulations) step writes it, and this returns how long
      * each write or sync keeps the disk busy. */
     uint64_t (*disk_ns)(void *context);
+    /* Whether a command may be committed before it is on any disk (disk_lag.h). NULL: none may. */
+    bool (*runs_ahead)(const void *command, size_t len);
     /* Hands a message to the network; it may be lost. Not called within open. */
     void (*send)(void *context, uint32_t to, const void *bytes, size_t len);
     void *context;
@@ -53,5 +55,8 @@ bool trm_replog_raft_receive(trm_replog *log, uint32_t from, const void *bytes, 
 bool trm_replog_raft_is_message(const void *bytes, size_t len);
 /* Returns the Raft core, for membership, hints, transfer and inspection. Call step after changing it. */
 trm_raft *trm_replog_raft_core(trm_replog *log);
+
+/* On the leader: the last entry that a member, or this node, is known to have on its disk. */
+uint64_t trm_replog_raft_durable(trm_replog *log, uint32_t rank);
 
 #endif

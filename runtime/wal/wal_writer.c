@@ -39,6 +39,7 @@ struct trm_wal_writer {
     pthread_cond_t wake;
     trm_wal_batch filling, later; /* later: waits for the snapshot being installed */
     uint64_t filling_mark, later_mark;
+    bool is_due; /* `filling` does not wait for more */
     uint64_t durable;
     trm_status health;
     trm_err why;
@@ -150,6 +151,7 @@ static void release_later(trm_wal_writer *self)
     trm_wal_batch swap = self->filling;
     self->filling = self->later;
     self->filling_mark = self->later_mark;
+    self->is_due = true;
     self->later = swap;
     trm_wal_batch_reset(&self->later);
 }
@@ -181,8 +183,14 @@ static void save_image(trm_wal_writer *self)
     tell(self);
 }
 
+static bool has_batch(const trm_wal_writer *self)
+{
+    return trm_wal_batch_bytes(&self->filling) > 0 && (self->is_due || self->stop);
+}
+
 static void take_filling(trm_wal_writer *self)
 {
+    self->is_due = false;
     trm_wal_batch swap = self->writing;
     self->writing = self->filling;
     self->writing_mark = self->filling_mark;
@@ -202,7 +210,7 @@ static void *thread_main(void *argument)
     bool sound = true;
     pthread_mutex_lock(&self->mutex);
     while (sound) {
-        if (trm_wal_batch_bytes(&self->filling) > 0) {
+        if (has_batch(self)) {
             sound = batch_turn(self);
         } else if (self->image.bytes && !self->stop) {
             save_image(self);
@@ -226,8 +234,8 @@ static void *thread_main(void *argument)
 bool trm_wal_writer_waits(const trm_wal_writer *self)
 {
     bool failed = self->health != TRM_OK && self->health != TRM_ENOSPACE;
-    return !failed && (trm_wal_batch_bytes(&self->writing) || trm_wal_batch_bytes(&self->filling) ||
-                       self->image.bytes || !self->prepared);
+    return !failed &&
+           (trm_wal_batch_bytes(&self->writing) || has_batch(self) || self->image.bytes || !self->prepared);
 }
 
 /* One call writes the batch, and the next syncs it. */
@@ -249,7 +257,7 @@ bool trm_wal_writer_turn(trm_wal_writer *self)
     if (!trm_wal_writer_waits(self))
         return false;
     pthread_mutex_lock(&self->mutex);
-    if (!trm_wal_batch_bytes(&self->writing) && trm_wal_batch_bytes(&self->filling))
+    if (!trm_wal_batch_bytes(&self->writing) && has_batch(self))
         take_filling(self);
     bool batch = trm_wal_batch_bytes(&self->writing) > 0;
     if (batch)
@@ -272,13 +280,25 @@ trm_wal_batch *trm_wal_writer_batch(trm_wal_writer *self)
     return self->image.install ? &self->later : &self->filling;
 }
 
-void trm_wal_writer_put(trm_wal_writer *self, uint64_t mark)
+void trm_wal_writer_hold(trm_wal_writer *self, uint64_t mark)
 {
     if (self->image.install)
         self->later_mark = mark;
     else
         self->filling_mark = mark;
-    self->kick = true;
+    pthread_mutex_unlock(&self->mutex);
+}
+
+void trm_wal_writer_put(trm_wal_writer *self, uint64_t mark)
+{
+    self->is_due = self->kick = true;
+    trm_wal_writer_hold(self, mark);
+}
+
+void trm_wal_writer_flush(trm_wal_writer *self)
+{
+    pthread_mutex_lock(&self->mutex);
+    self->is_due = self->kick = true;
     pthread_mutex_unlock(&self->mutex);
 }
 
@@ -295,6 +315,7 @@ trm_status trm_wal_writer_save(trm_wal_writer *self, const trm_wal_snapshot *met
     pthread_mutex_lock(&self->mutex);
     bool busy = self->image.bytes != NULL;
     if (!busy) {
+        self->is_due = true;
         self->image = job;
         pthread_cond_signal(&self->wake);
     }
@@ -349,6 +370,7 @@ void trm_wal_writer_close(trm_wal_writer *self)
         pthread_mutex_unlock(&self->mutex);
         pthread_join(self->thread, NULL);
     }
+    self->stop = true;
     while (!self->runs && self->health == TRM_OK && (self->unsynced || trm_wal_batch_bytes(&self->filling)))
         trm_wal_writer_turn(self);
     image_free(&self->image);

@@ -44,6 +44,10 @@ trm_wal_batch *trm_wal_writer_batch(trm_wal_writer *self);
 /* Submits the batch. trm_wal_writer_step reports `mark` once the whole batch is durable. Marks must
  * increase. */
 void trm_wal_writer_put(trm_wal_writer *self, uint64_t mark);
+/* The same, but the batch waits for the next trm_wal_writer_flush, put, snapshot or close. */
+void trm_wal_writer_hold(trm_wal_writer *self, uint64_t mark);
+void trm_wal_writer_flush(trm_wal_writer *self);
+
 /* Saves a snapshot and lets the log discard the entries that it covers. Takes ownership of `bytes` (from
  * malloc) only on TRM_OK. With `install`, the snapshot replaces the log (thesis 5.1): earlier batches are
  * written before it, later ones after it. TRM_AGAIN: another snapshot is being saved. */

@@ -10,6 +10,7 @@
 #include "runtime/base/diag.h"
 #include "scheduler/master/bye.h"
 #include "scheduler/master/data/checkpoints.h"
+#include "scheduler/master/data/kept_stages.h"
 #include "scheduler/master/data/state_sweeper.h"
 #include "scheduler/master/idle_advice.h"
 #include "scheduler/master/overview.h"
@@ -56,6 +57,7 @@ struct trm_master {
     uint64_t progress; /* trm_time_limit_progress when this master began */
     trm_idle_advice idle_advice;
     trm_past_rounds past_rounds;
+    trm_kept_stages kept_stages;
     trm_state_sweeper state_sweeper, array_sweeper;
     bool submitted;
     bool may_reclaim;   /* a rank is back, or a run was lost */
@@ -918,8 +920,10 @@ static bool is_flushed(trm_master *self, uint64_t *wake_ns)
     if (self->turn.is_saving || !self->flush_ns)
         return false;
     trm_wake_at(wake_ns, self->flush_ns);
-    return self->turn.now_ns >= self->flush_ns ||
-           (trm_proposals_are_decided(self->proposals) && trm_publish_is_idle(self->publish));
+    if (self->turn.now_ns >= self->flush_ns)
+        return true;
+    trm_wake_at(wake_ns, trm_turn_in(&self->turn, TRM_SEND_AGAIN_MS));
+    return trm_publish_is_idle(self->publish) && trm_proposals_secure(self->proposals);
 }
 
 static trm_status_of status_of(trm_master *self, const trm_progress *progress)
@@ -991,8 +995,8 @@ bool trm_master_step(trm_master *self, uint64_t now_ns, uint64_t wall_ms, uint64
     settle(self);
     if (has_stepped_down(self))
         return any;
-    if (trm_turn_runs(&self->turn) && trm_table_has_driver(self->turn.job))
-        trm_ranks_keep(self->ranks, &self->turn.job->active);
+    if (trm_turn_runs(&self->turn))
+        trm_kept_stages_step(&self->kept_stages, &self->turn, self->ranks);
     any |= trm_ranks_step(self->ranks, wake_ns);
     settle(self);
     if (trm_turn_runs(&self->turn) && self->serving.dealer)

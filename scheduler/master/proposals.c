@@ -33,6 +33,8 @@ struct trm_proposals {
     uint32_t commit_items, commit_previous;
     uint64_t commit_due_ns; /* when that batch has gathered for long enough */
     bool commit_is_awaited; /* it completes a stage */
+    bool commit_has_parts;  /* which are published when it is applied */
+    trm_command_type type;  /* of `composed` */
     trm_writer composed;    /* the command being built */
 };
 
@@ -75,7 +77,7 @@ static void fail(trm_proposals *self, trm_status status, const char *why)
 
 /* ---- Commands ------------------------------------------------------------------------------ */
 
-static void enqueue(trm_proposals *self, const trm_writer *from, bool is_commit)
+static void enqueue(trm_proposals *self, const trm_writer *from, bool is_commit, bool runs_ahead)
 {
     assert(from->len <= TRM_REPLOG_COMMAND_BYTES_MAX || !trm_writer_ok(from));
     command *added = trm_writer_ok(from) ? malloc(sizeof *added + from->len) : NULL;
@@ -85,6 +87,8 @@ static void enqueue(trm_proposals *self, const trm_writer *from, bool is_commit)
     }
     *added = (command){.is_commit = is_commit, .len = from->len};
     memcpy(added->bytes, from->data, from->len);
+    if (runs_ahead)
+        trm_command_let_run_ahead(added->bytes);
     *self->last = added;
     self->last = &added->next;
     self->waiting_bytes += added->len;
@@ -93,21 +97,29 @@ static void enqueue(trm_proposals *self, const trm_writer *from, bool is_commit)
 static void close_commit(trm_proposals *self)
 {
     if (self->commit_items)
-        enqueue(self, &self->commit, true);
+        enqueue(self, &self->commit, true, !self->commit_has_parts);
     self->commit_items = 0;
-    self->commit_is_awaited = false;
+    self->commit_is_awaited = self->commit_has_parts = false;
 }
 
 trm_writer *trm_proposals_begin(trm_proposals *self, trm_command_type type)
 {
+    self->type = type;
     trm_command_begin(&self->composed, type, 0);
     return &self->composed;
+}
+
+/* Whether the next launch can do without it. */
+static bool may_run_ahead(trm_command_type type)
+{
+    return type == TRM_COMMAND_SUBMIT || type == TRM_COMMAND_MEMBER || type == TRM_COMMAND_HOLD ||
+           type == TRM_COMMAND_FORGET;
 }
 
 void trm_proposals_end(trm_proposals *self)
 {
     close_commit(self);
-    enqueue(self, &self->composed, false);
+    enqueue(self, &self->composed, false, may_run_ahead(self->type));
 }
 
 void trm_proposals_stages(trm_proposals *self, trm_command_type type, const trm_stage_set *stages)
@@ -128,6 +140,7 @@ void trm_proposals_commit(trm_proposals *self, const trm_commit *commit, bool en
     }
     trm_commit_encode(commit, &self->commit_previous, &self->commit);
     self->commit_items++;
+    self->commit_has_parts |= commit->task >= self->turn->job->parts_begin;
     self->commit_is_awaited |= ends_stage;
     if (self->commit.len >= COMMIT_BYTES || self->commit_items == COMMIT_ITEMS_MAX)
         close_commit(self);
@@ -225,6 +238,17 @@ bool trm_proposals_are_decided(const trm_proposals *self)
     trm_replog_state log;
     trm_replog_state_get(self->log, &log);
     return !self->first && !self->commit_items && log.proposed <= log.committed;
+}
+
+bool trm_proposals_secure(trm_proposals *self)
+{
+    if (!trm_proposals_are_decided(self))
+        return false;
+    if (trm_replica_stable(self->replica) >= self->replica->applied)
+        return true;
+    trm_put_varint(trm_proposals_begin(self, TRM_COMMAND_COMMIT), self->turn->epoch); /* of no task */
+    trm_proposals_end(self);
+    return false;
 }
 
 bool trm_proposals_are_stuck(const trm_proposals *self, uint64_t for_ms)

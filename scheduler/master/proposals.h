@@ -34,6 +34,9 @@ bool trm_proposals_flush(trm_proposals *self, uint64_t *wake_ns);
 bool trm_proposals_are_many(const trm_proposals *self);
 bool trm_proposals_lack_space(const trm_proposals *self);  /* the log's disk is full */
 bool trm_proposals_are_decided(const trm_proposals *self); /* all proposals are committed */
+/* Whether all proposals outlive this launch. If only the disk is behind, proposes a command that waits for
+ * it. */
+bool trm_proposals_secure(trm_proposals *self);
 /* Whether the log has had entries to commit, and has committed none, for a little over `for_ms`. A full
  * disk does not count. */
 bool trm_proposals_are_stuck(const trm_proposals *self, uint64_t for_ms);

@@ -76,3 +76,10 @@ trm_status trm_replica_catch_up(trm_replica *self, trm_err *err)
         *err = self->why;
     return self->health;
 }
+
+uint64_t trm_replica_stable(const trm_replica *self)
+{
+    trm_replog_state log;
+    trm_replog_state_get(self->log, &log);
+    return log.leader ? log.committed - log.unstable : 0;
+}

@@ -45,4 +45,7 @@ bool trm_replica_step(trm_replica *self, uint64_t now_ns, uint64_t *wake_ns);
  * TRM_OK, or `health` with the reason in `err`. */
 trm_status trm_replica_catch_up(trm_replica *self, trm_err *err);
 
+/* On the leader: the index up to which the log outlives this launch. Compare it with `applied`. */
+uint64_t trm_replica_stable(const trm_replica *self);
+
 #endif

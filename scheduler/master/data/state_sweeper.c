@@ -97,18 +97,27 @@ static sweep *create(const trm_master_config *config, const char *below)
     return self;
 }
 
-static void step(trm_state_sweeper *self, const trm_turn *turn, const char *below, name_test *is_useless,
+/* Returns whether it has started a sweep. */
+static bool step(trm_state_sweeper *self, const trm_turn *turn, const char *below, name_test *is_useless,
                  uint64_t interval_ns)
 {
-    if (turn->now_ns < self->due_ns || (self->sweep && !trm_work_is_done(&self->sweep->work)))
-        return;
-    self->due_ns = turn->now_ns + interval_ns;
-    if (!self->sweep)
-        self->sweep = create(turn->config, below);
-    if (!self->sweep)
-        return;
-    keep_useless(&self->sweep->names, turn, is_useless);
+    const trm_replica *replica = turn->config->replica;
+    if (!self->judged) {
+        if (turn->now_ns < self->due_ns || (self->sweep && !trm_work_is_done(&self->sweep->work)))
+            return false;
+        self->due_ns = turn->now_ns + interval_ns;
+        if (!self->sweep)
+            self->sweep = create(turn->config, below);
+        if (!self->sweep)
+            return false;
+        keep_useless(&self->sweep->names, turn, is_useless);
+        self->judged = replica->applied;
+    }
+    if (self->sweep->names.len && trm_replica_stable(replica) < self->judged)
+        return false;
+    self->judged = 0;
     trm_background_submit(turn->config->background, &self->sweep->work);
+    return true;
 }
 
 void trm_state_sweeper_step(trm_state_sweeper *self, const trm_turn *turn)
@@ -121,7 +130,7 @@ void trm_array_sweeper_step(trm_state_sweeper *self, const trm_turn *turn, const
 {
     const trm_table_job *job = turn->job;
     if (self->released != job->calls.values.released)
-        self->sweeps_left = 2;
+        self->sweeps_left = 2 + (self->judged != 0);
     self->released = job->calls.values.released;
     if (!self->sweeps_left)
         return;
@@ -129,9 +138,7 @@ void trm_array_sweeper_step(trm_state_sweeper *self, const trm_turn *turn, const
          i = trm_attempts_next_stage(attempts, i + 1))
         if (!trm_table_wants(job, i)) /* nobody needs that attempt, but its failure would count */
             return;
-    uint64_t due_ns = self->due_ns;
-    step(self, turn, "", is_released, ARRAYS_MS * TRM_NS_PER_MS);
-    self->sweeps_left -= self->due_ns != due_ns;
+    self->sweeps_left -= step(self, turn, "", is_released, ARRAYS_MS * TRM_NS_PER_MS);
 }
 
 void trm_state_sweeper_close(trm_state_sweeper *self)

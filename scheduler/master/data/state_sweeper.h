@@ -10,6 +10,7 @@
 typedef struct trm_state_sweeper {
     struct trm_state_sweep *sweep; /* or NULL */
     uint64_t due_ns;
+    uint64_t judged; /* the next removal waits until this entry of the log is stable; 0: none does */
     uint32_t released, sweeps_left; /* of arrays: one sweep lists them, and the next removes them */
 } trm_state_sweeper;
 

@@ -4,6 +4,7 @@
 
 #include "jobs/model/save_interval.h"
 #include "runtime/base/clock.h"
+#include "runtime/base/crc32c.h"
 #include "workers/task/tables/input_table.h"
 
 #include <stdio.h>
@@ -75,6 +76,26 @@ static void load(trm_attempt *self)
         trm_attempt_escape(self, trm_err_pass(&self->err, status, &why));
 }
 
+/* A launch may lose the end of its log. The next one may then give the task's number to another task, or give
+ * it other inputs. */
+static uint32_t digest_of_inputs(const trm_attempt *self)
+{
+    const trm_stage *stage = &self->stage;
+    uint32_t digest = 0;
+    if (stage->call != TRM_CALL_NONE) {
+        const trm_call *call = &self->env->calls->at[stage->call - 1];
+        const uint64_t facts[] = {stage->call,   stage->job,   stage->kind,
+                                  stage->source, stage->begin, call->shared};
+        digest = trm_crc32c(digest, facts, sizeof facts);
+        digest = trm_crc32c(digest, call->param, call->params_count);
+        digest = trm_crc32c(digest, call->value, call->params_count * sizeof *call->value);
+    }
+    for (uint32_t i = 0; i < stage->sides; i++)
+        digest =
+            trm_crc32c(digest, &(uint32_t){trm_side_digest(self->env, stage->side[i])}, sizeof(uint32_t));
+    return digest;
+}
+
 static void begin(trm_attempt *self, const char *function)
 {
     const trm_executor_env *env = self->env;
@@ -87,7 +108,8 @@ static void begin(trm_attempt *self, const char *function)
     self->saving.has_asked = false;
     self->saving.file = (trm_task_state_file){.fs = env->fs,
                                               .state_dir = env->spec->state_dir,
-                                              .job = env->metadata->params_hash + env->plan->crc,
+                                              .job = env->metadata->params_hash + env->plan->crc +
+                                                     ((uint64_t)digest_of_inputs(self) << 32),
                                               .task = self->order.task,
                                               .attempt = self->order.attempt,
                                               .warnings = &self->warnings};
