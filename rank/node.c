@@ -122,6 +122,8 @@ static void begin_open(trm_node *self, const trm_raft_members *first, uint64_t n
                                  .snapshot_bytes = platform->snapshot_bytes,
                                  .disk_ns = platform->disk_ns ? disk_ns : NULL,
                                  .runs_ahead = self->spec->queue.dir ? NULL : trm_command_runs_ahead,
+                                 .is_prepared = first != NULL,
+                                 .has_no_past = self->epoch == 1,
                                  .send = send,
                                  .context = self},
                       .now_ns = now_ns,

@@ -132,7 +132,7 @@ static trm_status begin_launch(trm_preparation *self, trm_err *err)
     snprintf(launch, sizeof launch, "process %" PRIu64 " on host %.256s (launch %016" PRIx64 ")", own->pid,
              own->host_name ? own->host_name : "?", entropy);
     trm_status status = choose_voters(self, &members, err);
-    trm_epochs_config config = {.fs = self->platform->fs,
+    trm_epochs_config config = {.fs = self->batch.real ? &self->batch.fs : self->platform->fs,
                                 .state_dir = self->spec->state_dir,
                                 .ranks = self->platform->transport->ranks,
                                 .voters = &members,
@@ -143,9 +143,11 @@ static trm_status begin_launch(trm_preparation *self, trm_err *err)
         config.warnings = &self->warnings;
     if (status == TRM_OK)
         status = trm_epochs_begin(&config, &begun, err);
+    if (status == TRM_OK && self->batch.real)
+        status = trm_sync_batch_end(&self->batch, err);
     if (status == TRM_OK)
         status = trm_launch_mark_make(&self->begin.mark, self->spec, entropy, self->state_dir.takeovers,
-                                      config.fs, err);
+                                      self->platform->fs, err);
     if (status == TRM_ELOST || status == TRM_ECORRUPT) /* the state directory is incomplete or damaged */
         status = TRM_EOUTPUT;
     if (status != TRM_OK)
@@ -175,7 +177,8 @@ static trm_status prepare_all(trm_preparation *self, trm_err *err)
     if (status == TRM_OK)
         status = check_interruption(self, err);
     if (status == TRM_OK) {
-        status = trm_state_dir_open(&self->state_dir, self->spec, &self->submission, self->platform->fs, err);
+        status = trm_state_dir_open_batched(&self->state_dir, self->spec, &self->submission,
+                                            self->platform->fs, &self->batch, err);
         self->opened = status == TRM_OK;
         trm_warnings_merge(&self->warnings, self->state_dir.warnings.bytes, self->state_dir.warnings.len);
     }
@@ -209,6 +212,7 @@ static void destroy(trm_work *work)
 {
     trm_preparation *self = (trm_preparation *)work;
     trm_registry_close(&self->registry);
+    trm_sync_batch_close(&self->batch);
     if (self->opened)
         trm_state_dir_close(&self->state_dir);
     if (self->submitted)

@@ -35,6 +35,7 @@ typedef struct trm_preparation {
     uint64_t epoch;
     trm_begin begin;       /* without neighbours */
     trm_warnings warnings; /* of planning, and about saved work */
+    trm_sync_batch batch;
 } trm_preparation;
 
 /* Borrows `spec` and `platform`. Takes ownership of `registry` on TRM_OK. Errors: TRM_ENOMEM. */

@@ -79,6 +79,7 @@ libtrm_la_SOURCES += runtime/os/file_changes.c runtime/os/file_changes.h
 libtrm_la_SOURCES += runtime/os/fence.c runtime/os/fence.h
 
 libtrm_la_SOURCES += runtime/os/stack_limit.c runtime/os/stack_limit.h
+libtrm_la_SOURCES += runtime/os/sync_batch.c runtime/os/sync_batch.h
 libtrm_la_SOURCES += runtime/replog/replog.h
 libtrm_la_SOURCES += runtime/replog/replog_queue.c runtime/replog/replog_queue.h
 libtrm_la_SOURCES += runtime/replog/replog_raft.c runtime/replog/replog_raft.h

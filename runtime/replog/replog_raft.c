@@ -2,6 +2,7 @@
 
 #include "runtime/replog/replog_raft.h"
 
+#include "runtime/base/clock.h"
 #include "runtime/base/diag.h"
 #include "runtime/replog/disk_lag.h"
 #include "runtime/replog/replog_queue.h"
@@ -44,7 +45,8 @@ typedef struct raft_log {
     trm_disk_lag lag;
     trm_wal_hard_state hard; /* as last given to the writer */
     uint64_t now_ns;
-    uint64_t disk_ns; /* without a thread: the disk is busy until then */
+    uint64_t first_term; /* whose vote runs ahead; 0: none */
+    uint64_t disk_ns;    /* without a thread: the disk is busy until then */
 
     /* Items for raft_next. */
     replog_queue queue;
@@ -84,16 +86,18 @@ static void fail(raft_log *self, trm_status status, const char *why)
 
 static bool entry_awaits_disk(const raft_log *self, const trm_raft_entry *entry)
 {
-    return entry->type != TRM_RAFT_COMMAND || !self->config.runs_ahead ||
-           !self->config.runs_ahead(entry->payload, entry->len);
+    if (!self->config.runs_ahead || entry->type == TRM_RAFT_CONFIG)
+        return true;
+    return entry->type == TRM_RAFT_COMMAND && !self->config.runs_ahead(entry->payload, entry->len);
 }
 
 static bool awaits_disk(const raft_log *self, const trm_raft_update *update)
 {
     if (!self->config.runs_ahead || self->installing)
         return true;
-    if (update->hard_changed &&
-        (update->hard.term != self->hard.term || update->hard.vote != self->hard.vote))
+    bool votes = update->hard_changed &&
+                 (update->hard.term != self->hard.term || update->hard.vote != self->hard.vote);
+    if (votes && update->hard.term != self->first_term)
         return true;
     for (size_t i = 0; i < update->entries_len; i++)
         if (entry_awaits_disk(self, &update->entries[i]))
@@ -652,6 +656,8 @@ static trm_status boot(raft_log *self, trm_wal *wal, uint64_t now_ns, trm_err *e
     trm_raft_boot boot;
     trm_raft_boot_init(&boot);
     trm_wal_hard_state_get(wal, &boot.hard);
+    self->first_term = config->has_no_past ? boot.hard.term + 1 : 0;
+    self->lag.sync_ns = now_ns + TRM_LAG_SYNC_MS * TRM_NS_PER_MS;
     trm_wal_snapshot_get(wal, &boot.snapshot);
     uint64_t first = trm_wal_first_index(wal), last = trm_wal_last_index(wal);
     trm_raft_entry *entries = calloc((size_t)(last + 1 - first) + 1, sizeof *entries);
@@ -688,6 +694,7 @@ static trm_status open_wal(const trm_replog_raft_config *config, trm_wal **out, 
     trm_wal_config wal = {.create = true,
                           .log_id = config->log_id,
                           .owner = owner,
+                          .is_synced = config->is_prepared,
                           .segment_bytes_first = config->segment_bytes};
     trm_status status = trm_wal_open(out, config->fs, config->dir, &wal, err);
     if (status != TRM_OK)

@@ -35,6 +35,8 @@ typedef struct trm_replog_raft_config {
     uint64_t (*disk_ns)(void *context);
     /* Whether a command may be committed before it is on any disk (disk_lag.h). NULL: none may. */
     bool (*runs_ahead)(const void *command, size_t len);
+    bool is_prepared; /* by trm_replog_raft_make, and not opened since */
+    bool has_no_past; /* with runs_ahead: no earlier group exists, so the first vote may run ahead too */
     /* Hands a message to the network; it may be lost. Not called within open. */
     void (*send)(void *context, uint32_t to, const void *bytes, size_t len);
     void *context;

@@ -100,6 +100,7 @@ typedef struct trm_wal_config {
     const char *owner;            /* the opener, e.g. "process 17 on host a"; may be NULL */
     uint32_t segment_bytes_first; /* 0: 256 KiB; rounded up to blocks */
     uint32_t segment_bytes_max;   /* 0: 8 MiB; segments double up to it */
+    bool is_synced;               /* its last user is known to have synced and closed it */
 } trm_wal_config;
 
 /* On TRM_OK, *out tells whether `dir` holds a log. */

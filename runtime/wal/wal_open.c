@@ -192,17 +192,18 @@ static trm_status open_newest(trm_wal *self, const wal_scan *scan, trm_err *err)
     self->chain = scan->end.chain;
     self->number = scan->end.number;
     self->offset = self->synced = wal_round_up(scan->end.at, TRM_WAL_BLOCK_BYTES);
-    status = repair_tail(self, scan, err);
-    /* The data just read may be only in the page cache, if a process died before syncing it. Sync now, so
-     * that everything the log returns is durable. */
-    if (status == TRM_OK)
-        status = self->fs->ops->sync(self->file, err);
-    if (status == TRM_OK)
-        status = self->fs->ops->sync_dir(self->fs, self->dir, err);
-    return status;
+    return repair_tail(self, scan, err);
 }
 
-static trm_status load(trm_wal *self, wal_scan *scan, trm_err *err)
+/* The data just read may be only in the page cache, if a process died before syncing it. Sync now, so
+ * that everything the log returns is durable. */
+static trm_status sync_newest(trm_wal *self, trm_err *err)
+{
+    trm_status status = self->fs->ops->sync(self->file, err);
+    return status == TRM_OK ? self->fs->ops->sync_dir(self->fs, self->dir, err) : status;
+}
+
+static trm_status load(trm_wal *self, wal_scan *scan, bool is_synced, trm_err *err)
 {
     trm_status status = wal_scan_content(scan, err);
     if (status == TRM_OK)
@@ -211,6 +212,8 @@ static trm_status load(trm_wal *self, wal_scan *scan, trm_err *err)
         status = adopt(self, scan, err);
     if (status == TRM_OK)
         status = open_newest(self, scan, err);
+    if (status == TRM_OK && !is_synced)
+        status = sync_newest(self, err);
     if (status == TRM_OK && scan->reset) {
         repaired(self, "dropped entries superseded by the snapshot");
         self->reset_due = true;
@@ -238,7 +241,7 @@ static trm_status open_locked(trm_wal *self, const trm_wal_config *config, trm_e
     wal_scan_init(&scan, self->fs, self->dir);
     trm_status status = wal_scan_names(&scan, err);
     if (status == TRM_OK && (scan.sequences_len > 0 || scan.snapshots_len > 0))
-        status = load(self, &scan, err);
+        status = load(self, &scan, config->is_synced, err);
     else if (status == TRM_OK && config->create)
         status = create(self, config->log_id, err);
     else if (status == TRM_OK)

@@ -110,16 +110,27 @@ trm_writer *trm_proposals_begin(trm_proposals *self, trm_command_type type)
 }
 
 /* Whether the next launch can do without it. */
-static bool may_run_ahead(trm_command_type type)
+static bool may_run_ahead(const trm_proposals *self)
 {
-    return type == TRM_COMMAND_SUBMIT || type == TRM_COMMAND_MEMBER || type == TRM_COMMAND_HOLD ||
-           type == TRM_COMMAND_FORGET;
+    switch (self->type) {
+    case TRM_COMMAND_MASTER: /* a later launch never uses the first attempt numbers */
+        return !self->turn->table->masters;
+    case TRM_COMMAND_EPOCH:
+    case TRM_COMMAND_SUBMIT:
+    case TRM_COMMAND_MEMBER:
+    case TRM_COMMAND_HOLD:
+    case TRM_COMMAND_FORGET:
+    case TRM_COMMAND_PUBLISHED:
+        return true;
+    default:
+        return false;
+    }
 }
 
 void trm_proposals_end(trm_proposals *self)
 {
     close_commit(self);
-    enqueue(self, &self->composed, false, may_run_ahead(self->type));
+    enqueue(self, &self->composed, false, may_run_ahead(self));
 }
 
 void trm_proposals_stages(trm_proposals *self, trm_command_type type, const trm_stage_set *stages)

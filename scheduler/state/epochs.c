@@ -512,6 +512,8 @@ static trm_status recover(const last_launch *self, const trm_warnings *warnings,
     trm_status status = self ? read_table(self, &table, err) : TRM_OK;
     if (warnings)
         trm_warnings_merge(&table.warnings, warnings->bytes, warnings->len);
+    if (self && !table.masters) /* the first master may have run ahead of the disk */
+        table.masters = 1;
     if (status == TRM_OK && self && self->unsafe)
         trm_table_masters_unknown(&table);
     if (status == TRM_OK) {

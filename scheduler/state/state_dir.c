@@ -106,9 +106,12 @@ static trm_status make_dirs_noted(trm_state_dir *self, const char *path, trm_err
     return status;
 }
 
-/* Creates one private directory. *made: it did not exist before. */
+/* Creates one private directory; the caller syncs its parent. *made: it did not exist before. */
 static trm_status make_one(trm_state_dir *self, const char *path, bool *made, trm_err *err)
 {
+    *made = self->fs->ops->make_dir(self->fs, path, 0, NULL) == TRM_OK;
+    if (*made)
+        return TRM_OK;
     trm_status status = trm_fs_make_own_dir(self->fs, path, err);
     *made = status == TRM_OK;
     return status == TRM_AGAIN ? TRM_OK : status;
@@ -149,7 +152,7 @@ static trm_status take_output(trm_state_dir *self, trm_err *err)
     trm_status status = fs->ops->list(fs, dir, note_name, &(listing){0}, err);
     if (status != TRM_ELOST)
         return status;
-    status = trm_fs_make_dir(fs, dir, TRM_FS_SHARED, err);
+    status = fs->ops->make_dir(fs, dir, TRM_FS_SHARED, err); /* sync_names makes it durable */
     if (status == TRM_AGAIN)
         return trm_err_set(err, TRM_EOUTPUT,
                            "the output directory '%s' is a symbolic link: specify its target instead", dir);
@@ -542,19 +545,19 @@ static trm_status decide(trm_state_dir *self, trm_submission *submission, listin
 static void sync_names(trm_fs *fs, const char *path)
 {
     char part[PATH_BYTES];
-    trm_err err;
     size_t len = strlen(path);
     for (size_t at = 1; at <= len && len < sizeof part; at++) {
         if ((path[at] != '/' && path[at] != '\0') || path[at - 1] == '/')
             continue;
         memcpy(part, path, at);
         part[at] = '\0';
-        trm_fs_sync_name(fs, part, &err);
+        trm_fs_sync_name(fs, part, NULL);
     }
 }
 
 /* Saves the identity last: its presence means that everything else is there. */
-static trm_status make_fresh(trm_state_dir *self, const trm_submission *submission, trm_err *err)
+static trm_status make_fresh(trm_state_dir *self, const trm_submission *submission, trm_sync_batch *batch,
+                             trm_err *err)
 {
     char private_dir[PATH_BYTES], path[PATH_BYTES];
     const char *state = self->spec->state_dir;
@@ -567,6 +570,12 @@ static trm_status make_fresh(trm_state_dir *self, const trm_submission *submissi
         if (status == TRM_OK)
             status = trm_fs_write_whole(self->fs, path, state, strlen(state), 0, err);
     }
+    if (status == TRM_OK && self->elsewhere)
+        status = self->fs->ops->sync_dir(self->fs, self->spec->output_dir, err);
+    if (status == TRM_OK)
+        status = trm_state_path(path, state, TRM_IDENTITY_NAME, err);
+    if (status == TRM_OK && batch && self->made_private) /* else a crash may bring an old job back */
+        self->fs = trm_sync_batch_begin(batch, self->fs, path);
     if (status == TRM_OK)
         status = trm_plan_save(&submission->plan, self->fs, state, &crc, err);
     assert(status != TRM_OK || crc == submission->identity.plan_crc);
@@ -588,7 +597,7 @@ static trm_status make_unsynced(trm_state_dir *self, const char *dir, const char
     char path[PATH_BYTES];
     bool made;
     trm_status status = trm_state_path(path, dir, name, err);
-    if (status != TRM_OK || self->fs->ops->make_dir(self->fs, path, 0, NULL) == TRM_OK)
+    if (status != TRM_OK)
         return status;
     return make_one(self, path, &made, err);
 }
@@ -640,6 +649,12 @@ static trm_status judge_saved_work(trm_state_dir *self, trm_err *err)
 trm_status trm_state_dir_open(trm_state_dir *self, const trm_spec *spec, trm_submission *submission,
                               trm_fs *fs, trm_err *err)
 {
+    return trm_state_dir_open_batched(self, spec, submission, fs, NULL, err);
+}
+
+trm_status trm_state_dir_open_batched(trm_state_dir *self, const trm_spec *spec, trm_submission *submission,
+                                      trm_fs *fs, trm_sync_batch *batch, trm_err *err)
+{
     *self = (trm_state_dir){.fs = fs, .spec = spec};
     saved_job *saved = calloc(1, sizeof *saved);
     if (!saved)
@@ -671,17 +686,18 @@ trm_status trm_state_dir_open(trm_state_dir *self, const trm_spec *spec, trm_sub
     if (status == TRM_OK && self->found != TRM_STATE_FRESH)
         trm_state_tidy(self->fs, self->spec);
     if (status == TRM_OK && self->found == TRM_STATE_FRESH)
-        status = make_fresh(self, submission, err);
+        status = make_fresh(self, submission, batch, err);
     if (status == TRM_OK && self->found != TRM_STATE_DONE)
-        status = trm_named_files_save(spec, fs, err);
+        status = trm_named_files_save(spec, self->fs, err);
     if (status == TRM_OK && self->found != TRM_STATE_DONE)
-        status = trm_saved_libraries_save(spec->state_dir, submission->run_store, fs, err);
+        status = trm_saved_libraries_save(spec->state_dir, submission->run_store, self->fs, err);
     if (status == TRM_OK && self->found == TRM_STATE_DONE)
         status = confirm_done(self, err);
     if (status == TRM_OK && self->found == TRM_STATE_DONE)
         trm_state_dir_remove_attempts(spec, fs); /* the last launch may have died before doing so */
     else if (status == TRM_OK)
         status = make_rest(self, err);
+    self->fs = fs;
     if (status != TRM_OK)
         trm_state_dir_undo(self);
     else if (self->found == TRM_STATE_DONE)

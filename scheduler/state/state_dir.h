@@ -32,6 +32,7 @@
 #define TRM_SCHEDULER_STATE_STATE_DIR_H
 
 #include "runtime/os/fs.h"
+#include "runtime/os/sync_batch.h"
 #include "scheduler/state/submission.h"
 
 typedef enum trm_state_found {
@@ -79,5 +80,10 @@ trm_status trm_state_dir_submission(trm_submission *out, const trm_spec *spec, c
 trm_status trm_state_dir_take_over(trm_file **out, const trm_spec *spec, trm_fs *fs, trm_err *err);
 /* The same for a process that is part of no launch. May block for seconds (lock_holder.h). */
 trm_status trm_state_dir_hold(trm_file **out, const trm_spec *spec, trm_fs *fs, trm_err *err);
+
+/* Like trm_state_dir_open, but may begin `batch`, which is all zero, for the state of a new job. The caller
+ * then adds the logs, and ends it: only that saves the identity. */
+trm_status trm_state_dir_open_batched(trm_state_dir *self, const trm_spec *spec, trm_submission *submission,
+                                      trm_fs *fs, trm_sync_batch *batch, trm_err *err);
 
 #endif
