@@ -152,6 +152,7 @@ libtrm_la_SOURCES += workers/task/task_inputs.c
 libtrm_la_SOURCES += workers/task/task_parts.c
 libtrm_la_SOURCES += workers/task/stages/task_run.c
 libtrm_la_SOURCES += workers/task/stages/collected.c workers/task/stages/collected.h
+libtrm_la_SOURCES += workers/task/stages/fold_task.c
 libtrm_la_SOURCES += workers/task/task_runs.c
 libtrm_la_SOURCES += workers/task/task_memory.c workers/task/task_memory.h
 libtrm_la_SOURCES += workers/task/task_warnings.c

@@ -157,8 +157,8 @@ uint32_t trm_stages_sampled(const trm_stages *self, uint32_t sample)
 
 const char *trm_stage_kind_name(unsigned kind)
 {
-    static const char *const names[TRM_STAGE_KINDS] = {"sample", "split", "map", "reduce",
-                                                       "driver", "side",  "scan"};
+    static const char *const names[TRM_STAGE_KINDS] = {"sample", "split", "map",  "reduce",
+                                                       "driver", "side",  "scan", "fold"};
     return kind < TRM_STAGE_KINDS ? names[kind] : "unknown";
 }
 
@@ -226,6 +226,10 @@ static bool is_sound(const trm_stages *self, uint32_t stage)
     if (trm_stage_gathers(at) && (at->end - at->begin - 1 > at->planned || at->edges != 1))
         return false;
     uint64_t read = trm_stage_gathers(at) ? at->planned : at->end - at->begin;
+    if (at->kind == TRM_STAGE_FOLD) {
+        read = 1;
+        sound &= at->edges == 1 && at->partitions == 1;
+    }
     for (uint32_t i = 0; sound && i < at->edges; i++) {
         const trm_edge *edge = &at->edge[i];
         uint32_t partitions = edge->stage < stage ? self->at[edge->stage].partitions : 0;

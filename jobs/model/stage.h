@@ -44,9 +44,10 @@ typedef enum trm_stage_kind {
     TRM_STAGE_REDUCE,
     TRM_STAGE_DRIVER, /* one task: adds stages */
     TRM_STAGE_SIDE,   /* copies a data set to the state directory, for all tasks */
-    TRM_STAGE_SCAN    /* two stages: the first scans the input, the second saves where the maps start */
+    TRM_STAGE_SCAN,   /* two stages: the first scans the input, the second saves where the maps start */
+    TRM_STAGE_FOLD    /* each task folds the runs of a group of maps, for a job's only reduce */
 } trm_stage_kind;
-#define TRM_STAGE_KINDS 7u
+#define TRM_STAGE_KINDS 8u
 #define TRM_CALL_NONE 0u
 
 /* A stage's dependency on another stage. */
@@ -107,6 +108,7 @@ typedef struct trm_stages_job {
     uint32_t call;
     trm_edge data[TRM_DATA_SETS_MAX]; /* updated with the data sets that it writes */
     uint32_t side[TRM_SIDES_MAX];     /* private */
+    bool has_large_value; /* its only source folds one large value, which many maps fold in groups first */
 } trm_stages_job;
 /* Adds the stages of `jobs`, which may read data sets already in `self` but not each other's. Stages that
  * write parts come last. Returns false, and changes nothing, if there is no room. */
@@ -170,6 +172,8 @@ typedef struct trm_stage_span {
 static inline trm_stage_span trm_stage_span_of(const trm_stage *self, uint32_t task)
 {
     uint64_t number = task - self->begin, others = self->end - self->begin - 1;
+    if (self->kind == TRM_STAGE_FOLD)
+        return (trm_stage_span){0, 1};
     if (!trm_stage_gathers(self))
         return (trm_stage_span){(uint32_t)number, 1};
     if (!number)
@@ -182,7 +186,12 @@ static inline trm_stage_span trm_stages_sources(const trm_stages *self, const tr
                                                 uint32_t task, uint32_t edge)
 {
     const trm_stage *source = &self->at[reader->edge[edge].stage];
-    return (trm_stage_span){source->begin, source->end - source->begin};
+    uint64_t maps = source->end - source->begin, group = task - reader->begin,
+             groups = reader->end - reader->begin;
+    if (reader->kind != TRM_STAGE_FOLD)
+        return (trm_stage_span){source->begin, (uint32_t)maps};
+    uint32_t first = (uint32_t)(group * maps / groups);
+    return (trm_stage_span){source->begin + first, (uint32_t)((group + 1) * maps / groups) - first};
 }
 
 static inline bool trm_stage_prints(const trm_stage *self)

@@ -127,6 +127,22 @@ static uint32_t add_maps(const layout *self, const trm_stages_job *job)
     return first;
 }
 
+#define GROUPED_MAPS_MIN 16u
+
+/* Returns the stage that the reduce reads. The groups depend only on the number of maps, so sums repeat
+ * wherever they run. Their size balances the two levels, and is a power of two, as the cores of a host often
+ * are. */
+static uint32_t add_groups(const layout *self, const trm_stages_job *job, uint32_t maps)
+{
+    uint32_t tasks = self->stages->at[maps].end - self->stages->at[maps].begin, size = 1;
+    if (tasks < GROUPED_MAPS_MIN)
+        return maps;
+    while (size * size < tasks)
+        size *= 2;
+    read_stage(add(self, job, TRM_STAGE_FOLD, (tasks + size - 1) / size, 1), maps);
+    return self->stages->count - 1;
+}
+
 static void leave_data(const layout *self, trm_stages_job *job, uint32_t reduce)
 {
     const trm_metadata_job *of = &self->metadata->job[job->job];
@@ -215,8 +231,8 @@ bool trm_stages_add(trm_stages *self, const trm_plan *plan, const trm_metadata *
     assert(count <= TRM_JOBS_MAX);
     for (uint32_t i = 0; i < count; i++) {
         scans |= needs_scan(plan, &metadata->job[jobs[i].job]);
-        stages += count_stages(&metadata->job[jobs[i].job]);
-        tasks += count_tasks(&made, &metadata->job[jobs[i].job]);
+        stages += count_stages(&metadata->job[jobs[i].job]) + jobs[i].has_large_value;
+        tasks += count_tasks(&made, &metadata->job[jobs[i].job]) * (1 + jobs[i].has_large_value);
     }
     stages += scans ? 2 : 0;
     tasks += scans ? TRM_STAGE_SCANS_MAX + 1 : 0;
@@ -235,7 +251,8 @@ bool trm_stages_add(trm_stages *self, const trm_plan *plan, const trm_metadata *
         if (metadata->job[jobs[i].job].map_only)
             add_maps(&made, &jobs[i]);
         else
-            add_reduce(&made, &jobs[i], maps[i]);
+            add_reduce(&made, &jobs[i],
+                       jobs[i].has_large_value ? add_groups(&made, &jobs[i], maps[i]) : maps[i]);
     }
     trm_stages_count_tasks(self, first);
     return true;

@@ -61,7 +61,8 @@ void trm_table_update_use(trm_table_job *job)
             job->use[i] |= TRM_USE_ONCE;
         bool is_to_run = job->use[i] & TRM_USE_NOW && !is_whole;
         uint8_t use = is_to_run ? TRM_USE_NOW | TRM_USE_ONCE : 0;
-        if (at->partitions && (is_current || at->call == TRM_CALL_NONE || !is_whole))
+        if (at->partitions &&
+            (is_current || at->kind == TRM_STAGE_FOLD || at->call == TRM_CALL_NONE || !is_whole))
             use |= job->use[i] & TRM_USE_ONCE;
         if (at->kind == TRM_STAGE_DRIVER && at->edges && is_answered(job, at->edge[0].stage))
             use = 0;

@@ -23,12 +23,12 @@ const char *trm_overview_phase(const trm_turn *turn)
     if (output.committed == output.tasks)
         return "publishing";
     unsigned kind = job->stages.at[stage_now(job)].kind;
-    return kind == TRM_STAGE_DRIVER   ? "deciding"
-           : kind == TRM_STAGE_REDUCE ? "reducing"
-           : kind == TRM_STAGE_MAP    ? "mapping"
-           : kind == TRM_STAGE_SIDE   ? "sharing"
-           : kind == TRM_STAGE_SCAN   ? "scanning"
-                                      : "sampling";
+    return kind == TRM_STAGE_DRIVER                             ? "deciding"
+           : kind == TRM_STAGE_REDUCE || kind == TRM_STAGE_FOLD ? "reducing"
+           : kind == TRM_STAGE_MAP                              ? "mapping"
+           : kind == TRM_STAGE_SIDE                             ? "sharing"
+           : kind == TRM_STAGE_SCAN                             ? "scanning"
+                                                                : "sampling";
 }
 
 /* Whether the rank is mapping input files (not a data set). If not, its last pulse describes maps that have

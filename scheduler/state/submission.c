@@ -55,6 +55,8 @@ trm_status trm_submission_init(trm_submission *self, const trm_spec *spec, const
     add_reading(&made.metadata, &made.plan);
     if (trm_plan_has_formats(&made.plan))
         made.rules |= TRM_RULE_ARRAY_MEANINGS;
+    if (metadata->has_driver)
+        made.rules |= TRM_RULE_FOLD_GROUPS;
     identity->params_hash = made.metadata.params_hash;
     identity->kernel_crc = metadata->kernel_crc + trm_bundled_inputs_revisions(&made.plan, spec, metadata);
     identity->asked_partitions = trm_partitions_asked(metadata, spec);

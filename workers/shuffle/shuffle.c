@@ -27,16 +27,13 @@ static trm_status take_peers(trm_shuffle *self, const trm_setup *setup)
     return TRM_OK;
 }
 
-static range *range_make(trm_shuffle *self, uint32_t stage, uint32_t first, uint32_t last)
+static range *range_make(uint32_t stage, trm_stage_span tasks, uint32_t first, uint32_t last)
 {
     range *made = calloc(1, sizeof *made);
     if (!made)
         return NULL;
-    *made = (range){.stage = stage,
-                    .first = first,
-                    .last = last,
-                    .begin = self->stages.at[stage].begin,
-                    .end = self->stages.at[stage].end};
+    *made = (range){
+        .stage = stage, .first = first, .last = last, .begin = tasks.first, .end = tasks.first + tasks.width};
     made->inputs = calloc(made->end - made->begin + 1, sizeof *made->inputs);
     if (made->inputs)
         return made;
@@ -70,7 +67,8 @@ static bool make_preferred(trm_shuffle *self, uint32_t new)
         const trm_stage *at = &self->stages.at[i];
         uint32_t first = trm_partition_home_begin(self->rank, at->end - at->begin, self->ranks);
         uint32_t end = trm_partition_home_begin(self->rank + 1, at->end - at->begin, self->ranks);
-        if (trm_stage_gathers(at)) /* not all of its tasks will run */
+        /* Not all tasks of a side stage will run, and a group's runs are mostly here. */
+        if (trm_stage_gathers(at) || at->kind == TRM_STAGE_FOLD)
             continue;
         for (uint32_t edge = 0; edge < at->edges && first < end && trm_stages_reads_runs(&self->stages, i);
              edge++) {
@@ -78,7 +76,8 @@ static bool make_preferred(trm_shuffle *self, uint32_t new)
             if (self->stages.at[stage].is_gone ||
                 range_of(self, self->stages.at[stage].begin, before + first, before + end))
                 continue;
-            range *made = range_make(self, stage, before + first, before + end);
+            range *made = range_make(stage, trm_stages_sources(&self->stages, at, at->begin, edge),
+                                     before + first, before + end);
             if (!made)
                 return false;
             made->users = 1;
@@ -346,13 +345,20 @@ static uint32_t partition_of(const trm_shuffle *self, uint32_t task, uint32_t ed
     return at->edge[edge].partition + trm_stage_span_of(at, task).first;
 }
 
+static trm_stage_span sources_of(const trm_shuffle *self, uint32_t task, uint32_t edge)
+{
+    return trm_stages_sources(&self->stages, stage_of(self, task), task, edge);
+}
+
 /* Finds the range that holds a task's input on this edge. */
 static range *range_with(const trm_shuffle *self, uint32_t task, uint32_t edge)
 {
     range *found = self->ranges;
     uint32_t stage = stage_of(self, task)->edge[edge].stage, partition = partition_of(self, task, edge);
     uint32_t end = partition + trm_stage_span_of(stage_of(self, task), task).width;
-    while (found && (found->stage != stage || partition < found->first || end > found->last))
+    uint32_t begin = sources_of(self, task, edge).first;
+    while (found &&
+           (found->stage != stage || found->begin != begin || partition < found->first || end > found->last))
         found = found->next;
     return found;
 }
@@ -539,7 +545,8 @@ static bool want(trm_shuffle *self, uint32_t task, uint32_t edge)
         uint32_t partition = partition_of(self, task, edge);
         uint32_t end = partition + trm_stage_span_of(stage_of(self, task), task).width;
         if (self->ranges_count == RANGES_MAX ||
-            !(of = range_make(self, stage_of(self, task)->edge[edge].stage, partition, end)))
+            !(of = range_make(stage_of(self, task)->edge[edge].stage, sources_of(self, task, edge), partition,
+                              end)))
             return false;
         range_add(self, of);
         self->ranges_count++;

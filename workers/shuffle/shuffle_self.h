@@ -38,7 +38,7 @@ typedef struct input {
 typedef struct range {
     uint32_t stage;       /* the stage that wrote the runs */
     uint32_t first, last; /* partitions [first, last) of those runs */
-    uint32_t begin, end;  /* the stage's tasks */
+    uint32_t begin, end;  /* the stage's tasks, or one group of them */
     uint32_t users;       /* assigned attempts that read it; 0: being cleared */
     bool stays;           /* the rank counts as a user, for tasks that prefer it */
     uint32_t at;          /* task cursor: rises to place, falls to clear */

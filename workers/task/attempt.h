@@ -97,6 +97,7 @@ trm_status trm_split_task_run(trm_executor_env *env, const trm_order *order, trm
                               trm_err *err);
 trm_status trm_scan_task_run(trm_executor_env *env, const trm_order *order, trm_report *report, trm_err *err);
 trm_status trm_side_task_run(trm_executor_env *env, const trm_order *order, trm_report *report, trm_err *err);
+trm_status trm_fold_task_run(trm_executor_env *env, const trm_order *order, trm_report *report, trm_err *err);
 trm_status trm_driver_task_run(trm_executor_env *env, const trm_order *order, trm_report *report,
                                trm_err *err);
 /* Calls whichever of the above matches the order's stage, and records the task's kind and number on the

@@ -34,8 +34,9 @@ trm_status trm_attempt_open_inputs(trm_attempt *self, trm_reduce_inputs *out)
     trm_status status = trm_attempt_list_inputs(self, out);
     if (status != TRM_OK)
         return status;
-    return trm_reduce_inputs_find(out, &self->runs.fs, &self->stage, self->order.task - self->stage.begin,
-                                  &self->lost, &self->err);
+    return trm_reduce_inputs_find(out, &self->runs.fs, &self->stage,
+                                  trm_stage_span_of(&self->stage, self->order.task).first, &self->lost,
+                                  &self->err);
 }
 
 void trm_attempt_count_inputs(trm_attempt *self, const trm_reduce_inputs *inputs)

@@ -138,7 +138,7 @@ trm_status trm_attempt_need_collector(trm_attempt *self)
         .pairs_first = env->pairs_first,
         .folds_at_once = env->spec->skips_max > 0, /* so that a crash names its record */
     };
-    if (self->stage.kind == TRM_STAGE_MAP) {
+    if (self->stage.kind == TRM_STAGE_MAP || self->stage.kind == TRM_STAGE_FOLD) {
         collect_for_reduce(self, &options);
     } else {
         options.partitions = env->plan->partitions;

@@ -176,7 +176,8 @@ static void enrol(trm_locations *self, uint32_t stage)
 {
     const trm_stage *at = &self->turn->job->stages.at[stage];
     uint32_t tasks = at->end - at->begin;
-    bool has_many = tasks >= MANY_READERS || tasks >= self->turn->config->ranks;
+    bool has_many =
+        at->kind != TRM_STAGE_FOLD && (tasks >= MANY_READERS || tasks >= self->turn->config->ranks);
     for (uint32_t i = 0; has_many && i < at->edges; i++)
         add_everyone(self, at->edge[i].stage);
     for (uint32_t i = 0; !has_many && i < tasks; i++)

@@ -7,6 +7,7 @@
 #include "config.h" /* system extensions, before any header of the system */
 
 #include "workers/task/rounds/driver_process.h"
+#include "jobs/model/job_rules.h"
 #include "workers/task/shared/driver_arrays.h"
 #include "workers/task/stages/printed_result.h"
 
@@ -20,6 +21,7 @@
 /* An attempt that has added this many stages waits for them, so that its request stays small. */
 #define NEW_STAGES_MAX 256u
 #define CURSORS_IN_MEMORY 2u
+#define LARGE_VALUE_BYTES (32u << 10)
 /* The last call may exceed that, and the jobs that write files follow; the scan has two stages. */
 #define NEW_STAGES_ROOM (NEW_STAGES_MAX + 2 + 2 * (TRM_STAGES_JOBS_MAX + TRM_JOBS_MAX * TRM_SIDES_MAX))
 
@@ -40,9 +42,10 @@ struct trm_driver {
     trm_stages_job file[TRM_JOBS_MAX];
     trm_call file_call[TRM_JOBS_MAX];
     uint32_t files;
-    uint32_t awaited;    /* the stage that the driver must wait for */
-    int new_output;      /* fd for output that no earlier replay printed */
-    uint32_t shown_from; /* 1 + stage that the last attempt awaited; 0: show all */
+    bool has_large_arrays; /* it has shared or read one */
+    uint32_t awaited;      /* the stage that the driver must wait for */
+    int new_output;        /* fd for output that no earlier replay printed */
+    uint32_t shown_from;   /* 1 + stage that the last attempt awaited; 0: show all */
 };
 
 /* ---- The driver's output -------------------------------------------------------------------- */
@@ -203,6 +206,7 @@ static bool is_replay(const trm_driver *self)
 
 void trm_share(trm_driver *self, const char *name, const double *numbers, size_t rows, size_t columns)
 {
+    self->has_large_arrays |= rows * columns >= LARGE_VALUE_BYTES / sizeof(double);
     trm_matrix matrix = {.at = numbers, .rows = rows, .columns = columns};
     trm_status status =
         trm_driver_arrays_set(&self->arrays, self->env, name, &matrix, is_replay(self), &self->attempt->err);
@@ -224,6 +228,21 @@ static bool has_asked_enough(const trm_driver *self)
     if (self->calls.count && self->attempt->values.entries.len >= TRM_NEW_VALUES_FULL_BYTES)
         return true;
     return self->stages->count - self->known_stages >= NEW_STAGES_MAX;
+}
+
+/* The width of an open row is not known before its maps run, so the driver's own arrays stand for it: like
+ * all that decides the order of a sum, they are the same in every launch. A job's own fold may rely on its
+ * setup. */
+static bool has_large_value(const trm_driver *self, uint32_t number)
+{
+    const trm_metadata_job *about = &self->env->metadata->job[number];
+    const trm_shaped_job *of = &self->env->jobs[number];
+    const trm_row *value = &of->shape.value[0];
+    if (!(self->env->rules & TRM_RULE_FOLD_GROUPS) || !about->one_group || !trm_job_has_one_reduce(about))
+        return false;
+    if (about->sources_count != 1 || !of->job->in[0].fold || of->job->setup)
+        return false;
+    return value->numbers >= LARGE_VALUE_BYTES / 8 || (value->open && self->has_large_arrays);
 }
 
 void trm_run(trm_driver *self, const trm_job *job)
@@ -258,6 +277,7 @@ void trm_run(trm_driver *self, const trm_job *job)
         if (self->shown_from) /* the last attempt stopped above */
             show_output(self);
         add_call(self, &call);
+        next.has_large_value = has_large_value(self, number);
         if (!trm_stages_add(self->stages, self->env->plan, metadata, &next, 1))
             too_many(self);
     }
@@ -323,6 +343,7 @@ trm_records *trm_read(trm_driver *self, const char *name)
     if (self->shown_from == stage + 1)
         show_output(self);
     page_out_older(records);
+    self->has_large_arrays |= records->side->piece.len >= LARGE_VALUE_BYTES;
     return records;
 }
 

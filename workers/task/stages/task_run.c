@@ -21,6 +21,8 @@ trm_status trm_task_run(trm_executor_env *env, const trm_order *order, trm_repor
         return trm_map_task_run(env, order, report, err);
     case TRM_STAGE_REDUCE:
         break;
+    case TRM_STAGE_FOLD:
+        return trm_fold_task_run(env, order, report, err);
     case TRM_STAGE_SIDE:
         return trm_side_task_run(env, order, report, err);
     case TRM_STAGE_SCAN:
