@@ -17,3 +17,4 @@ libtrm_la_SOURCES += rank/rank.c rank/rank.h
 libtrm_la_SOURCES += rank/rank_exec.c rank/rank_exec.h
 libtrm_la_SOURCES += rank/registry.c rank/registry.h
 libtrm_la_SOURCES += rank/roll_call.c rank/roll_call.h
+libtrm_la_SOURCES += rank/lending.c rank/lending.h

@@ -99,7 +99,7 @@ static bool is_for_leader(const trm_wire_header *header)
     }
 }
 
-static void begin_launch(trm_control *self, uint64_t epoch, const trm_begin *begin, uint64_t now_ns)
+void trm_control_begin(trm_control *self, uint64_t epoch, const trm_begin *begin, uint64_t now_ns)
 {
     trm_err err = {0};
     trm_node_state node;
@@ -129,7 +129,7 @@ static void take_begin(trm_control *self, uint32_t from, const trm_wire_header *
     if (!begin || from != self->platform->coordinator || !trm_reader_done(body) || !makes_sense(self, begin))
         self->dropped++;
     else if (header->epoch)
-        begin_launch(self, header->epoch, begin, now_ns);
+        trm_control_begin(self, header->epoch, begin, now_ns);
     else
         self->config.meet(self->config.context, begin);
     free(begin);
@@ -225,7 +225,7 @@ static bool coordinator_step(trm_control *self, uint64_t now_ns, uint64_t *wake_
     const trm_begin *begin;
     bool any = self->coordinator && trm_coordinator_step(self->coordinator, now_ns, wake_ns);
     if (self->coordinator && trm_coordinator_begun(self->coordinator, &epoch, &begin))
-        begin_launch(self, epoch, begin, now_ns);
+        trm_control_begin(self, epoch, begin, now_ns);
     return any;
 }
 

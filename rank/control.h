@@ -70,4 +70,7 @@ uint64_t trm_control_dropped(const trm_control *self);
 const trm_node *trm_control_node(const trm_control *self);
 const trm_master *trm_control_master(const trm_control *self);
 
+/* Joins the launch as after a BEGIN from its coordinator. */
+void trm_control_begin(trm_control *self, uint64_t epoch, const trm_begin *begin, uint64_t now_ns);
+
 #endif

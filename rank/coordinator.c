@@ -114,7 +114,8 @@ static void introduce(trm_coordinator *self)
     uint32_t own = self->platform->transport->rank;
     for (uint32_t i = trm_registry_first_on_host(&self->registry, own); i != TRM_REGISTRY_NONE;
          i = all[i].next_on_host)
-        if (i != own && !self->introduced[i] && trm_registration_is_near(&all[i], &all[own]))
+        if (i != own && !self->introduced[i] && !all[i].is_lender &&
+            trm_registration_is_near(&all[i], &all[own]))
             self->introduced[i] = tell(self, i, &frame);
     trm_writer_close(&frame);
 }
@@ -143,7 +144,9 @@ static void give_sign(trm_coordinator *self, uint64_t now_ns, uint64_t *wake_ns)
         trm_leads_encode(&nobody, &frame);
         trm_wire_seal(&frame);
         for (uint32_t i = 0; i < transport->ranks && trm_writer_ok(&frame); i++)
-            transport->ops->send(transport, i, frame.data, frame.len); /* losing a heartbeat is harmless */
+            if (!self->told[i])
+                transport->ops->send(transport, i, frame.data,
+                                     frame.len); /* losing a heartbeat is harmless */
         trm_writer_close(&frame);
         self->sign_ns = now_ns + TRM_SIGN_MS * TRM_NS_PER_MS;
     }
@@ -284,6 +287,16 @@ static uint32_t choose_successor(const trm_coordinator *self)
     return 0;
 }
 
+/* Their patrons tell them. One that wakes up sends HELLO. */
+static void leave_out_lenders(trm_coordinator *self)
+{
+    for (uint32_t i = 0; i < self->registry.ranks; i++) {
+        self->told[i] = self->registry.registration[i].is_lender;
+        self->untold -= self->told[i];
+        self->byes += self->told[i];
+    }
+}
+
 static bool registry_step(trm_coordinator *self, uint64_t now_ns, uint64_t *wake_ns)
 {
     trm_err err = {0};
@@ -296,6 +309,7 @@ static bool registry_step(trm_coordinator *self, uint64_t now_ns, uint64_t *wake
         return false;
     }
     say_who_is_missing(self);
+    leave_out_lenders(self);
     self->successor = choose_successor(self);
     trm_status status =
         trm_preparation_create(&self->preparation, self->spec, self->platform, &self->registry, &err);
@@ -373,7 +387,7 @@ static bool undoing_step(trm_coordinator *self, uint64_t now_ns, uint64_t *wake_
 
 static bool refused_step(trm_coordinator *self, uint64_t now_ns, uint64_t *wake_ns)
 {
-    if (self->byes == self->platform->transport->ranks || now_ns >= self->refuse_until_ns) {
+    if (self->byes >= self->platform->transport->ranks || now_ns >= self->refuse_until_ns) {
         self->life = LIFE_ENDED;
         return true;
     }

@@ -75,6 +75,7 @@ static trm_status make_master(trm_leader *self, uint64_t wall_ms, trm_err *err)
                                 .ranks = platform->transport->ranks,
                                 .epoch = self->epoch,
                                 .mark = self->mark,
+                                .patrons = trm_node_patrons(self->node),
                                 .is_voter = is_voter,
                                 .is_voter_context = self,
                                 .may_be_followed = trm_node_voters(self->node) > 1,
@@ -110,8 +111,14 @@ static uint32_t count_dead(const trm_leader *self)
 {
     uint32_t count = 0;
     for (uint32_t i = 0; i < self->platform->transport->ranks; i++)
-        count += self->dead[i] && !self->registry.registration[i].body;
+        count += self->dead[i] && !self->registry.registration[i].host_name;
     return count;
+}
+
+static bool is_asleep(const trm_leader *self, uint32_t rank)
+{
+    const uint32_t *patrons = trm_node_patrons(self->node);
+    return patrons && patrons[rank] != rank && !self->dead[patrons[rank]];
 }
 
 /* Sends LEADS to unregistered ranks: a rank without a log does not see the election result. */
@@ -129,7 +136,8 @@ static void announce(trm_leader *self, uint64_t term, uint64_t now_ns, uint64_t 
         trm_leads_encode(&leads, &frame);
         trm_wire_seal(&frame);
         for (uint32_t i = 0; i < transport->ranks && trm_writer_ok(&frame); i++)
-            if (i != transport->rank && !self->dead[i] && !self->registry.registration[i].body)
+            if (i != transport->rank && !self->dead[i] && !self->registry.registration[i].body &&
+                !is_asleep(self, i))
                 transport->ops->send(transport, i, frame.data, frame.len);
         trm_writer_close(&frame);
         self->announce_ns = now_ns + ANNOUNCE_MS * TRM_NS_PER_MS;

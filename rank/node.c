@@ -18,6 +18,7 @@ struct trm_node {
     bool begun, failed;
     uint64_t epoch, mark;
     uint32_t voters_wanted;
+    uint32_t *patrons;
     trm_raft_members told;    /* the voters according to BEGIN, later LEADS */
     struct open_log *opening; /* pending open of the log, or NULL */
     trm_writer early;         /* the last log message received while the log was opening */
@@ -172,6 +173,28 @@ static void keep_early(trm_node *self, uint32_t from, const uint8_t *bytes, size
     self->early_from = from;
 }
 
+static uint32_t patron_of(const trm_begin *begin, size_t rank)
+{
+    return begin->patrons[2 * rank] | (uint32_t)begin->patrons[2 * rank + 1] << 8;
+}
+
+/* Without memory or a sound list, lenders would only count as missing. */
+static void take_patrons(trm_node *self, const trm_begin *begin)
+{
+    uint32_t ranks = self->platform->transport->ranks;
+    self->patrons = begin->patrons_count == ranks ? malloc(ranks * sizeof *self->patrons) : NULL;
+    for (uint32_t i = 0; self->patrons && i < ranks; i++) {
+        uint32_t patron = patron_of(begin, i);
+        bool is_sound = patron < ranks && patron_of(begin, patron) == patron;
+        self->patrons[i] = is_sound ? patron : i;
+    }
+}
+
+const uint32_t *trm_node_patrons(const trm_node *self)
+{
+    return self->patrons;
+}
+
 trm_status trm_node_begin(trm_node *self, uint64_t epoch, const trm_begin *begin, uint64_t now_ns,
                           trm_err *err)
 {
@@ -187,6 +210,7 @@ trm_status trm_node_begin(trm_node *self, uint64_t epoch, const trm_begin *begin
     trm_launch_mark_heed(self->spec, begin->mark, self->platform->fs);
     self->voters_wanted = begin->voters_wanted;
     self->told = members;
+    take_patrons(self, begin);
     const trm_raft_member *own = trm_raft_members_find(&members, self->platform->transport->rank);
     if (!own)
         return TRM_OK;
@@ -547,6 +571,7 @@ void trm_node_destroy(trm_node *self)
     trm_replog_close(self->log);
     trm_writer_close(&self->early);
     free(self->unanswered);
+    free(self->patrons);
     free(self);
 }
 

@@ -96,4 +96,7 @@ int trm_node_fd(const trm_node *self);
  * odd number that exceeds neither `most` (0: TRM_VOTERS_DEFAULT) nor the eligible ranks. */
 uint32_t trm_node_choose(const uint32_t *host, uint32_t ranks, uint32_t most, trm_raft_members *out);
 
+/* By rank: the rank that ran its executors when the launch began. NULL: each ran its own. */
+const uint32_t *trm_node_patrons(const trm_node *self);
+
 #endif

@@ -122,6 +122,20 @@ static trm_status choose_voters(trm_preparation *self, trm_raft_members *members
     return self->begin.members_len ? TRM_OK : trm_err_set(err, TRM_ENOMEM, "no memory for the voters");
 }
 
+static trm_status list_patrons(trm_preparation *self, trm_err *err)
+{
+    const trm_registration *all = self->registry.registration;
+    trm_writer_reset(&self->patrons);
+    for (uint32_t i = 0; i < self->registry.ranks; i++) {
+        trm_put_u16(&self->patrons, (uint16_t)(all[i].is_lender ? all[i].patron : i));
+        if (all[i].is_lender)
+            self->begin.patrons_count = self->registry.ranks;
+    }
+    self->begin.patrons = self->patrons.data;
+    return trm_writer_ok(&self->patrons) ? TRM_OK
+                                         : trm_err_set(err, TRM_ENOMEM, "no memory to begin the job");
+}
+
 static trm_status begin_launch(trm_preparation *self, trm_err *err)
 {
     trm_raft_members members;
@@ -132,6 +146,8 @@ static trm_status begin_launch(trm_preparation *self, trm_err *err)
     snprintf(launch, sizeof launch, "process %" PRIu64 " on host %.256s (launch %016" PRIx64 ")", own->pid,
              own->host_name ? own->host_name : "?", entropy);
     trm_status status = choose_voters(self, &members, err);
+    if (status == TRM_OK)
+        status = list_patrons(self, err);
     trm_epochs_config config = {.fs = self->batch.real ? &self->batch.fs : self->platform->fs,
                                 .state_dir = self->spec->state_dir,
                                 .ranks = self->platform->transport->ranks,
@@ -213,6 +229,7 @@ static void destroy(trm_work *work)
     trm_preparation *self = (trm_preparation *)work;
     trm_registry_close(&self->registry);
     trm_sync_batch_close(&self->batch);
+    trm_writer_close(&self->patrons);
     if (self->opened)
         trm_state_dir_close(&self->state_dir);
     if (self->submitted)

@@ -36,6 +36,7 @@ typedef struct trm_preparation {
     trm_begin begin;       /* without neighbours */
     trm_warnings warnings; /* of planning, and about saved work */
     trm_sync_batch batch;
+    trm_writer patrons; /* of `begin` */
 } trm_preparation;
 
 /* Borrows `spec` and `platform`. Takes ownership of `registry` on TRM_OK. Errors: TRM_ENOMEM. */

@@ -4,6 +4,7 @@
 
 #include "jobs/commands/command_files.h"
 #include "jobs/model/exit_code.h"
+#include "rank/lending.h"
 #include "runtime/base/clock.h"
 #include "runtime/base/diag.h"
 #include "runtime/host/machine.h"
@@ -49,12 +50,19 @@ typedef struct rank {
     trm_control *control;
     trm_neighbours neighbours;
     trm_roll_call roll;
+    trm_lending lending;
+    /* Until the worker takes them. */
+    trm_pool *pool;
+    trm_status pool_status;
+    trm_err pool_err;
+    trm_background *files; /* the worker's own pool, so a hung scratch blocks nothing else */
+
     uint32_t ended_by; /* the rank whose master has ended the job, or NO_RANK */
     uint32_t sleep_us;
     uint64_t longest_turn_ns;
     bool under_hydra;       /* MPICH or a derivative */
     bool may_skip_finalize; /* mpirun goes on if this rank exits without MPI_Finalize */
-    bool owes_epoch;        /* to its keeper */
+    bool owes_epoch;        /* to its keeper and its lenders */
     bool all_refuse;        /* start-up fails for the same reason on every rank */
     uint64_t report_ns;
     trm_work *report; /* the latest report's work item, or NULL */
@@ -153,6 +161,7 @@ static void meet(void *context, const trm_begin *begin)
 {
     rank *self = context;
     trm_neighbours_watch(&self->neighbours, begin);
+    trm_lending_keep_begin(&self->lending, begin);
 }
 
 static void hand_over(void *context, uint32_t successor)
@@ -222,6 +231,7 @@ static void tell_epoch(rank *self)
     if (!node.begun)
         return;
     self->owes_epoch = false;
+    trm_lending_tell_epoch(&self->lending, node.epoch);
     snprintf(text, sizeof text, "%llu", (unsigned long long)node.epoch);
     trm_launch_tell_keeper("epoch", text);
 }
@@ -245,8 +255,10 @@ static trm_status loop(rank *self, trm_end *end, trm_err *err)
     while (!trm_control_is_over(self->control, end) && !trm_fence_is_found()) {
         uint64_t now_ns = trm_clock_now_ns();
         uint64_t wake_ns = UINT64_MAX;
-        if (signalled)
+        if (signalled) {
             trm_control_interrupt(self->control, now_ns);
+            trm_lending_tell_stopping(&self->lending);
+        }
         dead_step(self, now_ns);
         if (now_ns >= self->report_ns && (!self->report || trm_work_is_done(self->report))) {
             self->report_ns = now_ns + REPORT_MS * TRM_NS_PER_MS;
@@ -255,6 +267,8 @@ static trm_status loop(rank *self, trm_end *end, trm_err *err)
         bool any = trm_control_turn(self->control, now_ns, trm_clock_wall_ms(), &wake_ns);
         if (self->owes_epoch)
             tell_epoch(self);
+        else if (trm_worker_is_unfit(self->worker))
+            trm_lending_close(&self->lending);
         uint64_t turn_ns = trm_clock_now_ns() - now_ns;
         self->longest_turn_ns = turn_ns > self->longest_turn_ns ? turn_ns : self->longest_turn_ns;
         if (any)
@@ -323,13 +337,22 @@ static void refresh_files_of_commands(const trm_spec *spec)
             trm_command_files_refresh(spec->params[i].value);
 }
 
+/* A queue deals its commands by the rank. Who gives `trireme run` a number of ranks gets them. */
+static void plan_team(trm_team *out, const trm_options *options, uint32_t number, uint32_t ranks)
+{
+    if (options->spec.queue.dir || options->ranks)
+        return;
+    *out = (trm_team){.launch = trm_manager_launch_id(),
+                      .rank = number,
+                      .ranks = ranks,
+                      .patrons_min = options->spec.voters ? options->spec.voters : TRM_VOTERS_DEFAULT,
+                      .may_lend = number != trm_launch_coordinator(ranks)};
+}
+
 static trm_status begin(rank *self, const trm_options *options, trm_err *err)
 {
-    trm_pool *pool = NULL;
-    trm_background *files = NULL; /* the worker's own pool, so a hung scratch blocks nothing else */
     unsigned started = trm_launched_count(),
              number = trm_launched_number(); /* read now: MPI_Init may set these variables */
-    trm_err pool_err = {0};
     name_rank(self->spec, number);
     if (number == 0)
         trm_launch_tell("began", "0");
@@ -337,11 +360,14 @@ static trm_status begin(rank *self, const trm_options *options, trm_err *err)
     pid_t watcher = local ? 0 : trm_launch_watch_begin();
     trm_machine_raise_files(); /* for executors, MPI, neighbours and logs */
     refresh_files_of_commands(self->spec);
+    if (!local)
+        plan_team(&self->lending.team, options, number, started);
     /* Fork before MPI_Init: a process forked later may not even exit cleanly. */
-    trm_status pool_status =
-        trm_scratch_prepare(self->spec->scratch_dir, trm_spec_io_notice_ms(self->spec), &pool_err);
-    if (pool_status == TRM_OK)
-        pool_status = trm_pool_start(&pool, self->spec, (int)number, &pool_err);
+    self->pool_status =
+        trm_scratch_prepare(self->spec->scratch_dir, trm_spec_io_notice_ms(self->spec), &self->pool_err);
+    if (self->pool_status == TRM_OK)
+        self->pool_status = trm_pool_start_in_team(&self->pool, self->spec, (int)number, &self->lending.team,
+                                                   &self->pool_err);
     if (!local)
         trm_rank_network_choose(options, number, started);
     catch_signals(self->under_hydra);
@@ -351,19 +377,19 @@ static trm_status begin(rank *self, const trm_options *options, trm_err *err)
                                     .longest_turn_ns = &self->longest_turn_ns};
     trm_status status = trm_background_create(&self->platform.background, err);
     if (status == TRM_OK)
-        status = trm_background_create(&files, err);
+        status = trm_background_create(&self->files, err);
     if (status == TRM_OK)
         status = (local ? trm_transport_local_open : trm_transport_mpi_open)(&self->platform.transport, err);
     trm_launch_watch_end(watcher);
     if (status == TRM_OK && !local) {
-        if (pool)
-            trm_pool_leaves(pool, trm_transport_mpi_segment());
+        if (self->pool)
+            trm_pool_leaves(self->pool, trm_transport_mpi_segment());
         trm_pmix_deaths_begin();
     }
     if (status == TRM_OK) {
         self->platform.coordinator = trm_launch_coordinator(self->platform.transport->ranks);
-        if (pool && !local && self->platform.coordinator == self->platform.transport->rank)
-            self->platform.cores_given = trm_cores_given(trm_pool_topology(pool));
+        if (self->pool && !local && self->platform.coordinator == self->platform.transport->rank)
+            self->platform.cores_given = trm_cores_given(trm_pool_topology(self->pool));
         self->platform.hand_over = trm_launch_may_follow() ? hand_over : NULL;
         name_rank(self->spec, self->platform.transport->rank);
         if (!local)
@@ -375,20 +401,56 @@ static trm_status begin(rank *self, const trm_options *options, trm_err *err)
     }
     if (status == TRM_OK)
         status = trm_roll_call_init(&self->roll, self->platform.transport, err);
-    if (status != TRM_OK) {
-        trm_pool_stop(pool, 0);
-        trm_background_destroy(files, 0);
-        return status;
-    }
-    status = trm_worker_create(&self->worker, self->spec, trm_fs_posix(), files, self->platform.transport,
-                               pool, pool_status, pool_err.text, err);
+    return status;
+}
+
+/* A lender that has woken joins the launch that its patron has told it of. */
+static void follow_patron(rank *self)
+{
+    static trm_begin begin;
+    trm_reader in;
+    trm_reader_init(&in, self->lending.begin.data, self->lending.begin.len);
+    trm_begin_decode(&begin, &in);
+    if (trm_reader_done(&in))
+        trm_control_begin(self->control, self->lending.epoch, &begin, trm_clock_now_ns());
+    begin.neighbours = 1;
+    begin.neighbour[0].rank = self->lending.team.member[0].rank;
+    begin.neighbour[0].pid = self->lending.team.member[0].pid;
+    trm_neighbours_watch(&self->neighbours, &begin);
+    trm_lending_close(&self->lending);
+}
+
+static trm_status work(rank *self, trm_rank_outcome *out, trm_err *err)
+{
+    trm_lenders lenders;
+    trm_end end = {0};
+    if (self->pool && self->lending.team.is_lender)
+        trm_pool_wake(self->pool);
+    if (!self->pool && !self->lending.team.is_lender)
+        trm_lending_close(&self->lending);
+    trm_status status =
+        trm_worker_create(&self->worker, self->spec, trm_fs_posix(), self->files, self->platform.transport,
+                          self->pool, self->pool_status, self->pool_err.text, err);
+    self->pool = NULL;
+    self->files = NULL;
     trm_control_config config = {.spec = self->spec,
                                  .platform = &self->platform,
                                  .worker_ops = &worker_ops,
                                  .worker = self,
                                  .meet = meet,
                                  .context = self};
-    return status == TRM_OK ? trm_control_create(&self->control, &config, err) : status;
+    if (status == TRM_OK)
+        status = trm_control_create(&self->control, &config, err);
+    if (status != TRM_OK)
+        return status;
+    trm_lending_list(&self->lending, &lenders);
+    trm_worker_set_lenders(self->worker, &lenders);
+    if (self->lending.team.is_lender)
+        follow_patron(self);
+    status = loop(self, &end, err);
+    *out = (trm_rank_outcome){.exit_code = (uint8_t)end.exit_code,
+                              .knows = trm_control_knows_end(self->control, &end)};
+    return status;
 }
 
 static void close_files(rank *self, int code)
@@ -398,6 +460,8 @@ static void close_files(rank *self, int code)
         report(self);
     trm_work_detach(self->report);
     trm_worker_destroy(self->worker);
+    trm_pool_stop(self->pool, 0);
+    trm_background_destroy(self->files, 0);
     /* Closing waits for the log's thread. The job has ended, so an outage is no longer worth waiting out. */
     trm_watchdog_start(trm_spec_io_notice_ms(self->spec), code, TRM_EXIT_INTERRUPTED, -1,
                        TRM_IO_TIMEOUT_HINT);
@@ -418,6 +482,9 @@ static bool begin_roll_call(rank *self)
         self->ended_by = self->platform.transport->rank;
     if (self->ended_by == NO_RANK)
         return false;
+    trm_lenders lenders;
+    trm_lending_list(&self->lending, &lenders);
+    self->roll.lenders = (uint8_t)lenders.count;
     trm_roll_call_present(&self->roll, self->ended_by, trm_clock_now_ns());
     return true;
 }
@@ -446,11 +513,15 @@ static void close_all(rank *self, int code, bool others_stay)
     if (!transport)
         return;
     trm_transport_mpi_exit_status(code, wait_s);
-    if (has_roll_call && !end_roll_call(self)) {
+    bool follows = self->lending.team.is_lender && self->may_skip_finalize && !others_stay;
+    if ((has_roll_call && !end_roll_call(self)) || (follows && !trm_lending_await_finalize(&self->lending))) {
         trm_transport_mpi_exit_status(code, 0);
         if (self->ended_by != transport->rank) /* the leader needs nothing more from this rank */
             linger_ms = 0;
+    } else if (!others_stay) {
+        trm_lending_tell_finalize(&self->lending);
     }
+    trm_lending_close(&self->lending);
     trm_roll_call_close(&self->roll);
     transport->ops->close(transport, linger_ms);
     trm_launch_tell_keeper("finalized", "");
@@ -460,12 +531,12 @@ int trm_rank_run(const trm_options *options)
 {
     rank self = {.spec = &options->spec, .ended_by = NO_RANK, .sleep_us = TRM_LOOP_SLEEP_US_MIN};
     trm_err err = {0};
-    trm_end end = {0};
+    trm_rank_outcome end = {0};
     trm_mpi_version mpi;
     unsigned number = trm_launched_number(); /* the launcher's index: to MPI, every process may be rank 0 */
     trm_mpi_version_of_library(&mpi);
     self.under_hydra = mpi.family == TRM_MPI_MPICH && !trm_launch_is_local();
-    self.owes_epoch = trm_launch_has_keeper();
+    self.owes_epoch = true;
     self.may_skip_finalize = trm_launch_token() != NULL;
     if (self.under_hydra)
         signal(SIGUSR1, SIG_IGN);
@@ -474,15 +545,19 @@ int trm_rank_run(const trm_options *options)
         trm_rank_become_child();
     if (status == TRM_OK)
         status = begin(&self, options, &err);
-    if (status == TRM_OK)
-        status = loop(&self, &end, &err);
+    bool has_slept = status == TRM_OK && self.lending.team.is_lender &&
+                     trm_lending_sleep(&self.lending, self.platform.transport, &signalled, &end);
+    if (status == TRM_OK && !has_slept)
+        status = work(&self, &end, &err);
     if (status != TRM_OK) {
-        end.exit_code = (uint32_t)trm_exit_code_of(status);
+        end = (trm_rank_outcome){.exit_code = (uint8_t)trm_exit_code_of(status), .knows = true};
         if (!self.all_refuse || number == 0)
             trm_error("%s", err.text);
     }
+    if (end.knows || end.exit_code != TRM_EXIT_INTERRUPTED) /* else this rank alone leaves */
+        trm_lending_tell_outcome(&self.lending, end);
     /* Every rank that knows the job's result reports it: the leader may be gone by now. */
-    bool knows = status != TRM_OK || trm_control_knows_end(self.control, &end);
+    bool knows = end.knows;
     char text[16];
     snprintf(text, sizeof text, "%u", knows ? end.exit_code : self.platform.transport->rank);
     fflush(NULL);

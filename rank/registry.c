@@ -76,7 +76,7 @@ static void join_host(trm_registry *self, uint32_t rank)
 
 uint32_t trm_registry_first_on_host(const trm_registry *self, uint32_t rank)
 {
-    if (!self->registration[rank].body)
+    if (!self->registration[rank].host_name)
         return TRM_REGISTRY_NONE;
     return *find_host(self, &self->registration[rank]);
 }
@@ -118,6 +118,25 @@ static void take_unable(trm_registry *self, uint32_t from, const trm_hello *hell
         snprintf(self->first_text, sizeof self->first_text, "%s", hello->text);
 }
 
+static void take_lenders(trm_registry *self, uint32_t from, const trm_hello *hello)
+{
+    for (uint32_t i = 0; i < hello->lenders.count; i++) {
+        uint32_t rank = hello->lenders.rank[i];
+        char *host_name =
+            rank < self->ranks && !self->registration[rank].host_name ? strdup(hello->host) : NULL;
+        if (!host_name)
+            continue;
+        self->registration[rank] = (trm_registration){.is_lender = true,
+                                                      .patron = from,
+                                                      .pid = hello->lenders.pid[i],
+                                                      .boot = hello->boot,
+                                                      .processes = hello->processes,
+                                                      .host_name = host_name};
+        join_host(self, rank);
+        self->greeted++;
+    }
+}
+
 void trm_registry_take(trm_registry *self, uint32_t from, const trm_wire_header *header, trm_reader *body)
 {
     trm_registration *slot = &self->registration[from];
@@ -129,7 +148,7 @@ void trm_registry_take(trm_registry *self, uint32_t from, const trm_wire_header 
         trm_hello_decode(hello, body);
     }
     char *host_name = hello && trm_reader_done(body) ? strdup(hello->host) : NULL;
-    if (!copy || !host_name || slot->body) {
+    if (!copy || !host_name || slot->host_name) {
         free(copy);
         free(host_name);
         free(hello);
@@ -145,6 +164,7 @@ void trm_registry_take(trm_registry *self, uint32_t from, const trm_wire_header 
                                .host_name = host_name};
     join_host(self, from);
     self->greeted++;
+    take_lenders(self, from, hello);
     if (slot->able)
         take_able(self, from, hello);
     else
@@ -163,7 +183,7 @@ void trm_registry_name_silent(const trm_registry *self, char *out, size_t out_by
     size_t len = 0;
     out[0] = 0;
     for (uint32_t i = 0; i < self->ranks && named < SILENT_NAMED_MAX && len < out_bytes; i++)
-        if (!self->registration[i].body)
+        if (!self->registration[i].host_name)
             len += (size_t)snprintf(out + len, out_bytes - len, "%s%u", named++ ? ", " : "", i);
     if (silent > named && len < out_bytes)
         snprintf(out + len, out_bytes - len, " and %u more", silent - named);

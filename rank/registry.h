@@ -18,6 +18,8 @@ typedef struct trm_registration {
     uint32_t next_on_host; /* the next higher registered rank there, or TRM_REGISTRY_NONE */
     uint64_t pid, boot, processes;
     char *host_name;
+    bool is_lender; /* its patron has registered it, so it has no `body` */
+    uint32_t patron;
 } trm_registration;
 
 typedef struct trm_registry {

@@ -7,7 +7,8 @@
 
 #include <assert.h>
 
-/* A frame's body is one byte: a verdict, or one of these. */
+/* A frame's body is one byte: a verdict, or one of these. A patron adds a byte with the number of its
+ * lenders. */
 enum { PRESENT = TRM_ROLL_TIMEOUT + 1, CLOSED };
 
 #define POLLS_MAX (2 * TRM_RANKS_MAX) /* per step; enough for a backlog of every rank's words */
@@ -26,11 +27,12 @@ void trm_roll_call_close(trm_roll_call *self)
     self->said = NULL;
 }
 
-static void take_word(trm_roll_call *self, uint32_t from, uint8_t word, uint64_t now_ns)
+static void take_word(trm_roll_call *self, uint32_t from, uint8_t word, uint8_t lenders, uint64_t now_ns)
 {
     assert(from < self->transport->ranks);
     if (word <= self->said[from])
         return;
+    self->lent += self->said[from] ? 0 : lenders;
     self->present += !self->said[from];
     self->closed += word == CLOSED;
     self->said[from] = word;
@@ -41,10 +43,11 @@ static void take_word(trm_roll_call *self, uint32_t from, uint8_t word, uint64_t
 void trm_roll_call_receive(trm_roll_call *self, uint32_t from, trm_reader *body, uint64_t now_ns)
 {
     uint8_t word = trm_get_u8(body);
+    uint8_t lenders = trm_reader_left(body) ? trm_get_u8(body) : 0;
     if (!trm_reader_done(body) || word > CLOSED)
         return;
     if (word >= PRESENT)
-        take_word(self, from, word, now_ns);
+        take_word(self, from, word, lenders, now_ns);
     else if (self->verdict == TRM_ROLL_OPEN)
         self->verdict = (trm_roll_verdict)word;
 }
@@ -57,6 +60,8 @@ static void say(const trm_roll_call *self, uint32_t to, uint8_t word)
         return;
     trm_wire_begin(&frame, &(trm_wire_header){.type = TRM_WIRE_ROLL});
     trm_put_u8(&frame, word);
+    if (self->lenders)
+        trm_put_u8(&frame, self->lenders);
     trm_wire_seal(&frame);
     if (trm_writer_ok(&frame))
         self->transport->ops->send(self->transport, to, frame.data, frame.len);
@@ -66,7 +71,7 @@ static void say(const trm_roll_call *self, uint32_t to, uint8_t word)
 void trm_roll_call_present(trm_roll_call *self, uint32_t leader, uint64_t now_ns)
 {
     self->leader = leader;
-    take_word(self, self->transport->rank, PRESENT, now_ns);
+    take_word(self, self->transport->rank, PRESENT, self->lenders, now_ns);
     say(self, leader, PRESENT);
     self->transport->ops->poll(self->transport);
 }
@@ -74,7 +79,7 @@ void trm_roll_call_present(trm_roll_call *self, uint32_t leader, uint64_t now_ns
 void trm_roll_call_closed(trm_roll_call *self, uint64_t now_ns)
 {
     assert(self->said[self->transport->rank] == PRESENT);
-    take_word(self, self->transport->rank, CLOSED, now_ns);
+    take_word(self, self->transport->rank, CLOSED, self->lenders, now_ns);
     say(self, self->leader, CLOSED);
 }
 
@@ -99,7 +104,7 @@ static bool take_messages(trm_roll_call *self, uint64_t now_ns)
 
 static trm_roll_verdict judge(const trm_roll_call *self, uint64_t quiet_ms)
 {
-    if (self->present == self->transport->ranks)
+    if (self->present + self->lent == self->transport->ranks)
         return TRM_ROLL_FINALIZE;
     if (self->closed == self->present && quiet_ms >= TRM_ROLL_QUIET_MS)
         return TRM_ROLL_DISMISS;
@@ -117,7 +122,7 @@ static void announce(const trm_roll_call *self)
         if (self->said[rank])
             say(self, rank, (uint8_t)self->verdict);
     for (uint32_t rank = 0; rank < transport->ranks; rank++) {
-        if (self->said[rank])
+        if (self->said[rank] || self->verdict == TRM_ROLL_FINALIZE)
             continue;
         say(self, rank, (uint8_t)self->verdict);
         if (transport->ops->forget)

@@ -32,6 +32,8 @@ typedef struct trm_roll_call {
     uint32_t leader, present, closed;
     uint64_t news_ns;
     trm_roll_verdict verdict;
+    uint8_t lenders; /* living ranks that this one answers for; set it before trm_roll_call_present */
+    uint32_t lent;   /* the sum of those of the present ranks */
 } trm_roll_call;
 
 /* Borrows `transport`. Errors: TRM_ENOMEM. */

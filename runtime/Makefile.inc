@@ -73,6 +73,7 @@ libtrm_la_SOURCES += runtime/os/shared_segment.c runtime/os/shared_segment.h
 libtrm_la_SOURCES += runtime/os/terminal.c runtime/os/terminal.h
 libtrm_la_SOURCES += runtime/host/topology.c runtime/host/topology.h
 libtrm_la_SOURCES += runtime/host/variables.c runtime/host/variables.h
+libtrm_la_SOURCES += runtime/host/team.c runtime/host/team.h
 libtrm_la_SOURCES += runtime/os/watchdog.c runtime/os/watchdog.h
 libtrm_la_SOURCES += runtime/os/shared_files.c runtime/os/shared_files.h
 libtrm_la_SOURCES += runtime/os/file_changes.c runtime/os/file_changes.h

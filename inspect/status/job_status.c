@@ -487,6 +487,8 @@ static void print_ranks(FILE *out, const trm_json_doc *doc, const trm_json_value
         }
         fprintf(out, "    %5" PRIu64 "  ", trm_json_get_u64(doc, at, "rank", 0));
         print_member(out, doc, at, "state");
+        if (trm_json_find(doc, at, "lends_to"))
+            fprintf(out, ", lends its cores to rank %" PRIu64, trm_json_get_u64(doc, at, "lends_to", 0));
         fprintf(out, "%s, ", trm_json_get_bool(doc, at, "voter", false) ? ", voter" : "");
         print_member(out, doc, at, "host");
         fprintf(out, ", pid ");

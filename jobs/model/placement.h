@@ -1,5 +1,7 @@
 /* The preferred rank of each partition. Its reduce runs there if possible, so map outputs are prefetched
- * there while maps still run. Master and workers share this rule: equal contiguous ranges, in rank order. */
+ * there while maps still run. Master and workers share this rule: equal contiguous ranges, in rank order.
+ * Where ranks form teams (runtime/host/team.h), "rank" here means its *seat*: its place when all are ordered
+ * by team. A patron has the seats of its lenders too. */
 #ifndef TRM_JOBS_MODEL_PLACEMENT_H
 #define TRM_JOBS_MODEL_PLACEMENT_H
 

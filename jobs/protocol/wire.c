@@ -100,6 +100,11 @@ void trm_hello_encode(const trm_hello *self, trm_writer *out)
     trm_needs_encode(self->capacity, out);
     trm_put_blob(out, self->bindings, self->bindings_len);
     trm_put_string(out, self->run_store);
+    trm_put_varint(out, self->lenders.count);
+    for (uint32_t i = 0; i < self->lenders.count; i++) {
+        trm_put_varint(out, self->lenders.rank[i]);
+        trm_put_varint(out, self->lenders.pid[i]);
+    }
     if (self->status == TRM_OK)
         trm_metadata_encode(&self->metadata, out);
 }
@@ -120,6 +125,11 @@ void trm_hello_decode(trm_hello *self, trm_reader *in)
     self->bindings = (char *)(uintptr_t)trm_get_blob(in, TRM_BINDINGS_BYTES_MAX, &len);
     self->bindings_len = (uint32_t)len;
     trm_get_string(in, self->run_store, sizeof self->run_store);
+    self->lenders.count = (uint32_t)trm_get_varint_max(in, TRM_TEAM_RANKS_MAX);
+    for (uint32_t i = 0; i < self->lenders.count; i++) {
+        self->lenders.rank[i] = (uint32_t)trm_get_varint_max(in, TRM_RANKS_MAX - 1);
+        self->lenders.pid[i] = trm_get_varint(in);
+    }
     if (self->status == TRM_OK)
         trm_metadata_decode(&self->metadata, in);
 }
@@ -135,10 +145,13 @@ void trm_setup_encode_head(const trm_setup *self, trm_writer *out)
     trm_put_varint(out, self->peers_count);
 }
 
-void trm_setup_encode_peer(uint32_t rank, const char *run_store, trm_writer *out)
+void trm_setup_encode_peer(uint32_t rank, uint32_t seat, uint32_t lenders, const char *run_store,
+                           trm_writer *out)
 {
     trm_put_varint(out, rank);
     trm_put_string(out, run_store);
+    trm_put_varint(out, seat);
+    trm_put_varint(out, lenders);
 }
 
 void trm_setup_encode_tail(const trm_setup *self, trm_update_mark *sent, trm_writer *out)
@@ -158,7 +171,8 @@ void trm_setup_encode(const trm_setup *self, trm_writer *out)
 {
     trm_setup_encode_head(self, out);
     for (uint32_t i = 0; i < self->peers_count; i++)
-        trm_setup_encode_peer(self->peers[i].rank, self->peers[i].run_store, out);
+        trm_setup_encode_peer(self->peers[i].rank, self->peers[i].rank + self->peers[i].seat_shift,
+                              self->peers[i].lenders, self->peers[i].run_store, out);
     trm_setup_encode_tail(self, &(trm_update_mark){0}, out);
 }
 
@@ -204,6 +218,9 @@ trm_status trm_setup_decode(trm_setup *self, trm_reader *in)
     for (uint32_t i = 0; i < found.peers_count && trm_reader_ok(in); i++) {
         found.peers[i].rank = (uint32_t)trm_get_varint_max(in, found.ranks - 1);
         trm_get_string(in, found.peers[i].run_store, sizeof found.peers[i].run_store);
+        uint32_t seat = (uint32_t)trm_get_varint_max(in, found.ranks - 1);
+        found.peers[i].seat_shift = seat - found.peers[i].rank;
+        found.peers[i].lenders = (uint32_t)trm_get_varint_max(in, found.ranks - 1 - seat);
     }
     if (found.peers)
         qsort(found.peers, found.peers_count, sizeof *found.peers, by_rank);
@@ -759,6 +776,8 @@ void trm_begin_encode(const trm_begin *self, trm_writer *out)
         trm_put_varint(out, self->neighbour[i].pid);
     }
     trm_put_varint(out, self->mark);
+    trm_put_varint(out, self->patrons_count);
+    trm_put_bytes(out, self->patrons, 2ul * self->patrons_count);
 }
 
 void trm_begin_decode(trm_begin *self, trm_reader *in)
@@ -776,6 +795,9 @@ void trm_begin_decode(trm_begin *self, trm_reader *in)
         self->neighbour[i].pid = trm_get_varint(in);
     }
     self->mark = trm_get_varint(in);
+    self->patrons_count = (uint32_t)trm_get_varint_max(in, TRM_RANKS_MAX);
+    if (self->patrons_count)
+        self->patrons = trm_get_bytes(in, 2ul * self->patrons_count);
 }
 
 void trm_end_encode(const trm_end *self, trm_writer *out)

@@ -55,6 +55,7 @@
 #include "jobs/model/update.h"
 #include "jobs/protocol/partition_set.h"
 #include "runtime/base/bytes.h"
+#include "runtime/host/team.h"
 #include "runtime/os/file_calls.h"
 #include "runtime/base/status.h"
 
@@ -129,6 +130,12 @@ typedef struct trm_wire_header {
     uint64_t term;  /* which master of the launch */
 } trm_wire_header;
 
+/* The ranks whose executors a patron runs (runtime/host/team.h). */
+typedef struct trm_lenders {
+    uint32_t count, rank[TRM_TEAM_RANKS_MAX];
+    uint64_t pid[TRM_TEAM_RANKS_MAX];
+} trm_lenders;
+
 /* `status` is TRM_OK, or the error that stops the worker's executor pool; `text` explains it. */
 typedef struct trm_hello {
     uint32_t status;
@@ -142,11 +149,14 @@ typedef struct trm_hello {
     uint32_t bindings_len;
     char run_store[TRM_STORE_PATH_BYTES]; /* the directory of this rank's runs, for ranks of its host */
     trm_metadata metadata;                /* TRM_OK only */
+    trm_lenders lenders;
 } trm_hello;
 
 typedef struct trm_peer { /* in SETUP: a rank of the receiver's host, which may be the receiver */
     uint32_t rank;
     char run_store[TRM_STORE_PATH_BYTES]; /* "": it has none */
+    uint32_t seat_shift, lenders;         /* it has 1 + lenders seats from rank + seat_shift on, modulo 2^32
+                                             (jobs/model/placement.h) */
 } trm_peer;
 
 /* A frame carries one update of the stages and calls (update.h). A rank answers only the last. */
@@ -179,6 +189,8 @@ typedef struct trm_begin {
         uint32_t rank;
         uint64_t pid;
     } neighbour[TRM_BEGIN_NEIGHBOURS_MAX];
+    const uint8_t *patrons; /* by rank, as u16: the rank that runs its executors; not copied */
+    uint32_t patrons_count; /* 0: each runs its own */
 } trm_begin;
 
 /* The current voters. Ranks without a log use the list to judge whether a leader can still be elected. */
@@ -409,7 +421,8 @@ void trm_begin_decode(trm_begin *self, trm_reader *in);
 void trm_setup_encode(const trm_setup *self, trm_writer *out);
 /* Encodes a SETUP without an array of peers: write the head, then peers_count peers. */
 void trm_setup_encode_head(const trm_setup *self, trm_writer *out);
-void trm_setup_encode_peer(uint32_t rank, const char *run_store, trm_writer *out);
+void trm_setup_encode_peer(uint32_t rank, uint32_t seat, uint32_t lenders, const char *run_store,
+                           trm_writer *out);
 /* Ends a frame after the head and the peers, and advances *sent. trm_setup_encode begins at the zero mark. */
 void trm_setup_encode_tail(const trm_setup *self, trm_update_mark *sent, trm_writer *out);
 /* Updates `self`, which is zeroed or holds the earlier frames, from the rest of `in`. Errors: those of

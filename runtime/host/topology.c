@@ -32,6 +32,8 @@ struct trm_topology {
     unsigned machine; /* cores of the machine */
     unsigned each;    /* cores that a process is bound to; 0: one */
     bool floating;    /* executors are bound to the whole set */
+    unsigned processes;
+    struct trm_topology *next; /* has the further processes; it borrows `hwloc` */
 };
 
 static void close_places(trm_topology *self)
@@ -43,15 +45,23 @@ static void close_places(trm_topology *self)
     free(self->cores);
 }
 
+static void free_share(trm_topology *self)
+{
+    close_places(self);
+    hwloc_bitmap_free(self->set);
+    free(self);
+}
+
 void trm_topology_destroy(trm_topology *self)
 {
     if (!self)
         return;
-    close_places(self);
-    hwloc_bitmap_free(self->set);
     if (self->hwloc)
         hwloc_topology_destroy(self->hwloc);
-    free(self);
+    for (trm_topology *next; self; self = next) {
+        next = self->next;
+        free_share(self);
+    }
 }
 
 /* Adds the part of `set` that is on one core (or on one processor, if cores are unknown). */
@@ -164,6 +174,46 @@ void trm_topology_divide(trm_topology *self, unsigned processes)
 {
     assert(processes);
     self->each = self->count > processes ? self->count / processes : 1;
+    self->processes = processes;
+}
+
+#define SHARE_WORDS (sizeof(trm_core_share){0}.cpus / sizeof(unsigned long))
+
+void trm_topology_lend(const trm_topology *self, trm_core_share *out)
+{
+    *out = (trm_core_share){.count = self->count, .each = self->each, .floating = self->floating};
+    for (unsigned i = 0; i < SHARE_WORDS; i++)
+        out->cpus[i] = hwloc_bitmap_to_ith_ulong(self->set, i);
+}
+
+static bool take_share(trm_topology *self, const trm_core_share *share)
+{
+    for (unsigned i = 0; i < SHARE_WORDS; i++)
+        if (!self->set || hwloc_bitmap_set_ith_ulong(self->set, i, share->cpus[i]))
+            return false;
+    if (!hwloc_bitmap_isincluded(self->set, hwloc_topology_get_allowed_cpuset(self->hwloc)) ||
+        !find_places(self))
+        return false;
+    self->count = share->count;
+    self->each = share->each;
+    self->floating = share->floating;
+    return self->each && self->each <= self->count && self->count <= self->given;
+}
+
+bool trm_topology_borrow(trm_topology *self, const trm_core_share *share)
+{
+    trm_topology *lent = malloc(sizeof *lent);
+    if (!lent)
+        return false;
+    *lent = (trm_topology){.hwloc = self->hwloc, .set = hwloc_bitmap_alloc(), .processes = self->processes};
+    if (!take_share(lent, share)) {
+        free_share(lent);
+        return false;
+    }
+    while (self->next)
+        self = self->next;
+    self->next = lent;
+    return true;
 }
 
 /* ---- The launcher's own set ------------------------------------------------- */
@@ -274,6 +324,8 @@ static const place *node_at(const trm_topology *self, unsigned index)
 static bool choose(const trm_topology *self, trm_grain grain, unsigned index, hwloc_bitmap_t cpus,
                    const place **home)
 {
+    for (; self->next && index >= self->processes; self = self->next)
+        index -= self->processes;
     *home = NULL;
     if (grain == TRM_GRAIN_NONE || self->floating)
         return !hwloc_bitmap_copy(cpus, self->set);

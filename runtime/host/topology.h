@@ -47,6 +47,18 @@ void trm_topology_limit(trm_topology *self, uint32_t processors);
 /* Sets the number of processes to bind. If there are more cores than processes, each gets an equal share.
  * Call this last. */
 void trm_topology_divide(trm_topology *self, unsigned processes);
+/* A rank's cores, for another rank of its host. */
+typedef struct trm_core_share {
+    unsigned long cpus[128];
+    unsigned count, each;
+    bool floating;
+} trm_core_share;
+
+void trm_topology_lend(const trm_topology *self, trm_core_share *out);
+/* Adds as many processes as trm_topology_divide has set, which are bound as the lender would bind them.
+ * Returns false if this process may not use those cores, or without memory. */
+bool trm_topology_borrow(trm_topology *self, const trm_core_share *share);
+
 /* Whether the launcher (or, without one, the parent) has the same CPU set as this process, which means that
  * it did not bind the ranks. Slurm's daemon is not confined to the job's CPUs, so `trireme run` sets
  * TRM_UNBOUND_VARIABLE when it tells srun not to bind. */

@@ -1032,7 +1032,7 @@ bool trm_master_ended(const trm_master *self, trm_end *end)
 bool trm_master_rank_lives(const trm_master *self, uint32_t rank)
 {
     const trm_rank *at = rank < self->config.ranks ? trm_ranks_at(self->ranks, rank) : NULL;
-    return at && at->state != TRM_RANK_LOST && at->state != TRM_RANK_GONE;
+    return at && at->state != TRM_RANK_LOST && at->state != TRM_RANK_GONE && at->state != TRM_RANK_LENDING;
 }
 
 bool trm_master_is_over(const trm_master *self)
@@ -1072,7 +1072,7 @@ void trm_master_progress(const trm_master *self, trm_progress *out)
         turn->table->epoch_ms; /* the launch may have begun under another master, on another host */
     *out = (trm_progress){.phase = trm_master_phase(self),
                           .ranks = self->config.ranks,
-                          .ranks_alive = trm_ranks_sums(self->ranks)->ready,
+                          .ranks_alive = trm_ranks_alive(self->ranks),
                           .epoch = turn->epoch,
                           .term = turn->term,
                           .launch_ms = turn->wall_ms > since_ms ? turn->wall_ms - since_ms : 0,

@@ -56,7 +56,8 @@ typedef struct trm_master_config {
     uint64_t epoch; /* of this launch; 0: one more than the last that is in the log */
     uint64_t mark;  /* jobs/model/launch_mark.h */
     uint64_t seed;
-    uint64_t wall_ms; /* at creation; trm_master_step supplies later times */
+    uint64_t wall_ms;        /* at creation; trm_master_step supplies later times */
+    const uint32_t *patrons; /* by rank: the rank that it lends its cores to, or itself; NULL: none lends */
 } trm_master_config;
 
 /* The job's progress, for display. Cheap to query. */

@@ -4,6 +4,7 @@
 #include "jobs/model/placement.h"
 #include "runtime/base/crc32c.h"
 #include "runtime/base/diag.h"
+#include "scheduler/master/seats.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,6 +14,7 @@
 #define RESYNC_SILENT_MS 5000u    /* without RESYNC for this long, resend SETUP */
 #define RESYNC_GIVEN_UP_MS 20000u /* without RESYNC for this long, exclude the rank */
 #define TAKEOVER_MS 500u          /* wait for RESYNCs after a failover */
+#define WAKE_MS 50u               /* for a lender to notice that its patron is gone */
 #define LOOK_MS 250u              /* interval between checks for silent ranks */
 #define STEP_SETUPS_MAX 256u      /* so that a step stays far shorter than an election */
 #define PAUSE_MS 100u             /* pause in orders after a rank refuses one */
@@ -44,6 +46,7 @@ struct trm_ranks {
     const trm_turn *turn;
     trm_events *events;
     uint32_t count;
+    trm_seat *seats;
     rank *at;
     trm_ranks_sum sum;
     uint32_t *host_first;  /* by host number: head of the host's rank list */
@@ -76,20 +79,25 @@ trm_status trm_ranks_create(trm_ranks **out, const trm_turn *turn, trm_events *e
         while (self->host_room < 2 * ranks)
             self->host_room *= 2;
         self->at = calloc(ranks, sizeof *self->at);
+        self->seats = trm_seats_create(turn->config->patrons, ranks);
         self->host_first = malloc(ranks * sizeof *self->host_first);
         self->host_table = calloc(self->host_room, sizeof *self->host_table);
         self->wanting = malloc(ranks * sizeof *self->wanting);
         self->taken = malloc(ranks * sizeof *self->taken);
         self->news = malloc(ranks * sizeof *self->news);
     }
-    if (!self || !self->at || !self->host_first || !self->host_table || !self->wanting || !self->taken ||
-        !self->news) {
+    if (!self || !self->at || !self->seats || !self->host_first || !self->host_table || !self->wanting ||
+        !self->taken || !self->news) {
         trm_ranks_destroy(self);
         return trm_err_set(err, TRM_ENOMEM, "no memory for a master of %u ranks", ranks);
     }
     for (uint32_t i = 0; i < ranks; i++)
         self->at[i].is.host = self->at[i].failed_task = TRM_RANK_NONE;
-    self->sum.absent = ranks;
+    for (uint32_t i = 0; i < ranks; i++) {
+        bool lends = self->seats[i].patron != i && !trm_table_member(turn->table, turn->epoch, i);
+        self->at[i].is.state = lends ? TRM_RANK_LENDING : TRM_RANK_ABSENT;
+        self->sum.absent += !lends;
+    }
     *out = self;
     return TRM_OK;
 }
@@ -104,6 +112,7 @@ void trm_ranks_destroy(trm_ranks *self)
         free(self->at[i].run_store);
     }
     free(self->at);
+    free(self->seats);
     free(self->host_first);
     free(self->host_table);
     free(self->wanting);
@@ -174,7 +183,7 @@ static void number_host(trm_ranks *self, uint32_t number)
     at->is.host = *place - 1;
     at->is.next_on_host = self->host_first[at->is.host];
     self->host_first[at->is.host] = number;
-    self->named++;
+    self->named += self->seats[number].patron == number ? 1 + self->seats[number].lenders : 0;
 }
 
 static bool name_rank(trm_ranks *self, uint32_t number, const char *host, const char *run_store)
@@ -209,7 +218,29 @@ bool trm_ranks_begin(trm_ranks *self)
 
 uint32_t trm_ranks_home(const trm_ranks *self, uint32_t number, uint32_t tasks)
 {
-    return trm_partition_home(number, tasks, self->count);
+    uint32_t home = self->seats[trm_partition_home(number, tasks, self->count)].rank;
+    return self->at[home].host_name ? home : self->seats[home].patron;
+}
+
+const trm_rank *trm_ranks_acting(const trm_ranks *self, uint32_t number)
+{
+    return &self->at[self->at[number].is.state == TRM_RANK_LENDING ? self->seats[number].patron : number].is;
+}
+
+uint32_t trm_ranks_alive(const trm_ranks *self)
+{
+    uint32_t alive = 0;
+    for (uint32_t i = 0; i < self->count; i++)
+        alive += trm_ranks_acting(self, i)->state == TRM_RANK_READY;
+    return alive;
+}
+
+/* A message would cost a connection, and the rank would not read it. */
+static bool is_asleep(const trm_ranks *self, uint32_t number)
+{
+    trm_rank_state patron = trm_ranks_acting(self, number)->state;
+    return self->at[number].is.state == TRM_RANK_LENDING &&
+           (patron == TRM_RANK_READY || patron == TRM_RANK_ABSENT);
 }
 
 bool trm_ranks_are_apart(const trm_ranks *self, uint32_t a, uint32_t b)
@@ -219,6 +250,8 @@ bool trm_ranks_are_apart(const trm_ranks *self, uint32_t a, uint32_t b)
 
 const char *trm_ranks_host(const trm_ranks *self, uint32_t number)
 {
+    if (!self->at[number].host_name)
+        number = self->seats[number].patron;
     if (self->at[number].host_name)
         return self->at[number].host_name;
     const trm_member *member = trm_table_member(self->turn->table, self->turn->epoch, number);
@@ -271,6 +304,8 @@ static void tell(trm_ranks *self, uint32_t number, unsigned news, const char *wh
         self->news[self->news_count++] = number;
     at->news |= (uint8_t)news;
     at->news_why = why;
+    if (news & TRM_RANK_STOPPED && self->seats[number].lenders)
+        trm_wake_at(&self->pulse_ns, trm_turn_in(self->turn, WAKE_MS)); /* its lenders need LEADS */
 }
 
 bool trm_ranks_news(trm_ranks *self, uint32_t *number, unsigned *news, const char **why)
@@ -541,6 +576,7 @@ static uint32_t register_ms(const trm_ranks *self)
 static void lose(trm_ranks *self, uint32_t number)
 {
     rank *at = &self->at[number];
+    bool was_lending = at->is.state == TRM_RANK_LENDING;
     bool came = at->is.state != TRM_RANK_ABSENT, died = at->dead || at->suspected;
     change_state(self, number, TRM_RANK_LOST);
     at->is.pulse = (trm_pulse){0};
@@ -548,7 +584,9 @@ static void lose(trm_ranks *self, uint32_t number)
          died   ? "its process is gone"
          : came ? "it is silent"
                 : "it never registered");
-    if (died)
+    if (was_lending)
+        trm_warn("rank %u on %s is gone; it had no tasks", number, trm_ranks_host(self, number));
+    else if (died)
         trm_warn("rank %u on %s is gone: its tasks are reassigned", number, trm_ranks_host(self, number));
     else if (came)
         trm_warn("rank %u on %s has been silent for %u s: its tasks are reassigned", number,
@@ -718,6 +756,9 @@ static bool welcome(trm_ranks *self, uint32_t number, const trm_hello *hello)
     at->is.state = TRM_RANK_READY;
     count(self, at, 1);
     at->is.pid = hello->pid;
+    for (uint32_t i = 0; i < hello->lenders.count; i++)
+        if (hello->lenders.rank[i] < self->count)
+            self->at[hello->lenders.rank[i]].is.pid = hello->lenders.pid[i];
     tell_neighbours(self, number);
     if (self->turn->job)
         note(self, number, "rank_ready", NULL);
@@ -752,7 +793,7 @@ static void put_setup_head(trm_ranks *self, uint32_t number, trm_writer *frame)
         setup->peers_count++;
     trm_setup_encode_head(setup, frame);
     for (uint32_t i = first; i != TRM_RANK_NONE; i = self->at[i].is.next_on_host)
-        trm_setup_encode_peer(i, self->at[i].run_store, frame);
+        trm_setup_encode_peer(i, self->seats[i].seat, self->seats[i].lenders, self->at[i].run_store, frame);
 }
 
 /* Sends a SETUP or an UPDATE. Returns false if the send must be retried, or if more frames must follow. */
@@ -844,7 +885,7 @@ static bool pulse_step(trm_ranks *self, uint64_t *wake_ns)
     if (due) {
         compose_leads(self);
         for (uint32_t i = 0; i < self->count; i++)
-            if (self->at[i].is.state != TRM_RANK_GONE)
+            if (self->at[i].is.state != TRM_RANK_GONE && !is_asleep(self, i))
                 trm_ranks_send(self, i); /* dropping one on a full queue is harmless */
         self->pulse_ns = trm_turn_in(self->turn, TRM_MASTER_PULSE_MS);
     }
@@ -880,6 +921,8 @@ static bool is_silent(const trm_ranks *self, const rank *at)
     if (trm_rank_serves(&at->is) || at->is.state == TRM_RANK_SILENT)
         return is_over(self, at->heard_ns,
                        at->suspected ? suspected_ms : trm_silence_lost_ms(self->turn->config));
+    if (at->is.state == TRM_RANK_LENDING) /* its neighbours watch its process */
+        return at->suspected;
     return at->is.state == TRM_RANK_ABSENT &&
            is_over(self, self->turn->begun_ns, at->suspected ? suspected_ms : register_ms(self));
 }
@@ -945,7 +988,7 @@ void trm_ranks_forgive_silence(trm_ranks *self)
 void trm_ranks_end(trm_ranks *self)
 {
     for (uint32_t i = 0; i < self->count; i++)
-        self->at[i].end_due = self->at[i].is.state != TRM_RANK_GONE;
+        self->at[i].end_due = self->at[i].is.state != TRM_RANK_GONE && !is_asleep(self, i);
 }
 
 bool trm_ranks_say_end(trm_ranks *self, const trm_end *end, uint64_t *wake_ns)

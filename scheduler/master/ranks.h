@@ -21,10 +21,11 @@
 typedef enum trm_rank_state {
     TRM_RANK_ABSENT = 0, /* has not sent HELLO */
     TRM_RANK_READY,
-    TRM_RANK_UNFIT, /* its executors cannot work; it still serves its runs */
-    TRM_RANK_LOST,  /* silent, or its process is gone */
-    TRM_RANK_GONE,  /* has sent BYE */
-    TRM_RANK_SILENT /* its work is reassigned, but it is not lost yet */
+    TRM_RANK_UNFIT,  /* its executors cannot work; it still serves its runs */
+    TRM_RANK_LOST,   /* silent, or its process is gone */
+    TRM_RANK_GONE,   /* has sent BYE */
+    TRM_RANK_SILENT, /* its work is reassigned, but it is not lost yet */
+    TRM_RANK_LENDING /* asleep while its patron works (runtime/host/team.h); afterwards it sends HELLO */
 } trm_rank_state;
 
 typedef enum trm_rank_exclusion {
@@ -85,6 +86,10 @@ static inline bool trm_rank_has_left(const trm_rank *self)
 {
     return self->host_name && !trm_rank_serves(self) && self->state != TRM_RANK_ABSENT;
 }
+/* The rank itself, or the patron of a lender, which stands for it. */
+const trm_rank *trm_ranks_acting(const trm_ranks *self, uint32_t rank);
+uint32_t trm_ranks_alive(const trm_ranks *self); /* the ranks for which that one is READY */
+
 /* The rank that task `number` of a stage with `tasks` prefers (jobs/model/placement.h). */
 uint32_t trm_ranks_home(const trm_ranks *self, uint32_t number, uint32_t tasks);
 

@@ -51,9 +51,11 @@ static void put_ranks(const trm_status_of *of, trm_json *json)
         const trm_rank *rank = trm_ranks_at(of->ranks, i);
         trm_json_object(json, NULL);
         trm_json_u64(json, "rank", i);
-        trm_json_string(json, "host", rank->host_name ? rank->host_name : "");
+        trm_json_string(json, "host", rank->host_name || rank->pid ? trm_ranks_host(of->ranks, i) : "");
         trm_json_u64(json, "pid", rank->pid);
-        trm_json_string(json, "state", state_of_rank(rank));
+        trm_json_string(json, "state", state_of_rank(trm_ranks_acting(of->ranks, i)));
+        if (rank->state == TRM_RANK_LENDING)
+            trm_json_u64(json, "lends_to", of->turn->config->patrons[i]);
         trm_json_bool(json, "voter", is_voter(of->turn, i));
         trm_json_close(json);
     }

@@ -107,7 +107,7 @@ static trm_status send_setup(trm_pool *self, unsigned executor)
     return TRM_OK;
 }
 
-/* Lists the ranks whose runs can be opened in place, as ranges. */
+/* Lists the seats of the ranks whose runs can be opened in place, as ranges. */
 static void find_near(trm_pool_setup_msg *out, const trm_setup *setup)
 {
     for (uint32_t i = 0; i < setup->peers_count; i++) {
@@ -115,12 +115,15 @@ static void find_near(trm_pool_setup_msg *out, const trm_setup *setup)
             continue;
         if (!out->near_count)
             memcpy(out->host_store, setup->peers[i].run_store, sizeof out->host_store);
-        uint32_t rank = setup->peers[i].rank;
+        uint32_t seat = setup->peers[i].rank + setup->peers[i].seat_shift,
+                 end = seat + 1 + setup->peers[i].lenders;
         trm_pool_ranks *last = out->near_count ? &out->near[out->near_count - 1] : NULL;
-        if (last && last->end == rank)
-            last->end++;
+        if (last && seat < last->end) /* a lender that has woken */
+            continue;
+        if (last && last->end == seat)
+            last->end = end;
         else if (out->near_count < TRM_POOL_NEAR_MAX)
-            out->near[out->near_count++] = (trm_pool_ranks){rank, rank + 1};
+            out->near[out->near_count++] = (trm_pool_ranks){seat, end};
     }
 }
 
@@ -204,6 +207,12 @@ void trm_pool_displace(trm_pool *self, unsigned executor)
         return;
     command(self, TRM_POOL_KIND_DISPLACE, executor, member->generation, "its attempt was replaced");
     member->cancelled = true;
+}
+
+void trm_pool_wake(trm_pool *self)
+{
+    for (unsigned i = 0; i < self->executors; i++)
+        command(self, TRM_POOL_KIND_RESPAWN, i, self->member[i].generation, NULL);
 }
 
 void trm_pool_lease(trm_pool *self, uint64_t until_ns)

@@ -25,6 +25,7 @@
 #include "jobs/model/spec.h"
 #include "jobs/protocol/wire.h"
 #include "runtime/base/status.h"
+#include "runtime/host/team.h"
 
 typedef struct trm_pool trm_pool;
 
@@ -64,6 +65,12 @@ typedef struct trm_pool_event {
  * is used only for labels (-1: unknown). Uses the cores that this process may run on. `spec` must outlive the
  * pool. Leaves nothing behind on failure. */
 trm_status trm_pool_start(trm_pool **out, const trm_spec *spec, int rank_hint, trm_err *err);
+
+/* The same, and forms `team`. A patron gets the executors of all members. Those of a lender
+ * start only with trm_pool_wake. */
+trm_status trm_pool_start_in_team(trm_pool **out, const trm_spec *spec, int rank_hint, trm_team *team,
+                                  trm_err *err);
+void trm_pool_wake(trm_pool *self);
 
 unsigned trm_pool_executors(const trm_pool *self);
 /* The result belongs to the pool. */

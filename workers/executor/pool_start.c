@@ -4,6 +4,7 @@
 #include "workers/executor/pool_self.h"
 
 #include "jobs/protocol/launched.h"
+#include "runtime/base/crc32c.h"
 #include "runtime/base/diag.h"
 #include "runtime/os/fs.h"
 #include "runtime/host/machine.h"
@@ -153,6 +154,32 @@ static trm_status take_memory(trm_pool *self, const trm_spec *spec, uint32_t loc
     return TRM_OK;
 }
 
+#define LENT_EXECUTORS_MAX 4u /* a rank with more has enough to do */
+
+/* What must agree, so that a patron runs a lender's executors as that would. */
+static uint32_t terms_of(const trm_pool *self, const trm_spec *spec)
+{
+    const uint64_t facts[] = {self->executors, self->slots.cores, self->slots.threads_float,
+                              spec->memory_bytes, spec->bind};
+    const char *kernel = spec->kernel_name ? spec->kernel_name : "";
+    if (spec->gpus || self->executors > LENT_EXECUTORS_MAX)
+        return 0;
+    uint32_t crc = trm_crc32c(trm_crc32c(0, facts, sizeof facts), kernel, strlen(kernel));
+    return trm_crc32c(crc, spec->scratch_dir, strlen(spec->scratch_dir)) | 1;
+}
+
+static void join_team(trm_pool *self, const trm_spec *spec, trm_team *team)
+{
+    trm_team_form(team, self->topology, self->slots.local_rank, self->slots.local_ranks,
+                  terms_of(self, spec));
+    if (team->is_lender || !team->count)
+        return;
+    self->slots.own_executors = self->executors;
+    for (unsigned i = 0; i < team->count; i++)
+        self->slots.lender[i] = team->member[i].local_rank;
+    self->executors *= 1 + team->count;
+}
+
 /* Builds the bindings text: one line for the rank, then one per executor. */
 static trm_status describe(trm_pool *self, const trm_spec *spec, int rank_hint, trm_err *err)
 {
@@ -163,11 +190,13 @@ static trm_status describe(trm_pool *self, const trm_spec *spec, int rank_hint, 
     self->bindings = calloc(1, TRM_BINDINGS_BYTES_MAX);
     if (!self->bindings)
         return trm_err_set(err, TRM_ENOMEM, "no memory for the map of executors to cores");
-    size_t len = (size_t)snprintf(
-        self->bindings, TRM_BINDINGS_BYTES_MAX,
-        "%s on %s: %u of %u cores, %u executor%s with %llu MiB each\n", rank, host,
-        trm_topology_cores(self->topology), trm_topology_machine_cores(self->topology), self->executors,
-        self->executors == 1 ? "" : "s", (unsigned long long)(self->executor_memory_bytes >> 20));
+    unsigned members = self->slots.own_executors ? self->executors / self->slots.own_executors : 1;
+    size_t len = (size_t)snprintf(self->bindings, TRM_BINDINGS_BYTES_MAX,
+                                  "%s on %s: %u of %u cores, %u executor%s with %llu MiB each\n", rank, host,
+                                  trm_topology_cores(self->topology) * members,
+                                  trm_topology_machine_cores(self->topology), self->executors,
+                                  self->executors == 1 ? "" : "s",
+                                  (unsigned long long)(self->executor_memory_bytes >> 20));
     for (unsigned i = 0; i < self->executors && len + sizeof place + 32 < TRM_BINDINGS_BYTES_MAX; i++) {
         trm_topology_describe(self->topology, (trm_grain)spec->bind, i, place, sizeof place);
         len += (size_t)snprintf(self->bindings + len, TRM_BINDINGS_BYTES_MAX - len, "  executor %u: %s\n", i,
@@ -209,7 +238,7 @@ static trm_status make_sockets(trm_pool *self, int *rank_fd, trm_err *err)
 }
 
 static trm_status fork_supervisor(trm_pool *self, const trm_spec *spec, const trm_executor_ops *ops,
-                                  int rank_fd, trm_err *err)
+                                  int rank_fd, bool is_dormant, trm_err *err)
 {
     fflush(NULL); /* otherwise executors would write buffered output again */
     self->supervisor_pid = fork();
@@ -229,17 +258,13 @@ static trm_status fork_supervisor(trm_pool *self, const trm_spec *spec, const tr
         .rank_fd = rank_fd,
         .order_fds = self->order_fds,
         .wake_fd = self->wake_fd,
+        .is_dormant = is_dormant,
     };
     trm_supervisor_main(&args); /* keeps the descriptors named here and no others */
 }
 
-trm_status trm_pool_start(trm_pool **out, const trm_spec *spec, int rank_hint, trm_err *err)
-{
-    return trm_pool_start_with(out, spec, rank_hint, trm_executor_job_ops(), err);
-}
-
-trm_status trm_pool_start_with(trm_pool **out, const trm_spec *spec, int rank_hint,
-                               const trm_executor_ops *ops, trm_err *err)
+static trm_status start(trm_pool **out, const trm_spec *spec, int rank_hint, trm_team *team,
+                        const trm_executor_ops *ops, trm_err *err)
 {
     trm_pool *self = calloc(1, sizeof *self);
     if (!self)
@@ -255,6 +280,8 @@ trm_status trm_pool_start_with(trm_pool **out, const trm_spec *spec, int rank_hi
     trm_status status = take_cores(self, spec, local_rank, local_ranks, err);
     if (!status)
         status = take_memory(self, spec, local_rank, local_ranks, err);
+    if (!status && team->launch)
+        join_team(self, spec, team);
     if (!status)
         status = describe(self, spec, rank_hint, err);
     if (!status)
@@ -272,7 +299,7 @@ trm_status trm_pool_start_with(trm_pool **out, const trm_spec *spec, int rank_hi
                       (unsigned long long)(self->scratch_bytes >> 20));
     }
     if (!status)
-        status = fork_supervisor(self, spec, ops, rank_fd, err);
+        status = fork_supervisor(self, spec, ops, rank_fd, team->is_lender, err);
     if (rank_fd >= 0)
         close(rank_fd);
     if (status) {
@@ -288,4 +315,21 @@ trm_status trm_pool_start_with(trm_pool **out, const trm_spec *spec, int rank_hi
     self->order_fds = NULL;
     *out = self;
     return TRM_OK;
+}
+
+trm_status trm_pool_start(trm_pool **out, const trm_spec *spec, int rank_hint, trm_err *err)
+{
+    return trm_pool_start_with(out, spec, rank_hint, trm_executor_job_ops(), err);
+}
+
+trm_status trm_pool_start_with(trm_pool **out, const trm_spec *spec, int rank_hint,
+                               const trm_executor_ops *ops, trm_err *err)
+{
+    return start(out, spec, rank_hint, &(trm_team){0}, ops, err);
+}
+
+trm_status trm_pool_start_in_team(trm_pool **out, const trm_spec *spec, int rank_hint, trm_team *team,
+                                  trm_err *err)
+{
+    return start(out, spec, rank_hint, team, trm_executor_job_ops(), err);
 }

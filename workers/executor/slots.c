@@ -116,7 +116,10 @@ static void unbind_openmp(void)
 static void enter(const trm_slots *self, unsigned executor, unsigned cores)
 {
     char number[16];
-    snprintf(number, sizeof number, "%u", executor * self->local_ranks + self->local_rank + 1);
+    unsigned member = self->own_executors ? executor / self->own_executors : 0;
+    uint32_t local_rank = member ? self->lender[member - 1] : self->local_rank;
+    snprintf(number, sizeof number, "%u",
+             (executor - member * self->own_executors) * self->local_ranks + local_rank + 1);
     setenv("TRIREME_SLOT", number, 1);
     snprintf(number, sizeof number, "%u", cores);
     if (!trm_old_default_is_on(TRM_OLD_THREADS))

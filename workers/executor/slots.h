@@ -6,6 +6,7 @@
 
 #include "jobs/model/spec.h"
 #include "runtime/host/gpus.h"
+#include "runtime/host/team.h"
 
 typedef struct trm_slots {
     uint32_t local_rank, local_ranks;
@@ -17,6 +18,9 @@ typedef struct trm_slots {
     unsigned gpus, groups; /* per executor; how many such groups this rank has */
     unsigned first;        /* this rank's first in `given` */
     trm_gpus given;
+    /* Executors beyond the rank's own take the numbers of those that its lenders would have. */
+    unsigned own_executors;              /* 0: all */
+    uint32_t lender[TRM_TEAM_RANKS_MAX]; /* their local ranks */
 } trm_slots;
 
 /* Finds this rank's GPUs if `gpus` is not 0. TRM_ELAUNCH: there are not enough for one executor. */

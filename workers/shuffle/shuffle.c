@@ -65,8 +65,9 @@ static bool make_preferred(trm_shuffle *self, uint32_t new)
     for (; self->preferred < self->stages.count; self->preferred++) {
         uint32_t i = self->preferred;
         const trm_stage *at = &self->stages.at[i];
-        uint32_t first = trm_partition_home_begin(self->rank, at->end - at->begin, self->ranks);
-        uint32_t end = trm_partition_home_begin(self->rank + 1, at->end - at->begin, self->ranks);
+        uint32_t first = trm_partition_home_begin(self->seat, at->end - at->begin, self->ranks);
+        uint32_t end =
+            trm_partition_home_begin(self->seat + 1 + self->lenders, at->end - at->begin, self->ranks);
         /* Not all tasks of a side stage will run, and a group's runs are mostly here. */
         if (trm_stage_gathers(at) || at->kind == TRM_STAGE_FOLD)
             continue;
@@ -101,6 +102,17 @@ static bool make_known(trm_shuffle *self)
     return true;
 }
 
+static void take_seat(trm_shuffle *self, const trm_setup *setup)
+{
+    self->seat = self->rank;
+    for (uint32_t i = 0; i < setup->peers_count; i++) {
+        if (setup->peers[i].rank != self->rank)
+            continue;
+        self->seat = self->rank + setup->peers[i].seat_shift;
+        self->lenders = setup->peers[i].lenders;
+    }
+}
+
 static bool make_stores(trm_shuffle *self)
 {
     self->store = calloc(self->ranks, sizeof *self->store);
@@ -120,6 +132,7 @@ trm_status trm_shuffle_create(trm_shuffle **out, trm_fs *fs, trm_background *bac
                           .run_store = run_store,
                           .rank = transport->rank,
                           .ranks = transport->ranks};
+    take_seat(self, setup);
     trm_status status = trm_stages_extend(&self->stages, &setup->stages) && make_stores(self) &&
                                 make_known(self) && make_preferred(self, 0)
                             ? take_peers(self, setup)

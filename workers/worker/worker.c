@@ -122,6 +122,16 @@ void trm_worker_set_master(trm_worker *self, uint32_t master, uint64_t epoch, ui
     self->heard_ns = self->step_ns;
 }
 
+void trm_worker_set_lenders(trm_worker *self, const trm_lenders *lenders)
+{
+    self->lenders = *lenders;
+}
+
+bool trm_worker_is_unfit(const trm_worker *self)
+{
+    return self->pool_status != TRM_OK && self->pool_status != TRM_AGAIN;
+}
+
 uint64_t trm_worker_term(const trm_worker *self)
 {
     return self->sender.term;
@@ -475,6 +485,7 @@ static bool say_hello(trm_worker *self, uint64_t now_ns)
                          .pid = (uint64_t)getpid(),
                          .executors = self->executors,
                          .capacity = self->capacity,
+                         .lenders = self->lenders,
                          .metadata = self->metadata};
     trm_machine_identity(&hello->boot, &hello->processes);
     memcpy(hello->text, self->pool_text, sizeof hello->text);

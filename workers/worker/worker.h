@@ -59,4 +59,9 @@ bool trm_worker_ended(const trm_worker *self, trm_end *end);
  * the system's host name. `out` holds TRM_HOST_NAME_BYTES. */
 void trm_worker_host(char *out);
 
+/* Call before the first step, on a patron. */
+void trm_worker_set_lenders(trm_worker *self, const trm_lenders *lenders);
+/* Whether the rank has no executors, and will never have any. */
+bool trm_worker_is_unfit(const trm_worker *self);
+
 #endif

@@ -87,6 +87,7 @@ struct trm_worker {
     trm_writer report;                  /* buffer for encoding a report */
     worker_commands *commands;          /* NULL without a queue, and at the end */
     trm_needs capacity;
+    trm_lenders lenders;
     trm_int_map skips; /* for trm_shared_lists_add_skip */
 
     /* Files. */

@@ -1,7 +1,6 @@
 /* See restores.h. */
 #include "scheduler/master/data/restores.h"
 
-#include "jobs/model/placement.h"
 #include "runtime/base/diag.h"
 
 #include <assert.h>
@@ -96,7 +95,7 @@ static uint32_t choose_rank(trm_restores *self, uint32_t task)
     const trm_table_task *known = &turn->job->task[task];
     uint32_t ranks = turn->config->ranks, fallback = TRM_RANK_NONE;
     assert(ranks > 0);
-    uint32_t rank = trm_partition_home(task - stage->begin, stage->end - stage->begin, ranks);
+    uint32_t rank = trm_ranks_home(self->transfers.ranks, task - stage->begin, stage->end - stage->begin);
     for (uint32_t i = 0; i <= ranks; i++) {
         if (is_sound(self, rank)) {
             if (!trm_table_is_live(known, turn->epoch) || known->rank != rank)
