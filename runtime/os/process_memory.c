@@ -78,3 +78,18 @@ uint64_t trm_process_limit(int resource)
         return UINT64_MAX;
     return limit.rlim_cur;
 }
+
+bool trm_process_has_address_limit(void)
+{
+    return trm_process_limit(RLIMIT_DATA) != UINT64_MAX || trm_process_limit(RLIMIT_AS) != UINT64_MAX;
+}
+
+uint64_t trm_process_resident_bytes(void)
+{
+    char line[128];
+    FILE *file = fopen("/proc/self/statm", "re");
+    const char *second = file && fgets(line, sizeof line, file) ? strchr(line, ' ') : NULL;
+    if (file)
+        fclose(file);
+    return second ? strtoull(second, NULL, 10) * (uint64_t)getpagesize() : UINT64_MAX;
+}

@@ -23,4 +23,10 @@ trm_process_memory trm_process_memory_of_tree(pid_t pid);
 /* Returns this process's soft limit on a resource such as RLIMIT_DATA; UINT64_MAX if it has none. */
 uint64_t trm_process_limit(int resource);
 
+/* Whether `ulimit -d` or `-v` applies, under which memory that is merely mapped can make a malloc fail. */
+bool trm_process_has_address_limit(void);
+
+/* What this process has in memory now, mapped files too; UINT64_MAX if that is unknown. */
+uint64_t trm_process_resident_bytes(void);
+
 #endif

@@ -34,12 +34,6 @@ static void open_table(trm_collector *self, uint32_t data_set)
     trm_vector_table_init(&self->tables[data_set], arena, self->options.seed);
 }
 
-static void shrink_tables(trm_collector *self)
-{
-    for (uint32_t i = 0; i < self->options.data_sets; i++)
-        trm_elastic_arena_shrink(&self->growth[i].arena);
-}
-
 static bool is_wide(const trm_collector *self, uint32_t data_set)
 {
     return self->options.fold[data_set] && self->options.fold[data_set]->wide;
@@ -48,7 +42,8 @@ static bool is_wide(const trm_collector *self, uint32_t data_set)
 static void init_buffer(trm_collector *self, uint32_t data_set, const trm_fold *fold)
 {
     const trm_collector_options *o = &self->options;
-    trm_pair_buffer_options options = {.arena = arena_of(self, data_set),
+    trm_pair_buffer_options options = {.arena = self->doubled.bytes_max ? self->doubled.current
+                                                                        : arena_of(self, data_set),
                                        .fold = fold,
                                        .seed = o->seed,
                                        .partitions = o->partitions,
@@ -58,6 +53,36 @@ static void init_buffer(trm_collector *self, uint32_t data_set, const trm_fold *
                                        .at_once = o->folds_at_once && fold && fold->op == TRM_FOLD_OP_CALL,
                                        .loops = o->traces != NULL};
     trm_pair_buffer_init(&self->buffers[data_set], &options);
+}
+
+static void undo_doubling(trm_collector *self)
+{
+    if (!self->doubled.bytes_max)
+        return;
+    trm_elastic_arena_shrink(&self->doubled);
+    self->doubled = (trm_elastic_arena){0};
+    init_buffer(self, 0, self->options.fold[0]);
+    trm_pair_buffer_moved(self->buffers);
+}
+
+/* For a buffer that has just spilled. Without memory it stays as large as it was. */
+static void double_buffer(trm_collector *self)
+{
+    const trm_collector_options *o = &self->options;
+    if (self->doubled.bytes_max || !o->may_double || !o->may_double(o->combine_context))
+        return;
+    assert(o->data_sets == 1 && !self->buffers->count);
+    trm_elastic_arena_init(&self->doubled, o->arena, o->arena_bytes_max);
+    trm_elastic_arena_grow(&self->doubled, 2 * o->arena.bytes, NULL);
+    init_buffer(self, 0, o->fold[0]);
+    trm_pair_buffer_moved(self->buffers);
+}
+
+static void shrink_tables(trm_collector *self)
+{
+    undo_doubling(self);
+    for (uint32_t i = 0; i < self->options.data_sets; i++)
+        trm_elastic_arena_shrink(&self->growth[i].arena);
 }
 
 static void share_arena(trm_collector *self)
@@ -182,8 +207,13 @@ static trm_status merge_spills(trm_collector *self, trm_err *err)
 static trm_status settle(trm_collector *self, trm_err *err)
 {
     trm_status status = TRM_OK;
-    while (status == TRM_OK && !trm_pair_buffer_settle(self->buffer))
+    while (status == TRM_OK && !trm_pair_buffer_settle(self->buffer)) {
+        const trm_pair_buffer *full = self->buffer;
+        bool lacks_room = full->looks_up && (full->limit == full->capacity || full->keys == full->keys_max);
         status = trm_collector_spill(self, err);
+        if (status == TRM_OK && lacks_room)
+            double_buffer(self);
+    }
     return status;
 }
 
@@ -202,6 +232,7 @@ trm_status trm_collector_use_vectors(trm_collector *self, trm_vector_table **out
         trm_status status = spill_all(self, err);
         if (status != TRM_OK)
             return status;
+        undo_doubling(self);
         open_table(self, 0);
         trm_collector_turn_to(self, 0);
     }

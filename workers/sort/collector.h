@@ -62,6 +62,9 @@ typedef struct trm_collector_options {
     /* For a task of a loop, by data set: what the previous attempt has left in the arena, which a collector
      * with the same options reads and updates (pair_buffer.h). NULL: none. */
     struct trm_pair_trace *traces;
+    /* Asked, with combine_context, whether a map's full table may move to an arena twice as large. NULL:
+     * never. */
+    bool (*may_double)(void *context);
 } trm_collector_options;
 
 /* How many spills and bins took the ways that the data chooses. */

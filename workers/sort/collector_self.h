@@ -24,6 +24,7 @@ struct trm_collector {
     uint32_t *ends;                            /* in a spill, by partition: the end of its entries */
     trm_vector_table tables[TRM_OUTPUTS_MAX];  /* by data set, in the arena of its buffer; zero if unused */
     trm_vector_growth growth[TRM_OUTPUTS_MAX]; /* of those tables */
+    trm_elastic_arena doubled;                 /* of the first buffer; all zero unless it has moved */
     trm_fold trial_fold; /* an open row at the length of its first value, while that is in the buffer */
     bool on_trial;
     trm_collector_paths paths;

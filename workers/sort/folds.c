@@ -57,6 +57,14 @@ void trm_fold_init(trm_fold *self, void (*call)(void *into, const void *value), 
         self->op = (trm_fold_op)self->number[0];
 }
 
+bool trm_fold_is_exact(const trm_fold *self)
+{
+    bool has_doubles = false;
+    for (uint32_t i = 0; i < self->row.pieces; i++)
+        has_doubles |= self->row.piece[i].type == 'f';
+    return kind_of(self) != OWN && !(kind_of(self) == SUM && has_doubles);
+}
+
 void trm_fold_call(const trm_fold *self, void *into, const void *value)
 {
     uint64_t aligned[2][TRM_FOLD_NUMBERS_MAX];

@@ -149,4 +149,7 @@ static inline uint64_t trm_fold_one(const trm_fold *self, uint64_t into, uint64_
     return into;
 }
 
+/* Whether the result is the same in whatever groups the values are folded. */
+bool trm_fold_is_exact(const trm_fold *self);
+
 #endif

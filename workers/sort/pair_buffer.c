@@ -98,6 +98,13 @@ static void grow(trm_pair_buffer *self)
         place(self->slots, 2 * slots - 1, self->shift, old[i]);
 }
 
+/* A task that has spilled many pairs is likely to have as many more, in which even more keys repeat. */
+static uint64_t keys_worth_finding(const trm_pair_buffer *self)
+{
+    uint64_t keys = self->pairs_spilled < self->slots_max ? self->pairs_spilled : self->slots_max;
+    return keys > KEYS_WORTH_FINDING ? keys : KEYS_WORTH_FINDING;
+}
+
 /* For a full table: grows it or gives it up. False: it is useful but cannot grow. */
 static bool review_table(trm_pair_buffer *self)
 {
@@ -105,7 +112,7 @@ static bool review_table(trm_pair_buffer *self)
     uint64_t hits = self->hits - self->hits_before, fresh = self->keys - self->keys_before;
     bool finds = hits * KEYS_PER_HIT >= fresh;
     /* With k of all K keys in the table, a pair finds its key with a chance of k / K. */
-    bool will_find = !finds && hits * KEYS_WORTH_FINDING >= (hits + fresh) * (self->keys - fresh / 2);
+    bool will_find = !finds && hits * keys_worth_finding(self) >= (hits + fresh) * (self->keys - fresh / 2);
     if (!finds && (largest || (self->keys >= KEYS_ON_TRIAL && !self->trusts && !will_find))) {
         self->looks_up = self->traces = false;
         await_sample(self);
@@ -195,6 +202,12 @@ void trm_pair_buffer_spilled(trm_pair_buffer *self, size_t written)
     self->trusts = written <= pairs / 4 * 3;
     if (++self->spills % SPILLS_PER_DOUBLING == 0 || self->trusts)
         extend(self);
+    clear(self);
+}
+
+void trm_pair_buffer_moved(trm_pair_buffer *self)
+{
+    self->limit = self->capacity;
     clear(self);
 }
 

@@ -111,6 +111,8 @@ void trm_pair_buffer_init(trm_pair_buffer *self, const trm_pair_buffer_options *
 void trm_pair_buffer_begin(trm_pair_buffer *self, trm_pair_trace before);
 /* Forgets the records, of which a spill has left `written`. Keeps the queue. */
 void trm_pair_buffer_spilled(trm_pair_buffer *self, size_t written);
+/* Call after trm_pair_buffer_init has given another arena to a buffer that has just spilled. */
+void trm_pair_buffer_moved(trm_pair_buffer *self);
 
 /* Stores a pair, unless `looks_up`. False: spill first. An empty buffer takes a quarter of its arena. */
 bool trm_pair_buffer_append(trm_pair_buffer *self, const void *key, size_t key_len, const void *value,

@@ -3,6 +3,7 @@
 #include "workers/task/task_context.h"
 
 #include "runtime/base/clock.h"
+#include "runtime/os/process_memory.h"
 #include "workers/runs/run_store.h"
 #include "workers/task/task_memory.h"
 
@@ -98,6 +99,17 @@ trm_status trm_attempt_check_width(trm_attempt *self, size_t numbers)
                        numbers, mib);
 }
 
+/* Only an exact fold may depend on what the kernel holds. If the kernel needs the memory after all, the task
+ * is killed at its limit, and repeated under a limit on its addresses. */
+static bool may_double(void *context)
+{
+    const trm_attempt *self = context;
+    if (!trm_fold_is_exact(&self->fold[self->task.source]) || trm_process_has_address_limit())
+        return false;
+    return 2 * self->arena.bytes < self->arena_bytes_max &&
+           trm_process_resident_bytes() < self->arena_bytes_max - self->arena.bytes / 2 * 3;
+}
+
 static void collect_for_reduce(trm_attempt *self, trm_collector_options *options)
 {
     const trm_executor_env *env = self->env;
@@ -107,6 +119,7 @@ static void collect_for_reduce(trm_attempt *self, trm_collector_options *options
     options->order[0] = &self->keys;
     options->source = source;
     options->leaves_bins = true;
+    options->may_double = may_double;
     options->fold[0] = self->job->in[source].fold ? &self->fold[source] : NULL;
     options->split_points = is_sorted && env->split_points ? &self->split_points : NULL;
     options->combine = self->job->in[source].combine ? trm_attempt_combine_group : NULL;

@@ -39,11 +39,6 @@ void trm_input_cache_close(trm_input_cache *self)
         drop(self, 0);
 }
 
-static bool has_address_limit(void)
-{
-    return trm_process_limit(RLIMIT_DATA) != UINT64_MAX || trm_process_limit(RLIMIT_AS) != UINT64_MAX;
-}
-
 static bool is_stale(const trm_stages *stages, const trm_cached_input *entry, uint32_t now)
 {
     const trm_stage *then = &stages->at[entry->stage], *at = &stages->at[now];
@@ -94,7 +89,7 @@ static uint64_t free_bytes(const trm_executor_env *env)
 {
     const trm_input_cache *self = &env->inputs;
     struct rusage usage;
-    if (getrusage(RUSAGE_SELF, &usage) != 0 || has_address_limit())
+    if (getrusage(RUSAGE_SELF, &usage) != 0 || trm_process_has_address_limit())
         return 0;
     uint64_t used = (uint64_t)usage.ru_maxrss * 1024 + self->bytes;
     uint64_t limit = env->memory_bytes - env->memory_bytes / MARGIN_SHARE + self->peak_bytes;
