@@ -9,11 +9,38 @@
 #include <stdio.h>
 
 #define FEATURES_MAX 10000u
+#define AT_ONCE 4u
 
 TRM_PARAM(uint64_t, rounds, 100, "maximum number of rounds");
 TRM_PARAM(double, rate, 1, "the length of a step, as a multiple of the mean gradient");
 TRM_PARAM(double, precision, 1e-6, "stop when the weights move less than this in total");
 TRM_PARAM(const char *, fields, "*", "the fields or arrays with the features, and then the label");
+
+/* Takes a few rows at once, so that the processor need not wait for one before it starts the next. */
+__attribute__((always_inline)) static inline int add_rows(double *sum, const trm_matrix *weights,
+                                                          const double *x, size_t features, size_t count)
+{
+    double error[AT_ONCE] = {0};
+    int unlabelled = 0;
+    for (size_t i = 0; i < weights->columns; i++)
+#pragma GCC unroll 4
+        for (size_t row = 0; row < count; row++)
+            error[row] += weights->at[i] * x[row * (features + 1) + i];
+#pragma GCC unroll 4
+    for (size_t row = 0; row < count; row++) {
+        double label = x[row * (features + 1) + features];
+        unlabelled |= isnan(label);
+        error[row] = (label > 0.5) - 1 / (1 + exp(-error[row]));
+    }
+    for (size_t i = 0; i < features; i++) {
+        double total = sum[i];
+#pragma GCC unroll 4
+        for (size_t row = 0; row < count; row++)
+            total += error[row] * x[row * (features + 1) + i];
+        sum[i] = total;
+    }
+    return unlabelled;
+}
 
 static int add_gradient(trm_task *task, const trm_batch *batch)
 {
@@ -23,16 +50,14 @@ static int add_gradient(trm_task *task, const trm_batch *batch)
         trm_refuse_input(task, "'%s' has %zu features: choose 1 to %u with -p fields", batch->path, features,
                          FEATURES_MAX);
     double *sum = trm_vector_f64(task, "", 0, features + 1);
-    for (const double *x = rows->at; x < rows->at + rows->rows * rows->columns; x += rows->columns) {
-        double z = 0;
-        for (size_t i = 0; i < weights->columns; i++)
-            z += weights->at[i] * x[i];
-        if (isnan(x[features]))
-            return trm_fail(task, "a label is missing: remove its row");
-        double error = (x[features] > 0.5) - 1 / (1 + exp(-z));
-        for (size_t i = 0; i < features; i++)
-            sum[i] += error * x[i];
-    }
+    size_t row = 0;
+    int unlabelled = 0;
+    for (; row + AT_ONCE <= rows->rows; row += AT_ONCE)
+        unlabelled |= add_rows(sum, weights, rows->at + row * rows->columns, features, AT_ONCE);
+    for (; row < rows->rows; row++)
+        unlabelled |= add_rows(sum, weights, rows->at + row * rows->columns, features, 1);
+    if (unlabelled)
+        return trm_fail(task, "a label is missing: remove its row");
     sum[features] += (double)rows->rows;
     return 0;
 }

@@ -7,6 +7,8 @@
 
 #if defined(__SSE2__)
 #include <emmintrin.h>
+#elif defined(__AARCH64EL__)
+#include <arm_neon.h>
 #endif
 
 #define TRM_SEARCH_BYTES 16u
@@ -17,6 +19,10 @@ static inline uint32_t trm_search_all(const char *at, char byte)
 #if defined(__SSE2__)
     return (uint32_t)_mm_movemask_epi8(
         _mm_cmpeq_epi8(_mm_loadu_si128((const __m128i *)at), _mm_set1_epi8(byte)));
+#elif defined(__AARCH64EL__)
+    const uint8x16_t bit = {1, 2, 4, 8, 16, 32, 64, 128, 1, 2, 4, 8, 16, 32, 64, 128};
+    uint8x16_t same = vandq_u8(vceqq_u8(vld1q_u8((const uint8_t *)at), vdupq_n_u8((uint8_t)byte)), bit);
+    return vaddv_u8(vget_low_u8(same)) | (uint32_t)vaddv_u8(vget_high_u8(same)) << 8;
 #else
     const uint64_t ones = 0x0101010101010101u, low = 0x7f * ones;
     uint32_t bits = 0;

@@ -129,10 +129,44 @@ trm_status trm_fold_refuse_lengths(size_t len, size_t other_len, trm_err *err)
                        len / 8, other_len / 8);
 }
 
-__attribute__((always_inline)) static inline void fold_range(trm_fold_op op, uint8_t *into,
-                                                             const uint8_t *value, size_t from, size_t end)
+/* Two numbers, which every processor with vectors has room for. */
+typedef uint64_t two_u64 __attribute__((vector_size(16), aligned(1)));
+typedef int64_t two_i64 __attribute__((vector_size(16)));
+typedef double two_f64 __attribute__((vector_size(16)));
+
+static inline two_u64 choose(two_i64 takes_a, two_u64 a, two_u64 b)
 {
-    for (size_t at = from; at < end; at += 8)
+    return ((two_u64)takes_a & a) | (~(two_u64)takes_a & b);
+}
+
+__attribute__((always_inline)) static inline two_u64 fold_two(trm_fold_op op, two_u64 a, two_u64 b)
+{
+    two_f64 x = (two_f64)a, y = (two_f64)b;
+    if (op == TRM_FOLD_OP_SUM_U64)
+        return a + b;
+    if (op == TRM_FOLD_OP_SUM_F64)
+        return (two_u64)(x + y);
+    two_i64 differ = (x < y) | (x > y); /* else zeros and NaN have their rules */
+    if (op == TRM_FOLD_OP_MIN_F64 && differ[0] & differ[1])
+        return choose(x < y, a, b);
+    if (op == TRM_FOLD_OP_MAX_F64 && differ[0] & differ[1])
+        return choose(x > y, a, b);
+    return (two_u64){trm_fold_u64(op, a[0], b[0]), trm_fold_u64(op, a[1], b[1])};
+}
+
+__attribute__((always_inline)) static inline void fold_range(trm_fold_op op, uint8_t *into,
+                                                             const uint8_t *value, size_t at, size_t end)
+{
+    /* SSE2 cannot compare integers of 64 bits. */
+    bool has_vectors = op == TRM_FOLD_OP_SUM_U64 || op == TRM_FOLD_OP_SUM_F64 || op == TRM_FOLD_OP_MIN_F64 ||
+                       op == TRM_FOLD_OP_MAX_F64;
+    for (; has_vectors && at + 2 * sizeof(two_u64) <= end; at += 2 * sizeof(two_u64)) {
+        two_u64 *to = (two_u64 *)(into + at);
+        const two_u64 *from = (const two_u64 *)(value + at);
+        to[0] = fold_two(op, to[0], from[0]);
+        to[1] = fold_two(op, to[1], from[1]);
+    }
+    for (; at < end; at += 8)
         trm_fold_number(op, into + at, value + at);
 }
 
