@@ -110,6 +110,7 @@ libtrm_la_SOURCES += workers/task/kernel_copy.c
 libtrm_la_SOURCES += workers/task/rounds/driver_process.c workers/task/rounds/driver_process.h
 libtrm_la_SOURCES += workers/task/rounds/input_cache.c workers/task/rounds/input_cache.h
 libtrm_la_SOURCES += workers/task/rounds/pair_blocks.c workers/task/rounds/pair_blocks.h
+libtrm_la_SOURCES += workers/task/rounds/cold_bytes.c workers/task/rounds/cold_bytes.h
 libtrm_la_SOURCES += workers/task/shared/share_file.c workers/task/shared/share_file.h
 libtrm_la_SOURCES += workers/task/shared/driver_arrays.c workers/task/shared/driver_arrays.h
 libtrm_la_SOURCES += workers/task/shared/task_arrays.c workers/task/shared/task_arrays.h

@@ -131,6 +131,8 @@ typedef struct trm_fs_bound {
 } trm_fs_bound;
 /* This process's bound, for copying it whole across exec. */
 trm_fs_bound *trm_fs_posix_bound_state(void);
+/* What may still be written to scratch at `path`, within that bound; UINT64_MAX if it is unknown. */
+uint64_t trm_fs_posix_free_bytes(const char *path);
 /* Whether there is such a bound, and less than 1/16 of it is left. */
 bool trm_fs_posix_is_near_bound(void);
 

@@ -110,6 +110,19 @@ void trm_fs_posix_bound(const char *dir, uint64_t bytes)
     bound.used_max_bytes = used_bytes() + bytes;
 }
 
+uint64_t trm_fs_posix_free_bytes(const char *path)
+{
+    struct statfs about;
+    TRM_FILE_CALL("measure", path);
+    if (statfs(path, &about) != 0 || !about.f_blocks)
+        return UINT64_MAX;
+    uint64_t room = (uint64_t)about.f_bavail * (uint64_t)about.f_bsize,
+             used = bound.dir_len ? used_bytes() : 0;
+    if (!bound.dir_len || used + room <= bound.used_max_bytes)
+        return room;
+    return used < bound.used_max_bytes ? bound.used_max_bytes - used : 0;
+}
+
 bool trm_fs_posix_is_near_bound(void)
 {
     return bound.dir_len && used_bytes() + bound.bytes / 16 > bound.used_max_bytes;

@@ -93,6 +93,8 @@ static bool is_wanted(trm_compress_policy *self, trm_codec_figures best, double 
 
 static trm_codec_id auto_wants(trm_compress_policy *self, bool remote)
 {
+    if (self->lacks_space)
+        return self->has_zstd ? TRM_CODEC_ZSTD : TRM_CODEC_ZLIB;
     double bandwidth = remote && self->link_bytes_s > 0 ? self->link_bytes_s : self->disk_bytes_s;
     if (bandwidth == 0)
         return TRM_CODEC_NONE; /* no write measured yet: do not compress */

@@ -2,6 +2,7 @@
 
 #include "jobs/plan/starts.h"
 #include "workers/task/rounds/driver_process.h"
+#include "workers/task/task_memory.h"
 
 #include <assert.h>
 #include <pthread.h>
@@ -87,6 +88,7 @@ static trm_status create(trm_executor_env *env, trm_err *err)
     trm_compress_policy_init(&self->policy, spec->compress, level,
                              env->host_count > 1 ? TRM_TASK_LINK_BYTES_S : 0);
     self->policy.has_zstd = trm_codec_has_zstd();
+    self->policy.lacks_space = !trm_task_scratch_holds(env, 2);
     self->stage_number = UINT32_MAX;
     env->attempt = self;
     trm_logged_runs_init(&self->runs, env->fs);

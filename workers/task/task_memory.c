@@ -48,3 +48,9 @@ size_t trm_task_arena_bytes(const trm_executor_env *env)
         bytes = SMALL_ARENA_BYTES;
     return bytes < most ? bytes : most;
 }
+
+bool trm_task_scratch_holds(const trm_executor_env *env, unsigned times)
+{
+    return env->plan->bytes / (env->host_count ? env->host_count : 1) <=
+           trm_fs_posix_free_bytes(env->run_store) / times;
+}

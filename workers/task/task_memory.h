@@ -14,4 +14,7 @@ size_t trm_task_arena_bytes_max(const trm_executor_env *env);
 /* The inverse of that: the share, in MiB, with which the arena can reach `bytes`. */
 uint64_t trm_task_mib_for_arena(const trm_executor_env *env, uint64_t bytes);
 
+/* Whether scratch has room for `times` this host's share of the input. */
+bool trm_task_scratch_holds(const trm_executor_env *env, unsigned times);
+
 #endif

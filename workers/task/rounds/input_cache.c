@@ -23,6 +23,7 @@ static void unmap(trm_cached_input *entry)
         munmap(entry->bytes, entry->room);
     entry->bytes = NULL;
     entry->room = 0;
+    trm_cold_bytes_close(&entry->cold);
 }
 
 static void drop(trm_input_cache *self, uint32_t index)
@@ -148,8 +149,9 @@ void trm_input_cache_finish(trm_input_cache *self)
     if (used < entry.room)
         munmap(entry.bytes + used, entry.room - used);
     entry.room = used;
+    trm_cold_bytes_finish(&entry.cold);
     mprotect(entry.bytes, used, PROT_READ);
     self->bytes += used;
     self->entry[self->count++] = entry;
-    self->filling.bytes = NULL;
+    self->filling = (trm_cached_input){0};
 }

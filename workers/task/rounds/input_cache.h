@@ -10,6 +10,7 @@
 #define TRM_WORKERS_TASK_ROUNDS_INPUT_CACHE_H
 
 #include "jobs/model/stage.h"
+#include "workers/task/rounds/cold_bytes.h"
 
 #define TRM_CACHED_INPUTS_MAX 256u
 
@@ -17,6 +18,7 @@ typedef struct trm_cached_input {
     uint32_t stage, index; /* of the task that has read it last */
     uint8_t *bytes;        /* aligned to a page, and read only once it is kept; NULL: too large */
     size_t len, room;
+    trm_cold_bytes cold; /* its user may open it while it fills the entry */
 } trm_cached_input;
 
 /* All zero is an empty cache. */

@@ -2,8 +2,13 @@
 #include "workers/task/rounds/kept_batches.h"
 
 #include "workers/task/rounds/batch_checksum.h"
+#include "workers/task/task_memory.h"
+
+#include <stdlib.h>
 
 #define LINE_BYTES 64u
+#define COLD_PER_BYTE 8u     /* of text, at most, for each byte in memory */
+#define SCRATCH_PER_BYTE 20u /* of input: kept text takes up to 9, and runs need room too */
 
 static void *take_room(trm_batch_keeper *self, size_t len)
 {
@@ -27,20 +32,44 @@ static const char *keep_text(trm_batch_keeper *self, const char *text)
     return text ? keep(self, text, strlen(text) + 1) : NULL;
 }
 
-static const trm_string *keep_strings(trm_batch_keeper *self, const trm_string *from, size_t count)
+static size_t strings_bytes(const trm_string *from, size_t count)
 {
     size_t len = count * sizeof *from + TRM_PAD_BYTES;
-    if (!from)
-        return NULL;
     for (size_t i = 0; i < count; i++)
         len += from[i].len;
-    trm_string *out = take_room(self, len);
-    if (!out)
-        return NULL;
-    char *to = (char *)(out + count);
-    for (size_t i = 0; i < count; to += from[i++].len)
-        out[i] = (trm_string){memcpy(to, from[i].data, from[i].len), from[i].len};
+    return (len + LINE_BYTES - 1) / LINE_BYTES * LINE_BYTES;
+}
+
+/* Fills `out` as it must be when it lies at `home`. */
+static void copy_strings(trm_string *out, const void *home, const trm_string *from, size_t count)
+{
+    for (size_t i = 0, at = count * sizeof *out; i < count; at += from[i++].len) {
+        memcpy((char *)out + at, from[i].data, from[i].len);
+        out[i] = (trm_string){(const char *)home + at, from[i].len};
+    }
+}
+
+static const trm_string *keep_strings(trm_batch_keeper *self, const trm_string *from, size_t count)
+{
+    trm_string *out = from ? take_room(self, strings_bytes(from, count)) : NULL;
+    if (out)
+        copy_strings(out, out, from, count);
     return out;
+}
+
+static const trm_string *keep_cold_strings(trm_batch_keeper *self, const trm_string *from, size_t count)
+{
+    trm_cold_bytes *cold = self->cache ? &self->cache->filling.cold : NULL;
+    if (!cold || !cold->room || !from)
+        return keep_strings(self, from, count);
+    size_t len = strings_bytes(from, count);
+    const void *home = cold->bytes + cold->len;
+    trm_string *draft = calloc(1, len);
+    if (draft)
+        copy_strings(draft, home, from, count);
+    bool is_kept = draft && trm_cold_bytes_add(cold, draft, len);
+    free(draft);
+    return is_kept ? home : keep_strings(self, from, count);
 }
 
 /* ---- What the batches of one file share ---------------------------------------------------------------- */
@@ -125,10 +154,10 @@ static const trm_axis *keep_box(trm_batch_keeper *self, const trm_batch *batch, 
     return keep(self, axes, batch->axes * sizeof *axes);
 }
 
-static void keep_values(trm_batch_keeper *self, trm_column *column, size_t rows)
+static void keep_values(trm_batch_keeper *self, trm_column *column, size_t rows, bool is_cold)
 {
     if (column->type == TRM_COLUMN_TEXT)
-        column->text = keep_strings(self, column->text, rows);
+        column->text = (is_cold ? keep_cold_strings : keep_strings)(self, column->text, rows);
     else
         column->i64 = keep(self, column->i64, rows * sizeof *column->i64);
     column->missing = keep(self, column->missing, rows * sizeof *column->missing);
@@ -144,7 +173,7 @@ static const void *keep_view(trm_batch_keeper *self, trm_view_kind kind, const v
         return keep(self, view, rows * sizeof(double));
     trm_column numbers = *(const trm_column *)view;
     share_description(&numbers, kept);
-    keep_values(self, &numbers, rows);
+    keep_values(self, &numbers, rows, false);
     return keep(self, &numbers, sizeof numbers);
 }
 
@@ -168,6 +197,14 @@ static trm_given_views keep_views(trm_batch_keeper *self, const trm_batches *bat
     return given;
 }
 
+static bool is_taken_as_numbers(const trm_batches *batches, size_t number)
+{
+    bool as_numbers = batches->matrix_numbers.serial == batches->serial;
+    for (trm_view_kind kind = 0; kind < TRM_VIEWS; kind++)
+        as_numbers |= batches->own[number].given.has[kind];
+    return as_numbers && !batches->own[number].given.has[TRM_VIEW_TEXT];
+}
+
 /* `like` is NULL, or a batch of the same file. */
 static void keep_columns(trm_batch_keeper *self, trm_kept_batch *out, const trm_batches *batches,
                          const trm_kept_batch *like)
@@ -183,7 +220,7 @@ static void keep_columns(trm_batch_keeper *self, trm_kept_batch *out, const trm_
             share_description(&column, &like->batch.column[i]);
         else
             keep_description(self, &column);
-        keep_values(self, &column, batches->batch.rows);
+        keep_values(self, &column, batches->batch.rows, is_taken_as_numbers(batches, i));
         if (self->cache)
             columns[i] = column;
         trm_given_views views = keep_views(self, batches, i, &columns[i]);
@@ -222,6 +259,9 @@ void trm_batch_keeper_begin(trm_batch_keeper *self, trm_attempt *attempt)
     if (!trm_input_cache_begin(attempt->env, attempt->order.task))
         return;
     self->cache = &attempt->env->inputs;
+    if (trm_task_scratch_holds(attempt->env, SCRATCH_PER_BYTE))
+        trm_cold_bytes_open(&self->cache->filling.cold, attempt->env->run_store,
+                            COLD_PER_BYTE * self->cache->filling.room);
     self->all = take_room(self, sizeof *self->all);
 }
 
