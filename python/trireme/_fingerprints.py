@@ -9,6 +9,9 @@ from typing import Any
 
 from ._pickles import CACHED, NOT_OF_CLASS, OF_CODE, Pickler, closure_of, globals_of, is_imported, variables_of
 
+COMPARED_BYTES_MIN = 256 << 10
+KEPT_BYTES_MAX = 64 << 20
+
 
 class Sink:
     def __init__(self) -> None:
@@ -16,8 +19,43 @@ class Sink:
 
     def write(self, data: Any) -> None:
         data = data.raw() if type(data) is pickle.PickleBuffer else data
-        self.hash.update(data)
+        self.add(data)
         self.bytes += len(data)
+
+    def add(self, data: Any) -> None:
+        self.hash.update(data)
+
+
+class KeptBuffers:
+    """Copies of the large buffers of variables, with their digests. Comparing is several times as fast as hashing."""
+
+    def __init__(self) -> None:
+        self.kept: dict[tuple[str, int], tuple[bytes, bytes]] = {}
+
+    def digest(self, place: tuple[str, int], data: Any) -> bytes:
+        copy, digest = self.kept.pop(place, (b"", b""))
+        if len(copy) != len(data) or not copy.startswith(data):  # == would compare a view item by item
+            if len(data) + sum(len(other) for other, _ in self.kept.values()) > KEPT_BYTES_MAX:
+                return hashlib.sha256(data).digest()
+            copy = bytes(data)
+            digest = hashlib.sha256(copy).digest()
+        self.kept[place] = copy, digest
+        return digest
+
+    def forget(self, name: str) -> None:
+        self.kept = {place: kept for place, kept in self.kept.items() if place[0] != name}
+
+
+class ComparingSink(Sink):
+    def __init__(self, name: str, buffers: KeptBuffers) -> None:
+        super().__init__()
+        self.name, self.buffers, self.count = name, buffers, 0
+
+    def add(self, data: Any) -> None:
+        if len(data) >= COMPARED_BYTES_MIN:
+            self.count += 1
+            data = self.buffers.digest((self.name, self.count), data)
+        super().add(data)
 
 
 class Clearing:
@@ -36,8 +74,8 @@ class Fingerprint(Pickler):
 
     watches_memmaps = False
 
-    def __init__(self, name: str) -> None:
-        self.sink = Sink()
+    def __init__(self, name: str, buffers: KeptBuffers | None = None) -> None:
+        self.sink = ComparingSink(name, buffers) if buffers else Sink()
         self.codes: list[CodeType] = []  # of the script's functions in it
         super().__init__(self.sink, {}, {name})
 

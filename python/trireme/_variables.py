@@ -14,7 +14,7 @@ import warnings
 from types import BuiltinFunctionType, CodeType, FunctionType, ModuleType
 from typing import IO, Any, NamedTuple
 
-from ._fingerprints import Fingerprint
+from ._fingerprints import Fingerprint, KeptBuffers
 from ._pickles import ATOMS, DEFINITIONS, Pickler, closure_of, globals_of, names_in
 from ._places import Input
 from ._sketch import sketch
@@ -146,6 +146,7 @@ class Variables:
         self.pieces: dict[frozenset[str], tuple[set[int], Piece]] = {}  # with the versions of all that it reaches
         self.last: tuple[dict[str, Variable], list[Piece]] = {}, []
         self.looks: dict[str, int] = {}  # in this round
+        self.buffers = KeptBuffers()
         self.skipped: set[str] = set()  # at their last look
         self.deleted: set[str] = set()  # snapshots share it, so it is only replaced
         self.has_changed = False
@@ -163,7 +164,7 @@ class Variables:
                 self.skipped.add(name)
                 return known
         self.check_skipped(name)
-        pickler = Fingerprint(name)
+        pickler = Fingerprint(name, self.buffers)
         pickler.dump_or_explain(value, path)
         is_same = known and known.is_same(pickler)
         if known and known.value is value and is_same:
@@ -178,7 +179,7 @@ class Variables:
         if name not in self.skipped:
             return
         self.skipped.remove(name)
-        pickler = Fingerprint(name)
+        pickler = Fingerprint(name, self.buffers)
         with contextlib.suppress(Exception):  # the script may be changing it
             pickler.dump(self.latest[name].value)
         if not self.latest[name].is_same(pickler):
@@ -194,6 +195,7 @@ class Variables:
     def forget(self, name: str) -> None:
         self.check_skipped(name)
         del self.latest[name]
+        self.buffers.forget(name)
         self.deleted = self.deleted | {name}
         self.pieces = {names: piece for names, piece in self.pieces.items() if name not in names}
 
