@@ -460,7 +460,8 @@ static void close_files(rank *self, int code)
         report(self);
     trm_work_detach(self->report);
     trm_worker_destroy(self->worker);
-    trm_pool_stop(self->pool, 0);
+    if (self->pool)
+        trm_pool_stop(self->pool, 0);
     trm_background_destroy(self->files, 0);
     /* Closing waits for the log's thread. The job has ended, so an outage is no longer worth waiting out. */
     trm_watchdog_start(trm_spec_io_notice_ms(self->spec), code, TRM_EXIT_INTERRUPTED, -1,

@@ -51,7 +51,7 @@ static void task_encode(const trm_table_task *task, const trm_output_file *part,
                         trm_writer *out)
 {
     trm_output_file parts[TRM_OUTPUTS_MAX];
-    unsigned flags = (task->state - TRM_TASK_PENDING) | (task->empty ? TASK_EMPTY : 0) |
+    unsigned flags = ((task->state - TRM_TASK_PENDING) & TASK_STATE) | (task->empty ? TASK_EMPTY : 0) |
                      (task->attempt ? TASK_ATTEMPT : 0);
     flags |= task->counted ? TASK_COUNTED : 0;
     flags |= task->failures || task->failed_high ? TASK_FAILED : 0;

@@ -200,7 +200,7 @@ static void put_likely(const trm_table_job *job, trm_writer *out, uint8_t kind, 
     if (type == TRM_COMMAND_COMMIT)
         put_commit(job, out, task, attempt, shape);
     else if (type == TRM_COMMAND_HOLD || type == TRM_COMMAND_CHECKPOINT)
-        trm_stage_set_encode(&(trm_stage_set){{shape}}, job->stages.count, out);
+        trm_stage_set_encode(&(trm_stage_set){.used = {shape != 0}, .word = {shape}}, job->stages.count, out);
     else if (type == TRM_COMMAND_LOST || type == TRM_COMMAND_MOVE || type >= TRM_COMMAND_FOUND) {
         if (type == TRM_COMMAND_MOVE || type == TRM_COMMAND_FOUND)
             trm_put_varint(out, shape % 3);

@@ -31,7 +31,7 @@ unit_tests += tests/simulation/plane_sim
 tests_simulation_plane_sim_SOURCES = tests/simulation/plane_world.h
 tests_simulation_plane_sim_SOURCES += tests/simulation/plane_chaos.c tests/simulation/plane_check.c
 tests_simulation_plane_sim_SOURCES += tests/simulation/plane_launch.c tests/simulation/plane_output.c
-tests_simulation_plane_sim_SOURCES += tests/simulation/plane_process.c tests/simulation/plane_second.c
+tests_simulation_plane_sim_SOURCES += tests/simulation/plane_process.c tests/simulation/plane_second.c tests/simulation/plane_tail.c
 tests_simulation_plane_sim_SOURCES += tests/simulation/plane_sim.c
 tests_simulation_plane_sim_SOURCES += tests/simulation/plane_world.c
 

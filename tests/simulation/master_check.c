@@ -198,7 +198,8 @@ void check_counters(history *self)
     const trm_table_job *job = job_of(self);
     bool driven = self->metadata.has_driver;
     for (uint32_t i = 0; i < trm_stages_tasks(&job->stages); i++) {
-        if (driven && !job->task[i].counted) /* nobody has looked at what it leaves */
+        if (driven && !job->task[i].counted &&
+            job->task[i].state != TRM_TASK_FORGOTTEN) /* nobody has looked at what it leaves */
             continue;
         if (!driven)
             sim_task_totals(&job->stages, i, totals);

@@ -4,9 +4,9 @@
  *   each step of the table is one that its command allows: a task is committed once (a map again
  *   only after its output was lost), a part stays committed and in place, nothing follows the end;
  *   counters and totals are those of every task that was ever committed, once, after every step;
- *   a launch begins with all that the one before it has committed (unless a person has told it to go on
- *   without a majority of logs), and once it has begun the one before it commits nothing any more; terms
- *   and epochs grow.
+ *   a launch begins with all that the one before it has promised (plane_tail.c; unless a person has told it
+ * to go on without a majority of logs), and once it has begun the one before it commits nothing any more;
+ * terms and epochs grow.
  *
  * The expectations are kept here, beside the real table and without its code. */
 #include "tests/simulation/plane_world.h"
@@ -45,7 +45,7 @@ static uint32_t crc_of_image(const trm_table *table)
     trm_table_encode(table, &image);
     if (!trm_writer_ok(&image))
         abort();
-    uint32_t crc = trm_crc32c(0, image.data, image.len);
+    uint32_t crc = trm_crc32c(0, image.data, image.len - 4); /* with its own CRC, all are alike */
     trm_writer_close(&image);
     return crc;
 }
@@ -118,7 +118,8 @@ static void make_tasks(world *w, const trm_table_job *job)
     known->task = realloc(known->task, tasks * sizeof *known->task);
     if (!known->task)
         abort();
-    memset(&known->task[before], 0, (tasks - before) * sizeof *known->task);
+    for (uint32_t i = before; i < tasks; i++)
+        known->task[i] = (known_task){.state = TRM_TASK_PENDING};
     for (uint32_t i = 0; i < t->part_once_count && job->parts_begin + i < tasks; i++)
         known->task[job->parts_begin + i].once = t->part_once[i];
 }
@@ -255,6 +256,13 @@ static void check_task(process *p, const trm_table_job *job, uint32_t number, ui
         known->made = 0;
     if (was.state == now->state && (same || was.state == TRM_TASK_PENDING))
         return;
+    if (now->state == TRM_TASK_FORGOTTEN || was.state == TRM_TASK_FORGOTTEN) {
+        bool is_forgotten = type == TRM_COMMAND_FORGET && was.state == TRM_TASK_COMMITTED;
+        bool is_recalled = now->state == TRM_TASK_COMMITTED && (now->dropped || now->empty);
+        if (type && !is_forgotten && !is_recalled)
+            world_fail(w, "task %u is wrongly forgotten or recalled by command %u", number, type);
+        return;
+    }
     bool moved = was.state == now->state;
     bool is_found = type == TRM_COMMAND_FOUND && was.ever && now->attempt + 1 == was.attempt;
     bool ok;
@@ -376,32 +384,32 @@ static void remember_parts(truth *t)
     trm_stages_close(&t->stages);
 }
 
-/* A launch went on without a majority of logs: what it has found is what there is. */
+/* A launch went on without a majority of logs, or without their end: what it has found is what there is. */
 static void begin_anew(world *w)
 {
     truth *t = &w->truth;
     if (w->metadata.has_driver)
         remember_parts(t);
     for (uint32_t i = 0; i < t->all.tasks; i++)
-        t->all.task[i] = (known_task){.once = t->all.task[i].once};
+        t->all.task[i] = (known_task){.state = TRM_TASK_PENDING, .once = t->all.task[i].once};
     t->submitted = t->anew = false;
     t->table_epoch = t->master_term = t->lost = t->failovers = 0;
     t->job_state = 0;
-    w->totals->unsafe++;
     world_trace(w, "epoch %" PRIu64 " goes on with what it has found", t->epoch);
 }
 
 /* The first item of a launch: there is none, or the image of what was before it. */
-static void enter_epoch(process *p)
+static void enter_epoch(process *p, const trm_table *table)
 {
     world *w = p->of->in;
     truth *t = &w->truth;
     if (p->of->epoch < t->newest)
         world_fail(w, "launch %" PRIu64 " goes on though %" PRIu64 " has begun", p->of->epoch, t->newest);
     t->epoch = p->of->epoch;
-    t->items_count = 0;
-    if (t->anew)
+    w->totals->unsafe += t->anew;
+    if (t->anew || tail_is_lost(w, table, crc_of_image(table)))
         begin_anew(w);
+    t->items_count = 0;
     world_trace(w, "epoch %" PRIu64 " has its first item", t->epoch);
 }
 
@@ -417,10 +425,11 @@ void check_applied(process *p, const trm_replica *replica, const trm_replog_item
     }
     bool first = p->of->epoch != t->epoch;
     if (first)
-        enter_epoch(p);
+        enter_epoch(p, &replica->table);
     known_item is = {.index = item->index,
                      .term = item->term,
                      .kind = item->kind,
+                     .commands = replica->table.applied,
                      .crc = trm_crc32c(0, item->bytes, item->len),
                      .image_crc = crc_of_image(&replica->table)};
     bool image = item->kind == TRM_REPLOG_RESTORE;
@@ -441,6 +450,8 @@ void check_applied(process *p, const trm_replica *replica, const trm_replog_item
                     p->rank, item->index, item->term, (unsigned)type);
     add_item(t, &is);
     w->moved_ns = w->now_ns;
+    uint32_t pending_parts = t->pending_parts;
     check_step(p, &replica->table, (uint32_t)type);
+    tail_applied(p, &replica->table, (uint32_t)type, t->pending_parts < pending_parts);
     w->totals->commands += !image;
 }

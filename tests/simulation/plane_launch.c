@@ -12,6 +12,7 @@
 static void sent(void *context, uint32_t from, uint32_t to, const void *bytes, size_t len)
 {
     launch *l = context;
+    tail_sent(&l->process[from], bytes, len);
     check_sent(&l->process[from], to, bytes, len);
 }
 

@@ -34,6 +34,7 @@ struct trm_pool {
     trm_draw draw;
     uint64_t now_ns, epoch;
     trm_stages stages;
+    const trm_setup *program;
     trm_calls calls;
     bool keep;
     trm_writer totals, lost, asked;
@@ -118,8 +119,9 @@ unsigned trm_pool_fds(const trm_pool *self, int *out, unsigned max)
 
 /* ---- Orders --------------------------------------------------------------------------------------- */
 
-trm_status trm_pool_setup(trm_pool *self, const trm_setup *setup, uint64_t epoch)
+void trm_pool_update(trm_pool *self)
 {
+    const trm_setup *setup = self->program;
     trm_reader in;
     trm_writer_reset(&self->asked);
     trm_calls_encode_from(&setup->calls, 0, &self->asked);
@@ -128,6 +130,12 @@ trm_status trm_pool_setup(trm_pool *self, const trm_setup *setup, uint64_t epoch
     trm_calls_decode_more(&self->calls, &in);
     if (!trm_reader_done(&in) || !trm_stages_extend(&self->stages, &setup->stages))
         abort();
+}
+
+trm_status trm_pool_setup(trm_pool *self, const trm_setup *setup, uint64_t epoch)
+{
+    self->program = setup;
+    trm_pool_update(self);
     self->epoch = epoch;
     return TRM_OK;
 }
@@ -243,7 +251,7 @@ static trm_status write_run(trm_pool *self, const trm_order *order, uint32_t par
     static uint8_t set[TRM_PARTITION_SET_BYTES_MAX];
     if (status == TRM_OK && totals.partitions.len)
         out->partitions = (trm_partition_set){memcpy(set, totals.partitions.bytes, totals.partitions.len),
-                                              totals.partitions.len};
+                                              totals.partitions.len, false};
     trm_run_writer_destroy(writer);
     if (status != TRM_OK)
         return status;

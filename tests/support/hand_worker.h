@@ -264,6 +264,11 @@ void trm_pool_keep_scratch(trm_pool *self, bool keep)
     note(POOL, keep ? "keep" : "release");
 }
 
+void trm_pool_update(trm_pool *self)
+{
+    note(POOL, "update");
+}
+
 trm_status trm_pool_setup(trm_pool *self, const trm_setup *setup, uint64_t epoch)
 {
     assert_int_equal(epoch, EPOCH);
@@ -533,7 +538,7 @@ static inline void tell_many(trm_wire_type type, uint32_t task, uint32_t count)
 static inline void say_setup(void)
 {
     w.setup.drops_runs = true;
-    w.setup.kept = (trm_stage_set){{0}};
+    trm_stage_set_clear(&w.setup.kept);
     for (uint32_t i = 0; i < w.setup.stages.count; i++)
         if (!w.setup.stages.at[i].is_gone)
             trm_stage_set_add(&w.setup.kept, i);

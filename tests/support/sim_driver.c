@@ -61,7 +61,7 @@ void sim_driven_totals(const trm_table_job *job, trm_exact_total totals[SIM_TOTA
         for (uint32_t i = 0; i < job->stages.count; i++)
             for (uint32_t task = job->stages.at[i].begin;
                  job->stages.at[i].call == call + 1 && task < job->stages.at[i].end; task++)
-                whole &= job->task[task].counted;
+                whole &= job->task[task].counted || job->stage[i].is_forgotten;
         must(whole == at->is_done, whole ? "it has no answer" : "it has an answer too early", call);
         add_call(&job->stages, call + 1, added);
         for (uint32_t i = at->totals; whole && i < at->totals + at->totals_count; i++)

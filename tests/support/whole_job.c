@@ -8,6 +8,7 @@
 #include "workers/runs/run_store.h"
 
 #include <assert.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -37,7 +37,8 @@ static void a_set_of_many_spans_loses_no_partition(void **state)
 
 static void locations_do_not_repeat_a_set(void **state)
 {
-    const trm_partition_set one = {(const uint8_t[]){1, 0}, 2}, two = {(const uint8_t[]){2, 0}, 2};
+    const trm_partition_set one = {(const uint8_t[]){1, 0}, 2, false},
+                            two = {(const uint8_t[]){2, 0}, 2, false};
     const trm_partition_set sets[] = {one, one, {0}, one, two, {0}, two};
     trm_partition_set sent = {0}, got = {0};
     trm_writer out = {0};

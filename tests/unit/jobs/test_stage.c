@@ -101,7 +101,7 @@ static void nothing_is_added_beyond_the_limits(void **state)
 /* Runs `check` with one field changed. */
 #define WITH(field, value, check)                                                                            \
     do {                                                                                                     \
-        __typeof__(field) kept = field;                                                                      \
+        __typeof__((field) + 0) kept = field;                                                                \
         field = value;                                                                                       \
         assert_true(check);                                                                                  \
         field = kept;                                                                                        \

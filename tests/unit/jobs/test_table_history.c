@@ -268,7 +268,7 @@ static void the_formats_change_only_with_their_versions(void **state)
         if (step < mapped - 1) /* the results of calls are in the machine's byte order */
             images = trm_crc32c(images, image.data, image.len - 4);
     }
-    assert_int_equal((uint64_t)commands << 32 | images, 0x7333d4d87b5988a3);
+    assert_int_equal((uint64_t)commands << 32 | images, 0x451a4159232b0c8c);
     history[0].data[0]++;
     assert_int_equal(apply(&table, 0), TRM_EVERSION);
     image.data[4] = TRM_TABLE_VERSION_MIN - 1;
@@ -538,7 +538,7 @@ static void an_unsound_snapshot_is_refused_despite_its_checksum(void **state)
     assert_unsound(table.members[1].rank--);
     assert_unsound(table.members[0].epoch++);
     assert_unsound(job->state = 3);
-    assert_unsound(job->task[9].state = 3);
+    assert_unsound(job->task[9].state = TRM_TASK_FORGOTTEN);
     assert_unsound(job->task[1].state = TRM_TASK_PUBLISHED);
     assert_unsound(job->stages.at[8].partitions = 1; job->task[9].state = TRM_TASK_COMMITTED);
     assert_unsound(job->stages.at[8].call++);

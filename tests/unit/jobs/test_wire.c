@@ -68,7 +68,7 @@ static void plain_messages_arrive(void **state)
     ARRIVES(blocked, U32(0), true, "read /in");
     ARRIVES(begun, TASK, U32(0), U32(1), TRM_EXECUTORS_MAX - 1, U64(0), true);
     ARRIVES(leads, 3, {0, 1, RANK}, true);
-    ARRIVES(begin, U64(1), 5, 3, "abc", 2, {{RANK, U64(0)}, {1, 2}});
+    ARRIVES(begin, U64(1), 5, 3, "abc", 2, {{RANK, U64(0)}, {1, 2}}, NULL, 0);
     ARRIVES(begin, .neighbours = TRM_BEGIN_NEIGHBOURS_MAX);
     ARRIVES(end, 255, true, "why", true);
     ARRIVES(fetch, TASK, U32(0), TRM_PARTITIONS_MAX - 1, TRM_PARTITIONS_MAX, U64(0), TRM_FETCH_BLOCK_BYTES, 0,
@@ -96,7 +96,7 @@ static void a_report_arrives(void **state)
     SEND(report, true, TASK, U32(0), TRM_ENOSPACE, false, true, U32(1), TRM_EXECUTORS_MAX - 1, U64(0), U64(1),
          {1, 2, 3, 4, 5, 6, 7, U64(2), "key"}, {{U64(3), U64(4), U32(2)}, [TRM_OUTPUTS_MAX - 1] = {1, 2, 3}},
          {{8, [TRM_COUNTER_COUNT - 1] = U64(5)}}, NULL, 0, "why", 3, BYTES("lost"), 4, BYTES("calls"), 5,
-         BYTES("mind"), 4, BYTES("result"), 6, {BYTES("\1\2"), 2});
+         BYTES("mind"), 4, BYTES("result"), 6, {BYTES("\1\2"), 2, false}, NULL, 0);
     assert_true(got.is_over_quota);
     assert_memory_equal(got.partitions.bytes, "\1\2", 2);
     got.partitions.bytes = sent.partitions.bytes;

@@ -62,8 +62,12 @@ static void close_transport(trm_transport *self, uint64_t linger_ms)
 }
 
 // clang-format off
-trm_status trm_pool_start(trm_pool **out, const trm_spec *spec, int rank, trm_err *err)
+trm_status trm_pool_start_in_team(trm_pool **out, const trm_spec *spec, int rank, trm_team *team, trm_err *err)
 { return make("pool", out, err); }
+void trm_pool_wake(trm_pool *self) { NOTE("wake "); }
+void trm_worker_set_lenders(trm_worker *self, const trm_lenders *lenders) { assert_int_equal(lenders->count, 0); }
+bool trm_worker_is_unfit(const trm_worker *self) { return false; }
+void trm_control_begin(trm_control *self, uint64_t epoch, const trm_begin *begin, uint64_t ns) { NOTE("begin "); }
 void trm_pool_leaves(trm_pool *self, const char *path) { NOTE("%s ", path); }
 void trm_pool_stop(trm_pool *self, uint64_t grace_ms) { NOTE("~pool "); }
 /* The real one needs the real clock. */

@@ -197,10 +197,10 @@ static void test_a_majority_of_logs_is_needed(void **state)
     self.unsafe = true;
     assert_int_equal(begin(&self, &begun, &err), TRM_OK);
     assert_int_equal(begun.epoch, 3);
-    assert_int_equal(masters_at_begin(&self, 3), TRM_TABLE_MASTERS_UNKNOWN);
+    assert_int_equal(masters_at_begin(&self, 3), 1 + TRM_TABLE_MASTERS_UNKNOWN);
     self.unsafe = false; /* and is known to the next, also when this one has not come to say anything */
     assert_int_equal(begin(&self, &begun, &err), TRM_OK);
-    assert_int_equal(masters_at_begin(&self, 4), TRM_TABLE_MASTERS_UNKNOWN);
+    assert_int_equal(masters_at_begin(&self, 4), 1 + TRM_TABLE_MASTERS_UNKNOWN);
     self.unsafe = true;
     lose_store(&self, 4, 0);
     lose_store(&self, 4, 1);

@@ -515,6 +515,11 @@ static void with_replicas_a_lost_host_costs_no_round(void **state)
     run_rounds(1);
 }
 
+static bool is_kept(uint32_t round)
+{
+    return trm_table_is_live(run_of(round), w->replica.table.epoch);
+}
+
 static void a_replicated_round_stays_until_a_later_one_is_replicated(void **state)
 {
     start_loop(2);
@@ -522,10 +527,10 @@ static void a_replicated_round_stays_until_a_later_one_is_replicated(void **stat
     run_rounds(1);
     copy_all();
     run_rounds(5);
-    assert_true(run_of(2)->dropped && !run_of(3)->dropped && !run_of(4)->dropped && run_of(5)->dropped);
+    assert_true(!is_kept(2) && is_kept(3) && is_kept(4) && !is_kept(5));
     copy_all();
     run_rounds(1);
-    assert_true(run_of(3)->dropped && !run_of(4)->dropped);
+    assert_true(!is_kept(3) && is_kept(4));
 }
 
 static void a_full_quota_costs_the_checkpoint_only_if_checkpoints_are_off(void **state)

@@ -85,7 +85,7 @@ static void a_rank_is_lost_once_and_its_progress_with_it(void **state)
 
 static void a_rank_that_returns_is_told_what_it_missed(void **state)
 {
-    START("11", .tasks = 9, .partitions = 1);
+    START("11", .tasks = 9, .partitions = 2);
     succeed(map(0), 100);
     suspect(0, 1);
     w->dead[1] = true;

@@ -43,17 +43,16 @@ static void ranks_hear_of_new_stages_and_results_before_they_need_them(void **st
 {
     prepare_driver(2, 2);
     register_ranks("11");
-    peer[0].mute = peer[1].mute = true;
     drive(oldest(0), 0);
     assert_string_equal(messages, "trireme: one\ntrireme: two\n");
-    peer[0].mute = peer[1].mute = false;
-    assert_soon(maps_ordered() == 3);
+    assert_true(maps_ordered() == 3 && peer[1].got[TRM_WIRE_UPDATE] == 1);
     finish_maps();
-    assert_int_equal(peer[1].got[TRM_WIRE_SETUP], 3);
+    assert_int_equal(peer[0].got[TRM_WIRE_UPDATE], 2); /* only the driver needs the result */
+    assert_int_equal(peer[1].got[TRM_WIRE_UPDATE], 1);
     drive(order_of(w, TRM_STAGE_DRIVER, 1), 0);
     succeed(reduce(0), 100);
     succeed(reduce(1), 100);
-    assert_int_equal(peer[1].got[TRM_WIRE_SETUP], 4);
+    assert_int_equal(peer[1].got[TRM_WIRE_SETUP], 1);
     assert_end(TRM_EXIT_DONE, "");
 }
 

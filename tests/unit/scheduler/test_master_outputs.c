@@ -497,7 +497,7 @@ static void a_master_that_follows_tells_where_all_outputs_are(void **state)
     wait_ms(self, SET_UP_MS);
     resync_all(self);
     wait_ms(self, PAUSE_MS);
-    assert_int_equal(self->told, self->ranks * MANY_MAPS);
+    assert_int_equal(self->told, MANY_MAPS); /* only one rank reads them */
     end(self);
 }
 

@@ -200,7 +200,7 @@ static void stores_of_two_launches_are_kept_apart(void **state)
 
 static void a_complaint_about_an_old_location_gets_the_new_one(void **state)
 {
-    START("11", .tasks = 1, .partitions = 1);
+    START("11", .tasks = 1, .partitions = 2);
     finish_maps();
     say_lost(w, 1, &(trm_output_at){.attempt = 1});
     say_lost(w, 1, &(trm_output_at){.rank = 1});

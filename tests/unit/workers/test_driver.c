@@ -229,7 +229,7 @@ static void a_program_may_reach_its_limits_exactly(void **state)
         how = cases[i / 4].how;
         steps = cases[i / 4].most + i % 4;
         assert_int_equal(whole_job_attempt(&job, 0), i % 4 ? TRM_EREFUSED : TRM_OK);
-        assert_true(i % 4 == 0 || strstr(job.err.text, "has reached its limit of 65535 stages"));
+        assert_true(i % 4 == 0 || strstr(job.err.text, "has reached its limit of 1048575 stages"));
     }
 }
 

@@ -355,7 +355,8 @@ static void every_executor_learns_which_ranks_are_near(void **state)
                        .peers_count = COUNT(peers),
                        .peers = peers};
     for (uint32_t i = 0; i < COUNT(peers); i++)
-        peers[i] = i % 2 || i == 2 ? (trm_peer){100 + i, "/near"} : (trm_peer){100 + i, ""};
+        peers[i] = i % 2 || i == 2 ? (trm_peer){.rank = 100 + i, .run_store = "/near"}
+                                   : (trm_peer){.rank = 100 + i, .run_store = ""};
     begin(print_setup, 2);
     for (unsigned i = 0; i < 4; i++) {
         if (i == 2)

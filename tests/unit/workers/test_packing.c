@@ -50,7 +50,7 @@ static uint64_t disk_ns(void *context)
 /* The last stage reduces. */
 static void begin_stages(trm_stages stages, uint64_t seed, unsigned loss_permille, uint32_t executors)
 {
-    trm_peer peers[] = {{0, "/own"}};
+    trm_peer peers[] = {{.rank = 0, .run_store = "/own"}};
     trm_setup setup = {.stages = stages, .ranks = RANKS, .peers_count = 1, .peers = peers};
     memset(&w, 0, sizeof w);
     w.reducing = &stages.at[stages.count - 1];

@@ -71,7 +71,7 @@ static void settle(world *self)
 
 static void begin(world *self, uint32_t where)
 {
-    trm_peer peers[] = {{0, STORE}, {1, "/neighbour"}};
+    trm_peer peers[] = {{.rank = 0, .run_store = STORE}, {.rank = 1, .run_store = "/neighbour"}};
     trm_setup setup = {.stages = stages_of(MAPS), .ranks = RANKS, .peers_count = 2, .peers = peers};
     *self = (world){.now_ns = 1, .answers = true};
     self->fs = trm_fs_mem_create(1);
@@ -142,7 +142,7 @@ static void a_run_without_the_partition_is_neither_fetched_nor_listed(void **sta
     for (uint32_t task = 0; task < MAPS; task++)
         trm_shuffle_output(self.shuffle,
                            &(trm_output_at){.task = task, .attempt = 1, .rank = task ? FAR : OWN},
-                           (trm_partition_set){(const uint8_t[]){task != 0, 0}, 2});
+                           (trm_partition_set){(const uint8_t[]){task != 0, 0}, 2, false});
     expect(&self, TRM_OK);
     trm_reduce_list_begin(&list, MAPS, 0);
     assert_true(trm_shuffle_list(self.shuffle, MAPS, &(uint32_t){0}, &list));

@@ -75,21 +75,25 @@ static void expect_the_order_of_the_maps(uint64_t count)
     assert_int_equal(side_crc, mapped_crc);
 }
 
-/* All side tasks run here, so this removes the files of those that the job table would spare. */
+static void forget_value(uint32_t task)
+{
+    uint64_t key = trm_side_key_of_task(&job.stages, task);
+    assert_true(trm_int_map_get(&job.calls.values.at, key));
+    trm_int_map_remove(&job.calls.values.at, key);
+}
+
+/* All side tasks run here, so this removes the values of those that the job table would spare. */
 static void keep_one_file(uint32_t task)
 {
-    char path[TRM_FS_PATH_BYTES_MAX];
     const trm_stage *side = &job.stages.at[2];
-    for (uint32_t i = side->begin + 1; task == side->end && i < side->end; i++) {
-        trm_side_path_of_task(&job.env, path, i, NULL);
-        assert_int_equal(unlink(path), 0);
-    }
+    for (uint32_t i = side->begin + 1; task == side->end && i < side->end; i++)
+        forget_value(i);
 }
 
 static void keep_the_other_files(uint32_t task)
 {
     if (task == job.stages.at[2].end)
-        assert_int_equal(unlink(temp_tree_name(&tree, "state/side-1.0")), 0);
+        forget_value(job.stages.at[2].begin);
 }
 
 static void several_files_have_the_same_order(void **state)
@@ -145,15 +149,15 @@ static void disturb_second_reader(uint32_t task)
     if (task != job.stages.at[3].begin + 1)
         return;
     trm_side_copies_close(&job.env.sides); /* as in another executor */
-    if (pairs == 4)
-        assert_int_equal(unlink(temp_tree_name(&tree, "state/side-1.0")), 0);
+    if (pairs == 40)
+        forget_value(job.stages.at[2].begin);
     else
         assert_int_equal(truncate(temp_tree_name(&tree, "runs/host.e7.side-2.pairs"), 64), 0);
 }
 
 static void a_host_reads_the_file_once_unless_its_copy_is_damaged(void **state)
 {
-    for (uint64_t count = 4; count < 6; count++) {
+    for (uint64_t count = 40; count < 42; count++) {
         declare("u", "2f", 8, count);
         job.before = disturb_second_reader;
         succeeds();
@@ -174,9 +178,11 @@ static void a_stored_stage_with_a_task_per_partition_still_runs(void **state)
             assert_int_equal(whole_job_list(&job, TRM_STAGE_MAP, task), TRM_OK);
         assert_int_equal(
             task < 4 ? whole_job_order(&job, TRM_STAGE_MAP, task) : whole_job_attempt(&job, task), TRM_OK);
+        assert_int_equal(trm_values_append(&job.calls.values, job.report.values, job.report.values_len),
+                         TRM_OK);
     }
     expect_the_order_of_the_maps(27);
-    assert_int_equal(access(temp_tree_name(&tree, "state/side-6"), F_OK), 0);
+    forget_value(6);
 }
 
 static void a_matrix_needs_equal_rows_of_doubles_that_fit(void **state)

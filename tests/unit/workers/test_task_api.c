@@ -788,10 +788,17 @@ static void a_trial_run_reports_only_its_outcome(void **state)
     assert_int_equal(whole_job_attempt(&job, 0), TRM_EREFUSED);
 }
 
+/* Stores the value as 0.4.0 did, but only its first `value_bytes`. */
 static void cut_side_file(uint32_t task)
 {
-    if (task == 3)
-        assert_int_equal(truncate(temp_tree_name(&tree, "state/side-1.0"), (off_t)value_bytes), 0);
+    trm_value value;
+    if (task != 3)
+        return;
+    assert_true(trm_values_find(&job.calls.values, trm_side_key(1, 0), &value));
+    assert_int_equal(trm_fs_write_whole(trm_fs_posix(), temp_tree_name(&tree, "state/side-1.0"), value.bytes,
+                                        value_bytes, 0, NULL),
+                     TRM_OK);
+    trm_values_close(&job.calls.values);
 }
 
 static void a_truncated_side_file_is_noticed(void **state)
@@ -814,7 +821,8 @@ static void try_long_paths(uint32_t task)
     memset(path + strlen(path), '/', sizeof path - 1 - strlen(path));
     job.spec.output_dir = job.spec.state_dir = path;
     for (unsigned store = 0; store < 2; store++) {
-        bool writes_run = job.stages.at[trm_stages_find(&job.stages, task)].partitions;
+        bool writes_run = job.stages.at[trm_stages_find(&job.stages, task)].partitions ||
+                          trm_stages_has(&job.stages, task, TRM_STAGE_SIDE);
         job.env.run_store = store ? path : job.run_store;
         assert_int_equal(whole_job_attempt(&job, task) == TRM_OK, writes_run && !store);
         assert_true(job.status == TRM_OK || strstr(job.err.text, "too long") || job.status == TRM_EOUTPUT);

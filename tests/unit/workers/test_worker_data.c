@@ -135,9 +135,9 @@ static void a_slice_is_fetched_again_only_if_it_must_be(void **state)
 
 static void only_known_stores_of_this_host_are_read_in_place(void **state)
 {
-    w.peers[5] = (trm_peer){5, "/late"};
-    w.peers[6] = (trm_peer){6, "relative"};
-    w.peers[7] = (trm_peer){RANKS, "/beyond"};
+    w.peers[5] = (trm_peer){.rank = 5, .run_store = "/late"};
+    w.peers[6] = (trm_peer){.rank = 6, .run_store = "relative"};
+    w.peers[7] = (trm_peer){.rank = RANKS, .run_store = "/beyond"};
     w.setup.ranks++;
     say_setup();
     for (uint32_t task = 0; task < 3; task++)
@@ -769,7 +769,7 @@ static void any_allocation_may_fail_while_the_job_grows(void **state)
         w.setup.stages.at[2].edge[1].stage = 1;
         join();
         w.setup.stages.count = 3;
-        w.peers[5] = (trm_peer){5, "/late"};
+        w.peers[5] = (trm_peer){.rank = 5, .run_store = "/late"};
         w.allocation_fails = n;
         while (!taken(TRM_WIRE_RESYNC))
             say_setup();
