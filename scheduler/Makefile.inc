@@ -37,6 +37,7 @@ libtrm_la_SOURCES += scheduler/master/turn.c scheduler/master/turn.h
 libtrm_la_SOURCES += scheduler/master/idle_advice.c scheduler/master/idle_advice.h
 libtrm_la_SOURCES += scheduler/master/past_rounds.c scheduler/master/past_rounds.h
 libtrm_la_SOURCES += scheduler/master/seats.c scheduler/master/seats.h
+libtrm_la_SOURCES += scheduler/master/master_end.c scheduler/master/master_self.h
 libtrm_la_SOURCES += scheduler/state/checkpoint_sweep.c scheduler/state/checkpoint_sweep.h
 libtrm_la_SOURCES += scheduler/state/epochs.c scheduler/state/epochs.h
 libtrm_la_SOURCES += scheduler/state/journal.c scheduler/state/journal.h

@@ -1,25 +1,16 @@
-/* Sequences each turn and routes events between the master's modules; only this file knows them all. A
- * module never calls a higher one. It records an event for this file to pass on, or a verdict (turn.h).
+/* Sequences each turn and routes events between the master's modules; only this file and master_end.c know
+ * them all. A module never calls a higher one. It records an event for this file to pass on, or a verdict
+ * (turn.h).
  *
  *     turn ◀─ events ◀─ ranks ◀─ tasks ◀─ attempts ◀─ bisection ◀─ dispatch ◀─ speculation ◀─ reports
  *       ▲       ▲         ▲        ▲                                                             │
  *       └─ proposals ◀─ publish    └─ replicas ◀─ outputs ◀──────────────────────────────────────┘ */
-#include "scheduler/master/master.h"
+#include "scheduler/master/master_self.h"
 
 #include "jobs/model/exit_code.h"
 #include "runtime/base/diag.h"
-#include "scheduler/master/bye.h"
-#include "scheduler/master/data/checkpoints.h"
-#include "scheduler/master/data/kept_stages.h"
-#include "scheduler/master/data/state_sweeper.h"
-#include "scheduler/master/idle_advice.h"
 #include "scheduler/master/overview.h"
-#include "scheduler/master/past_rounds.h"
 #include "scheduler/master/reclaim.h"
-#include "scheduler/master/reports.h"
-#include "scheduler/master/serving.h"
-#include "scheduler/master/stalls.h"
-#include "scheduler/master/status_file.h"
 #include "scheduler/master/time_limit.h"
 
 #include <assert.h>
@@ -27,56 +18,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define PAUSED_MS 1000u      /* after a longer loop stall, silence proves nothing */
-#define SAVED_FLUSH_MS 2000u /* at least, for the log to take the last checkpoint */
-
-struct trm_master {
-    trm_master_config config;
-    trm_turn turn;
-    trm_verdict verdict;
-    trm_replica *replica;
-    trm_table_watch watch;
-    trm_events *events;
-    trm_proposals *proposals;
-    trm_ranks *ranks;
-    trm_outputs *outputs;
-    trm_serving serving;
-    trm_job_warnings warnings;
-    /* The job's modules. NULL if the job has not begun, or ended before this master started. If `stalls`
-     * exists, all of them do. */
-    trm_tasks *tasks;
-    trm_attempts *attempts;
-    trm_replicas *replicas;
-    trm_bisection *bisection;
-    trm_dispatch *dispatch;
-    trm_speculation *speculation;
-    trm_publish *publish;
-    trm_reports *reports;
-    trm_checkpoints *checkpoints;
-    trm_stalls *stalls;
-    uint64_t progress; /* trm_time_limit_progress when this master began */
-    trm_idle_advice idle_advice;
-    trm_past_rounds past_rounds;
-    trm_kept_stages kept_stages;
-    trm_state_sweeper state_sweeper, array_sweeper;
-    bool submitted;
-    bool may_reclaim;   /* a rank is back, or a run was lost */
-    trm_stage_set late; /* stages whose tasks would not finish in the time left */
-    uint64_t step_ns;
-    uint64_t dropped;
-
-    /* The end. */
-    bool deposed;                 /* another rank leads */
-    trm_status unable;            /* TRM_OK: this rank can lead */
-    char why[TRM_TEXT_BYTES_MAX]; /* why this master is deposed or unable */
-    trm_end end;
-    bool is_out_of_time; /* the time limit has interrupted the job, and no signal */
-    uint64_t flush_ns;   /* interrupted job: deadline for the log flush; 0: not started */
-    bool owes_finish;    /* the job has failed, but the table takes no checkpoint after FINISH */
-    bool bye_begun;
-    trm_bye bye;
-    trm_status_file status;
-};
+#define PAUSED_MS 1000u /* after a longer loop stall, silence proves nothing */
 
 /* ---- Life cycle ------------------------------------------------------------------------------- */
 
@@ -253,139 +195,6 @@ void trm_master_destroy(trm_master *self)
     free(self);
 }
 
-/* ---- The end ------------------------------------------------------------------------------------------- */
-
-/* Whether to keep a failed job's runs in scratch. As after an interrupt, the same command then runs only the
- * unfinished tasks. False if no committed run can be of use. */
-static bool keeps_runs(const trm_master *self)
-{
-    const trm_table_job *job = self->turn.job;
-    for (uint32_t i = 0; i < job->stages.count; i++)
-        if (job->stages.at[i].partitions && job->stage[i].committed && trm_table_may_want(job, i))
-            return true;
-    return false;
-}
-
-static void set_end(trm_master *self, uint32_t exit_code, bool keep_runs, const char *text)
-{
-    self->end = (trm_end){.exit_code = exit_code, .keep_runs = keep_runs};
-    snprintf(self->end.text, sizeof self->end.text, "%s", text);
-}
-
-static void propose_finish(trm_master *self, trm_job_state state)
-{
-    trm_finish command = {.epoch = self->turn.epoch,
-                          .state = (uint32_t)state,
-                          .exit_code = self->end.exit_code,
-                          .wall_ms = self->turn.wall_ms};
-    memcpy(command.text, self->end.text, sizeof command.text);
-    trm_finish_encode(&command, trm_proposals_begin(self->proposals, TRM_COMMAND_FINISH));
-    trm_proposals_end(self->proposals);
-}
-
-static void finish(trm_master *self, trm_job_state state, uint32_t exit_code, const char *text)
-{
-    if (self->turn.life >= TRM_LIFE_FLUSH)
-        return;
-    self->turn.life = TRM_LIFE_FLUSH;
-    set_end(self, exit_code, state == TRM_JOB_FAILED && keeps_runs(self), text);
-    if (self->turn.job->state != TRM_JOB_RUNNING)
-        return; /* the log already records the end */
-    self->owes_finish = self->end.keep_runs && self->stalls;
-    if (!self->owes_finish)
-        propose_finish(self, state);
-}
-
-void trm_master_interrupt(trm_master *self, const char *why)
-{
-    self->is_out_of_time = false;
-    if (self->turn.life >= TRM_LIFE_FLUSH)
-        return;
-    self->turn.interrupted = true;
-    self->turn.life = self->turn.life == TRM_LIFE_RUN ? TRM_LIFE_FLUSH : TRM_LIFE_END;
-    set_end(self, TRM_EXIT_INTERRUPTED, true, why);
-}
-
-/* Stops the job because no rank can continue it. It can be resumed later. */
-static void give_up(trm_master *self, trm_status status, const char *why)
-{
-    if (self->turn.life >= TRM_LIFE_END)
-        return;
-    trm_error("the job stops here: %s", why);
-    set_end(self, (uint32_t)trm_exit_code_of(status), true, why);
-    self->turn.life = TRM_LIFE_END;
-}
-
-/* Stops this master from sending or writing. If the job is already over, the master stays to announce that:
- * it may have lost its quorum only because voters have exited. */
-static void step_down(trm_master *self, trm_ending ending, trm_status status, const char *why)
-{
-    if (self->deposed || self->turn.life >= TRM_LIFE_END)
-        return;
-    if (ending == TRM_ENDING_DEPOSED)
-        self->deposed = true;
-    else
-        self->unable = status;
-    snprintf(self->why, sizeof self->why, "%s", why);
-    trm_debug("this rank is no longer the leader: %s", why);
-}
-
-static void obey_verdict(trm_master *self)
-{
-    trm_ending ending = self->verdict.ending;
-    trm_status status = self->verdict.status;
-    const char *why = self->verdict.why;
-    self->verdict.ending = TRM_ENDING_NONE;
-    switch (ending) {
-    case TRM_ENDING_NONE:
-        break;
-    case TRM_ENDING_INTERRUPT:
-        trm_master_interrupt(self, why);
-        self->is_out_of_time = true;
-        break;
-    case TRM_ENDING_FAIL:
-        finish(self, TRM_JOB_FAILED, (uint32_t)trm_exit_code_of(status), why);
-        break;
-    case TRM_ENDING_UNABLE:
-    case TRM_ENDING_DEPOSED:
-        if (ending == TRM_ENDING_DEPOSED || self->config.may_be_followed) {
-            step_down(self, ending, status, why);
-            break;
-        } /* fall through */
-    case TRM_ENDING_GIVE_UP:
-        give_up(self, status, why);
-        break;
-    }
-}
-
-static bool has_stepped_down(const trm_master *self)
-{
-    return self->deposed || self->unable != TRM_OK;
-}
-
-bool trm_master_deposed(const trm_master *self, trm_err *why)
-{
-    if (self->deposed)
-        trm_err_set(why, TRM_EFENCED, "%.500s", self->why);
-    return self->deposed;
-}
-
-bool trm_master_is_unable(const trm_master *self, trm_end *end)
-{
-    if (self->unable == TRM_OK || self->deposed)
-        return false;
-    *end = (trm_end){.exit_code = (uint32_t)trm_exit_code_of(self->unable), .keep_runs = true};
-    memcpy(end->text, self->why, sizeof end->text);
-    return true;
-}
-
-void trm_master_end_here(trm_master *self)
-{
-    trm_status why = self->unable;
-    self->unable = TRM_OK;
-    give_up(self, why, self->why);
-}
-
 /* ---- Rank events and requests to end ---------------------------------------------------------------- */
 
 static void settle(trm_master *self)
@@ -412,7 +221,7 @@ static void settle(trm_master *self)
             trm_replicas_rank_left(self->replicas, rank);
         }
     }
-    obey_verdict(self);
+    trm_master_obey_verdict(self);
 }
 
 /* ---- Starting the job ------------------------------------------------------------------------------- */
@@ -511,7 +320,7 @@ static void begin_to_run(trm_master *self)
     /* An earlier launch finished the job, or the previous master ended it. */
     if (job->state == TRM_JOB_DONE)
         trm_publish_restore(self->publish);
-    finish(self, (trm_job_state)job->state, job->exit_code, job->text ? job->text : "");
+    trm_master_finish(self, (trm_job_state)job->state, job->exit_code, job->text ? job->text : "");
 }
 
 static bool begin_step(trm_master *self)
@@ -519,10 +328,11 @@ static bool begin_step(trm_master *self)
     const trm_table *table = self->turn.table;
     trm_err err = {0};
     if (table->epoch > self->turn.epoch)
-        give_up(self, TRM_EFENCED, "a later launch owns the job");
+        trm_master_give_up(self, TRM_EFENCED, "a later launch owns the job");
     bool is_master = table->epoch == self->turn.epoch && table->master_term == self->turn.term;
     if (!is_master && table->masters == TRM_TABLE_MASTERS_MAX)
-        give_up(self, TRM_EOUTPUT, "too many leader changes: remove the output directory and start again");
+        trm_master_give_up(self, TRM_EOUTPUT,
+                           "too many leader changes: remove the output directory and start again");
     if (!is_master || self->turn.life != TRM_LIFE_BEGIN)
         return false; /* the log has not confirmed this master yet */
     if (!table->jobs_count) {
@@ -787,8 +597,8 @@ void trm_master_receive(trm_master *self, uint32_t from, const trm_wire_header *
 {
     take_time(self, now_ns);
     bool early = header->type == TRM_WIRE_PULSE && header->epoch == 0; /* before SETUP */
-    if (from >= self->config.ranks || has_stepped_down(self) || self->turn.life == TRM_LIFE_ENDED ||
-        (!early && !is_of_here(self, header)) ||
+    if (from >= self->config.ranks || trm_master_has_stepped_down(self) ||
+        self->turn.life == TRM_LIFE_ENDED || (!early && !is_of_here(self, header)) ||
         (trm_ranks_is_dead(self->ranks, from) && header->type != TRM_WIRE_REPORT)) {
         self->dropped++;
         return;
@@ -854,7 +664,7 @@ static bool serve_step(trm_master *self, uint64_t *wake_ns)
     bool any = trm_serving_step(&self->serving, wake_ns);
     if (trm_serving_goes_on(&self->serving) || self->config.spec->queue.writes_output)
         return any;
-    set_end(self, TRM_EXIT_DONE, false, "");
+    trm_master_set_end(self, TRM_EXIT_DONE, false, "");
     self->turn.life = TRM_LIFE_END;
     return true;
 }
@@ -865,65 +675,9 @@ static void publish_step(trm_master *self, bool *any, uint64_t *wake_ns)
         trm_job_warnings_step(&self->warnings);
     *any |= trm_publish_step(self->publish, wake_ns);
     if (trm_publish_is_done(self->publish) && trm_turn_runs(&self->turn))
-        finish(self, TRM_JOB_DONE, 0, "");
+        trm_master_finish(self, TRM_JOB_DONE, 0, "");
     else if (self->reports)
         trm_reports_step(self->reports);
-}
-
-/* A batch script would requeue such a job for ever. Only a resumed launch shows that scratch does not last.
- */
-static bool keeps_nothing(const trm_master *self)
-{
-    if (!self->is_out_of_time || !self->config.spec->has_full_time || self->turn.follows)
-        return false;
-    if (trm_tasks_keep_progress(self->tasks))
-        return false;
-    return trm_outputs_were_missing(self->outputs) && !trm_checkpoints_keep_progress(self->checkpoints) &&
-           trm_time_limit_progress(&self->turn) == self->progress;
-}
-
-static void stop_step(trm_master *self, uint64_t *wake_ns)
-{
-    self->turn.is_saving = trm_checkpoints_stop(self->checkpoints, self->is_out_of_time, wake_ns);
-    if (!self->flush_ns)
-        self->flush_ns = trm_turn_in(&self->turn, TRM_FLUSH_MS);
-    if (self->turn.is_saving && self->flush_ns < trm_turn_in(&self->turn, SAVED_FLUSH_MS))
-        self->flush_ns = trm_turn_in(&self->turn, SAVED_FLUSH_MS);
-}
-
-static void fail_step(trm_master *self, uint64_t *wake_ns)
-{
-    self->owes_finish = self->turn.is_saving = trm_checkpoints_stop(self->checkpoints, false, wake_ns);
-    if (!self->owes_finish)
-        propose_finish(self, TRM_JOB_FAILED);
-}
-
-static void end_flush(trm_master *self)
-{
-    self->turn.life = TRM_LIFE_END;
-    /* Commits may have been on their way when the job failed. */
-    if (!self->turn.interrupted && self->turn.job->state == TRM_JOB_FAILED)
-        self->end.keep_runs |= keeps_runs(self);
-    if (keeps_nothing(self))
-        set_end(
-            self, TRM_EXIT_FAILED, true,
-            "this launch only restored or repeated finished work until the time limit, and saved nothing, so "
-            "the next would get no further: give the job more time, room for checkpoints in its state "
-            "directory, or a --scratch that outlasts the allocation");
-}
-
-/* Whether the log has everything that it needs before the job ends. */
-static bool is_flushed(trm_master *self, uint64_t *wake_ns)
-{
-    if (!self->turn.interrupted)
-        return self->turn.job->state != TRM_JOB_RUNNING && !trm_publish_writes_manifest(self->publish);
-    if (self->turn.is_saving || !self->flush_ns)
-        return false;
-    trm_wake_at(wake_ns, self->flush_ns);
-    if (self->turn.now_ns >= self->flush_ns)
-        return true;
-    trm_wake_at(wake_ns, trm_turn_in(&self->turn, TRM_SEND_AGAIN_MS));
-    return trm_publish_is_idle(self->publish) && trm_proposals_secure(self->proposals);
 }
 
 static trm_status_of status_of(trm_master *self, const trm_progress *progress)
@@ -944,8 +698,7 @@ static trm_status_of status_of(trm_master *self, const trm_progress *progress)
 static bool end_step(trm_master *self, uint64_t *wake_ns)
 {
     bool any = false, over = false;
-    if (self->turn.life == TRM_LIFE_FLUSH && is_flushed(self, wake_ns))
-        end_flush(self);
+    trm_master_flush_step(self, wake_ns);
     if (self->turn.life != TRM_LIFE_END)
         return false;
     if (!self->bye_begun) {
@@ -990,10 +743,10 @@ bool trm_master_step(trm_master *self, uint64_t now_ns, uint64_t wall_ms, uint64
         return false;
     bool any = trm_proposals_step(self->proposals, wake_ns);
     settle(self);
-    if (self->turn.life == TRM_LIFE_BEGIN && !has_stepped_down(self))
+    if (self->turn.life == TRM_LIFE_BEGIN && !trm_master_has_stepped_down(self))
         any |= begin_step(self);
     settle(self);
-    if (has_stepped_down(self))
+    if (trm_master_has_stepped_down(self))
         return any;
     if (trm_turn_runs(&self->turn))
         trm_kept_stages_step(&self->kept_stages, &self->turn, self->ranks);
@@ -1004,27 +757,19 @@ bool trm_master_step(trm_master *self, uint64_t now_ns, uint64_t wall_ms, uint64
     if (trm_turn_runs(&self->turn) && !trm_serving_goes_on(&self->serving))
         any |= run_step(self, wake_ns);
     settle(self);
-    if (self->turn.life == TRM_LIFE_FLUSH && self->turn.interrupted && !has_stepped_down(self))
-        stop_step(self, wake_ns);
-    if (self->turn.life == TRM_LIFE_FLUSH && self->owes_finish && !has_stepped_down(self))
-        fail_step(self, wake_ns);
+    if (self->turn.life == TRM_LIFE_FLUSH && self->turn.interrupted && !trm_master_has_stepped_down(self))
+        trm_master_stop_step(self, wake_ns);
+    if (self->turn.life == TRM_LIFE_FLUSH && self->owes_finish && !trm_master_has_stepped_down(self))
+        trm_master_fail_step(self, wake_ns);
     if (self->publish && self->turn.life < TRM_LIFE_END)
         publish_step(self, &any, wake_ns);
     any |= trm_proposals_flush(self->proposals, wake_ns);
     settle(self);
-    if (has_stepped_down(self))
+    if (trm_master_has_stepped_down(self))
         return any;
     any |= end_step(self, wake_ns);
     record_step(self, wake_ns);
     return any;
-}
-
-bool trm_master_ended(const trm_master *self, trm_end *end)
-{
-    if (self->turn.life != TRM_LIFE_ENDED)
-        return false;
-    *end = self->end;
-    return true;
 }
 
 /* ---- Queries ---------------------------------------------------------------------------------------- */
