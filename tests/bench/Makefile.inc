@@ -3,7 +3,7 @@ EXTRA_PROGRAMS += tests/bench/bench_datapath
 EXTRA_PROGRAMS += tests/bench/bench_dealer
 EXTRA_PROGRAMS += tests/bench/bench_log
 EXTRA_PROGRAMS += tests/bench/bench_master
-tests_bench_bench_master_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc,--wrap=free
+tests_bench_bench_master_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc,--wrap=free,--wrap=trm_sparse_array_grow
 EXTRA_PROGRAMS += tests/bench/bench_raft
 EXTRA_PROGRAMS += tests/bench/sort_model
 EXTRA_PROGRAMS += tests/bench/bench_kernel

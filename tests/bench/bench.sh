@@ -8,7 +8,7 @@
 #
 #   BENCH_BYTES    size of the inputs; 250000000, or with K, M or G
 #   BENCH_ONLY     sections, with commas: peers,questions,shapes,growth,plans,formats,mpi,memory,programs,bgzf,tasks,chain,
-#                  costly,sweep,queue,python,idle,failover,cluster,shuffle,hosts; and, not by default, core, headline and rdma.
+#                  rounds,costly,sweep,queue,python,idle,failover,cluster,shuffle,hosts; and, not by default, core, headline and rdma.
 #                  peers/compare*.py and bench_cluster.py have more settings
 #   BENCH_DATA     keeps the inputs of the first seven sections for the next time; default: a temporary directory
 #   BENCH_RUNS     runs of each; 5
@@ -26,7 +26,7 @@ bytes=${BENCH_BYTES:-250000000}
 runs=${BENCH_RUNS:-5}
 tasks=${BENCH_TASKS:-1000000}
 limit=${BENCH_LIMIT:-128M}
-sections=${BENCH_ONLY:-peers,questions,shapes,growth,plans,formats,mpi,memory,programs,bgzf,tasks,chain,costly,sweep,queue,python,idle,failover,cluster,shuffle,hosts}
+sections=${BENCH_ONLY:-peers,questions,shapes,growth,plans,formats,mpi,memory,programs,bgzf,tasks,chain,rounds,costly,sweep,queue,python,idle,failover,cluster,shuffle,hosts}
 trireme=$here/trireme
 TRIREME_KERNEL_DIR=$here/kernels/.libs
 OMPI_ALLOW_RUN_AS_ROOT=1 OMPI_ALLOW_RUN_AS_ROOT_CONFIRM=1
@@ -185,6 +185,7 @@ section_growth() { compared 'Ten times the data' compare_tables.py growth; }
 section_plans() { compared 'Plans for many executors' compare_tables.py plans; }
 section_formats() { compared 'File formats' compare_formats.py; }
 section_mpi() { compared 'Beside plain MPI, and with many executors' compare_mpi.py; }
+section_rounds() { compared 'What a round waits for, keeps and sends' count_rounds.py; }
 
 section_costly() {
     printf '## Costly kernels\n\n'
@@ -330,13 +331,6 @@ section_chain() {
     echo "| the driver reads a total of every 50th | $(between 1 50) | $(between 2 50) |"
     echo "| the driver reads a total of each | $(between 1 1) | $(between 2 1) |"
     echo
-    clean "$dir/jobs"
-    steps 5102 1 >"$dir/said" 2>&1 || die "the long loop failed"
-    cat "$dir/jobs/.trireme"/events* | python3 -c 'import json, sys
-ends = [e["to"] for e in map(json.loads, sys.stdin) if e.get("event") == "task" and e.get("stage") == "driver"]
-print("- a round of a long loop, as the mean of 100: the 50th %.1f ms, the 5,000th %.1f ms" %
-      tuple((ends[at + 50] - ends[at - 50]) / 100 for at in (50, 5000)))'
-    echo
 }
 
 section_sweep() {
@@ -408,6 +402,7 @@ section_hosts() {
     echo "## Many hosts, simulated"
     echo
     "$here/tests/bench/bench_master" setup || die "the simulation failed"
+    "$here/tests/bench/bench_master" round || die "the simulation failed"
     echo
     echo "## Sorting 10 TB, computed"
     echo

@@ -10,6 +10,8 @@
  *
  *   bench_master [map|reduce|program [TASKS [WORKERS]]]     one markdown table; default: all of it
  *   bench_master setup                                      what SETUP costs on few and on many ranks
+ *   bench_master round                                      a loop of tasks that take no time, on 100 hosts
+ * of 128 cores
  *
  * A program has ten jobs, each a map and a reduce over the data set of the one before.
  */
@@ -35,6 +37,7 @@
 
 #define EXECUTORS 8u /* of a worker: a rank of eight cores */
 #define HOST_RANKS 8u
+#define ROUNDS 22u
 #define JOBS 10u /* of a program */
 #define TASK_NS (1000 * TRM_NS_PER_MS)
 #define MESSAGES_MAX 256u /* in one turn, as in rank/control.c */
@@ -49,7 +52,7 @@ typedef struct attempt {
 } attempt;
 
 typedef struct worker {
-    attempt running[EXECUTORS];
+    attempt running[TRM_TEAM_RANKS_MAX];
     uint32_t runs;
     trm_order *queue;
     uint32_t queue_at, queue_len, queue_room;
@@ -65,6 +68,10 @@ typedef struct letter {
 typedef struct bench {
     uint32_t tasks, partitions, ranks; /* tasks of the first map */
     uint32_t jobs, runs_end;           /* the first task that leaves no run */
+    uint32_t executors;                /* of a worker */
+    uint32_t
+        *patrons; /* set for a loop, whose workers are teams, and whose clock also counts the master's time */
+    uint64_t round_ns[ROUNDS + 1], round_bytes[ROUNDS + 1]; /* when each began, and bytes_out then */
     trm_draw draw;
     trm_spec spec;
     trm_metadata metadata;
@@ -135,8 +142,9 @@ static void add_event(bench *self, event_kind kind, uint32_t of, uint64_t at_ns)
 static void say_hello(bench *self, uint32_t number)
 {
     static trm_hello hello;
-    hello = (trm_hello){.pid = 1000 + number, .executors = EXECUTORS, .metadata = self->metadata};
-    snprintf(hello.host, sizeof hello.host, "node%05u.cluster.example", number / HOST_RANKS);
+    hello = (trm_hello){.pid = 1000 + number, .executors = self->executors, .metadata = self->metadata};
+    snprintf(hello.host, sizeof hello.host, "node%05u.cluster.example",
+             number / HOST_RANKS / (self->patrons ? self->executors : 1));
     snprintf(hello.run_store, sizeof hello.run_store, "/scratch/trireme.1000.%05u/runs", number);
     trm_hello_encode(&hello, begin_frame(self, TRM_WIRE_HELLO));
     post(self, number);
@@ -149,8 +157,8 @@ static void start_tasks(bench *self, uint32_t number)
 {
     worker *it = &self->workers[number];
     uint64_t now_ns = self->events.now_ns, next_ns = UINT64_MAX;
-    while (it->runs < EXECUTORS && it->queue_at < it->queue_len) {
-        uint64_t ns = TASK_NS / 2 + trm_draw_below(&self->draw, TASK_NS);
+    while (it->runs < self->executors && it->queue_at < it->queue_len) {
+        uint64_t ns = self->patrons ? 0 : TASK_NS / 2 + trm_draw_below(&self->draw, TASK_NS);
         it->running[it->runs++] =
             (attempt){.order = it->queue[it->queue_at++], .begin_ns = now_ns, .end_ns = now_ns + ns};
     }
@@ -160,6 +168,30 @@ static void start_tasks(bench *self, uint32_t number)
         it->due_ns = next_ns;
         add_event(self, EVENT_TASKS, number, next_ns);
     }
+}
+
+/* Completes the report of a task of the loop. */
+static void play_loop(bench *self, trm_report *report, trm_writer *asked)
+{
+    const trm_table_job *job = self->replica.table.jobs[0];
+    const trm_stage *own = &job->stages.at[trm_stages_find(&job->stages, report->task)];
+    trm_stages stages = {0};
+    uint32_t round = job->calls.count;
+    report->output[0].bytes = report->output[0].records = own->partitions ? 100 : 0;
+    if (own->kind != TRM_STAGE_DRIVER)
+        return;
+    self->round_ns[round] = self->events.now_ns;
+    self->round_bytes[round] = self->bytes_out;
+    trm_stages_job next = {.job = round == ROUNDS, .call = round + 1, .data = {own->edge[0]}};
+    must(trm_stages_extend(&stages, &job->stages) &&
+             trm_stages_add(&stages, &self->submission.plan, &self->metadata, &next, 1),
+         "no room for a round");
+    must(next.job || trm_stages_add_driver(&stages, stages.count - 1), "no room for the driver");
+    trm_asked_encode(&(trm_calls){.count = 1, .at = &(trm_call){.job = next.job}}, &stages, job->stages.count,
+                     asked);
+    report->asked = asked->data;
+    report->asked_len = (uint32_t)asked->len;
+    trm_stages_close(&stages);
 }
 
 static void end_tasks(bench *self, uint32_t number)
@@ -181,7 +213,11 @@ static void end_tasks(bench *self, uint32_t number)
         if (at->order.task < self->runs_end)
             report.output[0].bytes = report.output[0].records = 1000;
         report.counters.value[TRM_COUNTER_MAP_RECORDS_IN] = 1000;
+        trm_writer asked = {0};
+        if (self->patrons)
+            play_loop(self, &report, &asked);
         trm_report_encode(&report, reports++ ? &self->frame : begin_frame(self, TRM_WIRE_REPORT));
+        trm_writer_close(&asked);
         it->running[i] = it->running[--it->runs];
     }
     if (reports)
@@ -295,6 +331,17 @@ void __wrap_free(void *memory)
     __real_free(memory);
 }
 
+/* Sparse arrays count with their first size, which only a loop changes. */
+bool __real_trm_sparse_array_grow(void **items, size_t count_of, size_t item_bytes);
+bool __wrap_trm_sparse_array_grow(void **items, size_t count_of, size_t item_bytes);
+
+bool __wrap_trm_sparse_array_grow(void **items, size_t count_of, size_t item_bytes)
+{
+    if (counts && !*items)
+        counted += (int64_t)(count_of * item_bytes);
+    return __real_trm_sparse_array_grow(items, count_of, item_bytes);
+}
+
 /* ---- The master. ---- */
 
 /* Of SETUP it is enough that it has come. OUTPUTS and ACK change
@@ -398,6 +445,8 @@ static bool turn(bench *self, uint64_t *wake_ns)
     bool any = trm_master_step(self->master, now_ns, now_ns / TRM_NS_PER_MS, wake_ns);
     uint64_t took_ns = trm_clock_now_ns() - begin_ns;
     self->master_ns += took_ns;
+    if (self->patrons)
+        self->events.now_ns += took_ns;
     self->longest_ns = took_ns > self->longest_ns ? took_ns : self->longest_ns;
     counts = false;
     for (size_t i = 0; i < letters; i++)
@@ -436,9 +485,12 @@ static void run(bench *self)
     uint64_t wake_ns, began_ns = trm_clock_now_ns(), began_cpu_ns = cpu_ns();
     while (!trm_master_ended(self->master, &end)) {
         trm_sim_event event;
-        while (self->events.len && self->events.heap[0].at_ns <= self->events.now_ns &&
-               trm_sim_queue_next(&self->events, &event))
+        uint64_t now_ns = self->events.now_ns;
+        while (self->events.len && self->events.heap[0].at_ns <= now_ns &&
+               trm_sim_queue_next(&self->events, &event)) {
+            self->events.now_ns = now_ns;
             happen(self, &event);
+        }
         wake_ns = UINT64_MAX;
         bool again = turn(self, &wake_ns);
         give_out(self);
@@ -492,6 +544,7 @@ static void make(bench *self)
     self->metadata.map_only = !self->partitions;
     one_job(&self->metadata);
     make_chain(&self->metadata, self->jobs);
+    self->metadata.has_driver = self->metadata.job[0].one_group = self->patrons != NULL;
     self->draw = trm_draw_from(1);
     self->fs = trm_fs_mem_create(1);
     self->disk = trm_log_disk_create();
@@ -509,7 +562,7 @@ static void make(bench *self)
     discard_writes(self->fs);
     trm_replica_init(&self->replica, self->log);
     self->events.now_ns = TRM_NS_PER_S;
-    for (uint32_t i = 0; i < self->ranks; i++)
+    for (uint32_t i = 0; i < self->ranks; i += self->patrons ? self->executors : 1)
         add_event(self, EVENT_HELLO, i, TRM_NS_PER_S);
 }
 
@@ -522,6 +575,7 @@ static void start(bench *self)
                                 .replica = &self->replica,
                                 .outbox = {send, self},
                                 .ranks = self->ranks,
+                                .patrons = self->patrons,
                                 .seed = 1,
                                 .wall_ms = 1};
     counted = counted_max = 0;
@@ -552,6 +606,7 @@ static void stop(bench *self)
 static bench run_jobs(uint32_t jobs, uint32_t tasks, uint32_t partitions, uint32_t ranks)
 {
     bench self = {.jobs = jobs,
+                  .executors = EXECUTORS,
                   .tasks = tasks,
                   .partitions = partitions,
                   .ranks = ranks,
@@ -611,6 +666,28 @@ static void print_setup(void)
     printf("\n- bytes per rank, the second over the first: %.2f\n", many / few);
 }
 
+static void print_round(void)
+{
+    enum { CORES = 12800, FIRST = 2 };
+    static uint32_t patrons[CORES];
+    for (uint32_t i = 0; i < CORES; i++)
+        patrons[i] = i - i % TRM_TEAM_RANKS_MAX;
+    bench it = {.jobs = 2,
+                .tasks = CORES,
+                .partitions = 1,
+                .ranks = CORES,
+                .executors = TRM_TEAM_RANKS_MAX,
+                .patrons = patrons};
+    make(&it);
+    start(&it);
+    run(&it);
+    stop(&it);
+    printf("- a round of 12,800 maps and a reduce on 100 hosts of 128 ranks: %.0f ms, and %.1f MB from the "
+           "master\n",
+           (double)(it.round_ns[ROUNDS] - it.round_ns[FIRST]) / 1e6 / (ROUNDS - FIRST),
+           (double)(it.round_bytes[ROUNDS] - it.round_bytes[FIRST]) / 1e6 / (ROUNDS - FIRST));
+}
+
 int main(int argc, char **argv)
 {
     static const char *const kinds[] = {"map", "reduce", "program"};
@@ -618,6 +695,10 @@ int main(int argc, char **argv)
     trm_diag_configure(TRM_DIAG_ERROR, -1);
     if (argc > 1 && strcmp(argv[1], "setup") == 0) {
         print_setup();
+        return 0;
+    }
+    if (argc > 1 && strcmp(argv[1], "round") == 0) {
+        print_round();
         return 0;
     }
     uint32_t only_tasks = argc > 2 ? (uint32_t)strtoul(argv[2], NULL, 10) : 0;

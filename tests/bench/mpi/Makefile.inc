@@ -15,3 +15,14 @@ tests_bench_mpi_count_calls_la_CFLAGS = $(AM_CFLAGS) -U_FORTIFY_SOURCE
 bench_needs += tests/bench/mpi/plain$(EXEEXT) tests/bench/mpi/logistic_pairs.la tests/bench/mpi/count_calls.la
 bench_needs += tests/bench/mpi/logistic_rows.la
 EXTRA_DIST += tests/bench/peers/compare_mpi.py
+
+# The section `rounds`.
+rounds_modules = tests/bench/mpi/model_loop.la tests/bench/mpi/large_fold.la tests/bench/mpi/count_sends.la
+check_LTLIBRARIES += $(rounds_modules)
+tests_bench_mpi_model_loop_la_LDFLAGS = $(test_kernel_flags)
+tests_bench_mpi_large_fold_la_LDFLAGS = $(test_kernel_flags)
+tests_bench_mpi_count_sends_la_LDFLAGS = $(test_kernel_flags)
+tests_bench_mpi_count_sends_la_CFLAGS = $(AM_CFLAGS) $(MPI_CFLAGS)
+tests_bench_mpi_count_sends_la_LIBADD = $(MPI_LIBS)
+bench_needs += $(rounds_modules)
+EXTRA_DIST += tests/bench/peers/count_rounds.py

@@ -1,7 +1,7 @@
 """The section `mpi` of bench.sh: Trireme beside plain MPI programs (tests/bench/mpi), and with many executors.
 
-BENCH_WORKLOADS   some of kmeans,logistic-pairs,logistic,logistic-10x,logistic-example,empty-round,sort,wordcount,
-                  wide-kmeans,wide-join,wide-parquet [all]
+BENCH_WORKLOADS   some of kmeans,logistic-pairs,logistic,logistic-10x,logistic-example,logistic-5ms,empty-round,
+                  sort,wordcount,wide-kmeans,wide-join,wide-parquet [all]
 BENCH_BASELINE    another build's trireme, which then runs too
 BENCH_RUNS        [5]
 
@@ -30,9 +30,10 @@ KMEANS = "kmeans -p columns=8 -p precision=-1"
 EXAMPLE = "logistic -p precision=-1"  # it takes any width, unlike the plain program
 LOGISTIC = shlex.quote(str(MPI / ".libs/logistic_rows.so"))
 PAIRS = shlex.quote(str(MPI / ".libs/logistic_pairs.so"))
+COUNT_CALLS = str(MPI / ".libs/count_calls.so")
 SHORT_ROUNDS = 4  # caches are full by then
 COUNTERS = [f"{place} {call}" for place in ("shared", "scratch", "input")
-            for call in ("opens", "creates", "syncs", "bytes")]  # as in count_calls.c
+            for call in ("opens", "creates", "syncs", "bytes", "written")]  # as in count_calls.c
 INPUTS.update({
     "points": f"{MAKE} points {SIZE // 250}",
     "10x-points": f"{MAKE} points {SIZE // 25}",
@@ -80,10 +81,10 @@ def run(command, counts, warm_mib):
     (WORK / "tmp").mkdir(parents=True)
     counters = WORK / "counters"
     counters.write_bytes(bytes(8 * len(COUNTERS)))
-    environment = dict(os.environ, TMPDIR=WORK / "tmp")
+    environment = dict(os.environ, TMPDIR=WORK / "tmp", COUNT_FILE=counters, COUNT_SHARED=WORK / "out",
+                       COUNT_SCRATCH=WORK / "tmp", COUNT_INPUT=DATA)
     if counts:
-        environment.update(LD_PRELOAD=MPI / ".libs/count_calls.so", COUNT_FILE=counters, COUNT_SHARED=WORK / "out",
-                           COUNT_SCRATCH=WORK / "tmp", COUNT_INPUT=DATA)
+        environment.update(LD_PRELOAD=COUNT_CALLS)
     os.sync()
     done = subprocess.run(["timeout", str(LIMIT), BUILT / "measure", "report", str(warm_mib), "sh", "-c", command],
                           cwd=WORK, env=environment, stdin=subprocess.DEVNULL, capture_output=True, text=True)
@@ -114,6 +115,11 @@ def race_rounds(commands, rounds, **how):
     return {name: {key: (value - short[name][key]) / rounds for key, value in long[name].items()} for name in long}
 
 
+def slowed(command, name_ms, sync_ms):
+    """The command on a slow shared file system."""
+    return f"LD_PRELOAD={shlex.quote(COUNT_CALLS)} COUNT_NAME_US={name_ms}000 COUNT_SYNC_US={sync_ms}000 {command}"
+
+
 def builds(job, executors=None, baseline=True):
     """The commands of this build and the baseline: on two ranks, or on one with `executors`."""
     layout = "-n 2 --executors 1"
@@ -131,10 +137,12 @@ def column(figures, key, factor=1):
     return {name: own[key] * factor for name, own in figures.items()}
 
 
-def loop(job, plain_job, points, rounds):
+def loop(job, plain_job, points, rounds, delay_ms=0):
     is_new = job in (LOGISTIC, EXAMPLE)  # 0.3.0 cannot run them
     path = input_path(points)
     commands = builds(f"{job} {path} -p rounds=", baseline=not is_new)
+    if delay_ms:
+        commands = {name: slowed(command, delay_ms, delay_ms) for name, command in commands.items()}
     figures = race_rounds({"MPI": f"{ONE_HOST} {PLAIN} {plain_job} {path} ", **commands}, rounds)
     if points == "few-points":
         del figures["MPI"]  # its rounds are lost in the noise of its start
@@ -190,6 +198,7 @@ WORKLOADS = {
     "logistic": lambda: loop(LOGISTIC, "logistic", "points", 150),
     "logistic-10x": lambda: loop(LOGISTIC, "logistic", "10x-points", 50),
     "logistic-example": lambda: loop(EXAMPLE, "logistic", "points", 150),
+    "logistic-5ms": lambda: loop(LOGISTIC, "logistic", "points", 150, delay_ms=5),
     "empty-round": lambda: loop(PAIRS, "logistic", "few-points", 200),
     "sort": lambda: one_pass("terasort", "sort", "mpi-records", "ordered"),
     "wordcount": lambda: one_pass("wordcount", "wordcount", "mpi-text", "set"),
