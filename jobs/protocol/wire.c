@@ -28,7 +28,7 @@ void trm_wire_begin(trm_writer *out, const trm_wire_header *header)
     trm_put_u32(out, TRM_WIRE_MAGIC);
     trm_put_u16(out, TRM_WIRE_VERSION);
     trm_put_u8(out, header->type);
-    trm_put_u8(out, 0);
+    trm_put_u8(out, header->updates);
     trm_put_u64(out, header->epoch);
     trm_put_u64(out, header->term);
     trm_put_u32(out, 0);
@@ -38,6 +38,12 @@ void trm_wire_seal_bytes(uint8_t *frame, size_t len)
 {
     assert(len >= TRM_WIRE_HEADER_BYTES);
     trm_store_u32(frame + CRC_AT, frame_crc(frame, len));
+}
+
+void trm_wire_set_updates(trm_writer *out, uint8_t updates)
+{
+    if (trm_writer_ok(out))
+        out->data[TYPE_AT + 1] = updates;
 }
 
 void trm_wire_seal(trm_writer *out)
@@ -57,11 +63,13 @@ trm_status trm_wire_open(const void *bytes, size_t len, trm_wire_header *header,
     if (trm_get_u16(&in) != TRM_WIRE_VERSION)
         return TRM_EVERSION;
     trm_wire_header found = {.type = trm_get_u8(&in)};
-    uint8_t zero = trm_get_u8(&in);
+    found.updates = trm_get_u8(&in);
     found.epoch = trm_get_u64(&in);
     found.term = trm_get_u64(&in);
     uint32_t crc = trm_get_u32(&in);
-    if (zero || found.type < TRM_WIRE_HELLO || found.type > TRM_WIRE_TYPE_MAX || crc != frame_crc(bytes, len))
+    if (found.updates && found.type != TRM_WIRE_ORDER)
+        return TRM_ECORRUPT;
+    if (found.type < TRM_WIRE_HELLO || found.type > TRM_WIRE_TYPE_MAX || crc != frame_crc(bytes, len))
         return TRM_ECORRUPT;
     *header = found;
     *body = in;

@@ -36,7 +36,7 @@
  * acknowledged, so a failover loses neither orders nor reports. A master sends a rank no orders between
  * SETUP and that rank's last RESYNC.
  *
- * Frame (little-endian): u32 magic "TRMW" · u16 version · u8 type · u8 0 · u64 epoch ·
+ * Frame (little-endian): u32 magic "TRMW" · u16 version · u8 type · u8 updates · u64 epoch ·
  * u64 term · u32 CRC-32C of everything but itself · body. The CRC of a BLOCK ends after
  * TRM_BLOCK_HEAD_BYTES, because every byte of a run has a checksum that its reader verifies. A frame that
  * does not decode to the last byte is dropped and counted, never obeyed; so is one of another epoch, or of an
@@ -126,8 +126,10 @@ typedef enum trm_wire_type {
 
 typedef struct trm_wire_header {
     uint8_t type;
-    uint64_t epoch; /* which launch of the job */
-    uint64_t term;  /* which master of the launch */
+    uint64_t epoch;  /* which launch of the job */
+    uint64_t term;   /* which master of the launch */
+    uint8_t updates; /* ORDER: the UPDATEs since the last SETUP, modulo 256; a rank that has missed one sends
+                        HELLO */
 } trm_wire_header;
 
 /* The ranks whose executors a patron runs (runtime/host/team.h). */
@@ -406,6 +408,7 @@ typedef struct trm_block {
 /* trm_wire_begin resets `out` and writes a frame header. Append the body, then call trm_wire_seal to fill in
  * the checksum. */
 void trm_wire_begin(trm_writer *out, const trm_wire_header *header);
+void trm_wire_set_updates(trm_writer *out, uint8_t updates);
 void trm_wire_seal(trm_writer *out);
 void trm_wire_seal_bytes(uint8_t *frame, size_t len); /* for a frame that was put together elsewhere */
 /* Checks magic, version, type and checksum, and points `body` at the rest, whose fields it does not validate.

@@ -27,6 +27,7 @@ typedef struct rank {
     bool suspected;         /* another rank reported it dead, perhaps wrongly */
     bool greeted;           /* has sent HELLO to this master */
     bool end_due;
+    uint8_t updates;  /* as in trm_wire_header */
     bool needs_setup; /* an UPDATE will not do */
     bool wants;       /* wants tasks: it is in `wanting` */
     uint8_t news;
@@ -810,6 +811,7 @@ static bool send_setup(trm_ranks *self, uint32_t number)
     if (trm_ranks_send(self, number) != TRM_OK)
         return false;
     to->sent = sent;
+    to->updates = to->needs_setup ? 0 : to->updates + 1;
     if (to->needs_setup) {
         to->is.resynced = false; /* any RESYNC so far answered the previous SETUP */
         to->setup_ns = self->turn->now_ns;
@@ -835,6 +837,7 @@ trm_status trm_ranks_send_orders(trm_ranks *self, uint32_t to)
         is_informed = send_setup(self, to);
         swap_frames(self);
     }
+    trm_wire_set_updates(&self->frame, self->at[to].updates);
     return is_informed ? trm_ranks_send(self, to) : TRM_AGAIN;
 }
 

@@ -194,6 +194,7 @@ static void on_setup(trm_worker *self, const trm_wire_header *header, trm_reader
     self->sender.epoch = header->epoch;
     self->sender.term = header->term;
     self->attached = false;
+    self->updates = 0;
     forget_gone(self);
     trm_status status = self->shuffle
                             ? trm_shuffle_set_up(self->shuffle, &self->setup)
@@ -223,6 +224,13 @@ static void on_setup(trm_worker *self, const trm_wire_header *header, trm_reader
     self->setup.peers_count = 0;
 }
 
+static void ask_for_setup(trm_worker *self)
+{
+    self->attached = false;
+    self->hello_due = true;
+    self->dropped++;
+}
+
 static void on_update(trm_worker *self, trm_reader *body)
 {
     trm_status status = trm_setup_decode_tail(&self->setup, body);
@@ -232,11 +240,9 @@ static void on_update(trm_worker *self, trm_reader *body)
     }
     if (self->pool)
         trm_pool_update(self->pool);
-    if (status == TRM_OK)
-        return;
-    self->attached = false; /* HELLO requests all of it again */
-    self->hello_due = true;
-    self->dropped++;
+    self->updates++;
+    if (status != TRM_OK)
+        ask_for_setup(self);
 }
 
 /* Applies a list entirely or not at all: `one` first decodes every item with `obey` false. */
@@ -429,7 +435,10 @@ void trm_worker_receive(trm_worker *self, uint32_t from, const trm_wire_header *
         on_update(self, body);
         break;
     case TRM_WIRE_ORDER:
-        on_list(self, body, on_order);
+        if (header->updates == self->updates)
+            on_list(self, body, on_order);
+        else
+            ask_for_setup(self);
         break;
     case TRM_WIRE_CANCEL:
         on_list(self, body, on_cancel);

@@ -88,6 +88,7 @@ struct trm_worker {
     worker_commands *commands;          /* NULL without a queue, and at the end */
     trm_needs capacity;
     trm_lenders lenders;
+    uint8_t updates;   /* as in trm_wire_header */
     trm_int_map skips; /* for trm_shared_lists_add_skip */
 
     /* Files. */
