@@ -26,7 +26,9 @@ static int keep(trm_task *task, const void *key, size_t len, trm_records *values
         fclose(fopen("reached", "w"));
         usleep(10000);
     }
-    trm_emit(task, &turn, 8, trm_next(values)->value, 8);
+    uint64_t sum = *(uint64_t *)trm_next(values)->value;
+    for (int i = 0; i < 1000; i++) /* too much for the log */
+        trm_emit_u64(task, &turn, 8, sum);
     return 0;
 }
 static int copy(trm_task *task, const void *key, size_t len, trm_records *values)
@@ -90,13 +92,12 @@ case_several_tasks_save_a_large_data_set() {
 
 case_nobody_reads_the_file_of_an_attempt_that_was_not_committed() {
     reach_round_4
-    stale=$(find out/.trireme -name 'side-*' | head -n 1)
     for task in $(seq 200); do
-        [ -e "out/.trireme/side-$task.1" ] || cp "$stale" "out/.trireme/side-$task.1"
+        echo stale >"out/.trireme/side-$task.1" # as 0.4.0 named them
     done
     rm closed
     wait "$job"
-    ran_side_tasks 4
+    ran_side_tasks 1
 }
 
 case_scratch_keeps_no_copies_of_old_rounds_and_may_be_lost() {

@@ -259,3 +259,17 @@ def test_joblib_never_waits_for_room_while_it_holds_its_callbacks_lock():
 def test_earlier_calls_leave_nothing_stale(before, change):
     see = "print(pool.submit(see).result())"
     assert script(f"pool = trireme.Executor(1)\n{before}\n{see}\n{change}\n{see}") == "1\n2\n"
+
+
+def test_every_change_inside_a_large_variable_arrives():
+    script("""
+        import numpy
+        pair = [numpy.zeros(1 << 16), numpy.zeros(1 << 16)]
+        def work(): return [one[-1] for one in pair]
+        with trireme.Executor(1) as pool:
+            for at, value in (0, 0), (1, 1), (1, 1), (0, 2), (0, 0):
+                pair[at][-1] = value
+                assert pool.submit(work).result() == work()
+                pair.reverse()
+                assert pool.submit(work).result() == work()
+    """)

@@ -250,7 +250,7 @@ static void check_task(process *p, const trm_table_job *job, uint32_t number, ui
     known->ever |= now->state != TRM_TASK_PENDING || (!type && now->counted);
     known->once |= known->ever;
     bool same = now->attempt == was.attempt && now->epoch == was.epoch && now->rank == was.rank;
-    if (type == TRM_COMMAND_COMMIT && was.state == TRM_TASK_PENDING)
+    if (type == TRM_COMMAND_COMMIT && was.state == TRM_TASK_PENDING && now->state != TRM_TASK_PENDING)
         known->made = now->epoch;
     if (!type && !same)
         known->made = 0;

@@ -175,6 +175,7 @@ void check_renamed(process *p, const char *path)
         if (epoch <= w->truth.newest)
             world_fail(w, "epoch %" PRIu64 " begins after %" PRIu64, epoch, w->truth.newest);
         world_trace(w, "launch %" PRIu64 " begins epoch %" PRIu64, l->number, epoch);
+        w->moved_ns = w->now_ns;
         w->truth.anew |= lacks_log(w) && w->spec.unsafe_recover;
         w->spec.unsafe_recover &= often(w, 500); /* who launches next may know nothing of it */
         w->truth.newest = l->epoch = epoch;
@@ -242,7 +243,7 @@ static bool has_inputs(const trm_table *table, const trm_table_job *job, uint32_
             const trm_table_task *input = &job->task[task];
             bool lives = input->state != TRM_TASK_PENDING &&
                          (!stages->at[i].partitions || input->epoch == table->epoch);
-            if (!(at->kind == TRM_STAGE_DRIVER ? input->counted : lives))
+            if (!(at->kind == TRM_STAGE_DRIVER ? input->counted || job->stage[i].is_forgotten : lives))
                 return false;
         }
     }

@@ -493,7 +493,9 @@ static inline void deliver(uint32_t from, trm_wire_type type, uint64_t epoch, ui
     trm_reader body;
     trm_reader_init(&body, w.frame.len ? w.frame.data : (const uint8_t *)"", w.frame.len);
     w.inside = true;
-    trm_worker_receive(w.worker, from, &(trm_wire_header){(uint8_t)type, epoch, term}, &body, w.now_ns);
+    trm_worker_receive(w.worker, from,
+                       &(trm_wire_header){.type = (uint8_t)type, .epoch = epoch, .term = term}, &body,
+                       w.now_ns);
     w.inside = false;
     trm_writer_reset(&w.frame);
 }

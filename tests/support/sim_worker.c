@@ -391,6 +391,7 @@ static void on_setup(sim_worker *self, const trm_wire_header *header, trm_reader
 {
     uint32_t before = self->tasks;
     bool is_update = header->type == TRM_WIRE_UPDATE;
+    self->updates = is_update ? self->updates + 1 : 0;
     trm_status status = (is_update ? trm_setup_decode_tail : trm_setup_decode)(&self->setup, body);
     if (status != TRM_OK) {
         self->attached &= status != TRM_AGAIN;
@@ -623,6 +624,8 @@ static void obey(sim_worker *self, const trm_wire_header *header, trm_reader *bo
         self->dropped += header->type != TRM_WIRE_LEADS;
     } else if (header->type == TRM_WIRE_UPDATE) {
         on_setup(self, header, body);
+    } else if (header->type == TRM_WIRE_ORDER && header->updates != self->updates) {
+        self->attached = false;
     } else if (header->type == TRM_WIRE_ORDER) {
         on_orders(self, body);
     } else if (header->type == TRM_WIRE_CANCEL) {

@@ -31,6 +31,7 @@ struct sim_worker {
     trm_end end;
     uint32_t tasks; /* of the last whole SETUP */
     trm_setup setup;
+    uint8_t updates;
     trm_output_at *known; /* by task; rank NOWHERE: not known */
     uint64_t *lost_ns;    /* when LOST may be said again */
     trm_order *queue;

@@ -234,4 +234,73 @@ case_a_process_that_never_comes_is_reported() {
     leaves_no_files
 }
 
+# ---- Ten ranks on a host: 0, 3 and 6 are patrons ----
+
+# begin_teams: returns when ten of twenty commands wait.
+begin_teams() {
+    where='-n 10'
+    seq 10 29 >twenty
+    begin 10 run --voters 3 --executors 1 --split-size 3 --speculate off twenty -o out \
+        --map 'echo $TRIREME_SLOT >>slots; gate open; cat'
+    eventually grep -qs lends_to out/.trireme/status.json
+}
+teams_end() {
+    ends_with 0
+    parts out | cmp - twenty
+}
+
+case_surplus_ranks_lend_their_cores() {
+    begin_teams
+    prints "$(seq 10)\n" sort -n slots
+    prints '4\n' pgrep -c -P "$(pgrep -x -P "$(rank 6)" trireme-pool)"
+    exits 0 trireme status --json out
+    [ "$(grep -o lends_to "$work/stdout" | wc -l)" = 7 ]
+    exits 0 trireme status out
+    tells '4 ready, lends its cores to rank 3'
+    teams_end
+    never_says 'gone|silent|regist'
+}
+
+# Its two lenders take up commands of their own.
+patron_ends() {
+    begin_teams
+    kill "-$2" "$(rank "$1")"
+    eventually has_lines open.began 12
+    teams_end
+}
+case_a_patron_dies_and_its_lenders_work() { patron_ends 3 KILL; }
+case_a_leading_patron_dies_and_its_lenders_work() { patron_ends 0 KILL; }
+
+case_the_lenders_of_a_suspended_patron_end_quietly() {
+    full_only
+    begin_teams
+    kill -STOP "$(rank 3)"
+    teams_end
+    never_says 'too few voters'
+}
+
+case_a_lender_dies() {
+    begin_teams
+    kill -9 "$(rank 4)"
+    eventually grep -q 'rank 4 .* had no tasks' "$work/err"
+    teams_end
+}
+
+case_teams_stop_and_resume() {
+    begin_teams
+    cat keeper.* | xargs kill -TERM
+    ends 4 "$job"
+    never_says 'gone|silent'
+    rm open.began
+    begin_teams
+    teams_end
+}
+
+case_teams_keep_the_status_of_a_refusal_and_of_a_failure() {
+    where='-n 10'
+    exits 3 under run wordcount missing -o out
+    says_once 'error: '
+    exits 1 under run $held false -o out
+}
+
 run_cases

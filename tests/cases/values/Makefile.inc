@@ -9,3 +9,5 @@ cluster_scripts += tests/cases/values/typed_groups.sh
 cluster_scripts += tests/cases/values/vectors.sh
 EXTRA_DIST += tests/cases/values/memory_holder.c tests/cases/values/vector_model.c
 cluster_scripts += tests/cases/values/rounds.sh
+cluster_scripts += tests/cases/values/long_loops.sh
+cluster_scripts += tests/cases/values/little_room.sh

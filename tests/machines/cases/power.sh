@@ -124,7 +124,7 @@ case_server_reboots() {
 
 # ---- A loop, whose result depends on every round ----
 
-loop='kmeans points --tasks 3 --partitions 3 -p k=30 -p rounds=16 -p precision=0'
+loop='kmeans points --tasks 3 --partitions 3 -p k=30 -p rounds=60 -p precision=-1'
 
 # The real machine computes the reference.
 prepare_loop() {
@@ -148,7 +148,7 @@ case_all_lose_power() {
     on n2 "$farm" &
     await '[ -e gate/waits ]'
     start n1 "$mpirun run $loop -o out"
-    await_message 'round ([6-9]|1[0-9]):'
+    await_message 'round ([6-9]|[1-5][0-9]):'
     lose_everything
     open_gate
     start n2 "$farm"

@@ -30,6 +30,8 @@ tests_unit_jobs_test_table_history_LDFLAGS = $(nth_call_ldflags)
 jobs_tests += tests/unit/jobs/test_wire
 jobs_tests += tests/unit/jobs/test_total
 jobs_tests += tests/unit/jobs/test_plan
+jobs_tests += tests/unit/jobs/test_stage_set
+jobs_tests += tests/unit/jobs/test_values
 jobs_tests += tests/unit/jobs/test_metadata
 
 unit_tests += $(jobs_tests)

@@ -217,7 +217,7 @@ static void every_byte_of_a_frame_is_checked(void **state)
                   {6, TRM_WIRE_TYPE_MAX, TRM_OK}};
     trm_wire_header got;
     for (size_t i = 0; i < sizeof sealed / sizeof *sealed; i++) {
-        trm_wire_begin(&out, &(trm_wire_header){TRM_WIRE_HELLO, U64(0), U64(1)});
+        trm_wire_begin(&out, &(trm_wire_header){TRM_WIRE_HELLO, U64(0), U64(1), 0});
         trm_put_u32(&out, 7);
         out.data[sealed[i].at] = sealed[i].value;
         trm_wire_seal(&out);

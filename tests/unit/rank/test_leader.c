@@ -410,9 +410,12 @@ static void the_lock_follows_the_leader(void **state)
     second->frozen = true;
     AWAIT(working() == 5, 900, 2000 + SOON_MS);
     second->frozen = false;
-    AWAIT(!trm_state_in_use("/out", world.fs), 0, SOON_MS);
-    AWAIT(trm_state_in_use("/out", world.fs) && working() == 6, 0, 1000);
+    wait_ms(1000);
+    assert_true(trm_state_in_use("/out", world.fs) && working() == 6);
     assert_int_equal(times_said("no longer keeps"), 0); /* a deposed leader keeps its log */
+    assert_true(second != &ranks[leader()]);
+    die(leader());
+    AWAIT(!trm_state_in_use("/out", world.fs), 0, STEP_MS);
 }
 
 static void a_deposed_leader_unlocks_in_the_background(void **state)

@@ -60,6 +60,9 @@ runtime_tests += tests/unit/runtime/test_paxos
 runtime_tests += tests/unit/runtime/test_raft
 tests_unit_runtime_test_raft_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc
 runtime_tests += tests/unit/runtime/test_raft_log
+runtime_tests += tests/unit/runtime/test_sparse_array
+runtime_tests += tests/unit/runtime/test_disk_lag
+runtime_tests += tests/unit/runtime/test_sync_batch
 runtime_tests += tests/unit/runtime/test_raft_message
 
 unit_tests += $(runtime_tests)

@@ -33,6 +33,8 @@ scheduler_tests += tests/unit/scheduler/test_master_reports
 scheduler_tests += tests/unit/scheduler/test_master_runs
 scheduler_tests += tests/unit/scheduler/test_master_checkpoints
 scheduler_tests += tests/unit/scheduler/test_master_silence
+scheduler_tests += tests/unit/scheduler/test_seats
+scheduler_tests += tests/unit/scheduler/test_state_sweeper
 scheduler_tests += tests/unit/scheduler/test_master_memory
 tests_unit_scheduler_test_master_memory_LDFLAGS = $(nth_call_ldflags)
 

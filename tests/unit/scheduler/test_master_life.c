@@ -15,11 +15,11 @@ static void frames_of_other_masters_are_dropped(void **state)
     const struct {
         uint32_t from;
         trm_wire_header header;
-    } cases[] = {{0, {TRM_WIRE_BYE, 1, w->term}},     {0, {TRM_WIRE_BYE, 3, w->term}},
-                 {0, {TRM_WIRE_BYE, 0, w->term}},     {0, {TRM_WIRE_BYE, 2, w->term - 1}},
-                 {0, {TRM_WIRE_BYE, 2, w->term + 1}}, {2, {TRM_WIRE_BYE, 2, w->term}},
-                 {0, {TRM_WIRE_ORDER, 2, w->term}},   {0, {TRM_WIRE_PULSE, 1, w->term}},
-                 {1, {TRM_WIRE_HELLO, 1, w->term}}};
+    } cases[] = {{0, {TRM_WIRE_BYE, 1, w->term, 0}},     {0, {TRM_WIRE_BYE, 3, w->term, 0}},
+                 {0, {TRM_WIRE_BYE, 0, w->term, 0}},     {0, {TRM_WIRE_BYE, 2, w->term - 1, 0}},
+                 {0, {TRM_WIRE_BYE, 2, w->term + 1, 0}}, {2, {TRM_WIRE_BYE, 2, w->term, 0}},
+                 {0, {TRM_WIRE_ORDER, 2, w->term, 0}},   {0, {TRM_WIRE_PULSE, 1, w->term, 0}},
+                 {1, {TRM_WIRE_HELLO, 1, w->term, 0}}};
     static trm_hello hello;
     trm_writer body = {0};
     trm_reader in;

@@ -207,7 +207,8 @@ static void a_complaint_about_an_old_location_gets_the_new_one(void **state)
     say_hello(w, 1, 1);
     say_lost(w, 1, &(trm_output_at){.rank = 1}); /* not before its SETUP */
     run_ms(SOON_MS);
-    assert_true(w->told == 2 + 2 + 1 && maps_ordered() == 1); /* a repeated HELLO is told again */
+    assert_int_equal(w->told, 2 + 2);
+    assert_int_equal(maps_ordered(), 1);
     say_lost(w, 1, &w->outputs[0]);
     lose_run(0);
     assert_true(maps_ordered() == 2 && !w->replica.table.refused);

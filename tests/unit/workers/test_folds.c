@@ -200,9 +200,31 @@ static void outside_of_a_fold_they_end_the_process(void **state)
     assert_string_equal(said, "trireme: the kernel called trm_sum, trm_min or trm_max outside of a fold\n");
 }
 
+static void a_long_row_gives_the_bits_of_its_single_numbers(void **state)
+{
+    static const uint64_t some[] = {
+        0, 1, 1ull << 63, 0x7ff8ull << 48, 0x3ffull << 52, 0xbffull << 52, 0x7ffull << 52};
+    static const char *const rows[] = {"*u", "*i", "*f"};
+    uint64_t into[49], spare[49];
+    uint8_t odd[sizeof into + 1];
+    for (unsigned kind = 0; kind < 9; kind++) {
+        trm_fold fold = fold_of(ready_made[kind / 3], rows[kind % 3]);
+        for (size_t i = 0; i < 49; i++) {
+            into[i] = some[i / 7];
+            memcpy(odd + 1 + 8 * i, &some[i % 7], 8);
+        }
+        trm_fold_vector(&fold, into, odd + 1, sizeof into, spare);
+        for (size_t i = 0; i < 49; i++)
+            assert_int_equal(into[i],
+                             folded(ready_made[kind / 3], rows[kind % 3] + 1, some[i / 7], some[i % 7]));
+        assert_int_equal(trm_fold_is_exact(&fold), kind != 2);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_long_row_gives_the_bits_of_its_single_numbers),
         cmocka_unit_test(numbers_are_folded_by_their_type),
         cmocka_unit_test(a_single_number_takes_no_call),
         cmocka_unit_test(each_number_of_a_row_is_folded_by_itself),

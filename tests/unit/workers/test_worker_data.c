@@ -133,6 +133,19 @@ static void a_slice_is_fetched_again_only_if_it_must_be(void **state)
     assert_string_equal(inputs(), "0:/near/m0.e5.a8.run@3");
 }
 
+static void an_order_counts_only_with_the_updates_that_its_master_has_sent(void **state)
+{
+    trm_setup_encode_tail(&w.setup, &(trm_update_mark){0}, &w.frame);
+    say(TRM_WIRE_UPDATE);
+    taken(TRM_WIRE_HELLO);
+    tell(TRM_WIRE_ORDER, "1.0"); /* its header counts none */
+    expect(SUBMITTED, "");
+    assert_int_equal(taken(TRM_WIRE_HELLO), 1);
+    say_setup();
+    tell(TRM_WIRE_ORDER, "1.1");
+    assert_int_equal(taken(SUBMITTED), 1);
+}
+
 static void only_known_stores_of_this_host_are_read_in_place(void **state)
 {
     w.peers[5] = (trm_peer){.rank = 5, .run_store = "/late"};
@@ -806,6 +819,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(created, a_reduce_gets_its_partition_of_every_edge),
         TEST(joined, a_slice_is_fetched_again_only_if_it_must_be),
+        TEST(joined, an_order_counts_only_with_the_updates_that_its_master_has_sent),
         TEST(joined, only_known_stores_of_this_host_are_read_in_place),
         TEST(joined, damaged_runs_are_reported_to_a_master_that_listens),
         TEST(joined, a_loss_is_reported_again_until_the_output_is_replaced),
