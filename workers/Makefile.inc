@@ -135,6 +135,7 @@ libtrm_la_SOURCES += workers/task/side/side_copies.c workers/task/side/side_copi
 libtrm_la_SOURCES += workers/task/side/side_cursor.c workers/task/side/side_cursor.h
 libtrm_la_SOURCES += workers/task/side/side_file.c workers/task/side/side_file.h
 libtrm_la_SOURCES += workers/task/side/side_writer.c workers/task/side/side_writer.h
+libtrm_la_SOURCES += workers/task/side/page_out.c workers/task/side/page_out.h
 libtrm_la_SOURCES += workers/task/stages/side_task.c
 libtrm_la_SOURCES += workers/task/tables/source_visit.c
 libtrm_la_SOURCES += workers/task/tables/take_lines.c

@@ -170,8 +170,10 @@ trm_status trm_driver_arrays_note(trm_driver_arrays *self, const trm_executor_en
     return status;
 }
 
-void trm_driver_arrays_close(trm_driver_arrays *self)
+void trm_driver_arrays_close(trm_driver_arrays *self, const trm_executor_env *env)
 {
+    for (unsigned i = 0; i < self->count; i++)
+        discard(&self->unused[i], env);
     trm_array_uses_close(&self->uses);
     while (self->count)
         trm_writer_close(&self->entry[--self->count]);

@@ -33,6 +33,6 @@ trm_status trm_driver_arrays_attach(trm_driver_arrays *self, const trm_executor_
 trm_status trm_driver_arrays_note(trm_driver_arrays *self, const trm_executor_env *env, uint32_t job,
                                   bool is_replay, trm_err *err);
 
-void trm_driver_arrays_close(trm_driver_arrays *self);
+void trm_driver_arrays_close(trm_driver_arrays *self, const trm_executor_env *env);
 
 #endif

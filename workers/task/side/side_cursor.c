@@ -27,7 +27,7 @@ void trm_side_cursor_page_out(const trm_side_cursor *self)
     if (!self->piece.mapped_bytes)
         return;
     trm_side_place_find(&place, self->env, self->piece_task);
-    trm_side_piece_page_out(&self->piece, &place, self->piece_offset);
+    trm_side_piece_page_out(&self->piece, &place, self->piece_offset, self->env->run_store);
 }
 
 /* Whether the present file has the whole data set. */

@@ -5,11 +5,10 @@
 
 #include "jobs/model/names.h"
 #include "runtime/base/crc32c.h"
-#include "runtime/os/file_calls.h"
 #include "workers/task/shared/value_file.h"
+#include "workers/task/side/page_out.h"
 
 #include <assert.h>
-#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/mman.h>
@@ -17,7 +16,6 @@
 
 #define SIDE_MAGIC 0x4b4d5254u /* "TRMK" */
 #define PAGED_BYTES_MIN (16u << 10)
-#define PAGED_PIECES_MAX 30000u /* each may split a mapping, and Linux allows a process 65,530 */
 
 /* The stage of reduces whose whole data set the task saves, or NULL if it saves a part. */
 static const trm_stage *whole_of(const trm_stages *stages, const trm_stage *side, uint32_t task)
@@ -166,27 +164,17 @@ void trm_side_piece_close(trm_side_piece *self)
     *self = (trm_side_piece){0};
 }
 
-void trm_side_piece_page_out(const trm_side_piece *self, const trm_side_place *from, uint64_t offset)
+void trm_side_piece_page_out(const trm_side_piece *self, const trm_side_place *from, uint64_t offset,
+                             const char *scratch)
 {
-    static unsigned paged;
-    trm_side_piece unchanged = *self;
-    if (!self->mapped_bytes || paged == PAGED_PIECES_MAX || !trm_side_piece_open(&unchanged, false))
-        return;
-    TRM_FILE_CALL("open", from->path);
-    int fd = open(from->path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
-    if (fd < 0)
-        return;
+    trm_side_piece copy = *self;
     size_t before = page_offset(from->value.offset + offset);
-    /* Not MAP_FIXED, which may remove the old pages and then fail. */
-    void *pages = mmap(NULL, self->mapped_bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_NORESERVE, fd,
-                       (off_t)(from->value.offset + offset - before));
-    close(fd);
-    if (pages == MAP_FAILED)
-        return;
-    if (mremap(pages, self->mapped_bytes, self->mapped_bytes, MREMAP_MAYMOVE | MREMAP_FIXED,
-               self->bytes - before) == MAP_FAILED)
-        munmap(pages, self->mapped_bytes);
-    paged++;
+    bool is_unchanged = trm_side_piece_open(&copy, false);
+    if (is_unchanged)
+        trm_page_out_to_origin(self->bytes - before, self->mapped_bytes, from->path,
+                               from->value.offset + offset - before);
+    else
+        trm_page_out_to_scratch(self->bytes - before, self->mapped_bytes, scratch);
 }
 
 /* Leaves the piece without a length if the file has none there. */

@@ -60,9 +60,9 @@ trm_status trm_side_piece_read(trm_side_piece *self, trm_fs *fs, const trm_side_
                                bool has_head, bool may_page_out, trm_err *err);
 void trm_side_piece_close(trm_side_piece *self);
 
-/* Frees the memory of a large piece that was read with `may_page_out`, by mapping its file at the same
- * address. Does nothing if the piece has been written to, or after any failure. */
-void trm_side_piece_page_out(const trm_side_piece *self, const trm_side_place *from, uint64_t offset);
+/* Frees the memory of a piece that has `mapped_bytes` (page_out.h). */
+void trm_side_piece_page_out(const trm_side_piece *self, const trm_side_place *from, uint64_t offset,
+                             const char *scratch);
 
 /* Takes the next pair, which must exist. Returns false if it exceeds the piece. */
 bool trm_side_piece_next(trm_side_piece *self, trm_record *out);

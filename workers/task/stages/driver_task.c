@@ -434,7 +434,7 @@ static trm_status run_here(trm_executor_env *env, const trm_order *order, int pr
         driver->shown_from = waited_for(self);
         status = drive(driver, report);
         trm_calls_close(&driver->calls);
-        trm_driver_arrays_close(&driver->arrays);
+        trm_driver_arrays_close(&driver->arrays, env);
         trm_stages_truncate(env->stages, driver->known_stages);
     }
     free(driver);
