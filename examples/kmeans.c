@@ -224,21 +224,40 @@ static double distance(const double *a, const double *b)
     return sum;
 }
 
+/* Takes a few points at once, so that the processor need not wait for one sum before it starts the next. */
+__attribute__((always_inline)) static inline void add_points(const double *point, size_t rows)
+{
+    double least[4] = {DBL_MAX, DBL_MAX, DBL_MAX, DBL_MAX};
+    size_t nearest[4] = {0};
+    for (size_t at = 0; at < count * (1 + width); at += 1 + width) {
+        double far[4] = {0};
+        for (size_t i = 0; i < width; i++)
+#pragma GCC unroll 4
+            for (size_t row = 0; row < rows; row++) {
+                double step = point[row * width + i] - centres[at + 1 + i];
+                far[row] += step * step;
+            }
+#pragma GCC unroll 4
+        for (size_t row = 0; row < rows; row++) {
+            nearest[row] = far[row] < least[row] ? at : nearest[row];
+            least[row] = far[row] < least[row] ? far[row] : least[row];
+        }
+    }
+    for (size_t row = 0; row < rows; row++) {
+        sums[nearest[row]]++;
+        for (size_t i = 0; i < width; i++)
+            sums[nearest[row] + 1 + i] += point[row * width + i];
+    }
+}
+
 static int find_nearest(trm_task *task, const trm_batch *batch)
 {
-    const double *point = trm_batch_matrix(task)->at;
-    for (size_t row = 0; row < batch->rows; row++, point += width) {
-        double least = DBL_MAX;
-        size_t nearest = 0;
-        for (size_t at = 0; at < count * (1 + width); at += 1 + width) {
-            double far = distance(point, centres + at + 1);
-            nearest = far < least ? at : nearest;
-            least = far < least ? far : least;
-        }
-        sums[nearest]++;
-        for (size_t i = 0; i < width; i++)
-            sums[nearest + 1 + i] += point[i];
-    }
+    const double *points = trm_batch_matrix(task)->at;
+    size_t row = 0;
+    for (; row + 4 <= batch->rows; row += 4)
+        add_points(points + row * width, 4);
+    for (; row < batch->rows; row++)
+        add_points(points + row * width, 1);
     return 0;
 }
 
