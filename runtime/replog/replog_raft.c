@@ -22,6 +22,7 @@
 #define SNAPSHOT_BYTES (16u * 1024u * 1024u)
 #define COMMAND_COST_BYTES 24u /* per-command overhead in the queue and the log */
 #define TAKES_MAX 256u         /* updates of the core in one step */
+#define IMAGE_BYTES_PER_ENTRY 512u
 #define SNAPSHOT_ENTRIES 4096u /* small entries that are synced one by one take a block of the log each */
 #define INSTALL_BYTES_MAX (1u << 30) /* limit on a snapshot from another node */
 
@@ -63,6 +64,7 @@ typedef struct raft_log {
     bool installing;
     trm_writer incoming_config;
     size_t logged_bytes, snapshot_bytes;
+    size_t more_entries;  /* until the next snapshot, so that a growing table costs each entry the same */
     uint64_t image_index; /* delivered_index at the last snapshot or restore */
 
     uint64_t proposed;
@@ -520,7 +522,7 @@ static bool raft_wants_snapshot(const trm_replog *base)
     const raft_log *self = (const raft_log *)base;
     bool is_long = self->logged_bytes >= self->snapshot_bytes ||
                    (self->snapshot_bytes == SNAPSHOT_BYTES &&
-                    self->delivered_index >= self->image_index + SNAPSHOT_ENTRIES);
+                    self->delivered_index >= self->image_index + SNAPSHOT_ENTRIES + self->more_entries);
     return is_long && !self->saving.bytes && !self->installing && self->delivered_index > self->image_index;
 }
 
@@ -555,6 +557,7 @@ static trm_status raft_snapshot(trm_replog *base, const void *bytes, size_t len,
     /* After a large snapshot, log at least as many bytes before saving the next. */
     size_t least = self->config.snapshot_bytes ? self->config.snapshot_bytes : SNAPSHOT_BYTES;
     self->snapshot_bytes = len > least ? len : least;
+    self->more_entries = len / IMAGE_BYTES_PER_ENTRY;
     return TRM_OK;
 }
 
