@@ -232,9 +232,10 @@ static void executors_hold_their_own_only(void **state)
     }
     /* standard ones, rank, wakes, lock, signals, and an order socket and a pipe an executor */
     snprintf(path, sizeof path, "/proc/%d/fd", (int)it.pool->supervisor_pid);
-    for (unsigned i = 0; entries(path) > 7 + 2 * 3 && i < POOL_WAIT_S * 1000; i++)
+    unsigned held; /* it also opens files of /proc for a moment, so a second count may differ */
+    for (unsigned i = 0; (held = entries(path)) > 7 + 2 * 3 && i < POOL_WAIT_S * 1000; i++)
         poll(NULL, 0, 1); /* an executor can be ready before the supervisor has closed that end of its pipe */
-    assert_int_equal(entries(path), 7 + 2 * 3);
+    assert_int_equal(held, 7 + 2 * 3);
     close(stray);
     stop(&it);
 }
