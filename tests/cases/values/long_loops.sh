@@ -71,7 +71,7 @@ case_a_small_model_needs_no_file() {
 }
 
 case_a_loop_has_more_stages_than_16_bits_count() {
-    [ -n "${TRM_TEST_FULL:-}" ] || skip_case 'it takes long'
+    [ -n "${TRM_TEST_FULL:-}" ] || skip_case 'it needs TRM_TEST_FULL'
     resumes --tasks 1 -p rounds=18000
     prints '6000.000\n' first_number out
 }
