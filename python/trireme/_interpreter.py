@@ -16,7 +16,7 @@ from ._pickles import ATOMS, DEFINITIONS, LOCAL_NAMES, SCRIPT_GLOBALS, encode, e
 
 IN_TASK = "TRIREME_PYTHON_TASK"
 BYTES_MAX = 64 << 20  # of a batch's items, and of its results, unless it has only one
-NO_LINK = 113  # a worker's exit status
+NO_LINK, SPENT = 113, 114  # a worker's exit statuses
 PRINTS_BYTES_MAX = 1 << 20  # that stay in scratch after they were sent
 
 
@@ -69,6 +69,7 @@ class Interpreter:
         self.initializers: set[str] = set()  # the globals that it has made
         self.directory = ""
         self.is_initializing, self.process = False, os.getpid()
+        self.is_used = False  # if set, a MemoryError may be the fault of earlier calls, and is no outcome
         gc.freeze()  # the interpreter then ends sooner
 
     def apply(self, changes: list[tuple[str, Any]]) -> None:
@@ -136,4 +137,6 @@ class Interpreter:
             if os.getpid() != self.process:
                 status = error.code or 0 if isinstance(error, SystemExit) else 1
                 os._exit(status if isinstance(status, int) else 1)
+            if self.is_used and isinstance(error, MemoryError):
+                raise
             return encode_failure(error)

@@ -7,18 +7,20 @@ from __future__ import annotations
 
 import atexit
 import contextlib
+import mmap
 import os
 import sys
 import threading
 from collections import deque
-from time import monotonic, sleep
+from time import monotonic
 from typing import Any
 
 from . import _link
-from ._interpreter import BYTES_MAX, NO_LINK, Interpreter, Prints
+from ._interpreter import BYTES_MAX, NO_LINK, SPENT, Interpreter, Prints
 from ._pickles import encode_failure
 
 LOOK_SECONDS = 0.05
+RESERVE_BYTES = 2 << 20  # lets a worker without memory report its finished calls
 
 
 class Worker:
@@ -27,7 +29,7 @@ class Worker:
     def __init__(self, link: _link.Link, interpreter: Interpreter, prints: str) -> None:
         self.link, self.interpreter = link, interpreter
         self.prints = Prints(1, prints), Prints(2, prints + ".err")
-        self.lock = threading.Lock()
+        self.lock, self.is_ending = threading.Lock(), threading.Event()
         self.items: deque[Any] = deque()
         self.outcomes: list[Any] = []
         self.began = self.due = 0.0
@@ -39,19 +41,21 @@ class Worker:
             self.link.flush()
 
     def report(self) -> None:
-        outcomes, returned = self.outcomes[:], 0
-        del self.outcomes[:len(outcomes)]
-        while self.items:
-            with contextlib.suppress(IndexError):
-                self.items.pop()
-                returned += 1
-        self.send(outcomes, returned)
+        try:
+            outcomes, returned = self.outcomes[:], 0
+            del self.outcomes[:len(outcomes)]
+            while self.items:
+                with contextlib.suppress(IndexError):
+                    self.items.pop()
+                    returned += 1
+            self.send(outcomes, returned)
+        except MemoryError:  # after a lost report, the script would pair the next outcomes with the wrong calls
+            os._exit(SPENT)
 
     def watch(self) -> None:
         """A slow call must hold back neither finished calls, nor waiting ones, nor what it prints."""
-        with contextlib.suppress(OSError):
-            while True:
-                sleep(LOOK_SECONDS)
+        with contextlib.suppress(OSError, MemoryError):
+            while not self.is_ending.wait(LOOK_SECONDS):
                 with self.lock:
                     if self.due and monotonic() > self.due:
                         self.report()
@@ -63,6 +67,7 @@ class Worker:
             self.items, self.due = deque(items[1:]), self.began + seconds
         while True:
             outcome = call(item)
+            self.interpreter.is_used = True
             room -= len(outcome) if type(outcome) is bytes else 0
             if room < 0 or not self.items or monotonic() > self.due:
                 break
@@ -85,10 +90,28 @@ class Worker:
         try:
             self.interpreter.apply(order[0])
         except BaseException as error:
+            if self.interpreter.is_used and isinstance(error, MemoryError):
+                raise
             self.send(encode_failure(error), self.interpreter.is_initializing)
         else:
             self.work(*order[1:])
         return True
+
+    def serve(self) -> None:
+        """A thread that outlived this would keep the function's files from being closed at exit."""
+        watcher = threading.Thread(target=self.watch, daemon=True)
+        watcher.start()
+        try:
+            with mmap.mmap(-1, RESERVE_BYTES, mmap.MAP_PRIVATE):
+                while all(map(self.obey, self.link.receive())):
+                    continue
+        except MemoryError:
+            with self.lock:
+                self.report()
+            sys.exit(SPENT)
+        finally:
+            self.is_ending.set()
+            watcher.join()
 
     def end(self) -> None:
         """The socket stays open until the process has gone, so that the script waits for its files."""
@@ -102,9 +125,7 @@ def main(prints: str, card: str, number: str) -> None:
     try:
         worker = Worker(_link.connect(card, int(number)), Interpreter(os.path.dirname(card)), prints)
         atexit.register(worker.end)
-        threading.Thread(target=worker.watch, daemon=True).start()
-        while all(map(worker.obey, worker.link.receive())):
-            continue
+        worker.serve()
     except OSError as error:
         print(error, file=sys.stderr)
         sys.exit(NO_LINK)

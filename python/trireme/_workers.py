@@ -14,13 +14,14 @@ import os
 import resource
 from collections import deque
 from selectors import EVENT_READ, EVENT_WRITE
+from signal import SIGKILL
 from typing import Any
 
 from . import Error, _command
 from ._batches import Batches
 from ._calls import Calls
 from ._context import Known
-from ._interpreter import NO_LINK
+from ._interpreter import NO_LINK, SPENT
 from ._link import Link, hang_up
 from ._listener import STRANGERS_MAX, Listener
 
@@ -211,6 +212,10 @@ class Workers:
             self.unlink(worker)
         if not worker.calls:
             return
+        is_killed = event["signal"] == SIGKILL or event["status"] == 128 + SIGKILL  # as for lack of memory
+        is_used = worker.calls_left < self.calls.chunksize
+        if is_used and not event["lost"] and (event["status"] == SPENT or is_killed):
+            return self.calls.put_back(worker.calls)
         if event["lost"] or event["status"] == NO_LINK:
             first = worker.calls[0]
             losses = self.losses.get(id(first), (0,))[0] + (len(worker.calls) == 1)

@@ -273,3 +273,30 @@ def test_every_change_inside_a_large_variable_arrives():
                 pair.reverse()
                 assert pool.submit(work).result() == work()
     """)
+
+
+def test_a_file_that_the_function_keeps_open_is_complete():
+    script("""
+        out = None
+        def work(n):
+            global out
+            out = out or open("ran", "a")
+            out.write(f"{n}\\n")
+        trireme.map(work, range(10))
+    """)
+    assert ran() == list("0123456789")
+
+
+@pytest.mark.parametrize("leak", ["bytearray(30 << 20)", "[[] for _ in range(300000)]"])
+def test_a_call_that_lacks_memory_after_others_gets_a_new_worker(leak):
+    assert script(f"""
+        kept = []
+        def work(n):
+            kept.append({leak})
+            return n
+        print(trireme.map(work, range(16), memory="100M", options="-j1"))
+    """) == f"{list(range(16))}\n"
+
+
+def test_a_call_that_lacks_memory_alone_fails():
+    assert "MemoryError" in script('trireme.map(bytearray, [1, 1 << 30], memory="100M", options="-j1")', status=1)
