@@ -32,8 +32,12 @@ def check_saved(place: Path) -> None:
         file.write_text(seed() + "\n")
     saved = file.read_text().strip() if file.exists() else users_seed()  # 0.3.0 set none
     if saved != seed():
+        remedy = f"; otherwise write {seed()} to '{file}'"
+        if not file.exists():  # nobody chose the old seeds, so one warning is enough
+            file.write_text(seed() + "\n")
+            remedy = ""
         print(f"trireme: warning: the work in '{place.parent}' was done with other hash seeds: if it depends on hash() "
-              f"or on the order of a set, remove the directory; otherwise write {seed()} to '{file}'", file=sys.stderr)
+              f"or on the order of a set, remove the directory{remedy}", file=sys.stderr)
 
 
 def is_plain(value: Any) -> bool:
