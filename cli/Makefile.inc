@@ -114,3 +114,4 @@ libtrm_la_SOURCES += cli/queue/submit_sizes.c cli/queue/submit_sizes.h
 libtrm_la_SOURCES += cli/queue/wait_command.c
 libtrm_la_SOURCES += cli/args/output_format.c cli/args/output_format.h
 libtrm_la_SOURCES += cli/args/kernel_path.c
+libtrm_la_SOURCES += cli/args/trailing_options.c cli/args/trailing_options.h

@@ -74,8 +74,7 @@ struct trm_option { /* NOLINT(clang-analyzer-optin.performance.Padding): in the 
     trm_option_kind kind; /* that of the file with its row */
     bool is_frozen;       /* 0.4.0 had it, and stored jobs have it in their identity in that release's way */
 
-    bool is_common;        /* -h shows it even among many options */
-    bool precedes_command; /* after a program's name it is that program's, as it was before Trireme had it */
+    bool is_common; /* -h shows it even among many options */
 };
 
 static inline void *trm_option_field(void *target, const trm_option *option)

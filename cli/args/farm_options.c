@@ -4,6 +4,7 @@
 
 #include "cli/args/arguments.h"
 #include "cli/args/options.h"
+#include "cli/args/trailing_options.h"
 #include "jobs/model/old_defaults.h"
 #include "jobs/model/params.h"
 
@@ -252,7 +253,7 @@ static trm_status take_options(trm_farm_options *self, int argc, char **argv, in
     return status;
 }
 
-static bool options_follow(const trm_syntax *others, const char *command, int end, char **argv, int at)
+static bool options_follow(const trm_farm_options *self, const char *command, int end, char **argv, int at)
 {
     bool has_output = false;
     if (at == end || !looks_like_option(argv[at]))
@@ -261,9 +262,9 @@ static bool options_follow(const trm_syntax *others, const char *command, int en
         return true;
     for (int words = 1; at < end; at += words) {
         const trm_option *option = find(&syntax, argv[at], &words);
-        if (!option && !(option = find(others, argv[at], &words)))
+        if (!option && !(option = find(&self->others, argv[at], &words)))
             return false;
-        if (option->precedes_command)
+        if (!trm_option_may_trail(option, argv[at + words <= end ? at + words - 1 : at], self->mark[0]))
             return false;
         has_output |= option->letter == 'o';
     }
@@ -333,7 +334,7 @@ trm_status trm_farm_options_read_with(trm_farm_options *self, const trm_syntax *
         return status;
     at += at < argc && strcmp(argv[at], "--") == 0;
     int first = at, end = next_source(self, argc, argv, at), words = end - first;
-    if (words && options_follow(others, argv[first], end, argv, first + 1)) {
+    if (words && options_follow(self, argv[first], end, argv, first + 1)) {
         words = 1;
         at = first + 1;
         status = take_options(self, argc, argv, &at, err);

@@ -200,7 +200,7 @@ static const trm_option rows[] = {
     {0, "restartable", NULL, read_restartable, 0, 0, 0,
      "Tasks or commands keep restart files of their own. They start even if the time limit will cut them "
      "off, which gives status 4. It implies --speculate off.",
-     OF_LAUNCHES, .group = TRM_GROUP_FAILURES, .precedes_command = true},
+     OF_LAUNCHES, .group = TRM_GROUP_FAILURES},
     {0, "checkpoints", "on|off", trm_option_off, SPEC(no_checkpoints), 0, 0,
      "Save intermediate data in the state directory [on]. A job does so whenever that is much cheaper than "
      "computing it again, and before a time limit. The next launch then needs no scratch from this one.",

@@ -138,4 +138,12 @@ case_a_separator_in_quotes_gets_a_warning() {
     says 'shifts the later columns'
 }
 
+case_options_with_a_placeholder_are_the_programs() {
+    prints '--strict -o a.out\n' trireme each /bin/echo --strict -o {}.out ::: a
+    prints '--csv --output=a\n' trireme each /bin/echo --csv '--output={.}' ::: a.txt
+    prints '--restartable -o out a\n' trireme each /bin/echo --restartable -o out ::: a
+    exits 0 trireme each /bin/echo --strict -o out ::: a
+    holds out/part-00000 'a\n'
+}
+
 run_cases
