@@ -1,5 +1,6 @@
 /* Writes Parquet through libparquet's column writers. A row group stays in memory, encoded and compressed,
- * until it is full. The first batch chooses each column's encoding. */
+ * until it is full. The first batch chooses each column's encoding: plain or a dictionary, because some
+ * readers silently misread the others. */
 #include "parquet_refusal.hpp"
 #include "parquet_stored.hpp"
 
@@ -13,7 +14,6 @@ namespace trm_parquet
 {
 
 constexpr int64_t GROUP_ROWS_MAX = 1 << 20, PAGE_BYTES_MIN = 1 << 10, PAGE_BYTES_MAX = 256 << 10;
-constexpr size_t GAP_MAX = 4;                      /* the mean distance of integers that count as close */
 constexpr size_t FALLS_MIN = 256, FALLS_SHARE = 3; /* of first bytes, in text that counts as scattered */
 constexpr size_t REPEATS_SHARE = 10; /* a dictionary pays if this fraction of the first batch are repeats */
 
@@ -45,12 +45,7 @@ class part_stream : public arrow::io::OutputStream
     bool is_closed = false;
 };
 
-static bool is_integer(uint32_t type)
-{
-    return type != TRM_COLUMN_TEXT && type != TRM_COLUMN_F64 && type != TRM_COLUMN_BOOL;
-}
 
-/* For integers that lie close together, differences are as short as codes, and need no hashing. */
 static bool wants_dictionary(const trm_column &column, size_t rows)
 {
     std::vector<int64_t> seen;
@@ -66,10 +61,7 @@ static bool wants_dictionary(const trm_column &column, size_t rows)
     if (seen.empty())
         return true;
     std::sort(seen.begin(), seen.end());
-    const uint64_t range = static_cast<uint64_t>(seen.back()) - seen.front();
     const size_t different = std::unique(seen.begin(), seen.end()) - seen.begin();
-    if (is_integer(column.type) && range < GAP_MAX * different)
-        return false;
     return (seen.size() - different) * REPEATS_SHARE >= seen.size();
 }
 
@@ -128,11 +120,8 @@ class written_table
             nodes.push_back(node_of(column));
             if (is_scattered_text(columns[i], rows))
                 options.disable_statistics(column.name);
-            if (wants_dictionary(columns[i], rows))
-                continue;
-            options.disable_dictionary(column.name);
-            if (is_integer(column.type))
-                options.encoding(column.name, parquet::Encoding::DELTA_BINARY_PACKED);
+            if (!wants_dictionary(columns[i], rows))
+                options.disable_dictionary(column.name);
         }
         auto root = parquet::schema::GroupNode::Make("schema", parquet::Repetition::REQUIRED, nodes);
         file = parquet::ParquetFileWriter::Open(
