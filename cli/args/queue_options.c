@@ -95,7 +95,8 @@ static const trm_option table[] = {
      "Show this in place of the command. Several submissions may have one name.", .taken_by = TRM_IN_SUBMIT,
      .is_common = true},
     {0, "env", "WHOSE", trm_option_string, AT(environment), 0, 0,
-     "With 'serve', store no variables, and use those of the allocation [submit].",
+     "The commands' variables: yours with 'submit', the allocation's with 'serve', or 'both', where yours "
+     "come first [submit].",
      .taken_by = TRM_IN_SUBMIT},
     {0, "limits", "WHOSE", trm_option_string, AT(limits), 0, 0,
      "The commands' ulimit: yours with 'submit', the allocation's with 'serve', or the 'higher' one [serve].",

@@ -83,9 +83,9 @@ static trm_status read_terms(submission *self, trm_err *err)
                            self->given.restarts, TRM_QUEUE_RESTARTS_MAX);
     self->request.terms.starts_max = (uint32_t)(restarts + 1);
     if (self->given.environment && strcmp(self->given.environment, "submit") != 0 &&
-        strcmp(self->given.environment, "serve") != 0)
+        strcmp(self->given.environment, "serve") != 0 && strcmp(self->given.environment, "both") != 0)
         return trm_err_set(err, TRM_EUSAGE,
-                           "--env '%.40s': write submit or serve, and export your own variables",
+                           "--env '%.40s': write submit, serve or both, and export your own variables",
                            self->given.environment);
     if (self->given.name && (!self->given.name[0] || strlen(self->given.name) >= sizeof self->request.text))
         return trm_err_set(err, TRM_EUSAGE, "--name needs 1 to %zu bytes", sizeof self->request.text - 1);
@@ -228,12 +228,14 @@ static trm_status write_files(submission *self, const trm_queue_dir *dir, trm_er
 {
     trm_writer variables = {0};
     bool stores_variables =
-        self->given.environment ? strcmp(self->given.environment, "submit") == 0 : !self->given.again_id;
+        self->given.environment ? strcmp(self->given.environment, "serve") != 0 : !self->given.again_id;
     if (self->given.environment)
         self->settings.environment = (trm_queue_key){{0}};
     if (!stores_variables)
         return write_list(self, dir, err);
-    trm_status status = trm_queue_environment_pack(&variables, &self->settings.environment, environ, err);
+    bool takes_rest = self->given.environment && strcmp(self->given.environment, "both") == 0;
+    trm_status status =
+        trm_queue_environment_pack(&variables, &self->settings.environment, environ, takes_rest, err);
     if (status == TRM_OK)
         status = write_list(self, dir, err);
     if (status == TRM_OK) {

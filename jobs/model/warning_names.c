@@ -16,6 +16,8 @@ static const struct {
     {"batch-directives", TRM_WARNING_LEFT_OUT,
      "A submitted script has #SBATCH lines or the like, which have no effect."},
     {"comments", TRM_WARNING_LEFT_OUT, "Comments or empty rows were left out."},
+    {"dropped-variable", TRM_WARNING_LEFT_OUT,
+     "A submitted command uses a variable that only its allocation has."},
     {"echo-escapes", TRM_WARNING_LEFT_OUT, "The shell's echo may change the backslashes of a value."},
     {"empty-list", TRM_WARNING_LEFT_OUT, "One of several lists is empty, so no command runs."},
     {"escaped-text", TRM_WARNING_LEFT_OUT, "A newline or a tab in a column was written as an escape."},

@@ -4,11 +4,13 @@
 
 #include "runtime/host/variables.h"
 
+#include <ctype.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 
-#define LOAD_TRIES_MAX 8u /* while clean-ups rename the file */
+#define TAKES_REST "=both" /* stored among the variables, of which none has an empty name */
+#define LOAD_TRIES_MAX 8u  /* while clean-ups rename the file */
 
 static const char *name_of(const trm_queue_dir *dir, trm_queue_key key, trm_queue_path out)
 {
@@ -36,9 +38,12 @@ static bool is_stored(const char *variable)
            !trm_variable_is_internal(variable);
 }
 
-trm_status trm_queue_environment_pack(trm_writer *frame, trm_queue_key *key, char *const *own, trm_err *err)
+trm_status trm_queue_environment_pack(trm_writer *frame, trm_queue_key *key, char *const *own,
+                                      bool takes_rest, trm_err *err)
 {
     trm_queue_frame_begin(frame, TRM_QUEUE_VARIABLES);
+    if (takes_rest)
+        trm_put_bytes(frame, TAKES_REST, sizeof TAKES_REST);
     for (; *own; own++)
         if (is_stored(*own))
             trm_put_bytes(frame, *own, strlen(*own) + 1);
@@ -115,9 +120,32 @@ static trm_status add_stored(trm_queue_environment *self, const trm_queue_dir *d
     self->key = status == TRM_OK ? key : (trm_queue_key){{0}};
     if (status == TRM_ELOST || (status == TRM_OK && trm_reader_left(&in) && in.end[-1]))
         return trm_queue_damaged(path, err);
-    while (status == TRM_OK && trm_reader_left(&in))
-        add(self, (const char *)trm_get_bytes(&in, strlen((const char *)in.at) + 1));
+    while (status == TRM_OK && trm_reader_left(&in)) {
+        const char *variable = (const char *)trm_get_bytes(&in, strlen((const char *)in.at) + 1);
+        if (strcmp(variable, TAKES_REST) == 0)
+            self->takes_rest = true;
+        else
+            add(self, variable);
+    }
     return status;
+}
+
+static bool has(const trm_queue_environment *self, const char *variable)
+{
+    for (size_t i = 0; i < TRM_ITEMS_COUNT(&self->variables, char *); i++)
+        if (trm_variable_is(TRM_ITEMS(&self->variables, char *)[i], variable))
+            return true;
+    return false;
+}
+
+static void offer(trm_queue_environment *self, const char *variable)
+{
+    if (!is_stored(variable) || has(self, variable))
+        return;
+    if (self->takes_rest || trm_variable_may_be_of_batch_job(variable))
+        add(self, variable);
+    else
+        trm_put_bytes(&self->dropped, &variable, sizeof variable);
 }
 
 trm_status trm_queue_environment_load(trm_queue_environment *self, const trm_queue_dir *dir,
@@ -125,16 +153,50 @@ trm_status trm_queue_environment_load(trm_queue_environment *self, const trm_que
 {
     bool has_stored = key.half[0] || key.half[1];
     trm_writer_reset(&self->variables);
+    trm_writer_reset(&self->dropped);
+    self->takes_rest = false;
     trm_status status = has_stored ? add_stored(self, dir, key, err) : TRM_OK;
     for (; *own; own++)
         if (!has_stored || is_of_allocation(*own))
             add(self, *own);
+        else
+            offer(self, *own);
     add(self, NULL);
     return trm_writer_ok(&self->variables) ? status : trm_queue_no_memory(err);
+}
+
+/* A command that sets the variable, or gives it a default, does not count on the allocation. */
+static bool needs(const char *command, const char *name, size_t len)
+{
+    const char *end = command + strlen(command);
+    for (const char *at = command; len && (at = memmem(at, (size_t)(end - at), name, len)); at += len) {
+        if (isalnum((unsigned char)at[len]) || at[len] == '_')
+            continue;
+        if (at > command && at[-1] == '$')
+            return true;
+        if (at > command + 1 && at[-2] == '$' && at[-1] == '{')
+            return !strchr("-+=", at[len + (at[len] == ':')]);
+        if (at[len] == '=' && (at == command || strchr(" ;\n(", at[-1])))
+            return false;
+    }
+    return false;
+}
+
+const char *trm_queue_environment_missed(const trm_queue_environment *self, const char *command)
+{
+    if (!strchr(command, '$'))
+        return NULL;
+    for (size_t i = 0; i < TRM_ITEMS_COUNT(&self->dropped, char *); i++) {
+        const char *variable = TRM_ITEMS(&self->dropped, char *)[i];
+        if (!trm_variable_is_made_for_command(variable) && needs(command, variable, strcspn(variable, "=")))
+            return variable;
+    }
+    return NULL;
 }
 
 void trm_queue_environment_close(trm_queue_environment *self)
 {
     trm_writer_close(&self->bytes);
     trm_writer_close(&self->variables);
+    trm_writer_close(&self->dropped);
 }

@@ -9,8 +9,10 @@
 #define TRM_QUEUE_ENVIRONMENT_DIGITS 32 /* of HASH */
 #define TRM_QUEUE_ENVIRONMENT_OLD ".old"
 
-/* Puts the submitter's variables, `own`, into `frame`, and sets their key. */
-trm_status trm_queue_environment_pack(trm_writer *frame, trm_queue_key *key, char *const *own, trm_err *err);
+/* Puts the submitter's variables, `own`, into `frame`, and sets their key. With `takes_rest`, commands also
+ * get those of the allocation that `own` lacks. */
+trm_status trm_queue_environment_pack(trm_writer *frame, trm_queue_key *key, char *const *own,
+                                      bool takes_rest, trm_err *err);
 /* Durably stores them, unless the queue has the same already. A list must name the key by then, or a clean-up
  * may remove them (upkeep/queue_variables_sweep.h). */
 trm_status trm_queue_environment_store(const trm_queue_dir *dir, const trm_writer *frame, trm_queue_key key,
@@ -23,12 +25,16 @@ typedef struct trm_queue_environment {
     trm_queue_key key;
     trm_writer bytes;
     trm_writer variables; /* char *, with a NULL at the end: for `environ` */
+    trm_writer dropped;   /* char *: those of `own` whose names are not among them */
+    bool takes_rest;
 } trm_queue_environment;
 
 /* Sets `variables` to the stored ones and the rest from `own`, or to all of `own` if `key` is zeros. They
  * borrow from `self` and `own`, and the caller may change the array. */
 trm_status trm_queue_environment_load(trm_queue_environment *self, const trm_queue_dir *dir,
                                       trm_queue_key key, char *const *own, trm_err *err);
+/* Returns a dropped variable, as NAME=VALUE, that the command uses; or NULL. */
+const char *trm_queue_environment_missed(const trm_queue_environment *self, const char *command);
 void trm_queue_environment_close(trm_queue_environment *self);
 
 #endif

@@ -53,6 +53,17 @@ bool trm_variable_is_of_batch_job(const char *variable)
     return matches(variable, "SLURM_* SLURMD_* PBS_* LSB_* FLUX_* PALS_* SGE_* PE_HOSTFILE NSLOTS NHOSTS");
 }
 
+bool trm_variable_may_be_of_batch_job(const char *variable)
+{
+    return matches(variable,
+                   "NCPUS JOB_ID JOB_NAME JOB_SCRIPT NQUEUES QUEUE PE RESTARTED LSF_* LS_JOBPID LS_SUBCWD");
+}
+
+bool trm_variable_is_made_for_command(const char *variable)
+{
+    return matches(variable, "TRIREME_* OMP_NUM_THREADS PWD OLDPWD SHLVL");
+}
+
 bool trm_variable_is_local_dir(const char *variable)
 {
     return matches(variable, "TMPDIR SLURM_TMPDIR XDG_RUNTIME_DIR");

@@ -20,6 +20,8 @@ bool trm_variable_is_of_host(const char *variable);
 
 /* Whether a batch system sets it to describe a job. */
 bool trm_variable_is_of_batch_job(const char *variable);
+/* PBS, Grid Engine or LSF sets it for a job, but a user may have one of that name too. */
+bool trm_variable_may_be_of_batch_job(const char *variable);
 
 /* Whether it names a directory that may exist on one host only. */
 bool trm_variable_is_local_dir(const char *variable);
@@ -31,5 +33,8 @@ bool trm_variable_suits_ranks(const char *variable);
 /* Whether a script around mpirun may have set it for the job: its name is not one that Trireme, MPI, a batch
  * system, ssh or the shell sets. */
 bool trm_variable_may_be_of_wrapper(const char *variable);
+
+/* Trireme or the shell sets it for a queue's command. */
+bool trm_variable_is_made_for_command(const char *variable);
 
 #endif

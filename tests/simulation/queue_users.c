@@ -62,7 +62,7 @@ static trm_status submit(user *self, unsigned number, bool once, trm_err *err)
                                  .once.half[0] = once ? number + 1 : 0};
     trm_status status = trm_queue_submit_check(&self->dir, request.after, err);
     if (status == TRM_OK && world.has_upkeep)
-        status = trm_queue_environment_pack(&variables, &settings.environment, (char *[]){NULL}, err);
+        status = trm_queue_environment_pack(&variables, &settings.environment, (char *[]){NULL}, false, err);
     if (status == TRM_OK)
         status = trm_queue_list_write(&self->dir, &settings, give_command, NULL, &request.terms.list, err);
     if (status == TRM_OK && world.has_upkeep)

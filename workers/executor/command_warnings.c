@@ -45,6 +45,8 @@ bool trm_command_warnings_begin(trm_command_warnings *self, const trm_queue_comm
         self->changed = trm_submitted_files_before(&self->files, command);
     if (self->limits.shortfall[0] && policy->is_strict && !trm_warning_is_allowed(policy, "lower-limit"))
         return false;
+    if (self->missed && policy->is_strict && !trm_warning_is_allowed(policy, "dropped-variable"))
+        return false;
     return !self->changed || !policy->is_strict || trm_warning_is_allowed(policy, "changed-file");
 }
 
@@ -100,6 +102,14 @@ trm_status trm_command_warnings_end(trm_command_warnings *self, trm_queue_result
             list, "the submitter had %s: raise that hard limit, or submit with --limits serve [lower-limit]",
             self->limits.shortfall);
         status = give(self, result, TRM_NOTICE_LIMITS, err);
+    }
+    if (status == TRM_OK && self->missed) {
+        list->len = 0;
+        trm_warnings_addf(list,
+                          "the command uses $%.*s, which only the allocation has, so it is empty: submit "
+                          "with --env both [dropped-variable]",
+                          (int)strcspn(self->missed, "="), self->missed);
+        status = give(self, result, TRM_NOTICE_VARIABLES, err);
     }
     if (status != TRM_OK || !self->changed)
         return status;

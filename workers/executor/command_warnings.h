@@ -16,6 +16,7 @@ typedef struct trm_command_warnings {
     trm_queue_recorder *recorder;
     trm_warnings reported;     /* of the latest command, for the leader */
     trm_granted_limits limits; /* the caller grants them from notice.limits */
+    const char *missed;        /* the caller sets it from trm_queue_environment_missed, for each command */
     trm_queue_annex notice;    /* begins as the list's annex */
 
     /* Private. */

@@ -50,4 +50,18 @@ case_a_late_warning_fails_a_strict_command() {
     [ -e ran ]
 }
 
+# shellcheck disable=SC2016
+case_the_variables_of_a_site_arrive_or_are_missed() {
+    JOB_ID=own submit --strict 'echo "$NCPUS $JOB_ID ${SITE_DISK:-none}" >usual'
+    OWN=1 submit --strict --env both 'echo "$SITE_DISK $OWN" >both'
+    submit 'echo "$SITE_DISK" >warned'
+    submit --strict 'echo "${SITE_DISK}" >refused'
+    env SITE_DISK=/local NCPUS=2 JOB_ID=7 OWN=2 trireme serve --idle 0 || :
+    exits 0 trireme wait 1 2 3
+    holds usual '2 own none\n'
+    holds both '/local 1\n'
+    says 'SITE_DISK.*--env both \[dropped-variable]'
+    [ ! -e refused ]
+}
+
 run_cases

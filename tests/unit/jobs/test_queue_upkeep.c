@@ -43,8 +43,8 @@ static uint64_t submit(const trm_queue_dir *dir, uint32_t commands, uint64_t key
         trm_queue_group_encode(&(trm_queue_group){commands, {.cores = 1}}, &groups);
     trm_queue_request request = {.groups = trm_queue_bytes(&groups), .once.half[0] = key};
     assert_int_equal(trm_queue_submit_check(dir, request.after, &err), TRM_OK);
-    assert_int_equal(trm_queue_environment_pack(&variables, &settings.environment, (char *[]){NULL}, &err),
-                     TRM_OK);
+    assert_int_equal(
+        trm_queue_environment_pack(&variables, &settings.environment, (char *[]){NULL}, false, &err), TRM_OK);
     assert_int_equal(trm_queue_list_write(dir, &settings, give_command, NULL, &request.terms.list, &err),
                      TRM_OK);
     assert_int_equal(trm_queue_environment_store(dir, &variables, settings.environment, &err), TRM_OK);
