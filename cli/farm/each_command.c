@@ -134,6 +134,8 @@ static trm_status make_temporary(trm_farm *self, trm_child *remover, trm_err *er
                (size_t)snprintf(self->output, sizeof self->output, "%s/.trireme-XXXXXX", places[i]) <
                    sizeof self->output - 64 &&
                mkdtemp(self->output);
+    if (made)
+        trm_fs_close_to_others(self->output);
     if (!made || !trm_child_start_follower(remover, remove_when_ended, self->output)) {
         trm_status status =
             trm_err_errno(err, TRM_EIO, errno, "cannot create a temporary directory for the results");

@@ -27,13 +27,22 @@ class Input:
         weakref.finalize(self, remove_file, self.path).atexit = False
 
 
+def close_to_others(path: Any) -> None:
+    """For a new directory: an inherited ACL may have overruled its mode."""
+    mode = os.stat(path).st_mode
+    if mode & 0o077:
+        with contextlib.suppress(OSError):
+            os.chmod(path, mode & 0o7700)
+
+
 def check_own(path: Any, forbidden_modes: int = 0o022) -> None:
     about, user = os.stat(path), os.geteuid()
     if about.st_uid != user:
         with contextlib.suppress(OSError), tempfile.TemporaryFile(dir=path) as probe:
             user = os.fstat(probe.fileno()).st_uid  # a file server may map users
     if about.st_uid != user or about.st_mode & forbidden_modes:
-        raise Error(f"another user may write to '{path}', and pickles can run code: use a directory of your own")
+        raise Error(f"another user may write to '{path}', and pickles can run code: use a directory of your own, "
+                    "closed with chmod go-rwx")
 
 
 @contextlib.contextmanager
@@ -42,6 +51,7 @@ def temporary(options: Sequence[str] = (), within: Any = None) -> Iterator[str]:
     if not within and not is_local(options):
         within = os.getcwd()
     path = os.path.abspath(tempfile.mkdtemp(prefix=".trireme-python-", dir=within))
+    close_to_others(path)
     owner = os.getpid()
     try:
         yield path
@@ -84,7 +94,9 @@ def saved(output: Any, kind: str, code: tuple[str, dict[str, str]], on_change: s
             with contextlib.suppress(FileNotFoundError):
                 _hashing.seed_file(other).rename(_hashing.seed_file(path))
         _hashing.check_saved(path)
-        path.mkdir(0o700, exist_ok=True)
+        with contextlib.suppress(FileExistsError):
+            path.mkdir(0o700)
+            close_to_others(path)
         check_own(path)
         os.utime(path)
         lock.writelines(f"{name!a} {digest}\n" for name, digest in code[1].items())

@@ -461,12 +461,22 @@ static trm_status posix_remove(trm_fs *fs, const char *path, trm_err *err)
     return rmdir(path) == 0 ? TRM_OK : failed_as_dir(err, path);
 }
 
+void trm_fs_close_to_others(const char *path)
+{
+    struct stat about;
+    if (lstat(path, &about) == 0 && S_ISDIR(about.st_mode) && about.st_mode & 077)
+        chmod(path, about.st_mode & 07700);
+}
+
 static trm_status posix_make_dir(trm_fs *fs, const char *path, int flags, trm_err *err)
 {
     TRM_FILE_CALL("mkdir", path);
     RETURN_IF_GUARDED(path, false);
-    if (mkdir(path, flags & TRM_FS_SHARED ? 0777 : 0700) == 0)
+    if (mkdir(path, flags & TRM_FS_SHARED ? 0777 : 0700) == 0) {
+        if (!(flags & TRM_FS_SHARED))
+            trm_fs_close_to_others(path);
         return TRM_OK;
+    }
     if (errno != EEXIST)
         return failed(err, "make the directory", path);
     struct stat about;
@@ -518,8 +528,8 @@ static trm_status posix_check_own(trm_fs *fs, const char *path, trm_err *err)
                                                   : "not a directory");
     if (about.st_mode & 022)
         return trm_err_set(err, TRM_EIO,
-                           "other users may write to %s (its mode is %03o): run chmod go-w on it first", path,
-                           (unsigned)about.st_mode & 0777);
+                           "other users may write to %s (its mode is %03o): run chmod go-rwx on it first",
+                           path, (unsigned)about.st_mode & 0777);
     return TRM_OK;
 }
 

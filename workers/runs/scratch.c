@@ -230,6 +230,7 @@ static trm_status make_below(const trm_scratch *self, const char *name, char *ou
         return trm_err_set(err, TRM_ELIMIT, "the path is too long: %s/%s", self->path, name);
     if (mkdir(out, 0700))
         return trm_err_errno(err, TRM_EIO, errno, "%s", out);
+    trm_fs_close_to_others(out);
     return TRM_OK;
 }
 
@@ -275,6 +276,7 @@ trm_status trm_scratch_create(trm_scratch *out, const char *base, trm_err *err)
     if (!mkdtemp(self.path))
         return trm_err_errno(err, TRM_EIO, errno,
                              "cannot make a private directory in the scratch directory %s", base);
+    trm_fs_close_to_others(self.path);
     trm_status status = lock_it(&self, boot_id, err);
     if (!status)
         status = make_below(&self, "runs", self.runs, err);

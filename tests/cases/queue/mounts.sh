@@ -75,4 +75,17 @@ case_a_farm_that_died_on_another_host_goes_on_at_once() {
     holds ran '1\n2\n3\n'
 }
 
+case_private_directories_stay_private_under_inherited_permissions() {
+    cat >inherit.c <<'END'
+#include <fcntl.h>
+#include <sys/stat.h>
+int mkdir(const char *path, mode_t mode) { return mkdirat(AT_FDCWD, path, mode) ? -1 : chmod(path, mode | 070); }
+END
+    ${CC:-cc} -shared -fPIC inherit.c -o inherit.so
+    set -- env LD_PRELOAD="$PWD/inherit.so" ASAN_OPTIONS="${ASAN_OPTIONS:-}:verify_asan_link_order=0" trireme
+    exits 0 "$@" submit --queue q true
+    exits 0 "$@" each -o out echo ::: a
+    prints '700\n700\n' stat -c %a q out/.trireme
+}
+
 run_cases

@@ -401,9 +401,9 @@ static void a_directory_that_others_control_is_not_own(void **state)
                      TRM_EIO); /* no probe is possible */
     assert_int_equal(names_in("."), 3);
     OK(chmod("d", 0720));
-    not_own("d", "chmod go-w");
+    not_own("d", "chmod go-rwx");
     OK(chmod("d", 0702));
-    not_own("d", "chmod go-w");
+    not_own("d", "chmod go-rwx");
 }
 
 static void places_are_compared_by_identity(void **state)
