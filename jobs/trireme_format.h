@@ -72,6 +72,7 @@ typedef struct trm_choice {
     const bool *deferred;
     bool ignores_ranges;    /* --valid-range off */
     bool began_in_0_3;      /* the job did; only bundled modules need this */
+    bool began_before_0_5;  /* likewise */
     const trm_sieve *sieve; /* NULL, or valid until `close`, and filled in before the first `read` */
 } trm_choice;
 

@@ -65,6 +65,7 @@ class table
     {
         deferred = choice.deferred;
         sieve = choice.sieve;
+began_before_0_5 = choice.began_before_0_5;
         units_by_name units = durations_of(*from.footer);
         described.resize(choice.count);
         for (size_t i = 0; i < choice.count; i++) {
@@ -122,6 +123,8 @@ class table
     void bound(uint64_t index, size_t chosen, trm_batch &batch)
     {
         assert(index < pieces.size() && chosen < leaves.size());
+/* The bounds decide which task reads a piece, so a resumed job must keep them. */
+if (began_before_0_5 || declares_order(*from.footer->schema()->Column(leaves[chosen])))
         bounds[chosen].show(batch, *from.footer, pieces[index].group, leaves[chosen]);
     }
 
@@ -192,6 +195,7 @@ class table
     std::map<size_t, chunk_bounds> bounds;
     std::vector<picked_column> picked;
     const trm_sieve *sieve = nullptr;
+bool began_before_0_5 = false;
     std::vector<piece> pieces;
     int64_t batch_rows = 0;
     int64_t row = 0; /* the next one, in its row group */

@@ -1,5 +1,4 @@
-/* The least and the greatest value of a column chunk, by its statistics. libparquet withholds those that old
- * writers ordered wrongly. Truncated text is still a bound. */
+/* The least and the greatest value of a column chunk, by its statistics.  Truncated text is still a bound. */
 #ifndef TRM_PARQUET_BOUNDS_HPP
 #define TRM_PARQUET_BOUNDS_HPP
 
@@ -10,6 +9,12 @@
 
 namespace trm_parquet
 {
+
+/* Old writers declare none, and compared decimals and text as signed bytes. */
+inline bool declares_order(const parquet::ColumnDescriptor &column)
+{
+    return column.column_order().get_order() == parquet::ColumnOrder::TYPE_DEFINED_ORDER;
+}
 
 class chunk_bounds
 {

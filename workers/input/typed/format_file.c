@@ -119,6 +119,7 @@ trm_status trm_format_file_choose(trm_format_file *self, const uint32_t *variabl
                                .count = count,
                                .ignores_ranges = self->context->spec->ignores_ranges,
                                .began_in_0_3 = self->context->began_in_0_3,
+                               .began_before_0_5 = self->context->began_before_0_5,
                                .memory_bytes = self->context->memory_bytes,
                                .whole = self->whole,
                                .needed_bytes = &needed_bytes,

@@ -39,6 +39,7 @@ typedef struct trm_format_context {
     trm_surveyor *survey;
     void *owner;                 /* for those functions */
     bool began_in_0_3;           /* so the job keeps that release's reading of arrays */
+    bool began_before_0_5;       /* and its trust in Parquet's statistics */
     bool takes_tiles;            /* the job sees only rows, so files may continue each other along any axis */
     bool checks_axes;            /* the job finds overlaps along axes itself */
     trm_fs *fs;                  /* of the state directory; NULL if there is none */
