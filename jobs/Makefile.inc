@@ -75,6 +75,7 @@ libtrm_la_SOURCES += jobs/model/settings.c jobs/model/settings.h
 libtrm_la_SOURCES += jobs/model/save_interval.c jobs/model/save_interval.h
 libtrm_la_SOURCES += jobs/model/stage_set.c jobs/model/stage_set.h
 libtrm_la_SOURCES += jobs/model/values.c jobs/model/values.h
+libtrm_la_SOURCES += jobs/model/date_choice.c jobs/model/date_choice.h
 libtrm_la_SOURCES += jobs/commands/child_program.c jobs/commands/child_program.h
 libtrm_la_SOURCES += jobs/commands/command_files.c jobs/commands/command_files.h
 libtrm_la_SOURCES += jobs/commands/command_names.c jobs/commands/command_names.h

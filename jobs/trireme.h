@@ -680,7 +680,8 @@ typedef struct trm_date {
 } trm_date;
 
 /* Returns the date of a time, by the CF units ("days since 1850-01-01") and calendar among the `attributes`
- * of its axis or column. Refuses the input if they give it none, and for NaN. */
+ * of its axis or column. Refuses the input if they give it none, and for NaN. It follows the zone and the
+ * shift of --dates. */
 TRM_API trm_date trm_date_of(trm_task *task, const char *const *attributes, double time);
 
 /* ---- Matrices -------------------------------------------------------------------------------------- */

@@ -25,6 +25,8 @@ enum {
     TRM_TRAIT_ARRAY_FILE = 1 << 8, /* it takes -p format for an output named *.nc or *.npy */
     TRM_TRAIT_ONE_PART = 1 << 9,   /* --partitions is 1 unless it is given */
     TRM_TRAIT_WIDE_FOLD = 1 << 10, /* each map writes a table of many megabytes, however little it reads */
+    TRM_TRAIT_PERIODS =
+        1 << 11, /* it groups whole steps by the trm_periods of -p by, and adds up all files */
     /* These only spare refusals and choose warnings. A bundled job that declares nothing has them. */
     TRM_TRAITS_OF_TOOLS = TRM_TRAIT_TILES | TRM_TRAIT_INPUT_TEXT
 };
@@ -119,6 +121,48 @@ TRM_API double trm_private_time_of(const char *const *attributes, trm_date date)
  * (workers/task/outputs/array_streamer.c). */
 TRM_API const trm_array_streamer *trm_private_array_streamer(trm_task *task, bool is_netcdf);
 
+/* ---- Dates of steps (workers/task/tables/private_dates.c) ---- */
+
+typedef enum trm_date_part {
+    TRM_DATE_WHOLE = 0, /* no part */
+    TRM_DATE_YEAR,
+    TRM_DATE_MONTH,
+    TRM_DATE_DAY,
+    TRM_DATE_HOUR,
+    TRM_DATE_SEASON /* as a number, DJF is 0 */
+} trm_date_part;
+
+static inline const char *trm_date_part_ending(trm_date_part part)
+{
+    static const char *const endings[] = {"", ".year", ".month", ".day", ".hour", ".season"};
+    return endings[part];
+}
+
+#define TRM_DATE_PARTS 5u
+
+typedef struct trm_periods {
+    trm_string time; /* an axis, or an array along one, whose times that axis then has */
+    size_t parts;
+    trm_date_part part[TRM_DATE_PARTS];
+    bool has[1 + TRM_DATE_PARTS];
+} trm_periods;
+
+/* Reads a list such as "time.year,time.month", and borrows it. Returns NULL or a message. */
+TRM_API const char *trm_private_periods(trm_periods *out, const char *list);
+/* With TRM_TRAIT_PERIODS: returns their axis, or SIZE_MAX if the input has none. */
+TRM_API size_t trm_private_axis_of_periods(trm_task *task);
+/* Returns a part of the date of a time on this axis, as --where has it, or refuses the input. */
+TRM_API int64_t trm_private_date_part(trm_task *task, const trm_axis *axis, double time, trm_date_part part);
+/* Sets the times at which the calendar month of a time begins and ends, in UTC. Returns the length of a day,
+ * or NaN if it has no date. */
+TRM_API double trm_private_month_of(const trm_axis *axis, double time, double edges[2]);
+/* Returns the type that --column-types gives an axis of time, if it is one of dates, or else NULL. The second
+ * spells a time in that type. Both results are valid until the next call. */
+TRM_API const char *trm_private_date_type(trm_task *task, const trm_axis *axis);
+TRM_API trm_string trm_private_date_text(trm_task *task, const trm_axis *axis, double time);
+/* For `setup`: the files are meant to have the same coordinates, so that gives no warning. */
+TRM_API void trm_private_expect_overlaps(trm_task *task);
+
 /* ---- Describing an output array: the rules that collapse and trm_put() share ---- */
 
 #define TRM_NETCDF_NAME_BYTES 257u /* its limit, and a zero byte */
@@ -128,6 +172,14 @@ static inline const char *trm_base_name(const char *name)
 {
     const char *slash = strrchr(name, '/');
     return slash ? slash + 1 : name;
+}
+
+/* An axis in a group also goes by its name without the group. */
+static inline bool trm_axis_is_called(const trm_axis *axis, const char *name, size_t len)
+{
+    size_t own = strlen(axis->name);
+    return own >= len && !memcmp(axis->name + own - len, name, len) &&
+           (own == len || axis->name[own - len - 1] == '/');
 }
 
 /* As trm_schema() means it. `units` may be NULL. */

@@ -139,6 +139,7 @@ libtrm_la_SOURCES += workers/task/side/page_out.c workers/task/side/page_out.h
 libtrm_la_SOURCES += workers/task/stages/side_task.c
 libtrm_la_SOURCES += workers/task/tables/source_visit.c
 libtrm_la_SOURCES += workers/task/tables/take_lines.c
+libtrm_la_SOURCES += workers/task/tables/private_dates.c
 libtrm_la_SOURCES += workers/task/filter/filtered_places.c workers/task/filter/filtered_places.h
 libtrm_la_SOURCES += workers/task/filter/first_match.c workers/task/filter/first_match.h
 libtrm_la_SOURCES += workers/task/filter/late_rows.c

@@ -65,7 +65,7 @@ class table
     {
         deferred = choice.deferred;
         sieve = choice.sieve;
-began_before_0_5 = choice.began_before_0_5;
+        began_before_0_5 = choice.began_before_0_5;
         units_by_name units = durations_of(*from.footer);
         described.resize(choice.count);
         for (size_t i = 0; i < choice.count; i++) {
@@ -77,8 +77,8 @@ began_before_0_5 = choice.began_before_0_5;
             described[i].name = chosen.name.c_str();
             described[i].type = type_of(stored).type;
             described[i].scale = type_of(stored).scale;
-            described[i].units = units[chosen.name];
-            described[i].attributes = attributes_of(*from.footer->schema()->Column(chosen.leaf));
+            described[i].units = units[chosen.name].duration;
+            described[i].attributes = attributes_of(stored, units[chosen.name].zone);
             if (stored.max_repetition_level())
                 lists.try_emplace(i, from, chosen.leaf).first->second.describe(described[i]);
         }
@@ -123,9 +123,9 @@ began_before_0_5 = choice.began_before_0_5;
     void bound(uint64_t index, size_t chosen, trm_batch &batch)
     {
         assert(index < pieces.size() && chosen < leaves.size());
-/* The bounds decide which task reads a piece, so a resumed job must keep them. */
-if (began_before_0_5 || declares_order(*from.footer->schema()->Column(leaves[chosen])))
-        bounds[chosen].show(batch, *from.footer, pieces[index].group, leaves[chosen]);
+        /* The bounds decide which task reads a piece, so a resumed job must keep them. */
+        if (began_before_0_5 || declares_order(*from.footer->schema()->Column(leaves[chosen])))
+            bounds[chosen].show(batch, *from.footer, pieces[index].group, leaves[chosen]);
     }
 
     void pick(const uint64_t *rows, size_t count, trm_batch &batch)
@@ -195,7 +195,7 @@ if (began_before_0_5 || declares_order(*from.footer->schema()->Column(leaves[cho
     std::map<size_t, chunk_bounds> bounds;
     std::vector<picked_column> picked;
     const trm_sieve *sieve = nullptr;
-bool began_before_0_5 = false;
+    bool began_before_0_5 = false;
     std::vector<piece> pieces;
     int64_t batch_rows = 0;
     int64_t row = 0; /* the next one, in its row group */

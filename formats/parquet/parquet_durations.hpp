@@ -1,4 +1,5 @@
-/* Parquet stores a duration as a bare integer. Its unit is only in the schema that Arrow adds to the footer.
+/* Parquet stores a duration as a bare integer, and a local time in UTC. The unit and the zone are only in the
+ * schema that Arrow adds to the footer.
  */
 #ifndef TRM_PARQUET_DURATIONS_HPP
 #define TRM_PARQUET_DURATIONS_HPP
@@ -12,7 +13,11 @@
 namespace trm_parquet
 {
 
-using units_by_name = std::map<std::string, const char *>;
+struct time_units {
+    const char *duration = nullptr;
+    std::string zone;
+};
+using units_by_name = std::map<std::string, time_units>;
 
 inline void find_durations(units_by_name &found, const arrow::FieldVector &fields, const std::string &prefix)
 {
@@ -20,7 +25,10 @@ inline void find_durations(units_by_name &found, const arrow::FieldVector &field
     for (const auto &field : fields) {
         const arrow::DataType &type = *field->type();
         if (type.id() == arrow::Type::DURATION)
-            found[prefix + field->name()] = names[static_cast<const arrow::DurationType &>(type).unit()];
+            found[prefix + field->name()].duration =
+                names[static_cast<const arrow::DurationType &>(type).unit()];
+        else if (type.id() == arrow::Type::TIMESTAMP)
+            found[prefix + field->name()].zone = static_cast<const arrow::TimestampType &>(type).timezone();
         else if (type.id() == arrow::Type::STRUCT)
             find_durations(found, type.fields(), prefix + field->name() + '.');
     }

@@ -44,18 +44,21 @@ inline std::string type_name_of(const parquet::ColumnDescriptor &column)
     }
 }
 
-/* That attribute after those of content_of. Columns of one type share the result, which lasts for good. */
-inline const char *const *attributes_of(const parquet::ColumnDescriptor &column)
+/* That attribute after those of content_of, and "zone" unless that is UTC. Columns of one type share the
+ * result, which lasts for good. */
+inline const char *const *attributes_of(const parquet::ColumnDescriptor &column, const std::string &zone)
 {
-    static std::map<std::pair<std::string, const void *>, std::vector<const char *>> known;
+    static std::map<std::tuple<std::string, std::string, const void *>, std::vector<const char *>> known;
     const char *const *content = content_of(column);
-    auto &[key, list] = *known.try_emplace({type_name_of(column), content}).first;
+    auto &[key, list] = *known.try_emplace({type_name_of(column), zone, content}).first;
     if (list.empty()) {
         std::vector<const char *> made;
         while (content && *content)
             made.push_back(*content++);
-        for (const char *word : {"type", key.first.c_str()})
+        for (const char *word : {"type", std::get<0>(key).c_str()})
             made.push_back(word);
+        if (!zone.empty() && zone != "UTC" && zone != "Etc/UTC" && zone != "+00:00")
+            made.insert(made.end(), {"zone", std::get<1>(key).c_str()});
         made.push_back(nullptr);
         list.swap(made);
     }

@@ -45,7 +45,6 @@ class part_stream : public arrow::io::OutputStream
     bool is_closed = false;
 };
 
-
 static bool wants_dictionary(const trm_column &column, size_t rows)
 {
     std::vector<int64_t> seen;

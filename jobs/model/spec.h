@@ -4,6 +4,7 @@
 #define TRM_JOBS_MODEL_SPEC_H
 
 #include "jobs/model/names.h"
+#include "jobs/model/date_choice.h"
 #include "jobs/model/warning_policy.h"
 #include "jobs/trireme.h"
 #include "runtime/base/diag.h"
@@ -104,6 +105,7 @@ typedef struct trm_spec {
     char *column_types;  /* NAME:TYPE,… for files with a format; or NULL */
     bool absent_is_null; /* --absent-as-null */
     bool common_times;   /* --common-times */
+    trm_date_choice dates;
     trm_own_format own_formats[TRM_OWN_FORMATS_MAX];
     unsigned own_formats_count;
     bool ignores_ranges;         /* --valid-range off */

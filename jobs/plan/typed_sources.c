@@ -273,8 +273,11 @@ trm_status trm_typed_sources_check(const trm_plan *plan, const trm_spec *spec, c
                            "%s is for Parquet, NetCDF and other binary formats, but the job reads text or "
                            "bytes: leave it out, or first write the table as Parquet",
                            spec->column_types ? "--column-types" : "--absent-as-null");
+    if (spec->dates.by_middle && !typed)
+        return trm_err_set(err, TRM_EUSAGE,
+                           "--dates middle is for arrays, but the job reads none: leave it out");
     if (spec->skip_lines && typed == plan->sources_count)
         return trm_err_set(err, TRM_EUSAGE,
                            "the inputs are binary files without lines: leave out --skip-lines");
-    return TRM_OK;
+    return trm_date_choice_check(&spec->dates, err);
 }

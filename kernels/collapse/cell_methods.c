@@ -10,9 +10,9 @@
 const char *cell_methods_cycle(void)
 {
     const bool *has = wanted.by.has;
-    if (has[HOUR] && wanted.by.parts == 1)
+    if (has[TRM_DATE_HOUR] && wanted.by.parts == 1)
         return "days";
-    if (!has[YEAR] && !has[HOUR] && (has[MONTH] || has[SEASON]))
+    if (!has[TRM_DATE_YEAR] && !has[TRM_DATE_HOUR] && (has[TRM_DATE_MONTH] || has[TRM_DATE_SEASON]))
         return "years";
     return NULL;
 }

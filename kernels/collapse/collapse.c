@@ -42,7 +42,7 @@ static int setup(trm_task *task)
         return trm_fail(task, "one task writes an array file: use --partitions 1");
     reduction_begin(task, over);
     table_set_types(task);
-    coverage_begin(over);
+    coverage_begin(task, over);
     intervals_begin();
     has_begun = false;
     results = 0;
@@ -111,7 +111,7 @@ static const char *configure(trm_job *job)
         job->out[0] = (trm_output){.key = "", .format = TRM_RAW};
     if (*by) /* a grid for each period */
         trm_add_traits(TRM_TRAIT_WIDE_FOLD);
-    return grouping_configure(&wanted.by, by);
+    return trm_private_periods(&wanted.by, by);
 }
 
 TRM_JOB(collapse, .help = "averages, sums or counts arrays over axes, or finds their extremes",
@@ -124,5 +124,5 @@ TRM_JOB(collapse, .help = "averages, sums or counts arrays over axes, or finds t
         .out = {{.format = TRM_RECORDS, .header = table_header}}, .sorted = true, .setup = setup,
         .reduce = reduce, .cleanup = cleanup, .configure = configure);
 /* The result is small, and to sort it among several parts would read chunks twice. */
-TRM_TRAITS(TRM_TRAIT_INPUT_TEXT | TRM_TRAIT_NULLS | TRM_TRAIT_NO_LISTS | TRM_TRAIT_OWN_AXES |
+TRM_TRAITS(TRM_TRAIT_INPUT_TEXT | TRM_TRAIT_NULLS | TRM_TRAIT_NO_LISTS | TRM_TRAIT_PERIODS |
            TRM_TRAIT_ARRAY_FILE | TRM_TRAIT_ONE_PART);

@@ -15,7 +15,7 @@
 #include <string.h>
 
 #define DIMENSIONS_MAX (TRM_AXES_MAX + GRID_ARRAYS_MAX + 2)
-#define VARIABLES_MAX (2 * TRM_AXES_MAX + GRID_ARRAYS_MAX + DATE_PARTS + AGGREGATES_MAX)
+#define VARIABLES_MAX (2 * TRM_AXES_MAX + GRID_ARRAYS_MAX + TRM_DATE_PARTS + AGGREGATES_MAX)
 _Static_assert(DIMENSIONS_MAX <= TRM_STORED_AXES_MAX && VARIABLES_MAX <= TRM_STORED_ARRAYS_MAX,
                "a module takes any result");
 
@@ -321,15 +321,15 @@ static void add_new_axis(builder *self, size_t a)
     add_new_bounds(self, made, a);
 }
 
-static void add_date_part(builder *self, date_part part)
+static void add_date_part(builder *self, trm_date_part part)
 {
     const interval *cell = intervals_of(wanted.grouped);
     size_t count = intervals_count(wanted.grouped);
-    result_variable *made = add_variable(self, date_part_names[part], wanted.grouped);
-    const char **names = part == SEASON ? &self->labels : &self->parts;
+    result_variable *made = add_variable(self, trm_date_part_ending(part) + 1, wanted.grouped);
+    const char **names = part == TRM_DATE_SEASON ? &self->labels : &self->parts;
     *names = print(self, "%s %s", *names, made->array.name);
     set_text(self, made, "long_name", made->array.name);
-    if (part == SEASON) {
+    if (part == TRM_DATE_SEASON) {
         trm_string *label = allocate(self, count * sizeof *label);
         for (size_t i = 0; i < count; i++)
             label[i] = period_season(be64toh(*cell[i].place));

@@ -9,8 +9,8 @@
 #include <stdio.h>
 #include <string.h>
 
-/* A key. SECTION_EXTENTS compares all files along a kept axis. SECTION_OVERLAPS compares, along any axis that
- * joins files, those that agree on the other axes. */
+/* A key. SECTION_EXTENTS compares all files along a kept axis. SECTION_OVERLAPS compares those that agree on
+ * the other axes. */
 typedef struct note {
     uint64_t section, axis, others;
     span span;
@@ -23,8 +23,27 @@ static note previous;
 static bool has_several_files, names_axes;
 static uint64_t sizes[TRM_AXES_MAX];
 
-void coverage_begin(const char *over)
+/* Without coordinates, each file continues the others along a collapsed axis. */
+static bool files_continue(void)
 {
+    for (size_t a = 0; a < wanted.schema->axes; a++) {
+        const trm_axis *axis = &wanted.schema->axis[a];
+        if (wanted.joins[a] && wanted.is_collapsed[a] && !axis->has_coordinates && !axis->label)
+            return true;
+    }
+    return false;
+}
+
+/* To combine files with the same axes is then all that the job does. */
+static bool keeps_all(void)
+{
+    return wanted.kept == wanted.schema->axes && !wanted.by.parts;
+}
+
+void coverage_begin(trm_task *task, const char *over)
+{
+    if (files_continue() || keeps_all())
+        trm_private_expect_overlaps(task);
     names_axes = strcmp(over, "all") != 0 && strcmp(over, "none") != 0;
     noted_path = NULL;
     has_several_files = false;
@@ -88,19 +107,13 @@ static void emit_notes(trm_task *task, const char *path, size_t axis)
     note key = {.section = htobe64(SECTION_EXTENTS), .axis = htobe64(axis), .span = spans[axis]};
     snprintf(key.path, sizeof key.path, "%s", path);
     size_t len = offsetof(note, path) + strlen(key.path);
-    if (!wanted.is_collapsed[axis])
-        tile_find(task, &key, len, (tile_shape){0});
+    tile_find(task, &key, len, (tile_shape){0});
+    if (files_continue())
+        return;
     key.section = htobe64(SECTION_OVERLAPS);
-    for (size_t a = 0; a < wanted.schema->axes; a++) {
-        if (!wanted.joins[a])
-            continue;
-        /* Without coordinates, each file continues the others along a collapsed axis. */
-        if (wanted.is_collapsed[a] && !wanted.schema->axis[a].has_coordinates &&
-            !wanted.schema->axis[a].label)
-            return;
-        if (a != axis)
+    for (size_t a = 0; a < wanted.schema->axes; a++)
+        if (wanted.joins[a] && a != axis)
             key.others = mix(key.others, spans[a].digest);
-    }
     tile_find(task, &key, len, (tile_shape){0});
 }
 
@@ -153,6 +166,37 @@ static void check_scalar_time(trm_task *task, const trm_batch *batch)
                         array->column->name, wanted.schema->path, batch->path, array->column->name);
 }
 
+static bool has_same_units(const trm_column *one, const trm_column *other)
+{
+    return strcmp(one->units ? one->units : "", other->units ? other->units : "") == 0;
+}
+
+/* NEMO's time_counter may be 0 in every file, while an auxiliary coordinate has the time. */
+static void check_counter(trm_task *task, const trm_batch *batch)
+{
+    const trm_axis *axis = wanted.schema->axis;
+    if (!batch->axes || wanted.is_collapsed[0] || trm_is_time(axis->name, axis->units) ||
+        spans[0].digest != span_of(axis, axis).digest)
+        return;
+    const char *names = trm_attribute(wanted.schema->column->attributes, "coordinates");
+    for (const trm_batch *first; (first = trm_next_named_array(task, 0, &names));) {
+        const char *name = first->column->name;
+        if (first->axes != 1 || reduction_axis(first->axis->name) != 0 ||
+            !trm_is_time(name, first->column->units))
+            continue;
+        const trm_batch *own = trm_private_array_of(task, batch, name);
+        bool are_numbers = own && own->rows && first->rows && own->column->type == TRM_COLUMN_F64 &&
+                           first->column->type == TRM_COLUMN_F64;
+        if (are_numbers && *own->column->f64 == *first->column->f64 &&
+            has_same_units(own->column, first->column))
+            continue;
+        trm_warning(task,
+                    "'%s' is the same in the inputs '%s' and '%s', so their times were combined: for a "
+                    "series give parts such as -p by=%s.year,%s.month [merged-times]",
+                    axis->name, wanted.schema->path, batch->path, name, name);
+    }
+}
+
 static void begin_file(trm_task *task, const trm_batch *batch)
 {
     for (size_t i = 0; i < wanted.aggregates; i++)
@@ -170,8 +214,10 @@ static void begin_file(trm_task *task, const trm_batch *batch)
         if (wanted.joins[a])
             spans[a] = span_of(own, first);
     }
-    if (names_axes && strcmp(batch->path, wanted.schema->path) != 0)
+    if (names_axes && strcmp(batch->path, wanted.schema->path) != 0) {
         check_scalar_time(task, batch);
+        check_counter(task, batch);
+    }
     noted_path = batch->path;
 }
 
@@ -184,45 +230,31 @@ const span *coverage_note(trm_task *task, const trm_batch *batch)
     for (size_t a = 0; a < batch->axes; a++)
         is_last &= batch->axis[a].first + batch->axis[a].count == batch->axis[a].size;
     for (size_t a = 0; a < batch->axes && is_last; a++)
-        if (wanted.joins[a])
+        if (wanted.joins[a] && !wanted.is_collapsed[a])
             emit_notes(task, batch->path, a);
     return spans;
 }
 
-static void report_overlap(trm_task *task, const note *own, bool is_same)
+static void check_join(trm_task *task, const note *own, bool is_same)
 {
     size_t a = be64toh(own->axis);
     const trm_axis *axis = &wanted.schema->axis[a];
-    bool keeps_all = wanted.kept == wanted.schema->axes && !wanted.by.parts;
-    if (is_same && keeps_all) /* to combine such files is all that the job does */
+    if (wanted.is_collapsed[a]) /* only in a resumed job of 0.4.0 */
+        return;
+    if (is_same && keeps_all())
         return;
     bool is_unknown = own->span.end == UINT64_MAX || previous.span.end == UINT64_MAX;
-    if (!wanted.is_collapsed[a] && is_unknown)
+    if (is_unknown)
         trm_refuse_input(task,
                          "inputs '%s' and '%s' cannot be joined along '%s', which has %s: add it to -p over, "
                          "or run the job on each",
                          previous.path, own->path, axis->name,
                          axis->has_coordinates ? "too many coordinates to compare" : "no coordinates");
-    if (!wanted.is_collapsed[a] && !is_same)
+    if (!is_same)
         trm_refuse_input(task,
                          "inputs '%s' and '%s' overlap along '%s', but their coordinates differ: cut or "
                          "convert one of them, or run the job on each",
                          previous.path, own->path, axis->name);
-    if (is_unknown)
-        trm_warning(task,
-                    "inputs '%s' and '%s' have too many coordinates of '%s' to check that they do not "
-                    "overlap [not-compared]",
-                    previous.path, own->path, axis->name);
-    else if (is_same)
-        trm_warning(
-            task,
-            "inputs '%s' and '%s' have the same coordinates, and the values of both were counted [overlap]",
-            previous.path, own->path);
-    else
-        trm_warning(task,
-                    "the ranges of inputs '%s' and '%s' overlap along '%s': if they share a step, it was "
-                    "counted twice [overlap]",
-                    previous.path, own->path, axis->name);
 }
 
 void coverage_check(trm_task *task, const void *key, size_t key_len)
@@ -244,7 +276,7 @@ void coverage_check(trm_task *task, const void *key, size_t key_len)
         sizes[be64toh(own.axis)] += be64toh(own.span.size);
     }
     if (is_same || (follows && be64toh(own.span.begin) <= be64toh(previous.span.end)))
-        report_overlap(task, &own, is_same);
+        check_join(task, &own, is_same);
     previous = own;
 }
 

@@ -11,12 +11,13 @@ typedef struct span {
 } span;
 
 /* `over` is the parameter. */
-void coverage_begin(const char *over);
+void coverage_begin(trm_task *task, const char *over);
 
 /* For map, once per batch. Returns the spans of its file, by axis, for the axes that join files. */
 const span *coverage_note(trm_task *task, const trm_batch *batch);
 
-/* For reduce, with each key below SECTION_AXES. Warns of files that overlap, or refuses them. */
+/* For reduce, with each key below SECTION_AXES. Refuses files that cannot be joined along a kept axis. The
+ * reader warns of steps that count twice. */
 void coverage_check(trm_task *task, const void *key, size_t key_len);
 
 /* After those keys, in the only partition: returns the size of the result's axis `k` over all files. */

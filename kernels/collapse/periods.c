@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "periods.h"
 
 #include <math.h>
@@ -10,52 +9,25 @@
 #define LEAP_YEARS_APART_MAX 8
 #define HOUR_S 3600
 
-const char *const date_part_names[DATE_PARTS] = {"year", "month", "season", "day", "hour"};
+/* From the lowest bits of a period upwards. */
+static const unsigned place_of[] = {[TRM_DATE_HOUR] = 0,
+                                    [TRM_DATE_DAY] = 1,
+                                    [TRM_DATE_SEASON] = 2,
+                                    [TRM_DATE_MONTH] = 3,
+                                    [TRM_DATE_YEAR] = 4};
 
 static struct {
     double time;
     uint64_t period;
 } remembered[REMEMBERED_STEPS];
 
-static date_part part_named(const char *name, size_t len)
-{
-    date_part part = 0;
-    while (part < DATE_PARTS &&
-           (strlen(date_part_names[part]) != len || memcmp(date_part_names[part], name, len) != 0))
-        part++;
-    return part;
-}
-
-const char *grouping_configure(grouping *self, const char *by)
-{
-    *self = (grouping){0};
-    while (*by) {
-        by += *by == '/';
-        const char *end = by + strcspn(by, ","), *dot = memrchr(by, '.', (size_t)(end - by));
-        date_part part = dot ? part_named(dot + 1, (size_t)(end - dot - 1)) : DATE_PARTS;
-        if (part == DATE_PARTS)
-            return "-p by takes time.year, time.season, time.month, time.day or time.hour: for other keys "
-                   "use the job group";
-        trm_string axis = {by, (size_t)(dot - by)};
-        if (self->parts && (axis.len != self->axis.len || memcmp(axis.data, self->axis.data, axis.len) != 0))
-            return "-p by takes parts of one axis: for several use the job group";
-        if (self->has[part])
-            return "-p by names a part twice: name it once";
-        self->axis = axis;
-        self->has[part] = true;
-        self->part[self->parts++] = part;
-        by = end + strspn(end, ", ");
-    }
-    return NULL;
-}
-
 /* A year's DJF is its January, February and December. */
-bool grouping_is_consecutive(const grouping *self)
+bool grouping_is_consecutive(const trm_periods *self)
 {
     const bool *has = self->has;
-    if (!has[YEAR] || (has[HOUR] && !has[DAY]))
+    if (!has[TRM_DATE_YEAR] || (has[TRM_DATE_HOUR] && !has[TRM_DATE_DAY]))
         return false;
-    return has[MONTH] || (!has[SEASON] && !has[DAY]);
+    return has[TRM_DATE_MONTH] || (!has[TRM_DATE_SEASON] && !has[TRM_DATE_DAY]);
 }
 
 void periods_begin(void)
@@ -64,33 +36,33 @@ void periods_begin(void)
         remembered[i].time = NAN;
 }
 
-uint64_t period_of_date(const grouping *by, trm_date date)
+static uint64_t period_of_time(const trm_periods *by, trm_task *task, const trm_axis *axis, double time)
 {
-    const int64_t value[DATE_PARTS] = {date.year, date.month, date.month % 12 / 3, date.day,
-                                       (int64_t)date.second / HOUR_S};
     uint64_t period = 0;
-    for (date_part part = 0; part < DATE_PARTS; part++) {
-        period <<= PART_BITS;
-        if (by->has[part])
-            period |= (uint64_t)value[part];
+    for (size_t i = 0; i < by->parts; i++) {
+        int64_t value = trm_private_date_part(task, axis, time, by->part[i]);
+        if (value < 0)
+            trm_refuse_input(task, "--dates moves a step of '%s' before the year 0: shift it forwards",
+                             axis->name);
+        period |= (uint64_t)value << PART_BITS * place_of[by->part[i]];
     }
     return period;
 }
 
-uint64_t period_of_step(const grouping *by, trm_task *task, const trm_axis *axis, uint64_t i)
+uint64_t period_of_step(const trm_periods *by, trm_task *task, const trm_axis *axis, uint64_t i)
 {
     size_t slot = (axis->first + i) % REMEMBERED_STEPS;
     if (remembered[slot].time != axis->at[i]) {
-        remembered[slot].period = period_of_date(by, trm_date_of(task, axis->attributes, axis->at[i]));
+        remembered[slot].period = period_of_time(by, task, axis, axis->at[i]);
         remembered[slot].time = axis->at[i];
     }
     return remembered[slot].period;
 }
 
-int64_t period_part(uint64_t period, date_part part)
+int64_t period_part(uint64_t period, trm_date_part part)
 {
-    period >>= PART_BITS * (HOUR - part);
-    if (part != YEAR)
+    period >>= PART_BITS * place_of[part];
+    if (part != TRM_DATE_YEAR)
         period %= 1u << PART_BITS;
     return (int64_t)period;
 }
@@ -98,30 +70,31 @@ int64_t period_part(uint64_t period, date_part part)
 trm_string period_season(uint64_t period)
 {
     static const char *const names[] = {"DJF", "MAM", "JJA", "SON"};
-    return (trm_string){names[period_part(period, SEASON)], 3};
+    return (trm_string){names[period_part(period, TRM_DATE_SEASON)], 3};
 }
 
-static int64_t year_with_all_days(trm_task *task, const trm_axis *axis, int64_t first)
+static int64_t year_with_all_days(const trm_axis *axis, int64_t first)
 {
     for (int64_t year = first; year < first + LEAP_YEARS_APART_MAX; year++) {
         double time = trm_private_time_of(axis->attributes, (trm_date){year, 2, 29, 0});
-        if (trm_date_of(task, axis->attributes, time).month == 2)
+        if (time < trm_private_time_of(axis->attributes, (trm_date){year, 3, 1, 0}))
             return year;
     }
     return first;
 }
 
-double period_time(const grouping *by, trm_task *task, const trm_axis *axis, uint64_t period, double first)
+double period_time(const trm_periods *by, trm_task *task, const trm_axis *axis, uint64_t period, double first)
 {
     trm_date date = trm_date_of(task, axis->attributes, first);
-    date.second = (double)(period_part(period, HOUR) * HOUR_S);
-    if (by->has[HOUR] && by->parts == 1)
+    date.second = (double)(period_part(period, TRM_DATE_HOUR) * HOUR_S);
+    if (by->has[TRM_DATE_HOUR] && by->parts == 1)
         return trm_private_time_of(axis->attributes, date);
-    if (by->has[YEAR])
-        date.year = period_part(period, YEAR);
-    else if (by->has[MONTH] && by->has[DAY])
-        date.year = year_with_all_days(task, axis, date.year);
-    date.month = by->has[MONTH] ? period_part(period, MONTH) : 1 + 3 * period_part(period, SEASON);
-    date.day = by->has[DAY] ? period_part(period, DAY) : 15;
+    if (by->has[TRM_DATE_YEAR])
+        date.year = period_part(period, TRM_DATE_YEAR);
+    else if (by->has[TRM_DATE_MONTH] && by->has[TRM_DATE_DAY])
+        date.year = year_with_all_days(axis, date.year);
+    date.month = by->has[TRM_DATE_MONTH] ? period_part(period, TRM_DATE_MONTH)
+                                         : 1 + 3 * period_part(period, TRM_DATE_SEASON);
+    date.day = by->has[TRM_DATE_DAY] ? period_part(period, TRM_DATE_DAY) : 15;
     return trm_private_time_of(axis->attributes, date);
 }

@@ -109,14 +109,6 @@ static void name_aggregates(trm_task *task)
     }
 }
 
-/* An axis in a group also goes by its name without the group. */
-static bool is_called(const trm_axis *axis, const char *name, size_t len)
-{
-    size_t own = strlen(axis->name);
-    return own >= len && !memcmp(axis->name + own - len, name, len) &&
-           (own == len || axis->name[own - len - 1] == '/');
-}
-
 static void collapse_axis(trm_task *task, const char *name, size_t len)
 {
     const trm_batch *schema = wanted.schema;
@@ -125,7 +117,7 @@ static void collapse_axis(trm_task *task, const char *name, size_t len)
     for (size_t a = 0; a < schema->axes; a++) {
         size_t used = strlen(list);
         snprintf(list + used, sizeof list - used, "%s%s", a ? "," : "", schema->axis[a].name);
-        if (is_called(&schema->axis[a], name, len))
+        if (trm_axis_is_called(&schema->axis[a], name, len))
             found = wanted.is_collapsed[a] = true;
     }
     if (found || !strcmp(name, "none"))
@@ -155,10 +147,10 @@ size_t reduction_axis(const char *name)
 static size_t find_grouped_axis(trm_task *task)
 {
     const trm_batch *schema = wanted.schema;
-    trm_string name = wanted.by.axis;
-    for (size_t a = 0; a < schema->axes; a++)
-        if (is_called(&schema->axis[a], name.data, name.len) && schema->axis[a].has_coordinates)
-            return a;
+    trm_string name = wanted.by.time;
+    size_t a = trm_private_axis_of_periods(task);
+    if (a != NO_AXIS)
+        return a;
     trm_refuse_input(task,
                      "'%s' of input '%s' has no axis '%.*s' with coordinates: give -p by an axis of time "
                      "that `trireme describe` shows, or use the job group",

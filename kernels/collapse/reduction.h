@@ -21,7 +21,7 @@ typedef struct reduction {
     operation operation[AGGREGATES_MAX];
     weighting weighting;     /* by value or cosine: of the column after those */
     const char *named_sizes; /* by size: the array that has them, or NULL */
-    grouping by;
+    trm_periods by;
     bool has_frame; /* -p cf */
     /* The rest is valid for one task. */
     const trm_batch *schema;

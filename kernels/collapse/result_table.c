@@ -7,15 +7,19 @@
 #include <string.h>
 #include <trireme_private.h>
 
-#define FIELDS_MAX (DATE_PARTS + TRM_AXES_MAX + AGGREGATES_MAX)
+#define SPELLING_BYTES 48u /* of a number or a date */
+_Static_assert(SPELLING_BYTES > TRM_NUMBER_BYTES, "a number may get one more digit");
+#define FIELDS_MAX (TRM_DATE_PARTS + TRM_AXES_MAX + AGGREGATES_MAX)
 
 typedef struct spelling {
     double number;
     size_t len;
-    char text[TRM_NUMBER_BYTES + 1];
+    char text[SPELLING_BYTES];
 } spelling;
 
 static spelling inner[TILE_CELLS + TRM_AXES_MAX]; /* along the axes that every tile spans */
+
+static bool has_dates[TRM_AXES_MAX]; /* by axis of the result */
 
 static trm_field field_of(const char *text)
 {
@@ -30,22 +34,25 @@ static size_t further_fields(void)
 
 const char *table_header(trm_task *task)
 {
-    char name[DATE_PARTS][NAME_BYTES + sizeof ".season"];
+    char name[TRM_DATE_PARTS][NAME_BYTES + sizeof ".season"];
     trm_field row[FIELDS_MAX], *field = row + further_fields();
     for (size_t k = 0; k < wanted.kept; k++)
         field[k] = field_of(wanted.schema->axis[wanted.kept_axis[k]].name);
     for (size_t i = 0; i < wanted.aggregates; i++)
         field[wanted.kept + i] = field_of(wanted.name[i]);
     for (size_t i = 0; i < wanted.by.parts; i++) {
-        snprintf(name[i], sizeof name[i], "%.*s.%s", (int)wanted.by.axis.len, wanted.by.axis.data,
-                 date_part_names[wanted.by.part[i]]);
+        snprintf(name[i], sizeof name[i], "%.*s.%s", (int)wanted.by.time.len, wanted.by.time.data,
+                 trm_date_part_ending(wanted.by.part[i]) + 1);
         row[i] = field_of(name[i]);
     }
     return trm_join(task, row, further_fields() + wanted.kept + wanted.aggregates).data;
 }
 
-static const char *type_of_axis(const trm_axis *axis)
+static const char *type_of_axis(trm_task *task, const trm_axis *axis)
 {
+    const char *dates = trm_private_date_type(task, axis);
+    if (dates)
+        return dates;
     if (axis->label)
         return "text";
     return axis->has_coordinates ? "double" : "int64";
@@ -56,10 +63,10 @@ void table_set_types(trm_task *task)
     if (!trm_private_has_types(task))
         return;
     for (size_t i = 0; i < wanted.by.parts; i++)
-        trm_private_add_column(task, wanted.by.part[i] == SEASON ? "text" : "int64", 0, 0);
+        trm_private_add_column(task, wanted.by.part[i] == TRM_DATE_SEASON ? "text" : "int64", 0, 0);
     for (size_t k = 0; k < wanted.kept; k++)
         if (wanted.kept_axis[k] != wanted.grouped)
-            trm_private_add_column(task, type_of_axis(&wanted.schema->axis[wanted.kept_axis[k]]), 0, 0);
+            trm_private_add_column(task, type_of_axis(task, &wanted.schema->axis[wanted.kept_axis[k]]), 0, 0);
     for (size_t i = 0; i < wanted.aggregates; i++)
         trm_private_add_column(task, wanted.operation[i] == COUNT ? "int64" : "double", 0, 0);
 }
@@ -71,11 +78,14 @@ void table_begin(trm_task *task)
     for (size_t k = 0; k < wanted.kept; k++) {
         const trm_axis *axis = &wanted.schema->axis[wanted.kept_axis[k]];
         const char *calendar = trm_attribute(axis->attributes, "calendar");
-        if (wanted.kept_axis[k] != wanted.grouped && axis->units && trm_is_time(axis->name, axis->units))
+        if (wanted.kept_axis[k] == wanted.grouped)
+            continue;
+        has_dates[k] = trm_private_date_type(task, axis);
+        if (!has_dates[k] && axis->units && trm_is_time(axis->name, axis->units))
             trm_warning(task,
-                        "the column '%s' counts %s, in the %s calendar; --format netcdf keeps that with the "
-                        "result, and -p by gives parts of dates [lost-metadata]",
-                        axis->name, axis->units, calendar ? calendar : "standard");
+                        "the column '%s' counts %s, in the %s calendar; --column-types '%s:timestamp(3)' "
+                        "writes dates [bare-times]",
+                        axis->name, axis->units, calendar ? calendar : "standard", axis->name);
     }
 }
 
@@ -91,12 +101,25 @@ static trm_field spell(trm_task *task, spelling *last, double number)
     return (trm_field){.data = last->text, .len = last->len};
 }
 
+static trm_field spell_date(trm_task *task, spelling *last, const trm_axis *axis, double time)
+{
+    if (!last->len || last->number != time) {
+        trm_string text = trm_private_date_text(task, axis, time);
+        assert(text.len <= sizeof last->text);
+        *last = (spelling){.number = time, .len = text.len};
+        memcpy(last->text, text.data, text.len);
+    }
+    return (trm_field){.data = last->text, .len = last->len};
+}
+
 /* `at` is a coordinate or an index of the result's axis `k`. */
 static trm_field spell_place(trm_task *task, spelling *last, size_t k, double at)
 {
     const trm_string *label = wanted.schema->axis[wanted.kept_axis[k]].label;
     if (label)
         return (trm_field){.data = label[(size_t)at].data, .len = label[(size_t)at].len};
+    if (has_dates[k])
+        return spell_date(task, last, &wanted.schema->axis[wanted.kept_axis[k]], at);
     return spell(task, last, at);
 }
 
@@ -116,9 +139,9 @@ static trm_field spell_inner(trm_task *task, spelling *own, size_t k, uint32_t i
 
 static void spell_period(trm_task *task, trm_field *out, uint64_t period)
 {
-    static spelling parts[DATE_PARTS];
+    static spelling parts[TRM_DATE_PARTS];
     for (size_t i = 0; i < wanted.by.parts; i++) {
-        if (wanted.by.part[i] == SEASON)
+        if (wanted.by.part[i] == TRM_DATE_SEASON)
             out[i] = field_of(period_season(period).data);
         else
             out[i] = spell(task, &parts[i], (double)period_part(period, wanted.by.part[i]));

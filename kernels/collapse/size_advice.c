@@ -155,52 +155,10 @@ static void advise_on_areas(trm_task *task, const trm_column *column, bool has_w
                     column->name);
 }
 
-/* A model may date January's mean on the first of February. */
-static void advise_on_stamps(trm_task *task, size_t a)
-{
-    const trm_axis *axis = &wanted.schema->axis[a];
-    if (!edges_end_at_stamps(task, a))
-        return;
-    const trm_batch *bounds = edges_find(task, wanted.schema, a, "bounds");
-    for (uint64_t i = 0; i < axis->size && i < CELLS_EXAMINED_MAX; i++) {
-        double edges[1][2];
-        edges_read(task, edges, wanted.schema, a, bounds, i, 1);
-        double middle = (edges[0][0] + edges[0][1]) / 2;
-        if (isnan(middle) || period_of_date(&wanted.by, trm_date_of(task, axis->attributes, middle)) ==
-                                 period_of_step(&wanted.by, task, axis, i))
-            continue;
-        trm_warning(task,
-                    "input '%s' dates the steps of '%s' at their end, so -p by counts some in the next "
-                    "period: move the times first, as with `cdo shifttime` [time-stamps]",
-                    wanted.schema->path, axis->name);
-        return;
-    }
-}
-
-/* The reader does this for the parts that it computes itself (coarse_times.h). */
-static void advise_on_floats(trm_task *task, const trm_axis *axis)
-{
-    for (uint64_t i = 0; axis->is_float32 && axis->at && i < axis->size && i < CELLS_EXAMINED_MAX; i++) {
-        double latest = (axis->at[i] + nextafterf((float)axis->at[i], INFINITY)) / 2;
-        if (period_of_date(&wanted.by, trm_date_of(task, axis->attributes, latest)) ==
-            period_of_step(&wanted.by, task, axis, i))
-            continue;
-        trm_warning(task,
-                    "input '%s' stores '%s' as floats, so -p by counts some steps in the period before: "
-                    "give it exact times, as with `cdo settaxis` [time-stamps]",
-                    wanted.schema->path, axis->name);
-        return;
-    }
-}
-
 void size_advice_give(trm_task *task)
 {
     size_t weighted = reduction_find_weighted(), sum = reduction_find(SUM);
     bool has_warned = false;
-    if (wanted.by.parts) {
-        advise_on_stamps(task, wanted.grouped);
-        advise_on_floats(task, &wanted.schema->axis[wanted.grouped]);
-    }
     if (wanted.weighting && sum < wanted.aggregates && reduction_find(INTEGRAL) == wanted.aggregates)
         trm_warning(task, "-p weight does not apply to %s: -p integral gives the weighted sum [no-weights]",
                     wanted.name[sum]);
@@ -244,7 +202,7 @@ void size_advice_note(trm_task *task, const trm_batch *batch)
             return;
     if (wanted.weighting && wanted.weighting != BY_COSINE)
         return;
-    if (reduction_find_weighted() == wanted.aggregates || wanted.by.has[MONTH])
+    if (reduction_find_weighted() == wanted.aggregates || wanted.by.has[TRM_DATE_MONTH])
         return;
     for (size_t a = 0; a < batch->axes; a++) {
         const trm_axis *axis = &wanted.schema->axis[a];

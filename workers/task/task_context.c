@@ -1,6 +1,7 @@
 #include "workers/task/task_context.h"
 
 #include "jobs/plan/starts.h"
+#include "workers/input/dates/dating.h"
 #include "workers/task/rounds/driver_process.h"
 #include "workers/task/task_memory.h"
 
@@ -208,6 +209,8 @@ static trm_status take_stage(trm_attempt *self, uint32_t number)
 
 trm_status trm_attempt_begin(trm_attempt **out, trm_executor_env *env, const trm_order *order, trm_err *err)
 {
+    if (trm_dating_begin(&env->spec->dates, err) != TRM_OK)
+        return TRM_EINPUT; /* another host may have the zone */
     static pthread_once_t once = PTHREAD_ONCE_INIT;
     trm_status status = env->attempt ? TRM_OK : create(env, err);
     if (status != TRM_OK)

@@ -113,6 +113,11 @@ static trm_status read_where(void *target, const trm_option *option, const char 
     return trm_conditions_add(&((trm_options *)target)->spec, value, err);
 }
 
+static trm_status read_dates(void *target, const trm_option *option, const char *value, trm_err *err)
+{
+    return trm_date_choice_parse(&((trm_options *)target)->spec.dates, value, err);
+}
+
 static trm_status read_beside(void *target, const trm_option *option, const char *value, trm_err *err)
 {
     trm_spec *spec = &((trm_options *)target)->spec;
@@ -254,6 +259,10 @@ static const trm_option rows[] = {
      "<= > >=. "
      "Dates are written as in 'time>=2000-01-01', and their parts as in time.month=1.",
      .taken_by = TRM_IN_RUN | TRM_IN_TEST, .group = TRM_GROUP_INPUT, .is_common = true, .is_frozen = true},
+    {0, "dates", "HOW", read_dates, 0, 0, 0,
+     "Take dates in a time zone such as Europe/Berlin [UTC], at the 'middle' of each step's bounds, or with "
+     "years and months shifted, as by +1month for whole winters. It takes a list with commas.",
+     .taken_by = TRM_IN_RUN | TRM_IN_TEST, .group = TRM_GROUP_INPUT},
     {0, "beside", "FILES", read_beside, 0, 0, 0,
      "Read the arrays of these files as if the inputs held them; may be repeated. Cells are matched by their "
      "coordinates. FILES is one file, or a series in time as a quoted pattern, a directory or an @LIST.",

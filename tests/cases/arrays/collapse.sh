@@ -106,7 +106,7 @@ case_labels_of_the_first_axis_may_differ_unless_it_is_kept() {
         trireme run group -p by=site -p sum=v --partitions 1 a.nc b.nc -o -
     cp a.nc c.nc
     prints 'x,sum_v\n0,6\n' collapse -p over=site -p sum=v a.nc c.nc
-    says 'same coordinates'
+    says 'counted twice'
 }
 
 case_files_that_overlap_are_reported() {
@@ -118,7 +118,7 @@ case_files_that_overlap_are_reported() {
     says "b\.nc.*c\.nc.*overlap along 'time'"
     cp a.nc c.nc
     prints 'time,sum_tas\n0,18\n' collapse -p over=lat -p sum=tas a.nc c.nc
-    says 'same coordinates'
+    says 'counted twice'
 }
 
 case_an_array_with_gaps_is_refused() {

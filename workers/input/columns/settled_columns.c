@@ -107,7 +107,6 @@ static bool is_filtered_as_text(const trm_settled *self, uint32_t number)
 
 static trm_status declare(trm_settled *self, uint32_t number, const trm_stored_column *type, trm_err *err)
 {
-    static const char *const proleptic[] = {"calendar", "proleptic_gregorian", NULL};
     trm_column *column = &self->column[number];
     if (trm_is_number_type(type) && is_filtered_as_text(self, number))
         return trm_err_set(err, TRM_ETEXT,
@@ -121,8 +120,7 @@ static trm_status declare(trm_settled *self, uint32_t number, const trm_stored_c
     it->casts = it->cast.is_declared = true;
     if (it->scale.kind != TRM_INSTANT || type->type < TRM_COLUMN_DATE)
         return TRM_OK;
-    it->scale = trm_time_scale_of(&(trm_column){
-        .type = TRM_COLUMN_I64, .units = "milliseconds since 1970-01-01", .attributes = proleptic});
+    it->scale = trm_time_scale_of_timestamps();
     it->cast.from_milliseconds = true;
     column->units = NULL;
     if (!set_attributes(it, &column->attributes, (const char *[]){"units", NULL, "calendar", NULL}))

@@ -26,6 +26,13 @@ trm_time_scale trm_time_scale_of(const trm_column *column)
     return self;
 }
 
+trm_time_scale trm_time_scale_of_timestamps(void)
+{
+    static const char *const proleptic[] = {"calendar", "proleptic_gregorian", NULL};
+    return trm_time_scale_of(&(trm_column){
+        .type = TRM_COLUMN_I64, .units = "milliseconds since 1970-01-01", .attributes = proleptic});
+}
+
 trm_column trm_axis_as_column(const trm_axis *axis)
 {
     return (trm_column){.name = axis->name,

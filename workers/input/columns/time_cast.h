@@ -18,6 +18,7 @@ typedef struct trm_time_scale {
 
 /* Accepts any column. */
 trm_time_scale trm_time_scale_of(const trm_column *column);
+trm_time_scale trm_time_scale_of_timestamps(void); /* milliseconds since 1970 */
 /* Returns an axis's `count` coordinates as a column. */
 trm_column trm_axis_as_column(const trm_axis *axis);
 bool trm_is_same_scale(const trm_time_scale *one, const trm_time_scale *other);

@@ -1,7 +1,9 @@
 /* See type_cast.h. Except between binary numbers, a value goes through its text. */
 #include "workers/input/columns/type_cast.h"
 
+#include "jobs/model/civil_dates.h"
 #include "jobs/output/cell_text.h"
+#include "workers/input/dates/dating.h"
 #include "workers/input/typed/value_text.h"
 
 #include <ctype.h>
@@ -41,8 +43,15 @@ static size_t write_fixed(char room[TEXT_BYTES], const trm_column *column, size_
     return trm_value_text(room, column, row, false);
 }
 
-static size_t write_timestamp(char room[TEXT_BYTES], int64_t time, uint32_t scale, uint32_t as)
+static size_t write_timestamp(char room[TEXT_BYTES], int64_t time, uint32_t scale, bool is_utc, uint32_t as)
 {
+    int64_t second = trm_powers_of_ten[scale], seconds = trm_take_whole(&(int64_t){time}, second),
+            offset_s = 0;
+    if (is_utc != (as == TRM_COLUMN_UTC))
+        offset_s = is_utc ? trm_dating_offset_s(seconds) : -trm_dating_offset_of_local_s(seconds);
+    int64_t moved;
+    if (!__builtin_add_overflow(time, offset_s * second, &moved))
+        time = moved;
     trm_column one = {.type = as == TRM_COLUMN_UTC ? as : TRM_COLUMN_TIMESTAMP, .scale = scale, .i64 = &time};
     size_t len = trm_value_text(room, &one, 0, false);
     room[len] = 0;
@@ -58,11 +67,11 @@ static trm_string text_of(const trm_type_cast *self, char room[TEXT_BYTES], cons
     if (column->type == TRM_COLUMN_TEXT)
         return column->text[row];
     if (self->from_milliseconds && !is_real)
-        len = write_timestamp(room, column->i64[row], 3, to);
+        len = write_timestamp(room, column->i64[row], 3, true, to);
     else if (self->from_milliseconds && fabs(column->f64[row]) < 0x1p62)
-        len = write_timestamp(room, llrint(column->f64[row]), 3, to);
+        len = write_timestamp(room, llrint(column->f64[row]), 3, true, to);
     else if (column->type >= TRM_COLUMN_TIMESTAMP && to >= TRM_COLUMN_DATE && self->is_declared)
-        len = write_timestamp(room, column->i64[row], column->scale, to);
+        len = write_timestamp(room, column->i64[row], column->scale, column->type == TRM_COLUMN_UTC, to);
     else if (is_real && to != TRM_COLUMN_F64 && trm_is_number_type(&self->to))
         len = write_fixed(room, column, row, self->to.scale);
     else if (column->type == TRM_COLUMN_BOOL && trm_is_number_type(&self->to))
@@ -199,6 +208,9 @@ trm_status trm_type_cast_apply(trm_type_cast *self, trm_column *column, size_t r
 {
     if (column->type == TRM_COLUMN_LIST || keeps_values(self, column))
         return TRM_OK;
+    if (self->to.type >= TRM_COLUMN_DATE && self->to.type != TRM_COLUMN_UTC &&
+        trm_attribute(column->attributes, "zone"))
+        trm_dating_doubt();
     bool is_text = self->to.type == TRM_COLUMN_TEXT;
     size_t bytes = (rows + 1) * (is_text ? sizeof(trm_string) : sizeof(uint64_t));
     trm_writer_reset(&self->values);

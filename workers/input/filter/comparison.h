@@ -33,7 +33,8 @@ typedef struct trm_comparison {
     trm_i128 least, most; /* the range for integers and parts */
     double low, high;     /* and for doubles and numerals */
     trm_numeral numeral;
-    trm_moment moment;
+    trm_moment moment;      /* as it is written */
+    trm_moment for_text[2]; /* settled, for cells without and with a zone */
     trm_part_reader parts;
 } trm_comparison;
 

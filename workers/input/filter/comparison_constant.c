@@ -62,7 +62,8 @@ static const char *take_cf_time(trm_comparison *self, const trm_time_units *unit
     long double seconds;
     if (!trm_time_since_origin(&seconds, self->moment.date, units))
         return NEEDS_DAY;
-    long double ns = roundl(seconds * TRM_SECOND_NS) + (long double)self->moment.clock_ns;
+    long double ns =
+        roundl(seconds * TRM_SECOND_NS) + (long double)trm_moment_in(self->moment, true).clock_ns;
     long double slack_ns = units->unit_ns >= TRM_SECOND_NS ? HALF_MS_NS : 0;
     take_quotient(self, (trm_i128)ns, (trm_i128)units->unit_ns);
     self->low = (double)((ns - slack_ns) / units->unit_ns);
@@ -113,7 +114,8 @@ static const char *take_date(trm_comparison *self)
         return NEEDS_DATE;
     if (!trm_days_since_1970(&days, self->moment.date))
         return NEEDS_DAY;
-    take_ns(self, (trm_i128)days * TRM_DAY_NS + self->moment.clock_ns);
+    take_ns(self,
+            (trm_i128)days * TRM_DAY_NS + trm_moment_in(self->moment, self->type == TRM_COLUMN_UTC).clock_ns);
     return NULL;
 }
 
@@ -150,6 +152,16 @@ static const char *take_part(trm_comparison *self)
     return "seasons: give DJF, MAM, JJA or SON";
 }
 
+static bool take_date_for_text(trm_comparison *self)
+{
+    bool is_date = trm_moment_read(&self->moment, self->where->constant);
+    for (int in_utc = 0; is_date && in_utc < 2; in_utc++) {
+        self->for_text[in_utc] = trm_moment_in(self->moment, in_utc);
+        is_date = trm_moment_settle(&self->for_text[in_utc]);
+    }
+    return is_date;
+}
+
 static const char *take_text(trm_comparison *self, const trm_column *column)
 {
     const trm_where *where = self->where;
@@ -161,7 +173,7 @@ static const char *take_text(trm_comparison *self, const trm_column *column)
     self->how = TRM_COMPARE_BYTES;
     if (where->is_quoted)
         return NULL;
-    if (trm_moment_read_in_utc(&self->moment, where->constant))
+    if (take_date_for_text(self))
         self->how = TRM_COMPARE_DATES;
     else if ((self->is_untyped || trm_where_orders(where)) && read_double(self))
         self->how = TRM_COMPARE_NUMERALS;

@@ -1,6 +1,7 @@
 /* Compares values with a prepared constant: see comparison.h. */
 #include "workers/input/filter/comparison.h"
 
+#include "workers/input/dates/dating.h"
 #include "workers/input/table_cells.h"
 
 #include <assert.h>
@@ -87,14 +88,27 @@ static int64_t rank_of(trm_date date)
     return date.year * 10000 + date.month * 100 + date.day;
 }
 
+static trm_relation of_moment(const trm_comparison *self, const trm_moment *moment)
+{
+    const trm_moment *constant = &self->for_text[moment->has_zone];
+    int64_t more = rank_of(moment->date) - rank_of(constant->date);
+    return of_difference(more ? more : moment->clock_ns - constant->clock_ns);
+}
+
 static trm_relation of_date(const trm_comparison *self, trm_field cell)
 {
     trm_moment moment;
     cell = trm_cell_bare(cell);
-    if (!trm_moment_read_in_utc(&moment, cell))
+    if (!trm_moment_read(&moment, cell) || !trm_moment_settle(&moment))
         return of_other_kind(self, cell);
-    int64_t more = rank_of(moment.date) - rank_of(self->moment.date);
-    return of_difference(more ? more : moment.clock_ns - self->moment.clock_ns);
+    trm_relation relation = of_moment(self, &moment);
+    if (!moment.offset_ns || self->moment.has_zone)
+        return relation;
+    const unsigned accepts = self->where->accepts;
+    moment.clock_ns += moment.offset_ns;
+    if (trm_moment_settle(&moment) && !(of_moment(self, &moment) & accepts) != !(relation & accepts))
+        trm_dating_doubt();
+    return relation;
 }
 
 trm_relation trm_comparison_of_text(const trm_comparison *self, trm_field cell)

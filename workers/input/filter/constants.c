@@ -120,11 +120,14 @@ static bool take_clock(scanner *self, int64_t *ns)
     return true;
 }
 
-static bool take_zone(scanner *self, int64_t *ns)
+static bool take_zone(scanner *self, trm_moment *out)
 {
     int64_t hours, minutes = 0;
-    if (self->at == self->end || take(self, 'Z'))
+    out->has_zone = self->at < self->end;
+    if (!out->has_zone || take(self, 'Z'))
         return true;
+    if (take(self, ' '))
+        return take(self, 'U') && take(self, 'T') && take(self, 'C');
     if (has_digit(self))
         return false;
     int sign = take_sign(self);
@@ -132,7 +135,8 @@ static bool take_zone(scanner *self, int64_t *ns)
         return false;
     if ((take(self, ':') || has_digit(self)) && !take_number(self, &minutes, 2, 59))
         return false;
-    *ns -= sign * (hours * 60 + minutes) * 60 * TRM_SECOND_NS;
+    out->offset_ns = sign * (hours * 60 + minutes) * 60 * TRM_SECOND_NS;
+    out->clock_ns -= out->offset_ns;
     return true;
 }
 
@@ -146,7 +150,7 @@ bool trm_moment_read(trm_moment *self, trm_field text)
         !take_number(&rest, &date->day, 2, 31))
         return false;
     bool has_clock = take(&rest, 'T') || take(&rest, ' ');
-    if (has_clock && !(take_clock(&rest, &self->clock_ns) && take_zone(&rest, &self->clock_ns)))
+    if (has_clock && !(take_clock(&rest, &self->clock_ns) && take_zone(&rest, self)))
         return false;
     return date->month && date->day && rest.at == rest.end;
 }

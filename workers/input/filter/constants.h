@@ -26,11 +26,14 @@ void trm_numeral_round(const trm_numeral *self, trm_i128 *up, trm_i128 *down, un
 
 /* Only a calendar can tell whether the month has that day. */
 typedef struct trm_moment {
-    trm_date date;    /* without `second` */
-    int64_t clock_ns; /* since that day's midnight in UTC: with a time zone, it may lie outside the day */
+    trm_date date;     /* without `second` */
+    int64_t clock_ns;  /* since that day's midnight in UTC: with a time zone, it may lie outside the day */
+    int64_t offset_ns; /* of that zone */
+    bool has_zone;
 } trm_moment;
 
-/* Reads 2000-01-31, which may go on with T or a space and a time of day, and then Z, +01 or +01:00. */
+/* Reads 2000-01-31, which may go on with T or a space and a time of day, and then Z, " UTC", +01 or +01:00.
+ */
 bool trm_moment_read(trm_moment *self, trm_field text);
 /* Reads 06:30, 06:30:15 or 06:30:15.25. */
 bool trm_time_of_day_read(int64_t *ns, trm_field text);

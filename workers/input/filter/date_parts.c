@@ -1,6 +1,7 @@
 /* See date_parts.h. */
 #include "workers/input/filter/date_parts.h"
 
+#include "workers/input/dates/dating.h"
 #include "workers/input/table_cells.h"
 #include "jobs/model/civil_dates.h"
 #include "workers/input/typed/value_text.h"
@@ -9,17 +10,16 @@
 #include <math.h>
 #include <stdio.h>
 
-#define SPELLED_MIN (-1) /* a time zone may move a year of four digits by one */
+#define DAY_S 86400
+#define SPELLED_MIN (-1) /* a time zone or a shift may move a year of four digits by one */
 #define SPELLED_MAX 10000
-
-static const char *const endings[] = {"", ".year", ".month", ".day", ".hour", ".season"};
 
 trm_date_part trm_date_part_take(trm_field *name)
 {
     for (trm_date_part part = TRM_DATE_YEAR; part <= TRM_DATE_SEASON; part++) {
-        size_t len = strlen(endings[part]);
+        size_t len = strlen(trm_date_part_ending(part));
         if (name->len <= len || name->len >= TRM_DERIVED_NAME_BYTES ||
-            memcmp(name->data + name->len - len, endings[part], len) != 0)
+            memcmp(name->data + name->len - len, trm_date_part_ending(part), len) != 0)
             continue;
         name->len -= len;
         return part;
@@ -31,9 +31,9 @@ static int64_t part_of(trm_date_part part, trm_date date, int64_t clock_s)
 {
     switch (part) {
     case TRM_DATE_YEAR:
-        return date.year;
+        return trm_dating_shift(date).year;
     case TRM_DATE_MONTH:
-        return date.month;
+        return trm_dating_shift(date).month;
     case TRM_DATE_DAY:
         return date.day;
     case TRM_DATE_HOUR:
@@ -45,25 +45,53 @@ static int64_t part_of(trm_date_part part, trm_date date, int64_t clock_s)
 
 /* ---- Text ---------------------------------------------------------------------------------------------- */
 
-bool trm_moment_read_in_utc(trm_moment *out, trm_field text)
+bool trm_moment_settle(trm_moment *self)
 {
-    if (!trm_moment_read(out, text))
-        return false;
-    int64_t days, more = trm_take_whole(&out->clock_ns, TRM_DAY_NS);
+    int64_t days, more = trm_take_whole(&self->clock_ns, TRM_DAY_NS);
     if (!more)
         return true;
-    if (!trm_days_since_1970(&days, out->date))
+    if (!trm_days_since_1970(&days, self->date))
         return false;
-    out->date = trm_civil_date(days + more);
+    self->date = trm_civil_date(days + more);
     return true;
+}
+
+static int64_t seconds_of(trm_moment moment)
+{
+    int64_t days = trm_civil_days(moment.date.year, moment.date.month, moment.date.day);
+    return days * DAY_S + trm_take_whole(&moment.clock_ns, TRM_SECOND_NS);
+}
+
+trm_moment trm_moment_in(trm_moment moment, bool in_utc)
+{
+    if (!trm_dating_is_local() || moment.has_zone == in_utc)
+        return moment;
+    if (in_utc)
+        moment.clock_ns -= trm_dating_offset_of_local_s(seconds_of(moment)) * TRM_SECOND_NS;
+    else
+        moment.clock_ns += trm_dating_offset_s(seconds_of(moment)) * TRM_SECOND_NS;
+    moment.has_zone = in_utc;
+    return moment;
+}
+
+static int64_t part_of_moment(trm_date_part part, trm_moment moment)
+{
+    return trm_moment_settle(&moment) ? part_of(part, moment.date, moment.clock_ns / TRM_SECOND_NS)
+                                      : TRM_DATE_INVALID;
 }
 
 int64_t trm_date_part_of_text(trm_date_part part, trm_field text)
 {
     trm_moment moment;
-    if (trm_moment_read_in_utc(&moment, trm_cell_bare(text)))
-        return part_of(part, moment.date, moment.clock_ns / TRM_SECOND_NS);
-    return trm_field_is_null(&text) ? TRM_DATE_MISSING : TRM_DATE_INVALID;
+    if (!trm_moment_read(&moment, trm_cell_bare(text)))
+        return trm_field_is_null(&text) ? TRM_DATE_MISSING : TRM_DATE_INVALID;
+    if (!moment.has_zone)
+        return part_of_moment(part, moment);
+    int64_t value = part_of_moment(part, trm_moment_in(moment, false));
+    moment.clock_ns += moment.offset_ns;
+    if (moment.offset_ns && value != part_of_moment(part, moment))
+        trm_dating_doubt();
+    return value;
 }
 
 trm_string trm_date_part_text(trm_date_part part, int64_t value)
@@ -113,7 +141,19 @@ trm_status trm_part_reader_init(trm_part_reader *self, trm_date_part part, const
     return trm_err_set(err, TRM_ETEXT,
                        "'%.100s' of input '%s' has no %s: that needs dates, or units such as 'days since "
                        "2000-01-01' in a known calendar",
-                       column->name, path, endings[part]);
+                       column->name, path, trm_date_part_ending(part));
+}
+
+bool trm_time_local_date(trm_date *out, double time, const trm_time_units *units)
+{
+    if (!trm_time_date(out, time, units))
+        return false;
+    if (!trm_dating_is_local())
+        return true;
+    trm_time_units local = *units;
+    local.origin_s +=
+        trm_dating_offset_s(trm_civil_days(out->year, out->month, out->day) * DAY_S + (int64_t)out->second);
+    return trm_time_date(out, time, &local);
 }
 
 static int64_t part_of_time(const trm_part_reader *self, double time)
@@ -121,15 +161,17 @@ static int64_t part_of_time(const trm_part_reader *self, double time)
     trm_date date;
     if (isnan(time))
         return TRM_DATE_MISSING;
-    if (!trm_time_date(&date, time, &self->units))
+    if (!trm_time_local_date(&date, time, &self->units))
         return TRM_DATE_INVALID;
     return part_of(self->part, date, (int64_t)date.second);
 }
 
-static int64_t part_of_timestamp(trm_date_part part, int64_t value, unsigned scale)
+static int64_t part_of_timestamp(trm_date_part part, int64_t value, const trm_column *column)
 {
-    int64_t seconds = trm_take_whole(&value, trm_powers_of_ten[scale]);
-    int64_t days = trm_take_whole(&seconds, TRM_DAY_NS / TRM_SECOND_NS);
+    int64_t seconds = trm_take_whole(&value, trm_powers_of_ten[column->scale]);
+    if (column->type == TRM_COLUMN_UTC)
+        seconds += trm_dating_offset_s(seconds);
+    int64_t days = trm_take_whole(&seconds, DAY_S);
     return part_of(part, trm_civil_date(days), seconds);
 }
 
@@ -150,7 +192,7 @@ int64_t trm_part_reader_at(const trm_part_reader *self, const trm_column *column
     case TRM_COLUMN_DATE:
         return part_of(self->part, trm_civil_date(column->i64[row]), 0);
     default:
-        return part_of_timestamp(self->part, column->i64[row], column->scale);
+        return part_of_timestamp(self->part, column->i64[row], column);
     }
 }
 
@@ -167,7 +209,7 @@ trm_status trm_part_reader_refuse(const trm_part_reader *self, const trm_column 
                        "'%.100s' of input '%s' has \"%.*s\", which is no date like 2000-01-31, so it has no "
                        "%s: correct the input, or name another column",
                        column->name, self->path, text.len < 80 ? (int)text.len : 80, text.data,
-                       endings[self->part]);
+                       trm_date_part_ending(self->part));
 }
 
 /* Many cells in turn have the same time. */

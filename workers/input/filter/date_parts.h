@@ -3,6 +3,7 @@
 #define TRM_WORKERS_INPUT_DATE_PARTS_H
 
 #include "runtime/base/bytes.h"
+#include "jobs/trireme_private.h"
 #include "runtime/base/status.h"
 #include "workers/input/filter/constants.h"
 #include "workers/input/typed/time_units.h"
@@ -12,15 +13,6 @@
 #define TRM_SEASONS 4
 #define TRM_DATE_MISSING INT64_MIN /* two results in place of a part */
 #define TRM_DATE_INVALID (INT64_MIN + 1)
-
-typedef enum trm_date_part {
-    TRM_DATE_WHOLE = 0, /* no part */
-    TRM_DATE_YEAR,
-    TRM_DATE_MONTH,
-    TRM_DATE_DAY,
-    TRM_DATE_HOUR,
-    TRM_DATE_SEASON /* as a number, DJF is 0 */
-} trm_date_part;
 
 /* A column that exists because the job names it: a part of the dates in `base`, or without a part, a list. */
 typedef struct trm_derived {
@@ -32,8 +24,13 @@ typedef struct trm_derived {
 /* Removes an ending such as ".month" from a name that fits a trm_derived, and returns its part. */
 trm_date_part trm_date_part_take(trm_field *name);
 
-/* Like trm_moment_read, but a time zone moves the Gregorian date, so that the clock is within the day. */
-bool trm_moment_read_in_utc(trm_moment *out, trm_field text);
+/* Moves the Gregorian date, so that the clock is within the day. Returns false if that takes a day that does
+ * not exist. */
+bool trm_moment_settle(trm_moment *self);
+/* Converts to UTC, or else to the local time of dating.h. A moment without a zone is local. */
+trm_moment trm_moment_in(trm_moment moment, bool in_utc);
+/* Like trm_time_date, in local time. Other calendars get the offset of the same Gregorian date. */
+bool trm_time_local_date(trm_date *out, double time, const trm_time_units *units);
 int64_t trm_date_part_of_text(trm_date_part part, trm_field text);
 /* Spells a season, or a valid result of that function. The text is static, and followed by TRM_PAD_BYTES. For
  * one thread. */

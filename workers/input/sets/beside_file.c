@@ -1,6 +1,7 @@
 /* See beside_file.h. */
 #include "workers/input/sets/beside_file.h"
 
+#include "workers/input/dates/step_times.h"
 #include "workers/input/sets/beside_cells.h"
 #include "workers/input/typed/typed_names.h"
 
@@ -185,7 +186,7 @@ static trm_status choose_own(trm_beside *self, uint32_t *columns, const uint32_t
         columns[i] = chosen;
         own[chosen++] = variables[i];
     }
-    trm_status status = trm_format_file_choose(self->input, own, chosen, err);
+    trm_status status = trm_step_times_choose(self->input, own, chosen, err);
     free(own);
     return status;
 }

@@ -1,6 +1,7 @@
 /* See beside_series.h. */
 #include "workers/input/sets/beside_series.h"
 
+#include "workers/input/dates/step_times.h"
 #include "workers/input/typed/typed_names.h"
 
 #include <assert.h>
@@ -22,7 +23,7 @@ trm_status trm_series_init(trm_series *self, const trm_format_context *context, 
     self->time = TRM_NO_AXIS;
     trm_status status = trm_format_file_open(&self->first, context, files, err);
     if (status == TRM_OK)
-        status = trm_format_file_choose(&self->first, &variable, 1, err);
+        status = trm_step_times_choose(&self->first, &variable, 1, err);
     if (status != TRM_OK)
         return status;
     if (!self->first.module->bounds || !schema->column->name)
@@ -111,7 +112,7 @@ static trm_status open_file(trm_series *self, uint32_t file, trm_task *user, trm
     uint32_t variable = trm_find_variable(contents, (trm_field){.data = name, .len = strlen(name)}, 0);
     if (variable == TRM_NOT_FOUND || contents->variable[variable].unreadable || !self->open.module->bounds)
         return refuse_file(self, "having", name, err);
-    status = trm_format_file_choose(&self->open, &variable, 1, err);
+    status = trm_step_times_choose(&self->open, &variable, 1, err);
     if (status == TRM_OK && file)
         status = match_first(self, shift, user, err);
     if (status == TRM_OK && self->time != TRM_NO_AXIS && !self->file[file].time)

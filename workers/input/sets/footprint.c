@@ -78,6 +78,9 @@ static void take_axis_steps(trm_footprint *self, const trm_typed_file *file, con
     self->extent[OF_STEPS] = scaled_extent(extent_along(&file->whole[a]), &by);
     for (uint64_t i = 0; left->at && i < left->size; i++)
         put_step(self, scaled(left->at[i], &by));
+    for (uint64_t i = 0; left->label && i < left->size; i++)
+        put_step(self, (double)i);
+    self->is_too_long = left->size && !left->at && !left->label;
 }
 
 /* ---- Times that are no axis ---- */
@@ -189,7 +192,8 @@ trm_status trm_footprint_take(trm_footprint *self, trm_typed_file *file, trm_typ
     trm_status status = take_times(self, file, first, err);
     if (status != TRM_OK)
         return status;
-    if (!self->along && schema->axes && schema->axis->has_coordinates)
+    bool counts_labels = schema->axes && schema->axis->label && file->raw.context->periods;
+    if (!self->along && schema->axes && (schema->axis->has_coordinates || counts_labels))
         take_axis_steps(self, file, first, 0);
     for (size_t a = 0; a < schema->axes; a++) {
         self->is_cut_off |= !schema->axis[a].size;

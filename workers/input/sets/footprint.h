@@ -1,7 +1,7 @@
 /* What a file of arrays covers: its *steps*, and an extent along everything else that places its cells.
  *
  * The steps are the coordinates of an axis of time, or else a time that the attribute `coordinates` names,
- * or else the coordinates of the first axis. */
+ * or else the coordinates of the first axis. For TRM_TRAIT_PERIODS, its labels count too. */
 #ifndef TRM_WORKERS_INPUT_FOOTPRINT_H
 #define TRM_WORKERS_INPUT_FOOTPRINT_H
 
@@ -15,6 +15,7 @@ typedef struct trm_footprint {
     const char *counter;                /* the axis without times along which they lie, or NULL */
     bool counts_again;                  /* that axis repeats numbers of the first file */
     bool is_auxiliary;                  /* they are no axis */
+    bool is_too_long;                   /* their coordinates are not known */
     bool is_cut_off;                    /* --where leaves no cell */
     trm_limits extent[TRM_EXTENTS_MAX]; /* without regard to --where */
     size_t extents;

@@ -114,6 +114,11 @@ static trm_status compare(const checker *self, trm_footprint *before, const trm_
             status = look_at(self, before, previous);
     } while (status == TRM_OK && before->file != previous);
     warn_of_indexes(self, own);
+    if (own->is_too_long && self->context->periods)
+        trm_warning(
+            self->user,
+            "input '%s' has too many coordinates of '%.80s' to check for repeated steps [not-compared]",
+            own->file->path, own->along);
     if (status != TRM_OK || trm_footprint_precedes(before, own) || warn_of_overlap(self, before, own))
         return status;
     size_t files = (size_t)(self->end - self->begin);

@@ -170,6 +170,8 @@ static void add_sizes(trm_format_file *self, trm_batch *batch)
     for (size_t i = 0; i < batch->axes; i++) {
         self->axis[i] = batch->axis[i];
         self->axis[i].size = self->schema.axis[i].size;
+        if (self->dated_axes >> i & 1)
+            self->axis[i].at = self->dated[i].at + self->axis[i].first;
     }
     batch->axis = self->axis;
 }
@@ -236,6 +238,8 @@ void trm_format_file_close(trm_format_file *self)
 {
     if (!self->file)
         return;
+    if (self->free_dated)
+        self->free_dated(self->dated_memory);
     TRM_FILE_CALL("close", self->file->path);
     enter(self);
     self->module->close(self->state);

@@ -42,6 +42,7 @@ typedef struct trm_format_context {
     bool began_before_0_5;       /* and its trust in Parquet's statistics */
     bool takes_tiles;            /* the job sees only rows, so files may continue each other along any axis */
     bool checks_axes;            /* the job finds overlaps along axes itself */
+    const char *periods;         /* with TRM_TRAIT_PERIODS, their list; else NULL */
     trm_fs *fs;                  /* of the state directory; NULL if there is none */
     struct trm_besides *besides; /* beside_file.h */
 } trm_format_context;
@@ -66,6 +67,11 @@ typedef struct trm_format_file {
     trm_axis axis[TRM_AXES_MAX]; /* of the last batch, with their sizes */
     trm_sieve sieve;             /* the caller may set it before reading */
     trm_range_losses losses;     /* since the caller zeroed it */
+    /* step_times.h may replace the coordinates of axes. The schema then has `dated` as its axes. */
+    trm_axis dated[TRM_AXES_MAX];
+    uint64_t dated_axes;
+    void *dated_memory;
+    void (*free_dated)(void *memory);
     /* --beside may add to the contents and the schema (beside_file.h). These count what the module has. */
     size_t own_variables, own_columns;
     struct trm_beside *beside; /* or NULL */

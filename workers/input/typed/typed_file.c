@@ -4,6 +4,7 @@
 #include "workers/input/typed/typed_file.h"
 
 #include "workers/input/columns/time_cast.h"
+#include "workers/input/dates/step_times.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -274,7 +275,7 @@ static trm_status choose_variables(binding *self)
         file->raw.whole = self->names->whole;
     if (file->raw.beside)
         return choose_with_beside(self);
-    return trm_format_file_choose(&file->raw, self->chosen, self->count, self->err);
+    return trm_step_times_choose(&file->raw, self->chosen, self->count, self->err);
 }
 
 /* ---- The schema ---------------------------------------------------------------------------------------- */
@@ -491,6 +492,11 @@ trm_status trm_typed_file_bind(trm_typed_file *self, trm_typed_file *first, cons
                      .err = err};
     trm_status status = choose_variables(&state);
     free(indexes);
+    uint64_t tested_axes = 0;
+    for (size_t i = 0; i < names->where.count; i++)
+        tested_axes |= names->subject[i].axes;
+    if (status == TRM_OK)
+        status = trm_step_times_check(&self->raw, tested_axes, err);
     if (status == TRM_OK && self->raw.file != first->raw.file)
         status = match(self, first, err);
     if (status == TRM_OK && !describe(self, first, &names->all))

@@ -3,7 +3,6 @@
 
 #include "jobs/plan/input_file.h"
 #include "workers/input/columns/key_doubts.h"
-#include "workers/input/filter/coarse_times.h"
 #include "workers/input/filter/hidden_columns.h"
 #include "workers/input/filter/idle_mask.h"
 
@@ -229,7 +228,6 @@ static void warn(const trm_typed_table *self, trm_task *user)
         trm_cut_doubts_warn(&self->own->filter->doubts, user);
         trm_idle_mask_warn(self->own->filter, own, &self->settled.schema, self->is_used, user);
     }
-    trm_coarse_times_warn(&self->own->raw, &self->names, user);
     if (self->names.left_out)
         trm_warning(
             user,
@@ -266,9 +264,12 @@ trm_status trm_typed_table_begin(trm_typed_table *self, const trm_piece *bytes, 
     trm_typed_table_skip(self, 0);
     if (user)
         warn(self, user);
-    if (user && self->names.lead && self->has_others && !bytes->offset)
-        return note_failure(self, trm_overlaps_check(&self->last, self->own, &self->first, user, err));
-    return TRM_OK;
+    if (!user || bytes->offset)
+        return TRM_OK;
+    status = trm_date_doubts_warn(&self->dates, self->own, &self->first, user, err);
+    if (status == TRM_OK && self->names.lead && self->has_others)
+        status = trm_overlaps_check(&self->last, self->own, &self->first, user, err);
+    return note_failure(self, status);
 }
 
 void trm_typed_table_skip(trm_typed_table *self, uint64_t pieces)

@@ -12,6 +12,7 @@
 #define TRM_WORKERS_INPUT_TYPED_TABLE_H
 
 #include "workers/input/columns/settled_columns.h"
+#include "workers/input/dates/date_doubts.h"
 #include "workers/input/sets/overlaps.h"
 #include "workers/input/typed/typed_file.h"
 #include "workers/input/typed/value_text.h"
@@ -39,6 +40,7 @@ typedef struct trm_typed_table {
     bool *is_used;            /* by column: the job reads it, and not only a condition */
     char part_text[TRM_DERIVED_MAX][TRM_VALUE_TEXT_BYTES];
     trm_typed_file first, other;
+    trm_date_doubts dates;
     trm_footprint last; /* for overlaps.h */
 } trm_typed_table;
 

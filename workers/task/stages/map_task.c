@@ -1,5 +1,6 @@
 /* split → reader → MAP → collect → sort | fold → run, or for a map-only job → part. */
 #include "workers/task/filter/text_filter.h"
+#include "workers/input/dates/dating.h"
 #include "workers/runs/shared_lists.h"
 #include "workers/task/shortage.h"
 #include "workers/task/stages/collected.h"
@@ -152,6 +153,7 @@ trm_status trm_attempt_map_records(trm_attempt *self, bool sample)
     if ((status == TRM_EKERNEL || status == TRM_EREFUSED || status == TRM_ERECORD) && reader->records_in &&
         reader->record.path[0])
         trm_record_reader_say_record(reader, &self->err);
+    trm_dating_warn(&self->task);
     trm_err change; /* explains a kernel's failure better than the kernel can */
     trm_status changed = trm_record_reader_check_paths(reader, &change);
     if (changed != TRM_OK) {

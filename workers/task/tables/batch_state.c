@@ -1,6 +1,8 @@
 /* Creates the state of batch_state.h. Also the functions of trireme.h that need no batch. */
 #include "workers/task/tables/batch_state.h"
 
+#include "workers/input/dates/dating.h"
+
 #include <assert.h>
 #include <stdarg.h>
 #include <stdlib.h>
@@ -124,9 +126,9 @@ trm_date trm_date_of(trm_task *task, const char *const *attributes, double time)
                          "times with the units '%.100s' and the calendar '%.40s' have no dates: convert the "
                          "input to units such as 'days since 2000-01-01'",
                          units ? units : "", calendar ? calendar : "standard");
-    if (!trm_time_date(&date, time, &parsed))
+    if (!trm_time_local_date(&date, time, &parsed))
         trm_refuse_input(task, "the time %g %.100s has no date: correct the input", time, units);
-    return date;
+    return trm_dating_shift(date);
 }
 
 void trm_refuse_input(trm_task *task, const char *format, ...)

@@ -72,6 +72,15 @@ static bool keeps_nulls(const trm_attempt *self)
            self->job->out[0].format == TRM_RECORDS;
 }
 
+static const char *periods_of(const trm_executor_env *env)
+{
+    const char *list = trm_has_trait(env, TRM_TRAIT_PERIODS) ? "" : NULL;
+    for (unsigned i = 0; list && i < env->spec->params_count; i++)
+        if (strcmp(env->spec->params[i].name, "by") == 0 && env->spec->params[i].value)
+            list = env->spec->params[i].value;
+    return list;
+}
+
 void trm_attempt_take_sources(trm_attempt *self)
 {
     const trm_executor_env *env = self->env;
@@ -90,6 +99,7 @@ void trm_attempt_take_sources(trm_attempt *self)
                                                 .began_before_0_5 = !(env->rules & TRM_RULE_DECLARED_ORDERS),
                                                 .takes_tiles = trm_has_trait(env, TRM_TRAIT_TILES),
                                                 .checks_axes = trm_has_trait(env, TRM_TRAIT_OWN_AXES),
+                                                .periods = periods_of(env),
                                                 .fs = env->fs,
                                                 .besides = &self->reader.besides};
     self->reader.besides.user = &self->task;

@@ -1,0 +1,146 @@
+/* See date_doubts.h. */
+#include "config.h" /* system extensions, before any header of the system */
+
+#include "workers/input/dates/date_doubts.h"
+
+#include "workers/input/columns/time_cast.h"
+#include "workers/input/dates/step_times.h"
+
+#include <math.h>
+#include <stdlib.h>
+
+/* What the job does with the dates of one axis. */
+typedef struct uses {
+    trm_column times;
+    trm_part_reader reader;
+    unsigned parts; /* a bit for each */
+    trm_comparison test[TRM_CONDITIONS_MAX];
+    size_t tests;
+} uses;
+
+static bool find_uses(uses *self, const trm_typed_file *file, size_t a)
+{
+    const trm_typed_names *names = file->names;
+    trm_periods periods;
+    trm_err ignored; /* the filter has prepared the same */
+    self->times = trm_axis_as_column(&file->raw.schema.axis[a]);
+    self->parts = self->tests = 0;
+    if (!self->times.f64 || !trm_column_time_units(&self->reader.units, &self->times))
+        return false;
+    if (trm_periods_find(&file->raw, &periods, &(uint32_t){0}) == a)
+        for (size_t i = 0; i < periods.parts; i++)
+            self->parts |= 1u << periods.part[i];
+    for (size_t i = 0; i < names->derived_count; i++)
+        if (trm_axis_of_column(names, names->derived[i].base) == a)
+            self->parts |= 1u << names->derived[i].part;
+    for (size_t i = 0; i < names->where.count; i++) {
+        trm_comparison *test = &self->test[self->tests];
+        *test = (trm_comparison){.where = &names->where.at[i], .part = names->subject[i].part, .path = ""};
+        if (names->subject[i].axes >> a & 1 && trm_comparison_prepare(test, &self->times, &ignored) == TRM_OK)
+            self->tests += test->is_by_date;
+    }
+    return self->parts || self->tests;
+}
+
+/* Whether the job would treat a step otherwise if it had the other time. */
+static bool decides(uses *self, double time, double other, bool only_parts)
+{
+    const double both[] = {time, other};
+    bool keep[] = {true, true};
+    trm_err ignored;
+    trm_column column = self->times;
+    column.f64 = both;
+    for (size_t i = 0; i < self->tests; i++)
+        if (self->test[i].part || !only_parts)
+            trm_comparison_apply(&self->test[i], keep, &column, 2, &ignored);
+    for (trm_date_part part = TRM_DATE_YEAR; keep[0] && part <= TRM_DATE_SEASON; part++) {
+        self->reader.part = part;
+        if (self->parts >> part & 1 &&
+            trm_part_reader_at(&self->reader, &column, 0) != trm_part_reader_at(&self->reader, &column, 1))
+            return true;
+    }
+    return keep[0] != keep[1];
+}
+
+static void doubt_floats(uses *of, const trm_axis *axis, const char *path, trm_task *user)
+{
+    for (uint64_t i = 0; axis->is_float32 && i < axis->size; i++) {
+        double latest = (axis->at[i] + nextafterf((float)axis->at[i], INFINITY)) / 2; /* that rounds to it */
+        if (!decides(of, axis->at[i], latest, true))
+            continue;
+        trm_warning(user,
+                    "input '%s' stores '%.80s' as floats, whose rounding puts some steps into the hour "
+                    "before: give it exact times, as with `cdo settaxis` [time-stamps]",
+                    path, axis->name);
+        return;
+    }
+}
+
+/* To read bounds opens a file again, so only the first file's are read unless they give cause. */
+static trm_status doubt_ends(trm_date_doubts *self, uses *of, const trm_format_file *const files[2], size_t a,
+                             trm_task *user, trm_err *err)
+{
+    const uint64_t bit = 1ull << a;
+    trm_step_middles found = {0};
+    trm_status status = TRM_OK;
+    if (!(self->examined & bit))
+        status = trm_step_middles_read(&found, files[0], a, err);
+    free(found.at);
+    self->examined |= bit;
+    self->dated_at_end |= found.is_dated_at_end ? bit : 0;
+    if (status != TRM_OK || !(self->dated_at_end & bit))
+        return status;
+    const trm_axis *axis = &files[1]->schema.axis[a];
+    bool matters = false;
+    status = trm_step_middles_read(&found, files[1], a, err);
+    for (uint64_t i = 0; found.at && i < axis->size && !matters; i++)
+        matters = decides(of, axis->at[i], found.at[i], false);
+    free(found.at);
+    if (matters)
+        trm_warning(user,
+                    "input '%s' dates the steps of '%.80s' at their end, so some count in the next period: "
+                    "give --dates middle [time-stamps]",
+                    files[1]->file->path, axis->name);
+    return status;
+}
+
+static void doubt_zone(const trm_batch *schema, uint32_t column, trm_task *user)
+{
+    const char *zone = trm_attribute(schema->column[column].attributes, "zone");
+    if (zone && schema->column[column].type == TRM_COLUMN_UTC)
+        trm_warning(user,
+                    "'%.80s' of input '%s' has the time zone %.60s, but was dated in UTC: give --dates "
+                    "%.60s, or confirm with --dates UTC [time-stamps]",
+                    schema->column[column].name, schema->path, zone,
+                    isalpha((unsigned char)*zone) ? zone : "and the zone's name");
+}
+
+static void doubt_zones(const trm_typed_file *file, trm_task *user)
+{
+    const trm_typed_names *names = file->names;
+    for (size_t i = 0; i < names->derived_count; i++)
+        if (names->derived[i].part)
+            doubt_zone(&file->schema, names->derived[i].base, user);
+    for (size_t i = 0; i < names->where.count; i++)
+        if (!names->subject[i].axes && !file->filter->test[i].moment.has_zone)
+            doubt_zone(&file->schema, names->subject[i].column, user);
+}
+
+trm_status trm_date_doubts_warn(trm_date_doubts *self, const trm_typed_file *own, const trm_typed_file *first,
+                                trm_task *user, trm_err *err)
+{
+    const trm_date_choice *choice = &own->raw.context->spec->dates;
+    const trm_format_file *const files[] = {&first->raw, &own->raw};
+    trm_status status = TRM_OK;
+    if (!*choice->zone)
+        doubt_zones(own, user);
+    for (size_t a = 0; a < own->schema.axes && status == TRM_OK; a++) {
+        uses of;
+        if (!find_uses(&of, own, a))
+            continue;
+        doubt_floats(&of, &own->raw.schema.axis[a], own->schema.path, user);
+        if (!choice->by_middle)
+            status = doubt_ends(self, &of, files, a, user, err);
+    }
+    return status;
+}

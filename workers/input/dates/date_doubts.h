@@ -1,0 +1,21 @@
+/* The warning time-stamps, for files whose times may belong to another date than the job takes:
+ *
+ *  - a model dates January's mean on 1 February, the end of its bounds;
+ *  - as a 32-bit number of days, 01:00 may read as 00:59:59.8;
+ *  - a column names another time zone than UTC. */
+#ifndef TRM_WORKERS_INPUT_DATES_DATE_DOUBTS_H
+#define TRM_WORKERS_INPUT_DATES_DATE_DOUBTS_H
+
+#include "workers/input/typed/typed_file.h"
+
+/* Of one source. It starts zeroed. */
+typedef struct trm_date_doubts {
+    uint64_t examined, dated_at_end; /* masks of the first file's axes */
+} trm_date_doubts;
+
+/* Warns if that decides a part of a date that the job reads, or a condition. Both files are bound. Fails as
+ * format_file.h says. */
+trm_status trm_date_doubts_warn(trm_date_doubts *self, const trm_typed_file *own, const trm_typed_file *first,
+                                trm_task *user, trm_err *err);
+
+#endif

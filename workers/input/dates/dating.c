@@ -1,0 +1,105 @@
+/* See dating.h. */
+#include "config.h" /* system extensions, before any header of the system */
+
+#include "workers/input/dates/dating.h"
+
+#include "jobs/model/civil_dates.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#define DAY_S 86400
+#define KNOWN_DAYS 16384u
+
+/* No zone changes its clocks and changes them back within a day. */
+typedef struct known_day {
+    int64_t day;
+    int32_t offset_s;
+    bool is_set, changes;
+} known_day;
+
+static trm_date_choice chosen;
+static known_day *known; /* NULL: UTC */
+static bool has_doubt;
+
+static trm_status enter_zone(const char *zone, trm_err *err)
+{
+    known = calloc(KNOWN_DAYS, sizeof *known);
+    if (!known || setenv("TZ", zone, 1) != 0)
+        return trm_err_set(err, TRM_ENOMEM, "no memory for the time zone");
+    tzset();
+    return TRM_OK;
+}
+
+trm_status trm_dating_begin(const trm_date_choice *choice, trm_err *err)
+{
+    bool has_zone = strcmp(chosen.zone, choice->zone) == 0;
+    chosen.shift_months = choice->shift_months;
+    has_doubt = false;
+    if (has_zone)
+        return TRM_OK;
+    trm_status status = trm_date_choice_check(choice, err);
+    free(known);
+    known = NULL;
+    if (status == TRM_OK && *choice->zone && strcmp(choice->zone, "UTC") != 0)
+        status = enter_zone(choice->zone, err);
+    if (status == TRM_OK)
+        chosen = *choice;
+    return status;
+}
+
+bool trm_dating_is_local(void)
+{
+    return known;
+}
+
+static int32_t ask_library(time_t time)
+{
+    struct tm local;
+    return localtime_r(&time, &local) ? (int32_t)local.tm_gmtoff : 0;
+}
+
+int64_t trm_dating_offset_s(int64_t utc_s)
+{
+    if (!known || utc_s > INT64_MAX / 2 || utc_s < INT64_MIN / 2)
+        return 0;
+    int64_t day = trm_take_whole(&(int64_t){utc_s}, DAY_S);
+    known_day *slot = &known[(uint64_t)day % KNOWN_DAYS];
+    if (!slot->is_set || slot->day != day) {
+        *slot = (known_day){.day = day, .offset_s = ask_library(day * DAY_S), .is_set = true};
+        slot->changes = slot->offset_s != ask_library((day + 1) * DAY_S);
+    }
+    return slot->changes ? ask_library(utc_s) : slot->offset_s;
+}
+
+int64_t trm_dating_offset_of_local_s(int64_t local_s)
+{
+    int64_t before = trm_dating_offset_s(local_s - DAY_S), after = trm_dating_offset_s(local_s + DAY_S);
+    bool is_after =
+        trm_dating_offset_s(local_s - before) != before && trm_dating_offset_s(local_s - after) == after;
+    return is_after ? after : before;
+}
+
+trm_date trm_dating_shift(trm_date date)
+{
+    if (!chosen.shift_months)
+        return date;
+    date.month += chosen.shift_months - 1;
+    date.year += trm_take_whole(&date.month, 12);
+    date.month++;
+    return date;
+}
+
+void trm_dating_doubt(void)
+{
+    has_doubt = !*chosen.zone;
+}
+
+void trm_dating_warn(trm_task *user)
+{
+    if (has_doubt)
+        trm_warning(user, "times with an offset such as +01:00 were dated in UTC: name their zone, as with "
+                          "--dates Europe/Berlin, or confirm with --dates UTC [time-stamps]");
+    has_doubt = false;
+}

@@ -1,0 +1,103 @@
+/* The functions of jobs/trireme_private.h for the dates of steps. */
+#include "config.h" /* system extensions, before any header of the system */
+
+#include "jobs/trireme_private.h"
+#include "workers/input/dates/step_times.h"
+#include "workers/task/tables/input_table.h"
+
+#include <assert.h>
+#include <math.h>
+
+const char *trm_private_periods(trm_periods *out, const char *list)
+{
+    return trm_periods_parse(out, list);
+}
+
+static const trm_format_file *first_file(trm_task *task)
+{
+    trm_attempt *self = trm_attempt_of(task);
+    const trm_batch *schema = trm_attempt_typed_schema(self, 0);
+    assert(schema);
+    return &self->reader.typed_tables[trm_attempt_source_in_plan(self, 0)]->first.raw;
+}
+
+size_t trm_private_axis_of_periods(trm_task *task)
+{
+    return trm_periods_find(first_file(task), &(trm_periods){0}, &(uint32_t){0});
+}
+
+int64_t trm_private_date_part(trm_task *task, const trm_axis *axis, double time, trm_date_part part)
+{
+    trm_column times = trm_axis_as_column(axis);
+    trm_part_reader reader = {.part = part};
+    int64_t value = TRM_DATE_INVALID;
+    times.f64 = &time;
+    if (trm_column_time_units(&reader.units, &times))
+        value = trm_part_reader_at(&reader, &times, 0);
+    if (value == TRM_DATE_INVALID || value == TRM_DATE_MISSING)
+        trm_date_of(task, axis->attributes, time); /* fails, and says why */
+    return value;
+}
+
+double trm_private_month_of(const trm_axis *axis, double time, double edges[2])
+{
+    const trm_column times = trm_axis_as_column(axis);
+    trm_time_units units;
+    trm_date date;
+    edges[0] = edges[1] = NAN;
+    if (!trm_column_time_units(&units, &times) || !trm_time_date(&date, time, &units))
+        return NAN;
+    const trm_date first[] = {{date.year, date.month, 1, 0},
+                              {date.year + date.month / 12, date.month % 12 + 1, 1, 0}};
+    for (size_t i = 0; i < 2; i++) {
+        long double seconds;
+        trm_time_since_origin(&seconds, first[i], &units);
+        edges[i] = (double)(seconds * TRM_SECOND_NS / units.unit_ns);
+    }
+    return (double)TRM_DAY_NS / units.unit_ns;
+}
+
+static bool find_date_type(trm_task *task, trm_stored_column *out, const trm_axis *axis)
+{
+    const trm_column times = trm_axis_as_column(axis);
+    const char *list = trm_attempt_of(task)->env->spec->column_types;
+    trm_listed_column listed;
+    *out = (trm_stored_column){0};
+    while (list && trm_column_list_next(&listed, &list, NULL) == TRM_OK)
+        if (listed.name.len == strlen(axis->name) &&
+            strncasecmp(axis->name, listed.name.data, listed.name.len) == 0)
+            *out = listed.type;
+    return out->type >= TRM_COLUMN_DATE && out->type != TRM_COLUMN_TIME &&
+           trm_time_scale_of(&times).kind == TRM_INSTANT;
+}
+
+const char *trm_private_date_type(trm_task *task, const trm_axis *axis)
+{
+    static char name[TRM_TYPE_NAME_BYTES];
+    trm_stored_column type;
+    return find_date_type(task, &type, axis) ? trm_column_type_name(name, &type) : NULL;
+}
+
+trm_string trm_private_date_text(trm_task *task, const trm_axis *axis, double time)
+{
+    static char text[TRM_VALUE_TEXT_BYTES];
+    static trm_writer memory;
+    static trm_type_cast cast = {.is_declared = true, .in_array = true, .from_milliseconds = true};
+    trm_attempt *self = trm_attempt_of(task);
+    const char *path = first_file(task)->file->path;
+    const trm_time_scale scale = trm_time_scale_of_timestamps();
+    trm_column times = trm_axis_as_column(axis);
+    times.f64 = &time;
+    find_date_type(task, &cast.to, axis);
+    trm_status status = trm_time_cast(&times, &memory, 1, &scale, path, &self->err);
+    if (status == TRM_OK)
+        status = trm_type_cast_apply(&cast, &times, 1, path, &self->err);
+    if (status != TRM_OK)
+        trm_attempt_escape(self, status);
+    return (trm_string){text, trm_value_text(text, &times, 0, true)};
+}
+
+void trm_private_expect_overlaps(trm_task *task)
+{
+    trm_attempt_of(task)->reader.formats.checks_axes = true;
+}
