@@ -5,6 +5,9 @@
 #include <string.h>
 #include <trireme_private.h>
 
+#define MONTH_DAYS 30
+#define MONTH_DAYS_SLACK 2.5
+
 static bool is_angle(const char *name, const char *const *attributes, const char *word,
                      const char *directions)
 {
@@ -97,4 +100,27 @@ bool edges_end_at_stamps(trm_task *task, size_t a)
         return false;
     edges_read(task, edges, wanted.schema, a, bounds, axis->size - 1, 1);
     return edges[0][0] < edges[0][1] && axis->at[axis->size - 1] >= edges[0][1];
+}
+
+bool edges_are_months(const trm_axis *axis)
+{
+    double end = NAN;
+    for (uint64_t i = 0; axis->at && i < axis->size; i++) {
+        double month[2], day = trm_private_month_of(axis, axis->at[i], month);
+        if (i && !(month[0] == end &&
+                   fabs((axis->at[i] - axis->at[i - 1]) / day - MONTH_DAYS) <= MONTH_DAYS_SLACK))
+            return false;
+        end = month[1];
+    }
+    return !isnan(end);
+}
+
+void edges_fill_months(double edges[2], const trm_axis *axis)
+{
+    double first[2], last[2], day = trm_private_month_of(axis, edges[0], first);
+    trm_private_month_of(axis, edges[1], last);
+    if (!(edges[0] - first[0] < day && last[1] - edges[1] <= day))
+        return;
+    edges[0] = first[0];
+    edges[1] = last[1];
 }

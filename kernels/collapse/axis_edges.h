@@ -28,4 +28,9 @@ double edges_width(const double edges[2], const trm_axis *axis, uint64_t i);
 /* Whether the first file has bounds of this time, and dates its steps at their end. */
 bool edges_end_at_stamps(trm_task *task, size_t a);
 
+/* Whether the steps of an axis lie a month apart, each in the next calendar month. A single step does. */
+bool edges_are_months(const trm_axis *axis);
+/* Widens the first and the last time of a period to whole months, if they lie on a first and a last day. */
+void edges_fill_months(double edges[2], const trm_axis *axis);
+
 #endif

@@ -153,11 +153,21 @@ _Noreturn static void refuse_axis(trm_task *task, const trm_batch *of, const trm
                      of->path, axis->name);
 }
 
+/* The first file decides, so that all files get one rule. */
+static bool has_months(trm_task *task, const trm_batch *of, size_t a)
+{
+    const trm_axis *first = trm_private_stored_axis(task, wanted.schema, a);
+    if (first->size < 2 || can_guess_edges(first) || !edges_are_months(first))
+        return false;
+    return edges_are_months(trm_private_stored_axis(task, of, a));
+}
+
 static void take_widths(trm_task *task, const trm_batch *of, size_t a)
 {
     const trm_axis *axis = &of->whole[a];
     const trm_batch *bounds = edges_find(task, of, a, "bounds");
-    if (!bounds && !can_guess_edges(trm_private_stored_axis(task, of, a)))
+    bool by_months = !bounds && has_months(task, of, a);
+    if (!bounds && !by_months && !can_guess_edges(trm_private_stored_axis(task, of, a)))
         refuse_axis(task, of, axis);
     if (!bounds || bounds->rows)
         sizes.width[a] = calloc(axis->size, sizeof(double));
@@ -169,6 +179,8 @@ static void take_widths(trm_task *task, const trm_batch *of, size_t a)
         double edges[1][2];
         if (bounds)
             edges_read(task, edges, of, a, bounds, i, 1);
+        else if (by_months)
+            trm_private_month_of(axis, axis->at[i], *edges);
         else
             edges_guess(task, *edges, of, a, i);
         sizes.width[a][i] = width_of(*edges, axis, i);

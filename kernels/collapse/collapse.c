@@ -21,8 +21,9 @@ TRM_PARAM(const char *, max, "", "variables whose maximum is wanted");
 TRM_PARAM(const char *, count, "", "variables whose values are counted, without the missing ones");
 TRM_PARAM(const char *, sd, "", "variables whose sample standard deviation is wanted");
 TRM_PARAM(const char *, integral, "", "variables to add up with their weights");
-TRM_PARAM(const char *, weight, "",
-          "the weights of mean, sd and integral: @size, @size:NAME, a variable, or cos(lat)");
+TRM_PARAM(
+    const char *, weight, "",
+    "the weights of mean, sd and integral: @size, @size:NAME, a variable, cos(lat), or a list of factors");
 TRM_PARAM(bool, cf, false,
           "NetCDF keeps collapsed axes with size 1, an unlimited time, and the variables' names");
 TRM_PARAM(const char *, format, "table", "table, netcdf or npy; --format sets it");

@@ -1,5 +1,6 @@
 #include "contents.h"
 
+#include "axis_edges.h"
 #include "cell_methods.h"
 #include "cell_sizes.h"
 #include "coverage.h"
@@ -293,6 +294,8 @@ static void add_new_bounds(builder *self, result_variable *owner, size_t a)
             return;
         edges[2 * i] = isnan(cell->lower) ? cell->first : cell->lower;
         edges[2 * i + 1] = isnan(cell->upper) ? cell->last : cell->upper;
+        if (isnan(cell->lower) && a == wanted.grouped)
+            edges_fill_months(&edges[2 * i], &wanted.schema->axis[a]);
     }
     result_variable *made = add_variable(self, print(self, "%s_bnds", owner->array.name), a);
     made->held.number = edges;
@@ -358,13 +361,8 @@ static const char *name_in_frame(size_t i)
 }
 
 /* Returns NULL if they are unknown. */
-static const char *units_of_integral(builder *self, const char *own)
+static const char *product_of_units(builder *self, const char *own, const char *weight)
 {
-    const char *weight = "1";
-    if (wanted.weighting == BY_SIZE)
-        weight = cell_sizes_units(self->task);
-    if (wanted.weighting == BY_VALUE)
-        weight = wanted.schema->column[wanted.aggregates].units;
     if (!own || !weight)
         return NULL;
     if (!strcmp(weight, "1"))
@@ -372,6 +370,16 @@ static const char *units_of_integral(builder *self, const char *own)
     if (strchr(own, '/'))
         return print(self, "(%s) %s", own, weight);
     return print(self, "%s %s", own, weight);
+}
+
+static const char *units_of_integral(builder *self, const char *units)
+{
+    if (wanted.weighting == BY_SIZE)
+        units = product_of_units(self, units, cell_sizes_units(self->task));
+    for (size_t i = 0; i < wanted.factors; i++)
+        if (!wanted.is_cosine[i])
+            units = product_of_units(self, units, wanted.schema->column[wanted.aggregates + i].units);
+    return units;
 }
 
 static void add_aggregate(builder *self, size_t i)

@@ -33,31 +33,58 @@ size_t reduction_find_weighted(void)
     return i;
 }
 
-static const char *append_weight(char *end, size_t room, const char *weight)
+static bool take_size(const char *text, size_t len)
 {
-    size_t len = strlen(weight);
-    wanted.weighting = UNWEIGHTED;
-    wanted.named_sizes = NULL;
-    if (!len && reduction_find(INTEGRAL) < wanted.aggregates)
-        return "-p integral needs weights: add -p weight=@size, or name a variable with -p weight";
-    if (!len)
-        return NULL;
-    if (reduction_find_weighted() == wanted.aggregates)
-        return "-p weight applies to means, sd and integrals: for a weighted sum use -p integral=";
-    if (!strncmp(weight, "@size:", strlen("@size:")))
-        wanted.named_sizes = weight + strlen("@size:");
-    if (wanted.named_sizes || !strcmp(weight, "@size")) {
-        wanted.weighting = BY_SIZE;
-        return NULL;
+    static char name[NAME_BYTES];
+    const size_t mark = strlen("@size:");
+    if (wanted.weighting == BY_SIZE)
+        return false;
+    wanted.weighting = BY_SIZE;
+    if (len >= mark) {
+        snprintf(name, sizeof name, "%.*s", (int)(len - mark), text + mark);
+        wanted.named_sizes = name;
     }
-    wanted.weighting = BY_VALUE;
-    if (!strncmp(weight, "cos(", 4) && weight[len - 1] == ')') {
-        wanted.weighting = BY_COSINE;
-        weight += strlen("cos(");
+    return true;
+}
+
+/* Appends its variable to `list`. */
+static bool take_factor(char *list, size_t room, const char *text, size_t len)
+{
+    if (!strncmp(text, "@size", strlen("@size")) && strchr(":,", text[strlen("@size")]))
+        return take_size(text, len);
+    weighting kind = BY_VALUE;
+    if (!strncmp(text, "cos(", strlen("cos(")) && text[len - 1] == ')') {
+        kind = BY_COSINE;
+        text += strlen("cos(");
         len -= strlen("cos()");
     }
-    if (!len || count_names(weight) != 1 || (size_t)snprintf(end, room, ",%.*s", (int)len, weight) >= room)
-        return "-p weight takes @size, one variable, or the cosine of a latitude, as in 'cos(lat)'";
+    if (!len || wanted.factors == FACTORS_MAX)
+        return false;
+    if (kind > wanted.weighting)
+        wanted.weighting = kind;
+    wanted.is_cosine[wanted.factors++] = kind == BY_COSINE;
+    size_t used = strlen(list);
+    return (size_t)snprintf(list + used, room - used, ",%.*s", (int)len, text) < room - used;
+}
+
+static const char *append_weight(char *end, size_t room, const char *weight)
+{
+    wanted.weighting = UNWEIGHTED;
+    wanted.named_sizes = NULL;
+    wanted.factors = 0;
+    if (!*weight && reduction_find(INTEGRAL) < wanted.aggregates)
+        return "-p integral needs weights: add -p weight=@size, or name a variable with -p weight";
+    if (*weight && reduction_find_weighted() == wanted.aggregates)
+        return "-p weight applies to means, sd and integrals: for a weighted sum use -p integral=";
+    while (*weight) {
+        size_t len = 0;
+        for (bool quoted = false; weight[len] && (quoted || weight[len] != ','); len++)
+            quoted ^= weight[len] == '"';
+        if (!take_factor(end, room, weight, len))
+            return "-p weight takes @size once, and up to 8 variables or cosines of a latitude, as in "
+                   "'cos(lat),land'";
+        weight += len + strspn(weight + len, ", ");
+    }
     return NULL;
 }
 
@@ -93,7 +120,7 @@ const char *reduction_configure(const char **fields, const char *const variables
 static void name_aggregates(trm_task *task)
 {
     const trm_batch *schema = wanted.schema;
-    if (schema->count != wanted.aggregates + has_weight_column())
+    if (schema->count != wanted.aggregates + wanted.factors)
         trm_refuse_input(task, "collapse takes no ranges: name each variable of input '%s'", schema->path);
     for (size_t i = 0; i < wanted.aggregates; i++) {
         const char *name = schema->column[i].name;

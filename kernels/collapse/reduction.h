@@ -8,18 +8,21 @@
 #include <trireme_private.h>
 
 #define AGGREGATES_MAX 200u
+#define FACTORS_MAX 8u
 #define NAME_BYTES TRM_NETCDF_NAME_BYTES
 #define NO_AXIS SIZE_MAX
 
 typedef enum result_format { AS_TABLE, AS_NETCDF, AS_NPY } result_format;
 
-typedef enum weighting { UNWEIGHTED = 0, BY_VALUE, BY_COSINE, BY_SIZE } weighting;
+typedef enum weighting { UNWEIGHTED = 0, BY_COSINE, BY_VALUE, BY_SIZE } weighting;
 
 typedef struct reduction {
     result_format format;
     size_t aggregates; /* each reads the column of its own number */
     operation operation[AGGREGATES_MAX];
-    weighting weighting;     /* by value or cosine: of the column after those */
+    weighting weighting; /* the last of these kinds that -p weight has */
+    size_t factors;      /* of a weight, besides the size: the columns after those */
+    bool is_cosine[FACTORS_MAX];
     const char *named_sizes; /* by size: the array that has them, or NULL */
     trm_periods by;
     bool has_frame; /* -p cf */
@@ -41,11 +44,6 @@ const char *reduction_configure(const char **fields, const char *const variables
 
 /* Begins a task, or refuses the input. `over` lists axes, or is "all" or "none". */
 void reduction_begin(trm_task *task, const char *over);
-
-static inline bool has_weight_column(void)
-{
-    return wanted.weighting == BY_VALUE || wanted.weighting == BY_COSINE;
-}
 
 static inline bool takes_weights(operation op)
 {

@@ -243,7 +243,7 @@ static const double *numbers_of(trm_task *task, const trm_batch *batch, size_t a
         trm_refuse_input(task, "'%s' of input '%s' holds text or dates, not numbers: use the job group",
                          column->name, batch->path);
     const double *values = trm_column_f64(task, column);
-    if (column->type == TRM_COLUMN_F64 || aggregate == wanted.aggregates ||
+    if (column->type == TRM_COLUMN_F64 || aggregate >= wanted.aggregates ||
         wanted.operation[aggregate] == COUNT || warned_of_rounding)
         return values;
     warned_of_rounding = has_long_integers(column, batch->rows);
@@ -265,8 +265,9 @@ int scatter_batch(trm_task *task, const trm_batch *batch)
     self.weights = NULL;
     if (wanted.weighting == BY_SIZE)
         self.weights = cell_sizes_of(task, batch);
-    else if (wanted.weighting)
-        self.weights = weights_of(task, batch, numbers_of(task, batch, wanted.aggregates));
+    for (size_t i = 0; i < wanted.factors; i++)
+        self.weights =
+            weights_multiply(task, batch, self.weights, i, numbers_of(task, batch, wanted.aggregates + i));
     self.spans = coverage_note(task, batch);
     for (size_t a = 0; a < batch->axes; a++) {
         self.first[a] = batch->axis[a].first;

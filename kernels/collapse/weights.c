@@ -8,11 +8,11 @@
 
 #define POLE_SLACK 1.001 /* a stored latitude may be rounded beyond the pole */
 
-const double *weights_of(trm_task *task, const trm_batch *batch, const double *numbers)
+static const double *factors_of(trm_task *task, const trm_batch *batch, size_t factor, const double *numbers)
 {
     static double cosine[TRM_BATCH_ROWS_MAX];
-    const trm_column *column = &batch->column[wanted.aggregates];
-    if (wanted.weighting != BY_COSINE)
+    const trm_column *column = &batch->column[wanted.aggregates + factor];
+    if (!wanted.is_cosine[factor])
         return numbers;
     for (const trm_axis *axis = batch->axis; axis < batch->axis + batch->axes; axis++)
         if (!axis->has_coordinates && strcmp(axis->name, column->name) == 0)
@@ -31,6 +31,18 @@ const double *weights_of(trm_task *task, const trm_batch *batch, const double *n
         while (i < batch->rows && numbers[i] == latitude);
     }
     return cosine;
+}
+
+const double *weights_multiply(trm_task *task, const trm_batch *batch, const double *weights, size_t factor,
+                               const double *numbers)
+{
+    static double product[TRM_BATCH_ROWS_MAX];
+    const double *factors = factors_of(task, batch, factor, numbers);
+    if (!weights && wanted.factors == 1)
+        return factors;
+    for (size_t i = 0; i < batch->rows; i++)
+        product[i] = weights ? weights[i] * factors[i] : factors[i];
+    return product;
 }
 
 void weights_add(operation op, double *state, size_t cells, const double *values, const double *weights,

@@ -65,7 +65,7 @@ case_months_weigh_by_their_bounds() {
     says "along 'time' differ.*@size"
     exits 0 trireme run collapse --strict -p mean=v -p integral=v -p weight=@size a.nc b.nc -o out.nc
     dumps out.nc 'mean_v=28;integral_v=3304;' 'integral_v:units="\(mm/day\)days"'
-    months c.nc 2001 '0, 59' 's/time:bounds/time:note/'
+    months c.nc 2001 '0, 59' 's/time:bounds/time:note/; s/15, 45/15, 35/'
     exits 3 collapse -p mean=v -p weight=@size c.nc
     says "does not state the sizes.*'time'"
 }
@@ -143,7 +143,7 @@ case_files_of_one_month_differ_in_size() {
 case_hours_that_floats_round_down_get_a_warning() {
     months rounded.nc 2001 '1, 2' 's/double/float/; s/15, 45/15, 45.083333333/'
     months exact.nc 2001 '1, 2' 's/double/float/; s/15, 45/15, 45.25/'
-    for job in 'collapse -p by=time.hour' 'group -p by=time.hour' 'group --where time.hour=0'; do
+    for job in 'collapse -p by=time.hour' 'group -p by=time.hour' 'group --where time.hour=2'; do
         # shellcheck disable=SC2086
         set -- $job -p sum=v -o -
         exits 0 trireme run "$@" rounded.nc

@@ -137,6 +137,22 @@ static void note_gaps(trm_beside_match *self, const trm_axis *axis, const uint64
         self->finer = axis->name;
 }
 
+/* Masks and heights often have an axis of time with one step. */
+static bool is_fixed_along(const trm_series *series, size_t a)
+{
+    const trm_axis *axis = &series->first.schema.axis[a];
+    return series->files == 1 && axis->size == 1 &&
+           (trm_is_time(axis->name, axis->units) || trm_counts_steps(axis));
+}
+
+static trm_status repeat_step(trm_beside_match *self, trm_axis_pair *pair, const trm_axis *axis, trm_err *err)
+{
+    self->repeated = axis->name;
+    pair->is_verified = true;
+    pair->position = calloc(axis->size, sizeof *pair->position);
+    return pair->position ? TRM_OK : trm_err_set(err, TRM_ENOMEM, "no memory for the steps of --beside");
+}
+
 static trm_status pair_axis(trm_beside_match *self, size_t a, trm_err *err)
 {
     trm_series *series = self->series;
@@ -147,9 +163,13 @@ static trm_status pair_axis(trm_beside_match *self, size_t a, trm_err *err)
         return TRM_OK;
     if (!pair->is_verified && a == series->time)
         return refuse(self, "the kind of axis", own->name, err);
+    if (!pair->is_verified && axis->size > 1 && is_fixed_along(series, a))
+        return repeat_step(self, pair, axis, err);
     if (!pair->is_verified)
         return own->size == axis->size ? TRM_OK : refuse(self, "the size of axis", own->name, err);
     trm_status status = trm_axis_units_match(&pair->shift, &series->first, own, self->input, axis, err);
+    if (status == TRM_ETEXT && is_fixed_along(series, a)) /* its calendar means nothing */
+        return repeat_step(self, pair, axis, err);
     if (status != TRM_OK || is_same_axis(self, a))
         return status;
     pair->position = calloc(axis->size, sizeof *pair->position);
@@ -347,6 +367,11 @@ static trm_status find_step(trm_beside_match *self, size_t a, uint64_t index, tr
 static void warn(const trm_beside_match *self, trm_task *user)
 {
     const trm_format_file *own = &self->series->first;
+    if (self->repeated)
+        trm_warning(user,
+                    "'%s' of --beside has one step of '%.80s', which was used for all times: if it is a "
+                    "fixed field, add --allow grids-differ [grids-differ]",
+                    own->file->path, self->repeated);
     if (self->finer)
         trm_warning(user,
                     "'%s' of --beside has cells between those of input '%s' along '%.80s', so its areas or "
@@ -371,6 +396,10 @@ trm_status trm_beside_match_box(trm_beside_match *self, const trm_axis *box, con
                 continue;
             if (cuts && !trm_axis_cut_count(&cuts[pair->along], &(trm_axis){.first = i, .count = 1}))
                 continue;
+            if (is_fixed_along(self->series, a)) {
+                pair->position[i] = 0;
+                self->repeated = self->input->schema.axis[pair->along].name;
+            }
             trm_status status = a == self->series->time ? find_step(self, a, i, user, err) : TRM_OK;
             if (status != TRM_OK)
                 return status;

@@ -17,7 +17,8 @@ typedef struct trm_beside_match {
     trm_series *series;
     const trm_format_file *input;
     trm_axis_pair pair[TRM_AXES_MAX]; /* by axis of the series */
-    const char *finer; /* an axis along which the series has cells between the input's, or NULL */
+    const char *finer;    /* an axis along which the series has cells between the input's, or NULL */
+    const char *repeated; /* an axis whose only step stands for other times, or NULL */
 } trm_beside_match;
 
 /* `self` is zeroed, and must be closed in any case. The input is chosen, and has all axes of the series. */
