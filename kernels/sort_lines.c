@@ -113,7 +113,8 @@ static void put_start(trm_task *task, buffer *made, const part *by, trm_field fi
 {
     const char *end = field.data + field.len;
     decimal number = read_decimal(field.data, end, by->general);
-    if (number.end < end && (by->name.len || by->named))
+    bool is_missing = by->general && number.end == field.data && trm_field_is_null(&field);
+    if (number.end < end && (by->name.len || by->named) && !is_missing)
         trm_add(task, NOT_NUMBERS, 1);
     if (number.end == field.data && by->general)
         put_word(made, 0); /* before all numbers */
@@ -135,7 +136,7 @@ static void put_cell(trm_task *task, buffer *made, const part *by, trm_field fie
             trm_add(task, NOT_NUMBERS, 1);
         put_number(made, &number);
     } else if (field.len == 3 && strncasecmp(field.data, "nan", 3) == 0) { /* first, as in sort -g */
-        trm_add(task, NOT_NUMBERS, 1);
+        trm_add(task, NOT_NUMBERS, !by->general);
         put_word(made, 0);
     } else {
         if (refuses_text && field.len)
@@ -187,7 +188,7 @@ static void map_packed(trm_task *task, const trm_batch *batch)
             } else {
                 put_typed(&made, column, row, by->numeric && !by->general);
             }
-            if (is_nan_at(column, row))
+            if (!by->general && is_nan_at(column, row))
                 trm_add(task, NOT_NUMBERS, 1);
             if (by->reverse)
                 flip_from(&made, begin);
