@@ -37,6 +37,7 @@ libtrm_la_SOURCES += cli/describe/describers.c cli/describe/describers.h
 libtrm_la_SOURCES += cli/describe/description.c cli/describe/description.h
 libtrm_la_SOURCES += cli/describe/text_guesses.c cli/describe/text_guesses.h
 
+libtrm_la_SOURCES += cli/describe/cell_types.c cli/describe/cell_types.h
 libtrm_la_SOURCES += cli/develop/gen.c cli/develop/gen.h
 libtrm_la_SOURCES += cli/develop/gen_random.h
 libtrm_la_SOURCES += cli/develop/gen_records.c cli/develop/gen_records.h

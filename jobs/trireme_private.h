@@ -53,6 +53,8 @@ TRM_API void trm_private_count_pairs(trm_task *task, uint64_t pairs, uint64_t by
 /* For `setup`: these tell what the job does with a column of source 0, so that the library warns where its
  * text misleads (workers/task/columns/column_uses.c). They ignore a source of text. */
 TRM_API void trm_private_use_as_key(trm_task *task, uint32_t column);
+TRM_API bool trm_private_is_untyped(trm_task *task,
+                                    uint32_t column); /* only asks: text beside typed columns */
 TRM_API void trm_private_show_column(trm_task *task, uint32_t column);
 TRM_API bool trm_private_sort_as_text(trm_task *task, uint32_t column); /* returns whether it has dates */
 /* Likewise for keys of sources 0 (right) and 1 (left) that must be equal. It converts times to one unit. */
@@ -92,6 +94,8 @@ TRM_API const trm_batch *trm_private_pack(trm_task *task, const trm_column *colu
                                           size_t first, size_t rows);
 /* The same for map's record of a file format, and for some that follow. Map is not called for those. */
 TRM_API const trm_batch *trm_private_take_rows(trm_task *task);
+/* In a job without reduce: takes the same rows, and writes them to the output. */
+TRM_API void trm_private_copy_rows(trm_task *task);
 /* Returns a text as a record would have it. */
 TRM_API trm_string trm_private_text_or_mark(const trm_column *column, size_t row);
 /* Begins a row of the output with packed cells. One of the next two follows for each further column. */

@@ -3,6 +3,9 @@
 kernel_ldflags = $(AM_LDFLAGS) -module -avoid-version
 # TRM_BUNDLED_SYMBOL of jobs/model/kernel_identity.h; any value but 0 will do.
 kernel_ldflags += -Wl,--defsym=trm_bundled_kernel=1
+kernel_LTLIBRARIES += kernels/convert.la
+kernels_convert_la_SOURCES = kernels/convert.c
+kernels_convert_la_LDFLAGS = $(kernel_ldflags)
 kernel_LTLIBRARIES += kernels/distinct.la
 kernels_distinct_la_SOURCES = kernels/distinct.c kernels/fields.h kernels/long_keys.h
 kernels_distinct_la_LDFLAGS = $(kernel_ldflags)

@@ -64,6 +64,7 @@ static void follow_types(trm_task *task, const trm_parsed *header)
         if (by->named)
             field = by->named;
         if (field && field->column >= first_typed && !by->numeric &&
+            !trm_private_is_untyped(task, field->column) &&
             trm_column_content(task, 0, field->column) == TRM_CONTENT_NUMBERS)
             by->numeric = by->general = true;
         by->has_dates = field && !by->numeric && trm_private_sort_as_text(task, field->column);

@@ -2,6 +2,7 @@
 
 #include "cli/describe/describe_print.h"
 
+#include "cli/describe/cell_types.h"
 #include "runtime/base/human.h"
 #include "workers/input/typed/time_units.h"
 
@@ -120,6 +121,22 @@ static void begin_fact(trm_writer *out, const char *name)
     put_blanks(out, FACT_WIDTH - 2 - strlen(name));
 }
 
+static void put_types(const trm_description *self, trm_writer *out)
+{
+    trm_writer types = {0};
+    trm_description_types(self, &types);
+    out->failed |= !trm_writer_ok(&types);
+    if (types.len && trm_writer_ok(&types)) {
+        begin_fact(out, "types");
+        put(out, "--column-types '");
+        for (char *rest = (char *)types.data; rest;) {
+            put_escaped(out, strsep(&rest, "'"));
+            put(out, rest ? "'\\''" : "'");
+        }
+    }
+    trm_writer_close(&types);
+}
+
 static void put_facts(const trm_description *self, trm_writer *out)
 {
     char text[VALUE_BYTES];
@@ -146,6 +163,7 @@ static void put_facts(const trm_description *self, trm_writer *out)
             put(out, " ");
         put_word(out, one->value);
     }
+    put_types(self, out);
     for (const trm_file_entry *one = NULL; (one = trm_description_next(self, one, TRM_ENTRY_NOTE));) {
         begin_fact(out, "note");
         put_escaped(out, one->value);
@@ -338,6 +356,11 @@ void trm_description_json(const trm_description *self, trm_json *json)
     if (rows && rows->extent.low < 0x1p64)
         trm_json_u64(json, rows->extent.is_inexact ? "rows_estimate" : "rows", (uint64_t)rows->extent.low);
     add_list(self, json, "options", TRM_ENTRY_OPTION);
+    trm_writer types = {0};
+    trm_description_types(self, &types);
+    if (types.len && trm_writer_ok(&types))
+        trm_json_string(json, "column_types", (char *)types.data);
+    trm_writer_close(&types);
     add_list(self, json, "axes", TRM_ENTRY_AXIS);
     add_list(self, json, "columns", TRM_ENTRY_COLUMN);
     add_list(self, json, "notes", TRM_ENTRY_NOTE);

@@ -2,6 +2,7 @@
 
 #include "cli/describe/describe_text.h"
 
+#include "cli/describe/cell_types.h"
 #include "cli/describe/description.h"
 #include "cli/describe/text_guesses.h"
 #include "runtime/base/json.h"
@@ -20,6 +21,7 @@ typedef struct text_column {
     char *first; /* its cell in the first row */
     trm_cell first_kind;
     bool has[TRM_CELL_KINDS]; /* below that */
+    uint32_t cells;
 } text_column;
 
 typedef struct describing {
@@ -214,10 +216,13 @@ static void take_row(describing *self, const trm_splitter *row)
         trm_field cell = trm_cell_bare(row->field[i]);
         trm_cell kind = trm_cell_of(cell);
         double number;
-        if (i < TRM_ITEMS_COUNT(&self->columns, text_column))
-            TRM_ITEMS(&self->columns, text_column)[i].has[kind] = true;
-        else if (cell.len)
+        if (i < TRM_ITEMS_COUNT(&self->columns, text_column)) {
+            text_column *column = &TRM_ITEMS(&self->columns, text_column)[i];
+            column->has[kind] = true;
+            column->cells |= trm_cell_type_bit(cell, self->head.commas & trm_column_bit(i));
+        } else if (cell.len) {
             self->has_wide_row = true;
+        }
         self->has_points |= trm_number_marked(cell, '.') == TRM_MARKED_FRACTION;
         self->has_grouped_digits |= kind == TRM_CELL_NUMBER && !trm_read_f64(cell.data, cell.len, &number);
     }
@@ -302,8 +307,10 @@ static void add_columns(const describing *self, bool has_header)
         char position[TRM_NUMBER_BYTES];
         trm_write_u64(position, i + 1);
         column.has[column.first_kind] |= !has_header;
-        trm_description_say(self->out, TRM_ENTRY_COLUMN, has_header ? column.first : position,
-                            type_of(column.has));
+        trm_description_add(self->out, (trm_file_entry){.kind = TRM_ENTRY_COLUMN,
+                                                        .name = has_header ? column.first : position,
+                                                        .value = type_of(column.has),
+                                                        .extent.cells = has_header ? column.cells : 0});
     }
 }
 

@@ -90,6 +90,7 @@ static void merge_entry(trm_file_entry *self, const trm_file_entry *other)
         all->low += more->low;
         return;
     }
+    all->cells |= more->cells;
     all->low = fmin(all->low, more->low);
     all->high = fmax(all->high, more->high);
     if (more->size_min < all->size_min)

@@ -24,7 +24,7 @@ typedef struct trm_extent {
     bool is_float32;
     bool may_differ; /* between files that are alike */
     bool is_inexact; /* rows are estimated; the units of dates are only those of the first file */
-    uint32_t unused; /* no padding goes through the pipe */
+    uint32_t cells;  /* of a column of text: cell_types.h */
 } trm_extent;
 
 typedef struct trm_file_entry {

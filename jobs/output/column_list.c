@@ -90,8 +90,11 @@ const char *trm_column_type_name(char out[TRM_TYPE_NAME_BYTES], const trm_stored
 
 trm_status trm_column_list_next(trm_listed_column *out, const char **list, trm_err *err)
 {
-    const char *end = *list + strcspn(*list, ",:");
-    *out = (trm_listed_column){.name = trimmed(*list, end), .has_type = *end == ':'};
+    const char *end = *list + strcspn(*list, ",:"), *quote = **list == '"' ? strchr(*list + 1, '"') : NULL;
+    bool is_quoted = quote && quote > end && quote[1] == ':'; /* only a name that needs it */
+    if (is_quoted)
+        end = quote + 1;
+    *out = (trm_listed_column){.name = trimmed(*list + is_quoted, end - is_quoted), .has_type = *end == ':'};
     if (!out->name.len)
         return trm_err_set(err, TRM_EJOB, ".columns has an empty name: write a list such as \"id,day:date\"");
     if (out->has_type) {

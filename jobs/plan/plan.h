@@ -52,9 +52,15 @@ typedef struct trm_plan_file {
     bool whole;          /* not split: compressed, or not examined */
     bool blocks;         /* whole, but splittable at block starts: blocks.h */
     bool typed;          /* a format module reads it */
+    bool as_table;       /* it has bytes, in a source that `types_text` */
     bool fixed;          /* growth is a change too: it is typed, or a kernel opens it */
     uint64_t begin;      /* offset in the concatenation of all files */
 } trm_plan_file;
+
+static inline bool trm_file_has_columns(const trm_plan_file *file)
+{
+    return file->typed || file->as_table;
+}
 
 /* Which files of a source a format module reads. */
 typedef enum trm_typed {
@@ -68,6 +74,8 @@ typedef struct trm_plan_source {
     trm_record_form form;
     uint32_t files_end, tasks_end; /* each range starts at the previous source's end */
     trm_typed typed;
+    bool types_text; /* with TRM_TYPED_ALL: its files are text, and are cut as such, but are read in typed
+                        columns */
     uint32_t task_records; /* 0: its tasks are cut by bytes */
 } trm_plan_source;
 
@@ -148,6 +156,14 @@ static inline bool trm_plan_has_formats(const trm_plan *self)
             return true;
     return false;
 }
+static inline bool trm_plan_types_text(const trm_plan *self)
+{
+    for (uint32_t i = 0; i < self->sources_count; i++)
+        if (self->source[i].types_text)
+            return true;
+    return false;
+}
+
 /* Whether a reader must know how many lines precede it to find a record. */
 static inline bool trm_plan_counts_lines(const trm_plan *self, uint32_t source)
 {

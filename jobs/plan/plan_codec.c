@@ -10,9 +10,9 @@
  * the concatenated files } · per task that begins within a file in blocks { varint uncompressed offset; 2^64
  * - 1: unknown } · u32 CRC-32C of everything before
  *
- * Version 8 is for a plan with a source that is cut by records. It has { varint spare bytes · per source
- * varint records per task } in place of version 7's field, and an uncompressed offset for each task of such a
- * source but its first.
+ * Version 8 is for a plan with a source that is cut by records, or with typed text, whose `typed` is 3. It
+ * has { varint spare bytes · per source varint records per task } in place of version 7's field, and an
+ * uncompressed offset for each task of such a source but its first.
  *
  * Another plan has version 7 if it has spare bytes, or else version 6 if it has paths, typed files or skipped
  * bytes, or else version 5 if some task needs a scan. Otherwise it has version 4, in which every task begins
@@ -39,6 +39,7 @@
 #define PLAN_VERSION_SPARE 7u
 #define PLAN_VERSION_RECORDS 8u
 #define FILE_TYPED 3u
+#define SOURCE_TYPES_TEXT 3u
 #define PATH_BYTES_MAX PATH_MAX
 #define PLAN_FILE_BYTES_MAX ((size_t)8 << 30)
 
@@ -65,7 +66,7 @@ static bool may_have_window(const trm_plan *self, uint32_t task)
 static unsigned version_of(const trm_plan *self)
 {
     for (uint32_t i = 0; i < self->sources_count; i++)
-        if (self->source[i].task_records)
+        if (self->source[i].task_records || self->source[i].types_text)
             return PLAN_VERSION_RECORDS;
     if (self->spare_bytes)
         return PLAN_VERSION_SPARE;
@@ -82,7 +83,7 @@ static void encode_binary(const trm_plan *self, trm_writer *out)
     trm_put_varint(out, self->skip_bytes);
     trm_put_u32(out, self->formats_crc);
     for (uint32_t i = 0; i < self->sources_count + self->sides_count; i++)
-        trm_put_u8(out, (uint8_t)self->source[i].typed);
+        trm_put_u8(out, self->source[i].types_text ? SOURCE_TYPES_TEXT : (uint8_t)self->source[i].typed);
 }
 
 static void decode_binary(trm_plan *self, trm_reader *in)
@@ -91,7 +92,10 @@ static void decode_binary(trm_plan *self, trm_reader *in)
     self->formats_crc = trm_get_u32(in);
     for (uint32_t i = 0; i < self->sources_count + self->sides_count && trm_reader_ok(in); i++) {
         bool is_text = trm_form_is_text(self->source[i].form.form);
-        self->source[i].typed = (trm_typed)trm_get_varint_max(in, is_text ? TRM_TYPED_ALL : TRM_TYPED_NONE);
+        uint64_t most = i < self->sources_count ? SOURCE_TYPES_TEXT : TRM_TYPED_ALL;
+        uint64_t typed = trm_get_varint_max(in, is_text ? most : TRM_TYPED_NONE);
+        self->source[i].types_text = typed == SOURCE_TYPES_TEXT;
+        self->source[i].typed = typed == SOURCE_TYPES_TEXT ? TRM_TYPED_ALL : (trm_typed)typed;
     }
 }
 
@@ -162,6 +166,7 @@ static trm_status decode_files(trm_plan *self, uint32_t count, unsigned version,
         file.typed = whole == FILE_TYPED && self->source[trm_plan_source_of_file(self, i)].typed;
         file.whole = whole > 0 && !file.typed;
         file.blocks = whole == 2;
+        file.as_table = file.bytes && self->source[trm_plan_source_of_file(self, i)].types_text;
         if ((whole > 2 && !file.typed) || path[0] != '/')
             trm_reader_fail(in);
         if (!trm_reader_ok(in))

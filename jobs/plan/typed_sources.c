@@ -164,6 +164,29 @@ static trm_status check_besides(const trm_plan *plan, const trm_spec *spec, trm_
     return TRM_OK;
 }
 
+static bool has_rows(const trm_plan_source *source)
+{
+    return source->form.form == TRM_FORM_LINE || source->form.form == TRM_FORM_BLOCK ||
+           source->form.form == TRM_FORM_CSV;
+}
+
+/* Beside a binary file, the options are for that alone. */
+static bool wants_typed_text(const trm_plan *plan, const trm_spec *spec)
+{
+    return (spec->columns || spec->column_types) && spec->header && !trm_plan_has_formats(plan);
+}
+
+static void type_text(trm_plan *plan)
+{
+    for (uint32_t i = 0; i < trm_plan_first_file(plan, plan->sources_count); i++) {
+        trm_plan_source *source = &plan->source[trm_plan_source_of_file(plan, i)];
+        if (!has_rows(source) || !plan->files[i].bytes)
+            continue;
+        plan->files[i].as_table = source->types_text = true;
+        source->typed = TRM_TYPED_ALL;
+    }
+}
+
 trm_status trm_typed_sources_decide(trm_plan *plan, const trm_spec *spec, const trm_file_look *looks,
                                     trm_err *err)
 {
@@ -177,6 +200,8 @@ trm_status trm_typed_sources_decide(trm_plan *plan, const trm_spec *spec, const 
         status = check_besides(plan, spec, err);
     if (status == TRM_OK)
         warn_of_unused_modules(plan, spec);
+    if (status == TRM_OK && wants_typed_text(plan, spec))
+        type_text(plan);
     if (status == TRM_OK && trm_plan_has_formats(plan))
         status = trm_modules_checksum(&plan->formats_crc, spec, err);
     return status;
@@ -255,7 +280,11 @@ trm_status trm_typed_sources_check(const trm_plan *plan, const trm_spec *spec, c
         if (plan->source[i].form.form == TRM_FORM_PATH && has_pipe(plan, spec, i))
             return trm_err_set(err, TRM_EUSAGE,
                                "the job takes paths, but an input is a pipe: write @- if it lists files");
-        if (plan->source[i].typed && spec->decimal[0] == ',')
+        if (plan->source[i].types_text && plan->source[i].task_records)
+            return trm_err_set(err, TRM_EUSAGE,
+                               "typed columns cannot be cut by records: leave out --columns and "
+                               "--column-types, or give --tasks");
+        if (plan->source[i].typed && !plan->source[i].types_text && spec->decimal[0] == ',')
             return trm_err_set(
                 err, TRM_EUSAGE,
                 "the numbers of binary files are read with decimal points: leave out --decimal");
@@ -263,20 +292,19 @@ trm_status trm_typed_sources_check(const trm_plan *plan, const trm_spec *spec, c
     }
     if (typed && typed < plan->sources_count && !spec->header)
         warn_of_text(plan);
-    if (spec->columns && !typed)
-        return trm_err_set(
-            err, TRM_EUSAGE,
-            "--columns chooses from Parquet, NetCDF and other binary formats, but the job reads "
-            "text or bytes: leave it out");
-    if ((spec->column_types || spec->absent_is_null) && !trm_plan_has_formats(plan))
+    if (plan->bytes && ((spec->columns && !typed) || (spec->column_types && !trm_plan_has_formats(plan))))
         return trm_err_set(err, TRM_EUSAGE,
-                           "%s is for Parquet, NetCDF and other binary formats, but the job reads text or "
-                           "bytes: leave it out, or first write the table as Parquet",
-                           spec->column_types ? "--column-types" : "--absent-as-null");
-    if (spec->dates.by_middle && !typed)
+                           "%s needs named columns, in files of one kind: for a table of text, add --header, "
+                           "and --records csv if it is CSV",
+                           spec->columns ? "--columns" : "--column-types");
+    if (spec->absent_is_null && !trm_plan_has_formats(plan))
+        return trm_err_set(err, TRM_EUSAGE,
+                           "--absent-as-null is for typed columns, but the job reads text or bytes: add "
+                           "--column-types, or leave it out");
+    if (spec->dates.by_middle && (!typed || trm_plan_types_text(plan)))
         return trm_err_set(err, TRM_EUSAGE,
                            "--dates middle is for arrays, but the job reads none: leave it out");
-    if (spec->skip_lines && typed == plan->sources_count)
+    if (spec->skip_lines && typed == plan->sources_count && !trm_plan_types_text(plan))
         return trm_err_set(err, TRM_EUSAGE,
                            "the inputs are binary files without lines: leave out --skip-lines");
     return trm_date_choice_check(&spec->dates, err);

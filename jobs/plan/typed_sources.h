@@ -5,6 +5,7 @@
  *     some have, with --header              each in its own way
  *     some have, without                    as text; their reader warns, or refuses them in a table
  *     the same with --file-format           not at all
+ *     none in the job has, with --header    in typed columns, if --columns or --column-types is given
  *
  * Records of bytes, of a delimiter, whole files and paths are never read by a module. */
 #ifndef TRM_JOBS_PLAN_TYPED_SOURCES_H

@@ -17,7 +17,7 @@ static const char *remedy_for(const trm_turn *turn, uint32_t number, uint32_t ex
     if (is_cheap || stage->kind != TRM_STAGE_MAP || trm_stages_reads_runs(&turn->job->stages, number))
         return NULL;
     const trm_plan_source *source = &job->plan.source[trm_plan_source_of_task(&job->plan, stage->planned)];
-    if (source->typed)
+    if (source->typed && !source->types_text)
         return "--tasks asks for more, but divides no row group or chunk; for costly rows, use CSV and "
                "--task-records 1";
     if (source->form.form == TRM_FORM_NONE)

@@ -14,6 +14,7 @@ mkdir -p "$work/calls" "$work/files"
 
 lacks() { echo "there is no $1" && exit 77; }
 if grep -q 'import numpy' "$page"; then python3 -c 'import numpy' 2>/dev/null || lacks numpy; fi
+[ "$name" != convert ] || grep -q 'HAVE_PARQUET 1' "${builddir:?}/config.h" || lacks 'Parquet in this build'
 if grep -q 'run if ncgen' "$page"; then
     command -v ncgen >/dev/null || lacks ncgen
     grep -q 'HAVE_NETCDF 1' "${builddir:?}/config.h" || lacks 'NetCDF in this build'

@@ -1,8 +1,12 @@
 /* A condition, a newline and a cell. A condition that parses is tried on every type of column. Bounds must
- * never exclude a value that matches, and a value must match as its text does. */
+ * never exclude a value that matches, and a value must match as its text does. The two lines are also tried
+ * as --dates, and as a cell of each type. */
 #include "workers/input/filter/comparison.h"
+#include "jobs/model/date_choice.h"
+#include "workers/input/columns/cell_values.h"
 #include "workers/input/typed/value_text.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len);
@@ -44,6 +48,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len)
         line.len = (size_t)(newline - text);
         cell = (trm_string){newline + 1, len - line.len - 1};
     }
+    char words[200];
+    snprintf(words, sizeof words, "%.*s", (int)line.len, text);
+    trm_date_choice_parse(&(trm_date_choice){0}, words, &err);
+    for (uint32_t type = TRM_COLUMN_U64; type <= TRM_COLUMN_UTC; type++)
+        trm_cell_value(&(uint64_t){0}, type, len % 10, cell);
     if (trm_where_parse(&where, line, &err) != TRM_OK)
         return 0;
     trm_read_i64(cell.data, cell.len, &number);

@@ -24,6 +24,7 @@ libtrm_la_SOURCES += workers/input/columns/settled_columns.c workers/input/colum
 libtrm_la_SOURCES += workers/input/columns/time_cast.c workers/input/columns/time_cast.h
 libtrm_la_SOURCES += workers/input/columns/type_cast.c workers/input/columns/type_cast.h
 
+libtrm_la_SOURCES += workers/input/columns/cell_values.c workers/input/columns/cell_values.h
 # --where, and parts of dates.
 libtrm_la_SOURCES += workers/input/filter/axis_cut.c workers/input/filter/axis_cut.h
 libtrm_la_SOURCES += workers/input/filter/comparison.h
@@ -70,3 +71,5 @@ libtrm_la_SOURCES += workers/input/source_rules.c workers/input/source_rules.h
 libtrm_la_SOURCES += workers/input/record_count.c workers/input/record_count.h
 libtrm_la_SOURCES += workers/input/dates/dating.c workers/input/dates/dating.h
 libtrm_la_SOURCES += workers/input/dates/step_times.c workers/input/dates/step_times.h
+libtrm_la_SOURCES += workers/input/text_table/text_column.c workers/input/text_table/text_column.h
+libtrm_la_SOURCES += workers/input/text_table/text_table.c workers/input/text_table/text_table.h

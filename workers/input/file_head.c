@@ -447,3 +447,10 @@ uint64_t trm_file_line_at(const trm_plan_file *file, uint64_t reading, uint64_t 
     trm_input_stream_destroy(&input);
     return good ? line : 0;
 }
+
+trm_status trm_file_head_refuse_rival(const trm_file_head *self, const char *path, trm_err *err)
+{
+    return trm_err_set(err, TRM_ETEXT,
+                       "the fields of input '%s' may be separated by ',' or by '%s': choose with --separator",
+                       path, self->rival == '\t' ? "\\t" : (char[]){self->rival, 0});
+}

@@ -78,4 +78,7 @@ bool trm_line_is_skipped(uint64_t reading, char separator, const char *line, siz
  * and numbers where they have. Overwrites `fields`. */
 bool trm_file_head_has_row(const trm_file_head *self, trm_field line, trm_splitter *fields);
 
+/* Returns TRM_ETEXT for a file that has a `rival`. */
+trm_status trm_file_head_refuse_rival(const trm_file_head *self, const char *path, trm_err *err);
+
 #endif

@@ -58,6 +58,9 @@ static void begin(trm_record_reader *self, const trm_plan *plan, uint32_t source
     self->plan = plan;
     self->source = source;
     self->form = &plan->source[source].form;
+    static const trm_record_form of_lines = {.form = TRM_FORM_LINE};
+    if (self->reads_cells && self->form->form == TRM_FORM_BLOCK)
+        self->form = &of_lines;
     self->task = task;
     self->board = board ? board : &self->no_board;
     self->quotes = self->form->form == TRM_FORM_CSV;
@@ -89,6 +92,14 @@ void trm_record_reader_begin(trm_record_reader *self, const trm_plan *plan, uint
 void trm_record_reader_begin_side(trm_record_reader *self, const trm_plan *plan, uint32_t source)
 {
     begin(self, plan, source, TRM_READER_ALL, NULL);
+}
+
+void trm_record_reader_begin_cells(trm_record_reader *self, const trm_plan *plan, uint32_t source,
+                                   const trm_piece *piece)
+{
+    self->reads_cells = true;
+    begin(self, plan, source, TRM_READER_ALL, NULL);
+    self->ahead[self->pieces++] = *piece;
 }
 
 void trm_record_reader_end(trm_record_reader *self)
@@ -240,9 +251,11 @@ static trm_status open_without_stream(trm_record_reader *self, trm_err *err)
 {
     const trm_plan_file *file = piece_of(self)->file;
     say_place(self, file->path, 0, file->typed ? TRM_PLACE_ROW : TRM_PLACE_FILE);
-    trm_status status = file->typed ? TRM_OK : read_head(self, file, err);
+    if (file->as_table)
+        self->board->place_unit = TRM_PLACE_BYTE;
+    trm_status status = has_columns(self, file) ? TRM_OK : read_head(self, file, err);
     enter_piece(self, 0);
-    return file->typed ? trm_record_reader_open_typed(self, err) : status;
+    return has_columns(self, file) ? trm_record_reader_open_typed(self, err) : status;
 }
 
 /* A plain file's header need not be read, and a sample's places must count from its end. */
@@ -355,6 +368,8 @@ static trm_status next_piece(trm_record_reader *self, trm_err *err)
         return status;
     for (;;) {
         if (self->piece == self->pieces) {
+            if (self->reads_cells && self->pieces)
+                return TRM_EOF;
             self->pieces_before += self->pieces;
             self->pieces = list_pieces(self);
             self->piece = 0;
@@ -363,7 +378,9 @@ static trm_status next_piece(trm_record_reader *self, trm_err *err)
         }
         leave_out_skipped_bytes(self);
         if (piece_of(self)->bytes || trm_form_is_per_file(self->form->form))
-            return piece_of(self)->file->fixed ? open_without_stream(self, err) : open_piece(self, err);
+            return piece_of(self)->file->fixed || has_columns(self, piece_of(self)->file)
+                       ? open_without_stream(self, err)
+                       : open_piece(self, err);
         self->piece++;
     }
 }
@@ -401,6 +418,7 @@ static trm_status read_first(trm_record_reader *other, const trm_record_reader *
     trm_record_reader_init(other, self->line_bytes_max, self->record_bytes_max, self->room_max);
     other->rules[source] = self->rules[source];
     other->formats = self->formats;
+    other->reads_cells = self->reads_cells;
     other->buffer_bytes = LOOKAHEAD_BYTES;
     begin(other, plan, source, TRM_READER_ALL, NULL);
     other->pieces_before = (unsigned)(file - &plan->files[trm_plan_first_file(plan, source)]);
@@ -417,7 +435,7 @@ trm_status trm_record_reader_header(trm_record_reader *self, const trm_plan *pla
     *out = NULL;
     if (first == end)
         return TRM_OK;
-    if (file->typed) {
+    if (has_columns(self, file)) {
         trm_typed_table *table;
         status = trm_record_reader_table(self, source, &table, err);
         if (status == TRM_OK)
@@ -440,7 +458,7 @@ trm_status trm_record_reader_look(trm_record_reader *self, const trm_plan *plan,
                                   const trm_plan_file *file, trm_file_head *head, char **first, trm_err *err)
 {
     trm_status status = TRM_OK;
-    if (file->typed) {
+    if (has_columns(self, file)) {
         trm_typed_table *table;
         status = trm_record_reader_table(self, source, &table, err);
         if (status == TRM_OK)
@@ -572,7 +590,7 @@ trm_status trm_record_reader_advance(trm_record_reader *self, trm_err *err)
         trm_status status = self->opened ? TRM_OK : next_piece(self, err);
         if (status != TRM_OK)
             return status;
-        if (self->file->fixed) {
+        if (self->file->fixed || self->typed) {
             status = self->typed ? trm_record_reader_advance_typed(self, err)
                                  : trm_record_reader_advance_path(self, err);
             if (status != TRM_EOF)

@@ -20,6 +20,7 @@
 #include "workers/input/file_head.h"
 #include "workers/input/progress_record.h"
 #include "workers/input/repeated_header.h"
+#include "workers/input/row_block.h"
 #include "workers/input/typed/typed_table.h"
 
 #define TRM_READER_BUFFER_BYTES (256u * 1024u)
@@ -56,7 +57,7 @@ typedef struct trm_record_reader {
     bool picky;        /* some lines need more than cutting: see trm_record_reader_is_plain */
     bool quotes;       /* CSV */
     bool drops_cr;     /* TRM_READ_CRLF */
-    bool needs_filter; /* as in the rules of its source */
+    bool needs_filter; /* as in the rules of its source, or typed text may give a bad row */
     bool examined;     /* the caller may set it; another task or file clears it */
     /* The caller may set it, to keep earlier records valid: where that ends, next returns TRM_AGAIN. */
     bool held;
@@ -66,6 +67,7 @@ typedef struct trm_record_reader {
     trm_repeated_header repeated;
     trm_file_head head; /* of `file`; all zero unless its source has fields or skips lines */
     trm_text_rules rules[TRM_SOURCES_MAX + TRM_SIDES_MAX]; /* by source; the caller sets them before begin */
+    trm_text_rules cell_rules[TRM_SOURCES_MAX];            /* likewise, for typed text */
     trm_starts_finder *find_starts;                        /* likewise, if the plan needs a scan */
     void *starts_context;
     trm_task *user;             /* likewise; gets the warnings, unless it is NULL */
@@ -87,6 +89,7 @@ typedef struct trm_record_reader {
     unsigned piece, pieces, pieces_before; /* index in `ahead`; its count; pieces before it */
     trm_task_start starts[2];              /* set with the first pieces */
     trm_piece ahead[TRM_READER_PIECES];
+    bool reads_cells;          /* for text_table.h: one piece, as text */
     bool opened;               /* ahead[piece] is being read */
     bool ended;                /* the stream has no more bytes */
     bool one_line;             /* one line per block; the caller sets it after begin */
@@ -131,6 +134,12 @@ void trm_record_reader_close(trm_record_reader *self);
 void trm_record_reader_begin(trm_record_reader *self, const trm_plan *plan, uint32_t task, trm_board *board);
 /* The same for all lines of a side input: plan->source[source]. */
 void trm_record_reader_begin_side(trm_record_reader *self, const trm_plan *plan, uint32_t source);
+/* The same for the lines or rows of one piece of typed text. */
+void trm_record_reader_begin_cells(trm_record_reader *self, const trm_plan *plan, uint32_t source,
+                                   const trm_piece *piece);
+/* Finds up to `rows` regular rows at self->at that the reader would cut alike, and returns their number. It
+ * does not move on. */
+size_t trm_record_reader_find_rows(const trm_record_reader *self, trm_row_block *block, size_t rows);
 /* For sampling; call directly after begin. Reads only `places` evenly spaced positions of the task's input,
  * up to TRM_READER_PLACE_BYTES at each. Unsplittable (compressed) files are read from start to end. */
 void trm_record_reader_spread(trm_record_reader *self, uint32_t places);

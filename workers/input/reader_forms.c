@@ -8,6 +8,7 @@
 
 #include <assert.h>
 #include <string.h>
+#include <sys/param.h>
 
 /* ---- The first record --------------------------------------------------------------- */
 
@@ -390,4 +391,16 @@ trm_status trm_record_reader_advance_in_piece(trm_record_reader *self, trm_err *
     }
     assert(!"an input format that no plan has");
     return TRM_EOF;
+}
+
+size_t trm_record_reader_find_rows(const trm_record_reader *self, trm_row_block *block, size_t rows)
+{
+    if (self->at >= self->limit)
+        return 0;
+    uint64_t len = MIN((uint64_t)(self->limit - self->at), TRM_BLOCK_BYTES_MAX);
+    len = MIN(len, MIN(self->line_bytes_max, self->record_bytes_max)); /* so no row is too long */
+    rows = trm_row_block_find(block, self->at, len, rows);
+    bool opens_other_quotes =
+        block->has_quotes && self->quotes && !trm_csv_is_separator(block->dialect.separator);
+    return opens_other_quotes || (block->has_crs && !self->drops_cr) ? 0 : rows;
 }

@@ -23,10 +23,15 @@ static inline const trm_piece *piece_of(const trm_record_reader *self)
     return &self->ahead[self->piece];
 }
 
+static inline bool has_columns(const trm_record_reader *self, const trm_plan_file *file)
+{
+    return trm_file_has_columns(file) && !self->reads_cells;
+}
+
 static inline bool is_read_in_places(const trm_record_reader *self)
 {
     const trm_plan_file *file = piece_of(self)->file;
-    return self->stride && !file->whole && !file->typed && !self->quotes;
+    return self->stride && !file->whole && !has_columns(self, file) && !self->quotes;
 }
 
 static inline size_t delimiter_len(const trm_record_reader *self)

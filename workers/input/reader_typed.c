@@ -40,7 +40,19 @@ static trm_status check_some_source_has(trm_record_reader *self, trm_field name,
         trm_status status = self->typed_tables[i] ? TRM_OK : create_table(self, i, err);
         if (status != TRM_OK || trm_find_column(&self->typed_tables[i]->names, name) != TRM_NOT_FOUND)
             return status;
+        const trm_contents *all = &self->typed_tables[i]->first.raw.contents;
+        if (plan->source[i].types_text && trm_find_variable(all, name, 0) != TRM_NOT_FOUND)
+            return TRM_OK;
     }
+    for (uint32_t i = 0; i < plan->sources_count; i++)
+        if (!plan->source[i].typed && trm_form_is_text(plan->source[i].form.form) &&
+            !trm_plan_types_text(plan))
+            return trm_err_set(err, TRM_ETEXT,
+                               "no input has a column '%.*s', apart from text, which has no types beside a "
+                               "binary file: correct %s, or first write the text as Parquet",
+                               (int)name.len, name.data, option);
+    if (plan->sources_count == 1 && plan->source->types_text)
+        return trm_refuse_absent(&self->typed_tables[0]->first.raw, name, err);
     bool is_narrowed = self->formats.spec->columns && strcmp(option, "--columns") != 0;
     return trm_err_set(err, TRM_ETEXT, "no input has a column '%.*s'%s: correct %s", (int)name.len, name.data,
                        is_narrowed ? " among --columns" : "", option);
@@ -107,6 +119,7 @@ trm_status trm_record_reader_open_typed(trm_record_reader *self, trm_err *err)
     self->typed = table;
     table->own->raw.losses = (trm_range_losses){0};
     self->row = self->places_seen = 0;
+    self->needs_filter |= piece->file->as_table && self->one_line;
     self->head = head_of_typed(table);
     self->owes_header = !self->header && !piece->offset;
     return TRM_OK;
@@ -131,7 +144,9 @@ trm_status trm_record_reader_read_batch(trm_record_reader *self, trm_err *err)
     if (status == TRM_EOF)
         trm_range_losses_warn(&raw->losses, self->user, &raw->schema, raw->file->path);
     uint64_t done = piece_of(self)->bytes;
-    if (status == TRM_OK)
+    if (raw->file->as_table)
+        done = table->begin < table->end ? raw->text_rows.bytes_in : done;
+    else if (status == TRM_OK)
         done = (uint64_t)((double)done * (double)(table->piece - table->begin) /
                           (double)(table->end - table->begin));
     if (!self->stride) /* a sample skips most of them */
@@ -216,6 +231,16 @@ static trm_status give_block(trm_record_reader *self, trm_err *err)
     return give_made(self, err);
 }
 
+/* The task's filter rejects it, so that it can be skipped like any bad record. */
+static trm_status give_bad_row(trm_record_reader *self, trm_err *err)
+{
+    const trm_text_rows *rows = &self->typed->own->raw.text_rows;
+    trm_writer_reset(&self->made);
+    trm_put_bytes(&self->made, rows->bad_line.data, rows->bad_line.len);
+    trm_record_reader_point(self, *rows->offset, 1);
+    return give_made(self, err);
+}
+
 trm_status trm_record_reader_advance_typed(trm_record_reader *self, trm_err *err)
 {
     if (self->owes_header) {
@@ -227,6 +252,8 @@ trm_status trm_record_reader_advance_typed(trm_record_reader *self, trm_err *err
     }
     if (self->row >= self->typed->own->batch.rows) {
         trm_status status = trm_record_reader_read_batch(self, err);
+        if (status == TRM_EREFUSED)
+            return give_bad_row(self, err);
         if (status != TRM_OK)
             return status;
     }

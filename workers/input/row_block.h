@@ -34,4 +34,35 @@ static inline bool trm_row_block_reads(trm_dialect dialect)
  */
 size_t trm_row_block_find(trm_row_block *self, const char *text, size_t len, size_t rows);
 
+static inline trm_string trm_cell_unquoted(trm_string cell)
+{
+    size_t quote = *cell.data == '"';
+    return (trm_string){cell.data + quote, cell.len - 2 * quote};
+}
+
+/* Gets a column of the rows that were found in `text`. Quotes within a cell stay doubled. */
+static inline void trm_row_block_cells(const trm_row_block block, trm_string *cells, const char *text,
+                                       size_t rows, size_t column)
+{
+    const int32_t *ends = block.ends + column;
+#pragma GCC unroll 4
+    for (size_t i = 0; i < rows; i++, ends += block.width) {
+        ptrdiff_t begin = (ptrdiff_t)ends[0] + 1;
+        cells[i] = (trm_string){text + begin, (size_t)(ends[1] - begin)};
+    }
+    for (size_t i = 0; block.has_crs && column + 1 == block.width && i < rows; i++)
+        cells[i].len -= *(cells[i].data + cells[i].len - 1) == '\r';
+    for (size_t i = 0; block.has_quotes && i < rows; i++)
+        cells[i] = trm_cell_unquoted(cells[i]);
+}
+
+/* `copy` has room for the cell. */
+static inline trm_string trm_cell_undouble(char *copy, trm_string cell)
+{
+    char *to = copy;
+    for (const char *at = cell.data; at < cell.data + cell.len; at += 1 + (*at == '"'))
+        *to++ = *at;
+    return (trm_string){copy, (size_t)(to - copy)};
+}
+
 #endif

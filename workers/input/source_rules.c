@@ -18,11 +18,10 @@ static const char *separators_of(const trm_source *in, const trm_spec *spec, con
     return trm_source_whole(in) ? "\t;, " : "\t";
 }
 
-trm_text_rules trm_text_rules_of(const trm_source *in, const trm_format_context *of, uint32_t source,
-                                 uint32_t job_rules)
+static trm_text_rules rules_of(const trm_source *in, const trm_format_context *of, uint32_t source,
+                               uint32_t job_rules, bool is_typed)
 {
     const trm_spec *spec = of->spec;
-    const bool is_typed = of->plan->source[source].typed == TRM_TYPED_ALL;
     const uint64_t others = TRM_READ_NAMES | TRM_READ_CHOSEN | TRM_READ_WHOLE_ROWS;
     trm_text_rules rules = {.reading = in->reading & ~others,
                             .fields = in->fields,
@@ -54,5 +53,22 @@ trm_text_rules trm_text_rules_of(const trm_source *in, const trm_format_context 
     if (job_rules & TRM_RULE_SKIP_MARKED_ROWS)
         rules.reading &= ~(uint64_t)TRM_READ_MARKED_ROWS;
     rules.surveys = rules.reading & TRM_READ_MARKED_ROWS;
+    return rules;
+}
+
+trm_text_rules trm_text_rules_of(const trm_source *in, const trm_format_context *of, uint32_t source,
+                                 uint32_t job_rules)
+{
+    return rules_of(in, of, source, job_rules, of->plan->source[source].typed == TRM_TYPED_ALL);
+}
+
+trm_text_rules trm_text_rules_of_cells(const trm_source *in, const trm_format_context *of, uint32_t source,
+                                       uint32_t job_rules)
+{
+    trm_source table = *in;
+    table.fields = "";
+    table.input = of->plan->source[source].form.form == TRM_FORM_CSV ? TRM_CSV : TRM_LINE;
+    trm_text_rules rules = rules_of(&table, of, source, job_rules, false);
+    rules.batches = true;
     return rules;
 }

@@ -9,4 +9,9 @@
 trm_text_rules trm_text_rules_of(const trm_source *in, const trm_format_context *of, uint32_t source,
                                  uint32_t job_rules);
 
+/* The same for the files of a source that `types_text`. The others are then for the rows that the job gets.
+ */
+trm_text_rules trm_text_rules_of_cells(const trm_source *in, const trm_format_context *of, uint32_t source,
+                                       uint32_t job_rules);
+
 #endif

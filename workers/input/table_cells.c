@@ -127,3 +127,49 @@ const char *trm_line_advice(const char *line, size_t len, const char *otherwise)
                "escape to \"), or read it with --map";
     return otherwise;
 }
+
+static bool has_prefix(const char *at, const char *end, const char *text)
+{
+    return (size_t)(end - at) >= strlen(text) && memcmp(at, text, strlen(text)) == 0;
+}
+
+/* Returns the length of a thousands separator at `at` that exactly three digits follow, or 0. */
+static size_t group_mark(const char *at, const char *end, char decimal)
+{
+    const char *const marks[] = {decimal == ',' ? "." : ",", " ", "'", "\u00a0", "\u202f", "\u2019"};
+    for (size_t i = 0; i < sizeof marks / sizeof marks[0]; i++) {
+        if (!has_prefix(at, end, marks[i]))
+            continue;
+        const char *digits = at + strlen(marks[i]), *after = digits;
+        while (after < end && isdigit((unsigned char)*after))
+            after++;
+        return after - digits == 3 ? strlen(marks[i]) : 0;
+    }
+    return 0;
+}
+
+bool trm_number_rewrite(trm_writer *out, trm_field number, char decimal, bool *grouped)
+{
+    const char *at = number.data, *end = at + number.len;
+    bool whole = true;
+    double value;
+    trm_writer_reset(out);
+    *grouped = false;
+    if (has_prefix(at, end, "\u2212")) { /* a typographic minus */
+        trm_put_u8(out, '-');
+        at += strlen("\u2212");
+    }
+    for (size_t digits = 0; at < end; at++) {
+        size_t mark = whole && digits && digits <= 3 && !(digits == 1 && at[-1] == '0')
+                          ? group_mark(at, end, decimal)
+                          : 0;
+        *grouped |= mark > 0;
+        at += mark;
+        if (*at == '.' && decimal == ',')
+            return false;
+        digits = isdigit((unsigned char)*at) ? (mark ? 0 : digits) + 1 : 0;
+        whole &= *at != decimal;
+        trm_put_u8(out, (uint8_t)(*at == decimal ? '.' : *at));
+    }
+    return trm_writer_ok(out) && out->len && trm_read_f64((char *)out->data, out->len, &value);
+}

@@ -34,4 +34,8 @@ bool trm_line_is_json(const char *line, size_t len);
  * `otherwise`. */
 const char *trm_line_advice(const char *line, size_t len, const char *otherwise);
 
+/* Rewrites a number whose decimal mark is `decimal`. Sets *grouped if it had thousands separators. Returns
+ * whether the result is a number. */
+bool trm_number_rewrite(trm_writer *out, trm_field number, char decimal, bool *grouped);
+
 #endif

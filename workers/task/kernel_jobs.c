@@ -235,7 +235,7 @@ static void note_named_fields(trm_kernel *self)
 static trm_status check_table_options(const trm_kernel *self, const trm_spec *spec, trm_err *err)
 {
     const trm_metadata *metadata = &self->metadata;
-    bool fields = spec->where, lines = true, bytes = false;
+    bool fields = spec->where || spec->columns || spec->column_types, lines = true, bytes = false;
     for (uint32_t i = 0; i < metadata->jobs_count; i++)
         for (unsigned source = 0; source < TRM_SOURCES_MAX; source++)
             fields |= self->jobs[i].job->in[source].fields != NULL;

@@ -440,4 +440,11 @@ bool trm_sample_goes_on(trm_attempt *self);
 /* After the last visit: the bytes of input that each sampled key stands for, in proportion; at least 1. */
 uint32_t trm_sample_weight(const trm_attempt *self);
 
+/* That of --decimal, or 0. The rows of typed text reach the job with points. */
+static inline char trm_decimal_mark(const trm_executor_env *env)
+{
+    char mark = env->spec->decimal[0];
+    return (char)(mark == ',' && trm_plan_types_text(env->plan) ? 0 : mark);
+}
+
 #endif

@@ -242,7 +242,8 @@ static const trm_option rows[] = {
      "Skip a header of this size in each file, before records of a fixed size.", OF_KERNELS,
      .group = TRM_GROUP_INPUT, .is_frozen = true},
     {0, "columns", "LIST", trm_option_text, SPEC(columns), 0, 0,
-     "Read only these columns or variables of Parquet, NetCDF, HDF5 and .npy files [all].",
+     "Read only these columns or variables of Parquet, NetCDF, HDF5 and .npy files, or of text with --header "
+     "[all].",
      .taken_by = TRM_IN_RUN | TRM_IN_TEST, .ignored_by = TRM_IN_EACH, .group = TRM_GROUP_INPUT,
      .is_common = true, .is_frozen = true},
     {0, "column-types", "LIST", read_types, SPEC(column_types), 0, 0,

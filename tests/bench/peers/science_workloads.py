@@ -2,9 +2,10 @@
 import shlex
 
 from format_workloads import array_job, limited, python, table_job
-from workloads import INPUTS, SIZE, Workload, duckdb, polars, script, shell, trireme
+from workloads import INPUTS, MAKE, SIZE, Workload, duckdb, polars, script, shell, trireme
 
 WIDE_COLUMNS = 301
+INPUTS["named-sales.csv"] = f"{{ echo id,name,cents,day,town; {MAKE} sales {SIZE}; }}"
 INPUTS["wide.parquet"] = f"{python('pyarrow', 'make_formats.py')} wide {WIDE_COLUMNS} {SIZE // (8 * WIDE_COLUMNS)}"
 
 
@@ -42,6 +43,13 @@ def typed(prefix=""):
          "SELECT id, count(*), sum(amount)::BIGINT FROM '{}' GROUP BY 1")]]
 
 
+def conversion():
+    path, types = "../named-sales.csv", "id:int64,cents:int64,day:date"
+    return Workload("csv-to-parquet", [path[3:]], "set", [
+        trireme(f"run convert --records csv --header --column-types {types} {path} --format parquet --single")[0],
+        duckdb(f"FROM '{path}'", options="FORMAT parquet")], f"{python('pyarrow', 'make_formats.py')} lines out")
+
+
 def selective():
     rows = SIZE // 50  # about those of `sales`, whose column `id` counts them
     low, high = rows // 2, rows // 2 + rows // 100
@@ -54,7 +62,7 @@ def selective():
 
 
 def tables():
-    return typed() + selective()
+    return typed() + [conversion()] + selective()
 
 
 def memory():

@@ -11,3 +11,4 @@ cluster_scripts += tests/cases/arrays/results.sh
 EXTRA_DIST += tests/cases/arrays/cut_outputs.py
 cluster_scripts += tests/cases/arrays/whole_rows.sh tests/cases/arrays/kept_batches.sh tests/cases/arrays/numerics.sh
 EXTRA_DIST += tests/cases/arrays/matrix_files.sh tests/cases/arrays/matrix_printer.c tests/cases/arrays/batch_digest.c
+cluster_scripts += tests/cases/arrays/dates.sh

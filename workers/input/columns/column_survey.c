@@ -9,7 +9,8 @@
 
 static bool is_read(const trm_plan_file *file, const trm_typed_names *names)
 {
-    return file->typed && file->bytes && !(names && trm_filter_excludes_path(names, file->path));
+    return trm_file_has_columns(file) && file->bytes &&
+           !(names && trm_filter_excludes_path(names, file->path));
 }
 
 uint32_t trm_survey_sample(uint32_t out[TRM_SURVEY_FILES_MAX], const trm_plan *plan, uint32_t source,

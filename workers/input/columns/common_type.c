@@ -1,6 +1,8 @@
 /* See common_type.h. */
 #include "workers/input/columns/common_type.h"
 
+#include "jobs/model/decimal_digits.h"
+
 #include <stdio.h>
 #include <string.h>
 #include <sys/param.h>
@@ -92,4 +94,21 @@ bool trm_type_widen(trm_stored_column *self, const trm_stored_column *other)
         return false;
     }
     return true;
+}
+
+size_t trm_find_wide_integer(const trm_stored_column *type, const uint64_t *values, size_t rows)
+{
+    uint64_t below = 0, span; /* the values run from -below to span - below */
+    if (type->type == TRM_COLUMN_DECIMAL) {
+        below = (uint64_t)trm_powers_of_ten[type->digits] - 1;
+        span = 2 * below;
+    } else {
+        span = (1ull << type->bits) - 1;
+        if (type->type != TRM_COLUMN_U64 && type->type != TRM_COLUMN_BOOL)
+            below = span / 2 + 1;
+    }
+    size_t row = 0;
+    while (row < rows && values[row] + below <= span)
+        row++;
+    return row;
 }

@@ -11,4 +11,8 @@ bool trm_is_number_type(const trm_stored_column *type);
 /* Widens `self` for the values of `other`. Returns false, and leaves it, if no type holds both. */
 bool trm_type_widen(trm_stored_column *self, const trm_stored_column *other);
 
+/* For a decimal, or an integer type of under 64 bits: returns the first row that it cannot hold, or `rows`.
+ */
+size_t trm_find_wide_integer(const trm_stored_column *type, const uint64_t *values, size_t rows);
+
 #endif

@@ -325,7 +325,9 @@ static trm_status convert_column(trm_settled *self, trm_column *column, uint32_t
     const trm_time_scale own = trm_time_scale_of(column);
     bool rescales = own.kind && own.kind == it->scale.kind;
     rescales &= it->rescales_all || !trm_is_same_scale(&own, &it->scale);
-    if (!rescales && !it->casts)
+    bool is_cast_already =
+        self->first->raw.file->as_table && it->cast.is_declared && trm_attribute(column->attributes, "type");
+    if (is_cast_already || (!rescales && !it->casts))
         return TRM_OK;
     uint32_t axis = trm_axis_of_column(self->names, number);
     if (axis != TRM_NOT_FOUND)

@@ -3,7 +3,10 @@
 
 #include "jobs/model/civil_dates.h"
 #include "jobs/output/cell_text.h"
+#include "workers/input/columns/cell_values.h"
 #include "workers/input/dates/dating.h"
+#include "workers/input/plain_numbers.h"
+#include "workers/input/text_vectors.h"
 #include "workers/input/typed/value_text.h"
 
 #include <ctype.h>
@@ -131,8 +134,10 @@ static bool cast_to_real(const trm_type_cast *self, double *out, const trm_colum
         is_exact = *out < 0x1p64 && (uint64_t)*out == column->u64[row];
     } else {
         trm_string text = text_of(self, room, column, row);
-        if (!trm_read_f64(text.data, text.len, out))
+        uint64_t word;
+        if (!trm_cell_value(&word, TRM_COLUMN_F64, 0, text))
             return false;
+        memcpy(out, &word, sizeof word);
     }
     if (!self->is_declared)
         return is_exact;
@@ -147,7 +152,17 @@ static bool cast_to_real(const trm_type_cast *self, double *out, const trm_colum
 static bool cast_to_word(const trm_type_cast *self, uint64_t *out, const trm_column *column, size_t row)
 {
     char room[TEXT_BYTES];
+    if (column->type == TRM_COLUMN_TEXT)
+        return trm_cell_value(out, self->to.type, self->to.scale, column->text[row]);
     return trm_cell_parse(out, self->to.type, self->to.scale, text_of(self, room, column, row));
+}
+
+static bool is_null(const trm_type_cast *self, trm_string text)
+{
+    if (!trm_field_is_null(&(trm_field){.data = text.data, .len = text.len}))
+        return false;
+    bool keeps_nan = self->to.type == TRM_COLUMN_F64 && !self->from_text_file;
+    return !keeps_nan || !trm_read_f64(text.data, text.len, &(double){0});
 }
 
 static bool is_missing(const trm_type_cast *self, const trm_column *column, size_t row)
@@ -155,8 +170,31 @@ static bool is_missing(const trm_type_cast *self, const trm_column *column, size
     if (column->missing && column->missing[row])
         return true;
     if (column->type == TRM_COLUMN_TEXT)
-        return !column->text[row].len;
+        return is_null(self, column->text[row]);
     return self->in_array && column->type == TRM_COLUMN_F64 && isnan(column->f64[row]);
+}
+
+/* The short way for a column of plain numbers. Returns false if it does not apply. */
+static bool cast_plain(const trm_type_cast *self, void *values, bool *missing, const trm_column *column,
+                       size_t rows)
+{
+    trm_column read;
+    bool wants_doubles = self->to.type == TRM_COLUMN_F64 && self->to.bits == 64;
+    if (!self->from_text_file ||
+        !(wants_doubles || self->to.type == TRM_COLUMN_I64 || self->to.type == TRM_COLUMN_DECIMAL))
+        return false;
+    memset(missing, false, rows);
+    if (!trm_plain_numbers_read(&read, values, missing, column->text, rows,
+                                trm_text_vectors_best() >= TRM_VECTORS_AVX2))
+        return false;
+    if (!wants_doubles)
+        return read.type != TRM_COLUMN_F64 && read.scale == self->to.scale;
+    const double one = (double)trm_powers_of_ten[read.scale];
+    for (size_t row = 0; row < rows; row++) {
+        double number = read.type == TRM_COLUMN_F64 ? read.f64[row] + 0.0 : (double)read.i64[row] / one;
+        memcpy((double *)values + row, missing[row] ? &(double){NAN} : &number, sizeof number);
+    }
+    return true;
 }
 
 /* Returns the first row that fails, or `rows`. `values` are zeroed. */
@@ -219,9 +257,11 @@ trm_status trm_type_cast_apply(trm_type_cast *self, trm_column *column, size_t r
     if (!values)
         return trm_err_set(err, TRM_ENOMEM, "no memory for the columns of input '%s'", path);
     bool *missing = (bool *)values + bytes;
-    size_t done = cast_rows(self, memset(values, 0, bytes), missing, column, rows);
-    if (done < rows)
-        return refuse(self, column, done, path, err);
+    self->failed_row = rows;
+    if (!cast_plain(self, values, missing, column, rows))
+        self->failed_row = cast_rows(self, memset(values, 0, bytes), missing, column, rows);
+    if (self->failed_row < rows)
+        return refuse(self, column, self->failed_row, path, err);
     if (!trm_writer_extend(&self->texts, TRM_PAD_BYTES))
         return trm_err_set(err, TRM_ENOMEM, "no memory for the columns of input '%s'", path);
     const char *at = (const char *)self->texts.data;

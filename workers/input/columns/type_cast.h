@@ -10,6 +10,8 @@ typedef struct trm_type_cast {
     bool is_declared; /* by the user: numbers may be rounded to floating point, and -0 becomes 0 */
     bool in_array;
     bool from_milliseconds; /* the numbers are times since 1970 */
+    bool from_text_file;    /* TRM_PAD_BYTES follow each cell, and NaN is missing */
+    size_t failed_row;      /* after TRM_ETEXT */
     trm_writer values, texts;
 } trm_type_cast;
 

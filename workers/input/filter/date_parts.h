@@ -60,4 +60,10 @@ trm_status trm_part_reader_fill(const trm_part_reader *self, trm_column *out, tr
 /* Whether the column's attribute `content` says this (docs/own-formats.md). */
 bool trm_column_holds(const trm_column *column, const char *content);
 
+/* Whether it is a column of a text file that was given no type. */
+static inline bool trm_column_is_untyped(const trm_column *column)
+{
+    return trm_attribute(column->attributes, "_Untyped");
+}
+
 #endif

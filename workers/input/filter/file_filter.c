@@ -189,7 +189,8 @@ static trm_status prepare_test(trm_file_filter *self, size_t condition, const tr
     uint32_t column = self->of.names->subject[condition].column;
     trm_comparison *test = &self->test[condition];
     *test = comparison_for(self->of.names, condition, schema->path);
-    test->is_untyped = self->of.chosen[condition] == TRM_NOT_FOUND;
+    test->is_untyped =
+        self->of.chosen[condition] == TRM_NOT_FOUND || trm_column_is_untyped(&schema->column[column]);
     self->has_tests = true;
     self->tested_axes |= self->of.axes_of[column];
     return trm_comparison_prepare(test, &schema->column[column], err);

@@ -62,7 +62,12 @@ trm_status trm_format_file_open(trm_format_file *self, const trm_format_context 
 {
     trm_recognised format = {0};
     trm_format_file opened = {.file = file, .context = context};
-    assert(!self->file && file->typed);
+    assert(!self->file && trm_file_has_columns(file));
+    if (file->as_table) {
+        *self = opened;
+        self->module = &context->text->rest;
+        return context->text->open(self, err);
+    }
     TRM_FILE_CALL("open", file->path);
     trm_status status = recognise(&format, context->spec, file, err);
     if (status != TRM_OK)
@@ -126,6 +131,8 @@ trm_status trm_format_file_choose(trm_format_file *self, const uint32_t *variabl
                                .deferred = self->deferred,
                                .sieve = &self->sieve};
     assert(self->file && !self->chosen);
+    if (self->file->as_table)
+        return self->context->text->choose(self, variables, count, err);
     TRM_FILE_CALL("read", self->file->path);
     enter(self);
     const char *wrong = self->module->choose(self->state, &choice, &self->schema, &self->pieces);
@@ -189,6 +196,8 @@ trm_status trm_format_file_read(trm_format_file *self, trm_batch *batch, uint64_
                                 trm_err *err)
 {
     assert(self->chosen && piece < self->pieces);
+    if (self->file->as_table)
+        return self->context->text->read(self, batch, err);
     TRM_FILE_CALL("read", self->file->path);
     *batch = (trm_batch){0};
     enter(self);

@@ -15,7 +15,9 @@
 
 struct trm_beside;
 struct trm_format_context;
+struct trm_format_file;
 struct trm_naming;
+struct trm_record_reader;
 struct trm_survey;
 struct trm_typed_names;
 
@@ -27,6 +29,27 @@ typedef trm_status trm_first_finder(const struct trm_format_context *context, ui
 typedef trm_status trm_surveyor(const struct trm_format_context *context, struct trm_survey *out,
                                 uint32_t source, const struct trm_typed_names *names, trm_err *err);
 
+/* Stands in for a module for the files that are read `as_table` (text_table.h). They have one piece: the
+ * task's bytes. */
+typedef struct trm_text_module {
+    trm_status (*open)(struct trm_format_file *file,
+                       trm_err *err); /* sets `state` and `contents`; `close` follows in any case */
+    trm_status (*choose)(struct trm_format_file *file, const uint32_t *variables, size_t count, trm_err *err);
+    void (*begin)(struct trm_format_file *file, const trm_piece *bytes);
+    /* TRM_EREFUSED stands for one bad row, and reading may go on. It occurs only if the reader numbers its
+     * records. */
+    trm_status (*read)(struct trm_format_file *file, trm_batch *batch, trm_err *err);
+    trm_file_format rest; /* has `close` */
+} trm_text_module;
+
+/* What it tells besides, after each `read`. */
+typedef struct trm_text_rows {
+    const uint64_t *offset; /* of each row, in bytes */
+    uint64_t bytes_in;
+    const char *fault; /* of a bad row; else NULL */
+    trm_string bad_line;
+} trm_text_rows;
+
 /* What all files of an executor share. */
 typedef struct trm_format_context {
     const trm_spec *spec;
@@ -37,14 +60,16 @@ typedef struct trm_format_context {
     const trm_metadata *metadata;
     trm_first_finder *find_first;
     trm_surveyor *survey;
-    void *owner;                 /* for those functions */
-    bool began_in_0_3;           /* so the job keeps that release's reading of arrays */
-    bool began_before_0_5;       /* and its trust in Parquet's statistics */
-    bool takes_tiles;            /* the job sees only rows, so files may continue each other along any axis */
-    bool checks_axes;            /* the job finds overlaps along axes itself */
-    const char *periods;         /* with TRM_TRAIT_PERIODS, their list; else NULL */
-    trm_fs *fs;                  /* of the state directory; NULL if there is none */
-    struct trm_besides *besides; /* beside_file.h */
+    void *owner;           /* for those functions */
+    bool began_in_0_3;     /* so the job keeps that release's reading of arrays */
+    bool began_before_0_5; /* and its trust in Parquet's statistics */
+    bool takes_tiles;      /* the job sees only rows, so files may continue each other along any axis */
+    bool checks_axes;      /* the job finds overlaps along axes itself */
+    const char *periods;   /* with TRM_TRAIT_PERIODS, their list; else NULL */
+    const trm_text_module *text;
+    const struct trm_record_reader *reader; /* for that */
+    trm_fs *fs;                             /* of the state directory; NULL if there is none */
+    struct trm_besides *besides;            /* beside_file.h */
 } trm_format_context;
 
 /* Describes a variable that --beside has added, or leaves *out if it does not lie on the chosen axes. It has
@@ -65,8 +90,9 @@ typedef struct trm_format_file {
     trm_batch schema;
     uint64_t pieces;
     trm_axis axis[TRM_AXES_MAX]; /* of the last batch, with their sizes */
-    trm_sieve sieve;             /* the caller may set it before reading */
-    trm_range_losses losses;     /* since the caller zeroed it */
+    trm_text_rows text_rows;
+    trm_sieve sieve;         /* the caller may set it before reading */
+    trm_range_losses losses; /* since the caller zeroed it */
     /* step_times.h may replace the coordinates of axes. The schema then has `dated` as its axes. */
     trm_axis dated[TRM_AXES_MAX];
     uint64_t dated_axes;

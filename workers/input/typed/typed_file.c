@@ -83,6 +83,8 @@ bool trm_typed_file_is_absent(const trm_typed_file *self, const trm_typed_file *
 {
     const trm_format_file *raw = &self->raw;
     const trm_typed_names *names = first->names;
+    if (trm_typed_file_is_blank(self))
+        return true;
     if (!names->lead || !raw->contents.arrays || !raw->context->spec->absent_is_null)
         return false;
     for (size_t i = 0; i < first->wanted->count; i++) {
@@ -645,6 +647,8 @@ trm_status trm_typed_file_read(trm_typed_file *self, uint64_t piece, bool begin,
         if (status != TRM_OK)
             return status;
     }
+    if (self->raw.file->as_table)
+        self->batch.first = trm_typed_file_record(self, 0);
     return take_parts(self, self->filter ? self->filter->column : self->column + self->names->count, err);
 }
 
@@ -652,6 +656,8 @@ uint64_t trm_typed_file_record(const trm_typed_file *self, size_t row)
 {
     if (self->names->lead)
         return trm_box_record_of(&self->batch, self->names->whole, row);
+    if (self->raw.file->as_table)
+        return self->raw.text_rows.offset[self->filter ? trm_file_filter_row(self->filter, row) : row];
     return self->filter ? trm_file_filter_row(self->filter, row) : self->batch.first + row;
 }
 

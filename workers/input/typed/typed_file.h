@@ -36,6 +36,11 @@ typedef struct trm_typed_file {
 /* All these fail as format_file.h says. */
 trm_status trm_typed_file_open(trm_typed_file *self, const trm_format_context *context,
                                const trm_plan_file *file, trm_err *err);
+/* Whether it is text without even a header. Such a file is absent too. */
+static inline bool trm_typed_file_is_blank(const trm_typed_file *self)
+{
+    return self->raw.file->as_table && !self->raw.contents.count;
+}
 /* Whether --absent-as-null leaves out the open file, because it holds none of the arrays that the bound
  * `first` reads. It then has no cells, and cannot be bound. */
 bool trm_typed_file_is_absent(const trm_typed_file *self, const trm_typed_file *first);
@@ -45,7 +50,7 @@ trm_status trm_typed_file_bind(trm_typed_file *self, trm_typed_file *first, cons
                                const trm_wanted *wanted, trm_err *err);
 /* Sets self->batch; it has no rows at the piece's end. */
 trm_status trm_typed_file_read(trm_typed_file *self, uint64_t piece, bool begin, trm_cut cut, trm_err *err);
-/* Returns the number in the file of the record that has this row of the batch. */
+/* Returns the number in the file of the record that has this row of the batch; in text, its offset. */
 uint64_t trm_typed_file_record(const trm_typed_file *self, size_t row);
 /* Before a piece: lets batches lack the values of columns without a mark, if the module can pick rows. NULL
  * marks all. */

@@ -212,8 +212,10 @@ const char *trm_absent_advice(const trm_format_context *context, const trm_plan_
 {
     const trm_plan *plan = context->plan;
     uint32_t source = trm_plan_source_of_file(plan, (uint32_t)(file - plan->files));
+    if (file->as_table && plan->source[source].form.form != TRM_FORM_CSV && !context->spec->separator[0])
+        return "; if it is CSV, give --records csv";
     if (trm_plan_first_file(plan, source) + 1 >= plan->source[source].files_end)
-        return "";
+        return file->as_table ? "; --skip-lines N skips lines above the header" : "";
     if (context->spec->absent_is_null)
         return "; if only a few files have it, list one of them first";
     return "; if other files have it, give --absent-as-null";

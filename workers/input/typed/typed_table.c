@@ -70,6 +70,8 @@ static trm_status create_at(trm_typed_table **out, const trm_format_context *con
     trm_conditions_of(&self->names.where, context->spec, context->metadata, source);
     self->wanted.narrowed = naming->columns;
     trm_status status = trm_typed_file_open(&self->first, context, &plan->files[first], err);
+    if (status == TRM_OK && trm_typed_file_is_blank(&self->first))
+        status = TRM_EOF;
     if (status == TRM_OK)
         status = choose_names(self, source, err);
     self->text = (trm_row_text){.separator = separator, .in_array = self->names.lead};
@@ -115,6 +117,8 @@ static trm_status create_at_later(trm_typed_table **out, const trm_format_contex
     for (uint32_t i = 1; i < count && status == TRM_ETEXT; i++) {
         *first = files[i];
         status = create_at(out, context, *first, naming, separator, &why);
+        if (status == TRM_EOF)
+            status = TRM_ETEXT;
     }
     if (status != TRM_OK && status != TRM_ETEXT)
         *err = why;
@@ -126,9 +130,15 @@ trm_status trm_typed_table_create(trm_typed_table **out, const trm_format_contex
 {
     const trm_plan *plan = context->plan;
     uint32_t first = trm_plan_first_file(plan, source), end = plan->source[source].files_end;
-    while (first + 1 < end && !plan->files[first].typed)
+    while (first + 1 < end && !trm_file_has_columns(&plan->files[first]))
         first++;
     trm_status status = create_at(out, context, first, naming, separator, err);
+    while (status == TRM_EOF && ++first < end)
+        if (plan->files[first].as_table)
+            status = create_at(out, context, first, naming, separator, err);
+    if (status == TRM_EOF)
+        return trm_err_set(err, TRM_ETEXT, "input '%s' has no header: write it again",
+                           plan->files[end - 1].path);
     if (status == TRM_ETEXT && context->spec->absent_is_null)
         status = create_at_later(out, context, &first, naming, separator, err);
     if (status != TRM_OK || !(*out)->names.lead || !(*out)->names.where.count || first + 1 == end)
@@ -189,7 +199,7 @@ void trm_typed_table_defer(trm_typed_table *self, const trm_field *fields, size_
 
 static trm_status note_failure(trm_typed_table *self, trm_status status)
 {
-    self->failed |= status != TRM_OK;
+    self->failed |= status != TRM_OK && status != TRM_EREFUSED;
     return status;
 }
 
@@ -261,6 +271,11 @@ trm_status trm_typed_table_begin(trm_typed_table *self, const trm_piece *bytes, 
     uint64_t pieces = self->own->pieces;
     self->piece = self->begin = trm_pieces_before(bytes->offset, bytes->file->bytes, pieces);
     self->end = trm_pieces_before(bytes->offset + bytes->bytes, bytes->file->bytes, pieces);
+    if (bytes->file->as_table) {
+        self->piece = self->begin = 0;
+        self->end = 1;
+        self->own->raw.context->text->begin(&self->own->raw, bytes);
+    }
     trm_typed_table_skip(self, 0);
     if (user)
         warn(self, user);

@@ -22,6 +22,12 @@ void trm_private_use_as_key(trm_task *task, uint32_t column)
         settled->uses[column] |= TRM_USE_KEY;
 }
 
+bool trm_private_is_untyped(trm_task *task, uint32_t column)
+{
+    const trm_settled *settled = settled_with(task, 0, column);
+    return settled && trm_column_is_untyped(&settled->schema.column[column]);
+}
+
 bool trm_private_sort_as_text(trm_task *task, uint32_t column)
 {
     trm_settled *settled = settled_with(task, 0, column);

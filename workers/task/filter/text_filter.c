@@ -51,7 +51,7 @@ static bool may_be_marked(const trm_comparison *test, trm_field cell, trm_relati
 static bool matches(trm_attempt *self, const trm_comparison *test, trm_field cell)
 {
     double number;
-    bool has_points = !cell.comma && !cell.unsure && self->env->spec->decimal[0] != ',';
+    bool has_points = !cell.comma && !cell.unsure && trm_decimal_mark(self->env) != ',';
     cell.len -= cell.len && cell.data[cell.len - 1] == '\r';
     trm_relation relation = trm_comparison_of_text(test, cell);
     if (may_be_marked(test, cell, relation, has_points) && trm_field_try_f64(&self->task, &cell, &number))
@@ -112,6 +112,8 @@ static bool judge_block(trm_attempt *self, const trm_text_filter *filter)
 bool trm_attempt_judge_record(trm_attempt *self)
 {
     trm_record_reader *reader = &self->reader;
+    if (reader->typed && reader->typed->own->raw.text_rows.fault)
+        trm_attempt_reject(self, "%s", reader->typed->own->raw.text_rows.fault);
     if (reader->typed)
         return true;
     const trm_text_filter *filter = self->tables->of[reader->record.source].filter;
@@ -127,7 +129,7 @@ size_t trm_attempt_judge_cells(const trm_attempt *self, bool *keep, size_t condi
     const trm_comparison *test = &table->filter->test[condition];
     const trm_file_head *head = &table->own.head;
     uint64_t bit = trm_column_bit(trm_input_table_in_file(table, table->filter->column[condition]));
-    bool has_points = !((head->commas | head->unsure) & bit) && self->env->spec->decimal[0] != ',';
+    bool has_points = !((head->commas | head->unsure) & bit) && trm_decimal_mark(self->env) != ',';
     for (size_t i = 0; i < count; i++) {
         trm_field cell = {.data = cells[i].data, .len = cells[i].len};
         if (!keep[i])

@@ -143,19 +143,27 @@ static inline uint8_t *pack_cell(uint8_t *to, const trm_column *column, size_t r
     return to + 1 + len;
 }
 
+/* Sets table->packed_columns, and may lower *rows. Returns how many bytes these need at most. */
+static size_t take_columns(trm_table_part *table, const trm_column *columns, size_t count, size_t first,
+                           size_t *rows)
+{
+    assert(*rows && count <= (size_t)(table->end - table->column));
+    if (*rows > ROWS_MAX)
+        *rows = ROWS_MAX;
+    for (size_t i = 0; i < count; i++)
+        take_column(table, i, &columns[i], first, *rows);
+    size_t bytes;
+    while ((bytes = measure(table->packed_columns, count, *rows)) > PACKED_BYTES_MAX && *rows > 1)
+        *rows /= 2;
+    return bytes;
+}
+
 const trm_batch *trm_private_pack(trm_task *task, const trm_column *columns, size_t count, size_t first,
                                   size_t rows)
 {
     trm_table_part *table = trm_table_part_ready(trm_attempt_of(task), 0);
     trm_column *own = table->packed_columns;
-    assert(rows && count <= (size_t)(table->end - table->column));
-    if (rows > ROWS_MAX)
-        rows = ROWS_MAX;
-    for (size_t i = 0; i < count; i++)
-        take_column(table, i, &columns[i], first, rows);
-    size_t bytes;
-    while ((bytes = measure(own, count, rows)) > PACKED_BYTES_MAX && rows > 1)
-        rows /= 2;
+    size_t bytes = take_columns(table, columns, count, first, &rows);
     trm_writer_reset(&table->packed_bytes);
     trm_string *packed = (void *)trm_writer_extend(&table->packed_bytes, rows * sizeof *packed + bytes);
     if (!packed)
@@ -172,21 +180,32 @@ const trm_batch *trm_private_pack(trm_task *task, const trm_column *columns, siz
     return &table->packed;
 }
 
+/* Of the batch, from map's record on. */
+static size_t rows_on_offer(const trm_attempt *self)
+{
+    const trm_record_reader *reader = &self->reader;
+    assert(reader->typed && reader->row);
+    if (reader->one_line || self->mode == TRM_EMIT_SAMPLE) /* these count single records */
+        return 1;
+    return reader->typed->own->batch.rows - (reader->row - 1);
+}
+
+static void pass_rows(trm_record_reader *reader, size_t rows)
+{
+    reader->row += rows - 1;
+    reader->records_in += rows - 1;
+    trm_record_reader_point(reader, reader->record.offset, rows);
+}
+
 const trm_batch *trm_private_take_rows(trm_task *task)
 {
     trm_attempt *self = trm_attempt_of(task);
     trm_record_reader *reader = &self->reader;
-    assert(reader->typed && reader->row);
-    const trm_batch *all = &reader->typed->own->batch;
-    size_t first = reader->row - 1, rows = all->rows - first;
-    if (reader->one_line || self->mode == TRM_EMIT_SAMPLE) /* these count single records */
-        rows = 1;
     const trm_table_part *table = trm_table_part_ready(self, 0);
     const trm_batch *taken =
-        trm_private_pack(task, all->column, (size_t)(table->end - table->column), first, rows);
-    reader->row += taken->rows - 1;
-    reader->records_in += taken->rows - 1;
-    trm_record_reader_point(reader, reader->record.offset, taken->rows);
+        trm_private_pack(task, reader->typed->own->batch.column, (size_t)(table->end - table->column),
+                         reader->row - 1, rows_on_offer(self));
+    pass_rows(reader, taken->rows);
     return taken;
 }
 
@@ -253,4 +272,42 @@ void trm_private_put_number(trm_task *task, const void *number)
 void trm_private_put_field(trm_task *task, const char *text, size_t len)
 {
     trm_table_part_put_field(trm_attempt_of(task)->table[0], (trm_string){text, len});
+}
+
+/* `readable`: how many bytes may be read at each text. */
+static void copy_column(trm_table_part *table, trm_table_column *to, const trm_column *from, size_t rows,
+                        size_t readable)
+{
+    const size_t first = table->rows;
+    if (!to->is_text)
+        memcpy(to->word + first, from->u64, rows * sizeof *to->word);
+    for (size_t row = 0; (to->is_text || from->missing) && row < rows; row++) {
+        table->rows = first + row;
+        if (from->missing && from->missing[row])
+            trm_table_part_set_null(table, to);
+        else if (to->is_text)
+            trm_table_part_set_text(table, to, from->text[row], readable);
+    }
+    table->rows = first;
+}
+
+void trm_private_copy_rows(trm_task *task)
+{
+    trm_attempt *self = trm_attempt_of(task);
+    trm_record_reader *reader = &self->reader;
+    trm_attempt_need_part(self, 0);
+    trm_table_part *table = trm_table_part_ready(self, 0);
+    size_t count = (size_t)(table->end - table->column), rows = rows_on_offer(self);
+    if (rows > table->rows_max - table->rows)
+        rows = table->rows_max - table->rows;
+    size_t bytes = take_columns(table, reader->typed->own->batch.column, count, reader->row - 1, &rows);
+    for (size_t i = 0; i < count; i++)
+        copy_column(table, &table->column[i], &table->packed_columns[i], rows,
+                    table->column[i].is_untyped ? TRM_PAD_BYTES : 0);
+    for (size_t row = 0; row < rows; row++)
+        trm_part_writer_count(self->part[0], row ? 0 : bytes);
+    self->pairs_put += rows;
+    pass_rows(reader, rows);
+    table->rows += rows - 1;
+    trm_table_part_advance(table, table->end);
 }

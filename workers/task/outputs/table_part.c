@@ -135,24 +135,7 @@ uint64_t trm_table_part_parse(const trm_table_part *self, const trm_table_column
     return word;
 }
 
-/* These return the first row that the stored type cannot hold, or `rows`. */
-static size_t find_wide_integer(const trm_table_column *column, size_t rows)
-{
-    uint64_t below = 0, span; /* the values run from -below to span - below */
-    if (column->type.type == TRM_COLUMN_DECIMAL) {
-        below = (uint64_t)trm_powers_of_ten[column->type.digits] - 1;
-        span = 2 * below;
-    } else {
-        span = (1ull << column->type.bits) - 1;
-        if (column->type.type != TRM_COLUMN_U64 && column->type.type != TRM_COLUMN_BOOL)
-            below = span / 2 + 1;
-    }
-    size_t row = 0;
-    while (row < rows && column->word[row] + below <= span)
-        row++;
-    return row;
-}
-
+/* Returns the first row that a float cannot hold, or `rows`. */
 static size_t find_wide_float(const trm_table_column *column, size_t rows)
 {
     for (size_t row = 0; row < rows; row++) {
@@ -170,8 +153,9 @@ static void check_numbers(const trm_table_part *self, const trm_table_column *co
     char text[TRM_VALUE_TEXT_BYTES];
     if (column->type.bits == 64)
         return;
-    size_t row =
-        (column->type.type == TRM_COLUMN_F64 ? find_wide_float : find_wide_integer)(column, self->rows);
+    size_t row = column->type.type == TRM_COLUMN_F64
+                     ? find_wide_float(column, self->rows)
+                     : trm_find_wide_integer(&column->type, column->word, self->rows);
     if (row == self->rows)
         return;
     trm_column shown = self->batch[column - self->column];
@@ -217,7 +201,7 @@ static void doubt_numerals(const trm_table_part *self, const trm_table_column *c
 {
     size_t numerals = 0;
     double number;
-    if (column->is_inherited || column->type.spelling != TRM_SPELLS_UTF8 ||
+    if ((column->is_inherited && !column->is_untyped) || column->type.spelling != TRM_SPELLS_UTF8 ||
         !trm_has_trait(self->attempt->env, TRM_TRAIT_INPUT_TEXT))
         return;
     for (const trm_string *it = column->text; it < column->text + self->rows; it++) {
@@ -227,11 +211,10 @@ static void doubt_numerals(const trm_table_part *self, const trm_table_column *c
             return;
     }
     if (numerals)
-        trm_warning(
-            &self->attempt->task,
-            "the numbers of '%.80s' come from text, so Parquet has them as text: convert them in a job "
-            "on the result, with --column-types '%.80s:double' [not-numbers]",
-            column->type.name, column->type.name);
+        trm_warning(&self->attempt->task,
+                    "the numbers of '%.80s' come from text, so Parquet has them as text: give them a type, "
+                    "as with --column-types '%.80s:double', which `trireme describe` prints [not-numbers]",
+                    column->type.name, column->type.name);
 }
 
 /* ---- The module ---- */

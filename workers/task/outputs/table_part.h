@@ -24,6 +24,7 @@ typedef struct trm_table_column {
     trm_writer bytes; /* of the texts */
     bool is_text, has_missing;
     bool is_inherited;      /* it has the type of an input's column, so nothing may be rounded */
+    bool is_untyped;        /* from a column of text that was given no type */
     bool loses_empty;       /* an empty field may have been an empty text */
     char field;             /* of a pair: 'u', 'i', 'f' or 's' */
     trm_stored_column type; /* owns its name */

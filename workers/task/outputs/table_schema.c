@@ -45,8 +45,11 @@ void trm_table_part_inherit(trm_table_part *self, trm_table_column *column, unsi
     bool is_declared = settling && settling->cast.is_declared;
     column->type = trm_stored_type_of(from, schema->axes && !is_declared);
     column->is_inherited = !is_declared || !from->is_float32; /* such a float has its shortest digits */
-    column->loses_empty = from->type == TRM_COLUMN_TEXT && column->type.spelling <= TRM_SPELLS_BYTES &&
-                          !attempt->reader.rules[trm_attempt_source_in_plan(attempt, source)].marks_empty;
+    column->is_untyped = trm_column_is_untyped(from);
+    column->loses_empty =
+        !attempt->env->plan->source[trm_attempt_source_in_plan(attempt, source)].types_text &&
+        from->type == TRM_COLUMN_TEXT && column->type.spelling <= TRM_SPELLS_BYTES &&
+        !attempt->reader.rules[trm_attempt_source_in_plan(attempt, source)].marks_empty;
     trm_table_warn_of_unit(&attempt->task, schema, number);
 }
 

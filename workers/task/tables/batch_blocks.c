@@ -55,17 +55,11 @@ static void list_suspects(trm_batch_blocks *self, const trm_record_reader *reade
     }
 }
 
-static inline trm_string without_quotes(trm_string cell)
-{
-    size_t quote = *cell.data == '"';
-    return (trm_string){cell.data + quote, cell.len - 2 * quote};
-}
-
 static inline bool may_name(const trm_layout *layout, const char *begin, const char *end)
 {
     trm_string cell = {begin, (size_t)(end - begin) - (end > begin && end[-1] == '\r')};
     if (layout->dialect.quotes)
-        cell = without_quotes(cell);
+        cell = trm_cell_unquoted(cell);
     return trm_layout_may_name(layout, &(trm_field){.data = cell.data, .len = cell.len});
 }
 
@@ -106,44 +100,18 @@ __attribute__((always_inline)) static inline size_t take_lines(const trm_attempt
     return (size_t)(line - lines);
 }
 
-static void undouble_quotes(trm_attempt *self, trm_batches *batches, trm_string *cell)
-{
-    char *copy = trm_batches_keep(batches, self, cell->len), *to = copy;
-    for (const char *at = cell->data; at < cell->data + cell->len; at += 1 + (*at == '"'))
-        *to++ = *at;
-    *cell = (trm_string){copy, (size_t)(to - copy)};
-}
-
 static void take_cells(trm_attempt *self, trm_batches *batches, trm_string *cells, size_t rows, size_t column)
 {
     const trm_row_block block = batches->blocks.block;
-    const char *text = self->reader.at;
-    const int32_t *ends = block.ends + column;
-#pragma GCC unroll 4
-    for (size_t i = 0; i < rows; i++, ends += block.width) {
-        ptrdiff_t begin = (ptrdiff_t)ends[0] + 1;
-        cells[i] = (trm_string){text + begin, (size_t)(ends[1] - begin)};
-    }
-    for (size_t i = 0; block.has_crs && column + 1 == block.width && i < rows; i++)
-        cells[i].len -= *(cells[i].data + cells[i].len - 1) == '\r';
-    for (size_t i = 0; block.has_quotes && i < rows; i++)
-        cells[i] = without_quotes(cells[i]);
+    trm_row_block_cells(block, cells, self->reader.at, rows, column);
     for (size_t i = 0; block.has_doubled_quotes && i < rows; i++)
         if (memchr(cells[i].data, '"', cells[i].len))
-            undouble_quotes(self, batches, &cells[i]);
+            cells[i] = trm_cell_undouble(trm_batches_keep(batches, self, cells[i].len), cells[i]);
 }
 
 static size_t at_most(uint64_t count, uint64_t most)
 {
     return (size_t)(count < most ? count : most);
-}
-
-/* Whether the reader cuts the same rows. With an unusual separator, it opens quotes at other places. */
-static bool reader_agrees(const trm_record_reader *reader, const trm_row_block *block)
-{
-    if (block->has_crs && !reader->drops_cr)
-        return false;
-    return !block->has_quotes || !reader->quotes || trm_csv_is_separator(block->dialect.separator);
 }
 
 /* These two return the number of rows before the first that needs a decision. */
@@ -206,12 +174,8 @@ static size_t take_block(trm_attempt *self, trm_batches *batches, size_t *count,
     const size_t first = *count;
     trm_record_reader *reader = &self->reader;
     trm_row_block *block = &batches->blocks.block;
-    if (reader->at >= reader->limit)
-        return 0;
-    size_t len = at_most((size_t)(reader->limit - reader->at), TRM_BLOCK_BYTES_MAX);
-    len = at_most(len, at_most(reader->line_bytes_max, reader->record_bytes_max)); /* so no row is too long */
-    rows = trm_row_block_find(block, reader->at, len, rows);
-    if (!reader_agrees(reader, block))
+    rows = trm_record_reader_find_rows(reader, block, rows);
+    if (!rows)
         return 0;
     if (block->has_doubled_quotes && (table->filter || table->hidden)) /* there is room to copy a cell once */
         return 0;

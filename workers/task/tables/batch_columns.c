@@ -193,7 +193,7 @@ static const trm_column *numbers_of(const access *self)
     if (!has_view(self, TRM_VIEW_NUMBERS)) {
         int64_t *values = view_of(self, TRM_VIEW_NUMBERS, sizeof *values + sizeof(bool));
         bool has_points =
-            !own->like.comma && !own->like.unsure && self->attempt->env->spec->decimal[0] != ',';
+            !own->like.comma && !own->like.unsure && trm_decimal_mark(self->attempt->env) != ',';
         bool is_padded = !self->attempt->reader.typed;
         own->numbers = *column;
         bool are_plain =

@@ -126,6 +126,30 @@ void trm_attempt_begin_source(trm_attempt *self, unsigned source)
     trm_attempt_typed_schema(self, source);
 }
 
+static trm_content content_of_cells(const trm_file_head *head, uint64_t bit)
+{
+    if (head->cells[TRM_CELL_NUMBER] & bit)
+        return TRM_CONTENT_NUMBERS;
+    if (head->cells[TRM_CELL_TEXT] & ~head->cells[TRM_CELL_DATE] & bit)
+        return TRM_CONTENT_TEXT;
+    return TRM_CONTENT_OTHER;
+}
+
+static trm_content content_of_untyped(trm_attempt *self, uint32_t in_plan, const char *name)
+{
+    const trm_format_file *first = &self->reader.typed_tables[in_plan]->first.raw;
+    trm_text_rules rules = self->reader.cell_rules[in_plan];
+    trm_file_head head;
+    rules.surveys = true;
+    rules.surveyed_from =
+        trm_find_variable(&first->contents, (trm_field){.data = name, .len = strlen(name)}, 0);
+    trm_status status =
+        trm_file_head_read(&head, &rules, first->file, self->reader.stream.memory_bytes, &self->err);
+    if (status != TRM_OK)
+        trm_attempt_escape(self, status);
+    return content_of_cells(&head, 1);
+}
+
 static trm_content content_by_type(trm_attempt *self, unsigned source, uint32_t column)
 {
     const trm_batch *schema = trm_attempt_typed_schema(self, source);
@@ -134,6 +158,9 @@ static trm_content content_by_type(trm_attempt *self, unsigned source, uint32_t 
     if (column >= schema->count || !schema->column[column].name ||
         schema->column[column].type > TRM_COLUMN_BOOL)
         return TRM_CONTENT_OTHER;
+    if (trm_column_is_untyped(&schema->column[column]))
+        return content_of_untyped(self, trm_attempt_source_in_plan(self, source),
+                                  schema->column[column].name);
     for (const char *const *at = schema->column[column].attributes; !schema->axes && at && *at; at += 2)
         if (strcmp(*at, "content") == 0)
             return strcmp(at[1], "numbers") == 0 ? TRM_CONTENT_NUMBERS : TRM_CONTENT_OTHER;
@@ -167,12 +194,7 @@ trm_content trm_column_content(trm_task *task, unsigned source, uint32_t column)
             trm_attempt_escape(self, status);
         table->surveyed = from + 1;
     }
-    uint64_t bit = trm_column_bit(column - from);
-    if (head->cells[TRM_CELL_NUMBER] & bit)
-        return TRM_CONTENT_NUMBERS;
-    if (head->cells[TRM_CELL_TEXT] & ~head->cells[TRM_CELL_DATE] & bit)
-        return TRM_CONTENT_TEXT;
-    return TRM_CONTENT_OTHER;
+    return content_of_cells(head, trm_column_bit(column - from));
 }
 
 /* ---- A record ------------------------------------------------------------------------------------------ */

@@ -95,7 +95,8 @@ static uint64_t find_place(trm_attempt *self, const trm_batches *batches)
     const trm_plan *plan = reader->plan;
     bool drops_rows = reader->needs_filter;
     if (batches->is_typed)
-        drops_rows = reader->typed->names.where.count && !reader->typed->names.lead;
+        drops_rows =
+            (reader->typed->names.where.count && !reader->typed->names.lead) || reader->file->as_table;
     if (batches->is_typed && !drops_rows) {
         uint64_t file = (uint64_t)(reader->file - plan->files) - trm_plan_first_file(plan, reader->source);
         return records_before(self, file, write_places_of_files) +

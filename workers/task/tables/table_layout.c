@@ -469,10 +469,7 @@ trm_status trm_input_table_turn_to(trm_input_table *self, trm_attempt *attempt, 
     trm_layout *own = &self->own;
     trm_status status = trm_layout_read(own, attempt, self, file);
     if (status == TRM_OK && own->file && own->head.rival && (self->chosen.count || self->rules->needs_filter))
-        status = trm_err_set(
-            &attempt->err, TRM_ETEXT,
-            "the fields of input '%s' may be separated by ',' or by '%s': choose with --separator",
-            file->path, own->head.rival == '\t' ? "\\t" : (char[]){own->head.rival, 0});
+        status = trm_file_head_refuse_rival(&own->head, file->path, &attempt->err);
     self->rearranges = own->dialect.separator != self->first.dialect.separator;
     if (status == TRM_OK && own->file && own->header && self->first.file)
         status = match_headers(self, &attempt->err);

@@ -41,54 +41,6 @@ _Noreturn static void reject(trm_attempt *self, const trm_field *field, const ch
                        trm_shown_len(field->len), field->data, column, advice);
 }
 
-static bool begins_with(const char *at, const char *end, const char *text)
-{
-    return (size_t)(end - at) >= strlen(text) && memcmp(at, text, strlen(text)) == 0;
-}
-
-/* Returns the length of a thousands separator at `at` that exactly three digits follow, or 0. */
-static size_t group_mark(const char *at, const char *end, char decimal)
-{
-    const char *const marks[] = {decimal == ',' ? "." : ",", " ", "'", "\u00a0", "\u202f", "\u2019"};
-    for (size_t i = 0; i < sizeof marks / sizeof marks[0]; i++) {
-        if (!begins_with(at, end, marks[i]))
-            continue;
-        const char *digits = at + strlen(marks[i]), *after = digits;
-        while (after < end && isdigit((unsigned char)*after))
-            after++;
-        return after - digits == 3 ? strlen(marks[i]) : 0;
-    }
-    return 0;
-}
-
-/* Rewrites a number whose decimal mark is `decimal`. Sets *grouped if it had thousands separators. Returns
- * whether the result is a number. */
-static bool rewrite(trm_writer *out, trm_field number, char decimal, bool *grouped)
-{
-    const char *at = number.data, *end = at + number.len;
-    bool whole = true;
-    double value;
-    trm_writer_reset(out);
-    *grouped = false;
-    if (begins_with(at, end, "\u2212")) { /* a typographic minus */
-        trm_put_u8(out, '-');
-        at += strlen("\u2212");
-    }
-    for (size_t digits = 0; at < end; at++) {
-        size_t mark = whole && digits && digits <= 3 && !(digits == 1 && at[-1] == '0')
-                          ? group_mark(at, end, decimal)
-                          : 0;
-        *grouped |= mark > 0;
-        at += mark;
-        if (*at == '.' && decimal == ',')
-            return false;
-        digits = isdigit((unsigned char)*at) ? (mark ? 0 : digits) + 1 : 0;
-        whole &= *at != decimal;
-        trm_put_u8(out, (uint8_t)(*at == decimal ? '.' : *at));
-    }
-    return trm_writer_ok(out) && out->len && trm_read_f64((char *)out->data, out->len, &value);
-}
-
 static bool is_comma_separated(const trm_attempt *self)
 {
     return self->reader.head.separator == ',';
@@ -127,19 +79,19 @@ static bool guess(trm_attempt *self, trm_writer *out, const trm_field *field, tr
                         "with a decimal point: if points separate thousands, use --records csv --decimal , "
                         "[decimal-mark]",
                         trm_shown_len(number.len), number.data, field->column + 1);
-        return rewrite(out, number, ',', &grouped);
+        return trm_number_rewrite(out, number, ',', &grouped);
     }
-    if (field->comma && rewrite(out, number, ',', &other_grouped) && !other_grouped)
+    if (field->comma && trm_number_rewrite(out, number, ',', &other_grouped) && !other_grouped)
         return true;
     if ((field->comma || field->unsure) && trm_number_marked(number, '.') == TRM_MARKED_EITHER &&
         !tolerates_point(self, field))
         reject(self, field, "a point that may separate thousands", advice);
-    bool with_point = rewrite(out, number, '.', &grouped);
+    bool with_point = trm_number_rewrite(out, number, '.', &grouped);
     if (with_point && !grouped)
         return true;
     if (trm_number_marked(number, ',') == TRM_MARKED_FRACTION)
         reject(self, field, "a decimal comma, or a list,", advice);
-    if (with_point || rewrite(out, number, ',', &other_grouped))
+    if (with_point || trm_number_rewrite(out, number, ',', &other_grouped))
         reject(self, field, "a number that may have thousands separators", advice);
     return false;
 }
@@ -163,11 +115,12 @@ static bool replace_comma(trm_writer *out, const trm_field *field)
 /* Writes the field's number to `out`. Returns false if it has none. */
 static bool make_plain(trm_attempt *self, trm_writer *out, const trm_field *field)
 {
-    char decimal = self->env->spec->decimal[0];
+    char decimal = trm_decimal_mark(self->env);
     if ((decimal ? decimal == ',' : field->comma) && replace_comma(out, field))
         return true;
     trm_field number = trm_cell_bare(*field);
-    bool grouped, good = decimal ? rewrite(out, number, decimal, &grouped) : guess(self, out, field, number);
+    bool grouped,
+        good = decimal ? trm_number_rewrite(out, number, decimal, &grouped) : guess(self, out, field, number);
     if (!trm_writer_ok(out))
         trm_attempt_lack_memory(self);
     if (decimal == ',' && is_comma_separated(self) && trm_number_marked(number, '.') == TRM_MARKED_EITHER &&
@@ -177,7 +130,7 @@ static bool make_plain(trm_attempt *self, trm_writer *out, const trm_field *fiel
             "the point of \"%.*s\" in field %u counts as a thousands separator: leave out --decimal if "
             "the input was written with --format csv, which has decimal points [decimal-mark]",
             trm_shown_len(number.len), number.data, field->column + 1);
-    if (!good && decimal && rewrite(out, number, decimal == ',' ? '.' : ',', &grouped))
+    if (!good && decimal && trm_number_rewrite(out, number, decimal == ',' ? '.' : ',', &grouped))
         reject(self, field, "no number", " (it has another decimal mark than --decimal says)");
     return good;
 }
@@ -193,7 +146,7 @@ static trm_field plain_number(trm_attempt *self, const trm_field *field)
 /* Whether a point in the field is certainly a decimal point. */
 static bool has_plain_points(const trm_attempt *self, const trm_field *field)
 {
-    return !field->comma && self->env->spec->decimal[0] != ',' &&
+    return !field->comma && trm_decimal_mark(self->env) != ',' &&
            !(field->unsure && field->len > 4 && field->data[field->len - 4] == '.');
 }
 

@@ -43,15 +43,15 @@ size_t trm_spell_number(trm_task *task, char *text, size_t len)
     const trm_spec *spec = self->env->spec;
     trm_dialect dialect = dialect_of(self);
     const trm_input_table *table = self->tables->written;
-    if (spec->format || spec->written || spec->decimal[0] == '.' || !table ||
+    if (spec->format || spec->written || trm_decimal_mark(self->env) == '.' || !table ||
         self->env->rules & TRM_RULE_PLAIN_NUMBERS)
         return len;
-    if (!spec->decimal[0] && (dialect.separator != ';' || !table->first.head.unsure))
+    if (!trm_decimal_mark(self->env) && (dialect.separator != ';' || !table->first.head.unsure))
         return len;
     if (trm_number_marked((trm_field){.data = text, .len = len}, '.') == TRM_MARKED_EITHER)
         text[len++] = '0';
     char *point = memchr(text, '.', len);
-    if (point && spec->decimal[0] == ',' && (dialect.quotes || dialect.separator != ','))
+    if (point && trm_decimal_mark(self->env) == ',' && (dialect.quotes || dialect.separator != ','))
         *point = ',';
     return len;
 }

@@ -2,6 +2,7 @@
 #include "workers/task/tables/batch_state.h"
 
 #include "workers/input/source_rules.h"
+#include "workers/input/text_table/text_table.h"
 #include "workers/task/columns/shared_survey.h"
 #include "workers/task/filter/first_match.h"
 
@@ -100,6 +101,8 @@ void trm_attempt_take_sources(trm_attempt *self)
                                                 .takes_tiles = trm_has_trait(env, TRM_TRAIT_TILES),
                                                 .checks_axes = trm_has_trait(env, TRM_TRAIT_OWN_AXES),
                                                 .periods = periods_of(env),
+                                                .text = &trm_text_table,
+                                                .reader = &self->reader,
                                                 .fs = env->fs,
                                                 .besides = &self->reader.besides};
     self->reader.besides.user = &self->task;
@@ -109,6 +112,9 @@ void trm_attempt_take_sources(trm_attempt *self)
         uint32_t source = trm_attempt_source_in_plan(self, i);
         self->reader.rules[source] =
             trm_text_rules_of(&self->job->in[i], &self->reader.formats, source, env->rules);
+        if (env->plan->source[source].types_text)
+            self->reader.cell_rules[source] =
+                trm_text_rules_of_cells(&self->job->in[i], &self->reader.formats, source, env->rules);
         bool is_typed = env->plan->source[source].typed == TRM_TYPED_ALL;
         self->reader.rules[source].marks_empty = is_typed && keeps_nulls(self);
     }

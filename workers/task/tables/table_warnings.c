@@ -26,7 +26,7 @@ static void warn_of_one_column(const trm_input_table *self, trm_attempt *attempt
     if (trm_file_head_read(&head, &as_csv, self->own.file, attempt->reader.stream.memory_bytes, &ignored) !=
         TRM_OK)
         return;
-    if (head.fits && head.separator != attempt->env->spec->decimal[0])
+    if (head.fits && head.separator != trm_decimal_mark(attempt->env))
         trm_warning(&attempt->task,
                     "input '%s' was read as one column, but its first lines all have '%c': use --records csv "
                     "or --separator to split them, or --separator '\\t' if they are one column [one-column]",
@@ -36,7 +36,7 @@ static void warn_of_one_column(const trm_input_table *self, trm_attempt *attempt
 static void warn_of_points(const trm_input_table *self, trm_attempt *attempt, uint32_t column)
 {
     const trm_layout *own = &self->own;
-    char decimal = attempt->env->spec->decimal[0];
+    char decimal = trm_decimal_mark(attempt->env);
     if (!decimal && own->head.doubtful & trm_column_bit(column))
         trm_warning(&attempt->task,
                     "field %u of input '%s' has numbers like 1.250, whose point counts as a decimal point: "

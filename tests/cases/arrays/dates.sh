@@ -1,0 +1,116 @@
+#!/bin/sh
+# One rule for dates in --where, group and collapse, and the weights of a mean over land.
+# shellcheck source=tests/cases/arrays/array_files.sh
+. "${srcdir:-.}/tests/cases/arrays/array_files.sh"
+
+collapse() { trireme run collapse "$@" -o -; }
+group() { trireme run group --partitions 1 "$@" -o -; }
+needs_zones() { [ -e /usr/share/zoneinfo/Europe/Berlin ] || skip_case 'tzdata is not installed'; }
+
+# series FILE TIMES VALUES [UNIT]
+series() {
+    netcdf "$1" nc3 "dimensions: time = unlimited; variables: double time(time), v(time);
+        time:units = \"${4:-days} since 2001-01-01\"; data: time = $2; v = $3;"
+}
+
+# The values 1 to 24, each dated at the end of its month.
+dated_at_the_end() {
+    netcdf a.nc nc3 "dimensions: time = 24; n = 2; variables: double time(time), ends(time, n), v(time);
+        time:units = \"days since 2001-01-01\"; time:bounds = \"ends\"; time:calendar = \"360_day\";
+        data: time = $(seq -s , 30 30 720); ends = 0, $(seq 30 30 690 | sed 's/.*/&,&,/') 720; v = $(seq -s , 24);"
+}
+
+case_steps_dated_at_their_end_warn_or_take_their_middle() {
+    dated_at_the_end
+    prints 'mean_v\n18\n' collapse -p mean=v --where time.month=1 a.nc
+    says 'dates middle \[time-stamps]'
+    exits 0 group -p by=time.year -p mean=v a.nc
+    says time-stamps
+    exits 0 collapse --strict -p mean=v --where 'time>2002-01-01' a.nc
+    set -- --strict --dates middle -p mean=v a.nc
+    prints 'mean_v\n7\n' collapse --where time.month=1 "$@"
+    prints 'time.year,mean_v\n2001,6.5\n2002,18.5\n' collapse -p by=time.year "$@"
+    prints_sorted '2001,12,6.5\n2002,12,18.5\ntime.year,count,mean_v\n' group -p by=time.year "$@"
+    series b.nc 0 1
+    exits 3 collapse --dates middle -p mean=v b.nc
+    says 'no axis of time with bounds'
+}
+
+case_a_shift_gives_whole_winters() {
+    dated_at_the_end
+    prints 'time.year,time.season,sum_v\n2001,DJF,3\n2002,DJF,39\n2003,DJF,24\n' \
+        collapse --dates middle,+1month -p by=time.year,time.season --where time.season=DJF -p sum=v a.nc
+    prints 'count,sum_v\n6,75\n' group --dates middle,+3months --where time.year=2002 --where 'time.month<=6' -p sum=v a.nc
+    exits 2 collapse --dates +1day -p sum=v a.nc
+}
+
+case_a_zone_dates_arrays_and_text_alike() {
+    needs_zones
+    series a.nc '1992, 1993, 2014' '1, 2, 4' hours # summer time begins at the second
+    printf 'time,v\n2001-03-25T00:00Z,1\n2001-03-25 03:00,2\n2001-03-25 22:00:00 UTC,4\n' >a.csv
+    prints 'time.day,time.hour,sum_v\n25,1,1\n25,3,2\n26,0,4\n' collapse --dates Europe/Berlin -p by=time.day,time.hour -p sum=v a.nc
+    for input in a.nc 'a.csv --records csv --header' 'a.csv --records csv --header --column-types time:utc(3)'; do
+        # shellcheck disable=SC2086
+        prints 'time.hour,count,sum_v\n3,1,2\n' \
+            group --dates Europe/Berlin -p by=time.hour -p sum=v --where 'time>=2001-03-25T03:00' --where 'time<2001-03-26' $input
+    done
+    exits 2 group --dates Europe/Berlim a.nc
+    says 'no time zone'
+}
+
+case_a_dropped_zone_is_a_warning() {
+    needs_zones
+    need_python pandas pyarrow
+    [ -e "$modules/parquet.so" ] || skip_case 'built without Parquet'
+    "$python" -c 'import pandas as p; d = p.DataFrame({"t": p.date_range("2024-01-01", periods=3, freq="MS", tz="Europe/Berlin")})
+d.to_parquet("a.parquet"); d.to_csv("a.csv")'
+    for input in a.parquet a.csv; do
+        set -- --records csv --header $input
+        prints 'count\n2\n' group --where 't>=2024-01-01' "$@"
+        says time-stamps
+        exits 0 group --strict --dates UTC -p by=t.year "$@"
+        prints 't.year,count\n2024,3\n' group --strict --dates Europe/Berlin -p by=t.year --where 't>=2024-01-01' "$@"
+    done
+}
+
+case_an_auxiliary_time_has_periods_and_no_overlap() {
+    for n in 1 2; do
+        netcdf $n.nc nc3 "dimensions: time_counter = 1; x = 2; variables: double time_counter(time_counter), t(time_counter), v(time_counter, x);
+            t:units = \"days since 2001-0$n-01\"; v:coordinates = \"t\"; data: time_counter = 0; t = 15; v = $n, $n;"
+    done
+    prints 'mean_v\n1.5\n' collapse --strict -p mean=v ./?.nc
+    prints 't.month,sum_v\n1,2\n2,4\n' collapse --strict -p by=t.month -p sum=v ./?.nc
+    exits 0 collapse -p over=x -p max=v ./?.nc
+    says 'by=t.year.*merged-times'
+    cp 1.nc 3.nc
+    exits 0 collapse -p by=t.month -p sum=v ./?.nc
+    says '\[overlap]'
+}
+
+case_collapse_writes_dates() {
+    series a.nc '0.5, 31' '1, 2'
+    prints 'time,max_v\n2001-01-01 12:00:00,1\n2001-02-01 00:00:00,2\n' collapse -p over=none -p max=v --column-types 'time:timestamp(3)' a.nc
+    never_says warning
+    exits 0 collapse --strict -p over=none -p max=v a.nc
+    says bare-times
+}
+
+case_weights_multiply_and_a_fixed_field_repeats() {
+    grid='lat = 2; variables: double time(time), lat(lat); time:units = "days since 2001-01-01"; double'
+    netcdf a.nc nc3 "dimensions: time = 2; $grid v(time, lat), area(lat); data: time = 5, 6; lat = 0, 60; v = 1, 6, 3, 8; area = 2, 1;"
+    netcdf land.nc nc3 "dimensions: time = 1; $grid land(time, lat); data: time = 0; lat = 0, 60; land = 0.125, 1;"
+    for weight in area,land land,@size:area; do
+        prints 'time,mean_v\n5,5\n6,7\n' collapse -p over=lat -p mean=v -p weight=$weight a.nc --beside land.nc
+        says 'used for all times.*grids-differ'
+    done
+}
+
+case_a_month_weighs_its_days() {
+    series a.nc '0, 31, 59' '1, 10, 100'
+    prints 'integral_v\n3411\n' collapse --strict -p integral=v -p weight=@size a.nc
+    series days.nc "$(seq -s , 0 364)" "$(yes 1, | head -n 364) 1"
+    exits 0 trireme run collapse -p by=time.year,time.month -p mean=v -p cf days.nc -o months.nc
+    prints 'integral_v\n365\n' collapse -p integral=v -p weight=@size months.nc
+}
+
+run_cases

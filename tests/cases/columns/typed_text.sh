@@ -1,0 +1,114 @@
+#!/bin/sh
+# Text in typed columns: docs/column-types.md.
+# shellcheck source=tests/cases/cases.sh
+. "${srcdir:-.}/tests/cases/cases.sh"
+
+csv() { trireme run "$@" --records csv --header -o -; }
+sales() { printf 'town,price\nOslo,12\nBonn,7\nJena,NA\nUlm,100\n'; }
+needs_parquet() { [ -e "$builddir/formats/.libs/parquet.so" ] || skip_case 'built without Parquet'; }
+
+case_types_decide_the_order_and_the_conditions() {
+    sales >a.csv
+    prints 'town,price\nJena,\nBonn,7\nOslo,12\nUlm,100\n' csv sort --strict -p key=price --column-types price:double a.csv
+    printf 'n,ok\n1,True\n2,FALSE\n3,\n' >b.csv
+    prints 'n\n2\n' csv sort --columns n --column-types ok:bool --where 'ok!=true' b.csv
+    prints 'n,ok\n1,true\n' csv grep -p pattern=true --column-types ok:bool b.csv
+    exits 2 trireme run sort --columns price a.csv -o -
+    says 'add --header'
+}
+
+case_columns_without_a_type_keep_the_rules_of_text() {
+    sales >a.csv
+    prints 'count,max_price\n4,100\n' csv group -p max=price --columns price a.csv
+    prints 'town\nBonn\n' csv sort --columns town --where price=7.0 a.csv
+    prints 'price\n100\n12\n7\nNA\n' csv sort -p key=price --columns price a.csv
+}
+
+case_directories_become_columns_and_files_may_differ() {
+    mkdir -p in/dt=2024-01-30 in/dt=2024-01-31
+    echo >in/dt=2024-01-30/0.csv
+    sales >in/dt=2024-01-30/a.csv
+    printf '\357\273\277price;town\r\n5;"A ""b"";\nc"\r\nprice;town\r\n6\r\n' | gzip >in/dt=2024-01-31/b.csv.gz
+    echo >in/dt=2024-01-31/c.csv
+    prints 'town,price,dt\n"A ""b"";\nc",5,2024-01-31\n,6,2024-01-31\n' \
+        csv sort -p key=price --column-types price:int32 --where 'dt>=2024-01-31' in
+}
+
+case_a_cell_that_does_not_fit_is_named_or_skipped() {
+    { sales && printf 'Rome,cheap\nGraz,300\nKiel,9\n'; } >a.csv
+    exits 3 csv sort -p key=price --column-types price:int64 a.csv
+    says "a\.csv' at byte 42, line 6: 'price'.*\"cheap\".*--skip-bad-records"
+    echo Bern,1,2 >>a.csv
+    prints 'town,price\nJena,\nBonn,7\nKiel,9\nOslo,12\nUlm,100\n' \
+        csv sort -p key=price --column-types price:int8 --skip-bad-records --partitions 2 a.csv
+}
+
+case_decimal_marks_are_never_misread() {
+    printf 'k;v\na;1,125\na;2,5\nb;1.250\n' >a.csv
+    prints_sorted 'a,2,3.625\nb,1,1250\nk,count,sum_v\n' csv group -p by=k -p sum=v --column-types v:double --decimal , a.csv
+    prints 'k,v\na,1.125\na,2.5\nb,1250\n' csv sort -p key=v --column-types v:double --decimal , a.csv
+    exits 3 csv group -p sum=v --column-types v:double a.csv
+    says 'line 4.*--decimal'
+    exits 3 csv group -p sum=v --columns v --decimal , a.csv
+    says v:double
+}
+
+case_no_split_loses_a_row() {
+    awk 'BEGIN { print "s,n"; for (i = 1; i <= 30000; i++) print (i % 97 ? i % 5 ? "w" i : "\"\"\"" i "\"" : i % 2 ? "" : "\"a\nb\"") "," i }' >a.csv
+    for size in 7001 1M; do
+        exits 0 csv sort -p key=n --column-types n:int64 --split-size $size a.csv
+        cmp a.csv "$work/stdout"
+    done
+    needs_parquet
+    exits 0 trireme run convert --records csv --header --column-types n:int32 --split-size 100K a.csv -o a.parquet
+    trireme run convert a.parquet -o - | cmp - a.csv
+}
+
+case_describe_gives_the_types_for_parquet() {
+    needs_parquet
+    need_python pyarrow
+    cat >r.csv <<'END'
+"","n: 1","ok","day","at","zip","name"
+"1",1e+05,TRUE,2024-01-31,2024-01-31 21:25:58 UTC,"01234","a"
+"2",NA,NA,NA,2024-07-01 02:00:00+02:00,"99999",""
+END
+    types='column1:int64,"n: 1":double,ok:bool,day:date,at:utc(6),zip:text'
+    trireme describe r.csv | grep -qF -e "--column-types '$types'"
+    exits 0 trireme run convert --strict --records csv --header --column-types "$types" r.csv -o r.parquet
+    prints '1 100000.0 True 2024-01-31 2024-01-31 21:25:58+00:00 01234 a\n2 None None None 2024-07-01 00:00:00+00:00 99999 None\n' \
+        "$python" -c 'import pyarrow.parquet as p; [print(*row.values()) for row in p.read_table("r.parquet").to_pylist()]'
+}
+
+case_fastparquet_reads_our_integers() {
+    needs_parquet
+    need_python fastparquet
+    awk 'BEGIN { srand(1); print "n,id"; for (i = 0; i < 1000; i++) printf "%d,%d\n", i, rand() * 1e9 }' >a.csv
+    exits 0 trireme run sort -p key=n --records csv --header --column-types n:int32,id:int64 a.csv -o a.parquet
+    exits 0 "$python" -c 'import pandas; print(pandas.read_parquet("a.parquet", engine="fastparquet").to_csv(index=False), end="")'
+    cmp a.csv "$work/stdout"
+}
+
+# Thrift's field 7 of the footer lists the orders. The copy has it under an unknown number.
+case_statistics_count_only_with_a_declared_order() {
+    needs_parquet
+    need_python pyarrow
+    "$python" - <<'END'
+import pyarrow as pa, pyarrow.parquet as pq
+pq.write_table(pa.table({"v": [0x4141, 0x4343]}), "a.parquet")
+data = open("a.parquet", "rb").read()
+at = len(data) - 8 - int.from_bytes(data[-8:-4], "little")
+footer = data[at:].replace(b"AA\0\0", b"BB\0\0")
+open("declared.parquet", "wb").write(data[:at] + footer)
+open("old.parquet", "wb").write(data[:at] + footer.replace(b"\x19\x1c\x1c\0\0", b"\xf9\x1c\x1c\0\0"))
+END
+    prints 'v\n' trireme run sort --where v=16705 declared.parquet -o -
+    prints 'v\n16705\n' trireme run sort --where v=16705 old.parquet -o -
+}
+
+case_missing_values_under_g_are_no_warning() {
+    { sales && echo Rome,nan; } >a.csv
+    exits 0 csv sort --strict -p key=price:g a.csv
+    exits 3 csv sort --strict -p key=price:n a.csv
+}
+
+run_cases
