@@ -8,6 +8,7 @@ import subprocess
 import sys
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
+from xml.etree import ElementTree
 
 from case_texts import cases_of, changed_cases
 
@@ -23,8 +24,26 @@ def read_corrections(path):
             sys.exit(f"{path}: this is not 'SCRIPT CASE | TEXT | REASON': {line}")
 
 
+def run_python(script, cases, logs):
+    report = logs / f"{script.name}.xml"
+    report.write_text("<none/>")
+    chosen = f"{script.name} and ({' or '.join(cases)})"
+    with open(logs / f"{script.name}.log", "w") as log:
+        subprocess.call([SOURCE / "tests/python/pytest.sh", "-k", chosen, "--junitxml", report], stdout=log, stderr=log,
+                        env=dict(os.environ, TRM_TEST_PACKAGE=str(logs.parent / "source/python")))
+    found = {case: collections.defaultdict(list) for case in cases}
+    for test in ElementTree.parse(report).iter("testcase"):
+        kinds = found.get(re.sub(r"^test_|\[.*", "", test.get("name")), collections.defaultdict(list))
+        kinds["ran"].append(test.get("name"))
+        for end in test:
+            kinds["skipped" if end.tag == "skipped" else "differs"].append(" ".join(end.get("message").split()))
+    return found
+
+
 def run(script, cases, logs):
     """Returns the texts of the findings, by case and kind."""
+    if script.suffix == ".py":
+        return run_python(script, cases, logs)
     findings = logs / f"{script.name}.findings"
     findings.write_text("")
     with open(logs / f"{script.name}.log", "w") as log:
@@ -84,7 +103,7 @@ def main():
     parser.add_argument("--corrections", type=Path, default=SOURCE / "tests/releases/corrections.txt")
     parser.add_argument("scripts", nargs="*", type=os.path.basename)
     args = parser.parse_intermixed_args()
-    scripts = sorted(args.cases.resolve().rglob("*.sh"))
+    scripts = sorted(args.cases.resolve().rglob("*.sh")) + sorted(args.cases.resolve().parent.glob("python/test_*.py"))
     for name in set(args.scripts) - {script.name for script in scripts}:
         parser.error(f"there is no {name} in {args.cases}")
     listed, counts = collections.defaultdict(list), collections.Counter()

@@ -1,8 +1,9 @@
 #!/bin/sh
 # Runs today's cases on the last release, to find commands whose result has changed. Run it in the build directory:
 #
-#   srcdir=.. ../tests/releases/breaks.sh [--full] [SCRIPT.sh]…
+#   srcdir=.. ../tests/releases/breaks.sh [--full] [SCRIPT.sh | test_NAME.py]…
 #
+# A test of tests/python runs with the release's package, and differs if it fails there.
 # corrections.txt must list each difference with its reason, and none that is gone. Without --full, only two kinds of
 # cases run: those that are new or changed since the commit in last-checked, and those listed now or in that commit.
 # The release gives an unchanged case the same result. TRM_TEST_CASE selects among them.
@@ -29,7 +30,7 @@ ${CC:-cc} -shared -fPIC -I"$builddir" "$srcdir/tests/releases/note_status.c" -o 
 
 mkdir "$work/checked"
 checked=$(cat "$srcdir/tests/releases/last-checked")
-git -C "$history" archive "$checked" tests/cases tests/releases/corrections.txt | tar -x -C "$work/checked" || exit 99
+git -C "$history" archive "$checked" tests/cases tests/python tests/releases/corrections.txt | tar -x -C "$work/checked" || exit 99
 [ "$checked" != "$release" ] || rm "$work/checked/tests/releases/corrections.txt" # those are about the release before it
 
 export srcdir JOB_SECONDS
