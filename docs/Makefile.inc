@@ -42,6 +42,7 @@ nobase_dist_doc_DATA += docs/examples/README.md
 nobase_dist_doc_DATA += docs/examples/collapse.md docs/examples/montecarlo.md docs/examples/boxes.md docs/examples/trajectory.md
 nobase_dist_doc_DATA += docs/costly.md docs/examples/screen.md docs/examples/ensemble.md
 nobase_dist_doc_DATA += docs/examples/components.md
+nobase_dist_doc_DATA += docs/examples/convert.md
 nobase_dist_doc_DATA += docs/examples/distinct.md
 nobase_dist_doc_DATA += docs/examples/grep.md
 nobase_dist_doc_DATA += docs/examples/invertedindex.md
