@@ -157,7 +157,8 @@ TRM_API const char *trm_private_periods(trm_periods *out, const char *list);
 TRM_API size_t trm_private_axis_of_periods(trm_task *task);
 /* Returns a part of the date of a time on this axis, as --where has it, or refuses the input. */
 TRM_API int64_t trm_private_date_part(trm_task *task, const trm_axis *axis, double time, trm_date_part part);
-/* Sets the times at which the calendar month of a time begins and ends, in UTC. Returns the length of a day,
+TRM_API int trm_private_shift_months(trm_task *task); /* of --dates */
+/* Sets the times at which the calendar month of a time begins and ends. Returns the length of a day,
  * or NaN if it has no date. */
 TRM_API double trm_private_month_of(const trm_axis *axis, double time, double edges[2]);
 /* Returns the type that --column-types gives an axis of time, if it is one of dates, or else NULL. The second

@@ -11,7 +11,8 @@
 #include <trireme_private.h>
 
 #define EARTH_RADIUS_M 6371000.0
-#define EVEN_SHARE 1e-3 /* of a step: by so much may even steps differ */
+#define EVEN_SHARE 1e-3    /* of a step: by so much may even steps differ */
+#define EVEN_MONTHS_MAX 5u /* the middles of March to July are evenly spaced */
 #define UNITS_BYTES 400u
 
 /* Of the file that is being read. */
@@ -157,7 +158,11 @@ _Noreturn static void refuse_axis(trm_task *task, const trm_batch *of, const trm
 static bool has_months(trm_task *task, const trm_batch *of, size_t a)
 {
     const trm_axis *first = trm_private_stored_axis(task, wanted.schema, a);
-    if (first->size < 2 || can_guess_edges(first) || !edges_are_months(first))
+    if (first->size < 2 || !edges_are_months(first))
+        return false;
+    double days = (first->at[1] - first->at[0]) / trm_private_month_of(first, *first->at, (double[2]){0});
+    bool is_even_by_chance = first->size <= EVEN_MONTHS_MAX && (days == 29.5 || days == 30.5 || days == 31);
+    if (can_guess_edges(first) && !is_even_by_chance)
         return false;
     return edges_are_months(trm_private_stored_axis(task, of, a));
 }

@@ -294,7 +294,8 @@ static void add_new_bounds(builder *self, result_variable *owner, size_t a)
             return;
         edges[2 * i] = isnan(cell->lower) ? cell->first : cell->lower;
         edges[2 * i + 1] = isnan(cell->upper) ? cell->last : cell->upper;
-        if (isnan(cell->lower) && a == wanted.grouped)
+        if (isnan(cell->lower) && a == wanted.grouped && !wanted.by.has[TRM_DATE_DAY] &&
+            !wanted.by.has[TRM_DATE_HOUR])
             edges_fill_months(&edges[2 * i], &wanted.schema->axis[a]);
     }
     result_variable *made = add_variable(self, print(self, "%s_bnds", owner->array.name), a);

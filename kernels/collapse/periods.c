@@ -83,18 +83,30 @@ static int64_t year_with_all_days(const trm_axis *axis, int64_t first)
     return first;
 }
 
+static trm_date add_months(trm_date date, int months)
+{
+    int64_t since = (date.year + 1) * 12 + date.month - 1 + months;
+    date.year = since / 12 - 1;
+    date.month = since % 12 + 1;
+    return date;
+}
+
 double period_time(const trm_periods *by, trm_task *task, const trm_axis *axis, uint64_t period, double first)
 {
     trm_date date = trm_date_of(task, axis->attributes, first);
+    const int shift = trm_private_shift_months(task);
     date.second = (double)(period_part(period, TRM_DATE_HOUR) * HOUR_S);
     if (by->has[TRM_DATE_HOUR] && by->parts == 1)
-        return trm_private_time_of(axis->attributes, date);
+        return trm_private_time_of(axis->attributes, add_months(date, -shift));
+    date.year += shift && date.year < 1; /* no time lies before the year 0 */
     if (by->has[TRM_DATE_YEAR])
         date.year = period_part(period, TRM_DATE_YEAR);
     else if (by->has[TRM_DATE_MONTH] && by->has[TRM_DATE_DAY])
-        date.year = year_with_all_days(axis, date.year);
+        date.year = add_months((trm_date){year_with_all_days(axis, date.year), 2, 1, 0}, shift).year;
     date.month = by->has[TRM_DATE_MONTH] ? period_part(period, TRM_DATE_MONTH)
                                          : 1 + 3 * period_part(period, TRM_DATE_SEASON);
     date.day = by->has[TRM_DATE_DAY] ? period_part(period, TRM_DATE_DAY) : 15;
+    if (by->has[TRM_DATE_MONTH])
+        date = add_months(date, -shift);
     return trm_private_time_of(axis->attributes, date);
 }

@@ -6,6 +6,7 @@
 
 #include <math.h>
 #include <string.h>
+#include <string.h>
 #include <trireme_private.h>
 
 #define UNEVEN_RATIO 1.05 /* months differ by more; years, and the rows of a Gaussian grid, by less */
@@ -155,6 +156,26 @@ static void advise_on_areas(trm_task *task, const trm_column *column, bool has_w
                     column->name);
 }
 
+static bool is_fraction(const trm_column *weight)
+{
+    const char *standard = trm_attribute(weight->attributes, "standard_name");
+    if (standard && (strstr(standard, "area_fraction") || strstr(standard, "binary_mask")))
+        return true;
+    return weight->units && !strcmp(weight->units, "%");
+}
+
+static void advise_on_fraction(trm_task *task)
+{
+    const trm_column *weight = &wanted.schema->column[wanted.aggregates];
+    for (size_t a = 0; a < wanted.schema->axes && is_fraction(weight); a++)
+        if (wanted.is_collapsed[a] && wanted.schema->axis[a].size > 1 &&
+            kind_of_axis(&wanted.schema->axis[a]) == LATITUDE)
+            trm_warning(task,
+                        "'%s' is a fraction of each cell, so the result ignores their areas: give -p "
+                        "weight=@size,%s [no-weights]",
+                        weight->name, weight->name);
+}
+
 void size_advice_give(trm_task *task)
 {
     size_t weighted = reduction_find_weighted(), sum = reduction_find(SUM);
@@ -162,6 +183,8 @@ void size_advice_give(trm_task *task)
     if (wanted.weighting && sum < wanted.aggregates && reduction_find(INTEGRAL) == wanted.aggregates)
         trm_warning(task, "-p weight does not apply to %s: -p integral gives the weighted sum [no-weights]",
                     wanted.name[sum]);
+    if (wanted.weighting == BY_VALUE && wanted.factors == 1)
+        advise_on_fraction(task);
     if (weighted == wanted.aggregates || wanted.weighting == BY_VALUE || wanted.named_sizes)
         return;
     for (size_t a = 0; a < wanted.schema->axes && wanted.weighting != BY_SIZE; a++)

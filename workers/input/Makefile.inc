@@ -71,5 +71,6 @@ libtrm_la_SOURCES += workers/input/source_rules.c workers/input/source_rules.h
 libtrm_la_SOURCES += workers/input/record_count.c workers/input/record_count.h
 libtrm_la_SOURCES += workers/input/dates/dating.c workers/input/dates/dating.h
 libtrm_la_SOURCES += workers/input/dates/step_times.c workers/input/dates/step_times.h
+libtrm_la_SOURCES += workers/input/dates/steps.c workers/input/dates/steps.h
 libtrm_la_SOURCES += workers/input/text_table/text_column.c workers/input/text_table/text_column.h
 libtrm_la_SOURCES += workers/input/text_table/text_table.c workers/input/text_table/text_table.h

@@ -93,24 +93,51 @@ case_collapse_writes_dates() {
     never_says warning
     exits 0 collapse --strict -p over=none -p max=v a.nc
     says bare-times
+    netcdf b.nc nc3 'dimensions: time = 1; variables: double time(time), v(time);
+        time:units = "days since 2001-01-01"; time:calendar = "360_day"; data: time = 59.5; v = 1;'
+    prints 'time,max_v\n2001-02-30 12:00:00,1\n' collapse -p over=none -p max=v --column-types 'time:timestamp(3)' b.nc
 }
 
 case_weights_multiply_and_a_fixed_field_repeats() {
     grid='lat = 2; variables: double time(time), lat(lat); time:units = "days since 2001-01-01"; double'
     netcdf a.nc nc3 "dimensions: time = 2; $grid v(time, lat), area(lat); data: time = 5, 6; lat = 0, 60; v = 1, 6, 3, 8; area = 2, 1;"
-    netcdf land.nc nc3 "dimensions: time = 1; $grid land(time, lat); data: time = 0; lat = 0, 60; land = 0.125, 1;"
+    netcdf land.nc nc3 "dimensions: time = 1; $grid land(time, lat); land:units = \"%\"; data: time = 0; lat = 0, 60; land = 0.125, 1;"
     for weight in area,land land,@size:area; do
         prints 'time,mean_v\n5,5\n6,7\n' collapse -p over=lat -p mean=v -p weight=$weight a.nc --beside land.nc
         says 'used for all times.*grids-differ'
     done
+    exits 0 collapse -p mean=v -p weight=land a.nc --beside land.nc
+    says 'weight=@size,land'
 }
 
 case_a_month_weighs_its_days() {
     series a.nc '0, 31, 59' '1, 10, 100'
     prints 'integral_v\n3411\n' collapse --strict -p integral=v -p weight=@size a.nc
+    series b.nc '15.5, 45, 74.5' '1, 10, 100'
+    prints 'integral_v\n3411\n' collapse -p integral=v -p weight=@size b.nc
     series days.nc "$(seq -s , 0 364)" "$(yes 1, | head -n 364) 1"
     exits 0 trireme run collapse -p by=time.year,time.month -p mean=v -p cf days.nc -o months.nc
     prints 'integral_v\n365\n' collapse -p integral=v -p weight=@size months.nc
+}
+
+case_an_auxiliary_time_takes_its_middle_everywhere() {
+    netcdf a.nc nc3 'dimensions: step = 2; n = 2; variables: int t(step), ends(step, n), v(step, n);
+        t:units = "days since 2001-01-01"; t:bounds = "ends"; data: t = 31, 59; ends = 0, 31, 31, 59; v = 1, 2, 4, 8;'
+    exits 0 group -p by=t.month -p sum=v a.nc
+    says time-stamps
+    prints_sorted '1,2,3\n2,2,12\nt.month,count,sum_v\n' group --strict --dates middle -p by=t.month -p sum=v a.nc
+    prints 't.month,sum_v\n1,3\n2,\n' collapse --strict --dates middle -p by=t.month --where t.month=1 -p sum=v a.nc
+}
+
+case_netcdf_keeps_true_dates_and_bounds() {
+    needs_zones
+    series a.nc "$(seq -s , 0.5 365)" "$(yes 1, | head -n 364) 1"
+    exits 0 trireme run collapse -p by=time.month --dates +3months -p sum=v a.nc -o shifted.nc
+    prints 'max_sum_v\n28\n' collapse -p max=sum_v --where time.month=2 shifted.nc
+    exits 0 trireme run collapse -p by=time.hour -p sum=v a.nc -o cycle.nc
+    ncdump cycle.nc | grep -q '0.5, 364.5 ;'
+    exits 0 trireme run collapse -p by=time.year,time.month --dates Asia/Tokyo -p mean=v a.nc -o months.nc
+    prints 'integral_mean_v\n365\n' collapse -p integral=mean_v -p weight=@size months.nc
 }
 
 run_cases

@@ -5,11 +5,11 @@
 
 #include "workers/input/columns/time_cast.h"
 #include "workers/input/dates/step_times.h"
+#include "workers/input/dates/steps.h"
 
 #include <math.h>
-#include <stdlib.h>
 
-/* What the job does with the dates of one axis. */
+/* What the job does with the dates of one axis or variable. */
 typedef struct uses {
     trm_column times;
     trm_part_reader reader;
@@ -18,25 +18,30 @@ typedef struct uses {
     size_t tests;
 } uses;
 
-static bool find_uses(uses *self, const trm_typed_file *file, size_t a)
+/* Of axis `a`, or with TRM_NO_AXIS of that column. */
+static bool find_uses(uses *self, const trm_typed_file *file, size_t a, uint32_t column)
 {
     const trm_typed_names *names = file->names;
     trm_periods periods;
     trm_err ignored; /* the filter has prepared the same */
-    self->times = trm_axis_as_column(&file->raw.schema.axis[a]);
+    const bool is_axis = a != TRM_NO_AXIS;
+    self->times = is_axis ? trm_axis_as_column(&file->raw.schema.axis[a]) : file->schema.column[column];
+    self->times.type = TRM_COLUMN_F64;
     self->parts = self->tests = 0;
-    if (!self->times.f64 || !trm_column_time_units(&self->reader.units, &self->times))
+    if ((is_axis && !self->times.f64) || !trm_column_time_units(&self->reader.units, &self->times))
         return false;
-    if (trm_periods_find(&file->raw, &periods, &(uint32_t){0}) == a)
+    if (is_axis && trm_periods_find(&file->raw, &periods, &(uint32_t){0}) == a)
         for (size_t i = 0; i < periods.parts; i++)
             self->parts |= 1u << periods.part[i];
     for (size_t i = 0; i < names->derived_count; i++)
-        if (trm_axis_of_column(names, names->derived[i].base) == a)
+        if (is_axis ? trm_axis_of_column(names, names->derived[i].base) == a
+                    : names->derived[i].base == column)
             self->parts |= 1u << names->derived[i].part;
     for (size_t i = 0; i < names->where.count; i++) {
         trm_comparison *test = &self->test[self->tests];
         *test = (trm_comparison){.where = &names->where.at[i], .part = names->subject[i].part, .path = ""};
-        if (names->subject[i].axes >> a & 1 && trm_comparison_prepare(test, &self->times, &ignored) == TRM_OK)
+        bool is_tested = is_axis ? names->subject[i].axes >> a & 1 : names->subject[i].column == column;
+        if (is_tested && trm_comparison_prepare(test, &self->times, &ignored) == TRM_OK)
             self->tests += test->is_by_date;
     }
     return self->parts || self->tests;
@@ -80,27 +85,26 @@ static void doubt_floats(uses *of, const trm_axis *axis, const char *path, trm_t
 static trm_status doubt_ends(trm_date_doubts *self, uses *of, const trm_format_file *const files[2], size_t a,
                              trm_task *user, trm_err *err)
 {
-    const uint64_t bit = 1ull << a;
-    trm_step_middles found = {0};
+    const char *name = a == TRM_NO_AXIS ? of->times.name : NULL;
+    const uint64_t bit = 1ull << (name ? TRM_AXES_MAX : a);
+    trm_steps steps = {0};
     trm_status status = TRM_OK;
-    if (!(self->examined & bit))
-        status = trm_step_middles_read(&found, files[0], a, err);
-    free(found.at);
-    self->examined |= bit;
-    self->dated_at_end |= found.is_dated_at_end ? bit : 0;
+    if (!self->has_examined)
+        status = trm_steps_read(&steps, files[0], name, a, err);
+    self->dated_at_end |= steps.is_dated_at_end ? bit : 0;
+    trm_steps_close(&steps);
     if (status != TRM_OK || !(self->dated_at_end & bit))
         return status;
-    const trm_axis *axis = &files[1]->schema.axis[a];
     bool matters = false;
-    status = trm_step_middles_read(&found, files[1], a, err);
-    for (uint64_t i = 0; found.at && i < axis->size && !matters; i++)
-        matters = decides(of, axis->at[i], found.at[i], false);
-    free(found.at);
+    status = trm_steps_read(&steps, files[1], name, a, err);
+    for (uint64_t i = 0; steps.is_dated_at_end && i < steps.times.size && !matters; i++)
+        matters = decides(of, steps.times.at[i], steps.middle[i], false);
+    trm_steps_close(&steps);
     if (matters)
         trm_warning(user,
                     "input '%s' dates the steps of '%.80s' at their end, so some count in the next period: "
                     "give --dates middle [time-stamps]",
-                    files[1]->file->path, axis->name);
+                    files[1]->file->path, of->times.name);
     return status;
 }
 
@@ -136,11 +140,20 @@ trm_status trm_date_doubts_warn(trm_date_doubts *self, const trm_typed_file *own
         doubt_zones(own, user);
     for (size_t a = 0; a < own->schema.axes && status == TRM_OK; a++) {
         uses of;
-        if (!find_uses(&of, own, a))
+        if (!find_uses(&of, own, a, TRM_NOT_FOUND))
             continue;
         doubt_floats(&of, &own->raw.schema.axis[a], own->schema.path, user);
         if (!choice->by_middle)
             status = doubt_ends(self, &of, files, a, user, err);
     }
+    for (size_t i = 0; own->names->lead && !choice->by_middle && i < own->wanted->count && status == TRM_OK;
+         i++) {
+        uses of;
+        uint32_t column = own->wanted->column[i];
+        if (trm_axis_of_column(own->names, column) == TRM_NOT_FOUND &&
+            find_uses(&of, own, TRM_NO_AXIS, column))
+            status = doubt_ends(self, &of, files, TRM_NO_AXIS, user, err);
+    }
+    self->has_examined = true;
     return status;
 }

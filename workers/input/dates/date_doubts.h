@@ -10,7 +10,8 @@
 
 /* Of one source. It starts zeroed. */
 typedef struct trm_date_doubts {
-    uint64_t examined, dated_at_end; /* masks of the first file's axes */
+    bool has_examined;     /* the first file */
+    uint64_t dated_at_end; /* a bit for each of its axes, and one for all variables */
 } trm_date_doubts;
 
 /* Warns if that decides a part of a date that the job reads, or a condition. Both files are bound. Fails as

@@ -3,19 +3,28 @@
 
 #include "workers/input/dates/step_times.h"
 
-#include "workers/input/columns/time_cast.h"
+#include "workers/input/dates/steps.h"
 #include "workers/input/typed/axis_match.h"
 #include "workers/input/typed/typed_names.h"
 
-#include <math.h>
 #include <stdlib.h>
 #include <string.h>
 
-typedef struct dated_memory {
-    trm_whole_arrays arrays;
-    double *middles[TRM_AXES_MAX];
+typedef struct dated_column {
+    trm_steps steps;
+    trm_writer values; /* of a batch */
+} dated_column;
+
+typedef struct redated {
+    trm_redating calls;
     bool has_middles;
-} dated_memory;
+    trm_axis axis[TRM_AXES_MAX];
+    trm_steps of_axis[TRM_AXES_MAX];
+    uint64_t changed_axes;
+    trm_column *column; /* of the schema, then of the batch */
+    size_t count;
+    dated_column of_column[];
+} redated;
 
 const char *trm_periods_parse(trm_periods *self, const char *list)
 {
@@ -39,19 +48,6 @@ const char *trm_periods_parse(trm_periods *self, const char *list)
     return NULL;
 }
 
-static uint32_t find_array(const trm_format_file *file, const char *name, size_t len)
-{
-    const char *owner = file->schema.column->name;
-    uint32_t found =
-        trm_find_beside(&file->contents, owner ? owner : "", (trm_field){.data = name, .len = len});
-    return found < file->own_variables && !file->contents.variable[found].unreadable ? found : TRM_NOT_FOUND;
-}
-
-static bool is_along(const trm_axis *one, const trm_axis *axis)
-{
-    return one->size == axis->size && strcmp(one->name, axis->name) == 0;
-}
-
 size_t trm_periods_find(const trm_format_file *file, trm_periods *periods, uint32_t *variable)
 {
     const trm_batch *schema = &file->schema;
@@ -63,14 +59,11 @@ size_t trm_periods_find(const trm_format_file *file, trm_periods *periods, uint3
         if (schema->axis[a].has_coordinates &&
             trm_axis_is_called(&schema->axis[a], periods->time.data, periods->time.len))
             return a;
-    *variable = find_array(file, periods->time.data, periods->time.len);
-    for (size_t a = 0; a < schema->axes && *variable != TRM_NOT_FOUND; a++) {
-        const trm_variable *array = &file->contents.variable[*variable];
-        if (array->axes == 1 && is_along(array->axis, &schema->axis[a]))
-            return a;
-    }
-    *variable = TRM_NOT_FOUND;
-    return TRM_NO_AXIS;
+    uint32_t array = trm_steps_find_array(file, periods->time.data, periods->time.len);
+    size_t along = trm_steps_axis_of(file, array);
+    if (along != TRM_NO_AXIS)
+        *variable = array;
+    return along;
 }
 
 static trm_status no_memory(const trm_format_file *file, trm_err *err)
@@ -78,101 +71,102 @@ static trm_status no_memory(const trm_format_file *file, trm_err *err)
     return trm_err_set(err, TRM_ENOMEM, "no memory for the times of input '%s'", file->file->path);
 }
 
-static bool are_bounds_of(const trm_batch *bounds, const trm_axis *axis)
+static void destroy(trm_redating *calls)
 {
-    return bounds && bounds->axes == 2 && bounds->column->type == TRM_COLUMN_F64 &&
-           is_along(bounds->axis, axis) && bounds->rows == 2 * axis->size;
-}
-
-/* Bounds may have units of their own. A step whose bounds are missing keeps its time. */
-static void fill_middles(trm_step_middles *out, const trm_axis *axis, const trm_column *bounds,
-                         const trm_time_units *units)
-{
-    trm_time_units own;
-    bool converts = bounds->units && trm_time_units_parse(&own, bounds->units, units->calendar);
-    for (uint64_t i = 0; i < axis->size; i++) {
-        double begin = bounds->f64[2 * i], end = bounds->f64[2 * i + 1];
-        if (converts) {
-            begin = trm_time_convert(begin, &own, units);
-            end = trm_time_convert(end, &own, units);
-        }
-        out->at[i] = isnan(begin + end) ? axis->at[i] : (begin + end) / 2;
-        out->is_dated_at_end = begin < end && axis->at[i] >= end;
-    }
-}
-
-trm_status trm_step_middles_read(trm_step_middles *out, const trm_format_file *file, size_t axis,
-                                 trm_err *err)
-{
-    const trm_axis *steps = &file->schema.axis[axis];
-    const trm_column times = trm_axis_as_column(steps);
-    const char *name = trm_attribute(steps->attributes, "bounds");
-    trm_time_units units;
-    *out = (trm_step_middles){0};
-    if (!name || !steps->at || !trm_column_time_units(&units, &times))
-        return TRM_OK;
-    trm_whole_arrays arrays = {0};
-    const trm_batch *bounds;
-    trm_status status =
-        trm_whole_arrays_get(&arrays, &bounds, file, find_array(file, name, strlen(name)), err);
-    if (status == TRM_OK && are_bounds_of(bounds, steps)) {
-        out->at = calloc(steps->size + 1, sizeof *out->at);
-        if (out->at)
-            fill_middles(out, steps, bounds->column, &units);
-        else
-            status = no_memory(file, err);
-    }
-    trm_whole_arrays_close(&arrays);
-    return status;
-}
-
-static void free_dated(void *memory)
-{
-    dated_memory *self = memory;
-    trm_whole_arrays_close(&self->arrays);
+    redated *self = (redated *)calls;
     for (size_t a = 0; a < TRM_AXES_MAX; a++)
-        free(self->middles[a]);
+        trm_steps_close(&self->of_axis[a]);
+    for (size_t i = 0; i < self->count; i++) {
+        trm_steps_close(&self->of_column[i].steps);
+        trm_writer_close(&self->of_column[i].values);
+    }
+    free(self->column);
     free(self);
 }
 
-static trm_status take_auxiliary(trm_format_file *file, size_t a, uint32_t variable, trm_err *err)
+static bool spread_middles(dated_column *self, trm_column *out, const trm_batch *box)
 {
-    dated_memory *memory = file->dated_memory;
-    trm_axis *axis = &file->dated[a];
-    const trm_batch *times;
-    trm_status status = trm_whole_arrays_get(&memory->arrays, &times, file, variable, err);
-    if (status != TRM_OK)
-        return status;
-    if (!trm_column_time_units(&(trm_time_units){0}, times->column))
+    const size_t along = self->steps.along;
+    const trm_axis *axis = along == TRM_NO_AXIS ? &(const trm_axis){.count = 1} : &box->axis[along];
+    uint64_t repeats = 1;
+    for (size_t a = 0; a < box->axes; a++)
+        repeats *= a > along ? box->axis[a].count : 1;
+    trm_writer_reset(&self->values);
+    double *values = (void *)trm_writer_extend(&self->values, box->rows * sizeof *values);
+    for (size_t row = 0; values && row < box->rows; row++)
+        values[row] = self->steps.middle[axis->first + row / repeats % axis->count];
+    out->type = TRM_COLUMN_F64;
+    out->f64 = values;
+    return values;
+}
+
+static bool redate(trm_redating *calls, trm_batch *box, trm_axis *axes)
+{
+    redated *self = (redated *)calls;
+    trm_column *column = memcpy(self->column + self->count, box->column, self->count * sizeof *column);
+    box->column = column;
+    for (size_t a = 0; a < box->axes; a++)
+        if (self->changed_axes >> a & 1)
+            axes[a].at = self->axis[a].at + axes[a].first;
+    for (size_t i = 0; i < self->count; i++)
+        if (self->of_column[i].steps.middle && !spread_middles(&self->of_column[i], &column[i], box))
+            return false;
+    return true;
+}
+
+/* `auxiliary` names the array that has its times, or is NULL. */
+static trm_status take_axis(redated *self, const trm_format_file *file, size_t a, const char *auxiliary,
+                            trm_err *err)
+{
+    trm_steps *steps = &self->of_axis[a];
+    trm_status status = trm_steps_read(steps, file, auxiliary, a, err);
+    if (status == TRM_OK && auxiliary && !steps->times.at)
         return trm_err_set(
             err, TRM_ETEXT,
             "'%.80s' of input '%s' has no units such as 'days since 2000-01-01': use the job group",
-            times->column->name, file->file->path);
-    if (times->rows != axis->size)
-        return no_memory(file, err);
-    axis->at = times->column->f64;
-    axis->label = NULL;
-    axis->has_coordinates = true;
-    axis->units = times->column->units;
-    axis->attributes = times->column->attributes;
-    axis->is_float32 = times->column->is_float32;
-    file->dated_axes |= 1ull << a;
-    return TRM_OK;
+            auxiliary, file->file->path);
+    if (!steps->times.at)
+        return status;
+    self->axis[a] = steps->times;
+    self->changed_axes |= 1ull << a;
+    if (steps->middle && file->context->spec->dates.by_middle) {
+        self->axis[a].at = steps->middle;
+        self->axis[a].is_float32 = false;
+        self->has_middles = true;
+    }
+    return status;
 }
 
-static trm_status take_middles(trm_format_file *file, size_t a, trm_err *err)
+static trm_status take_column(redated *self, const trm_format_file *file, size_t i, trm_err *err)
 {
-    dated_memory *memory = file->dated_memory;
-    trm_step_middles found;
-    trm_status status = trm_step_middles_read(&found, file, a, err);
-    memory->middles[a] = found.at;
-    if (!memory->middles[a])
-        return status;
-    memory->has_middles = true;
-    file->dated[a].at = memory->middles[a];
-    file->dated[a].is_float32 = false;
-    file->dated_axes |= 1ull << a;
-    return TRM_OK;
+    trm_column *column = &self->column[i];
+    if (!column->name || !trm_column_time_units(&(trm_time_units){0}, column))
+        return TRM_OK;
+    trm_status status = trm_steps_read(&self->of_column[i].steps, file, column->name, TRM_NO_AXIS, err);
+    if (self->of_column[i].steps.middle) {
+        column->type = TRM_COLUMN_F64;
+        column->is_float32 = false;
+        self->has_middles = true;
+    }
+    return status;
+}
+
+/* Gives the schema copies of its axes and columns. Returns NULL if out of memory. */
+static redated *attach(trm_format_file *file)
+{
+    trm_batch *schema = &file->schema;
+    redated *self = calloc(1, sizeof *self + schema->count * sizeof *self->of_column);
+    if (!self)
+        return NULL;
+    self->calls = (trm_redating){redate, destroy};
+    self->count = schema->count;
+    file->redating = &self->calls;
+    self->column = calloc(2 * self->count, sizeof *self->column);
+    if (!self->column)
+        return NULL;
+    schema->column = memcpy(self->column, schema->column, self->count * sizeof *self->column);
+    schema->axis = memcpy(self->axis, schema->axis, schema->axes * sizeof *self->axis);
+    return self;
 }
 
 trm_status trm_step_times_choose(trm_format_file *file, const uint32_t *variables, size_t count, trm_err *err)
@@ -182,35 +176,35 @@ trm_status trm_step_times_choose(trm_format_file *file, const uint32_t *variable
         return status;
     uint32_t auxiliary;
     size_t along = trm_periods_find(file, &(trm_periods){0}, &auxiliary);
+    const char *name = auxiliary == TRM_NOT_FOUND ? NULL : file->contents.variable[auxiliary].name;
     bool by_middle = file->context->spec->dates.by_middle;
-    if (auxiliary == TRM_NOT_FOUND && !by_middle)
+    if (!name && !by_middle)
         return TRM_OK;
-    file->dated_memory = calloc(1, sizeof(dated_memory));
-    if (!file->dated_memory)
+    redated *self = attach(file);
+    if (!self)
         return no_memory(file, err);
-    file->free_dated = free_dated;
-    file->schema.axis = memcpy(file->dated, file->schema.axis, file->schema.axes * sizeof *file->dated);
-    if (auxiliary != TRM_NOT_FOUND)
-        status = take_auxiliary(file, along, auxiliary, err);
-    for (size_t a = 0; by_middle && a < file->schema.axes && status == TRM_OK; a++)
-        status = take_middles(file, a, err);
+    for (size_t a = 0; a < file->schema.axes && status == TRM_OK; a++)
+        status = take_axis(self, file, a, a == along ? name : NULL, err);
+    for (size_t i = 0; by_middle && i < count && status == TRM_OK; i++)
+        status = take_column(self, file, i, err);
     return status;
 }
 
 trm_status trm_step_times_check(const trm_format_file *file, uint64_t tested_axes, trm_err *err)
 {
-    const dated_memory *memory = file->dated_memory;
+    const redated *memory = (const redated *)file->redating;
     uint32_t auxiliary;
     if (!memory)
         return TRM_OK;
     if (file->context->spec->dates.by_middle && !memory->has_middles && file->pieces)
         return trm_err_set(err, TRM_ETEXT,
-                           "input '%s' has no axis of time with bounds: leave out --dates middle",
+                           "input '%s' has no axis of time with bounds, and the job reads no such variable: "
+                           "leave out --dates middle",
                            file->file->path);
     size_t along = trm_periods_find(file, &(trm_periods){0}, &auxiliary);
     if (auxiliary == TRM_NOT_FOUND || !(tested_axes >> along & 1))
         return TRM_OK;
     return trm_err_set(err, TRM_ETEXT,
                        "-p by gives the axis '%.80s' the times of '%.80s': name those in --where too",
-                       file->dated[along].name, file->contents.variable[auxiliary].name);
+                       file->schema.axis[along].name, file->contents.variable[auxiliary].name);
 }

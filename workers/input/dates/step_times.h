@@ -1,5 +1,5 @@
-/* The times of an array's steps. They replace the coordinates of its axis as soon as the file is chosen, so
- * that
+/* The times of an array's steps. They replace the coordinates of its axis, and the values of a variable of
+ * times, as soon as the file is chosen, so that
  * --where, --beside, the check of overlaps and the job all see the same:
  *
  *     the axis's own, or those of the auxiliary coordinate that the job's periods name ─▶ [the middles of
@@ -20,13 +20,6 @@ size_t trm_periods_find(const trm_format_file *file, trm_periods *periods, uint3
 trm_status trm_step_times_choose(trm_format_file *file, const uint32_t *variables, size_t count,
                                  trm_err *err);
 
-typedef struct trm_step_middles {
-    double *at; /* the caller frees it. NULL: the axis is no time, or has no bounds that fit the memory */
-    bool is_dated_at_end; /* the last step is */
-} trm_step_middles;
-
-trm_status trm_step_middles_read(trm_step_middles *out, const trm_format_file *file, size_t axis,
-                                 trm_err *err);
 /* Returns TRM_ETEXT if --dates middle has found no bounds in an input, or if it has lost an axis that
  * conditions test, as in this mask. */
 trm_status trm_step_times_check(const trm_format_file *file, uint64_t tested_axes, trm_err *err);

@@ -177,8 +177,6 @@ static void add_sizes(trm_format_file *self, trm_batch *batch)
     for (size_t i = 0; i < batch->axes; i++) {
         self->axis[i] = batch->axis[i];
         self->axis[i].size = self->schema.axis[i].size;
-        if (self->dated_axes >> i & 1)
-            self->axis[i].at = self->dated[i].at + self->axis[i].first;
     }
     batch->axis = self->axis;
 }
@@ -208,6 +206,8 @@ trm_status trm_format_file_read(trm_format_file *self, trm_batch *batch, uint64_
         return leave(self, wrong, err);
     trm_range_losses_add(&self->losses, batch);
     add_sizes(self, batch);
+    if (self->redating && !self->redating->apply(self->redating, batch, self->axis))
+        wrong = "there is no memory for its times";
     if (self->whole && !has_whole_records(batch, self->whole))
         wrong = "the job needs whole rows, but the module gave another box: follow choice->whole";
     return leave(self, wrong, err);
@@ -247,8 +247,8 @@ void trm_format_file_close(trm_format_file *self)
 {
     if (!self->file)
         return;
-    if (self->free_dated)
-        self->free_dated(self->dated_memory);
+    if (self->redating)
+        self->redating->destroy(self->redating);
     TRM_FILE_CALL("close", self->file->path);
     enter(self);
     self->module->close(self->state);

@@ -77,6 +77,12 @@ typedef struct trm_format_context {
 typedef trm_status trm_whole_lender(struct trm_beside *self, trm_column *out, uint32_t variable,
                                     uint64_t cells_max, trm_err *err);
 
+/* How step_times.h replaces a file's times. */
+typedef struct trm_redating {
+    bool (*apply)(struct trm_redating *self, trm_batch *box, trm_axis *axes); /* false: out of memory */
+    void (*destroy)(struct trm_redating *self);
+} trm_redating;
+
 typedef struct trm_format_file {
     const trm_plan_file *file; /* NULL: closed */
     const trm_format_context *context;
@@ -93,11 +99,7 @@ typedef struct trm_format_file {
     trm_text_rows text_rows;
     trm_sieve sieve;         /* the caller may set it before reading */
     trm_range_losses losses; /* since the caller zeroed it */
-    /* step_times.h may replace the coordinates of axes. The schema then has `dated` as its axes. */
-    trm_axis dated[TRM_AXES_MAX];
-    uint64_t dated_axes;
-    void *dated_memory;
-    void (*free_dated)(void *memory);
+    trm_redating *redating;  /* or NULL */
     /* --beside may add to the contents and the schema (beside_file.h). These count what the module has. */
     size_t own_variables, own_columns;
     struct trm_beside *beside; /* or NULL */

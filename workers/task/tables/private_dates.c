@@ -2,6 +2,8 @@
 #include "config.h" /* system extensions, before any header of the system */
 
 #include "jobs/trireme_private.h"
+#include "jobs/model/civil_dates.h"
+#include "workers/input/dates/dating.h"
 #include "workers/input/dates/step_times.h"
 #include "workers/task/tables/input_table.h"
 
@@ -39,19 +41,26 @@ int64_t trm_private_date_part(trm_task *task, const trm_axis *axis, double time,
     return value;
 }
 
+int trm_private_shift_months(trm_task *task)
+{
+    return trm_attempt_of(task)->env->spec->dates.shift_months;
+}
+
 double trm_private_month_of(const trm_axis *axis, double time, double edges[2])
 {
     const trm_column times = trm_axis_as_column(axis);
     trm_time_units units;
     trm_date date;
     edges[0] = edges[1] = NAN;
-    if (!trm_column_time_units(&units, &times) || !trm_time_date(&date, time, &units))
+    if (!trm_column_time_units(&units, &times) || !trm_time_local_date(&date, time, &units))
         return NAN;
     const trm_date first[] = {{date.year, date.month, 1, 0},
                               {date.year + date.month / 12, date.month % 12 + 1, 1, 0}};
     for (size_t i = 0; i < 2; i++) {
         long double seconds;
         trm_time_since_origin(&seconds, first[i], &units);
+        seconds -= trm_dating_offset_of_local_s(trm_civil_days(first[i].year, first[i].month, 1) *
+                                                (TRM_DAY_NS / TRM_SECOND_NS));
         edges[i] = (double)(seconds * TRM_SECOND_NS / units.unit_ns);
     }
     return (double)TRM_DAY_NS / units.unit_ns;
@@ -78,6 +87,19 @@ const char *trm_private_date_type(trm_task *task, const trm_axis *axis)
     return find_date_type(task, &type, axis) ? trm_column_type_name(name, &type) : NULL;
 }
 
+/* No type holds 30 February, but text does. */
+static trm_string spell_model_day(char out[TRM_VALUE_TEXT_BYTES], trm_date date, uint32_t type)
+{
+    int64_t ms = llrint(date.second * 1000);
+    char clock[TRM_VALUE_TEXT_BYTES + 1] = " ";
+    size_t len = 1 + trm_value_text(clock + 1, &(trm_column){.type = TRM_COLUMN_TIME, .scale = 3, .i64 = &ms},
+                                    0, true);
+    clock[type == TRM_COLUMN_DATE ? 0 : len] = 0;
+    snprintf(out, TRM_VALUE_TEXT_BYTES, "%04d-%02d-%02d%.13s", (int)date.year, (int)date.month, (int)date.day,
+             clock);
+    return (trm_string){out, strlen(out)};
+}
+
 trm_string trm_private_date_text(trm_task *task, const trm_axis *axis, double time)
 {
     static char text[TRM_VALUE_TEXT_BYTES];
@@ -89,6 +111,11 @@ trm_string trm_private_date_text(trm_task *task, const trm_axis *axis, double ti
     trm_column times = trm_axis_as_column(axis);
     times.f64 = &time;
     find_date_type(task, &cast.to, axis);
+    trm_time_units units;
+    trm_date date;
+    bool is_text = !self->env->spec->written && trm_column_time_units(&units, &times);
+    if (is_text && trm_time_local_date(&date, time, &units) && !trm_days_since_1970(&(int64_t){0}, date))
+        return spell_model_day(text, date, cast.to.type);
     trm_status status = trm_time_cast(&times, &memory, 1, &scale, path, &self->err);
     if (status == TRM_OK)
         status = trm_type_cast_apply(&cast, &times, 1, path, &self->err);
