@@ -165,19 +165,33 @@ trm_status trm_queue_environment_load(trm_queue_environment *self, const trm_que
     return trm_writer_ok(&self->variables) ? status : trm_queue_no_memory(err);
 }
 
-/* A command that sets the variable, or gives it a default, does not count on the allocation. */
+static bool is_in_name(char byte)
+{
+    return isalnum((unsigned char)byte) || byte == '_';
+}
+
+static bool follows(const char *command, const char *at, const char *word)
+{
+    size_t len = strlen(word);
+    return (size_t)(at - command) >= len && memcmp(at - len, word, len) == 0;
+}
+
+/* A command that sets the variable, tests it, or gives it a default, does not count on the allocation. */
 static bool needs(const char *command, const char *name, size_t len)
 {
     const char *end = command + strlen(command);
-    for (const char *at = command; len && (at = memmem(at, (size_t)(end - at), name, len)); at += len) {
-        if (isalnum((unsigned char)at[len]) || at[len] == '_')
+    for (const char *at = command; len && at < end && (at = memmem(at, (size_t)(end - at), name, len));
+         at += len) {
+        if (is_in_name(at[len]) || (at > command && is_in_name(at[-1])))
             continue;
-        if (at > command && at[-1] == '$')
-            return true;
-        if (at > command + 1 && at[-2] == '$' && at[-1] == '{')
+        if (follows(command, at, "$"))
+            return !follows(command, at, "[ -n \"$") && !follows(command, at, "[ -z \"$");
+        if (follows(command, at, "${"))
             return !strchr("-+=", at[len + (at[len] == ':')]);
-        if (at[len] == '=' && (at == command || strchr(" ;\n(", at[-1])))
+        if (follows(command, at, "for ") || follows(command, at, "read "))
             return false;
+        if (at[len] == '=') /* its new value may still use the old */
+            end = at + strcspn(at, " ;\n");
     }
     return false;
 }

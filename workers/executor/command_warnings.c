@@ -106,9 +106,9 @@ trm_status trm_command_warnings_end(trm_command_warnings *self, trm_queue_result
     if (status == TRM_OK && self->missed) {
         list->len = 0;
         trm_warnings_addf(list,
-                          "the command uses $%.*s, which only the allocation has, so it is empty: submit "
+                          "'%.100s' uses $%.*s, which only the allocation has, so it is empty: submit "
                           "with --env both [dropped-variable]",
-                          (int)strcspn(self->missed, "="), self->missed);
+                          command->text, (int)strcspn(self->missed, "="), self->missed);
         status = give(self, result, TRM_NOTICE_VARIABLES, err);
     }
     if (status != TRM_OK || !self->changed)

@@ -55,9 +55,10 @@ case_the_variables_of_a_site_arrive_or_are_missed() {
     JOB_ID=own submit --strict 'echo "$NCPUS $JOB_ID ${SITE_DISK:-none}" >usual'
     OWN=1 submit --strict --env both 'echo "$SITE_DISK $OWN" >both'
     submit 'echo "$SITE_DISK" >warned'
-    submit --strict 'echo "${SITE_DISK}" >refused'
+    submit --strict 'SITE_DISK=${SITE_DISK}/run; echo "$SITE_DISK" >refused'
+    submit --strict 'for OWN in 1; do SITE_DISK=$OWN; echo "$SITE_DISK"; done'
     env SITE_DISK=/local NCPUS=2 JOB_ID=7 OWN=2 trireme serve --idle 0 || :
-    exits 0 trireme wait 1 2 3
+    exits 0 trireme wait 1 2 3 5
     holds usual '2 own none\n'
     holds both '/local 1\n'
     says 'SITE_DISK.*--env both \[dropped-variable]'
