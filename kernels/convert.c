@@ -7,6 +7,9 @@ static bool keeps_columns; /* from typed columns to Parquet: rows never become t
 static int setup(trm_task *task)
 {
     const trm_batch *schema = trm_schema(task, 0);
+    if (trm_private_has_types(task) && !trm_columns(task, 0)->line)
+        trm_refuse_input(task,
+                         "Parquet needs the names of the columns: give --header, and an input that has one");
     keeps_columns = schema && !schema->axes && trm_private_has_types(task);
     return 0;
 }

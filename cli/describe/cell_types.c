@@ -39,20 +39,20 @@ static uint32_t of_number(trm_field cell)
     return REAL;
 }
 
-uint32_t trm_cell_type_bit(trm_field cell, bool has_decimal_comma)
+uint32_t trm_cell_type_bit(trm_field cell)
 {
     trm_moment moment;
     if (trm_field_is_null(&cell))
         return 0;
     if (fits(cell, TRM_COLUMN_F64, 0))
         return of_number(cell);
-    if (has_decimal_comma && trm_cell_of(cell) == TRM_CELL_NUMBER)
+    if (trm_cell_of(cell) == TRM_CELL_NUMBER)
         return REAL;
     if (cell.len > 1 && fits(cell, TRM_COLUMN_BOOL, 0)) /* F may be a sex */
         return TRUTH;
     if (trm_time_of_day_read(&(int64_t){0}, cell) && fits(cell, TRM_COLUMN_TIME, 6))
         return CLOCK;
-    if (!trm_moment_read(&moment, cell) || !fits(cell, TRM_COLUMN_DATE, 0))
+    if (!trm_moment_read(&moment, cell) || !fits(cell, TRM_COLUMN_UTC, moment.clock_ns % 1000 ? 9 : 6))
         return WORD;
     if (cell.len == strlen("2000-01-31"))
         return DAY;
@@ -79,6 +79,11 @@ static const char *type_for(uint32_t cells)
         if (!(cells & ~types[i].holds))
             return types[i].name;
     return NULL;
+}
+
+bool trm_column_resists_types(const trm_file_entry *column)
+{
+    return column->extent.cells && !type_for(column->extent.cells) && strcmp(column->value, "text") != 0;
 }
 
 void trm_description_types(const trm_description *self, trm_writer *out)

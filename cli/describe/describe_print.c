@@ -135,6 +135,13 @@ static void put_types(const trm_description *self, trm_writer *out)
         }
     }
     trm_writer_close(&types);
+    for (const trm_file_entry *one = NULL; (one = trm_description_next(self, one, TRM_ENTRY_COLUMN));) {
+        if (!trm_column_resists_types(one))
+            continue;
+        begin_fact(out, "stays text");
+        put_escaped(out, one->name);
+        put(out, ": not all its cells are numbers like -1.5, or dates like 2000-01-31");
+    }
 }
 
 static void put_facts(const trm_description *self, trm_writer *out)

@@ -219,7 +219,7 @@ static void take_row(describing *self, const trm_splitter *row)
         if (i < TRM_ITEMS_COUNT(&self->columns, text_column)) {
             text_column *column = &TRM_ITEMS(&self->columns, text_column)[i];
             column->has[kind] = true;
-            column->cells |= trm_cell_type_bit(cell, self->head.commas & trm_column_bit(i));
+            column->cells |= trm_cell_type_bit(cell);
         } else if (cell.len) {
             self->has_wide_row = true;
         }
@@ -282,6 +282,9 @@ static bool guess_header(const describing *self)
         has_value |= column->first_kind == TRM_CELL_NUMBER || column->first_kind == TRM_CELL_DATE;
         has_name |= column->first_kind == TRM_CELL_TEXT;
     }
+    if (*self->separator && !has_name && has_value && !*TRM_ITEMS(&self->columns, text_column)->first)
+        note(self, "The first row begins with an empty cell, as a header of pandas does: if it is one, add "
+                   "--header.");
     if (!*self->separator || !has_name)
         return false;
     if (has_value)

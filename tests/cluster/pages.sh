@@ -14,6 +14,7 @@ export PKG_CONFIG_PATH="$work${PKG_CONFIG_PATH:+:$PKG_CONFIG_PATH}"
 cd "$srcdir/docs" || exit 1
 for page in ${TRM_TEST_PAGES:- launching.md inputs.md batches.md numerics.md outputs.md batch-systems.md failures.md monitoring.md warnings.md compatibility.md attempts.md each.md command-resources.md queue.md one-command.md repair.md clean.md streaming.md examples/*.md}; do
     ! grep -q 'run if ncgen' "$srcdir/docs/$page" || continue # tests/cases/arrays runs it, if the modules are built
+    [ "$page" != examples/convert.md ] || continue # typed_text.sh does, if Parquet is
     page=$srcdir/docs/$page
     name=$(basename "$page" .md)
     mkdir "$work/$name" && cd "$work/$name" && inputs && steps . "$page" || exit 1

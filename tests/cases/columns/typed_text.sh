@@ -111,4 +111,19 @@ case_missing_values_under_g_are_no_warning() {
     exits 3 csv sort --strict -p key=price:n a.csv
 }
 
+case_nothing_is_dropped_or_left_as_text_without_a_word() {
+    printf 'day,n\n2024-01-01 06:30,1\n2024-01-02,n/a\n' >a.csv
+    exits 3 csv convert --column-types day:date a.csv
+    says 'line 2.*like 2000-01-31'
+    trireme describe a.csv | grep -q 'stays text  *n:'
+    needs_parquet
+    exits 3 trireme run convert --records csv a.csv -o a.parquet
+    says 'give --header'
+}
+
+case_the_page_of_convert() {
+    needs_parquet
+    follow_page examples/convert.md
+}
+
 run_cases

@@ -56,7 +56,7 @@ static bool read_moment(uint64_t *word, uint32_t type, uint32_t scale, trm_field
         trm_dating_doubt();
     int64_t clock_ns = trm_moment_in(moment, type == TRM_COLUMN_UTC).clock_ns;
     if (type == TRM_COLUMN_DATE)
-        return store(word, type, days + trm_take_whole(&clock_ns, TRM_DAY_NS));
+        return clock_ns % TRM_DAY_NS == 0 && store(word, type, days + clock_ns / TRM_DAY_NS);
     return store_time(word, scale, days, clock_ns);
 }
 

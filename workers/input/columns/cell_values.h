@@ -4,7 +4,7 @@
 
 #include "jobs/trireme.h"
 
-/* Like trm_cell_parse, for all those spellings. Times follow dating.h, and a date drops the time of day.
+/* Like trm_cell_parse, for all those spellings. Times follow dating.h.
  * Accepts any bytes. */
 bool trm_cell_value(uint64_t *word, uint32_t type, uint32_t scale, trm_string text);
 

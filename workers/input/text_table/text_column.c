@@ -83,25 +83,34 @@ static size_t check_width(const trm_stored_column *type, const trm_column *colum
 
 /* ---- A batch ---- */
 
+static const char *example_of(uint32_t type)
+{
+    if (type == TRM_COLUMN_DATE)
+        return " like 2000-01-31";
+    return type >= TRM_COLUMN_TIMESTAMP ? " like 2000-01-31 06:30" : "";
+}
+
 static trm_status refuse(const trm_text_column *self, const char *name, trm_string cell, bool is_marked,
                          trm_err *err)
 {
     int len = cell.len < SHOWN_BYTES ? (int)cell.len : SHOWN_BYTES;
     if (!self->cast.is_declared)
-        return trm_err_set(err, TRM_EREFUSED,
-                           "the marks of \"%.*s\" could be read in two ways: add '%.80s:double' or "
-                           "'%.80s:text' to --column-types",
-                           len, cell.data, name, name);
+        return trm_err_set(
+            err, TRM_EREFUSED,
+            "\"%.*s\" may have a decimal comma or thousands separators, so its column needs a type: give "
+            "--decimal, and add '%.80s:double' to --column-types, or ':text' if it is no number",
+            len, cell.data, name);
     is_marked |= !trm_read_f64(bare(cell).data, bare(cell).len, &(double){0});
     if (is_marked && trm_is_number_type(&self->cast.to) && trm_cell_of(bare(cell)) == TRM_CELL_NUMBER)
         return trm_err_set(
             err, TRM_EREFUSED,
             "'%.80s' has \"%.*s\": say which mark is the decimal one with --decimal . or --decimal ,", name,
             len, cell.data);
-    return trm_err_set(err, TRM_EREFUSED,
-                       "'%.80s' is read as %s, which cannot hold \"%.*s\": correct it, give another type in "
-                       "--column-types, or leave out its row with --skip-bad-records",
-                       name, self->type_name, len, cell.data);
+    return trm_err_set(
+        err, TRM_EREFUSED,
+        "'%.80s' is read as %s%s, which cannot hold \"%.*s\": correct it, give another type in "
+        "--column-types, or leave out its row with --skip-bad-records",
+        name, self->type_name, example_of(self->cast.to.type), len, cell.data);
 }
 
 static void *room_in(trm_writer *memory, size_t bytes, trm_err *err)

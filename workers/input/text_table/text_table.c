@@ -212,7 +212,8 @@ static trm_status take_record(text_table *self, trm_err *err)
         if (self->split.field[i].len)
             return trm_err_set(err, TRM_EREFUSED,
                                "the row has %zu fields, but the header has %zu: \"%.80s\"; use --skip-lines "
-                               "N if a title is above the header, set --separator, or quote the field",
+                               "N if a title is above the header, set --separator, quote the field, or name "
+                               "R's column of row names",
                                self->split.count, self->block.width, record->data);
     for (size_t i = 0; i < self->count; i++) {
         trm_field cell = {.data = record->data + record->len};
