@@ -161,6 +161,9 @@ void trm_stalls_of_log(const trm_turn *turn, const trm_ranks *ranks, const trm_p
     if (turn->life >= TRM_LIFE_END ||
         !trm_proposals_are_stuck(proposals, trm_spec_io_notice_ms(turn->config->spec)))
         return;
+    const trm_master_config *config = turn->config;
+    if (config->is_voter && !config->is_voter(config->is_voter_context, from)) /* it writes no log */
+        return;
     bool hands_over = can_others_lead(turn, ranks);
     if (!hands_over && !trm_proposals_are_stuck(proposals, trm_spec_io_timeout_ms(turn->config->spec)))
         return;
