@@ -155,8 +155,9 @@ typedef struct trm_periods {
 TRM_API const char *trm_private_periods(trm_periods *out, const char *list);
 /* With TRM_TRAIT_PERIODS: returns their axis, or SIZE_MAX if the input has none. */
 TRM_API size_t trm_private_axis_of_periods(trm_task *task);
-/* Returns a part of the date of a time on this axis, as --where has it, or refuses the input. */
-TRM_API int64_t trm_private_date_part(trm_task *task, const trm_axis *axis, double time, trm_date_part part);
+/* Sets the parts of the date of a time on this axis, as --where has them, or refuses the input. */
+TRM_API void trm_private_date_parts(trm_task *task, int64_t out[1 + TRM_DATE_PARTS], const trm_axis *axis,
+                                    double time);
 TRM_API int trm_private_shift_months(trm_task *task); /* of --dates */
 /* Sets the times at which the calendar month of a time begins and ends. Returns the length of a day,
  * or NaN if it has no date. */

@@ -39,8 +39,10 @@ void periods_begin(void)
 static uint64_t period_of_time(const trm_periods *by, trm_task *task, const trm_axis *axis, double time)
 {
     uint64_t period = 0;
+    int64_t parts[1 + TRM_DATE_PARTS];
+    trm_private_date_parts(task, parts, axis, time);
     for (size_t i = 0; i < by->parts; i++) {
-        int64_t value = trm_private_date_part(task, axis, time, by->part[i]);
+        int64_t value = parts[by->part[i]];
         if (value < 0)
             trm_refuse_input(task, "--dates moves a step of '%s' before the year 0: shift it forwards",
                              axis->name);

@@ -156,6 +156,12 @@ bool trm_time_local_date(trm_date *out, double time, const trm_time_units *units
     return trm_time_date(out, time, &local);
 }
 
+void trm_date_parts_of(int64_t out[1 + TRM_DATE_PARTS], trm_date local)
+{
+    for (trm_date_part part = TRM_DATE_YEAR; part <= TRM_DATE_SEASON; part++)
+        out[part] = part_of(part, local, (int64_t)local.second);
+}
+
 static int64_t part_of_time(const trm_part_reader *self, double time)
 {
     trm_date date;

@@ -31,6 +31,7 @@ bool trm_moment_settle(trm_moment *self);
 trm_moment trm_moment_in(trm_moment moment, bool in_utc);
 /* Like trm_time_date, in local time. Other calendars get the offset of the same Gregorian date. */
 bool trm_time_local_date(trm_date *out, double time, const trm_time_units *units);
+void trm_date_parts_of(int64_t out[1 + TRM_DATE_PARTS], trm_date local); /* by trm_date_part */
 int64_t trm_date_part_of_text(trm_date_part part, trm_field text);
 /* Spells a season, or a valid result of that function. The text is static, and followed by TRM_PAD_BYTES. For
  * one thread. */

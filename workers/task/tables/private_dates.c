@@ -28,17 +28,15 @@ size_t trm_private_axis_of_periods(trm_task *task)
     return trm_periods_find(first_file(task), &(trm_periods){0}, &(uint32_t){0});
 }
 
-int64_t trm_private_date_part(trm_task *task, const trm_axis *axis, double time, trm_date_part part)
+void trm_private_date_parts(trm_task *task, int64_t out[1 + TRM_DATE_PARTS], const trm_axis *axis,
+                            double time)
 {
-    trm_column times = trm_axis_as_column(axis);
-    trm_part_reader reader = {.part = part};
-    int64_t value = TRM_DATE_INVALID;
-    times.f64 = &time;
-    if (trm_column_time_units(&reader.units, &times))
-        value = trm_part_reader_at(&reader, &times, 0);
-    if (value == TRM_DATE_INVALID || value == TRM_DATE_MISSING)
-        trm_date_of(task, axis->attributes, time); /* fails, and says why */
-    return value;
+    const trm_column times = trm_axis_as_column(axis);
+    trm_time_units units;
+    trm_date date;
+    if (!trm_column_time_units(&units, &times) || !trm_time_local_date(&date, time, &units))
+        date = trm_date_of(task, axis->attributes, time); /* fails, and says why */
+    trm_date_parts_of(out, date);
 }
 
 int trm_private_shift_months(trm_task *task)
