@@ -14,8 +14,8 @@
 #include <cmocka.h>
 
 /* For each row, one of these is valid and no default. */
-static const char *const values[] = {"2",   "64M", "1h",     "off", "csv",        "none",
-                                     "tcp", ",",   "a:text", "a=1", "nan=number", "overlap"};
+static const char *const values[] = {"2", "64M",    "1h",  "off",        "csv",     "none",  "tcp",
+                                     ",", "a:text", "a=1", "nan=number", "overlap", "middle"};
 
 static bool parse(trm_options *out, const trm_option *row, const char *value)
 {
