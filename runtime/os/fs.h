@@ -185,7 +185,7 @@ trm_status trm_fs_remove_tree(trm_fs *fs, const char *path, trm_err *err);
 trm_status trm_fs_remove_some(trm_fs *fs, const char *dir, bool (*takes)(const char *name), trm_err *err);
 
 /* For a directory that was just made with mode 0700: an inherited ACL may have overruled that mode. If it
- * cannot be closed, `check_own` refuses it later. */
-void trm_fs_close_to_others(const char *path);
+ * cannot be closed, `check_own` refuses it later. Returns false, with errno, if it cannot be examined. */
+bool trm_fs_close_to_others(const char *path);
 
 #endif

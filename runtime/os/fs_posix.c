@@ -461,11 +461,14 @@ static trm_status posix_remove(trm_fs *fs, const char *path, trm_err *err)
     return rmdir(path) == 0 ? TRM_OK : failed_as_dir(err, path);
 }
 
-void trm_fs_close_to_others(const char *path)
+bool trm_fs_close_to_others(const char *path)
 {
     struct stat about;
-    if (lstat(path, &about) == 0 && S_ISDIR(about.st_mode) && about.st_mode & 077)
+    if (lstat(path, &about) != 0)
+        return errno == ENOENT; /* a clean-up has taken it already */
+    if (S_ISDIR(about.st_mode) && about.st_mode & 077)
         chmod(path, about.st_mode & 07700);
+    return true;
 }
 
 static trm_status posix_make_dir(trm_fs *fs, const char *path, int flags, trm_err *err)
@@ -473,8 +476,8 @@ static trm_status posix_make_dir(trm_fs *fs, const char *path, int flags, trm_er
     TRM_FILE_CALL("mkdir", path);
     RETURN_IF_GUARDED(path, false);
     if (mkdir(path, flags & TRM_FS_SHARED ? 0777 : 0700) == 0) {
-        if (!(flags & TRM_FS_SHARED))
-            trm_fs_close_to_others(path);
+        if (!(flags & TRM_FS_SHARED) && !trm_fs_close_to_others(path))
+            return failed(err, "look at", path);
         return TRM_OK;
     }
     if (errno != EEXIST)
