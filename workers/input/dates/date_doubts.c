@@ -28,7 +28,8 @@ static bool find_uses(uses *self, const trm_typed_file *file, size_t a, uint32_t
     self->times = is_axis ? trm_axis_as_column(&file->raw.schema.axis[a]) : file->schema.column[column];
     self->times.type = TRM_COLUMN_F64;
     self->parts = self->tests = 0;
-    if ((is_axis && !self->times.f64) || !trm_column_time_units(&self->reader.units, &self->times))
+    const bool is_readable = is_axis ? self->times.f64 != NULL : self->times.name != NULL;
+    if (!is_readable || !trm_column_time_units(&self->reader.units, &self->times))
         return false;
     if (is_axis && trm_periods_find(&file->raw, &periods, &(uint32_t){0}) == a)
         for (size_t i = 0; i < periods.parts; i++)
@@ -86,7 +87,7 @@ static trm_status doubt_ends(trm_date_doubts *self, uses *of, const trm_format_f
                              trm_task *user, trm_err *err)
 {
     const char *name = a == TRM_NO_AXIS ? of->times.name : NULL;
-    const uint64_t bit = 1ull << (name ? TRM_AXES_MAX : a);
+    const uint64_t bit = 1ull << (a == TRM_NO_AXIS ? TRM_AXES_MAX : a);
     trm_steps steps = {0};
     trm_status status = TRM_OK;
     if (!self->has_examined)
