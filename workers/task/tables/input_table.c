@@ -161,9 +161,9 @@ static trm_content content_by_type(trm_attempt *self, unsigned source, uint32_t 
     if (trm_column_is_untyped(&schema->column[column]))
         return content_of_untyped(self, trm_attempt_source_in_plan(self, source),
                                   schema->column[column].name);
-    for (const char *const *at = schema->column[column].attributes; !schema->axes && at && *at; at += 2)
-        if (strcmp(*at, "content") == 0)
-            return strcmp(at[1], "numbers") == 0 ? TRM_CONTENT_NUMBERS : TRM_CONTENT_OTHER;
+    const char *content = schema->axes ? NULL : trm_attribute(schema->column[column].attributes, "content");
+    if (content)
+        return strcmp(content, "numbers") == 0 ? TRM_CONTENT_NUMBERS : TRM_CONTENT_OTHER;
     uint32_t type = schema->column[column].type;
     return type == TRM_COLUMN_TEXT || type == TRM_COLUMN_BOOL ? TRM_CONTENT_TEXT : TRM_CONTENT_NUMBERS;
 }
