@@ -476,9 +476,11 @@ static trm_status posix_make_dir(trm_fs *fs, const char *path, int flags, trm_er
     TRM_FILE_CALL("mkdir", path);
     RETURN_IF_GUARDED(path, false);
     if (mkdir(path, flags & TRM_FS_SHARED ? 0777 : 0700) == 0) {
-        if (!(flags & TRM_FS_SHARED) && !trm_fs_close_to_others(path))
-            return failed(err, "look at", path);
-        return TRM_OK;
+        if (flags & TRM_FS_SHARED || trm_fs_close_to_others(path))
+            return TRM_OK;
+        trm_status status = failed(err, "look at", path);
+        rmdir(path); /* the next call would take it for private and durable */
+        return status;
     }
     if (errno != EEXIST)
         return failed(err, "make the directory", path);
