@@ -143,7 +143,7 @@ case_files_of_one_month_differ_in_size() {
 case_hours_that_floats_round_down_get_a_warning() {
     months rounded.nc 2001 '1, 2' 's/double/float/; s/15, 45/15, 45.083333333/'
     months exact.nc 2001 '1, 2' 's/double/float/; s/15, 45/15, 45.25/'
-    for job in 'collapse -p by=time.hour' 'group -p by=time.hour' 'group --where time.hour=2'; do
+    for job in 'collapse -p by=time.hour' 'group -p by=time.hour' 'group --where time.hour>=2'; do
         # shellcheck disable=SC2086
         set -- $job -p sum=v -o -
         exits 0 trireme run "$@" rounded.nc
