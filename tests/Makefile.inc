@@ -13,7 +13,7 @@ kernel_host_ldflags = $(AM_LDFLAGS) -export-dynamic -Wl,-u,trm_emit,-u,trm_field
 kernel_host_ldflags += -Wl,-u,trm_put,-u,trm_private_pack
 kernel_host_ldflags += -Wl,-u,trm_batch_join,-u,trm_column_numbers,-u,trm_vector,-u,trm_batch_matrix
 kernel_host_ldflags += -Wl,-u,trm_private_array_of,-u,trm_private_array_streamer
-kernel_host_ldflags += -Wl,-u,trm_private_defer_rows,-u,trm_private_pair_keys
+kernel_host_ldflags += -Wl,-u,trm_private_defer_rows,-u,trm_private_pair_keys,-u,trm_private_periods
 kernel_host_ldflags += -Wl,-u,trm_take_lines,-u,trm_visit,-u,trm_private_has_rule,-u,trm_private_host_map
 
 include tests/support/Makefile.inc
