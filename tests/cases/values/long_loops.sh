@@ -100,7 +100,7 @@ case_groups_add_to_the_same_bits_on_other_ranks() {
 case_groups_add_to_the_same_bits_after_the_loss_of_their_runs() {
     exits 0 descend --executors 2 --tasks 37 -p width=5000 -o wanted
     echo "rm event; find scratch -name 'm*.run' -delete; true" >event
-    exits 0 descend --executors 1 --tasks 37 -p width=5000 -o out
+    exits 0 descend --checkpoints off --executors 1 --tasks 37 -p width=5000 -o out
     prints "$(parts wanted)\n" parts out
     [ "$(grep -c '"event":"task".*"stage":"map"' out/.trireme/events.jsonl)" -gt $((12 * 37)) ]
 }
@@ -133,7 +133,7 @@ static int chain(trm_driver *driver)
 TRM_DRIVER(chain, "adds up its rounds");
 END
     : >once
-    exits 0 trireme run --scratch scratch --tasks 1 --partitions 2 --speculate off ./chain.so -o out
+    exits 0 trireme run --scratch scratch --tasks 1 --partitions 2 --speculate off --checkpoints off ./chain.so -o out
     prints '780\n' parts out
     [ "$(grep -c '"event":"task".*"stage":"map"' out/.trireme/events.jsonl)" -gt 100 ]
 }
