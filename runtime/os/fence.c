@@ -95,7 +95,7 @@ static trm_status renew_lease(const paths *at, trm_err *err)
  * missing, as without its mount, the change fails by itself. */
 static trm_status look_for_anchor(const paths *at, trm_err *err)
 {
-    TRM_FILE_CALL("look at", at->other_dir);
+    TRM_FILE_CALL("look at", at->anchor);
     if (!at->anchor[0] || access(at->anchor, F_OK) == 0)
         return TRM_OK;
     trm_shared_refresh(trm_fs_retrying(), at->anchor);

@@ -74,7 +74,7 @@ ends 5 && says "error: .*has not answered '[a-z ]+ $work/scratch/" && resumes
 
 name='the log hangs, and two ranks that have no copy of it could work'
 hangs_midway '*' "$work/out/.trireme/log" -n 3 --voters 1
-ends 5 && says "error: .*has not answered '[a-z]+ $work/out/.trireme/log" && resumes
+ends 5 && says "error: .*has not answered '[a-z ]+ $work/out/.trireme/log" && resumes
 
 name='scratch hangs for one rank from the start'
 rm -rf "$work/out"
