@@ -113,7 +113,7 @@ static int add(trm_task *task, const trm_record *pair)
 {
     double turn = trm_side_matrix(task, "turn")->at[0], sum = turn + (turn ? *(double *)pair->value : 0);
     if (turn == 39 && !unlink("once"))
-        return system("sleep 1; find scratch -name 'm*.run' -delete") + 1;
+        return system("sh event") + 1;
     trm_emit(task, "k", 1, &sum, 8);
     return 0;
 }
@@ -131,6 +131,10 @@ static int chain(trm_driver *driver)
     return 0;
 }
 TRM_DRIVER(chain, "adds up its rounds");
+END
+    cat >event <<'END'
+timeout 30 sh -c 'until [ "$(find scratch -name "m*.run" | wc -l)" -lt 9 ]; do sleep 0.1; done' &&
+    find scratch -name 'm*.run' -delete
 END
     : >once
     exits 0 trireme run --scratch scratch --tasks 1 --partitions 2 --speculate off --checkpoints off ./chain.so -o out

@@ -680,6 +680,21 @@ static bool is_below_three(void *context, uint32_t rank)
     return rank < 3;
 }
 
+static void only_a_voter_is_blamed_for_a_log_that_hangs(void **state)
+{
+    prepare(4, (shape){.tasks = 9});
+    w->is_voter = is_below_three;
+    fail_over("1111");
+    trm_log_disk_set_hung(w->disk, true);
+    succeed(map(0), 100);
+    block(3, UINT32_MAX);
+    run_ms(TRM_IO_TIMEOUT_MS_DEFAULT + 3000);
+    assert_false(is_over());
+    block(2, UINT32_MAX);
+    run_ms(1000);
+    assert_end(TRM_EXIT_LAUNCH, "log cannot be written: rank 2 on host2: a call hangs");
+}
+
 static void healthy_voters_take_over_from_a_leader_whose_log_hangs(void **state)
 {
     for (uint32_t also = 2; also < 4; also++) { /* a second blocked rank: a voter, or none */
@@ -866,6 +881,7 @@ int main(void)
         cmocka_unit_test(the_job_stops_when_a_task_has_hung_too_often),
         cmocka_unit_test(a_mute_rank_that_is_blocked_is_excluded_once),
         cmocka_unit_test(the_job_stops_when_a_hung_call_holds_up_the_log),
+        cmocka_unit_test(only_a_voter_is_blamed_for_a_log_that_hangs),
         cmocka_unit_test(healthy_voters_take_over_from_a_leader_whose_log_hangs),
         cmocka_unit_test(the_last_attempt_waits_for_a_busy_rank_elsewhere),
         cmocka_unit_test(ranks_of_one_bad_host_do_not_clear_each_other),
