@@ -162,8 +162,8 @@ TRM_API int trm_private_shift_months(trm_task *task); /* of --dates */
 /* Sets the times at which the calendar month of a time begins and ends. Returns the length of a day,
  * or NaN if it has no date. */
 TRM_API double trm_private_month_of(const trm_axis *axis, double time, double edges[2]);
-/* Returns the type that --column-types gives an axis of time, if it is one of dates, or else NULL. The second
- * spells a time in that type. Both results are valid until the next call. */
+/* Returns the type of dates for an axis: that of --column-types, or else timestamp(3). NULL if it has none.
+ * The second spells a time in that type. Both results are valid until the next call. */
 TRM_API const char *trm_private_date_type(trm_task *task, const trm_axis *axis);
 TRM_API trm_string trm_private_date_text(trm_task *task, const trm_axis *axis, double time);
 /* For `setup`: the files are meant to have the same coordinates, so that gives no warning. */

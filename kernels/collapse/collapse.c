@@ -26,6 +26,7 @@ TRM_PARAM(
     "the weights of mean, sd and integral: @size, @size:NAME, a variable, cos(lat), or a list of factors");
 TRM_PARAM(bool, cf, false,
           "NetCDF keeps collapsed axes with size 1, an unlimited time, and the variables' names");
+TRM_PARAM(bool, dates, false, "a table shows times as dates, and not as numbers");
 TRM_PARAM(const char *, format, "table", "table, netcdf or npy; --format sets it");
 
 static bool has_begun;
@@ -107,6 +108,9 @@ static const char *configure(trm_job *job)
         return wrong;
     if (cf && wanted.format != AS_NETCDF)
         return "-p cf shapes a NetCDF file: add --format netcdf";
+    if (dates && wanted.format != AS_TABLE)
+        return "-p dates is for tables, and an array file keeps its times as numbers: leave it out";
+    wanted.writes_dates = dates;
     wanted.has_frame = cf;
     if (wanted.format != AS_TABLE)
         job->out[0] = (trm_output){.key = "", .format = TRM_RAW};

@@ -25,7 +25,8 @@ typedef struct reduction {
     bool is_cosine[FACTORS_MAX];
     const char *named_sizes; /* by size: the array that has them, or NULL */
     trm_periods by;
-    bool has_frame; /* -p cf */
+    bool has_frame;    /* -p cf */
+    bool writes_dates; /* -p dates */
     /* The rest is valid for one task. */
     const trm_batch *schema;
     char name[AGGREGATES_MAX][NAME_BYTES]; /* such as mean_tas */

@@ -48,9 +48,14 @@ const char *table_header(trm_task *task)
     return trm_join(task, row, further_fields() + wanted.kept + wanted.aggregates).data;
 }
 
+static const char *date_type(trm_task *task, const trm_axis *axis)
+{
+    return wanted.writes_dates ? trm_private_date_type(task, axis) : NULL;
+}
+
 static const char *type_of_axis(trm_task *task, const trm_axis *axis)
 {
-    const char *dates = trm_private_date_type(task, axis);
+    const char *dates = date_type(task, axis);
     if (dates)
         return dates;
     if (axis->label)
@@ -80,12 +85,11 @@ void table_begin(trm_task *task)
         const char *calendar = trm_attribute(axis->attributes, "calendar");
         if (wanted.kept_axis[k] == wanted.grouped)
             continue;
-        has_dates[k] = trm_private_date_type(task, axis);
+        has_dates[k] = date_type(task, axis);
         if (!has_dates[k] && axis->units && trm_is_time(axis->name, axis->units))
             trm_warning(task,
-                        "the column '%s' counts %s, in the %s calendar; --column-types '%s:timestamp(3)' "
-                        "writes dates [bare-times]",
-                        axis->name, axis->units, calendar ? calendar : "standard", axis->name);
+                        "the column '%s' counts %s, in the %s calendar; -p dates writes dates [bare-times]",
+                        axis->name, axis->units, calendar ? calendar : "standard");
     }
 }
 

@@ -89,13 +89,16 @@ case_an_auxiliary_time_has_periods_and_no_overlap() {
 
 case_collapse_writes_dates() {
     series a.nc '0.5, 31' '1, 2'
-    prints 'time,max_v\n2001-01-01 12:00:00,1\n2001-02-01 00:00:00,2\n' collapse -p over=none -p max=v --column-types 'time:timestamp(3)' a.nc
+    prints 'time,max_v\n2001-01-01 12:00:00,1\n2001-02-01 00:00:00,2\n' collapse -p over=none -p max=v -p dates a.nc
     never_says warning
-    exits 0 collapse --strict -p over=none -p max=v a.nc
-    says bare-times
+    prints 'time,max_v\n2001-01-01,1\n2001-02-01,2\n' collapse -p over=none -p max=v -p dates --column-types time:date a.nc
+    exits 2 trireme run collapse -p over=none -p max=v -p dates a.nc -o out.nc
+    says 'is for tables'
+    prints 'time,max_v\n0.5,1\n31,2\n' collapse --strict -p over=none -p max=v --column-types 'time:timestamp(3)' a.nc
+    says 'p dates.*bare-times'
     netcdf b.nc nc3 'dimensions: time = 1; variables: double time(time), v(time);
         time:units = "days since 2001-01-01"; time:calendar = "360_day"; data: time = 59.5; v = 1;'
-    prints 'time,max_v\n2001-02-30 12:00:00,1\n' collapse -p over=none -p max=v --column-types 'time:timestamp(3)' b.nc
+    prints 'time,max_v\n2001-02-30 12:00:00,1\n' collapse -p over=none -p max=v -p dates b.nc
 }
 
 case_weights_multiply_and_a_fixed_field_repeats() {

@@ -69,7 +69,7 @@ static bool find_date_type(trm_task *task, trm_stored_column *out, const trm_axi
     const trm_column times = trm_axis_as_column(axis);
     const char *list = trm_attempt_of(task)->env->spec->column_types;
     trm_listed_column listed;
-    *out = (trm_stored_column){0};
+    *out = (trm_stored_column){.type = TRM_COLUMN_TIMESTAMP, .scale = 3, .bits = 64};
     while (list && trm_column_list_next(&listed, &list, NULL) == TRM_OK)
         if (listed.name.len == strlen(axis->name) &&
             strncasecmp(axis->name, listed.name.data, listed.name.len) == 0)
