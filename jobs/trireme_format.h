@@ -5,8 +5,8 @@
  *     cc -O2 -fPIC -shared $(pkg-config --cflags trireme) bam.c -lhts -o bam.so
  *     trireme run --file-format .bam=./bam.so group -p by=chrom reads/ -o out
  *
- * Only executors load a module, when they meet its first file. For each file they call `open`, then `choose`
- * at most once, then `read` any number of times, then `close`. Several files may be open at once.
+ * Executors and `trireme describe` call a module; ranks never do. For each file they call `open`, then
+ * `choose` at most once, then `read` any number of times, then `close`. Several files may be open at once.
  *
  * Rules for your functions
  *  - Return NULL, or the cause and the remedy as a message that is valid until the next call. Trireme puts

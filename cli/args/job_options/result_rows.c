@@ -285,7 +285,7 @@ static const trm_option rows[] = {
      OF_KERNELS, .group = TRM_GROUP_INPUT, .is_frozen = true},
     {0, "rule", "NAME=VALUE", read_rule, 0, 0, 0,
      "Choose between two readings of an input, such as nan=number. It can be repeated, and takes lists with "
-     "commas. Warnings name the rule that applies, and compatibility.md lists all.",
+     "commas. Warnings name the rule that applies, and warnings.md lists all.",
      OF_KERNELS, .group = TRM_GROUP_INPUT, .is_frozen = true},
     {0, "format", "FORMAT", read_format, 0, 0, 0,
      "Write rows as csv, json, spreadsheet or parquet, and arrays as netcdf or npy [key, tab, value]. json "
