@@ -1,4 +1,5 @@
-/* Runs a job of interface 1 (compat/trireme1.h) as a job of trireme.h. docs/porting.md lists the differences.
+/* Runs a job of interface 1 (compat/trireme1.h) as a job of trireme.h. docs/reference/compatibility.md lists
+ * the differences.
  *
  * The adapter holds one job per process, and is single-threaded like the tasks that it serves. */
 #ifndef TRM_COMPAT_INTERFACE1_H

@@ -37,11 +37,11 @@ static const char *check_fields(const trm_job1 *old)
 {
     if (old->compare)
         return ".compare of interface 1 is not supported: emit keys that sort as bytes, or port the job and "
-               "give it a .key row such as \">u\" (see porting.md)";
+               "give it a .key row such as \">u\" (see compatibility.md)";
     if (old->partition)
         return ".partition of interface 1 is not supported: remove it, and use TRM_PARTITION_RANGE for "
                "sorted "
-               "parts, or port the job and write several outputs with trm_emit_to (see porting.md)";
+               "parts, or port the job and write several outputs with trm_emit_to (see compatibility.md)";
     if (!old->map)
         return "it has no .map";
     if (old->combine && !old->reduce)

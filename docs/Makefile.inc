@@ -2,88 +2,32 @@
 dist_doc_DATA = README.md NEWS.md LICENSE
 # Where the links in README find them.
 nobase_dist_doc_DATA += CONTRIBUTING.md
-nobase_dist_doc_DATA += docs/batch-systems.md
-nobase_dist_doc_DATA += docs/compatibility.md docs/earlier-news.md
-nobase_dist_doc_DATA += docs/column-types.md docs/concepts.md docs/start.md docs/other-tools.md
-nobase_dist_doc_DATA += docs/debugging.md docs/describe.md
-nobase_dist_doc_DATA += docs/each.md
-nobase_dist_doc_DATA += docs/queue.md docs/reference/queue-rules.md
-nobase_dist_doc_DATA += docs/one-command.md
-nobase_dist_doc_DATA += docs/command-resources.md
-nobase_dist_doc_DATA += docs/attempts.md
-nobase_dist_doc_DATA += docs/clean.md docs/repair.md
-nobase_dist_doc_DATA += docs/snakemake.md
-nobase_dist_doc_DATA += docs/environment.md
-nobase_dist_doc_DATA += docs/events.md
-nobase_dist_doc_DATA += docs/failures.md docs/checkpoints.md
-nobase_dist_doc_DATA += docs/inputs.md
-nobase_dist_doc_DATA += docs/file-formats.md docs/batches.md docs/arrays.md docs/own-formats.md docs/vectors.md
-nobase_dist_doc_DATA += docs/reference/array-rules.md
-nobase_dist_doc_DATA += docs/install.md
-nobase_dist_doc_DATA += docs/kernels.md
-nobase_dist_doc_DATA += docs/fields.md docs/filters.md docs/numerics.md
-nobase_dist_doc_DATA += docs/languages.md
-nobase_dist_doc_DATA += docs/launching.md
-nobase_dist_doc_DATA += docs/network.md
-nobase_dist_doc_DATA += docs/monitoring.md
-nobase_dist_doc_DATA += docs/failover.png docs/ranks.svg
-nobase_dist_doc_DATA += docs/outputs.md docs/typed-outputs.md
-nobase_dist_doc_DATA += docs/performance.md
-nobase_dist_doc_DATA += docs/porting.md
-nobase_dist_doc_DATA += docs/programs.md
-nobase_dist_doc_DATA += docs/from-mpi.md
-nobase_dist_doc_DATA += docs/python.md docs/reference/python-rules.md
-nobase_dist_doc_DATA += docs/recipes.md
-nobase_dist_doc_DATA += docs/resources.md
-nobase_dist_doc_DATA += docs/streaming.md
-nobase_dist_doc_DATA += docs/troubleshooting.md
+nobase_dist_doc_DATA += docs/concepts.md docs/failover.png docs/index.md docs/install.md docs/other-tools.md docs/ranks.svg
 nobase_dist_doc_DATA += docs/tutorial.md
-nobase_dist_doc_DATA += docs/examples/README.md
-nobase_dist_doc_DATA += docs/examples/collapse.md docs/examples/montecarlo.md docs/examples/boxes.md docs/examples/trajectory.md
-nobase_dist_doc_DATA += docs/costly.md docs/examples/screen.md docs/examples/ensemble.md
-nobase_dist_doc_DATA += docs/examples/components.md
-nobase_dist_doc_DATA += docs/examples/convert.md
-nobase_dist_doc_DATA += docs/examples/distinct.md
-nobase_dist_doc_DATA += docs/examples/grep.md
-nobase_dist_doc_DATA += docs/examples/invertedindex.md
-nobase_dist_doc_DATA += docs/examples/join.md
-nobase_dist_doc_DATA += docs/examples/group.md
-nobase_dist_doc_DATA += docs/examples/kmeans.md docs/examples/logistic.md
-nobase_dist_doc_DATA += docs/examples/matmul.md
-nobase_dist_doc_DATA += docs/examples/mean.md
-nobase_dist_doc_DATA += docs/examples/pagerank.md
-nobase_dist_doc_DATA += docs/examples/pagerank_blocked.md
-nobase_dist_doc_DATA += docs/examples/sample.md
-nobase_dist_doc_DATA += docs/examples/sessions.md
-nobase_dist_doc_DATA += docs/examples/sort.md
-nobase_dist_doc_DATA += docs/examples/suggest.md
-nobase_dist_doc_DATA += docs/examples/teragen.md
-nobase_dist_doc_DATA += docs/examples/terasort.md
-nobase_dist_doc_DATA += docs/examples/teravalidate.md
-nobase_dist_doc_DATA += docs/examples/top.md
-nobase_dist_doc_DATA += docs/examples/wordcount.md
-nobase_dist_doc_DATA += docs/reference/command-rules.md docs/reference/file-rules.md docs/reference/kernel-rules.md
-nobase_dist_doc_DATA += docs/internals/roles.md
-nobase_dist_doc_DATA += docs/internals/architecture.md
-nobase_dist_doc_DATA += docs/internals/benchmarks.md
-nobase_dist_doc_DATA += docs/internals/launcher.md
-nobase_dist_doc_DATA += docs/internals/platforms.md
-nobase_dist_doc_DATA += docs/internals/recovery.md
-nobase_dist_doc_DATA += docs/internals/sizing.md
-nobase_dist_doc_DATA += docs/internals/variables.md
-nobase_dist_doc_DATA += docs/internals/versions.md
-nobase_dist_doc_DATA += docs/internals/consensus.md
-nobase_dist_doc_DATA += docs/internals/control-plane.md
-nobase_dist_doc_DATA += docs/internals/formats.md
-nobase_dist_doc_DATA += docs/internals/queue-design.md
-nobase_dist_doc_DATA += docs/internals/queue-upkeep.md
-nobase_dist_doc_DATA += docs/internals/testing.md
-nobase_dist_doc_DATA += docs/internals/machines.md docs/internals/shared-files.md
+nobase_dist_doc_DATA += docs/cluster/batch-systems.md docs/cluster/failures.md docs/cluster/launching.md
+nobase_dist_doc_DATA += docs/cluster/monitoring.md docs/cluster/resources.md docs/cluster/troubleshooting.md
+nobase_dist_doc_DATA += docs/commands/each.md docs/commands/python.md docs/commands/queue.md docs/commands/streaming.md
+nobase_dist_doc_DATA += docs/commands/upkeep.md
+nobase_dist_doc_DATA += docs/data/arrays.md docs/data/filters.md docs/data/inputs.md docs/data/outputs.md
+nobase_dist_doc_DATA += docs/data/tables.md
+nobase_dist_doc_DATA += docs/examples/graphs.md docs/examples/index.md docs/examples/numerical.md
+nobase_dist_doc_DATA += docs/examples/sort-benchmark.md docs/examples/text.md
+nobase_dist_doc_DATA += docs/internals/architecture.md docs/internals/benchmarks.md docs/internals/consensus.md
+nobase_dist_doc_DATA += docs/internals/control-plane.md docs/internals/formats.md docs/internals/launcher.md
+nobase_dist_doc_DATA += docs/internals/platforms.md docs/internals/queue-design.md docs/internals/recovery.md
+nobase_dist_doc_DATA += docs/internals/sizing.md docs/internals/testing.md docs/internals/variables.md
+nobase_dist_doc_DATA += docs/kernels/batches.md docs/kernels/costly.md docs/kernels/debugging.md docs/kernels/kernels.md
+nobase_dist_doc_DATA += docs/kernels/languages.md docs/kernels/numerics.md docs/kernels/own-formats.md
+nobase_dist_doc_DATA += docs/kernels/programs.md docs/kernels/recipes.md docs/kernels/typed-data.md
+nobase_dist_doc_DATA += docs/reference/array-rules.md docs/reference/command-rules.md docs/reference/compatibility.md
+nobase_dist_doc_DATA += docs/reference/environment.md docs/reference/events.md docs/reference/file-rules.md
+nobase_dist_doc_DATA += docs/reference/kernel-rules.md docs/reference/performance.md docs/reference/python-rules.md
+nobase_dist_doc_DATA += docs/reference/queue-rules.md docs/reference/warnings.md
+nobase_dist_doc_DATA += docs/tools/collapse.md docs/tools/group.md docs/tools/join.md docs/tools/rows.md docs/tools/sort.md
 
-nobase_dist_doc_DATA += docs/warnings.md
 warnings-page: trireme$(EXEEXT)
-	{ sed '/^<!-- written by/q' $(srcdir)/docs/warnings.md && ./trireme help warnings; } >warnings.new
-	mv warnings.new $(srcdir)/docs/warnings.md
+	{ sed '/^<!-- written by/q' $(srcdir)/docs/reference/warnings.md && ./trireme help warnings; } >warnings.new
+	mv warnings.new $(srcdir)/docs/reference/warnings.md
 .PHONY: warnings-page
 
 # The sources that the pages link to, besides those of examples/. The tools' lists of sources overlap, and

@@ -1,4 +1,4 @@
-/* Shows descriptions, as docs/describe.md has them. */
+/* Shows descriptions, as docs/data/inputs.md has them. */
 #ifndef TRM_CLI_DESCRIBE_DESCRIBE_PRINT_H
 #define TRM_CLI_DESCRIBE_DESCRIBE_PRINT_H
 

@@ -1,5 +1,5 @@
-/* Reads the event record (docs/events.md) in order. The end of stderr of failed attempts is in separate
- * files, which exist only for the earliest failures. */
+/* Reads the event record (docs/reference/events.md) in order. The end of stderr of failed attempts is in
+ * separate files, which exist only for the earliest failures. */
 #include "config.h" /* system extensions, before any header of the system */
 
 #include "cli/query/logs.h"

@@ -1,5 +1,5 @@
-/* The report that a crash of Trireme itself leaves: STATE/trireme.crash-HOST-PID (docs/events.md). Executors
- * report the crashes of kernels themselves (workers/executor/executor_start.c). */
+/* The report that a crash of Trireme itself leaves: STATE/trireme.crash-HOST-PID (docs/reference/events.md).
+ * Executors report the crashes of kernels themselves (workers/executor/executor_start.c). */
 #ifndef TRM_CLI_RUN_CRASH_H
 #define TRM_CLI_RUN_CRASH_H
 

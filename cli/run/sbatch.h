@@ -1,7 +1,7 @@
 /* `trireme sbatch`: the script in which Slurm runs a job, printed or submitted.
  *
  * The script requeues itself before its time limit and resumes the job; scancel ends it. See
- * docs/batch-systems.md.
+ * docs/cluster/batch-systems.md.
  */
 #ifndef TRM_CLI_RUN_SBATCH_H
 #define TRM_CLI_RUN_SBATCH_H

@@ -452,7 +452,7 @@ static bool add_network(trm_findings *self, const trm_history *history)
     WHAT(made, "The network was the limit for %s: %s of pairs crossed between hosts.",
          trm_text_ms(full_ms).is,
          trm_text_bytes(trm_json_get_u64(doc, trm_json_root(doc), "network_bytes", 0)).is);
-    HELP(made, "%s%s Check that MPI uses the fast network (docs/network.md).",
+    HELP(made, "%s%s Check that MPI uses the fast network (docs/cluster/launching.md).",
          strcmp(history->compress, "none") == 0 ? "Leave `--compress none` out. " : "",
          help_emit_less(history));
     return true;
@@ -466,8 +466,8 @@ static void add_shuffle(trm_findings *self, const trm_history *history, const tr
     trm_finding *made = trm_findings_add(self, "shuffle", UINT32_MAX, stage->shuffle_ms);
     WHAT(made, "All executors waited %s before the first reduce task, for pairs from other hosts (%s).",
          trm_text_ms(stage->shuffle_ms).is, trm_text_bytes(stage->remote_bytes).is);
-    const char *check =
-        "Check that MPI uses the fast network (docs/network.md), and that `--scratch` is on a fast disk.";
+    const char *check = "Check that MPI uses the fast network (docs/cluster/launching.md), and that "
+                        "`--scratch` is on a fast disk.";
     if (stage->remote_bytes < SMALL_SHUFFLE_BYTES)
         HELP(made, "%s", check);
     else

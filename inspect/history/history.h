@@ -1,4 +1,5 @@
-/* A job's history, read from its record (docs/events.md), for the commands that explain it to users. */
+/* A job's history, read from its record (docs/reference/events.md), for the commands that explain it to
+ * users. */
 #ifndef TRM_INSPECT_HISTORY_H
 #define TRM_INSPECT_HISTORY_H
 

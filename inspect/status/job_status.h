@@ -1,5 +1,5 @@
-/* `trireme status DIR`: derives a job's status from its record (docs/events.md) and from whether a launch
- * is active. Read-only; works on any machine that sees the directory.
+/* `trireme status DIR`: derives a job's status from its record (docs/reference/events.md) and from whether a
+ * launch is active. Read-only; works on any machine that sees the directory.
  *
  *     record               active launch   status                                     exit status
  *     done, failed         ·               ended                                      the job's

@@ -1,4 +1,4 @@
-/* The rules by which a command line becomes commands (docs/compatibility.md). A result is known by
+/* The rules by which a command line becomes commands (docs/reference/compatibility.md). A result is known by
  * its command, so a farm keeps the rules that it began with. */
 #ifndef TRM_JOBS_FARM_FARM_RULES_H
 #define TRM_JOBS_FARM_FARM_RULES_H

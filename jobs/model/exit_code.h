@@ -1,4 +1,4 @@
-/* Exit codes of a process, also stored in the job's record. docs/troubleshooting.md lists them. */
+/* Exit codes of a process, also stored in the job's record. docs/cluster/troubleshooting.md lists them. */
 #ifndef TRM_JOBS_MODEL_EXIT_CODE_H
 #define TRM_JOBS_MODEL_EXIT_CODE_H
 

@@ -44,7 +44,7 @@ typedef struct trm_rule_row {
     const char *value[2]; /* by the rule's bit */
 } trm_rule_row;
 
-/* In the order of the bits. A test compares it with docs/compatibility.md. */
+/* In the order of the bits. A test compares it with docs/reference/compatibility.md. */
 extern const trm_rule_row trm_rule_rows[TRM_RULES_COUNT];
 
 /* Takes the value of --rule: NAME=VALUE, or a list with commas. Returns TRM_EUSAGE if it is anything else. */

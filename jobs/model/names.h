@@ -22,7 +22,7 @@
  *       trireme.checkpoint/   copies of the runs that the remaining work starts from
  *       trireme.tasks/TASK    the state that an unfinished task has saved
  *       trireme.printed/EPOCH.RANK  what the unfinished attempts of a rank have printed
- *       events.jsonl          the event history (docs/events.md)
+ *       events.jsonl          the event history (docs/reference/events.md)
  *       stderr/               the end of stderr of failed attempts
  *       skipped/              skipped records (--skip-bad-records)
  *       status.json           the job's status, rewritten in full

@@ -1,7 +1,7 @@
 /* The defaults of release 0.1 that later releases have changed. TRIREME_DEFAULTS=0.1 selects them all.
  *
  * A row belongs here if both releases succeed with different results, and neither is wrong. A test compares
- * the table with the one in docs/compatibility.md. */
+ * the table with the one in docs/reference/compatibility.md. */
 #ifndef TRM_JOBS_MODEL_OLD_DEFAULTS_H
 #define TRM_JOBS_MODEL_OLD_DEFAULTS_H
 

@@ -2,7 +2,7 @@
  *
  * Each rank chooses for itself, just before MPI_Init, by setting variables in its own environment. So the
  * choice holds under every launcher, and follows the configuration of the host on which the rank runs.
- * docs/network.md has the rules as a table. */
+ * docs/cluster/launching.md has the rules as a table. */
 #ifndef TRM_RUNTIME_MPI_NETWORK_CHOICE_H
 #define TRM_RUNTIME_MPI_NETWORK_CHOICE_H
 

@@ -1,5 +1,6 @@
 /* The master's record of a job's events: STATE/events.jsonl, and the end of stderr of failed attempts. See
- * docs/events.md for the formats. Most attempts beyond TRM_EVENT_TASKS_MAX are counted, not listed. */
+ * docs/reference/events.md for the formats. Most attempts beyond TRM_EVENT_TASKS_MAX are counted, not listed.
+ */
 #ifndef TRM_SCHEDULER_MASTER_EVENTS_H
 #define TRM_SCHEDULER_MASTER_EVENTS_H
 

@@ -1,5 +1,5 @@
 /* Writes the job's status for users and their tools: STATE/status.json, about once per second, and
- * STATE/bindings, which lists each executor's core. See docs/events.md for the formats. */
+ * STATE/bindings, which lists each executor's core. See docs/reference/events.md for the formats. */
 #ifndef TRM_SCHEDULER_MASTER_STATUS_FILE_H
 #define TRM_SCHEDULER_MASTER_STATUS_FILE_H
 

@@ -1,6 +1,6 @@
 /* Writes the job's record for users and their tools: STATE/events.jsonl (the event history), STATE/stderr/
  * (the end of stderr of failed attempts), and files that are replaced in full, such as STATE/status.json.
- * See docs/events.md for the formats.
+ * See docs/reference/events.md for the formats.
  *
  * Events are appended in batches. All writes run in the background, one at a time. If the journal cannot
  * write a record, it reports this once and stops writing it; the job does not fail.

@@ -33,7 +33,7 @@ tests_bench_peers_median_sd_la_LDFLAGS = $(test_kernel_flags)
 tests_bench_peers_regression_la_LDFLAGS = $(test_kernel_flags)
 tests_bench_peers_stations_la_LDFLAGS = $(test_kernel_flags)
 
-# What docs/performance.md shows; tests/bench/bench.sh says how to measure less.
+# What docs/reference/performance.md shows; tests/bench/bench.sh says how to measure less.
 EXTRA_DIST += tests/bench/bench.sh tests/bench/bench_failover.sh tests/bench/bench_cluster.py
 EXTRA_DIST += tests/bench/peers/compare.py tests/bench/peers/workloads.py
 EXTRA_DIST += tests/bench/peers/with_polars.py tests/bench/peers/with_spark.py

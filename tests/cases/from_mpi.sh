@@ -17,7 +17,7 @@ launch() { timeout "$JOB_SECONDS" "$@"; }
 
 case_the_page_works() {
     compile_caller mpicc
-    steps . "$srcdir/docs/from-mpi.md"
+    steps . "$srcdir/docs/cluster/launching.md#from-your-own-mpi-program"
     exits 0 launch sh -e step-*
 }
 

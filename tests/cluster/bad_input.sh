@@ -1,6 +1,6 @@
 #!/bin/sh
 # Bad input: one clear sentence that names the thing, its exit status, nothing left behind, no
-# hang. See docs/inputs.md and docs/outputs.md.
+# hang. See docs/data/inputs.md and docs/data/outputs.md.
 . "${srcdir:-.}/tests/cluster/lib.sh"
 JOB_SECONDS=60
 in=$work/in

@@ -2,7 +2,7 @@
  * (CHAOS_FIRST, 1), COUNT of them (CHAOS_COUNT; 1 when FIRST is given, else a dozen). -v tells what was done
  * when; -k keeps what was left in the directory that it names; -l only lists the schedules. Each call on
  * inputs, output and state takes up to MS milliseconds longer (10; 0: none does), and with -e so many of
- * 10,000 fail. See chaos.h, and docs/failures.md for what is expected of a job.
+ * 10,000 fail. See chaos.h, and docs/cluster/failures.md for what is expected of a job.
  */
 #include "config.h" /* system extensions, before any header of the system */
 

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Each installed source compiles as docs/examples/README.md says, and gives the bundled job's result.
+# Each installed source compiles as docs/examples/index.md says, and gives the bundled job's result.
 # shellcheck source=tests/cases/cases.sh
 . "${srcdir:-.}/tests/cases/cases.sh"
 
@@ -10,7 +10,7 @@ make -s -C "$builddir" install-tool-sources install-nobase_dist_docDATA install-
     docdir="$installed" includedir="$installed/include" >/dev/null || exit 99
 # Optimising all of them would take a minute.
 recipe=$(sed -n '/^    cc .*group/{s/-O2/-Werror=implicit-function-declaration/; s/\$(.*)/-Iinclude/; s|kernels/.*\.so|"$@"|; p}' \
-    "$srcdir/docs/examples/README.md")
+    "$srcdir/docs/examples/index.md")
 for source in "$installed"/examples/*.c "$installed"/kernels/*.c "$installed"/kernels/*/; do
     name=$(basename "$source" .c)
     if [ -d "$source" ]; then set -- "$source"*.c; else set -- "$source"; fi

@@ -109,7 +109,7 @@ logged --task 9 && [ ! -s "$work/said" ] && grep -q 'nothing was printed' "$work
 "$trireme" logs "$work/scratch" >"$work/said" 2>"$work/err"
 [ $? = 3 ] && grep -q 'there is no job' "$work/err" && pass 'of no job' || fail 'of no job' 'it was not refused'
 
-# ---- A new kernel; docs/debugging.md shows that it works --------------------------------------------------
+# ---- A new kernel; docs/kernels/debugging.md shows that it works --------------------------------------------------
 cd "$work" || exit 1
 "$trireme" new tally >"$work/said" 2>"$work/err" && [ "$(ls tally | tr '\n' ' ')" = 'Makefile expected.txt input.txt tally.c ' ] &&
     pass 'a new kernel' || fail 'a new kernel' "$(ls tally)"

@@ -16,14 +16,15 @@ MAP_TASKS = 12
 SPLIT_BYTES_MIN = 16
 CUT_BY_RECORDS = ("screen",)
 
-# A job's commands are those in docs/examples/JOB.md that have its name as an argument. These have another page, or
-# another pattern for that argument.
+# The index of bundled kernels links to each job's section. Its commands are those there that have its name as an
+# argument. The exceptions have another section, or another pattern for that argument.
+SECTIONS = dict(re.findall(r"^\| \[(\w+)\]\((.*?)\)", (SOURCE / "docs/examples/index.md").read_text(), re.MULTILINE))
 EXCEPTIONS = {
-    "each": ("each.md", "echo"),
-    "boxes": ("examples/boxes.md", r".*\.so"),
-    "pairs": ("numerics.md", r"\./pairs\.so"),
-    "stream": ("streaming.md", "--map"),
-    "teravalidate": ("examples/terasort.md", "teravalidate"),
+    "each": ("commands/each.md", "echo"),
+    "boxes": ("kernels/typed-data.md#reading-arrays", r".*\.so"),
+    "pairs": ("kernels/numerics.md", r"\./pairs\.so"),
+    "stream": ("commands/streaming.md", "--map"),
+    "teravalidate": ("examples/sort-benchmark.md#terasort", "teravalidate"),
 }
 # The pages' graphs converge in a few rounds, or fit on one host. With the long path that matrix_page.sh writes, all
 # hosts hold state, and a round too many or too few changes the result. The other files come from page_inputs.sh:
@@ -70,7 +71,7 @@ class Unavailable(Exception):
 
 
 def all_jobs():
-    jobs = {page.stem for page in SOURCE.glob("docs/examples/*.md")} - {"README"} | set(EXCEPTIONS) | set(SCRIPTED)
+    jobs = set(SECTIONS) | set(EXCEPTIONS) | set(SCRIPTED)
     for makefile in [*SOURCE.glob("kernels/**/Makefile.inc"), *SOURCE.glob("examples/**/Makefile.inc")]:
         for line in re.findall(r"^kernel_LTLIBRARIES.*", makefile.read_text(), re.MULTILINE):
             jobs.update(re.findall(r"([\w-]+)\.la", line))
@@ -86,11 +87,12 @@ def loops():
 
 def page_of(job):
     """Returns the page, and the pattern of an argument of the job's commands."""
-    name, pattern = EXCEPTIONS.get(job, (f"examples/{job}.md", job))
+    if job not in EXCEPTIONS and job not in SECTIONS:
+        raise Failure(f"{job} is not in docs/examples/index.md")
+    name, pattern = EXCEPTIONS.get(job) or (f"examples/{SECTIONS[job]}", job)
     page = SOURCE / "docs" / name
-    if not page.exists():
-        raise Failure(f"{job} has no page docs/{name}")
-    blocks = re.findall(r"^<!-- run .*?```(.*?)```", page.read_text(), re.MULTILINE | re.DOTALL)
+    text = (SOURCE / "docs" / name.partition("#")[0]).read_text()
+    blocks = re.findall(r"^<!-- run .*?```(.*?)```", text, re.MULTILINE | re.DOTALL)
     if not re.search(rf"trireme .* {pattern} ", "".join(blocks)):
         raise Failure(f"docs/{name} has no command for {job} behind <!-- run -->")
     return page, pattern

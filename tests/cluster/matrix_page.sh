@@ -5,17 +5,17 @@
 # a NUL and without `-n N`, and `files`, a copy of the working directory before the call. Status 77: a tool is missing.
 set -eu
 page=$1 work=$2
-name=$(basename "$page" .md)
 mkdir -p "$work/calls" "$work/files"
 # shellcheck source=tests/support/steps.sh
 . "${srcdir:?}/tests/support/steps.sh"
 # shellcheck source=tests/support/page_inputs.sh
 . "$srcdir/tests/support/page_inputs.sh"
+name=$(page_name "$page")
 
 lacks() { echo "there is no $1" && exit 77; }
-if grep -q 'import numpy' "$page"; then python3 -c 'import numpy' 2>/dev/null || lacks numpy; fi
+if page_text "$page" | grep -q 'import numpy'; then python3 -c 'import numpy' 2>/dev/null || lacks numpy; fi
 [ "$name" != convert ] || grep -q 'HAVE_PARQUET 1' "${builddir:?}/config.h" || lacks 'Parquet in this build'
-if grep -q 'run if ncgen' "$page"; then
+if page_text "$page" | grep -q 'run if ncgen'; then
     command -v ncgen >/dev/null || lacks ncgen
     grep -q 'HAVE_NETCDF 1' "${builddir:?}/config.h" || lacks 'NetCDF in this build'
 fi

@@ -1,11 +1,11 @@
 #!/bin/sh
-# docs/troubleshooting.md: each message that it explains is provoked, and must be said as the page has it; each command of the
+# docs/cluster/troubleshooting.md: each message that it explains is provoked, and must be said as the page has it; each command of the
 # page is run.
 # shellcheck source=tests/cluster/lib.sh
 . "${srcdir:-.}/tests/cluster/lib.sh"
 # shellcheck source=tests/support/steps.sh
 . "$srcdir/tests/support/steps.sh"
-page=$srcdir/docs/troubleshooting.md
+page=$srcdir/docs/cluster/troubleshooting.md
 kernel=$kernels/kernel_gate.so gate=$work/gate/open
 mkdir "$work/gate"
 yes 'a line of some words' | head -40 >"$work/lines"

@@ -12,11 +12,16 @@ sed "s|^includedir=.*|includedir=$srcdir/jobs|" "$builddir/trireme.pc" >"$work/t
 export PKG_CONFIG_PATH="$work${PKG_CONFIG_PATH:+:$PKG_CONFIG_PATH}"
 
 cd "$srcdir/docs" || exit 1
-for page in ${TRM_TEST_PAGES:- launching.md inputs.md batches.md numerics.md outputs.md batch-systems.md failures.md monitoring.md warnings.md compatibility.md attempts.md each.md command-resources.md queue.md one-command.md repair.md clean.md streaming.md examples/*.md}; do
-    ! grep -q 'run if ncgen' "$srcdir/docs/$page" || continue # tests/cases/arrays runs it, if the modules are built
-    [ "$page" != examples/convert.md ] || continue # typed_text.sh does, if Parquet is
+# A section that is named here begins in a new directory.
+sections() { for section in $2; do echo "$1#$section"; done; }
+all_pages="cluster/launching.md#-from-your-own-mpi-program cluster/batch-systems.md cluster/failures.md cluster/monitoring.md
+    data/inputs.md#-looking-at-files data/outputs.md#-parquet-and-array-files kernels/batches.md#batches kernels/numerics.md
+    reference/warnings.md reference/command-rules.md commands/each.md commands/streaming.md commands/upkeep.md
+    commands/queue.md#-snakemake-on-a-queue tools/sort.md tools/join.md tools/group.md $(sections tools/rows.md 'top distinct grep sample')
+    $(for page in examples/*.md; do sections "$page" "$(sed -n 's/^## \([a-z_]*\)$/\1/p' "$page")"; done)"
+for page in ${TRM_TEST_PAGES:-$all_pages}; do
     page=$srcdir/docs/$page
-    name=$(basename "$page" .md)
+    name=$(page_name "$page")
     mkdir "$work/$name" && cd "$work/$name" && inputs && steps . "$page" || exit 1
     for step in step-*; do
         [ -e "$step" ] || continue

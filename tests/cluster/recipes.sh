@@ -1,5 +1,5 @@
 #!/bin/sh
-# docs/recipes.md to the letter: each block is run as it stands there, in a directory with inputs of its own, and what
+# docs/kernels/recipes.md to the letter: each block is run as it stands there, in a directory with inputs of its own, and what
 # it writes is held against what a few lines of Python make of the same inputs.
 # shellcheck source=tests/cluster/lib.sh
 . "${srcdir:-.}/tests/cluster/lib.sh"
@@ -10,7 +10,7 @@ PATH=$builddir:$PATH
 sed "s|^includedir=.*|includedir=$srcdir/jobs|" "$builddir/trireme.pc" >"$work/trireme.pc"
 export PATH PKG_CONFIG_PATH="$work${PKG_CONFIG_PATH:+:$PKG_CONFIG_PATH}"
 
-mkdir "$work/page" && steps "$work/page" "$srcdir/docs/recipes.md" && cd "$work/page" || exit 1
+mkdir "$work/page" && steps "$work/page" "$srcdir/docs/kernels/recipes.md" && cd "$work/page" || exit 1
 cp "$srcdir/tests/support/recipes.py" "$work/recipes.py"
 python3 "$work/recipes.py" make || exit 1
 for step in step-*; do

@@ -152,7 +152,7 @@ ok "the manual is installed" sh -c "
 . "$top/tests/support/steps.sh"
 
 page() {
-    dir=$work/$(basename "$1" .md)
+    dir=$work/$(page_name "$1")
     mkdir -p "$dir/data"
     cp "$top/LICENSE" "$top"/docs/*.md "$dir/data"
     steps "$dir" "$1"
@@ -254,12 +254,13 @@ moved() {
 }
 
 if command -v "${MPIRUN:-mpirun}" >/dev/null 2>&1; then
-    page "$top/docs/kernels.md"
-    page "$top/docs/programs.md"
-    page "$top/docs/debugging.md"
+    page "$top/docs/kernels/kernels.md"
+    page "$top/docs/kernels/programs.md"
+    page "$top/docs/kernels/debugging.md"
     ok "a new kernel finds a header that lies beside the program" env -u PKG_CONFIG_PATH make -B -C "$work/debugging/tally" check
-    page "$top/docs/fields.md"
-    page "$top/docs/vectors.md"
+    page "$top/docs/data/tables.md#fields-and-numbers"
+    page "$top/docs/kernels/batches.md#fields-of-a-row"
+    page "$top/docs/kernels/numerics.md#arrays-as-values"
     page "$top/docs/tutorial.md"
     page "$top/README.md"
     moved

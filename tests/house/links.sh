@@ -3,7 +3,7 @@
 # README and short, and a test runs its commands. Every page that a source file names exists.
 set -u
 cd "${srcdir:-.}" || exit 1
-lines_max=350
+lines_max=600
 pages=$(ls README.md NEWS.md CONTRIBUTING.md && find docs -name '*.md' | sort)
 
 check_links() {
@@ -27,6 +27,7 @@ check_links() {
     /^#+ / { # GitHub makes an anchor of each heading in this way
         anchor = tolower($0)
         sub(/^#+ /, "", anchor); gsub(/[^a-z0-9 _-]/, "", anchor); gsub(/ /, "-", anchor)
+        if ((FILENAME, anchor) in has_anchor && FILENAME != "NEWS.md") print FILENAME ":" FNR ": the heading stands twice"
         has_anchor[FILENAME, anchor]
     }
     {
@@ -62,14 +63,14 @@ check_run() {
     for page in $pages; do
         case $page in docs/examples/*) continue ;; esac
         grep -q '^<!-- run' "$page" || continue
-        grep -q "^[^#]*[ /]${page##*/}" tests/*/*.sh tests/cases/*/*.sh || echo "$page: no test runs its commands"
+        grep -q "^ *[^# ].*${page##*/}" tests/*/*.sh tests/*/*/*.sh || echo "$page: no test runs its commands"
     done
 }
 
 check_mentions() {
-    # Each folder of sources has a Makefile.inc; a build directory has none.
+    # Each folder of sources has a Makefile.inc; a build directory has none. differences.txt names the pages of releases.
     for list in */Makefile.inc scripts/test; do
-        grep -rInoE 'docs/[a-z_/-]+\.md' "${list%/*}"
+        grep -rInoE --exclude=differences.txt 'docs/[a-z_/-]+\.md' "${list%/*}"
     done | while IFS=: read -r file line page; do
         [ -e "$page" ] || echo "$file:$line: $page: no such page"
     done

@@ -78,7 +78,7 @@ link_as_released() {
 page() {
     # shellcheck source=/dev/null
     . "$srcdir/tests/support/steps.sh"
-    mkdir "$work/$1"
+    mkdir -p "$work/$1"
     steps "$work/$1" "$srcdir/docs/$1"
     cd "$work/$1" || exit 1
     for step in step-*; do

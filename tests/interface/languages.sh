@@ -1,5 +1,5 @@
 #!/bin/sh
-# Kernels in C++, and the recipes of docs/languages.md.
+# Kernels in C++, and the recipes of docs/kernels/languages.md.
 # shellcheck source=/dev/null disable=SC2154
 . "${srcdir:-.}/tests/cluster/lib.sh"
 . "$srcdir/tests/interface/compile.sh"
@@ -40,5 +40,5 @@ fi
 says 'an unknown language' 2 "must be c or c\+\+, not 'go'" "$trireme" new --language=go other
 says 'no language' 2 'language takes c\|c\+\+' "$trireme" new other --language
 says 'a keyword of C++ as a name' 2 'cannot name a kernel' "$trireme" new --language c++ class
-page languages.md
+page kernels/languages.md
 finish

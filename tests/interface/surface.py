@@ -74,7 +74,7 @@ def words(tree, documented_only):
         for source in (tree / folder).rglob("*.c"):
             found.update(re.findall(r'"([a-z_]+)"', source.read_text(encoding="utf-8")))
     if documented_only:
-        found &= set(re.findall(r"`([a-z_]+)`", (tree / "docs/events.md").read_text(encoding="utf-8")))
+        found &= set(re.findall(r"`([a-z_]+)`", next(tree.glob("docs/**/events.md")).read_text(encoding="utf-8")))
     return (f"word {word}" for word in found)
 
 

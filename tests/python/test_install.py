@@ -45,7 +45,7 @@ def test_pip_installs_a_tarball_into_a_venv_that_runs_the_manual(monkeypatch):
     python = "it's a venv/bin/python"
     subprocess.run([python, "-m", "pip", "install", "--no-index", "--no-build-isolation", "--no-cache-dir",
                     "trireme.tar.xz"], check=True)
-    page = (TOP / "docs/python.md").read_text()
+    page = (TOP / "docs/commands/python.md").read_text()
     examples = re.findall(r"```python\n(.*?)```.*?<!-- output -->\n```\n(.*?)```", page, re.S)
     assert len(examples) == page.count("```python") > 0
     for example, shown in examples:

@@ -103,7 +103,7 @@ case $release in
 1d356ee | 8e393cf) export TRIREME_DEFAULTS=0.1 ;;
 9ba0ea7) export TRIREME_DEFAULTS=0.2 ;;
 esac
-[ "$release" != 1d356ee ] || cp "$today/lib/pkgconfig/trireme-1.pc" "$today/lib/pkgconfig/trireme.pc" # docs/porting.md
+[ "$release" != 1d356ee ] || cp "$today/lib/pkgconfig/trireme-1.pc" "$today/lib/pkgconfig/trireme.pc" # docs/reference/compatibility.md
 
 # The two pages need other programs and inputs, which only their own cases provide.
 pages=$(cd "$old/source" && grep -rl --exclude=own-formats.md --exclude=snakemake.md '^<!-- run' README.md docs | sort)

@@ -12,7 +12,7 @@ export OMPI_MCA_rmaps_base_oversubscribe=1 PRTE_MCA_rmaps_default_mapping_policy
 
 inputs() {
     mkdir data logs counted
-    cp "$srcdir/LICENSE" "${texts:-$srcdir/docs}"/*.md data
+    cp "$srcdir/LICENSE" "${texts:-$srcdir/docs/reference}"/*.md data
     awk 'BEGIN {
         srand(1)
         for (i = 1; i <= 400; i++) {

@@ -4,9 +4,28 @@
 #
 # A block behind "<!-- output -->" is what the step before it must print (shown_output.py), unless $unchecked_steps is set.
 #
+# A PAGE is a file, FILE#ANCHOR for one section of it, or FILE#-ANCHOR for all that precedes that section.
+
+page_text() {
+    awk -v wanted="$(echo "$1" | sed -n 's/.*\.md#//p')" '
+    BEGIN { is_end = sub(/^-/, "", wanted); found = wanted == ""; inside = found || is_end }
+    /^```/ { fenced = !fenced }
+    !fenced && /^#+ / {
+        anchor = tolower(substr($0, length($1) + 2))
+        gsub(/[^a-z0-9 _-]/, "", anchor); gsub(/ /, "-", anchor)
+        if (length($1) <= level) exit
+        if (anchor == wanted) { found = 1; inside = !is_end; level = length($1) }
+    }
+    inside
+    END { if (!found) { print FILENAME " has no section " wanted > "/dev/stderr"; exit 1 } }' "${1%.md*}.md"
+}
+
+page_name() { basename "${1%#-*}" .md | sed 's/.*#//'; }
+
 # steps DIRECTORY PAGE
 steps() {
-    awk -v dir="$1" '
+    page_text "$2" >/dev/null || return
+    page_text "$2" | awk -v dir="$1" '
     /^<!-- output.* -->$/ { out = sprintf("%s/.shown-%02d", dir, steps); print > out; next }
     /^<!-- file: .* -->$/ { out = dir "/" $3; next }
     /^<!-- run (if [a-z+]+ |with [^ ]+ for [^ ]+ )?-->$/ {
@@ -17,7 +36,7 @@ steps() {
     }
     out && /^```/ { if (inside) { close(out); out = old = ""; inside = 0 } else inside = 1; next }
     inside && old != "" { gsub(old, new) }
-    inside { print > out }' "$2" || return
+    inside { print > out }' || return
     for shown in "$1"/.shown-*; do
         [ -e "$shown" ] || continue
         [ -n "${unchecked_steps:-}" ] || check_step "$1/step-${shown##*-}" "$shown"

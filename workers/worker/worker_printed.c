@@ -1,5 +1,6 @@
 /* Keeps the end of what long attempts have printed in STATE/trireme.printed/EPOCH.RANK, for `trireme logs`.
- * The file is a JSON list of objects like the event "printed" (docs/events.md). Nothing depends on it. */
+ * The file is a JSON list of objects like the event "printed" (docs/reference/events.md). Nothing depends on
+ * it. */
 #include "config.h" /* system extensions, before any header of the system */
 
 #include "jobs/model/names.h"

@@ -154,7 +154,7 @@ case_mistakes_name_their_remedy() {
 
 case_the_pages_show_what_their_commands_print() {
     netcdf probe.nc nc4 ''
-    for page in examples/boxes.md examples/collapse.md arrays.md filters.md; do follow_page $page; done
+    for page in kernels/typed-data.md#reading-arrays tools/collapse.md data/arrays.md data/filters.md; do follow_page $page; done
 }
 
 # In Fortran's order, batches lie across tiles.

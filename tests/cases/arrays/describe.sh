@@ -7,7 +7,7 @@ shows() { for text; do grep -aFq -e "$text" "$work/stdout" || wrong "does not sh
 
 case_the_page_shows_what_its_commands_print() {
     netcdf probe.nc nc4 ''
-    (. "$srcdir/tests/support/steps.sh" && steps . "$srcdir/docs/describe.md")
+    (. "$srcdir/tests/support/steps.sh" && steps . "$srcdir/docs/data/inputs.md#looking-at-files")
     cat step-* >script
     exits 0 sh -e script
 }

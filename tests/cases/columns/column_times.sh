@@ -1,5 +1,5 @@
 #!/bin/sh
-# Times of files and inputs that count them differently: docs/column-types.md.
+# Times of files and inputs that count them differently: docs/data/tables.md.
 # shellcheck source=tests/cases/arrays/array_files.sh
 . "${srcdir:-.}/tests/cases/arrays/array_files.sh"
 

@@ -1,5 +1,5 @@
 #!/bin/sh
-# A column has one type in all files and inputs: docs/column-types.md.
+# A column has one type in all files and inputs: docs/data/tables.md.
 # shellcheck source=tests/cases/parquet/with_parquet.sh
 . "${srcdir:-.}/tests/cases/parquet/with_parquet.sh"
 # shellcheck source=tests/cases/outputs/with_peers.sh

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Text in typed columns: docs/column-types.md.
+# Text in typed columns: docs/data/tables.md.
 # shellcheck source=tests/cases/cases.sh
 . "${srcdir:-.}/tests/cases/cases.sh"
 
@@ -123,7 +123,7 @@ case_nothing_is_dropped_or_left_as_text_without_a_word() {
 
 case_the_page_of_convert() {
     needs_parquet
-    follow_page examples/convert.md
+    follow_page tools/rows.md#convert
 }
 
 run_cases

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Kernels write arrays as NetCDF and .npy: docs/typed-outputs.md.
+# Kernels write arrays as NetCDF and .npy: docs/kernels/typed-data.md.
 # shellcheck source=tests/cases/arrays/array_files.sh
 . "${srcdir:-.}/tests/cases/arrays/array_files.sh"
 # shellcheck source=tests/cases/outputs/with_peers.sh
@@ -123,7 +123,7 @@ case_files_without_coordinates_follow_each_other() {
 }
 
 case_the_histogram_of_the_manual_warns_of_counters_and_of_text() {
-    steps . "$srcdir/docs/typed-outputs.md"
+    steps . "$srcdir/docs/kernels/typed-data.md#writing-arrays"
     compile_kernel sky <sky.c
     sed 's/double .stars = trm_vector_f64/uint64_t *stars = trm_vector_u64/; s/"\*f"/"*u"/' sky.c | compile_kernel counters
     printf 'ra\tdec\n3.5\t-88\n3\t-87.5\n' >in
@@ -140,7 +140,7 @@ case_the_anomaly_of_the_manual_agrees_with_xarray_and_opens_in_cdo_and_nco() {
     need_netcdf
     need_python xarray netCDF4
     for tool in cdo ncra; do command -v $tool >/dev/null || skip_case "no $tool"; done
-    steps . "$srcdir/docs/typed-outputs.md"
+    steps . "$srcdir/docs/kernels/typed-data.md#writing-arrays"
     compile_kernel anomaly <anomaly.c
     exits 0 "$python" - "$work/putter.so" <<'END'
 import numpy as np, pandas as pd, subprocess, sys, xarray as xr

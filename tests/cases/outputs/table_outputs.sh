@@ -1,5 +1,5 @@
 #!/bin/sh
-# Jobs write Parquet: docs/typed-outputs.md.
+# Jobs write Parquet: docs/data/outputs.md.
 # shellcheck source=tests/cases/parquet/with_parquet.sh
 . "${srcdir:-.}/tests/cases/parquet/with_parquet.sh"
 # shellcheck source=tests/cases/outputs/with_peers.sh
@@ -177,8 +177,8 @@ case_a_sum_of_durations_names_its_unit() {
 }
 
 case_the_pages_show_what_their_commands_print() {
-    follow_page file-formats.md
-    follow_page typed-outputs.md
+    follow_page data/tables.md#file-formats
+    follow_page data/outputs.md#parquet-and-array-files
 }
 
 run_cases

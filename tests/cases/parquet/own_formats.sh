@@ -1,5 +1,5 @@
 #!/bin/sh
-# The commands of docs/own-formats.md, and what its examples do with bad files.
+# The commands of docs/kernels/own-formats.md, and what its examples do with bad files.
 # shellcheck source=tests/cases/cases.sh
 . "${srcdir:-.}/tests/cases/cases.sh"
 # shellcheck source=tests/support/steps.sh
@@ -21,7 +21,7 @@ on_bam() { trireme run --file-format .bam=./bam.so --split-size 100K "$@" -o -; 
 
 case_bam() {
     pkg-config --exists htslib || skip_case 'there is no htslib'
-    steps . "$srcdir/docs/own-formats.md"
+    steps . "$srcdir/docs/kernels/own-formats.md"
     cp "$srcdir/examples/formats/bam.c" .
     cc "$srcdir/tests/cases/parquet/write_bam.c" -lhts -o write_bam
     mkdir reads
@@ -45,7 +45,7 @@ case_bam() {
 
 case_json_lines() {
     [ -e /usr/include/simdjson.h ] || skip_case 'there is no simdjson'
-    steps . "$srcdir/docs/own-formats.md"
+    steps . "$srcdir/docs/kernels/own-formats.md"
     exits 0 sh -e step-03
     printf '%s\r\n' '{"user": "\u0061", "bytes": 1}' '' '{"bytes": 2, "more": [{}], "user": "a"}' '{"user": "b", "bytes": 4}' |
         gzip >events.jsonl.gz

@@ -1,5 +1,5 @@
 #!/bin/sh
-# The recipe of docs/snakemake.md, with a real Snakemake.
+# The recipe of docs/commands/queue.md, with a real Snakemake.
 # shellcheck disable=SC2016
 [ -n "${TRM_TEST_FULL:-}" ] && command -v snakemake >/dev/null || { echo 'skipped: it needs TRM_TEST_FULL and snakemake'; exit 77; }
 snakemake --version | grep -q '^7\.' && [ "$(nproc)" -ge 2 ] || { echo 'skipped: it needs Snakemake 7 and two cores'; exit 77; }
@@ -13,7 +13,7 @@ export CI=true XDG_CACHE_HOME="$work/cache" TRIREME_QUEUE=queue # with CI, Snake
 begin() {
     mkdir 'my study'
     cd 'my study'
-    steps . "$srcdir/docs/snakemake.md"
+    steps . "$srcdir/docs/commands/queue.md#snakemake-on-a-queue"
     sed -i "s#shell: \"#&$1; #" Snakefile
     sed -i "s/^trireme serve/& -j 2 ${2:-}/"'; s/^snakemake/echo $! >server; exec &/' step-01
     printf '2\n1\n' | tee a.txt >b.txt

@@ -27,7 +27,7 @@ static FILE *open_table(const char *name, const char *heading)
 static void the_manual_has_every_row_and_no_other(void **state)
 {
     char line[4096], wanted[256];
-    FILE *page = open_table("docs/compatibility.md", "| with `" TRM_DEFAULTS_VARIABLE "=0.1");
+    FILE *page = open_table("docs/reference/compatibility.md", "| with `" TRM_DEFAULTS_VARIABLE "=0.1");
     for (unsigned i = 0; i < TRM_OLD_DEFAULTS; i++) {
         assert_non_null(fgets(line, sizeof line, page));
         snprintf(wanted, sizeof wanted, "| %s |", trm_old_defaults[i].subject);
@@ -46,7 +46,7 @@ static void the_manual_has_every_row_and_no_other(void **state)
 static void the_manual_has_every_rule_and_no_other(void **state)
 {
     char line[4096], wanted[256];
-    FILE *page = open_table("docs/warnings.md", "| rule |");
+    FILE *page = open_table("docs/reference/warnings.md", "| rule |");
     for (const trm_rule_row *row = trm_rule_rows; row < trm_rule_rows + TRM_RULES_COUNT; row++) {
         const char *at = fgets(line, sizeof line, page), *cells[] = {row->name, row->value[0], row->value[1]};
         assert_non_null(at);

@@ -1,4 +1,5 @@
-/* The event record of a large job stays bounded, and still accounts for every task (docs/events.md). */
+/* The event record of a large job stays bounded, and still accounts for every task
+ * (docs/reference/events.md). */
 #include "config.h" /* system extensions, before any header of the system */
 
 #include "scheduler/master/events.h"

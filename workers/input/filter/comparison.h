@@ -1,4 +1,4 @@
-/* One condition, prepared for one column of one file. docs/filters.md has the rules.
+/* One condition, prepared for one column of one file. docs/data/filters.md has the rules.
  *
  * For numbers and times, the constant becomes the range of stored values that equal it. The range is empty
  * for 1.5 among integers, and has several doubles for a CF time, which is rounded to milliseconds. */

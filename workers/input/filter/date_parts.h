@@ -58,7 +58,7 @@ trm_status trm_part_reader_refuse(const trm_part_reader *self, const trm_column 
 trm_status trm_part_reader_fill(const trm_part_reader *self, trm_column *out, trm_writer *memory,
                                 const trm_column *column, size_t rows, trm_err *err);
 
-/* Whether the column's attribute `content` says this (docs/own-formats.md). */
+/* Whether the column's attribute `content` says this (docs/kernels/own-formats.md). */
 bool trm_column_holds(const trm_column *column, const char *content);
 
 /* Whether it is a column of a text file that was given no type. */
