@@ -2,8 +2,8 @@
 dist_doc_DATA = README.md NEWS.md LICENSE
 # Where the links in README find them.
 nobase_dist_doc_DATA += CONTRIBUTING.md
-nobase_dist_doc_DATA += docs/concepts.md docs/failover.png docs/index.md docs/install.md docs/other-tools.md docs/ranks.svg
-nobase_dist_doc_DATA += docs/tutorial.md
+nobase_dist_doc_DATA += docs/concepts.md docs/failover.png docs/index.md docs/install.md docs/on-a-cluster.md
+nobase_dist_doc_DATA += docs/other-tools.md docs/ranks.svg docs/tutorial.md
 nobase_dist_doc_DATA += docs/cluster/batch-systems.md docs/cluster/failures.md docs/cluster/launching.md
 nobase_dist_doc_DATA += docs/cluster/monitoring.md docs/cluster/resources.md docs/cluster/troubleshooting.md
 nobase_dist_doc_DATA += docs/commands/each.md docs/commands/python.md docs/commands/queue.md docs/commands/streaming.md
