@@ -19,16 +19,24 @@ nobase_dist_doc_DATA += docs/internals/sizing.md docs/internals/testing.md docs/
 nobase_dist_doc_DATA += docs/kernels/batches.md docs/kernels/costly.md docs/kernels/debugging.md docs/kernels/kernels.md
 nobase_dist_doc_DATA += docs/kernels/languages.md docs/kernels/numerics.md docs/kernels/own-formats.md
 nobase_dist_doc_DATA += docs/kernels/programs.md docs/kernels/recipes.md docs/kernels/typed-data.md
-nobase_dist_doc_DATA += docs/reference/array-rules.md docs/reference/command-rules.md docs/reference/compatibility.md
+nobase_dist_doc_DATA += docs/reference/array-rules.md docs/reference/c-interface.md docs/reference/command-rules.md
+nobase_dist_doc_DATA += docs/reference/commands.md docs/reference/compatibility.md docs/reference/defaults.md
 nobase_dist_doc_DATA += docs/reference/environment.md docs/reference/events.md docs/reference/file-rules.md
 nobase_dist_doc_DATA += docs/reference/kernel-rules.md docs/reference/performance.md docs/reference/python-rules.md
 nobase_dist_doc_DATA += docs/reference/queue-rules.md docs/reference/warnings.md
 nobase_dist_doc_DATA += docs/tools/collapse.md docs/tools/group.md docs/tools/join.md docs/tools/rows.md docs/tools/sort.md
 
-warnings-page: trireme$(EXEEXT)
-	{ sed '/^<!-- written by/q' $(srcdir)/docs/reference/warnings.md && ./trireme help warnings; } >warnings.new
-	mv warnings.new $(srcdir)/docs/reference/warnings.md
-.PHONY: warnings-page
+# The pages that are generated. They are in the repository, so that the manual can be read without a build.
+write_reference = $(PYTHON) $(srcdir)/docs/site/write_reference.py
+reference: trireme$(EXEEXT)
+	{ sed '/^<!-- written by/q' $(srcdir)/docs/reference/warnings.md && ./trireme help warnings; } >page.new
+	mv page.new $(srcdir)/docs/reference/warnings.md
+	$(write_reference) commands ./trireme >page.new
+	mv page.new $(srcdir)/docs/reference/commands.md
+	$(write_reference) c-interface $(srcdir)/jobs/trireme.h >page.new
+	mv page.new $(srcdir)/docs/reference/c-interface.md
+EXTRA_DIST += docs/site/write_reference.py
+.PHONY: reference
 
 # The sources that the pages link to, besides those of examples/. The tools' lists of sources overlap, and
 # install(1) refuses a file that is named twice, hence the patterns. kernels/stream compiles only within the tree.

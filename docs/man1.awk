@@ -67,7 +67,7 @@ function line_of(line) {
         flush_text()
         line = substr(line, 3)
         name = line
-        sub(/  .*/, "", name)
+        sub(/  .*| [A-Z][a-z].*/, "", name)
         print ".TP\n" mark(name)
         text = substr(line, length(name) + 1)
         sub(/^ */, "", text)

@@ -1,5 +1,5 @@
 /* The names of Trireme's own warnings (warnings.h). Scripts give them to --allow, so a name stays for ever.
- * `make warnings-page` writes the table into docs/reference/warnings.md. */
+ * `make reference` writes the table into docs/reference/warnings.md. */
 #ifndef TRM_JOBS_MODEL_WARNING_NAMES_H
 #define TRM_JOBS_MODEL_WARNING_NAMES_H
 

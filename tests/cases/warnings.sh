@@ -190,7 +190,7 @@ case_strict_doubts_a_result_without_a_list() {
 
 case_the_sources_and_the_page_have_the_names_of_the_table() {
     trireme help warnings >table
-    sed '1,/^<!-- written by/d' "$srcdir/docs/reference/warnings.md" | cmp -s - table || wrong 'run `make warnings-page`'
+    sed '1,/^<!-- written by/d' "$srcdir/docs/reference/warnings.md" | cmp -s - table || wrong 'run `make reference`'
     prints '' python3 "$srcdir/tests/cases/warning_names.py" "$srcdir" table
 }
 

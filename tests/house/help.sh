@@ -59,9 +59,33 @@ check 'each option that a command reads is in a help' is_listed
 functions() {
     sed -n '/Behind the macros/q; s/^TRM_API.* \**\(trm_[a-z0-9_]*\)(.*/\1/p' "$srcdir/jobs/trireme.h" | while read -r function; do
         grep -q "$function(" docs/trireme.h.3 || echo "trireme.h(3) does not have $function"
+        grep -q "$function(" "$srcdir/docs/reference/c-interface.md" || echo "the reference does not have $function"
     done
 }
 check 'each function is in the manual' functions
+
+is_current() { # PAGE SOURCE
+    python3 "$srcdir/docs/site/write_reference.py" "$@" | cmp -s - "$srcdir/docs/reference/$1.md" || echo 'run `make reference`'
+}
+check 'the reference of commands is current' is_current commands ./trireme
+check 'the reference of the C interface is current' is_current c-interface "$srcdir/jobs/trireme.h"
+
+in_reference() {
+    for command in $commands; do
+        sed -n "/^## trireme $command\$/,/^## /p" "$srcdir/docs/reference/commands.md" >"$work/section"
+        for option in $(options "$command"); do grep -q -e "$option\b" "$work/section" || echo "$command lacks $option"; done
+    done
+}
+check 'each option is in the reference' in_reference
+
+defaults() {
+    sed -n 's/.*| `\([^`]*\)`[^|]*| `\(--[a-z-]*\)` |$/\2 \1/p' "$srcdir/docs/reference/defaults.md" >"$work/defaults"
+    [ -s "$work/defaults" ] || echo 'the table has no defaults'
+    while read -r option value; do
+        grep -m 1 -e "^- .$option " "$srcdir/docs/reference/commands.md" | grep -qF "[$value\\]" || echo "$option is not $value"
+    done <"$work/defaults"
+}
+check 'the table of defaults agrees with the help' defaults
 
 for page in docs/*.[13]; do
     ! command -v mandoc >/dev/null || check "$page: mandoc" mandoc -T lint -W warning "$page"
