@@ -38,6 +38,13 @@ reference: trireme$(EXEEXT)
 EXTRA_DIST += docs/site/write_reference.py
 .PHONY: reference
 
+MKDOCS = mkdocs
+site:
+	@command -v $(MKDOCS) >/dev/null || { echo 'make site needs MkDocs 1.6 and its theme Material: see docs/install.md'; exit 1; }
+	PYTHONDONTWRITEBYTECODE=1 NO_MKDOCS_2_WARNING=1 $(MKDOCS) build --strict -f $(srcdir)/docs/site/mkdocs.yml -d "$(abs_builddir)/site"
+EXTRA_DIST += docs/site/mkdocs.yml docs/site/hooks.py docs/site/questions.js
+.PHONY: site
+
 # The sources that the pages link to, besides those of examples/. The tools' lists of sources overlap, and
 # install(1) refuses a file that is named twice, hence the patterns. kernels/stream compiles only within the tree.
 nobase_dist_doc_DATA += jobs/trireme.h jobs/trireme_format.h

@@ -60,4 +60,4 @@ deb: all
 CLEANFILES += trireme_$(VERSION)_*.deb
 
 clean-local:
-	rm -rf deb.tmp portable.tmp $(portable)
+	rm -rf deb.tmp portable.tmp $(portable) site

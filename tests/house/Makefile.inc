@@ -19,3 +19,4 @@ dist_check_SCRIPTS += tests/house/libraries.sh
 all_tests += tests/house/libraries.sh
 dist_check_SCRIPTS += tests/house/stages.sh
 all_tests += tests/house/stages.sh
+EXTRA_DIST += tests/house/site_search.py
