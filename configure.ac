@@ -16,6 +16,7 @@ LT_INIT([disable-static dlopen])
 PKG_PROG_PKG_CONFIG([0.29])
 PKG_INSTALLDIR
 AC_SYS_LARGEFILE
+AM_CONDITIONAL([CROSS_COMPILING], [test "x$cross_compiling" = xyes])
 AC_CONFIG_FILES([Makefile])
 AS_CASE([$prefix], [*' '*], [
   AC_MSG_ERROR([libtool cannot install into a path that contains a space: install to another prefix and then move the tree])])

@@ -66,10 +66,20 @@ command_pages += docs/trireme-describe.1
 man_MANS = $(command_pages) docs/trireme.h.3
 CLEANFILES += $(man_MANS)
 EXTRA_DIST += docs/man1.awk docs/man3.awk
+if CROSS_COMPILING
+# The program cannot run here, so the pages come from the tarball. A clone has only a hint.
+$(command_pages):
+	@$(MKDIR_P) docs
+	$(AM_V_GEN)cat $(srcdir)/docs/man/$(@F) >$@ 2>/dev/null || printf '.TH TRIREME 1\nRun the command with --help.\n' >$@
+else
 $(command_pages): trireme$(EXEEXT) docs/man1.awk
 	@$(MKDIR_P) docs
 	$(AM_V_GEN)command=`basename $@ .1 | sed 's/trireme-*//'` && $(AWK) -v program=./trireme -v command=$$command \
 	    -v date=`date -r $(srcdir)/cli/args/help.c +%F` -f $(srcdir)/docs/man1.awk >$@.new && mv $@.new $@
+endif
+dist-hook: $(man_MANS)
+	$(MKDIR_P) $(distdir)/docs/man
+	cp $(man_MANS) $(distdir)/docs/man
 docs/trireme.h.3: jobs/trireme.h docs/man3.awk
 	@$(MKDIR_P) docs
 	$(AM_V_GEN)$(AWK) -v date=`date -r $(srcdir)/jobs/trireme.h +%F` -f $(srcdir)/docs/man3.awk $(srcdir)/jobs/trireme.h >$@.new && mv $@.new $@
