@@ -111,6 +111,7 @@ run_readme() {
     for step in step-*; do as_user timeout 300 sh -e "$step"; done
     [ "$prefix" = /usr ] || PYTHONPATH=$(echo "$prefix"/lib/python3*/*-packages)
     as_user env PYTHONPATH="${PYTHONPATH:-}" "${TRM_PYTHON:-/usr/bin/python3}" -c 'import trireme; assert trireme.map(abs, [-1]) == [1]'
+    as_user trireme run wordcount data -o frequencies
     cat data/* | LC_ALL=C tr -cs '[:alnum:]' '\n' | grep -cx the >want
     awk '$1 == "the" { print $2 }' frequencies/part-* | cmp - want
 }

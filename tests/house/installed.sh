@@ -244,7 +244,7 @@ moved() {
         ! "$python" -c 'import cloudpickle' 2>/dev/null ||
             ok "moved: the Python package, which finds the command beside it" sh -c \
                 "eval \"\$(MODULEPATH='$modules' modulecmd sh load trireme)\" &&
-                PATH='$PATH' '$python' '$words/squares.py' | grep -xF '[0, 1, 4, 9, 16]'"
+                PATH='$PATH' '$python' -c 'import trireme; print(trireme.map(abs, [-4]))' | grep -xF '[4]'"
     fi
 
     # Another version beside it, with other kernels, in whatever order they are on the PATH.
