@@ -16,6 +16,7 @@
 
 #define LOCK_AGAIN_MS 500u
 #define ANNOUNCE_MS 100u /* interval of LEADS messages to unregistered ranks */
+#define SAY_END_MS 2000u /* the last message waits this long for the clean-up */
 
 struct trm_leader {
     const trm_spec *spec;
@@ -30,7 +31,7 @@ struct trm_leader {
     uint64_t lock_ns;        /* time of the next attempt to take the lock */
     uint64_t greet_until_ns; /* registration deadline; 0: no HELLO yet */
     uint64_t none_ns;        /* deadline for the first usable rank; 0: not set yet */
-    uint64_t announce_ns;
+    uint64_t announce_ns, say_end_ns;
     bool submitted, failed, said_end, forgot;
     trm_master *master;
     trm_progress_view view;
@@ -320,6 +321,19 @@ static void say_end(trm_leader *self)
                          self->spec);
 }
 
+/* The launcher ends mpirun a few seconds after any rank knows the result. The clean-up may take longer, as on
+ * NFS 4 if a dead host has written the checkpoint. */
+static void say_end_in_time(trm_leader *self, uint64_t now_ns, uint64_t *wake_ns)
+{
+    if (!self->say_end_ns)
+        self->say_end_ns = now_ns + SAY_END_MS * TRM_NS_PER_MS;
+    bool has_ended = trm_master_ended(self->master, &self->end);
+    if (has_ended || now_ns >= self->say_end_ns)
+        say_end(self);
+    else if (self->say_end_ns < *wake_ns)
+        *wake_ns = self->say_end_ns;
+}
+
 /* Keeps trying to take the output lock, which shows other processes that the job is running. The coordinator
  * holds it as long as it lives. */
 static void hold_lock(trm_leader *self, uint64_t now_ns)
@@ -352,8 +366,8 @@ bool trm_leader_step(trm_leader *self, uint64_t now_ns, uint64_t wall_ms, uint64
         trm_master_progress(self->master, &progress);
         trm_progress_show(&self->view, &progress, now_ns);
     }
-    if (!self->said_end && trm_master_ended(self->master, &self->end))
-        say_end(self);
+    if (!self->said_end && trm_master_is_over(self->master))
+        say_end_in_time(self, now_ns, wake_ns);
     return any;
 }
 
@@ -414,8 +428,8 @@ bool trm_leader_is_over(const trm_leader *self)
 
 bool trm_leader_ended(const trm_leader *self, trm_end *end)
 {
-    if (!self->said_end && !self->failed)
-        return false;
+    if (!self->failed)
+        return self->said_end && trm_master_ended(self->master, end);
     *end = self->end;
     return true;
 }

@@ -137,7 +137,7 @@ void trm_master_rank_dead(trm_master *self, uint32_t rank);
 /* Ends the job as interrupted, resumable: everything is flushed, END is sent. */
 void trm_master_interrupt(trm_master *self, const char *why);
 /* Whether the job is over, its final status is durable, and every live worker has sent BYE (or the wait has
- * timed out). */
+ * timed out). Sets `end` as soon as trm_master_is_over(). */
 bool trm_master_ended(const trm_master *self, trm_end *end);
 
 /* Returns only trm_progress.phase, which is cheaper than trm_master_progress. */

@@ -205,8 +205,7 @@ void trm_master_flush_step(trm_master *self, uint64_t *wake_ns)
 
 bool trm_master_ended(const trm_master *self, trm_end *end)
 {
-    if (self->turn.life != TRM_LIFE_ENDED)
-        return false;
-    *end = self->end;
-    return true;
+    if (self->turn.life >= TRM_LIFE_END)
+        *end = self->end;
+    return self->turn.life == TRM_LIFE_ENDED;
 }

@@ -68,6 +68,10 @@ name="the leader's log hangs"
 hangs_midway leader "$work/out/.trireme/log" -n 3
 ends 0 && says "no longer keeps a copy of the job's log: .*has not answered" && is_right
 
+name='the clean-up hangs after the job is done'
+hangs_midway leader "$work/out/.trireme/trireme.tasks" -n 3
+ends 0 && says 'done in' && is_right
+
 name='scratch hangs for the only rank'
 hangs_midway '*' "$work/scratch/trireme-" -n 1
 ends 5 && says "error: .*has not answered '[a-z ]+ $work/scratch/" && resumes
