@@ -75,7 +75,7 @@ static const char *other_compression(const uint8_t *head, size_t len)
     static const struct {
         const char *name;
         uint8_t bytes;
-        char magic[10];
+        char magic[11];
     } kinds[] = {
         {"zip", 4, "PK\3\4"},       {"lz4", 4, "\x04\x22\x4d\x18"},       {"lzop", 9, "\x89LZO\0\r\n\x1a\n"},
         {"lzip", 5, "LZIP\1"},      {"compress", 3, "\x1f\x9d\x90"},      {"7z", 6, "7z\xbc\xaf\x27\x1c"},

@@ -117,5 +117,6 @@ void trm_err_wrap(trm_err *err, const char *format, ...)
     vsnprintf(err->text, sizeof err->text, format, args);
     va_end(args);
     size_t len = strlen(err->text);
-    snprintf(err->text + len, sizeof err->text - len, ": %s", inner.text);
+    snprintf(err->text + len, sizeof err->text - len, ": %.*s", (int)(sizeof inner.text - sizeof ": "),
+             inner.text);
 }

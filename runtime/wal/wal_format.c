@@ -6,7 +6,7 @@
 #include <assert.h>
 #include <string.h>
 
-static const char segment_magic[8] = "trm-wal\n";
+static const char segment_magic[8] = {'t', 'r', 'm', '-', 'w', 'a', 'l', '\n'};
 static const char snapshot_magic[8] = {'t', 'r', 'm', '-', 's', 'n', 'a', 'p'};
 
 void wal_header_encode(wal_header *header, uint8_t out[TRM_WAL_BLOCK_BYTES])

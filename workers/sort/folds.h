@@ -6,6 +6,8 @@
 #include "jobs/model/row.h"
 #include "runtime/base/bytes.h"
 
+#include <assert.h>
+
 #define TRM_FOLD_NUMBERS_MAX (TRM_FOLD_BYTES_MAX / 8) /* of a fold that is not wide */
 
 typedef enum trm_fold_op {
@@ -145,6 +147,7 @@ __attribute__((always_inline)) static inline void trm_fold_into(const trm_fold *
 /* The same for a row of one number. */
 static inline uint64_t trm_fold_one(const trm_fold *self, uint64_t into, uint64_t value)
 {
+    assert(self->bytes <= sizeof into);
     trm_fold_into(self, &into, &value);
     return into;
 }
