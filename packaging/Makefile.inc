@@ -59,5 +59,14 @@ deb: all
 .PHONY: deb
 CLEANFILES += trireme_$(VERSION)_*.deb
 
+# `make conda`: a channel in the directory conda, with a package for each MPI.
+# rattler-build would take an earlier tarball of the same name from its cache.
+EXTRA_DIST += packaging/conda/recipe.yaml packaging/conda/variants.yaml
+conda: dist
+	rm -rf conda/src_cache
+	TRIREME_VERSION=$(VERSION) TRIREME_TARBALL="$(abs_builddir)/$(distdir).tar.xz" MAKEFLAGS= rattler-build build \
+	    --recipe $(srcdir)/packaging/conda --channel conda-forge --output-dir conda $(CONDA_FLAGS)
+.PHONY: conda
+
 clean-local:
-	rm -rf deb.tmp portable.tmp $(portable) site
+	rm -rf deb.tmp portable.tmp $(portable) site conda

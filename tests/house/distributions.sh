@@ -1,7 +1,7 @@
 #!/bin/sh
 # Each way of getting Trireme gives one that runs the README's commands, away from the checkout: the Debian package,
 # the tarball, a clone, and a build with the oldest supported tools. All but the package take a whole build, so this
-# runs only with TRM_TEST_FULL. Arguments name the ways to try; the default is all.
+# runs only with TRM_TEST_FULL. Arguments name the ways to try; the default is all but conda_openmpi and conda_mpich.
 # Root installs the package with apt, over a private copy of the system, and runs the commands as nobody.
 # shellcheck disable=SC2317 # the ways are called by name
 set -u
@@ -96,6 +96,19 @@ from_old_tools() {
     ln -s "$old/bin/mpirun" "$prefix/bin"
 }
 
+# from_conda MPI
+from_conda() {
+    needs micromamba
+    micromamba create -y -q -p "$PWD/builder" -c conda-forge rattler-build=0.63 ||
+        { echo 'conda-forge cannot be reached'; exit "$SKIPPED"; }
+    PATH=$PATH:$PWD/builder/bin make -C "$build" conda CONDA_FLAGS="--variant mpi=$1"
+    mv "$build/conda" channel
+    micromamba create -y -q -p "$prefix" -c "$PWD/channel" -c conda-forge "trireme=*=mpi_$1*"
+    TRM_PYTHON=$prefix/bin/python
+}
+from_conda_openmpi() { from_conda openmpi; }
+from_conda_mpich() { from_conda mpich; }
+
 run_readme() {
     mkdir job job/data
     cd job
@@ -109,7 +122,7 @@ run_readme() {
     srcdir=$PWD steps . "$top/README.md"
     [ "$(id -u)" != 0 ] || chown -R 65534 .
     for step in step-*; do as_user timeout 300 sh -e "$step"; done
-    [ "$prefix" = /usr ] || PYTHONPATH=$(echo "$prefix"/lib/python3*/*-packages)
+    [ "$prefix" = /usr ] || [ -e "$prefix/conda-meta" ] || PYTHONPATH=$(echo "$prefix"/lib/python3*/*-packages)
     as_user env PYTHONPATH="${PYTHONPATH:-}" "${TRM_PYTHON:-/usr/bin/python3}" -c 'import trireme; assert trireme.map(abs, [-1]) == [1]'
     as_user trireme run wordcount data -o frequencies
     cat data/* | LC_ALL=C tr -cs '[:alnum:]' '\n' | grep -cx the >want

@@ -1,0 +1,6 @@
+mpi: [openmpi, mpich]
+python: ["3.13"]
+c_compiler_version: ["16"]
+cxx_compiler_version: ["16"]
+c_stdlib: [sysroot]
+c_stdlib_version: ["2.28"]
