@@ -159,9 +159,9 @@ about_machine() {
     echo "- $("$mpirun" --version | head -n 1); $(sort --version | head -n 1);" \
         "$(mawk -W version 2>/dev/null | head -n 1)"
     echo "- compiled by $(${CC:-gcc} --version | head -n 1)"
-    echo "- trireme $(cd "$source" && git describe --always --dirty 2>/dev/null || echo of a release);" \
+    echo "- $("$trireme" version | sed 's/ (.*//; q'), $(date +%F);" \
         "load before the start: $(cut -d ' ' -f 1-3 /proc/loadavg)"
-    echo "- medians of $runs runs; in brackets the fastest and the slowest"
+    echo "- medians of $runs runs; most inputs have $(mega "$(in_bytes "$bytes")") MB"
     echo
 }
 
@@ -403,6 +403,8 @@ section_hosts() {
     echo
     "$here/tests/bench/bench_master" setup || die "the simulation failed"
     "$here/tests/bench/bench_master" round || die "the simulation failed"
+    printf '\n## The cost of the master\n\n'
+    "$here/tests/bench/bench_master" reduce 1000000 || die "the simulation failed"
     echo
     echo "## Sorting 10 TB, computed"
     echo

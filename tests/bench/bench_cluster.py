@@ -45,8 +45,8 @@ def say(text):
     print(f"  {text}", file=sys.stderr, flush=True)
 
 
-def row(what, measured, target):
-    print(f"| {what} | {measured} | {target} |", flush=True)
+def row(what, measured):
+    print(f"| {what} | {measured} |", flush=True)
 
 
 def summary(values, digits=1):
@@ -145,11 +145,11 @@ def losses():
             say(f"loss {trial + 1} of {LOSSES}: {survived[-1]}")
         except Failure as failure:
             say(f"loss {trial + 1} of {LOSSES}: {failure}")
-    row("loops that survive a host lost in a random round", f"{len(survived)} of {LOSSES}", "all")
+    row("loops that survive a host lost in a random round", f"{len(survived)} of {LOSSES}")
     row("seconds until a lost host's work runs elsewhere",
-        summary(loss.elsewhere_seconds for loss in survived if not loss.of_leader), 3)
-    row("the same for the leader's host", summary(loss.elsewhere_seconds for loss in survived if loss.of_leader), 4)
-    row("seconds from the end of such a job to the exit", summary(loss.exit_seconds for loss in survived), 1)
+        summary(loss.elsewhere_seconds for loss in survived if not loss.of_leader))
+    row("the same for the leader's host", summary(loss.elsewhere_seconds for loss in survived if loss.of_leader))
+    row("seconds from the end of such a job to the exit", summary(loss.exit_seconds for loss in survived))
     if len(survived) < LOSSES:
         raise Failure("not all loops survived")
 
@@ -183,7 +183,7 @@ def stop_by_signal():
 def stops():
     for how, stop in ("`--time-left 30s`", stop_at_limit), ("SIGTERM", stop_by_signal):
         row(f"rounds repeated after a clean stop and empty scratch: {how}",
-            summary((stop() for _ in range(RUNS)), 0), "at most 1")
+            summary((stop() for _ in range(RUNS)), 0))
 
 
 def run_pagerank(graph, setting):
@@ -211,7 +211,7 @@ def checkpoints():
         raise Failure("pagerank's results differ")
     row(f"cost of checkpoints in an undisturbed loop: `pagerank`, {LINKS:,} links, {PAGERANK_ROUNDS} rounds",
         f"{median(on) / median(off) - 1:.1%}: {summary(on)} s with {median(saved):.0f} checkpoints, "
-        f"{summary(off)} s with `--checkpoints off`", "at most 5%")
+        f"{summary(off)} s with `--checkpoints off`")
 
 
 def lose_rank(options):
@@ -231,7 +231,7 @@ def waves():
                           ("the same with `--partitions 7`, which leaves a spare rank", ["--partitions", "7"])):
         runs = [lose_rank(options) for _ in range(RUNS)]
         ratios = summary((after / before for before, after in runs), 2)
-        row(what, f"{ratios}; before, {median(before for before, _ in runs):.2f} s", 1.3)
+        row(what, f"{ratios}; before, {median(before for before, _ in runs):.2f} s")
 
 
 def link():
@@ -249,7 +249,7 @@ def link():
             raise Failure("the sort did not fill the link")
     row(f"leader changes on a full, slow link: `sort`, {LINK_MBIT} Mbit/s",
         f"{changes} in {status['network_full_ms'] / 1000:.0f} s of a full link; {silences} ranks taken for silent, "
-        f"{status['outputs_lost']} outputs for lost", 0)
+        f"{status['outputs_lost']} outputs for lost")
 
 
 def main():
@@ -263,8 +263,8 @@ def main():
     print("Four hosts made of network namespaces, with two executors and private scratch each; mpirun runs on a fifth.",
           "Unless a row names a job, it is tests/bench/kernel_timed_loop.c, whose tasks sleep.",
           "Medians, with the range.\n")
-    row("", "measured", "target")
-    row("---", "---", "---")
+    row("", "measured")
+    row("---", "---")
     failed = False
     for name in names:
         try:

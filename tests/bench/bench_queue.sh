@@ -79,8 +79,12 @@ run_short_served() (
 
 beside_xargs() {
     in_turn short_xargs short_each short_served
-    echo "$short_commands short commands, as a share of the $(median short_xargs) s of \`xargs -P\` (target 0.95):" \
-        "\`each\` $(ratio short_xargs short_each), \`submit\` and \`serve\` $(ratio short_xargs short_served)."
+    printf '## Short commands\n\n| workload | Trireme s | fastest peer | s | ratio |\n| --- | --- | --- | --- | --- |\n'
+    for way in 'each in a farm' 'served in a queue'; do
+        name=short_${way%% *}
+        echo "| $short_commands short commands ${way#* } | $(median "$name") | xargs | $(median short_xargs) | **$(ratio short_xargs "$name")** |"
+    done
+    echo
 }
 
 # Each submission has its own variables and key, which is the most files that one can have.
@@ -94,24 +98,23 @@ queue_old_age() (
     begin=$(now)
     "$trireme" clean >/dev/null || exit
     took=$(calc "$(now) - $begin" '%.1f')
-    echo "After $1 submissions, a queue has $before files and folders. \`trireme clean\` takes $took s," \
-        "and leaves $(find "$TRIREME_QUEUE" | wc -l) (target 100) with $(du -sk "$TRIREME_QUEUE" | cut -f1) KiB."
+    echo "- After $1 submissions, a queue has $before files and folders. \`trireme clean\` takes $took s," \
+        "and leaves $(find "$TRIREME_QUEUE" | wc -l) with $(du -sk "$TRIREME_QUEUE" | cut -f1) KiB."
 )
 
 section_queue() {
     live_delay || die "serve failed"
     queue_latency
     in_turn make steps served
+    beside_xargs
     echo "## A queue"
     echo
-    echo "From \`submit\` to the start on idle cores: $(median latency) s ($(spread latency))."
-    echo "Three dependent steps of 0.2 s for each of $samples samples, submitted and then served: $(median steps) s," \
+    echo "- On idle cores, a submitted command starts after $(median latency) s ($(spread latency))."
+    echo "- Three dependent steps of 0.2 s for each of $samples samples, submitted and then served: $(median steps) s," \
         "$(ratio make steps) of the time of \`make -j\`. With \`serve\` started first: $(median served) s, $(ratio make served)."
-    beside_xargs
-    echo "A running command's output appears on its host after $(median live) s, and at most $(sort -n "$dir/times/live" | tail -n 1) s" \
-        "(target 5 s). An NFS client sends it to others every 4 s."
+    echo "- A running command's output appears on its host after $(median live) s, and at most $(sort -n "$dir/times/live" | tail -n 1) s."
     queue_old_age 10000 || die "the old queue failed"
-    echo
+    printf '\n## Queues, simulated\n\n'
     TMPDIR=/dev/shm "$builddir/tests/bench/bench_dealer" || die "bench_dealer failed"
     echo
 }

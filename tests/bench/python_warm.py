@@ -148,6 +148,7 @@ def compare(runs):
     tools += ["mpi4py.futures.MPIPoolExecutor"] * bool(importlib.util.find_spec("mpi4py"))
     rounds = [[run(tool) for tool in tools] for _ in range(runs)]
     names = [tools[0], *(tool.rpartition(".")[2] for tool in tools[1:])]
+    print("## Python, with running workers\n")
     print("| warm, ms: elapsed (CPU) |", " | ".join(names), f"| elapsed over {names[-1]} | CPU over {names[1]} |")
     print("| --- " * (len(tools) + 3) + "|")
     for title in rounds[0][0]:

@@ -233,7 +233,10 @@ def main():
             problems.append(f"{name} failed: {why}")
         finally:
             shutil.rmtree(WORK, ignore_errors=True)
-    table(["workload", "measure", "Trireme", "plain MPI", "ratio", "baseline", "ratio"], rows)
+    head = ["workload", "measure", "Trireme", "plain MPI", "ratio"]
+    if setting("BENCH_BASELINE", ""):
+        head += ["baseline", "ratio"]
+    table(head, [row[:len(head)] for row in rows])
     for note in [f"times are medians of {RUNS} runs, but single runs with 128 executors", *skipped, *problems]:
         print("- " + note)
     return 1 if problems else 0
