@@ -330,5 +330,10 @@ int main(void)
     FIELD(trm_file_format, pick);
     VALUE(TRM_COLUMN_LIST);
 #endif
+#if RELEASE >= 500
+    FIELD(trm_source, task_records);
+    FIELD(trm_job, dense);
+    FIELD(trm_choice, began_before_0_5);
+#endif
     return 0;
 }

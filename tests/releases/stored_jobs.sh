@@ -75,6 +75,8 @@ is_restored() {
     ! grep -q 'cannot restore\|starting again' "$work/err" && is_undisturbed "$@"
 }
 
+is_saved() { again "$1" "$2" && why='it has another state' && [ "$(parts "$1")" = stored ]; }
+
 # A farm's tasks start again, and find their commands' results.
 is_continued() {
     if [ -e "$1.each" ]; then
