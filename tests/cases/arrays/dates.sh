@@ -99,6 +99,10 @@ case_collapse_writes_dates() {
     netcdf b.nc nc3 'dimensions: time = 1; variables: double time(time), v(time);
         time:units = "days since 2001-01-01"; time:calendar = "360_day"; data: time = 59.5; v = 1;'
     prints 'time,max_v\n2001-02-30 12:00:00,1\n' collapse -p over=none -p max=v -p dates b.nc
+    netcdf c.nc nc3 'dimensions: time = 1; variables: double time(time), v(time);
+        time:units = "months since 2001-01-01"; data: time = 2; v = 1;'
+    prints 'time,max_v\n2,1\n' collapse -p over=none -p max=v -p dates c.nc
+    says 'give no dates'
 }
 
 case_weights_multiply_and_a_fixed_field_repeats() {
