@@ -42,7 +42,7 @@ MKDOCS = mkdocs
 site:
 	@command -v $(MKDOCS) >/dev/null || { echo 'make site needs MkDocs 1.6 and its theme Material: see docs/install.md'; exit 1; }
 	PYTHONDONTWRITEBYTECODE=1 NO_MKDOCS_2_WARNING=1 $(MKDOCS) build --strict -f $(srcdir)/docs/site/mkdocs.yml -d "$(abs_builddir)/site"
-EXTRA_DIST += docs/site/mkdocs.yml docs/site/hooks.py docs/site/questions.js
+EXTRA_DIST += docs/site/mkdocs.yml docs/site/hooks.py docs/site/questions.js docs/site/wide.css
 .PHONY: site
 
 # The sources that the pages link to, besides those of examples/. The tools' lists of sources overlap, and

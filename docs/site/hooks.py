@@ -12,7 +12,7 @@ DOCS = TOP / "docs"
 OUTSIDE = "project/"  # where the site has the files from outside docs/
 TOP_PAGES = ("README.md", "NEWS.md", "CONTRIBUTING.md")
 LINK = re.compile(r"(?<=\]\()[\w./-]+(?=[#)])")
-SEARCH_WEIGHTS = {"on-a-cluster.md": 1.2, "cluster": 1.2, "reference": 0.7, "internals": 0.3, "project": 0.3}
+SEARCH_WEIGHTS = {"on-a-cluster.md": 1.2, "cluster": 1.2, "reference": 0.7, "internals": 0.1, "project": 0.1}
 
 
 def place_in_site(path: Path) -> str:
@@ -52,6 +52,11 @@ def on_page_markdown(markdown: str, page: Any, **_: Any) -> str:
         return os.path.relpath(place_in_site(target), Path(place).parent) if target.is_file() else link[0]
 
     return LINK.sub(redirected, markdown)
+
+
+def on_page_content(html: str, **_: Any) -> str:
+    """In a table, Markdown needs a backslash before a bar. MkDocs keeps it within code."""
+    return re.sub(r"<td>.*?</td>", lambda cell: cell[0].replace("\\|", "|"), html)
 
 
 def on_post_build(config: Any) -> None:

@@ -2,12 +2,14 @@
 site_name: Trireme
 docs_dir: ..
 exclude_docs: |
-  /site/
+  /site/*
+  !/site/wide.css
   /man/
   /Makefile.inc
   *.awk
 use_directory_urls: false
 validation: {omitted_files: warn, absolute_links: warn, unrecognized_links: warn, anchors: warn}
+extra_css: [site/wide.css]
 hooks: [hooks.py]
 theme:
   name: material

@@ -7,9 +7,11 @@ import re
 import subprocess
 import sys
 from pathlib import Path
+from textwrap import dedent
 from typing import Iterator
 
 NOTICE = "<!-- written by `make reference` -->"
+REPEATED_BYTES_MAX = 60  # a longer description stands only once
 
 
 def prose(text: str) -> str:
@@ -23,10 +25,6 @@ def fenced(text: str, language: str = "text") -> str:
     return f"```{language}\n{text}\n```"
 
 
-def command_lines(text: str) -> str:
-    return "<br>".join(f"`{line.strip()}`" for line in text.splitlines())
-
-
 def entries(block: str, command: str, first_seen: dict[str, str]) -> str:
     """A list of options or the like. An option whose text an earlier command has is only named."""
     lines = []
@@ -34,7 +32,7 @@ def entries(block: str, command: str, first_seen: dict[str, str]) -> str:
     for entry in re.split(r"\n(?=  \S)", block):
         name, *text = re.split(r"\s\s+| (?=[A-Z][a-z])", entry.strip(), maxsplit=1)
         owner = first_seen.setdefault(entry, command)
-        if owner != command and name.startswith("-"):
+        if owner != command and name.startswith("-") and len(entry) > REPEATED_BYTES_MAX:
             shared.setdefault(owner, []).append(f"`{name}`")
         else:
             lines.append(": ".join([f"- `{name}`", *map(prose, text)]))
@@ -49,7 +47,7 @@ def commands(trireme: str) -> Iterator[str]:
     for command in re.findall(r"^  ([a-z]+)  ", subprocess.check_output([trireme, "help"], text=True), re.M):
         usage, *blocks = subprocess.check_output([trireme, command, "--help"], text=True).rstrip().split("\n\n")
         yield f"## trireme {command}"
-        yield command_lines(usage.removeprefix("Usage:"))
+        yield fenced(dedent(usage.replace("Usage:", " " * len("Usage:"))))
         for block in blocks:
             title, *body = re.split(r"(?:^|\n)(?=  )", block, maxsplit=1)
             if not body:
@@ -57,7 +55,7 @@ def commands(trireme: str) -> Iterator[str]:
                 continue
             title = f"**{title}**" if title and "." not in title else prose(title)
             if body[0].startswith("    "):
-                yield f"{title}<br>{command_lines(body[0])}"
+                yield from [title, fenced(dedent(body[0]))]
             else:
                 yield from [title, entries(body[0], command, first_seen)]
 
@@ -66,40 +64,45 @@ def paragraphs(comment: str) -> Iterator[str]:
     for block in re.sub(r"^ \* ?", "", comment, flags=re.M).strip("\n").rstrip().split("\n\n"):
         for piece in filter(None, re.split(r"((?:^    .*\n?)+)", block, flags=re.M)):
             if piece.startswith("    "):
-                yield fenced(re.sub(r"^    ", "", piece, flags=re.M).rstrip())
+                yield fenced(dedent(piece).rstrip())
                 continue
             text, *items = re.split(r"^ - ", piece, flags=re.M)
-            yield prose(text)
+            is_heading = items and re.fullmatch(r"[\w ]+\n", text)
+            yield f"## {prose(text)}" if is_heading else prose(text)
             yield "\n".join(f"- {prose(item)}" for item in items)
 
 
-def declarations(code: str) -> str:
-    code = re.sub(r"TRM_API |\s+TRM_PRINTF\(.*?\)", "", code).strip()
-    is_prototypes = not re.search(r"[{#]|/\*", code)
-    if is_prototypes:
-        return "<br>".join(f"**`{' '.join(one.split())};`**" for one in code.split(";")[:-1])
-    return fenced(re.sub(r"\n\n+", "\n", code), "cpp")
+def declarations(code: str) -> Iterator[str]:
+    """Under a heading with their names, so that the search finds them. Macros lose their expansions."""
+    code = re.sub(r"TRM_API |\s+TRM_PRINTF\(.*?\)| *(\\\n[^\\\n]*)+", "", code).strip()
+    bare = re.sub(r"/\*.*?\*/", "", code, flags=re.S)
+    names = re.findall(r"\btrm_\w+(?=\()|(?<=^} )\w+|(?<=^#define )\w+(?=\()", bare, re.M)
+    if names:
+        yield "### " + ", ".join(names)
+    if code:
+        yield fenced(code, "cpp")
 
 
 def c_interface(header: str) -> Iterator[str]:
     yield "# The C interface"
     text = Path(header).read_text(encoding="utf-8").partition("/* ---- Behind the macros")[0]
-    text = re.sub(r"#ifndef TRIREME_H.*?#define TRM_PRINTF[^\n]*", "", text, flags=re.S)
-    for comment, code in re.findall(r"^/\* (.*?)\*/\n(.*?)(?=^/\*|\Z)", text, re.M | re.S):
+    text = re.sub(r"#ifndef TRIREME_H.*?#define TRM_PRINTF[^\n]*", "/* ---- Version and limits - */", text, flags=re.S)
+    for comment, code in re.findall(r"^/\* (.*?)\*/(\n.*?)(?=^/\*|\Z)", text, re.M | re.S):
         section = re.match(r"---- (.*?) -+", comment)
         if section:
             yield f"## {section[1]}"
             comment = comment[section.end():]
-        explanation = list(filter(None, paragraphs(comment)))
-        declared = declarations(code)
-        is_function = declared.startswith("**") and not code.startswith("\n") and not section
-        if is_function:
-            yield declared + "<br>" + "\n\n".join(explanation)
-        else:
-            yield from [*explanation, declared]
+        explained, *others = re.split(r"\n\n(?=\S)", code)
+        yield from declarations(explained)
+        yield from paragraphs(comment)
+        for other in others:
+            yield from declarations(other)
+    yield "## Other headers"
+    yield ("`trireme_test.h` is for [unit tests](../kernels/debugging.md), "
+           "and `trireme_format.h` for [your own file formats](../kernels/own-formats.md).")
 
 
 if __name__ == "__main__":
     page = {"commands": commands, "c-interface": c_interface}[sys.argv[1]](sys.argv[2])
     markdown = "\n\n".join(filter(None, [next(page), NOTICE, *page])) + "\n"
-    sys.stdout.buffer.write(markdown.replace("\n\n```", "\n```").replace("```\n\n", "```\n").encode())
+    sys.stdout.buffer.write(markdown.encode())

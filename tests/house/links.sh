@@ -21,7 +21,8 @@ check_links() {
         for (i = 1; i <= links; i++) if (from[i] == page) visit(to[i])
     }
     FNR == 1 { is_page[FILENAME]; fenced = 0 }
-    FNR == lines_max + 1 { print FILENAME ": longer than " lines_max " lines" }
+    FNR == 3 { is_generated = /^<!-- written by/ }
+    FNR == lines_max + 1 && !is_generated { print FILENAME ": longer than " lines_max " lines" }
     /^```/ { fenced = !fenced }
     fenced { next }
     /^#+ / { # GitHub makes an anchor of each heading in this way
