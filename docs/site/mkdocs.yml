@@ -14,7 +14,7 @@ hooks: [hooks.py]
 theme:
   name: material
   font: false # it would come from the network
-  features: [navigation.footer, content.code.copy]
+  features: [navigation.footer, toc.integrate, content.code.copy]
 plugins:
   - search:
       separator: '[\s\-,:;=()\[\]"`/*?]+|\.(?!\d)'

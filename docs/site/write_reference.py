@@ -76,7 +76,7 @@ def declarations(code: str) -> Iterator[str]:
     """Under a heading with their names, so that the search finds them. Macros lose their expansions."""
     code = re.sub(r"TRM_API |\s+TRM_PRINTF\(.*?\)| *(\\\n[^\\\n]*)+", "", code).strip()
     bare = re.sub(r"/\*.*?\*/", "", code, flags=re.S)
-    names = re.findall(r"\btrm_\w+(?=\()|(?<=^} )\w+|(?<=^#define )\w+(?=\()", bare, re.M)
+    names = re.findall(r"\btrm_\w+(?=\()|(?<=^} )\w+|(?<=^struct )\w+|(?<=^#define )\w+(?=\()", bare, re.M)
     if names:
         yield "### " + ", ".join(names)
     if code:

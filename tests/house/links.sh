@@ -28,7 +28,7 @@ check_links() {
     /^#+ / { # GitHub makes an anchor of each heading in this way
         anchor = tolower($0)
         sub(/^#+ /, "", anchor); gsub(/[^a-z0-9 _-]/, "", anchor); gsub(/ /, "-", anchor)
-        if ((FILENAME, anchor) in has_anchor && FILENAME != "NEWS.md") print FILENAME ":" FNR ": the heading stands twice"
+        if ((FILENAME, anchor) in has_anchor && FILENAME != "NEWS.md" && !is_generated) print FILENAME ":" FNR ": the heading stands twice"
         has_anchor[FILENAME, anchor]
     }
     {
