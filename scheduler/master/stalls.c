@@ -155,14 +155,16 @@ static bool can_others_lead(const trm_turn *turn, const trm_ranks *ranks)
     return able > voters / 2;
 }
 
-void trm_stalls_of_log(const trm_turn *turn, const trm_ranks *ranks, const trm_proposals *proposals,
-                       uint32_t from, const trm_blocked *blocked)
+void trm_stalls_of_log(const trm_turn *turn, const trm_ranks *ranks, trm_proposals *proposals, uint32_t from,
+                       const trm_blocked *blocked)
 {
-    if (turn->life >= TRM_LIFE_END ||
-        !trm_proposals_are_stuck(proposals, trm_spec_io_notice_ms(turn->config->spec)))
-        return;
     const trm_master_config *config = turn->config;
     if (config->is_voter && !config->is_voter(config->is_voter_context, from)) /* it writes no log */
+        return;
+    if (trm_turn_runs(turn)) /* a log that runs ahead shows that it hangs only if an entry awaits the disk */
+        trm_proposals_secure(proposals);
+    if (turn->life >= TRM_LIFE_END ||
+        !trm_proposals_are_stuck(proposals, trm_spec_io_notice_ms(turn->config->spec)))
         return;
     bool hands_over = can_others_lead(turn, ranks);
     if (!hands_over && !trm_proposals_are_stuck(proposals, trm_spec_io_timeout_ms(turn->config->spec)))

@@ -23,8 +23,8 @@ void trm_stalls_pulse(trm_stalls *self, uint32_t from, const trm_pulse *pulse, c
 /* Call while rank `from` reports a hung call. If the log commits nothing, other voters take over, provided
  * that enough of them are not blocked. Otherwise no election could succeed, and the job stops after
  * --io-timeout. */
-void trm_stalls_of_log(const trm_turn *turn, const trm_ranks *ranks, const trm_proposals *proposals,
-                       uint32_t from, const trm_blocked *blocked);
+void trm_stalls_of_log(const trm_turn *turn, const trm_ranks *ranks, trm_proposals *proposals, uint32_t from,
+                       const trm_blocked *blocked);
 void trm_stalls_over(trm_stalls *self, uint32_t rank); /* the rank has sent a report, or is back */
 
 #endif

@@ -21,6 +21,7 @@ typedef struct entry {
 struct trm_log_disk {
     int why_full;
     bool hung;
+    uint64_t behind_at; /* the entry that is committed, but not on disk; 0: none */
     uint64_t delay_ns;
     entry *entries; /* command number i has index i + 1 */
     size_t count, room;
@@ -70,6 +71,11 @@ void trm_log_disk_destroy(trm_log_disk *self)
     free(self->entries);
     free(self->image);
     free(self);
+}
+
+void trm_log_disk_fall_behind(trm_log_disk *self)
+{
+    self->behind_at = self->count;
 }
 
 void trm_log_disk_set_hung(trm_log_disk *self, bool hung)
@@ -194,6 +200,7 @@ static void mem_state(const trm_replog *base, trm_replog_state *out)
                               .term = self->term,
                               .proposed = self->disk->count + self->pending_count,
                               .committed = self->disk->count,
+                              .unstable = self->disk->count && self->disk->behind_at == self->disk->count,
                               .health = self->disk->full ? TRM_ENOSPACE : TRM_OK,
                               .why = self->disk->full ? "the disk is full" : "",
                               .error_number = self->disk->why_full};

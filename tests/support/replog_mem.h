@@ -19,6 +19,8 @@ void trm_log_disk_set_full(trm_log_disk *self, bool full);
 void trm_log_disk_exceed_quota(trm_log_disk *self);
 /* Nothing is committed while it hangs. */
 void trm_log_disk_set_hung(trm_log_disk *self, bool hung);
+/* The last entry counts as unstable until another is committed. */
+void trm_log_disk_fall_behind(trm_log_disk *self);
 /* Commands that are proposed from now on take this much longer. */
 void trm_log_disk_set_delay(trm_log_disk *self, uint64_t delay_ns);
 /* Command number `at`, from 0, of those that were taken; false: there are fewer. */

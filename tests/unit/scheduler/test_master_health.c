@@ -675,6 +675,19 @@ static void the_job_stops_when_a_hung_call_holds_up_the_log(void **state)
     assert_end(TRM_EXIT_LAUNCH, "log cannot be written: rank 1 on host1: a call hangs");
 }
 
+static void a_log_that_has_run_ahead_is_stuck_only_if_its_disk_hangs(void **state)
+{
+    for (int hangs = 0; hangs < 2; hangs++) {
+        START("11", .tasks = 9);
+        run_ms(5000);
+        trm_log_disk_fall_behind(w->disk);
+        trm_log_disk_set_hung(w->disk, hangs);
+        block(1, UINT32_MAX);
+        run_ms(TRM_IO_TIMEOUT_MS_DEFAULT + 3000);
+        assert_int_equal(is_over(), hangs);
+    }
+}
+
 static bool is_below_three(void *context, uint32_t rank)
 {
     return rank < 3;
@@ -881,6 +894,7 @@ int main(void)
         cmocka_unit_test(the_job_stops_when_a_task_has_hung_too_often),
         cmocka_unit_test(a_mute_rank_that_is_blocked_is_excluded_once),
         cmocka_unit_test(the_job_stops_when_a_hung_call_holds_up_the_log),
+        cmocka_unit_test(a_log_that_has_run_ahead_is_stuck_only_if_its_disk_hangs),
         cmocka_unit_test(only_a_voter_is_blamed_for_a_log_that_hangs),
         cmocka_unit_test(healthy_voters_take_over_from_a_leader_whose_log_hangs),
         cmocka_unit_test(the_last_attempt_waits_for_a_busy_rank_elsewhere),
