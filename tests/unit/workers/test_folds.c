@@ -197,7 +197,8 @@ static void outside_of_a_fold_they_end_the_process(void **state)
     assert_true(WIFSIGNALED(status) && WTERMSIG(status) == SIGABRT);
     assert_true(read(words[0], said, sizeof said - 1) > 0);
     close(words[0]);
-    assert_string_equal(said, "trireme: the kernel called trm_sum, trm_min or trm_max outside of a fold\n");
+    said[strcspn(said, "\n")] = 0; /* an emulator adds a line */
+    assert_string_equal(said, "trireme: the kernel called trm_sum, trm_min or trm_max outside of a fold");
 }
 
 static void a_long_row_gives_the_bits_of_its_single_numbers(void **state)

@@ -21,7 +21,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/time.h>
+#include <sys/mman.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -534,11 +534,13 @@ static void on_alarm(int number)
     emit_late(NULL);
 }
 
-static int emit_soon(trm_task *task, const trm_record *record)
+static pid_t *emitter; /* shared with the executor */
+
+static int emit_on_alarm(trm_task *task, const trm_record *record)
 {
-    struct itimerval soon = {.it_value = {.tv_usec = 1000}};
     escaped = task;
-    return signal(SIGALRM, on_alarm) == SIG_ERR || setitimer(ITIMER_REAL, &soon, NULL);
+    *emitter = getpid();
+    return signal(SIGALRM, on_alarm) == SIG_ERR;
 }
 
 static int emit_from_thread(trm_task *task, const trm_record *record)
@@ -624,19 +626,21 @@ static void emitting_after_the_end_is_the_end(void **state)
     naughty it;
     trm_job job = naughty_job();
     trm_pool_event event;
-    job.in[0].map = emit_soon;
+    job.in[0].map = emit_on_alarm;
+    emitter = mmap(NULL, sizeof *emitter, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    assert_true(emitter != MAP_FAILED);
     open_naughty(&it, &job, true);
-    whole_job_order(&it.job, TRM_STAGE_MAP, 0); /* it may have happened within the attempt */
-    if (!it.job.died) {
-        assert_int_equal(it.job.status, TRM_OK);
-        assert_int_equal(pool_wait(it.job.pool, &event), TRM_OK);
-        assert_int_equal(event.kind, TRM_POOL_DIED);
-        assert_false(event.running);
-        assert_non_null(strstr(event.last_words, "the kernel emitted after its task ended"));
-        assert_int_equal(pool_wait(it.job.pool, &event), TRM_OK);
-        assert_int_equal(event.kind, TRM_POOL_READY);
-    }
+    assert_int_equal(whole_job_order(&it.job, TRM_STAGE_MAP, 0), TRM_OK);
+    assert_true(*emitter > 0);
+    assert_int_equal(kill(*emitter, SIGALRM), 0);
+    assert_int_equal(pool_wait(it.job.pool, &event), TRM_OK);
+    assert_int_equal(event.kind, TRM_POOL_DIED);
+    assert_false(event.running);
+    assert_non_null(strstr(event.last_words, "the kernel emitted after its task ended"));
+    assert_int_equal(pool_wait(it.job.pool, &event), TRM_OK);
+    assert_int_equal(event.kind, TRM_POOL_READY);
     close_naughty(&it);
+    munmap(emitter, sizeof *emitter);
 }
 
 /* An executor that is killed while it merges cannot remove what it has written on the way. */
