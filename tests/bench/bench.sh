@@ -154,14 +154,16 @@ about_machine() {
     echo "## Machine"
     echo
     echo "- $(sed -n 's/^model name[^:]*: //p' /proc/cpuinfo | head -n 1), $(nproc) cores," \
-        "$(free -g | awk '/^Mem/ { print $2 }') GiB of memory, Linux $(uname -r)"
-    echo "- inputs and outputs on $(stat -f -c %T "$dir"), inputs in the page cache"
+        "$(free -g | awk '/^Mem/ { print $2 }') GiB of memory, Linux $(uname -r | cut -d . -f 1,2)"
+    echo "- inputs and outputs on $(df --output=fstype "$dir" | tail -n 1), inputs in the page cache"
     echo "- $("$mpirun" --version | head -n 1); $(sort --version | head -n 1);" \
         "$(mawk -W version 2>/dev/null | head -n 1)"
     echo "- compiled by $(${CC:-gcc} --version | head -n 1)"
     echo "- $("$trireme" version | sed 's/ (.*//; q'), $(date +%F);" \
         "load before the start: $(cut -d ' ' -f 1-3 /proc/loadavg)"
     echo "- medians of $runs runs; most inputs have $(mega "$(in_bytes "$bytes")") MB"
+    settings=$(env | grep '^BENCH_[A-Z_]*=[0-9]' | sort | xargs)
+    [ -z "$settings" ] || echo "- settings: \`$settings\`"
     echo
 }
 
@@ -220,10 +222,8 @@ section_tasks() {
     echo "| $tasks tasks | $(median tasks) ($(spread tasks)) |"
     echo "| 1 task | $(median one_task) ($(spread one_task)) |"
     echo
-    echo "- $(calc "$tasks / ($(median tasks) - $(median one_task))" %.0f) tasks/s;" \
-        "$(calc "$tasks / $(median tasks)" %.0f) with the start"
-    echo "- rank 0's own process had $many KiB at most, with one task $one KiB:" \
-        "$(calc "($many - $one) * 1024 / $tasks" %.0f) bytes a task"
+    echo "- Without the start, that is $(calc "$tasks / ($(median tasks) - $(median one_task))" %.0f) tasks a second."
+    echo "- Rank 0 needs $(calc "($many - $one) * 1024 / $tasks" %.0f) bytes per task: the difference in its peak memory between the two jobs."
     echo
 }
 
@@ -340,7 +340,7 @@ section_sweep() {
         'date +%s.%N; : {}' :::: "$dir/thousand" "$dir/thousand" >"$dir/said" 2>&1 || die "the sweep failed"
     echo "## A large sweep"
     echo
-    echo "A product of a million values starts its first command after $(calc "$(cat "$dir/sweep"/part-*) - $begin") s." \
+    echo "- A farm over a million combinations of values starts its first command after $(calc "$(cat "$dir/sweep"/part-*) - $begin") s." \
         "Its processes have $(awk '{ printf "%.0f", $3 / 1024 }' "$dir/report.sweep") MiB at most."
     echo
 }
@@ -368,7 +368,7 @@ section_idle() {
     echo
     echo "4 ranks on 2 cores whose executors sleep, their own processes for $seconds s: the share of a core."
     echo
-    echo "| | % |"
+    echo "| the rank | % of a core |"
     echo "| --- | --- |"
     while read -r role pid before; do
         echo "| $role | $(calc "($(ticks "$pid") - $before) / $seconds") |"
@@ -377,17 +377,25 @@ section_idle() {
     wait "$running" || die 'the job whose ranks are idle failed'
 }
 
+shuffle_rows() {
+    script=$1
+    shift
+    builddir=$here "$source/tests/bench/bench_$script.sh" "$@" || die "the shuffle failed"
+}
 section_shuffle() {
-    echo "## The shuffle between hosts"
-    echo
-    builddir=$here "$source/tests/bench/bench_shuffle.sh" || die "the shuffle failed"
-    builddir=$here "$source/tests/bench/bench_costs.sh" || die "the shuffle failed"
+    printf '## The shuffle between hosts\n\n| | measured |\n| --- | --- |\n'
+    shuffle_rows shuffle link share auto
+    shuffle_rows costs slices cpu movers
+    printf '\n## Many partitions, uneven keys and large inputs\n\n| | measured |\n| --- | --- |\n'
+    shuffle_rows costs files
+    shuffle_rows shuffle balance plan
     echo
 }
 
 section_rdma() {
-    echo "## The shuffle over emulated RDMA"
+    printf '## The shuffle over emulated RDMA\n\n'
     "$source/scripts/cluster" bench || die "the virtual cluster failed"
+    echo
 }
 
 section_cluster() {
@@ -425,7 +433,7 @@ python_parts() {
 
 # The README's table: some rows of the other sections.
 section_headline() (
-    export BENCH_WORKLOADS=groupby,sort-csv
+    export BENCH_WORKLOADS=groupby
     section_peers
     export BENCH_PARTS=arrays BENCH_WORKLOADS=by-step
     section_formats
@@ -433,11 +441,9 @@ section_headline() (
     section_formats
     BENCH_WORKLOADS=grep-word
     section_shapes
-    BENCH_WORKLOADS=kmeans,logistic,sort,wordcount
+    BENCH_WORKLOADS=logistic,sort,wordcount
     section_mpi
     beside_xargs
-    echo
-    python_parts warm
 )
 
 section_core() {

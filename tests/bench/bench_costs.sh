@@ -26,8 +26,8 @@ section_files() {
     # shellcheck disable=SC2086
     run env $probe "$trireme" run --executors 64 --compress none --speculate off --partitions 4096 --split-size 100000 \
         terasort "$work/records"
-    echo "1000 maps, 4096 partitions, 100 MB: bytes read from scratch over the data $(ratio "$(count 2)" 100000000);" \
-        "opens $(count 1)"
+    figure "a sort of 100 MB with 1,000 maps and 4,096 partitions: bytes read from scratch over the data; files opened" \
+        "$(ratio "$(count 2)" 100000000); $(count 1)"
 }
 
 section_slices() {
@@ -36,8 +36,8 @@ section_slices() {
     fixed=$(mpi_ns)
     probe_begin
     on_hosts --compress none --partitions 8 --tasks 20000 -p count=40 -p size=100 "$blobs"
-    echo "20000 small slices: microseconds each in the threads that call MPI, scheduling included," \
-        "$(ratio $(($(mpi_ns) - fixed)) 20000000); opens $(count 1)"
+    figure "20,000 slices of 2 KB: microseconds each in the threads that call MPI, scheduling included; files opened" \
+        "$(ratio $(($(mpi_ns) - fixed)) 20000000); $(count 1)"
 }
 
 section_cpu() {
@@ -48,16 +48,17 @@ section_cpu() {
     probe_begin
     on_first mpirun -n 2 --host "$list" --bind-to none "$builddir/tests/bench/plain_mpi" $((bytes / 2 / 262144)) \
         </dev/null || exit 1
-    echo "$((bytes / 1000000)) MB: CPU s per GB in the threads that call MPI $(ratio "$ours" "$bytes");" \
-        "over plain MPI's $(ratio "$ours" "$(mpi_ns)")"
+    figure "2 hosts, $((bytes / 1000000)) MB: CPU seconds per GB in the threads that call MPI" "$(ratio "$ours" "$bytes")"
+    figure "the same over those of a plain MPI program" "$(ratio "$ours" "$(mpi_ns)")"
 }
 
 section_movers() {
     probe_begin
     on_hosts --compress none --speculate off --tasks 512 -p count=200 "$blobs"
-    awk '{ host[$1] += $3; if ($3 > most[$1]) most[$1] = $3 }
+    share=$(awk '{ host[$1] += $3; if ($3 > most[$1]) most[$1] = $3 }
         END { for (h in host) if (most[h] / host[h] > share) share = most[h] / host[h]
-            printf "2 hosts with 4 ranks each: largest share of a host'\''s bytes %.2f\n", share }' "$work/ranks"
+            printf "%.2f", share }' "$work/ranks")
+    figure "2 hosts with 4 ranks each: the largest share of a host's bytes that one rank carries" "$share"
 }
 
 [ $# -gt 0 ] || set -- files slices cpu movers

@@ -89,7 +89,7 @@ lose_leaders() {
 }
 row_of_losses() { # NAME TEXT
     echo "| $2 | $(quantile "$dir/$1.elected" 0.5) | $(quantile "$dir/$1.assigned" 0.5) |" \
-        "$(quantile "$dir/$1.assigned" 0.99) |"
+        "$(quantile "$dir/$1.assigned" 1) |"
 }
 
 paced_job() { "$trireme" run --quiet -n 5 --executors 1 --tasks "$paced_tasks" -p ms=20 -o "$1" "$paced" >"$dir/said" 2>&1; }
@@ -169,7 +169,7 @@ section_failover() {
     echo "5 ranks with one executor each; tasks of 20 ms. Milliseconds from kill -9 of the leader until the next" \
         "one leads and until it has given out its first task; $kills leaders each."
     echo
-    echo "| | leads, median | first task, median | first task, 99 of 100 |"
+    echo "| | leads, median | first task, median | first task, slowest |"
     echo "| --- | --- | --- | --- |"
     row_of_losses busy "default timeouts, all cores busy with the tasks"
     row_of_losses quick "\`--election-timeout 100ms\`, tasks that sleep"
@@ -182,16 +182,15 @@ section_failover() {
     echo "| | s |"
     echo "| --- | --- |"
     echo "| nobody dies | $(calc "$whole / 1000" %.3f) |"
-    echo "| two die, at best | $(calc "$ideal / 1000" %.3f) |"
+    echo "| two die, computed | $(calc "$ideal / 1000" %.3f) |"
     echo "| two die | $(calc "$lossy / 1000" %.3f) |"
     echo
     echo "$(calc "100 * ($lossy / $ideal - 1)" %.1f)% slower than at best."
     echo
     echo "## Going on with half a job"
     echo
-    echo "$resumed_tasks tasks that do nothing, of which about $half were done; from the command until the" \
-        "next launch leads $(quantile "$dir/relaunched.ms" 0.5) ms, until its first task is given out" \
-        "$(quantile "$dir/resumed.ms" 0.5) ms, mpirun's start included."
+    echo "- A job of $resumed_tasks empty tasks was stopped after $half. The repeated command has a leader after" \
+        "$(quantile "$dir/relaunched.ms" 0.5) ms, and assigns its first task after $(quantile "$dir/resumed.ms" 0.5) ms, mpirun's start included."
     echo
     echo "## What the replicated log costs"
     echo

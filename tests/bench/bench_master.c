@@ -704,7 +704,7 @@ int main(int argc, char **argv)
     uint32_t only_tasks = argc > 2 ? (uint32_t)strtoul(argv[2], NULL, 10) : 0;
     uint32_t only_workers = argc > 3 ? (uint32_t)strtoul(argv[3], NULL, 10) : 0;
     printf(
-        "| job | workers | tasks | us to begin, a worker | us a task | MB in all | bytes a task | bytes sent "
+        "| job | workers | tasks | µs to begin, a worker | µs a task | MB in all | bytes a task | bytes sent "
         "a task | longest turn, ms |\n| --- | --- | --- | --- | --- | --- | --- | --- | --- |\n");
     for (unsigned kind = 0; kind < 3; kind++) {
         if (argc > 1 && strcmp(argv[1], kinds[kind]) != 0)

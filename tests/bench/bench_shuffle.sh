@@ -36,17 +36,17 @@ largest_over_mean() {
 
 section_link() {
     on_hosts --compress none --tasks 16 -p count=2000 "$blobs"
-    echo "8 hosts at 10 Mbit/s, $(($(needed) / 1000000)) MB:" \
-        "time over that at link rate $(ratio "$(status launch_ms)" "$(link_ms)")," \
-        "over that of the busiest link $(ratio "$(status launch_ms)" "$(busiest_ms)");" \
-        "bytes over those needed $(ratio "$(status network_bytes)" "$(needed)")," \
-        "with all headers $(ratio "$(wire_bytes)" "$(needed)");" \
-        "leader changes $(status failovers); outputs lost $(status outputs_lost); speculated $(status speculated)"
+    figure "8 hosts at 10 Mbit/s shuffle $(($(needed) / 1000000)) MB: the time over that of evenly loaded links; of the busiest link" \
+        "$(ratio "$(status launch_ms)" "$(link_ms)"); $(ratio "$(status launch_ms)" "$(busiest_ms)")"
+    figure "the bytes that they send over the necessary ones; with all headers" \
+        "$(ratio "$(status network_bytes)" "$(needed)"); $(ratio "$(wire_bytes)" "$(needed)")"
+    figure "their changes of leader; lost outputs; speculative tasks" "$(status failovers); $(status outputs_lost); $(status speculated)"
 }
 
 section_share() {
     on_hosts --compress none --tasks 64 -p count=800 "$blobs"
-    echo "2 hosts at 100 Mbit/s, $(($(needed) / 1000000)) MB: share of the link in use $(ratio "$(link_ms)" "$(status launch_ms)")"
+    figure "2 hosts at 100 Mbit/s shuffle $(($(needed) / 1000000)) MB: the share of the link in use, the maps' time included" \
+        "$(ratio "$(link_ms)" "$(status launch_ms)")"
 }
 
 section_auto() {
@@ -55,30 +55,29 @@ section_auto() {
     on_hosts --compress zlib sort "$work/log"
     zlib=$(status network_bytes)
     on_hosts --compress auto sort "$work/log"
-    echo "2 hosts at 40 Mbit/s, data that shrinks $(ratio "$(number shuffle_raw_bytes _SUCCESS)" $((2 * zlib))) times:" \
-        "bytes of auto over zlib's $(ratio "$(status network_bytes)" "$zlib")"
+    figure "2 hosts at 40 Mbit/s: the bytes that \`--compress auto\` sends, over those of zlib" "$(ratio "$(status network_bytes)" "$zlib")"
 }
 
 section_balance() {
     awk 'BEGIN { for (i = 0; i < 2000000; i++) printf "key%09d\t%d\n", i, i }' >"$work/ordered"
     run "$trireme" run --partitions 1024 --split-size 100K sort "$work/ordered"
-    echo "ordered input, 1024 partitions: largest part over the mean $(largest_over_mean 1024)"
+    figure "the largest part over the mean: ordered input in 1,024 partitions" "$(largest_over_mean 1024)"
     awk 'BEGIN { for (i = 0; i < 500000; i++) printf "%010d%089d\n", i % 2 ? 500000000 : rand() * 1e9, i }' >"$work/hot"
     run "$trireme" run --partitions 16 --split-size 500K terasort "$work/hot"
-    echo "terasort, a key with half the data, 16 partitions: largest part over the mean $(largest_over_mean 16)"
+    figure "the same for \`terasort\`, with half the data under one key, in 16 partitions" "$(largest_over_mean 16)"
     awk 'BEGIN { for (i = 0; i < 1000000; i++) printf "%06d\t%012d\n", i % 2 ? 50000 : rand() * 1e5, i }' >"$work/hot"
     run "$trireme" run --partitions 16 --split-size 200K sort -p key=1 "$work/hot"
     scattered=$(largest_over_mean 16)
     cat "$out"/part-* >"$work/ordered"
     run "$trireme" run --partitions 16 --split-size 200K sort -p key=1 "$work/ordered"
-    echo "sort, the same: $scattered; if the input is ordered $(largest_over_mean 16)"
+    figure "the same for \`sort\`; if its input is ordered" "$scattered; $(largest_over_mean 16)"
     awk 'BEGIN { for (i = 0; i < 100000; i++) printf "%06d\tname\n", i }' >"$work/names"
     run "$trireme" run --partitions 16 --split-size 200K join "left=$work/hot" "right=$work/names"
     whole=$(largest_over_mean 16)
     run "$trireme" run --partitions 16 --split-size 200K join -p spread=050000 "left=$work/hot" "right=$work/names"
     named=$(largest_over_mean 16)
     run "$trireme" run --partitions 16 --split-size 200K join -p balance "left=$work/hot" "right=$work/names"
-    echo "join, the same: $whole; with -p spread $named; with -p balance $(largest_over_mean 16)"
+    figure "the same for \`join\`; with \`-p spread\`; with \`-p balance\`" "$whole; $named; $(largest_over_mean 16)"
 }
 
 # rank_0_share NAME FILE [OPTION…]. The first map notes what its rank has read by then: the input, but also libraries,
@@ -93,8 +92,8 @@ rank_0_share() {
         bytes=$(sed -n 's/^rchar: //p' "$work/first/io")
     done
     size=$(wc -c <"$file")
-    echo "$name, $((size / 1000000)) MB in $(grep -c '"task","stage":"map"' "$out/.trireme/events.jsonl") maps:" \
-        "rank 0 reads $(ratio $((100 * (bytes - least))) "$size")%"
+    figure "the share of $((size / 1000000)) MB of $name that rank 0 reads before the first map" \
+        "$(ratio $((100 * (bytes - least))) "$size")%"
 }
 
 section_plan() {

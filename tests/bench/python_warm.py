@@ -88,12 +88,12 @@ def grid_search(pool):
         return search.fit(*datasets.load_iris(return_X_y=True)).cv_results_["mean_test_score"].tolist()
 
 
-CLIENTS = {"one call": (one_call, []), "a round of 32": (round_of_32, []),
+CLIENTS = {"one call": (one_call, []), "a round of 32 calls": (round_of_32, []),
            "SciPy: 10 rounds of differential evolution": (evolution, ["scipy"]),
            "emcee: 5 steps": (sampling, ["emcee"]), "Dask: an array of 4 chunks": (dask_array, ["dask"]),
            "xarray: monthly means": (monthly_means, ["dask", "xarray"]),
            "scikit-learn: a grid search of 12 fits": (grid_search, ["sklearn"]),
-           "a round of 32 that read a variable of 8 MiB": (round_with_table, []),
+           "a round of 32 calls that read a variable of 8 MiB": (round_with_table, []),
            "one call in your own module of 300 variables": (call_in_module, [])}
 
 
@@ -149,12 +149,12 @@ def compare(runs):
     rounds = [[run(tool) for tool in tools] for _ in range(runs)]
     names = [tools[0], *(tool.rpartition(".")[2] for tool in tools[1:])]
     print("## Python, with running workers\n")
-    print("| warm, ms: elapsed (CPU) |", " | ".join(names), f"| elapsed over {names[-1]} | CPU over {names[1]} |")
-    print("| --- " * (len(tools) + 3) + "|")
+    print("| ms: elapsed (CPU) |", " | ".join(names), "| ratio |")
+    print("| --- " * (len(tools) + 2) + "|")
     for title in rounds[0][0]:
         ms = [[1e3 * statistics.median(one[title][at] for one in tool) for at in (0, 1)] for tool in zip(*rounds)]
         cells = " | ".join(f"{elapsed:.2f} ({cpu:.2f})" for elapsed, cpu in ms)
-        print(f"| {title} | {cells} | {ms[0][0] / ms[-1][0]:.2f} | {ms[0][1] / ms[1][1]:.2f} |")
+        print(f"| {title} | {cells} | **{ms[0][0] / min(ms[1:])[0]:.2f}** |")
     print()
 
 

@@ -63,3 +63,4 @@ number() { sed -n "s/.*\"$1\": *\([0-9]*\).*/\1/p" "$out/$2" | head -1; }
 status() { number "$1" .trireme/status.json; }
 ratio() { awk -v a="$1" -v b="$2" 'BEGIN { printf "%.2f", a / b }'; }
 no_hosts() { echo "$section: skipped: cannot make hosts: $(head -1 "$work/err")"; }
+figure() { echo "| $1 | $2 |"; } # WHAT VALUE

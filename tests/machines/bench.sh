@@ -23,5 +23,5 @@ for _ in 1 2 3 4 5; do
     fast+=("$(milliseconds_with fast)")
 done
 on_server 'rm -r in out'
-say "A shuffle of 98 MB on two emulated machines, in ms:" "  --network auto (UD): ${auto[*]}" "  --network fast (RC): ${fast[*]}"
-awk -v auto="$(median "${auto[@]}")" -v fast="$(median "${fast[@]}")" 'BEGIN { printf "  ratio of the medians: %.2f\n", auto / fast }'
+say '| | ms of five runs |' '| --- | --- |' "| \`--network auto\` (UD) | ${auto[*]} |" "| \`--network fast\` (RC) | ${fast[*]} |" ''
+awk -v auto="$(median "${auto[@]}")" -v fast="$(median "${fast[@]}")" 'BEGIN { printf "- The ratio of the medians is %.2f.\n", auto / fast }'

@@ -225,7 +225,7 @@ def compare(selected, show=report, turns=RUNS):
         problems.append("interrupted")
     shutil.rmtree(WORK, ignore_errors=True)
     show(results)
-    print("- " + ", ".join(map(version, sorted(used))))
+    print("- versions: " + ", ".join(map(version, sorted(used))))
     for note in [f"skipped, not found: {need}" for need in sorted(absent)] + problems:
         print("- " + note)
     return problems
