@@ -35,8 +35,8 @@ static void deal(uint32_t allocations, uint32_t hosts, uint64_t least_ms, uint64
 
 static void measure_dealing(void)
 {
-    puts("| allocations | hosts | cores | a command | file calls on the log per second (target 500) | cores "
-         "in use (target 95%) |");
+    puts("| allocations | hosts | cores | a command | file calls on the log per second | cores "
+         "in use |");
     puts("| ---: | ---: | ---: | --- | ---: | ---: |");
     deal(4, 10, 5000, 15000);
     deal(4, 1000, 5000, 15000);

@@ -214,7 +214,7 @@ def number(value):
 def beside(values, other):
     if not values.get(other):
         return ["", ""]
-    return [number(values[other]), f"**{values['Trireme'] / values[other]:.3g}**"]
+    return [number(values[other]), f"**{values['Trireme'] / values[other]:.2f}**"]
 
 
 def main():

@@ -52,7 +52,6 @@ INPUTS = {
     "orders": f"{MAKE} orders {SIZE // 25}",
     "customers": f"{MAKE} customers {SIZE // 250}",
     "links": f"{MAKE} links {SIZE // 50}",
-    "values": f"seq {max(SIZE // 50000, 10)}",
 }
 
 # ---- Contenders: a name, the programs that it needs, and a command for bash -----------------------------
@@ -186,7 +185,4 @@ def workloads():
         Workload("pagerank_blocked", ["links"], "numbers", [
             *trireme(f"run pagerank_blocked {TEN_ROUNDS} ../links"), pagerank_in_duckdb("../links")]),
         Workload("tiny", ["tiny"], "set", [*trireme("run wordcount ../tiny"), duckdb(words("../tiny"))]),
-        Workload("commands", ["values"], "set", [
-            *trireme("each 'expr {} + 1' <../values"),
-            shell("xargs", "xargs", "xargs -P 2 -I {} expr {} + 1 <../values >out")]),
     ]
