@@ -38,6 +38,13 @@ reference: trireme$(EXEEXT)
 EXTRA_DIST += docs/site/write_reference.py
 .PHONY: reference
 
+# bench.md is the saved output of `make bench`.
+figures: bench.md
+	$(PYTHON) $(srcdir)/docs/site/write_figures.py bench.md $(srcdir)/README.md $(srcdir)/docs/reference/performance.md \
+	    $(srcdir)/docs/internals/benchmarks.md
+EXTRA_DIST += docs/site/write_figures.py
+.PHONY: figures
+
 MKDOCS = mkdocs
 site:
 	@command -v $(MKDOCS) >/dev/null || { echo 'make site needs MkDocs 1.6 and its theme Material: see docs/install.md'; exit 1; }

@@ -20,3 +20,5 @@ all_tests += tests/house/libraries.sh
 dist_check_SCRIPTS += tests/house/stages.sh
 all_tests += tests/house/stages.sh
 EXTRA_DIST += tests/house/site_search.py
+dist_check_SCRIPTS += tests/house/figures.sh
+all_tests += tests/house/figures.sh
