@@ -1,13 +1,14 @@
 """Puts the output of one `make bench` into the manual: write_figures.py OUTPUT PAGE…
 
 A page gets the tables and lists of the section TITLE between `<!-- measured: TITLE -->` and `<!-- end -->`.
-If a section is missing or incomplete, no page changes, so the figures of two runs never mix.
+If the run has not ended, or a section is missing, has failed or stands twice, no page changes.
 """
 import re
 import sys
 from pathlib import Path
 
-PLACE = re.compile(r"(<!-- measured: (.*?) -->\n).*?(?=<!-- end -->)", re.DOTALL)
+PLACE = re.compile(r"(<!-- measured: (.*) -->\n)(?:(?!<!--).*\n)*(?=<!-- end -->)")
+END = "End of the run"
 INCOMPLETE = re.compile(r"skipped|failed|unchecked|interrupted|differs", re.IGNORECASE)
 VERSIONS = "- versions: "
 MPI = "Beside plain MPI, and with many executors"
@@ -27,6 +28,7 @@ DESCRIPTIONS = {
     "parquet-top-wide": "top 10 rows of 301 columns", "parquet-group-few": "group by few keys",
     "parquet-group-many": "group by many keys", "parquet-sort": "sort by a number", "parquet-join": "join two tables",
     "parquet-distinct": "distinct values of a column", "parquet-top": "top 10 rows of 5 columns",
+    "top": "top rows", "components": "connected components",
     "grep-word": "search text for a word", "sort": "sort records", "kmeans": "a round of k-means",
     "logistic-pairs": "a round of logistic regression, with a pair for each point",
     "logistic": "a round of logistic regression", "logistic-10x": "the same with ten times the points",
@@ -46,14 +48,17 @@ def table(head: list[str], rows: list[list[str]]) -> str:
 class Run:
     def __init__(self, output: str) -> None:
         parts = re.split(r"(?m)^###? (.*)\n", output)
-        self.sections = dict(zip(parts[1::2], parts[2::2]))
+        titles = parts[1::2]
+        if titles[-1:] != [END] or len(set(titles)) < len(titles):
+            sys.exit("This is not the output of one whole run: save that of a single `make bench`.")
+        self.sections = dict(zip(titles, parts[2::2]))
         self.output = output
 
     def printed(self, title: str) -> str:
         text = self.sections.get(title, "")
         if not text.strip() or INCOMPLETE.search(text):
             sys.exit(f'The section "{title}" is missing or incomplete: run `make bench` with all sections and peers.')
-        kept = [line for line in text.splitlines() if line[:1] in "|-" and not line.startswith(VERSIONS)]
+        kept = [line for line in text.splitlines() if line[:2] in ("", "| ", "- ") and not line.startswith(VERSIONS)]
         return re.sub(r"\n{3,}", "\n\n", "\n".join(kept)).strip()
 
     def rows(self, title: str) -> list[Row]:
@@ -86,7 +91,7 @@ class Run:
             [row] = [row for row in self.rows(title) if row["workload"] == name]
             peer = f"{row['fastest peer']}, {row['s']} s"
             rows.append([DESCRIPTIONS.get(name, name), f"{row['Trireme s']} s", peer, row["ratio"]])
-        return table(["workload", "Trireme", "fastest tool tried", "ratio"], rows)
+        return table(["workload", "Trireme", "compared with", "ratio"], rows)
 
     def shown(self, title: str) -> str:
         derived = {"Headline": self.headline, "Beside plain MPI": self.beside_mpi,

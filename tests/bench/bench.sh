@@ -10,6 +10,7 @@
 #   BENCH_ONLY     sections, with commas: peers,questions,shapes,growth,plans,formats,mpi,memory,programs,bgzf,tasks,chain,
 #                  rounds,costly,sweep,queue,python,idle,failover,cluster,shuffle,hosts; and, not by default, core, headline and rdma.
 #                  peers/compare*.py and bench_cluster.py have more settings
+#   BENCH_ALSO     further sections
 #   BENCH_DATA     keeps the inputs of the first seven sections for the next time; default: a temporary directory
 #   BENCH_RUNS     runs of each; 5
 #   BENCH_WARM     bytes of memory that are touched before each run; three times BENCH_BYTES
@@ -27,6 +28,7 @@ runs=${BENCH_RUNS:-5}
 tasks=${BENCH_TASKS:-1000000}
 limit=${BENCH_LIMIT:-128M}
 sections=${BENCH_ONLY:-peers,questions,shapes,growth,plans,formats,mpi,memory,programs,bgzf,tasks,chain,rounds,costly,sweep,queue,python,idle,failover,cluster,shuffle,hosts}
+sections=$sections${BENCH_ALSO:+,$BENCH_ALSO}
 trireme=$here/trireme
 TRIREME_KERNEL_DIR=$here/kernels/.libs
 OMPI_ALLOW_RUN_AS_ROOT=1 OMPI_ALLOW_RUN_AS_ROOT_CONFIRM=1
@@ -470,3 +472,4 @@ for section in $(echo "$sections" | tr , ' '); do
     say "bench: $section"
     "section_$section"
 done
+echo "## End of the run"

@@ -99,7 +99,7 @@ queue_old_age() (
     "$trireme" clean >/dev/null || exit
     took=$(calc "$(now) - $begin" '%.1f')
     echo "- After $1 submissions, a queue has $before files and folders. \`trireme clean\` takes $took s," \
-        "and leaves $(find "$TRIREME_QUEUE" | wc -l) with $(du -sk "$TRIREME_QUEUE" | cut -f1) KiB."
+        "and leaves $(find "$TRIREME_QUEUE" | wc -l) of them, which take $(du -sk "$TRIREME_QUEUE" | cut -f1) KiB."
 )
 
 section_queue() {

@@ -123,8 +123,8 @@ def ensemble(job):
 
 
 TIMED = {
-    "a screen over plain MPI, in any order": partial(screen, list),
-    "a screen over plain MPI, longest first": partial(screen, partial(sorted, reverse=True)),
+    "a screen's time over plain MPI's, in any order": partial(screen, list),
+    "a screen's time over plain MPI's, longest first": partial(screen, partial(sorted, reverse=True)),
     "efficiency of an ensemble in 15 rounds of 1 s": segments,
 }
 COUNTED = {
