@@ -88,6 +88,15 @@ start -n 3 --scratch "$work/scratch/other"
 await 'the result' test -e "$work/out/_SUCCESS" && no_process_left || fail "$name" "$why" # while it still hangs
 ends 0 && says "scratch directory $work/scratch/other has not answered for 8 s" && is_right
 
+# Only the leader and the executors read the plan, so the rank's own calls all return.
+name="the plan hangs for one rank's executor"
+rm -rf "$work/out" "$work/err" "$gate"
+hang 1 "$work/out/.trireme/plan"
+start -n 2 --voters 1 --speculate off
+await 'rank 1 is given up' grep -Eqs "rank 1 on .* gets no more tasks: .*/.trireme/plan' for 8 s" "$work/err" || fail "$name" "$why"
+: >"$gate"
+ends 0 && is_right
+
 name='the output of another job hangs, which has runs in the same scratch'
 rm -rf "$work/out" "$gate" "$gate.waiting"
 mkdir "$work/scratch/shared"

@@ -315,6 +315,14 @@ static void run_command(executor *self, const trm_order *order, uint64_t now_ns)
 
 /* ---- From the rank ------------------------------------------------------------------- */
 
+static void set_up_job(executor *self)
+{
+    uint64_t *setup_ns = &self->channel->board.setup_ns;
+    __atomic_store_n(setup_ns, trm_clock_now_ns(), __ATOMIC_RELEASE);
+    self->setup_status = self->args->ops->setup(self->job, &self->setup, &self->setup_err);
+    __atomic_store_n(setup_ns, 0, __ATOMIC_RELEASE);
+}
+
 /* Handles one datagram. Ignores malformed ones, and orders for another generation. */
 static void obey(executor *self, const uint8_t *bytes, size_t len)
 {
@@ -327,7 +335,7 @@ static void obey(executor *self, const uint8_t *bytes, size_t len)
             self->setup_status =
                 trm_err_set(&self->setup_err, TRM_ENOMEM, "no memory for the stages of the job");
         else if (status == TRM_OK && self->setup.received.is_whole)
-            self->setup_status = self->args->ops->setup(self->job, &self->setup, &self->setup_err);
+            set_up_job(self);
         break;
     }
     case TRM_POOL_KIND_ORDERS: {

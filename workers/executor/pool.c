@@ -385,6 +385,8 @@ bool trm_pool_blocked(const trm_pool *self, const trm_file_observer *observer, t
     for (unsigned i = 0; i < self->executors; i++) {
         const trm_channel *channel = &self->channels.channel[i];
         uint64_t began_ns = __atomic_load_n(&channel->board.began_ns, __ATOMIC_ACQUIRE);
+        if (!began_ns)
+            began_ns = __atomic_load_n(&channel->board.setup_ns, __ATOMIC_ACQUIRE);
         if (!began_ns || self->member[i].gone ||
             !trm_file_observer_find(observer, &channel->calls, began_ns, out->text))
             continue;

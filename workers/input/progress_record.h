@@ -17,6 +17,7 @@ typedef struct trm_board {
     uint32_t kind, number; /* for display: trm_stage_kind, number within that kind */
     uint64_t attempt;
     uint64_t began_ns;             /* trm_clock_now_ns when the attempt started; 0: idle */
+    uint64_t setup_ns;             /* likewise for a setup, which reads files but has no --task-timeout */
     uint64_t orders_done;          /* since this generation began */
     uint64_t bytes_in, records_in; /* of the running attempt */
     uint64_t run_bytes;            /* stored bytes of the runs that it reads; 0 until it has opened them */
