@@ -15,8 +15,9 @@
 #include <unistd.h>
 
 #define PMI_LINE_BYTES 1024u
-#define STALE_LINES_MAX 4u /* answers that the dead rank has left unread */
-#define DRAIN_MS 1000u     /* for hydra to read the last messages */
+#define STALE_LINES_MAX 4u          /* answers that the dead rank has left unread */
+#define DRAIN_MS 1000u              /* for hydra to read the last messages */
+#define PMIX_PATIENCE_STEP_MS 2000u /* each try waits so much longer than the one before */
 
 static bool has_spoken_pmi;
 
@@ -122,6 +123,22 @@ static int finalize_pmix(int fd, const void *path)
     return EXIT_SUCCESS;
 }
 
+/* When clients die, the server of PMIx 4.2 can accept a new connection and never read from it. It keeps that
+ * descriptor open, so the next try gets another. */
+static bool sign_off_with_pmix(const char *library)
+{
+    for (unsigned ms = PMIX_PATIENCE_STEP_MS; ms <= TRM_MANAGER_ANSWER_MS; ms += PMIX_PATIENCE_STEP_MS) {
+        trm_child child;
+        if (!trm_child_start(&child, finalize_pmix, library))
+            return false;
+        bool has_answered = trm_child_wait(&child, ms);
+        int status = trm_child_end(&child, 0);
+        if (has_answered)
+            return status == 0;
+    }
+    return false;
+}
+
 /* ---- For every launcher ---- */
 
 bool trm_manager_allows_sign_off(char library[PATH_MAX])
@@ -135,10 +152,8 @@ bool trm_manager_allows_sign_off(char library[PATH_MAX])
 bool trm_manager_sign_off(const char *library)
 {
     char answer[PMI_LINE_BYTES];
-    trm_child child;
     if (is_open_mpi())
-        return trm_child_start(&child, finalize_pmix, library) &&
-               trm_child_end(&child, TRM_MANAGER_ANSWER_MS) == 0;
+        return sign_off_with_pmix(library);
     if (is_hydra())
         return pmi_ask(answer, "cmd=finalize\n", "cmd=finalize_ack");
     return trm_manager_is_slurm_pmi2();

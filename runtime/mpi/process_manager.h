@@ -16,14 +16,14 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define TRM_MANAGER_ANSWER_MS 10000u /* the longest that a call waits */
+#define TRM_MANAGER_ANSWER_MS 10000u /* the longest wait for one answer */
 
 /* Whether the environment is that of `srun --mpi=pmi2`. At any time. */
 bool trm_manager_is_slurm_pmi2(void);
 /* In the rank, after MPI has started: whether its parent will be able to sign off. If so, `library` gets the
  * argument for trm_manager_sign_off. */
 bool trm_manager_allows_sign_off(char library[PATH_MAX]);
-/* Returns false if mpirun has not confirmed it. May fork. */
+/* Returns false if mpirun has not confirmed it. May fork, and asks a silent PMIx server up to five times. */
 bool trm_manager_sign_off(const char *library);
 /* Makes hydra end all ranks and exit with `status`. Open MPI does so when this process exits with an error.
  */
