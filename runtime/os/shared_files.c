@@ -58,14 +58,25 @@ static int stat_at_server(const char *path, int flags, struct stat *about)
     return 0;
 }
 
-int trm_shared_stat(const char *path, bool follow, struct stat *about)
+static int stat_with_retries(const char *path, bool follow, struct stat *about)
 {
     unsigned tries = 0;
-    TRM_FILE_CALL("stat", path);
     while (stat_at_server(path, follow ? 0 : AT_SYMLINK_NOFOLLOW, about) != 0)
         if (!may_try_again(errno, &tries))
             return errno;
     return 0;
+}
+
+int trm_shared_stat(const char *path, bool follow, struct stat *about)
+{
+    TRM_FILE_CALL("stat", path);
+    return stat_with_retries(path, follow, about);
+}
+
+int trm_shared_stat_unrecorded(const char *path, bool follow, struct stat *about)
+{
+    trm_blocking("stat", path);
+    return stat_with_retries(path, follow, about);
 }
 
 /* A file server that exports the file may hold a lease on it. The failed open has asked for it back. */

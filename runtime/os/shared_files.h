@@ -20,6 +20,8 @@
 
 /* Returns 0, or an errno, which it also sets. Follows a symbolic link if `follow`. */
 int trm_shared_stat(const char *path, bool follow, struct stat *about);
+/* The same for a path that the job can do without: a hang does not count against --io-timeout. */
+int trm_shared_stat_unrecorded(const char *path, bool follow, struct stat *about);
 /* Opens for reading, and waits for a lease to be given up. Returns a descriptor, or -1 and sets errno. */
 int trm_shared_open(const char *path, int more_flags);
 ssize_t trm_shared_read(int fd, void *out, size_t bytes, uint64_t offset); /* as pread */

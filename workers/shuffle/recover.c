@@ -195,8 +195,8 @@ static bool is_believable(const place *at)
 {
     struct stat about, own;
     const char *path = at->from.path;
-    trm_blocking("look at", path); /* not recorded: an old store that hangs must not block this rank */
-    return path[0] == '/' && trm_shared_stat(path, false, &about) == 0 && S_ISDIR(about.st_mode) &&
+    /* An old store that hangs must not block this rank. */
+    return path[0] == '/' && trm_shared_stat_unrecorded(path, false, &about) == 0 && S_ISDIR(about.st_mode) &&
            about.st_uid == geteuid() && (about.st_mode & 077) == 0 &&
            trm_shared_stat(at->own, true, &own) == 0 &&
            (own.st_dev != about.st_dev || own.st_ino != about.st_ino);
