@@ -73,6 +73,12 @@ needs_of_the_linter() {
     need git have_command git
 }
 
+needs_of_aarch64() {
+    need gcc-aarch64-linux-gnu have_command aarch64-linux-gnu-gcc
+    need libc6-dev-arm64-cross have_file /usr/aarch64-linux-gnu/include/stdio.h
+    need qemu-user have_command qemu-aarch64
+}
+
 as_administrator() {
     if [ "$(id -u)" = 0 ]; then
         "$@"
