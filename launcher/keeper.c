@@ -223,7 +223,7 @@ static bool await_rank(keeper *self)
     return true;
 }
 
-/* Tries once. Returns whether this process may exit without ending the launch. */
+/* Only the first call asks mpirun. Returns whether this process may exit without ending the launch. */
 static bool sign_off(keeper *self)
 {
     assert(!self->rank);

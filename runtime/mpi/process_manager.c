@@ -15,9 +15,10 @@
 #include <unistd.h>
 
 #define PMI_LINE_BYTES 1024u
-#define STALE_LINES_MAX 4u          /* answers that the dead rank has left unread */
-#define DRAIN_MS 1000u              /* for hydra to read the last messages */
-#define PMIX_PATIENCE_STEP_MS 2000u /* each try waits so much longer than the one before */
+#define STALE_LINES_MAX 4u /* answers that the dead rank has left unread */
+#define DRAIN_MS 1000u     /* for hydra to read the last messages */
+#define PMIX_TRIES_MAX 5u
+#define NO_ANSWER (-1) /* from trm_child_end */
 
 static bool has_spoken_pmi;
 
@@ -124,19 +125,18 @@ static int finalize_pmix(int fd, const void *path)
 }
 
 /* When clients die, the server of PMIx 4.2 can accept a new connection and never read from it. It keeps that
- * descriptor open, so the next try gets another. */
+ * descriptor open, so the next try gets another. Each try needs the whole patience: a server that is merely
+ * late deadlocks on a connection whose client was killed. */
 static bool sign_off_with_pmix(const char *library)
 {
-    for (unsigned ms = PMIX_PATIENCE_STEP_MS; ms <= TRM_MANAGER_ANSWER_MS; ms += PMIX_PATIENCE_STEP_MS) {
+    int status = NO_ANSWER;
+    for (unsigned tries = 0; tries < PMIX_TRIES_MAX && status == NO_ANSWER; tries++) {
         trm_child child;
         if (!trm_child_start(&child, finalize_pmix, library))
             return false;
-        bool has_answered = trm_child_wait(&child, ms);
-        int status = trm_child_end(&child, 0);
-        if (has_answered)
-            return status == 0;
+        status = trm_child_end(&child, TRM_MANAGER_ANSWER_MS);
     }
-    return false;
+    return status == 0;
 }
 
 /* ---- For every launcher ---- */

@@ -48,7 +48,7 @@ runtime_tests += tests/unit/runtime/test_pmix_deaths
 tests_unit_runtime_test_pmix_deaths_CPPFLAGS = $(AM_CPPFLAGS) $(PMIX_CFLAGS)
 tests_unit_runtime_test_pmix_deaths_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=dlsym
 runtime_tests += tests/unit/runtime/test_process_manager
-tests_unit_runtime_test_process_manager_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=dlsym,--wrap=trm_child_wait
+tests_unit_runtime_test_process_manager_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=dlsym,--wrap=trm_child_end
 runtime_tests += tests/unit/runtime/test_diag
 runtime_tests += tests/unit/runtime/test_fs_calls
 tests_unit_runtime_test_fs_calls_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=pread,--wrap=pwrite,--wrap=read,--wrap=write \

@@ -1,4 +1,4 @@
-/* runtime/mpi/process_manager with a stand-in for PMIx. Linked with --wrap for dlsym and trm_child_wait. */
+/* runtime/mpi/process_manager with a stand-in for PMIx. Linked with --wrap for dlsym and trm_child_end. */
 #include "config.h" /* system extensions, before any header of the system */
 
 #include "runtime/mpi/process_manager.h"
@@ -24,7 +24,6 @@ static struct {
     unsigned ignored; /* so many connections get no answer */
     int answer;
     unsigned tries; /* that have ended; a child sees those before it */
-    uint64_t last_patience_ms;
 } server;
 
 static int init(void *name, void *info, size_t info_count)
@@ -44,12 +43,12 @@ static void *fake_dlsym(const char *name)
     return (void *)(strstr(name, "PMIx_Init") ? (uintptr_t)init : (uintptr_t)finalize);
 }
 
-__typeof__(trm_child_wait) __real_trm_child_wait, __wrap_trm_child_wait;
-bool __wrap_trm_child_wait(const trm_child *self, uint64_t timeout_ms)
+__typeof__(trm_child_end) __real_trm_child_end, __wrap_trm_child_end;
+int __wrap_trm_child_end(trm_child *self, uint64_t timeout_ms)
 {
     bool is_ignored = server.tries++ < server.ignored;
-    server.last_patience_ms = timeout_ms;
-    return __real_trm_child_wait(self, is_ignored ? 0 : PLENTY_MS);
+    assert_int_equal(timeout_ms, TRM_MANAGER_ANSWER_MS);
+    return __real_trm_child_end(self, is_ignored ? 0 : PLENTY_MS);
 }
 
 static bool signs_off(unsigned ignored, int answer)
@@ -71,11 +70,10 @@ static void an_ignored_connection_is_made_again(void **state)
     }
 }
 
-static void a_silent_server_gets_five_tries_and_the_whole_patience(void **state)
+static void a_silent_server_gets_five_tries(void **state)
 {
     assert_false(signs_off(UINT_MAX, 0));
     assert_int_equal(server.tries, 5);
-    assert_int_equal(server.last_patience_ms, TRM_MANAGER_ANSWER_MS);
 }
 
 static void a_refusal_is_final(void **state)
@@ -88,7 +86,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(an_ignored_connection_is_made_again),
-        cmocka_unit_test(a_silent_server_gets_five_tries_and_the_whole_patience),
+        cmocka_unit_test(a_silent_server_gets_five_tries),
         cmocka_unit_test(a_refusal_is_final),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
