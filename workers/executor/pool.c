@@ -380,18 +380,36 @@ void trm_pool_set_link(trm_pool *self, uint64_t bytes_s)
                          __ATOMIC_RELAXED);
 }
 
+static bool hangs_in_attempt(const trm_channel *channel, const trm_file_observer *observer, trm_blocked *out)
+{
+    uint64_t began_ns = __atomic_load_n(&channel->board.began_ns, __ATOMIC_ACQUIRE);
+    if (!began_ns || !trm_file_observer_find(observer, &channel->calls, began_ns, out->text))
+        return false;
+    out->task = (uint32_t)__atomic_load_n(&channel->board.task, __ATOMIC_RELAXED);
+    return true;
+}
+
+/* Names the next task, which the master then spares: cancelling it would kill the executor and hide the
+ * call. */
+static bool hangs_in_setup(const trm_channel *channel, const trm_pool_member *member,
+                           const trm_file_observer *observer, trm_blocked *out)
+{
+    uint64_t setup_ns = __atomic_load_n(&channel->board.setup_ns, __ATOMIC_ACQUIRE);
+    if (!setup_ns || !trm_file_observer_find(observer, &channel->calls, setup_ns, out->text))
+        return false;
+    out->task = member->queued ? member->queue[member->first].task : UINT32_MAX;
+    return true;
+}
+
 bool trm_pool_blocked(const trm_pool *self, const trm_file_observer *observer, trm_blocked *out)
 {
     for (unsigned i = 0; i < self->executors; i++) {
         const trm_channel *channel = &self->channels.channel[i];
-        uint64_t began_ns = __atomic_load_n(&channel->board.began_ns, __ATOMIC_ACQUIRE);
-        if (!began_ns)
-            began_ns = __atomic_load_n(&channel->board.setup_ns, __ATOMIC_ACQUIRE);
-        if (!began_ns || self->member[i].gone ||
-            !trm_file_observer_find(observer, &channel->calls, began_ns, out->text))
+        const trm_pool_member *member = &self->member[i];
+        if (member->gone)
             continue;
-        out->task = (uint32_t)__atomic_load_n(&channel->board.task, __ATOMIC_RELAXED);
-        return true;
+        if (hangs_in_attempt(channel, observer, out) || hangs_in_setup(channel, member, observer, out))
+            return true;
     }
     return false;
 }

@@ -129,7 +129,7 @@ struct trm_channel *trm_pool_channel(const trm_pool *self, uint32_t executor);
 /* Tells each executor its share of the rank's measured link to other hosts, for --compress auto. */
 void trm_pool_set_link(trm_pool *self, uint64_t bytes_s);
 /* Whether an attempt or a setup is in a file call that `observer` considers hung. If so, describes it in
- * *out. A setup has the task UINT32_MAX. */
+ * *out. A setup has the executor's next task, or UINT32_MAX. */
 bool trm_pool_blocked(const trm_pool *self, const trm_file_observer *observer, trm_blocked *out);
 
 /* Ends executors and supervisor (SIGTERM, then SIGKILL after `grace_ms`), reaps, removes

@@ -165,6 +165,14 @@ static void an_order_that_runs_can_be_cancelled(void **state)
     assert_false(trm_pool_blocked(it.pool, &observer, &blocked));
     channel->calls.since_ns[3]++;
     assert_true(trm_pool_blocked(it.pool, &observer, &blocked) && blocked.task == LOOP);
+    uint64_t began_ns = channel->board.began_ns;
+    channel->board.began_ns = 0;
+    channel->board.task = TRM_IDLE;
+    assert_false(trm_pool_blocked(it.pool, &observer, &blocked));
+    channel->board.setup_ns = began_ns;
+    assert_true(trm_pool_blocked(it.pool, &observer, &blocked) && blocked.task == LOOP); /* its next task */
+    channel->board.began_ns = began_ns;
+    channel->board.task = LOOP;
     kill(pid, SIGSTOP);
     assert_true(trm_pool_cancel(it.pool, &orders[0]));
     assert_true(trm_pool_cancel(it.pool, &orders[0])); /* told twice */
