@@ -50,7 +50,7 @@ run_page() (
     mkdir "$work/page" && cd "$work/page" || exit 99
     case $name in
     recipes) python3 "$old/source/tests/support/recipes.py" make ;;
-    teravalidate) trireme run -q -n 1 teragen -p records=99 -o made && trireme run -q -n 1 terasort made -o sorted ;;
+    teravalidate) trireme run -q -n 1 --tasks 16 teragen -p records=10K -o made && trireme run -q -n 1 terasort made -o sorted ;;
     README | tutorial | kernels | programs | debugging | fields | languages | porting) mkdir data && cp "$old/source/LICENSE" data ;;
     operations | troubleshooting) inputs && trireme run -q -n 2 wordcount data -o out ;;
     *) inputs ;;

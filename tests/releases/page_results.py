@@ -1,7 +1,8 @@
 """For compare.sh: prints "NAME TAB DIGEST" for each result that a page's steps have left in the working directory.
 
-A digest leaves out what no release promises: the division among parts, and the last digits of doubles. It is of sorted
-lines, because the order of hashed keys follows from that division; the release's tests check the promised orders.
+A digest leaves out what no release promises: messages, the division among parts, and the last digits of doubles. It is
+of sorted lines, because the order of hashed keys follows from that division; the release's tests check the promised
+orders.
 """
 import collections
 import gzip
@@ -12,6 +13,7 @@ from pathlib import Path
 # These print times, hosts or addresses.
 VARYING_STEP = re.compile(
     rb"trireme (status|explain|report|logs?|sbatch|version|new)\b|\b(gdb|valgrind|make)\b|--metrics")
+MESSAGE = re.compile(rb"^trireme(\[\d+\])?: .*\n", re.MULTILINE)
 VARYING_SUFFIXES = {".html", ".prom", ".so", ".o", ".a", ".mod"}
 
 
@@ -31,6 +33,8 @@ def is_result(path):
 
 def content_of(path):
     data = path.read_bytes()
+    if path.name.startswith("step-"):
+        return MESSAGE.sub(b"", data)
     return gzip.decompress(data) if data.startswith(b"\x1f\x8b") else data
 
 
