@@ -81,7 +81,7 @@ static void add_commit(uint32_t task, uint32_t attempt, uint32_t calls, uint32_t
                          .counters.value[1] = 1ull << 33,
                          .totals = totals.data,
                          .totals_len = (uint32_t)totals.len,
-                         .partitions = {(const uint8_t[]){0, 0}, 2},
+                         .partitions = {.bytes = (const uint8_t[]){0, 0}, .len = 2},
                          .asked = asked.data,
                          .asked_len = (uint32_t)asked.len};
     trm_commit_encode(&commit, &(uint32_t){0}, add_list(TRM_COMMAND_COMMIT));
@@ -451,7 +451,8 @@ static void only_a_first_commit_spares_the_side_task(void **state)
                       {.kind = TRM_STAGE_SIDE, .begin = 1, .end = 2, .planned = 2, READS(0)},
                       {.kind = TRM_STAGE_SIDE, .begin = 2, .end = 3, .planned = 2, .source = 3, READS(0)},
                       {.kind = TRM_STAGE_MAP, .begin = 3, .end = 4}};
-    trm_commit again = {.attempt = 1, .output = {{1, 1, 9}}, .partitions = {(const uint8_t[]){2, 0}, 2}};
+    trm_commit again = {
+        .attempt = 1, .output = {{1, 1, 9}}, .partitions = {.bytes = (const uint8_t[]){2, 0}, .len = 2}};
     steps = 0;
     add_epoch(EPOCH);
     add_submit(&(trm_stages){.count = 4, .at = at});

@@ -59,7 +59,7 @@ static void hello_describes_the_rank_and_is_repeated_until_setup(void **state)
 static void a_kernel_that_no_executor_loads_is_reported(void **state)
 {
     ready(0, .status = TRM_EJOB);
-    ready(1, .status = TRM_EJOB, .err = {"no such kernel"});
+    ready(1, .status = TRM_EJOB, .err = {.text = "no such kernel"});
     expect(TRM_WIRE_HELLO, "EJOB");
     assert_string_equal(w.hello.text, "no such kernel");
     die(0, .status = TRM_EPEER); /* the first reason stands */
@@ -383,7 +383,8 @@ static void a_death_costs_only_the_running_attempt(void **state)
     trm_order_encode(&(trm_order){.task = 6, .probe = true}, &w.frame);
     tell(TRM_WIRE_ORDER, "7.1 7.2 8.0 8.1 8.2 9.0");
     taken(SUBMITTED);
-    die(0, .status = TRM_ETIMEOUT, .running = true, .record = 17, .err = {"slow"}, .last_words = "hm");
+    die(0, .status = TRM_ETIMEOUT, .running = true, .record = 17, .err = {.text = "slow"},
+        .last_words = "hm");
     expect(TRM_WIRE_REPORT, "6.0:ETIMEOUT");
     assert_true(w.report.probe && w.report.record == 17);
     assert_string_equal(w.text, "slow\nit had printed:\nhm");
@@ -415,7 +416,7 @@ static void the_parts_of_a_killed_reduce_are_removed(void **state)
         begin_parts_of_109_3();
         if (job_ends)
             trm_worker_leave(w.worker, &(trm_end){.keep_runs = true});
-        die(1, .status = TRM_EKERNEL, .running = true, .record = 17, .err = {"crash"});
+        die(1, .status = TRM_EKERNEL, .running = true, .record = 17, .err = {.text = "crash"});
         assert_true(job_ends || (w.report.record == 0 && !strcmp(w.text, "crash")));
         assert_string_equal(files_in(".trireme/attempts"), "part-00009.o0.e5.a4");
         destroyed(state);
