@@ -16,7 +16,7 @@ tests_simulation_worker_sim_SOURCES = $(tests_simulation_master_sim_SOURCES)
 tests_simulation_worker_sim_SOURCES += tests/simulation/worker_pool.c tests/simulation/worker_pool.h
 tests_simulation_worker_sim_SOURCES += tests/simulation/worker_rank.c
 tests_simulation_worker_sim_CPPFLAGS = $(AM_CPPFLAGS) -DREAL_WORKERS
-tests_simulation_worker_sim_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=trm_shared_stat
+tests_simulation_worker_sim_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=trm_shared_stat,--wrap=trm_shared_stat_unrecorded
 
 # Raft, simulated: histories with faults over the real log (SIM_HISTORIES, SIM_PROCESSES).
 unit_tests += tests/simulation/raft_sim

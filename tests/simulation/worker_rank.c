@@ -55,6 +55,12 @@ int __wrap_trm_shared_stat(const char *path, bool follow, struct stat *out)
     return look(path, out) ? errno : 0;
 }
 
+int __wrap_trm_shared_stat_unrecorded(const char *path, bool follow, struct stat *out);
+int __wrap_trm_shared_stat_unrecorded(const char *path, bool follow, struct stat *out)
+{
+    return __wrap_trm_shared_stat(path, follow, out);
+}
+
 /* ---- Life ---------------------------------------------------------------------------------------------- */
 
 static uint64_t files_ns(void *context)
