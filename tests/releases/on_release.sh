@@ -5,6 +5,7 @@
 # last command has succeeded. $TRM_TEST_FINDINGS gets lines "CASE TAB differs|ran|skipped|stalled TAB TEXT".
 STALLS_MAX=3
 IN_VAIN_SECONDS=6
+REFUSAL_TICKS=10 # `exits` deletes a refusal that it expects, so only one that stays counts
 OF_MESSAGES='work/err|[.]warnings'
 commands=$work/commands # written by note_status.c
 one=set-up
@@ -64,11 +65,14 @@ waits_in_vain() { ((SECONDS > IN_VAIN_SECONDS)) && grep -q '^- serve' "$commands
 
 # watch_case PROCESS: kills commands that hang, so that the case goes on. Fails if that does not help.
 watch_case() {
-    local stalls=0 ticks=0
+    local stalls=0 ticks=0 refused='' earlier refused_ticks=0
     while kill -0 "$1" 2>/dev/null; do
         sleep 0.2
-        if waits_in_vain; then
-            echo "the release refuses: $(sed -n '/^2 /{s///p; q}' "$commands")" >"$work/skipped"
+        earlier=$refused refused=''
+        if waits_in_vain; then refused=$(sed -n '/^2 /{s///p; q}' "$commands"); fi
+        [[ -n $refused && $refused = "$earlier" ]] || refused_ticks=0
+        if ((++refused_ticks > REFUSAL_TICKS)); then
+            echo "the release refuses: $refused" >"$work/skipped"
             return 1
         fi
         if [ "$commands" -nt "$work/seen" ] && ((SECONDS < 20 * JOB_SECONDS)); then
