@@ -12,7 +12,7 @@ case $("$trireme" version) in
 *'Open MPI'*) version=5 ;;
 *) echo 'skipped: these settings are for Open MPI' && exit 77 ;;
 esac
-[ "$sanitized" = 0 ] || { echo 'skipped: UCX and libfabric replace the allocator' && exit 77; }
+[ "$sanitized" = 0 ] || { echo 'skipped: UCX and libfabric replace the allocator, as a sanitizer does' && exit 77; }
 export UCX_NET_DEVICES=lo UCX_TLS=tcp,self FI_TCP_IFACE=lo FI_PROVIDER='tcp,ofi_rxm' OMPI_MCA_btl_tcp_if_include=lo
 
 # over TRANSPORT: what follows uses it. False if it is not installed.

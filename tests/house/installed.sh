@@ -10,7 +10,7 @@ unset MAKEFLAGS MFLAGS MAKELEVEL # of the make that runs this: what it prints is
 top=$(cd "${srcdir:-.}" && pwd)
 srcdir=$top
 if grep -q '^#define TRM_SANITIZED' config.h; then
-    echo "a build with a sanitizer is not for installing"
+    echo "skipped: a build with a sanitizer is not for installing"
     exit 77
 fi
 build=$PWD

@@ -8,6 +8,7 @@ python=${TRM_PYTHON:-/usr/bin/python3}
 
 cp -R "${TRM_TEST_PACKAGE:-$srcdir/python}" "$work" # so that its bytecode is kept, but not among the sources
 chmod -R u+w "$work/python"
+export TRM_TEST_SANITIZED="$sanitized"
 PYTHONPATH=$work/python JOB_SECONDS=$JOB_SECONDS "$python" -B -m pytest -q -rpfs -p no:cacheprovider --basetemp "$work/cases" \
     "$srcdir/tests/python" "$@" >"$work/report" 2>&1 || fail pytest "exit status $?"
 sed '/^PASSED /d; s/^SKIPPED /skipped: /' "$work/report"

@@ -298,5 +298,6 @@ def test_a_call_that_lacks_memory_after_others_gets_a_new_worker(leak):
     """) == f"{list(range(16))}\n"
 
 
+@pytest.mark.skipif(os.environ["TRM_TEST_SANITIZED"] == "1", reason="a sanitizer needs unlimited memory")
 def test_a_call_that_lacks_memory_alone_fails():
     assert "MemoryError" in script('trireme.map(bytearray, [1, 1 << 30], memory="100M", options="-j1")', status=1)

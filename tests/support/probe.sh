@@ -100,7 +100,7 @@ probe() {
 # From here on $trireme is the one that is built with MPICH. False: there is none.
 use_mpich() {
     trireme=$builddir/tests/cluster/trireme_mpich
-    [ "$sanitized" != 1 ] || { skip 'MPICH' 'what it leaks itself is not known, as it is of Open MPI'; return 1; }
+    [ "$sanitized" != 1 ] || { skip 'MPICH' "this MPI's own leaks are not known"; return 1; }
     [ -x "$trireme" ] && command -v mpiexec.hydra >/dev/null && return
     skip 'MPICH' 'it is not here beside the other MPI (Debian: mpich, libmpich-dev)'
     return 1
