@@ -63,14 +63,21 @@ def having_steps(ranks, steps):
     return [rank for rank in ranks if rank["pid"] in pids]
 
 
+def tenure_of(record):
+    return record["epoch"], record["term"]
+
+
 def strike_leader(trial, moment, strike):
     with trial.held_after(moment) as launch:
         leader, _ = launch.roles()
+        struck = tenure_of(launch.wait_for("a status", launch.status))
         strike(launch, leader)
         trial.release()
         launch.ends_with(0)
-        if len(launch.events("launch")) < 2:
-            raise Failure("no new leader took over")
+        # A killed leader loses the events of its last second, so its own start may be missing.
+        tenures = [tenure_of(event) for event in launch.events("launch")]
+        if not any(tenure > struck for tenure in tenures):
+            raise Failure(f"no leader followed that of epoch and term {struck}: the events have {tenures}")
 
 
 def strike_worker(trial, moment, draw, strike):
