@@ -65,7 +65,7 @@ case_a_killed_allocation_leaves_no_half_file() {
 }
 
 case_a_time_limit_leaves_no_half_file() {
-    begin "$half" '--time-left 45s'
+    begin "$half" '--time-left 90s' # the last 20 s are Trireme's, and two Snakemakes start slowly on a busy host
     eventually test -e never.began
     eventually is_gone "$(cat server)"
     serve_the_rest
