@@ -74,6 +74,13 @@ static uint32_t within_share(trm_dispatch *self, uint32_t number, uint32_t stage
     return 0;
 }
 
+static bool has_idle_executor(const trm_dispatch *self, uint32_t stage, uint32_t number)
+{
+    const trm_rank *rank = trm_ranks_at(self->ranks, number);
+    return trm_rank_takes_orders(rank, self->turn->now_ns) &&
+           trm_attempts_count_of(self->attempts, number, stage) < rank->executors;
+}
+
 /* Whether a rank other than `number` and `but` has an idle executor and has lost fewer than `lost` races.
  * Starts with the rank that was idle last time, which usually still is. */
 static bool another_is_idle(trm_dispatch *self, uint32_t stage, uint32_t number, uint32_t lost, uint32_t but)
@@ -82,9 +89,7 @@ static bool another_is_idle(trm_dispatch *self, uint32_t stage, uint32_t number,
     for (uint32_t i = 0; i < ranks && lost; i++) {
         uint32_t at = (self->idle_rank + i) % ranks;
         const trm_rank *rank = trm_ranks_at(self->ranks, at);
-        if (at != number && at != but && rank->races_lost < lost &&
-            trm_rank_takes_orders(rank, self->turn->now_ns) &&
-            trm_attempts_count_of(self->attempts, at, stage) < rank->executors) {
+        if (at != number && at != but && rank->races_lost < lost && has_idle_executor(self, stage, at)) {
             self->idle_rank = at;
             return true;
         }
@@ -100,17 +105,21 @@ static bool is_last_retry(const trm_dispatch *self, uint32_t task)
 
 /* Whether the task has one attempt left, which should not run where the last one failed. A host with a bad
  * disk fails at once and is always idle, so it would otherwise use up all attempts while healthy hosts are
- * busy. The wait ends if those stall, because no straggler is rescued while a task waits. */
+ * busy. If those stall, the task waits only for an idle executor, because no straggler is rescued while a
+ * task waits. */
 static bool must_go_elsewhere(const trm_dispatch *self, uint32_t stage, uint32_t task, uint32_t number)
 {
     const trm_soft_task *at = trm_tasks_at(self->tasks, task);
     if (!is_last_retry(self, task) || at->waits_for_rank ||
-        trm_ranks_are_apart(self->ranks, at->failed_on, number) || trm_tasks_are_stalled(self->tasks, stage))
+        trm_ranks_are_apart(self->ranks, at->failed_on, number))
         return false;
-    for (uint32_t i = 0; i < self->turn->config->ranks; i++)
-        if (trm_rank_works(trm_ranks_at(self->ranks, i)) &&
-            trm_ranks_are_apart(self->ranks, at->failed_on, i))
+    bool is_stalled = trm_tasks_are_stalled(self->tasks, stage);
+    for (uint32_t i = 0; i < self->turn->config->ranks; i++) {
+        bool may_take_it =
+            is_stalled ? has_idle_executor(self, stage, i) : trm_rank_works(trm_ranks_at(self->ranks, i));
+        if (may_take_it && trm_ranks_are_apart(self->ranks, at->failed_on, i))
             return true;
+    }
     return false;
 }
 

@@ -784,6 +784,23 @@ static void the_last_attempt_does_not_wait_for_a_stalled_rank(void **state)
     assert_between(9500, 10200, oldest(0));
 }
 
+/* No other task is left to finish, so the stage counts as stalled while the attempts fail. */
+static void the_last_attempt_goes_to_an_idle_host_after_slow_failures(void **state)
+{
+    START("1111", .tasks = 1, .hosts = 2);
+    peer[1].refuses = peer[3].refuses = TRM_WIRE_ORDER; /* the bad host always comes first */
+    for (uint32_t failures = 0; failures < 3; failures++) {
+        assert_int_equal(map(0)->to % 2, 0);
+        run_ms(4000);
+        fail_with(map(0), TRM_EIO);
+    }
+    peer[1].refuses = peer[3].refuses = 0;
+    run_ms(1000);
+    assert_int_equal(map(0)->to % 2, 1);
+    succeed(map(0), 100);
+    assert_end(TRM_EXIT_DONE, "");
+}
+
 static void damaged_scratch_is_not_the_kernels_fault(void **state)
 {
     START("1", .tasks = 1, .partitions = 1);
@@ -901,6 +918,7 @@ int main(void)
         cmocka_unit_test(ranks_of_one_bad_host_do_not_clear_each_other),
         cmocka_unit_test(the_last_attempt_runs_in_the_same_place_if_no_other_is_left),
         cmocka_unit_test(the_last_attempt_does_not_wait_for_a_stalled_rank),
+        cmocka_unit_test(the_last_attempt_goes_to_an_idle_host_after_slow_failures),
         cmocka_unit_test(damaged_scratch_is_not_the_kernels_fault),
         cmocka_unit_test(a_log_that_lags_but_commits_is_not_stuck),
         cmocka_unit_test(a_slow_or_full_log_is_waited_for),
