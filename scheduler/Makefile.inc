@@ -24,6 +24,7 @@ libtrm_la_SOURCES += scheduler/master/silence.c scheduler/master/silence.h
 libtrm_la_SOURCES += scheduler/master/speculation.c scheduler/master/speculation.h
 libtrm_la_SOURCES += scheduler/master/stalls.c scheduler/master/stalls.h
 libtrm_la_SOURCES += scheduler/master/status_file.c scheduler/master/status_file.h
+libtrm_la_SOURCES += scheduler/master/suspicion.c scheduler/master/suspicion.h
 libtrm_la_SOURCES += scheduler/master/task_list.h
 libtrm_la_SOURCES += scheduler/master/tasks.c scheduler/master/tasks.h
 libtrm_la_SOURCES += scheduler/master/time_limit.c scheduler/master/time_limit.h

@@ -63,7 +63,7 @@ consensus_tests += tests/simulation/scenario_run tests/simulation/raft_sim
 plane_tests = tests/unit/jobs/test_table tests/unit/scheduler/test_state_dir tests/unit/scheduler/test_state_clear tests/unit/scheduler/test_epochs
 plane_tests += tests/unit/scheduler/test_master tests/unit/scheduler/test_master_copies tests/unit/scheduler/test_master_outputs
 plane_tests += tests/unit/scheduler/test_master_ranks tests/unit/scheduler/test_master_twice tests/unit/workers/test_recover tests/unit/jobs/test_driven
-plane_tests += tests/unit/scheduler/test_master_checkpoints tests/unit/scheduler/test_master_silence
+plane_tests += tests/unit/scheduler/test_master_checkpoints tests/unit/scheduler/test_master_silence tests/unit/scheduler/test_master_bad_hosts
 plane_tests += tests/unit/runtime/test_disk_lag tests/unit/runtime/test_sync_batch tests/unit/scheduler/test_state_sweeper
 plane_tests += tests/simulation/master_sim tests/simulation/worker_sim tests/simulation/plane_sim
 

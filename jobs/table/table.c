@@ -471,6 +471,8 @@ static trm_status apply_fail(trm_table *self, uint32_t number, trm_table_job *jo
         task->failed_high = high;
         task->failures += task->failures < UINT8_MAX;
         job->stage[stage].failures++;
+        if (!task->counted) /* a lost run may yet be found on its rank */
+            task->rank = (uint16_t)fail.rank;
     }
     self->refused += !accepted;
     if (watch && watch->failed)

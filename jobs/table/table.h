@@ -55,7 +55,7 @@ typedef struct trm_table_task {
     uint32_t attempt;      /* PENDING: attempts below it are fenced; else the committed one */
     uint32_t epoch;        /* epoch of the commit or adoption */
     uint32_t failed_high;  /* 1 + the highest attempt whose failure was counted, saturating */
-    uint16_t rank;         /* rank of the commit or adoption */
+    uint16_t rank;         /* rank of the commit or adoption; until `counted`, of the latest failure */
     uint8_t failures;      /* counted attempts of this epoch, saturating */
     uint8_t state : 2;     /* trm_table_task_state */
     uint8_t empty : 1;     /* nothing was written */

@@ -290,6 +290,14 @@ void trm_attempts_recalled(trm_attempts *self, uint32_t number)
     self->at[number].recalled = true;
 }
 
+void trm_attempts_spare(trm_attempts *self, uint32_t number)
+{
+    trm_running *at = &self->at[number];
+    assert(at->spared < UINT8_MAX);
+    at->spared++;
+    at->spared_age_ms = trm_turn_ms(self->turn) - at->since_ms;
+}
+
 void trm_attempts_begun(trm_attempts *self, uint32_t from, const trm_begun *said)
 {
     if (said->task >= trm_stages_tasks(self->stages))
@@ -305,6 +313,7 @@ void trm_attempts_begun(trm_attempts *self, uint32_t from, const trm_begun *said
     if (self->at[number].begun)
         return;
     self->at[number].begun = true;
+    self->at[number].spared_age_ms = self->at[number].spared = 0; /* its age starts again */
     self->stage[self->at[number].stage].begun++;
     self->at[number].since_ms = trm_turn_ms(self->turn) - said->ms;
 }

@@ -97,35 +97,16 @@ static bool another_is_idle(trm_dispatch *self, uint32_t stage, uint32_t number,
     return false;
 }
 
-static bool is_last_retry(const trm_dispatch *self, uint32_t task)
+/* Whether the task has one attempt left, which waits for a less suspect rank, however long that is busy. */
+static bool must_go_elsewhere(const trm_dispatch *self, uint32_t task, uint32_t number)
 {
-    uint32_t failures = self->turn->job->task[task].failures;
-    return failures && failures + 1 >= self->turn->config->spec->attempts_max;
+    return trm_tasks_is_last_retry(self->tasks, task) &&
+           !trm_suspicion_is_least(self->suspicion, task, number);
 }
 
-/* Whether the task has one attempt left, which should not run where the last one failed. A host with a bad
- * disk fails at once and is always idle, so it would otherwise use up all attempts while healthy hosts are
- * busy. If those stall, the task waits only for an idle executor, because no straggler is rescued while a
- * task waits. */
-static bool must_go_elsewhere(const trm_dispatch *self, uint32_t stage, uint32_t task, uint32_t number)
+static bool avoids(const trm_dispatch *self, uint32_t task, uint32_t number)
 {
-    const trm_soft_task *at = trm_tasks_at(self->tasks, task);
-    if (!is_last_retry(self, task) || at->waits_for_rank ||
-        trm_ranks_are_apart(self->ranks, at->failed_on, number))
-        return false;
-    bool is_stalled = trm_tasks_are_stalled(self->tasks, stage);
-    for (uint32_t i = 0; i < self->turn->config->ranks; i++) {
-        bool may_take_it =
-            is_stalled ? has_idle_executor(self, stage, i) : trm_rank_works(trm_ranks_at(self->ranks, i));
-        if (may_take_it && trm_ranks_are_apart(self->ranks, at->failed_on, i))
-            return true;
-    }
-    return false;
-}
-
-static bool avoids(const trm_dispatch *self, uint32_t stage, uint32_t task, uint32_t number)
-{
-    return trm_tasks_at(self->tasks, task)->rank == number || must_go_elsewhere(self, stage, task, number);
+    return trm_tasks_at(self->tasks, task)->rank == number || must_go_elsewhere(self, task, number);
 }
 
 /* Takes a task for rank `number` from those that prefer rank `preferred` (TRM_RANK_NONE: no rank). Picks the
@@ -140,18 +121,18 @@ static uint32_t take(trm_dispatch *self, uint32_t stage, uint32_t preferred, uin
     const trm_tasks *tasks = self->tasks;
     const trm_rank *rank = trm_ranks_at(self->ranks, number);
     uint32_t first = trm_tasks_first(tasks, stage, preferred), task = first;
-    for (unsigned i = 0; task != TRM_TASK_NONE && avoids(self, stage, task, number) && i < LOOK_AHEAD_MAX;
-         i++)
+    for (unsigned i = 0; task != TRM_TASK_NONE && avoids(self, task, number) && i < LOOK_AHEAD_MAX; i++)
         task = trm_tasks_next(tasks, task);
-    if (task == TRM_TASK_NONE || avoids(self, stage, task, number))
+    if (task == TRM_TASK_NONE || avoids(self, task, number))
         task = first;
-    if (task == TRM_TASK_NONE || must_go_elsewhere(self, stage, task, number))
+    if (task == TRM_TASK_NONE || must_go_elsewhere(self, task, number))
         return TRM_TASK_NONE;
     const trm_soft_task *at = trm_tasks_at(tasks, task);
     bool any_other = at->rank == number || (at->recalled && in_hand >= rank->executors);
     /* no other rank asks for tasks that prefer this one */
     uint32_t lost = preferred == number ? 0 : rank->races_lost;
-    bool may_yield = !is_last_retry(self, task) || at->failed_on == number; /* not back to where it failed */
+    bool may_yield =
+        !trm_tasks_is_last_retry(tasks, task) || at->failed_on == number; /* not to a worse rank */
     if (may_yield && another_is_idle(self, stage, number, any_other ? UINT32_MAX : lost,
                                      any_other ? TRM_RANK_NONE : at->rank)) {
         trm_ranks_all_want(self->ranks);

@@ -13,6 +13,7 @@
 #include "scheduler/master/attempts.h"
 #include "scheduler/master/bisection.h"
 #include "scheduler/master/proposals.h"
+#include "scheduler/master/suspicion.h"
 #include "scheduler/master/tasks.h"
 
 #define TRM_ORDERS_FRAME_MAX 2048u     /* orders in one frame */
@@ -35,6 +36,7 @@ typedef struct trm_dispatch {
     trm_tasks *tasks;
     trm_attempts *attempts;
     trm_bisection *bisection;
+    trm_suspicion *suspicion;
     uint32_t idle_rank; /* the idle rank that the last search found */
     /* search for busy ranks to steal tasks from: last rank examined; ranks left per stage */
     uint32_t busy_at, busy_left[TRM_DISPATCH_STAGES]; /* by stage, modulo that number */

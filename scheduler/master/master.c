@@ -184,6 +184,7 @@ void trm_master_destroy(trm_master *self)
     trm_publish_destroy(self->publish);
     trm_speculation_destroy(self->speculation);
     free(self->dispatch);
+    trm_suspicion_destroy(self->suspicion);
     trm_bisection_destroy(self->bisection);
     trm_outputs_destroy(self->outputs);
     trm_replicas_destroy(self->replicas);
@@ -239,6 +240,7 @@ static trm_status make_dispatch(trm_master *self, trm_err *err)
     self->dispatch->tasks = self->tasks;
     self->dispatch->attempts = self->attempts;
     self->dispatch->bisection = self->bisection;
+    self->dispatch->suspicion = self->suspicion;
     return TRM_OK;
 }
 
@@ -261,6 +263,8 @@ static trm_status make_job(trm_master *self, trm_err *err)
     if (status == TRM_OK)
         status = trm_bisection_create(&self->bisection, turn, self->events, self->proposals, self->tasks,
                                       self->attempts, err);
+    if (status == TRM_OK)
+        status = trm_suspicion_create(&self->suspicion, turn, self->ranks, self->tasks, err);
     if (status == TRM_OK)
         status = make_dispatch(self, err);
     if (status == TRM_OK)

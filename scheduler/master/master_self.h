@@ -32,6 +32,7 @@ struct trm_master {
     trm_attempts *attempts;
     trm_replicas *replicas;
     trm_bisection *bisection;
+    trm_suspicion *suspicion;
     trm_dispatch *dispatch;
     trm_speculation *speculation;
     trm_publish *publish;

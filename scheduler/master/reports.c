@@ -512,10 +512,8 @@ static void leave_out_sample(const trm_reports *self, trm_report *report)
 static bool end_attempt(trm_reports *self, uint32_t from, const trm_report *report, uint32_t number,
                         bool *recalled)
 {
-    bool decides = report->status == TRM_OK || trm_status_blames_kernel(report->status);
     *recalled = trm_attempts_at(self->on->attempts, number)->recalled;
-    if (decides)
-        trm_speculation_decided(self->speculation, number, report->status == TRM_OK);
+    trm_speculation_ended(self->speculation, number, (trm_status)report->status);
     trm_attempts_remove(self->on->attempts, number);
     if (trm_attempts_of_task(self->on->attempts, report->task) == TRM_RUNNING_NONE)
         return true;
@@ -563,6 +561,8 @@ static bool take(trm_reports *self, uint32_t from, trm_report *report)
     leave_out_sample(self, report);
     check_asked(self, report);
     if (number != TRM_RUNNING_NONE) {
+        if (counts(self, report))
+            trm_suspicion_note(self->on->suspicion, from, report->status != TRM_OK);
         if (!end_attempt(self, from, report, number, &recalled))
             return false;
     } else if (!is_welcome(self, report)) {

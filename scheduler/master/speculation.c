@@ -13,6 +13,7 @@
 #define SHARE 10u               /* plus one per SHARE tasks; beyond that, one at a time */
 #define OF_TASK_FREE 8u         /* attempts per task before the timeout starts doubling */
 #define OF_TASK_OWN_MAX 4u      /* attempts per task before its own rank is avoided */
+#define SPARED_MAX 10u          /* later attempts that may fail beside one before it is taken to hang */
 #define LOOK_MS 250u            /* interval between scans */
 #define LOOK_MAX 64u            /* speculative attempts per scan */
 #define OVERDUE_FACTOR 2u       /* multiple of the task's expected duration */
@@ -32,12 +33,14 @@ struct trm_speculation {
     trm_tasks *tasks;
     trm_attempts *attempts;
     trm_bisection *bisection;
+    const trm_suspicion *suspicion;
     uint8_t *times;    /* by task: speculative attempts so far */
     uint32_t *useless; /* by stage: speculative attempts so far that have not won */
     uint32_t useless_count;
     uint32_t looked;
     uint64_t look_ns, made, won;
-    uint32_t dropped[]; /* by rank: speculative attempts that were overdue there since its last win */
+    uint32_t
+        dropped[]; /* by rank: speculative attempts that were overdue or failed there since its last win */
 };
 
 trm_status trm_speculation_create(trm_speculation **out, const trm_dispatch *on, trm_err *err)
@@ -50,7 +53,8 @@ trm_status trm_speculation_create(trm_speculation **out, const trm_dispatch *on,
                                   .ranks = on->ranks,
                                   .tasks = on->tasks,
                                   .attempts = on->attempts,
-                                  .bisection = on->bisection};
+                                  .bisection = on->bisection,
+                                  .suspicion = on->suspicion};
     }
     if (!self || !trm_speculation_grow(self)) {
         trm_speculation_destroy(self);
@@ -120,14 +124,28 @@ static bool is_overdue(const trm_speculation *self, const trm_running *at)
     return ms > OVERDUE_MS_MIN && ms * 1000.0 > expected_us(self, at) * OVERDUE_FACTOR;
 }
 
-void trm_speculation_decided(trm_speculation *self, uint32_t number, bool success)
+/* Whether `other` continues although the kernel has failed in `failed`. The cause may be that attempt's host,
+ * or that the task runs twice, and the earlier attempt may have hours of work to lose. */
+static bool is_spared(const trm_running *other, const trm_running *failed, trm_status status)
+{
+    bool is_earlier = other->attempt < failed->attempt;
+    return is_earlier && status != TRM_EREFUSED && other->spared < SPARED_MAX;
+}
+
+void trm_speculation_ended(trm_speculation *self, uint32_t number, trm_status status)
 {
     trm_running winner = *trm_attempts_at(self->attempts, number);
     uint32_t first = trm_attempts_of_task(self->attempts, winner.task);
     uint32_t other = first == number ? winner.other : first;
-    if (other == TRM_RUNNING_NONE)
+    bool success = status == TRM_OK, may_decide = success || trm_status_blames_kernel(status);
+    if (other == TRM_RUNNING_NONE || !may_decide)
         return;
     trm_running loser = *trm_attempts_at(self->attempts, other);
+    if (!success && is_spared(&loser, &winner, status)) {
+        self->dropped[winner.rank]++;
+        trm_attempts_spare(self->attempts, other);
+        return;
+    }
     bool won = success && winner.speculative, slowly = loser.begun && is_overdue(self, &loser);
     self->won += won;
     if (won)
@@ -191,14 +209,15 @@ static bool is_idle_beside_hung(const trm_speculation *self, uint32_t number)
            busy_executors(self, number, true) < rank->executors;
 }
 
-/* Picks the idle rank with the fewest lost or dropped races, then the most idle executors. Falls back to
- * `has_it`, which already runs the task. Returns TRM_RANK_NONE if no rank is idle. */
-static uint32_t idle_rank(const trm_speculation *self, uint32_t has_it)
+/* Picks the idle rank with the least suspicion and lost or dropped races, then the most idle executors.
+ * Falls back to `has_it`, which already runs the task. Returns TRM_RANK_NONE if no rank is idle. */
+static uint32_t idle_rank(const trm_speculation *self, uint32_t task, uint32_t has_it)
 {
     uint32_t best = TRM_RANK_NONE, most = 0, least = 0;
     for (uint32_t i = 0; i < self->turn->config->ranks; i++) {
         uint32_t idle = i == has_it ? 0 : idle_executors(self, i),
-                 lost = trm_ranks_at(self->ranks, i)->races_lost + self->dropped[i];
+                 lost = trm_ranks_at(self->ranks, i)->races_lost + self->dropped[i] +
+                        trm_suspicion_of(self->suspicion, task, i);
         if (!idle || (best != TRM_RANK_NONE && (lost > least || (lost == least && idle <= most))))
             continue;
         most = idle;
@@ -294,6 +313,9 @@ static bool may_run_twice(const trm_speculation *self, const trm_running *at)
     const trm_table_job *job = self->turn->job;
     if (!trm_table_wants(job, at->stage) || !trm_table_has_inputs(job, at->stage))
         return false;
+    bool has_age_doubled = (trm_turn_ms(self->turn) - at->since_ms) / 2 >= at->spared_age_ms;
+    if (!has_age_doubled)
+        return false;
     const trm_stage *stage = &self->turn->job->stages.at[at->stage];
     bool known = trm_tasks_stage(self->tasks, at->stage)->task_us;
     bool pays = known && self->useless[at->stage] < FREE + (stage->end - stage->begin) / SHARE;
@@ -311,7 +333,10 @@ static bool drop_slow(trm_speculation *self, uint32_t number)
     bool has_loaded_state = first.begun && second.begun && trm_tasks_stage(self->tasks, first.stage)->saves;
     if (has_loaded_state || !is_overdue(self, &second))
         return true;
-    bool keeps_first = first.begun || !second.begun;
+    bool risks_last_attempt = trm_tasks_is_last_retry(self->tasks, first.task) &&
+                              trm_suspicion_of(self->suspicion, first.task, second.rank) >
+                                  trm_suspicion_of(self->suspicion, first.task, first.rank);
+    bool keeps_first = first.begun || !second.begun || risks_last_attempt;
     self->dropped[second.rank] += keeps_first;
     trm_attempts_cancel(self->attempts, keeps_first ? first.other : number);
     return keeps_first;
@@ -354,7 +379,7 @@ static bool look_at_rank(trm_speculation *self, uint32_t stage, uint32_t number)
         }
         if (it->other != TRM_RUNNING_NONE || !may_run_twice(self, it))
             continue;
-        uint32_t to = self->looked++ < LOOK_MAX ? idle_rank(self, number) : TRM_RANK_NONE;
+        uint32_t to = self->looked++ < LOOK_MAX ? idle_rank(self, it->task, number) : TRM_RANK_NONE;
         if (to == number && self->times[it->task] >= OF_TASK_OWN_MAX &&
             trm_ranks_sums(self->ranks)->executors > trm_ranks_at(self->ranks, number)->executors)
             continue; /* wait for another rank to become idle */
@@ -377,6 +402,15 @@ static void use_slow_again(trm_speculation *self, uint32_t stage)
     }
 }
 
+/* Whether the stage's queue stands still behind a last retry. That may wait for the very executor that a
+ * straggler holds, while others are idle. */
+static bool is_held_up(const trm_speculation *self, uint32_t stage)
+{
+    uint32_t first = trm_tasks_first(self->tasks, stage, TRM_RANK_NONE);
+    return first != TRM_TASK_NONE && trm_tasks_is_last_retry(self->tasks, first) &&
+           trm_tasks_are_stalled(self->tasks, stage);
+}
+
 /* Whether any stage of this kind has runnable tasks waiting: the maps of all sources share the same
  * executors. Tasks without inputs do not count, because they depend on the running ones. */
 static bool any_waits(const trm_speculation *self, unsigned kind)
@@ -384,12 +418,13 @@ static bool any_waits(const trm_speculation *self, unsigned kind)
     const trm_stages *stages = &self->turn->job->stages;
     for (uint32_t i = trm_table_next_active(self->turn->job, 0); i < stages->count;
          i = trm_table_next_active(self->turn->job, i + 1))
-        if (stages->at[i].kind == kind && trm_tasks_may_run(self->tasks, i))
+        if (stages->at[i].kind == kind && trm_tasks_may_run(self->tasks, i) && !is_held_up(self, i))
             return true;
     return false;
 }
 
-/* Recalls and speculates only when no task of the same kind is waiting. Returns false to end the scan. */
+/* Recalls and speculates only when no task of the same kind is waiting, but also speculates if
+ * those are held up. Returns false to end the scan. */
 static bool look_at_stage(trm_speculation *self, uint32_t stage)
 {
     const trm_soft_stage *in = trm_tasks_stage(self->tasks, stage);
@@ -400,8 +435,11 @@ static bool look_at_stage(trm_speculation *self, uint32_t stage)
     use_slow_again(self, stage);
     if (any_waits(self, self->turn->job->stages.at[stage].kind))
         return true;
-    for (uint32_t i = 0; i < self->turn->config->ranks && !in->waiting && in->running && go_on; i++) {
-        ask_back(self, stage, i, &wanted);
+    for (uint32_t i = 0; i < self->turn->config->ranks && in->running && go_on; i++) {
+        if (!in->waiting)
+            ask_back(self, stage, i, &wanted);
+        else if (!is_held_up(self, stage))
+            break;
         go_on = trm_turn_runs(self->turn) &&
                 (self->turn->config->spec->never_twice || look_at_rank(self, stage, i));
     }

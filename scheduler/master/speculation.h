@@ -1,10 +1,13 @@
 /* Speculative execution. When no task is waiting, a task that takes much longer than others of its stage
  * gets a second attempt on an idle executor, preferably on another rank. The first success counts.
  *
- *     one attempt succeeds, or the kernel fails in it ─▶ cancel the other; if that is the original,
+ *     one attempt succeeds                            ─▶ cancel the other; if that is the original,
  *                                                        its rank has lost a race
- *     one fails for another reason, or loses its rank ─▶ the other continues alone
- *     the speculative attempt is overdue too          ─▶ cancel it, or the original if only that still waits
+ *     the kernel fails in the original, or for good   ─▶ cancel the other
+ *     the kernel fails in the speculative attempt     ─▶ the original continues, alone until its age has
+ *                                                        doubled; after ten such failures, the next cancels
+ * it one fails for another reason, or loses its rank ─▶ the other continues alone the speculative attempt is
+ * overdue too          ─▶ cancel it, or the original if only that still waits
  *
  * As with any two attempts, the job table commits only one. Speculation is soft state: a new master learns
  * of both attempts at resync. It uses only idle executors. A rank that keeps losing races is excluded
@@ -26,8 +29,8 @@ trm_status trm_speculation_create(trm_speculation **out, const trm_dispatch *on,
 void trm_speculation_destroy(trm_speculation *self); /* NULL is fine */
 bool trm_speculation_grow(trm_speculation *self);    /* call after stages are added; false: no memory */
 
-/* Attempt `number` has decided its task's outcome. Cancels the other attempt, if any. */
-void trm_speculation_decided(trm_speculation *self, uint32_t number, bool success);
+/* Attempt `number` has ended. If that decides its task's outcome, cancels the other attempt, if any. */
+void trm_speculation_ended(trm_speculation *self, uint32_t number, trm_status status);
 uint64_t trm_speculation_made(const trm_speculation *self); /* speculative attempts started by this master */
 uint64_t trm_speculation_won(const trm_speculation *self);  /* speculative attempts that won */
 void trm_speculation_step(trm_speculation *self, uint64_t *wake_ns);

@@ -154,6 +154,12 @@ bool trm_tasks_may_run(const trm_tasks *self, uint32_t number)
            trm_table_has_inputs(job, number);
 }
 
+bool trm_tasks_is_last_retry(const trm_tasks *self, uint32_t task)
+{
+    uint32_t failures = self->turn->job->task[task].failures;
+    return failures && failures + 1 >= self->turn->config->spec->attempts_max;
+}
+
 /* ---- Queues -------------------------------------------------------------------------------------- */
 
 static uint32_t preferred_rank(const trm_tasks *self, uint32_t number, uint32_t task)
@@ -191,7 +197,7 @@ void trm_tasks_queue(trm_tasks *self, uint32_t task, bool first)
     trm_soft_task *at = &self->at[task];
     at->state = TRM_SOFT_QUEUED;
     at->waits_for_rank = at->recalled = 0;
-    if (self->stage[number].preferred && at->rank == TRM_RANK_NONE) {
+    if (self->stage[number].preferred && at->rank == TRM_RANK_NONE && !trm_tasks_is_last_retry(self, task)) {
         const trm_rank *rank = trm_ranks_at(self->ranks, preferred_rank(self, number, task));
         at->waits_for_rank = rank->state == TRM_RANK_ABSENT || trm_rank_works(rank);
     }

@@ -61,6 +61,8 @@ const trm_soft_task *trm_tasks_at(const trm_tasks *self, uint32_t task);
 const trm_soft_stage *trm_tasks_stage(const trm_tasks *self, uint32_t stage);
 /* Whether the stage has waiting tasks that need only a rank to run. */
 bool trm_tasks_may_run(const trm_tasks *self, uint32_t stage);
+/* Whether the task has failed, and one more failure would be its last. */
+bool trm_tasks_is_last_retry(const trm_tasks *self, uint32_t task);
 
 /* Iterate over the waiting tasks that prefer `rank` or, with TRM_RANK_NONE, those without a preferred
  * rank. */
@@ -69,8 +71,8 @@ uint32_t trm_tasks_next(const trm_tasks *self, uint32_t task);
 /* number of waiting tasks that prefer `rank` */
 uint32_t trm_tasks_preferring(const trm_tasks *self, uint32_t stage, uint32_t rank);
 
-/* Queues the task at the back, or with `first` at the front. A task that must avoid a rank has no preferred
- * rank. */
+/* Queues the task at the back, or with `first` at the front. A task that must avoid a rank, or is at its
+ * last retry, has no preferred rank. */
 void trm_tasks_queue(trm_tasks *self, uint32_t task, bool first);
 /* Requeues the task at the front without counting a failure. Too many returns fail the job. */
 void trm_tasks_return(trm_tasks *self, uint32_t task, bool recalled, const char *why);

@@ -103,4 +103,33 @@ behind_a_long_task() {
 }
 behind_a_long_task
 
+# The long task always fails on host0, which is idle and so gets its second attempts.
+copies_have_failed() { grep -s '"event":"returned".*status 7' "$event_record" | awk 'END { exit NR < 2 }'; }
+beside_a_bad_host() {
+    name='beside a bad host'
+    rm -rf "$work/out" "$gate"
+    printf 'short\nshort\nlong\n' >"$work/lines"
+    cat >"$work/apart" <<'END'
+#!/bin/sh
+TRIREME_HOST=host$OMPI_COMM_WORLD_RANK exec "$@"
+END
+    cat >"$work/map" <<END
+#!/bin/sh
+read -r line
+[ "\$line \$TRIREME_HOST" != 'long host0' ] || exit 7
+until [ "\$line" = short ] || [ -e '$gate' ]; do sleep 0.1; done
+echo "\$line"
+END
+    chmod +x "$work/apart" "$work/map"
+    timeout -k 5 "$JOB_SECONDS" "$trireme" run -n 2 --executors 1 --split-size 6 --mpirun-option "$work/apart" \
+        --map "$work/map" "$work/lines" -o "$work/out" >"$work/stdout" 2>"$work/err" &
+    job=$!
+    await 'two second attempts have failed' copies_have_failed || fail "$name" "$why"
+    : >"$gate"
+    wait $job || fail "$name" "exit status $?"
+    [ "$(parts "$work/out" | sort | xargs)" = 'long short short' ] || fail "$name" 'another result'
+    nothing_left "$name" && pass "$name"
+}
+beside_a_bad_host
+
 finish

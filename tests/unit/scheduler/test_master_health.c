@@ -725,81 +725,7 @@ static void healthy_voters_take_over_from_a_leader_whose_log_hangs(void **state)
     }
 }
 
-/* ---- A host with a bad disk ----------------------------------------------------------------------- */
-
-/* Fails the tasks of the even ranks until those have none left. */
-static void fail_on_even_ranks(void)
-{
-    while (oldest(0) || oldest(2))
-        fail_with(oldest(0) ? oldest(0) : oldest(2), TRM_EIO);
-}
-
-static void the_last_attempt_waits_for_a_busy_rank_elsewhere(void **state)
-{
-    for (uint32_t hosts = 1; hosts <= 2; hosts++) {
-        START(hosts == 1 ? "11" : "1111", .tasks = 2 * hosts, .hosts = hosts);
-        fail_on_even_ranks();
-        assert_int_equal(said("failed 4 times"), 0);
-        assert_int_equal(progress().attempts_failed, 3 * hosts);
-        while (oldest(1) || oldest(3))
-            succeed(oldest(1) ? oldest(1) : oldest(3), 100);
-        assert_end(TRM_EXIT_DONE, "");
-    }
-}
-
-static void ranks_of_one_bad_host_do_not_clear_each_other(void **state)
-{
-    START("9191", .tasks = 20, .hosts = 2);
-    w->runs[1] = 1; /* the other host is busy, and does well */
-    run_ms(2 * TRM_PULSE_MS);
-    peer[1].refuses = peer[3].refuses = TRM_WIRE_ORDER;
-    uint32_t tasks[9], count = 0;
-    for (given *at = w->given; at < w->given + w->count; at++)
-        if (is_open(at, 0))
-            tasks[count++] = at->number;
-    while (oldest(2))
-        succeed(oldest(2), 100);
-    for (uint32_t i = 0; i < count; i++) {
-        fail_with(map(tasks[i]), TRM_EIO);
-        assert_int_equal(map(tasks[i])->to % 2, 0);
-        fail_with(map(tasks[i]), TRM_EIO);
-    }
-    assert_true(said("tasks keep failing there"));
-}
-
-static void the_last_attempt_runs_in_the_same_place_if_no_other_is_left(void **state)
-{
-    START("11", .tasks = 2);
-    fail_on_even_ranks();
-    die(1);
-    while (oldest(0))
-        succeed(oldest(0), 100);
-    assert_end(TRM_EXIT_DONE, "");
-}
-
-static void the_last_attempt_does_not_wait_for_a_stalled_rank(void **state)
-{
-    START("11", .tasks = 2);
-    fail_on_even_ranks();
-    assert_between(9500, 10200, oldest(0));
-}
-
-/* No other task is left to finish, so the stage counts as stalled while the attempts fail. */
-static void the_last_attempt_goes_to_an_idle_host_after_slow_failures(void **state)
-{
-    START("1111", .tasks = 1, .hosts = 2);
-    peer[1].refuses = peer[3].refuses = TRM_WIRE_ORDER; /* the bad host always comes first */
-    for (uint32_t failures = 0; failures < 3; failures++) {
-        assert_int_equal(map(0)->to % 2, 0);
-        run_ms(4000);
-        fail_with(map(0), TRM_EIO);
-    }
-    peer[1].refuses = peer[3].refuses = 0;
-    run_ms(1000);
-    assert_int_equal(map(0)->to % 2, 1);
-    succeed(map(0), 100);
-    assert_end(TRM_EXIT_DONE, "");
-}
+/* ---- Bad disks and slow input --------------------------------------------------------------------- */
 
 static void damaged_scratch_is_not_the_kernels_fault(void **state)
 {
@@ -914,11 +840,6 @@ int main(void)
         cmocka_unit_test(a_log_that_has_run_ahead_is_stuck_only_if_its_disk_hangs),
         cmocka_unit_test(only_a_voter_is_blamed_for_a_log_that_hangs),
         cmocka_unit_test(healthy_voters_take_over_from_a_leader_whose_log_hangs),
-        cmocka_unit_test(the_last_attempt_waits_for_a_busy_rank_elsewhere),
-        cmocka_unit_test(ranks_of_one_bad_host_do_not_clear_each_other),
-        cmocka_unit_test(the_last_attempt_runs_in_the_same_place_if_no_other_is_left),
-        cmocka_unit_test(the_last_attempt_does_not_wait_for_a_stalled_rank),
-        cmocka_unit_test(the_last_attempt_goes_to_an_idle_host_after_slow_failures),
         cmocka_unit_test(damaged_scratch_is_not_the_kernels_fault),
         cmocka_unit_test(a_log_that_lags_but_commits_is_not_stuck),
         cmocka_unit_test(a_slow_or_full_log_is_waited_for),

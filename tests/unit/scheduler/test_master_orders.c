@@ -406,7 +406,7 @@ static void a_slow_rank_is_used_again_if_no_other_makes_progress(void **state)
         succeed(&w->given[4], took_ms);
         peer[1].mute = true;
         join(1, 9);
-        fail_with(map(6), TRM_EKERNEL);
+        fail_with(&w->given[6], TRM_EKERNEL);
         uint64_t ms = took_ms < 5000 ? 10000 : 2 * took_ms;
         assert_between(ms - 50, ms + 260, said("in use again: no other rank makes progress"));
         assert_true(is_open(map(6), 0));

@@ -47,7 +47,8 @@ static void one_of_two_ends(void **state)
                  {TRM_EPEER, false},    {TRM_AGAIN, false},  {TRM_EFENCED, false}};
     for (unsigned i = 0; i < 2 * sizeof cases / sizeof cases[0]; i++) {
         given *both[2], *ended, *other;
-        bool decides = cases[i / 2].decides, done = cases[i / 2].status == TRM_OK;
+        bool done = cases[i / 2].status == TRM_OK, is_original = i % 2 == 0;
+        bool decides = cases[i / 2].decides && (done || is_original);
         world *self = begin_twice(both);
         ended = both[i % 2];
         other = both[!(i % 2)];
@@ -78,11 +79,11 @@ static void what_one_has_done_is_not_searched(void **state)
     given *both[2];
     world *self = begin_twice(both);
     self->spec.skips_max = 1;
-    say_report(self, both[1], TRM_EKERNEL, TASK_MS);
-    say_report(self, both[0], TRM_OK, TASK_MS);
+    say_report(self, both[0], TRM_EKERNEL, TASK_MS);
+    say_report(self, both[1], TRM_OK, TASK_MS);
     wait_ms(self, PAUSE_MS);
     assert_true(both[0]->forgotten && both[1]->forgotten);
-    assert_int_equal(map_0(self)->attempt, both[0]->order.attempt);
+    assert_int_equal(map_0(self)->attempt, both[1]->order.attempt);
     given *reduce = order_of(self, TRM_STAGE_REDUCE, 0), *last = order_of(self, TRM_STAGE_MAP, 0);
     assert_non_null(reduce);
     say_lost(self, reduce->to, &self->outputs[both[0]->order.task]);

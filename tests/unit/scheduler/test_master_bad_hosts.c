@@ -1,0 +1,245 @@
+/* scheduler/master: a host on which tasks always fail must not make the job fail. */
+#include "config.h" /* system extensions, before any header of the system */
+
+#include "tests/support/timed_master.h"
+
+/* ---- A task's last attempt ------------------------------------------------------------------------ */
+
+/* Fails the tasks of the even ranks until those have none left. */
+static void fail_on_even_ranks(void)
+{
+    while (oldest(0) || oldest(2))
+        fail_with(oldest(0) ? oldest(0) : oldest(2), TRM_EIO);
+}
+
+static void fail_times(uint32_t rank, unsigned times)
+{
+    while (times--)
+        fail_with(oldest(rank), TRM_EKERNEL);
+}
+
+static void finish_on(uint32_t rank)
+{
+    while (oldest(rank))
+        succeed(oldest(rank), 100);
+    assert_end(TRM_EXIT_DONE, "");
+}
+
+static void the_last_attempt_waits_for_a_busy_rank_elsewhere(void **state)
+{
+    for (uint32_t hosts = 1; hosts <= 2; hosts++) {
+        START(hosts == 1 ? "11" : "1111", .tasks = 2 * hosts, .hosts = hosts);
+        fail_on_even_ranks();
+        assert_int_equal(said("failed 4 times"), 0);
+        assert_int_equal(progress().attempts_failed, 3 * hosts);
+        while (oldest(1) || oldest(3))
+            succeed(oldest(1) ? oldest(1) : oldest(3), 100);
+        assert_end(TRM_EXIT_DONE, "");
+    }
+}
+
+static void ranks_of_one_bad_host_do_not_clear_each_other(void **state)
+{
+    START("9191", .tasks = 20, .hosts = 2);
+    w->runs[1] = 1; /* the other host is busy, and does well */
+    run_ms(2 * TRM_PULSE_MS);
+    peer[1].refuses = peer[3].refuses = TRM_WIRE_ORDER;
+    uint32_t tasks[9], count = 0;
+    for (given *at = w->given; at < w->given + w->count; at++)
+        if (is_open(at, 0))
+            tasks[count++] = at->number;
+    while (oldest(2))
+        succeed(oldest(2), 100);
+    for (uint32_t i = 0; i < count; i++) {
+        fail_with(map(tasks[i]), TRM_EIO);
+        assert_int_equal(map(tasks[i])->to % 2, 0);
+        fail_with(map(tasks[i]), TRM_EIO);
+    }
+    assert_true(said("tasks keep failing there"));
+}
+
+static void the_last_attempt_runs_in_the_same_place_if_no_other_is_left(void **state)
+{
+    START("11", .tasks = 2);
+    fail_on_even_ranks();
+    die(1);
+    finish_on(0);
+}
+
+static void the_last_attempt_waits_for_a_long_task(void **state)
+{
+    START("11", .tasks = 2);
+    fail_on_even_ranks();
+    run_ms(600000);
+    assert_null(oldest(0));
+    finish_on(1);
+}
+
+static void a_hung_task_is_rescued_while_a_last_attempt_waits_for_its_rank(void **state)
+{
+    START("11", .tasks = 2);
+    w->spec.never_twice = false;
+    w->runs[1] = 1;
+    fail_on_even_ranks();
+    assert_between(59000, 61000, map(1)->to == 0);
+    succeed(map(1), 100);
+    run_ms(1000);
+    finish_on(1);
+}
+
+static void the_last_attempt_goes_to_an_idle_host_after_slow_failures(void **state)
+{
+    START("1111", .tasks = 1, .hosts = 2);
+    peer[1].refuses = peer[3].refuses = TRM_WIRE_ORDER; /* the bad host always comes first */
+    for (uint32_t failures = 0; failures < 3; failures++) {
+        assert_int_equal(map(0)->to % 2, 0);
+        run_ms(4000);
+        fail_with(map(0), TRM_EIO);
+    }
+    peer[1].refuses = peer[3].refuses = 0;
+    run_ms(1000);
+    assert_int_equal(map(0)->to % 2, 1);
+    succeed(map(0), 100);
+    assert_end(TRM_EXIT_DONE, "");
+}
+
+static void the_last_attempt_avoids_every_bad_host(void **state)
+{
+    START("111", .tasks = 3);
+    fail_on_even_ranks();
+    assert_int_equal(progress().attempts_failed, 6);
+    finish_on(1);
+}
+
+static void a_success_clears_a_host(void **state)
+{
+    START("111", .tasks = 3);
+    fail_with(map(2), TRM_EIO);
+    fail_times(0, 3);
+    assert_null(oldest(0));
+    succeed(map(2), 100);
+    assert_int_equal(map(0)->to, 2);
+}
+
+static void a_new_master_knows_where_a_task_has_failed(void **state)
+{
+    for (uint32_t bad = 0; bad < 2; bad++) {
+        START("11", .tasks = 1, .partitions = 2);
+        finish_maps();
+        uint32_t number = oldest(bad)->number; /* it prefers that rank */
+        fail_times(bad, 3);
+        fail_over("11");
+        succeed(oldest(!bad), 100);
+        assert_int_equal(reduce(number)->to, !bad);
+        assert_false(reduce(number)->done);
+    }
+}
+
+static void a_new_master_knows_every_bad_host(void **state)
+{
+    START("111", .tasks = 3);
+    for (unsigned i = 0; i < 6; i++)
+        fail_with(oldest(i % 2 * 2), TRM_EIO);
+    unsigned before = w->count;
+    fail_over("111");
+    assert_true(w->count > before);
+    for (unsigned i = before; i < w->count; i++)
+        assert_true(w->given[i].to == 1 || w->given[i].number == 1);
+}
+
+/* ---- Speculative attempts ------------------------------------------------------------------------- */
+
+/* Map 0 takes long on rank 0, and all other ranks are idle. Returns its attempt. */
+static given *begin_straggler(const char *executors, uint32_t hosts)
+{
+    START(executors, .tasks = 2, .hosts = hosts);
+    w->spec.never_twice = false;
+    w->runs[0] = 1;
+    succeed(map(1), 100);
+    return map(0);
+}
+
+static given *next_attempt_of_map_0(void)
+{
+    const given *before = map(0);
+    for (unsigned waits = 0; map(0) == before; waits++) {
+        assert_true(waits < 20000);
+        run_ms(100);
+    }
+    return map(0);
+}
+
+static void failing_copies_do_not_harm_a_long_task(void **state)
+{
+    given *first = begin_straggler("11", 2);
+    w->spec.attempts_max = 1;
+    for (uint64_t end_ns = w->now_ns + 100000 * MS; w->now_ns < end_ns;)
+        fail_with(next_attempt_of_map_0(), TRM_EKERNEL);
+    assert_in_range(progress().speculated, 7, 8);
+    assert_false(first->cancelled);
+    succeed(first, 100000);
+    assert_end(TRM_EXIT_DONE, "");
+}
+
+static void a_task_that_hangs_while_its_copies_fail_ends(void **state)
+{
+    const given *first = begin_straggler("11", 2);
+    w->spec.attempts_max = 1;
+    for (unsigned i = 0; i < 11; i++) {
+        assert_false(first->cancelled);
+        fail_with(next_attempt_of_map_0(), TRM_EKERNEL);
+    }
+    assert_true(first->cancelled);
+    assert_end(TRM_EXIT_FAILED, "it broke");
+}
+
+static void a_permanent_failure_of_a_copy_counts_at_once(void **state)
+{
+    begin_straggler("11", 2);
+    fail_with(next_attempt_of_map_0(), TRM_EREFUSED);
+    assert_end(TRM_EXIT_FAILED, "it broke");
+}
+
+static void the_next_copy_avoids_the_bad_host(void **state)
+{
+    begin_straggler("1212", 2);
+    assert_int_equal(next_attempt_of_map_0()->to % 2, 1);
+    fail_with(map(0), TRM_EKERNEL);
+    assert_int_equal(next_attempt_of_map_0()->to, 2);
+}
+
+static void a_copy_on_the_bad_host_does_not_replace_the_last_attempt(void **state)
+{
+    START("11", .tasks = 2);
+    fail_times(0, 3);
+    succeed(map(1), 100);
+    const given *last = map(0); /* it does not begin */
+    w->spec.never_twice = false;
+    w->runs[0] = 1;
+    const given *copy = next_attempt_of_map_0();
+    run_ms(3000);
+    assert_true(copy->cancelled);
+    assert_false(last->cancelled);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(the_last_attempt_waits_for_a_busy_rank_elsewhere),
+        cmocka_unit_test(ranks_of_one_bad_host_do_not_clear_each_other),
+        cmocka_unit_test(the_last_attempt_runs_in_the_same_place_if_no_other_is_left),
+        cmocka_unit_test(the_last_attempt_waits_for_a_long_task),
+        cmocka_unit_test(a_hung_task_is_rescued_while_a_last_attempt_waits_for_its_rank),
+        cmocka_unit_test(the_last_attempt_goes_to_an_idle_host_after_slow_failures),
+        cmocka_unit_test(the_last_attempt_avoids_every_bad_host),
+        cmocka_unit_test(a_success_clears_a_host),
+        cmocka_unit_test(a_new_master_knows_where_a_task_has_failed),
+        cmocka_unit_test(a_new_master_knows_every_bad_host),
+        cmocka_unit_test(failing_copies_do_not_harm_a_long_task),
+        cmocka_unit_test(a_task_that_hangs_while_its_copies_fail_ends),
+        cmocka_unit_test(a_permanent_failure_of_a_copy_counts_at_once),
+        cmocka_unit_test(the_next_copy_avoids_the_bad_host),
+        cmocka_unit_test(a_copy_on_the_bad_host_does_not_replace_the_last_attempt),
+    };
+    return cmocka_run_group_tests(tests, NULL, tear_down);
+}
