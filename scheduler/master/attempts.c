@@ -196,6 +196,17 @@ bool trm_attempts_reserve(trm_attempts *self, uint32_t count)
     return true;
 }
 
+/* Links two attempts of a task, and returns the earlier. A new master hears of them in any order. */
+static uint32_t pair(trm_attempts *self, uint32_t known, uint32_t added)
+{
+    bool is_in_order = self->at[known].attempt <= self->at[added].attempt;
+    uint32_t first = is_in_order ? known : added, second = is_in_order ? added : known;
+    self->at[known].was_just_spared = false;
+    self->at[first].other = second;
+    self->at[second].speculative = true;
+    return first;
+}
+
 bool trm_attempts_add(trm_attempts *self, uint32_t task, uint32_t rank, uint32_t attempt)
 {
     uint32_t first = self->of_task[task];
@@ -213,8 +224,7 @@ bool trm_attempts_add(trm_attempts *self, uint32_t task, uint32_t rank, uint32_t
                                      .next = TRM_RUNNING_NONE,
                                      .previous = of->last,
                                      .other = TRM_RUNNING_NONE,
-                                     .stage = trm_stages_find(self->stages, task),
-                                     .speculative = first != TRM_RUNNING_NONE};
+                                     .stage = trm_stages_find(self->stages, task)};
     *(of->last == TRM_RUNNING_NONE ? &of->first : &self->at[of->last].next) = number;
     of->last = number;
     of->count++;
@@ -222,7 +232,7 @@ bool trm_attempts_add(trm_attempts *self, uint32_t task, uint32_t rank, uint32_t
     self->stage[self->at[number].stage].count++;
     trm_stage_set_add(&self->busy, self->at[number].stage);
     self->stage[self->at[number].stage].doubled += first != TRM_RUNNING_NONE;
-    *(first == TRM_RUNNING_NONE ? &self->of_task[task] : &self->at[first].other) = number;
+    self->of_task[task] = first == TRM_RUNNING_NONE ? number : pair(self, first, number);
     if (self->added)
         self->added(self->context, task, rank);
     return true;
@@ -295,6 +305,7 @@ void trm_attempts_spare(trm_attempts *self, uint32_t number)
     trm_running *at = &self->at[number];
     assert(at->spared < UINT8_MAX);
     at->spared++;
+    at->was_just_spared = true;
     at->spared_age_ms = trm_turn_ms(self->turn) - at->since_ms;
 }
 

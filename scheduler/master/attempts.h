@@ -1,5 +1,5 @@
 /* Outstanding attempts: assigned, and not known to have ended. Each is in its rank's list. A task has at
- * most two; the second is speculative or was assigned by an earlier master.
+ * most two; the second has the higher number, and counts as speculative.
  *
  * The master acknowledges an attempt only when its outcome is in the log or no longer needed. If the
  * master dies before that, the rank still has the report. */
@@ -21,6 +21,7 @@ typedef struct trm_running {
     uint32_t stage;
     uint32_t spared_age_ms; /* its age when a later attempt last failed beside it */
     uint8_t spared;         /* how often that has happened */
+    bool was_just_spared;   /* no attempt has been added since */
     bool begun;             /* its executor has begun it */
     bool fetching;          /* input has arrived at its rank while it waited */
     bool recalled;          /* the master has asked the rank to give it back */

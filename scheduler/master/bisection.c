@@ -23,6 +23,8 @@ typedef struct search {
     uint32_t low, high; /* HALVES: a trial from low fails, one from high succeeds */
     uint32_t found;     /* ALONE, NONE, PAIR, CONFIRM, FOUND: the suspected record */
     bool is_at_limit;   /* PREFIX ran out of memory or descriptors */
+    bool trusts_host;   /* that of `rank` */
+    uint32_t slow_rank; /* with trusts_host */
     uint32_t rank;      /* rank of the attempt that failed */
     trm_report failure; /* that attempt's report; its text is in `text` */
     char alone[1024]; /* how `found` fails by itself: a program that reads ahead first fails at a later place
@@ -82,6 +84,20 @@ static search *search_of(const trm_bisection *self, uint32_t task)
     return at;
 }
 
+uint32_t trm_bisection_failed_on(const trm_bisection *self, uint32_t task)
+{
+    const search *at = search_of(self, task);
+    return at && !at->trusts_host ? at->rank : TRM_RANK_NONE;
+}
+
+void trm_bisection_trust_host(trm_bisection *self, uint32_t task, uint32_t slow_rank)
+{
+    search *at = search_of(self, task);
+    assert(at);
+    at->trusts_host = true;
+    at->slow_rank = slow_rank;
+}
+
 void trm_bisection_forget(trm_bisection *self, uint32_t task)
 {
     search *gone = search_of(self, task), **at = &self->first;
@@ -117,11 +133,11 @@ static bool blames_a_record(const trm_bisection *self, const trm_report *report)
            trm_stages_has(&self->turn->job->stages, report->task, TRM_STAGE_MAP);
 }
 
-/* Queues the next trial, if possible for a rank other than the one where the task failed. */
+/* Queues the next trial, if possible for a rank other than the one where the task failed or was slow. */
 static void queue_trial(trm_bisection *self, const search *of)
 {
     trm_tasks_rest(self->tasks, of->failure.task);
-    trm_tasks_keep_from(self->tasks, of->failure.task, of->rank);
+    trm_tasks_keep_from(self->tasks, of->failure.task, of->trusts_host ? of->slow_rank : of->rank);
     trm_tasks_queue(self->tasks, of->failure.task, true);
 }
 

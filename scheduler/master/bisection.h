@@ -36,6 +36,11 @@ void trm_bisection_destroy(trm_bisection *self); /* NULL is fine */
 
 /* Whether a search for a bad record of the task is under way. If so, the task runs only as trials. */
 bool trm_bisection_has(const trm_bisection *self, uint32_t task);
+/* The rank whose failure started that search. TRM_RANK_NONE if there is no search, or if its trials may run
+ * on that rank's host, because of trm_bisection_trust_host. */
+uint32_t trm_bisection_failed_on(const trm_bisection *self, uint32_t task);
+/* From now on, the trials rather avoid `slow_rank`. */
+void trm_bisection_trust_host(trm_bisection *self, uint32_t task, uint32_t slow_rank);
 /* Starts a search after a map attempt has failed at a record. False: no search was started, and the failure
  * counts. */
 bool trm_bisection_begin(trm_bisection *self, uint32_t from, const trm_report *report);

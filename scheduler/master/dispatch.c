@@ -81,15 +81,43 @@ static bool has_idle_executor(const trm_dispatch *self, uint32_t stage, uint32_t
            trm_attempts_count_of(self->attempts, number, stage) < rank->executors;
 }
 
-/* Whether a rank other than `number` and `but` has an idle executor and has lost fewer than `lost` races.
- * Starts with the rank that was idle last time, which usually still is. */
-static bool another_is_idle(trm_dispatch *self, uint32_t stage, uint32_t number, uint32_t lost, uint32_t but)
+uint32_t trm_dispatch_failed_on(const trm_dispatch *self, uint32_t task)
+{
+    if (trm_bisection_has(self->bisection, task))
+        return trm_ranks_sums(self->ranks)->hosts > 1 ? trm_bisection_failed_on(self->bisection, task)
+                                                      : TRM_RANK_NONE;
+    return self->turn->job->task[task].failures ? trm_tasks_at(self->tasks, task)->failed_on : TRM_RANK_NONE;
+}
+
+bool trm_dispatch_is_choosy(const trm_dispatch *self, uint32_t task)
+{
+    if (trm_bisection_has(self->bisection, task))
+        return trm_dispatch_failed_on(self, task) != TRM_RANK_NONE;
+    return trm_tasks_is_last_retry(self->tasks, task);
+}
+
+/* Only a task that has failed minds where others have. */
+static trm_suspicion_level suspicion_of(const trm_dispatch *self, uint32_t failed_on, uint32_t number)
+{
+    return failed_on == TRM_RANK_NONE ? TRM_PLACE_CLEAN
+                                      : trm_suspicion_of(self->suspicion, failed_on, number);
+}
+
+/* Whether a better rank than `number` has an idle executor: a less suspect one, or one as suspect that is not
+ * `but` and has lost fewer than `lost` races. Starts with the rank that was idle last time, which usually
+ * still is. */
+static bool another_is_idle(trm_dispatch *self, uint32_t stage, uint32_t number, uint32_t failed_on,
+                            uint32_t lost, uint32_t but)
 {
     uint32_t ranks = self->turn->config->ranks;
-    for (uint32_t i = 0; i < ranks && lost; i++) {
+    trm_suspicion_level own = suspicion_of(self, failed_on, number);
+    for (uint32_t i = 0; i < ranks && (lost || own); i++) {
         uint32_t at = (self->idle_rank + i) % ranks;
-        const trm_rank *rank = trm_ranks_at(self->ranks, at);
-        if (at != number && at != but && rank->races_lost < lost && has_idle_executor(self, stage, at)) {
+        if (at == number || !has_idle_executor(self, stage, at))
+            continue;
+        trm_suspicion_level other = suspicion_of(self, failed_on, at);
+        bool wins_tie = at != but && trm_ranks_at(self->ranks, at)->races_lost < lost;
+        if (other < own || (other == own && wins_tie)) {
             self->idle_rank = at;
             return true;
         }
@@ -97,11 +125,10 @@ static bool another_is_idle(trm_dispatch *self, uint32_t stage, uint32_t number,
     return false;
 }
 
-/* Whether the task has one attempt left, which waits for a less suspect rank, however long that is busy. */
 static bool must_go_elsewhere(const trm_dispatch *self, uint32_t task, uint32_t number)
 {
-    return trm_tasks_is_last_retry(self->tasks, task) &&
-           !trm_suspicion_is_least(self->suspicion, task, number);
+    return trm_dispatch_is_choosy(self, task) &&
+           trm_suspicion_rules_out(self->suspicion, trm_dispatch_failed_on(self, task), number);
 }
 
 static bool avoids(const trm_dispatch *self, uint32_t task, uint32_t number)
@@ -111,7 +138,7 @@ static bool avoids(const trm_dispatch *self, uint32_t task, uint32_t number)
 
 /* Takes a task for rank `number` from those that prefer rank `preferred` (TRM_RANK_NONE: no rank). Picks the
  * first that did not last fail on this rank. If there is none near the front, picks the first anyway rather
- * than leave this rank idle, unless an executor elsewhere is idle or it is the task's last attempt.
+ * than leave this rank idle, unless an executor elsewhere is idle or the task is choosy.
  *
  * A task that was recalled for idle ranks goes to them first. A rank that has lost a race, and so may have
  * hung, yields to an idle rank that has lost fewer. */
@@ -131,10 +158,9 @@ static uint32_t take(trm_dispatch *self, uint32_t stage, uint32_t preferred, uin
     bool any_other = at->rank == number || (at->recalled && in_hand >= rank->executors);
     /* no other rank asks for tasks that prefer this one */
     uint32_t lost = preferred == number ? 0 : rank->races_lost;
-    bool may_yield =
-        !trm_tasks_is_last_retry(tasks, task) || at->failed_on == number; /* not to a worse rank */
-    if (may_yield && another_is_idle(self, stage, number, any_other ? UINT32_MAX : lost,
-                                     any_other ? TRM_RANK_NONE : at->rank)) {
+    uint32_t failed_on = at->waits_for_rank ? TRM_RANK_NONE : trm_dispatch_failed_on(self, task);
+    if (another_is_idle(self, stage, number, failed_on, any_other ? UINT32_MAX : lost,
+                        any_other ? TRM_RANK_NONE : at->rank)) {
         trm_ranks_all_want(self->ranks);
         return TRM_TASK_NONE;
     }
@@ -303,7 +329,7 @@ void trm_dispatch_take_back(trm_dispatch *self, uint32_t rank, const char *why)
         trm_attempts_remove(self->attempts, last);
         if (trm_attempts_of_task(self->attempts, task) != TRM_RUNNING_NONE)
             continue;
-        trm_tasks_keep_from(self->tasks, task, TRM_RANK_NONE);
+        trm_tasks_keep_from(self->tasks, task, trm_bisection_failed_on(self->bisection, task));
         trm_tasks_return(self->tasks, task, false, why);
     }
 }

@@ -48,6 +48,11 @@ typedef struct trm_dispatch {
     trm_dispatch_share shares[];           /* by rank */
 } trm_dispatch;
 
+/* The rank of the task's latest failure, or TRM_RANK_NONE if it has no place to avoid. */
+uint32_t trm_dispatch_failed_on(const trm_dispatch *self, uint32_t task);
+/* Whether the task waits for a rank that is not ruled out (suspicion.h), however long that is busy. A bad
+ * host would fail the job at a task's last retry, and would make a good record look bad in a trial. */
+bool trm_dispatch_is_choosy(const trm_dispatch *self, uint32_t task);
 /* Assigns tasks to the ranks that want some. Returns whether it assigned any. */
 bool trm_dispatch_step(trm_dispatch *self, uint64_t *wake_ns);
 /* Requeues all of the rank's tasks, except those that have another attempt elsewhere. */

@@ -379,7 +379,8 @@ static void say_first_failure(trm_reports *self, const failure *first)
         return;
     self->failure_said = true;
     trm_task_name(self->on->turn, first->fail.task, name);
-    trm_info("%s has failed and will be run again: %.*s", name, (int)strcspn(first->text, "\n"), first->text);
+    trm_info("%s has failed on %s and will be run again: %.*s", name,
+             trm_ranks_host(self->on->ranks, first->fail.rank), (int)strcspn(first->text, "\n"), first->text);
 }
 
 static void failed_for_good(trm_reports *self, const failure *last, unsigned failures)

@@ -14,6 +14,7 @@
 #define OF_TASK_FREE 8u         /* attempts per task before the timeout starts doubling */
 #define OF_TASK_OWN_MAX 4u      /* attempts per task before its own rank is avoided */
 #define SPARED_MAX 10u          /* later attempts that may fail beside one before it is taken to hang */
+#define SPARED_SOUND_MAX 3u     /* the same, if their rank seems sound */
 #define LOOK_MS 250u            /* interval between scans */
 #define LOOK_MAX 64u            /* speculative attempts per scan */
 #define OVERDUE_FACTOR 2u       /* multiple of the task's expected duration */
@@ -33,14 +34,13 @@ struct trm_speculation {
     trm_tasks *tasks;
     trm_attempts *attempts;
     trm_bisection *bisection;
-    const trm_suspicion *suspicion;
+    const trm_dispatch *dispatch;
     uint8_t *times;    /* by task: speculative attempts so far */
     uint32_t *useless; /* by stage: speculative attempts so far that have not won */
     uint32_t useless_count;
     uint32_t looked;
     uint64_t look_ns, made, won;
-    uint32_t
-        dropped[]; /* by rank: speculative attempts that were overdue or failed there since its last win */
+    uint32_t dropped[]; /* by rank: speculative attempts that were overdue there since its last win */
 };
 
 trm_status trm_speculation_create(trm_speculation **out, const trm_dispatch *on, trm_err *err)
@@ -54,7 +54,7 @@ trm_status trm_speculation_create(trm_speculation **out, const trm_dispatch *on,
                                   .tasks = on->tasks,
                                   .attempts = on->attempts,
                                   .bisection = on->bisection,
-                                  .suspicion = on->suspicion};
+                                  .dispatch = on};
     }
     if (!self || !trm_speculation_grow(self)) {
         trm_speculation_destroy(self);
@@ -124,12 +124,25 @@ static bool is_overdue(const trm_speculation *self, const trm_running *at)
     return ms > OVERDUE_MS_MIN && ms * 1000.0 > expected_us(self, at) * OVERDUE_FACTOR;
 }
 
-/* Whether `other` continues although the kernel has failed in `failed`. The cause may be that attempt's host,
- * or that the task runs twice, and the earlier attempt may have hours of work to lose. */
-static bool is_spared(const trm_running *other, const trm_running *failed, trm_status status)
+static bool seems_sound(const trm_rank *rank)
 {
-    bool is_earlier = other->attempt < failed->attempt;
-    return is_earlier && status != TRM_EREFUSED && other->spared < SPARED_MAX;
+    return rank->has_done && !rank->failures;
+}
+
+static bool share_a_host(const trm_speculation *self, uint32_t a, uint32_t b)
+{
+    return trm_ranks_at(self->ranks, a)->host == trm_ranks_at(self->ranks, b)->host;
+}
+
+/* Whether `other` continues although the kernel has failed in `failed`. The cause may be that attempt's host,
+ * and the earlier attempt may have hours of work to lose. */
+static bool is_spared(const trm_speculation *self, const trm_running *other, const trm_running *failed,
+                      trm_status status)
+{
+    bool may_be_host = status != TRM_EREFUSED && !share_a_host(self, other->rank, failed->rank);
+    unsigned most = seems_sound(trm_ranks_at(self->ranks, failed->rank)) ? SPARED_SOUND_MAX : SPARED_MAX;
+    bool seems_hung = other->spared >= most || trm_ranks_at(self->ranks, other->rank)->races_lost;
+    return other->attempt < failed->attempt && may_be_host && !seems_hung;
 }
 
 void trm_speculation_ended(trm_speculation *self, uint32_t number, trm_status status)
@@ -141,8 +154,7 @@ void trm_speculation_ended(trm_speculation *self, uint32_t number, trm_status st
     if (other == TRM_RUNNING_NONE || !may_decide)
         return;
     trm_running loser = *trm_attempts_at(self->attempts, other);
-    if (!success && is_spared(&loser, &winner, status)) {
-        self->dropped[winner.rank]++;
+    if (!success && is_spared(self, &loser, &winner, status)) {
         trm_attempts_spare(self->attempts, other);
         return;
     }
@@ -209,6 +221,21 @@ static bool is_idle_beside_hung(const trm_speculation *self, uint32_t number)
            busy_executors(self, number, true) < rank->executors;
 }
 
+static trm_suspicion_level suspicion_of(const trm_speculation *self, uint32_t task, uint32_t number)
+{
+    return trm_suspicion_of(self->dispatch->suspicion, trm_dispatch_failed_on(self->dispatch, task), number);
+}
+
+/* An idle rank on the host of `has_it`, or TRM_RANK_NONE. After a failure on another host, an attempt here
+ * shows whether the task or that host was at fault. */
+static uint32_t idle_neighbour(const trm_speculation *self, uint32_t has_it)
+{
+    for (uint32_t i = 0; i < self->turn->config->ranks; i++)
+        if (i != has_it && share_a_host(self, i, has_it) && idle_executors(self, i))
+            return i;
+    return is_idle_beside_hung(self, has_it) ? has_it : TRM_RANK_NONE;
+}
+
 /* Picks the idle rank with the least suspicion and lost or dropped races, then the most idle executors.
  * Falls back to `has_it`, which already runs the task. Returns TRM_RANK_NONE if no rank is idle. */
 static uint32_t idle_rank(const trm_speculation *self, uint32_t task, uint32_t has_it)
@@ -217,7 +244,7 @@ static uint32_t idle_rank(const trm_speculation *self, uint32_t task, uint32_t h
     for (uint32_t i = 0; i < self->turn->config->ranks; i++) {
         uint32_t idle = i == has_it ? 0 : idle_executors(self, i),
                  lost = trm_ranks_at(self->ranks, i)->races_lost + self->dropped[i] +
-                        trm_suspicion_of(self->suspicion, task, i);
+                        suspicion_of(self, task, i);
         if (!idle || (best != TRM_RANK_NONE && (lost > least || (lost == least && idle <= most))))
             continue;
         most = idle;
@@ -333,9 +360,9 @@ static bool drop_slow(trm_speculation *self, uint32_t number)
     bool has_loaded_state = first.begun && second.begun && trm_tasks_stage(self->tasks, first.stage)->saves;
     if (has_loaded_state || !is_overdue(self, &second))
         return true;
-    bool risks_last_attempt = trm_tasks_is_last_retry(self->tasks, first.task) &&
-                              trm_suspicion_of(self->suspicion, first.task, second.rank) >
-                                  trm_suspicion_of(self->suspicion, first.task, first.rank);
+    bool risks_last_attempt =
+        trm_tasks_is_last_retry(self->tasks, first.task) &&
+        suspicion_of(self, first.task, second.rank) > suspicion_of(self, first.task, first.rank);
     bool keeps_first = first.begun || !second.begun || risks_last_attempt;
     self->dropped[second.rank] += keeps_first;
     trm_attempts_cancel(self->attempts, keeps_first ? first.other : number);
@@ -353,6 +380,9 @@ static bool move_slow_trial(trm_speculation *self, uint32_t number)
         ms <= OVERDUE_MS_MIN << (times < 16 ? times : 16))
         return false;
     trm_attempts_cancel(self->attempts, number);
+    uint32_t failed_on = trm_bisection_failed_on(self->bisection, it.task);
+    if (failed_on != TRM_RANK_NONE && seems_sound(trm_ranks_at(self->ranks, failed_on)))
+        trm_bisection_trust_host(self->bisection, it.task, it.rank); /* the other hosts may hang */
     trm_tasks_keep_from(self->tasks, it.task, it.rank);
     trm_tasks_return(self->tasks, it.task, false, "its executor is slow");
     return true;
@@ -379,8 +409,12 @@ static bool look_at_rank(trm_speculation *self, uint32_t stage, uint32_t number)
         }
         if (it->other != TRM_RUNNING_NONE || !may_run_twice(self, it))
             continue;
-        uint32_t to = self->looked++ < LOOK_MAX ? idle_rank(self, it->task, number) : TRM_RANK_NONE;
-        if (to == number && self->times[it->task] >= OF_TASK_OWN_MAX &&
+        if (self->looked++ >= LOOK_MAX)
+            return false;
+        uint32_t to = it->was_just_spared ? idle_neighbour(self, number) : TRM_RANK_NONE;
+        if (to == TRM_RANK_NONE)
+            to = idle_rank(self, it->task, number);
+        if (to == number && !it->was_just_spared && self->times[it->task] >= OF_TASK_OWN_MAX &&
             trm_ranks_sums(self->ranks)->executors > trm_ranks_at(self->ranks, number)->executors)
             continue; /* wait for another rank to become idle */
         if (to == TRM_RANK_NONE || !run_twice(self, it, to))
@@ -402,12 +436,12 @@ static void use_slow_again(trm_speculation *self, uint32_t stage)
     }
 }
 
-/* Whether the stage's queue stands still behind a last retry. That may wait for the very executor that a
+/* Whether the stage's queue stands still behind a choosy task. That may wait for the very executor that a
  * straggler holds, while others are idle. */
 static bool is_held_up(const trm_speculation *self, uint32_t stage)
 {
     uint32_t first = trm_tasks_first(self->tasks, stage, TRM_RANK_NONE);
-    return first != TRM_TASK_NONE && trm_tasks_is_last_retry(self->tasks, first) &&
+    return first != TRM_TASK_NONE && trm_dispatch_is_choosy(self->dispatch, first) &&
            trm_tasks_are_stalled(self->tasks, stage);
 }
 

@@ -1,13 +1,13 @@
 /* Speculative execution. When no task is waiting, a task that takes much longer than others of its stage
  * gets a second attempt on an idle executor, preferably on another rank. The first success counts.
  *
- *     one attempt succeeds                            ─▶ cancel the other; if that is the original,
+ *     one attempt succeeds, or the kernel fails in it ─▶ cancel the other; if that is the original,
  *                                                        its rank has lost a race
- *     the kernel fails in the original, or for good   ─▶ cancel the other
- *     the kernel fails in the speculative attempt     ─▶ the original continues, alone until its age has
- *                                                        doubled; after ten such failures, the next cancels
- * it one fails for another reason, or loses its rank ─▶ the other continues alone the speculative attempt is
- * overdue too          ─▶ cancel it, or the original if only that still waits
+ *     one fails for another reason, or loses its rank ─▶ the other continues alone
+ *     the speculative attempt is overdue too          ─▶ cancel it, or the original if only that still waits
+ *
+ * The original is spared, a bounded number of times, if the kernel fails on another host. When its age has
+ * doubled, it gets the next speculative attempt, if possible on its own host.
  *
  * As with any two attempts, the job table commits only one. Speculation is soft state: a new master learns
  * of both attempts at resync. It uses only idle executors. A rank that keeps losing races is excluded

@@ -3,20 +3,18 @@
 
 #include <stdlib.h>
 
-#define OF_ANY_FAILURE 1u
-#define OF_OWN_FAILURE 2u
+#define COUNT_MAX 8u /* so many successes clear any place */
 
 /* Of the rank and of the host with one number. Both are kept, because a second host may join late. */
-typedef struct latest_attempt {
-    bool failed_on_rank, failed_on_host;
-} latest_attempt;
+typedef struct counts {
+    uint8_t of_rank, of_host;
+} counts;
 
 struct trm_suspicion {
     const trm_turn *turn;
     const trm_ranks *ranks;
-    const trm_tasks *tasks;
     uint32_t better_rank; /* what the last search found, which usually ends the next one at once */
-    latest_attempt latest[];
+    counts count[];
 };
 
 static void restore_stage(trm_suspicion *self, trm_tasks *tasks, const trm_stage *stage)
@@ -27,19 +25,19 @@ static void restore_stage(trm_suspicion *self, trm_tasks *tasks, const trm_stage
         if (!names_its_failure || known->rank >= self->turn->config->ranks)
             continue;
         trm_tasks_failed_on(tasks, task, known->rank);
-        trm_suspicion_note(self, known->rank, true);
+        for (unsigned i = 0; i < known->failures; i++) /* the likeliest place of the earlier ones */
+            trm_suspicion_note(self, known->rank, true);
     }
 }
 
 trm_status trm_suspicion_create(trm_suspicion **out, const trm_turn *turn, const trm_ranks *ranks,
                                 trm_tasks *tasks, trm_err *err)
 {
-    trm_suspicion *self = calloc(1, sizeof *self + turn->config->ranks * sizeof *self->latest);
+    trm_suspicion *self = calloc(1, sizeof *self + turn->config->ranks * sizeof *self->count);
     if (!self)
         return trm_err_set(err, TRM_ENOMEM, "no memory to track where tasks fail");
     self->turn = turn;
     self->ranks = ranks;
-    self->tasks = tasks;
     for (uint32_t i = 0; i < turn->job->stages.count; i++)
         if (turn->job->stage[i].failures && !turn->job->stage[i].is_forgotten)
             restore_stage(self, tasks, &turn->job->stages.at[i]);
@@ -52,39 +50,47 @@ void trm_suspicion_destroy(trm_suspicion *self)
     free(self);
 }
 
+static void change(uint8_t *count, bool has_failed)
+{
+    if (has_failed && *count < COUNT_MAX)
+        ++*count;
+    if (!has_failed && *count)
+        --*count;
+}
+
 void trm_suspicion_note(trm_suspicion *self, uint32_t rank, bool has_failed)
 {
     uint32_t host = trm_ranks_at(self->ranks, rank)->host;
-    self->latest[rank].failed_on_rank = has_failed;
+    change(&self->count[rank].of_rank, has_failed);
     if (host != TRM_RANK_NONE)
-        self->latest[host].failed_on_host = has_failed;
+        change(&self->count[host].of_host, has_failed);
 }
 
-static bool has_latest_failed(const trm_suspicion *self, uint32_t rank)
+trm_suspicion_level trm_suspicion_of(const trm_suspicion *self, uint32_t failed_on, uint32_t rank)
 {
+    if (failed_on != TRM_RANK_NONE && !trm_ranks_are_apart(self->ranks, failed_on, rank))
+        return TRM_PLACE_FAILED_TASK;
     uint32_t host = trm_ranks_at(self->ranks, rank)->host;
     bool is_by_host = trm_ranks_sums(self->ranks)->hosts > 1 && host != TRM_RANK_NONE;
-    return is_by_host ? self->latest[host].failed_on_host : self->latest[rank].failed_on_rank;
+    unsigned count = is_by_host ? self->count[host].of_host : self->count[rank].of_rank;
+    if (count > 1)
+        return TRM_PLACE_FAILING;
+    return count ? TRM_PLACE_FAILED_ONCE : TRM_PLACE_CLEAN;
 }
 
-uint32_t trm_suspicion_of(const trm_suspicion *self, uint32_t task, uint32_t rank)
+bool trm_suspicion_rules_out(trm_suspicion *self, uint32_t failed_on, uint32_t rank)
 {
-    bool failed_there = self->turn->job->task[task].failures &&
-                        !trm_ranks_are_apart(self->ranks, trm_tasks_at(self->tasks, task)->failed_on, rank);
-    if (failed_there)
-        return OF_OWN_FAILURE;
-    return has_latest_failed(self, rank) ? OF_ANY_FAILURE : 0;
-}
-
-bool trm_suspicion_is_least(trm_suspicion *self, uint32_t task, uint32_t rank)
-{
-    uint32_t own = trm_suspicion_of(self, task, rank), ranks = self->turn->config->ranks;
-    for (uint32_t i = 0; own && i < ranks; i++) {
+    trm_suspicion_level own = trm_suspicion_of(self, failed_on, rank);
+    uint32_t ranks = self->turn->config->ranks;
+    if (own < TRM_PLACE_FAILING)
+        return false;
+    for (uint32_t i = 0; i < ranks; i++) {
         uint32_t other = (self->better_rank + i) % ranks;
-        if (trm_rank_works(trm_ranks_at(self->ranks, other)) && trm_suspicion_of(self, task, other) < own) {
+        if (trm_rank_works(trm_ranks_at(self->ranks, other)) &&
+            trm_suspicion_of(self, failed_on, other) < own) {
             self->better_rank = other;
-            return false;
+            return true;
         }
     }
-    return true;
+    return false;
 }

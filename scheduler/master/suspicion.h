@@ -8,6 +8,14 @@
 
 #include "scheduler/master/tasks.h"
 
+/* A place has a count, which each failure raises and each success lowers. */
+typedef enum trm_suspicion_level {
+    TRM_PLACE_CLEAN = 0,
+    TRM_PLACE_FAILED_ONCE,
+    TRM_PLACE_FAILING,
+    TRM_PLACE_FAILED_TASK /* the task in question failed there last, whatever the count */
+} trm_suspicion_level;
+
 typedef struct trm_suspicion trm_suspicion;
 
 /* Takes the failures under earlier masters from the job table, and tells `tasks` of them. Borrows its
@@ -19,10 +27,9 @@ void trm_suspicion_destroy(trm_suspicion *self); /* NULL is fine */
 /* An attempt of any task has ended on the rank. */
 void trm_suspicion_note(trm_suspicion *self, uint32_t rank, bool has_failed);
 
-/* 0 if nothing speaks against the rank's place. It is higher if the latest attempt to end there failed, and
- * higher still if the task's own latest failure was there. */
-uint32_t trm_suspicion_of(const trm_suspicion *self, uint32_t task, uint32_t rank);
-/* Whether no rank that works is less suspect for the task. */
-bool trm_suspicion_is_least(trm_suspicion *self, uint32_t task, uint32_t rank);
+/* In both, `failed_on` is the rank of the task's latest failure, or TRM_RANK_NONE. */
+trm_suspicion_level trm_suspicion_of(const trm_suspicion *self, uint32_t failed_on, uint32_t rank);
+/* Whether the rank's place is at least FAILING, and a rank that works is less suspect. */
+bool trm_suspicion_rules_out(trm_suspicion *self, uint32_t failed_on, uint32_t rank);
 
 #endif

@@ -89,7 +89,7 @@ anew
 for case in $(seq 0 499); do : >"$cases/broken.$case"; done
 sweep 'a kernel that never works' 1 --tasks 500 && {
     [ "$(wc -l <"$cases/ran")" -lt 100 ] || fail "$name" "$(wc -l <"$cases/ran") attempts"
-    ! grep 'gets no more tasks' "$work/err" && says 'has failed and will be run again: .*status 3' && nothing_left "$name" && pass "$name"
+    ! grep 'gets no more tasks' "$work/err" && says 'has failed on .* and will be run again: .*status 3' && nothing_left "$name" && pass "$name"
 }
 rm -rf "${cases:?}"/*
 sweep 'another job, where nothing was done' 0 && whole "$name" && pass "$name"

@@ -505,7 +505,8 @@ static void what_waits_behind_a_long_task_is_asked_back(void **state)
 /* The probe of a map that a record kills waits behind a long task: it is not the map that comes back. */
 static void a_probe_that_waits_is_asked_back(void **state)
 {
-    world *self = begin_with_ranks(4, 1, false, (uint32_t[]){1, 1});
+    world *self = begin_shaped(&(shape){.tasks = 4, .partitions = 1, .ranks = 2, .hosts = 1, .replicas = 1},
+                               (uint32_t[]){1, 1});
     self->spec.never_twice = true;
     self->spec.skips_max = 1;
     self->runs[0] = 1;

@@ -18,6 +18,13 @@ static void fail_times(uint32_t rank, unsigned times)
         fail_with(oldest(rank), TRM_EKERNEL);
 }
 
+/* Three failures each on ranks 0 and 2. */
+static void fail_in_turn(void)
+{
+    for (unsigned i = 0; i < 6; i++)
+        fail_with(oldest(i % 2 * 2), TRM_EIO);
+}
+
 static void finish_on(uint32_t rank)
 {
     while (oldest(rank))
@@ -106,15 +113,15 @@ static void the_last_attempt_goes_to_an_idle_host_after_slow_failures(void **sta
 static void the_last_attempt_avoids_every_bad_host(void **state)
 {
     START("111", .tasks = 3);
-    fail_on_even_ranks();
-    assert_int_equal(progress().attempts_failed, 6);
+    fail_in_turn();
+    assert_true(!oldest(0) && !oldest(2));
     finish_on(1);
 }
 
 static void a_success_clears_a_host(void **state)
 {
     START("111", .tasks = 3);
-    fail_with(map(2), TRM_EIO);
+    fail_times(2, 2);
     fail_times(0, 3);
     assert_null(oldest(0));
     succeed(map(2), 100);
@@ -138,13 +145,71 @@ static void a_new_master_knows_where_a_task_has_failed(void **state)
 static void a_new_master_knows_every_bad_host(void **state)
 {
     START("111", .tasks = 3);
-    for (unsigned i = 0; i < 6; i++)
-        fail_with(oldest(i % 2 * 2), TRM_EIO);
-    unsigned before = w->count;
+    fail_in_turn();
+    succeed(map(1), 100);
     fail_over("111");
-    assert_true(w->count > before);
-    for (unsigned i = before; i < w->count; i++)
-        assert_true(w->given[i].to == 1 || w->given[i].number == 1);
+    assert_true(!oldest(0) && !oldest(2));
+    finish_on(1);
+}
+
+static void a_retry_prefers_an_idle_host_without_failures(void **state)
+{
+    START("111111", .tasks = 1, .hosts = 3);
+    for (uint32_t host = 0; host < 3; host++) {
+        assert_int_equal(map(0)->to % 3, host);
+        fail_with(map(0), TRM_EKERNEL);
+    }
+}
+
+static void one_failure_does_not_rule_out_a_host(void **state)
+{
+    START("111", .tasks = 3);
+    w->spec.attempts_max = 2;
+    fail_with(map(0), TRM_EKERNEL);
+    fail_with(map(2), TRM_EKERNEL);
+    assert_true(is_open(map(0), 2) && is_open(map(2), 0));
+}
+
+static void a_failure_does_not_hide_where_a_lost_run_is(void **state)
+{
+    START("11", .tasks = 2, .partitions = 1);
+    succeed(map(1), 100);
+    succeed(map(0), 100);
+    die(1);
+    fail_with(map(1), TRM_EKERNEL);
+    assert_int_equal(job()->task[1].failures, 1);
+    assert_int_equal(job()->task[1].rank, 1);
+}
+
+/* ---- Bad records ---------------------------------------------------------------------------------- */
+
+static void a_bad_host_cannot_confirm_a_bad_record(void **state)
+{
+    START("111", .tasks = 2, .hosts = 2);
+    w->spec.skips_max = 1;
+    send_report(map(0), (trm_report){.status = TRM_EKERNEL, .record = 1});
+    run_ms(30000);
+    assert_true(!oldest(0) && !oldest(2));
+    succeed(map(1), 100);
+    w->spec.never_twice = false;
+    run_ms(30000); /* the trial is slow, and starts again */
+    assert_true(w->count > 3);
+    for (unsigned i = 2; i < w->count; i++)
+        assert_true(w->given[i].order.probe && w->given[i].to == 1);
+    succeed(map(0), 100);
+    assert_false(map(0)->order.probe || map(0)->order.skips_count);
+}
+
+static void trials_leave_a_host_that_hangs(void **state)
+{
+    START("21", .tasks = 2);
+    w->spec.skips_max = 1;
+    w->spec.never_twice = false;
+    succeed(map(1), 100);
+    send_report(map(0), (trm_report){.status = TRM_EKERNEL, .record = 1});
+    assert_between(900, 1500, is_open(map(0), 0));
+    send_report(map(0), (trm_report){.status = TRM_EKERNEL, .record = 1});
+    assert_soon(is_open(map(0), 0));
 }
 
 /* ---- Speculative attempts ------------------------------------------------------------------------- */
@@ -159,22 +224,34 @@ static given *begin_straggler(const char *executors, uint32_t hosts)
     return map(0);
 }
 
-static given *next_attempt_of_map_0(void)
+static given *next_attempt(void)
 {
-    const given *before = map(0);
-    for (unsigned waits = 0; map(0) == before; waits++) {
+    unsigned before = w->count;
+    for (unsigned waits = 0; w->count == before; waits++) {
         assert_true(waits < 20000);
         run_ms(100);
     }
-    return map(0);
+    return &w->given[before];
+}
+
+/* The same on two hosts, of which the idle one has only failed. */
+static given *begin_beside_bad_host(void)
+{
+    START("11", .tasks = 2);
+    fail_with(map(1), TRM_EKERNEL);
+    succeed(map(0), 100);
+    fail_with(map(1), TRM_EKERNEL);
+    w->spec.never_twice = false;
+    w->runs[0] = 1;
+    return map(1);
 }
 
 static void failing_copies_do_not_harm_a_long_task(void **state)
 {
-    given *first = begin_straggler("11", 2);
+    given *first = begin_beside_bad_host();
     w->spec.attempts_max = 1;
     for (uint64_t end_ns = w->now_ns + 100000 * MS; w->now_ns < end_ns;)
-        fail_with(next_attempt_of_map_0(), TRM_EKERNEL);
+        fail_with(next_attempt(), TRM_EKERNEL);
     assert_in_range(progress().speculated, 7, 8);
     assert_false(first->cancelled);
     succeed(first, 100000);
@@ -183,29 +260,31 @@ static void failing_copies_do_not_harm_a_long_task(void **state)
 
 static void a_task_that_hangs_while_its_copies_fail_ends(void **state)
 {
-    const given *first = begin_straggler("11", 2);
-    w->spec.attempts_max = 1;
-    for (unsigned i = 0; i < 11; i++) {
-        assert_false(first->cancelled);
-        fail_with(next_attempt_of_map_0(), TRM_EKERNEL);
+    for (int is_sound = 0; is_sound < 2; is_sound++) {
+        const given *first = is_sound ? begin_straggler("11", 2) : begin_beside_bad_host();
+        w->spec.attempts_max = 1;
+        for (int left = is_sound ? 4 : 11; left; left--) {
+            assert_false(first->cancelled);
+            fail_with(next_attempt(), TRM_EKERNEL);
+        }
+        assert_true(first->cancelled);
+        assert_end(TRM_EXIT_FAILED, "it broke");
     }
-    assert_true(first->cancelled);
-    assert_end(TRM_EXIT_FAILED, "it broke");
 }
 
 static void a_permanent_failure_of_a_copy_counts_at_once(void **state)
 {
     begin_straggler("11", 2);
-    fail_with(next_attempt_of_map_0(), TRM_EREFUSED);
+    fail_with(next_attempt(), TRM_EREFUSED);
     assert_end(TRM_EXIT_FAILED, "it broke");
 }
 
 static void the_next_copy_avoids_the_bad_host(void **state)
 {
     begin_straggler("1212", 2);
-    assert_int_equal(next_attempt_of_map_0()->to % 2, 1);
+    assert_int_equal(next_attempt()->to % 2, 1);
     fail_with(map(0), TRM_EKERNEL);
-    assert_int_equal(next_attempt_of_map_0()->to, 2);
+    assert_int_equal(next_attempt()->to, 2);
 }
 
 static void a_copy_on_the_bad_host_does_not_replace_the_last_attempt(void **state)
@@ -216,10 +295,34 @@ static void a_copy_on_the_bad_host_does_not_replace_the_last_attempt(void **stat
     const given *last = map(0); /* it does not begin */
     w->spec.never_twice = false;
     w->runs[0] = 1;
-    const given *copy = next_attempt_of_map_0();
+    const given *copy = next_attempt();
     run_ms(3000);
     assert_true(copy->cancelled);
     assert_false(last->cancelled);
+}
+
+static void a_failure_on_the_original_host_counts_at_once(void **state)
+{
+    const given *first = begin_straggler("211", 3);
+    fail_with(next_attempt(), TRM_EKERNEL);
+    assert_int_equal(next_attempt()->to, 0);
+    assert_false(first->cancelled);
+    fail_with(map(0), TRM_EKERNEL);
+    assert_true(first->cancelled);
+}
+
+static void a_new_master_keeps_the_earlier_of_two_slow_attempts(void **state)
+{
+    const given *first = begin_straggler("11", 2), *copy = next_attempt();
+    w->runs[1] = 1;
+    peer[0].mute = peer[1].mute = true;
+    fail_over("11");
+    say_holds(w, 1, &copy->order);
+    say_holds(w, 0, &first->order);
+    peer[0].mute = peer[1].mute = false;
+    run_ms(65000);
+    assert_true(copy->cancelled);
+    assert_false(first->cancelled);
 }
 
 int main(void)
@@ -235,11 +338,18 @@ int main(void)
         cmocka_unit_test(a_success_clears_a_host),
         cmocka_unit_test(a_new_master_knows_where_a_task_has_failed),
         cmocka_unit_test(a_new_master_knows_every_bad_host),
+        cmocka_unit_test(a_retry_prefers_an_idle_host_without_failures),
+        cmocka_unit_test(one_failure_does_not_rule_out_a_host),
+        cmocka_unit_test(a_failure_does_not_hide_where_a_lost_run_is),
+        cmocka_unit_test(a_bad_host_cannot_confirm_a_bad_record),
+        cmocka_unit_test(trials_leave_a_host_that_hangs),
         cmocka_unit_test(failing_copies_do_not_harm_a_long_task),
         cmocka_unit_test(a_task_that_hangs_while_its_copies_fail_ends),
         cmocka_unit_test(a_permanent_failure_of_a_copy_counts_at_once),
         cmocka_unit_test(the_next_copy_avoids_the_bad_host),
         cmocka_unit_test(a_copy_on_the_bad_host_does_not_replace_the_last_attempt),
+        cmocka_unit_test(a_failure_on_the_original_host_counts_at_once),
+        cmocka_unit_test(a_new_master_keeps_the_earlier_of_two_slow_attempts),
     };
     return cmocka_run_group_tests(tests, NULL, tear_down);
 }

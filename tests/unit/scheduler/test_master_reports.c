@@ -92,7 +92,7 @@ static void a_failing_job_waits_for_the_retries_of_other_tasks(void **state)
     START("2", .tasks = 2, .partitions = 1);
     fail_with(map(0), TRM_EREFUSED);
     fail_with(map(1), TRM_EIO);
-    assert_true(said("map task 1 has failed and will be run again") && !is_over());
+    assert_true(said("map task 1 has failed on host0 and will be run again") && !is_over());
     succeed(map(1), 100);
     assert_true(w->failed && w->keeps_runs);
 }
@@ -548,7 +548,7 @@ static void the_failed_attempt_of_a_search_is_not_taken_for_a_running_one(void *
 
 static void other_reports_do_not_disturb_a_search(void **state)
 {
-    START("11", .tasks = 1);
+    START("11", .tasks = 1, .hosts = 1);
     w->spec.skips_max = 1;
     play("5");
     die_at(&(given){.to = 1}, 3, TRM_EKERNEL);

@@ -165,7 +165,8 @@ static void nothing_is_forgotten_before_the_log_has_it(void **state)
 /* The failure with which a search for a bad record has begun is all that the next master would know of it. */
 static void a_failure_is_kept_while_its_record_is_looked_for(void **state)
 {
-    world *self = begin_with_ranks(2, 1, false, (uint32_t[]){1, 1});
+    world *self = begin_shaped(&(shape){.tasks = 2, .partitions = 1, .ranks = 2, .hosts = 1, .replicas = 1},
+                               (uint32_t[]){1, 1});
     self->spec.skips_max = 1;
     given *first = order_of(self, TRM_STAGE_MAP, 0), *trial;
     say_report(self, first, TRM_EKERNEL, TASK_MS);
