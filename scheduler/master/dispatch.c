@@ -103,9 +103,9 @@ static trm_suspicion_level suspicion_of(const trm_dispatch *self, uint32_t faile
                                       : trm_suspicion_of(self->suspicion, failed_on, number);
 }
 
-/* Whether a better rank than `number` has an idle executor: a less suspect one, or one as suspect that is not
- * `but` and has lost fewer than `lost` races. Starts with the rank that was idle last time, which usually
- * still is. */
+/* Whether a better rank than `number` has an idle executor: a less suspect one, or one as suspect that has
+ * lost fewer than `lost` races. Ignores `but`, which would pass over the task and might yield another in
+ * turn. Starts with the rank that was idle last time, which usually still is. */
 static bool another_is_idle(trm_dispatch *self, uint32_t stage, uint32_t number, uint32_t failed_on,
                             uint32_t lost, uint32_t but)
 {
@@ -113,10 +113,10 @@ static bool another_is_idle(trm_dispatch *self, uint32_t stage, uint32_t number,
     trm_suspicion_level own = suspicion_of(self, failed_on, number);
     for (uint32_t i = 0; i < ranks && (lost || own); i++) {
         uint32_t at = (self->idle_rank + i) % ranks;
-        if (at == number || !has_idle_executor(self, stage, at))
+        if (at == number || at == but || !has_idle_executor(self, stage, at))
             continue;
         trm_suspicion_level other = suspicion_of(self, failed_on, at);
-        bool wins_tie = at != but && trm_ranks_at(self->ranks, at)->races_lost < lost;
+        bool wins_tie = trm_ranks_at(self->ranks, at)->races_lost < lost;
         if (other < own || (other == own && wins_tie)) {
             self->idle_rank = at;
             return true;
@@ -158,7 +158,8 @@ static uint32_t take(trm_dispatch *self, uint32_t stage, uint32_t preferred, uin
     bool any_other = at->rank == number || (at->recalled && in_hand >= rank->executors);
     /* no other rank asks for tasks that prefer this one */
     uint32_t lost = preferred == number ? 0 : rank->races_lost;
-    uint32_t failed_on = at->waits_for_rank ? TRM_RANK_NONE : trm_dispatch_failed_on(self, task);
+    bool minds_place = trm_dispatch_is_choosy(self, task) || (!at->waits_for_rank && !any_other);
+    uint32_t failed_on = minds_place ? trm_dispatch_failed_on(self, task) : TRM_RANK_NONE;
     if (another_is_idle(self, stage, number, failed_on, any_other ? UINT32_MAX : lost,
                         any_other ? TRM_RANK_NONE : at->rank)) {
         trm_ranks_all_want(self->ranks);

@@ -3,7 +3,7 @@
 
 #include "tests/support/timed_master.h"
 
-/* ---- A task's last attempt ------------------------------------------------------------------------ */
+/* ---- Retries -------------------------------------------------------------------------------------- */
 
 /* Fails the tasks of the even ranks until those have none left. */
 static void fail_on_even_ranks(void)
@@ -161,6 +161,29 @@ static void a_retry_prefers_an_idle_host_without_failures(void **state)
     }
 }
 
+static void two_ranks_do_not_leave_their_retries_to_each_other(void **state)
+{
+    START("11", .tasks = 2);
+    const trm_status statuses[] = {TRM_EKERNEL, TRM_AGAIN};
+    for (EACH(status, statuses)) {
+        peer[0].refuses = peer[1].refuses = TRM_WIRE_ORDER; /* so that both tasks wait together */
+        fail_with(map(0), *status);
+        fail_with(map(1), *status);
+        peer[0].refuses = peer[1].refuses = 0;
+        run_ms(1000);
+        assert_true(oldest(0) && oldest(1));
+    }
+}
+
+static void a_retry_leaves_the_rank_that_has_returned_it(void **state)
+{
+    START("11", .tasks = 2);
+    succeed(map(0), 100);
+    fail_with(map(1), TRM_EKERNEL);
+    fail_with(oldest(0), TRM_AGAIN);
+    assert_true(is_open(map(1), 1));
+}
+
 static void one_failure_does_not_rule_out_a_host(void **state)
 {
     START("111", .tasks = 3);
@@ -198,6 +221,16 @@ static void a_bad_host_cannot_confirm_a_bad_record(void **state)
         assert_true(w->given[i].order.probe && w->given[i].to == 1);
     succeed(map(0), 100);
     assert_false(map(0)->order.probe || map(0)->order.skips_count);
+}
+
+static void a_hung_task_is_rescued_while_a_trial_waits_for_its_rank(void **state)
+{
+    START("11", .tasks = 2);
+    w->spec.skips_max = 1;
+    w->spec.never_twice = false;
+    w->runs[1] = 1;
+    send_report(map(0), (trm_report){.status = TRM_EKERNEL, .record = 1});
+    assert_between(59000, 61000, map(1)->to == 0);
 }
 
 static void trials_leave_a_host_that_hangs(void **state)
@@ -272,6 +305,19 @@ static void a_task_that_hangs_while_its_copies_fail_ends(void **state)
     }
 }
 
+static void an_attempt_on_a_rank_that_has_lost_a_race_is_not_spared(void **state)
+{
+    START("22", .tasks = 3);
+    w->spec.never_twice = false;
+    w->runs[0] = 2;
+    const given *first = map(1);
+    succeed(map(2), 100);
+    succeed(next_attempt(), 100);
+    assert_false(first->cancelled);
+    fail_with(map(1), TRM_EKERNEL);
+    assert_true(first->cancelled);
+}
+
 static void a_permanent_failure_of_a_copy_counts_at_once(void **state)
 {
     begin_straggler("11", 2);
@@ -339,12 +385,16 @@ int main(void)
         cmocka_unit_test(a_new_master_knows_where_a_task_has_failed),
         cmocka_unit_test(a_new_master_knows_every_bad_host),
         cmocka_unit_test(a_retry_prefers_an_idle_host_without_failures),
+        cmocka_unit_test(two_ranks_do_not_leave_their_retries_to_each_other),
+        cmocka_unit_test(a_retry_leaves_the_rank_that_has_returned_it),
         cmocka_unit_test(one_failure_does_not_rule_out_a_host),
         cmocka_unit_test(a_failure_does_not_hide_where_a_lost_run_is),
         cmocka_unit_test(a_bad_host_cannot_confirm_a_bad_record),
+        cmocka_unit_test(a_hung_task_is_rescued_while_a_trial_waits_for_its_rank),
         cmocka_unit_test(trials_leave_a_host_that_hangs),
         cmocka_unit_test(failing_copies_do_not_harm_a_long_task),
         cmocka_unit_test(a_task_that_hangs_while_its_copies_fail_ends),
+        cmocka_unit_test(an_attempt_on_a_rank_that_has_lost_a_race_is_not_spared),
         cmocka_unit_test(a_permanent_failure_of_a_copy_counts_at_once),
         cmocka_unit_test(the_next_copy_avoids_the_bad_host),
         cmocka_unit_test(a_copy_on_the_bad_host_does_not_replace_the_last_attempt),
