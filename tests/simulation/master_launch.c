@@ -22,6 +22,16 @@ static trm_status outbox_send(void *context, uint32_t to, const void *frame, siz
 
 /* ---- A launch ------------------------------------------------------------------------------------------ */
 
+/* If a task fails on one host and hangs on another, the master cannot tell that from a long task beside a bad
+ * host, and waits (docs/internals/recovery.md). So an operator has to end the rank that hangs. */
+#define OPERATOR_NS (3600 * TRM_NS_PER_S)
+
+static bool needs_operator(const history *self)
+{
+    bool has_bad_input = self->habits.bad_permille || self->habits.poison_task != UINT32_MAX;
+    return has_bad_input && self->hosts > 1;
+}
+
 static void make_workers(history *self)
 {
     for (uint32_t i = 0; i < self->ranks; i++) {
@@ -54,6 +64,8 @@ static void make_workers(history *self)
         self->sick[i] = config.sick_ns || config.hello_status != TRM_OK;
         self->kill_ns[i] =
             i != self->keeper && often(self, 250) ? self->now_ns + below(self, 5000) * TRM_NS_PER_MS : 0;
+        if (config.sick_ns && !self->kill_ns[i] && needs_operator(self))
+            self->kill_ns[i] = config.sick_ns + OPERATOR_NS;
     }
 }
 
