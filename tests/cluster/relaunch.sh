@@ -281,7 +281,12 @@ exec "$@"
 LATE
 chmod +x "$work/late"
 # mpirun's last options come before the program: a rank starts by way of the script.
-stuck 'a rank hangs before MPI' 3s "$no_mpi|$no_rank" "exec $mpirun \"\$@\"" -n 2 --mpirun-option "$work/late"
+# On a busy machine, the timeout may kill rank 0 while it starts, which leaves its scratch to the next job (scratch.h).
+mkdir "$work/early"
+if stuck 'a rank hangs before MPI' 3s "$no_mpi|$no_rank" "exec $mpirun \"\$@\"" -n 2 --mpirun-option "$work/late" \
+    --scratch "$work/early" && says "$no_mpi"; then
+    rmdir "$work/early" || fail "$what" 'its scratch is left'
+fi
 cat >"$work/heard" <<HEARD
 #!/bin/sh
 $mpirun "\$@" 2>"$work/heard.err"
