@@ -31,10 +31,19 @@ def is_result(path):
     return path.is_file() and path.suffix not in VARYING_SUFFIXES and not path.read_bytes().startswith(b"\x7fELF")
 
 
+def without_new_ids(printed):
+    """Numbers the IDs that `repair` has printed in order, because the gaps between a queue's IDs depend on timing."""
+    for place, new_id in enumerate(re.findall(rb"^\d+$", printed, re.MULTILINE)):
+        printed = re.sub(rb"\b%s\b *" % new_id, b"repeat%d " % place, printed)
+    return printed
+
+
 def content_of(path):
     data = path.read_bytes()
     if path.name.startswith("step-"):
-        return MESSAGE.sub(b"", data)
+        printed = MESSAGE.sub(b"", data)
+        repairs = b"trireme repair" in path.with_suffix("").read_bytes()
+        return without_new_ids(printed) if repairs else printed
     return gzip.decompress(data) if data.startswith(b"\x1f\x8b") else data
 
 
