@@ -32,7 +32,7 @@ def is_result(path):
 
 
 def without_new_ids(printed):
-    """Numbers the IDs that `repair` has printed in order, because the gaps between a queue's IDs depend on timing."""
+    """Replaces each ID from `repair` by its place in ascending order, because gaps between IDs depend on timing."""
     for place, new_id in enumerate(sorted(re.findall(rb"^\d+$", printed, re.MULTILINE), key=int)):
         printed = re.sub(rb"\b%s\b *" % new_id, b"repeat%d " % place, printed)
     return printed
