@@ -111,7 +111,7 @@ begin() { # NAME RANKS: until a record is left out
 }
 is_left_out() { [ "$(events skipped)" -gt 0 ]; }
 long() { # RANKS
-    exec timeout -k 5 "$JOB_SECONDS" "$trireme" run -n "$1" --executors 2 --split-size 60 -p gate="$gate" --skip-bad-records \
+    exec timeout -k 60 "$JOB_SECONDS" "$trireme" run -n "$1" --executors 2 --split-size 60 -p gate="$gate" --skip-bad-records \
         "$kernel" "$work/lines" -o "$work/out"
 }
 if begin 'it is interrupted and resumed' 2; then

@@ -24,7 +24,7 @@ fake() {
     chmod +x "$work/fake"
 }
 launch() { # ARGUMENT…: in the background
-    timeout -k 5 "$JOB_SECONDS" "$trireme" run -n 1 --mpirun "$work/fake" "$@" wordcount "$work/input" -o "$work/out" >"$work/stdout" 2>"$work/err" 8>&- &
+    timeout -k 60 "$JOB_SECONDS" "$trireme" run -n 1 --mpirun "$work/fake" "$@" wordcount "$work/input" -o "$work/out" >"$work/stdout" 2>"$work/err" 8>&- &
     job=$!
 }
 # hold: the output's lock, until `release`.
@@ -85,7 +85,7 @@ title='a reader that does not read'
 fake "$(tell "began 0")$(tell "ready 0")yes 'something to be read' | head -100000 >&2; exec sleep 1000"
 mkfifo "$work/pager"
 exec 9<>"$work/pager"
-timeout -k 5 "$JOB_SECONDS" "$trireme" run -n 1 --mpirun "$work/fake" wordcount "$work/input" -o "$work/out" >"$work/stdout" 2>&9 &
+timeout -k 60 "$JOB_SECONDS" "$trireme" run -n 1 --mpirun "$work/fake" wordcount "$work/input" -o "$work/out" >"$work/stdout" 2>&9 &
 job=$!
 until_true test -e "$work/first"
 is_full() { ! dd if=/dev/zero of="$work/pager" bs=4096 count=1 oflag=nonblock 2>/dev/null; }
