@@ -19,7 +19,7 @@
 #include "workers/task/rounds/input_cache.h"
 #include "workers/task/shared/task_arrays.h"
 #include "workers/task/side/side_copies.h"
-#include "workers/task/shared/kept_files.h"
+#include "workers/task/shared/mapped_files.h"
 
 /* How a trial treats tasks that save themselves. */
 typedef struct trm_saving_trial {
@@ -61,7 +61,7 @@ typedef struct trm_executor_env {
     trm_side_copies sides;                /* initially zero */
     trm_input_cache inputs;               /* initially zero */
     trm_task_arrays arrays;               /* initially zero */
-    trm_kept_files kept;                  /* initially zero */
+    trm_mapped_files mapped;              /* initially zero */
     struct trm_attempt *attempt;          /* state reused across attempts; initially NULL */
 } trm_executor_env;
 

@@ -104,7 +104,7 @@ void trm_executor_env_close(trm_executor_env *env)
     trm_side_copies_close(&env->sides);
     trm_input_cache_close(&env->inputs);
     trm_task_arrays_close(&env->arrays);
-    trm_kept_files_close(&env->kept);
+    trm_mapped_files_close(&env->mapped);
     trm_driver_process_release(NULL);
 }
 

@@ -31,11 +31,11 @@ static trm_status write_survey(trm_file *out, void *context, trm_err *err)
 trm_status trm_shared_survey(const trm_format_context *context, trm_survey *out, uint32_t source,
                              const trm_typed_names *names, trm_err *err)
 {
-    char name[TRM_KEPT_NAME_BYTES];
-    trm_kept_file *found;
+    char name[TRM_MAPPED_NAME_BYTES];
+    trm_mapped_file *found;
     request self = {context, names, source};
     snprintf(name, sizeof name, "columns-%u-%d", source, names && names->where.count);
-    trm_status status = trm_kept_files_get(context->owner, &found, name, write_survey, &self, err);
+    trm_status status = trm_mapped_files_get(context->owner, &found, name, write_survey, &self, err);
     if (status == TRM_OK)
         *out = (trm_survey){(const void *)found->file.bytes, found->file.len / sizeof *out->column};
     return status;

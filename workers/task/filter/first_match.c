@@ -32,11 +32,11 @@ static trm_status write_first(trm_file *out, void *context, trm_err *err)
 trm_status trm_find_first_match(const trm_format_context *context, uint32_t *file, uint32_t source,
                                 const trm_naming *naming, trm_err *err)
 {
-    char name[TRM_KEPT_NAME_BYTES];
-    trm_kept_file *found;
+    char name[TRM_MAPPED_NAME_BYTES];
+    trm_mapped_file *found;
     search self = {context, naming, source, *file};
     snprintf(name, sizeof name, "first-%u", source);
-    trm_status status = trm_kept_files_get(context->owner, &found, name, write_first, &self, err);
+    trm_status status = trm_mapped_files_get(context->owner, &found, name, write_first, &self, err);
     if (status == TRM_OK)
         memcpy(file, found->file.bytes, sizeof *file);
     return status;

@@ -263,10 +263,10 @@ void trm_joined_axis_get(trm_joined_axis *out, trm_attempt *attempt, unsigned so
     *out = (trm_joined_axis){.whole = schema->axis[number], .source = source, .number = number};
     if (files == 1 || (number && !trm_is_time(out->whole.name, out->whole.units)))
         return;
-    char name[TRM_KEPT_NAME_BYTES];
-    trm_kept_file *kept;
+    char name[TRM_MAPPED_NAME_BYTES];
+    trm_mapped_file *kept;
     snprintf(name, sizeof name, "axes-%u", in_plan);
-    trm_status status = trm_kept_files_get(attempt->env, &kept, name, make_file, &all, &attempt->err);
+    trm_status status = trm_mapped_files_get(attempt->env, &kept, name, make_file, &all, &attempt->err);
     if (status != TRM_OK) {
         __atomic_store_n(&attempt->board->record, 0, __ATOMIC_RELAXED); /* no single record is to blame */
         trm_attempt_escape(attempt, status);

@@ -78,10 +78,10 @@ static uint64_t records_before(trm_attempt *self, uint64_t index, trm_host_file_
     trm_record_reader *reader = &self->reader;
     if (!index)
         return 0;
-    char name[TRM_KEPT_NAME_BYTES];
-    trm_kept_file *places;
+    char name[TRM_MAPPED_NAME_BYTES];
+    trm_mapped_file *places;
     snprintf(name, sizeof name, "places-%u", reader->source);
-    trm_status status = trm_kept_files_get(self->env, &places, name, count, reader, &self->err);
+    trm_status status = trm_mapped_files_get(self->env, &places, name, count, reader, &self->err);
     if (status != TRM_OK) {
         __atomic_store_n(&self->board->record, 0, __ATOMIC_RELAXED); /* no single record is to blame */
         trm_attempt_escape(self, status);

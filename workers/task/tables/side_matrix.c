@@ -163,12 +163,12 @@ static request find_side(trm_attempt *self, const char *name)
 const trm_matrix *trm_attempt_file_side_matrix(trm_attempt *self, const char *name)
 {
     request of = find_side(self, name);
-    char file_name[TRM_KEPT_NAME_BYTES];
-    trm_kept_file *kept;
+    char file_name[TRM_MAPPED_NAME_BYTES];
+    trm_mapped_file *kept;
     trailer size;
     snprintf(file_name, sizeof file_name, "matrix-%u-%" PRIx64, of.source,
              trm_key_hash_seeded(of.fields, strlen(of.fields), TRM_KEY_HASH_SEED));
-    trm_status status = trm_kept_files_get(self->env, &kept, file_name, make, &of, &self->err);
+    trm_status status = trm_mapped_files_get(self->env, &kept, file_name, make, &of, &self->err);
     if (status != TRM_OK) {
         __atomic_store_n(&self->board->record, 0, __ATOMIC_RELAXED); /* no single record is to blame */
         trm_attempt_escape(self, status);
