@@ -93,6 +93,7 @@ static bool is_for_leader(const trm_wire_header *header)
     case TRM_WIRE_COPIED:
     case TRM_WIRE_TRANSFERRED:
     case TRM_WIRE_GONE:
+    case TRM_WIRE_RETIRED:
         return true;
     default:
         return false;

@@ -18,6 +18,7 @@ libtrm_la_SOURCES += scheduler/master/ranks.c scheduler/master/ranks.h
 libtrm_la_SOURCES += scheduler/master/reclaim.c scheduler/master/reclaim.h
 libtrm_la_SOURCES += scheduler/master/data/replicas.c scheduler/master/data/replicas.h
 libtrm_la_SOURCES += scheduler/master/reports.c scheduler/master/reports.h
+libtrm_la_SOURCES += scheduler/master/retirement.c scheduler/master/retirement.h
 libtrm_la_SOURCES += scheduler/master/data/restores.c scheduler/master/data/restores.h
 libtrm_la_SOURCES += scheduler/master/serving.c scheduler/master/serving.h
 libtrm_la_SOURCES += scheduler/master/silence.c scheduler/master/silence.h

@@ -506,6 +506,7 @@ void trm_metadata_encode(const trm_metadata *self, trm_writer *out)
     trm_put_u64(out, self->old_defaults_hash);
     trm_put_u64(out, self->typed_fields_hash);
     trm_put_u32(out, self->traits);
+    trm_put_varint(out, self->has_user_code);
     for (uint32_t i = 0; i < self->sources_count; i++)
         trm_put_string(out, self->source[i].named_fields);
     for (uint32_t i = 0; i < self->sources_count && trm_metadata_cuts_by_records(self); i++)
@@ -596,6 +597,7 @@ void trm_metadata_decode(trm_metadata *self, trm_reader *in)
     self->old_defaults_hash = trm_get_u64(in);
     self->typed_fields_hash = trm_get_u64(in);
     self->traits = trm_get_u32(in);
+    self->has_user_code = trm_get_varint_max(in, 1);
     for (uint32_t i = 0; i < self->sources_count; i++)
         trm_get_string(in, self->source[i].named_fields, TRM_NAMED_FIELDS_BYTES);
     for (uint32_t i = 0; i < self->sources_count && trm_metadata_cuts_by_records(self); i++)

@@ -103,6 +103,7 @@ typedef struct trm_metadata {
     bool sorted;                   /* true of some job */
     bool one_group;                /* true of all jobs */
     uint32_t traits;               /* trireme_private.h */
+    bool has_user_code;            /* the kernel is not bundled; set by executors */
     uint64_t params_hash;          /* of names and values, set with them; must match on resume */
     uint64_t maps_hash;            /* see kernel_identity.h; 0: none */
     uint64_t params_hash_version1; /* the same as a state of version 1 has it */

@@ -258,7 +258,7 @@ void trm_setup_close(trm_setup *self)
 /* Flags for the optional fields of orders and reports. */
 enum { WITH_PROBE = 1, WITH_SKIPS = 2, WITH_RECORD = 2, WITH_ASKED = 4, WITH_EFFORT = 8, WITH_WARNINGS = 16 };
 enum { WITH_COMMAND = 32, WITH_RESULT = 32, WITH_CAP = 64, WITH_PARTITIONS = 64, WITH_NO_INPUTS = 128 };
-enum { WITH_LIST = 4, WITH_ONLY_ENDS = 16, WITH_VALUES = 128 };
+enum { WITH_LIST = 4, WITH_ONLY_ENDS = 16, WITH_VALUES = 128, WITH_NEW_EXECUTOR = 8 };
 
 static void put_command(const trm_command_order *self, trm_writer *out)
 {
@@ -314,6 +314,7 @@ void trm_order_encode(const trm_order *self, trm_writer *out)
     with |= self->lacks_inputs ? WITH_NO_INPUTS : 0;
     with |= self->only_ends ? WITH_ONLY_ENDS : 0;
     with |= self->listed_skips ? WITH_LIST : 0;
+    with |= self->needs_new_executor ? WITH_NEW_EXECUTOR : 0;
     trm_put_u8(out, (uint8_t)with);
     trm_put_varint(out, self->task);
     trm_put_varint(out, self->attempt);
@@ -335,7 +336,8 @@ void trm_order_decode(trm_order *self, trm_reader *in)
 {
     memset(self, 0, sizeof *self);
     unsigned with = get_flags(in, WITH_PROBE | WITH_SKIPS | WITH_COMMAND | WITH_CAP | WITH_NO_INPUTS |
-                                      WITH_ONLY_ENDS | WITH_LIST);
+                                      WITH_ONLY_ENDS | WITH_LIST | WITH_NEW_EXECUTOR);
+    self->needs_new_executor = (with & WITH_NEW_EXECUTOR) != 0;
     self->only_ends = (with & WITH_ONLY_ENDS) != 0;
     self->lacks_inputs = (with & WITH_NO_INPUTS) != 0;
     self->is_capped = (with & WITH_CAP) != 0;
@@ -502,6 +504,8 @@ void trm_report_encode(const trm_report *self, trm_writer *out)
     trm_put_varint(out, self->status);
     if (self->status == TRM_ENOSPACE)
         trm_put_varint(out, self->is_over_quota);
+    if (self->status != TRM_OK)
+        trm_put_varint(out, self->ran_after_others);
     if (self->record)
         trm_put_varint(out, self->record);
     trm_put_varint(out, self->executor);
@@ -536,6 +540,8 @@ void trm_report_decode(trm_report *self, trm_reader *in)
     self->status = get_status(in);
     if (self->status == TRM_ENOSPACE)
         self->is_over_quota = trm_get_varint_max(in, 1);
+    if (self->status != TRM_OK)
+        self->ran_after_others = get_bool(in);
     self->probe = (with & WITH_PROBE) != 0;
     self->record = with & WITH_RECORD ? get_u32_varint(in) : 0;
     if (with & WITH_RECORD && (!self->record || self->status == TRM_OK))

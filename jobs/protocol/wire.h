@@ -19,6 +19,8 @@
  *       │ ◀───────────────── LEADS ── │   heartbeat: term and voters (every TRM_MASTER_PULSE_MS)
  *       │ ── DRAINING ──────────────▶ │   this rank got a signal and is leaving (no body)
  *       │ ── GONE ──────────────────▶ │   the sender believes that this rank (u32) has died
+ *       │ ◀──────────────── RETIRE ── │   all tasks are done: let the executors run their exit handlers
+ *       │ ── RETIRED ───────────────▶ │   they have; a string says what went wrong, if anything
  *       │ ◀─────────────────── END ── │   the job has ended: clean up
  *       │ ── BYE ───────────────────▶ │   cleaned up
  *       │ ◀───────── ROLL ──────────▶ │   afterwards: whether all ranks are there to finalize MPI (u8)
@@ -60,7 +62,7 @@
 #include "runtime/base/status.h"
 
 #define TRM_WIRE_MAGIC 0x574d5254u /* "TRMW" */
-#define TRM_WIRE_VERSION 34u
+#define TRM_WIRE_VERSION 35u
 #define TRM_WIRE_HEADER_BYTES 28u
 #define TRM_PULSE_MS 200u
 #define TRM_MASTER_PULSE_MS 1000u
@@ -120,9 +122,11 @@ typedef enum trm_wire_type {
     TRM_WIRE_KILL,
     TRM_WIRE_LEASE,
     TRM_WIRE_ROLL,
-    TRM_WIRE_UPDATE
+    TRM_WIRE_UPDATE,
+    TRM_WIRE_RETIRE,
+    TRM_WIRE_RETIRED
 } trm_wire_type;
-#define TRM_WIRE_TYPE_MAX TRM_WIRE_UPDATE
+#define TRM_WIRE_TYPE_MAX TRM_WIRE_RETIRED
 
 typedef struct trm_wire_header {
     uint8_t type;
@@ -227,11 +231,12 @@ typedef struct trm_order {
     bool only_ends;      /* of a trial run: just the first and the last of those */
     uint8_t skips_count; /* of a map */
     bool has_command;
-    bool is_capped;    /* allocations fail at the memory limit; only a rank tells its executor so */
-    bool lacks_inputs; /* no run has pairs for it, so it has no list; likewise */
-    uint16_t executor; /* of an order that its rank repeats: where; never sent */
-    uint32_t task;     /* as numbered through all stages */
-    uint32_t attempt;  /* from 0; unique per task across all launches */
+    bool is_capped;          /* allocations fail at the memory limit; only a rank tells its executor so */
+    bool lacks_inputs;       /* no run has pairs for it, so it has no list; likewise */
+    bool needs_new_executor; /* one in which no task has run */
+    uint16_t executor;       /* of an order that its rank repeats: where; never sent */
+    uint32_t task;           /* as numbered through all stages */
+    uint32_t attempt;        /* from 0; unique per task across all launches */
     uint32_t first, end;
     /* Further records to skip. In ORDER they follow, each as a varint of its distance from the one before. */
     uint32_t listed_skips;
@@ -274,9 +279,10 @@ typedef struct trm_effort {
 typedef struct trm_report {
     uint32_t task;
     uint32_t attempt;
-    uint32_t status;    /* trm_status; TRM_OK: prepared, ready to be committed */
-    bool probe;         /* a trial run, which has no output */
-    bool is_over_quota; /* with TRM_ENOSPACE: it was EDQUOT */
+    uint32_t status;       /* trm_status; TRM_OK: prepared, ready to be committed */
+    bool probe;            /* a trial run, which has no output */
+    bool is_over_quota;    /* with TRM_ENOSPACE: it was EDQUOT */
+    bool ran_after_others; /* of a failure: earlier tasks had run user code in the same process */
     /* with --skip-bad-records: 1 + the last record given to the failed map; 0: unknown or none */
     uint32_t record;
     uint32_t executor;
@@ -377,6 +383,10 @@ typedef struct trm_end {
     char text[TRM_TEXT_BYTES_MAX];
     bool received; /* set by decoding: another rank has announced it */
 } trm_end;
+
+/* The advice for the string of a RETIRED. */
+#define TRM_EXIT_ADVICE                                                                                      \
+    "%s; the tasks' results stand, but check the files that the kernel or its libraries complete at exit"
 
 /* A range of the run of (task, attempt): the stored bytes of partitions
  * [first, last), from `offset` within that range on. A FETCH is a credit for one

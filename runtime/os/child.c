@@ -3,13 +3,16 @@
 #include "runtime/os/child.h"
 
 #include "runtime/base/clock.h"
+#include "runtime/base/signals.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <sys/prctl.h>
+#include <sys/time.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -132,4 +135,31 @@ int trm_child_reap(pid_t pid)
     while (waitpid(pid, &status, 0) < 0 && errno == EINTR)
         continue;
     return status;
+}
+
+_Noreturn void trm_child_exit_within(uint64_t timeout_ms)
+{
+    const struct itimerval once = {.it_value = {.tv_sec = (time_t)(timeout_ms / 1000),
+                                                .tv_usec = (suseconds_t)(timeout_ms % 1000 * 1000)}};
+    sigset_t alarm_only;
+    sigemptyset(&alarm_only);
+    sigaddset(&alarm_only, SIGALRM);
+    signal(SIGALRM, SIG_IGN); /* discards an alarm of the user's that is pending */
+    setitimer(ITIMER_REAL, &once, NULL);
+    signal(SIGALRM, SIG_DFL);
+    sigprocmask(SIG_UNBLOCK, &alarm_only, NULL);
+    exit(EXIT_SUCCESS);
+}
+
+void trm_child_describe_exit(char out[TRM_CHILD_EXIT_TEXT_BYTES], int how, uint64_t timeout_ms)
+{
+    char room[TRM_SIGNAL_NAME_BYTES];
+    if (WIFEXITED(how))
+        snprintf(out, TRM_CHILD_EXIT_TEXT_BYTES, "an exit handler ended with status %d", WEXITSTATUS(how));
+    else if (WTERMSIG(how) == SIGALRM)
+        snprintf(out, TRM_CHILD_EXIT_TEXT_BYTES, "an exit handler did not end within %g s (--io-timeout)",
+                 (double)timeout_ms / 1000);
+    else
+        snprintf(out, TRM_CHILD_EXIT_TEXT_BYTES, "an exit handler died of %s",
+                 trm_signal_name(WTERMSIG(how), room));
 }

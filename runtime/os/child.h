@@ -49,4 +49,12 @@ void trm_child_await_parent(int fd, short events);
 /* Waits without a limit for any kind of child. Returns its wait status, or -1. */
 int trm_child_reap(pid_t pid);
 
+/* For a child that has run user code: calls exit(0), and dies of SIGALRM if its exit handlers take longer
+ * than `timeout_ms`. */
+_Noreturn void trm_child_exit_within(uint64_t timeout_ms);
+/* Writes how such an exit has failed: "an exit handler died of SIGSEGV". `how` is a wait status other than 0.
+ */
+#define TRM_CHILD_EXIT_TEXT_BYTES 96u
+void trm_child_describe_exit(char out[TRM_CHILD_EXIT_TEXT_BYTES], int how, uint64_t timeout_ms);
+
 #endif

@@ -24,6 +24,7 @@ typedef struct search {
     uint32_t found;     /* ALONE, NONE, PAIR, CONFIRM, FOUND: the suspected record */
     bool is_at_limit;   /* PREFIX ran out of memory or descriptors */
     bool trusts_host;   /* that of `rank` */
+    bool is_successor;  /* `found` has failed in a CONFIRM that went beyond `last` */
     uint32_t slow_rank; /* with trusts_host */
     uint32_t rank;      /* rank of the attempt that failed */
     trm_report failure; /* that attempt's report; its text is in `text` */
@@ -44,6 +45,7 @@ struct trm_bisection {
     uint32_t count;
     uint16_t *trials; /* per task: trials since its attempts were renewed | SEARCHED; NULL: no search yet */
     uint32_t trials_count;
+    bool has_advised;
 };
 
 trm_status trm_bisection_create(trm_bisection **out, const trm_turn *turn, trm_events *events,
@@ -198,6 +200,30 @@ static void leave_out(trm_order *order, uint32_t record)
     order->skips_count++;
 }
 
+static bool is_skipped(const trm_bisection *self, uint32_t task, uint32_t record)
+{
+    const trm_table_skip *skipped;
+    for (uint32_t i = trm_table_skips(self->turn->job, task, &skipped); i-- > 0;)
+        if (skipped[i].record == record)
+            return true;
+    return false;
+}
+
+/* Code that works only once in a process fails at its second record, whichever that is. So if CONFIRM would
+ * map `last` alone, it goes on to the next record. */
+static uint32_t end_of_confirm(const trm_bisection *self, const search *at)
+{
+    const trm_table_skip *skipped;
+    uint32_t task = at->failure.task, before = at->last, next = at->last + 1;
+    for (uint32_t i = trm_table_skips(self->turn->job, task, &skipped); i-- > 0;)
+        before -= skipped[i].record < at->last;
+    if (before > 1 || !self->turn->config->submission->metadata.has_user_code)
+        return next;
+    while (is_skipped(self, task, next))
+        next++;
+    return next + 1;
+}
+
 static void set_trial(const trm_bisection *self, trm_order *order)
 {
     const search *at = search_of(self, order->task);
@@ -209,8 +235,10 @@ static void set_trial(const trm_bisection *self, trm_order *order)
     order->first = at->stage == HALVES ? middle(at) : 0;
     if (at->stage == ALONE || at->stage == PAIR)
         order->first = at->found;
-    if (at->stage == CONFIRM)
+    if (at->stage == CONFIRM) {
+        order->end = end_of_confirm(self, at);
         leave_out(order, at->found);
+    }
 }
 
 void trm_bisection_put_order(const trm_bisection *self, trm_order order, trm_writer *frame)
@@ -221,6 +249,7 @@ void trm_bisection_put_order(const trm_bisection *self, trm_order order, trm_wri
     for (uint32_t i = order.listed_skips; i < count; i++)
         leave_out(&order, skip[i].record);
     set_trial(self, &order);
+    order.needs_new_executor = order.probe || trm_tasks_at(self->tasks, order.task)->needs_new_executor;
     trm_order_encode(&order, frame);
     for (uint32_t i = 0; i < order.listed_skips; i++)
         trm_put_varint(frame, skip[i].record - (i ? skip[i - 1].record : 0));
@@ -288,15 +317,6 @@ static result try(trm_bisection *self, search *at, search_stage stage)
     return GOES_ON;
 }
 
-static bool is_skipped(const trm_bisection *self, uint32_t task, uint32_t record)
-{
-    const trm_table_skip *skipped;
-    for (uint32_t i = trm_table_skips(self->turn->job, task, &skipped); i-- > 0;)
-        if (skipped[i].record == record)
-            return true;
-    return false;
-}
-
 static result halve(trm_bisection *self, search *at)
 {
     if (at->high - at->low > 1)
@@ -305,6 +325,23 @@ static result halve(trm_bisection *self, search *at)
         return in_vain(at, "the kernel fails only sometimes on the same records");
     at->found = at->low;
     return try(self, at, at->low == at->last ? NONE : ALONE); /* a trial of `last` alone has already failed */
+}
+
+static result try_successor(trm_bisection *self, search *at, uint32_t record)
+{
+    at->is_successor = true;
+    at->found = at->last = record;
+    return try(self, at, ALONE);
+}
+
+static result works_once(trm_bisection *self, const search *at)
+{
+    if (!self->has_advised)
+        trm_warn(
+            "the kernel fails at the second record of a process, whichever that is, so none is skipped: if "
+            "your code works only once in a process, give the job .task_records = 1 and .new_process = true");
+    self->has_advised = true;
+    return in_vain(at, "the kernel fails at any second record");
 }
 
 static result advance(trm_bisection *self, search *at, const trm_report *report)
@@ -316,6 +353,8 @@ static result advance(trm_bisection *self, search *at, const trm_report *report)
             snprintf(at->alone, sizeof at->alone, "%.*s", (int)report->text_len, report->text);
         if (died)
             return try(self, at, NONE);
+        if (at->is_successor)
+            return works_once(self, at);
         if (at->high) /* bisection found this record */
             return try(self, at, at->is_at_limit ? PAIR : CONFIRM);
         return at->last ? try(self, at, PREFIX)
@@ -341,6 +380,8 @@ static result advance(trm_bisection *self, search *at, const trm_report *report)
     case PAIR:
         return died ? try(self, at, CONFIRM) : in_vain(at, "many records reach the limit together");
     case CONFIRM:
+        if (died && report->record - 1 > at->last)
+            return try_successor(self, at, report->record - 1);
         return died ? in_vain(at, "no single record causes the failure") : found(self, at);
     case FOUND:
         break; /* no trial runs in this state */

@@ -10,13 +10,14 @@
  *                                     survives ─▶ no single record's fault: the failure counts
  *       ─▶ CONFIRM [0, r] without m   survives ─▶ skip m: it corrupted memory, causing the crash at r
  *                                     dies ─▶ no single record's fault: the failure counts
+ *                                     (a kernel's trial that would map r alone maps the next record too)
  *          NONE (no records)          survives ─▶ skip the suspected record
  *                                     dies ─▶ the failure counts
  *
  * Programs (--map COMMAND) read ahead, so they may die long after receiving the bad record. Trials skip
- * known bad records and do not count as attempts. A SKIP is logged before the task runs without the
- * record, and fences every attempt that received it. The search is soft state: a new master sees the task
- * fail again and starts a new search. */
+ * known bad records, run in new executors, and do not count as attempts. A SKIP is logged before the task
+ * runs without the record, and fences every attempt that received it. The search is soft state: a new master
+ * sees the task fail again and starts a new search. */
 #ifndef TRM_SCHEDULER_MASTER_BISECTION_H
 #define TRM_SCHEDULER_MASTER_BISECTION_H
 

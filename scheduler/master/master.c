@@ -174,6 +174,7 @@ void trm_master_destroy(trm_master *self)
         self->replica->context = NULL;
     }
     trm_bye_close(&self->bye);
+    trm_retirement_close(&self->retirement);
     trm_state_sweeper_close(&self->state_sweeper);
     trm_state_sweeper_close(&self->array_sweeper);
     trm_status_file_close(&self->status);
@@ -565,6 +566,8 @@ static bool obey(trm_master *self, uint32_t from, uint8_t type, trm_reader *body
         return on_gone(self, from, body);
     case TRM_WIRE_TRANSFERRED:
         return on_transferred(self, from, body);
+    case TRM_WIRE_RETIRED:
+        return trm_retirement_answered(&self->retirement, from, body);
     case TRM_WIRE_BYE:
         trm_ranks_bye(self->ranks, from);
         return true;
@@ -677,6 +680,8 @@ static void publish_step(trm_master *self, bool *any, uint64_t *wake_ns)
 {
     if (trm_turn_runs(&self->turn))
         trm_job_warnings_step(&self->warnings);
+    if (trm_turn_runs(&self->turn))
+        self->turn.awaits_exits = trm_retirement_step(&self->retirement, &self->turn, self->ranks, wake_ns);
     *any |= trm_publish_step(self->publish, wake_ns);
     if (trm_publish_is_done(self->publish) && trm_turn_runs(&self->turn))
         trm_master_finish(self, TRM_JOB_DONE, 0, "");

@@ -10,6 +10,7 @@
 #include "scheduler/master/master.h"
 #include "scheduler/master/past_rounds.h"
 #include "scheduler/master/reports.h"
+#include "scheduler/master/retirement.h"
 #include "scheduler/master/serving.h"
 #include "scheduler/master/stalls.h"
 #include "scheduler/master/status_file.h"
@@ -44,6 +45,7 @@ struct trm_master {
     trm_past_rounds past_rounds;
     trm_kept_stages kept_stages;
     trm_state_sweeper state_sweeper, array_sweeper;
+    trm_retirement retirement;
     bool submitted;
     bool may_reclaim;   /* a rank is back, or a run was lost */
     trm_stage_set late; /* stages whose tasks would not finish in the time left */

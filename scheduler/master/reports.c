@@ -37,6 +37,7 @@ struct trm_reports {
     failure *failures, **last;            /* in log order, so the first is decided first */
     uint64_t blame_ns;                    /* earliest next search for a healthy rank */
     bool failure_said;                    /* the first failed attempt has been logged */
+    bool new_process_said;                /* the advice of advise_new_process has been given */
     uint32_t failed_tasks;                /* permanently; the job fails after the others finish */
     trm_status failed_status;             /* status of the first failed task */
     char failed_text[TRM_TEXT_BYTES_MAX]; /* message of the first failed task */
@@ -138,9 +139,25 @@ static void note_printed(trm_reports *self, const trm_commit *commit, bool accep
     free(found);
 }
 
+static void advise_new_process(trm_reports *self, const trm_report *report)
+{
+    char name[TRM_TASK_NAME_BYTES];
+    if (self->new_process_said || !task_of(self, report->task)->needs_new_executor)
+        return;
+    if (report->counters.value[TRM_COUNTER_MAP_RECORDS_SKIPPED]) /* that explains its failure */
+        return;
+    self->new_process_said = true;
+    trm_task_name(self->on->turn, report->task, name);
+    trm_warn(
+        "%s failed in an executor that had run other tasks, and has succeeded in a new one: if your code "
+        "works only once in a process, give the job .new_process = true",
+        name);
+}
+
 /* Proposes COMMIT; from here on, the log decides the outcome. */
 static void prepared(trm_reports *self, uint32_t from, const trm_report *report)
 {
+    advise_new_process(self, report);
     trm_events_prepared(self->on->events, from, report);
     keep_printed(self, report);
     trm_job_warnings_take(self->warnings, report->warnings, report->warnings_len);
@@ -288,8 +305,31 @@ static bool is_bad_sample(const trm_reports *self, uint32_t task, trm_status sta
            trm_stages_has(&self->on->turn->job->stages, task, TRM_STAGE_SAMPLE);
 }
 
+static bool is_permanent(uint32_t status)
+{
+    return status == TRM_EREFUSED || status == TRM_ETEXT;
+}
+
+/* What earlier tasks have left in an executor may explain a map's failure there. So the task runs in new
+ * executors from then on, and that failure is never its last. Returns whether the task was returned. */
+static bool spare_if_after_others(trm_reports *self, uint32_t from, const trm_report *report)
+{
+    const trm_turn *turn = self->on->turn;
+    if (!report->ran_after_others || !trm_status_blames_kernel(report->status) ||
+        !trm_stages_has(&turn->job->stages, report->task, TRM_STAGE_MAP))
+        return false;
+    trm_tasks_need_new_executor(self->on->tasks, report->task);
+    bool has_retry = turn->job->task[report->task].failures + 1u < turn->config->spec->attempts_max;
+    if (has_retry && !is_permanent(report->status))
+        return false;
+    return_task(self, from, report, false, "it failed after other tasks");
+    return true;
+}
+
 static void propose_fail(trm_reports *self, uint32_t from, const trm_report *report)
 {
+    if (spare_if_after_others(self, from, report))
+        return;
     if (!is_bad_sample(self, report->task, report->status))
         blame_rank(self, from, report->task);
     if (!trm_turn_runs(self->on->turn))
@@ -421,8 +461,7 @@ void trm_reports_failed(trm_reports *self, const trm_failure *fail, bool accepte
     trm_tasks_rest(self->on->tasks, fail->task);
     if (accepted)
         see_who_is_to_blame(self, fail, known->failures);
-    bool last = known->failures >= self->on->turn->config->spec->attempts_max ||
-                fail->status == TRM_EREFUSED || fail->status == TRM_ETEXT;
+    bool last = known->failures >= self->on->turn->config->spec->attempts_max || is_permanent(fail->status);
     if (accepted && last) {
         failed_for_good(self, known_failure, known->failures);
     } else if (known->state == TRM_TASK_PENDING) {

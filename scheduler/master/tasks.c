@@ -234,6 +234,11 @@ bool trm_tasks_hung(trm_tasks *self, uint32_t task)
     return at->hangs < HANGS_MAX && at->hangs < self->turn->config->spec->attempts_max;
 }
 
+void trm_tasks_need_new_executor(trm_tasks *self, uint32_t task)
+{
+    self->at[task].needs_new_executor = true;
+}
+
 bool trm_tasks_lost(trm_tasks *self, uint32_t task, uint8_t returns)
 {
     need_rows(self, trm_stages_find(self->stages, task));

@@ -47,9 +47,10 @@ typedef struct trm_turn {
     uint64_t now_ns, wall_ms;
     uint64_t begun_ns, run_ns; /* when this master started; when it began to run the job */
     trm_life life;
-    bool follows;     /* this launch had an earlier master */
-    bool interrupted; /* stopping early; committed parts are still published */
-    bool is_saving;   /* interrupted or failed, and writing its last checkpoint */
+    bool follows;      /* this launch had an earlier master */
+    bool interrupted;  /* stopping early; committed parts are still published */
+    bool is_saving;    /* interrupted or failed, and writing its last checkpoint */
+    bool awaits_exits; /* see retirement.h */
     trm_verdict *verdict;
 } trm_turn;
 

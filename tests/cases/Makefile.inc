@@ -21,3 +21,4 @@ cluster_scripts += tests/cases/side_data.sh
 cluster_scripts += tests/cases/warnings.sh
 EXTRA_DIST += tests/cases/warning_names.py
 cluster_scripts += tests/cases/costly/record_tasks.sh tests/cases/costly/saving.sh tests/cases/costly/dense.sh
+cluster_scripts += tests/cases/costly/exits.sh

@@ -188,6 +188,11 @@ bool trm_pool_cancel(trm_pool *self, const trm_order *order)
     return false;
 }
 
+bool trm_pool_retire(trm_pool *self, trm_err *trouble)
+{
+    return true;
+}
+
 void trm_pool_progress(const trm_pool *self, uint64_t *bytes_in, uint64_t *records_in, uint32_t *running)
 {
     *bytes_in = *records_in = 0;

@@ -310,6 +310,11 @@ bool trm_pool_cancel(trm_pool *self, const trm_order *order)
     return true;
 }
 
+bool trm_pool_retire(trm_pool *self, trm_err *trouble)
+{
+    return true;
+}
+
 trm_status trm_pool_next(trm_pool *self, trm_pool_event *out)
 {
     if (self->events_at == self->events_end)

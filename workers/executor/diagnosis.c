@@ -4,6 +4,7 @@
 #include "workers/executor/supervisor.h"
 
 #include "runtime/base/signals.h"
+#include "runtime/os/child.h"
 #include "runtime/os/process_memory.h"
 #include "runtime/os/stack_limit.h"
 
@@ -140,9 +141,20 @@ static bool crashed_in_module(const trm_diagnosis *self, const trm_channel *chan
     return number == SIGSEGV || number == SIGBUS || number == SIGABRT || number == SIGFPE || number == SIGILL;
 }
 
+static trm_status describe_retirement(const trm_diagnosis *self, trm_err *err)
+{
+    char how[TRM_CHILD_EXIT_TEXT_BYTES];
+    if (self->wait_status == 0)
+        return trm_err_set(err, TRM_OK, "executor %u (process %d) has retired", self->executor, self->pid);
+    trm_child_describe_exit(how, self->wait_status, self->exit_ms);
+    return trm_err_set(err, TRM_EKERNEL, "%s", how);
+}
+
 trm_status trm_diagnosis_write(const trm_diagnosis *self, const trm_channel *channel, trm_err *err)
 {
     char where[WHERE_BYTES], how[HOW_BYTES];
+    if (trm_board_is_exiting(&channel->board))
+        return describe_retirement(self, err);
     describe_place(channel, where);
     trm_status status = TRM_EKERNEL;
     if (self->timeout_ms) {

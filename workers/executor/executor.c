@@ -10,6 +10,7 @@
 #include "workers/executor/executor.h"
 
 #include "runtime/base/clock.h"
+#include "runtime/os/child.h"
 #include "workers/executor/executor_commands.h"
 #include "workers/task/shortage.h"
 #include "workers/runs/timed_fs.h"
@@ -51,7 +52,7 @@ typedef struct executor {
 
 extern void __gcov_dump(void) __attribute__((weak)); /* defined only in coverage builds */
 
-/* Uses _exit: user code may have started threads, so exit handlers and their locks are unsafe. */
+/* Uses _exit: user code may have started threads, so exit handlers may hang, and nobody waits for them. */
 static _Noreturn void leave(int status)
 {
     if (__gcov_dump)
@@ -98,6 +99,14 @@ static bool wake_is_due(const executor *self, uint64_t now_ns)
 {
     return self->unwoken >= TRM_EXECUTOR_WAKE_ORDERS ||
            (self->unwoken > 0 && now_ns - self->woke_ns > TRM_EXECUTOR_WAKE_MS * TRM_NS_PER_MS);
+}
+
+/* Ends as a plain program would, so that libraries complete their files. */
+static _Noreturn void retire(executor *self)
+{
+    wake_rank(self, trm_clock_now_ns());
+    __atomic_store_n(&self->channel->board.exit_mark, TRM_EXIT_MARK, __ATOMIC_RELEASE);
+    trm_child_exit_within(trm_spec_io_notice_ms(self->args->place.spec));
 }
 
 /* ---- One order ---------------------------------------------------------------------- */
@@ -192,6 +201,7 @@ static void begin_order(executor *self, const trm_order *order, uint64_t now_ns)
     board->bytes_in = board->records_in = board->record = board->place_offset = board->run_bytes = 0;
     board->place[0] = 0;
     board->kernel_errno = 0;
+    board->was_used = board->is_used;
     board->kind = TRM_STAGE_KINDS; /* the task code fills it in */
     board->number = order->task;
     __atomic_store_n(&board->attempt, order->attempt, __ATOMIC_RELAXED);
@@ -277,6 +287,8 @@ static void run_order(executor *self, const trm_order *order, uint64_t now_ns)
     report->executor = self->args->place.executor;
     report->started_ms = trm_clock_wall_ms();
     begin_order(self, order, now_ns);
+    if (order->needs_new_executor && self->channel->board.was_used)
+        retire(self); /* the rank gives the order to the replacement */
     trm_status status = self->setup_status;
     if (status == TRM_OK) {
         errno = 0;
@@ -287,6 +299,7 @@ static void run_order(executor *self, const trm_order *order, uint64_t now_ns)
         err = self->setup_err;
     }
     report->status = (uint32_t)status;
+    report->ran_after_others = status != TRM_OK && self->channel->board.was_used;
     report->ended_ms = trm_clock_wall_ms();
     if (report->ended_ms != report->started_ms)
         count_effort(self, report);
@@ -346,6 +359,8 @@ static void obey(executor *self, const uint8_t *bytes, size_t len)
         self->count = trm_reader_done(&in) && generation == self->args->generation ? count : 0;
         break;
     }
+    case TRM_POOL_KIND_RETIRE:
+        retire(self);
     default:
         break;
     }

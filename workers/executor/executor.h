@@ -1,7 +1,10 @@
 /* An executor: the process in which user code runs, one order after the other.
  *
  *     open the job → READY → ┌▶ wait for orders ─ run each ─ report each ─┐
- *                            └────────────────────────────────────────────┘ until the rank is gone
+ *                            └────────────────────────────────────────────┘ until it retires
+ *
+ * An executor retires by exit, so that the kernel's exit handlers run: when its rank says so, or to make way
+ * for a new one that an order needs. If the rank is gone, it ends without them.
  *
  * Orders run through a function table, so the pool can be tested with kernels that misbehave in every way.
  * executor_job.c has the real implementation.

@@ -68,6 +68,7 @@ static trm_status job_open(const trm_executor_place *place, void **out, trm_meta
         trm_kernel_libraries_list(self->kernel.handle, place->run_store);
     self->is_always_capped = trm_spec_limits_memory(place->spec) && !trm_memory_watch_applies(place->spec);
     *metadata = self->kernel.metadata;
+    metadata->has_user_code = !self->env.is_bundled;
     *out = self;
     return TRM_OK;
 }

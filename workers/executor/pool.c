@@ -154,6 +154,8 @@ trm_status trm_pool_submit(trm_pool *self, uint32_t executor, const trm_order *o
     trm_pool_member *member = &self->member[executor];
     if (!self->program || !member->ready || member->condemned || member->queued + count > TRM_POOL_QUEUE_MAX)
         return TRM_AGAIN;
+    if (member->retired)
+        return TRM_AGAIN;
     /* A command has its executor to itself, and none that is about to be killed. */
     if (count && orders->has_command && (member->queued || member->cancelled))
         return TRM_AGAIN;
@@ -458,7 +460,11 @@ static void tell_death(trm_pool *self, unsigned executor, trm_pool_event *out)
     memcpy(self->last_words, member->died.words, sizeof self->last_words);
     out->last_words = self->last_words;
     list_lost(self, executor, out);
-    if (out->running)
+    const trm_board *board = &self->channels.channel[executor].board;
+    out->ran_after_others = board->was_used;
+    if (out->running && trm_board_is_exiting(board))
+        out->is_inconclusive = true;
+    else if (out->running)
         judge_death_at_limit(self, &self->lost[0], out);
     out->cancelled = member->cancelled;
 
@@ -467,7 +473,7 @@ static void tell_death(trm_pool *self, unsigned executor, trm_pool_event *out)
     member->sent = (trm_update_mark){0};
     member->queued = member->finished = 0;
     member->unready_deaths = unready ? member->unready_deaths + 1 : 0;
-    if (self->supervisor_gone) {
+    if (self->supervisor_gone || member->retired) {
         member->gone = true;
     } else if (member->failed || member->unready_deaths >= UNREADY_DEATHS_MAX) {
         member->failed = member->gone = true;
@@ -500,6 +506,14 @@ static void lose_supervisor(trm_pool *self)
     }
 }
 
+static void note_exit_trouble(trm_pool *self, const trm_pool_died *death)
+{
+    if (death->status == TRM_OK || self->exit_trouble.text[0] || self->member[death->executor].cancelled)
+        return;
+    if (trm_board_is_exiting(&self->channels.channel[death->executor].board))
+        self->exit_trouble = death->err;
+}
+
 /* Takes one message of the supervisor. Returns whether there may be another. */
 static bool read_supervisor(trm_pool *self)
 {
@@ -522,6 +536,7 @@ static bool read_supervisor(trm_pool *self)
         self->dropped++;
         return true;
     }
+    note_exit_trouble(self, message);
     self->member[message->executor].died = *message;
     self->member[message->executor].has_died = true;
     return true;
@@ -581,6 +596,31 @@ unsigned trm_pool_fds(const trm_pool *self, int *out, unsigned max)
 }
 
 /* ---- Shutdown --------------------------------------------------------------------------------- */
+
+/* Returns whether to wait for the executor. */
+static bool retire(trm_pool *self, unsigned executor)
+{
+    static const uint8_t kind = TRM_POOL_KIND_RETIRE;
+    trm_pool_member *member = &self->member[executor];
+    const trm_board *board = &self->channels.channel[executor].board;
+    if (!member->ready || member->has_died || !__atomic_load_n(&board->is_used, __ATOMIC_RELAXED))
+        return false;
+    if (!member->retired)
+        member->retired = send(member->fd, &kind, sizeof kind, MSG_DONTWAIT | MSG_NOSIGNAL) > 0;
+    return trm_board_is_exiting(board) || !__atomic_load_n(&board->began_ns, __ATOMIC_RELAXED);
+}
+
+bool trm_pool_retire(trm_pool *self, trm_err *trouble)
+{
+    bool waits = false;
+    while (!self->told_gone && read_supervisor(self))
+        continue;
+    for (unsigned i = 0; i < self->executors; i++)
+        waits |= retire(self, i);
+    if (self->exit_trouble.text[0])
+        *trouble = self->exit_trouble;
+    return !waits;
+}
 
 /* Discards the supervisor's messages until it exits; returns false on timeout. Sets *cleans once it has no
  * executors left and is removing scratch. */

@@ -43,8 +43,8 @@ typedef struct trm_pool_event {
     trm_pool_event_kind kind;
     uint32_t executor;
     /* READY: TRM_EJOB or similar if the kernel cannot be loaded (the executor then takes no orders). DIED:
-     * TRM_EKERNEL, TRM_ETIMEOUT, TRM_ELIMIT, or TRM_EPEER if the supervisor is gone and there will be no
-     * replacement */
+     * TRM_EKERNEL, TRM_ETIMEOUT, TRM_ELIMIT, TRM_OK if it has retired, or TRM_EPEER if the supervisor is gone
+     * and there will be no replacement */
     trm_status status;
     trm_err err;                  /* one-line reason (READY, DIED, a failed REPORT) */
     const trm_metadata *metadata; /* READY, TRM_OK */
@@ -59,6 +59,7 @@ typedef struct trm_pool_event {
     unsigned lost_count;
     const char *last_words; /* tail of its standard error, may be "" */
     bool is_inconclusive;   /* DIED: run lost[0] again in the replacement instead of reporting it */
+    bool ran_after_others;  /* DIED: as in the report of lost[0] */
 } trm_pool_event;
 
 /* Forks the supervisor and the executors. Call it before MPI_Init and before starting any thread. `rank_hint`
@@ -131,6 +132,11 @@ void trm_pool_set_link(trm_pool *self, uint64_t bytes_s);
 /* Whether an attempt or a setup is in a file call that `observer` considers hung. If so, describes it in
  * *out. A setup has the executor's next task, or UINT32_MAX. */
 bool trm_pool_blocked(const trm_pool *self, const trm_file_observer *observer, trm_blocked *out);
+
+/* Tells each executor that has run user code to exit after its orders, without a replacement. Call it until
+ * it returns true: all of those that are idle have ended. Sets *trouble if the exit handlers of any executor
+ * have failed so far. Does not block. */
+bool trm_pool_retire(trm_pool *self, trm_err *trouble);
 
 /* Ends executors and supervisor (SIGTERM, then SIGKILL after `grace_ms`), reaps, removes
  * scratch unless kept, frees. Safe in every state. */

@@ -21,6 +21,7 @@ typedef struct trm_pool_member {
     bool condemned;          /* KILL sent for invalid data: the ring is ignored */
     bool cancelled;          /* KILL sent to cancel an order */
     bool has_died;           /* `died` holds DIED; reported once the ring is empty */
+    bool retired;            /* RETIRE sent */
     bool gone;               /* dead, and will not be replaced */
     unsigned unready_deaths; /* consecutive deaths before READY */
     unsigned finished;       /* orders reported in this generation */
@@ -52,6 +53,7 @@ struct trm_pool {
     trm_metadata metadata;
     unsigned turn, streak; /* next executor to poll; consecutive events taken from it */
     uint64_t dropped;
+    trm_err exit_trouble; /* of the first executor whose exit handlers have failed */
     trm_writer out;
     trm_pool_died died; /* being decoded */
     trm_order lost[TRM_POOL_QUEUE_MAX];

@@ -4,6 +4,7 @@
  *     rank → executor    SETUP   u8 kind · plan and split points · epoch · hosts ·
  *                                ranks · varint count · ranges of ranks · an update (update.h)
  *                        ORDERS  u8 kind · u64 generation · varint count · orders
+ *                        RETIRE  u8 kind
  *     executor → rank    READY   u8 kind · u64 generation · varint status · text · metadata
  *     (in its ring)      REPORT  u8 kind · u64 generation · report
  *     supervisor → rank  DIED    u8 kind · varint executor · u64 generation · varint status ·
@@ -30,7 +31,8 @@ typedef enum trm_pool_kind {
     TRM_POOL_KIND_KILL,     /* number: the generation to kill; text: the reason */
     TRM_POOL_KIND_DISPLACE, /* the same, but a command gets no time to clean up */
     TRM_POOL_KIND_LEASE,    /* number: when the commands must pause */
-    TRM_POOL_KIND_STOP      /* number: milliseconds of grace */
+    TRM_POOL_KIND_STOP,     /* number: milliseconds of grace */
+    TRM_POOL_KIND_RETIRE
 } trm_pool_kind;
 
 #define TRM_POOL_NEAR_MAX 256u /* rank ranges sent; any further ranks count as remote */

@@ -175,6 +175,13 @@ static void kill_orphans(const supervisor *self)
             trm_command_guard_kill(tree.pid[i]);
 }
 
+static bool was_killed_from_outside(const child *at, int wait_status)
+{
+    if (at->timed_out || at->over_memory || !WIFSIGNALED(wait_status))
+        return false;
+    return WTERMSIG(wait_status) == SIGKILL || WTERMSIG(wait_status) == SIGTERM;
+}
+
 static void reap_child(supervisor *self, unsigned index)
 {
     child *at = &self->children[index];
@@ -191,12 +198,15 @@ static void reap_child(supervisor *self, unsigned index)
         diagnosis.memory_bytes = self->args->executor_memory_bytes;
     diagnosis.is_watched = self->watches_memory;
     diagnosis.over_memory = at->over_memory;
+    diagnosis.exit_ms = trm_spec_io_notice_ms(self->args->spec);
     diagnosis.timeout_ms = at->timed_out ? self->args->spec->task_timeout_ms : 0;
     diagnosis.condemned = at->condemned ? at->why : NULL;
     trm_err err;
     trm_status status = trm_diagnosis_write(&diagnosis, channel_of(self, index), &err);
     trm_board *board = &channel_of(self, index)->board;
     board->over_memory = at->over_memory;
+    if (was_killed_from_outside(at, diagnosis.wait_status)) /* no earlier task is to blame */
+        board->was_used = 0;
     at->starts_capped |= at->over_memory && board->began_ns && board->task == TRM_IDLE;
     channel_of(self, index)->pid = 0;
     bury(self, index, &err, status);

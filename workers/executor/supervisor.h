@@ -37,7 +37,8 @@ typedef struct trm_supervisor_args {
  * sockets. */
 _Noreturn void trm_supervisor_main(const trm_supervisor_args *args);
 
-/* In diagnosis.c: turns the result of wait4 and the channel into a status and a one-line message. */
+/* In diagnosis.c: turns the result of wait4 and the channel into a status and a one-line message. The
+ * status is TRM_OK if the executor has retired without trouble. */
 typedef struct trm_diagnosis {
     unsigned executor;
     int pid;
@@ -47,6 +48,7 @@ typedef struct trm_diagnosis {
     bool is_watched;       /* that limit is on memory in use, not on reservations */
     bool over_memory;      /* killed for exceeding it */
     uint64_t timeout_ms;   /* not 0: killed for exceeding this task timeout */
+    uint64_t exit_ms;      /* the time that its exit handlers had */
     const char *condemned; /* not NULL: why the rank had it killed */
 } trm_diagnosis;
 trm_status trm_diagnosis_write(const trm_diagnosis *self, const trm_channel *channel, trm_err *err);

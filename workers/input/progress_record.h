@@ -1,11 +1,13 @@
 #ifndef TRM_WORKERS_INPUT_PROGRESS_RECORD_H
 #define TRM_WORKERS_INPUT_PROGRESS_RECORD_H
 
+#include <stdbool.h>
 #include <stdint.h>
 #include <string.h>
 
 #define TRM_PLACE_BYTES 512u
 #define TRM_TICK_STOP UINT64_MAX
+#define TRM_EXIT_MARK 0x54495845u /* not 1, which a kernel that overwrites the board may well leave there */
 
 typedef enum trm_place_unit { TRM_PLACE_BYTE = 0, TRM_PLACE_ROW, TRM_PLACE_FILE } trm_place_unit;
 
@@ -35,6 +37,9 @@ typedef struct trm_board {
     uint32_t is_capped;                 /* 1: as the running order says */
     uint32_t over_memory;               /* 1: the supervisor has killed it for that; set after its death */
     int32_t kernel_errno;               /* when user code returned a failure in this attempt; else 0 */
+    uint32_t is_used;                   /* 1: an attempt has run user code in the executor's own process */
+    uint32_t was_used;                  /* is_used when the running attempt began */
+    uint32_t exit_mark;                 /* TRM_EXIT_MARK: the executor has called exit on purpose */
     /* For a task that saves itself. */
     uint64_t tick_ns;   /* the time, which the rank sets with each heartbeat; TRM_TICK_STOP: it is leaving */
     uint64_t save_ns;   /* a save is due after this tick; 0: the attempt does not save */
@@ -42,6 +47,11 @@ typedef struct trm_board {
     uint32_t has_trouble; /* 1: the rank has yet to show this warning */
     char trouble[TRM_PLACE_BYTES];
 } trm_board;
+
+static inline bool trm_board_is_exiting(const trm_board *board)
+{
+    return __atomic_load_n(&board->exit_mark, __ATOMIC_ACQUIRE) == TRM_EXIT_MARK;
+}
 
 /* Returns the bytes of the records that are done. */
 static inline uint64_t trm_board_bytes_done(const trm_board *board)

@@ -468,6 +468,9 @@ void trm_worker_receive(trm_worker *self, uint32_t from, const trm_wire_header *
     case TRM_WIRE_TRANSFER:
         on_list(self, body, on_transfer);
         break;
+    case TRM_WIRE_RETIRE:
+        self->exits.is_asked = true;
+        break;
     case TRM_WIRE_END:
         on_end(self, body);
         break;
@@ -691,6 +694,7 @@ bool trm_worker_step(trm_worker *self, uint64_t now_ns, uint64_t *wake_ns)
     any |= worker_feed(self);
     any |= self->commands && worker_commands_step(self->commands, now_ns, wake_ns);
     any |= worker_parts_step(self);
+    any |= worker_exits_step(self);
     any |= talk_step(self, now_ns, wake_ns);
     return any;
 }

@@ -1,6 +1,7 @@
 /* Shuts a worker down. All steps that may block on a file system run in the background, in this order:
  *
- *     END ─▶ I/O stops, tasks save ─▶ release taken-over stores, stop executors, clean scratch ─▶ BYE
+ *     END ─▶ I/O stops, tasks save, idle executors exit
+ *         ─▶ release taken-over stores, stop executors, clean scratch ─▶ BYE
  *
  * The order matters: on a network file system an open file prevents the removal of its directory, and a
  * pending write would recreate files in it. */
@@ -124,6 +125,13 @@ static void begin_to_end(trm_worker *self, uint64_t now_ns)
     self->end_due_ns = now_ns + SETTLE_WAIT_MS * TRM_NS_PER_MS;
 }
 
+static bool waits_for_executors(trm_worker *self, uint64_t now_ns)
+{
+    bool is_save_due = worker_saves_tick(self, self->saves_due_ns ? TRM_TICK_STOP : 0);
+    bool have_exited = worker_exits_are_over(self, now_ns);
+    return (is_save_due && now_ns < self->saves_due_ns) || !have_exited;
+}
+
 static void end_pool(trm_worker *self, uint64_t now_ns)
 {
     trm_begun begun;
@@ -149,7 +157,7 @@ bool worker_end_step(trm_worker *self, uint64_t now_ns, uint64_t *wake_ns)
         begin_to_end(self, now_ns);
         break;
     case WORKER_SETTLES:
-        if (worker_saves_tick(self, self->saves_due_ns ? TRM_TICK_STOP : 0) && now_ns < self->saves_due_ns)
+        if (waits_for_executors(self, now_ns))
             return false;
         if (!trm_background_is_idle(self->background) && !late)
             return false;

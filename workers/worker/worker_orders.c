@@ -105,16 +105,18 @@ void worker_report(trm_worker *self, const trm_report *report)
     trm_error("no memory for the report of task %u", report->task);
 }
 
-/* `record` is as in trm_report. */
-static void report_end(trm_worker *self, const trm_order *order, trm_status status, uint32_t record,
-                       const char *text, int error_number)
+/* `death` is that of the executor that was running the order, or NULL. */
+static void report_end(trm_worker *self, const trm_order *order, trm_status status,
+                       const trm_pool_event *death, const char *text, int error_number)
 {
     size_t len = strlen(text);
+    uint32_t record = death ? death->record : 0;
     trm_report report = {.task = order->task,
                          .attempt = order->attempt,
                          .status = (uint32_t)status,
                          .probe = order->probe,
                          .is_over_quota = error_number == EDQUOT,
+                         .ran_after_others = death && death->ran_after_others,
                          .record =
                              trm_stages_has(&self->setup.stages, order->task, TRM_STAGE_MAP) ? record : 0,
                          .text = text,
@@ -124,12 +126,12 @@ static void report_end(trm_worker *self, const trm_order *order, trm_status stat
 
 void worker_refuse(trm_worker *self, const trm_order *order, trm_status status, const char *text)
 {
-    report_end(self, order, status, 0, text, 0);
+    report_end(self, order, status, NULL, text, 0);
 }
 
 void worker_fail(trm_worker *self, const trm_order *order, trm_status status, const trm_err *why)
 {
-    report_end(self, order, status, 0, why->text, why->number);
+    report_end(self, order, status, NULL, why->text, why->number);
 }
 
 /* ---- Orders in ------------------------------------------------------------------------------ */
@@ -397,7 +399,7 @@ static void on_died(trm_worker *self, const trm_pool_event *event)
         if (ran && event->cancelled)
             worker_refuse(self, order, TRM_AGAIN, "its executor was killed because of another task");
         else if (ran && !repeats)
-            report_end(self, order, event->status, event->record, text, 0);
+            report_end(self, order, event->status, event, text, 0);
         else
             worker_refuse(self, order, TRM_EPEER, "no memory to keep it");
         if (reads_runs(self, order->task))

@@ -1,4 +1,5 @@
-/* Repeats an order that reached a limit before it had a fair chance (trm_pool_event.is_inconclusive).
+/* Repeats an order that reached a limit before it had a fair chance, or that needs a new executor
+ * (trm_pool_event.is_inconclusive).
  *
  * The order waits for the replacement of its executor, because any other executor may hold memory that
  * earlier tasks have leaked. It keeps its attempt number, and the master does not learn of the repeat. The

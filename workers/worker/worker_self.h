@@ -115,6 +115,13 @@ struct trm_worker {
     trm_adopter *adopter;
     trm_transfer_queue transfers;
 
+    struct {
+        bool is_asked;   /* the master waits for RETIRED */
+        bool is_told;    /* the master or the user has had `trouble` */
+        uint64_t due_ns; /* of an ending rank: until when it waits */
+        trm_err trouble;
+    } exits;
+
     /* Shutdown. */
     bool has_warned_of_repeat; /* of a task that was killed at the memory limit */
     bool ending;
@@ -161,6 +168,12 @@ void worker_parts_close(trm_worker *self); /* removes the parts that were never 
 /* Gives the executors the time, or TRM_TICK_STOP, and shows their warnings. Returns whether a task is due to
  * save. */
 bool worker_saves_tick(trm_worker *self, uint64_t tick_ns);
+
+/* Answers the master's RETIRE once the executors have run their exit handlers. Returns whether it has. */
+bool worker_exits_step(trm_worker *self);
+/* For a rank that is ending: gives idle executors as long for that as tasks have to save themselves. Call it
+ * until it returns true. */
+bool worker_exits_are_over(trm_worker *self, uint64_t now_ns);
 
 /* Records what long attempts have printed, if that has changed, and sets printed.due_ns. */
 void worker_printed_write(trm_worker *self, uint64_t now_ns);

@@ -251,7 +251,7 @@ static void the_worker_gets_what_is_for_workers_only(void **state)
     static const trm_wire_type for_workers[] = {
         TRM_WIRE_SETUP,    TRM_WIRE_ORDER, TRM_WIRE_OUTPUTS, TRM_WIRE_END,    TRM_WIRE_FETCH,  TRM_WIRE_BLOCK,
         TRM_WIRE_RECOVER,  TRM_WIRE_ACK,   TRM_WIRE_LEADS,   TRM_WIRE_CANCEL, TRM_WIRE_RECALL, TRM_WIRE_COPY,
-        TRM_WIRE_TRANSFER, TRM_WIRE_KILL,  TRM_WIRE_LEASE,   TRM_WIRE_UPDATE};
+        TRM_WIRE_TRANSFER, TRM_WIRE_KILL,  TRM_WIRE_LEASE,   TRM_WIRE_UPDATE, TRM_WIRE_RETIRE};
     begin();
     memset(world.worker_got, 0, sizeof world.worker_got);
     bool expected[TRM_WIRE_TYPE_MAX + 1] = {false};
