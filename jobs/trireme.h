@@ -21,7 +21,7 @@
  *
  * Rules for your functions
  *  - A process runs one task at a time on one thread, so you need no locks and can use globals. Globals
- *    persist from one task to the next: initialise per-task state in `setup`.
+ *    persist from one task to the next: initialise per-task state in `setup`, or set `new_process`.
  *  - A task may run more than once, even twice at the same time; only one attempt counts. It must depend only
  *    on its records, parameters and side inputs, and have no effects other than emitting pairs and adding to
  *    totals.
@@ -276,8 +276,13 @@ typedef struct trm_job {
     /* The keys, of the row "u" or "i", number things from 0 up. They are then dealt evenly over the
      * partitions. In the data sets that the job writes with them, row i of trm_side_matrix() is key i. */
     bool dense __attribute__((aligned(8)));
+    /* For code that keeps state in globals, or works only once in a process. Each task of the program starts
+     * from the freshly loaded kernel, in a process of its own, which then calls exit. If an exit handler
+     * fails, so does the attempt. That process is a fork, so it lacks threads that the kernel has started
+     * earlier. */
+    bool new_process __attribute__((aligned(8)));
 
-    const void *reserved[5];
+    const void *reserved[4];
 } trm_job;
 
 /* Declares a job at file scope: TRM_JOB(words, .in = …, .reduce = …); `words` is both the job's name and a

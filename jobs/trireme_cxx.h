@@ -142,15 +142,16 @@ template <int order> struct fields;
 #define TRM_FIELD(name) decltype(trm_job::name) name{}; /* NOLINT(bugprone-macro-parentheses) */
 #define TRM_ORDER(order, a, b, c, d, e, f, g, h, i, j, k, l, m)                                              \
     template <> struct fields<order> {                                                                       \
-        [[maybe_unused]] static constexpr const char *names[] = {#a, #b, #c, #d, #e, #f, #g,                 \
-                                                                 #h, #i, #j, #k, #l, #m, nullptr};           \
+        [[maybe_unused]] static constexpr const char *names[] = {                                            \
+            #a, #b, #c, #d, #e, #f, #g, #h, #i, #j, #k, #l, #m, "new_process", nullptr};                     \
         TRM_FIELD(a)                                                                                         \
         TRM_FIELD(b)                                                                                         \
         TRM_FIELD(c)                                                                                         \
         TRM_FIELD(d)                                                                                         \
         TRM_FIELD(e)                                                                                         \
         TRM_FIELD(f)                                                                                         \
-        TRM_FIELD(g) TRM_FIELD(h) TRM_FIELD(i) TRM_FIELD(j) TRM_FIELD(k) TRM_FIELD(l) TRM_FIELD(m)           \
+        TRM_FIELD(g)                                                                                         \
+        TRM_FIELD(h) TRM_FIELD(i) TRM_FIELD(j) TRM_FIELD(k) TRM_FIELD(l) TRM_FIELD(m) TRM_FIELD(new_process) \
     }
 TRM_ORDER(0, help, in, out, side, totals, key, dense, setup, cleanup, reduce, sorted, divisible, configure);
 TRM_ORDER(1, help, in, key, dense, setup, reduce, cleanup, sorted, divisible, configure, out, side, totals);
@@ -217,6 +218,7 @@ template <class Fields> trm_job job_of(const char *name, const Fields &given) no
     job.sorted = given.sorted;
     job.divisible = given.divisible;
     job.dense = given.dense;
+    job.new_process = given.new_process;
     job.configure = given.configure;
     guard_all(&job, true);
     return job;

@@ -18,6 +18,7 @@ libtrm_la_SOURCES += workers/task/shared/host_file.c workers/task/shared/host_fi
 libtrm_la_SOURCES += workers/task/shared/memory_file.c workers/task/shared/memory_file.h
 libtrm_la_SOURCES += workers/task/shared/kernel_host_file.c
 libtrm_la_SOURCES += workers/task/shortage.c workers/task/shortage.h
+libtrm_la_SOURCES += workers/task/task_process.c workers/task/task_process.h
 libtrm_la_SOURCES += workers/task/user_buffers.c workers/task/user_buffers.h
 libtrm_la_SOURCES += workers/worker/worker_exits.c
 libtrm_la_SOURCES += workers/executor/executor_start.c

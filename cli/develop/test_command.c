@@ -27,6 +27,7 @@
 #include "cli/develop/trial.h"
 #include "cli/args/usage.h"
 #include "runtime/os/stack_limit.h"
+#include "workers/task/task_process.h"
 
 #include <dlfcn.h>
 #include <errno.h>
@@ -267,7 +268,7 @@ static void on_fault(int number, siginfo_t *info, void *context)
 
 static void on_exit_of_kernel(void)
 {
-    if (!board.began_ns)
+    if (!board.began_ns || trm_task_process_is_exiting())
         return;
     say_place("called exit instead of returning", "");
     _exit(TRM_EXIT_FAILED);

@@ -137,6 +137,15 @@ int trm_child_reap(pid_t pid)
     return status;
 }
 
+_Noreturn void trm_child_end_like(int how)
+{
+    if (WIFSIGNALED(how)) {
+        signal(WTERMSIG(how), SIG_DFL);
+        raise(WTERMSIG(how));
+    }
+    _exit(WEXITSTATUS(how));
+}
+
 _Noreturn void trm_child_exit_within(uint64_t timeout_ms)
 {
     const struct itimerval once = {.it_value = {.tv_sec = (time_t)(timeout_ms / 1000),

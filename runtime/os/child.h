@@ -48,6 +48,8 @@ void trm_child_await_parent(int fd, short events);
 
 /* Waits without a limit for any kind of child. Returns its wait status, or -1. */
 int trm_child_reap(pid_t pid);
+/* Ends this process in the same way as a child with the wait status `how`. */
+_Noreturn void trm_child_end_like(int how);
 
 /* For a child that has run user code: calls exit(0), and dies of SIGALRM if its exit handlers take longer
  * than `timeout_ms`. */

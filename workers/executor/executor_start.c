@@ -8,6 +8,7 @@
 #include "runtime/os/stack_limit.h"
 #include "workers/executor/memory_cap.h"
 #include "workers/task/shortage.h"
+#include "workers/task/task_process.h"
 #include "workers/executor/slots.h"
 #include "runtime/host/machine.h"
 #include "runtime/os/descriptors.h"
@@ -158,9 +159,14 @@ void trm_executor_prepare(trm_executor_args *args)
 static trm_fault *noted; /* in the channel */
 static pid_t noting_pid; /* a child that a kernel forks is not this executor */
 
+static bool is_noted(void)
+{
+    return noted && (getpid() == noting_pid || trm_task_process_is_running());
+}
+
 static void note(int number, uint64_t address, int error)
 {
-    if (!noted || getpid() != noting_pid)
+    if (!is_noted())
         return;
     note_memory(noted);
     noted->refused = error == ENOMEM;
@@ -200,7 +206,7 @@ static void print_stack(void *const *frames, int count)
 static void on_fault(int number, siginfo_t *info, void *context)
 {
     int error = errno;
-    if (noted && getpid() == noting_pid && number == SIGSEGV)
+    if (is_noted() && number == SIGSEGV)
         noted->stack_bytes = trm_stack_overflow_bytes(context);
     note(number, (uint64_t)(uintptr_t)info->si_addr, error);
     static const char title[] = "stack, innermost first:\n";
@@ -216,7 +222,7 @@ static void on_fault(int number, siginfo_t *info, void *context)
 
 static void on_exit_called(void)
 {
-    if (!noted || getpid() != noting_pid)
+    if (!is_noted())
         return;
     int error = errno;
     note(0, 0, error);

@@ -5,6 +5,7 @@
 
 #include "jobs/model/update.h"
 #include "runtime/base/crc32c.h"
+#include "runtime/os/child.h"
 #include "workers/task/task_context.h"
 
 #include <errno.h>
@@ -252,16 +253,6 @@ static uint32_t relay_output(char text[TRM_TEXT_BYTES_MAX])
     return (uint32_t)kept;
 }
 
-/* Exits the same way as the driver's process, so that the supervisor reports the cause. */
-static _Noreturn void end_like(int how)
-{
-    if (WIFSIGNALED(how)) {
-        signal(WTERMSIG(how), SIG_DFL);
-        raise(WTERMSIG(how));
-    }
-    _exit(WEXITSTATUS(how));
-}
-
 static bool is_awaited(const trm_executor_env *env, const trm_order *order)
 {
     if (!process.pid || order->is_capped || env->stages->count != process.shared->stages)
@@ -299,7 +290,7 @@ trm_status trm_driver_process_run(trm_executor_env *env, const trm_order *order,
     uint32_t text_len = relay_output(shared->text);
     int how = shared->outcome == HAS_PAUSED ? 0 : reap();
     if (shared->outcome == NO_REPORT)
-        end_like(how);
+        trm_child_end_like(how); /* the supervisor reports the cause */
     *report = shared->report;
     report->text = shared->text;
     report->text_len = text_len;

@@ -129,12 +129,6 @@ static trm_status map_body_numbered(trm_attempt *self, void *context)
     return end_records(self, status);
 }
 
-static void name_record(const trm_attempt *self, trm_report *report)
-{
-    uint64_t record = self->board->record;
-    report->record = record < UINT32_MAX ? (uint32_t)record : 0;
-}
-
 /* ---- A task ------------------------------------------------------------------------------- */
 
 trm_status trm_attempt_map_records(trm_attempt *self, bool sample)
@@ -199,7 +193,5 @@ trm_status trm_map_task_run(trm_executor_env *env, const trm_order *order, trm_r
         status = trm_attempt_finish_parts(self, report);
     else if (status == TRM_OK && self->begun)
         status = finish_run(self, report);
-    if (status != TRM_OK && env->spec->skips_max)
-        name_record(self, report);
     return trm_attempt_end(self, status, report, err);
 }

@@ -1,7 +1,10 @@
-/* Runs an attempt by the kind of its stage. */
+/* Runs an attempt by the kind of its stage, in the right process. */
 #include "workers/task/task_context.h"
 
+#include "workers/task/task_process.h"
 #include "workers/task/user_buffers.h"
+
+#include <limits.h>
 
 static trm_status run_stage(trm_executor_env *env, const trm_order *order, trm_report *report, trm_err *err)
 {
@@ -29,11 +32,60 @@ static trm_status run_stage(trm_executor_env *env, const trm_order *order, trm_r
     return trm_reduce_task_run(env, order, report, err);
 }
 
-/* A driver has a process of its own. */
 static bool calls_kernel(uint32_t kind)
 {
     return kind == TRM_STAGE_SAMPLE || kind == TRM_STAGE_MAP || kind == TRM_STAGE_FOLD ||
            kind == TRM_STAGE_REDUCE;
+}
+
+static bool needs_new_process(const trm_executor_env *env, uint32_t kind)
+{
+    if (kind == TRM_STAGE_DRIVER) /* it has its own anyway */
+        return false;
+    for (uint32_t i = 0; i < env->metadata->jobs_count; i++)
+        if (env->jobs[i].job->new_process)
+            return true;
+    return false;
+}
+
+static trm_status run_here(trm_executor_env *env, const trm_order *order, trm_report *report, trm_err *err)
+{
+    if (env->is_bundled || !calls_kernel(env->board->kind))
+        return run_stage(env, order, report, err);
+    __atomic_store_n(&env->board->is_used, 1, __ATOMIC_RELAXED);
+    trm_status status = run_stage(env, order, report, err);
+    if (status == TRM_OK)
+        trm_user_buffers_flush();
+    return status;
+}
+
+static void remove_output(const trm_executor_env *env, const trm_order *order, const trm_stage *stage,
+                          uint32_t output)
+{
+    char path[PATH_MAX];
+    trm_status status = TRM_EOF;
+    if (trm_stage_leaves_parts(stage))
+        status =
+            trm_part_attempt_name(env->spec->output_dir, output, trm_stages_part(env->stages, order->task),
+                                  env->epoch, order->attempt, path, sizeof path);
+    else if (stage->partitions)
+        status = trm_run_name(env->run_store, env->epoch, order->task, order->attempt, path, sizeof path);
+    if (status == TRM_OK)
+        env->fs->ops->remove(env->fs, path, NULL);
+}
+
+/* For an attempt that has failed, perhaps only after it had prepared its output. */
+static void withdraw(const trm_executor_env *env, const trm_order *order, const trm_stage *stage,
+                     trm_report *report)
+{
+    for (uint32_t i = 0; i < TRM_OUTPUTS_MAX; i++)
+        if (report->output[i].bytes)
+            remove_output(env, order, stage, i);
+    memset(report->output, 0, sizeof report->output);
+    report->partitions = (trm_partition_set){0};
+    report->totals_len = report->values_len = report->warnings_len = 0;
+    if (stage->kind == TRM_STAGE_MAP && env->spec->skips_max && env->board->record < UINT32_MAX)
+        report->record = (uint32_t)env->board->record;
 }
 
 trm_status trm_task_run(trm_executor_env *env, const trm_order *order, trm_report *report, trm_err *err)
@@ -45,11 +97,10 @@ trm_status trm_task_run(trm_executor_env *env, const trm_order *order, trm_repor
     uint32_t kind = env->stages->at[stage].kind;
     env->board->kind = kind;
     env->board->number = trm_stages_number(env->stages, order->task);
-    if (env->is_bundled || !calls_kernel(kind))
-        return run_stage(env, order, report, err);
-    __atomic_store_n(&env->board->is_used, 1, __ATOMIC_RELAXED);
-    trm_status status = run_stage(env, order, report, err);
-    if (status == TRM_OK)
-        trm_user_buffers_flush();
+    trm_status status = needs_new_process(env, kind)
+                            ? trm_task_process_run(env, order, run_stage, report, err)
+                            : run_here(env, order, report, err);
+    if (status != TRM_OK)
+        withdraw(env, order, &env->stages->at[stage], report);
     return status;
 }

@@ -1,0 +1,180 @@
+/* See task_process.h. */
+#include "config.h" /* system extensions, before any header of the system */
+
+#include "workers/task/task_process.h"
+
+#include "runtime/mpi/transport.h"
+#include "runtime/os/child.h"
+#include "workers/task/user_buffers.h"
+
+#include <assert.h>
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <sys/mman.h>
+#include <sys/prctl.h>
+#include <unistd.h>
+
+#define OPEN_INPUTS_MAX 256u
+
+/* The memory that both processes see. */
+typedef struct exchange {
+    bool is_handed_over;
+    trm_err err;
+    trm_saving_trial saving;
+    bool has_met_boxes;
+    size_t report_len;
+    uint8_t report[TRM_MESSAGE_BYTES_MAX];
+} exchange;
+
+static struct {
+    exchange *shared; /* mapped once, never unmapped */
+    pid_t own_pid;    /* in the child; else 0 */
+    bool is_exiting;
+    unsigned inputs;
+    struct {
+        int fd;
+        off_t offset;
+    } input[OPEN_INPUTS_MAX];
+} process;
+
+bool trm_task_process_is_running(void)
+{
+    return process.own_pid == getpid() && !process.is_exiting;
+}
+
+bool trm_task_process_is_exiting(void)
+{
+    return process.is_exiting;
+}
+
+/* ---- Files that the kernel has opened while it was loaded ---- */
+
+static void note_input(int fd)
+{
+    int flags = fcntl(fd, F_GETFL);
+    off_t offset = lseek(fd, 0, SEEK_CUR);
+    if (flags < 0 || (flags & O_ACCMODE) != O_RDONLY || offset < 0 || process.inputs == OPEN_INPUTS_MAX)
+        return;
+    process.input[process.inputs].fd = fd;
+    process.input[process.inputs++].offset = offset;
+}
+
+/* Forks share a file's position, so each task would read on where the last one has stopped. */
+static void note_inputs(void)
+{
+    DIR *all = opendir("/proc/self/fd");
+    if (!all)
+        return;
+    for (const struct dirent *entry = readdir(all); entry; entry = readdir(all)) {
+        int fd = (int)strtol(entry->d_name, NULL, 10);
+        if (fd > STDERR_FILENO && fd != dirfd(all))
+            note_input(fd);
+    }
+    closedir(all);
+}
+
+static void rewind_inputs(void)
+{
+    for (unsigned i = 0; i < process.inputs; i++)
+        lseek(process.input[i].fd, process.input[i].offset, SEEK_SET);
+}
+
+/* ---- The child ---- */
+
+static void hand_over(const trm_executor_env *env, const trm_report *report)
+{
+    exchange *out = process.shared;
+    trm_writer encoded = {0};
+    trm_report_encode(report, &encoded);
+    if (!trm_writer_ok(&encoded))
+        abort(); /* as after any failed allocation */
+    assert(encoded.len <= sizeof out->report);
+    memcpy(out->report, encoded.data, encoded.len);
+    out->report_len = encoded.len;
+    trm_writer_close(&encoded);
+    if (env->saving_trial)
+        out->saving = *env->saving_trial;
+    out->has_met_boxes = env->has_met_boxes;
+    out->is_handed_over = true;
+}
+
+static _Noreturn void run_in_child(trm_executor_env *env, const trm_order *order, trm_attempt_runner *run,
+                                   trm_report *report, pid_t parent)
+{
+    prctl(PR_SET_PDEATHSIG, SIGKILL);
+    if (getppid() != parent) /* the parent died between fork and prctl */
+        _exit(0);
+    process.own_pid = getpid();
+    trm_executor_env_close(env); /* a trial's driver may have left files that two children must not share */
+    report->status = (uint32_t)run(env, order, report, &process.shared->err);
+    hand_over(env, report);
+    process.is_exiting = true;
+    trm_child_exit_within(trm_spec_io_timeout_ms(env->spec));
+}
+
+/* ---- The executor ---- */
+
+static trm_status prepare(trm_err *err)
+{
+    exchange *made = mmap(NULL, sizeof *made, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    if (made == MAP_FAILED)
+        return trm_err_errno(err, TRM_ENOMEM, errno, "no memory for the report of a task's process");
+    process.shared = made;
+    note_inputs();
+    trm_user_buffers_flush(); /* or every child would write them again */
+    return TRM_OK;
+}
+
+static trm_status take_over(trm_executor_env *env, trm_report *report, trm_err *err)
+{
+    const exchange *shared = process.shared;
+    trm_report found;
+    trm_reader in;
+    trm_reader_init(&in, shared->report,
+                    shared->report_len <= sizeof shared->report ? shared->report_len : 0);
+    trm_report_decode(&found, &in);
+    if (!trm_reader_done(&in) || found.task != report->task || found.attempt != report->attempt)
+        return trm_err_set(err, TRM_EKERNEL,
+                           "its report is invalid, so the kernel must have corrupted memory");
+    *report = found;
+    report->text = NULL;
+    if (env->saving_trial)
+        *env->saving_trial = shared->saving;
+    env->has_met_boxes = shared->has_met_boxes;
+    if (report->status == TRM_OK)
+        return TRM_OK;
+    return trm_err_pass(err, (trm_status)report->status, &shared->err);
+}
+
+static trm_status fail_exit(const trm_executor_env *env, int how, trm_err *err)
+{
+    char what[TRM_CHILD_EXIT_TEXT_BYTES];
+    trm_child_describe_exit(what, how, trm_spec_io_timeout_ms(env->spec));
+    return trm_err_set(err, TRM_EKERNEL, "%s, which fails the attempt of a job with .new_process", what);
+}
+
+trm_status trm_task_process_run(trm_executor_env *env, const trm_order *order, trm_attempt_runner *run,
+                                trm_report *report, trm_err *err)
+{
+    assert(!process.own_pid);
+    trm_status status = process.shared ? TRM_OK : prepare(err);
+    if (status != TRM_OK)
+        return status;
+    process.shared->is_handed_over = false;
+    rewind_inputs();
+    pid_t parent = getpid(), child = fork();
+    if (child < 0)
+        return trm_err_errno(err, TRM_ENOMEM, errno, "cannot start a process for the task");
+    if (child == 0)
+        run_in_child(env, order, run, report, parent);
+    int how = trm_child_reap(child);
+    if (!process.shared->is_handed_over)
+        trm_child_end_like(how);
+    status = take_over(env, report, err);
+    if (status == TRM_OK && how > 0) /* -1: the kernel ignores SIGCHLD, which hides the status */
+        return fail_exit(env, how, err);
+    return status;
+}
