@@ -47,6 +47,8 @@ libtrm_la_SOURCES += cli/develop/test_command.c cli/develop/test_command.h
 libtrm_la_SOURCES += cli/develop/trial.c cli/develop/trial.h
 
 libtrm_la_SOURCES += cli/develop/result_difference.c cli/develop/result_difference.h
+libtrm_la_SOURCES += cli/develop/shared_writes.c cli/develop/shared_writes.h
+libtrm_la_SOURCES += cli/develop/steady_files.c cli/develop/steady_files.h
 libtrm_la_SOURCES += cli/query/command_choice.c cli/query/command_choice.h
 libtrm_la_SOURCES += cli/query/command_logs.c cli/query/command_logs.h
 libtrm_la_SOURCES += cli/query/command_rows.c cli/query/command_rows.h

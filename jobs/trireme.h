@@ -23,8 +23,8 @@
  *  - A process runs one task at a time on one thread, so you need no locks and can use globals. Globals
  *    persist from one task to the next: initialise per-task state in `setup`, or set `new_process`.
  *  - A task may run more than once, even twice at the same time; only one attempt counts. It must depend only
- *    on its records, parameters and side inputs, and have no effects other than emitting pairs and adding to
- *    totals.
+ *    on its records, parameters and side inputs, and have no effects other than emitting pairs, adding to
+ *    totals and keeping files.
  *  - Return 0 for success. Any other value, a crash or a timeout fails the attempt, and Trireme retries the
  *    task. Use trm_fail() for errors that a retry cannot fix.
  *  - Trireme copies the data you pass before the call returns.
@@ -418,6 +418,29 @@ TRM_API const void *trm_saved(trm_task *task, size_t *len);
 TRM_API bool trm_save_due(trm_task *task);
 /* Replaces the task's state, atomically and durably. If that fails, Trireme warns and keeps the last one. */
 TRM_API void trm_save(trm_task *task, const void *state, size_t len);
+
+/* ---- A directory and files for a task ------------------------------------------------------------------
+ *
+ *     trm_enter_dir(task);
+ *     trm_keep_file(task, "fort.7", line->data);
+ *     simulate_();
+ *
+ * These are for code that writes files with fixed names, or a file for each record. */
+
+/* Makes an empty directory in scratch the working directory, and returns the absolute path of the one that
+ * the task has left, valid until the task ends. A further call enters another empty directory, and returns
+ * the same path. When the attempt ends, however it ends, Trireme goes back and removes the directories. For a
+ * task that goes on from a saved state, the directory holds the kept files as they were at that trm_save().
+ */
+TRM_API const char *trm_enter_dir(trm_task *task);
+/* Publishes `file` as OUTPUT/_files/`name` if this attempt counts. A relative `file` starts from the present
+ * working directory. It need not exist yet: Trireme flushes the buffers of C and Fortran, and copies it, when
+ * the attempt has ended, which with `new_process` is after the exit handlers. `name` may have folders, but no
+ * other task may use it. A task may keep 1000 files. Repeating a call has no effect.
+ *
+ * Each trm_save() stores the kept files with the state. So call this before the first save, for files in the
+ * task's directory. */
+TRM_API void trm_keep_file(trm_task *task, const char *file, const char *name);
 
 /* ---- Fields and numbers ------------------------------------------------------------------------------
  *

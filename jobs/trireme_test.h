@@ -251,6 +251,18 @@ void trm_save(trm_task *task, const void *state, size_t len)
     (void)len;
 }
 
+/* A unit test stays in its own directory, where it can look at the files. */
+const char *trm_enter_dir(trm_task *task)
+{
+    (void)task;
+    return ".";
+}
+
+void trm_keep_file(trm_task *task, const char *file, const char *name)
+{
+    (void)task, (void)file, (void)name;
+}
+
 __attribute__((noreturn)) static inline void trm_test_leave(void)
 {
     if (trm_test_escape)

@@ -12,6 +12,8 @@
 #include "cli/develop/test_command.h"
 
 #include "cli/develop/result_difference.h"
+#include "cli/develop/shared_writes.h"
+#include "cli/develop/steady_files.h"
 #include "jobs/model/exit_code.h"
 #include "jobs/model/names.h"
 #include "runtime/os/child.h"
@@ -312,7 +314,9 @@ static trm_status run_strictly(test *self, trm_err *err)
         return trm_err_errno(err, TRM_EIO, errno, "standard output and error must be open");
     watch_faults();
     self->trial = (trm_trial){.spec = &self->options.spec, .dir = self->strict, .board = &board};
+    int watch = trm_shared_writes_watch();
     trm_status status = trm_trial_run(&self->trial, err);
+    trm_shared_writes_advise(watch);
     fflush(stdout);
     dup2(out, STDOUT_FILENO);
     close(out);
@@ -321,6 +325,8 @@ static trm_status run_strictly(test *self, trm_err *err)
     fflush(stdout);
     if (status == TRM_OK && !self->options.spec.quiet)
         status = print_file(self->strict, "totals", stderr, err);
+    if (status == TRM_OK && !self->options.spec.quiet)
+        status = print_file(self->strict, "files", stderr, err);
     return status;
 }
 
@@ -365,7 +371,7 @@ static trm_status compare(const test *self, comparison *it, trm_err *err)
 }
 
 /* Each interruption ends the process, so that what the state lacks is really lost. */
-static trm_status check_saving(const test *self, trm_err *err)
+static trm_status check_interruptions(const test *self, trm_err *err)
 {
     const uint64_t whole = self->trial.saving.reached, stops[] = {1, 2, whole / 2 + 1, whole, 0};
     char states[sizeof self->dir + 32];
@@ -387,6 +393,18 @@ static trm_status check_saving(const test *self, trm_err *err)
         "the %s changes from '%s' to '%s' when a task goes on from its saved state: give trm_save all that "
         "the rest depends on, including random generators and static variables",
         it.name, it.found.line[0], it.found.line[1]);
+}
+
+/* Call it after the plain run. */
+static trm_status check_saving(const test *self, trm_err *err)
+{
+    trm_writer steady = {0};
+    trm_steady_files_find(&steady, (const char *[]){self->strict, self->other});
+    trm_status status = check_interruptions(self, err);
+    if (status == TRM_OK)
+        trm_steady_files_check(&steady, self->other);
+    trm_writer_close(&steady);
+    return status;
 }
 
 /* Only a warning, because a program may be meant for one partition. */

@@ -7,6 +7,7 @@
 #include "jobs/model/split_points.h"
 #include "jobs/model/total.h"
 #include "runtime/base/diag.h"
+#include "scheduler/state/kept_names.h"
 #include "workers/input/record_count.h"
 #include "workers/runs/reduce_inputs.h"
 #include "workers/runs/run_store.h"
@@ -39,6 +40,9 @@ typedef struct trial {
     trm_warnings warned;
     trm_split_points split_points;
     trm_report *report; /* one per task */
+    trm_kept_names kept_names;
+    trm_int_map kept;      /* by 1 + task: 1 + where its lines begin in `kept_lines` */
+    trm_writer kept_lines; /* each task's end with a zero byte */
     char runs[PATH_MAX], out[PATH_MAX];
 } trial;
 
@@ -198,6 +202,25 @@ static void begin_call(trial *self, uint32_t stage)
     memset(&self->totals[of->totals], 0, of->totals_count * sizeof self->totals[0]);
 }
 
+static trm_status take_kept(trial *self, const trm_report *report, trm_err *err)
+{
+    char line[TRM_KEPT_NAME_BYTES + 64];
+    trm_kept_file file;
+    trm_reader in;
+    bool is_noted = trm_int_map_put(&self->kept, report->task + 1ull, self->kept_lines.len + 1);
+    trm_reader_init(&in, report->kept, report->kept_len);
+    while (trm_kept_file_next(&file, &in)) {
+        int len = snprintf(line, sizeof line, TRM_KEPT_NAME "/%s\t%" PRIu64 " bytes, CRC-32C %08x\n",
+                           file.name, file.bytes, file.crc);
+        trm_put_bytes(&self->kept_lines, line, (size_t)len);
+    }
+    trm_put_u8(&self->kept_lines, 0);
+    if (!is_noted || !trm_writer_ok(&self->kept_lines))
+        return trm_err_set(err, TRM_ENOMEM, "no memory for the names of the kept files");
+    const trm_kept_list list = {.task = report->task, .bytes = report->kept, .len = report->kept_len};
+    return trm_kept_names_add(&self->kept_names, &list, &self->stages, err);
+}
+
 static trm_status run_task(trial *self, uint32_t task, trm_err *err)
 {
     trm_order order = {.task = task};
@@ -217,6 +240,9 @@ static trm_status run_task(trial *self, uint32_t task, trm_err *err)
                      trm_stages_job_label(&self->stages, job, &self->kernel.metadata, task));
         return status;
     }
+    status = report->kept_len ? take_kept(self, report, err) : TRM_OK;
+    if (status != TRM_OK)
+        return status;
     trm_reader in;
     uint32_t shown = self->warned.len;
     trm_warnings_merge(&self->warned, report->warnings, report->warnings_len);
@@ -299,6 +325,20 @@ static FILE *open_file(const trial *self, const char *name)
     return fopen(path, "wxe");
 }
 
+static bool write_kept(const trial *self)
+{
+    FILE *list = open_file(self, "files");
+    if (!list)
+        return false;
+    for (uint32_t task = 0; self->kept.count && task < trm_stages_tasks(&self->stages); task++) {
+        uint64_t at = trm_int_map_get(&self->kept, task + 1ull);
+        if (at)
+            fputs((const char *)self->kept_lines.data + at - 1, list);
+    }
+    bool whole = !ferror(list);
+    return fclose(list) == 0 && whole;
+}
+
 static trm_status write_result(const trial *self, trm_err *err)
 {
     const trm_metadata *metadata = &self->kernel.metadata;
@@ -306,7 +346,7 @@ static trm_status write_result(const trial *self, trm_err *err)
                          ? self->stages.at[trm_stages_parts(&self->stages)].begin
                          : 0;
     FILE *result = open_file(self, "result"), *totals = open_file(self, "totals");
-    bool whole = result && totals;
+    bool whole = result && totals && write_kept(self);
     for (uint32_t i = 0; i < metadata->outputs_count && whole; i++) {
         if (metadata->outputs_count > 1)
             fprintf(result, "==> %s <==\n", metadata->output[i]);
@@ -344,6 +384,9 @@ trm_status trm_trial_run(trm_trial *how, trm_err *err)
     trm_calls_close(&self->calls);
     trm_split_points_close(&self->split_points);
     trm_reduce_list_close(&self->list);
+    trm_kept_names_close(&self->kept_names);
+    trm_int_map_close(&self->kept);
+    trm_writer_close(&self->kept_lines);
     free(self->report);
     free(self->kernel.configured);
     free(self->kernel.jobs);

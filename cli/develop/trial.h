@@ -39,8 +39,8 @@ typedef struct trm_trial {
 } trm_trial;
 
 /* Runs the job. DIR/result gets all its output, in order; if there are several outputs, a line "==> NAME <=="
- * precedes each. DIR/totals gets "NAME TAB NUMBER" for each total. The kernel stays loaded. Passes on errors
- * from the kernel, the plan and the tasks. */
+ * precedes each. DIR/totals gets "NAME TAB NUMBER" for each total, and DIR/files a line for each kept file.
+ * The kernel stays loaded. Passes on errors from the kernel, the plan and the tasks. */
 trm_status trm_trial_run(trm_trial *self, trm_err *err);
 
 #endif

@@ -2,11 +2,12 @@
  *
  *   OUT/part-00000 …          committed parts (".gz" with --gzip, and so on); an empty one has no file
  *   OUT/NAME/part-00000 …     parts of a named output
+ *   OUT/_files/               the files that tasks have kept (kept_files.h)
  *   OUT/_SUCCESS              the manifest, last of all
  *   OUT/.trireme/             private; also the state directory, unless --state names another
  *       lock                  held by the launch that writes
  *       takeover-N            fences the launches before it (launch_mark.h)
- *       attempts/             parts that are prepared and not committed
+ *       attempts/             parts and kept files that are not published yet
  *       elsewhere             with --state: the path of the state directory
  *       old, replaced         with --overwrite: the result that is being replaced
  * (scheduler/state/state_replace.h)
@@ -20,10 +21,9 @@
  *       named-files           checksums of the scripts that commands name indirectly
  *       side-TASK             data sets that every task of a job can read in full
  *       trireme.checkpoint/   copies of the runs that the remaining work starts from
- *       trireme.tasks/TASK    the state that an unfinished task has saved
- *       trireme.printed/EPOCH.RANK  what the unfinished attempts of a rank have printed
- *       events.jsonl          the event history (docs/reference/events.md)
- *       stderr/               the end of stderr of failed attempts
+ *       trireme.tasks/TASK    the state that an unfinished task has saved; TASK.NUMBER.files has its kept
+ * files trireme.printed/EPOCH.RANK  what the unfinished attempts of a rank have printed events.jsonl the
+ * event history (docs/reference/events.md) stderr/               the end of stderr of failed attempts
  *       skipped/              skipped records (--skip-bad-records)
  *       status.json           the job's status, rewritten in full
  *       trireme.interim/TERM/ status and events, while a dead host holds the usual files
@@ -42,6 +42,7 @@
 
 #define TRM_STATE_DIR_NAME ".trireme"
 #define TRM_SUCCESS_NAME "_SUCCESS"
+#define TRM_KEPT_NAME "_files"
 #define TRM_LOCK_NAME "lock"
 #define TRM_ATTEMPTS_NAME "attempts"
 #define TRM_ELSEWHERE_NAME "elsewhere"

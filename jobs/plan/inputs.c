@@ -166,6 +166,18 @@ static trm_status find_manifest(const named *at, bool *out, trm_err *err)
     return status;
 }
 
+/* Whether the component `name` of `path` holds the kept files of a finished job. */
+static bool is_kept_dir(const char *path, const char *name)
+{
+    struct stat about;
+    char manifest[PATH_MAX + sizeof TRM_SUCCESS_NAME];
+    if (strcspn(name, "/") != sizeof TRM_KEPT_NAME - 1 ||
+        strncmp(name, TRM_KEPT_NAME, sizeof TRM_KEPT_NAME - 1) != 0)
+        return false;
+    snprintf(manifest, sizeof manifest, "%.*s" TRM_SUCCESS_NAME, (int)(name - path), path);
+    return trm_shared_stat(manifest, true, &about) == 0;
+}
+
 /* Decides on a path whose component `name`, which points into it, looks hidden or unfinished. */
 static bool skips(expansion *self, const char *path, const char *name)
 {
@@ -175,7 +187,7 @@ static bool skips(expansion *self, const char *path, const char *name)
     if (trm_input_is_partition(name) && (trm_shared_stat(path, true, &about) != 0 || S_ISDIR(about.st_mode)))
         return false;
     self->names_left_out++;
-    if (self->data_left_out[0] || trm_input_is_bookkeeping(name))
+    if (self->data_left_out[0] || trm_input_is_bookkeeping(name) || is_kept_dir(path, name))
         return true;
     snprintf(upto, sizeof upto, "%.*s", (int)(strchrnul(name, '/') - path), path);
     place found = {.there = false};
@@ -702,12 +714,34 @@ static trm_status add_in_output(expansion *self, const named *at)
     return TRM_OK;
 }
 
+/* Whether `other` is in the directory that is the first `len` bytes of `path`. */
+static bool is_beside(const named *other, const char *path, size_t len)
+{
+    return strncmp(other->path, path, len) == 0 && !strchr(other->path + len, '/');
+}
+
+/* A shell glob over a result matches its kept files together with its manifest. They count if named alone. */
+static bool is_kept_dir_of_glob(const expansion *self, const named *at)
+{
+    const char *name = strrchr(at->path, '/') + 1;
+    size_t len = (size_t)(name - at->path);
+    const named *other = at, *end = self->named + self->named_count;
+    if (strcmp(name, TRM_KEPT_NAME) != 0)
+        return false;
+    while (other > self->named && is_beside(other - 1, at->path, len))
+        other--;
+    for (; other < end && is_beside(other, at->path, len); other++)
+        if (strcmp(other->path + len, TRM_SUCCESS_NAME) == 0)
+            return true;
+    return false;
+}
+
 static trm_status add_what_it_is(expansion *self, const named *at, bool in_output)
 {
     if (in_output)
         return add_in_output(self, at);
     if (S_ISDIR(at->mode))
-        return add_directory(self, at);
+        return is_kept_dir_of_glob(self, at) ? TRM_OK : add_directory(self, at);
     self->result_named |= is_same_place(&at->place, &self->result);
     bool manifest;
     trm_status status = find_manifest(at, &manifest, self->err);

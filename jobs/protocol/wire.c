@@ -259,6 +259,7 @@ void trm_setup_close(trm_setup *self)
 enum { WITH_PROBE = 1, WITH_SKIPS = 2, WITH_RECORD = 2, WITH_ASKED = 4, WITH_EFFORT = 8, WITH_WARNINGS = 16 };
 enum { WITH_COMMAND = 32, WITH_RESULT = 32, WITH_CAP = 64, WITH_PARTITIONS = 64, WITH_NO_INPUTS = 128 };
 enum { WITH_LIST = 4, WITH_ONLY_ENDS = 16, WITH_VALUES = 128, WITH_NEW_EXECUTOR = 8 };
+enum { WITH_KEPT = 256, REPORT_FLAGS = 511 };
 
 static void put_command(const trm_command_order *self, trm_writer *out)
 {
@@ -498,7 +499,9 @@ void trm_report_encode(const trm_report *self, trm_writer *out)
         with |= WITH_PARTITIONS;
     if (self->values_len)
         with |= WITH_VALUES;
-    trm_put_u8(out, (uint8_t)with);
+    if (self->kept_len)
+        with |= WITH_KEPT;
+    trm_put_varint(out, with);
     trm_put_varint(out, self->task);
     trm_put_varint(out, self->attempt);
     trm_put_varint(out, self->status);
@@ -528,13 +531,14 @@ void trm_report_encode(const trm_report *self, trm_writer *out)
         trm_partition_set_encode(self->partitions, out);
     if (self->values_len)
         trm_put_blob(out, self->values, self->values_len);
+    if (self->kept_len)
+        trm_put_blob(out, self->kept, self->kept_len);
 }
 
 void trm_report_decode(trm_report *self, trm_reader *in)
 {
     memset(self, 0, sizeof *self);
-    unsigned with = get_flags(in, WITH_PROBE | WITH_RECORD | WITH_ASKED | WITH_EFFORT | WITH_WARNINGS |
-                                      WITH_RESULT | WITH_PARTITIONS | WITH_VALUES);
+    unsigned with = (unsigned)trm_get_varint_max(in, REPORT_FLAGS);
     self->task = get_task(in);
     self->attempt = get_u32_varint(in);
     self->status = get_status(in);
@@ -581,6 +585,8 @@ void trm_report_decode(trm_report *self, trm_reader *in)
         self->partitions = trm_partition_set_decode(in);
     if (with & WITH_VALUES)
         self->values = trm_new_values_get(&self->values_len, in);
+    if (with & WITH_KEPT)
+        self->kept = trm_kept_files_get(&self->kept_len, in);
     if (self->probe && (self->output[0].bytes || self->output[0].records))
         trm_reader_fail(in);
 }

@@ -48,6 +48,7 @@
 
 #include "jobs/model/calls.h"
 #include "jobs/model/counters.h"
+#include "jobs/model/kept_files.h"
 #include "jobs/model/warnings.h"
 #include "jobs/model/metadata.h"
 #include "jobs/model/needs.h"
@@ -305,6 +306,8 @@ typedef struct trm_report {
     trm_partition_set partitions; /* of its run */
     const uint8_t *values;        /* its entries for jobs/model/values.h; not copied */
     uint32_t values_len;
+    const uint8_t *kept; /* its list for jobs/model/kept_files.h; not copied */
+    uint32_t kept_len;
 } trm_report;
 
 typedef struct trm_output_at { /* a committed run */

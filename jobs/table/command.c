@@ -239,7 +239,8 @@ enum {
     COMMIT_ASKED = 4,
     COMMIT_PARTITIONS = 8,
     COMMIT_VALUES = 16,
-    COMMIT_FLAGS = 31
+    COMMIT_KEPT = 32,
+    COMMIT_FLAGS = 63
 };
 
 void trm_commit_encode(const trm_commit *self, uint32_t *previous, trm_writer *out)
@@ -249,6 +250,7 @@ void trm_commit_encode(const trm_commit *self, uint32_t *previous, trm_writer *o
     flags |= self->asked_len ? COMMIT_ASKED : 0;
     flags |= self->partitions.len ? COMMIT_PARTITIONS : 0;
     flags |= self->values_len ? COMMIT_VALUES : 0;
+    flags |= self->kept_len ? COMMIT_KEPT : 0;
     trm_task_number_encode(self->task, previous, out);
     trm_put_u8(out, (uint8_t)flags);
     trm_put_varint(out, self->attempt);
@@ -264,6 +266,8 @@ void trm_commit_encode(const trm_commit *self, uint32_t *previous, trm_writer *o
         trm_partition_set_encode(self->partitions, out);
     if (flags & COMMIT_VALUES)
         trm_put_blob(out, self->values, self->values_len);
+    if (flags & COMMIT_KEPT)
+        trm_put_blob(out, self->kept, self->kept_len);
 }
 
 void trm_commit_decode(trm_commit *self, uint32_t *previous, trm_reader *in)
@@ -286,6 +290,8 @@ void trm_commit_decode(trm_commit *self, uint32_t *previous, trm_reader *in)
         self->partitions = trm_partition_set_decode(in);
     if (flags & COMMIT_VALUES)
         self->values = trm_new_values_get(&self->values_len, in);
+    if (flags & COMMIT_KEPT)
+        self->kept = trm_kept_files_get(&self->kept_len, in);
     bool hollow = (flags & COMMIT_FILES && !trm_output_files_count(self->output)) ||
                   (flags & COMMIT_TOTALS && !self->totals_len) || (flags & COMMIT_ASKED && !len);
     if (hollow || flags & ~(unsigned)COMMIT_FLAGS)

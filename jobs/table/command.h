@@ -7,9 +7,8 @@
  *   EPOCH      a launch starts and owns the table; attempt counts restart at 0
  *   MASTER     a master starts: the launch's first, or the successor of a lost one
  *   MEMBER     a rank of this epoch: its host and its run store
- *   COMMIT     accepts these attempts, with their output and counters; a driver's commit also adds
- *              the stages that it requested
- *   FAIL       an attempt failed, and the failure counts against its task
+ *   COMMIT     accepts these attempts, with their output, kept files and counters; a driver's commit also
+ * adds the stages that it requested FAIL       an attempt failed, and the failure counts against its task
  *   LOST       these committed map outputs are gone: their tasks must run again
  *   MOVE       these map outputs, made elsewhere, are now in this rank's store
  *   FOUND      undoes LOST: the rank that has these runs was only silent
@@ -35,7 +34,7 @@
 #include "jobs/protocol/wire.h"
 
 #define TRM_ASKED_TASKS (1ull << 62)
-#define TRM_COMMAND_VERSION 9u
+#define TRM_COMMAND_VERSION 10u
 #define TRM_COMMAND_VERSION_MIN 7u /* is only read: it has the types up to SKIP */
 #define TRM_COMMAND_ITEMS_MAX 65536u
 #define TRM_IDENTITY_PATH_BYTES 4096u
@@ -115,6 +114,8 @@ typedef struct trm_commit {
     trm_partition_set partitions; /* of its run */
     const uint8_t *values;        /* its entries for jobs/model/values.h; not copied */
     uint32_t values_len;
+    const uint8_t *kept; /* not copied; as in trm_report */
+    uint32_t kept_len;
 } trm_commit;
 
 typedef struct trm_failure {

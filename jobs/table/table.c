@@ -34,6 +34,7 @@ static void job_destroy(trm_table_job *job)
     free(job->added);
     free(job->stage);
     free(job->use);
+    trm_table_kept_close(job);
     trm_partition_sets_close(&job->partitions);
     trm_stages_close(&job->stages);
     trm_calls_close(&job->calls);
@@ -399,6 +400,8 @@ static trm_status commit_apply(trm_table *self, trm_table_job *job, const trm_co
     }
     if (job->stages.at[stage].partitions &&
         !trm_partition_sets_put(&job->partitions, &job->stages, stage, commit->task, commit->partitions))
+        return TRM_ENOMEM;
+    if (!trm_table_keep(job, commit, self->epoch))
         return TRM_ENOMEM;
     task = &job->task[commit->task];
     trm_output_file *parts = trm_table_parts(job, commit->task);

@@ -26,14 +26,17 @@
  *
  * The table also lists skipped bad records, so all later attempts skip the same ones under any master.
  *
- * Memory: 16 bytes per task, 24 more per output where a task leaves parts; 8 per skipped record. */
+ * A task's kept files are those of its last commit before all parts were committed (table_kept.c).
+ *
+ * Memory: 16 bytes per task, 24 more per output where a task leaves parts; 8 per skipped record; about 80 and
+ * the list for a task that keeps files. */
 #ifndef TRM_JOBS_TABLE_TABLE_H
 #define TRM_JOBS_TABLE_TABLE_H
 
 #include "jobs/table/command.h"
 #include "jobs/model/spec.h"
 
-#define TRM_TABLE_VERSION 10u
+#define TRM_TABLE_VERSION 11u
 #define TRM_TABLE_VERSION_MIN 8u /* is only read: it has no warnings or marks of runs */
 /* Attempt numbers per task that one master may use: see trm_table_first_attempt. */
 #define TRM_MASTER_ATTEMPTS 1024u
@@ -130,6 +133,7 @@ typedef struct trm_table_job {
     trm_table_skip *skips; /* in ascending order of (task, record) */
     uint32_t skips_count, skips_room;
     trm_partition_sets partitions; /* of the runs that have never been dropped */
+    trm_int_map kept; /* by 1 + task: the address of a trm_kept_list, from malloc with its bytes */
     trm_counters counters;
     trm_exact_total *totals; /* identity.totals entries; with a driver, from each job's last finished run */
 } trm_table_job;
@@ -234,6 +238,12 @@ trm_status trm_table_check_asked(const trm_table_job *job, const uint8_t *asked,
 /* The records of a map task that are skipped, ascending; returns how many. *out is valid until the next
  * command. */
 uint32_t trm_table_skips(const trm_table_job *job, uint32_t task, const trm_table_skip **out);
+/* Returns the task's kept files, valid until the next command, or NULL if it has none. */
+const trm_kept_list *trm_table_kept(const trm_table_job *job, uint32_t task);
+/* Iterates over all such lists in no particular order, from *at = 0. Returns NULL after the last. */
+const trm_kept_list *trm_table_next_kept(const trm_table_job *job, size_t *at);
+/* Appends a varint count and those lists, by ascending task, as trm_kept_list_encode writes them. */
+void trm_table_kept_encode(const trm_table_job *job, trm_writer *out);
 /* Whether a SKIP of this task may add attempt numbers. Logs of 0.4.0 have no such task, so they mean the
  * same. */
 static inline bool trm_table_renews_attempts(const trm_table_job *job, uint32_t task)

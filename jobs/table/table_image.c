@@ -6,7 +6,8 @@
  *   members: varint count, then each as in a MEMBER command
  *   job:     identity · stages · calls · varint state, exit code, submitted epoch, finished ms ·
  *            u32 split points · u8 has text · [string] · counters · totals ·
- *            totals of each unfinished call · each stage · skips · runs · from version 10, blob values
+ *            totals of each unfinished call · each stage · skips · runs · from version 10, blob values ·
+ *            from version 11, the kept files (trm_table_kept_encode)
  *   stage:   varint failures, lost · from version 10, u8 its form · if it is forgotten, varint last attempt;
  *            else per task: u8 flags, then the fields that they select
  *   skips:   varint count, then each as varint task · varint record, in ascending order
@@ -27,6 +28,7 @@
 #include <string.h>
 
 #define VERSION_OF_0_4 9u
+#define VERSION_OF_0_5 10u
 #define IMAGE_MAGIC 0x544d5254u /* "TRMT" */
 
 enum {
@@ -250,6 +252,7 @@ static void job_encode(const trm_table_job *job, trm_writer *out)
     }
     runs_encode(job, out);
     trm_put_blob(out, job->calls.values.entries.data, job->calls.values.entries.len);
+    trm_table_kept_encode(job, out);
 }
 
 /* Enforces the same limits as apply_skip. */
@@ -348,6 +351,8 @@ static trm_status job_decode(trm_table_job *job, uint32_t version, uint64_t epoc
         const uint8_t *values = trm_get_blob(in, trm_reader_left(in), &len);
         status = trm_reader_ok(in) ? trm_values_append(&job->calls.values, values, len) : TRM_ECORRUPT;
     }
+    if (status == TRM_OK && version > VERSION_OF_0_5)
+        status = trm_table_kept_decode(job, in);
     trm_table_find_use(job);
     return status;
 }

@@ -40,6 +40,12 @@ trm_status trm_table_answer(trm_table_job *job, uint32_t stage);
 void trm_table_choose_side_tasks(trm_table_job *job, uint32_t stage, const trm_commit *commit,
                                  uint64_t epoch);
 
+/* Records the kept files of a commit that is about to be accepted. Returns false if out of memory. */
+bool trm_table_keep(trm_table_job *job, const trm_commit *commit, uint64_t epoch);
+/* Reads what trm_table_kept_encode has written. Errors: TRM_ECORRUPT, TRM_ENOMEM. */
+trm_status trm_table_kept_decode(trm_table_job *job, trm_reader *in);
+void trm_table_kept_close(trm_table_job *job);
+
 /* Like trm_table_job_make, but leaves the new rows zero. */
 bool trm_table_job_allocate(trm_table_job *job);
 

@@ -256,6 +256,22 @@ bool trm_fs_is_void(trm_fs *fs, const char *path)
     return seems_void(fs, path);
 }
 
+trm_status trm_fs_check_size(trm_fs *fs, const char *path, uint64_t bytes, trm_err *err)
+{
+    trm_file *file;
+    uint64_t found;
+    trm_status status = fs->ops->open(fs, path, TRM_FS_READ, &file, err);
+    if (status != TRM_OK)
+        return status;
+    status = fs->ops->size(file, &found, err);
+    fs->ops->close(file);
+    if (status == TRM_OK && found != bytes)
+        status =
+            trm_err_set(err, TRM_EOUTPUT, "%s has %llu bytes and should have %llu: somebody has changed it",
+                        path, (unsigned long long)found, (unsigned long long)bytes);
+    return status;
+}
+
 trm_status trm_fs_remove_tree(trm_fs *fs, const char *path, trm_err *err)
 {
     return fs->ops->remove_tree(fs, path, err);

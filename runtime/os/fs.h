@@ -37,6 +37,8 @@ enum {
 #define TRM_FS_PATH_BYTES_MAX 4096u
 #define TRM_FS_DEPTH_MAX 64u
 #define TRM_FS_BUSY_MS 10000u
+#define TRM_FS_UNSYNCED_BYTES_MAX                                                                            \
+    (64ul << 20) /* a longer sync on a slow file server would look like a hung one */
 
 /* Called once per directory entry, except "." and "..". */
 typedef trm_status (*trm_fs_list_cb)(const char *name, void *context);
@@ -160,6 +162,8 @@ trm_status trm_fs_refresh(trm_fs *fs, const char *dir, trm_err *err);
 /* Syncs the parent directory, so that the creation or removal of `path` is durable. */
 trm_status trm_fs_sync_name(trm_fs *fs, const char *path, trm_err *err);
 
+/* Checks that a file that was written earlier still has its size. TRM_EOUTPUT: it has another. */
+trm_status trm_fs_check_size(trm_fs *fs, const char *path, uint64_t bytes, trm_err *err);
 /* Sets *out to whether `path` is a directory; a link to one is not. */
 trm_status trm_fs_is_dir(trm_fs *fs, const char *path, bool *out, trm_err *err);
 /* Creates the directory `path` and syncs its parent, which must exist. TRM_AGAIN: `path` already exists. */

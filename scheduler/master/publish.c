@@ -1,6 +1,7 @@
 /* See publish.h. */
 #include "scheduler/master/publish.h"
 
+#include "scheduler/state/kept_names.h"
 #include "scheduler/state/part_files.h"
 
 #include <stdlib.h>
@@ -31,6 +32,7 @@ struct trm_publish {
     trm_write_manifest *manifest; /* being written; NULL: not running */
     patience manifest_patience;
     bool manifest_begun, done;
+    trm_kept_names kept_names;
 };
 
 /* ---- Creation ---------------------------------------------------------------------------------------- */
@@ -48,6 +50,9 @@ trm_status trm_publish_create(trm_publish **out, const trm_turn *turn, trm_propo
     for (uint32_t i = turn->job->parts_begin; i < trm_stages_tasks(&turn->job->stages); i++)
         if (turn->job->task[i].state == TRM_TASK_COMMITTED)
             trm_publish_add(self, i);
+    size_t at = 0;
+    for (const trm_kept_list *list; (list = trm_table_next_kept(turn->job, &at));)
+        trm_publish_check_kept(self, list->task);
     return TRM_OK;
 }
 
@@ -62,6 +67,7 @@ void trm_publish_destroy(trm_publish *self)
         trm_work_detach(&self->make_room->work);
     if (self->manifest)
         trm_work_detach(&self->manifest->work);
+    trm_kept_names_close(&self->kept_names);
     free(self->tasks);
     free(self);
 }
@@ -118,6 +124,18 @@ void trm_publish_add(trm_publish *self, uint32_t task)
     if (self->at == self->count)
         self->due_ns = trm_turn_in(self->turn, WAIT_MS);
     self->tasks[self->count++] = task;
+}
+
+void trm_publish_check_kept(trm_publish *self, uint32_t task)
+{
+    const trm_table_job *job = self->turn->job;
+    const trm_kept_list *list = trm_table_kept(job, task);
+    trm_err why;
+    trm_status status = list ? trm_kept_names_add(&self->kept_names, list, &job->stages, &why) : TRM_OK;
+    if (status == TRM_ENOMEM)
+        cannot(self, status, &why);
+    else if (status != TRM_OK)
+        trm_turn_end(self->turn, TRM_ENDING_FAIL, status, "%s", why.text);
 }
 
 /* ---- Moving an old result away ----------------------------------------------------------------------- */

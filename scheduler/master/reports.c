@@ -173,7 +173,9 @@ static void prepared(trm_reports *self, uint32_t from, const trm_report *report)
                          .asked_len = report->asked_len,
                          .partitions = report->partitions,
                          .values = report->values,
-                         .values_len = report->values_len};
+                         .values_len = report->values_len,
+                         .kept = report->kept,
+                         .kept_len = report->kept_len};
     memcpy(commit.output, report->output, sizeof commit.output);
     const trm_soft_stage *left =
         trm_tasks_stage(self->on->tasks, trm_stages_find(&self->on->turn->job->stages, report->task));
@@ -218,6 +220,7 @@ void trm_reports_committed(trm_reports *self, const trm_commit *commit, bool acc
             trm_tasks_queue(self->on->tasks, task, true);
         return;
     }
+    trm_publish_check_kept(self->publish, task);
     if (job->stages.at[stage].kind == TRM_STAGE_SPLIT) {
         trm_ranks_set_up_all(self->on->ranks); /* ranks need a new SETUP before maps begin */
     } else if (trm_stage_leaves_parts(&job->stages.at[stage])) {

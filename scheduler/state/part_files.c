@@ -3,6 +3,7 @@
 #include "jobs/model/warnings_json.h"
 #include "jobs/model/names.h"
 #include "runtime/base/json.h"
+#include "scheduler/state/kept_moves.h"
 #include "scheduler/state/state_replace.h"
 
 #include <stdio.h>
@@ -12,23 +13,6 @@
 #define MANIFEST_VERSION 1u
 
 /* ---- Renaming parts --------------------------------------------------------------------------------- */
-
-/* Checks that an already renamed part exists at `path` with the expected size. */
-static trm_status check_in_place(trm_fs *fs, const char *path, uint64_t bytes, trm_err *err)
-{
-    trm_file *file;
-    uint64_t found;
-    trm_status status = fs->ops->open(fs, path, TRM_FS_READ, &file, err);
-    if (status != TRM_OK)
-        return status;
-    status = fs->ops->size(file, &found, err);
-    fs->ops->close(file);
-    if (status == TRM_OK && found != bytes)
-        status =
-            trm_err_set(err, TRM_EOUTPUT, "%s has %llu bytes and should have %llu: somebody has changed it",
-                        path, (unsigned long long)found, (unsigned long long)bytes);
-    return status;
-}
 
 /* A driver need not run every job that writes files. */
 static bool is_run(const trm_stages *stages, uint32_t job)
@@ -117,7 +101,7 @@ static trm_status rename_part(trm_rename_parts *self, const trm_committed_part *
         return trm_err_set(&self->err, TRM_EOUTPUT, "the path of the output is too long: %s",
                            self->output_dir);
     status = self->fs->ops->rename(self->fs, from, to, &self->err);
-    return status == TRM_ELOST ? check_in_place(self->fs, to, part->bytes[output], &self->err) : status;
+    return status == TRM_ELOST ? trm_fs_check_size(self->fs, to, part->bytes[output], &self->err) : status;
 }
 
 static trm_status rename_task(trm_rename_parts *self, const trm_committed_part *part)
@@ -284,6 +268,8 @@ static trm_status write_manifest(trm_write_manifest *self, uint32_t of, const ch
     trm_json_u64(&json, "partitions", of == ALL_OUTPUTS ? self->tasks : self->outputs.tasks[of].count);
     put_totals(self, of, &json);
     put_files(self, of, &json);
+    if (of == ALL_OUTPUTS)
+        trm_kept_put_json(&self->kept, &json);
     trm_counters_put_json(&self->counters, self->totals, &self->metadata, &json);
     trm_warnings_put_json(&self->warnings, &self->policy, &json);
     trm_json_close(&json);
@@ -317,7 +303,7 @@ static trm_status check_parts(trm_write_manifest *self)
         if (status == TRM_OK)
             status = part_name(&self->outputs, output, dir, task, self->identity.pack, path);
         if (status == TRM_OK)
-            status = check_in_place(self->fs, path, self->part[i].bytes, &self->err);
+            status = trm_fs_check_size(self->fs, path, self->part[i].bytes, &self->err);
         if (status == TRM_ELOST)
             status = trm_err_set(&self->err, TRM_EOUTPUT,
                                  "%s was complete and has been removed since: remove '%s' to start again",
@@ -364,6 +350,8 @@ static void run_manifest(trm_work *work)
         return;
     self->status = self->check ? check_parts(self) : TRM_OK;
     if (self->status == TRM_OK)
+        self->status = trm_kept_publish(&self->kept, self->fs, self->output_dir, &self->moved, &self->err);
+    if (self->status == TRM_OK)
         self->status = write_output_manifests(self);
     if (self->status == TRM_OK)
         self->status = write_manifest(self, ALL_OUTPUTS, path);
@@ -372,6 +360,7 @@ static void run_manifest(trm_work *work)
 static void destroy_manifest(trm_work *work)
 {
     trm_write_manifest *self = (trm_write_manifest *)work;
+    trm_writer_close(&self->kept);
     free(self->part);
     free(self);
 }
@@ -393,7 +382,8 @@ trm_write_manifest *trm_write_manifest_create(trm_fs *fs, const char *output_dir
                                  .counters = job->counters,
                                  .tasks = tasks,
                                  .part = malloc((parts + 1) * sizeof *self->part)};
-    if (!self->part) {
+    trm_table_kept_encode(job, &self->kept);
+    if (!self->part || !trm_writer_ok(&self->kept)) {
         destroy_manifest(&self->work);
         return NULL;
     }

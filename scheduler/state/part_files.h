@@ -65,7 +65,7 @@ typedef struct trm_make_room {
 /* Borrows fs and output_dir. NULL: no memory. */
 trm_make_room *trm_make_room_create(trm_fs *fs, const char *output_dir, const trm_metadata *metadata);
 
-/* Writes _SUCCESS atomically and durably. */
+/* Publishes the kept files, and then writes _SUCCESS atomically and durably. */
 typedef struct trm_write_manifest {
     trm_work work;
     trm_fs *fs;
@@ -83,7 +83,8 @@ typedef struct trm_write_manifest {
     trm_exact_total totals[TRM_TOTALS_MAX];
     uint32_t tasks;
     trm_output_file *part; /* task i's parts start at i * outputs.count */
-    uint64_t moved;        /* atomic: parts checked so far */
+    trm_writer kept;       /* of trm_table_kept_encode */
+    uint64_t moved;        /* atomic: parts checked and files moved so far */
     trm_status status;     /* result */
     trm_err err;
 } trm_write_manifest;

@@ -384,6 +384,22 @@ static trm_status take_named(const char *name, void *context)
                                  : status;
 }
 
+static bool is_kept(const char *name)
+{
+    return strcmp(name, TRM_KEPT_NAME) == 0;
+}
+
+/* Without the manifest's word, a directory of that name is the user's. No string holds this text, because its
+ * quotes would be escaped. */
+static trm_status take_kept(const switching *self)
+{
+    moving files = *self->top;
+    files.takes = is_kept;
+    if (!self->manifest || !strstr((char *)self->manifest, ",\"kept_files\":["))
+        return TRM_OK;
+    return move_all(&files);
+}
+
 static trm_status take_result(moving *files, const trm_metadata *metadata)
 {
     switching both = {.top = files, .metadata = metadata};
@@ -391,6 +407,8 @@ static trm_status take_result(moving *files, const trm_metadata *metadata)
     if (status != TRM_OK)
         return status;
     status = read_manifest(files->fs, files->to, MANIFEST_BYTES_MAX, &both.manifest, files->err);
+    if (status == TRM_OK)
+        status = take_kept(&both);
     if (status == TRM_OK || status == TRM_ELOST)
         status = files->fs->ops->list(files->fs, files->from, take_named, &both, files->err);
     free(both.manifest);

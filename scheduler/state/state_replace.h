@@ -58,9 +58,10 @@ trm_status trm_replace_recover(trm_fs *fs, const char *output_dir, const char *l
                                bool *out, trm_err *err);
 
 /* Moves the old result out of the way of the new parts, which must all be committed. `moved` (may be NULL)
- * counts the moved entries for another thread to watch. Only parts and manifests move: those in OUT, and
- * those in the directories of outputs that the old manifest or `metadata` names. If one cannot be moved, or
- * something else has the name of a new output or of a part, restores everything and returns the error. */
+ * counts the moved entries for another thread to watch. Only kept files, parts and manifests move: those in
+ * OUT, and those in the directories of outputs that the old manifest or `metadata` names. If one cannot be
+ * moved, or something else has the name of a new output or of a part, restores everything and returns the
+ * error. */
 trm_status trm_replace_make_room(trm_fs *fs, const char *output_dir, const trm_metadata *metadata,
                                  uint64_t *moved, trm_err *err);
 

@@ -22,13 +22,17 @@ static void check(bool holds)
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len)
 {
     trm_err err;
+    trm_writer files = {0};
+    trm_put_bytes(&files, bytes, len % 3);
     trm_task_state_file state = {
-        .fs = trm_fs_mem_create(1), .state_dir = "/s", .warnings = &(trm_warnings){0}};
+        .fs = trm_fs_mem_create(1), .state_dir = "/s", .warnings = &(trm_warnings){0}, .files = &files};
     uint8_t *file, *loaded;
     size_t file_len, loaded_len;
     check(state.fs && trm_fs_make_dir(state.fs, "/s", 0, &err) == TRM_OK);
     check(trm_task_state_save(&state, bytes, len, &err) == TRM_OK);
+    trm_writer_reset(&files);
     check(trm_task_state_load(&state, &loaded, &loaded_len, &err) == TRM_OK);
+    check(files.len == len % 3 && (!files.len || memcmp(files.data, bytes, files.len) == 0));
     check(loaded_len == len && (!len || memcmp(loaded, bytes, len) == 0));
     free(loaded);
 
@@ -38,10 +42,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len)
     trm_store_u32(file + HEAD_CRC_AT, trm_crc32c(0, file, HEAD_CRC_AT));
     check(trm_fs_write_whole(state.fs, PATH, file, file_len, 0, &err) == TRM_OK);
     if (trm_task_state_load(&state, &loaded, &loaded_len, &err) == TRM_OK) {
-        check(loaded_len <= len);
+        check(loaded_len <= len + len % 3);
         free(loaded);
     }
     free(file);
+    trm_writer_close(&files);
     trm_fs_mem_destroy(state.fs);
     return 0;
 }

@@ -27,7 +27,7 @@
 /* The longest record: a report with a full text and sample. */
 #define TRM_RING_RECORD_BYTES_MAX                                                                            \
     (TRM_TEXT_BYTES_MAX + TRM_UNREADABLE_BYTES_MAX + TRM_WARNINGS_BYTES_MAX + TRM_NEW_VALUES_BYTES_MAX +     \
-     4096u)
+     TRM_KEPT_LIST_BYTES_MAX + 4096u)
 #define TRM_WORDS_BYTES 8192u
 #define TRM_IDLE UINT64_MAX /* value of board.task when idle */
 #define TRM_LEFT_BEHIND_BYTES 1024u

@@ -428,6 +428,8 @@ static _Noreturn void leave(supervisor *self, uint64_t grace_ms)
         kill_adopted();
     watch_rank(self);
     let_go(self);
+    for (unsigned i = 0; i < self->args->executors; i++)
+        trm_task_dirs_remove(self->args->scratch->runs, i);
     /* The rank may have been killed while other ranks finished the job, so check that scratch is still
      * needed. */
     bool keep = __atomic_load_n(self->args->channels.keep_scratch, __ATOMIC_ACQUIRE);

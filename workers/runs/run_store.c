@@ -33,3 +33,9 @@ trm_status trm_executor_scratch_name(const char *store, uint32_t executor, char 
     int len = snprintf(out, out_bytes, "%s/x%u", store, executor);
     return len > 0 && (size_t)len < out_bytes ? TRM_OK : TRM_ELIMIT;
 }
+
+trm_status trm_task_dirs_name(const char *store, uint32_t executor, char *out, size_t out_bytes)
+{
+    int len = snprintf(out, out_bytes, "%s/d%u", store, executor);
+    return len > 0 && (size_t)len < out_bytes ? TRM_OK : TRM_ELIMIT;
+}

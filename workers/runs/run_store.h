@@ -16,8 +16,10 @@
  * part: trm_part_attempt_name (jobs/model/names.h)
  * directory of what merges write on the way: <store>/x<executor>. The next executor of this number removes
  * what one that was killed has left there.
+ * directory of the working directories of an executor's tasks: <store>/d<executor>; likewise
  * Return TRM_ELIMIT when `out_bytes` is too small. */
 trm_status trm_executor_scratch_name(const char *store, uint32_t executor, char *out, size_t out_bytes);
+trm_status trm_task_dirs_name(const char *store, uint32_t executor, char *out, size_t out_bytes);
 trm_status trm_run_name(const char *store, uint64_t epoch, uint32_t task, uint32_t attempt, char *out,
                         size_t out_bytes);
 trm_status trm_pack_name(const char *store, uint64_t epoch, uint32_t number, bool made_here, char *out,

@@ -16,6 +16,7 @@
 #include "runtime/os/fs.h"
 #include "workers/input/progress_record.h"
 #include "workers/runs/run_store.h"
+#include "workers/task/files/task_files.h"
 #include "workers/task/rounds/input_cache.h"
 #include "workers/task/shared/task_arrays.h"
 #include "workers/task/side/side_copies.h"
@@ -62,6 +63,7 @@ typedef struct trm_executor_env {
     trm_input_cache inputs;               /* initially zero */
     trm_task_arrays arrays;               /* initially zero */
     trm_mapped_files mapped;              /* initially zero */
+    trm_task_files files;                 /* of the running attempt; initially zero */
     struct trm_attempt *attempt;          /* state reused across attempts; initially NULL */
 } trm_executor_env;
 
@@ -101,7 +103,7 @@ trm_status trm_fold_task_run(trm_executor_env *env, const trm_order *order, trm_
 trm_status trm_driver_task_run(trm_executor_env *env, const trm_order *order, trm_report *report,
                                trm_err *err);
 /* Calls whichever of the above matches the order's stage, and records the task's kind and number on the
- * board, which must exist. */
+ * board, which must exist. Also takes the attempt's kept files, whose list is valid until the next call. */
 trm_status trm_task_run(trm_executor_env *env, const trm_order *order, trm_report *report, trm_err *err);
 
 #endif

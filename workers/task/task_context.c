@@ -105,6 +105,7 @@ void trm_executor_env_close(trm_executor_env *env)
     trm_input_cache_close(&env->inputs);
     trm_task_arrays_close(&env->arrays);
     trm_mapped_files_close(&env->mapped);
+    trm_task_files_close(&env->files);
     trm_driver_process_release(NULL);
 }
 
@@ -311,7 +312,8 @@ trm_status trm_attempt_end(trm_attempt *self, trm_status status, trm_report *rep
     free(self->saving.state);
     self->saving.state = NULL;
     self->saving.len = 0;
-    self->saving.has_begun = false;
+    self->saving.has_begun = self->saving.is_restored = false;
+    trm_saved_files_close(&self->saving.files);
     __atomic_store_n(&self->board->save_ns, 0, __ATOMIC_RELAXED);
     __atomic_store_n(&self->board->has_saved, 0, __ATOMIC_RELAXED);
     close_cursors(self);

@@ -24,7 +24,7 @@
 #include "jobs/model/split_points.h"
 #include "workers/task/attempt.h"
 #include "workers/task/part_writer.h"
-#include "workers/task/saving/task_state.h"
+#include "workers/task/saving/saved_files.h"
 #include "workers/task/shared/value_file.h"
 #include "workers/task/side/side_cursor.h"
 #include "workers/input/reader.h"
@@ -228,6 +228,8 @@ struct trm_attempt {
     trm_writer first_pair;                         /* of the part that was opened last */
     struct {                                       /* saving/save_calls.c */
         bool has_begun, has_asked;                 /* in this attempt; trm_save_due since the last save */
+        bool is_restored;                          /* it has looked for an earlier attempt's state */
+        trm_saved_files files;
         trm_task_state_file file;
         uint8_t *state; /* that an earlier attempt has saved; or NULL */
         size_t len;

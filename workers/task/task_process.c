@@ -25,8 +25,10 @@ typedef struct exchange {
     trm_err err;
     trm_saving_trial saving;
     bool has_met_boxes;
-    size_t report_len;
+    bool has_dirs;
+    size_t report_len, files_len;
     uint8_t report[TRM_MESSAGE_BYTES_MAX];
+    char files[TRM_TASK_FILES_TEXT_BYTES_MAX]; /* trm_task_files.text */
 } exchange;
 
 static struct {
@@ -98,6 +100,10 @@ static void hand_over(const trm_executor_env *env, const trm_report *report)
     if (env->saving_trial)
         out->saving = *env->saving_trial;
     out->has_met_boxes = env->has_met_boxes;
+    out->has_dirs = env->files.has_dirs;
+    out->files_len = env->files.text.len;
+    if (out->files_len)
+        memcpy(out->files, env->files.text.data, out->files_len);
     out->is_handed_over = true;
 }
 
@@ -133,6 +139,7 @@ static trm_status take_over(trm_executor_env *env, trm_report *report, trm_err *
     const exchange *shared = process.shared;
     trm_report found;
     trm_reader in;
+    env->files.has_dirs = shared->has_dirs;
     trm_reader_init(&in, shared->report,
                     shared->report_len <= sizeof shared->report ? shared->report_len : 0);
     trm_report_decode(&found, &in);
@@ -144,9 +151,12 @@ static trm_status take_over(trm_executor_env *env, trm_report *report, trm_err *
     if (env->saving_trial)
         *env->saving_trial = shared->saving;
     env->has_met_boxes = shared->has_met_boxes;
-    if (report->status == TRM_OK)
-        return TRM_OK;
-    return trm_err_pass(err, (trm_status)report->status, &shared->err);
+    if (report->status != TRM_OK)
+        return trm_err_pass(err, (trm_status)report->status, &shared->err);
+    trm_put_bytes(&env->files.text, shared->files, shared->files_len);
+    if (!trm_writer_ok(&env->files.text))
+        return trm_err_set(err, TRM_ENOMEM, "no memory for the names of the kept files");
+    return TRM_OK;
 }
 
 static trm_status fail_exit(const trm_executor_env *env, int how, trm_err *err)

@@ -14,8 +14,9 @@
 typedef trm_status trm_attempt_runner(trm_executor_env *env, const trm_order *order, trm_report *report,
                                       trm_err *err);
 
-/* Calls `run` in a new process. The report's buffers are valid until the next call. If only the exit has
- * failed, returns TRM_EKERNEL, and the report still describes the output, which the caller must remove. */
+/* Calls `run` in a new process, and takes over the files that it has named. The report's buffers are valid
+ * until the next call. If only the exit has failed, returns TRM_EKERNEL, and the report still describes the
+ * output, which the caller must remove. */
 trm_status trm_task_process_run(trm_executor_env *env, const trm_order *order, trm_attempt_runner *run,
                                 trm_report *report, trm_err *err);
 

@@ -57,6 +57,7 @@ static void plain_messages_arrive(void **state)
     ARRIVES(order, .probe = true, .first = 4, .end = 4);
     ARRIVES(order, .probe = true, .only_ends = true, .first = 4, .end = 9);
     ARRIVES(order, .skips_count = 1);
+    ARRIVES(order, .needs_new_executor = true);
     ARRIVES(order, .has_command = true, .task = TRM_COMMAND_TASKS_FIRST,
             .command = {1ull << 40, U64(0), {2, 3, 4}, 10, 9, 5, true, 1, {6, 7, 8, U64(1)}, U64(2)});
     ARRIVES(resync, true);
@@ -93,10 +94,11 @@ static void a_block_arrives(void **state)
 
 static void a_report_arrives(void **state)
 {
-    SEND(report, true, TASK, U32(0), TRM_ENOSPACE, false, true, U32(1), TRM_EXECUTORS_MAX - 1, U64(0), U64(1),
-         {1, 2, 3, 4, 5, 6, 7, U64(2), "key"}, {{U64(3), U64(4), U32(2)}, [TRM_OUTPUTS_MAX - 1] = {1, 2, 3}},
+    SEND(report, true, TASK, U32(0), TRM_ENOSPACE, false, true, true, U32(1), TRM_EXECUTORS_MAX - 1, U64(0),
+         U64(1), {1, 2, 3, 4, 5, 6, 7, U64(2), "key"},
+         {{U64(3), U64(4), U32(2)}, [TRM_OUTPUTS_MAX - 1] = {1, 2, 3}},
          {{8, [TRM_COUNTER_COUNT - 1] = U64(5)}}, NULL, 0, "why", 3, BYTES("lost"), 4, BYTES("calls"), 5,
-         BYTES("mind"), 4, BYTES("result"), 6, {BYTES("\1\2"), 2, false}, NULL, 0);
+         BYTES("mind"), 4, BYTES("result"), 6, {BYTES("\1\2"), 2, false}, NULL, 0, BYTES("\1f\3crc!"), 7);
     assert_true(got.is_over_quota);
     assert_memory_equal(got.partitions.bytes, "\1\2", 2);
     got.partitions.bytes = sent.partitions.bytes;
@@ -106,6 +108,7 @@ static void a_report_arrives(void **state)
     BORROWED(warnings);
     BORROWED(result);
     BORROWED(asked);
+    BORROWED(kept);
     assert_memory_equal(&got, &sent, sizeof got);
 }
 

@@ -2,10 +2,13 @@
  * costs no system call. Progress counts the calls of trm_save_due, and saves without one. */
 #include "config.h" /* system extensions, before any header of the system */
 
+#include "workers/task/saving/save_calls.h"
+
 #include "jobs/model/save_interval.h"
 #include "runtime/base/clock.h"
 #include "runtime/base/crc32c.h"
 #include "workers/task/tables/input_table.h"
+#include "workers/task/user_buffers.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -66,10 +69,36 @@ static void plan_save(trm_attempt *self, uint64_t now_ns)
     __atomic_store_n(&self->board->save_ns, due_ns, __ATOMIC_RELAXED);
 }
 
+/* A state is useless without its files. */
+static void drop_state(trm_attempt *self)
+{
+    trm_executor_env *env = self->env;
+    trm_task_state_remove(&self->saving.file);
+    trm_task_files_end(&env->files, env->run_store, env->executor);
+    trm_int_map_close(&self->saving.files.lost);
+    free(self->saving.state);
+    self->saving.state = NULL;
+    self->saving.len = self->saving.file.progress = 0;
+}
+
+static trm_status restore_files(trm_attempt *self, trm_err *why)
+{
+    trm_executor_env *env = self->env;
+    env->files.has_dirs = true;
+    trm_status status = trm_task_dirs_make_first(&env->files.dirs, env->run_store, env->executor, why);
+    if (status == TRM_OK)
+        status = trm_saved_files_restore(&self->saving.files, &env->files, &self->saving.file, why);
+    if (status == TRM_ECORRUPT)
+        drop_state(self);
+    return status == TRM_ELOST ? TRM_EIO : status;
+}
+
 static void load(trm_attempt *self)
 {
     trm_err why = {0};
     trm_status status = trm_task_state_load(&self->saving.file, &self->saving.state, &self->saving.len, &why);
+    if (status == TRM_OK && self->saving.files.list.len)
+        status = restore_files(self, &why);
     if (status == TRM_ECORRUPT)
         warn(self, "starts again without its saved state", &why);
     else if (status != TRM_OK && status != TRM_ELOST) /* another attempt may be able to read it */
@@ -96,9 +125,28 @@ static uint32_t digest_of_inputs(const trm_attempt *self)
     return digest;
 }
 
-static void begin(trm_attempt *self, const char *function)
+void trm_attempt_restore(trm_attempt *self)
 {
     const trm_executor_env *env = self->env;
+    if (self->saving.is_restored || !has_one_record(self) || has_effects(self))
+        return;
+    self->saving.is_restored = true;
+    self->saving.file = (trm_task_state_file){.fs = env->fs,
+                                              .state_dir = env->spec->state_dir,
+                                              .job = env->metadata->params_hash + env->plan->crc +
+                                                     ((uint64_t)digest_of_inputs(self) << 32),
+                                              .task = self->order.task,
+                                              .attempt = self->order.attempt,
+                                              .warnings = &self->warnings,
+                                              .files = &self->saving.files.list};
+    if (env->saving_trial)
+        self->saving.file.state_dir = env->saving_trial->state_dir;
+    if (self->saving.file.state_dir)
+        load(self);
+}
+
+static void begin(trm_attempt *self, const char *function)
+{
     if (self->mode == TRM_EMIT_ENDED)
         trm_called_outside("saved after its task ended");
     check_use(self, function);
@@ -106,17 +154,7 @@ static void begin(trm_attempt *self, const char *function)
         return;
     self->saving.has_begun = true;
     self->saving.has_asked = false;
-    self->saving.file = (trm_task_state_file){.fs = env->fs,
-                                              .state_dir = env->spec->state_dir,
-                                              .job = env->metadata->params_hash + env->plan->crc +
-                                                     ((uint64_t)digest_of_inputs(self) << 32),
-                                              .task = self->order.task,
-                                              .attempt = self->order.attempt,
-                                              .warnings = &self->warnings};
-    if (env->saving_trial)
-        self->saving.file.state_dir = env->saving_trial->state_dir;
-    if (self->saving.file.state_dir)
-        load(self);
+    trm_attempt_restore(self);
     uint64_t now_ns = trm_clock_now_ns();
     if (!self->saving.first_ns)
         self->saving.first_ns = now_ns;
@@ -167,11 +205,31 @@ bool trm_save_due(trm_task *task)
            ends_trial(self);
 }
 
+/* A file that full scratch has cut off must neither be saved nor grow on, and a misuse is no record's fault.
+ */
+static trm_status store_files(trm_attempt *self, trm_err *why)
+{
+    const trm_executor_env *env = self->env;
+    trm_user_buffers_flush();
+    trm_status status = trm_task_files_check_room(&env->files, env->run_store, why);
+    if (status != TRM_OK)
+        trm_attempt_escape(self, trm_err_pass(&self->err, status, why));
+    status = trm_saved_files_store(&self->saving.files, &env->files, &self->saving.file, why);
+    if (status != TRM_EREFUSED)
+        return status;
+    __atomic_store_n(&self->board->record, 0, __ATOMIC_RELAXED);
+    trm_attempt_reject(self, "%s", why->text);
+}
+
 static void save(trm_attempt *self, const void *state, size_t len)
 {
     trm_err why = {0};
-    trm_status status = trm_task_state_save(&self->saving.file, state, len, &why);
+    trm_status status = store_files(self, &why);
     if (status == TRM_OK)
+        status = trm_task_state_save(&self->saving.file, state, len, &why);
+    if (status == TRM_OK)
+        trm_saved_files_confirm(&self->saving.files, &self->saving.file);
+    if (status == TRM_OK || status == TRM_AGAIN)
         __atomic_store_n(&self->board->has_saved, 1, __ATOMIC_RELAXED);
     else if (self->env->saving_trial)
         trm_attempt_escape(self, trm_err_pass(&self->err, status, &why));

@@ -10,22 +10,31 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define MAGIC 0x534d5254u               /* "TRMS" */
-#define LARGE_BYTES (1ul << 20)         /* a look costs less than a useless write */
-#define UNSYNCED_BYTES_MAX (64ul << 20) /* a longer sync on a slow file server would look like a hung one */
+#define MAGIC 0x534d5254u       /* "TRMS" */
+#define LARGE_BYTES (1ul << 20) /* a look costs less than a useless write */
+#define VERSION_WITHOUT_FILES 1u
 
 enum { VERSION_AT = 4, JOB_AT = 8, TASK_AT = 16, WARNINGS_AT = 20, PROGRESS_AT = 24, LEN_AT = 32 };
 enum { BODY_CRC_AT = 40, HEAD_CRC_AT = 44, HEAD_BYTES = 48 };
 
 typedef struct names {
-    char dir[TRM_FS_PATH_BYTES_MAX + 16], path[TRM_FS_PATH_BYTES_MAX + 32], aside[TRM_FS_PATH_BYTES_MAX + 64];
+    char dir[TRM_FS_PATH_BYTES_MAX + 16], path[TRM_TASK_STATE_PATH_BYTES], aside[TRM_TASK_STATE_PATH_BYTES];
 } names;
+
+void trm_task_state_path(const trm_task_state_file *self, char out[TRM_TASK_STATE_PATH_BYTES],
+                         const char *suffix)
+{
+    snprintf(out, TRM_TASK_STATE_PATH_BYTES, "%s/" TRM_TASK_STATES_NAME "/%u%s", self->state_dir, self->task,
+             suffix);
+}
 
 static void make_names(names *out, const trm_task_state_file *self)
 {
+    char suffix[24];
+    snprintf(suffix, sizeof suffix, ".a%u.new", self->attempt);
     snprintf(out->dir, sizeof out->dir, "%s/" TRM_TASK_STATES_NAME, self->state_dir);
-    snprintf(out->path, sizeof out->path, "%s/%u", out->dir, self->task);
-    snprintf(out->aside, sizeof out->aside, "%s.a%u.new", out->path, self->attempt);
+    trm_task_state_path(self, out->path, "");
+    trm_task_state_path(self, out->aside, suffix);
 }
 
 static trm_status check_head(const trm_task_state_file *self, const uint8_t *head, size_t len)
@@ -33,7 +42,8 @@ static trm_status check_head(const trm_task_state_file *self, const uint8_t *hea
     if (len < HEAD_BYTES || trm_load_u32(head) != MAGIC ||
         trm_load_u32(head + HEAD_CRC_AT) != trm_crc32c(0, head, HEAD_CRC_AT))
         return TRM_ECORRUPT;
-    if (trm_load_u32(head + VERSION_AT) != TRM_TASK_STATE_VERSION)
+    uint32_t version = trm_load_u32(head + VERSION_AT);
+    if (version < VERSION_WITHOUT_FILES || version > TRM_TASK_STATE_VERSION)
         return TRM_EVERSION;
     bool is_own = trm_load_u64(head + JOB_AT) == self->job && trm_load_u32(head + TASK_AT) == self->task;
     return is_own ? TRM_OK : TRM_ECORRUPT;
@@ -47,14 +57,26 @@ static trm_status decode(trm_task_state_file *self, uint8_t *file, size_t *len)
         return status;
     uint64_t body = *len - HEAD_BYTES, state = trm_load_u64(file + LEN_AT);
     uint32_t warned = trm_load_u32(file + WARNINGS_AT);
-    if (state > body || body - state != warned ||
+    bool has_files = trm_load_u32(file + VERSION_AT) != VERSION_WITHOUT_FILES;
+    if (state > body || body - state < warned || has_files != (body - state > warned) ||
         trm_load_u32(file + BODY_CRC_AT) != trm_crc32c(0, file + HEAD_BYTES, body))
         return TRM_ECORRUPT;
+    if (has_files)
+        trm_put_bytes(self->files, file + HEAD_BYTES + state + warned, body - state - warned);
+    if (!trm_writer_ok(self->files))
+        return TRM_ENOMEM;
     trm_warnings_merge(self->warnings, file + HEAD_BYTES + state, warned);
     self->progress = trm_load_u64(file + PROGRESS_AT);
     memmove(file, file + HEAD_BYTES, state);
     *len = state;
     return TRM_OK;
+}
+
+void trm_task_state_remove(const trm_task_state_file *self)
+{
+    char path[TRM_TASK_STATE_PATH_BYTES];
+    trm_task_state_path(self, path, "");
+    self->fs->ops->remove(self->fs, path, NULL);
 }
 
 trm_status trm_task_state_load(trm_task_state_file *self, uint8_t **bytes, size_t *len, trm_err *err)
@@ -77,7 +99,9 @@ trm_status trm_task_state_load(trm_task_state_file *self, uint8_t **bytes, size_
     free(file);
     if (status == TRM_EVERSION)
         return trm_err_set(err, status, "%.400s is of a newer release: resume the job with that", of.path);
-    self->fs->ops->remove(self->fs, of.path, NULL); /* its progress would keep later states out */
+    if (status == TRM_ENOMEM)
+        return trm_err_set(err, status, "no memory for the files of %.400s", of.path);
+    trm_task_state_remove(self);
     return trm_err_set(err, status, "%.300s is damaged", of.path);
 }
 
@@ -98,14 +122,14 @@ static void encode_head(const trm_task_state_file *self, const void *bytes, size
                         uint8_t head[HEAD_BYTES])
 {
     trm_store_u32(head, MAGIC);
-    trm_store_u32(head + VERSION_AT, TRM_TASK_STATE_VERSION);
+    trm_store_u32(head + VERSION_AT, self->files->len ? TRM_TASK_STATE_VERSION : VERSION_WITHOUT_FILES);
     trm_store_u64(head + JOB_AT, self->job);
     trm_store_u32(head + TASK_AT, self->task);
     trm_store_u32(head + WARNINGS_AT, self->warnings->len);
     trm_store_u64(head + PROGRESS_AT, self->progress);
     trm_store_u64(head + LEN_AT, len);
-    trm_store_u32(head + BODY_CRC_AT,
-                  trm_crc32c(trm_crc32c(0, bytes, len), self->warnings->bytes, self->warnings->len));
+    uint32_t crc = trm_crc32c(trm_crc32c(0, bytes, len), self->warnings->bytes, self->warnings->len);
+    trm_store_u32(head + BODY_CRC_AT, trm_crc32c(crc, self->files->data, self->files->len));
     trm_store_u32(head + HEAD_CRC_AT, trm_crc32c(0, head, HEAD_CRC_AT));
 }
 
@@ -116,26 +140,33 @@ static trm_status write_file(const trm_task_state_file *self, trm_file *file, co
     uint8_t head[HEAD_BYTES];
     encode_head(self, bytes, len, head);
     trm_status status = ops->write_at(file, 0, head, sizeof head, err);
-    for (size_t at = 0; at < len && status == TRM_OK; at += UNSYNCED_BYTES_MAX) {
-        bool is_last = len - at <= UNSYNCED_BYTES_MAX;
-        status =
-            ops->write_at(file, HEAD_BYTES + at, bytes + at, is_last ? len - at : UNSYNCED_BYTES_MAX, err);
+    for (size_t at = 0; at < len && status == TRM_OK; at += TRM_FS_UNSYNCED_BYTES_MAX) {
+        bool is_last = len - at <= TRM_FS_UNSYNCED_BYTES_MAX;
+        status = ops->write_at(file, HEAD_BYTES + at, bytes + at,
+                               is_last ? len - at : TRM_FS_UNSYNCED_BYTES_MAX, err);
         if (status == TRM_OK && !is_last)
             status = ops->sync(file, err);
     }
     if (status == TRM_OK && self->warnings->len)
         status = ops->write_at(file, HEAD_BYTES + len, self->warnings->bytes, self->warnings->len, err);
+    if (status == TRM_OK && self->files->len)
+        status = ops->write_at(file, HEAD_BYTES + len + self->warnings->len, self->files->data,
+                               self->files->len, err);
     return status == TRM_OK ? ops->sync(file, err) : status;
 }
 
-static trm_status open_aside(trm_fs *fs, const names *of, trm_file **out, trm_err *err)
+trm_status trm_task_state_create(const trm_task_state_file *self, trm_file **out, const char *path,
+                                 trm_err *err)
 {
     const int flags = TRM_FS_WRITE | TRM_FS_CREATE | TRM_FS_TRUNCATE;
-    trm_status status = fs->ops->open(fs, of->aside, flags, out, err);
+    trm_fs *fs = self->fs;
+    names of;
+    trm_status status = fs->ops->open(fs, path, flags, out, err);
     if (status != TRM_ELOST)
         return status;
-    status = trm_fs_make_dir(fs, of->dir, 0, err);
-    return status == TRM_OK || status == TRM_AGAIN ? fs->ops->open(fs, of->aside, flags, out, err) : status;
+    make_names(&of, self);
+    status = trm_fs_make_dir(fs, of.dir, 0, err);
+    return status == TRM_OK || status == TRM_AGAIN ? fs->ops->open(fs, path, flags, out, err) : status;
 }
 
 trm_status trm_task_state_save(const trm_task_state_file *self, const void *bytes, size_t len, trm_err *err)
@@ -145,8 +176,8 @@ trm_status trm_task_state_save(const trm_task_state_file *self, const void *byte
     names of;
     make_names(&of, self);
     if (len >= LARGE_BYTES && is_overtaken(self, of.path))
-        return TRM_OK;
-    trm_status status = open_aside(fs, &of, &file, err);
+        return TRM_AGAIN;
+    trm_status status = trm_task_state_create(self, &file, of.aside, err);
     if (status != TRM_OK)
         return status;
     status = write_file(self, file, bytes, len, err);
@@ -157,5 +188,5 @@ trm_status trm_task_state_save(const trm_task_state_file *self, const void *byte
     if (is_wanted && status == TRM_OK)
         return fs->ops->sync_dir(fs, of.dir, err);
     fs->ops->remove(fs, of.aside, NULL);
-    return status;
+    return status == TRM_OK ? TRM_AGAIN : status;
 }

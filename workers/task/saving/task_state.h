@@ -1,16 +1,19 @@
 /* The state that a task has saved, in STATE/trireme.tasks/TASK:
  *
  *   u32 magic "TRMS" · u32 version · u64 job · u32 task · u32 bytes of warnings · u64 progress ·
- *   u64 bytes of the state · u32 CRC-32C of both · u32 CRC-32C of all before it · the state · the warnings
+ *   u64 bytes of the state · u32 CRC-32C of the body · u32 CRC-32C of all before it ·
+ *   the body: the state · the warnings · in version 2, up to the end, the list of its files (saved_files.h)
  *
+ * A state without such a list has version 1.
  * An attempt writes TASK.aATTEMPT.new and renames it, so two attempts may save at once. */
 #ifndef TRM_WORKERS_TASK_SAVING_TASK_STATE_H
 #define TRM_WORKERS_TASK_SAVING_TASK_STATE_H
 
 #include "jobs/model/warnings.h"
+#include "runtime/base/bytes.h"
 #include "runtime/os/fs.h"
 
-#define TRM_TASK_STATE_VERSION 1u
+#define TRM_TASK_STATE_VERSION 2u
 
 typedef struct trm_task_state_file {
     trm_fs *fs;
@@ -19,14 +22,27 @@ typedef struct trm_task_state_file {
     uint32_t task, attempt;
     uint64_t progress;      /* over all attempts, in any unit */
     trm_warnings *warnings; /* of the work that the state stands for */
+    trm_writer *files;      /* its list of files, which may be empty */
 } trm_task_state_file;
 
-/* Sets *bytes, from malloc, and self->progress, and adds the warnings. TRM_ELOST: there is no state.
- * TRM_ECORRUPT: it was damaged or another job's, and has been removed. Also TRM_EVERSION and the file
+/* Sets *bytes, from malloc, and self->progress, and adds the warnings and the files. TRM_ELOST: there is no
+ * state. TRM_ECORRUPT: it was damaged or another job's, and has been removed. Also TRM_EVERSION and the file
  * system's errors. */
 trm_status trm_task_state_load(trm_task_state_file *self, uint8_t **bytes, size_t *len, trm_err *err);
 
-/* Saves durably, unless another attempt has saved more progress. A failure leaves the last state. */
+/* Removes a state that cannot be used, because its progress would keep later states out. */
+void trm_task_state_remove(const trm_task_state_file *self);
+
+/* Formats the path of a file beside the state, which is removed with it: the task's number and `suffix`. */
+#define TRM_TASK_STATE_PATH_BYTES (TRM_FS_PATH_BYTES_MAX + 64)
+void trm_task_state_path(const trm_task_state_file *self, char out[TRM_TASK_STATE_PATH_BYTES],
+                         const char *suffix);
+/* Creates or empties such a file, and the directory if that is missing. */
+trm_status trm_task_state_create(const trm_task_state_file *self, trm_file **out, const char *path,
+                                 trm_err *err);
+
+/* Saves durably. TRM_AGAIN: it has not, because another attempt has saved more progress. A failure leaves the
+ * last state or this one. */
 trm_status trm_task_state_save(const trm_task_state_file *self, const void *bytes, size_t len, trm_err *err);
 
 #endif

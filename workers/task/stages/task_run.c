@@ -59,6 +59,22 @@ static trm_status run_here(trm_executor_env *env, const trm_order *order, trm_re
     return status;
 }
 
+/* A trial run must notice a missing file too. A sample only chooses partitions. */
+static trm_status keep_files(trm_executor_env *env, const trm_order *order, uint32_t kind, trm_report *report,
+                             trm_err *err)
+{
+    trm_kept_list list = {.task = order->task, .epoch = (uint32_t)env->epoch, .attempt = order->attempt};
+    if (kind == TRM_STAGE_SAMPLE)
+        return TRM_OK;
+    trm_status status = trm_task_files_check_room(&env->files, env->run_store, err);
+    if (status == TRM_OK)
+        status = trm_task_files_take(&env->files, &list, env->fs, order->probe ? NULL : env->spec->output_dir,
+                                     err);
+    report->kept = list.bytes;
+    report->kept_len = list.len;
+    return status;
+}
+
 static void remove_output(const trm_executor_env *env, const trm_order *order, const trm_stage *stage,
                           uint32_t output)
 {
@@ -100,6 +116,9 @@ trm_status trm_task_run(trm_executor_env *env, const trm_order *order, trm_repor
     trm_status status = needs_new_process(env, kind)
                             ? trm_task_process_run(env, order, run_stage, report, err)
                             : run_here(env, order, report, err);
+    if (status == TRM_OK && env->files.text.len)
+        status = keep_files(env, order, kind, report, err);
+    trm_task_files_end(&env->files, env->run_store, env->executor);
     if (status != TRM_OK)
         withdraw(env, order, &env->stages->at[stage], report);
     return status;

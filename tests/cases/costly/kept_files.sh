@@ -1,0 +1,252 @@
+#!/bin/sh
+# A task has a directory of its own, and the files that it keeps are published once.
+# shellcheck disable=SC2016,SC2086
+# shellcheck source=tests/cases/cases.sh
+. "${srcdir:-.}/tests/cases/cases.sh"
+
+# A record is the name to keep. The command makes fort.7, and sees the record and the old directory as $1 and $2.
+cd "$work" || exit
+compile_kernel wrap <<'END'
+#include <unistd.h>
+TRM_PARAM(const char *, command, "[ -z \"$(ls -A)\" ] && echo $1 >fort.7", "");
+TRM_PARAM(const char *, fault, "", "");
+static int set_up(trm_task *task) { return !strcmp(fault, "one-dir") && !trm_enter_dir(task); }
+static int map(trm_task *task, const trm_record *line)
+{
+    char text[8192], here[4096];
+    if (!strcmp(fault, "returns") && access("in", F_OK))
+        return trm_fail(task, "an earlier task has left it elsewhere");
+    const char *left = !strcmp(fault, "one-dir") ? "" : !strcmp(fault, "shared") ? "." : trm_enter_dir(task);
+    if (strcmp(fault, "shared"))
+        trm_keep_file(task, "./fort.7", line->data), trm_keep_file(task, "fort.7", line->data);
+    snprintf(text, sizeof text, "set -- '%s' '%s'; %s", line->data, left, command);
+    if (system(text))
+        return trm_fail(task, "the command has failed");
+    if (!strcmp(line->data, "crashes"))
+        abort();
+    FILE *file = fopen("fort.7", "r");
+    if (file && strcmp(fault, "silent") && fgets(here, sizeof here, file))
+        trm_emit(task, "", 0, here, strcspn(here, "\n"));
+    return file && fclose(file);
+}
+TRM_JOB(wrap, .key = "", .in = {{.setup = set_up, .map = map, .task_records = 1}});
+END
+cd "$OLDPWD" || exit
+wrap="trireme run $work/wrap.so in --scratch scratch"
+
+start() {
+    "$@" 2>"$work/err" &
+    job=$!
+}
+eventually() { await "$1" sh -c "$1" 2>/dev/null || wrong "$why"; }
+
+# Each file of out/_files has its own name, and the manifest lists just these.
+has_each_file_once() {
+    (cd out/_files && find . -type f | sed 's|^\./||' | sort | xargs cat) >found
+    sort in | cmp -s - found || wrong "the files hold $(cat found)"
+    jq -r '.kept_files[] | "\(.name) \(.bytes)"' out/_SUCCESS | sort >listed
+    (cd out && find _files -type f -printf '%p %s\n' | sort) | cmp -s - listed || wrong "the manifest lists $(cat listed)"
+    [ ! -e out/.trireme/attempts ] || wrong 'copies are left'
+}
+
+case_tasks_write_the_same_name_side_by_side() {
+    { seq 100 && seq -f 'a/b%g/c' 100; } >in
+    exits 0 $wrap --strict -n 3 --executors 2 -o out
+    cmp -s in out/part-00000 || wrong 'the results are mixed up'
+    has_each_file_once
+    [ ! -e fort.7 ] || wrong 'a task has used the shared directory'
+}
+
+case_each_record_of_a_task_gets_an_empty_directory() {
+    seq 5 >in
+    echo 7 >model
+    exits 0 $wrap --task-records 5 -p 'command=[ -z "$(ls -A)" ] && [ "$(cat "$2/model")" = 7 ] && echo $1 >fort.7' -o out
+    has_each_file_once
+}
+
+case_the_directory_is_left_and_removed_however_the_attempt_ends() {
+    printf '1\ncrashes\n2\nfails\n3\n' >in
+    exits 0 $wrap --executors 1 --skip-bad-records -p fault=returns -o out \
+        -p 'command=[ "$(ls .. | wc -l)" = 1 ] && mkdir d && touch d/f && chmod 500 d && [ $1 != fails ] && echo $1 >fort.7'
+    prints '1\n2\n3\n' ls out/_files
+    never_says 'new one'
+}
+
+case_no_directory_stays_in_scratch_that_is_kept() {
+    seq 2 >in
+    start $wrap --executors 1 --relaunch 0 -o out -p 'command=seq 99999 | tr -d "\n" >fort.7; [ $1 = 1 ] || { : >"$2/runs"; sleep 600; }'
+    eventually '[ -e runs ] && trireme status out | grep -q "1 of 2"'
+    kill -9 "$(jq .leader_pid out/.trireme/status.json)"
+    wait "$job" || :
+    no_process_left || wrong "$why"
+    [ -n "$(ls scratch)" ] || wrong 'no scratch was kept'
+    [ -z "$(find scratch -name fort.7)" ] || wrong 'the directory is left'
+}
+
+case_files_outlive_a_leader_and_a_launch_with_its_scratch() {
+    seq 30 >in
+    set -- -n 3 --executors 1 --speculate off -o out \
+        -p 'command=echo $1 >>"$2/runs"; until [ $1 -lt 20 ] || [ -e "$2/open" ]; do sleep 0.1; done; echo $1 >fort.7'
+    start $wrap "$@"
+    eventually 'trireme status out | grep -q "19 of 30"'
+    kill -9 "$(jq .leader_pid out/.trireme/status.json)"
+    eventually "grep -q 'was elected leader' '$work/err'"
+    kill "$job"
+    exits 4 wait "$job"
+    no_process_left || wrong "$why"
+    [ ! -e out/_files ] || wrong 'files are published before the end'
+    rm -rf scratch
+    : >open
+    exits 0 $wrap "$@"
+    has_each_file_once
+    [ "$(grep -c '^1$' runs)" = 1 ] || wrong 'a finished task has run again'
+}
+
+# The first attempt of the last task hangs with half of its file.
+case_only_the_attempt_that_counts_is_published() {
+    seq 6 >in
+    exits 0 $wrap --executors 2 -o out -p 'command=if [ $1 = 6 ] && mkdir "$2/first"; then echo half >fort.7; sleep 600; fi; echo $1 >fort.7'
+    has_each_file_once
+}
+
+# The result is too long for the log, so it is lost with scratch.
+case_a_repeated_map_brings_its_own_file() {
+    seq 2 >in
+    set -- --executors 1 --checkpoints off -o out \
+        -p 'command=until [ $1 = 1 ] || [ -e "$2/open" ]; do sleep 0.1; done; od -An -N1300 -tx1 /dev/urandom | tr -d "\n" >fort.7'
+    start $wrap "$@"
+    eventually 'trireme status out | grep -q "1 of 2"'
+    kill "$job"
+    exits 4 wait "$job"
+    no_process_left || wrong "$why"
+    cp out/.trireme/attempts/kept-* first
+    rm -rf scratch
+    : >open
+    exits 0 $wrap "$@"
+    if cmp -s first out/_files/1; then wrong 'the task has not run again'; fi
+    [ "$(head -n 1 out/part-00000)" = "$(cat out/_files/1)" ] || wrong 'the file is not that of the result'
+}
+
+case_overwrite_replaces_the_kept_files_and_no_others() {
+    seq 3 >in
+    exits 0 $wrap -o out
+    seq 2 4 >in
+    exits 0 $wrap -o out --overwrite
+    has_each_file_once
+    exits 0 trireme run wordcount in -o out --overwrite
+    [ ! -e out/_files ] || wrong 'the old files are left'
+    mkdir out/_files
+    echo mine >out/_files/2
+    exits 3 $wrap -o out --overwrite
+    says "_files' is in the way"
+    mv out/_files mine
+    holds mine/2 'mine\n'
+    exits 0 $wrap -o out --overwrite
+    has_each_file_once
+}
+
+case_a_launch_that_died_before_its_manifest_is_completed() {
+    seq 3 >in
+    exits 0 $wrap -o out
+    rm out/_SUCCESS
+    exits 0 $wrap -o out
+    has_each_file_once
+}
+
+case_reading_the_result_passes_over_the_kept_files() {
+    seq 2 >in
+    exits 0 $wrap -o out
+    for input in out 'out/*' "$(echo out/*)" out/_files; do
+        set -f
+        prints_sorted '1\t1\n2\t1\n' trireme run --strict wordcount $input -o -
+        set +f
+        never_says 'warning|skipped'
+    done
+    mkdir -p data/_files
+    seq 2 | tee data/1 >data/_files/2
+    exits 3 trireme run --strict wordcount data -o -
+}
+
+case_bad_names_are_refused() {
+    for name in '../x has .[.][.].' '/tmp/x begins with' 'a//b empty part' 'a\r carriage return' 'a\tb control character'; do
+        printf '%b\n' "${name%% *}" >in
+        exits 1 $wrap -o out
+        says "trm_keep_file: the name .*${name#* }"
+    done
+}
+
+case_a_name_that_two_tasks_use_is_refused_at_once() {
+    for names in 'a\na' 'a\na/b' 'a/b\na'; do
+        printf '%b\nwaits\n' "$names" >in
+        rm -rf out
+        for _ in first resumed; do
+            exits 1 $wrap --executors 1 -p 'command=echo $1 >fort.7; [ $1 != waits ] || sleep 600' -o out
+            says "map task [01] and map task [01] both use the name '_files/a'"
+        done
+        exits 1 trireme test "$work/wrap.so" in
+        says "both use the name '_files/a'"
+    done
+}
+
+case_one_file_under_two_names_is_refused() {
+    seq 2 >in
+    exits 1 $wrap --task-records 2 -p fault=one-dir -p 'command=echo $1 >fort.7' -o out
+    says "'fort.7' is kept as both '1' and '2'.*trm_enter_dir for each record"
+}
+
+case_too_many_files_are_refused() {
+    seq 1001 >in
+    exits 1 $wrap --task-records 1001 -p 'command=: >fort.7' -o out
+    says 'up to 1000 files'
+}
+
+case_a_missing_file_fails_its_record() {
+    seq 3 >in
+    set -- -p 'command=[ $1 = 2 ] || echo $1 >fort.7' -o out
+    exits 1 $wrap "$@"
+    says "left no file 'fort.7' to keep as '2'"
+    exits 0 $wrap "$@" --skip-bad-records
+    prints '1\n3\n' ls out/_files
+    exits 1 $wrap -p 'command=mkdir fort.7' -o folder
+    says 'no regular file'
+}
+
+case_a_result_without_a_directory_is_refused() {
+    seq 2 >in
+    for output in '-o -' '--single -o one'; do
+        exits 1 $wrap --skip-bad-records $output
+        says 'trm_keep_file needs an output directory'
+    done
+}
+
+case_a_full_disk_is_named() {
+    seq 1 >in
+    mkdir out scratch
+    mount -t tmpfs -o size=24M,mode=755 tmpfs out 2>/dev/null || skip_case 'cannot mount a tmpfs'
+    set -- -p fault=silent -p 'command=head -c 30M /dev/zero >fort.7; :' -o out
+    exits 5 $wrap "$@"
+    says "cannot keep '1'.*No space"
+    [ -z "$(ls out/.trireme/attempts)" ] || wrong 'a part of the copy is left'
+    mount -o remount,size=99M out
+    mount -t tmpfs -o size=24M,mode=755 tmpfs scratch
+    exits 5 $wrap "$@"
+    says 'is full, so the task.s files may be cut off'
+    umount scratch
+    exits 0 $wrap "$@"
+    [ "$(wc -c <out/_files/1)" = $((30 << 20)) ] || wrong 'the file is cut off'
+}
+
+case_the_test_lists_kept_files_and_notices_the_shared_directory() {
+    seq 2 >in
+    prints '1\n2\n' trireme test "$work/wrap.so" in -p 'command=echo $1 >fort.7; cat "$2/in"'
+    says '^_files/2.2 bytes'
+    never_says 'working directory'
+    for _ in new again; do
+        prints '1\n2\n' trireme test "$work/wrap.so" in -p fault=shared -p 'command=echo $1 >fort.7'
+        says "'fort.7' was written in the working directory.*trm_enter_dir"
+    done
+    trireme test "$work/wrap.so" in -p 'command=echo $1 | tee fort.7' >log 2>&1
+    if grep -q 'working directory' log; then wrong 'its own messages count'; fi
+}
+
+run_cases

@@ -1,0 +1,163 @@
+#!/bin/sh
+# A task that saves itself goes on with its kept files as they were at that save.
+# shellcheck disable=SC2016,SC2086
+# shellcheck source=tests/cases/cases.sh
+. "${srcdir:-.}/tests/cases/cases.sh"
+
+# Each of 40 steps appends a frame of 50 kB, counts it in the file's header, and rewrites a restart file. The task
+# saves after every fifth step. It lingers after each step N for which a file `wait.N` exists.
+cd "$work" || exit
+compile_kernel frames <<'END'
+#include <sys/stat.h>
+#include <unistd.h>
+TRM_PARAM(const char *, fault, "", "");
+TRM_PARAM(uint64_t, restart, 10, "bytes of the restart file");
+static void linger(const char *left, int step)
+{
+    char path[4096], mark[4096];
+    snprintf(path, sizeof path, "%s/wait.%d", left, step);
+    snprintf(mark, sizeof mark, "%s/at.%d", left, step);
+    for (fclose(fopen(mark, "a")); !access(path, F_OK);)
+        usleep(10000);
+}
+static int map(trm_task *task, const trm_record *none)
+{
+    const int *saved = trm_saved(task, NULL);
+    const char *left = strcmp(fault, "outside") ? trm_enter_dir(task) : ".";
+    mkdir("sub", 0777);
+    if (strcmp(fault, "late"))
+        trm_keep_file(task, "frames", "frames");
+    if (!saved)
+        trm_keep_file(task, "sub/restart", "restart"), trm_keep_file(task, "last", "last");
+    fclose(fopen("frames", "a"));
+    FILE *frames = fopen("frames", "r+");
+    for (int step = saved ? *saved + 1 : 1; step <= 40; step++) {
+        fseek(frames, 0, SEEK_SET);
+        fprintf(frames, "%9d\n", step);
+        fseek(frames, 0, SEEK_END);
+        fprintf(frames, "%*d\n", 49999, step);
+        FILE *file = fopen("sub/restart", "w");
+        for (uint64_t i = 0; i < restart - (uint64_t)step % 2; i++)
+            putc(step, file);
+        fclose(file);
+        if (step % 5 == 0)
+            trm_save(task, &step, sizeof step);
+        linger(left, step);
+    }
+    fclose(fopen("last", "w"));
+    fclose(fopen("new", "w"));
+    trm_keep_file(task, "new", "new");
+    trm_keep_file(task, "frames", "frames");
+    return fclose(frames);
+}
+static const char *configure(trm_job *job)
+{
+    job->new_process = !strcmp(fault, "forks");
+    return NULL;
+}
+TRM_JOB(frames, .in = {{.input = TRM_NONE, .map = map}}, .configure = configure);
+END
+cd "$OLDPWD" || exit
+frames="trireme run $work/frames.so --tasks 1 --speculate off --relaunch 0 --scratch scratch"
+states=out/.trireme/trireme.tasks
+
+start_until() { # STEP OPTION…
+    step=$1
+    shift
+    rm -f at.* wait.*
+    : >"wait.$step"
+    $frames -o out "$@" 2>"$work/err" &
+    job=$!
+    await "step $step" test -e "at.$step" || wrong "$why"
+}
+
+die_at() {
+    start_until "$@"
+    # shellcheck disable=SC2046
+    kill -9 "$job" $(own_processes | awk '{ print $1 }') 2>/dev/null || :
+    exits 137 wait "$job"
+    no_process_left || wrong "$why"
+    rm -rf scratch wait.* at.*
+}
+
+equals_an_undisturbed_run() {
+    $frames "$@" -o whole 2>/dev/null
+    [ "$(wc -c <whole/_files/frames)" = 2000010 ] || wrong 'the undisturbed run is wrong'
+    diff -r whole/_files out/_files >/dev/null || wrong 'the files differ'
+    [ ! -e $states ] || wrong 'states are left'
+}
+
+stored_kb() { cat $states/*.files | wc -c | awk '{ print int($1 / 1000) }'; }
+
+case_each_frame_is_there_once_after_two_deaths() {
+    for fault in none forks; do
+        rm -rf out whole
+        die_at 13 -p fault=$fault
+        die_at 27 -p fault=$fault
+        [ "$(find $states -name '*.files' | wc -l)" = 1 ] || wrong 'the first store is left'
+        exits 0 $frames --strict -p fault=$fault -o out
+        [ ! -e at.25 ] || wrong 'it has not gone on from its state'
+        equals_an_undisturbed_run -p fault=$fault
+    done
+}
+
+# Eight whole copies would be 9000 kB.
+case_a_growing_file_is_not_copied_whole() {
+    die_at 40
+    [ "$(stored_kb)" -lt 3000 ] || wrong "it has stored $(stored_kb) kB of 2000"
+}
+
+case_a_file_that_is_rewritten_does_not_pile_up() {
+    die_at 40 -p restart=8M
+    [ "$(stored_kb)" -lt 36000 ] || wrong "it has stored $(stored_kb) kB of 10000"
+    exits 0 $frames -p restart=8M -o out
+    equals_an_undisturbed_run -p restart=8M
+}
+
+case_a_store_that_another_attempt_has_removed_is_written_again() {
+    start_until 7
+    rm $states/*.files
+    : >wait.13
+    rm wait.7
+    await 'step 13' test -e at.13 || wrong "$why"
+    kill "$job"
+    exits 4 wait "$job"
+    rm at.* wait.*
+    exits 0 $frames -o out
+    [ ! -e at.10 ] || wrong 'it has not gone on from its state'
+    equals_an_undisturbed_run
+}
+
+case_a_damaged_or_missing_store_costs_a_warning_and_the_steps() {
+    for harm in 'printf x | dd of=$0 bs=1 seek=70000 conv=notrunc' 'truncate -s 70000 $0' 'rm $0'; do
+        rm -rf out whole
+        die_at 7
+        sh -c "$harm" $states/*.files 2>/dev/null
+        exits 0 $frames --strict -o out
+        says 'starts again without its saved state: .*files is damaged or missing'
+        equals_an_undisturbed_run
+    done
+}
+
+case_a_file_that_is_kept_too_late_gets_a_warning() {
+    exits 0 $frames --strict -p fault=late -o undisturbed
+    die_at 13 -p fault=late
+    exits 3 $frames --strict -p fault=late -o out
+    says "'frames' lacks what was written before .*unsaved-file"
+}
+
+case_a_file_outside_the_directory_cannot_be_saved() {
+    exits 1 $frames -p fault=outside --skip-bad-records -o out
+    says 'trm_save cannot store the kept file .*call trm_enter_dir once'
+}
+
+case_the_test_compares_the_files_after_interruptions() {
+    for fault in none forks; do
+        exits 0 trireme test "$work/frames.so" -p fault=$fault
+        never_says 'changes when'
+    done
+    exits 0 trireme test "$work/frames.so" -p fault=late
+    says '_files/frames changes when its task goes on from a saved state'
+}
+
+run_cases

@@ -1,0 +1,250 @@
+/* See task_files.h. */
+#include "config.h" /* system extensions, before any header of the system */
+
+#include "workers/task/files/task_files.h"
+
+#include "jobs/model/names.h"
+#include "runtime/base/crc32c.h"
+#include "runtime/os/shared_files.h"
+
+#include <assert.h>
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#define PATH_BYTES TRM_FS_PATH_BYTES_MAX
+#define PIECE_BYTES (256u << 10)
+#define FULL_BYTES (64u << 10) /* a file system refuses writes shortly before its last block */
+
+/* ---- Naming files ---- */
+
+/* Leaves out "." and repeated slashes, so that a file has one spelling. ".." stays, because of links. */
+static trm_status make_absolute(char out[PATH_BYTES], const char *file, trm_err *err)
+{
+    out[0] = 0;
+    if (file[0] != '/' && !getcwd(out, PATH_BYTES))
+        return trm_err_errno(err, TRM_EIO, errno, "cannot find the working directory");
+    size_t used = strlen(out);
+    for (const char *at = file; *at; at += strspn(at, "/")) {
+        size_t len = strcspn(at, "/");
+        if (used + 1 + len >= PATH_BYTES)
+            return trm_err_set(err, TRM_EREFUSED, "trm_keep_file: the path of '%.200s…' is too long", file);
+        if (len > 1 || (len == 1 && at[0] != '.'))
+            used += (size_t)snprintf(out + used, PATH_BYTES - used, "/%.*s", (int)len, at);
+        at += len;
+    }
+    return TRM_OK;
+}
+
+bool trm_task_files_next(const trm_task_files *self, size_t *at, trm_task_file *out)
+{
+    if (*at >= self->text.len)
+        return false;
+    out->path = (const char *)self->text.data + *at;
+    out->name = out->path + strlen(out->path) + 1;
+    *at += (size_t)(out->name - out->path) + strlen(out->name) + 1;
+    return true;
+}
+
+/* TRM_EOF: it is `known` again. */
+static trm_status compare(const trm_task_file *file, const trm_task_file *known, trm_err *err)
+{
+    bool is_same_file = strcmp(file->path, known->path) == 0;
+    if (is_same_file && strcmp(file->name, known->name) == 0)
+        return TRM_EOF;
+    if (is_same_file)
+        return trm_err_set(
+            err, TRM_EREFUSED,
+            "trm_keep_file: '%.200s' is kept as both '%.200s' and '%.200s', but a file is taken "
+            "only when the task has ended: call trm_enter_dir for each record",
+            basename(file->path), known->name, file->name);
+    if (trm_kept_names_clash(file->name, known->name))
+        return trm_err_set(
+            err, TRM_EREFUSED,
+            "trm_keep_file: the name '%.300s' clashes with '%.300s', which this task has given to "
+            "another file: give each its own",
+            file->name, known->name);
+    return TRM_OK;
+}
+
+static trm_status check_new(const trm_task_files *self, const trm_task_file *file, trm_err *err)
+{
+    size_t count = 1, names_bytes = strlen(file->name);
+    trm_task_file known;
+    for (size_t at = 0; trm_task_files_next(self, &at, &known); count++) {
+        trm_status status = compare(file, &known, err);
+        if (status != TRM_OK)
+            return status;
+        names_bytes += strlen(known.name);
+    }
+    if (count <= TRM_KEPT_FILES_MAX && names_bytes <= TRM_KEPT_NAMES_BYTES_MAX)
+        return TRM_OK;
+    return trm_err_set(err, TRM_EREFUSED,
+                       "trm_keep_file: a task may keep up to %u files, with %u KiB of names: give it fewer "
+                       "records with --task-records, or keep an archive",
+                       TRM_KEPT_FILES_MAX, TRM_KEPT_NAMES_BYTES_MAX >> 10);
+}
+
+trm_status trm_task_files_add(trm_task_files *self, trm_task_file *added, const char *file, const char *name,
+                              trm_err *err)
+{
+    char path[PATH_BYTES];
+    const char *fault = trm_kept_name_fault(name);
+    if (fault)
+        return trm_err_set(err, TRM_EREFUSED,
+                           "trm_keep_file: the name '%.300s' %s: give one like 'case-7/energy.dat'", name,
+                           fault);
+    trm_status status = make_absolute(path, file, err);
+    if (status == TRM_OK)
+        status = check_new(self, &(trm_task_file){.path = path, .name = name}, err);
+    *added = (trm_task_file){0};
+    if (status != TRM_OK)
+        return status == TRM_EOF ? TRM_OK : status;
+    size_t at = self->text.len, path_bytes = strlen(path) + 1, name_bytes = strlen(name) + 1;
+    uint8_t *entry = trm_writer_extend(&self->text, path_bytes + name_bytes);
+    if (!entry)
+        return trm_err_set(err, TRM_ENOMEM, "no memory for the names of the kept files");
+    assert(self->text.len <= TRM_TASK_FILES_TEXT_BYTES_MAX);
+    memcpy(entry, path, path_bytes);
+    memcpy(entry + path_bytes, name, name_bytes);
+    trm_task_files_next(self, &at, added);
+    return TRM_OK;
+}
+
+/* ---- Taking them ---- */
+
+trm_status trm_task_file_open(const trm_task_file *self, int *fd, trm_err *err)
+{
+    struct stat about;
+    int opened = trm_shared_open(self->path, 0);
+    if (opened < 0 && (errno == ENOENT || errno == ENOTDIR))
+        return trm_err_set(
+            err, TRM_ELOST,
+            "the task has left no file '%.300s' to keep as '%.300s': check that it writes %.300s",
+            basename(self->path), self->name, self->path);
+    if (opened < 0)
+        return trm_err_errno(err, TRM_EIO, errno, "cannot read the kept file %s", self->path);
+    if (fstat(opened, &about) == 0 && S_ISREG(about.st_mode)) {
+        *fd = opened;
+        return TRM_OK;
+    }
+    close(opened);
+    return trm_err_set(
+        err, TRM_EREFUSED,
+        "'%.300s' cannot be kept, because it is no regular file: call trm_keep_file for each file "
+        "of a directory",
+        basename(self->path));
+}
+
+trm_status trm_task_files_check_room(const trm_task_files *self, const char *run_store, trm_err *err)
+{
+    if (!self->has_dirs || !self->text.len || trm_fs_posix_free_bytes(run_store) >= FULL_BYTES)
+        return TRM_OK;
+    return trm_err_set(
+        err, TRM_ENOSPACE,
+        "%.600s is full, so the task's files may be cut off: give --scratch a directory with more room",
+        run_store);
+}
+
+static trm_status copy_bytes(trm_kept_file *out, int from, trm_file *to, trm_err *err)
+{
+    static uint8_t piece[PIECE_BYTES];
+    const trm_fs_ops *ops = to->fs->ops;
+    trm_status status = TRM_OK;
+    for (ssize_t got = PIECE_BYTES; status == TRM_OK && got == PIECE_BYTES;) {
+        got = trm_shared_read(from, piece, sizeof piece, out->bytes);
+        if (got < 0)
+            return trm_err_errno(err, TRM_EIO, errno, "cannot read it");
+        status = ops->write_at(to, out->bytes, piece, (size_t)got, err);
+        out->crc = trm_crc32c(out->crc, piece, (size_t)got);
+        out->bytes += (uint64_t)got;
+        if (status == TRM_OK && (got < PIECE_BYTES || out->bytes % TRM_FS_UNSYNCED_BYTES_MAX == 0))
+            status = ops->sync(to, err);
+    }
+    return status;
+}
+
+static trm_status copy(trm_task_files *self, trm_fs *fs, int from, const char *name, const char *path,
+                       trm_err *err)
+{
+    trm_kept_file kept = {.bytes = 0};
+    trm_file *to;
+    const int flags = TRM_FS_WRITE | TRM_FS_CREATE | TRM_FS_TRUNCATE | TRM_FS_SHARED;
+    trm_status status = fs->ops->open(fs, path, flags, &to, err);
+    if (status == TRM_OK) {
+        status = copy_bytes(&kept, from, to, err);
+        fs->ops->close(to);
+    }
+    snprintf(kept.name, sizeof kept.name, "%s", name);
+    trm_kept_file_encode(&kept, &self->list);
+    if (status == TRM_OK && !trm_writer_ok(&self->list))
+        status = trm_err_set(err, TRM_ENOMEM, "no memory for its name");
+    if (status != TRM_OK)
+        trm_err_wrap(err, "cannot keep '%.200s'", name);
+    return status;
+}
+
+/* With no `path`, only checks the file. */
+static trm_status take(trm_task_files *self, trm_fs *fs, const trm_task_file *file, const char *path,
+                       trm_err *err)
+{
+    int from = -1;
+    trm_status status = trm_task_file_open(file, &from, err);
+    if (status != TRM_OK)
+        return status == TRM_ELOST ? TRM_EREFUSED : status;
+    if (path)
+        status = copy(self, fs, from, file->name, path, err);
+    close(from);
+    return status;
+}
+
+static void remove_copies(const trm_kept_list *list, trm_fs *fs, const char *output_dir, uint32_t count)
+{
+    char path[PATH_BYTES];
+    for (uint32_t i = 0; i < count; i++)
+        if (trm_kept_attempt_name(list, path, sizeof path, output_dir, i, NULL) == TRM_OK)
+            fs->ops->remove(fs, path, NULL);
+}
+
+trm_status trm_task_files_take(trm_task_files *self, trm_kept_list *out, trm_fs *fs, const char *output_dir,
+                               trm_err *err)
+{
+    char path[PATH_BYTES];
+    trm_status status = TRM_OK;
+    trm_task_file file;
+    uint32_t copies = 0;
+    trm_writer_reset(&self->list);
+    for (size_t at = 0; status == TRM_OK && trm_task_files_next(self, &at, &file);) {
+        if (output_dir)
+            status = trm_kept_attempt_name(out, path, sizeof path, output_dir, copies++, err);
+        if (status == TRM_OK)
+            status = take(self, fs, &file, output_dir ? path : NULL, err);
+    }
+    if (status == TRM_OK && copies)
+        status = trm_fs_sync_name(fs, path, err);
+    if (status != TRM_OK) {
+        remove_copies(out, fs, output_dir, copies);
+        return status == TRM_ELOST ? TRM_EIO : status; /* in a report, TRM_ELOST is about an input */
+    }
+    out->bytes = self->list.data;
+    out->len = (uint32_t)self->list.len;
+    return TRM_OK;
+}
+
+void trm_task_files_end(trm_task_files *self, const char *run_store, uint32_t executor)
+{
+    trm_writer_reset(&self->text);
+    if (!self->has_dirs)
+        return;
+    self->has_dirs = false;
+    trm_task_dirs_leave(&self->dirs);
+    trm_task_dirs_remove(run_store, executor);
+}
+
+void trm_task_files_close(trm_task_files *self)
+{
+    assert(!self->has_dirs);
+    trm_writer_close(&self->text);
+    trm_writer_close(&self->list);
+}
