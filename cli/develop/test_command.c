@@ -29,6 +29,7 @@
 #include "cli/develop/trial.h"
 #include "cli/args/usage.h"
 #include "runtime/os/stack_limit.h"
+#include "workers/executor/slots.h"
 #include "workers/task/task_process.h"
 
 #include <dlfcn.h>
@@ -136,6 +137,15 @@ static void enter_environment(void)
     }
     unsetenv(PRELOAD_VARIABLE);
     trm_environment_enter();
+    trm_slots_enter(&(trm_slots){.local_ranks = 1, .cores = 1}, 0);
+}
+
+/* The path is absolute, because a kernel may change its directory. */
+static bool enter_scratch(const char *dir)
+{
+    char path[PATH_MAX + 16], absolute[PATH_MAX];
+    snprintf(path, sizeof path, "%s/scratch", dir);
+    return mkdir(path, 0700) == 0 && realpath(path, absolute) && setenv("TRIREME_SCRATCH", absolute, 1) == 0;
 }
 
 /* ---- The keeper, and the plain run --------------------------------------------------------------- */
@@ -194,13 +204,19 @@ static trm_status start_keeper(test *self, trm_err *err)
     int fds[2];
     if (mkdir(self->dir, 0700))
         return trm_err_errno(err, TRM_EIO, errno, "the directory '%s' cannot be created (TMPDIR)", self->dir);
+    if (!enter_scratch(self->dir)) {
+        int error = errno;
+        trm_fs_remove_tree(trm_fs_posix(), self->dir, NULL);
+        return trm_err_errno(err, TRM_EIO, error, "cannot create a directory in '%s' (TMPDIR)", self->dir);
+    }
     snprintf(self->strict, sizeof self->strict, "%s/strict", self->dir);
     snprintf(self->other, sizeof self->other, "%s/plain", self->dir);
     fflush(NULL);
     self->keeper = socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, fds) ? -1 : fork();
     if (self->keeper < 0) {
-        rmdir(self->dir);
-        return trm_err_errno(err, TRM_ELAUNCH, errno, "cannot start a second process");
+        int error = errno;
+        trm_fs_remove_tree(trm_fs_posix(), self->dir, NULL);
+        return trm_err_errno(err, TRM_ELAUNCH, error, "cannot start a second process");
     }
     if (self->keeper == 0) {
         close(fds[0]);
