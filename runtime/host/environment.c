@@ -3,8 +3,10 @@
 #include "runtime/host/environment.h"
 
 #include "runtime/host/machine.h"
+#include "runtime/host/variable_list.h"
 #include "runtime/host/variables.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -50,6 +52,13 @@ static bool is_rank(void)
     return getenv("PMIX_RANK") || getenv("PMI_RANK") || getenv("OMPI_COMM_WORLD_RANK");
 }
 
+static bool is_for_user_code(const char *variable, bool in_rank)
+{
+    if (trm_variable_is_internal(variable))
+        return false;
+    return !in_rank || !trm_variable_is_of_rank(variable);
+}
+
 /* ---- Packing ------------------------------------------------------------------------------------ */
 
 static bool is_packed(const char *variable)
@@ -61,7 +70,7 @@ static void encode(FILE *to)
 {
     bool in_rank = is_rank();
     for (char **at = environ; at && *at; at++) {
-        if (!strchr(*at, '=') || trm_variable_is_internal(*at) || (in_rank && trm_variable_is_of_rank(*at)))
+        if (!strchr(*at, '=') || !is_for_user_code(*at, in_rank))
             continue;
         for (const char *c = *at; *c; c++)
             if (strchr(PLAIN, *c))
@@ -307,4 +316,26 @@ void trm_environment_enter(void)
     if (is_rank())
         trm_machine_forget(trm_variable_is_of_rank);
     trm_machine_forget(trm_variable_is_internal);
+}
+
+void trm_environment_write(trm_writer *out)
+{
+    if (unpacked.variables) {
+        for (char **at = unpacked.variables; *at; at++)
+            trm_variable_list_put(out, *at);
+        return;
+    }
+    bool in_rank = is_rank();
+    for (char **at = environ; at && *at; at++)
+        if (is_for_user_code(*at, in_rank))
+            trm_variable_list_put(out, *at);
+}
+
+void trm_environment_adopt(char **variables)
+{
+    static char **volatile replaced; /* a leak checker must still find it */
+    assert(variables);
+    assert(!replaced);
+    replaced = unpacked.variables;
+    unpacked.variables = variables;
 }

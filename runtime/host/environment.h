@@ -14,6 +14,7 @@
 #ifndef TRM_RUNTIME_OS_ENVIRONMENT_H
 #define TRM_RUNTIME_OS_ENVIRONMENT_H
 
+#include "runtime/base/bytes.h"
 #include "runtime/base/status.h"
 
 #include <stdbool.h>
@@ -46,6 +47,12 @@ const char *trm_environment_value(const char *name);
 /* In a process that is about to run user code: switches to the unpacked environment. If there is none, as
  * under the user's own mpirun, only removes the variables that make this process a rank. */
 void trm_environment_enter(void);
+
+/* Appends the environment that trm_environment_enter would switch to, as a list (variable_list.h). */
+void trm_environment_write(trm_writer *out);
+
+/* Puts such a list of another rank in the place of the unpacked environment. Borrows it for good. */
+void trm_environment_adopt(char **variables);
 
 /* Decodes `text` in place into strings that follow each other, each with its NUL. Returns false if it is
  * malformed. */

@@ -1,7 +1,9 @@
 /* Where a host has many ranks, neighbours form a *team* before MPI starts. Its first rank, the *patron*, runs
- * the executors of all. The others *lend* it their cores and memory, and sleep (rank/lending.h). Each has a
- * local socket to its patron, which closes when either dies. Whatever goes wrong here, a rank simply works
- * alone. */
+ * the executors of all. The others *lend* it their cores, memory and environment, and sleep (rank/lending.h).
+ * Each has a local socket to its patron, which closes when either dies. Whatever goes wrong here, a rank
+ * simply works alone.
+ *
+ *     lender ── offer, surroundings, environment ──▶ patron ── its rank, or the socket closes ──▶ lender */
 #ifndef TRM_RUNTIME_HOST_TEAM_H
 #define TRM_RUNTIME_HOST_TEAM_H
 
@@ -15,6 +17,7 @@ typedef struct trm_team_member {
     uint32_t rank, local_rank;
     uint64_t pid;
     int fd;
+    char **variables; /* a lender's environment for user code (environment.h); the team owns it */
 } trm_team_member;
 
 typedef struct trm_team {
@@ -27,14 +30,17 @@ typedef struct trm_team {
     bool is_lender; /* then its only other member is the patron */
     unsigned count;
     trm_team_member member[TRM_TEAM_RANKS_MAX];
+    bool has_advised; /* then `advice_fd` keeps the other patrons from doing so */
+    int advice_fd;
 } trm_team;
 
 /* Sets the local ranks [*first, *end) that belong to one team with `local_rank`. */
 void trm_team_bounds(const trm_team *self, uint32_t local_rank, uint32_t local_ranks, uint32_t *first,
                      uint32_t *end);
 
-/* Meets the others, and adds the cores of lenders to `topology`. Only ranks with the same cgroup, limits,
- * devices and `terms` join; with terms of 0, none does. */
+/* Meets the others, and adds the cores of lenders to `topology`. Only ranks with the same surroundings
+ * (surroundings.h) and `terms` join; with terms of 0, none does. If surroundings keep ranks of the first host
+ * apart, one patron says so. */
 void trm_team_form(trm_team *self, trm_topology *topology, uint32_t local_rank, uint32_t local_ranks,
                    uint32_t terms);
 

@@ -48,6 +48,13 @@ bool trm_variable_is_of_rank(const char *variable)
                               "OMPI_CC OMPI_CXX OMPI_FC");
 }
 
+bool trm_variable_is_read_at_start(const char *variable)
+{
+    return matches(variable, "LD_* GLIBC_TUNABLES TZ TZDIR GCONV_PATH LOCPATH MALLOC_* JE_* TCMALLOC_* "
+                             "MIMALLOC_* ASAN_OPTIONS LSAN_OPTIONS TSAN_OPTIONS UBSAN_OPTIONS "
+                             "TRIREME_HOST TRIREME_DEFAULTS TRIREME_KERNEL_DIR TRIREME_FORMAT_DIR");
+}
+
 bool trm_variable_is_of_batch_job(const char *variable)
 {
     return matches(variable, "SLURM_* SLURMD_* PBS_* LSB_* FLUX_* PALS_* SGE_* PE_HOSTFILE NSLOTS NHOSTS");

@@ -18,6 +18,10 @@ bool trm_variable_is_of_rank(const char *variable);
 /* Whether it describes one host or one login, so that each host's own value is the right one. */
 bool trm_variable_is_of_host(const char *variable);
 
+/* Whether the loader, the C library, an allocator, a sanitizer or Trireme reads it once, when a process
+ * starts. A fork cannot take another value. */
+bool trm_variable_is_read_at_start(const char *variable);
+
 /* Whether a batch system sets it to describe a job. */
 bool trm_variable_is_of_batch_job(const char *variable);
 /* PBS, Grid Engine or LSF sets it for a job, but a user may have one of that name too. */

@@ -1,13 +1,28 @@
-/* The packed environment: any text is refused, or decodes into entries that lie within it. */
+/* The packed environment: any text is refused, or decodes into entries that lie within it. The same
+ * holds for the list that a lender sends. */
 #include "config.h" /* system extensions, before any header of the system */
 
 #include "runtime/host/environment.h"
+#include "runtime/host/variable_list.h"
 
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
+
+static void check_list(const uint8_t *data, size_t len)
+{
+    char **list = trm_variable_list_create(data, len);
+    size_t bytes = 0;
+    if (!list)
+        return;
+    for (char **at = list; *at; at++)
+        bytes += strlen(*at) + 1;
+    if (bytes != len || trm_variable_list_difference(list, list))
+        abort();
+    free(list);
+}
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 {
@@ -23,5 +38,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
             if (at >= text + len || !strchr(at, '='))
                 abort();
     free(text);
+    check_list(data, len);
     return 0;
 }

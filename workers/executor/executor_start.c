@@ -147,6 +147,8 @@ void trm_executor_prepare(trm_executor_args *args)
     if (bound)
         trm_warn("%s; it runs unbound", err.text);
     set_limits(args);
+    if (args->slots)
+        trm_slots_choose_environment(args->slots, args->place.executor);
     trm_environment_enter();
     if (args->slots && !trm_spec_serves(args->place.spec)) /* else each command gets its own */
         trm_slots_enter(args->slots, args->place.executor);

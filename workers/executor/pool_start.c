@@ -10,6 +10,7 @@
 #include "runtime/host/machine.h"
 #include "runtime/os/descriptors.h"
 #include "runtime/os/process_memory.h"
+#include "workers/executor/executor_exec.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -164,6 +165,8 @@ static uint32_t terms_of(const trm_pool *self, const trm_spec *spec)
     const char *kernel = spec->kernel_name ? spec->kernel_name : "";
     if (spec->gpus || self->executors > LENT_EXECUTORS_MAX)
         return 0;
+    if (spec->own_program && !trm_executor_exec_is_possible())
+        return 0; /* its own main has run, and may have prepared other data in each rank */
     uint32_t crc = trm_crc32c(trm_crc32c(0, facts, sizeof facts), kernel, strlen(kernel));
     return trm_crc32c(crc, spec->scratch_dir, strlen(spec->scratch_dir)) | 1;
 }
@@ -176,7 +179,8 @@ static void join_team(trm_pool *self, const trm_spec *spec, trm_team *team)
         return;
     self->slots.own_executors = self->executors;
     for (unsigned i = 0; i < team->count; i++)
-        self->slots.lender[i] = team->member[i].local_rank;
+        self->slots.lender[i] = (trm_slots_lender){.local_rank = team->member[i].local_rank,
+                                                   .variables = team->member[i].variables};
     self->executors *= 1 + team->count;
 }
 

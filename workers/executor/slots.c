@@ -5,9 +5,11 @@
 #include "jobs/commands/path_search.h"
 #include "jobs/model/old_defaults.h"
 #include "runtime/base/diag.h"
+#include "runtime/host/environment.h"
 #include "runtime/host/gpu_sharers.h"
 #include "runtime/os/own_files.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -113,13 +115,35 @@ static void unbind_openmp(void)
     unsetenv("GOMP_CPU_AFFINITY");
 }
 
+/* Returns NULL for one of the rank's own executors. */
+static const trm_slots_lender *lender_of(const trm_slots *self, unsigned executor)
+{
+    if (!self->own_executors || executor < self->own_executors)
+        return NULL;
+    unsigned index = executor / self->own_executors - 1;
+    assert(index < TRM_TEAM_RANKS_MAX);
+    return &self->lender[index];
+}
+
+static unsigned slot_of(const trm_slots *self, unsigned executor)
+{
+    const trm_slots_lender *lender = lender_of(self, executor);
+    if (!lender)
+        return executor * self->local_ranks + self->local_rank + 1;
+    return executor % self->own_executors * self->local_ranks + lender->local_rank + 1;
+}
+
+void trm_slots_choose_environment(const trm_slots *self, unsigned executor)
+{
+    const trm_slots_lender *lender = lender_of(self, executor);
+    if (lender)
+        trm_environment_adopt(lender->variables);
+}
+
 static void enter(const trm_slots *self, unsigned executor, unsigned cores)
 {
     char number[16];
-    unsigned member = self->own_executors ? executor / self->own_executors : 0;
-    uint32_t local_rank = member ? self->lender[member - 1] : self->local_rank;
-    snprintf(number, sizeof number, "%u",
-             (executor - member * self->own_executors) * self->local_ranks + local_rank + 1);
+    snprintf(number, sizeof number, "%u", slot_of(self, executor));
     setenv("TRIREME_SLOT", number, 1);
     snprintf(number, sizeof number, "%u", cores);
     if (!trm_old_default_is_on(TRM_OLD_THREADS))

@@ -3,3 +3,4 @@ cluster_scripts += tests/cases/hosts/gpus.sh tests/cases/hosts/starting.sh
 cluster_scripts += tests/cases/hosts/under_mpirun.sh tests/cases/hosts/under_mpich.sh
 EXTRA_DIST += tests/cases/hosts/hold_gpus.sh
 cluster_scripts += tests/cases/hosts/shared_files.sh
+cluster_scripts += tests/cases/hosts/rank_variables.sh
