@@ -79,6 +79,7 @@ libtrm_la_SOURCES += jobs/model/values.c jobs/model/values.h
 libtrm_la_SOURCES += jobs/model/kept_files.c jobs/model/kept_files.h
 libtrm_la_SOURCES += jobs/model/date_choice.c jobs/model/date_choice.h
 libtrm_la_SOURCES += jobs/commands/child_program.c jobs/commands/child_program.h
+libtrm_la_SOURCES += jobs/commands/mpiruns.c jobs/commands/mpiruns.h
 libtrm_la_SOURCES += jobs/commands/command_files.c jobs/commands/command_files.h
 libtrm_la_SOURCES += jobs/commands/command_names.c jobs/commands/command_names.h
 libtrm_la_SOURCES += jobs/commands/path_search.c jobs/commands/path_search.h

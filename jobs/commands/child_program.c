@@ -46,6 +46,18 @@ bool trm_program_signal(const program *self, int number)
     return any;
 }
 
+void trm_program_terminate(program *self)
+{
+    trm_mpiruns_find(&self->mpiruns);
+    if (!self->mpiruns.count) {
+        trm_program_signal(self, SIGTERM);
+        return;
+    }
+    trm_mpiruns_signal_group(&self->mpiruns, SIGTERM);
+    if (self->pid > 0 && !self->ended)
+        kill(-self->pid, SIGTERM);
+}
+
 typedef struct program_groups {
     pid_t id[PROGRAM_GROUPS_MAX];
     unsigned count;
@@ -109,13 +121,20 @@ void trm_program_stop(program *self, bool have_it)
 {
     program_groups told = {.id = {self->pid}, .count = 1};
     int64_t until_ns = trm_program_now_ns() + PROGRAM_GRACE_NS;
-    if (!have_it)
-        trm_program_signal(self, SIGTERM);
+    if (have_it) {
+        trm_mpiruns_find(&self->mpiruns);
+        trm_mpiruns_suspend(&self->mpiruns);
+    } else {
+        trm_program_terminate(self);
+        trm_mpiruns_signal_ranks(&self->mpiruns, SIGTERM);
+    }
     while (program_reap(self) && trm_program_now_ns() < until_ns) {
         if (!have_it)
             program_tell_groups(&told);
+        trm_mpiruns_release(&self->mpiruns);
         program_drain(self, 10);
     }
+    trm_mpiruns_end(&self->mpiruns);
     trm_program_signal(self, SIGKILL);
     program_drain(self, 0);
     trm_program_close(&self->fd[1]);

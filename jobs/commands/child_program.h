@@ -9,6 +9,8 @@
 #ifndef TRM_JOBS_COMMANDS_CHILD_PROGRAM_H
 #define TRM_JOBS_COMMANDS_CHILD_PROGRAM_H
 
+#include "jobs/commands/mpiruns.h"
+
 #include <signal.h>
 #include <stdbool.h>
 #include <stdint.h>
@@ -37,6 +39,8 @@ typedef struct program {
     bool is_suspended; /* by SIGSTOP or SIGTSTP */
     long largest_kib;  /* with `ended`: its ru_maxrss */
 
+    trm_mpiruns mpiruns; /* since it got SIGTERM */
+
     /* The caller may set this after trm_program_begin. SIGTERM then stops the program, sets `is_terminated`,
      * and ends this process only in trm_program_end, or after two seconds. */
     program_last_output *last_output;
@@ -59,6 +63,10 @@ void trm_program_close(int *fd);
 /* Signals the program and its descendants; returns false if none is left. This process leaves their process
  * group meanwhile. A program may have created its own group, as timeout(1) does. */
 bool trm_program_signal(const program *self, int number);
+
+/* The same with SIGTERM, but it spares and notes the `mpiruns`. The caller signals their ranks, and ends them
+ * with trm_mpiruns_end. */
+void trm_program_terminate(program *self);
 
 /* Sends SIGTERM to the program and its descendants, unless they `have_it`, and kills those that outlast the
  * grace period. Reads their output meanwhile, since a closed pipe would end them. Async-signal-safe. */

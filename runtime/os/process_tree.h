@@ -1,4 +1,5 @@
-/* A process and its descendants according to /proc, whatever their groups and sessions. */
+/* A process and its descendants according to /proc, whatever their groups and sessions. No function
+ * allocates or takes a lock, so a signal handler may call them. */
 #ifndef TRM_RUNTIME_OS_PROCESS_TREE_H
 #define TRM_RUNTIME_OS_PROCESS_TREE_H
 

@@ -105,7 +105,12 @@ static void keep_time(child *self)
         return;
     self->sent = self->sent ? SIGKILL : SIGTERM;
     self->signal_ns = self->sent == SIGTERM ? self->now_ns + PROGRAM_GRACE_NS : 0;
-    trm_program_signal(&self->running, self->sent);
+    if (self->sent == SIGTERM) {
+        trm_program_terminate(&self->running);
+    } else {
+        trm_mpiruns_end(&self->running.mpiruns);
+        trm_program_signal(&self->running, SIGKILL);
+    }
     trm_command_processes_signal(&self->processes, self->sent, self->running.pid);
 }
 
@@ -240,6 +245,7 @@ static void finish(child *self, trm_queue_result *result)
         record_interruption(self);
     else if (is_given_up || self->sent)
         end_strays(self);
+    trm_mpiruns_end(&self->running.mpiruns);
     int status = trm_program_end(&self->running);
     result->status = WIFEXITED(status) ? (uint8_t)WEXITSTATUS(status) : 0;
     result->signal =

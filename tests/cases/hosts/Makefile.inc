@@ -4,3 +4,5 @@ cluster_scripts += tests/cases/hosts/under_mpirun.sh tests/cases/hosts/under_mpi
 EXTRA_DIST += tests/cases/hosts/hold_gpus.sh
 cluster_scripts += tests/cases/hosts/shared_files.sh
 cluster_scripts += tests/cases/hosts/rank_variables.sh
+cluster_scripts += tests/cases/hosts/mpi_in_tasks.sh
+EXTRA_DIST += tests/cases/hosts/mpi_member.c
