@@ -168,6 +168,9 @@ static void put_commit(const trm_table_job *job, trm_writer *out, uint32_t task,
         put_asked(job, shape, &asked);
     commit.asked = asked.data;
     commit.asked_len = (uint32_t)asked.len;
+    static const uint8_t kept[] = {1, 'f', 0, 0, 0, 0, 0};
+    commit.kept = kept;
+    commit.kept_len = shape % 3 ? 0 : sizeof kept;
     trm_commit_encode(&commit, &previous, out);
     trm_writer_close(&totals);
     trm_writer_close(&asked);

@@ -898,6 +898,74 @@ static void split_points_are_made_once(void **state)
     trm_table_close(&table);
 }
 
+/* Commits an attempt with one kept file, or with none. */
+static void commit_keeping(trm_table *table, uint32_t task, uint32_t attempt, const char *name)
+{
+    uint32_t previous = 0;
+    trm_writer list = {0};
+    trm_kept_file file = {.bytes = 3};
+    snprintf(file.name, sizeof file.name, "%s", name);
+    if (*name)
+        trm_kept_file_encode(&file, &list);
+    trm_commit commit = {.task = task, .attempt = attempt, .kept = list.data, .kept_len = (uint32_t)list.len};
+    commit.output[0].bytes = 10;
+    trm_command_begin(&command, TRM_COMMAND_COMMIT, 0);
+    trm_put_varint(&command, 1);
+    trm_commit_encode(&commit, &previous, &command);
+    assert_int_equal(apply(table, NULL), TRM_OK);
+    trm_writer_close(&list);
+}
+
+static void assert_keeps(const trm_table *table, uint32_t task, uint32_t attempt, const char *name)
+{
+    trm_reader in;
+    trm_kept_file file;
+    const trm_kept_list *list = trm_table_kept(table->jobs[0], task);
+    assert_non_null(list);
+    assert_int_equal(list->attempt, attempt);
+    trm_reader_init(&in, list->bytes, list->len);
+    assert_true(trm_kept_file_next(&file, &in));
+    assert_string_equal(file.name, name);
+}
+
+static void lose(trm_table *table, uint32_t task, uint32_t attempt)
+{
+    make_refs(TRM_COMMAND_LOST, 0, 1, 0, 1, task, attempt);
+    assert_int_equal(apply(table, NULL), TRM_OK);
+}
+
+static void kept_files_are_those_of_the_last_attempt_that_counts(void **state)
+{
+    trm_table table;
+    begin(&table, 2, 1);
+    commit_keeping(&table, 0, 0, "first");
+    commit_keeping(&table, 0, 1, "speculative");
+    lose(&table, 0, 0);
+    go_on_from_image(&table);
+    assert_keeps(&table, 0, 0, "first");
+    commit_keeping(&table, 0, 2, "again");
+    assert_keeps(&table, 0, 2, "again");
+
+    commit_keeping(&table, 1, 0, "withdrawn");
+    lose(&table, 1, 0);
+    commit_keeping(&table, 1, 1, "");
+    assert_null(trm_table_kept(table.jobs[0], 1));
+    trm_table_close(&table);
+}
+
+static void kept_files_do_not_change_after_the_last_part(void **state)
+{
+    trm_table table;
+    begin(&table, 1, 1);
+    commit_keeping(&table, 0, 0, "first");
+    lose(&table, 0, 0);
+    commit_keeping(&table, 1, 0, "");
+    commit_keeping(&table, 0, 1, "late");
+    assert_int_equal(table.refused, 0);
+    assert_keeps(&table, 0, 0, "first");
+    trm_table_close(&table);
+}
+
 int main(int argc, char **argv)
 {
     const char *given = argc > 1 ? argv[1] : getenv("TRM_TEST_SEED");
@@ -912,6 +980,8 @@ int main(int argc, char **argv)
         cmocka_unit_test(a_lost_output_goes_back_and_its_attempts_are_fenced),
         cmocka_unit_test(a_task_that_is_run_again_counts_once),
         cmocka_unit_test(parts_are_kept_by_output),
+        cmocka_unit_test(kept_files_are_those_of_the_last_attempt_that_counts),
+        cmocka_unit_test(kept_files_do_not_change_after_the_last_part),
         cmocka_unit_test(totals_do_not_depend_on_order),
         cmocka_unit_test(a_map_output_of_another_launch_lives_when_it_is_adopted),
         cmocka_unit_test(a_launch_is_remembered_as_long_as_it_holds_an_output),
