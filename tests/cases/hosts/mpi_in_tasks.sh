@@ -34,6 +34,26 @@ END
     prints "$alone" launch "$mpirun" -n 2 trireme run --strict ./world.so in -o -
 }
 
+case_a_task_with_its_own_process_may_finalize() {
+    needs mpicc
+    [ "$sanitized" = 0 ] || skip_case "a sanitizer would report the leaks of MPI"
+    CC=mpicc compile_kernel whole <<'END'
+#include <mpi.h>
+static int map(trm_task *task, const trm_record *line)
+{
+    int ranks;
+    MPI_Init(NULL, NULL);
+    MPI_Comm_size(MPI_COMM_WORLD, &ranks);
+    trm_emitf(task, line->data, line->len, "%d", ranks);
+    return MPI_Finalize();
+}
+TRM_JOB(whole, .in = {{.map = map, .task_records = 1}}, .new_process = true);
+END
+    seq 3 >in
+    prints '1\t1\n2\t1\n3\t1\n' launch "$mpirun" -n 2 trireme run --executors 1 ./whole.so in -o -
+    never_says failed
+}
+
 case_the_mpirun_of_a_task_stays_on_its_cores() {
     last=$(sed -n 's/^Cpus_allowed_list:.*[^0-9]\([0-9]*\)$/\1/p' /proc/self/status)
     [ "$(nproc)" -gt 1 ] || skip_case 'there is only one core'
