@@ -33,6 +33,7 @@ include tests/fuzz/Makefile.inc
 include tests/cluster/Makefile.inc
 include tests/cases/Makefile.inc
 include tests/machines/Makefile.inc
+include tests/libraries/Makefile.inc
 include tests/python/Makefile.inc
 include tests/differential/Makefile.inc
 include tests/house/Makefile.inc
