@@ -15,6 +15,7 @@ ANSWERS = {
     "resume after the time limit": "on-a-cluster.html#resume-after-the-time-limit-or-scancel",
     "how much memory can my kernel use": "cluster/resources.html#memory",
     "checkpoint a long simulation": "kernels/costly.html#a-task-that-saves-itself",
+    "my library writes fort.7": "kernels/existing-code.html",
     "link BLAS": "cluster/resources.html#blas-and-openmp",
     "what happens when a rank dies": "cluster/failures.html",  # its first table, and a section
 }

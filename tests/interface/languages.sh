@@ -1,5 +1,5 @@
 #!/bin/sh
-# Kernels in C++, and the recipes of docs/kernels/languages.md.
+# Kernels in C++, and the recipes of docs/kernels/languages.md and existing-code.md.
 # shellcheck source=/dev/null disable=SC2154
 . "${srcdir:-.}/tests/cluster/lib.sh"
 . "$srcdir/tests/interface/compile.sh"
@@ -41,4 +41,5 @@ says 'an unknown language' 2 "must be c or c\+\+, not 'go'" "$trireme" new --lan
 says 'no language' 2 'language takes c\|c\+\+' "$trireme" new other --language
 says 'a keyword of C++ as a name' 2 'cannot name a kernel' "$trireme" new --language c++ class
 page kernels/languages.md
+page kernels/existing-code.md
 finish
