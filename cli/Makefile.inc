@@ -1,6 +1,6 @@
-# cli/: the command. All but main.c is in the library, for programs that are jobs.
+# cli/: the command. All but main.c and load_hook.c is in the library, for programs that are jobs.
 bin_PROGRAMS += trireme
-trireme_SOURCES = cli/main.c
+trireme_SOURCES = cli/main.c cli/load_hook.c
 # The program finds the library from its own place: in the build directory, and in an installed tree that was
 # moved. If it named libtrireme.la, libtool would write the absolute path of the library into it.
 trireme_LDADD = .libs/libtrireme.so

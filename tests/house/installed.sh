@@ -84,6 +84,7 @@ ok "links in what is installed lead somewhere" links
     grep '^extern TRM_API const trm_fold' "$top/compat/trireme1.h" | grep -o 'trm_fold_[a-z0-9_]*'
     echo main             # of a program that only declares a job
     echo trm_command_main # of the `trireme` program, in no header for users
+    echo trm_private_objects_loaded # likewise
     grep -oh 'trm_private_[a-z_]*' "$top/jobs/trireme_private.h"
 } | sort -u >"$work/declared"
 nm -D --defined-only "$library" | awk '$2 != "A" { sub(/@.*/, "", $3); print $3 }' | sort >"$work/shown"

@@ -6,6 +6,7 @@
 #include "jobs/model/params.h"
 #include "workers/task/kernel_jobs.h"
 #include "workers/task/kernel_note.h"
+#include "workers/task/loading/kernel_loader.h"
 
 #include <dlfcn.h>
 #include <elf.h>
@@ -66,7 +67,7 @@ static trm_status load(trm_kernel *self, trm_kernel_note *note, const char *path
     trm_declared_begin();
     status = trm_kernel_note_check(note, err);
     if (status == TRM_OK)
-        self->handle = dlopen(here, RTLD_NOW | RTLD_LOCAL);
+        self->handle = trm_kernel_loader_open(self->shadowed_names, here);
     if (self->handle) {
         status = declare_exported(self->handle, err);
     } else if (status == TRM_OK) {
@@ -159,6 +160,6 @@ void trm_kernel_close(trm_kernel *self)
     free(self->configured);
     free(self->jobs);
     if (self->handle)
-        dlclose(self->handle);
+        trm_kernel_loader_close(self->handle);
     *self = (trm_kernel){0};
 }

@@ -5,6 +5,7 @@
 #include "jobs/model/declared.h"
 #include "jobs/model/metadata.h"
 #include "jobs/model/params.h"
+#include "workers/task/loading/kernel_loader.h"
 
 typedef struct trm_kernel {
     void *handle;         /* NULL for a program's own jobs */
@@ -14,13 +15,14 @@ typedef struct trm_kernel {
     trm_declared declared;
     trm_params params;     /* as they were given */
     trm_metadata metadata; /* params_hash included */
+    char shadowed_names[TRM_SHADOWED_TEXT_BYTES];
 } trm_kernel;
 
 /* Loads spec->kernel_path, or uses this program's own declarations; checks the jobs and sets their
  * parameters. Returns TRM_EJOB, with a message that names the file, if the file is missing, unreadable or not
  * a shared object, fails to load (with the loader's message), declares no job or an invalid one, or was
  * compiled for a newer Trireme. Returns TRM_EUSAGE for a bad -p. The loader runs the object's
- * constructors, which are user code. */
+ * constructors, which are user code. Names resolve as in a plain program (loading/kernel_loader.h). */
 trm_status trm_kernel_open(trm_kernel *self, const trm_spec *spec, trm_err *err);
 /* Like trm_kernel_open, for executors, which may start at any time during the job and must all run the same
  * code. The first one saves a copy of the kernel in the rank's private directory `dir`.

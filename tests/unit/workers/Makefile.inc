@@ -10,6 +10,7 @@ workers_tests += tests/unit/workers/test_folds
 workers_tests += tests/unit/workers/test_pair_buffer
 workers_tests += tests/unit/workers/test_kernel
 tests_unit_workers_test_kernel_LDFLAGS = $(kernel_host_ldflags) -Wl,--wrap=trm_declared_begin
+workers_tests += tests/unit/workers/test_loaded_object
 workers_tests += tests/unit/workers/test_key_order
 workers_tests += tests/unit/workers/test_program
 workers_tests += tests/unit/workers/test_pool

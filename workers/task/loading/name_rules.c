@@ -1,0 +1,195 @@
+/* See name_rules.h. */
+#include "workers/task/loading/name_rules.h"
+
+#include <assert.h>
+#include <stdio.h>
+#include <string.h>
+
+#define WRAPPER_NAME_BYTES 128u
+
+/* One reference, and the definitions that compete for it. */
+typedef struct clash {
+    const trm_name_scopes *scopes;
+    trm_reference reference;
+    trm_symbol_name name;
+    trm_definition given, wanted; /* by the loader; by the rules */
+} clash;
+
+static unsigned type_of(trm_definition definition)
+{
+    return ELF64_ST_TYPE(definition.symbol->st_info);
+}
+
+static bool is_variable(trm_definition definition)
+{
+    unsigned type = type_of(definition);
+    return type == STT_OBJECT || type == STT_COMMON || type == STT_TLS;
+}
+
+static trm_definition find_among(const trm_object_list *list, trm_object_owner owner,
+                                 const trm_symbol_name *name)
+{
+    trm_definition found = {0};
+    size_t end = list->count;
+    if (owner == TRM_OWNER_HOST)
+        end = list->hosts;
+    for (size_t i = 0; i < end && !found.object; i++)
+        if (list->at[i].owner == owner)
+            found = trm_object_find(&list->at[i].object, name);
+    return found;
+}
+
+static void keep(trm_shadowed_names *shadowed, const char *name)
+{
+    for (unsigned i = 0; i < shadowed->count; i++)
+        if (strncmp(shadowed->name[i], name, TRM_SHADOWED_NAME_BYTES - 1) == 0)
+            return;
+    if (shadowed->count == TRM_SHADOWED_NAMES_MAX)
+        shadowed->has_more = true;
+    else
+        snprintf(shadowed->name[shadowed->count++], TRM_SHADOWED_NAME_BYTES, "%s", name);
+}
+
+/* The loader keeps one definition of such a name for the whole process, whatever the order. */
+static bool is_unique(trm_definition definition)
+{
+    return definition.object && ELF64_ST_BIND(definition.symbol->st_info) == STB_GNU_UNIQUE;
+}
+
+static void move(trm_shadowed_names *shadowed, const clash *self)
+{
+    if (self->given.symbol == self->wanted.symbol || is_unique(self->given) || is_unique(self->wanted))
+        return;
+    if (!trm_reference_move(&self->reference, self->given, self->wanted))
+        keep(shadowed, self->name.text);
+}
+
+/* ---- A host and the user define the same name ---- */
+
+/* A sanitizer only passes the call on: in a plain program to the user's function, but here to libc's. */
+static bool is_sanitizer_wrapper(const clash *self)
+{
+    char wrapper[WRAPPER_NAME_BYTES];
+    snprintf(wrapper, sizeof wrapper, "__interceptor_%s", self->name.text);
+    return trm_object_defines(self->given.object, wrapper);
+}
+
+/* A library of the kernel loses to a preloaded one in a plain program too. */
+static bool is_preloaded_first(const clash *self)
+{
+    const trm_object_list *list = self->scopes->list;
+    bool is_preloaded = self->given.object < &list->at[list->preloads].object;
+    bool wants_kernel = self->wanted.object == &self->scopes->kernel->at[0]->object;
+    return is_preloaded && !wants_kernel && !is_sanitizer_wrapper(self);
+}
+
+/* libc has long been allocating with the host's malloc, and memory passes between it and the kernel. An
+ * allocator may also bring its own strdup or mmap, so all of its names count. */
+static bool is_of_allocator(const clash *self)
+{
+    trm_symbol_name name = trm_symbol_name_of("malloc");
+    trm_definition allocate = trm_object_find(self->wanted.object, &name);
+    return allocate.object && !is_variable(allocate);
+}
+
+/* In a plain program, a host that the kernel links would use the kernel's variable: getopt its `optind`, and
+ * MPI its COMMON blocks. Here they can only meet in the host's. */
+static bool is_shared_variable(const clash *self)
+{
+    const trm_scope *kernel = self->scopes->kernel;
+    if (!is_variable(self->given) || !is_variable(self->wanted))
+        return false;
+    if (strcmp(self->name.text, "environ") == 0) /* libc refers to it by another name */
+        return true;
+    for (size_t i = 0; i < kernel->count; i++)
+        if (kernel->at[i]->owner == TRM_OWNER_HOST &&
+            trm_object_refers_to(&kernel->at[i]->object, self->name.text))
+            return true;
+    return false;
+}
+
+/* Whether the kernel would start with the same bytes in either variable. Open MPI declares its COMMON blocks
+ * smaller in C than in Fortran, and uses only their addresses. */
+static bool starts_equal(const clash *self)
+{
+    const Elf64_Sym *given = self->given.symbol, *wanted = self->wanted.symbol;
+    if (strncmp(self->name.text, "mpi_fortran_", strlen("mpi_fortran_")) == 0)
+        return true;
+    if (type_of(self->given) == STT_TLS || type_of(self->wanted) == STT_TLS ||
+        wanted->st_size > given->st_size)
+        return false;
+    return memcmp((const void *)(self->given.object->base + given->st_value),
+                  (const void *)(self->wanted.object->base + wanted->st_value), wanted->st_size) == 0;
+}
+
+static void correct_against_host(trm_shadowed_names *shadowed, clash *self)
+{
+    self->wanted = trm_scope_find(self->scopes->kernel, &self->name);
+    if (!self->wanted.object)
+        self->wanted = trm_scope_find(self->scopes->own, &self->name);
+    if (trm_definition_owner(self->wanted) != TRM_OWNER_USER || is_preloaded_first(self))
+        return;
+    if (strncmp(self->name.text, "trm_", strlen("trm_")) == 0) /* a copy of the interface would not work */
+        return;
+    bool is_called = self->reference.is_call && ELF64_ST_TYPE(self->reference.symbol->st_info) != STT_TLS;
+    if (is_called && is_variable(self->wanted)) /* a library calls time(), and the kernel has `double time` */
+        return;
+    if (is_of_allocator(self))
+        keep(shadowed, self->name.text);
+    else if (!is_shared_variable(self))
+        move(shadowed, self);
+    else if (!starts_equal(self))
+        keep(shadowed, self->name.text);
+}
+
+/* ---- Names that no host defines, once the kernel is global ---- */
+
+/* A plain program exports only the names that its libraries have too, so a plugin keeps its own `solve`. */
+static void correct_plugin(trm_shadowed_names *shadowed, clash *self)
+{
+    const trm_scope *kernel = self->scopes->kernel;
+    const trm_scope libraries = {kernel->at + 1, kernel->count - 1};
+    self->given = trm_object_find(&kernel->at[0]->object, &self->name);
+    if (!self->given.object || trm_scope_find(&libraries, &self->name).object)
+        return;
+    self->wanted = trm_scope_find(self->scopes->own, &self->name);
+    if (self->wanted.object)
+        move(shadowed, self);
+}
+
+static void correct_module(trm_shadowed_names *shadowed, clash *self)
+{
+    self->given = find_among(self->scopes->list, TRM_OWNER_USER, &self->name);
+    if (!self->given.object || find_among(self->scopes->list, TRM_OWNER_HOST, &self->name).object)
+        return;
+    self->wanted = trm_scope_find(self->scopes->own, &self->name);
+    bool is_optional = ELF64_ST_BIND(self->reference.symbol->st_info) == STB_WEAK;
+    if (self->wanted.object || is_optional)
+        move(shadowed, self);
+}
+
+static void correct_user(trm_shadowed_names *shadowed, clash *self)
+{
+    self->given = find_among(self->scopes->list, TRM_OWNER_HOST, &self->name);
+    if (self->given.object)
+        correct_against_host(shadowed, self);
+    else if (self->scopes->own != self->scopes->kernel)
+        correct_plugin(shadowed, self);
+}
+
+void trm_names_correct(trm_shadowed_names *shadowed, const trm_listed_object *object, const trm_name_scopes *scopes)
+{
+    assert(object->owner == TRM_OWNER_USER || object->owner == TRM_OWNER_MODULE);
+    assert(scopes->kernel->count > 0);
+    bool is_bound = scopes->own == scopes->kernel; /* with RTLD_NOW, so no call waits to be looked up */
+    trm_reference reference;
+    for (size_t cursor = 0; trm_object_next_reference(&object->object, &reference, &cursor);) {
+        if (is_bound && trm_reference_is_internal(&reference))
+            continue;
+        clash one = {.scopes = scopes, .reference = reference, .name = trm_reference_name(&reference)};
+        if (object->owner == TRM_OWNER_USER)
+            correct_user(shadowed, &one);
+        else
+            correct_module(shadowed, &one);
+    }
+}
