@@ -70,6 +70,7 @@ static trm_status submit(trm_preparation *self, trm_err *err)
         return trm_err_set(err, TRM_EUSAGE,
                            "the job has %u outputs, which need a directory: give -o DIR, without --single",
                            registry->metadata.outputs_count);
+    trm_metadata_advise(&registry->metadata);
     uint32_t executors = registry->executors < UINT32_MAX ? (uint32_t)registry->executors : UINT32_MAX;
     trm_capacity capacity = {.ranks = registry->ranks,
                              .executors = executors,

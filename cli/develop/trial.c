@@ -118,6 +118,7 @@ static trm_status prepare(trial *self, trm_err *err)
         status = trm_kernel_open(&self->kernel, &self->spec, err);
     if (status != TRM_OK)
         return status;
+    trm_metadata_advise(&self->kernel.metadata);
     for (uint32_t i = 0; i < self->kernel.metadata.jobs_count; i++) {
         trm_shaped_job *job = &self->kernel.jobs[i];
         self->jobs[i] = *job->job;

@@ -1,5 +1,6 @@
 #include "jobs/model/metadata.h"
 #include "runtime/base/crc32c.h"
+#include "runtime/base/diag.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -507,10 +508,19 @@ void trm_metadata_encode(const trm_metadata *self, trm_writer *out)
     trm_put_u64(out, self->typed_fields_hash);
     trm_put_u32(out, self->traits);
     trm_put_varint(out, self->has_user_code);
+    trm_put_string(out, self->shadowed_names);
     for (uint32_t i = 0; i < self->sources_count; i++)
         trm_put_string(out, self->source[i].named_fields);
     for (uint32_t i = 0; i < self->sources_count && trm_metadata_cuts_by_records(self); i++)
         encode_cut(&self->source[i].cut, out);
+}
+
+void trm_metadata_advise(const trm_metadata *self)
+{
+    if (self->shadowed_names[0])
+        trm_warn("the kernel or a library of it defines %s, but gets the definition that Trireme already "
+                 "uses; if that matters, rename yours, or name an allocator in LD_PRELOAD",
+                 self->shadowed_names);
 }
 
 uint32_t trm_metadata_checksum(const trm_metadata *self)
@@ -598,6 +608,7 @@ void trm_metadata_decode(trm_metadata *self, trm_reader *in)
     self->typed_fields_hash = trm_get_u64(in);
     self->traits = trm_get_u32(in);
     self->has_user_code = trm_get_varint_max(in, 1);
+    trm_get_string(in, self->shadowed_names, sizeof self->shadowed_names);
     for (uint32_t i = 0; i < self->sources_count; i++)
         trm_get_string(in, self->source[i].named_fields, TRM_NAMED_FIELDS_BYTES);
     for (uint32_t i = 0; i < self->sources_count && trm_metadata_cuts_by_records(self); i++)

@@ -12,6 +12,7 @@
 #define TRM_TOTAL_NAME_BYTES 48u
 #define TRM_INPUT_NAME_BYTES 64u
 #define TRM_OUTPUT_NAME_BYTES 64u
+#define TRM_SHADOWED_TEXT_BYTES 160u
 #define TRM_FORM_BYTES_MAX (1u << 30) /* limit of a source's .bytes */
 #define TRM_FORM_LINES_MAX (1u << 20) /* limit of a source's .lines */
 
@@ -112,6 +113,8 @@ typedef struct trm_metadata {
     /* CRC-32C of the shared object or program, or a bundled kernel's revision (kernel_identity.h); 0: unknown
      */
     uint32_t kernel_crc;
+    /* Names of the kernel that stay with another definition, as a list for a message. Hosts may differ. */
+    char shadowed_names[TRM_SHADOWED_TEXT_BYTES];
 } trm_metadata;
 
 /* Returns the number that the command or the program asks for; 0: neither does. */
@@ -141,6 +144,9 @@ static inline bool trm_metadata_cuts_by_records(const trm_metadata *self)
 trm_status trm_metadata_add(trm_metadata *self, const trm_job *job, const trm_shape *shape, trm_err *err);
 /* Checks that `job` was compiled for this library. Call it before reading any other field. */
 trm_status trm_job_check_version(const trm_job *job, trm_err *err);
+
+/* Prints one line of advice if there are shadowed names. */
+void trm_metadata_advise(const trm_metadata *self);
 
 bool trm_record_form_valid(const trm_record_form *self);
 void trm_record_form_encode(const trm_record_form *self, trm_writer *out);

@@ -67,7 +67,7 @@ static trm_status load(trm_kernel *self, trm_kernel_note *note, const char *path
     trm_declared_begin();
     status = trm_kernel_note_check(note, err);
     if (status == TRM_OK)
-        self->handle = trm_kernel_loader_open(self->shadowed_names, here);
+        self->handle = trm_kernel_loader_open(self->metadata.shadowed_names, here);
     if (self->handle) {
         status = declare_exported(self->handle, err);
     } else if (status == TRM_OK) {

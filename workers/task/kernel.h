@@ -5,7 +5,6 @@
 #include "jobs/model/declared.h"
 #include "jobs/model/metadata.h"
 #include "jobs/model/params.h"
-#include "workers/task/loading/kernel_loader.h"
 
 typedef struct trm_kernel {
     void *handle;         /* NULL for a program's own jobs */
@@ -15,7 +14,6 @@ typedef struct trm_kernel {
     trm_declared declared;
     trm_params params;     /* as they were given */
     trm_metadata metadata; /* params_hash included */
-    char shadowed_names[TRM_SHADOWED_TEXT_BYTES];
 } trm_kernel;
 
 /* Loads spec->kernel_path, or uses this program's own declarations; checks the jobs and sets their

@@ -15,9 +15,8 @@
 #ifndef TRM_WORKERS_TASK_LOADING_KERNEL_LOADER_H
 #define TRM_WORKERS_TASK_LOADING_KERNEL_LOADER_H
 
+#include "jobs/model/metadata.h"
 #include "jobs/trireme.h"
-
-#define TRM_SHADOWED_TEXT_BYTES 160u
 
 /* Returns a handle as dlopen does, or NULL with the reason in dlerror. `path` must have a slash. Lists in
  * `shadowed`, for a message, the user's names that stay with another definition; "" if there is none. No other
