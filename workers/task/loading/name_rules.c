@@ -67,11 +67,21 @@ static void move(trm_shadowed_names *shadowed, const clash *self)
 /* ---- A host and the user define the same name ---- */
 
 /* A sanitizer only passes the call on: in a plain program to the user's function, but here to libc's. */
-static bool is_sanitizer_wrapper(const clash *self)
+static bool is_sanitizer_wrapper(trm_definition definition, const char *name)
 {
-    char wrapper[WRAPPER_NAME_BYTES];
-    snprintf(wrapper, sizeof wrapper, "__interceptor_%s", self->name.text);
-    return trm_object_defines(self->given.object, wrapper);
+    char wrapper[WRAPPER_NAME_BYTES] = "__interceptor_";
+    strncat(wrapper, name, sizeof wrapper - strlen(wrapper) - 1);
+    return trm_object_defines(definition.object, wrapper);
+}
+
+static trm_definition find_behind_sanitizer(const trm_scope *scope, const trm_symbol_name *name)
+{
+    for (size_t i = 0; i < scope->count; i++) {
+        trm_definition found = trm_object_find(&scope->at[i]->object, name);
+        if (found.object && !is_sanitizer_wrapper(found, name->text))
+            return found;
+    }
+    return (trm_definition){0};
 }
 
 /* A library of the kernel loses to a preloaded one in a plain program too. */
@@ -80,7 +90,7 @@ static bool is_preloaded_first(const clash *self)
     const trm_object_list *list = self->scopes->list;
     bool is_preloaded = self->given.object < &list->at[list->preloads].object;
     bool wants_kernel = self->wanted.object == &self->scopes->kernel->at[0]->object;
-    return is_preloaded && !wants_kernel && !is_sanitizer_wrapper(self);
+    return is_preloaded && !wants_kernel && !is_sanitizer_wrapper(self->given, self->name.text);
 }
 
 /* libc has long been allocating with the host's malloc, and memory passes between it and the kernel. An
@@ -124,9 +134,9 @@ static bool starts_equal(const clash *self)
 
 static void correct_against_host(trm_shadowed_names *shadowed, clash *self)
 {
-    self->wanted = trm_scope_find(self->scopes->kernel, &self->name);
+    self->wanted = find_behind_sanitizer(self->scopes->kernel, &self->name);
     if (!self->wanted.object)
-        self->wanted = trm_scope_find(self->scopes->own, &self->name);
+        self->wanted = find_behind_sanitizer(self->scopes->own, &self->name);
     if (trm_definition_owner(self->wanted) != TRM_OWNER_USER || is_preloaded_first(self))
         return;
     if (strncmp(self->name.text, "trm_", strlen("trm_")) == 0) /* a copy of the interface would not work */
