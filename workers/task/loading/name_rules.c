@@ -26,6 +26,16 @@ static bool is_variable(trm_definition definition)
     return type == STT_OBJECT || type == STT_COMMON || type == STT_TLS;
 }
 
+static bool is_weak(const Elf64_Sym *symbol)
+{
+    return ELF64_ST_BIND(symbol->st_info) == STB_WEAK;
+}
+
+static bool has_prefix(const clash *self, const char *prefix)
+{
+    return strncmp(self->name.text, prefix, strlen(prefix)) == 0;
+}
+
 static trm_definition find_among(const trm_object_list *list, trm_object_owner owner,
                                  const trm_symbol_name *name)
 {
@@ -118,12 +128,26 @@ static bool is_shared_variable(const clash *self)
     return false;
 }
 
+/* A preloaded library or MPI may have made libstdc++ a host. What its operator new allocates, the kernel
+ * deletes. */
+static bool is_of_shared_cxx_library(const clash *self)
+{
+    const trm_scope *kernel = self->scopes->kernel;
+    if (!has_prefix(self, "_Z"))
+        return false;
+    for (size_t i = 0; i < kernel->count; i++)
+        if (kernel->at[i]->owner == TRM_OWNER_HOST &&
+            trm_object_find(&kernel->at[i]->object, &self->name).object)
+            return true;
+    return false;
+}
+
 /* Whether the kernel would start with the same bytes in either variable. Open MPI declares its COMMON blocks
  * smaller in C than in Fortran, and uses only their addresses. */
 static bool starts_equal(const clash *self)
 {
     const Elf64_Sym *given = self->given.symbol, *wanted = self->wanted.symbol;
-    if (strncmp(self->name.text, "mpi_fortran_", strlen("mpi_fortran_")) == 0)
+    if (has_prefix(self, "mpi_fortran_"))
         return true;
     if (type_of(self->given) == STT_TLS || type_of(self->wanted) == STT_TLS ||
         wanted->st_size > given->st_size)
@@ -132,23 +156,35 @@ static bool starts_equal(const clash *self)
                   (const void *)(self->wanted.object->base + wanted->st_value), wanted->st_size) == 0;
 }
 
+typedef enum verdict { LEAVE, LEAVE_WITH_ADVICE, MOVE } verdict;
+
+static verdict judge(const clash *self)
+{
+    if (trm_definition_owner(self->wanted) != TRM_OWNER_USER || is_preloaded_first(self))
+        return LEAVE;
+    if (has_prefix(self, "trm_")) /* a copy of the interface would not work */
+        return LEAVE;
+    bool is_called = self->reference.is_call && ELF64_ST_TYPE(self->reference.symbol->st_info) != STT_TLS;
+    if (is_called && is_variable(self->wanted)) /* a library calls time(), and the kernel has `double time` */
+        return LEAVE;
+    if (is_of_shared_cxx_library(self)) /* a weak one is an instance of the same template */
+        return is_weak(self->wanted.symbol) ? LEAVE : LEAVE_WITH_ADVICE;
+    if (is_of_allocator(self))
+        return LEAVE_WITH_ADVICE;
+    if (is_shared_variable(self))
+        return starts_equal(self) ? LEAVE : LEAVE_WITH_ADVICE;
+    return MOVE;
+}
+
 static void correct_against_host(trm_shadowed_names *shadowed, clash *self)
 {
     self->wanted = find_behind_sanitizer(self->scopes->kernel, &self->name);
     if (!self->wanted.object)
         self->wanted = find_behind_sanitizer(self->scopes->own, &self->name);
-    if (trm_definition_owner(self->wanted) != TRM_OWNER_USER || is_preloaded_first(self))
-        return;
-    if (strncmp(self->name.text, "trm_", strlen("trm_")) == 0) /* a copy of the interface would not work */
-        return;
-    bool is_called = self->reference.is_call && ELF64_ST_TYPE(self->reference.symbol->st_info) != STT_TLS;
-    if (is_called && is_variable(self->wanted)) /* a library calls time(), and the kernel has `double time` */
-        return;
-    if (is_of_allocator(self))
-        keep(shadowed, self->name.text);
-    else if (!is_shared_variable(self))
+    verdict found = judge(self);
+    if (found == MOVE)
         move(shadowed, self);
-    else if (!starts_equal(self))
+    if (found == LEAVE_WITH_ADVICE)
         keep(shadowed, self->name.text);
 }
 
@@ -173,8 +209,7 @@ static void correct_module(trm_shadowed_names *shadowed, clash *self)
     if (!self->given.object || find_among(self->scopes->list, TRM_OWNER_HOST, &self->name).object)
         return;
     self->wanted = trm_scope_find(self->scopes->own, &self->name);
-    bool is_optional = ELF64_ST_BIND(self->reference.symbol->st_info) == STB_WEAK;
-    if (self->wanted.object || is_optional)
+    if (self->wanted.object || is_weak(self->reference.symbol))
         move(shadowed, self);
 }
 

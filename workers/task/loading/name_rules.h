@@ -8,8 +8,8 @@
  *     a module                     the hosts; its own libraries. Never the user's
  *     a host                       is never changed
  *
- * Some of the user's names must stay with the hosts, because the hosts use them too: an allocator's, and
- * variables such as `optind`. */
+ * Some of the user's names must stay with the hosts, because the hosts use them too: an allocator's,
+ * variables such as `optind`, and those of a C++ library that is a host. */
 #ifndef TRM_WORKERS_TASK_LOADING_NAME_RULES_H
 #define TRM_WORKERS_TASK_LOADING_NAME_RULES_H
 
