@@ -80,6 +80,14 @@ case_they_are_with_any_options_of_the_linker() {
     done
 }
 
+case_a_pointer_far_into_an_array_is_too() {
+    code <<'END'
+char y0[1 << 26], *places[] = {y0 + (1 << 20), y0 + (1 << 22), y0 + (1 << 24), y0 + (1 << 26)};
+long compute(void) { return ((places[0] - y0) + (places[1] - y0) + (places[2] - y0) + (places[3] - y0)) >> 20; }
+END
+    all_give 85
+}
+
 case_they_are_without_start_up_code() {
     own_names
     $cc -w -fPIC -shared -nostartfiles -I"$srcdir/jobs" "$work/kernel.c" code.c -o k.so
@@ -433,6 +441,18 @@ END
     done
     prints 'is\t3\n' trireme run --strict ./k.so in -o -
     advises_once optind
+}
+
+case_a_plugin_and_MPI_have_one_common_block() {
+    mpi=$(ldd "$trireme" | awk '/libmpi.so.40/ { print $3 }')
+    [ -n "$mpi" ] || skip_case 'it is built with the other MPI'
+    library plugin -Wl,--no-as-needed "$mpi" -ldl <<'END'
+#include <dlfcn.h>
+int mpi_fortran_in_place_;
+long work(void) { return &mpi_fortran_in_place_ == dlsym(dlopen("libmpi.so.40", RTLD_NOW), "mpi_fortran_in_place_"); }
+END
+    opens_plugin RTLD_NOW
+    kernel_gives 1
 }
 
 case_an_environ_without_extern_is_still_that_of_libc() {

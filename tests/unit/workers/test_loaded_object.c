@@ -58,7 +58,7 @@ static void each_variable_is_found_where_the_loader_has_bound_it(void **state)
         all.at[all.count++] = &list.at[i];
     const trm_object *object = &libc()->object;
     trm_reference reference;
-    for (size_t cursor = 0; trm_object_next_reference(object, &reference, &cursor);) {
+    for (trm_reference_cursor cursor = {0}; trm_object_next_reference(object, &reference, &cursor);) {
         trm_symbol_name name = trm_reference_name(&reference);
         trm_definition found = trm_scope_find(&all, &name);
         if (ELF64_ST_TYPE(reference.symbol->st_info) != STT_OBJECT)

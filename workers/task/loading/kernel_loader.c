@@ -75,17 +75,20 @@ static void claim(const trm_scope *tree, trm_object_owner owner)
 
 /* ---- Corrections ---- */
 
-static void correct_tree(const trm_scope *tree, const trm_scope *kernel, trm_object_owner owner)
+/* Returns whether an object that was not checked before uses dlopen. */
+static bool correct_tree(const trm_scope *tree, const trm_scope *kernel, trm_object_owner owner)
 {
     const trm_name_scopes scopes = {.list = &state.list, .kernel = kernel, .own = tree};
+    bool uses_dlopen = false;
     claim(tree, owner);
     for (size_t i = 0; i < tree->count; i++) {
         trm_listed_object *object = tree->at[i];
         if (object->owner != owner || object->is_checked)
             continue;
-        trm_names_correct(&state.shadowed, object, &scopes);
+        uses_dlopen |= trm_names_correct(&state.shadowed, object, &scopes);
         object->is_checked = true;
     }
+    return uses_dlopen;
 }
 
 /* The loader lists an object that was opened before the libraries that came with it. */
@@ -109,14 +112,6 @@ static bool correct_opened(const trm_scope *kernel)
     return true;
 }
 
-static bool uses_dlopen(const trm_scope *kernel)
-{
-    for (size_t i = 0; i < kernel->count; i++)
-        if (kernel->at[i]->owner == TRM_OWNER_USER && trm_object_refers_to(&kernel->at[i]->object, "dlopen"))
-            return true;
-    return false;
-}
-
 /* For an object that dlopen has been called for, the loader only changes the scope and runs no constructor.
  * So this is safe inside that call, where a constructor may be about to open a plugin. */
 static void make_global(const trm_object *kernel)
@@ -129,10 +124,10 @@ static void make_global(const trm_object *kernel)
 static void correct_kernel(const trm_scope *kernel)
 {
     assert(state.phase == LOADING);
-    correct_tree(kernel, kernel, TRM_OWNER_USER);
+    bool uses_dlopen = correct_tree(kernel, kernel, TRM_OWNER_USER);
     state.kernel_path = kernel->at[0]->object.path;
     state.phase = IDLE;
-    if (!uses_dlopen(kernel))
+    if (!uses_dlopen)
         return;
     make_global(&kernel->at[0]->object);
     state.phase = WATCHING;
@@ -188,9 +183,12 @@ static void begin(const char *path)
         give_up();
         return;
     }
-    for (size_t i = 0; i < state.list.count; i++)
-        if (state.list.at[i].owner == TRM_OWNER_UNKNOWN)
-            state.list.at[i].owner = TRM_OWNER_MODULE;
+    for (size_t i = state.list.hosts; i < state.list.count; i++) {
+        trm_listed_object *earlier = &state.list.at[i];
+        earlier->is_checked = false; /* against this kernel */
+        if (earlier->owner == TRM_OWNER_UNKNOWN)
+            earlier->owner = TRM_OWNER_MODULE;
+    }
     state.phase = LOADING;
 }
 

@@ -86,6 +86,8 @@ bool trm_object_init(trm_object *self, const struct dl_phdr_info *info)
     self->gnu_hash = table(self, DT_GNU_HASH);
     self->sysv_hash = table(self, DT_HASH);
     self->versions = table(self, DT_VERSYM);
+    self->own_versions = table(self, DT_VERDEF);
+    self->needed_versions = table(self, DT_VERNEED);
     read_relocations(self);
     return true;
 }
@@ -119,10 +121,10 @@ static const char *version_name(const trm_object *self, unsigned index)
 {
     if (index < VERSION_OLDEST)
         return NULL;
-    for (const Elf64_Verdef *own = table(self, DT_VERDEF); own; own = after(own, own->vd_next))
+    for (const Elf64_Verdef *own = self->own_versions; own; own = after(own, own->vd_next))
         if ((own->vd_ndx & VERSION_INDEX) == index)
             return self->strings + ((const Elf64_Verdaux *)after(own, own->vd_aux))->vda_name;
-    for (const Elf64_Verneed *file = table(self, DT_VERNEED); file; file = after(file, file->vn_next))
+    for (const Elf64_Verneed *file = self->needed_versions; file; file = after(file, file->vn_next))
         for (const Elf64_Vernaux *one = after(file, file->vn_aux); one; one = after(one, one->vna_next))
             if ((one->vna_other & VERSION_INDEX) == index)
                 return self->strings + one->vna_name;
@@ -247,19 +249,40 @@ static uintptr_t address_of(trm_definition definition)
 
 /* ---- References ---- */
 
-bool trm_object_next_reference(const trm_object *self, trm_reference *out, size_t *cursor)
+/* The word without its addend. */
+static uintptr_t target_of(const trm_object *self, const Elf64_Rela *relocation)
 {
-    while (*cursor < self->relocations_count[DATA] + self->relocations_count[CALLS]) {
-        size_t at = (*cursor)++;
-        bool is_call = at >= self->relocations_count[DATA];
-        if (is_call)
-            at -= self->relocations_count[DATA];
-        const Elf64_Rela *relocation = &self->relocations[is_call][at];
+    uintptr_t word;
+    memcpy(&word, (const void *)(self->base + relocation->r_offset), sizeof word);
+    return word - (uintptr_t)relocation->r_addend;
+}
+
+static bool is_skipped(const trm_object *self, const Elf64_Rela *relocation,
+                       const trm_reference_cursor *cursor)
+{
+    if (ELF64_R_SYM(relocation->r_info) == STN_UNDEF)
+        return true;
+    if (cursor->skip_begin == cursor->skip_end)
+        return false;
+    uintptr_t target = target_of(self, relocation);
+    return target >= cursor->skip_begin && target < cursor->skip_end;
+}
+
+bool trm_object_next_reference(const trm_object *self, trm_reference *out, trm_reference_cursor *cursor)
+{
+    const size_t first_call = self->relocations_count[DATA],
+                 end = first_call + self->relocations_count[CALLS];
+    for (size_t at = cursor->next; at < end; at++) {
+        bool is_call = at >= first_call;
+        const Elf64_Rela *relocation = &self->relocations[is_call][at - is_call * first_call];
+        if (is_skipped(self, relocation, cursor))
+            continue;
         const Elf64_Sym *symbol = &self->symbols[ELF64_R_SYM(relocation->r_info)];
         if (ELF64_ST_BIND(symbol->st_info) == STB_LOCAL ||
             ELF64_ST_VISIBILITY(symbol->st_other) != STV_DEFAULT)
             continue;
         *out = (trm_reference){self, relocation, symbol, is_call};
+        cursor->next = at + 1;
         return true;
     }
     return false;
@@ -268,7 +291,7 @@ bool trm_object_next_reference(const trm_object *self, trm_reference *out, size_
 bool trm_object_refers_to(const trm_object *self, const char *name)
 {
     trm_reference reference;
-    for (size_t cursor = 0; trm_object_next_reference(self, &reference, &cursor);)
+    for (trm_reference_cursor cursor = {0}; trm_object_next_reference(self, &reference, &cursor);)
         if (strcmp(self->strings + reference.symbol->st_name, name) == 0)
             return true;
     return false;
@@ -285,18 +308,6 @@ trm_symbol_name trm_reference_name(const trm_reference *self)
     return name;
 }
 
-static uintptr_t place_of(const trm_reference *self)
-{
-    return self->object->base + self->relocation->r_offset;
-}
-
-static uintptr_t load(const trm_reference *self)
-{
-    uintptr_t word;
-    memcpy(&word, (const void *)place_of(self), sizeof word);
-    return word;
-}
-
 static uintptr_t page_of(uintptr_t address)
 {
     return address & ~((uintptr_t)getpagesize() - 1);
@@ -305,7 +316,7 @@ static uintptr_t page_of(uintptr_t address)
 static bool store(const trm_reference *self, uintptr_t word)
 {
     const trm_object *object = self->object;
-    uintptr_t place = place_of(self);
+    uintptr_t place = object->base + self->relocation->r_offset;
     bool is_data = false, is_sealed = false;
     assert(trm_object_contains(object, place));
     for (size_t i = 0; i < object->segments_count; i++) {
@@ -331,11 +342,6 @@ static bool store(const trm_reference *self, uintptr_t word)
 static bool is_thread_local(const Elf64_Sym *symbol)
 {
     return ELF64_ST_TYPE(symbol->st_info) == STT_TLS;
-}
-
-bool trm_reference_is_internal(const trm_reference *self)
-{
-    return !is_thread_local(self->symbol) && trm_object_contains(self->object, load(self));
 }
 
 #ifdef __x86_64__
@@ -367,7 +373,7 @@ bool trm_reference_move(const trm_reference *self, trm_definition from, trm_defi
         return move_thread_local(self, to);
     if (to.object && is_thread_local(to.symbol))
         return false;
-    if (!self->is_call && load(self) != address_of(from) + addend)
+    if (!self->is_call && target_of(self->object, self->relocation) != address_of(from))
         return true;
     return store(self, address_of(to) + addend);
 }

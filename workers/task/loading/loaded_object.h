@@ -22,6 +22,8 @@ typedef struct trm_object {
     const char *soname;                   /* or NULL */
     const uint32_t *gnu_hash, *sysv_hash; /* either may be NULL */
     const Elf64_Half *versions;           /* of the symbols, or NULL */
+    const Elf64_Verdef *own_versions;     /* or NULL */
+    const Elf64_Verneed *needed_versions; /* or NULL */
     const Elf64_Rela *relocations[2];     /* of data and of calls; those without a name may be left out */
     size_t relocations_count[2];
 } trm_object;
@@ -46,6 +48,13 @@ typedef struct trm_reference {
     bool is_call; /* the loader may fill it only at the first call */
 } trm_reference;
 
+/* Begins with `next` = 0. Passes over references that lead to an address from `skip_begin` to before
+ * `skip_end`. */
+typedef struct trm_reference_cursor {
+    size_t next;
+    uintptr_t skip_begin, skip_end;
+} trm_reference_cursor;
+
 struct dl_phdr_info;
 
 /* Returns false if the object has no symbols. */
@@ -53,8 +62,8 @@ bool trm_object_init(trm_object *self, const struct dl_phdr_info *info);
 bool trm_object_contains(const trm_object *self, uintptr_t address);
 /* Returns the name of the next library that the object needs, or NULL. Begin with *cursor = 0. */
 const char *trm_object_next_needed(const trm_object *self, size_t *cursor);
-/* Gets the next reference that another object could satisfy. Begin with *cursor = 0. */
-bool trm_object_next_reference(const trm_object *self, trm_reference *out, size_t *cursor);
+/* Gets the next reference that another object could satisfy. */
+bool trm_object_next_reference(const trm_object *self, trm_reference *out, trm_reference_cursor *cursor);
 bool trm_object_refers_to(const trm_object *self, const char *name);
 /* Returns the definition that the loader would accept from this object, with its rules for versions. */
 trm_definition trm_object_find(const trm_object *self, const trm_symbol_name *name);
@@ -64,8 +73,6 @@ bool trm_object_defines(const trm_object *self, const char *name);
 trm_symbol_name trm_symbol_name_of(const char *text);
 trm_symbol_name trm_reference_name(const trm_reference *self);
 
-/* Whether the word is known to point into the object that has it. */
-bool trm_reference_is_internal(const trm_reference *self);
 /* Makes the reference lead to `to` instead of `from`; to address 0 if `to` is none. Leaves a word alone that
  * holds something else, so a repeated call does no harm. Returns false if the word cannot be written, or if
  * this kind of reference cannot be changed. No other thread may be using the object. */

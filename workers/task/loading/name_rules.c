@@ -4,8 +4,10 @@
 #include <assert.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/auxv.h>
 
 #define WRAPPER_NAME_BYTES 128u
+#define VDSO_BYTES_MAX (256u << 10)
 
 /* One reference, and the definitions that compete for it. */
 typedef struct clash {
@@ -84,11 +86,14 @@ static bool is_sanitizer_wrapper(trm_definition definition, const char *name)
     return trm_object_defines(definition.object, wrapper);
 }
 
-static trm_definition find_behind_sanitizer(const trm_scope *scope, const trm_symbol_name *name)
+static trm_definition find_behind_sanitizer(const trm_scope *scope, const clash *self)
 {
+    const trm_object_list *list = self->scopes->list;
+    const trm_symbol_name *name = &self->name;
     for (size_t i = 0; i < scope->count; i++) {
         trm_definition found = trm_object_find(&scope->at[i]->object, name);
-        if (found.object && !is_sanitizer_wrapper(found, name->text))
+        bool may_wrap = (size_t)(scope->at[i] - list->at) < list->preloads;
+        if (found.object && !(may_wrap && is_sanitizer_wrapper(found, name->text)))
             return found;
     }
     return (trm_definition){0};
@@ -112,18 +117,22 @@ static bool is_of_allocator(const clash *self)
     return allocate.object && !is_variable(allocate);
 }
 
+static bool is_linked(const clash *self, const trm_listed_object *host)
+{
+    return trm_scope_has(self->scopes->kernel, host) || trm_scope_has(self->scopes->own, host);
+}
+
 /* In a plain program, a host that the kernel links would use the kernel's variable: getopt its `optind`, and
  * MPI its COMMON blocks. Here they can only meet in the host's. */
 static bool is_shared_variable(const clash *self)
 {
-    const trm_scope *kernel = self->scopes->kernel;
+    const trm_object_list *list = self->scopes->list;
     if (!is_variable(self->given) || !is_variable(self->wanted))
         return false;
     if (strcmp(self->name.text, "environ") == 0) /* libc refers to it by another name */
         return true;
-    for (size_t i = 0; i < kernel->count; i++)
-        if (kernel->at[i]->owner == TRM_OWNER_HOST &&
-            trm_object_refers_to(&kernel->at[i]->object, self->name.text))
+    for (size_t i = 0; i < list->hosts; i++)
+        if (is_linked(self, &list->at[i]) && trm_object_refers_to(&list->at[i].object, self->name.text))
             return true;
     return false;
 }
@@ -132,12 +141,11 @@ static bool is_shared_variable(const clash *self)
  * deletes. */
 static bool is_of_shared_cxx_library(const clash *self)
 {
-    const trm_scope *kernel = self->scopes->kernel;
+    const trm_object_list *list = self->scopes->list;
     if (!has_prefix(self, "_Z"))
         return false;
-    for (size_t i = 0; i < kernel->count; i++)
-        if (kernel->at[i]->owner == TRM_OWNER_HOST &&
-            trm_object_find(&kernel->at[i]->object, &self->name).object)
+    for (size_t i = 0; i < list->hosts; i++)
+        if (is_linked(self, &list->at[i]) && trm_object_find(&list->at[i].object, &self->name).object)
             return true;
     return false;
 }
@@ -167,20 +175,23 @@ static verdict judge(const clash *self)
     bool is_called = self->reference.is_call && ELF64_ST_TYPE(self->reference.symbol->st_info) != STT_TLS;
     if (is_called && is_variable(self->wanted)) /* a library calls time(), and the kernel has `double time` */
         return LEAVE;
-    if (is_of_shared_cxx_library(self)) /* a weak one is an instance of the same template */
-        return is_weak(self->wanted.symbol) ? LEAVE : LEAVE_WITH_ADVICE;
-    if (is_of_allocator(self))
+    bool is_shared_cxx = is_of_shared_cxx_library(self);
+    if (is_shared_cxx && is_weak(self->wanted.symbol)) /* an instance of the same template */
+        return LEAVE;
+    if (is_shared_cxx || is_of_allocator(self))
         return LEAVE_WITH_ADVICE;
-    if (is_shared_variable(self))
-        return starts_equal(self) ? LEAVE : LEAVE_WITH_ADVICE;
-    return MOVE;
+    if (!is_shared_variable(self))
+        return MOVE;
+    if (starts_equal(self))
+        return LEAVE;
+    return LEAVE_WITH_ADVICE;
 }
 
+/* `wanted` is the definition in the kernel's tree, if there is one. */
 static void correct_against_host(trm_shadowed_names *shadowed, clash *self)
 {
-    self->wanted = find_behind_sanitizer(self->scopes->kernel, &self->name);
     if (!self->wanted.object)
-        self->wanted = find_behind_sanitizer(self->scopes->own, &self->name);
+        self->wanted = find_behind_sanitizer(self->scopes->own, self);
     verdict found = judge(self);
     if (found == MOVE)
         move(shadowed, self);
@@ -215,6 +226,9 @@ static void correct_module(trm_shadowed_names *shadowed, clash *self)
 
 static void correct_user(trm_shadowed_names *shadowed, clash *self)
 {
+    self->wanted = find_behind_sanitizer(self->scopes->kernel, self);
+    if (trm_definition_owner(self->wanted) == TRM_OWNER_HOST) /* by far the most */
+        return;
     self->given = find_among(self->scopes->list, TRM_OWNER_HOST, &self->name);
     if (self->given.object)
         correct_against_host(shadowed, self);
@@ -222,19 +236,48 @@ static void correct_user(trm_shadowed_names *shadowed, clash *self)
         correct_plugin(shadowed, self);
 }
 
-void trm_names_correct(trm_shadowed_names *shadowed, const trm_listed_object *object, const trm_name_scopes *scopes)
+static void narrow(trm_reference_cursor *cursor, const trm_object *object, uintptr_t begin, uintptr_t end)
+{
+    if (begin < object->begin && end > cursor->skip_begin)
+        cursor->skip_begin = end;
+    if (begin > object->begin && begin < cursor->skip_end)
+        cursor->skip_end = begin;
+}
+
+/* The kernel's tree is bound at once, so each reference shows where it leads. Only those to a host matter,
+ * and most lead to the stretch between two hosts that the object itself lies in. */
+static trm_reference_cursor skip_those_between_hosts(const trm_object_list *list, const trm_object *object)
+{
+    trm_reference_cursor cursor = {.skip_begin = 0, .skip_end = UINTPTR_MAX};
+    uintptr_t vdso = getauxval(AT_SYSINFO_EHDR); /* libc's `time` is there */
+    if (vdso)
+        narrow(&cursor, object, vdso, vdso + VDSO_BYTES_MAX);
+    for (size_t i = 0; i < list->hosts; i++)
+        narrow(&cursor, object, list->at[i].object.begin, list->at[i].object.end);
+    /* The words of a thread-local variable are no addresses, but just above or below 0. */
+    if (!cursor.skip_begin)
+        cursor.skip_begin = object->begin;
+    if (cursor.skip_end == UINTPTR_MAX)
+        cursor.skip_end = object->end;
+    return cursor;
+}
+
+bool trm_names_correct(trm_shadowed_names *shadowed, const trm_listed_object *object, const trm_name_scopes *scopes)
 {
     assert(object->owner == TRM_OWNER_USER || object->owner == TRM_OWNER_MODULE);
     assert(scopes->kernel->count > 0);
-    bool is_bound = scopes->own == scopes->kernel; /* with RTLD_NOW, so no call waits to be looked up */
+    trm_reference_cursor cursor = {0};
+    if (scopes->own == scopes->kernel)
+        cursor = skip_those_between_hosts(scopes->list, &object->object);
+    bool uses_dlopen = false;
     trm_reference reference;
-    for (size_t cursor = 0; trm_object_next_reference(&object->object, &reference, &cursor);) {
-        if (is_bound && trm_reference_is_internal(&reference))
-            continue;
+    while (trm_object_next_reference(&object->object, &reference, &cursor)) {
         clash one = {.scopes = scopes, .reference = reference, .name = trm_reference_name(&reference)};
+        uses_dlopen |= strcmp(one.name.text, "dlopen") == 0;
         if (object->owner == TRM_OWNER_USER)
             correct_user(shadowed, &one);
         else
             correct_module(shadowed, &one);
     }
+    return uses_dlopen;
 }

@@ -32,7 +32,7 @@ typedef struct trm_name_scopes {
 } trm_name_scopes;
 
 /* Corrects the references of `object`, which must be relocated and have an owner, and adds to `shadowed` those
- * that it must leave. Writes nothing if no name clashes. */
-void trm_names_correct(trm_shadowed_names *shadowed, const trm_listed_object *object, const trm_name_scopes *scopes);
+ * that it must leave. Writes nothing if no name clashes. Returns whether the object uses dlopen. */
+bool trm_names_correct(trm_shadowed_names *shadowed, const trm_listed_object *object, const trm_name_scopes *scopes);
 
 #endif
