@@ -8,6 +8,7 @@
 
 #include "workers/task/loading/kernel_loader.h"
 
+#include "jobs/model/kernel_identity.h"
 #include "runtime/base/diag.h"
 #include "workers/task/loading/name_rules.h"
 
@@ -127,7 +128,7 @@ static void correct_kernel(const trm_scope *kernel)
     bool uses_dlopen = correct_tree(kernel, kernel, TRM_OWNER_USER);
     state.kernel_path = kernel->at[0]->object.path;
     state.phase = IDLE;
-    if (!uses_dlopen)
+    if (!uses_dlopen || trm_object_defines(&kernel->at[0]->object, TRM_BUNDLED_SYMBOL))
         return;
     make_global(&kernel->at[0]->object);
     state.phase = WATCHING;

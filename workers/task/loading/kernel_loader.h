@@ -9,7 +9,7 @@
  *
  * If the kernel or one of its libraries uses dlopen, they become global, as those of a program are: Python's
  * modules need that. The same call then corrects each later load, and so keeps the user's names out of format
- * modules. Any other kernel stays local, and later loads cost nothing.
+ * modules. Any other kernel, and a bundled one, stays local, and later loads cost nothing.
  *
  * The state belongs to the process, and serves the kernel that was opened last. */
 #ifndef TRM_WORKERS_TASK_LOADING_KERNEL_LOADER_H

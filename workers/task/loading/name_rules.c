@@ -168,7 +168,9 @@ typedef enum verdict { LEAVE, LEAVE_WITH_ADVICE, MOVE } verdict;
 
 static verdict judge(const clash *self)
 {
-    if (trm_definition_owner(self->wanted) != TRM_OWNER_USER || is_preloaded_first(self))
+    if (!self->wanted.object || trm_definition_owner(self->wanted) == TRM_OWNER_HOST)
+        return LEAVE;
+    if (is_preloaded_first(self))
         return LEAVE;
     if (has_prefix(self, "trm_")) /* a copy of the interface would not work */
         return LEAVE;

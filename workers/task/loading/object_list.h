@@ -13,7 +13,7 @@
 typedef enum trm_object_owner {
     TRM_OWNER_UNKNOWN,
     TRM_OWNER_HOST,
-    TRM_OWNER_MODULE, /* Trireme has opened it: mostly a format module or one of its libraries */
+    TRM_OWNER_MODULE, /* Trireme has opened it: a format module, a plugin of hwloc, or their libraries */
     TRM_OWNER_USER    /* the kernel, its libraries, and what they have opened */
 } trm_object_owner;
 
