@@ -362,7 +362,8 @@ static trm_status compare_jobs(const trm_metadata *a, const trm_metadata *b)
 {
     trm_writer first = {0}, second = {0};
     trm_metadata like_b = *a;
-    memcpy(like_b.shadowed_names, b->shadowed_names, sizeof b->shadowed_names); /* they depend on the host's libraries */
+    memcpy(like_b.shadowed_names, b->shadowed_names,
+           sizeof b->shadowed_names); /* they depend on the host's libraries */
     trm_metadata_encode(&like_b, &first);
     trm_metadata_encode(b, &second);
     trm_status status = trm_writer_ok(&first) && trm_writer_ok(&second) ? TRM_OK : TRM_ENOMEM;

@@ -7,6 +7,7 @@
 #include "runtime/os/child.h"
 #include "runtime/os/process_memory.h"
 #include "runtime/os/shared_files.h"
+#include "workers/task/loading/kernel_loader.h"
 
 #include <dirent.h>
 #include <dlfcn.h>
@@ -86,10 +87,11 @@ static const trm_signature *format_of_input(const char *input)
 static bool kernel_needs_no_library(const char *path)
 {
     struct link_map *object;
+    char shadowed[TRM_SHADOWED_TEXT_BYTES];
     if (!trm_child_isolate())
         return false;
     dlopen("libm.so.6", RTLD_LAZY); /* part of the C library, of which there is only one */
-    void *handle = dlopen(path, RTLD_LAZY);
+    void *handle = trm_kernel_loader_open(shadowed, path);
     return handle && dlinfo(handle, RTLD_DI_LINKMAP, &object) == 0 && !object->l_next;
 }
 

@@ -19,8 +19,8 @@
 #include "jobs/trireme.h"
 
 /* Returns a handle as dlopen does, or NULL with the reason in dlerror. `path` must have a slash. Lists in
- * `shadowed`, for a message, the user's names that stay with another definition; "" if there is none. No other
- * thread may be loading. */
+ * `shadowed`, for a message, the user's names that stay with another definition; "" if there is none. No
+ * other thread may be loading. */
 void *trm_kernel_loader_open(char shadowed[TRM_SHADOWED_TEXT_BYTES], const char *path);
 void trm_kernel_loader_close(void *handle);
 

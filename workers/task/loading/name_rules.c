@@ -264,7 +264,8 @@ static trm_reference_cursor skip_those_between_hosts(const trm_object_list *list
     return cursor;
 }
 
-bool trm_names_correct(trm_shadowed_names *shadowed, const trm_listed_object *object, const trm_name_scopes *scopes)
+bool trm_names_correct(trm_shadowed_names *shadowed, const trm_listed_object *object,
+                       const trm_name_scopes *scopes)
 {
     assert(object->owner == TRM_OWNER_USER || object->owner == TRM_OWNER_MODULE);
     assert(scopes->kernel->count > 0);

@@ -31,8 +31,9 @@ typedef struct trm_name_scopes {
     const trm_scope *own;    /* the tree that the object was loaded with; `kernel` itself for that tree */
 } trm_name_scopes;
 
-/* Corrects the references of `object`, which must be relocated and have an owner, and adds to `shadowed` those
- * that it must leave. Writes nothing if no name clashes. Returns whether the object uses dlopen. */
-bool trm_names_correct(trm_shadowed_names *shadowed, const trm_listed_object *object, const trm_name_scopes *scopes);
+/* Corrects the references of `object`, which must be relocated and have an owner, and adds to `shadowed`
+ * those that it must leave. Writes nothing if no name clashes. Returns whether the object uses dlopen. */
+bool trm_names_correct(trm_shadowed_names *shadowed, const trm_listed_object *object,
+                       const trm_name_scopes *scopes);
 
 #endif
