@@ -1,13 +1,13 @@
 # shellcheck shell=sh disable=SC2034
 # The releases, oldest first. Sourced.
 # Each has its commit, the name of its files here and in tests/interface/releases, and its minor version.
-# The tree's own release cannot know its commit.
+# A release that is being prepared cannot know its commit, and leaves it empty.
 releases='1d356ee:1d356ee:1
 8e393cf:8e393cf:1
 9ba0ea7:9ba0ea7:2
 d8e72e4d:0.3.0:3
 1c363f1e:0.4.0:4
-:0.5.0:5'
+fc462d30:0.5.0:5'
 
 release_commits=$(echo "$releases" | cut -d : -f 1 | grep .)
 release_names=$(echo "$releases" | cut -d : -f 2)

@@ -36,6 +36,7 @@ class Trireme(AutotoolsPackage):
     else:
         git = f"file://{SOURCES}"
         version("main", branch="main", preferred=True)
+        version("0.5.0", commit="fc462d3095b2f12ab8dc62dab977f9af62118536")
         version("0.4.0", commit="1c363f1e0f6760f9ed48b5f22d2dbdb742ddeb23")
         version("0.3.0", commit="d8e72e4d9079ed604667c361448b349354618f3e")
         for tool in ("autoconf", "automake", "libtool", "m4"):
