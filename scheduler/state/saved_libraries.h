@@ -1,7 +1,5 @@
-/* STATE/kernel-libraries: the versions of the libraries (jobs/model/library_list.h) with which a job's first
- * work was done. A library is known by its base name, so it may move.
- *
- *   u32 magic "TRML" · u32 version · entries: u32 CRC-32C of the name · u32 its version · u32 CRC-32C
+/* STATE/kernel-libraries: the versions of the libraries with which a job's first work was done.
+ * jobs/model/library_list.h has the format.
  *
  * A job without libraries has no such file, nor has a state of release 0.3 or earlier.
  *
@@ -11,8 +9,6 @@
 #define TRM_SCHEDULER_STATE_SAVED_LIBRARIES_H
 
 #include "runtime/os/fs.h"
-
-#define TRM_SAVED_LIBRARIES_VERSION 1u
 
 /* For a job that is not finished. Writes the file durably, unless it is there and describes saved work. */
 trm_status trm_saved_libraries_save(const char *state_dir, const char *run_store, trm_fs *fs, trm_err *err);

@@ -8,8 +8,8 @@
 #include "workers/executor/shared_plan.h"
 #include "workers/runs/run_store.h"
 #include "workers/runs/timed_fs.h"
-#include "workers/task/kernel_libraries.h"
 #include "workers/task/kernel_jobs.h"
+#include "workers/task/version_watch.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -23,6 +23,7 @@ typedef struct executor_job {
     uint32_t plan_crc, split_points_crc; /* of the last successful setup */
     trm_shared_plan shared;              /* plan.tasks == 0: not loaded */
     trm_split_points split_points;
+    trm_version_watch *versions;
     bool is_always_capped;
 } executor_job;
 
@@ -64,8 +65,7 @@ static trm_status job_open(const trm_executor_place *place, void **out, trm_meta
         .board = place->board,
         .lists = place->lists,
     };
-    if (!self->env.is_bundled)
-        trm_kernel_libraries_list(self->kernel.handle, place->run_store);
+    self->versions = trm_version_watch_open(&self->kernel, place->spec, place->run_store);
     self->is_always_capped = trm_spec_limits_memory(place->spec) && !trm_memory_watch_applies(place->spec);
     *metadata = self->kernel.metadata;
     metadata->has_user_code = !self->env.is_bundled;
@@ -137,6 +137,7 @@ static trm_status job_setup(void *job, trm_pool_setup_msg *setup, trm_err *err)
         status = take_split_points(self, setup->split_points_crc, err);
     if (status != TRM_OK)
         return status;
+    trm_version_watch_join(self->versions);
     __atomic_store_n(&self->env.board->is_bundled, self->env.is_bundled, __ATOMIC_RELAXED);
     __atomic_store_n(&self->env.board->reads_formats, trm_plan_has_formats(self->env.plan), __ATOMIC_RELAXED);
     if (self->is_always_capped && !self->setup) /* the libraries and formats are known now */
@@ -176,14 +177,21 @@ static trm_status run_capped(trm_executor_env *env, const trm_order *order, trm_
     return TRM_EKERNEL;
 }
 
-static trm_status job_run(void *job, const trm_order *order, trm_report *report, trm_err *err)
+static trm_status run_task(executor_job *self, const trm_order *order, trm_report *report, trm_err *err)
 {
-    executor_job *self = job;
     if (order->is_capped)
         return run_capped(&self->env, order, report, err);
     trm_status status = trm_task_run(&self->env, order, report, err);
     if (status == TRM_EKERNEL && self->is_always_capped && self->env.board->kernel_errno == ENOMEM)
         name_memory_limit(&self->env, err);
+    return status;
+}
+
+static trm_status job_run(void *job, const trm_order *order, trm_report *report, trm_err *err)
+{
+    executor_job *self = job;
+    trm_status status = run_task(self, order, report, err);
+    trm_version_watch_report(self->versions, status, report);
     return status;
 }
 

@@ -7,19 +7,23 @@
 #include "runtime/base/crc32c.h"
 #include "runtime/base/diag.h"
 #include "runtime/os/file_calls.h"
+#include "runtime/os/shared_files.h"
+#include "workers/task/publish_once.h"
 
 #include <dlfcn.h>
-#include <errno.h>
+#include <fcntl.h>
 #include <link.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
 #include <unistd.h>
 
 typedef struct survey {
     const struct link_map *object[TRM_LIBRARIES_MAX];
     unsigned count;
     unsigned first_listed; /* those before it are Trireme's, and the user's code itself */
-    trm_writer list;
+    trm_writer *list;
 } survey;
 
 static const char *const system_directories[] = {"/lib/", "/lib64/", "/usr/lib/", "/usr/lib64/"};
@@ -142,40 +146,95 @@ static int describe(struct dl_phdr_info *object, size_t bytes, void *context)
             continue;
         trm_library library = {.version = version_of(object)};
         snprintf(library.path, sizeof library.path, "%s", object->dlpi_name);
-        trm_put_bytes(&self->list, &library, sizeof library);
+        trm_put_bytes(self->list, &library, sizeof library);
     }
     return 0;
 }
 
-/* Executors race, so each links a complete file into place. */
-static bool publish(const trm_writer *list, const char *path)
+/* ---- Libraries without a build ID ---- */
+
+static bool needs_files(const trm_writer *list)
 {
-    char aside[PATH_MAX + 32];
-    TRM_FILE_CALL("write", path);
-    if (access(path, F_OK) == 0)
-        return true;
-    snprintf(aside, sizeof aside, "%s.%d", path, (int)getpid());
-    FILE *file = fopen(aside, "wxe");
-    if (!file)
-        return false;
-    bool is_whole = fwrite(list->data, list->len, 1, file) == 1;
-    is_whole &= fclose(file) == 0;
-    bool is_there = is_whole && (link(aside, path) == 0 || errno == EEXIST);
-    unlink(aside);
-    return is_there;
+    for (size_t i = 0; i < TRM_ITEMS_COUNT(list, trm_library); i++)
+        if (TRM_ITEMS(list, trm_library)[i].version == TRM_LIBRARY_UNKNOWN)
+            return true;
+    return false;
 }
 
-void trm_kernel_libraries_list(void *handle, const char *run_store)
+/* Returns a descriptor, or -1. Without the lock, executors only repeat each other's work. The wait is no file
+ * call of this process: the holder's are watched, and its end frees the lock. */
+static int lock_list(const char *run_store)
 {
     char path[PATH_MAX];
-    survey self = {.count = 0};
+    int fd;
+    snprintf(path, sizeof path, "%s/" TRM_LIBRARIES_NAME ".lock", run_store);
+    {
+        TRM_FILE_CALL("open", path);
+        fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+    }
+    if (fd >= 0)
+        flock(fd, LOCK_EX);
+    return fd;
+}
+
+static void unlock_list(int *fd)
+{
+    if (*fd >= 0)
+        close(*fd);
+    *fd = -1;
+}
+
+/* `known`: the list of the rank's first executor. */
+static void find_version(trm_library *library, const trm_library *known, size_t known_count)
+{
+    struct stat about;
+    uint32_t version;
+    if (trm_shared_stat(library->path, true, &about) != 0)
+        return;
+    library->stamp = trm_file_stamp_of(&about);
+    for (size_t i = 0; i < known_count; i++) {
+        bool is_same_file =
+            strcmp(known[i].path, library->path) == 0 && known[i].stamp.inode == library->stamp.inode;
+        if (is_same_file && trm_file_stamps_agree(known[i].stamp, library->stamp)) {
+            library->version = known[i].version;
+            return;
+        }
+    }
+    if (trm_file_version(&version, library->path, &about, TRM_LIBRARY_CONTENT_BYTES_MAX) == 0)
+        library->version = version;
+}
+
+/* The first executor keeps the lock, so that the others wait for its list. */
+static void read_versions(trm_writer *list, const char *run_store, int *lock)
+{
+    trm_library *known;
+    size_t known_count;
+    *lock = lock_list(run_store);
+    trm_library_list_read_loaded(&known, &known_count, trm_fs_posix(), run_store, &(trm_err){0});
+    if (known)
+        unlock_list(lock);
+    for (size_t i = 0; i < TRM_ITEMS_COUNT(list, trm_library); i++) {
+        trm_library *library = &TRM_ITEMS(list, trm_library)[i];
+        if (library->version == TRM_LIBRARY_UNKNOWN)
+            find_version(library, known, known_count);
+    }
+    free(known);
+}
+
+void trm_kernel_libraries_list(trm_writer *out, void *handle, const char *run_store)
+{
+    survey self = {.list = out};
+    int lock = -1;
     if (handle)
         add_those_of_kernel(&self, handle);
     else
         add_those_of_program(&self);
     dl_iterate_phdr(describe, &self);
-    snprintf(path, sizeof path, "%s/" TRM_LIBRARIES_NAME, run_store);
-    if (!trm_writer_ok(&self.list) || (self.list.len && !publish(&self.list, path)))
-        trm_warn("cannot write '%s', so a changed library may go unnoticed: %s", path, strerror(errno));
-    trm_writer_close(&self.list);
+    if (needs_files(out))
+        read_versions(out, run_store, &lock);
+    int number = trm_publish_once(run_store, TRM_LIBRARIES_NAME, out);
+    unlock_list(&lock);
+    if (number)
+        trm_warn("cannot write '%s/" TRM_LIBRARIES_NAME "', so a changed library may go unnoticed: %s",
+                 run_store, strerror(number));
 }

@@ -1,10 +1,16 @@
-/* Finds the libraries of the user's code in the loader's tables, without opening any of them. */
+/* Finds the libraries of the user's code in the loader's tables, and the version of each.
+ *
+ * A build ID is in memory. Without one, the file is read: by one executor of a rank, as long as its stamp
+ * stays the same. */
 #ifndef TRM_WORKERS_TASK_KERNEL_LIBRARIES_H
 #define TRM_WORKERS_TASK_KERNEL_LIBRARIES_H
 
-/* Writes the list (jobs/model/library_list.h) to `run_store`, unless it is there or would be empty. `handle`:
- * of the kernel that was just loaded, or NULL for a standalone program. Leaves out Trireme's library and
- * those that it needs. A failure is only a warning. */
-void trm_kernel_libraries_list(void *handle, const char *run_store);
+#include "runtime/base/bytes.h"
+
+/* Fills the empty `out` with an array of trm_library (jobs/model/library_list.h), and writes that to
+ * `run_store` unless a list is there. `handle`: of the kernel that was just loaded, or NULL for a standalone
+ * program. Leaves out Trireme's library and those that it needs. A failure is only a warning. The caller
+ * closes `out`. */
+void trm_kernel_libraries_list(trm_writer *out, void *handle, const char *run_store);
 
 #endif

@@ -1,0 +1,53 @@
+/* The stored versions of a job's libraries, inputs and parameters' files: any bytes with a good head and
+ * checksum must do no harm. */
+#include "jobs/model/library_list.h"
+#include "jobs/model/warning_policy.h"
+#include "runtime/base/crc32c.h"
+
+#include <stdlib.h>
+
+int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len);
+
+static void check(bool holds)
+{
+    if (!holds)
+        abort();
+}
+
+static void seal(trm_writer *out, const char *magic, const uint8_t *bytes, size_t len)
+{
+    trm_put_bytes(out, magic, 4);
+    trm_put_u32(out, 1);
+    trm_put_bytes(out, bytes, len);
+    trm_put_u32(out, trm_crc32c(0, out->data, out->len));
+    check(trm_writer_ok(out));
+}
+
+static void try_libraries(const uint8_t *bytes, size_t len)
+{
+    static trm_library library = {.path = "/opt/libmodel.so"};
+    static trm_warnings warnings;
+    trm_writer file = {0};
+    trm_warnings_capture(&warnings);
+    trm_library_list_compare(bytes, len, &library, 1);
+    seal(&file, "TRML", bytes, len);
+    trm_library_list_compare(file.data, file.len, &library, 1);
+
+    warnings.len = 0;
+    library.version = trm_crc32c(0, bytes, len);
+    trm_writer_reset(&file);
+    trm_library_list_encode(&library, 1, &file);
+    trm_library_list_compare(file.data, file.len, &library, 1);
+    check(!warnings.len);
+    library.version++;
+    trm_library_list_compare(file.data, file.len, &library, 1);
+    check(warnings.len);
+    trm_warnings_capture(NULL);
+    trm_writer_close(&file);
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len)
+{
+    try_libraries(bytes, len);
+    return 0;
+}
