@@ -21,9 +21,12 @@
  *       named-files           checksums of the scripts that commands name indirectly
  *       side-TASK             data sets that every task of a job can read in full
  *       trireme.checkpoint/   copies of the runs that the remaining work starts from
- *       trireme.tasks/TASK    the state that an unfinished task has saved; TASK.NUMBER.files has its kept
- * files trireme.printed/EPOCH.RANK  what the unfinished attempts of a rank have printed events.jsonl the
- * event history (docs/reference/events.md) stderr/               the end of stderr of failed attempts
+ *       trireme.tasks/TASK    the state that an unfinished task has saved
+ *       trireme.tasks/TASK.NUMBER.files  its kept files
+ *       trireme.printed/EPOCH.RANK  what the unfinished attempts of a rank have printed
+ *       trireme.versions/     checksums of inputs, and of the files that parameters name
+ *       events.jsonl          the event history (docs/reference/events.md)
+ *       stderr/               the end of stderr of failed attempts
  *       skipped/              skipped records (--skip-bad-records)
  *       status.json           the job's status, rewritten in full
  *       trireme.interim/TERM/ status and events, while a dead host holds the usual files
@@ -64,6 +67,7 @@
 #define TRM_TASK_STATES_NAME "trireme.tasks"
 #define TRM_PRINTED_NAME "trireme.printed"
 #define TRM_INTERIM_NAME "trireme.interim"
+#define TRM_VERSIONS_NAME "trireme.versions"
 #define TRM_REPORT_NAME "report.html"
 #define TRM_CRASH_NAME "trireme.crash-" /* the host and the PID follow */
 #define TRM_SCRATCH_PREFIX "trireme-"   /* of a rank's directory in scratch; six characters follow */
