@@ -10,6 +10,7 @@ libtrm_la_SOURCES += jobs/model/declared.c jobs/model/declared.h
 libtrm_la_SOURCES += jobs/model/exit_code.h
 libtrm_la_SOURCES += jobs/model/kernel_identity.c jobs/model/kernel_identity.h
 libtrm_la_SOURCES += jobs/model/library_list.c jobs/model/library_list.h
+libtrm_la_SOURCES += jobs/model/version_files.c jobs/model/version_files.h
 libtrm_la_SOURCES += jobs/model/manifest.c jobs/model/manifest.h
 libtrm_la_SOURCES += jobs/model/metadata.c jobs/model/metadata.h
 libtrm_la_SOURCES += jobs/model/names.c jobs/model/names.h
@@ -32,6 +33,7 @@ libtrm_la_SOURCES += jobs/model/warnings_json.c jobs/model/warnings_json.h
 
 libtrm_la_SOURCES += jobs/plan/blocks.c jobs/plan/blocks.h
 libtrm_la_SOURCES += jobs/plan/input_file.c jobs/plan/input_file.h
+libtrm_la_SOURCES += jobs/plan/input_sums.c jobs/plan/input_sums.h
 libtrm_la_SOURCES += jobs/plan/input_names.c jobs/plan/input_names.h
 libtrm_la_SOURCES += jobs/plan/inputs.c jobs/plan/inputs.h
 libtrm_la_SOURCES += jobs/plan/plan.c jobs/plan/plan.h

@@ -5,6 +5,7 @@
 #include "jobs/model/launch_mark.h"
 #include "rank/idle_cores.h"
 #include "jobs/model/kernel_identity.h"
+#include "jobs/plan/input_sums.h"
 #include "jobs/queue/queue_warnings.h"
 #include "runtime/base/diag.h"
 #include "scheduler/state/epochs.h"
@@ -137,6 +138,23 @@ static trm_status list_patrons(trm_preparation *self, trm_err *err)
                                          : trm_err_set(err, TRM_ENOMEM, "no memory to begin the job");
 }
 
+static void sum_inputs(trm_preparation *self)
+{
+    if (self->state_dir.found == TRM_STATE_RESUME)
+        self->has_sums_to_save = self->submission.has_new_stamps;
+    else if (trm_spec_can_resume(self->spec) && !self->spec->queue.dir)
+        self->has_sums_to_save = trm_input_sums_take(&self->submission.plan);
+}
+
+static trm_status save_versions(trm_preparation *self, trm_fs *fs, trm_err *err)
+{
+    const trm_submission *submission = &self->submission;
+    if (!self->has_sums_to_save)
+        return TRM_OK;
+    return trm_input_sums_save(&submission->plan, submission->identity.plan_crc, fs, self->spec->state_dir,
+                               err);
+}
+
 static trm_status begin_launch(trm_preparation *self, trm_err *err)
 {
     trm_raft_members members;
@@ -158,6 +176,8 @@ static trm_status begin_launch(trm_preparation *self, trm_err *err)
                                 .unsafe_recover = self->spec->unsafe_recover};
     if (self->warnings.len)
         config.warnings = &self->warnings;
+    if (status == TRM_OK)
+        status = save_versions(self, config.fs, err);
     if (status == TRM_OK)
         status = trm_epochs_begin(&config, &begun, err);
     if (status == TRM_OK && self->batch.real)
@@ -207,6 +227,7 @@ static trm_status prepare_all(trm_preparation *self, trm_err *err)
     }
     if (self->state_dir.found == TRM_STATE_FRESH)
         trm_idle_cores_hint(self->spec, &self->submission.plan, self->registry.executors);
+    sum_inputs(self);
     return begin_launch(self, err);
 }
 

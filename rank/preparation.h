@@ -29,6 +29,7 @@ typedef struct trm_preparation {
     trm_submission submission;
     trm_state_dir state_dir;
     bool submitted, opened;
+    bool has_sums_to_save; /* jobs/plan/input_sums.h */
     /* Results. TRM_OK with epoch 0: the job is done already. */
     trm_status status;
     trm_err err;

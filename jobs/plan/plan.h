@@ -48,13 +48,14 @@ typedef struct trm_plan_file {
     uint64_t bytes;    /* on disk */
     uint64_t mtime_ns; /* this and the next two detect changes: jobs/plan/input_file.h */
     uint64_t inode;
-    uint32_t sample_crc; /* see trm_input_file_sample; 0: not known */
-    bool whole;          /* not split: compressed, or not examined */
-    bool blocks;         /* whole, but splittable at block starts: blocks.h */
-    bool typed;          /* a format module reads it */
-    bool as_table;       /* it has bytes, in a source that `types_text` */
-    bool fixed;          /* growth is a change too: it is typed, or a kernel opens it */
-    uint64_t begin;      /* offset in the concatenation of all files */
+    uint32_t sample_crc;  /* see trm_input_file_sample; 0: not known */
+    uint32_t content_crc; /* input_sums.h; 0: not known. It is not part of the encoding */
+    bool whole;           /* not split: compressed, or not examined */
+    bool blocks;          /* whole, but splittable at block starts: blocks.h */
+    bool typed;           /* a format module reads it */
+    bool as_table;        /* it has bytes, in a source that `types_text` */
+    bool fixed;           /* growth is a change too: it is typed, or a kernel opens it */
+    uint64_t begin;       /* offset in the concatenation of all files */
 } trm_plan_file;
 
 static inline bool trm_file_has_columns(const trm_plan_file *file)
@@ -222,7 +223,8 @@ trm_status trm_plan_decode(trm_plan *self, const void *bytes, size_t len, trm_er
 /* Writes state_dir/plan atomically and durably. *crc identifies this plan in messages. */
 trm_status trm_plan_save(const trm_plan *self, trm_fs *fs, const char *state_dir, uint32_t *crc,
                          trm_err *err);
-/* TRM_ECORRUPT when the file is not the plan with this checksum. */
+/* TRM_ECORRUPT when the file is not the plan with this checksum. The files get the sums and the later stamps
+ * of input_sums.h. */
 trm_status trm_plan_load(trm_plan *self, trm_fs *fs, const char *state_dir, uint32_t crc, trm_err *err);
 /* The same for a plan of version 1. It has files but no tasks: it can be compared, not run. */
 trm_status trm_plan_load_version1(trm_plan *self, trm_fs *fs, const char *state_dir, uint32_t crc,

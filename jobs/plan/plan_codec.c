@@ -25,6 +25,7 @@
  *   per file { prefix and path as above · varint bytes · varint mtime in ns · u8 compressed } · … · CRC */
 #include "jobs/plan/plan.h"
 
+#include "jobs/plan/input_sums.h"
 #include "runtime/base/crc32c.h"
 
 #include <limits.h>
@@ -392,7 +393,16 @@ static trm_status load(trm_plan *self, trm_fs *fs, const char *state_dir, uint32
 
 trm_status trm_plan_load(trm_plan *self, trm_fs *fs, const char *state_dir, uint32_t crc, trm_err *err)
 {
-    return load(self, fs, state_dir, crc, PLAN_VERSION, err);
+    trm_plan plan;
+    trm_status status = load(&plan, fs, state_dir, crc, PLAN_VERSION, err);
+    if (status != TRM_OK)
+        return status;
+    status = trm_input_sums_load(&plan, fs, state_dir, err);
+    if (status == TRM_OK)
+        *self = plan;
+    else
+        trm_plan_close(&plan);
+    return status;
 }
 
 trm_status trm_plan_load_version1(trm_plan *self, trm_fs *fs, const char *state_dir, uint32_t crc,

@@ -18,6 +18,8 @@
 #define TIEBREAK_BYTES_MAX (256u << 10) /* each command of a farm reads this much of its script */
 #define FUSE_MAGIC 0x65735546
 
+_Static_assert(SAMPLE_BLOCKS *SAMPLE_BLOCK_BYTES == TRM_FILE_SAMPLE_BYTES, "the header promises it");
+
 /* ---- Stamps ---- */
 
 static uint64_t ns_of(struct timespec time)
@@ -82,6 +84,21 @@ uint32_t trm_file_sample(int fd, uint64_t bytes)
         if (trm_shared_read(fd, block, len, at < last ? at : last) != (ssize_t)len)
             return 0;
         crc = trm_crc32c(crc, block, len);
+    }
+    return crc ? crc : 1;
+}
+
+uint32_t trm_file_sum(int fd, uint64_t bytes)
+{
+    uint8_t piece[PIECE_BYTES];
+    uint32_t crc = 0;
+    for (uint64_t at = 0; at < bytes; at += sizeof piece) {
+        size_t len = sizeof piece;
+        if (bytes - at < len)
+            len = (size_t)(bytes - at);
+        if (trm_shared_read(fd, piece, len, at) != (ssize_t)len)
+            return 0;
+        crc = trm_crc32c(crc, piece, len);
     }
     return crc ? crc : 1;
 }

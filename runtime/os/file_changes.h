@@ -11,6 +11,8 @@
 #include <stdint.h>
 #include <sys/stat.h>
 
+#define TRM_FILE_SAMPLE_BYTES 32768u /* the sample of a file of up to this size is all of it */
+
 typedef struct trm_file_stamp {
     uint64_t bytes, mtime_ns, inode;
     uint32_t sample_crc; /* from trm_file_sample; 0: unknown */
@@ -28,6 +30,8 @@ bool trm_file_is_intact(trm_file_stamp then, int fd, const struct stat *about);
 /* A checksum of a few evenly spaced blocks of the first `bytes`, including the first and the last block. It
  * is 0 only if they cannot be read. */
 uint32_t trm_file_sample(int fd, uint64_t bytes);
+/* A checksum of all the first `bytes`. It is 0 only if they cannot be read. */
+uint32_t trm_file_sum(int fd, uint64_t bytes);
 /* Gets a checksum of the content or, if the file is larger than `content_bytes_max` or may not be read, of
  * its size and time. Returns 0 or an errno. */
 int trm_file_version(uint32_t *out, const char *path, const struct stat *about, uint64_t content_bytes_max);

@@ -4,6 +4,7 @@
 #include "jobs/model/job_rules.h"
 #include "jobs/plan/bundled_inputs.h"
 #include "jobs/plan/input_file.h"
+#include "jobs/plan/input_sums.h"
 #include "runtime/base/diag.h"
 
 #include <stdio.h>
@@ -92,6 +93,42 @@ static uint64_t bytes_of(const trm_plan *plan)
     return bytes;
 }
 
+/* One file may belong to several inputs. */
+static bool is_same_place(const trm_plan *saved, uint32_t i, const trm_plan *now, uint32_t at)
+{
+    return strcmp(saved->files[i].path, now->files[at].path) == 0 &&
+           trm_plan_source_of_file(saved, i) == trm_plan_source_of_file(now, at);
+}
+
+/* Whether only its bytes can tell that the file is the planned one. */
+static bool has_new_stamp(const trm_plan_file *saved, const trm_plan_file *now)
+{
+    bool is_stamped_anew = saved->mtime_ns != now->mtime_ns || saved->inode != now->inode;
+    return trm_input_has_sum(saved) && saved->bytes == now->bytes && is_stamped_anew;
+}
+
+/* Executors know a file by its stamp. Those of `now` were taken before the bytes were compared, so any later
+ * change is noticed. Returns whether a file that has grown has no sum. */
+static bool take_stamps(trm_submission *self, trm_plan *saved)
+{
+    const trm_plan *now = &self->plan;
+    bool is_growth_unchecked = false;
+    for (uint32_t i = 0, at = 0; i < saved->files_count; i++, at++) {
+        trm_plan_file *file = &saved->files[i];
+        while (at < now->files_count && !is_same_place(saved, i, now, at))
+            at++;
+        if (at >= now->files_count)
+            break;
+        is_growth_unchecked |= now->files[at].bytes > file->bytes && !trm_input_has_sum(file);
+        if (!has_new_stamp(file, &now->files[at]))
+            continue;
+        file->mtime_ns = now->files[at].mtime_ns;
+        file->inode = now->files[at].inode;
+        self->has_new_stamps = true;
+    }
+    return is_growth_unchecked;
+}
+
 trm_status trm_submission_resume(trm_submission *self, const trm_identity *saved, trm_fs *fs,
                                  const char *state_dir, trm_err *err)
 {
@@ -103,7 +140,13 @@ trm_status trm_submission_resume(trm_submission *self, const trm_identity *saved
         trm_plan_close(&plan);
         return trm_err_set(err, TRM_ECORRUPT, "%s/%s: not the plan of this job", state_dir, TRM_PLAN_NAME);
     }
-    if (bytes_of(&self->plan) > bytes_of(&plan))
+    bool is_growth_unchecked = take_stamps(self, &plan);
+    if (is_growth_unchecked)
+        trm_warn_named(
+            "the inputs have grown, and may also have been edited, because only samples of them were "
+            "compared; the resumed job keeps its work, and reads only as much as they held when it "
+            "began; once it has finished, --overwrite reads all [grown-input]");
+    else if (bytes_of(&self->plan) > bytes_of(&plan))
         trm_warn_named(
             "the inputs have grown, but the resumed job reads only what they held when it began; once "
             "it has finished, --overwrite reads all [grown-input]");
@@ -203,16 +246,15 @@ bool trm_identity_same_job(const trm_identity *saved, const trm_identity *now, t
  * finished job's result stale. */
 static bool is_same_file(const trm_plan_file *saved, const trm_plan_file *now, bool goes_on)
 {
+    if (has_new_stamp(saved, now))
+        return trm_input_has_same_bytes(saved, now);
     if (saved->bytes == now->bytes && saved->mtime_ns == now->mtime_ns)
         return trm_input_file_is_as(saved, now);
-    return (goes_on || saved->bytes == now->bytes) && trm_input_file_check_path(saved, NULL) == TRM_OK;
-}
-
-/* One file may belong to several inputs. */
-static bool is_same_place(const trm_plan *saved, uint32_t i, const trm_plan *now, uint32_t at)
-{
-    return strcmp(saved->files[i].path, now->files[at].path) == 0 &&
-           trm_plan_source_of_file(saved, i) == trm_plan_source_of_file(now, at);
+    if (!goes_on && saved->bytes != now->bytes)
+        return false;
+    if (trm_input_file_check_path(saved, NULL) != TRM_OK)
+        return false;
+    return !trm_input_has_sum(saved) || trm_input_has_same_bytes(saved, now);
 }
 
 bool trm_plan_same_inputs(const trm_plan *saved, const trm_plan *now, bool goes_on, trm_err *err)

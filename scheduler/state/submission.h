@@ -14,6 +14,7 @@ typedef struct trm_submission {
     uint32_t rules;          /* jobs/model/job_rules.h; of a resumed job, the stored ones */
     bool has_stored_formats; /* the stored rule for binary files gave another plan than the command's */
     bool replaces;           /* an old result stays until all parts are committed */
+    bool has_new_stamps;     /* the resumed plan has stamps that are not saved yet (jobs/plan/input_sums.h) */
     char run_store[TRM_STORE_PATH_BYTES]; /* the coordinator's, for saved_libraries.h; "": none */
 } trm_submission;
 
@@ -25,8 +26,9 @@ trm_status trm_submission_init(trm_submission *self, const trm_spec *spec, const
 void trm_submission_close(trm_submission *self);
 
 /* Replaces the new plan with the one saved in the state directory: the number of executors may have changed,
- * and with it the chosen splits and partitions. `saved` must be the same job (see below). TRM_ECORRUPT,
- * TRM_EVERSION: the stored plan is not the one that `saved` names. */
+ * and with it the chosen splits and partitions. `saved` must be the same job (see below), with the same
+ * inputs. Files that have only a new time or inode get those. TRM_ECORRUPT, TRM_EVERSION: the stored plan is
+ * not the one that `saved` names. */
 trm_status trm_submission_resume(trm_submission *self, const trm_identity *saved, trm_fs *fs,
                                  const char *state_dir, trm_err *err);
 
@@ -34,9 +36,9 @@ trm_status trm_submission_resume(trm_submission *self, const trm_identity *saved
  * split size) may differ. trm_plan_same_inputs compares the inputs. On false, `err` states the difference in
  * one sentence. */
 bool trm_identity_same_job(const trm_identity *saved, const trm_identity *now, trm_err *err);
-/* Whether two plans read the same files, by the change detection of jobs/plan/input_file.h. An unfinished job
- * (`goes_on`) reads only what it planned, so files may have grown, and new ones may have appeared if the
- * command names the same inputs. */
+/* Whether two plans read the same files, by the change detection of jobs/plan/input_file.h and input_sums.h.
+ * An unfinished job (`goes_on`) reads only what it planned, so files may have grown, and new ones may have
+ * appeared if the command names the same inputs. */
 bool trm_plan_same_inputs(const trm_plan *saved, const trm_plan *now, bool goes_on, trm_err *err);
 
 #endif

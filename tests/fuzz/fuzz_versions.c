@@ -2,6 +2,7 @@
  * checksum must do no harm. */
 #include "jobs/model/library_list.h"
 #include "jobs/model/warning_policy.h"
+#include "jobs/plan/input_sums.h"
 #include "runtime/base/crc32c.h"
 
 #include <stdlib.h>
@@ -46,8 +47,25 @@ static void try_libraries(const uint8_t *bytes, size_t len)
     trm_writer_close(&file);
 }
 
+static void try_inputs(const uint8_t *bytes, size_t len)
+{
+    trm_plan_file files[2] = {{0}};
+    trm_plan plan = {.files = files, .files_count = 2};
+    trm_writer file = {0};
+    if (len >= sizeof plan.crc)
+        plan.crc = trm_load_u32(bytes);
+    seal(&file, "TRMU", bytes, len);
+    if (!trm_input_sums_apply(&plan, file.data, file.len))
+        check(!files[0].content_crc && !files[0].mtime_ns && !files[1].content_crc && !files[1].mtime_ns);
+    plan.crc++;
+    check(!trm_input_sums_apply(&plan, file.data, file.len));
+    trm_input_sums_apply(&plan, bytes, len);
+    trm_writer_close(&file);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len)
 {
     try_libraries(bytes, len);
+    try_inputs(bytes, len);
     return 0;
 }

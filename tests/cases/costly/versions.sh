@@ -99,4 +99,85 @@ case_a_rank_with_another_library_warns() {
     done
 }
 
+# ---- Inputs ----
+
+# stop_at TASK [OPTION]…: the job fails from that task on, and keeps the earlier ones. `ran` lists the tasks that succeed.
+stop_at() {
+    hook "[ \$1 -lt $1 ] && echo \$1 >>ran"
+    shift
+    exits 1 job --max-attempts 1 "$@"
+    # shellcheck disable=SC2016
+    hook 'echo $1 >>ran'
+}
+
+# long_records BYTES: four of that size, so that a sample misses most of them.
+long_records() { for _ in 1 2 3 4; do head -c "$1" /dev/zero | tr '\0' x && echo; done >in; }
+edit() { printf %s "$2" | dd of="$1" bs=1 seek=5000 conv=notrunc status=none; }
+rewrite() { cat "$1" >copy && mv copy "$1"; }
+
+case_the_same_bytes_with_a_new_time_resume() {
+    build
+    for bytes in 1 100000 2000000; do
+        rm -rf out ran
+        long_records $bytes
+        stop_at 1
+        touch -d 2001-01-01 in
+        stop_at 2 --strict
+        rewrite in
+        exits 0 job --strict
+        holds ran '0\n1\n2\n3\n'
+        rewrite in
+        exits 0 job --strict
+        says 'done already'
+    done
+}
+
+case_an_edit_is_refused_until_it_is_undone() {
+    build
+    long_records 100000
+    stop_at 2
+    edit in y
+    exits 3 job
+    says "in' has changed"
+    edit in x
+    exits 0 job --strict
+    holds ran '0\n1\n2\n3\n'
+}
+
+case_an_input_that_was_edited_and_extended_has_not_merely_grown() {
+    build
+    long_records 100000
+    stop_at 2
+    edit in y
+    echo more >>in
+    exits 3 job
+    says "in' has changed"
+    edit in x
+    exits 0 job
+    says 'have grown, but.*grown-input'
+}
+
+case_only_a_small_input_is_read_for_its_checksum() {
+    long_records 100000
+    exits 0 trireme run grep -p pattern=y in -n 1 -o small
+    rewrite in
+    exits 0 trireme run grep -p pattern=y in -n 1 -o small
+    edit in y
+    exits 3 trireme run grep -p pattern=y in -n 1 -o small
+    long_records 2000000
+    exits 0 trireme run grep -p pattern=y in -n 1 -o large
+    rewrite in
+    exits 3 trireme run grep -p pattern=y in -n 1 -o large
+}
+
+case_growth_without_a_checksum_is_reported_as_a_possible_edit() {
+    build
+    long_records 100000
+    stop_at 2
+    truncate -s 20 out/.trireme/trireme.versions/inputs
+    echo more >>in
+    exits 0 job
+    says 'may also have been edited.*grown-input'
+}
+
 run_cases
