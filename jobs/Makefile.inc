@@ -10,6 +10,7 @@ libtrm_la_SOURCES += jobs/model/declared.c jobs/model/declared.h
 libtrm_la_SOURCES += jobs/model/exit_code.h
 libtrm_la_SOURCES += jobs/model/kernel_identity.c jobs/model/kernel_identity.h
 libtrm_la_SOURCES += jobs/model/library_list.c jobs/model/library_list.h
+libtrm_la_SOURCES += jobs/model/parameter_files.c jobs/model/parameter_files.h
 libtrm_la_SOURCES += jobs/model/version_files.c jobs/model/version_files.h
 libtrm_la_SOURCES += jobs/model/manifest.c jobs/model/manifest.h
 libtrm_la_SOURCES += jobs/model/metadata.c jobs/model/metadata.h

@@ -149,8 +149,9 @@ static void sum_inputs(trm_preparation *self)
 static trm_status save_versions(trm_preparation *self, trm_fs *fs, trm_err *err)
 {
     const trm_submission *submission = &self->submission;
-    if (!self->has_sums_to_save)
-        return TRM_OK;
+    trm_status status = trm_saved_parameters_save(self->parameters, fs, err);
+    if (status != TRM_OK || !self->has_sums_to_save)
+        return status;
     return trm_input_sums_save(&submission->plan, submission->identity.plan_crc, fs, self->spec->state_dir,
                                err);
 }
@@ -201,6 +202,16 @@ static trm_status recall_farm_warnings(trm_preparation *self, trm_err *err)
     return trm_queue_warnings_recall(&self->warnings, fs, self->spec->queue.dir, self->spec->queue.farm, err);
 }
 
+/* The versions are saved only if the launch begins, so that a refused one finds the same warning again. */
+static trm_status compare_parameters(trm_preparation *self, trm_err *err)
+{
+    trm_warnings_capture(&self->warnings);
+    self->parameters = trm_saved_parameters_compare(self->spec, self->submission.run_store,
+                                                    self->state_dir.found, self->platform->fs);
+    trm_warnings_capture(NULL);
+    return trm_warnings_judge(&self->warnings, &self->spec->warnings, err);
+}
+
 static trm_status prepare_all(trm_preparation *self, trm_err *err)
 {
     trm_launch_refresh(self->spec, self->platform->fs);
@@ -219,6 +230,8 @@ static trm_status prepare_all(trm_preparation *self, trm_err *err)
         self->opened = status == TRM_OK;
         trm_warnings_merge(&self->warnings, self->state_dir.warnings.bytes, self->state_dir.warnings.len);
     }
+    if (status == TRM_OK)
+        status = compare_parameters(self, err);
     if (status == TRM_ECORRUPT) /* the job's identity or plan is damaged */
         status = TRM_EOUTPUT;
     if (status != TRM_OK || self->state_dir.found == TRM_STATE_DONE) {
@@ -252,6 +265,7 @@ static void destroy(trm_work *work)
     trm_registry_close(&self->registry);
     trm_sync_batch_close(&self->batch);
     trm_writer_close(&self->patrons);
+    trm_saved_parameters_destroy(self->parameters);
     if (self->opened)
         trm_state_dir_close(&self->state_dir);
     if (self->submitted)

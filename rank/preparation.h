@@ -9,6 +9,7 @@
 #ifndef TRM_RANK_PREPARATION_H
 #define TRM_RANK_PREPARATION_H
 
+#include "scheduler/state/saved_parameters.h"
 #include "scheduler/state/state_dir.h"
 #include "rank/platform.h"
 #include "rank/registry.h"
@@ -29,7 +30,8 @@ typedef struct trm_preparation {
     trm_submission submission;
     trm_state_dir state_dir;
     bool submitted, opened;
-    bool has_sums_to_save; /* jobs/plan/input_sums.h */
+    trm_saved_parameters *parameters; /* NULL: there are none to save */
+    bool has_sums_to_save;            /* jobs/plan/input_sums.h */
     /* Results. TRM_OK with epoch 0: the job is done already. */
     trm_status status;
     trm_err err;

@@ -60,6 +60,8 @@ libtrm_la_SOURCES += scheduler/state/submission.c scheduler/state/submission.h
 libtrm_la_SOURCES += scheduler/state/named_files.c scheduler/state/named_files.h
 libtrm_la_SOURCES += scheduler/state/old_inputs.c scheduler/state/old_inputs.h
 libtrm_la_SOURCES += scheduler/state/saved_libraries.c scheduler/state/saved_libraries.h
+libtrm_la_SOURCES += scheduler/state/saved_parameters.c scheduler/state/saved_parameters.h
+libtrm_la_SOURCES += scheduler/state/parameter_search.c scheduler/state/parameter_search.h
 libtrm_la_SOURCES += scheduler/state/interim.c scheduler/state/interim.h
 libtrm_la_SOURCES += scheduler/state/takeover.c scheduler/state/takeover.h
 

@@ -85,9 +85,9 @@ static const struct {
      "group wrote decimal commas, or a fourth decimal, to suit its input."},
 
     {"changed-file", TRM_WARNING_STALE,
-     "A file that a command names has changed since work was saved or submitted."},
+     "A file that a command or a parameter names has changed since work was saved or submitted."},
     {"changed-library", TRM_WARNING_STALE,
-     "A library of your kernel or program has changed since work was saved."},
+     "A library of your kernel or program has changed since work began, or differs between hosts."},
     {"changed-variable", TRM_WARNING_STALE,
      "A variable that a command uses has changed since work was saved."},
     {"edited-output", TRM_WARNING_STALE, "A part is not as its job wrote it."},
@@ -109,6 +109,8 @@ static const struct {
     {"no-cf", TRM_WARNING_ADVICE, "collapse wrote NetCDF with other names or axes than its input has."},
     {"overwrite-resumed", TRM_WARNING_ADVICE,
      "--overwrite went on with an unfinished farm, and kept its results."},
+    {"rewritten-file", TRM_WARNING_ADVICE,
+     "A file that a parameter names was rewritten while the job ran, perhaps by the job."},
     {"slow-join", TRM_WARNING_ADVICE, "Another way of joining may be faster."},
 };
 

@@ -16,6 +16,8 @@
 #define SAMPLE_BLOCK_BYTES 4096u
 #define PIECE_BYTES 32768u
 #define TIEBREAK_BYTES_MAX (256u << 10) /* each command of a farm reads this much of its script */
+#define COARSE_TICK_MS 2000u
+#define FINE_TICK_MS 20u /* Linux dates files by its timer's ticks, of up to 10 ms */
 #define FUSE_MAGIC 0x65735546
 
 _Static_assert(SAMPLE_BLOCKS *SAMPLE_BLOCK_BYTES == TRM_FILE_SAMPLE_BYTES, "the header promises it");
@@ -41,6 +43,11 @@ uint64_t trm_file_changed_ns(const struct stat *about)
 static bool is_coarse(uint64_t time_ns)
 {
     return time_ns % TRM_NS_PER_S == 0;
+}
+
+uint64_t trm_file_stamp_tick_ms(trm_file_stamp stamp)
+{
+    return is_coarse(stamp.mtime_ns) ? COARSE_TICK_MS : FINE_TICK_MS;
 }
 
 /* Only some of the hosts may see whole seconds. */

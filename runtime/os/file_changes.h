@@ -21,6 +21,8 @@ typedef struct trm_file_stamp {
 trm_file_stamp trm_file_stamp_of(const struct stat *about); /* without a sample */
 /* When the file's content or attributes last changed, by its file system's clock. */
 uint64_t trm_file_changed_ns(const struct stat *about);
+/* The longest time within which two writes may give the file this one stamp. */
+uint64_t trm_file_stamp_tick_ms(trm_file_stamp stamp);
 /* Whether the two may be of one version of a file, or of a copy that has kept the time. */
 bool trm_file_stamps_agree(trm_file_stamp one, trm_file_stamp other);
 /* Whether the open file, with the attributes `about`, is the stamped one, unchanged or appended to. Reads

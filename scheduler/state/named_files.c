@@ -8,8 +8,8 @@
 #include "runtime/base/crc32c.h"
 #include "runtime/base/diag.h"
 #include "runtime/os/file_changes.h"
-#include "runtime/os/shared_files.h"
 #include "scheduler/state/state_clear.h"
+#include "scheduler/state/state_look.h"
 
 #include <limits.h>
 #include <stdlib.h>
@@ -102,16 +102,6 @@ static bool is_binding(const char *command, const trm_command_name *name, const 
     bool is_log = suffix && strcmp(suffix, ".log") == 0;
     bool is_in_memory = strncmp(name->path, "/dev/", 5) == 0 || strncmp(real, "/dev/", 5) == 0;
     return !name->is_direct && !name->is_intricate && !is_log && !is_in_memory;
-}
-
-static void note_work(survey *self, const char *dir, const char *name)
-{
-    char path[TRM_FS_PATH_BYTES_MAX];
-    struct stat about;
-    if (trm_state_path(path, dir, name, NULL) != TRM_OK)
-        return;
-    if (trm_shared_stat(path, true, &about) == 0 && trm_file_stamp_of(&about).mtime_ns > self->worked_ns)
-        self->worked_ns = trm_file_stamp_of(&about).mtime_ns;
 }
 
 /* An argument that changed while the job ran, and not since, is most likely the command's own output. */
@@ -223,8 +213,7 @@ static trm_status compare(survey self, const trm_spec *spec, const char *state_d
         self.saved = bytes + HEAD_BYTES;
         self.saved_len = len - HEAD_BYTES - END_BYTES;
         self.only_warns = trm_rules_asked(spec) & TRM_RULE_WARN_OF_FILES;
-        note_work(&self, state_dir, TRM_STATUS_NAME);
-        note_work(&self, spec->output_dir, TRM_SUCCESS_NAME);
+        self.worked_ns = trm_state_worked_ns(state_dir, spec->output_dir);
         take_commands(&self, spec, with_reduce);
     }
     trm_writer_close(&self.found);

@@ -3,6 +3,7 @@
 #include "jobs/model/names.h"
 #include "jobs/plan/plan.h"
 #include "runtime/base/json_reader.h"
+#include "runtime/os/file_changes.h"
 #include "runtime/os/shared_files.h"
 #include "scheduler/state/interim.h"
 #include "scheduler/state/saved_identity.h"
@@ -78,40 +79,62 @@ bool trm_state_shows_job(const char *output_dir, trm_fs *fs)
     return is_manifest(output_dir, fs);
 }
 
-static bool says_nothing_done(const trm_json_doc *doc, bool but_maps)
+static trm_state_progress progress_of(const trm_json_doc *doc)
 {
     const trm_json_value *root = trm_json_root(doc), *tasks = trm_json_find(doc, root, "tasks");
     const char *state = trm_json_get_string(doc, root, "state", "");
-    bool ended = strcmp(state, "failed") == 0 || strcmp(state, "interrupted") == 0;
-    return ended && (but_maps || trm_json_get_u64(doc, trm_json_find(doc, tasks, "map"), "done", 1) == 0) &&
-           trm_json_get_u64(doc, trm_json_find(doc, tasks, "reduce"), "done", 1) == 0;
+    return (trm_state_progress){
+        .has_ended = strcmp(state, "failed") == 0 || strcmp(state, "interrupted") == 0,
+        .has_map_done = trm_json_get_u64(doc, trm_json_find(doc, tasks, "map"), "done", 1) > 0,
+        .has_reduce_done = trm_json_get_u64(doc, trm_json_find(doc, tasks, "reduce"), "done", 1) > 0};
 }
 
-static bool has_nothing_done(const char *state_dir, trm_fs *fs, bool but_maps)
+trm_state_progress trm_state_read_progress(const char *state_dir, trm_fs *fs)
 {
+    trm_state_progress progress = {.has_map_done = true, .has_reduce_done = true};
     trm_json_doc doc;
     uint8_t *bytes = NULL;
     size_t len;
     if (trm_interim_read_status(fs, state_dir, &bytes, &len, NULL) != TRM_OK)
-        return false;
-    bool read = trm_json_parse(&doc, bytes, len, NULL) == TRM_OK;
-    bool nothing = read && says_nothing_done(&doc, but_maps);
-    if (read)
+        return progress;
+    if (trm_json_parse(&doc, bytes, len, NULL) == TRM_OK) {
+        progress = progress_of(&doc);
         trm_json_doc_close(&doc);
+    }
     free(bytes);
-    return nothing;
+    return progress;
+}
+
+static uint64_t written_ns(const char *dir, const char *name)
+{
+    char path[PATH_BYTES];
+    struct stat about;
+    if (join(path, dir, name, NULL) != TRM_OK || trm_shared_stat(path, true, &about) != 0)
+        return 0;
+    return trm_file_stamp_of(&about).mtime_ns;
+}
+
+uint64_t trm_state_worked_ns(const char *state_dir, const char *output_dir)
+{
+    uint64_t status_ns = written_ns(state_dir, TRM_STATUS_NAME);
+    uint64_t result_ns = written_ns(output_dir, TRM_SUCCESS_NAME);
+    return status_ns > result_ns ? status_ns : result_ns;
 }
 
 bool trm_state_has_nothing_done(const char *state_dir, trm_fs *fs)
 {
     char path[TRM_FS_PATH_BYTES_MAX];
+    trm_state_progress progress = trm_state_read_progress(state_dir, fs);
+    if (!progress.has_ended || progress.has_map_done || progress.has_reduce_done)
+        return false;
     snprintf(path, sizeof path, "%s/" TRM_TASK_STATES_NAME, state_dir);
-    return has_nothing_done(state_dir, fs, false) && fs->ops->check_owner(fs, path, NULL) == TRM_ELOST;
+    return fs->ops->check_owner(fs, path, NULL) == TRM_ELOST;
 }
 
 bool trm_state_has_no_reduce_done(const char *state_dir, trm_fs *fs)
 {
-    return has_nothing_done(state_dir, fs, true);
+    trm_state_progress progress = trm_state_read_progress(state_dir, fs);
+    return progress.has_ended && !progress.has_reduce_done;
 }
 
 static bool is_locked(probing *self, const char *output_dir)

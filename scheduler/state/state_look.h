@@ -21,6 +21,17 @@ trm_status trm_state_look_at(trm_state_look *self, const char *dir, trm_fs *fs, 
  * does not count, because a refused launch creates it too. Returns false if unknown. */
 bool trm_state_shows_job(const char *output_dir, trm_fs *fs);
 
+/* What the last launch has recorded in its status. */
+typedef struct trm_state_progress {
+    bool has_ended; /* it has failed or was interrupted; it was not killed */
+    bool has_map_done, has_reduce_done;
+} trm_state_progress;
+
+/* If the status cannot be read, the launch has not ended, and has done both. */
+trm_state_progress trm_state_read_progress(const char *state_dir, trm_fs *fs);
+/* When the job last wrote its status or its result, by the file system's clock; 0: never. */
+uint64_t trm_state_worked_ns(const char *state_dir, const char *output_dir);
+
 /* Whether the last launch recorded that it ended with no task done or saved, so that another job can replace
  * it without loss. Returns false if unknown. */
 bool trm_state_has_nothing_done(const char *state_dir, trm_fs *fs);

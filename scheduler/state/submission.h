@@ -15,7 +15,7 @@ typedef struct trm_submission {
     bool has_stored_formats; /* the stored rule for binary files gave another plan than the command's */
     bool replaces;           /* an old result stays until all parts are committed */
     bool has_new_stamps;     /* the resumed plan has stamps that are not saved yet (jobs/plan/input_sums.h) */
-    char run_store[TRM_STORE_PATH_BYTES]; /* the coordinator's, for saved_libraries.h; "": none */
+    char run_store[TRM_STORE_PATH_BYTES]; /* the coordinator's, with its executors' lists; "": none */
 } trm_submission;
 
 /* Plans the job of `spec` and `metadata`. May run on any thread, and is slow on a slow file system. Returns

@@ -1,6 +1,7 @@
 /* The stored versions of a job's libraries, inputs and parameters' files: any bytes with a good head and
  * checksum must do no harm. */
 #include "jobs/model/library_list.h"
+#include "jobs/model/parameter_files.h"
 #include "jobs/model/warning_policy.h"
 #include "jobs/plan/input_sums.h"
 #include "runtime/base/crc32c.h"
@@ -63,8 +64,31 @@ static void try_inputs(const uint8_t *bytes, size_t len)
     trm_writer_close(&file);
 }
 
+static void try_parameters(const uint8_t *bytes, size_t len)
+{
+    static trm_parameter_files files;
+    char path[TRM_FS_PATH_BYTES_MAX];
+    trm_writer file = {0}, again = {0};
+    seal(&file, "TRMF", bytes, len);
+    if (trm_parameter_files_decode(&files, file.data, file.len)) {
+        trm_parameter_files_encode(&files, &again);
+        check(again.len + 4 == file.len && memcmp(again.data, file.data, again.len) == 0);
+    } else {
+        check(!files.count);
+    }
+    trm_parameter_files_decode(&files, bytes, len);
+
+    trm_writer_reset(&file);
+    trm_put_bytes(&file, bytes, len);
+    trm_put_u8(&file, 0);
+    trm_parameter_file_path(path, &(trm_parameter_file){.parameter = "m"}, (const char *)file.data, len);
+    trm_writer_close(&file);
+    trm_writer_close(&again);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len)
 {
+    try_parameters(bytes, len);
     try_libraries(bytes, len);
     try_inputs(bytes, len);
     return 0;

@@ -191,7 +191,7 @@ static trm_status job_run(void *job, const trm_order *order, trm_report *report,
 {
     executor_job *self = job;
     trm_status status = run_task(self, order, report, err);
-    trm_version_watch_report(self->versions, status, report);
+    trm_version_watch_report(self->versions, self->env.board->kind, status, report);
     return status;
 }
 

@@ -2,9 +2,11 @@
 #include "workers/task/version_watch.h"
 
 #include "jobs/model/library_list.h"
+#include "runtime/base/clock.h"
 #include "runtime/base/diag.h"
 #include "workers/task/kernel_jobs.h"
 #include "workers/task/kernel_libraries.h"
+#include "workers/task/parameter_watch.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -12,27 +14,32 @@
 struct trm_version_watch {
     const char *state_dir;
     bool has_joined;
-    trm_writer libraries;  /* of trm_library; until it has joined */
-    trm_warnings found;    /* for every later task */
-    trm_warnings reported; /* those and the latest task's own */
+    trm_writer libraries; /* of trm_library; until it has joined */
+    trm_writer strings;
+    trm_parameter_watch *parameters; /* NULL: they name no files */
+    trm_warnings found;              /* for every later task */
+    trm_warnings reported;           /* those and the latest task's own */
 };
 
 trm_version_watch *trm_version_watch_open(const trm_kernel *kernel, const trm_spec *spec,
                                           const char *run_store)
 {
-    trm_writer libraries = {0};
+    trm_writer libraries = {0}, strings = {0};
     if (trm_kernel_is_bundled(kernel))
         return NULL;
     trm_kernel_libraries_list(&libraries, kernel->handle, run_store);
+    trm_parameter_watch_list(&strings, &kernel->declared, run_store);
     trm_version_watch *self = NULL;
-    if (libraries.len)
+    if (libraries.len || strings.len)
         self = calloc(1, sizeof *self);
     if (!self) {
         trm_writer_close(&libraries);
+        trm_writer_close(&strings);
         return NULL;
     }
     self->state_dir = spec->state_dir;
     self->libraries = libraries;
+    self->strings = strings;
     return self;
 }
 
@@ -41,6 +48,8 @@ static void compare_libraries(const trm_version_watch *self)
     uint8_t *saved;
     size_t len;
     trm_err why = {0};
+    if (!self->libraries.len)
+        return;
     if (trm_library_list_read_saved(&saved, &len, trm_fs_posix(), self->state_dir, &why) != TRM_OK)
         trm_warn("a changed library may go unnoticed: %s", why.text);
     trm_library_list_compare(saved, len, TRM_ITEMS(&self->libraries, trm_library),
@@ -57,13 +66,17 @@ void trm_version_watch_join(trm_version_watch *self)
     compare_libraries(self);
     trm_warnings_capture(outer);
     trm_writer_close(&self->libraries);
+    self->parameters = trm_parameter_watch_create(&self->strings, trm_fs_posix(), self->state_dir);
 }
 
-void trm_version_watch_report(trm_version_watch *self, trm_status status, trm_report *report)
+void trm_version_watch_report(trm_version_watch *self, uint32_t stage_kind, trm_status status,
+                              trm_report *report)
 {
     if (!self)
         return;
     assert(self->has_joined);
+    if (self->parameters)
+        trm_parameter_watch_look(self->parameters, stage_kind, trm_clock_now_ns(), &self->found);
     if (status != TRM_OK || !self->found.len)
         return;
     self->reported.len = 0;

@@ -1,9 +1,10 @@
 /* Notices that an executor works with another version than the job's, so that one result does not mix two
  * without a warning.
  *
- *     open    the kernel is loaded: notes its libraries, and tells the rank's coordinator
- *     join    the launch has begun: compares them with those of the job, in the state directory
- *     report  a task has ended: if it has succeeded, its report carries the warnings
+ *     open    the kernel is loaded: lists its libraries and string parameters, also for the coordinator
+ *     join    the launch has begun: compares the libraries with those of the job, in the state directory
+ *     report  a task has ended: looks at the parameters' files (parameter_watch.h), and if the task has
+ *             succeeded, its report carries the warnings
  *
  * So an executor whose work the job does not get causes no warning. No failure here fails a task. */
 #ifndef TRM_WORKERS_TASK_VERSION_WATCH_H
@@ -21,7 +22,9 @@ trm_version_watch *trm_version_watch_open(const trm_kernel *kernel, const trm_sp
 /* Call it once this process sees the launch's state (jobs/model/launch_mark.h), and before it forks for a
  * task. Only the first call counts. */
 void trm_version_watch_join(trm_version_watch *self);
-/* `status` is the task's. report->warnings may then point into the watch, until the next call. */
-void trm_version_watch_report(trm_version_watch *self, trm_status status, trm_report *report);
+/* `stage_kind` and `status` are the task's. report->warnings may then point into the watch, until the next
+ * call. A child that was forked for the task may call it. */
+void trm_version_watch_report(trm_version_watch *self, uint32_t stage_kind, trm_status status,
+                              trm_report *report);
 
 #endif

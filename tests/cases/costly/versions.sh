@@ -37,6 +37,8 @@ END
     export LD_LIBRARY_PATH=".${LD_LIBRARY_PATH:+:$LD_LIBRARY_PATH}"
     seq 4 >in
     : >hook
+    # shellcheck disable=SC2016
+    echo 'until touch now && [ -n "$(find now -newer "$1")" ]; do sleep 0.01; done' >outlast
 }
 
 job() { trireme run ./job.so in --task-records 1 -n 1 --executors 1 --speculate off -o out "$@"; }
@@ -178,6 +180,168 @@ case_growth_without_a_checksum_is_reported_as_a_possible_edit() {
     echo more >>in
     exits 0 job
     says 'may also have been edited.*grown-input'
+}
+
+# ---- Files that parameters name ----
+
+# Files are dated by ticks of a clock, within which a change may seem to be the job's own.
+after_the_job() { sh outlast out/.trireme/status.json; }
+
+case_kept_work_with_other_bytes_of_a_parameters_file_warns() {
+    build
+    head -c 100000 /dev/zero >m
+    stop_at 2 -p model=m
+    after_the_job
+    edit m y
+    exits 3 job -p model=m --strict
+    says "/m', which -p model names, has changed.*changed-file"
+    exits 3 job -p model=m --strict
+    exits 0 job -p model=m
+    holds ran '0\n1\n2\n3\n'
+    carries 'changed-file\n'
+    exits 0 job -p model=m --strict --overwrite
+    carries ''
+}
+
+case_a_finished_job_warns_of_the_file_of_a_default() {
+    build
+    echo 1 >old
+    echo 2 >new
+    ln -s old default-model
+    exits 0 job
+    after_the_job
+    ln -sf new default-model
+    exits 3 job --strict
+    exits 0 job
+    says 'default-model.*changed-file'
+    says 'done already'
+    ln -sf old default-model
+    exits 0 job --strict
+    echo more >>old
+    exits 3 job --strict
+}
+
+case_a_file_that_cannot_have_changed_the_result_gets_no_warning() {
+    build
+    echo 1 | tee m >7
+    stop_at 0 -p model=m -p steps=7
+    after_the_job
+    echo 2 >m # no work is kept
+    stop_at 2 -p model=m -p steps=7 --strict
+    after_the_job
+    rewrite m
+    echo 2 >7 # a number names no file
+    hook 'touch m'
+    exits 0 job -p model=m -p steps=7 --strict
+    carries ''
+    after_the_job
+    echo 3 >m
+    exits 3 job -p model=m -p steps=7 --strict
+    rm m
+    exits 0 job -p model=m -p steps=7 --strict
+}
+
+case_a_file_that_the_job_writes_gets_no_warning() {
+    build
+    # shellcheck disable=SC2016
+    for write in 'echo $1 >>log' 'echo $1 >log' 'echo $1 >new && mv new log'; do
+        for before in 'rm -f log' 'echo old >log'; do
+            rm -rf out
+            eval "$before"
+            hook "[ \$1 -lt 2 ] && $write"
+            exits 1 job -p journal=log --max-attempts 1
+            after_the_job
+            echo 'of the batch script' >>log
+            hook "$write"
+            exits 0 job -p journal=log --strict
+            carries ''
+            after_the_job
+            echo 'of another job' >>log
+            exits 0 job -p journal=log --strict
+        done
+    done
+}
+
+case_a_write_that_no_executor_sees_is_known_by_its_time() {
+    build
+    echo old >log
+    # shellcheck disable=SC2016
+    hook '[ $1 != 3 ] || { echo crashed >log; sh outlast log; exit 2; }'
+    exits 1 job -p journal=log --max-attempts 1
+    hook false
+    exits 1 job -p journal=log --max-attempts 1 --strict
+    after_the_job
+    echo 'of the batch script' >>log
+    hook :
+    exits 0 job -p journal=log --strict
+}
+
+case_the_last_lines_of_a_killed_launch_get_no_warning() {
+    build
+    echo old | tee m >log
+    stop_at 2 -p journal=log -p model=m
+    sed -i 's/"failed"/"running"/' out/.trireme/status.json
+    after_the_job
+    echo last >>log
+    echo new >m
+    exits 0 job -p journal=log -p model=m
+    says 'which -p model names.*changed-file'
+    never_says 'which -p journal'
+}
+
+# Advice takes a task that lasts longer than a tick of the file's clock.
+case_a_file_that_is_rewritten_during_the_launch_gets_advice() {
+    build
+    echo 1 >m
+    # shellcheck disable=SC2016
+    hook '[ $1 != 1 ] || echo 22 >m' 'sleep 0.05'
+    exits 0 job -p model=m --strict
+    says "/m', which -p model names, was rewritten.*rewritten-file"
+    carries 'rewritten-file\n'
+}
+
+case_a_directory_stands_for_its_files() {
+    build
+    mkdir -p models/a results many
+    echo 1 | tee models/a/weights models/.hidden results/old >many/1
+    (cd many && seq 2 300 | xargs touch)
+    ln -s models link
+    # shellcheck disable=SC2016
+    hook 'echo $1 >results/$1'
+    exits 0 job -p model=link -p journal=results
+    after_the_job
+    echo 2 | tee models/.hidden models/notes >results/old
+    exits 0 job -p model=link -p journal=results --strict
+    echo 2 >models/a/weights
+    exits 3 job -p model=link -p journal=results --strict
+    says 'link/a/weights.*changed-file'
+    hook :
+    exits 0 job -p model=many -p journal=. --overwrite
+    after_the_job
+    echo 2 | tee many/1 >hook
+    exits 0 job -p model=many -p journal=. --strict
+}
+
+case_a_huge_file_is_only_sampled() {
+    build
+    truncate -s 500G m
+    stop_at 2 -p model=m
+    after_the_job
+    touch m
+    stop_at 3 -p model=m --strict
+    says 'too large to compare'
+    after_the_job
+    printf y | dd of=m conv=notrunc status=none
+    exits 3 job -p model=m --strict
+}
+
+case_damaged_versions_of_parameters_are_named() {
+    build
+    echo 1 >m
+    exits 0 job -p model=m
+    truncate -s 20 out/.trireme/trireme.versions/parameters
+    exits 0 job -p model=m
+    says 'parameters. is damaged.*changed-file'
 }
 
 run_cases
