@@ -266,8 +266,13 @@ static void size_and_time_each_show_a_change(void **state)
         char *path = temp_tree_text(&tree, "d/b", i < 3 ? "one\n" : "1\n");
         assert_int_equal(utimensat(AT_FDCWD, path, (struct timespec[]){times[i], times[i]}, 0), 0);
         plan_of(&plans[i], "d", NULL);
-        for (unsigned goes_on = 0; goes_on < 2; goes_on++)
+        for (unsigned goes_on = 0; goes_on < 2; goes_on++) {
+            uint32_t sample_crc = plans[0].files[0].sample_crc;
+            compare(&plans[0], &plans[i], goes_on, i < 3 ? NULL : "d/b' has changed");
+            plans[0].files[0].sample_crc = 0; /* so only the stamp tells */
             compare(&plans[0], &plans[i], goes_on, i < 2 ? NULL : "d/b' has changed");
+            plans[0].files[0].sample_crc = sample_crc;
+        }
     }
     for (unsigned i = 0; i < 4; i++)
         trm_plan_close(&plans[i]);
