@@ -184,7 +184,7 @@ static void unlock_list(int *fd)
     *fd = -1;
 }
 
-/* `known`: the list of the rank's first executor. */
+/* `known`: the list of the rank's first executor, or NULL. */
 static void find_version(trm_library *library, const trm_library *known, size_t known_count)
 {
     struct stat about;
@@ -192,7 +192,7 @@ static void find_version(trm_library *library, const trm_library *known, size_t 
     if (trm_shared_stat(library->path, true, &about) != 0)
         return;
     library->stamp = trm_file_stamp_of(&about);
-    for (size_t i = 0; i < known_count; i++) {
+    for (size_t i = 0; known && i < known_count; i++) {
         bool is_same_file =
             strcmp(known[i].path, library->path) == 0 && known[i].stamp.inode == library->stamp.inode;
         if (is_same_file && trm_file_stamps_agree(known[i].stamp, library->stamp)) {
