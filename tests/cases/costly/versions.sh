@@ -223,14 +223,14 @@ case_a_finished_job_warns_of_the_file_of_a_default() {
 
 case_a_file_that_cannot_have_changed_the_result_gets_no_warning() {
     build
-    echo 1 | tee m >7
+    echo 1 | tee m >./7
     stop_at 0 -p model=m -p steps=7
     after_the_job
     echo 2 >m # no work is kept
     stop_at 2 -p model=m -p steps=7 --strict
     after_the_job
     rewrite m
-    echo 2 >7 # a number names no file
+    echo 2 >./7 # a number names no file
     hook 'touch m'
     exits 0 job -p model=m -p steps=7 --strict
     carries ''
