@@ -284,9 +284,9 @@ case_the_last_lines_of_a_killed_launch_get_no_warning() {
     after_the_job
     echo last >>log
     echo new >m
-    exits 0 job -p journal=log -p model=m
-    says 'which -p model names.*changed-file'
-    never_says 'which -p journal'
+    exits 3 job -p journal=log -p model=m --strict
+    echo old >m
+    exits 0 job -p journal=log -p model=m --strict
 }
 
 # Advice takes a task that lasts longer than a tick of the file's clock.
