@@ -66,6 +66,7 @@ static trm_status job_open(const trm_executor_place *place, void **out, trm_meta
         .lists = place->lists,
     };
     self->versions = trm_version_watch_open(&self->kernel, place->spec, place->run_store);
+    self->env.warnings = trm_version_watch_found(self->versions);
     self->is_always_capped = trm_spec_limits_memory(place->spec) && !trm_memory_watch_applies(place->spec);
     *metadata = self->kernel.metadata;
     metadata->has_user_code = !self->env.is_bundled;

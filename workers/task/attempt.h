@@ -57,6 +57,7 @@ typedef struct trm_executor_env {
     bool varies_boxes;                     /* for a trial: cuts the boxes of a source without .whole */
     bool has_met_boxes;                    /* map_batch has had such a box */
     struct trm_saving_trial *saving_trial; /* NULL outside a trial */
+    const trm_warnings *warnings;          /* that hold for all work of this executor; may be NULL */
     trm_board *board;
     const struct trm_shared_lists *lists; /* may be NULL */
     trm_side_copies sides;                /* initially zero */

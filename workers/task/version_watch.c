@@ -69,6 +69,11 @@ void trm_version_watch_join(trm_version_watch *self)
     self->parameters = trm_parameter_watch_create(&self->strings, trm_fs_posix(), self->state_dir);
 }
 
+const trm_warnings *trm_version_watch_found(const trm_version_watch *self)
+{
+    return self ? &self->found : NULL;
+}
+
 void trm_version_watch_report(trm_version_watch *self, uint32_t stage_kind, trm_status status,
                               trm_report *report)
 {

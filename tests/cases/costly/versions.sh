@@ -67,6 +67,35 @@ case_a_new_executor_that_loads_a_rebuilt_library_warns() {
     done
 }
 
+# The three attempts load the versions 1, 2 and 1, and only the second saves.
+case_a_state_that_was_saved_with_another_library_warns() {
+    mkdir 2 1
+    library 1
+    library 1 sha1 1
+    library 2 sha1 2
+    ${CC:-cc} -fPIC -shared -I"$srcdir/jobs" -x c - -o job.so -L. -lvalue <<'END'
+#include <stdio.h>
+#include <trireme.h>
+#include <unistd.h>
+extern int value;
+static int map(trm_task *task, const trm_record *none)
+{
+    const int *saved = trm_saved(task, NULL);
+    if (!saved && value == 2)
+        trm_save(task, &value, sizeof value);
+    if (!saved)
+        _exit(rename(value == 1 ? "2/libvalue.so" : "1/libvalue.so", "libvalue.so"));
+    trm_emitf(task, "", 0, "%d %d", *saved, value);
+    return 0;
+}
+TRM_JOB(job, .key = "", .in = {{.input = TRM_NONE, .map = map}});
+END
+    export LD_LIBRARY_PATH=".${LD_LIBRARY_PATH:+:$LD_LIBRARY_PATH}"
+    exits 0 trireme run ./job.so --tasks 1 -n 1 --executors 1 -o out
+    prints '2 1\n' parts out
+    carries 'changed-library\n'
+}
+
 case_a_library_that_is_the_same_or_is_not_loaded_gets_no_warning() {
     mkdir new
     for id in sha1 none; do
