@@ -38,6 +38,8 @@ static const struct {
     {"uneven-lists", TRM_WARNING_LEFT_OUT, "Lists that :::+ pairs have different lengths."},
     {"unfinished-input", TRM_WARNING_LEFT_OUT,
      "A directory of the inputs held an unfinished job's output, which was skipped."},
+    {"unsaved-file", TRM_WARNING_LEFT_OUT,
+     "A kept file lacks what was written before its task was interrupted."},
     {"unused-input", TRM_WARNING_LEFT_OUT, "Standard input does not reach a submitted command."},
     {"valid-range", TRM_WARNING_LEFT_OUT, "Values outside an array's valid range were taken as missing."},
 
