@@ -380,6 +380,15 @@ static trm_status count(trm_table_job *job, uint32_t stage, const trm_commit *co
     return is_whole && call != TRM_CALL_NONE ? trm_table_answer(job, stage) : TRM_OK;
 }
 
+/* A repeat that commits after the last part has no share in the result, and the files may be on their way. */
+static bool changes_kept_files(const trm_table_job *job, const trm_commit *commit)
+{
+    if (!commit->kept_len && !job->kept.count)
+        return false;
+    trm_table_stage output = trm_table_output(job);
+    return output.committed < output.tasks;
+}
+
 /* Returns TRM_EFENCED if the table refuses the commit. */
 static trm_status commit_apply(trm_table *self, trm_table_job *job, const trm_commit *commit)
 {
@@ -401,7 +410,7 @@ static trm_status commit_apply(trm_table *self, trm_table_job *job, const trm_co
     if (job->stages.at[stage].partitions &&
         !trm_partition_sets_put(&job->partitions, &job->stages, stage, commit->task, commit->partitions))
         return TRM_ENOMEM;
-    if (!trm_table_keep(job, commit, self->epoch))
+    if (changes_kept_files(job, commit) && !trm_table_keep(job, commit, self->epoch))
         return TRM_ENOMEM;
     task = &job->task[commit->task];
     trm_output_file *parts = trm_table_parts(job, commit->task);

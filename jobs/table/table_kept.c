@@ -39,17 +39,8 @@ static bool add(trm_table_job *job, const trm_kept_list *list)
     return false;
 }
 
-/* A repeat that commits after the last part has no share in the result, and the files may be on their way. */
-static bool has_all_parts(const trm_table_job *job)
-{
-    trm_table_stage output = trm_table_output(job);
-    return output.committed == output.tasks;
-}
-
 bool trm_table_keep(trm_table_job *job, const trm_commit *commit, uint64_t epoch)
 {
-    if ((!commit->kept_len && !job->kept.count) || has_all_parts(job))
-        return true;
     drop(job, commit->task);
     if (!commit->kept_len)
         return true;
