@@ -19,6 +19,7 @@ libtrm_la_SOURCES += scheduler/master/reclaim.c scheduler/master/reclaim.h
 libtrm_la_SOURCES += scheduler/master/data/replicas.c scheduler/master/data/replicas.h
 libtrm_la_SOURCES += scheduler/master/reports.c scheduler/master/reports.h
 libtrm_la_SOURCES += scheduler/master/retirement.c scheduler/master/retirement.h
+libtrm_la_SOURCES += scheduler/state/kept_check.c scheduler/state/kept_check.h
 libtrm_la_SOURCES += scheduler/state/kept_moves.c scheduler/state/kept_moves.h
 libtrm_la_SOURCES += scheduler/state/kept_names.c scheduler/state/kept_names.h
 libtrm_la_SOURCES += scheduler/master/data/restores.c scheduler/master/data/restores.h

@@ -35,15 +35,25 @@ static size_t line_len(const char *line)
     return len + (line[len] == '\n');
 }
 
+#define LINE_NAME(line) (int)strcspn(line, "\t"), line
+
 void trm_steady_files_find(trm_writer *out, const char *const dirs[2])
 {
     char *one = read_list(dirs[0]), *other = read_list(dirs[1]);
+    const char *unsteady = NULL;
     if (one && other) {
         const char *at = other, *end = other + strlen(other);
         for (const char *line = one; *line; line += line_len(line))
             if (finds_line(&at, end, line, line_len(line)))
                 trm_put_bytes(out, line, line_len(line));
+            else if (!unsteady)
+                unsteady = line;
     }
+    if (unsteady)
+        trm_warn(
+            "%.*s differs between two runs; that is harmless if it holds times or paths, but otherwise seed "
+            "random numbers for each record, or give the job .new_process = true",
+            LINE_NAME(unsteady));
     trm_put_u8(out, 0);
     free(one);
     free(other);
@@ -61,7 +71,8 @@ void trm_steady_files_check(const trm_writer *steady, const char *dir)
         line += line_len(line);
     if (*line)
         trm_warn("%.*s changes when its task goes on from a saved state: call trm_keep_file before the first "
-                 "trm_save, flush C++ streams before each save, and append to the file",
-                 (int)strcspn(line, "\t"), line);
+                 "trm_save, flush the buffers of libraries and C++ streams before each save, and append to "
+                 "the file",
+                 LINE_NAME(line));
     free(list);
 }

@@ -394,9 +394,10 @@ static trm_status check_interruptions(const test *self, trm_err *err)
     comparison it = {0};
     for (size_t i = 0; i < sizeof stops / sizeof stops[0]; i++)
         if (run_in_keeper(self, (request){.keeps_states = true, .stops_at = stops[i], .whole = whole}) != 0)
-            return trm_err_set(err, TRM_EKERNEL,
-                               "the kernel fails when a task saves itself and goes on in a new process: it "
-                               "must use its state, which must hold no pointers");
+            return trm_err_set(
+                err, TRM_EKERNEL,
+                "the kernel fails when a task saves itself and goes on in a new process: it "
+                "must use its state, which must hold no pointers, and keep the files that it goes on from");
     snprintf(states, sizeof states, "%s/" TRM_TASK_STATES_NAME, self->dir);
     if (access(states, F_OK) != 0)
         return trm_err_set(err, TRM_EKERNEL,
@@ -412,12 +413,14 @@ static trm_status check_interruptions(const test *self, trm_err *err)
 }
 
 /* Call it after the plain run. */
-static trm_status check_saving(const test *self, trm_err *err)
+static trm_status check_files_and_saving(const test *self, trm_err *err)
 {
     trm_writer steady = {0};
+    trm_status status = TRM_OK;
     trm_steady_files_find(&steady, (const char *[]){self->strict, self->other});
-    trm_status status = check_interruptions(self, err);
-    if (status == TRM_OK)
+    if (self->trial.saving.reached)
+        status = check_interruptions(self, err);
+    if (self->trial.saving.reached && status == TRM_OK)
         trm_steady_files_check(&steady, self->other);
     trm_writer_close(&steady);
     return status;
@@ -491,8 +494,8 @@ int trm_test_command(int argc, char **argv)
             status = run_strictly(&self, &err);
         if (status == TRM_OK)
             status = check_plainly(&self, &err);
-        if (status == TRM_OK && self.trial.saving.reached)
-            status = check_saving(&self, &err);
+        if (status == TRM_OK)
+            status = check_files_and_saving(&self, &err);
         if (status == TRM_OK && self.trial.sees_partitions)
             status = check_partitions(&self, &err);
         end_keeper(&self);

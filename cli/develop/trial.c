@@ -222,6 +222,17 @@ static trm_status take_kept(trial *self, const trm_report *report, trm_err *err)
     return trm_kept_names_add(&self->kept_names, &list, &self->stages, err);
 }
 
+/* A job would repeat the task in a new executor, and so find out. */
+static void advise_new_process(const trial *self, uint32_t task)
+{
+    const trm_stage *stage = &self->stages.at[trm_stages_find(&self->stages, task)];
+    if (stage->kind != TRM_STAGE_MAP || task == stage->begin || self->jobs[stage->job].new_process)
+        return;
+    if (self->kernel.metadata.job[stage->job].by_records)
+        trm_warn("earlier tasks have run in this process: if your code works only once, give the job "
+                 ".new_process = true");
+}
+
 static trm_status run_task(trial *self, uint32_t task, trm_err *err)
 {
     trm_order order = {.task = task};
@@ -239,6 +250,7 @@ static trm_status run_task(trial *self, uint32_t task, trm_err *err)
         trm_err_wrap(err, "%s task %u%s", trm_stages_kind_name(&self->stages, task),
                      trm_stages_number(&self->stages, task),
                      trm_stages_job_label(&self->stages, job, &self->kernel.metadata, task));
+        advise_new_process(self, task);
         return status;
     }
     status = report->kept_len ? take_kept(self, report, err) : TRM_OK;

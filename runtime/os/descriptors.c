@@ -4,6 +4,7 @@
 #include "runtime/os/descriptors.h"
 
 #include <assert.h>
+#include <dirent.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
@@ -44,4 +45,19 @@ void trm_descriptors_keep_only(const int *kept, unsigned count)
         next = (unsigned)sorted[i] + 1;
     }
     close_between(next, UINT_MAX);
+}
+
+bool trm_descriptors_visit(bool (*visit)(int fd, void *context), void *context)
+{
+    bool has_stopped = false;
+    DIR *all = opendir("/proc/self/fd");
+    if (!all)
+        return false;
+    for (const struct dirent *entry; !has_stopped && (entry = readdir(all));) {
+        int fd = (int)strtol(entry->d_name, NULL, 10);
+        if (fd > STDERR_FILENO && fd != dirfd(all))
+            has_stopped = visit(fd, context);
+    }
+    closedir(all);
+    return has_stopped;
 }

@@ -9,6 +9,7 @@
 #include "jobs/model/names.h"
 #include "runtime/base/diag.h"
 #include "scheduler/state/epochs.h"
+#include "scheduler/state/kept_check.h"
 #include "scheduler/state/launch_claims.h"
 #include "scheduler/state/lock_holder.h"
 #include "scheduler/state/named_files.h"
@@ -619,13 +620,19 @@ static trm_status make_rest(trm_state_dir *self, trm_err *err)
     return status;
 }
 
+static trm_status check_whole(trm_fs *fs, const char *dir, trm_err *err)
+{
+    trm_status status = trm_manifest_check(fs, dir, err);
+    return status == TRM_OK ? trm_kept_check_whole(fs, dir, err) : status;
+}
+
 /* Makes sure that the result of a finished job is still complete, and durable: the last launch may have died
  * between renaming the files and syncing them. */
 static trm_status confirm_done(trm_state_dir *self, trm_err *err)
 {
     const char *dir = self->spec->output_dir;
     trm_err why = {0};
-    trm_status status = self->spec->result ? TRM_OK : trm_manifest_check(self->fs, dir, &why);
+    trm_status status = self->spec->result ? TRM_OK : check_whole(self->fs, dir, &why);
     if (status == TRM_ELOST)
         return trm_err_set(err, status, "%s: use --overwrite to compute it again", why.text);
     if (status != TRM_OK)

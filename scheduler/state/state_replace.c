@@ -2,6 +2,7 @@
 
 #include "jobs/model/names.h"
 #include "runtime/base/diag.h"
+#include "scheduler/state/kept_check.h"
 #include "scheduler/state/state_clear.h"
 
 #include <stdio.h>
@@ -389,15 +390,15 @@ static bool is_kept(const char *name)
     return strcmp(name, TRM_KEPT_NAME) == 0;
 }
 
-/* Without the manifest's word, a directory of that name is the user's. No string holds this text, because its
- * quotes would be escaped. */
+/* Without the manifest's word, a directory of that name is the user's. */
 static trm_status take_kept(const switching *self)
 {
     moving files = *self->top;
     files.takes = is_kept;
-    if (!self->manifest || !strstr((char *)self->manifest, ",\"kept_files\":["))
+    if (!self->manifest || !trm_kept_are_listed((char *)self->manifest))
         return TRM_OK;
-    return move_all(&files);
+    trm_status status = trm_kept_check_alone((char *)self->manifest, files.fs, files.from, files.err);
+    return status == TRM_OK ? move_all(&files) : status;
 }
 
 static trm_status take_result(moving *files, const trm_metadata *metadata)

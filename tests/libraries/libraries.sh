@@ -25,11 +25,10 @@ equals_in_all_forms() {
     for launch in "$run --executors 2" "$mpirun -n 3 $run" "$mpirun -n 3 $run -p forks"; do
         rm -rf out
         exits 0 $launch
-        never_says warning
         is_right
     done
     exits 0 trireme test ./kernel.so cases
-    never_says 'changes when'
+    never_says 'changes when|differs between'
     cmp -s "$work/stdout" wanted.txt || wrong 'the test differs from the plain program'
 }
 

@@ -14,6 +14,11 @@ static bool asks_for_bytes(const trm_metadata *metadata, const trm_spec *spec)
     return spec->split_bytes || (spec->tasks && !counts_tasks);
 }
 
+static const char *bytes_option(const trm_spec *spec)
+{
+    return spec->split_bytes ? "--split-size" : "--tasks";
+}
+
 static trm_record_cut cut_of(const trm_source *in, const trm_spec *spec)
 {
     trm_record_cut cut = {.records = spec->task_records ? spec->task_records : trm_source_task_records(in),
@@ -40,6 +45,12 @@ static trm_status choose_for_job(trm_metadata *all, trm_metadata_job *about, con
                                "job '%s': source %u reads a data set, which has one task per partition: "
                                "leave out .task_records, and make its writer .dense",
                                job->name, i);
+        if (job->new_process && trm_source_task_records(&job->in[i]) && asks_for_bytes(all, spec))
+            return trm_err_set(
+                err, TRM_EUSAGE,
+                "job '%s' asks for a new process for its records, which %s would put into one: leave "
+                "that out, or give --task-records",
+                job->name, bytes_option(spec));
         if (about->data[i] || asks_for_bytes(all, spec))
             continue;
         all->source[number].cut = cut_of(&job->in[i], spec);
@@ -58,7 +69,7 @@ trm_status trm_kernel_choose_cuts(trm_kernel *self, const trm_spec *spec, trm_er
     if (spec->task_records && asks_for_bytes(all, spec))
         return trm_err_set(err, TRM_EUSAGE,
                            "--task-records and %s both say how to cut the input: leave out one",
-                           spec->split_bytes ? "--split-size" : "--tasks");
+                           bytes_option(spec));
     for (uint32_t i = 0; i < all->jobs_count && status == TRM_OK; i++)
         status = choose_for_job(all, &all->job[i], self->jobs[i].job, spec, err);
     return status;

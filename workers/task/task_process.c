@@ -5,10 +5,10 @@
 
 #include "runtime/mpi/transport.h"
 #include "runtime/os/child.h"
+#include "runtime/os/descriptors.h"
 #include "workers/task/user_buffers.h"
 
 #include <assert.h>
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
@@ -54,28 +54,16 @@ bool trm_task_process_is_exiting(void)
 
 /* ---- Files that the kernel has opened while it was loaded ---- */
 
-static void note_input(int fd)
+/* Forks share a file's position, so each task would read on where the last one has stopped. */
+static bool note_input(int fd, void *unused)
 {
     int flags = fcntl(fd, F_GETFL);
     off_t offset = lseek(fd, 0, SEEK_CUR);
-    if (flags < 0 || (flags & O_ACCMODE) != O_RDONLY || offset < 0 || process.inputs == OPEN_INPUTS_MAX)
-        return;
+    if (flags < 0 || (flags & O_ACCMODE) != O_RDONLY || offset < 0)
+        return false;
     process.input[process.inputs].fd = fd;
     process.input[process.inputs++].offset = offset;
-}
-
-/* Forks share a file's position, so each task would read on where the last one has stopped. */
-static void note_inputs(void)
-{
-    DIR *all = opendir("/proc/self/fd");
-    if (!all)
-        return;
-    for (const struct dirent *entry = readdir(all); entry; entry = readdir(all)) {
-        int fd = (int)strtol(entry->d_name, NULL, 10);
-        if (fd > STDERR_FILENO && fd != dirfd(all))
-            note_input(fd);
-    }
-    closedir(all);
+    return process.inputs == OPEN_INPUTS_MAX;
 }
 
 static void rewind_inputs(void)
@@ -129,7 +117,7 @@ static trm_status prepare(trm_err *err)
     if (made == MAP_FAILED)
         return trm_err_errno(err, TRM_ENOMEM, errno, "no memory for the report of a task's process");
     process.shared = made;
-    note_inputs();
+    trm_descriptors_visit(note_input, NULL);
     trm_user_buffers_flush(); /* or every child would write them again */
     return TRM_OK;
 }

@@ -145,6 +145,102 @@ case_overwrite_replaces_the_kept_files_and_no_others() {
     has_each_file_once
 }
 
+case_overwrite_removes_no_file_of_the_user() {
+    printf 'a/"1"\nb/é\n' >in
+    exits 0 $wrap -o out
+    echo mine >out/_files/b/plot.png
+    exits 3 $wrap -o out --overwrite
+    says "_files/b/plot.png' is not a file of the old result"
+    holds 'out/_files/a/"1"' 'a/"1"\n'
+    [ -e out/_SUCCESS ] || wrong 'the old result is not whole'
+    mv out/_files/b/plot.png .
+    exits 0 $wrap -o out --overwrite
+    says ' done in '
+}
+
+case_a_result_that_lacks_a_kept_file_is_not_done() {
+    printf 'a/"1"\nb/é\n' >in
+    exits 0 $wrap -o out
+    exits 0 $wrap -o out
+    says 'done already'
+    rm out/_files/b/é
+    exits 3 $wrap -o out
+    says "'_files/b/é' is missing.*--overwrite"
+    rm -r out/_files
+    exits 3 $wrap -o out
+    exits 0 $wrap -o out --overwrite
+    holds out/_files/b/é 'b/é\n'
+}
+
+case_the_variable_PWD_follows_the_directory() {
+    compile_kernel where <<'END'
+#include <unistd.h>
+static int is_true(void) { return !strcmp(getenv("PWD"), getcwd((char[4096]){0}, 4096)); }
+static int map(trm_task *task, const trm_record *line)
+{
+    int was_true = is_true();
+    trm_enter_dir(task);
+    trm_emitf(task, "", 0, "%d %d", was_true, is_true());
+    return 0;
+}
+TRM_JOB(where, .key = "", .in = {{.map = map, .task_records = 1}});
+END
+    seq 2 >in
+    prints '1 1\n1 1\n' trireme run -n 1 --executors 1 ./where.so in -o -
+}
+
+# The parameter lists the steps of each task.
+compile_steps() {
+    compile_kernel steps <<'END'
+TRM_PARAM(const char *, steps, "", "");
+static int map(trm_task *task, const trm_record *line)
+{
+    static int tasks;
+    FILE *file = NULL;
+    for (const char *step = steps; *step; step++)
+        switch (*step) {
+        case 'e': trm_enter_dir(task); break;
+        case 'k': trm_keep_file(task, "log", line->data); break;
+        case 'w': fputs("text", file = fopen("log", "w")); break;
+        case 'n': fprintf(file, "%d", tasks++); break;
+        case 'c': fclose(file); break;
+        case 'o': if (tasks++) return 1;
+        }
+    return 0;
+}
+TRM_JOB(stepper, .in = {{.map = map, .task_records = 1}});
+END
+    seq 2 >in
+}
+
+case_a_file_of_the_shared_directory_is_not_kept_silently() {
+    compile_steps
+    echo stale >log
+    exits 1 trireme run ./steps.so in -p steps=kewc --skip-bad-records -o out
+    says 'call trm_enter_dir before it'
+    exits 3 trireme run ./steps.so in -p steps=kwc --strict -o shared
+    says 'call trm_enter_dir first .shared-file'
+}
+
+case_a_kept_file_that_is_still_open_gets_advice() {
+    compile_steps
+    exits 0 trireme run ./steps.so in -p steps=ekw --strict -o open
+    says "'log' was still open.*new_process.*open-file"
+    holds open/_files/2 text
+    exits 0 trireme run ./steps.so in -p steps=ekwc -o closed
+    never_says warning
+}
+
+case_the_test_notices_what_earlier_tasks_have_left() {
+    compile_steps
+    exits 0 trireme test ./steps.so in -p steps=ekwnc
+    says '_files/1 differs between two runs.*new_process'
+    exits 0 trireme test ./steps.so in -p steps=ekwc
+    never_says warning
+    exits 1 trireme test ./steps.so in -p steps=o
+    says 'works only once.*new_process'
+}
+
 case_a_launch_that_died_before_its_manifest_is_completed() {
     seq 3 >in
     exits 0 $wrap -o out

@@ -59,6 +59,13 @@ case_each_task_sees_the_kernel_as_it_was_loaded() {
     prints '1\t1m\n2\t1m\n3\t1m\n' trireme test "$work/fresh.so" in
 }
 
+case_an_option_that_would_join_the_records_is_refused() {
+    seq 2 >in
+    exits 2 $fresh --tasks 1
+    says 'new process for its records, which --tasks.*--task-records'
+    exits 0 $fresh --task-records 2
+}
+
 case_a_file_is_kept_after_the_exit_handlers() {
     seq 2 >in
     exits 0 $fresh

@@ -19,11 +19,21 @@ static _Noreturn void fail(trm_attempt *self, trm_status status, const trm_err *
     trm_attempt_escape(self, status);
 }
 
+static _Noreturn void reject_kernel(trm_attempt *self, const char *text)
+{
+    __atomic_store_n(&self->board->record, 0, __ATOMIC_RELAXED); /* the record is good, so never skip it */
+    trm_attempt_reject(self, "%s", text);
+}
+
 const char *trm_enter_dir(trm_task *task)
 {
     trm_attempt *self = attempt_of(task);
     trm_executor_env *env = self->env;
     trm_err why;
+    if (env->files.has_shared)
+        reject_kernel(
+            self, "trm_keep_file was given a file in the directory that all tasks share: call trm_enter_dir "
+                  "before it");
     trm_attempt_restore(self);
     env->files.has_dirs = true;
     trm_status status = trm_task_dirs_enter(&env->files.dirs, env->run_store, env->executor, &why);
@@ -36,9 +46,8 @@ static void check_output(trm_attempt *self)
 {
     if (!self->env->spec->result || self->env->saving_trial)
         return;
-    __atomic_store_n(&self->board->record, 0, __ATOMIC_RELAXED); /* the record is good, so never skip it */
-    trm_attempt_reject(self, "trm_keep_file needs an output directory for its " TRM_KEPT_NAME
-                             ": give -o DIRECTORY, in place of -o - or a single file");
+    reject_kernel(self, "trm_keep_file needs an output directory for its " TRM_KEPT_NAME
+                        ": give -o DIRECTORY, in place of -o - or a single file");
 }
 
 void trm_keep_file(trm_task *task, const char *file, const char *name)
@@ -53,6 +62,12 @@ void trm_keep_file(trm_task *task, const char *file, const char *name)
     trm_status status = trm_task_files_add(files, &added, file, name, &why);
     if (status != TRM_OK)
         fail(self, status, &why);
+    if (file[0] != '/' && !files->dirs.entered && !files->has_shared) {
+        files->has_shared = true;
+        trm_warning(
+            task, "a kept file is in the working directory, where other tasks and attempts may write it too: "
+                  "call trm_enter_dir first [shared-file]");
+    }
     if (added.path && trm_saved_files_lack(&self->saving.files, files, added.path))
         trm_warning(
             task,

@@ -59,10 +59,21 @@ static trm_status note_left(trm_task_dirs *self, trm_err *err)
     return TRM_OK;
 }
 
+/* Old code builds its paths from $PWD. setenv would keep a copy of each value for ever. */
+static void set_pwd(const char *path)
+{
+    static char variable[sizeof "PWD=" + PATH_MAX];
+    snprintf(variable, sizeof variable, "PWD=%s", path);
+    putenv(variable);
+}
+
 static trm_status enter(const char *path, trm_err *err)
 {
     TRM_FILE_CALL("enter", path);
-    return chdir(path) == 0 ? TRM_OK : trm_err_errno(err, TRM_EIO, errno, "cannot enter %s", path);
+    if (chdir(path) != 0)
+        return trm_err_errno(err, TRM_EIO, errno, "cannot enter %s", path);
+    set_pwd(path);
+    return TRM_OK;
 }
 
 static trm_status enter_another(const char *run_store, uint32_t executor, trm_err *err)
@@ -100,6 +111,7 @@ void trm_task_dirs_leave(trm_task_dirs *self)
         if (fchdir(self->left_fd) != 0 && chdir(self->left) != 0)
             abort(); /* later tasks would read and write in a directory that is gone */
         close(self->left_fd);
+        set_pwd(self->left);
     }
     free(self->left);
     free(self->first);

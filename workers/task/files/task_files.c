@@ -5,10 +5,12 @@
 
 #include "jobs/model/names.h"
 #include "runtime/base/crc32c.h"
+#include "runtime/os/descriptors.h"
 #include "runtime/os/shared_files.h"
 
 #include <assert.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -119,10 +121,10 @@ trm_status trm_task_file_open(const trm_task_file *self, int *fd, trm_err *err)
     struct stat about;
     int opened = trm_shared_open(self->path, 0);
     if (opened < 0 && (errno == ENOENT || errno == ENOTDIR))
-        return trm_err_set(
-            err, TRM_ELOST,
-            "the task has left no file '%.300s' to keep as '%.300s': check that it writes %.300s",
-            basename(self->path), self->name, self->path);
+        return trm_err_set(err, TRM_ELOST,
+                           "the task has left no file '%.300s' to keep as '%.300s': keep a file only if the "
+                           "task has written it",
+                           basename(self->path), self->name);
     if (opened < 0)
         return trm_err_errno(err, TRM_EIO, errno, "cannot read the kept file %s", self->path);
     if (fstat(opened, &about) == 0 && S_ISREG(about.st_mode)) {
@@ -135,6 +137,37 @@ trm_status trm_task_file_open(const trm_task_file *self, int *fd, trm_err *err)
         "'%.300s' cannot be kept, because it is no regular file: call trm_keep_file for each file "
         "of a directory",
         basename(self->path));
+}
+
+typedef struct search {
+    const trm_task_files *files;
+    trm_task_file file;
+} search;
+
+static bool writes_kept_file(int fd, void *context)
+{
+    search *self = context;
+    char link[32], path[PATH_BYTES];
+    int flags = fcntl(fd, F_GETFL);
+    if (flags < 0 || (flags & O_ACCMODE) == O_RDONLY)
+        return false;
+    snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
+    ssize_t len = readlink(link, path, sizeof path - 1);
+    if (len < 0)
+        return false;
+    path[len] = 0;
+    for (size_t at = 0; trm_task_files_next(self->files, &at, &self->file);)
+        if (strcmp(self->file.path, path) == 0)
+            return true;
+    return false;
+}
+
+const char *trm_task_files_find_open(const trm_task_files *self)
+{
+    search all = {.files = self};
+    if (!self->text.len || !trm_descriptors_visit(writes_kept_file, &all))
+        return NULL;
+    return basename(all.file.path);
 }
 
 trm_status trm_task_files_check_room(const trm_task_files *self, const char *run_store, trm_err *err)
@@ -235,6 +268,7 @@ trm_status trm_task_files_take(trm_task_files *self, trm_kept_list *out, trm_fs 
 void trm_task_files_end(trm_task_files *self, const char *run_store, uint32_t executor)
 {
     trm_writer_reset(&self->text);
+    self->has_shared = false;
     if (!self->has_dirs)
         return;
     self->has_dirs = false;

@@ -18,6 +18,7 @@ typedef struct trm_task_file {
 typedef struct trm_task_files {
     trm_task_dirs dirs;
     bool has_dirs;   /* some are to be removed, which another process may have made */
+    bool has_shared; /* a file is in the working directory of all tasks */
     trm_writer text; /* for each file its path and its name, with their zero bytes */
     trm_writer list; /* of the last trm_task_files_take */
 } trm_task_files;
@@ -33,6 +34,8 @@ bool trm_task_files_next(const trm_task_files *self, size_t *at, trm_task_file *
 /* Opens a file for reading, and sets *fd. TRM_ELOST: it does not exist. TRM_EREFUSED: it is no regular file.
  * Also TRM_EIO. */
 trm_status trm_task_file_open(const trm_task_file *self, int *fd, trm_err *err);
+/* Returns the last part of the path of a file that this process has open for writing, or NULL. */
+const char *trm_task_files_find_open(const trm_task_files *self);
 /* Returns TRM_ENOSPACE if scratch is full, because few libraries notice that their writes fail. */
 trm_status trm_task_files_check_room(const trm_task_files *self, const char *run_store, trm_err *err);
 

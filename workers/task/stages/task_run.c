@@ -48,15 +48,33 @@ static bool needs_new_process(const trm_executor_env *env, uint32_t kind)
     return false;
 }
 
+/* Only advice, because the flush may have completed the file. */
+static void advise_on_open_file(const trm_executor_env *env, trm_report *report)
+{
+    const char *file = trm_task_files_find_open(&env->files);
+    if (!file)
+        return;
+    trm_warnings *warnings = &env->attempt->warnings;
+    trm_warnings_addf(
+        warnings,
+        "the kept file '%.200s' was still open when its task ended, so it lacks what a library such as HDF5 "
+        "or a C++ stream holds back: close it, or give the job .new_process = true [open-file]",
+        file);
+    report->warnings = warnings->bytes;
+    report->warnings_len = warnings->len;
+}
+
 static trm_status run_here(trm_executor_env *env, const trm_order *order, trm_report *report, trm_err *err)
 {
     if (env->is_bundled || !calls_kernel(env->board->kind))
         return run_stage(env, order, report, err);
     __atomic_store_n(&env->board->is_used, 1, __ATOMIC_RELAXED);
     trm_status status = run_stage(env, order, report, err);
-    if (status == TRM_OK)
-        trm_user_buffers_flush();
-    return status;
+    if (status != TRM_OK)
+        return status;
+    trm_user_buffers_flush();
+    advise_on_open_file(env, report);
+    return TRM_OK;
 }
 
 /* A trial run must notice a missing file too. A sample only chooses partitions. */
