@@ -44,6 +44,12 @@ trm_status trm_arena_open(trm_arena *self, uint64_t bytes, trm_err *err)
     return TRM_OK;
 }
 
+void trm_arena_begin_small(const trm_arena *self)
+{
+    if (self->bytes >= HUGE_PAGE_BYTES)
+        madvise(self->base, HUGE_PAGE_BYTES, MADV_NOHUGEPAGE);
+}
+
 void trm_arena_close(trm_arena *self)
 {
     if (self->base)

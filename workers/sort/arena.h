@@ -20,6 +20,9 @@ typedef struct trm_arena {
 /* Maps `bytes` (rounded up to pages) of private zeroed memory, using huge pages if available. Pages become
  * resident when touched. Can fail with TRM_ENOMEM. */
 trm_status trm_arena_open(trm_arena *self, uint64_t bytes, trm_err *err);
+/* Gives its start small pages, for a process that may use only a few bytes: a huge page must be zeroed whole.
+ */
+void trm_arena_begin_small(const trm_arena *self);
 void trm_arena_close(trm_arena *self);
 
 #endif

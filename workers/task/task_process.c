@@ -102,7 +102,8 @@ static _Noreturn void run_in_child(trm_executor_env *env, const trm_order *order
     if (getppid() != parent) /* the parent died between fork and prctl */
         _exit(0);
     process.own_pid = getpid();
-    trm_executor_env_close(env); /* a trial's driver may have left files that two children must not share */
+    if (env->attempt) /* a trial's driver may have left files that two children must not share */
+        trm_executor_env_close(env);
     report->status = (uint32_t)run(env, order, report, &process.shared->err);
     hand_over(env, report);
     process.is_exiting = true;

@@ -6,6 +6,7 @@
 #include "runtime/os/process_memory.h"
 #include "workers/runs/run_store.h"
 #include "workers/task/task_memory.h"
+#include "workers/task/task_process.h"
 
 #include <limits.h>
 #include <string.h>
@@ -23,7 +24,10 @@ static trm_status need_arena(trm_attempt *self)
     if (self->arena.base)
         return TRM_OK;
     self->arena_bytes_max = trm_task_arena_bytes_max(self->env);
-    return trm_arena_open(&self->arena, trm_task_arena_bytes(self->env), &self->err);
+    trm_status status = trm_arena_open(&self->arena, trm_task_arena_bytes(self->env), &self->err);
+    if (status == TRM_OK && trm_task_process_is_running())
+        trm_arena_begin_small(&self->arena);
+    return status;
 }
 
 /* ---- Stages ------------------------------------------------------------------------- */
