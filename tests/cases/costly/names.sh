@@ -124,6 +124,8 @@ case_a_library_still_calls_the_function_that_a_variable_is_named_after() {
     echo 'long time(long *); int has_clock(void) { return time(0) > 0; }' | library clock
     echo 'long time = 6; long compute(void) { return time + has_clock(); }' | code -lclock
     kernel_gives 7
+    echo 'long time(long *); long (*now)(long *) = time; int has_clock(void) { return now(0) > 0; }' | library clock
+    kernel_gives 7
 }
 
 serial_mpi() {

@@ -44,6 +44,8 @@ static trm_listed_object *find_kernel(void)
 
 static bool is_module(const trm_object *object)
 {
+    if (strncmp(basename(object->path), "mca_", strlen("mca_")) == 0) /* a component of Open MPI */
+        return true;
     static const char *const entries[] = {"trm_module_format", "trm_module_table_writer",
                                           "trm_module_array_streamer"};
     for (size_t i = 0; i < sizeof entries / sizeof entries[0]; i++)

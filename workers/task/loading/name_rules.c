@@ -164,6 +164,14 @@ static bool starts_equal(const clash *self)
                   (const void *)(self->wanted.object->base + wanted->st_value), wanted->st_size) == 0;
 }
 
+static bool wants_function(const clash *self)
+{
+    unsigned type = ELF64_ST_TYPE(self->reference.symbol->st_info);
+    if (type == STT_FUNC || type == STT_GNU_IFUNC)
+        return true;
+    return self->reference.is_call && type != STT_TLS;
+}
+
 typedef enum verdict { LEAVE, LEAVE_WITH_ADVICE, MOVE } verdict;
 
 static verdict judge(const clash *self)
@@ -174,8 +182,8 @@ static verdict judge(const clash *self)
         return LEAVE;
     if (has_prefix(self, "trm_")) /* a copy of the interface would not work */
         return LEAVE;
-    bool is_called = self->reference.is_call && ELF64_ST_TYPE(self->reference.symbol->st_info) != STT_TLS;
-    if (is_called && is_variable(self->wanted)) /* a library calls time(), and the kernel has `double time` */
+    if (wants_function(self) &&
+        is_variable(self->wanted)) /* a library calls time(), and the kernel has `double time` */
         return LEAVE;
     bool is_shared_cxx = is_of_shared_cxx_library(self);
     if (is_shared_cxx && is_weak(self->wanted.symbol)) /* an instance of the same template */
