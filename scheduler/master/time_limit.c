@@ -58,6 +58,11 @@ static bool is_in_vain(const trm_turn *turn, const trm_tasks *tasks)
     return turn->config->spec->has_full_time && !turn->follows && !trm_tasks_learnt_ns(tasks);
 }
 
+uint64_t trm_time_limit_left_ns(const trm_turn *turn)
+{
+    return left_ns(turn);
+}
+
 uint64_t trm_time_limit_progress(const trm_turn *turn)
 {
     uint64_t counted = 0;

@@ -37,4 +37,7 @@ uint64_t trm_time_limit_progress(const trm_turn *turn);
 /* When work must stop so that the launch ends in time; 0: never. */
 uint64_t trm_time_limit_ns(const trm_spec *spec);
 
+/* The time until the job is stopped. Only for a job that has a deadline. */
+uint64_t trm_time_limit_left_ns(const trm_turn *turn);
+
 #endif
