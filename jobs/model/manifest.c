@@ -64,15 +64,30 @@ static trm_status find_parts(trm_fs *fs, const char *dir, const trm_json_doc *do
     return status;
 }
 
+/* Takes out the list of kept files, which may have more values than the parser accepts. Returns the new
+ * length. No name holds either text, because its quotes would be escaped. */
+static size_t cut_kept_files(char *text, size_t len)
+{
+    char *list = strstr(text, ",\"kept_files\":[");
+    char *end = list ? strstr(list, "}],\"counters\"") : NULL;
+    if (!end)
+        return len;
+    end += strlen("}]");
+    memmove(list, end, (size_t)(text + len - end) + 1);
+    return len - (size_t)(end - list);
+}
+
 trm_status trm_manifest_load(trm_json_doc *doc, trm_fs *fs, const char *dir, trm_err *err)
 {
     char path[TRM_FS_PATH_BYTES_MAX + sizeof TRM_SUCCESS_NAME];
     uint8_t *text = NULL;
     size_t len;
     snprintf(path, sizeof path, "%s/" TRM_SUCCESS_NAME, dir);
-    trm_status status = trm_fs_read_whole(fs, path, MANIFEST_BYTES_MAX, &text, &len, err);
+    trm_status status = trm_fs_read_whole(fs, path, TRM_MANIFEST_BYTES_MAX, &text, &len, err);
+    if (status == TRM_OK && !trm_is_manifest((char *)text))
+        status = TRM_ECORRUPT;
     if (status == TRM_OK)
-        status = trm_is_manifest((char *)text) ? trm_json_parse(doc, text, len, err) : TRM_ECORRUPT;
+        status = trm_json_parse(doc, text, cut_kept_files((char *)text, len), err);
     free(text);
     return status;
 }

@@ -6,7 +6,10 @@
 #include "runtime/base/json_reader.h"
 #include "runtime/os/fs.h"
 
-/* Parses the manifest in `dir`; the caller then closes `doc`. TRM_ECORRUPT also if it is another program's.
+#define TRM_MANIFEST_BYTES_MAX (1u << 30) /* with its kept files */
+
+/* Parses the manifest in `dir`, without its kept files; the caller then closes `doc`. TRM_ECORRUPT also if it
+ * is another program's.
  */
 trm_status trm_manifest_load(trm_json_doc *doc, trm_fs *fs, const char *dir, trm_err *err);
 

@@ -2,6 +2,7 @@
 #include "scheduler/state/kept_check.h"
 
 #include "jobs/model/kept_files.h"
+#include "jobs/model/manifest.h"
 #include "jobs/model/names.h"
 #include "jobs/queue/queue_result.h"
 #include "runtime/base/int_map.h"
@@ -10,8 +11,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#define MANIFEST_BYTES_MAX (1u << 30)
 
 /* No string holds these texts, because its quotes would be escaped. */
 #define LIST_BEGIN ",\"kept_files\":["
@@ -133,7 +132,7 @@ trm_status trm_kept_check_whole(trm_fs *fs, const char *output_dir, trm_err *err
     uint8_t *manifest;
     size_t len;
     snprintf(path, sizeof path, "%s/" TRM_SUCCESS_NAME, output_dir);
-    trm_status status = trm_fs_read_whole(fs, path, MANIFEST_BYTES_MAX, &manifest, &len, err);
+    trm_status status = trm_fs_read_whole(fs, path, TRM_MANIFEST_BYTES_MAX, &manifest, &len, err);
     if (status != TRM_OK)
         return status == TRM_ELOST || status == TRM_ELIMIT ? TRM_OK : status;
     status = find_difference(&found, (char *)manifest, fs, output_dir, err);
