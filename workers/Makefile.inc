@@ -18,6 +18,7 @@ libtrm_la_SOURCES += workers/task/shared/host_file.c workers/task/shared/host_fi
 libtrm_la_SOURCES += workers/task/shared/memory_file.c workers/task/shared/memory_file.h
 libtrm_la_SOURCES += workers/task/shared/kernel_host_file.c
 libtrm_la_SOURCES += workers/task/shortage.c workers/task/shortage.h
+libtrm_la_SOURCES += workers/task/files/full_scratch.c workers/task/files/full_scratch.h
 libtrm_la_SOURCES += workers/task/files/keep_calls.c
 libtrm_la_SOURCES += workers/task/files/task_dirs.c workers/task/files/task_dirs.h
 libtrm_la_SOURCES += workers/task/files/task_files.c workers/task/files/task_files.h

@@ -90,7 +90,8 @@ static trm_status check_pipes(const trm_options *options, trm_launched launched,
 static int be_rank(trm_options *options)
 {
     options->spec.overwrite &= !trm_launch_keeps_output();
-    trm_deadline_take(options, trm_clock_wall_ms(), trm_clock_now_ns());
+    options->spec.began_wall_ms = trm_clock_wall_ms();
+    trm_deadline_take(options, options->spec.began_wall_ms, trm_clock_now_ns());
     return trm_rank_run(options);
 }
 

@@ -92,6 +92,29 @@ static trm_file_difference renew_file(trm_parameter_file *self, const char *path
     return difference;
 }
 
+/* An editor's swap files and backups are not the job's. */
+static trm_status add_name(const char *name, void *sum)
+{
+    size_t len = strlen(name);
+    if (name[0] != '.' && name[len - 1] != '~')
+        *(uint32_t *)sum += trm_crc32c(0, name, len);
+    return TRM_OK;
+}
+
+static trm_file_difference renew_directory(trm_parameter_file *self, const char *path,
+                                           const struct stat *about)
+{
+    char inside[TRM_FS_PATH_BYTES_MAX + 2];
+    trm_fs *fs = trm_fs_posix();
+    uint32_t then = self->content_crc, names = 0;
+    snprintf(inside, sizeof inside, "%s/.", path); /* the listing would not follow a link */
+    if (fs->ops->list(fs, inside, add_name, &names, NULL) != TRM_OK)
+        return TRM_FILE_UNREADABLE;
+    self->stamp = trm_file_stamp_of(about);
+    self->content_crc = names;
+    return names == then ? TRM_FILE_SAME : TRM_FILE_REWRITTEN;
+}
+
 trm_file_difference trm_parameter_file_renew(trm_parameter_file *self, const char *path,
                                              uint64_t *budget_bytes, uint64_t *changed_ns)
 {
@@ -104,9 +127,7 @@ trm_file_difference trm_parameter_file_renew(trm_parameter_file *self, const cha
         return renew_file(self, path, budget_bytes);
     if (!self->is_directory || !S_ISDIR(about.st_mode))
         return TRM_FILE_UNREADABLE;
-    trm_file_stamp then = self->stamp;
-    self->stamp = trm_file_stamp_of(&about);
-    return trm_file_stamps_agree(then, self->stamp) ? TRM_FILE_SAME : TRM_FILE_REWRITTEN;
+    return renew_directory(self, path, &about);
 }
 
 /* ---- Marks ---- */
@@ -186,6 +207,16 @@ trm_status trm_parameter_files_save(const trm_parameter_files *self, trm_fs *fs,
     trm_status status = trm_version_file_write(fs, state_dir, NAME, &out, err);
     trm_writer_close(&out);
     return status;
+}
+
+uint64_t trm_parameter_files_saved_ns(const char *state_dir)
+{
+    char path[TRM_FS_PATH_BYTES_MAX];
+    struct stat about;
+    if (trm_version_file_path(path, state_dir, NAME, NULL) != TRM_OK ||
+        trm_shared_stat(path, true, &about) != 0)
+        return UINT64_MAX;
+    return trm_file_stamp_of(&about).mtime_ns;
 }
 
 trm_status trm_parameter_files_load(trm_parameter_files *self, trm_fs *fs, const char *state_dir,

@@ -28,11 +28,17 @@
 #define TRM_PARAMETER_MEMBER_BYTES 256u
 #define TRM_PARAMETER_CONTENT_BYTES_MAX (64u << 20) /* a launch reads so much, and samples other files */
 
+/* For a path and a parameter. */
+#define TRM_REWRITTEN_FILE_ADVICE                                                                            \
+    "'%.400s', which -p %s names, was rewritten while the job ran: if tasks read it, they may have read "    \
+    "two "                                                                                                   \
+    "versions, so remove the output and start again [rewritten-file]"
+
 typedef struct trm_parameter_file {
     char parameter[TRM_PARAM_NAME_BYTES];
     char member[TRM_PARAMETER_MEMBER_BYTES]; /* follows the parameter's path: "", or "/NAME" in a directory */
     trm_file_stamp stamp;
-    uint32_t content_crc; /* trm_file_sum; 0: only the stamp's sample is known */
+    uint32_t content_crc; /* trm_file_sum; 0: only the stamp's sample is known. Of a directory: its names */
     bool is_directory;
     bool has_changed; /* since work was kept */
 } trm_parameter_file;
@@ -77,6 +83,8 @@ bool trm_parameter_files_decode(trm_parameter_files *self, const uint8_t *bytes,
 /* Returns the errors of fs.h. */
 trm_status trm_parameter_files_save(const trm_parameter_files *self, trm_fs *fs, const char *state_dir,
                                     trm_err *err);
+/* When they were last saved, by the file system's clock; UINT64_MAX: unknown. */
+uint64_t trm_parameter_files_saved_ns(const char *state_dir);
 /* TRM_ELOST: there is no such file; TRM_ECORRUPT; the errors of fs.h. There are no entries then. */
 trm_status trm_parameter_files_load(trm_parameter_files *self, trm_fs *fs, const char *state_dir,
                                     trm_err *err);

@@ -161,8 +161,9 @@ typedef struct trm_spec {
     bool unsafe_recover;          /* go on without a majority of the last launch's logs */
 
     /* These apply to this launch, not to the job. */
-    uint64_t deadline_ns; /* on this host's clock (runtime/base/clock.h); 0: no limit */
-    bool has_full_time;   /* no later launch will have much more time */
+    uint64_t deadline_ns;   /* on this host's clock (runtime/base/clock.h); 0: no limit */
+    uint64_t began_wall_ms; /* when this rank began; 0: unknown */
+    bool has_full_time;     /* no later launch will have much more time */
 
     trm_warning_policy warnings;
     bool quiet, verbose, report_bindings;

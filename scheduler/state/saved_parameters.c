@@ -1,6 +1,7 @@
 /* See saved_parameters.h. */
 #include "scheduler/state/saved_parameters.h"
 
+#include "jobs/model/save_interval.h"
 #include "runtime/base/clock.h"
 #include "runtime/base/diag.h"
 #include "runtime/os/shared_files.h"
@@ -25,7 +26,8 @@ typedef struct comparison {
     char *strings; /* the list of the run store */
     size_t strings_len;
     uint64_t budget_bytes;
-    uint64_t worked_ns;
+    uint64_t began_ns, worked_ns; /* of the last launch, by the file system's clock */
+    bool is_done;
     trm_state_progress progress;
 } comparison;
 
@@ -51,6 +53,12 @@ static bool was_in_launch(const comparison *self, trm_file_difference difference
         return true;
     if (changed_ns == self->worked_ns && difference == TRM_FILE_APPENDED) /* times may be whole seconds */
         return true;
+    uint64_t started_ns = self->saved->spec->began_wall_ms * TRM_NS_PER_MS;
+    if (started_ns &&
+        changed_ns > started_ns + TRM_NS_PER_MS) /* by this launch, while it loaded the kernel */
+        return true;
+    if (self->progress.was_interrupted && difference == TRM_FILE_APPENDED) /* tasks had time to save */
+        return changed_ns < self->worked_ns + TRM_SAVE_STOP_MS * TRM_NS_PER_MS;
     if (self->progress.has_ended)
         return false;
     bool has_task_done = self->progress.has_map_done || self->progress.has_reduce_done;
@@ -75,10 +83,14 @@ static bool renew(comparison *self, trm_parameter_file *file)
     if (difference != TRM_FILE_APPENDED && difference != TRM_FILE_REWRITTEN)
         return false;
     /* An older file may have been linked into its place, and then the time tells nothing. */
-    if (file->stamp.inode == inode && was_in_launch(self, difference, changed_ns))
-        return true;
-    file->has_changed |= !file->is_directory;
-    return false;
+    bool is_dated = file->stamp.inode == inode || changed_ns > self->began_ns;
+    if (!is_dated || !was_in_launch(self, difference, changed_ns)) {
+        file->has_changed |= !file->is_directory;
+        return false;
+    }
+    if (difference == TRM_FILE_REWRITTEN && !file->is_directory && !self->is_done)
+        trm_warn_named(TRM_REWRITTEN_FILE_ADVICE, path, file->parameter);
+    return true;
 }
 
 static void warn(const comparison *self, const trm_parameter_file *file)
@@ -140,6 +152,9 @@ static bool examine_stored_job(comparison *self, bool done)
         return false;
     self->progress = trm_state_read_progress(spec->state_dir, self->fs);
     self->progress.has_ended |= done;
+    self->progress.was_interrupted &= !done;
+    self->is_done = done;
+    self->began_ns = trm_parameter_files_saved_ns(spec->state_dir);
     compare_all(self);
     return !done;
 }

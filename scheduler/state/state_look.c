@@ -85,6 +85,7 @@ static trm_state_progress progress_of(const trm_json_doc *doc)
     const char *state = trm_json_get_string(doc, root, "state", "");
     return (trm_state_progress){
         .has_ended = strcmp(state, "failed") == 0 || strcmp(state, "interrupted") == 0,
+        .was_interrupted = strcmp(state, "interrupted") == 0,
         .has_map_done = trm_json_get_u64(doc, trm_json_find(doc, tasks, "map"), "done", 1) > 0,
         .has_reduce_done = trm_json_get_u64(doc, trm_json_find(doc, tasks, "reduce"), "done", 1) > 0};
 }

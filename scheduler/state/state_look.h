@@ -24,6 +24,7 @@ bool trm_state_shows_job(const char *output_dir, trm_fs *fs);
 /* What the last launch has recorded in its status. */
 typedef struct trm_state_progress {
     bool has_ended; /* it has failed or was interrupted; it was not killed */
+    bool was_interrupted;
     bool has_map_done, has_reduce_done;
 } trm_state_progress;
 

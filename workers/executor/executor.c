@@ -407,8 +407,6 @@ _Noreturn void trm_executor_serve(const trm_executor_args *given)
     self.setup_status = trm_err_set(&self.setup_err, TRM_EPEER, "received a task before the plan");
     trm_writer_init(&self.out);
     trm_executor_watch_faults(&self.channel->fault);
-    if (args.place.run_store) /* a predecessor may have been killed in a task */
-        trm_task_dirs_remove(args.place.run_store, args.place.executor);
     open_job(&self);
     for (;;) {
         while (self.next < self.count) {

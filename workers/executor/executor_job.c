@@ -8,6 +8,7 @@
 #include "workers/executor/shared_plan.h"
 #include "workers/runs/run_store.h"
 #include "workers/runs/timed_fs.h"
+#include "workers/task/files/full_scratch.h"
 #include "workers/task/kernel_jobs.h"
 #include "workers/task/version_watch.h"
 
@@ -23,7 +24,6 @@ typedef struct executor_job {
     uint32_t plan_crc, split_points_crc; /* of the last successful setup */
     trm_shared_plan shared;              /* plan.tasks == 0: not loaded */
     trm_split_points split_points;
-    trm_version_watch *versions;
     bool is_always_capped;
 } executor_job;
 
@@ -65,8 +65,8 @@ static trm_status job_open(const trm_executor_place *place, void **out, trm_meta
         .board = place->board,
         .lists = place->lists,
     };
-    self->versions = trm_version_watch_open(&self->kernel, place->spec, place->run_store);
-    self->env.warnings = trm_version_watch_found(self->versions);
+    if (!self->env.is_bundled)
+        self->env.versions = trm_version_watch_open(&self->kernel, place->spec, place->run_store);
     self->is_always_capped = trm_spec_limits_memory(place->spec) && !trm_memory_watch_applies(place->spec);
     *metadata = self->kernel.metadata;
     metadata->has_user_code = !self->env.is_bundled;
@@ -130,6 +130,13 @@ static void cap_memory(const trm_executor_env *env)
     trm_memory_cap_set(trm_memory_watch_limit_bytes(env->board, env->memory_bytes));
 }
 
+/* A predecessor may have been killed in a task. */
+static void remove_old_dirs(const trm_executor_env *env)
+{
+    trm_full_mark_renew(env->run_store, trm_executor_host_store(env));
+    trm_task_dirs_remove(env->run_store, env->executor);
+}
+
 static trm_status job_setup(void *job, trm_pool_setup_msg *setup, trm_err *err)
 {
     executor_job *self = job;
@@ -138,11 +145,12 @@ static trm_status job_setup(void *job, trm_pool_setup_msg *setup, trm_err *err)
         status = take_split_points(self, setup->split_points_crc, err);
     if (status != TRM_OK)
         return status;
-    trm_version_watch_join(self->versions);
+    trm_version_watch_join(self->env.versions);
     __atomic_store_n(&self->env.board->is_bundled, self->env.is_bundled, __ATOMIC_RELAXED);
     __atomic_store_n(&self->env.board->reads_formats, trm_plan_has_formats(self->env.plan), __ATOMIC_RELAXED);
     if (self->is_always_capped && !self->setup) /* the libraries and formats are known now */
         cap_memory(&self->env);
+    bool is_first = !self->setup;
     self->setup = setup;
     self->plan_crc = setup->plan_crc;
     self->split_points_crc = setup->split_points_crc;
@@ -153,6 +161,8 @@ static trm_status job_setup(void *job, trm_pool_setup_msg *setup, trm_err *err)
     self->env.host_count = setup->hosts;
     self->env.host_store = strcmp(setup->host_store, self->env.run_store) != 0 ? setup->host_store : NULL;
     self->env.partition_is_remote = setup->hosts > 1 && setup->ranks ? partition_is_remote : NULL;
+    if (is_first && !self->env.is_bundled)
+        remove_old_dirs(&self->env);
     return TRM_OK;
 }
 
@@ -192,7 +202,7 @@ static trm_status job_run(void *job, const trm_order *order, trm_report *report,
 {
     executor_job *self = job;
     trm_status status = run_task(self, order, report, err);
-    trm_version_watch_report(self->versions, self->env.board->kind, status, report);
+    trm_version_watch_report(self->env.versions, self->env.board->kind, status, report);
     return status;
 }
 

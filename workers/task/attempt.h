@@ -57,7 +57,7 @@ typedef struct trm_executor_env {
     bool varies_boxes;                     /* for a trial: cuts the boxes of a source without .whole */
     bool has_met_boxes;                    /* map_batch has had such a box */
     struct trm_saving_trial *saving_trial; /* NULL outside a trial */
-    const trm_warnings *warnings;          /* that hold for all work of this executor; may be NULL */
+    struct trm_version_watch *versions;    /* may be NULL */
     trm_board *board;
     const struct trm_shared_lists *lists; /* may be NULL */
     trm_side_copies sides;                /* initially zero */
@@ -67,6 +67,11 @@ typedef struct trm_executor_env {
     trm_task_files files;                 /* of the running attempt; initially zero */
     struct trm_attempt *attempt;          /* state reused across attempts; initially NULL */
 } trm_executor_env;
+
+static inline const char *trm_executor_host_store(const trm_executor_env *env)
+{
+    return env->host_store ? env->host_store : env->run_store;
+}
 
 static inline bool trm_has_trait(const trm_executor_env *env, uint32_t trait)
 {

@@ -16,7 +16,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-typedef enum verdict { UNCHANGED = 0, IN_DOUBT, MARKED, MARKED_WITH_ADVICE } verdict;
+typedef enum verdict { UNCHANGED = 0, IN_DOUBT, MARKED, ADVISED } verdict;
 
 typedef struct watched {
     verdict verdict;
@@ -113,7 +113,6 @@ static verdict judge_new_stamp(const trm_parameter_watch *self, trm_parameter_fi
     trm_file_difference difference = trm_parameter_file_renew(file, path, &budget_bytes, NULL);
     if (difference != TRM_FILE_APPENDED && difference != TRM_FILE_REWRITTEN)
         return UNCHANGED;
-    mark(self, file);
     if (difference == TRM_FILE_APPENDED || file->is_directory || !file->stamp.bytes)
         return MARKED;
     return IN_DOUBT;
@@ -129,7 +128,7 @@ static verdict judge_doubt(const watched *doubt, const trm_parameter_file *file,
         return MARKED;
     if (now_ns - doubt->doubted_ns < trm_file_stamp_tick_ms(file->stamp) * TRM_NS_PER_MS)
         return IN_DOUBT;
-    return MARKED_WITH_ADVICE;
+    return ADVISED;
 }
 
 static void look_at(const trm_parameter_watch *self, watched *state, trm_parameter_file *file,
@@ -145,6 +144,8 @@ static void look_at(const trm_parameter_watch *self, watched *state, trm_paramet
         state->verdict = judge_doubt(state, file, stage_kind, now_ns);
     else if (has_new_stamp)
         *state = (watched){judge_new_stamp(self, file, path), stage_kind, now_ns};
+    if (state->verdict == MARKED)
+        mark(self, file);
 }
 
 static bool get_path(char out[TRM_FS_PATH_BYTES_MAX], const trm_parameter_watch *self, uint32_t entry)
@@ -177,10 +178,6 @@ void trm_parameter_watch_look(trm_parameter_watch *self, uint32_t stage_kind, ui
     self->due_ns = now_ns + TRM_WATCH_INTERVAL_MS * TRM_NS_PER_MS;
     look_at_some(self, stage_kind, now_ns);
     for (uint32_t i = 0; i < self->files.count; i++)
-        if (self->watched[i].verdict == MARKED_WITH_ADVICE && get_path(path, self, i))
-            trm_warnings_addf(advice,
-                              "'%.400s', which -p %s names, was rewritten while the job ran: if tasks read "
-                              "it, they may have read two versions, so remove the output and start again "
-                              "[rewritten-file]",
-                              path, self->files.at[i].parameter);
+        if (self->watched[i].verdict == ADVISED && get_path(path, self, i))
+            trm_warnings_addf(advice, TRM_REWRITTEN_FILE_ADVICE, path, self->files.at[i].parameter);
 }

@@ -2,11 +2,11 @@
  * by the job (jobs/model/parameter_files.h).
  *
  *     unchanged ─ appended to, emptied ──────────────────────────────────────▶ marked
- *               └ rewritten ▶ marked, in doubt ─ changes again ──────────────▶ marked
- *                                              └ stays so for a further task ▶ marked, with advice
+ *               └ rewritten ▶ in doubt ─ changes again ──────────────────────▶ marked
+ *                                      └ stays so for a further task or save ▶ advice
  *
  * The last looks like the user's edit, but the job may also write a file only once. So "rewritten-file" is
- * only advice, which --strict accepts.
+ * only advice, which --strict accepts. The next launch gives it too, for a rewrite that has no mark.
  *
  * The watch is in shared memory, so a child that is forked for a task may look in its executor's place. */
 #ifndef TRM_WORKERS_TASK_PARAMETER_WATCH_H

@@ -4,6 +4,7 @@
 #include "workers/input/dates/dating.h"
 #include "workers/task/rounds/driver_process.h"
 #include "workers/task/task_memory.h"
+#include "workers/task/version_watch.h"
 
 #include <assert.h>
 #include <pthread.h>
@@ -239,8 +240,7 @@ trm_status trm_attempt_begin(trm_attempt **out, trm_executor_env *env, const trm
     self->err.text[0] = 0;
     self->key_records = 0;
     self->warnings.len = 0;
-    if (env->warnings) /* a saved state must carry them too */
-        trm_warnings_merge(&self->warnings, env->warnings->bytes, env->warnings->len);
+    trm_version_watch_tell(env->versions, &self->warnings); /* a saved state must carry them too */
     trm_values_close(&self->values);
     self->pairs_put = self->headed = 0;
     memset(&self->counters, 0, sizeof self->counters);

@@ -9,6 +9,7 @@
 #include "workers/task/user_buffers.h"
 
 #include <assert.h>
+#include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
@@ -26,6 +27,7 @@ typedef struct exchange {
     trm_saving_trial saving;
     bool has_met_boxes;
     bool has_dirs;
+    uint64_t full_mark;
     size_t report_len, files_len;
     uint8_t report[TRM_MESSAGE_BYTES_MAX];
     char files[TRM_TASK_FILES_TEXT_BYTES_MAX]; /* trm_task_files.text */
@@ -54,12 +56,13 @@ bool trm_task_process_is_exiting(void)
 
 /* ---- Files that the kernel has opened while it was loaded ---- */
 
-/* Forks share a file's position, so each task would read on where the last one has stopped. */
+/* Forks share a file's position, so each task would read on where the last one has stopped. Fortran
+ * opens its inputs for writing too. */
 static bool note_input(int fd, void *unused)
 {
     int flags = fcntl(fd, F_GETFL);
     off_t offset = lseek(fd, 0, SEEK_CUR);
-    if (flags < 0 || (flags & O_ACCMODE) != O_RDONLY || offset < 0)
+    if (flags < 0 || (flags & O_ACCMODE) == O_WRONLY || offset < 0)
         return false;
     process.input[process.inputs].fd = fd;
     process.input[process.inputs++].offset = offset;
@@ -89,6 +92,7 @@ static void hand_over(const trm_executor_env *env, const trm_report *report)
         out->saving = *env->saving_trial;
     out->has_met_boxes = env->has_met_boxes;
     out->has_dirs = env->files.has_dirs;
+    out->full_mark = env->files.full_mark;
     out->files_len = env->files.text.len;
     if (out->files_len)
         memcpy(out->files, env->files.text.data, out->files_len);
@@ -112,12 +116,27 @@ static _Noreturn void run_in_child(trm_executor_env *env, const trm_order *order
 
 /* ---- The executor ---- */
 
+/* A fork would wait for ever for the threads that libgomp has started while the kernel was loaded. */
+static void end_openmp_threads(void)
+{
+    enum { PAUSE_SOFT = 1 };
+    int (*pause_all)(int kind);
+    void *library = dlopen("libgomp.so.1", RTLD_LAZY | RTLD_NOLOAD);
+    if (!library)
+        return;
+    *(void **)&pause_all = dlsym(library, "omp_pause_resource_all");
+    if (pause_all)
+        pause_all(PAUSE_SOFT);
+    dlclose(library);
+}
+
 static trm_status prepare(trm_err *err)
 {
     exchange *made = mmap(NULL, sizeof *made, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     if (made == MAP_FAILED)
         return trm_err_errno(err, TRM_ENOMEM, errno, "no memory for the report of a task's process");
     process.shared = made;
+    end_openmp_threads();
     trm_descriptors_visit(note_input, NULL);
     trm_user_buffers_flush(); /* or every child would write them again */
     return TRM_OK;
@@ -129,6 +148,7 @@ static trm_status take_over(trm_executor_env *env, trm_report *report, trm_err *
     trm_report found;
     trm_reader in;
     env->files.has_dirs = shared->has_dirs;
+    env->files.full_mark = shared->full_mark;
     trm_reader_init(&in, shared->report,
                     shared->report_len <= sizeof shared->report ? shared->report_len : 0);
     trm_report_decode(&found, &in);

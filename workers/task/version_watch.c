@@ -4,7 +4,6 @@
 #include "jobs/model/library_list.h"
 #include "runtime/base/clock.h"
 #include "runtime/base/diag.h"
-#include "workers/task/kernel_jobs.h"
 #include "workers/task/kernel_libraries.h"
 #include "workers/task/parameter_watch.h"
 
@@ -25,8 +24,6 @@ trm_version_watch *trm_version_watch_open(const trm_kernel *kernel, const trm_sp
                                           const char *run_store)
 {
     trm_writer libraries = {0}, strings = {0};
-    if (trm_kernel_is_bundled(kernel))
-        return NULL;
     trm_kernel_libraries_list(&libraries, kernel->handle, run_store);
     trm_parameter_watch_list(&strings, &kernel->declared, run_store);
     trm_version_watch *self = NULL;
@@ -69,9 +66,16 @@ void trm_version_watch_join(trm_version_watch *self)
     self->parameters = trm_parameter_watch_create(&self->strings, trm_fs_posix(), self->state_dir);
 }
 
-const trm_warnings *trm_version_watch_found(const trm_version_watch *self)
+void trm_version_watch_tell(const trm_version_watch *self, trm_warnings *out)
 {
-    return self ? &self->found : NULL;
+    if (self)
+        trm_warnings_merge(out, self->found.bytes, self->found.len);
+}
+
+void trm_version_watch_look(trm_version_watch *self, uint32_t stage_kind)
+{
+    if (self && self->parameters)
+        trm_parameter_watch_look(self->parameters, stage_kind, trm_clock_now_ns(), &self->found);
 }
 
 void trm_version_watch_report(trm_version_watch *self, uint32_t stage_kind, trm_status status,
@@ -80,8 +84,7 @@ void trm_version_watch_report(trm_version_watch *self, uint32_t stage_kind, trm_
     if (!self)
         return;
     assert(self->has_joined);
-    if (self->parameters)
-        trm_parameter_watch_look(self->parameters, stage_kind, trm_clock_now_ns(), &self->found);
+    trm_version_watch_look(self, stage_kind);
     if (status != TRM_OK || !self->found.len)
         return;
     self->reported.len = 0;

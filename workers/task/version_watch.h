@@ -22,8 +22,11 @@ trm_version_watch *trm_version_watch_open(const trm_kernel *kernel, const trm_sp
 /* Call it once this process sees the launch's state (jobs/model/launch_mark.h), and before it forks for a
  * task. Only the first call counts. */
 void trm_version_watch_join(trm_version_watch *self);
-/* Returns the warnings so far, which grow as long as the watch lasts; NULL without a watch. */
-const trm_warnings *trm_version_watch_found(const trm_version_watch *self);
+/* Adds the warnings so far to `out`. */
+void trm_version_watch_tell(const trm_version_watch *self, trm_warnings *out);
+/* Looks at the parameters' files. A long task calls it when it saves, because it may not end in this launch.
+ */
+void trm_version_watch_look(trm_version_watch *self, uint32_t stage_kind);
 /* `stage_kind` and `status` are the task's. report->warnings may then point into the watch, until the next
  * call. A child that was forked for the task may call it. */
 void trm_version_watch_report(trm_version_watch *self, uint32_t stage_kind, trm_status status,

@@ -326,10 +326,51 @@ case_a_full_disk_is_named() {
     mount -o remount,size=99M out
     mount -t tmpfs -o size=24M,mode=755 tmpfs scratch
     exits 5 $wrap "$@"
-    says 'is full, so the task.s files may be cut off'
+    says 'has run full, so the task.s files may be cut off'
     umount scratch
     exits 0 $wrap "$@"
     [ "$(wc -c <out/_files/1)" = $((30 << 20)) ] || wrong 'the file is cut off'
+}
+
+# The first task's file is cut off. It ends only when the second has failed, and so has made room.
+case_scratch_that_was_full_for_a_moment_fails_each_attempt() {
+    seq 2 >in
+    mkdir scratch
+    mount -t tmpfs -o size=24M,mode=755 tmpfs scratch 2>/dev/null || skip_case 'cannot mount a tmpfs'
+    cat >command <<'END'
+await() { until eval "$1"; do sleep 0.02; done; }
+if [ -e "$2/again.$1" ]; then echo whole >fort.7; exit; fi
+touch "$2/again.$1"
+if [ "$1" = 2 ]; then
+    await "[ -e $2/again.1 ]"
+    head -c 30M /dev/zero >fort.7
+    pwd >"$2/second"
+    await "[ -e $2/cut ]"
+else
+    await "[ -s $2/second ]"
+    echo whole >fort.7
+    touch "$2/cut"
+    await "[ ! -e $(cat "$2/second") ]"
+fi
+END
+    set -- -n 1 --executors 2 --speculate off -p fault=silent -p 'command=sh "$2/command" "$@"' -o out
+    $wrap "$@" 2>"$work/err" || exits 0 $wrap "$@"
+    umount scratch
+    prints 'whole\nwhole\n' cat out/_files/1 out/_files/2
+}
+
+case_a_long_list_of_kept_files_hides_no_missing_part() {
+    seq 2 >in
+    exits 0 $wrap -o out
+    python3 - <<'END'
+text = open("out/_SUCCESS").read()
+more = "".join('{"name":"_files/1","bytes":2,"crc32c":"0"},' for _ in range(300000))
+open("out/_SUCCESS", "w").write(text.replace('"kept_files":[', '"kept_files":[' + more))
+END
+    exits 0 $wrap -o out
+    rm out/part-00000
+    exits 3 $wrap -o out
+    says "'part-00000' is missing"
 }
 
 case_the_test_lists_kept_files_and_notices_the_shared_directory() {

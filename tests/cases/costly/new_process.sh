@@ -66,6 +66,43 @@ case_an_option_that_would_join_the_records_is_refused() {
     exits 0 $fresh --task-records 2
 }
 
+case_an_input_that_is_open_for_writing_too_is_rewound() {
+    compile_kernel table <<'END'
+#include <fcntl.h>
+#include <unistd.h>
+static int table;
+__attribute__((constructor)) static void load(void) { table = open("table", O_RDWR); }
+static int map(trm_task *task, const trm_record *line)
+{
+    char letter;
+    return read(table, &letter, 1) == 1 ? trm_emit(task, "", 0, &letter, 1), 0 : 1;
+}
+TRM_JOB(reads, .key = "", .in = {{.map = map, .task_records = 1}}, .new_process = true);
+END
+    seq 2 >in
+    echo ab >table
+    prints 'a\na\n' trireme run ./table.so in --executors 1 -o -
+}
+
+case_OpenMP_works_although_it_was_used_while_loading() {
+    [ "$sanitized" = 0 ] || skip_case 'a sanitizer does not know the threads of libgomp'
+    CC='gcc -fopenmp' compile_kernel threads <<'END'
+static int count(void)
+{
+    int threads = 0;
+#pragma omp parallel num_threads(2) reduction(+ : threads)
+    threads++;
+    return threads;
+}
+static int first;
+__attribute__((constructor)) static void load(void) { first = count(); }
+static int map(trm_task *task, const trm_record *line) { return trm_emitf(task, "", 0, "%d", first + count()), 0; }
+TRM_JOB(threads, .key = "", .in = {{.map = map, .task_records = 1}}, .new_process = true);
+END
+    seq 2 >in
+    prints '4\n4\n' trireme run ./threads.so in --task-timeout 20 --max-attempts 1 -o -
+}
+
 case_a_file_is_kept_after_the_exit_handlers() {
     seq 2 >in
     exits 0 $fresh

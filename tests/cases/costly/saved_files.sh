@@ -128,6 +128,22 @@ case_a_store_that_another_attempt_has_removed_is_written_again() {
     equals_an_undisturbed_run
 }
 
+# The first attempt might still be running, and about to save.
+case_the_store_of_another_attempt_of_the_launch_stays() {
+    start_until 7 --executors 1 -n 1
+    first=$(ls $states/*.files)
+    : >wait.13
+    for pid in $(own_processes | awk '{ print $1 }'); do
+        [ "$(cat "/proc/$pid/comm" 2>/dev/null)" != trireme-x0 ] || kill -9 "$pid"
+    done
+    rm wait.7
+    await 'step 13' test -e at.13 || wrong "$why"
+    [ "$(find $states -name '*.files' | wc -l)" = 2 ] && [ -e "$first" ] || wrong 'it has been removed'
+    rm wait.13
+    exits 0 wait "$job"
+    equals_an_undisturbed_run
+}
+
 case_a_damaged_or_missing_store_costs_a_warning_and_the_steps() {
     for harm in 'printf x | dd of=$0 bs=1 seek=70000 conv=notrunc' 'truncate -s 70000 $0' 'rm $0'; do
         rm -rf out whole

@@ -329,6 +329,56 @@ case_a_file_that_is_rewritten_during_the_launch_gets_advice() {
     carries 'rewritten-file\n'
 }
 
+case_a_rewrite_that_no_second_task_has_seen_gets_advice_at_the_next_launch() {
+    build
+    for edit in 'echo 2 >m' 'echo 2 >new && mv new m'; do
+        rm -rf out
+        echo 1 >m
+        hook "[ \$1 = 0 ] || { [ \$1 != 3 ] || { sh outlast out/.trireme/trireme.versions/parameters; $edit; sh outlast m; exit 1; }; }"
+        exits 1 job -p model=m --max-attempts 1
+        hook :
+        exits 0 job -p model=m --strict
+        carries 'rewritten-file\n'
+    done
+}
+
+case_a_log_of_a_task_that_only_saves_and_of_configure_gets_no_warning() {
+    compile_kernel saver <<'END'
+#include <unistd.h>
+TRM_PARAM(const char *, journal, "", "");
+TRM_PARAM(const char *, banner, "", "");
+static int map(trm_task *task, const trm_record *none)
+{
+    if (trm_saved(task, NULL))
+        return 0;
+    system("echo step >>log");
+    trm_save(task, "", 1);
+    _exit(1);
+}
+static const char *configure(trm_job *job) { return system("echo loaded >>banner") ? "no banner" : NULL; }
+TRM_JOB(saver, .in = {{.input = TRM_NONE, .map = map}}, .configure = configure);
+END
+    build
+    echo old | tee log >banner
+    set -- trireme run ./saver.so --tasks 1 -p journal=log -p banner=banner --max-attempts 1 --strict -o out
+    exits 1 "$@"
+    after_the_job
+    echo 'after the last status' >>log
+    exits 0 "$@"
+    never_says warning
+}
+
+case_a_swap_file_does_not_end_the_comparison_of_a_directory() {
+    build
+    mkdir tables
+    echo 1 >tables/a
+    hook 'sh outlast tables; touch tables/.a.swp'
+    exits 0 job -p model=tables
+    after_the_job
+    echo 2 >tables/a
+    exits 3 job -p model=tables --strict
+}
+
 case_a_directory_stands_for_its_files() {
     build
     mkdir -p models/a results many

@@ -35,7 +35,7 @@ const char *trm_enter_dir(trm_task *task)
             self, "trm_keep_file was given a file in the directory that all tasks share: call trm_enter_dir "
                   "before it");
     trm_attempt_restore(self);
-    env->files.has_dirs = true;
+    trm_task_files_expect_dirs(&env->files, trm_executor_host_store(env));
     trm_status status = trm_task_dirs_enter(&env->files.dirs, env->run_store, env->executor, &why);
     if (status != TRM_OK)
         fail(self, status, &why);

@@ -7,6 +7,7 @@
 #include "runtime/base/crc32c.h"
 #include "runtime/os/descriptors.h"
 #include "runtime/os/shared_files.h"
+#include "workers/task/files/full_scratch.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -17,7 +18,6 @@
 
 #define PATH_BYTES TRM_FS_PATH_BYTES_MAX
 #define PIECE_BYTES (256u << 10)
-#define FULL_BYTES (64u << 10) /* a file system refuses writes shortly before its last block */
 
 /* ---- Naming files ---- */
 
@@ -170,13 +170,23 @@ const char *trm_task_files_find_open(const trm_task_files *self)
     return basename(all.file.path);
 }
 
-trm_status trm_task_files_check_room(const trm_task_files *self, const char *run_store, trm_err *err)
+void trm_task_files_expect_dirs(trm_task_files *self, const char *host_store)
 {
-    if (!self->has_dirs || !self->text.len || trm_fs_posix_free_bytes(run_store) >= FULL_BYTES)
+    if (!self->has_dirs)
+        self->full_mark = trm_full_mark(host_store);
+    self->has_dirs = true;
+}
+
+trm_status trm_task_files_check_room(const trm_task_files *self, const char *run_store,
+                                     const char *host_store, trm_err *err)
+{
+    if (!self->has_dirs || !self->text.len)
+        return TRM_OK;
+    if (!trm_scratch_is_full(run_store) && trm_full_mark(host_store) == self->full_mark)
         return TRM_OK;
     return trm_err_set(
         err, TRM_ENOSPACE,
-        "%.600s is full, so the task's files may be cut off: give --scratch a directory with more room",
+        "%.600s has run full, so the task's files may be cut off: give --scratch a directory with more room",
         run_store);
 }
 

@@ -17,10 +17,11 @@ typedef struct trm_task_file {
 /* All zero is empty. */
 typedef struct trm_task_files {
     trm_task_dirs dirs;
-    bool has_dirs;   /* some are to be removed, which another process may have made */
-    bool has_shared; /* a file is in the working directory of all tasks */
-    trm_writer text; /* for each file its path and its name, with their zero bytes */
-    trm_writer list; /* of the last trm_task_files_take */
+    bool has_dirs;      /* some are to be removed, which another process may have made */
+    bool has_shared;    /* a file is in the working directory of all tasks */
+    uint64_t full_mark; /* with `has_dirs`: trm_full_mark before the first was made */
+    trm_writer text;    /* for each file its path and its name, with their zero bytes */
+    trm_writer list;    /* of the last trm_task_files_take */
 } trm_task_files;
 
 /* Adds a file, unless it is there with that name. `file` may be relative to the working directory.
@@ -36,8 +37,12 @@ bool trm_task_files_next(const trm_task_files *self, size_t *at, trm_task_file *
 trm_status trm_task_file_open(const trm_task_file *self, int *fd, trm_err *err);
 /* Returns the last part of the path of a file that this process has open for writing, or NULL. */
 const char *trm_task_files_find_open(const trm_task_files *self);
-/* Returns TRM_ENOSPACE if scratch is full, because few libraries notice that their writes fail. */
-trm_status trm_task_files_check_room(const trm_task_files *self, const char *run_store, trm_err *err);
+/* Call it before a directory is made. `host_store` is as in full_scratch.h. */
+void trm_task_files_expect_dirs(trm_task_files *self, const char *host_store);
+/* Returns TRM_ENOSPACE if scratch is full or has been since then, because few libraries notice that their
+ * writes fail. */
+trm_status trm_task_files_check_room(const trm_task_files *self, const char *run_store,
+                                     const char *host_store, trm_err *err);
 
 /* Copies all files, durably, to where they wait to be published, and points `out` at their list. The caller
  * has set its task, epoch and attempt. With no `output_dir`, only checks that they exist. TRM_EREFUSED: one

@@ -9,6 +9,7 @@
 #include "runtime/base/crc32c.h"
 #include "workers/task/tables/input_table.h"
 #include "workers/task/user_buffers.h"
+#include "workers/task/version_watch.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -84,7 +85,7 @@ static void drop_state(trm_attempt *self)
 static trm_status restore_files(trm_attempt *self, trm_err *why)
 {
     trm_executor_env *env = self->env;
-    env->files.has_dirs = true;
+    trm_task_files_expect_dirs(&env->files, trm_executor_host_store(env));
     trm_status status = trm_task_dirs_make_first(&env->files.dirs, env->run_store, env->executor, why);
     if (status == TRM_OK)
         status = trm_saved_files_restore(&self->saving.files, &env->files, &self->saving.file, why);
@@ -137,6 +138,7 @@ void trm_attempt_restore(trm_attempt *self)
                                                      ((uint64_t)digest_of_inputs(self) << 32),
                                               .task = self->order.task,
                                               .attempt = self->order.attempt,
+                                              .epoch = env->epoch,
                                               .warnings = &self->warnings,
                                               .files = &self->saving.files.list};
     if (env->saving_trial)
@@ -211,7 +213,8 @@ static trm_status store_files(trm_attempt *self, trm_err *why)
 {
     const trm_executor_env *env = self->env;
     trm_user_buffers_flush();
-    trm_status status = trm_task_files_check_room(&env->files, env->run_store, why);
+    trm_status status =
+        trm_task_files_check_room(&env->files, env->run_store, trm_executor_host_store(env), why);
     if (status != TRM_OK)
         trm_attempt_escape(self, trm_err_pass(&self->err, status, why));
     status = trm_saved_files_store(&self->saving.files, &env->files, &self->saving.file, why);
@@ -237,6 +240,7 @@ static void save(trm_attempt *self, const void *state, size_t len)
         warn(self, "cannot save its state, and goes on", &why);
     if (ends_trial(self))
         _exit(0);
+    trm_version_watch_look(self->env->versions, self->stage.kind);
 }
 
 void trm_save(trm_task *task, const void *state, size_t len)

@@ -19,6 +19,8 @@
 #define PAGE_BYTES 4096u   /* a block begins a page, so that a torn write cannot damage the one before */
 #define GARBAGE_BYTES_MIN (4u << 20) /* less is not worth a new store */
 #define OTHERS_MAX 4096u             /* entries of the task's directory that a save looks at */
+#define LAUNCH_BITS 16u              /* the low bits of a store's number are those of its launch's epoch */
+#define LAUNCH_MASK ((1ull << LAUNCH_BITS) - 1)
 
 typedef struct block {
     uint64_t offset;
@@ -82,7 +84,7 @@ static trm_status begin_store(transfer *it)
     trm_saved_files *self = it->self;
     char path[TRM_TASK_STATE_PATH_BYTES];
     forget_blocks(self);
-    self->store = trm_clock_entropy() | 1;
+    self->store = trm_clock_entropy() << LAUNCH_BITS | 1ull << LAUNCH_BITS | (it->state->epoch & LAUNCH_MASK);
     self->end = 0;
     name_store(path, it->state, self->store);
     trm_status status = trm_task_state_create(it->state, &it->store, path, it->err);
@@ -292,9 +294,12 @@ trm_status trm_saved_files_store(trm_saved_files *self, const trm_task_files *fi
 
 void trm_saved_files_confirm(trm_saved_files *self, const trm_task_state_file *state)
 {
-    if (self->listed && self->listed != self->store)
+    /* Another attempt of this launch may be about to save a state that lists its store. */
+    bool may_be_in_use = !self->has_confirmed && ((self->listed ^ state->epoch) & LAUNCH_MASK) == 0;
+    if (self->listed && self->listed != self->store && !may_be_in_use)
         remove_store(state, self->listed);
     self->listed = self->store;
+    self->has_confirmed = true;
 }
 
 /* ---- A restore ---- */

@@ -26,6 +26,7 @@ typedef struct trm_saved_files {
     uint64_t store;     /* the number of this attempt's store; 0: it has none that it can trust */
     uint64_t end, live; /* its bytes, and those that the last list uses */
     uint64_t listed;    /* the store that the stored state uses, as far as this attempt knows; 0: none */
+    bool has_confirmed; /* `listed` is this attempt's own */
     trm_writer blocks;  /* for each kept file, a trm_writer of its blocks in `store` */
     trm_int_map lost;   /* the other files of the state that this attempt goes on from */
 } trm_saved_files;
@@ -34,7 +35,8 @@ typedef struct trm_saved_files {
  * kept file is outside the task's only directory, or is no regular file. Also the file system's errors. */
 trm_status trm_saved_files_store(trm_saved_files *self, const trm_task_files *files,
                                  const trm_task_state_file *state, trm_err *err);
-/* Call it once the state with that list is saved. Removes the store that the last state used. */
+/* Call it once the state with that list is saved. Removes the store that the last state used, unless that is
+ * another attempt's of this launch. */
 void trm_saved_files_confirm(trm_saved_files *self, const trm_task_state_file *state);
 
 /* Writes the files of a loaded `list` into the task's first directory, which must exist, and adds them to

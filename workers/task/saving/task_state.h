@@ -23,6 +23,7 @@ typedef struct trm_task_state_file {
     uint64_t progress;      /* over all attempts, in any unit */
     trm_warnings *warnings; /* of the work that the state stands for */
     trm_writer *files;      /* its list of files, which may be empty */
+    uint64_t epoch;         /* of this launch */
 } trm_task_state_file;
 
 /* Sets *bytes, from malloc, and self->progress, and adds the warnings and the files. TRM_ELOST: there is no

@@ -1,6 +1,7 @@
 /* Runs an attempt by the kind of its stage, in the right process. */
 #include "workers/task/task_context.h"
 
+#include "workers/task/files/full_scratch.h"
 #include "workers/task/task_process.h"
 #include "workers/task/user_buffers.h"
 
@@ -84,7 +85,8 @@ static trm_status keep_files(trm_executor_env *env, const trm_order *order, uint
     trm_kept_list list = {.task = order->task, .epoch = (uint32_t)env->epoch, .attempt = order->attempt};
     if (kind == TRM_STAGE_SAMPLE)
         return TRM_OK;
-    trm_status status = trm_task_files_check_room(&env->files, env->run_store, err);
+    trm_status status =
+        trm_task_files_check_room(&env->files, env->run_store, trm_executor_host_store(env), err);
     if (status == TRM_OK)
         status = trm_task_files_take(&env->files, &list, env->fs, order->probe ? NULL : env->spec->output_dir,
                                      err);
@@ -136,6 +138,8 @@ trm_status trm_task_run(trm_executor_env *env, const trm_order *order, trm_repor
                             : run_here(env, order, report, err);
     if (status == TRM_OK && env->files.text.len)
         status = keep_files(env, order, kind, report, err);
+    if (env->files.has_dirs)
+        trm_full_mark_renew(env->run_store, trm_executor_host_store(env));
     trm_task_files_end(&env->files, env->run_store, env->executor);
     if (status != TRM_OK)
         withdraw(env, order, &env->stages->at[stage], report);

@@ -1,0 +1,48 @@
+/* See full_scratch.h. */
+#include "config.h" /* system extensions, before any header of the system */
+
+#include "workers/task/files/full_scratch.h"
+
+#include "runtime/os/file_calls.h"
+#include "runtime/os/file_changes.h"
+#include "runtime/os/fs.h"
+
+#include <fcntl.h>
+#include <stdio.h>
+#include <unistd.h>
+
+#define FULL_BYTES (64u << 10) /* a file system refuses writes shortly before its last block */
+#define MARK_FORMAT "%s/was-full"
+
+bool trm_scratch_is_full(const char *run_store)
+{
+    return trm_fs_posix_free_bytes(run_store) < FULL_BYTES;
+}
+
+void trm_full_mark_renew(const char *run_store, const char *host_store)
+{
+    char path[TRM_FS_PATH_BYTES_MAX];
+    if (!trm_scratch_is_full(run_store))
+        return;
+    snprintf(path, sizeof path, MARK_FORMAT, host_store);
+    TRM_FILE_CALL("write", path);
+    int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+    if (fd < 0)
+        return;
+    futimens(fd, NULL);
+    close(fd);
+}
+
+uint64_t trm_full_mark(const char *host_store)
+{
+    char path[TRM_FS_PATH_BYTES_MAX];
+    struct stat about;
+    snprintf(path, sizeof path, MARK_FORMAT, host_store);
+    TRM_FILE_CALL("stat", path);
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    if (fd < 0)
+        return 0;
+    bool is_known = fstat(fd, &about) == 0;
+    close(fd);
+    return is_known ? trm_file_stamp_of(&about).mtime_ns : 0;
+}

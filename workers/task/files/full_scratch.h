@@ -1,0 +1,18 @@
+/* Tells the attempts of a host that their scratch has run full.
+ *
+ * An attempt that finds it full fails, and its directory is removed. Others would then find room again,
+ * although their own writes have failed too. So whoever is about to make room first changes a mark, which all
+ * of the host see: the time of an empty file in `host_store`, the run store of the host's first rank. */
+#ifndef TRM_WORKERS_TASK_FILES_FULL_SCRATCH_H
+#define TRM_WORKERS_TASK_FILES_FULL_SCRATCH_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+bool trm_scratch_is_full(const char *run_store);
+/* Changes the mark if `run_store` is full. */
+void trm_full_mark_renew(const char *run_store, const char *host_store);
+/* Returns 0 if there is none. */
+uint64_t trm_full_mark(const char *host_store);
+
+#endif
