@@ -5,6 +5,7 @@
 
 #include "jobs/model/names.h"
 #include "jobs/model/version_files.h"
+#include "jobs/model/warning_policy.h"
 #include "runtime/base/crc32c.h"
 #include "runtime/os/file_calls.h"
 #include "runtime/os/shared_files.h"
@@ -128,6 +129,14 @@ trm_file_difference trm_parameter_file_renew(trm_parameter_file *self, const cha
     if (!self->is_directory || !S_ISDIR(about.st_mode))
         return TRM_FILE_UNREADABLE;
     return renew_directory(self, path, &about);
+}
+
+void trm_parameter_file_advise(const trm_parameter_file *self, const char *path)
+{
+    trm_warn_named("'%.400s', which -p %s names, was rewritten while the job ran: if tasks read it, they may "
+                   "have read two "
+                   "versions, so remove the output and start again [rewritten-file]",
+                   path, self->parameter);
 }
 
 /* ---- Marks ---- */

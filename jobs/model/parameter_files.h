@@ -28,12 +28,6 @@
 #define TRM_PARAMETER_MEMBER_BYTES 256u
 #define TRM_PARAMETER_CONTENT_BYTES_MAX (64u << 20) /* a launch reads so much, and samples other files */
 
-/* For a path and a parameter. */
-#define TRM_REWRITTEN_FILE_ADVICE                                                                            \
-    "'%.400s', which -p %s names, was rewritten while the job ran: if tasks read it, they may have read "    \
-    "two "                                                                                                   \
-    "versions, so remove the output and start again [rewritten-file]"
-
 typedef struct trm_parameter_file {
     char parameter[TRM_PARAM_NAME_BYTES];
     char member[TRM_PARAMETER_MEMBER_BYTES]; /* follows the parameter's path: "", or "/NAME" in a directory */
@@ -70,6 +64,9 @@ bool trm_string_parameters_next(const char *strings, size_t len, size_t *at, con
  * trm_file_changed_ns does. */
 trm_file_difference trm_parameter_file_renew(trm_parameter_file *self, const char *path,
                                              uint64_t *budget_bytes, uint64_t *changed_ns);
+
+/* Gives the advice "rewritten-file" for the file at `path`, as trm_warn_named does. */
+void trm_parameter_file_advise(const trm_parameter_file *self, const char *path);
 
 /* Notes durably that the job writes this parameter's file. Any process of a launch that has saved
  * `parameters` may call it, any number of times. Returns the errors of fs.h. */

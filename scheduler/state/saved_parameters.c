@@ -89,7 +89,7 @@ static bool renew(comparison *self, trm_parameter_file *file)
         return false;
     }
     if (difference == TRM_FILE_REWRITTEN && !file->is_directory && !self->is_done)
-        trm_warn_named(TRM_REWRITTEN_FILE_ADVICE, path, file->parameter);
+        trm_parameter_file_advise(file, path);
     return true;
 }
 

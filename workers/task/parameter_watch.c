@@ -177,7 +177,9 @@ void trm_parameter_watch_look(trm_parameter_watch *self, uint32_t stage_kind, ui
     self->looks++;
     self->due_ns = now_ns + TRM_WATCH_INTERVAL_MS * TRM_NS_PER_MS;
     look_at_some(self, stage_kind, now_ns);
+    trm_warnings *outer = trm_warnings_capture(advice);
     for (uint32_t i = 0; i < self->files.count; i++)
         if (self->watched[i].verdict == ADVISED && get_path(path, self, i))
-            trm_warnings_addf(advice, TRM_REWRITTEN_FILE_ADVICE, path, self->files.at[i].parameter);
+            trm_parameter_file_advise(&self->files.at[i], path);
+    trm_warnings_capture(outer);
 }
