@@ -142,7 +142,7 @@ static void note_printed(trm_reports *self, const trm_commit *commit, bool accep
 static void advise_new_process(trm_reports *self, const trm_report *report)
 {
     char name[TRM_TASK_NAME_BYTES];
-    if (self->new_process_said || !task_of(self, report->task)->needs_new_executor)
+    if (self->new_process_said || !task_of(self, report->task)->failed_after_others)
         return;
     if (report->counters.value[TRM_COUNTER_MAP_RECORDS_SKIPPED]) /* that explains its failure */
         return;
@@ -313,17 +313,22 @@ static bool is_permanent(uint32_t status)
     return status == TRM_EREFUSED || status == TRM_ETEXT;
 }
 
-/* What earlier tasks have left in an executor may explain a map's failure there. So the task runs in new
- * executors from then on, and that failure is never its last. Returns whether the task was returned. */
+/* What earlier tasks have left in an executor may explain a map's failure there. So such a failure is never
+ * its last, and later attempts run in new executors, as does a last one. Returns whether the task was
+ * returned. */
 static bool spare_if_after_others(trm_reports *self, uint32_t from, const trm_report *report)
 {
     const trm_turn *turn = self->on->turn;
-    if (!report->ran_after_others || !trm_status_blames_kernel(report->status) ||
+    if (!trm_status_blames_kernel(report->status) ||
         !trm_stages_has(&turn->job->stages, report->task, TRM_STAGE_MAP))
         return false;
-    trm_tasks_need_new_executor(self->on->tasks, report->task);
-    bool has_retry = turn->job->task[report->task].failures + 1u < turn->config->spec->attempts_max;
-    if (has_retry && !is_permanent(report->status))
+    uint32_t failures = turn->job->task[report->task].failures + 1u;
+    bool is_next_last = failures + 1 == turn->config->spec->attempts_max;
+    if (report->ran_after_others || is_next_last)
+        trm_tasks_need_new_executor(self->on->tasks, report->task, report->ran_after_others);
+    if (!report->ran_after_others)
+        return false;
+    if (failures < turn->config->spec->attempts_max && !is_permanent(report->status))
         return false;
     return_task(self, from, report, false, "it failed after other tasks");
     return true;

@@ -234,8 +234,9 @@ bool trm_tasks_hung(trm_tasks *self, uint32_t task)
     return at->hangs < HANGS_MAX && at->hangs < self->turn->config->spec->attempts_max;
 }
 
-void trm_tasks_need_new_executor(trm_tasks *self, uint32_t task)
+void trm_tasks_need_new_executor(trm_tasks *self, uint32_t task, bool after_others)
 {
+    self->at[task].failed_after_others |= after_others;
     self->at[task].needs_new_executor = true;
 }
 

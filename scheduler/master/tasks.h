@@ -36,7 +36,8 @@ typedef struct trm_soft_task {
     uint8_t was_out_of_reach : 1; /* the run of `attempt` was given up with its rank */
     uint8_t returns : 7;          /* requeues not counted as failures; saturates */
     uint16_t failed_on;           /* the rank of the last attempt that failed, if any has */
-    bool needs_new_executor;      /* it has failed in one that had run other tasks */
+    bool needs_new_executor;      /* for all its further attempts */
+    bool failed_after_others;     /* in an executor that had run other tasks */
 } trm_soft_task;
 
 typedef struct trm_soft_stage {
@@ -91,7 +92,7 @@ void trm_tasks_keep_from(trm_tasks *self, uint32_t task, uint32_t rank); /* avoi
  * master. */
 bool trm_tasks_hung(trm_tasks *self, uint32_t task);
 void trm_tasks_failed_on(trm_tasks *self, uint32_t task, uint32_t rank);
-void trm_tasks_need_new_executor(trm_tasks *self, uint32_t task);
+void trm_tasks_need_new_executor(trm_tasks *self, uint32_t task, bool after_others);
 /* Counts a lost run as `returns` requeues. Returns false if that would be too many. */
 bool trm_tasks_lost(trm_tasks *self, uint32_t task, uint8_t returns);
 

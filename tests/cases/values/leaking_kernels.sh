@@ -92,9 +92,9 @@ case_a_task_that_never_fits_fails_after_one_repeat() {
     holds calls 'x\nx\n'
 }
 
-case_other_failures_are_not_repeated() {
+case_other_failures_are_repeated_only_once() {
     leaks 1 1 --memory-overcommit off -p reaction=fail -p too-large=425 -p malformed=475 -p bytes=1 -p keeps-errno
-    holds calls 'x\nx\nx\n' # the record that never fits twice, and the malformed one once
+    holds calls 'x\nx\nx\nx\n' # each of the two records after other tasks, and in a new executor
 }
 
 case_no_record_is_skipped_for_descriptors_that_earlier_tasks_leaked() {
@@ -140,7 +140,7 @@ END
     prints "$skipped_numbers" missing_numbers
 }
 
-case_a_table_from_setup_is_no_leak() {
+case_each_bad_record_costs_two_new_executors() {
     skips_with_kernel '150\n250\n350\n' --split-size 200 <<'END'
 static int setup(trm_task *task)
 {
@@ -152,7 +152,7 @@ static int setup(trm_task *task)
 }
 static int check(int number) { return number % 100 == 50; }
 END
-    holds loads 'x\n'
+    prints '7\n' grep -c x loads
 }
 
 case_a_record_that_corrupts_a_later_length_is_no_leak() {
