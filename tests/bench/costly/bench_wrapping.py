@@ -19,7 +19,8 @@ ROWS = {
     "with `trm_enter_dir` and one small kept file": [*TRIREME, "-p", "keeps"],
     "with both": [*TRIREME, "-p", "forks", "-p", "keeps"],
     "`xargs`, a process for each record": ["xargs", "-a", "in", "-P", "2", "-n", "1", "true"],
-    "`xargs`, a directory and a file too, without a sync": ["xargs", "-a", "in", "-P", "2", "-n", "1", "sh", "-c", SHELL],
+    "`xargs`, a directory and a file too, without a sync":
+        ["xargs", "-a", "in", "-P", "2", "-n", "1", "sh", "-c", SHELL],
 }
 
 

@@ -337,7 +337,7 @@ case_scratch_that_was_full_for_a_moment_fails_each_attempt() {
     seq 2 >in
     mkdir scratch
     mount -t tmpfs -o size=24M,mode=755 tmpfs scratch 2>/dev/null || skip_case 'cannot mount a tmpfs'
-    cat >command <<'END'
+    cat >steps.sh <<'END'
 await() { until eval "$1"; do sleep 0.02; done; }
 if [ -e "$2/again.$1" ]; then echo whole >fort.7; exit; fi
 touch "$2/again.$1"
@@ -353,7 +353,7 @@ else
     await "[ ! -e $(cat "$2/second") ]"
 fi
 END
-    set -- -n 1 --executors 2 --speculate off -p fault=silent -p 'command=sh "$2/command" "$@"' -o out
+    set -- -n 1 --executors 2 --speculate off -p fault=silent -p 'command=sh "$2/steps.sh" "$@"' -o out
     $wrap "$@" 2>"$work/err" || exits 0 $wrap "$@"
     umount scratch
     prints 'whole\nwhole\n' cat out/_files/1 out/_files/2
