@@ -334,7 +334,7 @@ case_a_rewrite_that_no_second_task_has_seen_gets_advice_at_the_next_launch() {
     for edit in 'echo 2 >m' 'echo 2 >new && mv new m'; do
         rm -rf out
         echo 1 >m
-        hook "[ \$1 = 0 ] || { [ \$1 != 3 ] || { sh outlast out/.trireme/trireme.versions/parameters; $edit; sh outlast m; exit 1; }; }"
+        hook "[ \$1 = 0 ] || { [ \$1 != 3 ] || { touch began; sh outlast began; $edit; sh outlast m; exit 1; }; }"
         exits 1 job -p model=m --max-attempts 1
         hook :
         exits 0 job -p model=m --strict
