@@ -48,11 +48,21 @@ static uint64_t key_of(const char *quoted, size_t len)
     return hash.half[0] | 1;
 }
 
+/* Like strstr, which under a sanitizer would measure the whole manifest for each entry. */
+static const char *find_near(const char *at, const char *text)
+{
+    size_t len = strlen(text);
+    for (; *at; at++)
+        if (*at == *text && strncmp(at, text, len) == 0)
+            return at;
+    return NULL;
+}
+
 /* Moves *at to the next entry's name, with its quotes, and returns its length; 0 at the end. */
 static size_t next_name(const char **at)
 {
-    const char *entry = strstr(*at, ENTRY_BEGIN);
-    const char *end = entry ? strstr(entry, NAME_END) : NULL;
+    const char *entry = find_near(*at, ENTRY_BEGIN);
+    const char *end = entry ? find_near(entry, NAME_END) : NULL;
     if (!end)
         return 0;
     *at = entry + NAME_AT;
