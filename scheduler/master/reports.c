@@ -313,9 +313,9 @@ static bool is_permanent(uint32_t status)
     return status == TRM_EREFUSED || status == TRM_ETEXT;
 }
 
-/* What earlier tasks have left in an executor may explain a map's failure there. So such a failure is never
- * its last, and later attempts run in new executors, as does a last one. Returns whether the task was
- * returned. */
+/* What earlier tasks have left in an executor may explain a map's failure there. So its later attempts run in
+ * new executors, as does any last one. If a record could be skipped, that failure is never the task's last.
+ * Returns whether the task was returned. */
 static bool spare_if_after_others(trm_reports *self, uint32_t from, const trm_report *report)
 {
     const trm_turn *turn = self->on->turn;
@@ -326,7 +326,7 @@ static bool spare_if_after_others(trm_reports *self, uint32_t from, const trm_re
     bool is_next_last = failures + 1 == turn->config->spec->attempts_max;
     if (report->ran_after_others || is_next_last)
         trm_tasks_need_new_executor(self->on->tasks, report->task, report->ran_after_others);
-    if (!report->ran_after_others)
+    if (!report->ran_after_others || !turn->config->spec->skips_max)
         return false;
     if (failures < turn->config->spec->attempts_max && !is_permanent(report->status))
         return false;

@@ -160,7 +160,8 @@ case_a_handler_that_hangs_near_the_time_limit_does_not_hold_back_the_result() {
 case_code_that_works_once_in_a_process_loses_no_record() {
     seq 4 >in
     for fault in aborts returns refuses; do
-        for option in --max-attempts=1 --skip-bad-records; do
+        for option in --max-attempts=2 --skip-bad-records; do
+            [ "$fault $option" != 'refuses --max-attempts=2' ] || continue # trm_fail allows no retry
             prints '1\n2\n3\n4\n' $once --strict -p fault=$fault $option -o -
             [ "$(grep -c 'has succeeded in a new one: .*new_process' "$work/err")" = 1 ] || wrong 'not one advice'
         done

@@ -92,9 +92,9 @@ case_a_task_that_never_fits_fails_after_one_repeat() {
     holds calls 'x\nx\n'
 }
 
-case_other_failures_are_repeated_only_once() {
+case_other_failures_are_not_repeated() {
     leaks 1 1 --memory-overcommit off -p reaction=fail -p too-large=425 -p malformed=475 -p bytes=1 -p keeps-errno
-    holds calls 'x\nx\nx\nx\n' # each of the two records after other tasks, and in a new executor
+    holds calls 'x\nx\nx\n' # the record that never fits twice, and the malformed one once
 }
 
 case_no_record_is_skipped_for_descriptors_that_earlier_tasks_leaked() {
