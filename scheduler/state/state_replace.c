@@ -1,5 +1,6 @@
 #include "scheduler/state/state_replace.h"
 
+#include "jobs/model/manifest.h"
 #include "jobs/model/names.h"
 #include "runtime/base/diag.h"
 #include "scheduler/state/kept_check.h"
@@ -10,7 +11,6 @@
 #include <string.h>
 
 #define OLD_OUTPUT_NAME "output"
-#define MANIFEST_BYTES_MAX (1u << 30)
 #define EMPTY_MANIFEST_BYTES_MAX (64u << 10)
 #define PATH_BYTES TRM_FS_PATH_BYTES_MAX
 
@@ -243,7 +243,7 @@ static trm_status count_parts(moving *files, bool is_output)
 {
     static const char key[] = ",\"partitions\":";
     uint8_t *text = NULL;
-    trm_status status = read_manifest(files->fs, files->to, MANIFEST_BYTES_MAX, &text, files->err);
+    trm_status status = read_manifest(files->fs, files->to, TRM_MANIFEST_BYTES_MAX, &text, files->err);
     const char *count = text && trm_is_manifest((char *)text) ? strstr((char *)text, key) : NULL;
     files->parts = count ? strtoull(count + sizeof key - 1, NULL, 10) : is_output ? UINT64_MAX : 0;
     if (text && !count && !is_output)
@@ -407,7 +407,7 @@ static trm_status take_result(moving *files, const trm_metadata *metadata)
     trm_status status = take_files(files, true);
     if (status != TRM_OK)
         return status;
-    status = read_manifest(files->fs, files->to, MANIFEST_BYTES_MAX, &both.manifest, files->err);
+    status = read_manifest(files->fs, files->to, TRM_MANIFEST_BYTES_MAX, &both.manifest, files->err);
     if (status == TRM_OK)
         status = take_kept(&both);
     if (status == TRM_OK || status == TRM_ELOST)
