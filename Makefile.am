@@ -74,7 +74,7 @@ LDADD += $(uninstalled_run_path)
 
 EXTRA_DIST += libtrireme.map trireme.pc.in autogen.sh .clang-format .clang-tidy .editorconfig .ci/run .github/workflows/ci.yml
 EXTRA_DIST += scripts/demo scripts/test scripts/lint scripts/lib.sh scripts/stages.sh scripts/check-includes scripts/in-debian13
-EXTRA_DIST += scripts/test-aarch64
+EXTRA_DIST += scripts/test-aarch64 scripts/suites.sh scripts/checksums
 
 # Nobody links to kernels and formats: only the shared objects stay. Without bytecode, every task would compile the Python package.
 install-data-hook:
@@ -105,4 +105,8 @@ check-unit:
 check-whole: all $(check_LTLIBRARIES)
 	@$(MAKE) $(P) $(T)
 	@$(MAKE) check-TESTS TESTS='$(T)' check_PROGRAMS= check_LTLIBRARIES=
-.PHONY: check-one check-unit check-whole
+
+# All tests at once, those of timers too. Load shows real faults, but also fails good code, so this is no gate.
+soak-crowded:
+	@$(MAKE) -k -j$$((5 * `nproc`)) check
+.PHONY: check-one check-unit check-whole soak-crowded

@@ -1,8 +1,15 @@
 # shellcheck shell=sh disable=SC2016,SC2034,SC2154
 # What scripts/test and .ci/run share: running checks and counting them. Sourced after lib.sh.
 
+# usage WORD: the script's opening comment, after a word that it does not know.
+usage() {
+    case $1 in -h | --help) ;; *) say "$0: \"$1\" is none of the words below." ;; esac
+    sed -n '2,/^set/{/^set/d; /^# shellcheck/d; s/^# \{0,1\}//; p}' "$0"
+    exit 2
+}
+
 # --- What was counted ----------------------------------------------------------------
-passed=0 failed=0 skipped=0 failures=
+passed=0 failed=0 skipped=0 failures='' unsteady=''
 began=$(date +%s)
 
 heading() {
@@ -13,6 +20,11 @@ heading() {
 note_failure() {
     failed=$((failed + 1))
     failures="$failures
+  $1"
+}
+
+note_unsteady() {
+    unsteady="$unsteady
   $1"
 }
 
@@ -57,74 +69,6 @@ check() {
     [ $status = 0 ] || [ $status = 77 ]
 }
 
-# What a test program counted itself: cmocka's summary, or a line `N passed, N failed`; a
-# program that says neither is one test. Prints PASSED FAILED SKIPPED.
-count_of() {
-    result=$(sed -n 's/^:test-result: *\([A-Z]*\).*/\1/p' "$1.trs" | head -n 1)
-    awk -v result="$result" '
-    /^\[  PASSED  \] [0-9]+ test/ { passed += $4; told = 1 }
-    /^\[  FAILED  \] (.* )?[0-9]+ test\(s\), listed below/ { failed += $(NF - 3); told = 1 }
-    /^\[  SKIPPED \] (.* )?[0-9]+ test\(s\), listed below/ { skipped += $(NF - 3); told = 1 }
-    /^([a-z_]+: )?[0-9]+ passed, [0-9]+ failed(, [0-9]+ skipped)?$/ {
-        sub(/^[a-z_]+: /, "")
-        passed += $1; failed += $3; skipped += $5; told = 1
-    }
-    END {
-        if (!told && result == "PASS") passed = 1
-        if (result == "SKIP") { passed = 0; skipped += skipped == 0 }
-        if (result != "PASS" && result != "SKIP" && failed == 0) failed = 1
-        print passed + 0, failed + 0, skipped + 0
-    }' "$1.log"
-}
-
-# A test's log is created when it starts, and its .trs is written when it ends. Not every file system knows the first.
-say_slowest() {
-    say "The slowest, beside others that ran at the same time:"
-    find "$1" -name '*.trs' -printf '%Ts %P\n' | while read -r ended test; do
-        started=$(stat -c %W "$1/${test%.trs}.log")
-        [ "$started" = 0 ] || printf '%5d s  %s\n' $((ended - started)) "${test%.trs}"
-    done | sort -nr | head -n 10
-}
-
-# suite NAME DIRECTORY TARGET [MAKE ARGUMENT…]: runs it and adds up what its .trs files say. $inside: a command
-# that runs make elsewhere.
-inside=
-suite() {
-    name=$1 directory=$2 target=$3
-    shift 3
-    find "$directory" -name '*.trs' -exec rm -f {} +
-    output=$(mktemp)
-    status=0
-    at_once=$(($(cores) + 8)) # whole jobs often wait
-    case $target in check-unit | check-one) at_once=$(($(cores) + 2)) ;; esac
-    # shellcheck disable=SC2086
-    $inside make -C "$directory" -s -k -j$at_once "$target" "$@" >"$output" 2>&1 || status=$?
-    ran=0
-    for trs in $(find "$directory" -name '*.trs' | sort); do
-        test=${trs%.trs} ran=$((ran + 1))
-        count=$(count_of "$test")
-        passed=$((passed + ${count%% *})) failed=$((failed + $(echo "$count" | cut -d' ' -f2)))
-        skipped=$((skipped + ${count##* }))
-        case $count in
-        *' 0 '*) note_skips "$name: ${test#"$directory"/}" "$test.log" "${count##* }" ;;
-        *)
-            failures="$failures
-  $name: ${test#"$directory"/}"
-            say "FAIL: $name: ${test#"$directory"/}"
-            show_log "$test.log"
-            ;;
-        esac
-    done
-    say "$name: $ran test programs"
-    [ $ran -le 10 ] || say_slowest "$directory"
-    if [ $ran = 0 ] || { [ $status != 0 ] && ! grep -q '^# FAIL: *[1-9]\|^# ERROR: *[1-9]' "$output"; }; then
-        note_failure "$name: make $target"
-        say "FAIL: make $target ended with status $status"
-        show_log "$output"
-    fi
-    rm -f "$output"
-}
-
 # build NAME CONFIGURE-OPTION…: in its directory; what it failed at counts as a failed test.
 build() {
     directory=$builds/build-$1
@@ -137,6 +81,7 @@ late_packages=
 finish() {
     [ -z "$late_packages" ] || wait "$late_packages" || : # apt must not be interrupted
     say ""
+    [ -z "$unsteady" ] || printf 'Unsteady, having failed once and then passed alone:%s\n\n' "$unsteady"
     [ -z "$failures" ] || printf 'Failures:%s\n\n' "$failures"
     if [ $skipped = 0 ]; then
         say "$passed passed, $failed failed"
@@ -155,22 +100,8 @@ stage() {
 
 is_full() { [ -n "${TRM_TEST_FULL:-}" ]; }
 
-# --- Which tests run when, as expressions of make --------------------------------------
-# Besides the unit tests, scripts/test runs the first tests, and .ci/run the later ones.
-one_host_tests='tests/cluster/local.sh tests/cluster/examples.sh tests/cluster/failover.sh'
-slow_kinds='tests/cluster/% tests/simulation/% tests/house/lint.sh'
-later_tests="\$(filter-out \$(quick_tests) $one_host_tests,\$(filter $slow_kinds,\$(all_tests)))"
-longest_test=tests/python/pytest.sh # it starts first, or it would run alone at the end
-first_tests="$longest_test \$(filter-out \$(quick_tests) $later_tests $longest_test,\$(all_tests))"
-job_programs='$(filter-out $(all_tests),$(check_PROGRAMS))'
-
-# whole_jobs NAME DIRECTORY TESTS PROGRAMS: both lists are expressions of make.
-whole_jobs() {
-    # Scanning the PCI bus is a sixth of a launch. With this, hwloc ignores a described topology, so such tests unset it.
-    is_full || inside='env HWLOC_COMPONENTS=-linuxio CHAOS_COUNT=7 CRASH_EACH=3'
-    suite "$1" "$2" check-whole T="$3" P="$4"
-    inside=
-}
+# shellcheck source=scripts/suites.sh
+. "$top/scripts/suites.sh"
 
 # --- The environment of builds and tests -----------------------------------------------
 allow_mpirun_as_root

@@ -1,11 +1,11 @@
 #!/bin/sh
 # Each way of getting Trireme gives one that runs the README's commands, away from the checkout: the Debian package,
 # the tarball, a clone, and a build with the oldest supported tools. All but the package take a whole build, so this
-# runs only with TRM_TEST_FULL. Arguments name the ways to try; the default is all but conda_openmpi and conda_mpich.
+# runs only with TRM_TEST_FULL, or with arguments, which name the ways. The default is all but conda_openmpi and conda_mpich.
 # Root installs the package with apt, over a private copy of the system, and runs the commands as nobody.
 # shellcheck disable=SC2317 # the ways are called by name
 set -u
-[ -n "${TRM_TEST_FULL:-}" ] || { echo 'skipped: only scripts/test --full runs this'; exit 77; }
+[ $# -gt 0 ] || [ -n "${TRM_TEST_FULL:-}" ] || { echo 'skipped: only scripts/test --full runs this'; exit 77; }
 ! grep -q '^#define TRM_SANITIZED' config.h || { echo 'skipped: a build with a sanitizer is not for installing'; exit 77; }
 if [ -z "${TRM_TEST_UNSHARED:-}" ] && unshare -m true 2>/dev/null; then
     exec env TRM_TEST_UNSHARED=1 unshare -m "$0" "$@"

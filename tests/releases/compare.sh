@@ -1,7 +1,7 @@
 #!/bin/sh
 # Builds a release from the history, and holds this build against it. Run it in the build directory:
 #
-#   srcdir=.. ../tests/releases/compare.sh RELEASE [PAGE.md | TEST.sh]…
+#   srcdir=.. ../tests/releases/compare.sh RELEASE [--sample SEED | PAGE.md… | TEST.sh…]
 #
 # - Both run the commands of the release's manual, in the same place. Statuses, output and files must be equal.
 # - This build runs the release's tests of results, with the kernels and programs that the release has compiled.
@@ -109,6 +109,9 @@ esac
 pages=$(cd "$old/source" && grep -rl --exclude=own-formats.md --exclude=snakemake.md '^<!-- run' README.md docs | sort)
 # shellcheck disable=SC2086
 [ $# -gt 0 ] || set -- $pages $TESTS_OF_RESULTS
+drawn() { for one in $2; do echo "$(echo "$seed $one" | sha1sum) $one"; done | LC_ALL=C sort | sed -n "1,$1s/.* //p"; }
+# shellcheck disable=SC2046
+[ "$1" != --sample ] || { seed=$2 && set -- $(drawn 3 "$pages") $(drawn 1 "$TESTS_OF_RESULTS"); }
 for subject; do
     case $subject in
     *.md) compare_page "$subject" ;;
