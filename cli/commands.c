@@ -3,7 +3,7 @@
 
 #include "cli/commands.h"
 
-#include "jobs/model/warning_names.h"
+#include "jobs/model/warnings/warning_names.h"
 #include "jobs/model/exit_code.h"
 #include "jobs/trireme.h"
 #include "runtime/base/diag.h"

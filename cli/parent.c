@@ -2,7 +2,7 @@
 
 #include "cli/parent.h"
 
-#include "jobs/model/params.h"
+#include "jobs/model/options/params.h"
 
 #include <signal.h>
 #include <stdlib.h>

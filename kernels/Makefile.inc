@@ -1,7 +1,7 @@
 # kernels/: bundled jobs that are features of the product. They are installed, so that `trireme run NAME` finds
 # them. Like users' kernels they are not linked with the library: they are given the one that loads them.
 kernel_ldflags = $(AM_LDFLAGS) -module -avoid-version
-# TRM_BUNDLED_SYMBOL of jobs/model/kernel_identity.h; any value but 0 will do.
+# TRM_BUNDLED_SYMBOL of jobs/model/identity/kernel_identity.h; any value but 0 will do.
 kernel_ldflags += -Wl,--defsym=trm_bundled_kernel=1
 kernel_LTLIBRARIES += kernels/convert.la
 kernels_convert_la_SOURCES = kernels/convert.c

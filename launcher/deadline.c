@@ -3,7 +3,7 @@
 #include "launcher/deadline.h"
 
 #include "jobs/commands/path_search.h"
-#include "jobs/model/params.h"
+#include "jobs/model/options/params.h"
 #include "runtime/base/clock.h"
 #include "runtime/base/diag.h"
 #include "runtime/host/ask.h"

@@ -2,7 +2,7 @@
 
 #include "launcher/hosts.h"
 
-#include "jobs/model/params.h"
+#include "jobs/model/options/params.h"
 #include "jobs/plan/text_encoding.h"
 #include "runtime/os/child.h"
 #include "runtime/base/clock.h"

@@ -4,7 +4,7 @@
 
 #include "jobs/model/exit_code.h"
 #include "jobs/model/names.h"
-#include "jobs/model/params.h"
+#include "jobs/model/options/params.h"
 #include "runtime/base/clock.h"
 #include "runtime/base/diag.h"
 #include "runtime/os/file_calls.h"

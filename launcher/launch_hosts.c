@@ -2,7 +2,7 @@
 
 #include "launcher/launch_hosts.h"
 
-#include "jobs/model/old_defaults.h"
+#include "jobs/model/options/old_defaults.h"
 #include "runtime/base/diag.h"
 #include "launcher/hosts.h"
 #include "launcher/ranks_per_host.h"

@@ -2,7 +2,7 @@
 
 #include "launcher/mpirun.h"
 
-#include "jobs/model/old_defaults.h"
+#include "jobs/model/options/old_defaults.h"
 #include "runtime/base/diag.h"
 #include "runtime/os/child.h"
 #include "runtime/base/clock.h"

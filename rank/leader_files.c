@@ -2,7 +2,7 @@
 
 #include "rank/leader_files.h"
 
-#include "jobs/model/launch_mark.h"
+#include "jobs/model/identity/launch_mark.h"
 #include "scheduler/state/epochs.h"
 
 #include <stdlib.h>

@@ -2,7 +2,7 @@
 
 #include "rank/node.h"
 
-#include "jobs/model/launch_mark.h"
+#include "jobs/model/identity/launch_mark.h"
 #include "jobs/protocol/launched.h"
 #include "runtime/base/clock.h"
 #include "runtime/base/diag.h"

@@ -2,9 +2,9 @@
 
 #include "rank/preparation.h"
 
-#include "jobs/model/launch_mark.h"
+#include "jobs/model/identity/launch_mark.h"
 #include "rank/idle_cores.h"
-#include "jobs/model/kernel_identity.h"
+#include "jobs/model/identity/kernel_identity.h"
 #include "jobs/plan/input_sums.h"
 #include "jobs/queue/queue_warnings.h"
 #include "runtime/base/diag.h"

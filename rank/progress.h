@@ -3,7 +3,7 @@
 #ifndef TRM_RANK_PROGRESS_H
 #define TRM_RANK_PROGRESS_H
 
-#include "jobs/model/counters.h"
+#include "jobs/model/results/counters.h"
 #include "jobs/model/metadata.h"
 #include "scheduler/master/master.h"
 

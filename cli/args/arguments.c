@@ -2,7 +2,7 @@
 
 #include "cli/args/arguments.h"
 
-#include "jobs/model/params.h"
+#include "jobs/model/options/params.h"
 #include "runtime/base/diag.h"
 #include "cli/args/usage.h"
 

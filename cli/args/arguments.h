@@ -29,7 +29,7 @@ typedef enum trm_option_scope {
 
 typedef enum trm_option_kind {
     TRM_DECIDES_LAUNCH = 0, /* it may change when a job is resumed */
-    TRM_DECIDES_RESULT,     /* it is part of the job's identity (jobs/model/settings.h) */
+    TRM_DECIDES_RESULT,     /* it is part of the job's identity (jobs/model/options/settings.h) */
     TRM_DECIDES_HOST        /* it may also differ between the ranks of one mpirun */
 } trm_option_kind;
 

@@ -3,7 +3,7 @@
 #include "cli/args/borrowed_options.h"
 
 #include "cli/args/options.h"
-#include "jobs/model/params.h"
+#include "jobs/model/options/params.h"
 #include "runtime/base/diag.h"
 
 /* As --skip-lines 0, which every release has accepted wherever it knew the option. */

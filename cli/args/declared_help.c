@@ -4,7 +4,7 @@
 
 #include "cli/args/arguments.h"
 #include "cli/args/options.h"
-#include "jobs/model/params.h"
+#include "jobs/model/options/params.h"
 #include "jobs/model/shape.h"
 
 #include <stdio.h>

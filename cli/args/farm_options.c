@@ -5,8 +5,8 @@
 #include "cli/args/arguments.h"
 #include "cli/args/options.h"
 #include "cli/args/trailing_options.h"
-#include "jobs/model/old_defaults.h"
-#include "jobs/model/params.h"
+#include "jobs/model/options/old_defaults.h"
+#include "jobs/model/options/params.h"
 
 #include <sched.h>
 #include <stdlib.h>

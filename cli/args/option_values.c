@@ -2,7 +2,7 @@
 
 #include "cli/args/option_values.h"
 
-#include "jobs/model/params.h"
+#include "jobs/model/options/params.h"
 
 #include <limits.h>
 #include <stdio.h>

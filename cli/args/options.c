@@ -5,7 +5,7 @@
 #include "cli/args/job_options/option_rows.h"
 #include "cli/args/option_values.h"
 #include "cli/args/options_implied.h"
-#include "jobs/model/settings.h"
+#include "jobs/model/options/settings.h"
 #include "jobs/model/spec_memory.h"
 
 #include <assert.h>

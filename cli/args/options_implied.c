@@ -6,7 +6,7 @@
 #include "cli/args/output_format.h"
 #include "cli/args/temporary_place.h"
 #include "jobs/model/names.h"
-#include "jobs/model/old_defaults.h"
+#include "jobs/model/options/old_defaults.h"
 #include "jobs/protocol/launched.h"
 #include "launcher/rendezvous.h"
 #include "runtime/base/clock.h"

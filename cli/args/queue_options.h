@@ -4,7 +4,7 @@
 #define TRM_CLI_ARGS_QUEUE_OPTIONS_H
 
 #include "cli/args/arguments.h"
-#include "jobs/model/warning_policy.h"
+#include "jobs/model/warnings/warning_policy.h"
 #include "runtime/base/bytes.h"
 
 /* Zero it to begin. Strings point into argv, and are NULL if the option is not given. */

@@ -2,7 +2,7 @@
 
 #include "cli/args/sbatch_options.h"
 
-#include "jobs/model/params.h"
+#include "jobs/model/options/params.h"
 
 #include <inttypes.h>
 #include <stdio.h>

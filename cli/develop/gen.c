@@ -1,6 +1,6 @@
 /* `trireme gen`: parses the options, writes a temporary file, syncs it and renames it. */
 #include "jobs/model/exit_code.h"
-#include "jobs/model/params.h"
+#include "jobs/model/options/params.h"
 #include "runtime/base/diag.h"
 #include "runtime/os/fs.h"
 #include "cli/develop/gen.h"

@@ -2,10 +2,10 @@
 
 #include "cli/develop/trial.h"
 
-#include "jobs/model/job_rules.h"
+#include "jobs/model/options/job_rules.h"
 #include "jobs/model/names.h"
-#include "jobs/model/split_points.h"
-#include "jobs/model/total.h"
+#include "jobs/model/stages/split_points.h"
+#include "jobs/model/results/total.h"
 #include "runtime/base/diag.h"
 #include "scheduler/state/kept_names.h"
 #include "workers/input/record_count.h"

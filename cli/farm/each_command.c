@@ -16,7 +16,7 @@
 #include "cli/farm/upgrade/stored_rules.h"
 #include "cli/run/under_mpirun.h"
 #include "jobs/model/exit_code.h"
-#include "jobs/model/params.h"
+#include "jobs/model/options/params.h"
 #include "jobs/protocol/launched.h"
 #include "runtime/os/child.h"
 #include "runtime/os/fs_retrying.h"

@@ -9,7 +9,7 @@
 #include "cli/farm/farm_warnings.h"
 #include "cli/farm/upgrade/stored_rules.h"
 #include "jobs/model/exit_code.h"
-#include "jobs/model/manifest.h"
+#include "jobs/model/results/manifest.h"
 #include "runtime/base/clock.h"
 #include "runtime/os/fs_retrying.h"
 #include "scheduler/state/saved_identity.h"

@@ -6,7 +6,7 @@
 #include "cli/farm/farm_successes.h"
 #include "cli/farm/farm_warnings.h"
 #include "jobs/commands/child_program.h"
-#include "jobs/model/manifest.h"
+#include "jobs/model/results/manifest.h"
 #include "jobs/queue/queue_output.h"
 #include "jobs/queue/queue_scan.h"
 #include "jobs/queue/queue_warnings.h"

@@ -2,7 +2,7 @@
 
 #include "cli/farm/farm_repair.h"
 
-#include "jobs/model/manifest.h"
+#include "jobs/model/results/manifest.h"
 #include "jobs/model/names.h"
 #include "jobs/plan/plan.h"
 #include "runtime/base/crc32c.h"

@@ -2,7 +2,7 @@
 
 #include "cli/farm/farm_warnings.h"
 
-#include "jobs/model/warnings_json.h"
+#include "jobs/model/warnings/warnings_json.h"
 #include "runtime/os/fs_retrying.h"
 
 trm_status trm_farm_warn_of_command_line(trm_farm *self, trm_err *err)

@@ -9,7 +9,7 @@
 #include "cli/farm/farm_warnings.h"
 #include "inspect/export/metrics.h"
 #include "jobs/model/exit_code.h"
-#include "jobs/model/manifest.h"
+#include "jobs/model/results/manifest.h"
 
 static int say_done(const trm_farm *self)
 {

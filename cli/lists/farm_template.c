@@ -2,7 +2,7 @@
 
 #include "cli/lists/farm_template.h"
 
-#include "jobs/model/warning_policy.h"
+#include "jobs/model/warnings/warning_policy.h"
 #include "runtime/base/decimal.h"
 
 #include <errno.h>

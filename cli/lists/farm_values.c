@@ -4,7 +4,7 @@
 
 #include "cli/lists/farm_separators.h"
 #include "cli/lists/farm_table.h"
-#include "jobs/model/warning_policy.h"
+#include "jobs/model/warnings/warning_policy.h"
 
 #include <errno.h>
 #include <fcntl.h>

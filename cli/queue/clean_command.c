@@ -4,7 +4,7 @@
 #include "cli/queue/queue_commands.h"
 
 #include "cli/queue/queue_arguments.h"
-#include "jobs/model/params.h"
+#include "jobs/model/options/params.h"
 #include "jobs/queue/upkeep/queue_clean.h"
 #include "runtime/base/clock.h"
 #include "runtime/base/diag.h"

@@ -17,7 +17,7 @@
 #include "cli/queue/submit_list.h"
 #include "cli/queue/submit_sizes.h"
 #include "jobs/model/exit_code.h"
-#include "jobs/model/params.h"
+#include "jobs/model/options/params.h"
 #include "jobs/queue/queue_environment.h"
 #include "jobs/queue/queue_submit.h"
 #include "jobs/queue/queue_warnings.h"

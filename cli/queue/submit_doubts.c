@@ -2,7 +2,7 @@
 
 #include "cli/queue/submit_doubts.h"
 
-#include "jobs/model/warning_policy.h"
+#include "jobs/model/warnings/warning_policy.h"
 #include "jobs/queue/queue.h"
 #include "runtime/base/diag.h"
 #include "runtime/os/file_calls.h"

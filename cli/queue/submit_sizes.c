@@ -2,7 +2,7 @@
 
 #include "cli/queue/submit_sizes.h"
 
-#include "jobs/model/params.h"
+#include "jobs/model/options/params.h"
 #include "runtime/base/int_map.h"
 
 #include <stdio.h>

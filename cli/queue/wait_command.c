@@ -8,7 +8,7 @@
 #include "cli/queue/queue_arguments.h"
 #include "cli/queue/queue_wait.h"
 #include "jobs/model/exit_code.h"
-#include "jobs/model/warning_policy.h"
+#include "jobs/model/warnings/warning_policy.h"
 #include "jobs/queue/queue_list.h"
 #include "jobs/queue/queue_purge.h"
 #include "runtime/base/diag.h"

@@ -4,7 +4,7 @@
 
 #include "cli/args/farm_options.h"
 #include "cli/args/options.h"
-#include "jobs/model/params.h"
+#include "jobs/model/options/params.h"
 
 #include <assert.h>
 #include <inttypes.h>

@@ -2,7 +2,7 @@
 
 #include "cells.h"
 
-#include "jobs/model/civil_dates.h"
+#include "jobs/model/tables/civil_dates.h"
 
 #include <assert.h>
 #include <math.h>

@@ -2,7 +2,7 @@
 
 #include "inspect/history/history.h"
 
-#include "jobs/model/manifest.h"
+#include "jobs/model/results/manifest.h"
 #include "jobs/model/names.h"
 #include "inspect/history/history_commands.h"
 #include "inspect/history/history_store.h"

@@ -5,8 +5,8 @@
 
 #include "inspect/commands/command_sums.h"
 #include "jobs/plan/plan.h"
-#include "jobs/model/stage.h"
-#include "jobs/model/warnings.h"
+#include "jobs/model/stages/stage.h"
+#include "jobs/model/warnings/warnings.h"
 #include "runtime/base/json_reader.h"
 #include "scheduler/state/state_look.h"
 

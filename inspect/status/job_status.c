@@ -4,7 +4,7 @@
 
 #include "inspect/status/farm_record.h"
 #include "jobs/model/exit_code.h"
-#include "jobs/model/manifest.h"
+#include "jobs/model/results/manifest.h"
 #include "jobs/model/names.h"
 #include "runtime/base/clock.h"
 #include "runtime/base/human.h"

@@ -5,9 +5,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "jobs/model/counters.h"
+#include "jobs/model/results/counters.h"
 #include "jobs/model/declared.h"
-#include "jobs/model/stage.h"
+#include "jobs/model/stages/stage.h"
 
 static bool is_printable_name(const char *text, size_t bytes_max)
 {

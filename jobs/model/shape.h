@@ -4,7 +4,7 @@
 #define TRM_JOBS_MODEL_SHAPE_H
 
 #include "jobs/model/row.h"
-#include "jobs/model/stage.h"
+#include "jobs/model/stages/stage.h"
 
 typedef struct trm_data_set {
     const char *name; /* borrowed from the job */

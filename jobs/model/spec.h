@@ -4,8 +4,8 @@
 #define TRM_JOBS_MODEL_SPEC_H
 
 #include "jobs/model/names.h"
-#include "jobs/model/date_choice.h"
-#include "jobs/model/warning_policy.h"
+#include "jobs/model/tables/date_choice.h"
+#include "jobs/model/warnings/warning_policy.h"
 #include "jobs/trireme.h"
 #include "runtime/base/diag.h"
 #include "runtime/os/file_calls.h"

@@ -1,8 +1,8 @@
 /* See cell_text.h. */
 #include "jobs/output/cell_text.h"
 
-#include "jobs/model/civil_dates.h"
-#include "jobs/model/decimal_digits.h"
+#include "jobs/model/tables/civil_dates.h"
+#include "jobs/model/numbers/decimal_digits.h"
 
 #include <assert.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /* See bundled_inputs.h. */
 #include "jobs/plan/bundled_inputs.h"
 
-#include "jobs/model/kernel_identity.h"
+#include "jobs/model/identity/kernel_identity.h"
 #include "jobs/plan/signatures.h"
 
 #include <string.h>

@@ -6,7 +6,7 @@
 
 /* Returns TRM_EUSAGE if these inputs need a parameter that is not given. */
 trm_status trm_bundled_inputs_check(const trm_plan *plan, const trm_metadata *metadata, trm_err *err);
-/* Returns what these inputs add to the kernel's revision (jobs/model/kernel_identity.h). */
+/* Returns what these inputs add to the kernel's revision (jobs/model/identity/kernel_identity.h). */
 unsigned trm_bundled_inputs_revisions(const trm_plan *plan, const trm_spec *spec,
                                       const trm_metadata *metadata);
 

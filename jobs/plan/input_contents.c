@@ -1,7 +1,7 @@
 /* Examines the contents of the listed files: trm_inputs_look of inputs.h. */
 #include "jobs/plan/inputs.h"
 
-#include "jobs/model/job_rules.h"
+#include "jobs/model/options/job_rules.h"
 #include "jobs/plan/input_file.h"
 #include "jobs/plan/typed_sources.h"
 #include "runtime/os/parallel.h"

@@ -3,7 +3,7 @@
 
 #include "jobs/plan/input_sums.h"
 
-#include "jobs/model/version_files.h"
+#include "jobs/model/identity/version_files.h"
 #include "jobs/plan/input_file.h"
 #include "runtime/base/diag.h"
 #include "runtime/os/file_calls.h"

@@ -5,7 +5,7 @@
 #include "jobs/plan/input_file.h"
 #include "jobs/plan/input_names.h"
 #include "jobs/plan/result_doubts.h"
-#include "jobs/model/manifest.h"
+#include "jobs/model/results/manifest.h"
 #include "jobs/model/names.h"
 #include "jobs/plan/text_encoding.h"
 #include "runtime/os/background.h"

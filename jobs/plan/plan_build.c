@@ -1,7 +1,7 @@
 /* Makes a plan: lists the inputs and cuts them into tasks. */
 #include "jobs/plan/plan.h"
 
-#include "jobs/model/job_rules.h"
+#include "jobs/model/options/job_rules.h"
 #include "jobs/plan/blocks.h"
 #include "jobs/plan/bundled_inputs.h"
 #include "jobs/plan/inputs.h"

@@ -1,8 +1,8 @@
 /* See result_doubts.h. */
 #include "jobs/plan/result_doubts.h"
 
-#include "jobs/model/manifest.h"
-#include "jobs/model/warning_policy.h"
+#include "jobs/model/results/manifest.h"
+#include "jobs/model/warnings/warning_policy.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,6 +1,6 @@
 /* Builds the stages of stage.h from a plan. */
 #include "jobs/plan/plan.h"
-#include "jobs/model/stage.h"
+#include "jobs/model/stages/stage.h"
 
 #include <assert.h>
 #include <string.h>

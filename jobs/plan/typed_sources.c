@@ -3,7 +3,7 @@
 
 #include "jobs/plan/typed_sources.h"
 
-#include "jobs/model/job_rules.h"
+#include "jobs/model/options/job_rules.h"
 #include "jobs/plan/module_files.h"
 #include "jobs/plan/stores.h"
 #include "runtime/base/diag.h"

@@ -2,7 +2,7 @@
 
 #include "jobs/protocol/launched.h"
 
-#include "jobs/model/params.h"
+#include "jobs/model/options/params.h"
 #include "runtime/os/child.h"
 #include "runtime/host/machine.h"
 #include "runtime/host/mpi_caller.h"

@@ -8,7 +8,7 @@
 #ifndef TRM_JOBS_PROTOCOL_PARTITION_SET_H
 #define TRM_JOBS_PROTOCOL_PARTITION_SET_H
 
-#include "jobs/model/stage.h"
+#include "jobs/model/stages/stage.h"
 
 #define TRM_LOGGED_RUN_BYTES_MAX 8192u
 #define TRM_LOGGED_STAGE_BYTES_MAX (256u << 10) /* of all such runs of a stage */

@@ -1,7 +1,7 @@
 /* See transfer.h. */
 #include "jobs/protocol/transfer.h"
 
-#include "jobs/model/stage.h"
+#include "jobs/model/stages/stage.h"
 
 void trm_transfer_encode(const trm_transfer *self, trm_writer *out)
 {

@@ -46,16 +46,16 @@
 #ifndef TRM_JOBS_PROTOCOL_WIRE_H
 #define TRM_JOBS_PROTOCOL_WIRE_H
 
-#include "jobs/model/calls.h"
-#include "jobs/model/counters.h"
-#include "jobs/model/kept_files.h"
-#include "jobs/model/warnings.h"
+#include "jobs/model/stages/calls.h"
+#include "jobs/model/results/counters.h"
+#include "jobs/model/results/kept_files.h"
+#include "jobs/model/warnings/warnings.h"
 #include "jobs/model/metadata.h"
-#include "jobs/model/needs.h"
-#include "jobs/model/stage.h"
-#include "jobs/model/stage_set.h"
-#include "jobs/model/total.h"
-#include "jobs/model/update.h"
+#include "jobs/model/commands/needs.h"
+#include "jobs/model/stages/stage.h"
+#include "jobs/model/stages/stage_set.h"
+#include "jobs/model/results/total.h"
+#include "jobs/model/stages/update.h"
 #include "jobs/protocol/partition_set.h"
 #include "runtime/base/bytes.h"
 #include "runtime/host/team.h"
@@ -163,14 +163,14 @@ typedef struct trm_peer { /* in SETUP: a rank of the receiver's host, which may 
     uint32_t rank;
     char run_store[TRM_STORE_PATH_BYTES]; /* "": it has none */
     uint32_t seat_shift, lenders;         /* it has 1 + lenders seats from rank + seat_shift on, modulo 2^32
-                                             (jobs/model/placement.h) */
+                                             (jobs/model/stages/placement.h) */
 } trm_peer;
 
 /* A frame carries one update of the stages and calls (update.h). A rank answers only the last. */
 typedef struct trm_setup {
-    uint64_t mark; /* jobs/model/launch_mark.h */
+    uint64_t mark; /* jobs/model/identity/launch_mark.h */
     uint32_t plan_crc;
-    uint32_t rules;            /* jobs/model/job_rules.h */
+    uint32_t rules;            /* jobs/model/options/job_rules.h */
     uint32_t split_points_crc; /* of state_dir/split-points-CRC; 0: no split points (yet) */
     trm_stages stages;
     trm_calls calls;       /* of a driver; from malloc after decoding */
@@ -187,7 +187,7 @@ typedef struct trm_setup {
 #define TRM_BEGIN_MEMBERS_BYTES 1024u
 #define TRM_BEGIN_NEIGHBOURS_MAX 1024u
 typedef struct trm_begin {
-    uint64_t mark; /* jobs/model/launch_mark.h */
+    uint64_t mark; /* jobs/model/identity/launch_mark.h */
     uint32_t voters_wanted;
     uint32_t members_len;
     uint8_t members[TRM_BEGIN_MEMBERS_BYTES]; /* the initial voters: an encoded trm_raft_members */
@@ -304,9 +304,9 @@ typedef struct trm_report {
     const uint8_t *result; /* of a command, as in jobs/queue/queue_result.h; not copied */
     uint32_t result_len;
     trm_partition_set partitions; /* of its run */
-    const uint8_t *values;        /* its entries for jobs/model/values.h; not copied */
+    const uint8_t *values;        /* its entries for jobs/model/stages/values.h; not copied */
     uint32_t values_len;
-    const uint8_t *kept; /* its list for jobs/model/kept_files.h; not copied */
+    const uint8_t *kept; /* its list for jobs/model/results/kept_files.h; not copied */
     uint32_t kept_len;
 } trm_report;
 

@@ -6,7 +6,7 @@
 #ifndef TRM_JOBS_QUEUE_QUEUE_ENTRY_H
 #define TRM_JOBS_QUEUE_QUEUE_ENTRY_H
 
-#include "jobs/model/needs.h"
+#include "jobs/model/commands/needs.h"
 #include "jobs/queue/queue_log.h"
 #include "jobs/queue/queue_result.h"
 

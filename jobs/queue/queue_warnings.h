@@ -9,7 +9,7 @@
 #ifndef TRM_JOBS_QUEUE_QUEUE_WARNINGS_H
 #define TRM_JOBS_QUEUE_QUEUE_WARNINGS_H
 
-#include "jobs/model/warning_policy.h"
+#include "jobs/model/warnings/warning_policy.h"
 #include "jobs/queue/queue_limits.h"
 #include "jobs/queue/queue_list.h"
 

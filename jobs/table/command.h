@@ -18,7 +18,7 @@
  *   FORGET     these stages of past rounds need no row for each task
  *   PUBLISHED  these parts are in place
  *   SKIP       from now on, a map task skips this record, which crashes the kernel
- *   WARN       the result gets these warnings: a list as in jobs/model/warnings.h
+ *   WARN       the result gets these warnings: a list as in jobs/model/warnings/warnings.h
  *   FINISH     the job has ended
  *
  * `job` is the number that SUBMIT assigned (0 for the first). EPOCH, MASTER, MEMBER and WARN apply to the
@@ -29,7 +29,7 @@
 #ifndef TRM_JOBS_TABLE_COMMAND_H
 #define TRM_JOBS_TABLE_COMMAND_H
 
-#include "jobs/model/counters.h"
+#include "jobs/model/results/counters.h"
 #include "jobs/model/metadata.h"
 #include "jobs/protocol/wire.h"
 
@@ -112,7 +112,7 @@ typedef struct trm_commit {
     const uint8_t *asked; /* not copied; as in trm_report */
     uint32_t asked_len;
     trm_partition_set partitions; /* of its run */
-    const uint8_t *values;        /* its entries for jobs/model/values.h; not copied */
+    const uint8_t *values;        /* its entries for jobs/model/stages/values.h; not copied */
     uint32_t values_len;
     const uint8_t *kept; /* not copied; as in trm_report */
     uint32_t kept_len;

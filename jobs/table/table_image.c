@@ -16,7 +16,7 @@
  *            the marks of all tasks, as pairs of
  *            u8 marks · varint tasks in a row that have them, followed by their sets of partitions
  *            if they are so marked. Version 8 ends before this
- *   warnings: a blob as in jobs/model/warnings.h; not in version 8
+ *   warnings: a blob as in jobs/model/warnings/warnings.h; not in version 8
  *
  * A task in its initial state takes one byte. */
 #include "jobs/table/table.h"

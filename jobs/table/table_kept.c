@@ -1,5 +1,5 @@
-/* The files that tasks have kept (jobs/model/kept_files.h), apart from the tasks' rows: a row forgets its
- * attempt when the run is lost or its round is over, and the files outlive both. */
+/* The files that tasks have kept (jobs/model/results/kept_files.h), apart from the tasks' rows: a row forgets
+ * its attempt when the run is lost or its round is over, and the files outlive both. */
 #include "jobs/table/table_self.h"
 
 #include <stdlib.h>

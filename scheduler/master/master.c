@@ -9,9 +9,9 @@
 
 #include "jobs/model/exit_code.h"
 #include "runtime/base/diag.h"
-#include "scheduler/master/overview.h"
-#include "scheduler/master/reclaim.h"
-#include "scheduler/master/time_limit.h"
+#include "scheduler/master/status/overview.h"
+#include "scheduler/master/data/reclaim.h"
+#include "scheduler/master/tasks/time_limit.h"
 
 #include <assert.h>
 #include <stdio.h>

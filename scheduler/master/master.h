@@ -54,7 +54,7 @@ typedef struct trm_master_config {
     trm_outbox outbox;
     uint32_t ranks;
     uint64_t epoch; /* of this launch; 0: one more than the last that is in the log */
-    uint64_t mark;  /* jobs/model/launch_mark.h */
+    uint64_t mark;  /* jobs/model/identity/launch_mark.h */
     uint64_t seed;
     uint64_t wall_ms;        /* at creation; trm_master_step supplies later times */
     const uint32_t *patrons; /* by rank: the rank that it lends its cores to, or itself; NULL: none lends */

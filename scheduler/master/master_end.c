@@ -3,7 +3,7 @@
 
 #include "jobs/model/exit_code.h"
 #include "runtime/base/diag.h"
-#include "scheduler/master/time_limit.h"
+#include "scheduler/master/tasks/time_limit.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -2,18 +2,18 @@
 #ifndef TRM_SCHEDULER_MASTER_MASTER_SELF_H
 #define TRM_SCHEDULER_MASTER_MASTER_SELF_H
 
-#include "scheduler/master/bye.h"
+#include "scheduler/master/ending/bye.h"
 #include "scheduler/master/data/checkpoints.h"
 #include "scheduler/master/data/kept_stages.h"
 #include "scheduler/master/data/state_sweeper.h"
-#include "scheduler/master/idle_advice.h"
+#include "scheduler/master/status/idle_advice.h"
 #include "scheduler/master/master.h"
-#include "scheduler/master/past_rounds.h"
-#include "scheduler/master/reports.h"
-#include "scheduler/master/retirement.h"
-#include "scheduler/master/serving.h"
-#include "scheduler/master/stalls.h"
-#include "scheduler/master/status_file.h"
+#include "scheduler/master/tasks/past_rounds.h"
+#include "scheduler/master/tasks/reports.h"
+#include "scheduler/master/ending/retirement.h"
+#include "scheduler/master/commands/serving.h"
+#include "scheduler/master/ranks/stalls.h"
+#include "scheduler/master/status/status_file.h"
 
 struct trm_master {
     trm_master_config config;

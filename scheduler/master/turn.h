@@ -9,7 +9,7 @@
 #include "jobs/table/table.h"
 #include "runtime/base/clock.h"
 #include "scheduler/master/master.h"
-#include "scheduler/master/task_list.h"
+#include "scheduler/master/tasks/task_list.h"
 
 #define TRM_RANK_NONE UINT32_MAX
 #define TRM_SEND_AGAIN_MS 1u /* retry interval when a rank's send queue is full */

@@ -2,7 +2,7 @@
 #ifndef TRM_SCHEDULER_STATE_CHECKPOINT_SWEEP_H
 #define TRM_SCHEDULER_STATE_CHECKPOINT_SWEEP_H
 
-#include "jobs/model/stage_set.h"
+#include "jobs/model/stages/stage_set.h"
 #include "runtime/os/background.h"
 #include "runtime/os/fs.h"
 

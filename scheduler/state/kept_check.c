@@ -1,8 +1,8 @@
 /* See kept_check.h. Names are compared as JSON spells them, by a hash, so the manifest needs no parser. */
 #include "scheduler/state/kept_check.h"
 
-#include "jobs/model/kept_files.h"
-#include "jobs/model/manifest.h"
+#include "jobs/model/results/kept_files.h"
+#include "jobs/model/results/manifest.h"
 #include "jobs/model/names.h"
 #include "jobs/queue/queue_result.h"
 #include "runtime/base/int_map.h"

@@ -1,7 +1,7 @@
 /* See kept_moves.h. */
 #include "scheduler/state/kept_moves.h"
 
-#include "jobs/model/kept_files.h"
+#include "jobs/model/results/kept_files.h"
 #include "jobs/model/names.h"
 #include "jobs/queue/queue_result.h"
 #include "runtime/base/int_map.h"

@@ -1,4 +1,4 @@
-/* Publishes the files that tasks have kept (jobs/model/kept_files.h).
+/* Publishes the files that tasks have kept (jobs/model/results/kept_files.h).
  *
  *     attempts/kept-… ── one rename each ─▶ attempts/_files/NAME ── sync, one rename ─▶ OUT/_files/NAME
  *

@@ -3,8 +3,8 @@
 #ifndef TRM_SCHEDULER_STATE_KEPT_NAMES_H
 #define TRM_SCHEDULER_STATE_KEPT_NAMES_H
 
-#include "jobs/model/kept_files.h"
-#include "jobs/model/stage.h"
+#include "jobs/model/results/kept_files.h"
+#include "jobs/model/stages/stage.h"
 #include "runtime/base/int_map.h"
 
 #define TRM_KEPT_NAMES_MAX 2000000u /* files and folders of a job, because every voter holds their lists */

@@ -2,7 +2,7 @@
 
 #include "scheduler/state/lock_holder.h"
 
-#include "jobs/model/launch_mark.h"
+#include "jobs/model/identity/launch_mark.h"
 #include "jobs/model/names.h"
 #include "runtime/base/clock.h"
 #include "runtime/base/crc32c.h"

@@ -3,7 +3,7 @@
 #include "scheduler/state/named_files.h"
 
 #include "jobs/commands/command_files.h"
-#include "jobs/model/job_rules.h"
+#include "jobs/model/options/job_rules.h"
 #include "runtime/base/bytes.h"
 #include "runtime/base/crc32c.h"
 #include "runtime/base/diag.h"

@@ -1,6 +1,6 @@
 #include "scheduler/state/old_inputs.h"
 
-#include "jobs/model/warnings_json.h"
+#include "jobs/model/warnings/warnings_json.h"
 #include "jobs/plan/input_names.h"
 #include "runtime/base/diag.h"
 #include "scheduler/state/submission.h"

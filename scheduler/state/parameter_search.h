@@ -1,4 +1,5 @@
-/* Finds the files that string parameters name (jobs/model/parameter_files.h), and takes their versions.
+/* Finds the files that string parameters name (jobs/model/identity/parameter_files.h), and takes their
+ * versions.
  *
  * A directory stands for the files in it, but not for those whose names begin with a dot. It is left out if
  * it is a place to work in rather than data: if it has too many entries or levels, is sticky like /tmp, or
@@ -6,7 +7,7 @@
 #ifndef TRM_SCHEDULER_STATE_PARAMETER_SEARCH_H
 #define TRM_SCHEDULER_STATE_PARAMETER_SEARCH_H
 
-#include "jobs/model/parameter_files.h"
+#include "jobs/model/identity/parameter_files.h"
 
 #define TRM_PARAMETER_LEVELS_MAX 4u /* of directories, with the one that is named */
 

@@ -1,6 +1,6 @@
 #include "scheduler/state/part_files.h"
 
-#include "jobs/model/warnings_json.h"
+#include "jobs/model/warnings/warnings_json.h"
 #include "jobs/model/names.h"
 #include "runtime/base/json.h"
 #include "scheduler/state/kept_moves.h"

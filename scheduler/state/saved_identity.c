@@ -2,7 +2,7 @@
 
 #include "scheduler/state/saved_identity.h"
 
-#include "jobs/model/job_rules.h"
+#include "jobs/model/options/job_rules.h"
 #include "jobs/model/names.h"
 #include "runtime/base/crc32c.h"
 #include "scheduler/state/state_clear.h"

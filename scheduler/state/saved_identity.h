@@ -10,7 +10,7 @@
 #define TRM_SCHEDULER_STATE_SAVED_IDENTITY_H
 
 #include "jobs/table/command.h"
-#include "jobs/model/settings.h"
+#include "jobs/model/options/settings.h"
 #include "runtime/os/fs.h"
 
 #define TRM_STATE_VERSION 5u
@@ -24,7 +24,7 @@ typedef struct trm_saved_identity {
     trm_identity identity;
     /* The identity stays as the log has it, even if the parameters of the reduce are corrected. */
     uint64_t params_hash, maps_hash;
-    uint32_t rules; /* jobs/model/job_rules.h */
+    uint32_t rules; /* jobs/model/options/job_rules.h */
     char settings[TRM_SETTINGS_BYTES];
     char output_dir[TRM_FS_PATH_BYTES_MAX];
 } trm_saved_identity;

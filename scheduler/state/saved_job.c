@@ -1,6 +1,6 @@
 #include "scheduler/state/saved_job.h"
 
-#include "jobs/model/kernel_identity.h"
+#include "jobs/model/identity/kernel_identity.h"
 #include "runtime/base/diag.h"
 #include "scheduler/state/named_files.h"
 #include "scheduler/state/old_inputs.h"

@@ -9,7 +9,7 @@
 typedef enum trm_job_age {
     TRM_JOB_CURRENT = 0,
     TRM_JOB_OLD_STATE, /* no: its state has version 1 */
-    TRM_JOB_OLD_KERNEL /* no: its bundled kernel has been revised (jobs/model/kernel_identity.h) */
+    TRM_JOB_OLD_KERNEL /* no: its bundled kernel has been revised (jobs/model/identity/kernel_identity.h) */
 } trm_job_age;
 
 /* TRM_OK: `submission` is the job that is saved in `state_dir`, and *age is set. `done`: the job has

@@ -1,7 +1,7 @@
 /* See saved_libraries.h. */
 #include "scheduler/state/saved_libraries.h"
 
-#include "jobs/model/library_list.h"
+#include "jobs/model/identity/library_list.h"
 #include "runtime/base/diag.h"
 #include "scheduler/state/state_clear.h"
 #include "scheduler/state/state_look.h"

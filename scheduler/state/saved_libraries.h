@@ -1,5 +1,5 @@
 /* STATE/kernel-libraries: the versions of the libraries with which a job's first work was done.
- * jobs/model/library_list.h has the format.
+ * jobs/model/identity/library_list.h has the format.
  *
  * A job without libraries has no such file, nor has a state of release 0.3 or earlier.
  *

@@ -1,7 +1,7 @@
 /* See saved_parameters.h. */
 #include "scheduler/state/saved_parameters.h"
 
-#include "jobs/model/save_interval.h"
+#include "jobs/model/stages/save_interval.h"
 #include "runtime/base/clock.h"
 #include "runtime/base/diag.h"
 #include "runtime/os/shared_files.h"

@@ -1,4 +1,5 @@
-/* Compares the files that parameters name (jobs/model/parameter_files.h) with those of a job's kept work.
+/* Compares the files that parameters name (jobs/model/identity/parameter_files.h) with those of a job's kept
+ * work.
  *
  *     no work is kept    the files are searched for, and their versions are saved
  *     work is kept       only the saved files count, because the job itself may have made any other

@@ -1,7 +1,7 @@
 #include "scheduler/state/saved_rules.h"
 
-#include "jobs/model/job_rules.h"
-#include "jobs/model/kernel_identity.h"
+#include "jobs/model/options/job_rules.h"
+#include "jobs/model/identity/kernel_identity.h"
 #include "scheduler/state/saved_job.h"
 #include "scheduler/state/state_clear.h"
 #include "scheduler/state/state_look.h"

@@ -1,5 +1,6 @@
-/* A stored job keeps its rules (jobs/model/job_rules.h). A command that asks for others is another job,
- * unless an earlier release may have begun the job with that very command: then it only gets a warning. */
+/* A stored job keeps its rules (jobs/model/options/job_rules.h). A command that asks for others is another
+ * job, unless an earlier release may have begun the job with that very command: then it only gets a warning.
+ */
 #ifndef TRM_SCHEDULER_STATE_SAVED_RULES_H
 #define TRM_SCHEDULER_STATE_SAVED_RULES_H
 

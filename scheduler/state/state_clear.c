@@ -1,9 +1,9 @@
 /* See state_clear.h. */
 #include "scheduler/state/state_clear.h"
 
-#include "jobs/model/library_list.h"
+#include "jobs/model/identity/library_list.h"
 #include "jobs/model/names.h"
-#include "jobs/model/split_points.h"
+#include "jobs/model/stages/split_points.h"
 #include "scheduler/state/interim.h"
 
 #include <stdio.h>

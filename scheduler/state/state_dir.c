@@ -2,10 +2,10 @@
 #include "scheduler/state/state_dir.h"
 
 #include "jobs/farm/farm_submissions.h"
-#include "jobs/model/launch_mark.h"
-#include "jobs/model/manifest.h"
+#include "jobs/model/identity/launch_mark.h"
+#include "jobs/model/results/manifest.h"
 #include "jobs/plan/result_doubts.h"
-#include "jobs/model/warnings_json.h"
+#include "jobs/model/warnings/warnings_json.h"
 #include "jobs/model/names.h"
 #include "runtime/base/diag.h"
 #include "scheduler/state/epochs.h"

@@ -1,6 +1,6 @@
 #include "scheduler/state/state_replace.h"
 
-#include "jobs/model/manifest.h"
+#include "jobs/model/results/manifest.h"
 #include "jobs/model/names.h"
 #include "runtime/base/diag.h"
 #include "scheduler/state/kept_check.h"

@@ -1,7 +1,7 @@
 /* See submission.h. */
 #include "scheduler/state/submission.h"
 
-#include "jobs/model/job_rules.h"
+#include "jobs/model/options/job_rules.h"
 #include "jobs/plan/bundled_inputs.h"
 #include "jobs/plan/input_file.h"
 #include "jobs/plan/input_sums.h"

@@ -3,7 +3,7 @@
 
 #include "scheduler/state/takeover.h"
 
-#include "jobs/model/launch_mark.h"
+#include "jobs/model/identity/launch_mark.h"
 #include "jobs/model/names.h"
 #include "runtime/base/diag.h"
 #include "runtime/os/fence.h"

@@ -1,7 +1,7 @@
 /* Takes the locks of an output away from a launch that has gone silent.
  *
  * A file server keeps a dead host's locks: NFS 4 for 90 seconds, NFS 3 until that host boots again. Nothing
- * tells such a host from a suspended one, so the holder is fenced first (jobs/model/launch_mark.h):
+ * tells such a host from a suspended one, so the holder is fenced first (jobs/model/identity/launch_mark.h):
  *
  *     watch ─┬─ the locks are released ─▶ nothing to do
  *            ├─ the holder goes on writing its status ─▶ TRM_EFENCED

@@ -2,7 +2,7 @@
  * Whatever the bytes are, with a wrong or the right checksum, they are refused or are what would be
  * written; a plan that is taken covers its inputs exactly. */
 #include "jobs/plan/plan.h"
-#include "jobs/model/split_points.h"
+#include "jobs/model/stages/split_points.h"
 #include "runtime/base/crc32c.h"
 #include "scheduler/state/epochs.h"
 

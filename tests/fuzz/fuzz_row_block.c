@@ -1,6 +1,6 @@
 /* A block has exactly the regular rows, with the fields that the splitter finds. A column of numbers has the
  * values of strtod. Vectors change neither. */
-#include "jobs/model/decimal_digits.h"
+#include "jobs/model/numbers/decimal_digits.h"
 #include "workers/input/plain_numbers.h"
 #include "workers/input/row_block.h"
 #include "workers/input/text_vectors.h"

@@ -1,5 +1,5 @@
 /* The value of --rule is refused, or reads back as it would be written. */
-#include "jobs/model/job_rules.h"
+#include "jobs/model/options/job_rules.h"
 
 #include <stdlib.h>
 #include <string.h>

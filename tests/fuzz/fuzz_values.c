@@ -1,5 +1,5 @@
 /* A list of values of any bytes: it is refused whole, or its copy is the same list. */
-#include "jobs/model/values.h"
+#include "jobs/model/stages/values.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,8 +1,8 @@
 /* The stored versions of a job's libraries, inputs and parameters' files: any bytes with a good head and
  * checksum must do no harm. */
-#include "jobs/model/library_list.h"
-#include "jobs/model/parameter_files.h"
-#include "jobs/model/warning_policy.h"
+#include "jobs/model/identity/library_list.h"
+#include "jobs/model/identity/parameter_files.h"
+#include "jobs/model/warnings/warning_policy.h"
 #include "jobs/plan/input_sums.h"
 #include "runtime/base/crc32c.h"
 

@@ -2,7 +2,7 @@
  * never exclude a value that matches, and a value must match as its text does. The two lines are also tried
  * as --dates, and as a cell of each type. */
 #include "workers/input/filter/comparison.h"
-#include "jobs/model/date_choice.h"
+#include "jobs/model/tables/date_choice.h"
 #include "workers/input/columns/cell_values.h"
 #include "workers/input/typed/value_text.h"
 

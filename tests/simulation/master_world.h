@@ -12,7 +12,7 @@
 #include "runtime/base/clock.h"
 #include "runtime/base/diag.h"
 #include "scheduler/master/master.h"
-#include "scheduler/master/ranks.h"
+#include "scheduler/master/ranks/ranks.h"
 #include "tests/support/draw.h"
 #include "tests/support/fs_mem.h"
 #include "tests/support/replog_mem.h"

@@ -3,7 +3,7 @@
 #ifndef TRM_TESTS_SUPPORT_DATAPATH_CASE_H
 #define TRM_TESTS_SUPPORT_DATAPATH_CASE_H
 
-#include "jobs/model/split_points.h"
+#include "jobs/model/stages/split_points.h"
 #include "tests/support/draw.h"
 #include "tests/support/fs_mem.h"
 #include "workers/sort/collector.h"

@@ -1,7 +1,7 @@
 /* See sim_driver.h. */
 #include "tests/support/sim_driver.h"
 
-#include "jobs/model/calls.h"
+#include "jobs/model/stages/calls.h"
 #include "jobs/plan/plan.h"
 
 #include <stdio.h>

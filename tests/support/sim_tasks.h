@@ -3,8 +3,8 @@
 #define TRM_TESTS_SIM_TASKS_H
 
 #include "jobs/model/spec.h"
-#include "jobs/model/stage.h"
-#include "jobs/model/total.h"
+#include "jobs/model/stages/stage.h"
+#include "jobs/model/results/total.h"
 #include "jobs/protocol/wire.h"
 #include "tests/support/draw.h"
 

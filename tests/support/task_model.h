@@ -3,7 +3,7 @@
 #ifndef TRM_TESTS_SUPPORT_TASK_MODEL_H
 #define TRM_TESTS_SUPPORT_TASK_MODEL_H
 
-#include "jobs/model/total.h"
+#include "jobs/model/results/total.h"
 #include "tests/support/task_case.h"
 
 #include <setjmp.h>

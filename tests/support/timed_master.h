@@ -8,7 +8,7 @@
 
 #include "jobs/model/exit_code.h"
 #include "runtime/base/diag.h"
-#include "scheduler/master/events.h"
+#include "scheduler/master/status/events.h"
 #include "tests/support/hand_master.h"
 
 #include <stdlib.h>

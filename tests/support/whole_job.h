@@ -7,8 +7,8 @@
 #ifndef TRM_TESTS_WHOLE_JOB_H
 #define TRM_TESTS_WHOLE_JOB_H
 
-#include "jobs/model/split_points.h"
-#include "jobs/model/total.h"
+#include "jobs/model/stages/split_points.h"
+#include "jobs/model/results/total.h"
 #include "workers/executor/pool.h"
 #include "workers/task/attempt.h"
 #include "workers/task/kernel.h"

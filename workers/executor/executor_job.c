@@ -1,7 +1,7 @@
 /* Carries out an executor's orders: runs the job's kernel on the tasks of its plan. */
-#include "jobs/model/placement.h"
-#include "jobs/model/launch_mark.h"
-#include "jobs/model/split_points.h"
+#include "jobs/model/stages/placement.h"
+#include "jobs/model/identity/launch_mark.h"
+#include "jobs/model/stages/split_points.h"
 #include "workers/executor/executor.h"
 #include "workers/executor/memory_cap.h"
 #include "workers/executor/memory_watch.h"

@@ -3,7 +3,7 @@
 #include "workers/executor/slots.h"
 
 #include "jobs/commands/path_search.h"
-#include "jobs/model/old_defaults.h"
+#include "jobs/model/options/old_defaults.h"
 #include "runtime/base/diag.h"
 #include "runtime/host/environment.h"
 #include "runtime/host/gpu_sharers.h"

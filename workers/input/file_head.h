@@ -3,7 +3,7 @@
 #ifndef TRM_WORKERS_FILE_HEAD_H
 #define TRM_WORKERS_FILE_HEAD_H
 
-#include "jobs/model/job_rules.h"
+#include "jobs/model/options/job_rules.h"
 #include "workers/input/table_cells.h"
 #include "workers/input/text_stream.h"
 

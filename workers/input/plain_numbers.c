@@ -1,7 +1,7 @@
 /* See plain_numbers.h. */
 #include "workers/input/plain_numbers.h"
 
-#include "jobs/model/decimal_digits.h"
+#include "jobs/model/numbers/decimal_digits.h"
 #include "workers/input/short_numbers.h"
 
 #include <math.h>

@@ -3,7 +3,7 @@
 
 #include "workers/input/record_count.h"
 
-#include "jobs/model/job_rules.h"
+#include "jobs/model/options/job_rules.h"
 #include "workers/input/source_rules.h"
 
 #include <stdlib.h>

@@ -2,7 +2,7 @@
  * 64 bits or more, or by a negative count, gives 0. */
 #include "workers/input/short_numbers.h"
 
-#include "jobs/model/decimal_digits.h"
+#include "jobs/model/numbers/decimal_digits.h"
 #include "workers/input/text_vectors.h"
 
 #ifdef TRM_USES_AVX2

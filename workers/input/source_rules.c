@@ -3,7 +3,7 @@
 
 #include "workers/input/source_rules.h"
 
-#include "jobs/model/job_rules.h"
+#include "jobs/model/options/job_rules.h"
 #include "jobs/plan/conditions.h"
 #include "jobs/trireme_private.h"
 

@@ -1,7 +1,7 @@
 /* See shuffle.h. */
 #include "workers/shuffle/shuffle_self.h"
 
-#include "jobs/model/placement.h"
+#include "jobs/model/stages/placement.h"
 #include "runtime/base/clock.h"
 #include "runtime/base/diag.h"
 #include "runtime/base/sparse_array.h"

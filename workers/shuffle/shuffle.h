@@ -1,8 +1,8 @@
 /* A rank's shuffle: tracks the committed runs, and which of them its own tasks can read.
  *
  * The unit of fetching is a range of partitions of one stage's output. The rank prefetches the range that
- * prefers it (jobs/model/placement.h), and fetches others when it is assigned a task that reads them. Within
- * a range, each producing task has a state:
+ * prefers it (jobs/model/stages/placement.h), and fetches others when it is assigned a task that reads them.
+ * Within a range, each producing task has a state:
  *
  *     UNKNOWN ── OUTPUTS ──▶ [other host] WANTED ── fetched ──▶ READY
  *        ▲                   [same host, or nothing for the range] ──▶ READY

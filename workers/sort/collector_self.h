@@ -2,7 +2,7 @@
 #ifndef TRM_WORKERS_COLLECTOR_SELF_H
 #define TRM_WORKERS_COLLECTOR_SELF_H
 
-#include "jobs/model/split_points.h"
+#include "jobs/model/stages/split_points.h"
 #include "workers/sort/collector.h"
 #include "workers/sort/pair_buffer.h"
 #include "workers/sort/vector_growth.h"

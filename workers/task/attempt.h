@@ -6,9 +6,9 @@
 #ifndef TRM_WORKERS_ATTEMPT_H
 #define TRM_WORKERS_ATTEMPT_H
 
-#include "jobs/model/counters.h"
+#include "jobs/model/results/counters.h"
 #include "jobs/model/metadata.h"
-#include "jobs/model/params.h"
+#include "jobs/model/options/params.h"
 #include "jobs/plan/plan.h"
 #include "jobs/model/shape.h"
 #include "jobs/model/spec.h"
@@ -47,7 +47,7 @@ typedef struct trm_executor_env {
     const char *host_store;                      /* that of the host's first rank; NULL: the same */
     uint64_t epoch;                              /* makes attempts' file names unique per launch */
     uint64_t memory_bytes;                       /* of this executor: the stages share it */
-    uint32_t rules;                              /* jobs/model/job_rules.h */
+    uint32_t rules;                              /* jobs/model/options/job_rules.h */
     bool is_bundled;                             /* the kernel needs no memory set aside for it */
     bool logs_runs;                              /* reports may carry small runs */
     uint32_t executor;

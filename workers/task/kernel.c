@@ -1,9 +1,9 @@
 #include "workers/task/kernel.h"
 
 #include "compat/interface1.h"
-#include "jobs/model/kernel_identity.h"
-#include "jobs/model/old_defaults.h"
-#include "jobs/model/params.h"
+#include "jobs/model/identity/kernel_identity.h"
+#include "jobs/model/options/old_defaults.h"
+#include "jobs/model/options/params.h"
 #include "workers/task/kernel_jobs.h"
 #include "workers/task/kernel_note.h"
 #include "workers/task/loading/kernel_loader.h"

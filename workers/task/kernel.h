@@ -4,7 +4,7 @@
 
 #include "jobs/model/declared.h"
 #include "jobs/model/metadata.h"
-#include "jobs/model/params.h"
+#include "jobs/model/options/params.h"
 
 typedef struct trm_kernel {
     void *handle;         /* NULL for a program's own jobs */

@@ -2,9 +2,9 @@
 
 #include "jobs/plan/conditions.h"
 
-#include "jobs/model/kernel_identity.h"
-#include "jobs/model/old_defaults.h"
-#include "jobs/model/params.h"
+#include "jobs/model/identity/kernel_identity.h"
+#include "jobs/model/options/old_defaults.h"
+#include "jobs/model/options/params.h"
 #include "jobs/output/output_check.h"
 #include "workers/task/kernel_cuts.h"
 #include "workers/task/tables/batch_state.h"

@@ -2,7 +2,7 @@
 
 #include "workers/task/kernel_libraries.h"
 
-#include "jobs/model/library_list.h"
+#include "jobs/model/identity/library_list.h"
 #include "runtime/base/bytes.h"
 #include "runtime/base/crc32c.h"
 #include "runtime/base/diag.h"

@@ -7,7 +7,7 @@
 
 #include "runtime/base/bytes.h"
 
-/* Fills the empty `out` with an array of trm_library (jobs/model/library_list.h), and writes that to
+/* Fills the empty `out` with an array of trm_library (jobs/model/identity/library_list.h), and writes that to
  * `run_store` unless a list is there. `handle`: of the kernel that was just loaded, or NULL for a standalone
  * program. Leaves out Trireme's library and those that it needs. A failure is only a warning. The caller
  * closes `out`. */

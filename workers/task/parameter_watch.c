@@ -3,8 +3,8 @@
 
 #include "workers/task/parameter_watch.h"
 
-#include "jobs/model/parameter_files.h"
-#include "jobs/model/stage.h"
+#include "jobs/model/identity/parameter_files.h"
+#include "jobs/model/stages/stage.h"
 #include "runtime/base/clock.h"
 #include "runtime/base/diag.h"
 #include "runtime/os/shared_files.h"

@@ -1,5 +1,5 @@
 /* Notices that a file which a parameter names changes while the job runs, and marks the parameter as written
- * by the job (jobs/model/parameter_files.h).
+ * by the job (jobs/model/identity/parameter_files.h).
  *
  *     unchanged ─ appended to, emptied ──────────────────────────────────────▶ marked
  *               └ rewritten ▶ in doubt ─ changes again ──────────────────────▶ marked
@@ -13,7 +13,7 @@
 #define TRM_WORKERS_TASK_PARAMETER_WATCH_H
 
 #include "jobs/model/declared.h"
-#include "jobs/model/warnings.h"
+#include "jobs/model/warnings/warnings.h"
 #include "runtime/os/fs.h"
 
 /* These bound the load on the file server. An executor looks after each of its first tasks, and then at

@@ -21,7 +21,7 @@
 #include "workers/sort/merge.h"
 #include "workers/sort/pair_buffer.h"
 #include "workers/sort/vector_growth.h"
-#include "jobs/model/split_points.h"
+#include "jobs/model/stages/split_points.h"
 #include "workers/task/attempt.h"
 #include "workers/task/part_writer.h"
 #include "workers/task/saving/saved_files.h"

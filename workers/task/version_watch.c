@@ -1,7 +1,7 @@
 /* See version_watch.h. */
 #include "workers/task/version_watch.h"
 
-#include "jobs/model/library_list.h"
+#include "jobs/model/identity/library_list.h"
 #include "runtime/base/clock.h"
 #include "runtime/base/diag.h"
 #include "workers/task/kernel_libraries.h"

@@ -19,8 +19,8 @@ typedef struct trm_version_watch trm_version_watch;
  * process, and borrows `spec`. */
 trm_version_watch *trm_version_watch_open(const trm_kernel *kernel, const trm_spec *spec,
                                           const char *run_store);
-/* Call it once this process sees the launch's state (jobs/model/launch_mark.h), and before it forks for a
- * task. Only the first call counts. */
+/* Call it once this process sees the launch's state (jobs/model/identity/launch_mark.h), and before it forks
+ * for a task. Only the first call counts. */
 void trm_version_watch_join(trm_version_watch *self);
 /* Adds the warnings so far to `out`. */
 void trm_version_watch_tell(const trm_version_watch *self, trm_warnings *out);

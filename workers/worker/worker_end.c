@@ -8,7 +8,7 @@
 #include "workers/worker/worker_self.h"
 
 #include "jobs/model/exit_code.h"
-#include "jobs/model/save_interval.h"
+#include "jobs/model/stages/save_interval.h"
 #include "runtime/base/clock.h"
 #include "runtime/base/diag.h"
 #include "workers/input/progress_record.h"

@@ -1,5 +1,5 @@
-/* The rank's part in running the kernel's exit handlers (scheduler/master/retirement.h). */
-#include "jobs/model/save_interval.h"
+/* The rank's part in running the kernel's exit handlers (scheduler/master/ending/retirement.h). */
+#include "jobs/model/stages/save_interval.h"
 #include "runtime/base/clock.h"
 #include "runtime/base/diag.h"
 #include "workers/worker/worker_self.h"

@@ -4,7 +4,7 @@
 #include "config.h" /* system extensions, before any header of the system */
 
 #include "jobs/model/names.h"
-#include "jobs/model/save_interval.h"
+#include "jobs/model/stages/save_interval.h"
 #include "runtime/base/clock.h"
 #include "runtime/base/crc32c.h"
 #include "runtime/base/json.h"

@@ -4,7 +4,7 @@
 #include "cli/args/job_options/option_rows.h"
 
 #include "cli/args/option_values.h"
-#include "jobs/model/params.h"
+#include "jobs/model/options/params.h"
 #include "jobs/model/spec_memory.h"
 
 #include <inttypes.h>

@@ -4,8 +4,8 @@
 #include "cli/args/job_options/option_rows.h"
 
 #include "cli/args/option_values.h"
-#include "jobs/model/job_rules.h"
-#include "jobs/model/params.h"
+#include "jobs/model/options/job_rules.h"
+#include "jobs/model/options/params.h"
 #include "jobs/output/column_list.h"
 #include "jobs/plan/conditions.h"
 

@@ -1,7 +1,7 @@
 /* See checkpoint_cost.h. */
 #include "scheduler/master/data/checkpoint_cost.h"
 
-#include "jobs/model/save_interval.h"
+#include "jobs/model/stages/save_interval.h"
 #include "runtime/base/clock.h"
 
 #include <assert.h>

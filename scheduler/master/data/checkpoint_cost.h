@@ -20,8 +20,8 @@ typedef struct trm_checkpoint_cost {
 uint64_t trm_checkpoint_cost_ns(const trm_checkpoint_cost *self, uint64_t weight, uint32_t hosts);
 /* Learns from a checkpoint of `weight` > 0 that has succeeded. */
 void trm_checkpoint_cost_learn(trm_checkpoint_cost *self, uint64_t weight, uint32_t hosts, uint64_t took_ns);
-/* Whether `unsaved_ns` of work outweigh `cost_ns` (jobs/model/save_interval.h). Each failure in a row doubles
- * the work needed. */
+/* Whether `unsaved_ns` of work outweigh `cost_ns` (jobs/model/stages/save_interval.h). Each failure in a row
+ * doubles the work needed. */
 bool trm_checkpoint_pays(const trm_checkpoint_cost *self, uint64_t cost_ns, uint64_t unsaved_ns,
                          uint64_t age_ns);
 /* The same when a launch stops, and the loss is certain. */

@@ -6,7 +6,7 @@
 #include "scheduler/master/data/bundler.h"
 #include "scheduler/master/data/checkpoint_cost.h"
 #include "scheduler/master/data/holds.h"
-#include "scheduler/master/time_limit.h"
+#include "scheduler/master/tasks/time_limit.h"
 #include "scheduler/state/checkpoint_sweep.h"
 
 #include <assert.h>

@@ -13,7 +13,7 @@
 #ifndef TRM_SCHEDULER_MASTER_CHECKPOINTS_H
 #define TRM_SCHEDULER_MASTER_CHECKPOINTS_H
 
-#include "scheduler/master/dispatch.h"
+#include "scheduler/master/tasks/dispatch.h"
 #include "scheduler/master/data/replicas.h"
 #include "scheduler/master/data/transfers.h"
 

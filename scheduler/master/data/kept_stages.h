@@ -3,7 +3,7 @@
 #ifndef TRM_SCHEDULER_MASTER_DATA_KEPT_STAGES_H
 #define TRM_SCHEDULER_MASTER_DATA_KEPT_STAGES_H
 
-#include "scheduler/master/ranks.h"
+#include "scheduler/master/ranks/ranks.h"
 
 /* All zero at first. */
 typedef struct trm_kept_stages {

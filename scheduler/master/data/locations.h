@@ -6,7 +6,7 @@
 #ifndef TRM_SCHEDULER_MASTER_DATA_LOCATIONS_H
 #define TRM_SCHEDULER_MASTER_DATA_LOCATIONS_H
 
-#include "scheduler/master/ranks.h"
+#include "scheduler/master/ranks/ranks.h"
 
 typedef struct trm_locations trm_locations;
 

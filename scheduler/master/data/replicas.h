@@ -17,7 +17,7 @@
 #ifndef TRM_SCHEDULER_MASTER_REPLICAS_H
 #define TRM_SCHEDULER_MASTER_REPLICAS_H
 
-#include "scheduler/master/tasks.h"
+#include "scheduler/master/tasks/tasks.h"
 
 typedef struct trm_replicas trm_replicas;
 

@@ -4,7 +4,7 @@
 #include "scheduler/master/data/state_sweeper.h"
 
 #include "jobs/model/names.h"
-#include "jobs/model/save_interval.h"
+#include "jobs/model/stages/save_interval.h"
 
 #include <stdio.h>
 #include <stdlib.h>

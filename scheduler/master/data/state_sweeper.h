@@ -4,7 +4,7 @@
 #ifndef TRM_SCHEDULER_MASTER_DATA_STATE_SWEEPER_H
 #define TRM_SCHEDULER_MASTER_DATA_STATE_SWEEPER_H
 
-#include "scheduler/master/attempts.h"
+#include "scheduler/master/tasks/attempts.h"
 
 /* All zero at first. */
 typedef struct trm_state_sweeper {
@@ -15,7 +15,7 @@ typedef struct trm_state_sweeper {
 } trm_state_sweeper;
 
 /* A sweeper serves one of these: the states that tasks have saved (workers/task/saving/task_state.h), once
- * their results outlive scratch; or the arrays that a driver has released (jobs/model/values.h). */
+ * their results outlive scratch; or the arrays that a driver has released (jobs/model/stages/values.h). */
 void trm_state_sweeper_step(trm_state_sweeper *self, const trm_turn *turn);
 void trm_array_sweeper_step(trm_state_sweeper *self, const trm_turn *turn, const trm_attempts *attempts);
 void trm_state_sweeper_close(trm_state_sweeper *self);

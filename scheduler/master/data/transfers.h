@@ -8,7 +8,7 @@
 #define TRM_SCHEDULER_MASTER_TRANSFERS_H
 
 #include "jobs/protocol/transfer.h"
-#include "scheduler/master/ranks.h"
+#include "scheduler/master/ranks/ranks.h"
 
 /* Set the first three fields, and zero the rest. Borrows turn and ranks. */
 typedef struct trm_transfers {

@@ -250,7 +250,7 @@ case_kmeans_clusters_the_rows_of_a_matrix() {
     says 'leave out -p columns'
 }
 
-# Prints the byte before the tag of jobs/model/kernel_identity.c in a new job's state.
+# Prints the byte before the tag of jobs/model/identity/kernel_identity.c in a new job's state.
 revision_of_kmeans() {
     rm -rf out
     trireme run kmeans -p rounds=1 "$@" -o out

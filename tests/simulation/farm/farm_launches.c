@@ -6,7 +6,7 @@
 #include "cli/farm/farm_repair.h"
 #include "cli/farm/farm_watch.h"
 #include "jobs/model/exit_code.h"
-#include "jobs/model/manifest.h"
+#include "jobs/model/results/manifest.h"
 #include "jobs/queue/queue_output.h"
 #include "jobs/queue/queue_recorder.h"
 #include "rank/coordinator.h"

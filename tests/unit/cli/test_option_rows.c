@@ -3,8 +3,8 @@
 
 #include "cli/args/arguments.h"
 #include "cli/args/options.h"
-#include "jobs/model/kernel_identity.h"
-#include "jobs/model/settings.h"
+#include "jobs/model/identity/kernel_identity.h"
+#include "jobs/model/options/settings.h"
 #include "jobs/model/spec_memory.h"
 #include "jobs/plan/module_files.h"
 

@@ -1,7 +1,7 @@
 /* cli/args/options: what a command line means, and one sentence for everything that is wrong. */
 #include "config.h" /* system extensions, before any header of the system */
 
-#include "jobs/model/params.h"
+#include "jobs/model/options/params.h"
 #include "cli/args/options.h"
 
 #include <limits.h>

@@ -1,5 +1,5 @@
-/* jobs/model/counters and jobs/model/names. */
-#include "jobs/model/counters.h"
+/* jobs/model/results/counters and jobs/model/names. */
+#include "jobs/model/results/counters.h"
 #include "jobs/model/names.h"
 
 #include <setjmp.h>

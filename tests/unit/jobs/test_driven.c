@@ -1,5 +1,5 @@
 /* What a driver asks for: the list of its calls, and a job table that grows with its commits. */
-#include "jobs/model/calls.h"
+#include "jobs/model/stages/calls.h"
 #include "jobs/plan/plan.h"
 #include "jobs/table/table.h"
 #include "tests/support/sim_driver.h"

@@ -1,6 +1,6 @@
 /* Which changes to a kernel's parameters make another job. tests/releases checks the hashes against those
  * that the releases stored. */
-#include "jobs/model/kernel_identity.h"
+#include "jobs/model/identity/kernel_identity.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,4 +1,4 @@
-/* jobs/model/number_text: numbers are read as by strtod and written as by printf, only faster. */
+/* jobs/model/numbers/number_text: numbers are read as by strtod and written as by printf, only faster. */
 #include "jobs/trireme.h"
 #include "tests/support/draw.h"
 #include "tests/support/rounds.h"

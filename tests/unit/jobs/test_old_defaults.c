@@ -1,6 +1,6 @@
 /* The manual shows the table of old defaults. */
-#include "jobs/model/job_rules.h"
-#include "jobs/model/old_defaults.h"
+#include "jobs/model/options/job_rules.h"
+#include "jobs/model/options/old_defaults.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

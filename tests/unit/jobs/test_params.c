@@ -1,6 +1,6 @@
-/* jobs/model/params: every type, initial value and wrong argument, and the hash by which a job is known
- * again. */
-#include "jobs/model/params.h"
+/* jobs/model/options/params: every type, initial value and wrong argument, and the hash by which a job is
+ * known again. */
+#include "jobs/model/options/params.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

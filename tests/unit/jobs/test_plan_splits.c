@@ -4,7 +4,7 @@
 
 #include "jobs/plan/blocks.h"
 #include "jobs/plan/record_begins.h"
-#include "jobs/model/split_points.h"
+#include "jobs/model/stages/split_points.h"
 #include "runtime/base/crc32c.h"
 #include "runtime/base/diag.h"
 #include "tests/support/pack.h"

@@ -1,5 +1,6 @@
-/* jobs/model/split_points.c: the search agrees with counting, and a file that is not whole is refused. */
-#include "jobs/model/split_points.h"
+/* jobs/model/stages/split_points.c: the search agrees with counting, and a file that is not whole is refused.
+ */
+#include "jobs/model/stages/split_points.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,5 +1,5 @@
-/* jobs/model/stage, jobs/model/calls and jobs/table/table_calls: layouts, limits, and requests that no driver
- * makes. */
+/* jobs/model/stages/stage, jobs/model/stages/calls and jobs/table/table_calls: layouts, limits, and requests
+ * that no driver makes. */
 #include "jobs/plan/plan.h"
 #include "jobs/table/table_self.h"
 #include "jobs/protocol/wire.h"

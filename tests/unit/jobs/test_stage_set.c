@@ -1,7 +1,7 @@
-/* jobs/model/stage_set, beside a plain list. */
+/* jobs/model/stages/stage_set, beside a plain list. */
 #include "config.h"
 
-#include "jobs/model/stage_set.h"
+#include "jobs/model/stages/stage_set.h"
 #include "tests/support/draw.h"
 
 #include <setjmp.h>

@@ -1,5 +1,5 @@
-/* jobs/model/total: sums are exact, rounded once, and the same bytes whatever the order. */
-#include "jobs/model/total.h"
+/* jobs/model/results/total: sums are exact, rounded once, and the same bytes whatever the order. */
+#include "jobs/model/results/total.h"
 
 #include "tests/support/draw.h"
 

@@ -1,5 +1,5 @@
 /* Updates of a long loop's stages, calls and results. */
-#include "jobs/model/update.h"
+#include "jobs/model/stages/update.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

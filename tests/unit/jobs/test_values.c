@@ -1,7 +1,7 @@
-/* jobs/model/values. */
+/* jobs/model/stages/values. */
 #include "config.h"
 
-#include "jobs/model/values.h"
+#include "jobs/model/stages/values.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,4 +1,4 @@
-/* jobs/model/warnings, and their way through the job table. */
+/* jobs/model/warnings/warnings, and their way through the job table. */
 #include "jobs/table/table.h"
 
 #include <setjmp.h>

@@ -2,8 +2,8 @@
  * job is linked into: parameters, durations, totals, parts. */
 #include "config.h" /* system extensions, before any header of the system */
 
-#include "jobs/model/params.h"
-#include "jobs/model/total.h"
+#include "jobs/model/options/params.h"
+#include "jobs/model/results/total.h"
 #include "tests/support/temp_tree.h"
 #include "workers/task/part_writer.h"
 

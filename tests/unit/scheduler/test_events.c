@@ -2,7 +2,7 @@
  * (docs/reference/events.md). */
 #include "config.h" /* system extensions, before any header of the system */
 
-#include "scheduler/master/events.h"
+#include "scheduler/master/status/events.h"
 #include "tests/support/hand_master.h"
 
 #include <stdlib.h>

@@ -4,7 +4,7 @@
 
 #include "scheduler/state/lock_holder.h"
 
-#include "jobs/model/launch_mark.h"
+#include "jobs/model/identity/launch_mark.h"
 #include "runtime/base/clock.h"
 #include "runtime/host/machine.h"
 #include "runtime/os/fence.h"

@@ -4,7 +4,7 @@
 #include "jobs/plan/plan.h"
 #include "jobs/protocol/transfer.h"
 #include "scheduler/master/data/checkpoint_cost.h"
-#include "scheduler/master/time_limit.h"
+#include "scheduler/master/tasks/time_limit.h"
 #include "tests/support/timed_master.h"
 
 #include <errno.h>

@@ -1,4 +1,5 @@
-/* scheduler/master/ranks, stalls: when a rank is given up, excluded and used again, and what it is told. */
+/* scheduler/master/ranks/ranks, stalls: when a rank is given up, excluded and used again, and what it is
+ * told. */
 #include "config.h" /* system extensions, before any header of the system */
 
 #include "tests/support/timed_master.h"

@@ -1,7 +1,7 @@
-/* scheduler/master/dispatch, tasks, speculation, time_limit: which task is ordered where, and when. */
+/* scheduler/master/tasks/dispatch, tasks, speculation, time_limit: which task is ordered where, and when. */
 #include "config.h" /* system extensions, before any header of the system */
 
-#include "scheduler/master/dispatch.h"
+#include "scheduler/master/tasks/dispatch.h"
 #include "tests/support/timed_master.h"
 
 /* ---- Dispatch ----------------------------------------------------------------------------------- */

@@ -1,7 +1,7 @@
-/* scheduler/master/reports, attempts, bisection: what each outcome of an attempt leads to. */
+/* scheduler/master/tasks/reports, attempts, bisection: what each outcome of an attempt leads to. */
 #include "config.h" /* system extensions, before any header of the system */
 
-#include "scheduler/master/ranks.h"
+#include "scheduler/master/ranks/ranks.h"
 #include "tests/support/timed_master.h"
 
 /* ---- Failures ----------------------------------------------------------------------------------- */

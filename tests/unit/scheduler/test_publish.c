@@ -1,15 +1,15 @@
-/* scheduler/master/publish, part_files and bye: when parts get their names, what the manifests say, and how a
- * master ends on a file system that fails or hangs. */
+/* scheduler/master/ending/publish, part_files and bye: when parts get their names, what the manifests say,
+ * and how a master ends on a file system that fails or hangs. */
 #include "config.h"
 
 #define ORDERS_MAX 1024u
 
 #include "jobs/model/exit_code.h"
 #include "runtime/base/diag.h"
-#include "scheduler/master/bye.h"
+#include "scheduler/master/ending/bye.h"
 #include "scheduler/state/part_files.h"
-#include "scheduler/master/publish.h"
-#include "scheduler/master/time_limit.h"
+#include "scheduler/master/ending/publish.h"
+#include "scheduler/master/tasks/time_limit.h"
 #include "tests/support/hand_master.h"
 #include "tests/support/one_failure.h"
 

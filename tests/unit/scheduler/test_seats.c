@@ -1,8 +1,8 @@
-/* scheduler/master/seats, and the bounds of runtime/host/team. */
+/* scheduler/master/ranks/seats, and the bounds of runtime/host/team. */
 #include "config.h"
 
 #include "runtime/host/team.h"
-#include "scheduler/master/seats.h"
+#include "scheduler/master/ranks/seats.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,11 +1,12 @@
-/* scheduler/master/status_file, overview and journal: what users and their tools read while a job runs. */
+/* scheduler/master/status/status_file, overview and journal: what users and their tools read while a job
+ * runs. */
 #include "config.h"
 
-#include "scheduler/master/status_file.h"
+#include "scheduler/master/status/status_file.h"
 
 #include "runtime/base/diag.h"
 #include "runtime/base/json_reader.h"
-#include "scheduler/master/overview.h"
+#include "scheduler/master/status/overview.h"
 #include "scheduler/state/interim.h"
 #include "tests/support/hand_master.h"
 #include "tests/support/one_failure.h"

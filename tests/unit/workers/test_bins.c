@@ -3,7 +3,7 @@
  */
 #include "config.h"
 
-#include "jobs/model/split_points.h"
+#include "jobs/model/stages/split_points.h"
 #include "tests/support/fs_mem.h"
 #include "workers/sort/collector.h"
 #include "workers/sort/merge.h"

@@ -13,7 +13,7 @@
 #include <sys/mman.h>
 
 #include "tests/support/sort_case.h"
-#include "jobs/model/split_points.h"
+#include "jobs/model/stages/split_points.h"
 
 static trm_collector *collector;
 static trm_collector_options options;

@@ -4,7 +4,7 @@
 
 #include "workers/executor/supervisor.h"
 
-#include "jobs/model/split_points.h"
+#include "jobs/model/stages/split_points.h"
 #include "tests/support/temp_tree.h"
 #include "runtime/os/descriptors.h"
 #include "workers/runs/shared_lists.h"

@@ -1,7 +1,7 @@
 /* workers/kernel: what loads, and a sentence for each that does not. */
 #include "config.h" /* dladdr, before any header of the system */
 
-#include "jobs/model/params.h"
+#include "jobs/model/options/params.h"
 #include "runtime/base/crc32c.h"
 #include "workers/task/kernel.h"
 

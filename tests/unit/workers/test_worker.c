@@ -5,7 +5,7 @@
 
 #include "workers/worker/worker.h"
 
-#include "jobs/model/placement.h"
+#include "jobs/model/stages/placement.h"
 #include "runtime/base/clock.h"
 #include "tests/support/temp_tree.h"
 #include "tests/support/fs_mem.h"

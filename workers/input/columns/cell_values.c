@@ -3,9 +3,9 @@
 
 #include "workers/input/columns/cell_values.h"
 
-#include "jobs/model/civil_dates.h"
+#include "jobs/model/tables/civil_dates.h"
 #include "jobs/output/cell_text.h"
-#include "jobs/model/decimal_digits.h"
+#include "jobs/model/numbers/decimal_digits.h"
 #include "workers/input/dates/dating.h"
 #include "workers/input/filter/date_parts.h"
 #include "workers/input/table_cells.h"

@@ -1,7 +1,7 @@
 /* See common_type.h. */
 #include "workers/input/columns/common_type.h"
 
-#include "jobs/model/decimal_digits.h"
+#include "jobs/model/numbers/decimal_digits.h"
 
 #include <stdio.h>
 #include <string.h>

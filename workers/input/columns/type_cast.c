@@ -1,7 +1,7 @@
 /* See type_cast.h. Except between binary numbers, a value goes through its text. */
 #include "workers/input/columns/type_cast.h"
 
-#include "jobs/model/civil_dates.h"
+#include "jobs/model/tables/civil_dates.h"
 #include "jobs/output/cell_text.h"
 #include "workers/input/columns/cell_values.h"
 #include "workers/input/dates/dating.h"

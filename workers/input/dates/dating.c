@@ -3,7 +3,7 @@
 
 #include "workers/input/dates/dating.h"
 
-#include "jobs/model/civil_dates.h"
+#include "jobs/model/tables/civil_dates.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -3,7 +3,7 @@
 #ifndef TRM_WORKERS_INPUT_DATES_DATING_H
 #define TRM_WORKERS_INPUT_DATES_DATING_H
 
-#include "jobs/model/date_choice.h"
+#include "jobs/model/tables/date_choice.h"
 #include "jobs/trireme.h"
 
 /* For each task. Sets TZ if a zone is named. Fails like trm_date_choice_check, or with TRM_ENOMEM. */

@@ -1,7 +1,7 @@
 /* trm_comparison_prepare of comparison.h: reads the constant in the type of its column. */
 #include "workers/input/filter/comparison.h"
 
-#include "jobs/model/decimal_digits.h"
+#include "jobs/model/numbers/decimal_digits.h"
 
 #include <math.h>
 #include <strings.h>

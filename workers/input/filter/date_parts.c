@@ -3,7 +3,7 @@
 
 #include "workers/input/dates/dating.h"
 #include "workers/input/table_cells.h"
-#include "jobs/model/civil_dates.h"
+#include "jobs/model/tables/civil_dates.h"
 #include "workers/input/typed/value_text.h"
 
 #include <assert.h>

@@ -1,7 +1,7 @@
 /* See time_units.h. */
 #include "workers/input/typed/time_units.h"
 
-#include "jobs/model/civil_dates.h"
+#include "jobs/model/tables/civil_dates.h"
 
 #include <assert.h>
 #include <math.h>

@@ -5,7 +5,7 @@
 
 #include "runtime/base/decimal.h"
 #include "workers/input/field_copy.h"
-#include "jobs/model/civil_dates.h"
+#include "jobs/model/tables/civil_dates.h"
 
 #include <math.h>
 

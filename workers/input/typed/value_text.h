@@ -3,7 +3,7 @@
 #ifndef TRM_WORKERS_INPUT_VALUE_TEXT_H
 #define TRM_WORKERS_INPUT_VALUE_TEXT_H
 
-#include "jobs/model/decimal_digits.h"
+#include "jobs/model/numbers/decimal_digits.h"
 #include "workers/input/dialect.h"
 
 #define TRM_VALUE_TEXT_BYTES 64u

@@ -2,7 +2,7 @@
 #ifndef TRM_WORKERS_TASK_FILES_TASK_FILES_H
 #define TRM_WORKERS_TASK_FILES_TASK_FILES_H
 
-#include "jobs/model/kept_files.h"
+#include "jobs/model/results/kept_files.h"
 #include "runtime/os/fs.h"
 #include "workers/task/files/task_dirs.h"
 

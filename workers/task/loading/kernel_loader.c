@@ -8,7 +8,7 @@
 
 #include "workers/task/loading/kernel_loader.h"
 
-#include "jobs/model/kernel_identity.h"
+#include "jobs/model/identity/kernel_identity.h"
 #include "runtime/base/diag.h"
 #include "workers/task/loading/name_rules.h"
 

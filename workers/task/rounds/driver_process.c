@@ -3,7 +3,7 @@
 
 #include "workers/task/rounds/driver_process.h"
 
-#include "jobs/model/update.h"
+#include "jobs/model/stages/update.h"
 #include "runtime/base/crc32c.h"
 #include "runtime/os/child.h"
 #include "workers/task/task_context.h"

@@ -9,7 +9,7 @@
 #ifndef TRM_WORKERS_TASK_ROUNDS_INPUT_CACHE_H
 #define TRM_WORKERS_TASK_ROUNDS_INPUT_CACHE_H
 
-#include "jobs/model/stage.h"
+#include "jobs/model/stages/stage.h"
 #include "workers/task/rounds/cold_bytes.h"
 
 #define TRM_CACHED_INPUTS_MAX 256u

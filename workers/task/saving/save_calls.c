@@ -4,7 +4,7 @@
 
 #include "workers/task/saving/save_calls.h"
 
-#include "jobs/model/save_interval.h"
+#include "jobs/model/stages/save_interval.h"
 #include "runtime/base/clock.h"
 #include "runtime/base/crc32c.h"
 #include "workers/task/tables/input_table.h"

@@ -9,7 +9,7 @@
 #ifndef TRM_WORKERS_TASK_SAVING_TASK_STATE_H
 #define TRM_WORKERS_TASK_SAVING_TASK_STATE_H
 
-#include "jobs/model/warnings.h"
+#include "jobs/model/warnings/warnings.h"
 #include "runtime/base/bytes.h"
 #include "runtime/os/fs.h"
 

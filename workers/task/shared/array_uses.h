@@ -8,7 +8,7 @@
 #define TRM_WORKERS_TASK_SHARED_ARRAY_USES_H
 
 #include "jobs/model/metadata.h"
-#include "jobs/model/stage.h"
+#include "jobs/model/stages/stage.h"
 #include "runtime/base/int_map.h"
 
 #define TRM_CALL_ARRAYS_MAX (TRM_SIDES_MAX + 1) /* with their list */

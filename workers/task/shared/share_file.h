@@ -1,5 +1,5 @@
-/* A value (jobs/model/values.h) with arrays that a driver has shared. Its key is its hash. Release 0.4.0
- * stored it as side-0.HASH.
+/* A value (jobs/model/stages/values.h) with arrays that a driver has shared. Its key is its hash. Release
+ * 0.4.0 stored it as side-0.HASH.
  *
  *     u32 magic "TRMA" · u32 version · entries · u64 hash of all before it
  *     entry:  name, padded with zeros · u64 rows · u64 columns · u64 hash of another value, or 0 and the

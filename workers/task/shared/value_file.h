@@ -1,10 +1,10 @@
-/* A file of the state directory with the values that are too large for their list (jobs/model/values.h):
- * side-0.NUMBER. Only the process that has created it appends to it. It has no format of its own, because
- * each value has a checksum, and the list says where they are. */
+/* A file of the state directory with the values that are too large for their list
+ * (jobs/model/stages/values.h): side-0.NUMBER. Only the process that has created it appends to it. It has no
+ * format of its own, because each value has a checksum, and the list says where they are. */
 #ifndef TRM_WORKERS_TASK_SHARED_VALUE_FILE_H
 #define TRM_WORKERS_TASK_SHARED_VALUE_FILE_H
 
-#include "jobs/model/values.h"
+#include "jobs/model/stages/values.h"
 #include "runtime/os/fs.h"
 
 /* All zero: the next value creates a file. */

@@ -3,7 +3,7 @@
 #ifndef TRM_WORKERS_TASK_SIDE_SIDE_COPIES_H
 #define TRM_WORKERS_TASK_SIDE_SIDE_COPIES_H
 
-#include "jobs/model/stage.h"
+#include "jobs/model/stages/stage.h"
 #include "workers/task/shared/host_file.h"
 
 typedef enum trm_side_form { TRM_SIDE_PAIRS, TRM_SIDE_MATRIX, TRM_SIDE_FORMS } trm_side_form;

@@ -1,5 +1,5 @@
-/* The value (jobs/model/values.h) that holds a data set for a driver, or for all tasks of a job. It stays
- * until the program ends, because a replay or a recomputed task may read it again.
+/* The value (jobs/model/stages/values.h) that holds a data set for a driver, or for all tasks of a job. It
+ * stays until the program ends, because a replay or a recomputed task may read it again.
  *
  * It has the partitions in order, in pieces. A piece ends with the partition that fills it, and readers hold
  * one piece at a time.

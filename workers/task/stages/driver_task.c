@@ -7,7 +7,7 @@
 #include "config.h" /* system extensions, before any header of the system */
 
 #include "workers/task/rounds/driver_process.h"
-#include "jobs/model/job_rules.h"
+#include "jobs/model/options/job_rules.h"
 #include "workers/task/shared/driver_arrays.h"
 #include "workers/task/stages/printed_result.h"
 

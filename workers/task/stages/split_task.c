@@ -1,7 +1,7 @@
 /* Chooses a sorted job's split points: keys from the sample, evenly spaced by weight. They are saved in the
  * state directory and the log holds their checksum, because map outputs made with different split points
  * cannot be reduced together. */
-#include "jobs/model/split_points.h"
+#include "jobs/model/stages/split_points.h"
 #include "workers/sort/sort.h"
 #include "workers/task/stages/small_runs.h"
 

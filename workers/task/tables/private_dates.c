@@ -2,7 +2,7 @@
 #include "config.h" /* system extensions, before any header of the system */
 
 #include "jobs/trireme_private.h"
-#include "jobs/model/civil_dates.h"
+#include "jobs/model/tables/civil_dates.h"
 #include "workers/input/dates/dating.h"
 #include "workers/input/dates/step_times.h"
 #include "workers/task/tables/input_table.h"

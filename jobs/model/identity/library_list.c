@@ -1,0 +1,106 @@
+/* See library_list.h. */
+#include "config.h" /* system extensions, before any header of the system */
+
+#include "jobs/model/identity/library_list.h"
+
+#include "jobs/model/warnings/warning_policy.h"
+#include "runtime/base/crc32c.h"
+
+#include <assert.h>
+#include <stdio.h>
+#include <string.h>
+
+#define MAGIC 0x4c4d5254u /* "TRML" */
+#define HEAD_BYTES 8u
+#define ENTRY_BYTES 8u
+#define END_BYTES 4u
+#define FILE_BYTES_MAX (TRM_LIBRARIES_MAX * sizeof(trm_library))
+
+static trm_status read_list(uint8_t **out, size_t *len, trm_fs *fs, const char *dir, trm_err *err)
+{
+    char path[TRM_FS_PATH_BYTES_MAX];
+    *out = NULL;
+    *len = 0;
+    if ((size_t)snprintf(path, sizeof path, "%s/" TRM_LIBRARIES_NAME, dir) >= sizeof path)
+        return trm_err_set(err, TRM_ELIMIT, "the path is too long: %.200s…", dir);
+    trm_status status = trm_fs_read_whole(fs, path, FILE_BYTES_MAX, out, len, err);
+    if (status == TRM_ELOST)
+        return TRM_OK;
+    return status;
+}
+
+trm_status trm_library_list_read_loaded(trm_library **out, size_t *count, trm_fs *fs, const char *run_store,
+                                        trm_err *err)
+{
+    uint8_t *bytes;
+    size_t len;
+    trm_status status = read_list(&bytes, &len, fs, run_store, err);
+    trm_library *libraries = (void *)bytes;
+    *count = len / sizeof *libraries;
+    for (size_t i = 0; i < *count; i++) /* scratch may be damaged */
+        libraries[i].path[sizeof libraries[i].path - 1] = 0;
+    *out = libraries;
+    return status;
+}
+
+trm_status trm_library_list_read_saved(uint8_t **out, size_t *len, trm_fs *fs, const char *state_dir,
+                                       trm_err *err)
+{
+    return read_list(out, len, fs, state_dir, err);
+}
+
+static uint32_t key_of(const trm_library *library)
+{
+    const char *name = basename(library->path);
+    return trm_crc32c(0, name, strlen(name));
+}
+
+void trm_library_list_encode(const trm_library *libraries, size_t count, trm_writer *out)
+{
+    assert(out->len == 0 && count <= TRM_LIBRARIES_MAX);
+    trm_put_u32(out, MAGIC);
+    trm_put_u32(out, TRM_SAVED_LIBRARIES_VERSION);
+    for (size_t i = 0; i < count; i++) {
+        trm_put_u32(out, key_of(&libraries[i]));
+        trm_put_u32(out, libraries[i].version);
+    }
+    trm_put_u32(out, trm_crc32c(0, out->data, out->len));
+}
+
+bool trm_library_list_is_readable(const uint8_t *saved, size_t len)
+{
+    return len >= HEAD_BYTES + END_BYTES && trm_load_u32(saved) == MAGIC &&
+           trm_load_u32(saved + 4) == TRM_SAVED_LIBRARIES_VERSION &&
+           trm_load_u32(saved + len - END_BYTES) == trm_crc32c(0, saved, len - END_BYTES);
+}
+
+/* Two libraries may share a name. An unknown name is no change: an earlier Trireme may have loaded it itself.
+ */
+static bool has_changed(const uint8_t *saved, size_t len, const trm_library *library)
+{
+    uint32_t key = key_of(library);
+    bool is_known = false;
+    for (size_t at = HEAD_BYTES; at + ENTRY_BYTES + END_BYTES <= len; at += ENTRY_BYTES) {
+        if (trm_load_u32(saved + at) != key)
+            continue;
+        if (trm_load_u32(saved + at + 4) == library->version)
+            return false;
+        is_known = true;
+    }
+    return is_known;
+}
+
+void trm_library_list_compare(const uint8_t *saved, size_t len, const trm_library *libraries, size_t count)
+{
+    if (!trm_library_list_is_readable(saved, len))
+        return;
+    for (size_t i = 0; i < count; i++) {
+        if (!has_changed(saved, len, &libraries[i]))
+            continue;
+        trm_warn_named("the library '%.400s' has changed since the work in this output began, or differs "
+                       "between hosts: if that changes the result, remove the output and start again "
+                       "[changed-library]",
+                       libraries[i].path);
+        return;
+    }
+}

@@ -1,0 +1,111 @@
+#include "jobs/model/options/job_rules.h"
+
+#include "jobs/model/options/old_defaults.h"
+
+#include <assert.h>
+#include <string.h>
+
+const trm_rule_row trm_rule_rows[TRM_RULES_COUNT] = {
+    {"column-numbers", {"names", "positions"}},
+    {"repeated-header", {"skip", "keep"}},
+    {"empty-rows", {"skip", "keep"}},
+    {"marked-rows", {"keep", "skip"}},
+    {"nan", {"missing", "number"}},
+    {"doubtful-points", {"refuse", "decimal"}},
+    {"written-numbers", {"as-input", "plain"}},
+    {"sort-text", {"keep", "bad"}},
+    {"join-column", {"detect", "first"}},
+    {"binary-input", {"rows", "bytes"}},
+    {"small-input", {"whole", "cut"}},
+    {"changed-file", {"refuse", "warn"}},
+};
+
+static bool is_word(const char *text, size_t len, const char *word)
+{
+    return strlen(word) == len && memcmp(text, word, len) == 0;
+}
+
+/* Reads the setting at the start of a list. */
+static trm_status read_setting(uint32_t *bit, bool *is_set, const char *list, trm_err *err)
+{
+    size_t name_len = strcspn(list, "=,");
+    const char *value = list + name_len + (list[name_len] == '=');
+    size_t value_len = strcspn(value, ",");
+    for (unsigned i = 0; i < TRM_RULES_COUNT; i++) {
+        const trm_rule_row *row = &trm_rule_rows[i];
+        if (!is_word(list, name_len, row->name))
+            continue;
+        *bit = 1u << i;
+        *is_set = is_word(value, value_len, row->value[1]);
+        if (*is_set || is_word(value, value_len, row->value[0]))
+            return TRM_OK;
+        return trm_err_set(err, TRM_EUSAGE, "the rule %s has two values: write --rule %s=%s or %s=%s",
+                           row->name, row->name, row->value[0], row->name, row->value[1]);
+    }
+    char all[TRM_RULES_TEXT_BYTES];
+    trm_rules_format(all, TRM_RULES_OF_0_2, TRM_RULES_OF_0_2);
+    return trm_err_set(err, TRM_EUSAGE, "there is no rule '%.*s': give --rule some of %s", (int)name_len,
+                       list, all);
+}
+
+trm_status trm_rules_parse(trm_spec *spec, const char *list, trm_err *err)
+{
+    for (;; list++) {
+        uint32_t bit = 0;
+        bool is_set = false;
+        trm_status status = read_setting(&bit, &is_set, list, err);
+        if (status != TRM_OK)
+            return status;
+        spec->rules_given |= bit;
+        spec->rules &= ~bit;
+        if (is_set)
+            spec->rules |= bit;
+        list += strcspn(list, ",");
+        if (!*list)
+            return TRM_OK;
+    }
+}
+
+void trm_rules_format(char out[TRM_RULES_TEXT_BYTES], uint32_t rules, uint32_t which)
+{
+    size_t len = 0;
+    *out = 0;
+    for (unsigned i = 0; i < TRM_RULES_COUNT; i++) {
+        if (!(which >> i & 1))
+            continue;
+        const trm_rule_row *row = &trm_rule_rows[i];
+        len += (size_t)snprintf(out + len, TRM_RULES_TEXT_BYTES - len, "%s%s=%s", len ? "," : "", row->name,
+                                row->value[rules >> i & 1]);
+        assert(len < TRM_RULES_TEXT_BYTES);
+    }
+}
+
+bool trm_rules_have(uint32_t rules, const char *setting)
+{
+    uint32_t bit = 0;
+    bool is_set = false;
+    return read_setting(&bit, &is_set, setting, NULL) == TRM_OK && is_set == ((rules & bit) != 0);
+}
+
+uint32_t trm_rules_asked(const trm_spec *spec)
+{
+    if (spec->farm || spec->queue.dir)
+        return 0;
+    uint32_t rules = trm_old_defaults_rules();
+    if (rules && !(spec->rules_given & TRM_RULE_BYTES))
+        rules |= TRM_RULE_BYTES_IF_NO_ROWS;
+    /* The variable brings back results, but no refusals and no nonsense. */
+    if (!spec->skips_max)
+        rules &= ~(uint32_t)TRM_RULE_TEXT_IS_BAD;
+    if (!spec->maps_by_command || spec->columns || spec->where || spec->header)
+        rules &= ~(uint32_t)TRM_RULE_BYTES;
+    return (rules & ~spec->rules_given) | spec->rules;
+}
+
+uint32_t trm_rules_of_new_job(const trm_spec *spec, uint32_t sources)
+{
+    uint32_t rules = trm_rules_asked(spec);
+    if (spec->header && sources > 1)
+        rules |= TRM_RULE_COMPARE_KEYS;
+    return rules;
+}

@@ -1,0 +1,91 @@
+#include "jobs/model/warnings/warning_policy.h"
+
+#include "jobs/model/warnings/warning_names.h"
+#include "runtime/base/diag.h"
+
+#include <stdio.h>
+#include <string.h>
+
+static _Thread_local trm_warnings *captured;
+
+trm_status trm_warning_policy_allow(trm_warning_policy *self, const char *names, trm_err *err)
+{
+    size_t used = strlen(self->allowed);
+    for (const char *at = names;; at++) {
+        size_t len = strcspn(at, ",");
+        if (!trm_is_warning_name(at, len))
+            return trm_err_set(err, TRM_EUSAGE,
+                               "--allow takes the names that warnings end with, without brackets, as in "
+                               "missing-values,comments; not '%.200s'",
+                               names);
+        at += len;
+        if (!*at)
+            break;
+    }
+    if (used + strlen(names) + sizeof "," > sizeof self->allowed)
+        return trm_err_set(err, TRM_EUSAGE, "--allow takes at most %u bytes of names: leave some out",
+                           TRM_ALLOWED_BYTES);
+    snprintf(self->allowed + used, sizeof self->allowed - used, "%s,", names);
+    return TRM_OK;
+}
+
+bool trm_warning_is_allowed(const trm_warning_policy *policy, const char *name)
+{
+    size_t len = strlen(name);
+    for (const char *at = policy->allowed; *at; at += strcspn(at, ",") + 1)
+        if (strncmp(at, name, len) == 0 && at[len] == ',')
+            return true;
+    return false;
+}
+
+bool trm_warning_is_shown(const trm_warning_policy *policy, const char *name)
+{
+    return !trm_warning_is_allowed(policy, name) && trm_warning_class_of(name) != TRM_WARNING_UNKNOWN_PAST;
+}
+
+void trm_warnings_show(const trm_warnings *self, uint32_t from, const trm_warning_policy *policy)
+{
+    for (trm_named_warning one; trm_warnings_next(self, &from, &one);)
+        if (trm_warning_is_shown(policy, one.name))
+            trm_warn("%s [%s]", one.text, one.name);
+}
+
+trm_status trm_warnings_judge(const trm_warnings *self, const trm_warning_policy *policy, trm_err *err)
+{
+    if (!policy->is_strict)
+        return TRM_OK;
+    trm_warning_policy needed = {0};
+    trm_named_warning one, first = {0};
+    for (uint32_t at = 0; trm_warnings_next(self, &at, &one);) {
+        if (trm_warning_is_allowed(policy, one.name) || trm_warning_class_of(one.name) == TRM_WARNING_ADVICE)
+            continue;
+        if (!first.name[0])
+            first = one;
+        if (!trm_warning_is_allowed(&needed, one.name))
+            trm_warning_policy_allow(&needed, one.name, NULL);
+    }
+    if (!first.name[0])
+        return TRM_OK;
+    return trm_err_set(err, TRM_EINPUT,
+                       "--strict refuses a warning: %.600s; remove the cause, or add --allow %.*s",
+                       first.text, (int)strlen(needed.allowed) - 1, needed.allowed);
+}
+
+void trm_warn_named(const char *format, ...)
+{
+    char text[TRM_WARNING_BYTES];
+    va_list args;
+    va_start(args, format);
+    if (captured)
+        trm_warnings_addv(captured, format, args);
+    else if (vsnprintf(text, sizeof text, format, args) >= 0)
+        trm_warn("%s", text);
+    va_end(args);
+}
+
+trm_warnings *trm_warnings_capture(trm_warnings *list)
+{
+    trm_warnings *before = captured;
+    captured = list;
+    return before;
+}
