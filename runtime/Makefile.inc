@@ -40,7 +40,8 @@ libtrm_la_SOURCES += runtime/mpi/pmix_deaths.c runtime/mpi/pmix_deaths.h
 libtrm_la_SOURCES += runtime/mpi/process_manager.c runtime/mpi/process_manager.h
 libtrm_la_SOURCES += runtime/mpi/transport.h
 libtrm_la_SOURCES += runtime/mpi/transport_local.c
-libtrm_la_SOURCES += runtime/mpi/transport_mpi.c
+libtrm_la_SOURCES += runtime/mpi/transport_mpi.c runtime/mpi/transport_mpi_self.h
+libtrm_la_SOURCES += runtime/mpi/transport_mpi_exit.c runtime/mpi/transport_mpi_probe.c runtime/mpi/mpi_segment.c
 libtrm_la_SOURCES += runtime/mpi/ucx_settings.c runtime/mpi/ucx_settings.h
 
 libtrm_la_SOURCES += runtime/host/allocation.c runtime/host/allocation.h

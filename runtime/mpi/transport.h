@@ -1,4 +1,4 @@
-/* Messages between ranks, as a function table: MPI in transport_mpi.c (the only file that calls it),
+/* Messages between ranks, as a function table: MPI in transport_mpi*.c (the only files that call it),
  * memory in tests.
  *
  * Datagram-like: a message arrives whole or not at all, in order between two

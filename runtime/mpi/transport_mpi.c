@@ -1,4 +1,4 @@
-/* The transport over MPI: the only file that calls it. Point-to-point on MPI_COMM_WORLD with
+/* The transport over MPI. Point-to-point on MPI_COMM_WORLD with
  * one tag, everything non-blocking, nothing collective after MPI_Init.
  *
  *     send ──▶ a copy, or the caller's packet ──▶ queue of the destination ──▶ MPI_Isend, IN_FLIGHT_MAX each
@@ -17,17 +17,14 @@
  */
 #include "config.h" /* system extensions, before any header of the system */
 
-#include "runtime/os/child.h"
-#include "runtime/mpi/transport.h"
+#include "runtime/mpi/transport_mpi_self.h"
 
 #include "runtime/base/bytes.h"
 #include "runtime/base/clock.h"
 #include "runtime/base/diag.h"
 #include "runtime/mpi/call_watchdog.h"
 #include "runtime/mpi/leak_check.h"
-#include "runtime/mpi/pmix_socket.h"
 #include "runtime/mpi/tcp_tuning.h"
-#include "runtime/host/machine.h"
 
 #include <mpi.h>
 #ifdef __has_include
@@ -37,8 +34,6 @@
 #endif
 
 #include <assert.h>
-#include <signal.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -108,121 +103,6 @@ typedef struct transport {
     unsigned small_kept, large_kept;
     uint64_t dropped;
 } transport;
-
-/* The exit status if MPI_Finalize hangs or is skipped. */
-static volatile sig_atomic_t watchdog_status;
-static bool has_exit_status;
-static unsigned finalize_wait_s = TRM_FINALIZE_WAIT_S;
-
-void trm_transport_mpi_exit_status(int status, unsigned wait_s)
-{
-    watchdog_status = status;
-    finalize_wait_s = wait_s;
-    __atomic_store_n(&has_exit_status, true, __ATOMIC_RELEASE);
-}
-
-void trm_transport_mpi_version(char *out, size_t out_bytes)
-{
-    static char text[MPI_MAX_LIBRARY_VERSION_STRING + 1];
-    int len = 0;
-    if (MPI_Get_library_version(text, &len) != MPI_SUCCESS)
-        text[0] = 0;
-    snprintf(out, out_bytes, "%s", text);
-}
-
-static bool has_component(const char *name)
-{
-    int index;
-    return MPI_T_category_get_index(name, &index) == MPI_SUCCESS;
-}
-
-#define PROBE_MS 60000u /* the components may be on a slow file server */
-
-static int probe_pmi(int fd, const void *context)
-{
-    int provided;
-    bool lacks = MPI_T_init_thread(MPI_THREAD_SINGLE, &provided) == MPI_SUCCESS &&
-                 has_component("opal_pmix_isolated") && !has_component("opal_pmix_s1") &&
-                 !has_component("opal_pmix_s2") && !has_component("opal_pmix_cray");
-    return lacks ? EXIT_SUCCESS : EXIT_FAILURE;
-}
-
-/* Runs the query in a child process, because MPI_T loads all components and some of them start threads. */
-bool trm_transport_mpi_lacks_pmi(void)
-{
-    trm_child child;
-    return trm_child_start(&child, probe_pmi, NULL) && trm_child_end(&child, PROBE_MS) == 0;
-}
-
-/* Without a path for components, MPI_T loads only those that are built in. With fault tolerance, Open MPI 5
- * would add a file of its own. */
-static int probe_parameter_files(int fd, const void *context)
-{
-    int provided, index, count;
-    MPI_T_cvar_handle handle;
-    if (setenv("OMPI_MCA_mca_base_component_path", "/dev/null", 1) ||
-        setenv("OMPI_MCA_mpi_ft_enable", "0", 1) || !trm_child_isolate())
-        return EXIT_FAILURE;
-    MPI_T_init_thread(MPI_THREAD_SINGLE,
-                      &provided); /* fails if a file asks for a component, but late enough */
-    if (MPI_T_cvar_get_index("mca_base_param_files", &index) != MPI_SUCCESS ||
-        MPI_T_cvar_handle_alloc(index, NULL, &handle, &count) != MPI_SUCCESS)
-        return EXIT_FAILURE;
-    static char paths[1u << 17]; /* as long as a variable can be: Open MPI does not heed `count` */
-    return MPI_T_cvar_read(handle, paths) == MPI_SUCCESS && write(fd, paths, strlen(paths)) >= 0
-               ? EXIT_SUCCESS
-               : EXIT_FAILURE;
-}
-
-void trm_transport_mpi_parameter_files(char *out, size_t out_bytes)
-{
-    trm_child child;
-    uint64_t left_ms = PROBE_MS;
-    size_t len = 0;
-    if (trm_child_start(&child, probe_parameter_files, NULL)) {
-        for (ssize_t got; len + 1 < out_bytes &&
-                          (got = trm_child_read(&child, out + len, out_bytes - 1 - len, &left_ms)) > 0;)
-            len += (size_t)got;
-        trm_child_end(&child, 0);
-    }
-    out[len] = 0;
-}
-
-/* ---- Shared memory ------------------------------------------------------------------------ */
-
-static char segment[TRM_SEGMENT_BYTES]; /* "": none, or it is removed */
-
-const char *trm_transport_mpi_segment(void)
-{
-    return segment;
-}
-
-/* Open MPI names a segment "vader_segment.HOST.USER.JOB.NUMBER" ("sm_segment.…" since version 5), where
- * NUMBER is the local rank. This process also maps the segments of the host's other ranks. */
-static bool is_own_segment(const char *path)
-{
-    uint32_t number, count;
-    char end[16];
-    const char *name = strrchr(path, '/'), *dot = strrchr(path, '.');
-    trm_machine_local_rank(&number, &count);
-    snprintf(end, sizeof end, ".%u", number);
-    return name && dot > name && strcmp(dot, end) == 0 &&
-           (strncmp(name, "/vader_segment.", 15) == 0 || strncmp(name, "/sm_segment.", 12) == 0);
-}
-
-static void find_segment(void)
-{
-    char line[TRM_SEGMENT_BYTES + 128];
-    FILE *maps = fopen("/proc/self/maps", "re");
-    while (maps && !segment[0] && fgets(line, sizeof line, maps)) {
-        const char *path = strchr(line, '/');
-        line[strcspn(line, "\n")] = 0;
-        if (path && strlen(path) < sizeof segment && is_own_segment(path))
-            memcpy(segment, path, strlen(path) + 1);
-    }
-    if (maps)
-        fclose(maps);
-}
 
 /* ---- Packets ------------------------------------------------------------------------------ */
 
@@ -830,46 +710,6 @@ static size_t mpi_pending_bytes(trm_transport *base, uint32_t to)
 
 /* ---- Open and close ------------------------------------------------------------------------ */
 
-/* Exits the process, instead of MPI_Finalize or while it hangs. */
-_Noreturn void trm_transport_mpi_exit(void)
-{
-    if (segment[0])
-        unlink(segment);
-    _exit(watchdog_status);
-}
-
-static void on_alarm(int signal_number)
-{
-    trm_transport_mpi_exit();
-}
-
-static void exit_after(unsigned seconds)
-{
-    struct sigaction action = {.sa_handler = on_alarm};
-    sigaction(SIGALRM, &action, NULL);
-    alarm(seconds);
-}
-
-bool trm_transport_mpi_give_up(int status)
-{
-    if (__atomic_load_n(&has_exit_status, __ATOMIC_ACQUIRE))
-        return false;
-    watchdog_status = status;
-    exit_after(TRM_FINALIZE_WAIT_S);
-    return true;
-}
-
-/* MPI_Finalize may hang once a rank has died, so it runs under an alarm. A failure counts as a hang: the
- * caller must not believe that mpirun knows of the end. */
-static void finalize(void)
-{
-    exit_after(finalize_wait_s);
-    trm_pmix_socket_end_delay(getenv("PMIX_SERVER_URI21")); /* later versions of PMIx set it too */
-    if (MPI_Finalize() != MPI_SUCCESS && has_exit_status)
-        trm_transport_mpi_exit();
-    alarm(0);
-}
-
 /* Packets of unfinished requests. MPI may access them until the process exits. */
 static packet *left_to_mpi;
 
@@ -949,16 +789,16 @@ static void mpi_close(trm_transport *base, uint64_t linger_ms)
     }
     if (self->dropped)
         trm_debug("%llu messages were dropped", (unsigned long long)self->dropped);
-    if (!finalize_wait_s)
+    if (!trm_finalize_wait_s)
         trm_transport_mpi_exit();
     trm_call_begin(TRM_CALL_NO_PEER);
     cancel_receives(self);
     trm_call_end();
     /* Open MPI 5 kills a rank in MPI_Finalize if mpirun is gone, so remove its segment first. Open MPI 4
      * would complain about a missing segment. */
-    if (strstr(segment, "/sm_segment."))
-        unlink(segment);
-    finalize();
+    if (strstr(trm_transport_mpi_segment(), "/sm_segment."))
+        unlink(trm_transport_mpi_segment());
+    trm_transport_mpi_finalize();
     free_all(self);
 }
 
@@ -989,7 +829,7 @@ static trm_status begin_mpi(int *rank, int *ranks, trm_err *err)
         MPI_Comm_size(MPI_COMM_WORLD, ranks) != MPI_SUCCESS)
         return trm_err_set(err, TRM_ELAUNCH, "cannot get this process's rank from MPI");
     allow_refusals();
-    find_segment();
+    trm_transport_mpi_find_segment();
     return TRM_OK;
 }
 
@@ -1014,6 +854,6 @@ trm_status trm_transport_mpi_open(trm_transport **out, trm_err *err)
         }
         free_all(self);
     }
-    finalize();
+    trm_transport_mpi_finalize();
     return trm_err_set(err, TRM_ENOMEM, "no memory for the messages of %d ranks", ranks);
 }

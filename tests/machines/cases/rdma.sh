@@ -78,16 +78,16 @@ case_site_demands_connections() {
 
 # ---- Other MPIs ----
 
-# relink NAME FLAG…: makes /opt/trireme-NAME. Only one source knows MPI, so only that is compiled again.
+# relink NAME FLAG…: makes /opt/trireme-NAME. Only three sources know MPI, so only those are compiled again.
 relink() {
     local build=$cluster/last-build copy=$software/trireme-$1 libraries
     libraries=$(sed -n "s/^dependency_libs='\(.*\)'/\1/p" "$build/libtrm.la" | sed 's/ -lmpi\b//')
     rm -rf "$copy"
     cp -a "$software/trireme" "$copy"
     cp "$build/.libs/libtrm.a" "$cluster/rest.a"
-    ar d "$cluster/rest.a" libtrm_la-transport_mpi.o
+    ar d "$cluster/rest.a" libtrm_la-transport_mpi{,_exit,_probe}.o
     # shellcheck disable=SC2086
-    "${CC:-cc}" -O2 -shared -fPIC -I"$source" -I"$build" "$source/runtime/mpi/transport_mpi.c" -o "$(realpath "$copy/lib/libtrireme.so")" \
+    "${CC:-cc}" -O2 -shared -fPIC -I"$source" -I"$build" "$source"/runtime/mpi/transport_mpi*.c -o "$(realpath "$copy/lib/libtrireme.so")" \
         -Wl,--version-script="$source/libtrireme.map" -Wl,--whole-archive "$cluster/rest.a" -Wl,--no-whole-archive \
         "${@:2}" $libraries
     for_each "$guests" mount_software
