@@ -74,7 +74,7 @@ LDADD += $(uninstalled_run_path)
 
 EXTRA_DIST += libtrireme.map trireme.pc.in autogen.sh .clang-format .clang-tidy .editorconfig .ci/run .github/workflows/ci.yml
 EXTRA_DIST += scripts/demo scripts/test scripts/lint scripts/lib.sh scripts/stages.sh scripts/check-includes scripts/in-debian13
-EXTRA_DIST += scripts/test-aarch64 scripts/suites.sh scripts/checksums
+EXTRA_DIST += scripts/test-aarch64 scripts/suites.sh scripts/checksums scripts/core-includes.txt
 
 # Nobody links to kernels and formats: only the shared objects stay. Without bytecode, every task would compile the Python package.
 install-data-hook:

@@ -13,7 +13,7 @@ copy_tree() {
     rm -rf "$work/tree"
     mkdir "$work/tree" || exit 1
     (cd "$top" && cp -r Makefile.am runtime jobs compat scheduler workers inspect launcher rank cli kernels examples \
-        formats tests "$work/tree") && chmod -R u+w "$work/tree" || exit 1
+        formats tests docs scripts "$work/tree") && chmod -R u+w "$work/tree" || exit 1
 }
 
 # breach WHAT FILE LINE: appends the line to the file in the copy.
@@ -58,6 +58,12 @@ breach 'may not include' workers/input/reader.c '#include "formats/parquet/snapp
 breach 'may use libhdf5' workers/input/reader.c '#include <hdf5.h>'
 breach 'may use libnetcdf' kernels/top.c '#include <netcdf.h>'
 breach 'may use libparquet' formats/arrays/breach.hpp '#include <arrow/api.h>'
+breach 'marks as tables' workers/task/attempt.c '#include "workers/task/tables/file_matrix.h"'
+breach 'marks as commands' jobs/plan/plan.c '#include "jobs/model/commands/needs.h"'
+breach 'marks as commands' workers/executor/slots.c '#include "workers/executor/full_disk.h"'
+breach 'remove the line' scripts/core-includes.txt 'jobs/plan/plan.c jobs/model/tables/civil_dates.h'
+breach 'marks jobs/gone/' docs/internals/architecture.md '| `jobs/gone/` | tables |'
+breach 'does not mark it' scheduler/unmarked.c ''
 breach 'unfinished work' workers/sort/key.c '/* TO''DO: later */'
 breach 'no Makefile.inc names it' workers/sort/unnamed.h ''
 "$top/scripts/check-includes" "$work/tree" >"$work/out" 2>&1 && failed=1
