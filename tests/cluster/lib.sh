@@ -21,6 +21,8 @@ mpirun=${MPIRUN:-mpirun}
 command -v mpirun.openmpi >/dev/null 2>&1 && mpirun=${MPIRUN:-mpirun.openmpi}
 command -v "$mpirun" >/dev/null 2>&1 || { echo "skipped: no mpirun"; exit 77; }
 [ -x "$trireme" ] || { echo "skipped: $trireme is not built"; exit 77; }
+# shellcheck source=tests/support/ports.sh
+. "$srcdir/tests/support/ports.sh"
 
 work=$(mktemp -d) || exit 1
 mkdir "$work/scratch"
@@ -29,10 +31,6 @@ TRIREME_KERNEL_DIR=$builddir/kernels/.libs
 TMPDIR=$work/scratch
 TRIREME_STRICT=1
 export TRIREME_TEST_ID TRIREME_KERNEL_DIR TMPDIR TRIREME_STRICT
-# Open MPI listens on the lowest free port. If all scripts began at the same one, a job would get the port of a rank that
-# another script has just killed, and with it the connections of that rank's peers.
-first_port=$((10240 + $$ % 331 * 64)) # above Slurm's ports, and below those that the kernel hands out
-export OMPI_MCA_btl_tcp_port_min_v4=$first_port OMPI_MCA_btl_tcp_port_min_v6=$first_port
 [ "$(id -u)" != 0 ] || export OMPI_ALLOW_RUN_AS_ROOT=1 OMPI_ALLOW_RUN_AS_ROOT_CONFIRM=1
 # shellcheck source=tests/support/sanitizers.sh
 . "$srcdir/tests/support/sanitizers.sh"

@@ -22,3 +22,5 @@ all_tests += tests/house/stages.sh
 EXTRA_DIST += tests/house/site_search.py
 dist_check_SCRIPTS += tests/house/figures.sh
 all_tests += tests/house/figures.sh
+dist_check_SCRIPTS += tests/house/rig.sh
+all_tests += tests/house/rig.sh
