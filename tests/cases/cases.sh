@@ -74,7 +74,7 @@ follow_page() {
     (. "$srcdir/tests/support/steps.sh" && steps . "$srcdir/docs/$1")
     for step in step-*; do
         sed "s|\$(pkg-config --cflags trireme)|-I'$srcdir/jobs'|" "$step" >script
-        exits 0 sh -e script
+        (default_timeouts && exits 0 sh -e script)
         rm "$step"
     done
 }

@@ -52,7 +52,7 @@ soak-chaos: $(bin_PROGRAMS) $(kernel_LTLIBRARIES) formats/npy.la $(chaos_kernels
 .PHONY: soak-chaos
 cluster_scripts += tests/cluster/queue_chaos.sh
 EXTRA_DIST += tests/cluster/queue_faults.py
-EXTRA_DIST += tests/cluster/lib.sh tests/support/ports.sh tests/support/sanitizers.sh tests/support/mpi_leaks.supp
+EXTRA_DIST += tests/cluster/lib.sh tests/support/ports.sh tests/support/patient.c tests/support/sanitizers.sh tests/support/mpi_leaks.supp
 cluster_scripts += tests/cluster/examples.sh
 cluster_scripts += tests/cluster/files.sh
 EXTRA_DIST += tests/cluster/file_forms.py tests/cluster/file_cases.py tests/cluster/file_tables.py tests/cluster/file_jobs.py

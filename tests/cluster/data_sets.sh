@@ -13,7 +13,7 @@ gate=$work/gate
 program() { # RANKS ARGUMENT…: in place of its shell
     ranks=$1
     shift
-    exec "$trireme" run -n "$ranks" --executors 1 --split-size 4K --partitions 6 --speculate off --election-timeout 300ms -p n=1000 \
+    exec "$trireme" run -n "$ranks" --executors 1 --split-size 4K --partitions 6 --speculate off -p n=1000 \
         -p gate="$gate" -p after=2 "$@" "$kernels/kernel_program.so" "$work/people" -o "$work/out" >"$work/stdout" 2>"$work/err"
 }
 (program 2) && parts "$work/out" >"$work/want" && [ -s "$work/want" ] && nothing_left 'undisturbed' && pass 'undisturbed' ||

@@ -51,7 +51,7 @@ ticks() {
 
 # A turn of a rank's loop takes 60 to 90 us with its waking up, so that 250 in a second are 2 % of a core. What
 # they really took is shown and not judged: it is another number on a machine that is busy.
-if begin 'ranks that wait' 4; then
+if TRM_TEST_PATIENCE='' begin 'ranks that wait' 4; then # with as many heartbeats as users have
     ranks=$(processes trireme '')
     [ "$(echo "$ranks" | wc -l)" -eq 4 ] || fail "$name" "these are not four ranks: $ranks"
     sleep 1 # the first moments are not idle ones

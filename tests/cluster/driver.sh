@@ -12,7 +12,7 @@ gate=$work/gate
 program() { # RANKS ARGUMENT…: in place of its shell
     ranks=$1
     shift
-    exec "$trireme" run -n "$ranks" --executors 1 --partitions 4 --speculate off --election-timeout 300ms \
+    exec "$trireme" run -n "$ranks" --executors 1 --partitions 4 --speculate off \
         -p gate="$gate" -p after="${after:-5}" "$@" "$kernels/kernel_driver.so" "$work/nodes" -o "$work/out" >"$work/stdout" 2>>"$work/err"
 }
 result() { parts "$work/out" && cat "$work/out/first"/part-*; }

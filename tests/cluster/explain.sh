@@ -121,7 +121,7 @@ name='a rank crashes'
 rm -rf "$work/out"
 # shellcheck disable=SC3045
 ulimit -c 0
-"$trireme" run -q -n 3 --executors 1 --election-timeout 300ms -p gate="$work/gate" "$kernels/kernel_gate.so" "$work/lines" -o "$work/out" 2>"$work/crashed" &
+"$trireme" run -q -n 3 --executors 1 -p gate="$work/gate" "$kernels/kernel_gate.so" "$work/lines" -o "$work/out" 2>"$work/crashed" &
 job=$!
 old=
 await 'the job is at its gate' test -e "$work/gate.waiting" && await 'somebody leads' has_other_leader && kill -SEGV "$pid" || fail "$name" "$why"
@@ -129,7 +129,7 @@ await 'the job is at its gate' test -e "$work/gate.waiting" && await 'somebody l
 wait $job || fail "$name" "exit status $?"
 report=$work/out/.trireme/trireme.crash-$(uname -n)-$pid
 sed 's/^/    /' "$report"
-for text in '^version  *[0-9]' '^MPI ' '^libraries ' '^command .*--election-timeout 300ms' 'libtrireme.*0x'; do
+for text in '^version  *[0-9]' '^MPI ' '^libraries ' '^command .*--executors 1' 'libtrireme.*0x'; do
     grep -q "$text" "$report" || fail "$name" "the report has no '$text'"
 done
 grep -qF "$report" "$work/crashed" || fail "$name" "the job does not name the report: $(cat "$work/crashed")"

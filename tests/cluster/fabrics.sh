@@ -3,6 +3,7 @@
 # program that was built with Debian's MPICH, whose ABI they share. TRM_TEST_SEEDS sets the deaths for each.
 # shellcheck source=tests/cluster/lib.sh
 . "${srcdir:-.}/tests/cluster/lib.sh"
+default_timeouts # it waits for stuck calls
 needs_namespaces
 # shellcheck source=tests/support/probe.sh
 . "$srcdir/tests/support/probe.sh"

@@ -42,7 +42,7 @@ fi
 
 name='local locks: a second launch is refused where locks are local'
 if start_elsewhere; then
-    timeout "$JOB_SECONDS" "$trireme" run --election-timeout 500ms --overwrite wordcount "$work/input" -o "$work/out" 2>"$work/second"
+    timeout "$JOB_SECONDS" "$trireme" run "$TRM_TEST_PATIENCE" --overwrite wordcount "$work/input" -o "$work/out" 2>"$work/second"
     got=$?
     grep -q 'error: another launch is writing .* local to each host' "$work/second" ||
         fail "$name" "exit status $got: $(cat "$work/second")"

@@ -8,6 +8,7 @@
 #   HOSTILE_ONLY     one of them again, as a failure prints it: "JOB SEED ERRORS"
 # `make soak-hostile` plays 100 seeds.
 . "${srcdir:-.}/tests/cluster/lib.sh"
+default_timeouts # a leader that blocks must lose the lead, or nothing would show it
 LC_ALL=C
 export LC_ALL
 seed=${TRM_TEST_SEED:-1}

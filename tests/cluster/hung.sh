@@ -3,6 +3,7 @@
 # job goes on if another rank can do the work. Otherwise it ends with the call that hangs, while it still hangs,
 # and the same command resumes it.
 . "${srcdir:-.}/tests/cluster/lib.sh"
+default_timeouts # a rank whose files hang falls silent
 if [ "$sanitized" = 1 ]; then
     echo "skipped: a sanitizer wants to be preloaded first"
     exit 77
@@ -51,7 +52,7 @@ is_right() {
 }
 resumes() {
     no_process_left || { fail "$name" "$why"; return 1; }
-    start -n 2 --io-timeout 1m
+    start -n 2 --io-timeout "$JOB_SECONDS"
     ends 0 && is_right
 }
 

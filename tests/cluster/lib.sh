@@ -38,6 +38,19 @@ kernels=$builddir/tests/kernels/.libs
 passed=0 failed=0 skipped=0
 JOB_SECONDS=${JOB_SECONDS:-120} # a job that takes longer hangs
 
+# On a busy machine, a rank may get no core for seconds. So $trireme gives this to each launch of several ranks. A silent
+# rank then keeps its tasks until it is lost, after a fixed 10 s. A leader that is killed is still replaced at once.
+export TRM_TEST_PATIENCE=--election-timeout=5s
+mkdir "$work/patient"
+${CC:-cc} -DREAL_COMMAND="\"$trireme\"" "$srcdir/tests/support/patient.c" -o "$work/patient/trireme" || { rm -rf "$work"; exit 99; }
+trireme=$work/patient/trireme
+
+# default_timeouts: for a script or case that waits for the product's timeouts, or checks what users see.
+default_timeouts() { TRM_TEST_PATIENCE=; }
+# tests_a_timer: for a script that fails if a short timeout expires. The runner looks for a line that begins with this
+# word, and runs such scripts apart from the others.
+tests_a_timer() { default_timeouts; }
+
 hostile_fs=$builddir/tests/support/.libs/hostile_fs.so
 slow_file_system() {
     [ "$sanitized" = 0 ] || return 0 # a sanitizer must be loaded first

@@ -9,7 +9,7 @@ plain_file_system
 seq 0 9 >"$work/nodes"
 gate=$work/gate
 program() { # RANKS: in place of its shell
-    exec "$trireme" run -n "$1" --executors 1 --partitions 2 --election-timeout 300ms -p gate="$gate" \
+    exec "$trireme" run -n "$1" --executors 1 --partitions 2 -p gate="$gate" \
         -p rounds=$((rounds + 5)) -p after=$rounds "$kernels/kernel_driver.so" "$work/nodes" -o "$work/out" 2>>"$work/err"
 }
 : >"$gate"

@@ -2,6 +2,7 @@
 # A mount is bad from the start on the host of rank 0, which prepares the job, or on another host.
 # Needs root and `ip`.
 . "${srcdir:-.}/tests/cluster/lib.sh"
+default_timeouts # a rank whose files hang falls silent
 if [ "$sanitized" = 1 ]; then
     echo "skipped: a sanitizer wants to be preloaded first"
     exit 77

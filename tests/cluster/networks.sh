@@ -2,6 +2,7 @@
 # Deaths over Open MPI's other transports, UCX and libfabric, on the loopback device: each is survived or costs one
 # relaunch, and the command says which. TRM_TEST_FULL adds the cases that rarely fail.
 . "${srcdir:-.}/tests/cluster/lib.sh"
+default_timeouts # it waits for stuck calls
 LC_ALL=C
 export LC_ALL
 # shellcheck source=tests/support/probe.sh

@@ -3,6 +3,7 @@
 # page is run.
 # shellcheck source=tests/cluster/lib.sh
 . "${srcdir:-.}/tests/cluster/lib.sh"
+default_timeouts # the manual has the messages that users see
 # shellcheck source=tests/support/steps.sh
 . "$srcdir/tests/support/steps.sh"
 page=$srcdir/docs/cluster/troubleshooting.md

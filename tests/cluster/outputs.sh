@@ -84,7 +84,7 @@ begin() { # RANKS ARGUMENT…: a job whose first parts are in place
     rm -rf "$work/out" "$gate" "$gate.waiting"
     ranks=$1
     shift
-    "$trireme" run -n "$ranks" --executors 1 --split-size 4K --partitions 7 --speculate off --election-timeout 300ms "$@" -p gate="$gate" \
+    "$trireme" run -n "$ranks" --executors 1 --split-size 4K --partitions 7 --speculate off "$@" -p gate="$gate" \
         -p after=2 "$kernels/kernel_outputs.so" "users=$work/users" "events=$work/events" -o "$work/out" >"$work/stdout" 2>"$work/err" &
     job=$!
     old=

@@ -144,7 +144,7 @@ job forty-rounds 0 -n 1 --executors 2 --partitions 2 -p rounds=40 "$kernels/kern
 name=three-leaders
 rm -rf "$work/out"
 awk 'BEGIN { for (i = 0; i < 5000; i++) print (i % 4 ? "<i>the" : "k" i), i }' >"$work/skewed"
-"$trireme" run -q -n 5 --executors 1 --split-size 4k --election-timeout 300ms -p gate="$work/gate" -p map_ms=50 "$kernels/kernel_slow.so" \
+"$trireme" run -q -n 5 --executors 1 --split-size 4k -p gate="$work/gate" -p map_ms=50 "$kernels/kernel_slow.so" \
     "$work/skewed" -o "$work/out" 2>"$work/err" &
 job=$!
 old=

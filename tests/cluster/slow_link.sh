@@ -2,6 +2,7 @@
 # Three hosts whose links are far too slow for the job: each byte crosses once, the leader stays, nothing is
 # taken for lost, and the commands that inspect the job name the network. Needs root, `ip` and `tc`.
 . "${srcdir:-.}/tests/cluster/lib.sh"
+tests_a_timer # the election timeout must not expire on a full link
 LC_ALL=C
 export LC_ALL
 needs_namespaces

@@ -3,6 +3,7 @@
 # Each time it goes on when it can, and ends when a person says so. mpirun is a script where the ranks of a
 # real one would have to die at a certain moment.
 . "${srcdir:-.}/tests/cluster/lib.sh"
+default_timeouts # it waits for them
 LC_ALL=C
 export LC_ALL
 

@@ -34,4 +34,14 @@ case_a_killed_script_frees_its_ports_although_its_job_lives() {
     touch a
 }
 
+case_only_launches_of_several_ranks_get_the_long_timeout() {
+    ${CC:-cc} -DREAL_COMMAND='"/bin/echo"' "$srcdir/tests/support/patient.c" -o shown
+    prints "run $TRM_TEST_PATIENCE -n 3 a\n" ./shown run -n 3 a
+    prints "each $TRM_TEST_PATIENCE\n" env PMI_SIZE=2 ./shown each
+    prints 'run -n 1 a\n' ./shown run -n 1 a
+    prints 'sbatch -n 3 a\n' ./shown sbatch -n 3 a
+    tests_a_timer
+    prints 'run -n 3 a\n' ./shown run -n 3 a
+}
+
 run_cases

@@ -446,7 +446,7 @@ END
 }
 
 case_a_plugin_and_MPI_have_one_common_block() {
-    mpi=$(ldd "$trireme" | awk '/libmpi.so.40/ { print $3 }')
+    mpi=$(ldd "$builddir/trireme" | awk '/libmpi.so.40/ { print $3 }')
     [ -n "$mpi" ] || skip_case 'it is built with the other MPI'
     library plugin -Wl,--no-as-needed "$mpi" -ldl <<'END'
 #include <dlfcn.h>

@@ -100,7 +100,7 @@ static int map(trm_task *task, const trm_record *line) { return trm_emitf(task, 
 TRM_JOB(threads, .key = "", .in = {{.map = map, .task_records = 1}}, .new_process = true);
 END
     seq 2 >in
-    prints '4\n4\n' trireme run ./threads.so in --task-timeout 20 --max-attempts 1 -o -
+    prints '4\n4\n' trireme run ./threads.so in --task-timeout "$JOB_SECONDS" --max-attempts 1 -o -
 }
 
 case_a_file_is_kept_after_the_exit_handlers() {

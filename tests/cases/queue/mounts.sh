@@ -38,7 +38,7 @@ case_of_two_launches_that_start_together_one_gets_in() {
     needs_other_host
     weaken
     echo line >input
-    set -- trireme run --election-timeout 1s --map 'gate a; cat' input -o out
+    set -- trireme run "$TRM_TEST_PATIENCE" --map 'gate a; cat' input -o out
     start unshare --mount sh -c "$other_host" sh "$@"
     eventually has_lines a.began 1
     rm out/.trireme/lock

@@ -87,7 +87,7 @@ static int map(trm_task *task, const trm_record *line)
 TRM_JOB(hog, .in = {{.map = map}});
 END
     for forks in false true; do
-        exits 1 trireme run -n 1 --executors 1 --memory 32M --max-attempts 1 --task-timeout 60s ./hog.so \
+        exits 1 trireme run -n 1 --executors 1 --memory 32M --max-attempts 1 --task-timeout "$JOB_SECONDS" ./hog.so \
             -p forks=$forks "$input" -o -
         says 'killed at its memory limit of 28 MiB .raise --memory.* in map task 0'
     done
@@ -123,7 +123,7 @@ static int map(trm_task *task, const trm_record *line)
 }
 TRM_JOB(modest, .in = {{.map = map}});
 END
-    set -- trireme run -n 1 --executors 1 --memory 128M --max-attempts 1 --task-timeout 60s ./modest.so "$input" -o -
+    set -- trireme run -n 1 --executors 1 --memory 128M --max-attempts 1 --task-timeout "$JOB_SECONDS" ./modest.so "$input" -o -
     prints 'k\t80\n' "$@"
     says 'runs again .* --memory-overcommit off'
     prints 'k\t80\n' "$@" --memory-overcommit off

@@ -63,7 +63,7 @@ END
 both_print() {
     value=$1
     shift
-    prints "k\t$value\n" trireme run ./job.so --task-timeout 20s --max-attempts 1 --tasks 1 -o - "$@"
+    prints "k\t$value\n" trireme run ./job.so --task-timeout "$JOB_SECONDS" --max-attempts 1 --tasks 1 -o - "$@"
     prints "k\t$value\n" timeout -s KILL "$JOB_SECONDS" ./job --tasks 1 -o - "$@"
 }
 

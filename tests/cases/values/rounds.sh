@@ -169,7 +169,7 @@ END
     [ "$(cat "$work/stdout")" -lt 100 ] || wrong "the driver took $(cat "$work/stdout") MB"
 }
 
-case_a_kernel_may_wait_for_all_its_children() { prints 'right\n' $loop --executors 1 --task-timeout 1m -p how=fork -o -; }
+case_a_kernel_may_wait_for_all_its_children() { prints 'right\n' $loop --executors 1 --task-timeout "$JOB_SECONDS" -p how=fork -o -; }
 
 case_other_numbers_in_a_replay_are_refused() {
     exits 1 $loop -p how=random -p last=20 -o out
