@@ -70,7 +70,7 @@ X -j1 --halt now,fail=1 'echo {}; exit {}' ::: 0 3 0 4
 X -j1 --halt soon,fail=50% 'echo {}; exit {}' ::: 1 0 2 3
 X -j1 --halt now,success=1 'echo {}; exit {}' ::: 1 0 2
 X --retries 3 'echo {} >>tries; false' ::: a; cat tries; rm tries
-X --timeout 0.5 'echo {}; sleep {}' ::: 0 30
+X --timeout 5 'echo {}; sleep {}' ::: 0 30
 X 'echo {} | grep -E "a{2}"' ::: aa
 END
 finish

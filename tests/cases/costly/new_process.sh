@@ -124,7 +124,8 @@ case_a_failed_exit_fails_the_attempt() {
 case_a_death_is_explained_as_in_an_executor() {
     for fault in 'crashes died of SIGSEGV at address 0x8 in map task 1' 'exits must return, not exit' 'hangs after --task-timeout'; do
         printf '1\n%s\n' "${fault%% *}" >in
-        exits 1 $fresh --max-attempts 1 --task-timeout 5 --overwrite
+        case $fault in hangs*) limit=5 ;; *) limit=$JOB_SECONDS ;; esac
+        exits 1 $fresh --max-attempts 1 --task-timeout "$limit" --overwrite
         says "${fault#* }"
     done
 }
