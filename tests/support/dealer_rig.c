@@ -77,6 +77,8 @@ static void start(allocation *self, uint32_t rank, const trm_order *order)
 {
     trm_rig_submission *of = &rig->submission[order->command.list - 1];
     uint64_t ms = of->least_ms + trm_draw_below(&draw, of->most_ms - of->least_ms + 1);
+    if (of->first_ms && !of->started)
+        ms = of->first_ms;
     uint64_t slot = trm_int_heap_pop(&self->free);
     self->used[rank] += of->cores;
     assert(self->used[rank] <= rig->cores);
@@ -137,6 +139,7 @@ static void set_up(allocation *self)
                              .ranks = self->ranks,
                              .idle_ms = rig->idle_ms,
                              .starts_all = rig->starts_all,
+                             .farm = rig->is_farm,
                              .deadline_ns = rig->deadline_ms ? start_ns + rig->deadline_ms * MS : 0});
     self->slot = calloc(slots, sizeof *self->slot);
     self->used = calloc(self->ranks, sizeof *self->used);

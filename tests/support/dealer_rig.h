@@ -16,6 +16,7 @@ typedef struct trm_rig_submission {
     int32_t cores, priority;
     uint32_t takes_s;
     uint64_t least_ms, most_ms; /* of a command */
+    uint64_t first_ms;          /* of the first one instead, unless 0 */
 
     /* Results. */
     uint64_t started, first_start_ms, last_start_ms;
@@ -26,6 +27,7 @@ typedef struct trm_dealer_rig {
     int32_t cores;               /* per host */
     uint64_t deadline_ms;        /* 0: none */
     bool starts_all;
+    bool is_farm; /* of the first submission */
     uint64_t idle_ms;
     uint64_t from_ms, until_ms; /* the measurement; the run ends with it */
     trm_rig_submission submission[TRM_RIG_SUBMISSIONS_MAX];

@@ -73,6 +73,7 @@ typedef struct world {
     trm_replog *log;
     uint32_t blocked_task; /* named by pulses that say `blocked` */
     bool may_return;       /* … and what they say of their call */
+    bool has_saved;        /* what pulses say of each attempt that runs */
     trm_replica replica;
     trm_master *master;
     uint64_t now_ns, term;
@@ -238,7 +239,8 @@ static inline void say_pulse_of(world *self, uint32_t from, const trm_pulse *pul
         trm_begun begun = {.task = at->order.task,
                            .attempt = at->order.attempt,
                            .ms = (uint32_t)((self->now_ns - at->began_ns) / MS),
-                           .run_bytes = at->run_bytes};
+                           .run_bytes = at->run_bytes,
+                           .has_saved = self->has_saved};
         trm_begun_encode(&begun, &body);
         runs++;
     }

@@ -151,12 +151,6 @@ case_a_handler_that_crashes_or_hangs_costs_one_line_of_advice() {
     prints '15\n' cat out/part-00000
 }
 
-case_a_handler_that_hangs_near_the_time_limit_does_not_hold_back_the_result() {
-    exits 0 $library -p fault=hangs --time-left 30s
-    says 'did not end in time'
-    prints '15\n' cat out/part-00000
-}
-
 case_code_that_works_once_in_a_process_loses_no_record() {
     seq 4 >in
     for fault in aborts returns refuses; do

@@ -105,19 +105,6 @@ case_a_state_is_removed_once_its_result_is_safe() {
     ends_with 0
 }
 
-case_saving_is_progress_at_a_time_limit() {
-    trireme each --restartable --time-left 30 -o farm 'sleep {}' ::: 600 2>farm.err &
-    farm=$!
-    seq 1 >in
-    trireme run --restartable --time-left 30 --map 'sleep 600' in -o own 2>own.err &
-    job=$!
-    exits 4 $members --time-left 30
-    says 'tasks have saved their states'
-    exits 4 wait $farm
-    ends_with 4
-    finishes_with_steps 20
-}
-
 case_a_damaged_state_costs_a_warning_and_its_steps() {
     stop_at_step_5
     printf x | dd of=$states/1 bs=1 seek=50 conv=notrunc 2>/dev/null

@@ -178,11 +178,10 @@ case_commands_are_the_map_tasks_of_the_status() {
     exits 3 trireme run wordcount a.began -o out
 }
 
-# Commands get ten of these seconds. A slow machine may reach the limit itself, so the status is open.
+# Commands get ten of these seconds. A slow machine may reach the limit itself, so the status is open, but none is
+# held back at any speed: they are the first two rounds and the last. test_dealer has the rules.
 case_long_commands_do_not_hold_back_short_ones_near_the_time_limit() {
-    start trireme each -o uneven -j1 --time-left 30s sleep ::: 7 0 0 0
-    start trireme each -o last -j1 --time-left 30s sleep ::: 3.6 3.6 0
-    for job in $started; do wait "$job" || says 'time limit'; done
+    trireme each -o last -j1 --time-left 30s sleep ::: 3.6 3.6 0 2>"$work/err" || says 'time limit'
     never_says 'another command would be cut off'
 }
 

@@ -67,12 +67,11 @@ case_a_file_that_grew_before_a_resume_is_noticed() {
     says "/a' has changed"
 }
 
+# The idle time must be a twentieth of the job's, which may so take 27 s. test_findings has the rules.
 case_explain_advises_what_changes_the_tasks() {
     touch a b c
-    exits 0 trireme run --executors 2 --records path --map 'sleep 0.4' --tasks 1 a b c -o three
+    exits 0 trireme run --executors 4 --records path --map 'sleep 0.6' --tasks 1 a b c -o three
     trireme explain three | tr -s '\n ' ' ' | grep -q -e '--tasks 3`'
-    exits 0 trireme run --executors 2 --records path --map 'sleep 1.2' a -o one
-    trireme explain one | tr -s '\n ' ' ' | grep -q 'is one record'
 }
 
 case_records_may_follow_a_header() {

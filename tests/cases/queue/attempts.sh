@@ -126,12 +126,6 @@ case_retries_leave_a_host_where_all_fails() {
     prints '1\n2\n' uniq ran
 }
 
-case_a_batch_job_that_can_start_nothing_is_not_requeued() {
-    submit --cores 3 true
-    exits 1 trireme serve -j 1 --time-left 30s
-    says 'no command could start here'
-}
-
 case_a_batch_job_with_an_empty_queue_is_not_requeued() {
     exits 0 trireme serve -j 1 --idle 1h --time-left 30s
 }

@@ -4,28 +4,8 @@
 # shellcheck source=tests/cases/queue/queue.sh
 . "${srcdir:-.}/tests/cases/queue/queue.sh"
 
-row() { pattern=$1 && shift && trireme status -c "$@" 2>/dev/null | grep -Eq -e "$pattern"; }
 figure() { trireme status --json -c "$1" | sed "s/.*\"$2\":\([0-9]*\).*/\1/"; }
 between() { [ "$1" -le "$2" ] && [ "$2" -le "$3" ] || wrong "$2 is not between $1 and $3"; }
-
-case_a_timeout_is_told_from_a_signal() {
-    submit --timeout 0.2 gate a
-    submit --timeout 100 'kill -TERM $$'
-    submit --timeout 2 --retries 2 'mkdir tried && gate a; exit 7'
-    serve -j 3
-    row 'failed .*[(]ran out of time[)]$' 1
-    row 'failed .*[(]signal 15[)]$' 2
-    row 'failed +2 .*[(]status 7[)]$' 3
-    trireme status --json -c 1 | grep -q '"signal":15,"timed_out":true'
-    trireme status --json -c 2 | grep -q '"signal":15,"timed_out":false'
-}
-
-case_a_retry_that_cannot_start_has_not_timed_out() {
-    mkdir doomed
-    (cd doomed && TRIREME_QUEUE=../q submit --timeout 2 --retries 2 'rmdir ../doomed && exec tail -f /dev/null')
-    serve
-    row 'failed .*[(]status 127[)]$' 1
-}
 
 case_rows_follow_the_values_and_not_the_sizes() {
     submit --colsep , --cores '{1}' 'echo out{2}; echo err >&2; exit {2}' ::: 1,0 9,1 1,7

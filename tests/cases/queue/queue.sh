@@ -18,6 +18,7 @@ serve() { exits 0 timeout "$JOB_SECONDS" trireme serve --idle 0 "$@"; }
 eventually() { await "$*" "$@" || wrong "$why"; }
 has_lines() { [ -e "$1" ] && [ "$(wc -l <"$1")" -ge "$2" ]; }
 shows() { trireme queue | grep -Eq -e "$1"; }
+row() { pattern=$1 && shift && trireme status -c "$@" 2>/dev/null | grep -Eq -e "$pattern"; }
 has() { tr -s ' \n' ' ' <"$1" | grep -Eq -e "$2" || wrong "no '$2' in: $(tail -c 900 "$1")"; }
 tells() { has "$work/stdout" "$1"; }
 parent_of() { awk '{ print $4 }' "/proc/$1/stat"; }

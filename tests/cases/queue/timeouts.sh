@@ -3,6 +3,26 @@
 # shellcheck disable=SC2016
 # shellcheck source=tests/cases/queue/queue.sh
 . "${srcdir:-.}/tests/cases/queue/queue.sh"
+tests_a_timer # commands must begin, or end, within a --timeout of 1 to 3 s
+
+case_a_timeout_is_told_from_a_signal() {
+    submit --timeout 0.2 gate a
+    submit --timeout 100 'kill -TERM $$'
+    submit --timeout 2 --retries 2 'mkdir tried && gate a; exit 7'
+    serve -j 3
+    row 'failed .*[(]ran out of time[)]$' 1
+    row 'failed .*[(]signal 15[)]$' 2
+    row 'failed +2 .*[(]status 7[)]$' 3
+    trireme status --json -c 1 | grep -q '"signal":15,"timed_out":true'
+    trireme status --json -c 2 | grep -q '"signal":15,"timed_out":false'
+}
+
+case_a_retry_that_cannot_start_has_not_timed_out() {
+    mkdir doomed
+    (cd doomed && TRIREME_QUEUE=../q submit --timeout 2 --retries 2 'rmdir ../doomed && exec tail -f /dev/null')
+    serve
+    row 'failed .*[(]status 127[)]$' 1
+}
 
 case_tries_do_not_overlap_in_other_groups_and_sessions() {
     submit --timeout 1 --retries 2 'for old in $(cat a.began); do grep -s "^State:.[^Z]" /proc/$old/status >>alive; done

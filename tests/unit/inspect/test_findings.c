@@ -174,19 +174,19 @@ static void a_slow_host(void **state)
            "`--host`");
 }
 
-static void many_small_files(void **state)
+/* One task has all files, of 1000 bytes each. */
+static void save_plan(trm_record_form form, uint32_t files)
 {
-    begin();
     trm_plan plan = {.sources_count = 1, .tasks = 1, .partitions = 1, .split_bytes = 1000000};
-    uint64_t cuts[2] = {0, 1000000};
-    plan.source[0].form = (trm_record_form){.form = TRM_FORM_LINES, .size = 1};
-    for (unsigned i = 0; i < 1000; i++) {
+    uint64_t cuts[2] = {0, files * 1000ull};
+    plan.source[0].form = form;
+    for (unsigned i = 0; i < files; i++) {
         char path[64];
         snprintf(path, sizeof path, "/data/%u", i);
         trm_plan_file file = {.path = path, .bytes = 1000};
         assert_int_equal(trm_plan_add_file(&plan, &file, &err), TRM_OK);
     }
-    plan.source[0].files_end = 1000;
+    plan.source[0].files_end = files;
     plan.source[0].tasks_end = 1;
     assert_int_equal(trm_plan_lay_files(&plan, &err), TRM_OK);
     plan.begin = cuts;
@@ -196,6 +196,23 @@ static void many_small_files(void **state)
     assert_int_equal(trm_plan_save(&plan, trm_fs_posix(), state_dir, &crc, &err), TRM_OK);
     plan.begin = NULL;
     trm_plan_close(&plan);
+}
+
+static void few_maps_of_paths(void **state)
+{
+    for (uint32_t files = 1; files <= 3; files += 2) {
+        begin();
+        save_plan((trm_record_form){.form = TRM_FORM_PATH}, files);
+        task("map", 0, 0, 0, 1200, "");
+        read_back(DONE);
+        expect("few-maps", "3 of 4 executors", files == 1 ? "is one record" : "`--tasks 3`");
+    }
+}
+
+static void many_small_files(void **state)
+{
+    begin();
+    save_plan((trm_record_form){.form = TRM_FORM_LINES, .size = 1}, 1000);
     for (unsigned i = 0; i < 16; i++)
         task("map", i, i % RANKS, i / RANKS * 1000u, 1000,
              ",\"cpu_ms\":190,\"read_ms\":800,\"bytes_in\":62500");
@@ -646,6 +663,7 @@ int main(void)
         cmocka_unit_test(a_large_partition),
         cmocka_unit_test(few_partitions),
         cmocka_unit_test(a_slow_host),
+        cmocka_unit_test(few_maps_of_paths),
         cmocka_unit_test(many_small_files),
         cmocka_unit_test(slow_disks),
         cmocka_unit_test(little_memory),

@@ -81,6 +81,33 @@ static void no_estimate_holds_back_what_nobody_can_resume(void **state)
     assert_int_equal(rig.submission[0].started, 6);
 }
 
+/* On one core, with 20 s. */
+static void a_farm_tries_commands_of_which_the_mean_says_little(void **state)
+{
+    static const struct {
+        uint32_t count, started;
+        uint64_t first_ms, others_ms;
+    } cases[] = {
+        {9, 2, 14000, 14000}, /* the second round */
+        {3, 3, 7200, 7200},   /* the last round */
+        {5, 5, 18000, 100},   /* the shortest so far would fit */
+        {9, 2, 7200, 7200},   /* none of these, so here the third does not start */
+    };
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        trm_dealer_rig rig = small_cluster;
+        rig.hosts = rig.cores = 1;
+        rig.is_farm = true;
+        rig.deadline_ms = 20000;
+        rig.submission[0] = (trm_rig_submission){.count = cases[i].count,
+                                                 .cores = 1,
+                                                 .first_ms = cases[i].first_ms,
+                                                 .least_ms = cases[i].others_ms,
+                                                 .most_ms = cases[i].others_ms};
+        trm_dealer_rig_run(&rig);
+        assert_int_equal(rig.submission[0].started, cases[i].started);
+    }
+}
+
 static void the_deadline_is_late_only_with_work_left(void **state)
 {
     for (uint64_t ms = 500; ms <= 1500; ms += 1000) {
@@ -112,6 +139,7 @@ int main(void)
         cmocka_unit_test(a_command_starts_only_if_its_time_is_left),
         cmocka_unit_test(the_mean_so_far_stands_in_for_takes),
         cmocka_unit_test(no_estimate_holds_back_what_nobody_can_resume),
+        cmocka_unit_test(a_farm_tries_commands_of_which_the_mean_says_little),
         cmocka_unit_test(the_deadline_is_late_only_with_work_left),
         cmocka_unit_test(busy_allocations_make_few_calls),
     };

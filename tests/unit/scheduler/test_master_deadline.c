@@ -86,6 +86,35 @@ static void tasks_that_never_end_in_time_fail_the_job(void **state)
     end(self);
 }
 
+/* The next launch gets further, with saved states or with restart files. */
+static void tasks_that_save_themselves_do_not_fail_the_job(void **state)
+{
+    for (unsigned is_restartable = 0; is_restartable < 2; is_restartable++) {
+        world *self = begin_limited(20, 3, true);
+        self->spec.is_restartable = is_restartable;
+        self->has_saved = !is_restartable;
+        self->runs[0] = 1;
+        wait_ms(self, 4000);
+        assert_int_equal(self->end.exit_code, 4);
+        end(self);
+    }
+}
+
+/* These ranks never answer that their executors have ended. */
+static void exit_handlers_get_half_of_the_time_that_is_left(void **state)
+{
+    world *self = begin_with_ranks(2, 0, false, (uint32_t[]){1, 1});
+    self->spec.deadline_ns = self->now_ns + (END_S + 10) * TRM_NS_PER_S;
+    self->submission.metadata.has_user_code = true;
+    for (uint32_t task = 0; task < 2; task++)
+        say_report(self, order_of(self, TRM_STAGE_MAP, task), TRM_OK, 1);
+    wait_ms(self, 4500);
+    assert_false(trm_master_is_over(self->master));
+    wait_ms(self, 1000);
+    assert_int_equal(self->end.exit_code, 0);
+    end(self);
+}
+
 /* Samples are kept like any other run: the next launch takes those that are missing. Some wait, or the last
  * ones run, when the time ends. */
 static void samples_go_on_in_the_next_launch(void **state)
@@ -227,6 +256,8 @@ int main(void)
         cmocka_unit_test(what_runs_is_waited_for),
         cmocka_unit_test(a_launch_with_little_time_begins_tasks),
         cmocka_unit_test(tasks_that_never_end_in_time_fail_the_job),
+        cmocka_unit_test(tasks_that_save_themselves_do_not_fail_the_job),
+        cmocka_unit_test(exit_handlers_get_half_of_the_time_that_is_left),
         cmocka_unit_test(samples_go_on_in_the_next_launch),
         cmocka_unit_test(a_master_that_follows_ends_in_time),
         cmocka_unit_test(an_estimate_that_falls_puts_idle_ranks_to_work),
