@@ -19,8 +19,12 @@ static int map(trm_task *task, const trm_record *none)
 TRM_JOB(saves, .key = "", .in = {{.input = TRM_NONE, .map = map}});
 END
     start trireme each --restartable --time-left 30s -o farm sleep ::: 600
+    farm=$job
+    seq 1 >in
+    start trireme run --restartable --time-left 30s --map 'sleep 600' in -o own
     exits 4 trireme run ./saves.so --tasks 1 --time-left 30s -o out
     says 'tasks have saved their states'
+    ends 4 "$farm"
     ends 4 "$job"
     exits 0 timeout "$JOB_SECONDS" trireme run ./saves.so --tasks 1 -o out
     prints 'state\n' parts out

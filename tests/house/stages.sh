@@ -63,13 +63,13 @@ case_again_runs_what_a_change_can_affect() {
     make_tree
     add_test plain '# tests/y/helper.sh is only mentioned'
     add_test helped ': tests/y/helper.sh'
-    add_test reader ': docs/page.md'
+    add_test reader ': README.md'
     echo ': tests/y/deeper.sh' >tree/tests/y/helper.sh
-    touch tree/tests/y/deeper.sh tree/tests/y/other.sh tree/tests/x/input tree/README.md
+    touch tree/tests/y/deeper.sh tree/tests/y/other.sh tree/tests/x/input tree/README.md tree/NEWS.md
     again_runs helped plain reader
     again_runs
     says '^3 passed, 0 failed'
-    for change in tests/x/plain.sh:plain tests/y/deeper.sh:helped tests/y/other.sh: README.md:reader \
+    for change in tests/x/plain.sh:plain tests/y/deeper.sh:helped tests/y/other.sh: README.md:reader NEWS.md: \
         'tests/x/input:helped plain reader' 'product.c:helped plain reader'; do
         echo >>"tree/${change%:*}"
         # shellcheck disable=SC2086

@@ -8,6 +8,7 @@
 [ -z "${TRM_TEST_COMMAND:-}" ] || [ "$sanitized" = 0 ] || { echo "skipped: this MPI's own leaks are not known"; exit 77; }
 trireme=${TRM_TEST_COMMAND:-$trireme}
 export OMPI_MCA_rmaps_base_oversubscribe=1 PRTE_MCA_rmaps_default_mapping_policy=:oversubscribe
+tests_a_timer # an election timeout of 300 ms, so that a lost host is soon noticed
 no_hosts=$(needs_namespaces) && { hosts_start 2>"$work/err" || no_hosts=$(head -1 "$work/err"); }
 on=exec where='-n 3'
 held='--executors 1 --split-size 2 --election-timeout 300ms --speculate off in --map'
