@@ -10,8 +10,11 @@ part_of() {
     case ${1#tests/} in
     cases/arrays/* | cases/columns/* | cases/filters/* | cases/inputs/*) say tables ;;
     cases/outputs/* | cases/parquet/* | cases/tables/*) say tables ;;
-    cases/farm/* | cases/queue/*) say commands ;;
+    cases/values/aggregates.sh | cases/values/typed_groups.sh) say tables ;;
+    cases/farm/* | cases/queue/* | cases/map_commands.sh | cases/from_mpi.sh | cases/hosts/gpus.sh) say commands ;;
     python/*) say python ;;
+    cases/old_defaults.sh | cases/option_tables.sh) say house ;;
+    cases/hosts/under_mpich.sh) say clusters ;;
     unit/* | fuzz/* | simulation/* | cases/*) say framework ;;
     cluster/local.sh | cluster/failover.sh | house/installed.sh) say framework ;;
     cluster/* | differential/*) say clusters ;;
@@ -26,9 +29,13 @@ expand() {
     printf 'expanded:\n\t@echo %s\n' "$2" | $inside make -C "$1" -s --no-print-directory -f Makefile -f - expanded | tail -n 1
 }
 
-# tests_of PARTS: all but their unit tests. The longest starts first, or it would run alone at the end.
+# longest_first TESTS: an expression of make. Otherwise these would run alone at the end.
+longest='tests/python/% tests/house/installed.sh tests/cases/values/long_loops.sh tests/cases/costly/% tests/unit/workers/%'
+longest_first() { say "\$(filter $longest,$1) \$(filter-out $longest,$1)"; }
+
+# tests_of PARTS: all but their unit tests.
 tests_of() {
-    for one in $(expand "$builds/build-test" '$(filter tests/python/%,$(all_tests)) $(filter-out tests/python/% $(quick_tests),$(all_tests))'); do
+    for one in $(expand "$builds/build-test" "$(longest_first '$(filter-out $(quick_tests),$(all_tests))')"); do
         ! is_among "$(part_of "$one")" "$1" || printf '%s ' "$one"
     done
 }
