@@ -89,17 +89,20 @@ case_files_outlive_a_leader_and_a_launch_with_its_scratch() {
         -p 'command=echo $1 >>"$2/runs"; until [ $1 -lt 20 ] || [ -e "$2/open" ]; do sleep 0.1; done; echo $1 >fort.7'
     start $wrap "$@"
     eventually 'trireme status out | grep -q "19 of 30"'
+    leader=$(jq .leader_rank out/.trireme/status.json)
     kill -9 "$(jq .leader_pid out/.trireme/status.json)"
     eventually "grep -q 'was elected leader' '$work/err'"
     kill "$job"
     exits 4 wait "$job"
     no_process_left || wrong "$why"
     [ ! -e out/_files ] || wrong 'files are published before the end'
+    # The stop may come before another rank has taken over the leader's results, and then no checkpoint has those.
+    jq "select(.event == \"task\" and .rank != $leader) | .task + 1" out/.trireme/events.jsonl >safe
     rm -rf scratch
     : >open
     exits 0 $wrap "$@"
     has_each_file_once
-    [ "$(grep -c '^1$' runs)" = 1 ] || wrong 'a finished task has run again'
+    ! sort runs | uniq -d | grep -xFf safe || wrong 'a finished task has run again'
 }
 
 # The first attempt of the last task hangs with half of its file.
