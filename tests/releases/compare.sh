@@ -75,7 +75,9 @@ compare_page() {
 }
 
 run_test() {
-    (cd "$old/build" && srcdir=$old/source builddir=$old/build "$old/source/tests/cluster/$1") >"$work/err" 2>&1 </dev/null
+    # Tasks now get this variable unless the user has it. If the test has it too, any other new one still shows.
+    set -- "$1" "$([ "$1" != environment.sh ] || echo OMPI_MCA_rtc=^hwloc)"
+    (cd "$old/build" && env ${2:+"$2"} srcdir=$old/source builddir=$old/build "$old/source/tests/cluster/$1") >"$work/err" 2>&1 </dev/null
     status=$?
     sed -n '/: see above$/d; s/^FAILED:\{0,1\} //p' "$work/err" >"$work/found"
     [ $status = 0 ] || [ -s "$work/found" ] || echo "it ends with status $status" >"$work/found"
@@ -105,13 +107,14 @@ case $release in
 esac
 [ "$release" != 1d356ee ] || cp "$today/lib/pkgconfig/trireme-1.pc" "$today/lib/pkgconfig/trireme.pc" # docs/reference/compatibility.md
 
-# The two pages need other programs and inputs, which only their own cases provide.
-pages=$(cd "$old/source" && grep -rl --exclude=own-formats.md --exclude=snakemake.md '^<!-- run' README.md docs | sort)
+# These pages need other programs, inputs or hosts, which only their own cases provide.
+pages=$(cd "$old/source" && grep -rl --exclude=own-formats.md --exclude=snakemake.md --exclude=on-a-cluster.md '^<!-- run' README.md docs | sort)
 # shellcheck disable=SC2086
 [ $# -gt 0 ] || set -- $pages $TESTS_OF_RESULTS
 drawn() { for one in $2; do echo "$(echo "$seed $one" | sha1sum) $one"; done | LC_ALL=C sort | sed -n "1,$1s/.* //p"; }
+# Only `.ci/run --full` installs Snakemake, which the queue's page needs.
 # shellcheck disable=SC2046
-[ "$1" != --sample ] || { seed=$2 && set -- $(drawn 3 "$pages") $(drawn 1 "$TESTS_OF_RESULTS"); }
+[ "$1" != --sample ] || { seed=$2 && set -- $(drawn 3 "$(echo "$pages" | grep -v '/queue\.md$')") $(drawn 1 "$TESTS_OF_RESULTS"); }
 for subject; do
     case $subject in
     *.md) compare_page "$subject" ;;
