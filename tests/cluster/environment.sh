@@ -73,7 +73,7 @@ as_user() {
 }
 
 # Shells set the first five, scripts/coverage the last, and Trireme the others for its commands.
-comparable() { grep -azv '^\(_\|SHLVL\|PWD\|OLDPWD\|HOSTNAME\|TRIREME_TASK\|mapred[a-z_]*\|TRIREME_SLOT\|TRIREME_ATTEMPT\|TRIREME_SCRATCH\|OMP_NUM_THREADS\|\(OMPI\|PRTE\)_MCA_\(hwloc_[a-z]*_binding_policy\|ras\|plm\|rtc\)\|HYDRA_RMK\|HYDRA_LAUNCHER\|__LLVM_PROFILE_RT_INIT_ONCE\)=' | LC_ALL=C sort -z; }
+comparable() { grep -azv '^\(_\|SHLVL\|PWD\|OLDPWD\|HOSTNAME\|TRIREME_TASK\|mapred[a-z_]*\|TRIREME_SLOT\|TRIREME_ATTEMPT\|TRIREME_SCRATCH\|OMP_NUM_THREADS\|\(OMPI\|PRTE\)_MCA_\(hwloc_[a-z]*_binding_policy\|ras\|plm\)\|HYDRA_RMK\|HYDRA_LAUNCHER\|__LLVM_PROFILE_RT_INIT_ONCE\)=' | LC_ALL=C sort -z; }
 
 # sees NAME HOSTS ARGUMENT…: on that many hosts, the user's code sees the variables that $reference shows.
 sees() {

@@ -75,9 +75,7 @@ compare_page() {
 }
 
 run_test() {
-    # Tasks now get this variable unless the user has it. If the test has it too, any other new one still shows.
-    set -- "$1" "$([ "$1" != environment.sh ] || echo OMPI_MCA_rtc=^hwloc)"
-    (cd "$old/build" && env ${2:+"$2"} srcdir=$old/source builddir=$old/build "$old/source/tests/cluster/$1") >"$work/err" 2>&1 </dev/null
+    (cd "$old/build" && srcdir=$old/source builddir=$old/build "$old/source/tests/cluster/$1") >"$work/err" 2>&1 </dev/null
     status=$?
     sed -n '/: see above$/d; s/^FAILED:\{0,1\} //p' "$work/err" >"$work/found"
     [ $status = 0 ] || [ -s "$work/found" ] || echo "it ends with status $status" >"$work/found"

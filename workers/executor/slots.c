@@ -56,18 +56,11 @@ void trm_slots_share_gpus(trm_slots *self, unsigned host_cores)
     self->groups = self->given.count * (sharers.index + 1) / sharers.count - self->first;
 }
 
-/* Open MPI binds its ranks from the host's first core on, whichever cores mpirun has. Open MPI 4 refuses
- * options such as --bind-to-core beside another policy, so it loses the component that applies bindings. */
-static void unbind_mpirun(void)
-{
-    setenv("OMPI_MCA_rtc", "^hwloc", 0);
-    setenv("PRTE_MCA_hwloc_default_binding_policy", "none", 0);
-}
-
-/* The mpirun of a farm's command must also stay on this host. That of a kernel may be meant for all hosts. */
+/* A command's own mpirun must stay on this host and on the executor's cores. */
 static void confine_mpirun(void)
 {
     static const char *const settings[][2] = {{"OMPI_MCA_hwloc_base_binding_policy", "none"},
+                                              {"PRTE_MCA_hwloc_default_binding_policy", "none"},
                                               {"OMPI_MCA_ras", "^slurm,tm,lsf,gridengine"},
                                               {"PRTE_MCA_ras", "^slurm,pbs,lsf,gridengine"},
                                               {"OMPI_MCA_plm", "^slurm,tm,lsf"},
@@ -157,7 +150,6 @@ static void enter(const trm_slots *self, unsigned executor, unsigned cores)
         setenv("OMP_NUM_THREADS", number, 0);
     if (self->threads_float)
         unbind_openmp();
-    unbind_mpirun();
     if (self->starts_mpi) {
         confine_mpirun();
         wrap_srun(number);

@@ -65,12 +65,13 @@ END
     compile_kernel starts <<'END'
 static int map(trm_task *task, const trm_record *line)
 {
-    return system("./cores >found") != 0;
+    return system("./cores --bind-to none >found") != 0;
 }
 TRM_JOB(starts, .in = {{.map = map}});
 END
     echo a >in
-    prints "$last\n" launch taskset -c "$last" trireme run --map ./cores in -o -
+    prints "$last\n" launch taskset -c "$last" trireme each './cores; : {}' ::: a
+    prints "$last\n" launch taskset -c "$last" trireme run --map './cores --bind-to none' in -o -
     exits 0 launch taskset -c "$last" trireme run ./starts.so in -o -
     holds found "$last\n"
 }
