@@ -507,8 +507,10 @@ void trm_report_encode(const trm_report *self, trm_writer *out)
     trm_put_varint(out, self->status);
     if (self->status == TRM_ENOSPACE)
         trm_put_varint(out, self->is_over_quota);
-    if (self->status != TRM_OK)
+    if (self->status != TRM_OK) {
         trm_put_varint(out, self->ran_after_others);
+        trm_put_varint(out, self->has_advanced);
+    }
     if (self->record)
         trm_put_varint(out, self->record);
     trm_put_varint(out, self->executor);
@@ -544,8 +546,10 @@ void trm_report_decode(trm_report *self, trm_reader *in)
     self->status = get_status(in);
     if (self->status == TRM_ENOSPACE)
         self->is_over_quota = trm_get_varint_max(in, 1);
-    if (self->status != TRM_OK)
+    if (self->status != TRM_OK) {
         self->ran_after_others = get_bool(in);
+        self->has_advanced = get_bool(in);
+    }
     self->probe = (with & WITH_PROBE) != 0;
     self->record = with & WITH_RECORD ? get_u32_varint(in) : 0;
     if (with & WITH_RECORD && (!self->record || self->status == TRM_OK))
@@ -772,7 +776,9 @@ void trm_begun_encode(const trm_begun *self, trm_writer *out)
     trm_put_varint(out, self->ms);
     trm_put_varint(out, self->executor);
     trm_put_varint(out, self->run_bytes);
+    trm_put_varint(out, self->idle_ms);
     trm_put_varint(out, self->has_saved);
+    trm_put_varint(out, self->has_own_files);
 }
 
 void trm_begun_decode(trm_begun *self, trm_reader *in)
@@ -783,7 +789,9 @@ void trm_begun_decode(trm_begun *self, trm_reader *in)
     self->ms = get_u32_varint(in);
     self->executor = get_u32_varint(in);
     self->run_bytes = trm_get_varint(in);
+    self->idle_ms = get_u32_varint(in);
     self->has_saved = get_bool(in);
+    self->has_own_files = get_bool(in);
 }
 
 void trm_begin_encode(const trm_begin *self, trm_writer *out)

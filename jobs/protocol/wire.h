@@ -63,7 +63,7 @@
 #include "runtime/base/status.h"
 
 #define TRM_WIRE_MAGIC 0x574d5254u /* "TRMW" */
-#define TRM_WIRE_VERSION 35u
+#define TRM_WIRE_VERSION 36u
 #define TRM_WIRE_HEADER_BYTES 28u
 #define TRM_PULSE_MS 200u
 #define TRM_MASTER_PULSE_MS 1000u
@@ -284,6 +284,7 @@ typedef struct trm_report {
     bool probe;            /* a trial run, which has no output */
     bool is_over_quota;    /* with TRM_ENOSPACE: it was EDQUOT */
     bool ran_after_others; /* of a failure: earlier tasks had run user code in the same process */
+    bool has_advanced;     /* of a failure: it had saved a newer state than the one that it began with */
     /* with --skip-bad-records: 1 + the last record given to the failed map; 0: unknown or none */
     uint32_t record;
     uint32_t executor;
@@ -377,7 +378,10 @@ typedef struct trm_begun {
     uint32_t ms; /* since it began, saturating */
     uint32_t executor;
     uint64_t run_bytes; /* stored bytes of the runs that it reads; 0: none, or not known yet */
+    uint32_t idle_ms;   /* for how long it and its children are known to have used no CPU time */
     bool has_saved;     /* with trm_save */
+    bool has_own_files; /* it has written files outside its task's directory, which another attempt may share
+                         */
 } trm_begun;
 
 typedef struct trm_end {

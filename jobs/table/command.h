@@ -7,8 +7,9 @@
  *   EPOCH      a launch starts and owns the table; attempt counts restart at 0
  *   MASTER     a master starts: the launch's first, or the successor of a lost one
  *   MEMBER     a rank of this epoch: its host and its run store
- *   COMMIT     accepts these attempts, with their output, kept files and counters; a driver's commit also
- * adds the stages that it requested FAIL       an attempt failed, and the failure counts against its task
+ *   COMMIT     accepts these attempts, with their output, kept files and counters;
+ *              a driver's commit also adds the stages that it requested
+ *   FAIL       an attempt failed, and the failure counts against its task
  *   LOST       these committed map outputs are gone: their tasks must run again
  *   MOVE       these map outputs, made elsewhere, are now in this rank's store
  *   FOUND      undoes LOST: the rank that has these runs was only silent
@@ -98,6 +99,9 @@ typedef struct trm_member {
     uint64_t pid;
     char host[TRM_HOST_NAME_BYTES];
     char run_store[TRM_STORE_PATH_BYTES];
+    /* Kept by the table, so that a new master knows where tasks fail. MEMBER does not carry them. */
+    uint8_t failures; /* since its last commit, saturating */
+    bool has_committed;
 } trm_member;
 
 /* One attempt of a COMMIT. */

@@ -356,6 +356,20 @@ static trm_status apply_member(trm_table *self, trm_reader *body, trm_err *err)
 
 /* ---- tasks ----------------------------------------------------------------------------- */
 
+static void note_outcome(trm_table *self, uint32_t rank, bool has_failed)
+{
+    const trm_member *found = trm_table_member(self, self->epoch, rank);
+    if (!found)
+        return;
+    trm_member *member = &self->members[found - self->members];
+    if (has_failed) {
+        member->failures += member->failures < UINT8_MAX;
+    } else {
+        member->failures = 0;
+        member->has_committed = true;
+    }
+}
+
 /* Returns the task and sets *stage, or returns NULL if there is no such task. */
 static trm_table_task *job_task(trm_table_job *job, uint32_t task, uint32_t *stage)
 {
@@ -418,6 +432,8 @@ static trm_status commit_apply(trm_table *self, trm_table_job *job, const trm_co
     task->attempt = commit->attempt;
     task->rank = (uint16_t)commit->rank;
     task->epoch = (uint32_t)self->epoch;
+    if (trm_counters_show_work(&commit->counters))
+        note_outcome(self, commit->rank, false);
     task->dropped = 0;
     task->empty = 1;
     for (uint32_t i = 0; i < (parts ? job->identity.outputs : 1); i++)
@@ -483,6 +499,7 @@ static trm_status apply_fail(trm_table *self, uint32_t number, trm_table_job *jo
         task->failed_high = high;
         task->failures += task->failures < UINT8_MAX;
         job->stage[stage].failures++;
+        note_outcome(self, fail.rank, true);
         if (!task->counted) /* a lost run may yet be found on its rank */
             task->rank = (uint16_t)fail.rank;
     }

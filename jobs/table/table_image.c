@@ -3,7 +3,8 @@
  *   u32 magic "TRMT" · u32 version · launch · members · jobs · warnings · u32 CRC-32C of all before it
  *   launch:  varint epoch, ranks, wall_ms, masters (all; this launch's), term of the last,
  *            failovers, applied, refused
- *   members: varint count, then each as in a MEMBER command
+ *   members: varint count, then each as in a MEMBER command ·
+ *            from version 11, u8 its failures · varint whether it has committed
  *   job:     identity · stages · calls · varint state, exit code, submitted epoch, finished ms ·
  *            u32 split points · u8 has text · [string] · counters · totals ·
  *            totals of each unfinished call · each stage · skips · runs · from version 10, blob values ·
@@ -372,8 +373,11 @@ void trm_table_encode(const trm_table *self, trm_writer *out)
     trm_put_varint(out, self->applied);
     trm_put_varint(out, self->refused);
     trm_put_varint(out, self->members_count);
-    for (uint32_t i = 0; i < self->members_count; i++)
+    for (uint32_t i = 0; i < self->members_count; i++) {
         trm_member_encode(&self->members[i], out);
+        trm_put_u8(out, self->members[i].failures);
+        trm_put_varint(out, self->members[i].has_committed);
+    }
     trm_put_varint(out, self->jobs_count);
     for (uint32_t i = 0; i < self->jobs_count; i++)
         job_encode(self->jobs[i], out);
@@ -385,7 +389,7 @@ void trm_table_encode(const trm_table *self, trm_writer *out)
 #define MEMBER_BYTES_MIN 5u /* of an encoded member */
 #define JOB_BYTES_MIN 16u   /* of an encoded job */
 
-static trm_status members_decode(trm_table *self, trm_reader *in)
+static trm_status members_decode(trm_table *self, uint32_t version, trm_reader *in)
 {
     uint32_t count = (uint32_t)trm_get_varint_max(in, TRM_TABLE_MEMBERS_MAX);
     if (!trm_reader_ok(in) || count > trm_reader_left(in) / MEMBER_BYTES_MIN)
@@ -404,6 +408,10 @@ static trm_status members_decode(trm_table *self, trm_reader *in)
         }
         trm_member *member = &self->members[i];
         trm_member_decode(member, in);
+        if (version > VERSION_OF_0_5) {
+            member->failures = trm_get_u8(in);
+            member->has_committed = trm_get_varint_max(in, 1);
+        }
         const trm_member *before = i ? member - 1 : NULL;
         if (!trm_reader_ok(in) ||
             (before && (before->epoch > member->epoch ||
@@ -472,7 +480,7 @@ trm_status trm_table_decode(trm_table *self, const void *bytes, size_t len, trm_
     found.failovers = trm_get_varint(&in);
     found.applied = trm_get_varint(&in);
     found.refused = trm_get_varint(&in);
-    trm_status status = trm_reader_ok(&in) ? members_decode(&found, &in) : TRM_ECORRUPT;
+    trm_status status = trm_reader_ok(&in) ? members_decode(&found, version, &in) : TRM_ECORRUPT;
     if (status == TRM_OK)
         status = jobs_decode(&found, version, &in);
     if (status == TRM_OK)

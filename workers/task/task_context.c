@@ -346,6 +346,8 @@ trm_status trm_attempt_discard(trm_attempt *self, trm_report *report, trm_err *e
 {
     trm_attempt_end(self, TRM_EOF, report, err);
     memset(&report->counters, 0, sizeof report->counters);
+    /* It tells the master whether the records on trial exist. */
+    report->counters.value[TRM_COUNTER_MAP_RECORDS_IN] = self->counters.value[TRM_COUNTER_MAP_RECORDS_IN];
     return TRM_OK;
 }
 

@@ -33,6 +33,12 @@ typedef struct trm_counters {
     uint64_t value[TRM_COUNTER_COUNT];
 } trm_counters;
 
+/* False for a map that has skipped all its records, and so succeeds whether or not its kernel works. */
+static inline bool trm_counters_show_work(const trm_counters *self)
+{
+    return self->value[TRM_COUNTER_MAP_RECORDS_IN] || !self->value[TRM_COUNTER_MAP_RECORDS_SKIPPED];
+}
+
 /* Returns a name such as "map_records_in", or NULL if `counter` is out of range. */
 const char *trm_counter_name(unsigned counter);
 void trm_counters_add(trm_counters *self, const trm_counters *other);
