@@ -65,6 +65,7 @@ plane_tests = tests/unit/jobs/test_table tests/unit/scheduler/test_state_dir tes
 plane_tests += tests/unit/scheduler/test_master tests/unit/scheduler/test_master_copies tests/unit/scheduler/test_master_outputs
 plane_tests += tests/unit/scheduler/test_master_ranks tests/unit/scheduler/test_master_twice tests/unit/workers/test_recover tests/unit/jobs/test_driven
 plane_tests += tests/unit/scheduler/test_master_checkpoints tests/unit/scheduler/test_master_silence tests/unit/scheduler/test_master_bad_hosts
+plane_tests += tests/unit/scheduler/test_master_retries
 plane_tests += tests/unit/runtime/test_disk_lag tests/unit/runtime/test_sync_batch tests/unit/scheduler/test_state_sweeper
 plane_tests += tests/simulation/master_sim tests/simulation/worker_sim tests/simulation/plane_sim
 

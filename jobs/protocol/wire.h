@@ -380,8 +380,7 @@ typedef struct trm_begun {
     uint64_t run_bytes; /* stored bytes of the runs that it reads; 0: none, or not known yet */
     uint32_t idle_ms;   /* for how long it and its children are known to have used no CPU time */
     bool has_saved;     /* with trm_save */
-    bool has_own_files; /* it has written files outside its task's directory, which another attempt may share
-                         */
+    bool has_own_files; /* it has written files outside its task's directory */
 } trm_begun;
 
 typedef struct trm_end {

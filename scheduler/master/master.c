@@ -2,9 +2,9 @@
  * them all. A module never calls a higher one. It records an event for this file to pass on, or a verdict
  * (turn.h).
  *
- *     turn ◀─ events ◀─ ranks ◀─ tasks ◀─ attempts ◀─ bisection ◀─ dispatch ◀─ speculation ◀─ reports
- *       ▲       ▲         ▲        ▲                                                             │
- *       └─ proposals ◀─ publish    └─ replicas ◀─ outputs ◀──────────────────────────────────────┘ */
+ *     turn ◀─ events ◀─ ranks ◀─ tasks ◀─ attempts ◀─ policy ◀─ bisection ◀─ dispatch ◀─ speculation
+ *       ▲       ▲         ▲        ▲                                                          ▲
+ *       └─ proposals ◀─ publish    └─ replicas ◀─ outputs ◀─────────────────────────────── reports */
 #include "scheduler/master/master_self.h"
 
 #include "jobs/model/exit_code.h"
@@ -185,7 +185,7 @@ void trm_master_destroy(trm_master *self)
     trm_publish_destroy(self->publish);
     trm_speculation_destroy(self->speculation);
     free(self->dispatch);
-    trm_suspicion_destroy(self->suspicion);
+    trm_policy_destroy(self->policy);
     trm_bisection_destroy(self->bisection);
     trm_outputs_destroy(self->outputs);
     trm_replicas_destroy(self->replicas);
@@ -241,7 +241,7 @@ static trm_status make_dispatch(trm_master *self, trm_err *err)
     self->dispatch->tasks = self->tasks;
     self->dispatch->attempts = self->attempts;
     self->dispatch->bisection = self->bisection;
-    self->dispatch->suspicion = self->suspicion;
+    self->dispatch->policy = self->policy;
     return TRM_OK;
 }
 
@@ -262,10 +262,10 @@ static trm_status make_job(trm_master *self, trm_err *err)
     if (status == TRM_OK)
         status = trm_replicas_create(&self->replicas, turn, self->events, self->ranks, self->tasks, err);
     if (status == TRM_OK)
-        status = trm_bisection_create(&self->bisection, turn, self->events, self->proposals, self->tasks,
-                                      self->attempts, err);
+        status = trm_policy_create(&self->policy, turn, self->ranks, self->tasks, self->attempts, err);
     if (status == TRM_OK)
-        status = trm_suspicion_create(&self->suspicion, turn, self->ranks, self->tasks, err);
+        status = trm_bisection_create(&self->bisection, turn, self->events, self->proposals, self->tasks,
+                                      self->attempts, self->policy, err);
     if (status == TRM_OK)
         status = make_dispatch(self, err);
     if (status == TRM_OK)
@@ -658,11 +658,12 @@ static bool run_step(trm_master *self, uint64_t *wake_ns)
     if (trm_tasks_keep_progress(self->tasks))
         trm_state_sweeper_step(&self->state_sweeper, &self->turn);
     trm_array_sweeper_step(&self->array_sweeper, &self->turn, self->attempts);
+    trm_policy_step(self->policy, wake_ns);
     if (!trm_checkpoints_are_making_room(self->checkpoints))
         any |= trm_dispatch_step(self->dispatch, wake_ns);
     trm_speculation_step(self->speculation, wake_ns);
     if (trm_turn_runs(&self->turn))
-        trm_past_rounds_step(&self->past_rounds, self->dispatch, self->speculation, self->replicas);
+        trm_past_rounds_step(&self->past_rounds, self->dispatch, self->replicas);
     trm_idle_advice_step(&self->idle_advice, self->dispatch);
     any |= trm_attempts_step(self->attempts, wake_ns);
     return any;

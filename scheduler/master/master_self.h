@@ -33,7 +33,7 @@ struct trm_master {
     trm_attempts *attempts;
     trm_replicas *replicas;
     trm_bisection *bisection;
-    trm_suspicion *suspicion;
+    trm_policy *policy;
     trm_dispatch *dispatch;
     trm_speculation *speculation;
     trm_publish *publish;

@@ -88,4 +88,10 @@ static inline bool trm_turn_maps_by_records(const trm_turn *self, uint32_t stage
     return at->kind == TRM_STAGE_MAP && self->config->submission->metadata.job[at->job].by_records;
 }
 
+/* A bundled kernel depends on nothing but its input, so no outage can explain its failure. */
+static inline bool trm_turn_runs_user_code(const trm_turn *self)
+{
+    return self->config->submission->metadata.has_user_code || self->config->spec->has_commands;
+}
+
 #endif

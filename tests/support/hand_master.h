@@ -48,6 +48,7 @@ typedef struct given {
     trm_stage_kind kind; /* of its task … */
     uint32_t number;     /* … and its number among those */
     uint64_t listed;     /* skips, as bits */
+    bool shows_life, has_own_files;
 } given;
 
 typedef struct asked { /* COPY */
@@ -241,6 +242,8 @@ static inline void say_pulse_of(world *self, uint32_t from, const trm_pulse *pul
                            .ms = (uint32_t)((self->now_ns - at->began_ns) / MS),
                            .run_bytes = at->run_bytes,
                            .has_saved = self->has_saved};
+        begun.idle_ms = at->shows_life ? 0 : begun.ms;
+        begun.has_own_files = at->has_own_files;
         trm_begun_encode(&begun, &body);
         runs++;
     }

@@ -19,8 +19,7 @@ static void reclaim(const trm_dispatch *on, uint32_t task)
     uint32_t rank = on->turn->job->task[task].rank, previous = 0;
     trm_output_ref ref = {
         .epoch = on->turn->epoch, .task = task, .attempt = trm_tasks_at(on->tasks, task)->attempt};
-    for (uint32_t number; (number = trm_attempts_of_task(on->attempts, task)) != TRM_RUNNING_NONE;)
-        trm_attempts_cancel(on->attempts, number);
+    trm_attempts_cancel_all(on->attempts, task);
     trm_tasks_decide(on->tasks, task, TRM_SOFT_PREPARED, rank, ref.attempt);
     trm_writer *out = trm_proposals_begin(on->proposals, TRM_COMMAND_FOUND);
     trm_put_varint(out, on->turn->epoch);

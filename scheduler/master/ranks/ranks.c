@@ -27,7 +27,7 @@ trm_status trm_ranks_create(trm_ranks **out, const trm_turn *turn, trm_events *e
         return trm_err_set(err, TRM_ENOMEM, "no memory for a master of %u ranks", ranks);
     }
     for (uint32_t i = 0; i < ranks; i++)
-        self->at[i].is.host = self->at[i].failed_task = TRM_RANK_NONE;
+        self->at[i].is.host = TRM_RANK_NONE;
     for (uint32_t i = 0; i < ranks; i++) {
         bool lends = self->seats[i].patron != i && !trm_table_member(turn->table, turn->epoch, i);
         self->at[i].is.state = lends ? TRM_RANK_LENDING : TRM_RANK_ABSENT;

@@ -14,9 +14,7 @@
 #include "scheduler/master/status/events.h"
 #include "scheduler/master/ranks/silence.h"
 
-#define TRM_RANK_BEGIN_MS 30000u   /* timeout for a rank's first HELLO */
-#define TRM_RANK_RACES_LOST_MAX 4u /* consecutive lost races that exclude a rank */
-#define TRM_RANK_FAILURES_MAX 8u   /* consecutive rank-specific failures that exclude it */
+#define TRM_RANK_BEGIN_MS 30000u /* timeout for a rank's first HELLO */
 
 typedef enum trm_rank_state {
     TRM_RANK_ABSENT = 0, /* has not sent HELLO */
@@ -30,18 +28,18 @@ typedef enum trm_rank_state {
 
 typedef enum trm_rank_exclusion {
     TRM_RANK_IN_USE = 0,
-    TRM_RANK_BAD,     /* failing or slow; excluded while other ranks work */
+    TRM_RANK_BAD,     /* it loses messages or lacks files; excluded while other ranks work */
     TRM_RANK_MUTE,    /* alive, but excluded until it answers SETUP */
     TRM_RANK_WAITING, /* excluded until its hung file calls return; the job waits for it if it must */
     TRM_RANK_BLOCKED  /* the same after --io-timeout; the job no longer waits */
 } trm_rank_exclusion;
 
 typedef struct trm_rank {
-    uint8_t state;    /* trm_rank_state */
-    uint8_t excluded; /* trm_rank_exclusion */
-    bool setup_due;   /* or an UPDATE */
-    bool resynced;    /* has reported its held attempts since the last SETUP */
-    bool has_done;    /* has finished a task for this master */
+    uint8_t state;        /* trm_rank_state */
+    uint8_t excluded;     /* trm_rank_exclusion */
+    bool setup_due;       /* or an UPDATE */
+    bool resynced;        /* has reported its held attempts since the last SETUP */
+    bool is_on_probation; /* and its pauses are so long that the status calls it excluded */
     uint32_t executors;
     uint32_t host;         /* host number; TRM_RANK_NONE: unknown */
     uint32_t next_on_host; /* the next rank of its host; TRM_RANK_NONE: none */
@@ -49,9 +47,6 @@ typedef struct trm_rank {
     const char *host_name, *run_store; /* NULL: unknown */
     uint64_t pause_ns;                 /* refused an order; gets none before this time */
     uint64_t resync_ns;                /* when RESYNC was requested; 0: not requested */
-    uint32_t races_lost;               /* consecutive tasks that another rank finished first */
-    uint32_t failures;                 /* consecutive tasks that failed on this rank */
-    uint32_t failing_ms;               /* time of the first such failure (trm_turn_ms) */
     trm_pulse pulse;
 } trm_rank;
 
@@ -93,9 +88,10 @@ uint32_t trm_ranks_alive(const trm_ranks *self); /* the ranks for which that one
 /* The rank that task `number` of a stage with `tasks` prefers (jobs/model/stages/placement.h). */
 uint32_t trm_ranks_home(const trm_ranks *self, uint32_t number, uint32_t tasks);
 
-/* Whether two ranks are unlikely to share a fault: they are on different hosts, or differ at all if the job
- * has only one host. */
-bool trm_ranks_are_apart(const trm_ranks *self, uint32_t a, uint32_t b);
+/* A number for the rank's place (tasks/retry_policy.h). The numbers of hosts follow those of ranks, because a
+ * second host may join late. */
+#define TRM_PLACES_PER_RANK 2u
+uint32_t trm_ranks_place(const trm_ranks *self, uint32_t rank);
 const char *trm_ranks_host(const trm_ranks *self, uint32_t rank); /* "?": unknown */
 /* the host's first rank, or TRM_RANK_NONE */
 uint32_t trm_ranks_on_host(const trm_ranks *self, const char *name);
@@ -137,12 +133,11 @@ void trm_ranks_block(trm_ranks *self, uint32_t rank, const char *why);
 void trm_ranks_wait_for_file(trm_ranks *self, uint32_t rank, const char *why);
 void trm_ranks_use_again(trm_ranks *self, uint32_t rank, const char *why);
 void trm_ranks_refused(trm_ranks *self, uint32_t rank,
-                       const char *why);                  /* pauses orders to a rank that refused one */
-void trm_ranks_lost_race(trm_ranks *self, uint32_t rank); /* excludes the rank after too many */
+                       const char *why); /* pauses orders to a rank that refused one */
 void trm_ranks_task_done(trm_ranks *self, uint32_t rank);
-/* Returns the number of consecutive tasks that failed on the rank, or 0 if `task` was already counted. */
-uint32_t trm_ranks_task_failed(trm_ranks *self, uint32_t rank, uint32_t task);
-void trm_ranks_forgive(trm_ranks *self, uint32_t rank); /* one of its failed tasks also failed elsewhere */
+/* Tells the user that the rank's place is on probation or, if `why` is NULL, that this is over. Says nothing
+ * twice. */
+void trm_ranks_show_probation(trm_ranks *self, uint32_t rank, const char *why);
 
 /* ---- Messages to ranks --------------------------------------------------------------------- */
 

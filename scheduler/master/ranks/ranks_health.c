@@ -87,10 +87,6 @@ void trm_ranks_use_again(trm_ranks *self, uint32_t number, const char *why)
 {
     rank *at = &self->at[number];
     change(self, number, (trm_rank_state)at->is.state, TRM_RANK_IN_USE);
-    at->is.failures = 0;
-    /* Other idle ranks take precedence until this one has finished a task. */
-    if (at->is.races_lost >= TRM_RANK_RACES_LOST_MAX)
-        at->is.races_lost = TRM_RANK_RACES_LOST_MAX - 1;
     trm_info("rank %u on %s is in use again: %s", number, trm_ranks_host(self, number), why);
     note(self, number, "rank_back", NULL);
     self->all_want = true;
@@ -169,11 +165,16 @@ void trm_ranks_unfit(trm_ranks *self, uint32_t number, const char *host, trm_sta
     see_who_is_left(self);
 }
 
+static void note_excluded(trm_ranks *self, uint32_t number, const char *why)
+{
+    note(self, number, "rank_excluded", why);
+    note(self, number, "rank_aside", why); /* its older name */
+}
+
 static void exclude(trm_ranks *self, uint32_t number, trm_rank_exclusion as, const char *why)
 {
     change(self, number, (trm_rank_state)self->at[number].is.state, as);
-    note(self, number, "rank_excluded", why);
-    note(self, number, "rank_aside", why); /* its older name */
+    note_excluded(self, number, why);
     trm_warn("rank %u on %s gets no more tasks: %s", number, trm_ranks_host(self, number), why);
 }
 
@@ -253,38 +254,34 @@ void trm_ranks_refused(trm_ranks *self, uint32_t number, const char *why)
         trm_ranks_unfit(self, number, trm_ranks_host(self, number), TRM_ELAUNCH, why);
 }
 
-void trm_ranks_lost_race(trm_ranks *self, uint32_t number)
-{
-    if (++self->at[number].is.races_lost >= TRM_RANK_RACES_LOST_MAX)
-        trm_ranks_exclude(self, number, "it is slow: other ranks finished its tasks first");
-}
-
 void trm_ranks_task_done(trm_ranks *self, uint32_t number)
 {
-    rank *at = &self->at[number];
-    at->is.failures = at->refusals = 0;
-    at->failed_task = TRM_TASK_NONE;
-    at->is.has_done = true;
-    if (!at->is.excluded)
-        at->is.races_lost = 0;
+    self->at[number].refusals = 0;
 }
 
-uint32_t trm_ranks_task_failed(trm_ranks *self, uint32_t number, uint32_t task)
+void trm_ranks_show_probation(trm_ranks *self, uint32_t number, const char *why)
 {
-    rank *at = &self->at[number];
-    if (at->failed_task == task)
-        return 0;
-    at->failed_task = task;
-    if (!at->is.failures++)
-        at->is.failing_ms = trm_turn_ms(self->turn);
-    return at->is.failures;
-}
-
-void trm_ranks_forgive(trm_ranks *self, uint32_t number)
-{
-    trm_rank *at = &self->at[number].is;
-    if (at->failures && at->failures-- == TRM_RANK_FAILURES_MAX && at->excluded == TRM_RANK_BAD)
-        trm_ranks_use_again(self, number, "a task that failed there also fails on other ranks");
+    char rank_on[32] = "";
+    if (self->at[number].is.is_on_probation == (why != NULL))
+        return;
+    for (uint32_t i = 0; i < self->count; i++) {
+        if (trm_ranks_place(self, i) != trm_ranks_place(self, number))
+            continue;
+        self->at[i].is.is_on_probation = why != NULL;
+        if (!trm_rank_works(&self->at[i].is))
+            continue;
+        if (why)
+            note_excluded(self, i, why);
+        else
+            note(self, i, "rank_back", NULL);
+    }
+    if (self->sum.hosts == 1)
+        snprintf(rank_on, sizeof rank_on, "rank %u on ", number);
+    if (why)
+        trm_warn("%s%s is on probation, and gets only an occasional task until one succeeds: %s", rank_on,
+                 trm_ranks_host(self, number), why);
+    else
+        trm_info("%s%s is in use again: a task has succeeded there", rank_on, trm_ranks_host(self, number));
 }
 
 /* ---- Lost and returning ranks ----------------------------------------------------------------- */

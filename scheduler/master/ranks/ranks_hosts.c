@@ -93,9 +93,10 @@ bool trm_ranks_is_asleep(const trm_ranks *self, uint32_t number)
            (patron == TRM_RANK_READY || patron == TRM_RANK_ABSENT);
 }
 
-bool trm_ranks_are_apart(const trm_ranks *self, uint32_t a, uint32_t b)
+uint32_t trm_ranks_place(const trm_ranks *self, uint32_t number)
 {
-    return self->sum.hosts > 1 ? self->at[a].is.host != self->at[b].is.host : a != b;
+    uint32_t host = self->at[number].is.host;
+    return self->sum.hosts > 1 && host != TRM_RANK_NONE ? self->count + host : number;
 }
 
 const char *trm_ranks_host(const trm_ranks *self, uint32_t number)

@@ -21,7 +21,6 @@ typedef struct rank {
     uint64_t heard_ns, setup_ns;
     trm_update_mark sent;  /* in SETUP, since its last HELLO */
     uint64_t full_ns;      /* since when sends to it fail; 0: they succeed */
-    uint32_t failed_task;  /* the latest of its consecutive failed tasks */
     uint32_t refusals;     /* pauses in a row */
     uint32_t false_alarms; /* SILENT: of all ranks, when it became so */
     trm_status unfit;

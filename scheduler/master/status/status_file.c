@@ -35,7 +35,8 @@ static const char *state_of_rank(const trm_rank *rank)
 {
     static const char *const names[] = {"absent", "ready", "unfit",
                                         "lost",   "gone",  [TRM_RANK_SILENT] = "excluded"};
-    return rank->state == TRM_RANK_READY && rank->excluded ? "excluded" : names[rank->state];
+    bool is_unused = rank->excluded || rank->is_on_probation;
+    return rank->state == TRM_RANK_READY && is_unused ? "excluded" : names[rank->state];
 }
 
 static bool is_voter(const trm_turn *turn, uint32_t rank)

@@ -201,7 +201,7 @@ static uint32_t pair(trm_attempts *self, uint32_t known, uint32_t added)
 {
     bool is_in_order = self->at[known].attempt <= self->at[added].attempt;
     uint32_t first = is_in_order ? known : added, second = is_in_order ? added : known;
-    self->at[known].was_just_spared = false;
+    self->at[known].had_company = self->at[added].had_company = true;
     self->at[first].other = second;
     self->at[second].speculative = true;
     return first;
@@ -221,6 +221,7 @@ bool trm_attempts_add(trm_attempts *self, uint32_t task, uint32_t rank, uint32_t
                                      .attempt = attempt,
                                      .rank = rank,
                                      .since_ms = trm_turn_ms(self->turn),
+                                     .ordered_ms = trm_turn_ms(self->turn),
                                      .next = TRM_RUNNING_NONE,
                                      .previous = of->last,
                                      .other = TRM_RUNNING_NONE,
@@ -295,18 +296,15 @@ void trm_attempts_cancel(trm_attempts *self, uint32_t number)
         trm_attempts_end(self, it.rank, it.task, it.attempt);
 }
 
+void trm_attempts_cancel_all(trm_attempts *self, uint32_t task)
+{
+    while (self->of_task[task] != TRM_RUNNING_NONE)
+        trm_attempts_cancel(self, self->of_task[task]);
+}
+
 void trm_attempts_recalled(trm_attempts *self, uint32_t number)
 {
     self->at[number].recalled = true;
-}
-
-void trm_attempts_spare(trm_attempts *self, uint32_t number)
-{
-    trm_running *at = &self->at[number];
-    assert(at->spared < UINT8_MAX);
-    at->spared++;
-    at->was_just_spared = true;
-    at->spared_age_ms = trm_turn_ms(self->turn) - at->since_ms;
 }
 
 void trm_attempts_begun(trm_attempts *self, uint32_t from, const trm_begun *said)
@@ -319,12 +317,13 @@ void trm_attempts_begun(trm_attempts *self, uint32_t from, const trm_begun *said
     self->at[number].executor = said->executor;
     self->at[number].seen_ms = trm_turn_ms(self->turn);
     self->at[number].ran_ms = said->ms;
+    self->at[number].idle_ms = said->idle_ms;
+    self->at[number].has_own_files |= said->has_own_files;
     self->at[number].run_mib =
         said->run_bytes >> 20 < UINT32_MAX ? (uint32_t)(said->run_bytes >> 20) : UINT32_MAX;
     if (self->at[number].begun)
         return;
     self->at[number].begun = true;
-    self->at[number].spared_age_ms = self->at[number].spared = 0; /* its age starts again */
     self->stage[self->at[number].stage].begun++;
     self->at[number].since_ms = trm_turn_ms(self->turn) - said->ms;
 }

@@ -19,13 +19,14 @@ typedef struct trm_running {
     uint32_t executor, seen_ms, ran_ms; /* from its last heartbeat: executor, time, run time so far */
     uint32_t run_mib;                   /* likewise: the size of the runs that it reads, saturating */
     uint32_t stage;
-    uint32_t spared_age_ms; /* its age when a later attempt last failed beside it */
-    uint8_t spared;         /* how often that has happened */
-    bool was_just_spared;   /* no attempt has been added since */
-    bool begun;             /* its executor has begun it */
-    bool fetching;          /* input has arrived at its rank while it waited */
-    bool recalled;          /* the master has asked the rank to give it back */
-    bool speculative;       /* the task already had an attempt */
+    uint32_t ordered_ms; /* or when this master learnt of it */
+    uint32_t idle_ms;    /* these two as in trm_begun */
+    bool has_own_files;
+    bool had_company; /* its task has had two attempts during its life */
+    bool begun;       /* its executor has begun it */
+    bool fetching;    /* input has arrived at its rank while it waited */
+    bool recalled;    /* the master has asked the rank to give it back */
+    bool speculative; /* the task already had an attempt */
 } trm_running;
 
 typedef struct trm_attempts trm_attempts;
@@ -68,10 +69,10 @@ void trm_attempts_note_all_abandoned(const trm_attempts *self, const char *why);
 /* Removes the attempt and tells its rank to cancel it. If the send queue is full, the attempt runs to its end
  * in vain. */
 void trm_attempts_cancel(trm_attempts *self, uint32_t number);
+void trm_attempts_cancel_all(trm_attempts *self, uint32_t task);
 /* Cancels an attempt that is not tracked here: another master ordered it, and it is not needed. */
 void trm_attempts_end(const trm_attempts *self, uint32_t rank, uint32_t task, uint32_t attempt);
 void trm_attempts_recalled(trm_attempts *self, uint32_t number);
-void trm_attempts_spare(trm_attempts *self, uint32_t number); /* a later attempt has failed beside it */
 void trm_attempts_begun(trm_attempts *self, uint32_t from, const trm_begun *said);
 /* Input is arriving at the rank: restarts the time of its attempts that read runs and have not begun. */
 void trm_attempts_fetching(trm_attempts *self, uint32_t rank);

@@ -14,18 +14,18 @@ _Static_assert(TRM_BISECTION_TRIALS_MAX + TRM_TASK_RETURNS_MAX + TRM_SKIPPING_AT
                    TRM_MASTER_ATTEMPTS,
                "a master has numbers for all attempts of a task that it may give out");
 
-typedef enum search_stage { ALONE, NONE, PREFIX, HALVES, PAIR, CONFIRM, FOUND } search_stage;
+typedef enum search_stage { ALONE, NONE, PREFIX, HALVES, PAIR, CONFIRM, CONTROL, AGAIN, FOUND } search_stage;
 
 typedef struct search {
     struct search *next;
     search_stage stage;
     uint32_t last;      /* the record at which the kernel fails */
     uint32_t low, high; /* HALVES: a trial from low fails, one from high succeeds */
-    uint32_t found;     /* ALONE, NONE, PAIR, CONFIRM, FOUND: the suspected record */
+    uint32_t found;     /* the suspected record, except in PREFIX and HALVES */
     bool is_at_limit;   /* PREFIX ran out of memory or descriptors */
-    bool trusts_host;   /* that of `rank` */
+    bool is_whole;      /* the task has only one record */
+    bool needs_two;     /* failures in AGAIN, because it had no control of its own */
     bool is_successor;  /* `found` has failed in a CONFIRM that went beyond `last` */
-    uint32_t slow_rank; /* with trusts_host */
     uint32_t rank;      /* rank of the attempt that failed */
     trm_report failure; /* that attempt's report; its text is in `text` */
     char alone[1024]; /* how `found` fails by itself: a program that reads ahead first fails at a later place
@@ -33,7 +33,10 @@ typedef struct search {
     char text[];
 } search;
 
-enum { SEARCHED = 0x8000 }; /* flag in `trials`: a search is under way */
+enum {                    /* flags in `trials` */
+       SEARCHED = 0x8000, /* a search is under way */
+       WAITED = 0x4000    /* the last verdict was deferred */
+};
 
 struct trm_bisection {
     const trm_turn *turn;
@@ -41,22 +44,27 @@ struct trm_bisection {
     trm_proposals *proposals;
     trm_tasks *tasks;
     trm_attempts *attempts;
+    trm_policy *policy;
     search *first;
     uint32_t count;
-    uint16_t *trials; /* per task: trials since its attempts were renewed | SEARCHED; NULL: no search yet */
+    uint16_t *trials; /* per task: trials since its attempts were renewed, and flags; NULL: no search yet */
     uint32_t trials_count;
     bool has_advised;
 };
 
 trm_status trm_bisection_create(trm_bisection **out, const trm_turn *turn, trm_events *events,
                                 trm_proposals *proposals, trm_tasks *tasks, trm_attempts *attempts,
-                                trm_err *err)
+                                trm_policy *policy, trm_err *err)
 {
     trm_bisection *self = calloc(1, sizeof *self);
     if (!self)
         return trm_err_set(err, TRM_ENOMEM, "no memory to look for bad records");
-    *self = (trm_bisection){
-        .turn = turn, .events = events, .proposals = proposals, .tasks = tasks, .attempts = attempts};
+    *self = (trm_bisection){.turn = turn,
+                            .events = events,
+                            .proposals = proposals,
+                            .tasks = tasks,
+                            .attempts = attempts,
+                            .policy = policy};
     *out = self;
     return TRM_OK;
 }
@@ -86,18 +94,25 @@ static search *search_of(const trm_bisection *self, uint32_t task)
     return at;
 }
 
-uint32_t trm_bisection_failed_on(const trm_bisection *self, uint32_t task)
+bool trm_bisection_is_probing(const trm_bisection *self, uint32_t task)
 {
     const search *at = search_of(self, task);
-    return at && !at->trusts_host ? at->rank : TRM_RANK_NONE;
+    return at && (!at->is_whole || at->stage == NONE);
 }
 
-void trm_bisection_trust_host(trm_bisection *self, uint32_t task, uint32_t slow_rank)
+bool trm_bisection_is_exploring(const trm_bisection *self, uint32_t task)
 {
-    search *at = search_of(self, task);
-    assert(at);
-    at->trusts_host = true;
-    at->slow_rank = slow_rank;
+    const search *at = search_of(self, task);
+    return at && at->stage != AGAIN;
+}
+
+const trm_report *trm_bisection_failure(const trm_bisection *self, uint32_t task, uint32_t *from)
+{
+    const search *at = search_of(self, task);
+    if (!at)
+        return NULL;
+    *from = at->rank;
+    return &at->failure;
 }
 
 void trm_bisection_forget(trm_bisection *self, uint32_t task)
@@ -135,12 +150,23 @@ static bool blames_a_record(const trm_bisection *self, const trm_report *report)
            trm_stages_has(&self->turn->job->stages, report->task, TRM_STAGE_MAP);
 }
 
-/* Queues the next trial, if possible for a rank other than the one where the task failed or was slow. */
-static void queue_trial(trm_bisection *self, const search *of)
+static void queue_trial(trm_bisection *self, const search *of, trm_queue_kind queue)
 {
     trm_tasks_rest(self->tasks, of->failure.task);
-    trm_tasks_keep_from(self->tasks, of->failure.task, of->trusts_host ? of->slow_rank : of->rank);
+    trm_tasks_keep_from(self->tasks, of->failure.task, of->rank);
+    trm_tasks_choose_queue(self->tasks, of->failure.task, queue);
     trm_tasks_queue(self->tasks, of->failure.task, true);
+}
+
+static bool has_one_record(const trm_bisection *self, uint32_t task)
+{
+    const trm_plan *plan = &self->turn->config->submission->plan;
+    const trm_stages *stages = &self->turn->job->stages;
+    if (trm_stages_reads_runs(stages, trm_stages_find(stages, task)))
+        return false;
+    const trm_plan_source *source =
+        &plan->source[trm_plan_source_of_task(plan, trm_stages_planned(stages, task))];
+    return source->form.form == TRM_FORM_NONE || source->task_records == 1;
 }
 
 /* Grows `trials`: the job may have gained tasks since the last search. */
@@ -164,7 +190,7 @@ bool trm_bisection_begin(trm_bisection *self, uint32_t from, const trm_report *r
         return false;
     if (!make_trials(self))
         return false;
-    search *made = self->trials[report->task] < TRM_BISECTION_TRIALS_MAX
+    search *made = (self->trials[report->task] & ~WAITED) < TRM_BISECTION_TRIALS_MAX
                        ? malloc(sizeof *made + report->text_len)
                        : NULL;
     if (!made)
@@ -178,7 +204,8 @@ bool trm_bisection_begin(trm_bisection *self, uint32_t from, const trm_report *r
     self->first = made;
     self->count++;
     self->trials[report->task] |= SEARCHED;
-    queue_trial(self, made);
+    made->is_whole = !last && trm_turn_runs_user_code(self->turn) && has_one_record(self, report->task);
+    queue_trial(self, made, TRM_QUEUE_SUSPECT);
     return true;
 }
 
@@ -224,17 +251,32 @@ static uint32_t end_of_confirm(const trm_bisection *self, const search *at)
     return next + 1;
 }
 
+/* The first record that is neither skipped nor suspected. It need not exist. */
+static uint32_t control_record(const trm_bisection *self, const search *at)
+{
+    uint32_t record = 0;
+    const trm_table_skip *skipped;
+    uint32_t count = trm_table_skips(self->turn->job, at->failure.task, &skipped);
+    for (uint32_t i = 0; record == at->found || (i < count && skipped[i].record == record); record++)
+        i += record != at->found;
+    return record;
+}
+
 static void set_trial(const trm_bisection *self, trm_order *order)
 {
     const search *at = search_of(self, order->task);
-    if (!at)
+    if (!at || !trm_bisection_is_probing(self, order->task))
         return;
     order->probe = true;
     order->end = at->stage == ALONE ? at->found + 1 : at->stage == NONE ? 0 : at->last + 1;
     order->only_ends = at->stage == PAIR;
     order->first = at->stage == HALVES ? middle(at) : 0;
-    if (at->stage == ALONE || at->stage == PAIR)
+    if (at->stage == ALONE || at->stage == PAIR || at->stage == AGAIN)
         order->first = at->found;
+    if (at->stage == CONTROL) {
+        order->first = control_record(self, at);
+        order->end = order->first + 1;
+    }
     if (at->stage == CONFIRM) {
         order->end = end_of_confirm(self, at);
         leave_out(order, at->found);
@@ -249,7 +291,8 @@ void trm_bisection_put_order(const trm_bisection *self, trm_order order, trm_wri
     for (uint32_t i = order.listed_skips; i < count; i++)
         leave_out(&order, skip[i].record);
     set_trial(self, &order);
-    order.needs_new_executor = order.probe || trm_tasks_at(self->tasks, order.task)->needs_new_executor;
+    order.needs_new_executor =
+        trm_bisection_has(self, order.task) || trm_tasks_at(self->tasks, order.task)->needs_new_executor;
     trm_order_encode(&order, frame);
     for (uint32_t i = 0; i < order.listed_skips; i++)
         trm_put_varint(frame, skip[i].record - (i ? skip[i - 1].record : 0));
@@ -313,8 +356,40 @@ static void shorten(search *at, const trm_report *report)
 static result try(trm_bisection *self, search *at, search_stage stage)
 {
     at->stage = stage;
-    queue_trial(self, at);
+    queue_trial(self, at, TRM_QUEUE_SUSPECT);
     return GOES_ON;
+}
+
+/* The suspected record has died alone. */
+static result try_without(trm_bisection *self, search *at)
+{
+    at->last = at->found;
+    return try(self, at, trm_turn_runs_user_code(self->turn) && !at->is_whole ? CONTROL : NONE);
+}
+
+/* Of several bad records at the start of a task, such as a header, only the first waits for a control. */
+static result try_again(trm_bisection *self, search *at, bool has_control)
+{
+    uint32_t task = at->failure.task;
+    if (!trm_turn_runs_user_code(self->turn))
+        return found(self, at);
+    if (has_control)
+        self->trials[task] &= (uint16_t)~WAITED;
+    if (has_control || (self->trials[task] & WAITED && at->found && control_record(self, at) > at->found))
+        return try(self, at, AGAIN);
+    self->trials[task] |= WAITED;
+    at->stage = AGAIN;
+    at->needs_two = true;
+    queue_trial(self, at, TRM_QUEUE_DEFERRED);
+    return GOES_ON;
+}
+
+/* The count of a trial includes the records that it has passed over. */
+static bool has_mapped(const trm_bisection *self, const search *at, const trm_report *report)
+{
+    if (at->stage == CONTROL && control_record(self, at) > at->found)
+        return report->counters.value[TRM_COUNTER_MAP_RECORDS_IN] > 1;
+    return at->stage != NONE;
 }
 
 static result halve(trm_bisection *self, search *at)
@@ -324,7 +399,9 @@ static result halve(trm_bisection *self, search *at)
     if (is_skipped(self, at->failure.task, at->low))
         return in_vain(at, "the kernel fails only sometimes on the same records");
     at->found = at->low;
-    return try(self, at, at->low == at->last ? NONE : ALONE); /* a trial of `last` alone has already failed */
+    if (at->low == at->last) /* a trial of `last` alone has already failed */
+        return try_without(self, at);
+    return try(self, at, ALONE);
 }
 
 static result try_successor(trm_bisection *self, search *at, uint32_t record)
@@ -352,7 +429,7 @@ static result advance(trm_bisection *self, search *at, const trm_report *report)
         if (died && report->text_len)
             snprintf(at->alone, sizeof at->alone, "%.*s", (int)report->text_len, report->text);
         if (died)
-            return try(self, at, NONE);
+            return try_without(self, at);
         if (at->is_successor)
             return works_once(self, at);
         if (at->high) /* bisection found this record */
@@ -360,8 +437,17 @@ static result advance(trm_bisection *self, search *at, const trm_report *report)
         return at->last ? try(self, at, PREFIX)
                         : in_vain(at, "the kernel succeeds on the record at which it failed");
     case NONE:
-        at->last = at->found;
-        return found(self, at);
+        return try_again(self, at, false);
+    case CONTROL:
+        return died ? try(self, at, NONE) : try_again(self, at, has_mapped(self, at, report));
+    case AGAIN:
+        if (!died)
+            return in_vain(at, "the kernel succeeds on the suspected record after all");
+        if (!at->needs_two)
+            return found(self, at);
+        at->needs_two = false;
+        queue_trial(self, at, trm_policy_last_queue(self->policy));
+        return GOES_ON;
     case PREFIX:
         if (!died)
             return in_vain(at, "the kernel succeeds on all records up to the one at which it failed");
@@ -382,7 +468,7 @@ static result advance(trm_bisection *self, search *at, const trm_report *report)
     case CONFIRM:
         if (died && report->record - 1 > at->last)
             return try_successor(self, at, report->record - 1);
-        return died ? in_vain(at, "no single record causes the failure") : found(self, at);
+        return died ? in_vain(at, "no single record causes the failure") : try_again(self, at, true);
     case FOUND:
         break; /* no trial runs in this state */
     }
@@ -396,20 +482,31 @@ bool trm_bisection_knows(const trm_bisection *self, uint32_t from, const trm_rep
     return at && at->rank == from && at->failure.attempt == report->attempt;
 }
 
-const trm_report *trm_bisection_trial(trm_bisection *self, const trm_report *report, uint32_t *from)
+static void note_trial(trm_bisection *self, const search *at, const trm_running *trial,
+                       const trm_report *report)
+{
+    if (report->status != TRM_OK) {
+        trm_tasks_failed_on(self->tasks, trial->task, at->is_whole || at->needs_two ? trial->rank : at->rank);
+        trm_policy_failed(self->policy, trial->rank, false);
+    } else if (has_mapped(self, at, report)) {
+        trm_policy_succeeded(self->policy, trial);
+    }
+}
+
+bool trm_bisection_trial(trm_bisection *self, const trm_running *trial, const trm_report *report)
 {
     search *at = search_of(self, report->task);
     result now = GOES_ON;
-    if ((++self->trials[report->task] & ~SEARCHED) > (int)TRM_BISECTION_TRIALS_MAX)
+    note_trial(self, at, trial, report);
+    if ((++self->trials[report->task] & ~(SEARCHED | WAITED)) > (int)TRM_BISECTION_TRIALS_MAX)
         now = in_vain(at, "there were too many trials");
     else if (report->status == TRM_OK || blames_a_record(self, report))
         now = advance(self, at, report);
     else if (trm_status_blames_kernel(report->status))
         now = in_vain(at, "the kernel also fails with no records");
     else
-        queue_trial(self, at); /* not the kernel's fault (disk, file): retry */
-    *from = at->rank;
-    return now == IN_VAIN ? &at->failure : NULL;
+        queue_trial(self, at, TRM_QUEUE_SUSPECT); /* not the kernel's fault (disk, file): retry */
+    return now == GOES_ON;
 }
 
 /* ---- SKIP is in the log ------------------------------------------------------------------------------ */
@@ -445,15 +542,18 @@ void trm_bisection_skipped(trm_bisection *self, const trm_skip *skip, bool accep
         return;
     if (accepted) {
         if (trm_table_renews_attempts(self->turn->job, skip->task))
-            self->trials[skip->task] = SEARCHED;
+            self->trials[skip->task] &= SEARCHED | WAITED;
         say_skip(self, skip, at);
         trm_events_skip(self->events, skip, at->text, at->failure.text_len);
     }
+    /* A task without records cannot end a probation, so it need not wait for a pause. */
+    trm_queue_kind queue = at->is_whole ? TRM_QUEUE_SUSPECT : TRM_QUEUE_ORDINARY;
     trm_bisection_drop(self, skip->task);
     if (trm_tasks_at(self->tasks, skip->task)->state != TRM_SOFT_FAILING)
         return;
     trm_tasks_rest(self->tasks, skip->task);
     trm_tasks_keep_from(self->tasks, skip->task, TRM_RANK_NONE);
+    trm_tasks_choose_queue(self->tasks, skip->task, queue);
     if (self->turn->job->task[skip->task].state == TRM_TASK_PENDING)
         trm_tasks_queue(self->tasks, skip->task, true);
 }

@@ -14,6 +14,14 @@
  *          NONE (no records)          survives ─▶ skip the suspected record
  *                                     dies ─▶ the failure counts
  *
+ * With user code, an outage could explain all those failures. So a verdict has two more steps:
+ *
+ *          CONTROL (another record)   takes the place of NONE, which follows only if it dies
+ *          AGAIN [m, r]               dies ─▶ skip m. If no record has just succeeded, it must die twice,
+ *                                     and is deferred like a third and a last attempt (retry_policy.h)
+ *
+ * The trial of a task's only record is an ordinary attempt, so that its result counts if it survives.
+ *
  * Programs (--map COMMAND) read ahead, so they may die long after receiving the bad record. Trials skip
  * known bad records, run in new executors, and do not count as attempts. A SKIP is logged before the task
  * runs without the record, and fences every attempt that received it. The search is soft state: a new master
@@ -23,7 +31,7 @@
 
 #include "scheduler/master/tasks/attempts.h"
 #include "scheduler/master/proposals.h"
-#include "scheduler/master/tasks/tasks.h"
+#include "scheduler/master/tasks/retry_policy.h"
 
 #define TRM_BISECTION_TRIALS_MAX 600u /* per task and master, until trm_table_renews_attempts */
 
@@ -32,16 +40,16 @@ typedef struct trm_bisection trm_bisection;
 /* Borrows all the modules passed in. TRM_ENOMEM. */
 trm_status trm_bisection_create(trm_bisection **out, const trm_turn *turn, trm_events *events,
                                 trm_proposals *proposals, trm_tasks *tasks, trm_attempts *attempts,
-                                trm_err *err);
+                                trm_policy *policy, trm_err *err);
 void trm_bisection_destroy(trm_bisection *self); /* NULL is fine */
 
 /* Whether a search for a bad record of the task is under way. If so, the task runs only as trials. */
 bool trm_bisection_has(const trm_bisection *self, uint32_t task);
-/* The rank whose failure started that search. TRM_RANK_NONE if there is no search, or if its trials may run
- * on that rank's host, because of trm_bisection_trust_host. */
-uint32_t trm_bisection_failed_on(const trm_bisection *self, uint32_t task);
-/* From now on, the trials rather avoid `slow_rank`. */
-void trm_bisection_trust_host(trm_bisection *self, uint32_t task, uint32_t slow_rank);
+/* Whether its next trial is a probe (trm_order), and whether that cannot be its last yet. */
+bool trm_bisection_is_probing(const trm_bisection *self, uint32_t task);
+bool trm_bisection_is_exploring(const trm_bisection *self, uint32_t task);
+/* Returns the failure that started the search, and sets *from to its rank. NULL: there is no search. */
+const trm_report *trm_bisection_failure(const trm_bisection *self, uint32_t task, uint32_t *from);
 /* Starts a search after a map attempt has failed at a record. False: no search was started, and the failure
  * counts. */
 bool trm_bisection_begin(trm_bisection *self, uint32_t from, const trm_report *report);
@@ -49,10 +57,8 @@ bool trm_bisection_begin(trm_bisection *self, uint32_t from, const trm_report *r
 void trm_bisection_put_order(const trm_bisection *self, trm_order order, trm_writer *frame);
 /* Whether `report` repeats the failure that started the search. */
 bool trm_bisection_knows(const trm_bisection *self, uint32_t from, const trm_report *report);
-/* Handles a trial's report. Returns NULL if the search continues or has found the record. Otherwise the
- * search has failed: returns the original failure, which now counts, and sets *from to its rank. The result
- * is valid until trm_bisection_forget. */
-const trm_report *trm_bisection_trial(trm_bisection *self, const trm_report *report, uint32_t *from);
+/* Handles a trial's report. Returns false if the search has failed, so that its original failure counts. */
+bool trm_bisection_trial(trm_bisection *self, const trm_running *trial, const trm_report *report);
 void trm_bisection_forget(trm_bisection *self, uint32_t task);
 void trm_bisection_drop(trm_bisection *self, uint32_t task); /* the task is done: ends its search, if any */
 void trm_bisection_skipped(trm_bisection *self, const trm_skip *skip, bool accepted);

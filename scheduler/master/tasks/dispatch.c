@@ -41,6 +41,12 @@ static bool is_shared_out(const trm_dispatch *self, uint32_t stage)
            stage + 1 >= self->share_stage && !trm_turn_maps_by_records(self->turn, stage);
 }
 
+static void ask_idle_at(trm_dispatch *self, uint64_t at_ns)
+{
+    if (!self->idle_ns || at_ns < self->idle_ns)
+        self->idle_ns = at_ns;
+}
+
 /* Limits the `room` that a rank has for tasks to what is left of its share, until the wait is over. */
 static uint32_t within_share(trm_dispatch *self, uint32_t number, uint32_t stage, uint32_t room,
                              uint64_t *wake_ns)
@@ -68,8 +74,7 @@ static uint32_t within_share(trm_dispatch *self, uint32_t number, uint32_t stage
         self->share_stage = stage + 1;
         self->share_ns = trm_turn_in(self->turn, ms < TRM_SHARE_WAIT_MS_MAX ? ms : TRM_SHARE_WAIT_MS_MAX);
     }
-    if (!self->idle_ns || self->share_ns < self->idle_ns)
-        self->idle_ns = self->share_ns;
+    ask_idle_at(self, self->share_ns);
     trm_wake_at(wake_ns, self->share_ns);
     return 0;
 }
@@ -81,43 +86,32 @@ static bool has_idle_executor(const trm_dispatch *self, uint32_t stage, uint32_t
            trm_attempts_count_of(self->attempts, number, stage) < rank->executors;
 }
 
-uint32_t trm_dispatch_failed_on(const trm_dispatch *self, uint32_t task)
+/* Trials need a second host, but on one host, only a verdict waits for another rank. */
+static bool is_admitted(const trm_dispatch *self, uint32_t task, uint32_t number)
 {
-    if (trm_bisection_has(self->bisection, task))
-        return trm_ranks_sums(self->ranks)->hosts > 1 ? trm_bisection_failed_on(self->bisection, task)
-                                                      : TRM_RANK_NONE;
-    return self->turn->job->task[task].failures ? trm_tasks_at(self->tasks, task)->failed_on : TRM_RANK_NONE;
+    if (trm_tasks_at(self->tasks, task)->queue == TRM_QUEUE_ORDINARY)
+        return trm_policy_ready_ns(self->policy, number) <= self->turn->now_ns;
+    bool may_stay =
+        trm_ranks_sums(self->ranks)->hosts == 1 && trm_tasks_at(self->tasks, task)->rank == number;
+    if (may_stay && trm_bisection_is_exploring(self->bisection, task) &&
+        !trm_policy_ready_ns(self->policy, number))
+        return true;
+    return trm_policy_admits(self->policy, task, number);
 }
 
-bool trm_dispatch_is_choosy(const trm_dispatch *self, uint32_t task)
+/* Whether a rank that suits the task better than `number` has an idle executor: a less risky one or, with
+ * `any_other`, any. Ignores the rank that the task avoids, which would yield it in turn. Starts with the rank
+ * that was idle last time, which usually still is. */
+static bool another_is_idle(trm_dispatch *self, uint32_t stage, uint32_t task, uint32_t number,
+                            bool any_other)
 {
-    if (trm_bisection_has(self->bisection, task))
-        return trm_dispatch_failed_on(self, task) != TRM_RANK_NONE;
-    return trm_tasks_is_last_retry(self->tasks, task);
-}
-
-/* Only a task that has failed minds where others have. */
-static trm_suspicion_level suspicion_of(const trm_dispatch *self, uint32_t failed_on, uint32_t number)
-{
-    return failed_on == TRM_RANK_NONE ? TRM_PLACE_CLEAN
-                                      : trm_suspicion_of(self->suspicion, failed_on, number);
-}
-
-/* Whether a better rank than `number` has an idle executor: a less suspect one, or one as suspect that has
- * lost fewer than `lost` races. Ignores `but`, which would pass over the task and might yield another in
- * turn. Starts with the rank that was idle last time, which usually still is. */
-static bool another_is_idle(trm_dispatch *self, uint32_t stage, uint32_t number, uint32_t failed_on,
-                            uint32_t lost, uint32_t but)
-{
-    uint32_t ranks = self->turn->config->ranks;
-    trm_suspicion_level own = suspicion_of(self, failed_on, number);
-    for (uint32_t i = 0; i < ranks && (lost || own); i++) {
+    uint32_t ranks = self->turn->config->ranks, avoided = trm_tasks_at(self->tasks, task)->rank;
+    unsigned own = trm_policy_risk(self->policy, task, number);
+    for (uint32_t i = 0; i < ranks && (any_other || own); i++) {
         uint32_t at = (self->idle_rank + i) % ranks;
-        if (at == number || at == but || !has_idle_executor(self, stage, at))
+        if (at == number || at == avoided || !has_idle_executor(self, stage, at))
             continue;
-        trm_suspicion_level other = suspicion_of(self, failed_on, at);
-        bool wins_tie = trm_ranks_at(self->ranks, at)->races_lost < lost;
-        if (other < own || (other == own && wins_tie)) {
+        if ((any_other || trm_policy_risk(self->policy, task, at) < own) && is_admitted(self, task, at)) {
             self->idle_rank = at;
             return true;
         }
@@ -125,59 +119,55 @@ static bool another_is_idle(trm_dispatch *self, uint32_t stage, uint32_t number,
     return false;
 }
 
-static bool must_go_elsewhere(const trm_dispatch *self, uint32_t task, uint32_t number)
+/* Finds the first task from `task` on that rank `number` may run and did not last fail. If there is none near
+ * the front, it accepts one that did, rather than leave this rank idle. */
+static uint32_t look_ahead(const trm_dispatch *self, uint32_t task, uint32_t number)
 {
-    return trm_dispatch_is_choosy(self, task) &&
-           trm_suspicion_rules_out(self->suspicion, trm_dispatch_failed_on(self, task), number);
+    uint32_t fallback = TRM_TASK_NONE;
+    for (unsigned i = 0; task != TRM_TASK_NONE && i <= LOOK_AHEAD_MAX;
+         i++, task = trm_tasks_next(self->tasks, task)) {
+        if (!is_admitted(self, task, number))
+            continue;
+        if (trm_tasks_at(self->tasks, task)->rank != number)
+            return task;
+        if (fallback == TRM_TASK_NONE)
+            fallback = task;
+    }
+    return fallback;
 }
 
-static bool avoids(const trm_dispatch *self, uint32_t task, uint32_t number)
+/* Takes a task for rank `number` from the queue that begins with `first`, unless a better rank is idle. A
+ * task that was recalled for idle ranks goes to them first. No other rank asks for tasks that prefer one. */
+static uint32_t take(trm_dispatch *self, uint32_t stage, uint32_t first, uint32_t number, uint32_t in_hand)
 {
-    return trm_tasks_at(self->tasks, task)->rank == number || must_go_elsewhere(self, task, number);
-}
-
-/* Takes a task for rank `number` from those that prefer rank `preferred` (TRM_RANK_NONE: no rank). Picks the
- * first that did not last fail on this rank. If there is none near the front, picks the first anyway rather
- * than leave this rank idle, unless an executor elsewhere is idle or the task is choosy.
- *
- * A task that was recalled for idle ranks goes to them first. A rank that has lost a race, and so may have
- * hung, yields to an idle rank that has lost fewer. */
-static uint32_t take(trm_dispatch *self, uint32_t stage, uint32_t preferred, uint32_t number,
-                     uint32_t in_hand)
-{
-    const trm_tasks *tasks = self->tasks;
-    const trm_rank *rank = trm_ranks_at(self->ranks, number);
-    uint32_t first = trm_tasks_first(tasks, stage, preferred), task = first;
-    for (unsigned i = 0; task != TRM_TASK_NONE && avoids(self, task, number) && i < LOOK_AHEAD_MAX; i++)
-        task = trm_tasks_next(tasks, task);
-    if (task == TRM_TASK_NONE || avoids(self, task, number))
-        task = first;
-    if (task == TRM_TASK_NONE || must_go_elsewhere(self, task, number))
+    uint32_t task = look_ahead(self, first, number);
+    if (task == TRM_TASK_NONE)
         return TRM_TASK_NONE;
-    const trm_soft_task *at = trm_tasks_at(tasks, task);
-    bool any_other = at->rank == number || (at->recalled && in_hand >= rank->executors);
-    /* no other rank asks for tasks that prefer this one */
-    uint32_t lost = preferred == number ? 0 : rank->races_lost;
-    bool minds_place = trm_dispatch_is_choosy(self, task) || (!at->waits_for_rank && !any_other);
-    uint32_t failed_on = minds_place ? trm_dispatch_failed_on(self, task) : TRM_RANK_NONE;
-    if (another_is_idle(self, stage, number, failed_on, any_other ? UINT32_MAX : lost,
-                        any_other ? TRM_RANK_NONE : at->rank)) {
+    const trm_soft_task *at = trm_tasks_at(self->tasks, task);
+    bool is_busy = in_hand >= trm_ranks_at(self->ranks, number)->executors;
+    if (!at->waits_for_rank &&
+        another_is_idle(self, stage, task, number, at->rank == number || (at->recalled && is_busy))) {
         trm_ranks_all_want(self->ranks);
         return TRM_TASK_NONE;
     }
+    if (at->queue == TRM_QUEUE_ORDINARY)
+        trm_policy_ordered(self->policy, number);
     trm_tasks_take(self->tasks, task);
     return task;
 }
 
-/* Returns the next rank that has preferred tasks waiting and no free executor. Rescans ranks only after a
- * hit, because thousands of ranks may ask. */
+/* Returns the next rank that has preferred tasks waiting, and is busy or on probation. Rescans ranks only
+ * after a hit, because thousands of ranks may ask. */
 static uint32_t busy_rank(trm_dispatch *self, uint32_t stage)
 {
     uint32_t ranks = self->turn->config->ranks;
     for (uint32_t *left = &self->busy_left[stage % TRM_DISPATCH_STAGES]; *left; --*left) {
         uint32_t at = self->busy_at = (self->busy_at + 1) % ranks;
-        if (!trm_tasks_preferring(self->tasks, stage, at) ||
-            trm_attempts_count_of(self->attempts, at, stage) < trm_ranks_at(self->ranks, at)->executors)
+        if (!trm_tasks_preferring(self->tasks, stage, at))
+            continue;
+        bool has_room =
+            trm_attempts_count_of(self->attempts, at, stage) < trm_ranks_at(self->ranks, at)->executors;
+        if (has_room && !trm_policy_ready_ns(self->policy, at))
             continue;
         *left = ranks;
         return at;
@@ -185,17 +175,33 @@ static uint32_t busy_rank(trm_dispatch *self, uint32_t stage)
     return TRM_RANK_NONE;
 }
 
+/* Near the end of a stage, a suspect task waits for an idle executor, because a recall could bring it only to
+ * the same place again. */
 static uint32_t pick(trm_dispatch *self, uint32_t stage, uint32_t number, uint32_t in_hand)
 {
-    uint32_t task = take(self, stage, number, number, in_hand);
+    const trm_tasks *tasks = self->tasks;
+    uint32_t task = TRM_TASK_NONE;
+    uint32_t executors = trm_ranks_at(self->ranks, number)->executors;
+    bool is_idle = in_hand < executors;
+    if (is_idle || trm_tasks_ordinary(tasks, stage))
+        task = take(self, stage, trm_tasks_first_in(tasks, stage, TRM_QUEUE_SUSPECT), number, in_hand);
     if (task == TRM_TASK_NONE)
-        task = take(self, stage, TRM_RANK_NONE, number, in_hand);
-    if (task != TRM_TASK_NONE || !trm_tasks_stage(self->tasks, stage)->waiting ||
-        in_hand >= trm_ranks_at(self->ranks, number)->executors)
+        task = take(self, stage, trm_tasks_first(tasks, stage, number), number, in_hand);
+    if (task == TRM_TASK_NONE)
+        task = take(self, stage, trm_tasks_first(tasks, stage, TRM_RANK_NONE), number, in_hand);
+    if (task != TRM_TASK_NONE || !trm_tasks_stage(tasks, stage)->waiting || !is_idle)
         return task;
+    uint64_t ready_ns = trm_policy_ready_ns(self->policy, number);
+    if (ready_ns > self->turn->now_ns) {
+        ask_idle_at(self, ready_ns);
+        self->any_idle = true;
+        return TRM_TASK_NONE;
+    }
     uint32_t busy = busy_rank(self, stage);
     self->any_idle |= busy == TRM_RANK_NONE;
-    return busy == TRM_RANK_NONE ? TRM_TASK_NONE : take(self, stage, busy, number, in_hand);
+    if (busy == TRM_RANK_NONE)
+        return TRM_TASK_NONE;
+    return take(self, stage, trm_tasks_first(tasks, stage, busy), number, in_hand);
 }
 
 /* ---- Orders -------------------------------------------------------------------------------------------- */
@@ -310,8 +316,8 @@ bool trm_dispatch_step(trm_dispatch *self, uint64_t *wake_ns)
     }
     uint32_t count = trm_ranks_take_wanting(self->ranks, &ranks);
     bool any = feed_all(self, ranks, count, wake_ns);
-    if (self->any_idle && !self->idle_ns) {
-        self->idle_ns = trm_turn_in(self->turn, IDLE_MS);
+    if (self->any_idle) {
+        ask_idle_at(self, trm_turn_in(self->turn, IDLE_MS));
         trm_wake_at(wake_ns, self->idle_ns);
     }
     if (trm_ranks_any_wants(self->ranks))
@@ -322,15 +328,20 @@ bool trm_dispatch_step(trm_dispatch *self, uint64_t *wake_ns)
 /* Works backwards to preserve the order, because each task goes to the front of the queue. */
 void trm_dispatch_take_back(trm_dispatch *self, uint32_t rank, const char *why)
 {
-    uint32_t last;
-    while ((last = trm_attempts_last_of_rank(self->attempts, rank)) != TRM_RUNNING_NONE &&
-           trm_turn_runs(self->turn)) {
-        uint32_t task = trm_attempts_at(self->attempts, last)->task;
-        trm_attempts_note_abandoned(self->attempts, last, why);
-        trm_attempts_remove(self->attempts, last);
-        if (trm_attempts_of_task(self->attempts, task) != TRM_RUNNING_NONE)
+    const trm_rank *from = trm_ranks_at(self->ranks, rank);
+    bool waits_for_file = from->state == TRM_RANK_READY && from->excluded == TRM_RANK_WAITING;
+    bool may_work = from->state == TRM_RANK_SILENT || waits_for_file;
+    uint32_t number = trm_attempts_last_of_rank(self->attempts, rank);
+    for (trm_running it; number != TRM_RUNNING_NONE && trm_turn_runs(self->turn); number = it.previous) {
+        it = *trm_attempts_at(self->attempts, number);
+        if (may_work && it.has_own_files)
             continue;
-        trm_tasks_keep_from(self->tasks, task, trm_bisection_failed_on(self->bisection, task));
-        trm_tasks_return(self->tasks, task, false, why);
+        trm_tasks_history(self->tasks, it.task)->has_stray |= may_work;
+        trm_attempts_note_abandoned(self->attempts, number, why);
+        trm_attempts_remove(self->attempts, number);
+        if (trm_attempts_of_task(self->attempts, it.task) != TRM_RUNNING_NONE)
+            continue;
+        trm_tasks_keep_from(self->tasks, it.task, TRM_RANK_NONE);
+        trm_tasks_return(self->tasks, it.task, false, why);
     }
 }

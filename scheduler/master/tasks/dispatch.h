@@ -13,7 +13,7 @@
 #include "scheduler/master/tasks/attempts.h"
 #include "scheduler/master/tasks/bisection.h"
 #include "scheduler/master/proposals.h"
-#include "scheduler/master/ranks/suspicion.h"
+#include "scheduler/master/tasks/retry_policy.h"
 #include "scheduler/master/tasks/tasks.h"
 
 #define TRM_ORDERS_FRAME_MAX 2048u     /* orders in one frame */
@@ -36,7 +36,7 @@ typedef struct trm_dispatch {
     trm_tasks *tasks;
     trm_attempts *attempts;
     trm_bisection *bisection;
-    trm_suspicion *suspicion;
+    trm_policy *policy;
     uint32_t idle_rank; /* the idle rank that the last search found */
     /* search for busy ranks to steal tasks from: last rank examined; ranks left per stage */
     uint32_t busy_at, busy_left[TRM_DISPATCH_STAGES]; /* by stage, modulo that number */
@@ -48,14 +48,10 @@ typedef struct trm_dispatch {
     trm_dispatch_share shares[];           /* by rank */
 } trm_dispatch;
 
-/* The rank of the task's latest failure, or TRM_RANK_NONE if it has no place to avoid. */
-uint32_t trm_dispatch_failed_on(const trm_dispatch *self, uint32_t task);
-/* Whether the task waits for a rank that is not ruled out (suspicion.h), however long that is busy. A bad
- * host would fail the job at a task's last retry, and would make a good record look bad in a trial. */
-bool trm_dispatch_is_choosy(const trm_dispatch *self, uint32_t task);
 /* Assigns tasks to the ranks that want some. Returns whether it assigned any. */
 bool trm_dispatch_step(trm_dispatch *self, uint64_t *wake_ns);
-/* Requeues all of the rank's tasks, except those that have another attempt elsewhere. */
+/* Requeues all of the rank's tasks, except those that have another attempt elsewhere. While the rank may
+ * still be working, its attempts that have written files of their own stay. */
 void trm_dispatch_take_back(trm_dispatch *self, uint32_t rank, const char *why);
 
 #endif

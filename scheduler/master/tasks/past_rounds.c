@@ -8,20 +8,17 @@
 #define NEW_TASKS_MIN 4096u
 #define STAGES_MAX 4096u /* of one command */
 
-static bool release(const trm_dispatch *on, trm_speculation *speculation, trm_replicas *replicas,
-                    uint32_t stage)
+static bool release(const trm_dispatch *on, trm_replicas *replicas, uint32_t stage)
 {
     if (trm_attempts_next_stage(on->attempts, stage) == stage)
         return false;
     if (!trm_tasks_release(on->tasks, stage) || !trm_replicas_release(replicas, stage))
         return false;
     trm_attempts_release(on->attempts, stage);
-    trm_speculation_release(speculation, stage);
     return true;
 }
 
-void trm_past_rounds_step(trm_past_rounds *self, const trm_dispatch *on, trm_speculation *speculation,
-                          trm_replicas *replicas)
+void trm_past_rounds_step(trm_past_rounds *self, const trm_dispatch *on, trm_replicas *replicas)
 {
     const trm_table_job *job = on->turn->job;
     if (!trm_table_has_driver(job))
@@ -38,7 +35,7 @@ void trm_past_rounds_step(trm_past_rounds *self, const trm_dispatch *on, trm_spe
     trm_stage_set_clear(&chosen);
     for (uint32_t i = self->stages; count < STAGES_MAX && trm_stage_set_previous(&self->unforgotten, &i);) {
         if (trm_table_may_forget(job, i)) {
-            if (!release(on, speculation, replicas, i))
+            if (!release(on, replicas, i))
                 continue;
             trm_stage_set_add(&chosen, i);
             count++;

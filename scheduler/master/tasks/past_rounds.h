@@ -3,7 +3,7 @@
 #define TRM_SCHEDULER_MASTER_TASKS_PAST_ROUNDS_H
 
 #include "scheduler/master/data/replicas.h"
-#include "scheduler/master/tasks/speculation.h"
+#include "scheduler/master/tasks/dispatch.h"
 
 /* All zero at first. */
 typedef struct trm_past_rounds {
@@ -11,7 +11,6 @@ typedef struct trm_past_rounds {
     uint32_t stages, tasks; /* of the job, at the last look */
 } trm_past_rounds;
 
-void trm_past_rounds_step(trm_past_rounds *self, const trm_dispatch *on, trm_speculation *speculation,
-                          trm_replicas *replicas);
+void trm_past_rounds_step(trm_past_rounds *self, const trm_dispatch *on, trm_replicas *replicas);
 
 #endif

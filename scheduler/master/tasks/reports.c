@@ -3,13 +3,13 @@
 
 #include "runtime/base/diag.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define FAILED_FREE 3u      /* failed tasks may outnumber finished ones by this */
+#define WAIT_SAID_MS 1000u
 #define FAILED_SAID_MAX 10u /* failed tasks logged per launch; the rest are counted */
-#define BLAME_MS 100u       /* pause after a search finds no healthy rank */
 
 /* Text printed by an attempt whose COMMIT is proposed. */
 typedef struct printed {
@@ -35,7 +35,7 @@ struct trm_reports {
     trm_job_warnings *warnings;
     printed *printed, **printed_last;     /* in the order of the log */
     failure *failures, **last;            /* in log order, so the first is decided first */
-    uint64_t blame_ns;                    /* earliest next search for a healthy rank */
+    bool wait_said;                       /* the wait for a control has been announced */
     bool failure_said;                    /* the first failed attempt has been logged */
     bool new_process_said;                /* the advice of advise_new_process has been given */
     uint32_t failed_tasks;                /* permanently; the job fails after the others finish */
@@ -187,7 +187,7 @@ static void grow(trm_reports *self)
 {
     trm_outputs_grow(self->outputs);
     if (trm_tasks_grow(self->on->tasks) && trm_attempts_grow(self->on->attempts) &&
-        trm_speculation_grow(self->speculation) && trm_replicas_grow(self->replicas))
+        trm_replicas_grow(self->replicas))
         trm_ranks_update_all(self->on->ranks);
     else
         trm_turn_end(self->on->turn, TRM_ENDING_UNABLE, TRM_ENOMEM, "no memory for the driver's requests");
@@ -250,48 +250,6 @@ static bool counts(const trm_reports *self, const trm_report *report)
              trm_stages_reads_runs(stages, trm_stages_find(stages, report->task)));
 }
 
-/* Whether the rank's last task succeeded, or it has been running one since before the failures began
- * (`since_ms`). */
-static bool does_well(const trm_reports *self, uint32_t number, uint32_t since_ms)
-{
-    const trm_rank *rank = trm_ranks_at(self->on->ranks, number);
-    uint32_t first = trm_attempts_of_rank(self->on->attempts, number);
-    if (!trm_rank_works(rank) || rank->failures)
-        return false;
-    if (rank->has_done || first == TRM_RUNNING_NONE)
-        return rank->has_done;
-    const trm_running *oldest = trm_attempts_at(self->on->attempts, first);
-    return oldest->begun && (int32_t)(since_ms - oldest->since_ms) > 0;
-}
-
-/* Excludes a rank on which tasks keep failing, provided another rank is healthy. Otherwise the tasks are at
- * fault and many more failures will follow, so the search is rate-limited. */
-static void blame_rank(trm_reports *self, uint32_t from, uint32_t task)
-{
-    bool better = false;
-    if (trm_ranks_task_failed(self->on->ranks, from, task) < TRM_RANK_FAILURES_MAX ||
-        self->on->turn->now_ns < self->blame_ns)
-        return;
-    uint32_t since_ms = trm_ranks_at(self->on->ranks, from)->failing_ms;
-    for (uint32_t i = 0; i < self->on->turn->config->ranks && !better; i++)
-        better = i != from && does_well(self, i, since_ms);
-    if (!better)
-        self->blame_ns = trm_turn_in(self->on->turn, BLAME_MS);
-    else
-        trm_ranks_exclude(self->on->ranks, from, "tasks keep failing there but not on other ranks");
-}
-
-/* If a task also fails somewhere else, the task is at fault, not the ranks. */
-static void see_who_is_to_blame(trm_reports *self, const trm_failure *fail, unsigned failures)
-{
-    uint32_t before = task_of(self, fail->task)->failed_on;
-    if (failures > 1 && trm_ranks_are_apart(self->on->ranks, before, fail->rank)) {
-        trm_ranks_forgive(self->on->ranks, before);
-        trm_ranks_forgive(self->on->ranks, fail->rank);
-    }
-    trm_tasks_failed_on(self->on->tasks, fail->task, fail->rank);
-}
-
 static void return_task(trm_reports *self, uint32_t from, const trm_report *report, bool recalled,
                         const char *why)
 {
@@ -334,32 +292,34 @@ static bool spare_if_after_others(trm_reports *self, uint32_t from, const trm_re
     return true;
 }
 
+static trm_failure log_failure(trm_reports *self, uint32_t from, const trm_report *report)
+{
+    trm_failure fail = {.epoch = self->on->turn->epoch,
+                        .task = report->task,
+                        .attempt = report->attempt,
+                        .rank = from,
+                        .status = report->status};
+    trm_failure_encode(&fail, trm_proposals_begin(self->on->proposals, TRM_COMMAND_FAIL));
+    trm_proposals_end(self->on->proposals);
+    return fail;
+}
+
 static void propose_fail(trm_reports *self, uint32_t from, const trm_report *report)
 {
-    if (spare_if_after_others(self, from, report))
-        return;
-    if (!is_bad_sample(self, report->task, report->status))
-        blame_rank(self, from, report->task);
-    if (!trm_turn_runs(self->on->turn))
+    if (spare_if_after_others(self, from, report) || !trm_turn_runs(self->on->turn))
         return;
     failure *made = malloc(sizeof *made + report->text_len + 1);
     if (!made) {
         return_task(self, from, report, false, "reason unknown (out of memory)");
         return;
     }
-    made->fail = (trm_failure){.epoch = self->on->turn->epoch,
-                               .task = report->task,
-                               .attempt = report->attempt,
-                               .rank = from,
-                               .status = report->status};
+    made->fail = log_failure(self, from, report);
     memcpy(made->text, report->text, report->text_len);
     made->text[report->text_len] = '\0';
     made->next = NULL;
     *self->last = made;
     self->last = &made->next;
     trm_tasks_decide(self->on->tasks, report->task, TRM_SOFT_FAILING, from, report->attempt);
-    trm_failure_encode(&made->fail, trm_proposals_begin(self->on->proposals, TRM_COMMAND_FAIL));
-    trm_proposals_end(self->on->proposals);
     trm_debug("task %u, attempt %u, failed on rank %u: %s", report->task, report->attempt, from, made->text);
 }
 
@@ -420,15 +380,16 @@ static void fail_job(const trm_reports *self)
 
 /* Logs the first failure at once, so that the user need not wait for the last attempt, which may be hours
  * away. */
-static void say_first_failure(trm_reports *self, const failure *first)
+static void say_first_failure(trm_reports *self, uint32_t from, uint32_t task, const char *text, size_t len)
 {
     char name[TRM_TASK_NAME_BYTES];
-    if (self->failure_said || is_bad_sample(self, first->fail.task, (trm_status)first->fail.status))
+    if (self->failure_said)
         return;
     self->failure_said = true;
-    trm_task_name(self->on->turn, first->fail.task, name);
-    trm_info("%s has failed on %s and will be run again: %.*s", name,
-             trm_ranks_host(self->on->ranks, first->fail.rank), (int)strcspn(first->text, "\n"), first->text);
+    const char *newline = len ? memchr(text, '\n', len) : NULL;
+    trm_task_name(self->on->turn, task, name);
+    trm_info("%s has failed on %s and will be run again: %.*s", name, trm_ranks_host(self->on->ranks, from),
+             (int)(newline ? (size_t)(newline - text) : len), text);
 }
 
 static void failed_for_good(trm_reports *self, const failure *last, unsigned failures)
@@ -446,8 +407,8 @@ static void failed_for_good(trm_reports *self, const failure *last, unsigned fai
     /* No launch can resume after an input has changed, or with the option that a refused text needs, so
      * running the other tasks would be pointless. */
     bool is_of_use = last->fail.status != TRM_EINPUT && last->fail.status != TRM_ETEXT;
-    uint32_t done = job->stage[trm_stages_find(&job->stages, last->fail.task)].committed;
-    if (!is_of_use || self->failed_tasks > done + FAILED_FREE) {
+    uint32_t stage = trm_stages_find(&job->stages, last->fail.task);
+    if (!is_of_use || trm_policy_gives_up(self->on->policy, stage, self->failed_tasks)) {
         fail_job(self);
     } else if (is_any_left(self) && self->failed_tasks <= FAILED_SAID_MAX) {
         trm_warn("%s", text);
@@ -461,24 +422,25 @@ void trm_reports_failed(trm_reports *self, const trm_failure *fail, bool accepte
     failure *known_failure = take_failure(self, fail);
     const trm_table_job *job = self->on->turn->job;
     trm_attempts_acknowledge(self->on->attempts, fail->rank, fail->task, fail->attempt);
-    if (!known_failure || !trm_turn_runs(self->on->turn)) {
+    if (!known_failure || !trm_turn_runs(self->on->turn) ||
+        task_of(self, fail->task)->state != TRM_SOFT_FAILING) {
         free(known_failure);
         return;
     }
     const trm_table_task *known = &job->task[fail->task];
     trm_tasks_rest(self->on->tasks, fail->task);
-    if (accepted)
-        see_who_is_to_blame(self, fail, known->failures);
     bool last = known->failures >= self->on->turn->config->spec->attempts_max || is_permanent(fail->status);
     if (accepted && last) {
         failed_for_good(self, known_failure, known->failures);
     } else if (known->state == TRM_TASK_PENDING) {
         trm_tasks_keep_from(self->on->tasks, fail->task, fail->rank);
-        say_first_failure(self, known_failure);
-        /* Retry after all other tasks, or at once if the stage has no committed task yet, since the kernel
-         * may never work. */
-        trm_tasks_queue(self->on->tasks, fail->task,
-                        !job->stage[trm_stages_find(&job->stages, fail->task)].committed);
+        if (!is_bad_sample(self, fail->task, (trm_status)fail->status))
+            say_first_failure(self, fail->rank, fail->task, known_failure->text, strlen(known_failure->text));
+        trm_policy_plan_retry(self->on->policy, fail->task);
+        /* Retry after all other tasks, unless those must serve as controls, or the kernel may never work. */
+        bool needs_controls = trm_policy_patience_ms(self->on->policy) > 0;
+        bool has_worked = job->stage[trm_stages_find(&job->stages, fail->task)].committed;
+        trm_tasks_queue(self->on->tasks, fail->task, needs_controls || !has_worked);
     }
     free(known_failure);
 }
@@ -488,24 +450,59 @@ uint32_t trm_reports_failed_tasks(const trm_reports *self)
     return self->failed_tasks;
 }
 
+/* A task that waits for longer than a moment would otherwise look like a hang. */
+static void say_wait(trm_reports *self, uint32_t task)
+{
+    char name[TRM_TASK_NAME_BYTES];
+    if (task == TRM_TASK_NONE || self->wait_said || task_of(self, task)->history.has_stray)
+        return;
+    if (trm_turn_ms(self->on->turn) - task_of(self, task)->history.failed_ms < WAIT_SAID_MS)
+        return;
+    self->wait_said = true;
+    trm_task_name(self->on->turn, task, name);
+    trm_info("%s has failed, and no task has succeeded since: its next try waits up to %u s, in case the "
+             "cause is an outage",
+             name, TRM_OUTAGE_MS / 1000);
+}
+
 /* Before failing the job, waits for finished tasks to be committed and published. */
 void trm_reports_step(trm_reports *self)
 {
-    if (self->failed_tasks && trm_turn_runs(self->on->turn) && !is_any_left(self) &&
-        trm_proposals_are_decided(self->on->proposals) && trm_publish_is_idle(self->publish))
+    const trm_table_job *job = self->on->turn->job;
+    if (!trm_turn_runs(self->on->turn))
+        return;
+    for (uint32_t i = trm_table_next_active(job, 0); i < job->stages.count;
+         i = trm_table_next_active(job, i + 1))
+        say_wait(self, trm_tasks_first_in(self->on->tasks, i, TRM_QUEUE_DEFERRED));
+    if (self->failed_tasks && !is_any_left(self) && trm_proposals_are_decided(self->on->proposals) &&
+        trm_publish_is_idle(self->publish))
         fail_job(self);
 }
 
 /* ---- REPORT ----------------------------------------------------------------------------------------- */
 
-/* Whether to accept the report of an untracked attempt for a queued task. A returned attempt is ignored: its
- * task is already queued. */
+static bool has_pending_failure(const trm_reports *self, uint32_t task)
+{
+    const failure *at = self->failures;
+    while (at && at->fail.task != task)
+        at = at->next;
+    return at;
+}
+
+/* Whether to accept the report of an untracked attempt. A returned attempt is ignored: its task is already
+ * queued. */
 static bool is_welcome(const trm_reports *self, const trm_report *report)
 {
-    return task_of(self, report->task)->state == TRM_SOFT_QUEUED &&
-           may_count(self, report->task, report->attempt) &&
-           (report->status == TRM_OK ||
-            (counts(self, report) && report->attempt >= self->on->turn->job->task[report->task].failed_high));
+    trm_soft_state state = (trm_soft_state)task_of(self, report->task)->state;
+    if (report->probe || !may_count(self, report->task, report->attempt))
+        return false;
+    if (report->status == TRM_OK && state == TRM_SOFT_FAILING) /* a SKIP would fence it */
+        return has_pending_failure(self, report->task);
+    if (report->status == TRM_OK)
+        return state == TRM_SOFT_QUEUED || state == TRM_SOFT_RUNNING;
+    return state == TRM_SOFT_QUEUED && counts(self, report) &&
+           !trm_bisection_has(self->on->bisection, report->task) &&
+           report->attempt >= self->on->turn->job->task[report->task].failed_high;
 }
 
 /* Whether this repeats a report whose COMMIT or FAIL is still pending in the log. */
@@ -518,25 +515,16 @@ static bool is_being_decided(const trm_reports *self, uint32_t from, const trm_r
 }
 
 /* Only the outcome of a trial run matters, and it takes effect at once. */
-static bool take_trial(trm_reports *self, uint32_t from, const trm_report *report, uint32_t number)
+static void take_trial(trm_reports *self, const trm_running *trial, const trm_report *report)
 {
-    if (number == TRM_RUNNING_NONE || !trm_bisection_has(self->on->bisection, report->task))
-        return false;
-    bool recalled = trm_attempts_at(self->on->attempts, number)->recalled;
-    trm_attempts_remove(self->on->attempts, number);
-    if (report->status != TRM_OK && !counts(self, report)) {
-        returned(self, from, report, recalled);
-        return true;
-    }
-    uint32_t failed_from;
-    trm_events_trial(self->on->events, from, report);
-    acknowledge(self, from, report);
-    const trm_report *in_vain = trm_bisection_trial(self->on->bisection, report, &failed_from);
-    if (in_vain) {
-        propose_fail(self, failed_from, in_vain);
-        trm_bisection_forget(self->on->bisection, in_vain->task);
-    }
-    return true;
+    uint32_t from;
+    trm_events_trial(self->on->events, trial->rank, report);
+    acknowledge(self, trial->rank, report);
+    if (trm_bisection_trial(self->on->bisection, trial, report))
+        return;
+    const trm_report *first = trm_bisection_failure(self->on->bisection, trial->task, &from);
+    propose_fail(self, from, first);
+    trm_bisection_forget(self->on->bisection, trial->task);
 }
 
 /* Treats a sample task's last failure as a success without keys: the real map will fail too, and that failure
@@ -555,20 +543,6 @@ static void leave_out_sample(const trm_reports *self, trm_report *report)
     report->text_len = 0;
 }
 
-/* Ends a tracked attempt. Returns false if another attempt of the task continues, which makes this report
- * useless. */
-static bool end_attempt(trm_reports *self, uint32_t from, const trm_report *report, uint32_t number,
-                        bool *recalled)
-{
-    *recalled = trm_attempts_at(self->on->attempts, number)->recalled;
-    trm_speculation_ended(self->speculation, number, (trm_status)report->status);
-    trm_attempts_remove(self->on->attempts, number);
-    if (trm_attempts_of_task(self->on->attempts, report->task) == TRM_RUNNING_NONE)
-        return true;
-    trm_events_failure(self->on->events, from, report, false);
-    return false;
-}
-
 /* Turns an invalid driver request into a failure of the attempt that made it. */
 static void check_asked(const trm_reports *self, trm_report *report)
 {
@@ -584,45 +558,118 @@ static void check_asked(const trm_reports *self, trm_report *report)
     report->text_len = sizeof text - 1;
 }
 
-static void failed(trm_reports *self, uint32_t from, const trm_report *report, bool recalled)
+static void count_failure(trm_reports *self, uint32_t from, const trm_report *report)
 {
-    bool is_attempt = counts(self, report);
-    trm_events_failure(self->on->events, from, report, is_attempt);
-    if (!is_attempt)
-        returned(self, from, report, recalled);
-    else if (!trm_bisection_begin(self->on->bisection, from, report))
+    const trm_dispatch *on = self->on;
+    bool backs_off = task_of(self, report->task)->queue == TRM_QUEUE_ORDINARY;
+    trm_events_failure(on->events, from, report, true);
+    trm_tasks_failed_on(on->tasks, report->task, from);
+    if (!trm_bisection_begin(on->bisection, from, report))
         propose_fail(self, from, report);
+    else if (!trm_turn_runs_user_code(on->turn))
+        backs_off = false;
+    else if (!trm_bisection_is_probing(on->bisection, report->task))
+        say_first_failure(self, from, report->task, report->text, report->text_len);
+    if (!is_bad_sample(self, report->task, (trm_status)report->status))
+        trm_policy_failed(on->policy, from, backs_off);
+}
+
+/* A failure that does not count. Saved progress even shows that the place works. */
+static void excuse(trm_reports *self, const trm_running *ended, const trm_report *report, bool is_last)
+{
+    const trm_dispatch *on = self->on;
+    if (report->has_advanced)
+        trm_policy_succeeded(on->policy, ended);
+    else
+        trm_tasks_failed_on(on->tasks, report->task, ended->rank);
+    if (ended->speculative)
+        trm_policy_wasted(on->policy, ended->rank, false);
+    if (!is_last)
+        return;
+    say_first_failure(self, ended->rank, report->task, report->text, report->text_len);
+    trm_bisection_drop(on->bisection, report->task);
+    trm_tasks_rest(on->tasks, report->task);
+    if (!report->has_advanced)
+        trm_policy_plan_retry(on->policy, report->task);
+}
+
+/* Returns false if another attempt of the task continues, which makes this report useless. */
+static bool failed(trm_reports *self, const trm_running *ended, const trm_report *report)
+{
+    const trm_dispatch *on = self->on;
+    bool is_last = trm_attempts_of_task(on->attempts, report->task) == TRM_RUNNING_NONE;
+    bool is_new = report->attempt >= on->turn->job->task[report->task].failed_high;
+    bool has_failed = counts(self, report) && is_new;
+    if (has_failed && trm_policy_counts(on->policy, ended, report)) {
+        assert(is_last);
+        if (trm_bisection_has(on->bisection, report->task))
+            take_trial(self, ended, report);
+        else
+            count_failure(self, ended->rank, report);
+        return true;
+    }
+    trm_events_failure(on->events, ended->rank, report, false);
+    if (has_failed)
+        excuse(self, ended, report, is_last);
+    if (is_last)
+        returned(self, ended->rank, report, ended->recalled);
+    return is_last;
+}
+
+/* The failure that has started a search counts, if no record was to blame. */
+static void succeeded(trm_reports *self, uint32_t from, const trm_report *report)
+{
+    uint32_t failed_on;
+    const trm_report *first = trm_bisection_failure(self->on->bisection, report->task, &failed_on);
+    if (first) {
+        log_failure(self, failed_on, first);
+        trm_tasks_need_new_executor(self->on->tasks, report->task, first->ran_after_others);
+    }
+    trm_attempts_cancel_all(self->on->attempts, report->task);
+    trm_ranks_task_done(self->on->ranks, from);
+    trm_tasks_learn(self->on->tasks, report);
+    prepared(self, from, report);
+}
+
+static bool take_untracked(trm_reports *self, uint32_t from, const trm_report *report)
+{
+    if (!is_welcome(self, report))
+        return is_being_decided(self, from, report) || trm_bisection_knows(self->on->bisection, from, report);
+    trm_running unknown = {.task = report->task,
+                           .rank = from,
+                           .stage = trm_stages_find(&self->on->turn->job->stages, report->task),
+                           .ordered_ms = (uint32_t)(self->on->turn->run_ns / TRM_NS_PER_MS)};
+    if (report->status != TRM_OK)
+        return failed(self, &unknown, report);
+    succeeded(self, from, report);
+    return true;
 }
 
 static bool take(trm_reports *self, uint32_t from, trm_report *report)
 {
-    uint32_t task = report->task, number;
-    bool recalled = false;
-    if (task >= trm_stages_tasks(&self->on->turn->job->stages))
+    const trm_dispatch *on = self->on;
+    if (report->task >= trm_stages_tasks(&on->turn->job->stages))
         return false;
-    number = trm_attempts_find(self->on->attempts, task, from, report->attempt);
-    if (report->probe)
-        return take_trial(self, from, report, number);
-    if (trm_bisection_has(self->on->bisection, task) &&
-        (report->status != TRM_OK || task_of(self, task)->state == TRM_SOFT_RUNNING))
-        return trm_bisection_knows(self->on->bisection, from, report);
+    uint32_t number = trm_attempts_find(on->attempts, report->task, from, report->attempt);
+    bool shows_work = report->status == TRM_OK && trm_counters_show_work(&report->counters);
     leave_out_sample(self, report);
     check_asked(self, report);
-    if (number != TRM_RUNNING_NONE) {
-        if (counts(self, report))
-            trm_suspicion_note(self->on->suspicion, from, report->status != TRM_OK);
-        if (!end_attempt(self, from, report, number, &recalled))
-            return false;
-    } else if (!is_welcome(self, report)) {
-        return is_being_decided(self, from, report);
-    }
-    if (report->status != TRM_OK) {
-        failed(self, from, report, recalled);
+    if (number == TRM_RUNNING_NONE)
+        return take_untracked(self, from, report);
+    if (report->probe != trm_bisection_is_probing(on->bisection, report->task))
+        return false;
+    trm_running ended = *trm_attempts_at(on->attempts, number);
+    trm_attempts_remove(on->attempts, number);
+    if (report->status != TRM_OK)
+        return failed(self, &ended, report);
+    if (report->probe) {
+        take_trial(self, &ended, report);
         return true;
     }
-    trm_ranks_task_done(self->on->ranks, from);
-    trm_tasks_learn(self->on->tasks, report);
-    prepared(self, from, report);
+    trm_speculation_succeeded(self->speculation, &ended);
+    if (shows_work)
+        trm_policy_succeeded(on->policy, &ended);
+    succeeded(self, from, report);
     return true;
 }
 
@@ -649,12 +696,18 @@ void trm_reports_recovered(trm_reports *self, uint32_t from, const trm_order *or
         trm_attempts_end(self->on->attempts, from, task, order->attempt);
         return;
     }
-    if (trm_bisection_has(self->on->bisection, task) ||
-        order->attempt < self->on->turn->job->task[task].failed_high)
-        return;
     trm_soft_state state = (trm_soft_state)task_of(self, task)->state;
-    bool waits = state == TRM_SOFT_QUEUED;
-    if ((waits || state == TRM_SOFT_RUNNING) &&
-        trm_attempts_add(self->on->attempts, task, from, order->attempt) && waits)
+    if (state != TRM_SOFT_QUEUED && state != TRM_SOFT_RUNNING)
+        return;
+    if (order->attempt + 1 == self->on->turn->job->task[task].failed_high)
+        return;
+    if (trm_bisection_knows(self->on->bisection, from,
+                            &(trm_report){.task = task, .attempt = order->attempt}))
+        return;
+    if (trm_bisection_has(self->on->bisection, task)) { /* trials must run alone */
+        trm_attempts_cancel_all(self->on->attempts, task);
+        trm_bisection_drop(self->on->bisection, task);
+    }
+    if (trm_attempts_add(self->on->attempts, task, from, order->attempt))
         trm_tasks_found(self->on->tasks, task);
 }

@@ -4,9 +4,9 @@
  *             failed   ──▶ FAIL ────▶ applied: retried elsewhere, or a final failure
  *             not its own fault ────▶ retried, at most TRM_TASK_RETURNS_MAX times
  *
- * For a running task, the master accepts reports only from its known attempts. For a waiting task it
- * accepts a result from any rank, such as one declared lost too early or one working for an earlier
- * master. It acknowledges and ignores all other reports.
+ * The master accepts a result from any rank, such as one declared lost too early or one working for an
+ * earlier master. It accepts a failure from a known attempt, or while the task waits. It acknowledges and
+ * ignores all other reports. retry_policy.h decides which failures count.
  *
  * The master reports a task's final failure immediately, but fails the job only after the other tasks have
  * run. Their output is kept for the next launch, and the user sees all failures at once. A kernel that

@@ -8,14 +8,14 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define HANGS_MAX 7u /* what trm_soft_task can count */
-#define STALLED_MS 10000u
+#define HANGS_MAX 7u              /* what trm_soft_task can count */
 #define TASK_US_MIN 50u           /* duration assumed below the clock's resolution */
 #define TASK_MS_MAX 8640000000ull /* cap on reported durations: 100 days */
 
 typedef struct stage {
     trm_soft_stage is;
-    trm_task_list queue;
+    trm_stage_history history;
+    trm_task_list queue[TRM_QUEUE_KINDS];
     trm_task_list *preferred; /* by rank; NULL: its tasks run as well anywhere */
     bool is_released;         /* its rows are zero, and `like` stands for each */
     trm_soft_task like;
@@ -39,7 +39,8 @@ static bool make_stage(trm_tasks *self, uint32_t number)
 {
     stage *made = &self->stage[number];
     uint32_t ranks = self->turn->config->ranks;
-    made->queue = TRM_TASK_LIST_EMPTY;
+    for (unsigned i = 0; i < TRM_QUEUE_KINDS; i++)
+        made->queue[i] = TRM_TASK_LIST_EMPTY;
     made->like =
         (trm_soft_task){.rank = TRM_RANK_NONE, .attempts = trm_table_first_attempt(self->turn->table)};
     made->is_released = true;
@@ -154,10 +155,20 @@ bool trm_tasks_may_run(const trm_tasks *self, uint32_t number)
            trm_table_has_inputs(job, number);
 }
 
-bool trm_tasks_is_last_retry(const trm_tasks *self, uint32_t task)
+uint32_t trm_tasks_ordinary(const trm_tasks *self, uint32_t number)
 {
-    uint32_t failures = self->turn->job->task[task].failures;
-    return failures && failures + 1 >= self->turn->config->spec->attempts_max;
+    const stage *in = &self->stage[number];
+    return in->is.waiting - in->queue[TRM_QUEUE_SUSPECT].count - in->queue[TRM_QUEUE_DEFERRED].count;
+}
+
+trm_task_history *trm_tasks_history(trm_tasks *self, uint32_t task)
+{
+    return &self->at[task].history;
+}
+
+trm_stage_history *trm_tasks_stage_history(trm_tasks *self, uint32_t number)
+{
+    return &self->stage[number].history;
 }
 
 /* ---- Queues -------------------------------------------------------------------------------------- */
@@ -173,7 +184,9 @@ static uint32_t preferred_rank(const trm_tasks *self, uint32_t number, uint32_t 
 static trm_task_list *list_of(trm_tasks *self, uint32_t number, uint32_t task)
 {
     stage *in = &self->stage[number];
-    return self->at[task].waits_for_rank ? &in->preferred[preferred_rank(self, number, task)] : &in->queue;
+    if (self->at[task].waits_for_rank)
+        return &in->preferred[preferred_rank(self, number, task)];
+    return &in->queue[self->at[task].queue];
 }
 
 /* Moves the task from any state to IDLE. Returns its stage. */
@@ -185,10 +198,18 @@ static uint32_t leave(trm_tasks *self, uint32_t task)
     if (at->state == TRM_SOFT_QUEUED) {
         trm_task_list_remove(list_of(self, number, task), self->links, task);
         self->stage[number].is.waiting--;
+        if (at->queue == TRM_QUEUE_DEFERRED)
+            at->queue = TRM_QUEUE_SUSPECT;
     }
     self->stage[number].is.running -= at->state == TRM_SOFT_RUNNING;
     at->state = TRM_SOFT_IDLE;
     return number;
+}
+
+void trm_tasks_choose_queue(trm_tasks *self, uint32_t task, trm_queue_kind queue)
+{
+    assert(self->at[task].state != TRM_SOFT_QUEUED);
+    self->at[task].queue = (uint8_t)queue;
 }
 
 void trm_tasks_queue(trm_tasks *self, uint32_t task, bool first)
@@ -197,12 +218,12 @@ void trm_tasks_queue(trm_tasks *self, uint32_t task, bool first)
     trm_soft_task *at = &self->at[task];
     at->state = TRM_SOFT_QUEUED;
     at->waits_for_rank = at->recalled = 0;
-    if (self->stage[number].preferred && at->rank == TRM_RANK_NONE && !trm_tasks_is_last_retry(self, task)) {
+    if (self->stage[number].preferred && at->rank == TRM_RANK_NONE && at->queue == TRM_QUEUE_ORDINARY) {
         const trm_rank *rank = trm_ranks_at(self->ranks, preferred_rank(self, number, task));
         at->waits_for_rank = rank->state == TRM_RANK_ABSENT || trm_rank_works(rank);
     }
     trm_task_list *list = list_of(self, number, task);
-    if (first)
+    if (first && at->queue != TRM_QUEUE_DEFERRED) /* that queue is in the order of time */
         trm_task_list_put_first(list, self->links, task);
     else
         trm_task_list_put(list, self->links, task);
@@ -300,9 +321,17 @@ void trm_tasks_keep_from(trm_tasks *self, uint32_t task, uint32_t rank)
     self->at[task].rank = rank;
 }
 
+uint32_t trm_tasks_place_bit(const trm_tasks *self, uint32_t rank)
+{
+    return 1u << trm_ranks_place(self->ranks, rank) % 32;
+}
+
 void trm_tasks_failed_on(trm_tasks *self, uint32_t task, uint32_t rank)
 {
-    self->at[task].failed_on = (uint16_t)rank;
+    trm_task_history *history = &self->at[task].history;
+    history->failed_in |= trm_tasks_place_bit(self, rank);
+    history->failed_on = (uint16_t)rank;
+    history->failed_ms = trm_turn_ms(self->turn);
 }
 
 void trm_tasks_leave_rank(trm_tasks *self, uint32_t rank)
@@ -313,7 +342,7 @@ void trm_tasks_leave_rank(trm_tasks *self, uint32_t rank)
             uint32_t task = list->first;
             trm_task_list_remove(list, self->links, task);
             self->at[task].waits_for_rank = 0;
-            trm_task_list_put(&self->stage[i].queue, self->links, task);
+            trm_task_list_put(&self->stage[i].queue[TRM_QUEUE_ORDINARY], self->links, task);
         }
     }
 }
@@ -322,8 +351,13 @@ uint32_t trm_tasks_first(const trm_tasks *self, uint32_t number, uint32_t rank)
 {
     const stage *in = &self->stage[number];
     if (rank == TRM_RANK_NONE)
-        return in->queue.first;
+        return in->queue[TRM_QUEUE_ORDINARY].first;
     return in->preferred ? in->preferred[rank].first : TRM_TASK_NONE;
+}
+
+uint32_t trm_tasks_first_in(const trm_tasks *self, uint32_t number, trm_queue_kind queue)
+{
+    return number < self->stages_count ? self->stage[number].queue[queue].first : TRM_TASK_NONE;
 }
 
 uint32_t trm_tasks_next(const trm_tasks *self, uint32_t task)
@@ -368,13 +402,6 @@ bool trm_tasks_keep_progress(const trm_tasks *self)
 uint64_t trm_tasks_learnt_ns(const trm_tasks *self)
 {
     return self->learnt_ns;
-}
-
-bool trm_tasks_are_stalled(const trm_tasks *self, uint32_t number)
-{
-    uint64_t since_ns = self->learnt_ns > self->turn->run_ns ? self->learnt_ns : self->turn->run_ns;
-    uint64_t passed_ns = self->turn->now_ns - since_ns;
-    return passed_ns >= STALLED_MS * TRM_NS_PER_MS && passed_ns >= 2 * 1000 * self->stage[number].is.task_us;
 }
 
 uint64_t trm_tasks_expected_us(const trm_tasks *self, uint32_t task)

@@ -25,6 +25,30 @@ typedef enum trm_soft_state {
     TRM_SOFT_RESTORING  /* its run is being restored: restores.h */
 } trm_soft_state;
 
+/* Each stage has these queues. A task that leaves the last returns to the second. */
+typedef enum trm_queue_kind {
+    TRM_QUEUE_ORDINARY = 0, /* or that of its preferred rank */
+    TRM_QUEUE_SUSPECT,      /* it waits for the healthiest place */
+    TRM_QUEUE_DEFERRED,     /* it waits in case there is an outage */
+    TRM_QUEUE_KINDS
+} trm_queue_kind;
+
+/* The facts on which retry_policy.h decides. */
+typedef struct trm_task_history {
+    uint32_t failed_in; /* the places of its failures, whether or not they counted: trm_tasks_place_bit */
+    uint32_t failed_ms; /* when it last failed (trm_turn_ms) */
+    uint16_t failed_on; /* and on which rank */
+    uint8_t copies;     /* second attempts so far */
+    uint8_t restarts : 5;
+    bool failed_in_company : 1; /* perhaps because it ran twice at once */
+    bool has_stray : 1;         /* an attempt that the master has given up may still be running */
+} trm_task_history;
+
+typedef struct trm_stage_history {
+    uint64_t control_ns; /* the latest time at which an attempt was ordered that has succeeded */
+    uint32_t wasted;     /* second attempts that have not won */
+} trm_stage_history;
+
 typedef struct trm_soft_task {
     uint32_t attempts;            /* the number of the next attempt */
     uint32_t attempt;             /* PREPARED, FAILING: the attempt being decided */
@@ -35,9 +59,10 @@ typedef struct trm_soft_task {
     uint8_t hangs : 3;            /* attempts whose file call hung; saturates */
     uint8_t was_out_of_reach : 1; /* the run of `attempt` was given up with its rank */
     uint8_t returns : 7;          /* requeues not counted as failures; saturates */
-    uint16_t failed_on;           /* the rank of the last attempt that failed, if any has */
-    bool needs_new_executor;      /* for all its further attempts */
-    bool failed_after_others;     /* in an executor that had run other tasks */
+    uint8_t queue;                /* trm_queue_kind; it stays when the task is returned */
+    bool needs_new_executor : 1;  /* for all its further attempts */
+    bool failed_after_others : 1; /* in an executor that had run other tasks */
+    trm_task_history history;
 } trm_soft_task;
 
 typedef struct trm_soft_stage {
@@ -63,18 +88,23 @@ const trm_soft_task *trm_tasks_at(const trm_tasks *self, uint32_t task);
 const trm_soft_stage *trm_tasks_stage(const trm_tasks *self, uint32_t stage);
 /* Whether the stage has waiting tasks that need only a rank to run. */
 bool trm_tasks_may_run(const trm_tasks *self, uint32_t stage);
-/* Whether the task has failed, and one more failure would be its last. */
-bool trm_tasks_is_last_retry(const trm_tasks *self, uint32_t task);
+/* The waiting tasks of the stage that are neither suspect nor deferred. */
+uint32_t trm_tasks_ordinary(const trm_tasks *self, uint32_t stage);
+/* The caller may change these. */
+trm_task_history *trm_tasks_history(trm_tasks *self, uint32_t task);
+trm_stage_history *trm_tasks_stage_history(trm_tasks *self, uint32_t stage);
 
 /* Iterate over the waiting tasks that prefer `rank` or, with TRM_RANK_NONE, those without a preferred
  * rank. */
 uint32_t trm_tasks_first(const trm_tasks *self, uint32_t stage, uint32_t rank);
+uint32_t trm_tasks_first_in(const trm_tasks *self, uint32_t stage, trm_queue_kind queue);
 uint32_t trm_tasks_next(const trm_tasks *self, uint32_t task);
 /* number of waiting tasks that prefer `rank` */
 uint32_t trm_tasks_preferring(const trm_tasks *self, uint32_t stage, uint32_t rank);
 
-/* Queues the task at the back, or with `first` at the front. A task that must avoid a rank, or is at its
- * last retry, has no preferred rank. */
+void trm_tasks_choose_queue(trm_tasks *self, uint32_t task, trm_queue_kind queue); /* while it is in none */
+/* Queues the task at the back, or with `first` at the front. A task that must avoid a rank has no preferred
+ * rank. */
 void trm_tasks_queue(trm_tasks *self, uint32_t task, bool first);
 /* Requeues the task at the front without counting a failure. Too many returns fail the job. */
 void trm_tasks_return(trm_tasks *self, uint32_t task, bool recalled, const char *why);
@@ -92,6 +122,7 @@ void trm_tasks_keep_from(trm_tasks *self, uint32_t task, uint32_t rank); /* avoi
  * master. */
 bool trm_tasks_hung(trm_tasks *self, uint32_t task);
 void trm_tasks_failed_on(trm_tasks *self, uint32_t task, uint32_t rank);
+uint32_t trm_tasks_place_bit(const trm_tasks *self, uint32_t rank); /* several places may share one */
 void trm_tasks_need_new_executor(trm_tasks *self, uint32_t task, bool after_others);
 /* Counts a lost run as `returns` requeues. Returns false if that would be too many. */
 bool trm_tasks_lost(trm_tasks *self, uint32_t task, uint8_t returns);
@@ -101,8 +132,6 @@ uint64_t trm_tasks_learnt_ns(const trm_tasks *self);             /* when a task 
 void trm_tasks_note_saved(trm_tasks *self, uint32_t task);       /* with trm_save; any number is safe */
 /* Whether tasks keep their progress when they are cut off: one has saved itself, or --restartable says so. */
 bool trm_tasks_keep_progress(const trm_tasks *self);
-/* Whether no task has finished for 10 s, and for twice as long as the stage's tasks take. */
-bool trm_tasks_are_stalled(const trm_tasks *self, uint32_t stage);
 /* The task's estimated duration in microseconds; 0: unknown. It is scaled up for a map with a larger
  * split. */
 uint64_t trm_tasks_expected_us(const trm_tasks *self, uint32_t task);

@@ -21,6 +21,7 @@ tests_unit_scheduler_test_status_file_LDFLAGS = $(one_failure_ldflags)
 scheduler_tests += tests/unit/scheduler/test_submission
 scheduler_tests += tests/unit/scheduler/test_master
 scheduler_tests += tests/unit/scheduler/test_master_bad_hosts
+scheduler_tests += tests/unit/scheduler/test_master_retries
 scheduler_tests += tests/unit/scheduler/test_master_copies
 scheduler_tests += tests/unit/scheduler/test_master_deadline
 scheduler_tests += tests/unit/scheduler/test_master_failures

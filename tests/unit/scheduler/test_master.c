@@ -81,38 +81,6 @@ static given *open_twin(world *self)
     return NULL;
 }
 
-/* Rank 0 is given nearly all maps and ends none of them, rank 1 is soon done with its own and does those of
- * rank 0 as well. Whether rank 0 is given reduces then. */
-static bool is_trusted_when_others_do_its_tasks(unsigned runs)
-{
-    world *self = begin_with_ranks(20, 8, false, (uint32_t[]){8, 2});
-    unsigned reduces = 0;
-    self->runs[0] = runs;
-    wait_ms(self, 100);
-    for (unsigned i = 0; i < ORDERS_MAX && !orders_of(self, TRM_STAGE_REDUCE); i++) {
-        given *twin = open_twin(self);
-        if (twin)
-            say_report(self, twin, TRM_OK, 100);
-        wait_ms(self, 100);
-    }
-    for (unsigned i = 0; i < self->count; i++)
-        reduces += self->given[i].to == 0 && self->given[i].kind == TRM_STAGE_REDUCE;
-    assert_true(orders_of(self, TRM_STAGE_REDUCE) > 0);
-    end(self);
-    return reduces > 0;
-}
-
-static void a_rank_that_runs_slowly_is_set_aside(void **state)
-{
-    assert_false(is_trusted_when_others_do_its_tasks(8));
-}
-
-/* Behind tasks that may take long with good reason. */
-static void what_only_waits_does_not_set_a_rank_aside(void **state)
-{
-    assert_true(is_trusted_when_others_do_its_tasks(1));
-}
-
 /* One rank has hung with all that it was given. The other one takes a second for a task, but `last_s` for the
  * last one that is its own; then it is idle. */
 static void do_all_beside_hung(world *self, uint32_t busy, unsigned last_s)
@@ -505,7 +473,7 @@ static void what_waits_behind_a_long_task_is_asked_back(void **state)
 /* The probe of a map that a record kills waits behind a long task: it is not the map that comes back. */
 static void a_probe_that_waits_is_asked_back(void **state)
 {
-    world *self = begin_shaped(&(shape){.tasks = 4, .partitions = 1, .ranks = 2, .hosts = 1, .replicas = 1},
+    world *self = begin_shaped(&(shape){.tasks = 5, .partitions = 1, .ranks = 2, .hosts = 1, .replicas = 1},
                                (uint32_t[]){1, 1});
     self->spec.never_twice = true;
     self->spec.skips_max = 1;
@@ -711,8 +679,6 @@ int main(void)
         cmocka_unit_test(a_sample_that_was_not_taken_is_taken_again),
         cmocka_unit_test(a_sample_that_fails_is_left_out),
         cmocka_unit_test(tasks_without_input_are_sampled_once_for_each_partition),
-        cmocka_unit_test(a_rank_that_runs_slowly_is_set_aside),
-        cmocka_unit_test(what_only_waits_does_not_set_a_rank_aside),
         cmocka_unit_test(what_has_hung_is_left_for_who_will_be_idle),
         cmocka_unit_test(stragglers_of_one_source_wait_for_the_other),
         cmocka_unit_test(what_waits_behind_a_long_task_is_asked_back),

@@ -18,10 +18,10 @@ static void fail_times(uint32_t rank, unsigned times)
         fail_with(oldest(rank), TRM_EKERNEL);
 }
 
-/* Three failures each on ranks 0 and 2. */
+/* Two failures each on ranks 0 and 2. */
 static void fail_in_turn(void)
 {
-    for (unsigned i = 0; i < 6; i++)
+    for (unsigned i = 0; i < 4; i++)
         fail_with(oldest(i % 2 * 2), TRM_EIO);
 }
 
@@ -38,7 +38,7 @@ static void the_last_attempt_waits_for_a_busy_rank_elsewhere(void **state)
         START(hosts == 1 ? "11" : "1111", .tasks = 2 * hosts, .hosts = hosts);
         fail_on_even_ranks();
         assert_int_equal(said("failed 4 times"), 0);
-        assert_int_equal(progress().attempts_failed, 3 * hosts);
+        assert_int_equal(progress().attempts_failed, hosts + 1);
         while (oldest(1) || oldest(3))
             succeed(oldest(1) ? oldest(1) : oldest(3), 100);
         assert_end(TRM_EXIT_DONE, "");
@@ -90,8 +90,7 @@ static void a_hung_task_is_rescued_while_a_last_attempt_waits_for_its_rank(void 
     fail_on_even_ranks();
     assert_between(59000, 61000, map(1)->to == 0);
     succeed(map(1), 100);
-    run_ms(1000);
-    finish_on(1);
+    finish_on(0); /* rank 1 hangs */
 }
 
 static void the_last_attempt_goes_to_an_idle_host_after_slow_failures(void **state)
@@ -121,8 +120,8 @@ static void the_last_attempt_avoids_every_bad_host(void **state)
 static void a_success_clears_a_host(void **state)
 {
     START("111", .tasks = 3);
-    fail_times(2, 2);
-    fail_times(0, 3);
+    fail_times(2, 1);
+    fail_times(0, 2);
     assert_null(oldest(0));
     succeed(map(2), 100);
     assert_int_equal(map(0)->to, 2);
@@ -134,9 +133,8 @@ static void a_new_master_knows_where_a_task_has_failed(void **state)
         START("11", .tasks = 1, .partitions = 2);
         finish_maps();
         uint32_t number = oldest(bad)->number; /* it prefers that rank */
-        fail_times(bad, 3);
+        fail_times(bad, 2);
         fail_over("11");
-        succeed(oldest(!bad), 100);
         assert_int_equal(reduce(number)->to, !bad);
         assert_false(reduce(number)->done);
     }
@@ -187,10 +185,8 @@ static void a_retry_leaves_the_rank_that_has_returned_it(void **state)
 static void one_failure_does_not_rule_out_a_host(void **state)
 {
     START("111", .tasks = 3);
-    w->spec.attempts_max = 2;
     fail_with(map(0), TRM_EKERNEL);
-    fail_with(map(2), TRM_EKERNEL);
-    assert_true(is_open(map(0), 2) && is_open(map(2), 0));
+    assert_true(is_open(map(0), 0));
 }
 
 static void a_failure_does_not_hide_where_a_lost_run_is(void **state)
@@ -214,11 +210,7 @@ static void a_bad_host_cannot_confirm_a_bad_record(void **state)
     run_ms(30000);
     assert_true(!oldest(0) && !oldest(2));
     succeed(map(1), 100);
-    w->spec.never_twice = false;
-    run_ms(30000); /* the trial is slow, and starts again */
-    assert_true(w->count > 3);
-    for (unsigned i = 2; i < w->count; i++)
-        assert_true(w->given[i].order.probe && w->given[i].to == 1);
+    assert_true(map(0)->order.probe && map(0)->to == 1);
     succeed(map(0), 100);
     assert_false(map(0)->order.probe || map(0)->order.skips_count);
 }
@@ -231,18 +223,6 @@ static void a_hung_task_is_rescued_while_a_trial_waits_for_its_rank(void **state
     w->runs[1] = 1;
     send_report(map(0), (trm_report){.status = TRM_EKERNEL, .record = 1});
     assert_between(59000, 61000, map(1)->to == 0);
-}
-
-static void trials_leave_a_host_that_hangs(void **state)
-{
-    START("21", .tasks = 2);
-    w->spec.skips_max = 1;
-    w->spec.never_twice = false;
-    succeed(map(1), 100);
-    send_report(map(0), (trm_report){.status = TRM_EKERNEL, .record = 1});
-    assert_between(900, 1500, is_open(map(0), 0));
-    send_report(map(0), (trm_report){.status = TRM_EKERNEL, .record = 1});
-    assert_soon(is_open(map(0), 0));
 }
 
 /* ---- Speculative attempts ------------------------------------------------------------------------- */
@@ -296,33 +276,12 @@ static void a_task_that_hangs_while_its_copies_fail_ends(void **state)
     for (int is_sound = 0; is_sound < 2; is_sound++) {
         const given *first = is_sound ? begin_straggler("11", 2) : begin_beside_bad_host();
         w->spec.attempts_max = 1;
-        for (int left = is_sound ? 4 : 11; left; left--) {
-            assert_false(first->cancelled);
+        uint64_t began_ns = w->now_ns;
+        while (!first->cancelled)
             fail_with(next_attempt(), TRM_EKERNEL);
-        }
-        assert_true(first->cancelled);
+        assert_in_range((w->now_ns - began_ns) / MS, 340000, 341000);
         assert_end(TRM_EXIT_FAILED, "it broke");
     }
-}
-
-static void an_attempt_on_a_rank_that_has_lost_a_race_is_not_spared(void **state)
-{
-    START("22", .tasks = 3);
-    w->spec.never_twice = false;
-    w->runs[0] = 2;
-    const given *first = map(1);
-    succeed(map(2), 100);
-    succeed(next_attempt(), 100);
-    assert_false(first->cancelled);
-    fail_with(map(1), TRM_EKERNEL);
-    assert_true(first->cancelled);
-}
-
-static void a_permanent_failure_of_a_copy_counts_at_once(void **state)
-{
-    begin_straggler("11", 2);
-    fail_with(next_attempt(), TRM_EREFUSED);
-    assert_end(TRM_EXIT_FAILED, "it broke");
 }
 
 static void the_next_copy_avoids_the_bad_host(void **state)
@@ -331,30 +290,6 @@ static void the_next_copy_avoids_the_bad_host(void **state)
     assert_int_equal(next_attempt()->to % 2, 1);
     fail_with(map(0), TRM_EKERNEL);
     assert_int_equal(next_attempt()->to, 2);
-}
-
-static void a_copy_on_the_bad_host_does_not_replace_the_last_attempt(void **state)
-{
-    START("11", .tasks = 2);
-    fail_times(0, 3);
-    succeed(map(1), 100);
-    const given *last = map(0); /* it does not begin */
-    w->spec.never_twice = false;
-    w->runs[0] = 1;
-    const given *copy = next_attempt();
-    run_ms(3000);
-    assert_true(copy->cancelled);
-    assert_false(last->cancelled);
-}
-
-static void a_failure_on_the_original_host_counts_at_once(void **state)
-{
-    const given *first = begin_straggler("211", 3);
-    fail_with(next_attempt(), TRM_EKERNEL);
-    assert_int_equal(next_attempt()->to, 0);
-    assert_false(first->cancelled);
-    fail_with(map(0), TRM_EKERNEL);
-    assert_true(first->cancelled);
 }
 
 static void a_new_master_keeps_the_earlier_of_two_slow_attempts(void **state)
@@ -391,14 +326,9 @@ int main(void)
         cmocka_unit_test(a_failure_does_not_hide_where_a_lost_run_is),
         cmocka_unit_test(a_bad_host_cannot_confirm_a_bad_record),
         cmocka_unit_test(a_hung_task_is_rescued_while_a_trial_waits_for_its_rank),
-        cmocka_unit_test(trials_leave_a_host_that_hangs),
         cmocka_unit_test(failing_copies_do_not_harm_a_long_task),
         cmocka_unit_test(a_task_that_hangs_while_its_copies_fail_ends),
-        cmocka_unit_test(an_attempt_on_a_rank_that_has_lost_a_race_is_not_spared),
-        cmocka_unit_test(a_permanent_failure_of_a_copy_counts_at_once),
         cmocka_unit_test(the_next_copy_avoids_the_bad_host),
-        cmocka_unit_test(a_copy_on_the_bad_host_does_not_replace_the_last_attempt),
-        cmocka_unit_test(a_failure_on_the_original_host_counts_at_once),
         cmocka_unit_test(a_new_master_keeps_the_earlier_of_two_slow_attempts),
     };
     return cmocka_run_group_tests(tests, NULL, tear_down);

@@ -204,8 +204,9 @@ static void an_excluded_rank_that_has_died_is_no_last_resort(void **state)
     for (unsigned mute = 0; mute < 2; mute++) {
         START("11", .tasks = 30);
         succeed(map(0), 100);
+        peer[1].pulse.running = mute; /* or else it keeps losing its orders */
         while (!said("gets no more tasks"))
-            mute ? stop_answering(1) : fail_with(oldest(1), TRM_EIO);
+            mute ? stop_answering(1) : run_ms(1000);
         die(1);
         die(0);
         assert_string_equal(w->end.text, "no usable rank is left");
@@ -383,134 +384,21 @@ static void a_rank_that_keeps_refusing_orders_is_unfit(void **state)
     assert_int_equal(progress().attempts_failed, 0);
 }
 
-static void fail_on(uint32_t rank, unsigned tasks)
-{
-    while (tasks--)
-        fail_with(oldest(rank), TRM_EIO);
-}
-
 static bool is_excluded(void)
 {
     return said("rank 1 on host1 gets no more tasks") > said("rank 1 on host1 is in use again");
 }
 
-static void failures_exclude_a_rank_only_if_another_does_well(void **state)
-{
-    enum { FINISHED, RUNS_LONGER, BEGAN_LATER, NOT_BEGUN, FAILS_TOO, DEAD, CASES };
-    for (unsigned other = 0; other < CASES; other++) {
-        START("111", .tasks = 40);
-        w->spec.attempts_max = 20;
-        w->runs[0] = other == RUNS_LONGER;
-        if (other == FINISHED || other >= FAILS_TOO)
-            succeed(oldest(0), 100);
-        fail_on(0, other == FAILS_TOO);
-        if (other == DEAD)
-            die(0);
-        run_ms(TRM_PULSE_MS);
-        fail_on(1, 1);
-        w->runs[0] |= other == BEGAN_LATER;
-        run_ms(TRM_PULSE_MS);
-        fail_on(1, 6);
-        assert_false(is_excluded());
-        fail_on(1, 1);
-        assert_int_equal(is_excluded(), other <= RUNS_LONGER);
-        succeed(oldest(2), 100);
-        run_ms(100);
-        fail_on(1, 1);
-        assert_int_equal(said("tasks keep failing there"), 1);
-    }
-}
-
 static void one_bad_task_excludes_no_rank(void **state)
 {
-    for (unsigned other_is_idle = 0; other_is_idle < 2; other_is_idle++) {
-        START("11", .tasks = 3);
-        w->spec.attempts_max = 30;
-        succeed(map(0), 100);
-        if (other_is_idle)
-            succeed(map(1), 100);
-        for (unsigned i = 0; i < 20; i++) {
-            assert_int_equal(map(2)->to, !other_is_idle || i % 2 == 0);
-            fail_with(map(2), TRM_EIO);
-        }
-        assert_false(said("gets no more tasks"));
-    }
-}
-
-static void tasks_that_fail_on_two_ranks_exclude_neither(void **state)
-{
-    START("991", .tasks = 19);
-    w->runs[2] = 1;
-    run_ms(TRM_PULSE_MS);
+    START("11", .tasks = 3);
+    w->spec.attempts_max = 30;
     succeed(map(0), 100);
-    succeed(map(17), 100);
-    for (uint32_t task = 1; task < 17; task++)
-        for (unsigned i = 0; i < 2; i++)
-            fail_with(map(task), TRM_EIO);
-    assert_false(said("gets no more tasks"));
-}
-
-static void failing_again_on_the_same_rank_does_not_clear_it(void **state)
-{
-    START("11", .tasks = 5);
-    w->spec.attempts_max = 20;
-    succeed(map(0), 100);
-    fail_on(1, 7); /* two tasks in turn */
-    assert_false(is_excluded());
-    fail_on(1, 1);
-    assert_true(is_excluded());
-}
-
-static void a_rank_is_cleared_when_enough_of_its_tasks_fail_elsewhere(void **state)
-{
-    START("11", .tasks = 14);
-    succeed(map(0), 100);
-    fail_on(1, 9);
-    for (unsigned failed = 0; failed < 2;) {
-        bool fails = oldest(0)->order.attempt;
-        assert_true(is_excluded());
-        fails ? fail_on(0, 1) : succeed(oldest(0), 100);
-        failed += fails;
-    }
-    assert_true(said("also fails on other ranks") && in_hand(1));
-}
-
-static void a_rank_earns_no_credit_for_later_failures(void **state)
-{
-    START("11", .tasks = 40);
-    fail_with(map(2), TRM_EIO);
-    succeed(map(3), 100);
-    succeed(map(0), 100);
-    fail_with(map(2), TRM_EIO); /* on rank 0 */
-    fail_on(1, 8);
-    assert_true(is_excluded());
-}
-
-static void the_reduces_of_an_excluded_rank_run_elsewhere(void **state)
-{
-    START("11", .tasks = 1, .partitions = 30);
-    finish_maps();
-    fail_on(1, 9);
-    run_ms(15000); /* only slow ranks are used again after a while */
-    assert_true(is_excluded() && !in_hand(1));
-    while (oldest(0))
-        succeed(oldest(0), 100);
-    assert_end(TRM_EXIT_DONE, "");
-}
-
-static void a_rank_that_is_used_again_starts_afresh(void **state)
-{
-    START("110", .tasks = 40);
-    succeed(map(0), 100);
-    fail_on(1, 9);
-    die(0);
-    assert_between(29000, 30300, in_hand(1)); /* rank 2 might have come */
-    join(2, 1);
-    succeed(oldest(2), 100);
-    fail_on(1, 7);
-    assert_false(is_excluded());
-    fail_on(1, 1);
-    assert_true(is_excluded());
+    succeed(map(1), 100);
+    for (unsigned i = 0; i < 20; i++)
+        fail_with(map(2), TRM_EIO);
+    assert_int_equal(progress().attempts_failed, 20);
+    assert_false(said("probation"));
 }
 
 /* ---- Stalls ------------------------------------------------------------------------------------- */
@@ -820,14 +708,7 @@ int main(void)
         cmocka_unit_test(a_queue_that_stays_full_is_tested_with_setup),
         cmocka_unit_test(a_new_master_waits_briefly_for_held_attempts),
         cmocka_unit_test(a_rank_that_keeps_refusing_orders_is_unfit),
-        cmocka_unit_test(failures_exclude_a_rank_only_if_another_does_well),
         cmocka_unit_test(one_bad_task_excludes_no_rank),
-        cmocka_unit_test(tasks_that_fail_on_two_ranks_exclude_neither),
-        cmocka_unit_test(failing_again_on_the_same_rank_does_not_clear_it),
-        cmocka_unit_test(a_rank_is_cleared_when_enough_of_its_tasks_fail_elsewhere),
-        cmocka_unit_test(a_rank_earns_no_credit_for_later_failures),
-        cmocka_unit_test(the_reduces_of_an_excluded_rank_run_elsewhere),
-        cmocka_unit_test(a_rank_that_is_used_again_starts_afresh),
         cmocka_unit_test(an_idle_rank_with_tasks_has_lost_them),
         cmocka_unit_test(ranks_may_be_idle_while_the_job_ends),
         cmocka_unit_test(reduces_that_get_no_input_move_to_another_rank),

@@ -152,7 +152,8 @@ static void takeovers_and_searches_grow_with_the_job(void **state)
         send_report(&last, (trm_report){.status = TRM_EKERNEL, .record = 1});
         send_report(&(given){.order = last.order}, (trm_report){.status = TRM_EIO}); /* ignored in a search */
         succeed(&last, 100);
-        assert_true(last.order.task == w->asked[w->asked_count - 1].at.task && !progress().attempts_failed);
+        assert_true(last.order.task == w->asked[w->asked_count - 1].at.task &&
+                    progress().attempts_failed == round + 1);
         say_copied(w, &w->asked[w->asked_count - 1], 1, TRM_OK);
         die(last.to);
         assert_true(progress().copies_used > round);

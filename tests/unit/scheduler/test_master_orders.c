@@ -174,7 +174,7 @@ static void a_failed_task_is_retried_at_once_only_until_one_has_succeeded(void *
             succeed(map(0), 100);
         fail_with(map(2), TRM_EKERNEL);
         fail_with(map(3), TRM_EKERNEL);
-        assert_true(map(2)->done && in_hand(1) == 2); /* not on the same rank */
+        assert_true(map(2)->done && in_hand(1)); /* not on the same rank */
         succeed(map(1), 100);
         assert_int_equal(is_open(map(3), 0), !any);
     }
@@ -318,9 +318,10 @@ static void the_second_attempt_goes_to_the_most_promising_rank(void **state)
     speculate();
     succeed(map(1), 100);
     run_ms(100);
-    for (const char *to = "2312"; *to; to++) { /* fewest lost races, then most idle executors */
+    for (const char *to = "2310"; *to; to++) { /* fewest that have hung there, then most idle executors */
         given *before = map(0);
-        assert_between(700, 1250, map(0) != before);
+        for (unsigned i = 0; i < 60 && map(0) == before; i++)
+            run_ms(100);
         assert_int_equal(map(0)->to, *to - '0');
         assert_int_equal(before->cancelled, before != w->given);
     }
@@ -368,51 +369,7 @@ static void tasks_that_are_long_everywhere_exclude_no_rank(void **state)
     succeed(map(7), 100);
     run_ms(20000);
     assert_true(progress().speculated > 7);
-    assert_false(said("gets no more tasks"));
-}
-
-static void four_lost_races_in_a_row_exclude_a_rank(void **state)
-{
-    enum { LOST, INTERRUPTED, ALL_FAIL, QUEUED, JUST_BEGUN, CASES };
-    for (unsigned how = 0; how < CASES; how++) {
-        START("99", .tasks = 8);
-        w->spec.never_twice = false;
-        w->runs[0] = how < QUEUED ? 9 : 0;
-        succeed(map(7), 100);
-        run_ms(1300);
-        if (how == JUST_BEGUN)
-            speculate();
-        w->spec.never_twice = true;
-        for (uint32_t task = 0; task < 4; task++) {
-            assert_false(said("it is slow"));
-            how == ALL_FAIL ? fail_with(map(task), TRM_EKERNEL) : succeed(map(task), 100);
-            if (how == INTERRUPTED && task == 1)
-                succeed(&w->given[6], 100);
-        }
-        assert_int_equal(said("rank 0 on host0 gets no more tasks: it is slow"), how == LOST);
-    }
-}
-
-static void a_slow_rank_is_used_again_if_no_other_makes_progress(void **state)
-{
-    for (uint64_t took_ms = 1000; took_ms < 9000; took_ms += 7000) {
-        START("99", .tasks = 8);
-        speculate();
-        succeed(map(7), took_ms);
-        run_ms(2 * took_ms + 300);
-        w->spec.never_twice = true;
-        for (uint32_t task = 0; task < 4; task++)
-            succeed(map(task), took_ms);
-        succeed(&w->given[4], took_ms);
-        peer[1].mute = true;
-        join(1, 9);
-        fail_with(&w->given[6], TRM_EKERNEL);
-        uint64_t ms = took_ms < 5000 ? 10000 : 2 * took_ms;
-        assert_between(ms - 50, ms + 260, said("in use again: no other rank makes progress"));
-        assert_true(is_open(map(6), 0));
-        succeed(map(5), took_ms); /* one more lost race is enough */
-        assert_int_equal(said("it is slow"), 2);
-    }
+    assert_false(said("probation"));
 }
 
 static void a_rank_that_has_lost_a_race_yields_to_an_idle_one(void **state)
@@ -443,19 +400,6 @@ static void a_rank_does_not_lose_races_against_itself(void **state)
     assert_false(said("it is slow"));
 }
 
-static void a_task_runs_again_on_its_own_rank_four_times_if_there_are_others(void **state)
-{
-    START("21", .tasks = 2);
-    speculate();
-    succeed(map(1), 100);
-    peer[1].mute = true;
-    join(1, 1);
-    run_ms(15000);
-    assert_int_equal(progress().speculated, 4);
-    peer[1].mute = false;
-    assert_between(0, 250, map(0)->to == 1);
-}
-
 static void a_straggler_waits_for_an_idle_executor_however_long(void **state)
 {
     START("11", .tasks = 3);
@@ -478,10 +422,10 @@ static void the_only_rank_speculates_on_its_idle_executors(void **state)
     assert_between(0, 250, progress().speculated);
     assert_int_equal(progress().speculated, 1);
     run_ms(10000);
-    assert_true(map(0)->order.attempt > 4);
+    assert_true(map(0)->order.attempt > 1);
 }
 
-static void all_tasks_of_an_excluded_rank_may_run_twice(void **state)
+static void all_tasks_of_a_rank_that_hangs_may_run_twice(void **state)
 {
     START("9000", .tasks = 18);
     for (uint32_t rank = 1; rank < 4; rank++)
@@ -489,7 +433,7 @@ static void all_tasks_of_an_excluded_rank_may_run_twice(void **state)
     w->runs[0] = 18;
     w->spec.never_twice = false;
     succeed(map(17), 100);
-    run_ms(1300);
+    run_ms(5500);
     assert_int_equal(progress().speculated, 9);
     for (uint32_t task = 0; task < 4; task++)
         succeed(map(task), 100);
@@ -602,14 +546,11 @@ int main(void)
         cmocka_unit_test(speculation_that_does_not_win_is_limited),
         cmocka_unit_test(a_task_goes_on_if_one_of_its_two_ranks_dies),
         cmocka_unit_test(tasks_that_are_long_everywhere_exclude_no_rank),
-        cmocka_unit_test(four_lost_races_in_a_row_exclude_a_rank),
-        cmocka_unit_test(a_slow_rank_is_used_again_if_no_other_makes_progress),
         cmocka_unit_test(a_rank_that_has_lost_a_race_yields_to_an_idle_one),
         cmocka_unit_test(a_rank_does_not_lose_races_against_itself),
-        cmocka_unit_test(a_task_runs_again_on_its_own_rank_four_times_if_there_are_others),
         cmocka_unit_test(a_straggler_waits_for_an_idle_executor_however_long),
         cmocka_unit_test(the_only_rank_speculates_on_its_idle_executors),
-        cmocka_unit_test(all_tasks_of_an_excluded_rank_may_run_twice),
+        cmocka_unit_test(all_tasks_of_a_rank_that_hangs_may_run_twice),
         cmocka_unit_test(as_many_tasks_are_recalled_as_idle_executors_can_run),
         cmocka_unit_test(a_queued_task_is_recalled_for_an_idle_executor),
         cmocka_unit_test(the_job_stops_twenty_seconds_before_the_limit),

@@ -145,40 +145,6 @@ static void others_do_what_a_rank_loses_each_time(void **state)
     end(self);
 }
 
-/* The oldest order of rank 1 that is to be done. */
-static given *open_order(world *self)
-{
-    for (unsigned i = 0; i < self->count; i++)
-        if (self->given[i].to == 1 && !self->given[i].done && !self->given[i].cancelled)
-            return &self->given[i];
-    return NULL;
-}
-
-static void the_last_rank_works_though_it_was_set_aside(void **state)
-{
-    world *self = begin_with_ranks(20, 8, false, (uint32_t[]){8, 2});
-    self->runs[0] = 8;
-    wait_ms(self, 100);
-    for (unsigned i = 0; i < ORDERS_MAX && !orders_of(self, TRM_STAGE_REDUCE); i++) {
-        given *other = open_order(self);
-        if (other)
-            say_report(self, other, TRM_OK, 100);
-        wait_ms(self, 100);
-    }
-    assert_true(orders_of(self, TRM_STAGE_REDUCE) > 0);
-    for (unsigned i = 0; i < self->count; i++)
-        assert_true(self->given[i].to == 1 || self->given[i].kind != TRM_STAGE_REDUCE); /* aside */
-    self->dead[1] = true;
-    trm_master_rank_dead(self->master, 1);
-    wait_ms(self, 1000);
-    assert_false(trm_master_is_over(self->master));
-    for (unsigned i = 0; i < 20 && !trm_master_is_over(self->master); i++)
-        work(self, 0);
-    assert_true(trm_master_is_over(self->master));
-    assert_int_equal(self->end.exit_code, 0);
-    end(self);
-}
-
 /* All maps are done, and both ranks wait for inputs of reduces for 40 s; `bytes`: that come each pulse. */
 static unsigned told_while_waiting(uint64_t bytes)
 {
@@ -347,7 +313,6 @@ int main(void)
         cmocka_unit_test(a_rank_that_answers_late_works),
         cmocka_unit_test(others_do_the_work_of_a_rank_that_takes_no_frames),
         cmocka_unit_test(others_do_what_a_rank_loses_each_time),
-        cmocka_unit_test(the_last_rank_works_though_it_was_set_aside),
         cmocka_unit_test(who_is_told_again_where_outputs_are_gets_none),
         cmocka_unit_test(setup_does_not_grow_with_the_ranks),
         cmocka_unit_test(timeouts_stretch_with_the_heartbeats),

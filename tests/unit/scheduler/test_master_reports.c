@@ -1,7 +1,6 @@
 /* scheduler/master/tasks/reports, attempts, bisection: what each outcome of an attempt leads to. */
 #include "config.h" /* system extensions, before any header of the system */
 
-#include "scheduler/master/ranks/ranks.h"
 #include "tests/support/timed_master.h"
 
 /* ---- Failures ----------------------------------------------------------------------------------- */
@@ -42,20 +41,20 @@ static void a_task_is_not_requeued_for_ever(void **state)
 static void a_job_fails_early_if_most_tasks_do(void **state)
 {
     for (uint32_t done = 0; done < 10; done += 3) {
-        START("9", .tasks = 40);
+        START("3", .tasks = 40); /* six other tasks run at each failure */
         w->spec.attempts_max = 1;
         fail_with(map(5), TRM_ENOSPACE);
         for (uint32_t i = 0; i < done; i++)
             succeed(oldest(0), 100);
         assert_true(written(TRM_STATUS_NAME, "'tasks_failed':1,"));
-        for (uint32_t failed = 1; failed < done + 4; failed++) {
+        for (uint32_t failed = 1; failed < done + 10; failed++) {
             assert_false(is_over());
             fail_with(oldest(0), TRM_EKERNEL);
         }
         assert_end(TRM_EXIT_LAUNCH, "the first of them: map task 5 failed 1 time, the last time on rank 0 "
                                     "(host0): it broke\nand printed this");
-        assert_int_equal(atoi(w->end.text), done + 4);
-        assert_int_equal(said("failed 1 time"), done < 7 ? done + 3 : 10);
+        assert_int_equal(atoi(w->end.text), done + 10);
+        assert_int_equal(said("failed 1 time"), done ? 10 : 9);
         assert_int_equal(said("press Ctrl-C"), 1);
     }
 }
@@ -143,7 +142,7 @@ static void only_the_machine_is_blamed_for_failed_samples(void **state)
     for (EACH(c, cases)) {
         START("91", .tasks = 40, .partitions = 40, .sorted = c->samples);
         succeed(oldest(1), 100);
-        for (unsigned i = 0; i < TRM_RANK_FAILURES_MAX; i++) {
+        for (unsigned i = 0; i < 8; i++) {
             assert_int_equal(oldest(0)->kind == TRM_STAGE_SAMPLE, c->samples);
             fail_with(oldest(0), c->status);
         }
@@ -165,9 +164,9 @@ static void a_late_report_counts_while_its_task_waits(void **state)
         fail_with(restarted, *status);
         fail_with(waits, *status);
         fail_with(waits, *status);
-        assert_int_equal(job()->stage[0].committed, 1 + (*status == TRM_OK));
+        assert_int_equal(job()->stage[0].committed, 1 + 2 * (*status == TRM_OK));
         assert_int_equal(progress().attempts_failed, *status == TRM_EKERNEL);
-        assert_int_equal(progress().dropped, 2 + (*status == TRM_EPEER));
+        assert_int_equal(progress().dropped, 1 + (*status != TRM_OK) + (*status == TRM_EPEER));
         assert_int_equal(w->replica.table.refused, 0);
         assert_false(peer[1].got[TRM_WIRE_ACK]);
     }
@@ -196,8 +195,8 @@ static void a_report_must_name_the_rank_and_attempt_that_were_ordered(void **sta
     succeed(&no_task, 100);
     trm_log_disk_set_full(w->disk, true);
     for (unsigned i = 1; i < 3; i++) { /* running, then being committed */
-        succeed(&other_rank, 100);
-        succeed(&other_attempt, 100);
+        fail_with(&other_rank, TRM_EKERNEL);
+        fail_with(&other_attempt, TRM_EKERNEL);
         succeed(map(0), 100);
         assert_int_equal(progress().dropped, 2 + 2 * i);
         assert_int_equal(peer[1].got[TRM_WIRE_ACK], i);
@@ -456,7 +455,7 @@ static void a_record_is_skipped_only_on_evidence(void **state)
         assert_int_equal(skipped(map(0)), c->skips);
         assert_int_equal(progress().attempts_failed, !c->skips);
         assert_int_equal(said("will be run again: it broke"), !c->skips);
-        assert_int_equal(map(0)->to, !c->skips);
+        assert_true(c->skips || map(0)->to == 1);
         assert_true(w->given[0].forgotten);
         assert_int_equal(job()->task[0].attempt, c->skips ? map(0)->order.attempt : 0); /* the fence */
     }
@@ -515,7 +514,7 @@ static void trials_are_limited(void **state)
     assert_int_equal(progress().attempts_failed, 2);
 }
 
-static void a_slow_trial_moves_unless_tasks_have_a_timeout(void **state)
+static void a_hung_trial_moves_unless_tasks_have_a_timeout(void **state)
 {
     for (unsigned timeout = 0; timeout < 2; timeout++) {
         START("21", .tasks = 2);
@@ -525,9 +524,10 @@ static void a_slow_trial_moves_unless_tasks_have_a_timeout(void **state)
         succeed(map(1), 1000);
         play("5");
         given *trial = map(0);
-        run_ms(1900);
+        w->runs[1] = 1;
+        run_ms(330000);
         assert_false(trial->cancelled);
-        run_ms(400);
+        run_ms(10700);
         assert_int_equal(trial->cancelled, !timeout);
         assert_true(is_open(map(0), timeout) && !progress().speculated);
         succeed(trial, 100); /* if it was cancelled, it does not advance the search */
@@ -552,10 +552,11 @@ static void other_reports_do_not_disturb_a_search(void **state)
     w->spec.skips_max = 1;
     play("5");
     die_at(&(given){.to = 1}, 3, TRM_EKERNEL);
-    succeed(&(given){.order.attempt = 7}, 100);
+    fail_with(&(given){.order.attempt = 7}, TRM_EIO);
     assert_true(progress().dropped == 2 && w->count == 2);
     send_report(map(0), (trm_report){.status = TRM_EPEER});
     die_at(&w->given[0], 5, TRM_EKERNEL); /* repeated, while the trial is queued */
+    run_ms(100);                          /* the pause of the rank that has refused it */
     die_at(map(0), 5, TRM_EKERNEL);
     succeed(map(0), 100);
     assert_true(skipped(map(0)) == 1 << 5 && !map(0)->order.probe && events("'probe'") == 2);
@@ -571,7 +572,7 @@ static void concurrent_searches_are_limited(void **state)
         if (task == 9) /* a late success ends a search */
             send_report(&(given){.order = {.task = 5, .attempt = 1}}, (trm_report){.ended_ms = 100});
     }
-    assert_soon(progress().attempts_failed == 2);
+    assert_soon(progress().attempts_failed == 2 + 1);
 }
 
 static void long_trials_exclude_no_rank(void **state)
@@ -585,7 +586,7 @@ static void long_trials_exclude_no_rank(void **state)
         for (uint32_t task = 0; task < 4; task++)
             die_at(map(task), 5, TRM_EKERNEL);
         run_ms(2100);
-        assert_false(said("gets no more tasks"));
+        assert_false(said("probation"));
     }
 }
 
@@ -620,7 +621,7 @@ int main(void)
         cmocka_unit_test(a_skipped_record_is_not_suspected_again),
         cmocka_unit_test(only_the_kernel_of_a_map_is_searched),
         cmocka_unit_test(trials_are_limited),
-        cmocka_unit_test(a_slow_trial_moves_unless_tasks_have_a_timeout),
+        cmocka_unit_test(a_hung_trial_moves_unless_tasks_have_a_timeout),
         cmocka_unit_test(the_failed_attempt_of_a_search_is_not_taken_for_a_running_one),
         cmocka_unit_test(other_reports_do_not_disturb_a_search),
         cmocka_unit_test(concurrent_searches_are_limited),

@@ -36,38 +36,30 @@ static const trm_table_task *map_0(const world *self)
     return NULL;
 }
 
-/* What one of them says decides of the task, or of nothing but itself. */
+/* Only a success decides of the task. */
 static void one_of_two_ends(void **state)
 {
-    static const struct {
-        trm_status status;
-        bool decides;
-    } cases[] = {{TRM_OK, true},        {TRM_EKERNEL, true}, {TRM_ETIMEOUT, true},
-                 {TRM_ENOSPACE, false}, {TRM_EIO, false},    {TRM_ELOST, false},
-                 {TRM_EPEER, false},    {TRM_AGAIN, false},  {TRM_EFENCED, false}};
-    for (unsigned i = 0; i < 2 * sizeof cases / sizeof cases[0]; i++) {
+    static const trm_status statuses[] = {TRM_OK,    TRM_EKERNEL, TRM_ETIMEOUT, TRM_ENOSPACE, TRM_EIO,
+                                          TRM_ELOST, TRM_EPEER,   TRM_AGAIN,    TRM_EFENCED};
+    for (unsigned i = 0; i < 2 * sizeof statuses / sizeof statuses[0]; i++) {
         given *both[2], *ended, *other;
-        bool done = cases[i / 2].status == TRM_OK, is_original = i % 2 == 0;
-        bool decides = cases[i / 2].decides && (done || is_original);
+        bool done = statuses[i / 2] == TRM_OK;
         world *self = begin_twice(both);
         ended = both[i % 2];
         other = both[!(i % 2)];
         unsigned before = self->count;
-        say_report(self, ended, cases[i / 2].status, TASK_MS);
+        say_report(self, ended, statuses[i / 2], TASK_MS);
         wait_ms(self, PAUSE_MS);
-        assert_int_equal(other->cancelled, decides);
+        assert_int_equal(other->cancelled, done);
         assert_true(ended->forgotten);
-        assert_int_equal(map_0(self)->failures, decides && !done);
+        assert_int_equal(map_0(self)->failures, 0);
         assert_int_equal(orders_of(self, TRM_STAGE_REDUCE), done);
-        if (decides) /* the reduce, or the map once more */
-            assert_int_equal(self->count - before, 1);
+        assert_int_equal(self->count - before, done);
         say_report(self, other, TRM_OK, TASK_MS); /* also if that has crossed its CANCEL */
         wait_ms(self, PAUSE_MS);
-        assert_true(other->forgotten || (decides && !done));
-        if (!decides || done) {
-            assert_int_equal(map_0(self)->attempt, (done ? ended : other)->order.attempt);
-            assert_int_equal(orders_of(self, TRM_STAGE_REDUCE), 1);
-        }
+        assert_true(other->forgotten);
+        assert_int_equal(map_0(self)->attempt, (done ? ended : other)->order.attempt);
+        assert_int_equal(orders_of(self, TRM_STAGE_REDUCE), 1);
         end(self);
     }
 }
@@ -120,21 +112,7 @@ static void expect_longer_each_time(world *self, unsigned soon)
 static void what_hangs_everywhere_has_longer_each_time(void **state)
 {
     given *both[2];
-    expect_longer_each_time(begin_twice(both), 11);
-}
-
-/* … and so has each trial of what has killed its executor. */
-static void a_trial_that_hangs_everywhere_has_longer_each_time(void **state)
-{
-    world *self = begin_with_ranks(2, 1, false, (uint32_t[]){1, 1});
-    self->spec.skips_max = 1;
-    self->runs[0] = self->runs[1] = 1;
-    wait_ms(self, TASK_MS);
-    say_report(self, order_of(self, TRM_STAGE_MAP, 1), TRM_OK, TASK_MS);
-    say_report(self, order_of(self, TRM_STAGE_MAP, 0), TRM_EKERNEL, TASK_MS);
-    wait_ms(self, PAUSE_MS);
-    assert_true(order_of(self, TRM_STAGE_MAP, 0)->order.probe);
-    expect_longer_each_time(self, 2);
+    expect_longer_each_time(begin_twice(both), 4);
 }
 
 /* ---- Told again ---------------------------------------------------------------------------------------- */
@@ -302,7 +280,6 @@ int main(void)
         cmocka_unit_test(one_of_two_ends),
         cmocka_unit_test(what_one_has_done_is_not_searched),
         cmocka_unit_test(what_hangs_everywhere_has_longer_each_time),
-        cmocka_unit_test(a_trial_that_hangs_everywhere_has_longer_each_time),
         cmocka_unit_test(what_is_held_is_held_once),
         cmocka_unit_test(each_setup_wants_its_answer),
         cmocka_unit_test(nothing_that_comes_late_brings_the_dead_back),

@@ -1,0 +1,81 @@
+/* Decides on retries, probation and second attempts. It does no I/O: other modules tell it how attempts have
+ * ended, and carry out its answers.
+ *
+ * A failure may be due to the task, to its place, or to an outage, such as that of a licence server. A place
+ * is a host, or a rank if the job has only one host. An attempt shows life while it uses CPU time.
+ *
+ * 1. A finished result counts, whichever attempt has it. No failure cancels another attempt.
+ * 2. A failure counts against --max-attempts, unless the attempt had saved progress, or had run beside
+ * another attempt of its task.
+ * 3. Two failures or lost races in a row put a place on probation, and a success ends that. The place gets
+ * one task after each pause, with exponential back-off. If all places are on probation, the pauses stay
+ * short.
+ * 4. A first retry prefers a healthier place. Later retries and trial runs wait for the healthiest.
+ * 5. A verdict needs a control. A task's third and last runs are deferred until a task that was ordered
+ *    later has succeeded, or TRM_OUTAGE_MS have passed. So an outage costs at most two attempts.
+ * 6. An overdue attempt gets a second one, each time after twice as long. It gets none while it shows life,
+ * if it has files of its own or is cut by records. Without life it gets a warning, and if its task has also
+ *    failed, it is restarted after --io-timeout. */
+#ifndef TRM_SCHEDULER_MASTER_TASKS_RETRY_POLICY_H
+#define TRM_SCHEDULER_MASTER_TASKS_RETRY_POLICY_H
+
+#include "scheduler/master/tasks/attempts.h"
+#include "scheduler/master/tasks/tasks.h"
+
+#define TRM_OUTAGE_MS 25000u /* the longest outage that costs no task or record */
+
+typedef struct trm_policy trm_policy;
+
+/* Takes the failures under earlier masters from the job table. Borrows its arguments. TRM_ENOMEM. */
+trm_status trm_policy_create(trm_policy **out, const trm_turn *turn, trm_ranks *ranks, trm_tasks *tasks,
+                             const trm_attempts *attempts, trm_err *err);
+void trm_policy_destroy(trm_policy *self); /* NULL is fine */
+
+/* ---- Places ---- */
+
+/* Of these, a failure must be one that counts. With `backs_off`, it also lengthens the place's pause. */
+void trm_policy_succeeded(trm_policy *self, const trm_running *attempt);
+void trm_policy_failed(trm_policy *self, uint32_t rank, bool backs_off);
+void trm_policy_overtaken(trm_policy *self, const trm_running *attempt); /* or restarted */
+void trm_policy_wasted(trm_policy *self, uint32_t rank, bool has_hung);  /* a second attempt */
+void trm_policy_ordered(trm_policy *self, uint32_t rank);
+
+/* Returns when the rank may get one task of the ordinary queues, or 0 if it may get any number. */
+uint64_t trm_policy_ready_ns(trm_policy *self, uint32_t rank);
+/* These rank the places for a task, and for a second attempt. Less is better. */
+unsigned trm_policy_risk(const trm_policy *self, uint32_t task, uint32_t rank);
+unsigned trm_policy_risk_beside(const trm_policy *self, const trm_running *first, uint32_t rank);
+/* Whether a task of TRM_QUEUE_SUSPECT may run on the rank. */
+bool trm_policy_admits(trm_policy *self, uint32_t task, uint32_t rank);
+
+/* ---- Retries ---- */
+
+/* Whether a failure counts. */
+bool trm_policy_counts(trm_policy *self, const trm_running *attempt, const trm_report *report);
+/* Chooses the queue for the next ordinary attempt of a task that is not queued. */
+void trm_policy_plan_retry(trm_policy *self, uint32_t task);
+/* The queue for a last run, if an earlier one was deferred already. */
+trm_queue_kind trm_policy_last_queue(trm_policy *self);
+/* How long deferred tasks wait for a control. */
+uint32_t trm_policy_patience_ms(const trm_policy *self);
+/* Whether so many tasks have failed for good that the others are not worth running. */
+bool trm_policy_gives_up(const trm_policy *self, uint32_t stage, uint32_t failed_tasks);
+/* Releases the deferred tasks whose wait is over. */
+void trm_policy_step(trm_policy *self, uint64_t *wake_ns);
+
+/* ---- Running attempts ---- */
+
+typedef enum trm_remedy {
+    TRM_REMEDY_NONE = 0,
+    TRM_REMEDY_SECOND_ATTEMPT,
+    TRM_REMEDY_CANCEL_FIRST,
+    TRM_REMEDY_CANCEL_SECOND,
+    TRM_REMEDY_RESTART /* cancel all, and queue the task */
+} trm_remedy;
+
+bool trm_policy_is_overdue(const trm_policy *self, const trm_running *attempt);
+trm_remedy trm_policy_judge(const trm_policy *self, const trm_running *first);
+/* Whether to warn of the attempt now. It says so once for a place, until a task succeeds there. */
+bool trm_policy_take_warning(trm_policy *self, const trm_running *attempt);
+
+#endif

@@ -1,0 +1,376 @@
+/* scheduler/master/tasks/retry_policy: its rules one by one, in virtual time. master_sim tries them together.
+ */
+#include "config.h" /* system extensions, before any header of the system */
+
+#include "scheduler/master/tasks/retry_policy.h"
+#include "tests/support/timed_master.h"
+
+/* The user's code, with a task for each record. */
+static void make_costly(void)
+{
+    w->spec.has_commands = true;
+    w->submission.metadata.job[0].by_records = w->metadata.job[0].by_records = true;
+}
+
+#define START_COSTLY(executors, ...)                                                                         \
+    (prepare(strlen(executors), (shape){__VA_ARGS__}), make_costly(), register_ranks(executors))
+
+static void die_at(given *of, uint32_t record)
+{
+    send_report(of, (trm_report){.status = TRM_EKERNEL, .record = record + 1, .text = "it broke"});
+    run_ms(SOON_MS);
+}
+
+/* Fails every record that the rank gets in that time. Returns how many. */
+static unsigned fail_for(uint32_t rank, uint64_t ms)
+{
+    unsigned count = 0;
+    for (uint64_t end_ns = w->now_ns + ms * MS; w->now_ns < end_ns && !is_over(); run_ms(SOON_MS)) {
+        given *at = oldest(rank);
+        if (at && (at->order.probe || at->order.skips_count)) {
+            succeed(at, 1);
+        } else if (at) {
+            die_at(at, 0);
+            count++;
+        }
+    }
+    return count;
+}
+
+/* ---- What counts ---- */
+
+static void a_late_result_wins_against_its_repeat(void **state)
+{
+    START("11", .tasks = 1, .partitions = 1);
+    given *first = map(0);
+    fall_silent(0);
+    come_back(0);
+    succeed(first, 100);
+    assert_true(map(0)->cancelled && reduce(0));
+}
+
+static void a_late_result_wins_against_a_failure_on_its_way_to_the_log(void **state)
+{
+    START("11", .tasks = 1);
+    w->spec.attempts_max = 1;
+    given *first = map(0);
+    fall_silent(0);
+    send_report(map(0), (trm_report){.status = TRM_EKERNEL});
+    succeed(first, 100);
+    assert_end(TRM_EXIT_DONE, "");
+}
+
+static void the_trial_of_an_only_record_gives_its_result(void **state)
+{
+    START_COSTLY("11", .tasks = 1);
+    w->spec.skips_max = 1;
+    die_at(map(0), 0);
+    assert_true(!map(0)->order.probe && map(0)->order.needs_new_executor && said("run again: it broke"));
+    succeed(map(0), 100);
+    assert_end(TRM_EXIT_DONE, "");
+    assert_int_equal(progress().attempts_failed, 1);
+}
+
+static void a_failure_after_saved_progress_does_not_count(void **state)
+{
+    static const struct {
+        uint32_t attempts_max, status, runs;
+    } cases[] = {{2, TRM_ETIMEOUT, 92}, {1, TRM_ETIMEOUT, 1}, {2, TRM_EREFUSED, 1}};
+    for (EACH(c, cases)) {
+        START("1", .tasks = 1);
+        w->spec.attempts_max = c->attempts_max;
+        for (; oldest(0); run_ms(SOON_MS))
+            send_report(map(0), (trm_report){.status = c->status, .has_advanced = true});
+        assert_end(TRM_EXIT_FAILED, "");
+        assert_int_equal(w->count, c->runs);
+    }
+}
+
+static void bad_records_do_not_stop_a_job_whose_other_tasks_run(void **state)
+{
+    START_COSTLY("8", .tasks = 8);
+    for (uint32_t i = 0; i < 5; i++)
+        fail_with(map(i), TRM_EREFUSED);
+    assert_false(is_over());
+}
+
+/* ---- Probation ---- */
+
+static void a_failing_host_gets_ever_fewer_tasks_until_one_succeeds(void **state)
+{
+    START_COSTLY("111", .tasks = 90, .hosts = 2);
+    assert_int_equal(fail_for(0, 30000), 7);
+    assert_int_equal(fail_for(0, 600000), 10);
+    assert_int_equal(said("host0 is on probation"), 1);
+    assert_int_equal(events("'rank_excluded'"), 2);
+    assert_int_equal(written(TRM_STATUS_NAME, "'excluded'"), 2);
+    succeed(oldest(2), 100);
+    assert_true(in_hand(0) && in_hand(2) && said("host0 is in use again"));
+    assert_int_equal(events("'rank_back'"), 2);
+}
+
+static void a_host_whose_tasks_all_died_once_fills_up_without_a_success(void **state)
+{
+    START_COSTLY("91", .tasks = 90);
+    for (uint32_t i = 0; i < 9; i++)
+        send_report(map(i), (trm_report){.status = TRM_EKERNEL});
+    assert_between(299000, 301000, in_hand(0) == 9);
+}
+
+static void a_new_master_keeps_a_host_on_probation(void **state)
+{
+    START_COSTLY("11", .tasks = 90);
+    fail_for(0, 30000);
+    fail_over("11");
+    assert_int_equal(fail_for(0, 50000), 0);
+    die(1);
+    assert_true(in_hand(0));
+}
+
+static void the_reduces_of_a_host_on_probation_run_elsewhere(void **state)
+{
+    START("11", .tasks = 1, .partitions = 30);
+    finish_maps();
+    fail_for(1, 30000);
+    while (oldest(0))
+        succeed(oldest(0), 100);
+    assert_end(TRM_EXIT_DONE, "");
+}
+
+static void races_that_overlap_count_once(void **state)
+{
+    START("99", .tasks = 9, .partitions = 18);
+    w->spec.never_twice = false;
+    w->runs[0] = 9;
+    succeed(map(8), 5000);
+    for (unsigned stage = 0; stage < 2; stage++) {
+        assert_false(said("on probation"));
+        assert_int_equal(in_hand(0), 8 + stage);
+        while (oldest(1))
+            succeed(oldest(1), 5000);
+        run_ms(10500);
+        for (unsigned i = 0; i < 8; i++)
+            succeed(oldest(1), 5000);
+    }
+    assert_true(said("it is slow"));
+}
+
+/* ---- Verdicts ---- */
+
+static void an_outage_costs_no_record_and_no_task(void **state)
+{
+    for (uint32_t i = 0; i < 4; i++) {
+        START_COSTLY("2", .tasks = i % 2 ? 200 : 1);
+        w->spec.skips_max = i / 2 * 100;
+        fail_for(0, TRM_OUTAGE_MS - 1000);
+        assert_int_equal(said("in case the cause is an outage"), 1);
+        run_ms(2000);
+        finish_maps();
+        assert_end(TRM_EXIT_DONE, "");
+        assert_int_equal(job()->skips_count, 0);
+    }
+}
+
+static void only_a_task_that_was_ordered_later_is_a_control(void **state)
+{
+    START_COSTLY("2", .tasks = 9);
+    w->spec.attempts_max = 2;
+    die_at(map(0), 0);
+    succeed(map(1), 100);
+    assert_true(map(0)->done);
+    send_report(map(3), (trm_report){.ended_ms = 100, .counters.value[TRM_COUNTER_MAP_RECORDS_SKIPPED] = 1});
+    run_ms(SOON_MS);
+    assert_true(map(0)->done);
+    succeed(map(4), 100);
+    assert_false(map(0)->done);
+}
+
+static void a_kernel_that_never_works_waits_once(void **state)
+{
+    START_COSTLY("2", .tasks = 900);
+    fail_for(0, TRM_OUTAGE_MS + 5000);
+    assert_end(TRM_EXIT_FAILED, "failed 4 times");
+}
+
+static void a_job_that_is_cut_by_bytes_waits_only_as_long_as_it_has_run(void **state)
+{
+    START("1", .tasks = 1);
+    w->spec.has_commands = true;
+    w->spec.attempts_max = 2;
+    run_ms(3000);
+    die_at(map(0), 0);
+    assert_between(2900, 3200, oldest(0));
+}
+
+static void start_with_many_records(void)
+{
+    START_COSTLY("1", .tasks = 1);
+    w->spec.skips_max = 9;
+    w->submission.plan.source[0].form.form = TRM_FORM_LINES;
+}
+
+static void another_record_of_the_task_is_a_control(void **state)
+{
+    static const struct {
+        uint32_t bad, control, records_read;
+        bool waits;
+    } cases[] = {{5, 0, 1, false}, {0, 1, 2, false}, {0, 1, 1, true}};
+    for (EACH(c, cases)) {
+        start_with_many_records();
+        die_at(map(0), c->bad);
+        die_at(map(0), c->bad);
+        assert_true(map(0)->order.first == c->control && map(0)->order.end == c->control + 1);
+        send_report(map(0), (trm_report){.counters.value[TRM_COUNTER_MAP_RECORDS_IN] = c->records_read});
+        run_ms(SOON_MS);
+        assert_int_equal(map(0)->done, c->waits);
+        assert_int_equal(job()->skips_count, 0);
+        if (!c->waits)
+            die_at(map(0), c->bad);
+        assert_int_equal(job()->skips_count, !c->waits);
+    }
+}
+
+static void bad_records_at_the_start_of_a_task_wait_once(void **state)
+{
+    start_with_many_records();
+    uint64_t began_ns = w->now_ns;
+    for (; job()->skips_count < 5; run_ms(SOON_MS)) {
+        given *at = oldest(0);
+        if (at && at->order.probe && !at->order.end)
+            succeed(at, 1);
+        else if (at)
+            die_at(at, at->order.probe ? at->order.first : at->order.skips_count);
+    }
+    assert_in_range((w->now_ns - began_ns) / MS, TRM_OUTAGE_MS, TRM_OUTAGE_MS + 3000);
+}
+
+/* ---- Second attempts ---- */
+
+/* Map 0 takes long on rank 0, and all other ranks are idle. Returns its attempt. */
+static given *begin_straggler(const char *executors, uint32_t hosts)
+{
+    START(executors, .tasks = 2, .hosts = hosts);
+    w->spec.never_twice = false;
+    for (uint32_t i = 0; i < w->ranks; i++)
+        w->runs[i] = 1;
+    succeed(map(1), 100);
+    return map(0);
+}
+
+static void a_task_that_works_runs_alone_if_it_has_files_or_is_cut_by_records(void **state)
+{
+    for (unsigned i = 0; i < 3; i++) {
+        given *first = begin_straggler("11", 2);
+        first->shows_life = true;
+        first->has_own_files = i == 1;
+        if (i == 2)
+            make_costly();
+        run_ms(600000);
+        assert_int_equal(progress().speculated > 0, i == 0);
+        assert_false(first->cancelled || said("host0"));
+    }
+}
+
+static void a_hung_record_moves_to_another_host(void **state)
+{
+    for (unsigned has_files = 0; has_files < 2; has_files++) {
+        given *first = begin_straggler("1111", 2);
+        uint32_t ms = has_files ? 30000 : 5000;
+        make_costly();
+        first->has_own_files = has_files;
+        assert_between(ms - 100, ms + 700, map(0)->to == 1);
+        first->shows_life = true;
+        assert_between(0, 500, map(0)->cancelled);
+    }
+}
+
+static void no_attempt_goes_on_whose_files_another_may_have_truncated(void **state)
+{
+    for (unsigned both_write = 0; both_write < 2; both_write++) {
+        given *first = begin_straggler("11", 2);
+        run_ms(1500);
+        given *second = map(0);
+        second->has_own_files = first->has_own_files = true;
+        first->shows_life = both_write;
+        first->began_ns -= 30000 * MS;
+        assert_between(0, 500, first->cancelled);
+        assert_int_equal(second->cancelled, both_write);
+        run_ms(both_write * 10000);
+        assert_int_equal(in_hand(0) + in_hand(1), 1);
+    }
+}
+
+static void a_silent_rank_keeps_a_task_with_files_until_it_is_lost(void **state)
+{
+    given *first = begin_straggler("11", 2);
+    first->has_own_files = true;
+    run_ms(500);
+    w->dead[0] = true;
+    assert_between(9500, 10500, map(0) != first);
+}
+
+static void no_failure_counts_that_another_attempt_may_have_caused(void **state)
+{
+    given *first = begin_straggler("11", 2);
+    w->spec.attempts_max = 1;
+    run_ms(1500);
+    fail_with(map(0), TRM_EREFUSED);
+    assert_false(first->cancelled);
+    fail_with(first, TRM_EREFUSED);
+    map(0)->shows_life = true;
+    run_ms(60000);
+    assert_true(!is_over() && progress().speculated == 1);
+    fail_with(map(0), TRM_EKERNEL);
+    assert_end(TRM_EXIT_FAILED, "failed 1 time");
+}
+
+static void a_trial_that_hangs_gets_a_warning_and_then_leaves_its_host(void **state)
+{
+    given *first = begin_straggler("11", 2);
+    w->spec.skips_max = 1;
+    die_at(first, 0);
+    assert_between(29000, 31000, said("map task 0 has shown no sign of life on rank 1 (host1) for 30 s"));
+    assert_between(308000, 310000, is_open(map(0), 0));
+    die_at(map(0), 0);
+    assert_true(is_open(map(0), 0));
+    assert_between(659000, 661000, said("starts again") == 2);
+    assert_int_equal(progress().attempts_failed, 0);
+}
+
+static void a_task_that_has_never_failed_may_wait_for_ever(void **state)
+{
+    const given *first = begin_straggler("1", 1);
+    run_ms(1000000);
+    assert_false(first->cancelled);
+    assert_int_equal(said("no sign of life"), 1);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_late_result_wins_against_its_repeat),
+        cmocka_unit_test(a_late_result_wins_against_a_failure_on_its_way_to_the_log),
+        cmocka_unit_test(the_trial_of_an_only_record_gives_its_result),
+        cmocka_unit_test(a_failure_after_saved_progress_does_not_count),
+        cmocka_unit_test(bad_records_do_not_stop_a_job_whose_other_tasks_run),
+        cmocka_unit_test(a_failing_host_gets_ever_fewer_tasks_until_one_succeeds),
+        cmocka_unit_test(a_host_whose_tasks_all_died_once_fills_up_without_a_success),
+        cmocka_unit_test(a_new_master_keeps_a_host_on_probation),
+        cmocka_unit_test(the_reduces_of_a_host_on_probation_run_elsewhere),
+        cmocka_unit_test(races_that_overlap_count_once),
+        cmocka_unit_test(an_outage_costs_no_record_and_no_task),
+        cmocka_unit_test(only_a_task_that_was_ordered_later_is_a_control),
+        cmocka_unit_test(a_kernel_that_never_works_waits_once),
+        cmocka_unit_test(a_job_that_is_cut_by_bytes_waits_only_as_long_as_it_has_run),
+        cmocka_unit_test(another_record_of_the_task_is_a_control),
+        cmocka_unit_test(bad_records_at_the_start_of_a_task_wait_once),
+        cmocka_unit_test(a_task_that_works_runs_alone_if_it_has_files_or_is_cut_by_records),
+        cmocka_unit_test(a_hung_record_moves_to_another_host),
+        cmocka_unit_test(no_attempt_goes_on_whose_files_another_may_have_truncated),
+        cmocka_unit_test(a_silent_rank_keeps_a_task_with_files_until_it_is_lost),
+        cmocka_unit_test(no_failure_counts_that_another_attempt_may_have_caused),
+        cmocka_unit_test(a_trial_that_hangs_gets_a_warning_and_then_leaves_its_host),
+        cmocka_unit_test(a_task_that_has_never_failed_may_wait_for_ever),
+    };
+    return cmocka_run_group_tests(tests, NULL, tear_down);
+}
