@@ -9,6 +9,8 @@ EXTRA_DIST += tests/scenarios
 unit_tests += tests/simulation/master_sim
 tests_simulation_master_sim_SOURCES = tests/simulation/master_world.h tests/simulation/master_check.c
 tests_simulation_master_sim_SOURCES += tests/simulation/master_launch.c tests/simulation/master_sim.c
+tests_simulation_master_sim_SOURCES += tests/simulation/master_costly.c tests/simulation/master_costly.h
+tests_simulation_master_sim_SOURCES += tests/simulation/master_properties.c
 
 # The same with real workers, whose pools are simulated.
 unit_tests += tests/simulation/worker_sim

@@ -22,16 +22,6 @@ static trm_status outbox_send(void *context, uint32_t to, const void *frame, siz
 
 /* ---- A launch ------------------------------------------------------------------------------------------ */
 
-/* If a task fails on one host and hangs on another, the master cannot tell that from a long task beside a bad
- * host, and waits (docs/internals/recovery.md). So an operator has to end the rank that hangs. */
-#define OPERATOR_NS (3600 * TRM_NS_PER_S)
-
-static bool needs_operator(const history *self)
-{
-    bool has_bad_input = self->habits.bad_permille || self->habits.poison_task != UINT32_MAX;
-    return has_bad_input && self->hosts > 1;
-}
-
 static void make_workers(history *self)
 {
     for (uint32_t i = 0; i < self->ranks; i++) {
@@ -59,13 +49,14 @@ static void make_workers(history *self)
             .ordered = on_order,
             .context = self,
         };
+        if (self->costly)
+            shape_costly_worker(self, &config);
         self->workers[i] = sim_worker_create(&config);
         self->alive[i] = true;
         self->sick[i] = config.sick_ns || config.hello_status != TRM_OK;
-        self->kill_ns[i] =
-            i != self->keeper && often(self, 250) ? self->now_ns + below(self, 5000) * TRM_NS_PER_MS : 0;
-        if (config.sick_ns && !self->kill_ns[i] && needs_operator(self))
-            self->kill_ns[i] = config.sick_ns + OPERATOR_NS;
+        self->kill_ns[i] = !self->costly && i != self->keeper && often(self, 250)
+                               ? self->now_ns + below(self, 5000) * TRM_NS_PER_MS
+                               : 0;
     }
 }
 
@@ -141,7 +132,7 @@ void begin_launch(history *self, uint32_t ranks, uint32_t hosts)
     self->ranks = ranks;
     self->hosts = hosts;
     self->keeper = (uint32_t)below(self, ranks);
-    self->elections = 0;
+    self->elections = self->cleanings = 0;
     self->epoch = 0;
     self->elect_ns = 0;
     memset(self->tell_ns, 0, sizeof self->tell_ns);
@@ -156,7 +147,8 @@ void begin_launch(history *self, uint32_t ranks, uint32_t hosts)
     self->net = trm_transport_net_create(&options);
     trm_transport_net_set_now(self->net, self->now_ns);
     make_workers(self);
-    draw_troubles(self);
+    if (!self->costly)
+        draw_troubles(self);
     trm_log_disk_set_full(self->disk, false);
     unsigned snapshots = often(self, 500) ? 20 : 0;
     for (uint32_t i = 0; i < self->ranks; i++) {
@@ -223,6 +215,8 @@ static void kill_rank(history *self, uint32_t rank)
 static void lose_some(history *self)
 {
     self->lose_ns = 0;
+    if (self->cleanings++ >= CLEANINGS_MAX)
+        return;
     for (size_t i = 0; i < self->runs.count; i++)
         if (often(self, 200))
             lose_run(self, &self->runs.run[i]);
@@ -232,7 +226,8 @@ static bool is_for_master(uint8_t type)
 {
     return type == TRM_WIRE_HELLO || type == TRM_WIRE_RESYNC || type == TRM_WIRE_REPORT ||
            type == TRM_WIRE_LOST || type == TRM_WIRE_BYE || type == TRM_WIRE_RECOVERED ||
-           type == TRM_WIRE_COPIED || type == TRM_WIRE_TRANSFERRED || type == TRM_WIRE_PULSE;
+           type == TRM_WIRE_COPIED || type == TRM_WIRE_TRANSFERRED || type == TRM_WIRE_PULSE ||
+           type == TRM_WIRE_RETIRED;
 }
 
 static void learn_leader(history *self, uint32_t rank, uint32_t from, const trm_wire_header *header)
@@ -316,7 +311,7 @@ static void come_second(history *self, uint32_t rank, uint8_t type)
 /* In every other history. */
 static void see_recovery(history *self, uint32_t rank, uint8_t type)
 {
-    for (unsigned i = 0; self->seed % 2 && i < RECOVERIES; i++)
+    for (unsigned i = 0; self->seed % 2 && !self->costly && i < RECOVERIES; i++)
         if (recoveries[i].type == type && often(self, recoveries[i].permille))
             come_second(self, rank, type);
 }
@@ -419,7 +414,7 @@ static uint64_t turn(history *self)
         trm_transport_net_rank(self->net, i)->ops->poll(trm_transport_net_rank(self->net, i));
     bool any = false;
     for (uint32_t i = 0; i < self->ranks; i++)
-        if (self->alive[i])
+        if (self->alive[i] && self->now_ns >= self->paused_ns[i])
             any |= rank_turn(self, i, &wake_ns);
     uint64_t arrival_ns = trm_transport_net_next_ns(self->net);
     wake_ns = arrival_ns < wake_ns ? arrival_ns : wake_ns;
@@ -435,6 +430,8 @@ bool run_launch(history *self, trm_end *end)
             fail(self, "the job does not end", self->orders);
         uint64_t next_ns = turn(self);
         follow_log(self);
+        if (self->costly)
+            step_costly(self);
         if (steps % 16 == 0)
             check_output(self);
         if (master_of(self) && trm_master_ended(master_of(self), end))

@@ -45,15 +45,10 @@ void fail(const history *self, const char *what, uint64_t number)
 
 static void draw_job(history *self)
 {
-    static char out[] = OUT, state[] = STATE;
     uint64_t many = self->seed % 2 ? 200 : TASKS_MAX; /* where ranks are waited for, each of them costs */
-    self->spec = (trm_spec){.output_dir = out,
-                            .state_dir = state,
-                            .scratch_dir = state,
-                            .attempts_max = TRM_ATTEMPTS_DEFAULT,
-                            .replicas = 1 + self->seed % 2,
-                            .tasks = 1 + below(self, often(self, 100) ? many : 60),
-                            .partitions = 1 + (uint32_t)below(self, 12)};
+    self->spec.replicas = 1 + self->seed % 2;
+    self->spec.tasks = 1 + below(self, often(self, 100) ? many : 60);
+    self->spec.partitions = 1 + (uint32_t)below(self, 12);
     self->metadata = sim_metadata("sim", 1 + self->seed % SIM_OUTPUTS_MAX);
     self->metadata.map_only = often(self, 200);
     self->metadata.sorted = !self->metadata.map_only && often(self, 250);
@@ -87,11 +82,15 @@ static void draw_job(history *self)
     }
 }
 
-static void make_history(history *self, uint64_t seed)
+void make_history(history *self, uint64_t seed, struct costly *costly, void (*draw)(history *))
 {
+    static char out[] = OUT, state[] = STATE;
     *self = (history){.seed = seed, .draw = trm_draw_from(seed), .now_ns = TRM_NS_PER_S, .leader = NOBODY};
     trm_err err = {0};
-    draw_job(self);
+    self->costly = costly;
+    self->spec = (trm_spec){
+        .output_dir = out, .state_dir = state, .scratch_dir = state, .attempts_max = TRM_ATTEMPTS_DEFAULT};
+    draw(self);
     self->fs = trm_fs_mem_create(seed);
     self->disk = trm_log_disk_create();
     trm_table_init(&self->table);
@@ -106,11 +105,11 @@ static void make_history(history *self, uint64_t seed)
         status = trm_plan_save(&self->submission.plan, self->fs, STATE, &crc, &err);
     if (status != TRM_OK)
         fail(self, err.text, 0);
-    if (seed % 3 == 0 && !self->metadata.has_driver)
+    if (seed % 3 == 0 && !self->metadata.has_driver && !costly)
         sim_two_sources(&self->submission.stages, (uint32_t)(seed / 3 % (self->spec.tasks + 1)));
 }
 
-static void end_history(history *self)
+void end_history(history *self)
 {
     trm_submission_close(&self->submission);
     trm_table_close(&self->table);
@@ -154,7 +153,7 @@ static bool check_end(history *self, const trm_end *end)
 static void run_history(history *self, uint64_t seed)
 {
     bool done = false;
-    make_history(self, seed);
+    make_history(self, seed, NULL, draw_job);
     while (!done) {
         trm_end end;
         if (self->launch == LAUNCHES_MAX) {
@@ -180,6 +179,9 @@ int main(int argc, char **argv)
     trm_diag_configure(argc > 3 ? TRM_DIAG_DEBUG : TRM_DIAG_ERROR, -1);
     for (uint64_t seed = first; seed < first + count; seed++) {
         history self;
+#ifndef REAL_WORKERS
+        run_costly_history(seed);
+#endif
         run_history(&self, seed);
         steps += self.steps;
         orders += self.orders;

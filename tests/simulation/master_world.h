@@ -4,6 +4,7 @@
  *   master_sim.c      the program, and a history: the job, its launches, its end
  *   master_launch.c   a launch: who leads, troubles, time
  *   master_check.c    what must hold
+ *   master_costly.h   in master_sim: further histories, which try the rules for retries
  *   worker_rank.c, worker_pool.c    in worker_sim: real workers, and their executors */
 #ifndef TRM_TESTS_MASTER_WORLD_H
 #define TRM_TESTS_MASTER_WORLD_H
@@ -37,6 +38,7 @@
 #define HOSTS_MAX 3u
 #define LAUNCHES_MAX 12u
 #define ELECTIONS_MAX 12u /* of a launch */
+#define CLEANINGS_MAX 8u  /* of a launch; a run that is unreadable ten times rightly fails the job */
 #define MISSED_MAX 6u
 #define NOBODY UINT32_MAX
 #define STEPS_MAX 2000000u /* of a launch; hundreds of records that hang a kernel are half a million */
@@ -66,7 +68,8 @@ typedef struct history {
     sim_runs runs;
     uint64_t now_ns;
     unsigned launch;
-    bool must_fail; /* a task is poisoned, until the job has failed of it */
+    struct costly *costly; /* NULL in other histories */
+    bool must_fail;        /* a task is poisoned, until the job has failed of it */
 
     /* This launch. */
     uint32_t ranks, hosts;
@@ -83,7 +86,9 @@ typedef struct history {
     unsigned elections, seldom; /* per thousand: a rank misses that another leads, … */
     unsigned missed[RANKS_MAX]; /* … MISSED_MAX times at most */
     uint64_t elect_ns, depose_ns, tell_ns[RANKS_MAX];
-    uint64_t kill_ns[RANKS_MAX]; /* 0: never */
+    uint64_t kill_ns[RANKS_MAX];   /* 0: never */
+    uint64_t paused_ns[RANKS_MAX]; /* until then, as by SIGSTOP */
+    unsigned cleanings;
     uint64_t crash_ns, interrupt_ns, full_ns, room_ns, lose_ns;
     bool interrupted, was_silent; /* a rank, though it lives */
 
@@ -108,6 +113,13 @@ static inline bool often(history *self, unsigned permille)
 
 /* ---- master_sim.c ---- */
 void fail(const history *self, const char *what, uint64_t number); /* with the command that replays it */
+void make_history(history *self, uint64_t seed, struct costly *costly, void (*draw)(history *));
+void end_history(history *self);
+
+/* ---- master_costly.c ---- */
+void run_costly_history(uint64_t seed);
+void shape_costly_worker(const history *self, sim_worker_config *config);
+void step_costly(history *self);
 
 /* ---- master_launch.c ---- */
 trm_master *master_of(const history *self); /* NULL: nobody leads */

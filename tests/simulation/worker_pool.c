@@ -219,6 +219,7 @@ bool trm_pool_begun(const trm_pool *self, uint32_t number, uint64_t now_ns, trm_
     *out = (trm_begun){.task = at->queue[0].task,
                        .attempt = at->queue[0].attempt,
                        .ms = (uint32_t)((now_ns - at->begin_ns) / TRM_NS_PER_MS)};
+    out->idle_ms = sim_worker_hung_ms(&self->config, at->begin_ns, now_ns);
     return true;
 }
 

@@ -78,6 +78,9 @@ static void say_pulse(sim_worker *self)
         trm_begun begun = {.task = it->order.task,
                            .attempt = it->order.attempt,
                            .ms = (uint32_t)((self->now_ns - it->begin_ns) / TRM_NS_PER_MS)};
+        begun.idle_ms =
+            it->fate.is_idle ? begun.ms : sim_worker_hung_ms(&self->config, it->begin_ns, self->now_ns);
+        begun.has_own_files = it->fate.has_own_files;
         if (it->end_ns)
             trm_begun_encode(&begun, frame);
     }
@@ -231,6 +234,26 @@ static void succeed(sim_worker *self, const trm_order *order, trm_report *out)
     }
 }
 
+static void free_executor(sim_worker *self, running *it, bool is_cancelled)
+{
+    it->end_ns = 0;
+    if (self->config.ends)
+        self->config.ends(self->config.context, self->config.transport->rank, (uint32_t)(it - self->executor),
+                          is_cancelled);
+}
+
+static void meet_fate(sim_worker *self, const running *it, trm_report *out)
+{
+    out->status = it->fate.status;
+    if (out->status != TRM_OK) {
+        out->record = self->config.spec->skips_max > 0;
+        out->has_advanced = it->fate.has_advanced;
+        return;
+    }
+    succeed(self, &it->order, out);
+    out->counters.value[TRM_COUNTER_MAP_RECORDS_IN] = it->fate.has_record;
+}
+
 static void end_attempt(sim_worker *self, running *it)
 {
     static const char why[] = "it was drawn to fail";
@@ -245,7 +268,9 @@ static void end_attempt(sim_worker *self, running *it)
     bool map = maps_files(self, order->task);
     bool poisoned = map && number == self->config.habits->poison_task;
     uint32_t record = map ? sim_map_dies_at(self->config.habits, number, order) : SIM_NO_RECORD;
-    if (record != SIM_NO_RECORD) {
+    if (self->config.begins) {
+        meet_fate(self, it, &out);
+    } else if (record != SIM_NO_RECORD) {
         out.status = self->config.habits->hang_ns ? TRM_ETIMEOUT : TRM_EKERNEL;
         out.record = self->config.spec->skips_max ? record + 1 : 0;
         out.text = why;
@@ -260,7 +285,7 @@ static void end_attempt(sim_worker *self, running *it)
         succeed(self, order, &out);
     }
     report(self, &out);
-    it->end_ns = 0;
+    free_executor(self, it, false);
 }
 
 static void refuse(sim_worker *self, const trm_order *order, trm_status status)
@@ -360,6 +385,11 @@ static void executors_step(sim_worker *self, uint64_t *wake_ns)
             if (habits->hang_ns && map &&
                 sim_map_dies_at(habits, number_of(self, it->order.task), &it->order) != SIM_NO_RECORD)
                 takes_ns = habits->hang_ns;
+            if (self->config.begins) {
+                it->fate =
+                    self->config.begins(self->config.context, self->config.transport->rank, i, &it->order);
+                takes_ns = it->fate.takes_ns;
+            }
             it->end_ns = self->now_ns + takes_ns;
             if (it->end_ns <= self->now_ns)
                 end_attempt(self, it);
@@ -592,7 +622,7 @@ static void on_cancel(sim_worker *self, trm_reader *body)
         for (uint32_t i = 0; i < self->config.executors; i++) {
             running *it = &self->executor[i];
             if (it->end_ns && it->order.task == order.task && it->order.attempt == order.attempt)
-                it->end_ns = 0;
+                free_executor(self, it, true);
         }
         queue_remove(self, &order);
         refuse(self, &order, TRM_EFENCED);
@@ -642,6 +672,9 @@ static void obey(sim_worker *self, const trm_wire_header *header, trm_reader *bo
         sim_copies_order(self, body);
     } else if (header->type == TRM_WIRE_TRANSFER) {
         sim_transfers_order(self, body);
+    } else if (header->type == TRM_WIRE_RETIRE) {
+        trm_put_string(sim_worker_begin(self, TRM_WIRE_RETIRED), "");
+        sim_worker_send(self);
     }
 }
 

@@ -6,12 +6,24 @@
 
 #include "jobs/model/spec.h"
 #include "jobs/protocol/wire.h"
+#include "runtime/base/clock.h"
 #include "runtime/os/fs.h"
 #include "runtime/mpi/transport.h"
 #include "tests/support/sim_runs.h"
 #include "tests/support/sim_tasks.h"
 
 typedef struct sim_worker sim_worker;
+
+#define SIM_FOR_EVER (UINT64_MAX / 2)
+
+/* How one attempt goes. */
+typedef struct sim_fate {
+    uint64_t takes_ns;
+    trm_status status;
+    bool has_record; /* it maps its task's only record */
+    bool is_idle;    /* it uses no CPU time */
+    bool has_own_files, has_advanced;
+} sim_fate;
 
 typedef struct sim_worker_config {
     const trm_spec *spec;
@@ -32,8 +44,20 @@ typedef struct sim_worker_config {
     const sim_run *(*find_output)(void *context, uint32_t reader, const trm_output_at *at);
     /* Told of each order before it is obeyed. */
     void (*ordered)(void *context, uint32_t rank, const trm_order *order);
+    /* If set, these decide how each attempt goes, in place of the habits, and are told of its end. */
+    sim_fate (*begins)(void *context, uint32_t rank, uint32_t executor, const trm_order *order);
+    void (*ends)(void *context, uint32_t rank, uint32_t executor, bool is_cancelled);
     void *context;
 } sim_worker_config;
+
+/* For how long an attempt has hung because its worker is sick. */
+static inline uint32_t sim_worker_hung_ms(const sim_worker_config *config, uint64_t began_ns, uint64_t now_ns)
+{
+    uint64_t since_ns = began_ns > config->sick_ns ? began_ns : config->sick_ns;
+    if (!config->sick_ns || config->habits->hang_ns || now_ns < since_ns)
+        return 0;
+    return (uint32_t)((now_ns - since_ns) / TRM_NS_PER_MS);
+}
 
 sim_worker *sim_worker_create(const sim_worker_config *config); /* aborts without memory */
 void sim_worker_destroy(sim_worker *self);

@@ -13,6 +13,7 @@
 typedef struct running {
     trm_order order;
     uint64_t begin_ns, end_ns; /* end 0: idle */
+    sim_fate fate;
 } running;
 
 typedef struct copying {
