@@ -5,17 +5,17 @@
  * is a host, or a rank if the job has only one host. An attempt shows life while it uses CPU time.
  *
  * 1. A finished result counts, whichever attempt has it. No failure cancels another attempt.
- * 2. A failure counts against --max-attempts, unless the attempt had saved progress, or had run beside
- * another attempt of its task.
- * 3. Two failures or lost races in a row put a place on probation, and a success ends that. The place gets
- * one task after each pause, with exponential back-off. If all places are on probation, the pauses stay
- * short.
+ * 2. A failure counts against --max-attempts, unless the attempt had saved progress, or had run
+ *    beside another attempt of its task.
+ * 3. Two failures or lost races in a row put a place on probation, and a success ends that. The place
+ *    gets one task after each pause, with exponential back-off. If all places are on probation, the
+ *    pauses stay short.
  * 4. A first retry prefers a healthier place. Later retries and trial runs wait for the healthiest.
  * 5. A verdict needs a control. A task's third and last runs are deferred until a task that was ordered
  *    later has succeeded, or TRM_OUTAGE_MS have passed. So an outage costs at most two attempts.
- * 6. An overdue attempt gets a second one, each time after twice as long. It gets none while it shows life,
- * if it has files of its own or is cut by records. Without life it gets a warning, and if its task has also
- *    failed, it is restarted after --io-timeout. */
+ * 6. An overdue attempt gets a second one, each time after twice as long. It gets none while it shows
+ *    life, if it has files of its own or is cut by records. Without life it gets a warning, and if its
+ *    task has also failed, it is restarted after --io-timeout. */
 #ifndef TRM_SCHEDULER_MASTER_TASKS_RETRY_POLICY_H
 #define TRM_SCHEDULER_MASTER_TASKS_RETRY_POLICY_H
 
