@@ -259,7 +259,7 @@ void trm_setup_close(trm_setup *self)
 enum { WITH_PROBE = 1, WITH_SKIPS = 2, WITH_RECORD = 2, WITH_ASKED = 4, WITH_EFFORT = 8, WITH_WARNINGS = 16 };
 enum { WITH_COMMAND = 32, WITH_RESULT = 32, WITH_CAP = 64, WITH_PARTITIONS = 64, WITH_NO_INPUTS = 128 };
 enum { WITH_LIST = 4, WITH_ONLY_ENDS = 16, WITH_VALUES = 128, WITH_NEW_EXECUTOR = 8 };
-enum { WITH_KEPT = 256, REPORT_FLAGS = 511 };
+enum { WITH_KEPT = 256, WITH_DIGEST = 512, REPORT_FLAGS = 1023 };
 
 static void put_command(const trm_command_order *self, trm_writer *out)
 {
@@ -501,6 +501,8 @@ void trm_report_encode(const trm_report *self, trm_writer *out)
         with |= WITH_VALUES;
     if (self->kept_len)
         with |= WITH_KEPT;
+    if (self->output[0].digest)
+        with |= WITH_DIGEST;
     trm_put_varint(out, with);
     trm_put_varint(out, self->task);
     trm_put_varint(out, self->attempt);
@@ -535,6 +537,8 @@ void trm_report_encode(const trm_report *self, trm_writer *out)
         trm_put_blob(out, self->values, self->values_len);
     if (self->kept_len)
         trm_put_blob(out, self->kept, self->kept_len);
+    if (with & WITH_DIGEST)
+        trm_put_varint(out, self->output[0].digest);
 }
 
 void trm_report_decode(trm_report *self, trm_reader *in)
@@ -591,6 +595,11 @@ void trm_report_decode(trm_report *self, trm_reader *in)
         self->values = trm_new_values_get(&self->values_len, in);
     if (with & WITH_KEPT)
         self->kept = trm_kept_files_get(&self->kept_len, in);
+    if (with & WITH_DIGEST) {
+        self->output[0].digest = get_u32_varint(in);
+        if (!self->output[0].digest)
+            trm_reader_fail(in);
+    }
     if (self->probe && (self->output[0].bytes || self->output[0].records))
         trm_reader_fail(in);
 }

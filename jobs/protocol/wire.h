@@ -262,6 +262,9 @@ typedef struct trm_output_file {
     /* Of a part, or split points. A run's blocks carry their own, so it has instead the data sets whose side
      * files this attempt has saved, as bits. */
     uint32_t crc;
+    /* Only in the first file of a report or commit, even without bytes; 0: none. A map's covers its pairs,
+     * and a reduce's the attempts that it has read (jobs/table/table_digests.c). */
+    uint32_t digest;
 } trm_output_file;
 
 /* A breakdown of an attempt's time, for the event log. The remainder is computation or, beyond the CPU time

@@ -25,6 +25,7 @@ static void job_destroy(trm_table_job *job)
     if (!job)
         return;
     trm_sparse_array_free(job->task);
+    trm_sparse_array_free(job->digest);
     free(job->part);
     free(job->skips);
     free(job->text);
@@ -425,6 +426,8 @@ static trm_status commit_apply(trm_table *self, trm_table_job *job, const trm_co
         !trm_partition_sets_put(&job->partitions, &job->stages, stage, commit->task, commit->partitions))
         return TRM_ENOMEM;
     if (changes_kept_files(job, commit) && !trm_table_keep(job, commit, self->epoch))
+        return TRM_ENOMEM;
+    if (!trm_table_note_digest(self, job, stage, commit))
         return TRM_ENOMEM;
     task = &job->task[commit->task];
     trm_output_file *parts = trm_table_parts(job, commit->task);

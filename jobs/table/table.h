@@ -29,7 +29,7 @@
  * A task's kept files are those of its last commit before all parts were committed (table_kept.c).
  *
  * Memory: 16 bytes per task, 24 more per output where a task leaves parts; 8 per skipped record; about 80 and
- * the list for a task that keeps files. */
+ * the list for a task that keeps files; 4 for a map with a digest (table_digests.c). */
 #ifndef TRM_JOBS_TABLE_TABLE_H
 #define TRM_JOBS_TABLE_TABLE_H
 
@@ -86,6 +86,13 @@ static inline bool trm_table_is_unsaved(const trm_table_task *task)
     return task->state == TRM_TASK_COMMITTED && trm_table_has_file(task) && !task->saved;
 }
 
+/* Of a stage of maps: see table_digests.c. */
+typedef struct trm_table_versions {
+    uint32_t changed_task;   /* 1 + the last one whose repeat had other pairs; 0: none */
+    uint32_t readers_digest; /* of the first reduce that had one */
+    uint8_t flags;
+} trm_table_versions;
+
 /* Progress of one stage, or the sum of several. */
 typedef struct trm_table_stage {
     uint32_t tasks;
@@ -100,6 +107,7 @@ typedef struct trm_table_stage {
     bool is_forgotten;   /* then these two stand for its tasks: */
     bool is_void;        /* all their runs were empty */
     uint32_t last_attempt; /* the highest that was committed */
+    trm_table_versions versions;
 } trm_table_stage;
 
 typedef struct trm_table_skip {
@@ -127,6 +135,7 @@ typedef struct trm_table_job {
     trm_exact_total **added; /* partial totals per call; NULL: none yet, or call done */
     uint32_t added_room;
     trm_table_task *task; /* of all stages: `tasks` of them, in a sparse array */
+    uint32_t *digest;     /* likewise, up to the last stage that has digests; 0: none */
     uint32_t tasks;
     uint32_t parts_begin;  /* the first task that writes parts */
     trm_output_file *part; /* all parts: see trm_table_parts */

@@ -8,7 +8,7 @@
  *   job:     identity · stages · calls · varint state, exit code, submitted epoch, finished ms ·
  *            u32 split points · u8 has text · [string] · counters · totals ·
  *            totals of each unfinished call · each stage · skips · runs · from version 10, blob values ·
- *            from version 11, the kept files (trm_table_kept_encode)
+ *            from version 11, the kept files (trm_table_kept_encode) and the digests (table_digests.c)
  *   stage:   varint failures, lost · from version 10, u8 its form · if it is forgotten, varint last attempt;
  *            else per task: u8 flags, then the fields that they select
  *   skips:   varint count, then each as varint task · varint record, in ascending order
@@ -254,6 +254,7 @@ static void job_encode(const trm_table_job *job, trm_writer *out)
     runs_encode(job, out);
     trm_put_blob(out, job->calls.values.entries.data, job->calls.values.entries.len);
     trm_table_kept_encode(job, out);
+    trm_table_digests_encode(job, out);
 }
 
 /* Enforces the same limits as apply_skip. */
@@ -354,6 +355,8 @@ static trm_status job_decode(trm_table_job *job, uint32_t version, uint64_t epoc
     }
     if (status == TRM_OK && version > VERSION_OF_0_5)
         status = trm_table_kept_decode(job, in);
+    if (status == TRM_OK && version > VERSION_OF_0_5)
+        status = trm_table_digests_decode(job, in);
     trm_table_find_use(job);
     return status;
 }

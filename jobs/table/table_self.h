@@ -46,6 +46,14 @@ bool trm_table_keep(trm_table_job *job, const trm_commit *commit, uint64_t epoch
 trm_status trm_table_kept_decode(trm_table_job *job, trm_reader *in);
 void trm_table_kept_close(trm_table_job *job);
 
+/* Records the digest of a commit that is about to be accepted, and may add a warning. Returns false if out of
+ * memory. */
+bool trm_table_note_digest(trm_table *self, trm_table_job *job, uint32_t stage, const trm_commit *commit);
+void trm_table_digests_forget(trm_table_job *job, uint32_t stage);
+void trm_table_digests_encode(const trm_table_job *job, trm_writer *out);
+/* Errors: TRM_ECORRUPT, TRM_ENOMEM. */
+trm_status trm_table_digests_decode(trm_table_job *job, trm_reader *in);
+
 /* Like trm_table_job_make, but leaves the new rows zero. */
 bool trm_table_job_allocate(trm_table_job *job);
 

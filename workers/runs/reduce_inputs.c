@@ -10,6 +10,7 @@
 #include <string.h>
 
 #define HEAD_BYTES 20u
+#define DIGEST_AT 6u
 #define FILES_AT 16u
 #define CRC_BYTES 4u
 #define FILE_BYTES_MIN 7u /* smallest encoded entry of a file */
@@ -24,6 +25,7 @@ void trm_reduce_list_begin(trm_reduce_list *self, uint32_t task, uint32_t attemp
     self->attempt = attempt;
     self->files = self->maps = 0;
     self->next = 0;
+    self->digest = 0;
     trm_put_u32(&self->out, TRM_REDUCE_LIST_MAGIC);
     trm_put_u16(&self->out, TRM_REDUCE_LIST_VERSION);
     trm_put_u16(&self->out, 0);
@@ -72,9 +74,11 @@ void trm_reduce_list_again(trm_reduce_list *self, uint32_t file, uint32_t task, 
     trm_put_varint(&self->out, task - before);
 }
 
-/* Fills in the number of inputs, and the checksum after `len` bytes. */
+/* Fills in the digest, the number of inputs, and the checksum after `len` bytes. */
 static void seal(const trm_reduce_list *self, uint8_t *bytes, size_t len)
 {
+    bytes[DIGEST_AT] = (uint8_t)self->digest;
+    bytes[DIGEST_AT + 1] = (uint8_t)(self->digest >> 8);
     trm_store_u32(bytes + FILES_AT, self->maps);
     trm_store_u32(bytes + len, trm_crc32c(0, bytes, len));
 }
@@ -195,13 +199,13 @@ trm_status trm_reduce_inputs_decode(trm_reduce_inputs *self, const void *bytes, 
     trm_reader in;
     trm_reader_init(&in, bytes, len - CRC_BYTES);
     uint32_t magic = trm_get_u32(&in);
-    uint16_t version = trm_get_u16(&in), zero = trm_get_u16(&in);
-    if (magic != TRM_REDUCE_LIST_MAGIC || zero)
+    uint16_t version = trm_get_u16(&in), digest = trm_get_u16(&in);
+    if (magic != TRM_REDUCE_LIST_MAGIC)
         return trm_err_set(err, TRM_ECORRUPT, "%s: not a list of inputs", name);
     if (version != TRM_REDUCE_LIST_VERSION)
         return trm_err_set(err, TRM_EVERSION, "%s: a list of inputs of version %u, not %u", name, version,
                            TRM_REDUCE_LIST_VERSION);
-    trm_reduce_inputs found = {.task = trm_get_u32(&in), .attempt = trm_get_u32(&in)};
+    trm_reduce_inputs found = {.task = trm_get_u32(&in), .attempt = trm_get_u32(&in), .digest = 1u + digest};
     uint32_t files = trm_get_u32(&in);
     trm_status status = decode_files(&found, &in, files);
     if (status != TRM_OK) {

@@ -40,15 +40,12 @@ trm_status trm_attempt_encode(trm_attempt *self, uint32_t source, const void **k
     return TRM_OK;
 }
 
-static trm_status begin_run(trm_attempt *self)
+static void choose_mode(trm_attempt *self)
 {
     const trm_row *value = &self->shape->value[self->task.source];
-    trm_status status = trm_attempt_begin_run(self);
-    if (status != TRM_OK)
-        return status;
-    if (self->fold[self->task.source].wide) {
+    if (self->fold[self->task.source].wide || self->vectors || self->digest.way == TRM_DIGEST_EMITTED) {
         self->mode = TRM_EMIT_COLLECT_CODED;
-        return TRM_OK;
+        return;
     }
     /* then the collector checks the value's length */
     bool folds = self->job->in[self->task.source].fold != NULL;
@@ -56,7 +53,20 @@ static trm_status begin_run(trm_attempt *self)
         self->keys.plain && self->shape->key.text && (folds || (value->text && !value->numbers));
     self->mode = as_they_come ? TRM_EMIT_COLLECT : TRM_EMIT_COLLECT_CODED;
     trm_attempt_open_route(self, 0, &self->keys, self->task.source);
-    return TRM_OK;
+}
+
+static trm_status begin_run(trm_attempt *self)
+{
+    trm_status status = trm_attempt_begin_run(self);
+    if (status == TRM_OK)
+        choose_mode(self);
+    return status;
+}
+
+__attribute__((noinline)) static void digest_emitted(trm_attempt *self, trm_stored_pair pair)
+{
+    if (!trm_pair_digest_add_emitted(&self->digest, pair))
+        choose_mode(self);
 }
 
 /* Checks the key as trm_group_out_put does, so that the final combine follows the same rule as earlier
@@ -93,6 +103,8 @@ __attribute__((noinline)) static trm_status emit_otherwise(trm_attempt *self, co
             trm_attempt_encode(self, self->task.source, &key, &key_len, value, value_len, rooms->emitted);
         if (status == TRM_OK && value_len > TRM_FOLD_BYTES_MAX && self->fold[self->task.source].wide)
             status = trm_attempt_check_width(self, value_len / 8);
+        if (status == TRM_OK && self->digest.way == TRM_DIGEST_EMITTED)
+            digest_emitted(self, (trm_stored_pair){key, value, key_len, value_len});
         return status == TRM_OK
                    ? trm_collector_add(self->collector, key, key_len, value, value_len, &self->err)
                    : status;

@@ -20,6 +20,7 @@
 #include "workers/sort/group_out.h"
 #include "workers/sort/merge.h"
 #include "workers/sort/pair_buffer.h"
+#include "workers/sort/pair_digest.h"
 #include "workers/sort/vector_growth.h"
 #include "jobs/model/stages/split_points.h"
 #include "workers/task/attempt.h"
@@ -194,6 +195,7 @@ struct trm_attempt {
     uint64_t pairs_put;    /* by trm_attempt_put and trm_attempt_emit_record */
     trm_warnings warnings;
     trm_key_sample sample;
+    trm_pair_digest digest; /* of the latest map */
     trm_vector_table sampled_vectors;
     trm_vector_growth sampled_growth;
     trm_split_points split_points; /* borrows those of `env`, and adds the running map's place */

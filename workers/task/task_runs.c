@@ -124,6 +124,8 @@ static void collect_for_reduce(trm_attempt *self, trm_collector_options *options
     options->source = source;
     options->leaves_bins = true;
     options->may_double = may_double;
+    if (self->stage.kind == TRM_STAGE_MAP && !env->is_bundled)
+        options->digest = &self->digest;
     options->fold[0] = self->job->in[source].fold ? &self->fold[source] : NULL;
     options->split_points = is_sorted && env->split_points ? &self->split_points : NULL;
     options->combine = self->job->in[source].combine ? trm_attempt_combine_group : NULL;

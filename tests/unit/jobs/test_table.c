@@ -966,6 +966,71 @@ static void kept_files_do_not_change_after_the_last_part(void **state)
     trm_table_close(&table);
 }
 
+static void commit_and_reload(trm_table *table, const trm_commit *commit)
+{
+    trm_command_begin(&command, TRM_COMMAND_COMMIT, 0);
+    trm_put_varint(&command, 1);
+    trm_commit_encode(commit, &(uint32_t){0}, &command);
+    assert_int_equal(apply(table, NULL), TRM_OK);
+    go_on_from_image(table);
+}
+
+static void a_member_counts_its_failures_since_its_last_commit(void **state)
+{
+    trm_table table;
+    begin(&table, 3, 1);
+    make_member(1, 1);
+    apply(&table, NULL);
+    for (uint32_t i = 1; i <= UINT8_MAX + 1; i++) {
+        make_fail(0, 1, TRM_STAGE_MAP, 0, i);
+        apply(&table, NULL);
+        apply(&table, NULL); /* a duplicate */
+        assert_int_equal(table.members[0].failures, i < UINT8_MAX ? i : UINT8_MAX);
+    }
+    commit_and_reload(&table, &(trm_commit){.task = 0, .rank = 0});
+    commit_and_reload(
+        &table, &(trm_commit){.task = 1, .rank = 1, .counters.value[TRM_COUNTER_MAP_RECORDS_SKIPPED] = 1});
+    assert_true(table.members[0].failures == UINT8_MAX && !table.members[0].has_committed);
+    commit_and_reload(&table, &(trm_commit){.task = 2, .rank = 1});
+    assert_true(table.members[0].failures == 0 && table.members[0].has_committed);
+    trm_table_close(&table);
+}
+
+/* Each commit is "m" for the only map or "r" for the next reduce, and its digest. */
+static bool warns_after(const char *commits)
+{
+    trm_table table;
+    uint32_t maps = 0, reduces = 0;
+    begin(&table, 1, 3);
+    for (const char *at = commits; (at = strpbrk(at, "mr")); at++) {
+        trm_commit commit = {.output[0] = {.bytes = 1, .digest = (uint32_t)(at[1] - '0')}};
+        if (*at == 'r')
+            commit.task = ++reduces;
+        else
+            commit.attempt = maps++;
+        if (commit.attempt)
+            lose(&table, 0, commit.attempt - 1);
+        commit_and_reload(&table, &commit);
+    }
+    assert_int_equal(table.refused, 0);
+    bool warns = table.warnings.len > 0;
+    trm_table_close(&table);
+    return warns;
+}
+
+static void reduces_that_read_two_versions_of_a_map_get_a_warning(void **state)
+{
+    assert_true(warns_after("m1 r1 m2 r2"));
+    assert_true(warns_after("m1 m2 r2 r1")); /* the last still had the old run */
+    assert_true(warns_after("m1 r1 m2 m2 r3"));
+    assert_true(warns_after("m1 r0 m2 r2"));
+    assert_false(warns_after("m1 r1 m1 r2"));
+    assert_false(warns_after("m1 m2 r2 r0 r2"));
+    assert_false(warns_after("m1 r1 m2 r1 r1")); /* all had fetched the old run */
+    assert_false(warns_after("m0 r0 m2 r2"));    /* begun by 0.5.0 */
+    assert_false(warns_after("m1 r1 m0 r2"));
+}
+
 int main(int argc, char **argv)
 {
     const char *given = argc > 1 ? argv[1] : getenv("TRM_TEST_SEED");
@@ -982,6 +1047,8 @@ int main(int argc, char **argv)
         cmocka_unit_test(parts_are_kept_by_output),
         cmocka_unit_test(kept_files_are_those_of_the_last_attempt_that_counts),
         cmocka_unit_test(kept_files_do_not_change_after_the_last_part),
+        cmocka_unit_test(a_member_counts_its_failures_since_its_last_commit),
+        cmocka_unit_test(reduces_that_read_two_versions_of_a_map_get_a_warning),
         cmocka_unit_test(totals_do_not_depend_on_order),
         cmocka_unit_test(a_map_output_of_another_launch_lives_when_it_is_adopted),
         cmocka_unit_test(a_launch_is_remembered_as_long_as_it_holds_an_output),

@@ -141,7 +141,7 @@ static void make_history(void)
     for (uint64_t term = 1; term < 3; term++)
         trm_mastership_encode(&(trm_mastership){EPOCH, term << 32}, add(TRM_COMMAND_MASTER));
     for (uint32_t i = 0; i < 17; i++)
-        trm_member_encode(&(trm_member){EPOCH, RANK - i * 5 % 17, 1ull << 32, "h", "/s"},
+        trm_member_encode(&(trm_member){EPOCH, RANK - i * 5 % 17, 1ull << 32, "h", "/s", 0, false},
                           add(TRM_COMMAND_MEMBER));
     submitted = steps;
     add_commit(0, 0, 1, 4);
@@ -268,7 +268,7 @@ static void the_formats_change_only_with_their_versions(void **state)
         if (step < mapped - 1) /* the results of calls are in the machine's byte order */
             images = trm_crc32c(images, image.data, image.len - 4);
     }
-    assert_int_equal((uint64_t)commands << 32 | images, 0x1f60ffda3e5c5f57);
+    assert_int_equal((uint64_t)commands << 32 | images, 0x1f60ffda6f30e382);
     history[0].data[0]++;
     assert_int_equal(apply(&table, 0), TRM_EVERSION);
     image.data[4] = TRM_TABLE_VERSION_MIN - 1;

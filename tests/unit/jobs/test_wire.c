@@ -67,7 +67,8 @@ static void plain_messages_arrive(void **state)
     ARRIVES(copied, TASK, U32(0), U64(0), TRM_ENOSPACE, U64(1));
     ARRIVES(pulse, U32(0), U32(1), U64(0), U64(1), U64(2), U64(3), U64(4), U64(5), true);
     ARRIVES(blocked, U32(0), true, "read /in");
-    ARRIVES(begun, TASK, U32(0), U32(1), TRM_EXECUTORS_MAX - 1, U64(0), true);
+    ARRIVES(begun, TASK, U32(0), U32(1), TRM_EXECUTORS_MAX - 1, U64(0), U32(2), true, false);
+    ARRIVES(begun, .has_own_files = true);
     ARRIVES(leads, 3, {0, 1, RANK}, true);
     ARRIVES(begin, U64(1), 5, 3, "abc", 2, {{RANK, U64(0)}, {1, 2}}, NULL, 0);
     ARRIVES(begin, .neighbours = TRM_BEGIN_NEIGHBOURS_MAX);
@@ -94,9 +95,9 @@ static void a_block_arrives(void **state)
 
 static void a_report_arrives(void **state)
 {
-    SEND(report, true, TASK, U32(0), TRM_ENOSPACE, false, true, true, U32(1), TRM_EXECUTORS_MAX - 1, U64(0),
-         U64(1), {1, 2, 3, 4, 5, 6, 7, U64(2), "key"},
-         {{U64(3), U64(4), U32(2)}, [TRM_OUTPUTS_MAX - 1] = {1, 2, 3}},
+    SEND(report, true, TASK, U32(0), TRM_ENOSPACE, false, true, true, true, U32(1), TRM_EXECUTORS_MAX - 1,
+         U64(0), U64(1), {1, 2, 3, 4, 5, 6, 7, U64(2), "key"},
+         {{U64(3), U64(4), U32(2), U32(3)}, [TRM_OUTPUTS_MAX - 1] = {1, 2, 3, 0}},
          {{8, [TRM_COUNTER_COUNT - 1] = U64(5)}}, NULL, 0, "why", 3, BYTES("lost"), 4, BYTES("calls"), 5,
          BYTES("mind"), 4, BYTES("result"), 6, {BYTES("\1\2"), 2, false}, NULL, 0, BYTES("\1f\3crc!"), 7);
     assert_true(got.is_over_quota);
@@ -132,6 +133,11 @@ static void an_optional_field_arrives_alone(void **state)
     ARRIVES_ALONE(output[1].bytes);
     ARRIVES_ALONE(output[1].records);
     ARRIVES_ALONE(output[1].crc);
+    ARRIVES_ALONE(output[0].digest);
+    {
+        SEND(report, true, .status = TRM_EKERNEL, .has_advanced = true);
+        assert_true(got.has_advanced && !got.ran_after_others);
+    }
 }
 
 static void impossible_values_are_refused(void **state)

@@ -300,8 +300,8 @@ static void the_list_of_lost_runs_fits_in_a_report(void **state)
 
 static void malformed_lists_with_good_checksums_are_refused(void **state)
 {
-    /* offset and value: magic, version, zero, too few and too many files, a 0 in a path, a run twice */
-    static const uint8_t changes[][2] = {{0, 0}, {4, 2}, {6, 1}, {16, 2}, {19, 255}, {27, 0}, {46, 0}};
+    /* offset and value: magic, version, too few and too many files, a 0 in a path, a run twice */
+    static const uint8_t changes[][2] = {{0, 0}, {4, 2}, {16, 2}, {19, 255}, {27, 0}, {46, 0}};
     trm_fs *fs = make_disk();
     trm_reduce_list list = {0};
     trm_reduce_inputs inputs;

@@ -783,7 +783,7 @@ static void a_trial_run_reports_only_its_outcome(void **state)
     job.records = (trm_order){.probe = true, .end = 1};
     total_number = 0;
     succeeds();
-    assert_true(!COUNTED(MAP_RECORDS_IN) && !job.report.totals_len);
+    assert_true(COUNTED(MAP_RECORDS_IN) == 1 && !job.report.totals_len);
     total_number = 1;
     assert_int_equal(whole_job_attempt(&job, 0), TRM_EREFUSED);
 }
