@@ -30,7 +30,7 @@ static void copy_path(char out[TRM_PLACE_BYTES], const char *place)
             *at = '?';
 }
 
-/* Writes " in map task 3, attempt 0, at byte 17 of FILE". The executor may have corrupted the board, so
+/* Writes " in map task 3, at byte 17 of FILE". The executor may have corrupted the board, so
  * strings may be unterminated and numbers out of range. */
 static void describe_place(const trm_channel *channel, char *out)
 {
@@ -42,9 +42,8 @@ static void describe_place(const trm_channel *channel, char *out)
         snprintf(out, WHERE_BYTES, " while it was loading the kernel");
         return;
     }
-    int len =
-        snprintf(out, WHERE_BYTES, " in %s task %" PRIu32 ", attempt %" PRIu64,
-                 trm_stage_kind_name(channel->board.kind), channel->board.number, channel->board.attempt);
+    int len = snprintf(out, WHERE_BYTES, " in %s task %" PRIu32, trm_stage_kind_name(channel->board.kind),
+                       channel->board.number);
     char path[TRM_PLACE_BYTES];
     size_t room = WHERE_BYTES - (size_t)len;
     copy_path(path, channel->board.place);

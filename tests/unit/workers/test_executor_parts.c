@@ -71,7 +71,7 @@ static void a_place_is_printable_and_bounded(void **state)
     channel.board =
         (trm_board){.began_ns = 1, .task = 105, .kind = TRM_STAGE_REDUCE, .number = 5, .attempt = 2};
     trm_diagnosis_write(&death, &channel, &err);
-    assert_string_equal(err.text, "executor 3 (process 44) died of SIGILL in reduce task 5, attempt 2");
+    assert_string_equal(err.text, "executor 3 (process 44) died of SIGILL in reduce task 5");
     memset(channel.board.place, 'x', sizeof channel.board.place);
     memcpy(channel.board.place, "/\033\177\n ä", 7);
     trm_diagnosis_write(&death, &channel, &err);

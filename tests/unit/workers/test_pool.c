@@ -96,7 +96,7 @@ static void a_crash_costs_one_attempt(void **state)
     trm_pool_event event = misbehave(&it, SEGFAULT, TRM_EKERNEL);
     assert_says(event.err.text, "SIGSEGV");
     assert_says(event.err.text, "0x10");
-    assert_says(event.err.text, "map task 1, attempt 2");
+    assert_says(event.err.text, "map task 1, at byte");
     assert_says(event.err.text, "byte 4711 of /in/file-1");
     assert_says(event.last_words, "about to fall");
     event = misbehave(&it, ABORT, TRM_EKERNEL);
