@@ -21,6 +21,7 @@
 #include <sys/wait.h>
 
 #define PIPE_BYTES (256u << 10)
+#define STOP_SPREAD_US 500000u
 
 TRM_PARAM(const char *, map, "",
           "a command that reads lines and writes \"key TAB value\" lines; default: pass the input through");
@@ -321,6 +322,9 @@ static int finish(trm_task *task)
         trm_warning(task, "'%.100s': " PROGRAM_HELPERS_KILLED " [background-killed]", command);
     if (!status)
         return 0;
+    int number = WIFSIGNALED(status) ? WTERMSIG(status) : WEXITSTATUS(status) - 128;
+    if (number == SIGTERM) /* no failure if all processes of the host get it, and this one is next */
+        usleep(STOP_SPREAD_US);
     const char *of = (per_file || whole_files) && !paths && !task->reducing ? file : "";
     if (WIFSIGNALED(status))
         trm_fail(task, "%.400s%s'%.300s' was killed by signal %d (%s)%s", of, *of ? ": " : "", command,

@@ -71,3 +71,12 @@ uint64_t trm_clock_entropy(void)
         assert(errno == EINTR);
     return value;
 }
+
+uint64_t trm_clock_process_cpu_ns(int pid)
+{
+    clockid_t clock;
+    struct timespec used;
+    if (clock_getcpuclockid(pid, &clock) != 0 || clock_gettime(clock, &used) != 0)
+        return 0;
+    return (uint64_t)used.tv_sec * TRM_NS_PER_S + (uint64_t)used.tv_nsec;
+}

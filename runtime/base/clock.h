@@ -24,4 +24,7 @@ uint64_t trm_clock_wall_ms(void);
 /* 64 bits from the system's generator: seeds, and names nobody can guess. */
 uint64_t trm_clock_entropy(void);
 
+/* The CPU time of all threads of any process, without its children; 0 if it is gone. */
+uint64_t trm_clock_process_cpu_ns(int pid);
+
 #endif

@@ -43,6 +43,12 @@ typedef struct trm_fault {
     uint64_t stack_bytes; /* the size of its stack, if that has overflowed */
 } trm_fault;
 
+/* Written by the supervisor (activity_watch.h). */
+typedef struct trm_activity {
+    uint64_t began_ns; /* of the attempt that it describes */
+    uint32_t idle_ms, has_own_files;
+} trm_activity;
+
 typedef struct trm_channel {
     trm_board board;
     trm_fault fault;
@@ -52,6 +58,8 @@ typedef struct trm_channel {
     uint32_t words_busy;  /* 1: the supervisor is copying from the pipe to `words` */
     char words[TRM_WORDS_BYTES];
     trm_file_calls calls;
+    trm_activity activity;
+    uint64_t writes_baseline;                   /* set by the executor (user_writes.h) */
     uint64_t head __attribute__((aligned(64))); /* moved by the executor */
     uint64_t tail __attribute__((aligned(64))); /* moved by the rank */
     uint8_t ring[TRM_RING_BYTES] __attribute__((aligned(64)));

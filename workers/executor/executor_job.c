@@ -6,6 +6,7 @@
 #include "workers/executor/memory_cap.h"
 #include "workers/executor/memory_watch.h"
 #include "workers/executor/shared_plan.h"
+#include "workers/executor/user_writes.h"
 #include "workers/runs/run_store.h"
 #include "workers/runs/timed_fs.h"
 #include "workers/task/files/full_scratch.h"
@@ -49,7 +50,7 @@ static trm_status job_open(const trm_executor_place *place, void **out, trm_meta
         return status;
     }
     self->env = (trm_executor_env){
-        .fs = trm_timed_fs(),
+        .fs = trm_user_writes_exempt_fs(trm_timed_fs(), place->board),
         .spec = place->spec,
         .jobs = self->kernel.jobs,
         .data = &self->kernel.data,

@@ -5,6 +5,7 @@
 
 #include "runtime/os/background.h"
 #include "runtime/base/clock.h"
+#include "workers/executor/activity_watch.h"
 #include "workers/task/shortage.h"
 
 #include <assert.h>
@@ -367,6 +368,7 @@ bool trm_pool_begun(const trm_pool *self, uint32_t executor, uint64_t now_ns, tr
         .executor = executor,
         .has_saved = __atomic_load_n(&self->channels.channel[executor].board.has_saved, __ATOMIC_RELAXED),
         .run_bytes = __atomic_load_n(&self->channels.channel[executor].board.run_bytes, __ATOMIC_RELAXED)};
+    trm_activity_read(&self->channels.channel[executor].activity, out, began_ns);
     return true;
 }
 
@@ -462,6 +464,7 @@ static void tell_death(trm_pool *self, unsigned executor, trm_pool_event *out)
     list_lost(self, executor, out);
     const trm_board *board = &self->channels.channel[executor].board;
     out->ran_after_others = board->was_used;
+    out->has_advanced = board->has_advanced == 1; /* user code may have overwritten it */
     if (out->running && trm_board_is_exiting(board))
         out->is_inconclusive = true;
     else if (out->running)
@@ -604,6 +607,9 @@ static bool retire(trm_pool *self, unsigned executor)
     trm_pool_member *member = &self->member[executor];
     const trm_board *board = &self->channels.channel[executor].board;
     if (!member->ready || member->has_died || !__atomic_load_n(&board->is_used, __ATOMIC_RELAXED))
+        return false;
+    bool is_dead = !__atomic_load_n(&self->channels.channel[executor].pid, __ATOMIC_RELAXED);
+    if (is_dead && !trm_board_is_exiting(board)) /* the supervisor holds that back during a stop */
         return false;
     if (!member->retired)
         member->retired = send(member->fd, &kind, sizeof kind, MSG_DONTWAIT | MSG_NOSIGNAL) > 0;

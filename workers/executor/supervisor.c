@@ -7,7 +7,9 @@
 #include "runtime/base/clock.h"
 #include "runtime/host/machine.h"
 #include "runtime/os/descriptors.h"
+#include "runtime/os/process_memory.h"
 #include "runtime/os/process_tree.h"
+#include "workers/executor/activity_watch.h"
 #include "workers/executor/command_guard.h"
 #include "workers/executor/executor_exec.h"
 #include "workers/executor/format_preload.h"
@@ -34,7 +36,8 @@
 #define TICK_MS_MIN 5u      /* interval between timeout checks */
 #define TICK_MS_MAX 250u
 #define END_WAIT_MS 5000u   /* for killed processes to exit */
-#define STOP_HOLD_MS 10000u /* for the rank to stop after SIGUSR2 */
+#define STOP_HOLD_MS 10000u /* for the rank to stop after SIGUSR2 or SIGTERM */
+#define STOP_SPREAD_MS 500u /* for a SIGTERM that has killed an executor to reach the supervisor too */
 #define ADOPTED_READ_BYTES 4096u
 
 typedef enum life { LIFE_ALIVE = 1, LIFE_DEAD, LIFE_TOLD, LIFE_WAITING } life;
@@ -49,6 +52,8 @@ typedef struct child {
     unsigned deaths;     /* consecutive deaths without a finished order */
     uint64_t respawn_ns; /* LIFE_WAITING */
     trm_memory_watch memory;
+    trm_activity_watch activity;
+    uint64_t hold_ns;   /* LIFE_DEAD: not reported before this time */
     bool starts_capped; /* a predecessor exceeded the limit while it loaded the kernel */
     bool timed_out, over_memory, condemned;
     char why[256];      /* the reason, if condemned */
@@ -59,7 +64,8 @@ typedef struct supervisor {
     const trm_supervisor_args *args;
     child *children;
     int signal_fd;
-    bool watches_memory;
+    bool watches_memory, watches_activity, sees_processes, is_scratch_local;
+    uint64_t activity_due_ns;
     pid_t own_pid, rank_pid;
     uint64_t hold_ns; /* no death is reported before this time */
     trm_writer out;
@@ -161,6 +167,17 @@ static unsigned index_of(const supervisor *self, pid_t pid)
     return index;
 }
 
+static void list_orphans(const supervisor *self, trm_process_tree *out)
+{
+    unsigned count = 0;
+    trm_process_tree_begin(out, self->own_pid);
+    trm_process_tree_add_children(out, self->own_pid, false);
+    for (unsigned i = 1; i < out->count; i++)
+        if (index_of(self, out->pid[i]) == self->args->executors)
+            out->pid[count++] = out->pid[i];
+    out->count = count;
+}
+
 /* What a dead executor's command has started in other groups must not run beside the next attempt. A live
  * executor adopts its own orphans. */
 static void kill_orphans(const supervisor *self)
@@ -168,11 +185,9 @@ static void kill_orphans(const supervisor *self)
     trm_process_tree tree;
     if (!trm_process_tree_is_visible())
         return;
-    trm_process_tree_begin(&tree, self->own_pid);
-    trm_process_tree_add_children(&tree, self->own_pid, false);
-    for (unsigned i = 1; i < tree.count; i++)
-        if (index_of(self, tree.pid[i]) == self->args->executors)
-            trm_command_guard_kill(tree.pid[i]);
+    list_orphans(self, &tree);
+    for (unsigned i = 0; i < tree.count; i++)
+        trm_command_guard_kill(tree.pid[i]);
 }
 
 static bool was_killed_from_outside(const child *at, int wait_status)
@@ -207,6 +222,9 @@ static void reap_child(supervisor *self, unsigned index)
     board->over_memory = at->over_memory;
     if (was_killed_from_outside(at, diagnosis.wait_status)) /* no earlier task is to blame */
         board->was_used = 0;
+    bool was_terminated = WIFSIGNALED(diagnosis.wait_status) && WTERMSIG(diagnosis.wait_status) == SIGTERM;
+    if (was_terminated && !at->condemned)
+        at->hold_ns = trm_clock_now_ns() + STOP_SPREAD_MS * TRM_NS_PER_MS;
     at->starts_capped |= at->over_memory && board->began_ns && board->task == TRM_IDLE;
     channel_of(self, index)->pid = 0;
     bury(self, index, &err, status);
@@ -226,11 +244,19 @@ static void reap(supervisor *self)
     }
 }
 
+/* The rank waits for an executor that it has told to retire. */
+static bool is_held(const supervisor *self, unsigned index, uint64_t now_ns)
+{
+    if (trm_board_is_exiting(&channel_of(self, index)->board))
+        return false;
+    return now_ns < self->hold_ns || now_ns < self->children[index].hold_ns;
+}
+
 static void send_deaths(supervisor *self, uint64_t now_ns)
 {
-    for (unsigned i = 0; now_ns >= self->hold_ns && i < self->args->executors; i++) {
+    for (unsigned i = 0; i < self->args->executors; i++) {
         child *at = &self->children[i];
-        if (at->life != LIFE_DEAD)
+        if (at->life != LIFE_DEAD || is_held(self, i, now_ns))
             continue;
         trm_writer_reset(&self->out);
         trm_pool_died_encode(&at->died, &self->out);
@@ -307,6 +333,13 @@ static void spawn(supervisor *self, unsigned index)
                                     .board = &channel_of(self, index)->board,
                                     .share_bytes = self->args->executor_memory_bytes,
                                     .cores = self->args->slots->cores};
+    at->activity = (trm_activity_watch){.pid = pid,
+                                        .channel = channel_of(self, index),
+                                        .writes = {.channel = channel_of(self, index),
+                                                   .scratch = self->args->scratch,
+                                                   .is_scratch_local = self->is_scratch_local,
+                                                   .executor = index,
+                                                   .output_fd = &at->output_fd}};
 }
 
 static uint64_t respawn_delay_ms(unsigned deaths)
@@ -534,18 +567,49 @@ static uint64_t watch_memory(supervisor *self, uint64_t now_ns, uint64_t next_ns
     return next_ns;
 }
 
+static void look_at_attempts(supervisor *self, uint64_t now_ns)
+{
+    trm_process_tree orphans;
+    bool has_listed = false;
+    for (unsigned i = 0; i < self->args->executors; i++) {
+        child *at = &self->children[i];
+        if (at->life != LIFE_ALIVE || !trm_activity_watch_is_due(&at->activity, now_ns))
+            continue;
+        if (!self->sees_processes) {
+            trm_activity_watch_assume(&at->activity, self->args->spec->has_commands);
+            continue;
+        }
+        if (!has_listed)
+            list_orphans(self, &orphans);
+        has_listed = true;
+        trm_activity_watch_look(&at->activity, &orphans, now_ns);
+    }
+}
+
+/* Returns the time of the next call, at most `next_ns`. */
+static uint64_t watch_activity(supervisor *self, uint64_t now_ns, uint64_t next_ns)
+{
+    if (!self->watches_activity || !has_executors(self))
+        return next_ns;
+    if (now_ns >= self->activity_due_ns) {
+        look_at_attempts(self, now_ns);
+        self->activity_due_ns = now_ns + TRM_ACTIVITY_TICK_MS * TRM_NS_PER_MS;
+    }
+    return self->activity_due_ns < next_ns ? self->activity_due_ns : next_ns;
+}
+
 /* LSF stops a job by sending SIGUSR2 to every process. Executors die of it, which is no failure of their
  * tasks. One that handles it must not finish its task either: the signal may have killed a part of a
- * pipeline. */
+ * pipeline. A host that shuts down sends SIGTERM likewise, but programs have time to clean up after that. */
 static void on_signal(supervisor *self)
 {
     struct signalfd_siginfo info;
     if (read(self->signal_fd, &info, sizeof info) <= 0)
         return;
-    if (info.ssi_signo == SIGUSR2) {
+    if (info.ssi_signo == SIGUSR2)
         signal_all(self, SIGKILL);
+    if (info.ssi_signo != SIGCHLD)
         self->hold_ns = trm_clock_now_ns() + STOP_HOLD_MS * TRM_NS_PER_MS;
-    }
     reap(self);
 }
 
@@ -560,6 +624,7 @@ static void turn(supervisor *self)
     uint64_t now_ns = trm_clock_now_ns();
     uint64_t next_ns = run_timers(self, now_ns);
     next_ns = watch_memory(self, now_ns, next_ns);
+    next_ns = watch_activity(self, now_ns, next_ns);
     if (self->args->spec->queue.dir && poll(polled, 1, 0) <= 0) { /* an unread message may be a lease */
         uint64_t guard_ns = trm_command_guard_step(&self->guard, &self->args->channels, now_ns);
         next_ns = guard_ns < next_ns ? guard_ns : next_ns;
@@ -598,6 +663,7 @@ static void settle(supervisor *self)
     sigemptyset(&blocked);
     sigaddset(&blocked, SIGCHLD);
     sigaddset(&blocked, SIGUSR2); /* a blocked signal is queued although it is ignored */
+    sigaddset(&blocked, SIGTERM);
     sigprocmask(SIG_SETMASK, &blocked, NULL);
 
     const trm_supervisor_args *args = self->args;
@@ -627,6 +693,9 @@ _Noreturn void trm_supervisor_main(const trm_supervisor_args *args)
     self.own_pid = getpid();
     settle(&self);
     self.watches_memory = trm_memory_watch_applies(args->spec);
+    self.watches_activity = !args->spec->farm && !args->spec->queue.dir;
+    self.sees_processes = self.watches_activity && trm_process_memory_is_visible();
+    self.is_scratch_local = self.watches_activity && trm_fs_posix_is_local(args->scratch->path);
     trm_executor_exec_publish(args);
     if (args->executors > 1)
         trm_format_preload(args->spec);

@@ -6,8 +6,8 @@
  * As the executors' parent, it alone reaps them, and they die with it. It reads their kernels' output,
  * kills attempts that take too long or too much memory, and adopts processes that kernels leave running. It
  * exits on STOP, or when its socket closes because the rank is gone. It first kills all its descendants and
- * removes the scratch directory, unless that must be kept. On SIGUSR2 it kills the executors at once, and
- * gives the rank time to stop before it reports their deaths.
+ * removes the scratch directory, unless that must be kept. On SIGUSR2 it kills the executors at once.
+ * After that or SIGTERM, it gives the rank time to stop before it reports their deaths.
  */
 #ifndef TRM_WORKERS_SUPERVISOR_H
 #define TRM_WORKERS_SUPERVISOR_H

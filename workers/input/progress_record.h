@@ -40,11 +40,13 @@ typedef struct trm_board {
     uint32_t is_used;                   /* 1: an attempt has run user code in the executor's own process */
     uint32_t was_used;                  /* is_used when the running attempt began */
     uint32_t exit_mark;                 /* TRM_EXIT_MARK: the executor has called exit on purpose */
+    uint64_t exempt_bytes;              /* that Trireme itself has written in this generation */
     /* For a task that saves itself. */
     uint64_t tick_ns;   /* the time, which the rank sets with each heartbeat; TRM_TICK_STOP: it is leaving */
     uint64_t save_ns;   /* a save is due after this tick; 0: the attempt does not save */
     uint32_t has_saved; /* 1: in this attempt */
-    uint32_t has_trouble; /* 1: the rank has yet to show this warning */
+    uint32_t has_advanced; /* 1: it has saved another state than it began with; stays until the next order */
+    uint32_t has_trouble;  /* 1: the rank has yet to show this warning */
     char trouble[TRM_PLACE_BYTES];
 } trm_board;
 

@@ -302,6 +302,33 @@ static void what_an_order_costs(void **state)
     stop(&it);
 }
 
+/* The other executor's failure proves that the supervisor has had a turn since, because it reads the output.
+ */
+static void expect_no_death_yet(fixture *self, pid_t executor)
+{
+    expect_gone(executor);
+    while (__atomic_load_n(&self->pool->channels.channel[0].pid, __ATOMIC_RELAXED))
+        poll(NULL, 0, 1);
+    submit(self, 1, FAIL_AND_PRINT);
+    expect_report(self, FAIL_AND_PRINT, TRM_EKERNEL);
+    assert_int_equal(trm_pool_next(self->pool, &self->event), TRM_AGAIN);
+}
+
+static void deaths_after_sigterm_wait_for_the_stop(void **state)
+{
+    fixture it;
+    trm_err trouble;
+    init(&it, 2);
+    start(&it);
+    pid_t executor = executor_pid(&it, 0);
+    it.pool->channels.channel[0].board.is_used = 1;
+    kill(it.pool->supervisor_pid, SIGTERM);
+    kill(executor, SIGKILL);
+    expect_no_death_yet(&it, executor);
+    assert_true(trm_pool_retire(it.pool, &trouble));
+    stop(&it);
+}
+
 int main(void)
 {
     trm_diag_configure(TRM_DIAG_ERROR, -1);
@@ -313,6 +340,7 @@ int main(void)
         cmocka_unit_test(what_cannot_be_is_refused),
         cmocka_unit_test(nothing_is_left_when_the_rank_dies),
         cmocka_unit_test(the_rank_sees_the_supervisor_die),
+        cmocka_unit_test(deaths_after_sigterm_wait_for_the_stop),
         cmocka_unit_test(kept_scratch_stays),
         cmocka_unit_test(executors_hold_their_own_only),
         cmocka_unit_test(executors_begin_with_few_descriptors),

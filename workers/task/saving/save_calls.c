@@ -94,15 +94,25 @@ static trm_status restore_files(trm_attempt *self, trm_err *why)
     return status == TRM_ELOST ? TRM_EIO : status;
 }
 
+/* Never 0. The kept files count only if they are the whole state, because a log grows without progress too.
+ */
+static uint64_t digest_of_state(const trm_attempt *self, const void *state, size_t len)
+{
+    uint32_t crc = len ? trm_crc32c(0, state, len) : trm_saved_files_digest(&self->saving.files);
+    return crc + 1ull;
+}
+
 static void load(trm_attempt *self)
 {
     trm_err why = {0};
     trm_status status = trm_task_state_load(&self->saving.file, &self->saving.state, &self->saving.len, &why);
     if (status == TRM_OK && self->saving.files.list.len)
         status = restore_files(self, &why);
-    if (status == TRM_ECORRUPT)
+    if (status == TRM_OK)
+        self->saving.file.first_digest = digest_of_state(self, self->saving.state, self->saving.len);
+    else if (status == TRM_ECORRUPT)
         warn(self, "starts again without its saved state", &why);
-    else if (status != TRM_OK && status != TRM_ELOST) /* another attempt may be able to read it */
+    else if (status != TRM_ELOST) /* another attempt may be able to read it */
         trm_attempt_escape(self, trm_err_pass(&self->err, status, &why));
 }
 
@@ -224,14 +234,23 @@ static trm_status store_files(trm_attempt *self, trm_err *why)
     trm_attempt_reject(self, "%s", why->text);
 }
 
+/* The count of progress cannot tell, because it grows with each save. */
+static void note_advance(trm_attempt *self, const void *state, size_t len)
+{
+    if (!self->board->has_advanced && digest_of_state(self, state, len) != self->saving.file.first_digest)
+        __atomic_store_n(&self->board->has_advanced, 1, __ATOMIC_RELAXED);
+}
+
 static void save(trm_attempt *self, const void *state, size_t len)
 {
     trm_err why = {0};
     trm_status status = store_files(self, &why);
     if (status == TRM_OK)
         status = trm_task_state_save(&self->saving.file, state, len, &why);
-    if (status == TRM_OK)
+    if (status == TRM_OK) {
+        note_advance(self, state, len);
         trm_saved_files_confirm(&self->saving.files, &self->saving.file);
+    }
     if (status == TRM_OK || status == TRM_AGAIN)
         __atomic_store_n(&self->board->has_saved, 1, __ATOMIC_RELAXED);
     else if (self->env->saving_trial)

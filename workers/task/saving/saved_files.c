@@ -396,6 +396,25 @@ bool trm_saved_files_lack(const trm_saved_files *self, const trm_task_files *fil
     return relative && trm_int_map_get(&self->lost, key_of(relative));
 }
 
+uint32_t trm_saved_files_digest(const trm_saved_files *self)
+{
+    char name[TRM_KEPT_NAME_BYTES];
+    uint32_t digest = 0;
+    trm_reader in;
+    trm_reader_init(&in, self->list.data, self->list.len);
+    trm_get_u64(&in);
+    for (uint64_t left = trm_get_varint_max(&in, TRM_KEPT_FILES_MAX); left > 0; left--) {
+        trm_get_string(&in, name, sizeof name);
+        trm_get_string(&in, name, sizeof name);
+        uint64_t size = trm_get_varint(&in);
+        for (uint64_t at = 1; at < size && trm_reader_ok(&in); at += BLOCK_BYTES) {
+            trm_get_varint(&in);
+            digest = trm_crc32c(digest, &(uint32_t){trm_get_u32(&in)}, sizeof(uint32_t));
+        }
+    }
+    return digest;
+}
+
 void trm_saved_files_close(trm_saved_files *self)
 {
     if (!self->list.capacity) /* most attempts have neither saved nor restored files */

@@ -46,6 +46,8 @@ trm_status trm_saved_files_restore(trm_saved_files *self, trm_task_files *files,
                                    const trm_task_state_file *state, trm_err *err);
 /* Whether the file at this absolute path existed at the save that the attempt goes on from, and was lost. */
 bool trm_saved_files_lack(const trm_saved_files *self, const trm_task_files *files, const char *path);
+/* A checksum of the contents of the kept files in `list`, whichever store has them. */
+uint32_t trm_saved_files_digest(const trm_saved_files *self);
 
 void trm_saved_files_close(trm_saved_files *self); /* zeroes it */
 

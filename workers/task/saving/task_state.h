@@ -24,6 +24,7 @@ typedef struct trm_task_state_file {
     trm_warnings *warnings; /* of the work that the state stands for */
     trm_writer *files;      /* its list of files, which may be empty */
     uint64_t epoch;         /* of this launch */
+    uint64_t first_digest;  /* of the state that the attempt began with; 0: it had none */
 } trm_task_state_file;
 
 /* Sets *bytes, from malloc, and self->progress, and adds the warnings and the files. TRM_ELOST: there is no
