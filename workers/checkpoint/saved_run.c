@@ -3,9 +3,11 @@
 
 #include "jobs/model/names.h"
 #include "runtime/base/crc32c.h"
+#include "workers/runs/run_format.h"
 #include "workers/runs/run_reader.h"
 #include "workers/runs/run_store.h"
 
+#include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,6 +15,7 @@
 
 #define MAGIC 0x434d5254u /* "TRMC" */
 #define PIECE_BYTES (1u << 20)
+#define OVERLAP_BYTES (TRM_RUN_BLOCK_HEADER_BYTES + TRM_RUN_BLOCK_BYTES)
 #define UNSYNCED_BYTES_MAX (64u << 20) /* a longer sync on a slow file server would look like a hung one */
 #define PATH_BYTES TRM_FS_PATH_BYTES_MAX
 
@@ -27,8 +30,10 @@ typedef struct copying {
     const char *source, *target;
     trm_file *from, *to;
     uint32_t crc;
+    uint64_t checked, blocks_end; /* offsets in a run to save */
+    bool has_bad_source;
     trm_err *err;
-    uint8_t piece[PIECE_BYTES];
+    uint8_t piece[PIECE_BYTES + OVERLAP_BYTES];
 } copying;
 
 static bool fits(int len)
@@ -64,6 +69,14 @@ static trm_status damaged(const copying *self)
     return trm_err_set(self->err, TRM_ECORRUPT, "%.400s is damaged", self->source);
 }
 
+/* Passes on the status of a call on the source. A rank that lacks memory or descriptors may read it later. */
+static trm_status of_source(copying *self, trm_status status)
+{
+    if (status != TRM_OK && status != TRM_ENOMEM && status != TRM_EFENCED)
+        self->has_bad_source = self->err->number != EMFILE && self->err->number != ENFILE;
+    return status;
+}
+
 static trm_status read_piece(copying *self, uint64_t offset, size_t len)
 {
     size_t got = 0;
@@ -74,12 +87,33 @@ static trm_status read_piece(copying *self, uint64_t offset, size_t len)
     return status == TRM_OK && got < len ? damaged(self) : status;
 }
 
+/* Reads a piece, and checks the blocks that begin in it. For that it reads on to the end of the last one. */
+static trm_status read_checked(copying *self, uint64_t offset, size_t len)
+{
+    uint64_t end = offset + len;
+    if (end < self->blocks_end)
+        end = self->blocks_end - end < OVERLAP_BYTES ? self->blocks_end : end + OVERLAP_BYTES;
+    trm_status status = read_piece(self, offset, end - offset);
+    while (status == TRM_OK && self->checked < self->blocks_end && self->checked < offset + len) {
+        const uint8_t *block = self->piece + (self->checked - offset);
+        trm_block_header header;
+        self->checked += TRM_RUN_BLOCK_HEADER_BYTES;
+        if (self->checked > end || !trm_block_header_load(&header, block))
+            return damaged(self);
+        self->checked += header.stored_bytes;
+        if (self->checked > end ||
+            !trm_block_check(block, block + TRM_RUN_BLOCK_HEADER_BYTES, header.stored_bytes))
+            return damaged(self);
+    }
+    return status;
+}
+
 static trm_status copy_bytes(copying *self, uint64_t bytes)
 {
     trm_status status = TRM_OK;
     for (uint64_t at = 0; at < bytes && status == TRM_OK; at += PIECE_BYTES) {
         size_t len = bytes - at < PIECE_BYTES ? bytes - at : PIECE_BYTES;
-        status = read_piece(self, at, len);
+        status = of_source(self, read_checked(self, at, len));
         if (status != TRM_OK)
             return status;
         self->crc = trm_crc32c(self->crc, self->piece, len);
@@ -99,14 +133,17 @@ static void make_trailer(const copying *self, uint8_t out[TRM_SAVED_RUN_TRAILER_
     trm_store_u32(out + 16, trm_crc32c(self->crc, out, 16));
 }
 
-/* A run that has lost its end in scratch must not replace a good checkpoint. */
+/* A damaged run must not replace a good checkpoint. Checks the index, and finds the end of the blocks. */
 static trm_status check_source(copying *self)
 {
     trm_run_index index;
-    trm_status status = trm_run_index_read(&index, self->from, self->source, 0, 0, self->err);
-    if (status == TRM_OK)
-        trm_run_index_close(&index);
-    return status;
+    trm_status status = trm_run_index_read(&index, self->from, self->source, 0, UINT32_MAX, self->err);
+    if (status != TRM_OK)
+        return of_source(self, status);
+    for (uint32_t i = 0; i < index.count; i++)
+        self->blocks_end += index.segments[i].stored_bytes;
+    trm_run_index_close(&index);
+    return TRM_OK;
 }
 
 static trm_status write_saved(copying *self, uint64_t bytes)
@@ -125,7 +162,7 @@ static trm_status hand_over(copying *self, size_t bytes)
 {
     trm_status status = check_source(self);
     if (status == TRM_OK)
-        status = read_piece(self, 0, bytes);
+        status = of_source(self, read_checked(self, 0, bytes));
     if (status != TRM_OK)
         return status;
     self->crc = trm_crc32c(0, self->piece, bytes);
@@ -171,14 +208,14 @@ static trm_status open_aside(copying *self)
     status = make_dirs(self);
     if (status == TRM_OK)
         status = self->ops->open(self->at->fs, self->aside, flags, &self->to, self->err);
-    return status == TRM_ELOST ? TRM_EIO : status;
+    return status;
 }
 
 static trm_status write_target(copying *self)
 {
     uint64_t bytes = self->what->place.bytes;
     trm_fs *fs = self->at->fs;
-    trm_status status = bytes ? TRM_OK : self->ops->size(self->from, &bytes, self->err);
+    trm_status status = bytes ? TRM_OK : of_source(self, self->ops->size(self->from, &bytes, self->err));
     bool is_small = self->at->small && bytes + TRM_SAVED_RUN_TRAILER_BYTES <= TRM_BUNDLED_BYTES_MAX;
     if (status == TRM_OK && is_small && !self->what->restores)
         return hand_over(self, bytes);
@@ -207,10 +244,19 @@ static trm_status copy(copying *self)
         return trm_err_set(self->err, TRM_EIO, "'%.400s' is not mounted on this host, or was removed",
                            self->at->state_dir);
     if (status != TRM_OK)
-        return status;
+        return of_source(self, status);
     status = write_target(self);
     self->ops->close(self->from);
     return status;
+}
+
+/* The master gives a run up after TRM_ELOST or TRM_ECORRUPT, so only the source may cause those. */
+static trm_status status_of_save(const copying *self, trm_status status)
+{
+    bool blames_source = status == TRM_ELOST || status == TRM_ECORRUPT;
+    if (blames_source == self->has_bad_source)
+        return status;
+    return self->has_bad_source ? TRM_ECORRUPT : TRM_EIO;
 }
 
 trm_status trm_saved_run_transfer(const trm_run_places *places, const trm_transfer *what, trm_err *err)
@@ -222,8 +268,12 @@ trm_status trm_saved_run_transfer(const trm_run_places *places, const trm_transf
     self->ops = places->fs->ops;
     self->what = what;
     self->crc = 0;
+    self->checked = self->blocks_end = 0;
+    self->has_bad_source = false;
     self->err = err;
     trm_status status = copy(self);
+    if (!what->restores)
+        status = status_of_save(self, status);
     free(self);
     return status;
 }

@@ -25,7 +25,8 @@ typedef struct trm_run_places {
 
 /* Carries out a transfer, and blocks meanwhile. A saved file is durable on TRM_OK. A failure leaves no
  * partial file. TRM_ELOST: the source is missing. TRM_ECORRUPT, TRM_EVERSION: it is damaged, or of another
- * format. TRM_EFENCED: cancelled. Also the file system's errors. */
+ * format; a run to save that cannot be read counts as damaged. TRM_EFENCED: cancelled. Also the file
+ * system's errors. `err` must not be NULL. */
 trm_status trm_saved_run_transfer(const trm_run_places *places, const trm_transfer *what, trm_err *err);
 
 #endif

@@ -125,6 +125,55 @@ static void a_host_without_the_mount_does_not_blame_the_checkpoint(void **state)
     trm_fs_mem_destroy(fs);
 }
 
+static void assert_damage_is_not_saved(uint32_t records, size_t stride)
+{
+    size_t len;
+    make_run(records);
+    uint8_t *run = read_file(RUN, &len);
+    for (size_t i = 0; i < len; i += stride) {
+        run[i] ^= 4;
+        assert_int_equal(trm_fs_write_whole(fs, RUN, run, len, 0, &(trm_err){0}), TRM_OK);
+        assert_int_equal(transfer(false, 3), TRM_ECORRUPT);
+        run[i] ^= 4;
+    }
+    free(run);
+    trm_fs_mem_destroy(fs);
+}
+
+static void damage_within_a_run_is_not_saved(void **state)
+{
+    assert_damage_is_not_saved(1, 1);
+    assert_damage_is_not_saved(10000, 1u << 19);
+}
+
+static const struct fault {
+    const char *call;
+    int number;
+    trm_status status;
+} * fault;
+
+static int inject(const char *call, const char *path)
+{
+    return strncmp(call, fault->call, strlen(fault->call)) == 0 ? fault->number : 0;
+}
+
+static void only_a_fault_of_the_run_blames_the_run(void **state)
+{
+    static const struct fault faults[] = {{"read", EIO, TRM_ECORRUPT},
+                                          {"open", EACCES, TRM_ECORRUPT},
+                                          {"open", EMFILE, TRM_EIO},
+                                          {"write", EIO, TRM_EIO},
+                                          {"rename", ENOENT, TRM_EIO}};
+    make_run(1);
+    for (fault = faults; fault < faults + sizeof faults / sizeof faults[0]; fault++) {
+        failure.hook = inject;
+        trm_status status = transfer(false, 3);
+        failure.hook = NULL;
+        assert_int_equal(status, fault->status);
+    }
+    trm_fs_mem_destroy(fs);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -133,6 +182,8 @@ int main(void)
         WITHOUT_LEAKS(a_failure_leaves_no_partial_file),
         WITHOUT_LEAKS(a_cancelled_or_broken_run_is_not_saved),
         WITHOUT_LEAKS(a_host_without_the_mount_does_not_blame_the_checkpoint),
+        WITHOUT_LEAKS(damage_within_a_run_is_not_saved),
+        WITHOUT_LEAKS(only_a_fault_of_the_run_blames_the_run),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
