@@ -42,12 +42,28 @@ static user_code code_of(const trm_history *history)
     return (user_code){"kernel", "KERNEL"};
 }
 
+typedef struct sentence {
+    char is[160];
+} sentence;
+
+/* Advises --skip-bad-records, after a space. Empty if no record can be to blame, or the option was given. */
+static sentence advise_skipping(const trm_history *history, bool blames_record)
+{
+    sentence out = {""};
+    if (blames_record && !history->skips_max)
+        snprintf(out.is, sizeof out.is,
+                 " If a bad record is the cause, `--skip-bad-records%s` finds it and leaves it out.",
+                 history->refuses_skips ? " --allow bad-records" : "");
+    return out;
+}
+
 /* Writes the advice for `task`, which failed with `status`. */
 static void put_help(trm_finding *out, const trm_history *history, const trm_past *task, const char *status)
 {
     shell_word dir = quoted(history->look.output_dir, "DIR");
     user_code code = code_of(history);
     bool is_map = task->kind == TRM_STAGE_MAP;
+    bool blames_code = strcmp(status, "TRM_EKERNEL") == 0 || strcmp(status, "TRM_EREFUSED") == 0;
     trm_piece piece;
     bool has_file = trm_history_piece(history, task, &piece);
     if (strcmp(status, "TRM_ENOSPACE") == 0)
@@ -58,10 +74,9 @@ static void put_help(trm_finding *out, const trm_history *history, const trm_pas
                   "`--executors N`. The same command then resumes the job.");
     else if (strcmp(status, "TRM_ETIMEOUT") == 0)
         HELP(out,
-             "If the %s is slow and not stuck, raise `--task-timeout`. If one record makes it loop, "
-             "`--skip-bad-records` finds that record and leaves it out. `trireme logs --task %" PRIu32
+             "If the %s is slow and not stuck, raise `--task-timeout`.%s `trireme logs --task %" PRIu32
              " %s` prints its messages.",
-             code.name, task->task, dir.is);
+             code.name, advise_skipping(history, is_map).is, task->task, dir.is);
     else if (strcmp(status, "TRM_ERECORD") == 0)
         HELP(out, "Raise the limit that the message names: `--line-max SIZE` for lines, `--record-max SIZE` "
                   "for files and values. The same command then resumes the job. The limit for keys is fixed: "
@@ -78,9 +93,9 @@ static void put_help(trm_finding *out, const trm_history *history, const trm_pas
         HELP(out,
              "`trireme logs --task %" PRIu32
              " %s` prints the %s's messages. `trireme test %s %s` runs it here, without MPI, "
-             "under a debugger if you like. If the input is bad, the option `--skip-bad-records` "
-             "skips the records on which the %s fails.",
-             task->task, dir.is, code.name, code.argument, quoted(piece.file->path, "FILE").is, code.name);
+             "under a debugger if you like.%s",
+             task->task, dir.is, code.name, code.argument, quoted(piece.file->path, "FILE").is,
+             advise_skipping(history, blames_code).is);
     else if (task->kind == TRM_STAGE_REDUCE && !history->farm)
         HELP(out,
              "`trireme logs --task %" PRIu32
@@ -247,10 +262,10 @@ static void add_stuck(trm_findings *self, const trm_history *history, uint64_t n
     made->what[0] = (char)(toupper((unsigned char)made->what[0]));
     HELP(made,
          "If the kernel loops there, stop the job with Ctrl-C and run the same command with `--task-timeout "
-         "%" PRIu64
-         "s --skip-bad-records`: it finds the record and leaves it out. To see what the kernel does, attach "
+         "%" PRIu64 "s`.%s To see what the kernel does, attach "
          "a debugger to the process `trireme-x` on that host that uses the processor.",
-         (median_ms * STUCK_TIMES + STUCK_MS_MIN) / 1000);
+         (median_ms * STUCK_TIMES + STUCK_MS_MIN) / 1000,
+         advise_skipping(history, strcmp(stage, "map") == 0).is);
 }
 
 static void add_silence(trm_findings *self, const trm_history *history, uint64_t now_ms)

@@ -530,7 +530,8 @@ void trm_findings_losses(trm_findings *self, const trm_history *history)
         return;
     snprintf(made->what + len, sizeof made->what - (size_t)len, " %" PRIu64 " map output%s made again.",
              history->outputs_lost, history->outputs_lost == 1 ? " had to be" : "s had to be");
-    HELP(made, "With `--replicas 2` a second host keeps a replica of each map output.");
+    if (history->replicas < 2)
+        HELP(made, "With `--replicas 2` a second host keeps a replica of each map output.");
 }
 
 /* Reports the time spent on compression minus the time it saved in disk writes, at the measured rate, and in

@@ -225,6 +225,9 @@ static void take_launch(const reading *r)
     self->job = strdup(text(r, "job"));
     self->farm = trm_record_is_farm(r->doc, trm_json_root(r->doc));
     snprintf(self->compress, sizeof self->compress, "%s", text(r, "compress"));
+    self->skips_max = number(r, "skips_max");
+    self->replicas = number(r, "replicas");
+    self->refuses_skips = trm_json_get_bool(r->doc, r->event, "refuses_skips", false);
     self->scratch = text(r, "scratch")[0] ? trm_history_keep(self, text(r, "scratch")) : NULL;
     self->transport = text(r, "transport")[0] ? trm_history_keep(self, text(r, "transport")) : NULL;
     if (follows) {

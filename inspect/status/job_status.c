@@ -438,10 +438,11 @@ static void print_progress(FILE *out, const trm_json_doc *doc, const trm_json_va
         print_number(out, doc, record, "copies_missing");
         putc('\n', out);
     }
-    if (trm_json_get_u64(doc, record, "records_skipped", 0)) {
+    uint64_t skipped = trm_json_get_u64(doc, record, "records_skipped", 0);
+    if (skipped) {
         fprintf(out, "  skipped   ");
         print_number(out, doc, record, "records_skipped");
-        fprintf(out, " bad records\n");
+        fprintf(out, " bad record%s\n", skipped == 1 ? "" : "s");
     }
 }
 

@@ -654,6 +654,24 @@ static void no_job(void **state)
     temp_tree_close(&tree);
 }
 
+static void skipping_is_advised_only_where_it_can_help(void **state)
+{
+    static const struct {
+        const char *options, *stage, *help;
+    } cases[] = {
+        {"\"refuses_skips\":true", "map", "`--skip-bad-records --allow bad-records`"},
+        {"\"skips_max\":100", "map", "`--task-timeout`. `trireme logs"},
+        {"\"skips_max\":0", "reduce", "`--task-timeout`. `trireme logs"},
+    };
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        begin();
+        event(1, "\"event\":\"launch\",\"epoch\":2,%s", cases[i].options);
+        event(2, "\"event\":\"failed\",\"stage\":\"%s\",\"status\":\"TRM_ETIMEOUT\"", cases[i].stage);
+        read_back(FAILED);
+        expect("failed", "failed", cases[i].help);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -698,6 +716,7 @@ int main(void)
         cmocka_unit_test(leaders_and_launches),
         cmocka_unit_test(damage),
         cmocka_unit_test(no_job),
+        cmocka_unit_test(skipping_is_advised_only_where_it_can_help),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

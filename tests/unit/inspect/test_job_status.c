@@ -225,6 +225,7 @@ static void each_line_appears_when_it_has_something_to_say(void **state)
         {"{'bytes_in':310000001,'bytes_total':310000000}", "MB (unpacked) of"},
         {"{'called':'step','bytes_in':9000,'bytes_total':1000}", "kB in all runs"},
         {"{'bytes_in':310000000,'bytes_total':310000000}", "MB of"},
+        {"{'records_skipped':1}", "  skipped   1 bad record\n"},
         {"{'tasks_failed':2,'records_skipped':3}", "  failed    2 after the last attempt\n  skipped   3 bad"},
         {"{'called':'step','bytes_in':0,'bytes_total':0}", "now step\n  attempts"},
         {"{'state':'running','phase':'mapping','commands':{'total':9,'running':4}}",
