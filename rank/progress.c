@@ -268,6 +268,15 @@ void trm_progress_summary(const trm_progress *progress, const trm_counters *coun
              progress->of[TRM_STAGE_MAP].total == 1 ? "" : "s", read, wrote, trm_spec_result(spec));
 }
 
+static void advise_skipping(const trm_progress *progress, const trm_spec *spec)
+{
+    if (!progress->has_record_tasks || !progress->may_have_bad_record || spec->skips_max)
+        return;
+    bool is_refused = spec->warnings.is_strict && !trm_warning_is_allowed(&spec->warnings, "bad-records");
+    trm_info("to keep that work if a record is bad, leave the input as it is and add --skip-bad-records%s",
+             is_refused ? " --allow bad-records" : "");
+}
+
 void trm_progress_kept(const trm_progress *progress, const trm_spec *spec, uint32_t exit_code)
 {
     const trm_stage_progress *maps = &progress->of[TRM_STAGE_MAP], *reduces = &progress->of[TRM_STAGE_REDUCE];
@@ -295,9 +304,7 @@ void trm_progress_kept(const trm_progress *progress, const trm_spec *spec, uint3
         trm_info("%u of %u map tasks%s are done%s; fix the error, then run the same command to do "
                  "the rest; if the kernel, an option or an input has changed, start again with --overwrite",
                  maps->done, maps->total, of_reduces, place);
-        if (progress->has_record_tasks && maps->done < maps->total && !spec->skips_max)
-            trm_info(
-                "to keep that work if a record is bad, leave the input as it is and add --skip-bad-records");
+        advise_skipping(progress, spec);
         return;
     }
     trm_info("%u of %u map tasks%s are done%s; run the same command to do the rest, or remove "

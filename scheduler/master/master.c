@@ -72,7 +72,7 @@ static void on_failed(void *context, uint32_t job, const trm_failure *fail, bool
     if (self->reports)
         trm_reports_failed(self->reports, fail, accepted);
     if (self->stalls && accepted)
-        trm_checkpoints_task_failed(self->checkpoints, fail);
+        self->may_have_bad_record |= trm_overview_blames_record(&self->turn, fail);
 }
 
 static void on_lost(void *context, uint32_t job, const trm_output_ref *ref, bool accepted)
@@ -177,6 +177,7 @@ void trm_master_destroy(trm_master *self)
     trm_retirement_close(&self->retirement);
     trm_state_sweeper_close(&self->state_sweeper);
     trm_state_sweeper_close(&self->array_sweeper);
+    trm_state_sweeper_close(&self->state_count);
     trm_status_file_close(&self->status);
     trm_serving_close(&self->serving);
     trm_stalls_destroy(self->stalls);
@@ -274,7 +275,8 @@ static trm_status make_job(trm_master *self, trm_err *err)
         status = trm_reports_create(&self->reports, self->dispatch, self->speculation, self->replicas,
                                     self->outputs, self->publish, &self->warnings, err);
     if (status == TRM_OK)
-        status = trm_checkpoints_create(&self->checkpoints, self->dispatch, self->replicas, err);
+        status =
+            trm_checkpoints_create(&self->checkpoints, self->dispatch, self->replicas, self->outputs, err);
     if (status == TRM_OK)
         status = trm_stalls_create(&self->stalls, self->dispatch, self->outputs, err);
     return status == TRM_OK ? trm_outputs_begin(self->outputs, self->tasks, self->replicas, err) : status;
@@ -431,9 +433,10 @@ static bool on_pulse(trm_master *self, uint32_t from, trm_reader *body)
     if (!trm_reader_ok(&check))
         return false;
     bool runs = trm_turn_runs(&self->turn) && trm_ranks_at(self->ranks, from)->state == TRM_RANK_READY;
-    while (runs && trm_reader_left(body)) {
+    while (self->stalls && trm_reader_left(body)) {
         trm_begun_decode(&begun, body);
-        trm_attempts_begun(self->attempts, from, &begun);
+        if (runs)
+            trm_attempts_begun(self->attempts, from, &begun);
         if (begun.has_saved)
             trm_tasks_note_saved(self->tasks, begun.task);
     }
@@ -488,8 +491,10 @@ static bool on_reports(trm_master *self, uint32_t from, trm_reader *body)
             trm_checkpoints_note_full(self->checkpoints, report.is_over_quota);
         if (trm_serving_owns(&self->serving, report.task))
             trm_serving_report(&self->serving, from, &report);
+        else if (trm_reports_take(self->reports, from, &report))
+            trm_checkpoints_task_ended(self->checkpoints, from, &report);
         else
-            of_use &= trm_reports_take(self->reports, from, &report);
+            of_use = false;
     }
     return of_use;
 }
@@ -646,6 +651,7 @@ static void forgive_silence(trm_master *self)
 static bool run_step(trm_master *self, uint64_t *wake_ns)
 {
     trm_time_limit_step(&self->turn, self->ranks, self->tasks, self->attempts, &self->late, wake_ns);
+    self->is_in_vain = self->verdict.ending == TRM_ENDING_FAIL;
     if (!trm_turn_runs(&self->turn))
         return true;
     if (self->may_reclaim)
@@ -657,6 +663,7 @@ static bool run_step(trm_master *self, uint64_t *wake_ns)
     any |= trm_checkpoints_step(self->checkpoints, wake_ns);
     if (trm_tasks_keep_progress(self->tasks))
         trm_state_sweeper_step(&self->state_sweeper, &self->turn);
+    trm_state_count_step(&self->state_count, &self->turn);
     trm_array_sweeper_step(&self->array_sweeper, &self->turn, self->attempts);
     trm_policy_step(self->policy, wake_ns);
     if (!trm_checkpoints_are_making_room(self->checkpoints))
@@ -836,6 +843,7 @@ void trm_master_progress(const trm_master *self, trm_progress *out)
                           .launch_ms = turn->wall_ms > since_ms ? turn->wall_ms - since_ms : 0,
                           .failovers = turn->table->failovers,
                           .dropped = self->dropped,
+                          .may_have_bad_record = self->may_have_bad_record,
                           .bytes_total = self->config.submission->plan.bytes};
     if (turn->job)
         trm_overview_add_job(turn, self->ranks, self->tasks, self->stalls ? self->attempts : NULL, out);

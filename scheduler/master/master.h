@@ -103,8 +103,9 @@ typedef struct trm_progress {
     uint64_t failovers; /* leader changes within a launch, summed over all launches */
     uint64_t dropped;   /* frames and items that were ignored */
     bool has_driver, has_record_tasks;
-    bool has_saved_states; /* with trm_save */
-    uint32_t unsaved;      /* at the end: finished tasks whose output is needed, and only in scratch */
+    bool may_have_bad_record; /* the kernel has made a map task fail for good */
+    bool has_saved_states;    /* with trm_save */
+    uint32_t unsaved;         /* at the end: finished tasks whose output is needed, and only in scratch */
 } trm_progress;
 
 /* Creates a master and reads the log. Borrows everything that `config` points to. Afterwards, call

@@ -5,6 +5,7 @@
 #include "runtime/base/diag.h"
 #include "scheduler/master/tasks/time_limit.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -46,7 +47,7 @@ void trm_master_finish(trm_master *self, trm_job_state state, uint32_t exit_code
     trm_master_set_end(self, exit_code, state == TRM_JOB_FAILED && keeps_runs(self), text);
     if (self->turn.job->state != TRM_JOB_RUNNING)
         return; /* the log already records the end */
-    self->owes_finish = self->end.keep_runs && self->stalls;
+    self->owes_finish = (self->end.keep_runs || self->is_in_vain) && self->stalls;
     if (!self->owes_finish)
         propose_finish(self, state);
 }
@@ -153,18 +154,52 @@ static bool keeps_nothing(const trm_master *self)
            trm_time_limit_progress(&self->turn) == self->progress;
 }
 
+/* A save is due at the time limit, but a task makes it only when its step ends. The status goes out with END,
+ * so a launch that would fail for lack of progress must wait for that save first. */
+static bool awaits_first_save(const trm_master *self, uint64_t *wake_ns)
+{
+    uint64_t limit_ns = trm_time_limit_ns(self->config.spec);
+    uint64_t end_ns = limit_ns + (TRM_SAVE_STOP_MS + TRM_PULSE_MS) * TRM_NS_PER_MS;
+    if (!self->config.submission->metadata.has_user_code || !trm_spec_can_resume(self->config.spec))
+        return false;
+    if (self->turn.now_ns < limit_ns || self->turn.now_ns >= end_ns)
+        return false;
+    trm_wake_at(wake_ns, end_ns);
+    return true;
+}
+
 void trm_master_stop_step(trm_master *self, uint64_t *wake_ns)
 {
     self->turn.is_saving = trm_checkpoints_stop(self->checkpoints, self->is_out_of_time, wake_ns);
+    if (keeps_nothing(self))
+        self->turn.is_saving |= awaits_first_save(self, wake_ns);
     if (!self->flush_ns)
         self->flush_ns = trm_turn_in(&self->turn, TRM_FLUSH_MS);
     if (self->turn.is_saving && self->flush_ns < trm_turn_in(&self->turn, SAVED_FLUSH_MS))
         self->flush_ns = trm_turn_in(&self->turn, SAVED_FLUSH_MS);
 }
 
+/* The log has no FINISH yet, so the failure can still become a stop. */
+static void stop_instead(trm_master *self, uint64_t *wake_ns)
+{
+    assert(self->owes_finish && self->turn.job->state == TRM_JOB_RUNNING);
+    self->owes_finish = self->is_in_vain = false;
+    self->turn.interrupted = self->is_out_of_time = true;
+    trm_master_set_end(self, TRM_EXIT_INTERRUPTED, true,
+                       "stopped shortly before the time limit; run the same command to resume the job");
+    trm_master_stop_step(self, wake_ns);
+}
+
 void trm_master_fail_step(trm_master *self, uint64_t *wake_ns)
 {
-    self->owes_finish = self->turn.is_saving = trm_checkpoints_stop(self->checkpoints, false, wake_ns);
+    if (self->is_in_vain && trm_tasks_keep_progress(self->tasks)) {
+        stop_instead(self, wake_ns);
+        return;
+    }
+    self->turn.is_saving = trm_checkpoints_stop(self->checkpoints, false, wake_ns);
+    if (self->is_in_vain)
+        self->turn.is_saving |= awaits_first_save(self, wake_ns);
+    self->owes_finish = self->turn.is_saving;
     if (!self->owes_finish)
         propose_finish(self, TRM_JOB_FAILED);
 }

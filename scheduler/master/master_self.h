@@ -44,7 +44,7 @@ struct trm_master {
     trm_idle_advice idle_advice;
     trm_past_rounds past_rounds;
     trm_kept_stages kept_stages;
-    trm_state_sweeper state_sweeper, array_sweeper;
+    trm_state_sweeper state_sweeper, array_sweeper, state_count;
     trm_retirement retirement;
     bool submitted;
     bool may_reclaim;   /* a rank is back, or a run was lost */
@@ -58,8 +58,10 @@ struct trm_master {
     char why[TRM_TEXT_BYTES_MAX]; /* why this master is deposed or unable */
     trm_end end;
     bool is_out_of_time; /* the time limit has interrupted the job, and no signal */
+    bool is_in_vain;     /* the time limit has failed the job, because no task had finished or saved */
     uint64_t flush_ns;   /* interrupted job: deadline for the log flush; 0: not started */
     bool owes_finish;    /* the job has failed, but the table takes no checkpoint after FINISH */
+    bool may_have_bad_record;
     bool bye_begun;
     trm_bye bye;
     trm_status_file status;

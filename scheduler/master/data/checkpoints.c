@@ -1,4 +1,6 @@
 /* See checkpoints.h. */
+#include "config.h" /* system extensions, before any header of the system */
+
 #include "scheduler/master/data/checkpoints.h"
 
 #include "runtime/base/diag.h"
@@ -13,6 +15,7 @@
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #define REFS_MAX 4096u /* runs per SAVED command */
 #define LOOK_MS 1000u  /* interval between surveys */
@@ -29,21 +32,26 @@ typedef struct survey {
 struct trm_checkpoints {
     const trm_dispatch *on;
     const trm_turn *turn;
+    trm_outputs *outputs;
     trm_holds holds;
     trm_transfers transfers;
     trm_bundler bundler;
     trm_checkpoint_cost cost;
-    phase phase;
-    uint64_t idle_ns, look_ns; /* since when no checkpoint is in progress; the next survey */
+    uint64_t idle_ns, look_ns; /* when copying last began or ended; the next survey */
     uint64_t saved_ns;         /* when the last complete checkpoint began */
-    bool has_new_data_set, keeps_progress, has_warned;
+    trm_stage_set whole;       /* its stages; at first, all that the table has */
+    phase phase;
+    bool has_new_data_set, keeps_progress;
+    bool has_warned, has_warned_of_loss; /* since that checkpoint */
 
     /* The checkpoint in progress. */
     trm_stage_set stages;
+    trm_stage_set before; /* the stages that had saved runs when it began */
     survey unsaved;
     trm_output_ref *copied; /* room for unsaved.at_hand */
-    uint32_t copied_count;
-    bool has_gaps, has_failed; /* a run was out of reach; a copy could not be written */
+    uint32_t copied_count, proposed_count;
+    bool has_gaps;   /* it lacks some runs */
+    bool has_failed; /* it is given up, for lack of space or memory */
     uint64_t begun_ns;
     uint64_t recorded; /* job->checkpoints once the table has all proposed ones */
     trm_work *sweep;
@@ -62,13 +70,15 @@ struct trm_checkpoints {
 static trm_stage_set no_stages; /* not const, which would add its zeros to the library */
 
 trm_status trm_checkpoints_create(trm_checkpoints **out, const trm_dispatch *on, const trm_replicas *replicas,
-                                  trm_err *err)
+                                  trm_outputs *outputs, trm_err *err)
 {
     trm_checkpoints *self = calloc(1, sizeof *self);
     if (!self)
         return trm_err_set(err, TRM_ENOMEM, "no memory for checkpoints");
     self->on = on;
     self->turn = on->turn;
+    self->outputs = outputs;
+    trm_stage_set_copy(&self->whole, &on->turn->job->saved);
     self->transfers = (trm_transfers){.turn = on->turn, .ranks = on->ranks};
     self->bundler.turn = on->turn;
     self->idle_ns = self->saved_ns = on->turn->now_ns;
@@ -110,49 +120,95 @@ static void warn(trm_checkpoints *self, const char *what, const char *why)
 
 /* ---- Copying ------------------------------------------------------------------------------------------ */
 
-static bool is_at_hand(const trm_checkpoints *self, const trm_table_task *task)
+static bool is_at_hand(const trm_checkpoints *self, uint32_t task)
 {
-    return trm_table_is_live(task, self->turn->epoch) &&
-           trm_rank_serves(trm_ranks_at(self->on->ranks, task->rank));
+    const trm_table_task *at = &self->turn->job->task[task];
+    unsigned state = trm_tasks_at(self->on->tasks, task)->state;
+    if (state == TRM_SOFT_FAILING || state == TRM_SOFT_PREPARED) /* it is lost, or moves */
+        return false;
+    if (!trm_table_is_live(at, self->turn->epoch))
+        return false;
+    return trm_rank_serves(trm_ranks_at(self->on->ranks, at->rank)) &&
+           !trm_transfers_await(&self->transfers, at->rank);
 }
 
-/* Sets self->stages and self->unsaved. */
-static void survey_frontier(trm_checkpoints *self)
+static survey survey_stages(const trm_checkpoints *self)
 {
     const trm_table_job *job = self->turn->job;
-    assert(self->phase == IDLE);
-    trm_table_frontier(job, &self->stages);
-    self->unsaved = (survey){.weight = TRM_CHECKPOINT_FILE_BYTES};
+    survey found = {.weight = TRM_CHECKPOINT_FILE_BYTES};
     for (uint32_t i = job->stages.count; trm_stage_set_previous(&self->stages, &i);) {
         uint64_t weight = trm_tasks_stage(self->on->tasks, i)->out_bytes;
         weight += weight < TRM_BUNDLED_BYTES_MAX ? TRM_CHECKPOINT_SMALL_RUN_BYTES : TRM_CHECKPOINT_FILE_BYTES;
         for (uint32_t task = job->stages.at[i].begin; task < job->stages.at[i].end; task++) {
             if (!trm_table_is_unsaved(&job->task[task]))
                 continue;
-            bool at_hand = is_at_hand(self, &job->task[task]);
-            self->unsaved.at_hand += at_hand;
-            self->unsaved.out_of_reach += !at_hand;
-            self->unsaved.weight += at_hand * weight;
+            bool at_hand = is_at_hand(self, task);
+            found.at_hand += at_hand;
+            found.out_of_reach += !at_hand;
+            found.weight += at_hand * weight;
         }
     }
+    return found;
+}
+
+/* Sets self->stages and self->unsaved. */
+static void survey_frontier(trm_checkpoints *self)
+{
+    assert(self->phase == IDLE);
+    trm_table_frontier(self->turn->job, &self->stages);
+    self->unsaved = survey_stages(self);
+}
+
+static void miss(trm_checkpoints *self, const char *why)
+{
+    if (!self->has_warned)
+        warn(self, "cannot save a checkpoint", why);
+    self->has_warned = self->has_gaps = true;
 }
 
 static void fail(trm_checkpoints *self, const char *why)
 {
-    if (!self->has_warned)
-        warn(self, "cannot save a checkpoint", why);
+    miss(self, why);
     if (!self->has_failed)
         trm_transfers_withdraw(&self->transfers);
-    self->has_warned = self->has_failed = true;
+    self->has_failed = true;
 }
 
+/* Only a full disk is known to concern all hosts. */
+static void note_unwritten(trm_checkpoints *self, trm_status status, const char *why)
+{
+    if (status == TRM_ENOSPACE)
+        fail(self, why);
+    else
+        miss(self, why);
+}
+
+/* After a stop, the next launch replaces the run. */
+static void note_unreadable(trm_checkpoints *self, uint32_t from, const trm_transferred *answer)
+{
+    self->has_gaps = true;
+    if (!trm_turn_runs(self->turn) || !trm_outputs_unreadable(self->outputs, from, &answer->of))
+        return;
+    if (!self->has_warned_of_loss)
+        trm_warn("the output of finished tasks is lost or damaged in scratch on %s, so those without a "
+                 "replica run again: %s",
+                 trm_ranks_host(self->on->ranks, from), answer->why.text);
+    self->has_warned_of_loss = true;
+}
+
+/* Requests the runs at hand, which self->unsaved must include. Returns false if out of memory. */
 static bool request_all(trm_checkpoints *self)
 {
     const trm_table_job *job = self->turn->job;
+    trm_output_ref *room = realloc(self->copied, self->unsaved.at_hand * sizeof *room);
+    if (!room)
+        return false;
+    self->copied = room;
+    self->idle_ns = self->turn->now_ns;
     for (uint32_t i = job->stages.count; trm_stage_set_previous(&self->stages, &i);) {
         for (uint32_t task = job->stages.at[i].begin; task < job->stages.at[i].end; task++) {
             const trm_table_task *at = &job->task[task];
-            if (trm_table_is_unsaved(at) && is_at_hand(self, at) &&
+            if (trm_table_is_unsaved(at) && is_at_hand(self, task) &&
                 !trm_transfers_add(&self->transfers, trm_transfers_of_task(&self->transfers, task), at->rank))
                 return false;
         }
@@ -168,11 +224,10 @@ static void begin(trm_checkpoints *self)
     self->begun_ns = self->turn->now_ns;
     self->has_gaps = self->unsaved.out_of_reach > 0;
     self->has_failed = false;
-    self->copied_count = 0;
-    free(self->copied);
-    self->copied = malloc(self->unsaved.at_hand * sizeof *self->copied);
+    self->copied_count = self->proposed_count = 0;
+    trm_stage_set_copy(&self->before, &self->turn->job->saved);
     trm_holds_save(&self->holds, &self->stages);
-    if (!self->copied || !request_all(self))
+    if (!request_all(self))
         fail(self, "the leader is out of memory");
 }
 
@@ -190,7 +245,7 @@ static void take_bundled(trm_checkpoints *self, trm_bundle_work *done)
     for (size_t i = 0; i < count && done->status == TRM_OK; i++)
         note_copied(self, &run[i]);
     if (done->status != TRM_OK)
-        fail(self, done->err.text);
+        note_unwritten(self, done->status, done->err.text);
     trm_work_detach(&done->work);
 }
 
@@ -206,10 +261,10 @@ bool trm_checkpoints_answered(trm_checkpoints *self, uint32_t from, const trm_tr
         trm_bundle_append_add(bundle, answer);
     else if (answer->status == TRM_OK)
         note_copied(self, &answer->of);
-    else if (answer->status == TRM_ELOST) /* dropped before the HOLD, or its readers will miss it too */
-        self->has_gaps = true;
+    else if (answer->status == TRM_ELOST || answer->status == TRM_ECORRUPT)
+        note_unreadable(self, from, answer);
     else
-        fail(self, answer->why.text);
+        note_unwritten(self, answer->status, answer->why.text);
     return true;
 }
 
@@ -230,13 +285,14 @@ static bool has_lost_copies(const trm_checkpoints *self)
 
 static void propose_saved(trm_checkpoints *self)
 {
-    for (uint32_t first = 0; first < self->copied_count; first += REFS_MAX) {
+    for (uint32_t first = self->proposed_count; first < self->copied_count; first += REFS_MAX) {
         trm_writer *out = trm_proposals_begin(self->on->proposals, TRM_COMMAND_SAVED);
         trm_put_varint(out, self->turn->epoch);
         for (uint32_t i = first, previous = 0; i < self->copied_count && i - first < REFS_MAX; i++)
             trm_output_ref_encode(&self->copied[i], &previous, out);
         trm_proposals_end(self->on->proposals);
     }
+    self->proposed_count = self->copied_count;
 }
 
 static void propose_checkpoint(trm_checkpoints *self, const trm_stage_set *stages)
@@ -256,10 +312,17 @@ static void sweep(trm_checkpoints *self, const trm_stage_set *kept)
         trm_background_submit(config->background, self->sweep);
 }
 
-/* Adds the copies to the last checkpoint. Each spares a task, but a loop needs a whole round. */
+/* Adds the copies to the last checkpoint. Each spares a task, but a loop needs a whole round. So that parts
+ * do not pile up, a running loop drops the earlier ones that it has no use for. */
 static void record_part(trm_checkpoints *self)
 {
-    trm_stage_set_unite(&self->stages, &self->turn->job->saved);
+    const trm_table_job *job = self->turn->job;
+    if (trm_table_has_driver(job) && !self->stop_ns) {
+        trm_stage_set_unite(&self->stages, &self->whole);
+        trm_stage_set_unite(&self->stages, &job->active);
+    } else {
+        trm_stage_set_unite(&self->stages, &job->saved);
+    }
     propose_saved(self);
     propose_checkpoint(self, &self->stages);
     self->keeps_progress |= self->copied_count && !trm_table_has_driver(self->turn->job);
@@ -270,21 +333,33 @@ static void record_whole(trm_checkpoints *self)
     trm_table_add_origins(self->turn->job, &self->stages);
     propose_saved(self);
     propose_checkpoint(self, &self->stages);
-    trm_checkpoint_cost_learn(&self->cost, self->unsaved.weight, hosts(self),
-                              self->turn->now_ns - self->begun_ns);
+    trm_stage_set_copy(&self->whole, &self->stages);
     trm_events_count(self->on->events, "checkpoint", self->copied_count);
     self->keeps_progress = true;
     self->saved_ns = self->begun_ns;
-    self->has_warned = false;
+    self->has_warned = self->has_warned_of_loss = false;
+}
+
+/* The removal cannot wait for the log, which may need the space. */
+static void discard(trm_checkpoints *self)
+{
+    self->cost.failures++;
+    if (self->proposed_count)
+        propose_checkpoint(self, &self->before);
+    sweep(self, &self->before);
 }
 
 static void end_copying(trm_checkpoints *self)
 {
     self->phase = RECORDING;
-    self->cost.failures += self->has_failed;
     self->has_gaps |= has_lost_copies(self);
-    if (self->has_failed || (self->has_gaps && !self->stop_ns))
-        sweep(self, &self->turn->job->saved);
+    if (!self->has_failed && self->copied_count == self->unsaved.at_hand)
+        trm_checkpoint_cost_learn(&self->cost, self->unsaved.weight, hosts(self),
+                                  self->turn->now_ns - self->begun_ns);
+    if (self->has_failed)
+        discard(self);
+    else if (!self->copied_count)
+        sweep(self, &self->before);
     else if (self->has_gaps)
         record_part(self);
     else
@@ -302,6 +377,44 @@ static void end_sweep(trm_checkpoints *self)
         self->room_ns = trm_turn_in(self->turn, ROOM_MS);
 }
 
+static bool pays(const trm_checkpoints *self, uint64_t cost_ns)
+{
+    const trm_turn *turn = self->turn;
+    return trm_checkpoint_pays(&self->cost, cost_ns, turn->now_ns - self->idle_ns,
+                               turn->now_ns - turn->begun_ns);
+}
+
+static bool may_extend(const trm_checkpoints *self, uint64_t weight)
+{
+    if (self->stop_ns)
+        return self->idle_ns < self->stop_ns;
+    return pays(self, trm_checkpoint_cost_ns(&self->cost, weight, hosts(self)));
+}
+
+/* Asks the ranks that have answered for the runs that they have made since. */
+static void extend(trm_checkpoints *self)
+{
+    survey more = survey_stages(self);
+    if (!more.at_hand || !may_extend(self, more.weight))
+        return;
+    self->unsaved.at_hand += more.at_hand;
+    self->unsaved.weight += more.weight;
+    if (!request_all(self))
+        fail(self, "the leader is out of memory");
+}
+
+/* A copy has no timeout, so one rank must not hold back the runs of the others. */
+static void pass_slow_ranks(trm_checkpoints *self)
+{
+    if (self->has_failed || self->is_last || self->turn->now_ns < self->look_ns)
+        return;
+    self->look_ns = trm_turn_in(self->turn, LOOK_MS);
+    if (self->proposed_count < self->copied_count)
+        propose_saved(self);
+    else if (trm_bundler_is_idle(&self->bundler) && may_extend(self, 0))
+        extend(self);
+}
+
 static void advance(trm_checkpoints *self, uint64_t *wake_ns)
 {
     for (uint32_t task; trm_transfers_step(&self->transfers, &task, wake_ns);)
@@ -310,6 +423,8 @@ static void advance(trm_checkpoints *self, uint64_t *wake_ns)
         take_bundled(self, done);
     if (self->phase == COPYING && !self->transfers.count && trm_bundler_is_idle(&self->bundler))
         end_copying(self);
+    if (self->phase == COPYING)
+        pass_slow_ranks(self);
     if (self->phase == RECORDING && self->turn->job->checkpoints >= self->recorded)
         sweep(self, &self->turn->job->saved);
     if (self->phase == SWEEPING && (!self->sweep || trm_work_is_done(self->sweep)))
@@ -345,17 +460,27 @@ static bool is_log_full(trm_checkpoints *self)
     return true;
 }
 
-void trm_checkpoints_task_failed(trm_checkpoints *self, const trm_failure *failure)
+/* A task that writes a part also fetches and merges in scratch. Only its message tells which disk was full.
+ */
+static bool has_filled_scratch(const trm_checkpoints *self, uint32_t from, const trm_report *report)
+{
+    const trm_stages *stages = &self->turn->job->stages;
+    const char *store = trm_ranks_at(self->on->ranks, from)->run_store;
+    if (stages->at[trm_stages_find(stages, report->task)].partitions)
+        return true;
+    return store && report->text_len && memmem(report->text, report->text_len, store, strlen(store));
+}
+
+void trm_checkpoints_task_ended(trm_checkpoints *self, uint32_t from, const trm_report *report)
 {
     const trm_master_config *config = self->turn->config;
-    const trm_stages *stages = &self->turn->job->stages;
-    if (failure->status != TRM_ENOSPACE || self->full_disk)
+    if (report->status != TRM_ENOSPACE || self->full_disk)
         return;
     if (!is_freeing(self) && !has_files(self))
         return;
-    bool writes_scratch = stages->at[trm_stages_find(stages, failure->task)].partitions;
+    bool writes_scratch = has_filled_scratch(self, from, report);
     uint32_t own_host = trm_ranks_at(self->on->ranks, self->turn->own_rank)->host;
-    if (writes_scratch && trm_ranks_at(self->on->ranks, failure->rank)->host != own_host)
+    if (writes_scratch && trm_ranks_at(self->on->ranks, from)->host != own_host)
         return; /* the same path may be another disk there */
     self->full_disk = trm_same_disk_create(
         config->spec->state_dir, writes_scratch ? config->spec->scratch_dir : config->spec->output_dir);
@@ -407,13 +532,6 @@ void trm_checkpoints_committed(trm_checkpoints *self, uint32_t task)
         job->stages.at[stage].names && job->stage[stage].committed == job->stage[stage].tasks;
 }
 
-static bool pays(const trm_checkpoints *self, uint64_t cost_ns)
-{
-    const trm_turn *turn = self->turn;
-    return trm_checkpoint_pays(&self->cost, cost_ns, turn->now_ns - self->idle_ns,
-                               turn->now_ns - turn->begun_ns);
-}
-
 static bool is_urgent(const trm_checkpoints *self, uint64_t cost_ns)
 {
     const trm_turn *turn = self->turn;
@@ -434,13 +552,15 @@ static bool is_urgent(const trm_checkpoints *self, uint64_t cost_ns)
  * save when a data set is complete. */
 static bool is_due(trm_checkpoints *self)
 {
+    if (self->turn->job->checkpoints < self->recorded) /* the table still lists copies that are removed */
+        return false;
     if (self->turn->now_ns < self->look_ns && !self->has_new_data_set)
         return false;
     if (!pays(self, 0) && !(self->turn->now_ns >= self->look_ns && is_urgent(self, UINT64_MAX)))
         return false;
     self->look_ns = trm_turn_in(self->turn, LOOK_MS);
     survey_frontier(self);
-    if (!self->unsaved.at_hand || self->unsaved.out_of_reach)
+    if (!self->unsaved.at_hand)
         return false;
     uint64_t cost_ns = trm_checkpoint_cost_ns(&self->cost, self->unsaved.weight, hosts(self));
     return pays(self, cost_ns) || is_urgent(self, cost_ns);
@@ -501,6 +621,8 @@ static void end_stop(trm_checkpoints *self)
         return;
     if (self->phase == COPYING)
         cut_short(self);
+    else if (self->is_last && self->has_warned)
+        return;
     else if (self->has_gaps || trm_table_add_origins(self->turn->job, &self->stages))
         warn(self, "the last checkpoint is incomplete", "some of its data is lost or out of reach");
     else if (self->is_last && self->keeps_progress)

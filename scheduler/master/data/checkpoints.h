@@ -2,11 +2,14 @@
  * finished work outlives scratch. outputs.h restores them. No task waits for a checkpoint.
  *
  *     IDLE ─ HOLD ─▶ COPYING ─ SAVED, CHECKPOINT ─▶ RECORDING ─▶ SWEEPING the old one ─▶ IDLE
- *                       └─ a copy fails, or its rank is lost ──▶ SWEEPING the new one ─▶ IDLE
+ *                       └─ the disk is full ───────────────────▶ SWEEPING the new one ─▶ IDLE
  *
  * A checkpoint begins whenever saving pays (checkpoint_cost.h), also when the job stops or fails. It copies
  * only the runs that the last one lacks. The last one stays until the log has the new one, so a leader's
  * death costs only the checkpoint in progress.
+ *
+ * A run that is out of reach, unreadable or slow to copy does not hold back the others. They are recorded as
+ * a *part*, beside the last whole checkpoint. outputs.h replaces an unreadable run at once.
  *
  * A failure is a warning. If the job itself runs out of space on that disk, the checkpoint is removed. But at
  * a full quota the last one stays: others may share the quota, and keep it full whatever this job frees. */
@@ -14,19 +17,20 @@
 #define TRM_SCHEDULER_MASTER_CHECKPOINTS_H
 
 #include "scheduler/master/tasks/dispatch.h"
-#include "scheduler/master/data/replicas.h"
+#include "scheduler/master/data/outputs.h"
 #include "scheduler/master/data/transfers.h"
 
 typedef struct trm_checkpoints trm_checkpoints;
 
 /* Borrows its arguments. TRM_ENOMEM. */
 trm_status trm_checkpoints_create(trm_checkpoints **out, const trm_dispatch *on, const trm_replicas *replicas,
-                                  trm_err *err);
+                                  trm_outputs *outputs, trm_err *err);
 void trm_checkpoints_destroy(trm_checkpoints *self); /* NULL is fine */
 
-/* Call these when the table has accepted a commit, or a failure. */
+/* Call it when the table has accepted a commit. */
 void trm_checkpoints_committed(trm_checkpoints *self, uint32_t task);
-void trm_checkpoints_task_failed(trm_checkpoints *self, const trm_failure *failure);
+/* Call it when the master has accepted a report. */
+void trm_checkpoints_task_ended(trm_checkpoints *self, uint32_t from, const trm_report *report);
 /* Call it when a task has found no space. */
 void trm_checkpoints_note_full(trm_checkpoints *self, bool is_over_quota);
 /* Handles the answer to a request to save. Returns false if there was no such request. */

@@ -31,8 +31,9 @@ struct trm_left_store {
     char path[TRM_STORE_PATH_BYTES];
 };
 
-typedef enum cause { LOST, ADOPTED, REPLICA, RESTORED } cause;
-static const char *const event_of[] = {"lost", "adopted", "copies_used", NULL};
+/* UNSAVED is a loss that a checkpoint has found and announced. */
+typedef enum cause { LOST, UNSAVED, ADOPTED, REPLICA, RESTORED } cause;
+static const char *const event_of[] = {"lost", "lost", "adopted", "copies_used", NULL};
 
 typedef struct change { /* to be proposed */
     uint32_t task;
@@ -230,7 +231,7 @@ static uint32_t propose_some(trm_outputs *self, uint32_t at)
             &(trm_output_ref){.epoch = task->epoch, .task = next->task, .attempt = task->attempt}, &previous,
             out);
     }
-    self->has_lost |= lost;
+    self->has_lost |= first->cause == LOST;
     if (event_of[first->cause])
         trm_events_count(self->events, event_of[first->cause], end - at);
     trm_proposals_end(self->proposals);
@@ -273,6 +274,23 @@ void trm_outputs_lost(trm_outputs *self, const trm_output_ref *ref)
 
 /* ---- Reports of unreadable runs ---------------------------------------------------------------------- */
 
+static void replace(trm_outputs *self, uint32_t task, uint32_t from, cause why)
+{
+    uint32_t holder = trm_replicas_holder(self->replicas, task);
+    if (holder == TRM_RANK_NONE && trm_replicas_may_come(self->replicas))
+        return; /* the rank will complain again */
+    /* The checkpoint may have a copy of the damage, so it is tried only once. */
+    bool is_first = trm_tasks_at(self->tasks, task)->returns < TRM_TASK_RETURNS_MAX / UNREADABLE_MAX;
+    if (!trm_tasks_lost(self->tasks, task, TRM_TASK_RETURNS_MAX / UNREADABLE_MAX))
+        give_up_reading(self, task, from, known(self, task)->rank);
+    else if (holder != TRM_RANK_NONE)
+        move(self, task, holder);
+    else if (is_first && known(self, task)->saved)
+        restore(self, task);
+    else
+        propose(self, task, TRM_RANK_NONE, why);
+}
+
 void trm_outputs_complaint(trm_outputs *self, uint32_t from, const trm_output_at *at)
 {
     uint32_t task = at->task, ranks = self->turn->config->ranks;
@@ -298,19 +316,21 @@ void trm_outputs_complaint(trm_outputs *self, uint32_t from, const trm_output_at
     if (!is_of_use(self, task))
         return;
     trm_debug("rank %u cannot read the output of task %u on rank %u", from, task, at->rank);
-    uint32_t holder = trm_replicas_holder(self->replicas, task);
-    if (holder == TRM_RANK_NONE && trm_replicas_may_come(self->replicas))
-        return; /* the rank will complain again */
-    /* The checkpoint may have a copy of the damage, so it is tried only once. */
-    bool is_first = trm_tasks_at(self->tasks, task)->returns < TRM_TASK_RETURNS_MAX / UNREADABLE_MAX;
-    if (!trm_tasks_lost(self->tasks, task, TRM_TASK_RETURNS_MAX / UNREADABLE_MAX))
-        give_up_reading(self, task, from, at->rank);
-    else if (holder != TRM_RANK_NONE)
-        move(self, task, holder);
-    else if (is_first && known(self, task)->saved)
-        restore(self, task);
-    else
-        propose(self, task, TRM_RANK_NONE, LOST);
+    replace(self, task, from, LOST);
+}
+
+bool trm_outputs_unreadable(trm_outputs *self, uint32_t from, const trm_transfer *run)
+{
+    const trm_table_task *at = known(self, run->task);
+    uint8_t use = self->turn->job->use[trm_stages_find(&self->turn->job->stages, run->task)];
+    if (!(use & (TRM_USE_NOW | TRM_USE_CURRENT)))
+        return false;
+    if (!is_live(self, run->task) || !is_idle(self, run->task))
+        return false;
+    if (at->attempt != run->attempt || at->rank != from)
+        return false;
+    replace(self, run->task, from, UNSAVED);
+    return !is_idle(self, run->task);
 }
 
 /* ---- Stores that are to be taken over -------------------------------------------------------------- */

@@ -30,6 +30,9 @@ trm_status trm_outputs_begin(trm_outputs *self, trm_tasks *tasks, trm_replicas *
 
 /* Handles a rank's report that it cannot read an announced run. */
 void trm_outputs_complaint(trm_outputs *self, uint32_t from, const trm_output_at *at);
+/* Handles a rank's failure to read its own run for a checkpoint. Returns whether the run is now being
+ * replaced, which the caller must tell the user. */
+bool trm_outputs_unreadable(trm_outputs *self, uint32_t from, const trm_transfer *run);
 /* These handle RECOVERED, which lists runs that a rank has taken over. trm_outputs_store finds the store
  * (NULL if the rank was not asked to take it over). Call trm_outputs_found for each run, and
  * trm_outputs_store_done after the last. */

@@ -5,6 +5,7 @@
 
 #include "jobs/model/names.h"
 #include "jobs/model/stages/save_interval.h"
+#include "runtime/base/diag.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -139,6 +140,36 @@ void trm_array_sweeper_step(trm_state_sweeper *self, const trm_turn *turn, const
         if (!trm_table_wants(job, i)) /* nobody needs that attempt, but its failure would count */
             return;
     self->sweeps_left -= step(self, turn, "", is_released, ARRAYS_MS * TRM_NS_PER_MS);
+}
+
+static uint32_t count_unfinished(const trm_writer *list, const trm_table_job *job)
+{
+    const char *names = (const char *)list->data;
+    uint32_t count = 0;
+    for (size_t at = 0; at < list->len; at += strlen(names + at) + 1) {
+        char *rest;
+        unsigned long task = strtoul(names + at, &rest, 10);
+        count += !*rest && task < job->tasks && job->task[task].state == TRM_TASK_PENDING;
+    }
+    return count;
+}
+
+void trm_state_count_step(trm_state_sweeper *self, const trm_turn *turn)
+{
+    if (self->has_counted || turn->epoch == 1 || turn->follows)
+        return;
+    if (!self->sweep) {
+        self->sweep = create(turn->config, "/" TRM_TASK_STATES_NAME);
+        if (!self->sweep)
+            return;
+        trm_background_submit(turn->config->background, &self->sweep->work);
+    }
+    if (!trm_work_is_done(&self->sweep->work))
+        return;
+    self->has_counted = true;
+    uint32_t count = count_unfinished(&self->sweep->names, turn->job);
+    if (count)
+        trm_info("%u %s on from a saved state", count, count == 1 ? "task goes" : "tasks go");
 }
 
 void trm_state_sweeper_close(trm_state_sweeper *self)

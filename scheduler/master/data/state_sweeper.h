@@ -12,12 +12,15 @@ typedef struct trm_state_sweeper {
     uint64_t due_ns;
     uint64_t judged; /* the next removal waits until this entry of the log is stable; 0: none does */
     uint32_t released, sweeps_left; /* of arrays: one sweep lists them, and the next removes them */
+    bool has_counted;
 } trm_state_sweeper;
 
 /* A sweeper serves one of these: the states that tasks have saved (workers/task/saving/task_state.h), once
  * their results outlive scratch; or the arrays that a driver has released (jobs/model/stages/values.h). */
 void trm_state_sweeper_step(trm_state_sweeper *self, const trm_turn *turn);
 void trm_array_sweeper_step(trm_state_sweeper *self, const trm_turn *turn, const trm_attempts *attempts);
+/* Or it removes nothing, and says once how many tasks of a resumed job go on from a state. */
+void trm_state_count_step(trm_state_sweeper *self, const trm_turn *turn);
 void trm_state_sweeper_close(trm_state_sweeper *self);
 
 #endif

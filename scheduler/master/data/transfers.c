@@ -53,6 +53,11 @@ bool trm_transfers_add(trm_transfers *self, trm_transfer what, uint32_t rank)
     return true;
 }
 
+bool trm_transfers_await(const trm_transfers *self, uint32_t rank)
+{
+    return self->count && self->of[rank].sent;
+}
+
 void trm_transfers_withdraw(trm_transfers *self)
 {
     for (uint32_t i = 0; self->count && i < self->turn->config->ranks; i++) {

@@ -26,6 +26,8 @@ void trm_transfers_close(trm_transfers *self);
 trm_transfer trm_transfers_of_task(const trm_transfers *self, uint32_t task);
 /* Returns false if out of memory. */
 bool trm_transfers_add(trm_transfers *self, trm_transfer what, uint32_t rank);
+/* Whether the rank has been sent a request that has not ended. */
+bool trm_transfers_await(const trm_transfers *self, uint32_t rank);
 /* Withdraws the requests that no rank has been sent. */
 void trm_transfers_withdraw(trm_transfers *self);
 /* Ends the request that `from` has answered. Returns false if there is no such request. */

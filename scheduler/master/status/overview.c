@@ -1,5 +1,7 @@
 #include "scheduler/master/status/overview.h"
 
+#include "scheduler/master/tasks/bisection.h"
+
 #include <assert.h>
 
 /* The first stage that is still needed and has unfinished tasks: at the latest, one that writes parts or the
@@ -174,4 +176,13 @@ void trm_overview_add_job(const trm_turn *turn, const trm_ranks *ranks, const tr
         out->bytes_in += rank->pulse.bytes_in;
         out->records_in += rank->pulse.records_in;
     }
+}
+
+bool trm_overview_blames_record(const trm_turn *turn, const trm_failure *failure)
+{
+    if (!trm_status_blames_kernel(failure->status) ||
+        !trm_stages_has(&turn->job->stages, failure->task, TRM_STAGE_MAP))
+        return false;
+    return failure->status == TRM_EREFUSED ||
+           turn->job->task[failure->task].failures >= turn->config->spec->attempts_max;
 }

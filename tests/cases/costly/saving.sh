@@ -105,6 +105,22 @@ case_a_state_is_removed_once_its_result_is_safe() {
     ends_with 0
 }
 
+case_a_resumed_job_counts_the_states_of_unfinished_tasks() {
+    stop_at_step_5
+    cp $states/0 state
+    : >open.0
+    start $members
+    eventually "[ -e out/part-00000 ] && grep -q '2 tasks go on from a saved state' $work/err"
+    kill "$job"
+    ends_with 4
+    cp state $states/0
+    cp state $states/1.a0.new
+    start $members
+    eventually "grep -q '1 task goes on from a saved state' $work/err"
+    : >open
+    ends_with 0
+}
+
 case_a_damaged_state_costs_a_warning_and_its_steps() {
     stop_at_step_5
     printf x | dd of=$states/1 bs=1 seek=50 conv=notrunc 2>/dev/null
@@ -172,7 +188,7 @@ case_finished_tasks_are_saved_at_a_failure() {
     screen 'exit 1'
     ends_with 1
     says '39 of 40 map tasks are done and kept;'
-    says 'add --skip-bad-records'
+    says 'add --skip-bad-records$'
     repeats_nothing
 }
 
@@ -181,6 +197,31 @@ case_finished_tasks_are_saved_at_a_signal() {
     eventually 'trireme status out | grep -q "39 of 40"'
     kill "$job"
     ends_with 4
+    repeats_nothing
+}
+
+case_the_hint_to_skip_records_satisfies_strict() {
+    screen 'exit 1' --strict
+    ends_with 1
+    says 'add --skip-bad-records --allow bad-records$'
+}
+
+# The second launch takes over runs that no checkpoint has.
+case_a_damaged_run_is_computed_again_and_costs_no_other() {
+    screen 'sleep 0.1' --checkpoints off
+    eventually 'trireme status out | grep -q "39 of 40"'
+    kill "$job"
+    wait "$job" || :
+    for task in 3 4; do
+        printf '?' | dd of="$(find scratch -name "m$task.*.run")" bs=1 seek=27 conv=notrunc 2>/dev/null
+    done
+    screen 'sleep 0.1' --executors 2
+    eventually '[ "$(wc -l <calls)" = 41 ] && grep -q :.checkpoint.,.count out/.trireme/events.jsonl'
+    kill "$job"
+    ends_with 4
+    says 'lost or damaged in scratch'
+    [ "$(grep -c warning: "$work/err")" = 1 ] || wrong 'more than one warning'
+    sed -i 1,2d calls
     repeats_nothing
 }
 

@@ -562,6 +562,137 @@ static void a_task_that_exceeds_a_quota_keeps_the_checkpoint(void **state)
     assert_true(run_of(round)->saved);
 }
 
+/* Leaves the requests to other ranks unanswered. */
+static void answer_rank(uint32_t rank, trm_status status)
+{
+    for (unsigned i = requests_count; i-- > 0;) {
+        struct request one = requests[i];
+        if (one.to != rank)
+            continue;
+        requests[i] = requests[requests_count - 1];
+        requests[requests_count - 1] = one;
+        answer_last(status);
+    }
+    run_ms(SOON_MS);
+}
+
+static const trm_table_task *finish_on(uint32_t rank)
+{
+    given *order = oldest(rank);
+    succeed(order, 100000);
+    return &job()->task[order->order.task];
+}
+
+static void a_bad_run_costs_no_other_run(void **state)
+{
+    static const trm_status faults[] = {TRM_ELOST, TRM_ECORRUPT, TRM_EIO};
+    for (EACH(fault, faults)) {
+        for (unsigned stops = 0; stops < 2; stops++) {
+            start((shape){.tasks = 8, .partitions = 1});
+            const trm_table_task *sound = finish_on(0), *bad = finish_on(1);
+            finish_on(1);
+            if (stops)
+                trm_master_interrupt(w->master, "stopped");
+            run_ms(PAYS_MS + TRM_PULSE_MS);
+            answer_rank(1, *fault);
+            assert_int_equal(bad->state == TRM_TASK_PENDING, !stops && *fault != TRM_EIO);
+            answer_rank(0, TRM_OK);
+            assert_true(sound->saved && !bad->saved);
+            assert_int_equal(said("warning"), 1);
+        }
+    }
+}
+
+static void the_replica_of_a_bad_run_is_saved(void **state)
+{
+    start((shape){.tasks = 8, .partitions = 1, .replicas = 2});
+    const trm_table_task *run = finish_on(1);
+    run_ms(PAYS_MS + TRM_PULSE_MS);
+    copy_all();
+    answer_rank(1, TRM_ECORRUPT);
+    run_ms(PAYS_MS + TRM_PULSE_MS);
+    answer_rank(0, TRM_OK);
+    assert_true(run->saved && progress().outputs_lost == 0);
+}
+
+static void a_rank_that_is_slow_or_absent_holds_back_no_other(void **state)
+{
+    enum { SLOW, SLOW_AT_STOP, ABSENT, WAYS };
+    for (unsigned way = SLOW; way < WAYS; way++) {
+        start((shape){.tasks = 8, .partitions = 1});
+        const trm_table_task *first = finish_on(0), *late = finish_on(1);
+        if (way == ABSENT)
+            fail_over("10");
+        run_ms(PAYS_MS + TRM_PULSE_MS);
+        answer_rank(0, TRM_OK);
+        run_ms(PAYS_MS);
+        assert_true(first->saved);
+        const trm_table_task *second = finish_on(0);
+        if (way == SLOW_AT_STOP)
+            trm_master_interrupt(w->master, "stopped");
+        run_ms(PAYS_MS);
+        answer_rank(0, TRM_OK);
+        run_ms(PAYS_MS);
+        assert_true(second->saved && !late->saved);
+        answer_rank(1, TRM_OK);
+        assert_int_equal(late->saved, way != ABSENT);
+    }
+}
+
+static void a_loop_keeps_one_whole_checkpoint_and_the_latest_part(void **state)
+{
+    start_loop(1);
+    uint32_t old = save_a_round(), part[2];
+    for (EACH(round, part)) {
+        run_rounds(2);
+        *round = run_until_it_pays();
+        answer_last(TRM_EIO);
+        answer_all(TRM_OK);
+        assert_true(has_files(old) && run_of(old)->saved && has_files(*round));
+    }
+    assert_false(has_files(part[0]));
+    save_a_round();
+    assert_false(has_files(old) || has_files(part[1]));
+}
+
+static void a_full_disk_takes_back_the_copies_of_a_slow_checkpoint(void **state)
+{
+    start_loop(1);
+    uint32_t old = save_a_round(), next = run_until_it_pays();
+    answer_rank(run_of(next)->rank, TRM_OK);
+    run_ms(PAYS_MS);
+    assert_true(run_of(next)->saved);
+    answer_all(TRM_ENOSPACE);
+    assert_true(has_files(old) && run_of(old)->saved && !has_files(next) && !run_of(next)->saved);
+}
+
+static void the_checkpoint_does_not_yield_to_a_fetch_on_another_host(void **state)
+{
+    static const char *const texts[] = {"cannot write /out/part", "cannot write /scratch/1/f0"};
+    for (unsigned is_scratch = 0; is_scratch < 2; is_scratch++) {
+        start((shape){.tasks = 2, .partitions = 4});
+        finish_maps();
+        run_ms(PAYS_MS + TRM_PULSE_MS);
+        answer_all(TRM_OK);
+        trm_spec before = w->spec;
+        w->spec.state_dir = w->spec.output_dir = w->spec.scratch_dir = "/dev";
+        send_report(oldest(1), (trm_report){.status = TRM_ENOSPACE, .text = texts[is_scratch]});
+        run_ms(10 * SOON_MS);
+        w->spec = before;
+        assert_int_equal(job()->task[0].saved, is_scratch);
+    }
+}
+
+static void only_a_failure_of_the_kernel_may_be_a_bad_record(void **state)
+{
+    for (unsigned is_kernel = 0; is_kernel < 2; is_kernel++) {
+        start((shape){.tasks = 2, .partitions = 1});
+        w->spec.attempts_max = 1;
+        fail_with(map(0), is_kernel ? TRM_EKERNEL : TRM_EIO);
+        assert_int_equal(progress().may_have_bad_record, is_kernel);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -594,6 +725,13 @@ int main(void)
         cmocka_unit_test(a_replicated_round_stays_until_a_later_one_is_replicated),
         cmocka_unit_test(a_task_that_exceeds_a_quota_keeps_the_checkpoint),
         cmocka_unit_test(a_full_quota_costs_the_checkpoint_only_if_checkpoints_are_off),
+        cmocka_unit_test(a_bad_run_costs_no_other_run),
+        cmocka_unit_test(the_replica_of_a_bad_run_is_saved),
+        cmocka_unit_test(a_rank_that_is_slow_or_absent_holds_back_no_other),
+        cmocka_unit_test(a_loop_keeps_one_whole_checkpoint_and_the_latest_part),
+        cmocka_unit_test(a_full_disk_takes_back_the_copies_of_a_slow_checkpoint),
+        cmocka_unit_test(the_checkpoint_does_not_yield_to_a_fetch_on_another_host),
+        cmocka_unit_test(only_a_failure_of_the_kernel_may_be_a_bad_record),
     };
     return cmocka_run_group_tests(tests, NULL, tear_down);
 }

@@ -249,6 +249,20 @@ static void long_tasks_are_not_overdue(void **state)
     end(self);
 }
 
+static void a_first_save_during_the_stop_is_progress(void **state)
+{
+    for (unsigned saves = 0; saves < 2; saves++) {
+        world *self = begin_limited(20, 3, true);
+        self->submission.metadata.has_user_code = true;
+        self->runs[0] = 1;
+        wait_ms(self, 7000);
+        self->has_saved = saves;
+        wait_ms(self, 1500);
+        assert_int_equal(self->end.exit_code, saves ? 4 : 1);
+        end(self);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -264,6 +278,7 @@ int main(void)
         cmocka_unit_test(long_tasks_are_not_overdue),
         cmocka_unit_test(a_stage_that_is_late_does_not_end_the_others),
         cmocka_unit_test(reduces_without_input_do_not_wait_for_the_limit),
+        cmocka_unit_test(a_first_save_during_the_stop_is_progress),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
