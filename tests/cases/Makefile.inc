@@ -24,4 +24,4 @@ cluster_scripts += tests/cases/costly/record_tasks.sh tests/cases/costly/saving.
 cluster_scripts += tests/cases/costly/exits.sh tests/cases/costly/new_process.sh
 cluster_scripts += tests/cases/costly/kept_files.sh tests/cases/costly/saved_files.sh
 cluster_scripts += tests/cases/costly/names.sh
-cluster_scripts += tests/cases/costly/versions.sh tests/cases/costly/changed_map.sh
+cluster_scripts += tests/cases/costly/versions.sh tests/cases/costly/changed_map.sh tests/cases/costly/retries.sh
