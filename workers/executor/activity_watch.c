@@ -5,8 +5,10 @@
 
 #include "runtime/base/clock.h"
 #include "runtime/base/crc32c.h"
+#include "runtime/os/process_stat.h"
 
 #include <assert.h>
+#include <string.h>
 #include <unistd.h>
 
 #define YOUNG_MS 2000u /* an older attempt that shows life gets a look only after each REST_MS */
@@ -42,6 +44,15 @@ static bool polls_for_child(const trm_board *board, const trm_process_tree *tree
     return tree->count > 1 && (is_bundled || is_driver);
 }
 
+/* Open MPI starts one for a kernel that calls MPI_Init. It wakes every two seconds, even if the kernel hangs.
+ */
+static bool is_daemon(pid_t pid)
+{
+    trm_process_stat about = {0};
+    trm_process_stat_read(&about, pid);
+    return strcmp(about.name, "orted") == 0;
+}
+
 /* A child that has come and gone since the last look has cost its parent CPU time. */
 static bool has_rested(trm_activity_watch *self, const trm_process_tree *tree, uint64_t gap_ns)
 {
@@ -50,6 +61,8 @@ static bool has_rested(trm_activity_watch *self, const trm_process_tree *tree, u
     uint32_t digest = trm_crc32c(0, &done_bytes, sizeof done_bytes);
     bool is_known = cpu_ns && tree->count < TRM_PROCESS_LIST_MAX;
     for (unsigned i = 1; i < tree->count; i++) {
+        if (is_daemon(tree->pid[i]))
+            continue;
         const uint64_t facts[] = {(uint64_t)tree->pid[i], trm_clock_process_cpu_ns(tree->pid[i])};
         digest = trm_crc32c(digest, facts, sizeof facts);
     }

@@ -18,6 +18,7 @@
 #define OVERDUE_FACTOR 2u       /* multiple of the task's expected duration */
 #define OVERDUE_MS_MIN 1000u    /* shorter tasks are not worth a second executor */
 #define OVERDUE_BLIND_MS 60000u /* until the stage has a duration estimate */
+#define OBSERVED_MS 750u        /* an earlier heartbeat may not know of the attempt's files yet */
 #define LIFELESS_MS 5000u
 #define HUNG_MS 30000u       /* for a warning, and in place of LIFELESS_MS if files are at stake */
 #define FETCH_PAUSE_MS 5000u /* on a full link, TCP may deliver nothing for seconds */
@@ -403,7 +404,8 @@ bool trm_policy_is_overdue(const trm_policy *self, const trm_running *attempt)
 
 static bool must_run_alone(const trm_policy *self, const trm_running *at)
 {
-    bool is_fragile = at->has_own_files || trm_tasks_history(self->tasks, at->task)->failed_in_company;
+    bool may_have_files = at->has_own_files || (at->begun && at->ran_ms < OBSERVED_MS);
+    bool is_fragile = may_have_files || trm_tasks_history(self->tasks, at->task)->failed_in_company;
     return shows_life(self, at) && (is_fragile || trm_turn_maps_by_records(self->turn, at->stage));
 }
 
@@ -425,7 +427,7 @@ static trm_remedy judge_pair(const trm_policy *self, const trm_running *first, c
     bool is_writing = first->has_own_files && shows_life(self, first);
     if (second->has_own_files)
         return is_writing ? TRM_REMEDY_RESTART : TRM_REMEDY_CANCEL_FIRST;
-    if (first->begun && must_run_alone(self, first))
+    if (first->ran_ms >= OBSERVED_MS && must_run_alone(self, first))
         return TRM_REMEDY_CANCEL_SECOND;
     unsigned earlier = (unsigned)most(trm_tasks_history(self->tasks, first->task)->copies, 1) - 1;
     if (!is_overdue(self, second, earlier))

@@ -10,6 +10,7 @@
 #include <pthread.h>
 #include <signal.h>
 #include <sys/mman.h>
+#include <sys/prctl.h>
 #include <sys/wait.h>
 
 #include <setjmp.h>
@@ -20,7 +21,7 @@
 #define LONG_IDLE_MS (4 * TRM_ACTIVITY_TICK_MS)
 
 /* A task does the deed of its number. */
-enum { PAUSES, STOPS, EMITS_AND_PRINTS, SAVES, USES_ITS_DIR, READS };
+enum { PAUSES, STOPS, EMITS_AND_PRINTS, SAVES, USES_ITS_DIR, HAS_DAEMON, READS };
 enum { HOLDS_FILE = READS + 1, APPENDS, APPENDS_BESIDE_ITS_DIR, CHILD_APPENDS };
 enum { NAPS = CHILD_APPENDS + 1, THREAD_NAPS, CHILD_NAPS, ORPHAN_NAPS, DEEDS };
 
@@ -57,6 +58,8 @@ static void act_in_child(unsigned deed, const char *path)
         wait(NULL);
         return;
     }
+    if (deed == HAS_DAEMON)
+        prctl(PR_SET_NAME, "orted");
     if (deed == CHILD_APPENDS)
         put(path, "a", "x");
     else if (deed == CHILD_NAPS || fork() == 0)
@@ -86,7 +89,7 @@ static int act(trm_task *task, const trm_record *record)
         open(path, deed == READS ? O_RDONLY : O_WRONLY);
     if (deed == APPENDS || deed == APPENDS_BESIDE_ITS_DIR)
         put(path, "a", "x");
-    if (deed == CHILD_APPENDS || deed == CHILD_NAPS || deed == ORPHAN_NAPS)
+    if (deed == CHILD_APPENDS || deed == CHILD_NAPS || deed == ORPHAN_NAPS || deed == HAS_DAEMON)
         act_in_child(deed, path);
     if (deed == NAPS)
         nap(NULL);
