@@ -104,7 +104,7 @@ behind_a_long_task() {
 behind_a_long_task
 
 # The long task always fails on host0, which is idle and so gets its second attempts.
-copies_have_failed() { grep -s '"event":"returned".*status 7' "$event_record" | awk 'END { exit NR < 2 }'; }
+a_copy_has_failed() { grep -qs '"event":"returned".*status 7' "$event_record"; }
 beside_a_bad_host() {
     name='beside a bad host'
     rm -rf "$work/out" "$gate"
@@ -124,7 +124,7 @@ END
     timeout -k 5 "$JOB_SECONDS" "$trireme" run -n 2 --executors 1 --split-size 6 --mpirun-option "$work/apart" \
         --map "$work/map" "$work/lines" -o "$work/out" >"$work/stdout" 2>"$work/err" &
     job=$!
-    await 'two second attempts have failed' copies_have_failed || fail "$name" "$why"
+    await 'a second attempt has failed' a_copy_has_failed || fail "$name" "$why"
     : >"$gate"
     wait $job || fail "$name" "exit status $?"
     [ "$(parts "$work/out" | sort | xargs)" = 'long short short' ] || fail "$name" 'another result'

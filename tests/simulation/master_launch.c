@@ -248,13 +248,20 @@ static const struct {
     uint8_t type;
     const char *what;
     unsigned permille;
-} recoveries[] = {
-    {TRM_WIRE_SETUP, "SETUP", 30},        {TRM_WIRE_RESYNC, "RESYNC", 30},        {TRM_WIRE_LOST, "LOST", 50},
-    {TRM_WIRE_RECOVER, "RECOVER", 150},   {TRM_WIRE_RECOVERED, "RECOVERED", 150}, {TRM_WIRE_COPY, "COPY", 30},
-    {TRM_WIRE_COPIED, "COPIED", 30},      {TRM_WIRE_CANCEL, "CANCEL", 700},       {TRM_WIRE_END, "END", 100},
-    {TRM_WIRE_TRANSFER, "TRANSFER", 150}, {TRM_WIRE_UPDATE, "UPDATE", 400},
+} recoveries[] = {{TRM_WIRE_SETUP, "SETUP", 30},
+                  {TRM_WIRE_RESYNC, "RESYNC", 30},
+                  {TRM_WIRE_LOST, "LOST", 150},
+                  {TRM_WIRE_RECOVER, "RECOVER", 150},
+                  {TRM_WIRE_RECOVERED, "RECOVERED", 150},
+                  {TRM_WIRE_COPY, "COPY", 30},
+                  {TRM_WIRE_COPIED, "COPIED", 30},
+                  {TRM_WIRE_CANCEL, "CANCEL", 700},
+                  {TRM_WIRE_END, "END", 100},
+                  {TRM_WIRE_TRANSFER, "TRANSFER", 150},
+                  {TRM_WIRE_UPDATE, "UPDATE", 400},
 #ifdef REAL_WORKERS
-    {TRM_WIRE_FETCH, "FETCH", 10},        {TRM_WIRE_BLOCK, "BLOCK", 10}
+                  {TRM_WIRE_FETCH, "FETCH", 10},
+                  {TRM_WIRE_BLOCK, "BLOCK", 10}
 #endif
 };
 #define RECOVERIES (sizeof recoveries / sizeof recoveries[0])

@@ -14,9 +14,10 @@ count_events() { grep -c "\"event\":\"$1\"" out/.trireme/events.jsonl || :; }
 # The outage lasts for sixteen failures.
 case_an_outage_makes_no_record_bad() {
     seq 40 >in
+    export LOG=failures
     for option in --skip-bad-records --strict; do
         : >failures
-        exits 0 $on_hosts 2 $option --overwrite --map '[ "$(wc -l <fail*s)" -ge 16 ] || { echo >>$(echo fail*s); exit 1; }; cat'
+        exits 0 $on_hosts 2 $option --overwrite --map '[ "$(wc -l <$LOG)" -ge 16 ] || { echo >>$LOG; exit 1; }; cat'
         has_all_records
     done
 }

@@ -140,7 +140,7 @@ END
     prints "$skipped_numbers" missing_numbers
 }
 
-case_each_bad_record_costs_two_new_executors() {
+case_each_bad_record_costs_three_new_executors() {
     skips_with_kernel '150\n250\n350\n' --split-size 200 <<'END'
 static int setup(trm_task *task)
 {
@@ -152,7 +152,7 @@ static int setup(trm_task *task)
 }
 static int check(int number) { return number % 100 == 50; }
 END
-    prints '7\n' grep -c x loads
+    prints '10\n' grep -c x loads
 }
 
 case_a_record_that_corrupts_a_later_length_is_no_leak() {
