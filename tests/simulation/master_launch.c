@@ -140,7 +140,7 @@ void begin_launch(history *self, uint32_t ranks, uint32_t hosts)
     trm_transport_net_options options = {.ranks = self->ranks,
                                          .seed = trm_draw_next(&self->draw),
                                          .delay_max_ns = below(self, 3) * TRM_NS_PER_MS,
-                                         .queue_bytes_max = often(self, 100) ? 300 : 0};
+                                         .queue_bytes_max = often(self, 100) && !self->costly ? 300 : 0};
 #ifdef REAL_WORKERS
     options.link_bytes_s = options.seed % 4 ? 0 : 100000u << (options.seed / 4 % 6); /* slow links */
 #endif

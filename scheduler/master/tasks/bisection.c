@@ -333,6 +333,15 @@ static result found(trm_bisection *self, search *at)
             (int)at->failure.text_len, at->text);
         return GOES_ON;
     }
+    /* The job would fail at its limit anyway, and keep the skips that a long outage has caused. */
+    if (self->turn->job->skips_count + self->count > max && trm_policy_is_hopeless(self->policy)) {
+        trm_turn_end(self->turn, TRM_ENDING_FAIL, (trm_status)at->failure.status,
+                     "no task has succeeded for %u s, and more than %u records (--skip-bad-records) have "
+                     "failed, so the cause is "
+                     "hardly the input: %.*s",
+                     TRM_OUTAGE_MS / 1000, max, (int)at->failure.text_len, at->text);
+        return GOES_ON;
+    }
     at->stage = FOUND;
     trm_tasks_decide(self->tasks, task, TRM_SOFT_FAILING, at->rank, at->failure.attempt);
     trm_skip skip = {.epoch = self->turn->epoch,
@@ -446,7 +455,7 @@ static result advance(trm_bisection *self, search *at, const trm_report *report)
         if (!at->needs_two)
             return found(self, at);
         at->needs_two = false;
-        queue_trial(self, at, trm_policy_last_queue(self->policy));
+        queue_trial(self, at, trm_policy_is_hopeless(self->policy) ? TRM_QUEUE_SUSPECT : TRM_QUEUE_DEFERRED);
         return GOES_ON;
     case PREFIX:
         if (!died)

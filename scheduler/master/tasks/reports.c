@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define SAME_CAUSE_MS 120000u /* longer than a pause of probation */
 #define WAIT_SAID_MS 1000u
 #define FAILED_SAID_MAX 10u /* failed tasks logged per launch; the rest are counted */
 
@@ -37,6 +38,7 @@ struct trm_reports {
     failure *failures, **last;            /* in log order, so the first is decided first */
     bool wait_said;                       /* the wait for a control has been announced */
     bool failure_said;                    /* the first failed attempt has been logged */
+    uint64_t fresh_failure_ns;            /* when a task last failed as the first of its executor; 0: never */
     bool new_process_said;                /* the advice of advise_new_process has been given */
     uint32_t failed_tasks;                /* permanently; the job fails after the others finish */
     trm_status failed_status;             /* status of the first failed task */
@@ -139,12 +141,23 @@ static void note_printed(trm_reports *self, const trm_commit *commit, bool accep
     free(found);
 }
 
+/* Then a bad host or an outage is as likely a cause as the earlier tasks. */
+static bool have_new_executors_failed_too(const trm_reports *self, uint32_t task)
+{
+    const trm_turn *turn = self->on->turn;
+    uint64_t window_ms =
+        (uint32_t)(trm_turn_ms(turn) - task_of(self, task)->history.failed_ms) + SAME_CAUSE_MS;
+    return self->fresh_failure_ns && turn->now_ns - self->fresh_failure_ns < window_ms * TRM_NS_PER_MS;
+}
+
 static void advise_new_process(trm_reports *self, const trm_report *report)
 {
     char name[TRM_TASK_NAME_BYTES];
     if (self->new_process_said || !task_of(self, report->task)->failed_after_others)
         return;
     if (report->counters.value[TRM_COUNTER_MAP_RECORDS_SKIPPED]) /* that explains its failure */
+        return;
+    if (have_new_executors_failed_too(self, report->task))
         return;
     self->new_process_said = true;
     trm_task_name(self->on->turn, report->task, name);
@@ -461,7 +474,7 @@ static void say_wait(trm_reports *self, uint32_t task)
     self->wait_said = true;
     trm_task_name(self->on->turn, task, name);
     trm_info("%s has failed, and no task has succeeded since: its next try waits up to %u s, in case the "
-             "cause is an outage",
+             "cause is an outage; `trireme logs` shows what it has printed",
              name, TRM_OUTAGE_MS / 1000);
 }
 
@@ -600,6 +613,8 @@ static bool failed(trm_reports *self, const trm_running *ended, const trm_report
     bool is_last = trm_attempts_of_task(on->attempts, report->task) == TRM_RUNNING_NONE;
     bool is_new = report->attempt >= on->turn->job->task[report->task].failed_high;
     bool has_failed = counts(self, report) && is_new;
+    if (has_failed && !report->ran_after_others)
+        self->fresh_failure_ns = on->turn->now_ns;
     if (has_failed && trm_policy_counts(on->policy, ended, report)) {
         assert(is_last);
         if (trm_bisection_has(on->bisection, report->task))

@@ -301,11 +301,10 @@ bool trm_policy_counts(trm_policy *self, const trm_running *attempt, const trm_r
            trm_tasks_at(self->tasks, report->task)->returns >= RENEWALS_MAX;
 }
 
-/* If everything has failed for longer than an outage lasts, another wait would show nothing new. */
-trm_queue_kind trm_policy_last_queue(trm_policy *self)
+bool trm_policy_is_hopeless(trm_policy *self)
 {
     uint64_t failing_ms = (self->turn->now_ns - survey_of(self)->failing_ns) / TRM_NS_PER_MS;
-    return failing_ms + 1 >= trm_policy_patience_ms(self) ? TRM_QUEUE_SUSPECT : TRM_QUEUE_DEFERRED;
+    return trm_turn_runs_user_code(self->turn) && failing_ms + 1 >= trm_policy_patience_ms(self);
 }
 
 void trm_policy_plan_retry(trm_policy *self, uint32_t task)
@@ -316,8 +315,8 @@ void trm_policy_plan_retry(trm_policy *self, uint32_t task)
     trm_queue_kind queue = TRM_QUEUE_ORDINARY;
     if (history->has_stray || failures == 2 || (failures == 1 && is_last))
         queue = TRM_QUEUE_DEFERRED;
-    else if (failures && is_last)
-        queue = trm_policy_last_queue(self);
+    else if (failures && is_last && !trm_policy_is_hopeless(self))
+        queue = TRM_QUEUE_DEFERRED;
     else if (failures > 2 || history->restarts)
         queue = TRM_QUEUE_SUSPECT;
     trm_tasks_choose_queue(self->tasks, task, queue);

@@ -54,8 +54,8 @@ bool trm_policy_admits(trm_policy *self, uint32_t task, uint32_t rank);
 bool trm_policy_counts(trm_policy *self, const trm_running *attempt, const trm_report *report);
 /* Chooses the queue for the next ordinary attempt of a task that is not queued. */
 void trm_policy_plan_retry(trm_policy *self, uint32_t task);
-/* The queue for a last run, if an earlier one was deferred already. */
-trm_queue_kind trm_policy_last_queue(trm_policy *self);
+/* Whether everything has failed for longer than an outage lasts, so that another wait would show nothing. */
+bool trm_policy_is_hopeless(trm_policy *self);
 /* How long deferred tasks wait for a control. */
 uint32_t trm_policy_patience_ms(const trm_policy *self);
 /* Whether so many tasks have failed for good that the others are not worth running. */

@@ -171,6 +171,28 @@ static void an_outage_costs_no_record_and_no_task(void **state)
     }
 }
 
+static void a_long_outage_that_would_reach_the_limit_skips_nothing(void **state)
+{
+    START_COSTLY("2", .tasks = 200);
+    w->spec.skips_max = 50;
+    fail_for(0, TRM_OUTAGE_MS + 5000);
+    assert_end(TRM_EXIT_FAILED, "hardly the input");
+    assert_int_equal(job()->skips_count, 0);
+}
+
+static void a_new_process_is_not_advised_if_new_executors_fail_too(void **state)
+{
+    for (unsigned fails_too = 0; fails_too < 2; fails_too++) {
+        START_COSTLY("11", .tasks = 2);
+        if (fails_too)
+            die_at(map(1), 0);
+        send_report(map(0), (trm_report){.status = TRM_EKERNEL, .ran_after_others = true});
+        run_ms(SOON_MS);
+        succeed(map(0), 100);
+        assert_int_equal(said(".new_process"), !fails_too);
+    }
+}
+
 static void only_a_task_that_was_ordered_later_is_a_control(void **state)
 {
     START_COSTLY("2", .tasks = 9);
@@ -359,6 +381,8 @@ int main(void)
         cmocka_unit_test(the_reduces_of_a_host_on_probation_run_elsewhere),
         cmocka_unit_test(races_that_overlap_count_once),
         cmocka_unit_test(an_outage_costs_no_record_and_no_task),
+        cmocka_unit_test(a_long_outage_that_would_reach_the_limit_skips_nothing),
+        cmocka_unit_test(a_new_process_is_not_advised_if_new_executors_fail_too),
         cmocka_unit_test(only_a_task_that_was_ordered_later_is_a_control),
         cmocka_unit_test(a_kernel_that_never_works_waits_once),
         cmocka_unit_test(a_job_that_is_cut_by_bytes_waits_only_as_long_as_it_has_run),
