@@ -47,7 +47,7 @@ for command in explain logs status; do "$trireme" $command "$work/out"; done >"$
 LC_ALL=C grep -q "$(printf '[\033\233\377]')" "$work/said" && fail "$name" "$(cat -v "$work/said")" || pass "$name"
 job 'a record that is skipped' 0 -n 1 --skip-bad-records "$slow" "$work/a file" && explained 'skipped 1 bad record'
 job 'a command that fails' 1 -n 1 --max-attempts 1 --map false "$work/a file" &&
-    explained "trireme test --map COMMAND '$work/a file'" 'on which the command fails'
+    explained "trireme test --map COMMAND '$work/a file'" 'If a bad record is the cause'
 
 printf 'one\nloop\n' >"$work/loop"
 job 'a kernel that loops' 1 -n 1 --max-attempts 1 --task-timeout 1s "$slow" "$work/loop" &&

@@ -439,7 +439,7 @@ bool run_launch(history *self, trm_end *end)
         follow_log(self);
         if (self->costly)
             step_costly(self);
-        if (steps % 16 == 0)
+        if (steps % (16 + self->spec.tasks / 4) == 0)
             check_output(self);
         if (master_of(self) && trm_master_ended(master_of(self), end))
             return true;

@@ -307,6 +307,11 @@ void trm_attempts_recalled(trm_attempts *self, uint32_t number)
     self->at[number].recalled = true;
 }
 
+void trm_attempts_postponed(trm_attempts *self, uint32_t number)
+{
+    self->at[number].postponed++;
+}
+
 void trm_attempts_begun(trm_attempts *self, uint32_t from, const trm_begun *said)
 {
     if (said->task >= trm_stages_tasks(self->stages))

@@ -22,11 +22,12 @@ typedef struct trm_running {
     uint32_t ordered_ms; /* or when this master learnt of it */
     uint32_t idle_ms;    /* these two as in trm_begun */
     bool has_own_files;
-    bool had_company; /* its task has had two attempts during its life */
-    bool begun;       /* its executor has begun it */
-    bool fetching;    /* input has arrived at its rank while it waited */
-    bool recalled;    /* the master has asked the rank to give it back */
-    bool speculative; /* the task already had an attempt */
+    uint8_t postponed; /* scans that would have given it a second attempt */
+    bool had_company;  /* its task has had two attempts during its life */
+    bool begun;        /* its executor has begun it */
+    bool fetching;     /* input has arrived at its rank while it waited */
+    bool recalled;     /* the master has asked the rank to give it back */
+    bool speculative;  /* the task already had an attempt */
 } trm_running;
 
 typedef struct trm_attempts trm_attempts;
@@ -73,6 +74,7 @@ void trm_attempts_cancel_all(trm_attempts *self, uint32_t task);
 /* Cancels an attempt that is not tracked here: another master ordered it, and it is not needed. */
 void trm_attempts_end(const trm_attempts *self, uint32_t rank, uint32_t task, uint32_t attempt);
 void trm_attempts_recalled(trm_attempts *self, uint32_t number);
+void trm_attempts_postponed(trm_attempts *self, uint32_t number);
 void trm_attempts_begun(trm_attempts *self, uint32_t from, const trm_begun *said);
 /* Input is arriving at the rank: restarts the time of its attempts that read runs and have not begun. */
 void trm_attempts_fetching(trm_attempts *self, uint32_t rank);

@@ -376,11 +376,25 @@ static result try_without(trm_bisection *self, search *at)
     return try(self, at, trm_turn_runs_user_code(self->turn) && !at->is_whole ? CONTROL : NONE);
 }
 
+/* Whether an outage may still explain the failures. The kernel's own refusal is believed unless many come
+ * together, and so is the verdict of a loop's last round. */
+static bool is_in_doubt(const trm_bisection *self, const search *at)
+{
+    const trm_stages *stages = &self->turn->job->stages;
+    uint32_t stage = trm_stages_find(stages, at->failure.task);
+    uint32_t earlier = stages->at[trm_tasks_stage(self->tasks, stage)->last_round].begin;
+    if (!trm_turn_runs_user_code(self->turn))
+        return false;
+    if (is_skipped(self, earlier + at->failure.task - stages->at[stage].begin, at->found))
+        return false;
+    return at->failure.status != TRM_EREFUSED || trm_policy_has_burst(self->policy);
+}
+
 /* Of several bad records at the start of a task, such as a header, only the first waits for a control. */
 static result try_again(trm_bisection *self, search *at, bool has_control)
 {
     uint32_t task = at->failure.task;
-    if (!trm_turn_runs_user_code(self->turn))
+    if (!is_in_doubt(self, at))
         return found(self, at);
     if (has_control)
         self->trials[task] &= (uint16_t)~WAITED;

@@ -337,6 +337,7 @@ void trm_dispatch_take_back(trm_dispatch *self, uint32_t rank, const char *why)
         if (may_work && it.has_own_files)
             continue;
         trm_tasks_history(self->tasks, it.task)->has_stray |= may_work;
+        trm_tasks_history(self->tasks, it.task)->has_lost_writer |= it.has_own_files;
         trm_attempts_note_abandoned(self->attempts, number, why);
         trm_attempts_remove(self->attempts, number);
         if (trm_attempts_of_task(self->attempts, it.task) != TRM_RUNNING_NONE)

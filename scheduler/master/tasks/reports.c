@@ -509,6 +509,8 @@ static bool is_welcome(const trm_reports *self, const trm_report *report)
     trm_soft_state state = (trm_soft_state)task_of(self, report->task)->state;
     if (report->probe || !may_count(self, report->task, report->attempt))
         return false;
+    if (trm_policy_is_spoilt(self->on->policy, report->task, report->attempt))
+        return false;
     if (report->status == TRM_OK && state == TRM_SOFT_FAILING) /* a SKIP would fence it */
         return has_pending_failure(self, report->task);
     if (report->status == TRM_OK)
@@ -707,7 +709,8 @@ void trm_reports_recovered(trm_reports *self, uint32_t from, const trm_order *or
     if (task >= trm_stages_tasks(&self->on->turn->job->stages) ||
         trm_attempts_find(self->on->attempts, task, from, order->attempt) != TRM_RUNNING_NONE)
         return;
-    if (order->probe || !may_count(self, task, order->attempt)) {
+    if (order->probe || !may_count(self, task, order->attempt) ||
+        trm_policy_is_spoilt(self->on->policy, task, order->attempt)) {
         trm_attempts_end(self->on->attempts, from, task, order->attempt);
         return;
     }

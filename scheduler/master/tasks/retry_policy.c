@@ -12,6 +12,7 @@
 #define PAUSE_RACES_MAX 64u /* after a lost race, a pause may be so many times the time that it wasted */
 #define EXPIRY_PAUSES 5u    /* of the longest kind, without a failure: a success may be hours away */
 #define OUTAGE_PAUSES 100u  /* that fit into the patience */
+#define BURST_FAILURES 4u   /* so many, close together, may be an outage that spares some tasks */
 #define FAILED_FREE 3u      /* failed tasks may outnumber finished and running ones by this */
 #define RENEWALS_MAX 90u    /* of TRM_TASK_RETURNS_MAX, for attempts that have saved progress */
 
@@ -20,7 +21,8 @@
 #define OVERDUE_BLIND_MS 60000u /* until the stage has a duration estimate */
 #define OBSERVED_MS 750u        /* an earlier heartbeat may not know of the attempt's files yet */
 #define LIFELESS_MS 5000u
-#define HUNG_MS 30000u       /* for a warning, and in place of LIFELESS_MS if files are at stake */
+#define HUNG_MS 30000u       /* without life, for a warning */
+#define SLOW_DOUBLINGS 4u    /* of the time until it is overdue, for a warning in spite of life */
 #define FETCH_PAUSE_MS 5000u /* on a full link, TCP may deliver nothing for seconds */
 #define WASTED_FREE 8u       /* second attempts of a stage that may lose */
 #define WASTED_SHARE 10u     /* plus one for so many tasks; beyond that, one at a time */
@@ -31,9 +33,9 @@ typedef enum health {
     SOUND,
     UNTRIED,
     FAILED_ONCE,
+    FAILED_FIRST, /* once, and nothing has worked there */
     ON_PROBATION,
     EXCLUDED,
-    FAILED_FIRST,
     NEVER_WORKED,
     HANGING
 } health;
@@ -43,6 +45,7 @@ typedef struct place { /* since its last success */
     uint64_t pause_ms, paused_ns;
     uint64_t first_failed_ns, failed_ns;
     bool has_succeeded, hangs, has_warned;
+    bool has_lasted; /* since the last failure, a long attempt was seen at work */
 } place;
 
 /* Of the places in use. Thousands of ranks may ask for it in one turn. */
@@ -51,7 +54,6 @@ typedef struct survey {
     health best;
     bool is_outage;      /* all are on probation, or seem to hang */
     uint64_t failing_ns; /* since when all have only failed */
-    uint32_t oldest_ms;  /* the age of the oldest order that may yet succeed */
 } survey;
 
 struct trm_policy {
@@ -60,6 +62,9 @@ struct trm_policy {
     trm_tasks *tasks;
     const trm_attempts *attempts;
     survey survey;
+    bool has_named_slow;
+    uint32_t burst;       /* failures, each within TRM_OUTAGE_MS of the one before */
+    uint64_t burst_ns;    /* the latest */
     uint32_t better_rank; /* what the last search found, which usually ends the next one at once */
     place *places;        /* as trm_ranks_place numbers them */
 };
@@ -86,7 +91,7 @@ static uint32_t idle_ms(const trm_policy *self, const trm_running *at)
 
 static bool shows_life(const trm_policy *self, const trm_running *at)
 {
-    return idle_ms(self, at) < (at->has_own_files ? HUNG_MS : LIFELESS_MS);
+    return idle_ms(self, at) < LIFELESS_MS;
 }
 
 /* ---- Places ---- */
@@ -102,13 +107,14 @@ static place *place_of(const trm_policy *self, uint32_t rank)
 static health health_of(const place *at)
 {
     assert(!at->pause_ms || at->failures >= PROBATION_FAILURES);
+    bool has_worked = at->has_succeeded || at->has_lasted;
     if (at->hangs)
         return HANGING;
     if (!at->failures)
-        return at->has_succeeded ? SOUND : UNTRIED;
+        return has_worked ? SOUND : UNTRIED;
     if (at->failures < PROBATION_FAILURES)
-        return at->has_succeeded ? FAILED_ONCE : FAILED_FIRST;
-    if (!at->has_succeeded)
+        return has_worked ? FAILED_ONCE : FAILED_FIRST;
+    if (!has_worked)
         return NEVER_WORKED;
     return at->pause_ms < PAUSE_MS_LONG ? ON_PROBATION : EXCLUDED;
 }
@@ -126,12 +132,6 @@ static void survey_rank(const trm_policy *self, survey *all, uint32_t rank)
     all->is_outage &= at->failures >= PROBATION_FAILURES || at->hangs || at->has_warned;
     all->failing_ns = most(all->failing_ns, at->first_failed_ns ? at->first_failed_ns : all->at_ns);
     all->best = (health)least(all->best, health_of(at));
-    uint32_t number = trm_attempts_of_rank(self->attempts, rank);
-    if (number == TRM_RUNNING_NONE || at->hangs)
-        return;
-    const trm_running *oldest = trm_attempts_at(self->attempts, number);
-    if (oldest->begun && oldest->idle_ms < trm_spec_io_timeout_ms(self->turn->config->spec))
-        all->oldest_ms = (uint32_t)most(all->oldest_ms, since(self, oldest->ordered_ms));
 }
 
 static const survey *survey_of(trm_policy *self)
@@ -189,10 +189,20 @@ void trm_policy_failed(trm_policy *self, uint32_t rank, bool backs_off)
     place *at = place_of(self, rank);
     if (!at->failures++)
         at->first_failed_ns = self->turn->now_ns;
-    at->hangs = false;
+    at->hangs = at->has_lasted = false;
     note_change(self);
-    if (backs_off)
-        back_off(self, rank, PAUSE_MS_MIN, "tasks keep failing there");
+    if (!backs_off)
+        return;
+    back_off(self, rank, PAUSE_MS_MIN, "tasks keep failing there");
+    if (self->turn->now_ns - self->burst_ns > TRM_OUTAGE_MS * TRM_NS_PER_MS)
+        self->burst = 0;
+    self->burst += self->burst < BURST_FAILURES;
+    self->burst_ns = self->turn->now_ns;
+}
+
+bool trm_policy_has_burst(const trm_policy *self)
+{
+    return self->burst == BURST_FAILURES;
 }
 
 /* One slow start delays all attempts of a place, so races that overlap count once. */
@@ -248,8 +258,9 @@ unsigned trm_policy_risk(const trm_policy *self, uint32_t task, uint32_t rank)
     const place *at = place_of(self, rank);
     if (!history->failed_in)
         return at->hangs;
+    bool is_trusted = at->has_succeeded && at->failures < PROBATION_FAILURES;
     if (place_of(self, history->failed_on) == at)
-        return STEPS * (unsigned)most(health_of(at), FAILED_ONCE) + LAST;
+        return STEPS * (unsigned)most(health_of(at), is_trusted ? FAILED_ONCE : EXCLUDED) + LAST;
     return STEPS * health_of(at) +
            (history->failed_in & trm_tasks_place_bit(self->tasks, rank) ? EARLIER : NEW);
 }
@@ -264,15 +275,10 @@ unsigned trm_policy_risk_beside(const trm_policy *self, const trm_running *first
     return misses * (HANGING + 1) + health_of(at);
 }
 
-/* If all places look bad, the tasks that were running when this one failed will show which of them work. */
 bool trm_policy_admits(trm_policy *self, uint32_t task, uint32_t rank)
 {
-    const trm_task_history *history = trm_tasks_history(self->tasks, task);
     uint32_t ranks = self->turn->config->ranks, risk = trm_policy_risk(self, task, rank);
-    assert(history->failed_in);
-    if (ranks > 1 && survey_of(self)->best >= EXCLUDED &&
-        survey_of(self)->oldest_ms > since(self, history->failed_ms))
-        return false;
+    assert(trm_tasks_history(self->tasks, task)->failed_in);
     for (uint32_t i = 0; i < ranks && risk; i++) {
         uint32_t other = (self->better_rank + i) % ranks;
         if (is_in_use(self, other) && trm_policy_risk(self, task, other) < risk) {
@@ -284,6 +290,17 @@ bool trm_policy_admits(trm_policy *self, uint32_t task, uint32_t rank)
 }
 
 /* ---- Retries ---- */
+
+bool trm_policy_is_spoilt(const trm_policy *self, uint32_t task, uint32_t attempt)
+{
+    const trm_soft_task *soft = trm_tasks_at(self->tasks, task);
+    uint32_t number = trm_attempts_of_task(self->attempts, task);
+    if (number != TRM_RUNNING_NONE && trm_attempts_at(self->attempts, number)->has_own_files)
+        return trm_attempts_at(self->attempts, number)->attempt > attempt;
+    bool has_later =
+        soft->attempts > attempt + 1 && soft->attempts > trm_table_first_attempt(self->turn->table);
+    return soft->history.has_lost_writer && has_later;
+}
 
 bool trm_policy_counts(trm_policy *self, const trm_running *attempt, const trm_report *report)
 {
@@ -348,7 +365,8 @@ static uint64_t deferred_until_ns(const trm_policy *self, uint32_t stage, const 
         return UINT64_MAX;
     if (history->has_stray)
         return failed_ns + trm_silence_lost_ms(self->turn->config) * TRM_NS_PER_MS;
-    if (trm_tasks_stage_history(self->tasks, stage)->control_ns > failed_ns)
+    bool trusts_controls = !history->was_deferred || !trm_policy_has_burst(self);
+    if (trusts_controls && trm_tasks_stage_history(self->tasks, stage)->control_ns > failed_ns)
         return 0;
     return failed_ns + trm_policy_patience_ms(self) * TRM_NS_PER_MS;
 }
@@ -364,6 +382,7 @@ static void release_deferred(trm_policy *self, uint32_t stage, uint64_t *wake_ns
             return;
         }
         history->has_stray = false;
+        history->was_deferred = true;
         trm_tasks_queue(self->tasks, task, false);
         assert(trm_tasks_at(self->tasks, task)->queue == TRM_QUEUE_SUSPECT);
     }
@@ -403,8 +422,9 @@ bool trm_policy_is_overdue(const trm_policy *self, const trm_running *attempt)
 
 static bool must_run_alone(const trm_policy *self, const trm_running *at)
 {
-    bool may_have_files = at->has_own_files || (at->begun && at->ran_ms < OBSERVED_MS);
-    bool is_fragile = may_have_files || trm_tasks_history(self->tasks, at->task)->failed_in_company;
+    if (at->has_own_files || (at->begun && at->ran_ms < OBSERVED_MS))
+        return true;
+    bool is_fragile = trm_tasks_history(self->tasks, at->task)->failed_in_company;
     return shows_life(self, at) && (is_fragile || trm_turn_maps_by_records(self->turn, at->stage));
 }
 
@@ -419,14 +439,27 @@ static bool is_within_budget(const trm_policy *self, const trm_running *at)
            trm_tasks_stage_history(self->tasks, at->stage)->wasted < budget;
 }
 
+/* A task may rightly wait for hours, as for another machine. So only one that a second attempt cannot rescue
+ * is restarted. That is no failure, and the time doubles. */
+static bool must_restart(const trm_policy *self, const trm_running *at)
+{
+    const trm_spec *spec = self->turn->config->spec;
+    const trm_task_history *history = trm_tasks_history(self->tasks, at->task);
+    if (spec->task_timeout_ms || idle_ms(self, at) >> history->restarts < trm_spec_io_timeout_ms(spec))
+        return false;
+    bool has_failed = history->failed_in || history->failed_in_company;
+    return has_failed || (at->has_own_files && !spec->never_twice);
+}
+
 /* Once the second has opened its files, it may have truncated those of the first. */
 static trm_remedy judge_pair(const trm_policy *self, const trm_running *first, const trm_running *second)
 {
     assert(first->task == second->task && second->speculative);
-    bool is_writing = first->has_own_files && shows_life(self, first);
     if (second->has_own_files)
-        return is_writing ? TRM_REMEDY_RESTART : TRM_REMEDY_CANCEL_FIRST;
+        return first->has_own_files ? TRM_REMEDY_RESTART : TRM_REMEDY_CANCEL_FIRST;
     if (first->ran_ms >= OBSERVED_MS && must_run_alone(self, first))
+        return TRM_REMEDY_CANCEL_SECOND;
+    if (must_restart(self, second))
         return TRM_REMEDY_CANCEL_SECOND;
     unsigned earlier = (unsigned)most(trm_tasks_history(self->tasks, first->task)->copies, 1) - 1;
     if (!is_overdue(self, second, earlier))
@@ -436,8 +469,6 @@ static trm_remedy judge_pair(const trm_policy *self, const trm_running *first, c
     return shows_life(self, second) ? TRM_REMEDY_NONE : TRM_REMEDY_CANCEL_SECOND;
 }
 
-/* A task may rightly wait for hours, as for another machine. So a restart is no failure, and the time
- * doubles. */
 trm_remedy trm_policy_judge(const trm_policy *self, const trm_running *first)
 {
     const trm_spec *spec = self->turn->config->spec;
@@ -450,21 +481,28 @@ trm_remedy trm_policy_judge(const trm_policy *self, const trm_running *first)
     if (!is_overdue(self, first, 0) || !trm_table_wants(job, first->stage) ||
         !trm_table_has_inputs(job, first->stage))
         return TRM_REMEDY_NONE;
-    bool hangs = idle_ms(self, first) >> least(history->restarts, 31) >= trm_spec_io_timeout_ms(spec);
-    if (hangs && history->failed_in && !spec->task_timeout_ms)
+    if (must_restart(self, first))
         return TRM_REMEDY_RESTART;
     if (spec->never_twice || must_run_alone(self, first) || !is_overdue(self, first, history->copies))
         return TRM_REMEDY_NONE;
     return is_within_budget(self, first) ? TRM_REMEDY_SECOND_ATTEMPT : TRM_REMEDY_NONE;
 }
 
-bool trm_policy_take_warning(trm_policy *self, const trm_running *attempt)
+/* The first success may be hours away, so an attempt that has computed for a while speaks for its place too.
+ */
+trm_concern trm_policy_observe(trm_policy *self, const trm_running *attempt)
 {
     place *at = place_of(self, attempt->rank);
-    if (attempt->idle_ms < HUNG_MS || at->has_warned || !is_overdue(self, attempt, 0))
-        return false;
-    at->has_warned = true;
-    return true;
+    at->has_lasted |= attempt->ran_ms >= TRM_OUTAGE_MS && shows_life(self, attempt);
+    if (attempt->idle_ms >= HUNG_MS && !at->has_warned && is_overdue(self, attempt, 0)) {
+        at->has_warned = true;
+        return TRM_CONCERN_LIFELESS;
+    }
+    if (self->has_named_slow || !shows_life(self, attempt) ||
+        !trm_tasks_stage(self->tasks, attempt->stage)->task_us)
+        return TRM_CONCERN_NONE;
+    self->has_named_slow = attempt->ran_ms >= OVERDUE_BLIND_MS && is_overdue(self, attempt, SLOW_DOUBLINGS);
+    return self->has_named_slow ? TRM_CONCERN_SLOW : TRM_CONCERN_NONE;
 }
 
 /* ---- A new master ---- */

@@ -4,7 +4,8 @@
  * A failure may be due to the task, to its place, or to an outage, such as that of a licence server. A place
  * is a host, or a rank if the job has only one host. An attempt shows life while it uses CPU time.
  *
- * 1. A finished result counts, whichever attempt has it. No failure cancels another attempt.
+ * 1. A finished result counts, whichever attempt has it, unless a repeat may have overwritten its files.
+ *    No failure cancels another attempt.
  * 2. A failure counts against --max-attempts, unless the attempt had saved progress, or had run
  *    beside another attempt of its task.
  * 3. Two failures or lost races in a row put a place on probation, and a success ends that. The place
@@ -13,9 +14,9 @@
  * 4. A first retry prefers a healthier place. Later retries and trial runs wait for the healthiest.
  * 5. A verdict needs a control. A task's third and last runs are deferred until a task that was ordered
  *    later has succeeded, or TRM_OUTAGE_MS have passed. So an outage costs at most two attempts.
- * 6. An overdue attempt gets a second one, each time after twice as long. It gets none while it shows
- *    life, if it has files of its own or is cut by records. Without life it gets a warning, and if its
- *    task has also failed, it is restarted after --io-timeout. */
+ * 6. An overdue attempt gets a second one, each time after twice as long. It gets none if it has files
+ *    of its own, or is cut by records and shows life. Without life it gets a warning, and if it has
+ *    files or its task has failed, it is restarted after --io-timeout. */
 #ifndef TRM_SCHEDULER_MASTER_TASKS_RETRY_POLICY_H
 #define TRM_SCHEDULER_MASTER_TASKS_RETRY_POLICY_H
 
@@ -50,6 +51,10 @@ bool trm_policy_admits(trm_policy *self, uint32_t task, uint32_t rank);
 
 /* ---- Retries ---- */
 
+/* Whether a later attempt may have overwritten the files of one that the master had given up. */
+bool trm_policy_is_spoilt(const trm_policy *self, uint32_t task, uint32_t attempt);
+/* Whether several tasks have failed at about the same time. A last run then needs the whole wait. */
+bool trm_policy_has_burst(const trm_policy *self);
 /* Whether a failure counts. */
 bool trm_policy_counts(trm_policy *self, const trm_running *attempt, const trm_report *report);
 /* Chooses the queue for the next ordinary attempt of a task that is not queued. */
@@ -75,7 +80,14 @@ typedef enum trm_remedy {
 
 bool trm_policy_is_overdue(const trm_policy *self, const trm_running *attempt);
 trm_remedy trm_policy_judge(const trm_policy *self, const trm_running *first);
-/* Whether to warn of the attempt now. It says so once for a place, until a task succeeds there. */
-bool trm_policy_take_warning(trm_policy *self, const trm_running *attempt);
+
+typedef enum trm_concern {
+    TRM_CONCERN_NONE = 0,
+    TRM_CONCERN_LIFELESS, /* once for a place, until a task succeeds there */
+    TRM_CONCERN_SLOW      /* once for all: it may be long, or poll for something that never comes */
+} trm_concern;
+
+/* Call it for each attempt every few seconds. Returns what to warn of now. */
+trm_concern trm_policy_observe(trm_policy *self, const trm_running *attempt);
 
 #endif

@@ -6,11 +6,12 @@
 
 #include <stdlib.h>
 
-#define LOOK_MS 250u    /* interval between scans */
-#define BUSY_LOOKS 8u   /* while tasks wait, only one scan in so many visits the attempts */
-#define LOOK_MAX 64u    /* speculative attempts per scan */
-#define STUCK_MS 500u   /* longest wait in a rank's queue while others are idle */
-#define RECALLS_MAX 50u /* a task returned this often is no longer recalled */
+#define LOOK_MS 250u     /* interval between scans */
+#define BUSY_LOOKS 8u    /* while tasks wait, only one scan in so many visits the attempts */
+#define LOOK_MAX 64u     /* speculative attempts per scan */
+#define POSTPONED_MAX 4u /* scans */
+#define STUCK_MS 500u    /* longest wait in a rank's queue while others are idle */
+#define RECALLS_MAX 50u  /* a task returned this often is no longer recalled */
 
 struct trm_speculation {
     const trm_turn *turn;
@@ -222,15 +223,22 @@ static bool run_twice(trm_speculation *self, const trm_running *first, uint32_t 
     return true;
 }
 
-static void start_second(trm_speculation *self, const trm_running *first)
+/* User code that seems not to have begun may just have, and may write files. A recall or a heartbeat will
+ * tell. */
+static void start_second(trm_speculation *self, uint32_t number)
 {
+    const trm_running *first = trm_attempts_at(self->attempts, number);
     if (!self->starts_left || trm_bisection_has(self->bisection, first->task))
         return;
     if (!trm_time_limit_tasks(self->turn, self->tasks, first->stage))
         return;
     uint32_t to = idle_rank(self, first);
     self->starts_left--;
-    if (to != TRM_RANK_NONE && !run_twice(self, first, to))
+    if (to == TRM_RANK_NONE)
+        return;
+    if (!first->begun && trm_turn_runs_user_code(self->turn) && first->postponed < POSTPONED_MAX)
+        trm_attempts_postponed(self->attempts, number);
+    else if (!run_twice(self, first, to))
         self->starts_left = 0;
 }
 
@@ -250,6 +258,7 @@ static void restart(trm_speculation *self, trm_running first)
     trm_warn("%s is cancelled on %s and starts again: %s", name, trm_ranks_host(self->ranks, first.rank),
              why);
     trm_attempts_cancel_all(self->attempts, first.task);
+    history->has_lost_writer |= first.has_own_files;
     history->has_stray = true; /* until it has died */
     trm_tasks_failed_on(self->tasks, first.task, first.rank);
     trm_policy_plan_retry(self->policy, first.task);
@@ -260,11 +269,19 @@ static void restart(trm_speculation *self, trm_running first)
 static void warn_of_hang(const trm_speculation *self, const trm_running *at)
 {
     char name[TRM_TASK_NAME_BYTES];
+    trm_concern concern = trm_policy_observe(self->policy, at);
+    if (concern == TRM_CONCERN_NONE)
+        return;
+    const char *host = trm_ranks_host(self->ranks, at->rank);
     trm_task_name(self->turn, at->task, name);
-    trm_warn(
-        "%s has shown no sign of life on rank %u (%s) for %u s: unless it is meant to wait, check that host, "
-        "or give --task-timeout",
-        name, at->rank, trm_ranks_host(self->ranks, at->rank), at->idle_ms / 1000);
+    if (concern == TRM_CONCERN_LIFELESS)
+        trm_warn("%s has shown no sign of life on rank %u (%s) for %u s: unless it is meant to wait, check "
+                 "that host, or give --task-timeout",
+                 name, at->rank, host, at->idle_ms / 1000);
+    else
+        trm_info("%s has run on rank %u (%s) for %u s, far longer than the others: if it is stuck, only "
+                 "--task-timeout ends it",
+                 name, at->rank, host, at->ran_ms / 1000);
 }
 
 /* Returns whether it has removed an attempt. */
@@ -276,7 +293,7 @@ static bool treat(trm_speculation *self, uint32_t number, bool has_spare_executo
         return false;
     case TRM_REMEDY_SECOND_ATTEMPT:
         if (has_spare_executors)
-            start_second(self, first);
+            start_second(self, number);
         return false;
     case TRM_REMEDY_CANCEL_FIRST:
         trm_policy_overtaken(self->policy, first);
@@ -300,8 +317,7 @@ static void look_at_rank(trm_speculation *self, uint32_t stage, uint32_t number,
         return;
     while (at != TRM_RUNNING_NONE && trm_turn_runs(self->turn)) {
         const trm_running *it = trm_attempts_at(self->attempts, at);
-        if (trm_policy_take_warning(self->policy, it))
-            warn_of_hang(self, it);
+        warn_of_hang(self, it);
         bool is_first = it->stage == stage && trm_attempts_of_task(self->attempts, it->task) == at;
         if (is_first && treat(self, at, has_spare_executors))
             at = trm_attempts_of_rank(self->attempts, number); /* the list has changed */

@@ -39,9 +39,11 @@ typedef struct trm_task_history {
     uint32_t failed_ms; /* when it last failed (trm_turn_ms) */
     uint16_t failed_on; /* and on which rank */
     uint8_t copies;     /* second attempts so far */
-    uint8_t restarts : 5;
+    uint8_t restarts : 4;
     bool failed_in_company : 1; /* perhaps because it ran twice at once */
     bool has_stray : 1;         /* an attempt that the master has given up may still be running */
+    bool has_lost_writer : 1;   /* one was given up that had files of its own */
+    bool was_deferred : 1;
 } trm_task_history;
 
 typedef struct trm_stage_history {

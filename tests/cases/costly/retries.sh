@@ -98,4 +98,29 @@ case_a_record_that_survives_its_trial_is_not_computed_again() {
     holds runs '\n\n'
 }
 
+# Its first two passes try the record four and two times.
+case_a_loop_believes_its_last_round() {
+    compile_kernel loop <<'END'
+TRM_PARAM(uint64_t, pass, 0, "");
+static int map(trm_task *task, const trm_record *line)
+{
+    trm_add(task, 0, 1);
+    return atoi(line->data) == 1 ? !system("echo >>tries") : system("sleep 0.02");
+}
+TRM_JOB(step, .in = {{.map = map, .task_records = 1}}, .out = {{.to = "unused"}}, .totals = {"records"});
+static int drive(trm_driver *driver)
+{
+    for (pass = 0; pass < 2; pass++) {
+        trm_run(driver, &step);
+        printf("%g\n", trm_total(driver, &step, 0));
+    }
+    return 0;
+}
+TRM_DRIVER(drive, "");
+END
+    seq 12 >in
+    prints '11\n11\n' trireme run ./loop.so in -n 1 --executors 1 --skip-bad-records -o -
+    [ "$(wc -l <tries)" -le 6 ] || wrong "$(wc -l <tries) tries"
+}
+
 run_cases

@@ -207,6 +207,45 @@ static void only_a_task_that_was_ordered_later_is_a_control(void **state)
     assert_false(map(0)->done);
 }
 
+static void an_outage_that_spares_some_records_costs_no_other(void **state)
+{
+    START_COSTLY("4", .tasks = 200);
+    w->spec.skips_max = 100;
+    for (unsigned i = 0; i < 500; i++, run_ms(SOON_MS)) {
+        given *at = oldest(0);
+        if (at && (at->order.probe || at->number % 10 == 9))
+            succeed(at, 100);
+        else if (at)
+            die_at(at, 0);
+    }
+    assert_true(job()->stage[0].committed > 2 && !job()->skips_count);
+}
+
+static void a_single_refusal_is_believed_at_once(void **state)
+{
+    START_COSTLY("1", .tasks = 1);
+    w->spec.skips_max = 1;
+    for (unsigned i = 0; i < 2; i++, run_ms(SOON_MS))
+        send_report(map(0), (trm_report){.status = TRM_EREFUSED, .record = 1});
+    succeed(map(0), 1);
+    assert_int_equal(job()->skips_count, 1);
+}
+
+static void an_old_success_does_not_outweigh_a_host_that_computes(void **state)
+{
+    START_COSTLY("32", .tasks = 5);
+    w->runs[0] = 3;
+    map(2)->shows_life = true;
+    fail_with(map(0), TRM_EREFUSED);
+    fail_with(map(1), TRM_EREFUSED);
+    succeed(map(3), 100);
+    run_ms(2000);
+    peer[0].refuses = TRM_WIRE_ORDER;
+    assert_int_equal(fail_for(1, 1000), 2);
+    peer[0].refuses = 0;
+    assert_between(TRM_OUTAGE_MS - 2000, TRM_OUTAGE_MS, is_open(map(4), 0));
+}
+
 static void a_kernel_that_never_works_waits_once(void **state)
 {
     START_COSTLY("2", .tasks = 900);
@@ -289,21 +328,39 @@ static void a_task_that_works_runs_alone_if_it_has_files_or_is_cut_by_records(vo
             make_costly();
         run_ms(600000);
         assert_int_equal(progress().speculated > 0, i == 0);
-        assert_false(first->cancelled || said("host0"));
+        assert_false(first->cancelled);
+        assert_int_equal(said("far longer than the others"), 1);
     }
 }
 
 static void a_hung_record_moves_to_another_host(void **state)
 {
-    for (unsigned has_files = 0; has_files < 2; has_files++) {
-        given *first = begin_straggler("1111", 2);
-        uint32_t ms = has_files ? 30000 : 5000;
-        make_costly();
-        first->has_own_files = has_files;
-        assert_between(ms - 100, ms + 700, map(0)->to == 1);
-        first->shows_life = true;
-        assert_between(0, 500, map(0)->cancelled);
-    }
+    given *first = begin_straggler("1111", 2);
+    make_costly();
+    assert_between(4900, 5700, map(0)->to == 1);
+    first->shows_life = true;
+    assert_between(0, 500, map(0)->cancelled);
+}
+
+static void a_hung_task_with_files_is_ended_before_it_runs_elsewhere(void **state)
+{
+    given *first = begin_straggler("11", 2);
+    first->has_own_files = true;
+    assert_between(329000, 331000, first->cancelled);
+    assert_between(8000, 10000, map(0) != first);
+    assert_int_equal(map(0)->to, 1);
+}
+
+static void a_late_result_does_not_count_if_its_repeat_shares_its_files(void **state)
+{
+    given *first = begin_straggler("11", 2);
+    first->has_own_files = true;
+    run_ms(500);
+    fall_silent(0);
+    come_back(0);
+    say_holds(w, 0, &first->order);
+    succeed(first, 100);
+    assert_true(first->cancelled && is_open(map(0), 1) && !is_over());
 }
 
 static void no_attempt_goes_on_whose_files_another_may_have_truncated(void **state)
@@ -312,9 +369,8 @@ static void no_attempt_goes_on_whose_files_another_may_have_truncated(void **sta
         given *first = begin_straggler("11", 2);
         run_ms(1500);
         given *second = map(0);
-        second->has_own_files = first->has_own_files = true;
-        first->shows_life = both_write;
-        first->began_ns -= 30000 * MS;
+        second->has_own_files = true;
+        first->has_own_files = both_write;
         assert_between(0, 500, first->cancelled);
         assert_int_equal(second->cancelled, both_write);
         run_ms(both_write * 10000);
@@ -384,12 +440,17 @@ int main(void)
         cmocka_unit_test(a_long_outage_that_would_reach_the_limit_skips_nothing),
         cmocka_unit_test(a_new_process_is_not_advised_if_new_executors_fail_too),
         cmocka_unit_test(only_a_task_that_was_ordered_later_is_a_control),
+        cmocka_unit_test(an_outage_that_spares_some_records_costs_no_other),
+        cmocka_unit_test(a_single_refusal_is_believed_at_once),
+        cmocka_unit_test(an_old_success_does_not_outweigh_a_host_that_computes),
         cmocka_unit_test(a_kernel_that_never_works_waits_once),
         cmocka_unit_test(a_job_that_is_cut_by_bytes_waits_only_as_long_as_it_has_run),
         cmocka_unit_test(another_record_of_the_task_is_a_control),
         cmocka_unit_test(bad_records_at_the_start_of_a_task_wait_once),
         cmocka_unit_test(a_task_that_works_runs_alone_if_it_has_files_or_is_cut_by_records),
         cmocka_unit_test(a_hung_record_moves_to_another_host),
+        cmocka_unit_test(a_hung_task_with_files_is_ended_before_it_runs_elsewhere),
+        cmocka_unit_test(a_late_result_does_not_count_if_its_repeat_shares_its_files),
         cmocka_unit_test(no_attempt_goes_on_whose_files_another_may_have_truncated),
         cmocka_unit_test(a_silent_rank_keeps_a_task_with_files_until_it_is_lost),
         cmocka_unit_test(no_failure_counts_that_another_attempt_may_have_caused),
