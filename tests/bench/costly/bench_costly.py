@@ -112,7 +112,7 @@ def repeated(stop, seconds, job):
 def dismissed(job):
     job.run("rounds", "--tasks", 128, "--partitions", 128, "-p", "tail", "-p", "rounds=3")
     assert job.numbers("out/part-*") == [3] * 128
-    return str(job.text("said").count("no more tasks"))
+    return str(len(re.findall("no more tasks|on probation", job.text("said"))))
 
 
 def ensemble(job):
