@@ -10,6 +10,8 @@ run="timeout $JOB_SECONDS trireme run --task-records 1 in -o out"
 on_hosts="$run --executors 1 --mpirun-option $work/apart -n"
 has_all_records() { parts out | cmp -s - in || wrong "the result is $(parts out | xargs)"; }
 count_events() { grep -c "\"event\":\"$1\"" out/.trireme/events.jsonl || :; }
+# A task that leaves a mark on a disk has written a file of its own, and gets no second attempt.
+keep_marks_in_memory() { MARKS=$(mktemp -d -p /dev/shm) && export MARKS; }
 
 # The outage lasts for sixteen failures.
 case_an_outage_makes_no_record_bad() {
@@ -40,15 +42,20 @@ case_a_few_bad_records_do_not_stop_the_others() {
 # The first attempt waits, without a sign of life, until a second has met its lock.
 case_a_solver_that_locks_its_case_succeeds() {
     seq 3 >in
-    mkfifo met
-    exits 0 $run -n 1 --executors 2 --max-attempts 1 --map 'read id; mkdir lock.$id || { : >met; exit 1; }
-        [ $id != 1 ] || { : <met; until grep -q "event.:.returned" ou?/.trireme/events.jsonl; do sleep 0.1; done; }; echo $id'
+    keep_marks_in_memory
+    mkfifo "$MARKS/met"
+    exits 0 $run -n 1 --executors 2 --max-attempts 1 --map 'read id; mkdir $MARKS/lock.$id || { : >$MARKS/met; exit 1; }
+        [ $id != 1 ] || { : <$MARKS/met; until grep -q "event.:.returned" ou?/.trireme/events.jsonl; do sleep 0.1; done; }; echo $id'
+    rm -r "$MARKS"
     has_all_records
 }
 
 case_a_host_that_hangs_is_overcome() {
     seq 4 >in
-    exits 0 $on_hosts 2 --map '[ $TRIREME_HOST != host1 ] || { mkdir -p hung; sleep 600; }; until [ -e hung ]; do sleep 0.1; done; cat'
+    keep_marks_in_memory
+    exits 0 $on_hosts 2 --map '[ $TRIREME_HOST != host1 ] || { mkdir -p $MARKS/hung; sleep 600; }
+        until [ -e $MARKS/hung ]; do sleep 0.1; done; cat'
+    rm -r "$MARKS"
     has_all_records
 }
 
