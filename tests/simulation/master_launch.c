@@ -431,9 +431,10 @@ static uint64_t turn(history *self)
 /* Runs the launch to its end; false: it died. */
 bool run_launch(history *self, trm_end *end)
 {
+    uint64_t steps_max = STEPS_MAX + (self->habits.hang_ns ? HANG_STEPS * self->spec.tasks : 0);
     for (unsigned steps = 0;; steps++) {
         self->steps++;
-        if (steps == STEPS_MAX)
+        if (steps == steps_max)
             fail(self, "the job does not end", self->orders);
         uint64_t next_ns = turn(self);
         follow_log(self);

@@ -41,7 +41,9 @@
 #define CLEANINGS_MAX 8u  /* of a launch; a run that is unreadable ten times rightly fails the job */
 #define MISSED_MAX 6u
 #define NOBODY UINT32_MAX
-#define STEPS_MAX 2000000u /* of a launch; hundreds of records that hang a kernel are half a million */
+#define STEPS_MAX 2000000u /* of a launch */
+#define HANG_STEPS                                                                                           \
+    2000u /* more for each task if records hang the kernel: every trial waits for its timeout */
 #define WIRE_TYPES_MAX 32u
 #define OUT "/out"
 #define STATE "/out/.trireme"
