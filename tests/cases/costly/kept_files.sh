@@ -33,6 +33,7 @@ TRM_JOB(wrap, .key = "", .in = {{.setup = set_up, .map = map, .task_records = 1}
 END
 cd "$OLDPWD" || exit
 wrap="trireme run $work/wrap.so in --scratch scratch"
+wrap_once="$wrap --max-attempts 1" # a retry would wait for the end of an outage
 
 start() {
     "$@" 2>"$work/err" &
@@ -105,10 +106,11 @@ case_files_outlive_a_leader_and_a_launch_with_its_scratch() {
     ! sort runs | uniq -d | grep -xFf safe || wrong 'a finished task has run again'
 }
 
-# The first attempt of the last task hangs with half of its file.
+# The first attempt of the first task hangs with half of its file. A later task could be charged with the writes of
+# short ones before it, and get no second attempt.
 case_only_the_attempt_that_counts_is_published() {
     seq 6 >in
-    exits 0 $wrap --executors 2 -o out -p 'command=if [ $1 = 6 ] && mkdir "$2/first"; then echo half >fort.7; sleep 600; fi; echo $1 >fort.7'
+    exits 0 $wrap --executors 2 -o out -p 'command=if [ $1 = 1 ] && mkdir "$2/first"; then echo half >fort.7; sleep 600; fi; echo $1 >fort.7'
     has_each_file_once
 }
 
@@ -302,11 +304,11 @@ case_too_many_files_are_refused() {
 case_a_missing_file_fails_its_record() {
     seq 3 >in
     set -- -p 'command=[ $1 = 2 ] || echo $1 >fort.7' -o out
-    exits 1 $wrap "$@"
+    exits 1 $wrap_once "$@"
     says "left no file 'fort.7' to keep as '2'"
     exits 0 $wrap "$@" --skip-bad-records
     prints '1\n3\n' ls out/_files
-    exits 1 $wrap -p 'command=mkdir fort.7' -o folder
+    exits 1 $wrap_once -p 'command=mkdir fort.7' -o folder
     says 'no regular file'
 }
 
@@ -323,12 +325,12 @@ case_a_full_disk_is_named() {
     mkdir out scratch
     mount -t tmpfs -o size=24M,mode=755 tmpfs out 2>/dev/null || skip_case 'cannot mount a tmpfs'
     set -- -p fault=silent -p 'command=head -c 30M /dev/zero >fort.7; :' -o out
-    exits 5 $wrap "$@"
+    exits 5 $wrap_once "$@"
     says "cannot keep '1'.*No space"
     [ -z "$(ls out/.trireme/attempts)" ] || wrong 'a part of the copy is left'
     mount -o remount,size=99M out
     mount -t tmpfs -o size=24M,mode=755 tmpfs scratch
-    exits 5 $wrap "$@"
+    exits 5 $wrap_once "$@"
     says 'has run full, so the task.s files may be cut off'
     umount scratch
     exits 0 $wrap "$@"
