@@ -404,7 +404,7 @@ static void large_runs_are_saved_ahead_of_the_time_limit(void **state)
 {
     start((shape){.tasks = 2, .partitions = PARTITIONS});
     limit_time(100000);
-    send_report(map(0), (trm_report){.output[0] = {2000000000, 1, 0}});
+    send_report(map(0), (trm_report){.output[0] = {2000000000, 1, 0, 0}});
     assert_between(84000, 87000, requests_count == 1);
     assert_false(is_over());
 }
