@@ -97,10 +97,6 @@ check-one: $(kernel_LTLIBRARIES) $(format_LTLIBRARIES) $(check_LTLIBRARIES)
 	@$(MAKE) $(T)
 	@$(MAKE) check-TESTS TESTS='$(T)' check_PROGRAMS= check_LTLIBRARIES=
 
-# The tests that are one process each and take seconds: what the sanitizers see.
-check-unit:
-	@$(MAKE) check-one T='$(quick_tests)'
-
 # The same for whole jobs T, which also need the product and the programs P.
 check-whole: all $(check_LTLIBRARIES)
 	@$(MAKE) $(P) $(T)
@@ -109,4 +105,4 @@ check-whole: all $(check_LTLIBRARIES)
 # All tests at once, those of timers too. Load shows real faults, but also fails good code, so this is no gate.
 soak-crowded:
 	@$(MAKE) -k -j$$((5 * `nproc`)) check
-.PHONY: check-one check-unit check-whole soak-crowded
+.PHONY: check-one check-whole soak-crowded

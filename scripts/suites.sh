@@ -10,8 +10,7 @@ part_of() {
     case ${1#tests/} in
     cases/arrays/* | cases/columns/* | cases/filters/* | cases/inputs/*) say tables ;;
     cases/outputs/* | cases/parquet/* | cases/tables/*) say tables ;;
-    cases/values/aggregates.sh | cases/values/typed_groups.sh) say tables ;;
-    cases/farm/* | cases/queue/* | cases/map_commands.sh | cases/from_mpi.sh | cases/hosts/gpus.sh) say commands ;;
+    cases/farm/* | cases/queue/*) say commands ;;
     python/*) say python ;;
     cases/old_defaults.sh | cases/option_tables.sh) say house ;;
     cases/hosts/under_mpich.sh) say clusters ;;

@@ -13,9 +13,8 @@ include tests/cases/values/Makefile.inc
 include tests/cases/tables/Makefile.inc
 cluster_scripts += tests/cases/kernel_rules.sh
 cluster_scripts += tests/cases/option_tables.sh
-cluster_scripts += tests/cases/map_commands.sh tests/cases/old_defaults.sh
-cluster_scripts += tests/cases/from_mpi.sh tests/cases/output_places.sh
-EXTRA_DIST += tests/cases/calling_rank.c
+cluster_scripts += tests/cases/old_defaults.sh
+cluster_scripts += tests/cases/output_places.sh
 cluster_scripts += tests/cases/checkpoints.sh tests/cases/time_limits.sh
 cluster_scripts += tests/cases/side_data.sh
 cluster_scripts += tests/cases/warnings.sh

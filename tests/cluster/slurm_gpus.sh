@@ -10,7 +10,7 @@ slurm_isolate "$0" "$(cd "$builddir" && pwd)/slurm-packages"
 . "$srcdir/tests/cases/cases.sh"
 unset CUDA_VISIBLE_DEVICES ROCR_VISIBLE_DEVICES HIP_VISIBLE_DEVICES ZE_AFFINITY_MASK GPU_DEVICE_ORDINAL
 slurm_start "$work/slurm" || { fail 'a Slurm of two hosts' "$why"; finish; }
-ln -s "$srcdir/tests/cases/hosts/hold_gpus.sh" "$work/bin/hold_gpus"
+ln -s "$srcdir/tests/cases/farm/hold_gpus.sh" "$work/bin/hold_gpus"
 case $(trireme version) in *MPICH*) plugin=pmi2 ;; *) plugin=pmix ;; esac
 all='n1:0 n1:1 n1:2 n1:3 n2:0 n2:1 n2:2 n2:3'
 halves='n1:0 n1:1 n2:0 n2:1'

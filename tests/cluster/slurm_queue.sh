@@ -10,7 +10,7 @@ slurm_isolate "$0" "$(cd "$builddir" && pwd)/slurm-packages"
 . "$srcdir/tests/cases/queue/queue.sh"
 unset CUDA_VISIBLE_DEVICES ROCR_VISIBLE_DEVICES HIP_VISIBLE_DEVICES ZE_AFFINITY_MASK GPU_DEVICE_ORDINAL
 slurm_start "$work/slurm" || { fail 'a Slurm of two hosts' "$why"; finish; }
-ln -s "$srcdir/tests/cases/hosts/hold_gpus.sh" "$work/bin/hold_gpus"
+ln -s "$srcdir/tests/cases/farm/hold_gpus.sh" "$work/bin/hold_gpus"
 job=$$
 
 batch() { # ARGUMENT…: sets $id
@@ -92,7 +92,7 @@ case_srun_gets_the_tasks_and_hosts_that_it_asks_for() {
     submit --cores 2 'hostname >own; srun -n 2 hostname >pair; srun --mpi=pmix -n 2 ./caller "echo once" >mpi
         srun --export=NONE --task-prolog "$PWD/prolog" /usr/bin/printenv MINE SLURM_CPUS_PER_TASK >variables
         export SLURM_OVERLAP=1; srun -N 2 hostname >both; srun -n 4 -c 1 hostname >four; TRIREME_SRUN=job srun hostname >all'
-    mpicc "$srcdir/tests/cases/calling_rank.c" -o caller
+    mpicc "$srcdir/tests/cases/farm/calling_rank.c" -o caller
     batch -N 2 -c 2 serve -j 2 --idle 0 --submit
     completes "$id"
     exits 0 trireme wait --print
@@ -154,7 +154,7 @@ END
 }
 
 case_a_rank_of_another_program_starts_a_farm_on_all_hosts() {
-    mpicc "$srcdir/tests/cases/calling_rank.c" -o caller
+    mpicc "$srcdir/tests/cases/farm/calling_rank.c" -o caller
     echo "trireme each -q -j1 'touch \$SLURMD_NODENAME; gate n1; gate n2; echo {}' ::: a b && rm n1 n2" >farm
     id=$(sbatch --parsable -N 2 -o said -e "$work/err" --wrap "mpirun -n 2 ./caller 'sh farm' && srun --mpi=pmix ./caller 'sh farm'")
     completes "$id"

@@ -1,11 +1,9 @@
 # Cases of arrays as values, and of the memory and cores that a kernel gets.
-cluster_scripts += tests/cases/values/aggregates.sh
 cluster_scripts += tests/cases/values/changed_libraries.sh
 cluster_scripts += tests/cases/values/kernel_memory.sh
 cluster_scripts += tests/cases/values/leaking_kernels.sh
 cluster_scripts += tests/cases/values/linked_libraries.sh
 cluster_scripts += tests/cases/values/science_examples.sh
-cluster_scripts += tests/cases/values/typed_groups.sh
 cluster_scripts += tests/cases/values/vectors.sh
 EXTRA_DIST += tests/cases/values/memory_holder.c tests/cases/values/vector_model.c
 cluster_scripts += tests/cases/values/rounds.sh

@@ -5,7 +5,7 @@
 . "${srcdir:-.}/tests/cases/cases.sh"
 unset CUDA_VISIBLE_DEVICES ROCR_VISIBLE_DEVICES HIP_VISIBLE_DEVICES ZE_AFFINITY_MASK GPU_DEVICE_ORDINAL
 unset NVIDIA_VISIBLE_DEVICES ZE_FLAT_DEVICE_HIERARCHY SLURM_JOB_ID SLURM_JOB_GPUS SLURM_STEP_GPUS PBS_JOBID LSB_JOBID
-ln -s "$srcdir/tests/cases/hosts/hold_gpus.sh" "$work/bin/hold_gpus"
+ln -s "$srcdir/tests/cases/farm/hold_gpus.sh" "$work/bin/hold_gpus"
 variable=CUDA_VISIBLE_DEVICES shown='' within=''
 
 # get 'WORD…' OPTION…: a farm runs one command per word at once, and they have these values of $variable, or of $shown.

@@ -10,7 +10,7 @@ export OMPI_MCA_rmaps_base_oversubscribe=1 PRTE_MCA_rmaps_default_mapping_policy
 # compile_caller MPICC OPTION…: `./caller COMMAND` runs it on the last rank.
 compile_caller() {
     command -v "$1" >/dev/null || skip_case "there is no $1"
-    "$@" "$srcdir/tests/cases/calling_rank.c" -o caller
+    "$@" "$srcdir/tests/cases/farm/calling_rank.c" -o caller
     echo a a >text
 }
 launch() { timeout "$JOB_SECONDS" "$@"; }
