@@ -83,6 +83,45 @@ due_tests() {
     done <"$records/checksums"
 }
 
+# recorded NAME PATHS COMMAND…: with --again, it runs only if the product or what PATHS depend on has changed since it
+# passed. $changes then lists what has, so that the command may do less; it is empty if there is no record.
+recorded() {
+    record=$builds/build-test/stages/$1 changes=
+    mkdir -p "${record%/*}"
+    # shellcheck disable=SC2086
+    checksums --files $2 tests/expected-skips.txt >"$record.now" || die "scripts/checksums has failed"
+    say "$({ settings && say "${CI:-}" && cat "$top/.ci/run"; } | cksum | tr ' ' -) settings" >>"$record.now"
+    shift 2
+    if is_again && [ -e "$record" ]; then
+        changes=$(sort "$record" "$record.now" | uniq -u | cut -d ' ' -f 2- | sort -u)
+        if [ -z "$changes" ]; then
+            read -r its_passed its_skipped was_unsteady <"$record.counts"
+            passed=$((passed + its_passed)) skipped=$((skipped + its_skipped))
+            [ "$was_unsteady" = 0 ] || note_unsteady "${record##*/}"
+            say "PASS: ${record##*/}, as recorded"
+            return
+        fi
+    fi
+    ! cmp -s "$record" "$record.now" || rm "$record"
+    passed_then=$passed failed_then=$failed skipped_then=$skipped unsteady_then=$unsteady
+    "$@" || :
+    [ $failed = "$failed_then" ] || return 0
+    [ $passed != "$passed_then" ] || return 0 # it was skipped
+    say "$((passed - passed_then)) $((skipped - skipped_then)) $((${#unsteady} - ${#unsteady_then}))" >"$record.counts"
+    mv "$record.now" "$record"
+}
+
+# twice COMMAND…: within `recorded`. If it fails, only its second run counts.
+twice() {
+    failures_then=$failures
+    "$@" || :
+    [ $failed != "$failed_then" ] || return 0
+    passed=$passed_then failed=$failed_then skipped=$skipped_then failures=$failures_then
+    say "Once more: ${record##*/}"
+    "$@" || :
+    [ $failed != "$failed_then" ] || note_unsteady "${record##*/}"
+}
+
 # --- Suites ------------------------------------------------------------------------------
 result_of() { sed -n '/^:test-result:/{s/^[^ ]* *\([A-Z]*\).*/\1/p; q}' "$1.trs" 2>/dev/null || :; }
 

@@ -107,6 +107,38 @@ case_a_test_that_passes_when_repeated_is_listed() {
     never_says Unsteady
 }
 
+# stage_runs TIMES [VARIABLE=VALUE…]: the stage is the script tests/y/stage.sh.
+stage_runs() {
+    times=$1 command='builds=$PWD; recorded stage tests/y twice check stage sh tree/tests/y/stage.sh'
+    shift
+    run_suite TRM_TEST_AGAIN=1 "$@" 2>"$work/err" || :
+    [ "$(wc -l <ran)" = "$times" ] || wrong "the stage has run $(wc -l <ran) times, not $times"
+}
+
+case_a_stage_is_recorded_only_when_it_has_passed() {
+    make_tree
+    mkdir tree/.ci
+    touch tree/.ci/run
+    echo 'echo >>ran; exit $(cat status)' >tree/tests/y/stage.sh
+    echo 1 >status
+    stage_runs 2
+    says '^0 passed, 1 failed'
+    echo 77 >status
+    stage_runs 1
+    echo 0 >status
+    stage_runs 1
+    stage_runs 0
+    says '^1 passed, 0 failed'
+    for change in product.c tests/y/stage.sh .ci/run; do
+        echo >>tree/$change
+        stage_runs 1
+    done
+    stage_runs 1 CI=true
+    echo 1 >status
+    stage_runs 2 CI=true TRM_TEST_AGAIN=
+    stage_runs 2 CI=true # a failure voids the earlier pass
+}
+
 case_a_test_of_a_timer_runs_when_the_others_have_ended() {
     make_tree
     add_test a_timer 'tests_a_timer
