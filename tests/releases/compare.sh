@@ -58,7 +58,7 @@ run_page() (
     steps . "$1"
     sed -i 's/numpy.random.rand(/numpy.random.RandomState(1).rand(/' step-*
     for step in step-*; do
-        case $name in graphs | text) [ ! -e out ] || mv out "before-$step" ;; esac # each example has its own
+        case $name in graphs | text) ! grep -q -e '-o out' "$step" || mv out "before-$step" 2>/dev/null ;; esac # each example has its own
         timeout -k 60 $((4 * JOB_SECONDS)) sh -e "$step" >"$step.out" 2>>"$work/err" </dev/null
         printf '%s\tstatus %s\n' "$step" $?
     done
