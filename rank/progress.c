@@ -283,8 +283,7 @@ void trm_progress_kept(const trm_progress *progress, const trm_spec *spec, uint3
     bool beside_old = spec->overwrite && !spec->result;
     char of_reduces[64] = "", place[TRM_FS_PATH_BYTES_MAX + 96] = " and kept";
     if (progress->has_saved_states && trm_spec_can_resume(spec))
-        trm_info("tasks have saved their states: the same command goes on from them, and --overwrite "
-                 "discards them");
+        trm_info("tasks have saved their states: the same command goes on from them");
     if ((!maps->done && !reduces->done) || !trm_spec_can_resume(spec))
         return;
     if (spec->queue.dir) {

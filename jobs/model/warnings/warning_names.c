@@ -103,6 +103,7 @@ static const struct {
      "A repeated map emitted other pairs, and the result mixes both versions."},
     {"emit-in-reduce", TRM_WARNING_OTHER, "A kernel's setup or cleanup also emitted in the reduce tasks."},
     {"lower-limit", TRM_WARNING_OTHER, "An allocation could not give a command its submitter's ulimit."},
+    {"open-file", TRM_WARNING_OTHER, "A kept file was still open when its task ended."},
     {"row-types", TRM_WARNING_OTHER, "A kernel wrote bytes that do not seem to fit their declared row."},
     {"same-column-names", TRM_WARNING_OTHER, "The output has two columns of one name."},
     {"more-warnings", TRM_WARNING_OTHER, "There were too many kinds of warnings to keep them all."},
@@ -112,7 +113,6 @@ static const struct {
 
     {"bare-times", TRM_WARNING_ADVICE, "The output has times as numbers, without their unit."},
     {"no-cf", TRM_WARNING_ADVICE, "collapse wrote NetCDF with other names or axes than its input has."},
-    {"open-file", TRM_WARNING_ADVICE, "A kept file was still open when its task ended."},
     {"overwrite-resumed", TRM_WARNING_ADVICE,
      "--overwrite went on with an unfinished farm, and kept its results."},
     {"rewritten-file", TRM_WARNING_ADVICE,

@@ -227,9 +227,10 @@ case_a_file_of_the_shared_directory_is_not_kept_silently() {
     says 'call trm_enter_dir first .shared-file'
 }
 
-case_a_kept_file_that_is_still_open_gets_advice() {
+case_a_kept_file_that_is_still_open_gets_a_warning() {
     compile_steps
-    exits 0 trireme run ./steps.so in -p steps=ekw --strict -o open
+    exits 3 trireme run ./steps.so in -p steps=ekw --strict -o refused
+    exits 0 trireme run ./steps.so in -p steps=ekw -o open
     says "'log' was still open.*new_process.*open-file"
     holds open/_files/2 text
     exits 0 trireme run ./steps.so in -p steps=ekwc -o closed

@@ -123,7 +123,7 @@ trm_status trm_task_file_open(const trm_task_file *self, int *fd, trm_err *err)
     if (opened < 0 && (errno == ENOENT || errno == ENOTDIR))
         return trm_err_set(err, TRM_ELOST,
                            "the task has left no file '%.300s' to keep as '%.300s': keep a file only if the "
-                           "task has written it",
+                           "task has written it, and use a --scratch that is not cleaned",
                            basename(self->path), self->name);
     if (opened < 0)
         return trm_err_errno(err, TRM_EIO, errno, "cannot read the kept file %s", self->path);

@@ -49,8 +49,8 @@ static bool needs_new_process(const trm_executor_env *env, uint32_t kind)
     return false;
 }
 
-/* Only advice, because the flush may have completed the file. */
-static void advise_on_open_file(const trm_executor_env *env, trm_report *report)
+/* Not refused, because the flush may have completed the file. */
+static void warn_of_open_file(const trm_executor_env *env, trm_report *report)
 {
     const char *file = trm_task_files_find_open(&env->files);
     if (!file)
@@ -74,7 +74,7 @@ static trm_status run_here(trm_executor_env *env, const trm_order *order, trm_re
     if (status != TRM_OK)
         return status;
     trm_user_buffers_flush();
-    advise_on_open_file(env, report);
+    warn_of_open_file(env, report);
     return TRM_OK;
 }
 
