@@ -56,6 +56,7 @@ typedef struct trm_executor_env {
     uint32_t pairs_first;                  /* see trm_collector_options; usually 0 */
     bool varies_boxes;                     /* for a trial: cuts the boxes of a source without .whole */
     bool has_met_boxes;                    /* map_batch has had such a box */
+    bool has_told_spare_bytes;             /* the kernel has asked, in this or an earlier attempt */
     struct trm_saving_trial *saving_trial; /* NULL outside a trial */
     struct trm_version_watch *versions;    /* may be NULL */
     trm_board *board;

@@ -8,7 +8,7 @@
 cd "$work" || exit
 compile_kernel bins <<'END'
 #include <unistd.h>
-TRM_PARAM(const char *, other, "keys", "what differs in a repeat: keys, values or order");
+TRM_PARAM(const char *, other, "keys", "what differs in a repeat: keys, values, order, or keys by memory");
 TRM_PARAM(const char *, sum, "", "the row of a value that is folded");
 TRM_PARAM(uint64_t, stop, 2, "reduces of the first launch");
 TRM_PARAM(uint64_t, keys, 64, "bins");
@@ -16,6 +16,8 @@ TRM_PARAM(uint64_t, samples, 1000, "of a map");
 static int map(trm_task *task, const trm_record *none)
 {
     char differs = access("again", F_OK) ? 0 : *other;
+    if (*other == 'm' && trm_task_spare_bytes(task))
+        differs = differs ? 'k' : 0;
     for (uint64_t i = 0; i < samples; i++) {
         uint64_t n = differs ? samples - 1 - i : i, key = 1 + (n + (differs == 'k')) % keys;
         if (*sum == 'f')
@@ -77,6 +79,11 @@ case_the_same_pairs_in_another_order_get_no_warning() {
         interrupt --strict -p other=order $options
         exits 0 $bins --executors 2 --memory 128M --compress none
     done
+}
+
+case_a_map_that_asks_for_its_memory_gets_no_warning() {
+    interrupt --strict -p other=memory
+    exits 0 $bins
 }
 
 case_reduces_that_all_read_the_repeat_get_no_warning() {

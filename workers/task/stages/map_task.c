@@ -212,6 +212,8 @@ trm_status trm_map_task_run(trm_executor_env *env, const trm_order *order, trm_r
         status = trm_attempt_finish_parts(self, report);
     else if (status == TRM_OK && self->begun)
         status = finish_run(self, report);
-    report->output[0].digest = trm_pair_digest_value(&self->digest);
+    /* A kernel that aggregates in its spare memory emits other pairs with another --memory. */
+    if (!env->has_told_spare_bytes || self->digest.way == TRM_DIGEST_SUMS)
+        report->output[0].digest = trm_pair_digest_value(&self->digest);
     return trm_attempt_end(self, status, report, err);
 }
