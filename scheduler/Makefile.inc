@@ -35,6 +35,7 @@ libtrm_la_SOURCES += scheduler/master/status/status_file.c scheduler/master/stat
 libtrm_la_SOURCES += scheduler/master/tasks/attempts.c scheduler/master/tasks/attempts.h
 libtrm_la_SOURCES += scheduler/master/tasks/bisection.c scheduler/master/tasks/bisection.h
 libtrm_la_SOURCES += scheduler/master/tasks/dispatch.c scheduler/master/tasks/dispatch.h
+libtrm_la_SOURCES += scheduler/master/tasks/losers.c scheduler/master/tasks/losers.h
 libtrm_la_SOURCES += scheduler/master/tasks/past_rounds.c scheduler/master/tasks/past_rounds.h
 libtrm_la_SOURCES += scheduler/master/tasks/reports.c scheduler/master/tasks/reports.h
 libtrm_la_SOURCES += scheduler/master/tasks/speculation.c scheduler/master/tasks/speculation.h

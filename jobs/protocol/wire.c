@@ -513,6 +513,8 @@ void trm_report_encode(const trm_report *self, trm_writer *out)
         trm_put_varint(out, self->ran_after_others);
         trm_put_varint(out, self->has_advanced);
     }
+    if (self->status == TRM_EFENCED)
+        trm_put_varint(out, self->has_own_files);
     if (self->record)
         trm_put_varint(out, self->record);
     trm_put_varint(out, self->executor);
@@ -554,6 +556,8 @@ void trm_report_decode(trm_report *self, trm_reader *in)
         self->ran_after_others = get_bool(in);
         self->has_advanced = get_bool(in);
     }
+    if (self->status == TRM_EFENCED)
+        self->has_own_files = get_bool(in);
     self->probe = (with & WITH_PROBE) != 0;
     self->record = with & WITH_RECORD ? get_u32_varint(in) : 0;
     if (with & WITH_RECORD && (!self->record || self->status == TRM_OK))

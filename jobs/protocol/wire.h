@@ -63,7 +63,7 @@
 #include "runtime/base/status.h"
 
 #define TRM_WIRE_MAGIC 0x574d5254u /* "TRMW" */
-#define TRM_WIRE_VERSION 36u
+#define TRM_WIRE_VERSION 37u
 #define TRM_WIRE_HEADER_BYTES 28u
 #define TRM_PULSE_MS 200u
 #define TRM_MASTER_PULSE_MS 1000u
@@ -288,6 +288,7 @@ typedef struct trm_report {
     bool is_over_quota;    /* with TRM_ENOSPACE: it was EDQUOT */
     bool ran_after_others; /* of a failure: earlier tasks had run user code in the same process */
     bool has_advanced;     /* of a failure: it had saved a newer state than the one that it began with */
+    bool has_own_files;    /* of a cancelled attempt: as in trm_begun, at its death */
     /* with --skip-bad-records: 1 + the last record given to the failed map; 0: unknown or none */
     uint32_t record;
     uint32_t executor;

@@ -11,7 +11,8 @@
  * A master may take over from one that died or was cut off. All earlier decisions are in the table, and
  * ranks report the attempts they still hold: running ones continue, and finished ones are reported again.
  * The master assigns no other task until every rank that may be alive has reported, or TAKEOVER_MS have
- * passed. Attempt numbers are never reused: trm_table_first_attempt.
+ * passed. A job that is cut by records waits until such a rank is lost. Attempt numbers are never reused:
+ * trm_table_first_attempt.
  *
  * Each module defines its limits and timeouts as named constants in its own file. */
 #ifndef TRM_SCHEDULER_MASTER_MASTER_H

@@ -465,6 +465,9 @@ static void tell_death(trm_pool *self, unsigned executor, trm_pool_event *out)
     const trm_board *board = &self->channels.channel[executor].board;
     out->ran_after_others = board->was_used;
     out->has_advanced = board->has_advanced == 1; /* user code may have overwritten it */
+    trm_begun last = {0};
+    trm_activity_read(&self->channels.channel[executor].activity, &last, board->began_ns);
+    out->has_own_files = last.has_own_files;
     if (out->running && trm_board_is_exiting(board))
         out->is_inconclusive = true;
     else if (out->running)

@@ -178,6 +178,16 @@ static void list_orphans(const supervisor *self, trm_process_tree *out)
     out->count = count;
 }
 
+/* A cancelled attempt may have begun to write since the last look (scheduler/master/tasks/losers.h). */
+static void take_last_look(const supervisor *self, child *at)
+{
+    trm_process_tree orphans;
+    if (!self->sees_processes)
+        return;
+    list_orphans(self, &orphans);
+    trm_activity_watch_look(&at->activity, &orphans, trm_clock_now_ns());
+}
+
 /* What a dead executor's command has started in other groups must not run beside the next attempt. A live
  * executor adopts its own orphans. */
 static void kill_orphans(const supervisor *self)
@@ -498,6 +508,7 @@ static void obey(supervisor *self, const trm_pool_command *command)
             kill(at->pid, SIGTERM); /* it gives its command time to clean up */
             kill(at->pid, SIGCONT);
         } else {
+            take_last_look(self, at);
             end_child(at, SIGKILL);
         }
     }

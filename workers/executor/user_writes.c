@@ -77,7 +77,8 @@ static struct {
 
 static int add_size(const char *path, const struct stat *about, int kind, struct FTW *place)
 {
-    if (kind == FTW_F && about->st_size <= about->st_blocks * S_BLKSIZE) /* nobody has written a hole */
+    bool has_holes = about->st_size > about->st_blocks * S_BLKSIZE;
+    if (kind == FTW_F && !has_holes && about->st_nlink == 1) /* the task has written no hole and no link */
         walk.bytes += about->st_size;
     return ++walk.entries == WALK_ENTRIES_MAX;
 }

@@ -342,11 +342,19 @@ trm_status trm_attempt_end(trm_attempt *self, trm_status status, trm_report *rep
     return status;
 }
 
+bool trm_attempt_has_effects(const trm_attempt *self)
+{
+    return self->begun || self->pairs_put || self->added || self->vectors ||
+           (self->part[0] && trm_part_writer_is_open(self->part[0]));
+}
+
 trm_status trm_attempt_discard(trm_attempt *self, trm_report *report, trm_err *err)
 {
+    bool has_effects = trm_attempt_has_effects(self);
     trm_attempt_end(self, TRM_EOF, report, err);
     memset(&report->counters, 0, sizeof report->counters);
-    /* It tells the master whether the records on trial exist. */
+    /* These tell the master whether the records on trial exist, and whether they have done any work. */
+    report->counters.value[TRM_COUNTER_MAP_RECORDS_OUT] = has_effects;
     report->counters.value[TRM_COUNTER_MAP_RECORDS_IN] = self->counters.value[TRM_COUNTER_MAP_RECORDS_IN];
     return TRM_OK;
 }

@@ -294,6 +294,8 @@ trm_status trm_attempt_begin(trm_attempt **out, trm_executor_env *env, const trm
 trm_status trm_attempt_end(trm_attempt *self, trm_status status, trm_report *report, trm_err *err);
 /* Ends a successful attempt and discards its output, counters and totals. */
 trm_status trm_attempt_discard(trm_attempt *self, trm_report *report, trm_err *err);
+/* Whether it has emitted anything, or added to a total. */
+bool trm_attempt_has_effects(const trm_attempt *self);
 
 /* Runs `body`, catching trm_attempt_escape, and restores the emit mode afterwards, unless `body` has begun
  * the run. Guards can nest. */

@@ -118,6 +118,7 @@ static void report_end(trm_worker *self, const trm_order *order, trm_status stat
                          .is_over_quota = error_number == EDQUOT,
                          .ran_after_others = death && death->ran_after_others,
                          .has_advanced = death && death->has_advanced,
+                         .has_own_files = death && death->has_own_files,
                          .record =
                              trm_stages_has(&self->setup.stages, order->task, TRM_STAGE_MAP) ? record : 0,
                          .text = text,
@@ -390,7 +391,9 @@ static void on_died(trm_worker *self, const trm_pool_event *event)
         if (ran)
             worker_remove_rest(self, order);
         if (is_cancelled) {
-            end_unbegun(self, order, TRM_EFENCED, "it was cancelled");
+            report_end(self, order, TRM_EFENCED, ran ? event : NULL, "it was cancelled", 0);
+            if (reads_runs(self, order->task))
+                end_reduce(self, order);
             continue;
         }
         if (!ran && order_queue_put_first(&self->ready, order))

@@ -227,12 +227,21 @@ void trm_ranks_resynced(trm_ranks *self, uint32_t number)
     trm_ranks_want(self, number);
 }
 
+/* A leader that is only paused still runs its tasks, and its successor cannot know which of them write files.
+ * A costly job can afford to wait until that rank is lost. */
+static bool awaits_unheard(const trm_ranks *self)
+{
+    return trm_metadata_cuts_by_records(&self->turn->config->submission->metadata);
+}
+
 bool trm_ranks_await_resync(trm_ranks *self, uint64_t *wake_ns)
 {
-    uint64_t end_ns = self->turn->run_ns + trm_stretched_ms(TAKEOVER_MS, self->count) * TRM_NS_PER_MS;
     uint32_t missing = 0;
     if (!self->turn->follows || self->is_resynced)
         return false;
+    uint64_t ms = awaits_unheard(self) ? trm_silence_lost_ms(self->turn->config)
+                                       : trm_stretched_ms(TAKEOVER_MS, self->count);
+    uint64_t end_ns = self->turn->run_ns + ms * TRM_NS_PER_MS;
     for (uint32_t i = 0; i < self->count; i++) {
         const trm_rank *at = &self->at[i].is;
         missing += at->state == TRM_RANK_ABSENT || (at->state == TRM_RANK_READY && !at->resynced);
@@ -501,6 +510,8 @@ static bool is_overdue(const trm_ranks *self, const rank *at)
         return false;
     if (at->is.state == TRM_RANK_READY)
         return is_over(self, at->heard_ns, ms);
+    if (awaits_unheard(self))
+        return false;
     return at->is.state == TRM_RANK_ABSENT && self->turn->follows && is_over(self, at->heard_ns, ms / 2);
 }
 

@@ -14,7 +14,20 @@ _Static_assert(TRM_BISECTION_TRIALS_MAX + TRM_TASK_RETURNS_MAX + TRM_SKIPPING_AT
                    TRM_MASTER_ATTEMPTS,
                "a master has numbers for all attempts of a task that it may give out");
 
-typedef enum search_stage { ALONE, NONE, PREFIX, HALVES, PAIR, CONFIRM, CONTROL, AGAIN, FOUND } search_stage;
+#define NO_RECORD UINT32_MAX /* the one before the first */
+
+typedef enum search_stage {
+    ALONE,
+    NONE,
+    PREFIX,
+    HALVES,
+    PAIR,
+    CONFIRM,
+    NEXT,
+    PREVIOUS,
+    AGAIN,
+    FOUND
+} search_stage;
 
 typedef struct search {
     struct search *next;
@@ -25,6 +38,7 @@ typedef struct search {
     bool is_at_limit;   /* PREFIX ran out of memory or descriptors */
     bool is_whole;      /* the task has only one record */
     bool needs_two;     /* failures in AGAIN, because it had no control of its own */
+    bool has_next_died; /* in NEXT */
     bool is_successor;  /* `found` has failed in a CONFIRM that went beyond `last` */
     uint32_t rank;      /* rank of the attempt that failed */
     trm_report failure; /* that attempt's report; its text is in `text` */
@@ -251,14 +265,14 @@ static uint32_t end_of_confirm(const trm_bisection *self, const search *at)
     return next + 1;
 }
 
-/* The first record that is neither skipped nor suspected. It need not exist. */
-static uint32_t control_record(const trm_bisection *self, const search *at)
+/* The nearest record on that side of the suspected one that is not skipped, or NO_RECORD. The next one need
+ * not exist. */
+static uint32_t neighbour(const trm_bisection *self, const search *at, search_stage side)
 {
-    uint32_t record = 0;
-    const trm_table_skip *skipped;
-    uint32_t count = trm_table_skips(self->turn->job, at->failure.task, &skipped);
-    for (uint32_t i = 0; record == at->found || (i < count && skipped[i].record == record); record++)
-        i += record != at->found;
+    uint32_t record = at->found;
+    do
+        record = side == NEXT ? record + 1 : record - 1;
+    while (is_skipped(self, at->failure.task, record));
     return record;
 }
 
@@ -273,8 +287,8 @@ static void set_trial(const trm_bisection *self, trm_order *order)
     order->first = at->stage == HALVES ? middle(at) : 0;
     if (at->stage == ALONE || at->stage == PAIR || at->stage == AGAIN)
         order->first = at->found;
-    if (at->stage == CONTROL) {
-        order->first = control_record(self, at);
+    if (at->stage == NEXT || at->stage == PREVIOUS) {
+        order->first = neighbour(self, at, at->stage);
         order->end = order->first + 1;
     }
     if (at->stage == CONFIRM) {
@@ -373,7 +387,7 @@ static result try(trm_bisection *self, search *at, search_stage stage)
 static result try_without(trm_bisection *self, search *at)
 {
     at->last = at->found;
-    return try(self, at, trm_turn_runs_user_code(self->turn) && !at->is_whole ? CONTROL : NONE);
+    return try(self, at, trm_turn_runs_user_code(self->turn) && !at->is_whole ? NEXT : NONE);
 }
 
 /* Whether an outage may still explain the failures. The kernel's own refusal is believed unless many come
@@ -390,7 +404,7 @@ static bool is_in_doubt(const trm_bisection *self, const search *at)
     return at->failure.status != TRM_EREFUSED || trm_policy_has_burst(self->policy);
 }
 
-/* Of several bad records at the start of a task, such as a header, only the first waits for a control. */
+/* Of several bad records in a row, such as a header, only the first waits for a control. */
 static result try_again(trm_bisection *self, search *at, bool has_control)
 {
     uint32_t task = at->failure.task;
@@ -398,7 +412,7 @@ static result try_again(trm_bisection *self, search *at, bool has_control)
         return found(self, at);
     if (has_control)
         self->trials[task] &= (uint16_t)~WAITED;
-    if (has_control || (self->trials[task] & WAITED && at->found && control_record(self, at) > at->found))
+    if (has_control || (self->trials[task] & WAITED && is_skipped(self, task, at->found - 1)))
         return try(self, at, AGAIN);
     self->trials[task] |= WAITED;
     at->stage = AGAIN;
@@ -407,12 +421,37 @@ static result try_again(trm_bisection *self, search *at, bool has_control)
     return GOES_ON;
 }
 
-/* The count of a trial includes the records that it has passed over. */
-static bool has_mapped(const trm_bisection *self, const search *at, const trm_report *report)
+/* The count of a trial includes the records that it has passed over, unless they are skipped. */
+static bool has_next(const trm_bisection *self, const search *at, const trm_report *report)
 {
-    if (at->stage == CONTROL && control_record(self, at) > at->found)
-        return report->counters.value[TRM_COUNTER_MAP_RECORDS_IN] > 1;
-    return at->stage != NONE;
+    const trm_table_skip *skipped;
+    uint32_t earlier = at->found;
+    for (uint32_t i = trm_table_skips(self->turn->job, at->failure.task, &skipped); i-- > 0;)
+        earlier -= skipped[i].record < at->found;
+    return report->counters.value[TRM_COUNTER_MAP_RECORDS_IN] > earlier + 1ull;
+}
+
+/* Whether a trial that has survived shows that there is no outage. A comment or a filtered record succeeds
+ * without a licence too. So a control must emit something if records are costly, or if another has died. */
+static bool is_control(const trm_bisection *self, const search *at, const trm_report *report)
+{
+    if (at->stage != NEXT && at->stage != PREVIOUS)
+        return at->stage != NONE;
+    if (at->stage == NEXT && !has_next(self, at, report))
+        return false;
+    uint32_t stage = trm_stages_find(&self->turn->job->stages, at->failure.task);
+    bool must_emit = at->has_next_died || trm_turn_maps_by_records(self->turn, stage);
+    return !must_emit || report->counters.value[TRM_COUNTER_MAP_RECORDS_OUT];
+}
+
+/* The first record may be a header that is passed through, so it cannot outweigh a next one that has died. */
+static result try_previous(trm_bisection *self, search *at, bool has_next_died)
+{
+    uint32_t previous = neighbour(self, at, PREVIOUS);
+    at->has_next_died = has_next_died;
+    if (previous != NO_RECORD && (previous || !has_next_died))
+        return try(self, at, PREVIOUS);
+    return has_next_died ? try(self, at, NONE) : try_again(self, at, false);
 }
 
 static result halve(trm_bisection *self, search *at)
@@ -461,8 +500,11 @@ static result advance(trm_bisection *self, search *at, const trm_report *report)
                         : in_vain(at, "the kernel succeeds on the record at which it failed");
     case NONE:
         return try_again(self, at, false);
-    case CONTROL:
-        return died ? try(self, at, NONE) : try_again(self, at, has_mapped(self, at, report));
+    case NEXT:
+        return !died && is_control(self, at, report) ? try_again(self, at, true)
+                                                     : try_previous(self, at, died);
+    case PREVIOUS:
+        return died ? try(self, at, NONE) : try_again(self, at, is_control(self, at, report));
     case AGAIN:
         if (!died)
             return in_vain(at, "the kernel succeeds on the suspected record after all");
@@ -511,7 +553,7 @@ static void note_trial(trm_bisection *self, const search *at, const trm_running 
     if (report->status != TRM_OK) {
         trm_tasks_failed_on(self->tasks, trial->task, at->is_whole || at->needs_two ? trial->rank : at->rank);
         trm_policy_failed(self->policy, trial->rank, false);
-    } else if (has_mapped(self, at, report)) {
+    } else if (is_control(self, at, report)) {
         trm_policy_succeeded(self->policy, trial);
     }
 }

@@ -16,9 +16,9 @@
  *
  * With user code, an outage could explain all those failures. So a verdict has two more steps:
  *
- *          CONTROL (another record)   takes the place of NONE, which follows only if it dies
- *          AGAIN [m, r]               dies ─▶ skip m. If no record has just succeeded, it must die twice,
- *                                     and is deferred like a third and a last attempt (retry_policy.h)
+ *          NEXT, or else PREVIOUS     a neighbour as a control, in place of NONE, which follows only if it
+ * dies AGAIN [m, r]               dies ─▶ skip m. If no control has just succeeded, it must die twice, and is
+ * deferred like a third and a last attempt (retry_policy.h)
  *
  * The trial of a task's only record is an ordinary attempt, so that its result counts if it survives.
  *

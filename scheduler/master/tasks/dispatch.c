@@ -86,17 +86,22 @@ static bool has_idle_executor(const trm_dispatch *self, uint32_t stage, uint32_t
            trm_attempts_count_of(self->attempts, number, stage) < rank->executors;
 }
 
-/* Trials need a second host, but on one host, only a verdict waits for another rank. */
-static bool is_admitted(const trm_dispatch *self, uint32_t task, uint32_t number)
+/* For a suspect task. Trials need a second host, but on one host, only a verdict waits for another rank. */
+static bool is_welcome(const trm_dispatch *self, uint32_t task, uint32_t number)
 {
-    if (trm_tasks_at(self->tasks, task)->queue == TRM_QUEUE_ORDINARY)
-        return trm_policy_ready_ns(self->policy, number) <= self->turn->now_ns;
     bool may_stay =
         trm_ranks_sums(self->ranks)->hosts == 1 && trm_tasks_at(self->tasks, task)->rank == number;
     if (may_stay && trm_bisection_is_exploring(self->bisection, task) &&
         !trm_policy_ready_ns(self->policy, number))
         return true;
     return trm_policy_admits(self->policy, task, number);
+}
+
+static bool is_admitted(const trm_dispatch *self, uint32_t task, uint32_t number)
+{
+    if (trm_tasks_at(self->tasks, task)->queue == TRM_QUEUE_ORDINARY)
+        return trm_policy_ready_ns(self->policy, number) <= self->turn->now_ns;
+    return is_welcome(self, task, number) || trm_policy_may_test(self->policy, task, number);
 }
 
 /* Whether a rank that suits the task better than `number` has an idle executor: a less risky one or, with
@@ -150,7 +155,9 @@ static uint32_t take(trm_dispatch *self, uint32_t stage, uint32_t first, uint32_
         trm_ranks_all_want(self->ranks);
         return TRM_TASK_NONE;
     }
-    if (at->queue == TRM_QUEUE_ORDINARY)
+    bool tests_place = at->queue == TRM_QUEUE_SUSPECT && !is_welcome(self, task, number);
+    trm_tasks_history(self->tasks, task)->tests_place = tests_place;
+    if (at->queue == TRM_QUEUE_ORDINARY || tests_place)
         trm_policy_ordered(self->policy, number);
     trm_tasks_take(self->tasks, task);
     return task;

@@ -478,6 +478,27 @@ static void say_wait(trm_reports *self, uint32_t task)
              name, TRM_OUTAGE_MS / 1000);
 }
 
+/* A result whose attempt has been cancelled meanwhile does not count. */
+void trm_reports_take_held(trm_reports *self)
+{
+    for (trm_loser loser; trm_speculation_release(self->speculation, &loser);
+         trm_writer_close(&loser.winner)) {
+        trm_report result;
+        trm_reader in;
+        if (!loser.winner.len || !trm_turn_runs(self->on->turn))
+            continue;
+        trm_reader_init(&in, loser.winner.data, loser.winner.len);
+        trm_report_decode(&result, &in);
+        assert(trm_reader_ok(&in));
+        trm_ranks_want(self->on->ranks, loser.winner_rank);
+        if (trm_attempts_find(self->on->attempts, result.task, loser.winner_rank, result.attempt) ==
+            TRM_RUNNING_NONE)
+            acknowledge(self, loser.winner_rank, &result);
+        else
+            trm_reports_take(self, loser.winner_rank, &result);
+    }
+}
+
 /* Before failing the job, waits for finished tasks to be committed and published. */
 void trm_reports_step(trm_reports *self)
 {
@@ -555,7 +576,7 @@ static void leave_out_sample(const trm_reports *self, trm_report *report)
         return;
     trm_debug("ignoring the keys of sample task %u: %.*s", report->task, (int)report->text_len, report->text);
     report->status = TRM_OK;
-    report->text_len = 0;
+    report->text_len = report->record = 0;
 }
 
 /* Turns an invalid driver request into a failure of the attempt that made it. */
@@ -617,6 +638,12 @@ static bool failed(trm_reports *self, const trm_running *ended, const trm_report
     bool has_failed = counts(self, report) && is_new;
     if (has_failed && !report->ran_after_others)
         self->fresh_failure_ns = on->turn->now_ns;
+    trm_task_history *history = trm_tasks_history(on->tasks, report->task);
+    if (has_failed && history->tests_place && !report->has_advanced) {
+        history->has_tested_place = true;
+        trm_policy_failed(on->policy, ended->rank, true);
+        has_failed = false;
+    }
     if (has_failed && trm_policy_counts(on->policy, ended, report)) {
         assert(is_last);
         if (trm_bisection_has(on->bisection, report->task))
@@ -650,6 +677,7 @@ static void succeeded(trm_reports *self, uint32_t from, const trm_report *report
 
 static bool take_untracked(trm_reports *self, uint32_t from, const trm_report *report)
 {
+    trm_speculation_loser_ended(self->speculation, report);
     if (!is_welcome(self, report))
         return is_being_decided(self, from, report) || trm_bisection_knows(self->on->bisection, from, report);
     trm_running unknown = {.task = report->task,
@@ -675,6 +703,8 @@ static bool take(trm_reports *self, uint32_t from, trm_report *report)
         return take_untracked(self, from, report);
     if (report->probe != trm_bisection_is_probing(on->bisection, report->task))
         return false;
+    if (report->status == TRM_OK && !trm_speculation_succeeded(self->speculation, number, report))
+        return true;
     trm_running ended = *trm_attempts_at(on->attempts, number);
     trm_attempts_remove(on->attempts, number);
     if (report->status != TRM_OK)
@@ -683,7 +713,6 @@ static bool take(trm_reports *self, uint32_t from, trm_report *report)
         take_trial(self, &ended, report);
         return true;
     }
-    trm_speculation_succeeded(self->speculation, &ended);
     if (shows_work)
         trm_policy_succeeded(on->policy, &ended);
     succeeded(self, from, report);

@@ -289,6 +289,20 @@ bool trm_policy_admits(trm_policy *self, uint32_t task, uint32_t rank)
     return true;
 }
 
+bool trm_policy_may_test(trm_policy *self, uint32_t task, uint32_t rank)
+{
+    const place *at = place_of(self, rank);
+    if (!at->failures || at->hangs || trm_tasks_history(self->tasks, task)->has_tested_place)
+        return false;
+    uint32_t stage = trm_stages_find(&self->turn->job->stages, task);
+    bool do_several_wait =
+        trm_tasks_next(self->tasks, trm_tasks_first_in(self->tasks, stage, TRM_QUEUE_SUSPECT)) !=
+        TRM_TASK_NONE;
+    if (!do_several_wait || trm_tasks_ordinary(self->tasks, stage))
+        return false;
+    return trm_policy_ready_ns(self, rank) <= self->turn->now_ns;
+}
+
 /* ---- Retries ---- */
 
 bool trm_policy_is_spoilt(const trm_policy *self, uint32_t task, uint32_t attempt)

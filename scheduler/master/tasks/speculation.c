@@ -24,6 +24,7 @@ struct trm_speculation {
     trm_policy *policy;
     uint32_t looks, starts_left; /* scans so far; of LOOK_MAX */
     uint64_t look_ns, made, won;
+    trm_losers losers;
 };
 
 trm_status trm_speculation_create(trm_speculation **out, const trm_dispatch *on, trm_err *err)
@@ -45,6 +46,8 @@ trm_status trm_speculation_create(trm_speculation **out, const trm_dispatch *on,
 
 void trm_speculation_destroy(trm_speculation *self)
 {
+    if (self)
+        trm_losers_close(&self->losers);
     free(self);
 }
 
@@ -56,19 +59,6 @@ uint64_t trm_speculation_made(const trm_speculation *self)
 uint64_t trm_speculation_won(const trm_speculation *self)
 {
     return self->won;
-}
-
-void trm_speculation_succeeded(trm_speculation *self, const trm_running *winner)
-{
-    trm_stage_history *stage = trm_tasks_stage_history(self->tasks, winner->stage);
-    uint32_t other = trm_attempts_of_task(self->attempts, winner->task);
-    if (!winner->speculative)
-        return;
-    stage->wasted -= stage->wasted > 0; /* an earlier master's attempts were not counted */
-    if (other == TRM_RUNNING_NONE)
-        return;
-    self->won++;
-    trm_policy_overtaken(self->policy, trm_attempts_at(self->attempts, other));
 }
 
 /* ---- Idle executors ------------------------------------------------------------------------------ */
@@ -230,6 +220,8 @@ static void start_second(trm_speculation *self, uint32_t number)
     const trm_running *first = trm_attempts_at(self->attempts, number);
     if (!self->starts_left || trm_bisection_has(self->bisection, first->task))
         return;
+    if (trm_losers_have(&self->losers, first->task)) /* this attempt may have finished */
+        return;
     if (!trm_time_limit_tasks(self->turn, self->tasks, first->stage))
         return;
     uint32_t to = idle_rank(self, first);
@@ -242,28 +234,69 @@ static void start_second(trm_speculation *self, uint32_t number)
         self->starts_left = 0;
 }
 
-static void restart(trm_speculation *self, trm_running first)
+static void restart(trm_speculation *self, trm_running first, bool has_clashed)
 {
     char name[TRM_TASK_NAME_BYTES];
     trm_task_history *history = trm_tasks_history(self->tasks, first.task);
-    const char *why = "two of its attempts have written files at the same time";
-    if (first.other == TRM_RUNNING_NONE) {
+    const char *why = "two of its attempts may have written the same files";
+    if (has_clashed) {
+        history->failed_in_company = true;
+    } else {
         why = "it has shown no sign of life for --io-timeout";
         history->restarts++;
         trm_policy_overtaken(self->policy, &first);
-    } else {
-        history->failed_in_company = true;
     }
     trm_task_name(self->turn, first.task, name);
     trm_warn("%s is cancelled on %s and starts again: %s", name, trm_ranks_host(self->ranks, first.rank),
              why);
     trm_attempts_cancel_all(self->attempts, first.task);
-    history->has_lost_writer |= first.has_own_files;
+    history->has_lost_writer |= first.has_own_files || has_clashed;
     history->has_stray = true; /* until it has died */
     trm_tasks_failed_on(self->tasks, first.task, first.rank);
     trm_policy_plan_retry(self->policy, first.task);
     trm_tasks_keep_from(self->tasks, first.task, first.rank);
     trm_tasks_return(self->tasks, first.task, false, why);
+}
+
+static void cancel_loser(trm_speculation *self, uint32_t number)
+{
+    const trm_running *loser = trm_attempts_at(self->attempts, number);
+    bool answers = trm_rank_answers(trm_ranks_at(self->ranks, loser->rank));
+    if (loser->begun && answers && trm_turn_runs_user_code(self->turn))
+        trm_losers_add(&self->losers, loser, self->turn->now_ns);
+    trm_attempts_cancel(self->attempts, number);
+}
+
+bool trm_speculation_succeeded(trm_speculation *self, uint32_t number, const trm_report *result)
+{
+    trm_running winner = *trm_attempts_at(self->attempts, number);
+    uint32_t first = trm_attempts_of_task(self->attempts, winner.task);
+    if (first != number) {
+        self->won++;
+        trm_policy_overtaken(self->policy, trm_attempts_at(self->attempts, first));
+        cancel_loser(self, first);
+    } else if (winner.other != TRM_RUNNING_NONE) {
+        cancel_loser(self, winner.other);
+    }
+    if (trm_losers_hold(&self->losers, winner.rank, result, self->turn->now_ns))
+        return false;
+    trm_stage_history *stage = trm_tasks_stage_history(self->tasks, winner.stage);
+    stage->wasted -= winner.speculative && stage->wasted > 0; /* an earlier master's were not counted */
+    return true;
+}
+
+void trm_speculation_loser_ended(trm_speculation *self, const trm_report *report)
+{
+    if (!trm_losers_ended(&self->losers, report) || !report->has_own_files)
+        return;
+    uint32_t first = trm_attempts_of_task(self->attempts, report->task);
+    if (first != TRM_RUNNING_NONE)
+        restart(self, *trm_attempts_at(self->attempts, first), true);
+}
+
+bool trm_speculation_release(trm_speculation *self, trm_loser *out)
+{
+    return trm_losers_take(&self->losers, self->turn->now_ns, out);
 }
 
 static void warn_of_hang(const trm_speculation *self, const trm_running *at)
@@ -297,14 +330,14 @@ static bool treat(trm_speculation *self, uint32_t number, bool has_spare_executo
         return false;
     case TRM_REMEDY_CANCEL_FIRST:
         trm_policy_overtaken(self->policy, first);
-        trm_attempts_cancel(self->attempts, number);
+        cancel_loser(self, number);
         break;
     case TRM_REMEDY_CANCEL_SECOND:
         trm_policy_wasted(self->policy, trm_attempts_at(self->attempts, first->other)->rank, true);
-        trm_attempts_cancel(self->attempts, first->other);
+        cancel_loser(self, first->other);
         break;
     case TRM_REMEDY_RESTART:
-        restart(self, *first);
+        restart(self, *first, first->other != TRM_RUNNING_NONE);
         break;
     }
     return true;

@@ -10,6 +10,7 @@
 #define TRM_SCHEDULER_MASTER_TASKS_SPECULATION_H
 
 #include "scheduler/master/tasks/dispatch.h"
+#include "scheduler/master/tasks/losers.h"
 
 typedef struct trm_speculation trm_speculation;
 
@@ -17,8 +18,13 @@ typedef struct trm_speculation trm_speculation;
 trm_status trm_speculation_create(trm_speculation **out, const trm_dispatch *on, trm_err *err);
 void trm_speculation_destroy(trm_speculation *self); /* NULL is fine */
 
-/* Call when an attempt has succeeded and has been removed, before the other is cancelled. */
-void trm_speculation_succeeded(trm_speculation *self, const trm_running *winner);
+/* Call when attempt `number` has succeeded. Cancels the task's other attempt. Returns false if the result
+ * must wait for that (losers.h): the attempt then stays, and trm_speculation_release hands its report back.
+ */
+bool trm_speculation_succeeded(trm_speculation *self, uint32_t number, const trm_report *result);
+/* Call for the report of an untracked attempt. If a loser has written files, its task starts again. */
+void trm_speculation_loser_ended(trm_speculation *self, const trm_report *report);
+bool trm_speculation_release(trm_speculation *self, trm_loser *out); /* as trm_losers_take */
 uint64_t trm_speculation_made(const trm_speculation *self); /* speculative attempts started by this master */
 uint64_t trm_speculation_won(const trm_speculation *self);  /* speculative attempts that won */
 void trm_speculation_step(trm_speculation *self, uint64_t *wake_ns);

@@ -38,7 +38,8 @@ typedef struct trm_task_history {
     uint32_t failed_in; /* the places of its failures, whether or not they counted: trm_tasks_place_bit */
     uint32_t failed_ms; /* when it last failed (trm_turn_ms) */
     uint16_t failed_on; /* and on which rank */
-    uint8_t copies;     /* second attempts so far */
+    uint8_t copies : 6; /* second attempts so far */
+    bool tests_place : 1, has_tested_place : 1; /* trm_policy_may_test */
     uint8_t restarts : 4;
     bool failed_in_company : 1; /* perhaps because it ran twice at once */
     bool has_stray : 1;         /* an attempt that the master has given up may still be running */

@@ -24,6 +24,22 @@ case_an_outage_makes_no_record_bad() {
     done
 }
 
+# The outage lasts for three failures. A header succeeds without a licence.
+case_a_header_does_not_show_that_an_outage_is_over() {
+    compile_kernel licensed <<'END'
+static int map(trm_task *task, const trm_record *line)
+{
+    if (line->data[0] != '#' && system("echo >>tries; [ $(wc -l <tries) -gt 3 ]"))
+        return 1;
+    return trm_emit(task, "", 0, line->data, line->len), 0;
+}
+TRM_JOB(licensed, .key = "", .in = {{.map = map}});
+END
+    printf '# case\n1\n2\n' >in
+    exits 0 trireme run ./licensed.so in --task-records 3 --skip-bad-records -o out
+    has_all_records
+}
+
 case_two_bad_hosts_fail_few_tasks() {
     seq 40 >in
     exits 0 $on_hosts 4 --map 'case $TRIREME_HOST in host[12]) exit 1 ;; esac; sleep 0.05; cat'

@@ -95,8 +95,8 @@ static void a_block_arrives(void **state)
 
 static void a_report_arrives(void **state)
 {
-    SEND(report, true, TASK, U32(0), TRM_ENOSPACE, false, true, true, true, U32(1), TRM_EXECUTORS_MAX - 1,
-         U64(0), U64(1), {1, 2, 3, 4, 5, 6, 7, U64(2), "key"},
+    SEND(report, true, TASK, U32(0), TRM_ENOSPACE, false, true, true, true, false, U32(1),
+         TRM_EXECUTORS_MAX - 1, U64(0), U64(1), {1, 2, 3, 4, 5, 6, 7, U64(2), "key"},
          {{U64(3), U64(4), U32(2), U32(3)}, [TRM_OUTPUTS_MAX - 1] = {1, 2, 3, 0}},
          {{8, [TRM_COUNTER_COUNT - 1] = U64(5)}}, NULL, 0, "why", 3, BYTES("lost"), 4, BYTES("calls"), 5,
          BYTES("mind"), 4, BYTES("result"), 6, {BYTES("\1\2"), 2, false}, NULL, 0, BYTES("\1f\3crc!"), 7);
@@ -137,6 +137,10 @@ static void an_optional_field_arrives_alone(void **state)
     {
         SEND(report, true, .status = TRM_EKERNEL, .has_advanced = true);
         assert_true(got.has_advanced && !got.ran_after_others);
+    }
+    {
+        SEND(report, true, .status = TRM_EFENCED, .has_own_files = true);
+        assert_true(got.has_own_files);
     }
 }
 

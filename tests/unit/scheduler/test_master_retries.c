@@ -2,6 +2,7 @@
  */
 #include "config.h" /* system extensions, before any header of the system */
 
+#include "scheduler/master/tasks/losers.h"
 #include "scheduler/master/tasks/retry_policy.h"
 #include "tests/support/timed_master.h"
 
@@ -155,6 +156,31 @@ static void races_that_overlap_count_once(void **state)
     assert_true(said("it is slow"));
 }
 
+static void after_an_outage_every_host_gets_work_again(void **state)
+{
+    for (unsigned is_bad = 0; is_bad < 2; is_bad++) {
+        START_COSTLY("11", .tasks = 9);
+        w->spec.skips_max = 9;
+        for (unsigned i = 0; i < 200; i++)
+            fail_for(i % 2, 50);
+        run_ms(1000);
+        assert_true(!in_hand(0) && !in_hand(1));
+        while (!oldest(0))
+            run_ms(SOON_MS);
+        given *other = oldest(1);
+        succeed(oldest(0), 100);
+        if (other)
+            die_at(other, 0);
+        uint64_t failed = progress().attempts_failed;
+        run_ms(70000);
+        assert_true(in_hand(0) && in_hand(1));
+        if (is_bad)
+            assert_in_range(fail_for(1, 3600000), 6, 8); /* each task once */
+        assert_int_equal(progress().attempts_failed, failed);
+        assert_int_equal(job()->skips_count, 0);
+    }
+}
+
 /* ---- Verdicts ---- */
 
 static void an_outage_costs_no_record_and_no_task(void **state)
@@ -270,19 +296,45 @@ static void start_with_many_records(void)
     w->submission.plan.source[0].form.form = TRM_FORM_LINES;
 }
 
-static void another_record_of_the_task_is_a_control(void **state)
+typedef enum control_fate { UNTRIED, DIES, IS_MISSING, IS_SILENT, EMITS } control_fate;
+
+static void try_control(uint32_t record, control_fate fate)
+{
+    if (fate == UNTRIED)
+        return;
+    assert_true(map(0)->order.first == record && map(0)->order.end == record + 1);
+    if (fate == DIES) {
+        die_at(map(0), record);
+        return;
+    }
+    trm_report report = {0};
+    report.counters.value[TRM_COUNTER_MAP_RECORDS_IN] = record + (fate != IS_MISSING);
+    report.counters.value[TRM_COUNTER_MAP_RECORDS_OUT] = fate == EMITS;
+    send_report(map(0), report);
+    run_ms(SOON_MS);
+}
+
+static void a_neighbour_that_does_work_is_a_control(void **state)
 {
     static const struct {
-        uint32_t bad, control, records_read;
+        bool by_records;
+        uint32_t bad;
+        control_fate next, previous;
         bool waits;
-    } cases[] = {{5, 0, 1, false}, {0, 1, 2, false}, {0, 1, 1, true}};
+    } cases[] = {{true, 5, EMITS, UNTRIED, false},      {true, 5, IS_SILENT, IS_SILENT, true},
+                 {true, 5, IS_MISSING, EMITS, false},   {true, 0, IS_MISSING, UNTRIED, true},
+                 {false, 0, IS_SILENT, UNTRIED, false}, {false, 1, IS_MISSING, IS_SILENT, false},
+                 {false, 5, DIES, EMITS, false},        {false, 5, DIES, IS_SILENT, true},
+                 {false, 1, DIES, UNTRIED, true}};
     for (EACH(c, cases)) {
         start_with_many_records();
+        w->submission.metadata.job[0].by_records = c->by_records;
         die_at(map(0), c->bad);
         die_at(map(0), c->bad);
-        assert_true(map(0)->order.first == c->control && map(0)->order.end == c->control + 1);
-        send_report(map(0), (trm_report){.counters.value[TRM_COUNTER_MAP_RECORDS_IN] = c->records_read});
-        run_ms(SOON_MS);
+        try_control(c->bad + 1, c->next);
+        try_control(c->bad - 1, c->previous);
+        if (!map(0)->done && !map(0)->order.end) /* the trial without records */
+            succeed(map(0), 1);
         assert_int_equal(map(0)->done, c->waits);
         assert_int_equal(job()->skips_count, 0);
         if (!c->waits)
@@ -378,6 +430,50 @@ static void no_attempt_goes_on_whose_files_another_may_have_truncated(void **sta
     }
 }
 
+static void a_result_waits_to_hear_whether_the_loser_has_written(void **state)
+{
+    enum { NOTHING, FILES, NO_ANSWER, CASES };
+    for (unsigned loser = 0; loser < CASES; loser++) {
+        given *first = begin_straggler("11", 2);
+        make_costly();
+        run_ms(7000);
+        given *second = map(0);
+        succeed(first, 100);
+        assert_true(second->cancelled && !first->forgotten);
+        if (loser == NO_ANSWER)
+            run_ms(TRM_LOSER_WAIT_MS + 300);
+        else
+            send_report(second, (trm_report){.status = TRM_EFENCED, .has_own_files = loser == FILES});
+        run_ms(SOON_MS);
+        assert_true(first->forgotten);
+        assert_int_equal(job()->task[0].counted, loser != FILES);
+        if (loser == FILES)
+            assert_between(0, 11000, map(0) != second);
+    }
+}
+
+static void a_survivor_starts_again_if_the_loser_has_written(void **state)
+{
+    given *first = begin_straggler("11", 2);
+    make_costly();
+    run_ms(7000);
+    given *second = map(0);
+    second->has_own_files = true;
+    assert_between(0, 500, first->cancelled);
+    send_report(first, (trm_report){.status = TRM_EFENCED, .has_own_files = true});
+    run_ms(SOON_MS);
+    assert_true(second->cancelled && said("may have written the same files"));
+}
+
+static void a_new_master_leaves_costly_tasks_to_a_rank_that_may_be_paused(void **state)
+{
+    START_COSTLY("11", .tasks = 1);
+    assert_int_equal(map(0)->to, 0);
+    w->spec.never_twice = false;
+    fail_over("01");
+    assert_between(9000, 10500, in_hand(1));
+}
+
 static void a_silent_rank_keeps_a_task_with_files_until_it_is_lost(void **state)
 {
     given *first = begin_straggler("11", 2);
@@ -436,6 +532,7 @@ int main(void)
         cmocka_unit_test(a_new_master_keeps_a_host_on_probation),
         cmocka_unit_test(the_reduces_of_a_host_on_probation_run_elsewhere),
         cmocka_unit_test(races_that_overlap_count_once),
+        cmocka_unit_test(after_an_outage_every_host_gets_work_again),
         cmocka_unit_test(an_outage_costs_no_record_and_no_task),
         cmocka_unit_test(a_long_outage_that_would_reach_the_limit_skips_nothing),
         cmocka_unit_test(a_new_process_is_not_advised_if_new_executors_fail_too),
@@ -445,13 +542,16 @@ int main(void)
         cmocka_unit_test(an_old_success_does_not_outweigh_a_host_that_computes),
         cmocka_unit_test(a_kernel_that_never_works_waits_once),
         cmocka_unit_test(a_job_that_is_cut_by_bytes_waits_only_as_long_as_it_has_run),
-        cmocka_unit_test(another_record_of_the_task_is_a_control),
+        cmocka_unit_test(a_neighbour_that_does_work_is_a_control),
         cmocka_unit_test(bad_records_at_the_start_of_a_task_wait_once),
         cmocka_unit_test(a_task_that_works_runs_alone_if_it_has_files_or_is_cut_by_records),
         cmocka_unit_test(a_hung_record_moves_to_another_host),
         cmocka_unit_test(a_hung_task_with_files_is_ended_before_it_runs_elsewhere),
         cmocka_unit_test(a_late_result_does_not_count_if_its_repeat_shares_its_files),
         cmocka_unit_test(no_attempt_goes_on_whose_files_another_may_have_truncated),
+        cmocka_unit_test(a_result_waits_to_hear_whether_the_loser_has_written),
+        cmocka_unit_test(a_survivor_starts_again_if_the_loser_has_written),
+        cmocka_unit_test(a_new_master_leaves_costly_tasks_to_a_rank_that_may_be_paused),
         cmocka_unit_test(a_silent_rank_keeps_a_task_with_files_until_it_is_lost),
         cmocka_unit_test(no_failure_counts_that_another_attempt_may_have_caused),
         cmocka_unit_test(a_trial_that_hangs_gets_a_warning_and_then_leaves_its_host),

@@ -11,6 +11,7 @@
 #include <signal.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 
 #include <setjmp.h>
@@ -82,6 +83,8 @@ static int act(trm_task *task, const trm_record *record)
         trm_enter_dir(task);
         put("fort.7", "w", "a result");
         creat("fort.8", 0600);
+        if (link(path, "mesh") != 0)
+            abort();
     }
     if (deed == SAVES)
         trm_save(task, value, sizeof value);
@@ -205,6 +208,20 @@ static void idleness_and_files_are_told_per_attempt(void **state)
     stop();
 }
 
+static void a_cancelled_attempt_gets_a_last_look(void **state)
+{
+    struct stat about = {0};
+    trm_pool_event event;
+    start_kernel(act, 1, false);
+    submit(0, APPENDS);
+    while (about.st_size <= (off_t)strlen("a line\n"))
+        assert_int_equal(stat(temp_tree_name(&tree, "file"), &about), 0);
+    assert_true(trm_pool_cancel(job.pool, &(trm_order){.task = APPENDS, .attempt = job.attempt - 1}));
+    assert_int_equal(pool_wait(job.pool, &event), TRM_OK);
+    assert_true(event.kind == TRM_POOL_DIED && event.has_own_files);
+    stop();
+}
+
 static void a_new_process_is_watched_too(void **state)
 {
     check_deeds(true);
@@ -272,6 +289,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(idleness_and_files_are_told_per_attempt),
+        cmocka_unit_test(a_cancelled_attempt_gets_a_last_look),
         cmocka_unit_test(a_new_process_is_watched_too),
         cmocka_unit_test(programs_are_watched),
         cmocka_unit_test(only_another_state_is_an_advance),

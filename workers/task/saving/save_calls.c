@@ -26,16 +26,10 @@ static bool has_one_record(const trm_attempt *self)
     return source->form.form == TRM_FORM_NONE || (source->task_records == 1 && self->reader.records_in <= 1);
 }
 
-static bool has_effects(const trm_attempt *self)
-{
-    return self->begun || self->pairs_put || self->added || self->vectors ||
-           (self->part[0] && trm_part_writer_is_open(self->part[0]));
-}
-
 /* A sample is refused too, so it yields no keys, and its task is not computed twice. */
 static void check_use(trm_attempt *self, const char *function)
 {
-    if (has_one_record(self) && !has_effects(self))
+    if (has_one_record(self) && !trm_attempt_has_effects(self))
         return;
     __atomic_store_n(&self->board->record, 0, __ATOMIC_RELAXED); /* the record is good, so never skip it */
     if (!has_one_record(self))
@@ -139,7 +133,7 @@ static uint32_t digest_of_inputs(const trm_attempt *self)
 void trm_attempt_restore(trm_attempt *self)
 {
     const trm_executor_env *env = self->env;
-    if (self->saving.is_restored || !has_one_record(self) || has_effects(self))
+    if (self->saving.is_restored || !has_one_record(self) || trm_attempt_has_effects(self))
         return;
     self->saving.is_restored = true;
     self->saving.file = (trm_task_state_file){.fs = env->fs,
@@ -209,7 +203,7 @@ const void *trm_saved(trm_task *task, size_t *len)
 bool trm_save_due(trm_task *task)
 {
     trm_attempt *self = trm_attempt_of(task);
-    if (!self->saving.has_begun || has_effects(self))
+    if (!self->saving.has_begun || trm_attempt_has_effects(self))
         begin(self, "trm_save_due");
     count_progress(self);
     self->saving.has_asked = true;
