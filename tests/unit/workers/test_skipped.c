@@ -294,11 +294,14 @@ static void probes_run_a_part_and_leave_nothing(void **state)
                      TRM_OK);
     assert_string_equal(seen, "bd");
     assert_int_equal(job.report.output[0].bytes, 0);
-    assert_true(job.report.counters.value[TRM_COUNTER_MAP_RECORDS_OUT] == 0);
+    assert_int_equal(job.report.counters.value[TRM_COUNTER_MAP_RECORDS_IN], 3); /* with the one before */
+    assert_int_equal(job.report.counters.value[TRM_COUNTER_MAP_RECORDS_OUT], 1);
     assert_int_equal(whole_job_runs(&job), 0);
     assert_int_equal(files_in(skipped_dir()), 0);
     assert_int_equal(run((trm_order){.probe = true, .first = 7, .end = 9}), TRM_OK); /* there are none */
     assert_string_equal(seen, "");
+    assert_int_equal(job.report.counters.value[TRM_COUNTER_MAP_RECORDS_IN], 5);
+    assert_int_equal(job.report.counters.value[TRM_COUNTER_MAP_RECORDS_OUT], 0);
     assert_int_equal(run((trm_order){0}), TRM_OK); /* and the task itself is as ever */
     assert_string_equal(seen, "abcde");
     assert_int_equal(whole_job_runs(&job), 1);
