@@ -18,7 +18,10 @@ prepare() { # SOURCE LIBRARY…
     run_plainly "$PWD/plain"
 }
 with_lammps() { prepare lammps_melt.c -llammps; }
-with_gsl() { prepare gsl_walk.c -lgsl -lm; }
+with_gsl() {
+    prepare gsl_walk.c -lgsl -lm
+    run="$run --allow open-file" # the flush completes its trajectory
+}
 is_right() { equals_the_plain_program || wrong 'the kernel differs from the plain program'; }
 
 equals_in_all_forms() {
