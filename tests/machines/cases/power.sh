@@ -138,7 +138,7 @@ loop_is_right() { [ "$(on_server '[ -e out/_SUCCESS ]; LC_ALL=C sort out/part-*'
 lose_everything() {
     power_off $guests
     power_on $guests
-    for_each "$nodes" as_root 'rm -rf /tmp/*'
+    for_each "$nodes" as_root '/init clear_tmp'
 }
 
 case_all_lose_power() {
