@@ -1,6 +1,7 @@
 /* See losers.h. */
 #include "scheduler/master/tasks/losers.h"
 
+#include "runtime/base/array.h"
 #include "runtime/base/clock.h"
 
 #include <assert.h>
@@ -9,20 +10,23 @@ void trm_losers_close(trm_losers *self)
 {
     while (self->count)
         trm_writer_close(&self->at[--self->count].winner);
+    free(self->at);
 }
 
-void trm_losers_add(trm_losers *self, const trm_running *loser, uint64_t now_ns)
+bool trm_losers_add(trm_losers *self, const trm_running *loser, uint64_t now_ns)
 {
-    if (self->count < TRM_LOSERS_MAX)
-        self->at[self->count++] = (trm_loser){.task = loser->task,
-                                              .attempt = loser->attempt,
-                                              .until_ns = now_ns + TRM_LOSER_WAIT_MS * TRM_NS_PER_MS};
+    if (!trm_array_grow((void **)&self->at, self->count, self->count + 1, sizeof *self->at))
+        return false;
+    self->at[self->count++] = (trm_loser){.task = loser->task,
+                                          .attempt = loser->attempt,
+                                          .until_ns = now_ns + TRM_LOSER_WAIT_MS * TRM_NS_PER_MS};
+    return true;
 }
 
 bool trm_losers_have(const trm_losers *self, uint32_t task)
 {
-    for (const trm_loser *at = self->at; at < self->at + self->count; at++)
-        if (at->task == task)
+    for (uint32_t i = 0; i < self->count; i++)
+        if (self->at[i].task == task)
             return true;
     return false;
 }
@@ -30,7 +34,8 @@ bool trm_losers_have(const trm_losers *self, uint32_t task)
 bool trm_losers_hold(trm_losers *self, uint32_t from, const trm_report *result, uint64_t now_ns)
 {
     assert(result->status == TRM_OK);
-    for (trm_loser *at = self->at; at < self->at + self->count; at++) {
+    for (uint32_t i = 0; i < self->count; i++) {
+        trm_loser *at = &self->at[i];
         if (at->task != result->task || at->until_ns <= now_ns)
             continue;
         at->winner_rank = from;
@@ -45,7 +50,8 @@ bool trm_losers_hold(trm_losers *self, uint32_t from, const trm_report *result, 
 
 bool trm_losers_ended(trm_losers *self, const trm_report *report)
 {
-    for (trm_loser *at = self->at; at < self->at + self->count; at++) {
+    for (uint32_t i = 0; i < self->count; i++) {
+        trm_loser *at = &self->at[i];
         if (at->task == report->task && at->attempt == report->attempt) {
             at->until_ns = 0;
             return true;
@@ -56,7 +62,8 @@ bool trm_losers_ended(trm_losers *self, const trm_report *report)
 
 bool trm_losers_take(trm_losers *self, uint64_t now_ns, trm_loser *out)
 {
-    for (trm_loser *at = self->at; at < self->at + self->count; at++) {
+    for (uint32_t i = 0; i < self->count; i++) {
+        trm_loser *at = &self->at[i];
         if (at->until_ns <= now_ns) {
             *out = *at;
             *at = self->at[--self->count];

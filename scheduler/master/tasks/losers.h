@@ -8,7 +8,6 @@
 #include "scheduler/master/tasks/attempts.h"
 
 #define TRM_LOSER_WAIT_MS 2000u
-#define TRM_LOSERS_MAX 256u /* further ones are taken to have written nothing */
 
 typedef struct trm_loser {
     uint32_t task, attempt;
@@ -17,14 +16,14 @@ typedef struct trm_loser {
     trm_writer winner; /* its report; empty while it runs */
 } trm_loser;
 
-/* All zero at first. */
+/* All zero at first. Each loser had an executor, so their number is bounded by the size of the launch. */
 typedef struct trm_losers {
-    trm_loser at[TRM_LOSERS_MAX];
+    trm_loser *at;
     uint32_t count;
 } trm_losers;
 
 void trm_losers_close(trm_losers *self);
-void trm_losers_add(trm_losers *self, const trm_running *loser, uint64_t now_ns);
+bool trm_losers_add(trm_losers *self, const trm_running *loser, uint64_t now_ns); /* false: no memory */
 bool trm_losers_have(const trm_losers *self, uint32_t task);
 /* Keeps a copy of a result. Returns false if its task has no loser to wait for, or if out of memory. */
 bool trm_losers_hold(trm_losers *self, uint32_t from, const trm_report *result, uint64_t now_ns);

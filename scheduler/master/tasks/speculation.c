@@ -262,8 +262,9 @@ static void cancel_loser(trm_speculation *self, uint32_t number)
 {
     const trm_running *loser = trm_attempts_at(self->attempts, number);
     bool answers = trm_rank_answers(trm_ranks_at(self->ranks, loser->rank));
-    if (loser->begun && answers && trm_turn_runs_user_code(self->turn))
-        trm_losers_add(&self->losers, loser, self->turn->now_ns);
+    bool may_have_written = loser->begun && answers && trm_turn_runs_user_code(self->turn);
+    if (may_have_written && !trm_losers_add(&self->losers, loser, self->turn->now_ns))
+        trm_turn_end(self->turn, TRM_ENDING_UNABLE, TRM_ENOMEM, "no memory to track a cancelled attempt");
     trm_attempts_cancel(self->attempts, number);
 }
 

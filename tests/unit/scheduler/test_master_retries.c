@@ -452,6 +452,17 @@ static void a_result_waits_to_hear_whether_the_loser_has_written(void **state)
     }
 }
 
+static void no_loser_is_forgotten_when_many_races_end_at_once(void **state)
+{
+    enum { RACES = 1000 };
+    trm_losers losers = {0};
+    for (uint32_t task = 0; task < RACES; task++)
+        assert_true(trm_losers_add(&losers, &(trm_running){.task = task}, 1));
+    for (uint32_t task = 0; task < RACES; task++)
+        assert_true(trm_losers_hold(&losers, 0, &(trm_report){.task = task}, 1));
+    trm_losers_close(&losers);
+}
+
 static void a_survivor_starts_again_if_the_loser_has_written(void **state)
 {
     given *first = begin_straggler("11", 2);
@@ -550,6 +561,7 @@ int main(void)
         cmocka_unit_test(a_late_result_does_not_count_if_its_repeat_shares_its_files),
         cmocka_unit_test(no_attempt_goes_on_whose_files_another_may_have_truncated),
         cmocka_unit_test(a_result_waits_to_hear_whether_the_loser_has_written),
+        cmocka_unit_test(no_loser_is_forgotten_when_many_races_end_at_once),
         cmocka_unit_test(a_survivor_starts_again_if_the_loser_has_written),
         cmocka_unit_test(a_new_master_leaves_costly_tasks_to_a_rank_that_may_be_paused),
         cmocka_unit_test(a_silent_rank_keeps_a_task_with_files_until_it_is_lost),
