@@ -156,9 +156,7 @@ static uint32_t take(trm_dispatch *self, uint32_t stage, uint32_t first, uint32_
         return TRM_TASK_NONE;
     }
     bool tests_place = at->queue == TRM_QUEUE_SUSPECT && !is_welcome(self, task, number);
-    trm_tasks_history(self->tasks, task)->tests_place = tests_place;
-    if (at->queue == TRM_QUEUE_ORDINARY || tests_place)
-        trm_policy_ordered(self->policy, number);
+    trm_policy_assigned(self->policy, task, number, tests_place);
     trm_tasks_take(self->tasks, task);
     return task;
 }

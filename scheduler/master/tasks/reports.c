@@ -2,23 +2,13 @@
 #include "scheduler/master/tasks/reports.h"
 
 #include "runtime/base/diag.h"
+#include "scheduler/master/tasks/failure_notices.h"
+#include "scheduler/master/tasks/printed.h"
 
 #include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#define SAME_CAUSE_MS 120000u /* longer than a pause of probation */
-#define WAIT_SAID_MS 1000u
-#define FAILED_SAID_MAX 10u /* failed tasks logged per launch; the rest are counted */
-
-/* Text printed by an attempt whose COMMIT is proposed. */
-typedef struct printed {
-    struct printed *next;
-    uint32_t task, attempt;
-    size_t len;
-    char text[];
-} printed;
 
 /* A failure whose FAIL is proposed. */
 typedef struct failure {
@@ -34,15 +24,9 @@ struct trm_reports {
     trm_outputs *outputs;
     trm_publish *publish;
     trm_job_warnings *warnings;
-    printed *printed, **printed_last;     /* in the order of the log */
-    failure *failures, **last;            /* in log order, so the first is decided first */
-    bool wait_said;                       /* the wait for a control has been announced */
-    bool failure_said;                    /* the first failed attempt has been logged */
-    uint64_t fresh_failure_ns;            /* when a task last failed as the first of its executor; 0: never */
-    bool new_process_said;                /* the advice of advise_new_process has been given */
-    uint32_t failed_tasks;                /* permanently; the job fails after the others finish */
-    trm_status failed_status;             /* status of the first failed task */
-    char failed_text[TRM_TEXT_BYTES_MAX]; /* message of the first failed task */
+    trm_printed printed;
+    failure *failures, **last; /* in log order, so the first is decided first */
+    trm_failure_notices notices;
 };
 
 trm_status trm_reports_create(trm_reports **out, const trm_dispatch *on, trm_speculation *speculation,
@@ -57,20 +41,17 @@ trm_status trm_reports_create(trm_reports **out, const trm_dispatch *on, trm_spe
                           .replicas = replicas,
                           .outputs = outputs,
                           .publish = publish,
-                          .warnings = warnings};
+                          .warnings = warnings,
+                          .notices = {.on = on}};
     self->last = &self->failures;
-    self->printed_last = &self->printed;
     *out = self;
     return TRM_OK;
 }
 
 void trm_reports_destroy(trm_reports *self)
 {
-    while (self && self->printed) {
-        printed *next = self->printed->next;
-        free(self->printed);
-        self->printed = next;
-    }
+    if (self)
+        trm_printed_close(&self->printed);
     while (self && self->failures) {
         failure *next = self->failures->next;
         free(self->failures);
@@ -100,79 +81,12 @@ static bool may_count(const trm_reports *self, uint32_t task, uint32_t attempt)
 
 /* ---- Prepared ---------------------------------------------------------------------------------- */
 
-/* Logs the driver's output line by line. */
-static void show(const char *text, size_t len)
-{
-    for (const char *end; len; len -= (size_t)(end - text), text = end) {
-        const char *newline = memchr(text, '\n', len);
-        trm_info("%.*s", (int)(newline ? newline - text : (ptrdiff_t)len), text);
-        end = newline ? newline + 1 : text + len;
-    }
-}
-
-/* Keeps an attempt's printed text until the log decides which attempt counts. Drops the text if out of
- * memory. */
-static void keep_printed(trm_reports *self, const trm_report *report)
-{
-    printed *made = report->text_len ? malloc(sizeof *made + report->text_len) : NULL;
-    if (!made)
-        return;
-    *made = (printed){.task = report->task, .attempt = report->attempt, .len = report->text_len};
-    memcpy(made->text, report->text, report->text_len);
-    *self->printed_last = made;
-    self->printed_last = &made->next;
-}
-
-static void note_printed(trm_reports *self, const trm_commit *commit, bool accepted)
-{
-    printed **at = &self->printed, *found;
-    while (*at && ((*at)->task != commit->task || (*at)->attempt != commit->attempt))
-        at = &(*at)->next;
-    found = *at;
-    if (!found)
-        return;
-    if (accepted)
-        trm_events_printed(self->on->events, commit->rank, found->task, found->attempt, found->text,
-                           found->len);
-    if (accepted && trm_stages_has(&self->on->turn->job->stages, found->task, TRM_STAGE_DRIVER))
-        show(found->text, found->len);
-    *at = found->next;
-    self->printed_last = found->next ? self->printed_last : at;
-    free(found);
-}
-
-/* Then a bad host or an outage is as likely a cause as the earlier tasks. */
-static bool have_new_executors_failed_too(const trm_reports *self, uint32_t task)
-{
-    const trm_turn *turn = self->on->turn;
-    uint64_t window_ms =
-        (uint32_t)(trm_turn_ms(turn) - task_of(self, task)->history.failed_ms) + SAME_CAUSE_MS;
-    return self->fresh_failure_ns && turn->now_ns - self->fresh_failure_ns < window_ms * TRM_NS_PER_MS;
-}
-
-static void advise_new_process(trm_reports *self, const trm_report *report)
-{
-    char name[TRM_TASK_NAME_BYTES];
-    if (self->new_process_said || !task_of(self, report->task)->failed_after_others)
-        return;
-    if (report->counters.value[TRM_COUNTER_MAP_RECORDS_SKIPPED]) /* that explains its failure */
-        return;
-    if (have_new_executors_failed_too(self, report->task))
-        return;
-    self->new_process_said = true;
-    trm_task_name(self->on->turn, report->task, name);
-    trm_warn(
-        "%s failed in an executor that had run other tasks, and has succeeded in a new one: if your code "
-        "works only once in a process, give the job .new_process = true",
-        name);
-}
-
 /* Proposes COMMIT; from here on, the log decides the outcome. */
 static void prepared(trm_reports *self, uint32_t from, const trm_report *report)
 {
-    advise_new_process(self, report);
+    trm_failure_notices_succeeded(&self->notices, report);
     trm_events_prepared(self->on->events, from, report);
-    keep_printed(self, report);
+    trm_printed_keep(&self->printed, report);
     trm_job_warnings_take(self->warnings, report->warnings, report->warnings_len);
     trm_bisection_drop(self->on->bisection, report->task);
     trm_tasks_decide(self->on->tasks, report->task, TRM_SOFT_PREPARED, from, report->attempt);
@@ -225,7 +139,7 @@ void trm_reports_committed(trm_reports *self, const trm_commit *commit, bool acc
     if (stage == job->stages.count)
         return;
     trm_attempts_acknowledge(self->on->attempts, commit->rank, task, commit->attempt);
-    note_printed(self, commit, accepted);
+    trm_printed_decided(&self->printed, self->on, commit, accepted);
     if (task_of(self, task)->state == TRM_SOFT_PREPARED)
         trm_tasks_rest(self->on->tasks, task);
     if (!accepted) {
@@ -359,77 +273,6 @@ static failure *take_failure(trm_reports *self, const trm_failure *fail)
     return NULL;
 }
 
-/* ---- Permanent failures ------------------------------------------------------------------------------ */
-
-static void describe(const trm_reports *self, const failure *last, unsigned failures,
-                     char out[TRM_TEXT_BYTES_MAX])
-{
-    char name[TRM_TASK_NAME_BYTES];
-    const char *host = trm_ranks_at(self->on->ranks, last->fail.rank)->host_name;
-    trm_task_name(self->on->turn, last->fail.task, name);
-    snprintf(out, TRM_TEXT_BYTES_MAX, "%s failed %u time%s, the last time on rank %u (%s): %s", name,
-             failures, failures == 1 ? "" : "s", last->fail.rank, host ? host : "?",
-             last->text[0] ? last->text : trm_status_name((trm_status)last->fail.status));
-}
-
-/* Whether any task is running or can still run. */
-static bool is_any_left(const trm_reports *self)
-{
-    const trm_table_job *job = self->on->turn->job;
-    for (uint32_t i = 0; i < job->stages.count; i++)
-        if (trm_attempts_go_on(self->on->attempts, i) || trm_tasks_may_run(self->on->tasks, i))
-            return true;
-    return false;
-}
-
-static void fail_job(const trm_reports *self)
-{
-    if (self->failed_tasks == 1)
-        trm_turn_end(self->on->turn, TRM_ENDING_FAIL, self->failed_status, "%s", self->failed_text);
-    else
-        trm_turn_end(self->on->turn, TRM_ENDING_FAIL, self->failed_status,
-                     "%u tasks have failed; the first of them: %s", self->failed_tasks, self->failed_text);
-}
-
-/* Logs the first failure at once, so that the user need not wait for the last attempt, which may be hours
- * away. */
-static void say_first_failure(trm_reports *self, uint32_t from, uint32_t task, const char *text, size_t len)
-{
-    char name[TRM_TASK_NAME_BYTES];
-    if (self->failure_said)
-        return;
-    self->failure_said = true;
-    const char *newline = len ? memchr(text, '\n', len) : NULL;
-    trm_task_name(self->on->turn, task, name);
-    trm_info("%s has failed on %s and will be run again: %.*s", name, trm_ranks_host(self->on->ranks, from),
-             (int)(newline ? (size_t)(newline - text) : len), text);
-}
-
-static void failed_for_good(trm_reports *self, const failure *last, unsigned failures)
-{
-    const trm_table_job *job = self->on->turn->job;
-    char text[TRM_TEXT_BYTES_MAX];
-    describe(self, last, failures, text);
-    if (!self->failed_tasks++) {
-        bool bad_scratch =
-            last->fail.status == TRM_ECORRUPT &&
-            trm_stages_reads_runs(&job->stages, trm_stages_find(&job->stages, last->fail.task));
-        self->failed_status = bad_scratch ? TRM_EIO : (trm_status)last->fail.status;
-        memcpy(self->failed_text, text, sizeof text);
-    }
-    /* No launch can resume after an input has changed, or with the option that a refused text needs, so
-     * running the other tasks would be pointless. */
-    bool is_of_use = last->fail.status != TRM_EINPUT && last->fail.status != TRM_ETEXT;
-    uint32_t stage = trm_stages_find(&job->stages, last->fail.task);
-    if (!is_of_use || trm_policy_gives_up(self->on->policy, stage, self->failed_tasks)) {
-        fail_job(self);
-    } else if (is_any_left(self) && self->failed_tasks <= FAILED_SAID_MAX) {
-        trm_warn("%s", text);
-        if (self->failed_tasks == 1)
-            trm_info("the job will fail, but runs its other tasks first; press Ctrl-C to stop it now");
-    }
-}
-
 void trm_reports_failed(trm_reports *self, const trm_failure *fail, bool accepted)
 {
     failure *known_failure = take_failure(self, fail);
@@ -444,11 +287,12 @@ void trm_reports_failed(trm_reports *self, const trm_failure *fail, bool accepte
     trm_tasks_rest(self->on->tasks, fail->task);
     bool last = known->failures >= self->on->turn->config->spec->attempts_max || is_permanent(fail->status);
     if (accepted && last) {
-        failed_for_good(self, known_failure, known->failures);
+        trm_failure_notices_final(&self->notices, &known_failure->fail, known_failure->text);
     } else if (known->state == TRM_TASK_PENDING) {
         trm_tasks_keep_from(self->on->tasks, fail->task, fail->rank);
         if (!is_bad_sample(self, fail->task, (trm_status)fail->status))
-            say_first_failure(self, fail->rank, fail->task, known_failure->text, strlen(known_failure->text));
+            trm_failure_notices_retry(&self->notices, fail->rank, fail->task, known_failure->text,
+                                      strlen(known_failure->text));
         trm_policy_plan_retry(self->on->policy, fail->task);
         /* Retry after all other tasks, unless those must serve as controls, or the kernel may never work. */
         bool needs_controls = trm_policy_patience_ms(self->on->policy) > 0;
@@ -460,22 +304,7 @@ void trm_reports_failed(trm_reports *self, const trm_failure *fail, bool accepte
 
 uint32_t trm_reports_failed_tasks(const trm_reports *self)
 {
-    return self->failed_tasks;
-}
-
-/* A task that waits for longer than a moment would otherwise look like a hang. */
-static void say_wait(trm_reports *self, uint32_t task)
-{
-    char name[TRM_TASK_NAME_BYTES];
-    if (task == TRM_TASK_NONE || self->wait_said || task_of(self, task)->history.has_stray)
-        return;
-    if (trm_turn_ms(self->on->turn) - task_of(self, task)->history.failed_ms < WAIT_SAID_MS)
-        return;
-    self->wait_said = true;
-    trm_task_name(self->on->turn, task, name);
-    trm_info("%s has failed, and no task has succeeded since: its next try waits up to %u s, in case the "
-             "cause is an outage; `trireme logs` shows what it has printed",
-             name, TRM_OUTAGE_MS / 1000);
+    return self->notices.failed_tasks;
 }
 
 /* A result whose attempt has been cancelled meanwhile does not count. */
@@ -502,15 +331,11 @@ void trm_reports_take_held(trm_reports *self)
 /* Before failing the job, waits for finished tasks to be committed and published. */
 void trm_reports_step(trm_reports *self)
 {
-    const trm_table_job *job = self->on->turn->job;
     if (!trm_turn_runs(self->on->turn))
         return;
-    for (uint32_t i = trm_table_next_active(job, 0); i < job->stages.count;
-         i = trm_table_next_active(job, i + 1))
-        say_wait(self, trm_tasks_first_in(self->on->tasks, i, TRM_QUEUE_DEFERRED));
-    if (self->failed_tasks && !is_any_left(self) && trm_proposals_are_decided(self->on->proposals) &&
-        trm_publish_is_idle(self->publish))
-        fail_job(self);
+    trm_failure_notices_say_wait(&self->notices);
+    if (trm_proposals_are_decided(self->on->proposals) && trm_publish_is_idle(self->publish))
+        trm_failure_notices_end_job(&self->notices);
 }
 
 /* ---- REPORT ----------------------------------------------------------------------------------------- */
@@ -605,7 +430,7 @@ static void count_failure(trm_reports *self, uint32_t from, const trm_report *re
     else if (!trm_turn_runs_user_code(on->turn))
         backs_off = false;
     else if (!trm_bisection_is_probing(on->bisection, report->task))
-        say_first_failure(self, from, report->task, report->text, report->text_len);
+        trm_failure_notices_retry(&self->notices, from, report->task, report->text, report->text_len);
     if (!is_bad_sample(self, report->task, (trm_status)report->status))
         trm_policy_failed(on->policy, from, backs_off);
 }
@@ -622,7 +447,7 @@ static void excuse(trm_reports *self, const trm_running *ended, const trm_report
         trm_policy_wasted(on->policy, ended->rank, false);
     if (!is_last)
         return;
-    say_first_failure(self, ended->rank, report->task, report->text, report->text_len);
+    trm_failure_notices_retry(&self->notices, ended->rank, report->task, report->text, report->text_len);
     trm_bisection_drop(on->bisection, report->task);
     trm_tasks_rest(on->tasks, report->task);
     if (!report->has_advanced)
@@ -637,13 +462,9 @@ static bool failed(trm_reports *self, const trm_running *ended, const trm_report
     bool is_new = report->attempt >= on->turn->job->task[report->task].failed_high;
     bool has_failed = counts(self, report) && is_new;
     if (has_failed && !report->ran_after_others)
-        self->fresh_failure_ns = on->turn->now_ns;
-    trm_task_history *history = trm_tasks_history(on->tasks, report->task);
-    if (has_failed && history->tests_place && !report->has_advanced) {
-        history->has_tested_place = true;
-        trm_policy_failed(on->policy, ended->rank, true);
+        self->notices.fresh_failure_ns = on->turn->now_ns;
+    if (has_failed && trm_policy_blames_place(on->policy, ended, report))
         has_failed = false;
-    }
     if (has_failed && trm_policy_counts(on->policy, ended, report)) {
         assert(is_last);
         if (trm_bisection_has(on->bisection, report->task))

@@ -6,12 +6,8 @@
  *
  * The master accepts a result from any rank, such as one declared lost too early or one working for an
  * earlier master. It accepts a failure from a known attempt, or while the task waits. It acknowledges and
- * ignores all other reports. retry_policy.h decides which failures count.
- *
- * The master reports a task's final failure immediately, but fails the job only after the other tasks have
- * run. Their output is kept for the next launch, and the user sees all failures at once. A kernel that
- * never works ends the job early, and a changed input ends it immediately. This is soft state: a new
- * master tries a failed task once more. */
+ * ignores all other reports. retry_policy.h decides which failures count, and failure_notices.h when the job
+ * fails. */
 #ifndef TRM_SCHEDULER_MASTER_TASKS_REPORTS_H
 #define TRM_SCHEDULER_MASTER_TASKS_REPORTS_H
 

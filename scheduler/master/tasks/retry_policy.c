@@ -236,6 +236,13 @@ void trm_policy_ordered(trm_policy *self, uint32_t rank)
     place_of(self, rank)->paused_ns = self->turn->now_ns;
 }
 
+void trm_policy_assigned(trm_policy *self, uint32_t task, uint32_t rank, bool tests_place)
+{
+    trm_tasks_history(self->tasks, task)->tests_place = tests_place;
+    if (tests_place || trm_tasks_at(self->tasks, task)->queue == TRM_QUEUE_ORDINARY)
+        trm_policy_ordered(self, rank);
+}
+
 uint64_t trm_policy_ready_ns(trm_policy *self, uint32_t rank)
 {
     const place *at = place_of(self, rank);
@@ -301,6 +308,16 @@ bool trm_policy_may_test(trm_policy *self, uint32_t task, uint32_t rank)
     if (!do_several_wait || trm_tasks_ordinary(self->tasks, stage))
         return false;
     return trm_policy_ready_ns(self, rank) <= self->turn->now_ns;
+}
+
+bool trm_policy_blames_place(trm_policy *self, const trm_running *attempt, const trm_report *report)
+{
+    trm_task_history *history = trm_tasks_history(self->tasks, report->task);
+    if (!history->tests_place || report->has_advanced)
+        return false;
+    history->has_tested_place = true;
+    trm_policy_failed(self, attempt->rank, true);
+    return true;
 }
 
 /* ---- Retries ---- */

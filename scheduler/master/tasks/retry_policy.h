@@ -11,8 +11,8 @@
  * 3. Two failures or lost races in a row put a place on probation, and a success ends that. The place
  *    gets one task after each pause, with exponential back-off. If all places are on probation, the
  *    pauses stay short.
- * 4. A first retry prefers a healthier place. Later retries and trial runs wait for the healthiest, but while
- * several wait, each may test one place that has failed. A failure there does not count.
+ * 4. A first retry prefers a healthier place. Later retries and trial runs wait for the healthiest, but
+ *    while several wait, each may test one place that has failed. A failure there does not count.
  * 5. A verdict needs a control. A task's third and last runs are deferred until a task that was ordered
  *    later has succeeded, or TRM_OUTAGE_MS have passed. So an outage costs at most two attempts.
  * 6. An overdue attempt gets a second one, each time after twice as long. It gets none if it has files
@@ -40,7 +40,8 @@ void trm_policy_succeeded(trm_policy *self, const trm_running *attempt);
 void trm_policy_failed(trm_policy *self, uint32_t rank, bool backs_off);
 void trm_policy_overtaken(trm_policy *self, const trm_running *attempt); /* or restarted */
 void trm_policy_wasted(trm_policy *self, uint32_t rank, bool has_hung);  /* a second attempt */
-void trm_policy_ordered(trm_policy *self, uint32_t rank); /* an ordinary task, a test or a second attempt */
+void trm_policy_ordered(trm_policy *self, uint32_t rank);                /* a second attempt */
+void trm_policy_assigned(trm_policy *self, uint32_t task, uint32_t rank, bool tests_place); /* while queued */
 
 /* Returns when the rank may get one task of the ordinary queues, or 0 if it may get any number. */
 uint64_t trm_policy_ready_ns(trm_policy *self, uint32_t rank);
@@ -52,6 +53,8 @@ bool trm_policy_admits(trm_policy *self, uint32_t task, uint32_t rank);
 /* Whether it may run there nevertheless. After an outage all tasks may be suspect, and the first place to
  * succeed would be the only one at work. */
 bool trm_policy_may_test(trm_policy *self, uint32_t task, uint32_t rank);
+/* Whether a failure was that of such a test. It then counts against the place alone. */
+bool trm_policy_blames_place(trm_policy *self, const trm_running *attempt, const trm_report *report);
 
 /* ---- Retries ---- */
 
