@@ -6,6 +6,7 @@
 #include "jobs/model/exit_code.h"
 #include "jobs/protocol/launched.h"
 #include "launcher/job_watch.h"
+#include "launcher/network.h"
 #include "launcher/stop_signals.h"
 #include "launcher/stuck_mpirun.h"
 #include "runtime/base/diag.h"
@@ -50,6 +51,7 @@ typedef struct keeper {
     /* What the rank has told. */
     bool mpi_runs, may_sign_off, has_finalized;
     char library[PATH_MAX];
+    trm_network network;
     uint64_t epoch; /* 0: the launch has not begun */
     int result;
 } keeper;
@@ -113,6 +115,8 @@ static void told(keeper *self, const char *kind, const char *text)
         self->watch.leaderless = true;
     } else if (strcmp(kind, "finalized") == 0) {
         self->has_finalized = true;
+    } else {
+        trm_network_told(&self->network, kind, text);
     }
 }
 
@@ -297,16 +301,24 @@ static trm_kept give_up(const keeper *self, const char *why)
     return lost;
 }
 
+static trm_kept give_up_unstarted(const keeper *self, const char *why)
+{
+    if (!self->stop_signal)
+        trm_network_advise(&self->network, TRM_MPI_UNKNOWN, false);
+    return give_up(self, why);
+}
+
 static trm_kept see_through(keeper *self)
 {
     if (!await_rank(self))
-        return give_up(self, "MPI has not started on all ranks in time (--start-timeout allows more)");
+        return give_up_unstarted(self,
+                                 "MPI has not started on all ranks in time (--start-timeout allows more)");
     report_death(self);
     if (!self->mpi_runs && self->result > TRM_EXIT_DONE) /* the rank has said why */
         return (trm_kept){.code = self->result, .is_lost = true};
     if (!self->mpi_runs)
-        return give_up(self,
-                       "a rank has ended before MPI had started (each trireme command needs its own mpirun)");
+        return give_up_unstarted(
+            self, "a rank has ended before MPI had started (each trireme command needs its own mpirun)");
     bool has_seen_end = self->result != NO_RESULT && WIFEXITED(self->wait_status);
     if (self->result == NO_RESULT)
         self->result = await_result(self);

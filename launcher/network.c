@@ -24,6 +24,8 @@ bool trm_network_told(trm_network *self, const char *kind, const char *text)
         self->choice.is_trial = strcmp(text, "trial") == 0;
     } else if (strcmp(kind, "settings") == 0) {
         snprintf(self->choice.settings, sizeof self->choice.settings, "%s", text);
+    } else if (strcmp(kind, "made") == 0) {
+        snprintf(self->choice.own.text, sizeof self->choice.own.text, "%s", text);
     } else if (strcmp(kind, "fragile") == 0) {
         self->is_fragile = true;
     } else if (strcmp(kind, "froze") == 0) {
@@ -40,28 +42,31 @@ bool trm_network_told(trm_network *self, const char *kind, const char *text)
 bool trm_network_is_suspect(const trm_network *self, trm_network_loss loss)
 {
     if (loss == TRM_NETWORK_UNSTARTED)
-        return self->choice.is_trial;
+        return self->choice.is_trial || self->choice.own.text[0];
     return self->choice.may_fall_back && (self->froze || self->is_fragile || loss == TRM_NETWORK_LEADERLESS);
 }
 
 const char *trm_network_fall_back(const trm_network *self, trm_network_loss loss)
 {
-    return trm_network_is_suspect(self, loss) && setenv(TRM_NETWORK_VARIABLE, "tcp", 1) == 0 ? " over TCP"
-                                                                                             : "";
+    if (!trm_network_is_suspect(self, loss))
+        return "";
+    bool wants_tcp = loss != TRM_NETWORK_UNSTARTED || self->choice.is_trial;
+    if (setenv(TRM_NETWORK_VARIABLE, wants_tcp ? "tcp" : "fast", 1))
+        return "";
+    return wants_tcp ? " over TCP" : " without Trireme's settings for the network";
 }
 
 /* Ranks that cannot reach each other fail or hang while MPI starts, and MPI suggests no fix. */
 void trm_network_advise(const trm_network *self, trm_mpi_family family, bool several)
 {
-    if (self->choice.settings[0] && has_named_settings)
-        return;
-    has_named_settings |= self->choice.settings[0] != 0;
-    if (self->choice.settings[0])
-        trm_warn("MPI has not started with %s: check these settings, or use --network tcp",
-                 self->choice.settings);
-    else if (self->choice.is_trial)
-        trm_warn("MPI has not started with the fast network allowed; --network tcp does not try it");
-    else if (several)
+    const trm_network_choice *choice = &self->choice;
+    if (choice->settings[0] && !has_named_settings)
+        trm_warn("MPI has not started with %s: check these settings, or use --network tcp", choice->settings);
+    has_named_settings |= choice->settings[0] != 0;
+    if (choice->own.text[0])
+        trm_warn("MPI has not started after Trireme had set %s: --network fast does without these settings%s",
+                 choice->own.text, choice->is_trial ? ", and --network tcp tries no fast network" : "");
+    if (several && !choice->settings[0] && !choice->is_trial)
         trm_warn("MPI has not started on all ranks. If their hosts have a local-only network interface "
                  "(docker0, virbr0), %s",
                  trm_mpi_interfaces(family));

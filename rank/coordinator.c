@@ -2,6 +2,7 @@
 
 #include "rank/coordinator.h"
 
+#include "rank/rank_network.h"
 #include "jobs/model/exit_code.h"
 #include "runtime/base/clock.h"
 #include "runtime/base/diag.h"
@@ -268,6 +269,8 @@ static void say_who_is_missing(const trm_coordinator *self)
     uint32_t ranks = self->platform->transport->ranks, heard = self->registry.greeted;
     trm_registry_name_silent(&self->registry, silent, sizeof silent);
     if (heard == ranks || self->interrupted)
+        return;
+    if (trm_rank_network_blame(ranks - heard, ranks))
         return;
     trm_mpi_version_of_library(&mpi);
     trm_warn("%u of %u ranks have not registered, and the job begins without them: %s. If their hosts have a "

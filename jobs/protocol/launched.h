@@ -10,13 +10,14 @@
  *   TRIREME_RELAUNCH     set when the launcher would start another launch after this one
  *   TRIREME_COORDINATOR  the rank that coordinates this launch, if it is not rank 0
  *   TRIREME_LOCAL        set when the launcher has started the only rank itself, without mpirun
- *   TRIREME_NETWORK      set when the network has made a launch fail: the ranks use TCP
+ *   TRIREME_NETWORK      set when the network has made a launch fail: "tcp" or "fast", as --network
  *   TRIREME_PACKED…      the user's environment (runtime/host/environment.h)
  *
  *   0x1e TOKEN " began " RANK \n        rank 0 runs, and starts MPI now …
  *   0x1e TOKEN " ready " RANK \n        … MPI and all ranks have started
  *   0x1e TOKEN " network " WHO \n       it may not be TCP: by Trireme's choice ("trial") or not ("other")
  *   0x1e TOKEN " settings " TEXT \n     these settings of the user or the site choose the network
+ *   0x1e TOKEN " made " TEXT \n         Trireme has made these settings for the network
  *   0x1e TOKEN " fragile " \n           the settings of the network survive no death
  *   0x1e TOKEN " froze " TEXT \n        this rank was stuck in an MPI call, and exits
  *   0x1e TOKEN " died " TEXT \n         this rank ("1 on HOST") has died before MPI had started
@@ -31,7 +32,8 @@
  * mpirun's exit status is unreliable when ranks may die, so the leader reports the result itself.
  *
  * Under the user's own mpirun there is no token. Each rank has a keeper (launcher/keeper.h), and sends it the
- * same messages as packets "KIND TEXT", on the descriptor in TRIREME_KEEPER. Every rank sends "ready", and:
+ * same messages as packets "KIND TEXT", on the descriptor in TRIREME_KEEPER. Every rank sends "ready", what
+ * it has to say of the network, and:
  *
  *   "sign-off " LIBRARY    the keeper can sign off for this rank (runtime/mpi/process_manager.h)
  *   "epoch " NUMBER        the launch has begun, and has voters

@@ -7,6 +7,7 @@
 #include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #define DEVICES "/sys/class/infiniband"
 
@@ -50,4 +51,45 @@ void trm_rdma_list_active(char *out, size_t out_bytes, const char *link_layer)
             len += (size_t)snprintf(out + len, out_bytes - len, "%s%s", len ? "," : "", name);
     }
     globfree(&devices);
+}
+
+void trm_fast_devices_list(char *out, size_t out_bytes)
+{
+    glob_t devices;
+    trm_rdma_list_active(out, out_bytes, "");
+    if (out[0] || glob("/sys/class/cxi/*", 0, NULL, &devices) != 0)
+        return;
+    snprintf(out, out_bytes, "%s", strrchr(devices.gl_pathv[0], '/') + 1);
+    globfree(&devices);
+}
+
+bool trm_fast_devices_exist(void)
+{
+    char names[NAME_MAX + 2];
+    trm_fast_devices_list(names, sizeof names);
+    return names[0];
+}
+
+static bool leads_to_fast_device(const char *link)
+{
+    static const char *const prefixes[] = {"/dev/infiniband/uverbs", "/dev/hfi1", "/dev/cxi"};
+    char target[64] = "";
+    if (readlink(link, target, sizeof target - 1) < 0)
+        return false;
+    for (size_t i = 0; i < sizeof prefixes / sizeof prefixes[0]; i++)
+        if (strncmp(target, prefixes[i], strlen(prefixes[i])) == 0)
+            return true;
+    return false;
+}
+
+bool trm_fast_devices_are_open(void)
+{
+    glob_t links;
+    bool found = false;
+    if (glob("/proc/self/fd/*", GLOB_NOSORT, NULL, &links) != 0)
+        return false;
+    for (size_t i = 0; i < links.gl_pathc && !found; i++)
+        found = leads_to_fast_device(links.gl_pathv[i]);
+    globfree(&links);
+    return found;
 }

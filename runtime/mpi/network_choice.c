@@ -7,6 +7,7 @@
 #include "runtime/mpi/ucx_settings.h"
 
 #include <dlfcn.h>
+#include <libgen.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -131,13 +132,13 @@ static bool has_chosen(const given *self)
 }
 
 /* Open MPI 5 takes "vader" for its "sm". MPI does not start without "self". */
-static void use_tcp(const given *self)
+static void use_tcp(trm_network_choice *out, const given *self)
 {
     const char *btls = self->value[BTL];
     bool names_sm = lists(btls, "vader") || lists(btls, "sm");
     bool shares = is_only_tcp(btls) ? names_sm : btls[0] != '^' || !names_sm;
-    setenv(variables[PML], "ob1", 1);
-    setenv(variables[BTL], shares ? "self,vader,tcp" : "self,tcp", 1);
+    trm_own_settings_replace(&out->own, variables[PML], "ob1");
+    trm_own_settings_replace(&out->own, variables[BTL], shares ? "self,vader,tcp" : "self,tcp");
 }
 
 /* Open MPI 5's fault tolerance crashes in MPI_Testsome with any pml but ob1. It also replaces the values of
@@ -160,27 +161,70 @@ static void follow(trm_network_choice *out, const given *self, const trm_mpi_ver
 }
 
 /* Leaves out `components` and those that are given: a variable replaces a file's value. */
-static void leave_out(const given *self, unsigned framework, const char *components)
+static void leave_out(trm_network_choice *out, const given *self, unsigned framework, const char *components)
 {
     char value[2 * VALUE_BYTES];
     const char *more = self->value[framework];
     snprintf(value, sizeof value, "^%s%s%s", components, more[0] ? "," : "", more + (more[0] == '^'));
-    setenv(variables[framework], value, 1);
+    trm_own_settings_replace(&out->own, variables[framework], value);
 }
 
-/* Over libfabric (cm, btl ofi) a death freezes or ends other ranks, and openib, usnic and portals4 are not
- * known to do better. That leaves UCX: as a pml in Open MPI 4, and in Open MPI 5 as the btl uct, because its
- * fault tolerance needs ob1. Returns false if that is left out as well. */
-static bool allow_ucx(const given *self, const trm_mpi_version *mpi)
+/* Open MPI 5 has a component in its libraries, or as a file below them. */
+static bool is_built(const char *component)
 {
-    if (mpi->by_prrte ? !allows(self->value[BTL], "uct") : !allows(self->value[PML], "ucx"))
+    char text[PATH_MAX], library[PATH_MAX];
+    Dl_info loaded;
+    snprintf(text, sizeof text, "mca_%s_component", component);
+    if (dlsym(RTLD_DEFAULT, text))
+        return true;
+    void *symbol = dlsym(RTLD_DEFAULT, "mca_base_var_group_find");
+    if (!symbol || !dladdr(symbol, &loaded))
         return false;
-    if (mpi->by_prrte)
-        setenv(variables[PML], "ob1", 1);
-    else
-        leave_out(self, PML, "cm");
-    leave_out(self, BTL, mpi->by_prrte ? "ofi,usnic,portals4" : "ofi,usnic,portals4,openib,uct");
-    return true;
+    snprintf(library, sizeof library, "%s", loaded.dli_fname);
+    snprintf(text, sizeof text, "%s/openmpi/mca_%s.so", dirname(library), component);
+    return access(text, F_OK) == 0;
+}
+
+typedef enum ucx_way { UCX_NOT, UCX_AS_PML, UCX_AS_BTL } ucx_way;
+
+/* Over libfabric (cm, btl ofi) a death freezes or ends other ranks, and openib, usnic and portals4 are not
+ * known to do better. That leaves UCX. Open MPI 5 prefers it as the btl uct, because its fault tolerance
+ * needs ob1. But many sites leave that out, and it ignores UCX_NET_DEVICES. */
+static ucx_way way_to_ucx(const given *self, const trm_mpi_version *mpi)
+{
+    char active[VALUE_BYTES];
+    bool allows_pml = allows(self->value[PML], "ucx"), allows_btl = allows(self->value[BTL], "uct");
+    if (!mpi->by_prrte)
+        return allows_pml ? UCX_AS_PML : UCX_NOT;
+    trm_rdma_list_active(active, sizeof active, "");
+    if (!active[0])
+        return allows_btl ? UCX_AS_BTL : UCX_NOT;
+    trm_ucx_devices devices = trm_ucx_given_devices();
+    if (devices == TRM_UCX_INTERFACES)
+        return UCX_NOT;
+    bool suits_btl = allows_btl && devices == TRM_UCX_ANY_DEVICE;
+    if (allows_pml && is_built("pml_ucx") && !(suits_btl && is_built("btl_uct")))
+        return UCX_AS_PML;
+    return suits_btl ? UCX_AS_BTL : UCX_NOT;
+}
+
+/* With ob1 behind it, MPI also starts where UCX cannot open a device, as in a container. */
+static void allow_ucx(trm_network_choice *out, const given *self, const trm_mpi_version *mpi, ucx_way way)
+{
+    if (way == UCX_AS_BTL) {
+        trm_own_settings_replace(&out->own, variables[PML], "ob1");
+        leave_out(out, self, BTL, "ofi,usnic,portals4");
+    } else if (mpi->by_prrte) {
+        trm_own_settings_replace(&out->own, variables[PML], "ucx,ob1");
+        trm_own_settings_add(&out->own, "OMPI_MCA_pml_ucx_devices", "any"); /* not only Mellanox's */
+        trm_own_settings_replace(&out->own, "OMPI_MCA_mpi_ft_enable", "0");
+        leave_out(out, self, BTL, "ofi,usnic,portals4,uct");
+        out->needs_ucx = true;
+    } else {
+        leave_out(out, self, PML, "cm");
+        leave_out(out, self, BTL, "ofi,usnic,portals4,openib,uct");
+    }
+    out->may_fall_back = out->is_trial = true;
 }
 
 /* Whether the value of UCT_DEVICES has one of `devices`. */
@@ -194,8 +238,16 @@ static bool lists_any(const char *value, const char *devices)
     return false;
 }
 
+bool trm_network_uct_has_device(void)
+{
+    char devices[VALUE_BYTES];
+    const char *value = getenv(variables[UCT_DEVICES]);
+    trm_rdma_list_active(devices, sizeof devices, "");
+    return lists_any(value ? value : UCT_DEVICES_DEFAULT, devices);
+}
+
 /* The btl uct skips every device that it is not told of. Beside InfiniBand, Ethernet is for management. */
-static void name_uct_devices(const given *self)
+static void name_uct_devices(trm_network_choice *out, const given *self)
 {
     char devices[VALUE_BYTES];
     trm_rdma_list_active(devices, sizeof devices, "InfiniBand");
@@ -204,7 +256,7 @@ static void name_uct_devices(const given *self)
     if (self->file[UCT_DEVICES]) /* for trm_network_name */
         setenv(variables[UCT_DEVICES], self->value[UCT_DEVICES], 0);
     else if (devices[0] && !lists_any(UCT_DEVICES_DEFAULT, devices))
-        setenv(variables[UCT_DEVICES], devices, 0);
+        trm_own_settings_add(&out->own, variables[UCT_DEVICES], devices);
 }
 
 /* Whether the settings can only mean TCP. Left alone, Open MPI would prefer UCX to btls that are named. */
@@ -227,27 +279,24 @@ static void choose_for_open_mpi(trm_network_choice *out, trm_network_mode mode, 
         (!is_auto || !one_host || has_chosen(&settings)))
         read_files(&settings);
     bool is_open = mode != TRM_NETWORK_TCP && !asks_for_tcp(&settings);
+    ucx_way way = is_open && !one_host ? way_to_ucx(&settings, mpi) : UCX_NOT;
     if (is_open && (!is_auto || has_chosen(&settings) || tuning_variable()))
         follow(out, &settings, mpi);
-    else if (is_open && !one_host && allow_ucx(&settings, mpi))
-        out->may_fall_back = out->is_trial = true;
+    else if (way != UCX_NOT)
+        allow_ucx(out, &settings, mpi, way);
     else
-        use_tcp(&settings);
-    if (out->may_fall_back && mpi->by_prrte && !tuning_variable())
-        name_uct_devices(&settings);
-    if (out->may_fall_back && mpi->by_prrte && is_auto && !settings.file[UCT_TRANSPORTS])
-        setenv(variables[UCT_TRANSPORTS], "ud_mlx5,ud_verbs", 0); /* the btl ignores UCX_TLS */
+        use_tcp(out, &settings);
+    if (asks_for_tcp(&settings)) /* they only spell out what is given */
+        out->own = (trm_own_settings){0};
+    if (!out->may_fall_back || !mpi->by_prrte || out->needs_ucx)
+        return;
+    if (!tuning_variable())
+        name_uct_devices(out, &settings);
+    if (is_auto && !settings.file[UCT_TRANSPORTS]) /* the btl ignores UCX_TLS */
+        trm_own_settings_add(&out->own, variables[UCT_TRANSPORTS], "ud_mlx5,ud_verbs");
 }
 
-/* Slingshot's devices are not among those of RDMA. */
-static bool has_fast_device(void)
-{
-    char devices[VALUE_BYTES];
-    trm_rdma_list_active(devices, sizeof devices, "");
-    return devices[0] || access("/sys/class/cxi", F_OK) == 0;
-}
-
-void trm_network_tolerate_deaths(const trm_mpi_version *mpi, bool one_host)
+void trm_network_tolerate_deaths(trm_network_choice *choice, const trm_mpi_version *mpi, bool one_host)
 {
     given settings;
     if (!mpi->by_prrte || getenv("OMPI_MCA_mpi_ft_enable") || tuning_variable())
@@ -257,12 +306,12 @@ void trm_network_tolerate_deaths(const trm_mpi_version *mpi, bool one_host)
         return;
     read_files(&settings);
     bool wants_ob1 = strcmp(settings.value[PML], "ob1") == 0;
-    if (!wants_ob1 && (is_choice(&settings, PML) || is_choice(&settings, MTL) || has_fast_device()))
+    if (!wants_ob1 && (is_choice(&settings, PML) || is_choice(&settings, MTL) || trm_fast_devices_exist()))
         return;
     if (settings.value[BTL][0]) /* fault tolerance would replace a file's value */
         setenv(variables[BTL], settings.value[BTL], 1);
-    setenv(variables[PML], "ob1", 1);
-    setenv("OMPI_MCA_mpi_ft_enable", "1", 1);
+    trm_own_settings_replace(&choice->own, variables[PML], "ob1");
+    trm_own_settings_replace(&choice->own, "OMPI_MCA_mpi_ft_enable", "1");
 }
 
 /* ---- MPICH and its derivatives ---------------------------------------------------------------------------
@@ -282,17 +331,19 @@ static bool has_psm3(void)
     return false;
 }
 
-/* With the provider tcp, Intel MPI's send to a dead rank never returns. PSM3 can use TCP too. */
-static bool use_psm3_sockets(const trm_mpi_version *mpi)
+/* With the provider tcp, Intel MPI's send to a dead rank never returns. PSM3 can use TCP too, but
+ * by default refuses peers in other subnets. */
+static bool use_psm3_sockets(trm_network_choice *out, const trm_mpi_version *mpi)
 {
     if (!mpi->is_intel || !has_psm3())
         return false;
     const char *interface = getenv("FI_TCP_IFACE");
     if (interface)
-        setenv("PSM3_NIC", interface, 0);
-    setenv("FI_PROVIDER", "psm3", 1);
-    setenv("I_MPI_OFI_PROVIDER", "psm3", 1);
-    setenv("PSM3_HAL", "sockets", 1);
+        trm_own_settings_add(&out->own, "PSM3_NIC", interface);
+    trm_own_settings_replace(&out->own, "FI_PROVIDER", "psm3");
+    trm_own_settings_replace(&out->own, "I_MPI_OFI_PROVIDER", "psm3");
+    trm_own_settings_replace(&out->own, "PSM3_HAL", "sockets");
+    trm_own_settings_add(&out->own, "PSM3_ALLOW_ROUTERS", "1");
     return true;
 }
 
@@ -305,18 +356,18 @@ static void choose_for_mpich(trm_network_choice *out, trm_network_mode mode, con
             if (getenv(names[i]))
                 name_setting(out, names[i], getenv(names[i]), NULL);
         out->may_fall_back = strncmp(mpi->name, "Cray", 4) != 0; /* it is made for its own network */
-        if (mode == TRM_NETWORK_AUTO && !one_host && !out->settings[0] && !has_fast_device())
-            use_psm3_sockets(mpi);
+        if (mode == TRM_NETWORK_AUTO && !one_host && !out->settings[0] && !trm_fast_devices_exist())
+            use_psm3_sockets(out, mpi);
         return;
     }
     const char *devices = getenv("UCX_NET_DEVICES");
     if (devices && strchr(devices, ':')) /* "mlx5_0:1" is no interface for TCP */
         unsetenv("UCX_NET_DEVICES");
-    setenv("UCX_TLS", "tcp,sm,self", 1);
-    if (!one_host && use_psm3_sockets(mpi))
+    trm_own_settings_replace(&out->own, "UCX_TLS", "tcp,sm,self");
+    if (!one_host && use_psm3_sockets(out, mpi))
         return;
-    setenv("FI_PROVIDER", "tcp", 1);
-    setenv("I_MPI_OFI_PROVIDER", "tcp", 1);
+    trm_own_settings_replace(&out->own, "FI_PROVIDER", "tcp");
+    trm_own_settings_replace(&out->own, "I_MPI_OFI_PROVIDER", "tcp");
 }
 
 void trm_network_choose(trm_network_choice *out, trm_network_mode mode, const trm_mpi_version *mpi,
@@ -328,7 +379,9 @@ void trm_network_choose(trm_network_choice *out, trm_network_mode mode, const tr
     else if (mpi->family == TRM_MPI_MPICH)
         choose_for_mpich(out, mode, mpi, one_host);
     if (mode == TRM_NETWORK_AUTO && out->may_fall_back && !one_host)
-        trm_ucx_settings_apply(out->ucx_obstacle, sizeof out->ucx_obstacle);
+        trm_ucx_settings_apply(&out->own, out->ucx_obstacle, sizeof out->ucx_obstacle);
+    if (one_host || mode == TRM_NETWORK_FAST) /* there is no other choice to advise */
+        out->own = (trm_own_settings){0};
 }
 
 const char *trm_network_obstacle(const trm_network_choice *self, const trm_mpi_version *mpi, const char *name)
@@ -342,93 +395,4 @@ const char *trm_network_obstacle(const trm_network_choice *self, const trm_mpi_v
     if (open_mpi_fails || intel_freezes)
         return self->settings;
     return may_be_ucx ? self->ucx_obstacle : "";
-}
-
-/* ---- The name ------------------------------------------------------------------------------------------ */
-
-typedef int group_find(const char *project, const char *framework, const char *component);
-
-static void append(char out[TRM_NETWORK_NAME_BYTES], const char *text)
-{
-    size_t len = strlen(out);
-    snprintf(out + len, TRM_NETWORK_NAME_BYTES - len, "%s", text);
-}
-
-static bool uct_has_device(void)
-{
-    char devices[VALUE_BYTES];
-    const char *value = getenv(variables[UCT_DEVICES]);
-    trm_rdma_list_active(devices, sizeof devices, "");
-    return lists_any(value ? value : UCT_DEVICES_DEFAULT, devices);
-}
-
-/* Appends those of `components`, which ends with NULL, that are in use. Open MPI 4 calls sm "vader", and
- * Open MPI 5 keeps uct open without a device. */
-static void append_open(char out[TRM_NETWORK_NAME_BYTES], group_find *find, const char *project,
-                        const char *framework, const char *const *components)
-{
-    unsigned found = 0;
-    for (; *components; components++) {
-        bool is_open = find(project, framework, *components) >= 0 ||
-                       (strcmp(*components, "sm") == 0 && find(project, framework, "vader") >= 0);
-        if (!is_open || (strcmp(*components, "uct") == 0 && !uct_has_device()))
-            continue;
-        append(out, found++ ? ", " : " (");
-        append(out, *components);
-    }
-    append(out, found ? ")" : "");
-}
-
-/* Open MPI drops the parameters of each component that it does not use. MPI_T would show that as well, but
- * starting it loads all components again. */
-static bool name_open_mpi(char out[TRM_NETWORK_NAME_BYTES])
-{
-    static const char *const pmls[] = {"ob1", "ucx", "cm", "yalla", "pami"};
-    static const char *const mtls[] = {"ofi", "psm2", "psm", "portals4", NULL};
-    static const char *const btls[] = {"sm",  "smcuda", "tcp",   "uct",      "openib",
-                                       "ofi", "ugni",   "usnic", "portals4", NULL};
-    group_find *find;
-    *(void **)&find = dlsym(RTLD_DEFAULT, "mca_base_var_group_find");
-    for (size_t i = 0; find && i < sizeof pmls / sizeof pmls[0]; i++) {
-        if (find("ompi", "pml", pmls[i]) < 0)
-            continue;
-        append(out, pmls[i]);
-        if (strcmp(pmls[i], "ob1") == 0)
-            append_open(out, find, "opal", "btl", btls);
-        if (strcmp(pmls[i], "cm") == 0)
-            append_open(out, find, "ompi", "mtl", mtls);
-        return true;
-    }
-    return false;
-}
-
-/* MPICH states its device in its version text. It does not tell what UCX or libfabric have chosen, nor which
- * of the two it uses if it has both. */
-static bool name_mpich(char out[TRM_NETWORK_NAME_BYTES], const char *version)
-{
-    const char *device = strstr(version, "MPICH Device:");
-    if (!device || sscanf(device, "MPICH Device: %63[^\n]", out) != 1)
-        return false;
-    if (strstr(out, "ucx") && strstr(out, "ofi"))
-        return false;
-    const char *narrowed = strstr(out, "ucx")   ? getenv("UCX_TLS")
-                           : strstr(out, "ofi") ? getenv("FI_PROVIDER")
-                                                : NULL;
-    if (narrowed) {
-        append(out, " (");
-        append(out, narrowed);
-        append(out, ")");
-    }
-    return true;
-}
-
-void trm_network_name(char out[TRM_NETWORK_NAME_BYTES])
-{
-    char version[TRM_MPI_TEXT_BYTES];
-    trm_mpi_version mpi;
-    trm_transport_mpi_version(version, sizeof version);
-    trm_mpi_version_read(version, &mpi);
-    out[0] = 0;
-    if (!(mpi.family == TRM_MPI_OPEN ? name_open_mpi(out) : name_mpich(out, version)))
-        snprintf(out, TRM_NETWORK_NAME_BYTES, "chosen by %s", mpi.name);
 }

@@ -7,6 +7,7 @@
 #define TRM_RUNTIME_MPI_NETWORK_CHOICE_H
 
 #include "runtime/mpi/mpi_version.h"
+#include "runtime/mpi/own_settings.h"
 
 #include <stdbool.h>
 
@@ -19,8 +20,10 @@ typedef enum trm_network_mode {
 #define TRM_NETWORK_SETTINGS_BYTES 512u
 
 typedef struct trm_network_choice {
-    bool may_fall_back; /* TRM_NETWORK_TCP could give another transport */
-    bool is_trial;      /* Trireme itself has allowed a fast network, which may not work here */
+    bool may_fall_back;   /* TRM_NETWORK_TCP could give another transport */
+    bool is_trial;        /* Trireme itself has allowed a fast network, which may not work here */
+    bool needs_ucx;       /* only the pml ucx survives a death, because fault tolerance is off */
+    trm_own_settings own; /* on several hosts, those that TRM_NETWORK_FAST would not make */
     /* For messages: the settings of the user or the site that decide, "OMPI_MCA_pml=ucx"; "": none. */
     char settings[TRM_NETWORK_SETTINGS_BYTES];
     char ucx_obstacle[TRM_NETWORK_SETTINGS_BYTES]; /* as in ucx_settings.h */
@@ -34,12 +37,10 @@ void trm_network_choose(trm_network_choice *out, trm_network_mode mode, const tr
 /* For a rank whose mpirun may lack `--with-ft`: turns on Open MPI 5's fault tolerance, without which a broken
  * TCP connection ends all ranks. It forces the pml ob1, so this does nothing where Open MPI might choose a
  * faster one, or if the user has decided. May fork, like trm_network_choose. */
-void trm_network_tolerate_deaths(const trm_mpi_version *mpi, bool one_host);
+void trm_network_tolerate_deaths(trm_network_choice *choice, const trm_mpi_version *mpi, bool one_host);
 
-/* Names the transport that MPI has really opened: "ob1 (sm, tcp)", "ucx", "cm (ofi)", "ch4:ucx". Call it
- * after MPI_Init. */
-#define TRM_NETWORK_NAME_BYTES 128u
-void trm_network_name(char out[TRM_NETWORK_NAME_BYTES]);
+/* Whether Open MPI's btl uct is told of an active device. */
+bool trm_network_uct_has_device(void);
 
 /* Returns the settings of the user or the site with which the transport of that name is known not to survive
  * a death on another host, or "". The text is part of `self`. */

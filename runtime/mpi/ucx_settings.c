@@ -117,6 +117,22 @@ static bool outlasts_a_job(const char *timeout)
     return (!unit[0] || unit[0] == 's') && number >= SECONDS_PER_DAY;
 }
 
+static trm_ucx_devices kind_of(const char *devices)
+{
+    if (!devices[0] || strcmp(devices, "all") == 0)
+        return TRM_UCX_ANY_DEVICE;
+    if (devices[0] == '^')
+        return TRM_UCX_ALL_BUT;
+    return strchr(devices, ':') ? TRM_UCX_PORTS : TRM_UCX_INTERFACES;
+}
+
+trm_ucx_devices trm_ucx_given_devices(void)
+{
+    setting given[SETTINGS] = {0};
+    read_given(given);
+    return kind_of(given[DEVICES].value);
+}
+
 static void describe(const setting given[SETTINGS], unsigned which, char *out, size_t out_bytes)
 {
     const setting *one = &given[which];
@@ -130,20 +146,22 @@ static void describe(const setting given[SETTINGS], unsigned which, char *out, s
 
 /* TCP reaches hosts without a device, but UCX warns of a transport whose devices are all left out. Shared
  * memory is left out: a writer that dies can block its queue. */
-static void choose_transports(const setting given[SETTINGS], bool has_only_ports)
+static void choose_transports(trm_own_settings *own, const setting given[SETTINGS], bool has_only_ports)
 {
-    setenv(names[TRANSPORTS], has_only_ports ? "ud,self" : "ud,tcp,self", 1);
+    trm_own_settings_replace(own, names[TRANSPORTS], has_only_ports ? "ud,self" : "ud,tcp,self");
     if (!given[THRESHOLD].value[0])
-        setenv(names[THRESHOLD], "inf", 1);
+        trm_own_settings_replace(own, names[THRESHOLD], "inf");
     if (has_only_ports)
         return;
     /* Beside datagrams, UCX would open TCP for large data, and a dead peer's reset would fail both. */
-    setenv("UCX_MAX_RNDV_RAILS", "0", 0);
-    setenv("UCX_MAX_RMA_RAILS", "0", 0);
-    setenv("UCX_WARN_UNUSED_ENV_VARS", "n", 0); /* an older UCX knows only the first */
+    trm_own_settings_add(own, "UCX_MAX_RNDV_RAILS", "0");
+    trm_own_settings_add(own, "UCX_MAX_RMA_RAILS", "0");
+    /* An older UCX knows only the first. One that is loaded already would warn of this variable itself. */
+    if (!dlsym(RTLD_DEFAULT, "ucs_status_string"))
+        setenv("UCX_WARN_UNUSED_ENV_VARS", "n", 0);
 }
 
-void trm_ucx_settings_apply(char *obstacle, size_t obstacle_bytes)
+void trm_ucx_settings_apply(trm_own_settings *own, char *obstacle, size_t obstacle_bytes)
 {
     char active[VALUE_BYTES];
     setting given[SETTINGS] = {0};
@@ -152,9 +170,9 @@ void trm_ucx_settings_apply(char *obstacle, size_t obstacle_bytes)
     if (!active[0])
         return;
     read_given(given);
-    const char *devices = given[DEVICES].value, *transports = given[TRANSPORTS].value;
-    bool names_devices = devices[0] && devices[0] != '^' && strcmp(devices, "all") != 0;
-    if (names_devices && !strchr(devices, ':')) /* "eth0" is for TCP, and "mlx5_0:1" is a port */
+    const char *transports = given[TRANSPORTS].value;
+    trm_ucx_devices devices = kind_of(given[DEVICES].value);
+    if (devices == TRM_UCX_INTERFACES)
         return;
     bool connects = allows(transports, "rc") || allows(transports, "dc");
     if (connects) {
@@ -162,11 +180,11 @@ void trm_ucx_settings_apply(char *obstacle, size_t obstacle_bytes)
         return;
     }
     if (!transports[0])
-        choose_transports(given, names_devices);
+        choose_transports(own, given, devices == TRM_UCX_PORTS);
     else if (!allows(transports, "ud"))
         return;
     if (!given[TIMEOUT].value[0])
-        setenv(names[TIMEOUT], A_YEAR, 1);
+        trm_own_settings_replace(own, names[TIMEOUT], A_YEAR);
     else if (!outlasts_a_job(given[TIMEOUT].value))
         describe(given, TIMEOUT, obstacle, obstacle_bytes);
 }

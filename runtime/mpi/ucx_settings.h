@@ -7,11 +7,23 @@
 #ifndef TRM_RUNTIME_MPI_UCX_SETTINGS_H
 #define TRM_RUNTIME_MPI_UCX_SETTINGS_H
 
+#include "runtime/mpi/own_settings.h"
+
 #include <stddef.h>
+
+/* What UCX_NET_DEVICES says, in the environment or in a ucx.conf. */
+typedef enum trm_ucx_devices {
+    TRM_UCX_ANY_DEVICE,
+    TRM_UCX_ALL_BUT,   /* "^mlx5_0:1" */
+    TRM_UCX_PORTS,     /* "mlx5_0:1" */
+    TRM_UCX_INTERFACES /* "eth0", which means TCP */
+} trm_ucx_devices;
+
+trm_ucx_devices trm_ucx_given_devices(void);
 
 /* Sets the variables that neither the environment nor a ucx.conf has, if this host has an active RDMA device.
  * Call it before MPI_Init and any thread. `obstacle` gets a given setting with which a death aborts other
  * ranks, as "UCX_TLS=rc in ./ucx.conf", or else "". */
-void trm_ucx_settings_apply(char *obstacle, size_t obstacle_bytes);
+void trm_ucx_settings_apply(trm_own_settings *own, char *obstacle, size_t obstacle_bytes);
 
 #endif

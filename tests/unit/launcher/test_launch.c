@@ -262,7 +262,7 @@ trm_status __wrap_trm_mpirun_start(const trm_mpirun *self, const trm_mpirun_wher
     strcpy(world.token, trm_launch_token());
     NOTE("start%s%s", trm_launch_keeps_output() ? " keep" : "", trm_launch_has_terminal() ? " tty" : "");
     if (getenv(TRM_NETWORK_VARIABLE))
-        APPEND(world.trace, " tcp");
+        APPEND(world.trace, " %s", getenv(TRM_NETWORK_VARIABLE));
     if (trm_launch_coordinator(100))
         APPEND(world.trace, " by %u%s", trm_launch_coordinator(100), trm_launch_may_follow() ? "" : " last");
     require(world.options.relaunches || !trm_launch_may_follow(), "a relaunch is promised");
@@ -483,8 +483,11 @@ static void a_frozen_launch_is_ended_and_repeated_over_tcp(void **state)
 
 static void a_network_that_does_not_start_is_named(void **state)
 {
-    PLAY("", "1 began; 1 network trial; 2 exit 1; 4 result 0; 4 exit 0", "0 start; 3 start tcp; 4 status 0",
-         "with the fast network allowed");
+    PLAY("", "1 began; 1 network trial; 1 made A=b; 2 exit 1; 4 result 0; 4 exit 0",
+         "0 start; 3 start tcp; 4 status 0",
+         "had set A=b: --network fast does without these settings, and --network tcp");
+    PLAY("", "1 began; 1 network trial; 2 exit 1; 4 began; 4 made C=d; 4 exit 1; 7 result 0; 7 exit 0",
+         "0 start; 3 start tcp; 6 start fast; 7 status 0", "relaunching without Trireme's settings");
     PLAY("", "1 began; 1 network trial; 302 exit 1; 304 began; 605 exit 1",
          "0 start; 301 TERM; 303 start tcp; 604 TERM; 605 status 5", "over TCP");
     PLAY("--relaunch 1",

@@ -2,6 +2,7 @@
 #include "config.h" /* system extensions, before any header of the system */
 
 #include "runtime/mpi/network_choice.h"
+#include "runtime/mpi/network_name.h"
 #include "runtime/mpi/transport.h"
 #include "tests/support/command_case.h"
 #include "tests/support/fake_dlsym.h"
@@ -44,7 +45,7 @@ static const char *choose(const char *library, trm_network_mode mode, bool one_h
     trm_mpi_version_read(library, &mpi);
     probes = 0;
     if (only_tolerates)
-        trm_network_tolerate_deaths(&mpi, one_host);
+        trm_network_tolerate_deaths(&choice, &mpi, one_host);
     else
         trm_network_choose(&choice, mode, &mpi, one_host);
     text[0] = 0;
@@ -143,7 +144,8 @@ static void mpich_keeps_its_default(void **state)
     HOSTS("CRAY MPICH 8.1", AUTO, "", "");
 }
 
-static const char *version, *groups;
+static const char *version, *groups, *symbols = "";
+static bool is_fast;
 
 __typeof__(trm_transport_mpi_version) __wrap_trm_transport_mpi_version;
 void __wrap_trm_transport_mpi_version(char *out, size_t out_bytes)
@@ -162,6 +164,8 @@ static void *fake_dlsym(const char *name)
 {
     __typeof__(&find_group) find = find_group;
     void *address;
+    if (strcmp(name, "mca_base_var_group_find") != 0 && !strstr(symbols, name))
+        return NULL;
     memcpy((void *)&address, (void *)&find, sizeof address);
     return address;
 }
@@ -171,7 +175,7 @@ static const char *name_of(const char *library, const char *open_groups)
     static char name[TRM_NETWORK_NAME_BYTES];
     version = library;
     groups = open_groups;
-    trm_network_name(name);
+    is_fast = trm_network_name(name, false);
     return name;
 }
 
@@ -190,13 +194,15 @@ static void the_name_is_that_of_what_is_open(void **state)
     assert_string_equal(name_of("Intel(R) MPI Library 2021.17", ""), "chosen by Intel MPI 2021.17");
 }
 
-/* The test's directory stands in for /sys/class. */
+/* The test's directory stands in for /sys/class and /proc/self. */
 __typeof__(glob) __wrap_glob, __real_glob;
 int __wrap_glob(const char *pattern, int flags, int (*on_error)(const char *, int), glob_t *out)
 {
     static const char prefix[] = "/sys/class/";
     if (strncmp(pattern, prefix, strlen(prefix)) == 0)
         pattern += strlen(prefix);
+    if (strcmp(pattern, "/proc/self/fd/*") == 0)
+        pattern = "fd-*";
     return __real_glob(pattern, flags, on_error, out);
 }
 
@@ -207,6 +213,11 @@ static void put_port(const char *device, const char *port_state, const char *lin
     put_file(path, port_state);
     snprintf(path, sizeof path, "infiniband/%s/ports/1/link_layer", device);
     put_file(path, link_layer);
+}
+
+static void open_device(void)
+{
+    assert_int_equal(symlink("/dev/infiniband/uverbs0", "fd-9"), 0);
 }
 
 static const char *uct_with(const char *variables)
@@ -224,6 +235,8 @@ static void uct_gets_the_active_devices_and_is_named_only_with_one(void **state)
     put_port("mlx5_0", "1: DOWN\n", "InfiniBand\n");
     assert_string_equal(uct_with(""), ": ob1 (tcp)");
     put_port("mlx5_bond_0", "4: ACTIVE\n", "Ethernet\n");
+    assert_string_equal(uct_with(""), "mlx5_bond_0: ob1 (tcp)");
+    open_device();
     assert_string_equal(uct_with(""), "mlx5_bond_0: ob1 (tcp, uct)");
     put_port("ibp59s0", "4: ACTIVE\n", "InfiniBand\n");
     put_port("mlx5_2", "4: ACTIVE\n", "InfiniBand\n");
@@ -233,6 +246,65 @@ static void uct_gets_the_active_devices_and_is_named_only_with_one(void **state)
     assert_string_equal(uct_with(""), ": ob1 (tcp, uct)");
     put_file("site", "btl_uct_memory_domains = none\n");
     assert_string_equal(uct_with(""), "none: ob1 (tcp)");
+}
+
+static void a_transport_is_fast_only_with_an_open_device(void **state)
+{
+    assert_string_equal(name_of(OPEN4, "ompi_pml_ucx "), "ucx");
+    put_port("mlx5_0", "4: ACTIVE\n", "InfiniBand\n");
+    assert_string_equal(name_of(OPEN4, "ompi_pml_ucx "), "ucx over TCP");
+    assert_false(is_fast);
+    open_device();
+    assert_string_equal(name_of(OPEN4, "ompi_pml_ucx "), "ucx");
+    assert_true(is_fast);
+    assert_string_equal(name_of(OPEN4, "ompi_pml_ob1 opal_btl_tcp opal_btl_vader "), "ob1 (sm, tcp)");
+    assert_false(is_fast);
+}
+
+static void open_mpi_5_takes_the_pml_ucx_where_the_btl_does_not_suit(void **state)
+{
+#define AS_BTL "pml=ob1 btl=^ofi,usnic,portals4 UCX_TLS=ud,tcp,self trial | "
+#define AS_PML(more) "pml=ucx,ob1 btl=^ofi,usnic,portals4,uct" more
+    put_port("mlx5_0", "4: ACTIVE\n", "InfiniBand\n");
+    symbols = "mca_pml_ucx_component mca_btl_uct_component";
+    HOSTS(OPEN5, AUTO, "", AS_BTL);
+    HOSTS(OPEN5, AUTO, "OMPI_MCA_btl=^uct", AS_PML(",uct mpi_ft_enable=0 UCX_TLS=ud,tcp,self trial | "));
+    assert_string_equal(getenv("UCX_UD_TIMEOUT"), "525600m");
+    HOSTS(OPEN5, AUTO, "UCX_NET_DEVICES=mlx5_2:1",
+          AS_PML(" mpi_ft_enable=0 UCX_TLS=ud,self UCX_NET_DEVICES=mlx5_2:1 trial | "));
+    HOSTS(OPEN5, AUTO, "UCX_NET_DEVICES=eth0", TCP "UCX_NET_DEVICES=eth0 ");
+    HOSTS(OPEN5, AUTO, "UCX_NET_DEVICES=mlx5_2:1 OMPI_MCA_pml=^ucx", TCP "UCX_NET_DEVICES=mlx5_2:1 ");
+    symbols = "mca_pml_ucx_component";
+    HOSTS(OPEN5, AUTO, "", AS_PML(" mpi_ft_enable=0 UCX_TLS=ud,tcp,self trial | "));
+    symbols = "";
+    HOSTS(OPEN5, AUTO, "", AS_BTL);
+    HOSTS(OPEN5, AUTO, "OMPI_MCA_btl=^uct", TCP);
+}
+
+static void ucx_is_told_to_be_quiet_only_before_it_is_loaded(void **state)
+{
+    put_port("mlx5_0", "4: ACTIVE\n", "InfiniBand\n");
+    choose(OPEN4, TRM_NETWORK_AUTO, false, "");
+    assert_non_null(getenv("UCX_WARN_UNUSED_ENV_VARS"));
+    symbols = "ucs_status_string";
+    choose("MPICH 4.0", TRM_NETWORK_AUTO, false, "");
+    symbols = "";
+    assert_null(getenv("UCX_WARN_UNUSED_ENV_VARS"));
+}
+
+static void only_what_fast_would_not_set_counts_as_made(void **state)
+{
+    choose(OPEN4, TRM_NETWORK_TCP, false, "OMPI_MCA_pml=ob1");
+    assert_string_equal(choice.own.text, "OMPI_MCA_btl=self,vader,tcp");
+    choose(OPEN4, TRM_NETWORK_AUTO, false, "OMPI_MCA_btl=tcp,self");
+    assert_string_equal(choice.own.text, "");
+    choose(OPEN4, TRM_NETWORK_AUTO, true, "");
+    assert_string_equal(choice.own.text, "");
+    put_port("mlx5_2", "4: ACTIVE\n", "InfiniBand\n");
+    choose(OPEN5, TRM_NETWORK_FAST, false, "");
+    assert_string_equal(choice.own.text, "");
+    choose("MPICH 4.0", TRM_NETWORK_AUTO, false, "UCX_TLS=ud");
+    assert_string_equal(choice.own.text, "UCX_UD_TIMEOUT=525600m");
 }
 
 static const char *ucx_with(const char *library, trm_network_mode mode, const char *variables)
@@ -278,6 +350,7 @@ static void intel_mpi_uses_psm3_for_tcp_if_it_has_that(void **state)
     put_file("lib/libpsm3-fi.so", "");
     HOSTS(INTEL, TCP, "FI_PROVIDER_PATH=none:lib", "UCX_TLS=tcp,sm,self " PSM3);
     HOSTS(INTEL, AUTO, "FI_PROVIDER_PATH=lib", PSM3 "| ");
+    assert_string_equal(choice.own.text, PSM3 "PSM3_HAL=sockets PSM3_ALLOW_ROUTERS=1");
     HOSTS(INTEL, AUTO, "FI_PROVIDER_PATH=lib FI_PROVIDER=tcp", "FI_PROVIDER=tcp | FI_PROVIDER=tcp");
     assert_string_equal(trm_network_obstacle(&choice, &mpi, "chosen by Intel MPI"), "FI_PROVIDER=tcp");
 }
@@ -295,6 +368,10 @@ int main(void)
         command_test(the_name_is_that_of_what_is_open),
         command_test(uct_gets_the_active_devices_and_is_named_only_with_one),
         command_test(ucx_gets_datagrams_and_no_timeout_unless_others_have_chosen),
+        command_test(a_transport_is_fast_only_with_an_open_device),
+        command_test(open_mpi_5_takes_the_pml_ucx_where_the_btl_does_not_suit),
+        command_test(ucx_is_told_to_be_quiet_only_before_it_is_loaded),
+        command_test(only_what_fast_would_not_set_counts_as_made),
         command_test(intel_mpi_uses_psm3_for_tcp_if_it_has_that),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
