@@ -20,12 +20,13 @@
  *   PUBLISHED  these parts are in place
  *   SKIP       from now on, a map task skips this record, which crashes the kernel
  *   WARN       the result gets these warnings: a list as in jobs/model/warnings/warnings.h
+ *   OWN_FILES  an attempt has written files of its own, so others may too; no body
  *   FINISH     the job has ended
  *
- * `job` is the number that SUBMIT assigned (0 for the first). EPOCH, MASTER, MEMBER and WARN apply to the
- * whole table and carry 0. Lists hold at most TRM_COMMAND_ITEMS_MAX items. An item's task number (across all
- * stages) is stored as a zigzag delta from the previous item, so consecutive small tasks cost about six
- * bytes each in the log.
+ * `job` is the number that SUBMIT assigned (0 for the first). EPOCH, MASTER, MEMBER, WARN and OWN_FILES apply
+ * to the whole table and carry 0. Lists hold at most TRM_COMMAND_ITEMS_MAX items. An item's task number
+ * (across all stages) is stored as a zigzag delta from the previous item, so consecutive small tasks cost
+ * about six bytes each in the log.
  */
 #ifndef TRM_JOBS_TABLE_COMMAND_H
 #define TRM_JOBS_TABLE_COMMAND_H
@@ -57,9 +58,10 @@ typedef enum trm_command_type {
     TRM_COMMAND_SAVED,
     TRM_COMMAND_CHECKPOINT,
     TRM_COMMAND_WARN,
-    TRM_COMMAND_FORGET
+    TRM_COMMAND_FORGET,
+    TRM_COMMAND_OWN_FILES
 } trm_command_type;
-#define TRM_COMMAND_TYPE_MAX TRM_COMMAND_FORGET
+#define TRM_COMMAND_TYPE_MAX TRM_COMMAND_OWN_FILES
 
 /* Identifies a job across launches. */
 typedef struct trm_identity {

@@ -664,6 +664,14 @@ static trm_status apply_warn(trm_table *self, trm_reader *body, trm_err *err)
     return TRM_OK;
 }
 
+static trm_status apply_own_files(trm_table *self, const trm_reader *body, trm_err *err)
+{
+    if (!trm_reader_done(body))
+        return malformed(err, "OWN_FILES");
+    self->has_own_files = true;
+    return TRM_OK;
+}
+
 trm_status trm_table_apply(trm_table *self, const void *command, size_t len, const trm_table_watch *watch,
                            trm_err *err)
 {
@@ -682,6 +690,9 @@ trm_status trm_table_apply(trm_table *self, const void *command, size_t len, con
         break;
     case TRM_COMMAND_WARN:
         status = apply_warn(self, &body, err);
+        break;
+    case TRM_COMMAND_OWN_FILES:
+        status = apply_own_files(self, &body, err);
         break;
     case TRM_COMMAND_EPOCH:
         status = apply_epoch(self, &body, err);

@@ -161,6 +161,7 @@ typedef struct trm_table {
     trm_member *members; /* of this epoch, and of earlier ones whose map outputs still count */
     uint32_t members_count, members_capacity;
     trm_warnings warnings;
+    bool has_own_files; /* tasks of this job write files that a repeat could destroy */
 } trm_table;
 
 /* Callbacks that report each effect of a command as it is applied, for the leader's soft state. Any may be

@@ -2,7 +2,7 @@
  *
  *   u32 magic "TRMT" · u32 version · launch · members · jobs · warnings · u32 CRC-32C of all before it
  *   launch:  varint epoch, ranks, wall_ms, masters (all; this launch's), term of the last,
- *            failovers, applied, refused
+ *            failovers, applied, refused; from version 11, whether tasks have own files
  *   members: varint count, then each as in a MEMBER command ·
  *            from version 11, u8 its failures · varint whether it has committed
  *   job:     identity · stages · calls · varint state, exit code, submitted epoch, finished ms ·
@@ -375,6 +375,7 @@ void trm_table_encode(const trm_table *self, trm_writer *out)
     trm_put_varint(out, self->failovers);
     trm_put_varint(out, self->applied);
     trm_put_varint(out, self->refused);
+    trm_put_varint(out, self->has_own_files);
     trm_put_varint(out, self->members_count);
     for (uint32_t i = 0; i < self->members_count; i++) {
         trm_member_encode(&self->members[i], out);
@@ -483,6 +484,8 @@ trm_status trm_table_decode(trm_table *self, const void *bytes, size_t len, trm_
     found.failovers = trm_get_varint(&in);
     found.applied = trm_get_varint(&in);
     found.refused = trm_get_varint(&in);
+    if (version > VERSION_OF_0_5)
+        found.has_own_files = trm_get_varint_max(&in, 1);
     trm_status status = trm_reader_ok(&in) ? members_decode(&found, version, &in) : TRM_ECORRUPT;
     if (status == TRM_OK)
         status = jobs_decode(&found, version, &in);

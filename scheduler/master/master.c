@@ -437,6 +437,8 @@ static bool on_pulse(trm_master *self, uint32_t from, trm_reader *body)
         trm_begun_decode(&begun, body);
         if (runs)
             trm_attempts_begun(self->attempts, from, &begun);
+        if (runs && begun.has_own_files)
+            trm_proposals_own_files(self->proposals);
         if (begun.has_saved)
             trm_tasks_note_saved(self->tasks, begun.task);
     }

@@ -29,6 +29,7 @@ struct trm_proposals {
     uint64_t committed, moved_ns; /* the commit index; when it last advanced or had no reason to */
     bool full;                    /* the log's disk is full (already reported) */
     bool failed;                  /* the log can no longer be applied or written */
+    bool has_own_files;           /* OWN_FILES is proposed */
     trm_writer commit;            /* the COMMIT batch being built */
     uint32_t commit_items, commit_previous;
     uint64_t commit_due_ns; /* when that batch has gathered for long enough */
@@ -120,6 +121,7 @@ static bool may_run_ahead(const trm_proposals *self)
     case TRM_COMMAND_MEMBER:
     case TRM_COMMAND_HOLD:
     case TRM_COMMAND_FORGET:
+    case TRM_COMMAND_OWN_FILES:
     case TRM_COMMAND_PUBLISHED:
         return true;
     default:
@@ -138,6 +140,15 @@ void trm_proposals_stages(trm_proposals *self, trm_command_type type, const trm_
     trm_writer *out = trm_proposals_begin(self, type);
     trm_put_varint(out, self->turn->epoch);
     trm_stage_set_encode(stages, self->turn->job->stages.count, out);
+    trm_proposals_end(self);
+}
+
+void trm_proposals_own_files(trm_proposals *self)
+{
+    if (self->has_own_files || self->turn->table->has_own_files)
+        return;
+    self->has_own_files = true;
+    trm_proposals_begin(self, TRM_COMMAND_OWN_FILES);
     trm_proposals_end(self);
 }
 

@@ -25,6 +25,7 @@ void trm_proposals_end(trm_proposals *self);
 /* Proposes a whole HOLD, CHECKPOINT or FORGET. */
 void trm_proposals_stages(trm_proposals *self, trm_command_type type, const trm_stage_set *stages);
 void trm_proposals_commit(trm_proposals *self, const trm_commit *commit, bool ends_stage);
+void trm_proposals_own_files(trm_proposals *self); /* unless the table has it, or will */
 
 /* Steps the log and applies committed commands. Returns whether it made progress. */
 bool trm_proposals_step(trm_proposals *self, uint64_t *wake_ns);

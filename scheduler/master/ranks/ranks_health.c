@@ -228,10 +228,13 @@ void trm_ranks_resynced(trm_ranks *self, uint32_t number)
 }
 
 /* A leader that is only paused still runs its tasks, and its successor cannot know which of them write files.
- * A costly job can afford to wait until that rank is lost. */
+ * If any may, it waits until that rank is lost. */
 static bool awaits_unheard(const trm_ranks *self)
 {
-    return trm_metadata_cuts_by_records(&self->turn->config->submission->metadata);
+    const trm_turn *turn = self->turn;
+    if (turn->config->spec->never_twice && trm_turn_runs_user_code(turn) && !turn->config->spec->queue.dir)
+        return true;
+    return turn->table->has_own_files || trm_metadata_cuts_by_records(&turn->config->submission->metadata);
 }
 
 bool trm_ranks_await_resync(trm_ranks *self, uint64_t *wake_ns)

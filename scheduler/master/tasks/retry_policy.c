@@ -20,6 +20,7 @@
 #define OVERDUE_MS_MIN 1000u    /* shorter tasks are not worth a second executor */
 #define OVERDUE_BLIND_MS 60000u /* until the stage has a duration estimate */
 #define OBSERVED_MS 750u        /* an earlier heartbeat may not know of the attempt's files yet */
+#define FILES_SEEN_MS 2000u     /* from the opening of a file until the master knows of it, at most */
 #define LIFELESS_MS 5000u
 #define HUNG_MS 30000u       /* without life, for a warning */
 #define SLOW_DOUBLINGS 4u    /* of the time until it is overdue, for a warning in spite of life */
@@ -487,7 +488,7 @@ static trm_remedy judge_pair(const trm_policy *self, const trm_running *first, c
 {
     assert(first->task == second->task && second->speculative);
     if (second->has_own_files)
-        return first->has_own_files ? TRM_REMEDY_RESTART : TRM_REMEDY_CANCEL_FIRST;
+        return first->has_own_files ? TRM_REMEDY_REDO : TRM_REMEDY_CANCEL_FIRST;
     if (first->ran_ms >= OBSERVED_MS && must_run_alone(self, first))
         return TRM_REMEDY_CANCEL_SECOND;
     if (must_restart(self, second))
@@ -500,6 +501,18 @@ static trm_remedy judge_pair(const trm_policy *self, const trm_running *first, c
     return shows_life(self, second) ? TRM_REMEDY_NONE : TRM_REMEDY_CANCEL_SECOND;
 }
 
+/* A licence server releases both attempts at once. One may truncate the other's file, and then fail on a
+ * lock. */
+static bool has_clashed(const trm_policy *self, const trm_running *survivor)
+{
+    const trm_task_history *history = trm_tasks_history(self->tasks, survivor->task);
+    if (!survivor->has_own_files || !survivor->had_company || !history->failed_in_company)
+        return false;
+    uint32_t failed_ms = since(self, history->failed_ms);
+    return failed_ms < since(self, survivor->ordered_ms) &&
+           failed_ms < since(self, survivor->files_ms) + FILES_SEEN_MS;
+}
+
 trm_remedy trm_policy_judge(const trm_policy *self, const trm_running *first)
 {
     const trm_spec *spec = self->turn->config->spec;
@@ -509,6 +522,8 @@ trm_remedy trm_policy_judge(const trm_policy *self, const trm_running *first)
         return TRM_REMEDY_NONE;
     if (first->other != TRM_RUNNING_NONE)
         return judge_pair(self, first, trm_attempts_at(self->attempts, first->other));
+    if (has_clashed(self, first))
+        return TRM_REMEDY_REDO;
     if (!is_overdue(self, first, 0) || !trm_table_wants(job, first->stage) ||
         !trm_table_has_inputs(job, first->stage))
         return TRM_REMEDY_NONE;

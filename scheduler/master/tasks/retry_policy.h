@@ -82,7 +82,8 @@ typedef enum trm_remedy {
     TRM_REMEDY_SECOND_ATTEMPT,
     TRM_REMEDY_CANCEL_FIRST,
     TRM_REMEDY_CANCEL_SECOND,
-    TRM_REMEDY_RESTART /* cancel all, and queue the task */
+    TRM_REMEDY_RESTART, /* it hangs: cancel it, and queue the task */
+    TRM_REMEDY_REDO     /* the same, because two attempts may have written the same files */
 } trm_remedy;
 
 bool trm_policy_is_overdue(const trm_policy *self, const trm_running *attempt);

@@ -338,7 +338,10 @@ static bool treat(trm_speculation *self, uint32_t number, bool has_spare_executo
         cancel_loser(self, first->other);
         break;
     case TRM_REMEDY_RESTART:
-        restart(self, *first, first->other != TRM_RUNNING_NONE);
+        restart(self, *first, false);
+        break;
+    case TRM_REMEDY_REDO:
+        restart(self, *first, true);
         break;
     }
     return true;

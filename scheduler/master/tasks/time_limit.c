@@ -109,13 +109,15 @@ void trm_time_limit_step(const trm_turn *turn, trm_ranks *ranks, const trm_tasks
 {
     uint32_t first_late = turn->job->stages.count;
     bool goes_on = false, faster = false;
-    if (!turn->config->spec->deadline_ns || trm_ranks_await_resync(ranks, wake_ns))
+    if (!turn->config->spec->deadline_ns)
         return;
     if (!left_ns(turn)) {
         stop_late(turn, tasks, attempts);
         return;
     }
     trm_wake_at(wake_ns, turn->config->spec->deadline_ns - TRM_LAUNCH_END_MS * TRM_NS_PER_MS);
+    if (trm_ranks_await_resync(ranks, wake_ns))
+        return;
     for (uint32_t i = trm_attempts_next_stage(attempts, 0); i < turn->job->stages.count;
          i = trm_attempts_next_stage(attempts, i + 1))
         goes_on |= trm_attempts_go_on(attempts, i);

@@ -996,6 +996,19 @@ static void a_member_counts_its_failures_since_its_last_commit(void **state)
     trm_table_close(&table);
 }
 
+static void a_snapshot_remembers_that_tasks_have_own_files(void **state)
+{
+    trm_table table;
+    begin(&table, 1, 1);
+    go_on_from_image(&table);
+    assert_false(table.has_own_files);
+    trm_command_begin(&command, TRM_COMMAND_OWN_FILES, 0);
+    assert_int_equal(apply(&table, NULL), TRM_OK);
+    go_on_from_image(&table);
+    assert_true(table.has_own_files);
+    trm_table_close(&table);
+}
+
 /* Each commit is "m" for the only map or "r" for the next reduce, and its digest. */
 static bool warns_after(const char *commits)
 {
@@ -1048,6 +1061,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(kept_files_are_those_of_the_last_attempt_that_counts),
         cmocka_unit_test(kept_files_do_not_change_after_the_last_part),
         cmocka_unit_test(a_member_counts_its_failures_since_its_last_commit),
+        cmocka_unit_test(a_snapshot_remembers_that_tasks_have_own_files),
         cmocka_unit_test(reduces_that_read_two_versions_of_a_map_get_a_warning),
         cmocka_unit_test(totals_do_not_depend_on_order),
         cmocka_unit_test(a_map_output_of_another_launch_lives_when_it_is_adopted),

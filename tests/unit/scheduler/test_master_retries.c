@@ -4,6 +4,7 @@
 
 #include "scheduler/master/tasks/losers.h"
 #include "scheduler/master/tasks/retry_policy.h"
+#include "jobs/model/stages/save_interval.h"
 #include "tests/support/timed_master.h"
 
 /* The user's code, with a task for each record. */
@@ -476,6 +477,44 @@ static void a_survivor_starts_again_if_the_loser_has_written(void **state)
     assert_true(second->cancelled && said("may have written the same files"));
 }
 
+static void a_survivor_starts_again_if_it_opens_files_as_the_other_fails(void **state)
+{
+    for (unsigned is_later = 0; is_later < 2; is_later++) {
+        given *first = begin_straggler("11", 2);
+        run_ms(1500);
+        fail_with(map(0), TRM_EKERNEL);
+        w->spec.never_twice = true;
+        run_ms(is_later ? 3000 : 500);
+        first->has_own_files = true;
+        run_ms(1000);
+        assert_int_equal(first->cancelled, !is_later);
+    }
+}
+
+static void a_new_master_waits_for_a_silent_rank_only_if_tasks_may_have_files(void **state)
+{
+    enum { NO_FILES, FILES, NEVER_TWICE, CASES };
+    for (unsigned how = 0; how < CASES; how++) {
+        START("11", .tasks = 1);
+        w->spec.has_commands = true;
+        w->spec.never_twice = how == NEVER_TWICE;
+        w->runs[0] = 1;
+        map(0)->has_own_files = how == FILES;
+        run_ms(1000);
+        fail_over("01");
+        run_ms(5000);
+        assert_int_equal(in_hand(1), how == NO_FILES);
+    }
+}
+
+static void that_wait_does_not_delay_the_stop_at_the_time_limit(void **state)
+{
+    START_COSTLY("11", .tasks = 1);
+    w->spec.deadline_ns = w->now_ns + (TRM_LAUNCH_END_MS + 3000) * MS;
+    fail_over("01");
+    assert_between(0, 3500, peer[1].got[TRM_WIRE_END]);
+}
+
 static void a_new_master_leaves_costly_tasks_to_a_rank_that_may_be_paused(void **state)
 {
     START_COSTLY("11", .tasks = 1);
@@ -563,6 +602,9 @@ int main(void)
         cmocka_unit_test(a_result_waits_to_hear_whether_the_loser_has_written),
         cmocka_unit_test(no_loser_is_forgotten_when_many_races_end_at_once),
         cmocka_unit_test(a_survivor_starts_again_if_the_loser_has_written),
+        cmocka_unit_test(a_survivor_starts_again_if_it_opens_files_as_the_other_fails),
+        cmocka_unit_test(a_new_master_waits_for_a_silent_rank_only_if_tasks_may_have_files),
+        cmocka_unit_test(that_wait_does_not_delay_the_stop_at_the_time_limit),
         cmocka_unit_test(a_new_master_leaves_costly_tasks_to_a_rank_that_may_be_paused),
         cmocka_unit_test(a_silent_rank_keeps_a_task_with_files_until_it_is_lost),
         cmocka_unit_test(no_failure_counts_that_another_attempt_may_have_caused),
