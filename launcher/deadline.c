@@ -7,6 +7,7 @@
 #include "runtime/base/clock.h"
 #include "runtime/base/diag.h"
 #include "runtime/host/ask.h"
+#include "runtime/host/flux.h"
 #include "jobs/protocol/launched.h"
 #include "runtime/host/machine.h"
 
@@ -19,6 +20,7 @@
 #include <time.h>
 
 #define ANSWER_WAIT_MS 5000u /* doubles with each try */
+#define FLUX_MS_MIN 30000u   /* a shorter job could begin nothing; SIGALRM stops it */
 #define ASKS_MAX 3u
 #define ASK_PAUSE_MS 250
 #define BOOT_BYTES 64u
@@ -130,6 +132,9 @@ static limit find(uint64_t time_left_ms, uint64_t wall_ms)
 {
     if (time_left_ms)
         return (limit){.end_ms = wall_ms + time_left_ms, .whole_ms = time_left_ms};
+    uint64_t flux_ms = trm_flux_time_left_ms(); /* Flux may itself run in a job of Slurm */
+    if (flux_ms >= FLUX_MS_MIN)
+        return (limit){.end_ms = wall_ms + flux_ms};
     return limit_of_environment(wall_ms);
 }
 

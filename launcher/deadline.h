@@ -1,9 +1,9 @@
 /* How long a command may run.
  *
  *   trireme run:                --time-left, counted from the start of the command;
- *                               else SLURM_JOB_END_TIME; else what squeue or qstat says
+ *                               else what Flux says; else SLURM_JOB_END_TIME; else what squeue or qstat says
  *                               ─▶ TRIREME_DEADLINE, for the ranks of all its launches
- *   a rank without a launcher:  --time-left, counted from its own start; else SLURM_JOB_END_TIME
+ *   a rank without a launcher:  --time-left, counted from its own start; else Flux; else SLURM_JOB_END_TIME
  *
  * The option wins: the limit of a batch job can change after the job has begun. The ranks are told the time
  * that is left, so the hosts' clocks need not agree. On another host than the launcher's, it counts from the
@@ -26,7 +26,7 @@ trm_deadline trm_deadline_find(uint64_t time_left_ms, uint64_t wall_ms, uint64_t
 void trm_deadline_tell(trm_deadline deadline, uint64_t now_ns);
 /* When the batch job ends, by the wall clock; UINT64_MAX if no limit is known. May wait likewise. */
 uint64_t trm_deadline_of_batch_job(uint64_t wall_ms);
-/* For a rank: sets deadline_ns and has_full_time of the spec. Starts no process. */
+/* For a rank: sets deadline_ns and has_full_time of the spec. May ask Flux. */
 void trm_deadline_take(trm_options *options, uint64_t wall_ms, uint64_t now_ns);
 
 #endif

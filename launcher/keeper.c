@@ -147,7 +147,8 @@ static void read_signals(keeper *self)
             continue;
         self->stop_signal = (int)info.ssi_signo;
         if (self->rank)
-            kill(self->rank, self->stop_signal);
+            kill(self->rank,
+                 self->stop_signal == SIGALRM ? SIGTERM : self->stop_signal); /* its own alarm is fatal */
         trm_watchdog_interrupt();
     }
 }

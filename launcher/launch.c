@@ -7,6 +7,7 @@
 #include "jobs/model/options/params.h"
 #include "runtime/base/clock.h"
 #include "runtime/base/diag.h"
+#include "runtime/host/slurm_memory.h"
 #include "runtime/os/file_calls.h"
 #include "runtime/os/file_changes.h"
 #include "runtime/os/shared_files.h"
@@ -805,6 +806,7 @@ int trm_launch(const trm_options *options, int argc, char **argv)
     trm_diag_redirect(show_err, self);
     trm_diag_configure(trm_spec_diag_level(&options->spec), -1);
     self->deadline = trm_deadline_find(options->time_left_ms, trm_clock_wall_ms(), trm_clock_now_ns());
+    trm_slurm_memory_forget_inherited(); /* the steps that mpirun starts would ask for it too */
     trm_status status = trm_mpirun_init(&self->command, options, argc, argv, &err);
     if (status == TRM_OK)
         status = trm_pipes_open(&pipes, &options->spec, &err);

@@ -11,6 +11,7 @@
 #include "runtime/host/machine.h"
 #include "runtime/host/topology.h"
 #include "runtime/mpi/mpi_version.h"
+#include "runtime/host/flux.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -327,6 +328,19 @@ static trm_status take(trm_launch_hosts *self, bool probes, int signal_fd, trm_e
     return take_nodefile(self, err);
 }
 
+/* No mpirun learns the hosts of a Flux allocation. */
+static void warn_of_flux(const trm_launch_hosts *self)
+{
+    bool has_hosts = self->allocation.count > 1 || trm_launcher_has_option(self->options, HOST_OPTIONS);
+    if (has_hosts || self->command->is_script || trm_flux_is_parent())
+        return;
+    unsigned long hosts = trm_flux_hosts();
+    if (hosts > 1)
+        trm_warn("the job uses only one of this Flux allocation's %lu hosts: to use all, put "
+                 "`flux run -N %lu --tasks-per-node 1 -x -o exit-timeout=none` before the command",
+                 hosts, hosts);
+}
+
 /* Reports an unreadable hostfile more clearly than mpirun does. Hydra waits forever for an unreachable host,
  * so named hosts are probed for it. Under Slurm it does not use ssh, which may be forbidden there. */
 trm_status trm_launch_hosts_check(trm_launch_hosts *self, int signal_fd, trm_err *err)
@@ -334,10 +348,12 @@ trm_status trm_launch_hosts_check(trm_launch_hosts *self, int signal_fd, trm_err
     const trm_options *options = self->options;
     trm_launcher_kind kind = self->command->launcher->kind;
     bool named = options->hosts || options->hostfile;
+    if (!named && kind != TRM_LAUNCHER_LOCAL)
+        trm_allocation_read(&self->allocation);
+    if (!named)
+        warn_of_flux(self);
     if (kind == TRM_LAUNCHER_LOCAL)
         return TRM_OK;
-    if (!named)
-        trm_allocation_read(&self->allocation);
     bool probes = named && kind == TRM_LAUNCHER_HYDRA && trm_allocation_system() != TRM_BATCH_SLURM;
     trm_status status = take(self, probes, signal_fd, err);
     if (status == TRM_OK)

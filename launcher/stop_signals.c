@@ -2,6 +2,7 @@
 #include "config.h" /* system extensions, before any header of the system */
 
 #include "launcher/stop_signals.h"
+#include "runtime/base/signals.h"
 
 #include <errno.h>
 #include <signal.h>
@@ -12,7 +13,7 @@
  * jobs. Blocking such a signal would deliver it to the signalfd. */
 trm_status trm_stop_signals_catch(int *fd, trm_err *err)
 {
-    static const int of_person[] = {SIGINT, SIGTERM, SIGHUP, SIGUSR1, SIGUSR2};
+    static const int of_person[] = {TRM_SIGNALS_OF_STOP};
     struct sigaction before;
     sigset_t set;
     sigemptyset(&set);
@@ -20,6 +21,8 @@ trm_status trm_stop_signals_catch(int *fd, trm_err *err)
     for (size_t i = 0; i < sizeof of_person / sizeof of_person[0]; i++)
         if (sigaction(of_person[i], NULL, &before) || before.sa_handler != SIG_IGN)
             sigaddset(&set, of_person[i]);
+    if (!trm_alarm_is_unused())
+        sigdelset(&set, SIGALRM);
     sigprocmask(SIG_BLOCK, &set, NULL);
     signal(SIGPIPE, SIG_IGN);
     *fd = signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);

@@ -25,6 +25,8 @@
 #include "workers/input/record_count.h"
 #include "workers/runs/scratch.h"
 #include "workers/worker/worker.h"
+#include "runtime/base/signals.h"
+#include "runtime/host/flux.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -101,6 +103,8 @@ static void catch_signals(bool under_hydra)
     sigaction(SIGTERM, &action, NULL);
     sigaction(SIGINT, &action, NULL);
     sigaction(SIGUSR2, &action, NULL); /* LSF's warning */
+    if (trm_alarm_is_unused())
+        sigaction(SIGALRM, &action, NULL); /* Flux's */
     if (!under_hydra)
         sigaction(SIGUSR1, &action, NULL);
     signal(SIGPIPE, SIG_IGN);
@@ -299,6 +303,11 @@ static trm_status check_ranks(const trm_options *options, const trm_transport *t
             "srun has started %u processes that are not connected by MPI: use srun --mpi=%s for %s", started,
             trm_mpi_srun_plugin(&mpi), mpi.name);
     }
+    if (started > 1 && transport->ranks == 1 && trm_flux_is_parent())
+        return trm_err_set(err, TRM_ELAUNCH,
+                           "Flux has started %u processes that are not connected by MPI: Open MPI 5 needs "
+                           "the plug-in flux-pmix, and `flux run -o pmi=pmix`",
+                           started);
     if (started > 1 && transport->ranks == 1)
         return trm_err_set(
             err, TRM_ELAUNCH,

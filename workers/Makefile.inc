@@ -29,6 +29,7 @@ libtrm_la_SOURCES += workers/task/user_buffers.c workers/task/user_buffers.h
 libtrm_la_SOURCES += workers/worker/worker_exits.c
 libtrm_la_SOURCES += workers/executor/executor_start.c
 libtrm_la_SOURCES += workers/executor/memory_cap.c workers/executor/memory_cap.h
+libtrm_la_SOURCES += workers/executor/memory_limit.c workers/executor/memory_limit.h
 libtrm_la_SOURCES += workers/executor/memory_watch.c workers/executor/memory_watch.h
 libtrm_la_SOURCES += workers/executor/activity_watch.c workers/executor/activity_watch.h
 libtrm_la_SOURCES += workers/executor/user_writes.c workers/executor/user_writes.h

@@ -16,6 +16,7 @@
 #include "scheduler/state/state_dir.h"
 #include "scheduler/state/state_look.h"
 #include "scheduler/state/takeover.h"
+#include "runtime/base/signals.h"
 
 #include <assert.h>
 #include <poll.h>

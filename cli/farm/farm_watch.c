@@ -4,6 +4,7 @@
 
 #include "cli/run/queue_member.h"
 #include "jobs/model/exit_code.h"
+#include "runtime/base/signals.h"
 
 #include <assert.h>
 #include <errno.h>

@@ -15,7 +15,6 @@
 #include "scheduler/state/state_look.h"
 
 #include <poll.h>
-#include <signal.h>
 #include <stdarg.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -176,12 +175,4 @@ trm_status trm_queue_evict_dead(trm_queue *queue, trm_err *err)
     }
     trm_writer_close(&all);
     return status;
-}
-
-bool trm_stop_is_pending(void)
-{
-    sigset_t pending;
-    sigpending(&pending);
-    return sigismember(&pending, SIGINT) || sigismember(&pending, SIGTERM) || sigismember(&pending, SIGHUP) ||
-           sigismember(&pending, SIGUSR1) || sigismember(&pending, SIGUSR2);
 }

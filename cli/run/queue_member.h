@@ -29,7 +29,4 @@ trm_status trm_queue_member_leave(trm_queue *queue, uint64_t allocation, trm_err
 /* Evicts the allocations that need not be watched first (trm_queue_is_expendable). */
 trm_status trm_queue_evict_dead(trm_queue *queue, trm_err *err);
 
-/* Whether a blocked signal asks this process to stop. */
-bool trm_stop_is_pending(void);
-
 #endif

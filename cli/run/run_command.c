@@ -11,6 +11,8 @@
 #include "cli/run/shuffles.h"
 #include "cli/run/under_mpirun.h"
 #include "runtime/host/allocation.h"
+#include "runtime/host/machine.h"
+#include "runtime/host/slurm_memory.h"
 #include "runtime/mpi/process_manager.h"
 #include "launcher/deadline.h"
 #include "cli/args/declared_help.h"
@@ -28,6 +30,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+#define FEW_RANKS 8u /* on one host */
 #include <unistd.h>
 
 /* Whether this process prints the error. Usage and launch errors are the same everywhere, so only the first
@@ -87,8 +91,22 @@ static trm_status check_pipes(const trm_options *options, trm_launched launched,
     return TRM_OK;
 }
 
+/* Each rank would have to ask Slurm's controller, so many on a host do so only if much memory is at stake.
+ * What srun has inherited is the true limit of its step. */
+static bool may_ask_for_memory(void)
+{
+    uint32_t local_rank, local_ranks;
+    if (trm_launch_token() || trm_launched_by_srun())
+        return false;
+    trm_memory_bound memory = trm_machine_memory();
+    trm_machine_local_rank(&local_rank, &local_ranks);
+    return memory.bytes < memory.without_variables_bytes / (local_ranks > FEW_RANKS ? 2 : 1);
+}
+
 static int be_rank(trm_options *options)
 {
+    if (may_ask_for_memory())
+        trm_slurm_memory_forget_inherited();
     options->spec.overwrite &= !trm_launch_keeps_output();
     options->spec.began_wall_ms = trm_clock_wall_ms();
     trm_deadline_take(options, options->spec.began_wall_ms, trm_clock_now_ns());

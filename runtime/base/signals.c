@@ -25,3 +25,20 @@ const char *trm_signal_name(int number, char room[TRM_SIGNAL_NAME_BYTES])
     snprintf(room, TRM_SIGNAL_NAME_BYTES, "signal %d", number);
     return room;
 }
+
+bool trm_stop_is_pending(void)
+{
+    static const int numbers[] = {TRM_SIGNALS_OF_STOP};
+    sigset_t pending;
+    sigpending(&pending);
+    for (size_t i = 0; i < sizeof numbers / sizeof numbers[0]; i++)
+        if (sigismember(&pending, numbers[i]))
+            return true;
+    return false;
+}
+
+bool trm_alarm_is_unused(void)
+{
+    struct sigaction now;
+    return sigaction(SIGALRM, NULL, &now) == 0 && now.sa_handler == SIG_DFL;
+}

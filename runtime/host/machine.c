@@ -4,7 +4,8 @@
 #include "runtime/host/machine.h"
 
 #include "runtime/host/allocation.h"
-#include "runtime/host/ask.h"
+#include "runtime/host/flux.h"
+#include "runtime/host/slurm_memory.h"
 
 #include <ctype.h>
 #include <dlfcn.h>
@@ -18,14 +19,11 @@
 #include <unistd.h>
 
 #define MEMORY_UNKNOWN_BYTES (1ull << 30)
+#define CGROUP_BYTES_MAX (1ull << 60)
 #define PATH_BYTES 1024
 #define LOCAL_RANKS_MAX 65536ul
-#define FLUX_WAIT_MS 10000u
-#define SLURM_MIB_MAX (1ul << 32) /* larger memory sizes are implausible */
-#define SLURM_TIMES_MAX 65536ul   /* larger CPU or GPU counts are implausible */
 
-/* Reads a decimal integer from the environment; false if it is unset or malformed. */
-static bool env_number(const char *name, unsigned long *out)
+bool trm_machine_number(const char *name, unsigned long *out)
 {
     const char *text = getenv(name);
     if (!text || !isdigit((unsigned char)*text))
@@ -40,18 +38,6 @@ static bool env_number(const char *name, unsigned long *out)
     return true;
 }
 
-/* Returns false if `flux job taskmap` does not print a number. */
-static bool ask_flux(const char *question, unsigned long about, unsigned long *out)
-{
-    char option[64], answer[32], *end, *job = getenv("FLUX_JOB_ID");
-    char *const args[] = {(char[]){"flux"}, (char[]){"job"}, (char[]){"taskmap"}, option, job, NULL};
-    snprintf(option, sizeof option, "--%s=%lu", question, about);
-    if (!job || !trm_ask(args, FLUX_WAIT_MS, answer, sizeof answer) || !isdigit((unsigned char)answer[0]))
-        return false;
-    *out = strtoul(answer, &end, 10);
-    return *end == '\n';
-}
-
 /* Flux has no variable for the number of tasks on a host. If it does not answer, assume an even spread. It is
  * asked only once, because a process must not fork after MPI has started. */
 static unsigned long ranks_of_flux(unsigned long local_rank)
@@ -59,12 +45,13 @@ static unsigned long ranks_of_flux(unsigned long local_rank)
     static bool asked;
     static unsigned long answer;
     unsigned long ranks, hosts, rank, host;
-    if (!env_number("FLUX_JOB_SIZE", &ranks) || !env_number("FLUX_JOB_NNODES", &hosts) || !ranks || !hosts)
+    if (!trm_machine_number("FLUX_JOB_SIZE", &ranks) || !trm_machine_number("FLUX_JOB_NNODES", &hosts) ||
+        !ranks || !hosts)
         return 0;
     if (hosts == 1 || hosts == ranks)
         return ranks / hosts;
-    if (!asked && !(env_number("FLUX_TASK_RANK", &rank) && ask_flux("nodeid", rank, &host) &&
-                    ask_flux("ntasks", host, &answer)))
+    if (!asked && !(trm_machine_number("FLUX_TASK_RANK", &rank) && trm_flux_taskmap("nodeid", rank, &host) &&
+                    trm_flux_taskmap("ntasks", host, &answer)))
         answer = 0;
     asked = true;
     unsigned long even = (ranks - 1) / hosts + 1;
@@ -75,7 +62,7 @@ static unsigned long ranks_of_flux(unsigned long local_rank)
 static unsigned long ranks_of_step(unsigned long local_rank)
 {
     unsigned long host = 0;
-    env_number("SLURM_NODEID", &host);
+    trm_machine_number("SLURM_NODEID", &host);
     return trm_slurm_count_at(getenv("SLURM_STEP_TASKS_PER_NODE"), (uint32_t)host);
 }
 
@@ -98,12 +85,12 @@ const char *trm_machine_local_rank(uint32_t *local_rank, uint32_t *local_ranks)
     *local_ranks = 1;
     for (size_t i = 0; i < sizeof sources / sizeof sources[0]; i++) {
         unsigned long rank, ranks = 0;
-        if (!env_number(sources[i].rank, &rank))
+        if (!trm_machine_number(sources[i].rank, &rank))
             continue;
         if (sources[i].count)
             ranks = sources[i].count(rank);
         else
-            env_number(sources[i].ranks, &ranks);
+            trm_machine_number(sources[i].ranks, &ranks);
         if (rank >= ranks || ranks > LOCAL_RANKS_MAX)
             continue;
         *local_rank = (uint32_t)rank;
@@ -247,38 +234,51 @@ static void lower_by_cgroups(uint64_t *least, const char *proc, const char *cgro
     fclose(file);
 }
 
-uint64_t trm_machine_memory_at(const char *proc, const char *cgroup)
+/* Version 1 writes "no limit" as a huge number. */
+static void lower_by_job(uint64_t *least, const char *dir, bool version_2)
 {
-    char path[PATH_BYTES];
-    uint64_t least = UINT64_MAX, kib;
-    snprintf(path, sizeof path, "%s/meminfo", proc);
-    if (line_number(path, "MemAvailable:", &kib) || line_number(path, "MemTotal:", &kib))
-        lower(&least, kib * 1024);
-    lower_by_cgroups(&least, proc, cgroup, "memory", lower_by_memory);
-    return least == UINT64_MAX ? MEMORY_UNKNOWN_BYTES : least;
+    uint64_t free_bytes = UINT64_MAX;
+    lower_by_memory(&free_bytes, dir, version_2);
+    if (strstr(dir, "/job_") && free_bytes < CGROUP_BYTES_MAX)
+        lower(least, free_bytes);
 }
 
-/* Applies the job's Slurm memory limit on this host, which Slurm may enforce without cgroups. It is in MiB
- * per node, CPU or GPU. */
-static void lower_by_slurm(uint64_t *least)
+static void lower_to(trm_memory_bound *least, uint64_t bytes, const char *origin)
 {
-    static const char *const names[][2] = {{"SLURM_MEM_PER_NODE", NULL},
-                                           {"SLURM_MEM_PER_CPU", "SLURM_CPUS_ON_NODE"},
-                                           {"SLURM_MEM_PER_GPU", "SLURM_GPUS_ON_NODE"}};
-    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
-        unsigned long mib, times = 1;
-        if (!env_number(names[i][0], &mib) || (names[i][1] && !env_number(names[i][1], &times)))
-            continue;
-        if (mib > 0 && mib < SLURM_MIB_MAX && times > 0 && times < SLURM_TIMES_MAX)
-            lower(least, (uint64_t)mib * times << 20);
-    }
+    if (bytes >= least->bytes)
+        return;
+    least->bytes = bytes;
+    snprintf(least->origin, sizeof least->origin, "%s", origin);
+}
+
+trm_memory_bound trm_machine_memory_at(const char *proc, const char *cgroup)
+{
+    char path[PATH_BYTES], setting[TRM_MEMORY_ORIGIN_BYTES];
+    trm_memory_bound least = {.bytes = UINT64_MAX};
+    uint64_t kib, of_cgroups = UINT64_MAX, of_job = UINT64_MAX;
+    snprintf(path, sizeof path, "%s/meminfo", proc);
+    if (line_number(path, "MemAvailable:", &kib) || line_number(path, "MemTotal:", &kib))
+        lower_to(&least, kib * 1024, "the host's available memory");
+    lower_by_cgroups(&of_cgroups, proc, cgroup, "memory", lower_by_memory);
+    lower_by_cgroups(&of_job, proc, cgroup, "memory", lower_by_job);
+    lower_to(&least, of_job, "the memory of the Slurm job");
+    lower_to(&least, of_cgroups, "the memory of the cgroup");
+    if (least.bytes == UINT64_MAX)
+        lower_to(&least, MEMORY_UNKNOWN_BYTES, "an assumed 1 GiB");
+    least.without_variables_bytes = least.bytes;
+    if (of_job == UINT64_MAX)
+        lower_to(&least, trm_slurm_memory_bytes(setting, sizeof setting), setting);
+    return least;
+}
+
+trm_memory_bound trm_machine_memory(void)
+{
+    return trm_machine_memory_at("/proc", "/sys/fs/cgroup");
 }
 
 uint64_t trm_machine_memory_bytes(void)
 {
-    uint64_t least = trm_machine_memory_at("/proc", "/sys/fs/cgroup");
-    lower_by_slurm(&least);
-    return least;
+    return trm_machine_memory().bytes;
 }
 
 uint32_t trm_machine_quota_at(const char *proc, const char *cgroup)

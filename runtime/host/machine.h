@@ -13,12 +13,25 @@
  * Returns the name of the variable that holds the local rank, or "". */
 const char *trm_machine_local_rank(uint32_t *local_rank, uint32_t *local_ranks);
 
-/* Returns the available memory in bytes: the minimum of the host's available memory and the limits of Slurm
- * and of this process's cgroups (version 1 or 2). 1 GiB if none can be read. */
+/* Reads a decimal integer from the environment; false if it is unset or malformed. */
+bool trm_machine_number(const char *name, unsigned long *out);
+
+#define TRM_MEMORY_ORIGIN_BYTES 48u
+
+typedef struct trm_memory_bound {
+    uint64_t bytes;
+    char origin[TRM_MEMORY_ORIGIN_BYTES]; /* for messages: "the memory of the cgroup",
+                                             "SLURM_MEM_PER_NODE=400" */
+    uint64_t without_variables_bytes;     /* what it would be without Slurm's */
+} trm_memory_bound;
+
+/* Returns the available memory: the minimum of the host's, the limits of this process's cgroups (version 1 or
+ * 2) and, unless Slurm's job has such a limit, of Slurm's variables. 1 GiB if none can be read. */
+trm_memory_bound trm_machine_memory(void);
 uint64_t trm_machine_memory_bytes(void);
 
 /* The same, with the roots of /proc and /sys/fs/cgroup given: for tests. */
-uint64_t trm_machine_memory_at(const char *proc, const char *cgroup);
+trm_memory_bound trm_machine_memory_at(const char *proc, const char *cgroup);
 
 /* Returns the smallest CPU quota of this process's cgroups (version 1 or 2) in processors, rounded up, at
  * least 1. UINT32_MAX: no quota. For which processors may be used, see topology.h. */

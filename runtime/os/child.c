@@ -112,7 +112,7 @@ int trm_child_end(trm_child *self, uint64_t timeout_ms)
 
 bool trm_child_start_follower(trm_child *self, trm_child_main *call, const void *context)
 {
-    static const int ignored[] = {SIGINT, SIGTERM, SIGHUP, SIGUSR1, SIGUSR2, SIGPIPE};
+    static const int ignored[] = {TRM_SIGNALS_OF_STOP, SIGPIPE};
     if (!fork_with_pipe(self, 0))
         return false;
     if (self->pid)

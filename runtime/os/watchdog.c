@@ -28,11 +28,7 @@ static struct watchdog {
 
 static bool is_interrupted(void)
 {
-    sigset_t pending;
-    sigpending(&pending);
-    return __atomic_load_n(&self.interrupted, __ATOMIC_RELAXED) || sigismember(&pending, SIGINT) ||
-           sigismember(&pending, SIGTERM) || sigismember(&pending, SIGHUP) ||
-           sigismember(&pending, SIGUSR1) || sigismember(&pending, SIGUSR2);
+    return __atomic_load_n(&self.interrupted, __ATOMIC_RELAXED) || trm_stop_is_pending();
 }
 
 static _Noreturn void end_process(bool interrupted, const char *why)
@@ -40,6 +36,7 @@ static _Noreturn void end_process(bool interrupted, const char *why)
     sigset_t timer;
     sigemptyset(&timer);
     sigaddset(&timer, SIGALRM);
+    signal(SIGALRM, SIG_IGN); /* discards a pending request to stop */
     signal(SIGALRM, SIG_DFL);
     pthread_sigmask(SIG_UNBLOCK, &timer, NULL);
     alarm(WRITE_WAIT_S);

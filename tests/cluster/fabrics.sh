@@ -54,7 +54,16 @@ if use_mpi mpich5; then
     survives 'MPICH 5'
 fi
 
+# Each host gets a subnet of its own, as behind routers.
+divide_subnet() {
+    for h in $host_numbers; do
+        ip -n "$(host_name "$h")" addr del "10.77.0.$h/24" dev eth0 && ip -n "$(host_name "$h")" addr add "10.77.0.$h/32" dev eth0 &&
+            ip -n "$(host_name "$h")" route add 10.77.0.0/24 dev eth0 || exit 99
+    done
+}
+
 if use_mpi intel; then
+    divide_subnet
     with_mpi="$with_mpi I_MPI_ROOT=$prefix FI_PROVIDER_PATH=$prefix/lib I_MPI_HYDRA_IFACE=eth0"
     with_mpi="$with_mpi I_MPI_HYDRA_BOOTSTRAP=rsh I_MPI_HYDRA_BOOTSTRAP_EXEC=$work/in-place-of-ssh"
     survives Intel --network tcp
@@ -65,5 +74,13 @@ if use_mpi intel; then
         start "$placement" && done_after 0 || continue
         [ "$(grep -o '"host":"host[12]"' "$work/out/.trireme/status.json" | tr -dc 12)" = 11122 ] || fail "$name" 'they are not'
     done
+
+    name="Intel: a launch that Trireme's settings keep from starting is repeated without them" on="$with_mpi PSM3_ALLOW_ROUTERS=0"
+    start --host $hosts && done_after 1 &&
+        { grep -q 'Trireme had set FI_PROVIDER=psm3 .*--network fast' "$work/err" || fail "$name" 'they are not named'; }
+    name="Intel: they are also named under mpirun" on="$on mpirun -hosts $hosts -ppn 1 -n 3"
+    launch --overwrite
+    wait "$job"
+    if grep -q 'Trireme had set FI_PROVIDER=psm3' "$work/err"; then pass "$name"; else fail "$name" 'they are not'; fi
 fi
 finish

@@ -54,6 +54,25 @@ mib=350
 [ "$(stat -f -c %T "$TMPDIR")" != tmpfs ] || mib=175 # scratch takes half
 [ "$(grep -c "1 executor with $mib MiB" err)" = 2 ] && pass "$name" || fail "$name" 'they do not'
 
+# The shell of a Flux job passes the signal on to each process group that it has started.
+name='Flux: SIGALRM stops the job cleanly' started_by='a stand-in for flux run'
+on="env OMPI_MCA_rmaps_base_oversubscribe=1 PRTE_MCA_rmaps_default_mapping_policy=:oversubscribe $mpirun -n 2"
+if start; then
+    # shellcheck disable=SC2046
+    kill -ALRM $(own_processes | awk '$2 == "trm-keeper" { print $1 }') $(ranks)
+    ended 4 0 && if grep -q 'before the job confirmed' err; then fail "$name" 'the stop was not clean'; else held; fi
+fi
+
+name='trireme run says that it uses one host of a Flux allocation' started_by='trireme run in a stand-in for flux batch'
+mkdir flux
+printf '#!/bin/sh\n[ "$*" = "getattr size" ] && echo 3\n' >flux/flux
+chmod +x flux/flux
+on="env FLUX_URI=local:///none PATH=$work/flux:$PATH"
+if start; then
+    kill -ALRM "$job"
+    ended 4 0 && if grep -q "only one of this Flux allocation's 3 hosts.*flux run -N 3" err; then held; else fail "$name" 'it does not'; fi
+fi
+
 # ---- PALS under OpenPBS -----------------------------------------------------------------------------------------
 
 use_mpich || finish

@@ -88,6 +88,19 @@ else
     fail "$title" "$why"
 fi
 
+# The first command asks Slurm in its rank, the second in its launcher.
+title='a batch job does not take the memory limit of the allocation that has submitted it'
+cat >script <<SCRIPT
+#!/bin/sh
+#SBATCH --exclusive --mem=0
+set -- run --report-bindings --executors 1 --overwrite wordcount want -o out
+"$mpirun" -n 1 "$trireme" "\$@" && "$trireme" "\$@"
+SCRIPT
+id=$(salloc -Q -n 1 --mem=100 sbatch --parsable script 2>err)
+until_true is_state COMPLETED
+batch_says
+if [ "$(grep -c '1 executor with [0-9]\{3,\} MiB' err)" = 2 ]; then tried "$title"; else fail "$title" 'it does'; fi
+
 # ---- Shells -----------------------------------------------------------------------------------------------------
 
 # A script that a person starts in a shell: NAME, then the arguments of `trireme run`.

@@ -45,7 +45,7 @@ ended() {
     wait "$job"
     got=$?
     [ $got -eq "$1" ] || { fail "$name" "exit status $got, not $1"; return 1; }
-    again=$(grep -Ec 'relaunching (over TCP )?in' "$work/err")
+    again=$(grep -Ec "relaunching (over TCP |without Trireme's .*)?in" "$work/err")
     # shellcheck disable=SC2254
     case $again in $2) ;; *) fail "$name" "mpirun was started again $again times, not $2"; return 1 ;; esac
     no_process_left || { fail "$name" "$why"; return 1; }

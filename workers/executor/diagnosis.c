@@ -7,6 +7,7 @@
 #include "runtime/os/child.h"
 #include "runtime/os/process_memory.h"
 #include "runtime/os/stack_limit.h"
+#include "workers/executor/memory_limit.h"
 
 #include <assert.h>
 #include <inttypes.h>
@@ -77,6 +78,7 @@ static bool was_its_memory(const trm_diagnosis *self, const trm_channel *channel
 
 static trm_status describe_exit(const trm_diagnosis *self, const trm_channel *channel, char *how)
 {
+    char limit[TRM_MEMORY_LIMIT_BYTES];
     int code = WEXITSTATUS(self->wait_status);
     if (code == TRM_EXIT_EMIT_AFTER_END) {
         snprintf(how, HOW_BYTES, "was killed because its kernel emitted outside a task");
@@ -87,8 +89,8 @@ static trm_status describe_exit(const trm_diagnosis *self, const trm_channel *ch
         return TRM_ELIMIT;
     }
     if (channel->fault.called_exit && was_its_memory(self, channel, false)) {
-        snprintf(how, HOW_BYTES, "exited with status %d at its memory limit of %.0f MiB", code,
-                 (double)self->memory_bytes / MIB);
+        snprintf(how, HOW_BYTES, "exited with status %d at %s", code,
+                 trm_memory_limit_name(limit, self->memory_bytes));
         return TRM_ELIMIT;
     }
     snprintf(how, HOW_BYTES, "exited with status %d (a kernel must return, not exit)", code);
@@ -98,7 +100,7 @@ static trm_status describe_exit(const trm_diagnosis *self, const trm_channel *ch
 static trm_status describe_signal(const trm_diagnosis *self, const trm_channel *channel, char *how)
 {
     int number = WTERMSIG(self->wait_status);
-    char room[TRM_SIGNAL_NAME_BYTES];
+    char room[TRM_SIGNAL_NAME_BYTES], limit[TRM_MEMORY_LIMIT_BYTES];
     const char *name = trm_signal_name(number, room);
     uint64_t file_bytes_max = trm_process_limit(RLIMIT_FSIZE);
     if (number == SIGXFSZ && file_bytes_max != UINT64_MAX) {
@@ -112,8 +114,7 @@ static trm_status describe_signal(const trm_diagnosis *self, const trm_channel *
         return TRM_EKERNEL;
     }
     if (was_its_memory(self, channel, number == SIGKILL)) {
-        snprintf(how, HOW_BYTES, "died of %s at its memory limit of %.0f MiB", name,
-                 (double)self->memory_bytes / MIB);
+        snprintf(how, HOW_BYTES, "died of %s at %s", name, trm_memory_limit_name(limit, self->memory_bytes));
         return TRM_ELIMIT;
     }
     if (number == SIGKILL)
@@ -151,7 +152,7 @@ static trm_status describe_retirement(const trm_diagnosis *self, trm_err *err)
 
 trm_status trm_diagnosis_write(const trm_diagnosis *self, const trm_channel *channel, trm_err *err)
 {
-    char where[WHERE_BYTES], how[HOW_BYTES];
+    char where[WHERE_BYTES], how[HOW_BYTES], limit[TRM_MEMORY_LIMIT_BYTES];
     if (trm_board_is_exiting(&channel->board))
         return describe_retirement(self, err);
     describe_place(channel, where);
@@ -162,8 +163,8 @@ trm_status trm_diagnosis_write(const trm_diagnosis *self, const trm_channel *cha
     } else if (self->condemned) {
         snprintf(how, HOW_BYTES, "was killed: %.180s", self->condemned);
     } else if (self->over_memory) {
-        snprintf(how, HOW_BYTES, "was killed at its memory limit of %.0f MiB" TRM_EXECUTOR_MEMORY_REMEDY,
-                 (double)self->memory_bytes / MIB);
+        snprintf(how, HOW_BYTES, "was killed at %s" TRM_EXECUTOR_MEMORY_REMEDY,
+                 trm_memory_limit_name(limit, self->memory_bytes));
         status = TRM_ELIMIT;
     } else if (WIFEXITED(self->wait_status)) {
         status = describe_exit(self, channel, how);

@@ -25,7 +25,6 @@
 #define TRM_EXECUTOR_PRINTED_TASK_BYTES 1024u
 /* Memory that an executor may use beyond its share, for code, libraries and the kernel's globals. */
 #define TRM_EXECUTOR_SLACK_BYTES (32ull << 20)
-#define TRM_EXECUTOR_MEMORY_REMEDY " (raise --memory, or lower --executors)"
 #define TRM_EXECUTOR_ORDER_FD 3 /* after trm_executor_prepare */
 #define TRM_EXECUTOR_WAKE_FD 4
 /* The status with which an executor makes way for a new one, after a failure that a leak may explain. */

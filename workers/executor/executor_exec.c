@@ -10,6 +10,8 @@
 #include "runtime/host/machine.h"
 #include "runtime/os/shared_segment.h"
 #include "jobs/model/spec_memory.h"
+#include "workers/executor/memory_limit.h"
+#include "runtime/host/machine.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -32,6 +34,7 @@ typedef struct handover {
     int channels_id, supervisor;
     unsigned executors;
     uint64_t memory_bytes;
+    char memory_origin[TRM_MEMORY_ORIGIN_BYTES];
     trm_fs_bound scratch_bound;
     char run_store[TRM_SCRATCH_PATH_BYTES + 32];
 } handover;
@@ -102,6 +105,7 @@ void trm_executor_exec_publish(const trm_supervisor_args *args)
                      .executors = args->executors,
                      .memory_bytes = args->executor_memory_bytes,
                      .scratch_bound = *trm_fs_posix_bound_state()};
+    memcpy(head.memory_origin, trm_memory_limit_origin(), strlen(trm_memory_limit_origin()));
     snprintf(head.run_store, sizeof head.run_store, "%s", args->scratch->runs);
     trm_writer out = {0};
     trm_put_bytes(&out, &head, sizeof head);
@@ -189,6 +193,7 @@ void trm_executor_exec_resume(char **argv)
     if (!numbers)
         return;
     read_segment(&head, &spec, (int)strtol(numbers, &numbers, 10));
+    trm_memory_limit_set_origin(head.memory_origin);
     trm_executor_args args = {.place = {.spec = &spec,
                                         .run_store = head.run_store,
                                         .executor = (unsigned)strtoul(numbers, NULL, 10),

@@ -12,6 +12,7 @@
 #include "workers/task/files/full_scratch.h"
 #include "workers/task/kernel_jobs.h"
 #include "workers/task/version_watch.h"
+#include "workers/executor/memory_limit.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -171,8 +172,8 @@ static trm_status job_setup(void *job, trm_pool_setup_msg *setup, trm_err *err)
 
 static void name_memory_limit(const trm_executor_env *env, trm_err *err)
 {
-    trm_err_wrap(err, "at its memory limit of %.0f MiB" TRM_EXECUTOR_MEMORY_REMEDY,
-                 (double)env->memory_bytes / (1 << 20));
+    char limit[TRM_MEMORY_LIMIT_BYTES];
+    trm_err_wrap(err, "at %s" TRM_EXECUTOR_MEMORY_REMEDY, trm_memory_limit_name(limit, env->memory_bytes));
 }
 
 /* The order has been killed at the limit before, which explains a failure better than the kernel may. */

@@ -11,6 +11,7 @@
 #include "runtime/os/descriptors.h"
 #include "runtime/os/process_memory.h"
 #include "workers/executor/executor_exec.h"
+#include "workers/executor/memory_limit.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -142,16 +143,21 @@ static trm_status take_memory(trm_pool *self, const trm_spec *spec, uint32_t loc
         self->capacity.gpus = (int32_t)self->slots.groups;
     }
     self->executor_memory_bytes = spec->command_bytes ? spec->command_bytes : own / self->executors;
-    if (!spec->command_bytes && self->executor_memory_bytes > share_bytes_max())
+    trm_memory_limit_set_origin(spec->memory_bytes ? "" : trm_machine_memory().origin);
+    if (!spec->command_bytes && self->executor_memory_bytes > share_bytes_max()) {
         self->executor_memory_bytes = share_bytes_max();
+        trm_memory_limit_set_origin("`ulimit -d` or `ulimit -v`");
+    }
     if (spec->command_bytes > bytes / self->executors && local_rank == 0)
         trm_warn("--memory: this host has only %llu MiB for each command that it runs",
                  (unsigned long long)(bytes / self->executors >> 20));
     if (self->executor_memory_bytes < EXECUTOR_MEMORY_BYTES_MIN)
         return trm_err_set(err, spec->memory_bytes ? TRM_EUSAGE : TRM_ELAUNCH,
-                           "%llu MiB of memory per rank is too little for %u executors: each needs %llu MiB",
+                           "%llu MiB of memory per rank is too little for %u executors: each needs %llu MiB, "
+                           "and the limit comes from %s",
                            (unsigned long long)(bytes >> 20), self->executors,
-                           (unsigned long long)(EXECUTOR_MEMORY_BYTES_MIN >> 20));
+                           (unsigned long long)(EXECUTOR_MEMORY_BYTES_MIN >> 20),
+                           trm_memory_limit_origin()[0] ? trm_memory_limit_origin() : "--memory");
     return TRM_OK;
 }
 

@@ -23,7 +23,7 @@ finish_shuffle() {
 
 finish_in_the_same_launch() {
     finish_shuffle
-    never_says 'crashed|relaunching|cannot survive'
+    never_says 'crashed|relaunching|not survive|talk over TCP|UCX_WARN_UNUSED'
     has_sent 5000000 || wrong "RDMA has carried only $(rdma_bytes) bytes"
     on_server 'grep -q "\"epoch\":1,"  out/.trireme/status.json'
 }
@@ -76,6 +76,20 @@ case_site_demands_connections() {
     [ "$(grep -c 'UCX_TLS=rc,sm,self in ./ucx.conf' "$said")" = 1 ]
 }
 
+case_tcp_beside_a_fast_device_is_mentioned() {
+    environment="export OMPI_MCA_pml=^ucx"
+    start_shuffle n1 "$mpirun run"
+    finish_shuffle
+    [ "$(grep -c 'talk over TCP.*rxe0.*--network fast' "$said")" = 1 ]
+}
+
+case_a_fast_network_that_reaches_nobody_is_left() {
+    start_shuffle head 'trireme run --host n1,n2,n3' 'loss 100%'
+    finish_shuffle
+    says 'cannot be reached over the fast network|MPI has not started'
+    says 'relaunching over TCP'
+}
+
 # ---- Other MPIs ----
 
 # relink NAME FLAG…: makes /opt/trireme-NAME. Only three sources know MPI, so only those are compiled again.
@@ -115,6 +129,22 @@ case_open_mpi_5_survives_its_leader() {
     use_conda_mpi openmpi5
     environment="$environment; export OMPI_MCA_pml_ucx_devices=any"
     lose_leader n1 "$mpirun run"
+}
+
+case_open_mpi_5_without_uct_survives_its_leader() {
+    use_conda_mpi openmpi5
+    environment="$environment; export OMPI_MCA_btl=^uct"
+    lose_leader n1 "$mpirun run"
+    on_server 'grep -q "\"transport\":\"ucx\"" out/.trireme/status.json'
+}
+
+case_open_mpi_5_with_named_devices_survives_a_worker() {
+    use_conda_mpi openmpi5
+    environment="$environment; export UCX_NET_DEVICES=rxe0:1"
+    start_shuffle n1 "$trireme run --host n1,n2,n3"
+    await_gate
+    outlast_ucx n3
+    on_server 'grep -q "\"transport\":\"ucx\"" out/.trireme/status.json'
 }
 
 case_open_mpi_5_survives_its_leader_under_trireme_run() {

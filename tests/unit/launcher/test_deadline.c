@@ -19,7 +19,8 @@
 #define HOUR_MS 3600000ull
 
 static const char *const batch[] = {"SLURM_JOB_ID",       "SLURM_ARRAY_JOB_ID",   "SLURM_ARRAY_TASK_ID",
-                                    "SLURM_JOB_END_TIME", "SLURM_JOB_START_TIME", "PBS_JOBID"};
+                                    "SLURM_JOB_END_TIME", "SLURM_JOB_START_TIME", "PBS_JOBID",
+                                    "FLUX_URI",           "FLUX_JOB_ID"};
 
 /* An environment in which nothing is known of a limit. */
 static int forget(void **state)
@@ -150,6 +151,33 @@ static void squeue_is_asked_where_the_environment_does_not_say(void **state)
     temp_tree_close(&tree);
 }
 
+static void flux_says_how_much_time_is_left(void **state)
+{
+    static const struct {
+        const char *answer;
+        uint64_t left_ms;
+    } cases[] = {{"echo 90", 90000}, {"echo 4294967295", HOUR_MS}, {"echo 16", HOUR_MS}, {"exit 1", HOUR_MS}};
+    char *path = strdup(getenv("PATH")), script[128];
+    temp_tree tree;
+    temp_tree_init(&tree);
+    setenv("PATH", tree.path, 1);
+    setenv("FLUX_URI", "local:///none", 1);
+    setenv("SLURM_JOB_END_TIME", "1700003600", 1);
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        trm_options rank = {0};
+        snprintf(script, sizeof script, "#!/bin/sh\n[ \"$*\" = 'job timeleft' ] && %s\n", cases[i].answer);
+        chmod(temp_tree_text(&tree, "flux", script), 0700);
+        unsetenv(TRM_LAUNCH_VARIABLE);
+        trm_deadline_take(&rank, WALL_MS, NOW_NS);
+        assert_int_equal(rank.spec.deadline_ns, NOW_NS + cases[i].left_ms * TRM_NS_PER_MS);
+        tell(0, WALL_MS);
+        expect(0, cases[i].left_ms, false);
+    }
+    setenv("PATH", path, 1);
+    free(path);
+    temp_tree_close(&tree);
+}
+
 static void qstat_says_when_a_job_of_openpbs_ends(void **state)
 {
     char *path = strdup(getenv("PATH")), with_ours[4096];
@@ -202,6 +230,7 @@ int main(void)
         cmocka_unit_test_setup(the_option_counts_over_all_launches, forget),
         cmocka_unit_test_setup(another_host_counts_from_its_own_start, forget),
         cmocka_unit_test_setup(slurm_says_when_its_job_ends, forget),
+        cmocka_unit_test_setup(flux_says_how_much_time_is_left, forget),
         cmocka_unit_test_setup(squeue_is_asked_where_the_environment_does_not_say, forget),
         cmocka_unit_test_setup(qstat_says_when_a_job_of_openpbs_ends, forget),
         cmocka_unit_test_setup(ranks_without_a_launcher_know_the_option_and_the_environment, forget),

@@ -3,6 +3,7 @@
 
 #include "runtime/host/allocation.h"
 #include "runtime/host/machine.h"
+#include "runtime/host/slurm_memory.h"
 #include "tests/support/command_case.h"
 
 typedef bool parser(trm_allocation *self, const char *text);
@@ -108,6 +109,40 @@ static void flux_is_asked_once_for_an_uneven_spread(void **state)
     assert_string_equal(text_of("asked"), "job taskmap --nodeid=7 f1\njob taskmap --ntasks=1 f1\n");
 }
 
+static const char *memory_if_scontrol_says(const char *answer)
+{
+    static char setting[TRM_MEMORY_ORIGIN_BYTES];
+    char script[128];
+    snprintf(script, sizeof script, "#!/bin/sh\n[ \"$*\" = 'show job 7' ] && echo '%s'\n", answer);
+    put_file("scontrol", script);
+    assert_int_equal(chmod("scontrol", 0700), 0);
+    split("run", "PATH=. SLURM_JOB_ID=7 SLURM_CPUS_ON_NODE=2 SLURM_MEM_PER_NODE=400 SLURM_MEM_PER_CPU=900");
+    trm_slurm_memory_forget_inherited();
+    trm_slurm_memory_bytes(setting, sizeof setting);
+    return setting;
+}
+
+static void only_the_memory_that_this_job_has_asked_for_counts(void **state)
+{
+    assert_string_equal(memory_if_scontrol_says("   MinCPUsNode=1 MinMemoryNode=0 MinTmpDiskNode=0"), "");
+    assert_string_equal(memory_if_scontrol_says("   MinMemoryCPU=900M"), "SLURM_MEM_PER_CPU=900");
+    assert_string_equal(memory_if_scontrol_says("   MinMemoryNode=400M"), "SLURM_MEM_PER_NODE=400");
+    assert_string_equal(memory_if_scontrol_says(""), "SLURM_MEM_PER_NODE=400");
+}
+
+static void the_limit_of_the_jobs_cgroup_outweighs_the_variables(void **state)
+{
+    clearenv();
+    setenv("SLURM_MEM_PER_NODE", "400", 1);
+    put_file("meminfo", "MemAvailable: 8388608 kB\n");
+    put_file("self/cgroup", "0::/slurm/job_7/step_0\n");
+    put_file("groups/slurm/memory.max", "4294967296\n");
+    assert_string_equal(trm_machine_memory_at(".", "groups").origin, "SLURM_MEM_PER_NODE=400");
+    put_file("groups/slurm/job_7/memory.max", "2147483648\n");
+    assert_int_equal(trm_machine_memory_at(".", "groups").bytes, 2ull << 30);
+    assert_string_equal(trm_machine_memory_at(".", "groups").origin, "the memory of the Slurm job");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -116,6 +151,8 @@ int main(void)
         command_test(slots_of_a_host_are_summed),
         command_test(a_malformed_allocation_has_no_hosts),
         command_test(a_step_counts_the_ranks_of_its_own_host),
+        command_test(only_the_memory_that_this_job_has_asked_for_counts),
+        command_test(the_limit_of_the_jobs_cgroup_outweighs_the_variables),
         command_test(flux_is_asked_once_for_an_uneven_spread),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

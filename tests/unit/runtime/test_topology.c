@@ -287,30 +287,30 @@ static void memory_is_the_least_of_all(void **state)
     char proc[600], cgroup[600];
     snprintf(proc, sizeof proc, "%s/proc", root);
     snprintf(cgroup, sizeof cgroup, "%s/cgroup", root);
-    assert_true(trm_machine_memory_at(proc, cgroup) == 1ull << 30);
+    assert_true(trm_machine_memory_at(proc, cgroup).bytes == 1ull << 30);
     put(root, "proc/meminfo", "MemTotal:  99 kB\nMemFree: 1 kB\nMemAvailable:    4194304 kB\n");
-    assert_true(trm_machine_memory_at(proc, cgroup) == 4ull << 30);
+    assert_true(trm_machine_memory_at(proc, cgroup).bytes == 4ull << 30);
     /* Version 2: a limit above the process's own group; page cache can be given back. */
     put(root, "proc/self/cgroup", "0::/job/step\n");
     put(root, "cgroup/job/step/memory.max", "max\n");
     put(root, "cgroup/job/memory.max", "3221225472\n");
-    assert_true(trm_machine_memory_at(proc, cgroup) == 3ull << 30);
+    assert_true(trm_machine_memory_at(proc, cgroup).bytes == 3ull << 30);
     put(root, "cgroup/job/memory.current", "2147483648\n");
     put(root, "cgroup/job/memory.stat", "anon 5\ninactive_file 1073741824\n");
-    assert_true(trm_machine_memory_at(proc, cgroup) == 2ull << 30);
+    assert_true(trm_machine_memory_at(proc, cgroup).bytes == 2ull << 30);
     put(root, "cgroup/job/memory.current", "5368709120\n"); /* the limit was lowered since */
-    assert_true(trm_machine_memory_at(proc, cgroup) == 0);
+    assert_true(trm_machine_memory_at(proc, cgroup).bytes == 0);
     /* Version 1, and a path that is not there, as in a container. */
     put(root, "proc/self/cgroup", "4:memory:/not/here\n0::/\n");
     put(root, "cgroup/memory/memory.limit_in_bytes", "1073741824\n");
-    assert_true(trm_machine_memory_at(proc, cgroup) == 1ull << 30);
+    assert_true(trm_machine_memory_at(proc, cgroup).bytes == 1ull << 30);
     put(root, "proc/self/cgroup", "0::/high\n"); /* it is slowed down above memory.high */
     put(root, "cgroup/high/memory.max", "max\n");
     put(root, "cgroup/high/memory.high", "1073741824\n");
-    assert_true(trm_machine_memory_at(proc, cgroup) == 1ull << 30);
+    assert_true(trm_machine_memory_at(proc, cgroup).bytes == 1ull << 30);
     put(root, "proc/self/cgroup", "4:memory:/not/here\n0::/\n");
     put(root, "cgroup/memory/memory.limit_in_bytes", "9223372036854771712\n");
-    assert_true(trm_machine_memory_at(proc, cgroup) == 4ull << 30);
+    assert_true(trm_machine_memory_at(proc, cgroup).bytes == 4ull << 30);
     temp_tree_close(&tree);
 }
 
@@ -380,20 +380,20 @@ static void cached_files_count_as_free_in_both_versions(void **state)
     put(root, "meminfo", "MemTotal: 99 kB\n");
     put(root, "memory.max", "1\n"); /* above the mount */
     put(root, "self/cgroup", "nonsense\n1:more\n3:cpu:/b\n2:blkio,memory:/a\n0::/a\n");
-    assert_int_equal(trm_machine_memory_at(root, cgroup), 99 * 1024);
+    assert_int_equal(trm_machine_memory_at(root, cgroup).bytes, 99 * 1024);
     put(root, "c/memory/a/memory.limit_in_bytes", "9000\n");
     put(root, "c/memory/a/memory.usage_in_bytes", "1000\n");
     put(root, "c/memory/a/memory.stat",
         "inactive_file 1\nactive_file 2\ntotal_inactive_file 300\ntotal_active_file 40\n");
-    assert_int_equal(trm_machine_memory_at(root, cgroup), 8340);
+    assert_int_equal(trm_machine_memory_at(root, cgroup).bytes, 8340);
     put(root, "c/a/memory.max", "7000\n");
     put(root, "c/a/memory.high", "8000\n");
     put(root, "c/a/memory.current", "1000\n");
     put(root, "c/a/memory.stat", "file 900\ninactive_file 500\nactive_file 60\n");
-    assert_int_equal(trm_machine_memory_at(root, cgroup), 6560);
+    assert_int_equal(trm_machine_memory_at(root, cgroup).bytes, 6560);
     put(root, "c/a/memory.current", "100\n"); /* the files are read at different moments */
     put(root, "c/a/memory.high", "5000\n");
-    assert_int_equal(trm_machine_memory_at(root, cgroup), 5000);
+    assert_int_equal(trm_machine_memory_at(root, cgroup).bytes, 5000);
     for (const char *const *bad = (const char *const[]){"5 0", "0 5", "5", "", NULL}; *bad; bad++) {
         put(root, "c/a/cpu.max", *bad);
         put(root, "c/cpu/b/cpu.cfs_quota_us", "5\n"); /* without a period */
