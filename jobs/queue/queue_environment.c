@@ -176,7 +176,23 @@ static bool follows(const char *command, const char *at, const char *word)
     return (size_t)(at - command) >= len && memcmp(at - len, word, len) == 0;
 }
 
-/* A command that sets the variable, tests it, or gives it a default, does not count on the allocation. */
+/* Whether the assignment at `name` puts directories before or after the old value: A=x:$A, or A="${A}:x". */
+static bool extends_path(const char *name, size_t len)
+{
+    const char *end = name + strcspn(name, " ;\n");
+    for (const char *at = name + len; (at = memmem(at, (size_t)(end - at), name, len)); at += len) {
+        const char *dollar = at - 1 - (at[-1] == '{'), *after = at + len + (at[-1] == '{');
+        if (*dollar != '$' || is_in_name(at[len]))
+            continue;
+        dollar -= dollar[-1] == '"';
+        after += after < end && *after == '"';
+        return after == end ? dollar[-1] == ':' : *after == ':';
+    }
+    return false;
+}
+
+/* A command that sets the variable, extends it as a search path, tests it, or gives it a default, does not
+ * count on the allocation. */
 static bool needs(const char *command, const char *name, size_t len)
 {
     const char *end = command + strlen(command);
@@ -189,6 +205,8 @@ static bool needs(const char *command, const char *name, size_t len)
         if (follows(command, at, "${"))
             return !strchr("-+=", at[len + (at[len] == ':')]);
         if (follows(command, at, "for ") || follows(command, at, "read "))
+            return false;
+        if (at[len] == '=' && extends_path(at, len))
             return false;
         if (at[len] == '=') /* its new value may still use the old */
             end = at + strcspn(at, " ;\n");

@@ -57,8 +57,10 @@ case_the_variables_of_a_site_arrive_or_are_missed() {
     submit 'echo "$SITE_DISK" >warned'
     submit --strict 'SITE_DISK=${SITE_DISK}/run; echo "$SITE_DISK" >refused'
     submit --strict 'for OWN in 1; do SITE_DISK=$OWN; echo "$SITE_DISK"; done'
-    env SITE_DISK=/local NCPUS=2 JOB_ID=7 OWN=2 trireme serve --idle 0 || :
-    exits 0 trireme wait 1 2 3 5
+    submit --strict 'export SITE_PATH=$PWD/lib:$SITE_PATH; echo "$SITE_PATH"'
+    submit --strict 'SITE_PATH="${SITE_PATH}:lib" true'
+    env SITE_DISK=/local SITE_PATH=/site NCPUS=2 JOB_ID=7 OWN=2 trireme serve --idle 0 || :
+    exits 0 trireme wait 1 2 3 5 6 7
     holds usual '2 own none\n'
     holds both '/local 1\n'
     says 'SITE_DISK.*--env both \[dropped-variable]'
