@@ -124,7 +124,7 @@ typedef enum trm_input {
 
 /* How a source of files tolerates the ways in which text is saved; combine them with '|'. Any of them also
  * makes a tar archive an error. Blocks and records of several lines honour only the first two, and records of
- * `bytes`, `end` or TRM_FILE none. */
+ * `bytes`, `end` or TRM_FILE none, except as TRM_READ_LF says. */
 typedef enum trm_reading {
     TRM_READ_UTF16 = 1,  /* UTF-16 arrives as UTF-8 */
     TRM_READ_MARKS = 2,  /* a byte order mark is left out, and in a file without LF, CR ends a line */
@@ -139,6 +139,10 @@ typedef enum trm_reading {
     TRM_READ_TABLE_NOTES = 256, /* NOTES, but only in a file whose first row has several fields */
     TRM_READ_MARKED_ROWS = 512, /* with COMMENTS: keeps a line that has the fields and numbers of a row */
     TRM_READ_NAMES = 1024,      /* a number in `fields` means the column of that name, if there is one */
+    /* TEXT, also for blocks and for records of `lines`, `begin` or `end`: each CRLF in a record becomes LF,
+     * and matches an LF in the delimiter. With BLANKS, a record of `begin` or `end` is left out if it is
+     * blank. */
+    TRM_READ_LF = 8192,
     /* These two leave the default of `reading` as it is. */
     TRM_READ_CHOSEN = 2048,    /* map uses only trm_parsed.field, so a file format may skip other columns */
     TRM_READ_WHOLE_ROWS = 4096 /* map_batch calls trm_batch_row(), so it may not */
@@ -492,7 +496,7 @@ TRM_API const trm_parsed *trm_columns(trm_task *task, unsigned source);
 
 /* Return a field's number, which may have blanks around it, and a decimal comma unless commas separate the
  * fields. They fail for anything else, for a number out of range, and for one like "1,250" unless --decimal
- * or its column shows what it means. */
+ * or its column shows what it means. Fortran's 1.5D+02 is a number, but 1D66 is not. */
 TRM_API double trm_field_f64(trm_task *task, const trm_field *field);
 TRM_API int64_t trm_field_i64(trm_task *task, const trm_field *field);
 TRM_API uint64_t trm_field_u64(trm_task *task, const trm_field *field);

@@ -40,8 +40,9 @@ static const char c_source[] =
     "    return 0;\n"
     "}\n"
     "\n"
-    "/* A value is an unsigned number, and those of a key are added up. */\n"
-    "TRM_JOB(@, .help = \"count words\", .in = {{.map = map, .value = \"u\", .fold = trm_sum}});\n";
+    "/* A value is an unsigned number, and those of a key are added up. Text from Windows is welcome. */\n"
+    "TRM_JOB(@, .help = \"count words\",\n"
+    "        .in = {{.map = map, .value = \"u\", .fold = trm_sum, .reading = TRM_READ_TEXT}});\n";
 
 static const char cxx_source[] =
     "#include <sstream>\n"
@@ -57,8 +58,9 @@ static const char cxx_source[] =
     "    return 0;\n"
     "}\n"
     "\n"
-    "// A value is an unsigned number, and those of a key are added up.\n"
-    "TRM_JOB(@, .help = \"count words\", .in = {{.map = map, .value = \"u\", .fold = trm_sum}});\n";
+    "// A value is an unsigned number, and those of a key are added up. Text from Windows is welcome.\n"
+    "TRM_JOB(@, .help = \"count words\",\n"
+    "        .in = {{.map = map, .value = \"u\", .fold = trm_sum, .reading = TRM_READ_TEXT}});\n";
 
 #define MAKEFILE(source, compiler, flags, standard)                                                          \
     "# make          builds the kernel; then: trireme run -n 4 ./@.so INPUT... -o OUTPUT\n"                  \

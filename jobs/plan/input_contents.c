@@ -8,6 +8,7 @@
 
 #include <errno.h>
 #include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 
 #define WHOLE_FILES_AN_EXECUTOR 4u
@@ -50,7 +51,7 @@ static trm_status look_at_bytes(const looking *self, uint32_t index, const trm_r
     trm_compression compression = TRM_PLAIN;
     trm_status status = trm_input_file_look(file, fd, form->form == TRM_FORM_FILE, &compression, err);
     bool ambiguous = form->form == TRM_FORM_END && overlaps_itself(form->begin);
-    bool text = trm_form_is_text(form->form);
+    bool text = trm_form_is_text(form->form) || (form->form == TRM_FORM_END && strchr(form->begin, '\n'));
     file->whole =
         compression != TRM_PLAIN || ambiguous || (text && trm_input_file_needs_converting(file, fd));
     file->blocks =

@@ -28,9 +28,10 @@ typedef struct trm_text_rules {
     bool accepts_bytes;        /* trm_rules_accept_bytes */
     trm_column_sample *sample; /* if not NULL, a survey fills it from column `surveyed_from` */
     const char *whole;         /* of the source */
-    bool needs_filter; /* --where applies, and some files are text, which the reader does not filter */
-    bool takes_lists;  /* `fields` may name them */
-    bool marks_empty;  /* rows of a file format have TRM_EMPTY_MARK */
+    bool needs_filter;        /* --where applies, and some files are text, which the reader does not filter */
+    bool takes_lists;         /* `fields` may name them */
+    bool marks_empty;         /* rows of a file format have TRM_EMPTY_MARK */
+    bool is_raw_text_doubted; /* unlike the bundled tools, the job may not mean to get every byte */
 } trm_text_rules;
 
 typedef struct trm_file_head {

@@ -244,6 +244,8 @@ static void enter_piece(trm_record_reader *self, uint64_t from)
     self->at = self->end = self->limit = self->buffer;
     self->opened = true;
     self->ended = self->given = false;
+    self->crs_before = self->crs_passed = 0;
+    self->unread = NULL;
 }
 
 /* For a file whose bytes a module or the kernel reads. */
@@ -324,6 +326,8 @@ static trm_status open_piece(trm_record_reader *self, trm_err *err)
         status = trm_record_reader_grow(self, self->buffer_bytes, err);
     if (status == TRM_OK && piece->file->whole && !piece->offset && trm_form_is_text(self->form->form))
         status = trm_record_reader_check_text(self, err);
+    if (status == TRM_OK && !piece->offset && !piece->window)
+        status = trm_record_reader_doubt_raw_text(self, err);
     if (status == TRM_OK && skip) {
         status = trm_record_reader_skip_to_record(self, err);
         self->from = position(self, self->at);
@@ -570,6 +574,8 @@ static bool clean(trm_record_reader *self)
     record->len -= mark;
     while (reading & TRM_READ_CRLF && record->len && record->data[record->len - 1] == '\r')
         record->data[--record->len] = 0;
+    if (reading & TRM_READ_LF && !trm_record_reader_drop_crs(self))
+        return false;
     if (mark && !record->len && (self->ended || self->form->form == TRM_FORM_BLOCK))
         return false;
     return (self->rules[self->source].header && record->offset == self->head.preamble) || !is_left_out(self);

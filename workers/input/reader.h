@@ -41,7 +41,8 @@ typedef enum trm_guess {
     TRM_GUESS_COMMA,
     TRM_GUESS_POINT,
     TRM_GUESS_DECIMAL_POINT,
-    TRM_GUESS_OTHER_HEADER
+    TRM_GUESS_OTHER_HEADER,
+    TRM_GUESS_DELIMITER
 } trm_guess;
 
 typedef struct trm_record_reader {
@@ -64,6 +65,7 @@ typedef struct trm_record_reader {
     trm_typed_table *typed; /* of the open piece, if its file has a format; else NULL */
     size_t row;             /* then the next row of its batch */
     size_t batch_rows;      /* from record.offset on, that a failure is about */
+    size_t crs_before;      /* that TRM_READ_LF has passed over in the `end` before the record */
     trm_repeated_header repeated;
     trm_file_head head; /* of `file`; all zero unless its source has fields or skips lines */
     trm_text_rules rules[TRM_SOURCES_MAX + TRM_SIDES_MAX]; /* by source; the caller sets them before begin */
@@ -84,6 +86,8 @@ typedef struct trm_record_reader {
     uint32_t source;
     uint32_t task;                         /* TRM_READER_ALL: all files of the source */
     char *lent;                            /* next record's first byte, if set to NUL; or NULL */
+    size_t crs_passed;                     /* the same as crs_before, for the record at `at` */
+    const char *unread;                    /* what the advice raw-text has named in the open file, or NULL */
     char lent_byte;                        /* the original value of *lent */
     char nothing[TRM_PAD_BYTES + 1];       /* the record of a task without input */
     unsigned piece, pieces, pieces_before; /* index in `ahead`; its count; pieces before it */
@@ -159,6 +163,8 @@ trm_status trm_record_reader_look(trm_record_reader *self, const trm_plan *plan,
 /* Puts the place of the last record before the message. For text it counts the lines, which reads the file
  * again. */
 void trm_record_reader_say_record(const trm_record_reader *self, trm_err *err);
+/* Whether the last record is a row of a text table that has nothing but separators. */
+bool trm_record_reader_has_empty_row(const trm_record_reader *self);
 /* Before a failure: if `at` is within the last block, makes that the place to report. Returns false if the
  * record is a block and `at` is elsewhere. */
 bool trm_record_reader_pinpoint(trm_record_reader *self, const char *at);

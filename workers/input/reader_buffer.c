@@ -22,6 +22,7 @@ void trm_record_reader_say_record(const trm_record_reader *self, trm_err *err)
         trm_err_wrap(err, "'%s'", self->record.path);
         return;
     }
+    trm_record_reader_say_raw_text(self, err);
     bool is_table = self->head.typed && self->file && self->file->as_table;
     if (self->head.typed && !is_table) {
         trm_err_wrap(err, "'%s' at row %llu%s", self->record.path, offset + 1, more);

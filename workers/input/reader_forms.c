@@ -33,9 +33,32 @@ static trm_status skip_line(trm_record_reader *self, uint32_t lines, trm_err *er
     }
 }
 
-/* Like find_begin, but returns the position after the next delimiter. */
-static char *find_delimiter(const trm_record_reader *self, char *from, size_t *again)
+static bool allows_crs(const trm_record_reader *self)
 {
+    return reading_of(self) & TRM_READ_LF && strchr(self->form->begin, '\n') &&
+           !strchr(self->form->begin, '\r');
+}
+
+static char *find_delimiter_with_crs(trm_record_reader *self, char *from, size_t *again)
+{
+    const char *delimiter = self->form->begin;
+    size_t longest = 2 * strlen(delimiter), have = (size_t)(self->end - self->at);
+    for (; (from = memchr(from, *delimiter, (size_t)(self->end - from))); from++) {
+        size_t len = trm_match_with_crs(from, self->end, delimiter);
+        if (len) {
+            self->crs_passed = len - strlen(delimiter);
+            return from + len;
+        }
+    }
+    *again = self->ended ? have : have < longest ? 0 : have - longest + 1;
+    return NULL;
+}
+
+/* Like find_begin, but returns the position after the next delimiter. */
+static char *find_delimiter(trm_record_reader *self, char *from, size_t *again)
+{
+    if (allows_crs(self))
+        return find_delimiter_with_crs(self, from, again);
     size_t len = delimiter_len(self), have = (size_t)(self->end - self->at);
     char *found = memmem(from, (size_t)(self->end - from), self->form->begin, len);
     *again = self->ended ? have : have < len ? 0 : have - len + 1;
@@ -44,20 +67,26 @@ static char *find_delimiter(const trm_record_reader *self, char *from, size_t *a
 
 /* Searches from `from` for the next line that starts a record. If none is buffered, returns NULL and sets
  * *again to the offset from `at` where the search resumes after a refill. */
-static char *find_begin(const trm_record_reader *self, char *from, size_t *again)
+static char *find_begin(trm_record_reader *self, char *from, size_t *again)
 {
     if (self->form->form == TRM_FORM_END)
         return find_delimiter(self, from, again);
     const char *begin = self->form->begin;
+    char after_newline[TRM_BEGIN_BYTES + 1] = "\n";
+    bool has_crs = allows_crs(self);
     size_t len = strlen(begin);
+    if (has_crs)
+        memcpy(after_newline + 1, begin, len + 1);
     for (char *newline; (newline = memchr(from, '\n', (size_t)(self->end - from))) != NULL;
          from = newline + 1) {
         size_t left = (size_t)(self->end - newline) - 1;
-        if (left < len && !self->ended) {
+        if (left < len + has_crs && !self->ended) {
             *again = (size_t)(newline - self->at);
             return NULL;
         }
         if (left >= len && memcmp(newline + 1, begin, len) == 0)
+            return newline + 1;
+        if (has_crs && trm_match_with_crs(newline, self->end, after_newline))
             return newline + 1;
     }
     *again = (size_t)(self->end - self->at);
@@ -253,23 +282,34 @@ static trm_status advance_lines(trm_record_reader *self, trm_err *err)
     }
 }
 
+static trm_status give_delimited(trm_record_reader *self, size_t len, size_t skip, trm_err *err)
+{
+    if (trm_record_reader_misses_delimiter(self, len) && trm_record_reader_warns(self, TRM_GUESS_DELIMITER))
+        trm_warning(self->user, TRM_CR_DELIMITER_TEXT " [cr-delimiter]", piece_of(self)->file->path);
+    return give_lines(self, len, skip, err);
+}
+
 static trm_status advance_begun(trm_record_reader *self, trm_err *err)
 {
+    self->crs_before = self->crs_passed;
+    size_t early = piece_of(self)->window_end ? 0 : self->crs_before; /* a window ends at a record */
     for (size_t again = 0;;) {
-        if (position(self, self->at) >= piece_end(self))
+        if (position(self, self->at) - early >= piece_end(self))
             return TRM_EOF;
         char *next = find_begin(self, self->at + again, &again);
+        size_t skip = delimiter_len(self) + self->crs_passed;
         if (next)
-            return give_lines(self, (size_t)(next - self->at) - delimiter_len(self), delimiter_len(self),
-                              err);
+            return give_delimited(self, (size_t)(next - self->at) - skip, skip, err);
         size_t len = (size_t)(self->end - self->at);
         if (self->ended && len == 0)
             return TRM_EOF;
         if (self->ended) {
             bool newline = self->form->form == TRM_FORM_BEGIN && self->end[-1] == '\n';
-            return give_lines(self, len - newline, newline, err);
+            return give_delimited(self, len - newline, newline, err);
         }
         trm_status status = read_on(self, again, err);
+        if (status == TRM_ELIMIT && trm_record_reader_misses_delimiter(self, len))
+            return trm_err_set(err, TRM_ETEXT, TRM_CR_DELIMITER_TEXT, piece_of(self)->file->path);
         if (status != TRM_OK)
             return status;
     }

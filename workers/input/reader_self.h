@@ -96,6 +96,21 @@ trm_status trm_record_reader_skip_to_record(trm_record_reader *self, trm_err *er
 /* Reads the next record of the open piece, or returns TRM_EOF. */
 trm_status trm_record_reader_advance_in_piece(trm_record_reader *self, trm_err *err);
 
+/* reader_saved.c: text that was saved with CRLF, a byte order mark or in UTF-16.
+ * Returns the length of `delimiter` at `at`, where a CR may precede each LF after its first byte; or 0. */
+size_t trm_match_with_crs(const char *at, const char *end, const char *delimiter);
+/* For TRM_READ_LF. Returns false if the record is to be left out. */
+bool trm_record_reader_drop_crs(trm_record_reader *self);
+/* Whether a record of `len` bytes at `self->at` holds several, because its delimiters have CRLF. */
+bool trm_record_reader_misses_delimiter(const trm_record_reader *self, size_t len);
+#define TRM_CR_DELIMITER_TEXT                                                                                \
+    "input '%s' has its delimiter with CRLF, so several records are read as one: convert it with dos2unix, " \
+    "or give the kernel's source .reading = TRM_READ_LF"
+/* For a piece that was just opened at the start of its file: gives the advice raw-text. */
+trm_status trm_record_reader_doubt_raw_text(trm_record_reader *self, trm_err *err);
+/* A failed attempt loses its advice, so this puts it before the message about a file's first record. */
+void trm_record_reader_say_raw_text(const trm_record_reader *self, trm_err *err);
+
 /* reader_paths.c: the same for a path. */
 trm_status trm_record_reader_advance_path(trm_record_reader *self, trm_err *err);
 

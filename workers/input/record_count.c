@@ -18,6 +18,10 @@ static trm_text_rules rules_of(const trm_record_cutter *cutter)
                      .reading = cut->reading};
     if (form->form == TRM_FORM_CSV)
         in.input = TRM_CSV;
+    else if (form->form == TRM_FORM_END)
+        in.end = form->begin;
+    else if (form->form == TRM_FORM_BEGIN)
+        in.begin = form->begin;
     else if (!trm_form_is_text(form->form))
         in.input = TRM_FILE; /* all such forms have the same rules, and so have the remaining ones */
     else if (form->form != TRM_FORM_LINE)
@@ -25,6 +29,12 @@ static trm_text_rules rules_of(const trm_record_cutter *cutter)
     trm_format_context job = {.spec = cutter->spec, .plan = cutter->plan, .metadata = cutter->metadata};
     return trm_text_rules_of(&in, &job, cutter->source,
                              trm_rules_of_new_job(cutter->spec, cutter->metadata->sources_count));
+}
+
+/* The planner finds the delimiter before a record by its length as declared. */
+static uint64_t start_of_record(const trm_record_reader *reader)
+{
+    return reader->record.offset - (reader->file->whole ? 0 : reader->crs_before);
 }
 
 trm_status trm_read_records_to_cut(trm_record_cutter *cutter, trm_err *err)
@@ -42,7 +52,7 @@ trm_status trm_read_records_to_cut(trm_record_cutter *cutter, trm_err *err)
     reader->one_line = true;
     trm_status status = TRM_OK;
     while (status == TRM_OK && (status = trm_record_reader_next(reader, err)) == TRM_OK)
-        status = trm_record_cutter_take(cutter, reader->file, reader->record.offset, err);
+        status = trm_record_cutter_take(cutter, reader->file, start_of_record(reader), err);
     trm_record_reader_close(reader);
     free(reader);
     return status == TRM_EOF ? TRM_OK : status;

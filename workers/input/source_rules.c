@@ -18,6 +18,18 @@ static const char *separators_of(const trm_source *in, const trm_spec *spec, con
     return trm_source_whole(in) ? "\t;, " : "\t";
 }
 
+static uint64_t honoured_by(const trm_source *in)
+{
+    if (in->bytes || in->input == TRM_FILE || in->input == TRM_PATH || in->input == TRM_NONE)
+        return TRM_READ_RAGGED;
+    bool has_delimiter = in->begin || in->end;
+    if (!has_delimiter && !in->lines && in->input != TRM_BLOCK)
+        return ~(uint64_t)TRM_READ_LF; /* it has no LF, or one that is quoted */
+    if (in->reading & TRM_READ_LF)
+        return TRM_READ_RAGGED | TRM_READ_TEXT | TRM_READ_LF | (has_delimiter ? TRM_READ_BLANKS : 0);
+    return in->end ? TRM_READ_RAGGED : TRM_READ_RAGGED | TRM_READ_UTF16 | TRM_READ_MARKS;
+}
+
 static trm_text_rules rules_of(const trm_source *in, const trm_format_context *of, uint32_t source,
                                uint32_t job_rules, bool is_typed)
 {
@@ -44,10 +56,8 @@ static trm_text_rules rules_of(const trm_source *in, const trm_format_context *o
         rules.reading |= rules.reading & (TRM_READ_COMMENTS | TRM_READ_ANY_COMMENTS) ? TRM_READ_NOTES : 0;
         rules.separators = separators_of(in, spec, &rules);
     }
-    if (in->bytes || in->end || in->input == TRM_FILE || in->input == TRM_PATH || in->input == TRM_NONE)
-        rules.reading &= TRM_READ_RAGGED;
-    else if (in->lines || in->begin || in->input == TRM_BLOCK)
-        rules.reading &= TRM_READ_RAGGED | TRM_READ_UTF16 | TRM_READ_MARKS;
+    rules.reading |= rules.reading & TRM_READ_LF ? TRM_READ_TEXT : 0;
+    rules.reading &= honoured_by(in);
     if (job_rules & TRM_RULE_KEEP_EMPTY_ROWS && !(rules.reading & TRM_READ_NOTES))
         rules.reading &= ~(uint64_t)TRM_READ_TABLE_NOTES;
     if (job_rules & TRM_RULE_SKIP_MARKED_ROWS)

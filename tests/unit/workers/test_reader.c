@@ -467,6 +467,57 @@ static void records_of_every_small_file(void **state)
 }
 
 /* Rows as programs write them, or as nobody should; cut anywhere, and most of them are cut. */
+/* The records' texts alone, read with TRM_READ_LF. */
+static void read_with_lf(trm_writer *out, const setting *with, char *path)
+{
+    trm_plan plan;
+    trm_record_reader reader;
+    trm_err err;
+    plan_files(&plan, with, 1, &path);
+    trm_record_reader_init(&reader, with->line_bytes_max, with->record_bytes_max, with->memory_bytes);
+    reader.buffer_bytes = with->buffer_bytes;
+    reader.rules[0].reading = TRM_READ_TEXT | TRM_READ_LF;
+    for (uint32_t task = 0; task < plan.tasks; task++) {
+        trm_record_reader_begin(&reader, &plan, task, NULL);
+        while (trm_record_reader_next(&reader, &err) == TRM_OK)
+            put_record(out, 0, 0, reader.record.data, reader.record.len);
+    }
+    trm_record_reader_close(&reader);
+    trm_plan_close(&plan);
+}
+
+static void any_mix_of_crlf_gives_the_records_of_lf(void **state)
+{
+    static const trm_record_form forms[] = {{TRM_FORM_END, 0, "$\n"},  {TRM_FORM_END, 0, "\n$\na"},
+                                            {TRM_FORM_END, 0, "\n\n"}, {TRM_FORM_END, 0, "\n"},
+                                            {TRM_FORM_BEGIN, 0, "\n"}, {TRM_FORM_BEGIN, 0, "$\n"}};
+    enum { FORMS = sizeof forms / sizeof forms[0], LEN = 14 };
+    uint64_t random = 1;
+    for (unsigned round = 0; round < 40 * FORMS / trm_test_divisor(); round++) {
+        char plain[LEN + 1] = "", mixed[2 * LEN + 1] = "", *to = mixed;
+        for (unsigned i = 0; i < LEN; i++) {
+            random = random * 6364136223846793005u + 1442695040888963407u;
+            plain[i] = "\n\n$a"[random >> 62];
+            if (plain[i] == '\n' && random >> 60 & 3)
+                *to++ = '\r';
+            *to++ = plain[i];
+        }
+        setting with = usual(TRM_FORM_LINE);
+        trm_writer expected = {0};
+        with.form = forms[round % FORMS];
+        read_with_lf(&expected, &with, temp_tree_text(&tree, "f", plain));
+        char *path = temp_tree_text(&tree, "f", mixed);
+        for (with.split_bytes = 1; with.split_bytes <= strlen(mixed); with.split_bytes++) {
+            trm_writer got = {0};
+            with.buffer_bytes = 1 + (round / FORMS + with.split_bytes) % 9;
+            read_with_lf(&got, &with, path);
+            expect_same(&expected, &got, mixed);
+            trm_writer_close(&got);
+        }
+        trm_writer_close(&expected);
+    }
+}
+
 static void rows_of_csv(void **state)
 {
     trm_draw random = trm_draw_from(1);
@@ -1323,6 +1374,7 @@ int main(void)
         IN_TREE(limits_are_said),
         IN_TREE(records_of_every_small_file),
         IN_TREE(records_of_several_files),
+        IN_TREE(any_mix_of_crlf_gives_the_records_of_lf),
         IN_TREE(rows_of_csv),
         IN_TREE(long_rows_of_csv),
         IN_TREE(headers_are_left_out),

@@ -24,6 +24,13 @@ static trm_status end_records(trm_attempt *self, trm_status status)
     return trm_attempt_clean_up_map(self);
 }
 
+static inline bool is_mapped(trm_attempt *self)
+{
+    if (__builtin_expect(self->passes_empty_rows, 0) && trm_record_reader_has_empty_row(&self->reader))
+        return false;
+    return trm_attempt_keeps_record(self);
+}
+
 static trm_status map_split(trm_attempt *self, bool sample)
 {
     int (*const map)(trm_task *, const trm_record *) = self->job->in[self->task.source].map;
@@ -33,7 +40,7 @@ static trm_status map_split(trm_attempt *self, bool sample)
     reader->cut = TRM_CUT_RECORDS;
     trm_status status = TRM_OK;
     while (status == TRM_OK && (status = trm_record_reader_next(reader, &self->err)) == TRM_OK) {
-        if (!trm_attempt_keeps_record(self))
+        if (!is_mapped(self))
             continue;
         int result = map(&self->task, &reader->record);
         if (!trm_attempt_went_well(self, result))
@@ -118,7 +125,7 @@ static trm_status map_body_numbered(trm_attempt *self, void *context)
             status = write_skipped(self, (uint32_t)number);
         } else if (!order->probe || is_on_trial(order, number)) {
             __atomic_store_n(at, number + 1, __ATOMIC_RELAXED);
-            if (!trm_attempt_keeps_record(self))
+            if (!is_mapped(self))
                 continue;
             int result = job->in[self->task.source].map(&self->task, &reader->record);
             if (!trm_attempt_went_well(self, result))
@@ -136,6 +143,7 @@ trm_status trm_attempt_map_records(trm_attempt *self, bool sample)
 {
     const trm_executor_env *env = self->env;
     trm_record_reader *reader = &self->reader;
+    self->passes_empty_rows |= sample;
     if (sample)
         trm_sample_visit(self);
     else
@@ -146,8 +154,10 @@ trm_status trm_attempt_map_records(trm_attempt *self, bool sample)
     trm_status status = trm_attempt_guard(self, numbered ? map_body_numbered : map_body, &sample);
     /* Add the input position to errors caused by user code. */
     if ((status == TRM_EKERNEL || status == TRM_EREFUSED || status == TRM_ERECORD) && reader->records_in &&
-        reader->record.path[0])
+        reader->record.path[0]) {
+        self->has_failed_at_empty_row = trm_record_reader_has_empty_row(reader);
         trm_record_reader_say_record(reader, &self->err);
+    }
     trm_dating_warn(&self->task);
     trm_err change; /* explains a kernel's failure better than the kernel can */
     trm_status changed = trm_record_reader_check_paths(reader, &change);
@@ -192,17 +202,16 @@ static void begin_digest(trm_attempt *self)
         trm_pair_digest_begin(&self->digest, fold, trm_clock_now_ns);
 }
 
-trm_status trm_map_task_run(trm_executor_env *env, const trm_order *order, trm_report *report, trm_err *err)
+static trm_status run_map(trm_attempt *self, trm_report *report, trm_err *err)
 {
-    trm_attempt *self;
-    trm_status status = trm_attempt_begin(&self, env, order, err);
-    if (status != TRM_OK)
-        return status;
+    const trm_executor_env *env = self->env;
+    const trm_order *order = &self->order;
     self->mode = self->shape->map_only ? TRM_EMIT_PART : TRM_EMIT_COLLECT_FIRST;
     self->digest = (trm_pair_digest){0};
     begin_digest(self);
-    status = trm_stages_reads_runs(env->stages, self->stage_number) ? trm_attempt_map_pairs(self, report)
-                                                                    : trm_attempt_map_records(self, false);
+    trm_status status = trm_stages_reads_runs(env->stages, self->stage_number)
+                            ? trm_attempt_map_pairs(self, report)
+                            : trm_attempt_map_records(self, false);
     self->mode = TRM_EMIT_ENDED;
     if (order->probe && status == TRM_OK)
         return trm_attempt_discard(self, report, err);
@@ -216,4 +225,21 @@ trm_status trm_map_task_run(trm_executor_env *env, const trm_order *order, trm_r
     if (!env->has_told_spare_bytes || self->digest.way == TRM_DIGEST_SUMS)
         report->output[0].digest = trm_pair_digest_value(&self->digest);
     return trm_attempt_end(self, status, report, err);
+}
+
+/* Spreadsheets append rows of separators. A kernel that takes them gets them. One that fails at such a row
+ * may have counted it already, so its task begins again without them, which .new_process would not allow. */
+trm_status trm_map_task_run(trm_executor_env *env, const trm_order *order, trm_report *report, trm_err *err)
+{
+    for (bool is_repeat = false;; is_repeat = true) {
+        trm_attempt *self;
+        trm_status status = trm_attempt_begin(&self, env, order, err);
+        if (status != TRM_OK)
+            return status;
+        self->passes_empty_rows = is_repeat || self->job->new_process;
+        self->has_failed_at_empty_row = false;
+        status = run_map(self, report, err);
+        if (self->passes_empty_rows || !self->has_failed_at_empty_row)
+            return status;
+    }
 }
