@@ -56,7 +56,8 @@ TRM_API void trm_private_use_as_key(trm_task *task, uint32_t column);
 TRM_API bool trm_private_is_untyped(trm_task *task,
                                     uint32_t column); /* only asks: text beside typed columns */
 TRM_API void trm_private_show_column(trm_task *task, uint32_t column);
-TRM_API bool trm_private_sort_as_text(trm_task *task, uint32_t column); /* returns whether it has dates */
+TRM_API bool trm_private_sort_as_text(trm_task *task,
+                                      uint32_t column); /* returns whether it has dates or times */
 /* Likewise for keys of sources 0 (right) and 1 (left) that must be equal. It converts times to one unit. */
 TRM_API void trm_private_pair_keys(trm_task *task, const uint32_t column[2]);
 

@@ -123,13 +123,22 @@ static void put_start(trm_task *task, buffer *made, const part *by, trm_field fi
         put_number(made, &number);
 }
 
+/* Fortran's 1.5D+02 sorts by its start, as in sort -g, unless such text would be refused. */
+static bool is_number(trm_task *task, trm_field field)
+{
+    double value;
+    if (!trm_field_try_f64(task, &field, &value))
+        return false;
+    bool has_d = memchr(field.data, 'D', field.len) || memchr(field.data, 'd', field.len);
+    return !has_d || refuses_text || trm_read_f64(field.data, field.len, &value);
+}
+
 /* A table's numbers may have exponents, decimal commas and thousands separators. */
 static void put_cell(trm_task *task, buffer *made, const part *by, trm_field field)
 {
-    double ignored;
     const char *end = field.data + field.len;
     decimal number = read_decimal(field.data, end, true);
-    if ((field.len && number.end == end) || trm_field_try_f64(task, &field, &ignored)) {
+    if ((field.len && number.end == end) || is_number(task, field)) {
         trm_field plain = trm_field_number(task, &field);
         if (plain.data != field.data)
             number = read_decimal(plain.data, plain.data + plain.len, true);

@@ -18,10 +18,28 @@ static inline bool is_nan_at(const trm_column *column, size_t row)
     return column->type == TRM_COLUMN_F64 && isnan(column->f64[row]) && !is_null_at(column, row);
 }
 
-/* Goes before the text of a typed date. */
+/* fastparquet stores durations as times of day, so hours may be negative or have more than two digits.
+ * Returns the seconds of such a time, and 0 for any other text. */
+static inline int64_t far_seconds_of(const char *time, size_t len)
+{
+    const char *colon = memchr(time, ':', len);
+    size_t sign = len && *time == '-';
+    int64_t hours;
+    if (!colon || colon == time + 2 || time + len < colon + strlen(":00:00"))
+        return 0;
+    if (!trm_read_i64(time + sign, (size_t)(colon - time) - sign, &hours))
+        return 0;
+    int64_t minutes = hours * 60 + (colon[1] - '0') * 10ll + colon[2] - '0';
+    int64_t seconds = minutes * 60 + (colon[4] - '0') * 10ll + colon[5] - '0';
+    return sign ? -seconds - 1 : seconds;
+}
+
+/* Goes before the text of a typed date or time. */
 static inline void put_far_year(buffer *key, const char *date, size_t len)
 {
     int64_t year = far_year_of(date, len);
+    if (!year)
+        year = far_seconds_of(date, len);
     if (!year)
         return;
     *extend(key, 1) = year < 0 ? '0' - 1 : '9' + 1;

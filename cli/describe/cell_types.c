@@ -6,6 +6,7 @@
 #include "workers/input/columns/cell_values.h"
 #include "workers/input/filter/constants.h"
 #include "workers/input/table_cells.h"
+#include "jobs/output/cell_text.h"
 
 #include <ctype.h>
 #include <stdio.h>
@@ -21,7 +22,8 @@ enum {
     LOCAL = 1 << 6,
     ZONED = 1 << 7,
     CLOCK = 1 << 8,
-    FINE = 1 << 9 /* with nanoseconds */
+    FINE = 1 << 9, /* with nanoseconds */
+    LONG = 1 << 10 /* whole, with more digits than a double holds */
 };
 
 static bool fits(trm_field cell, uint32_t type, uint32_t scale)
@@ -34,9 +36,11 @@ static uint32_t of_number(trm_field cell)
     trm_numeral numeral = {0};
     if (cell.len > 1 && *cell.data == '0' && isdigit((unsigned char)cell.data[1]))
         return CODE;
-    if (trm_numeral_read(&numeral, cell) && numeral.is_integer)
-        return fits(cell, TRM_COLUMN_I64, 0) && *cell.data != '+' ? WHOLE : CODE;
-    return REAL;
+    if (!trm_numeral_read(&numeral, cell) || !numeral.is_integer)
+        return REAL;
+    if (!fits(cell, TRM_COLUMN_I64, 0) || *cell.data == '+')
+        return CODE;
+    return trm_cell_is_too_long_for_double((trm_string){cell.data, cell.len}) ? LONG : WHOLE;
 }
 
 uint32_t trm_cell_type_bit(trm_field cell)
@@ -65,9 +69,9 @@ static const char *type_for(uint32_t cells)
         uint32_t holds;
         const char *name;
     } types[] = {{0, NULL},
-                 {WHOLE, "int64"},
+                 {WHOLE | LONG, "int64"},
                  {WHOLE | REAL, "double"},
-                 {WHOLE | REAL | CODE, "text"},
+                 {WHOLE | LONG | REAL | CODE, "text"},
                  {TRUTH, "bool"},
                  {CLOCK, "time(6)"},
                  {DAY, "date"},

@@ -13,6 +13,8 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#define STAYS_TEXT "not all its cells are numbers like -1.5, or dates like 2000-01-31"
+
 #define VALUE_BYTES 128u
 #define CELLS 5u
 #define ALIGNED_MAX 44u /* a longer cell does not widen its column */
@@ -140,7 +142,7 @@ static void put_types(const trm_description *self, trm_writer *out)
             continue;
         begin_fact(out, "stays text");
         put_escaped(out, one->name);
-        put(out, ": not all its cells are numbers like -1.5, or dates like 2000-01-31");
+        put(out, ": " STAYS_TEXT);
     }
 }
 
@@ -335,6 +337,16 @@ static void add_object(const trm_description *self, trm_json *json, const trm_fi
     trm_json_close(json);
 }
 
+static void add_notes_on_text(const trm_description *self, trm_json *json)
+{
+    for (const trm_file_entry *one = NULL; (one = trm_description_next(self, one, TRM_ENTRY_COLUMN));) {
+        char note[sizeof STAYS_TEXT + 256];
+        snprintf(note, sizeof note, "The column '%.200s' stays text: " STAYS_TEXT ".", one->name);
+        if (trm_column_resists_types(one))
+            trm_json_string(json, NULL, note);
+    }
+}
+
 static void add_list(const trm_description *self, trm_json *json, const char *key, trm_entry_kind kind)
 {
     trm_json_list(json, key);
@@ -344,6 +356,8 @@ static void add_list(const trm_description *self, trm_json *json, const char *ke
         else
             trm_json_string(json, NULL, one->value);
     }
+    if (kind == TRM_ENTRY_NOTE)
+        add_notes_on_text(self, json);
     trm_json_close(json);
 }
 

@@ -4,6 +4,9 @@
 #include "jobs/model/tables/civil_dates.h"
 #include "jobs/model/numbers/decimal_digits.h"
 
+#include <stdlib.h>
+#include <stdio.h>
+#include <float.h>
 #include <assert.h>
 #include <string.h>
 
@@ -116,4 +119,29 @@ bool trm_cell_parse(uint64_t *word, uint32_t type, uint32_t scale, trm_string te
     if (in.failed || in.at < in.end)
         return false;
     return type == TRM_COLUMN_U64 ? value == *word : value == (int64_t)*word;
+}
+
+/* Zeros at the end are no digits to lose: 1 followed by 23 of them comes back as it was. */
+bool trm_cell_is_too_long_for_double(trm_string text)
+{
+    char back[DBL_DECIMAL_DIG + 16];
+    const char *at = text.data, *end = at + text.len;
+    double value;
+    if (text.len <= DBL_DIG)
+        return false;
+    at += *at == '-' || *at == '+';
+    for (const char *digit = at; digit < end; digit++)
+        if (*digit < '0' || *digit > '9')
+            return false;
+    while (at < end && *at == '0')
+        at++;
+    while (at < end && end[-1] == '0')
+        end--;
+    if (end - at <= DBL_DIG || !trm_read_f64(text.data, text.len, &value))
+        return false;
+    if (end - at > DBL_DECIMAL_DIG + 3) /* beyond 64 bits */
+        return true;
+    snprintf(back, sizeof back, "%.*e", (int)(end - at - 1), value < 0 ? -value : value);
+    const char *digits = back + 1 + strcspn(back + 1, "0123456789"); /* after the locale's mark */
+    return *back != *at || memcmp(digits, at + 1, (size_t)(end - at - 1)) != 0;
 }

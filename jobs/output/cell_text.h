@@ -8,4 +8,7 @@
  * text is no such value, or has more decimals than `scale`, which is at most 18. */
 bool trm_cell_parse(uint64_t *word, uint32_t type, uint32_t scale, trm_string text);
 
+/* Whether the text is an integer, such as a long identifier, of which a double loses a digit. */
+bool trm_cell_is_too_long_for_double(trm_string text);
+
 #endif

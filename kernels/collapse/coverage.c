@@ -175,7 +175,7 @@ static bool has_same_units(const trm_column *one, const trm_column *other)
 static void check_counter(trm_task *task, const trm_batch *batch)
 {
     const trm_axis *axis = wanted.schema->axis;
-    if (!batch->axes || wanted.is_collapsed[0] || trm_is_time(axis->name, axis->units) ||
+    if (!batch->axes || wanted.is_collapsed[0] || trm_is_time("", axis->units) ||
         spans[0].digest != span_of(axis, axis).digest)
         return;
     const char *names = trm_attribute(wanted.schema->column->attributes, "coordinates");
@@ -190,10 +190,17 @@ static void check_counter(trm_task *task, const trm_batch *batch)
         if (are_numbers && *own->column->f64 == *first->column->f64 &&
             has_same_units(own->column, first->column))
             continue;
-        trm_warning(task,
-                    "'%s' is the same in the inputs '%s' and '%s', so their times were combined: for a "
-                    "series give parts such as -p by=%s.year,%s.month [merged-times]",
-                    axis->name, wanted.schema->path, batch->path, name, name);
+        if (trm_is_time(axis->name, NULL))
+            trm_warning(
+                task,
+                "inputs '%s' and '%s' share their steps along '%s', which were combined: for a series give "
+                "parts such as -p by=%s.year,%s.month [overlap]",
+                wanted.schema->path, batch->path, axis->name, name, name);
+        else
+            trm_warning(task,
+                        "'%s' is the same in the inputs '%s' and '%s', so their times were combined: for a "
+                        "series give parts such as -p by=%s.year,%s.month [merged-times]",
+                        axis->name, wanted.schema->path, batch->path, name, name);
     }
 }
 

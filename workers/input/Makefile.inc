@@ -70,6 +70,7 @@ libtrm_la_SOURCES += workers/input/reader_paths.c workers/input/reader_typed.c
 libtrm_la_SOURCES += workers/input/typed/box_records.c workers/input/typed/box_records.h
 libtrm_la_SOURCES += workers/input/source_rules.c workers/input/source_rules.h
 libtrm_la_SOURCES += workers/input/record_count.c workers/input/record_count.h
+libtrm_la_SOURCES += workers/input/dates/zone_doubts.c workers/input/dates/zone_doubts.h
 libtrm_la_SOURCES += workers/input/dates/dating.c workers/input/dates/dating.h
 libtrm_la_SOURCES += workers/input/dates/step_times.c workers/input/dates/step_times.h
 libtrm_la_SOURCES += workers/input/dates/steps.c workers/input/dates/steps.h

@@ -173,3 +173,22 @@ bool trm_number_rewrite(trm_writer *out, trm_field number, char decimal, bool *g
     }
     return trm_writer_ok(out) && out->len && trm_read_f64((char *)out->data, out->len, &value);
 }
+
+size_t trm_cell_from_fortran(char out[TRM_FORTRAN_BYTES], trm_field cell)
+{
+    static const char digits[] = "0123456789";
+    if (cell.len >= TRM_FORTRAN_BYTES)
+        return 0;
+    memset(out, 0, TRM_FORTRAN_BYTES);
+    memcpy(out, cell.data, cell.len);
+    char *at = out + (*out == '-' || *out == '+');
+    size_t before = strspn(at, digits), has_mark = at[before] == '.' || at[before] == ',';
+    size_t after = strspn(at + before + has_mark, digits);
+    char *letter = at + before + has_mark + after;
+    if (!(before + after) || (*letter != 'D' && *letter != 'd'))
+        return 0;
+    size_t has_sign = letter[1] == '-' || letter[1] == '+', exponent = strspn(letter + 1 + has_sign, digits);
+    *letter = 'E';
+    bool is_whole_cell = letter + 1 + has_sign + exponent == out + cell.len;
+    return exponent && is_whole_cell && (has_mark || has_sign) ? cell.len : 0;
+}

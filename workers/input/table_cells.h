@@ -34,6 +34,12 @@ bool trm_line_is_json(const char *line, size_t len);
  * `otherwise`. */
 const char *trm_line_advice(const char *line, size_t len, const char *otherwise);
 
+#define TRM_FORTRAN_BYTES 64u
+
+/* Copies a number with Fortran's exponent, such as 1.5D+02, with an E in its place. Returns its length, or 0
+ * for any other text, such as the name 1D66, which has neither a decimal mark nor a sign. */
+size_t trm_cell_from_fortran(char out[TRM_FORTRAN_BYTES], trm_field cell);
+
 /* Rewrites a number whose decimal mark is `decimal`. Sets *grouped if it had thousands separators. Returns
  * whether the result is a number. */
 bool trm_number_rewrite(trm_writer *out, trm_field number, char decimal, bool *grouped);

@@ -147,4 +147,43 @@ case_netcdf_keeps_true_dates_and_bounds() {
     prints 'integral_mean_v\n365\n' collapse -p integral=mean_v -p weight=@size months.nc
 }
 
+case_a_zone_that_moves_no_row_is_no_warning() {
+    needs_zones
+    need_python pandas pyarrow
+    [ -e "$modules/parquet.so" ] || skip_case 'built without Parquet'
+    "$python" -c 'import pandas as p
+for name, zone in ("berlin", "Europe/Berlin"), ("fixed", "+01:00"):
+    p.DataFrame({"t": p.date_range("2024-12-30 12:00", periods=4, tz=zone)}).to_parquet(name + ".parquet", row_group_size=1)'
+    prints 't.year,count\n2024,2\n2025,2\n' group --strict -p by=t.year berlin.parquet
+    prints 't.month,count\n1,2\n' group --strict -p by=t.month --where 't>=2025-01-01' fixed.parquet
+    prints 'count\n2\n' group --strict --where t.year=2025 berlin.parquet
+    exits 0 trireme run --strict convert --column-types t:date berlin.parquet -o -
+    exits 3 group --strict -p by=t.hour berlin.parquet
+    exits 3 group --strict --where 't>=2025-01-01 11:30' berlin.parquet # the bounds exclude that row
+    says 'Europe/Berlin.*time-stamps'
+}
+
+case_records_that_count_anew_at_later_times_do_not_overlap() {
+    for axis in record time; do
+        for n in 1 3; do
+            netcdf $n.nc nc3 "dimensions: $axis = 2; x = 1; variables: double $axis($axis), t($axis), v($axis, x);
+                t:units = \"days since 2001-01-01\"; v:coordinates = \"t\"; data: $axis = 0, 1; t = $n, $((n + 1)); v = 1, 2;"
+        done
+        prints 'count,sum_v\n4,6\n' group --strict -p sum=v 1.nc 3.nc
+        exits 0 collapse --strict -p over=$axis -p sum=v 3.nc 1.nc
+        exits 3 group --strict -p by=$axis -p sum=v 1.nc 3.nc
+        exits 3 collapse --strict -p over=x -p sum=v 1.nc 3.nc
+        cp 1.nc again.nc
+        exits 3 group --strict -p sum=v 1.nc 3.nc again.nc
+        says overlap
+    done
+}
+
+case_a_unit_of_time_that_is_not_understood_is_named() {
+    netcdf a.nc nc3 'dimensions: time = 1; variables: double time(time), v(time);
+        time:units = "days since 19500101T000000Z"; data: time = 1; v = 1;'
+    exits 3 group -p by=time --column-types 'time:timestamp(3)' a.nc
+    says "unit 'days since 19500101T000000Z'"
+}
+
 run_cases

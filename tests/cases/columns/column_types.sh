@@ -196,4 +196,42 @@ case_a_type_is_for_a_chosen_column() {
     says "'v' among --columns"
 }
 
+case_an_exact_name_wins_over_another_case() {
+    table hv/T=300/a '1|5 2|6' t:i32 e:i32
+    table hv/T=400/a '1|7 2|8' t:i32 e:i32
+    prints 'T,count,mean_e\n300,2,5.5\n400,2,7.5\n' job group --strict -p by=T -p mean=e hv
+    prints 't,count\n1,2\n2,2\n' job group --strict -p by=t hv
+    prints 't,e,T\n1,5,300\n2,6,300\n' rows --where 'T<350' hv
+    prints 'T\n300\n400\n' rows --columns T --where 't<2' hv
+    exits 3 job group -p by=T --columns t,e hv
+    has_type hv/T=300/a t int
+    mkdir -p text/T=300 text/T=400
+    printf 't,e\n1,5\n' >text/T=300/a.csv
+    printf 't,e\n1,7\n' >text/T=400/a.csv
+    prints 'T,count\n300,1\n400,1\n' job group -p by=T --records csv --header --column-types e:int32 text
+}
+
+case_single_letters_in_another_case_are_absent_columns() {
+    table a '1|5' t:i32 price:i32
+    table b '300|6' T:i32 Price:i32
+    prints 't,price,T\n1,5,\n,6,300\n' rows a b --absent-as-null
+    prints 't,price\n1,5\n300,6\n' rows a b
+}
+
+case_a_long_integer_that_becomes_a_double_is_rounded() {
+    table a 39089837499752854 id:i64
+    exits 3 job convert --strict --column-types id:double a
+    says rounded
+    table month=02/a 9007199254740992 id:i64
+    prints 'month,count\n2,1\n' job group --strict -p by=month --column-types id:double,month:int32 month=02
+    never_says warning
+}
+
+case_durations_as_times_of_day_sort_by_value() {
+    need_python pandas fastparquet
+    "$python" -c 'import pandas as p
+p.DataFrame({"td": p.to_timedelta([192, 1.5, 25], unit="h")}).to_parquet("a.parquet", engine="fastparquet")'
+    prints 'td\n01:30:00\n25:00:00\n192:00:00\n' job sort --strict -p key=td a.parquet
+}
+
 run_cases

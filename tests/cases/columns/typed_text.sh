@@ -126,4 +126,32 @@ case_the_page_of_convert() {
     follow_page tools/rows.md#convert
 }
 
+case_a_type_loses_no_digit_in_silence() {
+    printf 'id,zip\n39089837499752854,10001\n39089837499752855,02134\n3.91E+16,0\n' >a.csv
+    exits 3 csv convert --strict --column-types id:double a.csv
+    says '39089837499752854 .*\[rounded]'
+    prints 'zip\n10001\n2134\n0\n' csv convert --strict --columns zip --column-types zip:int64 a.csv
+    says '02134 .*\[leading-zeros]'
+    exits 0 trireme describe --json a.csv
+    grep -q '"id:text,zip:text"' "$work/stdout"
+    printf 'x,y\n39089837499752856,0.5\n100000000000000000000000,a\n0.12345678901234567,0\n' >b.csv
+    exits 0 csv convert --strict --column-types x:double b.csv
+    never_says warning
+    exits 0 trireme describe --json b.csv
+    grep -q "column 'y' stays text" "$work/stdout"
+}
+
+case_fortran_exponents_are_numbers_where_numbers_are_needed() {
+    printf 'x\n1.5D+02\n2.5d0\n-1D-1\n' >a.csv
+    prints 'count,sum_x\n3,152.4\n' csv group --strict -p sum=x a.csv
+    prints 'x\n150\n2.5\n-0.1\n' csv convert --strict --column-types x:double a.csv
+    prints 'x\n-1D-1\n1.5D+02\n2.5d0\n' csv sort -p key=1n a.csv
+    exits 0 trireme describe --json a.csv
+    if grep -q x:double "$work/stdout"; then wrong 'its type is guessed'; fi
+    printf 'a\t1.5D+02\na\t1\n' >pairs
+    prints 'a\t151\n' trireme run --strict --reduce sum pairs -o -
+    printf 'x\n1D66\n' >b.csv
+    exits 1 csv group -p sum=x b.csv
+}
+
 run_cases

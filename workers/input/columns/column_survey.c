@@ -26,7 +26,7 @@ uint32_t trm_survey_sample(uint32_t out[TRM_SURVEY_FILES_MAX], const trm_plan *p
     return count;
 }
 
-uint32_t trm_survey_find(const trm_survey *self, const trm_contents *file, const char *name, size_t hint)
+uint32_t trm_survey_find(const trm_survey *self, const trm_format_file *file, const char *name, size_t hint)
 {
     uint32_t found = TRM_NOT_FOUND;
     for (size_t step = 0; step < self->count; step++) {
@@ -34,22 +34,33 @@ uint32_t trm_survey_find(const trm_survey *self, const trm_contents *file, const
         const char *known = self->column[i].name;
         if (strcmp(known, name) == 0)
             return i;
-        if (strcasecmp(known, name) != 0)
+        if (strcasecmp(known, name) != 0 || trm_is_own_letter(file->context->spec, name))
             continue;
-        uint32_t own = trm_find_variable(file, (trm_field){.data = known, .len = strlen(known)}, 0);
-        if (own != TRM_NOT_FOUND && strcmp(file->variable[own].name, name) == 0)
+        uint32_t own =
+            trm_find_variable(&file->contents, (trm_field){.data = known, .len = strlen(known)}, 0);
+        if (own != TRM_NOT_FOUND && strcmp(file->contents.variable[own].name, name) == 0)
             found = i;
     }
     return found;
 }
 
-bool trm_survey_extend(const trm_survey *self, trm_contents *contents, trm_writer *memory)
+static bool has_column(const trm_format_file *file, const char *name, size_t hint)
 {
+    uint32_t found = trm_find_variable(&file->contents, (trm_field){.data = name, .len = strlen(name)}, hint);
+    if (found == TRM_NOT_FOUND)
+        return false;
+    return strcmp(file->contents.variable[found].name, name) == 0 ||
+           !trm_is_own_letter(file->context->spec, name);
+}
+
+bool trm_survey_extend(const trm_survey *self, trm_format_file *file, trm_writer *memory)
+{
+    trm_contents *contents = &file->contents;
     const size_t bytes = sizeof(trm_variable);
     trm_put_bytes(memory, contents->variable, contents->count * bytes);
     for (size_t i = 0; i < self->count; i++) {
         const char *name = self->column[i].name;
-        if (trm_find_variable(contents, (trm_field){.data = name, .len = strlen(name)}, i) == TRM_NOT_FOUND)
+        if (!has_column(file, name, i))
             trm_put_bytes(memory, &(trm_variable){.name = name}, bytes);
     }
     size_t count = memory->len / bytes;
@@ -80,7 +91,7 @@ static void merge(trm_surveyed *self, const trm_column *column, uint32_t file)
 static bool add_column(trm_writer *list, const trm_format_file *raw, size_t number, const char *name)
 {
     const trm_survey known = {TRM_ITEMS(list, trm_surveyed), list->len / sizeof(trm_surveyed)};
-    size_t index = trm_survey_find(&known, &raw->contents, name, number);
+    size_t index = trm_survey_find(&known, raw, name, number);
     if (index == TRM_NOT_FOUND) {
         trm_surveyed *added = (void *)trm_writer_extend(list, sizeof *added);
         if (!added)

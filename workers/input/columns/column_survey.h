@@ -31,9 +31,9 @@ uint32_t trm_survey_sample(uint32_t out[TRM_SURVEY_FILES_MAX], const trm_plan *p
 /* Merges a file into a list of trm_surveyed. Fails as format_file.h says. */
 trm_status trm_survey_add(trm_writer *list, const trm_format_context *context, uint32_t file, trm_err *err);
 /* Returns the index for a column of `file`, which may have its name in another case; or TRM_NOT_FOUND. */
-uint32_t trm_survey_find(const trm_survey *self, const trm_contents *file, const char *name, size_t hint);
-/* Adds the columns that a table lacks to its `contents`, which then lie in the empty `memory`. Returns false
+uint32_t trm_survey_find(const trm_survey *self, const trm_format_file *file, const char *name, size_t hint);
+/* Adds the columns that a table lacks to its contents, which then lie in the empty `memory`. Returns false
  * if out of memory. */
-bool trm_survey_extend(const trm_survey *self, trm_contents *contents, trm_writer *memory);
+bool trm_survey_extend(const trm_survey *self, trm_format_file *file, trm_writer *memory);
 
 #endif

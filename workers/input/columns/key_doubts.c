@@ -25,7 +25,8 @@ static bool read_directory(trm_string *text, const trm_typed_file *file, const c
     double number;
     trm_field field = {.data = name, .len = strlen(name)};
     uint32_t found = trm_find_directory(&file->hive, field);
-    if (found == TRM_NOT_FOUND || trm_find_variable(&file->raw.contents, field, 0) != TRM_NOT_FOUND)
+    if (found == TRM_NOT_FOUND ||
+        trm_find_variable_in_path(&file->raw.contents, &file->hive, field, 0) != TRM_NOT_FOUND)
         return false;
     *text = file->hive.value[found];
     return trm_read_f64(text->data, text->len, &number);

@@ -169,7 +169,7 @@ static trm_status take_surveyed(trm_settled *self, uint32_t number, uint32_t sou
     trm_status status = context->survey(context, &survey, source, self->names, err);
     if (status != TRM_OK)
         return status;
-    uint32_t index = trm_survey_find(&survey, &self->first->raw.contents, column->name, number);
+    uint32_t index = trm_survey_find(&survey, &self->first->raw, column->name, number);
     if (index == TRM_NOT_FOUND || survey.column[index].file == TRM_NOT_FOUND)
         return TRM_OK;
     const trm_surveyed *found = &survey.column[index];
@@ -379,4 +379,14 @@ trm_status trm_settled_convert(trm_settled *self, trm_typed_file *own, trm_err *
     }
     own->batch.column = columns;
     return status == TRM_OK && self->converts_axes ? convert_axes(self, own, err) : status;
+}
+
+void trm_settled_warn_of_losses(trm_settled *self, const trm_typed_file *own, trm_task *user)
+{
+    for (size_t i = 0; self->converts && i < self->wanted->count; i++) {
+        uint32_t number = self->wanted->column[i];
+        trm_field name = self->names->all.field[number];
+        if (self->of[number])
+            trm_type_cast_warn(&self->of[number]->cast, user, name.data, trm_is_directory(&own->hive, name));
+    }
 }

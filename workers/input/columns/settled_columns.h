@@ -53,6 +53,8 @@ trm_status trm_settled_rescale_axis(trm_settled *self, size_t axis, const trm_ti
 trm_status trm_settled_check(const trm_settled *self, const trm_typed_file *own, trm_err *err);
 /* Converts own->batch, which was just read. It is valid until the next call. */
 trm_status trm_settled_convert(trm_settled *self, trm_typed_file *own, trm_err *err);
+void trm_settled_warn_of_losses(trm_settled *self, const trm_typed_file *own,
+                                trm_task *user); /* after that */
 void trm_settled_close(trm_settled *self);
 
 /* Returns the path of the file from which a column has its type. */

@@ -8,7 +8,10 @@
 #include "workers/input/plain_numbers.h"
 #include "workers/input/text_vectors.h"
 #include "workers/input/typed/value_text.h"
+#include "workers/input/filter/date_parts.h"
+#include "workers/input/table_cells.h"
 
+#include <stdlib.h>
 #include <ctype.h>
 #include <float.h>
 #include <math.h>
@@ -106,6 +109,15 @@ static bool put_decimal(trm_writer *out, trm_string text, uint32_t scale)
     return true;
 }
 
+static bool cast_number(uint64_t *word, uint32_t type, uint32_t scale, trm_string text)
+{
+    char plain[TRM_FORTRAN_BYTES];
+    if (trm_cell_value(word, type, scale, text))
+        return true;
+    size_t len = trm_cell_from_fortran(plain, trm_cell_bare((trm_field){.data = text.data, .len = text.len}));
+    return len && trm_cell_value(word, type, scale, (trm_string){plain, len});
+}
+
 /* These return false if the type cannot hold the value. A text gets only its length. */
 static bool cast_to_text(trm_type_cast *self, trm_string *out, const trm_column *column, size_t row)
 {
@@ -135,7 +147,7 @@ static bool cast_to_real(const trm_type_cast *self, double *out, const trm_colum
     } else {
         trm_string text = text_of(self, room, column, row);
         uint64_t word;
-        if (!trm_cell_value(&word, TRM_COLUMN_F64, 0, text))
+        if (!cast_number(&word, TRM_COLUMN_F64, 0, text))
             return false;
         memcpy(out, &word, sizeof word);
     }
@@ -153,7 +165,7 @@ static bool cast_to_word(const trm_type_cast *self, uint64_t *out, const trm_col
 {
     char room[TEXT_BYTES];
     if (column->type == TRM_COLUMN_TEXT)
-        return trm_cell_value(out, self->to.type, self->to.scale, column->text[row]);
+        return cast_number(out, self->to.type, self->to.scale, column->text[row]);
     return trm_cell_parse(out, self->to.type, self->to.scale, text_of(self, room, column, row));
 }
 
@@ -219,6 +231,73 @@ static size_t cast_rows(trm_type_cast *self, void *values, bool *missing, const 
     return rows;
 }
 
+static bool has_leading_zero(trm_field cell)
+{
+    size_t digits = 0;
+    while (digits < cell.len && isdigit((unsigned char)cell.data[digits]))
+        digits++;
+    return digits == cell.len && digits > 1 && *cell.data == '0';
+}
+
+static void keep_example(char out[TRM_CAST_EXAMPLE_BYTES], trm_string text)
+{
+    snprintf(out, TRM_CAST_EXAMPLE_BYTES, "%.*s", (int)text.len, text.data);
+}
+
+static void find_losses_of_text(trm_type_cast *self, const trm_string *cells, size_t rows)
+{
+    for (size_t row = 0; row < rows; row++) {
+        trm_string cell = cells[row];
+        if (cell.len < 2 || (cell.len <= DBL_DIG && *cell.data > '0'))
+            continue;
+        trm_field bare = trm_cell_bare((trm_field){.data = cell.data, .len = cell.len});
+        cell = (trm_string){bare.data, bare.len};
+        if (!*self->zero_led && has_leading_zero(bare))
+            keep_example(self->zero_led, cell);
+        if (!*self->rounded && self->to.type == TRM_COLUMN_F64 && trm_cell_is_too_long_for_double(cell))
+            keep_example(self->rounded, cell);
+    }
+}
+
+static void find_losses_of_integers(trm_type_cast *self, const trm_column *column, size_t rows)
+{
+    for (size_t row = 0; row < rows && !*self->rounded; row++) {
+        char room[TEXT_BYTES];
+        if (llabs(column->i64[row] / 2) <= 1ll << 52 &&
+            (column->type == TRM_COLUMN_I64 || column->i64[row] >= 0))
+            continue;
+        trm_string text = text_of(self, room, column, row);
+        if (!is_missing(self, column, row) && trm_cell_is_too_long_for_double(text))
+            keep_example(self->rounded, text);
+    }
+}
+
+static void find_losses(trm_type_cast *self, const trm_column *column, size_t rows)
+{
+    if (column->type == TRM_COLUMN_TEXT && !column->missing)
+        find_losses_of_text(self, column->text, rows);
+    for (size_t row = 0; column->type == TRM_COLUMN_TEXT && column->missing && row < rows; row++)
+        find_losses_of_text(self, &column->text[row], !column->missing[row]);
+    bool has_integers = column->type == TRM_COLUMN_I64 || column->type == TRM_COLUMN_U64;
+    if (has_integers && self->to.type == TRM_COLUMN_F64 && !column->units) /* an identifier has no unit */
+        find_losses_of_integers(self, column, rows);
+}
+
+void trm_type_cast_warn(trm_type_cast *self, trm_task *user, const char *column, bool is_directory)
+{
+    if (*self->rounded)
+        trm_warning(user,
+                    "integers such as %s in column '%.80s' were rounded to doubles: if they are identifiers, "
+                    "give it the type int64 or text [rounded]",
+                    self->rounded, column);
+    if (*self->zero_led && !is_directory)
+        trm_warning(user,
+                    "cells such as %s in column '%.80s' lose their leading zeros: if they are codes, give it "
+                    "the type text [leading-zeros]",
+                    self->zero_led, column);
+    *self->rounded = *self->zero_led = 0;
+}
+
 static bool keeps_values(const trm_type_cast *self, const trm_column *column)
 {
     if (column->type != self->to.type)
@@ -233,6 +312,12 @@ static trm_status refuse(const trm_type_cast *self, const trm_column *column, si
 {
     char room[TEXT_BYTES], type[TRM_TYPE_NAME_BYTES];
     trm_string text = text_of(self, room, column, row);
+    if (self->to.type >= TRM_COLUMN_DATE && column->units && strstr(column->units, " since "))
+        return trm_err_set(
+            err, TRM_ETEXT,
+            "'%.80s' of input '%s' has no dates, because its unit '%.100s' or its calendar is not "
+            "understood: give it one such as 'days since 1950-01-01 00:00:00 -06:00'",
+            column->name, path, column->units);
     return trm_err_set(
         err, TRM_ETEXT,
         "'%.80s' is read as %s, which cannot hold \"%.*s\" of input '%s': give it a wider type "
@@ -246,9 +331,9 @@ trm_status trm_type_cast_apply(trm_type_cast *self, trm_column *column, size_t r
 {
     if (column->type == TRM_COLUMN_LIST || keeps_values(self, column))
         return TRM_OK;
-    if (self->to.type >= TRM_COLUMN_DATE && self->to.type != TRM_COLUMN_UTC &&
-        trm_attribute(column->attributes, "zone"))
-        trm_dating_doubt();
+    if (self->to.type >= TRM_COLUMN_DATE && self->to.type != TRM_COLUMN_UTC)
+        trm_date_part_doubt_zone(self->to.type == TRM_COLUMN_DATE ? TRM_DATE_DAY : TRM_DATE_HOUR, column,
+                                 rows, path);
     bool is_text = self->to.type == TRM_COLUMN_TEXT;
     size_t bytes = (rows + 1) * (is_text ? sizeof(trm_string) : sizeof(uint64_t));
     trm_writer_reset(&self->values);
@@ -262,6 +347,8 @@ trm_status trm_type_cast_apply(trm_type_cast *self, trm_column *column, size_t r
         self->failed_row = cast_rows(self, memset(values, 0, bytes), missing, column, rows);
     if (self->failed_row < rows)
         return refuse(self, column, self->failed_row, path, err);
+    if (self->is_declared && trm_is_number_type(&self->to))
+        find_losses(self, column, rows);
     if (!trm_writer_extend(&self->texts, TRM_PAD_BYTES))
         return trm_err_set(err, TRM_ENOMEM, "no memory for the columns of input '%s'", path);
     const char *at = (const char *)self->texts.data;

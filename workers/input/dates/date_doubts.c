@@ -109,36 +109,12 @@ static trm_status doubt_ends(trm_date_doubts *self, uses *of, const trm_format_f
     return status;
 }
 
-static void doubt_zone(const trm_batch *schema, uint32_t column, trm_task *user)
-{
-    const char *zone = trm_attribute(schema->column[column].attributes, "zone");
-    if (zone && schema->column[column].type == TRM_COLUMN_UTC)
-        trm_warning(user,
-                    "'%.80s' of input '%s' has the time zone %.60s, but was dated in UTC: give --dates "
-                    "%.60s, or confirm with --dates UTC [time-stamps]",
-                    schema->column[column].name, schema->path, zone,
-                    isalpha((unsigned char)*zone) ? zone : "and the zone's name");
-}
-
-static void doubt_zones(const trm_typed_file *file, trm_task *user)
-{
-    const trm_typed_names *names = file->names;
-    for (size_t i = 0; i < names->derived_count; i++)
-        if (names->derived[i].part)
-            doubt_zone(&file->schema, names->derived[i].base, user);
-    for (size_t i = 0; i < names->where.count; i++)
-        if (!names->subject[i].axes && !file->filter->test[i].moment.has_zone)
-            doubt_zone(&file->schema, names->subject[i].column, user);
-}
-
 trm_status trm_date_doubts_warn(trm_date_doubts *self, const trm_typed_file *own, const trm_typed_file *first,
                                 trm_task *user, trm_err *err)
 {
     const trm_date_choice *choice = &own->raw.context->spec->dates;
     const trm_format_file *const files[] = {&first->raw, &own->raw};
     trm_status status = TRM_OK;
-    if (!*choice->zone)
-        doubt_zones(own, user);
     for (size_t a = 0; a < own->schema.axes && status == TRM_OK; a++) {
         uses of;
         if (!find_uses(&of, own, a, TRM_NOT_FOUND))

@@ -1,8 +1,7 @@
 /* The warning time-stamps, for files whose times may belong to another date than the job takes:
  *
  *  - a model dates January's mean on 1 February, the end of its bounds;
- *  - as a 32-bit number of days, 01:00 may read as 00:59:59.8;
- *  - a column names another time zone than UTC. */
+ *  - as a 32-bit number of days, 01:00 may read as 00:59:59.8. */
 #ifndef TRM_WORKERS_INPUT_DATES_DATE_DOUBTS_H
 #define TRM_WORKERS_INPUT_DATES_DATE_DOUBTS_H
 

@@ -5,6 +5,7 @@
 
 #include "jobs/model/tables/civil_dates.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
@@ -54,23 +55,55 @@ bool trm_dating_is_local(void)
     return known;
 }
 
-static int32_t ask_library(time_t time)
+/* For a `zone` other than the process's own, which is NULL, that one is put back afterwards. */
+static int32_t ask_library(const char *zone, time_t time)
 {
     struct tm local;
-    return localtime_r(&time, &local) ? (int32_t)local.tm_gmtoff : 0;
+    char *own = zone && getenv("TZ") ? strdup(getenv("TZ")) : NULL;
+    if (zone) {
+        setenv("TZ", zone, 1);
+        tzset();
+    }
+    int32_t offset_s = localtime_r(&time, &local) ? (int32_t)local.tm_gmtoff : 0;
+    if (zone) {
+        own ? setenv("TZ", own, 1) : unsetenv("TZ");
+        tzset();
+    }
+    free(own);
+    return offset_s;
+}
+
+static int64_t offset_in(known_day *days, const char *zone, int64_t utc_s)
+{
+    if (utc_s > INT64_MAX / 2 || utc_s < INT64_MIN / 2)
+        return 0;
+    int64_t day = trm_take_whole(&(int64_t){utc_s}, DAY_S);
+    known_day *slot = &days[(uint64_t)day % KNOWN_DAYS];
+    if (!slot->is_set || slot->day != day) {
+        *slot = (known_day){.day = day, .offset_s = ask_library(zone, day * DAY_S), .is_set = true};
+        slot->changes = slot->offset_s != ask_library(zone, (day + 1) * DAY_S);
+    }
+    return slot->changes ? ask_library(zone, utc_s) : slot->offset_s;
 }
 
 int64_t trm_dating_offset_s(int64_t utc_s)
 {
-    if (!known || utc_s > INT64_MAX / 2 || utc_s < INT64_MIN / 2)
-        return 0;
-    int64_t day = trm_take_whole(&(int64_t){utc_s}, DAY_S);
-    known_day *slot = &known[(uint64_t)day % KNOWN_DAYS];
-    if (!slot->is_set || slot->day != day) {
-        *slot = (known_day){.day = day, .offset_s = ask_library(day * DAY_S), .is_set = true};
-        slot->changes = slot->offset_s != ask_library((day + 1) * DAY_S);
+    return known ? offset_in(known, NULL, utc_s) : 0;
+}
+
+bool trm_dating_offset_in(int64_t *out_s, const char *zone, int64_t utc_s)
+{
+    static trm_date_choice last;
+    static known_day *days; /* of that zone; NULL: it is unknown */
+    if (strcmp(last.zone, zone) != 0) {
+        trm_err ignored;
+        free(days);
+        snprintf(last.zone, sizeof last.zone, "%s", zone);
+        days = trm_date_choice_check(&last, &ignored) == TRM_OK ? calloc(KNOWN_DAYS, sizeof *days) : NULL;
     }
-    return slot->changes ? ask_library(utc_s) : slot->offset_s;
+    if (days)
+        *out_s = offset_in(days, last.zone, utc_s);
+    return days;
 }
 
 int64_t trm_dating_offset_of_local_s(int64_t local_s)

@@ -15,6 +15,9 @@ bool trm_dating_is_local(void); /* the zone is not UTC */
 int64_t trm_dating_offset_s(int64_t utc_s);
 int64_t trm_dating_offset_of_local_s(int64_t local_s);
 
+/* The first of these in another zone. Returns false if this host lacks it. */
+bool trm_dating_offset_in(int64_t *out_s, const char *zone, int64_t utc_s);
+
 /* Shifts the year and the month. */
 trm_date trm_dating_shift(trm_date date);
 

@@ -29,6 +29,7 @@ typedef struct trm_comparison {
     trm_compared how;
     uint32_t type, scale; /* of the column */
     bool is_by_date;      /* so it does not depend on the units of a CF time */
+    bool drops_zone;      /* the column has a time zone, which neither the job nor the constant names */
     bool has_decimals;    /* text whose fractions are exact */
     trm_i128 least, most; /* the range for integers and parts */
     double low, high;     /* and for doubles and numerals */

@@ -2,6 +2,7 @@
 #include "workers/input/filter/comparison.h"
 
 #include "jobs/model/numbers/decimal_digits.h"
+#include "workers/input/dates/zone_doubts.h"
 
 #include <math.h>
 #include <strings.h>
@@ -218,5 +219,6 @@ trm_status trm_comparison_prepare(trm_comparison *self, const trm_column *column
         return trm_err_set(err, TRM_ETEXT, "--where '%.*s': '%.*s' of input '%s' holds %s",
                            (int)where->text.len, where->text.data, (int)where->column.len, where->column.data,
                            self->path, wrong);
+    self->drops_zone = trm_zone_is_dropped(column) && !self->moment.has_zone;
     return self->part ? trm_part_reader_init(&self->parts, self->part, column, self->path, err) : TRM_OK;
 }

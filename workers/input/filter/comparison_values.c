@@ -3,6 +3,8 @@
 
 #include "workers/input/dates/dating.h"
 #include "workers/input/table_cells.h"
+#include "workers/input/dates/zone_doubts.h"
+#include "jobs/model/numbers/decimal_digits.h"
 
 #include <assert.h>
 #include <ctype.h>
@@ -211,6 +213,32 @@ static bool has_type_of(const trm_comparison *self, const trm_column *column)
     return column->type == self->type && column->scale == self->scale;
 }
 
+/* Notes a doubt if the column's own zone would decide otherwise of a row that is still kept. */
+static void doubt_zone(trm_comparison *self, const bool *keep, const trm_column *column, size_t rows)
+{
+    int64_t times[2];
+    trm_column both = *column;
+    trm_err ignored;
+    both.i64 = times;
+    both.missing = NULL;
+    for (size_t row = 0; row < rows; row++) {
+        bool kept[] = {true, true};
+        if (!keep[row])
+            continue;
+        times[0] = column->i64[row];
+        if (!trm_zone_local_time(&times[1], column, row))
+            kept[1] = false;
+        else if (self->part)
+            apply_to_parts(self, kept, &both, 2, &ignored);
+        else
+            apply_to_numbers(self, kept, &both, 2);
+        if (kept[0] != kept[1]) {
+            trm_zone_doubt(column, self->path);
+            return;
+        }
+    }
+}
+
 trm_status trm_comparison_apply(trm_comparison *self, bool *keep, const trm_column *column, size_t rows,
                                 trm_err *err)
 {
@@ -219,6 +247,8 @@ trm_status trm_comparison_apply(trm_comparison *self, bool *keep, const trm_colu
         return status;
     for (size_t row = 0; column->missing && row < rows; row++)
         keep[row] &= !column->missing[row];
+    if (self->drops_zone && trm_zone_is_in_doubt(column))
+        doubt_zone(self, keep, column, rows);
     if (self->how == TRM_COMPARE_NOTHING)
         memset(keep, false, rows);
     else if (column->type == TRM_COLUMN_TEXT)
@@ -242,10 +272,23 @@ static trm_relation of_bound(const trm_comparison *self, const trm_column *bound
     return TRM_IS_MISSING;
 }
 
+static bool widen_by_a_day(int64_t out[2], const trm_column *bounds)
+{
+    int64_t day = TRM_DAY_NS / trm_powers_of_ten[9 - bounds->scale];
+    return !__builtin_sub_overflow(bounds->i64[0], day, &out[0]) &&
+           !__builtin_add_overflow(bounds->i64[1], day, &out[1]);
+}
+
 bool trm_comparison_may_match(const trm_comparison *self, const trm_column *bounds)
 {
     if (!has_type_of(self, bounds))
         return true;
+    int64_t wider[2];
+    trm_column widened = *bounds;
+    if (self->drops_zone && widen_by_a_day(wider, bounds)) { /* for the rows that doubt_zone must see */
+        widened.i64 = wider;
+        bounds = &widened;
+    }
     unsigned low = of_bound(self, bounds, 0), high = of_bound(self, bounds, 1);
     if (low == TRM_IS_MISSING || low > high || high > TRM_IS_GREATER)
         return true;

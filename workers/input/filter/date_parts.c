@@ -5,6 +5,7 @@
 #include "workers/input/table_cells.h"
 #include "jobs/model/tables/civil_dates.h"
 #include "workers/input/typed/value_text.h"
+#include "workers/input/dates/zone_doubts.h"
 
 #include <assert.h>
 #include <math.h>
@@ -226,6 +227,22 @@ static bool repeats(const trm_column *column, size_t row)
     return memcmp(column->i64 + row, column->i64 + row - 1, sizeof(int64_t)) == 0;
 }
 
+void trm_date_part_doubt_zone(trm_date_part part, const trm_column *column, size_t rows, const char *path)
+{
+    if (!trm_zone_is_in_doubt(column))
+        return;
+    for (size_t row = 0; row < rows; row++) {
+        int64_t local;
+        if ((column->missing && column->missing[row]) || repeats(column, row))
+            continue;
+        if (trm_zone_local_time(&local, column, row) &&
+            part_of_timestamp(part, local, column) == part_of_timestamp(part, column->i64[row], column))
+            continue;
+        trm_zone_doubt(column, path);
+        return;
+    }
+}
+
 trm_status trm_part_reader_fill(const trm_part_reader *self, trm_column *out, trm_writer *memory,
                                 const trm_column *column, size_t rows, trm_err *err)
 {
@@ -235,6 +252,7 @@ trm_status trm_part_reader_fill(const trm_part_reader *self, trm_column *out, tr
         return trm_err_set(err, TRM_ENOMEM, "no memory for the dates of input '%s'", self->path);
     bool *missing = (bool *)((trm_string *)values + rows), misses = false;
     int64_t value = 0;
+    trm_date_part_doubt_zone(self->part, column, rows, self->path);
     for (size_t row = 0; row < rows; row++) {
         if (!repeats(column, row))
             value = trm_part_reader_at(self, column, row);

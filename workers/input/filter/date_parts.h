@@ -58,6 +58,9 @@ trm_status trm_part_reader_refuse(const trm_part_reader *self, const trm_column 
 trm_status trm_part_reader_fill(const trm_part_reader *self, trm_column *out, trm_writer *memory,
                                 const trm_column *column, size_t rows, trm_err *err);
 
+/* Notes a doubt (zone_doubts.h) if the column's own zone would give a row another part. */
+void trm_date_part_doubt_zone(trm_date_part part, const trm_column *column, size_t rows, const char *path);
+
 /* Whether the column's attribute `content` says this (docs/kernels/own-formats.md). */
 bool trm_column_holds(const trm_column *column, const char *content);
 

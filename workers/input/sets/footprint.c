@@ -106,6 +106,19 @@ static bool may_be_steps(const trm_format_file *first, trm_field name)
     return trm_counts_steps(&axis) && strcmp(array->axis->name, axis.name) == 0;
 }
 
+/* Whether the array may give the times of a first axis whose coordinates are no times. */
+static bool may_date_numbers(const trm_format_file *first, trm_field name)
+{
+    uint32_t index = trm_find_beside(&first->contents, first->schema.column->name, name);
+    if (index == TRM_NOT_FOUND || !first->schema.axes)
+        return false;
+    const trm_variable *array = &first->contents.variable[index];
+    const trm_axis *axis = first->schema.axis;
+    if (array->axes != 1 || trm_is_coordinate(array) || strcmp(array->axis->name, axis->name) != 0)
+        return false;
+    return axis->has_coordinates && !trm_is_time("", axis->units);
+}
+
 static void take_array_steps(trm_footprint *self, const trm_typed_file *file, const trm_batch *times,
                              const scale *by)
 {
@@ -126,7 +139,7 @@ static bool counts_again(const trm_axis *own, const trm_axis *first)
 }
 
 static trm_status take_time(trm_footprint *self, trm_typed_file *file, trm_typed_file *first, trm_field name,
-                            trm_err *err)
+                            bool are_steps, trm_err *err)
 {
     const trm_batch *model, *times;
     trm_status status = read_uncut(&model, first, name, err);
@@ -139,7 +152,13 @@ static trm_status take_time(trm_footprint *self, trm_typed_file *file, trm_typed
     trm_err ignored;
     if (trm_times_match(&by.shift, &first->raw, model->column, &file->raw, times->column, &ignored) != TRM_OK)
         return TRM_OK;
-    add_extent(self, scaled_extent(trm_extent_of(times->column->f64, times->rows), &by));
+    trm_limits extent = scaled_extent(trm_extent_of(times->column->f64, times->rows), &by);
+    if (!are_steps) {
+        self->time = model->column->name;
+        self->times = extent;
+        return TRM_OK;
+    }
+    add_extent(self, extent);
     if (self->along && (!model->axes || !self->is_auxiliary))
         return TRM_OK;
     self->along = model->column->name;
@@ -157,8 +176,9 @@ static trm_status take_times(trm_footprint *self, trm_typed_file *file, trm_type
     trm_status status = TRM_OK;
     while (at && *at && status == TRM_OK) {
         trm_field name = trm_next_name(&at);
-        if (may_be_steps(&first->raw, name))
-            status = take_time(self, file, first, name, err);
+        bool are_steps = may_be_steps(&first->raw, name);
+        if (are_steps || may_date_numbers(&first->raw, name))
+            status = take_time(self, file, first, name, are_steps, err);
     }
     return status;
 }
@@ -225,6 +245,11 @@ bool trm_footprint_precedes(const trm_footprint *one, const trm_footprint *other
             return before.low <= before.high && before.high < after.low && after.low <= after.high;
     }
     return false;
+}
+
+bool trm_footprint_restarts(const trm_footprint *one, const trm_footprint *other)
+{
+    return one->time && other->time && !trm_extents_meet(one->times, other->times);
 }
 
 uint64_t trm_footprint_shared(const trm_footprint *one, const trm_footprint *other)

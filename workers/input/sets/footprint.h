@@ -14,6 +14,8 @@ typedef struct trm_footprint {
     const char *along;                  /* the name of the steps, from the first file; NULL: it has none */
     const char *counter;                /* the axis without times along which they lie, or NULL */
     bool counts_again;                  /* that axis repeats numbers of the first file */
+    const char *time;                   /* a time along steps that are only numbered, or NULL */
+    trm_limits times;                   /* its extent */
     bool is_auxiliary;                  /* they are no axis */
     bool is_too_long;                   /* their coordinates are not known */
     bool is_cut_off;                    /* --where leaves no cell */
@@ -28,6 +30,8 @@ void trm_footprint_close(trm_footprint *self);
 
 /* A strict partial order. Footprints that it orders share no cell. */
 bool trm_footprint_precedes(const trm_footprint *one, const trm_footprint *other);
+/* Whether steps with the same numbers are at other times: each file counts its records anew. */
+bool trm_footprint_restarts(const trm_footprint *one, const trm_footprint *other);
 /* Returns how many steps both have in the same place. */
 uint64_t trm_footprint_shared(const trm_footprint *one, const trm_footprint *other);
 

@@ -34,9 +34,25 @@ static trm_status look_at(const checker *self, trm_footprint *out, const trm_pla
     return status;
 }
 
+static bool reads(const trm_typed_file *file, const char *name)
+{
+    for (size_t i = 0; i < file->wanted->count; i++)
+        if (strcmp(file->names->all.field[file->wanted->column[i]].data, name) == 0)
+            return true;
+    return false;
+}
+
+/* Whether the job tells steps apart by their numbers, and not by their times. */
+static bool goes_by_numbers(const checker *self, const trm_footprint *own)
+{
+    return self->first->wanted->narrowed && reads(self->first, own->along) && !reads(self->first, own->time);
+}
+
 static bool warn_of_overlap(const checker *self, const trm_footprint *one, const trm_footprint *other)
 {
     if (!one->file || !other->file)
+        return false;
+    if (trm_footprint_restarts(one, other) && !goes_by_numbers(self, other))
         return false;
     uint64_t shared = trm_footprint_shared(one, other);
     if (shared)
@@ -81,14 +97,6 @@ static trm_status survey(const checker *self, const char *along)
     return status;
 }
 
-static bool reads(const trm_typed_file *file, const char *name)
-{
-    for (size_t i = 0; i < file->wanted->count; i++)
-        if (strcmp(file->names->all.field[file->wanted->column[i]].data, name) == 0)
-            return true;
-    return false;
-}
-
 static void warn_of_indexes(const checker *self, const trm_footprint *own)
 {
     const trm_typed_file *first = self->first;
@@ -121,6 +129,8 @@ static trm_status compare(const checker *self, trm_footprint *before, const trm_
             own->file->path, own->along);
     if (status != TRM_OK || trm_footprint_precedes(before, own) || warn_of_overlap(self, before, own))
         return status;
+    if (trm_footprint_restarts(before, own) && before->times.high < own->times.low) /* they are in order */
+        return TRM_OK;
     size_t files = (size_t)(self->end - self->begin);
     if (files > SURVEY_FILES_MAX)
         warn_of_limit(self, own->along);

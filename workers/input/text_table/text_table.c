@@ -265,7 +265,7 @@ static void take_blocks(text_table *self, size_t rows_max)
 }
 
 /* After TRM_EREFUSED, self->rows is the bad row. */
-static trm_status read_rows(text_table *self, size_t rows_max, trm_err *err)
+static trm_status read_rows(text_table *self, trm_task *user, size_t rows_max, trm_err *err)
 {
     trm_record_reader *reader = &self->reader;
     self->rows = 0;
@@ -287,6 +287,8 @@ static trm_status read_rows(text_table *self, size_t rows_max, trm_err *err)
         *column = self->column[i];
         status =
             trm_text_column_read(&self->own[i], column, self->cells + i * self->rows_max, &self->rows, err);
+        if (user)
+            trm_type_cast_warn(&self->own[i].cast, user, column->name, false);
     }
     return status;
 }
@@ -299,7 +301,7 @@ static trm_status read_batch(trm_format_file *file, trm_batch *batch, trm_err *e
         job->stride && file->context->spec->skips_max; /* a sample leaves them to the maps */
     trm_status status;
     do
-        status = read_rows(self, job->one_line || passes_bad_rows ? 1 : self->rows_max, err);
+        status = read_rows(self, job->user, job->one_line || passes_bad_rows ? 1 : self->rows_max, err);
     while (status == TRM_EREFUSED && passes_bad_rows);
     *batch = (trm_batch){.rows = self->rows, .column = self->column + self->count, .count = self->count};
     file->text_rows =

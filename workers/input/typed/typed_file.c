@@ -135,17 +135,32 @@ static trm_status choose_variable(binding *self, uint32_t index)
 }
 
 /* A name in another case stands for the column only if it would in the first file too. */
+static bool stands_for(const binding *self, const char *own, trm_field name)
+{
+    const trm_typed_file *first = self->first;
+    trm_field spelled = {.data = own, .len = strlen(own)};
+    if (strcmp(own, name.data) == 0)
+        return true;
+    if (trm_is_own_letter(first->raw.context->spec, name.data))
+        return false;
+    return trm_find_variable_in_path(&first->raw.contents, &first->hive, spelled, 0) ==
+           trm_find_variable_in_path(&first->raw.contents, &first->hive, name, 0);
+}
+
 static uint32_t find_own_variable(const binding *self, uint32_t column)
 {
-    const trm_contents *own = &self->file->raw.contents, *first = &self->first->raw.contents;
+    const trm_contents *own = &self->file->raw.contents;
     trm_field name = self->names->all.field[column];
-    uint32_t found = trm_find_variable(own, name, column);
-    if (found == TRM_NOT_FOUND || strcmp(own->variable[found].name, name.data) == 0)
-        return found;
-    trm_field spelled = {.data = own->variable[found].name, .len = strlen(own->variable[found].name)};
-    if (trm_find_variable(first, spelled, column) != trm_find_variable(first, name, column))
-        return TRM_NOT_FOUND;
-    return found;
+    uint32_t found = trm_find_variable_in_path(own, &self->file->hive, name, column);
+    bool is_same = found == TRM_NOT_FOUND || own->arrays || stands_for(self, own->variable[found].name, name);
+    return is_same ? found : TRM_NOT_FOUND;
+}
+
+static uint32_t find_own_directory(const binding *self, trm_field name)
+{
+    const trm_hive_path *hive = &self->file->hive;
+    uint32_t found = trm_find_directory(hive, name);
+    return found != TRM_NOT_FOUND && stands_for(self, hive->name[found], name) ? found : TRM_NOT_FOUND;
 }
 
 /* The first chosen array gives the module the axes. This is decided by the first file, so that all files
@@ -183,7 +198,7 @@ static trm_status find_origin(binding *self, origin *out, uint32_t column)
         *out = (origin){.kind = FROM_VARIABLE, .index = self->place[variable] - 1};
         return status;
     }
-    *out = (origin){.kind = FROM_DIRECTORY, .index = trm_find_directory(&self->file->hive, name)};
+    *out = (origin){.kind = FROM_DIRECTORY, .index = find_own_directory(self, name)};
     if (out->index != TRM_NOT_FOUND)
         return TRM_OK;
     out->kind = FROM_NOWHERE;
@@ -192,6 +207,15 @@ static trm_status find_origin(binding *self, origin *out, uint32_t column)
     if (derived || self->lead)
         return refuse_to_fill(self, name.data);
     return TRM_OK;
+}
+
+static bool has_column_for(const binding *self, const char *directory)
+{
+    uint32_t column = trm_find_column(self->names, (trm_field){.data = directory, .len = strlen(directory)});
+    if (column == TRM_NOT_FOUND)
+        return false;
+    return strcmp(self->names->all.field[column].data, directory) == 0 ||
+           find_own_variable(self, column) == TRM_NOT_FOUND;
 }
 
 /* A job on whole rows would silently lose a column that the first file lacks. */
@@ -207,8 +231,7 @@ static trm_status check_surplus(const binding *self)
             return refuse_columns(self, own->name, true);
     }
     for (size_t i = hive->far; i < hive->count; i++)
-        if (trm_find_column(self->names, (trm_field){.data = hive->name[i], .len = strlen(hive->name[i])}) ==
-            TRM_NOT_FOUND)
+        if (!has_column_for(self, hive->name[i]))
             return refuse_columns(self, hive->name[i], true);
     return TRM_OK;
 }

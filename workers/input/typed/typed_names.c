@@ -108,6 +108,21 @@ uint32_t trm_find_directory(const trm_hive_path *hive, trm_field name)
     return find(hive->name, sizeof *hive->name, hive->count, name);
 }
 
+bool trm_is_directory(const trm_hive_path *hive, trm_field name)
+{
+    uint32_t found = trm_find_directory(hive, name);
+    return found != TRM_NOT_FOUND && is_called(hive->name[found], name);
+}
+
+uint32_t trm_find_variable_in_path(const trm_contents *contents, const trm_hive_path *hive, trm_field name,
+                                   size_t hint)
+{
+    uint32_t found = trm_find_variable(contents, name, hint);
+    if (found == TRM_NOT_FOUND || is_called(contents->variable[found].name, name))
+        return found;
+    return trm_is_directory(hive, name) ? TRM_NOT_FOUND : found;
+}
+
 uint32_t trm_find_column(const trm_typed_names *self, trm_field name)
 {
     return find(self->all.field, sizeof *self->all.field, self->all.count, name);
@@ -426,7 +441,7 @@ const char *trm_find_spelling(const trm_typed_names *names, const trm_format_fil
     uint32_t found = find_axis_column(names, name);
     if (found != TRM_NOT_FOUND)
         return names->axis_name[found];
-    found = trm_find_variable(&file->contents, name, 0);
+    found = trm_find_variable_in_path(&file->contents, hive, name, 0);
     if (found != TRM_NOT_FOUND)
         return file->contents.variable[found].name;
     found = trm_find_directory(hive, name);
@@ -453,7 +468,7 @@ static trm_status resolve(const chooser *self, trm_field name, const char **foun
 {
     const trm_variable *lead = self->names->lead;
     uint32_t axis = find_axis_column(self->names, name);
-    uint32_t variable = trm_find_variable(&self->file->contents, name, 0);
+    uint32_t variable = trm_find_variable_in_path(&self->file->contents, self->hive, name, 0);
     uint32_t directory = trm_find_directory(self->hive, name);
     if (axis != TRM_NOT_FOUND) {
         *found = self->names->axis_name[axis];
@@ -551,7 +566,8 @@ static void add_columns(const chooser *self)
     for (size_t i = 0; i < contents->count; i++)
         add(self, contents->variable[i].name);
     for (size_t i = 0; i < self->hive->count; i++)
-        if (trm_find_variable(contents, field_of(self->hive->name[i]), 0) == TRM_NOT_FOUND &&
+        if (trm_find_variable_in_path(contents, self->hive, field_of(self->hive->name[i]), 0) ==
+                TRM_NOT_FOUND &&
             (i >= self->hive->far || is_field(self, self->hive->name[i])))
             add(self, self->hive->name[i]);
 }
@@ -616,6 +632,16 @@ static trm_status choose(const chooser *self)
     return TRM_OK;
 }
 
+/* A column in another case does not stand for one that the file has under this very name. */
+static bool is_chosen(const chooser *self, trm_field name)
+{
+    uint32_t column = trm_find_column(self->names, name);
+    if (column == TRM_NOT_FOUND)
+        return false;
+    const char *own = trm_find_spelling(self->names, self->file, self->hive, name);
+    return is_called(self->names->all.field[column].data, name) || !own || !is_called(own, name);
+}
+
 static trm_status check_fields_are_chosen(chooser *self)
 {
     if (trm_names_split(&self->asked, self->naming->fields, self->err) != TRM_OK)
@@ -625,8 +651,7 @@ static trm_status check_fields_are_chosen(chooser *self)
         if (trm_find_list(&self->file->contents, name) != TRM_NOT_FOUND)
             continue;
         uint64_t position;
-        if (trm_read_u64(name.data, name.len, &position) ||
-            trm_find_column(self->names, name) != TRM_NOT_FOUND)
+        if (trm_read_u64(name.data, name.len, &position) || is_chosen(self, name))
             continue;
         if (trm_find_variable(&self->file->contents, name, 0) != TRM_NOT_FOUND ||
             trm_find_directory(self->hive, name) != TRM_NOT_FOUND)

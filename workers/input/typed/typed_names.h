@@ -70,6 +70,17 @@ uint32_t trm_find_variable(const trm_contents *contents, trm_field name, size_t 
 uint32_t trm_find_list(const trm_contents *contents, trm_field name);
 uint32_t trm_find_axis(const trm_variable *array, trm_field name);
 uint32_t trm_find_directory(const trm_hive_path *hive, trm_field name);
+/* Whether the name matches no other case. Where columns may be absent, T and t are two of them: a
+ * temperature and a time. Price and price are still one. */
+static inline bool trm_is_own_letter(const trm_spec *spec, const char *name)
+{
+    return spec->absent_is_null && name[0] && !name[1];
+}
+
+bool trm_is_directory(const trm_hive_path *hive, trm_field name); /* in just that case */
+/* Like trm_find_variable, but a name in another case yields to such a directory. */
+uint32_t trm_find_variable_in_path(const trm_contents *contents, const trm_hive_path *hive, trm_field name,
+                                   size_t hint);
 uint32_t trm_find_column(const trm_typed_names *self, trm_field name);
 /* Returns the axis of the lead that a column is, or TRM_NOT_FOUND. */
 uint32_t trm_axis_of_column(const trm_typed_names *names, uint32_t column);

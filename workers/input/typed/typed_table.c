@@ -47,7 +47,7 @@ static trm_status choose_names(trm_typed_table *self, uint32_t source, trm_err *
     if (context->spec->absent_is_null && self->has_others && !all.contents.arrays) {
         trm_survey survey;
         status = context->survey(context, &survey, source, NULL, err);
-        if (status == TRM_OK && !trm_survey_extend(&survey, &all.contents, &self->all_variables))
+        if (status == TRM_OK && !trm_survey_extend(&survey, &all, &self->all_variables))
             return trm_err_set(err, TRM_ENOMEM, "no memory to read input '%s'", all.file->path);
     }
     if (status == TRM_OK)
@@ -297,8 +297,10 @@ void trm_typed_table_skip(trm_typed_table *self, uint64_t pieces)
 static trm_status settle_batch(trm_typed_table *self, trm_err *err)
 {
     trm_status status = trm_settled_convert(&self->settled, self->own, err);
-    if (status == TRM_OK && self->user)
+    if (status == TRM_OK && self->user) {
         trm_key_doubts_of_batch(&self->settled, &self->own->batch, self->user);
+        trm_settled_warn_of_losses(&self->settled, self->own, self->user);
+    }
     return note_failure(self, status);
 }
 

@@ -34,8 +34,7 @@ bool trm_private_sort_as_text(trm_task *task, uint32_t column)
     if (!settled)
         return false;
     settled->uses[column] |= TRM_USE_TEXT_ORDER;
-    uint32_t type = settled->schema.column[column].type;
-    return type >= TRM_COLUMN_DATE && type != TRM_COLUMN_TIME;
+    return settled->schema.column[column].type >= TRM_COLUMN_DATE;
 }
 
 static bool counts_since(const trm_column *column)

@@ -119,19 +119,12 @@ void trm_table_part_refuse(const trm_table_part *self, const trm_table_column *c
 uint64_t trm_table_part_parse(const trm_table_part *self, const trm_table_column *column, trm_string text)
 {
     uint64_t word;
-    int64_t whole;
     if (!trm_cell_parse(&word, column->type.type, column->type.scale, text))
         trm_table_part_refuse(self, column, text);
-    if (column->type.type == TRM_COLUMN_F64 && text.len > 15 && trm_read_i64(text.data, text.len, &whole)) {
-        char back[TRM_NUMBER_BYTES];
-        bool is_spelled_so =
-            trm_write_f64(back, (double)whole) == text.len && !memcmp(back, text.data, text.len);
-        if (!is_spelled_so && (long double)(double)whole != (long double)whole)
-            trm_warning(
-                &self->attempt->task,
-                "integers such as %.*s were rounded to doubles in the output's column '%.80s' [rounded]",
-                (int)text.len, text.data, column->type.name);
-    }
+    if (column->type.type == TRM_COLUMN_F64 && trm_cell_is_too_long_for_double(text))
+        trm_warning(&self->attempt->task,
+                    "integers such as %.*s were rounded to doubles in the output's column '%.80s' [rounded]",
+                    trm_shown_len(text.len), text.data, column->type.name);
     return word;
 }
 

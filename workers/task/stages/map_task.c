@@ -2,6 +2,7 @@
 #include "workers/task/filter/text_filter.h"
 #include "runtime/base/clock.h"
 #include "workers/input/dates/dating.h"
+#include "workers/input/dates/zone_doubts.h"
 #include "workers/runs/shared_lists.h"
 #include "workers/task/shortage.h"
 #include "workers/task/stages/collected.h"
@@ -159,6 +160,7 @@ trm_status trm_attempt_map_records(trm_attempt *self, bool sample)
         trm_record_reader_say_record(reader, &self->err);
     }
     trm_dating_warn(&self->task);
+    trm_zone_doubts_warn(&self->task);
     trm_err change; /* explains a kernel's failure better than the kernel can */
     trm_status changed = trm_record_reader_check_paths(reader, &change);
     if (changed != TRM_OK) {

@@ -118,7 +118,10 @@ static bool make_plain(trm_attempt *self, trm_writer *out, const trm_field *fiel
     char decimal = trm_decimal_mark(self->env);
     if ((decimal ? decimal == ',' : field->comma) && replace_comma(out, field))
         return true;
+    char with_e[TRM_FORTRAN_BYTES];
     trm_field number = trm_cell_bare(*field);
+    if (trm_cell_from_fortran(with_e, number))
+        number.data = with_e;
     bool grouped,
         good = decimal ? trm_number_rewrite(out, number, decimal, &grouped) : guess(self, out, field, number);
     if (!trm_writer_ok(out))
