@@ -94,7 +94,7 @@ cat >script <<SCRIPT
 #!/bin/sh
 #SBATCH --exclusive --mem=0
 set -- run --report-bindings --executors 1 --overwrite wordcount want -o out
-"$mpirun" -n 1 "$trireme" "\$@" && "$trireme" "\$@"
+"$mpirun" -n 1 "$trireme" "\$@" && "$trireme" "\$@" -n 1
 SCRIPT
 id=$(salloc -Q -n 1 --mem=100 sbatch --parsable script 2>err)
 until_true is_state COMPLETED

@@ -93,6 +93,21 @@ END
     done
 }
 
+case_a_message_names_where_the_limit_comes_from() {
+    needs_limits
+    compile_kernel hog <<'END'
+static int map(trm_task *task, const trm_record *line)
+{
+    for (char *more; (more = malloc(1 << 20));)
+        memset(more, 1, 1 << 20);
+    return 1;
+}
+TRM_JOB(hog, .in = {{.map = map}});
+END
+    exits 1 env SLURM_MEM_PER_NODE=100 trireme run --executors 1 --max-attempts 1 ./hog.so "$input" -o -
+    says 'memory limit of [0-9]* MiB, a share of SLURM_MEM_PER_NODE=100'
+}
+
 # Takes the largest table that it gets, and fills it until it is killed if that exceeds the limit.
 case_a_kernel_may_count_on_malloc_to_fail() {
     needs_limits
