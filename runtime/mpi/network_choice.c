@@ -189,7 +189,8 @@ typedef enum ucx_way { UCX_NOT, UCX_AS_PML, UCX_AS_BTL } ucx_way;
 
 /* Over libfabric (cm, btl ofi) a death freezes or ends other ranks, and openib, usnic and portals4 are not
  * known to do better. That leaves UCX. Open MPI 5 prefers it as the btl uct, because its fault tolerance
- * needs ob1. But many sites leave that out, and it ignores UCX_NET_DEVICES. */
+ * needs ob1, but many sites leave that out. All ranks must have the same pml, so UCX_NET_DEVICES, which
+ * mpirun does not pass to other hosts, does not decide between the two. */
 static ucx_way way_to_ucx(const given *self, const trm_mpi_version *mpi)
 {
     char active[VALUE_BYTES];
@@ -199,13 +200,13 @@ static ucx_way way_to_ucx(const given *self, const trm_mpi_version *mpi)
     trm_rdma_list_active(active, sizeof active, "");
     if (!active[0])
         return allows_btl ? UCX_AS_BTL : UCX_NOT;
-    trm_ucx_devices devices = trm_ucx_given_devices();
-    if (devices == TRM_UCX_INTERFACES)
+    trm_ucx_allowed_devices(active, sizeof active);
+    if (!active[0])
         return UCX_NOT;
-    bool suits_btl = allows_btl && devices == TRM_UCX_ANY_DEVICE;
-    if (allows_pml && is_built("pml_ucx") && !(suits_btl && is_built("btl_uct")))
+    bool has_btl = allows_btl && is_built("btl_uct");
+    if (!has_btl && allows_pml && is_built("pml_ucx"))
         return UCX_AS_PML;
-    return suits_btl ? UCX_AS_BTL : UCX_NOT;
+    return allows_btl ? UCX_AS_BTL : UCX_NOT;
 }
 
 /* With ob1 behind it, MPI also starts where UCX cannot open a device, as in a container. */
@@ -246,16 +247,18 @@ bool trm_network_uct_has_device(void)
     return lists_any(value ? value : UCT_DEVICES_DEFAULT, devices);
 }
 
-/* The btl uct skips every device that it is not told of. Beside InfiniBand, Ethernet is for management. */
+/* The btl uct skips every device that it is not told of, and does not read UCX_NET_DEVICES. Beside
+ * InfiniBand, Ethernet is for management. */
 static void name_uct_devices(trm_network_choice *out, const given *self)
 {
-    char devices[VALUE_BYTES];
-    trm_rdma_list_active(devices, sizeof devices, "InfiniBand");
-    if (!devices[0])
-        trm_rdma_list_active(devices, sizeof devices, "");
+    char allowed[VALUE_BYTES], infiniband[VALUE_BYTES];
+    bool is_chosen = trm_ucx_allowed_devices(allowed, sizeof allowed);
+    trm_rdma_list_active(infiniband, sizeof infiniband, "InfiniBand");
+    const char *devices = is_chosen || !infiniband[0] ? allowed : infiniband;
+    bool needs_names = is_chosen || !lists_any(UCT_DEVICES_DEFAULT, devices);
     if (self->file[UCT_DEVICES]) /* for trm_network_name */
         setenv(variables[UCT_DEVICES], self->value[UCT_DEVICES], 0);
-    else if (devices[0] && !lists_any(UCT_DEVICES_DEFAULT, devices))
+    else if (devices[0] && needs_names)
         trm_own_settings_add(&out->own, variables[UCT_DEVICES], devices);
 }
 

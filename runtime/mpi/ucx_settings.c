@@ -117,20 +117,47 @@ static bool outlasts_a_job(const char *timeout)
     return (!unit[0] || unit[0] == 's') && number >= SECONDS_PER_DAY;
 }
 
-static trm_ucx_devices kind_of(const char *devices)
+typedef enum device_list {
+    ANY_DEVICE,
+    ALL_BUT,   /* "^mlx5_0:1" */
+    PORTS,     /* "mlx5_0:1" */
+    INTERFACES /* "eth0", which means TCP */
+} device_list;
+
+static device_list kind_of(const char *devices)
 {
     if (!devices[0] || strcmp(devices, "all") == 0)
-        return TRM_UCX_ANY_DEVICE;
+        return ANY_DEVICE;
     if (devices[0] == '^')
-        return TRM_UCX_ALL_BUT;
-    return strchr(devices, ':') ? TRM_UCX_PORTS : TRM_UCX_INTERFACES;
+        return ALL_BUT;
+    return strchr(devices, ':') ? PORTS : INTERFACES;
 }
 
-trm_ucx_devices trm_ucx_given_devices(void)
+static bool has_port_of(const char *devices, const char *device)
 {
+    size_t len = strlen(device);
+    for (const char *at = devices; *(at += strspn(at, "^,")); at += strcspn(at, ","))
+        if (strncmp(at, device, len) == 0 && at[len] == ':')
+            return true;
+    return false;
+}
+
+bool trm_ucx_allowed_devices(char *out, size_t out_bytes)
+{
+    char active[VALUE_BYTES], *rest;
     setting given[SETTINGS] = {0};
     read_given(given);
-    return kind_of(given[DEVICES].value);
+    const char *devices = given[DEVICES].value;
+    device_list kind = kind_of(devices);
+    bool lists_allowed = kind == PORTS || kind == INTERFACES;
+    trm_rdma_list_active(active, sizeof active, "");
+    out[0] = 0;
+    for (char *name = strtok_r(active, ",", &rest); name; name = strtok_r(NULL, ",", &rest)) {
+        size_t len = strlen(out);
+        if (has_port_of(devices, name) == lists_allowed)
+            snprintf(out + len, out_bytes - len, "%s%s", len ? "," : "", name);
+    }
+    return kind != ANY_DEVICE;
 }
 
 static void describe(const setting given[SETTINGS], unsigned which, char *out, size_t out_bytes)
@@ -171,8 +198,8 @@ void trm_ucx_settings_apply(trm_own_settings *own, char *obstacle, size_t obstac
         return;
     read_given(given);
     const char *transports = given[TRANSPORTS].value;
-    trm_ucx_devices devices = kind_of(given[DEVICES].value);
-    if (devices == TRM_UCX_INTERFACES)
+    device_list devices = kind_of(given[DEVICES].value);
+    if (devices == INTERFACES)
         return;
     bool connects = allows(transports, "rc") || allows(transports, "dc");
     if (connects) {
@@ -180,7 +207,7 @@ void trm_ucx_settings_apply(trm_own_settings *own, char *obstacle, size_t obstac
         return;
     }
     if (!transports[0])
-        choose_transports(own, given, devices == TRM_UCX_PORTS);
+        choose_transports(own, given, devices == PORTS);
     else if (!allows(transports, "ud"))
         return;
     if (!given[TIMEOUT].value[0])

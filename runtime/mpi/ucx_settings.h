@@ -9,17 +9,12 @@
 
 #include "runtime/mpi/own_settings.h"
 
+#include <stdbool.h>
 #include <stddef.h>
 
-/* What UCX_NET_DEVICES says, in the environment or in a ucx.conf. */
-typedef enum trm_ucx_devices {
-    TRM_UCX_ANY_DEVICE,
-    TRM_UCX_ALL_BUT,   /* "^mlx5_0:1" */
-    TRM_UCX_PORTS,     /* "mlx5_0:1" */
-    TRM_UCX_INTERFACES /* "eth0", which means TCP */
-} trm_ucx_devices;
-
-trm_ucx_devices trm_ucx_given_devices(void);
+/* Writes the active RDMA devices that UCX_NET_DEVICES allows, in the environment or in a ucx.conf, as
+ * trm_rdma_list_active does. Returns whether that variable makes any choice. */
+bool trm_ucx_allowed_devices(char *out, size_t out_bytes);
 
 /* Sets the variables that neither the environment nor a ucx.conf has, if this host has an active RDMA device.
  * Call it before MPI_Init and any thread. `obstacle` gets a given setting with which a death aborts other

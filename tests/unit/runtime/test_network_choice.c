@@ -270,15 +270,32 @@ static void open_mpi_5_takes_the_pml_ucx_where_the_btl_does_not_suit(void **stat
     HOSTS(OPEN5, AUTO, "", AS_BTL);
     HOSTS(OPEN5, AUTO, "OMPI_MCA_btl=^uct", AS_PML(",uct mpi_ft_enable=0 UCX_TLS=ud,tcp,self trial | "));
     assert_string_equal(getenv("UCX_UD_TIMEOUT"), "525600m");
-    HOSTS(OPEN5, AUTO, "UCX_NET_DEVICES=mlx5_2:1",
-          AS_PML(" mpi_ft_enable=0 UCX_TLS=ud,self UCX_NET_DEVICES=mlx5_2:1 trial | "));
-    HOSTS(OPEN5, AUTO, "UCX_NET_DEVICES=eth0", TCP "UCX_NET_DEVICES=eth0 ");
-    HOSTS(OPEN5, AUTO, "UCX_NET_DEVICES=mlx5_2:1 OMPI_MCA_pml=^ucx", TCP "UCX_NET_DEVICES=mlx5_2:1 ");
     symbols = "mca_pml_ucx_component";
     HOSTS(OPEN5, AUTO, "", AS_PML(" mpi_ft_enable=0 UCX_TLS=ud,tcp,self trial | "));
     symbols = "";
     HOSTS(OPEN5, AUTO, "", AS_BTL);
     HOSTS(OPEN5, AUTO, "OMPI_MCA_btl=^uct", TCP);
+}
+
+static const char *uct_devices_with(const char *setting)
+{
+    choose(OPEN5, TRM_NETWORK_AUTO, false, setting);
+    assert_string_equal(getenv("OMPI_MCA_pml"), "ob1"); /* as on a host that has not got the setting */
+    const char *devices = getenv("OMPI_MCA_btl_uct_memory_domains");
+    return devices ? devices : "";
+}
+
+static void open_mpi_5_takes_the_devices_that_ucx_is_given(void **state)
+{
+    put_port("mlx5_0", "4: ACTIVE\n", "InfiniBand\n");
+    put_port("mlx5_2", "4: ACTIVE\n", "Ethernet\n");
+    symbols = "mca_pml_ucx_component mca_btl_uct_component";
+    assert_string_equal(uct_devices_with("UCX_NET_DEVICES=all"), "");
+    assert_string_equal(uct_devices_with("UCX_NET_DEVICES=eth0,mlx5_2:1"), "mlx5_2");
+    assert_string_equal(uct_devices_with("UCX_NET_DEVICES=^mlx5_2:1"), "mlx5_0");
+    HOSTS(OPEN5, AUTO, "UCX_NET_DEVICES=eth0", TCP "UCX_NET_DEVICES=eth0 ");
+    HOSTS(OPEN5, AUTO, "UCX_NET_DEVICES=mlx5_20:1", TCP "UCX_NET_DEVICES=mlx5_20:1 ");
+    symbols = "";
 }
 
 static void ucx_is_told_to_be_quiet_only_before_it_is_loaded(void **state)
@@ -370,6 +387,7 @@ int main(void)
         command_test(ucx_gets_datagrams_and_no_timeout_unless_others_have_chosen),
         command_test(a_transport_is_fast_only_with_an_open_device),
         command_test(open_mpi_5_takes_the_pml_ucx_where_the_btl_does_not_suit),
+        command_test(open_mpi_5_takes_the_devices_that_ucx_is_given),
         command_test(ucx_is_told_to_be_quiet_only_before_it_is_loaded),
         command_test(only_what_fast_would_not_set_counts_as_made),
         command_test(intel_mpi_uses_psm3_for_tcp_if_it_has_that),
