@@ -132,7 +132,7 @@ typedef enum trm_reading {
     TRM_READ_BLANKS = 8, /* blank lines and a first line "sep=;" are left out */
     TRM_READ_TEXT = 7,
     TRM_READ_TABLE = 15,
-    TRM_READ_NOTES = 16, /* skips rows of separators only, and lines with '#' or '%' first and no separator */
+    TRM_READ_NOTES = 16, /* skips rows of empty `fields`, and lines with '#' or '%' first and no separator */
     TRM_READ_COMMENTS = 32, /* also lines that begin with "# " or "% ", and Matrix Market's line of sizes */
     TRM_READ_ANY_COMMENTS = 64, /* also all other lines that begin with '#' or '%' */
     TRM_READ_RAGGED = 128,      /* a row may lack some of `fields` even without --header */

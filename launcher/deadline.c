@@ -7,8 +7,8 @@
 #include "runtime/base/clock.h"
 #include "runtime/base/diag.h"
 #include "runtime/host/ask.h"
-#include "runtime/host/flux.h"
 #include "jobs/protocol/launched.h"
+#include "runtime/host/flux.h"
 #include "runtime/host/machine.h"
 
 #include <inttypes.h>

@@ -8,10 +8,10 @@
 #include "launcher/ranks_per_host.h"
 #include "launcher/slurm_gpus.h"
 #include "launcher/slurm_hosts.h"
+#include "runtime/host/flux.h"
 #include "runtime/host/machine.h"
 #include "runtime/host/topology.h"
 #include "runtime/mpi/mpi_version.h"
-#include "runtime/host/flux.h"
 
 #include <errno.h>
 #include <stdio.h>

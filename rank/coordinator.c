@@ -2,8 +2,8 @@
 
 #include "rank/coordinator.h"
 
-#include "rank/rank_network.h"
 #include "jobs/model/exit_code.h"
+#include "rank/rank_network.h"
 #include "runtime/base/clock.h"
 #include "runtime/base/diag.h"
 #include "runtime/mpi/mpi_version.h"

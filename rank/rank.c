@@ -7,6 +7,8 @@
 #include "rank/lending.h"
 #include "runtime/base/clock.h"
 #include "runtime/base/diag.h"
+#include "runtime/base/signals.h"
+#include "runtime/host/flux.h"
 #include "runtime/host/machine.h"
 #include "runtime/mpi/pmix_deaths.h"
 #include "runtime/mpi/process_manager.h"
@@ -25,8 +27,6 @@
 #include "workers/input/record_count.h"
 #include "workers/runs/scratch.h"
 #include "workers/worker/worker.h"
-#include "runtime/base/signals.h"
-#include "runtime/host/flux.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -5,12 +5,12 @@
 #include "jobs/model/exit_code.h"
 #include "jobs/protocol/launched.h"
 #include "runtime/base/diag.h"
+#include "runtime/host/rdma.h"
 #include "runtime/mpi/call_watchdog.h"
 #include "runtime/mpi/network_name.h"
 #include "runtime/mpi/process_manager.h"
 #include "runtime/mpi/transport.h"
 #include "runtime/host/machine.h"
-#include "runtime/host/rdma.h"
 
 #include <stdio.h>
 #include <stdlib.h>

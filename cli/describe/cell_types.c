@@ -3,10 +3,10 @@
 
 #include "cli/describe/cell_types.h"
 
+#include "jobs/output/cell_text.h"
 #include "workers/input/columns/cell_values.h"
 #include "workers/input/filter/constants.h"
 #include "workers/input/table_cells.h"
-#include "jobs/output/cell_text.h"
 
 #include <ctype.h>
 #include <stdio.h>

@@ -240,7 +240,11 @@ static trm_status run_task(trial *self, uint32_t task, trm_err *err)
     *report = (trm_report){.task = task};
     self->how->board->place[0] = 0; /* clear the previous task's input file */
     self->how->board->began_ns = 1;
+    self->how->board->has_failed_at_empty_row = 0;
     trm_status status = trm_task_run(&self->env, &order, report, err);
+    order.skips_empty_rows = self->how->board->has_failed_at_empty_row;
+    if (order.skips_empty_rows)
+        status = trm_task_run(&self->env, &order, report, err);
     self->how->board->began_ns = 0;
     if (status == TRM_EREFUSED &&
         trm_stages_has(&self->stages, task, TRM_STAGE_SAMPLE)) /* as the master does */

@@ -13,10 +13,10 @@
 #include "jobs/queue/queue_patrol.h"
 #include "launcher/job_watch.h"
 #include "runtime/base/clock.h"
+#include "runtime/base/signals.h"
 #include "scheduler/state/state_dir.h"
 #include "scheduler/state/state_look.h"
 #include "scheduler/state/takeover.h"
-#include "runtime/base/signals.h"
 
 #include <assert.h>
 #include <poll.h>

@@ -5,14 +5,14 @@
 #include "jobs/model/exit_code.h"
 #include "runtime/base/clock.h"
 #include "runtime/base/diag.h"
+#include "runtime/host/machine.h"
+#include "runtime/host/slurm_memory.h"
 #include "runtime/os/file_calls.h"
 #include "cli/run/crash.h"
 #include "cli/run/output_name.h"
 #include "cli/run/shuffles.h"
 #include "cli/run/under_mpirun.h"
 #include "runtime/host/allocation.h"
-#include "runtime/host/machine.h"
-#include "runtime/host/slurm_memory.h"
 #include "runtime/mpi/process_manager.h"
 #include "launcher/deadline.h"
 #include "cli/args/declared_help.h"
@@ -30,9 +30,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #define FEW_RANKS 8u /* on one host */
-#include <unistd.h>
 
 /* Whether this process prints the error. Usage and launch errors are the same everywhere, so only the first
  * process prints them. But a kernel may be missing on just one host. That must be the case if our launcher

@@ -4,10 +4,10 @@
 #include "jobs/model/tables/civil_dates.h"
 #include "jobs/model/numbers/decimal_digits.h"
 
-#include <stdlib.h>
-#include <stdio.h>
-#include <float.h>
 #include <assert.h>
+#include <float.h>
+#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #define DAY_S 86400

@@ -259,6 +259,7 @@ void trm_setup_close(trm_setup *self)
 enum { WITH_PROBE = 1, WITH_SKIPS = 2, WITH_RECORD = 2, WITH_ASKED = 4, WITH_EFFORT = 8, WITH_WARNINGS = 16 };
 enum { WITH_COMMAND = 32, WITH_RESULT = 32, WITH_CAP = 64, WITH_PARTITIONS = 64, WITH_NO_INPUTS = 128 };
 enum { WITH_LIST = 4, WITH_ONLY_ENDS = 16, WITH_VALUES = 128, WITH_NEW_EXECUTOR = 8 };
+enum { WITH_NO_EMPTY_ROWS = 256, ORDER_FLAGS = 511 };
 enum { WITH_KEPT = 256, WITH_DIGEST = 512, REPORT_FLAGS = 1023 };
 
 static void put_command(const trm_command_order *self, trm_writer *out)
@@ -293,14 +294,6 @@ static void get_command(trm_command_order *self, trm_reader *in)
         trm_reader_fail(in);
 }
 
-static unsigned get_flags(trm_reader *in, unsigned known)
-{
-    unsigned flags = trm_get_u8(in);
-    if (flags & ~known)
-        trm_reader_fail(in);
-    return flags & known;
-}
-
 static uint32_t get_task(trm_reader *in)
 {
     return (uint32_t)trm_get_varint_max(in, TRM_TASK_NUMBERS_MAX - 1);
@@ -316,7 +309,8 @@ void trm_order_encode(const trm_order *self, trm_writer *out)
     with |= self->only_ends ? WITH_ONLY_ENDS : 0;
     with |= self->listed_skips ? WITH_LIST : 0;
     with |= self->needs_new_executor ? WITH_NEW_EXECUTOR : 0;
-    trm_put_u8(out, (uint8_t)with);
+    with |= self->skips_empty_rows ? WITH_NO_EMPTY_ROWS : 0;
+    trm_put_varint(out, with);
     trm_put_varint(out, self->task);
     trm_put_varint(out, self->attempt);
     if (self->probe) {
@@ -336,8 +330,8 @@ void trm_order_encode(const trm_order *self, trm_writer *out)
 void trm_order_decode(trm_order *self, trm_reader *in)
 {
     memset(self, 0, sizeof *self);
-    unsigned with = get_flags(in, WITH_PROBE | WITH_SKIPS | WITH_COMMAND | WITH_CAP | WITH_NO_INPUTS |
-                                      WITH_ONLY_ENDS | WITH_LIST | WITH_NEW_EXECUTOR);
+    unsigned with = (unsigned)trm_get_varint_max(in, ORDER_FLAGS);
+    self->skips_empty_rows = (with & WITH_NO_EMPTY_ROWS) != 0;
     self->needs_new_executor = (with & WITH_NEW_EXECUTOR) != 0;
     self->only_ends = (with & WITH_ONLY_ENDS) != 0;
     self->lacks_inputs = (with & WITH_NO_INPUTS) != 0;

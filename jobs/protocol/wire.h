@@ -235,9 +235,10 @@ typedef struct trm_order {
     bool is_capped;          /* allocations fail at the memory limit; only a rank tells its executor so */
     bool lacks_inputs;       /* no run has pairs for it, so it has no list; likewise */
     bool needs_new_executor; /* one in which no task has run */
-    uint16_t executor;       /* of an order that its rank repeats: where; never sent */
-    uint32_t task;           /* as numbered through all stages */
-    uint32_t attempt;        /* from 0; unique per task across all launches */
+    bool skips_empty_rows; /* map has failed at a row of only separators; only a rank tells its executor so */
+    uint16_t executor;     /* of an order that its rank repeats: where; never sent */
+    uint32_t task;         /* as numbered through all stages */
+    uint32_t attempt;      /* from 0; unique per task across all launches */
     uint32_t first, end;
     /* Further records to skip. In ORDER they follow, each as a varint of its distance from the one before. */
     uint32_t listed_skips;

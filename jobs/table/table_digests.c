@@ -48,7 +48,7 @@ static void note_reader(trm_table *self, trm_table_job *job, uint32_t stage, uin
         trm_warnings_addf(&self->warnings,
                           "map task %u emitted other pairs when it was repeated, and the result mixes both "
                           "versions: seed the generator of random numbers from the record or task->index, "
-                          "and emit no times or addresses [changed-map]",
+                          "and emit no times, addresses or padding of structs [changed-map]",
                           trm_stages_number(&job->stages, versions->changed_task - 1));
 }
 

@@ -161,7 +161,9 @@ static bool is_fraction(const trm_column *weight)
     const char *standard = trm_attribute(weight->attributes, "standard_name");
     if (standard && (strstr(standard, "area_fraction") || strstr(standard, "binary_mask")))
         return true;
-    return weight->units && !strcmp(weight->units, "%");
+    bool is_named_so = !strncmp(weight->name, "sft", 3) || strstr(weight->name, "frac") ||
+                       strstr(weight->name, "Frac") || strstr(weight->name, "land");
+    return is_named_so && weight->units && !strcmp(weight->units, "%");
 }
 
 static void advise_on_fraction(trm_task *task)

@@ -285,6 +285,8 @@ static trm_shortage find_shortage(const trm_board *board, trm_status failure)
  * report. */
 static trm_status judge_failure(const trm_board *board, const trm_order *order, trm_status failure)
 {
+    if (board->has_failed_at_empty_row) /* the kernel's globals may have counted the rows before it */
+        leave(EXIT_FAILURE);
     trm_shortage shortage = find_shortage(board, failure);
     if (shortage != TRM_SHORTAGE_NONE && board->orders_done > 0)
         leave(TRM_EXIT_SHORTAGE);

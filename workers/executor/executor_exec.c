@@ -11,7 +11,6 @@
 #include "runtime/os/shared_segment.h"
 #include "jobs/model/spec_memory.h"
 #include "workers/executor/memory_limit.h"
-#include "runtime/host/machine.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -4,6 +4,7 @@
 #include "jobs/model/stages/split_points.h"
 #include "workers/executor/executor.h"
 #include "workers/executor/memory_cap.h"
+#include "workers/executor/memory_limit.h"
 #include "workers/executor/memory_watch.h"
 #include "workers/executor/shared_plan.h"
 #include "workers/executor/user_writes.h"
@@ -12,7 +13,6 @@
 #include "workers/task/files/full_scratch.h"
 #include "workers/task/kernel_jobs.h"
 #include "workers/task/version_watch.h"
-#include "workers/executor/memory_limit.h"
 
 #include <errno.h>
 #include <limits.h>

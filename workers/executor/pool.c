@@ -468,7 +468,9 @@ static void tell_death(trm_pool *self, unsigned executor, trm_pool_event *out)
     trm_begun last = {0};
     trm_activity_read(&self->channels.channel[executor].activity, &last, board->began_ns);
     out->has_own_files = last.has_own_files;
-    if (out->running && trm_board_is_exiting(board))
+    if (out->running && board->has_failed_at_empty_row && !self->lost[0].skips_empty_rows)
+        out->is_inconclusive = self->lost[0].skips_empty_rows = true;
+    else if (out->running && trm_board_is_exiting(board))
         out->is_inconclusive = true;
     else if (out->running)
         judge_death_at_limit(self, &self->lost[0], out);

@@ -37,6 +37,7 @@ typedef struct trm_board {
     uint32_t is_capped;                 /* 1: as the running order says */
     uint32_t over_memory;               /* 1: the supervisor has killed it for that; set after its death */
     int32_t kernel_errno;               /* when user code returned a failure in this attempt; else 0 */
+    uint32_t has_failed_at_empty_row;   /* 1: the order is to be repeated with skips_empty_rows */
     uint32_t is_used;                   /* 1: an attempt has run user code in the executor's own process */
     uint32_t was_used;                  /* is_used when the running attempt began */
     uint32_t exit_mark;                 /* TRM_EXIT_MARK: the executor has called exit on purpose */

@@ -33,6 +33,8 @@ static trm_status skip_line(trm_record_reader *self, uint32_t lines, trm_err *er
     }
 }
 
+#define MARK_BYTES 3u /* of a byte order mark in UTF-8 */
+
 static bool allows_crs(const trm_record_reader *self)
 {
     return reading_of(self) & TRM_READ_LF && strchr(self->form->begin, '\n') &&
@@ -74,17 +76,18 @@ static char *find_begin(trm_record_reader *self, char *from, size_t *again)
     const char *begin = self->form->begin;
     char after_newline[TRM_BEGIN_BYTES + 1] = "\n";
     bool has_crs = allows_crs(self);
-    size_t len = strlen(begin);
+    size_t len = strlen(begin), mark_max = reading_of(self) & TRM_READ_LF ? MARK_BYTES : 0;
     if (has_crs)
         memcpy(after_newline + 1, begin, len + 1);
     for (char *newline; (newline = memchr(from, '\n', (size_t)(self->end - from))) != NULL;
          from = newline + 1) {
         size_t left = (size_t)(self->end - newline) - 1;
-        if (left < len + has_crs && !self->ended) {
+        if (left < len + has_crs + mark_max && !self->ended) {
             *again = (size_t)(newline - self->at);
             return NULL;
         }
-        if (left >= len && memcmp(newline + 1, begin, len) == 0)
+        size_t mark = mark_max ? trm_text_mark_bytes(newline + 1, left) : 0; /* cat has joined two files */
+        if (left >= mark + len && memcmp(newline + 1 + mark, begin, len) == 0)
             return newline + 1;
         if (has_crs && trm_match_with_crs(newline, self->end, after_newline))
             return newline + 1;
@@ -284,9 +287,23 @@ static trm_status advance_lines(trm_record_reader *self, trm_err *err)
 
 static trm_status give_delimited(trm_record_reader *self, size_t len, size_t skip, trm_err *err)
 {
-    if (trm_record_reader_misses_delimiter(self, len) && trm_record_reader_warns(self, TRM_GUESS_DELIMITER))
-        trm_warning(self->user, TRM_CR_DELIMITER_TEXT " [cr-delimiter]", piece_of(self)->file->path);
+    bool is_whole_file = !position(self, self->at) && self->at + len + skip == self->end && self->ended;
+    if (trm_record_reader_misses_delimiter(self, len, !is_whole_file))
+        trm_record_reader_warn_of_joined(self);
     return give_lines(self, len, skip, err);
+}
+
+/* Returns how many bytes at the file's end are no part of its last record. An editor may have dropped the
+ * newline of the last delimiter. */
+static size_t ending_len(const trm_record_reader *self)
+{
+    const char *delimiter = self->form->begin;
+    size_t len = strlen(delimiter) - 1, have = (size_t)(self->end - self->at);
+    if (self->form->form == TRM_FORM_BEGIN)
+        return self->end[-1] == '\n';
+    bool lacks_newline = allows_crs(self) && delimiter[len] == '\n' && have >= len &&
+                         memcmp(self->end - len, delimiter, len) == 0;
+    return lacks_newline && delimiter[0] != '\n' ? len : 0;
 }
 
 static trm_status advance_begun(trm_record_reader *self, trm_err *err)
@@ -303,12 +320,10 @@ static trm_status advance_begun(trm_record_reader *self, trm_err *err)
         size_t len = (size_t)(self->end - self->at);
         if (self->ended && len == 0)
             return TRM_EOF;
-        if (self->ended) {
-            bool newline = self->form->form == TRM_FORM_BEGIN && self->end[-1] == '\n';
-            return give_delimited(self, len - newline, newline, err);
-        }
+        if (self->ended)
+            return give_delimited(self, len - ending_len(self), ending_len(self), err);
         trm_status status = read_on(self, again, err);
-        if (status == TRM_ELIMIT && trm_record_reader_misses_delimiter(self, len))
+        if (status == TRM_ELIMIT && trm_record_reader_misses_delimiter(self, len, false))
             return trm_err_set(err, TRM_ETEXT, TRM_CR_DELIMITER_TEXT, piece_of(self)->file->path);
         if (status != TRM_OK)
             return status;

@@ -41,22 +41,14 @@ bool trm_record_reader_drop_crs(trm_record_reader *self)
 
 /* ---- Without it ---- */
 
-/* In a record that begins with a line of LF, CRLF is data, as in a log of HTTP. */
-static bool begins_with_crlf_line(const char *at, const char *end)
-{
-    while (at < end && *at == '\n')
-        at++;
-    const char *newline = memchr(at, '\n', (size_t)(end - at));
-    return newline && newline[-1] == '\r';
-}
-
-bool trm_record_reader_misses_delimiter(const trm_record_reader *self, size_t len)
+bool trm_record_reader_misses_delimiter(const trm_record_reader *self, size_t len, bool has_plain_one)
 {
     const char *given = self->form->begin, *at = self->at, *end = at + len;
     char delimiter[TRM_BEGIN_BYTES + 1] = "\n";
     if (reading_of(self) & TRM_READ_LF || !strchr(given, '\n') || strchr(given, '\r'))
         return false;
-    if (!begins_with_crlf_line(at, end))
+    /* Where blank lines of LF divide the records, those of CRLF are data, as in a log of HTTP. */
+    if (!given[strspn(given, "\n")] && has_plain_one)
         return false;
     memcpy(delimiter + (self->form->form == TRM_FORM_BEGIN), given, strlen(given) + 1);
     for (; (at = memchr(at, *delimiter, (size_t)(end - at))); at++) {
@@ -65,6 +57,22 @@ bool trm_record_reader_misses_delimiter(const trm_record_reader *self, size_t le
             return !is_blank(at + matched, end);
     }
     return false;
+}
+
+void trm_record_reader_warn_of_joined(trm_record_reader *self)
+{
+    const char *path = piece_of(self)->file->path;
+    if (!trm_record_reader_warns(self, TRM_GUESS_DELIMITER))
+        return;
+    const trm_spec *spec = self->formats.spec;
+    if (spec->maps_by_command && !spec->task_records) /* it gets one stream, however that is cut */
+        trm_warning(
+            self->user,
+            "input '%s' has its delimiter with CRLF, so it is not cut there: unless the command expects "
+            "that, convert it with dos2unix [raw-text]",
+            path);
+    else
+        trm_warning(self->user, TRM_CR_DELIMITER_TEXT " [cr-delimiter]", path);
 }
 
 static bool has_line_ends(const trm_record_form *form)
@@ -92,8 +100,9 @@ static const char *remedy_for(const trm_record_reader *self, const char *unread)
     bool has_crs = strncmp(unread, "CR", 2) == 0;
     if (self->source >= self->plan->sources_count || self->formats.spec->maps_by_command)
         return has_crs ? "convert it with mac2unix" : "convert it with dos2unix";
-    return self->form->form == TRM_FORM_END ? "give the kernel's source .reading = TRM_READ_LF"
-                                            : "give the kernel's source .reading = TRM_READ_TEXT";
+    bool has_several_lines = self->form->form != TRM_FORM_LINE && self->form->form != TRM_FORM_CSV;
+    return has_several_lines ? "give the kernel's source .reading = TRM_READ_LF"
+                             : "give the kernel's source .reading = TRM_READ_TEXT";
 }
 
 trm_status trm_record_reader_doubt_raw_text(trm_record_reader *self, trm_err *err)

@@ -101,8 +101,10 @@ trm_status trm_record_reader_advance_in_piece(trm_record_reader *self, trm_err *
 size_t trm_match_with_crs(const char *at, const char *end, const char *delimiter);
 /* For TRM_READ_LF. Returns false if the record is to be left out. */
 bool trm_record_reader_drop_crs(trm_record_reader *self);
-/* Whether a record of `len` bytes at `self->at` holds several, because its delimiters have CRLF. */
-bool trm_record_reader_misses_delimiter(const trm_record_reader *self, size_t len);
+/* Whether a record of `len` bytes at `self->at` holds several, because its delimiters have CRLF.
+ * `has_plain_one`: a delimiter without a CR precedes or follows it. */
+bool trm_record_reader_misses_delimiter(const trm_record_reader *self, size_t len, bool has_plain_one);
+void trm_record_reader_warn_of_joined(trm_record_reader *self);
 #define TRM_CR_DELIMITER_TEXT                                                                                \
     "input '%s' has its delimiter with CRLF, so several records are read as one: convert it with dos2unix, " \
     "or give the kernel's source .reading = TRM_READ_LF"

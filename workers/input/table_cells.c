@@ -190,5 +190,5 @@ size_t trm_cell_from_fortran(char out[TRM_FORTRAN_BYTES], trm_field cell)
     size_t has_sign = letter[1] == '-' || letter[1] == '+', exponent = strspn(letter + 1 + has_sign, digits);
     *letter = 'E';
     bool is_whole_cell = letter + 1 + has_sign + exponent == out + cell.len;
-    return exponent && is_whole_cell && (has_mark || has_sign) ? cell.len : 0;
+    return exponent && is_whole_cell && has_mark ? cell.len : 0;
 }

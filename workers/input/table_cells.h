@@ -37,7 +37,7 @@ const char *trm_line_advice(const char *line, size_t len, const char *otherwise)
 #define TRM_FORTRAN_BYTES 64u
 
 /* Copies a number with Fortran's exponent, such as 1.5D+02, with an E in its place. Returns its length, or 0
- * for any other text, such as the name 1D66, which has neither a decimal mark nor a sign. */
+ * for any other text, such as the names 1D66 and 3D-1, which have no decimal mark. */
 size_t trm_cell_from_fortran(char out[TRM_FORTRAN_BYTES], trm_field cell);
 
 /* Rewrites a number whose decimal mark is `decimal`. Sets *grouped if it had thousands separators. Returns

@@ -213,9 +213,9 @@ struct trm_attempt {
     uint32_t to_examine[TRM_OUTPUTS_MAX];    /* pairs of each part, for row_mistakes.h */
     size_t unchecked_below[TRM_OUTPUTS_MAX]; /* the part is open, and shorter values are within the limits */
     bool takes_lines;                        /* part 0 is open, and its records need only a newline */
-    bool passes_empty_rows, has_failed_at_empty_row; /* see trm_map_task_run */
-    trm_board *board, no_board;                      /* the executor's board, or else `no_board` */
-    const trm_matrix *pairs_matrix; /* while map_batch has a block of a data set; else NULL */
+    bool passes_empty_rows;                  /* of only separators */
+    trm_board *board, no_board;              /* the executor's board, or else `no_board` */
+    const trm_matrix *pairs_matrix;          /* while map_batch has a block of a data set; else NULL */
     trm_merge *merge;
     bool merging; /* this attempt has opened it */
     trm_arena arena;

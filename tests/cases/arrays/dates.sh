@@ -173,9 +173,31 @@ case_records_that_count_anew_at_later_times_do_not_overlap() {
         exits 0 collapse --strict -p over=$axis -p sum=v 3.nc 1.nc
         exits 3 group --strict -p by=$axis -p sum=v 1.nc 3.nc
         exits 3 collapse --strict -p over=x -p sum=v 1.nc 3.nc
+        exits 3 group --strict -p by=$axis -p max=t 1.nc 3.nc
+        netcdf between.nc nc3 "dimensions: $axis = 2; x = 1; variables: double $axis($axis), t($axis), v($axis, x);
+            t:units = \"days since 2001-01-01\"; v:coordinates = \"t\"; data: $axis = 2, 3; t = 2.25, 2.5; v = 1, 2;"
+        exits 3 group --strict -p by=$axis -p sum=v 1.nc between.nc 3.nc
         cp 1.nc again.nc
         exits 3 group --strict -p sum=v 1.nc 3.nc again.nc
         says overlap
+    done
+}
+
+case_snapshots_on_an_axis_with_bounds_have_their_own_dates() {
+    for method in point:0 mean:3; do
+        netcdf a.nc nc3 "dimensions: time = 2; two = 2; variables: double time(time), bounds(time, two), v(time);
+            time:units = \"days since 2001-01-01\"; time:bounds = \"bounds\"; v:cell_methods = \"time: ${method%:*}\";
+            data: time = 31, 59; bounds = 0, 31, 31, 59; v = 1, 2;"
+        exits "${method#*:}" group --strict -p by=time.month -p sum=v a.nc
+    done
+}
+
+case_only_a_share_of_the_area_needs_the_sizes_of_cells() {
+    for weight in people:0 sftlf:3; do
+        name=${weight%:*}
+        netcdf a.nc nc3 "dimensions: lat = 2; variables: double lat(lat), v(lat), $name(lat);
+            lat:units = \"degrees_north\"; $name:units = \"%\"; data: lat = 0, 60; v = 1, 2; $name = 50, 50;"
+        exits "${weight#*:}" collapse --strict -p over=lat -p mean=v -p weight="$name" a.nc
     done
 }
 

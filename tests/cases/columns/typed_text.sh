@@ -142,15 +142,15 @@ case_a_type_loses_no_digit_in_silence() {
 }
 
 case_fortran_exponents_are_numbers_where_numbers_are_needed() {
-    printf 'x\n1.5D+02\n2.5d0\n-1D-1\n' >a.csv
+    printf 'x\n1.5D+02\n2.5d0\n-1.D-1\n' >a.csv
     prints 'count,sum_x\n3,152.4\n' csv group --strict -p sum=x a.csv
     prints 'x\n150\n2.5\n-0.1\n' csv convert --strict --column-types x:double a.csv
-    prints 'x\n-1D-1\n1.5D+02\n2.5d0\n' csv sort -p key=1n a.csv
+    prints 'x\n-1.D-1\n1.5D+02\n2.5d0\n' csv sort -p key=1n a.csv
     exits 0 trireme describe --json a.csv
     if grep -q x:double "$work/stdout"; then wrong 'its type is guessed'; fi
     printf 'a\t1.5D+02\na\t1\n' >pairs
     prints 'a\t151\n' trireme run --strict --reduce sum pairs -o -
-    printf 'x\n1D66\n' >b.csv
+    printf 'x\n3D-1\n' >b.csv
     exits 1 csv group -p sum=x b.csv
 }
 

@@ -28,12 +28,15 @@ as_text=reading=15   # TRM_READ_TEXT | TRM_READ_BLANKS
 case_a_delimiter_with_crlf_is_a_warning() {
     printf 'm1\r\n$$$$\r\nm2\r\n$$$$\r\nm3\r\n$$$$\r\n' >windows
     printf 'm1\n$$$$\nm2\r\n$$$$\r\nm3\n$$$$\n' >joined
-    for input in windows joined; do
+    { echo '# library' && cat windows; } >titled
+    for input in windows joined titled; do
         exits 3 first_lines --records 'end:$$$$\n' $input
         says 'dos2unix.*\[cr-delimiter]'
     done
     exits 3 first_lines --records 'end:$$$$\n' --record-max 20 windows
     says 'delimiter with CRLF'
+    prints '3\n' trireme run --strict --records 'end:$$$$\n' --map 'grep -c ^m' windows -o -
+    says 'not cut there.*raw-text'
     printf 'a\r\n\r\nb\r\n' >paragraphs
     exits 3 first_lines --records 'begin:\n' paragraphs
     says cr-delimiter
@@ -42,8 +45,8 @@ case_a_delimiter_with_crlf_is_a_warning() {
 case_crlf_that_joins_no_records_is_none() {
     printf 'm1\r\n$$$$\r\n' >one
     prints 'm1\r\n' first_lines --records 'end:$$$$\n' one
-    printf 'request 1\nGET /\r\n\r\nbody\n\nrequest 2\n' >log
-    prints 'request 1\nrequest 2\n' first_lines --records 'end:\n\n' log
+    printf 'GET /a\r\n\r\nbody\n\nGET /b\r\n\r\nbody\n' >log
+    prints 'GET /a\r\nGET /b\r\n' first_lines --records 'end:\n\n' log
     printf 'm1\r\n$$$$\r\nm2\r\n$$$$\r\n' >windows
     prints 'm1\r\nm2\r\n' first_lines --records 'end:$$$$\r\n' windows
 }
@@ -55,11 +58,20 @@ case_a_flag_reads_delimited_records_however_they_were_saved() {
     tr '\n' '\r' <plain >mac
     iconv -t UTF-16 windows >wide
     gzip <windows >packed.gz
-    for input in windows joined mac wide packed.gz; do
+    printf 'm1\nx\n$$$$\nm2\n$$$$\nm3\n$$$$' >unended
+    for input in windows joined mac wide packed.gz unended; do
         prints 'm1/x/\nm2/\nm3/\n' list -p $with_lf --records 'end:$$$$\n' --task-records 1 $input
         says '3 map tasks'
         never_says warning
     done
+}
+
+case_a_mark_between_joined_files_begins_a_record() {
+    printf '\357\273\277>a\r\nAC\r\n' >one
+    cat one one >both
+    prints '>a/AC\n>a/AC\n' list -p $with_lf --records 'begin:>' --task-records 1 both
+    exits 0 list --records 'begin:>' both
+    says 'TRM_READ_LF \[raw-text]'
 }
 
 case_raw_text_gets_advice() {
@@ -84,7 +96,6 @@ case_rows_of_separators_are_skipped_only_where_they_fail() {
     compile_kernel rows <<'END'
 TRM_PARAM(bool, adds, true, "");
 static double rows, sum;
-static int begin(trm_task *task) { return rows = sum = 0; }
 static int map(trm_task *task, const trm_record *row)
 {
     rows++;
@@ -92,8 +103,8 @@ static int map(trm_task *task, const trm_record *row)
         sum += trm_field_f64(task, trm_fields(task, row)->field);
     return 0;
 }
-static int end(trm_task *task) { return trm_emitf(task, "", 0, "%g %g", rows, sum), 0; }
-TRM_JOB(count, .key = "", .in = {{.map = map, .input = TRM_CSV, .fields = "3", .setup = begin, .cleanup = end}});
+static int end(trm_task *task) { return trm_emitf(task, "", 0, "%g %g", rows, sum), rows = sum = 0; }
+TRM_JOB(count, .key = "", .in = {{.map = map, .input = TRM_CSV, .fields = "3", .cleanup = end}});
 END
     printf 'a,b,1\n,,\nc,d,2\n"","",""\n,,\n' >in
     prints '2 3\n' trireme run --strict ./rows.so in -o -

@@ -59,8 +59,10 @@ case_the_variables_of_a_site_arrive_or_are_missed() {
     submit --strict 'for OWN in 1; do SITE_DISK=$OWN; echo "$SITE_DISK"; done'
     submit --strict 'export SITE_PATH=$PWD/lib:$SITE_PATH; echo "$SITE_PATH"'
     submit --strict 'SITE_PATH="${SITE_PATH}:lib" true'
+    submit --strict '(export SITE_PATH=lib:$SITE_PATH)&&echo \$SITE_DISK; test -z "${SITE_DISK}"'
+    submit --strict 'echo SITE_DISK=1 >vars; . ./vars; echo "$SITE_DISK"'
     env SITE_DISK=/local SITE_PATH=/site NCPUS=2 JOB_ID=7 OWN=2 trireme serve --idle 0 || :
-    exits 0 trireme wait 1 2 3 5 6 7
+    exits 0 trireme wait 1 2 3 5 6 7 8 9
     holds usual '2 own none\n'
     holds both '/local 1\n'
     says 'SITE_DISK.*--env both \[dropped-variable]'

@@ -2,9 +2,9 @@
  */
 #include "config.h" /* system extensions, before any header of the system */
 
+#include "jobs/model/stages/save_interval.h"
 #include "scheduler/master/tasks/losers.h"
 #include "scheduler/master/tasks/retry_policy.h"
-#include "jobs/model/stages/save_interval.h"
 #include "tests/support/timed_master.h"
 
 /* The user's code, with a task for each record. */

@@ -5,17 +5,17 @@
 #include "jobs/output/cell_text.h"
 #include "workers/input/columns/cell_values.h"
 #include "workers/input/dates/dating.h"
+#include "workers/input/filter/date_parts.h"
 #include "workers/input/plain_numbers.h"
+#include "workers/input/table_cells.h"
 #include "workers/input/text_vectors.h"
 #include "workers/input/typed/value_text.h"
-#include "workers/input/filter/date_parts.h"
-#include "workers/input/table_cells.h"
 
-#include <stdlib.h>
 #include <ctype.h>
 #include <float.h>
 #include <math.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 #define TEXT_BYTES 128u
 
@@ -264,7 +264,7 @@ static void find_losses_of_integers(trm_type_cast *self, const trm_column *colum
     for (size_t row = 0; row < rows && !*self->rounded; row++) {
         char room[TEXT_BYTES];
         if (llabs(column->i64[row] / 2) <= 1ll << 52 &&
-            (column->type == TRM_COLUMN_I64 || column->i64[row] >= 0))
+            (column->type != TRM_COLUMN_U64 || column->i64[row] >= 0))
             continue;
         trm_string text = text_of(self, room, column, row);
         if (!is_missing(self, column, row) && trm_cell_is_too_long_for_double(text))
@@ -278,7 +278,8 @@ static void find_losses(trm_type_cast *self, const trm_column *column, size_t ro
         find_losses_of_text(self, column->text, rows);
     for (size_t row = 0; column->type == TRM_COLUMN_TEXT && column->missing && row < rows; row++)
         find_losses_of_text(self, &column->text[row], !column->missing[row]);
-    bool has_integers = column->type == TRM_COLUMN_I64 || column->type == TRM_COLUMN_U64;
+    bool has_integers = column->type == TRM_COLUMN_I64 || column->type == TRM_COLUMN_U64 ||
+                        (column->type == TRM_COLUMN_DECIMAL && !column->scale);
     if (has_integers && self->to.type == TRM_COLUMN_F64 && !column->units) /* an identifier has no unit */
         find_losses_of_integers(self, column, rows);
 }

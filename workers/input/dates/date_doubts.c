@@ -8,6 +8,7 @@
 #include "workers/input/dates/steps.h"
 
 #include <math.h>
+#include <stdio.h>
 
 /* What the job does with the dates of one axis or variable. */
 typedef struct uses {
@@ -109,6 +110,21 @@ static trm_status doubt_ends(trm_date_doubts *self, uses *of, const trm_format_f
     return status;
 }
 
+/* Whether the arrays that the job reads are values at an instant, whatever bounds their axis has. */
+static bool are_snapshots(const trm_typed_file *file, const char *axis)
+{
+    char method[128];
+    bool any = false;
+    snprintf(method, sizeof method, "%s: point", axis);
+    for (size_t i = 0; i < file->raw.schema.count; i++) {
+        const char *methods = trm_attribute(file->raw.schema.column[i].attributes, "cell_methods");
+        if (methods && !strstr(methods, method))
+            return false;
+        any |= methods != NULL;
+    }
+    return any;
+}
+
 trm_status trm_date_doubts_warn(trm_date_doubts *self, const trm_typed_file *own, const trm_typed_file *first,
                                 trm_task *user, trm_err *err)
 {
@@ -120,7 +136,7 @@ trm_status trm_date_doubts_warn(trm_date_doubts *self, const trm_typed_file *own
         if (!find_uses(&of, own, a, TRM_NOT_FOUND))
             continue;
         doubt_floats(&of, &own->raw.schema.axis[a], own->schema.path, user);
-        if (!choice->by_middle)
+        if (!choice->by_middle && !are_snapshots(own, own->raw.schema.axis[a].name))
             status = doubt_ends(self, &of, files, a, user, err);
     }
     for (size_t i = 0; own->names->lead && !choice->by_middle && i < own->wanted->count && status == TRM_OK;

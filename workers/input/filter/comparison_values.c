@@ -1,10 +1,10 @@
 /* Compares values with a prepared constant: see comparison.h. */
 #include "workers/input/filter/comparison.h"
 
-#include "workers/input/dates/dating.h"
-#include "workers/input/table_cells.h"
-#include "workers/input/dates/zone_doubts.h"
 #include "jobs/model/numbers/decimal_digits.h"
+#include "workers/input/dates/dating.h"
+#include "workers/input/dates/zone_doubts.h"
+#include "workers/input/table_cells.h"
 
 #include <assert.h>
 #include <ctype.h>

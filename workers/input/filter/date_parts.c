@@ -2,10 +2,10 @@
 #include "workers/input/filter/date_parts.h"
 
 #include "workers/input/dates/dating.h"
+#include "workers/input/dates/zone_doubts.h"
 #include "workers/input/table_cells.h"
 #include "jobs/model/tables/civil_dates.h"
 #include "workers/input/typed/value_text.h"
-#include "workers/input/dates/zone_doubts.h"
 
 #include <assert.h>
 #include <math.h>

@@ -42,9 +42,20 @@ static bool reads(const trm_typed_file *file, const char *name)
     return false;
 }
 
+static bool is_grouped_by(const checker *self, const char *name)
+{
+    const char *at = trm_spec_param(self->context->spec, "by");
+    for (size_t len = strlen(name); at && *at; at += strcspn(at, ","), at += *at == ',')
+        if (strncmp(at, name, len) == 0 && strchr(",.", at[len]))
+            return true;
+    return false;
+}
+
 /* Whether the job tells steps apart by their numbers, and not by their times. */
 static bool goes_by_numbers(const checker *self, const trm_footprint *own)
 {
+    if (is_grouped_by(self, own->along))
+        return !is_grouped_by(self, own->time);
     return self->first->wanted->narrowed && reads(self->first, own->along) && !reads(self->first, own->time);
 }
 
@@ -129,7 +140,8 @@ static trm_status compare(const checker *self, trm_footprint *before, const trm_
             own->file->path, own->along);
     if (status != TRM_OK || trm_footprint_precedes(before, own) || warn_of_overlap(self, before, own))
         return status;
-    if (trm_footprint_restarts(before, own) && before->times.high < own->times.low) /* they are in order */
+    bool are_in_order = trm_footprint_restarts(before, own) && before->times.high < own->times.low;
+    if (are_in_order && !goes_by_numbers(self, own))
         return TRM_OK;
     size_t files = (size_t)(self->end - self->begin);
     if (files > SURVEY_FILES_MAX)

@@ -1,8 +1,8 @@
 /* split → reader → MAP → collect → sort | fold → run, or for a map-only job → part. */
+#include "workers/input/dates/zone_doubts.h"
 #include "workers/task/filter/text_filter.h"
 #include "runtime/base/clock.h"
 #include "workers/input/dates/dating.h"
-#include "workers/input/dates/zone_doubts.h"
 #include "workers/runs/shared_lists.h"
 #include "workers/task/shortage.h"
 #include "workers/task/stages/collected.h"
@@ -25,6 +25,8 @@ static trm_status end_records(trm_attempt *self, trm_status status)
     return trm_attempt_clean_up_map(self);
 }
 
+/* Spreadsheets append rows of separators. A kernel that takes them gets them, and one that fails at such a
+ * row gets its task again without them. */
 static inline bool is_mapped(trm_attempt *self)
 {
     if (__builtin_expect(self->passes_empty_rows, 0) && trm_record_reader_has_empty_row(&self->reader))
@@ -144,7 +146,7 @@ trm_status trm_attempt_map_records(trm_attempt *self, bool sample)
 {
     const trm_executor_env *env = self->env;
     trm_record_reader *reader = &self->reader;
-    self->passes_empty_rows |= sample;
+    self->passes_empty_rows = sample || self->order.skips_empty_rows;
     if (sample)
         trm_sample_visit(self);
     else
@@ -156,7 +158,8 @@ trm_status trm_attempt_map_records(trm_attempt *self, bool sample)
     /* Add the input position to errors caused by user code. */
     if ((status == TRM_EKERNEL || status == TRM_EREFUSED || status == TRM_ERECORD) && reader->records_in &&
         reader->record.path[0]) {
-        self->has_failed_at_empty_row = trm_record_reader_has_empty_row(reader);
+        self->board->has_failed_at_empty_row =
+            !self->passes_empty_rows && trm_record_reader_has_empty_row(reader);
         trm_record_reader_say_record(reader, &self->err);
     }
     trm_dating_warn(&self->task);
@@ -204,16 +207,17 @@ static void begin_digest(trm_attempt *self)
         trm_pair_digest_begin(&self->digest, fold, trm_clock_now_ns);
 }
 
-static trm_status run_map(trm_attempt *self, trm_report *report, trm_err *err)
+trm_status trm_map_task_run(trm_executor_env *env, const trm_order *order, trm_report *report, trm_err *err)
 {
-    const trm_executor_env *env = self->env;
-    const trm_order *order = &self->order;
+    trm_attempt *self;
+    trm_status status = trm_attempt_begin(&self, env, order, err);
+    if (status != TRM_OK)
+        return status;
     self->mode = self->shape->map_only ? TRM_EMIT_PART : TRM_EMIT_COLLECT_FIRST;
     self->digest = (trm_pair_digest){0};
     begin_digest(self);
-    trm_status status = trm_stages_reads_runs(env->stages, self->stage_number)
-                            ? trm_attempt_map_pairs(self, report)
-                            : trm_attempt_map_records(self, false);
+    status = trm_stages_reads_runs(env->stages, self->stage_number) ? trm_attempt_map_pairs(self, report)
+                                                                    : trm_attempt_map_records(self, false);
     self->mode = TRM_EMIT_ENDED;
     if (order->probe && status == TRM_OK)
         return trm_attempt_discard(self, report, err);
@@ -227,21 +231,4 @@ static trm_status run_map(trm_attempt *self, trm_report *report, trm_err *err)
     if (!env->has_told_spare_bytes || self->digest.way == TRM_DIGEST_SUMS)
         report->output[0].digest = trm_pair_digest_value(&self->digest);
     return trm_attempt_end(self, status, report, err);
-}
-
-/* Spreadsheets append rows of separators. A kernel that takes them gets them. One that fails at such a row
- * may have counted it already, so its task begins again without them, which .new_process would not allow. */
-trm_status trm_map_task_run(trm_executor_env *env, const trm_order *order, trm_report *report, trm_err *err)
-{
-    for (bool is_repeat = false;; is_repeat = true) {
-        trm_attempt *self;
-        trm_status status = trm_attempt_begin(&self, env, order, err);
-        if (status != TRM_OK)
-            return status;
-        self->passes_empty_rows = is_repeat || self->job->new_process;
-        self->has_failed_at_empty_row = false;
-        status = run_map(self, report, err);
-        if (self->passes_empty_rows || !self->has_failed_at_empty_row)
-            return status;
-    }
 }
