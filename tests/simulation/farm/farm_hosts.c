@@ -4,6 +4,7 @@
 #include "tests/simulation/farm/farm_world.h"
 
 #include "launcher/deadline.h"
+#include "runtime/base/signals.h"
 #include "runtime/host/machine.h"
 #include "runtime/os/fs_retrying.h"
 #include "tests/support/fs_mem.h"

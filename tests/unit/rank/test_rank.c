@@ -4,6 +4,7 @@
 
 #include "runtime/base/clock.h"
 #include "runtime/mpi/call_watchdog.h"
+#include "runtime/mpi/network_name.h"
 #include "runtime/mpi/pmix_deaths.h"
 #include "tests/support/command_case.h"
 #include "rank/control.h"
@@ -84,11 +85,11 @@ uint64_t trm_cores_given(const trm_topology *topology) { return 0; }
 void trm_transport_mpi_version(char *out, size_t bytes)
 { strcpy(out, given("MPICH") ? "MPICH" : given("PRRTE") ? "Open MPI v5.0.7" : "Open MPI"); }
 void trm_network_choose(trm_network_choice *out, trm_network_mode mode, const trm_mpi_version *mpi, bool one_host)
-{ *out = (trm_network_choice){given("FAST"), given("FAST") > 1, "", ""};
+{ *out = (trm_network_choice){.may_fall_back = given("FAST"), .is_trial = given("FAST") > 1};
   if (given("FAST")) { NOTE("network(%d,%d) ", mode, one_host); strcpy(out->settings, given("FAST") > 1 ? "" : "A=b"); } }
-void trm_network_tolerate_deaths(const trm_mpi_version *mpi, bool one_host) { NOTE("tolerate "); }
+void trm_network_tolerate_deaths(trm_network_choice *choice, const trm_mpi_version *mpi, bool one_host) { NOTE("tolerate "); }
 const char *trm_network_obstacle(const trm_network_choice *self, const trm_mpi_version *mpi, const char *name) { return ""; }
-void trm_network_name(char out[TRM_NETWORK_NAME_BYTES]) { strcpy(out, "ucx"); }
+bool trm_network_name(char out[TRM_NETWORK_NAME_BYTES], bool one_host) { strcpy(out, "ucx"); return true; }
 void trm_call_watchdog_start(uint64_t timeout_ms, trm_call_stuck_cb *stuck) { world.stuck_ms = timeout_ms; world.stuck = stuck; }
 bool trm_transport_mpi_give_up(int status) { world.watchdog_code = given("ENDED") ? 0 : status; return !given("ENDED"); }
 void trm_transport_mpi_exit(void) { longjmp(world.exit, 1); }
