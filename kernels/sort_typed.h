@@ -29,8 +29,8 @@ static inline int64_t far_seconds_of(const char *time, size_t len)
         return 0;
     if (!trm_read_i64(time + sign, (size_t)(colon - time) - sign, &hours))
         return 0;
-    int64_t minutes = hours * 60 + (colon[1] - '0') * 10ll + colon[2] - '0';
-    int64_t seconds = minutes * 60 + (colon[4] - '0') * 10ll + colon[5] - '0';
+    int64_t minutes = hours * 60 + (colon[1] - '0') * 10LL + colon[2] - '0';
+    int64_t seconds = minutes * 60 + (colon[4] - '0') * 10LL + colon[5] - '0';
     return sign ? -seconds - 1 : seconds;
 }
 

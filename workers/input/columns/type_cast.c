@@ -263,7 +263,7 @@ static void find_losses_of_integers(trm_type_cast *self, const trm_column *colum
 {
     for (size_t row = 0; row < rows && !*self->rounded; row++) {
         char room[TEXT_BYTES];
-        if (llabs(column->i64[row] / 2) <= 1ll << 52 &&
+        if (llabs(column->i64[row] / 2) <= 1LL << 52 &&
             (column->type != TRM_COLUMN_U64 || column->i64[row] >= 0))
             continue;
         trm_string text = text_of(self, room, column, row);
