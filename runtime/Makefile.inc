@@ -64,6 +64,7 @@ libtrm_la_SOURCES += runtime/host/gpus.c runtime/host/gpus.h
 libtrm_la_SOURCES += runtime/host/instances.c runtime/host/instances.h
 libtrm_la_SOURCES += runtime/os/library_start.c runtime/os/library_start.h
 libtrm_la_SOURCES += runtime/host/slurm_memory.c runtime/host/slurm_memory.h
+libtrm_la_SOURCES += runtime/host/variable_number.c runtime/host/variable_number.h
 libtrm_la_SOURCES += runtime/host/flux.c runtime/host/flux.h
 libtrm_la_SOURCES += runtime/host/machine.c runtime/host/machine.h
 libtrm_la_SOURCES += runtime/host/mpi_caller.c runtime/host/mpi_caller.h

@@ -6,6 +6,7 @@
 #include "runtime/host/allocation.h"
 #include "runtime/host/flux.h"
 #include "runtime/host/slurm_memory.h"
+#include "runtime/host/variable_number.h"
 
 #include <ctype.h>
 #include <dlfcn.h>
@@ -23,21 +24,6 @@
 #define PATH_BYTES 1024
 #define LOCAL_RANKS_MAX 65536ul
 
-bool trm_machine_number(const char *name, unsigned long *out)
-{
-    const char *text = getenv(name);
-    if (!text || !isdigit((unsigned char)*text))
-        return false;
-    char *end;
-    errno = 0;
-    unsigned long value = strtoul(text, &end, 10);
-    /* Slurm writes "4(x2)" and "4,3". Use the first number, which applies to most nodes. */
-    if (errno || (*end && *end != '(' && *end != ','))
-        return false;
-    *out = value;
-    return true;
-}
-
 /* Flux has no variable for the number of tasks on a host. If it does not answer, assume an even spread. It is
  * asked only once, because a process must not fork after MPI has started. */
 static unsigned long ranks_of_flux(unsigned long local_rank)
@@ -45,12 +31,12 @@ static unsigned long ranks_of_flux(unsigned long local_rank)
     static bool asked;
     static unsigned long answer;
     unsigned long ranks, hosts, rank, host;
-    if (!trm_machine_number("FLUX_JOB_SIZE", &ranks) || !trm_machine_number("FLUX_JOB_NNODES", &hosts) ||
+    if (!trm_variable_number("FLUX_JOB_SIZE", &ranks) || !trm_variable_number("FLUX_JOB_NNODES", &hosts) ||
         !ranks || !hosts)
         return 0;
     if (hosts == 1 || hosts == ranks)
         return ranks / hosts;
-    if (!asked && !(trm_machine_number("FLUX_TASK_RANK", &rank) && trm_flux_taskmap("nodeid", rank, &host) &&
+    if (!asked && !(trm_variable_number("FLUX_TASK_RANK", &rank) && trm_flux_taskmap("nodeid", rank, &host) &&
                     trm_flux_taskmap("ntasks", host, &answer)))
         answer = 0;
     asked = true;
@@ -62,7 +48,7 @@ static unsigned long ranks_of_flux(unsigned long local_rank)
 static unsigned long ranks_of_step(unsigned long local_rank)
 {
     unsigned long host = 0;
-    trm_machine_number("SLURM_NODEID", &host);
+    trm_variable_number("SLURM_NODEID", &host);
     return trm_slurm_count_at(getenv("SLURM_STEP_TASKS_PER_NODE"), (uint32_t)host);
 }
 
@@ -85,12 +71,12 @@ const char *trm_machine_local_rank(uint32_t *local_rank, uint32_t *local_ranks)
     *local_ranks = 1;
     for (size_t i = 0; i < sizeof sources / sizeof sources[0]; i++) {
         unsigned long rank, ranks = 0;
-        if (!trm_machine_number(sources[i].rank, &rank))
+        if (!trm_variable_number(sources[i].rank, &rank))
             continue;
         if (sources[i].count)
             ranks = sources[i].count(rank);
         else
-            trm_machine_number(sources[i].ranks, &ranks);
+            trm_variable_number(sources[i].ranks, &ranks);
         if (rank >= ranks || ranks > LOCAL_RANKS_MAX)
             continue;
         *local_rank = (uint32_t)rank;

@@ -13,9 +13,6 @@
  * Returns the name of the variable that holds the local rank, or "". */
 const char *trm_machine_local_rank(uint32_t *local_rank, uint32_t *local_ranks);
 
-/* Reads a decimal integer from the environment; false if it is unset or malformed. */
-bool trm_machine_number(const char *name, unsigned long *out);
-
 #define TRM_MEMORY_ORIGIN_BYTES 48u
 
 typedef struct trm_memory_bound {

@@ -5,7 +5,7 @@
 
 #include "runtime/base/diag.h"
 #include "runtime/host/ask.h"
-#include "runtime/host/machine.h"
+#include "runtime/host/variable_number.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -27,7 +27,7 @@ static const struct kind {
 static uint64_t bytes_of(const struct kind *kind)
 {
     unsigned long mib, times = 1;
-    if (!trm_machine_number(kind->mib, &mib) || (kind->times && !trm_machine_number(kind->times, &times)))
+    if (!trm_variable_number(kind->mib, &mib) || (kind->times && !trm_variable_number(kind->times, &times)))
         return UINT64_MAX;
     bool is_plausible = mib > 0 && mib < MIB_MAX && times > 0 && times < TIMES_MAX;
     return is_plausible ? (uint64_t)mib * times << 20 : UINT64_MAX;
@@ -55,9 +55,9 @@ static bool is_asked_by(const struct kind *kind, const char *job)
 void trm_slurm_memory_forget_inherited(void)
 {
     static char job[SCONTROL_BYTES];
-    char setting[TRM_MEMORY_ORIGIN_BYTES], *id = getenv("SLURM_JOB_ID");
+    char unused[1], *id = getenv("SLURM_JOB_ID");
     char *const args[] = {(char[]){"scontrol"}, (char[]){"show"}, (char[]){"job"}, id, NULL};
-    if (!id || trm_slurm_memory_bytes(setting, sizeof setting) == UINT64_MAX)
+    if (!id || trm_slurm_memory_bytes(unused, sizeof unused) == UINT64_MAX)
         return;
     if (!trm_ask(args, SCONTROL_WAIT_MS, job, sizeof job) || !strstr(job, " MinMemory"))
         return;

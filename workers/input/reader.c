@@ -302,6 +302,16 @@ static trm_status enter_window(trm_record_reader *self, trm_err *err)
     return status;
 }
 
+static trm_status look_at_raw_text(trm_record_reader *self, trm_err *err)
+{
+    if (!trm_record_reader_doubts_raw_text(self))
+        return TRM_OK;
+    trm_status status = self->at == self->end && !self->ended ? trm_record_reader_refill(self, err) : TRM_OK;
+    if (status == TRM_OK)
+        trm_record_reader_check_raw_text(self);
+    return status;
+}
+
 static trm_status open_piece(trm_record_reader *self, trm_err *err)
 {
     const trm_piece *piece = piece_of(self);
@@ -327,7 +337,7 @@ static trm_status open_piece(trm_record_reader *self, trm_err *err)
     if (status == TRM_OK && piece->file->whole && !piece->offset && trm_form_is_text(self->form->form))
         status = trm_record_reader_check_text(self, err);
     if (status == TRM_OK && !piece->offset && !piece->window)
-        status = trm_record_reader_doubt_raw_text(self, err);
+        status = look_at_raw_text(self, err);
     if (status == TRM_OK && skip) {
         status = trm_record_reader_skip_to_record(self, err);
         self->from = position(self, self->at);

@@ -105,16 +105,16 @@ static const char *remedy_for(const trm_record_reader *self, const char *unread)
                              : "give the kernel's source .reading = TRM_READ_TEXT";
 }
 
-trm_status trm_record_reader_doubt_raw_text(trm_record_reader *self, trm_err *err)
+bool trm_record_reader_doubts_raw_text(const trm_record_reader *self)
 {
     const uint64_t both = TRM_READ_UTF16 | TRM_READ_MARKS;
-    if (!self->user || !self->rules[self->source].is_raw_text_doubted || (reading_of(self) & both) == both)
-        return TRM_OK;
-    if (!has_line_ends(self->form))
-        return TRM_OK;
-    trm_status status = self->at == self->end && !self->ended ? trm_record_reader_refill(self, err) : TRM_OK;
-    if (status != TRM_OK)
-        return status;
+    if (!self->user || !self->rules[self->source].is_raw_text_doubted)
+        return false;
+    return (reading_of(self) & both) != both && has_line_ends(self->form);
+}
+
+void trm_record_reader_check_raw_text(trm_record_reader *self)
+{
     size_t len = (size_t)(self->end - self->at);
     self->unread = find_unread(self, self->at, len < TRM_SNIFF_BYTES ? len : TRM_SNIFF_BYTES);
     if (self->unread)
@@ -122,7 +122,6 @@ trm_status trm_record_reader_doubt_raw_text(trm_record_reader *self, trm_err *er
                     "input '%s' has %s, but the job gets its bytes as they are: unless it expects that, %s "
                     "[raw-text]",
                     self->record.path, self->unread, remedy_for(self, self->unread));
-    return TRM_OK;
 }
 
 void trm_record_reader_say_raw_text(const trm_record_reader *self, trm_err *err)

@@ -108,8 +108,10 @@ void trm_record_reader_warn_of_joined(trm_record_reader *self);
 #define TRM_CR_DELIMITER_TEXT                                                                                \
     "input '%s' has its delimiter with CRLF, so several records are read as one: convert it with dos2unix, " \
     "or give the kernel's source .reading = TRM_READ_LF"
-/* For a piece that was just opened at the start of its file: gives the advice raw-text. */
-trm_status trm_record_reader_doubt_raw_text(trm_record_reader *self, trm_err *err);
+/* Whether the source may deserve the advice raw-text; and, with a file's first bytes in the buffer, gives it.
+ */
+bool trm_record_reader_doubts_raw_text(const trm_record_reader *self);
+void trm_record_reader_check_raw_text(trm_record_reader *self);
 /* A failed attempt loses its advice, so this puts it before the message about a file's first record. */
 void trm_record_reader_say_raw_text(const trm_record_reader *self, trm_err *err);
 

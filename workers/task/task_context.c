@@ -2,7 +2,6 @@
 
 #include "jobs/plan/starts.h"
 #include "workers/input/dates/dating.h"
-#include "workers/input/dates/zone_doubts.h"
 #include "workers/task/rounds/driver_process.h"
 #include "workers/task/task_memory.h"
 #include "workers/task/version_watch.h"
@@ -214,7 +213,6 @@ trm_status trm_attempt_begin(trm_attempt **out, trm_executor_env *env, const trm
 {
     if (trm_dating_begin(&env->spec->dates, err) != TRM_OK)
         return TRM_EINPUT; /* another host may have the zone */
-    trm_zone_doubts_begin(&env->spec->dates);
     static pthread_once_t once = PTHREAD_ONCE_INIT;
     trm_status status = env->attempt ? TRM_OK : create(env, err);
     if (status != TRM_OK)

@@ -5,6 +5,7 @@
 
 #include "jobs/model/tables/civil_dates.h"
 
+#include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,6 +13,11 @@
 
 #define DAY_S 86400
 #define KNOWN_DAYS 16384u
+#define DOUBT_PATH_BYTES 400u
+
+static struct {
+    char column[84], path[DOUBT_PATH_BYTES], zone[TRM_ZONE_NAME_BYTES]; /* zone "": none */
+} doubted;
 
 /* No zone changes its clocks and changes them back within a day. */
 typedef struct known_day {
@@ -38,6 +44,7 @@ trm_status trm_dating_begin(const trm_date_choice *choice, trm_err *err)
     bool has_zone = strcmp(chosen.zone, choice->zone) == 0;
     chosen.shift_months = choice->shift_months;
     has_doubt = false;
+    *doubted.zone = 0;
     if (has_zone)
         return TRM_OK;
     trm_status status = trm_date_choice_check(choice, err);
@@ -129,10 +136,35 @@ void trm_dating_doubt(void)
     has_doubt = !*chosen.zone;
 }
 
+bool trm_dating_is_named(void)
+{
+    return *chosen.zone;
+}
+
+void trm_dating_doubt_column(const char *column, const char *path, const char *zone)
+{
+    snprintf(doubted.column, sizeof doubted.column, "%s", column);
+    snprintf(doubted.path, sizeof doubted.path, "%s", path);
+    snprintf(doubted.zone, sizeof doubted.zone, "%s", zone);
+}
+
+bool trm_dating_doubts_column(void)
+{
+    return *doubted.zone;
+}
+
 void trm_dating_warn(trm_task *user)
 {
     if (has_doubt)
         trm_warning(user, "times with an offset such as +01:00 were dated in UTC: name their zone, as with "
                           "--dates Europe/Berlin, or confirm with --dates UTC [time-stamps]");
     has_doubt = false;
+    if (*doubted.zone)
+        trm_warning(
+            user,
+            "'%s' of input '%s' has the time zone %s, but was dated in UTC: give --dates %s, or confirm "
+            "with --dates UTC [time-stamps]",
+            doubted.column, doubted.path, doubted.zone,
+            isalpha((unsigned char)*doubted.zone) ? doubted.zone : "and the zone's name");
+    *doubted.zone = 0;
 }

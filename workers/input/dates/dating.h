@@ -9,6 +9,7 @@
 /* For each task. Sets TZ if a zone is named. Fails like trm_date_choice_check, or with TRM_ENOMEM. */
 trm_status trm_dating_begin(const trm_date_choice *choice, trm_err *err);
 bool trm_dating_is_local(void); /* the zone is not UTC */
+bool trm_dating_is_named(void); /* the job names a zone, which may be UTC */
 
 /* Return by how many seconds local time is ahead of UTC, at a time in seconds since 1970. Where the clocks
  * are changed, a local time may occur twice or never: it then has the offset from before. */
@@ -23,6 +24,9 @@ trm_date trm_dating_shift(trm_date date);
 
 /* Notes that a text's own time zone would have given another result than UTC. */
 void trm_dating_doubt(void);
+/* The same for a column that names its zone; and whether this task has noted one. */
+void trm_dating_doubt_column(const char *column, const char *path, const char *zone);
+bool trm_dating_doubts_column(void);
 /* Warns if that has happened since the last call, and no zone is named. */
 void trm_dating_warn(trm_task *user);
 

@@ -7,43 +7,17 @@
 #include "jobs/model/tables/civil_dates.h"
 #include "workers/input/dates/dating.h"
 
-#include <ctype.h>
-#include <stdio.h>
 #include <string.h>
-
-#define DOUBT_BYTES 400u
-
-static bool has_choice;
-static struct {
-    char column[84], path[DOUBT_BYTES], zone[TRM_ZONE_NAME_BYTES]; /* zone "": none */
-} doubt;
-
-void trm_zone_doubts_begin(const trm_date_choice *choice)
-{
-    has_choice = *choice->zone;
-    *doubt.zone = 0;
-}
-
-void trm_zone_doubts_warn(trm_task *user)
-{
-    if (*doubt.zone)
-        trm_warning(
-            user,
-            "'%s' of input '%s' has the time zone %s, but was dated in UTC: give --dates %s, or confirm "
-            "with --dates UTC [time-stamps]",
-            doubt.column, doubt.path, doubt.zone,
-            isalpha((unsigned char)*doubt.zone) ? doubt.zone : "and the zone's name");
-    *doubt.zone = 0;
-}
 
 bool trm_zone_is_dropped(const trm_column *column)
 {
-    return column->type == TRM_COLUMN_UTC && !has_choice && trm_attribute(column->attributes, "zone");
+    return column->type == TRM_COLUMN_UTC && !trm_dating_is_named() &&
+           trm_attribute(column->attributes, "zone");
 }
 
 bool trm_zone_is_in_doubt(const trm_column *column)
 {
-    return !*doubt.zone && trm_zone_is_dropped(column);
+    return !trm_dating_doubts_column() && trm_zone_is_dropped(column);
 }
 
 /* Arrow writes a fixed offset as "+01:00". */
@@ -69,7 +43,5 @@ bool trm_zone_local_time(int64_t *out, const trm_column *column, size_t row)
 
 void trm_zone_doubt(const trm_column *column, const char *path)
 {
-    snprintf(doubt.column, sizeof doubt.column, "%s", column->name);
-    snprintf(doubt.path, sizeof doubt.path, "%s", path);
-    snprintf(doubt.zone, sizeof doubt.zone, "%s", trm_attribute(column->attributes, "zone"));
+    trm_dating_doubt_column(column->name, path, trm_attribute(column->attributes, "zone"));
 }

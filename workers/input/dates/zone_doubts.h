@@ -3,11 +3,7 @@
 #ifndef TRM_WORKERS_INPUT_DATES_ZONE_DOUBTS_H
 #define TRM_WORKERS_INPUT_DATES_ZONE_DOUBTS_H
 
-#include "jobs/model/tables/date_choice.h"
 #include "jobs/trireme.h"
-
-void trm_zone_doubts_begin(const trm_date_choice *choice); /* for each task */
-void trm_zone_doubts_warn(trm_task *user);                 /* at its end */
 
 /* Whether the column has such a zone. */
 bool trm_zone_is_dropped(const trm_column *column);

@@ -1,5 +1,4 @@
 /* split → reader → MAP → collect → sort | fold → run, or for a map-only job → part. */
-#include "workers/input/dates/zone_doubts.h"
 #include "workers/task/filter/text_filter.h"
 #include "runtime/base/clock.h"
 #include "workers/input/dates/dating.h"
@@ -163,7 +162,6 @@ trm_status trm_attempt_map_records(trm_attempt *self, bool sample)
         trm_record_reader_say_record(reader, &self->err);
     }
     trm_dating_warn(&self->task);
-    trm_zone_doubts_warn(&self->task);
     trm_err change; /* explains a kernel's failure better than the kernel can */
     trm_status changed = trm_record_reader_check_paths(reader, &change);
     if (changed != TRM_OK) {
