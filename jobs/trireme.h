@@ -286,7 +286,12 @@ typedef struct trm_job {
      * earlier. */
     bool new_process __attribute__((aligned(8)));
 
-    const void *reserved[4];
+    /* What a map task emits depends on the bytes of its records, and not on their place in the input, so
+     * --reuse finds its result after any edit. Map then sees 0 as `index`, `count` and `offset`, and "" as
+     * `path`. A task of TRM_NONE keeps its index, and a record of TRM_PATH its path. Not for `map_batch`. */
+    bool by_content __attribute__((aligned(8)));
+
+    const void *reserved[3];
 } trm_job;
 
 /* Declares a job at file scope: TRM_JOB(words, .in = …, .reduce = …); `words` is both the job's name and a
@@ -380,6 +385,12 @@ TRM_API uint32_t trm_task_partitions(const trm_task *task);
 /* Returns how much memory a kernel may take for a table or cache of its own. It grows with --memory. In a
  * job with a fold, all attempts get the same, unless the job is resumed with less than half the memory. */
 TRM_API uint64_t trm_task_spare_bytes(const trm_task *task);
+
+/* Returns a seed for random numbers, in a map task of one record. It depends only on the record's bytes and
+ * its source, or with TRM_NONE on the task's index, and is the same in every attempt, job and release. Equal
+ * records get different seeds, by their order among each other. For TRM_PATH, the bytes are the absolute
+ * path. */
+TRM_API uint64_t trm_seed(trm_task *task);
 
 /* Adds a finite amount to one of the job's totals. Each task counts once. The total is the exact sum, rounded
  * once to a double, so it does not depend on order, partitioning or failures. */

@@ -143,7 +143,7 @@ template <int order> struct fields;
 #define TRM_ORDER(order, a, b, c, d, e, f, g, h, i, j, k, l, m)                                              \
     template <> struct fields<order> {                                                                       \
         [[maybe_unused]] static constexpr const char *names[] = {                                            \
-            #a, #b, #c, #d, #e, #f, #g, #h, #i, #j, #k, #l, #m, "new_process", nullptr};                     \
+            #a, #b, #c, #d, #e, #f, #g, #h, #i, #j, #k, #l, #m, "new_process", "by_content", nullptr};       \
         TRM_FIELD(a)                                                                                         \
         TRM_FIELD(b)                                                                                         \
         TRM_FIELD(c)                                                                                         \
@@ -151,7 +151,9 @@ template <int order> struct fields;
         TRM_FIELD(e)                                                                                         \
         TRM_FIELD(f)                                                                                         \
         TRM_FIELD(g)                                                                                         \
-        TRM_FIELD(h) TRM_FIELD(i) TRM_FIELD(j) TRM_FIELD(k) TRM_FIELD(l) TRM_FIELD(m) TRM_FIELD(new_process) \
+        TRM_FIELD(h)                                                                                         \
+        TRM_FIELD(i)                                                                                         \
+        TRM_FIELD(j) TRM_FIELD(k) TRM_FIELD(l) TRM_FIELD(m) TRM_FIELD(new_process) TRM_FIELD(by_content)     \
     }
 TRM_ORDER(0, help, in, out, side, totals, key, dense, setup, cleanup, reduce, sorted, divisible, configure);
 TRM_ORDER(1, help, in, key, dense, setup, reduce, cleanup, sorted, divisible, configure, out, side, totals);
@@ -219,6 +221,7 @@ template <class Fields> trm_job job_of(const char *name, const Fields &given) no
     job.divisible = given.divisible;
     job.dense = given.dense;
     job.new_process = given.new_process;
+    job.by_content = given.by_content;
     job.configure = given.configure;
     guard_all(&job, true);
     return job;

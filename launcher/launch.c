@@ -824,7 +824,8 @@ int trm_launch(const trm_options *options, int argc, char **argv)
     trm_outlet_close(&self->out_shown);
     trm_outlet_close(&self->err_shown);
     close_fd(&self->signal_fd);
-    if (options->spec.farm && self->stop_signal) /* the job may have finished all the same */
+    bool has_more = options->spec.farm || options->spec.reuse.helps;
+    if (has_more && self->stop_signal) /* the job may have finished all the same */
         raise(self->stop_signal);
     trm_launch_hosts_close(&self->hosts);
     free(self);

@@ -15,8 +15,8 @@
 #include "jobs/protocol/launch_options.h"
 
 /* Starts mpirun with this program and `argv` (argv[0] is the command's name) as its ranks. Prints any error
- * and returns the job's exit code. For a farm, which has more to do, the stop signals stay blocked, and one
- * that has arrived stays pending. */
+ * and returns the job's exit code. For a farm or a helper, which have more to do, the stop signals stay
+ * blocked, and one that has arrived stays pending. */
 int trm_launch(const trm_options *options, int argc, char **argv);
 
 #endif

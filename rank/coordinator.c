@@ -239,7 +239,8 @@ static void settle(trm_coordinator *self, uint64_t now_ns)
         self->begin = prepared->begin;
         self->life = LIFE_TELLING;
     } else if (prepared->status == TRM_OK) {
-        trm_info("done already: %s", trm_spec_result(self->spec));
+        if (!self->spec->reuse.adopts)
+            trm_info("done already: %s", trm_spec_result(self->spec));
         refuse(self, TRM_OK, "done already");
     } else if (may_wait(self, prepared->status, now_ns)) {
         if (!self->try_ns)

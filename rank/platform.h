@@ -3,6 +3,7 @@
 #ifndef TRM_RANK_PLATFORM_H
 #define TRM_RANK_PLATFORM_H
 
+#include "jobs/model/identity/task_key.h"
 #include "runtime/os/background.h"
 #include "jobs/plan/task_sizes.h"
 #include "runtime/os/fs.h"
@@ -24,6 +25,8 @@ typedef struct trm_platform {
     uint32_t coordinator;            /* the rank that prepares this launch; the same on all ranks */
     uint64_t cores_given;            /* for the coordinator: as in idle_cores.h; 0: unknown */
     trm_status (*read_records)(struct trm_record_cutter *cutter, trm_err *err); /* for trm_capacity */
+    trm_status (*read_keys)(const struct trm_record_cutter *of, trm_task_key *out,
+                            trm_err *err); /* for --reuse */
     /* Asks for another launch, with `rank` as its coordinator; NULL: there will be none. */
     void (*hand_over)(void *context, uint32_t rank);
     void *context;

@@ -86,6 +86,16 @@ static trm_status submit(trm_preparation *self, trm_err *err)
     return status;
 }
 
+static trm_status look_into_store(trm_preparation *self, trm_err *err)
+{
+    trm_reuse_launch_config config = {.spec = self->spec,
+                                      .submission = &self->submission,
+                                      .fs = self->platform->fs,
+                                      .memory_bytes = self->registry.executor_memory_bytes,
+                                      .read_keys = self->platform->read_keys};
+    return trm_reuse_launch_create(&self->reuse, &config, err);
+}
+
 /* If rank 0 has handed the launch over, its host may not reach the logs either. So that the voters on other
  * hosts are a majority, leaves out enough of that host's ranks. `host`: as for trm_node_choose. */
 static void limit_suspects(const trm_preparation *self, uint32_t *host, uint32_t ranks)
@@ -179,6 +189,8 @@ static trm_status begin_launch(trm_preparation *self, trm_err *err)
         config.warnings = &self->warnings;
     if (status == TRM_OK)
         status = save_versions(self, config.fs, err);
+    if (status == TRM_OK && self->reuse)
+        status = trm_reuse_launch_save(self->reuse, config.fs, entropy, err);
     if (status == TRM_OK)
         status = trm_epochs_begin(&config, &begun, err);
     if (status == TRM_OK && self->batch.real)
@@ -191,6 +203,10 @@ static trm_status begin_launch(trm_preparation *self, trm_err *err)
     if (status != TRM_OK)
         return status;
     self->epoch = begun.epoch;
+    if (self->reuse)
+        trm_reuse_launch_begin(self->reuse);
+    trm_reuse_launch_destroy(self->reuse);
+    self->reuse = NULL;
     if (self->platform->transport->ranks < 3)
         trm_debug("with fewer than 3 ranks, losing the leader requires a new launch");
     return TRM_OK;
@@ -217,7 +233,11 @@ static trm_status prepare_all(trm_preparation *self, trm_err *err)
     trm_launch_refresh(self->spec, self->platform->fs);
     trm_warnings_capture(&self->warnings);
     trm_status status = submit(self, err);
+    if (status == TRM_OK && self->spec->reuse.dir)
+        status = look_into_store(self, err);
     trm_warnings_capture(NULL);
+    if (status == TRM_OK && self->spec->reuse.adopts)
+        return trm_reuse_launch_adopt(self->reuse, err);
     if (status == TRM_OK && self->spec->queue.farm)
         status = recall_farm_warnings(self, err);
     if (status == TRM_OK)
@@ -266,6 +286,7 @@ static void destroy(trm_work *work)
     trm_sync_batch_close(&self->batch);
     trm_writer_close(&self->patrons);
     trm_saved_parameters_destroy(self->parameters);
+    trm_reuse_launch_destroy(self->reuse);
     if (self->opened)
         trm_state_dir_close(&self->state_dir);
     if (self->submitted)

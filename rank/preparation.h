@@ -13,6 +13,7 @@
 #include "scheduler/state/state_dir.h"
 #include "rank/platform.h"
 #include "rank/registry.h"
+#include "scheduler/state/reuse/reuse_launch.h"
 
 typedef enum trm_preparation_step {
     TRM_PREPARE_ALL = 0,
@@ -31,8 +32,9 @@ typedef struct trm_preparation {
     trm_state_dir state_dir;
     bool submitted, opened;
     trm_saved_parameters *parameters; /* NULL: there are none to save */
+    trm_reuse_launch *reuse;          /* with --reuse, until the launch has begun; else NULL */
     bool has_sums_to_save;            /* jobs/plan/input_sums.h */
-    /* Results. TRM_OK with epoch 0: the job is done already. */
+    /* Results. TRM_OK with epoch 0: the job is done already, or --adopt is. */
     trm_status status;
     trm_err err;
     uint64_t epoch;

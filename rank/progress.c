@@ -231,13 +231,15 @@ static void show_counters(const trm_progress *progress, const trm_counters *coun
                           const trm_exact_total *totals, const trm_metadata *metadata)
 {
     char number[TRM_TOTAL_TEXT_BYTES];
-    for (unsigned i = 0; i < TRM_COUNTER_COUNT; i++)
+    for (unsigned i = 0; i < TRM_COUNTERS_OF_ALL_JOBS; i++)
         show_counter(TRM_DIAG_DEBUG, trm_counter_name(i), counters->value[i]);
     for (uint32_t i = 0; totals && i < metadata->totals_count; i++) {
         trm_total_text(&totals[i], number);
         if (!trm_total_is_zero(&totals[i]))
             trm_info("  %-24s %s", metadata->totals[i], number);
     }
+    for (unsigned i = TRM_COUNTERS_OF_ALL_JOBS; i < TRM_COUNTER_COUNT; i++)
+        show_counter(TRM_DIAG_INFO, trm_counter_name(i), counters->value[i]);
     show_counter(TRM_DIAG_INFO, "attempts_failed", progress->attempts_failed);
     show_counter(TRM_DIAG_INFO, "outputs_lost", progress->outputs_lost);
     show_counter(TRM_DIAG_DEBUG, "outputs_copied", progress->outputs_copied);
@@ -250,7 +252,7 @@ void trm_progress_summary(const trm_progress *progress, const trm_counters *coun
 {
     char read[TRM_HUMAN_BYTES], wrote[TRM_HUMAN_BYTES], took[32];
     double seconds = (double)progress->launch_ms / 1e3;
-    if (spec->queue.dir && !spec->queue.writes_output)
+    if ((spec->queue.dir && !spec->queue.writes_output) || spec->reuse.helps)
         return;
     trm_human_bytes((double)counters->value[TRM_COUNTER_MAP_BYTES_IN], read);
     trm_human_bytes((double)counters->value[TRM_COUNTER_OUTPUT_BYTES], wrote);
@@ -277,6 +279,18 @@ static void advise_skipping(const trm_progress *progress, const trm_spec *spec)
              is_refused ? " --allow bad-records" : "");
 }
 
+static void say_stored(const trm_stage_progress *maps, const trm_spec *spec, uint32_t exit_code)
+{
+    if (!maps->done || spec->reuse.is_partial)
+        return;
+    const char *next = "the same command does the rest";
+    if (exit_code == TRM_EXIT_FAILED)
+        next = "correct the input and run the same command; after a change to the kernel, run it once with "
+               "--adopt first";
+    trm_info("%u of %u map tasks are done and kept in '%s'; %s", maps->done, maps->total, spec->reuse.dir,
+             next);
+}
+
 void trm_progress_kept(const trm_progress *progress, const trm_spec *spec, uint32_t exit_code)
 {
     const trm_stage_progress *maps = &progress->of[TRM_STAGE_MAP], *reduces = &progress->of[TRM_STAGE_REDUCE];
@@ -284,6 +298,10 @@ void trm_progress_kept(const trm_progress *progress, const trm_spec *spec, uint3
     char of_reduces[64] = "", place[TRM_FS_PATH_BYTES_MAX + 96] = " and kept";
     if (progress->has_saved_states && trm_spec_can_resume(spec))
         trm_info("tasks have saved their states: the same command goes on from them");
+    if (spec->reuse.dir) {
+        say_stored(maps, spec, exit_code);
+        return;
+    }
     if ((!maps->done && !reduces->done) || !trm_spec_can_resume(spec))
         return;
     if (spec->queue.dir) {

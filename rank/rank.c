@@ -25,6 +25,7 @@
 #include "runtime/os/fence.h"
 #include "runtime/os/watchdog.h"
 #include "workers/input/record_count.h"
+#include "workers/input/record_keys.h"
 #include "workers/runs/scratch.h"
 #include "workers/worker/worker.h"
 
@@ -382,6 +383,7 @@ static trm_status begin(rank *self, const trm_options *options, trm_err *err)
     catch_signals(self->under_hydra);
     self->platform = (trm_platform){.fs = trm_fs_posix(),
                                     .read_records = trm_read_records_to_cut,
+                                    .read_keys = trm_read_task_keys,
                                     .entropy = entropy,
                                     .longest_turn_ns = &self->longest_turn_ns};
     trm_status status = trm_background_create(&self->platform.background, err);

@@ -14,6 +14,7 @@ libtrm_la_SOURCES += runtime/base/json.c runtime/base/json.h
 libtrm_la_SOURCES += runtime/base/json_reader.c runtime/base/json_reader.h
 libtrm_la_SOURCES += runtime/base/random.h
 libtrm_la_SOURCES += runtime/base/signals.c runtime/base/signals.h
+libtrm_la_SOURCES += runtime/base/siphash.c runtime/base/siphash.h
 libtrm_la_SOURCES += runtime/base/status.c runtime/base/status.h
 
 libtrm_la_SOURCES += runtime/base/sparse_array.c runtime/base/sparse_array.h

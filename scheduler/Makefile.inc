@@ -1,5 +1,8 @@
 # scheduler/: who decides.
 
+libtrm_la_SOURCES += scheduler/master/campaign/campaign.c scheduler/master/campaign/campaign.h
+libtrm_la_SOURCES += scheduler/master/campaign/stored_check.c scheduler/master/campaign/stored_check.h
+libtrm_la_SOURCES += scheduler/master/campaign/task_claims.c scheduler/master/campaign/task_claims.h
 libtrm_la_SOURCES += scheduler/master/master.c scheduler/master/master.h
 libtrm_la_SOURCES += scheduler/master/master_end.c scheduler/master/master_self.h
 libtrm_la_SOURCES += scheduler/master/proposals.c scheduler/master/proposals.h
@@ -70,6 +73,11 @@ libtrm_la_SOURCES += scheduler/state/saved_libraries.c scheduler/state/saved_lib
 libtrm_la_SOURCES += scheduler/state/saved_parameters.c scheduler/state/saved_parameters.h
 libtrm_la_SOURCES += scheduler/state/parameter_search.c scheduler/state/parameter_search.h
 libtrm_la_SOURCES += scheduler/state/interim.c scheduler/state/interim.h
+libtrm_la_SOURCES += scheduler/state/reuse/adoption.c scheduler/state/reuse/adoption.h
+libtrm_la_SOURCES += scheduler/state/reuse/known_versions.c scheduler/state/reuse/known_versions.h
+libtrm_la_SOURCES += scheduler/state/reuse/present_version.c scheduler/state/reuse/present_version.h
+libtrm_la_SOURCES += scheduler/state/reuse/reuse_launch.c scheduler/state/reuse/reuse_launch.h
+libtrm_la_SOURCES += scheduler/state/reuse/store_round.c scheduler/state/reuse/store_round.h
 libtrm_la_SOURCES += scheduler/state/takeover.c scheduler/state/takeover.h
 
 libtrm_la_SOURCES += scheduler/state/run_bundles.c scheduler/state/run_bundles.h

@@ -4,6 +4,7 @@
 
 #include "cli/args/option_values.h"
 #include "cli/args/output_format.h"
+#include "cli/args/reuse_options.h"
 #include "cli/args/temporary_place.h"
 #include "jobs/model/names.h"
 #include "jobs/model/options/old_defaults.h"
@@ -153,6 +154,8 @@ trm_status trm_options_fill_in(trm_options *self, trm_err *err)
         status = trm_output_format_choose(self, err);
     if (status == TRM_OK && spec->array_format)
         status = take_array_format(self, err);
+    if (status == TRM_OK)
+        status = trm_reuse_options_apply(self, err);
     if (status != TRM_OK)
         return status;
     if (!spec->output_dir)

@@ -40,9 +40,12 @@ static const char c_source[] =
     "    return 0;\n"
     "}\n"
     "\n"
-    "/* A value is an unsigned number, and those of a key are added up. Text from Windows is welcome. */\n"
+    "/* A value is an unsigned number, and those of a key are added up. Text from Windows is welcome.\n"
+    " * With .by_content, --task-records 1 --reuse DIR keeps the results of costly lines through any edit.\n"
+    " * Seed random numbers with trm_seed(task) then. */\n"
     "TRM_JOB(@, .help = \"count words\",\n"
-    "        .in = {{.map = map, .value = \"u\", .fold = trm_sum, .reading = TRM_READ_LF}});\n";
+    "        .in = {{.map = map, .value = \"u\", .fold = trm_sum, .reading = TRM_READ_LF}},\n"
+    "        .by_content = true);\n";
 
 static const char cxx_source[] =
     "#include <sstream>\n"
@@ -59,8 +62,11 @@ static const char cxx_source[] =
     "}\n"
     "\n"
     "// A value is an unsigned number, and those of a key are added up. Text from Windows is welcome.\n"
+    "// With .by_content, --task-records 1 --reuse DIR keeps the results of costly lines through any edit.\n"
+    "// Seed random numbers with trm_seed(task) then.\n"
     "TRM_JOB(@, .help = \"count words\",\n"
-    "        .in = {{.map = map, .value = \"u\", .fold = trm_sum, .reading = TRM_READ_LF}});\n";
+    "        .in = {{.map = map, .value = \"u\", .fold = trm_sum, .reading = TRM_READ_LF}},\n"
+    "        .by_content = true);\n";
 
 #define MAKEFILE(source, compiler, flags, standard)                                                          \
     "# make          builds the kernel; then: trireme run -n 4 ./@.so INPUT... -o OUTPUT\n"                  \

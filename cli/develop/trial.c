@@ -126,6 +126,7 @@ static trm_status prepare(trial *self, trm_err *err)
             leave_out_combiners(&self->jobs[i]);
         job->job = &self->jobs[i];
         self->how->has_doubles |= has_doubles(job);
+        self->how->by_content |= job->job->by_content;
         self->how->sees_partitions |= self->kernel.metadata.has_driver || self->kernel.metadata.job[i].sides;
         for (uint32_t output = 0; output < job->shape.outputs; output++)
             self->how->is_binary |=
@@ -154,6 +155,7 @@ static trm_status prepare(trial *self, trm_err *err)
         .memory_bytes = MEMORY_BYTES,
         .host_count = 1,
         .varies_boxes = self->how->plain && !(self->kernel.metadata.traits & TRM_TRAITS_OF_TOOLS),
+        .shows_places = self->how->shows_places,
         .pairs_first = self->how->plain ? 0 : PAIRS_FIRST,
         .saving_trial = &self->how->saving,
         .board = self->how->board};

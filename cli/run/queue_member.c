@@ -9,6 +9,7 @@
 #include "jobs/queue/queue_recorder.h"
 #include "jobs/queue/queue_attempts.h"
 #include "runtime/base/clock.h"
+#include "runtime/host/allocation.h"
 #include "runtime/os/file_calls.h"
 #include "runtime/host/machine.h"
 #include "runtime/os/watchdog.h"
@@ -24,56 +25,12 @@
 #define DYING_LOOK_MS 20
 #define LAUNCH_NAME "launches/%016" PRIx64
 
-void trm_run_line_put(trm_run_line *self, const char *format, ...)
-{
-    char *word = NULL;
-    va_list values;
-    va_start(values, format);
-    if (vasprintf(&word, format, values) < 0)
-        word = NULL;
-    va_end(values);
-    self->words.failed |= !word;
-    trm_put_bytes(&self->words, &word, sizeof word);
-    if (!trm_writer_ok(&self->words))
-        free(word);
-}
-
-char **trm_run_line_argv(trm_run_line *self, int *argc)
-{
-    *argc = (int)TRM_ITEMS_COUNT(&self->words, char *);
-    trm_put_bytes(&self->words, &(char *){NULL}, sizeof(char *));
-    self->words.len = (size_t)*argc * sizeof(char *);
-    return trm_writer_ok(&self->words) ? TRM_ITEMS(&self->words, char *) : NULL;
-}
-
-void trm_run_line_cut(trm_run_line *self, int argc)
-{
-    for (; self->words.len > (size_t)argc * sizeof(char *); self->words.len -= sizeof(char *))
-        free(TRM_ITEMS(&self->words, char *)[TRM_ITEMS_COUNT(&self->words, char *) - 1]);
-    if (!argc)
-        trm_writer_close(&self->words);
-}
-
 void trm_queue_guard_calls(uint64_t timeout_ms)
 {
     static trm_file_calls calls;
     if (!trm_file_calls_recorded())
         trm_file_calls_record(&calls);
     trm_watchdog_start(timeout_ms, TRM_EXIT_LAUNCH, TRM_EXIT_INTERRUPTED, STDERR_FILENO, TRM_IO_TIMEOUT_HINT);
-}
-
-static void write_label(char *out, size_t bytes)
-{
-    static const char *const systems[][2] = {
-        {"SLURM_JOB_ID", "Slurm"}, {"PBS_JOBID", "PBS"}, {"LSB_JOBID", "LSF"}};
-    char host[64] = "";
-    gethostname(host, sizeof host - 1);
-    snprintf(out, bytes, "process %d on %s", (int)getpid(), host);
-    for (size_t i = sizeof systems / sizeof systems[0]; i--;) {
-        const char *job = getenv(systems[i][0]);
-        if (job && job[0])
-            snprintf(out, bytes, "%s job %s", systems[i][1], job);
-    }
 }
 
 uint64_t trm_queue_member_join(trm_queue_entry *entry, bool writes_output)
@@ -83,34 +40,13 @@ uint64_t trm_queue_member_join(trm_queue_entry *entry, bool writes_output)
     entry->joins = true;
     entry->profile = (trm_queue_profile){.pid = (uint64_t)getpid(), .writes_output = writes_output};
     trm_machine_identity(&entry->profile.boot, &entry->profile.processes);
-    write_label(entry->profile.label, sizeof entry->profile.label);
+    trm_allocation_label(entry->profile.label, sizeof entry->profile.label);
     return entry->by.allocation;
-}
-
-/* The launcher changes its variables for the ranks. With those, a second launch would take itself for one. */
-static int run_keeping_variables(int argc, char **argv, const char *command)
-{
-    static trm_run_line kept;
-    int count;
-    bool is_first = !kept.words.len;
-    for (char **at = environ; is_first && at && *at; at++)
-        trm_run_line_put(&kept, "%s", *at);
-    char **variables = trm_run_line_argv(&kept, &count);
-    bool has_memory = argv && variables;
-    if (!is_first)
-        clearenv();
-    for (int i = 0; !is_first && i < count && has_memory; i++)
-        has_memory = putenv(variables[i]) == 0;
-    if (has_memory)
-        return trm_run_job(argc, argv, command, false);
-    trm_error("no memory for the arguments");
-    return TRM_EXIT_LAUNCH;
 }
 
 int trm_queue_member_launch(const trm_queue_dir *dir, uint64_t allocation, bool writes_output,
                             trm_run_line *line, const char *command, uint64_t io_timeout_ms)
 {
-    int argc;
     trm_run_line_put(line, "--work-on=%s", dir->path);
     trm_run_line_put(line, "--work-as=%" PRIu64, allocation);
     trm_run_line_put(line, "--param=place=%s", dir->path);
@@ -121,9 +57,8 @@ int trm_queue_member_launch(const trm_queue_dir *dir, uint64_t allocation, bool 
         trm_run_line_put(line, "--output=%s/" LAUNCH_NAME, dir->path, allocation);
         trm_run_line_put(line, "--state=%s/" LAUNCH_NAME "/" TRM_STATE_DIR_NAME, dir->path, allocation);
     }
-    char **argv = trm_run_line_argv(line, &argc);
     trm_watchdog_stop(); /* the launcher has its own */
-    int code = run_keeping_variables(argc, argv, command);
+    int code = trm_run_line_run(line, trm_run_job, command, false);
     trm_queue_guard_calls(io_timeout_ms);
     return code;
 }

@@ -2,18 +2,8 @@
 #ifndef TRM_CLI_RUN_QUEUE_MEMBER_H
 #define TRM_CLI_RUN_QUEUE_MEMBER_H
 
+#include "cli/run/run_line.h"
 #include "jobs/queue/queue.h"
-
-/* The arguments of `trireme run`. Zero it to begin. */
-typedef struct trm_run_line {
-    trm_writer words; /* char *, from malloc */
-} trm_run_line;
-
-void trm_run_line_put(trm_run_line *self, const char *format, ...) __attribute__((format(printf, 2, 3)));
-/* Returns the arguments with a NULL at their end, or NULL if memory has run out. */
-char **trm_run_line_argv(trm_run_line *self, int *argc);
-/* Keeps only the first `argc`; with 0 it frees all. */
-void trm_run_line_cut(trm_run_line *self, int argc);
 
 /* Ends this process if one of its file calls hangs, from now on. */
 void trm_queue_guard_calls(uint64_t timeout_ms);

@@ -23,6 +23,7 @@
 #include "inspect/export/metrics.h"
 #include "launcher/rendezvous.h"
 #include "cli/args/options.h"
+#include "cli/run/campaign_member.h"
 #include "rank/rank.h"
 #include "runtime/os/watchdog.h"
 
@@ -124,7 +125,9 @@ static int be_keeper(const trm_options *options, int argc, char **argv)
             "srun may end the job when a rank dies; use `trireme run` without srun in front to survive that");
     if (trm_spec_is_passed_on(spec))
         shared = NULL;
-    if ((spec->result || spec->stdin_path) && trm_under_mpirun_divide(options, shared, TRM_DIGEST_JOB, &code))
+    bool has_divided = spec->reuse.launch;
+    if ((spec->result || spec->stdin_path) && !has_divided &&
+        trm_under_mpirun_divide(options, shared, TRM_DIGEST_JOB, &code))
         return code;
     return trm_under_mpirun_launch(options, argc, argv);
 }
@@ -141,13 +144,32 @@ static int be_launcher(trm_options *options, int argc, char **argv)
     return code;
 }
 
+static int start(trm_options *options, int argc, char **argv, trm_launched launched)
+{
+    trm_metrics metrics = {0}; /* the first process writes them for all ranks */
+    int code;
+    trm_crash_watch(&options->spec, trm_launch_is_watched() ? (int)trm_launched_number() : -1, argc, argv);
+    if (!trm_launch_is_watched() && trm_launched_number() == 0) {
+        trm_output_name_check(&options->spec);
+        trm_metrics_begin(&metrics, options->metrics, &options->spec);
+    }
+    if (trm_launch_is_watched())
+        code = be_rank(options);
+    else if (launched == TRM_LAUNCHED_RANK)
+        code = be_keeper(options, argc, argv);
+    else
+        code = be_launcher(options, argc, argv);
+    trm_metrics_end(&metrics, code);
+    trm_crash_unwatch();
+    return code;
+}
+
 int trm_run_job(int argc, char **argv, const char *command, bool own_program)
 {
     static trm_file_calls calls; /* a hung thread may outlive this function */
     trm_options options;
     trm_err err = {0};
     int code = TRM_EXIT_DONE;
-    trm_metrics metrics = {0}; /* the first process writes them for all ranks */
     trm_declared own = trm_declared_get();
     if (own_program && !own.job) {
         trm_error("this program declares no job: TRM_JOB(name, …)");
@@ -167,23 +189,12 @@ int trm_run_job(int argc, char **argv, const char *command, bool own_program)
             status = check_pipes(&options, launched, &err);
         if (status == TRM_OK)
             status = trm_kernel_find(&options.spec, &err);
-        if (status == TRM_OK)
-            trm_crash_watch(&options.spec, trm_launch_is_watched() ? (int)trm_launched_number() : -1, argc,
-                            argv);
-        if (status == TRM_OK && !trm_launch_is_watched() && trm_launched_number() == 0) {
-            trm_output_name_check(&options.spec);
-            trm_metrics_begin(&metrics, options.metrics, &options.spec);
-        }
         if (status != TRM_OK)
             code = refuse(status, command, &err);
-        else if (trm_launch_is_watched())
-            code = be_rank(&options);
-        else if (launched == TRM_LAUNCHED_RANK)
-            code = be_keeper(&options, argc, argv);
+        else if (trm_campaign_awaits_member(&options.spec))
+            code = trm_campaign_member_run(&options, argc, argv, command, trm_run_job);
         else
-            code = be_launcher(&options, argc, argv);
-        trm_metrics_end(&metrics, code);
-        trm_crash_unwatch();
+            code = start(&options, argc, argv, launched);
     }
     trm_options_close(&options);
     return code;

@@ -290,6 +290,8 @@ int trm_under_mpirun_launch(const trm_options *options, int argc, char **argv)
     assert(process.has_divided || (!spec->result && !spec->stdin_path));
     if (process.has_divided && spec->farm) /* `each` or `serve` has composed them */
         arguments = argv;
+    else if (spec->reuse.launch) /* likewise campaign_member.h */
+        arguments = argv + spec->own_program;
     start_watchdog(spec);
     trm_status status = trm_pipes_open(&pipes, spec, &err);
     if (status == TRM_OK && process.others_wait)
@@ -300,7 +302,7 @@ int trm_under_mpirun_launch(const trm_options *options, int argc, char **argv)
         status = trm_pipes_deliver(&pipes, &err);
     if (status != TRM_OK)
         kept.code = fail(status, &err);
-    if (spec->farm && kept.stop_signal)
+    if ((spec->farm || spec->reuse.helps) && kept.stop_signal)
         raise(kept.stop_signal);
     pipes.hurries = kept.code == TRM_EXIT_LAUNCH;
     trm_pipes_close(&pipes);

@@ -6,6 +6,7 @@
 #include "jobs/model/exit_code.h"
 #include "jobs/model/results/manifest.h"
 #include "jobs/model/names.h"
+#include "jobs/reuse/reuse_note.h"
 #include "runtime/base/clock.h"
 #include "runtime/base/human.h"
 #include "scheduler/state/interim.h"
@@ -263,11 +264,12 @@ static void print_head(FILE *out, const trm_standing *self, standing now, const 
                 self->failed, is_one ? "command has" : "commands have", TRM_EXIT_FAILED,
                 is_one ? "that one" : "these");
     } else if (now == ENDED) {
-        fprintf(out, ": %s, exit status %d%s", state, own_exit_status(doc, record),
-                strcmp(state, "failed")
-                    ? ""
-                    : "; fix the error below, then run the same command to do the rest; if the kernel, "
-                      "an option or an input has changed, start again with --overwrite");
+        fprintf(out, ": %s, exit status %d", state, own_exit_status(doc, record));
+        if (strcmp(state, "failed") == 0)
+            fprintf(out, "; fix the error below, then run the same command to do the rest; %s",
+                    trm_reuse_note_exists(trm_fs_posix(), self->look.state_dir)
+                        ? "if the kernel has changed, run it once with --adopt first"
+                        : "if the kernel, an option or an input has changed, start again with --overwrite");
     } else if (now == DONE_UNSAID) {
         fprintf(out, ": done; its status record is out of date");
     } else if (now == RESUMABLE) {

@@ -254,7 +254,7 @@ static trm_status read_totals(trm_metadata *self, const trm_job *job, trm_err *e
             if (strcmp(job->totals[other], job->totals[i]) == 0)
                 return trm_err_set(err, TRM_EJOB, "job '%s': there are two totals '%s'", job->name,
                                    job->totals[i]);
-        for (unsigned counter = 0; counter < TRM_COUNTER_COUNT; counter++) /* _SUCCESS has both */
+        for (unsigned counter = 0; counter < TRM_COUNTERS_OF_ALL_JOBS; counter++) /* _SUCCESS has both */
             if (strcmp(trm_counter_name(counter), job->totals[i]) == 0)
                 return trm_err_set(
                     err, TRM_EJOB,
@@ -319,6 +319,7 @@ trm_status trm_metadata_add(trm_metadata *self, const trm_job *job, const trm_sh
     trm_metadata all = *self;
     trm_metadata_job added = {.map_only = shape->map_only,
                               .sorted = job->sorted,
+                              .by_content = job->by_content,
                               .one_group = !shape->key.numbers && !shape->key.text,
                               .reduces_data = shape->reads_pairs,
                               .sources_count = (uint8_t)shape->sources,
@@ -362,7 +363,7 @@ trm_status trm_metadata_add(trm_metadata *self, const trm_job *job, const trm_sh
 enum { FLAG_MAP_ONLY = 1, FLAG_FOLDS = 2, FLAG_SORTED = 4, FLAG_ONE_GROUP = 8, FLAG_DRIVER = 16, FLAGS = 31 };
 
 enum { JOB_MAP_ONLY = 1, JOB_SORTED = 2, JOB_ONE_GROUP = 4, JOB_REDUCES_DATA = 8 };
-enum { JOB_BY_RECORDS = 16, JOB_COLLECTS = 32, JOB_FLAGS = 63 };
+enum { JOB_BY_RECORDS = 16, JOB_COLLECTS = 32, JOB_BY_CONTENT = 64, JOB_FLAGS = 127 };
 
 static void encode_job(const trm_metadata_job *self, trm_writer *out)
 {
@@ -370,7 +371,8 @@ static void encode_job(const trm_metadata_job *self, trm_writer *out)
     trm_put_u8(out,
                (uint8_t)((self->map_only ? JOB_MAP_ONLY : 0) | (self->sorted ? JOB_SORTED : 0) |
                          (self->one_group ? JOB_ONE_GROUP : 0) | (self->reduces_data ? JOB_REDUCES_DATA : 0) |
-                         (self->by_records ? JOB_BY_RECORDS : 0) | (self->collects ? JOB_COLLECTS : 0)));
+                         (self->by_records ? JOB_BY_RECORDS : 0) | (self->collects ? JOB_COLLECTS : 0) |
+                         (self->by_content ? JOB_BY_CONTENT : 0)));
     trm_put_u8(out, self->sources_count);
     for (uint32_t i = 0; i < self->sources_count; i++)
         trm_put_u8(out, (uint8_t)(2 * self->data[i] + self->maps[i]));
@@ -395,6 +397,7 @@ static void decode_job(trm_metadata *self, uint32_t *data, trm_reader *in)
     job->reduces_data = flags & JOB_REDUCES_DATA;
     job->by_records = flags & JOB_BY_RECORDS;
     job->collects = flags & JOB_COLLECTS;
+    job->by_content = flags & JOB_BY_CONTENT;
     job->sources_count = (uint8_t)trm_get_varint_max(in, TRM_SOURCES_MAX);
     uint32_t files = before ? before->files : 0;
     for (uint32_t i = 0; before && i < before->sources_count; i++)
@@ -507,6 +510,7 @@ void trm_metadata_encode(const trm_metadata *self, trm_writer *out)
     trm_put_u64(out, self->old_defaults_hash);
     trm_put_u64(out, self->typed_fields_hash);
     trm_put_u32(out, self->traits);
+    trm_put_u32(out, self->rows_crc);
     trm_put_varint(out, self->has_user_code);
     trm_put_string(out, self->shadowed_names);
     for (uint32_t i = 0; i < self->sources_count; i++)
@@ -607,6 +611,7 @@ void trm_metadata_decode(trm_metadata *self, trm_reader *in)
     self->old_defaults_hash = trm_get_u64(in);
     self->typed_fields_hash = trm_get_u64(in);
     self->traits = trm_get_u32(in);
+    self->rows_crc = trm_get_u32(in);
     self->has_user_code = trm_get_varint_max(in, 1);
     trm_get_string(in, self->shadowed_names, sizeof self->shadowed_names);
     for (uint32_t i = 0; i < self->sources_count; i++)

@@ -66,6 +66,7 @@ typedef struct trm_metadata_job {
     bool sorted;       /* needs split points before its maps run */
     bool one_group;    /* all pairs have the same key */
     bool by_records;   /* some source is cut by records */
+    bool by_content;   /* as in trm_job */
     bool collects;     /* the kernel is map-only, but reduce tasks write the output of its many maps */
     bool reduces_data; /* its reduce reads a data set without a map */
     uint8_t sources_count;
@@ -113,6 +114,7 @@ typedef struct trm_metadata {
     /* CRC-32C of the shared object or program, or a bundled kernel's revision (kernel_identity.h); 0: unknown
      */
     uint32_t kernel_crc;
+    uint32_t rows_crc; /* with --reuse: of what gives a stored transcript its meaning; else 0 */
     /* Names of the kernel that stay with another definition, as a list for a message. Hosts may differ. */
     char shadowed_names[TRM_SHADOWED_TEXT_BYTES];
 } trm_metadata;

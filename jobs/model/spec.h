@@ -87,6 +87,17 @@ typedef struct trm_spec {
         bool writes_output; /* the job's tasks run afterwards */
     } queue;
 
+    /* --reuse (jobs/reuse/reuse_dir.h). */
+    struct {
+        char *dir;       /* absolute; NULL: not given */
+        char *output;    /* the command's -o, also where this launch has another; or NULL */
+        uint32_t launch; /* its number in the store; 0: it has none */
+        bool helps;      /* another launch holds the output */
+        bool adopts;
+        bool is_partial; /* --finished */
+        bool is_joined;  /* the command's own output is one file or stream */
+    } reuse;
+
     /* --records: the record format for sources that read lines; fields as in trm_source. All zero: not
      * given. */
     struct {
@@ -250,6 +261,12 @@ static inline trm_diag_level trm_spec_diag_level(const trm_spec *spec)
     if (spec->verbose)
         return TRM_DIAG_DEBUG;
     return spec->transient ? TRM_DIAG_WARN : TRM_DIAG_INFO;
+}
+
+/* How to discard the job in an output directory, for messages. */
+static inline const char *trm_spec_discard_remedy(const trm_spec *spec)
+{
+    return spec->reuse.dir ? "remove it" : "use --overwrite";
 }
 
 /* The location of the result, for messages. */

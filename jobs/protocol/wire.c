@@ -259,7 +259,7 @@ void trm_setup_close(trm_setup *self)
 enum { WITH_PROBE = 1, WITH_SKIPS = 2, WITH_RECORD = 2, WITH_ASKED = 4, WITH_EFFORT = 8, WITH_WARNINGS = 16 };
 enum { WITH_COMMAND = 32, WITH_RESULT = 32, WITH_CAP = 64, WITH_PARTITIONS = 64, WITH_NO_INPUTS = 128 };
 enum { WITH_LIST = 4, WITH_ONLY_ENDS = 16, WITH_VALUES = 128, WITH_NEW_EXECUTOR = 8 };
-enum { WITH_NO_EMPTY_ROWS = 256, ORDER_FLAGS = 511 };
+enum { WITH_NO_EMPTY_ROWS = 256, WITH_KEY = 512, ORDER_FLAGS = 1023 };
 enum { WITH_KEPT = 256, WITH_DIGEST = 512, REPORT_FLAGS = 1023 };
 
 static void put_command(const trm_command_order *self, trm_writer *out)
@@ -294,6 +294,24 @@ static void get_command(trm_command_order *self, trm_reader *in)
         trm_reader_fail(in);
 }
 
+static void put_keyed(const trm_keyed_order *self, trm_writer *out)
+{
+    trm_put_bytes(out, &self->key, sizeof self->key);
+    trm_put_u8(out, (uint8_t)self->way);
+    trm_put_varint(out, self->file);
+    trm_put_varint(out, self->offset);
+}
+
+static void get_keyed(trm_keyed_order *self, trm_reader *in)
+{
+    const uint8_t *key = trm_get_bytes(in, sizeof self->key);
+    if (key)
+        memcpy(&self->key, key, sizeof self->key);
+    self->way = (trm_reuse_way)trm_get_varint_max(in, TRM_REUSE_OMIT);
+    self->file = trm_get_varint(in);
+    self->offset = trm_get_varint_max(in, INT64_MAX);
+}
+
 static uint32_t get_task(trm_reader *in)
 {
     return (uint32_t)trm_get_varint_max(in, TRM_TASK_NUMBERS_MAX - 1);
@@ -310,6 +328,7 @@ void trm_order_encode(const trm_order *self, trm_writer *out)
     with |= self->listed_skips ? WITH_LIST : 0;
     with |= self->needs_new_executor ? WITH_NEW_EXECUTOR : 0;
     with |= self->skips_empty_rows ? WITH_NO_EMPTY_ROWS : 0;
+    with |= self->has_key ? WITH_KEY : 0;
     trm_put_varint(out, with);
     trm_put_varint(out, self->task);
     trm_put_varint(out, self->attempt);
@@ -325,6 +344,8 @@ void trm_order_encode(const trm_order *self, trm_writer *out)
         trm_put_varint(out, self->listed_skips - 1);
     if (self->has_command)
         put_command(&self->command, out);
+    if (self->has_key)
+        put_keyed(&self->keyed, out);
 }
 
 void trm_order_decode(trm_order *self, trm_reader *in)
@@ -361,6 +382,11 @@ void trm_order_decode(trm_order *self, trm_reader *in)
         trm_reader_fail(in);
     if (self->has_command)
         get_command(&self->command, in);
+    self->has_key = with & WITH_KEY;
+    if (self->has_key && with & (WITH_PROBE | WITH_SKIPS | WITH_LIST))
+        trm_reader_fail(in);
+    if (self->has_key)
+        get_keyed(&self->keyed, in);
 }
 
 void trm_resync_encode(const trm_resync *self, trm_writer *out)

@@ -52,6 +52,7 @@
 #include "jobs/model/warnings/warnings.h"
 #include "jobs/model/metadata.h"
 #include "jobs/model/commands/needs.h"
+#include "jobs/model/identity/task_key.h"
 #include "jobs/model/stages/stage.h"
 #include "jobs/model/stages/stage_set.h"
 #include "jobs/model/results/total.h"
@@ -63,7 +64,7 @@
 #include "runtime/base/status.h"
 
 #define TRM_WIRE_MAGIC 0x574d5254u /* "TRMW" */
-#define TRM_WIRE_VERSION 37u
+#define TRM_WIRE_VERSION 38u
 #define TRM_WIRE_HEADER_BYTES 28u
 #define TRM_PULSE_MS 200u
 #define TRM_MASTER_PULSE_MS 1000u
@@ -232,6 +233,7 @@ typedef struct trm_order {
     bool only_ends;      /* of a trial run: just the first and the last of those */
     uint8_t skips_count; /* of a map */
     bool has_command;
+    bool has_key;            /* of a map with --reuse, which is no trial run and skips nothing */
     bool is_capped;          /* allocations fail at the memory limit; only a rank tells its executor so */
     bool lacks_inputs;       /* no run has pairs for it, so it has no list; likewise */
     bool needs_new_executor; /* one in which no task has run */
@@ -245,6 +247,7 @@ typedef struct trm_order {
     union {
         uint32_t skip[TRM_ORDER_SKIPS_MAX]; /* ascending: records that are left out */
         trm_command_order command;
+        trm_keyed_order keyed;
     };
 } trm_order;
 

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #define NAME_CHARACTERS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789._-"
 #define BLANKS " \t\r\n"
@@ -254,4 +255,18 @@ uint32_t trm_allocation_cores(const trm_allocation *self, uint32_t index, uint32
     uint32_t cpus_here = trm_slurm_count_at(getenv("SLURM_CPUS_ON_NODE"), 0); /* unset on a login host */
     uint32_t threads = cores_here && cpus_here > cores_here ? (cpus_here + cores_here - 1) / cores_here : 1;
     return (self->hosts[index].cpus + threads - 1) / threads;
+}
+
+void trm_allocation_label(char *out, size_t bytes)
+{
+    static const char *const systems[][2] = {
+        {"SLURM_JOB_ID", "Slurm"}, {"PBS_JOBID", "PBS"}, {"LSB_JOBID", "LSF"}};
+    char host[64] = "";
+    gethostname(host, sizeof host - 1);
+    snprintf(out, bytes, "process %d on %s", (int)getpid(), host);
+    for (size_t i = sizeof systems / sizeof systems[0]; i--;) {
+        const char *job = getenv(systems[i][0]);
+        if (job && job[0])
+            snprintf(out, bytes, "%s job %s", systems[i][1], job);
+    }
 }

@@ -9,6 +9,7 @@
 #define TRM_RUNTIME_OS_ALLOCATION_H
 
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 #define TRM_ALLOCATION_HOSTS_MAX 65536u
@@ -35,6 +36,9 @@ typedef struct trm_allocation { /* zero-initialise */
 
 /* The batch system in whose allocation this process runs. */
 trm_batch_system trm_allocation_system(void);
+
+/* Writes a name for people, such as "Slurm job 17", or else "process 4 on HOST". */
+void trm_allocation_label(char *out, size_t bytes);
 
 /* Reads the environment, and may read a file. There are no hosts outside an allocation, if its description is
  * malformed, or without memory. Close `self` in any case. */

@@ -30,7 +30,8 @@ enum {
     TRM_FS_CONCURRENT = 1 << 6, /* only for trm_fs_write_whole */
     /* A dead host may have the file open, for which an NFS 4 server waits until that host's lease ends. The
      * wait does not count as a hung call, and does not hold up other calls in the directory. */
-    TRM_FS_CONTESTED = 1 << 7
+    TRM_FS_CONTESTED = 1 << 7,
+    TRM_FS_APPEND = 1 << 8 /* each write goes to the end, whatever its offset */
 };
 
 /* Limits on path length and directory depth. */

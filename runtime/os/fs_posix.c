@@ -162,6 +162,7 @@ static int open_flags(int flags)
     out |= flags & TRM_FS_CREATE ? O_CREAT : 0;
     out |= flags & TRM_FS_EXCLUSIVE ? O_EXCL : 0;
     out |= flags & TRM_FS_TRUNCATE ? O_TRUNC : 0;
+    out |= flags & TRM_FS_APPEND ? O_APPEND : 0;
     return out;
 }
 

@@ -181,6 +181,7 @@ void trm_master_destroy(trm_master *self)
     trm_status_file_close(&self->status);
     trm_serving_close(&self->serving);
     trm_stalls_destroy(self->stalls);
+    trm_campaign_destroy(self->campaign);
     trm_checkpoints_destroy(self->checkpoints);
     trm_reports_destroy(self->reports);
     trm_publish_destroy(self->publish);
@@ -277,6 +278,8 @@ static trm_status make_job(trm_master *self, trm_err *err)
     if (status == TRM_OK)
         status =
             trm_checkpoints_create(&self->checkpoints, self->dispatch, self->replicas, self->outputs, err);
+    if (status == TRM_OK && self->config.spec->reuse.dir)
+        status = trm_campaign_create(&self->campaign, self->dispatch, &self->warnings, err);
     if (status == TRM_OK)
         status = trm_stalls_create(&self->stalls, self->dispatch, self->outputs, err);
     return status == TRM_OK ? trm_outputs_begin(self->outputs, self->tasks, self->replicas, err) : status;
@@ -649,6 +652,17 @@ static void forgive_silence(trm_master *self)
         trm_attempts_forgive(self->attempts);
 }
 
+/* A helper has nothing to record at its end. */
+static bool campaign_step(trm_master *self, uint64_t *wake_ns)
+{
+    bool any = trm_campaign_step(self->campaign, wake_ns);
+    if (!trm_campaign_has_helped(self->campaign))
+        return any;
+    trm_master_set_end(self, TRM_EXIT_DONE, false, "");
+    self->turn.life = TRM_LIFE_END;
+    return true;
+}
+
 /* Steps the modules of a running job, from locating runs to assigning tasks. */
 static bool run_step(trm_master *self, uint64_t *wake_ns)
 {
@@ -669,6 +683,10 @@ static bool run_step(trm_master *self, uint64_t *wake_ns)
     trm_state_count_step(&self->state_count, &self->turn);
     trm_array_sweeper_step(&self->array_sweeper, &self->turn, self->attempts);
     trm_policy_step(self->policy, wake_ns);
+    if (self->campaign && trm_turn_runs(&self->turn))
+        any |= campaign_step(self, wake_ns);
+    if (trm_campaign_is_looking(self->campaign) || self->turn.life != TRM_LIFE_RUN)
+        return any;
     if (!trm_checkpoints_are_making_room(self->checkpoints))
         any |= trm_dispatch_step(self->dispatch, wake_ns);
     trm_speculation_step(self->speculation, wake_ns);
@@ -830,7 +848,9 @@ const trm_exact_total *trm_master_totals(const trm_master *self)
 
 const char *trm_master_phase(const trm_master *self)
 {
-    return trm_serving_is_starting(&self->serving) ? "starting" : trm_overview_phase(&self->turn);
+    bool is_looking = trm_campaign_is_looking(self->campaign) && trm_turn_runs(&self->turn);
+    return is_looking || trm_serving_is_starting(&self->serving) ? "starting"
+                                                                 : trm_overview_phase(&self->turn);
 }
 
 void trm_master_progress(const trm_master *self, trm_progress *out)
@@ -854,6 +874,8 @@ void trm_master_progress(const trm_master *self, trm_progress *out)
         trm_serving_progress(&self->serving, out);
     if (!self->stalls)
         return;
+    if (self->campaign)
+        trm_campaign_progress(self->campaign, out);
     out->outputs_copied = trm_replicas_sums(self->replicas)->made;
     out->outputs_copied_bytes = trm_replicas_sums(self->replicas)->bytes;
     out->copies_used = trm_outputs_replicas_used(self->outputs);

@@ -16,6 +16,8 @@
 static bool keeps_runs(const trm_master *self)
 {
     const trm_table_job *job = self->turn.job;
+    if (self->config.spec->reuse.helps)
+        return false;
     for (uint32_t i = 0; i < job->stages.count; i++)
         if (job->stages.at[i].partitions && job->stage[i].committed && trm_table_may_want(job, i))
             return true;
@@ -24,7 +26,8 @@ static bool keeps_runs(const trm_master *self)
 
 void trm_master_set_end(trm_master *self, uint32_t exit_code, bool keep_runs, const char *text)
 {
-    self->end = (trm_end){.exit_code = exit_code, .keep_runs = keep_runs};
+    bool is_resumed = !self->config.spec->reuse.helps;
+    self->end = (trm_end){.exit_code = exit_code, .keep_runs = keep_runs && is_resumed};
     snprintf(self->end.text, sizeof self->end.text, "%s", text);
 }
 
@@ -148,7 +151,7 @@ static bool keeps_nothing(const trm_master *self)
 {
     if (!self->is_out_of_time || !self->config.spec->has_full_time || self->turn.follows)
         return false;
-    if (trm_tasks_keep_progress(self->tasks))
+    if (trm_tasks_keep_progress(self->tasks) || self->campaign)
         return false;
     return trm_outputs_were_missing(self->outputs) && !trm_checkpoints_keep_progress(self->checkpoints) &&
            trm_time_limit_progress(&self->turn) == self->progress;

@@ -249,7 +249,8 @@ void trm_counters_put_json(const trm_counters *self, const trm_exact_total *tota
     char text[TRM_TOTAL_TEXT_BYTES];
     trm_json_object(json, "counters");
     for (unsigned i = 0; i < TRM_COUNTER_COUNT; i++)
-        trm_json_u64(json, trm_counter_name(i), self->value[i]);
+        if (i < TRM_COUNTERS_OF_ALL_JOBS || self->value[i])
+            trm_json_u64(json, trm_counter_name(i), self->value[i]);
     for (uint32_t i = 0; totals && i < metadata->totals_count; i++) {
         trm_total_text(&totals[i], text);
         trm_json_number(json, metadata->totals[i], text);

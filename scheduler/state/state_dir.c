@@ -195,12 +195,13 @@ static bool holds_other_job(trm_state_dir *self, const trm_submission *submissio
 static trm_status take_over(trm_state_dir *self, const trm_submission *submission, saved_job *saved,
                             trm_err *err)
 {
-    if (self->spec->overwrite || self->spec->farm || !holds_other_job(self, submission, saved))
+    bool replaces = self->spec->overwrite || submission->may_replace;
+    if (replaces || self->spec->farm || !holds_other_job(self, submission, saved))
         return trm_takeover_output(self->spec, self->fs, err);
     return trm_err_set(err, TRM_EFENCED,
                        "another launch is writing to the output directory '%s', for another job: name "
-                       "another output or, if its host has died, give --overwrite",
-                       self->spec->output_dir);
+                       "another output or, if its host has died, %s",
+                       self->spec->output_dir, self->spec->reuse.dir ? "remove it" : "give --overwrite");
 }
 
 /* Locks the output directory against other launches. */
@@ -294,11 +295,12 @@ static trm_status compare(const trm_state_dir *self, const char *dir, const save
 
 static trm_status refuse_as_it_is(const trm_state_dir *self, const listing *found, trm_err *err)
 {
-    return trm_err_set(
-        err, TRM_EOUTPUT, "the output directory '%s' is not empty%s%s%s%s", self->spec->output_dir,
-        found->other[0] ? " ('" : "", found->other, found->other[0] ? "' is in it)" : "",
-        found->job ? ": choose another, or use --overwrite"
-                   : ", and there is no job in it: remove it yourself, or name another output");
+    return trm_err_set(err, TRM_EOUTPUT, "the output directory '%s' is not empty%s%s%s%s%s",
+                       self->spec->output_dir, found->other[0] ? " ('" : "", found->other,
+                       found->other[0] ? "' is in it)" : "",
+                       found->job ? ": choose another, or "
+                                  : ", and there is no job in it: remove it yourself, or name another output",
+                       found->job ? trm_spec_discard_remedy(self->spec) : "");
 }
 
 /* Another user's result is never replaced. */
@@ -313,16 +315,16 @@ static trm_status refuse(trm_state_dir *self, const saved_job *saved, trm_status
 {
     const char *dir = self->spec->output_dir;
     trm_err why = saved->status != TRM_OK ? saved->why : *err;
+    char remedy[64];
+    snprintf(remedy, sizeof remedy, "; %s to start again", trm_spec_discard_remedy(self->spec));
     if (status != TRM_EOUTPUT) {
         trm_err_set(err, status, "the state of the job in '%.300s' cannot be read: %.640s%s", dir, why.text,
-                    status == TRM_ECORRUPT ? "; use --overwrite to start again" : "");
+                    status == TRM_ECORRUPT ? remedy : "");
         err->number = why.number;
         return status;
     }
-    return trm_err_set(
-        err, status,
-        "the output directory '%.300s' belongs to another job: %.600s; use --overwrite to start again", dir,
-        why.text);
+    return trm_err_set(err, status, "the output directory '%.300s' belongs to another job: %.600s%s", dir,
+                       why.text, remedy);
 }
 
 static bool is_of_this(const trm_state_dir *self, const saved_job *saved)
@@ -528,8 +530,9 @@ static trm_status decide(trm_state_dir *self, trm_submission *submission, listin
             self->found = TRM_STATE_DONE;
             return TRM_OK;
         }
-        bool replaces = overwrite || (status == TRM_EOUTPUT && !found->names &&
-                                      trm_state_has_nothing_done(self->spec->state_dir, self->fs));
+        bool replaces = overwrite || submission->may_replace ||
+                        (status == TRM_EOUTPUT && !found->names &&
+                         trm_state_has_nothing_done(self->spec->state_dir, self->fs));
         if (status != TRM_OK && !replaces)
             return return_to_old(self, lies, submission, err) ? TRM_AGAIN : refuse(self, saved, status, err);
     } else if (found->names && !overwrite) {
@@ -634,7 +637,8 @@ static trm_status confirm_done(trm_state_dir *self, trm_err *err)
     trm_err why = {0};
     trm_status status = self->spec->result ? TRM_OK : check_whole(self->fs, dir, &why);
     if (status == TRM_ELOST)
-        return trm_err_set(err, status, "%s: use --overwrite to compute it again", why.text);
+        return trm_err_set(err, status, "%s: %s to compute it again", why.text,
+                           self->spec->reuse.dir ? "remove the output" : "use --overwrite");
     if (status != TRM_OK)
         return trm_err_pass(err, status, &why);
     return self->fs->ops->sync_dir(self->fs, dir, err);

@@ -119,7 +119,8 @@ static bool is_users(const char *path, const void *scratch_name)
         "* (deleted)",
         ("*/" TRM_STATE_DIR_NAME "/*"),
         ("*/" TRM_TASK_STATES_NAME "/*"),
-        "*/ompi.*.[0-9]*/*", /* the sessions of Open MPI */
+        "*/results.????????????????", /* of --reuse */
+        "*/ompi.*.[0-9]*/*",          /* the sessions of Open MPI */
         "*/prte.*.[0-9]*/*",
     };
     if (strstr(path, scratch_name))

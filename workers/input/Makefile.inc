@@ -74,5 +74,6 @@ libtrm_la_SOURCES += workers/input/dates/zone_doubts.c workers/input/dates/zone_
 libtrm_la_SOURCES += workers/input/dates/dating.c workers/input/dates/dating.h
 libtrm_la_SOURCES += workers/input/dates/step_times.c workers/input/dates/step_times.h
 libtrm_la_SOURCES += workers/input/dates/steps.c workers/input/dates/steps.h
+libtrm_la_SOURCES += workers/input/record_keys.c workers/input/record_keys.h
 libtrm_la_SOURCES += workers/input/text_table/text_column.c workers/input/text_table/text_column.h
 libtrm_la_SOURCES += workers/input/text_table/text_table.c workers/input/text_table/text_table.h

@@ -37,12 +37,12 @@ static uint64_t start_of_record(const trm_record_reader *reader)
     return reader->record.offset - (reader->file->whole ? 0 : reader->crs_before);
 }
 
-trm_status trm_read_records_to_cut(trm_record_cutter *cutter, trm_err *err)
+trm_record_reader *trm_record_reader_of_source(const trm_record_cutter *cutter)
 {
     const trm_spec *spec = cutter->spec;
     trm_record_reader *reader = malloc(sizeof *reader);
     if (!reader)
-        return trm_err_set(err, TRM_ENOMEM, "no memory to count the records of the input");
+        return NULL;
     trm_record_reader_init(reader, spec->line_bytes_max ? spec->line_bytes_max : TRM_LINE_BYTES_DEFAULT,
                            spec->record_bytes_max ? spec->record_bytes_max : TRM_RECORD_BYTES_DEFAULT,
                            cutter->memory_bytes / TRM_RECORD_SHARE);
@@ -50,6 +50,14 @@ trm_status trm_read_records_to_cut(trm_record_cutter *cutter, trm_err *err)
     trm_record_reader_begin_side(reader, cutter->plan, cutter->source);
     reader->header = reader->rules[cutter->source].header;
     reader->one_line = true;
+    return reader;
+}
+
+trm_status trm_read_records_to_cut(trm_record_cutter *cutter, trm_err *err)
+{
+    trm_record_reader *reader = trm_record_reader_of_source(cutter);
+    if (!reader)
+        return trm_err_set(err, TRM_ENOMEM, "no memory to count the records of the input");
     trm_status status = TRM_OK;
     while (status == TRM_OK && (status = trm_record_reader_next(reader, err)) == TRM_OK)
         status = trm_record_cutter_take(cutter, reader->file, start_of_record(reader), err);

@@ -12,9 +12,7 @@ trm_status trm_collector_spill_vectors(trm_collector *self, trm_err *err)
     for (size_t i = 0; i < table->count; i++) {
         const trm_vector_entry *entry = trm_vector_table_at(table, sorted[i].key);
         if (trm_load_u64((const uint8_t *)entry->value + entry->len) != TRM_VECTOR_GUARD)
-            return trm_err_set(err, TRM_EREFUSED,
-                               "the kernel wrote outside a vector of %zu numbers: check its indexes",
-                               (size_t)entry->len / 8);
+            return trm_vector_refuse_overrun(entry, err);
         sorted[i].prefix = trm_collector_partition_of(self, entry->key, entry->key_len);
         if (trm_pair_digest_takes_spill(self->options.digest, 1, entry->key_len + entry->len))
             trm_pair_digest_add(

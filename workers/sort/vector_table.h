@@ -79,4 +79,12 @@ static inline trm_vector_entry *trm_vector_table_find_short(const trm_vector_tab
     return NULL;
 }
 
+/* For an entry whose guard was overwritten. */
+static inline trm_status trm_vector_refuse_overrun(const trm_vector_entry *entry, trm_err *err)
+{
+    return trm_err_set(err, TRM_EREFUSED,
+                       "the kernel wrote outside a vector of %zu numbers: check its indexes",
+                       (size_t)entry->len / 8);
+}
+
 #endif

@@ -55,6 +55,7 @@ typedef struct trm_executor_env {
     bool (*partition_is_remote)(const struct trm_executor_env *env, uint32_t partition); /* may be NULL */
     uint32_t pairs_first;                  /* see trm_collector_options; usually 0 */
     bool varies_boxes;                     /* for a trial: cuts the boxes of a source without .whole */
+    bool shows_places;                     /* for a trial: ignores .by_content */
     bool has_met_boxes;                    /* map_batch has had such a box */
     bool has_told_spare_bytes;             /* the kernel has asked, in this or an earlier attempt */
     struct trm_saving_trial *saving_trial; /* NULL outside a trial */
@@ -66,6 +67,7 @@ typedef struct trm_executor_env {
     trm_task_arrays arrays;               /* initially zero */
     trm_mapped_files mapped;              /* initially zero */
     trm_task_files files;                 /* of the running attempt; initially zero */
+    struct trm_reuser *reuser;            /* made for the first order with a key, and never freed */
     struct trm_attempt *attempt;          /* state reused across attempts; initially NULL */
 } trm_executor_env;
 
@@ -78,6 +80,10 @@ static inline bool trm_has_trait(const trm_executor_env *env, uint32_t trait)
 {
     return env->metadata->traits & trait;
 }
+
+/* Has the rank warn that the running map task `what`. Unlike a kernel's warning, this appears at once, and
+ * says nothing about the result. */
+void trm_board_tell_trouble(trm_board *board, const char *what, const char *why);
 
 /* An executor prints a line to standard error and exits with this status if user code emits outside a task:
  * after the task's end, from another thread, or from an exit handler. */

@@ -7,6 +7,7 @@
 #include "jobs/model/options/params.h"
 #include "jobs/output/output_check.h"
 #include "workers/task/kernel_cuts.h"
+#include "workers/task/reuse/reuse_scope.h"
 #include "workers/task/tables/batch_state.h"
 
 #include <assert.h>
@@ -150,6 +151,11 @@ static trm_status adapt_batches(trm_kernel *self, const trm_job **jobs, uint32_t
             return trm_err_set(err, TRM_EJOB,
                                "job '%s': source %u has map_batch, which reads rows: it cannot have "
                                ".map, TRM_BLOCK or TRM_NONE too",
+                               job->name, source);
+        if (job->by_content)
+            return trm_err_set(err, TRM_EJOB,
+                               "job '%s': source %u has map_batch, whose batches tell their place: use .map, "
+                               "or leave out .by_content",
                                job->name, source);
         if (trm_source_task_records(in))
             return trm_err_set(err, TRM_EJOB,
@@ -305,5 +311,7 @@ trm_status trm_kernel_take_jobs(trm_kernel *self, const trm_spec *spec, bool to_
         status = trm_conditions_check(spec, &self->metadata, err);
     if (status == TRM_OK && to_run)
         status = trm_kernel_choose_cuts(self, spec, err);
+    if (status == TRM_OK && to_run && spec->reuse.dir)
+        status = trm_kernel_allow_reuse(self, spec, err);
     return status;
 }

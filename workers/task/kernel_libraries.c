@@ -124,11 +124,16 @@ static bool is_loaded_note(const struct dl_phdr_info *object, const ElfW(Phdr) *
     return false;
 }
 
-static uint32_t version_of(const struct dl_phdr_info *object)
+static bool is_of_system(const struct dl_phdr_info *object)
 {
     for (size_t i = 0; i < sizeof system_directories / sizeof system_directories[0]; i++)
         if (strncmp(object->dlpi_name, system_directories[i], strlen(system_directories[i])) == 0)
-            return TRM_LIBRARY_OF_SYSTEM;
+            return true;
+    return false;
+}
+
+static uint32_t build_crc_of(const struct dl_phdr_info *object)
+{
     uint32_t version = TRM_LIBRARY_UNKNOWN;
     for (unsigned i = 0; i < object->dlpi_phnum && version == TRM_LIBRARY_UNKNOWN; i++) {
         const ElfW(Phdr) *segment = &object->dlpi_phdr[i];
@@ -144,7 +149,8 @@ static int describe(struct dl_phdr_info *object, size_t bytes, void *context)
     for (unsigned i = self->first_listed; i < self->count; i++) {
         if (strcmp(self->object[i]->l_name, object->dlpi_name) != 0)
             continue;
-        trm_library library = {.version = version_of(object)};
+        trm_library library = {.build_crc = build_crc_of(object)};
+        library.version = is_of_system(object) ? TRM_LIBRARY_OF_SYSTEM : library.build_crc;
         snprintf(library.path, sizeof library.path, "%s", object->dlpi_name);
         trm_put_bytes(self->list, &library, sizeof library);
     }

@@ -4,6 +4,7 @@
 #include "workers/task/task_context.h"
 
 #include "jobs/plan/task_sizes.h"
+#include "workers/task/reuse/transcript.h"
 
 const char *trm_version(void)
 {
@@ -12,7 +13,10 @@ const char *trm_version(void)
 
 uint32_t trm_task_partitions(const trm_task *task)
 {
-    return ((const trm_attempt *)task)->env->plan->partitions;
+    const trm_attempt *self = (const trm_attempt *)task;
+    if (self->transcript)
+        self->transcript->shared->partitions = self->env->plan->partitions;
+    return self->env->plan->partitions;
 }
 
 uint64_t trm_task_spare_bytes(const trm_task *task)

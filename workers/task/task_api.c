@@ -1,6 +1,7 @@
 /* The functions of trireme.h that a kernel calls inside a task. */
 #include "config.h"
 
+#include "workers/task/reuse/transcript.h"
 #include "workers/task/task_context.h"
 
 #include <math.h>
@@ -18,27 +19,6 @@ static inline trm_attempt *attempt_of(trm_task *task)
 }
 
 /* ---- Emitting ----------------------------------------------------------------------- */
-
-trm_status trm_attempt_encode(trm_attempt *self, uint32_t source, const void **key, size_t *key_len,
-                              const void *value, size_t value_len, uint8_t *room)
-{
-    const trm_shape *shape = self->shape;
-    if (!trm_row_fits(&shape->key, *key_len))
-        return trm_row_refuse(&shape->key, "key", *key_len, &self->err);
-    if (!trm_row_fits(&shape->value[source], value_len))
-        return trm_row_refuse(&shape->value[source], "value", value_len, &self->err);
-    if (self->keys.plain)
-        return TRM_OK;
-    size_t len = trm_key_encode(&self->keys, source, *key, *key_len, value, room);
-    if (len == TRM_KEY_TOO_LONG)
-        return trm_err_set(&self->err, TRM_ERECORD,
-                           "a key of %zu bytes was emitted; the limit is %u, including the marked numbers of "
-                           "its value and counting zero bytes twice",
-                           *key_len, TRM_KEY_BYTES_MAX);
-    *key = room;
-    *key_len = len;
-    return TRM_OK;
-}
 
 static void choose_mode(trm_attempt *self)
 {
@@ -139,6 +119,8 @@ __attribute__((noinline)) static void emit_any(trm_attempt *self, const void *ke
         return;
     if (__builtin_expect(!key_len, 0))
         key = ""; /* it may be NULL */
+    if (!trm_attempt_lets_call(self, (trm_noted_call){TRM_NOTED_PAIR, 0, {key, key_len}, {value, value_len}}))
+        return;
     trm_status status = self->mode == TRM_EMIT_COLLECT
                             ? trm_collector_add(self->collector, key, key_len, value, value_len, &self->err)
                         : self->mode == TRM_EMIT_PART && !self->last
@@ -171,6 +153,9 @@ __attribute__((noinline)) static void emit_any_to(trm_attempt *self, unsigned ou
                         "trm_emit_to was called in a combine, or in a map whose pairs are not the output");
         trm_attempt_misuse(self);
     }
+    if (!trm_attempt_lets_call(
+            self, (trm_noted_call){TRM_NOTED_PAIR_TO, output, {key, key_len}, {value, value_len}}))
+        return;
     trm_status status = trm_attempt_put(self, output, key, key_len, value, value_len);
     if (status != TRM_OK)
         trm_attempt_escape(self, status);
@@ -431,6 +416,13 @@ const char *trm_header(trm_task *task, unsigned source)
 
 /* ---- Totals and failures -------------------------------------------------------------- */
 
+__attribute__((noinline)) static bool note_amount(trm_attempt *self, unsigned total, double amount)
+{
+    trm_string bytes = {(const char *)&amount, sizeof amount};
+    return trm_attempt_note_call(self,
+                                 (trm_noted_call){.kind = TRM_NOTED_AMOUNT, .number = total, .value = bytes});
+}
+
 void trm_add(trm_task *task, unsigned total, double amount)
 {
     trm_attempt *self = attempt_of(task);
@@ -444,6 +436,8 @@ void trm_add(trm_task *task, unsigned total, double amount)
                         self->env->metadata->totals[self->about->totals + total]);
         trm_attempt_misuse(self);
     }
+    if (__builtin_expect(self->transcript != NULL, 0) && !note_amount(self, total, amount))
+        return;
     total += self->about->totals;
     double recent = self->recent[total], sum = recent + amount, part = sum - recent;
     bool exact = recent - (sum - part) + (amount - part) == 0; /* Knuth, TAOCP 2, 4.2.2, theorem B */

@@ -79,6 +79,17 @@ _Noreturn void trm_called_outside(const char *what)
     _exit(TRM_EXIT_EMIT_AFTER_END);
 }
 
+void trm_attempt_refuse_reuse(trm_attempt *self, const char *function)
+{
+    if (!self->env->spec->reuse.dir || self->task.reducing || !self->escape)
+        return;
+    __atomic_store_n(&self->board->record, 0, __ATOMIC_RELAXED); /* the record is good, so never skip it */
+    trm_attempt_escape(self, trm_err_set(&self->err, TRM_EUSAGE,
+                                         "%s makes a task depend on the records of others: read them as a "
+                                         "side input, or leave out --reuse",
+                                         function));
+}
+
 _Noreturn void trm_attempt_misuse(trm_attempt *self)
 {
     if (!self->escape)
@@ -149,11 +160,14 @@ trm_status trm_attempt_combine_group(void *context, trm_group *group, trm_group_
     trm_attempt *self = context;
     trm_group_out *out_before = self->group_out;
     trm_emit_mode before = self->mode;
+    struct trm_transcript *transcript = self->transcript;
+    self->transcript = NULL; /* a replay combines again */
     self->mode = TRM_EMIT_COMBINE;
     self->group_out = out;
     trm_status status = trm_attempt_guard(self, call_combine, group);
     self->mode = before;
     self->group_out = out_before;
+    self->transcript = transcript;
     if (status != TRM_OK && err && err != &self->err)
         *err = self->err;
     return status;

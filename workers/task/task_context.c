@@ -118,11 +118,18 @@ static void find_task(trm_attempt *self)
     uint32_t task = samples ? trm_stages_sampled(stages, self->order.task) : self->order.task;
     const trm_stage *of = &stages->at[trm_stages_find(stages, task)];
     self->number = trm_stages_planned(stages, task);
-    self->task = (trm_task){.index = task - of->begin,
-                            .count = of->end - of->begin,
+    self->index = task - of->begin;
+    self->count = of->end - of->begin;
+    self->task = (trm_task){.index = self->index,
+                            .count = self->count,
                             .source = of->source,
-                            .joined = self->env->spec->result != NULL,
+                            .joined = self->env->spec->result || self->env->spec->reuse.is_joined,
                             .reducing = of->kind == TRM_STAGE_REDUCE || of->kind == TRM_STAGE_SPLIT};
+    if (!trm_attempt_hides_places(self))
+        return;
+    self->task.count = 0;
+    if (self->job->in[of->source].input != TRM_NONE)
+        self->task.index = 0;
 }
 
 /* The shuffle of a job that collects has the items of stages/collected.h in place of pairs. */
@@ -304,6 +311,7 @@ trm_status trm_attempt_end(trm_attempt *self, trm_status status, trm_report *rep
     for (uint32_t i = 0; i < TRM_OUTPUTS_MAX; i++)
         self->route[i].buffer = NULL;
     self->vectors = NULL;
+    self->transcript = NULL;
     self->kept_batch = NULL;
     trm_elastic_arena_shrink(&self->sampled_growth.arena);
     memset(self->unchecked_below, 0, sizeof self->unchecked_below);

@@ -167,13 +167,15 @@ struct trm_attempt {
     trm_collector *collector;
     trm_emit_route route[TRM_OUTPUTS_MAX]; /* of a map: the first; of a reduce: by data set */
     trm_vector_table *vectors;             /* NULL before the first trm_vector */
+    struct trm_transcript *transcript;     /* reuse/transcript.h; NULL unless calls are being noted */
 
     trm_executor_env *env;
     trm_order order; /* remains valid after the attempt ends */
     uint32_t stage_number;
-    trm_stage stage;    /* the task's stage */
-    uint32_t number;    /* the task's number within its kind; for a sample, that of the sampled map task */
-    const trm_job *job; /* the stage's job; NULL before the first task */
+    trm_stage stage;       /* the task's stage */
+    uint32_t number;       /* the task's number within its kind; for a sample, that of the sampled map task */
+    uint64_t index, count; /* as in `task`, where .by_content may hide them */
+    const trm_job *job;    /* the stage's job; NULL before the first task */
     const trm_shape *shape;
     const trm_metadata_job *about;
     trm_key_order keys;
@@ -205,6 +207,7 @@ struct trm_attempt {
     trm_value_file value_file; /* of this executor */
     trm_writer skips;          /* uint32_t: the records that the order skips */
     trm_record_reader reader;
+    trm_record placeless;      /* what a map with .by_content gets in place of the reader's record */
     struct trm_tables *tables; /* input_table.h; NULL until the job asks for fields */
     trm_records *cursors;      /* over side inputs */
     unsigned cursors_count;
@@ -213,6 +216,7 @@ struct trm_attempt {
     uint32_t to_examine[TRM_OUTPUTS_MAX];    /* pairs of each part, for row_mistakes.h */
     size_t unchecked_below[TRM_OUTPUTS_MAX]; /* the part is open, and shorter values are within the limits */
     bool takes_lines;                        /* part 0 is open, and its records need only a newline */
+    bool examines_records;                   /* for the next, or for the transcript */
     bool passes_empty_rows;                  /* of only separators */
     trm_board *board, no_board;              /* the executor's board, or else `no_board` */
     const trm_matrix *pairs_matrix;          /* while map_batch has a block of a data set; else NULL */
@@ -243,6 +247,18 @@ struct trm_attempt {
     trm_writer headers[TRM_OUTPUTS_MAX];
     uint32_t headed; /* the outputs whose header this attempt has met, as bits */
 };
+
+/* Whether the attempt calls a map with input files or TRM_NONE. */
+static inline bool trm_attempt_maps_files(const trm_attempt *self)
+{
+    bool maps = self->stage.kind == TRM_STAGE_MAP || self->stage.kind == TRM_STAGE_SAMPLE;
+    return maps && !self->about->data[self->task.source];
+}
+
+static inline bool trm_attempt_hides_places(const trm_attempt *self)
+{
+    return self->about->by_content && trm_attempt_maps_files(self) && !self->env->shows_places;
+}
 
 static inline uint64_t trm_record_bytes_max(const trm_executor_env *env)
 {
@@ -314,6 +330,9 @@ static inline void trm_attempt_check_thread(const trm_attempt *self)
 }
 /* Fails the attempt for misuse of the API. The caller has set self->err. */
 _Noreturn void trm_attempt_misuse(trm_attempt *self);
+/* For a function whose result depends on other tasks' records: with --reuse, it ends the job. */
+void trm_attempt_refuse_reuse(trm_attempt *self, const char *function);
+
 /* Jumps out of user code to the innermost guard. The caller has set self->err. */
 _Noreturn void trm_attempt_escape(trm_attempt *self, trm_status status);
 /* Whether a user function succeeded. If not, trm_attempt_refuse returns TRM_EKERNEL or TRM_EREFUSED, with the
@@ -336,11 +355,32 @@ trm_status trm_attempt_create_merge(trm_attempt *self, trm_merge **out, const tr
  * Opens the arena, which can fail with TRM_ENOMEM. */
 trm_status trm_attempt_check_width(trm_attempt *self, size_t numbers);
 /* Checks a pair that goes to the shuffle, and encodes its key into `room` unless keys are plain. */
-trm_status trm_attempt_encode(trm_attempt *self, uint32_t source, const void **key, size_t *key_len,
-                              const void *value, size_t value_len, uint8_t *room);
+static inline trm_status trm_attempt_encode(trm_attempt *self, uint32_t source, const void **key,
+                                            size_t *key_len, const void *value, size_t value_len,
+                                            uint8_t *room)
+{
+    const trm_shape *shape = self->shape;
+    if (!trm_row_fits(&shape->key, *key_len))
+        return trm_row_refuse(&shape->key, "key", *key_len, &self->err);
+    if (!trm_row_fits(&shape->value[source], value_len))
+        return trm_row_refuse(&shape->value[source], "value", value_len, &self->err);
+    if (self->keys.plain)
+        return TRM_OK;
+    size_t len = trm_key_encode(&self->keys, source, *key, *key_len, value, room);
+    if (len == TRM_KEY_TOO_LONG)
+        return trm_err_set(&self->err, TRM_ERECORD,
+                           "a key of %zu bytes was emitted; the limit is %u, including the marked numbers of "
+                           "its value and counting zero bytes twice",
+                           *key_len, TRM_KEY_BYTES_MAX);
+    *key = room;
+    *key_len = len;
+    return TRM_OK;
+}
 
 /* Begins the attempt's output run, creating the collector if needed. */
 trm_status trm_attempt_begin_run(trm_attempt *self);
+/* task_vectors.c: from now on, the collector keeps the pairs as vectors. Ends the attempt on failure. */
+void trm_attempt_use_vectors(trm_attempt *self);
 /* Opens a route, for the present mode, to the collector's current data set. */
 void trm_attempt_open_route(trm_attempt *self, uint32_t output, const trm_key_order *keys, uint32_t source);
 /* Finishes the run and records it in the report. */

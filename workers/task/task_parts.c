@@ -6,6 +6,7 @@
 #include "jobs/output/output_check.h"
 #include "workers/task/outputs/array_part.h"
 #include "workers/task/outputs/table_part.h"
+#include "workers/task/reuse/transcript.h"
 #include "workers/task/stages/collected.h"
 #include "workers/task/tables/row_mistakes.h"
 
@@ -183,6 +184,8 @@ __attribute__((noinline)) static trm_status emit_any_record(trm_attempt *self, c
 
 trm_status trm_attempt_emit_record(trm_attempt *self, const void *data, size_t len)
 {
+    if (!trm_attempt_lets_call(self, (trm_noted_call){.kind = TRM_NOTED_RECORD, .value = {data, len}}))
+        return TRM_OK;
     self->pairs_put++;
     if (self->takes_lines)
         return trm_part_writer_put_line(self->part[0], data, len, &self->err);

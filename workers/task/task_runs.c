@@ -240,8 +240,8 @@ trm_status trm_attempt_begin_run(trm_attempt *self)
     char path[PATH_MAX];
     if (env->split_points) {
         self->split_points = *env->split_points;
-        self->split_points.map = (uint32_t)self->task.index;
-        self->split_points.maps = (uint32_t)self->task.count;
+        self->split_points.map = (uint32_t)self->index;
+        self->split_points.maps = (uint32_t)self->count;
     }
     trm_status status = trm_attempt_need_collector(self);
     if (status != TRM_OK)
@@ -275,7 +275,7 @@ void trm_attempt_open_route(trm_attempt *self, uint32_t output, const trm_key_or
     const trm_row *value = &keys->shape->value[source];
     size_t least = (size_t)value->numbers * 8, most = value->text ? TRM_RECORD_SHORT_MAX : least;
     most = most < trm_record_bytes_max(self->env) ? most : trm_record_bytes_max(self->env);
-    if (value->open || least > most || most > TRM_RECORD_SHORT_MAX)
+    if (self->transcript || value->open || least > most || most > TRM_RECORD_SHORT_MAX)
         return;
     self->route[output] = (trm_emit_route){.buffer = trm_collector_buffer(self->collector),
                                            .mode = self->mode,

@@ -3,6 +3,7 @@
 #include "workers/task/task_context.h"
 
 #include "runtime/base/clock.h"
+#include "workers/task/reuse/transcript.h"
 
 #include <assert.h>
 
@@ -30,6 +31,24 @@ static trm_status check_call(trm_attempt *self, char type, size_t count)
     return status;
 }
 
+static trm_status use_collector(trm_attempt *self)
+{
+    trm_status status = self->begun ? TRM_OK : trm_attempt_begin_run(self);
+    if (status != TRM_OK)
+        return status;
+    self->mode = TRM_EMIT_COLLECT_CODED;
+    self->route[0].buffer = NULL;
+    return trm_collector_use_vectors(self->collector, &self->vectors, &self->err);
+}
+
+void trm_attempt_use_vectors(trm_attempt *self)
+{
+    trm_status status =
+        self->job->in[self->task.source].fold ? use_collector(self) : check_call(self, ANY_TYPE, 0);
+    if (status != TRM_OK)
+        trm_attempt_escape(self, status);
+}
+
 static trm_status open_table(trm_attempt *self)
 {
     if (self->mode == TRM_EMIT_SAMPLE) {
@@ -38,12 +57,7 @@ static trm_status open_table(trm_attempt *self)
         self->vectors = &self->sampled_vectors;
         return TRM_OK;
     }
-    trm_status status = self->begun ? TRM_OK : trm_attempt_begin_run(self);
-    if (status != TRM_OK)
-        return status;
-    self->mode = TRM_EMIT_COLLECT_CODED;
-    self->route[0].buffer = NULL;
-    return trm_collector_use_vectors(self->collector, &self->vectors, &self->err);
+    return self->transcript ? trm_attempt_open_noted_vectors(self) : use_collector(self);
 }
 
 static trm_status sample_vector(trm_attempt *self, void **out, const void *key, size_t key_len, size_t len)
@@ -82,6 +96,8 @@ static trm_status find_or_add(trm_attempt *self, void **out, char type, const vo
     key = memmove(self->rooms->emitted, key, key_len); /* it may lie in a vector, which growth unmaps */
     if (self->mode == TRM_EMIT_SAMPLE)
         return sample_vector(self, out, key, key_len, count * 8);
+    if (self->transcript)
+        return trm_attempt_noted_vector(self, out, key, key_len, count * 8);
     return trm_collector_vector(self->collector, out, key, key_len, count * 8, &self->err);
 }
 

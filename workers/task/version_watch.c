@@ -12,8 +12,8 @@
 
 struct trm_version_watch {
     const char *state_dir;
-    bool has_joined;
-    trm_writer libraries; /* of trm_library; until it has joined */
+    bool has_joined, keeps_libraries;
+    trm_writer libraries; /* of trm_library; until it has joined, unless it keeps them */
     trm_writer strings;
     trm_parameter_watch *parameters; /* NULL: they name no files */
     trm_warnings found;              /* for every later task */
@@ -35,6 +35,7 @@ trm_version_watch *trm_version_watch_open(const trm_kernel *kernel, const trm_sp
         return NULL;
     }
     self->state_dir = spec->state_dir;
+    self->keeps_libraries = spec->reuse.dir;
     self->libraries = libraries;
     self->strings = strings;
     return self;
@@ -62,8 +63,15 @@ void trm_version_watch_join(trm_version_watch *self)
     trm_warnings *outer = trm_warnings_capture(&self->found);
     compare_libraries(self);
     trm_warnings_capture(outer);
-    trm_writer_close(&self->libraries);
+    if (!self->keeps_libraries)
+        trm_writer_close(&self->libraries);
     self->parameters = trm_parameter_watch_create(&self->strings, trm_fs_posix(), self->state_dir);
+}
+
+const trm_library *trm_version_watch_libraries(const trm_version_watch *self, size_t *count)
+{
+    *count = self ? TRM_ITEMS_COUNT(&self->libraries, trm_library) : 0;
+    return *count ? TRM_ITEMS(&self->libraries, trm_library) : NULL;
 }
 
 void trm_version_watch_tell(const trm_version_watch *self, trm_warnings *out)

@@ -10,6 +10,7 @@
 #ifndef TRM_WORKERS_TASK_VERSION_WATCH_H
 #define TRM_WORKERS_TASK_VERSION_WATCH_H
 
+#include "jobs/model/identity/library_list.h"
 #include "jobs/protocol/wire.h"
 #include "workers/task/kernel.h"
 
@@ -22,6 +23,9 @@ trm_version_watch *trm_version_watch_open(const trm_kernel *kernel, const trm_sp
 /* Call it once this process sees the launch's state (jobs/model/identity/launch_mark.h), and before it forks
  * for a task. Only the first call counts. */
 void trm_version_watch_join(trm_version_watch *self);
+/* With --reuse: the libraries that this executor has loaded for the kernel. */
+const trm_library *trm_version_watch_libraries(const trm_version_watch *self, size_t *count);
+
 /* Adds the warnings so far to `out`. */
 void trm_version_watch_tell(const trm_version_watch *self, trm_warnings *out);
 /* Looks at the parameters' files. A long task calls it when it saves, because it may not end in this launch.

@@ -205,6 +205,14 @@ static const trm_option rows[] = {
      "Save intermediate data in the state directory [on]. A job does so whenever that is much cheaper than "
      "computing it again, and before a time limit. The next launch then needs no scratch from this one.",
      .taken_by = TRM_IN_RUN, .group = TRM_GROUP_FAILURES},
+    {0, "adopt", NULL, trm_option_flag, SPEC(reuse.adopts), 0, 0,
+     "With --reuse: declare that the stored results of these records still hold, although the kernel, a "
+     "library, a parameter or a file has changed. It computes nothing, and leaves the output alone.",
+     .taken_by = TRM_IN_RUN, .group = TRM_GROUP_FAILURES},
+    {0, "finished", NULL, trm_option_flag, SPEC(reuse.is_partial), 0, 0,
+     "With --reuse: print the result of the map tasks that are done so far. It changes nothing, so it also "
+     "works while the job runs.",
+     .taken_by = TRM_IN_RUN, .group = TRM_GROUP_OUTPUT},
     {0, "state", "DIR", trm_option_path, SPEC(state_dir), 0, 0,
      "Directory for the job's log, status and events [.trireme in the output].", OF_FULL_JOBS,
      .group = TRM_GROUP_FAILURES},
@@ -259,6 +267,9 @@ static const trm_option rows[] = {
     {0, "work-farm", "ID", trm_option_u64, SPEC(queue.farm), 1, INT64_MAX, NULL, OF_FULL_JOBS},
     {0, "work-idle", "MS", trm_option_u64, SPEC(queue.idle_ms), 0, INT64_MAX, NULL, OF_FULL_JOBS},
     {0, "work-collects", NULL, trm_option_flag, SPEC(queue.writes_output), 0, 0, NULL, OF_FULL_JOBS},
+    {0, "campaign-as", "N", trm_option_u32, SPEC(reuse.launch), 1, UINT32_MAX, NULL,
+     .taken_by = TRM_IN_RUN}, /* cli/run/campaign_member.h */
+    {0, "campaign-helps", NULL, trm_option_flag, SPEC(reuse.helps), 0, 0, NULL, .taken_by = TRM_IN_RUN},
     {0, "transient", NULL, trm_option_flag, SPEC(transient), 0, 0, NULL, OF_FULL_JOBS},
     {0, "whole-hosts", NULL, trm_option_flag, IN(whole_hosts), 0, 0, NULL, OF_FULL_JOBS},
     {'q', "quiet", NULL, trm_option_flag, SPEC(quiet), 0, 0, "Print errors only.",

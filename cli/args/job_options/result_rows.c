@@ -325,6 +325,13 @@ static const trm_option rows[] = {
     {0, "task-records", "N", trm_option_u32, SPEC(task_records), 1, UINT32_MAX,
      "Records per map task, for a costly kernel. Tasks start in input order, and share their output files.",
      OF_KERNELS, .remedy = {TRM_IN_EACH, "use -N"}, .group = TRM_GROUP_RESOURCES, .is_common = true},
+    {0, "reuse", "DIR", trm_option_path, SPEC(reuse.dir), 0, 0,
+     "Store the result of each map task in DIR, by the content of its records. After an edit of the input, "
+     "the same command computes only what is new, and replaces the output. Several launches may run it at "
+     "once, and share the tasks.",
+     .taken_by = TRM_IN_RUN, .ignored_by = TRM_IN_TEST,
+     .remedy = {TRM_IN_EACH, "a farm with -o keeps its results anyway"}, .group = TRM_GROUP_FAILURES,
+     .is_common = true, .is_frozen = true},
     {0, "split-size", "SIZE", trm_option_size, SPEC(split_bytes), 1, 1ull << 40,
      "Input size per map task [depends on the total input size].", .taken_by = TRM_IN_RUN | TRM_IN_TEST,
      .ignored_by = TRM_IN_EACH, .group = TRM_GROUP_RESOURCES, .is_frozen = true},

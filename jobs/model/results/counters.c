@@ -28,6 +28,8 @@ static const char *const names[TRM_COUNTER_COUNT] = {
     [TRM_COUNTER_OUTPUT_BYTES] = "output_bytes",
     [TRM_COUNTER_MAP_RECORDS_SKIPPED] = "map_records_skipped",
     [TRM_COUNTER_PAIRS_ESCAPED] = "pairs_escaped",
+    [TRM_COUNTER_MAP_TASKS_REUSED] = "map_tasks_reused",
+    [TRM_COUNTER_MAP_TASKS_ADOPTED] = "map_tasks_adopted",
 };
 
 const char *trm_counter_name(unsigned counter)

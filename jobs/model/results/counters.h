@@ -26,16 +26,24 @@ typedef enum trm_counter {
     TRM_COUNTER_OUTPUT_BYTES,        /* of parts, as written */
     TRM_COUNTER_MAP_RECORDS_SKIPPED, /* withheld from map by --skip-bad-records */
     TRM_COUNTER_PAIRS_ESCAPED,       /* written as text with a newline or tab that became \n or \t */
+    TRM_COUNTER_MAP_TASKS_REUSED,    /* replayed from the store of --reuse */
+    TRM_COUNTER_MAP_TASKS_ADOPTED,   /* those of them that another version has computed */
     TRM_COUNTER_COUNT
 } trm_counter;
+
+/* JSON has the later counters only if they are not 0, so a total may have the name of one. */
+#define TRM_COUNTERS_OF_ALL_JOBS TRM_COUNTER_MAP_TASKS_REUSED
 
 typedef struct trm_counters {
     uint64_t value[TRM_COUNTER_COUNT];
 } trm_counters;
 
-/* False for a map that has skipped all its records, and so succeeds whether or not its kernel works. */
+/* False for a map that was replayed or has skipped all its records, and so succeeds whether or not its kernel
+ * works. */
 static inline bool trm_counters_show_work(const trm_counters *self)
 {
+    if (self->value[TRM_COUNTER_MAP_TASKS_REUSED])
+        return false;
     return self->value[TRM_COUNTER_MAP_RECORDS_IN] || !self->value[TRM_COUNTER_MAP_RECORDS_SKIPPED];
 }
 

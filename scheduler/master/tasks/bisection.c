@@ -307,6 +307,8 @@ void trm_bisection_put_order(const trm_bisection *self, trm_order order, trm_wri
     set_trial(self, &order);
     order.needs_new_executor =
         trm_bisection_has(self, order.task) || trm_tasks_at(self->tasks, order.task)->needs_new_executor;
+    if (!order.probe && !order.skips_count && !order.listed_skips)
+        trm_tasks_add_key(self->tasks, &order);
     trm_order_encode(&order, frame);
     for (uint32_t i = 0; i < order.listed_skips; i++)
         trm_put_varint(frame, skip[i].record - (i ? skip[i - 1].record : 0));

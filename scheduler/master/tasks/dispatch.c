@@ -3,8 +3,9 @@
 
 #include "scheduler/master/tasks/time_limit.h"
 
-#define AHEAD_US 50000u          /* work assigned ahead, per executor */
-#define COSTLY_US 10000u         /* beside such a task, an order's way costs little */
+#define AHEAD_US 50000u  /* work assigned ahead, per executor */
+#define COSTLY_US 10000u /* beside such a task, an order's way costs little */
+#define AHEAD_REPLAYS 256u
 #define FILLED_BYTES (48u << 10) /* of a frame: it still has room for the longest list of skips */
 #define LOOK_AHEAD_MAX 8u        /* tasks examined to find one that suits the rank */
 #define IDLE_MS 100u             /* retry interval for idle ranks while tasks wait for others */
@@ -24,6 +25,8 @@ static uint32_t target_of(const trm_dispatch *self, const trm_rank *rank, uint32
         each = 1 + (uint32_t)(AHEAD_US / task_us);
     if (trm_turn_maps_by_records(self->turn, stage) && (!task_us || task_us >= COSTLY_US))
         each = 1; /* a queued task might wait behind a long one */
+    if (in->replays)
+        each = AHEAD_REPLAYS;
     if (each > TRM_AHEAD_TASKS_MAX)
         each = TRM_AHEAD_TASKS_MAX;
     uint64_t fair = ((uint64_t)in->waiting + in->running + executors - 1) / executors;

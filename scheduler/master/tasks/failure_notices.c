@@ -60,7 +60,7 @@ static bool is_any_left(const trm_failure_notices *self)
     for (uint32_t i = 0; i < job->stages.count; i++)
         if (trm_attempts_go_on(self->on->attempts, i) || trm_tasks_may_run(self->on->tasks, i))
             return true;
-    return false;
+    return trm_tasks_are_expected(self->on->tasks);
 }
 
 static void fail_job(const trm_failure_notices *self)
@@ -98,7 +98,7 @@ void trm_failure_notices_final(trm_failure_notices *self, const trm_failure *las
     }
     /* No launch can resume after an input has changed, or with the option that a refused text needs, so
      * running the other tasks would be pointless. */
-    bool is_of_use = last->status != TRM_EINPUT && last->status != TRM_ETEXT;
+    bool is_of_use = last->status != TRM_EINPUT && last->status != TRM_ETEXT && last->status != TRM_EUSAGE;
     uint32_t stage = trm_stages_find(&job->stages, last->task);
     if (!is_of_use || trm_policy_gives_up(self->on->policy, stage, self->failed_tasks)) {
         fail_job(self);

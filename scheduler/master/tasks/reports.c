@@ -195,7 +195,7 @@ static bool is_bad_sample(const trm_reports *self, uint32_t task, trm_status sta
 
 static bool is_permanent(uint32_t status)
 {
-    return status == TRM_EREFUSED || status == TRM_ETEXT;
+    return status == TRM_EREFUSED || status == TRM_ETEXT || status == TRM_EUSAGE;
 }
 
 /* What earlier tasks have left in an executor may explain a map's failure there. So its later attempts run in

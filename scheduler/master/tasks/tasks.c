@@ -30,7 +30,9 @@ struct trm_tasks {
     uint32_t tasks, stages_count; /* initialised so far */
     stage *stage;
     uint64_t learnt_ns;
-    bool has_saved;
+    bool has_saved, expects_more;
+    trm_tasks_key_giver *give_key; /* may be NULL */
+    const void *key_context;
 };
 
 /* ---- Creation ---------------------------------------------------------------------------------- */
@@ -195,7 +197,7 @@ static uint32_t leave(trm_tasks *self, uint32_t task)
     uint32_t number = trm_stages_find(self->stages, task);
     trm_soft_task *at = &self->at[task];
     need_rows(self, number);
-    if (at->state == TRM_SOFT_QUEUED) {
+    if (at->state == TRM_SOFT_QUEUED && !at->is_parked) {
         trm_task_list_remove(list_of(self, number, task), self->links, task);
         self->stage[number].is.waiting--;
         if (at->queue == TRM_QUEUE_DEFERRED)
@@ -203,6 +205,7 @@ static uint32_t leave(trm_tasks *self, uint32_t task)
     }
     self->stage[number].is.running -= at->state == TRM_SOFT_RUNNING;
     at->state = TRM_SOFT_IDLE;
+    at->is_parked = false;
     return number;
 }
 
@@ -370,10 +373,49 @@ uint32_t trm_tasks_preferring(const trm_tasks *self, uint32_t number, uint32_t r
     return self->stage[number].preferred ? self->stage[number].preferred[rank].count : 0;
 }
 
+/* ---- For --reuse ---- */
+
+void trm_tasks_park(trm_tasks *self, uint32_t task)
+{
+    trm_tasks_take(self, task);
+    self->at[task].state = TRM_SOFT_QUEUED;
+    self->at[task].is_parked = true;
+}
+
+void trm_tasks_expect_more(trm_tasks *self, bool more)
+{
+    self->expects_more = more;
+}
+
+bool trm_tasks_are_expected(const trm_tasks *self)
+{
+    return self->expects_more;
+}
+
+void trm_tasks_begin_replays(trm_tasks *self)
+{
+    for (uint32_t i = 0; i < self->stages_count; i++)
+        self->stage[i].is.replays = self->stages->at[i].kind == TRM_STAGE_MAP;
+}
+
+void trm_tasks_give_keys(trm_tasks *self, trm_tasks_key_giver *giver, const void *context)
+{
+    self->give_key = giver;
+    self->key_context = context;
+}
+
+void trm_tasks_add_key(const trm_tasks *self, trm_order *order)
+{
+    if (self->give_key)
+        self->give_key(self->key_context, order);
+}
+
 /* ---- Time ---------------------------------------------------------------------------------------- */
 
 void trm_tasks_learn(trm_tasks *self, const trm_report *report)
 {
+    if (report->counters.value[TRM_COUNTER_MAP_TASKS_REUSED])
+        return;
     uint64_t ms = report->ended_ms > report->started_ms ? report->ended_ms - report->started_ms : 0;
     uint64_t us = ms ? (ms < TASK_MS_MAX ? ms : TASK_MS_MAX) * 1000 : TASK_US_MIN;
     trm_soft_stage *in = &self->stage[trm_stages_find(self->stages, report->task)].is;

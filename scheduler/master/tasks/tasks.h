@@ -65,6 +65,7 @@ typedef struct trm_soft_task {
     uint8_t queue;                /* trm_queue_kind; it stays when the task is returned */
     bool needs_new_executor : 1;  /* for all its further attempts */
     bool failed_after_others : 1; /* in an executor that had run other tasks */
+    bool is_parked : 1;           /* QUEUED, but in no queue: trm_tasks_park */
     trm_task_history history;
 } trm_soft_task;
 
@@ -74,6 +75,7 @@ typedef struct trm_soft_stage {
     uint64_t run_bytes;        /* the size of the runs that a task read in that time */
     uint64_t out_bytes;        /* and of the output that it wrote */
     uint32_t last_round;       /* the stage of a loop that mapped the same input, or this one */
+    bool replays;              /* its remaining tasks are stored, and so take no time */
     bool saves;                /* one of its tasks has saved itself */
 } trm_soft_stage;
 
@@ -140,6 +142,16 @@ bool trm_tasks_keep_progress(const trm_tasks *self);
 uint64_t trm_tasks_expected_us(const trm_tasks *self, uint32_t task);
 /* frees tasks that prefer `rank` to run anywhere */
 void trm_tasks_leave_rank(trm_tasks *self, uint32_t rank);
+
+/* For --reuse (campaign.h). A parked task does not count as waiting until it is queued again, but an attempt
+ * that an earlier master has ordered still counts. */
+void trm_tasks_park(trm_tasks *self, uint32_t task);
+void trm_tasks_expect_more(trm_tasks *self, bool more); /* whether parked tasks are still to be computed */
+bool trm_tasks_are_expected(const trm_tasks *self);
+void trm_tasks_begin_replays(trm_tasks *self);
+typedef void trm_tasks_key_giver(const void *context, trm_order *order);
+void trm_tasks_give_keys(trm_tasks *self, trm_tasks_key_giver *giver, const void *context);
+void trm_tasks_add_key(const trm_tasks *self, trm_order *order); /* if there is a giver */
 
 #define TRM_TASK_NAME_BYTES (512u + TRM_JOB_LABEL_BYTES)
 /* Formats a name for messages: "map task 7 ('FILE' from byte N)". */

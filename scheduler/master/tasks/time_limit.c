@@ -20,8 +20,9 @@ static uint64_t left_ns(const trm_turn *turn)
 
 uint64_t trm_time_limit_tasks(const trm_turn *turn, const trm_tasks *tasks, uint32_t stage)
 {
-    uint64_t us = trm_tasks_stage(tasks, stage)->task_us;
-    if (trm_tasks_stage(tasks, stage)->saves || turn->config->spec->is_restartable)
+    const trm_soft_stage *in = trm_tasks_stage(tasks, stage);
+    uint64_t us = in->task_us;
+    if (in->saves || in->replays || turn->config->spec->is_restartable)
         return UINT64_MAX;
     return turn->config->spec->deadline_ns && us ? left_ns(turn) / 1000 / us : UINT64_MAX;
 }

@@ -44,7 +44,9 @@ const char *trm_enter_dir(trm_task *task)
 
 static void check_output(trm_attempt *self)
 {
-    if (!self->env->spec->result || self->env->saving_trial)
+    const trm_spec *spec = self->env->spec;
+    bool is_joined = spec->reuse.dir ? spec->reuse.is_joined : spec->result != NULL;
+    if (!is_joined || self->env->saving_trial)
         return;
     reject_kernel(self, "trm_keep_file needs an output directory for its " TRM_KEPT_NAME
                         ": give -o DIRECTORY, in place of -o - or a single file");
@@ -56,6 +58,8 @@ void trm_keep_file(trm_task *task, const char *file, const char *name)
     trm_task_files *files = &self->env->files;
     trm_task_file added;
     trm_err why;
+    if (self->env->spec->reuse.is_partial) /* it has nowhere to publish */
+        return;
     check_output(self);
     if (!file || !name)
         trm_attempt_reject(self, "trm_keep_file was given NULL in place of a file or a name");

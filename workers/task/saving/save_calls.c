@@ -7,6 +7,7 @@
 #include "jobs/model/stages/save_interval.h"
 #include "runtime/base/clock.h"
 #include "runtime/base/crc32c.h"
+#include "workers/task/reuse/reuser.h"
 #include "workers/task/tables/input_table.h"
 #include "workers/task/user_buffers.h"
 #include "workers/task/version_watch.h"
@@ -41,16 +42,6 @@ static void check_use(trm_attempt *self, const char *function)
                        "%s was called after the task had emitted or added to a total, which the next attempt "
                        "would lack: keep the results in the state, and emit them at the end",
                        function);
-}
-
-/* Unlike a kernel's warning, it appears at once, and says nothing about the result. */
-static void warn(trm_attempt *self, const char *what, const trm_err *why)
-{
-    trm_board *board = self->board;
-    if (__atomic_load_n(&board->has_trouble, __ATOMIC_ACQUIRE))
-        return;
-    snprintf(board->trouble, sizeof board->trouble, "map task %u %s: %.400s", board->number, what, why->text);
-    __atomic_store_n(&board->has_trouble, 1, __ATOMIC_RELEASE);
 }
 
 /* A slow save would not fit into the stop, so one begins ahead of the time limit. */
@@ -105,7 +96,7 @@ static void load(trm_attempt *self)
     if (status == TRM_OK)
         self->saving.file.first_digest = digest_of_state(self, self->saving.state, self->saving.len);
     else if (status == TRM_ECORRUPT)
-        warn(self, "starts again without its saved state", &why);
+        trm_board_tell_trouble(self->board, "starts again without its saved state", why.text);
     else if (status != TRM_ELOST) /* another attempt may be able to read it */
         trm_attempt_escape(self, trm_err_pass(&self->err, status, &why));
 }
@@ -147,8 +138,13 @@ void trm_attempt_restore(trm_attempt *self)
                                               .files = &self->saving.files.list};
     if (env->saving_trial)
         self->saving.file.state_dir = env->saving_trial->state_dir;
+    trm_attempt_store_state_by_key(self);
     if (self->saving.file.state_dir)
         load(self);
+    if (self->saving.file.name && self->saving.state) {
+        env->reuser->transcript.shared->has_state = true;
+        env->reuser->transcript.shared->is_resumed = true;
+    }
 }
 
 static void begin(trm_attempt *self, const char *function)
@@ -238,6 +234,8 @@ static void note_advance(trm_attempt *self, const void *state, size_t len)
 static void save(trm_attempt *self, const void *state, size_t len)
 {
     trm_err why = {0};
+    if (self->saving.file.name && !trm_attempt_may_store_state(self))
+        return;
     trm_status status = store_files(self, &why);
     if (status == TRM_OK)
         status = trm_task_state_save(&self->saving.file, state, len, &why);
@@ -250,7 +248,7 @@ static void save(trm_attempt *self, const void *state, size_t len)
     else if (self->env->saving_trial)
         trm_attempt_escape(self, trm_err_pass(&self->err, status, &why));
     else
-        warn(self, "cannot save its state, and goes on", &why);
+        trm_board_tell_trouble(self->board, "cannot save its state, and goes on", why.text);
     if (ends_trial(self))
         _exit(0);
     trm_version_watch_look(self->env->versions, self->stage.kind);

@@ -24,8 +24,10 @@ typedef struct names {
 void trm_task_state_path(const trm_task_state_file *self, char out[TRM_TASK_STATE_PATH_BYTES],
                          const char *suffix)
 {
-    snprintf(out, TRM_TASK_STATE_PATH_BYTES, "%s/" TRM_TASK_STATES_NAME "/%u%s", self->state_dir, self->task,
-             suffix);
+    char number[16];
+    snprintf(number, sizeof number, "%u", self->task);
+    snprintf(out, TRM_TASK_STATE_PATH_BYTES, "%s/" TRM_TASK_STATES_NAME "/%s%s", self->state_dir,
+             self->name ? self->name : number, suffix);
 }
 
 static void make_names(names *out, const trm_task_state_file *self)

@@ -18,7 +18,8 @@
 typedef struct trm_task_state_file {
     trm_fs *fs;
     const char *state_dir;
-    uint64_t job; /* a hash of what the task computes */
+    const char *name; /* of its file, in place of the task's number; or NULL */
+    uint64_t job;     /* a hash of what the task computes */
     uint32_t task, attempt;
     uint64_t progress;      /* over all attempts, in any unit */
     trm_warnings *warnings; /* of the work that the state stands for */
@@ -36,7 +37,7 @@ trm_status trm_task_state_load(trm_task_state_file *self, uint8_t **bytes, size_
 void trm_task_state_remove(const trm_task_state_file *self);
 
 /* Formats the path of a file beside the state, which is removed with it: the task's number and `suffix`. */
-#define TRM_TASK_STATE_PATH_BYTES (TRM_FS_PATH_BYTES_MAX + 64)
+#define TRM_TASK_STATE_PATH_BYTES (TRM_FS_PATH_BYTES_MAX + 128)
 void trm_task_state_path(const trm_task_state_file *self, char out[TRM_TASK_STATE_PATH_BYTES],
                          const char *suffix);
 /* Creates or empties such a file, and the directory if that is missing. */

@@ -20,8 +20,8 @@ static void compose(trm_writer *item, trm_item_kind kind, uint32_t output, trm_s
 static trm_status collect(trm_attempt *self, const trm_writer *item)
 {
     const trm_task *task = &self->task;
-    uint64_t partition = (task->source * task->count + task->index) * self->stage.partitions /
-                         (self->shape->sources * task->count);
+    uint64_t partition = (task->source * self->count + self->index) * self->stage.partitions /
+                         (self->shape->sources * self->count);
     if (!trm_writer_ok(item))
         return trm_err_set(&self->err, TRM_ENOMEM, "no memory for a pair of the output");
     trm_status status = self->begun ? TRM_OK : trm_attempt_begin_run(self);
@@ -71,7 +71,7 @@ trm_status trm_attempt_put_item(trm_attempt *self, trm_item_kind kind, uint32_t 
 
 trm_status trm_attempt_end_items(trm_attempt *self)
 {
-    bool is_first = !self->task.source && !self->task.index;
+    bool is_first = !self->task.source && !self->index;
     trm_status status = TRM_OK;
     for (uint32_t i = 0; is_first && i < self->shape->outputs && status == TRM_OK; i++)
         status = need_header(self, i);
@@ -85,8 +85,8 @@ const char *trm_attempt_header_of(trm_attempt *self, uint32_t output)
     return self->job->out[output].header ? self->job->out[output].header(&self->task) : NULL;
 }
 
-trm_status trm_attempt_guard_header(trm_attempt *self, trm_status (*body)(trm_attempt *, void *),
-                                    uint32_t output)
+static trm_status guard_with_own_buffers(trm_attempt *self, trm_status (*body)(trm_attempt *, void *),
+                                         uint32_t output)
 {
     trm_tables *tables = self->tables;
     if (!tables)
@@ -98,5 +98,15 @@ trm_status trm_attempt_guard_header(trm_attempt *self, trm_status (*body)(trm_at
     trm_writer_close(&tables->number);
     tables->joined = joined;
     tables->number = number;
+    return status;
+}
+
+trm_status trm_attempt_guard_header(trm_attempt *self, trm_status (*body)(trm_attempt *, void *),
+                                    uint32_t output)
+{
+    struct trm_transcript *transcript = self->transcript;
+    self->transcript = NULL; /* a replay calls the function again */
+    trm_status status = guard_with_own_buffers(self, body, output);
+    self->transcript = transcript;
     return status;
 }

@@ -3,6 +3,8 @@
 #include "runtime/base/clock.h"
 #include "workers/input/dates/dating.h"
 #include "workers/runs/shared_lists.h"
+#include "workers/task/reuse/replay.h"
+#include "workers/task/reuse/reuser.h"
 #include "workers/task/shortage.h"
 #include "workers/task/stages/collected.h"
 #include "workers/task/tables/batch_state.h"
@@ -26,16 +28,42 @@ static trm_status end_records(trm_attempt *self, trm_status status)
 
 /* Spreadsheets append rows of separators. A kernel that takes them gets them, and one that fails at such a
  * row gets its task again without them. */
+static bool examine_record(trm_attempt *self)
+{
+    if (self->transcript)
+        trm_attempt_note_record(self);
+    return !self->passes_empty_rows || !trm_record_reader_has_empty_row(&self->reader);
+}
+
 static inline bool is_mapped(trm_attempt *self)
 {
-    if (__builtin_expect(self->passes_empty_rows, 0) && trm_record_reader_has_empty_row(&self->reader))
+    if (__builtin_expect(self->examines_records, 0) && !examine_record(self))
         return false;
     return trm_attempt_keeps_record(self);
 }
 
+typedef int map_function(trm_task *task, const trm_record *record);
+
+/* The reader's own record keeps its place, for messages. */
+static int map_without_place(trm_task *task, const trm_record *record)
+{
+    trm_attempt *self = (trm_attempt *)task;
+    const trm_source *in = &self->job->in[task->source];
+    self->placeless = *record;
+    self->placeless.offset = 0;
+    if (in->input != TRM_PATH)
+        self->placeless.path = "";
+    return in->map(task, &self->placeless);
+}
+
+static map_function *map_of(const trm_attempt *self)
+{
+    return trm_attempt_hides_places(self) ? map_without_place : self->job->in[self->task.source].map;
+}
+
 static trm_status map_split(trm_attempt *self, bool sample)
 {
-    int (*const map)(trm_task *, const trm_record *) = self->job->in[self->task.source].map;
+    map_function *const map = map_of(self);
     trm_record_reader *reader = &self->reader;
     if (self->job->in[self->task.source].map_batch && !sample)
         return trm_attempt_map_batches(self);
@@ -105,7 +133,7 @@ static trm_status write_skipped(trm_attempt *self, uint32_t number)
  * would also drop good lines. */
 static trm_status map_body_numbered(trm_attempt *self, void *context)
 {
-    const trm_job *job = self->job;
+    map_function *const map = map_of(self);
     const trm_order *order = &self->order;
     trm_record_reader *reader = &self->reader;
     uint64_t *at = &self->board->record, end = order->probe ? order->end : UINT64_MAX;
@@ -129,7 +157,7 @@ static trm_status map_body_numbered(trm_attempt *self, void *context)
             __atomic_store_n(at, number + 1, __ATOMIC_RELAXED);
             if (!is_mapped(self))
                 continue;
-            int result = job->in[self->task.source].map(&self->task, &reader->record);
+            int result = map(&self->task, &reader->record);
             if (!trm_attempt_went_well(self, result))
                 status = trm_attempt_refuse(self, "map", result);
             else
@@ -146,10 +174,12 @@ trm_status trm_attempt_map_records(trm_attempt *self, bool sample)
     const trm_executor_env *env = self->env;
     trm_record_reader *reader = &self->reader;
     self->passes_empty_rows = sample || self->order.skips_empty_rows;
+    self->examines_records = self->passes_empty_rows || self->transcript;
     if (sample)
         trm_sample_visit(self);
     else
         trm_attempt_begin_reading(self, self->number);
+    reader->one_line |= self->transcript != NULL; /* as when the keys were made */
     /* Skips may come from an earlier launch. */
     bool left_out = self->order.probe || self->order.skips_count || self->order.listed_skips;
     bool numbered = self->stage.kind == TRM_STAGE_MAP && (env->spec->skips_max || left_out);
@@ -205,6 +235,26 @@ static void begin_digest(trm_attempt *self)
         trm_pair_digest_begin(&self->digest, fold, trm_clock_now_ns);
 }
 
+static trm_status map_or_replay(trm_attempt *self)
+{
+    trm_reuser *reuser = self->env->reuser;
+    if (!trm_reuser_computes(reuser))
+        return trm_attempt_guard(self, trm_attempt_replay, NULL);
+    self->transcript = &reuser->transcript;
+    trm_status status = trm_attempt_map_records(self, false);
+    if (status == TRM_OK)
+        status = trm_attempt_guard(self, trm_attempt_end_transcript, NULL);
+    self->transcript = NULL;
+    return status;
+}
+
+static trm_status map_input(trm_attempt *self, trm_report *report)
+{
+    if (trm_stages_reads_runs(self->env->stages, self->stage_number))
+        return trm_attempt_map_pairs(self, report);
+    return self->order.has_key ? map_or_replay(self) : trm_attempt_map_records(self, false);
+}
+
 trm_status trm_map_task_run(trm_executor_env *env, const trm_order *order, trm_report *report, trm_err *err)
 {
     trm_attempt *self;
@@ -214,8 +264,7 @@ trm_status trm_map_task_run(trm_executor_env *env, const trm_order *order, trm_r
     self->mode = self->shape->map_only ? TRM_EMIT_PART : TRM_EMIT_COLLECT_FIRST;
     self->digest = (trm_pair_digest){0};
     begin_digest(self);
-    status = trm_stages_reads_runs(env->stages, self->stage_number) ? trm_attempt_map_pairs(self, report)
-                                                                    : trm_attempt_map_records(self, false);
+    status = map_input(self, report);
     self->mode = TRM_EMIT_ENDED;
     if (order->probe && status == TRM_OK)
         return trm_attempt_discard(self, report, err);

@@ -9,7 +9,7 @@ static trm_status put_keys(trm_attempt *self, trm_run_writer *writer)
     trm_reader in;
     const trm_key_sample *sample = &self->sample;
     uint8_t value[8];
-    uint32_t first_map = sample->first - (self->number - (uint32_t)self->task.index);
+    uint32_t first_map = sample->first - (self->number - (uint32_t)self->index);
     trm_store_u32(value, trm_sample_weight(self));
     trm_status status = TRM_OK;
     trm_reader_init(&in, sample->keys.data, sample->keys.len);

@@ -2,6 +2,8 @@
 #include "workers/task/task_context.h"
 
 #include "workers/task/files/full_scratch.h"
+#include "workers/task/reuse/replay.h"
+#include "workers/task/reuse/reuser.h"
 #include "workers/task/task_process.h"
 #include "workers/task/user_buffers.h"
 
@@ -78,6 +80,29 @@ static trm_status run_here(trm_executor_env *env, const trm_order *order, trm_re
     return TRM_OK;
 }
 
+static trm_status run_somewhere(trm_executor_env *env, const trm_order *order, trm_report *report,
+                                trm_err *err)
+{
+    if (needs_new_process(env, env->board->kind))
+        return trm_task_process_run(env, order, run_stage, report, err);
+    return run_here(env, order, report, err);
+}
+
+/* The files that count are the stored ones, and not those that a setup names. */
+static trm_status run_keyed(trm_executor_env *env, const trm_order *order, trm_report *report, trm_err *err)
+{
+    trm_status status = trm_reuser_begin(env, order, err);
+    if (status != TRM_OK)
+        return status;
+    if (trm_reuser_computes(env->reuser))
+        return run_somewhere(env, order, report, err);
+    if (!trm_replay_calls_kernel(&env->jobs[0]))
+        return run_stage(env, order, report, err);
+    status = run_somewhere(env, order, report, err);
+    trm_writer_reset(&env->files.text);
+    return status;
+}
+
 /* A trial run must notice a missing file too. A sample only chooses partitions. */
 static trm_status keep_files(trm_executor_env *env, const trm_order *order, uint32_t kind, trm_report *report,
                              trm_err *err)
@@ -133,11 +158,12 @@ trm_status trm_task_run(trm_executor_env *env, const trm_order *order, trm_repor
     uint32_t kind = env->stages->at[stage].kind;
     env->board->kind = kind;
     env->board->number = trm_stages_number(env->stages, order->task);
-    trm_status status = needs_new_process(env, kind)
-                            ? trm_task_process_run(env, order, run_stage, report, err)
-                            : run_here(env, order, report, err);
+    trm_status status =
+        order->has_key ? run_keyed(env, order, report, err) : run_somewhere(env, order, report, err);
     if (status == TRM_OK && env->files.text.len)
         status = keep_files(env, order, kind, report, err);
+    if (status == TRM_OK && order->has_key)
+        trm_reuser_end(env, order, report);
     if (env->files.has_dirs)
         trm_full_mark_renew(env->run_store, trm_executor_host_store(env));
     trm_task_files_end(&env->files, env->run_store, env->executor);

@@ -1,0 +1,23 @@
+/* The command with --reuse as one of several launches (jobs/reuse/launch_list.h).
+ *
+ *     join ─┬─ no earlier live launch wants this output ─▶ run as its owner: compute, reduce, publish
+ *           └─ otherwise ─▶ run as a helper ─ every task is stored ─▶ wait for the owner to end ─▶ join again
+ *
+ * So only a launch that holds the output ends with status 0: it has published it, or found it published. */
+#ifndef TRM_CLI_RUN_CAMPAIGN_MEMBER_H
+#define TRM_CLI_RUN_CAMPAIGN_MEMBER_H
+
+#include "cli/run/run_line.h"
+#include "jobs/protocol/launch_options.h"
+
+/* Whether the command must go through trm_campaign_member_run. */
+static inline bool trm_campaign_awaits_member(const trm_spec *spec)
+{
+    return spec->reuse.dir && !spec->reuse.launch && !spec->reuse.adopts && !spec->reuse.is_partial;
+}
+
+/* Calls `run` with the arguments of each launch. Prints any error, and returns the exit status. */
+int trm_campaign_member_run(const trm_options *options, int argc, char **argv, const char *command,
+                            trm_job_runner *run);
+
+#endif

@@ -1,0 +1,70 @@
+/* See run_line.h. */
+#include "config.h" /* system extensions, before any header of the system */
+
+#include "cli/run/run_line.h"
+
+#include "jobs/model/exit_code.h"
+#include "runtime/base/diag.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+void trm_run_line_put(trm_run_line *self, const char *format, ...)
+{
+    char *word = NULL;
+    va_list values;
+    va_start(values, format);
+    if (vasprintf(&word, format, values) < 0)
+        word = NULL;
+    va_end(values);
+    self->words.failed |= !word;
+    trm_put_bytes(&self->words, &word, sizeof word);
+    if (!trm_writer_ok(&self->words))
+        free(word);
+}
+
+char **trm_run_line_argv(trm_run_line *self, int *argc)
+{
+    *argc = (int)TRM_ITEMS_COUNT(&self->words, char *);
+    trm_put_bytes(&self->words, &(char *){NULL}, sizeof(char *));
+    self->words.len = (size_t)*argc * sizeof(char *);
+    return trm_writer_ok(&self->words) ? TRM_ITEMS(&self->words, char *) : NULL;
+}
+
+void trm_run_line_cut(trm_run_line *self, int argc)
+{
+    for (; self->words.len > (size_t)argc * sizeof(char *); self->words.len -= sizeof(char *))
+        free(TRM_ITEMS(&self->words, char *)[TRM_ITEMS_COUNT(&self->words, char *) - 1]);
+    if (!argc)
+        trm_writer_close(&self->words);
+}
+
+/* The launcher changes its variables for the ranks. With those, a second launch would take itself for one. */
+static bool restore_variables(void)
+{
+    static trm_run_line kept;
+    int count;
+    bool is_first = !kept.words.len;
+    for (char **at = environ; is_first && at && *at; at++)
+        trm_run_line_put(&kept, "%s", *at);
+    char **variables = trm_run_line_argv(&kept, &count);
+    if (is_first || !variables)
+        return variables;
+    clearenv();
+    for (int i = 0; i < count; i++)
+        if (putenv(variables[i]) != 0)
+            return false;
+    return true;
+}
+
+int trm_run_line_run(trm_run_line *self, trm_job_runner *run, const char *command, bool own_program)
+{
+    int argc;
+    char **argv = trm_run_line_argv(self, &argc);
+    if (argv && restore_variables())
+        return run(argc, argv, command, own_program);
+    trm_error("no memory for the arguments");
+    return TRM_EXIT_LAUNCH;
+}

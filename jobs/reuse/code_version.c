@@ -1,0 +1,95 @@
+/* See code_version.h. */
+#include "config.h" /* system extensions, before any header of the system */
+
+#include "jobs/reuse/code_version.h"
+
+#include <stdio.h>
+
+#define PARTS_MAX (TRM_LIBRARIES_MAX + 1024u)
+
+static const trm_version_part *first_of(const trm_code_version *self)
+{
+    return TRM_ITEMS(&self->parts, const trm_version_part);
+}
+
+static size_t count_of(const trm_code_version *self)
+{
+    return TRM_ITEMS_COUNT(&self->parts, trm_version_part);
+}
+
+void trm_code_version_encode(const trm_code_version *self, trm_writer *out)
+{
+    trm_put_u32(out, self->rows_crc);
+    trm_put_string(out, self->settings);
+    for (size_t i = 0; i < count_of(self); i++) {
+        const trm_version_part *part = &first_of(self)[i];
+        trm_put_u8(out, (uint8_t)part->kind);
+        trm_put_string(out, part->name);
+        trm_put_string(out, part->shown);
+        trm_put_u64(out, part->value);
+        trm_put_u64(out, part->bytes);
+    }
+}
+
+void trm_code_version_decode(trm_code_version *self, trm_reader *in)
+{
+    self->rows_crc = trm_get_u32(in);
+    trm_get_string(in, self->settings, sizeof self->settings);
+    while (trm_reader_ok(in) && trm_reader_left(in)) {
+        trm_version_part part = {.kind = (trm_version_kind)trm_get_varint_max(in, TRM_VERSION_DIRECTORY)};
+        trm_get_string(in, part.name, sizeof part.name);
+        trm_get_string(in, part.shown, sizeof part.shown);
+        part.value = trm_get_u64(in);
+        part.bytes = trm_get_u64(in);
+        trm_put_bytes(&self->parts, &part, sizeof part);
+        if (!trm_writer_ok(&self->parts) || count_of(self) > PARTS_MAX)
+            trm_reader_fail(in);
+    }
+}
+
+void trm_code_version_close(trm_code_version *self)
+{
+    trm_writer_close(&self->parts);
+}
+
+trm_version_part trm_version_part_of_library(const trm_library *library)
+{
+    trm_version_part part = {.kind = TRM_VERSION_LIBRARY, .value = library->version};
+    if (library->version == TRM_LIBRARY_OF_SYSTEM)
+        part.value = library->build_crc;
+    snprintf(part.name, sizeof part.name, "%.300s", basename(library->path));
+    snprintf(part.shown, sizeof part.shown, "the library '%.300s'", library->path);
+    return part;
+}
+
+/* Two libraries may share a name, so this prefers the part with the same value. */
+static const trm_version_part *find(const trm_code_version *self, const trm_version_part *like)
+{
+    const trm_version_part *found = NULL;
+    for (size_t i = 0; i < count_of(self); i++) {
+        const trm_version_part *part = &first_of(self)[i];
+        if (part->kind != like->kind || strcmp(part->name, like->name) != 0)
+            continue;
+        if (part->value == like->value)
+            return part;
+        found = part;
+    }
+    return found;
+}
+
+bool trm_code_version_has(const trm_code_version *self, const trm_version_part *part)
+{
+    const trm_version_part *found = find(self, part);
+    return found && found->value == part->value;
+}
+
+void trm_code_version_compare(const trm_code_version *then, const trm_code_version *now,
+                              trm_version_difference *each, void *context)
+{
+    for (size_t i = 0; i < count_of(now); i++)
+        if (!trm_code_version_has(then, &first_of(now)[i]))
+            each(context, find(then, &first_of(now)[i]), &first_of(now)[i]);
+    for (size_t i = 0; i < count_of(then); i++)
+        if (!find(now, &first_of(then)[i]))
+            each(context, &first_of(then)[i], NULL);
+}

@@ -1,0 +1,260 @@
+/* See reuse_dir.h. */
+#include "config.h" /* system extensions, before any header of the system */
+
+#include "jobs/reuse/reuse_dir.h"
+
+#include "jobs/model/identity/version_files.h"
+#include "runtime/base/clock.h"
+#include "runtime/base/crc32c.h"
+#include "runtime/os/shared_files.h"
+
+#include <assert.h>
+#include <libgen.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#define PATH_BYTES TRM_FS_PATH_BYTES_MAX
+#define MARKER_NAME "trireme-store"
+#define MARKER_MAGIC 0x554d5254u /* "TRMU" */
+#define SMALL_FILE_BYTES_MAX (64u << 20)
+#define PIECE_BYTES (256u << 10)
+
+/* ---- Names ---- */
+
+const char *trm_reuse_path(char out[PATH_BYTES], const trm_reuse_dir *self, const char *format, ...)
+{
+    size_t len = (size_t)snprintf(out, PATH_BYTES, "%s/", self->path);
+    assert(len <= TRM_REUSE_DIR_BYTES_MAX + 1);
+    va_list args;
+    va_start(args, format);
+    vsnprintf(out + len, PATH_BYTES - len, format, args);
+    va_end(args);
+    return out;
+}
+
+const char *trm_reuse_kept_path(char out[PATH_BYTES], const trm_reuse_dir *self, uint64_t version,
+                                trm_hash key, const trm_kept_file *file)
+{
+    uint32_t name_crc = trm_crc32c(0, file->name, strlen(file->name));
+    return trm_reuse_path(out, self, TRM_VERSION_DIR "/files/%02x/%016" PRIx64 "%016" PRIx64 "-%08x%08x",
+                          version, (unsigned)(key.high >> 56), key.high, key.low, name_crc, file->crc);
+}
+
+void trm_reuse_state_name(char out[TRM_STATE_KEY_BYTES], const trm_task_key *key)
+{
+    snprintf(out, TRM_STATE_KEY_BYTES, "%016" PRIx64 "%016" PRIx64 ".%016" PRIx64, key->hash.high,
+             key->hash.low, key->place);
+}
+
+bool trm_reuse_read_id(const char *text, uint64_t *out)
+{
+    char digits[17] = "";
+    if (strspn(text, "0123456789abcdef") < 16)
+        return false;
+    memcpy(digits, text, 16);
+    *out = strtoull(digits, NULL, 16);
+    return true;
+}
+
+trm_status trm_reuse_list(const trm_reuse_dir *self, const char *path, trm_fs_list_cb each, void *context,
+                          trm_err *err)
+{
+    char inside[PATH_BYTES + 2];
+    snprintf(inside, sizeof inside, "%s/.", path); /* the listing would not follow a link */
+    trm_fs_refresh(self->fs, inside, NULL);
+    trm_status status = self->fs->ops->list(self->fs, inside, each, context, err);
+    return status == TRM_ELOST ? TRM_OK : status;
+}
+
+/* ---- Small files ---- */
+
+void trm_reuse_file_begin(trm_writer *content, uint32_t magic)
+{
+    assert(!content->len);
+    trm_put_u32(content, magic);
+    trm_put_u32(content, TRM_REUSE_FORMAT_VERSION);
+}
+
+trm_status trm_reuse_file_write(trm_fs *fs, const char *path, trm_writer *content, trm_err *err)
+{
+    trm_status status;
+    trm_put_u32(content, trm_crc32c(0, content->data, content->len));
+    if (trm_writer_ok(content))
+        status =
+            trm_fs_write_whole(fs, path, content->data, content->len, TRM_FS_SHARED | TRM_FS_CONCURRENT, err);
+    else
+        status = trm_err_set(err, TRM_ENOMEM, "no memory to write '%s'", path);
+    trm_writer_close(content);
+    return status;
+}
+
+static bool is_newer(const uint8_t *bytes, size_t len, uint32_t magic)
+{
+    trm_reader body;
+    if (len < 8 || trm_load_u32(bytes + 4) <= TRM_REUSE_FORMAT_VERSION)
+        return false;
+    trm_version_file_open(&body, bytes, len, magic, trm_load_u32(bytes + 4));
+    return trm_reader_ok(&body);
+}
+
+trm_status trm_reuse_file_read(trm_fs *fs, const char *path, uint32_t magic, uint8_t **bytes,
+                               trm_reader *body, trm_err *err)
+{
+    size_t len = 0;
+    *bytes = NULL;
+    trm_status status = trm_fs_read_whole(fs, path, SMALL_FILE_BYTES_MAX, bytes, &len, err);
+    if (status != TRM_OK)
+        return status;
+    if (is_newer(*bytes, len, magic))
+        return trm_err_set(
+            err, TRM_EVERSION,
+            "a newer Trireme has written '%s': use that release, or give --reuse another directory", path);
+    trm_version_file_open(body, *bytes, len, magic, TRM_REUSE_FORMAT_VERSION);
+    return trm_reader_ok(body) ? TRM_OK : trm_err_set(err, TRM_ECORRUPT, "'%s' is damaged", path);
+}
+
+/* ---- The marker ---- */
+
+static trm_status read_marker(trm_reuse_dir *self, trm_err *err)
+{
+    char path[PATH_BYTES];
+    uint8_t *bytes;
+    trm_reader body;
+    trm_status status = trm_reuse_file_read(self->fs, trm_reuse_path(path, self, MARKER_NAME), MARKER_MAGIC,
+                                            &bytes, &body, err);
+    if (status == TRM_OK)
+        self->id = trm_get_u64(&body);
+    free(bytes);
+    return status;
+}
+
+static trm_status write_marker(trm_reuse_dir *self, trm_err *err)
+{
+    char path[PATH_BYTES];
+    trm_writer content = {0};
+    trm_status status = trm_fs_make_dirs(self->fs, self->path, TRM_FS_SHARED, err);
+    if (status != TRM_OK)
+        return status;
+    trm_reuse_file_begin(&content, MARKER_MAGIC);
+    trm_put_u64(&content, trm_clock_entropy() | 1);
+    status = trm_reuse_file_write(self->fs, trm_reuse_path(path, self, MARKER_NAME), &content, err);
+    return status == TRM_OK ? read_marker(self, err) : status;
+}
+
+static trm_status note_other(const char *name, void *has_other)
+{
+    *(bool *)has_other |= strncmp(name, MARKER_NAME, strlen(MARKER_NAME)) != 0;
+    return TRM_OK;
+}
+
+/* The marker is read last: a launch that is making the store writes it first. */
+static trm_status find_marker(trm_reuse_dir *self, trm_err *err)
+{
+    bool has_other = false;
+    trm_shared_refresh(self->fs, self->path);
+    trm_status status = trm_reuse_list(self, self->path, note_other, &has_other, err);
+    if (status == TRM_OK)
+        status = read_marker(self, err);
+    if (status != TRM_ELOST || !has_other)
+        return status;
+    return trm_err_set(err, TRM_EOUTPUT,
+                       "'%s' holds other files than stored results: give --reuse a new or empty directory",
+                       self->path);
+}
+
+trm_status trm_reuse_dir_open(trm_reuse_dir *self, bool creates, trm_err *err)
+{
+    trm_status status = find_marker(self, err);
+    if (creates && (status == TRM_ELOST || status == TRM_ECORRUPT))
+        status = write_marker(self, err);
+    else if (status == TRM_ELOST)
+        return trm_err_set(err, status, "'%s' holds no results yet: check the directory of --reuse",
+                           self->path);
+    else if (status == TRM_ECORRUPT)
+        return TRM_OK;
+    if (status != TRM_ELOST && (status != TRM_EIO || trm_err_is_transient(err)))
+        return status;
+    trm_err_wrap(err, "the directory of --reuse cannot be used");
+    return TRM_EOUTPUT;
+}
+
+/* ---- Kept files and states ---- */
+
+static trm_status copy_bytes(trm_fs *fs, trm_file *from, trm_file *to, trm_err *err)
+{
+    uint8_t *piece = malloc(PIECE_BYTES);
+    if (!piece)
+        return trm_err_set(err, TRM_ENOMEM, "no memory to copy a file");
+    trm_status status = TRM_OK;
+    size_t got = PIECE_BYTES;
+    for (uint64_t at = 0; status == TRM_OK && got == PIECE_BYTES; at += got) {
+        status = fs->ops->read_at(from, at, piece, PIECE_BYTES, &got, err);
+        if (status == TRM_OK)
+            status = fs->ops->write_at(to, at, piece, got, err);
+        if (status == TRM_OK && (got < PIECE_BYTES || (at + got) % TRM_FS_UNSYNCED_BYTES_MAX == 0))
+            status = fs->ops->sync(to, err);
+    }
+    free(piece);
+    return status;
+}
+
+static trm_status copy_file(trm_fs *fs, const char *from, const char *to, trm_err *err)
+{
+    char aside[PATH_BYTES + 32];
+    trm_file *in, *out;
+    snprintf(aside, sizeof aside, "%s.%016" PRIx64 ".new", to, trm_clock_entropy());
+    trm_status status = fs->ops->open(fs, from, TRM_FS_READ, &in, err);
+    if (status != TRM_OK)
+        return status;
+    status = fs->ops->open(fs, aside, TRM_FS_WRITE | TRM_FS_CREATE | TRM_FS_SHARED, &out, err);
+    if (status == TRM_OK) {
+        status = copy_bytes(fs, in, out, err);
+        fs->ops->close(out);
+    }
+    fs->ops->close(in);
+    if (status == TRM_OK)
+        status = fs->ops->rename(fs, aside, to, err);
+    if (status != TRM_OK)
+        fs->ops->remove(fs, aside, NULL);
+    return status;
+}
+
+static trm_status make_parents(trm_fs *fs, const char *path, trm_err *err)
+{
+    char copy[PATH_BYTES];
+    snprintf(copy, sizeof copy, "%s", path);
+    return trm_fs_make_dirs(fs, dirname(copy), TRM_FS_SHARED, err);
+}
+
+trm_status trm_reuse_share_file(trm_fs *fs, const char *from, const char *to, trm_err *err)
+{
+    trm_status status = fs->ops->link(fs, from, to, err);
+    if (status == TRM_OK)
+        return status;
+    status = status == TRM_AGAIN ? fs->ops->remove(fs, to, err) : make_parents(fs, to, err);
+    if (status != TRM_OK && status != TRM_ELOST)
+        return status;
+    return fs->ops->link(fs, from, to, err) == TRM_OK ? TRM_OK : copy_file(fs, from, to, err);
+}
+
+/* ---- Files that the job writes ---- */
+
+static const char *mark_path(char out[PATH_BYTES], const trm_reuse_dir *self, const char *parameter)
+{
+    return trm_reuse_path(out, self, "written/%08x", trm_crc32c(0, parameter, strlen(parameter)));
+}
+
+trm_status trm_reuse_mark_written(const trm_reuse_dir *self, const char *parameter, trm_err *err)
+{
+    char path[PATH_BYTES];
+    return trm_fs_make_dirs(self->fs, mark_path(path, self, parameter), TRM_FS_SHARED, err);
+}
+
+bool trm_reuse_is_written(const trm_reuse_dir *self, const char *parameter)
+{
+    char path[PATH_BYTES];
+    bool is_same;
+    trm_shared_refresh(self->fs, mark_path(path, self, parameter));
+    return self->fs->ops->same(self->fs, path, path, &is_same, NULL) == TRM_OK;
+}

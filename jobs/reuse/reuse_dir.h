@@ -1,0 +1,69 @@
+/* The directory of --reuse, the *store*: what map tasks have emitted, by the content of their records.
+ *
+ *     DIR/trireme-store              marks the directory, and has its format version and a random id
+ *     DIR/written/CRC/               the job itself writes the file of this parameter
+ *     DIR/outputs/HASH               the size and time of a single output file that a job has delivered
+ *     DIR/launches/N/                launch_list.h
+ *     DIR/VERSION/                   16 hex digits
+ *         description                code_version.h
+ *         used                       when a launch last began with it
+ *         results.ID                 entries.h; the executors of one host in one launch append to it
+ *         files/XX/KEY-CRCS          kept files, with the checksums of their name and content
+ *         trireme.tasks/KEY.PLACE    saved states
+ *
+ * Nobody locks it, and only saved states are ever removed. docs/internals/formats.md has the formats. The
+ * functions block, and return the errors of fs.h. */
+#ifndef TRM_JOBS_REUSE_REUSE_DIR_H
+#define TRM_JOBS_REUSE_REUSE_DIR_H
+
+#include "jobs/model/identity/task_key.h"
+#include "jobs/model/results/kept_files.h"
+#include "runtime/os/fs.h"
+
+#include <inttypes.h>
+
+#define TRM_REUSE_FORMAT_VERSION 1u
+#define TRM_REUSE_DIR_BYTES_MAX 3500u /* leaves room for the names in it */
+#define TRM_VERSION_DIR "%016" PRIx64
+#define TRM_RESULTS_PREFIX "results."
+#define TRM_RESULTS_PATH TRM_VERSION_DIR "/" TRM_RESULTS_PREFIX "%016" PRIx64
+#define TRM_STATE_KEY_BYTES 50u /* KEY.PLACE, with its zero byte */
+
+typedef struct trm_reuse_dir {
+    trm_fs *fs;
+    const char *path; /* borrowed */
+    uint64_t id;      /* 0: unknown */
+} trm_reuse_dir;
+
+/* Sets `id`. With `creates`, a missing or empty directory becomes a store; otherwise that is TRM_ELOST.
+ * TRM_EOUTPUT: it holds something else; TRM_EVERSION: a newer release has made it. */
+trm_status trm_reuse_dir_open(trm_reuse_dir *self, bool creates, trm_err *err);
+
+/* Formats a path below the directory, and returns `out`. */
+const char *trm_reuse_path(char out[TRM_FS_PATH_BYTES_MAX], const trm_reuse_dir *self, const char *format,
+                           ...) __attribute__((format(printf, 3, 4)));
+const char *trm_reuse_kept_path(char out[TRM_FS_PATH_BYTES_MAX], const trm_reuse_dir *self, uint64_t version,
+                                trm_hash key, const trm_kept_file *file);
+void trm_reuse_state_name(char out[TRM_STATE_KEY_BYTES], const trm_task_key *key);
+/* Reads 16 hex digits. */
+bool trm_reuse_read_id(const char *text, uint64_t *out);
+
+/* Lists a directory as the file server has it now. One that is missing is empty. */
+trm_status trm_reuse_list(const trm_reuse_dir *self, const char *path, trm_fs_list_cb each, void *context,
+                          trm_err *err);
+
+/* Small files are laid out as in version_files.h. `begin` writes the head into an empty writer, and `write`
+ * closes the writer. `read` sets `body` inside *bytes, which the caller frees even after TRM_ECORRUPT. */
+void trm_reuse_file_begin(trm_writer *content, uint32_t magic);
+trm_status trm_reuse_file_write(trm_fs *fs, const char *path, trm_writer *content, trm_err *err);
+trm_status trm_reuse_file_read(trm_fs *fs, const char *path, uint32_t magic, uint8_t **bytes,
+                               trm_reader *body, trm_err *err);
+
+/* Gives the file `from` the further name `to`, or copies it where there are no links. Makes the directories
+ * of `to`, and replaces what is there. */
+trm_status trm_reuse_share_file(trm_fs *fs, const char *from, const char *to, trm_err *err);
+
+trm_status trm_reuse_mark_written(const trm_reuse_dir *self, const char *parameter, trm_err *err);
+bool trm_reuse_is_written(const trm_reuse_dir *self, const char *parameter);
+
+#endif

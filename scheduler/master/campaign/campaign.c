@@ -1,0 +1,339 @@
+/* See campaign.h. */
+#include "scheduler/master/campaign/campaign.h"
+
+#include "runtime/base/diag.h"
+#include "runtime/base/siphash.h"
+#include "scheduler/master/campaign/stored_check.h"
+#include "scheduler/master/campaign/task_claims.h"
+#include "scheduler/master/tasks/time_limit.h"
+
+#include <assert.h>
+#include <stdlib.h>
+
+#define ROUND_MS_MIN 1000u /* between rounds that nothing asks for, and as much again at random */
+#define ROUND_MS_MAX 5000u
+#define ROUND_SHARE 10u     /* within those bounds, such rounds take a tenth of the time */
+#define RESERVE_US 4000000u /* of claimed work that waits, for each executor */
+#define RESERVE_MAX 65536u
+
+_Static_assert(2 * ROUND_MS_MAX < TRM_LAUNCH_SILENT_MS / 2, "a live launch does not seem dead");
+
+typedef enum phase { LOOKING = 0, COMPUTING, REPLAYING, HELPED } phase;
+
+/* A copy, because a round changes its own while orders are given. */
+typedef struct location {
+    uint64_t file, offset; /* file 0: the task has no result */
+} location;
+
+struct trm_campaign {
+    const trm_dispatch *on;
+    const trm_spec *spec;
+    trm_job_warnings *warnings;
+    phase phase;
+    uint32_t first_map, count;
+    location *at;
+    uint32_t settled; /* all tasks before it are stored or committed */
+    trm_store_round *round;
+    bool is_in_round, has_free;
+    uint64_t round_ns, due_ns; /* when the last round began, and the next must */
+    uint64_t idle_ns;          /* since when only others have had tasks; 0: it is not so */
+    trm_task_claims claims;
+    trm_stored_check check;
+};
+
+static bool is_committed(const trm_campaign *self, uint32_t task)
+{
+    return self->on->turn->job->task[self->first_map + task].state != TRM_TASK_PENDING;
+}
+
+/* ---- Orders ---- */
+
+static trm_reuse_way way_of(const trm_campaign *self, const trm_order *order, const location *at)
+{
+    if (!at->file)
+        return self->spec->reuse.is_partial ? TRM_REUSE_OMIT : TRM_REUSE_COMPUTE;
+    if (self->spec->reuse.helps) /* it has lost a run, which nobody reads */
+        return TRM_REUSE_OMIT;
+    return trm_stored_check_is(&self->check, order) ? TRM_REUSE_CHECK : TRM_REUSE_REPLAY;
+}
+
+static void add_key(const void *context, trm_order *order)
+{
+    const trm_campaign *self = context;
+    uint32_t task = order->task - self->first_map;
+    if (task >= self->count)
+        return;
+    assert(self->phase != LOOKING);
+    const location *at = &self->at[task];
+    order->has_key = true;
+    order->keyed =
+        (trm_keyed_order){self->round->keys.at[task], at->file, at->offset, way_of(self, order, at)};
+}
+
+/* ---- Life cycle ---- */
+
+trm_status trm_campaign_create(trm_campaign **out, const trm_dispatch *on, trm_job_warnings *warnings,
+                               trm_err *err)
+{
+    const trm_master_config *config = on->turn->config;
+    const trm_stage *maps = on->turn->job->stages.at;
+    while (maps->kind != TRM_STAGE_MAP)
+        maps++;
+    trm_campaign *self = malloc(sizeof *self);
+    if (!self)
+        return trm_err_set(err, TRM_ENOMEM, "no memory for --reuse");
+    *self = (trm_campaign){.on = on,
+                           .spec = config->spec,
+                           .warnings = warnings,
+                           .first_map = maps->begin,
+                           .count = config->submission->plan.tasks,
+                           .claims = {.turn = on->turn, .tasks = on->tasks, .first_map = maps->begin}};
+    self->at = calloc(self->count, sizeof *self->at);
+    self->round = trm_store_round_create(config->spec, config->fs);
+    if (!self->at || !self->round) {
+        trm_campaign_destroy(self);
+        return trm_err_set(err, TRM_ENOMEM, "no memory to reuse %u tasks", config->submission->plan.tasks);
+    }
+    for (uint32_t task = self->first_map; task < self->first_map + self->count; task++)
+        if (trm_tasks_at(on->tasks, task)->state == TRM_SOFT_QUEUED)
+            trm_tasks_park(on->tasks, task);
+    trm_tasks_give_keys(on->tasks, add_key, self);
+    *out = self;
+    return TRM_OK;
+}
+
+void trm_campaign_destroy(trm_campaign *self)
+{
+    if (!self)
+        return;
+    if (self->round && self->round_ns)
+        trm_work_detach(&self->round->work);
+    else if (self->round)
+        self->round->work.destroy(&self->round->work);
+    trm_task_claims_close(&self->claims);
+    free(self->at);
+    free(self);
+}
+
+/* ---- Phases ---- */
+
+static void begin_replaying(trm_campaign *self)
+{
+    self->phase = REPLAYING;
+    trm_tasks_begin_replays(self->on->tasks);
+    for (uint32_t task = self->first_map; task < self->first_map + self->count; task++)
+        if (trm_tasks_at(self->on->tasks, task)->is_parked)
+            trm_tasks_queue(self->on->tasks, task, false);
+}
+
+static void warn_of_unfinished(const trm_campaign *self)
+{
+    static trm_warnings list;
+    uint32_t found = self->round->stored.found;
+    list.len = 0;
+    if (found < self->count)
+        trm_warnings_addf(&list, "this result covers only the %u of %u map tasks that are done [unfinished]",
+                          found, self->count);
+    trm_job_warnings_take(self->warnings, list.bytes, list.len);
+}
+
+static void end_looking(trm_campaign *self)
+{
+    if (self->spec->reuse.is_partial) {
+        warn_of_unfinished(self);
+        begin_replaying(self);
+        return;
+    }
+    self->phase = COMPUTING;
+    for (uint32_t task = 0; task < self->count; task++)
+        if (!is_committed(self, task) && !trm_tasks_at(self->on->tasks, self->first_map + task)->is_parked)
+            trm_task_claims_hold(&self->claims, task);
+    if (!self->spec->reuse.helps && !self->on->turn->follows)
+        trm_stored_check_begin(&self->check, self->on, &self->round->stored, self->first_map);
+}
+
+/* Of the map stages. */
+typedef struct load {
+    uint64_t waiting, running, task_us;
+    bool is_late; /* a further task would not end before the time limit */
+} load;
+
+static load load_of(const trm_campaign *self)
+{
+    const trm_stages *stages = &self->on->turn->job->stages;
+    load all = {0};
+    for (uint32_t i = 0; i < stages->count; i++) {
+        const trm_soft_stage *in = trm_tasks_stage(self->on->tasks, i);
+        if (stages->at[i].kind != TRM_STAGE_MAP)
+            continue;
+        all.waiting += trm_tasks_ordinary(self->on->tasks, i);
+        all.running += in->running + in->waiting - trm_tasks_ordinary(self->on->tasks, i);
+        all.task_us = in->task_us > all.task_us ? in->task_us : all.task_us;
+        all.is_late |= !trm_time_limit_tasks(self->on->turn, self->on->tasks, i);
+    }
+    return all;
+}
+
+static void wait_for_others(trm_campaign *self, uint64_t *wake_ns)
+{
+    const trm_turn *turn = self->on->turn;
+    if (!self->idle_ns)
+        self->idle_ns = turn->now_ns;
+    uint64_t until_ns = self->idle_ns + TRM_CAMPAIGN_IDLE_MS * TRM_NS_PER_MS;
+    trm_wake_at(wake_ns, until_ns);
+    if (turn->now_ns >= until_ns)
+        trm_turn_end(
+            turn, TRM_ENDING_INTERRUPT, TRM_OK,
+            "other launches are computing the remaining tasks, and the last of them will publish the output");
+}
+
+static bool compute_step(trm_campaign *self, uint64_t *wake_ns)
+{
+    load now = load_of(self);
+    while (self->settled < self->count && (self->at[self->settled].file || is_committed(self, self->settled)))
+        self->settled++;
+    if (self->settled < self->count) {
+        if (self->has_free || self->claims.wished || now.waiting || now.running)
+            self->idle_ns = 0;
+        else
+            wait_for_others(self, wake_ns);
+        return false;
+    }
+    if (self->spec->reuse.helps)
+        self->phase = HELPED;
+    else if (trm_stored_check_end(&self->check, self->on))
+        begin_replaying(self);
+    return self->phase != COMPUTING;
+}
+
+/* ---- Rounds ---- */
+
+/* Costly tasks are claimed only for idle executors, so that a late launch finds work. Near the time limit,
+ * one waiting task makes the launch stop (time_limit.h). */
+static uint32_t count_wanted(const trm_campaign *self)
+{
+    load now = load_of(self);
+    uint64_t executors = trm_ranks_sums(self->on->ranks)->executors, busy = now.waiting + now.running;
+    if (self->phase != COMPUTING || !self->has_free)
+        return 0;
+    if (now.is_late)
+        return !busy;
+    uint64_t reserve = now.task_us ? executors * RESERVE_US / now.task_us : 0;
+    reserve = reserve < RESERVE_MAX ? reserve : RESERVE_MAX;
+    uint64_t idle = now.running < executors ? executors - now.running : 0;
+    return now.waiting < idle + (reserve + 1) / 2 ? (uint32_t)(idle + reserve - now.waiting) : 0;
+}
+
+static void begin_round(trm_campaign *self, uint32_t wanted)
+{
+    const trm_turn *turn = self->on->turn;
+    if (self->phase != LOOKING && !trm_task_claims_wish(&self->claims, self->round, wanted)) {
+        trm_turn_end(turn, TRM_ENDING_UNABLE, TRM_ENOMEM, "no memory to claim tasks");
+        return;
+    }
+    self->is_in_round = true;
+    self->round_ns = turn->now_ns | 1;
+    trm_background_submit(turn->config->background, &self->round->work);
+}
+
+static void take_news(trm_campaign *self)
+{
+    trm_store_round *round = self->round;
+    for (size_t i = 0; i < TRM_ITEMS_COUNT(&round->news, uint32_t); i++) {
+        uint32_t task = TRM_ITEMS(&round->news, uint32_t)[i];
+        self->at[task] =
+            (location){trm_stored_tasks_file(&round->stored, task), round->stored.at[task].offset};
+    }
+    trm_writer_close(&round->news);
+}
+
+static void plan_round(trm_campaign *self)
+{
+    const trm_turn *turn = self->on->turn;
+    uint64_t ms = ((turn->now_ns | 1) - self->round_ns) / TRM_NS_PER_MS * ROUND_SHARE;
+    ms = ms < ROUND_MS_MIN ? ROUND_MS_MIN : ms < ROUND_MS_MAX ? ms : ROUND_MS_MAX;
+    uint64_t random = trm_hash_number((trm_hash){.high = turn->config->seed}, turn->now_ns).low;
+    self->due_ns = self->spec->reuse.is_partial ? UINT64_MAX : trm_turn_in(turn, ms + random % ms);
+}
+
+static void end_round(trm_campaign *self)
+{
+    const trm_store_round *round = self->round;
+    self->is_in_round = false;
+    if (round->status != TRM_OK) {
+        trm_turn_end(self->on->turn, TRM_ENDING_UNABLE, round->status == TRM_ENOMEM ? TRM_ENOMEM : TRM_EIO,
+                     "%s", round->err.text);
+        return;
+    }
+    if (round->keys.count != self->count) {
+        trm_turn_end(self->on->turn, TRM_ENDING_DEPOSED, TRM_EFENCED, "a later launch owns the job");
+        return;
+    }
+    take_news(self);
+    if (self->phase == LOOKING)
+        end_looking(self);
+    self->has_free = self->phase == COMPUTING && trm_task_claims_settle(&self->claims, round);
+    trm_tasks_expect_more(self->on->tasks, self->has_free);
+    plan_round(self);
+}
+
+static bool await_round(trm_campaign *self, uint64_t *wake_ns)
+{
+    uint64_t until_ns = self->round_ns + trm_spec_io_timeout_ms(self->spec) * TRM_NS_PER_MS;
+    if (trm_work_is_done(&self->round->work)) {
+        end_round(self);
+        return true;
+    }
+    trm_wake_at(wake_ns, until_ns);
+    if (self->on->turn->now_ns >= until_ns)
+        trm_turn_end(self->on->turn, TRM_ENDING_UNABLE, TRM_EIO,
+                     "the file system of '%.400s' does not answer" TRM_IO_TIMEOUT_HINT,
+                     self->spec->reuse.dir);
+    return false;
+}
+
+bool trm_campaign_step(trm_campaign *self, uint64_t *wake_ns)
+{
+    const trm_turn *turn = self->on->turn;
+    if (self->phase == LOOKING && trm_ranks_await_resync(self->on->ranks, wake_ns))
+        return false;
+    bool any = self->is_in_round && await_round(self, wake_ns);
+    if (self->phase == COMPUTING && trm_turn_runs(turn))
+        any |= compute_step(self, wake_ns);
+    if (self->is_in_round || !trm_turn_runs(turn))
+        return any;
+    uint32_t wanted = count_wanted(self);
+    if (!wanted && turn->now_ns < self->due_ns) {
+        trm_wake_at(wake_ns, self->due_ns);
+        return any;
+    }
+    begin_round(self, wanted);
+    return true;
+}
+
+/* ---- Queries ---- */
+
+bool trm_campaign_is_looking(const trm_campaign *self)
+{
+    return self && self->phase == LOOKING;
+}
+
+bool trm_campaign_has_helped(const trm_campaign *self)
+{
+    return self->phase == HELPED;
+}
+
+/* Stored tasks have read no bytes, so those tell nothing. */
+void trm_campaign_progress(const trm_campaign *self, trm_progress *out)
+{
+    uint32_t done = 0;
+    for (uint32_t task = 0; task < self->count; task++)
+        done += self->at[task].file || is_committed(self, task);
+    if (self->phase != REPLAYING || self->on->turn->life != TRM_LIFE_RUN)
+        out->of[TRM_STAGE_MAP].done = done;
+    for (uint32_t i = 0; i < out->working_count; i++) {
+        out->working[i].reads_input = false;
+        if (out->working[i].kind == TRM_STAGE_MAP)
+            out->working[i].is.done = out->of[TRM_STAGE_MAP].done;
+    }
+}

@@ -1,0 +1,36 @@
+/* The master's part in --reuse. All map tasks begin parked (tasks.h), and this module queues them:
+ *
+ *     looking ─▶ computing: claimed tasks (task_claims.h), and the check ─▶ replaying: all the rest
+ *                    │  only other launches have tasks, for a minute ─▶ stop
+ *                    └─ a helper, once every task is stored ─▶ done
+ *
+ * Replays wait for the end, because a launch that stops earlier would have made them in vain, and because
+ * each executor gets hundreds at a time. Nothing here is logged: a new master finds it all in the store. */
+#ifndef TRM_SCHEDULER_MASTER_CAMPAIGN_CAMPAIGN_H
+#define TRM_SCHEDULER_MASTER_CAMPAIGN_CAMPAIGN_H
+
+#include "scheduler/master/status/job_warnings.h"
+#include "scheduler/master/tasks/dispatch.h"
+
+#define TRM_CAMPAIGN_IDLE_MS 60000u
+
+typedef struct trm_campaign trm_campaign;
+
+/* Call it before any task is assigned. Borrows its arguments. TRM_ENOMEM. */
+trm_status trm_campaign_create(trm_campaign **out, const trm_dispatch *on, trm_job_warnings *warnings,
+                               trm_err *err);
+void trm_campaign_destroy(trm_campaign *self); /* NULL is fine */
+
+/* May end the job. Returns whether it did anything. */
+bool trm_campaign_step(trm_campaign *self, uint64_t *wake_ns);
+
+/* Whether no task may be assigned yet. NULL is fine. */
+bool trm_campaign_is_looking(const trm_campaign *self);
+
+/* Whether this launch is a helper with nothing left to do. */
+bool trm_campaign_has_helped(const trm_campaign *self);
+
+/* Counts the stored tasks as done. */
+void trm_campaign_progress(const trm_campaign *self, trm_progress *out);
+
+#endif

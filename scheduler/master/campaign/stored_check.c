@@ -1,0 +1,45 @@
+/* See stored_check.h. */
+#include "scheduler/master/campaign/stored_check.h"
+
+static bool is_better(uint32_t took_ms, uint32_t best_ms)
+{
+    bool are_short = took_ms < TRM_CHECK_SHORT_MS && best_ms < TRM_CHECK_SHORT_MS;
+    return are_short ? took_ms > best_ms : took_ms < best_ms;
+}
+
+void trm_stored_check_begin(trm_stored_check *self, const trm_dispatch *on, const trm_stored_tasks *stored,
+                            uint32_t first_map)
+{
+    uint32_t best_ms = TRM_TOOK_UNKNOWN;
+    for (uint32_t i = 0; i < stored->count && !stored->is_checked; i++) {
+        const trm_stored_task *at = &stored->at[i];
+        if (!at->file || at->is_own || !trm_tasks_at(on->tasks, first_map + i)->is_parked ||
+            !is_better(at->took_ms, best_ms))
+            continue;
+        best_ms = at->took_ms;
+        self->task = first_map + i;
+    }
+    self->is_long = best_ms >= TRM_CHECK_SHORT_MS;
+    bool has_company = stored->found < stored->count && trm_ranks_sums(on->ranks)->executors > 1;
+    self->is_open = best_ms != TRM_TOOK_UNKNOWN && (!self->is_long || has_company);
+    if (!self->is_open)
+        return;
+    self->attempt = trm_tasks_at(on->tasks, self->task)->attempts;
+    trm_tasks_queue(on->tasks, self->task, true);
+}
+
+/* An attempt with files of its own goes on, because it has begun to overwrite those of the first. */
+bool trm_stored_check_end(trm_stored_check *self, const trm_dispatch *on)
+{
+    if (!self->is_open)
+        return true;
+    uint32_t state = trm_tasks_at(on->tasks, self->task)->state;
+    uint32_t number = trm_attempts_of_task(on->attempts, self->task);
+    if (state == TRM_SOFT_RUNNING && self->is_long && !trm_attempts_at(on->attempts, number)->has_own_files) {
+        trm_attempts_cancel_all(on->attempts, self->task);
+        trm_tasks_queue(on->tasks, self->task, true);
+        state = TRM_SOFT_QUEUED;
+    }
+    self->is_open = state == TRM_SOFT_RUNNING || (state == TRM_SOFT_QUEUED && !self->is_long);
+    return !self->is_open;
+}

@@ -1,0 +1,139 @@
+/* See task_claims.h. */
+#include "scheduler/master/campaign/task_claims.h"
+
+#include "runtime/base/siphash.h"
+
+#include <assert.h>
+#include <stdlib.h>
+
+#define SPREAD 4u /* after a conflict, launches choose among so many times what they all want */
+
+typedef struct claim {
+    uint32_t task;
+    uint32_t active_ms; /* when the task was last seen waiting or running (trm_turn_ms) */
+} claim;
+
+static claim *first_of(const trm_task_claims *self)
+{
+    return TRM_ITEMS(&self->held, claim);
+}
+
+static size_t count_of(const trm_task_claims *self)
+{
+    return TRM_ITEMS_COUNT(&self->held, claim);
+}
+
+static bool is_unstored(const trm_task_claims *self, const trm_store_round *round, uint32_t task)
+{
+    return !round->stored.at[task].file && trm_tasks_at(self->tasks, self->first_map + task)->is_parked;
+}
+
+static bool is_free(const trm_task_claims *self, const trm_store_round *round, uint32_t task)
+{
+    return !round->is_claimed[task] && is_unstored(self, round, task);
+}
+
+void trm_task_claims_hold(trm_task_claims *self, uint32_t task)
+{
+    trm_put_bytes(&self->held, &(claim){task, trm_turn_ms(self->turn)}, sizeof(claim));
+}
+
+static void drop_finished(trm_task_claims *self, const trm_store_round *round)
+{
+    uint32_t now_ms = trm_turn_ms(self->turn);
+    size_t kept = 0;
+    for (size_t i = 0; i < count_of(self); i++) {
+        claim one = first_of(self)[i];
+        if (trm_tasks_at(self->tasks, self->first_map + one.task)->state != TRM_SOFT_IDLE)
+            one.active_ms = now_ms;
+        if (!round->stored.at[one.task].file && now_ms - one.active_ms < TRM_CLAIM_LINGER_MS)
+            first_of(self)[kept++] = one;
+    }
+    self->held.len = kept * sizeof(claim);
+}
+
+/* The claims of another job mean nothing here, but its launches begin at the front. */
+static void wish_after(trm_task_claims *self, const trm_store_round *round, uint32_t wanted, uint64_t passed)
+{
+    uint32_t count = round->keys.count;
+    for (uint32_t i = self->lowest; i < count && self->wished < wanted; i++) {
+        uint32_t task = round->follows_another_job ? count - 1 - (i - self->lowest) : i;
+        if (!is_free(self, round, task))
+            continue;
+        if (passed) {
+            passed--;
+            continue;
+        }
+        trm_task_claims_hold(self, task);
+        self->wished++;
+    }
+}
+
+static void wish(trm_task_claims *self, const trm_store_round *round, uint32_t wanted)
+{
+    uint64_t passed = 0;
+    if (self->conflicts) {
+        uint64_t random =
+            trm_hash_number((trm_hash){.low = self->turn->config->seed}, self->turn->now_ns).low;
+        passed = random % ((uint64_t)SPREAD * (round->others + 1) * wanted);
+    }
+    for (wish_after(self, round, wanted, passed); !self->wished && passed;
+         wish_after(self, round, wanted, passed))
+        passed /= 2;
+}
+
+static void add_to_ranges(trm_writer *ranges, uint32_t task)
+{
+    size_t count = TRM_ITEMS_COUNT(ranges, trm_task_range);
+    trm_task_range *last = count ? &TRM_ITEMS(ranges, trm_task_range)[count - 1] : NULL;
+    if (last && last->first + last->count == task)
+        last->count++;
+    else
+        trm_put_bytes(ranges, &(trm_task_range){task, 1}, sizeof(trm_task_range));
+}
+
+bool trm_task_claims_wish(trm_task_claims *self, trm_store_round *round, uint32_t wanted)
+{
+    assert(!self->wished);
+    drop_finished(self, round);
+    if (wanted)
+        wish(self, round, wanted);
+    trm_writer_reset(&round->claims.ranges);
+    for (size_t i = 0; i < count_of(self); i++)
+        add_to_ranges(&round->claims.ranges, first_of(self)[i].task);
+    return trm_writer_ok(&self->held) && trm_writer_ok(&round->claims.ranges);
+}
+
+static void queue_wished(trm_task_claims *self, const trm_store_round *round)
+{
+    size_t kept = count_of(self) - self->wished;
+    bool has_conflict = false;
+    for (size_t i = kept; i < count_of(self); i++) {
+        claim one = first_of(self)[i];
+        has_conflict |= round->is_claimed[one.task];
+        if (!is_free(self, round, one.task))
+            continue;
+        trm_tasks_queue(self->tasks, self->first_map + one.task, false);
+        first_of(self)[kept++] = one;
+    }
+    self->held.len = kept * sizeof(claim);
+    self->wished = 0;
+    self->conflicts = has_conflict ? self->conflicts + 1 : 0;
+}
+
+bool trm_task_claims_settle(trm_task_claims *self, const trm_store_round *round)
+{
+    if (self->wished)
+        queue_wished(self, round);
+    while (self->lowest < round->keys.count && !is_unstored(self, round, self->lowest))
+        self->lowest++;
+    for (uint32_t task = self->lowest; task < round->keys.count; task++)
+        if (is_free(self, round, task))
+            return true;
+    return false;
+}
+
+void trm_task_claims_close(trm_task_claims *self)
+{
+    trm_writer_close(&self->held);
+}

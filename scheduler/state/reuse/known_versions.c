@@ -1,0 +1,233 @@
+/* See known_versions.h. */
+#include "scheduler/state/reuse/known_versions.h"
+
+#include "jobs/model/names.h"
+#include "jobs/reuse/launch_list.h"
+#include "runtime/base/clock.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define PATH_BYTES TRM_FS_PATH_BYTES_MAX
+#define DESCRIPTION_PATH TRM_VERSION_DIR "/description"
+#define DESCRIPTION_MAGIC 0x564d5254u /* "TRMV" */
+#define USED_PATH TRM_VERSION_DIR "/used"
+#define USED_MAGIC 0x544d5254u /* "TRMT" */
+
+/* ---- Differences ---- */
+
+static bool is_file(const trm_version_part *part)
+{
+    return part->kind == TRM_VERSION_FILE || part->kind == TRM_VERSION_DIRECTORY;
+}
+
+static bool is_written(const trm_reuse_dir *dir, const trm_version_part *part)
+{
+    char parameter[TRM_PART_TEXT_BYTES];
+    snprintf(parameter, sizeof parameter, "%.*s", (int)strcspn(part->name, "/"), part->name);
+    return is_file(part) && trm_reuse_is_written(dir, parameter);
+}
+
+typedef struct comparison {
+    const trm_reuse_dir *dir;
+    bool is_beginning; /* a launch uses the version, but no task has told yet which files the job writes */
+    bool differs;
+} comparison;
+
+static bool may_be_written(const trm_version_part *then, const trm_version_part *now)
+{
+    if (!now || !is_file(now))
+        return false;
+    return !then || now->kind == TRM_VERSION_DIRECTORY || now->bytes > then->bytes;
+}
+
+static void note_difference(void *context, const trm_version_part *then, const trm_version_part *now)
+{
+    comparison *self = context;
+    if (self->differs || (self->is_beginning && may_be_written(then, now)))
+        return;
+    self->differs = !is_written(self->dir, now ? now : then);
+}
+
+typedef struct explanation {
+    const trm_reuse_dir *dir;
+    const trm_code_version *then, *now;
+    void (*say)(void *context, const char *clause);
+    void *context;
+} explanation;
+
+static void explain(void *context, const trm_version_part *then, const trm_version_part *now)
+{
+    const explanation *self = context;
+    const trm_version_part *part = now ? now : then;
+    trm_err clause;
+    if (is_written(self->dir, part))
+        return;
+    if (part->kind != TRM_VERSION_OPTIONS ||
+        !trm_settings_differ(self->then->settings, self->now->settings, &clause))
+        trm_err_set(&clause, TRM_EOUTPUT, "%s %s", part->shown,
+                    !then ? "is new"
+                    : now ? "has changed"
+                          : "is gone");
+    self->say(self->context, clause.text);
+}
+
+void trm_known_versions_explain(const trm_known_versions *self, const trm_reuse_dir *dir,
+                                const trm_code_version *now, void (*say)(void *context, const char *clause),
+                                void *context)
+{
+    trm_code_version_compare(&self->other.code, now, explain,
+                             &(explanation){dir, &self->other.code, now, say, context});
+}
+
+/* ---- Finding ---- */
+
+typedef struct finding {
+    trm_known_versions *self;
+    const trm_reuse_dir *dir;
+    const trm_code_version *now;
+    uint64_t new_id;
+    trm_int_map in_use; /* by version */
+    trm_err *err;
+} finding;
+
+/* A sum, because the order of libraries may differ. */
+static uint64_t id_of(const trm_code_version *code)
+{
+    uint64_t sum = 0;
+    for (size_t i = 0; i < TRM_ITEMS_COUNT(&code->parts, trm_version_part); i++) {
+        const trm_version_part *part = &TRM_ITEMS(&code->parts, const trm_version_part)[i];
+        sum += trm_hash_text((trm_hash){part->value, part->kind}, part->name).low;
+    }
+    return sum | 1;
+}
+
+static trm_status stop_at_any(const char *name, void *unused)
+{
+    return TRM_EOF;
+}
+
+static trm_status stop_at_results(const char *name, void *unused)
+{
+    return strncmp(name, TRM_RESULTS_PREFIX, strlen(TRM_RESULTS_PREFIX)) == 0 ? TRM_EOF : TRM_OK;
+}
+
+static trm_status find_work(const trm_reuse_dir *dir, trm_known_version *known, trm_err *err)
+{
+    char path[PATH_BYTES];
+    trm_reuse_path(path, dir, TRM_VERSION_DIR, known->id);
+    trm_status status = trm_reuse_list(dir, path, stop_at_results, NULL, err);
+    trm_reuse_path(path, dir, TRM_VERSION_DIR "/" TRM_TASK_STATES_NAME, known->id);
+    if (status == TRM_OK)
+        status = trm_reuse_list(dir, path, stop_at_any, NULL, err);
+    known->has_work = status == TRM_EOF;
+    return status == TRM_EOF ? TRM_OK : status;
+}
+
+static trm_status read_version(const trm_reuse_dir *dir, trm_known_version *known, trm_err *err)
+{
+    char path[PATH_BYTES];
+    uint8_t *bytes;
+    trm_reader in;
+    trm_status status = find_work(dir, known, err);
+    if (status != TRM_OK)
+        return status;
+    if (trm_reuse_file_read(dir->fs, trm_reuse_path(path, dir, USED_PATH, known->id), USED_MAGIC, &bytes, &in,
+                            NULL) == TRM_OK)
+        known->used_ms = trm_get_u64(&in);
+    free(bytes);
+    trm_reuse_path(path, dir, DESCRIPTION_PATH, known->id);
+    status = trm_reuse_file_read(dir->fs, path, DESCRIPTION_MAGIC, &bytes, &in, err);
+    if (status == TRM_OK)
+        trm_code_version_decode(&known->code, &in);
+    known->is_described = status == TRM_OK && trm_reader_done(&in);
+    free(bytes);
+    return status == TRM_ELOST || status == TRM_ECORRUPT ? TRM_OK : status;
+}
+
+static bool is_present(const finding *it, const trm_known_version *known)
+{
+    bool is_in_use = trm_int_map_get(&it->in_use, known->id);
+    comparison found = {.dir = it->dir, .is_beginning = is_in_use && !known->has_work};
+    if (known->id == it->new_id || !known->is_described)
+        return known->id == it->new_id;
+    trm_code_version_compare(&known->code, it->now, note_difference, &found);
+    return !found.differs;
+}
+
+/* Takes over the code of `known`. */
+static void keep_better(trm_known_version *best, trm_known_version *known)
+{
+    bool is_later =
+        known->used_ms > best->used_ms || (known->used_ms == best->used_ms && known->id > best->id);
+    if (known->has_work != best->has_work ? best->has_work : !is_later)
+        return;
+    trm_code_version_close(&best->code);
+    *best = *known;
+    known->code.parts = (trm_writer){0};
+}
+
+static trm_status take_name(const char *name, void *context)
+{
+    finding *it = context;
+    trm_known_version known = {0};
+    if (!trm_reuse_read_id(name, &known.id) || name[16] || !known.id)
+        return TRM_OK;
+    trm_status status = read_version(it->dir, &known, it->err);
+    if (status == TRM_OK && is_present(it, &known))
+        keep_better(&it->self->present, &known);
+    else if (status == TRM_OK && known.has_work && known.is_described)
+        keep_better(&it->self->other, &known);
+    trm_code_version_close(&known.code);
+    return status;
+}
+
+static void note_launch(void *context, const trm_listed_launch *launch)
+{
+    finding *it = context;
+    if (launch->is_live && launch->claims.version)
+        trm_int_map_put(&it->in_use, launch->claims.version, 1);
+}
+
+trm_status trm_known_versions_find(trm_known_versions *self, const trm_reuse_dir *dir,
+                                   const trm_code_version *now, trm_err *err)
+{
+    finding it = {.self = self, .dir = dir, .now = now, .new_id = id_of(now), .err = err};
+    trm_launch_list_visit(dir, NULL, note_launch, &it, NULL);
+    trm_status status = trm_reuse_list(dir, dir->path, take_name, &it, err);
+    trm_int_map_close(&it.in_use);
+    if (!self->present.id)
+        self->present.id = it.new_id;
+    return status;
+}
+
+void trm_known_versions_close(trm_known_versions *self)
+{
+    trm_code_version_close(&self->present.code);
+    trm_code_version_close(&self->other.code);
+}
+
+/* ---- Using ---- */
+
+trm_status trm_known_versions_use(const trm_known_versions *self, const trm_reuse_dir *dir,
+                                  const trm_code_version *now, trm_err *err)
+{
+    char path[PATH_BYTES];
+    trm_writer content = {0};
+    uint64_t id = self->present.id;
+    trm_status status =
+        trm_fs_make_dirs(dir->fs, trm_reuse_path(path, dir, TRM_VERSION_DIR, id), TRM_FS_SHARED, err);
+    if (status == TRM_OK && !self->present.is_described) {
+        trm_reuse_file_begin(&content, DESCRIPTION_MAGIC);
+        trm_code_version_encode(now, &content);
+        status =
+            trm_reuse_file_write(dir->fs, trm_reuse_path(path, dir, DESCRIPTION_PATH, id), &content, err);
+    }
+    if (status != TRM_OK)
+        return status;
+    uint64_t now_ms = trm_clock_wall_ms(); /* another host's clock may be ahead */
+    trm_reuse_file_begin(&content, USED_MAGIC);
+    trm_put_u64(&content, now_ms > self->other.used_ms ? now_ms : self->other.used_ms + 1);
+    return trm_reuse_file_write(dir->fs, trm_reuse_path(path, dir, USED_PATH, id), &content, err);
+}

@@ -1,0 +1,36 @@
+/* Finds the present version among those of a store, and says how another differs. The functions block. */
+#ifndef TRM_SCHEDULER_STATE_REUSE_KNOWN_VERSIONS_H
+#define TRM_SCHEDULER_STATE_REUSE_KNOWN_VERSIONS_H
+
+#include "jobs/reuse/code_version.h"
+#include "jobs/reuse/reuse_dir.h"
+
+typedef struct trm_known_version {
+    uint64_t id; /* 0: there is none */
+    uint64_t used_ms;
+    bool has_work; /* results or saved states */
+    bool is_described;
+    trm_code_version code;
+} trm_known_version;
+
+/* All zero at first. */
+typedef struct trm_known_versions {
+    trm_known_version present; /* it has an id even if it is new */
+    trm_known_version other;   /* of the rest that have work, the one that was used last */
+} trm_known_versions;
+
+/* Errors: those of listing the store, and TRM_EVERSION. Close `self` in any case. */
+trm_status trm_known_versions_find(trm_known_versions *self, const trm_reuse_dir *dir,
+                                   const trm_code_version *now, trm_err *err);
+void trm_known_versions_close(trm_known_versions *self);
+
+/* Calls `say` with a clause for each difference of `other`, such as "the kernel has changed". */
+void trm_known_versions_explain(const trm_known_versions *self, const trm_reuse_dir *dir,
+                                const trm_code_version *now, void (*say)(void *context, const char *clause),
+                                void *context);
+
+/* Makes the present version's directory unless it exists, and notes that it is used. */
+trm_status trm_known_versions_use(const trm_known_versions *self, const trm_reuse_dir *dir,
+                                  const trm_code_version *now, trm_err *err);
+
+#endif

@@ -1,0 +1,145 @@
+/* See record_keys.h. */
+#include "config.h" /* system extensions, before any header of the system */
+
+#include "workers/input/record_keys.h"
+
+#include "runtime/base/int_map.h"
+#include "workers/input/reader.h"
+#include "workers/input/record_count.h"
+
+#include <stdlib.h>
+
+typedef struct walk {
+    const trm_record_cutter *of;
+    trm_task_key *keys; /* one of these two is NULL */
+    uint64_t *seeds;
+    uint32_t tasks, done;
+    trm_int_map repeats; /* by content */
+
+    const trm_plan_file *file;
+    trm_hash first_layout, layout, path; /* of the first file; of `file` */
+
+    uint32_t records; /* this and the next: of the task that is being read */
+    trm_hash content, context, place;
+} walk;
+
+static trm_hash content_of_index(uint64_t index)
+{
+    return trm_hash_number((trm_hash){.high = 1}, index);
+}
+
+uint64_t trm_seed_of_index(uint64_t index)
+{
+    return trm_hash_number(content_of_index(index), 0).low;
+}
+
+static uint64_t place_of(const walk *self)
+{
+    const trm_spec *spec = self->of->spec;
+    if (self->of->metadata->job[0].by_content)
+        return 0;
+    const uint64_t facts[] = {self->done, self->tasks, spec->reuse.is_joined};
+    return trm_hash_more(self->place, facts, sizeof facts).low | 1;
+}
+
+static void put_task(walk *self, uint64_t earlier)
+{
+    trm_hash seed = trm_hash_number(self->content, earlier);
+    const uint64_t facts[] = {self->of->source, self->context.low, self->context.high};
+    if (self->seeds)
+        self->seeds[self->done] = seed.low;
+    else
+        self->keys[self->done] = (trm_task_key){.hash = trm_hash_more(seed, facts, sizeof facts),
+                                                .place = place_of(self),
+                                                .content = self->content.low};
+    self->done++;
+    self->records = 0;
+    self->content = self->context = self->place = (trm_hash){0};
+}
+
+static trm_status refuse_change(trm_err *err)
+{
+    return trm_err_set(err, TRM_EINPUT, "an input has changed while it was read: run the same command again");
+}
+
+static trm_status end_task(walk *self, trm_err *err)
+{
+    uint64_t like = self->content.low | 1, earlier = trm_int_map_get(&self->repeats, like);
+    if (self->done == self->tasks)
+        return refuse_change(err);
+    if (!trm_int_map_put(&self->repeats, like, earlier + 1))
+        return trm_err_set(err, TRM_ENOMEM, "no memory for the keys of %u tasks", self->tasks);
+    put_task(self, earlier);
+    return TRM_OK;
+}
+
+static trm_status turn_to_file(walk *self, trm_record_reader *reader, trm_err *err)
+{
+    const trm_plan_file *file = reader->file;
+    const trm_file_head *head = &reader->head;
+    const char *header = NULL;
+    trm_status status = TRM_OK;
+    if (reader->header)
+        status = trm_record_reader_header(reader, self->of->plan, self->of->source, &header, err);
+    const uint64_t dialect[] = {(uint8_t)head->separator, head->quotes, head->mirrored, head->commas};
+    trm_hash own = trm_hash_more(trm_hash_text((trm_hash){0}, header), dialect, sizeof dialect);
+    if (!self->file)
+        self->first_layout = own;
+    self->layout = trm_hash_more(self->first_layout, &own, sizeof own);
+    if (reader->form->form == TRM_FORM_PATH)
+        self->layout = trm_hash_number(trm_hash_number(self->layout, file->bytes), file->mtime_ns);
+    self->path = trm_hash_text((trm_hash){0}, file->path);
+    self->file = file;
+    return status;
+}
+
+static trm_status take_record(walk *self, trm_record_reader *reader, trm_err *err)
+{
+    trm_status status = reader->file == self->file ? TRM_OK : turn_to_file(self, reader, err);
+    if (status != TRM_OK)
+        return status;
+    self->content = trm_hash_more(self->content, reader->record.data, reader->record.len);
+    self->context = trm_hash_more(self->context, &self->layout, sizeof self->layout);
+    self->place = trm_hash_number(self->place, self->path.low + reader->record.offset);
+    return ++self->records == self->of->plan->source[self->of->source].task_records ? end_task(self, err)
+                                                                                    : TRM_OK;
+}
+
+static trm_status read_records(walk *self, trm_err *err)
+{
+    trm_record_reader *reader = trm_record_reader_of_source(self->of);
+    if (!reader)
+        return trm_err_set(err, TRM_ENOMEM, "no memory to read the records of the input");
+    trm_status status = TRM_OK;
+    while (status == TRM_OK && (status = trm_record_reader_next(reader, err)) == TRM_OK)
+        status = take_record(self, reader, err);
+    trm_record_reader_close(reader);
+    free(reader);
+    if (status != TRM_EOF)
+        return status;
+    status = self->records || !self->done ? end_task(self, err) : TRM_OK; /* an empty source has one task */
+    return status == TRM_OK && self->done < self->tasks ? refuse_change(err) : status;
+}
+
+static trm_status read_source(walk self, trm_err *err)
+{
+    const trm_plan_source *source = &self.of->plan->source[self.of->source];
+    self.tasks = source->tasks_end - trm_plan_first_task(self.of->plan, self.of->source);
+    trm_status status = source->form.form == TRM_FORM_NONE ? TRM_OK : read_records(&self, err);
+    while (status == TRM_OK && self.done < self.tasks) {
+        self.content = content_of_index(self.done);
+        put_task(&self, 0);
+    }
+    trm_int_map_close(&self.repeats);
+    return status;
+}
+
+trm_status trm_read_task_keys(const trm_record_cutter *of, trm_task_key *out, trm_err *err)
+{
+    return read_source((walk){.of = of, .keys = out}, err);
+}
+
+trm_status trm_read_task_seeds(const trm_record_cutter *of, uint64_t *out, trm_err *err)
+{
+    return read_source((walk){.of = of, .seeds = out}, err);
+}

@@ -1,0 +1,363 @@
+/* See reuser.h. */
+#include "config.h" /* system extensions, before any header of the system */
+
+#include "workers/task/reuse/reuser.h"
+
+#include "jobs/model/stages/save_interval.h"
+#include "runtime/base/clock.h"
+#include "runtime/base/crc32c.h"
+#include "runtime/os/shared_files.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#define PATH_BYTES TRM_FS_PATH_BYTES_MAX
+#define PIECE_BYTES 65536u
+
+static trm_status create(trm_executor_env *env, trm_err *err)
+{
+    trm_reuser *self = calloc(1, sizeof *self);
+    if (!self)
+        return trm_err_set(err, TRM_ENOMEM, "no memory for --reuse");
+    trm_status status = trm_reuse_note_load(&self->note, env->fs, env->spec->state_dir, err);
+    if (status == TRM_OK)
+        status = trm_transcript_open(&self->transcript, env->memory_bytes, err);
+    if (status != TRM_OK) {
+        trm_reuse_note_close(&self->note);
+        free(self);
+        return status == TRM_ENOMEM ? status : TRM_EIO;
+    }
+    self->dir = (trm_reuse_dir){.fs = env->fs, .path = self->note.dir};
+    trm_shared_refresh(env->fs,
+                       trm_reuse_path(self->version_dir, &self->dir, TRM_VERSION_DIR, self->note.version));
+    trm_version_guard_init(&self->guard, env, &self->dir, &self->note);
+    self->first_ns = trm_clock_now_ns();
+    env->reuser = self;
+    return TRM_OK;
+}
+
+/* ---- Kept files ---- */
+
+typedef trm_status kept_action(trm_fs *fs, const trm_kept_file *file, const char *stored, const char *waiting,
+                               trm_err *err);
+
+/* `waiting` is the name under which the attempt's file waits to be published. */
+static trm_status for_kept_files(const trm_executor_env *env, const trm_order *order, trm_string list,
+                                 kept_action *act, trm_err *err)
+{
+    const trm_reuser *self = env->reuser;
+    const trm_kept_list of = {.task = order->task, .epoch = (uint32_t)env->epoch, .attempt = order->attempt};
+    char stored[PATH_BYTES], waiting[PATH_BYTES];
+    trm_status status = TRM_OK;
+    trm_kept_file file;
+    trm_reader in;
+    trm_reader_init(&in, list.data, list.len);
+    for (uint32_t number = 0; status == TRM_OK && trm_kept_file_next(&file, &in); number++) {
+        trm_reuse_kept_path(stored, &self->dir, self->note.version, order->keyed.key.hash, &file);
+        status = trm_kept_attempt_name(&of, waiting, sizeof waiting, env->spec->output_dir, number, err);
+        if (status == TRM_OK)
+            status = act(env->fs, &file, stored, waiting, err);
+        if (status == TRM_OK && !trm_reader_left(&in))
+            status = trm_fs_sync_name(env->fs, waiting, err);
+    }
+    return status;
+}
+
+static trm_status store_kept_file(trm_fs *fs, const trm_kept_file *file, const char *stored,
+                                  const char *waiting, trm_err *err)
+{
+    return trm_reuse_share_file(fs, waiting, stored, err);
+}
+
+/* The user may have edited the file through its name in an output. */
+static trm_status restore_kept_file(trm_fs *fs, const trm_kept_file *file, const char *stored,
+                                    const char *waiting, trm_err *err)
+{
+    static uint8_t piece[PIECE_BYTES];
+    uint64_t bytes = 0;
+    uint32_t crc = 0;
+    trm_file *in;
+    trm_status status = fs->ops->open(fs, stored, TRM_FS_READ, &in, err);
+    if (status == TRM_ELOST) {
+        trm_shared_refresh(fs, stored);
+        status = fs->ops->open(fs, stored, TRM_FS_READ, &in, err);
+    }
+    if (status != TRM_OK)
+        return trm_err_set(err, status, "its kept file '%.300s' is missing", file->name);
+    for (size_t got = PIECE_BYTES; status == TRM_OK && got == PIECE_BYTES; bytes += got) {
+        status = fs->ops->read_at(in, bytes, piece, sizeof piece, &got, err);
+        crc = trm_crc32c(crc, piece, status == TRM_OK ? got : 0);
+    }
+    fs->ops->close(in);
+    if (status == TRM_OK && (bytes != file->bytes || crc != file->crc))
+        return trm_err_set(err, TRM_ECORRUPT, "its kept file '%.300s' has changed", file->name);
+    return status == TRM_OK ? trm_reuse_share_file(fs, stored, waiting, err) : status;
+}
+
+/* ---- Before an attempt ---- */
+
+/* Opening makes a network file system show what other hosts have appended. */
+static trm_status open_to_read(trm_reuser *self, uint64_t id, trm_err *err)
+{
+    char path[PATH_BYTES];
+    trm_fs *fs = self->dir.fs;
+    if (self->read_file)
+        fs->ops->close(self->read_file);
+    self->read_file = NULL;
+    self->read_id = id;
+    trm_reuse_path(path, &self->dir, TRM_RESULTS_PATH, self->note.version, id);
+    trm_status status = fs->ops->open(fs, path, TRM_FS_READ | TRM_FS_CONTESTED, &self->read_file, err);
+    if (status != TRM_ELOST)
+        return status;
+    trm_shared_refresh(fs, path);
+    return fs->ops->open(fs, path, TRM_FS_READ | TRM_FS_CONTESTED, &self->read_file, err);
+}
+
+static trm_status read_entry(trm_reuser *self, const trm_keyed_order *order, trm_err *err)
+{
+    bool is_open = self->read_file && self->read_id == order->file;
+    if (is_open && trm_entry_read(&self->entry, self->read_file, order->offset, err) == TRM_OK)
+        return TRM_OK;
+    trm_status status = open_to_read(self, order->file, err);
+    return status == TRM_OK ? trm_entry_read(&self->entry, self->read_file, order->offset, err) : status;
+}
+
+static trm_status load(const trm_executor_env *env, const trm_order *order, trm_err *err)
+{
+    trm_reuser *self = env->reuser;
+    const trm_entry *entry = &self->entry;
+    trm_status status = read_entry(self, &order->keyed, err);
+    if (status != TRM_OK)
+        return status;
+    if (!trm_hash_equal(entry->head.key, order->keyed.key.hash) ||
+        entry->head.place != order->keyed.key.place)
+        return trm_err_set(err, TRM_ECORRUPT, "its file has been replaced");
+    if (entry->body.partitions && entry->body.partitions != env->plan->partitions)
+        return trm_err_set(err, TRM_EREFUSED, "it has asked for the number of partitions, which was %u",
+                           entry->body.partitions);
+    if (self->way != TRM_REUSE_REPLAY || env->spec->reuse.is_partial)
+        return TRM_OK;
+    return for_kept_files(env, order, entry->body.kept, restore_kept_file, err);
+}
+
+trm_status trm_reuser_begin(trm_executor_env *env, const trm_order *order, trm_err *err)
+{
+    trm_status status = env->reuser ? TRM_OK : create(env, err);
+    if (status != TRM_OK)
+        return status;
+    trm_reuser *self = env->reuser;
+    trm_err why = {0};
+    assert(self && order->has_key);
+    self->way = order->keyed.way;
+    if ((self->way == TRM_REUSE_REPLAY || self->way == TRM_REUSE_CHECK) && load(env, order, &why) != TRM_OK) {
+        trm_board_tell_trouble(env->board, "cannot use its stored result", why.text);
+        self->way = env->spec->reuse.is_partial ? TRM_REUSE_OMIT : TRM_REUSE_COMPUTE;
+    }
+    if (self->way == TRM_REUSE_OMIT)
+        self->entry.body.calls = (trm_string){"", 0};
+    if (self->way == TRM_REUSE_COMPUTE)
+        trm_reuse_state_name(self->state_name, &order->keyed.key);
+    trm_transcript_clear(&self->transcript);
+    trm_version_guard_begin_task(&self->guard);
+    self->began_ns = trm_clock_now_ns();
+    return TRM_OK;
+}
+
+/* ---- Saved states ---- */
+
+void trm_attempt_store_state_by_key(trm_attempt *self)
+{
+    trm_task_state_file *file = &self->saving.file;
+    const trm_reuser *reuser = self->env->reuser;
+    if (!self->order.has_key || reuser->way != TRM_REUSE_COMPUTE)
+        return;
+    file->state_dir = reuser->version_dir;
+    file->name = reuser->state_name;
+    file->job = self->order.keyed.key.hash.low;
+    file->task = 0;
+    file->attempt = (uint32_t)(reuser->note.token >> 32) + self->order.attempt; /* launches count alike */
+    file->epoch = reuser->note.token;
+}
+
+bool trm_attempt_may_store_state(trm_attempt *self)
+{
+    trm_reuser *reuser = self->env->reuser;
+    reuser->transcript.shared->has_state = true;
+    return trm_version_guard_allows(&reuser->guard, &self->warnings);
+}
+
+typedef struct state_removal {
+    const trm_reuser *self;
+    char dir[PATH_BYTES];
+} state_removal;
+
+static trm_status remove_state_file(const char *name, void *context)
+{
+    const state_removal *it = context;
+    trm_fs *fs = it->self->dir.fs;
+    char path[2 * PATH_BYTES];
+    if (strncmp(name, it->self->state_name, TRM_STATE_KEY_BYTES - 1) != 0)
+        return TRM_OK;
+    snprintf(path, sizeof path, "%s/%s", it->dir, name);
+    fs->ops->remove(fs, path, NULL);
+    return TRM_OK;
+}
+
+static void remove_state(const trm_reuser *self)
+{
+    state_removal it = {.self = self};
+    trm_reuse_path(it.dir, &self->dir, TRM_VERSION_DIR "/" TRM_TASK_STATES_NAME, self->note.version);
+    trm_reuse_list(&self->dir, it.dir, remove_state_file, &it, NULL);
+}
+
+/* ---- After an attempt ---- */
+
+/* Only the processes of one host can append to a file on NFS. Its store has a random name. */
+static trm_status open_own_file(const trm_executor_env *env, trm_err *err)
+{
+    const int flags = TRM_FS_WRITE | TRM_FS_CREATE | TRM_FS_APPEND | TRM_FS_SHARED;
+    trm_reuser *self = env->reuser;
+    char path[PATH_BYTES];
+    trm_hash host = trm_hash_text((trm_hash){.low = self->note.token}, trm_executor_host_store(env));
+    uint64_t id = (uint64_t)env->spec->reuse.launch << 32 | (uint32_t)host.low | 1;
+    trm_reuse_path(path, &self->dir, TRM_RESULTS_PATH, self->note.version, id);
+    return env->fs->ops->open(env->fs, path, flags, &self->own_file, err);
+}
+
+static trm_status sync_own_file(trm_reuser *self, trm_err *err)
+{
+    trm_fs *fs = self->dir.fs;
+    uint64_t began_ns = trm_clock_now_ns();
+    trm_status status = fs->ops->sync(self->own_file, err);
+    if (status == TRM_OK && !self->sync_ns)
+        status = fs->ops->sync_dir(fs, self->version_dir, err);
+    uint64_t now_ns = trm_clock_now_ns();
+    self->sync_ns = now_ns + trm_save_interval_ns(now_ns - began_ns, now_ns - self->first_ns);
+    return status;
+}
+
+/* One write, so that the entries of several executors do not mix. `body` is NULL for a check. */
+static trm_status append(const trm_executor_env *env, trm_entry_head head, const trm_entry_body *body,
+                         trm_err *err)
+{
+    trm_reuser *self = env->reuser;
+    trm_transcript_shared *shared = self->transcript.shared;
+    trm_writer_reset(&self->head);
+    if (body)
+        trm_entry_body_begin(body, &self->head);
+    if (!trm_writer_ok(&self->head))
+        return trm_err_set(err, TRM_ENOMEM, "no memory for it");
+    assert(self->head.len + TRM_ENTRY_HEAD_BYTES <= sizeof shared->head);
+    uint8_t *start = (uint8_t *)shared + offsetof(trm_transcript_shared, calls) - self->head.len;
+    if (body)
+        memcpy(start, self->head.data, self->head.len);
+    head.len = body ? (uint32_t)(self->head.len + shared->len) : 0;
+    head.crc = trm_crc32c(0, start, head.len);
+    start -= TRM_ENTRY_HEAD_BYTES;
+    trm_entry_head_encode(&head, start);
+    trm_status status = self->own_file ? TRM_OK : open_own_file(env, err);
+    if (status == TRM_OK)
+        status = env->fs->ops->write_at(self->own_file, 0, start, TRM_ENTRY_HEAD_BYTES + head.len, err);
+    if (status == TRM_OK && (shared->has_state || trm_clock_now_ns() >= self->sync_ns))
+        status = sync_own_file(self, err);
+    return status;
+}
+
+static trm_entry_head head_of(const trm_reuser *self, const trm_order *order, uint32_t flags)
+{
+    uint64_t took_ms = (trm_clock_now_ns() - self->began_ns) / TRM_NS_PER_MS;
+    bool is_known = !self->transcript.shared->is_resumed && took_ms < TRM_TOOK_UNKNOWN;
+    return (trm_entry_head){.key = order->keyed.key.hash,
+                            .place = order->keyed.key.place,
+                            .job = self->note.job,
+                            .wall_ms = trm_clock_wall_ms(),
+                            .took_ms = is_known ? (uint32_t)took_ms : TRM_TOOK_UNKNOWN,
+                            .flags = flags};
+}
+
+/* The others are about this job's launches, and not about the task. */
+static void take_lasting_warnings(trm_warnings *out, const trm_warnings *all)
+{
+    trm_named_warning one;
+    out->len = 0;
+    for (uint32_t at = 0; trm_warnings_next(all, &at, &one);)
+        if (strcmp(one.name, "changed-library") != 0 && strcmp(one.name, "rewritten-file") != 0)
+            trm_warnings_add(out, &one);
+}
+
+static trm_status store(const trm_executor_env *env, const trm_order *order, const trm_report *report,
+                        trm_err *err)
+{
+    static trm_warnings lasting;
+    const trm_reuser *self = env->reuser;
+    take_lasting_warnings(&lasting, &self->warnings);
+    const trm_entry_body body = {
+        .records_in = report->counters.value[TRM_COUNTER_MAP_RECORDS_IN],
+        .bytes_in = report->counters.value[TRM_COUNTER_MAP_BYTES_IN],
+        .partitions = self->transcript.shared->partitions,
+        .warnings = {(const char *)lasting.bytes, lasting.len},
+        .kept = {report->kept_len ? (const char *)report->kept : "", report->kept_len}};
+    trm_status status = for_kept_files(env, order, body.kept, store_kept_file, err);
+    if (status == TRM_OK)
+        status = append(env, head_of(self, order, 0), &body, err);
+    if (status == TRM_OK && self->transcript.shared->has_state)
+        remove_state(self);
+    return status;
+}
+
+/* Warnings name places, and kept files often hold the time, so only the calls count. */
+static trm_status conclude_check(const trm_executor_env *env, const trm_order *order, trm_err *err)
+{
+    trm_reuser *self = env->reuser;
+    const trm_transcript_shared *now = self->transcript.shared;
+    trm_string then = self->entry.body.calls;
+    uint32_t flags = TRM_ENTRY_CHECK;
+    if (then.len != now->len || memcmp(then.data, now->calls, then.len) != 0) {
+        flags |= TRM_ENTRY_DIFFERS;
+        trm_warnings_addf(&self->warnings, TRM_CHANGED_RESULT_WARNING);
+    }
+    return append(env, head_of(self, order, flags), NULL, err);
+}
+
+static void end_replay(const trm_executor_env *env, trm_report *report)
+{
+    const trm_entry *entry = &env->reuser->entry;
+    report->counters.value[TRM_COUNTER_MAP_RECORDS_IN] = entry->body.records_in;
+    report->counters.value[TRM_COUNTER_MAP_BYTES_IN] = entry->body.bytes_in;
+    report->counters.value[TRM_COUNTER_MAP_TASKS_REUSED] = 1;
+    report->counters.value[TRM_COUNTER_MAP_TASKS_ADOPTED] = (entry->head.flags & TRM_ENTRY_ADOPTED) != 0;
+    trm_warnings_merge(&env->reuser->warnings, entry->body.warnings.data, entry->body.warnings.len);
+    if (env->spec->reuse.is_partial || !entry->body.kept.len)
+        return;
+    report->kept = (const uint8_t *)entry->body.kept.data;
+    report->kept_len = (uint32_t)entry->body.kept.len;
+}
+
+static void end_computing(const trm_executor_env *env, const trm_order *order, const trm_report *report)
+{
+    trm_reuser *self = env->reuser;
+    trm_err why = {0};
+    if (!trm_version_guard_allows(&self->guard, &self->warnings))
+        return;
+    trm_status status =
+        self->way == TRM_REUSE_CHECK ? conclude_check(env, order, &why) : store(env, order, report, &why);
+    if (status != TRM_OK)
+        trm_board_tell_trouble(env->board, "cannot store its result for later jobs", why.text);
+}
+
+void trm_reuser_end(trm_executor_env *env, const trm_order *order, trm_report *report)
+{
+    trm_reuser *self = env->reuser;
+    self->warnings.len = 0;
+    trm_warnings_merge(&self->warnings, report->warnings, report->warnings_len);
+    if (self->way == TRM_REUSE_REPLAY)
+        end_replay(env, report);
+    else if (self->way != TRM_REUSE_OMIT)
+        end_computing(env, order, report);
+    else if (order->keyed.way != TRM_REUSE_OMIT) /* the leader knows of the others */
+        trm_warnings_addf(&self->warnings,
+                          "the result lacks a task whose stored result cannot be used [unfinished]");
+    report->warnings = self->warnings.bytes;
+    report->warnings_len = self->warnings.len;
+}
