@@ -22,5 +22,7 @@ EXTRA_DIST += tests/cases/warning_names.py
 cluster_scripts += tests/cases/costly/record_tasks.sh tests/cases/costly/saving.sh tests/cases/costly/dense.sh
 cluster_scripts += tests/cases/costly/exits.sh tests/cases/costly/new_process.sh
 cluster_scripts += tests/cases/costly/kept_files.sh tests/cases/costly/saved_files.sh
+cluster_scripts += tests/cases/costly/reuse.sh tests/cases/costly/reuse_versions.sh tests/cases/costly/reuse_launches.sh
+EXTRA_DIST += tests/cases/costly/reuse_lib.sh
 cluster_scripts += tests/cases/costly/names.sh tests/cases/costly/saved_lists.sh
 cluster_scripts += tests/cases/costly/versions.sh tests/cases/costly/changed_map.sh tests/cases/costly/retries.sh

@@ -1,0 +1,144 @@
+#!/bin/sh
+# Several launches run one command with --reuse, and any may die.
+# shellcheck disable=SC2016
+# shellcheck source=tests/cases/cases.sh
+. "${srcdir:-.}/tests/cases/cases.sh"
+# shellcheck source=tests/cases/costly/reuse_lib.sh
+. "$srcdir/tests/cases/costly/reuse_lib.sh"
+
+# Record 1 waits until the file `open` exists.
+gated_build() {
+    build
+    seq 12 >in
+    echo '[ $1 != 1 ] || until [ -e open ]; do sleep 0.05; done' >hook
+}
+
+# in_background NAME COMMAND…: sets $pid.
+in_background() {
+    log=$1.log
+    shift
+    "$@" >"$log" 2>&1 &
+    pid=$!
+}
+ends_with() {
+    status=0
+    wait "$2" || status=$?
+    [ $status = "$1" ] || wrong "status $status, not $1: $(cat ./*.log)"
+}
+each_once() { sort -n calls | cmp -s - in || wrong "the calls were: $(xargs <calls)"; }
+
+line='run ./k.so in --executors 1 --reuse kept -o out'
+
+# shellcheck disable=SC2086
+start_two() {
+    gated_build
+    in_background first trireme $line
+    first=$pid
+    until_true was_called 1
+    in_background second "$@" trireme $line
+    second=$pid
+    until_true has_stored 11
+}
+
+case_a_second_launch_helps_and_both_end_with_the_output() {
+    start_two
+    trireme status out >"$work/stdout" || :
+    grep -q 'holds an output, and has claimed 1$' "$work/stdout" || wrong "$(cat "$work/stdout")"
+    grep -q ' helps, ' "$work/stdout" || wrong "$(cat "$work/stdout")"
+    touch open
+    ends_with 0 $first
+    ends_with 0 $second
+    each_once
+    [ "$(cat ./*.log | grep -c 'done in')" = 1 ] || wrong "not published once: $(cat ./*.log)"
+    prints '' find kept -name out
+    is_fresh
+}
+
+case_a_helper_under_mpirun_publishes_after_the_owner_has_stopped() {
+    start_two "${MPIRUN:-mpirun}" --oversubscribe -n 2
+    kill $first
+    ends_with 4 $first
+    touch open
+    ends_with 0 $second
+    is_fresh
+}
+
+# shellcheck disable=SC2086
+case_a_helper_may_stop() {
+    start_two
+    kill $second
+    ends_with 4 $second
+    touch open
+    ends_with 0 $first
+    each_once
+    is_fresh
+}
+
+# shellcheck disable=SC2086
+case_launches_that_start_together_share_the_tasks() {
+    build
+    seq 60 >in
+    pids=
+    for name in a b c; do in_background $name trireme $line && pids="$pids $pid"; done
+    for pid in $pids; do ends_with 0 $pid; done
+    each_once
+    is_fresh
+}
+
+# shellcheck disable=SC2086
+case_a_new_leader_keeps_the_running_tasks() {
+    gated_build
+    in_background first trireme $line -n 3 --election-timeout 1s
+    until_true has_stored 11
+    kill -9 "$(jq .leader_pid out/.trireme/status.json)"
+    until_true grep -q 'was elected leader' first.log
+    touch open
+    ends_with 0 $pid
+    [ "$(wc -l <calls)" -le 13 ] || wrong "the calls were: $(xargs <calls)"
+    is_fresh
+}
+
+# Prints a step for each line: an edit of the list, a record at which the launch is killed, and damage.
+draw_steps() {
+    awk -v seed="$1" 'BEGIN { srand(seed); for (i = 0; i < 7; i++) print int(rand() * 5), int(rand() * 15) + 1, int(rand() * 4), int(rand() * 1000) }'
+}
+
+damage() {
+    file=$(find kept -type f -size +0 | sort | awk -v n="$2" '{ all[NR] = $0 } END { print all[n % NR + 1] }')
+    at=$(($2 % $(wc -c <"$file")))
+    case $1 in
+    0) truncate -s $at "$file" ;;
+    1) printf '\377' | dd of="$file" bs=1 seek=$at conv=notrunc 2>/dev/null ;;
+    esac
+}
+
+# shellcheck disable=SC2086
+case_random_edits_deaths_and_damage_give_the_fresh_result() {
+    build
+    seq 15 >in
+    echo "seed ${TRM_TEST_SEED:=1} (TRM_TEST_SEED)"
+    draw_steps "$TRM_TEST_SEED" >steps
+    while read -r edit place harm number; do
+        case $edit in
+        0) sed -i "${place}d" in ;;
+        1) sed -i "${place}p" in ;;
+        2) sed -i "${place}s/$/$number/" in ;;
+        3) tac in >reversed && mv reversed in ;;
+        esac
+        seq "${number}1" "${number}3" >>in
+        if [ $((number % 2)) = 0 ]; then
+            echo "[ \$1 != ${number}2 ] || { touch reached; exec sleep 100; }" >hook
+            in_background killed trireme $line </dev/null
+            until_true test -e reached
+            kill -9 $pid
+            ends_with 137 $pid
+            rm reached hook
+            no_process_left || wrong "$why"
+        fi
+        [ ! -e kept ] || damage "$harm" "$number"
+        exits 0 job </dev/null
+        is_fresh </dev/null
+    done <steps
+}
+
+run_cases

@@ -1,0 +1,156 @@
+#!/bin/sh
+# --reuse gives nothing stale: another version is refused until --adopt.
+# shellcheck disable=SC2016
+# shellcheck source=tests/cases/cases.sh
+. "${srcdir:-.}/tests/cases/cases.sh"
+# shellcheck source=tests/cases/costly/reuse_lib.sh
+. "$srcdir/tests/cases/costly/reuse_lib.sh"
+
+# refused_until_adopted MESSAGE OPTION…
+refused_until_adopted() {
+    difference=$1
+    shift
+    parts out >before
+    exits 3 job "$@"
+    says "$difference.*--adopt"
+    exits 0 job --adopt "$@"
+    says "$difference"
+    says 'adopted the results of 6 of 6'
+    calls_are 0
+    parts out | cmp - before
+    exits 0 job "$@"
+    calls_are 1
+    says 'map_tasks_adopted +5'
+}
+
+case_a_changed_kernel_parameter_or_file_is_named() {
+    build
+    seq 6 >in
+    mkdir m && echo 1 >m/weights
+    exits 0 job -p model=m
+    build -O1
+    refused_until_adopted 'the kernel has changed' -p model=m
+    touch m/weights
+    exits 0 job -p model=m
+    says 'done already'
+    echo 2 >m/weights
+    refused_until_adopted "m/weights' of -p model has changed" -p model=m
+    refused_until_adopted '-p steps' -p model=m -p steps=2
+    says '\[changed-result\]'
+    seq 5 >in
+    exits 3 job -p model=m -p steps=2 --strict
+    says '\[changed-result\]'
+}
+
+library() { echo "int value = $1;" | ${CC:-cc} -shared -fPIC -x c - -o "${2:-.}/libvalue.so"; }
+
+case_a_changed_library_is_named_and_its_results_are_not_stored() {
+    library 1
+    build -DVALUE=value -L. -lvalue "-Wl,-rpath,$PWD"
+    seq 6 >in
+    exits 0 job
+    library 2
+    refused_until_adopted "libvalue.so' has changed"
+    rm -r kept out
+    mkdir new && library 3 new
+    echo '[ $1 != 3 ] || [ ! -e new/libvalue.so ] || { mv new/libvalue.so . && kill -9 $(ps -o ppid= -p $PPID); }' >hook
+    exits 0 job --executors 1
+    says '\[changed-library\]'
+    library 2
+    rm -r out
+    exits 0 job
+    says 'reusing 2 of 6'
+    is_fresh
+}
+
+case_a_changed_side_input_is_named() {
+    compile_kernel k <<'END'
+static int map(trm_task *task, const trm_record *line)
+{
+    trm_emitf(task, line->data, line->len, "%s", trm_next(trm_side(task, "site"))->data);
+    return 0;
+}
+TRM_JOB(k, .in = {{.map = map, .task_records = 1}}, .side = {"site"});
+END
+    seq 3 >in
+    echo a >pocket
+    exits 0 job site=pocket
+    echo b >pocket
+    exits 3 job site=pocket
+    says "the side input 'site' has changed"
+    echo a >pocket
+    exits 0 job site=pocket
+    prints '1\ta\n2\ta\n3\ta\n' parts out
+}
+
+case_a_file_that_changes_during_the_job_stops_the_storing() {
+    build
+    seq 6 >in
+    echo 1 >m
+    echo '[ $1 != 1 ] || echo 2 >m' >hook
+    exits 0 job -p model=m --executors 1
+    says 'stores no more.*\[changed-file\]'
+    has_stored 0
+}
+
+case_a_file_that_the_job_writes_is_no_part_of_the_version() {
+    build
+    seq 6 >in
+    exits 0 job -p model=calls --strict
+    seq 7 >in
+    exits 0 trireme run ./k.so in -p model=calls --reuse kept -o out --strict
+    says 'reusing 6 of 7'
+}
+
+case_adopting_takes_only_the_given_records() {
+    build
+    seq 6 >in
+    exits 0 job
+    build -O1
+    seq 4 >some
+    exits 0 trireme run ./k.so some --reuse kept --adopt
+    exits 0 job
+    says 'reusing 4 of 6'
+    is_fresh
+}
+
+case_other_rows_are_not_adopted() {
+    seq 2 >in
+    for row in u i; do
+        compile_kernel k <<END
+static int map(trm_task *task, const trm_record *line) { trm_emit(task, "", 0, &(int64_t){-1}, 8); return 0; }
+TRM_JOB(k, .in = {{.map = map, .task_records = 1, .value = "$row"}});
+END
+        [ $row = i ] || exits 0 job
+    done
+    exits 3 job --adopt
+    says 'other rows or totals'
+    exits 3 job
+}
+
+case_records_that_have_moved_need_the_users_word() {
+    build -DBY_CONTENT=false
+    seq 6 >in
+    exits 0 job
+    sed -i 's/^2$/7/' in
+    exits 0 job
+    says 'reusing 5 of 6'
+    echo 8 >>in
+    exits 3 job
+    says '6 tasks whose index.*\.by_content = true'
+    exits 0 job --adopt
+    exits 0 job
+    says 'reusing 6 of 7'
+    is_fresh
+}
+
+case_the_check_finds_an_undeclared_input() {
+    build
+    seq 6 >in
+    exits 0 job
+    seq 7 >in
+    exits 3 env NOISE=1 trireme run ./k.so in --reuse kept -o out --strict
+    says '\[changed-result\]'
+}
+
+run_cases

@@ -1,0 +1,72 @@
+# shellcheck shell=bash disable=SC2154,SC2016
+# A job with --reuse on NFS, in several allocations at once.
+
+screen='./dock.so ligands --strict --reuse kept -o out'
+
+# A record takes a second, and notes its call in a file of its host. Without MENDED, the record `odd` crashes.
+build_screen() {
+    local made
+    made=$(mktemp)
+    cc -fPIC -shared -I"$top/jobs" "$@" -x c - -o "$made" <<'END'
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <trireme.h>
+#include <unistd.h>
+static int map(trm_task *task, const trm_record *line)
+{
+    char name[80] = "calls.";
+#ifndef MENDED
+    if (strcmp(line->data, "odd") == 0)
+        abort();
+#endif
+    if (!getenv("QUICK"))
+        sleep(1);
+    gethostname(name + 6, 70);
+    FILE *calls = fopen(name, "a");
+    fprintf(calls, "%s\n", line->data);
+    fclose(calls);
+    trm_emit_f64(task, line->data, 1, 1 / (double)trm_seed(task));
+    return 0;
+}
+TRM_JOB(dock, .in = {{.map = map, .task_records = 1, .value = "f", .fold = trm_sum}}, .sorted = true, .by_content = true);
+END
+    base64 "$made" | { echo 'base64 -d >new.so <<END' && cat && echo END && echo 'mv new.so dock.so'; } | on head
+    rm "$made"
+}
+
+submit_array() {
+    on head "trireme sbatch -N 1 -c 2 -t $1 $screen | sbatch --array=1-3 --no-requeue -o log.$2.%a"
+}
+count_calls() { on_server 'cat calls.* | wc -l'; }
+has_calls() { [ "$(count_calls)" -ge "$1" ]; }
+
+case_array_outlasts_limit_power_cut_and_edits() {
+    local tasks=400
+    start_slurm
+    build_screen
+    on head "seq $tasks >ligands"
+    submit_array 1 limited
+    await 'grep -qs "before the time limit" log.limited.*'
+    await 'scancel --state=PENDING -u $(id -un); sleep 2; ! squeue -h | grep -q .'
+    on_server 'tail log.limited.*; [ ! -e out/_SUCCESS ]; [ $(ls calls.* | wc -l) = 3 ]'
+    [ "$(on_server 'cat calls.* | sort | uniq -d | wc -l')" -le 12 ] || wrong "the launches have repeated each other's work"
+
+    local before
+    before=$(count_calls)
+    submit_array 10 cut
+    eventually has_calls $((before + 20))
+    on head 'trireme status out | grep -A 3 ^campaign'
+    power_off "$(leader_host)"
+    await '[ -e out/_SUCCESS ]'
+    on head 'scancel -u $(id -un)'
+    on_server 'tail log.cut.*'
+    has_calls $((tasks * 6 / 5)) && wrong "$(count_calls) calls for $tasks tasks"
+
+    on head 'rm calls.*; sed -i "s/^7$/7a/" ligands; echo odd >>ligands'
+    on head "! trireme run $screen; [ ! -e out/_SUCCESS ]"
+    build_screen -DMENDED
+    on head "trireme run $screen --adopt; trireme run $screen"
+    [ "$(count_calls)" = 4 ] || wrong "$(count_calls) calls for two records and two checks"
+    on head 'QUICK=1 trireme run -q ./dock.so ligands -o fresh; cmp out/part-00000 fresh/part-00000'
+}
