@@ -16,6 +16,7 @@ nobase_dist_doc_DATA += docs/internals/architecture.md docs/internals/benchmarks
 nobase_dist_doc_DATA += docs/internals/control-plane.md docs/internals/formats.md docs/internals/launcher.md
 nobase_dist_doc_DATA += docs/internals/platforms.md docs/internals/queue-design.md docs/internals/recovery.md
 nobase_dist_doc_DATA += docs/internals/sizing.md docs/internals/testing.md docs/internals/variables.md
+nobase_dist_doc_DATA += docs/kernels/campaign.md
 nobase_dist_doc_DATA += docs/kernels/batches.md docs/kernels/costly.md docs/kernels/debugging.md docs/kernels/existing-code.md
 nobase_dist_doc_DATA += docs/kernels/kernels.md
 nobase_dist_doc_DATA += docs/kernels/languages.md docs/kernels/numerics.md docs/kernels/own-formats.md
