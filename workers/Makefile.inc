@@ -56,6 +56,7 @@ libtrm_la_SOURCES += workers/runs/scratch.c workers/runs/scratch.h
 libtrm_la_SOURCES += workers/runs/timed_fs.c workers/runs/timed_fs.h
 
 libtrm_la_SOURCES += workers/runs/logged_runs.c workers/runs/logged_runs.h
+libtrm_la_SOURCES += workers/runs/reused_runs.c workers/runs/reused_runs.h
 libtrm_la_SOURCES += workers/shuffle/copies.c workers/shuffle/copies.h
 libtrm_la_SOURCES += workers/shuffle/fetch.c workers/shuffle/fetch.h
 libtrm_la_SOURCES += workers/shuffle/fetch_file.c workers/shuffle/fetch_file.h

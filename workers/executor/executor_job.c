@@ -8,6 +8,7 @@
 #include "workers/executor/memory_watch.h"
 #include "workers/executor/shared_plan.h"
 #include "workers/executor/user_writes.h"
+#include "workers/runs/reused_runs.h"
 #include "workers/runs/run_store.h"
 #include "workers/runs/timed_fs.h"
 #include "workers/task/files/full_scratch.h"
@@ -50,8 +51,9 @@ static trm_status job_open(const trm_executor_place *place, void **out, trm_meta
         free(self);
         return status;
     }
+    trm_fs *fs = trm_user_writes_exempt_fs(trm_timed_fs(), place->board);
     self->env = (trm_executor_env){
-        .fs = trm_user_writes_exempt_fs(trm_timed_fs(), place->board),
+        .fs = place->spec->reuse.dir ? trm_reused_runs_fs(fs) : fs,
         .spec = place->spec,
         .jobs = self->kernel.jobs,
         .data = &self->kernel.data,

@@ -27,4 +27,8 @@ trm_status trm_pack_name(const char *store, uint64_t epoch, uint32_t number, boo
 trm_status trm_reduce_list_name(const char *store, uint64_t epoch, uint32_t task, uint32_t attempt, char *out,
                                 size_t out_bytes);
 
+/* Parses "m<task>.e<epoch>.a<attempt>.run", or "c<task>.…" for a replica. Returns false for any other
+ * name. */
+bool trm_run_name_parse(const char *name, char kind, uint32_t *task, uint64_t *epoch, uint32_t *attempt);
+
 #endif

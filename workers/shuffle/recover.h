@@ -34,8 +34,4 @@ bool trm_adopter_add(trm_adopter *self, const trm_store *store);
 /* Recovers some runs and reports them to `master`. Returns whether it made progress. */
 bool trm_adopter_step(trm_adopter *self, uint32_t master);
 
-/* Parses "m<task>.e<epoch>.a<attempt>.run", or "c<task>.…" for a replica. Returns false for any other
- * name. */
-bool trm_run_name_parse(const char *name, char kind, uint32_t *task, uint64_t *epoch, uint32_t *attempt);
-
 #endif

@@ -4,7 +4,9 @@
 
 #include "runtime/base/clock.h"
 #include "runtime/os/process_memory.h"
+#include "workers/runs/reused_runs.h"
 #include "workers/runs/run_store.h"
+#include "workers/task/reuse/reuser.h"
 #include "workers/task/task_memory.h"
 #include "workers/task/task_process.h"
 
@@ -234,6 +236,27 @@ static size_t logged_bytes_max(const trm_attempt *self)
     return share < TRM_LOGGED_RUN_BYTES_MAX ? share : TRM_LOGGED_RUN_BYTES_MAX;
 }
 
+/* The size up to which the run gets no file of its own. */
+static size_t fileless_bytes_max(const trm_attempt *self)
+{
+    _Static_assert(TRM_REUSED_RUN_BYTES_MAX >= TRM_LOGGED_RUN_BYTES_MAX, "a reused run may go into the log");
+    bool is_reused = self->order.has_key && !trm_reuser_computes(self->env->reuser);
+    return is_reused ? TRM_REUSED_RUN_BYTES_MAX : logged_bytes_max(self);
+}
+
+/* Puts a run that is still in memory into the report, or else with the other reused runs. */
+static trm_status place_run(trm_attempt *self, trm_report *report)
+{
+    trm_partition_set run = {0};
+    trm_logged_runs_take(&self->runs, &run);
+    if (run.len > logged_bytes_max(self))
+        return trm_reused_runs_put(self->env->fs, self->runs.path, self->env->executor, run.bytes, run.len,
+                                   &self->err);
+    if (run.is_run)
+        report->partitions = run;
+    return TRM_OK;
+}
+
 trm_status trm_attempt_begin_run(trm_attempt *self)
 {
     const trm_executor_env *env = self->env;
@@ -250,7 +273,7 @@ trm_status trm_attempt_begin_run(trm_attempt *self)
         TRM_OK)
         return trm_err_set(&self->err, TRM_ELIMIT, "the path of the run store is too long: %s",
                            env->run_store);
-    trm_logged_runs_expect(&self->runs, path, logged_bytes_max(self));
+    trm_logged_runs_expect(&self->runs, path, fileless_bytes_max(self));
     status = trm_collector_begin(self->collector, path, self->order.task, self->order.attempt, &self->err);
     self->begun = status == TRM_OK;
     return status;
@@ -301,10 +324,9 @@ trm_status trm_attempt_finish_run(trm_attempt *self, trm_collector_stats *stats,
     if (self->env->data &&
         self->env->data->count) /* a single job may have a million runs, and packs serve it */
         report->partitions = stats->run.partitions;
-    trm_logged_runs_take(&self->runs, &report->partitions);
     report->effort.sort_ms = (uint32_t)(stats->sort_ns / TRM_NS_PER_MS);
     value[TRM_COUNTER_SPILLS] = stats->run.spills;
     value[TRM_COUNTER_RUN_BYTES_RAW] = stats->run.raw_bytes;
     value[TRM_COUNTER_RUN_BYTES_STORED] = stats->run.stored_bytes;
-    return TRM_OK;
+    return place_run(self, report);
 }

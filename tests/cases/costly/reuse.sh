@@ -104,6 +104,37 @@ case_folds_and_combiners_keep_their_bits() {
     replays
 }
 
+# Three ranks stand for three hosts, so that the runs are also fetched.
+case_reused_tasks_share_their_files_in_scratch() {
+    compile_kernel k <<'END'
+static int map(trm_task *task, const trm_record *line)
+{
+    trm_emitf(task, line->data, 1, "%jx", (uintmax_t)trm_seed(task));
+    return 0;
+}
+static int reduce(trm_task *task, const void *key, size_t len, trm_records *values)
+{
+    for (const trm_record *one; (one = trm_next(values));)
+        trm_emit(task, key, len, one->data, one->len);
+    return system("find scratch -name 'm*.run' >>runs 2>/dev/null; true");
+}
+TRM_JOB(k, .in = {{.map = map, .task_records = 1}}, .reduce = reduce, .by_content = true);
+END
+    mkdir scratch
+    seq 300 >in
+    exits 0 job --scratch scratch --partitions 3
+    [ "$(sort -u runs | wc -l)" -ge 300 ] || wrong "the case cannot see the runs"
+    rm runs
+    echo 301 >>in
+    exits 0 "${MPIRUN:-mpirun}" --oversubscribe -n 3 sh -c 'TRIREME_HOST=host$OMPI_COMM_WORLD_RANK exec "$@"' sh \
+        trireme run ./k.so in --executors 1 --reuse kept -o out --scratch scratch --partitions 3
+    [ "$(sort -u runs | wc -l)" -lt 10 ] || wrong "reused tasks have files of their own"
+    prints '299\n' jq .counters.map_tasks_reused out/_SUCCESS
+    parts out >reused
+    exits 0 trireme run ./k.so in -o fresh --partitions 3
+    parts fresh | cmp - reused
+}
+
 case_vectors_keep_their_bits() {
     kernel '.in = {{SOURCE, .value = "2f", .fold = trm_sum}}' '
         for (int i = 1; i < 99; i++) {
