@@ -20,14 +20,14 @@ static void begin(uint64_t seed)
 /* The state is its own progress. */
 static trm_status save(uint32_t attempt, uint64_t progress)
 {
-    trm_task_state_file file = {fs, "/state", 1, 7, attempt, progress, &warnings, &(trm_writer){0}, 1, 0};
+    trm_task_state_file file = {fs, "/state", NULL, 1, 7, attempt, progress, &warnings, &(trm_writer){0}, 1, 0};
     return trm_task_state_save(&file, &progress, sizeof progress, &(trm_err){0});
 }
 
 /* Returns 0 if there is no sound state. */
 static uint64_t load(uint64_t job)
 {
-    trm_task_state_file file = {fs, "/state", job, 7, 9, 0, &warnings, &(trm_writer){0}, 1, 0};
+    trm_task_state_file file = {fs, "/state", NULL, job, 7, 9, 0, &warnings, &(trm_writer){0}, 1, 0};
     uint8_t *bytes;
     size_t len;
     if (trm_task_state_load(&file, &bytes, &len, &(trm_err){0}) != TRM_OK)
