@@ -4,6 +4,7 @@
 #include "inspect/findings/findings_self.h"
 
 #include "jobs/model/names.h"
+#include "jobs/reuse/reuse_note.h"
 #include "inspect/status/job_status.h"
 
 #include <ctype.h>
@@ -64,6 +65,7 @@ static void put_help(trm_finding *out, const trm_history *history, const trm_pas
     user_code code = code_of(history);
     bool is_map = task->kind == TRM_STAGE_MAP;
     bool blames_code = strcmp(status, "TRM_EKERNEL") == 0 || strcmp(status, "TRM_EREFUSED") == 0;
+    bool reuses = trm_reuse_note_exists(trm_fs_posix(), history->look.state_dir);
     trm_piece piece;
     bool has_file = trm_history_piece(history, task, &piece);
     if (strcmp(status, "TRM_ENOSPACE") == 0)
@@ -82,10 +84,11 @@ static void put_help(trm_finding *out, const trm_history *history, const trm_pas
                   "for files and values. The same command then resumes the job. The limit for keys is fixed: "
                   "use a shorter key.");
     else if (strcmp(status, "TRM_EINPUT") == 0)
-        HELP(out, "Inputs must not change while a job runs. Run the same command with `--overwrite` to start "
-                  "again.");
+        HELP(out, "Inputs must not change while a job runs. Run the same command %s.",
+             reuses ? "again" : "with `--overwrite` to start again");
     else if (strcmp(status, "TRM_ETEXT") == 0)
-        HELP(out, "Correct the file or the command as the message says, and add `--overwrite`.");
+        HELP(out, "Correct the file or the command as the message says, and %s.",
+             reuses ? "run it again" : "add `--overwrite`");
     else if (strcmp(status, "TRM_EIO") == 0)
         HELP(out, "Look at the disk or the file server that the message names. When it works again the same "
                   "command resumes the job.");
@@ -100,8 +103,9 @@ static void put_help(trm_finding *out, const trm_history *history, const trm_pas
         HELP(out,
              "`trireme logs --task %" PRIu32
              " %s` prints the %s's messages. A reduce that fails for one key fails the job: change the "
-             "%s so that it ignores this key, and start again with `--overwrite`.",
-             task->task, dir.is, code.name, code.name);
+             "%s so that it ignores this key, and %s.",
+             task->task, dir.is, code.name, code.name,
+             reuses ? "keep the maps with `--adopt`" : "start again with `--overwrite`");
     else
         HELP(out,
              "`trireme logs --task %" PRIu32

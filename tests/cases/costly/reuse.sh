@@ -227,6 +227,19 @@ case_a_single_file_is_replaced_unless_somebody_has_changed_it() {
     exits 3 job --single
 }
 
+case_no_advice_names_overwrite() {
+    build
+    seq 6 >in
+    echo '[ $1 != 2 ] || sed -i "s/^5$/55/" in' >hook
+    exits 3 job --executors 1 --max-attempts 1
+    never_says overwrite
+    trireme explain out >advice || :
+    grep -q 'Run the same command again' advice || wrong "$(cat advice)"
+    rm hook
+    exits 0 job
+    is_fresh
+}
+
 case_damage_costs_only_its_entries() {
     build
     seq 20 >in

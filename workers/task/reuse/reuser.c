@@ -213,7 +213,8 @@ static void remove_state(const trm_reuser *self)
 
 /* ---- After an attempt ---- */
 
-/* Only the processes of one host can append to a file on NFS. Its store has a random name. */
+/* Only the processes of one host can safely append to a file on NFS, so each host has its own. The path of
+ * the host's run store is random, and so tells hosts of one name apart. */
 static trm_status open_own_file(const trm_executor_env *env, trm_err *err)
 {
     const int flags = TRM_FS_WRITE | TRM_FS_CREATE | TRM_FS_APPEND | TRM_FS_SHARED;
