@@ -144,14 +144,13 @@ static int be_launcher(trm_options *options, int argc, char **argv)
     return code;
 }
 
-static int start(trm_options *options, int argc, char **argv, trm_launched launched)
+static int start(trm_options *options, int argc, char **argv, trm_launched launched, trm_metrics *metrics)
 {
-    trm_metrics metrics = {0}; /* the first process writes them for all ranks */
     int code;
     trm_crash_watch(&options->spec, trm_launch_is_watched() ? (int)trm_launched_number() : -1, argc, argv);
     if (!trm_launch_is_watched() && trm_launched_number() == 0) {
         trm_output_name_check(&options->spec);
-        trm_metrics_begin(&metrics, options->metrics, &options->spec);
+        trm_metrics_begin(metrics, options->metrics, &options->spec);
     }
     if (trm_launch_is_watched())
         code = be_rank(options);
@@ -159,8 +158,6 @@ static int start(trm_options *options, int argc, char **argv, trm_launched launc
         code = be_keeper(options, argc, argv);
     else
         code = be_launcher(options, argc, argv);
-    trm_metrics_end(&metrics, code);
-    trm_crash_unwatch();
     return code;
 }
 
@@ -170,6 +167,7 @@ int trm_run_job(int argc, char **argv, const char *command, bool own_program)
     trm_options options;
     trm_err err = {0};
     int code = TRM_EXIT_DONE;
+    trm_metrics metrics = {0}; /* the first process writes them for all ranks */
     trm_declared own = trm_declared_get();
     if (own_program && !own.job) {
         trm_error("this program declares no job: TRM_JOB(name, …)");
@@ -194,7 +192,9 @@ int trm_run_job(int argc, char **argv, const char *command, bool own_program)
         else if (trm_campaign_awaits_member(&options.spec))
             code = trm_campaign_member_run(&options, argc, argv, command, trm_run_job);
         else
-            code = start(&options, argc, argv, launched);
+            code = start(&options, argc, argv, launched, &metrics);
+        trm_metrics_end(&metrics, code);
+        trm_crash_unwatch();
     }
     trm_options_close(&options);
     return code;
