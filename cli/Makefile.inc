@@ -62,6 +62,7 @@ libtrm_la_SOURCES += cli/query/status_command.c cli/query/status_command.h
 libtrm_la_SOURCES += cli/query/watch.c cli/query/watch.h
 
 libtrm_la_SOURCES += cli/run/campaign_member.c cli/run/campaign_member.h
+libtrm_la_SOURCES += cli/run/campaign_output.c cli/run/campaign_output.h
 libtrm_la_SOURCES += cli/run/crash.c cli/run/crash.h
 libtrm_la_SOURCES += cli/run/output_name.c cli/run/output_name.h
 libtrm_la_SOURCES += cli/run/queue_member.c cli/run/queue_member.h

@@ -64,7 +64,6 @@ trm_status trm_reuse_options_apply(trm_options *self, trm_err *err)
     spec->no_checkpoints = true; /* the store has it all */
     spec->reuse.is_joined = is_passed_on || self->single;
     if (spec->output_dir && !is_passed_on) {
-        trm_spec_own_text(spec, offsetof(trm_spec, reuse.output));
         spec->reuse.output = strdup(spec->output_dir);
         if (!spec->reuse.output)
             return trm_options_no_memory(err);

@@ -3,14 +3,14 @@
 
 #include "cli/run/campaign_member.h"
 
+#include "cli/run/campaign_output.h"
 #include "cli/run/under_mpirun.h"
 #include "jobs/model/exit_code.h"
 #include "jobs/reuse/launch_list.h"
 #include "runtime/base/clock.h"
 #include "runtime/base/signals.h"
-#include "runtime/os/file_changes.h"
-#include "runtime/os/shared_files.h"
 #include "runtime/os/watchdog.h"
+#include "scheduler/state/state_look.h"
 
 #include <poll.h>
 #include <stdlib.h>
@@ -22,8 +22,6 @@
 #define LOOK_MS 250
 #define UNKNOWN_LOOKS_MAX 12u /* for an earlier launch that has a number, and has not said more yet */
 #define OUTPUT_WAIT_MS 60000u
-#define DELIVERED_PATH "outputs/%016" PRIx64
-#define DELIVERED_MAGIC 0x444d5254u /* "TRMD" */
 
 typedef struct member {
     const trm_options *options;
@@ -35,8 +33,14 @@ typedef struct member {
     uint64_t output, began_ns;
     trm_launch_about about;
     trm_int_map over;
-    trm_launch_about owner; /* of the last look; number 0: there is none */
+    trm_launch_about owner;        /* of the last look; number 0: there is none */
+    trm_launch_about silent_owner; /* likewise */
     bool is_any_unknown;
+    uint32_t helped_as;
+    uint64_t helped_job;
+    trm_wanted_job wanted;
+    uint32_t last_owner;
+    uint64_t published_job; /* by that one, or 0 */
 } member;
 
 /* ---- The list of launches ---- */
@@ -46,18 +50,32 @@ static void note_launch(void *context, const trm_listed_launch *launch)
 {
     member *self = context;
     const trm_launch_about *about = &launch->about;
+    trm_wanted_job_note(&self->wanted, launch);
+    if (about->number == self->helped_as)
+        self->helped_job = launch->claims.job;
     if (about->number >= self->about.number)
         return;
     self->is_any_unknown |= !about->wall_ms && about->number + 1 == self->about.number;
-    if (launch->is_live && about->output == self->output && about->role != TRM_ROLE_HELPER)
+    if (about->output != self->output || about->role == TRM_ROLE_HELPER)
+        return;
+    if (launch->is_live)
         self->owner = *about;
+    if (launch->is_silent && about->number > self->silent_owner.number)
+        self->silent_owner = *about;
+    if (about->role == TRM_ROLE_OWNER && about->number >= self->last_owner) {
+        self->last_owner = about->number;
+        self->published_job = about->has_published ? launch->claims.job : 0;
+    }
 }
 
 static bool has_owner(member *self)
 {
-    self->owner.number = 0;
+    self->owner.number = self->silent_owner.number = 0;
     self->is_any_unknown = false;
     trm_launch_list_visit(&self->dir, &self->over, note_launch, self, NULL);
+    if (!self->owner.number && self->silent_owner.number &&
+        trm_state_in_use(self->options->spec.output_dir, self->dir.fs))
+        self->owner = self->silent_owner; /* it is suspended, or its clock is behind */
     return self->owner.number;
 }
 
@@ -82,45 +100,6 @@ static void join(member *self)
     for (unsigned looks = 0; !has_owner(self) && self->is_any_unknown && looks < UNKNOWN_LOOKS_MAX; looks++)
         poll(NULL, 0, LOOK_MS);
     tell(self, self->owner.number && !self->options->spec.stdin_path ? TRM_ROLE_HELPER : TRM_ROLE_OWNER);
-}
-
-/* ---- An output that is a single file ---- */
-
-static bool has_single_file(const trm_spec *spec)
-{
-    return spec->result && !trm_spec_is_passed_on(spec);
-}
-
-/* Such a file has no state that says who made it, so the store remembers its stamp. */
-static bool is_own_file(const member *self)
-{
-    char path[PATH_BYTES];
-    struct stat about;
-    uint8_t *bytes;
-    trm_reader in;
-    if (trm_shared_stat(self->options->spec.result, true, &about) != 0)
-        return false;
-    trm_file_stamp now = trm_file_stamp_of(&about);
-    trm_shared_refresh(self->dir.fs, trm_reuse_path(path, &self->dir, DELIVERED_PATH, self->output));
-    bool is_own = trm_reuse_file_read(self->dir.fs, path, DELIVERED_MAGIC, &bytes, &in, NULL) == TRM_OK;
-    is_own = is_own && trm_get_u64(&in) == now.bytes && trm_get_u64(&in) == now.mtime_ns;
-    free(bytes);
-    return is_own;
-}
-
-static void note_own_file(const member *self)
-{
-    char path[PATH_BYTES];
-    struct stat about;
-    trm_writer content = {0};
-    if (trm_shared_stat(self->options->spec.result, true, &about) != 0)
-        return;
-    trm_fs_make_dirs(self->dir.fs, trm_reuse_path(path, &self->dir, "outputs"), TRM_FS_SHARED, NULL);
-    trm_reuse_file_begin(&content, DELIVERED_MAGIC);
-    trm_put_u64(&content, trm_file_stamp_of(&about).bytes);
-    trm_put_u64(&content, trm_file_stamp_of(&about).mtime_ns);
-    trm_reuse_file_write(self->dir.fs, trm_reuse_path(path, &self->dir, DELIVERED_PATH, self->output),
-                         &content, NULL);
 }
 
 /* ---- A launch ---- */
@@ -150,7 +129,7 @@ static void compose(const member *self, trm_run_line *line, bool is_first)
     trm_run_line_put(line, "--campaign-as=%u", self->about.number);
     if (self->about.role == TRM_ROLE_HELPER)
         trm_run_line_put(line, "--campaign-helps");
-    else if (has_single_file(&self->options->spec) && is_own_file(self))
+    else if (trm_campaign_output_is_own(&self->options->spec, &self->dir))
         trm_run_line_put(line, "--overwrite");
     uint64_t ms = left_ms(self);
     if (ms != UINT64_MAX && !is_first)
@@ -174,8 +153,9 @@ static int launch(member *self, bool is_first)
     if (helps && code != TRM_EXIT_FAILED)
         trm_fs_remove_tree(self->dir.fs,
                            trm_reuse_path(path, &self->dir, TRM_LAUNCH_OUTPUT, self->about.number), NULL);
-    if (!helps && code == TRM_EXIT_DONE && has_single_file(&self->options->spec))
-        note_own_file(self);
+    self->about.has_published = !helps && code == TRM_EXIT_DONE;
+    if (self->about.has_published)
+        trm_campaign_output_note(&self->options->spec, &self->dir);
     self->about.has_ended = true;
     tell(self, self->about.role);
     return code;
@@ -185,7 +165,8 @@ static int launch(member *self, bool is_first)
 
 static int stop(const char *why)
 {
-    trm_error("every map task is stored, but %s; if no other launch publishes the output, run the same "
+    trm_error("the map tasks of this launch are stored, but %s; if no other launch publishes the output, run "
+              "the same "
               "command again",
               why);
     return TRM_EXIT_INTERRUPTED;
@@ -202,8 +183,15 @@ static int publish(member *self)
         if (trm_clock_now_ns() >= until_ns)
             return stop("the launch that holds the output has not finished within a minute");
         self->about.number = UNLISTED; /* so that all launches count as earlier */
-        if (has_owner(self))
+        bool is_held = has_owner(self);
+        if (self->helped_job && self->wanted.job != self->helped_job)
+            return stop("a later launch has other records or another version for the output");
+        if (is_held)
             continue;
+        if (self->helped_job && self->published_job == self->helped_job) {
+            trm_info("another launch has published the output");
+            return TRM_EXIT_DONE;
+        }
         join(self);
         if (self->about.role == TRM_ROLE_OWNER)
             return launch(self, false);
@@ -224,6 +212,7 @@ static int take_part(member *self)
     if (self->about.role == TRM_ROLE_OWNER)
         return launch(self, true);
     trm_info("another launch (%s) holds the output, so this one helps it", self->owner.label);
+    self->helped_as = self->about.number;
     int code = launch(self, true);
     return code == TRM_EXIT_DONE ? publish(self) : code;
 }
@@ -238,13 +227,13 @@ int trm_campaign_member_run(const trm_options *options, int argc, char **argv, c
                    .command = command,
                    .run = run,
                    .dir = {.fs = trm_fs_posix(), .path = spec->reuse.dir},
-                   .output = trm_hash_text((trm_hash){0}, spec->output_dir).low,
                    .began_ns = trm_clock_now_ns()};
     int code;
     if (trm_under_mpirun_divide(options, spec->reuse.dir, TRM_DIGEST_JOB, &code))
         return code;
     trm_diag_configure(trm_spec_diag_level(spec), -1);
     guard_calls(&self);
+    self.output = self.wanted.output = trm_campaign_output_hash(spec);
     code = take_part(&self);
     trm_watchdog_stop();
     trm_int_map_close(&self.over);

@@ -3,7 +3,8 @@
  *     join ─┬─ no earlier live launch wants this output ─▶ run as its owner: compute, reduce, publish
  *           └─ otherwise ─▶ run as a helper ─ every task is stored ─▶ wait for the owner to end ─▶ join again
  *
- * So only a launch that holds the output ends with status 0: it has published it, or found it published. */
+ * A helper joins again only if nobody has published its job, and no later launch has another one. So status 0
+ * means that the launch's own job is published. */
 #ifndef TRM_CLI_RUN_CAMPAIGN_MEMBER_H
 #define TRM_CLI_RUN_CAMPAIGN_MEMBER_H
 

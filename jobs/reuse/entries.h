@@ -21,10 +21,11 @@
 #define TRM_TOOK_UNKNOWN UINT32_MAX /* the task has gone on from a saved state */
 
 /* The warning for TRM_ENTRY_DIFFERS. */
-#define TRM_CHANGED_RESULT_WARNING                                                                           \
+#define TRM_REUSE_START_AGAIN "give --reuse and -o new directories"
+#define TRM_CHANGED_RESULT_TEXT                                                                              \
     "a task that was computed again as a check has given another result than its stored one, so the other "  \
-    "stored results may be stale: if the kernel now computes something else, give --reuse another "          \
-    "directory; if it draws random numbers, seed them with trm_seed [changed-result]"
+    "stored results may be stale: if the kernel now computes something else, " TRM_REUSE_START_AGAIN         \
+    "; if it draws random numbers, seed them with trm_seed"
 
 enum {
     TRM_ENTRY_ADOPTED = 1,

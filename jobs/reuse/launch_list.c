@@ -73,16 +73,13 @@ trm_status trm_launch_list_tell(const trm_reuse_dir *dir, trm_launch_about *abou
     trm_reuse_file_begin(&out, ABOUT_MAGIC);
     trm_put_u8(&out, (uint8_t)about->role);
     trm_put_u8(&out, about->has_ended);
+    trm_put_u8(&out, about->has_published);
     const uint64_t numbers[] = {about->wall_ms,   about->output, about->boot,
                                 about->processes, about->pid,    about->began_ticks};
     trm_put_bytes(&out, numbers, sizeof numbers);
     trm_put_string(&out, about->label);
-    trm_status status = trm_reuse_file_write(
-        dir->fs, trm_reuse_path(path, dir, TRM_LAUNCH_DIR "/about", about->number), &out, err);
-    if (about->has_ended)
-        dir->fs->ops->remove(dir->fs, trm_reuse_path(path, dir, TRM_LAUNCH_DIR "/claims", about->number),
-                             NULL);
-    return status;
+    return trm_reuse_file_write(dir->fs, trm_reuse_path(path, dir, TRM_LAUNCH_DIR "/about", about->number),
+                                &out, err);
 }
 
 static trm_status replace_unsynced(trm_fs *fs, const char *path, const trm_writer *content, trm_err *err)
@@ -133,7 +130,7 @@ typedef struct listing {
     uint64_t boot, processes; /* of this process */
 } listing;
 
-static void read_about(const trm_reuse_dir *dir, trm_launch_about *out)
+void trm_launch_list_read(const trm_reuse_dir *dir, trm_launch_about *out)
 {
     char path[PATH_BYTES];
     trm_launch_about about = {.number = out->number};
@@ -143,6 +140,7 @@ static void read_about(const trm_reuse_dir *dir, trm_launch_about *out)
     if (trm_reuse_file_read(dir->fs, path, ABOUT_MAGIC, &bytes, &in, NULL) == TRM_OK) {
         about.role = (trm_launch_role)trm_get_varint_max(&in, TRM_ROLE_HELPER);
         about.has_ended = trm_get_varint_max(&in, 1);
+        about.has_published = trm_get_varint_max(&in, 1);
         uint64_t *const numbers[] = {&about.wall_ms,   &about.output, &about.boot,
                                      &about.processes, &about.pid,    &about.began_ticks};
         for (size_t i = 0; i < sizeof numbers / sizeof numbers[0]; i++)
@@ -187,11 +185,13 @@ static void judge(const listing *self, trm_listed_launch *launch)
 {
     const trm_launch_about *about = &launch->about;
     uint64_t now_ms = trm_clock_wall_ms(), until_ms = about->wall_ms;
-    if (launch->claims.wall_ms)
+    if (launch->claims.wall_ms && !about->has_ended)
         until_ms = launch->claims.wall_ms + TRM_LAUNCH_SILENT_MS;
     else if (about->wall_ms && !about->has_ended)
         until_ms += TRM_LAUNCH_STARTING_MS;
-    launch->is_live = !about->has_ended && now_ms < until_ms && !is_gone_from_here(self, about);
+    bool may_live = !about->has_ended && !is_gone_from_here(self, about);
+    launch->is_live = may_live && now_ms < until_ms;
+    launch->is_silent = may_live && !launch->is_live;
     launch->is_recent = now_ms < until_ms + RECENT_MS;
 }
 
@@ -204,15 +204,21 @@ static trm_status take_name(const char *name, void *context)
     if (!number || (self->over && trm_int_map_get(self->over, number)))
         return TRM_OK;
     trm_fs_refresh(self->dir->fs, trm_reuse_path(path, self->dir, TRM_LAUNCH_DIR, number), NULL);
-    read_about(self->dir, &launch.about);
-    if (!launch.about.has_ended)
-        read_claims(self->dir, number, &launch.claims);
+    trm_launch_list_read(self->dir, &launch.about);
+    read_claims(self->dir, number, &launch.claims);
     judge(self, &launch);
     if (self->over && launch.about.has_ended && !launch.is_recent)
         trm_int_map_put(self->over, number, 1);
     self->visit(self->context, &launch);
     trm_writer_close(&launch.claims.ranges);
     return TRM_OK;
+}
+
+void trm_wanted_job_note(trm_wanted_job *self, const trm_listed_launch *launch)
+{
+    const trm_launch_about *about = &launch->about;
+    if (about->output == self->output && about->number > self->launch && launch->claims.job)
+        *self = (trm_wanted_job){self->output, about->number, launch->claims.version, launch->claims.job};
 }
 
 trm_status trm_launch_list_visit(const trm_reuse_dir *dir, trm_int_map *over, trm_launch_visit *visit,

@@ -1,10 +1,9 @@
 /* The launches that use one store, in DIR/launches. Each takes the next number by making its directory.
  *
- *     N/about    u8 role · u8 has ended · u64 wall_ms · u64 hash of the output · u64 boot · u64 namespace ·
- *                u64 pid · u64 its start · string label. The command writes it.
- *     N/claims   u64 wall_ms · u64 version · u64 job · ranges of tasks, each varint first · varint count.
- *                The leader rewrites it every few seconds.
- *     N/out/     the private output of a helper
+ *     N/about    u8 role · u8 has ended · u8 has published · u64 wall_ms · u64 hash of the output · u64 boot
+ * · u64 namespace · u64 pid · u64 its start · string label. The command writes it. N/claims   u64 wall_ms ·
+ * u64 version · u64 job · ranges of tasks, each varint first · varint count. The leader rewrites it every few
+ * seconds. It stays, to tell which job the launch had. N/out/     the private output of a helper
  *
  * A claim only says that others should compute something else first. So a wrong opinion of who lives costs
  * repeated work or a wait, never a result, and wall clocks are good enough. The functions block. */
@@ -29,7 +28,7 @@ typedef enum trm_launch_role {
 typedef struct trm_launch_about {
     uint32_t number;
     trm_launch_role role;
-    bool has_ended;
+    bool has_ended, has_published;
     uint64_t wall_ms, output;
     uint64_t boot, processes, pid, began_ticks; /* of the command's process */
     char label[TRM_LAUNCH_LABEL_BYTES];
@@ -49,9 +48,21 @@ typedef struct trm_listed_launch {
     trm_launch_about about;
     trm_launch_claims claims;
     bool is_live;
+    bool is_silent; /* it has not ended, and is not known to be dead, but gives no sign of life */
     bool is_recent; /* its files may still grow */
 } trm_listed_launch;
 
+/* An output is meant for the job of the last launch that has begun for it. Zero all but `output` to begin. */
+typedef struct trm_wanted_job {
+    uint64_t output;
+    uint32_t launch;
+    uint64_t version, job;
+} trm_wanted_job;
+
+void trm_wanted_job_note(trm_wanted_job *self, const trm_listed_launch *launch);
+
+/* Fills in `about` by its number, if that can be read. */
+void trm_launch_list_read(const trm_reuse_dir *dir, trm_launch_about *about);
 /* Takes a number, and describes this process in `about`, apart from its role and its output. */
 trm_status trm_launch_list_join(const trm_reuse_dir *dir, trm_launch_about *about, trm_err *err);
 /* Writes `about` with the present time. */

@@ -240,21 +240,29 @@ trm_status trm_reuse_share_file(trm_fs *fs, const char *from, const char *to, tr
 
 /* ---- Files that the job writes ---- */
 
-static const char *mark_path(char out[PATH_BYTES], const trm_reuse_dir *self, const char *parameter)
+static const char *mark_path(char out[PATH_BYTES], const trm_reuse_dir *self, const char *name, size_t len)
 {
-    return trm_reuse_path(out, self, "written/%08x", trm_crc32c(0, parameter, strlen(parameter)));
+    return trm_reuse_path(out, self, "written/%08x", trm_crc32c(0, name, len));
 }
 
-trm_status trm_reuse_mark_written(const trm_reuse_dir *self, const char *parameter, trm_err *err)
+trm_status trm_reuse_mark_written(const trm_reuse_dir *self, const char *name, trm_err *err)
 {
     char path[PATH_BYTES];
-    return trm_fs_make_dirs(self->fs, mark_path(path, self, parameter), TRM_FS_SHARED, err);
+    return trm_fs_make_dirs(self->fs, mark_path(path, self, name, strlen(name)), TRM_FS_SHARED, err);
 }
 
-bool trm_reuse_is_written(const trm_reuse_dir *self, const char *parameter)
+static bool has_mark(const trm_reuse_dir *self, const char *name, size_t len)
 {
     char path[PATH_BYTES];
     bool is_same;
-    trm_shared_refresh(self->fs, mark_path(path, self, parameter));
+    trm_shared_refresh(self->fs, mark_path(path, self, name, len));
     return self->fs->ops->same(self->fs, path, path, &is_same, NULL) == TRM_OK;
+}
+
+bool trm_reuse_is_written(const trm_reuse_dir *self, const char *name)
+{
+    for (const char *slash = strchr(name, '/'); slash; slash = strchr(slash + 1, '/'))
+        if (has_mark(self, name, (size_t)(slash - name)))
+            return true;
+    return has_mark(self, name, strlen(name));
 }

@@ -1,7 +1,7 @@
 /* The directory of --reuse, the *store*: what map tasks have emitted, by the content of their records.
  *
  *     DIR/trireme-store              marks the directory, and has its format version and a random id
- *     DIR/written/CRC/               the job itself writes the file of this parameter
+ *     DIR/written/CRC/               the job itself writes this file of a parameter
  *     DIR/outputs/HASH               the size and time of a single output file that a job has delivered
  *     DIR/launches/N/                launch_list.h
  *     DIR/VERSION/                   16 hex digits
@@ -63,7 +63,9 @@ trm_status trm_reuse_file_read(trm_fs *fs, const char *path, uint32_t magic, uin
  * of `to`, and replaces what is there. */
 trm_status trm_reuse_share_file(trm_fs *fs, const char *from, const char *to, trm_err *err);
 
-trm_status trm_reuse_mark_written(const trm_reuse_dir *self, const char *parameter, trm_err *err);
-bool trm_reuse_is_written(const trm_reuse_dir *self, const char *parameter);
+/* `name` is a parameter's, followed by "/MEMBER" for what lies in its directory. The mark of a directory
+ * covers all that is in it. */
+trm_status trm_reuse_mark_written(const trm_reuse_dir *self, const char *name, trm_err *err);
+bool trm_reuse_is_written(const trm_reuse_dir *self, const char *name);
 
 #endif

@@ -7,6 +7,7 @@
 #include "workers/input/reader.h"
 #include "workers/input/record_count.h"
 
+#include <assert.h>
 #include <stdlib.h>
 
 typedef struct walk {
@@ -46,6 +47,7 @@ static void put_task(walk *self, uint64_t earlier)
 {
     trm_hash seed = trm_hash_number(self->content, earlier);
     const uint64_t facts[] = {self->of->source, self->context.low, self->context.high};
+    assert(self->seeds || self->keys);
     if (self->seeds)
         self->seeds[self->done] = seed.low;
     else
@@ -81,7 +83,8 @@ static trm_status turn_to_file(walk *self, trm_record_reader *reader, trm_err *e
     trm_status status = TRM_OK;
     if (reader->header)
         status = trm_record_reader_header(reader, self->of->plan, self->of->source, &header, err);
-    const uint64_t dialect[] = {(uint8_t)head->separator, head->quotes, head->mirrored, head->commas};
+    const uint64_t dialect[] = {
+        (uint8_t)head->separator, head->quotes, head->mirrored, head->commas, head->unsure, head->tolerated};
     trm_hash own = trm_hash_more(trm_hash_text((trm_hash){0}, header), dialect, sizeof dialect);
     if (!self->file)
         self->first_layout = own;

@@ -34,7 +34,8 @@ struct trm_campaign {
     location *at;
     uint32_t settled; /* all tasks before it are stored or committed */
     trm_store_round *round;
-    bool is_in_round, has_free;
+    bool is_in_round, has_free, is_superseded;
+    uint64_t earlier_failures; /* before this master */
     uint64_t round_ns, due_ns; /* when the last round began, and the next must */
     uint64_t idle_ns;          /* since when only others have had tasks; 0: it is not so */
     trm_task_claims claims;
@@ -44,6 +45,15 @@ struct trm_campaign {
 static bool is_committed(const trm_campaign *self, uint32_t task)
 {
     return self->on->turn->job->task[self->first_map + task].state != TRM_TASK_PENDING;
+}
+
+static uint64_t count_failures(const trm_campaign *self)
+{
+    const trm_table_job *job = self->on->turn->job;
+    uint64_t failures = 0;
+    for (uint32_t i = 0; i < job->stages.count; i++)
+        failures += job->stage[i].failures;
+    return failures;
 }
 
 /* ---- Orders ---- */
@@ -97,6 +107,7 @@ trm_status trm_campaign_create(trm_campaign **out, const trm_dispatch *on, trm_j
     for (uint32_t task = self->first_map; task < self->first_map + self->count; task++)
         if (trm_tasks_at(on->tasks, task)->state == TRM_SOFT_QUEUED)
             trm_tasks_park(on->tasks, task);
+    self->earlier_failures = count_failures(self);
     trm_tasks_give_keys(on->tasks, add_key, self);
     *out = self;
     return TRM_OK;
@@ -187,6 +198,13 @@ static void wait_for_others(trm_campaign *self, uint64_t *wake_ns)
             "other launches are computing the remaining tasks, and the last of them will publish the output");
 }
 
+static void give_way(const trm_campaign *self)
+{
+    trm_turn_end(
+        self->on->turn, TRM_ENDING_INTERRUPT, TRM_OK,
+        "a later launch has other records or another version for this output, so this one publishes nothing");
+}
+
 static bool compute_step(trm_campaign *self, uint64_t *wake_ns)
 {
     load now = load_of(self);
@@ -199,7 +217,9 @@ static bool compute_step(trm_campaign *self, uint64_t *wake_ns)
             wait_for_others(self, wake_ns);
         return false;
     }
-    if (self->spec->reuse.helps)
+    if (self->is_superseded)
+        give_way(self);
+    else if (self->spec->reuse.helps)
         self->phase = HELPED;
     else if (trm_stored_check_end(&self->check, self->on))
         begin_replaying(self);
@@ -256,6 +276,19 @@ static void plan_round(trm_campaign *self)
     self->due_ns = self->spec->reuse.is_partial ? UINT64_MAX : trm_turn_in(turn, ms + random % ms);
 }
 
+/* An edit of the input makes tasks fail, and their retries would keep the output from the later launch. */
+static void heed_wanted_job(trm_campaign *self)
+{
+    const trm_store_round *round = self->round;
+    self->is_superseded =
+        round->wanted.launch > self->spec->reuse.launch && round->wanted.job != round->claims.job;
+    if (!self->is_superseded || self->spec->reuse.is_partial)
+        return;
+    bool has_failed = count_failures(self) > self->earlier_failures;
+    if (self->phase != COMPUTING || has_failed || round->wanted.version != round->claims.version)
+        give_way(self);
+}
+
 static void end_round(trm_campaign *self)
 {
     const trm_store_round *round = self->round;
@@ -275,6 +308,7 @@ static void end_round(trm_campaign *self)
     self->has_free = self->phase == COMPUTING && trm_task_claims_settle(&self->claims, round);
     trm_tasks_expect_more(self->on->tasks, self->has_free);
     plan_round(self);
+    heed_wanted_job(self);
 }
 
 static bool await_round(trm_campaign *self, uint64_t *wake_ns)

@@ -4,6 +4,9 @@
  *                    │  only other launches have tasks, for a minute ─▶ stop
  *                    └─ a helper, once every task is stored ─▶ done
  *
+ * A launch is *superseded* once a later one has begun another job for its output. It then publishes nothing,
+ * but goes on computing as long as that may serve the other job.
+ *
  * Replays wait for the end, because a launch that stops earlier would have made them in vain, and because
  * each executor gets hundreds at a time. Nothing here is logged: a new master finds it all in the store. */
 #ifndef TRM_SCHEDULER_MASTER_CAMPAIGN_CAMPAIGN_H

@@ -1,6 +1,8 @@
 /* See stored_check.h. */
 #include "scheduler/master/campaign/stored_check.h"
 
+#include "runtime/base/diag.h"
+
 static bool is_better(uint32_t took_ms, uint32_t best_ms)
 {
     bool are_short = took_ms < TRM_CHECK_SHORT_MS && best_ms < TRM_CHECK_SHORT_MS;
@@ -24,6 +26,7 @@ void trm_stored_check_begin(trm_stored_check *self, const trm_dispatch *on, cons
     self->is_open = best_ms != TRM_TOOK_UNKNOWN && (!self->is_long || has_company);
     if (!self->is_open)
         return;
+    trm_info("computing the stored map task %u again, as a check", self->task - first_map);
     self->attempt = trm_tasks_at(on->tasks, self->task)->attempts;
     trm_tasks_queue(on->tasks, self->task, true);
 }

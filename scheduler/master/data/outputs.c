@@ -200,6 +200,8 @@ static void say_repeat(trm_outputs *self)
 {
     if (self->turn->epoch == 1 || !self->has_lost || self->repeat_said || !repeats_tasks(self->turn->job))
         return;
+    if (self->turn->config->spec->reuse.dir) /* they come from the store */
+        return;
     self->repeat_said = true;
     bool has_rounds = trm_table_has_driver(self->turn->job);
     trm_warn("repeating finished %s: their output in scratch is gone, on a host that cannot be reached, or "

@@ -25,6 +25,16 @@ typedef struct adoption {
     trm_err *err;
 } adoption;
 
+/* The user's word on another version says nothing about places, unless the job has .by_content. Work that has
+ * moved then keeps its old place, so that the next launch asks. */
+static trm_task_key adopted_key(const adoption *self, uint32_t task, uint64_t old_place)
+{
+    trm_task_key key = self->present->keys[task];
+    if (key.place && self->source.version != self->present->version)
+        key.place = old_place;
+    return key;
+}
+
 /* ---- Results ---- */
 
 static bool read_result(adoption *self, uint32_t task)
@@ -87,8 +97,7 @@ static trm_status adopt_result(adoption *self, uint32_t task)
 
     trm_entry_head head = self->entry.head;
     self->counts->results++;
-    self->counts->moved += head.place != self->present->keys[task].place && self->present->keys[task].place;
-    head.place = self->present->keys[task].place;
+    head.place = adopted_key(self, task, head.place).place;
     head.job = 0;
     head.flags |= TRM_ENTRY_ADOPTED;
     trm_entry_head_encode(&head, bytes);
@@ -151,11 +160,11 @@ static trm_status adopt_state_file(void *context, uint32_t task, const char *nam
 {
     adoption *self = context;
     const trm_stored_task *has = &self->present->at[task];
-    const trm_task_key *key = &self->present->keys[task];
     char from[PATH_BYTES], to[PATH_BYTES], own[TRM_STATE_KEY_BYTES];
     if (has->file || has->has_state || self->source.at[task].file || strstr(suffix, ".new"))
         return TRM_OK;
-    trm_reuse_state_name(own, key);
+    trm_task_key key = adopted_key(self, task, place);
+    trm_reuse_state_name(own, &key);
     trm_reuse_path(from, self->dir, TRM_VERSION_DIR "/" TRM_TASK_STATES_NAME "/%s", self->source.version,
                    name);
     trm_reuse_path(to, self->dir, TRM_VERSION_DIR "/" TRM_TASK_STATES_NAME "/%s%s", self->present->version,
@@ -163,10 +172,8 @@ static trm_status adopt_state_file(void *context, uint32_t task, const char *nam
     if (strcmp(from, to) == 0) /* the listing has met what this has just made */
         return TRM_OK;
     trm_status status = trm_reuse_share_file(self->dir->fs, from, to, self->err);
-    if (status == TRM_OK && !*suffix) {
+    if (status == TRM_OK && !*suffix)
         self->counts->states++;
-        self->counts->moved += key->place && place != key->place;
-    }
     return status == TRM_ELOST ? TRM_OK : status;
 }
 

@@ -7,7 +7,6 @@
 
 typedef struct trm_adopted {
     uint32_t results, states;
-    uint32_t moved; /* of those, so many had another place */
 } trm_adopted;
 
 /* Adopts what `present` lacks, which has been scanned with its states. The results appear at once, and the

@@ -24,9 +24,7 @@ static bool is_file(const trm_version_part *part)
 
 static bool is_written(const trm_reuse_dir *dir, const trm_version_part *part)
 {
-    char parameter[TRM_PART_TEXT_BYTES];
-    snprintf(parameter, sizeof parameter, "%.*s", (int)strcspn(part->name, "/"), part->name);
-    return is_file(part) && trm_reuse_is_written(dir, parameter);
+    return is_file(part) && trm_reuse_is_written(dir, part->name);
 }
 
 typedef struct comparison {
@@ -39,7 +37,7 @@ static bool may_be_written(const trm_version_part *then, const trm_version_part 
 {
     if (!now || !is_file(now))
         return false;
-    return !then || now->kind == TRM_VERSION_DIRECTORY || now->bytes > then->bytes;
+    return !then || !then->bytes;
 }
 
 static void note_difference(void *context, const trm_version_part *then, const trm_version_part *now)

@@ -90,6 +90,7 @@ static trm_status add_side(trm_reuse_note *note, const trm_submission *submissio
         if (number)
             return trm_err_errno(err, TRM_EINPUT, number, "input '%s' cannot be read", path);
         hash = trm_hash_number(trm_hash_number(hash, version), plan->files[i].bytes);
+        hash = trm_hash_text(hash, strrchr(path, '/')); /* a kernel may label its results with the name */
     }
     part.value = hash.low;
     snprintf(part.name, sizeof part.name, "%s", submission->metadata.side[side]);
@@ -114,9 +115,10 @@ static trm_status read_strings(trm_reuse_note *note, trm_fs *fs, const char *run
     return status == TRM_ELOST ? TRM_OK : status;
 }
 
-static void add_file(trm_reuse_note *note, const trm_parameter_file *file, const char *path)
+static void add_file(trm_reuse_note *note, const trm_reuse_dir *dir, const trm_parameter_file *file,
+                     const char *path)
 {
-    trm_version_part part = {.kind = TRM_VERSION_DIRECTORY, .value = file->content_crc};
+    trm_version_part part = {.kind = TRM_VERSION_DIRECTORY}; /* its members are parts of their own */
     if (!file->is_directory) {
         bool is_sampled = !file->content_crc && file->stamp.bytes > TRM_FILE_SAMPLE_BYTES;
         const uint64_t facts[] = {file->stamp.bytes, file->stamp.sample_crc,
@@ -127,6 +129,8 @@ static void add_file(trm_reuse_note *note, const trm_parameter_file *file, const
     }
     snprintf(part.name, sizeof part.name, "%s%s", file->parameter, file->member);
     snprintf(part.shown, sizeof part.shown, "'%.150s%.100s' of -p %s", path, file->member, file->parameter);
+    if (trm_reuse_is_written(dir, part.name) && !file->is_directory)
+        trm_info("the job writes %s, so --reuse does not compare it", part.shown);
     add_part(note, &part);
 }
 
@@ -174,7 +178,7 @@ static void add_files(trm_reuse_note *note, const trm_reuse_dir *dir, const trm_
         }
         search(note, name, path, dir, spec, &budget_bytes);
         for (uint32_t i = first; i < note->files.count; i++)
-            add_file(note, &note->files.at[i], path);
+            add_file(note, dir, &note->files.at[i], path);
         if (note->files.count == first)
             add_other(note, name, path);
     }

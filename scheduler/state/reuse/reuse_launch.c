@@ -107,8 +107,8 @@ static trm_status refuse_version(const trm_reuse_launch *self, trm_err *err)
     clauses found = {0};
     trm_known_versions_explain(&self->versions, &self->dir, &self->note.code, add_clause, &found);
     return trm_err_set(err, TRM_EOUTPUT,
-                       "since the results in '%.200s' were stored, %s: if they still hold, run this command "
-                       "once with --adopt; otherwise give --reuse another directory",
+                       "the results in '%.200s' are of another version, because %s: if they still hold, run "
+                       "this command once with --adopt; otherwise " TRM_REUSE_START_AGAIN,
                        self->dir.path, found.text);
 }
 
@@ -120,10 +120,10 @@ static trm_status judge(const trm_reuse_launch *self, trm_err *err)
         return trm_err_set(err, TRM_EOUTPUT,
                            "'%.200s' has the work of %u task%s whose index, count, path or offset has "
                            "changed: if map uses none of these, give the job .by_content = true, and run "
-                           "this command once with --adopt; otherwise give --reuse another directory",
+                           "this command once with --adopt; otherwise " TRM_REUSE_START_AGAIN,
                            self->dir.path, self->misplaced, plural(self->misplaced));
     if (self->stored.has_changed_result)
-        trm_warn_named(TRM_CHANGED_RESULT_WARNING);
+        trm_warn_named(TRM_CHANGED_RESULT_TEXT " [changed-result]");
     return TRM_OK;
 }
 
@@ -205,8 +205,10 @@ static void say_adopted(const trm_reuse_launch *self, const trm_adopted *taken)
     if (taken->states)
         trm_info("adopted %u saved state%s too: the kernel must have kept their layout", taken->states,
                  plural(taken->states));
-    if (taken->moved)
-        trm_info("%u of them had another index, count, path or offset, which map must not use", taken->moved);
+    if (self->stored.found && !self->misplaced)
+        trm_info("%u had results already, and this takes none back: to undo an earlier --adopt, remove the "
+                 "output and '%s/" TRM_VERSION_DIR "/" TRM_RESULTS_PREFIX "00000000'*",
+                 self->stored.found, self->dir.path, self->note.version);
 }
 
 trm_status trm_reuse_launch_adopt(trm_reuse_launch *self, trm_err *err)
@@ -221,7 +223,7 @@ trm_status trm_reuse_launch_adopt(trm_reuse_launch *self, trm_err *err)
         return trm_err_set(
             err, TRM_EOUTPUT,
             "the results in '%.300s' have other rows or totals than the job has now, so they cannot be "
-            "adopted: restore .key, .value and .totals, or give --reuse another directory",
+            "adopted: restore .key, .value and .totals, or " TRM_REUSE_START_AGAIN,
             self->dir.path);
     if (!self->misplaced)
         trm_known_versions_explain(&self->versions, &self->dir, &self->note.code, say_clause, NULL);
@@ -259,6 +261,9 @@ static void say_reused(const trm_reuse_launch *self)
         snprintf(rest, sizeof rest, "; %u %s new, changed or unfinished%s", left, left == 1 ? "is" : "are",
                  self->stored.has_damage ? ", or lost in a damaged file" : "");
     trm_info("reusing %u of %u map task%s from '%s'%s", found, tasks, plural(tasks), self->dir.path, rest);
+    if (!found && tasks > 1 && !self->with_state)
+        trm_info("no record is the same as a stored one, byte for byte: if the list was only saved in "
+                 "another form or with another header, restore it");
     if (self->with_state)
         trm_info("%u %s on from a saved state", self->with_state,
                  self->with_state == 1 ? "task goes" : "tasks go");

@@ -27,6 +27,9 @@ static trm_status load(trm_store_round *self, trm_err *err)
                                       .keys = self->keys.at,
                                       .count = self->keys.count,
                                       .news = &self->news};
+    trm_launch_about own = {.number = self->spec->reuse.launch};
+    trm_launch_list_read(&self->dir, &own);
+    self->wanted.output = own.output;
     self->is_claimed = calloc(self->keys.count + 1ul, 1);
     return self->is_claimed ? TRM_OK : trm_err_set(err, TRM_ENOMEM, "no memory for --reuse");
 }
@@ -44,6 +47,7 @@ static void note_launch(void *context, const trm_listed_launch *launch)
 {
     trm_store_round *self = context;
     uint32_t number = launch->about.number, own = self->spec->reuse.launch;
+    trm_wanted_job_note(&self->wanted, launch);
     if (launch->is_recent)
         trm_int_map_put(&self->recent, number, 1);
     if (!launch->is_live || number == own || launch->claims.version != self->claims.version)

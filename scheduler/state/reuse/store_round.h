@@ -25,6 +25,7 @@ typedef struct trm_store_round {
     uint8_t *is_claimed;      /* by task: by another live launch of this job */
     uint32_t others;          /* such launches */
     bool follows_another_job; /* an earlier live launch has the same version, but other records */
+    trm_wanted_job wanted;    /* for this launch's output */
     /* Private. */
     const trm_spec *spec;
     trm_reuse_dir dir;

@@ -240,6 +240,15 @@ case_no_advice_names_overwrite() {
     is_fresh
 }
 
+case_a_store_among_the_inputs_is_not_read() {
+    build
+    mkdir data
+    seq 3 >data/in
+    exits 0 trireme run ./k.so data --reuse data/kept -o out --strict
+    exits 0 trireme run ./k.so data/* --reuse data/kept -o out --strict
+    says 'done already'
+}
+
 case_damage_costs_only_its_entries() {
     build
     seq 20 >in
@@ -278,7 +287,7 @@ case_what_cannot_be_reused_is_refused() {
     exits 3 job --finished
     exits 2 job --overwrite
     exits 2 job --tasks 2
-    says 'cut by bytes'
+    says 'cut by size'
     exits 2 trireme run --map cat in --reuse kept -o out
     exits 2 trireme run ./k.so in --adopt -o out
     kernel '.in = {{SOURCE, .fields = "1"}}' 'trm_column_content(task, 0, 0)'

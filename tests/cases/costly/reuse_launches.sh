@@ -75,6 +75,85 @@ case_a_helper_may_stop() {
 }
 
 # shellcheck disable=SC2086
+case_a_launch_publishes_nothing_once_a_later_one_has_another_list() {
+    gated_build
+    in_background first trireme $line
+    first=$pid
+    until_true was_called 1
+    echo 13 >>in
+    echo '[ $1 != 13 ] || until [ -e later ]; do sleep 0.05; done' >>hook
+    in_background second trireme $line
+    until_true was_called 13
+    until_true eval 'trireme status out | grep -q "helps, with other records"'
+    claims=$(cksum <kept/launches/1/claims)
+    for _ in 1 2; do # the second new claims follow a whole round
+        until_true eval '[ "$(cksum <kept/launches/1/claims)" != "$claims" ]'
+        claims=$(cksum <kept/launches/1/claims)
+    done
+    touch open
+    ends_with 4 $first
+    [ ! -e out/_SUCCESS ] || wrong "the earlier list is published"
+    touch later
+    ends_with 0 $pid
+    is_fresh
+}
+
+# shellcheck disable=SC2086
+case_a_helper_leaves_a_later_result_alone() {
+    start_two
+    kill -STOP $second # its ranks go on
+    kill $first
+    ends_with 4 $first
+    touch open
+    seq 2 13 >other
+    exits 0 trireme run ./k.so other --reuse kept -o out
+    parts out >newer
+    kill -CONT $second
+    ends_with 4 $second
+    parts out | cmp - newer
+}
+
+case_a_helper_is_done_once_its_own_job_is_published() {
+    start_two
+    mkdir new
+    (srcdir=$(cd "$srcdir" && pwd) && cd new && build -DVALUE=1)
+    mv new/k.so .
+    touch open
+    ends_with 0 $first
+    ends_with 0 $second
+}
+
+# A claim from 1970 stands for an owner that is suspended, or whose clock is behind.
+# shellcheck disable=SC2086
+case_a_silent_owner_is_helped_through_any_link() {
+    gated_build
+    in_background first trireme $line
+    first=$pid
+    until_true was_called 1
+    mkdir kept/launches/1/claims.new
+    python3 - <<'END'
+path = "kept/launches/1/claims"
+body = bytearray(open(path, "rb").read()[:-4])
+body[8:16] = (1).to_bytes(8, "little")
+crc = 0xffffffff
+for byte in body:
+    crc ^= byte
+    for _ in range(8):
+        crc = crc >> 1 ^ 0x82f63b78 * (crc & 1)
+open(path, "wb").write(body + (crc ^ 0xffffffff).to_bytes(4, "little"))
+END
+    trireme status out >"$work/stdout" || :
+    ! grep -q 'holds an output' "$work/stdout" || wrong "the owner is not silent"
+    ln -s . link
+    in_background second trireme run ./k.so in --executors 2 --reuse kept -o link/out
+    until_true has_stored 11
+    touch open
+    ends_with 0 $first
+    ends_with 0 $pid
+    is_fresh
+}
+
+# shellcheck disable=SC2086
 case_launches_that_start_together_share_the_tasks() {
     build
     seq 60 >in

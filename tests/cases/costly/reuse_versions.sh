@@ -81,6 +81,8 @@ END
     echo a >pocket
     exits 0 job site=pocket
     prints '1\ta\n2\ta\n3\ta\n' parts out
+    mv pocket renamed
+    exits 3 job site=renamed
 }
 
 case_a_file_that_changes_during_the_job_stops_the_storing() {
@@ -100,6 +102,76 @@ case_a_file_that_the_job_writes_is_no_part_of_the_version() {
     seq 7 >in
     exits 0 trireme run ./k.so in -p model=calls --reuse kept -o out --strict
     says 'reusing 6 of 7'
+}
+
+case_a_file_that_grows_is_not_taken_for_a_log() {
+    build
+    seq 6 >in
+    echo 1 >m
+    echo '[ $1 != 3 ] || echo 2 >>m' >hook
+    exits 0 job -p model=m --executors 1
+    says 'stores no more.*\[changed-file\]'
+    exits 3 job -p model=m
+    says "m' of -p model has changed"
+}
+
+case_a_file_that_the_job_adds_to_a_directory_leaves_the_others_in_the_version() {
+    build
+    seq 6 >in
+    mkdir m
+    echo 1 >m/weights
+    echo 'echo $1 >>m/index' >hook
+    exits 0 job -p model=m --strict
+    seq 7 >in
+    exits 0 job -p model=m --strict
+    says 'reusing 6 of 7'
+    echo 2 >m/weights
+    exits 3 job -p model=m
+    says "m/weights' of -p model has changed:"
+}
+
+case_adopting_another_version_does_not_excuse_other_places() {
+    build -DBY_CONTENT=false
+    seq 6 >in
+    exits 0 job
+    build -DBY_CONTENT=false -O1
+    seq 2 6 >some
+    exits 0 trireme run ./k.so some --reuse kept --adopt
+    exits 3 trireme run ./k.so some --reuse kept -o out
+    says '5 tasks whose index'
+    exits 0 job
+    says 'reusing 5 of 6'
+}
+
+case_an_adoption_can_be_undone() {
+    build
+    seq 6 >in
+    exits 0 job
+    build -O1
+    exits 0 job --adopt
+    seq 4 >some
+    exits 0 trireme run ./k.so some --reuse kept --adopt
+    eval "rm $(sed -n 's/.*to undo an earlier --adopt, remove the output and //p' "$work/err")"
+    exits 0 trireme run ./k.so some --reuse kept --adopt
+    exits 0 job
+    says 'reusing 4 of 6'
+}
+
+case_the_check_accepts_pairs_in_another_order() {
+    compile_kernel k <<'END'
+static int map(trm_task *task, const trm_record *line)
+{
+    for (int i = 0; i < 3; i++)
+        trm_emit_u64(task, &"abcabc"[i + !getenv("TURN")], 1, 1);
+    return 0;
+}
+TRM_JOB(k, .in = {{.map = map, .task_records = 1, .value = "u", .fold = trm_sum}}, .by_content = true);
+END
+    seq 3 >in
+    exits 0 job
+    seq 4 >in
+    exits 0 env TURN=1 trireme run ./k.so in --reuse kept -o out --strict
+    says 'again, as a check'
 }
 
 case_adopting_takes_only_the_given_records() {

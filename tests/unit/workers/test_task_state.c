@@ -20,7 +20,8 @@ static void begin(uint64_t seed)
 /* The state is its own progress. */
 static trm_status save(uint32_t attempt, uint64_t progress)
 {
-    trm_task_state_file file = {fs, "/state", NULL, 1, 7, attempt, progress, &warnings, &(trm_writer){0}, 1, 0};
+    trm_task_state_file file = {fs,        "/state",         NULL, 1, 7, attempt, progress,
+                                &warnings, &(trm_writer){0}, 1,    0};
     return trm_task_state_save(&file, &progress, sizeof progress, &(trm_err){0});
 }
 

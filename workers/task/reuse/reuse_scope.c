@@ -18,7 +18,7 @@ static const char *find_obstacle(const trm_kernel *self)
         if (job->in[i].map_batch)
             return "has map_batch, whose batches depend on their neighbours: use .map";
         if (all->source[i].form.form != TRM_FORM_NONE && !all->source[i].cut.records)
-            return "is cut by bytes, so an edit would change all its tasks: give --task-records 1, without "
+            return "is cut by size, so an edit would change all its tasks: give --task-records 1, without "
                    "--tasks and --split-size";
     }
     return NULL;

@@ -307,6 +307,18 @@ static trm_status store(const trm_executor_env *env, const trm_order *order, con
     return status;
 }
 
+/* A kernel may emit its pairs in any order. */
+static uint64_t sum_calls(const void *calls, size_t len)
+{
+    uint64_t sum = 0;
+    trm_noted_call call;
+    trm_reader in;
+    trm_reader_init(&in, calls, len);
+    for (const uint8_t *start = in.at; trm_noted_call_next(&call, &in); start = in.at)
+        sum += trm_hash_more((trm_hash){0}, start, (size_t)(in.at - start)).low;
+    return sum;
+}
+
 /* Warnings name places, and kept files often hold the time, so only the calls count. */
 static trm_status conclude_check(const trm_executor_env *env, const trm_order *order, trm_err *err)
 {
@@ -314,9 +326,9 @@ static trm_status conclude_check(const trm_executor_env *env, const trm_order *o
     const trm_transcript_shared *now = self->transcript.shared;
     trm_string then = self->entry.body.calls;
     uint32_t flags = TRM_ENTRY_CHECK;
-    if (then.len != now->len || memcmp(then.data, now->calls, then.len) != 0) {
+    if (sum_calls(then.data, then.len) != sum_calls(now->calls, now->len)) {
         flags |= TRM_ENTRY_DIFFERS;
-        trm_warnings_addf(&self->warnings, TRM_CHANGED_RESULT_WARNING);
+        trm_warnings_addf(&self->warnings, TRM_CHANGED_RESULT_TEXT " [changed-result]");
     }
     return append(env, head_of(self, order, flags), NULL, err);
 }

@@ -10,9 +10,11 @@
 #include "workers/task/version_watch.h"
 
 #include <errno.h>
+#include <stdio.h>
+#include <string.h>
 #include <unistd.h>
 
-enum { UNCHANGED = 0, GROWN, CHANGED, WRITTEN };
+enum { UNCHANGED = 0, FILLED, CHANGED, WRITTEN };
 
 static uint64_t exempt_bytes(const trm_version_guard *self)
 {
@@ -47,22 +49,82 @@ void trm_version_guard_begin_task(trm_version_guard *self)
     self->exempt_bytes = exempt_bytes(self);
 }
 
-static uint8_t compare(trm_parameter_file *file, const char *path)
+/* ---- Named files ---- */
+
+static bool is_member(const trm_parameter_file *file, const trm_parameter_file *directory)
+{
+    size_t len = strlen(directory->member);
+    return strcmp(file->parameter, directory->parameter) == 0 &&
+           strncmp(file->member, directory->member, len) == 0 && file->member[len] == '/';
+}
+
+static bool has_members(const trm_parameter_files *files, const trm_parameter_file *directory)
+{
+    for (uint32_t i = 0; i < files->count; i++)
+        if (is_member(&files->at[i], directory))
+            return true;
+    return false;
+}
+
+/* Whether the job writes what was missing or empty when it began, and is no longer. */
+static bool takes_as_written(const trm_version_guard *self, const trm_parameter_file *file,
+                             const char *member)
+{
+    char name[TRM_FS_PATH_BYTES_MAX];
+    snprintf(name, sizeof name, "%s%s%s%s", file->parameter, file->member, member[0] ? "/" : "", member);
+    if (trm_reuse_is_written(self->dir, name))
+        return true;
+    return has_kernel_written(self) && trm_reuse_mark_written(self->dir, name, NULL) == TRM_OK;
+}
+
+typedef struct listing {
+    const trm_version_guard *self;
+    const trm_parameter_file *directory;
+    unsigned new_names;
+} listing;
+
+static trm_status judge_name(const char *name, void *context)
+{
+    listing *it = context;
+    const trm_parameter_files *files = &it->self->note->files;
+    if (name[0] == '.')
+        return TRM_OK;
+    for (const trm_parameter_file *file = files->at; file < files->at + files->count; file++)
+        if (is_member(file, it->directory) &&
+            strcmp(file->member + strlen(it->directory->member) + 1, name) == 0)
+            return TRM_OK;
+    if (++it->new_names > TRM_GUARD_NEW_NAMES_MAX)
+        return TRM_ELIMIT;
+    return takes_as_written(it->self, it->directory, name) ? TRM_OK : TRM_EINPUT;
+}
+
+/* A member that is gone is noticed by its own entry. */
+static uint8_t judge_names(const trm_version_guard *self, const trm_parameter_file *directory,
+                           const char *path)
+{
+    char inside[TRM_FS_PATH_BYTES_MAX + 2];
+    listing it = {.self = self, .directory = directory};
+    snprintf(inside, sizeof inside, "%s/.", path); /* the listing would not follow a link */
+    return trm_reuse_list(self->dir, inside, judge_name, &it, NULL) == TRM_OK ? UNCHANGED : CHANGED;
+}
+
+static uint8_t compare(const trm_version_guard *self, trm_parameter_file *file, const char *path)
 {
     struct stat about;
     bool was_missing = !file->stamp.inode && !file->stamp.mtime_ns;
     if (trm_shared_stat(path, true, &about) != 0)
         return was_missing || errno != ENOENT ? UNCHANGED : CHANGED;
     if (was_missing)
-        return GROWN;
+        return FILLED;
     if (trm_file_stamps_agree(file->stamp, trm_file_stamp_of(&about)))
         return UNCHANGED;
     uint64_t budget_bytes = file->content_crc ? file->stamp.bytes : 0;
-    bool may_be_refilled = file->is_directory || !file->stamp.bytes;
-    trm_file_difference difference = trm_parameter_file_renew(file, path, &budget_bytes, NULL);
-    if (difference == TRM_FILE_SAME)
+    bool was_empty = file->is_directory ? !has_members(&self->note->files, file) : !file->stamp.bytes;
+    if (trm_parameter_file_renew(file, path, &budget_bytes, NULL) == TRM_FILE_SAME)
         return UNCHANGED;
-    return difference == TRM_FILE_APPENDED || may_be_refilled ? GROWN : CHANGED;
+    if (was_empty)
+        return FILLED;
+    return file->is_directory ? judge_names(self, file, path) : CHANGED;
 }
 
 static bool get_path(char out[TRM_FS_PATH_BYTES_MAX], const trm_version_guard *self, uint32_t entry)
@@ -78,12 +140,11 @@ static void look_at(trm_version_guard *self, uint32_t entry)
     trm_parameter_file *file = &self->note->files.at[entry];
     uint8_t *verdict = &self->verdict[entry];
     if (*verdict == UNCHANGED && get_path(path, self, entry))
-        *verdict = compare(file, path);
+        *verdict = compare(self, file, path);
     if (*verdict == UNCHANGED || *verdict == WRITTEN)
         return;
-    if (*verdict == GROWN && has_kernel_written(self))
-        trm_reuse_mark_written(self->dir, file->parameter, NULL);
-    if (trm_reuse_is_written(self->dir, file->parameter))
+    snprintf(path, sizeof path, "%s%s", file->parameter, file->member);
+    if (*verdict == FILLED ? takes_as_written(self, file, "") : trm_reuse_is_written(self->dir, path))
         *verdict = WRITTEN;
 }
 
@@ -118,8 +179,8 @@ bool trm_version_guard_allows(trm_version_guard *self, trm_warnings *warnings)
         trm_warnings_addf(
             warnings,
             "'%.400s', which -p %s names, has changed while the job ran, so --reuse stores no more "
-            "tasks: if that changes the result, remove the output; if the job itself writes that "
-            "file, remove the file before the launch [changed-file]",
+            "tasks: if that changes the result, remove the output; if the job itself writes there, "
+            "empty it before the next launch [changed-file]",
             path, self->note->files.at[i].parameter);
         return false;
     }

@@ -1,8 +1,8 @@
 /* Keeps an executor from storing results under a version that is not what it runs.
  *
- * A named file that differs counts as *written by the job* if it was missing or empty, or has only grown, and
- * the kernel has written something. The store then remembers that parameter. Any other change is the user's.
- */
+ * A named file or directory that differs counts as *written by the job* if it was missing or empty, and the
+ * kernel has written something. The store then remembers its name. Any other change counts as the user's,
+ * even growth, because nothing tells a log from a model that somebody has appended to. */
 #ifndef TRM_WORKERS_TASK_REUSE_VERSION_GUARD_H
 #define TRM_WORKERS_TASK_REUSE_VERSION_GUARD_H
 
@@ -10,6 +10,8 @@
 #include "workers/task/attempt.h"
 
 #include <sys/types.h>
+
+#define TRM_GUARD_NEW_NAMES_MAX 32u /* that a job may write into a directory which was not empty */
 
 typedef struct trm_version_guard {
     const trm_executor_env *env;

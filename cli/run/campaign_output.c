@@ -1,0 +1,70 @@
+/* See campaign_output.h. */
+#include "config.h" /* system extensions, before any header of the system */
+
+#include "cli/run/campaign_output.h"
+
+#include "runtime/base/siphash.h"
+#include "runtime/os/file_changes.h"
+#include "runtime/os/shared_files.h"
+
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define PATH_BYTES TRM_FS_PATH_BYTES_MAX
+#define DELIVERED_PATH "outputs/%016" PRIx64
+#define DELIVERED_MAGIC 0x444d5254u /* "TRMD" */
+
+uint64_t trm_campaign_output_hash(const trm_spec *spec)
+{
+    char existing[PATH_BYTES], real[PATH_MAX], whole[PATH_MAX + PATH_BYTES];
+    snprintf(existing, sizeof existing, "%s", spec->output_dir);
+    while (!realpath(existing, real)) {
+        char *slash = strrchr(existing, '/');
+        if (!slash)
+            return trm_hash_text((trm_hash){0}, spec->output_dir).low;
+        *slash = 0;
+    }
+    snprintf(whole, sizeof whole, "%s%s", real, spec->output_dir + strlen(existing));
+    return trm_hash_text((trm_hash){0}, whole).low;
+}
+
+static bool find_single_file(const trm_spec *spec, trm_file_stamp *out)
+{
+    struct stat about;
+    if (!spec->result || trm_spec_is_passed_on(spec) || trm_shared_stat(spec->result, true, &about) != 0)
+        return false;
+    *out = trm_file_stamp_of(&about);
+    return true;
+}
+
+void trm_campaign_output_note(const trm_spec *spec, const trm_reuse_dir *dir)
+{
+    char path[PATH_BYTES];
+    trm_file_stamp now;
+    trm_writer content = {0};
+    if (!find_single_file(spec, &now))
+        return;
+    trm_fs_make_dirs(dir->fs, trm_reuse_path(path, dir, "outputs"), TRM_FS_SHARED, NULL);
+    trm_reuse_file_begin(&content, DELIVERED_MAGIC);
+    trm_put_u64(&content, now.bytes);
+    trm_put_u64(&content, now.mtime_ns);
+    trm_reuse_path(path, dir, DELIVERED_PATH, trm_campaign_output_hash(spec));
+    trm_reuse_file_write(dir->fs, path, &content, NULL);
+}
+
+bool trm_campaign_output_is_own(const trm_spec *spec, const trm_reuse_dir *dir)
+{
+    char path[PATH_BYTES];
+    trm_file_stamp now;
+    uint8_t *bytes;
+    trm_reader in;
+    if (!find_single_file(spec, &now))
+        return false;
+    trm_shared_refresh(dir->fs, trm_reuse_path(path, dir, DELIVERED_PATH, trm_campaign_output_hash(spec)));
+    bool is_own = trm_reuse_file_read(dir->fs, path, DELIVERED_MAGIC, &bytes, &in, NULL) == TRM_OK;
+    is_own = is_own && trm_get_u64(&in) == now.bytes && trm_get_u64(&in) == now.mtime_ns;
+    free(bytes);
+    return is_own;
+}
