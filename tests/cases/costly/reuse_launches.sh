@@ -88,6 +88,7 @@ case_a_launch_publishes_nothing_once_a_later_one_has_another_list() {
     claims=$(cksum <kept/launches/1/claims)
     for _ in 1 2; do # the second new claims follow a whole round
         until_true eval '[ "$(cksum <kept/launches/1/claims)" != "$claims" ]'
+        # shellcheck disable=SC2034 # until_true reads it
         claims=$(cksum <kept/launches/1/claims)
     done
     touch open
