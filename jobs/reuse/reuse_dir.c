@@ -61,8 +61,8 @@ trm_status trm_reuse_list(const trm_reuse_dir *self, const char *path, trm_fs_li
                           trm_err *err)
 {
     char inside[PATH_BYTES + 2];
+    trm_fs_refresh(self->fs, path, NULL);          /* by its name: NFS believes its cache for "." */
     snprintf(inside, sizeof inside, "%s/.", path); /* the listing would not follow a link */
-    trm_fs_refresh(self->fs, inside, NULL);
     trm_status status = self->fs->ops->list(self->fs, inside, each, context, err);
     return status == TRM_ELOST ? TRM_OK : status;
 }

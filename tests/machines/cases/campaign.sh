@@ -36,7 +36,7 @@ END
 }
 
 submit_array() {
-    on head "trireme sbatch -N 1 -c 2 -t $1 $screen | sbatch --array=1-3 --no-requeue -o log.$2.%a"
+    on head "trireme sbatch -N 1 -t $1 $screen | sbatch --array=1-3 --no-requeue -o log.$2.%a"
 }
 count_calls() { on_server 'cat calls.* | wc -l'; }
 has_calls() { [ "$(count_calls)" -ge "$1" ]; }

@@ -102,10 +102,8 @@ static trm_status judge_name(const char *name, void *context)
 static uint8_t judge_names(const trm_version_guard *self, const trm_parameter_file *directory,
                            const char *path)
 {
-    char inside[TRM_FS_PATH_BYTES_MAX + 2];
     listing it = {.self = self, .directory = directory};
-    snprintf(inside, sizeof inside, "%s/.", path); /* the listing would not follow a link */
-    return trm_reuse_list(self->dir, inside, judge_name, &it, NULL) == TRM_OK ? UNCHANGED : CHANGED;
+    return trm_reuse_list(self->dir, path, judge_name, &it, NULL) == TRM_OK ? UNCHANGED : CHANGED;
 }
 
 static uint8_t compare(const trm_version_guard *self, trm_parameter_file *file, const char *path)
