@@ -57,6 +57,7 @@ libtrm_la_SOURCES += workers/runs/timed_fs.c workers/runs/timed_fs.h
 
 libtrm_la_SOURCES += workers/runs/logged_runs.c workers/runs/logged_runs.h
 libtrm_la_SOURCES += workers/runs/reused_runs.c workers/runs/reused_runs.h
+libtrm_la_SOURCES += workers/shuffle/block_codec.c workers/shuffle/block_codec.h
 libtrm_la_SOURCES += workers/shuffle/copies.c workers/shuffle/copies.h
 libtrm_la_SOURCES += workers/shuffle/fetch.c workers/shuffle/fetch.h
 libtrm_la_SOURCES += workers/shuffle/fetch_file.c workers/shuffle/fetch_file.h

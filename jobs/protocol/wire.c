@@ -2,6 +2,7 @@
  * unless they are random by nature (checksums: u32). */
 #include "jobs/protocol/wire.h"
 
+#include "runtime/base/codec.h"
 #include "runtime/base/crc32c.h"
 
 #include <assert.h>
@@ -898,6 +899,7 @@ void trm_fetch_encode(const trm_fetch *self, trm_writer *out)
     trm_put_varint(out, self->bytes);
     trm_put_varint(out, self->more);
     trm_put_bytes(out, self->names, (size_t)self->more * TRM_FETCH_NAME_BYTES);
+    trm_put_varint(out, self->link_bytes_s);
 }
 
 void trm_fetch_decode(trm_fetch *self, trm_reader *in)
@@ -908,6 +910,7 @@ void trm_fetch_decode(trm_fetch *self, trm_reader *in)
     self->bytes = (uint32_t)trm_get_varint_max(in, TRM_FETCH_BLOCK_BYTES);
     self->more = (uint32_t)trm_get_varint_max(in, self->offset ? 0 : TRM_FETCH_MORE_MAX);
     self->names = self->more ? trm_get_bytes(in, (size_t)self->more * TRM_FETCH_NAME_BYTES) : NULL;
+    self->link_bytes_s = trm_get_varint(in);
 }
 
 void trm_block_encode_head(const trm_block *self, trm_writer *out)
@@ -924,6 +927,8 @@ void trm_block_encode_head(const trm_block *self, trm_writer *out)
     trm_put_varint(out, self->more);
     trm_put_varint(out, self->names_crc);
     trm_put_u32(out, self->sent_us);
+    trm_put_varint(out, self->codec);
+    trm_put_varint(out, self->raw_len);
     trm_put_varint(out, self->bytes_len);
 }
 
@@ -944,9 +949,14 @@ void trm_block_decode(trm_block *self, trm_reader *in)
     self->more = (uint32_t)trm_get_varint_max(in, TRM_FETCH_MORE_MAX);
     self->names_crc = get_u32_varint(in);
     self->sent_us = trm_get_u32(in);
+    self->codec = (uint32_t)trm_get_varint_max(in, TRM_CODEC_ZSTD);
+    self->raw_len = (uint32_t)trm_get_varint_max(in, self->codec ? TRM_FETCH_BLOCK_BYTES : 0);
     size_t len = 0;
     self->bytes = trm_get_blob(in, TRM_FETCH_BLOCK_BYTES, &len);
     self->bytes_len = (uint32_t)len;
+    if (self->codec && (!len || len > self->raw_len))
+        trm_reader_fail(in);
+    len = trm_block_covers(self);
     bool fits = self->offset <= self->total_bytes && len <= self->total_bytes - self->offset;
     if ((self->status == TRM_OK ? !fits : len != 0) || (self->more && (!len || len != self->total_bytes)))
         trm_reader_fail(in);

@@ -412,7 +412,8 @@ typedef struct trm_fetch {
     uint64_t offset;
     uint32_t bytes;
     uint32_t more;
-    const uint8_t *names; /* of `more` runs; not copied */
+    const uint8_t *names;  /* of `more` runs; not copied */
+    uint64_t link_bytes_s; /* as the fetcher has measured it; 0: not yet */
 } trm_fetch;
 
 typedef struct trm_block {
@@ -427,7 +428,15 @@ typedef struct trm_block {
     uint32_t more;      /* further runs in it */
     uint32_t names_crc; /* of their names: the reply may be to an earlier FETCH, which named others */
     uint32_t sent_us;   /* by the sender's clock, modulo 2^32 */
+    uint32_t codec;     /* a trm_codec_id: how `bytes` are compressed for the way */
+    uint32_t raw_len;   /* of the bytes before that; 0 without a codec */
 } trm_block;
+
+/* How much of its range a BLOCK has. */
+static inline uint32_t trm_block_covers(const trm_block *self)
+{
+    return self->codec ? self->raw_len : self->bytes_len;
+}
 
 /* trm_wire_begin resets `out` and writes a frame header. Append the body, then call trm_wire_seal to fill in
  * the checksum. */

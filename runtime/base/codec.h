@@ -50,6 +50,21 @@ size_t trm_codec_compress_zstd(trm_codec *self, const void *raw, size_t raw_len,
 trm_status trm_codec_decompress_zstd(trm_codec *self, const void *stored, size_t stored_len, void *out,
                                      size_t raw_len, trm_err *err);
 
+/* One of the two pairs, by its id. */
+static inline size_t trm_codec_compress_as(trm_codec *self, trm_codec_id id, const void *raw, size_t raw_len,
+                                           void *out, size_t out_bytes)
+{
+    return (id == TRM_CODEC_ZSTD ? trm_codec_compress_zstd : trm_codec_compress)(self, raw, raw_len, out,
+                                                                                 out_bytes);
+}
+
+static inline trm_status trm_codec_decompress_as(trm_codec *self, trm_codec_id id, const void *stored,
+                                                 size_t stored_len, void *out, size_t raw_len, trm_err *err)
+{
+    return (id == TRM_CODEC_ZSTD ? trm_codec_decompress_zstd : trm_codec_decompress)(self, stored, stored_len,
+                                                                                     out, raw_len, err);
+}
+
 /* "libdeflate" or "zlib". */
 const char *trm_codec_backend_name(const trm_codec *self);
 

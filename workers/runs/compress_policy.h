@@ -13,8 +13,9 @@
  * With two codecs, it takes the one that saves more time, and gives the other every
  * TRM_COMPRESS_OTHER_EVERY-th block, so that its figures follow the data too.
  *
- * Each executor keeps one policy for its lifetime, so measurements carry over between tasks. The policy
- * reads no clock; callers pass in nanoseconds.
+ * Each executor keeps one policy for its lifetime, so measurements carry over between tasks. A rank has one
+ * for the blocks that it sends (workers/shuffle/fetch_serve.h). The policy reads no clock; callers pass in
+ * nanoseconds.
  */
 #ifndef TRM_WORKERS_COMPRESS_POLICY_H
 #define TRM_WORKERS_COMPRESS_POLICY_H
@@ -39,7 +40,7 @@ typedef struct trm_compress_policy {
     int level;
     bool has_zstd;       /* `auto` may choose it; set this after trm_compress_policy_init */
     bool lacks_space;    /* `auto` then always compresses; likewise */
-    double link_bytes_s; /* 0: no other host */
+    double link_bytes_s; /* 0: not known */
     double disk_bytes_s; /* an average; 0: not known */
     trm_codec_figures zlib, zstd;
     uint32_t probe_interval, probe_in; /* blocks */
@@ -47,8 +48,7 @@ typedef struct trm_compress_policy {
     uint64_t blocks_no_gain;
 } trm_compress_policy;
 
-/* `link_bytes_s` is one executor's expected bandwidth to other hosts, or 0 if the job runs on one host. It
- * holds until trm_compress_policy_set_link gives a measurement. */
+/* `link_bytes_s` is the caller's share of the bandwidth to other hosts, or 0 while none is measured. */
 void trm_compress_policy_init(trm_compress_policy *self, trm_compress_mode mode, int level,
                               double link_bytes_s);
 void trm_compress_policy_set_link(trm_compress_policy *self, double link_bytes_s);

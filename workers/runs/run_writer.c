@@ -195,8 +195,8 @@ static uint8_t pack(trm_run_writer *self, size_t raw, size_t *stored)
     if (codec == TRM_CODEC_NONE)
         return pack_columns(self, raw, stored);
     uint64_t began = self->now_ns ? self->now_ns() : 0;
-    size_t packed = (codec == TRM_CODEC_ZSTD ? trm_codec_compress_zstd : trm_codec_compress)(
-        self->codec, self->out + self->block, raw, self->packed, raw - raw / 32);
+    size_t packed =
+        trm_codec_compress_as(self->codec, codec, self->out + self->block, raw, self->packed, raw - raw / 32);
     uint64_t took_ns = self->now_ns ? self->now_ns() - began : 0;
     trm_timed_fs_times()->compress_ns += took_ns;
     trm_compress_policy_compressed(self->policy, codec, raw, packed, took_ns);

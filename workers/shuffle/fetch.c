@@ -377,7 +377,9 @@ static bool keep_block(trm_fetcher *self, slice *to, credit *answered, const trm
     }
     answered->packed = block->more;
     buffer->offset = block->offset;
-    buffer->bytes_len = block->bytes_len;
+    buffer->bytes_len = trm_block_covers(block);
+    buffer->stored_len = block->bytes_len;
+    buffer->codec = (trm_codec_id)block->codec;
     buffer->credit = (uint32_t)(answered - self->credits);
     trm_transport *transport = self->sender->transport;
     bool kept = transport->ops->keep_packet && transport->ops->keep_packet(transport, &buffer->packet);
@@ -405,8 +407,10 @@ static void adapt(trm_fetcher *self, peer *from, const credit *answered, const t
     uint64_t took_ns = now_ns - answered->asked_ns, held_ns = block->held_us * 1000ull;
     trm_fetch_reply reply = {.now_ns = now_ns,
                              .delay_ns = took_ns > held_ns ? took_ns - held_ns : 0,
+                             .unseen_ns = now_ns - self->quiet_ns,
                              .sent_us = block->sent_us,
                              .bytes = block->bytes_len,
+                             .saved_bytes = trm_block_covers(block) - block->bytes_len,
                              .credits = from->credits,
                              .credits_are_short =
                                  self->credits_out > TRM_FETCH_CREDITS_ALL - TRM_FETCH_CREDITS};
@@ -419,10 +423,11 @@ static void adapt(trm_fetcher *self, peer *from, const credit *answered, const t
 bool trm_fetcher_take(trm_fetcher *self, uint32_t from, const trm_block *block, uint64_t now_ns)
 {
     trm_slice_id id = {block->task, block->attempt, block->first, block->last};
-    uint32_t number = fetch_find(self, &id);
+    uint32_t number = fetch_find(self, &id), covered = trm_block_covers(block);
+    self->has_taken = true;
     slice *to = number == NONE ? NULL : &self->slices[number];
     credit *answered = to && to->from == from && !to->ended ? credit_of(self, number, block->offset) : NULL;
-    if (!answered || (block->status == TRM_OK && block->bytes_len > answered->bytes) ||
+    if (!answered || (block->status == TRM_OK && covered > answered->bytes) ||
         (block->more && !fetch_names_match(self, answered, block)))
         return false;
     if (block->status != TRM_OK) {
@@ -442,7 +447,7 @@ bool trm_fetcher_take(trm_fetcher *self, uint32_t from, const trm_block *block, 
     uint64_t each = block->total_bytes / (block->more + 1) + 1;
     self->peers[from].slice_bytes = each < UINT32_MAX ? (uint32_t)each : UINT32_MAX;
     to->total = block->total_bytes;
-    to->got += block->bytes_len;
+    to->got += covered;
     self->bytes += block->bytes_len;
     if (first && to->asked < to->total)
         fetch_list_add(self, number, IN_MORE);
@@ -461,7 +466,8 @@ static bool ask(trm_fetcher *self, credit *with, uint64_t now_ns)
                        .offset = with->offset,
                        .bytes = with->bytes,
                        .more = with->more,
-                       .names = self->names[with - self->credits]};
+                       .names = self->names[with - self->credits],
+                       .link_bytes_s = self->link.bytes_s};
     trm_fetch_encode(&fetch, trm_sender_begin(self->sender, TRM_WIRE_FETCH));
     if (trm_sender_send(self->sender, of->from) != TRM_OK)
         return false;
@@ -587,6 +593,9 @@ static bool ask_new(trm_fetcher *self, uint64_t now_ns)
 
 bool trm_fetcher_step(trm_fetcher *self, uint64_t now_ns, uint64_t *wake_ns)
 {
+    if (!self->has_taken)
+        self->quiet_ns = now_ns;
+    self->has_taken = false;
     bool asked = files_step(self);
     if (self->busy_count == 0) {
         if (self->files_count == 0)

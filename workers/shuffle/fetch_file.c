@@ -1,17 +1,33 @@
 /* See fetch_file.h. */
 #include "workers/shuffle/fetch_file.h"
 
+#include "workers/shuffle/block_codec.h"
+
 #include <stdlib.h>
 #include <string.h>
 
+static trm_status write_block(trm_fetch_file *self, trm_block_codec *codec, const trm_fetch_buffer *block)
+{
+    const uint8_t *bytes = block->bytes;
+    trm_status status = TRM_OK;
+    if (block->codec != TRM_CODEC_NONE)
+        status = trm_block_codec_restore(codec, block->codec, &bytes, block->stored_len, block->bytes_len,
+                                         &self->err);
+    if (status != TRM_OK)
+        return status;
+    return self->fs->ops->write_at(self->file, block->offset, bytes, block->bytes_len, &self->err);
+}
+
 static void write_blocks(trm_fetch_file *self)
 {
+    trm_block_codec codec = {0};
     if (self->status == TRM_OK && self->writing && !self->file)
         self->status = self->fs->ops->open(
             self->fs, self->path, TRM_FS_WRITE | TRM_FS_CREATE | TRM_FS_TRUNCATE, &self->file, &self->err);
     self->made |= self->file != NULL;
     for (const trm_fetch_buffer *at = self->writing; at && self->status == TRM_OK; at = at->next)
-        self->status = self->fs->ops->write_at(self->file, at->offset, at->bytes, at->bytes_len, &self->err);
+        self->status = write_block(self, &codec, at);
+    trm_block_codec_close(&codec);
 }
 
 static void end_file(trm_fetch_file *self, bool remove)

@@ -8,6 +8,7 @@
 #define TRM_WORKERS_FETCH_FILE_H
 
 #include "jobs/protocol/wire.h"
+#include "runtime/base/codec.h"
 #include "runtime/mpi/transport.h"
 #include "runtime/os/background.h"
 #include "runtime/os/fs.h"
@@ -15,7 +16,9 @@
 typedef struct trm_fetch_buffer {
     struct trm_fetch_buffer *next;
     uint64_t offset;
-    uint32_t bytes_len;
+    uint32_t bytes_len;  /* in the file */
+    uint32_t stored_len; /* of `bytes` */
+    trm_codec_id codec;
     uint32_t credit;      /* the request's credit, held until the block is written */
     const uint8_t *bytes; /* within `packet` */
     trm_packet *packet;

@@ -80,6 +80,8 @@ struct trm_fetcher {
     uint32_t packs, last_pack; /* the number of the newest; for trm_fetcher_pack */
     uint64_t bytes;
     trm_link link;
+    uint64_t quiet_ns; /* of the last step before which no block had arrived */
+    bool has_taken;    /* a block since the last step */
 };
 
 /* ---- fetch_table.c ---- */

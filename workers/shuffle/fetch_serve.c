@@ -4,15 +4,18 @@
 
 #include "runtime/base/crc32c.h"
 #include "runtime/base/diag.h"
+#include "workers/runs/compress_policy.h"
 #include "workers/runs/run_pack.h"
 #include "workers/runs/run_reader.h"
 #include "workers/runs/run_store.h"
+#include "workers/shuffle/block_codec.h"
 
 #include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 #define STEP_REQUESTS 64u            /* requests examined per step */
+#define COMPRESS_BYTES_MIN 1024u     /* a shorter block is one network packet anyway */
 #define PENDING_BYTES_MAX (2u << 20) /* per rank; more would not fit the send queue */
 
 typedef struct request {
@@ -27,6 +30,9 @@ typedef struct answer {
     request asked;
     trm_status status;
     uint32_t bytes_len;
+    trm_codec_id codec;  /* to try */
+    uint32_t stored_len; /* 0: the packet has the bytes as they were read */
+    uint64_t compress_ns;
     uint32_t more;      /* not 0: a pack, with this many further runs */
     trm_packet *packet; /* the block is read into it, behind room for the frame's head */
 } answer;
@@ -39,6 +45,7 @@ _Static_assert(TRM_BLOCK_HEAD_BYTES + TRM_FETCH_BLOCK_BYTES <= TRM_MESSAGE_BYTES
 typedef struct open_run {
     trm_work work;
     trm_fs *fs;
+    uint64_t (*now_ns)(void);
     char store[TRM_STORE_PATH_BYTES];
     uint64_t epoch;
     trm_fetch what; /* task, attempt, first, last */
@@ -66,6 +73,9 @@ struct trm_fetch_server {
     unsigned first, count;
     answer *spare;
     unsigned answers; /* in use, that is, not in `spare` */
+    trm_compress_policy policy;
+    uint64_t (*now_ns)(void);
+    uint64_t step_ns; /* of the last step */
 };
 
 trm_status trm_fetch_server_create(trm_fetch_server **out, trm_fs *fs, trm_background *background,
@@ -80,8 +90,16 @@ trm_status trm_fetch_server_create(trm_fetch_server **out, trm_fs *fs, trm_backg
     }
     *self = (trm_fetch_server){
         .fs = fs, .background = background, .sender = sender, .run_store = run_store, .queue = queue};
+    trm_compress_policy_init(&self->policy, TRM_COMPRESS_NONE, TRM_CODEC_LEVEL_MIN, 0);
     *out = self;
     return TRM_OK;
+}
+
+void trm_fetch_server_allow_compression(trm_fetch_server *self, uint64_t (*now_ns)(void))
+{
+    self->policy.mode = TRM_COMPRESS_AUTO;
+    self->policy.has_zstd = trm_codec_has_zstd();
+    self->now_ns = now_ns;
 }
 
 static void free_answers(answer *first)
@@ -162,23 +180,41 @@ static bool read_pack(const open_run *self, answer *to)
     return to->more > 0;
 }
 
+static trm_status read_answer(open_run *self, answer *to)
+{
+    to->more = to->bytes_len = to->stored_len = 0;
+    if (to->asked.fetch.more && read_pack(self, to))
+        return TRM_OK;
+    if (self->status == TRM_OK && !self->file) {
+        self->status = self->fs->ops->open(self->fs, self->path, TRM_FS_READ, &self->file, &self->err);
+        if (self->status == TRM_OK)
+            self->status = open_slice(self);
+    }
+    if (self->status == TRM_OK)
+        self->status = read_block(self, to);
+    return self->status;
+}
+
+static void compress_answer(const open_run *self, trm_block_codec *codec, answer *read)
+{
+    uint8_t *bytes = trm_packet_payload(read->packet) + TRM_BLOCK_HEAD_BYTES;
+    uint64_t began_ns = self->now_ns ? self->now_ns() : 0;
+    read->stored_len = (uint32_t)trm_block_codec_compress(codec, read->codec, bytes, read->bytes_len);
+    read->compress_ns = self->now_ns ? self->now_ns() - began_ns : 0;
+}
+
 static void run(trm_work *work)
 {
     open_run *self = (open_run *)work;
+    trm_block_codec codec = {0};
     for (answer *at = self->reading; at; at = at->next) {
-        at->status = TRM_OK;
-        at->more = at->bytes_len = 0;
-        if (at->asked.fetch.more && read_pack(self, at))
-            continue;
-        if (self->status == TRM_OK && !self->file) {
-            self->status = self->fs->ops->open(self->fs, self->path, TRM_FS_READ, &self->file, &self->err);
-            if (self->status == TRM_OK)
-                self->status = open_slice(self);
-        }
-        if (self->status == TRM_OK)
-            self->status = read_block(self, at);
-        at->status = self->status;
+        at->status = read_answer(self, at);
+        if (at->status != TRM_OK || at->bytes_len < COMPRESS_BYTES_MIN)
+            at->codec = TRM_CODEC_NONE;
+        if (at->codec != TRM_CODEC_NONE)
+            compress_answer(self, &codec, at);
     }
+    trm_block_codec_close(&codec);
 }
 
 static void destroy(trm_work *work)
@@ -258,6 +294,7 @@ static open_run *find_run(trm_fetch_server *self, const trm_fetch *fetch)
         close_run(self, room);
     *made = (open_run){.work = {.run = run, .destroy = destroy},
                        .fs = self->fs,
+                       .now_ns = self->now_ns,
                        .epoch = self->sender->epoch,
                        .what = *fetch};
     snprintf(made->store, sizeof made->store, "%s", self->run_store);
@@ -275,7 +312,9 @@ bool trm_fetch_server_request(trm_fetch_server *self, uint32_t from, const trm_f
     if (self->count == TRM_SERVE_QUEUE_MAX || fetch->first >= fetch->last || fetch->bytes == 0)
         return false;
     size_t names_bytes = (size_t)fetch->more * TRM_FETCH_NAME_BYTES;
-    request asked = {.from = from, .fetch = *fetch, .came_ns = now_ns};
+    /* It may have arrived at any time since the last step, and that wait is not the link's. */
+    uint64_t came_ns = self->step_ns && self->step_ns < now_ns ? self->step_ns : now_ns;
+    request asked = {.from = from, .fetch = *fetch, .came_ns = came_ns};
     asked.fetch.names = asked.names = names_bytes ? malloc(names_bytes) : NULL;
     if (asked.names)
         memcpy(asked.names, fetch->names, names_bytes);
@@ -317,6 +356,8 @@ static bool begin(trm_fetch_server *self, const request *asked)
         return false;
     made->next = NULL;
     made->asked = *asked;
+    trm_compress_policy_set_link(&self->policy, (double)asked->fetch.link_bytes_s);
+    made->codec = trm_compress_policy_wants(&self->policy, true);
     *from->last = made;
     from->last = &made->next;
     from->used_last = ++self->requests;
@@ -358,7 +399,9 @@ static void tell(trm_fetch_server *self, const open_run *run, answer *read, uint
         block.more = read->more;
         block.names_crc =
             read->more ? trm_crc32c(0, fetch->names, (size_t)read->more * TRM_FETCH_NAME_BYTES) : 0;
-        block.bytes_len = read->bytes_len;
+        block.bytes_len = read->stored_len ? read->stored_len : read->bytes_len;
+        block.codec = read->stored_len ? read->codec : TRM_CODEC_NONE;
+        block.raw_len = read->stored_len ? read->bytes_len : 0;
     } else {
         trm_debug("task %u, attempt %u cannot be served to rank %u: %s", fetch->task, fetch->attempt,
                   read->asked.from, run->err.text);
@@ -375,6 +418,9 @@ static void end_reading(trm_fetch_server *self, open_run *run, uint64_t now_ns)
     while (run->reading) {
         answer *read = run->reading;
         run->reading = read->next;
+        if (read->codec != TRM_CODEC_NONE)
+            trm_compress_policy_compressed(&self->policy, read->codec, read->bytes_len, read->stored_len,
+                                           read->compress_ns);
         tell(self, run, read, now_ns);
         free(read->asked.names);
         read->asked.names = NULL;
@@ -387,6 +433,7 @@ static void end_reading(trm_fetch_server *self, open_run *run, uint64_t now_ns)
 bool trm_fetch_server_step(trm_fetch_server *self, uint64_t now_ns)
 {
     bool any = false;
+    self->step_ns = now_ns;
     for (unsigned i = 0; i < TRM_SERVE_OPEN_MAX && self->answers; i++) {
         open_run *run = self->runs[i];
         if (!run || !run->on_its_way || !trm_work_is_done(&run->work))

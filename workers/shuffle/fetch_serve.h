@@ -1,6 +1,7 @@
 /* Serves this rank's runs to other hosts. It reads a few blocks at a time in the background, then sends
  * them. It keeps a few runs open, each with its pending reads. A request that names several small runs is
- * answered with one pack.
+ * answered with one pack. With `--compress auto`, it compresses the blocks whose request reports a link
+ * that is slow enough, so the runs that maps wrote before anything was measured cross it compressed too.
  *
  *     FETCH ─▶ queue ─ a block is free, the peer has room ─▶ its run's next ─ read ─▶ BLOCK
  */
@@ -20,6 +21,9 @@ typedef struct trm_fetch_server trm_fetch_server;
 /* Borrows all arguments. Can fail with TRM_ENOMEM. */
 trm_status trm_fetch_server_create(trm_fetch_server **out, trm_fs *fs, trm_background *background,
                                    trm_sender *sender, const char *run_store, trm_err *err);
+/* Call it before the first request, for `--compress auto`. `now_ns` times the codec, in any thread; NULL: its
+ * speed is taken for the usual one. */
+void trm_fetch_server_allow_compression(trm_fetch_server *self, uint64_t (*now_ns)(void));
 void trm_fetch_server_destroy(trm_fetch_server *self);
 /* Queues a FETCH. Returns false and drops it if the queue is full or the request is invalid. */
 bool trm_fetch_server_request(trm_fetch_server *self, uint32_t from, const trm_fetch *fetch, uint64_t now_ns);

@@ -27,20 +27,34 @@ uint32_t trm_fetch_window_request_bytes(const trm_fetch_window *self)
     return self->bytes / trm_fetch_window_credits(self);
 }
 
-/* Counts only the time in which this reply was in the network and no earlier one was. */
-static void measure(trm_link *self, const trm_fetch_reply *reply, uint64_t queued_ns)
+static void end_period(trm_link *self)
+{
+    uint64_t bytes_s = self->period_bytes * TRM_NS_PER_S / (self->period_ns + 1) + 1;
+    if (bytes_s > TRM_LINK_BYTES_S_MAX)
+        bytes_s = TRM_LINK_BYTES_S_MAX;
+    /* The harmonic mean, because a link that compression leaves idle for a period looks fast. */
+    self->bytes_s = self->bytes_s ? 3 * self->bytes_s * bytes_s / (self->bytes_s + 2 * bytes_s) : bytes_s;
+    self->period_ns = self->period_bytes = self->period_saved_bytes = 0;
+}
+
+/* Counts only the time in which this reply was in the network and no earlier one was. A peer's first reply
+ * may have waited for a connection. */
+static void measure(trm_link *self, const trm_fetch_reply *reply, uint64_t queued_ns, bool is_first)
 {
     uint64_t gap_ns = reply->now_ns - self->arrival_ns;
     uint64_t busy_ns = gap_ns < reply->delay_ns ? gap_ns : reply->delay_ns;
     self->arrival_ns = reply->now_ns;
     self->full_ns += queued_ns >= QUEUE_NS / 2 ? busy_ns : 0;
-    self->period_ns += busy_ns;
-    self->period_bytes += reply->bytes;
-    if (self->period_ns < TRM_LINK_PERIOD_MS * TRM_NS_PER_MS && self->period_bytes < TRM_LINK_PERIOD_BYTES)
+    if (is_first)
         return;
-    uint64_t bytes_s = self->period_bytes * TRM_NS_PER_S / (self->period_ns + 1) + 1;
-    self->bytes_s = self->bytes_s ? (3 * self->bytes_s + bytes_s) / 4 : bytes_s;
-    self->period_ns = self->period_bytes = 0;
+    uint64_t awaited_ns = reply->delay_ns > reply->unseen_ns ? reply->delay_ns - reply->unseen_ns : 0;
+    self->period_ns += gap_ns < awaited_ns ? gap_ns : awaited_ns;
+    self->period_bytes += reply->bytes;
+    self->period_saved_bytes += reply->saved_bytes;
+    uint64_t period_ms = self->bytes_s ? TRM_LINK_PERIOD_MS : TRM_LINK_FIRST_PERIOD_MS;
+    if (self->period_ns >= period_ms * TRM_NS_PER_MS ||
+        self->period_bytes + self->period_saved_bytes >= TRM_LINK_PERIOD_BYTES)
+        end_period(self);
 }
 
 /* A window that is not filled proves nothing about the link: a trickle must not open it for a later flood. */
@@ -79,7 +93,7 @@ void trm_fetch_window_replied(trm_fetch_window *self, trm_link *link, const trm_
     if (!link->base_ns || delay_ns < link->base_ns)
         link->base_ns = delay_ns;
     uint64_t queued_ns = delay_ns - link->base_ns;
-    measure(link, reply, queued_ns);
+    measure(link, reply, queued_ns, !self->has_way);
     queued_ns = on_way_back(self, reply, queued_ns);
     if (queued_ns > QUEUE_NS) {
         uint64_t excess = reply->bytes - reply->bytes * QUEUE_NS / queued_ns;

@@ -7,7 +7,10 @@
  * proportion. It settles at what the peer's share of the link carries in that time.
  *
  * A request also waits behind the blocks that go the other way. A window that shrank for those would leave
- * its own direction idle, so only the queues on the reply's way count. */
+ * its own direction idle, so only the queues on the reply's way count.
+ *
+ * The link's rate decides on compression, so a rank that waits for a core must not make the link look slow.
+ * It counts only the time in which a reply was awaited in vain. */
 #ifndef TRM_WORKERS_FETCH_WINDOW_H
 #define TRM_WORKERS_FETCH_WINDOW_H
 
@@ -17,15 +20,18 @@
 #define TRM_FETCH_BYTES_MIN (8u * 1024u) /* of a request; smaller ones would be mostly headers */
 #define TRM_WINDOW_QUEUE_MS 100u
 #define TRM_LINK_PERIOD_MS 100u            /* a measurement of the rate ends after this time … */
-#define TRM_LINK_PERIOD_BYTES (4ull << 20) /* … or this many bytes */
+#define TRM_LINK_PERIOD_BYTES (4ull << 20) /* … or this many bytes before compression */
+#define TRM_LINK_FIRST_PERIOD_MS 20u
+#define TRM_LINK_BYTES_S_MAX 1000000000ull /* what the thread that calls MPI can pass on */
 
 /* What the replies of all peers show. Zero it to begin. */
 typedef struct trm_link {
     uint64_t base_ns;                 /* the shortest delay; 0: no reply yet */
     uint64_t arrival_ns;              /* of the last reply */
     uint64_t period_ns, period_bytes; /* of the measurement under way */
-    uint64_t bytes_s;                 /* while replies were in the network; 0: not measured yet */
-    uint64_t full_ns;                 /* total time in which replies queued in the network */
+    uint64_t period_saved_bytes;
+    uint64_t bytes_s; /* while replies were in the network; 0: not measured yet */
+    uint64_t full_ns; /* total time in which replies queued in the network */
 } trm_link;
 
 typedef struct trm_fetch_window {
@@ -36,11 +42,12 @@ typedef struct trm_fetch_window {
 
 typedef struct trm_fetch_reply {
     uint64_t now_ns;
-    uint64_t delay_ns; /* from the request to its reply, less the time at the peer */
-    uint32_t sent_us;  /* as in trm_block */
-    uint32_t bytes;
-    uint32_t credits;       /* in use at the peer, this one included */
-    bool credits_are_short; /* the limit for all peers together holds requests back */
+    uint64_t delay_ns;           /* from the request to its reply, less the time at the peer */
+    uint64_t unseen_ns;          /* for which the reply may have been here already */
+    uint32_t sent_us;            /* as in trm_block */
+    uint32_t bytes, saved_bytes; /* on the link; spared it by compression */
+    uint32_t credits;            /* in use at the peer, this one included */
+    bool credits_are_short;      /* the limit for all peers together holds requests back */
 } trm_fetch_reply;
 
 void trm_fetch_window_init(trm_fetch_window *self);

@@ -36,10 +36,6 @@
 /* The worst case is a map that merges its spills. */
 #define TRM_TASK_STAGE_BYTES (TRM_MERGE_BYTES + TRM_RUN_WRITER_BYTES)
 #define TRM_TASK_ARENA_BYTES_MIN (2u << 20)
-/* An executor's network bandwidth until its rank has measured it. The guess is low because needless
- * compression costs one round of maps a little time, while a slow link can take minutes for what they wrote.
- */
-#define TRM_TASK_LINK_BYTES_S 10e6
 #define TRM_TASK_KEY_SHOWN_BYTES 64u /* of a key in a message */
 #define TRM_SAMPLE_PLACES 64u        /* input positions that a sample task reads, at least */
 #define TRM_TASK_CURSORS_MAX 64u     /* side input cursors per task; no limit for drivers */

@@ -75,6 +75,8 @@ trm_status trm_worker_create(trm_worker **out, const trm_spec *spec, trm_fs *fs,
     take_pool(self, why_not_status, why_not);
     trm_status status =
         trm_fetch_server_create(&self->server, fs, background, &self->sender, self->run_store, err);
+    if (status == TRM_OK && spec->compress == TRM_COMPRESS_AUTO)
+        trm_fetch_server_allow_compression(self->server, trm_clock_now_ns);
     if (status == TRM_OK && !worker_end_create(self))
         status = trm_err_set(err, TRM_ENOMEM, "no memory for the worker");
     if (status == TRM_OK && spec->queue.dir && !(self->commands = worker_commands_create(self)))

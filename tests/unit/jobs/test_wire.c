@@ -3,6 +3,8 @@
  */
 #include "jobs/protocol/wire.h"
 
+#include "runtime/base/codec.h"
+
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -74,7 +76,7 @@ static void plain_messages_arrive(void **state)
     ARRIVES(begin, .neighbours = TRM_BEGIN_NEIGHBOURS_MAX);
     ARRIVES(end, 255, true, "why", true);
     ARRIVES(fetch, TASK, U32(0), TRM_PARTITIONS_MAX - 1, TRM_PARTITIONS_MAX, U64(0), TRM_FETCH_BLOCK_BYTES, 0,
-            NULL);
+            NULL, U64(1));
 }
 
 static void a_hello_arrives(void **state)
@@ -88,7 +90,8 @@ static void a_hello_arrives(void **state)
 
 static void a_block_arrives(void **state)
 {
-    SEND(block, true, TASK, U32(0), 2, 5, TRM_OK, U32(1), U64(3), U64(0), BYTES("abc"), 3, 0, U32(2), U32(3));
+    SEND(block, true, TASK, U32(0), 2, 5, TRM_OK, U32(1), U64(3), U64(0), BYTES("abc"), 3, 0, U32(2), U32(3),
+         TRM_CODEC_ZSTD, 3);
     BORROWED(bytes);
     assert_memory_equal(&got, &sent, sizeof got);
 }
@@ -172,6 +175,11 @@ static void impossible_values_are_refused(void **state)
     IS_VALID(true, block, .total_bytes = 3, .bytes = BYTES("abc"), .bytes_len = 3, .more = 1);
     IS_VALID(false, block, .total_bytes = 4, .bytes = BYTES("abc"), .bytes_len = 3, .more = 1);
     IS_VALID(false, block, .offset = 10, .total_bytes = 9);
+    IS_VALID(true, block, .total_bytes = 9, .bytes = BYTES("abc"), .bytes_len = 3, .codec = 1, .raw_len = 9);
+    IS_VALID(false, block, .total_bytes = 8, .bytes = BYTES("abc"), .bytes_len = 3, .codec = 1, .raw_len = 9);
+    IS_VALID(false, block, .total_bytes = 9, .bytes = BYTES("abc"), .bytes_len = 3, .codec = 1, .raw_len = 2);
+    IS_VALID(false, block, .total_bytes = 9, .bytes = BYTES("abc"), .bytes_len = 3, .codec = 3, .raw_len = 9);
+    IS_VALID(false, block, .total_bytes = 9, .bytes = BYTES("abc"), .bytes_len = 3, .raw_len = 9);
     IS_VALID(false, block, .offset = 7, .total_bytes = 9, .bytes = BYTES("abc"), .bytes_len = 3);
     IS_VALID(false, block, .status = TRM_ELOST, .total_bytes = 9, .bytes = BYTES("abc"), .bytes_len = 3);
     IS_VALID(true, block, .status = TRM_ELOST, .offset = 10);
@@ -262,7 +270,9 @@ static void the_checksum_of_a_block_covers_its_longest_head(void **state)
                        sizeof bytes,
                        TRM_FETCH_MORE_MAX,
                        U32(0),
-                       0};
+                       0,
+                       TRM_CODEC_ZSTD,
+                       sizeof bytes};
     trm_wire_begin(&out, &header);
     trm_block_encode(&block, &out);
     trm_wire_seal(&out);

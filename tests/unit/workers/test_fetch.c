@@ -44,6 +44,8 @@ typedef struct world {
     node nodes[RANKS_MAX];
     uint32_t ranks;
     uint64_t now_ns;
+    uint64_t late_ns;               /* how long the ranks wait for a core whenever they have nothing to do */
+    unsigned random_quarters;       /* of a new run's bytes, which do not compress */
     uint64_t beat_ns, beat_most_ns; /* when heartbeats are due, 0: never; the longest that one has taken */
     trm_err err;
 } world;
@@ -96,6 +98,10 @@ static void make_run(world *self, uint32_t rank, uint32_t task, uint32_t attempt
     trm_run_writer *writer;
     char *value = malloc(bytes / PARTITIONS + 1);
     memset(value, 'a' + (int)(task % 26), bytes / PARTITIONS + 1);
+    trm_draw draw = trm_draw_from(task);
+    for (size_t i = 0; self->random_quarters && i < bytes / PARTITIONS; i++)
+        if (i / 256 % 4 < self->random_quarters)
+            value[i] = (char)trm_draw_below(&draw, 256);
     assert_int_equal(trm_run_name(self->nodes[rank].store, EPOCH, task, attempt, path, sizeof path), TRM_OK);
     assert_int_equal(trm_run_writer_create(&writer, self->fs, NULL, NULL, &self->err), TRM_OK);
     assert_int_equal(trm_run_writer_open(writer, path, task, attempt, PARTITIONS, &self->err), TRM_OK);
@@ -190,7 +196,7 @@ static void run_until_fetched(world *self, uint32_t rank, uint64_t bytes)
         next_ns = next_ns < wake_ns ? next_ns : wake_ns;
         if (!any && next_ns == UINT64_MAX)
             return;
-        self->now_ns = any || next_ns <= self->now_ns ? self->now_ns + 1000 : next_ns;
+        self->now_ns = any || next_ns <= self->now_ns ? self->now_ns + 1000 : next_ns + self->late_ns;
         assert_true(self->now_ns < end_ns);
         trm_transport_net_set_now(self->net, self->now_ns);
     }
@@ -380,6 +386,78 @@ static void requests_grow_when_many_peers_share_the_credits(void **state)
 static void many_slow_peers_still_let_heartbeats_pass(void **state)
 {
     fetch_from_many(250000);
+}
+
+typedef struct transfer {
+    uint64_t link_bytes_s, late_ns;
+    unsigned random_quarters[2]; /* of two runs, one after the other */
+    uint64_t sent_percent, beat_most_ns;
+} transfer;
+
+/* Rank 0 fetches 10 MB twice, with `--compress auto`. */
+static transfer fetch_with_compression(transfer it)
+{
+    trm_transport_net_options options = clean;
+    trm_slice_id id;
+    world self;
+    options.link_bytes_s = it.link_bytes_s;
+    world_init(&self, &options);
+    trm_fetch_server_allow_compression(self.nodes[1].server, NULL);
+    self.late_ns = it.late_ns;
+    self.beat_ns = 1;
+    for (uint32_t task = 0; task < 2; task++) {
+        self.random_quarters = it.random_quarters[task];
+        make_run(&self, 1, task, 0, 12000000);
+        want(&self, 0, 1, (trm_slice_id){task, 0, 0, PARTITIONS});
+        run(&self);
+        assert_int_equal(ended(&self, 0, &id), TRM_OK);
+        expect_slice(&self, 0, 1, &id);
+    }
+    it.sent_percent = trm_fetcher_bytes(self.nodes[0].fetcher) / 200000;
+    it.beat_most_ns = self.beat_most_ns;
+    world_close(&self);
+    return it;
+}
+
+static void a_slow_link_gets_compression_from_its_first_blocks(void **state)
+{
+    transfer slow = {.link_bytes_s = 5000000, .random_quarters = {1, 1}};
+    assert_in_range(fetch_with_compression(slow).sent_percent, 25, 30);
+}
+
+static void a_fast_link_gets_none_although_the_ranks_wait_for_cores(void **state)
+{
+    transfer fast = {.link_bytes_s = 3000000000, .late_ns = 20 * TRM_NS_PER_MS, .random_quarters = {1, 1}};
+    assert_in_range(fetch_with_compression(fast).sent_percent, 97, 100);
+}
+
+static void heartbeats_pass_when_the_data_stops_to_compress(void **state)
+{
+    transfer done = fetch_with_compression((transfer){.link_bytes_s = 250000, .random_quarters = {0, 4}});
+    assert_in_range(done.sent_percent, 50, 55);
+    assert_in_range(done.beat_most_ns, 1, 500 * TRM_NS_PER_MS);
+}
+
+static void a_block_that_does_not_decompress_is_corrupt(void **state)
+{
+    trm_slice_id id = {0, 0, 0, PARTITIONS};
+    trm_block block = {.last = PARTITIONS,
+                       .total_bytes = 900,
+                       .bytes = (const uint8_t *)"junk",
+                       .bytes_len = 4,
+                       .codec = TRM_CODEC_ZLIB,
+                       .raw_len = 900};
+    uint64_t wake_ns = UINT64_MAX;
+    world self;
+    world_init(&self, &clean);
+    trm_transport_net_kill(self.net, 1);
+    want(&self, 0, 1, id);
+    trm_fetcher_step(self.nodes[0].fetcher, self.now_ns, &wake_ns);
+    assert_true(trm_fetcher_take(self.nodes[0].fetcher, 1, &block, self.now_ns));
+    run(&self);
+    assert_int_equal(ended(&self, 0, &id), TRM_ECORRUPT);
+    assert_false(is_there(&self, 0, &id));
+    world_close(&self);
 }
 
 static void a_trickle_does_not_open_the_window(void **state)
@@ -796,6 +874,10 @@ int main(void)
         cmocka_unit_test(a_slow_link_is_filled_and_heartbeats_still_pass),
         cmocka_unit_test(requests_grow_when_many_peers_share_the_credits),
         cmocka_unit_test(many_slow_peers_still_let_heartbeats_pass),
+        cmocka_unit_test(a_slow_link_gets_compression_from_its_first_blocks),
+        cmocka_unit_test(a_fast_link_gets_none_although_the_ranks_wait_for_cores),
+        cmocka_unit_test(heartbeats_pass_when_the_data_stops_to_compress),
+        cmocka_unit_test(a_block_that_does_not_decompress_is_corrupt),
         cmocka_unit_test(a_trickle_does_not_open_the_window),
         cmocka_unit_test(a_timeout_never_widens_a_window),
         cmocka_unit_test(a_peer_that_delivers_is_not_asked_twice),
