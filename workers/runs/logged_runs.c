@@ -34,6 +34,11 @@ static const trm_reduce_input *find_input(const trm_logged_runs *self, const cha
 static trm_status open_run(trm_fs *fs, const char *path, int flags, trm_file **out, trm_err *err)
 {
     trm_logged_runs *self = (trm_logged_runs *)fs;
+    trm_file *kept = self->inputs ? trm_reduce_inputs_take_file(self->inputs, path) : NULL;
+    if (kept) {
+        *out = kept;
+        return TRM_OK;
+    }
     const trm_reduce_input *input = find_input(self, path);
     if (!input && !is_own(self, path))
         return self->real->ops->open(self->real, path, flags, out, err);

@@ -1,6 +1,6 @@
 /* The file system through which a task writes and reads runs. It has the runs that travel in messages and in
- * the log (jobs/protocol/partition_set.h) in memory, and passes all other paths on. It offers only the calls
- * that runs need. */
+ * the log (jobs/protocol/partition_set.h) in memory, hands out the inputs that are open already, and passes
+ * all other paths on. It offers only the calls that runs need. */
 #ifndef TRM_WORKERS_RUNS_LOGGED_RUNS_H
 #define TRM_WORKERS_RUNS_LOGGED_RUNS_H
 

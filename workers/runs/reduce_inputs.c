@@ -2,12 +2,14 @@
 #include "workers/runs/reduce_inputs.h"
 
 #include "runtime/base/crc32c.h"
+#include "runtime/os/process_memory.h"
 #include "workers/runs/run_reader.h"
 
 #include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 
 #define HEAD_BYTES 20u
 #define DIGEST_AT 6u
@@ -15,6 +17,8 @@
 #define CRC_BYTES 4u
 #define FILE_BYTES_MIN 7u /* smallest encoded entry of a file */
 #define MAP_BYTES_MIN 2u  /* and of any input */
+#define KEPT_FILES_MAX 512u
+#define KEPT_FILES_SHARE 4u /* of the limit of open files; a merge takes up to half */
 
 /* ---- Writing ---------------------------------------------------------------------------- */
 
@@ -218,6 +222,53 @@ trm_status trm_reduce_inputs_decode(trm_reduce_inputs *self, const void *bytes, 
     return TRM_OK;
 }
 
+/* ---- Open files ---------------------------------------------------------------------------- */
+
+void trm_reduce_inputs_keep_open(trm_reduce_inputs *self)
+{
+    assert(!self->kept);
+    if (!self->files_count || self->files_count > KEPT_FILES_MAX)
+        return;
+    if (self->files_count <= trm_process_limit(RLIMIT_NOFILE) / KEPT_FILES_SHARE)
+        self->kept = calloc(self->files_count, sizeof(trm_file *));
+}
+
+/* The paths lie in the order of the files. */
+static int by_path_address(const void *path, const void *file)
+{
+    uintptr_t wanted = (uintptr_t)path, own = (uintptr_t)((const trm_reduce_input *)file)->path;
+    return (wanted > own) - (wanted < own);
+}
+
+trm_file *trm_reduce_inputs_take_file(const trm_reduce_inputs *self, const char *path)
+{
+    if (!self->kept)
+        return NULL;
+    const trm_reduce_input *found =
+        bsearch(path, self->files, self->files_count, sizeof *found, by_path_address);
+    if (!found)
+        return NULL;
+    trm_file *file = self->kept[found - self->files];
+    self->kept[found - self->files] = NULL;
+    return file;
+}
+
+static trm_status read_index(trm_run_index *out, const trm_reduce_inputs *self, trm_fs *fs, uint32_t number,
+                             uint32_t first, uint32_t last, trm_err *err)
+{
+    const char *path = self->files[number].path;
+    trm_file *file;
+    trm_status status = fs->ops->open(fs, path, TRM_FS_READ, &file, err);
+    if (status != TRM_OK)
+        return status;
+    status = trm_run_index_read(out, file, path, first, last, err);
+    if (status == TRM_OK && out->count && self->kept && !self->kept[number])
+        self->kept[number] = file;
+    else
+        fs->ops->close(file);
+    return status;
+}
+
 /* ---- Segments ------------------------------------------------------------------------------ */
 
 /* The segments that the files have for the partition, one file after the other. */
@@ -252,7 +303,7 @@ static trm_status find_in_file(const trm_reduce_inputs *self, trm_fs *fs, uint32
     trm_run_index index;
     const trm_reduce_input *file = &self->files[number];
     uint32_t end = partition + out->window.width;
-    trm_status status = trm_run_index_load(&index, fs, file->path, partition, end, err);
+    trm_status status = read_index(&index, self, fs, number, partition, end, err);
     if (status == TRM_ENOMEM)
         return status;
     if (status != TRM_OK) /* the run is recomputed after any disk error */
@@ -383,6 +434,10 @@ trm_status trm_reduce_inputs_load(trm_reduce_inputs *self, trm_fs *fs, const cha
 
 void trm_reduce_inputs_close(trm_reduce_inputs *self)
 {
+    for (uint32_t i = 0; self->kept && i < self->files_count; i++)
+        if (self->kept[i])
+            self->kept[i]->fs->ops->close(self->kept[i]);
+    free(self->kept);
     free(self->files);
     free(self->maps);
     free(self->segments);

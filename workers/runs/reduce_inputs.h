@@ -58,6 +58,7 @@ typedef struct trm_reduce_inputs {
     uint64_t remote_bytes;    /* stored bytes of segments fetched from other hosts */
     uint64_t raw_bytes;       /* of both, uncompressed */
     char *paths;              /* private: storage for the files' paths and runs */
+    trm_file **kept;          /* private: NULL, or by file */
 } trm_reduce_inputs;
 
 /* Reads the list at `path`, which must belong to this attempt. The caller closes `self`. Errors: TRM_ELOST if
@@ -72,6 +73,11 @@ trm_status trm_reduce_inputs_decode(trm_reduce_inputs *self, const void *bytes, 
  * TRM_UNREADABLE_BYTES_MAX. */
 trm_status trm_reduce_inputs_find(trm_reduce_inputs *self, trm_fs *fs, const trm_stage *stage,
                                   uint32_t number, trm_writer *lost, trm_err *err);
+/* Call it before that, to spare the merge a second open of each file: those with segments then stay open
+ * until they are taken, or `self` is closed. Does nothing if they are too many. */
+void trm_reduce_inputs_keep_open(trm_reduce_inputs *self);
+/* `path` is a segment's own pointer. Returns its file, which the caller closes, or NULL if none is kept. */
+trm_file *trm_reduce_inputs_take_file(const trm_reduce_inputs *self, const char *path);
 typedef struct trm_reduce_window {
     uint32_t first, width; /* partitions, from the edge's first; several only if there is one edge */
     size_t segments_max;   /* of several partitions */

@@ -9,8 +9,8 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-#define TAIL_BYTES 512u /* read at once from the end of a run: an index of 30 segments fits */
-#define SLACK_BYTES 16u /* readable padding after a buffer's records */
+#define TAIL_BYTES 2560u /* read at once from the end of a run: an index of 128 segments fits */
+#define SLACK_BYTES 16u  /* readable padding after a buffer's records */
 #define READ_AHEAD_BYTES (512u << 10)
 
 static trm_status damaged(trm_err *err, const char *path, uint64_t offset, const char *what)
@@ -394,8 +394,8 @@ static trm_status unpack(trm_segment_reader *self, const trm_block_header *heade
                    : bad_block(self, "a block does not decompress", err);
     }
     uint64_t began = shared->now_ns ? shared->now_ns() : 0;
-    trm_status status = (header->codec == TRM_CODEC_ZSTD ? trm_codec_decompress_zstd : trm_codec_decompress)(
-        shared->codec, stored, stored_bytes, self->buffer, raw_bytes, err);
+    trm_status status = trm_codec_decompress_as(shared->codec, (trm_codec_id)header->codec, stored,
+                                                stored_bytes, self->buffer, raw_bytes, err);
     if (status != TRM_OK)
         return status == TRM_ECORRUPT ? bad_block(self, "a block does not decompress", err) : status;
     uint64_t took_ns = shared->now_ns ? shared->now_ns() - began : 0;

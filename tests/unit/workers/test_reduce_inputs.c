@@ -3,6 +3,8 @@
 
 #include "runtime/base/crc32c.h"
 #include "tests/support/fs_mem.h"
+#include "workers/runs/logged_runs.h"
+#include "workers/runs/run_reader.h"
 #include "workers/runs/run_writer.h"
 #include "tests/support/nth_call.h"
 #include "tests/support/own_dir.h"
@@ -102,6 +104,39 @@ static void segments_are_found_by_the_indexes(void **state)
         trm_reduce_inputs_close(&inputs);
     }
     assert_int_equal(lost.len, 0);
+    trm_reduce_list_close(&list);
+    trm_fs_mem_destroy(fs);
+}
+
+static void a_file_with_segments_is_opened_only_once(void **state)
+{
+    trm_fs *fs = make_disk();
+    trm_reduce_list list = {0};
+    trm_reduce_inputs inputs;
+    trm_logged_runs runs;
+    trm_writer lost = {0};
+    trm_file *file;
+    trm_err err;
+    make_run(fs, "/runs/m0.e1.a0.run", 0, 0, 1);
+    make_run(fs, "/runs/m1.e1.a4.run", 1, 4, 0);
+    make_run(fs, "/runs/f5.run", 5, 1, 1);
+    write_list(&list, fs);
+    trm_logged_runs_init(&runs, fs);
+    runs.inputs = &inputs;
+    assert_int_equal(trm_reduce_inputs_load(&inputs, fs, LIST, 7, 2, &err), TRM_OK);
+    trm_reduce_inputs_keep_open(&inputs);
+    assert_int_equal(trm_reduce_inputs_find(&inputs, &runs.fs, &reduces, 7, &lost, &err), TRM_OK);
+    trm_fs_mem_fail(fs, TRM_FS_MEM_OPEN, 0, 9, TRM_EIO);
+    assert_int_equal(runs.fs.ops->open(&runs.fs, inputs.files[1].path, TRM_FS_READ, &file, &err), TRM_EIO);
+    assert_int_equal(runs.fs.ops->open(&runs.fs, inputs.segments[1].path, TRM_FS_READ, &file, &err), TRM_OK);
+    trm_run_index index;
+    assert_int_equal(trm_run_index_read(&index, file, "f5", 0, 1, &err), TRM_OK);
+    assert_int_equal(index.task, 5);
+    trm_run_index_close(&index);
+    runs.fs.ops->close(file);
+    assert_int_equal(runs.fs.ops->open(&runs.fs, inputs.segments[1].path, TRM_FS_READ, &file, &err), TRM_EIO);
+    trm_reduce_inputs_close(&inputs);
+    trm_logged_runs_close(&runs);
     trm_reduce_list_close(&list);
     trm_fs_mem_destroy(fs);
 }
@@ -322,6 +357,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(lists_round_trip),
         cmocka_unit_test(segments_are_found_by_the_indexes),
+        cmocka_unit_test(a_file_with_segments_is_opened_only_once),
         cmocka_unit_test(all_that_are_gone_are_named),
         cmocka_unit_test(an_empty_partition_has_an_empty_list),
         cmocka_unit_test(another_attempts_list_is_refused),
