@@ -76,14 +76,22 @@ static trm_launcher_kind kind_of(trm_mpi_family family)
                                      : TRM_LAUNCHER_UNKNOWN;
 }
 
+/* Only Open MPI up to 4 has this program, and asking it would take as long as a tiny job. */
+static bool is_orterun(const char *path)
+{
+    char real[PATH_MAX];
+    return realpath(path, real) && strcmp(strrchr(real, '/'), "/orterun") == 0 && !trm_is_script(real);
+}
+
 /* PALS prints "mpiexec version 1.8.0 revision …". It starts MPICH's ranks, and Open MPI's only through PMIx.
  */
 static fitness look(candidate *self, const trm_mpi_version *own)
 {
     static const char of_pals[] = "mpiexec version ";
-    char text[ANSWER_BYTES];
+    char text[ANSWER_BYTES] = "";
     char *const args[] = {self->path, (char[]){"--version"}, NULL};
-    trm_ask(args, TRM_MPIRUN_ASK_MS, text, sizeof text);
+    if (own->family != TRM_MPI_OPEN || own->by_prrte || !is_orterun(self->path))
+        trm_ask(args, TRM_MPIRUN_ASK_MS, text, sizeof text);
     trm_mpi_version_read(text, &self->mpi);
     if (!text[0])
         self->mpi = *own;

@@ -139,9 +139,31 @@ static void extend_forwarded(const trm_options *options, const char *list)
     free(text);
 }
 
+/* Whether mpirun runs on this host alone, with nothing of the user's that could ask for a device. */
+static bool is_plain_and_local(const trm_options *options, const trm_mpirun_where *where)
+{
+    if (where->hosts || where->hostfile || trm_allocation_system() != TRM_BATCH_NONE)
+        return false;
+    if (getenv("OMPI_MCA_orte_default_hostfile") || getenv("PRTE_MCA_prte_default_hostfile"))
+        return false;
+    if (options->spec.gpus || trm_spec_serves(&options->spec)) /* the ranks look for GPUs */
+        return false;
+    return !options->mpirun_options_count && !getenv(TRM_WRAPPED_VARIABLE);
+}
+
+/* Reading the PCI bus and loading hwloc's plugins take a fifth of mpirun's start. The executors get the
+ * environment as it was before. */
+static void skip_devices(void)
+{
+    setenv("HWLOC_COMPONENTS", "-linuxio,-x86", 0);
+    setenv("HWLOC_PLUGINS_PATH", "/dev/null", 0);
+}
+
 /* With more ranks than slots, Open MPI assumes that cores are short and gives up the core at every poll. */
 static void prepare_open(const trm_options *options, const trm_mpirun_where *where)
 {
+    if (is_plain_and_local(options, where))
+        skip_devices();
     if (where->per_host > 1)
         setenv("OMPI_MCA_mpi_yield_when_idle", "0", 0);
     if (where->per_host)

@@ -7,6 +7,7 @@
 #include "runtime/base/diag.h"
 #include "runtime/host/rdma.h"
 #include "runtime/mpi/call_watchdog.h"
+#include "runtime/mpi/lean_start.h"
 #include "runtime/mpi/network_name.h"
 #include "runtime/mpi/process_manager.h"
 #include "runtime/mpi/transport.h"
@@ -35,6 +36,7 @@ void trm_rank_network_choose(const trm_options *options, unsigned number, unsign
     if (instead)
         mode = strcmp(instead, "fast") == 0 ? TRM_NETWORK_FAST : TRM_NETWORK_TCP;
     one_host = local_ranks == started;
+    trm_lean_start_apply(&mpi, one_host && trm_launch_token() && !trm_launched_by_srun());
     bool srun_ends_all = trm_launched_by_srun() && !trm_manager_is_slurm_pmi2();
     expects_failover = mode == TRM_NETWORK_AUTO && !srun_ends_all && !one_host;
     /* Under the user's own launcher MPI chooses, unless that would cost the failover. */

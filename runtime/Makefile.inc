@@ -35,6 +35,7 @@ libtrm_la_SOURCES += runtime/mpi/call_watchdog.c runtime/mpi/call_watchdog.h
 libtrm_la_SOURCES += runtime/mpi/leak_check.c runtime/mpi/leak_check.h
 libtrm_la_SOURCES += runtime/mpi/pmix_socket.c runtime/mpi/pmix_socket.h
 libtrm_la_SOURCES += runtime/mpi/tcp_tuning.c runtime/mpi/tcp_tuning.h
+libtrm_la_SOURCES += runtime/mpi/lean_start.c runtime/mpi/lean_start.h
 libtrm_la_SOURCES += runtime/mpi/mpi_version.c runtime/mpi/mpi_version.h
 libtrm_la_SOURCES += runtime/mpi/network_name.c runtime/mpi/network_name.h
 libtrm_la_SOURCES += runtime/mpi/own_settings.c runtime/mpi/own_settings.h

@@ -93,11 +93,14 @@ static bool find_places(trm_topology *self)
 }
 
 /* hwloc can read XML by itself. Its plugin for libxml2 takes milliseconds to load, and leaves the executors
- * with the system's libstdc++, which may be too old for a kernel or a file format. A user's settings stay. */
-static int init_without_libxml(hwloc_topology_t *hwloc)
+ * with the system's libstdc++, which may be too old for a kernel or a file format. The other plugins
+ * find devices, and load X11, OpenCL or a GPU's driver to do so. A user's settings stay. */
+static int init_without_plugins(hwloc_topology_t *hwloc)
 {
     static const char blacklist[] = "HWLOC_PLUGINS_BLACKLIST";
-    if (getenv(blacklist) || getenv("HWLOC_XMLFILE") || setenv(blacklist, "hwloc_xml_libxml", 1))
+    static const char unneeded[] = "hwloc_xml_libxml hwloc_pci hwloc_opencl hwloc_gl hwloc_cuda hwloc_nvml "
+                                   "hwloc_rsmi hwloc_levelzero";
+    if (getenv(blacklist) || getenv("HWLOC_XMLFILE") || setenv(blacklist, unneeded, 1))
         return hwloc_topology_init(hwloc);
     int status = hwloc_topology_init(hwloc);
     unsetenv(blacklist);
@@ -107,10 +110,14 @@ static int init_without_libxml(hwloc_topology_t *hwloc)
 /* Skips hwloc's device discovery, which is slow and not needed. */
 static int load_quietly(trm_topology *self)
 {
-    if (init_without_libxml(&self->hwloc))
+    if (init_without_plugins(&self->hwloc))
         return -1;
     hwloc_topology_set_io_types_filter(self->hwloc, HWLOC_TYPE_FILTER_KEEP_NONE);
     hwloc_topology_set_icache_types_filter(self->hwloc, HWLOC_TYPE_FILTER_KEEP_NONE);
+#if HWLOC_API_VERSION >= 0x20100 && defined(__x86_64__)
+    /* It moves the process to every processor in turn, only to annotate what Linux has said. */
+    hwloc_topology_set_components(self->hwloc, HWLOC_TOPOLOGY_COMPONENTS_FLAG_BLACKLIST, "x86");
+#endif
     return hwloc_topology_load(self->hwloc);
 }
 

@@ -160,6 +160,12 @@ case_ranks_that_are_confined_to_other_devices_work_alone() {
 }
 remove_cgroups() { find "$step" -depth -type d -exec rmdir {} + 2>/dev/null; }
 
+case_the_settings_of_a_lean_start_reach_no_task() {
+    echo a >in
+    prints '0\n' trireme run -q -n 2 --map 'env | grep -cE "^(HWLOC_|OMPI_MCA_(coll|osc|op|orte_bound))" || :' in -o -
+    prints '0\n' "$mpirun" -n 2 trireme run -q --map 'env | grep -cE "^OMPI_MCA_(coll|osc|op)=" || :' in -o -
+}
+
 case_trireme_test_sets_the_variables_of_kernels() {
     compile_kernel variables <<'END'
 static int map(trm_task *task, const trm_record *line)
