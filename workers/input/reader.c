@@ -116,6 +116,7 @@ void trm_record_reader_end(trm_record_reader *self)
     }
     self->opened = false;
     self->lines = false;
+    self->fixed_bytes = 0;
     self->held = false;
     self->typed = NULL;
     self->plan = NULL;
@@ -591,10 +592,16 @@ static bool clean(trm_record_reader *self)
     return (self->rules[self->source].header && record->offset == self->head.preamble) || !is_left_out(self);
 }
 
+static bool only_cuts_bytes(const trm_record_reader *self)
+{
+    return self->form->form == TRM_FORM_BYTES && !reading_of(self) && !self->header;
+}
+
 trm_status trm_record_reader_advance(trm_record_reader *self, trm_err *err)
 {
     assert(self->plan);
     take_lent(self);
+    self->fixed_bytes = 0;
     if (self->form->form == TRM_FORM_NONE) {
         if (self->given)
             return TRM_EOF;
@@ -635,6 +642,8 @@ trm_status trm_record_reader_advance(trm_record_reader *self, trm_err *err)
             take_lent(self);
             continue;
         }
+        if (status == TRM_OK && only_cuts_bytes(self))
+            self->fixed_bytes = self->form->size;
         if (status == TRM_EOF && self->held)
             return TRM_AGAIN;
         if (status == TRM_EOF)

@@ -54,12 +54,13 @@ typedef struct trm_record_reader {
     uint64_t line_bytes_max;
     uint64_t records_in;
     trm_board *board;
-    bool lines;        /* a record is a line, as a rule */
-    bool picky;        /* some lines need more than cutting: see trm_record_reader_is_plain */
-    bool quotes;       /* CSV */
-    bool drops_cr;     /* TRM_READ_CRLF */
-    bool needs_filter; /* as in the rules of its source, or typed text may give a bad row */
-    bool examined;     /* the caller may set it; another task or file clears it */
+    size_t fixed_bytes; /* not 0: the next records have this size, and need nothing but cutting */
+    bool lines;         /* a record is a line, as a rule */
+    bool picky;         /* some lines need more than cutting: see trm_record_reader_is_plain */
+    bool quotes;        /* CSV */
+    bool drops_cr;      /* TRM_READ_CRLF */
+    bool needs_filter;  /* as in the rules of its source, or typed text may give a bad row */
+    bool examined;      /* the caller may set it; another task or file clears it */
     /* The caller may set it, to keep earlier records valid: where that ends, next returns TRM_AGAIN. */
     bool held;
     trm_typed_table *typed; /* of the open piece, if its file has a format; else NULL */
@@ -244,6 +245,16 @@ static inline bool trm_record_reader_is_plain(const trm_record_reader *self, con
                               (!memchr(line, '"', len) || trm_record_reader_row_ends(self, newline))));
 }
 
+/* For a record of fixed_bytes that is followed by another byte, which its NUL borrows. */
+static inline trm_status trm_record_reader_give_fixed(trm_record_reader *self)
+{
+    char *at = self->at;
+    *at = self->lent_byte;
+    self->lent = self->at = at + self->fixed_bytes;
+    self->lent_byte = *self->lent;
+    return trm_record_reader_give(self, at, self->fixed_bytes);
+}
+
 /* Reads the next record into self->record; returns TRM_EOF after the last. See input_stream.h for TRM_EINPUT
  * and other errors. TRM_ETEXT means a refused encoding or an unclosed quote. TRM_ELIMIT means that a line or
  * file exceeds its limit; the message gives the position and the option to raise. */
@@ -260,6 +271,9 @@ static inline trm_status trm_record_reader_next(trm_record_reader *self, trm_err
             return trm_record_reader_give(self, line, (size_t)(newline - line));
         }
     }
+    if (self->fixed_bytes && self->lent == self->at && self->at < self->limit &&
+        (size_t)(self->end - self->at) > self->fixed_bytes)
+        return trm_record_reader_give_fixed(self);
     return trm_record_reader_advance(self, err);
 }
 
