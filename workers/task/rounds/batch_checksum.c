@@ -2,17 +2,19 @@
 #include "workers/task/rounds/batch_checksum.h"
 
 #include "runtime/base/crc32c.h"
+#include "workers/sort/key.h"
 
 static uint64_t of_bytes(const void *bytes, size_t len)
 {
     return bytes ? trm_crc32c(0, bytes, len) : 0;
 }
 
+/* Most cells are so short that a call would cost more than their hash. */
 static uint64_t of_strings(const trm_string *text, size_t count)
 {
     uint64_t sum = of_bytes(text, count * sizeof *text);
     for (size_t i = 0; text && i < count; i++)
-        sum += trm_crc32c((uint32_t)i, text[i].data, text[i].len);
+        sum += text[i].len ? trm_key_hash_seeded(text[i].data, text[i].len, TRM_KEY_HASH_SEED + i) : 0;
     return sum;
 }
 

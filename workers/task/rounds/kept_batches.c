@@ -1,6 +1,7 @@
 /* See kept_batches.h. Any call of `keep` may unmap the entry, so each write to it checks self->cache. */
 #include "workers/task/rounds/kept_batches.h"
 
+#include "workers/sort/key.h"
 #include "workers/task/rounds/batch_checksum.h"
 #include "workers/task/task_memory.h"
 
@@ -40,11 +41,19 @@ static size_t strings_bytes(const trm_string *from, size_t count)
     return (len + LINE_BYTES - 1) / LINE_BYTES * LINE_BYTES;
 }
 
+_Static_assert(TRM_PAD_BYTES >= sizeof(trm_key16), "the last cell is copied in whole words");
+
 /* Fills `out` as it must be when it lies at `home`. */
 static void copy_strings(trm_string *out, const void *home, const trm_string *from, size_t count)
 {
     for (size_t i = 0, at = count * sizeof *out; i < count; at += from[i++].len) {
-        memcpy((char *)out + at, from[i].data, from[i].len);
+        if (from[i].len > sizeof(trm_key16)) {
+            memcpy((char *)out + at, from[i].data, from[i].len);
+        } else if (from[i].len) { /* the rest is zero, and lands on later cells or the padding */
+            trm_key16 words = trm_key16_load(from[i].data, from[i].len);
+            trm_store_u64((uint8_t *)out + at, words.low);
+            trm_store_u64((uint8_t *)out + at + 8, words.high);
+        }
         out[i] = (trm_string){(const char *)home + at, from[i].len};
     }
 }
