@@ -54,6 +54,8 @@ typedef struct trm_sieve {
     /* Takes all chosen columns, of which the tested ones have 1 to TRM_BATCH_ROWS_MAX rows. */
     bool (*any_matches)(void *context, const trm_column *columns, size_t rows);
     void *context;
+    /* False if no row matches whose `chosen`th column lies within two rows, as `bounds` below gives them. */
+    bool (*may_match)(void *context, size_t chosen, const trm_column *bounds);
 } trm_sieve;
 
 typedef struct trm_choice {

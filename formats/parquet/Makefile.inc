@@ -2,7 +2,7 @@
 if HAVE_PARQUET
 format_LTLIBRARIES += formats/parquet.la
 endif
-formats_parquet_la_SOURCES = formats/parquet/parquet.cpp formats/parquet/parquet_cursor.hpp formats/parquet/parquet_pages.hpp
+formats_parquet_la_SOURCES = formats/parquet/parquet.cpp formats/parquet/parquet_cursor.hpp formats/parquet/parquet_page_bounds.hpp formats/parquet/parquet_pages.hpp
 formats_parquet_la_SOURCES += formats/parquet/parquet_pieces.hpp formats/parquet/parquet_refusal.hpp formats/parquet/parquet_durations.hpp
 formats_parquet_la_SOURCES += formats/parquet/parquet_bounds.hpp formats/parquet/parquet_picks.hpp formats/parquet/parquet_lists.hpp
 formats_parquet_la_SOURCES += formats/parquet/parquet_snappy.hpp formats/parquet/parquet_types.hpp

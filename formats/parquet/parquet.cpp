@@ -1,8 +1,8 @@
 /* Parquet, through libparquet's column readers: no Arrow arrays, no threads and no copies of text. The module
  * is one translation unit, because libparquet's headers take most of the time to compile it. */
-#include "parquet_bounds.hpp"
 #include "parquet_durations.hpp"
 #include "parquet_lists.hpp"
+#include "parquet_page_bounds.hpp"
 #include "parquet_picks.hpp"
 #include "parquet_pieces.hpp"
 #include "parquet_type_names.hpp"
@@ -151,10 +151,23 @@ class table
         return std::min(part.end, (row / batch_rows + 1) * batch_rows);
     }
 
+    /* Returns the next row that the statistics of the tested columns' pages leave. */
+    int64_t pass_dropped_pages(const piece &part)
+    {
+        int64_t next = row;
+        for (const uint32_t *it = sieve->tested; it < sieve->tested + sieve->count; it++)
+            next =
+                dropped.try_emplace(*it, from, *sieve, leaves[*it], *it).first->second.pass(part.group, next);
+        return std::min(next, part.end);
+    }
+
     /* The other cursors stay behind, and later pass whole pages without reading them. */
     void skip_unwanted(const piece &part)
     {
         while (sieve && sieve->count && row < part.end) {
+            row = pass_dropped_pages(part);
+            if (row == part.end)
+                return;
             int64_t end = limit_in(part);
             for (const uint32_t *it = sieve->tested; it < sieve->tested + sieve->count; it++) {
                 const size_t i = std::lower_bound(active.begin(), active.end(), *it) - active.begin();
@@ -193,6 +206,7 @@ class table
     std::vector<size_t> active; /* the others, each of which has a cursor */
     std::vector<std::unique_ptr<cursor>> cursors;
     std::map<size_t, chunk_bounds> bounds;
+    std::map<size_t, dropped_pages> dropped;
     std::vector<picked_column> picked;
     const trm_sieve *sieve = nullptr;
     bool began_before_0_5 = false;

@@ -1,4 +1,5 @@
-/* The least and the greatest value of a column chunk, by its statistics.  Truncated text is still a bound. */
+/* The least and the greatest value of a column chunk or a page, by its statistics. Truncated text is still a
+ * bound. */
 #ifndef TRM_PARQUET_BOUNDS_HPP
 #define TRM_PARQUET_BOUNDS_HPP
 
@@ -16,40 +17,20 @@ inline bool declares_order(const parquet::ColumnDescriptor &column)
     return column.column_order().get_order() == parquet::ColumnOrder::TYPE_DEFINED_ORDER;
 }
 
-class chunk_bounds
+class value_bounds
 {
   public:
-    /* Sets `out` as trm_file_format.bounds does, valid until the next call. */
-    void show(trm_batch &out, const parquet::FileMetaData &footer, int group, int leaf)
+    /* Returns both as two rows, valid until the next call; or NULL if there are none to rely on. */
+    const trm_column *of(std::shared_ptr<parquet::Statistics> found, const parquet::ColumnDescriptor &stored)
     {
-        if (group != known_group)
-            find(footer, group, leaf);
-        known_group = group;
-        out.column = &column;
-        out.count = is_null || column.text;
-        out.rows = column.text ? 2 : 0;
+        statistics = std::move(found);
+        column = {};
+        if (statistics && statistics->HasMinMax())
+            take(converter(stored));
+        return column.text ? &column : nullptr;
     }
 
   private:
-    void find(const parquet::FileMetaData &footer, int group, int leaf)
-    {
-        auto row_group = footer.RowGroup(group);
-        auto chunk = row_group->ColumnChunk(leaf);
-        const converter types(*footer.schema()->Column(leaf));
-        column = {};
-        is_null = false;
-        try {
-            statistics = chunk->statistics();
-            if (statistics && statistics->HasMinMax())
-                take(types);
-            else if (statistics && statistics->HasNullCount())
-                is_null = statistics->null_count() == row_group->num_rows();
-        } catch (const parquet::ParquetException &error) {  /* the rows are readable without statistics */
-            if (std::strstr(error.what(), "Out of memory")) /* but all hosts must skip the same */
-                throw;
-        }
-    }
-
     void take(const converter &types)
     {
         const parquet::LogicalType &logical = *types.column.logical_type();
@@ -88,10 +69,47 @@ class chunk_bounds
         both.point(column, 0);
     }
 
-    int known_group = -1;
     std::shared_ptr<parquet::Statistics> statistics; /* it holds the text */
     values both;
     trm_column column = {};
+};
+
+class chunk_bounds
+{
+  public:
+    /* Sets `out` as trm_file_format.bounds does, valid until the next call. */
+    void show(trm_batch &out, const parquet::FileMetaData &footer, int group, int leaf)
+    {
+        static const trm_column none = {};
+        if (group != known_group)
+            find(footer, group, leaf);
+        known_group = group;
+        out.column = both ? both : &none;
+        out.count = is_null || both;
+        out.rows = both ? 2 : 0;
+    }
+
+  private:
+    void find(const parquet::FileMetaData &footer, int group, int leaf)
+    {
+        auto row_group = footer.RowGroup(group);
+        auto chunk = row_group->ColumnChunk(leaf);
+        both = nullptr;
+        is_null = false;
+        try {
+            auto statistics = chunk->statistics();
+            both = bounds.of(statistics, *footer.schema()->Column(leaf));
+            if (statistics && !statistics->HasMinMax() && statistics->HasNullCount())
+                is_null = statistics->null_count() == row_group->num_rows();
+        } catch (const parquet::ParquetException &error) {  /* the rows are readable without statistics */
+            if (std::strstr(error.what(), "Out of memory")) /* but all hosts must skip the same */
+                throw;
+        }
+    }
+
+    int known_group = -1;
+    value_bounds bounds;
+    const trm_column *both = nullptr;
     bool is_null = false;
 };
 

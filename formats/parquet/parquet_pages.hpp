@@ -184,6 +184,19 @@ class chunk_pages final : public parquet::PageReader
         wanted = row;
     }
 
+    /* In place of reading: calls `visit` for each data page, with the statistics in its header or NULL. */
+    template <class Visit> void visit_headers(Visit visit)
+    {
+        want(rows);
+        pages->set_data_page_filter([this, visit](const parquet::DataPageStats &page) {
+            skips(page);
+            visit(page.encoded_statistics);
+            return true;
+        });
+        while (pages->NextPage()) /* the dictionary */
+            continue;
+    }
+
     /* Of the current data page. */
     int64_t first_row() const
     {

@@ -1,4 +1,4 @@
-"""Finds a few rows of a file without statistics, in which a page that has none of them is damaged."""
+"""Finds a few rows of files in which a page that has none of them is damaged."""
 import random
 import subprocess
 import sys
@@ -26,3 +26,14 @@ def rows(condition):
 wanted = [f"true,row{i},{table['kind'][i].as_py() or ''}" for i in needles]
 assert rows("hit=true").stdout.splitlines()[1:] == wanted
 assert rows("hit=false").returncode == 3
+
+# The damage is now in the tested column, whose pages have statistics: in their headers, or in a column index.
+names = [f"row{i:05}" for i in range(ROWS)]
+for has_index in False, True:
+    pq.write_table(pa.table({"name": names}), path, compression="none", use_dictionary=False,
+                   write_page_index=has_index, write_page_checksum=True, data_page_size=3000, write_batch_size=700)
+    path.write_bytes(path.read_bytes().replace(b"row30000", b"damaged!"))
+    for edge in 699, 700, rng.randrange(20000):
+        assert rows(f"name<={names[edge]}").stdout.split()[1:] == names[:edge + 1]
+        assert rows(f"name>={names[42000 + edge % 9000]}").stdout.split()[1:] == names[42000 + edge % 9000:]
+    assert rows("name=row30001").returncode == 3

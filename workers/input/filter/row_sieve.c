@@ -31,9 +31,19 @@ static bool any_matches(void *context, const trm_column *columns, size_t rows)
     return has_match(context, columns, rows);
 }
 
+static bool may_match(void *context, size_t chosen, const trm_column *bounds)
+{
+    const trm_file_filter *self = context;
+    for (size_t i = 0; i < self->of.names->where.count; i++)
+        if (self->of.chosen[i] == chosen && !trm_comparison_may_match(&self->test[i], bounds))
+            return false;
+    return true;
+}
+
 trm_sieve trm_file_filter_sieve(trm_file_filter *self)
 {
-    trm_sieve sieve = {.tested = self->sieved, .any_matches = any_matches, .context = self};
+    trm_sieve sieve = {
+        .tested = self->sieved, .any_matches = any_matches, .context = self, .may_match = may_match};
     for (size_t i = 0; i < self->of.names->where.count; i++)
         if (self->of.chosen[i] != TRM_NOT_FOUND)
             self->sieved[sieve.count++] = self->of.chosen[i];
