@@ -427,6 +427,8 @@ _Noreturn void trm_executor_serve(const trm_executor_args *given)
     trm_writer_init(&self.out);
     trm_executor_watch_faults(&self.channel->fault);
     open_job(&self);
+    if (args.when_ready)
+        args.when_ready();
     for (;;) {
         while (self.next < self.count) {
             uint64_t now_ns = trm_clock_now_ns();

@@ -60,6 +60,7 @@ typedef struct trm_executor_args {
     trm_grain grain;
     const struct trm_slots *slots; /* NULL: sets no variables */
     bool is_watched;               /* the supervisor limits its memory (memory_watch.h) */
+    void (*when_ready)(void);      /* called once the rank has been told, unless NULL */
     trm_channels channels;
     uint64_t generation;
     int order_fd, wake_fd, output_fd; /* output_fd: the kernels' stdout and stderr */

@@ -26,6 +26,8 @@
 #define ENTRIES_MAX 32u /* of directories, per argument */
 #define HEAD_BYTES 32u
 
+static const trm_signature *unloaded[INPUTS_MAX]; /* the prediction; NULL after the last */
+
 /* ---- The probe, which may hang or crash ---- */
 
 /* Opens only a file with a format's suffix. Its bytes decide, because .nc stands for two formats. */
@@ -114,14 +116,27 @@ static int probe(int fd, const void *context)
     return write(fd, formats, sizeof formats) < 0;
 }
 
-/* ---- The supervisor ---- */
+/* ---- Loading ---- */
+
+static void load(void)
+{
+    char module[TRM_MODULE_PATH_BYTES];
+    for (unsigned i = 0; i < INPUTS_MAX && unloaded[i]; i++)
+        if (trm_module_find(module, &(trm_recognised){.signature = unloaded[i]}, "", NULL) == TRM_OK)
+            dlopen(module, RTLD_LAZY | RTLD_LOCAL);
+    unloaded[0] = NULL;
+}
+
+void trm_format_preload_in_executor(void)
+{
+    load();
+}
 
 /* The libraries start with the executors' variables. The supervisor goes on with a copy of its own, because
  * setenv may free the original. */
-static void load(const trm_signature *const formats[INPUTS_MAX])
+void trm_format_preload(void)
 {
     static char **own;
-    char module[TRM_MODULE_PATH_BYTES];
     size_t count = 0;
     while (environ[count])
         count++;
@@ -131,28 +146,27 @@ static void load(const trm_signature *const formats[INPUTS_MAX])
     memcpy(own, environ, count * sizeof *own);
     trm_environment_enter();
     setenv("JE_ARROW_MALLOC_CONF", "background_thread:false", false); /* no fork would inherit that thread */
-    for (unsigned i = 0; i < INPUTS_MAX && formats[i]; i++)
-        if (trm_module_find(module, &(trm_recognised){.signature = formats[i]}, "", NULL) == TRM_OK)
-            dlopen(module, RTLD_LAZY | RTLD_LOCAL);
+    load();
     environ = own;
 }
 
-void trm_format_preload(const trm_spec *spec)
+bool trm_format_predict(const trm_spec *spec)
 {
     const trm_signature *formats[INPUTS_MAX];
     uint64_t left_ms = TRM_PRELOAD_PROBE_MS;
     trm_child child;
     if (!spec->kernel_path || !spec->inputs_count || spec->queue.dir)
-        return;
+        return false;
     if (spec->records.path || spec->records.file || spec->own_formats_count)
-        return;
+        return false;
     /* A library may abort if it gets no memory, which must not end the supervisor. */
     if (trm_process_limit(RLIMIT_AS) != UINT64_MAX || trm_process_limit(RLIMIT_DATA) != UINT64_MAX)
-        return;
+        return false;
     if (!trm_child_start(&child, probe, spec))
-        return;
+        return false;
     bool has_answer = trm_child_read(&child, formats, sizeof formats, &left_ms) == (ssize_t)sizeof formats;
     trm_child_end(&child, 0);
     if (has_answer)
-        load(formats);
+        memcpy(unloaded, formats, sizeof unloaded);
+    return has_answer;
 }

@@ -302,6 +302,7 @@ static _Noreturn void become_executor(supervisor *self, unsigned index, int outp
         .slots = args->slots,
         .grain = (trm_grain)args->spec->bind,
         .is_watched = self->watches_memory && !self->children[index].starts_capped,
+        .when_ready = trm_format_preload_in_executor,
         .channels = args->channels,
         .generation = self->children[index].generation,
         .order_fd = args->order_fds[index],
@@ -708,8 +709,7 @@ _Noreturn void trm_supervisor_main(const trm_supervisor_args *args)
     self.sees_processes = self.watches_activity && trm_process_memory_is_visible();
     self.is_scratch_local = self.watches_activity && trm_fs_posix_is_local(args->scratch->path);
     trm_executor_exec_publish(args);
-    if (args->executors > 1)
-        trm_format_preload(args->spec);
+    bool preloads = args->executors > 1 && trm_format_predict(args->spec);
     trm_writer_init(&self.out);
     self.children = calloc(args->executors, sizeof *self.children);
     if (self.signal_fd < 0 || !self.children)
@@ -720,6 +720,8 @@ _Noreturn void trm_supervisor_main(const trm_supervisor_args *args)
             self.children[i].life = LIFE_TOLD;
         else
             spawn(&self, i);
+        if (i == 0 && preloads)
+            trm_format_preload();
     }
     for (;;)
         turn(&self);
