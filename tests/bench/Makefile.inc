@@ -37,6 +37,7 @@ tests_bench_peers_stations_la_LDFLAGS = $(test_kernel_flags)
 EXTRA_DIST += tests/bench/bench.sh tests/bench/bench_failover.sh tests/bench/bench_cluster.py
 EXTRA_DIST += tests/bench/peers/compare.py tests/bench/peers/workloads.py
 EXTRA_DIST += tests/bench/peers/with_polars.py tests/bench/peers/with_spark.py
+EXTRA_DIST += tests/bench/peers/compare_frameworks.py tests/bench/peers/with_dask.py
 EXTRA_DIST += tests/bench/peers/format_workloads.py tests/bench/peers/make_formats.py tests/bench/peers/with_numpy.py
 EXTRA_DIST += tests/bench/peers/compare_formats.py tests/bench/peers/science_workloads.py tests/bench/peers/with_xarray.py
 EXTRA_DIST += tests/bench/peers/compare_tables.py tests/bench/peers/table_workloads.py tests/bench/peers/with_polars_tables.py
@@ -54,6 +55,7 @@ bench: $(bench_needs)
 
 # The shuffle between hosts that are made of network namespaces.
 EXTRA_DIST += tests/bench/bench_shuffle.sh tests/bench/bench_costs.sh tests/bench/shuffle_hosts.sh
+EXTRA_DIST += tests/bench/two_hosts.sh
 EXTRA_DIST += tests/bench/bench_queue.sh tests/bench/python_calls.py tests/bench/python_warm.py
 check_LTLIBRARIES += tests/bench/kernel_blobs.la
 tests_bench_kernel_blobs_la_LDFLAGS = $(test_kernel_flags)

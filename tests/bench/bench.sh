@@ -7,11 +7,11 @@
 # in the page cache; nothing is dropped. Every result is checked.
 #
 #   BENCH_BYTES    size of the inputs; 250000000, or with K, M or G
-#   BENCH_ONLY     sections, with commas: peers,questions,shapes,growth,plans,formats,mpi,memory,programs,bgzf,tasks,chain,
+#   BENCH_ONLY     sections, with commas: peers,questions,shapes,growth,plans,formats,mpi,frameworks,memory,programs,bgzf,tasks,chain,
 #                  rounds,costly,wrapping,campaign,sweep,queue,python,idle,failover,cluster,shuffle,hosts; and, not by default, core, headline and rdma.
 #                  peers/compare*.py and bench_cluster.py have more settings
 #   BENCH_ALSO     further sections
-#   BENCH_DATA     keeps the inputs of the first seven sections for the next time; default: a temporary directory
+#   BENCH_DATA     keeps the inputs of the first eight sections for the next time; default: a temporary directory
 #   BENCH_RUNS     runs of each; 5
 #   BENCH_WARM     bytes of memory that are touched before each run; three times BENCH_BYTES
 #   BENCH_DIR      where a temporary directory is made; $TMPDIR, or /tmp
@@ -27,7 +27,7 @@ bytes=${BENCH_BYTES:-250000000}
 runs=${BENCH_RUNS:-5}
 tasks=${BENCH_TASKS:-1000000}
 limit=${BENCH_LIMIT:-128M}
-sections=${BENCH_ONLY:-peers,questions,shapes,growth,plans,formats,mpi,memory,programs,bgzf,tasks,chain,rounds,costly,wrapping,campaign,sweep,queue,python,idle,failover,cluster,shuffle,hosts}
+sections=${BENCH_ONLY:-peers,questions,shapes,growth,plans,formats,mpi,frameworks,memory,programs,bgzf,tasks,chain,rounds,costly,wrapping,campaign,sweep,queue,python,idle,failover,cluster,shuffle,hosts}
 sections=$sections${BENCH_ALSO:+,$BENCH_ALSO}
 trireme=$here/trireme
 TRIREME_KERNEL_DIR=$here/kernels/.libs
@@ -179,7 +179,7 @@ compared() {
     echo "## $1"
     echo
     BENCH_BUILD=$here BENCH_DATA=${BENCH_DATA:-$dir} BENCH_SIZE=$(in_bytes "$bytes") \
-        python3 -B "$source/tests/bench/peers/$2" ${3:+"$3"} || die "a contender failed, or results differ"
+        ${within:+"$within"} python3 -B "$source/tests/bench/peers/$2" ${3:+"$3"} || die "a contender failed, or results differ"
     echo
 }
 section_peers() { compared 'Beside DuckDB, Polars and others' compare.py; }
@@ -188,7 +188,11 @@ section_shapes() { compared 'Other shapes of input' compare_tables.py shapes; }
 section_growth() { compared 'Ten times the data' compare_tables.py growth; }
 section_plans() { compared 'Plans for many executors' compare_tables.py plans; }
 section_formats() { compared 'File formats' compare_formats.py; }
-section_mpi() { compared 'Beside plain MPI, and with many executors' compare_mpi.py; }
+section_mpi() (
+    within=$source/tests/bench/two_hosts.sh
+    compared 'Beside plain MPI, and with many executors' compare_mpi.py
+)
+section_frameworks() { compared 'Beside Spark and Dask' compare_frameworks.py; }
 section_rounds() { compared 'What a round waits for, keeps and sends' count_rounds.py; }
 
 section_costly() {

@@ -38,7 +38,14 @@ shift
 exec unshare --uts --mount ip netns exec "$prefix-\$h" env $variables OMPI_MCA_orte_tmpdir_base="$work/ompi\$h" \
     sh -c "hostname host\$h; mount -t tmpfs tmpfs /dev/shm; \$*"
 AGENT
-    chmod +x "$work/in-place-of-ssh"
+    cat >"$work/on-first" <<FIRST
+#!/bin/sh
+exec unshare --uts ip netns exec "$prefix-1" sh -c 'hostname host1 && exec "\$@"' sh env OMPI_MCA_pml=ob1 \
+    OMPI_MCA_btl=tcp,self OMPI_MCA_btl_tcp_if_include="$net.0/24" OMPI_MCA_oob_tcp_if_include="$net.0/24" \
+    OMPI_MCA_plm_rsh_agent="$work/in-place-of-ssh" OMPI_MCA_plm_rsh_no_tree_spawn=1 \
+    OMPI_MCA_orte_tmpdir_base="$work/ompi1" OMPI_MCA_orte_keep_fqdn_hostnames=1 $variables timeout -k 5 400 "\$@"
+FIRST
+    chmod +x "$work/in-place-of-ssh" "$work/on-first"
 }
 
 # Touches $warm bytes of memory first, for the reason that bench.sh gives.
@@ -49,13 +56,7 @@ run() {
     "$@" --scratch "$work" -o "$out" </dev/null 2>"$work/err" || { tail -5 "$work/err"; exit 1; }
 }
 
-on_first() {
-    # shellcheck disable=SC2016,SC2086
-    unshare --uts ip netns exec "$prefix-1" sh -c 'hostname host1 && exec "$@"' sh env OMPI_MCA_pml=ob1 OMPI_MCA_btl=tcp,self \
-        OMPI_MCA_btl_tcp_if_include="$net.0/24" OMPI_MCA_oob_tcp_if_include="$net.0/24" \
-        OMPI_MCA_plm_rsh_agent="$work/in-place-of-ssh" OMPI_MCA_plm_rsh_no_tree_spawn=1 \
-        OMPI_MCA_orte_tmpdir_base="$work/ompi1" OMPI_MCA_orte_keep_fqdn_hostnames=1 $variables timeout -k 5 400 "$@"
-}
+on_first() { "$work/on-first" "$@"; }
 
 on_hosts() { run on_first "$trireme" run -n $((hosts * slots)) --host "$list" --bind none --executors 1 "$@"; }
 

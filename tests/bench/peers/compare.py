@@ -3,7 +3,7 @@
 BENCH_BUILD and BENCH_DATA. Prints a Markdown table.
 
 BENCH_WORKLOADS   some of the section's workloads, with commas [all]
-BENCH_WITH        contenders, by the beginning of their names [all but spark]. With trireme,baseline the only peer
+BENCH_WITH        contenders, by the beginning of their names [all]. With trireme,baseline the only peer
                   is BENCH_BASELINE, another build's trireme
 BENCH_PEERS       a prefix whose bin is searched for peers before PATH. An absent peer is skipped with a note
 
@@ -16,6 +16,7 @@ import shutil
 import signal
 import subprocess
 import sys
+import time
 from collections import namedtuple
 from pathlib import Path
 from statistics import geometric_mean, median
@@ -27,7 +28,7 @@ SLOW, LIMIT = 20, 600  # seconds: a slower contender runs only once; is stopped
 DATA = Path(os.environ["BENCH_DATA"]).resolve() / str(SIZE)
 # A contender's working directory: it reads ../NAME, writes `out`, and may use `tmp`.
 WORK = DATA / f"work-{os.getpid()}"
-MODULES = ("polars", "pyspark", "netCDF4", "xarray")  # needs that are Python's; the others are programs
+MODULES = ("polars", "pyspark", "distributed", "netCDF4", "xarray")  # needs that are Python's; the others are programs
 # Of digest's weighted sum over all numbers of a result. Tables have all digits, the others nine decimals.
 TOLERANCE, TABLE_TOLERANCE = 1e-4, 5e-7
 
@@ -65,7 +66,7 @@ def generate(name):
 
 # ---- Measuring ------------------------------------------------------------------------------------------
 
-Run = namedtuple("Run", "wall cpu mib lines hash number")
+Run = namedtuple("Run", "wall cpu mib lines hash number start", defaults=[0])  # start: a part of `wall`
 
 
 class Failed(Exception):
@@ -98,7 +99,7 @@ def run_once(workload, contender):
         if process.poll() is None:
             os.killpg(process.pid, signal.SIGTERM)
             process.wait()
-    out = WORK / "out"
+    out, ready, ended = WORK / "out", WORK / "ready", time.time()
     if process.returncode or not out.exists():
         say((WORK / "log").read_text(errors="replace")[-2000:])
         raise Failed(f"exit status {process.returncode}")
@@ -109,7 +110,8 @@ def run_once(workload, contender):
             raise Failed("its result cannot be read")
     wall, cpu, kib = map(float, (WORK / "report").read_text().split())
     lines, digest, number = subprocess.check_output([BUILT / "digest", workload.check, *files], text=True).split()
-    return Run(wall, cpu, kib / 1024, int(lines), digest, float(number))
+    start = wall - (ended - float(ready.read_text())) if ready.exists() else 0
+    return Run(wall, cpu, kib / 1024, int(lines), digest, float(number), start)
 
 
 def is_peer(name):
@@ -149,6 +151,13 @@ def seconds(value):
     return f"{value:.3f}" if value < 0.1 else f"{value:.2f}"
 
 
+def paired_ratio(own, peer):
+    """The median and the range of the ratios within a turn. A contender that ran only once counts for every turn."""
+    ratios = [a / b for a, b in zip(own, peer * len(own) if len(peer) == 1 else peer)]
+    spread = f" ({min(ratios):.2f}–{max(ratios):.2f})" if len(ratios) > 1 else ""
+    return f"**{median(ratios):.2f}**{spread}"
+
+
 def table(head, rows):
     for row in [head, ["---"] * len(head), *rows]:
         print("| " + " | ".join(map(str, row)) + " |")
@@ -168,7 +177,8 @@ def report(results):
         row = [workload.name, seconds(own.wall), seconds(ranks.wall) if ranks else "", f"{own.mib:.0f}"]
         if peers:
             best = middle[peers[0]]
-            row += [peers[0], seconds(best.wall), f"{best.mib:.0f}", f"**{own.wall / best.wall:.2f}**",
+            ratio = paired_ratio(*([run.wall for run in runs[name]] for name in ("trireme", peers[0])))
+            row += [peers[0], seconds(best.wall), f"{best.mib:.0f}", ratio,
                     ", ".join(f"{peer} {seconds(middle[peer].wall)}" for peer in peers[1:])]
             ratios.append(own.wall / best.wall)
             headline += [own.wall / best.wall] * (workload.name in HEADLINE)
@@ -195,7 +205,7 @@ def chosen(variable):
 
 
 def is_wanted(contender):
-    return contender.name.startswith(tuple(chosen("BENCH_WITH"))) if chosen("BENCH_WITH") else contender.name != "spark"
+    return contender.name.startswith(tuple(chosen("BENCH_WITH") or [""]))
 
 
 def compare(selected, show=report, turns=RUNS):

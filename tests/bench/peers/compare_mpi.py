@@ -1,12 +1,13 @@
 """The section `mpi` of bench.sh: Trireme beside plain MPI programs (tests/bench/mpi), and with many executors.
 
-BENCH_WORKLOADS   some of kmeans,logistic-pairs,logistic,logistic-10x,logistic-example,logistic-5ms,empty-round,
-                  sort,wordcount,wide-kmeans,wide-join,wide-parquet [all]
+BENCH_WORKLOADS   some of those in WORKLOADS below, with commas [all]
 BENCH_BASELINE    another build's trireme, which then runs too
 BENCH_RUNS        [5]
 
-A round is the difference between a long and a short job, divided by the extra rounds. Calls are counted in runs
-that are not timed. Every result is compared with the others of its row; the exit status is 1 if one differs.
+In a turn, each contender runs once, and another one goes first. A ratio is the median of the turns' own ratios.
+A round is the difference between a long and a short job of one turn, divided by the extra rounds. Calls are counted in
+runs that are not timed. Every result is compared with the others of its row; the exit status is 1 if one differs.
+The rows on two hosts need two_hosts.sh around this script.
 """
 import math
 import os
@@ -15,15 +16,18 @@ import shutil
 import struct
 import subprocess
 import sys
+import tempfile
+from pathlib import Path
 from statistics import median
 
 import format_workloads
-from compare import DATA, LIMIT, WORK, Failed, chosen, generate, say, table
+from compare import DATA, LIMIT, WORK, Failed, chosen, generate, paired_ratio, say, table
 from workloads import BUILD, BUILT, INPUTS, MAKE, SIZE, baseline_command, python_with, setting
 
 RUNS = int(setting("BENCH_RUNS", 5))
 MPI = BUILD / "tests/bench/mpi"
-PLAIN = f"{setting('MPIRUN', 'mpirun')} -n 2 {shlex.quote(str(MPI / 'plain'))}"
+MPIRUN, PLAIN_PROGRAM = setting("MPIRUN", "mpirun"), shlex.quote(str(MPI / "plain"))
+PLAIN = f"{MPIRUN} -n 2 {PLAIN_PROGRAM}"
 # Open MPI would otherwise spend its start on looking for networks.
 ONE_HOST = "OMPI_MCA_pml=ob1 OMPI_MCA_btl=self,vader"
 KMEANS = "kmeans -p columns=8 -p precision=-1"
@@ -40,6 +44,10 @@ INPUTS.update({
     "few-points": f"{MAKE} points 4000",
     "mpi-records": f"{MAKE} records {SIZE * 4 // 5}",
     "mpi-text": f"{MAKE} text {SIZE * 11 // 20}",
+    "10x-records": f"{MAKE} records {SIZE * 8}",
+    "10x-text": f"{MAKE} text {SIZE * 11 // 2}",
+    "few-keys": (f"awk -v rows={SIZE // 25} 'BEGIN {{ srand(1); while (rows--) "
+                 r"""printf "id%010d\t%d\t%d\n", rand() * 5e4, rand() * 5, rand() * 1000 }'"""),
     "few-customers": f"{MAKE} customers {SIZE // 1000}",
     "wide-sales.parquet": (f"{MAKE} sales {2 * SIZE} | {format_workloads.python('pyarrow', 'make_formats.py')} "
                            "parquet , id:int64 name:string cents:int64 day:date32 town:string")})
@@ -76,9 +84,14 @@ def is_same(one, other):
     return len(one) == len(other) and all(math.isclose(a, b, rel_tol=1e-5) for a, b in zip(one, other))
 
 
-def run(command, counts, warm_mib):
+def run(command, counts, warm_mib, output):
     shutil.rmtree(WORK, ignore_errors=True)
     (WORK / "tmp").mkdir(parents=True)
+    if output:
+        shutil.rmtree(output, ignore_errors=True)
+        (WORK / "out").symlink_to(output)
+        output.mkdir()
+        command = command.replace(" -o out ", f" -o {output} ")  # Trireme refuses a link
     counters = WORK / "counters"
     counters.write_bytes(bytes(8 * len(COUNTERS)))
     environment = dict(os.environ, TMPDIR=WORK / "tmp", COUNT_FILE=counters, COUNT_SHARED=WORK / "out",
@@ -95,24 +108,27 @@ def run(command, counts, warm_mib):
     return dict(zip(COUNTERS, struct.unpack(f"{len(COUNTERS)}Q", counters.read_bytes())), wall=wall, cpu=cpu)
 
 
-def race(commands, check, counts=False, turns=RUNS, warm_mib=3 * SIZE >> 20):
-    """Runs the named commands in turn, and returns the medians of each one's figures."""
-    runs, right = {name: [] for name in commands}, None
-    for _ in range(1 if counts else turns):
-        for name, command in commands.items():
-            runs[name].append(run(command, counts, warm_mib))
+def race(commands, check, counts=False, turns=RUNS, warm_mib=3 * SIZE >> 20, output=None, alike=lambda name: None):
+    """Returns each named command's figures, by turn. Those with the same `alike` must have the same result."""
+    runs, right, names = {name: [] for name in commands}, {}, list(commands)
+    for turn in range(1 if counts else turns):
+        first = turn % len(names)
+        for name in names[first:] + names[:first]:
+            runs[name].append(run(commands[name], counts, warm_mib, output))
             found = result(check)
-            right = right or found
-            if not is_same(right, found):
-                raise Failed(f"the result of {name} differs from that of {next(iter(commands))}")
-    return {name: {key: median(one[key] for one in own) for key in own[0]} for name, own in runs.items()}
+            if not is_same(right.setdefault(alike(name), found), found):
+                raise Failed(f"the result of {name} differs from that of another contender")
+    return runs
 
 
 def race_rounds(commands, rounds, **how):
-    """The same for one round. Each command ends where the number of rounds belongs."""
-    short, long = (race({name: f"{command}{count}" for name, command in commands.items()}, "numbers", warm_mib=0, **how)
-                   for count in (SHORT_ROUNDS, SHORT_ROUNDS + rounds))
-    return {name: {key: (value - short[name][key]) / rounds for key, value in long[name].items()} for name in long}
+    """The same for one round, and for the short job. Each command ends where the number of rounds belongs."""
+    counts = SHORT_ROUNDS, SHORT_ROUNDS + rounds
+    runs = race({(name, count): f"{command}{count}" for count in counts for name, command in commands.items()},
+                "numbers", warm_mib=0, alike=lambda name: name[1], **how)
+    short, long = ({name: runs[name, count] for name in commands} for count in counts)
+    return {name: [{key: (b[key] - a[key]) / rounds for key in b} for a, b in zip(short[name], long[name])]
+            for name in commands}, short
 
 
 def slowed(command, name_ms, sync_ms):
@@ -131,10 +147,10 @@ def builds(job, executors=None, baseline=True):
     return {name: f"{program} run -q -o out --scratch tmp {layout} {job}" for name, program in programs.items()}
 
 
-# ---- Workloads: each yields rows of a measure and its value by contender --------------------------------
+# ---- Workloads: each yields rows of a measure and its values by contender -------------------------------
 
 def column(figures, key, factor=1):
-    return {name: own[key] * factor for name, own in figures.items()}
+    return {name: [turn[key] * factor for turn in own] for name, own in figures.items()}
 
 
 def loop(job, plain_job, points, rounds, delay_ms=0):
@@ -143,27 +159,50 @@ def loop(job, plain_job, points, rounds, delay_ms=0):
     commands = builds(f"{job} {path} -p rounds=", baseline=not is_new)
     if delay_ms:
         commands = {name: slowed(command, delay_ms, delay_ms) for name, command in commands.items()}
-    figures = race_rounds({"MPI": f"{ONE_HOST} {PLAIN} {plain_job} {path} ", **commands}, rounds)
+    figures, short = race_rounds({"MPI": f"{ONE_HOST} {PLAIN} {plain_job} {path} ", **commands}, rounds)
     if points == "few-points":
         del figures["MPI"]  # its rounds are lost in the noise of its start
+    elif not delay_ms:
+        yield f"ms for a job of {SHORT_ROUNDS} rounds", column(short, "wall", 1e3)
     yield "ms per round", column(figures, "wall", 1e3)
     yield "CPU ms per round", column(figures, "cpu", 1e3)
 
 
-def one_pass(job, plain_job, name, check):
-    path = input_path(name)
-    figures = race({"MPI": f"{ONE_HOST} {PLAIN} {plain_job} {path}", **builds(f"{job} {path}")}, check)
+def times(figures):
     yield "ms", column(figures, "wall", 1e3)
     yield "CPU ms", column(figures, "cpu", 1e3)
+
+
+def one_pass(job, plain_job, name, check, **how):
+    path = input_path(name)
+    warm_mib = min(4 * (DATA / name).stat().st_size, 16 * SIZE) >> 20
+    commands = {"MPI": f"{ONE_HOST} {PLAIN} {plain_job} {path}", **builds(f"{job} {path}")}
+    return times(race(commands, check, warm_mib=warm_mib, **how))
+
+
+def sort_into_memory():
+    with tempfile.TemporaryDirectory(dir="/dev/shm") as place:
+        return one_pass("terasort", "sort", "mpi-records", "ordered", output=Path(place) / "out")
+
+
+def sort_on_two_hosts(name):
+    on_first, hosts = setting("BENCH_ON_FIRST", ""), setting("BENCH_HOSTS", "")
+    if not hosts:
+        raise Skipped("root, ip and Open MPI 4, to make two hosts")
+    path, place = input_path(name), f"--host {hosts}"
+    own = builds(f"{place} --bind none terasort {path}")
+    commands = {"MPI": f"{on_first} {MPIRUN} -n 2 {place} --bind-to none {PLAIN_PROGRAM} sort {path}",
+                **{build: f"{on_first} sh -c {shlex.quote(command)}" for build, command in own.items()}}
+    return times(race(commands, "ordered", warm_mib=min(6 * (DATA / name).stat().st_size, 24 * SIZE) >> 20))
 
 
 def wide_kmeans():
     job = f"{KMEANS} {input_path('few-points')} -p rounds="
     for executors in 2, 32, 128:
-        figures = race_rounds(builds(job, executors), 4, counts=True)
+        figures, _ = race_rounds(builds(job, executors), 4, counts=True)
         for key in "shared opens", "shared creates", "shared syncs", "scratch opens":
             yield f"{key} per round, {executors} executors", column(figures, key)
-    yield "CPU ms per round, 128 executors", column(race_rounds(builds(job, 128), 12, turns=1), "cpu", 1e3)
+    yield "CPU ms per round, 128 executors", column(race_rounds(builds(job, 128), 12, turns=1)[0], "cpu", 1e3)
 
 
 def growth(title, key, factor, job, wide, check, counts=False, baseline=True):
@@ -172,7 +211,12 @@ def growth(title, key, factor, job, wide, check, counts=False, baseline=True):
     values = column(race(commands, check, counts), key, factor)
     for executors in 2, wide:
         yield f"{title}, {executors} executors", {name: values[name, executors] for name, _ in values}
-    yield f"{title}, {wide} over 2", {name: values[name, wide] / values[name, 2] for name, _ in values}
+    yield f"{title}, {wide} over 2", {
+        name: [many / two for many, two in zip(values[name, wide], values[name, 2])] for name, _ in values}
+
+
+def wide_cpu(job, name, check):
+    return growth("CPU ms", "cpu", 1e3, f"{job} {input_path(name)}", 128, check)
 
 
 def wide_join():
@@ -201,7 +245,16 @@ WORKLOADS = {
     "logistic-5ms": lambda: loop(LOGISTIC, "logistic", "points", 150, delay_ms=5),
     "empty-round": lambda: loop(PAIRS, "logistic", "few-points", 200),
     "sort": lambda: one_pass("terasort", "sort", "mpi-records", "ordered"),
+    "sort-10x": lambda: one_pass("terasort", "sort", "10x-records", "ordered"),
+    "sort-memory": sort_into_memory,
+    "sort-hosts": lambda: sort_on_two_hosts("mpi-records"),
+    "sort-hosts-10x": lambda: sort_on_two_hosts("10x-records"),
     "wordcount": lambda: one_pass("wordcount", "wordcount", "mpi-text", "set"),
+    "wordcount-10x": lambda: one_pass("wordcount", "wordcount", "10x-text", "set"),
+    "tiny": lambda: one_pass("wordcount", "wordcount", "tiny", "set", turns=5 * RUNS),
+    "wide-sort": lambda: wide_cpu("terasort", "mpi-records", "ordered"),
+    "wide-words": lambda: wide_cpu("wordcount", "mpi-text", "set"),
+    "wide-group": lambda: wide_cpu("group -p by=1 -p sum=2 -p mean=3", "few-keys", "set"),
     "wide-kmeans": wide_kmeans, "wide-join": wide_join, "wide-parquet": wide_parquet}
 
 
@@ -212,9 +265,9 @@ def number(value):
 
 
 def beside(values, other):
-    if not values.get(other):
+    if not all(values.get(other, [0])):
         return ["", ""]
-    return [number(values[other]), f"**{values['Trireme'] / values[other]:.2f}**"]
+    return [number(median(values[other])), paired_ratio(values["Trireme"], values[other])]
 
 
 def main():
@@ -225,8 +278,8 @@ def main():
     for name in chosen("BENCH_WORKLOADS") or WORKLOADS:
         say(f"  {name}")
         try:
-            rows += [[name, title, number(values["Trireme"]), *beside(values, "MPI"), *beside(values, "baseline")]
-                     for title, values in WORKLOADS[name]()]
+            rows += [[name, title, number(median(values["Trireme"])), *beside(values, "MPI"),
+                      *beside(values, "baseline")] for title, values in WORKLOADS[name]()]
         except Skipped as need:
             skipped.append(f"{name} is skipped: it needs {need}")
         except Failed as why:
@@ -237,7 +290,7 @@ def main():
     if setting("BENCH_BASELINE", ""):
         head += ["baseline", "ratio"]
     table(head, [row[:len(head)] for row in rows])
-    for note in [f"times are medians of {RUNS} runs, but single runs with 128 executors", *skipped, *problems]:
+    for note in [f"times are medians of {RUNS} runs, but single runs for the rounds with 128 executors", *skipped, *problems]:
         print("- " + note)
     return 1 if problems else 0
 

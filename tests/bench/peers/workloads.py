@@ -118,6 +118,10 @@ def spark(job, path):
     return script("pyspark", "spark", job, [path], "SPARK_LOCAL_IP=127.0.0.1 SPARK_LOCAL_DIRS=tmp")
 
 
+def dask(job, path):
+    return script("distributed", "dask", job, [path])
+
+
 def links(path):
     return csv(path, "src: 'INTEGER', dst: 'INTEGER'")
 
@@ -147,8 +151,7 @@ def workloads():
 
     return [
         Workload("wordcount", ["text"], "set", [
-            *trireme("run wordcount ../text"), duckdb(words("../text")), polars("wordcount", "../text"),
-            spark("wordcount", "../text")]),
+            *trireme("run wordcount ../text"), duckdb(words("../text")), polars("wordcount", "../text")]),
         Workload("groupby", ["pairs"], "set", [
             *trireme(f"run {kernel('groupsum')} ../pairs"), duckdb(sums), polars("groupby", "../pairs")]),
         Workload("groupby-256M", ["pairs"], "set", [
@@ -161,8 +164,7 @@ def workloads():
             *trireme("run terasort ../records"), duckdb(f"FROM {csv('../records')} ORDER BY line[1:10]"),
             polars("terasort", "../records")]),
         Workload("sort-lines", ["text"], "ordered", [
-            *trireme("run sort ../text"), duckdb(f"FROM {csv('../text')} ORDER BY line"), polars("sort", "../text"),
-            spark("sort", "../text")]),
+            *trireme("run sort ../text"), duckdb(f"FROM {csv('../text')} ORDER BY line"), polars("sort", "../text")]),
         Workload("sort-csv", ["sales.csv"], "ordered", [
             *trireme("run sort -p key=3n --records csv ../sales.csv"),
             duckdb(f"FROM {sales} ORDER BY cents", separator=","), polars("sortcsv", "../sales.csv")]),
@@ -177,8 +179,7 @@ def workloads():
             shell("kmc", "kmc kmc_tools", "kmc -k31 -t2 -m4 -ci2 -cs65535 -hp ../reads.fq tmp/db tmp && "
                   "kmc_tools -t2 -hp transform tmp/db dump out")]),
         Workload("pagerank", ["links"], "numbers", [
-            *trireme(f"run pagerank {TEN_ROUNDS} ../links"), pagerank_in_duckdb("../links"),
-            spark("pagerank", "../links")]),
+            *trireme(f"run pagerank {TEN_ROUNDS} ../links"), pagerank_in_duckdb("../links")]),
         Workload("wordcount-gz", ["text.gz"], "set", [
             *trireme("run wordcount ../text.gz"),
             duckdb(words("/dev/stdin"), name="igzip+duckdb", feed="igzip -dc ../text.gz")]),
