@@ -4,9 +4,11 @@
 
 #include "runtime/mpi/mpi_version.h"
 
-/* Sets variables of this process, unless the user has set them. Call it before MPI_Init, and after the
- * supervisor is forked: a kernel that calls MPI needs all components. `is_alone`: Trireme's own mpirun has
- * started all ranks on this host. */
-void trm_lean_start_apply(const trm_mpi_version *mpi, bool is_alone);
+/* Both set variables of this process, unless the user has set them. Call them before MPI_Init, and after the
+ * supervisor is forked: a kernel that calls MPI needs all components. */
+void trm_lean_start_apply(const trm_mpi_version *mpi);
+/* For a rank that mpirun has left unbound, and that has no network device to choose. It would read the PCI
+ * bus. */
+void trm_lean_start_skip_devices(const trm_mpi_version *mpi);
 
 #endif

@@ -3,7 +3,7 @@
 #
 #   files    one host: a sort of 100 MB with 1,000 maps and 4,096 partitions: bytes read from scratch, and opens
 #   slices   2 hosts, 20,000 maps with a few KB each: CPU of the threads that call MPI, per slice
-#   cpu      2 hosts, 2 GB between them: CPU of those threads, beside a plain MPI program's
+#   cpu      2 hosts, 2 GB between them: CPU of those threads and of the whole ranks, beside a plain MPI program's
 #   movers   2 hosts with 4 ranks each: the largest share of a host's bytes that passes through one rank
 #
 # It needs what bench_shuffle.sh needs, and `BENCH_ONLY=shuffle make bench` runs both.
@@ -18,7 +18,8 @@ probe_begin() {
     : >"$work/ranks"
 }
 count() { od -An -tu8 "$work/counts" | awk -v n="$1" '{ print $n }'; }
-mpi_ns() { awk '{ sum += $2 } END { printf "%.0f", sum }' "$work/ranks"; }
+sum_of_ranks() { awk -v n="$1" '{ sum += $n } END { printf "%.0f", sum }' "$work/ranks"; }
+mpi_ns() { sum_of_ranks 2; }
 
 section_files() {
     "$trireme" gen records --records 1000000 -o "$work/records" 2>"$work/err" || exit 1
@@ -44,12 +45,13 @@ section_cpu() {
     warm=7G
     probe_begin
     on_hosts --compress none --speculate off --tasks 64 -p count=7800 "$blobs"
-    ours=$(mpi_ns) bytes=$(status network_bytes) warm=1G
+    ours=$(mpi_ns) whole=$(sum_of_ranks 4) bytes=$(status network_bytes) warm=1G
     probe_begin
     on_first mpirun -n 2 --host "$list" --bind-to none "$builddir/tests/bench/plain_mpi" $((bytes / 2 / 262144)) \
         </dev/null || exit 1
-    figure "2 hosts, $((bytes / 1000000)) MB: CPU seconds per GB in the threads that call MPI" "$(ratio "$ours" "$bytes")"
-    figure "the same over those of a plain MPI program" "$(ratio "$ours" "$(mpi_ns)")"
+    figure "2 hosts, $((bytes / 1000000)) MB: CPU seconds per GB in the threads that call MPI; in the whole ranks" \
+        "$(ratio "$ours" "$bytes"); $(ratio "$whole" "$bytes")"
+    figure "the same over those of a plain MPI program" "$(ratio "$ours" "$(mpi_ns)"); $(ratio "$whole" "$(sum_of_ranks 4)")"
 }
 
 section_movers() {

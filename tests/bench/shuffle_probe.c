@@ -2,7 +2,8 @@
  *
  * The file $PROBE_DIR/counts holds two u64, which all processes add to: files opened, and bytes read from
  * files in scratch. Each MPI process appends a line to $PROBE_DIR/ranks: its host, the CPU nanoseconds of the
- * thread that calls MPI, and the bytes that its threads read from and wrote to runs. */
+ * thread that calls MPI, the bytes that its threads read from and wrote to runs, and the CPU nanoseconds of
+ * all its threads. */
 #include "config.h"
 
 #include <dlfcn.h>
@@ -29,7 +30,7 @@ EXPORTED int MPI_Finalize(void);
 
 static _Atomic uint64_t unshared[COUNTS], *counts = unshared, own_bytes;
 static _Atomic bool in_scratch[FDS_MAX];
-static uint64_t began_ns;
+static uint64_t began_ns, all_began_ns;
 
 static int open_in_dir(const char *name, int flags)
 {
@@ -87,10 +88,10 @@ EXPORTED ssize_t pwrite(int fd, const void *bytes, size_t len, off_t offset)
     return put;
 }
 
-static uint64_t thread_ns(void)
+static uint64_t cpu_ns(clockid_t clock)
 {
     struct timespec now;
-    clock_gettime(CLOCK_THREAD_CPUTIME_ID, &now);
+    clock_gettime(clock, &now);
     return (uint64_t)now.tv_sec * 1000000000u + (uint64_t)now.tv_nsec;
 }
 
@@ -99,7 +100,8 @@ int MPI_Init_thread(int *argc, char ***argv, int required, int *provided)
     int (*next)(int *, char ***, int, int *);
     *(void **)&next = dlsym(RTLD_NEXT, "MPI_Init_thread");
     int result = next(argc, argv, required, provided);
-    began_ns = thread_ns();
+    began_ns = cpu_ns(CLOCK_THREAD_CPUTIME_ID);
+    all_began_ns = cpu_ns(CLOCK_PROCESS_CPUTIME_ID);
     return result;
 }
 
@@ -109,8 +111,9 @@ int MPI_Finalize(void)
     char host[256] = "";
     int fd = open_in_dir("ranks", O_WRONLY | O_CREAT | O_APPEND);
     gethostname(host, sizeof host - 1);
-    dprintf(fd, "%s %llu %llu\n", host, (unsigned long long)(thread_ns() - began_ns),
-            (unsigned long long)own_bytes);
+    dprintf(fd, "%s %llu %llu %llu\n", host, (unsigned long long)(cpu_ns(CLOCK_THREAD_CPUTIME_ID) - began_ns),
+            (unsigned long long)own_bytes,
+            (unsigned long long)(cpu_ns(CLOCK_PROCESS_CPUTIME_ID) - all_began_ns));
     close(fd);
     *(void **)&next = dlsym(RTLD_NEXT, "MPI_Finalize");
     return next();
