@@ -247,6 +247,9 @@ static uint32_t count_wanted(const trm_campaign *self)
 static void begin_round(trm_campaign *self, uint32_t wanted)
 {
     const trm_turn *turn = self->on->turn;
+    self->round->drops_results = self->phase == REPLAYING;
+    if (self->round->drops_results)
+        trm_task_claims_close(&self->claims);
     if (self->phase != LOOKING && !trm_task_claims_wish(&self->claims, self->round, wanted)) {
         trm_turn_end(turn, TRM_ENDING_UNABLE, TRM_ENOMEM, "no memory to claim tasks");
         return;

@@ -86,6 +86,10 @@ static void run(trm_work *work)
         return;
     if (!self->spec->reuse.is_partial)
         exchange_claims(self);
+    if (self->drops_results) {
+        trm_stored_tasks_close(&self->stored);
+        return;
+    }
     self->status = trm_stored_tasks_scan(&self->stored, &self->recent, &self->err);
     if (!is_first && self->status != TRM_ENOMEM) /* the next round tries again */
         self->status = TRM_OK;
