@@ -467,7 +467,8 @@ static bool ask(trm_fetcher *self, credit *with, uint64_t now_ns)
                        .bytes = with->bytes,
                        .more = with->more,
                        .names = self->names[with - self->credits],
-                       .link_bytes_s = self->link.bytes_s};
+                       .link_bytes_s =
+                           trm_fetch_window_link_bytes_s(&self->peers[of->from].window, &self->link)};
     trm_fetch_encode(&fetch, trm_sender_begin(self->sender, TRM_WIRE_FETCH));
     if (trm_sender_send(self->sender, of->from) != TRM_OK)
         return false;

@@ -5,6 +5,7 @@
 
 #define WINDOW_FIRST (TRM_FETCH_CREDITS * TRM_FETCH_BYTES_MIN)
 #define WINDOW_MAX (TRM_FETCH_CREDITS * TRM_FETCH_BLOCK_BYTES)
+#define FIRST_BYTES_S 1000000u
 #define QUEUE_NS (TRM_WINDOW_QUEUE_MS * TRM_NS_PER_MS)
 
 void trm_fetch_window_init(trm_fetch_window *self)
@@ -25,6 +26,11 @@ uint32_t trm_fetch_window_credits(const trm_fetch_window *self)
 uint32_t trm_fetch_window_request_bytes(const trm_fetch_window *self)
 {
     return self->bytes / trm_fetch_window_credits(self);
+}
+
+uint64_t trm_fetch_window_link_bytes_s(const trm_fetch_window *self, const trm_link *link)
+{
+    return link->bytes_s || self->has_way ? link->bytes_s : FIRST_BYTES_S;
 }
 
 static void end_period(trm_link *self)

@@ -55,6 +55,9 @@ void trm_fetch_window_init(trm_fetch_window *self);
 void trm_fetch_window_restart(trm_fetch_window *self);
 uint32_t trm_fetch_window_credits(const trm_fetch_window *self);       /* 1 to TRM_FETCH_CREDITS */
 uint32_t trm_fetch_window_request_bytes(const trm_fetch_window *self); /* up to TRM_FETCH_BLOCK_BYTES */
+/* The rate that a request reports. Until the link is measured, a peer's first window counts as slow: on a
+ * fast link its compression costs next to nothing, and on a slow one it may be much of the whole shuffle. */
+uint64_t trm_fetch_window_link_bytes_s(const trm_fetch_window *self, const trm_link *link);
 /* Adapts the window and the link to the reply to a request that was sent only once. */
 void trm_fetch_window_replied(trm_fetch_window *self, trm_link *link, const trm_fetch_reply *reply);
 

@@ -425,6 +425,20 @@ static void a_slow_link_gets_compression_from_its_first_blocks(void **state)
     assert_in_range(fetch_with_compression(slow).sent_percent, 25, 30);
 }
 
+static void the_first_window_is_compressed(void **state)
+{
+    world self;
+    world_init(&self, &clean);
+    trm_fetch_server_allow_compression(self.nodes[1].server, NULL);
+    for (uint32_t task = 0; task < TRM_FETCH_CREDITS; task++) {
+        make_run(&self, 1, task, 0, 6000);
+        want(&self, 0, 1, (trm_slice_id){task, 0, 0, PARTITIONS});
+    }
+    run(&self);
+    assert_in_range(trm_fetcher_bytes(self.nodes[0].fetcher), 1, TRM_FETCH_CREDITS * 600);
+    world_close(&self);
+}
+
 static void a_fast_link_gets_none_although_the_ranks_wait_for_cores(void **state)
 {
     transfer fast = {.link_bytes_s = 3000000000, .late_ns = 20 * TRM_NS_PER_MS, .random_quarters = {1, 1}};
@@ -875,6 +889,7 @@ int main(void)
         cmocka_unit_test(requests_grow_when_many_peers_share_the_credits),
         cmocka_unit_test(many_slow_peers_still_let_heartbeats_pass),
         cmocka_unit_test(a_slow_link_gets_compression_from_its_first_blocks),
+        cmocka_unit_test(the_first_window_is_compressed),
         cmocka_unit_test(a_fast_link_gets_none_although_the_ranks_wait_for_cores),
         cmocka_unit_test(heartbeats_pass_when_the_data_stops_to_compress),
         cmocka_unit_test(a_block_that_does_not_decompress_is_corrupt),
