@@ -51,11 +51,11 @@ typedef struct trm_contents {
 typedef struct trm_sieve {
     const uint32_t *tested; /* indexes among the chosen columns */
     size_t count;           /* 0: skip nothing */
-    /* Takes all chosen columns, of which the tested ones have 1 to TRM_BATCH_ROWS_MAX rows. */
+    /* Takes all chosen columns, of which the tested ones have 1 to TRM_BATCH_ROWS_MAX rows. If the choice has
+     * `sieve_takes_bounds`, `rows` may be 0: each tested column is then all zero, or has a lower and an upper
+     * bound as `bounds` below gives them. The answer is whether a row within those could match. */
     bool (*any_matches)(void *context, const trm_column *columns, size_t rows);
     void *context;
-    /* False if no row matches whose `chosen`th column lies within two rows, as `bounds` below gives them. */
-    bool (*may_match)(void *context, size_t chosen, const trm_column *bounds);
 } trm_sieve;
 
 typedef struct trm_choice {
@@ -72,10 +72,12 @@ typedef struct trm_choice {
     /* NULL, or a flag per chosen column, valid until `close`, which may change before a piece begins. If the
      * module has `pick`, `read` may leave the flagged columns without values. */
     const bool *deferred;
-    bool ignores_ranges;    /* --valid-range off */
-    bool began_in_0_3;      /* the job did; only bundled modules need this */
-    bool began_before_0_5;  /* likewise */
-    const trm_sieve *sieve; /* NULL, or valid until `close`, and filled in before the first `read` */
+    bool ignores_ranges;     /* --valid-range off */
+    bool began_in_0_3;       /* the job did; only bundled modules need this */
+    bool began_before_0_5;   /* likewise */
+    bool began_before_0_6;   /* likewise */
+    bool sieve_takes_bounds; /* from 0.6 on */
+    const trm_sieve *sieve;  /* NULL, or valid until `close`, and filled in before the first `read` */
 } trm_choice;
 
 #if defined(__cplusplus) && __cplusplus >= 201402L

@@ -66,6 +66,8 @@ class table
         deferred = choice.deferred;
         sieve = choice.sieve;
         began_before_0_5 = choice.began_before_0_5;
+        began_before_0_6 = choice.began_before_0_6;
+        assert(!sieve || choice.sieve_takes_bounds);
         units_by_name units = durations_of(*from.footer);
         described.resize(choice.count);
         for (size_t i = 0; i < choice.count; i++) {
@@ -124,7 +126,10 @@ class table
     {
         assert(index < pieces.size() && chosen < leaves.size());
         /* The bounds decide which task reads a piece, so a resumed job must keep them. */
-        if (began_before_0_5 || declares_order(*from.footer->schema()->Column(leaves[chosen])))
+        const parquet::ColumnDescriptor &stored = *from.footer->schema()->Column(leaves[chosen]);
+        if (!began_before_0_6 && merges_bounds_wrongly(*from.footer, stored))
+            return;
+        if (began_before_0_5 || declares_order(stored))
             bounds[chosen].show(batch, *from.footer, pieces[index].group, leaves[chosen]);
     }
 
@@ -156,8 +161,8 @@ class table
     {
         int64_t next = row;
         for (const uint32_t *it = sieve->tested; it < sieve->tested + sieve->count; it++)
-            next =
-                dropped.try_emplace(*it, from, *sieve, leaves[*it], *it).first->second.pass(part.group, next);
+            next = dropped.try_emplace(*it, from, *sieve, leaves[*it], *it, leaves.size())
+                       .first->second.pass(part.group, next);
         return std::min(next, part.end);
     }
 
@@ -209,7 +214,7 @@ class table
     std::map<size_t, dropped_pages> dropped;
     std::vector<picked_column> picked;
     const trm_sieve *sieve = nullptr;
-    bool began_before_0_5 = false;
+    bool began_before_0_5 = false, began_before_0_6 = false;
     std::vector<piece> pieces;
     int64_t batch_rows = 0;
     int64_t row = 0; /* the next one, in its row group */

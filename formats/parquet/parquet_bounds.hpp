@@ -17,6 +17,19 @@ inline bool declares_order(const parquet::ColumnDescriptor &column)
     return column.column_order().get_order() == parquet::ColumnOrder::TYPE_DEFINED_ORDER;
 }
 
+/* Polars makes a chunk's bounds from those of its pages. It leaves out the pages that have a NaN, and
+ * compares unsigned numbers as signed ones. The pages' own bounds are right. */
+inline bool merges_bounds_wrongly(const parquet::FileMetaData &footer,
+                                  const parquet::ColumnDescriptor &column)
+{
+    if (footer.created_by().rfind("Polars", 0) != 0)
+        return false;
+    const parquet::Type::type type = column.physical_type();
+    if (type == parquet::Type::INT32 || type == parquet::Type::INT64)
+        return column.sort_order() == parquet::SortOrder::UNSIGNED;
+    return type == parquet::Type::FLOAT || type == parquet::Type::DOUBLE;
+}
+
 class value_bounds
 {
   public:

@@ -15,9 +15,10 @@ namespace trm_parquet
 class dropped_pages
 {
   public:
-    /* `chosen` is the leaf's index among the chosen columns. Borrows the first two. */
-    dropped_pages(const source &from, const trm_sieve &sieve, int leaf, size_t chosen)
-        : from(from), sieve(sieve), column(*from.footer->schema()->Column(leaf)), leaf(leaf), chosen(chosen)
+    /* `chosen` is the leaf's index among the `count` chosen columns. Borrows the first two. */
+    dropped_pages(const source &from, const trm_sieve &sieve, int leaf, size_t chosen, size_t count)
+        : from(from), sieve(sieve), column(*from.footer->schema()->Column(leaf)), leaf(leaf), chosen(chosen),
+          shown(count)
     {
     }
 
@@ -100,7 +101,10 @@ class dropped_pages
         encoded.set_min(low).set_max(high);
         const trm_column *both =
             bounds.of(parquet::Statistics::Make(&column, &encoded, 1, from.properties.memory_pool()), column);
-        return both && !sieve.may_match(sieve.context, chosen, both);
+        if (!both)
+            return false;
+        shown[chosen] = *both;
+        return !sieve.any_matches(sieve.context, shown.data(), 0);
     }
 
     void drop(rows page)
@@ -116,6 +120,7 @@ class dropped_pages
     const parquet::ColumnDescriptor &column;
     const int leaf;
     const size_t chosen;
+    std::vector<trm_column> shown; /* to the sieve */
     int known_group = -1;
     std::vector<rows> dropped; /* ascending */
     value_bounds bounds;

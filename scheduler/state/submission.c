@@ -55,7 +55,7 @@ trm_status trm_submission_init(trm_submission *self, const trm_spec *spec, const
     memcpy(identity->name, metadata->name, sizeof identity->name);
     add_reading(&made.metadata, &made.plan);
     if (trm_plan_has_formats(&made.plan))
-        made.rules |= TRM_RULE_ARRAY_MEANINGS | TRM_RULE_DECLARED_ORDERS;
+        made.rules |= TRM_RULE_ARRAY_MEANINGS | TRM_RULE_DECLARED_ORDERS | TRM_RULE_DOUBTED_WRITERS;
     if (metadata->has_driver)
         made.rules |= TRM_RULE_FOLD_GROUPS;
     identity->params_hash = made.metadata.params_hash;

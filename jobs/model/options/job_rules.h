@@ -27,6 +27,7 @@ enum {
     TRM_RULE_ARRAY_MEANINGS = 1 << 24,   /* signs, groups and round-off in arrays count, unlike in 0.3.0 */
     TRM_RULE_FOLD_GROUPS = 1 << 25,      /* a loop folds large values in groups, unlike in 0.4.0 */
     TRM_RULE_DECLARED_ORDERS = 1 << 26,  /* Parquet's statistics need one, unlike in 0.4.0 */
+    TRM_RULE_DOUBTED_WRITERS = 1 << 27,  /* some of Polars' statistics do not count, unlike in 0.5.0 */
     TRM_RULE_BYTES_IF_NO_ROWS = 1 << 28, /* as --map always has it: FITS and the like are not refused */
     TRM_RULE_COMPARE_KEYS = 1 << 29,     /* join looks at values to choose its column, which 0.3.0 did not */
     TRM_RULES_OF_RELEASE = 1 << 30       /* the job dates from before 0.3, and nobody chose its rules */

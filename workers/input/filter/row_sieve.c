@@ -24,26 +24,30 @@ static bool has_match(trm_file_filter *self, const trm_column *columns, size_t r
     return true;
 }
 
+static bool bounds_may_match(const trm_file_filter *self, const trm_column *columns)
+{
+    for (size_t i = 0; i < self->of.names->where.count; i++) {
+        if (self->of.chosen[i] == TRM_NOT_FOUND)
+            continue;
+        const trm_column *bounds = &columns[self->of.chosen[i]];
+        if (bounds->i64 && !trm_comparison_may_match(&self->test[i], bounds))
+            return false;
+    }
+    return true;
+}
+
 static bool any_matches(void *context, const trm_column *columns, size_t rows)
 {
+    if (!rows)
+        return bounds_may_match(context, columns);
     if (rows > FIRST_ROWS && has_match(context, columns, FIRST_ROWS))
         return true;
     return has_match(context, columns, rows);
 }
 
-static bool may_match(void *context, size_t chosen, const trm_column *bounds)
-{
-    const trm_file_filter *self = context;
-    for (size_t i = 0; i < self->of.names->where.count; i++)
-        if (self->of.chosen[i] == chosen && !trm_comparison_may_match(&self->test[i], bounds))
-            return false;
-    return true;
-}
-
 trm_sieve trm_file_filter_sieve(trm_file_filter *self)
 {
-    trm_sieve sieve = {
-        .tested = self->sieved, .any_matches = any_matches, .context = self, .may_match = may_match};
+    trm_sieve sieve = {.tested = self->sieved, .any_matches = any_matches, .context = self};
     for (size_t i = 0; i < self->of.names->where.count; i++)
         if (self->of.chosen[i] != TRM_NOT_FOUND)
             self->sieved[sieve.count++] = self->of.chosen[i];

@@ -125,6 +125,8 @@ trm_status trm_format_file_choose(trm_format_file *self, const uint32_t *variabl
                                .ignores_ranges = self->context->spec->ignores_ranges,
                                .began_in_0_3 = self->context->began_in_0_3,
                                .began_before_0_5 = self->context->began_before_0_5,
+                               .began_before_0_6 = self->context->began_before_0_6,
+                               .sieve_takes_bounds = true,
                                .memory_bytes = self->context->memory_bytes,
                                .whole = self->whole,
                                .needed_bytes = &needed_bytes,

@@ -63,6 +63,7 @@ typedef struct trm_format_context {
     void *owner;           /* for those functions */
     bool began_in_0_3;     /* so the job keeps that release's reading of arrays */
     bool began_before_0_5; /* and its trust in Parquet's statistics */
+    bool began_before_0_6; /* likewise */
     bool takes_tiles;      /* the job sees only rows, so files may continue each other along any axis */
     bool checks_axes;      /* the job finds overlaps along axes itself */
     const char *periods;   /* with TRM_TRAIT_PERIODS, their list; else NULL */

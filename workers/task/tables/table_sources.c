@@ -98,6 +98,7 @@ void trm_attempt_take_sources(trm_attempt *self)
                                                 .owner = self->env,
                                                 .began_in_0_3 = !(env->rules & TRM_RULE_ARRAY_MEANINGS),
                                                 .began_before_0_5 = !(env->rules & TRM_RULE_DECLARED_ORDERS),
+                                                .began_before_0_6 = !(env->rules & TRM_RULE_DOUBTED_WRITERS),
                                                 .takes_tiles = trm_has_trait(env, TRM_TRAIT_TILES),
                                                 .checks_axes = trm_has_trait(env, TRM_TRAIT_OWN_AXES),
                                                 .periods = periods_of(env),
