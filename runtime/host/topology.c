@@ -116,7 +116,8 @@ static int load_quietly(trm_topology *self)
     hwloc_topology_set_icache_types_filter(self->hwloc, HWLOC_TYPE_FILTER_KEEP_NONE);
 #if HWLOC_API_VERSION >= 0x20100 && defined(__x86_64__)
     /* It moves the process to every processor in turn, only to annotate what Linux has said. */
-    hwloc_topology_set_components(self->hwloc, HWLOC_TOPOLOGY_COMPONENTS_FLAG_BLACKLIST, "x86");
+    if (!getenv("HWLOC_COMPONENTS"))
+        hwloc_topology_set_components(self->hwloc, HWLOC_TOPOLOGY_COMPONENTS_FLAG_BLACKLIST, "x86");
 #endif
     return hwloc_topology_load(self->hwloc);
 }

@@ -120,10 +120,16 @@ static int probe(int fd, const void *context)
 
 static void load(void)
 {
+    static const char allocator[] = "JE_ARROW_MALLOC_CONF";
     char module[TRM_MODULE_PATH_BYTES];
+    bool is_ours = unloaded[0] && !getenv(allocator);
+    if (is_ours)
+        setenv(allocator, "background_thread:false", false); /* no fork would inherit that thread */
     for (unsigned i = 0; i < INPUTS_MAX && unloaded[i]; i++)
         if (trm_module_find(module, &(trm_recognised){.signature = unloaded[i]}, "", NULL) == TRM_OK)
             dlopen(module, RTLD_LAZY | RTLD_LOCAL);
+    if (is_ours)
+        unsetenv(allocator);
     unloaded[0] = NULL;
 }
 
@@ -145,7 +151,6 @@ void trm_format_preload(void)
         return;
     memcpy(own, environ, count * sizeof *own);
     trm_environment_enter();
-    setenv("JE_ARROW_MALLOC_CONF", "background_thread:false", false); /* no fork would inherit that thread */
     load();
     environ = own;
 }

@@ -233,7 +233,10 @@ static trm_status make_sockets(trm_pool *self, int *rank_fd, trm_err *err)
     int pair[2];
     for (unsigned i = 0; i < self->executors; i++) {
         if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, pair))
-            return trm_err_errno(err, TRM_ELAUNCH, errno, "cannot make the socket of executor %u", i);
+            return trm_err_errno(err, TRM_ELAUNCH, errno,
+                                 "cannot make the socket of executor %u (each needs two open files: raise "
+                                 "`ulimit -n`, or lower --executors)",
+                                 i);
         self->member[i].fd = pair[0];
         self->order_fds[i] = pair[1];
     }

@@ -85,4 +85,11 @@ case_a_silent_squeue_is_warned_of() {
     says 'squeue has not answered.*--time-left'
 }
 
+case_too_many_executors_for_the_open_files_get_the_remedy() {
+    echo a >in
+    ulimit -n 64
+    exits 5 trireme run --executors 40 --memory 40G wordcount in -o out
+    says 'raise `ulimit -n`, or lower --executors'
+}
+
 run_cases
