@@ -42,6 +42,7 @@
 
 #define FDS_MAX 10u
 #define IDLE_PER_SLEEP 16u
+#define ROUND_SLEEP_US 1000u
 #define REPORT_MS 60000u      /* interval between reports of a running job */
 #define FILES_LINGER_MS 2000u /* wait at exit for an unresponsive file system */
 #define ROLL_SLEEP_US 500u    /* between the steps of the roll call */
@@ -181,9 +182,11 @@ static void hand_over(void *context, uint32_t successor)
 
 /* MPI cannot wake the loop, so every message waits for a sleep to end, and starting a stage takes several
  * messages in a row. A rank with an idle executor has a core to spare: it sleeps only a fraction of the time
- * that it has already waited. */
+ * that it has already waited. In a loop, each poll beside busy executors delays the whole round. */
 static uint64_t sleep_ns(const rank *self, uint64_t now_ns)
 {
+    if (self->sleep_us < ROUND_SLEEP_US && trm_worker_only_computes(self->worker))
+        return ROUND_SLEEP_US * 1000ull;
     uint64_t us = TRM_LOOP_SLEEP_US_MIN + trm_worker_idle_ns(self->worker, now_ns) / 1000 / IDLE_PER_SLEEP;
     return (us < self->sleep_us ? us : self->sleep_us) * 1000;
 }

@@ -20,6 +20,7 @@
 #include <unistd.h>
 
 #define MS TRM_NS_PER_MS
+#define SHUFFLE_LINGER_MS 5u
 
 _Static_assert(TRM_PULSE_MS_MAX < TRM_FILE_CALL_PAUSE_MS, "only a heartbeat looks for hung file calls");
 
@@ -384,6 +385,7 @@ static void on_end(trm_worker *self, trm_reader *body)
 static void on_fetch(trm_worker *self, uint32_t from, trm_reader *body, uint64_t now_ns)
 {
     trm_fetch fetch;
+    self->shuffles_until_ns = now_ns + SHUFFLE_LINGER_MS * MS;
     trm_fetch_decode(&fetch, body);
     if (!trm_reader_done(body) || !trm_fetch_server_request(self->server, from, &fetch, now_ns))
         self->dropped++;
@@ -392,6 +394,7 @@ static void on_fetch(trm_worker *self, uint32_t from, trm_reader *body, uint64_t
 static void on_block(trm_worker *self, uint32_t from, trm_reader *body, uint64_t now_ns)
 {
     trm_block block;
+    self->shuffles_until_ns = now_ns + SHUFFLE_LINGER_MS * MS;
     trm_block_decode(&block, body);
     if (!trm_reader_done(body) || (!trm_shuffle_block(self->shuffle, from, &block, now_ns) &&
                                    !trm_copies_block(self->copies, from, &block, now_ns)))
@@ -707,6 +710,13 @@ uint64_t trm_worker_idle_ns(const trm_worker *self, uint64_t now_ns)
         if (!trm_pool_queued(self->pool, i))
             return now_ns - self->news_ns;
     return UINT64_MAX;
+}
+
+bool trm_worker_only_computes(const trm_worker *self)
+{
+    if (!self->pool || !self->metadata.has_driver || self->step_ns < self->shuffles_until_ns)
+        return false;
+    return trm_worker_idle_ns(self, self->step_ns) == UINT64_MAX;
 }
 
 unsigned trm_worker_fds(const trm_worker *self, int *out, unsigned max)

@@ -48,6 +48,8 @@ bool trm_worker_step(trm_worker *self, uint64_t now_ns, uint64_t *wake_ns);
 /* How long an executor has waited for a task without any news of the job; UINT64_MAX: all executors are busy.
  * `now_ns` is not before that of the last step. */
 uint64_t trm_worker_idle_ns(const trm_worker *self, uint64_t now_ns);
+/* Whether all executors are busy with a driver's job, and no run has been fetched or served lately. */
+bool trm_worker_only_computes(const trm_worker *self);
 /* Descriptors for the loop's poll, as trm_pool_fds. */
 unsigned trm_worker_fds(const trm_worker *self, int *out, unsigned max);
 /* Leaves the job as if the master had sent `end`. */

@@ -72,8 +72,9 @@ struct trm_worker {
     trm_stage_set kept;  /* stages whose runs this rank may have */
     uint32_t marked;     /* stages whose is_gone agrees with `kept` */
     uint64_t hello_ns, pulse_ns, heard_ns, step_ns;
-    uint64_t pulsed_bytes; /* fetched, as of the last PULSE */
-    uint64_t news_ns;      /* of the last frame or executor event that was more than a heartbeat */
+    uint64_t pulsed_bytes;      /* fetched, as of the last PULSE */
+    uint64_t news_ns;           /* of the last frame or executor event that was more than a heartbeat */
+    uint64_t shuffles_until_ns; /* shortly after the last FETCH or BLOCK */
     uint64_t dropped;
 
     /* Orders. */
