@@ -13,7 +13,8 @@ INCOMPLETE = re.compile(r"skipped|failed|unchecked|interrupted|differs", re.IGNO
 VERSIONS = "- versions: "
 MPI = "Beside plain MPI, and with many executors"
 TEXT = "Beside DuckDB, Polars and others"
-PEERS = {"duckdb": "DuckDB", "polars": "Polars", "ncra": "NCO", "cdo": "CDO", "numpy": "NumPy", "kmc": "KMC"}
+PEERS = {"duckdb": "DuckDB", "polars": "Polars", "ncra": "NCO", "cdo": "CDO", "numpy": "NumPy", "kmc": "KMC",
+         "spark": "Spark", "dask": "Dask"}
 DESCRIPTIONS = {
     "wordcount": "count words", "groupby": "sum by key", "groupby-256M": "the same in 256 MiB",
     "1brc": "minimum, mean and maximum by station", "terasort": "sort records of 100 bytes", "sort-lines": "sort lines",
@@ -31,13 +32,17 @@ DESCRIPTIONS = {
     "top": "top rows", "components": "connected components",
     "grep-word": "search text for a word", "sort": "sort records", "kmeans": "a round of k-means",
     "logistic-pairs": "a round of logistic regression, with a pair for each point",
-    "logistic": "a round of logistic regression", "logistic-10x": "the same with ten times the points",
+    "logistic": "a round of logistic regression",
+    "logistic-10x": "a round of logistic regression, 10 million points",
+    "logistic-10x job": "a whole job of four such rounds", "wordcount-10x": "count words, 1.4 GB",
+    "sort-10x": "sort records, 2 GB", "sort-memory": "sort records, with the output in memory",
+    "sort-hosts": "sort records on two hosts", "sort-hosts-10x": "sort records on two hosts, 2 GB",
     "logistic-example": "the bundled example, which is not compiled for one width",
     "logistic-5ms": "a round if each call on the shared file system takes 5 ms"}
 # The README's rows, which `section_headline` in bench.sh repeats.
-HEADLINE_BESIDE_MPI = ["wordcount", "sort", "logistic"]
-HEADLINE = {TEXT: "groupby", "Mean over time": "by-step", "Parquet to Parquet, and few rows": "parquet-where",
-            "Other shapes of input": "grep-word", "Short commands": "5000 short commands in a farm"}
+HEADLINE_BESIDE_MPI = ["wordcount-10x", "sort-10x", "sort-hosts-10x", "logistic-10x", "logistic-10x job"]
+HEADLINE = {TEXT: "groupby", "Mean over time": "by-step", "Parquet to Parquet, and few rows": "typed-group",
+            "Short commands": "5000 short commands in a farm"}
 Row = dict[str, str]
 
 
@@ -67,12 +72,14 @@ class Run:
         return [dict(zip(head, row)) for row in rows]
 
     def elapsed_beside_mpi(self) -> dict[str, list[str]]:
-        return {row["workload"]: [row["Trireme"], row["plain MPI"], row["ratio"]]
+        """A loop has two entries: NAME for a round, and "NAME job"."""
+        return {row["workload"] + " job" * ("job" in row["measure"]): [row["Trireme"], row["plain MPI"], row["ratio"]]
                 for row in self.rows(MPI) if row["ratio"] and row["measure"].startswith("ms")}
 
     def beside_mpi(self) -> str:
         return table(["workload", "Trireme ms", "plain MPI ms", "ratio"],
-                     [[name, *cells] for name, cells in self.elapsed_beside_mpi().items()])
+                     [["… a whole job of four rounds" if name.endswith(" job") else name, *cells]
+                      for name, cells in self.elapsed_beside_mpi().items()])
 
     def many_executors(self) -> str:
         head = ["workload", "measure", "Trireme"]

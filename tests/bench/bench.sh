@@ -455,11 +455,9 @@ section_headline() (
     section_peers
     export BENCH_PARTS=arrays BENCH_WORKLOADS=by-step
     section_formats
-    BENCH_PARTS=tables BENCH_WORKLOADS=parquet-where
+    BENCH_PARTS=tables BENCH_WORKLOADS=typed-group
     section_formats
-    BENCH_WORKLOADS=grep-word
-    section_shapes
-    BENCH_WORKLOADS=logistic,sort,wordcount
+    BENCH_WORKLOADS=wordcount-10x,sort-10x,sort-hosts-10x,logistic-10x
     section_mpi
     beside_xargs
 )

@@ -35,6 +35,7 @@ EXAMPLE = "logistic -p precision=-1"  # it takes any width, unlike the plain pro
 LOGISTIC = shlex.quote(str(MPI / ".libs/logistic_rows.so"))
 PAIRS = shlex.quote(str(MPI / ".libs/logistic_pairs.so"))
 COUNT_CALLS = str(MPI / ".libs/count_calls.so")
+FEW_TASKS = "--tasks 16 --partitions 16"
 SHORT_ROUNDS = 4  # caches are full by then
 COUNTERS = [f"{place} {call}" for place in ("shared", "scratch", "input")
             for call in ("opens", "creates", "syncs", "bytes", "written")]  # as in count_calls.c
@@ -154,18 +155,17 @@ def column(figures, key, factor=1):
 
 
 def loop(job, plain_job, points, rounds, delay_ms=0):
-    is_new = job in (LOGISTIC, EXAMPLE)  # 0.3.0 cannot run them
     path = input_path(points)
-    commands = builds(f"{job} {path} -p rounds=", baseline=not is_new)
+    commands = builds(f"{job} {path} -p rounds=")
     if delay_ms:
         commands = {name: slowed(command, delay_ms, delay_ms) for name, command in commands.items()}
     figures, short = race_rounds({"MPI": f"{ONE_HOST} {PLAIN} {plain_job} {path} ", **commands}, rounds)
     if points == "few-points":
         del figures["MPI"]  # its rounds are lost in the noise of its start
-    elif not delay_ms:
-        yield f"ms for a job of {SHORT_ROUNDS} rounds", column(short, "wall", 1e3)
     yield "ms per round", column(figures, "wall", 1e3)
     yield "CPU ms per round", column(figures, "cpu", 1e3)
+    if "MPI" in figures and not delay_ms:
+        yield f"ms for a job of {SHORT_ROUNDS} rounds", column(short, "wall", 1e3)
 
 
 def times(figures):
@@ -216,7 +216,10 @@ def growth(title, key, factor, job, wide, check, counts=False, baseline=True):
 
 
 def wide_cpu(job, name, check):
-    return growth("CPU ms", "cpu", 1e3, f"{job} {input_path(name)}", 128, check)
+    job = f"{job} {input_path(name)}"
+    yield from growth("CPU ms", "cpu", 1e3, job, 128, check)
+    figures = race(builds(f"{FEW_TASKS} {job}", 128), check)
+    yield f"CPU ms, 128 executors with `{FEW_TASKS}`", column(figures, "cpu", 1e3)
 
 
 def wide_join():
@@ -290,7 +293,7 @@ def main():
     if setting("BENCH_BASELINE", ""):
         head += ["baseline", "ratio"]
     table(head, [row[:len(head)] for row in rows])
-    for note in [f"times are medians of {RUNS} runs, but single runs for the rounds with 128 executors", *skipped, *problems]:
+    for note in [f"times are medians of {RUNS} runs, but single runs in wide-kmeans", *skipped, *problems]:
         print("- " + note)
     return 1 if problems else 0
 
