@@ -87,6 +87,7 @@ case_a_silent_squeue_is_warned_of() {
 
 case_too_many_executors_for_the_open_files_get_the_remedy() {
     echo a >in
+    # shellcheck disable=SC3045
     ulimit -n 64
     exits 5 trireme run --executors 40 --memory 40G wordcount in -o out
     says 'raise `ulimit -n`, or lower --executors'
