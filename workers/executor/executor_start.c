@@ -146,6 +146,11 @@ void trm_executor_prepare(trm_executor_args *args)
     keep_own_descriptors(args);
     if (bound)
         trm_warn("%s; it runs unbound", err.text);
+    /* While a topology exists, hwloc loads no further plugins, such as those that find a kernel's GPUs. */
+    if (!args->place.spec->queue.dir) {
+        trm_topology_destroy((trm_topology *)(uintptr_t)args->topology);
+        args->topology = NULL;
+    }
     set_limits(args);
     if (args->slots)
         trm_slots_choose_environment(args->slots, args->place.executor);

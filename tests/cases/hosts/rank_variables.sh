@@ -166,6 +166,23 @@ case_the_settings_of_a_lean_start_reach_no_task() {
     prints '0\n' "$mpirun" -n 2 trireme run -q --map 'env | grep -cE "^OMPI_MCA_(coll|osc|op)=" || :' in -o -
 }
 
+case_a_kernel_that_uses_hwloc_gets_its_plugins() {
+    ls /usr/lib/*/hwloc/hwloc_pci.so >/dev/null 2>&1 || skip_case 'hwloc has no plugins here'
+    compile_kernel devices <<'END'
+#include <dlfcn.h>
+static int map(trm_task *task, const trm_record *line)
+{
+    void *topology;
+    int (*init)(void **) = (int (*)(void **))dlsym(dlopen("libhwloc.so.15", RTLD_LAZY), "hwloc_topology_init");
+    return init(&topology) || system("grep -q hwloc_pci /proc/$PPID/maps") ? trm_fail(task, "no plugin") : 0;
+}
+TRM_JOB(devices, .in = {{.map = map}});
+END
+    echo a >in
+    exits 0 trireme run --max-attempts 1 ./devices.so in -o one
+    exits 0 trireme run --max-attempts 1 -n 2 ./devices.so in -o two
+}
+
 case_trireme_test_sets_the_variables_of_kernels() {
     compile_kernel variables <<'END'
 static int map(trm_task *task, const trm_record *line)
