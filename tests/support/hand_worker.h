@@ -606,7 +606,7 @@ static inline void answer(trm_status status, const void *slice, uint64_t total, 
     most = most < of->bytes ? most : of->bytes;
     most = most < total - of->offset ? most : (uint32_t)(total - of->offset);
     trm_block_encode(&(trm_block){of->task, of->attempt, of->first, of->last, status, 0, of->offset, total,
-                                  (const uint8_t *)slice + of->offset, most, 0, 0, 0},
+                                  (const uint8_t *)slice + of->offset, most, 0, 0, 0, 0, 0},
                      &w.frame);
     deliver(asked.to, TRM_WIRE_BLOCK, EPOCH, 0); /* peers need not know the same term */
     settle();

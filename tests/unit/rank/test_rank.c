@@ -113,6 +113,7 @@ void trm_worker_receive(trm_worker *self, uint32_t from, const trm_wire_header *
 bool trm_worker_step(trm_worker *self, uint64_t now_ns, uint64_t *wake_ns) { return false; }
 uint64_t trm_worker_idle_ns(const trm_worker *self, uint64_t now_ns)
 { return given("IDLE_US") ? given("IDLE_US") * 1000 : UINT64_MAX; }
+bool trm_worker_only_computes(const trm_worker *self) { return given("COMPUTES"); }
 unsigned trm_worker_fds(const trm_worker *self, int *out, unsigned max) { *out = WORKER_FD; return 1; }
 void trm_worker_leave(trm_worker *self, const trm_end *end) {}
 bool trm_worker_ended(const trm_worker *self, trm_end *end) { return false; }
@@ -316,6 +317,9 @@ static void an_idle_loop_backs_off(void **state)
     assert_in_range(world.slept_us[31], TRM_LOOP_SLEEP_US_MAX / 4, TRM_LOOP_SLEEP_US_MAX * 3 / 4);
     run("TURNS=30 IDLE_US=8000");
     assert_in_range(world.slept_us[30], 2 * TRM_LOOP_SLEEP_US_MIN, 1000);
+    run("TURNS=30 COMPUTES=1");
+    assert_int_equal(world.slept_us[1], 1000);
+    assert_int_equal(world.slept_us[29], TRM_LOOP_SLEEP_US_MAX);
     run("TURNS=30 WAKE_US=700");
     assert_int_equal(world.slept_us[30], 699);
     run("TURNS=30 WAKE_US=0");

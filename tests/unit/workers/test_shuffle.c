@@ -334,7 +334,7 @@ static void a_range_that_is_dropped_halfway_leaves_no_file(void **state)
     uint64_t wake_ns = UINT64_MAX;
     unsigned files = 0;
     trm_shuffle *shuffle;
-    trm_block block = {MANY - 1, 0, 1, 2, TRM_OK, 0, 0, 1, (const uint8_t *)"", 1, 0, 0, 0};
+    trm_block block = {MANY - 1, 0, 1, 2, TRM_OK, 0, 0, 1, (const uint8_t *)"", 1, 0, 0, 0, 0, 0};
     begin(&self, OWN);
     assert_int_equal(trm_shuffle_create(&shuffle, self.fs, NULL, &self.sender, STORE,
                                         &(trm_setup){.stages = stages_of(MANY)}, &self.err),

@@ -415,7 +415,7 @@ static void ask(uint32_t from, trm_fetch fetch)
 
 static trm_status served(uint32_t attempt, uint32_t first, uint32_t last, uint64_t offset)
 {
-    ask(FAR, (trm_fetch){0, attempt, first, last, offset, 10, 0, NULL});
+    ask(FAR, (trm_fetch){0, attempt, first, last, offset, 10, 0, NULL, 0});
     settle();
     assert_int_equal(taken(TRM_WIRE_BLOCK), 1);
     return (trm_status)w.block.status;
@@ -437,8 +437,8 @@ static void exactly_what_is_requested_is_served(void **state)
     assert_int_equal(served(7, 2, 4, total), TRM_ECORRUPT);
     assert_true(served(7, 2, 4, total - 1) == TRM_OK && w.block.bytes_len == 1);
     assert_int_equal(w.open_files, 3);
-    ask(FAR, (trm_fetch){0, 7, 2, 2, 0, 10, 0, NULL});
-    ask(FAR, (trm_fetch){0, 7, 2, 4, 0, 0, 0, NULL});
+    ask(FAR, (trm_fetch){0, 7, 2, 2, 0, 10, 0, NULL, 0});
+    ask(FAR, (trm_fetch){0, 7, 2, 4, 0, 0, 0, NULL, 0});
     settle();
     expect(TRM_WIRE_BLOCK, "");
 }
@@ -448,7 +448,7 @@ static void a_congested_peer_delays_only_its_own_blocks(void **state)
     make_run("own/m0.e5.a7.run", 0, 7, PARTITIONS);
     w.room[FAR] = 1;
     for (unsigned i = 0; i < 41; i++)
-        ask(i < 40 ? FAR : OTHER_FAR, (trm_fetch){0, 7, 0, 1, 0, 10, 0, NULL});
+        ask(i < 40 ? FAR : OTHER_FAR, (trm_fetch){0, 7, 0, 1, 0, 10, 0, NULL, 0});
     settle();
     expect(TRM_WIRE_BLOCK, "0.7:OK@1 0.7:OK@4");
     w.room[FAR] = -1;
@@ -462,7 +462,7 @@ static void a_server_bounds_its_requests_buffers_and_files(void **state)
     long before = w.allocations;
     w.disk_hangs = true;
     for (uint32_t i = 0; i <= TRM_SERVE_QUEUE_MAX; i++)
-        ask(FAR, (trm_fetch){0, 7, 0, i < 200 ? 1 + i % 40 : 1, 0, 10, 0, NULL});
+        ask(FAR, (trm_fetch){0, 7, 0, i < 200 ? 1 + i % 40 : 1, 0, 10, 0, NULL, 0});
     settle();
     assert_in_range(w.allocations - before, 1, 3 * TRM_SERVE_BLOCKS_MAX); /* answer, packet and run */
     w.disk_hangs = false;
@@ -487,7 +487,7 @@ static void a_replica_is_served_in_place_of_the_file_it_replaces(void **state)
         for (unsigned i = 0; !w.items[TRM_WIRE_COPIED]; i++) {
             assert_true(i < 100);
             if (is_read)
-                ask(FAR, (trm_fetch){0, 7, 0, 1, 0, 10, 0, NULL});
+                ask(FAR, (trm_fetch){0, 7, 0, 1, 0, 10, 0, NULL, 0});
             step();
         }
         settle();
@@ -653,7 +653,7 @@ static void request_everything(const char *orders)
     tell(TRM_WIRE_ORDER, orders);
     say_copy(0, 7, FAR, 0);
     say_recover("old", 4);
-    ask(FAR, (trm_fetch){0, 8, 0, 1, 0, 10, 0, NULL});
+    ask(FAR, (trm_fetch){0, 8, 0, 1, 0, 10, 0, NULL, 0});
 }
 
 static void complete_everything(void)
@@ -762,7 +762,7 @@ static void a_partial_slice_does_not_outlive_the_worker(void **state)
         say_outputs(FAR);
         for (unsigned i = 0; i < blocks; i++) {
             w.disk_hangs = i > 0;
-            ask(FAR, (trm_fetch){0, 8, 0, 1, 0, 10, 0, NULL});
+            ask(FAR, (trm_fetch){0, 8, 0, 1, 0, 10, 0, NULL, 0});
             answer(TRM_OK, slice, sizeof slice, UINT32_MAX);
         }
         trm_worker_destroy(w.worker);
