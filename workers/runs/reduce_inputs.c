@@ -224,13 +224,16 @@ trm_status trm_reduce_inputs_decode(trm_reduce_inputs *self, const void *bytes, 
 
 /* ---- Open files ---------------------------------------------------------------------------- */
 
-void trm_reduce_inputs_keep_open(trm_reduce_inputs *self)
+trm_status trm_reduce_inputs_keep_open(trm_reduce_inputs *self, trm_err *err)
 {
     assert(!self->kept);
     if (!self->files_count || self->files_count > KEPT_FILES_MAX)
-        return;
-    if (self->files_count <= trm_process_limit(RLIMIT_NOFILE) / KEPT_FILES_SHARE)
-        self->kept = calloc(self->files_count, sizeof(trm_file *));
+        return TRM_OK;
+    if (self->files_count > trm_process_limit(RLIMIT_NOFILE) / KEPT_FILES_SHARE)
+        return TRM_OK;
+    self->kept = calloc(self->files_count, sizeof(trm_file *));
+    return self->kept ? TRM_OK
+                      : trm_err_set(err, TRM_ENOMEM, "no memory for the files of reduce %u", self->task);
 }
 
 /* The paths lie in the order of the files. */

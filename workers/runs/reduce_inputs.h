@@ -74,8 +74,8 @@ trm_status trm_reduce_inputs_decode(trm_reduce_inputs *self, const void *bytes, 
 trm_status trm_reduce_inputs_find(trm_reduce_inputs *self, trm_fs *fs, const trm_stage *stage,
                                   uint32_t number, trm_writer *lost, trm_err *err);
 /* Call it before that, to spare the merge a second open of each file: those with segments then stay open
- * until they are taken, or `self` is closed. Does nothing if they are too many. */
-void trm_reduce_inputs_keep_open(trm_reduce_inputs *self);
+ * until they are taken, or `self` is closed. Does nothing if they are too many. TRM_ENOMEM. */
+trm_status trm_reduce_inputs_keep_open(trm_reduce_inputs *self, trm_err *err);
 /* `path` is a segment's own pointer. Returns its file, which the caller closes, or NULL if none is kept. */
 trm_file *trm_reduce_inputs_take_file(const trm_reduce_inputs *self, const char *path);
 typedef struct trm_reduce_window {

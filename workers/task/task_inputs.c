@@ -32,9 +32,10 @@ trm_status trm_attempt_list_inputs(trm_attempt *self, trm_reduce_inputs *out)
 trm_status trm_attempt_open_inputs(trm_attempt *self, trm_reduce_inputs *out)
 {
     trm_status status = trm_attempt_list_inputs(self, out);
+    if (status == TRM_OK)
+        status = trm_reduce_inputs_keep_open(out, &self->err);
     if (status != TRM_OK)
         return status;
-    trm_reduce_inputs_keep_open(out);
     return trm_reduce_inputs_find(out, &self->runs.fs, &self->stage,
                                   trm_stage_span_of(&self->stage, self->order.task).first, &self->lost,
                                   &self->err);

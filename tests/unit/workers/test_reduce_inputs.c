@@ -124,7 +124,7 @@ static void a_file_with_segments_is_opened_only_once(void **state)
     trm_logged_runs_init(&runs, fs);
     runs.inputs = &inputs;
     assert_int_equal(trm_reduce_inputs_load(&inputs, fs, LIST, 7, 2, &err), TRM_OK);
-    trm_reduce_inputs_keep_open(&inputs);
+    assert_int_equal(trm_reduce_inputs_keep_open(&inputs, &err), TRM_OK);
     assert_int_equal(trm_reduce_inputs_find(&inputs, &runs.fs, &reduces, 7, &lost, &err), TRM_OK);
     trm_fs_mem_fail(fs, TRM_FS_MEM_OPEN, 0, 9, TRM_EIO);
     assert_int_equal(runs.fs.ops->open(&runs.fs, inputs.files[1].path, TRM_FS_READ, &file, &err), TRM_EIO);

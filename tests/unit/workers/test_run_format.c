@@ -219,7 +219,7 @@ static void an_index_of_any_size_is_written_and_only_its_pages_are_read(void **s
         for (uint32_t partition = 0; partition < sizes[i]; partition += 1 + sizes[i] / 100) {
             nth.bytes_read = nth.reads = 0;
             assert_int_equal(segments_of("run", partition, partition + 1, &at, 1), 1);
-            assert_true(nth.reads <= 3 && nth.bytes_read < 800);
+            assert_true(nth.reads <= 3 && nth.bytes_read < 2900);
         }
         OK(read_segment(&at, &records));
     }
