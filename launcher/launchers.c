@@ -155,6 +155,9 @@ static bool is_plain_and_local(const trm_options *options, const trm_mpirun_wher
  * environment as it was before. */
 static void skip_devices(void)
 {
+    if (getenv("HWLOC_XMLFILE") || getenv("HWLOC_SYNTHETIC") || getenv("HWLOC_FSROOT") ||
+        getenv("HWLOC_CPUID_PATH"))
+        return; /* a list of components would override these */
     setenv("HWLOC_COMPONENTS", "-linuxio,-x86", 0);
     setenv("HWLOC_PLUGINS_PATH", "/dev/null", 0);
 }

@@ -26,13 +26,6 @@ static trm_network_mode mode;
 static bool one_host, is_fast;
 static bool expects_failover; /* from one host to another */
 
-static bool has_fast_device(void)
-{
-    char devices[128];
-    trm_fast_devices_list(devices, sizeof devices);
-    return devices[0];
-}
-
 void trm_rank_network_choose(const trm_options *options, unsigned number, unsigned started)
 {
     uint32_t local_rank, local_ranks;
@@ -43,9 +36,6 @@ void trm_rank_network_choose(const trm_options *options, unsigned number, unsign
     if (instead)
         mode = strcmp(instead, "fast") == 0 ? TRM_NETWORK_FAST : TRM_NETWORK_TCP;
     one_host = local_ranks == started;
-    if (trm_launch_token() && !trm_launched_by_srun() && (one_host || !has_fast_device()))
-        trm_lean_start_skip_devices(&mpi);
-    trm_lean_start_apply(&mpi);
     bool srun_ends_all = trm_launched_by_srun() && !trm_manager_is_slurm_pmi2();
     expects_failover = mode == TRM_NETWORK_AUTO && !srun_ends_all && !one_host;
     /* Under the user's own launcher MPI chooses, unless that would cost the failover. */
@@ -53,6 +43,9 @@ void trm_rank_network_choose(const trm_options *options, unsigned number, unsign
         trm_network_choose(&choice, mode, &mpi, one_host);
     if (trm_launch_has_keeper() && !trm_launched_by_srun())
         trm_network_tolerate_deaths(&choice, &mpi, one_host);
+    trm_lean_start_apply(&mpi);
+    if (trm_launch_token() && !trm_launched_by_srun())
+        trm_lean_start_skip_devices(&mpi);
     if (number != 0 && !trm_launch_has_keeper())
         return;
     if (choice.may_fall_back)

@@ -7,8 +7,8 @@
 /* Both set variables of this process, unless the user has set them. Call them before MPI_Init, and after the
  * supervisor is forked: a kernel that calls MPI needs all components. */
 void trm_lean_start_apply(const trm_mpi_version *mpi);
-/* For a rank that mpirun has left unbound, and that has no network device to choose. It would read the PCI
- * bus. */
+/* For a rank that mpirun has left unbound, once its network is chosen. It would read the PCI bus, which TCP
+ * and shared memory do not need. */
 void trm_lean_start_skip_devices(const trm_mpi_version *mpi);
 
 #endif

@@ -161,12 +161,15 @@ case_ranks_that_are_confined_to_other_devices_work_alone() {
 remove_cgroups() { find "$step" -depth -type d -exec rmdir {} + 2>/dev/null; }
 
 case_the_settings_of_a_lean_start_reach_no_task() {
+    unset HWLOC_COMPONENTS
     echo a >in
-    prints '0\n' trireme run -q -n 2 --map 'env | grep -cE "^(HWLOC_|OMPI_MCA_(coll|osc|op|orte_bound))" || :' in -o -
+    prints '0\n' trireme run -q -n 2 --map 'env | grep -cE "^(HWLOC_(COMPONENTS|PLUGINS_PATH)|OMPI_MCA_(coll|osc|op|orte_bound))" || :' in -o -
     prints '0\n' "$mpirun" -n 2 trireme run -q --map 'env | grep -cE "^OMPI_MCA_(coll|osc|op)=" || :' in -o -
 }
 
 case_a_kernel_that_uses_hwloc_gets_its_plugins() {
+    [ "$sanitized" = 0 ] || skip_case 'the sanitizer finds leaks in the plugin'
+    unset HWLOC_COMPONENTS HWLOC_PLUGINS_BLACKLIST
     ls /usr/lib/*/hwloc/hwloc_pci.so >/dev/null 2>&1 || skip_case 'hwloc has no plugins here'
     compile_kernel devices <<'END'
 #include <dlfcn.h>

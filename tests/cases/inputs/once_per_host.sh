@@ -3,21 +3,34 @@
 # shellcheck source=tests/cases/cases.sh
 . "${srcdir:-.}/tests/cases/cases.sh"
 
-# make_kernel FLAG…: early.so says whether the module for .npy was loaded before it.
+# make_kernel FLAG…: early.so says whether the module for .npy was loaded before it in the second executor.
+# The first is forked before any module is loaded.
 make_kernel() {
     ${CC:-cc} -D_GNU_SOURCE -fPIC -shared -I"$srcdir/jobs" -o early.so "$@" -x c - <<'END'
 #include <link.h>
+#include <stdlib.h>
 #include <string.h>
 #include <trireme.h>
+#include <unistd.h>
 static int is_module(struct dl_phdr_info *it, size_t size, void *none) { return !!strstr(it->dlpi_name, "/npy.so"); }
-static int found;
-__attribute__((constructor)) static void look(void) { found = dl_iterate_phdr(is_module, NULL); }
-static int map(trm_task *task, const trm_record *row) { return trm_emit_record(task, found ? "1" : "0", 1), 0; }
+__attribute__((constructor)) static void look(void)
+{
+    const char *slot = getenv("TRIREME_SLOT");
+    if (slot && strcmp(slot, "2") == 0 && symlink(dl_iterate_phdr(is_module, NULL) ? "1" : "0", "found"))
+        abort();
+}
+static int map(trm_task *task, const trm_record *row)
+{
+    char found;
+    while (readlink("found", &found, 1) != 1)
+        usleep(1000);
+    return trm_emit_record(task, &found, 1), 0;
+}
 TRM_JOB(early, .in = {{.map = map}}, .out = {{.format = TRM_RECORDS}});
 END
 }
 
-inherits() { trireme run --executors 2 ./early.so "$1" -o - | grep -x '[01]' | uniq; }
+inherits() { rm -f found && trireme run --executors 2 ./early.so "$1" -o - | grep -x '[01]' | uniq; }
 
 make_array() {
     mkdir -p data/year=1
