@@ -16,7 +16,7 @@
 typedef struct trm_store_round {
     trm_work work;
     trm_launch_claims claims; /* the caller sets its ranges */
-    bool drops_results; /* the caller sets it once it needs `stored` no more, which is large */
+    bool drops_results;       /* the caller sets it once it needs `stored` no more, which is large */
     /* Results. `keys` stays as it is after the first round. */
     trm_status status;
     trm_err err;
