@@ -31,7 +31,7 @@ void trm_lending_close(trm_lending *self)
     trm_writer_close(&self->begin);
 }
 
-/* ---- A patron ---- */
+/* ---- A working rank ---- */
 
 static unsigned count_lenders(const trm_lending *self)
 {
@@ -102,7 +102,7 @@ static void take_begin(trm_lending *self, uint64_t epoch, const uint8_t *bytes, 
     trm_launch_tell_keeper("epoch", text);
 }
 
-/* The leader sends END only to a lender whose patron is silent. */
+/* The leader sends END only to a lender whose working rank is silent. */
 static void listen_for_end(const trm_lending *self, trm_transport *transport, trm_rank_outcome *out)
 {
     uint32_t from;
@@ -128,16 +128,16 @@ bool trm_lending_sleep(trm_lending *self, trm_transport *transport, const volati
         word said;
         uint8_t begin[TRM_MESSAGE_BYTES_MAX];
     } message;
-    struct pollfd patron = {.fd = self->team.member[0].fd, .events = POLLIN};
+    struct pollfd working = {.fd = self->team.member[0].fd, .events = POLLIN};
     *out = (trm_rank_outcome){.exit_code = TRM_EXIT_INTERRUPTED};
     for (uint64_t leave_ns = UINT64_MAX; self->is_stopping || trm_clock_now_ns() < leave_ns;) {
         if (*signalled && leave_ns == UINT64_MAX)
             leave_ns = trm_clock_now_ns() + TRM_SIGNAL_WAIT_MS * TRM_NS_PER_MS;
-        if (poll(&patron, 1, LOOK_MS) <= 0) {
+        if (poll(&working, 1, LOOK_MS) <= 0) {
             listen_for_end(self, transport, out);
             continue;
         }
-        ssize_t len = recv(patron.fd, &message, sizeof message, MSG_DONTWAIT);
+        ssize_t len = recv(working.fd, &message, sizeof message, MSG_DONTWAIT);
         if (len < (ssize_t)sizeof message.said)
             return *signalled || out->knows;
         self->is_stopping |= message.said.kind == STOPPING;

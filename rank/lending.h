@@ -1,8 +1,8 @@
-/* What a patron and its lenders (runtime/host/team.h) tell each other. A lender sends no MPI message while it
- * sleeps.
+/* What a working rank and its lenders (runtime/host/team.h) tell each other. A lender sends no MPI message
+ * while it sleeps.
  *
- *     asleep ── the job ends ──▶ it exits as its patron does
- *        ├───── its patron dies, leaves, or loses its executors ──▶ it wakes, and joins as an ordinary rank
+ *     asleep ── the job ends ──▶ it exits as its working rank does
+ *        ├───── its working rank dies, leaves, or loses its executors ──▶ it joins as an ordinary rank
  *        └───── it alone gets a signal ──▶ it leaves */
 #ifndef TRM_RANK_LENDING_H
 #define TRM_RANK_LENDING_H
@@ -24,12 +24,12 @@ typedef struct trm_lending {
     trm_team team;
     trm_writer begin; /* the launch's BEGIN, encoded */
     uint64_t epoch;   /* 0: not told yet */
-    bool is_stopping; /* the patron has got a signal */
+    bool is_stopping; /* the working rank has got a signal */
 } trm_lending;
 
-void trm_lending_close(trm_lending *self); /* on a patron, wakes the lenders that have no outcome */
+void trm_lending_close(trm_lending *self); /* on a working rank, wakes the lenders that have no outcome */
 
-/* ---- A patron; these do nothing on other ranks ---- */
+/* ---- A working rank; these do nothing on other ranks ---- */
 
 /* Gets the lenders that are alive. */
 void trm_lending_list(const trm_lending *self, trm_lenders *out);
@@ -45,7 +45,7 @@ void trm_lending_tell_finalize(const trm_lending *self);
 /* Returns false if the rank must wake. Otherwise it has ended with *out. */
 bool trm_lending_sleep(trm_lending *self, trm_transport *transport, const volatile sig_atomic_t *signalled,
                        trm_rank_outcome *out);
-/* After an outcome: waits for the patron, and returns whether all ranks call MPI_Finalize. */
+/* After an outcome: waits for the working rank, and returns whether all ranks call MPI_Finalize. */
 bool trm_lending_await_finalize(const trm_lending *self);
 
 #endif

@@ -359,7 +359,7 @@ static void plan_team(trm_team *out, const trm_options *options, uint32_t number
     *out = (trm_team){.launch = trm_manager_launch_id(),
                       .rank = number,
                       .ranks = ranks,
-                      .patrons_min = options->spec.voters ? options->spec.voters : TRM_VOTERS_DEFAULT,
+                      .working_ranks_min = options->spec.voters ? options->spec.voters : TRM_VOTERS_DEFAULT,
                       .may_lend = number != trm_launch_coordinator(ranks)};
 }
 

@@ -7,7 +7,7 @@
 
 #include <assert.h>
 
-/* A frame's body is one byte: a verdict, or one of these. A patron adds a byte with the number of its
+/* A frame's body is one byte: a verdict, or one of these. A working rank adds a byte with the number of its
  * lenders. */
 enum { PRESENT = TRM_ROLL_TIMEOUT + 1, CLOSED };
 

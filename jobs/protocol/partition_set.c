@@ -5,7 +5,7 @@
 
 #include <assert.h>
 
-#define SPARED_SHARE_MIN 4u /* a set leaves out at least this fraction of the partitions */
+#define OMITTED_SHARE_MIN 4u /* a set leaves out at least this fraction of the partitions */
 
 _Static_assert(TRM_PARTITIONS_MAX < 1u << 21, "a span takes at most 6 bytes");
 
@@ -41,7 +41,7 @@ trm_partition_set trm_partition_set_make(trm_writer *room, const uint32_t *numbe
     for (uint32_t gap_min = 1; count && !covered; gap_min *= 2)
         covered = put_spans(room, numbers, count, stride_bytes / sizeof *numbers, gap_min);
     assert(covered <= partitions);
-    if (!covered || !trm_writer_ok(room) || (partitions - covered) * SPARED_SHARE_MIN < partitions)
+    if (!covered || !trm_writer_ok(room) || (partitions - covered) * OMITTED_SHARE_MIN < partitions)
         return (trm_partition_set){0};
     return (trm_partition_set){.bytes = room->data, .len = (uint32_t)room->len};
 }

@@ -48,8 +48,8 @@ void trm_team_bounds(const trm_team *self, uint32_t local_rank, uint32_t local_r
 {
     uint32_t hosts = self->ranks > local_ranks ? self->ranks / local_ranks : 1;
     uint64_t teams = divide_up(local_ranks, TRM_TEAM_RANKS_MAX);
-    if (teams < divide_up(self->patrons_min, hosts))
-        teams = divide_up(self->patrons_min, hosts);
+    if (teams < divide_up(self->working_ranks_min, hosts))
+        teams = divide_up(self->working_ranks_min, hosts);
     if (local_ranks <= TRM_TEAMLESS_RANKS_MAX || teams > local_ranks)
         teams = local_ranks;
     uint64_t team = ((local_rank + 1) * teams - 1) / local_ranks;
@@ -88,10 +88,10 @@ static bool is_own_process(trm_team_member *member)
     return peer.uid == geteuid() && peer.pid > 0;
 }
 
-/* ---- A patron ---- */
+/* ---- A working rank ---- */
 
 /* The ranks cannot talk across hosts yet, so the first host speaks for the job: only there can a rank have
- * the same number in the launch as on its host. Of its patrons, only one can bind the name. */
+ * the same number in the launch as on its host. Of its working ranks, only one can bind the name. */
 static bool claim_advice(trm_team *self, uint32_t local_rank)
 {
     if (self->has_advised || self->rank != local_rank)
@@ -196,7 +196,7 @@ static void gather(trm_team *self, const meeting *here, int listener, unsigned e
 
 /* ---- A lender ---- */
 
-/* It may wait for the patron, which reads or closes within its own limit. */
+/* It may wait for the working rank, which reads or closes within its own limit. */
 static bool send_list(int fd, const trm_writer *list)
 {
     for (size_t at = 0; at < list->len; at += PIECE_BYTES) {
@@ -228,16 +228,17 @@ static bool send_offer(const trm_team *self, const meeting *here, int fd)
 
 static bool lend(trm_team *self, const meeting *here, const struct sockaddr_un *address)
 {
-    trm_team_member *patron = &self->member[0];
-    while (connect(patron->fd, (const struct sockaddr *)address, sizeof *address) != 0) {
+    trm_team_member *working = &self->member[0];
+    while (connect(working->fd, (const struct sockaddr *)address, sizeof *address) != 0) {
         if (trm_clock_now_ns() >= here->end_ns)
             return false;
         poll(NULL, 0, CONNECT_AGAIN_MS);
     }
-    if (!is_own_process(patron) || !send_offer(self, here, patron->fd))
+    if (!is_own_process(working) || !send_offer(self, here, working->fd))
         return false;
-    /* No limit, or both might use the cores. The patron answers, or closes, within its own. */
-    return TEMP_FAILURE_RETRY(recv(patron->fd, &patron->rank, sizeof patron->rank, 0)) == sizeof patron->rank;
+    /* No limit, or both might use the cores. The working rank answers, or closes, within its own. */
+    return TEMP_FAILURE_RETRY(recv(working->fd, &working->rank, sizeof working->rank, 0)) ==
+           sizeof working->rank;
 }
 
 /* ---- Both ---- */

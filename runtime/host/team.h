@@ -1,9 +1,10 @@
-/* Where a host has many ranks, neighbours form a *team* before MPI starts. Its first rank, the *patron*, runs
- * the executors of all. The others *lend* it their cores, memory and environment, and sleep (rank/lending.h).
- * Each has a local socket to its patron, which closes when either dies. Whatever goes wrong here, a rank
- * simply works alone.
+/* Where a host has many ranks, neighbours form a *team* before MPI starts. Its first rank is the *working
+ * rank*, which runs the executors of all. The others lend it their cores, memory and environment, and sleep
+ * (rank/lending.h). Each lender has a local socket to its working rank, which closes when either dies.
+ * Whatever goes wrong here, a rank simply works alone.
  *
- *     lender ── offer, surroundings, environment ──▶ patron ── its rank, or the socket closes ──▶ lender */
+ *     lender ── offer, surroundings, environment ──▶ working rank
+ *     lender ◀── its rank, or the socket closes ──── working rank */
 #ifndef TRM_RUNTIME_HOST_TEAM_H
 #define TRM_RUNTIME_HOST_TEAM_H
 
@@ -24,13 +25,13 @@ typedef struct trm_team {
     /* Set by the caller, who zeroes the rest. */
     uint64_t launch; /* the same for all ranks of the launch, and only for those */
     uint32_t rank, ranks;
-    uint32_t patrons_min; /* of the launch */
+    uint32_t working_ranks_min; /* of the launch */
     bool may_lend;
 
-    bool is_lender; /* then its only other member is the patron */
+    bool is_lender; /* then its only other member is the working rank */
     unsigned count;
     trm_team_member member[TRM_TEAM_RANKS_MAX];
-    bool has_advised; /* then `advice_fd` keeps the other patrons from doing so */
+    bool has_advised; /* then `advice_fd` keeps the other working ranks from doing so */
     int advice_fd;
 } trm_team;
 
@@ -40,7 +41,7 @@ void trm_team_bounds(const trm_team *self, uint32_t local_rank, uint32_t local_r
 
 /* Meets the others, and adds the cores of lenders to `topology`. Only ranks with the same surroundings
  * (surroundings.h) and `terms` join; with terms of 0, none does. If surroundings keep ranks of the first host
- * apart, one patron says so. */
+ * apart, one working rank says so. */
 void trm_team_form(trm_team *self, trm_topology *topology, uint32_t local_rank, uint32_t local_ranks,
                    uint32_t terms);
 

@@ -20,7 +20,7 @@
 #define LOOKS_MAX 2u /* a look that outlasts the lease was suspended; a second one is merely slow */
 
 typedef struct paths {
-    char fence[PATH_BYTES], anchor[PATH_BYTES], one_dir[PATH_BYTES], other_dir[PATH_BYTES];
+    char fence[PATH_BYTES], marker[PATH_BYTES], one_dir[PATH_BYTES], other_dir[PATH_BYTES];
 } paths;
 
 static pthread_mutex_t paths_mutex = PTHREAD_MUTEX_INITIALIZER;
@@ -93,13 +93,13 @@ static trm_status renew_lease(const paths *at, trm_err *err)
 
 /* The cache may answer, because the change will follow the same cached names. If the whole directory is
  * missing, as without its mount, the change fails by itself. */
-static trm_status look_for_anchor(const paths *at, trm_err *err)
+static trm_status look_for_marker(const paths *at, trm_err *err)
 {
-    TRM_FILE_CALL("look at", at->anchor);
-    if (!at->anchor[0] || access(at->anchor, F_OK) == 0)
+    TRM_FILE_CALL("look at", at->marker);
+    if (!at->marker[0] || access(at->marker, F_OK) == 0)
         return TRM_OK;
-    trm_shared_refresh(trm_fs_retrying(), at->anchor);
-    trm_status status = find(at->anchor, err);
+    trm_shared_refresh(trm_fs_retrying(), at->marker);
+    trm_status status = find(at->marker, err);
     if (status != TRM_ELOST)
         return status;
     return forbid(at->other_dir, err);
@@ -112,18 +112,18 @@ static trm_status check(const char *path, bool is_open, trm_err *err)
         return TRM_OK;
     trm_status status = is_found ? TRM_EFENCED : renew_lease(&at, err);
     if (status == TRM_OK && !is_open)
-        status = look_for_anchor(&at, err);
+        status = look_for_marker(&at, err);
     if (status != TRM_EFENCED)
         return status;
     is_found = true;
     return trm_err_set(err, status, "cannot change %s: another launch has taken over", path);
 }
 
-void trm_fence_guard(const char *fence, const char *anchor, const char *one_dir, const char *other_dir)
+void trm_fence_guard(const char *fence, const char *marker, const char *one_dir, const char *other_dir)
 {
     pthread_mutex_lock(&paths_mutex);
     snprintf(guarded.fence, PATH_BYTES, "%s", fence);
-    snprintf(guarded.anchor, PATH_BYTES, "%s", anchor);
+    snprintf(guarded.marker, PATH_BYTES, "%s", marker);
     snprintf(guarded.one_dir, PATH_BYTES, "%s", one_dir);
     snprintf(guarded.other_dir, PATH_BYTES, "%s", other_dir);
     lease_end_ns = 0;

@@ -13,8 +13,8 @@
 
 /* From now on, changes below `one_dir` and `other_dir` fail with TRM_EFENCED once `fence` exists.
  * A fence goes when its directory is moved or removed, so changes by name also fail once `other_dir` exists
- * without `anchor`, a path below it, unless that is "". Copies the paths, and replaces an earlier guard. */
-void trm_fence_guard(const char *fence, const char *anchor, const char *one_dir, const char *other_dir);
+ * without `marker`, a path below it, unless that is "". Copies the paths, and replaces an earlier guard. */
+void trm_fence_guard(const char *fence, const char *marker, const char *one_dir, const char *other_dir);
 /* Whether this process has found its fence. Makes no file call. */
 bool trm_fence_is_found(void);
 

@@ -21,7 +21,7 @@ typedef struct trm_sync_batch {
  * sync of a directory may fail unnoticed if its caller has passed no `err`. */
 trm_fs *trm_sync_batch_begin(trm_sync_batch *self, trm_fs *real, const char *seal);
 
-/* Makes all durable, the seal last. After a failure, every further call fails too. */
+/* Syncs all files, and then gives the seal its name. After a failure, every further call fails too. */
 trm_status trm_sync_batch_end(trm_sync_batch *self, trm_err *err);
 
 void trm_sync_batch_close(trm_sync_batch *self); /* all zero is fine */

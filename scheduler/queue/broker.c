@@ -22,7 +22,7 @@ typedef struct broker {
     trm_queue_patrol patrol;
     trm_placer placer;
     trm_int_map inherited; /* what an earlier leader has claimed, and so may have begun */
-    uint64_t spared;       /* of those, at the last reconciliation */
+    uint64_t held_back;    /* of those, at the last reconciliation */
 
     /* The entry at hand. */
     trm_queue_outcomes outcomes;
@@ -99,7 +99,7 @@ static void take_orphan(broker *self, trm_queue_ref ref)
     }
     if (self->is.request.awaits_ranks) {
         record.cause = TRM_CAUSE_NONE;
-        self->spared++;
+        self->held_back++;
     }
     trm_queue_result_encode(&record, &self->interrupted.records);
 }
@@ -107,7 +107,7 @@ static void take_orphan(broker *self, trm_queue_ref ref)
 static void reconcile(broker *self)
 {
     trm_int_pair pair;
-    self->spared = 0;
+    self->held_back = 0;
     for (size_t at = 0; trm_int_map_next(&self->is.request.kept, &at, &pair);)
         if (!is_current(self, pair.key, pair.value) || !admit(self, pair.key))
             self->outcomes.returns.failed |= !trm_int_map_put(&self->is.answer.unheld, pair.key, 1);
@@ -269,8 +269,8 @@ static trm_status sum_up(broker *self, trm_err *err)
     const trm_queue_allocation *own = trm_queue_table_allocation(table, self->by.allocation);
     if (!own)
         return trm_err_set(err, TRM_AGAIN, "this allocation has been evicted");
-    answer->holds_unknown |= own->held > self->is.request.known + self->spared;
-    answer->has_spared = self->spared;
+    answer->holds_unknown |= own->held > self->is.request.known + self->held_back;
+    answer->has_held_back = self->held_back;
     answer->others_alive_ns = self->patrol.alive_ns;
     answer->has_work = table->submissions.count;
     answer->allocations = (uint32_t)TRM_ITEMS_COUNT(&table->allocations, trm_queue_allocation);

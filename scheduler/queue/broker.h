@@ -59,7 +59,7 @@ typedef struct trm_exchange_answer {
     uint32_t halt_margin; /* the least of those that have claims */
     uint32_t allocations;
     uint64_t others_alive_ns; /* as in trm_queue_patrol */
-    bool has_spared;          /* commands are held only because of `awaits_ranks` */
+    bool has_held_back;       /* commands are held only because of `awaits_ranks` */
     trm_queue_summary farm;
 } trm_exchange_answer;
 

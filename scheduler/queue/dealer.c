@@ -259,7 +259,7 @@ static bool may_leave(const trm_dealer *self, const trm_exchange_answer *answer)
 static void see_whether_idle(trm_dealer *self, const trm_exchange_answer *answer)
 {
     bool has_commands = self->deals.count || self->stock.len || self->returns.len || self->results.len ||
-                        self->must_reconcile || self->has_spared;
+                        self->must_reconcile || self->has_held_back;
     if (has_commands || self->offers.len || !self->broker->request.ranks.cores)
         self->busy_ns = self->now_ns;
     else if (self->config.farm ? answer->has_late && !ignores_mean(self) : may_leave(self, answer))
@@ -279,7 +279,7 @@ static void take_answer(trm_dealer *self, trm_exchange_answer *answer)
     }
     self->failing_ns = 0;
     self->reconciled = self->reconciliations;
-    self->has_spared = answer->has_spared;
+    self->has_held_back = answer->has_held_back;
     if (!self->joined_ns)
         self->joined_ns = self->now_ns;
     self->is_plan_due = true;

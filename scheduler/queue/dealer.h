@@ -90,8 +90,8 @@ void trm_dealer_heard(trm_dealer *self, uint32_t rank, uint64_t now_ns);
 void trm_dealer_resync(trm_dealer *self, uint32_t rank, const trm_order *order);
 void trm_dealer_report(trm_dealer *self, uint32_t rank, const trm_report *report, uint64_t now_ns);
 bool trm_dealer_has_dealt(const trm_dealer *self, uint32_t rank);
-/* Tells a rank to stop all its commands but the order `spared`. */
-void trm_dealer_cancel_all_but(trm_dealer *self, uint32_t rank, uint32_t spared);
+/* Tells a rank to stop all its commands but the order `kept`. */
+void trm_dealer_cancel_all_but(trm_dealer *self, uint32_t rank, uint32_t kept);
 /* Takes a rank's commands back when its lease has ended. `has_died`: one of them may be the cause. */
 void trm_dealer_rank_lost(trm_dealer *self, uint32_t rank, bool has_died);
 

@@ -81,7 +81,7 @@ void dealer_leases_step(trm_dealer *self, uint64_t *wake_ns)
             }
         }
     }
-    self->must_reconcile |= self->has_spared && !self->awaits_ranks && !self->is_reconciling;
+    self->must_reconcile |= self->has_held_back && !self->awaits_ranks && !self->is_reconciling;
     if (self->expiry_ns < *wake_ns)
         *wake_ns = self->expiry_ns;
 }

@@ -459,10 +459,10 @@ uint32_t trm_dealer_longest(const trm_dealer *self, trm_dealt_command *out, uint
     return count;
 }
 
-void trm_dealer_cancel_all_but(trm_dealer *self, uint32_t rank, uint32_t spared)
+void trm_dealer_cancel_all_but(trm_dealer *self, uint32_t rank, uint32_t kept)
 {
     for (deal *running = self->rank[rank].last; running; running = running->previous)
-        if (running->task != spared)
+        if (running->task != kept)
             stop(self, running, TRM_STOPPED_NOW);
     send_to(self, rank);
 }

@@ -101,7 +101,7 @@ struct trm_dealer {
     uint64_t reconciliations, reconciled; /* begun; the number of the last that has worked */
     uint64_t joined_ns;                   /* 0: it has not yet */
     uint64_t expiry_ns;                   /* when to look at the leases of lost ranks */
-    bool awaits_ranks, has_spared;        /* as in an exchange */
+    bool awaits_ranks, has_held_back;     /* as in an exchange */
 };
 
 /* dealer_orders.c */

@@ -103,13 +103,13 @@ void trm_command_processes_end(trm_command_processes *self, uint64_t largest_kib
         raise_to(&self->peak_kib, largest_kib);
 }
 
-bool trm_command_processes_signal(const trm_command_processes *self, int number, pid_t spared_group)
+bool trm_command_processes_signal(const trm_command_processes *self, int number, pid_t excluded_group)
 {
     process_list list;
     bool any = false;
     list_processes(self, &list);
     for (const trm_process_stat *one = list.at; one < list.at + list.count; one++)
-        if (one->group != getpgrp() && one->group != spared_group)
+        if (one->group != getpgrp() && one->group != excluded_group)
             any |= kill(one->pid, number) == 0 && one->state != 'Z';
     return any;
 }

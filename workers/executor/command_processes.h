@@ -21,8 +21,8 @@ void trm_command_processes_begin(trm_command_processes *self);
 void trm_command_processes_sample(trm_command_processes *self);
 /* Updates them once all are reaped. `largest_kib` is the command's ru_maxrss. */
 void trm_command_processes_end(trm_command_processes *self, uint64_t largest_kib);
-/* Signals those that are neither in the executor's group nor in `spared_group`, which may be 0. Returns
+/* Signals those that are neither in the executor's group nor in `excluded_group`, which may be 0. Returns
  * whether there was one. */
-bool trm_command_processes_signal(const trm_command_processes *self, int number, pid_t spared_group);
+bool trm_command_processes_signal(const trm_command_processes *self, int number, pid_t excluded_group);
 
 #endif

@@ -45,7 +45,7 @@ typedef struct trm_fetch_reply {
     uint64_t delay_ns;           /* from the request to its reply, less the time at the peer */
     uint64_t unseen_ns;          /* for which the reply may have been here already */
     uint32_t sent_us;            /* as in trm_block */
-    uint32_t bytes, saved_bytes; /* on the link; spared it by compression */
+    uint32_t bytes, saved_bytes; /* on the link; saved by compression */
     uint32_t credits;            /* in use at the peer, this one included */
     bool credits_are_short;      /* the limit for all peers together holds requests back */
 } trm_fetch_reply;

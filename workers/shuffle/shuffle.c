@@ -65,9 +65,9 @@ static bool make_preferred(trm_shuffle *self, uint32_t new)
     for (; self->preferred < self->stages.count; self->preferred++) {
         uint32_t i = self->preferred;
         const trm_stage *at = &self->stages.at[i];
-        uint32_t first = trm_partition_home_begin(self->seat, at->end - at->begin, self->ranks);
+        uint32_t first = trm_partition_home_begin(self->position, at->end - at->begin, self->ranks);
         uint32_t end =
-            trm_partition_home_begin(self->seat + 1 + self->lenders, at->end - at->begin, self->ranks);
+            trm_partition_home_begin(self->position + 1 + self->lenders, at->end - at->begin, self->ranks);
         /* Not all tasks of a side stage will run, and a group's runs are mostly here. */
         if (trm_stage_gathers(at) || at->kind == TRM_STAGE_FOLD)
             continue;
@@ -104,11 +104,11 @@ static bool make_known(trm_shuffle *self)
 
 static void take_seat(trm_shuffle *self, const trm_setup *setup)
 {
-    self->seat = self->rank;
+    self->position = self->rank;
     for (uint32_t i = 0; i < setup->peers_count; i++) {
         if (setup->peers[i].rank != self->rank)
             continue;
-        self->seat = self->rank + setup->peers[i].seat_shift;
+        self->position = self->rank + setup->peers[i].seat_shift;
         self->lenders = setup->peers[i].lenders;
     }
 }

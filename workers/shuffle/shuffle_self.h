@@ -81,7 +81,7 @@ struct trm_shuffle {
     trm_stages stages;
     uint32_t preferred; /* first stage without its preferred ranges */
     uint32_t rank, ranks;
-    uint32_t seat, lenders;        /* jobs/model/stages/placement.h */
+    uint32_t position, lenders;    /* scheduler/master/ranks/team_order.h */
     uint32_t tasks;                /* size of `known`: up to the last task whose run is read */
     char **store;                  /* by rank; NULL: cannot be opened here */
     known *known;                  /* by task; a sparse array */

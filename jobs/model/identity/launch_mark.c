@@ -97,9 +97,9 @@ trm_status trm_launch_mark_make(uint64_t *out, const trm_spec *spec, uint64_t en
 
 void trm_launch_mark_heed(const trm_spec *spec, uint64_t mark, trm_fs *fs)
 {
-    char fence[PATH_BYTES], anchor[PATH_BYTES];
+    char fence[PATH_BYTES], marker[PATH_BYTES];
     if (mark && fs == trm_fs_posix())
-        trm_fence_guard(fence_after(spec, mark & TRM_TAKEOVERS_MAX, fence), mark_path(spec, mark, anchor),
+        trm_fence_guard(fence_after(spec, mark & TRM_TAKEOVERS_MAX, fence), mark_path(spec, mark, marker),
                         spec->output_dir, spec->state_dir);
 }
 

@@ -28,8 +28,10 @@ typedef enum trm_value_form {
     TRM_VALUE_RELEASED  /* the key is the number of a file that no task will read again */
 } trm_value_form;
 
+/* The low bits of a key say what it names. An odd key is the hash of a set of shared arrays, a multiple of 4
+ * is the number of a file, and any other comes from trm_side_key. */
 typedef struct trm_value {
-    uint64_t key; /* odd: the hash of shared arrays; a multiple of 4: a file; else trm_side_key */
+    uint64_t key;
     trm_value_form form;
     uint32_t digest;      /* of a data set's content */
     const uint8_t *bytes; /* LISTED: borrowed, and not aligned */

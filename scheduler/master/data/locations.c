@@ -13,34 +13,34 @@
 #define TELL_RANK_US 10u    /* pause for each frame sent, so large jobs batch more */
 #define MANY_READERS 32u
 
-typedef struct listener {
+typedef struct reader {
     uint32_t rank;
     trm_stage_span tasks;
-} listener;
+} reader;
 
-typedef struct audience {
+typedef struct stage_readers {
     bool is_everyone;
-    trm_writer listeners;
-} audience;
+    trm_writer readers;
+} stage_readers;
 
-typedef struct mailbox {
+typedef struct rank_lists {
     size_t told;      /* entries of the common list */
     trm_writer spans; /* its own list, of trm_stage_span */
     size_t spans_told;
-} mailbox;
+} rank_lists;
 
 struct trm_locations {
     const trm_turn *turn;
     trm_ranks *ranks;
-    audience *of_stage;     /* a sparse array */
-    trm_stage_set heard;    /* the stages that have an audience */
-    trm_stage_set enrolled; /* the unfinished stages whose preferred ranks listen */
-    uint64_t reviewed;      /* the table's commands at the last look at both */
-    trm_writer common;      /* the tasks for everyone, as u32 */
-    size_t compacted;       /* their number when the last past rounds were removed */
-    bool is_due;            /* some rank has not been sent everything */
+    stage_readers *of_stage;    /* a sparse array */
+    trm_stage_set with_readers; /* the stages that have readers */
+    trm_stage_set enrolled;     /* the unfinished stages whose preferred ranks count as readers */
+    uint64_t reviewed;          /* the table's commands at the last look at both */
+    trm_writer common;          /* the tasks for everyone, as u32 */
+    size_t compacted;           /* their number when the last past rounds were removed */
+    bool is_due;                /* some rank has not been sent everything */
     uint64_t due_ns;
-    mailbox of_rank[];
+    rank_lists of_rank[];
 };
 
 trm_locations *trm_locations_create(const trm_turn *turn, trm_ranks *ranks)
@@ -55,16 +55,16 @@ trm_locations *trm_locations_create(const trm_turn *turn, trm_ranks *ranks)
 
 static void dismiss(trm_locations *self, uint32_t stage)
 {
-    trm_writer_close(&self->of_stage[stage].listeners);
+    trm_writer_close(&self->of_stage[stage].readers);
     self->of_stage[stage].is_everyone = false;
-    trm_stage_set_remove(&self->heard, stage);
+    trm_stage_set_remove(&self->with_readers, stage);
 }
 
 void trm_locations_destroy(trm_locations *self)
 {
     if (!self)
         return;
-    for (uint32_t i = TRM_STAGES_MAX; trm_stage_set_previous(&self->heard, &i);)
+    for (uint32_t i = TRM_STAGES_MAX; trm_stage_set_previous(&self->with_readers, &i);)
         dismiss(self, i);
     for (uint32_t i = 0; i < self->turn->config->ranks; i++)
         trm_writer_close(&self->of_rank[i].spans);
@@ -98,33 +98,33 @@ static bool is_live(const trm_locations *self, uint32_t task)
     return trm_table_is_live(&self->turn->job->task[task], self->turn->epoch);
 }
 
-static void post(trm_locations *self, uint32_t rank, trm_stage_span tasks)
+static void add_to_own_list(trm_locations *self, uint32_t rank, trm_stage_span tasks)
 {
     append(self, &self->of_rank[rank].spans, &tasks, sizeof tasks);
 }
 
 void trm_locations_tell_one(trm_locations *self, uint32_t task, uint32_t rank)
 {
-    post(self, rank, (trm_stage_span){task, 1});
+    add_to_own_list(self, rank, (trm_stage_span){task, 1});
 }
 
-/* ---- Audiences ---- */
+/* ---- Readers ---- */
 
 static bool is_for_everyone(const trm_locations *self, uint32_t stage)
 {
-    return trm_stage_set_has(&self->heard, stage) && self->of_stage[stage].is_everyone;
+    return trm_stage_set_has(&self->with_readers, stage) && self->of_stage[stage].is_everyone;
 }
 
-static size_t get_listeners(const trm_locations *self, uint32_t stage, const listener **out)
+static size_t get_readers(const trm_locations *self, uint32_t stage, const reader **out)
 {
-    if (!trm_stage_set_has(&self->heard, stage))
+    if (!trm_stage_set_has(&self->with_readers, stage))
         return 0;
-    *out = (const void *)self->of_stage[stage].listeners.data;
-    return self->of_stage[stage].listeners.len / sizeof **out;
+    *out = (const void *)self->of_stage[stage].readers.data;
+    return self->of_stage[stage].readers.len / sizeof **out;
 }
 
 /* Returns NULL if nobody can be added. */
-static audience *open_audience(trm_locations *self, uint32_t stage)
+static stage_readers *open_readers(trm_locations *self, uint32_t stage)
 {
     if (is_for_everyone(self, stage))
         return NULL;
@@ -132,14 +132,14 @@ static audience *open_audience(trm_locations *self, uint32_t stage)
         no_memory(self);
         return NULL;
     }
-    trm_stage_set_add(&self->heard, stage);
+    trm_stage_set_add(&self->with_readers, stage);
     return &self->of_stage[stage];
 }
 
 static void add_everyone(trm_locations *self, uint32_t stage)
 {
     const trm_stage *at = &self->turn->job->stages.at[stage];
-    audience *of = open_audience(self, stage);
+    stage_readers *of = open_readers(self, stage);
     if (!of)
         return;
     of->is_everyone = true;
@@ -148,18 +148,18 @@ static void add_everyone(trm_locations *self, uint32_t stage)
             append(self, &self->common, &task, sizeof task);
 }
 
-static void add_listener(trm_locations *self, uint32_t stage, listener added)
+static void add_reader(trm_locations *self, uint32_t stage, reader added)
 {
-    audience *of = open_audience(self, stage);
-    const listener *all = NULL;
+    stage_readers *of = open_readers(self, stage);
+    const reader *all = NULL;
     if (!of)
         return;
-    for (size_t i = get_listeners(self, stage, &all); i-- > 0;)
+    for (size_t i = get_readers(self, stage, &all); i-- > 0;)
         if (memcmp(&all[i], &added, sizeof added) == 0)
             return;
-    append(self, &of->listeners, &added, sizeof added);
+    append(self, &of->readers, &added, sizeof added);
     if (self->turn->job->stage[stage].live)
-        post(self, added.rank, added.tasks);
+        add_to_own_list(self, added.rank, added.tasks);
 }
 
 void trm_locations_add_reader(trm_locations *self, uint32_t task, uint32_t rank)
@@ -168,7 +168,7 @@ void trm_locations_add_reader(trm_locations *self, uint32_t task, uint32_t rank)
     uint32_t stage = trm_stages_find(stages, task);
     const trm_stage *at = &stages->at[stage];
     for (uint32_t i = 0; i < at->edges && trm_stages_reads_runs(stages, stage); i++)
-        add_listener(self, at->edge[i].stage, (listener){rank, trm_stages_sources(stages, at, task, i)});
+        add_reader(self, at->edge[i].stage, (reader){rank, trm_stages_sources(stages, at, task, i)});
 }
 
 /* The preferred ranks fetch runs before they get an order. */
@@ -197,7 +197,7 @@ static void review(trm_locations *self)
 {
     const trm_table_job *job = self->turn->job;
     self->reviewed = self->turn->table->applied;
-    for (uint32_t i = job->stages.count; trm_stage_set_previous(&self->heard, &i);)
+    for (uint32_t i = job->stages.count; trm_stage_set_previous(&self->with_readers, &i);)
         if (!trm_stage_set_has(&job->active, i))
             dismiss(self, i);
     for (uint32_t i = job->stages.count; trm_stage_set_previous(&self->enrolled, &i);)
@@ -220,14 +220,14 @@ static uint32_t remover_of(const trm_locations *self, uint32_t task)
 void trm_locations_add(trm_locations *self, uint32_t task)
 {
     uint32_t stage = trm_stages_find(&self->turn->job->stages, task), remover = remover_of(self, task);
-    const listener *all = NULL;
+    const reader *all = NULL;
     if (is_for_everyone(self, stage)) {
         append(self, &self->common, &task, sizeof task);
         return;
     }
     if (remover != TRM_RANK_NONE)
         trm_locations_tell_one(self, task, remover);
-    for (size_t i = get_listeners(self, stage, &all); i-- > 0;)
+    for (size_t i = get_readers(self, stage, &all); i-- > 0;)
         if (all[i].rank != remover && task - all[i].tasks.first < all[i].tasks.width)
             trm_locations_tell_one(self, task, all[i].rank);
 }
@@ -235,19 +235,19 @@ void trm_locations_add(trm_locations *self, uint32_t task)
 static void tell_stage_again(trm_locations *self, uint32_t stage, uint32_t rank)
 {
     const trm_stage *at = &self->turn->job->stages.at[stage];
-    const listener *all = NULL;
-    for (size_t i = get_listeners(self, stage, &all); i-- > 0;)
+    const reader *all = NULL;
+    for (size_t i = get_readers(self, stage, &all); i-- > 0;)
         if (all[i].rank == rank)
-            post(self, rank, all[i].tasks);
+            add_to_own_list(self, rank, all[i].tasks);
     for (uint32_t task = at->begin; trm_table_has_driver(self->turn->job) && task < at->end; task++)
         if (remover_of(self, task) == rank)
             trm_locations_tell_one(self, task, rank);
 }
 
-static void empty_own_list(mailbox *box)
+static void empty_own_list(rank_lists *lists)
 {
-    trm_writer_reset(&box->spans);
-    box->spans_told = 0;
+    trm_writer_reset(&lists->spans);
+    lists->spans_told = 0;
 }
 
 void trm_locations_tell_again(trm_locations *self, uint32_t rank)
@@ -295,7 +295,7 @@ static void put(const trm_locations *self, uint32_t number, frame *to)
         trm_location_encode(&output, trm_table_partitions(self->turn->job, number), &to->latest, to->out);
 }
 
-static bool listens_now(const trm_locations *self, uint32_t number)
+static bool is_reachable(const trm_locations *self, uint32_t number)
 {
     const trm_rank *rank = trm_ranks_at(self->ranks, number);
     return rank->state == TRM_RANK_READY && !rank->setup_due;
@@ -308,17 +308,17 @@ static uint32_t send_common(trm_locations *self)
     size_t begin = SIZE_MAX, end = 0;
     uint32_t sent = 0;
     for (uint32_t i = 0; i < self->turn->config->ranks; i++) {
-        mailbox *box = &self->of_rank[i];
-        if (box->told == common_count(self) || !listens_now(self, i))
+        rank_lists *lists = &self->of_rank[i];
+        if (lists->told == common_count(self) || !is_reachable(self, i))
             continue;
-        if (box->told != begin) {
+        if (lists->told != begin) {
             frame to = {.out = trm_ranks_frame(self->ranks, TRM_WIRE_OUTPUTS)};
-            for (end = begin = box->told; end < common_count(self) && has_room(&to); end++)
+            for (end = begin = lists->told; end < common_count(self) && has_room(&to); end++)
                 put(self, tasks[end], &to);
         }
         if (trm_ranks_send(self->ranks, i) != TRM_OK)
             continue;
-        box->told = end;
+        lists->told = end;
         sent++;
     }
     return sent;
@@ -326,9 +326,9 @@ static uint32_t send_common(trm_locations *self)
 
 static bool send_own(trm_locations *self, uint32_t rank)
 {
-    mailbox *box = &self->of_rank[rank];
-    trm_stage_span *spans = (void *)box->spans.data;
-    size_t count = box->spans.len / sizeof *spans, at = box->spans_told;
+    rank_lists *lists = &self->of_rank[rank];
+    trm_stage_span *spans = (void *)lists->spans.data;
+    size_t count = lists->spans.len / sizeof *spans, at = lists->spans_told;
     uint32_t done = 0; /* of spans[at] */
     frame to = {.out = trm_ranks_frame(self->ranks, TRM_WIRE_OUTPUTS)};
     while (at < count) {
@@ -340,9 +340,9 @@ static bool send_own(trm_locations *self, uint32_t rank)
     }
     if (to.out->len != TRM_WIRE_HEADER_BYTES && trm_ranks_send(self->ranks, rank) != TRM_OK)
         return false;
-    box->spans_told = at;
+    lists->spans_told = at;
     if (at == count)
-        empty_own_list(box);
+        empty_own_list(lists);
     else
         spans[at] = (trm_stage_span){spans[at].first + done, spans[at].width - done};
     return true;
@@ -366,7 +366,7 @@ static bool send_all(trm_locations *self)
     uint64_t sent = send_common(self);
     self->is_due = false;
     for (uint32_t i = 0; i < self->turn->config->ranks; i++) {
-        if (self->of_rank[i].spans.len && listens_now(self, i))
+        if (self->of_rank[i].spans.len && is_reachable(self, i))
             sent += send_own(self, i);
         if (trm_ranks_at(self->ranks, i)->state == TRM_RANK_READY)
             self->is_due |= !trm_locations_are_told(self, i);

@@ -1,8 +1,8 @@
 /* Tells ranks where the runs are that they read (OUTPUTS).
  *
- * The runs of a stage have an *audience*. If many tasks read them, it is everyone: all ranks follow one list,
- * and one frame serves many. Otherwise it is the ranks that those tasks prefer or run on, each with a list of
- * its own. In a loop, a run's owner hears of it too, because it must remove the run later. */
+ * If many tasks read the runs of a stage, all ranks count as readers: they follow one list, and one frame
+ * serves many. Otherwise the readers are the ranks that those tasks prefer or run on, each with a list of its
+ * own. In a loop, a run's owner hears of it too, because it must remove the run later. */
 #ifndef TRM_SCHEDULER_MASTER_DATA_LOCATIONS_H
 #define TRM_SCHEDULER_MASTER_DATA_LOCATIONS_H
 

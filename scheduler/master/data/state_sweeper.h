@@ -10,7 +10,8 @@
 typedef struct trm_state_sweeper {
     struct trm_state_sweep *sweep; /* or NULL */
     uint64_t due_ns;
-    uint64_t judged; /* the next removal waits until this entry of the log is stable; 0: none does */
+    uint64_t
+        judged; /* the log's index when files were found useless; they go once it is stable. 0: none wait */
     uint32_t released, sweeps_left; /* of arrays: one sweep lists them, and the next removes them */
     bool has_counted;
 } trm_state_sweeper;

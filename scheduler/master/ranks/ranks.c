@@ -14,14 +14,14 @@ trm_status trm_ranks_create(trm_ranks **out, const trm_turn *turn, trm_events *e
         while (self->host_room < 2 * ranks)
             self->host_room *= 2;
         self->at = calloc(ranks, sizeof *self->at);
-        self->seats = trm_seats_create(turn->config->patrons, ranks);
+        self->order = trm_team_order_create(turn->config->patrons, ranks);
         self->host_first = malloc(ranks * sizeof *self->host_first);
         self->host_table = calloc(self->host_room, sizeof *self->host_table);
         self->wanting = malloc(ranks * sizeof *self->wanting);
         self->taken = malloc(ranks * sizeof *self->taken);
         self->news = malloc(ranks * sizeof *self->news);
     }
-    if (!self || !self->at || !self->seats || !self->host_first || !self->host_table || !self->wanting ||
+    if (!self || !self->at || !self->order || !self->host_first || !self->host_table || !self->wanting ||
         !self->taken || !self->news) {
         trm_ranks_destroy(self);
         return trm_err_set(err, TRM_ENOMEM, "no memory for a master of %u ranks", ranks);
@@ -29,7 +29,7 @@ trm_status trm_ranks_create(trm_ranks **out, const trm_turn *turn, trm_events *e
     for (uint32_t i = 0; i < ranks; i++)
         self->at[i].is.host = TRM_RANK_NONE;
     for (uint32_t i = 0; i < ranks; i++) {
-        bool lends = self->seats[i].patron != i && !trm_table_member(turn->table, turn->epoch, i);
+        bool lends = self->order[i].working_rank != i && !trm_table_member(turn->table, turn->epoch, i);
         self->at[i].is.state = lends ? TRM_RANK_LENDING : TRM_RANK_ABSENT;
         self->sum.absent += !lends;
     }
@@ -47,7 +47,7 @@ void trm_ranks_destroy(trm_ranks *self)
         free(self->at[i].run_store);
     }
     free(self->at);
-    free(self->seats);
+    free(self->order);
     free(self->host_first);
     free(self->host_table);
     free(self->wanting);

@@ -11,7 +11,7 @@
 #define RESYNC_SILENT_MS 5000u    /* without RESYNC for this long, resend SETUP */
 #define RESYNC_GIVEN_UP_MS 20000u /* without RESYNC for this long, exclude the rank */
 #define TAKEOVER_MS 500u          /* wait for RESYNCs after a failover */
-#define WAKE_MS 50u               /* for a lender to notice that its patron is gone */
+#define WAKE_MS 50u               /* for a lender to notice that its working rank is gone */
 #define LOOK_MS 250u              /* interval between checks for silent ranks */
 #define PAUSE_MS 100u             /* pause in orders after a rank refuses one */
 #define REFUSALS_MAX 50u          /* consecutive pauses that make a rank unfit */
@@ -25,7 +25,7 @@ static void tell(trm_ranks *self, uint32_t number, unsigned news, const char *wh
         self->news[self->news_count++] = number;
     at->news |= (uint8_t)news;
     at->news_why = why;
-    if (news & TRM_RANK_STOPPED && self->seats[number].lenders)
+    if (news & TRM_RANK_STOPPED && self->order[number].lenders)
         trm_wake_at(&self->pulse_ns, trm_turn_in(self->turn, WAKE_MS)); /* its lenders need LEADS */
 }
 

@@ -33,7 +33,7 @@ static void number_host(trm_ranks *self, uint32_t number)
     at->is.host = *place - 1;
     at->is.next_on_host = self->host_first[at->is.host];
     self->host_first[at->is.host] = number;
-    self->named += self->seats[number].patron == number ? 1 + self->seats[number].lenders : 0;
+    self->named += self->order[number].working_rank == number ? 1 + self->order[number].lenders : 0;
 }
 
 bool trm_ranks_name_rank(trm_ranks *self, uint32_t number, const char *host, const char *run_store)
@@ -68,13 +68,15 @@ bool trm_ranks_begin(trm_ranks *self)
 
 uint32_t trm_ranks_home(const trm_ranks *self, uint32_t number, uint32_t tasks)
 {
-    uint32_t home = self->seats[trm_partition_home(number, tasks, self->count)].rank;
-    return self->at[home].host_name ? home : self->seats[home].patron;
+    uint32_t home = self->order[trm_partition_home(number, tasks, self->count)].rank;
+    return self->at[home].host_name ? home : self->order[home].working_rank;
 }
 
 const trm_rank *trm_ranks_acting(const trm_ranks *self, uint32_t number)
 {
-    return &self->at[self->at[number].is.state == TRM_RANK_LENDING ? self->seats[number].patron : number].is;
+    return &self->at[self->at[number].is.state == TRM_RANK_LENDING ? self->order[number].working_rank
+                                                                   : number]
+                .is;
 }
 
 uint32_t trm_ranks_alive(const trm_ranks *self)
@@ -88,9 +90,9 @@ uint32_t trm_ranks_alive(const trm_ranks *self)
 /* A message would cost a connection, and the rank would not read it. */
 bool trm_ranks_is_asleep(const trm_ranks *self, uint32_t number)
 {
-    trm_rank_state patron = trm_ranks_acting(self, number)->state;
+    trm_rank_state working = trm_ranks_acting(self, number)->state;
     return self->at[number].is.state == TRM_RANK_LENDING &&
-           (patron == TRM_RANK_READY || patron == TRM_RANK_ABSENT);
+           (working == TRM_RANK_READY || working == TRM_RANK_ABSENT);
 }
 
 uint32_t trm_ranks_place(const trm_ranks *self, uint32_t number)
@@ -102,7 +104,7 @@ uint32_t trm_ranks_place(const trm_ranks *self, uint32_t number)
 const char *trm_ranks_host(const trm_ranks *self, uint32_t number)
 {
     if (!self->at[number].host_name)
-        number = self->seats[number].patron;
+        number = self->order[number].working_rank;
     if (self->at[number].host_name)
         return self->at[number].host_name;
     const trm_member *member = trm_table_member(self->turn->table, self->turn->epoch, number);

@@ -76,7 +76,8 @@ static void put_setup_head(trm_ranks *self, uint32_t number, trm_writer *frame)
         setup->peers_count++;
     trm_setup_encode_head(setup, frame);
     for (uint32_t i = first; i != TRM_RANK_NONE; i = self->at[i].is.next_on_host)
-        trm_setup_encode_peer(i, self->seats[i].seat, self->seats[i].lenders, self->at[i].run_store, frame);
+        trm_setup_encode_peer(i, self->order[i].position, self->order[i].lenders, self->at[i].run_store,
+                              frame);
 }
 
 /* Sends a SETUP or an UPDATE. Returns false if the send must be retried, or if more frames must follow. */

@@ -4,7 +4,7 @@
 
 #include "jobs/model/stages/placement.h"
 #include "scheduler/master/ranks/ranks.h"
-#include "scheduler/master/ranks/seats.h"
+#include "scheduler/master/ranks/team_order.h"
 
 typedef struct rank {
     trm_rank is;            /* the public part; comes first */
@@ -32,7 +32,7 @@ struct trm_ranks {
     const trm_turn *turn;
     trm_events *events;
     uint32_t count;
-    trm_seat *seats;
+    trm_team_order *order;
     rank *at;
     trm_ranks_sum sum;
     uint32_t *host_first;  /* by host number: head of the host's rank list */

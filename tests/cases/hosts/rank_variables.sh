@@ -1,5 +1,5 @@
 #!/bin/sh
-# Each executor has the environment of the rank whose cores it uses. Of ten ranks, 0, 3 and 6 can be patrons.
+# Each executor has the environment of the rank whose cores it uses. Of ten ranks, 0, 3 and 6 can be working ranks.
 # shellcheck disable=SC2016
 # shellcheck source=tests/cases/queue/queue.sh
 . "${srcdir:-.}/tests/cases/queue/queue.sh"

@@ -235,7 +235,7 @@ case_a_process_that_never_comes_is_reported() {
     leaves_no_files
 }
 
-# ---- Ten ranks on a host: 0, 3 and 6 are patrons ----
+# ---- Ten ranks on a host: 0, 3 and 6 are working ranks ----
 
 # begin_teams: returns when ten of twenty commands wait.
 begin_teams() {
@@ -263,16 +263,16 @@ case_surplus_ranks_lend_their_cores() {
 }
 
 # Its two lenders take up commands of their own.
-patron_ends() {
+working_rank_ends() {
     begin_teams
     kill "-$2" "$(rank "$1")"
     eventually has_lines open.began 12
     teams_end
 }
-case_a_patron_dies_and_its_lenders_work() { patron_ends 3 KILL; }
-case_a_leading_patron_dies_and_its_lenders_work() { patron_ends 0 KILL; }
+case_a_working_rank_dies_and_its_lenders_work() { working_rank_ends 3 KILL; }
+case_a_leading_rank_dies_and_its_lenders_work() { working_rank_ends 0 KILL; }
 
-case_the_lenders_of_a_suspended_patron_end_quietly() {
+case_the_lenders_of_a_suspended_working_rank_end_quietly() {
     full_only
     begin_teams
     kill -STOP "$(rank 3)"

@@ -1,8 +1,8 @@
-/* scheduler/master/ranks/seats, and the bounds of runtime/host/team. */
+/* scheduler/master/ranks/team_order, and the bounds of runtime/host/team. */
 #include "config.h"
 
 #include "runtime/host/team.h"
-#include "scheduler/master/ranks/seats.h"
+#include "scheduler/master/ranks/team_order.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -13,7 +13,7 @@
 
 static uint32_t count_teams(uint32_t hosts, uint32_t local_ranks)
 {
-    const trm_team team = {.ranks = hosts * local_ranks, .patrons_min = 3};
+    const trm_team team = {.ranks = hosts * local_ranks, .working_ranks_min = 3};
     uint32_t teams = 0, first = 0, end = 0;
     for (uint32_t rank = 0; rank < local_ranks; rank++) {
         uint32_t wanted = rank == end ? rank : first;
@@ -36,14 +36,14 @@ static void teams_cover_a_host_and_leave_enough_voters(void **state)
 
 static void a_team_sits_together_although_ranks_alternate_between_hosts(void **state)
 {
-    const uint32_t patrons[] = {0, 1, 0, 1, 0, 5}, on_seat[] = {0, 2, 4, 1, 3, 5};
-    trm_seat *seats = trm_seats_create(patrons, 6);
+    const uint32_t lends_to[] = {0, 1, 0, 1, 0, 5}, at_position[] = {0, 2, 4, 1, 3, 5};
+    trm_team_order *order = trm_team_order_create(lends_to, 6);
     for (uint32_t i = 0; i < 6; i++) {
-        assert_int_equal(seats[i].rank, on_seat[i]);
-        assert_int_equal(seats[on_seat[i]].seat, i);
+        assert_int_equal(order[i].rank, at_position[i]);
+        assert_int_equal(order[at_position[i]].position, i);
     }
-    assert_true(seats[0].lenders == 2 && seats[1].lenders == 1 && !seats[2].lenders);
-    free(seats);
+    assert_true(order[0].lenders == 2 && order[1].lenders == 1 && !order[2].lenders);
+    free(order);
 }
 
 int main(void)
