@@ -8,7 +8,8 @@
  *     --map and its like  the pages that the programs have dirtied, because they write mostly to pipes
  *
  * In doubt the answer is yes, as for a kernel with pipes of its own, or one that rewrites a file in its
- * directory. Only while it is open do we see a file that a kernel maps, or that a program of --map writes
+ * directory. On ext4 without a journal, a program that reads a file dirties a page with its access time.
+ * Only while it is open do we see a file that a kernel maps, or that a program of --map writes
  * without dirtying a clean page, as in tmpfs. */
 #ifndef TRM_WORKERS_USER_WRITES_H
 #define TRM_WORKERS_USER_WRITES_H

@@ -55,13 +55,16 @@ case_a_few_bad_records_do_not_stop_the_others() {
     says '4 of 8 map tasks are done'
 }
 
-# The first attempt waits, without a sign of life, until a second has met its lock.
+# The first attempt waits, without a sign of life, until a second has met its lock. It reads no file on a disk,
+# whose new access time could count as its write.
 case_a_solver_that_locks_its_case_succeeds() {
     seq 3 >in
     keep_marks_in_memory
     mkfifo "$MARKS/met"
+    (job=$$ && await 'the second attempt' grep -qs '"event":"returned' out/.trireme/events.jsonl && mkdir "$MARKS/go") &
     exits 0 $run -n 1 --executors 2 --max-attempts 1 --map 'read id; mkdir $MARKS/lock.$id || { : >$MARKS/met; exit 1; }
-        [ $id != 1 ] || { : <$MARKS/met; until grep -q "event.:.returned" ou?/.trireme/events.jsonl; do sleep 0.1; done; }; echo $id'
+        [ $id != 1 ] || { : <$MARKS/met; until [ -e $MARKS/go ]; do sleep 0.1; done; }; echo $id'
+    wait $!
     rm -r "$MARKS"
     has_all_records
 }
