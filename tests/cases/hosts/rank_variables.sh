@@ -167,6 +167,12 @@ case_the_settings_of_a_lean_start_reach_no_task() {
     prints '0\n' "$mpirun" -n 2 trireme run -q --map 'env | grep -cE "^OMPI_MCA_(coll|osc|op)=" || :' in -o -
 }
 
+case_the_user_may_choose_the_component_of_hwloc_that_a_lean_start_skips() {
+    [ "$(uname -m)" = x86_64 ] || skip_case 'only x86 has that component'
+    echo a >in
+    prints 'a\n' env HWLOC_COMPONENTS=x86,stop trireme run -q --map cat in -o -
+}
+
 case_a_kernel_that_uses_hwloc_gets_its_plugins() {
     [ "$sanitized" = 0 ] || skip_case 'the sanitizer finds leaks in the plugin'
     unset HWLOC_COMPONENTS HWLOC_PLUGINS_BLACKLIST

@@ -91,6 +91,18 @@ END
     exits 0 trireme run ./locks.so a.parquet -o out
 }
 
+case_no_executor_has_a_thread_of_arrows_allocator() {
+    compile_kernel alone <<'END'
+static int map(trm_task *task, const trm_record *line)
+{
+    return system("! grep -q jemalloc /proc/$PPID/task/*/comm") ? trm_fail(task, "the allocator has a thread") : 0;
+}
+TRM_JOB(alone, .in = {{.map = map}});
+END
+    for name in a b c d; do echo 2 | write_parquet $name.parquet x:i64; done
+    exits 0 trireme run --executors 2 --max-attempts 1 ./alone.so ./?.parquet -o out
+}
+
 case_a_kernel_with_fields() {
     compile_kernel sums <<'END'
 static int map(trm_task *task, const trm_record *line)
