@@ -1,4 +1,4 @@
-# examples/: bundled jobs that teach, each one file and one page (docs/examples/). They are built into kernels/,
+# examples/: bundled jobs that teach, each one file and one section of README.md. They are built into kernels/,
 # where the command looks for all bundled jobs.
 kernel_LTLIBRARIES += kernels/components.la
 kernels_components_la_SOURCES = examples/components.c
@@ -73,3 +73,5 @@ nobase_dist_doc_DATA += examples/logistic.c examples/matmul.c examples/mean.c ex
 nobase_dist_doc_DATA += examples/pagerank_blocked.c examples/sample.c examples/sessions.c examples/suggest.c
 nobase_dist_doc_DATA += examples/teragen.c examples/terasort.c examples/teravalidate.c examples/trajectory.c
 nobase_dist_doc_DATA += examples/wordcount.c examples/screen.c examples/ensemble.c
+nobase_dist_doc_DATA += examples/README.md examples/arrays/README.md examples/jobs/README.md
+nobase_dist_doc_DATA += examples/languages/README.md examples/recipes/README.md

@@ -31,6 +31,13 @@ case_the_commands_of_the_manual() {
     PYTHONPATH="$srcdir/tests/support" python3 -B "$srcdir/tests/cluster/copies.py" "$copies" 2>"$work/err"
 }
 
+# tests/cluster/pages.sh runs the commands of the README.
+case_the_commands_of_the_index_are_those_of_the_readme() {
+    sed -n 's/.*| `\(trireme run .*\)` |$/\1/p' "$srcdir/docs/examples/index.md" >commands
+    [ -s commands ] || wrong 'the index has no commands'
+    ! grep -vxFf "$srcdir/examples/README.md" commands >"$work/err" || wrong 'the README lacks a command of the index'
+}
+
 case_an_empty_text_is_no_null() {
     grep -q 'HAVE_PARQUET 1' "$builddir/config.h" || skip_case 'built without Parquet'
     need_python pyarrow

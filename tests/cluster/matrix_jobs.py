@@ -22,9 +22,10 @@ SECTIONS = dict(re.findall(r"^\| \[(\w+)\]\((.*?)\)", (SOURCE / "docs/examples/i
 EXCEPTIONS = {
     "each": ("commands/each.md", "echo"),
     "boxes": ("kernels/typed-data.md#reading-arrays", r".*\.so"),
-    "pairs": ("kernels/numerics.md", r"\./pairs\.so"),
+    "monthly": ("../examples/arrays/README.md#a-monthly-climatology", r"\./monthly\.so"),
+    "pairs": ("../examples/arrays/README.md#all-pairs-with-openmp", r"\./pairs\.so"),
     "stream": ("commands/streaming.md", "--map"),
-    "teravalidate": ("examples/sort-benchmark.md#terasort", "teravalidate"),
+    "teravalidate": ("../examples/README.md#terasort", "teravalidate"),
 }
 # The pages' graphs converge in a few rounds, or fit on one host. With the long path that matrix_page.sh writes, all
 # hosts hold state, and a round too many or too few changes the result. The other files come from page_inputs.sh:

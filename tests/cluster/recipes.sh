@@ -1,6 +1,6 @@
 #!/bin/sh
-# docs/kernels/recipes.md to the letter: each block is run as it stands there, in a directory with inputs of its own, and what
-# it writes is held against what a few lines of Python make of the same inputs.
+# docs/kernels/recipes.md and examples/recipes/README.md to the letter: each block is run as it stands there, in a directory
+# with inputs of its own, and what it writes is held against what a few lines of Python make of the same inputs.
 # shellcheck source=tests/cluster/lib.sh
 . "${srcdir:-.}/tests/cluster/lib.sh"
 # shellcheck source=tests/support/steps.sh
@@ -10,7 +10,8 @@ PATH=$builddir:$PATH
 sed "s|^includedir=.*|includedir=$srcdir/jobs|" "$builddir/trireme.pc" >"$work/trireme.pc"
 export PATH PKG_CONFIG_PATH="$work${PKG_CONFIG_PATH:+:$PKG_CONFIG_PATH}"
 
-mkdir "$work/page" && steps "$work/page" "$srcdir/docs/kernels/recipes.md" && cd "$work/page" || exit 1
+cat "$srcdir/docs/kernels/recipes.md" "$srcdir/examples/recipes/README.md" >"$work/recipes.md" || exit 1
+mkdir "$work/page" && steps "$work/page" "$work/recipes.md" && cd "$work/page" || exit 1
 cp "$srcdir/tests/support/recipes.py" "$work/recipes.py"
 python3 "$work/recipes.py" make || exit 1
 for step in step-*; do

@@ -152,8 +152,9 @@ ok "the manual is installed" sh -c "
 # shellcheck source=tests/support/steps.sh
 . "$top/tests/support/steps.sh"
 
+# page PAGE [DIRECTORY]
 page() {
-    dir=$work/$(page_name "$1")
+    dir=$work/${2:-$(page_name "$1")}
     mkdir -p "$dir/data"
     cp "$top/LICENSE" "$top"/docs/*.md "$dir/data"
     steps "$dir" "$1"
@@ -260,7 +261,7 @@ if command -v "${MPIRUN:-mpirun}" >/dev/null 2>&1; then
     page "$top/docs/kernels/debugging.md"
     ok "a new kernel finds a header that lies beside the program" env -u PKG_CONFIG_PATH make -B -C "$work/debugging/tally" check
     page "$top/docs/data/tables.md#fields-and-numbers"
-    page "$top/docs/kernels/batches.md#fields-of-a-row"
+    page "$top/examples/jobs/README.md" jobs
     page "$top/docs/kernels/numerics.md#arrays-as-values"
     page "$top/docs/tutorial.md"
     page "$top/README.md"

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Kernels in C++, and the recipes of docs/kernels/languages.md and existing-code.md.
+# Kernels in C++, and the commands of docs/kernels/languages.md, existing-code.md and examples/languages/README.md.
 # shellcheck source=/dev/null disable=SC2154
 . "${srcdir:-.}/tests/cluster/lib.sh"
 . "$srcdir/tests/interface/compile.sh"
@@ -42,4 +42,10 @@ says 'no language' 2 'language takes c\|c\+\+' "$trireme" new other --language
 says 'a keyword of C++ as a name' 2 'cannot name a kernel' "$trireme" new --language c++ class
 page kernels/languages.md
 page kernels/existing-code.md
+
+mkdir "$work/examples" && steps "$work/examples" "$srcdir/examples/languages/README.md" && cd "$work/examples" || exit 1
+for step in step-*; do
+    needs=$(sed -n '1s/^command -v \([^ ]*\) .*/\1/p' "$step")
+    if command -v "${needs:-sh}" >/dev/null; then ok "examples: $step" sh -e "$step"; else skip "examples: $step" "no $needs"; fi
+done
 finish

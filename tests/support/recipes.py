@@ -176,5 +176,5 @@ def wrong():
 if sys.argv[1] == 'make':
     make()
 else:
-    recipes = [simulations, pipeline, integral, arrays, frames, kmers, tables, pagerank, errors, prices, formats, wrong]
+    recipes = [pipeline, frames, simulations, integral, arrays, kmers, tables, pagerank, errors, prices, formats, wrong]
     recipes[int(sys.argv[1][-2:]) - 1]()

@@ -1,5 +1,5 @@
 #!/bin/sh
-# The kernels of docs/kernels/numerics.md.
+# The kernels of examples/arrays/README.md.
 # shellcheck source=tests/cases/arrays/matrix_files.sh
 . "${srcdir:-.}/tests/cases/arrays/matrix_files.sh"
 # shellcheck source=tests/support/steps.sh
@@ -7,7 +7,7 @@
 
 # build NAME FLAG…
 build() {
-    steps . "$srcdir/docs/kernels/numerics.md"
+    steps . "$srcdir/examples/arrays/README.md"
     source=$1
     shift
     echo 'int main(void) {}' | ${CC:-cc} -x c - -o probe "$@" 2>/dev/null || skip_case "no $*"

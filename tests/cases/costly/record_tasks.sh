@@ -32,7 +32,7 @@ cd "$OLDPWD" || exit
 tell="trireme run $work/tell.so"
 
 case_the_pages_hold() {
-    for page in kernels/costly.md examples/numerical.md#screen examples/numerical.md#ensemble; do follow_page $page; done
+    for page in kernels/costly.md ../examples/README.md#screen ../examples/README.md#ensemble; do follow_page $page; done
 }
 
 case_tasks_span_files_of_every_kind() {

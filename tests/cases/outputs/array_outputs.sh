@@ -136,11 +136,16 @@ case_the_histogram_of_the_manual_warns_of_counters_and_of_text() {
     exits 0 trireme run ./sky.so --strict --header in -o -
 }
 
+case_the_climatology_of_the_examples_prints_what_its_page_shows() {
+    need_netcdf
+    follow_page ../examples/arrays/README.md#a-monthly-climatology
+}
+
 case_the_anomaly_of_the_manual_agrees_with_xarray_and_opens_in_cdo_and_nco() {
     need_netcdf
     need_python xarray netCDF4
     for tool in cdo ncra; do command -v $tool >/dev/null || skip_case "no $tool"; done
-    steps . "$srcdir/docs/kernels/typed-data.md#writing-arrays"
+    steps . "$srcdir/examples/arrays/README.md#anomalies-as-netcdf"
     compile_kernel anomaly <anomaly.c
     exits 0 "$python" - "$work/putter.so" <<'END'
 import numpy as np, pandas as pd, subprocess, sys, xarray as xr

@@ -1,5 +1,5 @@
 #!/bin/sh
-# The commands of docs/kernels/own-formats.md, and what its examples do with bad files.
+# The commands of docs/kernels/own-formats.md and formats/README.md, and what their examples do with bad files.
 # shellcheck source=tests/cases/cases.sh
 . "${srcdir:-.}/tests/cases/cases.sh"
 # shellcheck source=tests/support/steps.sh
@@ -45,8 +45,8 @@ case_bam() {
 
 case_json_lines() {
     [ -e /usr/include/simdjson.h ] || skip_case 'there is no simdjson'
-    steps . "$srcdir/docs/kernels/own-formats.md"
-    exits 0 sh -e step-03
+    steps . "$srcdir/formats/README.md#json-lines"
+    exits 0 sh -e step-01
     printf '%s\r\n' '{"user": "\u0061", "bytes": 1}' '' '{"bytes": 2, "more": [{}], "user": "a"}' '{"user": "b", "bytes": 4}' |
         gzip >events.jsonl.gz
     prints_sorted 'a\t3\nb\t4\n' trireme run ./traffic.so events.jsonl.gz -o -
