@@ -44,7 +44,7 @@ refused 'pipefail for --map' 1 'ended with status' --max-attempts 1 --shell bash
 rm -r out
 is 'threads' "$(each --cores 1 'echo $OMP_NUM_THREADS; : {}' ::: a) $(OMP_NUM_THREADS=7 each printenv ::: OMP_NUM_THREADS)" '1 status 0 7 status 0'
 allowed='grep Cpus_allowed_list /proc/self/status'
-apart='TMPDIR=$(mktemp -d -p "$TRIREME_SCRATCH")' # docs/reference/command-rules.md
+apart='TMPDIR=$(mktemp -d -p "$TRIREME_SCRATCH")' # docs/commands/each.md
 is 'an mpirun stays on its cores' "$(each --cores 1 ": {}; test \"\$($allowed)\" = \"\$($apart $mpirun -n 1 $allowed)\"" ::: a b)" 'status 0'
 
 # --- Failures show while the farm runs -------------------------------------------------------------------------
