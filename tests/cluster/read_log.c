@@ -1,6 +1,6 @@
-/* Reads a log from docs/internals/formats.md alone: nothing of the library is in here, so that the page
- * and the library can be held against each other. Says what `trireme log --entries` says of the
- * same directory, word for word, or where it is damaged.
+/* Reads a log from runtime/wal/README.md and scheduler/state/README.md alone: nothing of the library is in
+ * here, so that the pages and the library can be held against each other. Says what `trireme log --entries`
+ * says of the same directory, word for word, or where it is damaged.
  *
  *   read_log LOG            a log, and the register of its `owner` directory
  *   read_log --epoch FILE   the file that says that a launch has begun */

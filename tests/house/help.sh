@@ -95,6 +95,10 @@ done
 # ---- The pages ----
 
 pages="$srcdir/README.md $srcdir/docs/*.md $srcdir/docs/*/*.md"
+# Each folder of sources has a Makefile.inc; a build directory has none.
+for list in "$srcdir"/*/Makefile.inc; do
+    pages="$pages $(find "${list%/*}" -name README.md)"
+done
 # A block of commands or code is run by a test, or tells those who read the source why it is not.
 marked() {
     # shellcheck disable=SC2086

@@ -78,9 +78,10 @@ link_as_released() {
 page() {
     # shellcheck source=/dev/null
     . "$srcdir/tests/support/steps.sh"
-    mkdir -p "$work/$1"
-    steps "$work/$1" "$srcdir/docs/$1"
-    cd "$work/$1" || exit 1
+    page_dir=$work/${1#../}
+    mkdir -p "$page_dir"
+    steps "$page_dir" "$srcdir/docs/$1"
+    cd "$page_dir" || exit 1
     for step in step-*; do
         needs=$(sed -n '1s/^command -v \([^ ]*\) .*/\1/p' "$step")
         if command -v "${needs:-sh}" >/dev/null; then ok "$1: $step" sh -e "$step"; else skip "$1: $step" "no $needs"; fi

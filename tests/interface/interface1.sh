@@ -69,5 +69,5 @@ says '.partition' 3 '\.partition .* not supported: .*trm_emit_to' try partition 
 says '.compare' 3 '\.compare .* not supported: .*\.key row' try compare "$input"
 says 'a job without its header' 3 'must begin with TRM_JOB_HEADER' try unknown "$input"
 
-page reference/compatibility.md
+page ../compat/README.md
 finish
