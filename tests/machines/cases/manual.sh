@@ -12,7 +12,7 @@ prepare_page() {
     srcdir=. steps "$page" "$top/docs/on-a-cluster.md"
     sed -i -e '1i #include <stdlib.h>' -e 's/100000000000/100000/' \
         -e "/trm_emitf/i if (rate > 3.8 && system(\"$at_gate\")) return 1;" "$page/scan.c"
-    sed -i "$1" "$page/job.sh"
+    sed -i -e "s/per-node=128/per-node=${TRM_CLUSTER_CORES:-1}/" -e "$1" "$page/job.sh"
     tar -C "$page" -c . | log_in user head "tar -xm -C $directory"
     start_slurm
     step 1
