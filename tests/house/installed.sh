@@ -212,6 +212,17 @@ moved() {
     PATH=$plain_path
     cd "$work" || exit 1
     new="$work/moved to/trireme" words=$work/README
+    cat >"$words/words.c" <<'END'
+#include <string.h>
+#include <trireme.h>
+
+static int map(trm_task *task, const trm_record *line)
+{
+    return trm_emit_u64(task, line->data, strcspn(line->data, " "), 1), 0;
+}
+
+TRM_JOB(words, .in = {{.map = map, .value = "u", .fold = trm_sum}});
+END
     pc=$new${libdir#"$root$prefix"}/pkgconfig bin=$new${bindir#"$root$prefix"}
     # shellcheck disable=SC2086
     $CC -fPIC -shared $cflags "$words/words.c" -o linked_before.so $libs
