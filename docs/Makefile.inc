@@ -10,23 +10,28 @@ nobase_dist_doc_DATA += docs/commands/each.md docs/commands/python.md docs/comma
 nobase_dist_doc_DATA += docs/commands/upkeep.md
 nobase_dist_doc_DATA += docs/data/arrays.md docs/data/filters.md docs/data/inputs.md docs/data/outputs.md
 nobase_dist_doc_DATA += docs/data/tables.md
-nobase_dist_doc_DATA += docs/examples/graphs.md docs/examples/index.md docs/examples/numerical.md
-nobase_dist_doc_DATA += docs/examples/sort-benchmark.md docs/examples/text.md
-nobase_dist_doc_DATA += docs/internals/architecture.md docs/internals/benchmarks.md docs/internals/consensus.md
-nobase_dist_doc_DATA += docs/internals/control-plane.md docs/internals/formats.md docs/internals/launcher.md
-nobase_dist_doc_DATA += docs/internals/platforms.md docs/internals/queue-design.md docs/internals/recovery.md
-nobase_dist_doc_DATA += docs/internals/sizing.md docs/internals/testing.md docs/internals/variables.md
+nobase_dist_doc_DATA += docs/examples/index.md
+nobase_dist_doc_DATA += docs/internals/architecture.md docs/internals/consensus.md
+nobase_dist_doc_DATA += docs/internals/control-plane.md
 nobase_dist_doc_DATA += docs/kernels/campaign.md
 nobase_dist_doc_DATA += docs/kernels/batches.md docs/kernels/costly.md docs/kernels/debugging.md docs/kernels/existing-code.md
 nobase_dist_doc_DATA += docs/kernels/kernels.md
 nobase_dist_doc_DATA += docs/kernels/languages.md docs/kernels/numerics.md docs/kernels/own-formats.md
 nobase_dist_doc_DATA += docs/kernels/programs.md docs/kernels/recipes.md docs/kernels/typed-data.md
-nobase_dist_doc_DATA += docs/reference/array-rules.md docs/reference/c-interface.md docs/reference/command-rules.md
+nobase_dist_doc_DATA += docs/reference/c-interface.md
 nobase_dist_doc_DATA += docs/reference/commands.md docs/reference/compatibility.md docs/reference/defaults.md
-nobase_dist_doc_DATA += docs/reference/environment.md docs/reference/events.md docs/reference/file-rules.md
-nobase_dist_doc_DATA += docs/reference/kernel-rules.md docs/reference/performance.md docs/reference/python-rules.md
-nobase_dist_doc_DATA += docs/reference/queue-rules.md docs/reference/warnings.md
+nobase_dist_doc_DATA += docs/reference/environment.md docs/reference/events.md
+nobase_dist_doc_DATA += docs/reference/kernel-rules.md docs/reference/performance.md
+nobase_dist_doc_DATA += docs/reference/warnings.md
 nobase_dist_doc_DATA += docs/tools/collapse.md docs/tools/group.md docs/tools/join.md docs/tools/rows.md docs/tools/sort.md
+# The notes beside the code.
+nobase_dist_doc_DATA += cli/describe/README.md cli/farm/README.md cli/lists/README.md cli/queue/README.md
+nobase_dist_doc_DATA += compat/README.md formats/README.md formats/arrays/README.md jobs/plan/README.md
+nobase_dist_doc_DATA += jobs/queue/README.md jobs/reuse/README.md kernels/collapse/README.md launcher/README.md
+nobase_dist_doc_DATA += packaging/README.md python/README.md runtime/host/README.md runtime/mpi/README.md
+nobase_dist_doc_DATA += runtime/wal/README.md scheduler/README.md scheduler/master/README.md scheduler/state/README.md
+nobase_dist_doc_DATA += tests/README.md tests/bench/README.md tests/bench/RESULTS.md tests/scenarios/README.md
+nobase_dist_doc_DATA += workers/README.md workers/input/README.md
 
 # The pages that are generated. They are in the repository, so that the manual can be read without a build.
 write_reference = $(PYTHON) $(srcdir)/docs/site/write_reference.py
@@ -43,13 +48,13 @@ EXTRA_DIST += docs/site/write_reference.py
 # bench.md is the saved output of `make bench`.
 figures: bench.md
 	$(PYTHON) $(srcdir)/docs/site/write_figures.py bench.md $(srcdir)/README.md $(srcdir)/docs/reference/performance.md \
-	    $(srcdir)/docs/internals/benchmarks.md
+	    $(srcdir)/tests/bench/RESULTS.md
 EXTRA_DIST += docs/site/write_figures.py
 .PHONY: figures
 
 MKDOCS = mkdocs
 site:
-	@command -v $(MKDOCS) >/dev/null || { echo 'make site needs MkDocs 1.6 and its theme Material: see docs/install.md'; exit 1; }
+	@command -v $(MKDOCS) >/dev/null || { echo 'make site needs MkDocs 1.6 and its theme Material: see packaging/README.md'; exit 1; }
 	PYTHONDONTWRITEBYTECODE=1 NO_MKDOCS_2_WARNING=1 $(MKDOCS) build --strict -f $(srcdir)/docs/site/mkdocs.yml -d "$(abs_builddir)/site"
 EXTRA_DIST += docs/site/mkdocs.yml docs/site/hooks.py docs/site/questions.js docs/site/wide.css
 .PHONY: site

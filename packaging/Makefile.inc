@@ -1,4 +1,4 @@
-# packaging/: how clusters install it. docs/install.md says how to use each.
+# packaging/: how clusters install it. packaging/README.md says how to use each.
 EXTRA_DIST += packaging/modulefile.in packaging/trireme.def
 EXTRA_DIST += packaging/spack/spack_repo/trireme/repo.yaml
 EXTRA_DIST += packaging/spack/spack_repo/trireme/packages/trireme/package.py

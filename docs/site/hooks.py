@@ -10,7 +10,6 @@ from mkdocs.structure.files import File, InclusionLevel  # type: ignore
 TOP = Path(__file__).resolve().parents[2]
 DOCS = TOP / "docs"
 OUTSIDE = "project/"  # where the site has the files from outside docs/
-TOP_PAGES = ("README.md", "NEWS.md", "CONTRIBUTING.md")
 LINK = re.compile(r"(?<=\]\()[\w./-]+(?=[#)])")
 SEARCH_WEIGHTS = {"on-a-cluster.md": 1.2, "cluster": 1.2, "reference": 0.7, "internals": 0.1, "project": 0.1}
 
@@ -29,12 +28,23 @@ def on_config(config: Any) -> None:
         for topic, row in re.findall(r"^\| (.*?) \| (\[.*)", contents.replace("`", ""), re.M)]
 
 
+def reachable_files() -> set[Path]:
+    found: set[Path] = set()
+    waiting = [TOP / "README.md"]
+    while waiting:
+        path = waiting.pop().resolve()
+        if path in found or not path.is_file():
+            continue
+        found.add(path)
+        if path.suffix == ".md":
+            waiting += [path.parent / link for link in LINK.findall(path.read_text("utf-8"))]
+    return found
+
+
 def on_files(files: Any, config: Any) -> None:
-    """Adds the files outside docs/ to which a page links."""
-    pages = [*DOCS.rglob("*.md"), *(TOP / name for name in TOP_PAGES)]
-    linked = {(page.parent / link).resolve() for page in pages for link in LINK.findall(page.read_text("utf-8"))}
-    for path in sorted(linked):
-        if path.is_relative_to(DOCS) or not path.is_file():
+    """Adds the files outside docs/ to which links lead."""
+    for path in sorted(reachable_files()):
+        if path.is_relative_to(DOCS):
             continue
         text = path.read_text("utf-8")
         if path.suffix != ".md":

@@ -12,7 +12,7 @@ END = "End of the run"
 INCOMPLETE = re.compile(r"skipped|failed|unchecked|interrupted|differs", re.IGNORECASE)
 VERSIONS = "- versions: "
 MPI = "Beside plain MPI, and with many executors"
-TEXT = "Beside DuckDB, Polars and others"
+FRAMEWORKS = "Beside Spark and Dask"
 PEERS = {"duckdb": "DuckDB", "polars": "Polars", "ncra": "NCO", "cdo": "CDO", "numpy": "NumPy", "kmc": "KMC",
          "spark": "Spark", "dask": "Dask"}
 DESCRIPTIONS = {
@@ -30,19 +30,20 @@ DESCRIPTIONS = {
     "parquet-group-many": "group by many keys", "parquet-sort": "sort by a number", "parquet-join": "join two tables",
     "parquet-distinct": "distinct values of a column", "parquet-top": "top 10 rows of 5 columns",
     "top": "top rows", "components": "connected components",
-    "grep-word": "search text for a word", "sort": "sort records", "kmeans": "a round of k-means",
+    "grep-word": "search text for a word", "grep-nine": "search text for nine words",
+    "grep-regex": "search text for a regular expression", "sort": "sort records", "kmeans": "a round of k-means",
     "logistic-pairs": "a round of logistic regression, with a pair for each point",
     "logistic": "a round of logistic regression",
     "logistic-10x": "a round of logistic regression, 10 million points",
-    "logistic-10x job": "a whole job of four such rounds", "wordcount-10x": "count words, 1.4 GB",
+    "screen": "screen 400 costly records", "screen-ordered": "the same, longest first",
+    "wordcount-10x": "count words, 1.4 GB",
     "sort-10x": "sort records, 2 GB", "sort-memory": "sort records, with the output in memory",
     "sort-hosts": "sort records on two hosts", "sort-hosts-10x": "sort records on two hosts, 2 GB",
     "logistic-example": "the bundled example, which is not compiled for one width",
     "logistic-5ms": "a round if each call on the shared file system takes 5 ms"}
-# The README's rows, which `section_headline` in bench.sh repeats.
-HEADLINE_BESIDE_MPI = ["wordcount-10x", "sort-10x", "sort-hosts-10x", "logistic-10x", "logistic-10x job"]
-HEADLINE = {TEXT: "groupby", "Mean over time": "by-step", "Parquet to Parquet, and few rows": "typed-group",
-            "Short commands": "5000 short commands in a farm"}
+# The README's rows, which `section_headline` in bench.sh repeats. The worst loss of the run follows them.
+HEADLINE = [("Screens", "screen"), (MPI, "wordcount-10x"), (MPI, "sort-10x"), (MPI, "sort-hosts-10x"),
+            (MPI, "logistic-10x"), (FRAMEWORKS, "wordcount"), ("Parquet to Parquet, and few rows", "typed-group")]
 Row = dict[str, str]
 
 
@@ -89,15 +90,26 @@ class Run:
         found = {one for line in re.findall(VERSIONS + "(.*)", self.output) for one in line.split(", ")}
         return "- " + ", ".join(sorted(one for one in found if not one.startswith("trireme")))
 
+    def comparisons(self, title: str) -> dict[str, list[str]]:
+        """By workload: Trireme's time, the peer with its time, and the ratio."""
+        if title == MPI:
+            return {name: [f"{own} ms", f"plain MPI, {plain} ms", ratio]
+                    for name, (own, plain, ratio) in self.elapsed_beside_mpi().items()}
+        if title == FRAMEWORKS:
+            return {row["workload"]: [f"{row['Trireme s']} s", f"Spark, {row['s']} s with its start", row["ratio"]]
+                    for row in self.rows(title) if row["peer"] == "spark"}
+        return {row["workload"]: [f"{row['Trireme s']} s", f"{row['fastest peer']}, {row['s']} s", row["ratio"]]
+                for row in self.rows(title)}
+
+    def worst_loss(self) -> tuple[str, list[str]]:
+        titles = [title for title, text in self.sections.items() if title == MPI or "| fastest peer |" in text]
+        found = [one for title in titles for one in self.comparisons(title).items()]
+        return max(found, key=lambda one: float(one[1][-1].split()[0].strip("*")))
+
     def headline(self) -> str:
-        rows = []
-        for name in HEADLINE_BESIDE_MPI:
-            own, plain, ratio = self.elapsed_beside_mpi()[name]
-            rows.append([DESCRIPTIONS[name], f"{own} ms", f"plain MPI, {plain} ms", ratio])
-        for title, name in HEADLINE.items():
-            [row] = [row for row in self.rows(title) if row["workload"] == name]
-            peer = f"{row['fastest peer']}, {row['s']} s"
-            rows.append([DESCRIPTIONS.get(name, name), f"{row['Trireme s']} s", peer, row["ratio"]])
+        rows = [[DESCRIPTIONS[name], *self.comparisons(title)[name]] for title, name in HEADLINE]
+        name, cells = self.worst_loss()
+        rows.append([f"the worst loss: {DESCRIPTIONS.get(name, name)}", *cells])
         return table(["workload", "Trireme", "compared with", "ratio"], rows)
 
     def shown(self, title: str) -> str:

@@ -1,4 +1,4 @@
-/* BAM through htslib, as a table with a row per read. docs/kernels/own-formats.md explains it.
+/* BAM through htslib, as a table with a row per read. formats/README.md explains it.
  *
  * The index only suggests where to cut the file. A piece is read from one cut to exactly the next, so
  * unmapped reads are included, and an index of another file can fail a job but never change its result. */

@@ -1,4 +1,4 @@
-/* A queue's directory, and the frame around what its files hold (docs/internals/queue-design.md):
+/* A queue's directory, and the frame around what its files hold (jobs/queue/README.md):
  *
  *     u32 magic · u32 version · body · u32 CRC-32C of all before it
  *

@@ -1,5 +1,5 @@
 /* A queue's unfinished work: a deterministic function of its log, and so a part of the stored format.
- * docs/internals/queue-design.md has the states. Others may read the structs, but only these functions change
+ * jobs/queue/README.md has the states. Others may read the structs, but only these functions change
  * them. They make no file call.
  *
  * An entry that does not fit the table must not be written. If memory runs out, the table is broken, and

@@ -11,7 +11,7 @@
  *         files/XX/KEY-CRCS          kept files, with the checksums of their name and content
  *         trireme.tasks/KEY.PLACE    saved states
  *
- * Nobody locks it, and only saved states are ever removed. docs/internals/formats.md has the formats. The
+ * Nobody locks it, and only saved states are ever removed. jobs/reuse/README.md has the formats. The
  * functions block, and return the errors of fs.h. */
 #ifndef TRM_JOBS_REUSE_REUSE_DIR_H
 #define TRM_JOBS_REUSE_REUSE_DIR_H

@@ -3,7 +3,7 @@
  * MPI gives UCX no error handler, so UCX aborts the process when a transport gives up on a peer. The
  * connected transports, RC and DC, give up after at most seven retries, and their timeout is also the timer
  * of retransmission. UD retransmits in software, on a timer of its own, so its timeout can be endless.
- * docs/internals/launcher.md has each setting with its reason. */
+ * runtime/mpi/README.md has each setting with its reason. */
 #ifndef TRM_RUNTIME_MPI_UCX_SETTINGS_H
 #define TRM_RUNTIME_MPI_UCX_SETTINGS_H
 

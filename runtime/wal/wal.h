@@ -5,7 +5,7 @@
  *
  * It holds entries (index, term, type, payload), the hard state (term, vote, commit: Raft paper, figure 2
  * "persistent state") and one snapshot (thesis, section 5). It is a journal: an entry at an existing index
- * replaces that entry and all later ones. docs/internals/formats.md describes the format byte by byte.
+ * replaces that entry and all later ones. runtime/wal/README.md describes the format byte by byte.
  *
  * One thread at a time uses a log; a batch belongs to the thread that fills it. The control loop can thus
  * fill batches while another thread writes and syncs, with one write and one sync for all proposals made

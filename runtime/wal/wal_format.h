@@ -1,5 +1,5 @@
 /* The bytes of the write-ahead log: segments, records, snapshots. No I/O.
- * docs/internals/formats.md specifies them.
+ * runtime/wal/README.md specifies them.
  *
  * The seed and the chain make a record valid at only one position of one segment, so stale data from an
  * earlier use of the file is never accepted. `synced` is the segment's durable length when the record was

@@ -1,5 +1,5 @@
 /* Claims a queue's commands for one allocation, deals them to its ranks, and records their results
- * (docs/internals/queue-design.md). Part of the leader's control loop: it makes no file call and reads no
+ * (jobs/queue/README.md). Part of the leader's control loop: it makes no file call and reads no
  * clock.
  *
  *     free ─ claim ─▶ in stock ─ ORDER ─▶ dealt ─ REPORT ─▶ reported ─ its entry is durable ─▶ ACK

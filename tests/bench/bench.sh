@@ -197,7 +197,7 @@ section_rounds() { compared 'What a round waits for, keeps and sends' count_roun
 
 section_costly() {
     printf '## Costly kernels\n\n'
-    python3 -B "$source/tests/bench/costly/bench_costly.py" "$here" || die "a job failed, or its result is wrong"
+    python3 -B "$source/tests/bench/costly/bench_costly.py" "$here" "$runs" "$@" || die "a job failed, or its result is wrong"
     echo
 }
 
@@ -451,15 +451,13 @@ python_parts() {
 
 # The README's table: some rows of the other sections.
 section_headline() (
-    export BENCH_WORKLOADS=groupby
-    section_peers
-    export BENCH_PARTS=arrays BENCH_WORKLOADS=by-step
+    section_costly '^screen$'
+    export BENCH_PARTS=tables BENCH_WORKLOADS=typed-group
     section_formats
-    BENCH_PARTS=tables BENCH_WORKLOADS=typed-group
-    section_formats
+    BENCH_WORKLOADS=wordcount
+    section_frameworks
     BENCH_WORKLOADS=wordcount-10x,sort-10x,sort-hosts-10x,logistic-10x
     section_mpi
-    beside_xargs
 )
 
 section_core() {

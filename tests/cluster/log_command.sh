@@ -1,5 +1,5 @@
 #!/bin/sh
-# `trireme log` over the logs of real jobs: what it says is what a reader made from docs/internals/formats.md
+# `trireme log` over the logs of real jobs: what it says is what a reader made from runtime/wal/README.md
 # says; what a crash leaves it forgives, what a crash cannot explain it names; it changes nothing.
 . "${srcdir:-.}/tests/cluster/lib.sh"
 LC_ALL=C

@@ -16,9 +16,10 @@ cd "$srcdir/docs" || exit 1
 sections() { for section in $2; do echo "$1#$section"; done; }
 all_pages="cluster/launching.md#-from-your-own-mpi-program cluster/batch-systems.md cluster/failures.md cluster/monitoring.md
     data/inputs.md#-looking-at-files data/outputs.md#-parquet-and-array-files kernels/batches.md#batches kernels/numerics.md
-    reference/warnings.md reference/command-rules.md commands/each.md commands/streaming.md commands/upkeep.md
+    reference/warnings.md ../cli/queue/README.md#worked-examples commands/each.md commands/streaming.md commands/upkeep.md
     commands/queue.md#-snakemake-on-a-queue tools/sort.md tools/join.md tools/group.md $(sections tools/rows.md 'top distinct grep sample')
-    $(for page in examples/*.md; do sections "$page" "$(sed -n 's/^## \([a-z_]*\)$/\1/p' "$page")"; done)"
+    $(sections ../examples/README.md "$(sed -n 's/^## \([a-z_]*\)$/\1/p' ../examples/README.md)")
+    $(sections ../examples/arrays/README.md 'all-pairs-with-openmp logistic-regression-in-a-driver')"
 for page in ${TRM_TEST_PAGES:-$all_pages}; do
     page=$srcdir/docs/$page
     name=$(page_name "$page")

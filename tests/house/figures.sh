@@ -42,14 +42,16 @@ case_the_readme_quotes_elapsed_times_beside_their_peers() {
         for name in wordcount sort sort-hosts logistic; do printf '| %s-10x | %s |\n' $name 'ms | 1 | 2 | 0.5' $name 'CPU ms | 9 | 3 | 3'; done
         echo '| logistic-10x | ms for a job of 4 rounds | 6 | 8 | 0.75 |'
         echo '| wide | opens | 7 |  |  |'
-        printf '## %s\n| workload | Trireme s | fastest peer | s | ratio |\n| --- |\n| %s | 8 | polars | 4 | 2 |\n' \
-            'Beside DuckDB, Polars and others' groupby 'Mean over time' by-step 'Parquet to Parquet, and few rows' typed-group \
-            'Short commands' '5000 short commands in a farm'
+        printf '## %s\n| workload | Trireme s | fastest peer | s | ratio |\n| --- |\n| %s | 8 | polars | 4 | %s |\n' \
+            Screens screen 2 'Parquet to Parquet, and few rows' typed-group 2 Other top '**2.5** (1–9)' Last join '**2.4** (2–11)'
+        printf '## Beside Spark and Dask\n| workload | Trireme s | peer | s | ratio |\n| --- |\n'
+        printf '| wordcount | 1 | %s | %s | 0.1 |\n' spark 10 dask 9
     } | whole_run
     { page_with Headline '' && page_with 'Many executors' ''; } >page
     exits 0 write bench.md page
-    for row in 'count words, 1.4 GB | 1 ms | plain MPI, 2 ms | 0.5' 'sum by key | 8 s | Polars, 4 s | 2' 'wide | opens | 7' \
-        'a round of logistic regression, 10 million points | 1 ms | plain MPI, 2 ms | 0.5' 'a whole job of four such rounds | 6 ms | plain MPI, 8 ms | 0.75'; do
+    for row in 'count words, 1.4 GB | 1 ms | plain MPI, 2 ms | 0.5' 'group Parquet into Parquet | 8 s | Polars, 4 s | 2' 'wide | opens | 7' \
+        'a round of logistic regression, 10 million points | 1 ms | plain MPI, 2 ms | 0.5' 'count words | 1 s | Spark, 10 s with its start | 0.1' \
+        'the worst loss: top rows | 8 s | Polars, 4 s | **2.5** (1–9)'; do
         exits 0 grep -Fx "| $row |" page
     done
 }

@@ -1,10 +1,13 @@
 #!/bin/sh
 # Checks the manual as a whole. Every relative link and anchor resolves. Every page is installed, reachable from the
-# README and short, and a test runs its commands. Every page that a source file names exists.
+# README and short, and a test runs its commands. Every page that a source file names exists, and so does every
+# trm_ name on a page. The notes beside the code count as pages.
 set -u
 cd "${srcdir:-.}" || exit 1
 lines_max=600
-pages=$(ls README.md NEWS.md CONTRIBUTING.md && find docs -name '*.md' | sort)
+folders=$(for list in */Makefile.inc scripts/test; do echo "${list%/*}"; done) # a build directory has no such list
+# shellcheck disable=SC2086
+pages=$(ls README.md NEWS.md CONTRIBUTING.md && find $folders -name '*.md' | sort)
 
 check_links() {
     # shellcheck disable=SC2086
@@ -21,7 +24,7 @@ check_links() {
         for (i = 1; i <= links; i++) if (from[i] == page) visit(to[i])
     }
     FNR == 1 { is_page[FILENAME]; fenced = 0 }
-    FNR == 3 { is_generated = /^<!-- written by/ }
+    FNR == 3 { is_generated = /^<!-- written by/ || FILENAME ~ /RESULTS/ }
     FNR == lines_max + 1 && !is_generated { print FILENAME ": longer than " lines_max " lines" }
     /^```/ { fenced = !fenced }
     fenced { next }
@@ -54,29 +57,41 @@ check_links() {
 
 check_installed() {
     for page in $pages; do
-        grep '^[a-z_]*dist_doc_DATA ' docs/Makefile.inc | tr ' ' '\n' | grep -qxF "$page" ||
+        grep -h '^[a-z_]*dist_doc_DATA ' docs/Makefile.inc examples/Makefile.inc | tr ' ' '\n' | grep -qxF "$page" ||
             echo "$page: docs/Makefile.inc does not install it"
     done
 }
 
-# tests/cluster/pages.sh runs all of docs/examples. Any other page must be named, outside a comment, by a test.
+# A page with commands must be named, outside a comment, by a test.
 check_run() {
     for page in $pages; do
-        case $page in docs/examples/*) continue ;; esac
         grep -q '^<!-- run' "$page" || continue
-        grep -q "^ *[^# ].*${page##*/}" tests/*/*.sh tests/*/*/*.sh || echo "$page: no test runs its commands"
+        case $page in */README.md) name=$page ;; *) name=${page##*/} ;; esac
+        grep -q "^ *[^# ].*$name" tests/*/*.sh tests/*/*/*.sh || echo "$page: no test runs its commands"
     done
 }
 
 check_mentions() {
-    # Each folder of sources has a Makefile.inc; a build directory has none. differences.txt names the pages of releases.
-    for list in */Makefile.inc scripts/test; do
-        grep -rInoE --exclude=differences.txt 'docs/[a-z_/-]+\.md' "${list%/*}"
-    done | while IFS=: read -r file line page; do
+    named="docs/[a-z_/-]+\.md|($(echo "$folders" | paste -sd '|'))/[a-z_/]*README\.md"
+    # differences.txt names the pages of releases.
+    # shellcheck disable=SC2086
+    grep -rInoE --exclude=differences.txt --exclude='*.md' "$named" $folders | while IFS=: read -r file line page; do
         [ -e "$page" ] || echo "$file:$line: $page: no such page"
     done
 }
 
-problems=$({ check_links; check_installed; check_run; check_mentions; } 2>&1)
+# A name that ends in an underscore, as in trm_field_*, is the beginning of one. NEWS may name what is gone.
+check_names() {
+    name='\<(trm|TRM)_[A-Za-z0-9_]+'
+    # shellcheck disable=SC2046,SC2086
+    { grep -rIhoE --exclude='*.md' --exclude=links.sh "$name" $folders configure.ac | sort -u && grep -HnoE "$name" $pages; } | awk -F : '
+    function begins_one(prefix,    one) { for (one in known) if (index(one, prefix) == 1) return 1 }
+    NF == 1 { known[$1] }
+    NF == 3 && $1 != "NEWS.md" && !($3 in known) && !($3 ~ /_(NAME.*)?$/ && begins_one(substr($3, 1, match($3, /_(NAME.*)?$/)))) {
+        print $1 ":" $2 ": " $3 ": no source has this name"
+    }'
+}
+
+problems=$({ check_links; check_installed; check_run; check_mentions; check_names; } 2>&1)
 [ -z "$problems" ] || { echo "$problems"; exit 1; }
 echo "links: $(echo "$pages" | wc -l) pages, no problems"

@@ -1,4 +1,4 @@
-/* Several allocations and users on one queue (docs/internals/testing.md). Every process is a fiber with its
+/* Several allocations and users on one queue (tests/README.md). Every process is a fiber with its
  * own client of the file system, and others may run during any of its calls. */
 #ifndef TRM_TESTS_QUEUE_WORLD_H
 #define TRM_TESTS_QUEUE_WORLD_H

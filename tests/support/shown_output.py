@@ -1,6 +1,6 @@
 """shown_output.py PRINTED: compares a step's output with what its page shows, which is on standard input.
 
-The first line is the page's mark, whose words loosen the comparison (docs/internals/testing.md#the-manual).
+The first line is the page's mark, whose words loosen the comparison (tests/README.md#the-manual).
 Passes the output on, and removes its file."""
 import os
 import re

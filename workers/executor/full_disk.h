@@ -1,5 +1,5 @@
 /* What an executor does while the queue's disk or the user's quota is full: it waits for room, unless the
- * running command's own output is the cause. docs/commands/upkeep.md states the rules. */
+ * running command's own output is the cause. cli/queue/README.md states the rules. */
 #ifndef TRM_WORKERS_EXECUTOR_FULL_DISK_H
 #define TRM_WORKERS_EXECUTOR_FULL_DISK_H
 

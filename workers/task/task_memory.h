@@ -1,4 +1,4 @@
-/* Divides an executor's share of memory between the kernel and the arena (docs/internals/sizing.md).
+/* Divides an executor's share of memory between the kernel and the arena (workers/README.md).
  *
  * The arena's size decides when a task spills, and so how sums of doubles are rounded. It therefore follows
  * from the share and the plan, never from what the kernel holds. */

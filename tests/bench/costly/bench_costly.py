@@ -1,8 +1,9 @@
-"""The section `costly` of bench.sh: jobs that sleep, under a plain mpirun of four ranks. Each runs once.
+"""The section `costly` of bench.sh: jobs that sleep, under a plain mpirun of four ranks.
 
-    bench_costly.py BUILD [PATTERN]
+    bench_costly.py BUILD TURNS [PATTERN]
 
-Rows that compare times run alone. Those that count work run side by side.
+The screens take turns with their peer, and the other jobs run once. Rows that compare times run alone.
+Those that count work run side by side.
 """
 import contextlib
 import os
@@ -18,6 +19,7 @@ from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 from pathlib import Path
+from statistics import median
 
 BUILD = Path(sys.argv[1])
 PROGRAMS = BUILD / "tests/bench/costly"
@@ -70,7 +72,7 @@ def screen(order, job):
     plain = time.monotonic() - began
     ours = job.run("screen", "in")
     assert job.numbers("out/part-*") == sorted(map(float, printed.split())) == sorted(costs)
-    return f"{ours / plain:.2f} ({ours:.1f} s, {plain:.1f} s)"
+    return ours, plain
 
 
 def segments(job):
@@ -122,11 +124,8 @@ def ensemble(job):
     return f"{len(job.numbers('ledger')) / (250 * job.executors) - 1:.1%}"
 
 
-TIMED = {
-    "a screen's time over plain MPI's, in any order": partial(screen, list),
-    "a screen's time over plain MPI's, longest first": partial(screen, partial(sorted, reverse=True)),
-    "efficiency of an ensemble in 15 rounds of 1 s": segments,
-}
+SCREENS = {"screen": partial(screen, list), "screen-ordered": partial(screen, partial(sorted, reverse=True))}
+TIMED = {"efficiency of an ensemble in 15 rounds of 1 s": segments}
 COUNTED = {
     "finished work repeated after `kill -9` of all, in a job of two minutes": partial(repeated, signal.SIGKILL, 120),
     "finished work repeated after a failure": partial(repeated, None, 10),
@@ -142,8 +141,20 @@ def measure(row, executors):
         return row(Job(place, executors))
 
 
-def main(pattern=""):
-    print("| | 16 executors | 32 executors |\n| --- | --- | --- |")
+def race_screens(turns, pattern):
+    print("### Screens\n\n| workload | Trireme s | fastest peer | s | ratio |\n| --- | --- | --- | --- | --- |")
+    for name, row in SCREENS.items():
+        if not re.search(pattern, name):
+            continue
+        ours, plain = zip(*(measure(row, EXECUTORS[-1]) for _ in range(turns)))
+        ratios = [a / b for a, b in zip(ours, plain)]
+        print(f"| {name} | {median(ours):.1f} | plain MPI | {median(plain):.1f} |",
+              f"**{median(ratios):.2f}** ({min(ratios):.2f}–{max(ratios):.2f}) |", flush=True)
+
+
+def main(turns, pattern=""):
+    race_screens(int(turns), pattern)
+    print("\n### Efficiency and repeated work\n\n| | 16 executors | 32 executors |\n| --- | --- | --- |")
     for rows, at_once in (TIMED, 1), (COUNTED, 4):
         with ThreadPoolExecutor(at_once) as pool:
             cells = {title: pool.map(partial(measure, row), EXECUTORS)

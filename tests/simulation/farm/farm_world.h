@@ -1,4 +1,4 @@
-/* Several `trireme each` on one output (docs/internals/testing.md). Each is a fiber that runs the real
+/* Several `trireme each` on one output (tests/README.md). Each is a fiber that runs the real
  * trm_farm_work. The linker's --wrap gives that code simulated hosts, clocks, launches and an output. */
 #ifndef TRM_TESTS_SIMULATION_FARM_FARM_WORLD_H
 #define TRM_TESTS_SIMULATION_FARM_FARM_WORLD_H

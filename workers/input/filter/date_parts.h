@@ -61,7 +61,7 @@ trm_status trm_part_reader_fill(const trm_part_reader *self, trm_column *out, tr
 /* Notes a doubt (zone_doubts.h) if the column's own zone would give a row another part. */
 void trm_date_part_doubt_zone(trm_date_part part, const trm_column *column, size_t rows, const char *path);
 
-/* Whether the column's attribute `content` says this (docs/kernels/own-formats.md). */
+/* Whether the column's attribute `content` says this (formats/README.md). */
 bool trm_column_holds(const trm_column *column, const char *content);
 
 /* Whether it is a column of a text file that was given no type. */
