@@ -220,8 +220,8 @@ static const trm_option rows[] = {
      "Elect a new leader if the current one is silent for this long [1s].", OF_LAUNCHES,
      .group = TRM_GROUP_FAILURES},
     {0, "voters", "N", trm_option_u32, SPEC(voters), 1, TRM_VOTERS_MAX,
-     "Maximum number of ranks that vote on the job's log: an odd number up to 15 [5]. A majority of them "
-     "must stay alive. With 1, losing rank 0 requires a new launch.",
+     "Maximum number of ranks that vote on the job's log, up to 15 [5]. An even number is rounded down. "
+     "A majority of them must stay alive. With 1, losing rank 0 requires a new launch.",
      OF_LAUNCHES, .group = TRM_GROUP_FAILURES},
     {0, "unsafe-recover", NULL, trm_option_flag, SPEC(unsafe_recover), 0, 0,
      "Resume even without a majority of the last launch's logs. Tasks recorded only in the missing logs run "
