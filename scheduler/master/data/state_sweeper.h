@@ -10,8 +10,8 @@
 typedef struct trm_state_sweeper {
     struct trm_state_sweep *sweep; /* or NULL */
     uint64_t due_ns;
-    uint64_t
-        judged; /* the log's index when files were found useless; they go once it is stable. 0: none wait */
+    /* The log's index when files were found useless. They go once it is stable. 0: no file waits. */
+    uint64_t judged;
     uint32_t released, sweeps_left; /* of arrays: one sweep lists them, and the next removes them */
     bool has_counted;
 } trm_state_sweeper;

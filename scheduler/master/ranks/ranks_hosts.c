@@ -74,9 +74,9 @@ uint32_t trm_ranks_home(const trm_ranks *self, uint32_t number, uint32_t tasks)
 
 const trm_rank *trm_ranks_acting(const trm_ranks *self, uint32_t number)
 {
-    return &self->at[self->at[number].is.state == TRM_RANK_LENDING ? self->order[number].working_rank
-                                                                   : number]
-                .is;
+    if (self->at[number].is.state == TRM_RANK_LENDING)
+        number = self->order[number].working_rank;
+    return &self->at[number].is;
 }
 
 uint32_t trm_ranks_alive(const trm_ranks *self)
