@@ -227,6 +227,17 @@ case_a_single_file_is_replaced_unless_somebody_has_changed_it() {
     exits 3 job --single
 }
 
+case_a_failed_job_is_told_whether_it_can_adopt() {
+    build
+    seq 3 >in
+    echo '[ $1 != 2 ]' >hook
+    exits 3 job --adopt
+    says 'only if it began with that option'
+    exits 1 job --max-attempts 1
+    trireme explain out | tr -s ' \n' ' ' >advice
+    grep -q 'only the failing record.*--adopt. keeps' advice || wrong "$(cat advice)"
+}
+
 case_no_advice_names_overwrite() {
     build
     seq 6 >in
