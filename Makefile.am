@@ -43,7 +43,7 @@ libtrm_la_LIBADD = $(MPI_LIBS) $(HWLOC_LIBS) $(ZLIB_LIBS) $(LIBDEFLATE_LIBS) $(f
 libtrireme_la_SOURCES =
 libtrireme_la_LIBADD = libtrm.la
 # The interface only grows: a release that adds to it raises the first and the last number, so the soname stays.
-libtrireme_la_LDFLAGS = $(AM_LDFLAGS) -version-info 4:0:4 -no-undefined -Wl,-rpath,'$$ORIGIN'
+libtrireme_la_LDFLAGS = $(AM_LDFLAGS) -version-info 5:0:5 -no-undefined -Wl,-rpath,'$$ORIGIN'
 # With .new_process, each task's process would bind the same functions again at their first call.
 libtrireme_la_LDFLAGS += -Wl,-z,now
 libtrireme_la_LDFLAGS += -Wl,--version-script=$(srcdir)/libtrireme.map
