@@ -335,5 +335,12 @@ int main(void)
     FIELD(trm_job, dense);
     FIELD(trm_choice, began_before_0_5);
 #endif
+#if RELEASE >= 600
+    FIELD(trm_job, new_process);
+    FIELD(trm_job, by_content);
+    FIELD(trm_choice, began_before_0_6);
+    FIELD(trm_choice, sieve_takes_bounds);
+    VALUE(TRM_READ_LF);
+#endif
     return 0;
 }

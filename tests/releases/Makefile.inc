@@ -14,6 +14,7 @@ EXTRA_DIST += tests/releases/make-stored-queues
 EXTRA_DIST += tests/releases/0.3.0.tar.xz tests/releases/0.3.0-farms.tar.xz tests/releases/0.3.0-queues.tar.xz
 EXTRA_DIST += tests/releases/0.4.0.tar.xz tests/releases/0.4.0-farms.tar.xz tests/releases/0.4.0-queues.tar.xz
 EXTRA_DIST += tests/releases/0.5.0.tar.xz tests/releases/0.5.0-farms.tar.xz tests/releases/0.5.0-queues.tar.xz
+EXTRA_DIST += tests/releases/0.6.0.tar.xz tests/releases/0.6.0-farms.tar.xz tests/releases/0.6.0-queues.tar.xz
 EXTRA_DIST += tests/releases/breaks.sh tests/releases/breaks.py tests/releases/corrections.txt tests/releases/list.sh
 EXTRA_DIST += tests/releases/last-checked
 EXTRA_DIST += tests/releases/note_status.c tests/releases/on_release.sh tests/releases/planted_breaks.sh tests/releases/release.sh

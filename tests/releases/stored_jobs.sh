@@ -41,7 +41,8 @@ is_undisturbed() {
     again undisturbed "$2" || return 1
     why='differs from an undisturbed run'
     parts "$1" >"$work/parts"
-    [ -s "$work/parts" ] && parts undisturbed | cmp -s - "$work/parts"
+    [ -s "$work/parts" ] && parts undisturbed | cmp -s - "$work/parts" || return 1
+    [ ! -e undisturbed/_files ] || diff -r undisturbed/_files "$1/_files" >"$work/err"
 }
 
 is_done() {
@@ -76,6 +77,12 @@ is_restored() {
 }
 
 is_saved() { again "$1" "$2" && why='it has another state' && [ "$(parts "$1")" = stored ]; }
+
+is_reused() {
+    is_done "$@" && again "$1-again" "$2" && says 'reusing \([0-9]*\) of \1 ' || return 1
+    why='it has another result'
+    [ "$(parts "$1")" = "$(parts "$1-again")" ] && diff -r "$1/_files" "$1-again/_files" >"$work/err"
+}
 
 # A farm's tasks start again, and find their commands' results.
 is_continued() {
