@@ -22,7 +22,7 @@ step() { on head "sh -e step-0$1"; }
 
 ends_right() {
     await 'sleep 2; ! squeue -h | grep -q .'
-    on_server 'cat scan.log; grep -q resum scan.log'
+    on_server 'cat scan.log; grep -q "reusing [1-5] of 6" scan.log'
     step 6
     on head 'trireme test ./scan.so rates | cmp - out/part-*'
 }
