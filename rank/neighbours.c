@@ -7,9 +7,11 @@
 #include "runtime/base/clock.h"
 
 #include <errno.h>
+#include <signal.h>
 #include <sys/epoll.h>
 #include <unistd.h>
 
+#define NO_PIDFD (-1)
 #define GONE (-2) /* fd value: the rank died before it could be watched */
 
 static bool is_watched(const trm_neighbours *self, uint32_t rank)
@@ -41,11 +43,10 @@ void trm_neighbours_watch(trm_neighbours *self, const trm_begin *begin)
             fd = GONE;
         if (fd >= 0 && !watch(self, fd, rank)) {
             close(fd);
-            continue;
+            fd = NO_PIDFD;
         }
-        if (fd < 0 && fd != GONE)
-            continue;
         self->item[self->count].fd = fd;
+        self->item[self->count].pid = (pid_t)pid;
         self->item[self->count++].rank = rank;
         self->look_ns = 0;
     }
@@ -70,6 +71,16 @@ static void take_out(trm_neighbours *self, uint32_t i)
     self->item[i] = self->item[--self->count];
 }
 
+/* `event` is that of a pidfd, or NULL. */
+static bool is_dead(const trm_neighbours *self, uint32_t i, const struct epoll_event *event, uint64_t now_ns)
+{
+    if (self->item[i].fd == GONE)
+        return true;
+    if (self->item[i].fd == NO_PIDFD)
+        return now_ns >= self->ask_ns && kill(self->item[i].pid, 0) != 0 && errno == ESRCH;
+    return event && event->data.u32 == self->item[i].rank;
+}
+
 bool trm_neighbours_next_dead(trm_neighbours *self, uint32_t *rank, uint64_t now_ns)
 {
     if (!self->count || now_ns < self->look_ns)
@@ -77,13 +88,15 @@ bool trm_neighbours_next_dead(trm_neighbours *self, uint32_t *rank, uint64_t now
     struct epoll_event event;
     bool any = self->fd > 0 && epoll_wait(self->fd, &event, 1, 0) > 0;
     for (uint32_t i = 0; i < self->count; i++) {
-        if (self->item[i].fd != GONE && (!any || event.data.u32 != self->item[i].rank))
+        if (!is_dead(self, i, any ? &event : NULL, now_ns))
             continue;
         *rank = self->item[i].rank;
         take_out(self, i);
         return true; /* the next call polls again immediately */
     }
     self->look_ns = now_ns + TRM_NEIGHBOURS_LOOK_MS * TRM_NS_PER_MS;
+    if (now_ns >= self->ask_ns)
+        self->ask_ns = now_ns + TRM_NEIGHBOURS_ASK_MS * TRM_NS_PER_MS;
     return false;
 }
 

@@ -312,6 +312,11 @@ void trm_machine_forget(bool (*is_meant)(const char *variable))
     }
 }
 
+/* A package is built with old headers, and then runs on new kernels. */
+#if !defined(SYS_pidfd_open) && (defined(__x86_64__) || defined(__aarch64__))
+#define SYS_pidfd_open 434
+#endif
+
 int trm_machine_pidfd(uint64_t pid)
 {
 #ifdef SYS_pidfd_open

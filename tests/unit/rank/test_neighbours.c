@@ -8,6 +8,7 @@
 #include <poll.h>
 #include <signal.h>
 #include <stdlib.h>
+#include <sys/resource.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -129,6 +130,27 @@ static void a_busy_loop_sees_all_deaths_at_its_next_look(void **state)
     assert_int_equal(told, 1 << 10 | 1 << 12);
 }
 
+/* The limit on descriptors makes pidfd_open fail, as a kernel before Linux 5.3 does. */
+static void without_pidfds_a_death_is_found_by_the_pid(void **state)
+{
+    const uint64_t ask_ns = TRM_NEIGHBOURS_ASK_MS * 1000000ull;
+    uint32_t rank;
+    struct rlimit limit;
+    trm_neighbours_close(&neighbours);
+    assert_int_equal(getrlimit(RLIMIT_NOFILE, &limit), 0);
+    assert_int_equal(setrlimit(RLIMIT_NOFILE, &(struct rlimit){0, limit.rlim_max}), 0);
+    trm_neighbours_watch(&neighbours, &begin);
+    assert_int_equal(setrlimit(RLIMIT_NOFILE, &limit), 0);
+    assert_int_equal(trm_neighbours_fd(&neighbours), -1);
+    assert_false(trm_neighbours_next_dead(&neighbours, &rank, 0));
+    end(process[1]);
+    process[1] = 0;
+    assert_false(trm_neighbours_next_dead(&neighbours, &rank, ask_ns / 2)); /* it has just asked */
+    assert_true(trm_neighbours_next_dead(&neighbours, &rank, ask_ns));
+    assert_int_equal(rank, 11);
+    assert_false(trm_neighbours_next_dead(&neighbours, &rank, 2 * ask_ns));
+}
+
 static void the_set_is_bounded_and_closed(void **state)
 {
     uint32_t rank, told = 0;
@@ -154,6 +176,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(who_was_dead_before_is_told, watch_all, end_all),
         cmocka_unit_test_setup_teardown(another_process_may_have_the_descriptors, watch_all, end_all),
         cmocka_unit_test_setup_teardown(a_busy_loop_sees_all_deaths_at_its_next_look, watch_all, end_all),
+        cmocka_unit_test_setup_teardown(without_pidfds_a_death_is_found_by_the_pid, watch_all, end_all),
         cmocka_unit_test_setup_teardown(the_set_is_bounded_and_closed, watch_all, end_all),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
