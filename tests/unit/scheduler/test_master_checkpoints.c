@@ -620,9 +620,10 @@ static void a_rank_that_is_slow_or_absent_holds_back_no_other(void **state)
     enum { SLOW, SLOW_AT_STOP, ABSENT, WAYS };
     for (unsigned way = SLOW; way < WAYS; way++) {
         start((shape){.tasks = 8, .partitions = 1});
-        const trm_table_task *first = finish_on(0), *late = finish_on(1);
+        ptrdiff_t first_task = finish_on(0) - job()->task, late_task = finish_on(1) - job()->task;
         if (way == ABSENT)
-            fail_over("10");
+            fail_over("10"); /* the new master has a table of its own */
+        const trm_table_task *first = &job()->task[first_task], *late = &job()->task[late_task];
         run_ms(PAYS_MS + TRM_PULSE_MS);
         answer_rank(0, TRM_OK);
         run_ms(PAYS_MS);

@@ -184,6 +184,13 @@ static void expect_idle(unsigned executor, bool has_own_files)
 
 /* ---- Cases ---- */
 
+/* qemu-user refuses this, so there the supervisor never gets the orphan. */
+static bool can_adopt_orphans(void)
+{
+    int is_set;
+    return prctl(PR_GET_CHILD_SUBREAPER, &is_set) == 0;
+}
+
 static void check_deeds(bool new_process)
 {
     start_kernel(act, DEEDS, new_process);
@@ -193,7 +200,8 @@ static void check_deeds(bool new_process)
     for (unsigned deed = 0; deed < NAPS; deed++)
         expect_idle(deed, deed >= HOLDS_FILE);
     for (unsigned deed = NAPS; deed < DEEDS; deed++)
-        assert_false(await_idle(deed, 0, 0).has_own_files);
+        if (deed != ORPHAN_NAPS || can_adopt_orphans())
+            assert_false(await_idle(deed, 0, 0).has_own_files);
 }
 
 static void idleness_and_files_are_told_per_attempt(void **state)
