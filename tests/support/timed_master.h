@@ -218,7 +218,7 @@ static inline void succeed(given *of, uint64_t took_ms)
     bool has_run = of->order.task < job()->parts_begin && !of->order.probe;
     send_report(of, (trm_report){.started_ms = 7000,
                                  .ended_ms = 7000 + took_ms,
-                                 .output[0] = {has_run, has_run, of->kind == TRM_STAGE_SPLIT}});
+                                 .output[0] = {has_run, has_run, of->kind == TRM_STAGE_SPLIT, 0}});
     run_ms(SOON_MS);
 }
 

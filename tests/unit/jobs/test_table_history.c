@@ -77,7 +77,7 @@ static void add_commit(uint32_t task, uint32_t attempt, uint32_t calls, uint32_t
     trm_commit commit = {.task = task,
                          .attempt = attempt,
                          .rank = RANK,
-                         .output = {{5ull << 32, 6ull << 32, 7}, {8, 9, 10}},
+                         .output = {{5ull << 32, 6ull << 32, 7, 0}, {8, 9, 10, 0}},
                          .counters.value[1] = 1ull << 33,
                          .totals = totals.data,
                          .totals_len = (uint32_t)totals.len,
@@ -452,7 +452,7 @@ static void only_a_first_commit_spares_the_side_task(void **state)
                       {.kind = TRM_STAGE_SIDE, .begin = 2, .end = 3, .planned = 2, .source = 3, READS(0)},
                       {.kind = TRM_STAGE_MAP, .begin = 3, .end = 4}};
     trm_commit again = {
-        .attempt = 1, .output = {{1, 1, 9}}, .partitions = {.bytes = (const uint8_t[]){2, 0}, .len = 2}};
+        .attempt = 1, .output = {{1, 1, 9, 0}}, .partitions = {.bytes = (const uint8_t[]){2, 0}, .len = 2}};
     steps = 0;
     add_epoch(EPOCH);
     add_submit(&(trm_stages){.count = 4, .at = at});

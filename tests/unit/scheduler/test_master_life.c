@@ -401,7 +401,7 @@ static void a_large_backlog_pauses_orders_and_is_logged_in_pieces(void **state)
 {
     enum { TASKS = 70000 };
     trm_writer body = {0};
-    trm_report report = {.ended_ms = 100, .output[0] = {1, 1, 0}};
+    trm_report report = {.ended_ms = 100, .output[0] = {1, 1, 0, 0}};
     for (unsigned i = 0; i < 8; i++)
         report.counters.value[i] = 1ull << 44;
     START("11", .tasks = TASKS + 9, .partitions = 1, .replicas = 2, .hosts = 1);

@@ -37,7 +37,7 @@ static void a_rank_that_has_had_its_share_of_maps_waits_once(void **state)
         peer[0].pulse.link_bytes_s = c->link_bytes_s;
         say_pulse_of(w, 0, &peer[0].pulse);
         for (unsigned done = 0; done < 4; done++) {
-            send_report(oldest(0), (trm_report){.ended_ms = 100, .output[0] = {c->bytes, 1, 0}});
+            send_report(oldest(0), (trm_report){.ended_ms = 100, .output[0] = {c->bytes, 1, 0, 0}});
             run_ms(1);
         }
         assert_int_equal(in_hand(0) == 0, c->wait_ms != 0);

@@ -230,7 +230,7 @@ static void a_takeover_is_repeated_once_for_a_late_commit(void **state)
 {
     START("101", .tasks = 4, .partitions = 1, .hosts = 1);
     succeed(map(2), 100);
-    send_report(map(3), (trm_report){.output[0] = {1, 1, 0}});
+    send_report(map(3), (trm_report){.output[0] = {1, 1, 0, 0}});
     die(2);
     recover(2, 0);
     join(1, 1);
