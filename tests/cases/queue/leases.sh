@@ -10,11 +10,12 @@ needs_minutes() {
 }
 
 # The first attempt waits in a session of its own, and would remove the result on any signal that it can catch.
+# The second notes the states of the first and of its child, for the reason given at is_paused.
 submit_tidy_command() {
     cat >tidy <<'END'
 trap 'rm -f result; exit 1' TERM HUP
 [ -e a.began ] || gate a
-grep -s ^State "/proc/$(cat a.began)/status" >first
+ps -o state= -p "$(cat a.began)" --ppid "$(cat a.began)" >first
 echo $TRIREME_ATTEMPT >result
 END
     submit -- setsid --wait sh tidy
@@ -28,7 +29,7 @@ check_replaced() {
     kill $started
     wait
     holds result '2\n'
-    grep -q stopped first || wrong "the first attempt was not paused: $(cat first)"
+    grep -q T first || wrong "the first attempt was not paused: $(cat first)"
 }
 
 case_a_silent_rank_pauses_its_command_and_later_kills_it() {
