@@ -71,16 +71,18 @@ power_off() {
     done
 }
 
+# Each guest has room for one more core, which it never uses. If a machine can have only one, QEMU 7.2 leaves out the
+# memory barriers that virtio needs, and a network card may stop sending for good.
 boot() {
-    local number khz
+    local number khz cores=${TRM_CLUSTER_CORES:-1}
     number=$(number_of "$1")
     khz=$(awk '/^bogomips/ { printf "%d", $3 * 500; exit }' /proc/cpuinfo) # a busy machine spoils the guest's own measurement
     : >"$cluster/$1.console"
-    in_namespace qemu-system-x86_64 -accel tcg,tb-size=512 -cpu Westmere -smp "${TRM_CLUSTER_CORES:-1}" -m 1536 -nodefaults \
-        -display none -no-reboot -daemonize -pidfile "$running/$1.pid" -serial "file:$cluster/$1.console" \
+    in_namespace qemu-system-x86_64 -accel tcg,tb-size=512 -cpu Westmere -smp "$cores,maxcpus=$((cores + 1))" -m 1536 \
+        -nodefaults -display none -no-reboot -daemonize -pidfile "$running/$1.pid" -serial "file:$cluster/$1.console" \
         -kernel "$image/kernel" -initrd "$cluster/initrd" \
         -append "console=ttyS0 quiet panic=-1 mitigations=off norandmaps init_on_alloc=0 cryptomgr.notests no_timer_check
-                 tsc=reliable tsc_early_khz=$khz ipv6.disable_ipv6=1 name=$1 number=$number" \
+                 tsc=reliable tsc_early_khz=$khz ipv6.disable_ipv6=1 nr_cpus=$cores name=$1 number=$number" \
         -drive "file=$cluster/$1.disk,if=virtio,cache=unsafe" -device virtio-rng-pci \
         -virtfs "local,path=$software,mount_tag=software,security_model=none,readonly=on" \
         -netdev "tap,id=net,ifname=$1,script=no,downscript=no" \
