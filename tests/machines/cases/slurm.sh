@@ -35,11 +35,21 @@ requeue_at_limit() {
     on head "scontrol update jobid=$id StartTime=now+2"
 }
 
-# A member gets about 80 seconds of steps.
+# time_steps COUNT: sets $took_ms, which includes the launch.
+time_steps() {
+    took_ms=$(date +%s%3N)
+    on n1 "trireme run -q ensemble -p steps=$1 -o -"
+    took_ms=$(($(date +%s%3N) - took_ms))
+}
+
+# A member gets about 90 seconds of steps, so that it outlasts two allocations and the next save.
 case_ensemble_outlasts_limits_and_power_cut() {
-    local steps=0 began=$SECONDS ensemble
-    on n1 'trireme run -q ensemble -p steps=1000000 -o -'
-    ensemble="ensemble --tasks 2 -p steps=$((100000000 / (SECONDS - began)))"
+    local steps=0 trial=5000000 took_ms launch_ms ensemble
+    time_steps 1 # fills the caches
+    time_steps 1
+    launch_ms=$took_ms
+    time_steps $trial
+    ensemble="ensemble --tasks 2 -p steps=$((trial * 90000 / (took_ms - launch_ms)))"
     submit '' "trireme sbatch -N 2 -c 1 -t 1 $ensemble -o out"
     requeue_at_limit
     await "squeue -h -j $id -o %T | grep -q RUNNING"
