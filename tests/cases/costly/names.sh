@@ -16,7 +16,7 @@ cat >"$work/plain.c" <<'END'
 long compute(void);
 int main(void) { return printf("is\t%ld\n", compute()) < 0; }
 END
-cc=${CC:-cc}
+cc="${CC:-cc} -Wno-implicit-function-declaration" # GCC 14 refuses these short sources otherwise, even with -w
 
 need() { command -v "$1" >/dev/null || skip_case "there is no $1"; }
 need_own_malloc() { [ $sanitized = 0 ] || skip_case 'a sanitizer must be loaded first'; }
