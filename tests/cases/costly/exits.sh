@@ -116,7 +116,14 @@ case_buffers_are_flushed_before_a_task_commits() {
     never_says new_process
 }
 
+# From glibc 2.38 on, exit itself waits for such a stream, as it does in a plain program.
 case_a_stream_that_another_thread_reads_is_not_waited_for() {
+    if getconf GNU_LIBC_VERSION | awk -F . '{ minor = $2 } END { exit minor < 38 }'; then
+        exits 0 $library --executors 1 -p fault=reads --io-timeout 5
+        says 'exit handler did not end within 5 s'
+        prints '0\n1\n2\n3\n4\n5\n' cat log.*
+        return
+    fi
     exits 0 $library --executors 1 -p fault=reads
     logs_hold '0\n1\n2\n3\n4\n5\nend\n'
 }
