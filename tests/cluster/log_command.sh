@@ -40,7 +40,13 @@ agree_all() {
 
 name='the log of a finished job'
 rm -rf "$work/out"
-run_job "$name" 0 -n 3 --tasks 60000 "$builddir/tests/bench/.libs/kernel_empty.so" -o "$work/out" && agree_all "$name" && {
+# On a fast machine the first write is too large for the first segment. That stays empty, until the next open removes it.
+drop_empty_segments() {
+    for one in "$work/out/.trireme/log"/e*.r*/segment-0000000000000001; do
+        [ "$(tail -c +4097 "$one" | tr -d '\000' | wc -c)" != 0 ] || rm "$one"
+    done
+}
+run_job "$name" 0 -n 3 --tasks 200000 "$builddir/tests/bench/.libs/kernel_empty.so" -o "$work/out" && drop_empty_segments && agree_all "$name" && {
     [ $count = 3 ] || fail "$name" "$count logs, not 3"
     grep -q 'voters 0 1 2$' "$work/read" && [ "$(find "$work/out/.trireme/log/e1.r0" -name 'segment-*' | wc -l)" -gt 1 ] &&
         pass "$name" || fail "$name" 'not three voters, or one segment only'
@@ -81,7 +87,7 @@ damaged() {
 }
 flip "$newest" $((last + 30)) && torn 'a torn last record'
 restore && truncate -s $((last + 20)) "$newest" && torn 'a file that ends within the last record'
-restore && first=$log/segment-0000000000000001
+restore && first=$(find "$log" -name 'segment-*' | sort | head -n 1)
 flip "$first" 4100 && damaged 'a bad first record' "$first" 4096
 restore && flip "$first" 70 && damaged 'a bad header' "$first" 0
 restore && flip "$first" 12288 && damaged 'a bad record in the middle' "$first" \
@@ -92,7 +98,7 @@ at=$(awk -v name="segment $((0x${newest##*-}))" 'index($0, name ":") == 1 { here
     here && $2 ~ /^#/ && $1 % 4096 == 0 { print $1; exit }' "$work/said")
 said 0 "$log" && [ -n "$at" ] && [ "$at" -lt "$last" ] && flip "$newest" $((at + 24)) && damaged 'a bad record of the newest segment' "$newest" "$at"
 restore && rm "$first" && name='a missing segment' &&
-    if said 3 "$work/out" && grep 'error: ' "$work/err" | grep -q "$log: segment 1 is missing"; then pass "$name"; else fail "$name" "${why:-not said}"; fi
+    if said 3 "$work/out" && grep 'error: ' "$work/err" | grep -q "$log: segment $((0x${first##*-})) is missing"; then pass "$name"; else fail "$name" "${why:-not said}"; fi
 name='a log whose directory is empty is none'
 restore && rm "$log"/segment-* && said 0 "$work/out" && [ "$(grep -c '^log [0-9a-f]*: ' "$work/said")" = 2 ] && pass "$name" || fail "$name" "$why"
 
