@@ -122,7 +122,7 @@ END
 
 case_a_library_still_calls_the_function_that_a_variable_is_named_after() {
     echo 'long time(long *); int has_clock(void) { return time(0) > 0; }' | library clock
-    echo 'int has_clock(void); long time = 6; long compute(void) { return time + has_clock(); }' | code -lclock
+    echo 'long time = 6; long compute(void) { return time + has_clock(); }' | code -lclock
     kernel_gives 7
     echo 'long time(long *); long (*now)(long *) = time; int has_clock(void) { return now(0) > 0; }' | library clock
     kernel_gives 7
@@ -138,7 +138,7 @@ END
 
 case_stand_ins_for_MPI_are_used() {
     serial_mpi
-    echo 'int MPI_Init(), MPI_Comm_size(); long compute(void) { int size; MPI_Init(0, 0); MPI_Comm_size(0, &size); return size; }' | code -lserial
+    echo 'long compute(void) { int size; MPI_Init(0, 0); MPI_Comm_size(0, &size); return size; }' | code -lserial
     all_give 1
 }
 
