@@ -11,6 +11,7 @@
 #include "runtime/base/signals.h"
 #include "runtime/os/watchdog.h"
 #include "scheduler/state/state_look.h"
+#include "scheduler/state/takeover.h"
 
 #include <poll.h>
 #include <stdlib.h>
@@ -75,7 +76,7 @@ static bool has_owner(member *self)
     trm_launch_list_visit(&self->dir, &self->over, note_launch, self, NULL);
     if (!self->owner.number && self->silent_owner.number &&
         trm_state_in_use(self->options->spec.output_dir, self->dir.fs))
-        self->owner = self->silent_owner; /* it is suspended, or its clock is behind */
+        self->owner = self->silent_owner; /* it is suspended, its clock is behind, or its host is dead */
     return self->owner.number;
 }
 
@@ -172,13 +173,34 @@ static int stop(const char *why)
     return TRM_EXIT_INTERRUPTED;
 }
 
+static bool is_out_of_time(const member *self)
+{
+    return left_ms(self) < TRM_TIME_LEFT_MS_MIN / 2;
+}
+
+static bool must_stop(const void *context)
+{
+    return trm_stop_is_pending() || is_out_of_time(context);
+}
+
+/* NFS 3 keeps a dead host's lock until that host boots. A silent owner may also be only suspended, so it is
+ * not ended before its helpers have run out of tasks. Returns whether the lock is gone. */
+static bool frees_output(const member *self)
+{
+    const trm_spec *spec = &self->options->spec;
+    if (self->owner.number != self->silent_owner.number)
+        return false;
+    trm_status status = trm_takeover_output_unless(must_stop, self, spec, self->dir.fs, NULL);
+    return status == TRM_OK && !trm_state_in_use(spec->output_dir, self->dir.fs);
+}
+
 /* Another helper may be quicker to become the owner, and then this one waits for that. */
 static int publish(member *self)
 {
     for (uint64_t until_ns = trm_clock_now_ns() + OUTPUT_WAIT_MS * TRM_NS_PER_MS;; poll(NULL, 0, LOOK_MS)) {
         if (trm_stop_is_pending())
             return stop("this launch was interrupted");
-        if (left_ms(self) < TRM_TIME_LEFT_MS_MIN / 2)
+        if (is_out_of_time(self))
             return stop("the time limit is near");
         if (trm_clock_now_ns() >= until_ns)
             return stop("the launch that holds the output has not finished within a minute");
@@ -186,6 +208,8 @@ static int publish(member *self)
         bool is_held = has_owner(self);
         if (self->helped_job && self->wanted.job != self->helped_job)
             return stop("a later launch has other records or another version for the output");
+        if (is_held && frees_output(self))
+            until_ns = trm_clock_now_ns() + OUTPUT_WAIT_MS * TRM_NS_PER_MS;
         if (is_held)
             continue;
         if (self->helped_job && self->published_job == self->helped_job) {

@@ -20,7 +20,9 @@
 typedef struct watch {
     const trm_spec *spec;
     trm_fs *fs;
-    const char *logs_of; /* a state directory; NULL: the output's lock is watched */
+    const char *logs_of;               /* a state directory; NULL: the output's lock is watched */
+    trm_takeover_must_stop *must_stop; /* or NULL */
+    const void *context;
     char lock_path[TRM_FS_PATH_BYTES_MAX];
     trm_holder_signs signs;
     trm_err holder; /* a sentence that names it */
@@ -66,6 +68,8 @@ static trm_status await_silence(watch *self, uint64_t silence_ms)
         bool may_be_dead = self->logs_of || self->signs.other_host[0];
         bool writes = waited_ms && self->signs.sum != before;
         if (status != TRM_EFENCED || !may_be_dead || (writes && waited_ms >= TRM_HOLDER_QUIET_MS))
+            return status;
+        if (self->must_stop && self->must_stop(self->context))
             return status;
         has_written |= writes;
         if (self->signs.is_starting && silence_ms < TRM_TAKEOVER_START_MS)
@@ -114,7 +118,13 @@ static trm_status remove_output_lock(watch *self)
 
 trm_status trm_takeover_output(const trm_spec *spec, trm_fs *fs, trm_err *err)
 {
-    watch self = {.spec = spec, .fs = fs};
+    return trm_takeover_output_unless(NULL, NULL, spec, fs, err);
+}
+
+trm_status trm_takeover_output_unless(trm_takeover_must_stop *must_stop, const void *context,
+                                      const trm_spec *spec, trm_fs *fs, trm_err *err)
+{
+    watch self = {.spec = spec, .fs = fs, .must_stop = must_stop, .context = context};
     uint32_t takeovers;
     trm_status status = trm_takeovers_count(&takeovers, spec, fs, &self.holder);
     if (status == TRM_OK)

@@ -7,7 +7,7 @@
  *            ├─ the holder goes on writing its status ─▶ TRM_EFENCED
  *            └─ silence ─▶ fence ─▶ wait out its lease ─▶ remove the lock files
  *
- * Of several processes that do so at once, one makes the fence and the others get TRM_EFENCED. Both functions
+ * Of several processes that do so at once, one makes the fence and the others get TRM_EFENCED. The functions
  * block for that long, and return TRM_OK if the caller may try the locks again. */
 #ifndef TRM_SCHEDULER_STATE_TAKEOVER_H
 #define TRM_SCHEDULER_STATE_TAKEOVER_H
@@ -22,6 +22,10 @@
 /* For the output's lock, and with it those of the logs. A holder on this host exists, and keeps its lock. The
  * message names the holder's host. */
 trm_status trm_takeover_output(const trm_spec *spec, trm_fs *fs, trm_err *err);
+/* The same, but the watch also ends with TRM_EFENCED, and without a fence, once `must_stop` returns true. */
+typedef bool trm_takeover_must_stop(const void *context);
+trm_status trm_takeover_output_unless(trm_takeover_must_stop *must_stop, const void *context,
+                                      const trm_spec *spec, trm_fs *fs, trm_err *err);
 /* For the logs in `state_dir`, with the output locked. Counts itself in *takeovers, and heeds the next. */
 trm_status trm_takeover_logs(const trm_spec *spec, const char *state_dir, uint32_t *takeovers, trm_fs *fs,
                              trm_err *err);

@@ -31,6 +31,19 @@ need_python() {
     skip_case "no Python has $*"
 }
 
+# Under `unshare --mount sh -c "$other_host" sh COMMAND…`, the command seems to run on another host.
+# shellcheck disable=SC2016
+other_host='mount --bind boot /proc/sys/kernel/random/boot_id && exec "$@"'
+needs_other_host() {
+    echo 00000000-0000-0000-0000-000000000000 >boot
+    unshare --mount sh -c "$other_host" sh true 2>/dev/null || skip_case 'this user cannot make mount namespaces'
+}
+
+tree_of() {
+    echo "$1"
+    for child in $(ps -o pid= --ppid "$1"); do tree_of "$child"; done
+}
+
 # exits STATUS COMMAND…: its output is then in $work/stdout, and its messages in $work/err.
 exits() {
     wanted_status=$1 status=0

@@ -126,9 +126,9 @@ case_a_helper_is_done_once_its_own_job_is_published() {
 
 # A claim from 1970 stands for an owner that is suspended, or whose clock is behind.
 # shellcheck disable=SC2086
-case_a_silent_owner_is_helped_through_any_link() {
+start_silent_owner() {
     gated_build
-    in_background first trireme $line
+    in_background first "$@" trireme $line
     first=$pid
     until_true was_called 1
     mkdir kept/launches/1/claims.new
@@ -145,12 +145,53 @@ open(path, "wb").write(body + (crc ^ 0xffffffff).to_bytes(4, "little"))
 END
     trireme status out >"$work/stdout" || :
     ! grep -q 'holds an output' "$work/stdout" || wrong "the owner is not silent"
+}
+
+case_a_silent_owner_is_helped_through_any_link() {
+    start_silent_owner
     ln -s . link
     in_background second trireme run ./k.so in --executors 2 --reuse kept -o link/out
     until_true has_stored 11
     touch open
     ends_with 0 $first
     ends_with 0 $pid
+    is_fresh
+}
+
+# A frozen owner keeps its lock, as a dead host does on NFS 3.
+# shellcheck disable=SC2086
+freeze_owner_on_other_host() {
+    needs_other_host
+    start_silent_owner unshare --mount sh -c "$other_host" sh
+    until_true test -s out/.trireme/status.json
+    frozen=$(tree_of $first)
+    kill -STOP $frozen 2>/dev/null || :
+    # shellcheck disable=SC2064
+    trap "kill -CONT $(echo $frozen | xargs) 2>/dev/null || :" EXIT
+    touch open
+}
+
+# shellcheck disable=SC2086
+case_a_helper_takes_the_output_from_a_dead_host() {
+    freeze_owner_on_other_host
+    exits 0 trireme $line
+    says 'so this one helps it'
+    cksum out/part-* out/_SUCCESS >published
+    kill -CONT $frozen 2>/dev/null || :
+    ends_with 5 $first
+    cksum out/part-* out/_SUCCESS | cmp - published
+    is_fresh
+}
+
+# shellcheck disable=SC2086
+case_a_helper_that_is_stopped_leaves_a_suspended_owner_its_output() {
+    freeze_owner_on_other_host
+    in_background second trireme $line
+    until_true grep -q 'taking over if it stays silent' second.log
+    kill $pid
+    ends_with 4 $pid
+    kill -CONT $frozen 2>/dev/null || :
+    ends_with 0 $first
     is_fresh
 }
 

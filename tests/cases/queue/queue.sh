@@ -44,12 +44,6 @@ ends() {
     [ $status = "$1" ] || wrong "status $status in the background, not $1"
 }
 
-other_host='mount --bind boot /proc/sys/kernel/random/boot_id && exec "$@"'
-needs_other_host() {
-    echo 00000000-0000-0000-0000-000000000000 >boot
-    unshare --mount sh -c "$other_host" sh true 2>/dev/null || skip_case 'this user cannot make mount namespaces'
-}
-
 gated() { tail -n 1 "$1.began"; }
 # A shell whose child is stopped within vfork cannot stop itself.
 is_paused() {
@@ -58,11 +52,6 @@ is_paused() {
     done
 }
 is_gone() { ! grep -qs '^State:.[^Z]' "/proc/$1/status"; }
-
-tree_of() {
-    echo "$1"
-    for child in $(ps -o pid= --ppid "$1"); do tree_of "$child"; done
-}
 
 # kill_tree PROCESS: as when its host fails.
 kill_tree() {

@@ -1,7 +1,7 @@
 # shellcheck shell=bash disable=SC2154,SC2016
 # A job with --reuse on NFS, in several allocations at once.
 
-screen='./dock.so ligands --strict --reuse kept'
+screen='./dock.so ligands --strict --reuse kept -o out'
 
 # A record takes a second, and notes its call in a file of its host. Without MENDED, the record `odd` crashes.
 build_screen() {
@@ -36,13 +36,13 @@ END
 }
 
 submit_array() {
-    on head "trireme sbatch -N 1 -t $1 $screen -o out | sbatch --array=1-3 --no-requeue -o log.$2.%a"
+    on head "trireme sbatch -N 1 -t $1 $screen | sbatch --array=1-3 --no-requeue -o log.$2.%a"
 }
 count_calls() { on_server 'cat calls.* | wc -l'; }
 has_calls() { [ "$(count_calls)" -ge "$1" ]; }
 
 case_array_outlasts_limit_power_cut_and_edits() {
-    local tasks=400 output=out
+    local tasks=400
     start_slurm
     build_screen
     on head "seq $tasks >ligands"
@@ -58,20 +58,15 @@ case_array_outlasts_limit_power_cut_and_edits() {
     eventually has_calls $((before + 20))
     on head 'trireme status out | grep -A 3 ^campaign'
     power_off "$(leader_host)"
-    if [ "$mount_options" = vers=3 ]; then # the dead host keeps its lock, so this is the manual's remedy
-        await '[ $(grep -l "holds the output has not finished" log.cut.* | wc -l) = 2 ]'
-        output=out2
-        on head "trireme run $screen -o $output"
-    fi
-    await "[ -e $output/_SUCCESS ]"
+    await '[ -e out/_SUCCESS ]'
     on head 'scancel -u $(id -un)'
     on_server 'tail log.cut.*'
     has_calls $((tasks * 6 / 5)) && wrong "$(count_calls) calls for $tasks tasks"
 
     on head 'rm calls.*; sed -i "s/^7$/7a/" ligands; echo odd >>ligands'
-    on head "! trireme run $screen -o $output; [ ! -e $output/_SUCCESS ]"
+    on head "! trireme run $screen; [ ! -e out/_SUCCESS ]"
     build_screen -DMENDED
-    on head "trireme run $screen -o $output --adopt; trireme run $screen -o $output"
+    on head "trireme run $screen --adopt; trireme run $screen"
     [ "$(count_calls)" = 4 ] || wrong "$(count_calls) calls for two records and two checks"
-    on head "QUICK=1 trireme run -q ./dock.so ligands -o fresh; cmp $output/part-00000 fresh/part-00000"
+    on head 'QUICK=1 trireme run -q ./dock.so ligands -o fresh; cmp out/part-00000 fresh/part-00000'
 }
