@@ -117,7 +117,7 @@ case_buffers_are_flushed_before_a_task_commits() {
 }
 
 # From glibc 2.38 on, exit itself waits for such a stream, as it does in a plain program.
-case_a_stream_that_another_thread_reads_is_not_waited_for() {
+case_a_stream_that_another_thread_reads_does_not_hang_the_job() {
     if getconf GNU_LIBC_VERSION | awk -F . '{ minor = $2 } END { exit minor < 38 }'; then
         exits 0 $library --executors 1 -p fault=reads --io-timeout 5
         says 'exit handler did not end within 5 s'
