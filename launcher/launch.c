@@ -788,6 +788,13 @@ static int exit_code(launch *self)
     return TRM_EXIT_LAUNCH;
 }
 
+/* Then nothing else may reach standard output: mpirun's has its own messages, and those of login scripts. */
+static bool prints_result(const trm_spec *spec)
+{
+    bool is_farm_without_output = spec->transient && spec->queue.farm;
+    return trm_spec_is_passed_on(spec) || is_farm_without_output;
+}
+
 int trm_launch(const trm_options *options, int argc, char **argv)
 {
     trm_err err = {0};
@@ -801,7 +808,7 @@ int trm_launch(const trm_options *options, int argc, char **argv)
         (launch){.options = options, .result = -1, .mpirun = {.out_fd = -1, .err_fd = -1}, .signal_fd = -1};
     trm_launch_hosts_init(&self->hosts, options, &self->command);
     signal(SIGCHLD, SIG_DFL); /* an inherited SIG_IGN would discard mpirun's exit status */
-    trm_outlet_init(&self->out_shown, trm_spec_is_passed_on(&options->spec) ? STDERR_FILENO : STDOUT_FILENO);
+    trm_outlet_init(&self->out_shown, prints_result(&options->spec) ? STDERR_FILENO : STDOUT_FILENO);
     trm_outlet_init(&self->err_shown, STDERR_FILENO);
     trm_diag_redirect(show_err, self);
     trm_diag_configure(trm_spec_diag_level(&options->spec), -1);

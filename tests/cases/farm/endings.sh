@@ -95,6 +95,14 @@ case_closed_output_is_refused() {
     [ ! -e ran ]
 }
 
+case_what_mpirun_prints_stays_out_of_the_printed_results() {
+    printf '#!/bin/sh\ncase $* in *--work-farm*) echo Welcome ;; esac\nexec mpirun "$@"\n' >greets
+    chmod +x greets
+    prints '1\n2\n' trireme each --ranks 2 --mpirun ./greets echo ::: 1 2
+    says Welcome
+    prints 'Welcome\n' trireme each --ranks 2 --mpirun ./greets -o out echo ::: 1 2
+}
+
 case_commands_see_no_files_of_Trireme() {
     : >notes
     prints 'notes\n' trireme each ls -A ::: .
