@@ -98,7 +98,7 @@ run_job 'other options' 3 -n 2 --partitions 3 wordcount -p lower=true "$work/tex
 for file in identity plan; do # a byte of it is another one
     name="damaged $file"
     cp "$work/out/.trireme/$file" "$work/whole"
-    { head -c 20 "$work/whole"; printf '\377'; tail -c +22 "$work/whole"; } >"$work/out/.trireme/$file"
+    { head -c 20 "$work/whole"; tail -c +21 "$work/whole" | head -c 1 | tr '\000-\377' '\001-\377\000'; tail -c +22 "$work/whole"; } >"$work/out/.trireme/$file"
     run_job "$name" 3 -n 2 wordcount -p lower=true "$work/text" -o "$work/out" && {
         grep 'error: ' "$work/err" | grep -q "cannot be read: $work/out/.trireme/$file" && same "$name" || fail "$name" 'not said, or changed'
     }
