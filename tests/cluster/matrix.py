@@ -29,6 +29,7 @@ SEED = os.environ.get("TRM_TEST_SEED") or os.environ.get("TRM_SAMPLE_SEED", "1")
 AT_ONCE = int(os.environ.get("MATRIX_AT_ONCE", 2))
 REPLICAS = ("1", "2")
 MESSAGE_LINES = 20
+PRINTED_BYTES = 1000
 VARYING_COUNTERS = ("shuffle_", "run_bytes_", "merge_", "spills")  # these depend on where tasks ran
 # This loop carries its state from round to round on all hosts, so losing one in a late round hurts it most.
 ALWAYS = ("pagerank", "host-lost", "1")
@@ -83,6 +84,9 @@ def run_trial(job, command, ranks, play):
     except Failure as failure:
         lines = [str(failure), f"{ranks} ranks: trireme {shlex.join(command.arguments)}"]
         lines += (place / "stderr").read_text(errors="replace").splitlines()[-MESSAGE_LINES:]
+        printed = (place / "stdout").read_bytes()
+        if printed:
+            lines.append(f"its standard output ends with {printed[-PRINTED_BYTES:]!r}")
         if os.environ.get("MATRIX_KEEP"):
             kept = tempfile.mkdtemp(dir=os.environ["MATRIX_KEEP"], prefix=f"{job}-")
             shutil.copytree(place, kept, dirs_exist_ok=True)
