@@ -51,10 +51,17 @@ def choose_cells(patterns):
     return [Cell(*ALWAYS)] + [draw.choice(group) for group in groups]
 
 
+def prints_result(arguments):
+    """Otherwise standard output is mpirun's, which may comment on a fault."""
+    return "-o" not in arguments or arguments[arguments.index("-o") + 1] == "-"
+
+
 def result_of(trial):
-    """Returns a digest of the standard output, of each visible file, and of each counter."""
+    """Returns a digest of a printed result, of each visible file, and of each counter."""
     files = trial.place / "files"
-    contents = {"standard output": (trial.place / "stdout").read_bytes()}
+    contents = {}
+    if prints_result(trial.arguments):
+        contents["standard output"] = (trial.place / "stdout").read_bytes()
     if trial.place.name in SCRIPTED:
         contents["results"] = run_script(SCRIPTED[trial.place.name].show, files)
     for path in files.rglob("*"):
