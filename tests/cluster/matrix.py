@@ -52,8 +52,10 @@ def choose_cells(patterns):
 
 
 def prints_result(arguments):
-    """Otherwise standard output is mpirun's, which may comment on a fault."""
-    return "-o" not in arguments or arguments[arguments.index("-o") + 1] == "-"
+    """Returns whether standard output is the result. Otherwise it is mpirun's, which may comment on a fault."""
+    if "-o" in arguments:
+        return arguments[arguments.index("-o") + 1] == "-"
+    return arguments[0] != "serve"
 
 
 def result_of(trial):
