@@ -75,6 +75,9 @@ static trm_replog *open_on(trm_fs *fs, size_t pending, size_t snapshot)
     assert_int_equal(trm_raft_campaign(trm_replog_raft_core(log), trm_clock_now_ns(), &err), TRM_OK);
     for (trm_replog_state_get(log, &now); !now.leader; trm_replog_state_get(log, &now))
         turn(log);
+    /* A step may commit the new term as its last act. Only the next one hands out the entries before it. */
+    uint64_t wake = UINT64_MAX;
+    trm_replog_step(log, trm_clock_now_ns(), &wake);
     return log;
 }
 
