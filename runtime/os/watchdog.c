@@ -7,6 +7,7 @@
 #include "runtime/base/signals.h"
 
 #include <pthread.h>
+#include <semaphore.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -24,6 +25,7 @@ static struct watchdog {
     pthread_mutex_t lock;
     pthread_cond_t stop;
     pthread_t thread;
+    sem_t has_begun;
 } self;
 
 static bool is_interrupted(void)
@@ -88,6 +90,7 @@ static void *watch(void *unused)
     trm_file_observer observer = {.timeout_ms = self.timeout_ms};
     char why[TRM_FILE_CALL_TEXT_BYTES];
     bool has_warned = false;
+    sem_post(&self.has_begun);
     do {
         bool interrupted = is_interrupted();
         if (interrupted && observer.timeout_ms > TRM_WATCHDOG_INTERRUPTED_MS)
@@ -116,9 +119,14 @@ void trm_watchdog_start(uint64_t timeout_ms, int exit_code, int interrupted_code
     pthread_cond_init(&self.stop, &monotonic);
     pthread_condattr_destroy(&monotonic);
     pthread_mutex_init(&self.lock, NULL);
+    sem_init(&self.has_begun, 0, 0);
     trm_signals_but_crashes(&all);
     pthread_sigmask(SIG_BLOCK, &all, &before);
     self.runs = pthread_create(&self.thread, NULL, watch, NULL) == 0;
+    /* A thread allocates while it starts. If the caller forked meanwhile, the child could inherit a held lock
+     * of an allocator without fork handlers, such as a sanitizer's. */
+    while (self.runs && sem_wait(&self.has_begun) != 0)
+        continue;
     pthread_sigmask(SIG_SETMASK, &before, NULL);
 }
 
@@ -138,5 +146,6 @@ void trm_watchdog_stop(void)
     pthread_join(self.thread, NULL);
     pthread_cond_destroy(&self.stop);
     pthread_mutex_destroy(&self.lock);
+    sem_destroy(&self.has_begun);
     self.runs = false;
 }
