@@ -8,7 +8,7 @@ releases='1d356ee:1d356ee:1
 d8e72e4d:0.3.0:3
 1c363f1e:0.4.0:4
 fc462d30:0.5.0:5
-:0.6.0:6'
+471a879f:0.6.0:6'
 
 release_commits=$(echo "$releases" | cut -d : -f 1 | grep .)
 release_names=$(echo "$releases" | cut -d : -f 2)
