@@ -22,7 +22,6 @@ TRM_PARAM(uint64_t, columns, 0, "coordinates per point, before any other fields;
 TRM_PARAM(double, precision, 1e-6, "stop when the centres move less than this in total");
 TRM_PARAM(uint64_t, rounds, 100, "maximum number of rounds");
 TRM_PARAM(const char *, fields, "", "the fields with the coordinates, such as x,y or 3-40; default: all");
-TRM_PARAM(bool, by_offset, false, "draw the first centres by the points' offsets, not their coordinates");
 
 static bool takes_all; /* no parameter chooses fields, so a further one may be a forgotten coordinate */
 
@@ -52,7 +51,7 @@ static double *room_for(size_t coordinates)
 /* ---- Points --------------------------------------------------------------------------------- */
 
 /* A point's key is a hash of its coordinates, so the result does not depend on how the file spells them. */
-static void emit_point(trm_task *task, const double *point, size_t coordinates, uint64_t offset)
+static void emit_point(trm_task *task, const double *point, size_t coordinates)
 {
     uint64_t hash = 1, bits;
     for (size_t i = 0; i < coordinates; i++) {
@@ -60,11 +59,10 @@ static void emit_point(trm_task *task, const double *point, size_t coordinates, 
         hash = (hash ^ bits ^ bits >> 32) * 0x9e3779b97f4a7c15u;
         hash = (hash ^ hash >> 32) * 0xbf58476d1ce4e5b9u;
     }
-    uint64_t key = by_offset ? offset : hash;
-    trm_emit(task, &key, sizeof key, point, coordinates * sizeof *point);
+    trm_emit(task, &hash, sizeof hash, point, coordinates * sizeof *point);
 }
 
-static int read_fields(trm_task *task, const trm_parsed *row, uint64_t offset)
+static int read_fields(trm_task *task, const trm_parsed *row)
 {
     const trm_field *field = takes_all ? row->all : row->field;
     size_t coordinates = takes_all ? columns : row->count;
@@ -84,13 +82,13 @@ static int read_fields(trm_task *task, const trm_parsed *row, uint64_t offset)
         if (!isfinite(point[i]))
             return trm_fail(task, "expected finite numbers: \"%.80s\"", row->line);
     }
-    emit_point(task, point, coordinates, offset);
+    emit_point(task, point, coordinates);
     return 0;
 }
 
 static int read_point(trm_task *task, const trm_record *line)
 {
-    return read_fields(task, trm_fields(task, line), line->offset);
+    return read_fields(task, trm_fields(task, line));
 }
 
 static int read_matrix(trm_task *task, const trm_matrix *points)
@@ -101,7 +99,7 @@ static int read_matrix(trm_task *task, const trm_matrix *points)
         while (i < points->columns && isfinite(point[i]))
             i++;
         if (i == points->columns) {
-            emit_point(task, point, points->columns, 0);
+            emit_point(task, point, points->columns);
             continue;
         }
         unsigned long long number = trm_batch_place(task) + row + 1;
@@ -130,7 +128,7 @@ static int read_points(trm_task *task, const trm_batch *batch)
     if (names == 1 || (batch->axes && names > 2) || begins_with_index(task))
         return read_matrix(task, trm_batch_matrix(task));
     for (size_t row = 0; row < batch->rows && !failed; row++)
-        failed = read_fields(task, trm_batch_row(task, row), 0);
+        failed = read_fields(task, trm_batch_row(task, row));
     return failed;
 }
 
@@ -138,7 +136,7 @@ static int refuse_indexes(trm_task *task)
 {
     if (!*fields && begins_with_index(task))
         trm_refuse_input(task,
-                         "input '%s' is an array: leave out -p columns and -p by-offset to cluster its rows, "
+                         "input '%s' is an array: leave out -p columns to cluster its rows, "
                          "or choose fields of its cells with -p fields",
                          trm_schema(task, 0)->path);
     return 0;
@@ -149,8 +147,6 @@ static int draw_lot(trm_task *task, const trm_record *point)
 {
     double *drawn = room_for(point->len / sizeof *drawn);
     uint64_t lot = *(uint64_t *)point->key;
-    if (by_offset)
-        lot *= 0x9e3779b97f4a7c15u;
     memcpy(drawn, &lot, sizeof lot);
     memcpy(drawn + 1, point->value, point->len);
     trm_emit(task, "", 0, drawn, sizeof lot + point->len);
@@ -161,7 +157,7 @@ static int keep_first(trm_task *task, const void *key, size_t key_len, trm_recor
 {
     const trm_record *next;
     for (uint64_t i = 0, before = 0; i < k && (next = trm_next(drawn)); before = *(uint64_t *)next->value)
-        if (!i || by_offset || *(uint64_t *)next->value != before) {
+        if (!i || *(uint64_t *)next->value != before) {
             trm_emit(task, key, key_len, next->value, next->len);
             i++;
         }
@@ -174,7 +170,7 @@ static int make_centres(trm_task *task, const void *key, size_t key_len, trm_rec
     (void)key;
     (void)key_len;
     for (uint64_t i = 0, before = 0; i < k && (next = trm_next(drawn)); before = *(uint64_t *)next->value)
-        if (!i || by_offset || *(uint64_t *)next->value != before) {
+        if (!i || *(uint64_t *)next->value != before) {
             trm_emit(task, &i, sizeof i, (double *)next->value + 1, next->len - sizeof(double));
             i++;
         }
@@ -305,7 +301,7 @@ static const char *choose_fields(trm_job *job)
     job->in[0].fields = *fields ? fields : first;
     job->in[0].separator = job->in[0].input == TRM_CSV ? NULL : "\t;, ";
     job->in[0].reading = TRM_READ_TABLE | TRM_READ_COMMENTS | TRM_READ_ANY_COMMENTS;
-    if (takes_all && !by_offset) {
+    if (takes_all) {
         job->in[0].map = NULL;
         job->in[0].map_batch = read_points;
         job->in[0].whole = "*";

@@ -14,7 +14,6 @@
 TRM_PARAM(uint64_t, n, 0, "how many lines");
 TRM_PARAM(double, fraction, 0, "instead of n: the fraction of lines to keep, up to 1");
 TRM_PARAM(uint64_t, seed, 1, "the random seed");
-TRM_PARAM(bool, by_offset, false, "draw by each record's path and offset, not by its number");
 
 static uint64_t number; /* of the next record: within the task while counting, then within the input */
 
@@ -69,18 +68,8 @@ static uint64_t mix(uint64_t x)
     return x ^ x >> 31;
 }
 
-static uint64_t draw_by_offset(const trm_record *record)
+static uint64_t draw(void)
 {
-    uint64_t hash = seed ^ 0xcbf29ce484222325ull; /* FNV-1a */
-    for (const char *at = record->path; *at; at++)
-        hash = (hash ^ (unsigned char)*at) * 0x100000001b3ull;
-    return mix(hash + (record->offset + 1) * 0x9e3779b97f4a7c15ull);
-}
-
-static uint64_t draw(const trm_record *record)
-{
-    if (by_offset)
-        return draw_by_offset(record);
     return mix(mix(seed) + ++number * 0x9e3779b97f4a7c15ull);
 }
 
@@ -94,7 +83,7 @@ static trm_field text_of(trm_task *task, const trm_record *record)
 static int map_fraction(trm_task *task, const trm_record *record)
 {
     trm_field text = text_of(task, record);
-    if ((double)(draw(record) >> 11) * 0x1p-53 < fraction)
+    if ((double)(draw() >> 11) * 0x1p-53 < fraction)
         trm_emit_record(task, text.data, text.len);
     return 0;
 }
@@ -104,7 +93,7 @@ static int map(trm_task *task, const trm_record *record)
     static char *item; /* the lot and the record; grows */
     static size_t room;
     trm_field text = text_of(task, record);
-    uint64_t lot = draw(record);
+    uint64_t lot = draw();
     if (lot >> (63 - zeros) > 1)
         return 0;
     if (lot >> (63 - zeros) == 0 && ++smaller == n) {

@@ -20,7 +20,6 @@ libtrm_la_SOURCES += jobs/model/identity/version_files.c jobs/model/identity/ver
 libtrm_la_SOURCES += jobs/model/numbers/decimal_digits.c jobs/model/numbers/decimal_digits.h
 libtrm_la_SOURCES += jobs/model/numbers/number_text.c
 libtrm_la_SOURCES += jobs/model/options/job_rules.c jobs/model/options/job_rules.h
-libtrm_la_SOURCES += jobs/model/options/old_defaults.c jobs/model/options/old_defaults.h
 libtrm_la_SOURCES += jobs/model/options/params.c jobs/model/options/params.h
 libtrm_la_SOURCES += jobs/model/options/settings.c jobs/model/options/settings.h
 libtrm_la_SOURCES += jobs/model/results/counters.c jobs/model/results/counters.h
@@ -97,7 +96,6 @@ libtrm_la_SOURCES += jobs/farm/farm_names.c jobs/farm/farm_names.h
 libtrm_la_SOURCES += jobs/farm/farm_submissions.c jobs/farm/farm_submissions.h
 libtrm_la_SOURCES += jobs/farm/farm_stamps.c jobs/farm/farm_stamps.h
 libtrm_la_SOURCES += jobs/farm/submitted_files.c jobs/farm/submitted_files.h
-libtrm_la_SOURCES += jobs/farm/farm_rules.h
 
 libtrm_la_SOURCES += jobs/queue/queue.c jobs/queue/queue.h
 libtrm_la_SOURCES += jobs/queue/queue_attempts.c jobs/queue/queue_attempts.h

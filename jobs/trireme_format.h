@@ -72,12 +72,10 @@ typedef struct trm_choice {
     /* NULL, or a flag per chosen column, valid until `close`, which may change before a piece begins. If the
      * module has `pick`, `read` may leave the flagged columns without values. */
     const bool *deferred;
-    bool ignores_ranges;     /* --valid-range off */
-    bool began_in_0_3;       /* the job did; only bundled modules need this */
-    bool began_before_0_5;   /* likewise */
-    bool began_before_0_6;   /* likewise */
-    bool sieve_takes_bounds; /* from 0.6 on */
-    const trm_sieve *sieve;  /* NULL, or valid until `close`, and filled in before the first `read` */
+    bool ignores_ranges; /* --valid-range off */
+    bool reserved_flags[3];
+    bool sieve_takes_bounds;
+    const trm_sieve *sieve; /* NULL, or valid until `close`, and filled in before the first `read` */
 } trm_choice;
 
 #if defined(__cplusplus) && __cplusplus >= 201402L

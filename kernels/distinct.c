@@ -18,7 +18,6 @@ static const char whole_line[] = "0"; /* as the default, it is never a column's 
 
 TRM_PARAM(const char *, field, whole_line, "the fields to compare, by number or name; 0: the whole line");
 TRM_PARAM(bool, lines, false, "write each distinct line or field once");
-TRM_PARAM(bool, one_column, false, "--format takes a whole line as one column, unless it is CSV");
 
 /* Keys that this task has emitted. A key replaces another with the same slot. */
 static struct {
@@ -181,11 +180,7 @@ static const char *configure(trm_job *job)
         job->in[0].reading = TRM_READ_TEXT; /* a blank line is a line */
     }
     const char *wrong = set_separator(job);
-    trm_source *in = &job->in[0];
-    is_csv = in->input == TRM_CSV;
-    one_column &= lines && !*in->fields && !is_csv; /* without effect, it must not make this another job */
-    if (one_column) /* a byte that no line has, or else one that no UTF-8 has */
-        in->separator = in->lines || in->begin || in->end ? "\xff" : "\n";
+    is_csv = job->in[0].input == TRM_CSV;
     return wrong;
 }
 

@@ -4,8 +4,6 @@
 
 TRM_PARAM(const char *, place, NULL, "set by `trireme each`: the directory of its queue");
 TRM_PARAM(uint64_t, rounds, 0, "set by `trireme each`: the ID of this run");
-TRM_PARAM(uint64_t, retries, 0, "how many times to retry a failed command");
-TRM_PARAM(double, timeout, 0, "seconds that a command may take; 0: no limit");
 TRM_PARAM(uint64_t, guard, 0, "set by `trireme each`: when to fail rather than replace the old result");
 TRM_PARAM(uint64_t, list, 0, "set by `trireme each`: a checksum of the commands");
 TRM_PARAM(bool, shown, false, "set by `trireme each`: it shows the commands' output itself");

@@ -2,7 +2,6 @@
 
 #include "launcher/launch_hosts.h"
 
-#include "jobs/model/options/old_defaults.h"
 #include "runtime/base/diag.h"
 #include "launcher/hosts.h"
 #include "launcher/ranks_per_host.h"
@@ -60,8 +59,6 @@ static void place(trm_launch_hosts *self, trm_host_sizes sizes, uint32_t slots, 
     if (trm_launcher_has_option(options, PLACING_OPTIONS) ||
         (self->command->is_script && !launcher->needs_ranks))
         sizes.hosts = 0;
-    if (launcher->kind == TRM_LAUNCHER_OPEN && trm_old_default_is_on(TRM_OLD_RANKS))
-        sizes.cores_least = 0; /* leaves the number to mpirun */
     sizes.has_slots = slots > sizes.hosts;
     sizes.has_quota = trm_machine_quota() < sysconf(_SC_NPROCESSORS_ONLN);
     where->hosts_count = sizes.hosts;

@@ -2,7 +2,6 @@
 
 #include "launcher/mpirun.h"
 
-#include "jobs/model/options/old_defaults.h"
 #include "runtime/base/diag.h"
 #include "runtime/os/child.h"
 #include "runtime/base/clock.h"
@@ -246,17 +245,9 @@ bool trm_mpirun_wants_one_host(const trm_options *options)
     return !is_in_allocation() && !asks_for_ranks(options);
 }
 
-static bool wants_rank_per_core(void)
-{
-    trm_mpi_version mpi;
-    trm_mpi_version_of_library(&mpi);
-    return mpi.family == TRM_MPI_OPEN && trm_old_default_is_on(TRM_OLD_RANKS);
-}
-
 bool trm_mpirun_is_local(const trm_options *options)
 {
-    return trm_mpirun_wants_one_host(options) && sysconf(_SC_NPROCESSORS_ONLN) <= TRM_EXECUTORS_MAX &&
-           !wants_rank_per_core();
+    return trm_mpirun_wants_one_host(options) && sysconf(_SC_NPROCESSORS_ONLN) <= TRM_EXECUTORS_MAX;
 }
 
 static trm_status init_local(trm_mpirun *self, trm_err *err)

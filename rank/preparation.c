@@ -9,7 +9,6 @@
 #include "jobs/queue/queue_warnings.h"
 #include "runtime/base/diag.h"
 #include "scheduler/state/epochs.h"
-#include "scheduler/state/saved_rules.h"
 #include "rank/node.h"
 #include "runtime/os/fs_retrying.h"
 
@@ -77,8 +76,8 @@ static trm_status submit(trm_preparation *self, trm_err *err)
                              .executors = executors,
                              .memory_bytes = registry->executor_memory_bytes,
                              .read_records = self->platform->read_records};
-    trm_status status = trm_saved_rules_submit(&self->submission, self->spec, &registry->metadata, &capacity,
-                                               self->platform->fs, err);
+    trm_status status =
+        trm_submission_init(&self->submission, self->spec, &registry->metadata, &capacity, err);
     self->submitted = status == TRM_OK;
     find_run_store(self, self->submission.run_store);
     if (self->submitted)

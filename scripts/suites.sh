@@ -12,7 +12,7 @@ part_of() {
     cases/outputs/* | cases/parquet/* | cases/tables/*) say tables ;;
     cases/farm/* | cases/queue/*) say commands ;;
     python/*) say python ;;
-    cases/old_defaults.sh | cases/option_tables.sh) say house ;;
+    cases/option_tables.sh) say house ;;
     cases/hosts/under_mpich.sh) say clusters ;;
     unit/* | fuzz/* | simulation/* | cases/*) say framework ;;
     cluster/local.sh | cluster/failover.sh | house/installed.sh) say framework ;;

@@ -64,7 +64,7 @@ struct trm_option { /* NOLINT(clang-analyzer-optin.performance.Padding): in the 
 
     /* Only in shared tables. An option that means something else to another command has a second row. */
     unsigned taken_by;   /* a set of trm_option_scope */
-    unsigned ignored_by; /* these warn, because a release has accepted the option; all others refuse it */
+    unsigned ignored_by; /* these warn, so that they can take another command's line; all others refuse it */
     struct {
         unsigned commands;
         const char *text;

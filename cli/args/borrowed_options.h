@@ -8,7 +8,7 @@
 /* Returns TRM_EUSAGE for the first option that the command refuses. */
 trm_status trm_borrowed_options_check(trm_option_scope command, const char *const *words, int count,
                                       trm_err *err);
-/* Warns of each option that the command ignores or would refuse. */
+/* Warns of each option that the command ignores. */
 void trm_borrowed_options_warn(trm_option_scope command, const char *const *words, int count);
 
 #endif

@@ -4,8 +4,8 @@
 
 #include "cli/args/arguments.h"
 #include "cli/args/options.h"
+#include "cli/args/options_implied.h"
 #include "cli/args/trailing_options.h"
-#include "jobs/model/options/old_defaults.h"
 #include "jobs/model/options/params.h"
 
 #include <sched.h>
@@ -50,17 +50,11 @@ static trm_status take_redo(void *target, const trm_option *option, const char *
     return TRM_OK;
 }
 
-static trm_status take_defaults(void *target, const trm_option *option, const char *value, trm_err *err)
+/* It has a row, because after a command an unknown option would become one of that command's arguments. */
+static trm_status refuse_defaults(void *target, const trm_option *option, const char *value, trm_err *err)
 {
-    trm_farm_options *self = target;
-    self->names_rules = true;
-    if (strcmp(value, "0.2") == 0)
-        self->rules = TRM_FARM_RULES_LIKE_0_2;
-    else if (strcmp(value, "0.3") == 0)
-        self->rules = TRM_FARM_RULES_CURRENT;
-    else
-        return trm_err_set(err, TRM_EUSAGE, "--defaults '%.40s': write 0.2 or 0.3", value);
-    return TRM_OK;
+    return trm_err_set(err, TRM_EUSAGE,
+                       "--defaults no longer exists: leave it out, and check the commands with --dry-run");
 }
 
 static const trm_option table[] = {
@@ -105,9 +99,6 @@ static const trm_option table[] = {
     {0, "shell", "PROGRAM", trm_option_string, AT(shell), 0, 0,
      "The shell that runs the commands [/bin/sh, or bash if they need it]. 'bash' is bash with pipefail.",
      OF_BOTH},
-    {0, "defaults", "RELEASE", take_defaults, 0, 0, 0,
-     "Read -N, -d, --header, --colsep and braces as 0.2 or 0.3 does [0.3, or as the farm began].", OF_BOTH,
-     .group = TRM_GROUP_INPUT},
     {0, "tag", NULL, trm_option_flag, AT(tag), 0, 0, "Put the values and a TAB before each line of output.",
      OF_BOTH, .group = TRM_GROUP_OUTPUT, .is_common = true},
     {0, "results", "DIR", trm_option_string, AT(results), 0, 0,
@@ -144,6 +135,7 @@ static const trm_option table[] = {
     {0, "arg-file-sep", "TEXT", trm_option_string, AT(file_mark), 0, 0, "Use TEXT in place of ::::.", OF_BOTH,
      .group = TRM_GROUP_SPELLING},
     {0, "dryrun", NULL, trm_option_flag, AT(dry_run), 0, 0, NULL, OF_BOTH},
+    {0, "defaults", "RELEASE", refuse_defaults, 0, 0, 0, NULL, OF_BOTH},
 };
 static const trm_syntax syntax = {.options = table, .count = sizeof table / sizeof table[0]};
 
@@ -321,16 +313,16 @@ trm_status trm_farm_options_read_with(trm_farm_options *self, const trm_syntax *
                                .mark = {"{}", "{.}", "{/}", "{//}", "{/.}", "{#}", "{%}"},
                                .list_mark = ":::",
                                .file_mark = "::::",
-                               .old_braces = trm_old_default_is_on(TRM_OLD_BRACES),
                                .per_command = UINT32_MAX};
-    if (trm_old_defaults_precede_0_3())
-        self->rules = TRM_FARM_RULES_LIKE_0_2;
     self->run = calloc((size_t)argc, sizeof *self->run);
     if (!self->run)
         return trm_err_set(err, TRM_ENOMEM, "no memory for the arguments");
     int at = 1;
     trm_status status = take_options(self, argc, argv, &at, err);
     if (status != TRM_OK || self->help)
+        return status;
+    status = trm_options_check_environment(err);
+    if (status != TRM_OK)
         return status;
     at += at < argc && strcmp(argv[at], "--") == 0;
     int first = at, end = next_source(self, argc, argv, at), words = end - first;

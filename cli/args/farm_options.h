@@ -10,7 +10,6 @@
 #define TRM_CLI_ARGS_FARM_OPTIONS_H
 
 #include "cli/args/arguments.h"
-#include "jobs/farm/farm_rules.h"
 #include "jobs/queue/queue_entry.h"
 
 #include <stdbool.h>
@@ -58,9 +57,7 @@ typedef struct trm_farm_options {
     unsigned redos;
     bool redoes_changed;
     bool has_output, help;
-    trm_farm_rules rules;
-    bool names_rules;    /* --defaults is given */
-    bool old_braces;     /* TRM_OLD_BRACES */
+    bool old_braces;     /* only {} and its forms are placeholders: for the importer, with one plain list */
     bool has_q, has_n;   /* these letters, which mean something else to GNU parallel */
     bool loses_quotes;   /* the command has several words, and the shell will read one of them anew */
     const char *unknown; /* after a failure: the option that is not supported, or NULL */
@@ -70,12 +67,6 @@ typedef struct trm_farm_options {
 static inline bool trm_farm_options_have_columns(const trm_farm_options *self)
 {
     return self->sources > 1 || self->colsep || self->csv || self->header || self->per_command != UINT32_MAX;
-}
-
-/* Whether braces other than {} and its forms are text, as in 0.1. */
-static inline bool trm_farm_options_keep_braces(const trm_farm_options *self)
-{
-    return self->old_braces && !trm_farm_options_have_columns(self);
 }
 
 /* Whether `word` is an option of `trireme each` or of `trireme run`. */

@@ -7,7 +7,6 @@
 #include "cli/args/reuse_options.h"
 #include "cli/args/temporary_place.h"
 #include "jobs/model/names.h"
-#include "jobs/model/options/old_defaults.h"
 #include "jobs/protocol/launched.h"
 #include "launcher/rendezvous.h"
 #include "runtime/base/clock.h"
@@ -119,7 +118,7 @@ static trm_status place_stdin(trm_spec *spec, trm_err *err)
     return TRM_OK;
 }
 
-/* Under the user's own mpirun, release 0.3 wrote a directory. A job that has one keeps it. */
+/* Under the user's own mpirun, a stored job may have a directory of that name, and keeps it. */
 static bool can_deliver_file(const trm_options *self)
 {
     struct stat about;
@@ -144,12 +143,22 @@ static trm_status take_array_format(trm_options *self, trm_err *err)
     return trm_options_add_param(spec, "format", strlen("format"), spec->array_format, err);
 }
 
+trm_status trm_options_check_environment(trm_err *err)
+{
+    const char *defaults = getenv("TRIREME_DEFAULTS");
+    if (!defaults || !*defaults)
+        return TRM_OK;
+    return trm_err_set(err, TRM_EUSAGE,
+                       "TRIREME_DEFAULTS no longer selects old defaults: unset it, and give the options that "
+                       "NEWS lists in its place");
+}
+
 trm_status trm_options_fill_in(trm_options *self, trm_err *err)
 {
     trm_spec *spec = &self->spec;
     trm_status status = take_job(spec, err);
     if (status == TRM_OK)
-        status = trm_old_defaults_check(err);
+        status = trm_options_check_environment(err);
     if (status == TRM_OK)
         status = trm_output_format_choose(self, err);
     if (status == TRM_OK && spec->array_format)

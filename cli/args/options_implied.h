@@ -6,5 +6,7 @@
 
 /* Errors: TRM_EUSAGE for options that are missing or contradict each other, TRM_ENOMEM. */
 trm_status trm_options_fill_in(trm_options *self, trm_err *err);
+/* Returns TRM_EUSAGE for a variable that asks for defaults which no longer exist. */
+trm_status trm_options_check_environment(trm_err *err);
 
 #endif

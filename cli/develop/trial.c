@@ -141,8 +141,7 @@ static trm_status prepare(trial *self, trm_err *err)
     self->spec.skips_max = 0;
     self->env = (trm_executor_env){
         .fs = trm_fs_posix(),
-        .rules = trm_rules_of_new_job(&self->spec, self->kernel.metadata.sources_count) |
-                 TRM_RULE_ARRAY_MEANINGS | TRM_RULE_DECLARED_ORDERS | TRM_RULE_DOUBTED_WRITERS,
+        .rules = trm_rules_of_new_job(&self->spec, self->kernel.metadata.sources_count),
         .spec = &self->spec,
         .jobs = self->kernel.jobs,
         .data = &self->kernel.data,

@@ -13,10 +13,8 @@
 #include "cli/farm/farm_watch.h"
 #include "cli/farm/farm_work.h"
 #include "cli/farm/upgrade/old_farm.h"
-#include "cli/farm/upgrade/stored_rules.h"
 #include "cli/run/under_mpirun.h"
 #include "jobs/model/exit_code.h"
-#include "jobs/model/options/params.h"
 #include "jobs/protocol/launched.h"
 #include "runtime/os/child.h"
 #include "runtime/os/fs_retrying.h"
@@ -26,8 +24,6 @@
 #include <fcntl.h>
 #include <stdlib.h>
 #include <unistd.h>
-
-#define TIMEOUT_SECONDS_MAX 1e12
 
 /* ---- The options of its launches ---- */
 
@@ -56,30 +52,6 @@ static trm_status take_own_options(trm_farm *self, trm_err *err)
     return status;
 }
 
-/* The kernel declares these two, and refuses bad values. */
-static void take_parameters(trm_farm *self)
-{
-    const trm_spec *spec = &self->run.spec;
-    for (unsigned i = 0; i < spec->params_count; i++) {
-        const trm_param_arg *param = &spec->params[i];
-        uint64_t count;
-        double seconds;
-        if (strcmp(param->name, "retries") == 0 && trm_parse_size(param->value, &count))
-            self->settings.retries = count < UINT32_MAX ? (uint32_t)count : UINT32_MAX;
-        if (strcmp(param->name, "timeout") == 0 && trm_parse_double(param->value, &seconds))
-            self->settings.timeout_ms =
-                seconds > 0 && seconds < TIMEOUT_SECONDS_MAX ? (uint64_t)(seconds * 1e3 + 0.999) : 0;
-    }
-}
-
-/* No option can do harm on a command line that starts nothing, so that gets only warnings. */
-static trm_status check_run_options(const trm_farm_options *options, trm_err *err)
-{
-    if (options->dry_run || options->finished)
-        return TRM_OK;
-    return trm_borrowed_options_check(TRM_IN_EACH, options->run, options->run_count, err);
-}
-
 /* The user's options follow the defaults, and so override them. */
 static trm_status compose(trm_farm *self, trm_err *err)
 {
@@ -90,7 +62,7 @@ static trm_status compose(trm_farm *self, trm_err *err)
         trm_run_line_put(&self->line, "%s", defaults[i]);
     trm_status status = take_own_options(self, err);
     if (status == TRM_OK)
-        status = check_run_options(&self->options, err);
+        status = trm_borrowed_options_check(TRM_IN_EACH, self->options.run, self->options.run_count, err);
     if (status != TRM_OK)
         return status;
     if (!self->options.has_output)
@@ -106,9 +78,6 @@ static trm_status compose(trm_farm *self, trm_err *err)
     if (spec->result)
         return trm_err_set(err, TRM_EUSAGE,
                            "the output of commands needs a directory: -o DIR, or no -o for standard output");
-    if (!spec->quiet && trm_launched_number() == 0)
-        trm_borrowed_options_warn(TRM_IN_EACH, self->options.run, self->options.run_count);
-    take_parameters(self);
     self->quiet = spec->quiet || (!self->options.has_output && !spec->verbose);
     self->warns = !spec->quiet;
     snprintf(self->output, sizeof self->output, "%s", spec->output_dir);
@@ -228,11 +197,6 @@ static trm_status carry_out(trm_farm *self, int *code, trm_err *err)
     if (status == TRM_OK && !self->options.dry_run &&
         trm_under_mpirun_divide(&self->run, shared, TRM_DIGEST_ALL, code))
         return TRM_OK;
-    if (status == TRM_OK && self->options.has_output) {
-        trm_queue_guard_calls(trm_spec_io_timeout_ms(&self->run.spec));
-        status = trm_farm_adopt_rules(self, err);
-        trm_watchdog_stop();
-    }
     if (status == TRM_OK)
         status = trm_farm_values_read(&self->values, &self->options, err);
     if (status == TRM_OK)

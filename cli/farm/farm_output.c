@@ -7,7 +7,6 @@
 #include "cli/farm/farm_repair.h"
 #include "cli/farm/farm_space.h"
 #include "cli/farm/farm_warnings.h"
-#include "cli/farm/upgrade/stored_rules.h"
 #include "jobs/model/exit_code.h"
 #include "jobs/model/results/manifest.h"
 #include "runtime/base/clock.h"
@@ -150,29 +149,12 @@ int trm_farm_output_report(const trm_farm *self)
     return TRM_EXIT_LAUNCH;
 }
 
-/* Whether 0.1 finished this farm, and read its braces as text. */
-static bool matches_with_old_braces(trm_farm *self)
-{
-    bool same = false, before = self->options.old_braces;
-    trm_farm_template old;
-    self->options.old_braces = true;
-    if (trm_farm_template_init(&old, &self->values, NULL) == TRM_OK)
-        trm_farm_log_matches(&same, self->output, &old, NULL);
-    trm_farm_template_close(&old);
-    self->options.old_braces = before;
-    if (same)
-        trm_warn_named("the farm in '%s' was run with {1} and {%%} as text: use --overwrite to run it with "
-                       "placeholders [old-result]",
-                       self->output);
-    return same;
-}
-
 trm_status trm_farm_output_recognise(trm_farm *self, int *code, trm_err *err)
 {
     bool same = false;
     trm_each_counts counts;
     trm_status status = trm_farm_log_matches(&same, self->output, &self->commands, err);
-    if (status == TRM_OK && !same && !matches_with_old_braces(self) && !trm_farm_matches_by_other_rules(self))
+    if (status == TRM_OK && !same)
         status = trm_err_set(err, TRM_EOUTPUT,
                              "the farm in '%.600s' has a different command or different values, and no saved "
                              "results to build on: name another output, or use --overwrite to start again",

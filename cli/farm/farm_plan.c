@@ -28,7 +28,8 @@ typedef struct kept_success {
 typedef struct plan {
     trm_farm *farm;
     trm_farm_submission submission;
-    bool resumes; /* an interrupted submission, in spite of --overwrite */
+    const trm_farm_submission *base; /* the one whose successes count; NULL: none */
+    bool resumes;                    /* an interrupted submission, in spite of --overwrite */
     bool has_other_shell;
     trm_farm_successes successes;
     trm_queue_output output;
@@ -37,6 +38,7 @@ typedef struct plan {
     trm_writer kept;   /* kept_success */
     trm_writer forgotten;
     uint64_t stale, damaged; /* successes that need bash but had /bin/sh; whose output is gone */
+    uint64_t needless_bash;  /* successes that had bash, which no command gets now */
     uint64_t redone;         /* the set of the values of --redo that some command has */
     trm_queue_key hash;
     trm_writer hashed, tagged;
@@ -103,6 +105,7 @@ static trm_status choose_base(plan *self, trm_err *err)
     trm_status status = may_resume ? trm_farm_hash_list(farm, err) : TRM_OK;
     self->resumes = may_resume && (!latest->list || latest->list == farm->list_hash);
     if (has_base && (self->resumes || !farm->run.spec.overwrite)) {
+        self->base = base;
         self->submission.since = base->since;
         self->submission.knows_warnings = base->knows_warnings;
         self->has_other_shell = base->shell && base->shell != self->submission.shell;
@@ -153,6 +156,7 @@ static void sort_command(plan *self, const trm_queue_command *command)
     if (has_success && !is_redone) {
         bool needs_bash = shell->bash_stands_in && (shell->for_syntax || strchr(command->values, '\\'));
         self->stale += needs_bash && !(result.flags & TRM_RESULT_BY_BASH);
+        self->needless_bash += !shell->bash_stands_in && (result.flags & TRM_RESULT_BY_BASH);
         if (trm_queue_killed_rest(&result))
             trm_warn_named("'%.100s': " PROGRAM_HELPERS_KILLED " [background-killed]", command->text);
         trm_put_bytes(&self->kept, &one, sizeof one);
@@ -264,6 +268,13 @@ static trm_status stop_unless_kept(void *context, const trm_queue_command *comma
                                                                                              : TRM_AGAIN;
 }
 
+/* Whether the plan keeps each success of `old`. It uses up the record of what was
+ * taken, so a second call may fail where the first succeeded. */
+static bool keeps_all_of(plan *self, trm_queue_scan *scan, const trm_queue_summary *old)
+{
+    return trm_queue_scan_read(scan, old->last_entry, stop_unless_kept, &self->successes, NULL) == TRM_OK;
+}
+
 /* A halted submission may replace a result all of whose successes it has taken over, or another halted one.
  * But one that has itself taken over successes may hold a whole result. */
 static bool may_replace_when_halted(plan *self, bool starts_again)
@@ -277,9 +288,7 @@ static bool may_replace_when_halted(plan *self, bool starts_again)
     bool is_known = trm_queue_scan_open(&scan, &farm->queue.dir, &old, NULL) == TRM_OK;
     bool was_halted =
         old.succeeded + old.failed < old.commands && old.commands == scan.list.settings.commands;
-    bool is_covered =
-        is_known && !starts_again && !self->forgotten.len &&
-        trm_queue_scan_read(&scan, old.last_entry, stop_unless_kept, &self->successes, NULL) == TRM_OK;
+    bool is_covered = is_known && !starts_again && !self->forgotten.len && keeps_all_of(self, &scan, &old);
     trm_queue_scan_close(&scan);
     return is_known && (was_halted || is_covered);
 }
@@ -299,9 +308,47 @@ static void choose_guard(plan *self)
         self->submission.guard |= TRM_FARM_GUARD_PARTIAL;
 }
 
+/* ---- The guard of a farm with old rules ---- */
+
+static bool extends_base(plan *self)
+{
+    const trm_queue *queue = &self->farm->queue;
+    trm_queue_summary old;
+    trm_queue_scan scan;
+    if (!count_kept(self) || trm_queue_summarise(queue, self->base->id, &old, NULL) != TRM_OK)
+        return false;
+    bool is_known = trm_queue_scan_open(&scan, &queue->dir, &old, NULL) == TRM_OK;
+    bool extends = is_known && keeps_all_of(self, &scan, &old);
+    trm_queue_scan_close(&scan);
+    return extends;
+}
+
+/* Earlier rules made other commands of some command lines, or gave them another shell. Such a farm goes on
+ * only if today's reading drops none of its finished commands, and adds none to those of another shell. */
+static trm_status check_reading(plan *self, trm_err *err)
+{
+    const trm_farm_submission *base = self->base;
+    /* Not every importer has noted the rules. The oldest format has no hash of its list to compare with. */
+    if (!base || !base->list || !(base->has_old_rules || trm_farm_is_imported(base)))
+        return TRM_OK;
+    trm_status status = trm_farm_hash_list(self->farm, err);
+    if (status != TRM_OK)
+        return status;
+    bool has_same_commands = base->list == self->farm->list_hash || extends_base(self);
+    bool mixes_shells = (self->stale || self->needless_bash) && count_to_run(self);
+    if (has_same_commands && !mixes_shells)
+        return TRM_OK;
+    return trm_err_set(err, TRM_EOUTPUT,
+                       "the farm in '%.600s' has the rules of an earlier release, and this command line now "
+                       "gives %s: go on with release 0.6.0, name another output, or %s",
+                       self->farm->output,
+                       has_same_commands ? "its commands another shell" : "other commands",
+                       self->resumes ? "remove it to start again" : "use --overwrite to start again");
+}
+
 /* ---- Submitting ---- */
 
-/* 0.2.0 saved output with its tag, and only the key shows whether it had one. */
+/* The format of 0.2.0 has output with its tag, and only the key shows whether it had one. */
 static trm_status mark_if_tagged(plan *self, trm_queue_command *command, trm_err *err)
 {
     trm_queue_key key = trm_queue_command_key(command, command->tag);
@@ -474,7 +521,6 @@ trm_farm_submission trm_farm_describe_submission(const trm_farm *farm)
         .shell = (uint32_t)trm_farm_text_hash(farm->options.shell ? farm->options.shell : "") | 1,
         .layout = spec->partitions << 8 | (uint32_t)spec->format,
         .knows_warnings = true,
-        .rules = farm->options.rules,
         .directory = hash_directory(),
         .redo = hash_redo(&farm->options),
         .limits = hash_limits(farm)};
@@ -488,6 +534,8 @@ trm_status trm_farm_submit(trm_farm *farm, uint64_t *allocation, trm_err *err)
     trm_status status = choose_base(&self, err);
     if (status == TRM_OK)
         status = sort_commands(&self, err);
+    if (status == TRM_OK)
+        status = check_reading(&self, err);
     uint32_t of_results = farm->warnings.len;
     if (status == TRM_OK)
         status = compare_with_output(&self, err);

@@ -169,19 +169,6 @@ static trm_status compare_part(const trm_farm *farm, uint32_t *crc, const char *
     return status;
 }
 
-/* 0.2 let users edit the parts. */
-static trm_status check_part(const trm_farm *farm, const trm_json_doc *doc, const trm_json_value *part,
-                             trm_err *err)
-{
-    uint32_t crc;
-    trm_status status = compare_part(farm, &crc, trm_json_get_string(doc, part, "name", ""), doc, part,
-                                     total_of(doc, "bytes") <= CHECKSUM_BYTES_MAX, err);
-    if (status != TRM_ELOST || !trm_farm_rules_precede_0_3(farm->options.rules))
-        return status;
-    trm_warn_named("%s: remove it to have it written again [edited-output]", err->text);
-    return TRM_OK;
-}
-
 /* The checksum in the new name keeps several edits apart. A link leaves the old result whole meanwhile. */
 static trm_status keep_if_edited(const trm_farm *farm, const trm_json_doc *doc, const trm_json_value *part,
                                  trm_err *err)
@@ -223,7 +210,7 @@ trm_status trm_farm_repair_keep_edits(const trm_farm *farm, trm_err *err)
     return status;
 }
 
-/* Earlier releases did not note --partitions and --format. The log's header shows the format. */
+/* An imported farm has no note of --partitions and --format. The log's header shows the format. */
 static bool has_other_layout(const trm_farm *farm, const trm_json_doc *doc)
 {
     const trm_spec *spec = &farm->run.spec;
@@ -273,7 +260,8 @@ trm_status trm_farm_repair_check(const trm_farm *farm, trm_err *err)
         return say_damaged(farm, TRM_SUCCESS_NAME, err);
     for (const trm_json_value *part = first_part(&doc); part && status == TRM_OK;
          part = trm_json_next(&doc, part))
-        status = check_part(farm, &doc, part, err);
+        status = compare_part(farm, &(uint32_t){0}, trm_json_get_string(&doc, part, "name", ""), &doc, part,
+                              total_of(&doc, "bytes") <= CHECKSUM_BYTES_MAX, err);
     if (status == TRM_OK && !farm->submissions.published.layout && has_other_layout(farm, &doc))
         status = trm_err_set(err, TRM_ELOST, "--partitions or --format differs from the last run");
     trm_json_doc_close(&doc);

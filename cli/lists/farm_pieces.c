@@ -21,7 +21,7 @@ typedef struct finder {
     const char *command;
     bool extended;
     bool one_list;   /* without columns, so that {} would serve for {1} */
-    bool old_braces; /* only the placeholders of 0.1 */
+    bool old_braces; /* as in trm_farm_options */
     bool lacks_file;
     bool has_whole;  /* {} or one of its forms */
     bool only_whole; /* and no number that must be a placeholder */
@@ -117,8 +117,6 @@ static bool is_in_format(const finder *self, const char *at)
 static bool is_own_syntax(const finder *self, const piece *found)
 {
     unsigned char before = byte_before(self, found->text.at);
-    if (self->values->options->rules == TRM_FARM_RULES_OF_0_2)
-        return found->quotes != SHELL_BARE && (self->only_whole || strchr("])", before));
     if (found->quotes == SHELL_BARE)
         return self->only_whole && is_revision(self, found->text.at) && found->kind == TRM_MARK_VALUE;
     if (self->only_whole || strchr("])", before))
@@ -156,10 +154,11 @@ static bool is_mark(const finder *self, const piece *found)
         return false;
     }
     if (is_doubtful(self, found))
-        snprintf(self->out->warning, sizeof self->out->warning,
-                 "%.*s is replaced by the value here: write {} for that, or set TRIREME_DEFAULTS=0.1 if it "
-                 "is text",
-                 (int)text.len, text.at);
+        snprintf(
+            self->out->warning, sizeof self->out->warning,
+            "%.*s is replaced by the value here: write {} for that, or put an empty pair of quotes after the "
+            "opening brace if it is text",
+            (int)text.len, text.at);
     return true;
 }
 
@@ -320,7 +319,7 @@ trm_status trm_farm_pieces_find(trm_farm_pieces *self, const trm_farm_values *va
                    .command = options->command,
                    .extended = extended,
                    .one_list = !trm_farm_options_have_columns(options),
-                   .old_braces = trm_farm_options_keep_braces(options),
+                   .old_braces = options->old_braces,
                    .lacks_file = lacks_file(options->command),
                    .only_whole = true};
     *self = (trm_farm_pieces){.at = calloc(strlen(options->command) + 2, sizeof *self->at)};
@@ -334,7 +333,7 @@ trm_status trm_farm_pieces_find(trm_farm_pieces *self, const trm_farm_values *va
     with.only_whole &= with.has_whole;
     if (!with.only_whole)
         status = cut(&with, err);
-    if (options->per_command != UINT32_MAX && !trm_farm_rules_precede_0_3(options->rules))
+    if (options->per_command != UINT32_MAX)
         find_repeated_words(self);
     bool marked = false;
     for (size_t i = 0; i < self->count; i++)

@@ -9,14 +9,14 @@
 
 #define GROWTH_MAX 8u /* \W becomes [^[:alnum:]_] */
 
-size_t trm_farm_delimiter_read(char out[TRM_FARM_SEPARATOR_BYTES], const char *text, trm_farm_rules rules)
+size_t trm_farm_delimiter_read(char out[TRM_FARM_SEPARATOR_BYTES], const char *text)
 {
     static const char letters[] = "tnr0", bytes[] = "\t\n\r";
     size_t len = 0;
     while (*text && len + 2 < TRM_FARM_SEPARATOR_BYTES) {
         if (*text != '\\' || !text[1]) {
             out[len++] = *text++;
-        } else if (rules != TRM_FARM_RULES_OF_0_2 && strspn(text + 1, "01234567") >= 3) {
+        } else if (strspn(text + 1, "01234567") >= 3) {
             out[len++] = (char)((text[1] - '0') * 64 + (text[2] - '0') * 8 + (text[3] - '0'));
             text += 4;
         } else if (strchr(letters, text[1])) {
@@ -47,14 +47,13 @@ static int translate_escape(char *out, unsigned char letter, bool in_brackets)
     return 0;
 }
 
-static trm_status translate(char *out, const char *at, trm_farm_rules rules, trm_err *err)
+static trm_status translate(char *out, const char *at, trm_err *err)
 {
     const char *first = NULL; /* member of the open brackets */
     for (size_t len; *at; at += len) {
         len = 1;
         bool ends_brackets = first && at[1] == ']' && !strchr(at + 2, ']'); /* POSIX's [/\] */
-        bool is_literal = rules == TRM_FARM_RULES_OF_0_2 || (first && rules == TRM_FARM_RULES_LIKE_0_2);
-        if (*at == '\\' && at[1] && !ends_brackets && !is_literal) {
+        if (*at == '\\' && at[1] && !ends_brackets) {
             int wrote = translate_escape(out, (unsigned char)at[1], first);
             if (!wrote)
                 return trm_err_set(err, TRM_EUSAGE,
@@ -77,13 +76,13 @@ static trm_status translate(char *out, const char *at, trm_farm_rules rules, trm
     return TRM_OK;
 }
 
-trm_status trm_farm_colsep_compile(regex_t *out, const char *text, trm_farm_rules rules, trm_err *err)
+trm_status trm_farm_colsep_compile(regex_t *out, const char *text, trm_err *err)
 {
     char spelt[TRM_FARM_SEPARATOR_BYTES], pattern[GROWTH_MAX * TRM_FARM_SEPARATOR_BYTES];
-    trm_farm_delimiter_read(spelt, text, rules);
+    trm_farm_delimiter_read(spelt, text);
     if (strcmp(spelt, "|") == 0)
         memcpy(spelt, "[|]", sizeof "[|]");
-    trm_status status = translate(pattern, spelt, rules, err);
+    trm_status status = translate(pattern, spelt, err);
     if (status != TRM_OK)
         return status;
     if (regcomp(out, pattern, REG_EXTENDED) == 0) {

@@ -246,16 +246,13 @@ bool trm_farm_shell_init(trm_farm_shell *self, const trm_farm_options *options)
     shell_reader shell = {.text = command, .extended = true};
     for (const char *at = command; *at && shell.open[shell.depth] != SHELL_ESCAPED;)
         at = shell_step(&shell, at);
-    bool has_escaped = shell.open[shell.depth] == SHELL_ESCAPED;
-    self->keeps_sh = has_escaped && options->rules == TRM_FARM_RULES_OF_0_2;
-    return self->named || (has_escaped && !self->keeps_sh);
+    return self->named || shell.open[shell.depth] == SHELL_ESCAPED;
 }
 
 typedef struct choice {
     trm_farm_shell *shell;
     matcher in;
     bool keeps_braces;
-    trm_farm_rules rules;
 } choice;
 
 /* A variable that the user or the command sets is not bash's own. */
@@ -306,9 +303,7 @@ static void warn_of_subshells(choice *self)
 
 static bool expands_braces(choice *self)
 {
-    if (self->keeps_braces || trm_farm_rules_precede_0_3(self->rules) || !has(&self->in, BASH_BRACES))
-        return false;
-    return self->rules == TRM_FARM_RULES_OF_0_3 || !has(&self->in, REPEAT_COUNT);
+    return !self->keeps_braces && has(&self->in, BASH_BRACES) && !has(&self->in, REPEAT_COUNT);
 }
 
 static bool needs_bash(const char *command, void *context)
@@ -362,7 +357,7 @@ static trm_status mind_echo(choice *self, const trm_farm_values *values, trm_err
     shell->xpg_echo = shell->bash_stands_in && relies;
     if (!value || (shell->is_bash && !shell->xpg_echo))
         return TRM_OK;
-    if (!shell->named && !shell->keeps_sh && !relies && access(TRM_QUEUE_BASH, X_OK) == 0) {
+    if (!shell->named && !relies && access(TRM_QUEUE_BASH, X_OK) == 0) {
         shell->is_bash = shell->bash_stands_in = true;
         snprintf(shell->warning, sizeof shell->warning,
                  "echo in " TRM_QUEUE_SHELL " would change the backslashes of '%.80s', so bash runs the "
@@ -375,7 +370,7 @@ static trm_status mind_echo(choice *self, const trm_farm_values *values, trm_err
              "--shell bash",
              value);
     const char *carriers = has(&self->in, VALUE_IN_VARIABLE) ? "$" MARK : MARK;
-    if (!shell->named && self->rules != TRM_FARM_RULES_OF_0_2 && gives(self->in.command, "echo", carriers))
+    if (!shell->named && gives(self->in.command, "echo", carriers))
         return trm_err_set(err, TRM_EUSAGE, "%s", shell->echo_warning);
     return TRM_OK;
 }
@@ -411,7 +406,7 @@ static trm_status choose_for_command(choice *self, const trm_farm_values *values
         snprintf(shell->warning, sizeof shell->warning,
                  "bash expands the braces of `%s`: put it in quotes to keep it as text", self->in.found);
     shell->needed = true;
-    if (!shell->named && !shell->is_bash && !shell->keeps_sh && needs_bash(command, self))
+    if (!shell->named && !shell->is_bash && needs_bash(command, self))
         call_for_bash(self);
     trm_status status = mind_echo(self, values, err);
     if (shell->named || shell->is_bash) {
@@ -439,10 +434,8 @@ trm_status trm_farm_shell_choose(trm_farm_shell *self, const trm_farm_pieces *pi
             trm_put_bytes(&command, at->text.at, at->text.len);
     }
     trm_put_u8(&command, 0);
-    choice made = {.shell = self,
-                   .rules = values->options->rules,
-                   .in.command = (const char *)command.data,
-                   .keeps_braces = trm_farm_options_keep_braces(values->options)};
+    choice made = {
+        .shell = self, .in.command = (const char *)command.data, .keeps_braces = values->options->old_braces};
     trm_status status = TRM_OK;
     self->needed = self->named || !pieces->plain || !pieces->count;
     if (!trm_writer_ok(&command))

@@ -17,7 +17,6 @@ typedef struct trm_farm_shell {
 
     /* Private. */
     bool is_bash;
-    bool keeps_sh;             /* the command was cut as by a shell without $'…' */
     bool evaluates;            /* the command may take a value for a number or for a variable's name */
     bool has_subscript;        /* in its own text */
     const char *expands_again; /* where it may expand a value, and the remedy; NULL: nowhere */

@@ -99,8 +99,8 @@ static trm_status read_file(trm_writer *out, const char *file, trm_err *err)
 static size_t read_delimiter(const trm_farm_options *options, char out[TRM_FARM_SEPARATOR_BYTES])
 {
     if (options->null)
-        return trm_farm_delimiter_read(out, "\\0", options->rules);
-    return trm_farm_delimiter_read(out, options->delimiter ? options->delimiter : "\\n", options->rules);
+        return trm_farm_delimiter_read(out, "\\0");
+    return trm_farm_delimiter_read(out, options->delimiter ? options->delimiter : "\\n");
 }
 
 /* Lines may have a byte order mark, and end with LF, CRLF or CR. Other delimiters are taken as they are. */
@@ -137,7 +137,7 @@ static trm_status add_argument(trm_farm_values *self, const char *word, uint64_t
     char delimiter[TRM_FARM_SEPARATOR_BYTES];
     size_t len = strlen(word), delimiter_len = read_delimiter(self->options, delimiter);
     if (delimiter_len && memmem(word, len, delimiter, delimiter_len)) {
-        bool splits = self->options->delimiter && !trm_farm_rules_precede_0_3(self->options->rules);
+        bool splits = self->options->delimiter;
         for (unsigned i = 0; i < self->options->sources; i++)
             splits &= !self->options->source[i].file;
         if (splits) {
@@ -253,7 +253,7 @@ static trm_status count_combinations(trm_farm_values *self, trm_err *err)
 
 static trm_status take_colsep(trm_farm_values *self, const char *text, trm_err *err)
 {
-    trm_status status = trm_farm_colsep_compile(&self->colsep, text, self->options->rules, err);
+    trm_status status = trm_farm_colsep_compile(&self->colsep, text, err);
     self->splits = status == TRM_OK;
     return status;
 }
@@ -271,8 +271,7 @@ static trm_status take_csv(trm_farm_values *self, trm_err *err)
         return trm_err_set(err, TRM_EUSAGE, "--csv finds the rows by itself: leave out -0, -d and -E");
     if (!options->colsep)
         return TRM_OK;
-    if (trm_farm_delimiter_read(separator, options->colsep, TRM_FARM_RULES_CURRENT) != 1 ||
-        strchr("\"\r\n", separator[0]))
+    if (trm_farm_delimiter_read(separator, options->colsep) != 1 || strchr("\"\r\n", separator[0]))
         return trm_err_set(err, TRM_EUSAGE,
                            "with --csv, --colsep takes one character such as ';' or '\\t', not '%.40s'",
                            options->colsep);
@@ -287,11 +286,10 @@ static bool asks_for_column(const trm_farm_options *options, const char *header)
     long long lines = options->sources;
     if (options->per_command != UINT32_MAX)
         lines *= options->per_command;
-    bool first_is_column = lines == 1 && !trm_farm_rules_precede_0_3(options->rules);
     for (const char *at = options->command; (at = strchr(at, '{'));) {
         size_t len = strspn(++at, "-0123456789");
         long long number = strtoll(at, NULL, 10);
-        if (len && strspn(at + len, "}./") && (first_is_column || number > lines || number < -lines))
+        if (len && strspn(at + len, "}./") && (lines == 1 || number > lines || number < -lines))
             return true;
         for (const char *name = header; *name; name += len + (name[len] != 0)) {
             len = strcspn(name, "\t");
@@ -370,24 +368,7 @@ static void count_short_rows(trm_farm_values *self, unsigned list)
     free(row.at);
 }
 
-static trm_status copy_list(trm_farm_values *self, const trm_farm_values *from, unsigned list, trm_err *err)
-{
-    trm_status status = TRM_OK;
-    uint64_t begin = list ? from->list[list - 1].first + from->list[list - 1].count : 0; /* with its header */
-    for (uint64_t i = begin; i < from->list[list].first + from->list[list].count && status == TRM_OK; i++)
-        status =
-            add_value(self, (trm_span){value_at(from, i), (size_t)(value_end(from, i) - value_at(from, i))},
-                      i - begin + 1, err);
-    return status;
-}
-
 trm_status trm_farm_values_read(trm_farm_values *self, const trm_farm_options *options, trm_err *err)
-{
-    return trm_farm_values_reread(self, options, NULL, err);
-}
-
-trm_status trm_farm_values_reread(trm_farm_values *self, const trm_farm_options *options,
-                                  const trm_farm_values *before, trm_err *err)
 {
     *self = (trm_farm_values){.options = options};
     trm_status status = TRM_OK;
@@ -397,14 +378,10 @@ trm_status trm_farm_values_reread(trm_farm_values *self, const trm_farm_options 
         status = take_colsep(self, options->colsep, err);
     for (unsigned i = 0; i < options->sources && status == TRM_OK; i++) {
         self->list[i].first = values_count(self);
-        if (before && options->source[i].file)
-            status = copy_list(self, before, i, err);
-        else
-            status = read_list(self, &options->source[i], err);
+        status = read_list(self, &options->source[i], err);
         self->list[i].count = values_count(self) - self->list[i].first;
     }
-    if (status == TRM_OK && options->header && !options->colsep && !options->csv &&
-        options->rules != TRM_FARM_RULES_OF_0_2)
+    if (status == TRM_OK && options->header && !options->colsep && !options->csv)
         status = split_at_tabs(self, err);
     bool is_split_table = !options->csv && (self->splits || options->header);
     for (unsigned i = 0; i < options->sources && status == TRM_OK && is_split_table; i++)

@@ -47,10 +47,6 @@ typedef struct trm_farm_values {
 /* Reads all lists. Borrows `options`. Errors: TRM_EUSAGE, TRM_EINPUT, TRM_ENOMEM. Close `self` even after
  * one. */
 trm_status trm_farm_values_read(trm_farm_values *self, const trm_farm_options *options, trm_err *err);
-/* The same by other rules. A pipe can be read only once, so the files' values come from `before`, unless
- * NULL. */
-trm_status trm_farm_values_reread(trm_farm_values *self, const trm_farm_options *options,
-                                  const trm_farm_values *before, trm_err *err);
 void trm_farm_values_close(trm_farm_values *self);
 /* Gives the named warning of each doubt. */
 void trm_farm_values_warn(const trm_farm_values *self);

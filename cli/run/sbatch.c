@@ -139,8 +139,8 @@ static trm_status read_farm(batch *self, trm_err *err)
     if (status == TRM_OK && !farm.help)
         status = warn_of_nodes(self, &farm, err);
     /* The job may wait for hours before `each` could say this. */
-    if (status == TRM_OK && !farm.help && !self->run.spec.quiet)
-        trm_borrowed_options_warn(TRM_IN_EACH, farm.run, farm.run_count);
+    if (status == TRM_OK && !farm.help)
+        status = trm_borrowed_options_check(TRM_IN_EACH, farm.run, farm.run_count, err);
     trm_farm_options_close(&farm);
     return status;
 }

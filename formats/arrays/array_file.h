@@ -57,7 +57,7 @@ struct array_file {
     array **arrays, **by_name; /* the second once array_file_index() has sorted them */
     size_t count;
     bool column_major;
-    bool ignores_ranges, began_in_0_3; /* as in trm_choice */
+    bool ignores_ranges; /* as in trm_choice */
     struct allocation *allocations;
     struct pieces *pieces;
 };

@@ -124,12 +124,10 @@ static bool has_unsigned_as(const array *self, const char *truth)
     return one && one->text && !strcasecmp(one->text, truth);
 }
 
-static void read_sign(const array_file *file, array *self)
+static void read_sign(array *self)
 {
     cell_kind stored = self->type.kind;
     if (stored != CELL_SIGNED && stored != CELL_UNSIGNED)
-        return;
-    if (file->began_in_0_3 && !has_unsigned_as(self, "true"))
         return;
     if (has_unsigned_as(self, "false"))
         self->type.kind = CELL_SIGNED;
@@ -320,7 +318,7 @@ const char *conventions_apply(array_file *file, array *self)
     const char *wrong = list_attributes(file, self);
     if (wrong || cell_is_text(&self->type) || self->type.kind == CELL_BOOL)
         return wrong;
-    read_sign(file, self);
+    read_sign(self);
     wrong = read_fills(self);
     if (!wrong)
         wrong = read_packing(self, "scale_factor", &rules->scale);

@@ -22,7 +22,7 @@ array *coordinates_find(const array_file *file, const array *owner, const trm_ax
 {
     const char *slash = strrchr(axis->name, '/'), *name = slash ? slash + 1 : axis->name;
     array *found = conventions_find_beside(file, owner, name, strlen(name));
-    if (found != owner && !file->began_in_0_3 && lies_along(found, axis))
+    if (found != owner && lies_along(found, axis))
         return found;
     found = array_file_find(file, axis->name);
     return lies_along(found, axis) ? found : NULL;

@@ -208,7 +208,6 @@ const char *pieces_choose(void *context, const trm_choice *choice, trm_batch *sc
     if (!self)
         return NO_MEMORY;
     file->ignores_ranges = choice->ignores_ranges;
-    file->began_in_0_3 = choice->began_in_0_3;
     self->uncut = choice->whole;
     uint64_t spare_bytes = choice->memory_bytes;
     const char *wrong = choose_arrays(self, file, choice);

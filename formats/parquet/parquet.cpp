@@ -65,8 +65,6 @@ class table
     {
         deferred = choice.deferred;
         sieve = choice.sieve;
-        began_before_0_5 = choice.began_before_0_5;
-        began_before_0_6 = choice.began_before_0_6;
         assert(!sieve || choice.sieve_takes_bounds);
         units_by_name units = durations_of(*from.footer);
         described.resize(choice.count);
@@ -125,11 +123,8 @@ class table
     void bound(uint64_t index, size_t chosen, trm_batch &batch)
     {
         assert(index < pieces.size() && chosen < leaves.size());
-        /* The bounds decide which task reads a piece, so a resumed job must keep them. */
         const parquet::ColumnDescriptor &stored = *from.footer->schema()->Column(leaves[chosen]);
-        if (!began_before_0_6 && merges_bounds_wrongly(*from.footer, stored))
-            return;
-        if (began_before_0_5 || declares_order(stored))
+        if (declares_order(stored) && !merges_bounds_wrongly(*from.footer, stored))
             bounds[chosen].show(batch, *from.footer, pieces[index].group, leaves[chosen]);
     }
 
@@ -214,7 +209,6 @@ class table
     std::map<size_t, dropped_pages> dropped;
     std::vector<picked_column> picked;
     const trm_sieve *sieve = nullptr;
-    bool began_before_0_5 = false, began_before_0_6 = false;
     std::vector<piece> pieces;
     int64_t batch_rows = 0;
     int64_t row = 0; /* the next one, in its row group */

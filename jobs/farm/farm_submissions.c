@@ -6,10 +6,9 @@
 
 #include <stdio.h>
 
-/* The guard's byte has more in bits that 0.3.0 left zero. */
+/* The guard's byte. Any other value of the two bits of the rules stands for earlier ones. */
 #define GUARD_MASK 0x0fu
-#define RULES_SHIFT 4
-#define RULES_MASK 3u
+#define CURRENT_RULES 0x30u
 #define KNOWS_WARNINGS 0x40u
 
 static void put_submission(const trm_farm_submission *submission, trm_writer *out)
@@ -23,7 +22,9 @@ static void put_submission(const trm_farm_submission *submission, trm_writer *ou
     trm_put_u32(out, submission->directory);
     trm_put_u32(out, submission->redo);
     trm_put_u32(out, submission->limits);
-    unsigned bits = submission->guard | (submission->rules ^ TRM_FARM_RULES_OF_0_3) << RULES_SHIFT;
+    unsigned bits = submission->guard;
+    if (!submission->has_old_rules)
+        bits |= CURRENT_RULES;
     if (submission->knows_warnings)
         bits |= KNOWS_WARNINGS;
     trm_put_u8(out, (uint8_t)bits);
@@ -44,7 +45,7 @@ static void get_submission(trm_farm_submission *submission, trm_reader *in)
     unsigned bits = trm_get_u8(in);
     submission->knows_warnings = bits & KNOWS_WARNINGS;
     submission->guard = bits & GUARD_MASK;
-    submission->rules = (trm_farm_rules)((bits >> RULES_SHIFT & RULES_MASK) ^ TRM_FARM_RULES_OF_0_3);
+    submission->has_old_rules = (bits & CURRENT_RULES) != CURRENT_RULES;
     submission->has_ended = trm_get_u8(in);
     if (submission->id && !submission->since)
         trm_reader_fail(in);

@@ -3,7 +3,6 @@
 #ifndef TRM_JOBS_FARM_FARM_SUBMISSIONS_H
 #define TRM_JOBS_FARM_FARM_SUBMISSIONS_H
 
-#include "jobs/farm/farm_rules.h"
 #include "jobs/queue/queue.h"
 
 #define TRM_FARM_NAME ".each"
@@ -24,12 +23,12 @@ typedef struct trm_farm_submission {
     uint32_t directory, redo, limits; /* hashes of the working directory; of --redo and --redo-changed; of
                                          --retries, --timeout and --halt */
     uint8_t guard;
-    trm_farm_rules rules;
-    bool knows_warnings; /* no result that counts is of 0.3.0 or earlier */
+    bool has_old_rules;  /* an earlier release may have read its command line otherwise */
+    bool knows_warnings; /* all results that count were stored with their warnings */
     bool has_ended;      /* --overwrite no longer resumes it */
 } trm_farm_submission;
 
-/* Whether it stands for a run of 0.1 or 0.2. */
+/* Whether it stands for a run in one of the formats before the queue (cli/farm/upgrade/old_formats.h). */
 static inline bool trm_farm_is_imported(const trm_farm_submission *self)
 {
     return self->id && !self->shell;

@@ -8,7 +8,7 @@
 #include "runtime/base/status.h"
 
 #define TRM_PARAMS_MAX 64u
-#define TRM_ABI_OLDEST 2u /* of those that declare jobs; compat/ translates interface 1 */
+#define TRM_ABI_OLDEST 2u
 
 typedef struct trm_declared_param {
     const char *name, *help;

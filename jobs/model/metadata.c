@@ -505,9 +505,7 @@ static void decode_cut(trm_record_cut *self, trm_reader *in)
 void trm_metadata_encode(const trm_metadata *self, trm_writer *out)
 {
     encode_description(self, out);
-    trm_put_u64(out, self->params_hash_version1);
     trm_put_u64(out, self->maps_hash);
-    trm_put_u64(out, self->old_defaults_hash);
     trm_put_u64(out, self->typed_fields_hash);
     trm_put_u32(out, self->traits);
     trm_put_u32(out, self->rows_crc);
@@ -606,9 +604,7 @@ void trm_metadata_decode(trm_metadata *self, trm_reader *in)
     self->sides_count = (uint32_t)trm_get_varint_max(in, TRM_SIDES_MAX);
     decode_names(self, in);
     decode_jobs(self, in);
-    self->params_hash_version1 = trm_get_u64(in);
     self->maps_hash = trm_get_u64(in);
-    self->old_defaults_hash = trm_get_u64(in);
     self->typed_fields_hash = trm_get_u64(in);
     self->traits = trm_get_u32(in);
     self->rows_crc = trm_get_u32(in);

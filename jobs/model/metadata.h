@@ -99,18 +99,16 @@ typedef struct trm_metadata {
     char output[TRM_OUTPUTS_MAX][TRM_OUTPUT_NAME_BYTES]; /* subdirectory; "": the output directory itself */
     uint32_t totals_count;
     char totals[TRM_TOTALS_MAX][TRM_TOTAL_NAME_BYTES];
-    bool has_driver;               /* a driver decides which jobs run, and how often */
-    bool map_only;                 /* true of all jobs */
-    bool folds;                    /* every source of files has a fold */
-    bool sorted;                   /* true of some job */
-    bool one_group;                /* true of all jobs */
-    uint32_t traits;               /* trireme_private.h */
-    bool has_user_code;            /* the kernel is not bundled; set by executors */
-    uint64_t params_hash;          /* of names and values, set with them; must match on resume */
-    uint64_t maps_hash;            /* see kernel_identity.h; 0: none */
-    uint64_t params_hash_version1; /* the same as a state of version 1 has it */
-    uint64_t old_defaults_hash;    /* the term of both for parameters that select defaults of 0.1 */
-    uint64_t typed_fields_hash;    /* likewise, of fields that were given at their defaults */
+    bool has_driver;            /* a driver decides which jobs run, and how often */
+    bool map_only;              /* true of all jobs */
+    bool folds;                 /* every source of files has a fold */
+    bool sorted;                /* true of some job */
+    bool one_group;             /* true of all jobs */
+    uint32_t traits;            /* trireme_private.h */
+    bool has_user_code;         /* the kernel is not bundled; set by executors */
+    uint64_t params_hash;       /* of names and values, set with them; must match on resume */
+    uint64_t maps_hash;         /* see kernel_identity.h; 0: none */
+    uint64_t typed_fields_hash; /* the term of params_hash for fields that were given at their defaults */
     /* CRC-32C of the shared object or program, or a bundled kernel's revision (kernel_identity.h); 0: unknown
      */
     uint32_t kernel_crc;

@@ -23,13 +23,16 @@ trm_status trm_bundled_inputs_check(const trm_plan *plan, const trm_metadata *me
     return TRM_OK;
 }
 
-/* Goes by the name, because a plan does not keep a file's format. */
-static bool may_hold_arrays(const trm_plan_file *file)
+bool trm_plan_file_may_hold_arrays(const trm_plan_file *file)
 {
-    if (!file->typed)
-        return false;
     const trm_signature *named = trm_signature_of_name(file->path, strlen(file->path));
-    return !named || strcmp(named->name, "Parquet") != 0;
+    return file->typed && (!named || strcmp(named->name, "Parquet") != 0);
+}
+
+bool trm_plan_file_may_be_parquet(const trm_plan_file *file)
+{
+    const trm_signature *named = trm_signature_of_name(file->path, strlen(file->path));
+    return file->typed && (!named || strcmp(named->name, "Parquet") == 0);
 }
 
 static bool is_given(const trm_spec *spec, const char *name)
@@ -38,8 +41,9 @@ static bool is_given(const trm_spec *spec, const char *name)
     return value && *value;
 }
 
-/* Up to 0.3.0, kmeans took each cell of an array for a point. It still does with -p fields. group added
- * decimals as doubles, sort took some numbers and dates for text, and join ignored the units of times. */
+/* At the revision before, kmeans took each cell of an array for a point, as it still does with -p fields.
+ * group added decimals as doubles, sort took some numbers and dates for text, and join ignored the units of
+ * times. */
 unsigned trm_bundled_inputs_revisions(const trm_plan *plan, const trm_spec *spec,
                                       const trm_metadata *metadata)
 {
@@ -50,7 +54,7 @@ unsigned trm_bundled_inputs_revisions(const trm_plan *plan, const trm_spec *spec
     if (!is_bundled(metadata, "kmeans") || is_given(spec, "fields"))
         return 0;
     for (uint32_t i = 0; i < plan->files_count; i++)
-        if (may_hold_arrays(&plan->files[i]))
+        if (trm_plan_file_may_hold_arrays(&plan->files[i]))
             return 1;
     return 0;
 }

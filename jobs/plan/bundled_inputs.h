@@ -10,4 +10,8 @@ trm_status trm_bundled_inputs_check(const trm_plan *plan, const trm_metadata *me
 unsigned trm_bundled_inputs_revisions(const trm_plan *plan, const trm_spec *spec,
                                       const trm_metadata *metadata);
 
+/* These go by the name, because a plan does not keep a file's format. */
+bool trm_plan_file_may_hold_arrays(const trm_plan_file *file);
+bool trm_plan_file_may_be_parquet(const trm_plan_file *file);
+
 #endif

@@ -107,7 +107,7 @@ trm_status trm_inputs_look(trm_plan *plan, const trm_spec *spec, uint64_t whole_
                     .stride = (plan->files_count + TRM_INPUTS_LOOKS_MAX - 1) / TRM_INPUTS_LOOKS_MAX,
                     .whole_bytes_max = whole_bytes_max,
                     .executors = executors,
-                    .accepts_bytes = trm_rules_accept_bytes(trm_rules_asked(spec), spec),
+                    .accepts_bytes = spec->maps_by_command,
                     .wants_bytes = trm_rules_asked(spec) & TRM_RULE_BYTES};
     if (!self.looks)
         return trm_err_set(err, TRM_ENOMEM, "no memory to examine the inputs");

@@ -74,15 +74,6 @@ const char *trm_input_hidden_part(const char *pattern, const char *match)
     return NULL;
 }
 
-size_t trm_input_once_skipped_len(const char *path)
-{
-    size_t len = 0;
-    for (const char *name = path, *end; (end = strchr(name, '/')); name = end + 1)
-        if (trm_input_is_partition(name) && (name[0] == '_' || is_unfinished(name, (size_t)(end - name))))
-            len = (size_t)(end + 1 - path);
-    return len;
-}
-
 /* The private directory holds a job's log and other state. */
 bool trm_input_is_private(const char *path)
 {

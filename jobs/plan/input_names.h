@@ -14,8 +14,6 @@ const char *trm_input_hidden_part(const char *pattern, const char *match);
 bool trm_input_is_partition(const char *name);
 /* Whether a name, up to any '/', is known to hold no data, so that skipping it needs no warning. */
 bool trm_input_is_bookkeeping(const char *name);
-/* Returns the length of `path` through the '/' of its last NAME=VALUE directory that 0.3.0 skipped, or 0. */
-size_t trm_input_once_skipped_len(const char *path);
 /* Whether a name has a suffix that programs use for files they are still writing. */
 bool trm_input_is_unfinished(const char *name);
 /* Whether a path is, or is inside, a job's private directory. */

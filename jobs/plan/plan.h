@@ -226,8 +226,5 @@ trm_status trm_plan_save(const trm_plan *self, trm_fs *fs, const char *state_dir
 /* TRM_ECORRUPT when the file is not the plan with this checksum. The files get the sums and the later stamps
  * of input_sums.h. */
 trm_status trm_plan_load(trm_plan *self, trm_fs *fs, const char *state_dir, uint32_t crc, trm_err *err);
-/* The same for a plan of version 1. It has files but no tasks: it can be compared, not run. */
-trm_status trm_plan_load_version1(trm_plan *self, trm_fs *fs, const char *state_dir, uint32_t crc,
-                                  trm_err *err);
 
 #endif

@@ -283,7 +283,7 @@ static bool shares_small_input(const trm_plan *self, const trm_spec *spec, uint3
     if (!spec->maps_by_command || spec->records.path || self->bytes < COMMAND_INPUT_BYTES_MIN ||
         weight >= executors * TRM_SPLIT_BYTES_MIN)
         return false;
-    return spec->records.file || trm_rules_asked(spec) & TRM_RULE_CUT_SMALL_INPUT;
+    return spec->records.file;
 }
 
 /* Returns the size that the command line asks for; 0 if it leaves the choice. */

@@ -16,13 +16,7 @@
  *
  * Another plan has version 7 if it has spare bytes, or else version 6 if it has paths, typed files or skipped
  * bytes, or else version 5 if some task needs a scan. Otherwise it has version 4, in which every task begins
- * at a known offset, and in the last line of a record or directly after it.
- *
- * Of version 1 only the inputs are read:
- *
- *   magic · version · u8 form · u8 0 · varint record bytes · varint split bytes · varint tasks ·
- *   varint partitions · varint files ·
- *   per file { prefix and path as above · varint bytes · varint mtime in ns · u8 compressed } · … · CRC */
+ * at a known offset, and in the last line of a record or directly after it. */
 #include "jobs/plan/plan.h"
 
 #include "jobs/plan/input_sums.h"
@@ -143,7 +137,7 @@ void trm_plan_encode(const trm_plan *self, trm_writer *out)
         trm_put_u32(out, trm_crc32c(0, out->data + at, out->len - at));
 }
 
-static trm_status decode_files(trm_plan *self, uint32_t count, unsigned version, trm_reader *in, trm_err *err)
+static trm_status decode_files(trm_plan *self, uint32_t count, trm_reader *in, trm_err *err)
 {
     char path[PATH_BYTES_MAX + 1] = "";
     size_t len = 0; /* of the previous path */
@@ -159,10 +153,8 @@ static trm_status decode_files(trm_plan *self, uint32_t count, unsigned version,
         trm_plan_file file = {.path = path};
         file.bytes = trm_get_varint_max(in, INT64_MAX);
         file.mtime_ns = trm_get_varint(in);
-        if (version > 1) {
-            file.inode = trm_get_varint(in);
-            file.sample_crc = trm_get_u32(in);
-        }
+        file.inode = trm_get_varint(in);
+        file.sample_crc = trm_get_u32(in);
         uint8_t whole = trm_get_u8(in);
         file.typed = whole == FILE_TYPED && self->source[trm_plan_source_of_file(self, i)].typed;
         file.whole = whole > 0 && !file.typed;
@@ -291,7 +283,7 @@ static trm_status decode_body(trm_plan *self, unsigned version, trm_reader *in, 
         self->source[i].task_records = (uint32_t)trm_get_varint_max(in, UINT32_MAX);
     if (!trm_reader_ok(in))
         return TRM_OK;
-    trm_status status = decode_files(self, files, version, in, err);
+    trm_status status = decode_files(self, files, in, err);
     if (status == TRM_OK && trm_reader_ok(in))
         status = decode_tasks(self, version, in, err);
     if (version != version_of(self))
@@ -299,22 +291,7 @@ static trm_status decode_body(trm_plan *self, unsigned version, trm_reader *in, 
     return status;
 }
 
-static trm_status decode_inputs_of_version1(trm_plan *self, trm_reader *in, trm_err *err)
-{
-    static const trm_form forms[] = {TRM_FORM_LINE, TRM_FORM_BYTES, TRM_FORM_FILE, TRM_FORM_NONE,
-                                     TRM_FORM_BLOCK};
-    trm_plan_source *source = &self->source[self->sources_count++];
-    source->form.form = forms[trm_get_varint_max(in, sizeof forms / sizeof forms[0] - 1)];
-    trm_get_u8(in);
-    source->form.size = (uint32_t)trm_get_varint_max(in, TRM_FORM_BYTES_MAX);
-    self->split_bytes = trm_get_varint(in);
-    trm_get_varint(in);
-    self->partitions = (uint32_t)trm_get_varint_max(in, TRM_PARTITIONS_MAX);
-    source->files_end = (uint32_t)trm_get_varint_max(in, TRM_PLAN_FILES_MAX);
-    return trm_reader_ok(in) ? decode_files(self, source->files_end, 1, in, err) : TRM_OK;
-}
-
-static trm_status decode(trm_plan *self, const void *bytes, size_t len, unsigned expected, trm_err *err)
+trm_status trm_plan_decode(trm_plan *self, const void *bytes, size_t len, trm_err *err)
 {
     trm_reader in;
     if (len < 12 || trm_load_u32((const uint8_t *)bytes + len - 4) != trm_crc32c(0, bytes, len - 4))
@@ -323,14 +300,12 @@ static trm_status decode(trm_plan *self, const void *bytes, size_t len, unsigned
     if (trm_get_u32(&in) != PLAN_MAGIC)
         return trm_err_set(err, TRM_ECORRUPT, "not a valid plan");
     unsigned version = trm_get_u16(&in);
-    if (version != expected &&
-        (version < PLAN_VERSION || version > PLAN_VERSION_RECORDS || expected != PLAN_VERSION))
+    if (version < PLAN_VERSION || version > PLAN_VERSION_RECORDS)
         return trm_err_set(err, TRM_EVERSION, "the plan has version %u; this program reads version %u",
-                           version, expected);
+                           version, PLAN_VERSION);
     trm_plan plan = {.crc = trm_load_u32((const uint8_t *)bytes + len - 4)};
-    trm_status status =
-        version == 1 ? decode_inputs_of_version1(&plan, &in, err) : decode_body(&plan, version, &in, err);
-    if (status == TRM_OK && !(version == 1 ? trm_reader_ok(&in) : trm_reader_done(&in)))
+    trm_status status = decode_body(&plan, version, &in, err);
+    if (status == TRM_OK && !trm_reader_done(&in))
         status = trm_err_set(err, TRM_ECORRUPT, "a plan of %zu bytes is malformed", len);
     if (status != TRM_OK) {
         trm_plan_close(&plan);
@@ -338,11 +313,6 @@ static trm_status decode(trm_plan *self, const void *bytes, size_t len, unsigned
     }
     *self = plan;
     return TRM_OK;
-}
-
-trm_status trm_plan_decode(trm_plan *self, const void *bytes, size_t len, trm_err *err)
-{
-    return decode(self, bytes, len, PLAN_VERSION, err);
 }
 
 static trm_status plan_path(const char *state_dir, char *out, size_t out_bytes, trm_err *err)
@@ -371,8 +341,7 @@ trm_status trm_plan_save(const trm_plan *self, trm_fs *fs, const char *state_dir
     return status;
 }
 
-static trm_status load(trm_plan *self, trm_fs *fs, const char *state_dir, uint32_t crc, unsigned version,
-                       trm_err *err)
+static trm_status load(trm_plan *self, trm_fs *fs, const char *state_dir, uint32_t crc, trm_err *err)
 {
     char path[PATH_BYTES_MAX + 1];
     trm_status status = plan_path(state_dir, path, sizeof path, err);
@@ -385,7 +354,7 @@ static trm_status load(trm_plan *self, trm_fs *fs, const char *state_dir, uint32
         return status;
     if (len >= 4 && trm_load_u32(bytes + len - 4) != crc)
         status = trm_err_set(err, TRM_ECORRUPT, "%s is not the plan of this job (checksum mismatch)", path);
-    else if ((status = decode(self, bytes, len, version, err)) != TRM_OK)
+    else if ((status = trm_plan_decode(self, bytes, len, err)) != TRM_OK)
         trm_err_wrap(err, "%s", path);
     free(bytes);
     return status;
@@ -394,7 +363,7 @@ static trm_status load(trm_plan *self, trm_fs *fs, const char *state_dir, uint32
 trm_status trm_plan_load(trm_plan *self, trm_fs *fs, const char *state_dir, uint32_t crc, trm_err *err)
 {
     trm_plan plan;
-    trm_status status = load(&plan, fs, state_dir, crc, PLAN_VERSION, err);
+    trm_status status = load(&plan, fs, state_dir, crc, err);
     if (status != TRM_OK)
         return status;
     status = trm_input_sums_load(&plan, fs, state_dir, err);
@@ -403,10 +372,4 @@ trm_status trm_plan_load(trm_plan *self, trm_fs *fs, const char *state_dir, uint
     else
         trm_plan_close(&plan);
     return status;
-}
-
-trm_status trm_plan_load_version1(trm_plan *self, trm_fs *fs, const char *state_dir, uint32_t crc,
-                                  trm_err *err)
-{
-    return load(self, fs, state_dir, crc, 1, err);
 }

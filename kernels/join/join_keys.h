@@ -36,7 +36,7 @@ static inline void follow_name(trm_task *task, key_columns *self, unsigned side)
 {
     const trm_parsed *own = trm_columns(task, side), *other = trm_columns(task, !side);
     const trm_field *named = find_named(own, *other->field);
-    if (!named || named->column == 0 || trm_private_has_rule(task, "join-column=first"))
+    if (!named || named->column == 0)
         return;
     const trm_field *taken = named, *passed = own->all;
     if (!prefers_named(task, side, named->column)) {

@@ -33,8 +33,6 @@ TRM_PARAM(bool, per_file, false, "a process for each file, with its path in $TRI
 TRM_PARAM(bool, per_task, false, "with --records path, one process reads all paths of a task, one per line");
 TRM_PARAM(const char *, totals, "", "A,B: lines \"reporter:counter:GROUP,A,N\" on standard error add N to A");
 TRM_PARAM(bool, sort_values, false, "give --reduce the lines of each key sorted, not in input order");
-TRM_PARAM(bool, tab_keys, false,
-          "with --records csv, a built-in reduce takes the line up to a tab as the key");
 TRM_PARAM(uint64_t, files, 0, "set automatically: a checksum of the files that the commands name");
 TRM_PARAM(const char *, shell, "/bin/sh", "the shell that runs the commands; bash is bash with pipefail");
 TRM_PARAM(uint64_t, maps, 0, "set automatically: a checksum of all that the maps' output depends on");
@@ -353,7 +351,6 @@ static uint64_t sum_maps(void)
                                                                : ""};
     commands[1] = "";
     uint64_t hash = mix(mix(sum_files(commands, true), &pairs, sizeof pairs), &per_file, sizeof per_file);
-    hash += tab_keys;
     commands[1] = reducer;
     for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++)
         hash = mix(hash, texts[i], strlen(texts[i]) + 1);
@@ -437,9 +434,7 @@ static const char *configure(trm_job *job)
     }
     if (job->in[0].input == TRM_CSV || (ready && !map[0]))
         job->in[0].reading = TRM_READ_UTF16 | TRM_READ_MARKS;
-    bool folds_rows = ready && !map[0] && job->in[0].input == TRM_CSV;
-    tab_keys &= folds_rows; /* without effect, it must not make this another job */
-    if (folds_rows && !tab_keys) {
+    if (ready && !map[0] && job->in[0].input == TRM_CSV) {
         job->in[0].map = map_row;
         job->in[0].fields = ready == ready_made ? "1" : "1,2";
         job->in[0].reading = TRM_READ_TABLE | TRM_READ_NOTES | TRM_READ_CHOSEN;

@@ -52,7 +52,7 @@ bool trm_variable_is_read_at_start(const char *variable)
 {
     return matches(variable, "LD_* GLIBC_TUNABLES TZ TZDIR GCONV_PATH LOCPATH MALLOC_* JE_* TCMALLOC_* "
                              "MIMALLOC_* ASAN_OPTIONS LSAN_OPTIONS TSAN_OPTIONS UBSAN_OPTIONS "
-                             "TRIREME_HOST TRIREME_DEFAULTS TRIREME_KERNEL_DIR TRIREME_FORMAT_DIR");
+                             "TRIREME_HOST TRIREME_KERNEL_DIR TRIREME_FORMAT_DIR");
 }
 
 bool trm_variable_is_of_batch_job(const char *variable)

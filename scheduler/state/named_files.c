@@ -11,7 +11,6 @@
 #include "scheduler/state/state_clear.h"
 #include "scheduler/state/state_look.h"
 
-#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -25,7 +24,6 @@
 
 typedef struct survey {
     const char *option;
-    const char *command;
     trm_writer found;
     const uint8_t *saved; /* entries to compare with */
     size_t saved_len;
@@ -41,16 +39,24 @@ static uint32_t add_text(uint32_t crc, const char *text)
     return trm_crc32c(crc, text, strlen(text) + 1);
 }
 
+static uint32_t key_of(const survey *self, const char *kind, const char *word)
+{
+    return add_text(add_text(add_text(0, self->option), kind), word);
+}
+
 /* Adds an entry. Returns whether the word is saved, but never with this content: after a `cd`, one word may
  * name another file. */
 static bool add_entry(survey *self, const char *kind, const char *word, uint32_t content)
 {
-    uint32_t key = add_text(add_text(add_text(0, self->option), kind), word);
+    uint32_t key = key_of(self, kind, word);
+    /* The stored job may have saved a binding file as the other kind. */
+    uint32_t other_key = strcmp(kind, "file") == 0 ? key_of(self, "other file", word) : key;
     bool is_saved = false;
     trm_put_u32(&self->found, key);
     trm_put_u32(&self->found, content);
     for (size_t at = 0; at + ENTRY_BYTES <= self->saved_len; at += ENTRY_BYTES) {
-        if (trm_load_u32(self->saved + at) != key)
+        uint32_t saved_key = trm_load_u32(self->saved + at);
+        if (saved_key != key && saved_key != other_key)
             continue;
         if (trm_load_u32(self->saved + at + 4) == content)
             return false;
@@ -59,45 +65,10 @@ static bool add_entry(survey *self, const char *kind, const char *word, uint32_t
     return is_saved;
 }
 
-/* Whether 0.3.0 cut `word` out of `command`. It kept a blank after a $ or / and an odd number of quotes, so
- * it took './prog $OUT' for one word. This is frozen; it is not how a shell reads. */
-static bool was_word_of(const char *command, const char *word)
+/* Whether a change makes this another job; the others get a warning. For most direct names the job's identity
+ * has refused already. */
+static bool is_binding(const trm_command_name *name, const char *real)
 {
-    char cut[PATH_MAX];
-    size_t len = 0;
-    bool is_quoted = false;
-    for (const char *at = command;; at++) {
-        cut[len] = 0;
-        bool is_kept = *at == ' ' && is_quoted && strpbrk(cut, "$/");
-        if (len + sizeof "${PWD}" >= sizeof cut) /* too long for a path */
-            len = sizeof cut / 2;
-        if (strncmp(at, "$(pwd)", strlen("$(pwd)")) == 0) {
-            len = (size_t)(stpcpy(cut + len, "${PWD}") - cut);
-            at += strlen("(pwd)");
-        } else if (*at == '"' || *at == '\'') {
-            is_quoted = !is_quoted;
-        } else if (*at == '\\' && at[1]) {
-            cut[len++] = *++at;
-        } else if (is_kept || !strchr(" \t\n`;|&<>()=", *at)) {
-            cut[len++] = *at;
-        } else if (strcmp(cut, word) == 0) {
-            return true;
-        } else if (!*at) {
-            return false;
-        } else {
-            len = 0;
-            is_quoted = false;
-        }
-    }
-}
-
-/* Whether a change makes this another job. These are the files for which 0.3.0 refused: a script that ran
- * with it must not begin to fail, so all others get a warning. For most direct names the job's identity has
- * refused already. */
-static bool is_binding(const char *command, const trm_command_name *name, const char *real)
-{
-    if (!name->is_pattern && !name->is_module && !was_word_of(command, name->word))
-        return false;
     const char *suffix = strrchr(name->path, '.');
     bool is_log = suffix && strcmp(suffix, ".log") == 0;
     bool is_in_memory = strncmp(name->path, "/dev/", 5) == 0 || strncmp(real, "/dev/", 5) == 0;
@@ -121,7 +92,7 @@ static void take_file(void *context, const trm_command_name *name, const char *r
         self->status = trm_err_errno(self->err, TRM_EIO, number, "cannot read %s", real);
         return;
     }
-    bool binds = is_binding(self->command, name, real);
+    bool binds = is_binding(name, real);
     if (!add_entry(self, binds ? "file" : "other file", name->word, content))
         return;
     if (self->only_finds) {
@@ -160,9 +131,8 @@ static void take_commands(survey *self, const trm_spec *spec, bool with_reduce)
         self->option = spec->params[i].name;
         bool of_maps = strcmp(self->option, "map") == 0 || strcmp(self->option, "combine") == 0;
         bool counts = of_maps || (with_reduce && strcmp(self->option, "reduce") == 0);
-        self->command = spec->params[i].value;
-        if (counts && self->command)
-            trm_command_files_visit(self->command, &visitor);
+        if (counts && spec->params[i].value)
+            trm_command_files_visit(spec->params[i].value, &visitor);
     }
 }
 

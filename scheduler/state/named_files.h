@@ -20,7 +20,8 @@ trm_status trm_named_files_save(const trm_spec *spec, trm_fs *fs, trm_err *err);
 
 /* Returns TRM_EOUTPUT, with the file's name, if a word names other content than is saved in `state_dir`;
  * those of --reduce count only `with_reduce`. Only warns of a variable, of an argument that changed while the
- * job ran, and of a file that 0.3.0 did not compare. Also TRM_ECORRUPT, TRM_EVERSION and the errors of fs.h.
+ * job ran, of a log, and of a file whose name the shell must compute. Also TRM_ECORRUPT, TRM_EVERSION and the
+ * errors of fs.h.
  */
 trm_status trm_named_files_compare(const trm_spec *spec, const char *state_dir, trm_fs *fs, bool with_reduce,
                                    trm_err *err);

@@ -13,7 +13,6 @@
 #define IDENTITY_MAGIC 0x494d5254u /* "TRMI" */
 #define RELEASE_BYTES 32u
 #define VERSION_WITHOUT_RULES 3u
-#define VERSION1_NO_INPUT 3u
 
 void trm_saved_identity_encode(const trm_saved_identity *self, trm_writer *out)
 {
@@ -31,25 +30,6 @@ void trm_saved_identity_encode(const trm_saved_identity *self, trm_writer *out)
         trm_put_u32(out, trm_crc32c(0, out->data + at, out->len - at));
 }
 
-static void decode_version1(trm_identity *self, trm_reader *in)
-{
-    memset(self, 0, sizeof *self);
-    trm_get_string(in, self->kernel, sizeof self->kernel);
-    trm_get_string(in, self->name, sizeof self->name);
-    self->kernel_crc = trm_get_u32(in);
-    self->params_hash = trm_get_u64(in);
-    self->plan_crc = trm_get_u32(in);
-    self->tasks = (uint32_t)trm_get_varint_max(in, TRM_TASKS_MAX);
-    self->partitions = (uint32_t)trm_get_varint_max(in, TRM_PARTITIONS_MAX);
-    self->asked_partitions = (uint32_t)trm_get_varint_max(in, TRM_PARTITIONS_MAX);
-    self->asked_split_bytes = trm_get_varint(in);
-    self->without_input = trm_get_varint(in) == VERSION1_NO_INPUT;
-    trm_get_varint(in); /* the output's format and whether it is sorted follow from the kernel */
-    trm_get_varint(in);
-    self->pack = trm_get_varint_max(in, 1) ? TRM_PACK_GZIP : TRM_PACK_NONE;
-    trm_get_varint(in); /* so does the number of counters */
-}
-
 /* Orders releases by their first two numbers: a third one only mends faults, and changes no format. */
 static uint64_t series_of(const char *release)
 {
@@ -58,12 +38,14 @@ static uint64_t series_of(const char *release)
     return major << 32 | (*rest == '.' ? (uint32_t)strtoul(rest + 1, NULL, 10) : 0);
 }
 
+/* For a state of version 2 or 3, which has no rules. */
 static uint32_t rules_of(const char *release)
 {
+    const uint32_t later = TRM_RULE_SKIP_MARKED_ROWS | TRM_RULE_TEXT_IS_BAD;
     if (series_of(release) < series_of("0.2"))
-        return TRM_RULES_OF_RELEASE | TRM_RULES_OF_0_1;
+        return TRM_RULES_OF_RELEASE | (TRM_RULES_NAMED & ~later);
     if (series_of(release) < series_of("0.3"))
-        return TRM_RULES_OF_RELEASE | TRM_RULES_OF_0_2;
+        return TRM_RULES_OF_RELEASE | TRM_RULES_NAMED;
     return 0;
 }
 
@@ -88,14 +70,16 @@ trm_status trm_saved_identity_decode(trm_saved_identity *self, const void *bytes
                            ": use that release or a later one, or name another output",
                            release);
     trm_get_string(&in, self->output_dir, sizeof self->output_dir);
-    if (self->version == 1)
-        decode_version1(&self->identity, &in);
-    else
-        trm_identity_decode(&self->identity, &in);
+    self->settings[0] = 0;
+    if (self->version == 1) {
+        memset(&self->identity, 0, sizeof self->identity);
+        self->params_hash = self->maps_hash = self->rules = 0;
+        return trm_reader_ok(&in) ? TRM_OK : trm_err_set(err, TRM_ECORRUPT, "it is damaged");
+    }
+    trm_identity_decode(&self->identity, &in);
     self->params_hash = self->version >= 3 ? trm_get_u64(&in) : self->identity.params_hash;
     self->maps_hash = self->version >= 3 ? trm_get_u64(&in) : 0;
     self->rules = self->version > VERSION_WITHOUT_RULES ? trm_get_u32(&in) : rules_of(release);
-    self->settings[0] = 0;
     if (self->version >= TRM_STATE_VERSION_WITH_SETTINGS)
         trm_get_string(&in, self->settings, sizeof self->settings);
     return trm_reader_done(&in) ? TRM_OK : trm_err_set(err, TRM_ECORRUPT, "it is damaged");

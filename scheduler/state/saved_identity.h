@@ -4,7 +4,8 @@
  *   u64 hash of the parameters now · u64 hash of the maps · u32 rules · string settings · u32 CRC-32C
  *
  * Every later version keeps the first three fields and the checksum at the end, so that this release can name
- * the one that wrote it. Versions 1 and 2 have no release and no hashes; version 1 has a shorter identity.
+ * the one that wrote it. Versions 1 and 2 have no release and no hashes; of version 1, only the output
+ * directory is read, and all else is zero.
  * Version 3 has no rules, and version 4 no settings. */
 #ifndef TRM_SCHEDULER_STATE_SAVED_IDENTITY_H
 #define TRM_SCHEDULER_STATE_SAVED_IDENTITY_H
@@ -19,8 +20,6 @@
 
 typedef struct trm_saved_identity {
     uint32_t version;
-    /* Of version 1: params_hash is as trm_metadata's params_hash_version1, and the fields that describe the
-     * job (metadata_crc, outputs, totals, sorted) are zero. */
     trm_identity identity;
     /* The identity stays as the log has it, even if the parameters of the reduce are corrected. */
     uint64_t params_hash, maps_hash;

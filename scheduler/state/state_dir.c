@@ -14,7 +14,6 @@
 #include "scheduler/state/lock_holder.h"
 #include "scheduler/state/named_files.h"
 #include "scheduler/state/saved_job.h"
-#include "scheduler/state/saved_rules.h"
 #include "scheduler/state/saved_libraries.h"
 #include "scheduler/state/state_clear.h"
 #include "scheduler/state/state_look.h"
@@ -181,14 +180,14 @@ static bool lies_in_output(const trm_state_dir *self)
 /* A job with the same maps may differ in a corrected reduce. */
 static bool holds_other_job(trm_state_dir *self, const trm_submission *submission, saved_job *saved)
 {
-    trm_job_age age;
     read_identity(self, self->spec->state_dir, saved);
     if (saved->status != TRM_OK)
         return false;
     if (saved->file.maps_hash && saved->file.maps_hash == submission->metadata.maps_hash)
         saved->file.params_hash = submission->identity.params_hash;
-    return trm_saved_job_compare(&saved->file, self->spec->state_dir, self->fs, submission, false, &age,
-                                 &(trm_err){0}) == TRM_EOUTPUT;
+    const trm_saved_job job = {&saved->file, self->spec->state_dir, self->fs, false};
+    trm_status verdict = trm_saved_job_judge(&job, self->spec, submission, &(trm_err){0});
+    return verdict == TRM_EOUTPUT || verdict == TRM_EREFUSED;
 }
 
 /* A command that will be refused must not end a launch that is only suspended. */
@@ -276,16 +275,13 @@ static trm_status read_elsewhere(trm_state_dir *self, const char *private_dir, c
 
 /* Compares with what is saved in `dir`; TRM_OK: it is the same job. */
 static trm_status compare(const trm_state_dir *self, const char *dir, const saved_job *saved,
-                          const trm_submission *submission, bool done, trm_job_age *age, trm_err *err)
+                          const trm_submission *submission, bool done, trm_err *err)
 {
     if (self->elsewhere && !is_same_place(self, saved->file.output_dir, self->spec->output_dir))
         return trm_err_set(err, TRM_EOUTPUT, "the state directory '%.400s' belongs to the output '%.400s'",
                            self->spec->state_dir, saved->file.output_dir);
-    trm_status status = trm_saved_job_compare(&saved->file, dir, self->fs, submission, done, age, err);
-    if (status == TRM_EOUTPUT)
-        trm_saved_job_explain(&saved->file, dir, self->fs, self->spec, submission, err);
-    if (status == TRM_OK)
-        status = trm_saved_rules_compare(&saved->file, self->spec, submission, err);
+    const trm_saved_job job = {&saved->file, dir, self->fs, done};
+    trm_status status = trm_saved_job_judge(&job, self->spec, submission, err);
     bool is_replaced = done && self->spec->overwrite && !self->spec->result;
     if (status != TRM_OK || !self->spec->has_commands || is_replaced)
         return status;
@@ -309,6 +305,16 @@ static trm_status check_result(const trm_state_dir *self, trm_err *err)
     char path[PATH_BYTES];
     trm_status status = trm_state_path(path, self->spec->output_dir, TRM_SUCCESS_NAME, err);
     return status == TRM_OK ? self->fs->ops->check_owner(self->fs, path, err) : status;
+}
+
+static trm_status refuse_outdated(const trm_state_dir *self, bool is_done, trm_err *err)
+{
+    const trm_err why = *err;
+    return trm_err_set(err, TRM_EOUTPUT,
+                       "an earlier release began the job in '%.300s', and %.300s: %s, or %s to start again",
+                       self->spec->output_dir, why.text,
+                       is_done ? "read its result as it is" : "finish it with the release that last ran it",
+                       trm_spec_discard_remedy(self->spec));
 }
 
 static trm_status refuse(trm_state_dir *self, const saved_job *saved, trm_status status, trm_err *err)
@@ -418,8 +424,7 @@ static bool return_to_old(trm_state_dir *self, const char *lies, const trm_submi
     if (!saved)
         return false;
     read_identity(self, old, saved);
-    bool same = saved->status == TRM_OK &&
-                compare(self, old, saved, submission, true, &(trm_job_age){0}, &why) == TRM_OK;
+    bool same = saved->status == TRM_OK && compare(self, old, saved, submission, true, &why) == TRM_OK;
     free(saved);
     if (!same || trm_epochs_check_idle(self->fs, lies, &why) != TRM_OK ||
         trm_replace_give_up(self->fs, self->spec->output_dir, lies, &why) != TRM_OK)
@@ -442,14 +447,12 @@ static trm_status correct_reduce(trm_state_dir *self, saved_job *saved, const tr
                                  trm_err *err)
 {
     uint64_t before = saved->file.params_hash;
-    trm_job_age age = TRM_JOB_CURRENT;
     if (!saved->file.maps_hash || saved->file.maps_hash != submission->metadata.maps_hash ||
         before == submission->identity.params_hash ||
         !trm_state_has_no_reduce_done(self->spec->state_dir, self->fs))
         return TRM_OK;
     saved->file.params_hash = submission->identity.params_hash;
-    if (compare(self, self->spec->state_dir, saved, submission, false, &age, &(trm_err){0}) != TRM_OK ||
-        age != TRM_JOB_CURRENT ||
+    if (compare(self, self->spec->state_dir, saved, submission, false, &(trm_err){0}) != TRM_OK ||
         trm_epochs_check_idle(self->fs, self->spec->state_dir, &(trm_err){0}) != TRM_OK) {
         saved->file.params_hash = before;
         return TRM_OK;
@@ -504,9 +507,8 @@ static trm_status decide(trm_state_dir *self, trm_submission *submission, listin
         (status = correct_reduce(self, saved, submission, err)) != TRM_OK)
         return status;
     if (begun && here) {
-        trm_job_age age = TRM_JOB_CURRENT;
         status = saved->status == TRM_OK
-                     ? compare(self, self->spec->state_dir, saved, submission, success, &age, err)
+                     ? compare(self, self->spec->state_dir, saved, submission, success, err)
                      : saved->status;
         if (status == TRM_ENOMEM)
             return status;
@@ -515,21 +517,13 @@ static trm_status decide(trm_state_dir *self, trm_submission *submission, listin
         bool keeps =
             status == TRM_OK &&
             !(success && overwrite && !self->spec->result); /* spec->result: it has yet to be delivered */
-        if (keeps && age == TRM_JOB_CURRENT && !found->names)
-            keeps = trm_saved_rules_bind(&saved->file, self->spec, submission, self->fs);
-        if (keeps && age == TRM_JOB_CURRENT) {
-            trm_saved_rules_keep(submission, &saved->file, self->spec);
-            trm_saved_job_say_cut(&saved->file, self->spec, submission);
+        if (keeps) {
+            const trm_saved_job job = {&saved->file, self->spec->state_dir, self->fs, success};
             self->found = success ? TRM_STATE_DONE : TRM_STATE_RESUME;
-            return trm_submission_resume(submission, &saved->file.identity, self->fs, self->spec->state_dir,
-                                         err);
+            return trm_saved_job_continue(&job, self->spec, submission, err);
         }
-        if (keeps)
-            trm_saved_job_say_age(&saved->file, age, success);
-        if (keeps && success) {
-            self->found = TRM_STATE_DONE;
-            return TRM_OK;
-        }
+        if (status == TRM_EREFUSED && !overwrite)
+            return refuse_outdated(self, success, err);
         bool replaces = overwrite || submission->may_replace ||
                         (status == TRM_EOUTPUT && !found->names &&
                          trm_state_has_nothing_done(self->spec->state_dir, self->fs));

@@ -4,7 +4,7 @@
  *     none, empty  ·                 FRESH
  *     this job's   _SUCCESS          DONE, or refused if a part is gone; --overwrite: put aside, FRESH
  *     this job's   unfinished        RESUME, even with --overwrite
- *     this job's   unfinished, old   put aside, FRESH: this release cannot go on with it (saved_job.h)
+ *     this job's   outdated          refused (saved_job.h); --overwrite: put aside, FRESH
  *     this job's   being replaced    the other job is abandoned, DONE or RESUME; --overwrite: only the
  *                                    other job is removed, FRESH
  *     another's    nothing done      cleared, FRESH: its kernel never worked and has been changed

@@ -35,7 +35,6 @@ static void add_reading(trm_metadata *metadata, const trm_plan *plan)
 {
     uint64_t hash = plan->skip_bytes * 0x9e3779b97f4a7c15u + ((uint64_t)plan->formats_crc << 32);
     metadata->params_hash += hash;
-    metadata->params_hash_version1 += hash;
     if (metadata->maps_hash)
         metadata->maps_hash += hash;
 }
@@ -202,8 +201,6 @@ static uint64_t asked_tasks(const trm_identity *self)
 static bool has_same_splits(const trm_identity *saved, const trm_identity *now, trm_err *err)
 {
     if (saved->asked_split_bytes == now->asked_split_bytes)
-        return true;
-    if (asked_tasks(now) == 1 && !saved->asked_split_bytes) /* releases up to 0.2 ignored --tasks 1 */
         return true;
     if (asked_tasks(saved) || asked_tasks(now))
         return differ_asked(err, "--tasks", asked_tasks(saved), asked_tasks(now));

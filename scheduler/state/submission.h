@@ -11,11 +11,10 @@ typedef struct trm_submission {
     trm_plan plan;
     trm_identity identity;
     trm_stages stages;
-    uint32_t rules;          /* jobs/model/options/job_rules.h; of a resumed job, the stored ones */
-    bool has_stored_formats; /* the stored rule for binary files gave another plan than the command's */
-    bool replaces;           /* an old result stays until all parts are committed */
-    bool may_replace;        /* the output's job has used the same store of --reuse */
-    bool has_new_stamps;     /* the resumed plan has stamps that are not saved yet (jobs/plan/input_sums.h) */
+    uint32_t rules;      /* jobs/model/options/job_rules.h; of a resumed job, the stored ones */
+    bool replaces;       /* an old result stays until all parts are committed */
+    bool may_replace;    /* the output's job has used the same store of --reuse */
+    bool has_new_stamps; /* the resumed plan has stamps that are not saved yet (jobs/plan/input_sums.h) */
     char run_store[TRM_STORE_PATH_BYTES]; /* the coordinator's, with its executors' lists; "": none */
 } trm_submission;
 

@@ -13,7 +13,6 @@ include tests/cases/values/Makefile.inc
 include tests/cases/tables/Makefile.inc
 cluster_scripts += tests/cases/kernel_rules.sh
 cluster_scripts += tests/cases/option_tables.sh
-cluster_scripts += tests/cases/old_defaults.sh
 cluster_scripts += tests/cases/output_places.sh
 cluster_scripts += tests/cases/checkpoints.sh tests/cases/time_limits.sh
 cluster_scripts += tests/cases/side_data.sh

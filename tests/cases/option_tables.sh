@@ -39,16 +39,16 @@ case_a_refusal_names_the_option_and_a_remedy() {
     prints '' ls -A
 }
 
-case_an_option_without_effect_only_warns() {
-    prints 'abc\n' trireme each --columns x --line-max 1 --skip-lines 0 --voters 1 echo ::: abc
-    for option in columns line-max skip-lines; do says "--$option has no effect on .trireme each"; done
-    never_says voters
-    prints 'echo a\n' trireme each --dry-run --separator , echo ::: a
-    says 'warning: --separator does not apply'
-    prints 'echo a\n' trireme each --dry-run --columns x -q echo ::: a
-    never_says .
-    exits 0 trireme sbatch each -o out --columns x echo ::: a
-    says '--columns has no effect'
+case_each_refuses_an_option_without_effect() {
+    for option in columns line-max skip-lines; do
+        exits 2 trireme each --dry-run --$option 1 echo ::: abc
+        says "--$option does not apply to .trireme each"
+    done
+    exits 2 trireme sbatch each -o out --columns x echo ::: a
+    says '--columns does not apply'
+}
+
+case_test_only_warns_of_an_option_of_launches() {
     echo a >text
     prints 'a\t1\n' trireme test -n 2 wordcount text
     says '--ranks has no effect on .trireme test'

@@ -97,17 +97,17 @@ clear
 seq 2 >"$in" && each 'both fail' 1 "echo {}; exit {}" -o "$work/new/out" && rm -r "$work/new/out" &&
     each 'its output was removed' 1 "echo again {}; exit {}" -o "$work/new/out" && is "$(parts "$work/new/out" | xargs)" 'again 1 again 2'
 
-seq 3 >"$in" && each 'tried again' 0 "echo {}; echo {} >/dev/stderr; echo {} >>'$ran'; [ \$(grep -c {} '$ran') -gt 1 ]" -p retries=2 &&
+seq 3 >"$in" && each 'tried again' 0 "echo {}; echo {} >/dev/stderr; echo {} >>'$ran'; [ \$(grep -c {} '$ran') -gt 1 ]" --retries 3 &&
     is "$(parts "$out" | xargs) $(sort "$ran" | xargs)" '1 2 3 1 1 2 2 3 3'
 clear
-each 'takes too long' 1 'eval {}' -p timeout=0.5 ::: 'trap "" TERM; sleep 1000' 'trap "exit 0" TERM; sleep 1000 & wait' \
+each 'takes too long' 1 'eval {}' --timeout 0.5 ::: 'trap "" TERM; sleep 1000' 'trap "exit 0" TERM; sleep 1000 & wait' \
     '(trap "" TERM; sleep 1000) & trap "exit 0" TERM; wait' 'exec timeout 1000 sleep 1000' &&
     is "$(parts "$out/log" | awk -F '\t' 'NR > 1 { print $7, $8 }' | xargs)" '0 9 0 15 0 9 0 15'
 clear
 seq 2 >"$in" && each 'leaves its work in the background' 1 'echo {}; [ {} = 1 ] && sleep 0.1 || sleep 1000 >&- 2>&- &' &&
     is "$(parts "$out" | xargs) $(parts "$out/failed") $(parts "$out/stderr" | grep -c 'were killed')" '1 2 2 1'
 clear
-seq 3 >"$in" && each 'writes without end' 1 'echo {}; [ {} != 2 ] || while :; do echo y; done' -p timeout=0.2 &&
+seq 3 >"$in" && each 'writes without end' 1 'echo {}; [ {} != 2 ] || while :; do echo y; done' --timeout 0.2 &&
     is "$(parts "$out" | grep -v y | xargs) $(parts "$out/failed")" '1 2 3 2'
 clear
 printf '1\n2\r\n3' >"$in" && each 'says a lot on standard error, without an end of its list' 0 'head -c 20M /dev/zero >&2; exec >&- 2>&-; : {}' &&
@@ -208,7 +208,7 @@ begin() { # NAME [OPTION…]: on three ranks, unless there are options
     [ $# -gt 0 ] || set -- -n 3 --executors 1
     clear
     rm -f "$work/gate" "$work/waiting"
-    seq 40 | timeout -k 60 "$JOB_SECONDS" "$trireme" each "$work_hard" -q "$@" -p timeout=1000 -o "$out" >"$work/stdout" 2>"$work/err" &
+    seq 40 | timeout -k 60 "$JOB_SECONDS" "$trireme" each "$work_hard" -q "$@" --timeout 1000 -o "$out" >"$work/stdout" 2>"$work/err" &
     job=$!
     await 'only one is left' all_but_one || { fail "$name" "$why"; return 1; }
 }
@@ -225,7 +225,7 @@ end() {
 }
 again() {
     : >"$work/gate"
-    seq 40 | timeout -k 60 "$JOB_SECONDS" "$trireme" each "$work_hard" -q -n 2 --executors 1 -p retries=1 -o "$out" >"$work/stdout" 2>"$work/err" &
+    seq 40 | timeout -k 60 "$JOB_SECONDS" "$trireme" each "$work_hard" -q -n 2 --executors 1 --retries 2 -o "$out" >"$work/stdout" 2>"$work/err" &
     job=$!
     end
 }

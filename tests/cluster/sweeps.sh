@@ -28,7 +28,7 @@ is "a program's own {1}" "$(each --dry-run "f '{1}' {}" ::: a) $(each --dry-run 
     'f {1} a status 0 f [0-9]{1} a status 0 f a status 0'
 is 'a value too long for --results' "$(each --results long 'touch x' ::: "$(printf %0256d 1)") $(ls x 2>/dev/null)" 'status 2 '
 is 'an unknown option' "$(each --pipe cat ::: a) $(said '--pipe is not')" 'status 2 1'
-is "run's letters" "$(each echo -qn 1 -p retries=1 -o letters ::: a) $(parts letters)" 'status 0 a'
+is "run's letters" "$(each echo -qn 1 -o letters ::: a) $(parts letters)" 'status 0 a'
 is 'columns are never code' "$(each --colsep , 'echo {1}; echo "{2}"' ::: '$(touch x),`touch x`') $(ls x 2>/dev/null)" '$(touch x) `touch x` status 0 '
 is 'results stay in their directory' "$(each --results kept/in true ::: .. ../..) $(find kept -name seq | grep -c '^kept/in/1/.')" 'status 0 2'
 is 'a reader that leaves' "$(mkdir below && cd below && seq 100000 | "$trireme" each echo 2>../err | head -n 1) $(find . -name '.trireme-*')" '1 '

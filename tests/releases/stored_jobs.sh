@@ -16,11 +16,6 @@ unpack() {
         cd "$place/$1" || exit 99
 }
 
-build_program() {
-    $(sed -n 's/^CC = //p' "$builddir/Makefile") -I"$builddir/compat/include" standalone.c -o standalone \
-        -L"$builddir/.libs" -Wl,-rpath,"$builddir/.libs" -ltrireme || exit 99
-}
-
 # again OUTPUT ARGUMENTS [STATUS]
 again() {
     job_command "$trireme" "$1" "$2"
@@ -38,11 +33,25 @@ tasks_of() { sed -n 's/.*"event":"task",\("stage":"[a-z]*","task":[0-9]*\).*/\1/
 
 is_undisturbed() {
     rm -rf undisturbed
-    again undisturbed "$2" || return 1
+    again undisturbed "$(echo "$2" | sed 's/ --reuse [^ ]*//')" || return 1
     why='differs from an undisturbed run'
     parts "$1" >"$work/parts"
     [ -s "$work/parts" ] && parts undisturbed | cmp -s - "$work/parts" || return 1
     [ ! -e undisturbed/_files ] || diff -r undisturbed/_files "$1/_files" >"$work/err"
+}
+
+can_be_inspected() {
+    why='status, explain or report fails'
+    "$trireme" status "$1" >/dev/null 2>"$work/err" || [ $? = 4 ] || return 1 # 4: it was interrupted
+    "$trireme" explain "$1" >/dev/null 2>"$work/err" &&
+        "$trireme" report "$1" -o "$work/report.html" >/dev/null 2>"$work/err"
+}
+
+is_refused() {
+    before=$(fingerprint "$1" scratch)
+    again "$1" "$2" "${4:-3}" && says "$3" || return 1
+    why='its files have changed'
+    [ "$before" = "$(fingerprint "$1" scratch)" ]
 }
 
 is_done() {
@@ -50,8 +59,7 @@ is_done() {
     again "$1" "$2" && says 'done already' || return 1
     why='its files have changed'
     [ "$before" = "$(result_files "$1")" ] || return 1
-    why='status or explain fails'
-    "$trireme" status "$1" >/dev/null 2>"$work/err" && "$trireme" explain "$1" >/dev/null 2>"$work/err"
+    can_be_inspected "$1"
 }
 
 is_resumed() {
@@ -76,12 +84,16 @@ is_restored() {
     ! grep -q 'cannot restore\|starting again' "$work/err" && is_undisturbed "$@"
 }
 
-is_saved() { again "$1" "$2" && why='it has another state' && [ "$(parts "$1")" = stored ]; }
+is_saved() {
+    again "$1" "$2" && why='it has another state' && [ "$(parts "$1")" = stored ] || return 1
+    case $2 in *files-saver*) why='it lacks its file' && [ "$(cat "$1/_files/note")" = stored ] ;; esac
+}
 
 is_reused() {
     is_done "$@" && again "$1-again" "$2" && says 'reusing \([0-9]*\) of \1 ' || return 1
     why='it has another result'
-    [ "$(parts "$1")" = "$(parts "$1-again")" ] && diff -r "$1/_files" "$1-again/_files" >"$work/err"
+    [ "$(parts "$1")" = "$(parts "$1-again")" ] && diff -r "$1/_files" "$1-again/_files" >"$work/err" &&
+        is_undisturbed "$@"
 }
 
 # A farm's tasks start again, and find their commands' results.
@@ -103,7 +115,20 @@ is_retried() {
     [ "$(sort tried | xargs) $(parts "$1")" = '1 2 2 3 well' ]
 }
 
-is_redone() { again "$1" "$2" && says 'an earlier release began this job.*starting again' && is_undisturbed "$@"; }
+is_outdated() {
+    is_refused "$1" "$2" "${3:-an earlier release began the job}.*--overwrite" && can_be_inspected "$1" &&
+        again "$1" "$2 --overwrite" && is_undisturbed "$1" "$2"
+}
+
+is_retired() {
+    is_refused "$1" "$2" 'by-offset\|no longer exists' 2 &&
+        is_outdated "$1" "$(echo "$2" | sed 's/ -p by-offset//; s/ --rule [^ ]*//')" '\(no longer exists\|another job\)'
+}
+
+is_unported() {
+    case $2 in ./standalone*) ;; *) is_refused "$1" "$2" 'table for porting' || return 1 ;; esac
+    can_be_inspected "$1"
+}
 
 check() {
     name=$1
@@ -119,40 +144,14 @@ for release in $release_names; do
     while read -r _ job expected arguments; do
         case $job-$(uname -m) in
         own*-x86_64) ;;
-        program*) [ "$sanitized" = 0 ] || { skip "$release $job" 'the program would lack the sanitizers' && continue; }
-            [ -e standalone ] || build_program ;;
         own*) skip "$release $job" 'its kernel is for x86-64' && continue ;;
         esac
         check "$release $job is $expected" "is_$expected" "$job" "$arguments"
     done <"$work/jobs"
 done
 
-warns_of_unchecked_program() { again program "$(arguments_of 1d356ee program)" && says "program's checksum"; }
-if [ "$sanitized" = 0 ]; then
-    unpack 1d356ee
-    build_program
-    check '1d356ee: a program without a checksum gets a warning' warns_of_unchecked_program
-    check '1d356ee: a bundled kernel is not that program' again program 'run grep -p pattern=E text' 3
-fi
-
-# --- With the defaults of 0.1, its jobs are the same jobs, and give its results -----------------------------
-is_repeated() { is_done "$@" && is_undisturbed "$@"; }
-unpack 8e393cf
-export TRIREME_DEFAULTS=0.1
-for job in wordcount invertedindex sample kmeans distinct stream; do
-    check "8e393cf $job with its defaults" is_repeated $job "$(arguments_of 8e393cf $job)"
-done
-unset TRIREME_DEFAULTS
-
 # --- Another command is still another job ---------------------------------------------------------------
-is_refused() {
-    before=$(fingerprint "$1")
-    again "$1" "$2" 3 && says "$3" || return 1
-    why='its files have changed'
-    [ "$before" = "$(fingerprint "$1")" ]
-}
-
-for release in 1d356ee 8e393cf 9ba0ea7; do
+for release in 8e393cf 9ba0ea7; do
     unpack $release
     check "$release: another parameter" is_refused wordcount 'run wordcount text' 'a parameter'
     check "$release: another format" is_refused wordcount 'run wordcount -p lower --format csv text' 'a parameter'
@@ -165,10 +164,14 @@ for release in 1d356ee 8e393cf 9ba0ea7; do
     check "$release: a changed input" is_refused wordcount 'run wordcount -p lower text' 'has changed'
 done
 
+unpack 0.6.0
+echo cat >>words.sh
+check 'a changed file that was stored only for a warning' is_refused stream-quoted "$(arguments_of 0.6.0 stream-quoted)" 'words.sh.*has changed'
+
 # --- The old parts stay while the job is redone -----------------------------------------------------------
 keeps_old_parts() {
     before=$(result_files grep-begun)
-    again grep-begun "$(arguments_of 1d356ee grep-begun) --line-max 4" 1 && says 'starting again' || return 1
+    again grep-begun "$(arguments_of 1d356ee grep-begun) --overwrite --line-max 4" 1 || return 1
     why='the old parts have changed'
     [ -n "$before" ] && [ "$before" = "$(result_files grep-begun)" ] &&
         again grep-begun "$(arguments_of 1d356ee grep-begun)" &&

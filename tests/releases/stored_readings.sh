@@ -1,69 +1,100 @@
 #!/bin/sh
-# A farm keeps the reading of its command line with which it began (make-stored-farms).
+# A farm that an earlier release read by other rules (make-stored-farms) goes on only where today's agree.
 # shellcheck source=tests/cases/cases.sh
 . "${srcdir:-.}/tests/cases/cases.sh"
 # shellcheck source=tests/releases/readings.sh
 . "$srcdir/tests/releases/readings.sh"
+releases='9ba0ea7 0.6.0'
 
-unpack() { tar -xpJ --no-same-owner -f "$srcdir/tests/releases/9ba0ea7-readings.tar.xz"; }
+unpack() {
+    rm -rf ./*
+    tar -xpJ --no-same-owner -f "$srcdir/tests/releases/$1-readings.tar.xz"
+}
 
-all_are_done() {
-    for farm in $readings; do
-        exits 0 reading "$farm" -o "$farm"
+results() { find "$1" -name .each -prune -o -type f -exec cksum {} + | sort; }
+
+# refused FARM COMMAND…
+refused() {
+    before=$(results "$1") output=$1
+    shift
+    exits 3 "$@"
+    says 'use --overwrite'
+    [ "$before" = "$(results "$output")" ]
+}
+
+case_other_commands_are_refused() {
+    for release in $releases; do
+        unpack "$release"
+        for farm in words header colsep delimiter; do
+            refused $farm reading $farm -o $farm
+            says 'rules of an earlier release.*other commands'
+            exits 0 trireme each --finished -o $farm
+            cmp "$work/stdout" $farm/part-00000
+        done
+        exits 0 reading words -o words --overwrite
+        holds words/part-00000 '--ids=a --ids=b\n--ids=c --ids=d\n'
+    done
+}
+
+case_the_same_commands_stay_finished() {
+    for release in $releases; do
+        unpack "$release"
+        for _ in 1 2; do
+            exits 0 reading count -o count
+            says 'done already: '
+        done
+        rm -r count/.each
+        exits 0 reading count -o count
         says 'done already: '
     done
 }
 
-case_finished_farms_stay_finished() {
-    unpack
-    all_are_done
-    all_are_done # now imported
-    exits 3 reading words -o words --strict
-    says 'allow unrecorded'
-    rm -r ./*/.each
-    all_are_done
-}
-
 case_purged_results_do_not_cost_a_whole_output() {
-    unpack
+    unpack 9ba0ea7
     rm ./*/.each/*.out words/.each/*.log
-    all_are_done
+    exits 0 reading count -o count
+    says 'done already: '
+    refused words reading words -o words
+    rm -r words/.each
+    refused words reading words -o words
 }
 
-case_an_unfinished_farm_goes_on_as_it_began() {
-    unpack
-    set -- -o unfinished -N 2 'echo x{}; test {#} = 1 -o -e mended' ::: a b c d
-    touch mended
-    exits 0 trireme each "$@"
-    says '1 of 2 commands are done already'
-    exits 0 trireme each "$@" e f
-    holds unfinished/part-00000 'xa b\nxc d\nxe f\n'
-    exits 0 trireme each --strict --overwrite "$@"
-    holds unfinished/part-00000 'xa xb\nxc xd\n'
-}
-
-case_an_edited_part_stays() {
-    unpack
-    echo mine >words/part-00000
-    exits 0 reading words -o words
-    says 'edited-output'
-    holds words/part-00000 'mine\n'
-}
-
-case_new_farms_can_select_the_old_reading() {
-    unpack
-    for farm in $readings; do
-        exits 0 reading "$farm" --defaults 0.2
-        cmp "$work/stdout" "$farm/part-00000"
+case_a_longer_list_goes_on() {
+    for release in $releases; do
+        unpack "$release"
+        refused count trireme each -o count 'grep -cE {}{3,} genome' ::: A
+        exits 0 trireme each -o count 'grep -cE {}{3,} genome' ::: A C AA
+        says '2 of 3 commands are done already'
+        exits 0 trireme each -o count 'grep -cE {}{3,} genome' ::: A
+        holds count/part-00000 '2\n'
     done
-    exits 0 reading words -o new
-    export TRIREME_DEFAULTS=0.2
-    exits 0 reading words -o old
-    exits 0 reading words -o new
-    holds new/part-00000 '--ids=a --ids=b\n--ids=c --ids=d\n'
-    unset TRIREME_DEFAULTS
-    exits 0 reading words -o old
-    cmp old/part-00000 words/part-00000
+}
+
+case_an_unfinished_farm_mixes_no_readings() {
+    for release in $releases; do
+        unpack "$release"
+        touch mended
+        set -- -o unfinished -N 2 'echo x{}; test {#} = 1 -o -e mended' ::: a b c d
+        refused unfinished trireme each "$@"
+        exits 0 trireme each --strict --overwrite "$@"
+        holds unfinished/part-00000 'xa xb\nxc xd\n'
+    done
+}
+
+case_an_unfinished_farm_mixes_no_shells() {
+    [ "$(basename "$(readlink -f /bin/sh)")" != bash ] || skip_case '/bin/sh is bash'
+    unpack 0.6.0
+    touch mended
+    refused unfinished-braces trireme each -o unfinished-braces 'echo {}_{1,2}; test {} = a -o -e mended' ::: a b
+    says 'another shell'
+}
+
+case_an_edited_part_is_kept() {
+    unpack 9ba0ea7
+    echo mine >count/part-00000
+    exits 0 reading count -o count
+    holds count/part-00000 '2\n1\n'
+    holds count/_edited-* 'mine\n'
 }
 
 case_a_repeat_count_is_no_list() {

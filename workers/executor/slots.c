@@ -3,7 +3,6 @@
 #include "workers/executor/slots.h"
 
 #include "jobs/commands/path_search.h"
-#include "jobs/model/options/old_defaults.h"
 #include "runtime/base/diag.h"
 #include "runtime/host/environment.h"
 #include "runtime/host/gpu_sharers.h"
@@ -146,8 +145,7 @@ static void enter(const trm_slots *self, unsigned executor, unsigned cores)
     snprintf(number, sizeof number, "%u", slot_of(self, executor));
     setenv("TRIREME_SLOT", number, 1);
     snprintf(number, sizeof number, "%u", cores);
-    if (!trm_old_default_is_on(TRM_OLD_THREADS))
-        setenv("OMP_NUM_THREADS", number, 0);
+    setenv("OMP_NUM_THREADS", number, 0);
     if (self->threads_float)
         unbind_openmp();
     if (self->starts_mpi) {

@@ -169,7 +169,7 @@ static void find_commas(trm_file_head *self, const trm_text_rules *rules, lines 
         self->commas = seen.comma & ~seen.point;
     /* Spreadsheets write semicolons where the decimal mark is a comma, and there 1.250 is a whole number. */
     bool semicolons = self->separator == ';';
-    bool only_commas = seen.comma && !seen.point && !(rules->of_job & TRM_RULE_DECIMAL_POINTS);
+    bool only_commas = seen.comma && !seen.point;
     if (semicolons && ((rules->csv && rules->separators[1]) || only_commas))
         self->unsure = ~seen.point;
     else if (only_commas) /* 1,2 may also be a list, so the column itself must look like whole numbers */

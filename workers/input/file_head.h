@@ -25,7 +25,7 @@ typedef struct trm_text_rules {
     uint32_t surveyed_from; /* the column that bit 0 of .cells stands for */
     uint32_t skip_lines;
     uint32_t of_job;           /* job_rules.h */
-    bool accepts_bytes;        /* trm_rules_accept_bytes */
+    bool accepts_bytes;        /* of a binary file for which Trireme has no rows */
     trm_column_sample *sample; /* if not NULL, a survey fills it from column `surveyed_from` */
     const char *whole;         /* of the source */
     bool needs_filter;        /* --where applies, and some files are text, which the reader does not filter */

@@ -43,7 +43,7 @@ static trm_text_rules rules_of(const trm_source *in, const trm_format_context *o
                             .header = spec->header || is_typed,
                             .skip_lines = spec->skip_lines,
                             .of_job = job_rules,
-                            .accepts_bytes = trm_rules_accept_bytes(job_rules, spec)};
+                            .accepts_bytes = spec->maps_by_command};
     rules.takes_lists = in->map_batch && !(in->reading & TRM_READ_WHOLE_ROWS) && is_typed &&
                         !(of->metadata->traits & TRM_TRAIT_NO_LISTS);
     trm_conditions where;

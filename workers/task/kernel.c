@@ -1,8 +1,6 @@
 #include "workers/task/kernel.h"
 
-#include "compat/interface1.h"
 #include "jobs/model/identity/kernel_identity.h"
-#include "jobs/model/options/old_defaults.h"
 #include "jobs/model/options/params.h"
 #include "workers/task/kernel_jobs.h"
 #include "workers/task/kernel_note.h"
@@ -46,14 +44,6 @@ static trm_status check_file(trm_kernel_note *note, const char *path, trm_err *e
     return status;
 }
 
-/* A kernel of interface 1 has no constructors: it exports its job. */
-static trm_status declare_exported(void *handle, trm_err *err)
-{
-    const trm_job1 *job = trm_declared_get().jobs ? NULL : dlsym(handle, TRM_INTERFACE1_SYMBOL);
-    const char *wrong = job ? trm_interface1_declare(job) : NULL;
-    return wrong ? trm_err_set(err, TRM_EJOB, "%s", wrong) : TRM_OK;
-}
-
 static trm_status load(trm_kernel *self, trm_kernel_note *note, const char *path, trm_err *err)
 {
     /* A name without a slash would be looked for in the loader's directories. */
@@ -68,9 +58,7 @@ static trm_status load(trm_kernel *self, trm_kernel_note *note, const char *path
     status = trm_kernel_note_check(note, err);
     if (status == TRM_OK)
         self->handle = trm_kernel_loader_open(self->metadata.shadowed_names, here);
-    if (self->handle) {
-        status = declare_exported(self->handle, err);
-    } else if (status == TRM_OK) {
+    if (status == TRM_OK && !self->handle) {
         const char *error = dlerror();
         status = trm_kernel_note_check_missing(note, error, err);
         if (status == TRM_OK)
@@ -91,7 +79,8 @@ static trm_status check_declared(const trm_declared *declared, trm_err *err)
     if (declared->unknown_kind)
         return trm_err_set(err, TRM_EJOB, "it declares something that this release lacks: upgrade Trireme");
     if (!declared->jobs)
-        return trm_err_set(err, TRM_EJOB, "no job is declared there: TRM_JOB(name, …)");
+        return trm_err_set(err, TRM_EJOB,
+                           "no job is declared there: write TRM_JOB(name, …); " TRM_PORTING_ADVICE);
     if (declared->drivers > 1)
         return trm_err_set(err, TRM_EJOB, "%u drivers are declared there; a program may have one",
                            declared->drivers);
@@ -110,9 +99,7 @@ static uint32_t traits_of(const trm_kernel *self)
     uint32_t declared = trm_declared_get().traits;
     if (declared)
         return declared;
-    if (trm_kernel_is_bundled(self))
-        return TRM_TRAITS_OF_TOOLS;
-    return trm_old_defaults_traits(&self->declared);
+    return trm_kernel_is_bundled(self) ? TRM_TRAITS_OF_TOOLS : 0;
 }
 
 static trm_status open_kernel(trm_kernel *self, const trm_spec *spec, bool to_run, trm_err *err)

@@ -3,7 +3,6 @@
 #include "jobs/plan/conditions.h"
 
 #include "jobs/model/identity/kernel_identity.h"
-#include "jobs/model/options/old_defaults.h"
 #include "jobs/model/options/params.h"
 #include "jobs/output/output_check.h"
 #include "workers/task/kernel_cuts.h"
@@ -102,8 +101,6 @@ static trm_status configure(trm_kernel *self, const trm_job **jobs, const trm_sp
                        spec->records.end || spec->records.file || spec->records.csv || spec->records.path;
     unsigned set = 0, formats = 0;
     uint64_t hash;
-    if (trm_kernel_is_bundled(self))
-        trm_old_defaults_apply(&self->declared);
     trm_status status = trm_params_set(&self->declared, spec->params, spec->params_count, &hash, err);
     if (status == TRM_OK)
         status = check_required(&self->declared, spec, err);

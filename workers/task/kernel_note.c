@@ -68,6 +68,9 @@ trm_status trm_kernel_note_check_missing(const trm_kernel_note *self, const char
     /* The loader says "undefined symbol: trm_x" or "version `TRIREME_0.3' not found". */
     const char *name = strstr(error, " trm_");
     name = name ? name : strstr(error, "`TRIREME_");
+    if (name && !self->abi)
+        return trm_err_set(err, TRM_EJOB, "it needs %.*s, which this release lacks: " TRM_PORTING_ADVICE,
+                           (int)strspn(name + 1, NAME_LETTERS), name + 1);
     if (!name || self->version <= TRM_VERSION)
         return TRM_OK;
     return trm_err_set(err, TRM_EJOB, "it was " NEWER ", which lacks %.*s: upgrade Trireme",

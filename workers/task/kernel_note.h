@@ -1,7 +1,7 @@
 /* Reads from a kernel's file which trireme.h it was compiled with, without loading it.
  *
  * The macros of trireme.h add an ELF note to the kernel: owner "Trireme", type 1, and two 32-bit numbers,
- * TRM_ABI and TRM_VERSION. Headers before 0.2.0 add none. */
+ * TRM_ABI and TRM_VERSION. The oldest headers add none. */
 #ifndef TRM_WORKERS_KERNEL_NOTE_H
 #define TRM_WORKERS_KERNEL_NOTE_H
 
@@ -9,6 +9,8 @@
 
 #include <stddef.h>
 #include <stdint.h>
+
+#define TRM_PORTING_ADVICE "NEWS has a table for porting a kernel with TRM_EXPORT_JOB"
 
 typedef struct trm_kernel_note {
     uint32_t abi, version; /* the highest of all notes; 0: there is none */
@@ -25,7 +27,7 @@ trm_status trm_kernel_note_check(const trm_kernel_note *self, trm_err *err);
 /* If the kernel is from a newer release, puts that before the reason in `err` for which it was refused. */
 void trm_kernel_note_explain(const trm_kernel_note *self, trm_err *err);
 /* Returns TRM_EJOB with a message if the loader's `error` is about a function or symbol version that a newer
- * release has added; otherwise TRM_OK. */
+ * release has added, or that only a header without notes had; otherwise TRM_OK. */
 trm_status trm_kernel_note_check_missing(const trm_kernel_note *self, const char *error, trm_err *err);
 
 #endif

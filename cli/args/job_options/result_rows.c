@@ -200,10 +200,8 @@ static trm_status read_pack(void *target, const trm_option *option, const char *
 
 static const trm_option rows[] = {
     {'p', "param", "NAME=VALUE", read_param, 0, 0, 0, "Set a parameter of the job. NAME alone means true.",
-     OF_KERNELS, .is_common = true, .is_frozen = true},
-    {'p', "param", "NAME=VALUE", read_param, 0, 0, 0,
-     "Set retries=N, the tries after the first, or timeout=SECONDS. Prefer --retries and --timeout.",
-     .taken_by = TRM_IN_EACH, .is_frozen = true},
+     OF_KERNELS, .remedy = {TRM_IN_EACH, "use --retries N for N tries in all, or --timeout TIME"},
+     .is_common = true, .is_frozen = true},
     {0, "map", "COMMAND", read_command, 0, 0, 0,
      "Use a command instead of JOB: it reads lines and writes key TAB value lines. Optional if there is a "
      "--reduce.",
@@ -244,8 +242,7 @@ static const trm_option rows[] = {
     {0, "columns", "LIST", trm_option_text, SPEC(columns), 0, 0,
      "Read only these columns or variables of Parquet, NetCDF, HDF5 and .npy files, or of text with --header "
      "[all].",
-     .taken_by = TRM_IN_RUN | TRM_IN_TEST, .ignored_by = TRM_IN_EACH, .group = TRM_GROUP_INPUT,
-     .is_common = true, .is_frozen = true},
+     .taken_by = TRM_IN_RUN | TRM_IN_TEST, .group = TRM_GROUP_INPUT, .is_common = true, .is_frozen = true},
     {0, "column-types", "LIST", read_types, SPEC(column_types), 0, 0,
      "Convert these columns of such files, as in 'month:int32,price:double'.",
      .taken_by = TRM_IN_RUN | TRM_IN_TEST, .group = TRM_GROUP_INPUT, .is_frozen = true},
@@ -270,8 +267,7 @@ static const trm_option rows[] = {
      .taken_by = TRM_IN_RUN | TRM_IN_TEST, .group = TRM_GROUP_INPUT, .is_frozen = true},
     {0, "file-format", "SUFFIX=MODULE", read_file_format, 0, 0, 0,
      "Read the files whose names end with SUFFIX through a module of your own; may be repeated.",
-     .taken_by = TRM_IN_RUN | TRM_IN_TEST, .ignored_by = TRM_IN_EACH, .group = TRM_GROUP_INPUT,
-     .is_frozen = true},
+     .taken_by = TRM_IN_RUN | TRM_IN_TEST, .group = TRM_GROUP_INPUT, .is_frozen = true},
     {0, "valid-range", "on|off", trm_option_off, SPEC(ignores_ranges), 0, 0,
      "Take the values of an array that lie outside its valid range as missing [on]. The attributes "
      "valid_range, valid_min and valid_max state that range.",
@@ -320,8 +316,8 @@ static const trm_option rows[] = {
     {0, "tasks", "N", trm_option_u64, SPEC(tasks), 1, TRM_TASKS_MAX,
      "Number of map tasks [by the size of the input; 1 without input]. An input is cut into about N equal "
      "pieces, however small it is.",
-     .taken_by = TRM_IN_RUN | TRM_IN_TEST, .ignored_by = TRM_IN_EACH, .group = TRM_GROUP_RESOURCES,
-     .is_common = true, .is_frozen = true},
+     .taken_by = TRM_IN_RUN | TRM_IN_TEST, .group = TRM_GROUP_RESOURCES, .is_common = true,
+     .is_frozen = true},
     {0, "task-records", "N", trm_option_u32, SPEC(task_records), 1, UINT32_MAX,
      "Records per map task, for a costly kernel. Tasks start in input order, and share their output files.",
      OF_KERNELS, .remedy = {TRM_IN_EACH, "use -N"}, .group = TRM_GROUP_RESOURCES, .is_common = true},
@@ -334,7 +330,7 @@ static const trm_option rows[] = {
      .is_common = true, .is_frozen = true},
     {0, "split-size", "SIZE", trm_option_size, SPEC(split_bytes), 1, 1ull << 40,
      "Input size per map task [depends on the total input size].", .taken_by = TRM_IN_RUN | TRM_IN_TEST,
-     .ignored_by = TRM_IN_EACH, .group = TRM_GROUP_RESOURCES, .is_frozen = true},
+     .group = TRM_GROUP_RESOURCES, .is_frozen = true},
 };
 
 const trm_option_rows trm_result_rows = {TRM_DECIDES_RESULT, rows, sizeof rows / sizeof rows[0]};

@@ -172,8 +172,7 @@ static trm_status append_submission(importing *self, trm_farm_submission *submis
     submission->command = pass->command ? pass->command : trm_farm_text_hash(self->farm->options.command);
     submission->list = pass->list;
     submission->has_ended = pass->has_ended;
-    if (self->old.passes.release == TRM_OLD_0_2)
-        submission->rules = TRM_FARM_RULES_OF_0_2;
+    submission->has_old_rules = self->old.passes.release == TRM_OLD_0_2;
     self->listed = commands;
     trm_status status =
         trm_queue_list_write(self->dir, &settings, command_at, self, &entry.request.terms.list, err);

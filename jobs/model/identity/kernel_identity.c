@@ -1,7 +1,5 @@
 #include "jobs/model/identity/kernel_identity.h"
 
-#include "jobs/model/options/old_defaults.h"
-
 #include <string.h>
 
 #define REVISION_TAG 0xb0d1ed00u /* the low byte is the revision */
@@ -78,40 +76,17 @@ static uint64_t mix(uint64_t hash, const void *bytes, size_t len)
     return hash;
 }
 
-static uint64_t mix_param(uint64_t hash, const hashed_param *param, int type)
+static uint64_t mix_param(uint64_t hash, const hashed_param *param)
 {
     hash = mix(hash, param->name, strlen(param->name) + 1);
-    return mix(mix(hash, &type, sizeof type), param->bytes, param->len);
-}
-
-/* Interface 1 numbered the types differently. */
-static int type_in_version1(int type)
-{
-    static const int types[] = {[TRM_DECLARE_STRING] = 0,
-                                [TRM_DECLARE_I64] = 1,
-                                [TRM_DECLARE_U64] = 2,
-                                [TRM_DECLARE_F64] = 3,
-                                [TRM_DECLARE_BOOL] = 4};
-    return types[type];
-}
-
-static void identify_users(trm_metadata *metadata, const trm_declared *declared)
-{
-    metadata->params_hash = trm_params_hash(declared);
-    metadata->params_hash_version1 = HASH_START;
-    for (uint32_t i = 0; i < declared->params_count; i++) {
-        hashed_param param;
-        take_param(&param, &declared->param[i]);
-        metadata->params_hash_version1 =
-            mix_param(metadata->params_hash_version1, &param, type_in_version1(param.type));
-    }
+    return mix(mix(hash, &param->type, sizeof param->type), param->bytes, param->len);
 }
 
 /* Hashes the parameters of a `hashed` list. Returns their indexes as a bit set. */
 static uint64_t hash_listed(trm_metadata *metadata, const trm_declared *declared, const char *list)
 {
     uint64_t listed = 0;
-    metadata->params_hash = metadata->params_hash_version1 = HASH_START;
+    metadata->params_hash = HASH_START;
     for (const char *colon; (colon = strchr(list, ':')); list = colon + 2 + (colon[2] == ' ')) {
         size_t len = (size_t)(colon - list);
         uint32_t i = 0;
@@ -125,10 +100,7 @@ static uint64_t hash_listed(trm_metadata *metadata, const trm_declared *declared
         take_param(&param, &declared->param[i]);
         if (colon[1] == 'u' && param.type == TRM_DECLARE_STRING && trm_parse_size(param.bytes, &param.number))
             take_value(&param, &(trm_declared_param){.type = TRM_DECLARE_U64}, &param.number);
-        metadata->params_hash = mix_param(metadata->params_hash, &param, param.type);
-        trm_param_name(&declared->param[i], param.name); /* with '-', as interface 1 declared it */
-        metadata->params_hash_version1 =
-            mix_param(metadata->params_hash_version1, &param, type_in_version1(param.type));
+        metadata->params_hash = mix_param(metadata->params_hash, &param);
     }
     return listed;
 }
@@ -143,7 +115,7 @@ static uint64_t hash_others(const trm_params *defaults, uint64_t listed)
         take_param(&now, &defaults->declared->param[i]);
         take_value(&initial, &defaults->declared->param[i], &defaults->given[i]);
         if (!(listed >> i & 1) && (now.len != initial.len || memcmp(now.bytes, initial.bytes, now.len) != 0))
-            sum += mix_param(HASH_START, &now, now.type);
+            sum += mix_param(HASH_START, &now);
     }
     return sum;
 }
@@ -159,7 +131,7 @@ static uint64_t hash_typed_fields(const trm_params *defaults)
         take_value(&initial, &defaults->declared->param[i], &defaults->given[i]);
         if (now.type == TRM_DECLARE_STRING && strstr(now.name, "field") && now.len > 1 &&
             now.bytes != initial.bytes && strcmp(now.bytes, initial.bytes) == 0)
-            sum += mix_param(HASH_START, &now, now.type);
+            sum += mix_param(HASH_START, &now);
     }
     return sum;
 }
@@ -242,12 +214,10 @@ void trm_kernel_identify(trm_metadata *metadata, const trm_params *defaults, boo
         more += hash_others(defaults, listed | take_maps(metadata, defaults->declared, more));
         metadata->typed_fields_hash = spec->header ? hash_typed_fields(defaults) : 0;
         more += metadata->typed_fields_hash;
-        metadata->old_defaults_hash = hash_others(defaults, ~trm_old_defaults_params(defaults->declared));
     } else {
-        identify_users(metadata, defaults->declared);
+        metadata->params_hash = trm_params_hash(defaults->declared);
     }
     metadata->params_hash += more;
-    metadata->params_hash_version1 += more;
 }
 
 unsigned trm_kernel_revision(uint32_t kernel_crc)

@@ -1,23 +1,21 @@
 #include "jobs/model/options/job_rules.h"
 
-#include "jobs/model/options/old_defaults.h"
-
 #include <assert.h>
 #include <string.h>
 
 const trm_rule_row trm_rule_rows[TRM_RULES_COUNT] = {
-    {"column-numbers", {"names", "positions"}},
-    {"repeated-header", {"skip", "keep"}},
-    {"empty-rows", {"skip", "keep"}},
-    {"marked-rows", {"keep", "skip"}},
-    {"nan", {"missing", "number"}},
-    {"doubtful-points", {"refuse", "decimal"}},
-    {"written-numbers", {"as-input", "plain"}},
-    {"sort-text", {"keep", "bad"}},
-    {"join-column", {"detect", "first"}},
-    {"binary-input", {"rows", "bytes"}},
-    {"small-input", {"whole", "cut"}},
-    {"changed-file", {"refuse", "warn"}},
+    {"column-numbers", .value = {"names", "positions"}},
+    {"repeated-header", .value = {"skip", "keep"}},
+    {"empty-rows", .value = {"skip", "keep"}},
+    {"marked-rows", .value = {"keep", "skip"}},
+    {"nan", .value = {"missing", "number"}},
+    {"doubtful-points", .instead = "give --decimal . or --decimal ,"},
+    {"written-numbers", .value = {"as-input", "plain"}},
+    {"sort-text", .value = {"keep", "bad"}},
+    {"join-column", .instead = "name the key of each side, with -p left-field and -p right-field"},
+    {"binary-input", .value = {"rows", "bytes"}},
+    {"small-input", .instead = "give --tasks N to cut a small input"},
+    {"changed-file", .value = {"refuse", "warn"}},
 };
 
 static bool is_word(const char *text, size_t len, const char *word)
@@ -35,6 +33,8 @@ static trm_status read_setting(uint32_t *bit, bool *is_set, const char *list, tr
         const trm_rule_row *row = &trm_rule_rows[i];
         if (!is_word(list, name_len, row->name))
             continue;
+        if (row->instead)
+            return trm_err_set(err, TRM_EUSAGE, "the rule %s no longer exists: %s", row->name, row->instead);
         *bit = 1u << i;
         *is_set = is_word(value, value_len, row->value[1]);
         if (*is_set || is_word(value, value_len, row->value[0]))
@@ -43,7 +43,7 @@ static trm_status read_setting(uint32_t *bit, bool *is_set, const char *list, tr
                            row->name, row->name, row->value[0], row->name, row->value[1]);
     }
     char all[TRM_RULES_TEXT_BYTES];
-    trm_rules_format(all, TRM_RULES_OF_0_2, TRM_RULES_OF_0_2);
+    trm_rules_format(all, TRM_RULES_NAMED, TRM_RULES_NAMED);
     return trm_err_set(err, TRM_EUSAGE, "there is no rule '%.*s': give --rule some of %s", (int)name_len,
                        list, all);
 }
@@ -71,7 +71,7 @@ void trm_rules_format(char out[TRM_RULES_TEXT_BYTES], uint32_t rules, uint32_t w
     size_t len = 0;
     *out = 0;
     for (unsigned i = 0; i < TRM_RULES_COUNT; i++) {
-        if (!(which >> i & 1))
+        if (!((which & TRM_RULES_NAMED) >> i & 1))
             continue;
         const trm_rule_row *row = &trm_rule_rows[i];
         len += (size_t)snprintf(out + len, TRM_RULES_TEXT_BYTES - len, "%s%s=%s", len ? "," : "", row->name,
@@ -89,17 +89,7 @@ bool trm_rules_have(uint32_t rules, const char *setting)
 
 uint32_t trm_rules_asked(const trm_spec *spec)
 {
-    if (spec->farm || spec->queue.dir)
-        return 0;
-    uint32_t rules = trm_old_defaults_rules();
-    if (rules && !(spec->rules_given & TRM_RULE_BYTES))
-        rules |= TRM_RULE_BYTES_IF_NO_ROWS;
-    /* The variable brings back results, but no refusals and no nonsense. */
-    if (!spec->skips_max)
-        rules &= ~(uint32_t)TRM_RULE_TEXT_IS_BAD;
-    if (!spec->maps_by_command || spec->columns || spec->where || spec->header)
-        rules &= ~(uint32_t)TRM_RULE_BYTES;
-    return (rules & ~spec->rules_given) | spec->rules;
+    return spec->farm || spec->queue.dir ? 0 : spec->rules;
 }
 
 uint32_t trm_rules_of_new_job(const trm_spec *spec, uint32_t sources)

@@ -165,16 +165,10 @@ void trm_ranks_unfit(trm_ranks *self, uint32_t number, const char *host, trm_sta
     see_who_is_left(self);
 }
 
-static void note_excluded(trm_ranks *self, uint32_t number, const char *why)
-{
-    note(self, number, "rank_excluded", why);
-    note(self, number, "rank_aside", why); /* its older name */
-}
-
 static void exclude(trm_ranks *self, uint32_t number, trm_rank_exclusion as, const char *why)
 {
     change(self, number, (trm_rank_state)self->at[number].is.state, as);
-    note_excluded(self, number, why);
+    note(self, number, "rank_excluded", why);
     trm_warn("rank %u on %s gets no more tasks: %s", number, trm_ranks_host(self, number), why);
 }
 
@@ -283,7 +277,7 @@ void trm_ranks_show_probation(trm_ranks *self, uint32_t number, const char *why)
         if (!trm_rank_works(&self->at[i].is))
             continue;
         if (why)
-            note_excluded(self, i, why);
+            note(self, i, "rank_excluded", why);
         else
             note(self, i, "rank_back", NULL);
     }

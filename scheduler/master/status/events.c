@@ -139,7 +139,6 @@ static void put_task(const trm_events *self, trm_json *json, uint32_t task)
     const trm_metadata *metadata = &self->turn->config->submission->metadata;
     if (metadata->jobs_count > 1 && trm_stage_kind_has_job(stage->kind))
         trm_json_string(json, "job_name", metadata->job[stage->job].name);
-    trm_json_string(json, "phase", trm_stages_kind_name(stages, task)); /* the older name of "stage" */
 }
 
 static void put_attempt(const trm_events *self, trm_json *json, uint32_t from, const trm_report *report)
@@ -211,7 +210,6 @@ static void put_unlisted(trm_events *self, stage_count *stage)
     trm_json_u64(json, "bytes", stage->unlisted.bytes);
     trm_json_u64(json, "records", stage->unlisted.records);
     trm_json_u64(json, "ms", stage->unlisted.ms);
-    trm_json_string(json, "phase", trm_stage_kind_name(stage->kind));
     put_some(json, "bytes_in", stage->unlisted.bytes_in);
     if (stage == &self->commands)
         trm_json_u64(json, "commands", stage->unlisted.tasks);
@@ -291,7 +289,6 @@ void trm_events_command(trm_events *self, uint32_t from, const trm_report *repor
     trm_json *json = begin(self, "task");
     trm_json_string(json, "stage", trm_stage_kind_name(TRM_STAGE_MAP));
     trm_json_u64(json, "task", result.number);
-    trm_json_string(json, "phase", trm_stage_kind_name(TRM_STAGE_MAP));
     trm_json_u64(json, "attempt", 0);
     trm_json_u64(json, "rank", from);
     trm_json_u64(json, "executor", report->executor);

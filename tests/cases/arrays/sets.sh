@@ -180,7 +180,7 @@ case_finer_steps_beside_are_doubted() {
     done
 }
 
-case_a_job_of_0_3_keeps_its_reading() {
+case_a_job_with_an_old_reading_of_arrays_is_refused() {
     command -v python3 >/dev/null || skip_case 'python3 is not installed'
     cdl='dimensions: time = 1; variables: double time(time); ubyte v(time); v:_Unsigned = "false"; data: time = 0.1; v = 254;'
     netcdf a.nc nc5 "$cdl"
@@ -202,8 +202,13 @@ END
     set -- trireme run ./rows.so --executors 2 --tasks 2 a.nc b.nc
     exits 1 env STOPS=1 "$@" -o out
     python3 "$srcdir/tests/support/date_back.py" out 0.3.0
+    exits 3 "$@" -o out
+    says 'arrays has been corrected'
+    exits 0 "$@" -o out --overwrite
+    holds out/part-00001 'row\t0.1,-2\n'
+    python3 "$srcdir/tests/support/date_back.py" out 0.3.0
     exits 0 "$@" -o out
-    holds out/part-00001 'row\t0.10000000149011612,254\n'
+    says 'arrays has been corrected.*old-result'
 }
 
 case_variables_beside_agree_with_xarray() {

@@ -31,11 +31,23 @@ case_a_number_in_braces_is_otherwise_the_value() {
     never_says .
 }
 
-case_the_old_defaults_keep_all_other_braces() {
-    export TRIREME_DEFAULTS=0.1
-    prints '{1} {%} {=x=} a{1,2}\n' trireme each 'echo {1} {%} {=x=} {}{1,2}' ::: a
+case_empty_quotes_keep_braces_as_text() {
+    prints 'a{1} a{1}\n' trireme each "printf '%s %s\\n' {}'{''1}' {}\"{\"\"1}\"" ::: a
     never_says .
-    becomes 'echo b a' 'echo {2} {1}' ::: a ::: b
+}
+
+case_removed_options_are_refused() {
+    exits 2 trireme each --defaults 0.2 echo ::: a
+    says 'no longer exists'
+    exits 2 trireme each echo --defaults 0.2 -o out ::: a
+    exits 2 trireme submit --dry-run --defaults 0.2 echo ::: a
+    says 'no longer exists'
+    exits 2 trireme each -p retries=1 --dry-run echo ::: a
+    says 'use --retries'
+    for command in each submit; do
+        exits 2 env TRIREME_DEFAULTS=0.2 trireme $command --dry-run echo ::: a
+        says 'TRIREME_DEFAULTS no longer'
+    done
 }
 
 case_N_repeats_the_word() {

@@ -22,9 +22,9 @@ refuses|bin/tool|tool
 warns|lg/a.log|cd lg; sh a.log
 warns|d/a b|cd d; sh 'a b'
 warns|c.sh|sh -c "$CODE"
-warns|d/glued.sh|export D=d; sh -c '/bin/sh $D/glued.sh'
+refuses|d/glued.sh|export D=d; sh -c '/bin/sh $D/glued.sh'
 warns|n=1|sh n=1
-warns|up.sh|mkdir -p new/dir && cd new/dir && ../../up.sh
+refuses|up.sh|mkdir -p new/dir && cd new/dir && ../../up.sh
 warns|lib/mod.py|PYTHONPATH=none:lib python3 -B -m mod
 warns|joined.py|python3 -Bum joined
 warns|lib/own|PATH=$PWD/lib:$PATH own

@@ -14,10 +14,8 @@ year() {
         v = 1, 2, 3, 4, 5, 6, 7, 8, $1;"
 }
 
-case_a_module_of_an_earlier_release_is_filtered() {
-    for header in "$srcdir"/tests/interface/releases/0.3.0/*.header; do cp "$header" "$(basename "$header" .header).h"; done
-    ${CC:-cc} -fPIC -shared -I. "$srcdir/tests/cases/filters/counting_format.c" -o old.so
-    rm ./*.h
+case_a_module_without_bounds_is_filtered() {
+    ${CC:-cc} -fPIC -shared -I"$srcdir/jobs" "$srcdir/tests/cases/filters/counting_format.c" -o old.so
     mkdir -p t/m=01 t/m=02 t/m=10
     seq 100 | tee t/m=01/a.n t/m=02/closed.n >t/m=10/a.n
     set -- --file-format .n=./old.so --where 'm!=2' --where 'n>997.5' t

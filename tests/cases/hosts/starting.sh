@@ -26,7 +26,7 @@ case_variables_of_a_wrapper_reach_commands() {
     prints 'a b c []\n' env CHANGED=old KEPT=c trireme run -n 1 --mpirun ./wrapper --map show in -o -
 }
 
-case_the_old_defaults_leave_ranks_to_open_mpi_and_threads_alone() {
+case_one_rank_gives_its_executor_all_threads() {
     trireme version | grep -q 'Open MPI' || skip_case 'this build has another MPI'
     ! grep -qs '^[0-9]' /sys/fs/cgroup/cpu.max /sys/fs/cgroup/cpu/cpu.cfs_quota_us || skip_case 'there is a CPU quota'
     unset HWLOC_COMPONENTS
@@ -34,9 +34,6 @@ case_the_old_defaults_leave_ranks_to_open_mpi_and_threads_alone() {
     exits 0 trireme each --executors 1 -o new 'echo {}$OMP_NUM_THREADS' ::: a
     prints '1\n' ranks_of new
     prints 'a2\n' parts new
-    exits 0 env TRIREME_DEFAULTS=0.1 trireme each --executors 1 -o old 'echo {}$OMP_NUM_THREADS' ::: a
-    prints '2\n' ranks_of old
-    prints 'a\n' parts old
 }
 
 case_a_suspended_rank_of_a_lost_launch_does_not_stop_the_next() {

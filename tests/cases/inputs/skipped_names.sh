@@ -44,25 +44,13 @@ case_bookkeeping_and_the_own_output_get_no_warning() {
     prints 'w\t1\n' parts t/_out
 }
 
-case_a_result_of_0_3_that_lacks_a_partition_stays_finished() {
+case_a_result_that_lacks_a_partition_is_refused() {
     make_files t/e=a/f t/e=z/f
     exits 0 trireme run wordcount t -o out
+    sed -i 's/,"warnings":..//' out/_SUCCESS # so that it may be of any release
     make_files t/e=user.new/f t/_day=1/f
     exits 3 trireme run wordcount t -o out
-    sed -i 's/,"warnings":..//' out/_SUCCESS # as 0.3.0 wrote it
-    exits 0 trireme run wordcount t -o out
-    says "lacks '.*e=user.new/f'.*old-result"
     prints 'w\t2\n' parts out
-    make_files t/e=b/f
-    exits 3 trireme run wordcount t -o out
-}
-
-case_a_partition_that_0_3_has_read_may_not_grow() {
-    make_files e=x.new/f
-    exits 0 trireme run wordcount ./e=x.new -o out
-    sed -i 's/,"warnings":..//' out/_SUCCESS
-    make_files e=x.new/g
-    exits 3 trireme run wordcount ./e=x.new -o out
 }
 
 run_cases

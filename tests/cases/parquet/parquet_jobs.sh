@@ -169,4 +169,18 @@ case_a_matrix_numbers_the_rows_of_all_files_and_is_kept_in_a_loop() {
     holds got '2 0\n'
 }
 
+case_an_old_job_resumes_unless_it_has_trusted_statistics() {
+    command -v python3 >/dev/null || skip_case 'python3 is not installed'
+    echo '[ $TRIREME_TASK = 0 ] || [ -e go ] && cat' >m.sh
+    cp "$work/parquet/sales" sales.parquet
+    set -- trireme run -n 1 --executors 1 --tasks 2 --map 'sh m.sh' sales.parquet
+    exits 1 "$@" -o all
+    exits 1 "$@" -o some --where 'id>5'
+    touch go
+    for output in all some; do python3 "$srcdir/tests/support/date_back.py" $output 0.3.0; done
+    exits 0 "$@" -o all
+    exits 3 "$@" -o some --where 'id>5'
+    says 'Parquet has been corrected.*--overwrite'
+}
+
 run_cases

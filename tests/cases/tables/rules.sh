@@ -1,9 +1,8 @@
 #!/bin/sh
-# Where 0.2 and 0.3 differ: --rule, TRIREME_DEFAULTS=0.2, and the rules of stored jobs.
+# --rule, and the rules of stored jobs.
 # shellcheck source=tests/cases/tables/table_jobs.sh disable=SC2016
 . "${srcdir:-.}/tests/cases/tables/table_jobs.sh"
 
-old() { (export TRIREME_DEFAULTS=0.2 && "$@"); }
 to_stdout() { trireme run --partitions 1 -o - "$@"; }
 
 # chooses RULE DEFAULT-OUTPUT OTHER-OUTPUT COMMAND…: the default's warning names the rule.
@@ -14,7 +13,6 @@ chooses() {
     says "rule $rule.*\]$"
     prints "$other" "$@" --rule "$rule"
     never_says "rule $rule"
-    prints "$other" old "$@"
 }
 
 make_array() { printf '\223NUMPY\1\0\70\0%s\n\1\2' "{'descr': '|u1', 'fortran_order': False, 'shape': (2,)}" >a.npy; }
@@ -24,7 +22,6 @@ date_back() { python3 "$srcdir/tests/support/date_back.py" out 0.2.0; }
 case_column_numbers() {
     printf '0,1,2\na,1,100\nb,9,1\n' >in
     chooses column-numbers=positions '0,1,2\na,1,100\n' '0,1,2\nb,9,1\n' table top -p field=2 -p n=1 in
-    prints '0,1,2\na,1,100\n' old table top -p field=2 -p n=1 --rule column-numbers=names in
     printf 'k,r\na,1\nb,2\n' >in
     chooses column-numbers=positions 'k,r\na,1\nb,2\n' 'k,r\nb,2\na,1\n' table sort -p key=r in
 }
@@ -51,7 +48,7 @@ case_nan() {
     printf 'a\tnan\na\t1\n' >in
     chooses nan=number 'a\t1\n' 'a\tnan\n' plain --reduce sum in
     chooses nan=number 'a\t1.00\t1\n' 'a\tnan\t2\n' plain mean in
-    prints '2\t1\n' old plain group -p sum=2 in
+    prints '2\t1\n' plain group --rule nan=number -p sum=2 in
 }
 
 case_written_numbers() {
@@ -66,7 +63,6 @@ case_sort_text() {
     printf 'k,v\na,3\nb,none\nc,-1\n' >in
     set -- to_stdout sort --records csv --header -p key=v:n in
     chooses sort-text=bad 'k,v\nc,-1\nb,none\na,3\n' 'k,v\nc,-1\na,3\n' "$@" --skip-bad-records=5
-    exits 0 old "$@"
 }
 
 case_join_keeps_a_first_column_that_matches() {
@@ -76,7 +72,7 @@ case_join_keeps_a_first_column_that_matches() {
     prints 'name,chr,gene\nX,chrX,g1\n' table join -p right-field=chr left=r right=l
     printf 'name,chr\n1,X\nX,Y\n' >r
     prints 'chr,gene,name\nX,g1,1\n' table join -p left-field=chr left=l right=r
-    prints 'chr,gene,chr\nX,g1,Y\n' old table join -p left-field=chr left=l right=r
+    prints 'chr,gene,chr\nX,g1,Y\n' table join -p right-field=1 -p left-field=chr left=l right=r
 }
 
 case_a_list_in_another_column_refuses_no_point() {
@@ -88,13 +84,12 @@ case_a_list_in_another_column_refuses_no_point() {
     says 'decimal-mark'
     tr '\t' ';' <in >semicolons
     exits 1 plain group -p sum=2 --separator ';' semicolons
-    prints '2;31.25\n' old plain group -p sum=2 --separator ';' semicolons
+    prints '2;31.25\n' plain group --decimal . -p sum=2 --separator ';' semicolons
 }
 
 case_binary_input() {
     make_array
     chooses binary-input=bytes '0\n' '1\n' trireme run --map 'grep -ac NUMPY || :' a.npy -o -
-    prints 'count\n2\n' old to_stdout group a.npy
 }
 
 case_map_gets_the_bytes_of_a_format_without_rows() {
@@ -104,7 +99,6 @@ case_map_gets_the_bytes_of_a_format_without_rows() {
         prints '1\n' trireme run --map 'fold -w80 | grep -ac ^OBJECT' $file -o -
         says 'binary-input\]'
         exits 3 plain wordcount $file
-        prints 'OBJECT\t1\nSIMPLE\t1\nT\t1\n' old plain wordcount $file
     done
 }
 
@@ -112,8 +106,7 @@ case_small_input() {
     seq 3000 | tee a b c >d
     set -- trireme run -n 1 --executors 2 --map 'echo $TRIREME_TASK' -o -
     prints '0\n' "$@" a
-    prints '0\n1\n' "$@" --rule small-input=cut a
-    prints '0\n1\n' old "$@" a
+    prints '0\n1\n' "$@" --tasks 2 a
     prints '0\n0\n1\n1\n' "$@" --records file a b c d
 }
 
@@ -126,7 +119,7 @@ case_a_file_that_the_command_writes_makes_no_other_job() {
     says 'done already'
     echo later >>stat.txt
     exits 3 "$@"
-    exits 0 old "$@"
+    exits 0 "$@" --rule changed-file=warn
     says 'changed-file\]'
 }
 
@@ -148,7 +141,7 @@ case_a_wrong_rule_is_refused() {
 
 case_other_rules_make_another_job() {
     printf 'a\tnan\n' >in
-    exits 0 old trireme run mean in -o out
+    exits 0 trireme run mean --rule nan=number,marked-rows=skip in -o out
     exits 3 trireme run mean in -o out
     says 'it has --rule .*nan=number'
     exits 0 trireme run --strict mean --rule nan=number,marked-rows=skip in -o out
@@ -160,11 +153,11 @@ case_other_rules_make_another_job() {
 sum_in_two_tasks() {
     [ -e in ] || printf 'aa\tnan\naa\t1\nb\tnan\nb\t1\n' >in
     echo '[ $TRIREME_TASK = 0 ] || [ -e go ] && cat' >m.sh
-    trireme run -n 1 --executors 1 --tasks 2 --scratch . --map 'sh m.sh' --reduce sum in -o out
+    trireme run -n 1 --executors 1 --tasks 2 --scratch . --map 'sh m.sh' --reduce sum in -o out "$@"
 }
 
 case_a_job_of_0_2_resumes_by_its_rules() {
-    exits 1 old sum_in_two_tasks
+    exits 1 sum_in_two_tasks --rule nan=number
     date_back
     touch go
     exits 0 sum_in_two_tasks
@@ -172,33 +165,36 @@ case_a_job_of_0_2_resumes_by_its_rules() {
     says 'nan=number.*old-result'
 }
 
-case_the_variable_leaves_a_job_with_the_default_rules_alone() {
-    exits 1 sum_in_two_tasks
-    touch go
-    exits 0 old sum_in_two_tasks
-    holds out/part-00000 'aa\t1\nb\t1\n'
-    says 'nan=missing.*old-result'
+case_removed_rules_and_defaults_are_refused() {
+    seq 3 >in
+    for rule in doubtful-points=decimal join-column=first small-input=cut; do
+        exits 2 plain mean --rule $rule in
+        says "${rule%=*} no longer exists: "
+    done
+    for command in 'run -o out' test; do
+        # shellcheck disable=SC2086
+        exits 2 env TRIREME_DEFAULTS=0.1 trireme $command wordcount in
+        says 'TRIREME_DEFAULTS no longer'
+    done
+    [ ! -e out ]
 }
 
 case_a_job_without_work_takes_other_rules() {
     printf 'a;1.250;12,5\n' >in
     exits 1 trireme run mean in -o out
-    exits 0 old trireme run mean in -o out
+    exits 0 trireme run mean --decimal . --rule nan=number in -o out
 }
 
 case_a_stored_job_on_a_binary_file_stays_done() {
     make_array
     set -- trireme run --map 'grep -ac NUMPY || :' a.npy -o out
-    exits 0 old "$@"
-    exits 3 "$@"
+    exits 0 "$@" --rule binary-input=bytes
     date_back
-    exits 0 "$@"
-    says 'binary-input=bytes.*old-result'
-    never_says binary-as-rows
+    exits 3 "$@"
+    exits 0 "$@" --rule binary-input=bytes
+    says 'done already'
     holds out/part-00000 '1\n'
     exits 0 "$@" --overwrite
-    exits 0 old "$@"
-    says 'done already'
     holds out/part-00000 '0\n'
 }
 

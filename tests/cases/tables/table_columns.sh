@@ -161,10 +161,9 @@ case_join_takes_several_columns() {
     prints 'a,b,y\n12,3,r\n' table join -p left-field=a,b -p right-outer left=empty right=r
 }
 
-case_distinct_can_take_a_line_as_one_column() {
+case_distinct_splits_a_line_into_columns() {
     printf 'a\tb\n' >in
     prints '["a","b"]\n' plain distinct -p lines --format json in
-    prints '["a\\tb"]\n' env TRIREME_DEFAULTS=0.1 trireme run distinct -p lines --format json in -o -
 }
 
 run_cases

@@ -38,5 +38,5 @@ unit_tests += $(jobs_tests)
 check-jobs:
 	@$(MAKE) check-one T='$(jobs_tests)'
 .PHONY: check-jobs
-unit_tests += tests/unit/jobs/test_old_defaults
+unit_tests += tests/unit/jobs/test_job_rules
 unit_tests += tests/unit/jobs/test_warnings

@@ -100,9 +100,6 @@ static void each_allocation_is_placed(void **state)
         {TRM_LAUNCHER_OPEN, ONE_TASK "j", "0/4/3"},
         {TRM_LAUNCHER_OPEN, ONE_TASK "SLURM_CPUS_ON_NODE=96 j", "0/2/3"}, /* two threads per core */
         {TRM_LAUNCHER_OPEN, TASKS "j", "0/0/3"},
-        {TRM_LAUNCHER_OPEN, SLURM "TRIREME_DEFAULTS=0.1 j", "0/0/3"},
-        {TRM_LAUNCHER_OPEN, SLURM "TRIREME_DEFAULTS=0.1 j --cores 2", "0/1/3"},
-        {TRM_LAUNCHER_HYDRA, SLURM "TRIREME_DEFAULTS=0.1 j", "0/4/3"},
         {TRM_LAUNCHER_OPEN, TASKS "QUOTA=1 j", "0/1/3"},
         {TRM_LAUNCHER_OPEN, ONE_TASK "j -n 5", "5/0/3"},
         {TRM_LAUNCHER_OPEN, ONE_TASK "SCRIPT=1 j", "0/0/0"},

@@ -77,9 +77,8 @@ static void tasks_beyond_the_limit_are_summed_once(void **state)
     assert_int_equal(occurrences("\"task\",\"stage\":\"map\",\"task\":2,"), 20000);
     assert_int_equal(occurrences("\"task\",\"stage\":\"reduce\",\"task\":1,"), 1000);
     assert_int_equal(occurrences("\"event\":\"tasks\""), 2);
-    assert_int_equal(occurrences("\"map\",\"tasks\":10,\"bytes\":70,\"records\":20,\"ms\":300,\"phase\":"
-                                 "\"map\",\"bytes_in\":110}"),
-                     1);
+    assert_int_equal(
+        occurrences("\"map\",\"tasks\":10,\"bytes\":70,\"records\":20,\"ms\":300,\"bytes_in\":110}"), 1);
     assert_int_equal(occurrences("\"reduce\",\"tasks\":1,\"bytes\":7,\"records\":2,\"ms\":40,"), 1);
 }
 

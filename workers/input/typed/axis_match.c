@@ -324,9 +324,6 @@ static trm_status match_for_job(trm_axis_shift *shift, const trm_format_file *fi
     const trm_axis *one = &first->schema.axis[a], *other = &own->schema.axis[a];
     bool may_differ = a == 0 || (own->context->takes_tiles && is_tile(one, other));
     trm_status status = match_axis(&self, shift, one, other, may_differ);
-    bool is_time = trm_is_time(one->name, one->units);
-    if (own->context->began_in_0_3 && !shift->converts && (is_time || a == 0))
-        shift->adopts &= !is_time && one->is_float32 != other->is_float32;
     if (status == TRM_OK)
         return status;
     if (!strchr(first->schema.column->name, '/') || has_coordinates_at_axis(first, one) ||

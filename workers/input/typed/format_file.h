@@ -60,13 +60,10 @@ typedef struct trm_format_context {
     const trm_metadata *metadata;
     trm_first_finder *find_first;
     trm_surveyor *survey;
-    void *owner;           /* for those functions */
-    bool began_in_0_3;     /* so the job keeps that release's reading of arrays */
-    bool began_before_0_5; /* and its trust in Parquet's statistics */
-    bool began_before_0_6; /* likewise */
-    bool takes_tiles;      /* the job sees only rows, so files may continue each other along any axis */
-    bool checks_axes;      /* the job finds overlaps along axes itself */
-    const char *periods;   /* with TRM_TRAIT_PERIODS, their list; else NULL */
+    void *owner;         /* for those functions */
+    bool takes_tiles;    /* the job sees only rows, so files may continue each other along any axis */
+    bool checks_axes;    /* the job finds overlaps along axes itself */
+    const char *periods; /* with TRM_TRAIT_PERIODS, their list; else NULL */
     const trm_text_module *text;
     const struct trm_record_reader *reader; /* for that */
     trm_fs *fs;                             /* of the state directory; NULL if there is none */

@@ -1,6 +1,5 @@
-/* The manual shows the table of old defaults. */
+/* The table of rules, against the manual and the parser. */
 #include "jobs/model/options/job_rules.h"
-#include "jobs/model/options/old_defaults.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -24,30 +23,13 @@ static FILE *open_table(const char *name, const char *heading)
     return page;
 }
 
-static void the_manual_has_every_row_and_no_other(void **state)
-{
-    char line[4096], wanted[256];
-    FILE *page = open_table("docs/reference/compatibility.md", "| with `" TRM_DEFAULTS_VARIABLE "=0.1");
-    for (unsigned i = 0; i < TRM_OLD_DEFAULTS; i++) {
-        assert_non_null(fgets(line, sizeof line, page));
-        snprintf(wanted, sizeof wanted, "| %s |", trm_old_defaults[i].subject);
-        assert_memory_equal(line, wanted, strlen(wanted));
-        if (!trm_old_defaults[i].param)
-            continue;
-        snprintf(wanted, sizeof wanted, "| `-p %s` |\n", trm_old_defaults[i].param);
-        for (char *at = wanted; (at = strchr(at, '_'));)
-            *at = '-';
-        assert_non_null(strstr(line, wanted));
-    }
-    assert_true(!fgets(line, sizeof line, page) || line[0] != '|');
-    fclose(page);
-}
-
 static void the_manual_has_every_rule_and_no_other(void **state)
 {
     char line[4096], wanted[256];
     FILE *page = open_table("docs/reference/warnings.md", "| rule |");
     for (const trm_rule_row *row = trm_rule_rows; row < trm_rule_rows + TRM_RULES_COUNT; row++) {
+        if (row->instead)
+            continue;
         const char *at = fgets(line, sizeof line, page), *cells[] = {row->name, row->value[0], row->value[1]};
         assert_non_null(at);
         for (size_t i = 0; i < 3; i++) {
@@ -64,17 +46,16 @@ static void all_rules_read_back_as_they_are_written(void **state)
 {
     trm_spec spec = {0};
     char text[TRM_RULES_TEXT_BYTES];
-    for (uint32_t rules = 0; rules <= TRM_RULES_OF_0_2; rules++) {
-        trm_rules_format(text, rules, TRM_RULES_OF_0_2);
+    for (uint32_t rules = 0; rules <= TRM_RULES_NAMED; rules++) {
+        trm_rules_format(text, rules, TRM_RULES_NAMED);
         assert_int_equal(trm_rules_parse(&spec, text, NULL), TRM_OK);
-        assert_int_equal(trm_rules_asked(&spec), rules);
+        assert_int_equal(trm_rules_asked(&spec), rules & TRM_RULES_NAMED);
     }
 }
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(the_manual_has_every_row_and_no_other),
-                                       cmocka_unit_test(the_manual_has_every_rule_and_no_other),
+    const struct CMUnitTest tests[] = {cmocka_unit_test(the_manual_has_every_rule_and_no_other),
                                        cmocka_unit_test(all_rules_read_back_as_they_are_written)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
