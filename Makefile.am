@@ -42,7 +42,8 @@ libtrm_la_CPPFLAGS = $(AM_CPPFLAGS) $(MPI_CFLAGS) $(PMIX_CFLAGS)
 libtrm_la_LIBADD = $(MPI_LIBS) $(HWLOC_LIBS) $(ZLIB_LIBS) $(LIBDEFLATE_LIBS) $(format_libs)
 libtrireme_la_SOURCES =
 libtrireme_la_LIBADD = libtrm.la
-# The interface only grows: a release that adds to it raises the first and the last number, so the soname stays.
+# The soname stays, so that compiled kernels and programs load. A release that adds to the interface raises the first
+# and the last number.
 libtrireme_la_LDFLAGS = $(AM_LDFLAGS) -version-info 5:0:5 -no-undefined -Wl,-rpath,'$$ORIGIN'
 # With .new_process, each task's process would bind the same functions again at their first call.
 libtrireme_la_LDFLAGS += -Wl,-z,now
@@ -51,7 +52,6 @@ EXTRA_libtrireme_la_DEPENDENCIES = libtrireme.map
 
 include runtime/Makefile.inc
 include jobs/Makefile.inc
-include compat/Makefile.inc
 include scheduler/Makefile.inc
 include workers/Makefile.inc
 include workers/checkpoint/Makefile.inc

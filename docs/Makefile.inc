@@ -26,7 +26,7 @@ nobase_dist_doc_DATA += docs/reference/warnings.md
 nobase_dist_doc_DATA += docs/tools/collapse.md docs/tools/group.md docs/tools/join.md docs/tools/rows.md docs/tools/sort.md
 # The notes beside the code.
 nobase_dist_doc_DATA += cli/describe/README.md cli/farm/README.md cli/lists/README.md cli/queue/README.md
-nobase_dist_doc_DATA += compat/README.md formats/README.md formats/arrays/README.md jobs/plan/README.md
+nobase_dist_doc_DATA += formats/README.md formats/arrays/README.md jobs/plan/README.md
 nobase_dist_doc_DATA += jobs/queue/README.md jobs/reuse/README.md kernels/collapse/README.md launcher/README.md
 nobase_dist_doc_DATA += packaging/README.md python/README.md runtime/host/README.md runtime/mpi/README.md
 nobase_dist_doc_DATA += runtime/wal/README.md scheduler/README.md scheduler/master/README.md scheduler/state/README.md

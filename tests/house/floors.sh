@@ -12,7 +12,7 @@ passed=1 failed=0
 copy_tree() {
     rm -rf "$work/tree"
     mkdir "$work/tree" || exit 1
-    (cd "$top" && cp -r Makefile.am runtime jobs compat scheduler workers inspect launcher rank cli kernels examples \
+    (cd "$top" && cp -r Makefile.am runtime jobs scheduler workers inspect launcher rank cli kernels examples \
         formats tests docs scripts "$work/tree") && chmod -R u+w "$work/tree" || exit 1
 }
 
@@ -43,7 +43,6 @@ printf 'void f(void)\n{\n    trm_inputs_expand();\n}\n' >>"$work/tree/jobs/plan/
 echo 'jobs/plan/inputs call cycle' >>"$work/breaches"
 breach 'not in the source tree' jobs/protocol/wire.c '#include "jobs/nowhere.h"'
 breach 'may not include' examples/breach.c '#include "runtime/os/fs.h"'
-breach 'may not include' compat/rebind.c '#include "runtime/os/fs.h"'
 breach 'name shared by 2 files' jobs/model/bytes.h ''
 breach 'may use MPI' workers/sort/key.c '#include <mpi.h>'
 breach 'may use hwloc' workers/sort/key.c '#  include <hwloc.h> /* one look */'

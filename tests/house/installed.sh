@@ -60,7 +60,7 @@ cflags=$(pkg-config --cflags trireme) || exit 1
 libs=$(pkg-config --libs trireme) || exit 1
 version=$(variable PACKAGE_VERSION)
 
-ok "the headers are installed" [ "$(find "$includedir" -type f -printf '%P\n' | LC_ALL=C sort | xargs)" = "trireme-1/trireme.h trireme.h trireme_cxx.h trireme_format.h trireme_macros.h trireme_private.h trireme_test.h trireme_writer.h" ]
+ok "the headers are installed" [ "$(find "$includedir" -type f -printf '%P\n' | LC_ALL=C sort | xargs)" = "trireme.h trireme_cxx.h trireme_format.h trireme_macros.h trireme_private.h trireme_test.h trireme_writer.h" ]
 ok "pkg-config knows the version" [ "$(pkg-config --modversion trireme)" = "$version" ]
 ok "pkg-config knows where kernels go" [ -n "$(pkg-config --variable=kerneldir trireme)" ]
 library=$(readlink -f "$libdir/libtrireme.so")
@@ -80,8 +80,7 @@ ok "links in what is installed lead somewhere" links
 
 # --- The names that it shows -----------------------------------------------------------
 {
-    sed -n 's/.*TRM_API.* \**\(trm_[a-z0-9_]*\)(.*/\1/p' "$top/jobs/trireme.h" "$top/jobs/trireme_macros.h" "$top/compat/trireme1.h"
-    grep '^extern TRM_API const trm_fold' "$top/compat/trireme1.h" | grep -o 'trm_fold_[a-z0-9_]*'
+    sed -n 's/.*TRM_API.* \**\(trm_[a-z0-9_]*\)(.*/\1/p' "$top/jobs/trireme.h" "$top/jobs/trireme_macros.h"
     echo main             # of a program that only declares a job
     echo trm_command_main # of the `trireme` program, in no header for users
     echo trm_private_objects_loaded # likewise

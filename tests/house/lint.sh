@@ -9,9 +9,8 @@ GIT_DIR=$(git -C "$top" rev-parse --absolute-git-dir 2>/dev/null) && export GIT_
 
 work=$(mktemp -d) || exit 99
 trap 'rm -rf "$work"' EXIT
-cd "$work" && mkdir -p scripts compat tests moved runtime/host || exit 99
-cp "$top/scripts/lint" "$top/scripts/lib.sh" scripts && cp "$top/compat/trireme1.h" compat &&
-    cp "$top/.clang-format" "$top/.clang-tidy" . || exit 99
+cd "$work" && mkdir -p scripts cli tests moved runtime/host || exit 99
+cp "$top/scripts/lint" "$top/scripts/lib.sh" scripts && cp "$top/.clang-format" "$top/.clang-tidy" . || exit 99
 failed=0
 
 # expect FINDING FILE TEXT: an empty FINDING means that the file must pass.
@@ -45,7 +44,7 @@ expect '' tests/planted.py 'def same(a):\n    return a\n'
 expect no-untyped-def scripts/planted.py 'def same(a):\n    return a\n'
 ! grep 'SC[0-9]' said || { echo 'FAIL: shellcheck was run on Python' && failed=1; }
 rm -r runtime moved tests scripts/planted.py
-printf 'int  a;\n' >compat/builder.c
+printf 'int  a;\n' >cli/builder.c
 scripts/lint -b "$build" 2>&1 | grep -q builder.c || { echo 'FAIL: builder.c was taken for a build directory' && failed=1; }
 unset GIT_DIR
 git init -q . && ! scripts/lint -b "$build" scripts/lint 2>said && grep -q unshallow said ||

@@ -1,11 +1,8 @@
 /* Prints the layout of the public structs and the values of the constants, for whichever trireme.h it is
- * compiled with. It lists what the release with the TRM_VERSION `RELEASE` had; reserved words may be given to
- * new fields. */
+ * compiled with. It lists what the last release has; reserved words may be given to new fields. */
 #include <stdio.h>
 #include <trireme.h>
-#if RELEASE >= 300
 #include <trireme_format.h>
-#endif
 
 #define SIZE(type) printf("%s: %zu bytes\n", #type, sizeof(type))
 #define FIELD(type, name)                                                                                    \
@@ -14,79 +11,6 @@
 
 int main(void)
 {
-#if TRM_ABI == 1
-    SIZE(trm_record);
-    FIELD(trm_record, data);
-    FIELD(trm_record, len);
-    FIELD(trm_record, offset);
-    FIELD(trm_record, path);
-    FIELD(trm_record, index);
-    FIELD(trm_record, tasks);
-    SIZE(trm_fold);
-    FIELD(trm_fold, state_bytes);
-    FIELD(trm_fold, init);
-    FIELD(trm_fold, add);
-    FIELD(trm_fold, merge);
-    SIZE(trm_param);
-    FIELD(trm_param, name);
-    FIELD(trm_param, type);
-    FIELD(trm_param, value);
-    FIELD(trm_param, help);
-    FIELD(trm_param, min);
-    FIELD(trm_param, max);
-    SIZE(trm_job);
-    FIELD(trm_job, magic);
-    FIELD(trm_job, abi);
-    FIELD(trm_job, struct_bytes);
-    FIELD(trm_job, name);
-    FIELD(trm_job, help);
-    FIELD(trm_job, params);
-    FIELD(trm_job, counters);
-    FIELD(trm_job, input);
-    FIELD(trm_job, record_bytes);
-    FIELD(trm_job, setup);
-    FIELD(trm_job, map);
-    FIELD(trm_job, cleanup);
-    FIELD(trm_job, fold);
-    FIELD(trm_job, combine);
-    FIELD(trm_job, reduce);
-    FIELD(trm_job, partition);
-    FIELD(trm_job, partitioner);
-    FIELD(trm_job, compare);
-    FIELD(trm_job, finish);
-    FIELD(trm_job, output);
-    FIELD(trm_job, key_type);
-    FIELD(trm_job, value_type);
-    SIZE(trm_key);
-    FIELD(trm_key, data);
-    FIELD(trm_key, len);
-    VALUE(TRM_INPUT_LINES);
-    VALUE(TRM_INPUT_FIXED);
-    VALUE(TRM_INPUT_FILES);
-    VALUE(TRM_INPUT_NONE);
-    VALUE(TRM_INPUT_BLOCKS);
-    VALUE(TRM_OUTPUT_TEXT);
-    VALUE(TRM_OUTPUT_PAIRS);
-    VALUE(TRM_OUTPUT_RAW);
-    VALUE(TRM_BYTES);
-    VALUE(TRM_U64);
-    VALUE(TRM_I64);
-    VALUE(TRM_F64);
-    VALUE(TRM_PARAM_STRING);
-    VALUE(TRM_PARAM_INT);
-    VALUE(TRM_PARAM_SIZE);
-    VALUE(TRM_PARAM_DOUBLE);
-    VALUE(TRM_PARAM_BOOL);
-    VALUE(TRM_PARTITION_HASH);
-    VALUE(TRM_PARTITION_RANGE);
-    VALUE(TRM_ABI);
-    VALUE(TRM_JOB_MAGIC);
-    VALUE(TRM_KEY_BYTES_MAX);
-    VALUE(TRM_FOLD_BYTES_MAX);
-    VALUE(TRM_COUNTERS_MAX);
-    VALUE(TRM_PARAMS_MAX);
-    VALUE(TRM_RECORD_PAD_BYTES);
-#else
     FIELD(trm_task, index);
     FIELD(trm_task, count);
     FIELD(trm_task, source);
@@ -159,8 +83,6 @@ int main(void)
     VALUE(TRM_SIDES_MAX);
     VALUE(TRM_TOTALS_MAX);
     VALUE(TRM_JOBS_MAX);
-#endif
-#if RELEASE >= 200
     FIELD(trm_source, fields);
     FIELD(trm_source, separator);
     FIELD(trm_source, reading);
@@ -195,8 +117,6 @@ int main(void)
     VALUE(TRM_READ_COMMENTS);
     VALUE(TRM_READ_ANY_COMMENTS);
     VALUE(TRM_READ_RAGGED);
-#endif
-#if RELEASE >= 300
     FIELD(trm_task, joined);
     FIELD(trm_source, setup);
     FIELD(trm_source, cleanup);
@@ -299,8 +219,6 @@ int main(void)
     VALUE(TRM_PLACES_SAME);
     VALUE(TRM_PLACES_DIFFER);
     VALUE(TRM_PLACES_UNKNOWN);
-#endif
-#if RELEASE >= 400
     FIELD(trm_source, whole);
     FIELD(trm_output, columns);
     FIELD(trm_output, arrays);
@@ -324,23 +242,15 @@ int main(void)
     FIELD(trm_choice, needed_bytes);
     FIELD(trm_choice, deferred);
     FIELD(trm_choice, ignores_ranges);
-    FIELD(trm_choice, began_in_0_3);
     FIELD(trm_choice, sieve);
     FIELD(trm_file_format, bounds);
     FIELD(trm_file_format, pick);
     VALUE(TRM_COLUMN_LIST);
-#endif
-#if RELEASE >= 500
     FIELD(trm_source, task_records);
     FIELD(trm_job, dense);
-    FIELD(trm_choice, began_before_0_5);
-#endif
-#if RELEASE >= 600
     FIELD(trm_job, new_process);
     FIELD(trm_job, by_content);
-    FIELD(trm_choice, began_before_0_6);
     FIELD(trm_choice, sieve_takes_bounds);
     VALUE(TRM_READ_LF);
-#endif
     return 0;
 }

@@ -1,61 +1,71 @@
 #!/bin/sh
-# Nothing that a release offered has disappeared or changed, and a kernel from a newer release is told so.
+# All that the last release offered is there, or NEWS has its upgrade step. A kernel from a newer release is told so.
 # shellcheck source=/dev/null disable=SC2154
 . "${srcdir:-.}/tests/cluster/lib.sh"
 . "$srcdir/tests/interface/compile.sh"
+. "$srcdir/tests/releases/list.sh"
+release=$(echo "$release_names" | tail -n 1)
+mkdir released
+for header in "$here/releases/$release"/*.header; do cp "$header" "released/$(basename "$header" .header).h"; done
 
 # ---- Symbols, flags and JSON keys ----
+# Each line of `withdrawn` has a pattern for facts of the release, a tab, and a phrase of its upgrade step.
+lost_facts() {
+    awk '/^## / { sections++ } sections == 1' "$srcdir/NEWS.md" >news
+    grep -vxFf surface "$here/releases/$release.surface" | awk -F '\t' '
+        FILENAME == "news" { news = news $0 "\n"; next }
+        FILENAME != "-" { if (index(news, $2)) withdrawn[$1] = 1; next }
+        { for (pattern in withdrawn) if ($0 ~ "^" pattern "$") next; print }' news "$here/releases/withdrawn" -
+}
 library=$builddir/.libs/libtrireme.so
 if command -v python3 >/dev/null; then
     python3 "$here/surface.py" "$trireme" "$library" "$srcdir" >surface
-    for release in $release_names; do
-        # shellcheck disable=SC2016
-        prints "$release: symbols, flags and JSON keys" '' \
-            awk 'NR == FNR { offered[$0] = 1; next } !($0 in offered)' surface "$here/releases/$release.surface"
-    done
+    prints 'symbols, flags and JSON keys' '' lost_facts
 else
     skip 'symbols, flags and JSON keys' 'no python3'
 fi
 says 'the soname is unchanged' 0 'SONAME +libtrireme\.so\.0$' objdump -p "$library"
-nm -D --defined-only --with-symbol-versions "$library" >versions
-moved_symbols() { # RELEASE LAST-MINOR
-    awk '/^symbol/ { print $2 }' "$here/releases/$1.surface" | while read -r symbol; do
-        grep -q " $symbol@@TRIREME_0\.[1-$2]\$" versions || echo "$symbol"
-    done
+# A program asks the loader for each symbol in the version with which it was linked.
+moved_symbols() {
+    nm -D --defined-only --with-symbol-versions "$library" | awk '
+        NR == FNR { split($0, part, "@@"); node[part[1]] = part[2]; next }
+        split($3, part, "@@") == 2 && part[1] in node && node[part[1]] != part[2] { print $3 }
+    ' "$here/releases/$release.versions" -
 }
-for release in $(echo "$releases" | cut -d : -f 2,3); do
-    prints "${release%:*}: symbols keep their version" '' moved_symbols "${release%:*}" "${release#*:}"
-done
+prints 'symbols keep their version' '' moved_symbols
 
 # ---- Structs, constants and prototypes ----
-same_layout() { # RELEASED CURRENT VERSION
-    compile -I"$1" -DRELEASE="$3" "$here/public_layout.c" -o released &&
-        compile -I"$2" -DRELEASE="$3" "$here/public_layout.c" -o current &&
-        ./released >released.txt && ./current >current.txt && diff released.txt current.txt
+same_layout() {
+    compile -Ireleased "$here/public_layout.c" -o layout && ./layout >released.txt &&
+        compile -Iinclude "$here/public_layout.c" -o layout && ./layout | diff released.txt -
 }
 # C refuses a second declaration with another type.
 same_prototypes() {
-    { echo '#include <trireme.h>' && awk '/^(extern )?TRM_API/ { inside = 1 } inside; /;/ { inside = 0 }' "$1/trireme.h"; } >again.c
-    grep -q trm_emit_u64 again.c && compile -I"$2" -fsyntax-only again.c
+    { echo '#include <trireme.h>' && awk '/^(extern )?TRM_API/ { inside = 1 } inside; /;/ { inside = 0 }' released/trireme.h; } >again.c
+    grep -q trm_emit_u64 again.c && compile -Iinclude -fsyntax-only again.c
 }
-for release in $(echo "$releases" | cut -d : -f 2,3); do
-    headers=include
-    [ "${release%:*}" != 1d356ee ] || headers=include/trireme-1
-    ok "${release%:*}: structs and constants" same_layout "${release%:*}" $headers "${release#*:}00"
-    ok "${release%:*}: prototypes" same_prototypes "${release%:*}" $headers
-done
+ok 'structs and constants' same_layout
+ok 'prototypes' same_prototypes
 
-# ---- Kernels of interface 2 ----
+# ---- Kernels and programs ----
 printf 'a 1\nb 2\na 3\n' >numbers
 echo a >words
-for header in $(releases_since 8e393cf) include; do
+for header in released include; do
     compile -I$header -fPIC -shared "$here/interface2_job.c" -o "$header.so"
     prints "$header: a kernel" 'a\tsum 8\n' "$trireme" test "./$header.so" -p factor=2 numbers wanted=words
 done
 if [ "$sanitized" = 0 ]; then
-    link_as_released program -I8e393cf "$here/interface2_job.c"
-    prints '8e393cf: a standalone program' 'a\tsum 4\n' ./program -n 1 numbers wanted=words -o -
+    compile -Ireleased "$here/interface2_job.c" -o program -L"$builddir/.libs" -ltrireme -Wl,-rpath,"$builddir/.libs"
+    prints 'released: a standalone program' 'a\tsum 4\n' ./program -n 1 numbers wanted=words -o -
 fi
+
+# ---- Kernels of interface 1, which export their job and have no note ----
+echo 'const char trm_exported_job[256] = {1};' >old.c
+compile -fPIC -shared old.c -o old.so
+says 'an exported job' 3 'no job is declared.*porting' "$trireme" test ./old.so words
+echo 'int trm_task_index(void); int map(void) { return trm_task_index(); }' >>old.c
+compile -fPIC -shared old.c -o old.so
+says 'a function of interface 1' 3 'needs trm_task_index, which this release lacks.*porting' "$trireme" test ./old.so words
 
 # ---- The release ----
 version=$(sed -n 's/^PACKAGE_VERSION = //p' "$builddir/Makefile")

@@ -5,7 +5,8 @@
 
 The facts are exported symbols, commands, flags, and the JSON keys of two small jobs. Rare events are covered by
 "word" lines: the names that the source contains as strings. --release keeps only the words that the release
-documents; that is how the files releases/*.surface are made.
+documents; that is how the files releases/*.surface are made. The files releases/*.versions have the
+third column of `nm -D --defined-only --with-symbol-versions`.
 """
 import json
 import pathlib

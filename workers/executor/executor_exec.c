@@ -87,11 +87,6 @@ static void end_exec(void)
 
 /* ---- Before it ----------------------------------------------------------------------- */
 
-bool trm_executor_exec_is_possible(void)
-{
-    return arguments != NULL;
-}
-
 void trm_executor_exec_publish(const trm_supervisor_args *args)
 {
     if (!arguments)

@@ -16,9 +16,6 @@
  * functions below do nothing in a program that has not called it. */
 void trm_executor_exec_resume(char **argv);
 
-/* Whether this program has called it, so that its executors start anew. */
-bool trm_executor_exec_is_possible(void);
-
 /* In the supervisor, once, before it forks an executor. */
 void trm_executor_exec_publish(const trm_supervisor_args *args);
 /* In the supervisor, before each fork: looks for replaced libraries. */

@@ -171,8 +171,6 @@ static uint32_t terms_of(const trm_pool *self, const trm_spec *spec)
     const char *kernel = spec->kernel_name ? spec->kernel_name : "";
     if (spec->gpus || self->executors > LENT_EXECUTORS_MAX)
         return 0;
-    if (spec->own_program && !trm_executor_exec_is_possible())
-        return 0; /* its own main has run, and may have prepared other data in each rank */
     uint32_t crc = trm_crc32c(trm_crc32c(0, facts, sizeof facts), kernel, strlen(kernel));
     return trm_crc32c(crc, spec->scratch_dir, strlen(spec->scratch_dir)) | 1;
 }

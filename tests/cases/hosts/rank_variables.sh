@@ -89,18 +89,6 @@ case_a_standalone_program_gets_them() {
     each_has_its_own
     end_with 7
 }
-
-case_ranks_with_a_main_of_their_own_work_alone() {
-    mkdir old
-    cp "$srcdir/tests/interface/releases/1d356ee.header" old/trireme.h
-    cat >old/main.c <<'END'
-#include "trireme.h"
-#include <stdlib.h>
-static int map(trm_task *task, const trm_record *line)
-{
-    trm_emit(task, line->data, line->len, "", 0);
-    return system("gate open") != 0;
-}
 int main(int argc, char **argv)
 {
     static const trm_job job = {TRM_JOB_HEADER, .name = "old", .map = map};
