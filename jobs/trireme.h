@@ -126,8 +126,8 @@ typedef enum trm_input {
  * makes a tar archive an error. Blocks and records of several lines honour only the first two, and records of
  * `bytes`, `end` or TRM_FILE none, except as TRM_READ_LF says. */
 typedef enum trm_reading {
-    TRM_READ_UTF16 = 1,  /* UTF-16 arrives as UTF-8 */
-    TRM_READ_MARKS = 2,  /* a byte order mark is left out, and in a file without LF, CR ends a line */
+    TRM_READ_UTF16 = 1,  /* UTF-16 with a byte order mark arrives as UTF-8; otherwise lines refuse it */
+    TRM_READ_MARKS = 2,  /* a byte order mark is left out, and a file whose lines end with CR is refused */
     TRM_READ_CRLF = 4,   /* a CR at the end of a record is left out; with MARKS, a mark at its start */
     TRM_READ_BLANKS = 8, /* blank lines and a first line "sep=;" are left out */
     TRM_READ_TEXT = 7,

@@ -145,16 +145,12 @@ void trm_hosts_add(trm_hosts *self, const char *name)
 }
 
 /* mpirun takes a CR or a byte order mark for a syntax error. */
-static bool clean_file(trm_hosts *self)
+static trm_status clean_file(trm_hosts *self, const char *path, trm_err *err)
 {
     size_t len = self->file_len;
-    char *text = realloc(self->file, len + 1);
-    if (!text)
-        return false;
-    self->file = text;
-    bool cr = memchr(text, '\r', len), cleaned = trm_text_clean(&self->file, &self->file_len);
-    self->converted = cr || self->file_len != len;
-    return cleaned;
+    trm_status status = trm_text_clean(&self->file, &self->file_len, NULL, path, err);
+    self->converted = self->file_len != len;
+    return status;
 }
 
 trm_status trm_hosts_init(trm_hosts *self, const char *list, const char *hostfile, trm_err *err)
@@ -169,9 +165,10 @@ trm_status trm_hosts_init(trm_hosts *self, const char *list, const char *hostfil
             return TRM_EINPUT;
     }
     self->file = (char *)text;
-    if (hostfile && !clean_file(self)) {
+    trm_status cleaned = hostfile ? clean_file(self, hostfile, err) : TRM_OK;
+    if (cleaned != TRM_OK) {
         trm_hosts_close(self);
-        return trm_err_set(err, TRM_ENOMEM, "no memory for the hosts");
+        return cleaned;
     }
     self->hosts = calloc(TRM_HOSTS_MAX, sizeof *self->hosts);
     if (!self->hosts) {

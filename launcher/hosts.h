@@ -44,8 +44,8 @@ typedef enum trm_host_format {
     TRM_HOSTS_NAMES      /* each name once, and nothing else */
 } trm_host_format;
 
-/* All hosts start out marked as answering. TRM_EINPUT: the hostfile cannot be read; TRM_ENOMEM. There is
- * nothing to close after a failure. */
+/* All hosts start out marked as answering. TRM_EINPUT, TRM_ETEXT: the hostfile cannot be read; TRM_ENOMEM.
+ * There is nothing to close after a failure. */
 trm_status trm_hosts_init(trm_hosts *self, const char *list, const char *hostfile, trm_err *err);
 void trm_hosts_close(trm_hosts *self);
 /* Adds a host to probe that is in neither the list nor the file. */

@@ -7,6 +7,7 @@
 #include "cli/args/options_implied.h"
 #include "cli/args/trailing_options.h"
 #include "jobs/model/options/params.h"
+#include "jobs/plan/text_encoding.h"
 
 #include <sched.h>
 #include <stdlib.h>
@@ -38,6 +39,12 @@ static trm_status take_header(void *target, const trm_option *option, const char
                ? TRM_OK
                : trm_err_set(err, TRM_EUSAGE,
                              "--header takes only ':', not '%.40s': write --header :", value);
+}
+
+static trm_status take_encoding(void *target, const trm_option *option, const char *value, trm_err *err)
+{
+    ((trm_farm_options *)target)->encoding = value;
+    return trm_encoding_check(value, err);
 }
 
 static trm_status take_redo(void *target, const trm_option *option, const char *value, trm_err *err)
@@ -77,6 +84,11 @@ static const trm_option table[] = {
      "Read files and standard input as CSV, with a row for each value. The separator is detected, or is the "
      "one character of --colsep.",
      OF_BOTH, .group = TRM_GROUP_INPUT, .is_common = true},
+    {0, "encoding", "NAME", take_encoding, 0, 0, 0,
+     "Convert the lists in files and standard input from this encoding to UTF-8, such as windows-1252. A "
+     "byte "
+     "order mark overrides it.",
+     OF_BOTH, .group = TRM_GROUP_INPUT},
     {0, "header", ":", take_header, 0, 0, 0, "The first value of each list names its columns, for {name}.",
      OF_BOTH, .group = TRM_GROUP_INPUT, .is_common = true},
     {0, "link", NULL, trm_option_flag, AT(link), 0, 0,

@@ -49,7 +49,7 @@ typedef struct trm_farm_options {
 
     const char *mark[TRM_MARK_KINDS];  /* spellings of the placeholders */
     const char *list_mark, *file_mark; /* ":::" and "::::" */
-    const char *delimiter, *last_value, *colsep, *results, *shell, *jobs, *halt, *timeout;
+    const char *delimiter, *last_value, *colsep, *encoding, *results, *shell, *jobs, *halt, *timeout;
     uint32_t per_command; /* -N; UINT32_MAX: not given */
     uint32_t tries;       /* --retries; 0: not given */
     bool null, csv, header, link, skip_empty, tag, dry_run, finished, keep_order;

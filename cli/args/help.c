@@ -194,6 +194,7 @@ static const struct {
      "Options:\n"
      "--json\tPrint the description as JSON.\n"
      "--header\tTreat the first record of text as column names [guessed].\n"
+     "--encoding NAME\tConvert text from this encoding, such as windows-1252.\n"
      "--skip-lines N\tSkip the first N lines of text [guessed].\n"
      "--separator C\tThe character between fields [detected].\n"
      "--file-format SUFFIX=MODULE\tRead the files whose names end with SUFFIX through a module of your own.\n"

@@ -45,6 +45,7 @@ static trm_status read_options(command *self, int argc, char **argv, trm_err *er
     static const trm_option options[] = {
         {.name = "json", .read = trm_option_flag, .at = offsetof(command, wants_json)},
         {.name = "header", .read = read_as_run},
+        {.name = "encoding", .argument = "NAME", .read = read_as_run},
         {.name = "skip-lines", .argument = "N", .read = read_as_run},
         {.name = "separator", .argument = "C", .read = read_as_run},
         {.name = "file-format", .argument = "SUFFIX=MODULE", .read = read_as_run},

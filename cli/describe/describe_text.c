@@ -59,24 +59,24 @@ static void add_option(const describing *self, const char *option, const char *v
 
 static const char *encoding_of(const describing *self, const trm_text_stream *text, bool has_mark)
 {
-    if (text->encoding)
-        return text->encoding == TRM_UTF16_BIG ? "UTF-16BE" : "UTF-16LE";
+    if (trm_text_stream_converts(text))
+        return text->converter.encoding;
     for (size_t at = 0; at < self->len && at + 4 < SAMPLE_BYTES;) {
         size_t bytes = 1;
         if (self->text[at] & 0x80)
             bytes = trm_utf8_bytes((const uint8_t *)self->text + at, self->len - at);
-        if (!bytes)
+        if (!bytes) {
+            note(self, "To convert it to UTF-8, name its encoding, as in --encoding windows-1252.");
             return "not UTF-8";
+        }
         at += bytes;
     }
     return has_mark ? "UTF-8 with BOM" : "UTF-8";
 }
 
-static const char *newline_of(const describing *self, const trm_text_stream *text)
+static const char *newline_of(const describing *self)
 {
     size_t len = trm_line_bytes(self->text, self->len);
-    if (text->cr_lines)
-        return "CR";
     return len > 1 && self->text[len - 2] == '\r' ? "CRLF" : "LF";
 }
 
@@ -96,7 +96,9 @@ static void say_storage(describing *self, const trm_text_stream *text, trm_compr
     size_t mark_bytes = trm_text_mark_bytes(self->text, self->len);
     self->text += mark_bytes;
     self->len -= mark_bytes;
-    self->total_bytes = (double)self->plan->files->bytes / (text->encoding ? 2 : 1);
+    self->total_bytes = (double)self->plan->files->bytes;
+    if (text->converter.bytes_in)
+        self->total_bytes *= (double)text->converter.bytes_out / (double)text->converter.bytes_in;
     if (compression)
         self->total_bytes = NAN;
     say(self, "format", is_binary(self) ? "binary" : "text");
@@ -104,7 +106,7 @@ static void say_storage(describing *self, const trm_text_stream *text, trm_compr
     if (is_binary(self))
         return;
     say(self, "encoding", encoding_of(self, text, mark_bytes));
-    say(self, "newline", newline_of(self, text));
+    say(self, "newline", newline_of(self));
 }
 
 static trm_status read_sample(describing *self, trm_err *err)
@@ -115,8 +117,8 @@ static trm_status read_sample(describing *self, trm_err *err)
     trm_text_stream text = {0};
     self->text = sample;
     trm_status status = trm_input_stream_open(&input, &piece, 0, false, err);
-    if (status == TRM_OK)
-        status = trm_text_stream_begin(&text, &input, &piece, TRM_READ_TABLE, err);
+    if (status == TRM_OK) /* a binary file may have any line ends, so those are checked with the rows */
+        status = trm_text_stream_begin(&text, &input, &piece, TRM_READ_UTF16, self->spec->encoding, err);
     for (size_t got = 1; status == TRM_OK && got && self->len < sizeof sample; self->len += got)
         status =
             trm_text_stream_read(&text, &input, sample + self->len, sizeof sample - self->len, &got, err);
@@ -174,6 +176,7 @@ static void choose_rules(describing *self)
     bool guesses_titles = self->spec->skip_lines == TRM_SKIP_GUESSED;
     *rules = (trm_text_rules){
         .reading = TRM_READ_TABLE, .separators = DETECTED, .fields = "", .csv = true, .header = true};
+    rules->encoding = self->spec->encoding;
     if (!guesses_titles)
         rules->skip_lines = self->spec->skip_lines;
     trm_table_guess guess = {0};
@@ -322,6 +325,8 @@ static void add_options(const describing *self, bool has_header)
     const trm_file_head *head = &self->head;
     char lines[TRM_NUMBER_BYTES];
     trm_write_u64(lines, self->rules.skip_lines);
+    if (self->rules.encoding)
+        add_option(self, "--encoding", self->rules.encoding);
     if (self->rules.csv)
         add_option(self, "--records", "csv");
     if (self->rules.separators == self->separator)

@@ -151,7 +151,9 @@ trm_status trm_farm_table_read(trm_farm_table *self, const void *bytes, size_t l
         return no_memory(err);
     if (len)
         memcpy(text, bytes, len);
-    trm_status status = trm_text_clean(&text, &len) ? read_rows(&now, text, len, err) : no_memory(err);
+    trm_status status = trm_text_clean(&text, &len, self->encoding, self->name, err);
+    if (status == TRM_OK)
+        status = read_rows(&now, text, len, err);
     free(text);
     trm_splitter_close(&now.fields);
     trm_writer_close(&now.cells);

@@ -10,8 +10,9 @@ typedef trm_status trm_farm_row_visitor(void *context, const char *cells, size_t
                                         trm_err *err);
 
 typedef struct trm_farm_table {
-    const char *name; /* for messages */
-    char separator;   /* 0: detect it */
+    const char *name;     /* for messages */
+    const char *encoding; /* the value of --encoding, or NULL */
+    char separator;       /* 0: detect it */
     bool has_header;
     trm_farm_row_visitor *visit;
     void *context;
@@ -20,7 +21,7 @@ typedef struct trm_farm_table {
 } trm_farm_table;
 
 /* Visits each row of any bytes, the header too. All have as many cells as the first. Errors: TRM_EINPUT,
- * TRM_ENOMEM, and any status of the visitor. */
+ * TRM_ETEXT, TRM_ENOMEM, and any status of the visitor. */
 trm_status trm_farm_table_read(trm_farm_table *self, const void *bytes, size_t len, trm_err *err);
 
 #endif

@@ -5,6 +5,7 @@
 #include "cli/lists/farm_separators.h"
 #include "cli/lists/farm_table.h"
 #include "jobs/model/warnings/warning_policy.h"
+#include "jobs/plan/text_encoding.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -103,23 +104,20 @@ static size_t read_delimiter(const trm_farm_options *options, char out[TRM_FARM_
     return trm_farm_delimiter_read(out, options->delimiter ? options->delimiter : "\\n");
 }
 
-/* Lines may have a byte order mark, and end with LF, CRLF or CR. Other delimiters are taken as they are. */
+static bool has_lines(const trm_farm_options *options)
+{
+    return !options->null && !options->delimiter;
+}
+
+/* Lines may end with CRLF. Other delimiters are taken as they are. */
 static trm_status split_values(trm_farm_values *self, const char *at, const char *end, trm_err *err)
 {
     const trm_farm_options *options = self->options;
     char delimiter[TRM_FARM_SEPARATOR_BYTES];
     size_t len = read_delimiter(options, delimiter);
-    bool lines = !options->null && !options->delimiter;
+    bool lines = has_lines(options);
     if (!len)
         return trm_err_set(err, TRM_EUSAGE, "the delimiter is empty");
-    if (lines && end - at >= 2 && (!memcmp(at, "\xff\xfe", 2) || !memcmp(at, "\xfe\xff", 2)))
-        return trm_err_set(
-            err, TRM_EUSAGE,
-            "the list of values is UTF-16: save it as UTF-8, or pipe it through iconv -f UTF-16");
-    if (lines && end - at >= 3 && !memcmp(at, "\xef\xbb\xbf", 3))
-        at += 3;
-    if (lines && !memchr(at, '\n', (size_t)(end - at)))
-        delimiter[0] = '\r';
     trm_status status = TRM_OK;
     for (uint64_t number = 1; at < end && status == TRM_OK; number++) {
         const char *next = memmem(at, (size_t)(end - at), delimiter, len);
@@ -156,7 +154,8 @@ static trm_status add_row(void *context, const char *cells, size_t len, uint64_t
 
 static trm_status read_table(trm_farm_values *self, const char *name, const trm_writer *file, trm_err *err)
 {
-    trm_farm_table table = {.name = strcmp(name, "-") == 0 ? "standard input" : name,
+    trm_farm_table table = {.name = name,
+                            .encoding = self->options->encoding,
                             .separator = self->csv_separator,
                             .has_header = self->options->header,
                             .visit = add_row,
@@ -167,14 +166,32 @@ static trm_status read_table(trm_farm_values *self, const char *name, const trm_
     return status;
 }
 
+static trm_status read_values(trm_farm_values *self, const char *name, trm_writer *file, trm_err *err)
+{
+    const trm_farm_options *options = self->options;
+    char *text = (char *)file->data;
+    size_t len = file->len;
+    *file = (trm_writer){0};
+    trm_status status = TRM_OK;
+    if (has_lines(options) || options->encoding)
+        status = trm_text_convert(&text, &len, options->encoding, name, err);
+    if (status == TRM_OK && has_lines(options))
+        status = trm_text_check_lines(text, len, name, err);
+    if (status == TRM_OK)
+        status = split_values(self, text, text + len, err);
+    free(text);
+    return status;
+}
+
 static trm_status read_list(trm_farm_values *self, const trm_list_source *source, trm_err *err)
 {
     trm_writer file = {0};
+    const char *name = source->file && strcmp(source->file, "-") == 0 ? "standard input" : source->file;
     trm_status status = source->file ? read_file(&file, source->file, err) : TRM_OK;
     if (status == TRM_OK && source->file && self->options->csv)
-        status = read_table(self, source->file, &file, err);
+        status = read_table(self, name, &file, err);
     else if (status == TRM_OK && file.len)
-        status = split_values(self, (const char *)file.data, (const char *)file.data + file.len, err);
+        status = read_values(self, name, &file, err);
     for (unsigned i = 0; i < source->words_count && status == TRM_OK; i++)
         status = add_argument(self, source->words[i], i + 1, err);
     trm_writer_close(&file);

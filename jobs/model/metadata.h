@@ -39,6 +39,12 @@ static inline bool trm_form_is_text(uint32_t form)
     return form <= TRM_FORM_BLOCK || form == TRM_FORM_LINES || form == TRM_FORM_BEGIN || form == TRM_FORM_CSV;
 }
 
+/* Whether --encoding applies to it. */
+static inline bool trm_form_has_encoding(uint32_t form)
+{
+    return trm_form_is_text(form) || form == TRM_FORM_END || form == TRM_FORM_FILE;
+}
+
 /* Whether each file, even an empty one, is one record. */
 static inline bool trm_form_is_per_file(uint32_t form)
 {

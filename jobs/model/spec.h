@@ -106,6 +106,7 @@ typedef struct trm_spec {
         char *begin, *end;
         bool file, csv, path;
     } records;
+    char *encoding;      /* of text without a byte order mark, as iconv names it; NULL: not given */
     bool header;         /* the first record of each file is left out */
     uint32_t skip_lines; /* lines before the first record of each file */
     char separator[2];   /* of the fields of tables; "": the source's own */

@@ -51,11 +51,12 @@ static trm_status look_at_bytes(const looking *self, uint32_t index, const trm_r
     trm_compression compression = TRM_PLAIN;
     trm_status status = trm_input_file_look(file, fd, form->form == TRM_FORM_FILE, &compression, err);
     bool ambiguous = form->form == TRM_FORM_END && overlaps_itself(form->begin);
-    bool text = trm_form_is_text(form->form) || (form->form == TRM_FORM_END && strchr(form->begin, '\n'));
+    bool text = trm_form_is_text(form->form) || form->form == TRM_FORM_END;
+    bool is_sequential = ambiguous || (self->spec->encoding && trm_form_has_encoding(form->form));
     file->whole =
-        compression != TRM_PLAIN || ambiguous || (text && trm_input_file_needs_converting(file, fd));
-    file->blocks =
-        (compression == TRM_BGZF || compression == TRM_ZSTD) && !ambiguous && is_cut_at_blocks(self, index);
+        compression != TRM_PLAIN || is_sequential || (text && !trm_input_file_is_plain_text(file, fd));
+    file->blocks = (compression == TRM_BGZF || compression == TRM_ZSTD) && !is_sequential &&
+                   is_cut_at_blocks(self, index);
     file->sample_crc = trm_file_sample(fd, file->bytes);
     return status;
 }

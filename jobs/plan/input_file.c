@@ -55,7 +55,6 @@ trm_compression trm_compression_of(const uint8_t *head, size_t len)
 static const struct {
     const char *name, *library;
 } unread[] = {
-    [TRM_ZSTD] = {"zstd", HAVE_LIBZSTD ? NULL : "libzstd"},
     [TRM_XZ] = {"xz", HAVE_LIBLZMA ? NULL : "liblzma"},
     [TRM_BZIP2] = {"bzip2", HAVE_LIBBZ2 ? NULL : "libbz2"},
 };
@@ -102,17 +101,17 @@ static bool lacks_bgzf_end(const trm_plan_file *file, int fd)
     return false;
 }
 
-bool trm_input_file_needs_converting(const trm_plan_file *file, int fd)
+bool trm_input_file_is_plain_text(const trm_plan_file *file, int fd)
 {
-    uint8_t head[TRM_SNIFF_BYTES];
+    uint8_t head[TRM_TEXT_HEAD_BYTES_MAX];
     size_t most = file->bytes < sizeof head ? (size_t)file->bytes : sizeof head;
     TRM_FILE_CALL("read", file->path);
-    ssize_t got = trm_shared_read(fd, head, most < TRM_SNIFF_FIRST_BYTES ? most : TRM_SNIFF_FIRST_BYTES, 0);
-    if (got < 0 || trm_text_encoding(head, (size_t)got))
-        return true; /* an unreadable file stays whole, and its reader looks again */
-    if (got == TRM_SNIFF_FIRST_BYTES && trm_text_needs_more(head, (size_t)got))
+    ssize_t got = trm_shared_read(fd, head, most < TRM_TEXT_HEAD_BYTES ? most : TRM_TEXT_HEAD_BYTES, 0);
+    if (got < 0 || trm_text_encoding(head, (size_t)got, NULL) || trm_text_is_wide(head, (size_t)got))
+        return false; /* an unreadable file stays whole, and its reader looks again */
+    if (got == TRM_TEXT_HEAD_BYTES && trm_text_line_ends(head, (size_t)got) != TRM_LINE_ENDS_LF)
         got = trm_shared_read(fd, head, most, 0);
-    return got < 0 || trm_text_has_cr_lines(head, (size_t)got);
+    return got >= 0 && trm_text_line_ends(head, (size_t)got) != TRM_LINE_ENDS_CR;
 }
 
 trm_status trm_input_file_look(const trm_plan_file *file, int fd, bool whole_files,

@@ -33,8 +33,8 @@ trm_compression trm_compression_of(const uint8_t *head, size_t len);
 trm_status trm_input_file_look(const trm_plan_file *file, int fd, bool whole_files,
                                trm_compression *compression, trm_err *err);
 
-/* Whether a plain file is text that a reader may have to convert from its start (text_encoding.h). */
-bool trm_input_file_needs_converting(const trm_plan_file *file, int fd);
+/* Whether an uncompressed file begins with nothing that a reader converts or refuses (text_encoding.h). */
+bool trm_input_file_is_plain_text(const trm_plan_file *file, int fd);
 
 /* Opens the file as trm_shared_open does. If its name does not lead to the planned file, this host may have
  * cached the name, so it refreshes that and tries once more. */

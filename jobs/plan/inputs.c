@@ -606,16 +606,13 @@ static trm_status keep_list(expansion *self, const char *path)
     trm_status status = read_list(path, &text, &len, self->err);
     if (status != TRM_OK)
         return status;
-    if (!trm_text_clean(&text, &len))
-        status = trm_err_set(self->err, TRM_ENOMEM, "no memory for the list of inputs '%s'", path);
+    status = trm_text_clean(&text, &len, NULL, path, self->err);
     uint32_t before = self->named_count;
     for (char *at = text, *end = text + len; at < end && status == TRM_OK; from.line++) {
         char *stop = memchr(at, '\n', (size_t)(end - at));
         stop = stop ? stop : end;
         *stop = 0;
-        if (stop > at && stop[-1] == '\r')
-            stop[-1] = 0;
-        if (strlen(at) + 1 < (size_t)(stop - at))
+        if (strlen(at) < (size_t)(stop - at))
             status = trm_err_set(self->err, TRM_EINPUT, "the name contains a zero byte");
         else if (*at)
             status = keep_name(self, at, from);

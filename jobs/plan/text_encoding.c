@@ -1,37 +1,32 @@
 /* See text_encoding.h. */
 #include "jobs/plan/text_encoding.h"
 
+#include <errno.h>
 #include <stdlib.h>
 
 #define TAR_MAGIC_AT 257u
 #define TAR_BLOCK_BYTES 512u
-#define UNMARKED_UNITS 16u /* ASCII characters at the start of UTF-16 that has no byte order mark */
+#define WIDE_BYTES 32u         /* that trm_text_is_wide compares */
+#define SPARE_BYTES 64u        /* room for whatever one character of any encoding becomes */
+#define NO_ICONV ((iconv_t)-1) /* NOLINT(performance-no-int-to-ptr): as POSIX has it */
 
-static uint32_t unit_at(const uint8_t *at, trm_encoding encoding)
-{
-    return encoding == TRM_UTF16_BIG ? (uint32_t)at[0] << 8 | at[1] : (uint32_t)at[1] << 8 | at[0];
-}
+/* ---- The first bytes of a file ---- */
 
-static bool is_unmarked_utf16(const uint8_t *head, size_t len, trm_encoding encoding)
+const char *trm_text_encoding(const void *head, size_t len, const char *given)
 {
-    bool line = false;
-    for (size_t i = 0; i < len / 2 && !(line && i >= UNMARKED_UNITS); i++) {
-        uint32_t unit = unit_at(head + 2 * i, encoding);
-        if (i < UNMARKED_UNITS ? !unit || unit > 0xff : !unit)
-            return false;
-        line |= unit == '\n' || unit == '\r';
-    }
-    return line && len % 2 == 0 && len >= 4;
-}
-
-trm_encoding trm_text_encoding(const uint8_t *head, size_t len)
-{
-    if (len >= 4 && (memcmp(head, "\xff\xfe\0\0", 4) == 0 || memcmp(head, "\0\0\xfe\xff", 4) == 0))
-        return TRM_UTF32;
-    for (trm_encoding encoding = TRM_UTF16_LITTLE; encoding <= TRM_UTF16_BIG && len >= 2; encoding++)
-        if (unit_at(head, encoding) == 0xfeff || is_unmarked_utf16(head, len, encoding))
-            return encoding;
-    return TRM_ENCODING_BYTES;
+    static const struct {
+        const char *encoding, *mark;
+        size_t bytes;
+    } marks[] = {
+        {"UTF-32LE", "\xff\xfe\0\0", 4}, /* it begins with the mark of UTF-16LE */
+        {"UTF-32BE", "\0\0\xfe\xff", 4},
+        {"UTF-16LE", "\xff\xfe", 2},
+        {"UTF-16BE", "\xfe\xff", 2},
+    };
+    for (size_t i = 0; i < sizeof marks / sizeof marks[0]; i++)
+        if (len >= marks[i].bytes && memcmp(head, marks[i].mark, marks[i].bytes) == 0)
+            return marks[i].encoding;
+    return given && trm_text_mark_bytes(head, len) ? "UTF-8" : given;
 }
 
 /* The magic of POSIX or of GNU tar; both contain a zero byte, so no text matches. */
@@ -41,86 +36,146 @@ bool trm_text_is_tar(const uint8_t *head, size_t len)
            (memcmp(head + TAR_MAGIC_AT, "ustar", 6) == 0 || memcmp(head + TAR_MAGIC_AT, "ustar  ", 8) == 0);
 }
 
-/* Returns the index of the first LF outside quotes, or `len`. Sets *cr if a CR that text follows is before
- * it. */
-static size_t find_lf(const uint8_t *head, size_t len, bool *cr)
+bool trm_text_is_wide(const void *head, size_t len)
 {
-    bool quoted = false;
-    size_t at = 0;
-    for (*cr = false; at < len && (quoted || head[at] != '\n'); at++) {
-        quoted ^= head[at] == '"';
-        *cr |= !quoted && head[at] == '\r' && at + 1 < len && head[at + 1] != '\n' && head[at + 1] != '\r';
-    }
-    return at;
-}
-
-bool trm_text_has_cr_lines(const uint8_t *head, size_t len)
-{
-    bool cr;
-    size_t lf = find_lf(head, len, &cr);
-    const uint8_t *any = len ? memchr(head, '\n', len) : NULL,
-                  *first_cr = len ? memchr(head, '\r', len) : NULL;
-    return cr && lf + 1 >= len && (!any || first_cr < any);
-}
-
-bool trm_text_needs_more(const uint8_t *head, size_t len)
-{
-    bool cr;
-    return find_lf(head, len, &cr) + 1 >= len;
-}
-
-static uint8_t *put_utf8(uint8_t *out, uint32_t code)
-{
-    static const uint8_t leads[] = {0, 0xc0, 0xe0, 0xf0};
-    unsigned more = (code >= 0x80) + (code >= 0x800) + (code >= 0x10000);
-    *out++ = (uint8_t)(leads[more] | code >> 6 * more);
-    while (more--)
-        *out++ = (uint8_t)(0x80 | (code >> 6 * more & 0x3f));
-    return out;
-}
-
-size_t trm_utf16_decode(uint8_t *out, const uint8_t *in, size_t len, trm_encoding encoding, bool last,
-                        size_t *used)
-{
-    uint8_t *to = out;
-    size_t at = 0;
-    for (; len - at >= 2; at += 2) {
-        uint32_t code = unit_at(in + at, encoding);
-        if (code >> 10 == 0xd800 >> 10 && len - at < 4 && !last)
-            break;
-        if (code >> 10 == 0xd800 >> 10 && len - at >= 4 &&
-            unit_at(in + at + 2, encoding) >> 10 == 0xdc00 >> 10) {
-            at += 2;
-            code = 0x10000 + ((code & 0x3ff) << 10 | (unit_at(in + at, encoding) & 0x3ff));
-        }
-        to = put_utf8(to, code >> 11 == 0xd800 >> 11 ? 0xfffd : code);
-    }
-    if (last && at < len)
-        to = put_utf8(to, 0xfffd);
-    *used = last ? len : at;
-    return (size_t)(to - out);
-}
-
-bool trm_text_clean(char **text, size_t *len)
-{
-    trm_encoding encoding = trm_text_encoding((uint8_t *)*text, *len);
-    if (encoding == TRM_UTF16_LITTLE || encoding == TRM_UTF16_BIG) {
-        size_t used;
-        char *decoded = malloc(3 * (*len / 2 + 1) + 1);
-        if (!decoded)
+    const char *byte = head;
+    for (size_t at = 1; at < len && at < WIDE_BYTES; at++)
+        if (!byte[at] == !byte[at - 1])
             return false;
-        *len = trm_utf16_decode((uint8_t *)decoded, (uint8_t *)*text, *len, encoding, true, &used);
-        free(*text);
-        *text = decoded;
+    return len >= 4 && (memchr(head, '\n', len) || memchr(head, '\r', len));
+}
+
+trm_line_ends trm_text_line_ends(const uint8_t *head, size_t len)
+{
+    trm_line_ends found = TRM_LINE_ENDS_UNKNOWN;
+    bool quoted = false;
+    for (size_t at = 0; at + 1 < len; at++) {
+        quoted ^= head[at] == '"';
+        if (!quoted && head[at] == '\n')
+            return TRM_LINE_ENDS_LF;
+        if (!quoted && head[at] == '\r' && head[at + 1] != '\n' && head[at + 1] != '\r')
+            found = TRM_LINE_ENDS_CR;
     }
+    return found;
+}
+
+/* ---- Converting ---- */
+
+trm_status trm_encoding_check(const char *encoding, trm_err *err)
+{
+    trm_converter converter;
+    /* To iconv, the empty name means the locale's encoding, which may differ between hosts. */
+    if (!*encoding || trm_converter_open(&converter, encoding, "", NULL) != TRM_OK)
+        return trm_err_set(err, TRM_EUSAGE,
+                           "--encoding '%.100s' is unknown: give a name that iconv -l lists, such as "
+                           "windows-1252 or UTF-16LE",
+                           encoding);
+    trm_converter_close(&converter);
+    return TRM_OK;
+}
+
+trm_status trm_converter_open(trm_converter *self, const char *encoding, const char *name, trm_err *err)
+{
+    *self = (trm_converter){.name = name, .iconv = iconv_open("UTF-8", encoding)};
+    if (self->iconv == NO_ICONV)
+        return trm_err_set(err, TRM_EINPUT,
+                           "this host's iconv cannot read '%s' as %s: install its gconv modules, or convert "
+                           "the file to UTF-8 elsewhere",
+                           name, encoding);
+    self->encoding = encoding;
+    return TRM_OK;
+}
+
+/* Calls iconv with room for most texts. Returns 0 or its errno, or ENOMEM. */
+static int convert_some(trm_converter *self, trm_writer *out, char **in, size_t *left)
+{
+    size_t before = *left, room = 2 * before + SPARE_BYTES;
+    char *begin = (char *)trm_writer_extend(out, room), *to = begin;
+    if (!begin)
+        return ENOMEM;
+    int error = iconv(self->iconv, in, left, &to, &room) == (size_t)-1 ? errno : 0;
+    out->len -= room;
+    self->bytes_in += before - *left;
+    self->bytes_out += (size_t)(to - begin);
+    return error;
+}
+
+trm_status trm_converter_run(trm_converter *self, trm_writer *out, const void *in, size_t len, bool last,
+                             size_t *used, trm_err *err)
+{
+    char *at = (char *)(uintptr_t)in; /* NOLINT(performance-no-int-to-ptr): iconv lacks the const */
+    size_t left = len;
+    int error = E2BIG;
+    while (error == E2BIG)
+        error = convert_some(self, out, &at, &left);
+    *used = len - left;
+    if (!error && last) /* some encodings hold a letter back, in case an accent follows */
+        error = convert_some(self, out, NULL, &left);
+
+    if (error == ENOMEM)
+        return trm_err_set(err, TRM_ENOMEM, "no memory to convert '%s'", self->name);
+    if (!error || (error == EINVAL && !last))
+        return TRM_OK;
+    return trm_err_set(err, TRM_ETEXT,
+                       "'%s' is not valid %s at byte %llu: correct the file, or name its encoding with "
+                       "--encoding",
+                       self->name, self->encoding, (unsigned long long)self->bytes_in);
+}
+
+void trm_converter_close(trm_converter *self)
+{
+    if (self->encoding)
+        iconv_close(self->iconv);
+    self->encoding = NULL;
+}
+
+trm_status trm_text_convert(char **text, size_t *len, const char *given, const char *name, trm_err *err)
+{
+    const char *encoding = trm_text_encoding(*text, *len, given);
+    trm_converter converter = {0};
+    trm_writer out = {0};
+    size_t used;
+    trm_status status = encoding ? trm_converter_open(&converter, encoding, name, err) : TRM_OK;
+    if (!encoding)
+        trm_put_bytes(&out, *text, *len);
+    else if (status == TRM_OK)
+        status = trm_converter_run(&converter, &out, *text, *len, true, &used, err);
+    trm_converter_close(&converter);
+    trm_put_u8(&out, 0);
+
+    free(*text);
+    *text = (char *)out.data;
+    if (!trm_writer_ok(&out))
+        return trm_err_set(err, TRM_ENOMEM, "no memory to convert '%s'", name);
+    size_t mark = trm_text_mark_bytes(out.data, out.len);
+    memmove(out.data, out.data + mark, out.len - mark);
+    *len = out.len - mark - 1;
+    return status;
+}
+
+trm_status trm_text_check_lines(const char *text, size_t len, const char *name, trm_err *err)
+{
+    if (trm_text_is_wide(text, len))
+        return trm_err_set(err, TRM_ETEXT, TRM_WIDE_TEXT, name);
+    if (len && !memchr(text, '\n', len) && memchr(text, '\r', len - 1))
+        return trm_err_set(err, TRM_ETEXT, TRM_CR_TEXT, name);
+    return TRM_OK;
+}
+
+trm_status trm_text_clean(char **text, size_t *len, const char *given, const char *name, trm_err *err)
+{
+    trm_status status = trm_text_convert(text, len, given, name, err);
+    if (status == TRM_OK)
+        status = trm_text_check_lines(*text, *len, name, err);
+    if (status != TRM_OK)
+        return status;
     char *all = *text;
-    bool cr_lines = !memchr(all, '\n', *len);
     size_t kept = 0;
-    for (size_t at = trm_text_mark_bytes(all, *len); at < *len; at++) {
-        while (all[at] == '\n' && kept && all[kept - 1] == '\r')
+    for (size_t at = 0; at <= *len; at++) {
+        while ((all[at] == '\n' || at == *len) && kept && all[kept - 1] == '\r')
             kept--;
-        all[kept++] = (char)(cr_lines && all[at] == '\r' ? '\n' : all[at]);
+        all[kept++] = all[at];
     }
-    all[ *len = kept] = 0;
-    return true;
+    *len = kept - 1;
+    return TRM_OK;
 }

@@ -270,6 +270,17 @@ static bool has_pipe(const trm_plan *plan, const trm_spec *spec, uint32_t source
     return false;
 }
 
+static bool reads_text(const trm_plan *plan)
+{
+    for (uint32_t i = 0; i < plan->sources_count + plan->sides_count; i++) {
+        const trm_plan_source *source = &plan->source[i];
+        if (trm_form_has_encoding(source->form.form) &&
+            (source->typed != TRM_TYPED_ALL || source->types_text))
+            return true;
+    }
+    return false;
+}
+
 trm_status trm_typed_sources_check(const trm_plan *plan, const trm_spec *spec, const trm_metadata *metadata,
                                    trm_err *err)
 {
@@ -307,5 +318,9 @@ trm_status trm_typed_sources_check(const trm_plan *plan, const trm_spec *spec, c
     if (spec->skip_lines && typed == plan->sources_count && !trm_plan_types_text(plan))
         return trm_err_set(err, TRM_EUSAGE,
                            "the inputs are binary files without lines: leave out --skip-lines");
+    if (spec->encoding && !reads_text(plan))
+        return trm_err_set(err, TRM_EUSAGE,
+                           "the job reads only paths, binary files or records of a fixed size: leave out "
+                           "--encoding");
     return trm_date_choice_check(&spec->dates, err);
 }

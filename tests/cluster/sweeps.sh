@@ -14,8 +14,8 @@ said() { grep -c -- "$1" err; }
 
 # --- Lists and command lines -----------------------------------------------------------------------------
 is 'a BOM and CRLF' "$(printf '\357\273\2771\r\n2\r\n' | each echo '[{}]')" '[1] [2] status 0'
-is 'CR' "$(printf '1\r2\r' | each echo '[{}]')" '[1] [2] status 0'
-is 'UTF-16' "$(printf '\377\3761\0' | each echo) $(said UTF-16)" 'status 2 1'
+is 'CR' "$(printf '1\r2\r' | each echo) $(said 'CR alone')" 'status 3 1'
+is 'UTF-16' "$(printf '\377\3761\0' | each echo)" '1 status 0'
 is 'a missing list' "$(each echo :::: nosuch) $(said nosuch)" 'status 3 1'
 is 'an endless list' "$(yes 123456789012345678901234567890 | each true) $(said 'up to 10000000 commands')" 'status 2 1'
 is 'an endless product' "$(seq 1000 >list && each true :::: list list list list list list list) $(said 'up to')" 'status 2 1'

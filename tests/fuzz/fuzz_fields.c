@@ -1,5 +1,5 @@
 /* Text that anybody may have saved. All ways of splitting a row agree, and joining its fields gives a row
- * with the same fields. The head of a file and UTF-16 are read within their bounds. */
+ * with the same fields. The head of a file and other encodings are read within their bounds. */
 #include "workers/input/file_head.h"
 #include "workers/input/plain_row.h"
 
@@ -77,8 +77,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     trm_read_f64(text, size, &number);
     trm_cell_of((trm_field){.data = text, .len = size});
     trm_line_advice(text, size, "");
-    trm_text_has_cr_lines((uint8_t *)text, size);
-    check(trm_text_clean(&text, &size) && !text[size]);
+    trm_text_line_ends((uint8_t *)text, size);
+    static const char *const encodings[] = {NULL, "UTF-8", "UTF-16BE", "CP1258", "ISO-2022-JP"};
+    const char *given = encodings[size % (sizeof encodings / sizeof *encodings)];
+    trm_status status = trm_text_clean(&text, &size, given, "", NULL);
+    check(status == TRM_ETEXT || (status == TRM_OK && !text[size]));
     free(text);
     return 0;
 }

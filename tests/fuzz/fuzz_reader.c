@@ -178,7 +178,7 @@ static void as_format(const char *input_name, trm_record_form form, uint64_t spl
     trm_spec spec = {.inputs = inputs, .inputs_count = 1, .split_bytes = split_bytes};
     trm_status status = trm_plan_build(&plan, &spec, &metadata, 1, 64u << 20, &err);
     if (status != TRM_OK) {
-        check(status == TRM_EINPUT || status == TRM_EUSAGE);
+        check(status == TRM_EINPUT || status == TRM_ETEXT || status == TRM_EUSAGE);
         return;
     }
     bool plain = plan.files_count == 1 && !plan.files[0].whole;

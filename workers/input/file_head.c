@@ -402,7 +402,7 @@ trm_status trm_file_head_read(trm_file_head *self, const trm_text_rules *rules, 
     trm_writer bytes = {0};
     trm_status status = trm_input_stream_open(&input, &piece, 0, false, err);
     if (status == TRM_OK)
-        status = trm_text_stream_begin(&text, &input, &piece, rules->reading, err);
+        status = trm_text_stream_begin(&text, &input, &piece, rules->reading, rules->encoding, err);
     for (size_t want = HEAD_BYTES; status == TRM_OK; want *= 2) {
         status = read_until(&text, &input, &bytes, want, err);
         if (status == TRM_OK && is_parquet(&bytes))
@@ -428,7 +428,8 @@ trm_status trm_file_head_read(trm_file_head *self, const trm_text_rules *rules, 
                                 : status;
 }
 
-uint64_t trm_file_line_at(const trm_plan_file *file, uint64_t reading, uint64_t offset, uint64_t memory_bytes)
+uint64_t trm_file_line_at(const trm_plan_file *file, const trm_text_rules *rules, uint64_t offset,
+                          uint64_t memory_bytes)
 {
     const trm_piece piece = {.file = file, .bytes = file->bytes};
     trm_input_stream input = {.memory_bytes = memory_bytes};
@@ -437,7 +438,7 @@ uint64_t trm_file_line_at(const trm_plan_file *file, uint64_t reading, uint64_t 
     uint64_t line = 1;
     bool good = offset <= COUNTED_BYTES_MAX / (file->whole ? 8 : 1) &&
                 trm_input_stream_open(&input, &piece, 0, false, NULL) == TRM_OK &&
-                trm_text_stream_begin(&text, &input, &piece, reading, NULL) == TRM_OK;
+                trm_text_stream_begin(&text, &input, &piece, rules->reading, rules->encoding, NULL) == TRM_OK;
     for (size_t got = 0; good && offset; offset -= got) {
         size_t want = offset < sizeof bytes ? (size_t)offset : sizeof bytes;
         good = trm_text_stream_read(&text, &input, bytes, want, &got, NULL) == TRM_OK && got;

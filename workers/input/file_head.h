@@ -17,6 +17,7 @@ typedef struct trm_column_sample {
 /* How one source is read: its trm_source, completed by the command line. All zero: as bytes. */
 typedef struct trm_text_rules {
     uint64_t reading;       /* trm_reading */
+    const char *encoding;   /* the value of --encoding, if it applies; or NULL */
     const char *separators; /* the candidates, the most likely first; NULL: the source has no fields */
     const char *fields;     /* as in trm_source */
     bool batches;           /* the source has map_batch */
@@ -28,10 +29,9 @@ typedef struct trm_text_rules {
     bool accepts_bytes;        /* of a binary file for which Trireme has no rows */
     trm_column_sample *sample; /* if not NULL, a survey fills it from column `surveyed_from` */
     const char *whole;         /* of the source */
-    bool needs_filter;        /* --where applies, and some files are text, which the reader does not filter */
-    bool takes_lists;         /* `fields` may name them */
-    bool marks_empty;         /* rows of a file format have TRM_EMPTY_MARK */
-    bool is_raw_text_doubted; /* unlike the bundled tools, the job may not mean to get every byte */
+    bool needs_filter; /* --where applies, and some files are text, which the reader does not filter */
+    bool takes_lists;  /* `fields` may name them */
+    bool marks_empty;  /* rows of a file format have TRM_EMPTY_MARK */
 } trm_text_rules;
 
 typedef struct trm_file_head {
@@ -69,7 +69,7 @@ trm_status trm_file_head_read(trm_file_head *self, const trm_text_rules *rules, 
                               uint64_t memory_bytes, trm_err *err);
 
 /* Returns the number, from 1, of the line at `offset`; 0 if the file is unreadable or the line too far in. */
-uint64_t trm_file_line_at(const trm_plan_file *file, uint64_t reading, uint64_t offset,
+uint64_t trm_file_line_at(const trm_plan_file *file, const trm_text_rules *rules, uint64_t offset,
                           uint64_t memory_bytes);
 
 /* Whether `reading` leaves out this line, which has no line end, as blank or as a comment. */

@@ -246,7 +246,6 @@ static void enter_piece(trm_record_reader *self, uint64_t from)
     self->opened = true;
     self->ended = self->given = false;
     self->crs_before = self->crs_passed = 0;
-    self->unread = NULL;
 }
 
 /* For a file whose bytes a module or the kernel reads. */
@@ -303,16 +302,6 @@ static trm_status enter_window(trm_record_reader *self, trm_err *err)
     return status;
 }
 
-static trm_status look_at_raw_text(trm_record_reader *self, trm_err *err)
-{
-    if (!trm_record_reader_doubts_raw_text(self))
-        return TRM_OK;
-    trm_status status = self->at == self->end && !self->ended ? trm_record_reader_refill(self, err) : TRM_OK;
-    if (status == TRM_OK)
-        trm_record_reader_check_raw_text(self);
-    return status;
-}
-
 static trm_status open_piece(trm_record_reader *self, trm_err *err)
 {
     const trm_piece *piece = piece_of(self);
@@ -327,7 +316,8 @@ static trm_status open_piece(trm_record_reader *self, trm_err *err)
     if (status == TRM_OK)
         status = trm_input_stream_open(&self->stream, piece, at, self->form->form == TRM_FORM_FILE, err);
     if (status == TRM_OK)
-        status = trm_text_stream_begin(&self->text, &self->stream, piece, reading_of(self), err);
+        status = trm_text_stream_begin(&self->text, &self->stream, piece, reading_of(self),
+                                       self->rules[self->source].encoding, err);
     if (status != TRM_OK)
         return status;
     if (self->room > room_max(self))
@@ -337,8 +327,8 @@ static trm_status open_piece(trm_record_reader *self, trm_err *err)
         status = trm_record_reader_grow(self, self->buffer_bytes, err);
     if (status == TRM_OK && piece->file->whole && !piece->offset && trm_form_is_text(self->form->form))
         status = trm_record_reader_check_text(self, err);
-    if (status == TRM_OK && !piece->offset && !piece->window)
-        status = look_at_raw_text(self, err);
+    if (status == TRM_OK && piece->file->whole && !piece->offset)
+        status = trm_record_reader_check_mark(self, err);
     if (status == TRM_OK && skip) {
         status = trm_record_reader_skip_to_record(self, err);
         self->from = position(self, self->at);

@@ -88,7 +88,6 @@ typedef struct trm_record_reader {
     uint32_t task;                         /* TRM_READER_ALL: all files of the source */
     char *lent;                            /* next record's first byte, if set to NUL; or NULL */
     size_t crs_passed;                     /* the same as crs_before, for the record at `at` */
-    const char *unread;                    /* what the advice raw-text has named in the open file, or NULL */
     char lent_byte;                        /* the original value of *lent */
     char nothing[TRM_PAD_BYTES + 1];       /* the record of a task without input */
     unsigned piece, pieces, pieces_before; /* index in `ahead`; its count; pieces before it */

@@ -22,17 +22,16 @@ void trm_record_reader_say_record(const trm_record_reader *self, trm_err *err)
         trm_err_wrap(err, "'%s'", self->record.path);
         return;
     }
-    trm_record_reader_say_raw_text(self, err);
     bool is_table = self->head.typed && self->file && self->file->as_table;
     if (self->head.typed && !is_table) {
         trm_err_wrap(err, "'%s' at row %llu%s", self->record.path, offset + 1, more);
         return;
     }
     if (is_table)
-        line = trm_file_line_at(self->file, self->cell_rules[self->source].reading, offset,
-                                self->stream.memory_bytes);
+        line =
+            trm_file_line_at(self->file, &self->cell_rules[self->source], offset, self->stream.memory_bytes);
     else if (self->file && reading_of(self) && (self->form->form != TRM_FORM_BLOCK || self->pinpointed))
-        line = trm_file_line_at(self->file, reading_of(self), offset, self->stream.memory_bytes);
+        line = trm_file_line_at(self->file, &self->rules[self->source], offset, self->stream.memory_bytes);
     if (line)
         trm_err_wrap(err, "'%s' at byte %llu, line %llu%s", self->record.path, offset, line, more);
     else

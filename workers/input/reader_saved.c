@@ -61,18 +61,12 @@ bool trm_record_reader_misses_delimiter(const trm_record_reader *self, size_t le
 
 void trm_record_reader_warn_of_joined(trm_record_reader *self)
 {
-    const char *path = piece_of(self)->file->path;
     if (!trm_record_reader_warns(self, TRM_GUESS_DELIMITER))
         return;
     const trm_spec *spec = self->formats.spec;
-    if (spec->maps_by_command && !spec->task_records) /* it gets one stream, however that is cut */
-        trm_warning(
-            self->user,
-            "input '%s' has its delimiter with CRLF, so it is not cut there: unless the command expects "
-            "that, convert it with dos2unix [raw-text]",
-            path);
-    else
-        trm_warning(self->user, TRM_CR_DELIMITER_TEXT " [cr-delimiter]", path);
+    bool gets_one_stream = spec->maps_by_command && !spec->task_records; /* however that is cut */
+    if (!gets_one_stream)
+        trm_warning(self->user, TRM_CR_DELIMITER_TEXT " [cr-delimiter]", piece_of(self)->file->path);
 }
 
 static bool has_line_ends(const trm_record_form *form)
@@ -82,52 +76,21 @@ static bool has_line_ends(const trm_record_form *form)
     return strchr(form->begin, '\n') && !strchr(form->begin, '\r');
 }
 
-/* Returns what a file that begins like this has, and the source does not read; or NULL. */
-static const char *find_unread(const trm_record_reader *self, const void *head, size_t len)
+trm_status trm_record_reader_check_mark(trm_record_reader *self, trm_err *err)
 {
-    uint64_t reading = reading_of(self);
-    if (!(reading & TRM_READ_UTF16) && trm_text_encoding(head, len) != TRM_ENCODING_BYTES)
-        return "UTF-16";
-    if (reading & TRM_READ_MARKS)
-        return NULL;
-    if (trm_text_mark_bytes(head, len))
-        return "a byte order mark";
-    return trm_text_has_cr_lines(head, len) ? "CR as its only line end" : NULL;
-}
-
-static const char *remedy_for(const trm_record_reader *self, const char *unread)
-{
-    bool has_crs = strncmp(unread, "CR", 2) == 0;
-    if (self->source >= self->plan->sources_count || self->formats.spec->maps_by_command)
-        return has_crs ? "convert it with mac2unix" : "convert it with dos2unix";
-    bool has_several_lines = self->form->form != TRM_FORM_LINE && self->form->form != TRM_FORM_CSV;
-    return has_several_lines ? "give the kernel's source .reading = TRM_READ_LF"
-                             : "give the kernel's source .reading = TRM_READ_TEXT";
-}
-
-bool trm_record_reader_doubts_raw_text(const trm_record_reader *self)
-{
-    const uint64_t both = TRM_READ_UTF16 | TRM_READ_MARKS;
-    if (!self->user || !self->rules[self->source].is_raw_text_doubted)
-        return false;
-    return (reading_of(self) & both) != both && has_line_ends(self->form);
-}
-
-void trm_record_reader_check_raw_text(trm_record_reader *self)
-{
-    size_t len = (size_t)(self->end - self->at);
-    self->unread = find_unread(self, self->at, len < TRM_SNIFF_BYTES ? len : TRM_SNIFF_BYTES);
-    if (self->unread)
-        trm_warning(self->user,
-                    "input '%s' has %s, but the job gets its bytes as they are: unless it expects that, %s "
-                    "[raw-text]",
-                    self->record.path, self->unread, remedy_for(self, self->unread));
-}
-
-void trm_record_reader_say_raw_text(const trm_record_reader *self, trm_err *err)
-{
-    if (self->unread && !self->record.offset)
-        trm_err_wrap(err, "the file has %s (%s)", self->unread, remedy_for(self, self->unread));
+    bool wants_bytes = self->rules[self->source].of_job & TRM_RULE_BYTES;
+    if (wants_bytes || !has_line_ends(self->form) || trm_text_stream_converts(&self->text))
+        return TRM_OK;
+    trm_status status = self->at == self->end && !self->ended ? trm_record_reader_refill(self, err) : TRM_OK;
+    if (status != TRM_OK)
+        return status;
+    const char *marked = trm_text_encoding(self->at, (size_t)(self->end - self->at), NULL);
+    if (!marked)
+        return TRM_OK;
+    return trm_err_set(err, TRM_ETEXT,
+                       "input '%s' is in %s, but the job reads its lines as bytes: convert it with iconv, or "
+                       "give --encoding %s if all inputs are so",
+                       self->record.path, marked, marked);
 }
 
 /* ---- Rows that spreadsheets append ---- */

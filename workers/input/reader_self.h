@@ -108,12 +108,9 @@ void trm_record_reader_warn_of_joined(trm_record_reader *self);
 #define TRM_CR_DELIMITER_TEXT                                                                                \
     "input '%s' has its delimiter with CRLF, so several records are read as one: convert it with dos2unix, " \
     "or give the kernel's source .reading = TRM_READ_LF"
-/* Whether the source may deserve the advice raw-text; and, with a file's first bytes in the buffer, gives it.
- */
-bool trm_record_reader_doubts_raw_text(const trm_record_reader *self);
-void trm_record_reader_check_raw_text(trm_record_reader *self);
-/* A failed attempt loses its advice, so this puts it before the message about a file's first record. */
-void trm_record_reader_say_raw_text(const trm_record_reader *self, trm_err *err);
+/* For a file that was just opened at its start: returns TRM_ETEXT if the source would get the lines of UTF-16
+ * as bytes, cut within their characters. */
+trm_status trm_record_reader_check_mark(trm_record_reader *self, trm_err *err);
 
 /* reader_paths.c: the same for a path. */
 trm_status trm_record_reader_advance_path(trm_record_reader *self, trm_err *err);

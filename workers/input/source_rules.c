@@ -44,6 +44,8 @@ static trm_text_rules rules_of(const trm_source *in, const trm_format_context *o
                             .skip_lines = spec->skip_lines,
                             .of_job = job_rules,
                             .accepts_bytes = spec->maps_by_command};
+    if (trm_form_has_encoding(of->plan->source[source].form.form))
+        rules.encoding = spec->encoding;
     rules.takes_lists = in->map_batch && !(in->reading & TRM_READ_WHOLE_ROWS) && is_typed &&
                         !(of->metadata->traits & TRM_TRAIT_NO_LISTS);
     trm_conditions where;

@@ -3,100 +3,119 @@
 
 #include <stdlib.h>
 
-#define RAW_BYTES TRM_SNIFF_BYTES
-#define DECODED_BYTES (3 * (RAW_BYTES / 2 + 1))
+#define RAW_BYTES TRM_TEXT_HEAD_BYTES_MAX
 
 static trm_status read_raw(trm_text_stream *self, trm_input_stream *input, size_t until, trm_err *err)
 {
     size_t got = 0;
-    trm_status status = trm_input_stream_read(input, self->memory + self->raw, until - self->raw, &got, err);
-    self->raw += got;
+    trm_status status =
+        trm_input_stream_read(input, self->raw + self->raw_len, until - self->raw_len, &got, err);
+    self->raw_len += got;
+    self->at = self->raw;
+    self->end = self->raw + self->raw_len;
     return status;
 }
 
-static trm_status decode_more(trm_text_stream *self, trm_input_stream *input, trm_err *err)
+/* Makes some bytes ready, unless the input ends. */
+static trm_status convert_more(trm_text_stream *self, trm_input_stream *input, trm_err *err)
 {
-    size_t used;
-    trm_status status = read_raw(self, input, RAW_BYTES, err);
-    if (status != TRM_OK)
-        return status;
-    self->at = self->memory + RAW_BYTES;
-    self->end = self->at + trm_utf16_decode(self->at, self->memory, self->raw, self->encoding,
-                                            self->raw < RAW_BYTES, &used);
-    self->raw -= used;
-    memmove(self->memory, self->memory + used, self->raw);
+    trm_writer_reset(&self->converted);
+    while (!self->converted.len && !self->ended) {
+        size_t used;
+        trm_status status = read_raw(self, input, RAW_BYTES, err);
+        self->ended = self->raw_len < RAW_BYTES;
+        if (status == TRM_OK)
+            status = trm_converter_run(&self->converter, &self->converted, self->raw, self->raw_len,
+                                       self->ended, &used, err);
+        if (status != TRM_OK)
+            return status;
+        self->raw_len -= used;
+        memmove(self->raw, self->raw + used, self->raw_len);
+    }
+    self->at = self->converted.data;
+    self->end = self->at + self->converted.len;
     return TRM_OK;
 }
 
-/* Decides the conversions for a file that the planner left whole. */
-static trm_status choose(trm_text_stream *self, trm_input_stream *input, uint64_t reading, trm_err *err)
+static trm_status begin_converting(trm_text_stream *self, trm_input_stream *input, const trm_piece *piece,
+                                   const char *encoding, trm_err *err)
 {
-    trm_status status = TRM_OK;
-    if (reading & TRM_READ_UTF16)
-        self->encoding = trm_text_encoding(self->memory, self->raw);
-    if (self->encoding == TRM_UTF32)
+    const char *path = piece->file->path;
+    if (piece->unpacked_end)
         return trm_err_set(err, TRM_ETEXT,
-                           "input '%s' is in UTF-32: convert it with iconv -f UTF-32 -t UTF-8",
-                           input->file->path);
-    if (self->encoding) {
-        status = decode_more(self, input, err);
+                           "input '%s' is in %s, so it cannot be split at its compressed blocks: give "
+                           "--encoding %s, or decompress it",
+                           path, encoding, encoding);
+    trm_status status = trm_converter_open(&self->converter, encoding, path, err);
+    if (status == TRM_OK)
+        status = convert_more(self, input, err);
+    if (status == TRM_OK)
         self->at += trm_text_mark_bytes(self->at, (size_t)(self->end - self->at));
-    } else if (self->raw == TRM_SNIFF_FIRST_BYTES && trm_text_needs_more(self->memory, self->raw)) {
-        status = read_raw(self, input, RAW_BYTES, err);
-        self->end = self->memory + self->raw;
-    }
-    self->cr_lines =
-        reading & TRM_READ_MARKS && trm_text_has_cr_lines(self->at, (size_t)(self->end - self->at));
     return status;
 }
 
+/* Such a file would be one long line. */
+static trm_status refuse_cr_lines(trm_text_stream *self, trm_input_stream *input, trm_err *err)
+{
+    trm_line_ends ends = trm_text_line_ends(self->at, (size_t)(self->end - self->at));
+    if (ends != TRM_LINE_ENDS_LF && !trm_text_stream_converts(self)) {
+        trm_status status = read_raw(self, input, RAW_BYTES, err); /* the first line may just be long */
+        if (status != TRM_OK)
+            return status;
+        ends = trm_text_line_ends(self->raw, self->raw_len);
+    }
+    if (ends == TRM_LINE_ENDS_CR)
+        return trm_err_set(err, TRM_ETEXT, "input " TRM_CR_TEXT, input->file->path);
+    return TRM_OK;
+}
+
 trm_status trm_text_stream_begin(trm_text_stream *self, trm_input_stream *input, const trm_piece *piece,
-                                 uint64_t reading, trm_err *err)
+                                 uint64_t reading, const char *encoding, trm_err *err)
 {
     const char *path = piece->file->path;
-    *self = (trm_text_stream){.memory = self->memory};
-    if (!reading || piece->offset)
+    trm_converter_close(&self->converter);
+    *self = (trm_text_stream){.raw = self->raw, .converted = self->converted};
+    if ((!reading && !encoding) || piece->offset)
         return TRM_OK;
-    if (!self->memory && !(self->memory = malloc(RAW_BYTES + DECODED_BYTES)))
+    if (!self->raw && !(self->raw = malloc(RAW_BYTES)))
         return trm_err_set(err, TRM_ENOMEM, "no memory to read input '%s'", path);
-    trm_status status = read_raw(self, input, TRM_SNIFF_FIRST_BYTES, err);
+    trm_status status = read_raw(self, input, TRM_TEXT_HEAD_BYTES, err);
     if (status != TRM_OK)
         return status;
-    self->at = self->memory;
-    self->end = self->memory + self->raw;
-    if (trm_text_is_tar(self->memory, self->raw))
+    if (trm_text_is_tar(self->raw, self->raw_len))
         return trm_err_set(err, TRM_ETEXT,
                            "input '%s' is a tar archive: unpack it with tar -xf, and name its files", path);
-    status = piece->file->whole ? choose(self, input, reading, err) : TRM_OK;
-    if (status == TRM_OK && piece->unpacked_end && (self->encoding || self->cr_lines))
-        return trm_err_set(
-            err, TRM_ETEXT,
-            "input '%s' is compressed in blocks and has %s, so it cannot be split: decompress it", path,
-            self->encoding ? "UTF-16 text" : "CR line ends");
-    return status;
+    if (!piece->file->whole) /* the planner has found it plain */
+        return TRM_OK;
+
+    bool takes_marks = encoding || reading & TRM_READ_UTF16;
+    if (takes_marks)
+        encoding = trm_text_encoding(self->raw, self->raw_len, encoding);
+    if (encoding)
+        status = begin_converting(self, input, piece, encoding, err);
+    else if (takes_marks && trm_text_is_wide(self->raw, self->raw_len))
+        return trm_err_set(err, TRM_ETEXT, "input " TRM_WIDE_TEXT, path);
+    return status == TRM_OK && reading & TRM_READ_MARKS ? refuse_cr_lines(self, input, err) : status;
 }
 
 trm_status trm_text_stream_read(trm_text_stream *self, trm_input_stream *input, void *out, size_t room,
                                 size_t *got, trm_err *err)
 {
-    trm_status status = self->encoding && self->at == self->end ? decode_more(self, input, err) : TRM_OK;
+    if (self->at == self->end && !trm_text_stream_converts(self))
+        return trm_input_stream_read(input, out, room, got, err);
+    trm_status status = self->at == self->end ? convert_more(self, input, err) : TRM_OK;
     if (status != TRM_OK)
         return status;
-    if (self->at != self->end || self->encoding) {
-        *got = room < (size_t)(self->end - self->at) ? room : (size_t)(self->end - self->at);
-        memcpy(out, self->at, *got);
-        self->at += *got;
-    } else {
-        status = trm_input_stream_read(input, out, room, got, err);
-    }
-    char *text = out;
-    for (size_t i = 0; self->cr_lines && status == TRM_OK && i < *got; i++)
-        text[i] = (char)(text[i] == '\r' ? '\n' : text[i]);
-    return status;
+    *got = room < (size_t)(self->end - self->at) ? room : (size_t)(self->end - self->at);
+    memcpy(out, self->at, *got);
+    self->at += *got;
+    return TRM_OK;
 }
 
 void trm_text_stream_close(trm_text_stream *self)
 {
-    free(self->memory);
+    trm_converter_close(&self->converter);
+    trm_writer_close(&self->converted);
+    free(self->raw);
     *self = (trm_text_stream){0};
 }

@@ -1,4 +1,4 @@
-/* The bytes of an input stream as UTF-8 with LF line ends, as far as a source asks for that (trm_reading).
+/* The bytes of an input stream as UTF-8, as far as --encoding or the source (trm_reading) asks for that.
  *
  * A file that needs converting is read by one task from its start, because the planner does not split it.
  * Offsets then count converted bytes, as they count uncompressed ones. */
@@ -9,19 +9,21 @@
 #include "workers/input/input_stream.h"
 
 typedef struct trm_text_stream {
-    trm_encoding encoding;
-    bool cr_lines;
-    uint8_t *memory;   /* NULL until it is needed: raw bytes, then decoded ones */
-    size_t raw;        /* bytes of UTF-16 that are not decoded yet */
+    trm_converter converter; /* closed: bytes pass through */
+    uint8_t *raw;            /* NULL until it is needed */
+    size_t raw_len;          /* bytes that are not converted yet */
+    trm_writer converted;
+    bool ended;        /* all are converted */
     uint8_t *at, *end; /* bytes that are ready for the caller */
 } trm_text_stream;
 
-/* Begins a piece; `input` was just opened for it. A zeroed stream is valid. With `reading` 0, or within
- * a file, the stream passes bytes through. Returns TRM_ETEXT for a tar archive and for text that it cannot
- * convert, or an error of the input. */
+/* Begins a piece; `input` was just opened for it. A zeroed stream is valid. `encoding` is the value of
+ * --encoding, or NULL. Without it and `reading`, or within a file, the stream passes bytes through. Returns
+ * TRM_ETEXT for a tar archive and for text that `reading` cannot serve, or an error of trm_text_stream_read.
+ */
 trm_status trm_text_stream_begin(trm_text_stream *self, trm_input_stream *input, const trm_piece *piece,
-                                 uint64_t reading, trm_err *err);
-/* Reads up to `room` bytes. *got is 0 only at the end of the input. */
+                                 uint64_t reading, const char *encoding, trm_err *err);
+/* Reads up to `room` bytes. *got is 0 only at the end of the input. Fails like the input or the converter. */
 trm_status trm_text_stream_read(trm_text_stream *self, trm_input_stream *input, void *out, size_t room,
                                 size_t *got, trm_err *err);
 void trm_text_stream_close(trm_text_stream *self);
@@ -29,7 +31,7 @@ void trm_text_stream_close(trm_text_stream *self);
 /* Whether offsets differ from those in the file. */
 static inline bool trm_text_stream_converts(const trm_text_stream *self)
 {
-    return self->encoding != TRM_ENCODING_BYTES;
+    return self->converter.encoding;
 }
 
 #endif

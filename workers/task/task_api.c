@@ -387,7 +387,8 @@ trm_records *trm_side(trm_task *task, const char *name)
                            self->reader.room_max);
     reader->formats = self->reader.formats;
     reader->user = task;
-    reader->rules[source].is_raw_text_doubted = !self->env->is_bundled;
+    reader->rules[source].encoding = self->env->spec->encoding;
+    reader->rules[source].of_job = self->env->rules & TRM_RULE_BYTES;
     trm_record_reader_begin_side(reader, self->env->plan, source);
     records->reader = reader;
     return records;

@@ -8,6 +8,7 @@
 #include "jobs/model/options/params.h"
 #include "jobs/output/column_list.h"
 #include "jobs/plan/conditions.h"
+#include "jobs/plan/text_encoding.h"
 
 #include <stdlib.h>
 
@@ -185,12 +186,17 @@ static trm_status read_decimal(void *target, const trm_option *option, const cha
     return TRM_OK;
 }
 
+static trm_status read_encoding(void *target, const trm_option *option, const char *value, trm_err *err)
+{
+    trm_status status = trm_encoding_check(value, err);
+    return status == TRM_OK ? trm_option_text(target, option, value, err) : status;
+}
+
 static trm_status read_pack(void *target, const trm_option *option, const char *value, trm_err *err)
 {
     trm_options *self = target;
-    static const char *const missing[] = {[TRM_PACK_ZSTD] = HAVE_LIBZSTD ? NULL : "libzstd",
-                                          [TRM_PACK_XZ] = HAVE_LIBLZMA ? NULL : "liblzma",
-                                          [TRM_PACK_BZIP2] = HAVE_LIBBZ2 ? NULL : "libbz2"};
+    static const char *const missing[] = {
+        [TRM_PACK_XZ] = HAVE_LIBLZMA ? NULL : "liblzma", [TRM_PACK_BZIP2] = HAVE_LIBBZ2 ? NULL : "libbz2"};
     self->spec.pack = (trm_pack)option->min;
     if (!missing[option->min])
         return TRM_OK;
@@ -232,6 +238,10 @@ static const trm_option rows[] = {
      "Treat the first record of each file as column names. Each --map command receives it first; jobs that "
      "copy input rows to the output write it at the top of each part.",
      OF_KERNELS, .group = TRM_GROUP_INPUT, .is_common = true, .is_frozen = true},
+    {0, "encoding", "NAME", read_encoding, SPEC(encoding), 0, 0,
+     "Convert text inputs from this encoding to UTF-8, such as windows-1252; iconv -l lists the names. A "
+     "file's byte order mark overrides it. No file is then split among tasks by size.",
+     OF_KERNELS, .group = TRM_GROUP_INPUT},
     {0, "skip-lines", "N", trm_option_u32, SPEC(skip_lines), 0, UINT32_MAX,
      "Skip the first N lines of each file, such as a title above the header.", OF_KERNELS,
      .remedy = {TRM_IN_EACH, "use --header : for a line of names"}, .group = TRM_GROUP_INPUT,

@@ -121,8 +121,6 @@ static const struct {
     {"no-cf", TRM_WARNING_ADVICE, "collapse wrote NetCDF with other names or axes than its input has."},
     {"overwrite-resumed", TRM_WARNING_ADVICE,
      "--overwrite went on with an unfinished farm, and kept its results."},
-    {"raw-text", TRM_WARNING_ADVICE,
-     "The job got a byte order mark, UTF-16 or unusual line ends as they are."},
     {"rewritten-file", TRM_WARNING_ADVICE,
      "A file that a parameter names was rewritten while the job ran, perhaps by the job."},
     {"slow-join", TRM_WARNING_ADVICE, "Another way of joining may be faster."},

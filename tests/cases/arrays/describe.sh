@@ -25,7 +25,7 @@ v k,v\n"a,\nb",1000\nc,4\n
 v Sales;\r\n\r\nk;v\r\na;1.000,5\r\nb;3,5\r\n
 v sep=;\nk;v\na;1000\nb;4\n
 v # one, two, three\nk\tv\n5" disk\t1000\nb\t4\n
-v k|v\ra|1000\rb|4\r
+v k|v\na|1000\nb|4\n
 2 1  1000\n 2 4\n
 END
 }

@@ -36,7 +36,6 @@ case_a_delimiter_with_crlf_is_a_warning() {
     exits 3 first_lines --records 'end:$$$$\n' --record-max 20 windows
     says 'delimiter with CRLF'
     prints '3\n' trireme run --strict --records 'end:$$$$\n' --map 'grep -c ^m' windows -o -
-    says 'not cut there.*raw-text'
     printf 'a\r\n\r\nb\r\n' >paragraphs
     exits 3 first_lines --records 'begin:\n' paragraphs
     says cr-delimiter
@@ -55,11 +54,10 @@ case_a_flag_reads_delimited_records_however_they_were_saved() {
     printf 'm1\nx\n$$$$\nm2\n$$$$\nm3\n$$$$\n\n' >plain
     sed 's/$/\r/' plain >windows
     { printf '\357\273\277' && sed '3,5s/$/\r/' plain; } >joined
-    tr '\n' '\r' <plain >mac
     iconv -t UTF-16 windows >wide
     gzip <windows >packed.gz
     printf 'm1\nx\n$$$$\nm2\n$$$$\nm3\n$$$$' >unended
-    for input in windows joined mac wide packed.gz unended; do
+    for input in windows joined wide packed.gz unended; do
         prints 'm1/x/\nm2/\nm3/\n' list -p $with_lf --records 'end:$$$$\n' --task-records 1 $input
         says '3 map tasks'
         never_says warning
@@ -70,26 +68,14 @@ case_a_mark_between_joined_files_begins_a_record() {
     printf '\357\273\277>a\r\nAC\r\n' >one
     cat one one >both
     prints '>a/AC\n>a/AC\n' list -p $with_lf --records 'begin:>' --task-records 1 both
-    exits 0 list --records 'begin:>' both
-    says 'TRM_READ_LF \[raw-text]'
 }
 
-case_raw_text_gets_advice() {
+case_a_flag_reads_lines_however_they_were_saved() {
     printf '\357\273\2773.5\n3.7\n\n' >marked
-    printf '3.5\r3.7\r' >mac
     printf '3.5\r\n3.7\r\n' | iconv -t UTF-16 >wide
-    for input in marked:'a byte order mark' mac:'CR as its only line end' wide:UTF-16; do
-        exits 0 list --allow row-types "${input%:*}"
-        says "has ${input#*:}.*TRM_READ_TEXT \[raw-text]"
-        prints '3.5\n3.7\n' list -p $as_text -p numbers "${input%:*}"
-        never_says raw-text
-    done
-    exits 0 first_lines marked
-    says 'dos2unix \[raw-text]'
-    exits 1 list -p numbers marked
-    says 'has a byte order mark.*no number'
-    exits 0 trireme run sort marked -o -
-    never_says raw-text
+    for input in marked wide; do prints '3.5\n3.7\n' list -p $as_text -p numbers $input; done
+    exits 3 list wide
+    says 'is in UTF-16.*--encoding'
 }
 
 case_rows_of_separators_are_skipped_only_where_they_fail() {

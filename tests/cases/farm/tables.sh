@@ -24,7 +24,7 @@ case_a_backslash_in_a_later_column_is_kept() {
 }
 
 case_every_way_of_saving_gives_the_same_commands() {
-    for text in 'a,1\nb,2' 'a;1\r\nb;2\r\n' 'a\t1\rb\t2\r' '\0357\0273\0277"a","1"\n\n  \nb,2\n\n' 'sep=|\na|1\nb|2\n' \
+    for text in 'a,1\nb,2' 'a;1\r\nb;2\r\n' 'a\t1\nb\t2\r' '\0357\0273\0277"a","1"\n\n  \nb,2\n\n' 'sep=|\na|1\nb|2\n' \
         '\0377\0376a\0000,\00001\0000\n\0000b\0000,\00002\0000'; do
         prints 'p 1 a\np 2 b\n' rows "$text" --csv --strict
     done

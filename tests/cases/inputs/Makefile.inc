@@ -6,3 +6,4 @@ cluster_scripts += tests/cases/inputs/job_sources.sh
 cluster_scripts += tests/cases/inputs/skipped_names.sh
 cluster_scripts += tests/cases/inputs/doubted_results.sh
 cluster_scripts += tests/cases/inputs/once_per_host.sh
+cluster_scripts += tests/cases/inputs/encodings.sh

@@ -1092,8 +1092,6 @@ static void skippable_frames_of_zstd(void **state)
     static const uint8_t skippable[] = {0x5a, 0x2a, 0x4d, 0x18, 3, 0, 0, 0, '\n', 'x', '\n'};
     uint8_t bytes[1024];
     size_t len = 0;
-    if (!is_read(TRM_ZSTD))
-        skip();
     for (unsigned i = 0; i < 3; i++) {
         memcpy(bytes + len, skippable, sizeof skippable);
         len += sizeof skippable;
@@ -1113,8 +1111,6 @@ static void windows_have_a_bound(void **state)
         uint64_t memory_bytes;
         unsigned log; /* of the largest window */
     } cases[] = {{1u << 20, 23}, {20u << 20, 23}, {40u << 20, 24}, {256u << 20, 26}};
-    if (!is_read(TRM_ZSTD))
-        skip();
     for (unsigned i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         setting with = usual(TRM_FORM_LINE);
         with.memory_bytes = cases[i].memory_bytes;

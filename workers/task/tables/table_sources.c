@@ -114,7 +114,6 @@ void trm_attempt_take_sources(trm_attempt *self)
             self->reader.cell_rules[source] =
                 trm_text_rules_of_cells(&self->job->in[i], &self->reader.formats, source, env->rules);
         bool is_typed = env->plan->source[source].typed == TRM_TYPED_ALL;
-        self->reader.rules[source].is_raw_text_doubted = !env->is_bundled || env->spec->maps_by_command;
         self->reader.rules[source].marks_empty = is_typed && keeps_nulls(self);
     }
 }
