@@ -105,6 +105,7 @@ is_full() { [ -n "${TRM_TEST_FULL:-}" ]; }
 
 # --- The environment of builds and tests -----------------------------------------------
 allow_mpirun_as_root
+export TRM_HISTORY="$top" # a copy of the tree has none
 # Optimising a unit test takes ten times as long as compiling it, and far longer than it runs. The product and the
 # simulations are optimised all the same. libtool, which runs for every file, starts faster under dash than under bash.
 if ! is_full; then

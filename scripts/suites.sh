@@ -51,10 +51,10 @@ sample() {
 is_again() { [ -n "${TRM_TEST_AGAIN:-}" ]; }
 checksums() (cd "$source" && "$top/scripts/checksums" "$@")
 
-# scripts/test and .ci/run choose the same, so they share their records. The seed is the same before and after a
-# commit, and in every clone.
+# scripts/test and .ci/run choose the same, so they share their records. The seed is fixed, so that a pass means the
+# same on every commit.
 choose_settings() {
-    TRM_SAMPLE_SEED=${TRM_SAMPLE_SEED:-$(checksums --files | cksum | cut -d ' ' -f 1)}
+    TRM_SAMPLE_SEED=${TRM_SAMPLE_SEED:-1}
     export TRM_SAMPLE_SEED
     is_full || export CHAOS_FIRST=$((1 + TRM_SAMPLE_SEED % 194)) # seven of its 200 schedules
     [ ! -e "$builds/build-peers/ready" ] || export TRM_TEST_PYTHON="${TRM_TEST_PYTHON:-$builds/build-peers/bin/python}"

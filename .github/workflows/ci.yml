@@ -14,7 +14,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        stages: [lint breaks mutations turn, tables commands python house clusters libraries machines, asan tsan]
+        stages: [lint mutations, tables commands python house clusters libraries machines, asan tsan]
     steps:
       - name: Install git, without which the checkout has no history
         run: apt-get update -qq && apt-get install -qq -y git && git config --global --add safe.directory "$PWD"

@@ -126,6 +126,3 @@ run_cases() {
     [ $((passed + failed + skipped)) -gt 0 ] || fail 'cases' 'none has run'
     finish
 }
-
-# shellcheck source=/dev/null
-[ -z "${TRM_TEST_FINDINGS:-}" ] || . "$srcdir/tests/releases/on_release.sh"

@@ -50,7 +50,7 @@ prefix=$(show prefix)
 moduledir=$(dirname "$(show modulefiledir)")
 mandir=$root$(show mandir)
 
-make -s install DESTDIR="$root" >"$work/install" 2>&1 || {
+flock . make -s install DESTDIR="$root" >"$work/install" 2>&1 || {
     echo "make install failed:"
     cat "$work/install"
     exit 1

@@ -73,9 +73,9 @@ check_run() {
 
 check_mentions() {
     named="docs/[a-z_/-]+\.md|($(echo "$folders" | paste -sd '|'))/[a-z_/]*README\.md"
-    # differences.txt names the pages of releases.
+    # broken_examples.txt names the pages of the last release.
     # shellcheck disable=SC2086
-    grep -rInoE --exclude=differences.txt --exclude='*.md' "$named" $folders | while IFS=: read -r file line page; do
+    grep -rInoE --exclude=broken_examples.txt --exclude='*.md' "$named" $folders | while IFS=: read -r file line page; do
         [ -e "$page" ] || echo "$file:$line: $page: no such page"
     done
 }

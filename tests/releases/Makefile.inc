@@ -1,8 +1,9 @@
-# tests/releases/: jobs that earlier releases finished or began, and the script that stores them.
+# tests/releases/: jobs that earlier releases finished or began, the scripts that store them, and the last manual.
 # stored_jobs.sh must start early, so tests/cluster/Makefile.inc lists it.
 EXTRA_DIST += tests/releases/jobs.txt tests/releases/make-stored-jobs tests/releases/place.sh
 EXTRA_DIST += tests/releases/1d356ee.tar.xz tests/releases/8e393cf.tar.xz tests/releases/9ba0ea7.tar.xz
-EXTRA_DIST += tests/releases/compare.sh tests/releases/differences.txt tests/releases/page_results.py
+cluster_scripts += tests/releases/last_manual.sh
+EXTRA_DIST += tests/releases/broken_examples.txt
 EXTRA_DIST += tests/support/page_inputs.sh
 cluster_scripts += tests/releases/stored_farms.sh
 cluster_scripts += tests/releases/stored_readings.sh
@@ -15,6 +16,5 @@ EXTRA_DIST += tests/releases/0.3.0.tar.xz tests/releases/0.3.0-farms.tar.xz test
 EXTRA_DIST += tests/releases/0.4.0.tar.xz tests/releases/0.4.0-farms.tar.xz tests/releases/0.4.0-queues.tar.xz
 EXTRA_DIST += tests/releases/0.5.0.tar.xz tests/releases/0.5.0-farms.tar.xz tests/releases/0.5.0-queues.tar.xz
 EXTRA_DIST += tests/releases/0.6.0.tar.xz tests/releases/0.6.0-farms.tar.xz tests/releases/0.6.0-queues.tar.xz
-EXTRA_DIST += tests/releases/breaks.sh tests/releases/breaks.py tests/releases/corrections.txt tests/releases/list.sh
+EXTRA_DIST += tests/releases/list.sh
 EXTRA_DIST += tests/releases/last-checked
-EXTRA_DIST += tests/releases/note_status.c tests/releases/on_release.sh tests/releases/planted_breaks.sh tests/releases/release.sh

@@ -1,6 +1,6 @@
 # shellcheck shell=sh disable=SC2154
 # What the manual's commands need: stand-ins for programs, and `inputs`, which writes the files of the page $name to the
-# working directory. Sourced after tests/cluster/lib.sh. $texts may name other pages to serve as text.
+# working directory. Sourced after tests/cluster/lib.sh.
 mkdir "$work/bin"
 printf '#!/bin/sh\ncat >/dev/null\n' >"$work/bin/sbatch" # the pages do not need a Slurm here
 ln -s "$(command -v cp)" "$work/bin/convert" # nor ImageMagick
@@ -12,7 +12,7 @@ export OMPI_MCA_rmaps_base_oversubscribe=1 PRTE_MCA_rmaps_default_mapping_policy
 
 inputs() {
     mkdir data logs counted
-    cp "$srcdir/LICENSE" "${texts:-$srcdir/docs/reference}"/*.md data
+    cp "$srcdir/LICENSE" "$srcdir"/docs/reference/*.md data
     awk 'BEGIN {
         srand(1)
         for (i = 1; i <= 400; i++) {

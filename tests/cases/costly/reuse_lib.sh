@@ -1,9 +1,6 @@
 # shellcheck shell=sh disable=SC2154
 # What the cases of --reuse share. Sourced after cases.sh.
 
-# Under breaks.sh, the cases would wait for minutes for launches that the release has refused.
-[ -z "${TRM_TEST_FINDINGS:-}" ] || trireme run --help | grep -q -e --reuse || exit 77
-
 # build [CC-OPTION…]: k.so notes each call of map in `calls`, and runs the script `hook`, whose status 1 fails the task.
 build() {
     ${CC:-cc} -fPIC -shared -I"$srcdir/jobs" -x c - -x none -o k.so "$@" <<'END'
