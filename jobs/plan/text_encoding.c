@@ -6,9 +6,14 @@
 
 #define TAR_MAGIC_AT 257u
 #define TAR_BLOCK_BYTES 512u
-#define WIDE_BYTES 32u         /* that trm_text_is_wide compares */
-#define SPARE_BYTES 64u        /* room for whatever one character of any encoding becomes */
-#define NO_ICONV ((iconv_t)-1) /* NOLINT(performance-no-int-to-ptr): as POSIX has it */
+#define WIDE_BYTES 32u        /* that trm_text_is_wide compares */
+#define SPARE_BYTES 64u       /* room for whatever one character of any encoding becomes */
+#define NO_ICONV ((void *)-1) /* NOLINT(performance-no-int-to-ptr): as POSIX has it */
+
+/* The C library's. Under conda and Spack, <iconv.h> is GNU libiconv's, which renames them to its own. */
+void *iconv_open(const char *to, const char *from);
+size_t iconv(void *descriptor, char **in, size_t *in_left, char **out, size_t *out_left);
+int iconv_close(void *descriptor);
 
 /* ---- The first bytes of a file ---- */
 

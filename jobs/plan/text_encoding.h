@@ -5,7 +5,6 @@
 #include "runtime/base/bytes.h"
 #include "runtime/base/status.h"
 
-#include <iconv.h>
 #include <string.h>
 
 /* What the planner and the reader examine at the start of a file; the most if its first line is longer. */
@@ -45,7 +44,7 @@ trm_line_ends trm_text_line_ends(const uint8_t *head, size_t len);
 typedef struct trm_converter {
     const char *encoding; /* NULL: closed */
     const char *name;     /* of the file, for messages */
-    iconv_t iconv;
+    void *iconv;
     uint64_t bytes_in, bytes_out; /* so far */
 } trm_converter;
 
