@@ -2,7 +2,7 @@
 ACLOCAL_AMFLAGS = -I m4
 AM_CPPFLAGS = -I$(srcdir) -I$(srcdir)/jobs -I$(builddir)
 AM_CFLAGS = $(TRM_CFLAGS) $(LIBDEFLATE_CFLAGS) $(LIBZSTD_CFLAGS) $(LIBLZMA_CFLAGS) $(LIBBZ2_CFLAGS) $(LIBISAL_CFLAGS)
-AM_CFLAGS += $(HWLOC_CFLAGS) $(ZLIB_CFLAGS) $(CMOCKA_CFLAGS) $(JUMP_CFLAGS)
+AM_CFLAGS += $(HWLOC_CFLAGS) $(ZLIB_CFLAGS) $(JANSSON_CFLAGS) $(CMOCKA_CFLAGS) $(JUMP_CFLAGS)
 AM_LDFLAGS = $(TRM_LDFLAGS)
 AM_DEFAULT_SOURCE_EXT = .c
 
@@ -39,7 +39,7 @@ quick_tests =
 format_libs = $(LIBISAL_LIBS) $(LIBZSTD_LIBS) $(LIBLZMA_LIBS) $(LIBBZ2_LIBS)
 libtrm_la_SOURCES =
 libtrm_la_CPPFLAGS = $(AM_CPPFLAGS) $(MPI_CFLAGS) $(PMIX_CFLAGS)
-libtrm_la_LIBADD = $(MPI_LIBS) $(HWLOC_LIBS) $(ZLIB_LIBS) $(LIBDEFLATE_LIBS) $(format_libs)
+libtrm_la_LIBADD = $(MPI_LIBS) $(HWLOC_LIBS) $(ZLIB_LIBS) $(JANSSON_LIBS) $(LIBDEFLATE_LIBS) $(format_libs)
 libtrireme_la_SOURCES =
 libtrireme_la_LIBADD = libtrm.la
 # The soname stays, so that compiled kernels and programs load. A release that adds to the interface raises the first

@@ -33,7 +33,18 @@ AC_SEARCH_LIBS([dlopen], [dl], [], [AC_MSG_ERROR([dlopen is missing])])
 AC_SEARCH_LIBS([pthread_create], [pthread], [], [AC_MSG_ERROR([POSIX threads are missing])])
 AC_SEARCH_LIBS([log], [m])
 
-# Optional: codecs. Without its library, a file in zstd, xz or bzip2 is refused.
+TRM_LIBRARY([libzstd], [zstd 1.4 or later], [read and write zstd],
+  [trm_libraries=zstd trm_header=zstd.h trm_headers='zstd_*.h' trm_packages=libzstd trm_stems='LIBZSTD ZSTD'],
+  [@%:@include <zstd.h>], [_Static_assert(ZSTD_VERSION_NUMBER >= 10400, "too old"); return !ZSTD_versionNumber();],
+  [required])
+AC_DEFINE([HAVE_LIBZSTD], [1], [libzstd is there: 1, or 0])
+
+TRM_LIBRARY([jansson], [Jansson 2.11 or later], [read JSON],
+  [trm_libraries=jansson trm_header=jansson.h trm_headers=jansson_config.h trm_packages=jansson trm_stems=JANSSON],
+  [@%:@include <jansson.h>], [_Static_assert(JANSSON_VERSION_HEX >= 0x020b00, "too old"); return !json_array();],
+  [required])
+
+# Optional: codecs. Without its library, a file in xz or bzip2 is refused.
 TRM_LIBRARY([libdeflate], [libdeflate], [compress faster],
   [trm_libraries=deflate trm_header=libdeflate.h trm_packages=libdeflate trm_stems=LIBDEFLATE],
   [@%:@include <libdeflate.h>], [return !libdeflate_alloc_decompressor();])
@@ -44,10 +55,6 @@ TRM_LIBRARY([libisal], [ISA-L 2.$libisal_minor or later], [read gzip faster],
   [trm_libraries=isal trm_header=isa-l.h trm_headers=isa-l trm_packages=libisal trm_stems='LIBISAL ISAL ISA_L ISAMINL'],
   [@%:@include <isa-l.h>],
   [_Static_assert(ISAL_VERSION >= ISAL_MAKE_VERSION(2, $libisal_minor, 0), "too old"); isal_inflate_init(0);])
-
-TRM_LIBRARY([libzstd], [zstd 1.4 or later], [read and write zstd],
-  [trm_libraries=zstd trm_header=zstd.h trm_headers='zstd_*.h' trm_packages=libzstd trm_stems='LIBZSTD ZSTD'],
-  [@%:@include <zstd.h>], [_Static_assert(ZSTD_VERSION_NUMBER >= 10400, "too old"); return !ZSTD_versionNumber();])
 
 TRM_LIBRARY([liblzma], [liblzma 5.2 or later], [read xz],
   [trm_libraries=lzma trm_header=lzma.h trm_headers=lzma trm_packages=liblzma trm_stems='LIBLZMA XZ'],
@@ -169,6 +176,6 @@ cat <<SUMMARY
     Python          $python_state
     Python package  $prefix/${pythonsitedir#*/}
 
-  optional libraries$trm_summary
+  libraries$trm_summary
 
 SUMMARY

@@ -1,4 +1,4 @@
-# m4/: how configure finds optional libraries. trm_library.sh explains the links.
+# m4/: how configure finds libraries. trm_library.sh explains the links.
 EXTRA_DIST += m4/trm_library.sh
 run_links = $(pkglibdir)/links
 if HAVE_RUN_LINKS

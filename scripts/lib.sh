@@ -48,13 +48,14 @@ needs_of_the_build() {
     need openmpi-bin have_command "${MPIRUN:-mpirun}"
     need libhwloc-dev have_module hwloc
     need zlib1g-dev have_module zlib
+    need libzstd-dev have_module libzstd
+    need libjansson-dev have_module jansson
     need libdeflate-dev have_module libdeflate
     need libisal-dev have_module libisal
     case $(uname -m) in
     x86_64) need libhyperscan-dev have_module libhs ;;
     aarch64) need libvectorscan-dev have_module libhs ;;
     esac
-    need libzstd-dev have_module libzstd
     need liblzma-dev have_module liblzma
     need libbz2-dev have_header bzlib.h
     need libhdf5-dev have_hdf5

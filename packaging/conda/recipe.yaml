@@ -16,7 +16,7 @@ build:
     - >-
       ./configure --prefix="$PREFIX" --disable-dependency-tracking --enable-werror
       MPI_CFLAGS="-I$PREFIX/include" MPI_LIBS=-lmpi PYTHON="$PYTHON"
-      --with-{libdeflate,libisal,libzstd,liblzma,libbz2,hdf5,netcdf,parquet}="$PREFIX" --without-libhs
+      --with-{jansson,libdeflate,libisal,libzstd,liblzma,libbz2,hdf5,netcdf,parquet}="$PREFIX" --without-libhs
     - make -k -j "$CPU_COUNT"
     - make install
     - rm -r "$PREFIX/lib/libtrireme.la" "$PREFIX/lib/trireme/links" # the libraries are beside ours
@@ -33,6 +33,7 @@ requirements:
     - libhwloc
     - libxml2-devel # hwloc.pc names it
     - zlib
+    - jansson
     - libdeflate
     - isa-l
     - zstd

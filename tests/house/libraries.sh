@@ -31,6 +31,8 @@ TRM_LIBRARY([fake], [libfake 2 or later], [pretend],
   [trm_libraries=fake trm_header=fake.h trm_headers='fake_*.h' trm_packages=fake trm_stems=FAKE
    trm_tools=fake-config trm_tool_args=--flags trm_user=${fake_user:-core}],
   [@%:@include <fake.h>], [_Static_assert(fake_header >= 2, "too old"); return fake();])
+AS_IF([test -n "$wants_base"], [
+  TRM_LIBRARY([base], [libbase], [stand], [trm_libraries=base trm_header=base.h trm_stems=BASE], [@%:@include <base.h>], [return base();], [required])])
 echo "$FAKE_CFLAGS $FAKE_LIBS" >flags
 echo "have $have_fake$trm_summary" >&2
 END
@@ -118,6 +120,15 @@ case_otherwise_it_may_be_missing_or_left_out() {
     holds flags ' \n'
     exits 0 configure --without-fake FAKE_ROOT="$v2"
     says 'have 0'
+}
+
+case_a_required_library_can_be_neither_missing_nor_left_out() {
+    exits 0 configure wants_base=1 BASE_ROOT="$v2"
+    says "base +stand +$v2/lib"
+    exits 1 configure wants_base=1
+    says 'error: no usable libbase was found in the usual places .*--with-base=PREFIX, or install'
+    exits 1 configure wants_base=1 BASE_ROOT="$v2" --without-base
+    says 'error: libbase is required to stand: leave out --without-base'
 }
 
 run_cases

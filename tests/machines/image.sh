@@ -7,7 +7,7 @@
 guest_packages='bash dash coreutils diffutils findutils grep gzip mawk sed tar hostname util-linux mount libc-bin netbase
     ncurses-base less nano busybox-static kmod procps strace iproute2 openssh-server nfs-kernel-server slurmd slurmctld
     slurm-client munge openmpi-bin mpich ucx-utils ibverbs-providers libdeflate0 libisal2 libzstd1 liblzma5 libbz2-1.0
-    gcc libc6-dev pkgconf python3 python3-cloudpickle'
+    libjansson4 gcc libc6-dev pkgconf python3 python3-cloudpickle'
 guest_modules='virtio_net virtio_rng 9pnet_virtio 9p nfsv3 nfsv4 nfsd crc32_generic rdma_rxe rdma_ucm sch_prio sch_netem cls_u32'
 boot_modules='virtio_pci virtio_blk crc32c_generic ext4'
 

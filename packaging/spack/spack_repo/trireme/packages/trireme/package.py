@@ -13,7 +13,6 @@ TARBALL = SOURCES.parent / f"{SOURCES.name}.tar.xz"
 LIBRARIES = {
     "libdeflate": "libdeflate",
     "libisal": "isa-l",
-    "libzstd": "zstd",
     "liblzma": "xz",
     "libbz2": "bzip2",
     "libhs": "hyperscan",
@@ -36,6 +35,7 @@ class Trireme(AutotoolsPackage):
     else:
         git = f"file://{SOURCES}"
         version("main", branch="main", preferred=True)
+        version("0.6.0", commit="471a879f7cb445f5f49fb2025f0ab3f9dd5168c6")
         version("0.5.0", commit="fc462d3095b2f12ab8dc62dab977f9af62118536")
         version("0.4.0", commit="1c363f1e0f6760f9ed48b5f22d2dbdb742ddeb23")
         version("0.3.0", commit="d8e72e4d9079ed604667c361448b349354618f3e")
@@ -44,7 +44,6 @@ class Trireme(AutotoolsPackage):
 
     variant("libisal", default=True, description="Read gzip inputs two to three times as fast as with zlib")
     variant("libdeflate", default=True, description="Compress two to three times as fast as with zlib alone")
-    variant("libzstd", default=True, description="Read inputs in zstd")
     variant("liblzma", default=True, description="Read inputs in xz")
     variant("libbz2", default=True, description="Read inputs in bzip2")
     variant("hdf5", default=True, description="Read HDF5 and NetCDF-4")
@@ -60,10 +59,11 @@ class Trireme(AutotoolsPackage):
     depends_on("mpi")
     depends_on("hwloc@2:")
     depends_on("zlib-api")
+    depends_on("zstd@1.4:")
+    depends_on("jansson@2.11:")
     depends_on("isa-l@2.30:", when="+libisal")
     depends_on("isa-l@2.32:", when="+libisal target=aarch64:")
     depends_on("libdeflate", when="+libdeflate")
-    depends_on("zstd", when="+libzstd")
     depends_on("xz", when="+liblzma")
     depends_on("bzip2", when="+libbz2")
     depends_on("hdf5@1.10.3:", when="+hdf5")
@@ -79,7 +79,8 @@ class Trireme(AutotoolsPackage):
             Executable("./autogen.sh")()
 
     def configure_args(self):
-        args = [f"CC={self.spec['mpi'].mpicc}"]
+        args = [f"CC={self.spec['mpi'].mpicc}", f"--with-libzstd={self.spec['zstd'].prefix}"]
+        args.append(f"--with-jansson={self.spec['jansson'].prefix}")
         for name, package in LIBRARIES.items():
             args += self.with_or_without(name, activation_value=lambda _: self.spec[package].prefix)
         if self.spec.satisfies("+python"):
