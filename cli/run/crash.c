@@ -27,13 +27,10 @@ static const char libraries[] = "zlib"
 #if HAVE_LIBDEFLATE
                                 ", libdeflate"
 #endif
-#ifdef HAVE_LIBZSTD
-                                ", libzstd"
-#endif
-#ifdef HAVE_LIBLZMA
+#if HAVE_LIBLZMA
                                 ", liblzma"
 #endif
-#ifdef HAVE_LIBBZ2
+#if HAVE_LIBBZ2
                                 ", libbz2"
 #endif
     ;

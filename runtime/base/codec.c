@@ -8,9 +8,7 @@
 #if HAVE_LIBDEFLATE
 #include <libdeflate.h>
 #endif
-#if HAVE_LIBZSTD
 #include <zstd.h>
-#endif
 
 #define ZLIB_WINDOW_BITS 15
 #define ZLIB_MEM_LEVEL 8
@@ -20,10 +18,8 @@ struct trm_codec {
     struct libdeflate_compressor *compressor; /* NULL: zlib does the work */
     struct libdeflate_decompressor *decompressor;
 #endif
-#if HAVE_LIBZSTD
     ZSTD_CCtx *zstd_out; /* both made when first needed */
     ZSTD_DCtx *zstd_in;
-#endif
     z_stream deflate, inflate;
     bool deflate_open, inflate_open;
 };
@@ -72,10 +68,8 @@ void trm_codec_destroy(trm_codec *self)
     if (self->decompressor)
         libdeflate_free_decompressor(self->decompressor);
 #endif
-#if HAVE_LIBZSTD
     ZSTD_freeCCtx(self->zstd_out);
     ZSTD_freeDCtx(self->zstd_in);
-#endif
     if (self->deflate_open)
         deflateEnd(&self->deflate);
     if (self->inflate_open)
@@ -137,32 +131,21 @@ trm_status trm_codec_decompress(trm_codec *self, const void *stored, size_t stor
     return decompress_zlib(self, stored, stored_len, out, raw_len, err);
 }
 
-bool trm_codec_has_zstd(void)
-{
-    return HAVE_LIBZSTD;
-}
-
 size_t trm_codec_compress_zstd(trm_codec *self, const void *raw, size_t raw_len, void *out, size_t out_bytes)
 {
-#if HAVE_LIBZSTD
     if (!self->zstd_out && !(self->zstd_out = ZSTD_createCCtx()))
         return 0;
     size_t len = ZSTD_compressCCtx(self->zstd_out, out, out_bytes, raw, raw_len, 1);
     return ZSTD_isError(len) ? 0 : len;
-#else
-    return 0;
-#endif
 }
 
 trm_status trm_codec_decompress_zstd(trm_codec *self, const void *stored, size_t stored_len, void *out,
                                      size_t raw_len, trm_err *err)
 {
-#if HAVE_LIBZSTD
     if (!self->zstd_in && !(self->zstd_in = ZSTD_createDCtx()))
         return trm_err_set(err, TRM_ENOMEM, "no memory for a codec (zstd)");
     if (ZSTD_decompressDCtx(self->zstd_in, out, raw_len, stored, stored_len) == raw_len)
         return TRM_OK;
-#endif
     return corrupt(err);
 }
 

@@ -1,4 +1,4 @@
-/* Compression in zlib's format (RFC 1950) or, if it is built in, in zstd's, a block at a time.
+/* Compression in zlib's format (RFC 1950) or in zstd's, a block at a time.
  *
  * zlib is always available. If configure found libdeflate (HAVE_LIBDEFLATE), it does the same work two to
  * three times as fast. Each can read the other's output.
@@ -43,9 +43,7 @@ size_t trm_codec_compress(trm_codec *self, const void *raw, size_t raw_len, void
 trm_status trm_codec_decompress(trm_codec *self, const void *stored, size_t stored_len, void *out,
                                 size_t raw_len, trm_err *err);
 
-/* The same two for zstd's fastest level. Its frames have no checksum. Without zstd, nothing shrinks and
- * everything is damaged. */
-bool trm_codec_has_zstd(void);
+/* The same two for zstd's fastest level. Its frames have no checksum. */
 size_t trm_codec_compress_zstd(trm_codec *self, const void *raw, size_t raw_len, void *out, size_t out_bytes);
 trm_status trm_codec_decompress_zstd(trm_codec *self, const void *stored, size_t stored_len, void *out,
                                      size_t raw_len, trm_err *err);

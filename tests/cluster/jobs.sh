@@ -30,7 +30,7 @@ counts 'several executors' -n 2 --executors 3 --partitions 7
 counts 'small splits' -n 2 --split-size 64K
 counts 'little memory' -n 2 --memory 16M --executors 1
 for how in none zlib:6 auto; do counts "compress $how" -n 2 --compress $how; done
-! grep -q "define HAVE_LIBZSTD 1" config.h || counts "compress zstd" -n 2 --compress zstd
+counts "compress zstd" -n 2 --compress zstd
 for bind in core numa none; do counts "bind $bind" -n 2 --bind $bind; done
 rm -rf "$work/out"
 run_job 'gzip output' 0 -n 2 --gzip wordcount -p lower=true "$work/text" -o "$work/out" &&

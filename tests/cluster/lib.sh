@@ -135,7 +135,7 @@ fail() {
 # unpacks TOOL: whether the tool is there, and this build reads what it writes.
 unpacks() {
     command -v "$1" >/dev/null 2>&1 || { skip "$1" 'it is not installed'; return 1; }
-    case $1 in zstd) library=LIBZSTD ;; xz) library=LIBLZMA ;; bzip2) library=LIBBZ2 ;; *) return 0 ;; esac
+    case $1 in xz) library=LIBLZMA ;; bzip2) library=LIBBZ2 ;; *) return 0 ;; esac
     grep -q "HAVE_$library 1" "$builddir/config.h" || { skip "$1" "built without $library"; return 1; }
 }
 

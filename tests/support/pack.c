@@ -6,9 +6,7 @@
 #include <assert.h>
 #include <string.h>
 #include <zlib.h>
-#if HAVE_LIBZSTD
 #include <zstd.h>
-#endif
 #if HAVE_LIBLZMA
 #include <lzma.h>
 #endif
@@ -53,7 +51,6 @@ static size_t pack_bgzf(const void *bytes, size_t len, void *out, size_t room)
     return used;
 }
 
-#if HAVE_LIBZSTD
 static size_t pack_zstd(const void *bytes, size_t len, void *out, size_t room)
 {
     ZSTD_CCtx *context = ZSTD_createCCtx();
@@ -64,7 +61,6 @@ static size_t pack_zstd(const void *bytes, size_t len, void *out, size_t room)
     ZSTD_freeCCtx(context);
     return packed;
 }
-#endif
 
 #if HAVE_LIBLZMA
 static size_t pack_xz(const void *bytes, size_t len, void *out, size_t room)
@@ -93,10 +89,8 @@ size_t trm_test_pack(trm_compression format, const void *bytes, size_t len, void
         return pack_gzip(bytes, len, out, room);
     case TRM_BGZF:
         return pack_bgzf(bytes, len, out, room);
-#if HAVE_LIBZSTD
     case TRM_ZSTD:
         return pack_zstd(bytes, len, out, room);
-#endif
 #if HAVE_LIBLZMA
     case TRM_XZ:
         return pack_xz(bytes, len, out, room);

@@ -10,10 +10,8 @@
 #if HAVE_LIBISAL
 #include <isa-l/igzip_lib.h>
 #endif
-#if HAVE_LIBZSTD
 #include <zstd.h>
 #include <zstd_errors.h>
-#endif
 #if HAVE_LIBLZMA
 #include <lzma.h>
 #endif
@@ -55,9 +53,7 @@ struct trm_decoder {
     bool ready;        /* `lib` is initialized */
     union {
         z_stream gzip;
-#if HAVE_LIBZSTD
         ZSTD_DCtx *zstd;
-#endif
 #if HAVE_LIBLZMA
         lzma_stream xz;
 #endif
@@ -158,7 +154,6 @@ static void end_gzip(trm_decoder *self)
 
 /* ---- zstd (RFC 8878) ---------------------------------------------------------------- */
 
-#if HAVE_LIBZSTD
 static bool begin_zstd(trm_decoder *self)
 {
     if (!self->ready)
@@ -196,7 +191,6 @@ static void end_zstd(trm_decoder *self)
 {
     ZSTD_freeDCtx(self->lib.zstd);
 }
-#endif
 
 /* ---- xz ------------------------------------------------------------------------------- */
 
@@ -279,9 +273,7 @@ static trm_status decode_bzip2(trm_decoder *self)
 static const decoder_format formats[] = {
     [TRM_GZIP] = {"gzip", true, begin_gzip, decode_gzip, end_gzip},
     [TRM_BGZF] = {"gzip", true, begin_gzip, decode_gzip, end_gzip},
-#if HAVE_LIBZSTD
     [TRM_ZSTD] = {"zstd", false, begin_zstd, decode_zstd, end_zstd},
-#endif
 #if HAVE_LIBLZMA
     [TRM_XZ] = {"xz", false, begin_xz, decode_xz, end_xz},
 #endif

@@ -94,16 +94,15 @@ static bool is_wanted(trm_compress_policy *self, trm_codec_figures best, double 
 static trm_codec_id auto_wants(trm_compress_policy *self, bool remote)
 {
     if (self->lacks_space)
-        return self->has_zstd ? TRM_CODEC_ZSTD : TRM_CODEC_ZLIB;
+        return TRM_CODEC_ZSTD;
     double bandwidth = remote && self->link_bytes_s > 0 ? self->link_bytes_s : self->disk_bytes_s;
     if (bandwidth == 0)
         return TRM_CODEC_NONE; /* no write measured yet: do not compress */
     trm_codec_figures by_zlib = expected(self, TRM_CODEC_ZLIB), by_zstd = expected(self, TRM_CODEC_ZSTD);
-    bool zstd = self->has_zstd && saving(by_zstd, bandwidth) > saving(by_zlib, bandwidth);
+    bool zstd = saving(by_zstd, bandwidth) > saving(by_zlib, bandwidth);
     if (!is_wanted(self, zstd ? by_zstd : by_zlib, bandwidth))
         return TRM_CODEC_NONE;
-    bool other =
-        self->has_zstd && self->blocks_wanted++ % TRM_COMPRESS_OTHER_EVERY == TRM_COMPRESS_OTHER_EVERY / 4;
+    bool other = self->blocks_wanted++ % TRM_COMPRESS_OTHER_EVERY == TRM_COMPRESS_OTHER_EVERY / 4;
     return zstd != other ? TRM_CODEC_ZSTD : TRM_CODEC_ZLIB;
 }
 

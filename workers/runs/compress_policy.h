@@ -38,8 +38,7 @@ typedef struct trm_codec_figures {
 typedef struct trm_compress_policy {
     trm_compress_mode mode;
     int level;
-    bool has_zstd;       /* `auto` may choose it; set this after trm_compress_policy_init */
-    bool lacks_space;    /* `auto` then always compresses; likewise */
+    bool lacks_space;    /* `auto` then always compresses; set this after trm_compress_policy_init */
     double link_bytes_s; /* 0: not known */
     double disk_bytes_s; /* an average; 0: not known */
     trm_codec_figures zlib, zstd;

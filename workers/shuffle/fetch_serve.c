@@ -98,7 +98,6 @@ trm_status trm_fetch_server_create(trm_fetch_server **out, trm_fs *fs, trm_backg
 void trm_fetch_server_allow_compression(trm_fetch_server *self, uint64_t (*now_ns)(void))
 {
     self->policy.mode = TRM_COMPRESS_AUTO;
-    self->policy.has_zstd = trm_codec_has_zstd();
     self->now_ns = now_ns;
 }
 

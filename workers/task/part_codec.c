@@ -8,9 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <zlib.h>
-#if HAVE_LIBZSTD
 #include <zstd.h>
-#endif
 #if HAVE_LIBLZMA
 #include <lzma.h>
 #endif
@@ -30,7 +28,6 @@ const char trm_bgzf_end[] = BLOCK_HEAD "\x1b\0\3\0\0\0\0\0\0\0\0\0";
 
 /* Each pack function compresses the buffer into one frame or stream; concatenated, these form a valid file.
  * Returns the compressed length, or 0 if out of memory. */
-#if HAVE_LIBZSTD
 static size_t pack_zstd(trm_part_codec *self, uint8_t *buffer, size_t len)
 {
     self->zstd = self->zstd ? self->zstd : ZSTD_createCCtx();
@@ -41,7 +38,6 @@ static size_t pack_zstd(trm_part_codec *self, uint8_t *buffer, size_t len)
     size_t packed = ZSTD_compress2(self->zstd, self->packed, PACKED_BYTES, buffer, len);
     return ZSTD_isError(packed) ? 0 : packed;
 }
-#endif
 
 #if HAVE_LIBLZMA
 static size_t pack_xz(trm_part_codec *self, uint8_t *buffer, size_t len)
@@ -107,9 +103,7 @@ static size_t pack_gzip(trm_part_codec *self, uint8_t *buffer, size_t len)
 /* Entries are NULL if the library is missing; the option for such a format is rejected earlier. */
 static size_t (*const packers[TRM_PACK_LAST + 1])(trm_part_codec *self, uint8_t *buffer, size_t len) = {
     [TRM_PACK_GZIP] = pack_gzip,
-#if HAVE_LIBZSTD
     [TRM_PACK_ZSTD] = pack_zstd,
-#endif
 #if HAVE_LIBLZMA
     [TRM_PACK_XZ] = pack_xz,
 #endif
@@ -138,8 +132,6 @@ size_t trm_part_codec_pack(trm_part_codec *self, uint8_t *buffer, size_t len)
 void trm_part_codec_close(trm_part_codec *self)
 {
     trm_codec_destroy(self->codec);
-#if HAVE_LIBZSTD
     ZSTD_freeCCtx(self->zstd);
-#endif
     free(self->packed);
 }

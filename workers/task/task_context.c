@@ -88,7 +88,6 @@ static trm_status create(trm_executor_env *env, trm_err *err)
     }
     int level = spec->compress_level ? spec->compress_level : 1;
     trm_compress_policy_init(&self->policy, spec->compress, level, 0);
-    self->policy.has_zstd = trm_codec_has_zstd();
     self->policy.lacks_space = !trm_task_scratch_holds(env, 2);
     self->stage_number = UINT32_MAX;
     env->attempt = self;

@@ -62,11 +62,8 @@ static trm_status read_compress(void *target, const trm_option *option, const ch
         spec->compress = TRM_COMPRESS_NONE;
     else if (strcmp(value, "zlib") == 0)
         spec->compress = TRM_COMPRESS_ZLIB;
-    else if (strcmp(value, "zstd") == 0 && trm_codec_has_zstd())
-        spec->compress = TRM_COMPRESS_ZSTD;
     else if (strcmp(value, "zstd") == 0)
-        return trm_err_set(err, TRM_EUSAGE,
-                           "this trireme was built without libzstd: use --compress zlib or auto");
+        spec->compress = TRM_COMPRESS_ZSTD;
     else if (strncmp(value, "zlib:", 5) == 0 && trm_parse_int(value + 5, &level) &&
              level >= TRM_CODEC_LEVEL_MIN && level <= TRM_CODEC_LEVEL_MAX)
         spec->compress = TRM_COMPRESS_ZLIB;

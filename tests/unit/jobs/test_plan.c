@@ -403,8 +403,8 @@ static void compressed_inputs(void **state)
         size_t len;
         bool is_there;
     } kinds[] = {{"zlib", "\x1f\x8b\x08\0", 4, true},
-                 {"libzstd", "\x28\xb5\x2f\xfd\x24\5", 6, HAVE_LIBZSTD},
-                 {"libzstd", "\x50\x2a\x4d\x18\4\0\0\0", 8, HAVE_LIBZSTD},
+                 {"libzstd", "\x28\xb5\x2f\xfd\x24\5", 6, true},
+                 {"libzstd", "\x50\x2a\x4d\x18\4\0\0\0", 8, true},
                  {"liblzma", "\xfd\x37zXZ\0\0\4", 8, HAVE_LIBLZMA},
                  {"libbz2", "BZh9\x31\x41\x59\x26\x53\x59", 10, HAVE_LIBBZ2}};
     for (unsigned i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {

@@ -214,7 +214,7 @@ static void frames_of_mixed_kinds_and_damaged_ones(void **state)
     }
     bytes[40] ^= 1;
     temp_tree_file(&tree, "f", bytes, 50);
-    for (uint32_t task = 0; HAVE_LIBZSTD && task < tasks_of(2, 10); task++)
+    for (uint32_t task = 0; task < tasks_of(2, 10); task++)
         assert_true(plan.tasks == 10 &&
                     plan.unpacked[task] == (task % 5 < 2 ? task % 5 : TRM_UNPACKED_UNKNOWN));
 }

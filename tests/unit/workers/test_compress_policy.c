@@ -22,11 +22,12 @@ static unsigned run(trm_compress_policy *policy, bool remote, unsigned blocks, d
     unsigned compressed = 0;
     for (unsigned i = 0; i < blocks; i++) {
         size_t stored = BLOCK;
-        if (trm_compress_policy_wants(policy, remote)) {
+        trm_codec_id codec = trm_compress_policy_wants(policy, remote);
+        if (codec != TRM_CODEC_NONE) {
             compressed++;
             stored = ratio > 1 ? (size_t)(BLOCK / ratio) : 0;
-            trm_compress_policy_compressed(policy, TRM_CODEC_ZLIB, BLOCK, stored, at_rate(BLOCK, codec_mb_s));
-            trm_compress_policy_decompressed(policy, TRM_CODEC_ZLIB, BLOCK, at_rate(BLOCK, 3 * codec_mb_s));
+            trm_compress_policy_compressed(policy, codec, BLOCK, stored, at_rate(BLOCK, codec_mb_s));
+            trm_compress_policy_decompressed(policy, codec, BLOCK, at_rate(BLOCK, 3 * codec_mb_s));
             stored = stored ? stored : BLOCK;
         }
         trm_compress_policy_wrote(policy, 4 * stored, at_rate(4.0 * (double)stored, disk_mb_s));
@@ -139,7 +140,6 @@ static void the_codec_that_saves_more_time_is_chosen(void **state)
         trm_compress_policy policy;
         unsigned chosen = 0;
         trm_compress_policy_init(&policy, TRM_COMPRESS_AUTO, 1, cases[i].link_bytes_s);
-        policy.has_zstd = true;
         for (unsigned block = 0; block < 1000; block++) {
             trm_codec_id codec = trm_compress_policy_wants(&policy, true);
             bool zstd = codec == TRM_CODEC_ZSTD;

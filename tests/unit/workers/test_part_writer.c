@@ -18,9 +18,7 @@
 #include <inttypes.h>
 #include <math.h>
 #include <zlib.h>
-#if HAVE_LIBZSTD
 #include <zstd.h>
-#endif
 
 #include "tests/support/temp_tree.h"
 
@@ -372,7 +370,6 @@ static void sizes(void **state)
 /* Frames that tell how much they hold, so that a reader may begin at each. */
 static void zstd_is_in_frames(void **state)
 {
-#if HAVE_LIBZSTD
     size_t largest = 3 * TRM_PART_BUFFER_BYTES + 7;
     char *value = malloc(largest), *back = malloc(largest), *path = temp_tree_name(&tree, "part");
     trm_part_writer *writer = writer_of(TRM_RAW, "s", "s", TRM_PACK_ZSTD);
@@ -396,9 +393,6 @@ static void zstd_is_in_frames(void **state)
     trm_part_writer_destroy(writer);
     free(value);
     free(back);
-#else
-    skip();
-#endif
 }
 
 static void an_empty_part_is_a_file(void **state)

@@ -239,8 +239,7 @@ static void a_record_shares_its_memory_with_a_large_window(void **state)
     memset(text, 'x', sizeof text);
     plan_file(LINE, TRM_GZIP, text, sizeof text, 0);
     assert_int_equal(read_all(0), TRM_EOF);
-    if (!plan_file(LINE, TRM_ZSTD, text, sizeof text, 0))
-        skip();
+    assert_true(plan_file(LINE, TRM_ZSTD, text, sizeof text, 0));
     temp_tree_file(&tree, "a", text, sizeof text); /* read first, by the same task */
     plan_tree(LINE, 64u << 20);
     assert_int_equal(read_all(0), TRM_ELIMIT);

@@ -339,7 +339,7 @@ static void compression_is_decided_and_timed_block_by_block(void **state)
     OK(write_run(&policy, 1, 1, 30000));
     segments_of("run", 0, 1, &at, 1);
     OK(read_segment(&at, &records));
-    assert_int_equal(totals.stored_bytes < 10000 && policy.zstd.decompress_bytes_s > 0, trm_codec_has_zstd());
+    assert_true(totals.stored_bytes < 10000 && policy.zstd.decompress_bytes_s > 0);
 }
 
 static void a_new_run_does_not_change_the_file_that_had_its_name(void **state)
