@@ -1,4 +1,4 @@
-/* `trireme queue --results`: the stream that cli/queue/README.md describes, on standard output.
+/* `trireme queue --results`: the stream that docs/reference/json.md describes, on standard output.
  *
  * The stream tracks a submission until each command has a result or the submission is stopped. Damaged
  * output of a command becomes an event; any other failure to read the queue ends the stream. */
