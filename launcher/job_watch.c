@@ -15,7 +15,7 @@
 trm_job_record trm_job_record_read(const trm_spec *spec)
 {
     trm_job_record record = {.exit_status = -1};
-    trm_json_doc doc;
+    json_t *doc;
     uint8_t *bytes;
     size_t len;
     trm_err err;
@@ -24,12 +24,12 @@ trm_job_record trm_job_record_read(const trm_spec *spec)
     record.was_away = trm_clock_now_ns() - before_ns >= AWAY_MS * TRM_NS_PER_MS;
     if (record.status != TRM_OK)
         return record;
-    record.written_ms = trm_json_get_u64(&doc, trm_json_root(&doc), "written_ms", 0);
-    record.epoch = trm_json_get_u64(&doc, trm_json_root(&doc), "epoch", 0);
-    uint64_t exit_status = trm_json_get_u64(&doc, trm_json_root(&doc), "exit_status", EXIT_STATUSES);
+    record.written_ms = trm_json_get_u64(doc, "written_ms", 0);
+    record.epoch = trm_json_get_u64(doc, "epoch", 0);
+    uint64_t exit_status = trm_json_get_u64(doc, "exit_status", EXIT_STATUSES);
     if (exit_status < EXIT_STATUSES)
         record.exit_status = (int)exit_status;
-    trm_json_doc_close(&doc);
+    json_decref(doc);
     free(bytes);
     return record;
 }

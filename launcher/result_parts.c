@@ -1,6 +1,7 @@
 #include "launcher/result_parts.h"
 
 #include "jobs/model/names.h"
+#include "jobs/model/results/manifest.h"
 #include "runtime/base/crc32c.h"
 
 #include <assert.h>
@@ -8,22 +9,19 @@
 #include <stdlib.h>
 
 #define PIECE_BYTES (256u << 10) /* it stays in the processor's cache from read to write */
-#define MANIFEST_BYTES_MAX (64u << 20)
 
 static trm_status list_parts(trm_result_parts *self, trm_err *err)
 {
-    const trm_json_doc *doc = &self->manifest;
-    const trm_json_value *first = trm_json_first(doc, trm_json_find(doc, trm_json_root(doc), "files"));
-    for (const trm_json_value *file = first; file; file = trm_json_next(doc, file))
-        self->count++;
+    self->count = (uint32_t)json_array_size(self->files);
     trm_result_part *part = self->at = calloc(self->count + 1, sizeof *part);
     if (!part)
         return trm_err_set(err, TRM_ENOMEM, "no memory for the result");
-    for (const trm_json_value *file = first; file; file = trm_json_next(doc, file), part++) {
-        part->name = trm_json_get_string(doc, file, "name", "");
+    for (uint32_t i = 0; i < self->count; i++, part++) {
+        const json_t *file = json_array_get(self->files, i);
+        part->name = trm_json_get_string(file, "name", "");
         part->offset = self->bytes;
-        part->bytes = trm_json_get_u64(doc, file, "bytes", 0);
-        part->crc = (uint32_t)strtoul(trm_json_get_string(doc, file, "crc32c", ""), NULL, 16);
+        part->bytes = trm_json_get_u64(file, "bytes", 0);
+        part->crc = (uint32_t)strtoul(trm_json_get_string(file, "crc32c", ""), NULL, 16);
         self->bytes += part->bytes;
     }
     return TRM_OK;
@@ -31,18 +29,21 @@ static trm_status list_parts(trm_result_parts *self, trm_err *err)
 
 trm_status trm_result_parts_open(trm_result_parts *self, const char *dir, trm_err *err)
 {
-    char path[TRM_FS_PATH_BYTES_MAX + sizeof TRM_SUCCESS_NAME];
-    uint8_t *text;
-    size_t len;
+    trm_manifest manifest;
     *self = (trm_result_parts){.dir = dir};
-    snprintf(path, sizeof path, "%s/%s", dir, TRM_SUCCESS_NAME);
-    trm_status status = trm_fs_read_whole(trm_fs_posix(), path, MANIFEST_BYTES_MAX, &text, &len, err);
+    trm_status status = trm_manifest_load(&manifest, trm_fs_posix(), dir, err);
     if (status != TRM_OK)
         return status;
-    status = trm_json_parse(&self->manifest, text, len, err);
-    free(text);
-    if (status != TRM_OK)
-        return status;
+    status = trm_json_parse_member(&self->files, manifest.text, manifest.len, "files");
+    trm_manifest_close(&manifest);
+    if (status == TRM_ENOMEM)
+        return trm_err_set(err, status, "no memory for the result");
+    if (!json_is_array(self->files)) {
+        json_decref(self->files);
+        return trm_err_set(
+            err, TRM_ECORRUPT,
+            "'%.700s/" TRM_SUCCESS_NAME "' is damaged: remove its directory, and run the job again", dir);
+    }
     status = list_parts(self, err);
     if (status != TRM_OK)
         trm_result_parts_close(self);
@@ -52,7 +53,7 @@ trm_status trm_result_parts_open(trm_result_parts *self, const char *dir, trm_er
 void trm_result_parts_close(trm_result_parts *self)
 {
     free(self->at);
-    trm_json_doc_close(&self->manifest);
+    json_decref(self->files);
 }
 
 trm_status trm_result_parts_path(const trm_result_parts *self, uint32_t index,

@@ -16,7 +16,7 @@ typedef struct trm_result_parts {
     trm_result_part *at;
     uint32_t count;
     uint64_t bytes;
-    trm_json_doc manifest; /* holds the names */
+    json_t *files; /* of the manifest; holds the names */
 } trm_result_parts;
 
 /* Takes the bytes at `offset` of the whole result. Any status but TRM_OK ends the reading. */

@@ -32,52 +32,58 @@ static const char *path_of(const trm_farm *farm, output_path out, const char *na
 
 /* ---- Manifests ---- */
 
-static const trm_json_value *first_part(const trm_json_doc *doc)
+static uint64_t total_of(const json_t *doc, const char *key)
 {
-    return trm_json_first(doc, trm_json_find(doc, trm_json_root(doc), "files"));
+    return trm_json_get_u64(json_object_get(doc, "totals"), key, UINT64_MAX);
 }
 
-static uint64_t total_of(const trm_json_doc *doc, const char *key)
+static trm_status judge(const json_t *doc)
 {
-    return trm_json_get_u64(doc, trm_json_find(doc, trm_json_root(doc), "totals"), key, UINT64_MAX);
-}
-
-static trm_status judge(const trm_json_doc *doc)
-{
-    uint64_t files = 0, bytes = 0;
-    if (strcmp(trm_json_get_string(doc, trm_json_root(doc), "job", ""), "each") != 0)
-        return TRM_EOUTPUT;
-    for (const trm_json_value *part = first_part(doc); part; part = trm_json_next(doc, part), files++)
-        bytes += trm_json_get_u64(doc, part, "bytes", 0);
+    const json_t *parts = json_object_get(doc, "files");
+    uint64_t files = json_array_size(parts), bytes = 0;
+    for (size_t i = 0; i < files; i++)
+        bytes += trm_json_get_u64(json_array_get(parts, i), "bytes", 0);
     return files == total_of(doc, "files") && bytes == total_of(doc, "bytes") ? TRM_OK : TRM_ECORRUPT;
 }
 
-/* TRM_OK: a farm wrote it, and the caller closes `doc`. TRM_EOUTPUT: another job did. TRM_ECORRUPT,
+/* Another job's manifest may be too large to parse as a whole. */
+static trm_status parse_manifest(json_t **doc, const trm_manifest *manifest, trm_err *err)
+{
+    json_t *job;
+    if (!trm_is_manifest((char *)manifest->text))
+        return TRM_ECORRUPT;
+    if (trm_json_parse_member(&job, manifest->text, manifest->len, "job") != TRM_OK)
+        return trm_queue_no_memory(err);
+    bool is_farm = strcmp(json_string_value(job), "each") == 0;
+    json_decref(job);
+    return is_farm ? trm_json_parse(doc, manifest->text, manifest->len, err) : TRM_EOUTPUT;
+}
+
+/* TRM_OK: a farm wrote it, and the caller calls json_decref. TRM_EOUTPUT: another job did. TRM_ECORRUPT,
  * TRM_ELOST. */
-static trm_status load_manifest(const trm_farm *farm, trm_json_doc *doc, const char *name, trm_err *err)
+static trm_status load_manifest(const trm_farm *farm, json_t **doc, const char *name, trm_err *err)
 {
     output_path path;
-    uint8_t *text = NULL;
-    size_t len;
+    trm_manifest manifest = {0};
     trm_status status = trm_fs_read_whole(farm->queue.dir.fs, path_of(farm, path, name), MANIFEST_BYTES_MAX,
-                                          &text, &len, err);
+                                          &manifest.text, &manifest.len, err);
     if (status == TRM_OK)
-        status = trm_is_manifest((char *)text) ? trm_json_parse(doc, text, len, err) : TRM_ECORRUPT;
-    free(text);
+        status = parse_manifest(doc, &manifest, err);
+    trm_manifest_close(&manifest);
     if (status != TRM_OK)
         return status;
-    status = judge(doc);
+    status = judge(*doc);
     if (status != TRM_OK)
-        trm_json_doc_close(doc);
+        json_decref(*doc);
     return status;
 }
 
 static trm_status examine_manifest(const trm_farm *farm, const char *name)
 {
-    trm_json_doc doc;
+    json_t *doc;
     trm_status status = load_manifest(farm, &doc, name, NULL);
     if (status == TRM_OK)
-        trm_json_doc_close(&doc);
+        json_decref(doc);
     return status;
 }
 
@@ -149,14 +155,14 @@ static trm_status checksum_of(trm_file *file, uint32_t *crc, trm_err *err)
 
 /* Returns TRM_ELOST if the file `name` differs from `part`. *crc is the file's only if this `reads` it. A
  * part that cannot be opened may have been compressed or linked. trm_manifest_check finds missing ones. */
-static trm_status compare_part(const trm_farm *farm, uint32_t *crc, const char *name, const trm_json_doc *doc,
-                               const trm_json_value *part, bool reads, trm_err *err)
+static trm_status compare_part(const trm_farm *farm, uint32_t *crc, const char *name, const json_t *part,
+                               bool reads, trm_err *err)
 {
     trm_fs *fs = farm->queue.dir.fs;
     output_path path;
     trm_file *file;
     uint64_t bytes = 0;
-    uint32_t noted_crc = (uint32_t)strtoul(trm_json_get_string(doc, part, "crc32c", ""), NULL, 16);
+    uint32_t noted_crc = (uint32_t)strtoul(trm_json_get_string(part, "crc32c", ""), NULL, 16);
     *crc = noted_crc;
     if (fs->ops->open(fs, path_of(farm, path, name), TRM_FS_READ, &file, NULL) != TRM_OK)
         return TRM_OK;
@@ -164,21 +170,20 @@ static trm_status compare_part(const trm_farm *farm, uint32_t *crc, const char *
     if (status == TRM_OK && reads)
         status = checksum_of(file, crc, err);
     fs->ops->close(file);
-    if (status == TRM_OK && (bytes != trm_json_get_u64(doc, part, "bytes", 0) || *crc != noted_crc))
+    if (status == TRM_OK && (bytes != trm_json_get_u64(part, "bytes", 0) || *crc != noted_crc))
         return say_damaged(farm, name, err);
     return status;
 }
 
 /* The checksum in the new name keeps several edits apart. A link leaves the old result whole meanwhile. */
-static trm_status keep_if_edited(const trm_farm *farm, const trm_json_doc *doc, const trm_json_value *part,
-                                 trm_err *err)
+static trm_status keep_if_edited(const trm_farm *farm, const json_t *part, trm_err *err)
 {
     trm_fs *fs = farm->queue.dir.fs;
     output_path path, kept;
     char name[128];
     uint32_t crc;
-    snprintf(name, sizeof name, "%s", trm_json_get_string(doc, part, "name", ""));
-    trm_status status = compare_part(farm, &crc, name, doc, part, true, err);
+    snprintf(name, sizeof name, "%s", trm_json_get_string(part, "name", ""));
+    trm_status status = compare_part(farm, &crc, name, part, true, err);
     if (status != TRM_ELOST)
         return status;
     path_of(farm, path, name);
@@ -199,19 +204,19 @@ trm_status trm_farm_repair_keep_edits(const trm_farm *farm, trm_err *err)
 {
     if (!farm->is_farm || farm->run.spec.overwrite)
         return TRM_OK;
-    trm_json_doc doc;
+    json_t *doc;
     trm_status status = load_manifest(farm, &doc, TRM_SUCCESS_NAME, err);
     if (status != TRM_OK)
         return status == TRM_EIO || status == TRM_ENOMEM ? status : TRM_OK;
-    for (const trm_json_value *part = first_part(&doc); part && status == TRM_OK;
-         part = trm_json_next(&doc, part))
-        status = keep_if_edited(farm, &doc, part, err);
-    trm_json_doc_close(&doc);
+    const json_t *parts = json_object_get(doc, "files");
+    for (size_t i = 0; i < json_array_size(parts) && status == TRM_OK; i++)
+        status = keep_if_edited(farm, json_array_get(parts, i), err);
+    json_decref(doc);
     return status;
 }
 
 /* An imported farm has no note of --partitions and --format. The log's header shows the format. */
-static bool has_other_layout(const trm_farm *farm, const trm_json_doc *doc)
+static bool has_other_layout(const trm_farm *farm, const json_t *doc)
 {
     const trm_spec *spec = &farm->run.spec;
     trm_fs *fs = farm->queue.dir.fs;
@@ -219,7 +224,7 @@ static bool has_other_layout(const trm_farm *farm, const trm_json_doc *doc)
     trm_file *log;
     char head[5] = "";
     size_t got;
-    if (trm_json_get_u64(doc, trm_json_root(doc), "partitions", 0) != spec->partitions)
+    if (trm_json_get_u64(doc, "partitions", 0) != spec->partitions)
         return true;
     if (fs->ops->open(fs, path_of(farm, path, "log/part-00000"), TRM_FS_READ, &log, NULL) != TRM_OK)
         return false;
@@ -232,7 +237,7 @@ static bool has_other_layout(const trm_farm *farm, const trm_json_doc *doc)
 static bool has_damaged_status(const trm_farm *farm)
 {
     output_path path;
-    trm_json_doc doc;
+    json_t *doc;
     uint8_t *text = NULL;
     size_t len;
     snprintf(path, sizeof path, "%s/" TRM_STATUS_NAME, farm->run.spec.state_dir);
@@ -240,14 +245,14 @@ static bool has_damaged_status(const trm_farm *farm)
     if (status == TRM_OK)
         status = trm_json_parse(&doc, text, len, NULL);
     if (status == TRM_OK)
-        trm_json_doc_close(&doc);
+        json_decref(doc);
     free(text);
     return status == TRM_ECORRUPT;
 }
 
 trm_status trm_farm_repair_check(const trm_farm *farm, trm_err *err)
 {
-    trm_json_doc doc;
+    json_t *doc;
     if (farm->has_lost_state || has_damaged_status(farm))
         return trm_err_set(err, TRM_ELOST, "'%.600s' is damaged or missing", farm->run.spec.state_dir);
     for (size_t i = 0; i < MANIFESTS; i++)
@@ -258,13 +263,15 @@ trm_status trm_farm_repair_check(const trm_farm *farm, trm_err *err)
         return status;
     if (status != TRM_OK)
         return say_damaged(farm, TRM_SUCCESS_NAME, err);
-    for (const trm_json_value *part = first_part(&doc); part && status == TRM_OK;
-         part = trm_json_next(&doc, part))
-        status = compare_part(farm, &(uint32_t){0}, trm_json_get_string(&doc, part, "name", ""), &doc, part,
-                              total_of(&doc, "bytes") <= CHECKSUM_BYTES_MAX, err);
-    if (status == TRM_OK && !farm->submissions.published.layout && has_other_layout(farm, &doc))
+    const json_t *parts = json_object_get(doc, "files");
+    bool reads = total_of(doc, "bytes") <= CHECKSUM_BYTES_MAX;
+    for (size_t i = 0; i < json_array_size(parts) && status == TRM_OK; i++) {
+        const json_t *part = json_array_get(parts, i);
+        status = compare_part(farm, &(uint32_t){0}, trm_json_get_string(part, "name", ""), part, reads, err);
+    }
+    if (status == TRM_OK && !farm->submissions.published.layout && has_other_layout(farm, doc))
         status = trm_err_set(err, TRM_ELOST, "--partitions or --format differs from the last run");
-    trm_json_doc_close(&doc);
+    json_decref(doc);
     return status == TRM_OK ? trm_manifest_check(farm->queue.dir.fs, farm->output, err) : status;
 }
 

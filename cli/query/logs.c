@@ -44,84 +44,82 @@ static void print_text(const char *text)
         putchar('\n');
 }
 
-static void print_failure(const logs *self, const trm_json_doc *doc, const trm_json_value *event)
+static void print_failure(const logs *self, const json_t *event)
 {
     char path[TRM_FS_PATH_BYTES_MAX + 128];
     uint8_t *words = NULL;
     size_t len;
     snprintf(path, sizeof path, "%s/" TRM_STDERR_NAME "/%.16s-%05" PRIu64 ".e%" PRIu64 ".a%" PRIu64,
-             self->look.state_dir, trm_json_get_string(doc, event, "stage", ""),
-             trm_json_get_u64(doc, event, "task", 0), self->epoch,
-             trm_json_get_u64(doc, event, "attempt", 0));
+             self->look.state_dir, trm_json_get_string(event, "stage", ""),
+             trm_json_get_u64(event, "task", 0), self->epoch, trm_json_get_u64(event, "attempt", 0));
     bool found = trm_fs_read_whole(trm_fs_posix(), path, WORDS_BYTES_MAX, &words, &len, NULL) == TRM_OK;
-    print_text(found ? (const char *)words : trm_json_get_string(doc, event, "why", ""));
+    print_text(found ? (const char *)words : trm_json_get_string(event, "why", ""));
     free(words);
 }
 
-static uint64_t key_of(const trm_json_doc *doc, const trm_json_value *event)
+static uint64_t key_of(const json_t *event)
 {
     char text[128];
     int len = snprintf(text, sizeof text, "%.16s %.64s %" PRIu64 " %" PRIu64,
-                       trm_json_get_string(doc, event, "stage", ""),
-                       trm_json_get_string(doc, event, "job_name", ""),
-                       trm_json_get_u64(doc, event, "call", 0), trm_json_get_u64(doc, event, "attempt", 0));
-    return (trm_json_get_u64(doc, event, "task", 0) + 1) << 32 | trm_crc32c(0, text, (size_t)len) | 1;
+                       trm_json_get_string(event, "stage", ""), trm_json_get_string(event, "job_name", ""),
+                       trm_json_get_u64(event, "call", 0), trm_json_get_u64(event, "attempt", 0));
+    return (trm_json_get_u64(event, "task", 0) + 1) << 32 | trm_crc32c(0, text, (size_t)len) | 1;
 }
 
 /* Returns false if another task was asked for. */
-static bool print_title(logs *self, const trm_json_doc *doc, const trm_json_value *event, const char *remark)
+static bool print_title(logs *self, const json_t *event, const char *remark)
 {
-    uint64_t task = trm_json_get_u64(doc, event, "task", 0);
+    uint64_t task = trm_json_get_u64(event, "task", 0);
     if (self->task != UINT64_MAX && self->task != task)
         return false;
     self->any = true;
     char job[TRM_JOB_LABEL_BYTES];
-    trm_job_label(job, trm_json_get_string(doc, event, "job_name", NULL),
-                  (uint32_t)trm_json_get_u64(doc, event, "call", 0));
+    trm_job_label(job, trm_json_get_string(event, "job_name", NULL),
+                  (uint32_t)trm_json_get_u64(event, "call", 0));
     printf("==> %.16s task %" PRIu64 "%s on rank %" PRIu64 "%s <==\n",
-           trm_json_get_string(doc, event, "stage", ""), task, job, trm_json_get_u64(doc, event, "rank", 0),
-           remark);
+           trm_json_get_string(event, "stage", ""), task, job, trm_json_get_u64(event, "rank", 0), remark);
     return true;
 }
 
-static void show_event(logs *self, const trm_json_doc *doc)
+static void show_event(void *context, json_t *event)
 {
-    const trm_json_value *event = trm_json_root(doc);
-    const char *what = trm_json_get_string(doc, event, "event", "");
+    logs *self = context;
+    const char *what = trm_json_get_string(event, "event", "");
     bool failed = strcmp(what, "failed") == 0;
     if (strcmp(what, "launch") == 0)
-        self->epoch = trm_json_get_u64(doc, event, "epoch", 0);
+        self->epoch = trm_json_get_u64(event, "epoch", 0);
     if (strcmp(what, "abandoned") == 0)
-        trm_int_map_put(&self->attempts, key_of(doc, event), ABANDONED);
+        trm_int_map_put(&self->attempts, key_of(event), ABANDONED);
     if ((!failed && strcmp(what, "printed") != 0) ||
-        !print_title(self, doc, event, failed ? ", an attempt that failed" : ""))
+        !print_title(self, event, failed ? ", an attempt that failed" : ""))
         return;
-    trm_int_map_put(&self->attempts, key_of(doc, event), SHOWN);
+    trm_int_map_put(&self->attempts, key_of(event), SHOWN);
     if (failed)
-        print_failure(self, doc, event);
+        print_failure(self, event);
     else
-        print_text(trm_json_get_string(doc, event, "text", ""));
+        print_text(trm_json_get_string(event, "text", ""));
 }
 
 static void show_unfinished(logs *self, uint32_t epoch, uint32_t rank)
 {
     char path[TRM_FS_PATH_BYTES_MAX + 128];
-    trm_json_doc doc;
+    json_t *attempts;
     uint8_t *bytes;
     size_t len;
     snprintf(path, sizeof path, "%s/" TRM_PRINTED_NAME "/%u.%u", self->look.state_dir, epoch, rank);
     if (trm_fs_read_whole(trm_fs_posix(), path, PRINTED_BYTES_MAX, &bytes, &len, NULL) != TRM_OK)
         return;
-    if (trm_json_parse(&doc, bytes, len, NULL) == TRM_OK) {
-        for (const trm_json_value *at = trm_json_first(&doc, trm_json_root(&doc)); at;
-             at = trm_json_next(&doc, at)) {
-            uint64_t known = trm_int_map_get(&self->attempts, key_of(&doc, at));
+    if (trm_json_parse(&attempts, bytes, len, NULL) == TRM_OK) {
+        size_t i;
+        const json_t *at;
+        json_array_foreach (attempts, i, at) {
+            uint64_t known = trm_int_map_get(&self->attempts, key_of(at));
             bool runs = self->look.in_use && epoch >= self->epoch && known != ABANDONED;
             if (known != SHOWN &&
-                print_title(self, &doc, at, runs ? ", still running" : ", an attempt that was interrupted"))
-                print_text(trm_json_get_string(&doc, at, "text", ""));
+                print_title(self, at, runs ? ", still running" : ", an attempt that was interrupted"))
+                print_text(trm_json_get_string(at, "text", ""));
         }
-        trm_json_doc_close(&doc);
+        json_decref(attempts);
     }
     free(bytes);
 }
@@ -149,12 +147,6 @@ static void show_all_unfinished(logs *self)
     trm_int_map_close(&files);
 }
 
-static bool take(void *context, trm_json_doc *event)
-{
-    show_event(context, event);
-    return false;
-}
-
 static int show_tasks(const char *dir, uint64_t task)
 {
     static logs self;
@@ -163,7 +155,7 @@ static int show_tasks(const char *dir, uint64_t task)
     self.task = task;
     trm_status status = trm_state_look_at(&self.look, dir, trm_fs_posix(), &err);
     if (status == TRM_OK)
-        status = trm_read_events(self.look.state_dir, take, &self, &damaged, &err);
+        status = trm_read_events(self.look.state_dir, show_event, &self, &damaged, &err);
     if (status == TRM_OK)
         show_all_unfinished(&self);
     trm_int_map_close(&self.attempts);

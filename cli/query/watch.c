@@ -180,7 +180,7 @@ static bool goes_on(trm_status status, const trm_standing *at, unsigned *misses,
     *misses = 0;
     /* An allocation leaves a farm for a moment before it becomes the output writer. */
     bool may_return = *was_joined && !at->look.done;
-    *was_joined = at->record && trm_json_first(&at->doc, trm_json_find(&at->doc, at->record, "joined"));
+    *was_joined = json_array_size(json_object_get(at->record, "joined")) > 0;
     return may_return || trm_standing_runs(at);
 }
 

@@ -87,13 +87,12 @@ static void put_state(const composing *c, const char *state)
 static void put_ranks(const composing *c, const trm_standing *at)
 {
     static const char *const states[] = {"absent", "ready", "excluded", "unfit", "lost", "gone"};
-    const trm_json_value *ranks = trm_json_find(&at->doc, at->record, "ranks");
+    const json_t *ranks = json_object_get(at->record, "ranks");
     put_head(c, "ranks", "gauge", "MPI ranks by state.");
     for (size_t i = 0; i < sizeof states / sizeof states[0]; i++) {
         unsigned count = 0;
-        for (const trm_json_value *rank = trm_json_first(&at->doc, ranks); rank;
-             rank = trm_json_next(&at->doc, rank))
-            count += strcmp(trm_json_get_string(&at->doc, rank, "state", ""), states[i]) == 0;
+        for (size_t k = 0; k < json_array_size(ranks); k++)
+            count += strcmp(trm_json_get_string(json_array_get(ranks, k), "state", ""), states[i]) == 0;
         put_sample(c, "ranks", "state", states[i], count);
     }
 }
@@ -120,18 +119,17 @@ static void put_tasks(const composing *c, const trm_progress *progress)
 
 static void put_record(const composing *c, const trm_standing *at, bool serves)
 {
-    const trm_json_doc *doc = &at->doc;
-    const trm_json_value *record = at->record;
+    const json_t *record = at->record;
     trm_progress progress;
     trm_standing_progress(at, &progress);
     put_head(c, "info", "gauge", "The job that writes to this output.");
-    put_sample(c, "info", "name", serves ? "serve" : trm_json_get_string(doc, record, "job", ""), 1);
+    put_sample(c, "info", "name", serves ? "serve" : trm_json_get_string(record, "job", ""), 1);
     put_one(c, "updated_timestamp_seconds", "gauge", "When the job last wrote its status.",
-            (double)trm_json_get_u64(doc, record, "written_ms", 0) / 1e3);
+            (double)trm_json_get_u64(record, "written_ms", 0) / 1e3);
     put_one(c, "launches_total", "counter", "How often the job was launched.",
-            (double)trm_json_get_u64(doc, record, "epoch", 0));
+            (double)trm_json_get_u64(record, "epoch", 0));
     put_one(c, "leader_changes_total", "counter", "Changes of the leader within a launch.",
-            (double)trm_json_get_u64(doc, record, "failovers", 0));
+            (double)trm_json_get_u64(record, "failovers", 0));
     if (serves) { /* it has no tasks */
         put_ranks(c, at);
         return;
@@ -149,7 +147,7 @@ static void put_record(const composing *c, const trm_standing *at, bool serves)
     /* Gauges, not counters: the input of a failed attempt is subtracted again. */
     put_one(c, "input_read_bytes", "gauge", "Input that was read, unpacked.", (double)progress.bytes_in);
     put_one(c, "input_read_records", "gauge", "Records of the input that were read.",
-            (double)trm_json_get_u64(doc, record, "records_in", 0));
+            (double)trm_json_get_u64(record, "records_in", 0));
     put_one(c, "attempts_failed_total", "counter", "Attempts of tasks that failed.",
             (double)progress.attempts_failed);
     put_one(c, "outputs_lost_total", "counter", "Map outputs that were lost and had to be made again.",
@@ -157,7 +155,7 @@ static void put_record(const composing *c, const trm_standing *at, bool serves)
     put_one(c, "records_skipped_total", "counter", "Bad records that were skipped.",
             (double)progress.records_skipped);
     put_one(c, "speculative_attempts_total", "counter", "Speculative attempts of slow tasks.",
-            (double)trm_json_get_u64(doc, record, "speculated", 0));
+            (double)trm_json_get_u64(record, "speculated", 0));
     put_ranks(c, at);
 }
 
@@ -251,13 +249,12 @@ static void write_metrics(writing *self, const char *state, int exit_status)
     char *text = NULL;
     size_t len;
     at = (trm_standing){.now_ms = 0};
-    if (trm_record_read(self->spec->state_dir, trm_fs_posix(), &at.doc, &at.bytes, &at.len, NULL) == TRM_OK)
-        at.record = trm_json_root(&at.doc);
-    if (at.record && trm_json_get_u64(&at.doc, at.record, "written_ms", 0) == self->before_ms &&
+    trm_record_read(self->spec->state_dir, trm_fs_posix(), &at.record, &at.bytes, &at.len, NULL);
+    if (at.record && trm_json_get_u64(at.record, "written_ms", 0) == self->before_ms &&
         exit_status != TRM_EXIT_DONE)
         trm_standing_close(&at);
     if (exit_status == TRM_EXIT_DONE && at.record &&
-        trm_json_get_u64(&at.doc, trm_json_find(&at.doc, at.record, "commands"), "failed", 0)) {
+        trm_json_get_u64(json_object_get(at.record, "commands"), "failed", 0)) {
         exit_status = TRM_EXIT_FAILED; /* a farm's job ends well although its commands fail */
         state = "failed";
     }
@@ -290,10 +287,9 @@ static const char *state_of(int exit_status)
 static uint64_t written_ms(const trm_spec *spec)
 {
     static trm_standing at;
-    if (trm_record_read(spec->state_dir, trm_fs_posix(), &at.doc, &at.bytes, &at.len, NULL) != TRM_OK)
+    if (trm_record_read(spec->state_dir, trm_fs_posix(), &at.record, &at.bytes, &at.len, NULL) != TRM_OK)
         return 0;
-    at.record = trm_json_root(&at.doc);
-    uint64_t ms = trm_json_get_u64(&at.doc, at.record, "written_ms", 0);
+    uint64_t ms = trm_json_get_u64(at.record, "written_ms", 0);
     trm_standing_close(&at);
     return ms;
 }

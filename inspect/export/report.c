@@ -342,27 +342,27 @@ static void put_commands(const composing *c, const trm_named_command *list, uint
 /* The running attempts, from the status record of a running job. */
 static void put_running(const composing *c)
 {
-    const trm_json_doc *doc = &c->history->status;
-    const trm_json_value *record =
-        c->history->has_status && strcmp(c->findings->state, "running") == 0 ? trm_json_root(doc) : NULL;
+    const json_t *record = strcmp(c->findings->state, "running") == 0 ? c->history->status : NULL;
     char text[TRM_FINDING_BYTES];
     trm_json_list(c->json, "running");
     if (c->history->commands && strcmp(c->findings->state, "running") == 0) {
         put_commands(c, c->history->commands->running, 0);
         record = NULL; /* it lists the same commands, without their words */
     }
-    for (const trm_json_value *at = trm_json_first(doc, trm_json_find(doc, record, "running")); at;
-         at = trm_json_next(doc, at)) {
-        uint32_t rank = (uint32_t)trm_json_get_u64(doc, at, "rank", UINT32_MAX);
-        snprintf(text, sizeof text, "%s task %" PRIu64, trm_json_get_string(doc, at, "stage", "?"),
-                 trm_json_get_u64(doc, at, "task", 0));
+    const json_t *running = json_object_get(record, "running");
+    size_t i;
+    const json_t *at;
+    json_array_foreach (running, i, at) {
+        uint32_t rank = (uint32_t)trm_json_get_u64(at, "rank", UINT32_MAX);
+        snprintf(text, sizeof text, "%s task %" PRIu64, trm_json_get_string(at, "stage", "?"),
+                 trm_json_get_u64(at, "task", 0));
         trm_json_object(c->json, NULL);
         trm_json_string(c->json, "name", text);
-        trm_json_u64(c->json, "ms", trm_json_get_u64(doc, at, "ms", 0));
+        trm_json_u64(c->json, "ms", trm_json_get_u64(at, "ms", 0));
         snprintf(text, sizeof text, "rank %u, %.250s", rank, trm_history_host(c->history, rank));
         trm_json_string(c->json, "where", text);
-        trm_json_string(c->json, "file", trm_json_get_string(doc, at, "file", ""));
-        trm_json_u64(c->json, "offset", trm_json_get_u64(doc, at, "offset", 0));
+        trm_json_string(c->json, "file", trm_json_get_string(at, "file", ""));
+        trm_json_u64(c->json, "offset", trm_json_get_u64(at, "offset", 0));
         trm_json_close(c->json);
     }
     trm_json_close(c->json);
@@ -539,13 +539,13 @@ static void put_ranks(const composing *c)
 
 static void put_counters(const composing *c)
 {
-    const trm_json_doc *doc = &c->history->end;
-    const trm_json_value *counters =
-        c->history->has_end ? trm_json_find(doc, trm_json_root(doc), "counters") : NULL;
+    json_t *counters = json_object_get(c->history->end, "counters"), *at;
+    const char *name;
+    uint64_t count;
     trm_json_object(c->json, "counters");
-    for (const trm_json_value *at = trm_json_first(doc, counters); at; at = trm_json_next(doc, at))
-        if (at->is_u64)
-            trm_json_u64(c->json, doc->text + at->key_at, at->u64);
+    json_object_foreach (counters, name, at)
+        if (trm_json_to_u64(&count, at))
+            trm_json_u64(c->json, name, count);
     trm_json_close(c->json);
 }
 

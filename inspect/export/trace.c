@@ -29,8 +29,7 @@ typedef struct tracing {
     trm_writer line;
     trm_json json;       /* the object being written */
     const char *between; /* the separator before that object */
-    trm_json_doc launch; /* the latest "launch" event */
-    bool has_launch;     /* `launch` is valid */
+    json_t *launch;      /* the latest "launch" event, or NULL */
     uint64_t epoch;
     thread **threads; /* TRM_EXECUTORS_MAX per rank; NULL: no attempts yet */
     uint64_t unlisted[TRM_STAGE_KINDS];
@@ -72,29 +71,30 @@ static void put_name(tracing *self, const char *of, uint64_t process, uint64_t n
 }
 
 /* Writes the event's remaining fields as "args". */
-static void put_args(tracing *self, const trm_json_doc *doc)
+static void put_args(tracing *self, json_t *doc)
 {
     static const char *const said[] = {"v", "t", "event", "stage", "phase", "rank", "executor", "from", "to"};
     trm_json_object(&self->json, "args");
-    for (const trm_json_value *at = trm_json_first(doc, trm_json_root(doc)); at;
-         at = trm_json_next(doc, at)) {
-        const char *key = doc->text + at->key_at;
+    const char *key;
+    json_t *at;
+    json_object_foreach (doc, key, at) {
+        uint64_t number;
         size_t i = 0;
         while (i < sizeof said / sizeof said[0] && strcmp(key, said[i]) != 0)
             i++;
         if (i < sizeof said / sizeof said[0])
             continue;
-        if (at->kind == TRM_JSON_STRING)
-            trm_json_string(&self->json, key, doc->text + at->text_at);
-        else if (at->is_u64)
-            trm_json_u64(&self->json, key, at->u64);
+        if (json_is_string(at))
+            trm_json_string(&self->json, key, json_string_value(at));
+        else if (trm_json_to_u64(&number, at))
+            trm_json_u64(&self->json, key, number);
     }
     trm_json_close(&self->json);
 }
 
 /* `scope` is "t" (thread), "p" (process) or "g" (global). */
-static void put_instant(tracing *self, const trm_json_doc *doc, const char *name, const char *scope,
-                        uint64_t process, uint64_t number, uint64_t at_ms)
+static void put_instant(tracing *self, json_t *doc, const char *name, const char *scope, uint64_t process,
+                        uint64_t number, uint64_t at_ms)
 {
     trm_json *json = begin(self, "i", name, process, number);
     trm_json_string(json, "s", scope);
@@ -105,14 +105,14 @@ static void put_instant(tracing *self, const trm_json_doc *doc, const char *name
 
 /* ---- Events ----------------------------------------------------------------------------------------- */
 
-static uint64_t number(const trm_json_doc *doc, const char *key)
+static uint64_t number(const json_t *doc, const char *key)
 {
-    return trm_json_get_u64(doc, trm_json_root(doc), key, 0);
+    return trm_json_get_u64(doc, key, 0);
 }
 
-static const char *text(const trm_json_doc *doc, const char *key)
+static const char *text(const json_t *doc, const char *key)
 {
-    return trm_json_get_string(doc, trm_json_root(doc), key, "");
+    return trm_json_get_string(doc, key, "");
 }
 
 /* NULL: there is no such executor, or no memory. */
@@ -155,22 +155,14 @@ static bool place_slice(tracing *self, uint64_t rank, uint64_t executor, trm_lan
 }
 
 /* "map", or "join map" in a program with several jobs. */
-static void name_stage(const tracing *self, const trm_json_doc *doc, char out[SLICE_NAME_BYTES])
+static void name_stage(const tracing *self, const json_t *doc, char out[SLICE_NAME_BYTES])
 {
-    const trm_json_doc *launch = &self->launch;
-    uint64_t job = trm_json_get_u64(doc, trm_json_root(doc), "job", UINT64_MAX);
-    const trm_json_value *at =
-        job < UINT64_MAX && self->has_launch
-            ? trm_json_first(launch, trm_json_find(launch, trm_json_root(launch), "jobs"))
-            : NULL;
-    while (at && job--)
-        at = trm_json_next(launch, at);
-    bool has_name = at && at->kind == TRM_JSON_STRING;
-    snprintf(out, SLICE_NAME_BYTES, "%s%s%s", has_name ? launch->text + at->text_at : "", has_name ? " " : "",
-             text(doc, "stage"));
+    uint64_t job = trm_json_get_u64(doc, "job", UINT64_MAX);
+    const char *name = json_string_value(json_array_get(json_object_get(self->launch, "jobs"), job));
+    snprintf(out, SLICE_NAME_BYTES, "%s%s%s", name ? name : "", name ? " " : "", text(doc, "stage"));
 }
 
-static void take_attempt(tracing *self, const trm_json_doc *doc, const char *how)
+static void take_attempt(tracing *self, json_t *doc, const char *how)
 {
     char name[SLICE_NAME_BYTES];
     uint64_t rank = number(doc, "rank"), executor = number(doc, "executor");
@@ -192,7 +184,7 @@ static void take_attempt(tracing *self, const trm_json_doc *doc, const char *how
 }
 
 /* Writes a running count of the attempts that have no event of their own. */
-static void take_unlisted(tracing *self, const trm_json_doc *doc)
+static void take_unlisted(tracing *self, json_t *doc)
 {
     unsigned kind = 0;
     while (kind < TRM_STAGE_KINDS && strcmp(text(doc, "stage"), trm_stage_kind_name(kind)) != 0)
@@ -208,7 +200,7 @@ static void take_unlisted(tracing *self, const trm_json_doc *doc)
     end(self);
 }
 
-static void take_rank(tracing *self, const trm_json_doc *doc, const char *what)
+static void take_rank(tracing *self, json_t *doc, const char *what)
 {
     char name[300];
     uint64_t rank = number(doc, "rank");
@@ -220,44 +212,40 @@ static void take_rank(tracing *self, const trm_json_doc *doc, const char *what)
         put_instant(self, doc, what, "p", rank + 1, 0, number(doc, "t"));
 }
 
-/* Returns whether it took ownership of `doc`. */
-static bool take_launch(tracing *self, const trm_json_doc *doc)
+static void take_launch(tracing *self, json_t *doc)
 {
     char name[64];
     uint64_t epoch = number(doc, "epoch");
-    if (self->has_launch && epoch == self->epoch)
+    if (self->launch && epoch == self->epoch)
         snprintf(name, sizeof name, "another rank leads, in term %" PRIu64, number(doc, "term"));
     else
         snprintf(name, sizeof name, "launch %" PRIu64, epoch);
-    if (!self->has_launch)
+    if (!self->launch)
         put_name(self, "process_name", JOB_PROCESS, 0, text(doc, "job"));
     put_instant(self, doc, name, "g", JOB_PROCESS, 0, number(doc, "t"));
-    if (self->has_launch)
-        trm_json_doc_close(&self->launch);
+    json_decref(self->launch);
+    self->launch = json_incref(doc);
     self->epoch = epoch;
-    self->launch = *doc;
-    return self->has_launch = true;
 }
 
-static bool take(void *context, trm_json_doc *doc)
+static void take(void *context, json_t *doc)
 {
     static const char *const attempts[] = {"task", "failed", "returned", "abandoned", "probe"};
     tracing *self = context;
     const char *what = text(doc, "event");
     if (number(doc, "commands")) /* take_commands has these */
-        return false;
+        return;
     for (size_t i = 0; i < sizeof attempts / sizeof attempts[0]; i++)
         if (strcmp(what, attempts[i]) == 0)
             take_attempt(self, doc, what);
     if (strcmp(what, "launch") == 0)
-        return take_launch(self, doc);
-    if (strcmp(what, "tasks") == 0)
+        take_launch(self, doc);
+    else if (strcmp(what, "tasks") == 0)
         take_unlisted(self, doc);
     else if (strncmp(what, "rank_", 5) == 0)
         take_rank(self, doc, what);
     else if (strcmp(what, "lost") == 0 || strcmp(what, "skipped") == 0 || strcmp(what, "end") == 0)
         put_instant(self, doc, what, "g", JOB_PROCESS, 0, number(doc, "t"));
-    return false;
 }
 
 /* ---- Commands ---- */
@@ -329,8 +317,7 @@ static trm_status write_all(tracing *self, const char *dir, const trm_state_look
     for (uint32_t i = 0; i < TRM_RANKS_MAX; i++)
         free_threads(self->threads[i]);
     free(self->threads);
-    if (self->has_launch)
-        trm_json_doc_close(&self->launch);
+    json_decref(self->launch);
     trm_writer_close(&self->line);
     return status;
 }

@@ -285,32 +285,29 @@ static trm_status sum_stages(trm_findings *self, const trm_history *history, trm
 
 static const char *state_of(const trm_history *history, uint64_t now_ms)
 {
-    const trm_json_value *record = history->has_status ? trm_json_root(&history->status) : NULL;
-    const char *state = trm_json_get_string(&history->status, record, "state", "");
+    const json_t *record = history->status;
+    const char *state = trm_json_get_string(record, "state", "");
     if (history->commands_failed)
         return "failed";
     if (strcmp(state, "failed") == 0 || strcmp(state, "done") == 0)
         return state[0] == 'f' ? "failed" : "done";
-    int code = trm_record_judge(&history->status, record, &history->look, now_ms);
+    int code = trm_record_judge(record, &history->look, now_ms);
     return code == TRM_EXIT_INTERRUPTED ? "interrupted" : history->look.done ? "done" : "running";
 }
 
 static uint64_t counter(const trm_history *history, const char *name)
 {
-    const trm_json_value *counters =
-        history->has_end ? trm_json_find(&history->end, trm_json_root(&history->end), "counters") : NULL;
-    return trm_json_get_u64(&history->end, counters, name, 0);
+    return trm_json_get_u64(json_object_get(history->end, "counters"), name, 0);
 }
 
 /* Until a job with a driver is done, its status has only the tasks of the driver's last calls. */
 static uint64_t tasks_done(const trm_history *history, const char *kind, uint64_t by_events)
 {
-    const trm_json_doc *doc = &history->status;
-    bool is_done = strcmp(trm_json_get_string(doc, trm_json_root(doc), "state", ""), "done") == 0;
+    bool is_done = strcmp(trm_json_get_string(history->status, "state", ""), "done") == 0;
     if (history->jobs_count > 1 && !is_done)
         return by_events;
-    const trm_json_value *tasks = trm_json_find(doc, trm_json_root(doc), "tasks");
-    return trm_json_get_u64(doc, trm_json_find(doc, tasks, kind), "done", by_events);
+    const json_t *tasks = json_object_get(history->status, "tasks");
+    return trm_json_get_u64(json_object_get(tasks, kind), "done", by_events);
 }
 
 static void summarise(trm_findings *self, const trm_history *history, uint64_t now_ms)
@@ -323,15 +320,13 @@ static void summarise(trm_findings *self, const trm_history *history, uint64_t n
         maps += self->stage[i].kind == TRM_STAGE_MAP ? self->stage[i].tasks : 0;
         reduces += self->stage[i].kind == TRM_STAGE_REDUCE ? self->stage[i].tasks : 0;
     }
-    if (history->has_status) { /* events miss a dead leader's last second, and count reruns */
+    if (history->status) { /* events miss a dead leader's last second, and count reruns */
         maps = tasks_done(history, "map", maps);
         reduces = tasks_done(history, "reduce", reduces);
     }
-    const trm_json_value *commands =
-        history->has_status ? trm_json_find(&history->status, trm_json_root(&history->status), "commands")
-                            : NULL;
+    const json_t *commands = json_object_get(history->status, "commands");
     if (commands) {
-        maps = trm_json_get_u64(&history->status, commands, "done", 0);
+        maps = trm_json_get_u64(commands, "done", 0);
         reduces = 0;
     }
     size_t len = (size_t)snprintf(

@@ -165,8 +165,8 @@ static void add_failures(trm_findings *self, const trm_history *history)
 /* Adds a finding if the job was interrupted, or failed for a reason other than a task. */
 static void add_end(trm_findings *self, const trm_history *history)
 {
-    const trm_json_value *record = history->has_status ? trm_json_root(&history->status) : NULL;
-    const char *why = trm_json_get_string(&history->status, record, "why", "");
+    const json_t *record = history->status;
+    const char *why = trm_json_get_string(record, "why", "");
     if (strcmp(self->state, "interrupted") == 0) {
         trm_finding *made = trm_findings_add(self, "interrupted", UINT32_MAX, TRM_FINDING_ENDS);
         made->always = true;
@@ -176,7 +176,7 @@ static void add_end(trm_findings *self, const trm_history *history)
         HELP(made, "Run the same command to resume it%s.",
              history->farm ? ": finished commands are kept" : "");
     } else if (strcmp(self->state, "failed") == 0 && !history->commands_failed &&
-               (!self->count || trm_json_get_u64(&history->status, record, "tasks_failed", 1) == 0)) {
+               (!self->count || trm_json_get_u64(record, "tasks_failed", 1) == 0)) {
         trm_finding *made = trm_findings_add(self, "failed", UINT32_MAX, TRM_FINDING_ENDS);
         made->always = true;
         WHAT(made, "The job failed: %.1000s", why[0] ? why : "its record does not say why.");
@@ -241,15 +241,12 @@ static void add_unused_ranks(trm_findings *self, const trm_history *history)
 
 static void add_stuck(trm_findings *self, const trm_history *history, uint64_t now_ms)
 {
-    const trm_json_doc *doc = &history->status;
-    const trm_json_value *record = trm_json_root(doc),
-                         *at = trm_json_first(doc, trm_json_find(doc, record, "running"));
-    const char *stage = trm_json_get_string(doc, at, "stage", ""),
-               *file = trm_json_get_string(doc, at, "file", "");
-    uint64_t written_ms = trm_json_get_u64(doc, record, "written_ms", now_ms);
-    uint64_t ms = trm_json_get_u64(doc, at, "ms", 0) + (now_ms > written_ms ? now_ms - written_ms : 0);
-    uint64_t median_ms = 0, task = trm_json_get_u64(doc, at, "task", 0);
-    uint32_t rank = (uint32_t)trm_json_get_u64(doc, at, "rank", 0);
+    const json_t *record = history->status, *at = json_array_get(json_object_get(record, "running"), 0);
+    const char *stage = trm_json_get_string(at, "stage", ""), *file = trm_json_get_string(at, "file", "");
+    uint64_t written_ms = trm_json_get_u64(record, "written_ms", now_ms);
+    uint64_t ms = trm_json_get_u64(at, "ms", 0) + (now_ms > written_ms ? now_ms - written_ms : 0);
+    uint64_t median_ms = 0, task = trm_json_get_u64(at, "task", 0);
+    uint32_t rank = (uint32_t)trm_json_get_u64(at, "rank", 0);
     for (uint32_t i = 0; i < self->stages; i++)
         if (strcmp(trm_stage_kind_name(self->stage[i].kind), stage) == 0)
             median_ms = self->stage[i].median_ms;
@@ -258,7 +255,7 @@ static void add_stuck(trm_findings *self, const trm_history *history, uint64_t n
     char place[600] = "", others[64] = "";
     if (file[0])
         snprintf(place, sizeof place, ", at '%.500s' from byte %" PRIu64, file,
-                 trm_json_get_u64(doc, at, "offset", 0));
+                 trm_json_get_u64(at, "offset", 0));
     if (median_ms)
         snprintf(others, sizeof others, "; others took %s", trm_text_ms(median_ms).is);
     trm_finding *made = trm_findings_add(self, "stuck", UINT32_MAX, TRM_FINDING_ENDS);
@@ -276,18 +273,17 @@ static void add_stuck(trm_findings *self, const trm_history *history, uint64_t n
 
 static void add_silence(trm_findings *self, const trm_history *history, uint64_t now_ms)
 {
-    uint64_t written_ms =
-        trm_json_get_u64(&history->status, trm_json_root(&history->status), "written_ms", 0);
+    uint64_t written_ms = trm_json_get_u64(history->status, "written_ms", 0);
     if (!written_ms || now_ms < written_ms + TRM_RECORD_OLD_MS)
         return;
-    const trm_json_value *record = trm_json_root(&history->status);
+    const json_t *record = history->status;
     trm_finding *made = trm_findings_add(self, "silent", UINT32_MAX, TRM_FINDING_ENDS);
     made->always = true;
     WHAT(made,
          "The job has written nothing for %s, though a launch holds its lock: rank %" PRIu64
          " (%.200s), which leads, hangs, or the file system of the state directory does.",
-         trm_text_ms(now_ms - written_ms).is, trm_json_get_u64(&history->status, record, "leader_rank", 0),
-         trm_json_get_string(&history->status, record, "leader_host", "?"));
+         trm_text_ms(now_ms - written_ms).is, trm_json_get_u64(record, "leader_rank", 0),
+         trm_json_get_string(record, "leader_host", "?"));
     HELP(made,
          "Look at that host. If it does not come back, end the command; the same command resumes the job.");
 }
@@ -300,7 +296,7 @@ void trm_findings_failed(trm_findings *self, const trm_history *history, uint64_
     add_left_out(self, history);
     trm_findings_warnings(self, history);
     add_unused_ranks(self, history);
-    if (strcmp(self->state, "running") != 0 || !history->has_status)
+    if (strcmp(self->state, "running") != 0 || !history->status)
         return;
     add_silence(self, history, now_ms);
     if (!history->commands)

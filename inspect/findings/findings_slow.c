@@ -39,9 +39,9 @@ static const char *scratch_of(const trm_history *history)
 }
 
 /* NULL until the job has ended. */
-static const trm_json_value *counters_of(const trm_history *history)
+static const json_t *counters_of(const trm_history *history)
 {
-    return history->has_end ? trm_json_find(&history->end, trm_json_root(&history->end), "counters") : NULL;
+    return json_object_get(history->end, "counters");
 }
 
 static const char *kind_name(const trm_stage_sum *stage)
@@ -431,9 +431,9 @@ static void add_short_tasks(trm_findings *self, const trm_history *history, cons
 /* The history does not say whether a job has a fold, but the counters of a single job show its effect. */
 static const char *help_emit_less(const trm_history *history)
 {
-    const trm_json_value *counters = counters_of(history);
-    uint64_t emitted = trm_json_get_u64(&history->end, counters, "map_records_out", 0);
-    uint64_t written = trm_json_get_u64(&history->end, counters, "combine_records_out", emitted);
+    const json_t *counters = counters_of(history);
+    uint64_t emitted = trm_json_get_u64(counters, "map_records_out", 0);
+    uint64_t written = trm_json_get_u64(counters, "combine_records_out", emitted);
     if (history->jobs_count <= 1 && written < emitted)
         return "Emit fewer keys or smaller values.";
     return "Emit less. If the job has no `.fold` or `.combine` yet, one merges the values of a key before "
@@ -443,15 +443,12 @@ static const char *help_emit_less(const trm_history *history)
 /* Reports the time for which blocks queued in the network during the last launch. Returns whether it did. */
 static bool add_network(trm_findings *self, const trm_history *history)
 {
-    const trm_json_doc *doc = &history->status;
-    uint64_t full_ms =
-        history->has_status ? trm_json_get_u64(doc, trm_json_root(doc), "network_full_ms", 0) : 0;
+    uint64_t full_ms = trm_json_get_u64(history->status, "network_full_ms", 0);
     if (full_ms < NETWORK_FULL_MS_MIN)
         return false;
     trm_finding *made = trm_findings_add(self, "network", UINT32_MAX, full_ms);
     WHAT(made, "The network was the limit for %s: %s of pairs crossed between hosts.",
-         trm_text_ms(full_ms).is,
-         trm_text_bytes(trm_json_get_u64(doc, trm_json_root(doc), "network_bytes", 0)).is);
+         trm_text_ms(full_ms).is, trm_text_bytes(trm_json_get_u64(history->status, "network_bytes", 0)).is);
     HELP(made, "%s%s Check that MPI uses the fast network (docs/cluster/launching.md).",
          strcmp(history->compress, "none") == 0 ? "Leave `--compress none` out. " : "",
          help_emit_less(history));
@@ -538,10 +535,10 @@ void trm_findings_losses(trm_findings *self, const trm_history *history)
  * transfers to other hosts. */
 static void add_compression(trm_findings *self, const trm_history *history)
 {
-    const trm_json_value *counters = counters_of(history);
-    uint64_t raw = trm_json_get_u64(&history->end, counters, "run_bytes_raw", 0),
-             stored = trm_json_get_u64(&history->end, counters, "run_bytes_stored", 0),
-             remote = trm_json_get_u64(&history->end, counters, "shuffle_remote_bytes", 0);
+    const json_t *counters = counters_of(history);
+    uint64_t raw = trm_json_get_u64(counters, "run_bytes_raw", 0),
+             stored = trm_json_get_u64(counters, "run_bytes_stored", 0),
+             remote = trm_json_get_u64(counters, "shuffle_remote_bytes", 0);
     uint64_t spent_ms = 0, write_ms = 0;
     for (uint32_t i = 0; i < self->stages; i++) {
         spent_ms += self->stage[i].compress_ms;

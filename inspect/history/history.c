@@ -25,14 +25,13 @@
 
 typedef struct reading { /* one event */
     trm_history *to;
-    const trm_json_doc *doc;
-    const trm_json_value *event;
+    const json_t *event;
     uint64_t at_ms;
 } reading;
 
 static uint64_t number(const reading *r, const char *key)
 {
-    return trm_json_get_u64(r->doc, r->event, key, 0);
+    return trm_json_get_u64(r->event, key, 0);
 }
 
 static uint32_t small(const reading *r, const char *key)
@@ -43,7 +42,7 @@ static uint32_t small(const reading *r, const char *key)
 
 static const char *text(const reading *r, const char *key)
 {
-    return trm_json_get_string(r->doc, r->event, key, "");
+    return trm_json_get_string(r->event, key, "");
 }
 
 static char *copy(const char *from)
@@ -166,19 +165,20 @@ static void mark(const reading *r, uint32_t rank, bool is_bad, const char *forma
 /* A leader's last events may have died with it, but the status names the hosts of the last launch. */
 static const char *name_host(const trm_history *self, uint32_t rank)
 {
-    const trm_json_doc *doc = &self->status;
     if (self->ranks[rank].host)
         return self->ranks[rank].host;
-    if (!self->has_status)
-        return UNKNOWN_HOST;
     uint32_t launch = self->launches ? self->launches : 1; /* rank events may precede `launch` */
-    if (trm_json_get_u64(doc, trm_json_root(doc), "epoch", 0) != launch)
+    if (trm_json_get_u64(self->status, "epoch", 0) != launch)
         return UNKNOWN_HOST;
-    const trm_json_value *item = trm_json_first(doc, trm_json_find(doc, trm_json_root(doc), "ranks"));
-    while (item && trm_json_get_u64(doc, item, "rank", UINT64_MAX) != rank)
-        item = trm_json_next(doc, item);
-    const char *host = trm_json_get_string(doc, item, "host", "");
-    return host[0] ? host : UNKNOWN_HOST;
+    const json_t *ranks = json_object_get(self->status, "ranks");
+    size_t i;
+    const json_t *item;
+    json_array_foreach (ranks, i, item) {
+        const char *host = trm_json_get_string(item, "host", "");
+        if (trm_json_get_u64(item, "rank", UINT64_MAX) == rank && host[0])
+            return host;
+    }
+    return UNKNOWN_HOST;
 }
 
 static void take_rank(const reading *r, const char *what)
@@ -191,7 +191,7 @@ static void take_rank(const reading *r, const char *what)
         return;
     if (host[0]) {
         rank->host = trm_history_keep(r->to, host);
-        rank->pid = trm_json_get_u64(r->doc, r->event, "pid", 0);
+        rank->pid = trm_json_get_u64(r->event, "pid", 0);
         if (executors)
             rank->executors = executors;
     }
@@ -223,11 +223,11 @@ static void take_launch(const reading *r)
     self->leader_ms = r->at_ms;
     free(self->job);
     self->job = strdup(text(r, "job"));
-    self->farm = trm_record_is_farm(r->doc, trm_json_root(r->doc));
+    self->farm = trm_record_is_farm(r->event);
     snprintf(self->compress, sizeof self->compress, "%s", text(r, "compress"));
     self->skips_max = number(r, "skips_max");
     self->replicas = number(r, "replicas");
-    self->refuses_skips = trm_json_get_bool(r->doc, r->event, "refuses_skips", false);
+    self->refuses_skips = trm_json_get_bool(r->event, "refuses_skips", false);
     self->scratch = text(r, "scratch")[0] ? trm_history_keep(self, text(r, "scratch")) : NULL;
     self->transport = text(r, "transport")[0] ? trm_history_keep(self, text(r, "transport")) : NULL;
     if (follows) {
@@ -238,29 +238,29 @@ static void take_launch(const reading *r)
         if (self->leaders > 1)
             mark(r, UINT32_MAX, false, "Launch %" PRIu64 " resumes the job", epoch);
         self->launches = (uint32_t)epoch;
-        self->launches_lost += self->leaders > 1 && !self->has_end;
+        self->launches_lost += self->leaders > 1 && !self->end;
         self->paused_ms += self->leaders > 1 && r->at_ms > self->worked_ms ? r->at_ms - self->worked_ms : 0;
     }
     for (uint32_t i = 0; i < self->jobs_count; i++)
         free(self->jobs[i]);
     self->jobs_count = 0;
-    const trm_json_value *jobs = trm_json_find(r->doc, r->event, "jobs");
-    for (const trm_json_value *at = trm_json_first(r->doc, jobs);
-         at && self->jobs_count < TRM_HISTORY_JOBS_MAX; at = trm_json_next(r->doc, at))
-        self->jobs[self->jobs_count++] =
-            strdup(at->kind == TRM_JSON_STRING ? r->doc->text + at->text_at : "");
+    const json_t *jobs = json_object_get(r->event, "jobs");
+    for (size_t i = 0; i < json_array_size(jobs) && i < TRM_HISTORY_JOBS_MAX; i++) {
+        const char *name = json_string_value(json_array_get(jobs, i));
+        self->jobs[self->jobs_count++] = strdup(name ? name : "");
+    }
 }
 
 /* ---- One event ------------------------------------------------------------------------------------- */
 
 /* `of` is an event, or an item of the status. Earlier releases gave it no name. */
-static void take_warning(trm_history *self, const trm_json_doc *doc, const trm_json_value *of)
+static void take_warning(trm_history *self, const json_t *of)
 {
     char warning[TRM_WARNING_BYTES];
-    const char *name = trm_json_get_string(doc, of, "name", "");
+    const char *name = trm_json_get_string(of, "name", "");
     if (strcmp(name, "bad-records") == 0) /* `skipped` says it, and the warning's path may be stale */
         return;
-    int len = snprintf(warning, sizeof warning, "%.950s", trm_json_get_string(doc, of, "text", ""));
+    int len = snprintf(warning, sizeof warning, "%.950s", trm_json_get_string(of, "text", ""));
     if (name[0])
         snprintf(warning + len, sizeof warning - (size_t)len, " [%.40s]", name);
     for (uint32_t i = 0; i < self->warnings; i++)
@@ -285,7 +285,7 @@ static void take_other(const reading *r, const char *what)
         mark(r, UINT32_MAX, true, "Record %" PRIu64 " of map task %" PRIu64 " is skipped",
              number(r, "record"), number(r, "task"));
     } else if (strcmp(what, "warning") == 0) {
-        take_warning(self, r->doc, trm_json_root(r->doc));
+        take_warning(self, r->event);
     } else if (strcmp(what, "lost") == 0) {
         self->outputs_lost += count;
         mark(r, UINT32_MAX, true, "%" PRIu64 " map output%s gone and made again", count,
@@ -306,25 +306,24 @@ static void take_other(const reading *r, const char *what)
 /* A replaced leader that wakes after the job is done takes the departed ranks for lost. */
 static bool is_stale(const trm_history *self, const char *what)
 {
-    if (!self->has_end || strncmp(what, "rank_", 5) != 0)
+    if (!self->end || strncmp(what, "rank_", 5) != 0)
         return false;
-    return strcmp(trm_json_get_string(&self->end, trm_json_root(&self->end), "state", ""), "done") == 0;
+    return strcmp(trm_json_get_string(self->end, "state", ""), "done") == 0;
 }
 
-/* Returns whether `doc` is kept. */
-static bool take(trm_history *self, const trm_json_doc *doc)
+static void take(trm_history *self, json_t *event)
 {
-    reading r = {.to = self, .doc = doc, .event = trm_json_root(doc)};
+    reading r = {.to = self, .event = event};
     const char *what = text(&r, "event");
     r.at_ms = number(&r, "t");
     if (!what[0] || !r.at_ms || r.at_ms > TIME_MS_MAX) {
         self->damaged++;
-        return false;
+        return;
     }
     if (number(&r, "commands")) /* the farm's queue has these, and those of other allocations too */
-        return false;
+        return;
     if (is_stale(self, what))
-        return false;
+        return;
     self->begun_ms = self->begun_ms ? self->begun_ms : r.at_ms;
     if (strcmp(what, "launch") == 0)
         take_launch(&r);
@@ -345,22 +344,17 @@ static bool take(trm_history *self, const trm_json_doc *doc)
     self->ended_ms = r.at_ms > self->ended_ms ? r.at_ms : self->ended_ms;
     self->worked_ms = strncmp(what, "rank_", 5) == 0 ? self->worked_ms : self->ended_ms;
     /* Only the last launch's `end` event describes the job's state. */
-    if (self->has_end && (strcmp(what, "launch") == 0 || strcmp(what, "end") == 0)) {
-        trm_json_doc_close(&self->end);
-        self->has_end = false;
-    }
-    if (strcmp(what, "end") != 0)
-        return false;
-    self->end = *doc;
-    self->has_end = true;
-    return true;
+    if (strcmp(what, "launch") != 0 && strcmp(what, "end") != 0)
+        return;
+    json_decref(self->end);
+    self->end = strcmp(what, "end") == 0 ? json_incref(event) : NULL;
 }
 
 /* ---- The files --------------------------------------------------------------------------------------- */
 
 static trm_status read_events_of(const char *state_dir, uint64_t term,
-                                 bool (*one)(void *context, trm_json_doc *event), void *context,
-                                 uint64_t *damaged, trm_err *err)
+                                 void (*one)(void *context, json_t *event), void *context, uint64_t *damaged,
+                                 trm_err *err)
 {
     char path[TRM_INTERIM_PATH_BYTES], *line = NULL;
     size_t room = 0;
@@ -371,11 +365,12 @@ static trm_status read_events_of(const char *state_dir, uint64_t term,
         return trm_err_errno(err, errno == ENOENT ? TRM_ELOST : TRM_EINPUT, errno,
                              "the record of the job, '%s', cannot be read", path);
     while ((len = getline(&line, &room, events)) > 0) {
-        trm_json_doc event;
+        json_t *event = NULL;
         if (len > (ssize_t)LINE_BYTES_MAX || trm_json_parse(&event, line, (size_t)len, NULL) != TRM_OK)
             ++*damaged;
-        else if (!one(context, &event))
-            trm_json_doc_close(&event);
+        else
+            one(context, event);
+        json_decref(event);
     }
     trm_status status = ferror(events) ? trm_err_set(err, TRM_EINPUT, "'%s' cannot be read", path) : TRM_OK;
     free(line);
@@ -383,8 +378,8 @@ static trm_status read_events_of(const char *state_dir, uint64_t term,
     return status;
 }
 
-trm_status trm_read_events(const char *state_dir, bool (*one)(void *context, trm_json_doc *event),
-                           void *context, uint64_t *damaged, trm_err *err)
+trm_status trm_read_events(const char *state_dir, void (*one)(void *context, json_t *event), void *context,
+                           uint64_t *damaged, trm_err *err)
 {
     trm_status status = read_events_of(state_dir, 0, one, context, damaged, err);
     for (uint64_t term = 0; (term = trm_interim_next(trm_fs_posix(), state_dir, term));)
@@ -393,10 +388,10 @@ trm_status trm_read_events(const char *state_dir, bool (*one)(void *context, trm
     return status;
 }
 
-static bool take_event(void *context, trm_json_doc *event)
+static void take_event(void *context, json_t *event)
 {
     ((trm_history *)context)->lines++;
-    return take(context, event);
+    take(context, event);
 }
 
 /* A job that has just started has no event log yet. */
@@ -452,10 +447,10 @@ static void mark_speculative(trm_history *self)
 /* For a job whose first leader may have died before it wrote any event. */
 static void take_start_of_status(trm_history *self)
 {
-    const trm_json_doc *doc = &self->status;
-    uint64_t written_ms = trm_json_get_u64(doc, trm_json_root(doc), "written_ms", 0);
-    uint64_t launch_ms = trm_json_get_u64(doc, trm_json_root(doc), "launch_ms", 0);
-    if (trm_json_get_u64(doc, trm_json_root(doc), "epoch", 0) != 1 || launch_ms >= written_ms)
+    const json_t *record = self->status;
+    uint64_t written_ms = trm_json_get_u64(record, "written_ms", 0);
+    uint64_t launch_ms = trm_json_get_u64(record, "launch_ms", 0);
+    if (trm_json_get_u64(record, "epoch", 0) != 1 || launch_ms >= written_ms)
         return;
     if (written_ms - launch_ms < self->begun_ms)
         self->begun_ms = written_ms - launch_ms;
@@ -464,18 +459,18 @@ static void take_start_of_status(trm_history *self)
 /* A leader's last events may have died with it, but the status has the job table's warnings and counts. */
 static void take_status(trm_history *self)
 {
-    const trm_json_doc *doc = &self->status;
-    uint64_t skipped = trm_json_get_u64(doc, trm_json_root(doc), "records_skipped", 0);
-    uint64_t failovers = trm_json_get_u64(doc, trm_json_root(doc), "failovers", 0);
+    const json_t *record = self->status;
+    uint64_t skipped = trm_json_get_u64(record, "records_skipped", 0);
+    uint64_t failovers = trm_json_get_u64(record, "failovers", 0);
     if (skipped > self->skipped)
         self->skipped = skipped;
     if (failovers > self->failovers) {
         self->failovers = failovers;
         take_start_of_status(self);
     }
-    const trm_json_value *item = trm_json_first(doc, trm_json_find(doc, trm_json_root(doc), "warnings"));
-    for (; item; item = trm_json_next(doc, item))
-        take_warning(self, doc, item);
+    const json_t *warnings = json_object_get(record, "warnings");
+    for (size_t i = 0; i < json_array_size(warnings); i++)
+        take_warning(self, json_array_get(warnings, i));
 }
 
 static trm_status read_job(trm_history *self, const char *dir, trm_err *err)
@@ -488,26 +483,23 @@ static trm_status read_job(trm_history *self, const char *dir, trm_err *err)
     self->marks = malloc(TRM_HISTORY_MARKS_MAX * sizeof *self->marks);
     if (!self->marks)
         return trm_err_set(err, TRM_ENOMEM, "No memory for the record of the job");
-    self->has_status =
-        trm_record_read(self->look.state_dir, fs, &self->status, &self->status_bytes, &len, NULL) == TRM_OK;
+    trm_record_read(self->look.state_dir, fs, &self->status, &self->status_bytes, &len, NULL);
     status = read_events(self, err);
-    if (self->has_status) {
+    if (self->status) {
         trm_record_update(&self->status, &self->status_bytes, &len, &self->look);
         take_status(self);
     }
     fs->ops->list(fs, self->look.state_dir, take_crash, self, NULL);
-    if (status == TRM_OK && !self->has_status && !self->crashes && self->lines == self->damaged)
+    if (status == TRM_OK && !self->status && !self->crashes && self->lines == self->damaged)
         status = trm_err_set(err, TRM_EINPUT, "Nothing is recorded yet of the job in '%s'", dir);
     if (status != TRM_OK)
         return status;
     read_plan(self);
     mark_speculative(self);
-    if (!self->job && self->has_status)
-        self->farm = trm_record_is_farm(&self->status, trm_json_root(&self->status));
+    if (!self->job && self->status)
+        self->farm = trm_record_is_farm(self->status);
     if (!self->job)
-        self->job = strdup(self->has_status
-                               ? trm_json_get_string(&self->status, trm_json_root(&self->status), "job", "")
-                               : "");
+        self->job = strdup(trm_json_get_string(self->status, "job", ""));
     if (self->look.done && !self->look.is_old && self->farm)
         trm_each_count_failed(&self->commands_failed, self->look.output_dir, NULL);
     if (self->farm)
@@ -532,10 +524,9 @@ void trm_history_close(trm_history *self)
         free(self->marks[i].text);
     for (uint32_t i = 0; i < self->jobs_count; i++)
         free(self->jobs[i]);
-    if (self->has_end)
-        trm_json_doc_close(&self->end);
-    if (self->has_status) {
-        trm_json_doc_close(&self->status);
+    json_decref(self->end);
+    if (self->status) {
+        json_decref(self->status);
         free(self->status_bytes);
     }
     if (self->has_plan)

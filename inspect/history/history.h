@@ -119,20 +119,18 @@ typedef struct trm_history {
     bool queue;             /* it is the history of a queue, which has only commands */
     trm_commands *commands; /* of a queue or farm, which then are its map tasks; NULL: not known */
 
-    trm_json_doc end;    /* the last `end` event of the last launch */
-    bool has_end;        /* `end` is valid */
-    trm_json_doc status; /* status.json */
+    json_t *end;    /* the last `end` event of the last launch, or NULL */
+    json_t *status; /* status.json, or NULL */
     uint8_t *status_bytes;
-    bool has_status; /* `status` is valid */
     trm_plan plan;
     bool has_plan;
 } trm_history;
 
-/* Calls `one` for each event in a job's event log; `one` returns true to take ownership of the document.
+/* Calls `one` for each event in a job's event log; to keep the event, `one` calls json_incref.
  * Skips lines truncated by a crash and counts them in *damaged. TRM_ELOST: there is no event log; TRM_EINPUT:
  * it cannot be read. */
-trm_status trm_read_events(const char *state_dir, bool (*one)(void *context, trm_json_doc *event),
-                           void *context, uint64_t *damaged, trm_err *err);
+trm_status trm_read_events(const char *state_dir, void (*one)(void *context, json_t *event), void *context,
+                           uint64_t *damaged, trm_err *err);
 
 /* Reads the history from the state directory of `dir` (trm_state_look_at), or from the queue `dir`. Counts
  * and skips truncated or damaged lines. TRM_EINPUT: there is no job, or it has recorded nothing; TRM_ENOMEM.

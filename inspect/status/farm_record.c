@@ -8,7 +8,7 @@
 #include "runtime/base/clock.h"
 
 typedef struct updating {
-    const trm_json_doc *doc;
+    json_t *record;
     trm_json json;
     trm_queue_view view;
     trm_farm_submissions runs;
@@ -18,28 +18,32 @@ typedef struct updating {
 
 /* A record has no other kinds of value. */
 /* NOLINTNEXTLINE(misc-no-recursion): TRM_JSON_DEPTH_MAX bounds it */
-static void copy(updating *self, const char *key, const trm_json_value *value)
+static void copy(updating *self, const char *key, json_t *value)
 {
-    const trm_json_doc *doc = self->doc;
-    bool is_object = value->kind == TRM_JSON_OBJECT;
-    if (value->kind == TRM_JSON_STRING)
-        trm_json_text(&self->json, key, doc->text + value->text_at, value->text_len);
-    else if (value->kind == TRM_JSON_BOOL)
-        trm_json_bool(&self->json, key, value->truth);
-    else if (value->is_u64)
-        trm_json_u64(&self->json, key, value->u64);
-    if ((!is_object && value->kind != TRM_JSON_LIST) || self->json.depth == TRM_JSON_DEPTH_MAX)
+    uint64_t number;
+    if (json_is_string(value))
+        trm_json_text(&self->json, key, json_string_value(value), json_string_length(value));
+    else if (json_is_boolean(value))
+        trm_json_bool(&self->json, key, json_is_true(value));
+    else if (trm_json_to_u64(&number, value))
+        trm_json_u64(&self->json, key, number);
+    if ((!json_is_object(value) && !json_is_array(value)) || self->json.depth == TRM_JSON_DEPTH_MAX)
         return;
-    (is_object ? trm_json_object : trm_json_list)(&self->json, key);
-    for (const trm_json_value *at = trm_json_first(doc, value); at; at = trm_json_next(doc, at))
-        copy(self, is_object ? doc->text + at->key_at : NULL, at);
+    size_t i;
+    const char *name;
+    json_t *at;
+    (json_is_object(value) ? trm_json_object : trm_json_list)(&self->json, key);
+    json_object_foreach (value, name, at)
+        copy(self, name, at);
+    json_array_foreach (value, i, at)
+        copy(self, NULL, at);
     trm_json_close(&self->json);
 }
 
 /* Whether the record's own launch is another. A new output writer has no record until its leader starts. */
 static bool has_joined(const updating *self, const trm_queue_allocation *one)
 {
-    uint64_t written_ms = trm_json_get_u64(self->doc, trm_json_root(self->doc), "written_ms", 0);
+    uint64_t written_ms = trm_json_get_u64(self->record, "written_ms", 0);
     if (self->runs.latest.has_ended)
         return false;
     return !one->profile.writes_output || (!one->by.epoch && one->last_ms > written_ms);
@@ -78,7 +82,7 @@ static void put_commands(updating *self)
 }
 
 /* Replaces what the record says of its own launch, which has ended. */
-static void put_continued(updating *self, const char *key, const trm_json_value *value)
+static void put_continued(updating *self, const char *key, json_t *value)
 {
     if (strcmp(key, "state") == 0) {
         trm_json_string(&self->json, key, "running");
@@ -96,12 +100,11 @@ static void put_continued(updating *self, const char *key, const trm_json_value 
 
 static void compose(updating *self, bool is_current)
 {
-    const trm_json_doc *doc = self->doc;
+    const char *key;
+    json_t *at;
     trm_json_object(&self->json, NULL);
     bool is_continued = put_joined(self) && !is_current;
-    for (const trm_json_value *at = trm_json_first(doc, trm_json_root(doc)); at;
-         at = trm_json_next(doc, at)) {
-        const char *key = doc->text + at->key_at;
+    json_object_foreach (self->record, key, at) {
         if (strcmp(key, "commands") == 0)
             put_commands(self);
         else if (is_continued)
@@ -113,9 +116,9 @@ static void compose(updating *self, bool is_current)
     trm_json_line(&self->json);
 }
 
-bool trm_farm_record_update(const trm_json_doc *doc, const char *output, bool is_current, trm_writer *out)
+bool trm_farm_record_update(json_t *record, const char *output, bool is_current, trm_writer *out)
 {
-    updating self = {.doc = doc, .json.out = out};
+    updating self = {.record = record, .json.out = out};
     trm_queue *queue = &self.view.queue;
     bool is_read = trm_farm_queue_open(queue, output, NULL) == TRM_OK &&
                    trm_queue_view_begin(&self.view, trm_clock_wall_ms(), NULL) == TRM_OK &&

@@ -6,9 +6,9 @@
 #include "runtime/base/bytes.h"
 #include "runtime/base/json_reader.h"
 
-/* Writes the record `doc` of the farm in `output` to `out`, with the queue's counts and the allocations that
+/* Writes the `record` of the farm in `output` to `out`, with the queue's counts and the allocations that
  * have joined. `is_current`: the record's own launch still runs. Returns false if the queue cannot be read,
  * or memory runs out. */
-bool trm_farm_record_update(const trm_json_doc *doc, const char *output, bool is_current, trm_writer *out);
+bool trm_farm_record_update(json_t *record, const char *output, bool is_current, trm_writer *out);
 
 #endif

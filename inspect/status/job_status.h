@@ -20,25 +20,23 @@
 #define TRM_RECORD_OLD_MS 10000u /* a running job writes its status every second */
 #define TRM_STATUS_RANKS_MAX 64u /* ranks listed in the text output */
 
-/* Reads STATE/status.json; the caller frees *bytes. TRM_ELOST: the file does not exist. TRM_ECORRUPT,
- * TRM_EVERSION, TRM_EIO, …: `err` has a one-sentence message. There is nothing to close after a failure. */
-trm_status trm_record_read(const char *state_dir, trm_fs *fs, trm_json_doc *doc, uint8_t **bytes, size_t *len,
+/* Reads STATE/status.json; the caller calls json_decref and frees *bytes. TRM_ELOST: the file does not exist.
+ * TRM_ECORRUPT, TRM_EVERSION, TRM_EIO, …: `err` has a one-sentence message. There is nothing to close after a
+ * failure. */
+trm_status trm_record_read(const char *state_dir, trm_fs *fs, json_t **record, uint8_t **bytes, size_t *len,
                            trm_err *err);
-/* Returns the exit status from the table above. `record`: the root of `doc`, or NULL if there is no status
- * record. */
-int trm_record_judge(const trm_json_doc *doc, const trm_json_value *record, const trm_state_look *look,
-                     uint64_t now_ms);
+/* Returns the exit status from the table above. `record` is NULL if there is no status record. */
+int trm_record_judge(const json_t *record, const trm_state_look *look, uint64_t now_ms);
 /* Whether `trireme each` started the job. `record`: a status record or a `launch` event. */
-bool trm_record_is_farm(const trm_json_doc *doc, const trm_json_value *record);
+bool trm_record_is_farm(const json_t *record);
 
 /* Replaces the record of an unfinished farm, as trm_record_read has returned it, by one that is up to date
  * (farm_record.h). Changes nothing for other jobs, or after a failure. */
-void trm_record_update(trm_json_doc *doc, uint8_t **bytes, size_t *len, const trm_state_look *look);
+void trm_record_update(json_t **record, uint8_t **bytes, size_t *len, const trm_state_look *look);
 
 typedef struct trm_standing { /* a snapshot of a job's status */
     trm_state_look look;
-    trm_json_doc doc;             /* the parsed status.json */
-    const trm_json_value *record; /* the root of `doc`; NULL: no status record */
+    json_t *record; /* the parsed status.json; NULL: there is none */
     uint8_t *bytes;
     size_t len;
     uint64_t failed; /* failed commands of `trireme each` */

@@ -54,16 +54,6 @@ trm_status trm_part_attempt_name(const char *output_dir, uint32_t output, uint32
                        task, output, (unsigned long long)epoch, attempt);
 }
 
-/* Matches the prefix that scheduler/state/part_files.c writes. */
-bool trm_is_manifest(const char *head)
-{
-    static const char begin[] = "{\"version\":", then[] = ",\"job\":\"";
-    if (strncmp(head, begin, sizeof begin - 1) != 0)
-        return false;
-    size_t digits = strspn(head + sizeof begin - 1, "0123456789");
-    return digits && strncmp(head + sizeof begin - 1 + digits, then, sizeof then - 1) == 0;
-}
-
 bool trm_is_crash_name(const char *name)
 {
     size_t len = sizeof TRM_CRASH_NAME - 1;

@@ -75,11 +75,6 @@
 /* Precedes the sender's PID in the first line of a crash report, if no fault caused the signal. */
 #define TRM_CRASH_SENT_BY ", sent by process "
 
-/* Whether `head`, the zero-terminated start of a file, is that of a manifest. Other programs also write a
- * _SUCCESS, usually empty. */
-#define TRM_MANIFEST_HEAD_BYTES 63u /* enough for this test */
-bool trm_is_manifest(const char *head);
-
 /* Whether a name has the form part-NUMBER, with or without an extension. If so, sets *number, unless NULL. */
 bool trm_is_part_name(const char *name, uint64_t *number);
 

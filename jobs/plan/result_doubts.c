@@ -19,40 +19,49 @@ static bool has_other_size(trm_fs *fs, const char *path, uint64_t noted_bytes)
     return bytes != noted_bytes;
 }
 
-static void warn_of_sizes(const trm_json_doc *doc, trm_fs *fs, const char *dir, uint32_t parts_max)
+typedef struct sizing {
+    trm_fs *fs;
+    const char *dir;
+    uint32_t parts_left;
+} sizing;
+
+static trm_status warn_of_size(const json_t *part, void *context)
 {
+    sizing *self = context;
     char path[TRM_FS_PATH_BYTES_MAX];
-    const trm_json_value *part = trm_json_first(doc, trm_json_find(doc, trm_json_root(doc), "files"));
-    for (uint32_t i = 0; part && i < parts_max; i++, part = trm_json_next(doc, part)) {
-        uint64_t bytes = trm_json_get_u64(doc, part, "bytes", 0);
-        snprintf(path, sizeof path, "%s/%s", dir, trm_json_get_string(doc, part, "name", ""));
-        if (!has_other_size(fs, path, bytes))
-            continue;
-        trm_warn_named("'%.500s' no longer has the %" PRIu64
-                       " bytes that its job wrote: unless you have edited it, run that job with --overwrite "
-                       "[edited-output]",
-                       path, bytes);
-        return;
-    }
+    uint64_t bytes = trm_json_get_u64(part, "bytes", 0);
+    snprintf(path, sizeof path, "%s/%s", self->dir, trm_json_get_string(part, "name", ""));
+    self->parts_left--;
+    if (!has_other_size(self->fs, path, bytes))
+        return self->parts_left ? TRM_OK : TRM_EOF;
+    trm_warn_named("'%.500s' no longer has the %" PRIu64
+                   " bytes that its job wrote: unless you have edited it, run that job with --overwrite "
+                   "[edited-output]",
+                   path, bytes);
+    return TRM_EOF;
 }
 
-static void warn_of_failures(const trm_json_doc *doc, const char *dir)
+static void warn_of_failures(const trm_manifest *manifest, const char *dir)
 {
-    const trm_json_value *root = trm_json_root(doc), *counters = trm_json_find(doc, root, "counters");
-    if (strcmp(trm_json_get_string(doc, root, "job", ""), "each") != 0)
-        return;
-    if (trm_json_get_u64(doc, counters, "failed", 0) || trm_json_get_u64(doc, counters, "skipped", 0))
+    json_t *job, *counters = NULL;
+    trm_json_parse_member(&job, manifest->text, manifest->len, "job");
+    if (json_is_string(job) && strcmp(json_string_value(job), "each") == 0)
+        trm_json_parse_member(&counters, manifest->text, manifest->len, "counters");
+    if (trm_json_get_u64(counters, "failed", 0) || trm_json_get_u64(counters, "skipped", 0))
         trm_warn_named("not all commands of the farm in '%.500s' have succeeded: run its `trireme each` "
                        "again [failed-commands]",
                        dir);
+    json_decref(job);
+    json_decref(counters);
 }
 
 void trm_result_warn_of_doubts(const trm_spec *spec, trm_fs *fs, const char *dir)
 {
-    trm_json_doc doc;
-    if (trm_manifest_load(&doc, fs, dir, NULL) != TRM_OK)
+    trm_manifest manifest;
+    sizing parts = {fs, dir, spec->warnings.is_strict ? UINT32_MAX : TRM_SIZED_PARTS_MAX};
+    if (trm_manifest_load(&manifest, fs, dir, NULL) != TRM_OK)
         return;
-    warn_of_sizes(&doc, fs, dir, spec->warnings.is_strict ? UINT32_MAX : TRM_SIZED_PARTS_MAX);
-    warn_of_failures(&doc, dir);
-    trm_json_doc_close(&doc);
+    trm_manifest_visit(&manifest, "files", warn_of_size, &parts, NULL);
+    warn_of_failures(&manifest, dir);
+    trm_manifest_close(&manifest);
 }

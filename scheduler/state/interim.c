@@ -78,13 +78,11 @@ static trm_status read_status(status_file *out, trm_fs *fs, const char *state_di
 /* Orders the leaders of all launches. A deposed one may write later than its successor. */
 static uint64_t writer_of(const status_file *file)
 {
-    trm_json_doc doc;
+    json_t *doc;
     if (!file->bytes || trm_json_parse(&doc, file->bytes, file->len, NULL) != TRM_OK)
         return 0;
-    const trm_json_value *root = trm_json_root(&doc);
-    uint64_t writer =
-        trm_json_get_u64(&doc, root, "epoch", 0) << 32 | trm_json_get_u64(&doc, root, "term", 0);
-    trm_json_doc_close(&doc);
+    uint64_t writer = trm_json_get_u64(doc, "epoch", 0) << 32 | trm_json_get_u64(doc, "term", 0);
+    json_decref(doc);
     return writer;
 }
 

@@ -60,16 +60,15 @@ static bool read_holder(const char *line, holder *out)
 static record read_record(trm_fs *fs, const char *state_dir)
 {
     record out = {.crc = 0};
-    trm_json_doc doc;
+    json_t *doc;
     uint8_t *bytes;
     size_t len;
     if (trm_interim_read_status(fs, state_dir, &bytes, &len, NULL) != TRM_OK)
         return out;
     if (trm_json_parse(&doc, bytes, len, NULL) == TRM_OK) {
         out.crc = trm_crc32c(0, bytes, len);
-        out.has_ended =
-            strcmp(trm_json_get_string(&doc, trm_json_root(&doc), "state", "running"), "running") != 0;
-        trm_json_doc_close(&doc);
+        out.has_ended = strcmp(trm_json_get_string(doc, "state", "running"), "running") != 0;
+        json_decref(doc);
     }
     free(bytes);
     return out;

@@ -1,6 +1,7 @@
 #include "scheduler/state/state_look.h"
 
 #include "jobs/model/names.h"
+#include "jobs/model/results/manifest.h"
 #include "jobs/plan/plan.h"
 #include "runtime/base/json_reader.h"
 #include "runtime/os/file_changes.h"
@@ -79,28 +80,28 @@ bool trm_state_shows_job(const char *output_dir, trm_fs *fs)
     return is_manifest(output_dir, fs);
 }
 
-static trm_state_progress progress_of(const trm_json_doc *doc)
+static trm_state_progress progress_of(const json_t *root)
 {
-    const trm_json_value *root = trm_json_root(doc), *tasks = trm_json_find(doc, root, "tasks");
-    const char *state = trm_json_get_string(doc, root, "state", "");
+    const json_t *tasks = json_object_get(root, "tasks");
+    const char *state = trm_json_get_string(root, "state", "");
     return (trm_state_progress){
         .has_ended = strcmp(state, "failed") == 0 || strcmp(state, "interrupted") == 0,
         .was_interrupted = strcmp(state, "interrupted") == 0,
-        .has_map_done = trm_json_get_u64(doc, trm_json_find(doc, tasks, "map"), "done", 1) > 0,
-        .has_reduce_done = trm_json_get_u64(doc, trm_json_find(doc, tasks, "reduce"), "done", 1) > 0};
+        .has_map_done = trm_json_get_u64(json_object_get(tasks, "map"), "done", 1) > 0,
+        .has_reduce_done = trm_json_get_u64(json_object_get(tasks, "reduce"), "done", 1) > 0};
 }
 
 trm_state_progress trm_state_read_progress(const char *state_dir, trm_fs *fs)
 {
     trm_state_progress progress = {.has_map_done = true, .has_reduce_done = true};
-    trm_json_doc doc;
+    json_t *doc;
     uint8_t *bytes = NULL;
     size_t len;
     if (trm_interim_read_status(fs, state_dir, &bytes, &len, NULL) != TRM_OK)
         return progress;
     if (trm_json_parse(&doc, bytes, len, NULL) == TRM_OK) {
-        progress = progress_of(&doc);
-        trm_json_doc_close(&doc);
+        progress = progress_of(doc);
+        json_decref(doc);
     }
     free(bytes);
     return progress;

@@ -11,7 +11,6 @@
 #include <string.h>
 
 #define OLD_OUTPUT_NAME "output"
-#define EMPTY_MANIFEST_BYTES_MAX (64u << 10)
 #define PATH_BYTES TRM_FS_PATH_BYTES_MAX
 
 /* Paths within a state directory. */
@@ -230,26 +229,22 @@ static trm_status descend(const moving *self, const char *name, char paths[2][PA
     return status == TRM_OK ? trm_state_path(paths[1], self->to, name, self->err) : status;
 }
 
-static trm_status read_manifest(trm_fs *fs, const char *dir, size_t max, uint8_t **out, trm_err *err)
-{
-    char path[PATH_BYTES];
-    size_t len;
-    trm_status status = trm_state_path(path, dir, TRM_SUCCESS_NAME, err);
-    return status == TRM_OK ? trm_fs_read_whole(fs, path, max, out, &len, err) : status;
-}
-
 /* Sets files->parts from the manifest that has been moved. An unfinished job has none. */
 static trm_status count_parts(moving *files, bool is_output)
 {
-    static const char key[] = ",\"partitions\":";
-    uint8_t *text = NULL;
-    trm_status status = read_manifest(files->fs, files->to, TRM_MANIFEST_BYTES_MAX, &text, files->err);
-    const char *count = text && trm_is_manifest((char *)text) ? strstr((char *)text, key) : NULL;
-    files->parts = count ? strtoull(count + sizeof key - 1, NULL, 10) : is_output ? UINT64_MAX : 0;
-    if (text && !count && !is_output)
-        status = trm_replace_in_the_way(files->from, files->err);
-    free(text);
-    return status == TRM_ELOST ? TRM_OK : status;
+    trm_manifest manifest;
+    json_t *count = NULL;
+    trm_status status = trm_manifest_load(&manifest, files->fs, files->to, files->err);
+    bool is_there = status == TRM_OK || status == TRM_ECORRUPT;
+    if (!is_there && status != TRM_ELOST)
+        return status;
+    if (status == TRM_OK)
+        trm_json_parse_member(&count, manifest.text, manifest.len, "partitions");
+    trm_manifest_close(&manifest);
+    files->parts = is_output ? UINT64_MAX : 0;
+    bool is_counted = trm_json_to_u64(&files->parts, count);
+    json_decref(count);
+    return is_there && !is_counted && !is_output ? trm_replace_in_the_way(files->from, files->err) : TRM_OK;
 }
 
 /* Something of the user's with the name of a part can neither be removed nor stay among the new parts. */
@@ -323,23 +318,41 @@ static trm_status restore_result(trm_fs *fs, const char *output_dir, const place
 typedef struct switching {
     const moving *top;
     const trm_metadata *metadata; /* of the new job */
-    uint8_t *manifest;            /* of the old result; NULL: none */
+    bool has_manifest;            /* the old result has a _SUCCESS, even a damaged one */
+    trm_manifest manifest;
+    json_t *old_outputs; /* its keys are the directories in which the manifest lists parts */
 } switching;
+
+static trm_status note_old_output(const json_t *part, void *context)
+{
+    const switching *self = context;
+    char dir[PATH_BYTES];
+    const char *name = trm_json_get_string(part, "name", ""), *slash = strchr(name, '/');
+    if (!slash)
+        return TRM_OK;
+    snprintf(dir, sizeof dir, "%.*s", (int)(slash - name), name);
+    if (json_object_set_new(self->old_outputs, dir, json_true()) != 0)
+        return trm_err_set(self->top->err, TRM_ENOMEM, "no memory to read " TRM_SUCCESS_NAME);
+    return TRM_OK;
+}
+
+static trm_status stop_at_entry(const json_t *entry, void *context)
+{
+    return TRM_EOF;
+}
 
 /* Parts alone prove nothing: they may be the user's copy. An output without parts is not in the job's
  * manifest, but has its own. */
 static bool is_old_output(const switching *self, const char *name, const char *dir)
 {
-    char entry[PATH_BYTES];
-    uint8_t *own;
-    snprintf(entry, sizeof entry, "\"name\":\"%s/part-", name);
-    if (self->manifest && strstr((char *)self->manifest, entry))
+    trm_manifest own;
+    if (json_object_get(self->old_outputs, name))
         return true;
-    if (read_manifest(self->top->fs, dir, EMPTY_MANIFEST_BYTES_MAX, &own, NULL) != TRM_OK)
+    if (trm_manifest_load(&own, self->top->fs, dir, NULL) != TRM_OK)
         return false;
-    bool empty = trm_is_manifest((char *)own) && strstr((char *)own, "\"files\":[]");
-    free(own);
-    return empty;
+    bool is_empty = trm_json_visit_list(own.text, own.len, "files", stop_at_entry, NULL) == TRM_OK;
+    trm_manifest_close(&own);
+    return is_empty;
 }
 
 static bool is_new_output(const switching *self, const char *name)
@@ -380,7 +393,7 @@ static trm_status take_named(const char *name, void *context)
         status = check_plain_dir(files.fs, files.from, files.err);
     if (status == TRM_ELOST && needed)
         return trm_replace_in_the_way(files.from, files.err);
-    return status == TRM_OK      ? take_files(&files, old || !self->manifest)
+    return status == TRM_OK      ? take_files(&files, old || !self->has_manifest)
            : status == TRM_ELOST ? TRM_OK
                                  : status;
 }
@@ -395,10 +408,9 @@ static trm_status take_kept(const switching *self)
 {
     moving files = *self->top;
     files.takes = is_kept;
-    if (!self->manifest || !trm_kept_are_listed((char *)self->manifest))
-        return TRM_OK;
-    trm_status status = trm_kept_check_alone((char *)self->manifest, files.fs, files.from, files.err);
-    return status == TRM_OK ? move_all(&files) : status;
+    bool are_listed;
+    trm_status status = trm_kept_check_alone(&are_listed, &self->manifest, files.fs, files.from, files.err);
+    return status == TRM_OK && are_listed ? move_all(&files) : status;
 }
 
 static trm_status take_result(moving *files, const trm_metadata *metadata)
@@ -407,12 +419,18 @@ static trm_status take_result(moving *files, const trm_metadata *metadata)
     trm_status status = take_files(files, true);
     if (status != TRM_OK)
         return status;
-    status = read_manifest(files->fs, files->to, TRM_MANIFEST_BYTES_MAX, &both.manifest, files->err);
+    status = trm_manifest_load(&both.manifest, files->fs, files->to, files->err);
+    if (status != TRM_OK && status != TRM_ELOST && status != TRM_ECORRUPT)
+        return status;
+    both.has_manifest = status != TRM_ELOST;
+    both.old_outputs = json_object();
+    status = trm_manifest_visit(&both.manifest, "files", note_old_output, &both, files->err);
     if (status == TRM_OK)
         status = take_kept(&both);
     if (status == TRM_OK || status == TRM_ELOST)
         status = files->fs->ops->list(files->fs, files->from, take_named, &both, files->err);
-    free(both.manifest);
+    json_decref(both.old_outputs);
+    trm_manifest_close(&both.manifest);
     return status;
 }
 

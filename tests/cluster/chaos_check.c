@@ -120,7 +120,7 @@ static const char *const counters[] = {
     "reduce_keys_in", "reduce_records_in", "output_records",  "output_bytes",  "shuffle_raw_bytes",
     "pairs",          "unpaired"};
 
-static bool read_manifest(const char *dir, trm_json_doc *out)
+static bool read_manifest(const char *dir, json_t **out)
 {
     blob file;
     trm_err err;
@@ -132,24 +132,24 @@ static bool read_manifest(const char *dir, trm_json_doc *out)
 
 static bool check_counters(chaos_play *self)
 {
-    trm_json_doc want, got;
+    json_t *want, *got;
     if (!read_manifest(self->reference->out, &want))
         return chaos_fail(self, "the undisturbed run has left no _SUCCESS");
     if (!read_manifest(self->out, &got)) {
-        trm_json_doc_close(&want);
+        json_decref(want);
         return chaos_fail(self, "there is no _SUCCESS that can be read");
     }
-    const trm_json_value *wanted = trm_json_find(&want, trm_json_root(&want), "counters");
-    const trm_json_value *found = trm_json_find(&got, trm_json_root(&got), "counters");
+    const json_t *wanted = json_object_get(want, "counters");
+    const json_t *found = json_object_get(got, "counters");
     for (size_t i = 0; i < sizeof counters / sizeof counters[0]; i++) {
-        uint64_t a = trm_json_get_u64(&want, wanted, counters[i], 0);
-        uint64_t b = trm_json_get_u64(&got, found, counters[i], 0);
+        uint64_t a = trm_json_get_u64(wanted, counters[i], 0);
+        uint64_t b = trm_json_get_u64(found, counters[i], 0);
         if (a != b)
             chaos_fail(self, "%s is %llu, in the undisturbed run it is %llu", counters[i],
                        (unsigned long long)b, (unsigned long long)a);
     }
-    trm_json_doc_close(&want);
-    trm_json_doc_close(&got);
+    json_decref(want);
+    json_decref(got);
     return !self->failed;
 }
 

@@ -143,12 +143,11 @@ static bool read_table(chaos_play *self, trm_table *out, history *past)
 /* ---- When it was --------------------------------------------------------------------------------------- */
 
 /* `epoch` is that of the launch that has told it. */
-static void take_task(const trm_json_doc *doc, const trm_table_job *job, uint64_t epoch, history *out)
+static void take_task(const json_t *event, const trm_table_job *job, uint64_t epoch, history *out)
 {
-    const trm_json_value *event = trm_json_root(doc);
-    const char *stage = trm_json_get_string(doc, event, "stage", "");
+    const char *stage = trm_json_get_string(event, "stage", "");
     bool reduce = strcmp(stage, "reduce") == 0;
-    uint64_t task = trm_json_get_u64(doc, event, "task", TASKS_MAX);
+    uint64_t task = trm_json_get_u64(event, "task", TASKS_MAX);
     trm_stage_kind kind = reduce ? TRM_STAGE_REDUCE : TRM_STAGE_MAP;
     const trm_table_task *known = &job->task[trm_stages_begin(&job->stages, kind) + task];
     if (!reduce && strcmp(stage, "map") != 0)
@@ -156,21 +155,20 @@ static void take_task(const trm_json_doc *doc, const trm_table_job *job, uint64_
     if (!reduce && task < TASKS_MAX && out->lost[task] == known->attempt + 1)
         return; /* it was begun again while its rank was silent, and then found */
     if (task < trm_table_kind(job, kind).tasks && task < TASKS_MAX && !out->before[reduce][task] &&
-        known->epoch == epoch && known->attempt == trm_json_get_u64(doc, event, "attempt", UINT64_MAX))
-        out->ms[reduce][task] = trm_json_get_u64(doc, event, "t", 0);
+        known->epoch == epoch && known->attempt == trm_json_get_u64(event, "attempt", UINT64_MAX))
+        out->ms[reduce][task] = trm_json_get_u64(event, "t", 0);
 }
 
-static void take_event(const trm_json_doc *doc, const trm_table *table, uint64_t *epoch, history *out)
+static void take_event(const json_t *event, const trm_table *table, uint64_t *epoch, history *out)
 {
-    const trm_json_value *event = trm_json_root(doc);
-    const char *what = trm_json_get_string(doc, event, "event", "");
+    const char *what = trm_json_get_string(event, "event", "");
     if (strcmp(what, "task") == 0 && *epoch == table->epoch)
-        take_task(doc, table->jobs[0], *epoch, out);
+        take_task(event, table->jobs[0], *epoch, out);
     if (strcmp(what, "launch") != 0)
         return;
-    *epoch = trm_json_get_u64(doc, event, "epoch", 0);
+    *epoch = trm_json_get_u64(event, "epoch", 0);
     if (*epoch == table->epoch && !out->begun_ms)
-        out->begun_ms = trm_json_get_u64(doc, event, "t", 0);
+        out->begun_ms = trm_json_get_u64(event, "t", 0);
 }
 
 static void read_events(const chaos_play *self, const trm_table *table, history *out)
@@ -181,12 +179,12 @@ static void read_events(const chaos_play *self, const trm_table *table, history 
     snprintf(path, sizeof path, "%s/events.jsonl", self->state);
     FILE *file = fopen(path, "r");
     while (file && fgets(line, sizeof line, file)) {
-        trm_json_doc doc;
+        json_t *doc;
         trm_err err;
         if (trm_json_parse(&doc, line, strcspn(line, "\n"), &err) != TRM_OK)
             continue; /* cut short by a crash */
-        take_event(&doc, table, &epoch, out);
-        trm_json_doc_close(&doc);
+        take_event(doc, table, &epoch, out);
+        json_decref(doc);
     }
     if (file)
         fclose(file);

@@ -157,41 +157,40 @@ void chaos_kill_all(const chaos_world *world)
 
 /* ---- status.json --------------------------------------------------------------------------------------- */
 
-static void take_rank(const trm_json_doc *doc, const trm_json_value *at, chaos_status *out)
+static void take_rank(const json_t *at, chaos_status *out)
 {
     if (out->ranks == CHAOS_RANKS_MAX)
         return;
     chaos_rank *rank = &out->rank[out->ranks++];
-    const char *state = trm_json_get_string(doc, at, "state", "");
-    rank->pid = (pid_t)trm_json_get_u64(doc, at, "pid", 0);
-    rank->voter = trm_json_get_bool(doc, at, "voter", false);
-    if (sscanf(trm_json_get_string(doc, at, "host", ""), "host%u", &rank->host) != 1)
+    const char *state = trm_json_get_string(at, "state", "");
+    rank->pid = (pid_t)trm_json_get_u64(at, "pid", 0);
+    rank->voter = trm_json_get_bool(at, "voter", false);
+    if (sscanf(trm_json_get_string(at, "host", ""), "host%u", &rank->host) != 1)
         rank->host = 0;
     snprintf(rank->state, sizeof rank->state, "%.15s", state);
 }
 
 bool chaos_status_read(const chaos_play *self, chaos_status *out)
 {
-    trm_json_doc doc;
+    json_t *record;
     uint8_t *bytes;
     size_t len;
     trm_err err;
     *out = (chaos_status){0};
-    if (trm_record_read(self->state, trm_fs_posix(), &doc, &bytes, &len, &err) != TRM_OK)
+    if (trm_record_read(self->state, trm_fs_posix(), &record, &bytes, &len, &err) != TRM_OK)
         return false;
-    const trm_json_value *record = trm_json_root(&doc);
-    out->running = strcmp(trm_json_get_string(&doc, record, "state", ""), "running") == 0;
-    out->epoch = trm_json_get_u64(&doc, record, "epoch", 0);
-    out->term = trm_json_get_u64(&doc, record, "term", 0);
-    out->written_ms = trm_json_get_u64(&doc, record, "written_ms", 0);
-    out->failovers = trm_json_get_u64(&doc, record, "failovers", 0);
-    out->outputs_lost = trm_json_get_u64(&doc, record, "outputs_lost", 0);
-    out->leader = (unsigned)trm_json_get_u64(&doc, record, "leader_rank", 0);
-    out->leader_pid = (pid_t)trm_json_get_u64(&doc, record, "leader_pid", 0);
-    const trm_json_value *ranks = trm_json_find(&doc, record, "ranks");
-    for (const trm_json_value *at = trm_json_first(&doc, ranks); at; at = trm_json_next(&doc, at))
-        take_rank(&doc, at, out);
-    trm_json_doc_close(&doc);
+    out->running = strcmp(trm_json_get_string(record, "state", ""), "running") == 0;
+    out->epoch = trm_json_get_u64(record, "epoch", 0);
+    out->term = trm_json_get_u64(record, "term", 0);
+    out->written_ms = trm_json_get_u64(record, "written_ms", 0);
+    out->failovers = trm_json_get_u64(record, "failovers", 0);
+    out->outputs_lost = trm_json_get_u64(record, "outputs_lost", 0);
+    out->leader = (unsigned)trm_json_get_u64(record, "leader_rank", 0);
+    out->leader_pid = (pid_t)trm_json_get_u64(record, "leader_pid", 0);
+    const json_t *ranks = json_object_get(record, "ranks");
+    for (size_t k = 0; k < json_array_size(ranks); k++)
+        take_rank(json_array_get(ranks, k), out);
+    json_decref(record);
     free(bytes);
     return true;
 }

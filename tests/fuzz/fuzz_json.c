@@ -1,5 +1,4 @@
-/* JSON that anybody may have written: whatever the bytes are, they are refused, or every value can be
- * walked over within its bounds. */
+/* Reading one member agrees with parsing the whole document, and stays within any bytes. */
 #include "runtime/base/json_reader.h"
 
 #include <stdlib.h>
@@ -9,30 +8,35 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 /* Drawn bytes are seldom JSON: these are what small numbers stand for. */
 static const char letters[] = "{}[]\",:1\\u0t rue-.e9ad8fls\n";
 
-static void walk(const trm_json_doc *doc, const trm_json_value *of, unsigned depth)
+static trm_status count_item(const json_t *item, void *count)
 {
-    if (depth > TRM_JSON_DEPTH_MAX)
+    ++*(size_t *)count;
+    return TRM_OK;
+}
+
+static void compare(const uint8_t *data, size_t size, const char *key, const json_t *expected)
+{
+    json_t *member;
+    size_t count = 0;
+    trm_json_parse_member(&member, data, size, key);
+    trm_status status = trm_json_visit_list(data, size, key, count_item, &count);
+    if (expected && !json_equal(member, expected))
         abort();
-    for (const trm_json_value *at = trm_json_first(doc, of); at; at = trm_json_next(doc, at)) {
-        if (at->kind == TRM_JSON_STRING && doc->text[at->text_at + at->text_len] != 0)
-            abort();
-        if (of->kind == TRM_JSON_OBJECT && doc->text[at->key_at + at->key_len] != 0)
-            abort();
-        if (at->first && at->kind != TRM_JSON_LIST && at->kind != TRM_JSON_OBJECT)
-            abort();
-        walk(doc, at, depth + 1);
-    }
+    if (json_is_array(expected) && (status != TRM_OK || count != json_array_size(expected)))
+        abort();
+    json_decref(member);
 }
 
 static void parse(const uint8_t *data, size_t size)
 {
-    trm_json_doc doc;
-    trm_err err;
-    if (trm_json_parse(&doc, data, size, &err) != TRM_OK)
-        return;
-    walk(&doc, trm_json_root(&doc), 0);
-    trm_json_get_string(&doc, trm_json_root(&doc), "", "");
-    trm_json_doc_close(&doc);
+    const char *key;
+    json_t *doc = json_loadb((const char *)data, size, JSON_REJECT_DUPLICATES, NULL), *value;
+    /* Jansson drops a NUL byte after a number, which JSON does not allow. */
+    if (!memchr(data, 0, size))
+        json_object_foreach (doc, key, value)
+            compare(data, size, key, value);
+    json_decref(doc);
+    compare(data, size, "", NULL);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

@@ -7,8 +7,64 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define MANIFEST_BYTES_MAX (64u << 20)
 #define LISTED_MAX (1u << 20) /* parts with higher numbers are looked up one by one */
+
+bool trm_is_manifest(const char *head)
+{
+    json_t *version, *job;
+    size_t len = strnlen(head, TRM_MANIFEST_HEAD_BYTES);
+    trm_json_parse_member(&version, head, len, "version");
+    trm_json_parse_member(&job, head, len, "job");
+    bool is_ours = json_is_integer(version) && json_is_string(job);
+    json_decref(version);
+    json_decref(job);
+    return is_ours;
+}
+
+trm_status trm_manifest_load(trm_manifest *self, trm_fs *fs, const char *dir, trm_err *err)
+{
+    char path[TRM_FS_PATH_BYTES_MAX + sizeof TRM_SUCCESS_NAME];
+    *self = (trm_manifest){0};
+    snprintf(path, sizeof path, "%s/" TRM_SUCCESS_NAME, dir);
+    trm_status status = trm_fs_read_whole(fs, path, TRM_MANIFEST_BYTES_MAX, &self->text, &self->len, err);
+    if (status != TRM_OK || trm_is_manifest((char *)self->text))
+        return status;
+    trm_manifest_close(self);
+    return trm_err_set(err, TRM_ECORRUPT, "'%.700s' is damaged or another program's: run the job again",
+                       path);
+}
+
+void trm_manifest_close(trm_manifest *self)
+{
+    free(self->text);
+    *self = (trm_manifest){0};
+}
+
+typedef struct visiting {
+    trm_json_visit *visit;
+    void *context;
+    trm_status status; /* of `visit`, which the reader's own statuses must not be taken for */
+} visiting;
+
+static trm_status visit_entry(const json_t *entry, void *context)
+{
+    visiting *self = context;
+    self->status = self->visit(entry, self->context);
+    return self->status == TRM_OK ? TRM_OK : TRM_EOF;
+}
+
+trm_status trm_manifest_visit(const trm_manifest *self, const char *key, trm_json_visit *visit, void *context,
+                              trm_err *err)
+{
+    visiting with = {visit, context, TRM_OK};
+    if (!self->text)
+        return TRM_OK;
+    if (trm_json_visit_list(self->text, self->len, key, visit_entry, &with) == TRM_ENOMEM)
+        return trm_err_set(err, TRM_ENOMEM, "no memory to read " TRM_SUCCESS_NAME);
+    return with.status == TRM_EOF ? TRM_OK : with.status;
+}
+
+/* ---- Missing parts ---- */
 
 /* The parts in one directory, by number. */
 typedef struct listing {
@@ -45,84 +101,60 @@ static trm_status find_part(listing *self, trm_fs *fs, const char *path, trm_err
     return fs->ops->same(fs, path, path, &same, err); /* a directory behind a link cannot be listed */
 }
 
-static trm_status find_parts(trm_fs *fs, const char *dir, const trm_json_doc *doc, trm_err *err)
+typedef struct checking {
+    trm_fs *fs;
+    const char *dir;
+    listing *found;
+    trm_err *err;
+} checking;
+
+static trm_status check_part(const json_t *part, void *context)
 {
+    const checking *self = context;
     char path[TRM_FS_PATH_BYTES_MAX];
-    listing *found = calloc(1, sizeof *found);
-    if (!found)
-        return trm_err_set(err, TRM_ENOMEM, "no memory to check the result in '%s'", dir);
-    trm_status status = TRM_OK;
-    const trm_json_value *file = trm_json_first(doc, trm_json_find(doc, trm_json_root(doc), "files"));
-    for (; file && status == TRM_OK; file = trm_json_next(doc, file)) {
-        const char *name = trm_json_get_string(doc, file, "name", "");
-        bool fits = (size_t)snprintf(path, sizeof path, "%s/%s", dir, name) < sizeof path;
-        status = fits ? find_part(found, fs, path, err) : TRM_ELOST;
-        if (status == TRM_ELOST)
-            trm_err_set(err, status, "'%.200s' is missing from the result in '%.500s'", name, dir);
-    }
-    free(found);
-    return status;
-}
-
-/* Takes out the list of kept files, which may have more values than the parser accepts. Returns the new
- * length. No name holds either text, because its quotes would be escaped. */
-static size_t cut_kept_files(char *text, size_t len)
-{
-    char *list = strstr(text, ",\"kept_files\":[");
-    char *end = list ? strstr(list, "}],\"counters\"") : NULL;
-    if (!end)
-        return len;
-    end += strlen("}]");
-    memmove(list, end, (size_t)(text + len - end) + 1);
-    return len - (size_t)(end - list);
-}
-
-trm_status trm_manifest_load(trm_json_doc *doc, trm_fs *fs, const char *dir, trm_err *err)
-{
-    char path[TRM_FS_PATH_BYTES_MAX + sizeof TRM_SUCCESS_NAME];
-    uint8_t *text = NULL;
-    size_t len;
-    snprintf(path, sizeof path, "%s/" TRM_SUCCESS_NAME, dir);
-    trm_status status = trm_fs_read_whole(fs, path, TRM_MANIFEST_BYTES_MAX, &text, &len, err);
-    if (status == TRM_OK && !trm_is_manifest((char *)text))
-        status = TRM_ECORRUPT;
-    if (status == TRM_OK)
-        status = trm_json_parse(doc, text, cut_kept_files((char *)text, len), err);
-    free(text);
+    const char *name = trm_json_get_string(part, "name", "");
+    bool fits = (size_t)snprintf(path, sizeof path, "%s/%s", self->dir, name) < sizeof path;
+    trm_status status = fits ? find_part(self->found, self->fs, path, self->err) : TRM_ELOST;
+    if (status == TRM_ELOST)
+        trm_err_set(self->err, status, "'%.200s' is missing from the result in '%.500s'", name, self->dir);
     return status;
 }
 
 trm_status trm_manifest_check(trm_fs *fs, const char *dir, trm_err *err)
 {
-    trm_json_doc doc;
-    trm_status status = trm_manifest_load(&doc, fs, dir, err);
+    trm_manifest manifest;
+    trm_status status = trm_manifest_load(&manifest, fs, dir, err);
     if (status != TRM_OK)
         return status == TRM_ELOST || status == TRM_ELIMIT || status == TRM_ECORRUPT ? TRM_OK : status;
-    status = find_parts(fs, dir, &doc, err);
-    trm_json_doc_close(&doc);
+    checking self = {fs, dir, calloc(1, sizeof(listing)), err};
+    status = self.found ? trm_manifest_visit(&manifest, "files", check_part, &self, err)
+                        : trm_err_set(err, TRM_ENOMEM, "no memory to check the result in '%s'", dir);
+    free(self.found);
+    trm_manifest_close(&manifest);
     return status;
 }
 
+/* ---- Farms ---- */
+
 trm_status trm_each_read_counts(trm_each_counts *out, const char *output, trm_err *err)
 {
-    char path[TRM_FS_PATH_BYTES_MAX + 16];
-    uint8_t *text;
-    size_t len;
-    trm_json_doc doc;
-    snprintf(path, sizeof path, "%s/%s", output, TRM_SUCCESS_NAME);
-    trm_status status = trm_fs_read_whole(trm_fs_posix(), path, MANIFEST_BYTES_MAX, &text, &len, err);
+    trm_manifest manifest;
+    json_t *counters;
+    trm_status status = trm_manifest_load(&manifest, trm_fs_posix(), output, err);
     if (status != TRM_OK)
         return status;
-    status = trm_json_parse(&doc, text, len, err);
-    if (status == TRM_OK) {
-        const trm_json_value *counters = trm_json_find(&doc, trm_json_root(&doc), "counters");
-        *out = (trm_each_counts){.commands = trm_json_get_u64(&doc, counters, "commands", 0),
-                                 .failed = trm_json_get_u64(&doc, counters, "failed", 0),
-                                 .skipped = trm_json_get_u64(&doc, counters, "skipped", 0)};
-        trm_json_doc_close(&doc);
-    }
-    free(text);
-    return status;
+    status = trm_json_parse_member(&counters, manifest.text, manifest.len, "counters");
+    trm_manifest_close(&manifest);
+    if (status == TRM_ENOMEM)
+        return trm_err_set(err, status, "no memory to read " TRM_SUCCESS_NAME);
+    if (status != TRM_OK)
+        return trm_err_set(err, TRM_ECORRUPT, "'%.700s/" TRM_SUCCESS_NAME "' is damaged: run the farm again",
+                           output);
+    *out = (trm_each_counts){.commands = trm_json_get_u64(counters, "commands", 0),
+                             .failed = trm_json_get_u64(counters, "failed", 0),
+                             .skipped = trm_json_get_u64(counters, "skipped", 0)};
+    json_decref(counters);
+    return TRM_OK;
 }
 
 trm_status trm_each_count_failed(uint64_t *failed, const char *output, trm_err *err)

@@ -6,10 +6,10 @@
 #include "runtime/base/json.h"
 #include "runtime/os/fs.h"
 
-/* Writes that member. In _SUCCESS it must be the last one. */
+/* Writes that member. */
 void trm_warnings_put_json(const trm_warnings *self, const trm_warning_policy *policy, trm_json *json);
-/* Adds the warnings of the finished result in `dir`, or "unrecorded" if its _SUCCESS has no sound list. Reads
- * only the end of that file. Returns the file system's errors, or TRM_ENOMEM. */
+/* Adds the warnings of the finished result in `dir`, or "unrecorded" if its _SUCCESS has no sound list.
+ * Returns the file system's errors, or TRM_ENOMEM. */
 trm_status trm_warnings_read_result(trm_warnings *self, trm_fs *fs, const char *dir, trm_err *err);
 
 #endif

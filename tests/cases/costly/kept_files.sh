@@ -163,6 +163,36 @@ case_overwrite_removes_no_file_of_the_user() {
     says ' done in '
 }
 
+case_a_name_that_is_not_UTF_8_is_found_again() {
+    printf 'caf\351\n' >in
+    exits 0 $wrap -o out
+    exits 0 $wrap -o out
+    says 'done already'
+    exits 0 $wrap -o out --overwrite
+    rm out/_files/caf*
+    exits 3 $wrap -o out
+    says "'_files/caf.*' is missing"
+}
+
+case_a_manifest_is_read_in_any_spelling() {
+    printf 'a\nb/é\n' >in
+    exits 0 $wrap -o out
+    python3 - <<'END'
+import json
+old = json.load(open("out/_SUCCESS"))
+old["counters"]["total"] = 2**64 - 1
+keys = ["job", "version", "warnings", "counters", "kept_files", "files", "partitions"]
+json.dump({key: old[key] for key in keys}, open("out/_SUCCESS", "w"), indent=1)
+END
+    exits 0 $wrap -o out --strict
+    says 'done already'
+    mv out/_files/b/é out/_files/b/mine
+    exits 3 $wrap -o out
+    says "'_files/b/é' is missing"
+    exits 3 $wrap -o out --overwrite
+    says "_files/b/mine' is not a file of the old result"
+}
+
 case_a_result_that_lacks_a_kept_file_is_not_done() {
     printf 'a/"1"\nb/é\n' >in
     exits 0 $wrap -o out

@@ -142,6 +142,36 @@ case_stand_ins_for_MPI_are_used() {
     all_give 1
 }
 
+# These two names are both json-c's and Jansson's. Older releases of json-c have no symbol versions.
+json_c() {
+    library json "$@" <<'END'
+long json_object_get(long n) { return n + 1; }
+void json_object_iter_next(long *at) { *at = 40; }
+END
+    echo 'long compute(void) { long at; json_object_iter_next(&at); return at + json_object_get(1); }' | code -ljson
+}
+
+case_a_kernel_keeps_its_own_json_library() {
+    echo 'JSONC_0.14 { *; };' >versions
+    json_c -Wl,--version-script=versions
+    all_give 42
+    json_c
+    all_give 42
+    echo 'long json_loadb(void) { return 42; } long compute(void) { return json_loadb(); }' | code
+    all_give 42
+}
+
+case_a_program_that_links_json_c_still_reads_its_manifest() {
+    json_c
+    for json in -ljson json.c; do
+        $cc -w -I"$srcdir/jobs" "$work/kernel.c" code.c $json -o program -L. -L"$builddir/.libs" -ltrireme \
+            -Wl,-rpath,"$PWD:$builddir/.libs"
+        prints 'is\t42\n' ./program in -o -
+        exits 0 ./program in -o out --overwrite
+        grep -q '"counters":{"map_' out/.trireme/report.html
+    done
+}
+
 case_Fortran_shares_its_common_blocks_and_keeps_its_names() {
     need gfortran
     cat >model.f90 <<'END'

@@ -18,10 +18,11 @@
 
 static trm_err err;
 
-static const trm_json_value *parse(trm_json_doc *doc, const char *text)
+static json_t *parse(const char *text)
 {
-    assert_int_equal(trm_json_parse(doc, text, strlen(text), &err), TRM_OK);
-    return trm_json_root(doc);
+    json_t *record;
+    assert_int_equal(trm_json_parse(&record, text, strlen(text), &err), TRM_OK);
+    return record;
 }
 
 static void the_exit_status(void **state)
@@ -52,16 +53,14 @@ static void the_exit_status(void **state)
         {"{\"state\":\"failed\"}", false, false, 1},
     };
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
-        trm_json_doc doc = {.count = 0};
         static trm_state_look look;
         look.in_use = cases[i].in_use;
         look.done = cases[i].done;
-        const trm_json_value *record = cases[i].record ? parse(&doc, cases[i].record) : NULL;
-        int code = trm_record_judge(&doc, record, &look, NOW_MS);
+        json_t *record = cases[i].record ? parse(cases[i].record) : NULL;
+        int code = trm_record_judge(record, &look, NOW_MS);
         if (code != cases[i].code)
             fail_msg("case %zu: %d, not %d", i, code, cases[i].code);
-        if (record)
-            trm_json_doc_close(&doc);
+        json_decref(record);
     }
 }
 
@@ -71,7 +70,7 @@ static const char *print(const char *text, bool in_use, bool done)
     static trm_standing at;
     FILE *file = fmemopen(out, sizeof out, "w");
     at = (trm_standing){.now_ms = NOW_MS, .look = {.in_use = in_use, .done = done}};
-    at.record = text ? parse(&at.doc, text) : NULL;
+    at.record = text ? parse(text) : NULL;
     trm_standing_print(&at, NULL, NULL, file);
     fclose(file);
     trm_standing_close(&at);
@@ -129,7 +128,7 @@ static void what_people_read(void **state)
 
 static trm_status read_it(const temp_tree *tree, const char *text)
 {
-    trm_json_doc doc;
+    json_t *doc;
     uint8_t *bytes;
     size_t len;
     if (text)
@@ -138,7 +137,7 @@ static trm_status read_it(const temp_tree *tree, const char *text)
     if (status != TRM_OK)
         return status;
     assert_int_equal(len, strlen(text));
-    trm_json_doc_close(&doc);
+    json_decref(doc);
     free(bytes);
     return TRM_OK;
 }
@@ -151,11 +150,11 @@ static void records_that_are_none(void **state)
         trm_status status;
         const char *says;
     } cases[] = {
-        {"", TRM_ECORRUPT, "is damaged: invalid JSON: the end at byte 0"},
+        {"", TRM_ECORRUPT, "is damaged: invalid JSON at byte 0"},
         {"<html>", TRM_ECORRUPT, "is damaged: invalid JSON"},
         {"{}", TRM_ECORRUPT, "is not a job status file"},
         {"[1]", TRM_ECORRUPT, "is not a job status file"},
-        {"7", TRM_ECORRUPT, "is not a job status file"},
+        {"7", TRM_ECORRUPT, "is damaged: invalid JSON"},
         {"{\"version\":1,\"state\":\"asleep\"}", TRM_ECORRUPT, "is not a job status file"},
         {"{\"version\":1,\"state\":7}", TRM_ECORRUPT, "is not a job status file"},
         {"{\"version\":\"1\",\"state\":\"done\"}", TRM_ECORRUPT, "is not a job status file"},
@@ -252,8 +251,7 @@ static void progress_is_read_back(void **state)
     static trm_standing at;
     trm_progress is;
     at.record =
-        parse(&at.doc,
-              json("{'phase':'sharing','called':'step','calls_done':1,'stages':4294967297,'stages_done':3,'"
+        parse(json("{'phase':'sharing','called':'step','calls_done':1,'stages':4294967297,'stages_done':3,'"
                    "bytes_in':4,'bytes_total':5,'attempts_failed':6,'records_skipped':7,'outputs_lost':8,"
                    "'tasks':{'reduce':{'total':11,'done':10,'running':9}},'ranks':[{},{'state':'ready'},{}],"
                    "'working':[{},{'stage':'reduce','job':2,'call':300,'reads_input':true,'total':12},"
@@ -289,7 +287,7 @@ static void the_command(void **state)
     put_file("out/.trireme/lock", "");
     assert_int_equal(status("out --json"), TRM_EXIT_INTERRUPTED);
     assert_has(here.said, "no record yet");
-    put_file("out/_SUCCESS", json("{'counters':{'failed':2}}"));
+    put_file("out/_SUCCESS", json("{'version':1,'job':'each','counters':{'failed':2}}"));
     put_file("out/.trireme/status.json", json("{'version':1,'state':'done','job':'mine'}"));
     assert_int_equal(status("out --json"), 0);
     assert_string_equal(here.said, text_of("out/.trireme/status.json"));
@@ -301,7 +299,7 @@ static void the_command(void **state)
 static void failed_commands_never_pass_for_success(void **state)
 {
     put_file("out/.trireme/lock", "");
-    put_file("out/_SUCCESS", json("{'counters':{'failed':2}}"));
+    put_file("out/_SUCCESS", json("{'version':1,'job':'each','counters':{'failed':2}}"));
     put_file("out/.trireme/status.json", json("{'version':1,'state':'done','job':'each'}"));
     for (unsigned call = 1; !here.fail_in; call++) {
         here.fail_in = call;
@@ -319,7 +317,7 @@ static void failed_commands_never_pass_for_success(void **state)
 static void only_a_farm_counts_failed_commands(void **state)
 {
     put_file("out/.trireme/lock", "");
-    put_file("out/_SUCCESS", json("{'counters':{'failed':2}}"));
+    put_file("out/_SUCCESS", json("{'version':1,'job':'each','counters':{'failed':2}}"));
     put_file("out/.trireme/status.json", json("{'version':1,'state':'done','job':'each','farm':false}"));
     assert_int_equal(status("out"), 0);
     put_file("out/.trireme/status.json", json("{'version':1,'state':'done','job':'other','farm':true}"));

@@ -25,8 +25,7 @@ typedef struct page {
     FILE *events;
     uint8_t *bytes;
     size_t len;
-    trm_json_doc doc; /* of its data */
-    const trm_json_value *data;
+    json_t *data;
 } page;
 
 static void begin(page *self, unsigned ranks, unsigned executors)
@@ -67,23 +66,14 @@ static void read_page(page *self)
     assert_non_null(data);
     data += sizeof mark - 1;
     const char *end = strstr(data, "</script>");
-    assert_int_equal(trm_json_parse(&self->doc, data, (size_t)(end - data), &err), TRM_OK);
-    self->data = trm_json_root(&self->doc);
+    assert_int_equal(trm_json_parse(&self->data, data, (size_t)(end - data), &err), TRM_OK);
 }
 
 static void end(page *self)
 {
-    trm_json_doc_close(&self->doc);
+    json_decref(self->data);
     free(self->bytes);
     temp_tree_close(&self->tree);
-}
-
-static size_t count(const page *self, const trm_json_value *list)
-{
-    size_t found = 0;
-    for (const trm_json_value *at = trm_json_first(&self->doc, list); at; at = trm_json_next(&self->doc, at))
-        found++;
-    return found;
 }
 
 /* ---- Tests ------------------------------------------------------------------------------------------------
@@ -101,17 +91,17 @@ static void what_is_in_it(void **state)
             "\"why\":\"</script><script>alert(1)</script>\"}\n",
             BEGIN_MS + 950);
     read_page(&self);
-    assert_string_equal(trm_json_get_string(&self.doc, self.data, "state", ""), "done");
-    const trm_json_value *lane = trm_json_first(&self.doc, trm_json_find(&self.doc, self.data, "lanes"));
-    assert_string_equal(trm_json_get_string(&self.doc, lane, "name", ""), "0.0");
-    lane = trm_json_next(&self.doc, lane);
+    assert_string_equal(trm_json_get_string(self.data, "state", ""), "done");
+    const json_t *lane = json_array_get(json_object_get(self.data, "lanes"), 0);
+    assert_string_equal(trm_json_get_string(lane, "name", ""), "0.0");
+    lane = json_array_get(json_object_get(self.data, "lanes"), 1);
     static const uint64_t blocks[] = {10, 500, TRM_STAGE_MAP, 1, 1, 590, 300, TRM_STAGE_MAP, 2, 1};
-    const trm_json_value *at = trm_json_first(&self.doc, trm_json_find(&self.doc, lane, "blocks"));
-    for (size_t i = 0; i < sizeof blocks / sizeof blocks[0]; i++, at = trm_json_next(&self.doc, at))
-        assert_int_equal(at->u64, blocks[i]);
-    assert_null(at);
-    const trm_json_value *mark = trm_json_first(&self.doc, trm_json_find(&self.doc, self.data, "marks"));
-    assert_string_equal(trm_json_get_string(&self.doc, mark, "text", ""),
+    const json_t *found = json_object_get(lane, "blocks");
+    assert_int_equal(json_array_size(found), sizeof blocks / sizeof blocks[0]);
+    for (size_t i = 0; i < json_array_size(found); i++)
+        assert_int_equal(json_integer_value(json_array_get(found, i)), blocks[i]);
+    const json_t *mark = json_array_get(json_object_get(self.data, "marks"), 0);
+    assert_string_equal(trm_json_get_string(mark, "text", ""),
                         "Rank 1 (h0) was lost: </script><script>alert(1)</script>");
     assert_null(strstr((const char *)self.bytes, "<script>alert"));
     assert_non_null(strstr((const char *)self.bytes, "<title>&lt;b> – Trireme</title>"));
@@ -126,15 +116,13 @@ static void many_tasks(void **state)
     for (unsigned i = 0; i < MANY; i++)
         task(&self, i, i / 8 % 100, i % 8, i / 800 * 1000ull + i % 7, 900 + i % 13);
     read_page(&self);
-    const trm_json_value *lanes = trm_json_find(&self.doc, self.data, "lanes");
-    assert_int_equal(count(&self, lanes), 100); /* ranks: there are too many executors */
+    const json_t *lanes = json_object_get(self.data, "lanes");
+    assert_int_equal(json_array_size(lanes), 100); /* ranks: there are too many executors */
     uint64_t tasks = 0;
-    for (const trm_json_value *lane = trm_json_first(&self.doc, lanes); lane;
-         lane = trm_json_next(&self.doc, lane)) {
-        unsigned i = 0;
-        for (const trm_json_value *at = trm_json_first(&self.doc, trm_json_find(&self.doc, lane, "blocks"));
-             at; at = trm_json_next(&self.doc, at), i++)
-            tasks += i % 5 == 4 ? at->u64 : 0;
+    for (size_t k = 0; k < json_array_size(lanes); k++) {
+        const json_t *blocks = json_object_get(json_array_get(lanes, k), "blocks");
+        for (size_t i = 4; i < json_array_size(blocks); i += 5)
+            tasks += (uint64_t)json_integer_value(json_array_get(blocks, i));
     }
     assert_int_equal(tasks, MANY);
     end(&self);

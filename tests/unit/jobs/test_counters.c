@@ -1,6 +1,7 @@
 /* jobs/model/results/counters and jobs/model/names. */
 #include "jobs/model/results/counters.h"
 #include "jobs/model/names.h"
+#include "jobs/model/results/manifest.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -83,9 +84,10 @@ static void names_are_bounded(void **state)
 /* Files with such names or contents are taken for Trireme's own, and may be removed. */
 static void own_files_are_recognised(void **state)
 {
-    static const char *const manifests[] = {"{\"version\":12,\"job\":\"", "",
-                                            "{\"version\":,\"job\":\"",   "{\"version\":1}",
-                                            "{\"version\":1,\"job\":1",   "{\"vErsion\":1,\"job\":\""};
+    static const char *const manifests[] = {
+        "{\"version\":12,\"job\":\"a\",\"par", "",
+        "{\"version\":\"1\",\"job\":\"a\"}",   "{\"version\":1}",
+        "{\"version\":1,\"job\":1}",           "{\"vErsion\":1,\"job\":\"a\"}"};
     static const char *const crashes[] = {"trireme.crash-a-b-190", "trireme.crash-12",
                                           "trireme.crash-a-",      "trireme.crash-a-1.txt",
                                           "trireme.crash-a-x1",    "trireme.crashes-a-1"};

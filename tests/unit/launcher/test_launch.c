@@ -193,7 +193,7 @@ int __wrap___poll_chk(struct pollfd *fds, nfds_t count, int ms, size_t bytes)
 
 __typeof__(trm_record_read) __real_trm_record_read, __wrap_trm_record_read;
 
-trm_status __wrap_trm_record_read(const char *state_dir, trm_fs *fs, trm_json_doc *doc, uint8_t **bytes,
+trm_status __wrap_trm_record_read(const char *state_dir, trm_fs *fs, json_t **doc, uint8_t **bytes,
                                   size_t *len, trm_err *err)
 {
     if (world.now_ms < world.away_until_ms)

@@ -65,7 +65,7 @@ static void finish_job(const char *first, const char *second)
 {
     char manifest[256];
     snprintf(manifest, sizeof manifest,
-             "{\"files\":[{\"name\":\"a\",\"bytes\":%zu,\"crc32c\":\"%08x\"},"
+             "{\"version\":1,\"job\":\"t\",\"files\":[{\"name\":\"a\",\"bytes\":%zu,\"crc32c\":\"%08x\"},"
              "{\"name\":\"b\",\"bytes\":%zu,\"crc32c\":\"%08x\"}]}",
              strlen(first), trm_crc32c(0, first, strlen(first)), strlen(second),
              trm_crc32c(0, second, strlen(second)));

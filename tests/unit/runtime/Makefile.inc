@@ -39,7 +39,6 @@ tests_unit_runtime_test_transport_mpi_LDFLAGS += -Wl,--wrap=trm_leak_check_pause
 tests_unit_runtime_test_transport_mpi_CPPFLAGS = $(AM_CPPFLAGS) $(MPI_CFLAGS)
 tests_unit_runtime_test_transport_mpi_LDADD = $(LDADD) $(MPI_LIBS)
 tests_unit_runtime_test_bytes_LDFLAGS = $(nth_call_ldflags)
-tests_unit_runtime_test_json_reader_LDFLAGS = $(nth_call_ldflags)
 runtime_tests += tests/unit/runtime/test_call_watchdog
 runtime_tests += tests/unit/runtime/test_network_choice
 tests_unit_runtime_test_network_choice_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=trm_transport_mpi_parameter_files

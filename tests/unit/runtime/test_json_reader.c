@@ -1,8 +1,7 @@
-/* The JSON reader: what it finds, and that everything that is no JSON is refused with its place. */
+/* What json_reader.h adds to Jansson. */
 #include "runtime/base/json_reader.h"
-#include "tests/support/nth_call.h"
 
-#include <stdio.h>
+#include <errno.h>
 #include <stdlib.h>
 
 #include <setjmp.h>
@@ -14,175 +13,140 @@
 
 static trm_err err;
 
-/* From memory of exactly that length, so that a sanitizer sees a byte too far. */
-static trm_status parse(trm_json_doc *doc, const char *text, size_t len)
+static json_t *parse(const char *text)
 {
-    char *copy = malloc(len ? len : 1);
-    memcpy(copy, text, len);
-    trm_status status = trm_json_parse(doc, copy, len, &err);
-    free(copy);
-    return status;
+    json_t *doc;
+    assert_int_equal(trm_json_parse(&doc, text, strlen(text), &err), TRM_OK);
+    return doc;
 }
 
-static void values_are_found(void **state)
+static void members_of_another_kind_give_the_default(void **state)
 {
-    static const char text[] =
-        " {\"s\":\"a\\u00e4\\ud83d\\ude00\\n\\/\",\"n\":18446744073709551615,\"t\":true,\"f\":false,"
-        "\"z\":null,\"l\":[1,[],{},-2,3.5,1e3, 18446744073709551616],\"o\":{\"n\":7},\"n\":8} \n";
-    trm_json_doc doc;
-    assert_int_equal(parse(&doc, text, sizeof text - 1), TRM_OK);
-    const trm_json_value *root = trm_json_root(&doc);
-    assert_string_equal(trm_json_get_string(&doc, root, "s", ""), "a\xc3\xa4\xf0\x9f\x98\x80\n/");
-    assert_true(trm_json_get_u64(&doc, root, "n", 0) == UINT64_MAX); /* the first counts */
-    assert_true(trm_json_get_bool(&doc, root, "t", false));
-    assert_false(trm_json_get_bool(&doc, root, "f", true));
-    assert_int_equal(trm_json_find(&doc, root, "z")->kind, TRM_JSON_NULL);
-    assert_int_equal(trm_json_get_u64(&doc, trm_json_find(&doc, root, "o"), "n", 0), 7);
-    static const trm_json_kind kinds[] = {TRM_JSON_NUMBER, TRM_JSON_LIST,   TRM_JSON_OBJECT, TRM_JSON_NUMBER,
-                                          TRM_JSON_NUMBER, TRM_JSON_NUMBER, TRM_JSON_NUMBER};
-    const trm_json_value *at = trm_json_first(&doc, trm_json_find(&doc, root, "l"));
-    for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++, at = trm_json_next(&doc, at)) {
-        assert_non_null(at);
-        assert_int_equal(at->kind, kinds[i]);
-        assert_true(at->is_u64 == (i == 0));
-    }
-    assert_null(at);
-    trm_json_doc_close(&doc);
+    json_t *doc =
+        parse("{\"s\":\"a\",\"n\":9007199254740993,\"f\":false,\"minus\":-1,\"half\":0.5,\"huge\":1e20}");
+    assert_string_equal(trm_json_get_string(doc, "s", ""), "a");
+    assert_int_equal(trm_json_get_u64(doc, "n", 7), 9007199254740993);
+    assert_false(trm_json_get_bool(doc, "f", true));
+    static const char *const others[] = {"s", "f", "minus", "half", "huge", "none"};
+    for (size_t i = 0; i < sizeof others / sizeof others[0]; i++)
+        assert_int_equal(trm_json_get_u64(doc, others[i], 7), 7);
+    assert_string_equal(trm_json_get_string(doc, "n", "?"), "?");
+    assert_true(trm_json_get_bool(doc, "n", true));
+    assert_int_equal(trm_json_get_u64(NULL, "n", 7), 7);
+    json_decref(doc);
 }
 
-static void what_is_not_there_is_the_default(void **state)
+static void all_that_our_writer_writes_is_read(void **state)
 {
-    static const char text[] = "{\"a\":\"x\",\"b\":1,\"nul\":\"a\\u0000b\"}";
-    trm_json_doc doc;
-    assert_int_equal(parse(&doc, text, sizeof text - 1), TRM_OK);
-    const trm_json_value *root = trm_json_root(&doc);
-    assert_int_equal(trm_json_get_u64(&doc, root, "a", 5), 5);
-    assert_int_equal(trm_json_get_u64(&doc, root, "c", 6), 6);
-    assert_string_equal(trm_json_get_string(&doc, root, "b", "none"), "none");
-    assert_true(trm_json_get_bool(&doc, root, "b", true));
-    assert_int_equal(trm_json_find(&doc, root, "nul")->text_len, 3);
-    assert_null(trm_json_find(&doc, NULL, "a"));
-    assert_null(trm_json_find(&doc, trm_json_find(&doc, root, "a"), "a"));
-    assert_null(trm_json_first(&doc, NULL));
-    assert_null(trm_json_first(&doc, trm_json_find(&doc, root, "b")));
-    assert_null(trm_json_next(&doc, NULL));
-    trm_json_doc_close(&doc);
+    trm_writer out = {0};
+    trm_json json = {.out = &out};
+    json_t *doc;
+    trm_json_object(&json, NULL);
+    trm_json_u64(&json, "most", UINT64_MAX);
+    trm_json_u64(&json, "half", UINT64_C(1) << 63);
+    trm_json_u64(&json, "small", 12);
+    trm_json_number(&json, "least", "-18446744073709551615");
+    trm_json_number(&json, "infinite", "inf");
+    trm_json_text(&json, "\xff", "a\0\xe4", 3);
+    trm_json_close(&json);
+    assert_int_equal(trm_json_parse(&doc, out.data, out.len, &err), TRM_OK);
+    assert_int_equal(trm_json_get_u64(doc, "most", 0), UINT64_MAX);
+    assert_int_equal(trm_json_get_u64(doc, "half", 0), UINT64_C(1) << 63);
+    assert_int_equal(trm_json_get_u64(doc, "small", 0), 12);
+    assert_int_equal(trm_json_get_u64(doc, "least", 7), 7);
+    assert_memory_equal(trm_json_get_string(doc, "\xef\xbf\xbd", "none."), "a\0\xef\xbf\xbd", 6);
+    json_decref(doc);
+    trm_writer_close(&out);
 }
 
-static void what_is_no_json_is_refused(void **state)
+static trm_status add_item(const json_t *item, void *sum)
 {
-    static const struct {
-        const char *text, *says;
-    } wrongs[] = {
-        {"", "the end at byte 0"},
-        {"  ", "the end at byte 2"},
-        {"{", "the end at byte 1"},
-        {"[1", "the end at byte 2"},
-        {"{\"a\"", "a key without a colon"},
-        {"{\"a\" 1}", "a key without a colon"},
-        {"{\"a\":}", "expected a value"},
-        {"{\"a\":1,}", "no key"},
-        {"{1:2}", "no key"},
-        {"{\"a\":1 \"b\":2}", "expected a comma or a closing bracket"},
-        {"[1,]", "expected a value"},
-        {"[,1]", "expected a value"},
-        {"[1}", "expected a comma or a closing bracket"},
-        {"{]", "no key"},
-        {"]", "expected a value"},
-        {"1 2", "more than one document at byte 2"},
-        {"{}{}", "more than one document"},
-        {"01", "malformed number"},
-        {"-", "malformed number"},
-        {"1.", "malformed number"},
-        {"1e", "malformed number"},
-        {"1e+", "malformed number"},
-        {"+1", "expected a value"},
-        {"nul", "expected a value"},
-        {"truE", "expected a value"},
-        {"NaN", "expected a value"},
-        {"\"a", "unterminated string"},
-        {"\"a\\", "unterminated string"},
-        {"\"\\x\"", "unknown escape sequence"},
-        {"\"\\u12\"", "four hexadecimal digits"},
-        {"\"\\u12g4\"", "four hexadecimal digits"},
-        {"\"\\ud800\"", "half of a surrogate pair"},
-        {"\"\\ud800\\u0041\"", "half of a surrogate pair"},
-        {"\"\\udc00\"", "half of a surrogate pair"},
-        {"\"a\nb\"", "a control character"},
-        {"\"\xff\"", "invalid UTF-8"},
-        {"\"\xc3\"", "invalid UTF-8"},
-        {"\xef\xbb\xbf{}", "expected a value"},
-        {"<html>", "expected a value"},
-    };
-    for (size_t i = 0; i < sizeof wrongs / sizeof wrongs[0]; i++) {
-        trm_json_doc doc;
-        trm_status status = parse(&doc, wrongs[i].text, strlen(wrongs[i].text));
-        if (status != TRM_ECORRUPT || !strstr(err.text, wrongs[i].says))
-            fail_msg("'%s': %s, '%s' (wanted '%s')", wrongs[i].text, trm_status_name(status), err.text,
-                     wrongs[i].says);
+    *(uint64_t *)sum += trm_json_get_u64(item, "n", 0);
+    return trm_json_get_bool(item, "stop", false) ? TRM_EOF : TRM_OK;
+}
+
+static const char large[] = " {\"text\" : \"\\\"list\\\":[\", \"inner\":{\"count\":1,\"list\":[]},\n"
+                            "\"list\":[ {\"n\":1} , {\"n\":20,\"most\":18446744073709551615},3,[] ],"
+                            "\"empty\":[ ],\"stops\":[{\"n\":1,\"stop\":true},{\"n\":2}],\"count\":456}";
+
+static trm_status visit(uint64_t *sum, const char *text, const char *key)
+{
+    *sum = 0;
+    return trm_json_visit_list(text, strlen(text), key, add_item, sum);
+}
+
+static void only_members_of_the_outer_object_are_found(void **state)
+{
+    json_t *count;
+    uint64_t sum;
+    assert_int_equal(trm_json_parse_member(&count, large, strlen(large), "count"), TRM_OK);
+    assert_int_equal(json_integer_value(count), 456);
+    json_decref(count);
+    assert_int_equal(trm_json_parse_member(&count, large, strlen(large), "n"), TRM_ELOST);
+    assert_true(visit(&sum, large, "list") == TRM_OK && sum == 21);
+    assert_true(visit(&sum, large, "empty") == TRM_OK && sum == 0);
+    assert_true(visit(&sum, large, "stops") == TRM_EOF && sum == 1);
+    assert_int_equal(visit(&sum, large, "inner"), TRM_ECORRUPT);
+    assert_int_equal(visit(&sum, "{}", "list"), TRM_ELOST);
+}
+
+static void wrong_punctuation_is_damage(void **state)
+{
+    static const char *const texts[] = {"[]",         "{1:2}",        "{\"a\" []}",    "{\"b\":1 \"a\":[]}",
+                                        "{\"b\":1,}", "{\"a\":[1,]}", "{\"a\":[1 2]}", "{\"b\":[1,\"a\":[]}"};
+    uint64_t sum;
+    for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++)
+        assert_int_equal(visit(&sum, texts[i], "a"), TRM_ECORRUPT);
+}
+
+static void a_torn_document_gives_only_whole_members(void **state)
+{
+    size_t text_end = (size_t)(strstr(large, " \"inner") - large);
+    for (size_t len = 0; len < strlen(large); len++) {
+        char *torn = memcpy(malloc(len + !len), large, len); /* a sanitizer sees a byte too far */
+        json_t *value;
+        assert_int_equal(trm_json_parse(&value, torn, len, &err), TRM_ECORRUPT);
+        assert_int_equal(trm_json_parse_member(&value, torn, len, "count"), TRM_ECORRUPT);
+        assert_null(value);
+        assert_int_equal(trm_json_parse_member(&value, torn, len, "text"),
+                         len < text_end ? TRM_ECORRUPT : TRM_OK);
+        json_decref(value);
+        free(torn);
     }
 }
 
-/* Every beginning of a document is refused, and ends in peace. */
-static void every_cut_is_refused(void **state)
+static size_t bytes_max;
+
+static void *small_malloc(size_t bytes)
 {
-    static const char text[] = "{\"a\":[1,2.5e-3,\"x\\u00e4\\n\",{\"b\":null}],\"c\":{\"d\":[true,false]}}";
-    trm_json_doc doc;
-    for (size_t len = 0; len < sizeof text - 1; len++)
-        assert_int_equal(parse(&doc, text, len), TRM_ECORRUPT);
-    assert_int_equal(parse(&doc, text, sizeof text - 1), TRM_OK);
-    trm_json_doc_close(&doc);
+    if (bytes <= bytes_max)
+        return malloc(bytes);
+    errno = ENOMEM;
+    return NULL;
 }
 
-static void bounds_hold(void **state)
+static void lack_of_memory_is_not_damage(void **state)
 {
-    char deep[2 * TRM_JSON_DEPTH_MAX + 2];
-    trm_json_doc doc;
-    memset(deep, '[', TRM_JSON_DEPTH_MAX);
-    memset(deep + TRM_JSON_DEPTH_MAX, ']', TRM_JSON_DEPTH_MAX);
-    assert_int_equal(parse(&doc, deep, 2 * TRM_JSON_DEPTH_MAX), TRM_OK);
-    trm_json_doc_close(&doc);
-    memset(deep, '[', TRM_JSON_DEPTH_MAX + 1);
-    assert_int_equal(parse(&doc, deep, TRM_JSON_DEPTH_MAX + 1), TRM_ELIMIT);
-    size_t len = 2 * (size_t)TRM_JSON_VALUES_MAX + 2;
-    char *many = malloc(len);
-    for (size_t i = 0; i < len; i++)
-        many[i] = i == 0 ? '[' : i % 2 ? '1' : ',';
-    assert_int_equal(parse(&doc, many, len), TRM_ELIMIT);
-    many[2 * (size_t)TRM_JSON_VALUES_MAX - 2] = ']';
-    assert_int_equal(parse(&doc, many, 2 * (size_t)TRM_JSON_VALUES_MAX - 1), TRM_OK);
-    trm_json_doc_close(&doc);
-    free(many);
-}
-
-static void keys_escapes_and_numbers_are_exact(void **state)
-{
-    static const char text[] =
-        "{\"ab\":184467440737095516150,\r\n\t\"a\":"
-        "\"\\u007F\\u0080\\u07FF\\u0800\\uE000\\uDBFF\\uDFFF\\b\\f\\r\\t\",\"b\":1E-2}";
-    trm_json_doc doc;
-    long held = nth.held;
-    for (nth_begin(); nth_next();) {
-        assert_int_equal(nth.held, held);
-        trm_status status = trm_json_parse(&doc, text, sizeof text - 1, &err);
-        assert_true(status == nth_stop() && !trm_json_root(&doc) == (status != TRM_OK));
-    }
-    assert_string_equal(trm_json_get_string(&doc, trm_json_root(&doc), "a", ""),
-                        "\x7f\xc2\x80\xdf\xbf\xe0\xa0\x80\xee\x80\x80\xf4\x8f\xbf\xbf\b\f\r\t");
-    assert_int_equal(trm_json_get_u64(&doc, trm_json_root(&doc), "ab", 5), 5);
-    trm_json_doc_close(&doc);
-    assert_int_equal(trm_json_parse(&doc, text, UINT32_MAX, &err), TRM_ELIMIT);
+    static const char text[] = "{\"a\":[1]}";
+    json_t *doc;
+    bytes_max = 16; /* enough for the lexer's buffer */
+    json_set_alloc_funcs(small_malloc, free);
+    trm_status status = trm_json_parse(&doc, text, strlen(text), &err);
+    json_set_alloc_funcs(malloc, free);
+    assert_int_equal(status, TRM_ENOMEM);
+    errno = ENOMEM;
+    assert_int_equal(trm_json_parse(&doc, "{", 1, &err), TRM_ECORRUPT);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(values_are_found),
-        cmocka_unit_test(what_is_not_there_is_the_default),
-        cmocka_unit_test(what_is_no_json_is_refused),
-        cmocka_unit_test(every_cut_is_refused),
-        cmocka_unit_test(bounds_hold),
-        cmocka_unit_test(keys_escapes_and_numbers_are_exact),
+        cmocka_unit_test(members_of_another_kind_give_the_default),
+        cmocka_unit_test(all_that_our_writer_writes_is_read),
+        cmocka_unit_test(only_members_of_the_outer_object_are_found),
+        cmocka_unit_test(wrong_punctuation_is_damage),
+        cmocka_unit_test(a_torn_document_gives_only_whole_members),
+        cmocka_unit_test(lack_of_memory_is_not_damage),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -106,6 +106,8 @@ static void after(const char *history, bool elsewhere)
 static int visible_result(void)
 {
     int job = text_of(fs, OUT "/_SUCCESS")[0];
+    if (job == '{') /* only job a is ever given a real manifest */
+        job = 'a';
     char path[] = OUT "/part-00000";
     for (int i = 0; job && i < 4; i++, path[sizeof path - 2]++)
         if (text_of(fs, path)[0] != (i == 0 || i == 1 + job - 'a' ? job : 0))
@@ -523,7 +525,9 @@ static void only_the_result_is_replaced(void **state)
         for (unsigned i = 0; i < sizeof names / sizeof names[0]; i++)
             put_text(fs, names[i], "");
         put_text(fs, OUT "/empty/_SUCCESS", "{\"version\":1,\"job\":\"t\",\"files\":[]}");
-        put_text(fs, OUT "/_SUCCESS", "a \"name\":\"gone/part-00000.gz\" \"name\":\"mixed/part-00000\"");
+        put_text(fs, OUT "/_SUCCESS",
+                 "{\"version\":1,\"job\":\"t\",\"files\":[{\"name\":\"gone/part-00000.gz\"},"
+                 "{\"name\":\"mixed/part-00000\"},{\"na");
         strcpy(before, tree_of(fs, OUT));
         assert_int_equal(launch('B', 1), TRM_OK);
         trm_fs_mem_stop_after(fs, run / 4);

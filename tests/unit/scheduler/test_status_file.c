@@ -327,7 +327,7 @@ static void the_longest_attempts_are_listed_first(void **state)
     world *self = begin_with_ranks(40, 1, false, (uint32_t[]){16, 16});
     may_fail(self->fs);
     for (unsigned begun = 1; begun <= 20; begun++) {
-        trm_json_doc doc;
+        json_t *doc;
         unsigned count = 0;
         uint64_t first_ms = 0;
         self->runs[begun % 2]++;
@@ -335,17 +335,17 @@ static void the_longest_attempts_are_listed_first(void **state)
         wait_ms(self, 1000);
         const char *text = text_of(self->fs, STATUS);
         assert_int_equal(trm_json_parse(&doc, text, strlen(text), &err), TRM_OK);
-        const trm_json_value *at = trm_json_first(&doc, trm_json_find(&doc, trm_json_root(&doc), "running"));
-        for (; at; at = trm_json_next(&doc, at), count++) {
-            const given *of = order_of(self, TRM_STAGE_MAP, (uint32_t)trm_json_get_u64(&doc, at, "task", 99));
-            uint64_t ms = trm_json_get_u64(&doc, at, "ms", 0);
+        const json_t *running = json_object_get(doc, "running"), *at;
+        json_array_foreach (running, count, at) {
+            const given *of = order_of(self, TRM_STAGE_MAP, (uint32_t)trm_json_get_u64(at, "task", 99));
+            uint64_t ms = trm_json_get_u64(at, "ms", 0);
             first_ms = count ? first_ms : ms;
-            assert_int_equal(trm_json_get_u64(&doc, at, "rank", 99), of->to);
+            assert_int_equal(trm_json_get_u64(at, "rank", 99), of->to);
             assert_int_equal(ms, first_ms - 1000 * count);
         }
         assert_int_equal(first_ms / 1000, begun - 1);
         assert_int_equal(count, begun < 16 ? begun : 16);
-        trm_json_doc_close(&doc);
+        json_decref(doc);
     }
     trm_master_interrupt(self->master, "test");
     wait_ms(self, 100);

@@ -124,7 +124,7 @@ static void assert_aside(unsigned number, const char *path, uint64_t offset, con
     uint8_t *found;
     size_t len;
     struct stat about;
-    trm_json_doc doc;
+    json_t *doc;
     snprintf(name, sizeof name, "%s/map-00000.record-%u", skipped_dir(), number);
     assert_int_equal(trm_fs_read_whole(trm_fs_posix(), name, 1 << 20, &found, &len, NULL), TRM_OK);
     assert_int_equal(stat(name, &about), 0);
@@ -134,16 +134,15 @@ static void assert_aside(unsigned number, const char *path, uint64_t offset, con
     char *end = memchr(found, '\n', len);
     assert_non_null(end);
     assert_int_equal(trm_json_parse(&doc, found, (size_t)(end - (char *)found), NULL), TRM_OK);
-    const trm_json_value *root = trm_json_root(&doc);
-    assert_int_equal(trm_json_get_u64(&doc, root, "version", 99), 1);
-    assert_int_equal(trm_json_get_u64(&doc, root, "task", 99), 0);
-    assert_int_equal(trm_json_get_u64(&doc, root, "record", 99), number);
-    assert_int_equal(trm_json_get_u64(&doc, root, "offset", 99), offset);
-    assert_int_equal(trm_json_get_u64(&doc, root, "bytes", 99), strlen(bytes));
+    assert_int_equal(trm_json_get_u64(doc, "version", 99), 1);
+    assert_int_equal(trm_json_get_u64(doc, "task", 99), 0);
+    assert_int_equal(trm_json_get_u64(doc, "record", 99), number);
+    assert_int_equal(trm_json_get_u64(doc, "offset", 99), offset);
+    assert_int_equal(trm_json_get_u64(doc, "bytes", 99), strlen(bytes));
     assert_non_null(strstr((char *)found, path));
     assert_int_equal(len - (size_t)(end + 1 - (char *)found), strlen(bytes));
     assert_memory_equal(end + 1, bytes, strlen(bytes));
-    trm_json_doc_close(&doc);
+    json_decref(doc);
     free(found);
 }
 
