@@ -37,7 +37,6 @@ TRM_LIBRARY([libzstd], [zstd 1.4 or later], [read and write zstd],
   [trm_libraries=zstd trm_header=zstd.h trm_headers='zstd_*.h' trm_packages=libzstd trm_stems='LIBZSTD ZSTD'],
   [@%:@include <zstd.h>], [_Static_assert(ZSTD_VERSION_NUMBER >= 10400, "too old"); return !ZSTD_versionNumber();],
   [required])
-AC_DEFINE([HAVE_LIBZSTD], [1], [libzstd is there: 1, or 0])
 
 TRM_LIBRARY([jansson], [Jansson 2.11 or later], [read JSON],
   [trm_libraries=jansson trm_header=jansson.h trm_headers=jansson_config.h trm_packages=jansson trm_stems=JANSSON],

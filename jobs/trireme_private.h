@@ -45,7 +45,7 @@ static inline void trm_add_traits(uint32_t bits)
 /* Whether the job has a NAME=VALUE of --rule. It is too slow to call for each record. */
 TRM_API bool trm_private_has_rule(trm_task *task, const char *setting);
 /* Whether the first rows of two columns, of sources 0 and 1 that are text, have a value in common. Always
- * false in a job that 0.3.0 began. It reads files, so call it in `setup`. */
+ * false in a stored job that began without this comparison. It reads files, so call it in `setup`. */
 TRM_API bool trm_private_columns_meet(trm_task *task, const uint32_t column[2]);
 /* Counts pairs that a map has folded by itself, as if it had emitted them. */
 TRM_API void trm_private_count_pairs(trm_task *task, uint64_t pairs, uint64_t bytes);

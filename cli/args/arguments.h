@@ -72,7 +72,7 @@ struct trm_option { /* NOLINT(clang-analyzer-optin.performance.Padding): in the 
 
     /* Only in the table of options.h. */
     trm_option_kind kind; /* that of the file with its row */
-    bool is_frozen;       /* 0.4.0 had it, and stored jobs have it in their identity in that release's way */
+    bool is_frozen;       /* stored jobs have it in their identity as kernel_identity.h hashes it */
 
     bool is_common; /* -h shows it even among many options */
 };

@@ -86,8 +86,7 @@ static const trm_option table[] = {
      OF_BOTH, .group = TRM_GROUP_INPUT, .is_common = true},
     {0, "encoding", "NAME", take_encoding, 0, 0, 0,
      "Convert the lists in files and standard input from this encoding to UTF-8, such as windows-1252. A "
-     "byte "
-     "order mark overrides it.",
+     "byte order mark overrides it.",
      OF_BOTH, .group = TRM_GROUP_INPUT},
     {0, "header", ":", take_header, 0, 0, 0, "The first value of each list names its columns, for {name}.",
      OF_BOTH, .group = TRM_GROUP_INPUT, .is_common = true},

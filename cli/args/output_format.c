@@ -113,7 +113,7 @@ static bool can_be_one_file(const trm_options *options, findings found)
     return found.offer != TRM_OFFERS_TABLES && found.place != IS_DIRECTORY;
 }
 
-/* Where the name cannot stand for such a file, it stays a directory of text, as in 0.3. */
+/* Where the name cannot stand for such a file, it stays a directory of text. */
 static void follow_name(trm_options *options, trm_written named)
 {
     trm_spec *spec = &options->spec;

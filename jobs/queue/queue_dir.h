@@ -70,7 +70,7 @@ trm_status trm_queue_file_load(const trm_queue_dir *self, const char *path, trm_
 /* Whether a read has failed because another host has replaced or removed the open file. */
 bool trm_queue_is_stale(trm_status status, const trm_err *err);
 
-/* Resets `out` and begins a frame of version 1, which a running allocation of 0.3.0 can still read. */
+/* Resets `out` and begins a frame of version 1. */
 void trm_queue_frame_begin(trm_writer *out, trm_queue_magic magic);
 /* Marks the frame as one with fields (queue_fields.h). */
 void trm_queue_frame_raise(trm_writer *out);

@@ -4,7 +4,7 @@
  *
  * A block is a frame of its first position and TRM_QUEUE_BLOCK_COMMANDS commands. Commands of one size are
  * adjacent, so a position may differ from a command's number. Those with an earlier result come last, and are
- * not submitted. The annex is an optional frame (queue_warnings.h), at which 0.3.0 does not look. */
+ * not submitted. The annex is an optional frame (queue_warnings.h). */
 #ifndef TRM_JOBS_QUEUE_QUEUE_LIST_H
 #define TRM_JOBS_QUEUE_QUEUE_LIST_H
 

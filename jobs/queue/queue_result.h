@@ -93,7 +93,7 @@ static inline bool trm_queue_succeeded(const trm_queue_result *self)
     return !self->status && !self->signal;
 }
 
-/* Whether a success left processes in the background, which were killed. 0.3.0 takes a new flag for damage,
+/* Whether a success left processes in the background, which were killed. Version 1 has no flag for it,
  * so the mark is an odd byte after the stamps. If these are full, it costs the last one. */
 static inline bool trm_queue_killed_rest(const trm_queue_result *self)
 {

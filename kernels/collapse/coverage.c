@@ -246,7 +246,7 @@ static void check_join(trm_task *task, const note *own, bool is_same)
 {
     size_t a = be64toh(own->axis);
     const trm_axis *axis = &wanted.schema->axis[a];
-    if (wanted.is_collapsed[a]) /* only in a resumed job of 0.4.0 */
+    if (wanted.is_collapsed[a]) /* only with a plan that 0.4.0 has stored */
         return;
     if (is_same && keeps_all())
         return;

@@ -1,5 +1,5 @@
 # shellcheck shell=sh disable=SC2034
-# Command lines that 0.2.0 and 0.3.0 read differently.
+# Command lines of which stored farms with old rules have other commands, or another shell.
 readings='words header colsep delimiter count braces'
 
 # reading NAME OPTION…

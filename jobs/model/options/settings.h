@@ -4,7 +4,7 @@
  *     --header=given
  *     --map=…1a2b3c4d    the CRC-32C of a command with arguments, or of a long or unprintable value
  *
- * Each is part of the job's identity. A *frozen* one counts as it did in 0.4.0 (kernel_identity.h), for which
+ * Each is part of the job's identity. A *frozen* one counts by the hash of kernel_identity.h, for which
  * 1K is 1024, so its line only explains a refusal. All others count by their line. */
 #ifndef TRM_JOBS_MODEL_OPTIONS_SETTINGS_H
 #define TRM_JOBS_MODEL_OPTIONS_SETTINGS_H

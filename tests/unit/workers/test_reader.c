@@ -1274,9 +1274,8 @@ static void blocks_at_every_split(void **state)
     trm_draw random = trm_draw_from(7);
     unsigned most[4] = {0};
     uint8_t frame[64];
-    bool has_zstd = trm_test_pack(TRM_ZSTD, "x", 1, frame, sizeof frame) > 0;
     for (unsigned round = 0; round < 120 / trm_test_divisor(); round++) {
-        bool zstd = has_zstd && round % 2;
+        bool zstd = round % 2;
         char text[64];
         uint8_t bytes[4096];
         size_t text_len = trm_draw_below(&random, 40), first = trm_draw_below(&random, text_len + 1), bad;
@@ -1315,8 +1314,8 @@ static void blocks_at_every_split(void **state)
             trm_writer_close(&expected);
         }
     }
-    assert_true(most[0] > 8 && (most[1] > 8 || !has_zstd));
-    assert_true(most[2] > 4 && (most[3] > 4 || !has_zstd));
+    assert_true(most[0] > 8 && most[1] > 8);
+    assert_true(most[2] > 4 && most[3] > 4);
 }
 
 /* A block that says another length than it has, of itself or of what it holds, loses no record: whoever reads

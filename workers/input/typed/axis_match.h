@@ -13,7 +13,7 @@ typedef struct trm_axis_shift {
     bool converts; /* the coordinates are times in other units than the first file's */
     bool differs; /* files may differ along this axis, and its size or coordinates are not the first file's */
     bool adopts;  /* the first file's coordinates replace this file's, which differ only by rounding */
-    bool is_doubted; /* its coordinates in a group differ, which release 0.3.0 accepted */
+    bool is_doubted; /* its coordinates in a group differ, which matters only to some uses */
 } trm_axis_shift;
 
 /* Compares two files in which the same names were chosen in the same order, and sets one shift per axis.

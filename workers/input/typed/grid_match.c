@@ -175,8 +175,8 @@ static void compare_first_steps(const matching *self, trm_batch one, trm_batch o
         self->doubts->differing = one.column->name;
 }
 
-/* The owner names it in the file `side`. Release 0.3.0 did not compare the terms of a formula or follow
- * "../". A count or a maximum was right all the same, so these only warn. */
+/* The owner names it in the file `side`. A count or a maximum is right even if the terms of a formula
+ * differ, or what "../" leads to, so these only warn. */
 static trm_status match_coordinate(const matching *self, int side, const trm_column *owner, trm_field name,
                                    bool is_term)
 {
