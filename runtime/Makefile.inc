@@ -1,17 +1,20 @@
 # runtime/: what every rank stands on and that knows nothing of jobs.
 
-libtrm_la_SOURCES += runtime/base/array.h
+libtrm_la_SOURCES += runtime/base/array.c runtime/base/array.h
 libtrm_la_SOURCES += runtime/base/bytes.c runtime/base/bytes.h
 libtrm_la_SOURCES += runtime/base/clock.c runtime/base/clock.h
 libtrm_la_SOURCES += runtime/base/codec.c runtime/base/codec.h
 libtrm_la_SOURCES += runtime/base/crc32c.c runtime/base/crc32c.h
 libtrm_la_SOURCES += runtime/base/decimal.c runtime/base/decimal.h
 libtrm_la_SOURCES += runtime/base/diag.c runtime/base/diag.h
+libtrm_la_SOURCES += runtime/base/fnv.h
+libtrm_la_SOURCES += runtime/base/frame.c runtime/base/frame.h
 libtrm_la_SOURCES += runtime/base/human.c runtime/base/human.h
 libtrm_la_SOURCES += runtime/base/int_heap.c runtime/base/int_heap.h
 libtrm_la_SOURCES += runtime/base/int_map.c runtime/base/int_map.h
 libtrm_la_SOURCES += runtime/base/json.c runtime/base/json.h
 libtrm_la_SOURCES += runtime/base/json_reader.c runtime/base/json_reader.h
+libtrm_la_SOURCES += runtime/base/min_max.h
 libtrm_la_SOURCES += runtime/base/random.h
 libtrm_la_SOURCES += runtime/base/signals.c runtime/base/signals.h
 libtrm_la_SOURCES += runtime/base/siphash.c runtime/base/siphash.h
@@ -56,6 +59,7 @@ libtrm_la_SOURCES += runtime/os/claim.c runtime/os/claim.h
 libtrm_la_SOURCES += runtime/os/descriptors.c runtime/os/descriptors.h
 libtrm_la_SOURCES += runtime/host/environment.c runtime/host/environment.h
 libtrm_la_SOURCES += runtime/os/file_calls.c runtime/os/file_calls.h
+libtrm_la_SOURCES += runtime/os/file_copy.c runtime/os/file_copy.h
 libtrm_la_SOURCES += runtime/os/fs.c runtime/os/fs.h
 libtrm_la_SOURCES += runtime/os/fs_posix.c
 libtrm_la_SOURCES += runtime/os/fs_retrying.c runtime/os/fs_retrying.h

@@ -187,6 +187,16 @@ uint64_t trm_get_varint_max(trm_reader *self, uint64_t max)
     return value;
 }
 
+uint32_t trm_get_varint32(trm_reader *self)
+{
+    return (uint32_t)trm_get_varint_max(self, UINT32_MAX);
+}
+
+bool trm_get_bool(trm_reader *self)
+{
+    return trm_get_varint_max(self, 1) != 0;
+}
+
 const uint8_t *trm_get_blob(trm_reader *self, size_t max, size_t *len)
 {
     size_t n = (size_t)trm_get_varint_max(self, max);

@@ -82,6 +82,9 @@ uint64_t trm_get_u64(trm_reader *self);
 uint64_t trm_get_varint(trm_reader *self);
 /* A varint that must not be above `max`. */
 uint64_t trm_get_varint_max(trm_reader *self, uint64_t max);
+/* Varints that must fit these types. */
+uint32_t trm_get_varint32(trm_reader *self);
+bool trm_get_bool(trm_reader *self);
 /* Returns a pointer to the next `len` bytes of the input; NULL on overrun. */
 const uint8_t *trm_get_bytes(trm_reader *self, size_t len);
 /* Returns a pointer to a blob of at most `max` bytes in the input and sets *len; NULL on failure. Do not

@@ -2,29 +2,21 @@
 
 #include "runtime/os/claim.h"
 
-#include <inttypes.h>
-#include <stdio.h>
+#include "runtime/base/clock.h"
 
-#define PATH_BYTES (TRM_FS_PATH_BYTES_MAX + 32)
+#include <inttypes.h>
+
+#define PATH_BYTES TRM_FS_PATH_BYTES_MAX
 
 static const char *temporary(const trm_claim *self, const char *suffix, char out[PATH_BYTES])
 {
-    snprintf(out, PATH_BYTES, "%s/" TRM_CLAIM_PREFIX "%016" PRIx64 "%s", self->dir, self->token, suffix);
-    return out;
+    return trm_fs_path(out, "%s/" TRM_CLAIM_PREFIX "%016" PRIx64 "%s", self->dir, self->token, suffix);
 }
 
 static trm_status write_file(const trm_claim *self, const char *path, trm_err *err)
 {
-    const trm_fs_ops *ops = self->fs->ops;
-    trm_file *file;
-    trm_status status = ops->open(self->fs, path, TRM_FS_WRITE | TRM_FS_CREATE, &file, err);
-    if (status != TRM_OK)
-        return status;
-    status = ops->write_at(file, 0, self->bytes, self->len, err);
-    if (status == TRM_OK)
-        status = ops->sync(file, err);
-    ops->close(file);
-    return status;
+    return trm_fs_write_file(self->fs, path, self->bytes, self->len, self->is_unsynced ? 0 : TRM_FS_SYNCED,
+                             err);
 }
 
 static trm_status write_directory(const trm_claim *self, const char *path, trm_err *err)
@@ -90,10 +82,23 @@ trm_status trm_claim_settle(trm_claim *self, const char *path, size_t max, uint8
     trm_status status = ops->sync_dir(self->fs, self->dir, err);
     if (status == TRM_OK)
         status = trm_fs_refresh(self->fs, self->dir, err);
-    snprintf(data, sizeof data, "%s%s", path, self->by_rename ? TRM_CLAIM_DATA : "");
+    trm_fs_path(data, "%s%s", path, self->by_rename ? TRM_CLAIM_DATA : "");
     if (status == TRM_OK)
         status = trm_fs_read_whole(self->fs, data, max, out, len, err);
     if (status == TRM_ELOST && tried != TRM_OK && tried != TRM_AGAIN)
         return trm_err_pass(err, tried, &why);
     return status;
+}
+
+trm_status trm_claim_once(trm_fs *fs, const char *dir, const char *name, const void *bytes, size_t len,
+                          trm_err *err)
+{
+    char path[PATH_BYTES];
+    if (!len || trm_fs_find(fs, trm_fs_path(path, "%s/%s", dir, name), NULL) == TRM_OK)
+        return TRM_OK;
+    trm_claim claim = {
+        .fs = fs, .dir = dir, .token = trm_clock_entropy(), .bytes = bytes, .len = len, .is_unsynced = true};
+    trm_status status = trm_claim_try(&claim, path, err);
+    trm_claim_close(&claim);
+    return status == TRM_AGAIN ? TRM_OK : status;
 }

@@ -19,7 +19,7 @@ typedef struct trm_claim {
     const void *bytes;
     size_t len;
 
-    bool is_written; /* private; begins as false */
+    bool is_written, is_unsynced; /* private; begin as false */
 } trm_claim;
 
 /* Writes the temporary file unless it exists. trm_claim_try does so too. */
@@ -32,5 +32,10 @@ void trm_claim_close(trm_claim *self);
 /* Claims one name durably, closes `self`, and reads the winner's content as trm_fs_read_whole does. */
 trm_status trm_claim_settle(trm_claim *self, const char *path, size_t max, uint8_t **out, size_t *len,
                             trm_err *err);
+
+/* For a file that lasts one launch, in a directory with hard links: claims `dir`/`name` without any sync,
+ * unless it is there or `len` is 0. TRM_OK also if another writer has won. */
+trm_status trm_claim_once(trm_fs *fs, const char *dir, const char *name, const void *bytes, size_t len,
+                          trm_err *err);
 
 #endif

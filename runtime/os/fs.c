@@ -6,6 +6,8 @@
 #include "runtime/base/clock.h"
 
 #include <errno.h>
+#include <limits.h>
+#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,6 +17,31 @@
 #define PROBE_TRIES 100u  /* to remove the directory that trm_fs_is_void has made */
 #define STALE_TRIES_MAX 3u
 #define PROBE_PAUSE_US 20000u
+#define SHOWN_BYTES 200u /* of a path that is too long */
+#define REFUSED_BYTES (NAME_MAX + 2u)
+
+/* The refused name is a slash, more number signs than a name may have, and the beginning of the path. */
+const char *trm_fs_path(char out[static TRM_FS_PATH_BYTES_MAX], const char *format, ...)
+{
+    va_list values;
+    va_start(values, format);
+    int len = vsnprintf(out, TRM_FS_PATH_BYTES_MAX, format, values);
+    va_end(values);
+    if (len >= 0 && len < (int)TRM_FS_PATH_BYTES_MAX)
+        return out;
+    memmove(out + REFUSED_BYTES, out, SHOWN_BYTES);
+    out[REFUSED_BYTES + SHOWN_BYTES] = '\0';
+    out[0] = '/';
+    memset(out + 1, '#', REFUSED_BYTES - 1);
+    return out;
+}
+
+trm_status trm_fs_check_path(const char *path, trm_status status, trm_err *err)
+{
+    if (path[0] != '/' || strspn(path + 1, "#") <= NAME_MAX)
+        return TRM_OK;
+    return trm_err_set(err, status, "the path is too long: %.200s…", path + REFUSED_BYTES);
+}
 
 /* The directory that `path` lies in: "a/b/" and "a/b" → "a", "a" → ".", "/a" → "/". */
 static trm_status parent_of(const char *path, char out[TRM_FS_PATH_BYTES_MAX], trm_err *err)
@@ -37,23 +64,30 @@ static trm_status parent_of(const char *path, char out[TRM_FS_PATH_BYTES_MAX], t
     return TRM_OK;
 }
 
-/* Writes `bytes` into a new file `aside` and makes its content durable. */
-static trm_status write_aside(trm_fs *fs, const char *aside, const void *bytes, size_t len, int flags,
-                              trm_err *err)
+trm_status trm_fs_write_file(trm_fs *fs, const char *path, const void *bytes, size_t len, int flags,
+                             trm_err *err)
 {
-    trm_status status = fs->ops->remove(fs, aside, err);
-    if (status != TRM_OK && status != TRM_ELOST)
-        return status;
     trm_file *file;
-    int open_flags = TRM_FS_WRITE | TRM_FS_CREATE | TRM_FS_EXCLUSIVE | (flags & TRM_FS_SHARED);
-    status = fs->ops->open(fs, aside, open_flags, &file, err);
+    trm_status status = fs->ops->open(fs, path, TRM_FS_WRITE | TRM_FS_CREATE | flags, &file, err);
     if (status != TRM_OK)
         return status;
     status = fs->ops->write_at(file, 0, bytes, len, err);
-    if (status == TRM_OK)
+    if (status == TRM_OK && (flags & TRM_FS_SYNCED))
         status = fs->ops->sync(file, err);
     fs->ops->close(file);
     return status;
+}
+
+trm_status trm_fs_replace_unsynced(trm_fs *fs, const char *path, const trm_writer *content, int flags,
+                                   trm_err *err)
+{
+    char aside[TRM_FS_PATH_BYTES_MAX];
+    if (!trm_writer_ok(content))
+        return trm_err_set(err, TRM_ENOMEM, "no memory to write '%s'", path);
+    trm_fs_path(aside, "%s.new", path);
+    trm_status status =
+        trm_fs_write_file(fs, aside, content->data, content->len, flags | TRM_FS_TRUNCATE, err);
+    return status == TRM_OK ? fs->ops->rename(fs, aside, path, err) : status;
 }
 
 trm_status trm_fs_write_whole(trm_fs *fs, const char *path, const void *bytes, size_t len, int flags,
@@ -66,9 +100,10 @@ trm_status trm_fs_write_whole(trm_fs *fs, const char *path, const void *bytes, s
     char writer[24] = "";
     if (flags & TRM_FS_CONCURRENT)
         snprintf(writer, sizeof writer, ".%llu", (unsigned long long)trm_clock_entropy());
-    if ((size_t)snprintf(aside, sizeof aside, "%s%s.new", path, writer) >= sizeof aside)
-        return trm_err_set(err, TRM_EIO, "path is too long: %.80s…", path);
-    status = write_aside(fs, aside, bytes, len, flags, err);
+    status = fs->ops->remove(fs, trm_fs_path(aside, "%s%s.new", path, writer), err);
+    if (status == TRM_OK || status == TRM_ELOST)
+        status = trm_fs_write_file(fs, aside, bytes, len,
+                                   TRM_FS_EXCLUSIVE | TRM_FS_SYNCED | (flags & TRM_FS_SHARED), err);
     if (status == TRM_OK)
         status = fs->ops->rename(fs, aside, path, err);
     if (status != TRM_OK) {
@@ -76,6 +111,13 @@ trm_status trm_fs_write_whole(trm_fs *fs, const char *path, const void *bytes, s
         return status;
     }
     return fs->ops->sync_dir(fs, parent, err);
+}
+
+trm_status trm_fs_save(trm_fs *fs, const char *path, const trm_writer *content, int flags, trm_err *err)
+{
+    if (!trm_writer_ok(content))
+        return trm_err_set(err, TRM_ENOMEM, "no memory to write '%s'", path);
+    return trm_fs_write_whole(fs, path, content->data, content->len, flags, err);
 }
 
 static trm_status read_once(trm_fs *fs, const char *path, size_t max, uint8_t **out, size_t *len,
@@ -133,6 +175,12 @@ trm_status trm_fs_refresh(trm_fs *fs, const char *dir, trm_err *err)
     return fs->ops->refresh ? fs->ops->refresh(fs, dir, err) : TRM_OK;
 }
 
+trm_status trm_fs_find(trm_fs *fs, const char *path, trm_err *err)
+{
+    bool is_same;
+    return fs->ops->same(fs, path, path, &is_same, err);
+}
+
 static trm_status stop_listing(const char *name, void *context)
 {
     return TRM_EOF;
@@ -180,17 +228,16 @@ bool trm_fs_lies_in(trm_fs *fs, const char *path, const char *dir)
 {
     char at[TRM_FS_PATH_BYTES_MAX], above[TRM_FS_PATH_BYTES_MAX];
     bool found = false, top = false;
-    int len = snprintf(at, sizeof at, "%s/.", path); /* a link's target, not the link */
-    while (len < (int)sizeof at && !top) {
+    trm_fs_path(at, "%s/.", path); /* a link's target, not the link */
+    while (!top) {
         trm_status status = fs->ops->same(fs, at, dir, &found, NULL);
         if (status != TRM_OK || found)
             return status != TRM_ELOST;
-        len = snprintf(above, sizeof above, "%s/..", at);
-        if (len >= (int)sizeof above || fs->ops->same(fs, at, above, &top, NULL) != TRM_OK)
+        if (fs->ops->same(fs, at, trm_fs_path(above, "%s/..", at), &top, NULL) != TRM_OK)
             return true;
-        memcpy(at, above, (size_t)len + 1);
+        strcpy(at, above);
     }
-    return !top;
+    return false;
 }
 
 trm_status trm_fs_make_dirs(trm_fs *fs, const char *path, int flags, trm_err *err)
@@ -292,10 +339,7 @@ static trm_status remove_one(const char *name, void *context)
     char path[TRM_FS_PATH_BYTES_MAX];
     if (!self->takes(name))
         return TRM_OK;
-    int len = snprintf(path, sizeof path, "%s/%s", self->dir, name);
-    trm_status status = len < (int)sizeof path
-                            ? trm_fs_remove_tree(self->fs, path, self->err)
-                            : trm_err_set(self->err, TRM_EIO, "the path is too long: %.200s…", path);
+    trm_status status = trm_fs_remove_tree(self->fs, trm_fs_path(path, "%s/%s", self->dir, name), self->err);
     self->any |= status == TRM_OK;
     self->failed = status == TRM_OK ? self->failed : status;
     return TRM_OK;

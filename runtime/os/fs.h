@@ -11,6 +11,7 @@
 #ifndef TRM_RUNTIME_OS_FS_H
 #define TRM_RUNTIME_OS_FS_H
 
+#include "runtime/base/bytes.h"
 #include "runtime/base/status.h"
 
 #include <stdbool.h>
@@ -31,7 +32,8 @@ enum {
     /* A dead host may have the file open, for which an NFS 4 server waits until that host's lease ends. The
      * wait does not count as a hung call, and does not hold up other calls in the directory. */
     TRM_FS_CONTESTED = 1 << 7,
-    TRM_FS_APPEND = 1 << 8 /* each write goes to the end, whatever its offset */
+    TRM_FS_APPEND = 1 << 8, /* each write goes to the end, whatever its offset */
+    TRM_FS_SYNCED = 1 << 9  /* for trm_fs_write_file and trm_fs_copy; `open` ignores it */
 };
 
 /* Limits on path length and directory depth. */
@@ -145,7 +147,23 @@ bool trm_fs_posix_lacks_locks(void);
 typedef trm_status trm_fs_guard(const char *path, bool is_open, trm_err *err);
 void trm_fs_posix_guard(trm_fs_guard *guard);
 
+/* Formats a path, and returns `out`. A path that does not fit is not cut, since it might then name another
+ * file. It becomes a name that every file call refuses with ENAMETOOLONG, as does any path built on it. */
+const char *trm_fs_path(char out[static TRM_FS_PATH_BYTES_MAX], const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
+/* Returns `status` if `path` is such a name, and otherwise TRM_OK. For those who cannot leave the error to a
+ * file call. */
+trm_status trm_fs_check_path(const char *path, trm_status status, trm_err *err);
+
 /* Helpers built on trm_fs_ops, the same for every backend. */
+
+/* Opens `path` with TRM_FS_WRITE, TRM_FS_CREATE and `flags`, writes at its start, and closes it. With
+ * TRM_FS_SYNCED the content is then durable, but not the name. A failure may leave a part of the content. */
+trm_status trm_fs_write_file(trm_fs *fs, const char *path, const void *bytes, size_t len, int flags,
+                             trm_err *err);
+/* Replaces `path` atomically, by way of `path`.new, but without a sync: for content that is soon stale. */
+trm_status trm_fs_replace_unsynced(trm_fs *fs, const char *path, const trm_writer *content, int flags,
+                                   trm_err *err);
 
 /* Replaces `path` atomically and durably: writes a temporary file, syncs it, renames it and syncs the
  * directory. A crash leaves the old or the new file. The temporary file is `path`.new, and replaces any left
@@ -153,6 +171,8 @@ void trm_fs_posix_guard(trm_fs_guard *guard);
  * `path`.RANDOM.new, and the last rename wins. */
 trm_status trm_fs_write_whole(trm_fs *fs, const char *path, const void *bytes, size_t len, int flags,
                               trm_err *err);
+/* The same for the content of a writer. TRM_ENOMEM: the writer has failed. */
+trm_status trm_fs_save(trm_fs *fs, const char *path, const trm_writer *content, int flags, trm_err *err);
 /* Reads `path` whole into memory from malloc, which the caller frees; refuses
  * files above `max` with TRM_ELIMIT. One byte more is allocated and set to 0. Starts again if another host
  * replaces the file meanwhile. */
@@ -165,6 +185,8 @@ trm_status trm_fs_sync_name(trm_fs *fs, const char *path, trm_err *err);
 
 /* Checks that a file that was written earlier still has its size. TRM_EOUTPUT: it has another. */
 trm_status trm_fs_check_size(trm_fs *fs, const char *path, uint64_t bytes, trm_err *err);
+/* Returns TRM_OK if `path` leads to anything, and TRM_ELOST if it does not. */
+trm_status trm_fs_find(trm_fs *fs, const char *path, trm_err *err);
 /* Sets *out to whether `path` is a directory; a link to one is not. */
 trm_status trm_fs_is_dir(trm_fs *fs, const char *path, bool *out, trm_err *err);
 /* Creates the directory `path` and syncs its parent, which must exist. TRM_AGAIN: `path` already exists. */

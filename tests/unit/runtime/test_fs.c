@@ -1,6 +1,9 @@
 /* runtime/os/fs and fs_posix: files whole or not at all, links not followed. */
 #include "config.h" /* system extensions, before any header of the system */
 
+#include "runtime/base/crc32c.h"
+#include "runtime/os/claim.h"
+#include "runtime/os/file_copy.h"
 #include "runtime/os/fs.h"
 
 #include "tests/support/broken_listing.h"
@@ -360,6 +363,78 @@ static void not_known_is_not_no(void **state)
     assert_true(trm_fs_lies_in(&blind, "/usr", "/usr/bin"));
 }
 
+/* ---- Paths, copies and claims. ---- */
+
+static void a_path_that_does_not_fit_names_nothing(void **state)
+{
+    char dir[TRM_FS_PATH_BYTES_MAX] = "", path[TRM_FS_PATH_BYTES_MAX], below[TRM_FS_PATH_BYTES_MAX];
+    trm_fs *fs = trm_fs_posix();
+    memset(dir, '/', sizeof dir - sizeof "/a");
+    memcpy(dir, root, strlen(root));
+    assert_int_equal(trm_fs_write_file(fs, trm_fs_path(path, "%s/a", dir), "x", 1, 0, &err), TRM_OK);
+    assert_int_equal(trm_fs_check_path(path, TRM_EOUTPUT, &err), TRM_OK);
+
+    trm_fs_path(path, "%s/ab", dir); /* cut, it would be that file */
+    assert_int_equal(trm_fs_find(fs, path, &err), TRM_EIO);
+    assert_int_equal(err.number, ENAMETOOLONG);
+    assert_int_equal(trm_fs_make_dirs(fs, trm_fs_path(below, "%s/c", path), 0, &err), TRM_EIO);
+    assert_int_equal(trm_fs_check_path(below, TRM_EOUTPUT, &err), TRM_EOUTPUT);
+    assert_non_null(strstr(err.text, root));
+}
+
+static unsigned syncs;
+
+static trm_status count_sync(trm_file *file, trm_err *why)
+{
+    syncs++;
+    return TRM_OK;
+}
+
+static trm_fs *counting_fs(void)
+{
+    static trm_fs_ops ops;
+    static trm_fs fs = {&ops};
+    ops = *trm_fs_posix()->ops;
+    ops.sync = count_sync;
+    syncs = 0;
+    return &fs;
+}
+
+static void a_copy_is_whole_and_synced_on_request(void **state)
+{
+    static uint8_t bytes[1u << 20];
+    static const size_t sizes[] = {0, 1, sizeof bytes - 1, sizeof bytes};
+    for (size_t i = 0; i < sizeof bytes; i++)
+        bytes[i] = (uint8_t)(i % 251);
+    for (size_t i = 0; i < sizeof sizes / sizeof sizes[0]; i++) {
+        trm_fs *fs = counting_fs();
+        assert_int_equal(trm_fs_write_file(fs, in("a"), bytes, sizes[i], 0, &err), TRM_OK);
+        trm_fs_source from = {.fd = open(in("a"), O_RDONLY)}, copy = {0};
+        assert_int_equal(trm_fs_copy(fs, &from, in("b"), i % 2 ? TRM_FS_SYNCED : 0, &err), TRM_OK);
+        assert_int_equal(syncs, i % 2);
+        assert_int_equal(fs->ops->open(fs, in("b"), TRM_FS_READ, &copy.file, &err), TRM_OK);
+        assert_int_equal(trm_fs_checksum(&copy, &err), TRM_OK);
+        assert_true(from.bytes == sizes[i] && copy.bytes == sizes[i]);
+        assert_true(from.crc == trm_crc32c(0, bytes, sizes[i]) && copy.crc == from.crc);
+        fs->ops->close(copy.file);
+        close(from.fd);
+    }
+    assert_int_equal(trm_fs_copy(trm_fs_posix(), &(trm_fs_source){.fd = -1}, in("b"), 0, &err), TRM_EIO);
+}
+
+static void the_first_claim_wins_without_a_sync(void **state)
+{
+    trm_fs *fs = counting_fs();
+    assert_int_equal(trm_claim_once(fs, root, "a", "", 0, &err), TRM_OK);
+    assert_int_equal(trm_fs_find(fs, in("a"), &err), TRM_ELOST);
+    assert_int_equal(trm_claim_once(fs, root, "a", "first", 5, &err), TRM_OK);
+    assert_int_equal(trm_claim_once(fs, root, "a", "second", 6, &err), TRM_OK);
+    assert_int_equal(trm_fs_check_size(fs, in("a"), 5, &err), TRM_OK);
+    assert_int_equal(syncs, 0);
+    assert_int_equal(unlink(in("a")), 0);
+    assert_true(trm_fs_is_void(fs, root));
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -379,6 +454,9 @@ int main(void)
         TEST(a_file_that_may_not_grow_is_an_error),
         TEST(what_the_system_refuses_is_said),
         TEST(what_is_told_while_dropping_is_not_lost),
+        TEST(a_path_that_does_not_fit_names_nothing),
+        TEST(a_copy_is_whole_and_synced_on_request),
+        TEST(the_first_claim_wins_without_a_sync),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
