@@ -6,6 +6,7 @@
 #include "runtime/mpi/mpi_version.h"
 #include "runtime/host/allocation.h"
 #include "runtime/host/ask.h"
+#include "runtime/os/fs.h"
 
 #include <dlfcn.h>
 #include <fcntl.h>
@@ -43,10 +44,8 @@ static bool beside_library(const char *name, char out[PATH_MAX])
     void *symbol = dlsym(RTLD_DEFAULT, "MPI_Get_library_version");
     const char *slash =
         symbol && dladdr(symbol, &info) && info.dli_fname ? strrchr(info.dli_fname, '/') : NULL;
-    return slash &&
-           snprintf(out, PATH_MAX, "%.*s/../bin/%s", (int)(slash - info.dli_fname), info.dli_fname, name) <
-               PATH_MAX &&
-           is_program(out);
+    return slash && is_program(trm_fs_path(out, "%.*s/../bin/%s", (int)(slash - info.dli_fname),
+                                           info.dli_fname, name));
 }
 
 bool trm_is_script(const char *path)

@@ -651,8 +651,8 @@ static bool wait_for_ranks(launch *self, uint64_t wait_ms)
 /* Returns false if it is unknown whether the file exists. */
 static bool stat_success(const launch *self, struct stat *out)
 {
-    char path[TRM_FS_PATH_BYTES_MAX + sizeof TRM_SUCCESS_NAME + 1];
-    snprintf(path, sizeof path, "%s/%s", self->options->spec.output_dir, TRM_SUCCESS_NAME);
+    char path[TRM_FS_PATH_BYTES_MAX];
+    trm_fs_path(path, "%s/%s", self->options->spec.output_dir, TRM_SUCCESS_NAME);
     trm_shared_refresh(trm_fs_posix(), self->options->spec.output_dir);
     if (trm_shared_stat(path, true, out) == 0)
         return true;

@@ -331,7 +331,7 @@ void trm_mpirun_remove_files(const trm_mpirun *self, pid_t pid)
 {
     static const char *const variables[] = {"TMPDIR", "TEMP", "TMP"}; /* in mpirun's search order */
     const char *dir = NULL;
-    char escaped[PATH_MAX], pattern[PATH_MAX + 64];
+    char escaped[PATH_MAX], pattern[PATH_MAX];
     glob_t found = {.gl_pathc = 0};
     for (size_t i = 0; !dir && i < sizeof variables / sizeof variables[0]; i++)
         dir = getenv(variables[i]);
@@ -340,9 +340,8 @@ void trm_mpirun_remove_files(const trm_mpirun *self, pid_t pid)
     if (self->launcher->kind != TRM_LAUNCHER_OPEN)
         return;
     escape(dir, escaped);
-    snprintf(pattern, sizeof pattern, "%s/ompi.*.%u/pid.%d", escaped, user, (int)pid);
-    glob(pattern, GLOB_NOSORT, NULL, &found);
-    snprintf(pattern, sizeof pattern, "%s/prterun.*.%d.%u", escaped, (int)pid, user);
+    glob(trm_fs_path(pattern, "%s/ompi.*.%u/pid.%d", escaped, user, (int)pid), GLOB_NOSORT, NULL, &found);
+    trm_fs_path(pattern, "%s/prterun.*.%d.%u", escaped, (int)pid, user);
     glob(pattern, GLOB_NOSORT | GLOB_APPEND, NULL, &found);
     for (size_t i = 0; i < found.gl_pathc; i++) {
         struct stat about;

@@ -20,7 +20,6 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -191,9 +190,9 @@ static trm_status put(void *context, uint64_t offset, const char *bytes, size_t 
 static trm_status pass_arrays_on(trm_pipes *self, const trm_result_parts *parts, trm_err *err)
 {
     char piece[PIECE_BYTES / 16];
-    char path[TRM_FS_PATH_BYTES_MAX + sizeof "/whole"];
+    char path[TRM_FS_PATH_BYTES_MAX];
     trm_file *file;
-    snprintf(path, sizeof path, "%s/whole", self->spec->state_dir);
+    trm_fs_path(path, "%s/whole", self->spec->state_dir);
     trm_status status = trm_array_file_assemble(&file, path, self->spec->written, parts, err);
     if (status != TRM_OK)
         return status;

@@ -2,15 +2,7 @@
 
 #include "launcher/ranks_per_host.h"
 
-static uint32_t smaller(uint32_t a, uint32_t b)
-{
-    return a < b ? a : b;
-}
-
-static uint32_t larger(uint32_t a, uint32_t b)
-{
-    return a > b ? a : b;
-}
+#include "runtime/base/min_max.h"
 
 uint32_t trm_ranks_per_host(const trm_options *options, const trm_host_sizes *sizes)
 {
@@ -31,9 +23,9 @@ uint32_t trm_ranks_per_host(const trm_options *options, const trm_host_sizes *si
     if (overrides_slots)
         return least;
     uint32_t for_voters = (spec->voters + sizes->hosts - 1) / sizes->hosts; /* --voters asks for ranks */
-    least = larger(least, smaller(for_voters, sizes->cores_least));
+    least = trm_larger(least, trm_smaller(for_voters, sizes->cores_least));
     if (!options->shuffles || sizes->hosts == 1)
         return least;
     uint32_t wanted = (sizes->cores_least + TRM_CORES_PER_RANK / 2) / TRM_CORES_PER_RANK;
-    return larger(least, smaller(wanted, TRM_RANKS_CHOSEN_MAX / sizes->hosts));
+    return trm_larger(least, trm_smaller(wanted, TRM_RANKS_CHOSEN_MAX / sizes->hosts));
 }

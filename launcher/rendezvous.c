@@ -10,7 +10,6 @@
 #include <assert.h>
 #include <inttypes.h>
 #include <poll.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -35,15 +34,15 @@ bool trm_rendezvous_is_possible(void)
 
 static void name_heartbeat(const trm_rendezvous *self, names *out, const char *place)
 {
-    snprintf(out->dir, sizeof out->dir, "%s/.trireme-launch-%016" PRIx64 ".alive", place, self->id);
-    snprintf(out->message, sizeof out->message, "%s/beat", out->dir);
+    trm_fs_path(out->dir, "%s/.trireme-launch-%016" PRIx64 ".alive", place, self->id);
+    trm_fs_path(out->message, "%s/beat", out->dir);
 }
 
 static void name_all(const trm_rendezvous *self, names *out, const char *place)
 {
-    snprintf(out->dir, sizeof out->dir, "%s/.trireme-launch-%016" PRIx64, place, self->id);
-    snprintf(out->message, sizeof out->message, "%s/message", out->dir);
-    snprintf(out->receipt, sizeof out->receipt, "%s/%u", out->dir, self->number);
+    trm_fs_path(out->dir, "%s/.trireme-launch-%016" PRIx64, place, self->id);
+    trm_fs_path(out->message, "%s/message", out->dir);
+    trm_fs_path(out->receipt, "%s/%u", out->dir, self->number);
 }
 
 /* Returns false if the time is over. Only the pauses count, so a file server may be away meanwhile. */

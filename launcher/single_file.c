@@ -132,8 +132,8 @@ trm_status trm_single_file_make(const trm_spec *spec, const trm_result_parts *pa
 {
     char path[TRM_FS_PATH_BYTES_MAX];
     assembly self = {.parts = parts};
-    if ((size_t)snprintf(path, sizeof path, "%s/whole", spec->state_dir) >= sizeof path)
-        return trm_err_set(err, TRM_EOUTPUT, "the output's path is too long");
+    if (trm_fs_check_path(trm_fs_path(path, "%s/whole", spec->state_dir), TRM_EOUTPUT, err) != TRM_OK)
+        return TRM_EOUTPUT;
     trm_status status;
     if (trm_spec_writes_arrays(spec))
         status = trm_array_file_assemble(&self.file, path, spec->written, parts, err);

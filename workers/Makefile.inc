@@ -139,7 +139,6 @@ libtrm_la_SOURCES += workers/task/kernel_jobs.c workers/task/kernel_jobs.h
 libtrm_la_SOURCES += workers/task/kernel_note.c workers/task/kernel_note.h
 libtrm_la_SOURCES += workers/task/kernel_libraries.c workers/task/kernel_libraries.h
 libtrm_la_SOURCES += workers/task/parameter_watch.c workers/task/parameter_watch.h
-libtrm_la_SOURCES += workers/task/publish_once.c workers/task/publish_once.h
 libtrm_la_SOURCES += workers/task/version_watch.c workers/task/version_watch.h
 libtrm_la_SOURCES += workers/task/stages/key_sample.c
 libtrm_la_SOURCES += workers/task/stages/map_pairs.c

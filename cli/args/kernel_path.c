@@ -22,8 +22,7 @@ trm_status trm_kernel_find(trm_spec *spec, trm_err *err)
             snprintf(path, sizeof path, "%s", spec->kernel_name); /* the loader reports the error */
     } else {
         trm_own_dir(dir, "kernels", TRM_KERNEL_DIR_VARIABLE);
-        snprintf(path, sizeof path, "%s/%s.so", dir, spec->kernel_name);
-        if (access(path, F_OK) != 0)
+        if (access(trm_fs_path(path, "%s/%s.so", dir, spec->kernel_name), F_OK) != 0)
             return trm_err_set(err, TRM_EJOB,
                                "no job '%s' in %s (`trireme jobs` lists the installed jobs; a path must "
                                "contain a '/': ./%s)",

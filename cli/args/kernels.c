@@ -116,7 +116,7 @@ static int is_kernel(const struct dirent *entry)
 
 static int list_all(void)
 {
-    char dir[TRM_OWN_DIR_BYTES], path[2 * PATH_MAX];
+    char dir[TRM_OWN_DIR_BYTES], path[PATH_MAX];
     trm_own_dir(dir, "kernels", TRM_KERNEL_DIR_VARIABLE);
     struct dirent **entries = NULL;
     int count = scandir(dir, &entries, is_kernel, alphasort), worst = TRM_EXIT_DONE;
@@ -126,7 +126,7 @@ static int list_all(void)
     }
     for (int i = 0; i < count; i++) {
         char *name = entries[i]->d_name;
-        snprintf(path, sizeof path, "%s/%s", dir, name);
+        trm_fs_path(path, "%s/%s", dir, name);
         name[strlen(name) - 3] = 0;
         int code = worst == TRM_EXIT_LAUNCH ? worst : show(name, path, false); /* report the error once */
         worst = code > worst ? code : worst;

@@ -12,7 +12,7 @@
 #define BETWEEN_IDS ", \t\r\n"
 
 /* Adds the IDs in `text`, between commas or blanks, to `out`. */
-static trm_status read_ids(trm_writer *out, const char *text, trm_err *err)
+static trm_status read_ids(trm_u64_vec *out, const char *text, trm_err *err)
 {
     const char *at = text + strspn(text, BETWEEN_IDS);
     do {
@@ -29,10 +29,10 @@ static trm_status read_ids(trm_writer *out, const char *text, trm_err *err)
                                "'%.60s' is no ID: give a number that `trireme submit` has printed, and a "
                                "directory with --queue",
                                text);
-        trm_put_u64(out, id);
+        TRM_PUSH(out, id);
         at += len + strspn(at + len, BETWEEN_IDS);
     } while (*at);
-    return trm_writer_ok(out) ? TRM_OK : trm_queue_no_memory(err);
+    return out->failed ? trm_queue_no_memory(err) : TRM_OK;
 }
 
 static trm_status take_ids(void *arguments, const char *operand, trm_err *err)
@@ -44,11 +44,11 @@ static trm_status take_ids(void *arguments, const char *operand, trm_err *err)
 static trm_status take_after(void *target, const trm_option *option, const char *value, trm_err *err)
 {
     trm_queue_arguments *self = target;
-    trm_writer *ids = &self->ids;
-    trm_writer_reset(ids);
+    trm_u64_vec *ids = &self->ids;
+    TRM_VEC_RESET(ids);
     trm_status status = read_ids(ids, value, err);
-    for (size_t i = 0; i < TRM_ITEMS_COUNT(ids, uint64_t); i++)
-        trm_put_varint(&self->after, 2 * TRM_ITEMS(ids, uint64_t)[i] + option->min);
+    TRM_FOR_EACH (id, ids)
+        trm_put_varint(&self->after, 2 * *id + option->min);
     return trm_writer_ok(&self->after) ? status : trm_queue_no_memory(err);
 }
 
@@ -163,6 +163,6 @@ trm_status trm_queue_arguments_read(trm_queue_arguments *self, trm_option_scope 
 
 void trm_queue_arguments_close(trm_queue_arguments *self)
 {
-    trm_writer_close(&self->ids);
+    TRM_VEC_CLOSE(&self->ids);
     trm_writer_close(&self->after);
 }

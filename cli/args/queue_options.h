@@ -5,12 +5,13 @@
 
 #include "cli/args/arguments.h"
 #include "jobs/model/warnings/warning_policy.h"
+#include "runtime/base/array.h"
 #include "runtime/base/bytes.h"
 
 /* Zero it to begin. Strings point into argv, and are NULL if the option is not given. */
 typedef struct trm_queue_arguments {
     const char *queue; /* NULL: TRIREME_QUEUE */
-    trm_writer ids;    /* uint64_t */
+    trm_u64_vec ids;
 
     /* submit */
     const char *priority, *cores, *memory, *gpus, *takes, *restarts, *once, *name, *environment, *limits;

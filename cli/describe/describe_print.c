@@ -47,8 +47,7 @@ static bool write_coordinate(char out[VALUE_BYTES], const trm_file_entry *axis, 
 /* Returns the axis of a column that follows this entry, or NULL. */
 static const trm_file_entry *next_along(const trm_description *self, const trm_file_entry *last)
 {
-    const trm_file_entry *end =
-        TRM_ITEMS(&self->entries, trm_file_entry) + TRM_ITEMS_COUNT(&self->entries, trm_file_entry);
+    const trm_file_entry *end = self->entries.at + self->entries.count;
     return last + 1 < end && last[1].kind == TRM_ENTRY_ALONG ? last + 1 : NULL;
 }
 

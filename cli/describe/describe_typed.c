@@ -4,6 +4,7 @@
 
 #include "cli/describe/description.h"
 #include "jobs/plan/signatures.h"
+#include "runtime/base/array.h"
 #include "workers/input/columns/common_type.h"
 #include "workers/input/typed/typed_file.h"
 
@@ -19,8 +20,8 @@ typedef struct describing {
     trm_writer *out;
     trm_typed_file file;
     trm_typed_names names;
-    trm_writer axes; /* const trm_axis *: those that have their entry */
-    bool *is_done;   /* by variable */
+    TRM_VEC(const trm_axis *) axes; /* those that have their entry */
+    bool *is_done;                  /* by variable */
     uint32_t *chosen;
     unsigned choices;
 } describing;
@@ -39,8 +40,8 @@ static const char *type_of(const trm_column *column, bool in_array, char room[TY
 
 static const trm_axis *find_axis(const describing *self, const char *name)
 {
-    const trm_axis **known = TRM_ITEMS(&self->axes, const trm_axis *);
-    for (size_t i = 0; i < TRM_ITEMS_COUNT(&self->axes, const trm_axis *); i++)
+    const trm_axis **known = self->axes.at;
+    for (size_t i = 0; i < self->axes.count; i++)
         if (strcmp(known[i]->name, name) == 0)
             return known[i];
     return NULL;
@@ -79,7 +80,7 @@ static void add_axis(describing *self, const trm_axis *axis, const trm_axis *lis
     if (axis->has_coordinates)
         entry.value = entry.extent.is_date ? "date" : "number";
     trm_description_add(self->out, entry);
-    trm_put_bytes(&self->axes, &listed, sizeof(const trm_axis *));
+    TRM_PUSH(&self->axes, listed);
 }
 
 /* `column` may be NULL. An axis has its size here only if no entry of an axis shows it. */
@@ -241,7 +242,7 @@ trm_status trm_describe_typed(trm_writer *out, const trm_plan *plan, const trm_s
         status = add_all(&self, err);
     free(self.is_done);
     free(self.chosen);
-    trm_writer_close(&self.axes);
+    TRM_VEC_CLOSE(&self.axes);
     trm_splitter_close(&self.names.all);
     trm_typed_file_close(&self.file);
     return status;

@@ -75,10 +75,10 @@ bool trm_description_decode(trm_description *self)
         if (!extent)
             return false;
         memcpy(&entry.extent, extent, sizeof entry.extent);
-        trm_put_bytes(&self->entries, &entry, sizeof entry);
+        TRM_PUSH(&self->entries, entry);
         add_to_key(&self->key, entry);
     }
-    return trm_writer_ok(&self->encoded) && trm_writer_ok(&self->entries) && trm_writer_ok(&self->key);
+    return trm_writer_ok(&self->encoded) && !self->entries.failed && trm_writer_ok(&self->key);
 }
 
 static void merge_entry(trm_file_entry *self, const trm_file_entry *other)
@@ -101,10 +101,9 @@ static void merge_entry(trm_file_entry *self, const trm_file_entry *other)
 
 bool trm_description_merge(trm_description *self, const trm_description *other)
 {
-    assert(self->entries.len == other->entries.len);
-    for (size_t i = 0; i < TRM_ITEMS_COUNT(&self->entries, trm_file_entry); i++)
-        merge_entry(&TRM_ITEMS(&self->entries, trm_file_entry)[i],
-                    &TRM_ITEMS(&other->entries, trm_file_entry)[i]);
+    assert(self->entries.count == other->entries.count);
+    for (size_t i = 0; i < self->entries.count; i++)
+        merge_entry(&self->entries.at[i], &other->entries.at[i]);
     self->bytes += other->bytes;
     trm_put_bytes(&self->paths, other->paths.data, other->paths.len);
     return trm_writer_ok(&self->paths);
@@ -113,9 +112,8 @@ bool trm_description_merge(trm_description *self, const trm_description *other)
 const trm_file_entry *trm_description_next(const trm_description *self, const trm_file_entry *last,
                                            trm_entry_kind kind)
 {
-    const trm_file_entry *all = TRM_ITEMS(&self->entries, trm_file_entry);
-    for (size_t i = last ? (size_t)(last - all) + 1 : 0; i < TRM_ITEMS_COUNT(&self->entries, trm_file_entry);
-         i++)
+    const trm_file_entry *all = self->entries.at;
+    for (size_t i = last ? (size_t)(last - all) + 1 : 0; i < self->entries.count; i++)
         if (all[i].kind == kind)
             return &all[i];
     return NULL;
@@ -124,7 +122,7 @@ const trm_file_entry *trm_description_next(const trm_description *self, const tr
 void trm_description_close(trm_description *self)
 {
     trm_writer_close(&self->encoded);
-    trm_writer_close(&self->entries);
+    TRM_VEC_CLOSE(&self->entries);
     trm_writer_close(&self->key);
     trm_writer_close(&self->paths);
 }

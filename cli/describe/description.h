@@ -3,6 +3,7 @@
 #ifndef TRM_CLI_DESCRIBE_DESCRIPTION_H
 #define TRM_CLI_DESCRIBE_DESCRIPTION_H
 
+#include "runtime/base/array.h"
 #include "runtime/base/bytes.h"
 
 typedef enum trm_entry_kind {
@@ -41,9 +42,9 @@ void trm_description_rows(trm_writer *out, double rows, bool is_estimate);
 /* Of files that are alike. It starts zeroed. */
 typedef struct trm_description {
     trm_writer encoded;
-    trm_writer entries; /* trm_file_entry, which point into `encoded` */
-    trm_writer key;     /* the same bytes for files that are alike */
-    trm_writer paths;   /* const char *, borrowed */
+    TRM_VEC(trm_file_entry) entries; /* they point into `encoded` */
+    trm_writer key;                  /* the same bytes for files that are alike */
+    trm_writer paths;                /* const char *, borrowed */
     uint64_t bytes;
 } trm_description;
 

@@ -94,8 +94,9 @@ static trm_status put_in_place(const generator *self, trm_file *file, const char
 static trm_status make_file(generator *self, trm_err *err)
 {
     char aside[TRM_FS_PATH_BYTES_MAX];
-    if ((size_t)snprintf(aside, sizeof aside, "%s.%ld.new", self->path, (long)getpid()) >= sizeof aside)
-        return trm_err_set(err, TRM_EOUTPUT, "the path of the output is too long");
+    trm_fs_path(aside, "%s.%ld.new", self->path, (long)getpid());
+    if (trm_fs_check_path(aside, TRM_EOUTPUT, err) != TRM_OK)
+        return TRM_EOUTPUT;
     if (!self->overwrite && access(self->path, F_OK) == 0)
         return trm_err_set(err, TRM_EOUTPUT, "%s already exists: use --overwrite to replace it", self->path);
     trm_file *file;

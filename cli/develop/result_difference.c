@@ -3,13 +3,13 @@
 
 #include "cli/develop/result_difference.h"
 
+#include "runtime/base/array.h"
 #include "runtime/base/bytes.h"
 #include "runtime/os/fs.h"
 
 #include <ctype.h>
 #include <limits.h>
 #include <math.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -73,9 +73,9 @@ static void copy_line(const text *it, char out[TRM_SHOWN_LINE_BYTES])
 
 static trm_status read_text(const char *dir, const char *name, text *out, trm_err *err)
 {
-    char path[PATH_MAX + 32];
+    char path[PATH_MAX];
     size_t len;
-    snprintf(path, sizeof path, "%s/%s", dir, name);
+    trm_fs_path(path, "%s/%s", dir, name);
     trm_status status =
         trm_fs_read_whole(trm_fs_posix(), path, SIZE_MAX / 2, (uint8_t **)&out->begin, &len, err);
     if (status != TRM_OK)
@@ -95,21 +95,20 @@ static int compare_lines(const void *one, const void *other)
 
 static trm_status sort_lines(text *self, trm_err *err)
 {
-    trm_writer lines = {0}, sorted = {0};
+    TRM_VEC(text) lines = {0};
+    trm_writer sorted = {0};
     for (text line = *self; line.begin < self->end; line.begin = line.end) {
         char *newline = memchr(line.begin, '\n', (size_t)(self->end - line.begin));
         line.end = newline ? newline + 1 : self->end;
-        trm_put_bytes(&lines, &line, sizeof line);
+        TRM_PUSH(&lines, line);
     }
-    text *line = (text *)(void *)lines.data;
-    if (lines.len)
-        qsort(line, lines.len / sizeof *line, sizeof *line, compare_lines);
-    for (size_t i = 0; i < lines.len / sizeof *line; i++)
-        trm_put_bytes(&sorted, line[i].begin, (size_t)(line[i].end - line[i].begin));
-    bool is_whole = trm_writer_ok(&lines) && trm_writer_ok(&sorted);
+    TRM_VEC_SORT(&lines, compare_lines);
+    TRM_FOR_EACH (line, &lines)
+        trm_put_bytes(&sorted, line->begin, (size_t)(line->end - line->begin));
+    bool is_whole = !lines.failed && trm_writer_ok(&sorted);
     if (sorted.len)
         memcpy(self->begin, sorted.data, sorted.len);
-    trm_writer_close(&lines);
+    TRM_VEC_CLOSE(&lines);
     trm_writer_close(&sorted);
     return is_whole ? TRM_OK : trm_err_set(err, TRM_ENOMEM, "no memory to compare the results");
 }

@@ -6,17 +6,15 @@
 #include "runtime/base/diag.h"
 #include "runtime/os/fs.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 
 /* Returns the text, from malloc, or NULL. */
 static char *read_list(const char *dir)
 {
-    char path[TRM_FS_PATH_BYTES_MAX + 16];
+    char path[TRM_FS_PATH_BYTES_MAX];
     uint8_t *text = NULL;
     size_t len;
-    snprintf(path, sizeof path, "%s/files", dir);
-    trm_fs_read_whole(trm_fs_posix(), path, SIZE_MAX / 2, &text, &len, NULL);
+    trm_fs_read_whole(trm_fs_posix(), trm_fs_path(path, "%s/files", dir), SIZE_MAX / 2, &text, &len, NULL);
     return (char *)text;
 }
 

@@ -74,9 +74,8 @@ static trm_status read_options(test *self, int argc, char **argv, trm_err *err)
 {
     const char *tmp = getenv("TMPDIR");
     char output[PATH_MAX];
-    snprintf(self->dir, sizeof self->dir, "%s/trireme-test-%016" PRIx64, tmp && tmp[0] ? tmp : "/tmp",
-             trm_clock_entropy());
-    snprintf(output, sizeof output, "%.*s/out", PATH_MAX - 8, self->dir);
+    trm_fs_path(self->dir, "%s/trireme-test-%016" PRIx64, tmp && tmp[0] ? tmp : "/tmp", trm_clock_entropy());
+    trm_fs_path(output, "%s/out", self->dir);
     char **args = calloc((size_t)argc + 3, sizeof *args);
     if (!args)
         return trm_err_set(err, TRM_ENOMEM, "no memory for the options");
@@ -144,8 +143,8 @@ static void enter_environment(void)
 /* The path is absolute, because a kernel may change its directory. */
 static bool enter_scratch(const char *dir)
 {
-    char path[PATH_MAX + 16], absolute[PATH_MAX];
-    snprintf(path, sizeof path, "%s/scratch", dir);
+    char path[PATH_MAX], absolute[PATH_MAX];
+    trm_fs_path(path, "%s/scratch", dir);
     return mkdir(path, 0700) == 0 && realpath(path, absolute) && setenv("TRIREME_SCRATCH", absolute, 1) == 0;
 }
 
@@ -161,11 +160,11 @@ static void set_signals(void (*handler)(int))
 /* Saves the run's messages in a file, which is shown only on failure. */
 static _Noreturn void run_again(test *self, const request *asked)
 {
-    char words[PATH_MAX + 16];
+    char words[PATH_MAX];
     trm_err err = {0};
     trm_board here = {0};
     set_signals(SIG_DFL);
-    snprintf(words, sizeof words, "%s/words", self->dir);
+    trm_fs_path(words, "%s/words", self->dir);
     if (!freopen(words, "we", stderr) || dup2(STDERR_FILENO, STDOUT_FILENO) < 0)
         _exit(TRM_EXIT_LAUNCH);
     trm_trial trial = {.spec = &self->options.spec,
@@ -211,8 +210,8 @@ static trm_status start_keeper(test *self, trm_err *err)
         trm_fs_remove_tree(trm_fs_posix(), self->dir, NULL);
         return trm_err_errno(err, TRM_EIO, error, "cannot create a directory in '%s' (TMPDIR)", self->dir);
     }
-    snprintf(self->strict, sizeof self->strict, "%s/strict", self->dir);
-    snprintf(self->other, sizeof self->other, "%s/plain", self->dir);
+    trm_fs_path(self->strict, "%s/strict", self->dir);
+    trm_fs_path(self->other, "%s/plain", self->dir);
     fflush(NULL);
     self->keeper = socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, fds) ? -1 : fork();
     if (self->keeper < 0) {
@@ -312,10 +311,10 @@ static void watch_faults(void)
 
 static trm_status print_file(const char *dir, const char *name, FILE *to, trm_err *err)
 {
-    char path[PATH_MAX + 32];
+    char path[PATH_MAX];
     uint8_t *bytes;
     size_t len;
-    snprintf(path, sizeof path, "%s/%s", dir, name);
+    trm_fs_path(path, "%s/%s", dir, name);
     trm_status status = trm_fs_read_whole(trm_fs_posix(), path, SIZE_MAX / 2, &bytes, &len, err);
     if (status != TRM_OK)
         return status;
@@ -392,7 +391,7 @@ static trm_status compare(const test *self, comparison *it, trm_err *err)
 static trm_status check_interruptions(const test *self, trm_err *err)
 {
     const uint64_t whole = self->trial.saving.reached, stops[] = {1, 2, whole / 2 + 1, whole, 0};
-    char states[sizeof self->dir + 32];
+    char states[PATH_MAX];
     comparison it = {0};
     for (size_t i = 0; i < sizeof stops / sizeof stops[0]; i++)
         if (run_in_keeper(self, (request){.keeps_states = true, .stops_at = stops[i], .whole = whole}) != 0)
@@ -400,8 +399,7 @@ static trm_status check_interruptions(const test *self, trm_err *err)
                 err, TRM_EKERNEL,
                 "the kernel fails when a task saves itself and goes on in a new process: it "
                 "must use its state, which must hold no pointers, and keep the files that it goes on from");
-    snprintf(states, sizeof states, "%s/" TRM_TASK_STATES_NAME, self->dir);
-    if (access(states, F_OK) != 0)
+    if (access(trm_fs_path(states, "%s/" TRM_TASK_STATES_NAME, self->dir), F_OK) != 0)
         return trm_err_set(err, TRM_EKERNEL,
                            "the kernel never saves: call trm_save when trm_save_due returns true");
     trm_status status = compare(self, &it, err);

@@ -52,11 +52,11 @@ static trm_status make_dirs(trial *self, trm_err *err)
 {
     trm_fs *fs = trm_fs_posix();
     char attempts[PATH_MAX];
-    snprintf(self->runs, sizeof self->runs, "%s/runs", self->how->dir);
-    snprintf(self->out, sizeof self->out, "%s/out", self->how->dir);
-    if ((size_t)snprintf(attempts, sizeof attempts, "%s/" TRM_STATE_DIR_NAME "/" TRM_ATTEMPTS_NAME,
-                         self->out) >= sizeof attempts)
-        return trm_err_set(err, TRM_EUSAGE, "the path of the scratch directory is too long");
+    trm_fs_path(self->runs, "%s/runs", self->how->dir);
+    trm_fs_path(self->out, "%s/out", self->how->dir);
+    trm_fs_path(attempts, "%s/" TRM_STATE_DIR_NAME "/" TRM_ATTEMPTS_NAME, self->out);
+    if (trm_fs_check_path(attempts, TRM_EUSAGE, err) != TRM_OK)
+        return TRM_EUSAGE;
     trm_status status = trm_fs_make_dirs(fs, self->runs, 0, err);
     return status == TRM_OK ? trm_fs_make_dirs(fs, attempts, 0, err) : status;
 }
@@ -339,8 +339,7 @@ static bool copy_part(const trial *self, uint32_t output, uint32_t part, FILE *t
 static FILE *open_file(const trial *self, const char *name)
 {
     char path[PATH_MAX];
-    snprintf(path, sizeof path, "%s/%s", self->how->dir, name);
-    return fopen(path, "wxe");
+    return fopen(trm_fs_path(path, "%s/%s", self->how->dir, name), "wxe");
 }
 
 static bool write_kept(const trial *self)

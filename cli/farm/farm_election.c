@@ -6,10 +6,9 @@
 
 const trm_queue_allocation *trm_farm_writer_of(const trm_queue_table *table)
 {
-    const trm_queue_allocation *all = TRM_ITEMS(&table->allocations, trm_queue_allocation);
-    for (size_t i = 0; i < TRM_ITEMS_COUNT(&table->allocations, trm_queue_allocation); i++)
-        if (all[i].profile.writes_output)
-            return &all[i];
+    TRM_FOR_EACH (allocation, &table->allocations)
+        if (allocation->profile.writes_output)
+            return allocation;
     return NULL;
 }
 

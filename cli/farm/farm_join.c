@@ -124,9 +124,8 @@ trm_status trm_farm_look(trm_farm *self, trm_err *err)
 
 static bool seems_abandoned(const trm_farm *self)
 {
-    const trm_writer *all = &self->queue.table.allocations;
-    for (size_t i = 0; i < TRM_ITEMS_COUNT(all, trm_queue_allocation); i++)
-        if (!trm_queue_seems_dead(TRM_ITEMS(all, trm_queue_allocation) + i, trm_clock_wall_ms()))
+    TRM_FOR_EACH (allocation, &self->queue.table.allocations)
+        if (!trm_queue_seems_dead(allocation, trm_clock_wall_ms()))
             return false;
     return !is_held(self);
 }
@@ -141,7 +140,7 @@ static bool outwait_silent(trm_farm *self)
     if (!self->quiet)
         trm_info("the allocations of another run have long been silent: watching them for up to a minute");
     for (uint64_t known = queue->table.applied; status == TRM_OK && known == queue->table.applied &&
-                                                queue->table.allocations.len && !trm_stop_is_pending();) {
+                                                queue->table.allocations.count && !trm_stop_is_pending();) {
         uint64_t silent =
             trm_queue_patrol_look(&patrol, &queue->table, 0, trm_clock_now_ns(), trm_clock_wall_ms());
         if (silent) {
@@ -153,7 +152,7 @@ static bool outwait_silent(trm_farm *self)
         }
     }
     trm_queue_patrol_close(&patrol);
-    return !queue->table.allocations.len;
+    return !queue->table.allocations.count;
 }
 
 /* ---- Joining ---- */
@@ -174,7 +173,7 @@ static const char *find_difference(const trm_farm *self, const trm_farm_submissi
 
 static trm_status check_same_farm(trm_farm *self, trm_err *err)
 {
-    const trm_queue_allocation *other = TRM_ITEMS(&self->queue.table.allocations, trm_queue_allocation);
+    const trm_queue_allocation *other = self->queue.table.allocations.at;
     trm_farm_submission own = trm_farm_describe_submission(self);
     trm_status status = trm_farm_hash_list(self, err);
     if (status != TRM_OK)
@@ -317,7 +316,7 @@ static trm_status see_through(joining *self, int *code, trm_err *err)
 trm_status trm_farm_join(trm_farm *self, int *code, trm_err *err)
 {
     joining state = {.farm = self, .wait_ms = WAIT_MS_MIN};
-    assert(self->queue.table.allocations.len && self->submissions.latest.id &&
+    assert(self->queue.table.allocations.count && self->submissions.latest.id &&
            !self->submissions.latest.has_ended);
     if (self->doubts_writer) { /* a dead one must not refuse other values, or hide a changed file */
         poll(NULL, 0, DOUBT_MS);

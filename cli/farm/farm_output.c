@@ -23,10 +23,10 @@
 
 static trm_status open_queue(trm_farm *self, trm_err *err)
 {
-    char path[sizeof self->output + sizeof TRM_FARM_NAME];
+    char path[TRM_FS_PATH_BYTES_MAX];
     trm_fs *fs = trm_fs_retrying();
     trm_queue_dir dir;
-    snprintf(path, sizeof path, "%s/" TRM_FARM_NAME, self->output);
+    trm_fs_path(path, "%s/" TRM_FARM_NAME, self->output);
     self->made_output = fs->ops->check_owner(fs, self->output, NULL) == TRM_ELOST;
     trm_status status = self->made_output ? trm_fs_make_dirs(fs, self->output, TRM_FS_SHARED, err) : TRM_OK;
     if (status == TRM_OK)
@@ -63,7 +63,8 @@ void trm_farm_output_close(trm_farm *self)
     trm_queue *queue = &self->queue;
     bool is_unused = self->has_looked && trm_queue_follow(queue, NULL) == TRM_OK &&
                      trm_farm_submissions_read(&self->submissions, &self->latest, queue, NULL) == TRM_OK &&
-                     !self->submissions.latest.id && !queue->table.allocations.len && !queue->table.succeeded;
+                     !self->submissions.latest.id && !queue->table.allocations.count &&
+                     !queue->table.succeeded;
     trm_queue_close(queue);
     if (is_unused && trm_fs_remove_tree(queue->dir.fs, queue->dir.path, NULL) == TRM_OK && self->made_output)
         queue->dir.fs->ops->remove(queue->dir.fs, self->output, NULL); /* only if it is empty */
@@ -78,10 +79,10 @@ static trm_status find_farm(const trm_farm *self, trm_err *err)
 {
     static trm_saved_identity saved;
     static const char *const places[] = {"", ("/" TRM_OLD_NAME ".new"), ("/" TRM_OLD_NAME)};
-    char dir[TRM_FS_PATH_BYTES_MAX + 16];
+    char dir[TRM_FS_PATH_BYTES_MAX];
     trm_status status = TRM_ELOST;
     for (size_t i = 0; i < sizeof places / sizeof places[0] && status == TRM_ELOST; i++) {
-        snprintf(dir, sizeof dir, "%s%s", self->run.spec.state_dir, places[i]);
+        trm_fs_path(dir, "%s%s", self->run.spec.state_dir, places[i]);
         status = trm_saved_identity_load(&saved, trm_fs_posix(), dir, err);
     }
     if (status == TRM_OK)
@@ -92,8 +93,8 @@ static trm_status find_farm(const trm_farm *self, trm_err *err)
 /* True if unknown. */
 static bool has_result(const trm_farm *self)
 {
-    char path[TRM_FS_PATH_BYTES_MAX + sizeof TRM_SUCCESS_NAME];
-    snprintf(path, sizeof path, "%s/" TRM_SUCCESS_NAME, self->output);
+    char path[TRM_FS_PATH_BYTES_MAX];
+    trm_fs_path(path, "%s/" TRM_SUCCESS_NAME, self->output);
     return access(path, F_OK) == 0 || errno != ENOENT ||
            trm_replace_is_switching(trm_fs_posix(), self->output);
 }

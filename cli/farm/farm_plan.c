@@ -10,6 +10,7 @@
 #include "jobs/queue/queue_output.h"
 #include "jobs/queue/queue_scan.h"
 #include "jobs/queue/queue_warnings.h"
+#include "runtime/base/array.h"
 #include "runtime/base/decimal.h"
 
 #include <assert.h>
@@ -34,8 +35,8 @@ typedef struct plan {
     trm_farm_successes successes;
     trm_queue_output output;
     bool is_sorted;
-    trm_writer to_run; /* uint32_t: numbers, if they are sorted */
-    trm_writer kept;   /* kept_success */
+    trm_u32_vec to_run; /* numbers, if they are sorted */
+    TRM_VEC(kept_success) kept;
     trm_writer forgotten;
     uint64_t stale, damaged; /* successes that need bash but had /bin/sh; whose output is gone */
     uint64_t needless_bash;  /* successes that had bash, which no command gets now */
@@ -46,7 +47,7 @@ typedef struct plan {
 
 static uint32_t count_kept(const plan *self)
 {
-    return (uint32_t)TRM_ITEMS_COUNT(&self->kept, kept_success);
+    return (uint32_t)self->kept.count;
 }
 
 static uint32_t count_to_run(const plan *self)
@@ -159,17 +160,17 @@ static void sort_command(plan *self, const trm_queue_command *command)
         self->needless_bash += !shell->bash_stands_in && (result.flags & TRM_RESULT_BY_BASH);
         if (trm_queue_killed_rest(&result))
             trm_warn_named("'%.100s': " PROGRAM_HELPERS_KILLED " [background-killed]", command->text);
-        trm_put_bytes(&self->kept, &one, sizeof one);
+        TRM_PUSH(&self->kept, one);
         return;
     }
     if (has_success)
         forget(self, command);
-    trm_put_u32(&self->to_run, command->number);
+    TRM_PUSH(&self->to_run, command->number);
 }
 
 static bool has_memory(const plan *self)
 {
-    return trm_writer_ok(&self->kept) && trm_writer_ok(&self->to_run) && trm_writer_ok(&self->forgotten) &&
+    return !self->kept.failed && !self->to_run.failed && trm_writer_ok(&self->forgotten) &&
            !self->successes.changes.lacks_memory;
 }
 
@@ -178,7 +179,7 @@ static trm_status sort_commands(plan *self, trm_err *err)
     trm_farm *farm = self->farm;
     trm_status status = trm_farm_successes_load(&self->successes, &farm->queue.dir, self->submission.since,
                                                 farm->queue.table.applied, err);
-    self->is_sorted = self->successes.index.len || farm->options.redos;
+    self->is_sorted = self->successes.index.count || farm->options.redos;
     for (uint32_t i = 0; i < farm->values.commands && self->is_sorted && status == TRM_OK; i++) {
         trm_queue_command command;
         status = expand(self, i, &command, err);
@@ -198,7 +199,7 @@ static trm_status run_again(plan *self, uint32_t number, trm_err *err)
     trm_status status = expand(self, number, &command, err);
     if (status == TRM_OK)
         forget(self, &command);
-    trm_put_u32(&self->to_run, number);
+    TRM_PUSH(&self->to_run, number);
     self->damaged++;
     return status;
 }
@@ -208,7 +209,7 @@ static trm_status drop_damaged(plan *self, trm_err *err)
 {
     const trm_farm *farm = self->farm;
     bool checks_all = farm->latest.has_ended && farm->submissions.latest.id != farm->submissions.published.id;
-    kept_success *kept = TRM_ITEMS(&self->kept, kept_success);
+    kept_success *kept = self->kept.at;
     trm_status status = TRM_OK;
     uint64_t bytes = 0;
     for (uint32_t i = 0; i < count_kept(self) && status == TRM_OK; i++) {
@@ -223,7 +224,7 @@ static trm_status drop_damaged(plan *self, trm_err *err)
         else
             kept[i - self->damaged] = kept[i];
     }
-    self->kept.len -= self->damaged * sizeof *kept;
+    self->kept.count -= self->damaged;
     return has_memory(self) ? status : trm_queue_no_memory(err);
 }
 
@@ -368,9 +369,8 @@ static trm_status command_at(void *context, uint32_t position, trm_queue_command
     plan *self = context;
     assert(position < self->farm->values.commands);
     if (position < count_to_run(self))
-        return expand(self, self->is_sorted ? TRM_ITEMS(&self->to_run, uint32_t)[position] : position, out,
-                      err);
-    const kept_success *kept = TRM_ITEMS(&self->kept, kept_success) + (position - count_to_run(self));
+        return expand(self, self->is_sorted ? self->to_run.at[position] : position, out, err);
+    const kept_success *kept = self->kept.at + (position - count_to_run(self));
     trm_status status = expand(self, kept->number, out, err);
     out->earlier = kept->result;
     return status == TRM_OK && out->tag[0] ? mark_if_tagged(self, out, err) : status;
@@ -551,7 +551,7 @@ trm_status trm_farm_submit(trm_farm *farm, uint64_t *allocation, trm_err *err)
         status = trm_farm_repair_keep_edits(farm, err);
     if (status == TRM_OK) {
         /* Each command either runs or keeps a result. */
-        assert(!self.is_sorted || TRM_ITEMS_COUNT(&self.to_run, uint32_t) == count_to_run(&self));
+        assert(!self.is_sorted || self.to_run.count == count_to_run(&self));
         choose_guard(&self);
         status = write_list(&self, &list, err);
     }
@@ -561,8 +561,8 @@ trm_status trm_farm_submit(trm_farm *farm, uint64_t *allocation, trm_err *err)
         say_what_is_kept(&self, status == TRM_OK);
     trm_farm_successes_close(&self.successes);
     trm_queue_output_close(&self.output);
-    trm_writer_close(&self.to_run);
-    trm_writer_close(&self.kept);
+    TRM_VEC_CLOSE(&self.to_run);
+    TRM_VEC_CLOSE(&self.kept);
     trm_writer_close(&self.forgotten);
     trm_writer_close(&self.tagged);
     trm_writer_close(&self.hashed);

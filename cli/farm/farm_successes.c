@@ -5,7 +5,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-typedef struct success {
+typedef struct trm_farm_success {
     trm_queue_key key;
     uint64_t age;    /* its submission and its number there */
     uint64_t offset; /* in `results` */
@@ -21,10 +21,10 @@ typedef struct loading {
 /* A discarded submission has no successes, so its remarks are the last items. */
 static void revoke_remarks(trm_farm_successes *self, uint64_t age)
 {
-    size_t count = TRM_ITEMS_COUNT(&self->index, success);
-    while (count && TRM_ITEMS(&self->index, success)[count - 1].age == age)
+    size_t count = self->index.count;
+    while (count && self->index.at[count - 1].age == age)
         count--;
-    self->index.len = count * sizeof(success);
+    self->index.count = count;
 }
 
 static void note(trm_farm_successes *self, const trm_queue_result *result, uint64_t submission)
@@ -42,7 +42,7 @@ static void note(trm_farm_successes *self, const trm_queue_result *result, uint6
         one.len = (uint32_t)(self->results.len - one.offset);
         one.age += result->number + 1;
     }
-    trm_put_bytes(&self->index, &one, sizeof one);
+    TRM_PUSH(&self->index, one);
 }
 
 static trm_status read_entry(void *context, uint64_t number, const trm_queue_entry *entry, trm_err *err)
@@ -55,8 +55,7 @@ static trm_status read_entry(void *context, uint64_t number, const trm_queue_ent
         if (trm_queue_ref_id(result.ref) >= self->since)
             note(self->to, &result, trm_queue_ref_id(result.ref));
     self->next = number + 1;
-    return trm_writer_ok(&self->to->index) && trm_writer_ok(&self->to->results) ? TRM_OK
-                                                                                : trm_queue_no_memory(err);
+    return !self->to->index.failed && trm_writer_ok(&self->to->results) ? TRM_OK : trm_queue_no_memory(err);
 }
 
 static int by_key(const void *a, const void *b)
@@ -80,8 +79,8 @@ trm_status trm_farm_successes_load(trm_farm_successes *self, const trm_queue_dir
     trm_status status = trm_queue_entries_read(dir, since, last, read_entry, &state, err);
     if (status == TRM_OK && state.next <= last)
         return trm_queue_damaged(trm_queue_name(dir, path, "log/%" PRIu64, state.next), err);
-    success *all = TRM_ITEMS(&self->index, success);
-    size_t count = TRM_ITEMS_COUNT(&self->index, success), kept = 0;
+    success *all = self->index.at;
+    size_t count = self->index.count, kept = 0;
     if (status != TRM_OK || !count)
         return status;
     qsort(all, count, sizeof *all, by_key_and_age);
@@ -91,28 +90,22 @@ trm_status trm_farm_successes_load(trm_farm_successes *self, const trm_queue_dir
         if (all[i].len)
             all[kept++] = all[i];
     }
-    self->index.len = kept * sizeof *all;
+    self->index.count = kept;
     return TRM_OK;
 }
 
 void trm_farm_successes_close(trm_farm_successes *self)
 {
-    trm_writer_close(&self->index);
+    TRM_VEC_CLOSE(&self->index);
     trm_writer_close(&self->results);
     trm_farm_changes_close(&self->changes);
 }
 
 static success *first_with(const trm_farm_successes *self, trm_queue_key key)
 {
-    success *all = TRM_ITEMS(&self->index, success);
-    size_t count = TRM_ITEMS_COUNT(&self->index, success), low = 0, high = count;
-    while (low < high) {
-        size_t middle = (low + high) / 2;
-        if (by_key(&all[middle], &key) < 0)
-            low = middle + 1;
-        else
-            high = middle;
-    }
+    success *all = self->index.at;
+    size_t count = self->index.count;
+    size_t low = TRM_BISECT(i, 0, count, by_key(&all[i], &key) < 0);
     return low < count && by_key(&all[low], &key) == 0 ? &all[low] : NULL;
 }
 
@@ -122,7 +115,7 @@ static const success *take(trm_farm_successes *self, trm_queue_key key)
     if (!first)
         return NULL;
     const success *next = first + first->taken;
-    if ((const uint8_t *)next == self->index.data + self->index.len || by_key(next, &key) != 0)
+    if (next == self->index.at + self->index.count || by_key(next, &key) != 0)
         return NULL;
     first->taken++;
     return next;
@@ -142,9 +135,9 @@ trm_reader trm_farm_successes_take(trm_farm_successes *self, const trm_queue_com
 bool trm_farm_successes_next(const trm_farm_successes *self, size_t *at, trm_queue_result *out)
 {
     trm_reader in;
-    if (*at == TRM_ITEMS_COUNT(&self->index, success))
+    if (*at == self->index.count)
         return false;
-    const success *one = TRM_ITEMS(&self->index, success) + (*at)++;
+    const success *one = self->index.at + (*at)++;
     trm_reader_init(&in, self->results.data + one->offset, one->len);
     return trm_queue_result_next(out, &in);
 }

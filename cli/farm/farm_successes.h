@@ -5,10 +5,12 @@
 #include "jobs/farm/farm_stamps.h"
 #include "jobs/queue/queue_entry.h"
 #include "jobs/queue/queue_list.h"
+#include "runtime/base/array.h"
 
 /* Zero it to begin. */
 typedef struct trm_farm_successes {
-    trm_writer index, results;
+    TRM_VEC(struct trm_farm_success) index;
+    trm_writer results;
     trm_farm_changes changes; /* has noted all results that were loaded */
 } trm_farm_successes;
 

@@ -63,7 +63,7 @@ trm_status trm_farm_work(trm_farm *self, int *code, trm_err *err)
         if (status != TRM_OK)
             return status;
         /* Those who are still there after a submission has ended are about to leave. */
-        bool is_running = self->queue.table.allocations.len && self->submissions.latest.id &&
+        bool is_running = self->queue.table.allocations.count && self->submissions.latest.id &&
                           !self->submissions.latest.has_ended;
         status = is_running ? trm_farm_join(self, code, err) : begin_submission(self, code, err);
     }

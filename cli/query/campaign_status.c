@@ -13,12 +13,11 @@ typedef struct view {
     FILE *out;
 } view;
 
-static uint32_t count_claimed(const view *self, const trm_writer *ranges)
+static uint32_t count_claimed(const view *self, const trm_task_ranges *ranges)
 {
     uint32_t count = 0;
-    for (size_t i = 0; i < TRM_ITEMS_COUNT(ranges, trm_task_range); i++) {
-        trm_task_range range = TRM_ITEMS(ranges, const trm_task_range)[i];
-        for (uint32_t task = range.first; task < self->stored->count && task - range.first < range.count;
+    TRM_FOR_EACH (range, ranges) {
+        for (uint32_t task = range->first; task < self->stored->count && task - range->first < range->count;
              task++)
             count += !self->stored->at[task].file;
     }

@@ -46,8 +46,7 @@ static trm_status dump_each(trm_fs *fs, const char *dir, const stores *found, bo
     for (size_t i = 0; i < found->count; i++) {
         trm_err why = {0};
         bool is_log = false;
-        if (snprintf(path, sizeof path, "%s/%s", dir, found->names[i]) >= (int)sizeof path)
-            continue;
+        trm_fs_path(path, "%s/%s", dir, found->names[i]);
         trm_status status = trm_wal_exists(fs, path, &is_log, &why);
         if (status == TRM_OK && !is_log)
             continue; /* the launch died before it created a log */
@@ -91,9 +90,7 @@ static trm_status dump(trm_fs *fs, const char *dir, bool entries, trm_err *err)
         return trm_wal_dump(fs, dir, entries, stdout, err);
     for (size_t i = 0; i < sizeof below / sizeof below[0]; i++) {
         char path[PATH_MAX];
-        if (snprintf(path, sizeof path, "%s%s", dir, below[i]) >= (int)sizeof path)
-            break;
-        trm_status status = dump_stores(fs, path, entries, &any, err);
+        trm_status status = dump_stores(fs, trm_fs_path(path, "%s%s", dir, below[i]), entries, &any, err);
         if (status != TRM_OK || any)
             return status;
     }

@@ -24,10 +24,9 @@ static trm_status choose(cancellation *self, trm_err *err)
     trm_int_pair pair;
     for (size_t at = 0; self->given.all && trm_int_map_next(&self->queue.table.submissions, &at, &pair);)
         trm_put_varint(&self->unfinished, pair.key);
-    for (size_t i = 0; i < TRM_ITEMS_COUNT(&self->given.ids, uint64_t); i++) {
+    for (size_t i = 0; i < self->given.ids.count; i++) {
         trm_queue_summary summary;
-        trm_status status =
-            trm_queue_outcome(&self->queue, TRM_ITEMS(&self->given.ids, uint64_t)[i], &summary, err);
+        trm_status status = trm_queue_outcome(&self->queue, self->given.ids.at[i], &summary, err);
         if (status != TRM_OK)
             return status;
         if (summary.has_ended)
@@ -43,7 +42,7 @@ static trm_status choose(cancellation *self, trm_err *err)
 static trm_status cancel(cancellation *self, trm_err *err)
 {
     trm_queue_dir dir;
-    if (self->given.all == (self->given.ids.len > 0))
+    if (self->given.all == (self->given.ids.count > 0))
         return trm_err_set(err, TRM_EUSAGE, "give either the IDs to cancel, or --all");
     trm_status status = trm_queue_arguments_open(&self->given, false, &dir, err);
     if (status == TRM_OK)

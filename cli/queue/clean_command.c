@@ -25,8 +25,8 @@ static void report(const trm_queue_cleaned *cleaned, const trm_queue_table *tabl
 static trm_status clean(const trm_queue_arguments *given, trm_queue *queue, trm_err *err)
 {
     trm_queue_cleaned cleaned;
-    trm_queue_clean options = {.ids = TRM_ITEMS(&given->ids, uint64_t),
-                               .count = TRM_ITEMS_COUNT(&given->ids, uint64_t),
+    trm_queue_clean options = {.ids = given->ids.at,
+                               .count = given->ids.count,
                                .takes_failures = given->all,
                                .wall_ms = trm_clock_wall_ms()};
     if (given->all && options.count)

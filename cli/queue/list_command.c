@@ -124,7 +124,8 @@ static trm_status show_results(listing *self, trm_err *err)
 {
     if (!self->given.results)
         return trm_err_set(err, TRM_EUSAGE, "--follow needs --results NAME");
-    if (self->given.ids.len || self->given.all || self->given.json || self->given.word || self->given.failed)
+    if (self->given.ids.count || self->given.all || self->given.json || self->given.word ||
+        self->given.failed)
         return trm_err_set(err, TRM_EUSAGE, "--results takes no ID, and no option but --follow and --queue");
     trm_status status = trm_queue_arguments_open(&self->given, self->given.follows, &self->dir, err);
     if (status != TRM_OK)
@@ -136,7 +137,7 @@ static trm_status show_results(listing *self, trm_err *err)
 
 static trm_status show(listing *self, trm_err *err)
 {
-    size_t ids = TRM_ITEMS_COUNT(&self->given.ids, uint64_t);
+    size_t ids = self->given.ids.count;
     bool is_table = !self->given.word && !self->given.failed;
     if (self->given.results || self->given.follows)
         return show_results(self, err);
@@ -148,7 +149,7 @@ static trm_status show(listing *self, trm_err *err)
     if (status == TRM_OK && !ids)
         status = add_without_ids(self, err);
     for (size_t i = 0; i < ids && status == TRM_OK; i++)
-        status = show_one(self, TRM_ITEMS(&self->given.ids, uint64_t)[i], err);
+        status = show_one(self, self->given.ids.at[i], err);
     if (status == TRM_OK && self->given.json)
         return print_json(&self->view, err);
     if (status == TRM_OK && is_table)

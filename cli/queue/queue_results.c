@@ -141,10 +141,10 @@ static uint64_t estimate_commands(const trm_queue_profile *profile, trm_needs ne
 
 static capacity measure_capacity(const result_stream *self)
 {
-    const trm_writer *all = &self->queue.table.allocations;
+    const trm_queue_allocations *all = &self->queue.table.allocations;
     capacity found = {0};
-    for (size_t i = 0; self->needs.cores && i < TRM_ITEMS_COUNT(all, trm_queue_allocation); i++) {
-        const trm_queue_allocation *one = TRM_ITEMS(all, trm_queue_allocation) + i;
+    for (size_t i = 0; self->needs.cores && i < all->count; i++) {
+        const trm_queue_allocation *one = all->at + i;
         if (!one->profile.shapes || trm_queue_seems_dead(one, trm_clock_wall_ms()))
             continue;
         found.allocations++;

@@ -13,15 +13,14 @@ static trm_status repair(const trm_queue_arguments *given, trm_queue *queue, int
     trm_repair_counts counts = {0};
     trm_status status = trm_queue_arguments_open_for_upkeep(given, queue, err);
     if (status == TRM_OK)
-        status = trm_repair_aloud(queue, &counts, TRM_ITEMS(&given->ids, uint64_t),
-                                  TRM_ITEMS_COUNT(&given->ids, uint64_t), false, err);
+        status = trm_repair_aloud(queue, &counts, given->ids.at, given->ids.count, false, err);
     if (status != TRM_OK)
         return status;
     if (counts.left)
         *code = TRM_EXIT_FAILED;
     if (counts.left || counts.repeated)
         return TRM_OK;
-    if (!given->ids.len && queue->table.failures.count)
+    if (!given->ids.count && queue->table.failures.count)
         trm_info("nothing is submitted: to repeat what you have cancelled, give its ID");
     else if (queue->table.submissions.count)
         trm_info("nothing is submitted: the work has its repeat already, or has not ended yet; "

@@ -24,8 +24,7 @@ static void say_what_remains(trm_queue_view *view)
     if (trm_queue_view_begin(view, trm_clock_wall_ms(), NULL) != TRM_OK ||
         trm_queue_view_add_current(view, 1, 0, NULL) != TRM_OK)
         return;
-    for (size_t i = 0; i < TRM_ITEMS_COUNT(&view->rows, trm_queue_row); i++) {
-        const trm_queue_row *row = TRM_ITEMS(&view->rows, trm_queue_row) + i;
+    TRM_FOR_EACH (row, &view->rows) {
         if (strcmp(row->state, "queued") == 0)
             trm_warn("%" PRIu64 " stays in the queue: %s", row->is.id, row->why);
     }

@@ -3,6 +3,7 @@
 #include "cli/queue/submit_sizes.h"
 
 #include "jobs/model/options/params.h"
+#include "runtime/base/array.h"
 #include "runtime/base/int_map.h"
 
 #include <stdio.h>
@@ -129,12 +130,6 @@ static trm_status add(grouping *self, trm_needs needs, uint32_t number, uint64_t
     return TRM_OK;
 }
 
-static int ascending(const void *a, const void *b)
-{
-    uint64_t left = *(const uint64_t *)a, right = *(const uint64_t *)b;
-    return (left > right) - (left < right);
-}
-
 static trm_status group_by_columns(trm_submit_sizes *self, const trm_farm_values *values, trm_err *err)
 {
     grouping all = {0};
@@ -153,7 +148,7 @@ static trm_status group_by_columns(trm_submit_sizes *self, const trm_farm_values
     for (size_t i = 0; i < all.known.count && status == TRM_OK; i++)
         trm_queue_group_encode(&all.group[i], &self->groups);
     if (status == TRM_OK)
-        qsort(self->order, values->commands, sizeof *self->order, ascending);
+        qsort(self->order, values->commands, sizeof *self->order, trm_compare_u64);
     trm_int_map_close(&all.known);
     free(row.at);
     return status;

@@ -16,8 +16,8 @@
 static trm_status wait_for_each(const trm_queue_arguments *self, int *code, const trm_queue_dir *dir,
                                 trm_err *err)
 {
-    const uint64_t *ids = TRM_ITEMS(&self->ids, uint64_t);
-    size_t count = TRM_ITEMS_COUNT(&self->ids, uint64_t);
+    const uint64_t *ids = self->ids.at;
+    size_t count = self->ids.count;
     *code = TRM_EXIT_DONE;
     for (size_t i = 0;
          i < count && (*code == TRM_EXIT_DONE || *code == TRM_EXIT_FAILED || *code == TRM_EXIT_REFUSED);
@@ -34,7 +34,7 @@ static trm_status wait_for_each(const trm_queue_arguments *self, int *code, cons
 
 typedef struct gathering {
     const trm_queue *queue;
-    trm_writer *ids;
+    trm_u64_vec *ids;
     trm_int_map merged; /* repairs, whose output is printed with their originals */
     bool is_purged;     /* so a list may be gone although its entry is not */
 } gathering;
@@ -58,8 +58,8 @@ static trm_status add_if_submitted(void *context, uint64_t number, const trm_que
         return TRM_OK;
     for (uint64_t id = number; id != latest; id = trm_queue_past_next(past, id))
         self->ids->failed |= !trm_int_map_put(&self->merged, trm_queue_past_next(past, id), 1);
-    trm_put_u64(self->ids, number);
-    return trm_writer_ok(self->ids) ? TRM_OK : trm_queue_no_memory(err);
+    TRM_PUSH(self->ids, number);
+    return !self->ids->failed ? TRM_OK : trm_queue_no_memory(err);
 }
 
 static trm_status print_all(trm_queue_arguments *self, int *code, const trm_queue *queue, trm_err *err)
@@ -102,8 +102,8 @@ static trm_status wait_for_all(trm_queue_arguments *self, int *code, const trm_q
 
 static trm_status wait_for(trm_queue_arguments *self, int *code, trm_err *err)
 {
-    const uint64_t *ids = TRM_ITEMS(&self->ids, uint64_t);
-    size_t count = TRM_ITEMS_COUNT(&self->ids, uint64_t);
+    const uint64_t *ids = self->ids.at;
+    size_t count = self->ids.count;
     trm_queue_dir dir;
     trm_queue_request request;
     trm_writer bytes = {0};

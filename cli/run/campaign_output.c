@@ -14,7 +14,6 @@
 
 #define PATH_BYTES TRM_FS_PATH_BYTES_MAX
 #define DELIVERED_PATH "outputs/%016" PRIx64
-#define DELIVERED_MAGIC 0x444d5254u /* "TRMD" */
 
 uint64_t trm_campaign_output_hash(const trm_spec *spec)
 {
@@ -47,7 +46,7 @@ void trm_campaign_output_note(const trm_spec *spec, const trm_reuse_dir *dir)
     if (!find_single_file(spec, &now))
         return;
     trm_fs_make_dirs(dir->fs, trm_reuse_path(path, dir, "outputs"), TRM_FS_SHARED, NULL);
-    trm_reuse_file_begin(&content, DELIVERED_MAGIC);
+    trm_frame_begin(&content, TRM_FRAME_REUSE_DELIVERED);
     trm_put_u64(&content, now.bytes);
     trm_put_u64(&content, now.mtime_ns);
     trm_reuse_path(path, dir, DELIVERED_PATH, trm_campaign_output_hash(spec));
@@ -63,7 +62,7 @@ bool trm_campaign_output_is_own(const trm_spec *spec, const trm_reuse_dir *dir)
     if (!find_single_file(spec, &now))
         return false;
     trm_shared_refresh(dir->fs, trm_reuse_path(path, dir, DELIVERED_PATH, trm_campaign_output_hash(spec)));
-    bool is_own = trm_reuse_file_read(dir->fs, path, DELIVERED_MAGIC, &bytes, &in, NULL) == TRM_OK;
+    bool is_own = trm_reuse_file_read(dir->fs, path, TRM_FRAME_REUSE_DELIVERED, &bytes, &in, NULL) == TRM_OK;
     is_own = is_own && trm_get_u64(&in) == now.bytes && trm_get_u64(&in) == now.mtime_ns;
     free(bytes);
     return is_own;

@@ -92,12 +92,12 @@ static trm_status bury(trm_queue *queue, uint64_t allocation, trm_err *err)
 
 trm_status trm_queue_evict_dead(trm_queue *queue, trm_err *err)
 {
-    trm_writer all = {0};
+    trm_u64_vec ids = {0}; /* an eviction changes the list */
     trm_status status = TRM_OK;
-    trm_put_bytes(&all, queue->table.allocations.data,
-                  queue->table.allocations.len); /* an eviction changes the list */
-    for (size_t i = 0; i < TRM_ITEMS_COUNT(&all, trm_queue_allocation) && status == TRM_OK; i++) {
-        uint64_t id = TRM_ITEMS(&all, trm_queue_allocation)[i].by.allocation;
+    TRM_FOR_EACH (one, &queue->table.allocations)
+        TRM_PUSH(&ids, one->by.allocation);
+    for (size_t i = 0; i < ids.count && status == TRM_OK; i++) {
+        uint64_t id = ids.at[i];
         const trm_queue_allocation *one = trm_queue_table_allocation(&queue->table, id);
         if (!one || !trm_queue_is_expendable(&queue->table, one, trm_clock_wall_ms()))
             continue;
@@ -108,6 +108,6 @@ trm_status trm_queue_evict_dead(trm_queue *queue, trm_err *err)
         if (status == TRM_EFENCED)
             status = TRM_OK;
     }
-    trm_writer_close(&all);
+    TRM_VEC_CLOSE(&ids);
     return status;
 }

@@ -20,25 +20,24 @@ void trm_run_line_put(trm_run_line *self, const char *format, ...)
         word = NULL;
     va_end(values);
     self->words.failed |= !word;
-    trm_put_bytes(&self->words, &word, sizeof word);
-    if (!trm_writer_ok(&self->words))
+    if (!TRM_PUSH(&self->words, word))
         free(word);
 }
 
 char **trm_run_line_argv(trm_run_line *self, int *argc)
 {
-    *argc = (int)TRM_ITEMS_COUNT(&self->words, char *);
-    trm_put_bytes(&self->words, &(char *){NULL}, sizeof(char *));
-    self->words.len = (size_t)*argc * sizeof(char *);
-    return trm_writer_ok(&self->words) ? TRM_ITEMS(&self->words, char *) : NULL;
+    *argc = (int)self->words.count;
+    TRM_PUSH(&self->words, NULL);
+    self->words.count = (size_t)*argc;
+    return self->words.failed ? NULL : self->words.at;
 }
 
 void trm_run_line_cut(trm_run_line *self, int argc)
 {
-    for (; self->words.len > (size_t)argc * sizeof(char *); self->words.len -= sizeof(char *))
-        free(TRM_ITEMS(&self->words, char *)[TRM_ITEMS_COUNT(&self->words, char *) - 1]);
+    while (self->words.count > (size_t)argc)
+        free(self->words.at[--self->words.count]);
     if (!argc)
-        trm_writer_close(&self->words);
+        TRM_VEC_CLOSE(&self->words);
 }
 
 /* The launcher changes its variables for the ranks. With those, a second launch would take itself for one. */
@@ -46,7 +45,7 @@ static bool restore_variables(void)
 {
     static trm_run_line kept;
     int count;
-    bool is_first = !kept.words.len;
+    bool is_first = !kept.words.count;
     for (char **at = environ; is_first && at && *at; at++)
         trm_run_line_put(&kept, "%s", *at);
     char **variables = trm_run_line_argv(&kept, &count);

@@ -2,11 +2,11 @@
 #ifndef TRM_CLI_RUN_RUN_LINE_H
 #define TRM_CLI_RUN_RUN_LINE_H
 
-#include "runtime/base/bytes.h"
+#include "runtime/base/array.h"
 
 /* The arguments of `trireme run`. Zero it to begin. */
 typedef struct trm_run_line {
-    trm_writer words; /* char *, from malloc */
+    trm_text_vec words; /* from malloc */
 } trm_run_line;
 
 void trm_run_line_put(trm_run_line *self, const char *format, ...) __attribute__((format(printf, 2, 3)));

@@ -15,10 +15,7 @@ static trm_status name_new_queue(const char *name, trm_queue_path out, trm_err *
     char here[PATH_MAX] = "";
     if (name[0] != '/' && !getcwd(here, sizeof here))
         return trm_err_errno(err, TRM_ELAUNCH, errno, "cannot determine the working directory");
-    if ((size_t)snprintf(out, sizeof(trm_queue_path), "%s/%s", here, name + strspn(name, "/")) >=
-        sizeof(trm_queue_path))
-        return trm_err_set(err, TRM_EUSAGE, "the path '%.80s…' is too long", name);
-    return TRM_OK;
+    return trm_fs_check_path(trm_fs_path(out, "%s/%s", here, name + strspn(name, "/")), TRM_EUSAGE, err);
 }
 
 /* The job may wait for hours before `serve` could refuse the directory. */

@@ -17,7 +17,7 @@ static uint64_t key_of(uint32_t rank, uint32_t lane)
 static trm_command_bar *last_of(const trm_command_bars *self, uint32_t rank, uint32_t lane)
 {
     uint64_t count = trm_int_map_get(&self->last, key_of(rank, lane));
-    return count ? TRM_ITEMS(&self->bars, trm_command_bar) + count - 1 : NULL;
+    return count ? self->bars.at + count - 1 : NULL;
 }
 
 /* The lane that became free last leaves the others to commands that began earlier and end later. */
@@ -39,7 +39,7 @@ static bool continues(const trm_command_bars *self, const trm_command_bar *last,
 {
     if ((uint64_t)last->commands * EVEN_MAX >= self->total)
         return false;
-    if (TRM_ITEMS_COUNT(&self->bars, trm_command_bar) >= APART_MAX)
+    if (self->bars.count >= APART_MAX)
         return true;
     uint64_t mean_ms = (last->to_ms - last->from_ms) / last->commands;
     bool is_long = next->to_ms - next->from_ms > mean_ms * LONG_TIMES + PAUSE_MS;
@@ -64,13 +64,12 @@ bool trm_command_bars_add(trm_command_bars *self, uint32_t rank, const trm_queue
         last->failed += next.failed;
         return true;
     }
-    trm_put_bytes(&self->bars, &next, sizeof next);
-    return trm_writer_ok(&self->bars) && trm_int_map_put(&self->last, key_of(rank, next.lane),
-                                                         TRM_ITEMS_COUNT(&self->bars, trm_command_bar));
+    return TRM_PUSH(&self->bars, next) &&
+           trm_int_map_put(&self->last, key_of(rank, next.lane), self->bars.count);
 }
 
 void trm_command_bars_close(trm_command_bars *self)
 {
-    trm_writer_close(&self->bars);
+    TRM_VEC_CLOSE(&self->bars);
     trm_int_map_close(&self->last);
 }

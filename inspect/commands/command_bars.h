@@ -6,6 +6,7 @@
 #define TRM_INSPECT_COMMAND_BARS_H
 
 #include "jobs/queue/queue_entry.h"
+#include "runtime/base/array.h"
 #include "runtime/base/int_map.h"
 
 typedef struct trm_command_bar {
@@ -18,8 +19,8 @@ typedef struct trm_command_bar {
 
 /* Set `total`, and zero the rest. */
 typedef struct trm_command_bars {
-    uint64_t total;   /* commands that will be added, at most */
-    trm_writer bars;  /* trm_command_bar */
+    uint64_t total; /* commands that will be added, at most */
+    TRM_VEC(trm_command_bar) bars;
     trm_int_map last; /* private: each lane's last bar */
 } trm_command_bars;
 

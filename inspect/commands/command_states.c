@@ -8,7 +8,7 @@
 
 /* `records` holds encoded attempts, each after the link to its command's next one. A link is the offset of
  * the attempt, or 0. */
-typedef struct slot {
+typedef struct trm_command_slot {
     uint32_t position;
     uint64_t first, last; /* in the log */
     uint64_t began;       /* the latest in a journal */
@@ -35,9 +35,9 @@ trm_status trm_command_states_open(trm_command_states *self, const trm_queue_vie
 void trm_command_states_close(trm_command_states *self)
 {
     trm_queue_list_close(&self->list);
-    trm_writer_close(&self->slots);
+    TRM_VEC_CLOSE(&self->slots);
     trm_writer_close(&self->records);
-    trm_writer_close(&self->attempts);
+    TRM_VEC_CLOSE(&self->attempts);
     trm_int_map_close(&self->slot_of);
 }
 
@@ -46,7 +46,7 @@ void trm_command_states_close(trm_command_states *self)
 static slot *find_slot(const trm_command_states *self, trm_queue_ref ref)
 {
     uint64_t found = trm_int_map_get(&self->slot_of, ref);
-    return found ? TRM_ITEMS(&self->slots, slot) + found - 1 : NULL;
+    return found ? self->slots.at + found - 1 : NULL;
 }
 
 /* Returns its link, or 0 if out of memory. */
@@ -94,9 +94,9 @@ static trm_status take_position(trm_command_states *self, uint32_t position, trm
     if (status != TRM_OK || command.number < self->first)
         return status;
     uint32_t index = command.number - self->first;
-    if (index >= TRM_ITEMS_COUNT(&self->slots, slot))
+    if (index >= self->slots.count)
         return TRM_OK;
-    slot *made = TRM_ITEMS(&self->slots, slot) + index;
+    slot *made = self->slots.at + index;
     made->position = position;
     if (trm_queue_result_next(&earlier, &command.earlier))
         append(self, made, &earlier);
@@ -114,10 +114,10 @@ trm_status trm_command_states_select(trm_command_states *self, uint32_t first, u
     self->next_entry = 0;
     trm_int_map_close(&self->slot_of);
     trm_writer_reset(&self->records);
-    trm_writer_reset(&self->slots);
-    if (!trm_writer_extend(&self->slots, count * sizeof(slot)))
-        return trm_queue_no_memory(err);
-    memset(self->slots.data, 0, self->slots.len);
+    TRM_VEC_RESET(&self->slots);
+    while (self->slots.count < count)
+        if (!TRM_PUSH(&self->slots, (slot){0}))
+            return trm_queue_no_memory(err);
     /* In most lists, a command's position is its number. */
     for (uint32_t i = 0; i < all && self->slot_of.count < count && status == TRM_OK; i++)
         status = take_position(self, (first + i) % all, err);
@@ -204,8 +204,8 @@ static trm_status read_journals(trm_command_states *self, trm_err *err)
     trm_int_map searched = {0};
     trm_status status = TRM_OK;
     self->journals_searched = 0;
-    for (size_t i = 0; i < TRM_ITEMS_COUNT(&self->slots, slot) && status == TRM_OK; i++) {
-        slot *at = TRM_ITEMS(&self->slots, slot) + i;
+    for (size_t i = 0; i < self->slots.count && status == TRM_OK; i++) {
+        slot *at = self->slots.at + i;
         uint64_t holder = trm_int_map_get(&queue->table.holders, trm_queue_ref_of(self->is.id, at->position));
         trm_queue_place known = load(self, at->began).output;
         if (known.allocation != holder)
@@ -258,29 +258,29 @@ static void add_current(trm_command_states *self, const slot *of, bool is_alive)
         current.cause = TRM_CAUSE_EVICTED;
     else if (now_ms > current.began_ms + current.took_us / 1000)
         current.took_us = (now_ms - current.began_ms) * 1000;
-    trm_put_bytes(&self->attempts, &current, sizeof current);
+    TRM_PUSH(&self->attempts, current);
 }
 
 trm_status trm_command_states_get(trm_command_states *self, trm_command_state *out, uint32_t number,
                                   trm_err *err)
 {
-    assert(number - self->first < TRM_ITEMS_COUNT(&self->slots, slot));
-    const slot *of = TRM_ITEMS(&self->slots, slot) + (number - self->first);
+    assert(number - self->first < self->slots.count);
+    const slot *of = self->slots.at + (number - self->first);
     bool is_held = trm_queue_view_runs(self->view, trm_queue_ref_of(self->is.id, of->position));
     trm_queue_result last = {0};
-    trm_writer_reset(&self->attempts);
+    TRM_VEC_RESET(&self->attempts);
     for (uint64_t link = of->first; link; link = trm_load_u64(next_link_of(self, link))) {
         last = load(self, link);
-        trm_put_bytes(&self->attempts, &last, sizeof last);
+        TRM_PUSH(&self->attempts, last);
     }
     if (of->began)
         add_current(self, of, is_held);
-    if (!trm_writer_ok(&self->attempts))
+    if (self->attempts.failed)
         return trm_queue_no_memory(err);
     bool has_result = of->last && !last.cause;
     *out = (trm_command_state){.has_ended = has_result || self->is.has_ended || (self->is.stop && !is_held),
-                               .attempt = TRM_ITEMS(&self->attempts, trm_queue_result),
-                               .attempts = TRM_ITEMS_COUNT(&self->attempts, trm_queue_result)};
+                               .attempt = self->attempts.at,
+                               .attempts = self->attempts.count};
     if (has_result)
         out->name = trm_queue_succeeded(&last) ? "done" : "failed";
     else if (!is_held)

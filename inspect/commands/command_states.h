@@ -9,6 +9,7 @@
 
 #include "inspect/commands/queue_view.h"
 #include "jobs/queue/queue_list.h"
+#include "runtime/base/array.h"
 
 #define TRM_COMMAND_STATES_MAX (1u << 19) /* in a range */
 
@@ -31,7 +32,9 @@ typedef struct trm_command_states {
     uint64_t next_entry;
     uint32_t first;
     bool lacks_history;
-    trm_writer slots, records, attempts;
+    TRM_VEC(struct trm_command_slot) slots;
+    trm_writer records;
+    TRM_VEC(trm_queue_result) attempts;
     trm_int_map slot_of; /* trm_queue_ref → its index, plus 1 */
 } trm_command_states;
 

@@ -34,8 +34,7 @@ trm_status trm_queue_view_begin(trm_queue_view *self, uint64_t wall_ms, trm_err 
     trm_int_pair held;
     bool has_memory = true;
     self->wall_ms = wall_ms;
-    for (size_t i = 0; i < TRM_ITEMS_COUNT(&table->allocations, trm_queue_allocation); i++) {
-        const trm_queue_allocation *one = TRM_ITEMS(&table->allocations, trm_queue_allocation) + i;
+    TRM_FOR_EACH (one, &table->allocations) {
         if (one->by.allocation == self->leaving || trm_queue_seems_dead(one, wall_ms))
             has_memory &= trm_int_map_put(&dead, one->by.allocation, 1);
         else
@@ -53,7 +52,7 @@ trm_status trm_queue_view_begin(trm_queue_view *self, uint64_t wall_ms, trm_err 
 static bool has_name(const char *dir, const char *name)
 {
     trm_queue_path path;
-    snprintf(path, sizeof path, "%s/%s", dir, name);
+    trm_fs_path(path, "%s/%s", dir, name);
     return trm_fs_posix()->ops->check_owner(trm_fs_posix(), path, NULL) == TRM_OK;
 }
 
@@ -76,7 +75,7 @@ trm_status trm_queue_view_open(trm_queue_view *self, const char *path, trm_err *
 void trm_queue_view_close(trm_queue_view *self)
 {
     trm_queue_close(&self->queue);
-    trm_writer_close(&self->rows);
+    TRM_VEC_CLOSE(&self->rows);
     trm_writer_close(&self->live);
     trm_int_map_close(&self->running);
 }
@@ -262,10 +261,10 @@ trm_status trm_queue_view_add(trm_queue_view *self, const trm_queue_summary *sum
         memcpy(row.text, request.text, sizeof row.text);
         if (row.reason == TRM_REASON_DEPENDENCY)
             name_dependencies(self, request.after, row.why);
-        trm_put_bytes(&self->rows, &row, sizeof row);
+        TRM_PUSH(&self->rows, row);
     }
     trm_writer_close(&bytes);
-    return trm_writer_ok(&self->rows) ? status : trm_queue_no_memory(err);
+    return self->rows.failed ? trm_queue_no_memory(err) : status;
 }
 
 static int by_id(const void *a, const void *b)
@@ -289,26 +288,23 @@ trm_status trm_queue_view_add_current(trm_queue_view *self, uint32_t unfinished,
     for (uint64_t i = 1; i <= ended && i <= table->ended && i <= TRM_QUEUE_RECENT_MAX && status == TRM_OK;
          i++)
         status = trm_queue_view_add(self, &table->recent[(table->ended - i) % TRM_QUEUE_RECENT_MAX], err);
-    size_t rows = TRM_ITEMS_COUNT(&self->rows, trm_queue_row);
-    if (rows)
-        qsort(self->rows.data, rows, sizeof(trm_queue_row), by_id);
-    self->left_out =
-        table->ended + table->submissions.count - trm_queue_past_count_removed(&table->past) - rows;
+    TRM_VEC_SORT(&self->rows, by_id);
+    self->left_out = table->ended + table->submissions.count - trm_queue_past_count_removed(&table->past) -
+                     self->rows.count;
     return status;
 }
 
 typedef struct ended_ones {
     trm_queue_view *view;
-    trm_writer replayed; /* trm_queue_summary */
-    trm_int_map index;   /* ID → its place there, plus 1 */
+    TRM_VEC(trm_queue_summary) replayed;
+    trm_int_map index; /* ID → its place there, plus 1 */
 } ended_ones;
 
 static void note_ended(void *context, const trm_queue_summary *summary)
 {
     ended_ones *self = context;
-    trm_put_bytes(&self->replayed, summary, sizeof *summary);
-    self->replayed.failed |=
-        !trm_int_map_put(&self->index, summary->id, self->replayed.len / sizeof *summary);
+    TRM_PUSH(&self->replayed, *summary);
+    self->replayed.failed |= !trm_int_map_put(&self->index, summary->id, self->replayed.count);
 }
 
 static trm_status add_if_ended(void *context, uint64_t number, const trm_queue_entry *entry, trm_err *err)
@@ -319,7 +315,7 @@ static trm_status add_if_ended(void *context, uint64_t number, const trm_queue_e
     if (!entry->request.terms.list || trm_queue_table_find(&self->view->queue.table, number))
         return TRM_OK;
     if (at)
-        summary = TRM_ITEMS(&self->replayed, trm_queue_summary)[at - 1];
+        summary = self->replayed.at[at - 1];
     else if (!trm_queue_has_ended(&self->view->queue.dir, number, &summary))
         return TRM_OK;
     return trm_queue_view_add(self->view, &summary, err);
@@ -337,12 +333,12 @@ trm_status trm_queue_view_add_all(trm_queue_view *self, trm_err *err)
                                   &(trm_queue_watch){.ended = note_ended, .context = &ended}, err);
         trm_queue_close(&whole);
     }
-    if (!trm_writer_ok(&ended.replayed))
+    if (ended.replayed.failed)
         status = trm_queue_no_memory(err);
     if (status == TRM_OK)
         status = trm_queue_entries_read(&self->queue.dir, first, self->queue.table.applied, add_if_ended,
                                         &ended, err);
-    trm_writer_close(&ended.replayed);
+    TRM_VEC_CLOSE(&ended.replayed);
     trm_int_map_close(&ended.index);
     return status == TRM_OK ? trm_queue_view_add_current(self, UINT32_MAX, 0, err) : status;
 }
@@ -383,8 +379,7 @@ static void print_allocation(const trm_queue_view *self, const trm_queue_allocat
 void trm_queue_view_write(const trm_queue_view *self, FILE *out)
 {
     fprintf(out, "%-7s %-9s %15s %7s %7s  %s\n", "ID", "STATE", "DONE", "RUNNING", "FAILED", "COMMAND");
-    for (size_t i = 0; i < TRM_ITEMS_COUNT(&self->rows, trm_queue_row); i++) {
-        const trm_queue_row *row = TRM_ITEMS(&self->rows, trm_queue_row) + i;
+    TRM_FOR_EACH (row, &self->rows) {
         char done[24];
         snprintf(done, sizeof done, "%u/%u", row->is.succeeded + row->is.failed, row->is.commands);
         fprintf(out, "%-7" PRIu64 " %-9s %15s %7u %7u  ", row->is.id, row->state, done, row->running,
@@ -436,8 +431,8 @@ void trm_queue_view_json(const trm_queue_view *self, trm_json *json)
     trm_json_u64(json, "version", JSON_VERSION);
     trm_json_string(json, "queue", self->queue.dir.path);
     trm_json_list(json, "submissions");
-    for (size_t i = 0; i < TRM_ITEMS_COUNT(&self->rows, trm_queue_row); i++)
-        put_row(TRM_ITEMS(&self->rows, trm_queue_row) + i, json);
+    TRM_FOR_EACH (row, &self->rows)
+        put_row(row, json);
     trm_json_close(json);
     trm_json_u64(json, "left_out", self->left_out);
     trm_json_list(json, "allocations");

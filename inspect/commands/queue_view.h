@@ -3,6 +3,7 @@
 #define TRM_INSPECT_QUEUE_VIEW_H
 
 #include "jobs/queue/queue.h"
+#include "runtime/base/array.h"
 #include "runtime/base/json.h"
 
 #include <stdio.h>
@@ -38,8 +39,8 @@ typedef struct trm_queue_row {
 typedef struct trm_queue_view {
     trm_queue queue;
     uint64_t wall_ms;
-    uint64_t leaving;    /* an allocation that no longer counts; 0: none */
-    trm_writer rows;     /* trm_queue_row */
+    uint64_t leaving; /* an allocation that no longer counts; 0: none */
+    TRM_VEC(trm_queue_row) rows;
     uint64_t left_out;   /* submissions */
     bool lacks_history;  /* those left out have been purged */
     trm_writer live;     /* trm_queue_allocation */

@@ -3,6 +3,7 @@
 #include "inspect/commands/running_attempts.h"
 
 #include "jobs/queue/queue_recorder.h"
+#include "runtime/base/array.h"
 
 #include <stdlib.h>
 
@@ -29,7 +30,8 @@ trm_status trm_running_attempts_of_executor(const trm_queue_dir *dir, uint64_t a
     for (size_t i = 0; i < got / TRM_QUEUE_RECORD_BYTES && status == TRM_OK; i++) {
         trm_queue_result record;
         trm_reader in;
-        if (trm_queue_frame_open(records[i], sizeof records[i], TRM_QUEUE_JOURNAL, path, &in, NULL) != TRM_OK)
+        if (trm_queue_frame_open(records[i], sizeof records[i], TRM_FRAME_QUEUE_JOURNAL, path, &in, NULL) !=
+            TRM_OK)
             continue;
         if (trm_queue_result_next(&record, &in) && record.cause == TRM_CAUSE_RUNNING)
             visit(context, &record);
@@ -41,7 +43,7 @@ static trm_status note_file(const char *name, void *files)
 {
     uint64_t file = strtoull(name, NULL, 16);
     if (file)
-        trm_put_u64(files, file);
+        TRM_PUSH((trm_u64_vec *)files, file);
     return TRM_OK;
 }
 
@@ -49,16 +51,15 @@ trm_status trm_running_attempts_of_allocation(const trm_queue_dir *dir, uint64_t
                                               trm_began_visitor *visit, void *context, trm_err *err)
 {
     trm_queue_path path;
-    trm_writer files = {0};
+    trm_u64_vec files = {0};
     trm_status status = trm_queue_refresh(dir, trm_queue_name(dir, path, "journals"), err);
     trm_queue_name(dir, path, TRM_QUEUE_JOURNALS_NAME, allocation);
     if (status == TRM_OK)
         status = dir->fs->ops->list(dir->fs, path, note_file, &files, err);
-    if (!trm_writer_ok(&files))
+    if (files.failed)
         status = trm_queue_no_memory(err);
-    for (size_t i = 0; i < TRM_ITEMS_COUNT(&files, uint64_t) && status == TRM_OK; i++, ++*opened)
-        status = trm_running_attempts_of_executor(dir, allocation, TRM_ITEMS(&files, uint64_t)[i], visit,
-                                                  context, err);
-    trm_writer_close(&files);
+    for (size_t i = 0; i < files.count && status == TRM_OK; i++, ++*opened)
+        status = trm_running_attempts_of_executor(dir, allocation, files.at[i], visit, context, err);
+    TRM_VEC_CLOSE(&files);
     return status == TRM_ELOST ? TRM_OK : status;
 }

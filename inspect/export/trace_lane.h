@@ -3,7 +3,7 @@
 #ifndef TRM_INSPECT_TRACE_LANE_H
 #define TRM_INSPECT_TRACE_LANE_H
 
-#include "runtime/base/bytes.h"
+#include "runtime/base/array.h"
 #include "runtime/base/status.h"
 
 #define TRM_LANE_RECENT_MAX 1024u /* slices that may overtake another */
@@ -15,7 +15,7 @@ typedef struct trm_lane_slice {
 
 /* Zero it to begin. */
 typedef struct trm_trace_lane {
-    trm_writer recent; /* a ring of slices */
+    TRM_VEC(trm_lane_slice) recent; /* a ring */
     uint64_t count;
     uint64_t forgotten_ms, end_ms; /* the latest end of those that have left the ring, and of all */
 } trm_trace_lane;

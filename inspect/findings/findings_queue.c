@@ -19,10 +19,9 @@ static const char *const helps[TRM_REASON_NONE] = {
 /* Only the listed rows name their dependencies. */
 static trm_queue_row find_row(const trm_queue_view *view, uint64_t id)
 {
-    const trm_queue_row *rows = TRM_ITEMS(&view->rows, trm_queue_row);
-    for (size_t i = 0; i < TRM_ITEMS_COUNT(&view->rows, trm_queue_row); i++)
-        if (rows[i].is.id == id)
-            return rows[i];
+    TRM_FOR_EACH (row, &view->rows)
+        if (row->is.id == id)
+            return *row;
     trm_queue_row row = trm_queue_view_judge(view, trm_queue_table_find(&view->queue.table, id));
     if (row.reason == TRM_REASON_DEPENDENCY)
         snprintf(row.why, sizeof row.why, "after others");

@@ -131,8 +131,8 @@ static trm_status add_commands(trm_history *self, trm_err *err)
         status = trm_commands_read(commands, place, &all, err);
     for (size_t i = 0; status == TRM_OK && i < self->count; i++)
         self->tasks[i].kind = TRM_STAGE_REDUCE;
-    for (size_t i = 0; status == TRM_OK && i < TRM_ITEMS_COUNT(&all.bars.bars, trm_command_bar); i++) {
-        trm_command_bar *bar = TRM_ITEMS(&all.bars.bars, trm_command_bar) + i;
+    for (size_t i = 0; status == TRM_OK && i < all.bars.bars.count; i++) {
+        trm_command_bar *bar = all.bars.bars.at + i;
         spread(&all, bar);
         add_bar(self, bar);
     }

@@ -2,6 +2,8 @@
 
 #include "inspect/history/history_store.h"
 
+#include "runtime/base/array.h"
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -42,14 +44,8 @@ trm_past *trm_history_new_task(trm_history *self)
 {
     if (self->count == TRM_HISTORY_TASKS_MAX)
         forget_older_half(self);
-    if (self->count == self->room) {
-        size_t room = self->room ? self->room * 2 : 1024;
-        trm_past *tasks = realloc(self->tasks, room * sizeof *tasks);
-        if (!tasks)
-            return NULL;
-        self->tasks = tasks;
-        self->room = room;
-    }
+    if (!TRM_RESERVE(self->tasks, self->room, self->count + 1))
+        return NULL;
     return &self->tasks[self->count++];
 }
 
@@ -58,11 +54,8 @@ trm_past_rank *trm_history_rank(trm_history *self, uint32_t rank)
     if (rank >= TRM_RANKS_MAX)
         return NULL;
     if (rank >= self->ranks_count) {
-        trm_past_rank *ranks = realloc(self->ranks, (rank + 1) * sizeof *ranks);
-        if (!ranks)
+        if (!trm_array_grow((void **)&self->ranks, self->ranks_count, rank + 1, sizeof *self->ranks))
             return NULL;
-        memset(ranks + self->ranks_count, 0, (rank + 1 - self->ranks_count) * sizeof *ranks);
-        self->ranks = ranks;
         self->ranks_count = rank + 1;
     }
     return &self->ranks[rank];

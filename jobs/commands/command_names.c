@@ -4,6 +4,7 @@
 
 #include "jobs/commands/path_search.h"
 #include "jobs/commands/shell_scope.h"
+#include "runtime/base/fnv.h"
 
 #include <ctype.h>
 #include <stdlib.h>
@@ -99,10 +100,7 @@ static void report_in_each(const walk *self, const char *dirs, const char *file)
 
 static uint64_t hash_of(const char *text)
 {
-    uint64_t hash = 0xcbf29ce484222325u;
-    for (; *text; text++)
-        hash = (hash ^ (unsigned char)*text) * 0x100000001b3u;
-    return hash | 1;
+    return trm_fnv(TRM_FNV_BASIS, text, strlen(text)) | 1;
 }
 
 static bool find_program(const trm_name_finder *finder, char path[PATH_MAX], const char *name)

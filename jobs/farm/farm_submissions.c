@@ -4,8 +4,6 @@
 
 #include "runtime/os/fs_retrying.h"
 
-#include <stdio.h>
-
 /* The guard's byte. Any other value of the two bits of the rules stands for earlier ones. */
 #define GUARD_MASK 0x0fu
 #define CURRENT_RULES 0x30u
@@ -76,7 +74,7 @@ trm_status trm_farm_submissions_read(trm_farm_submissions *self, trm_queue_summa
     if (queue->table.note_len && !trm_reader_done(&in))
         return trm_queue_damaged(queue->dir.path, err);
     trm_status status = summarise(queue, &self->latest, latest, err);
-    bool was_given_up = !latest->has_begun && !latest->has_ended && !queue->table.allocations.len;
+    bool was_given_up = !latest->has_begun && !latest->has_ended && !queue->table.allocations.count;
     if (status != TRM_OK || !self->latest.id || !was_given_up)
         return status;
     self->latest = self->previous;
@@ -85,10 +83,10 @@ trm_status trm_farm_submissions_read(trm_farm_submissions *self, trm_queue_summa
 
 trm_status trm_farm_queue_open(trm_queue *queue, const char *output, trm_err *err)
 {
-    char path[TRM_FS_PATH_BYTES_MAX + sizeof TRM_FARM_NAME];
+    char path[TRM_FS_PATH_BYTES_MAX];
     trm_queue_dir dir;
     memset(queue, 0, sizeof *queue);
-    snprintf(path, sizeof path, "%s/" TRM_FARM_NAME, output);
+    trm_fs_path(path, "%s/" TRM_FARM_NAME, output);
     trm_status status = trm_queue_dir_open_to_read(&dir, trm_fs_retrying(), path, err);
     return status == TRM_OK ? trm_queue_open(queue, &dir, err) : status;
 }

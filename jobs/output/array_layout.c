@@ -5,15 +5,15 @@
 
 void trm_array_layout_close(trm_array_layout *self)
 {
-    for (size_t i = 0; i < TRM_ITEMS_COUNT(&self->kept, char *); i++)
-        free(TRM_ITEMS(&self->kept, char *)[i]);
-    trm_writer_close(&self->kept);
-    trm_writer_close(&self->attributes);
+    TRM_FOR_EACH (copy, &self->kept)
+        free(*copy);
+    TRM_VEC_CLOSE(&self->kept);
+    TRM_VEC_CLOSE(&self->attributes);
 }
 
 const char *trm_array_layout_keep(trm_array_layout *self, const void *bytes, size_t len)
 {
-    char **copy = (void *)trm_writer_extend(&self->kept, sizeof *copy);
+    char **copy = TRM_PUSH(&self->kept, NULL) ? &self->kept.at[self->kept.count - 1] : NULL;
     if (copy && (*copy = calloc(len + 1, 1)))
         return len ? memcpy(*copy, bytes, len) : *copy;
     self->failed = true;
@@ -76,10 +76,10 @@ void trm_array_layout_add_attribute(trm_array_layout *self, trm_stored_attribute
         attribute.number =
             (const void *)trm_array_layout_keep(self, attribute.number, attribute.count * sizeof(double));
     if (!self->failed)
-        trm_put_bytes(&self->attributes, &attribute, sizeof attribute);
-    self->failed |= !trm_writer_ok(&self->attributes);
-    self->all.attribute = TRM_ITEMS(&self->attributes, trm_stored_attribute);
-    self->all.attributes = TRM_ITEMS_COUNT(&self->attributes, trm_stored_attribute);
+        TRM_PUSH(&self->attributes, attribute);
+    self->failed |= self->attributes.failed;
+    self->all.attribute = self->attributes.at;
+    self->all.attributes = self->attributes.count;
 }
 
 /* ---- Blocks ---- */

@@ -6,6 +6,7 @@
 #define TRM_JOBS_OUTPUT_ARRAY_LAYOUT_H
 
 #include "jobs/trireme_writer.h"
+#include "runtime/base/array.h"
 #include "runtime/base/bytes.h"
 #include "runtime/base/status.h"
 
@@ -19,10 +20,11 @@
  */
 typedef struct trm_array_layout {
     trm_stored_arrays all;
-    bool is_sized[TRM_STORED_AXES_MAX];  /* else the size is that of the cells so far */
-    uint64_t chunk[TRM_STORED_AXES_MAX]; /* 0: the whole axis */
-    bool failed;                         /* out of memory, or too many axes or arrays */
-    trm_writer attributes, kept;         /* private */
+    bool is_sized[TRM_STORED_AXES_MAX];       /* else the size is that of the cells so far */
+    uint64_t chunk[TRM_STORED_AXES_MAX];      /* 0: the whole axis */
+    bool failed;                              /* out of memory, or too many axes or arrays */
+    TRM_VEC(trm_stored_attribute) attributes; /* private */
+    trm_text_vec kept;                        /* private */
 } trm_array_layout;
 
 void trm_array_layout_close(trm_array_layout *self);

@@ -36,8 +36,7 @@ trm_status trm_writer_module_find(char out[TRM_MODULE_PATH_BYTES], trm_writer_mo
     char dir[TRM_OWN_DIR_BYTES];
     struct stat about;
     trm_own_dir(dir, "formats", TRM_FORMAT_DIR_VARIABLE);
-    snprintf(out, TRM_MODULE_PATH_BYTES, "%s/%s.so", dir, modules[module].file);
-    if (trm_shared_stat(out, true, &about) != ENOENT)
+    if (trm_shared_stat(trm_fs_path(out, "%s/%s.so", dir, modules[module].file), true, &about) != ENOENT)
         return TRM_OK;
     return trm_err_set(err, TRM_EOUTPUT, "the output is %s, but trireme was built without it: %s",
                        modules[module].format, modules[module].remedy);

@@ -14,7 +14,6 @@
 #include <unistd.h>
 
 #define NAME "inputs"
-#define MAGIC 0x554d5254u /* "TRMU" */
 #define ENTRY_BYTES 24u
 #define FILE_BYTES_MAX ((size_t)(TRM_PLAN_FILES_MAX + 1) * ENTRY_BYTES)
 
@@ -98,8 +97,7 @@ trm_status trm_input_sums_save(const trm_plan *plan, uint32_t plan_crc, trm_fs *
                                trm_err *err)
 {
     trm_writer out = {0};
-    trm_put_u32(&out, MAGIC);
-    trm_put_u32(&out, TRM_INPUT_SUMS_VERSION);
+    trm_frame_begin(&out, TRM_FRAME_INPUT_SUMS);
     trm_put_u32(&out, plan_crc);
     for (uint32_t i = 0; i < plan->files_count; i++) {
         const trm_plan_file *file = &plan->files[i];
@@ -110,6 +108,7 @@ trm_status trm_input_sums_save(const trm_plan *plan, uint32_t plan_crc, trm_fs *
         trm_put_u64(&out, file->mtime_ns);
         trm_put_u64(&out, file->inode);
     }
+    trm_frame_end(&out, 0);
     trm_status status = trm_version_file_write(fs, state_dir, NAME, &out, err);
     trm_writer_close(&out);
     return status;
@@ -128,7 +127,7 @@ static bool has_good_entries(const trm_plan *plan, trm_reader in)
 bool trm_input_sums_apply(trm_plan *plan, const uint8_t *bytes, size_t len)
 {
     trm_reader in;
-    trm_version_file_open(&in, bytes, len, MAGIC, TRM_INPUT_SUMS_VERSION);
+    trm_frame_open(&in, NULL, TRM_FRAME_INPUT_SUMS, bytes, len, NULL);
     if (trm_get_u32(&in) != plan->crc || !has_good_entries(plan, in))
         return false;
     while (trm_reader_left(&in)) {

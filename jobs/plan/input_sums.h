@@ -16,7 +16,6 @@
 
 #include "jobs/plan/plan.h"
 
-#define TRM_INPUT_SUMS_VERSION 1u
 #define TRM_SMALL_SOURCE_BYTES_MAX (4u << 20)
 #define TRM_SMALL_SOURCE_FILES_MAX 256u
 

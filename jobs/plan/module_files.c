@@ -36,8 +36,7 @@ trm_status trm_module_find(char out[TRM_MODULE_PATH_BYTES], const trm_recognised
             "write it again, or rename it if it has another format",
             path, known->name);
     trm_own_dir(dir, "formats", TRM_FORMAT_DIR_VARIABLE);
-    snprintf(out, TRM_MODULE_PATH_BYTES, "%s/%s.so", dir, known->module);
-    if (trm_shared_stat(out, true, &about) == ENOENT)
+    if (trm_shared_stat(trm_fs_path(out, "%s/%s.so", dir, known->module), true, &about) == ENOENT)
         return trm_err_set(err, TRM_EINPUT, "input '%s' is %s, but trireme was built without it: %s", path,
                            known->name, known->remedy);
     return TRM_OK;

@@ -38,14 +38,8 @@ trm_status trm_plan_add_file(trm_plan *self, const trm_plan_file *file, trm_err 
         return trm_err_set(err, TRM_EINPUT,
                            "there are more than %u input files; '%s' is the first over the limit",
                            TRM_PLAN_FILES_MAX, file->path);
-    if (self->files_count == self->files_room) {
-        uint32_t room = self->files_room ? self->files_room * 2 : 64;
-        trm_plan_file *files = realloc(self->files, room * sizeof *files);
-        if (!files)
-            return trm_err_set(err, TRM_ENOMEM, "no memory for a plan of %u files", room);
-        self->files = files;
-        self->files_room = room;
-    }
+    if (!TRM_RESERVE(self->files, self->files_room, self->files_count + 1))
+        return trm_err_set(err, TRM_ENOMEM, "no memory for a plan of %u files", self->files_count + 1);
     char *kept = keep_text(self, file->path);
     if (!kept)
         return trm_err_set(err, TRM_ENOMEM, "no memory for a plan of %u files", self->files_count + 1);
@@ -106,14 +100,7 @@ void trm_plan_close(trm_plan *self)
 /* Returns the first file in [low, high) that begins at or after `at`. */
 static uint32_t first_file_from(const trm_plan *self, uint32_t low, uint32_t high, uint64_t at)
 {
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-        if (self->files[middle].begin < at)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    return TRM_BISECT(i, low, high, self->files[i].begin < at);
 }
 
 trm_task_start trm_plan_start(const trm_plan *self, uint32_t task)

@@ -43,14 +43,8 @@ static trm_status end_task(cutter *self, uint64_t at)
         return trm_err_set(self->err, TRM_EUSAGE,
                            "splits of %llu bytes make more than %u tasks of this input: raise --split-size",
                            (unsigned long long)self->split_bytes, TRM_PLAN_SPLITS_MAX);
-    if (plan->tasks + 2 > self->room) {
-        uint32_t room = self->room * 2;
-        uint64_t *begin = realloc(plan->begin, room * sizeof *begin);
-        if (!begin)
-            return trm_err_set(self->err, TRM_ENOMEM, "no memory for a plan of %u tasks", room);
-        plan->begin = begin;
-        self->room = room;
-    }
+    if (!TRM_RESERVE(plan->begin, self->room, plan->tasks + 2))
+        return trm_err_set(self->err, TRM_ENOMEM, "no memory for a plan of %u tasks", plan->tasks + 1);
     plan->begin[++plan->tasks] = at;
     if (plan->tasks == self->whole_tasks)
         self->split_bytes /= 2;
@@ -150,15 +144,7 @@ static trm_status cut_source(cutter *self, uint32_t number)
 /* Returns the first task that begins after `at`, or `tasks` if there is none. */
 static uint32_t first_task_behind(const trm_plan *self, uint64_t at)
 {
-    uint32_t low = 0, high = self->tasks;
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-        if (self->begin[middle] <= at)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    return TRM_BISECT(i, 0, self->tasks, self->begin[i] <= at);
 }
 
 typedef struct moved_tasks {

@@ -20,14 +20,13 @@
 #include "jobs/plan/plan.h"
 
 #include "jobs/plan/input_sums.h"
-#include "runtime/base/crc32c.h"
+#include "runtime/base/frame.h"
 
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define PLAN_MAGIC 0x504d5254u /* "TRMP" */
 #define PLAN_VERSION 4u
 #define PLAN_VERSION_SCANNED 5u
 #define PLAN_VERSION_BINARY 6u
@@ -96,9 +95,7 @@ static void decode_binary(trm_plan *self, trm_reader *in)
 
 void trm_plan_encode(const trm_plan *self, trm_writer *out)
 {
-    size_t at = out->len;
-    trm_put_u32(out, PLAN_MAGIC);
-    trm_put_u16(out, (uint16_t)version_of(self));
+    size_t begin = trm_frame_begin_version(out, TRM_FRAME_PLAN, version_of(self));
     trm_put_u8(out, (uint8_t)self->sources_count);
     trm_put_u8(out, (uint8_t)self->sides_count);
     for (uint32_t i = 0; i < self->sources_count + self->sides_count; i++) {
@@ -133,8 +130,7 @@ void trm_plan_encode(const trm_plan *self, trm_writer *out)
     for (uint32_t k = 1; self->unpacked && k < self->tasks; k++)
         if (may_have_window(self, k) || begins_in_blocks(self, k))
             trm_put_varint(out, self->unpacked[k]);
-    if (trm_writer_ok(out))
-        trm_put_u32(out, trm_crc32c(0, out->data + at, out->len - at));
+    trm_frame_end(out, begin);
 }
 
 static trm_status decode_files(trm_plan *self, uint32_t count, trm_reader *in, trm_err *err)
@@ -294,17 +290,12 @@ static trm_status decode_body(trm_plan *self, unsigned version, trm_reader *in, 
 trm_status trm_plan_decode(trm_plan *self, const void *bytes, size_t len, trm_err *err)
 {
     trm_reader in;
-    if (len < 12 || trm_load_u32((const uint8_t *)bytes + len - 4) != trm_crc32c(0, bytes, len - 4))
-        return trm_err_set(err, TRM_ECORRUPT, "a plan of %zu bytes has a bad checksum", len);
-    trm_reader_init(&in, bytes, len - 4);
-    if (trm_get_u32(&in) != PLAN_MAGIC)
-        return trm_err_set(err, TRM_ECORRUPT, "not a valid plan");
-    unsigned version = trm_get_u16(&in);
-    if (version < PLAN_VERSION || version > PLAN_VERSION_RECORDS)
-        return trm_err_set(err, TRM_EVERSION, "the plan has version %u; this program reads version %u",
-                           version, PLAN_VERSION);
+    uint32_t version;
+    trm_status status = trm_frame_open(&in, &version, TRM_FRAME_PLAN, bytes, len, err);
+    if (status != TRM_OK)
+        return status;
     trm_plan plan = {.crc = trm_load_u32((const uint8_t *)bytes + len - 4)};
-    trm_status status = decode_body(&plan, version, &in, err);
+    status = decode_body(&plan, version, &in, err);
     if (status == TRM_OK && !trm_reader_done(&in))
         status = trm_err_set(err, TRM_ECORRUPT, "a plan of %zu bytes is malformed", len);
     if (status != TRM_OK) {
@@ -315,26 +306,12 @@ trm_status trm_plan_decode(trm_plan *self, const void *bytes, size_t len, trm_er
     return TRM_OK;
 }
 
-static trm_status plan_path(const char *state_dir, char *out, size_t out_bytes, trm_err *err)
-{
-    int len = snprintf(out, out_bytes, "%s/%s", state_dir, TRM_PLAN_NAME);
-    if (len < 0 || (size_t)len >= out_bytes)
-        return trm_err_set(err, TRM_ELIMIT, "the path of the state directory is too long: %s", state_dir);
-    return TRM_OK;
-}
-
 trm_status trm_plan_save(const trm_plan *self, trm_fs *fs, const char *state_dir, uint32_t *crc, trm_err *err)
 {
-    char path[PATH_BYTES_MAX + 1];
-    trm_status status = plan_path(state_dir, path, sizeof path, err);
-    if (status != TRM_OK)
-        return status;
-    trm_writer out;
-    trm_writer_init(&out);
+    char path[TRM_FS_PATH_BYTES_MAX];
+    trm_writer out = {0};
     trm_plan_encode(self, &out);
-    status = trm_writer_ok(&out)
-                 ? trm_fs_write_whole(fs, path, out.data, out.len, 0, err)
-                 : trm_err_set(err, TRM_ENOMEM, "no memory to save a plan of %u tasks", self->tasks);
+    trm_status status = trm_fs_save(fs, trm_fs_path(path, "%s/" TRM_PLAN_NAME, state_dir), &out, 0, err);
     if (status == TRM_OK)
         *crc = trm_load_u32(out.data + out.len - 4);
     trm_writer_close(&out);
@@ -343,13 +320,11 @@ trm_status trm_plan_save(const trm_plan *self, trm_fs *fs, const char *state_dir
 
 static trm_status load(trm_plan *self, trm_fs *fs, const char *state_dir, uint32_t crc, trm_err *err)
 {
-    char path[PATH_BYTES_MAX + 1];
-    trm_status status = plan_path(state_dir, path, sizeof path, err);
-    if (status != TRM_OK)
-        return status;
+    char path[TRM_FS_PATH_BYTES_MAX];
     uint8_t *bytes;
     size_t len;
-    status = trm_fs_read_whole(fs, path, PLAN_FILE_BYTES_MAX, &bytes, &len, err);
+    trm_fs_path(path, "%s/" TRM_PLAN_NAME, state_dir);
+    trm_status status = trm_fs_read_whole(fs, path, PLAN_FILE_BYTES_MAX, &bytes, &len, err);
     if (status != TRM_OK)
         return status;
     if (len >= 4 && trm_load_u32(bytes + len - 4) != crc)

@@ -10,14 +10,6 @@
 #define CHECKED_BYTES 20u
 #define ENTRY_BYTES (CHECKED_BYTES + 4u)
 
-static trm_status make_path(char out[TRM_FS_PATH_BYTES_MAX], const char *state_dir, trm_err *err)
-{
-    int len = snprintf(out, TRM_FS_PATH_BYTES_MAX, "%s/" TRM_STARTS_NAME, state_dir);
-    return len > 0 && len < (int)TRM_FS_PATH_BYTES_MAX
-               ? TRM_OK
-               : trm_err_set(err, TRM_EOUTPUT, "%s: the path is too long", state_dir);
-}
-
 static uint32_t checksum(const uint8_t *entry, const trm_plan *plan, uint32_t task)
 {
     uint8_t number[4];
@@ -30,9 +22,6 @@ trm_status trm_starts_save(const trm_task_start *starts, const trm_plan *plan, t
 {
     char path[TRM_FS_PATH_BYTES_MAX];
     uint32_t count = plan->scan_end - plan->scan_first;
-    trm_status status = make_path(path, state_dir, err);
-    if (status != TRM_OK)
-        return status;
     uint8_t *bytes = calloc(count, ENTRY_BYTES), *entry = bytes;
     if (!bytes)
         return trm_err_set(err, TRM_ENOMEM, "no memory for the starts of %u tasks", count);
@@ -42,7 +31,9 @@ trm_status trm_starts_save(const trm_task_start *starts, const trm_plan *plan, t
         trm_store_u32(entry + 16, starts[i].lines);
         trm_store_u32(entry + CHECKED_BYTES, checksum(entry, plan, plan->scan_first + i));
     }
-    status = trm_fs_write_whole(fs, path, bytes, (size_t)count * ENTRY_BYTES, TRM_FS_CONCURRENT, err);
+    trm_fs_path(path, "%s/" TRM_STARTS_NAME, state_dir);
+    trm_status status =
+        trm_fs_write_whole(fs, path, bytes, (size_t)count * ENTRY_BYTES, TRM_FS_CONCURRENT, err);
     free(bytes);
     return status;
 }
@@ -74,9 +65,8 @@ trm_status trm_starts_load(trm_task_start starts[2], const trm_plan *plan, uint3
 {
     char path[TRM_FS_PATH_BYTES_MAX];
     trm_file *file = NULL;
-    trm_status status = make_path(path, state_dir, err);
-    if (status == TRM_OK)
-        status = fs->ops->open(fs, path, TRM_FS_READ, &file, err);
+    trm_fs_path(path, "%s/" TRM_STARTS_NAME, state_dir);
+    trm_status status = fs->ops->open(fs, path, TRM_FS_READ, &file, err);
     if (status == TRM_OK) {
         status = read_start(&starts[0], plan, task, fs, file, err);
         if (status == TRM_OK)

@@ -40,10 +40,9 @@ static directory above_partitions(directory self)
 
 static bool holds(directory self, const char *name)
 {
-    char path[PATH_MAX + 32];
+    char path[PATH_MAX];
     struct stat about;
-    snprintf(path, sizeof path, "%.*s/%s", (int)self.len, self.path, name);
-    return trm_shared_stat(path, true, &about) == 0;
+    return trm_shared_stat(trm_fs_path(path, "%.*s/%s", (int)self.len, self.path, name), true, &about) == 0;
 }
 
 static bool is_iceberg(directory self)
@@ -72,7 +71,7 @@ static trm_status refuse_table(directory self, const char *kind, trm_err *err)
 static trm_status check_table(directory given, trm_err *err)
 {
     char name[PATH_MAX], real[PATH_MAX];
-    snprintf(name, sizeof name, "%.*s/", (int)given.len, given.path);
+    trm_fs_path(name, "%.*s/", (int)given.len, given.path);
     TRM_FILE_CALL("stat", name);
     if (!realpath(name, real)) /* its reader will say why */
         return TRM_OK;

@@ -1,6 +1,8 @@
 /* See task_sizes.h. */
 #include "jobs/plan/task_sizes.h"
 
+#include "runtime/base/min_max.h"
+
 #include <assert.h>
 #include <math.h>
 
@@ -32,16 +34,6 @@ typedef struct problem {
     trm_input_size input;
 } problem;
 
-static uint64_t smaller(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
-
-static uint64_t larger(uint64_t a, uint64_t b)
-{
-    return a > b ? a : b;
-}
-
 static uint64_t divide_up(uint64_t a, uint64_t b)
 {
     return a / b + (a % b != 0);
@@ -60,13 +52,13 @@ static uint64_t split_bytes_max(const problem *job)
     if (job->metadata->folds || job->metadata->map_only)
         return TRM_SPLIT_BYTES_MAX;
     /* The split and the index of its pairs should fit in the collector. */
-    return smaller(job->capacity.memory_bytes / 2, TRM_SPLIT_BYTES_MAX);
+    return trm_smaller(job->capacity.memory_bytes / 2, TRM_SPLIT_BYTES_MAX);
 }
 
 uint64_t trm_spare_bytes(const trm_spec *spec, uint64_t memory_bytes)
 {
     uint64_t bytes = 1ull << (63 - __builtin_clzll(memory_bytes / SPARE_SHARE | 1));
-    return spec->memory_bytes ? bytes : smaller(bytes, SPARE_BYTES_DEFAULT_MAX);
+    return spec->memory_bytes ? bytes : trm_smaller(bytes, SPARE_BYTES_DEFAULT_MAX);
 }
 
 /* ---- Partitions ------------------------------------------------------------------------------------ */
@@ -76,7 +68,7 @@ uint32_t trm_partitions_max(const trm_metadata *metadata)
 {
     uint64_t data_sets = 1;
     for (uint32_t i = 0; i < metadata->jobs_count; i++)
-        data_sets = larger(data_sets, metadata->job[i].data_sets);
+        data_sets = trm_larger(data_sets, metadata->job[i].data_sets);
     return (uint32_t)(TRM_PARTITIONS_MAX / data_sets);
 }
 
@@ -84,7 +76,7 @@ uint32_t trm_partitions_max(const trm_metadata *metadata)
 static uint64_t partitions_cap(const problem *job)
 {
     uint64_t balanced = (uint64_t)(PARTITIONS_CAP_AT_1_TB * sqrt((double)job->input.bytes / 1e12));
-    uint64_t cap = larger(balanced, PARTITIONS_CAP_MIN), ranks = job->capacity.ranks;
+    uint64_t cap = trm_larger(balanced, PARTITIONS_CAP_MIN), ranks = job->capacity.ranks;
     if (ranks > cap)
         return cap;
     return (cap + ranks / 2) / ranks * ranks;
@@ -102,14 +94,15 @@ static uint64_t partitions_per_executor(const problem *job)
     uint64_t most = split_bytes_max(job) / SEGMENT_BYTES;
     if (job->metadata->folds)
         most = FOLD_PARTITIONS_MAX;
-    most = smaller(most, partitions_cap(job));
-    return larger(1, smaller(divide_up(job->input.bytes, executors * PARTITION_BYTES), most / executors));
+    most = trm_smaller(most, partitions_cap(job));
+    return trm_larger(
+        1, trm_smaller(divide_up(job->input.bytes, executors * PARTITION_BYTES), most / executors));
 }
 
 static void choose_partitions(const problem *job, trm_task_sizes *out)
 {
     const trm_metadata *metadata = job->metadata;
-    uint64_t partitions = smaller(job->capacity.executors, trm_partitions_max(metadata));
+    uint64_t partitions = trm_smaller(job->capacity.executors, trm_partitions_max(metadata));
     /* An executor replays the pairs of a driver's loop only if it has a single partition. */
     bool follows_data = job->input.bytes && !metadata->has_driver;
     if (metadata->map_only) {
@@ -136,7 +129,7 @@ uint32_t trm_partitions_by_records(const trm_spec *spec, const trm_metadata *met
         return partitions;
     if (trm_job_has_one_reduce(metadata->job) || (metadata->job->collects && !is_asked))
         return 1;
-    return is_asked ? partitions : (uint32_t)smaller(partitions, larger(SEGMENTS_MAX / maps, 1));
+    return is_asked ? partitions : (uint32_t)trm_smaller(partitions, trm_larger(SEGMENTS_MAX / maps, 1));
 }
 
 /* ---- Splits ---------------------------------------------------------------------------------------- */
@@ -150,7 +143,7 @@ static uint64_t split_for(const problem *job, uint64_t tasks_per_executor)
 /* Bounds the `wanted` size, and makes the tasks equal. Returns their number. */
 static uint64_t set_split(const problem *job, uint64_t wanted, trm_task_sizes *out)
 {
-    out->split_bytes = larger(smaller(wanted, split_bytes_max(job)), TRM_SPLIT_BYTES_MIN);
+    out->split_bytes = trm_larger(trm_smaller(wanted, split_bytes_max(job)), TRM_SPLIT_BYTES_MIN);
     uint64_t tasks = divide_up(job->input.bytes, out->split_bytes);
     if (tasks)
         out->split_bytes = job->input.bytes / tasks + 1;
@@ -162,13 +155,14 @@ static uint64_t folds_per_executor(const problem *job)
     if (!suits_large_folds(job))
         return TRM_PLAN_FOLDS_AN_EXECUTOR;
     uint64_t least = divide_up(FOLD_TASKS_MIN, job->capacity.executors);
-    uint64_t each = smaller(larger(split_for(job, 1) / FOLD_SPLIT_BYTES, least), TRM_PLAN_FOLDS_AN_EXECUTOR);
+    uint64_t each =
+        trm_smaller(trm_larger(split_for(job, 1) / FOLD_SPLIT_BYTES, least), TRM_PLAN_FOLDS_AN_EXECUTOR);
     if (job->metadata->traits & TRM_TRAIT_WIDE_FOLD)
-        each = smaller(each, larger(split_for(job, 1) / WIDE_FOLD_SPLIT_BYTES, 1));
+        each = trm_smaller(each, trm_larger(split_for(job, 1) / WIDE_FOLD_SPLIT_BYTES, 1));
     if (!job->spec->where)
         return each;
     /* The files that match often lie together, and a few large splits would have them all. */
-    return larger(each, smaller(split_for(job, 1) / FOLD_SPLIT_BYTES, FILTERED_FOLDS_MAX));
+    return trm_larger(each, trm_smaller(split_for(job, 1) / FOLD_SPLIT_BYTES, FILTERED_FOLDS_MAX));
 }
 
 /* With several tasks each, the last quarter of the input is cut in halves, so that executors finish together.
@@ -180,13 +174,15 @@ static void split_with_fold(const problem *job, trm_task_sizes *out)
     if (job->metadata->has_driver)
         return;
     if (each > 1 && wanted >= 2 * TRM_SPLIT_BYTES_MIN)
-        out->whole_tasks = tasks - smaller(tasks / 4, job->capacity.executors);
+        out->whole_tasks = tasks - trm_smaller(tasks / 4, job->capacity.executors);
 }
 
 static void split_without_fold(const problem *job, trm_task_sizes *out)
 {
-    uint64_t for_segments = smaller(out->partitions * SEGMENT_BYTES, split_for(job, TASKS_AN_EXECUTOR_MIN));
-    uint64_t tasks = set_split(job, larger(split_for(job, TRM_PLAN_TASKS_AN_EXECUTOR), for_segments), out);
+    uint64_t for_segments =
+        trm_smaller(out->partitions * SEGMENT_BYTES, split_for(job, TASKS_AN_EXECUTOR_MIN));
+    uint64_t tasks =
+        set_split(job, trm_larger(split_for(job, TRM_PLAN_TASKS_AN_EXECUTOR), for_segments), out);
     if (job->metadata->map_only || tasks <= SHUFFLED_MAPS_MAX)
         return;
     /* A last, partial round of tasks would take as long as a whole one. */

@@ -77,22 +77,12 @@ trm_status trm_wire_open(const void *bytes, size_t len, trm_wire_header *header,
     return TRM_OK;
 }
 
-static uint32_t get_u32_varint(trm_reader *in)
-{
-    return (uint32_t)trm_get_varint_max(in, UINT32_MAX);
-}
-
 static uint32_t get_status(trm_reader *in)
 {
-    uint32_t status = get_u32_varint(in);
+    uint32_t status = trm_get_varint32(in);
     if (!trm_status_valid(status))
         trm_reader_fail(in);
     return status;
-}
-
-static bool get_bool(trm_reader *in)
-{
-    return trm_get_varint_max(in, 1) != 0;
 }
 
 void trm_hello_encode(const trm_hello *self, trm_writer *out)
@@ -188,7 +178,7 @@ void trm_setup_encode(const trm_setup *self, trm_writer *out)
 trm_status trm_setup_decode_tail(trm_setup *self, trm_reader *in)
 {
     trm_stage_set kept;
-    bool drops_runs = get_bool(in);
+    bool drops_runs = trm_get_bool(in);
     trm_stage_set_clear(&kept);
     trm_stage_set_decode(&kept, TRM_STAGES_MAX, in);
     trm_status status = trm_update_decode(&self->stages, &self->calls, &self->received, in);
@@ -285,9 +275,9 @@ static void get_command(trm_command_order *self, trm_reader *in)
     self->needs = trm_needs_decode(in);
     self->rank = trm_get_u16(in);
     self->halts_on = trm_get_u8(in);
-    self->attempt = get_u32_varint(in);
-    self->failures = get_u32_varint(in);
-    self->may_move = get_bool(in);
+    self->attempt = trm_get_varint32(in);
+    self->failures = trm_get_varint32(in);
+    self->may_move = trm_get_bool(in);
     for (size_t i = 0; i < sizeof self->places / sizeof self->places[0]; i++)
         self->places[i] = trm_get_varint(in);
     self->gpus = trm_get_varint(in);
@@ -359,18 +349,18 @@ void trm_order_decode(trm_order *self, trm_reader *in)
     self->lacks_inputs = (with & WITH_NO_INPUTS) != 0;
     self->is_capped = (with & WITH_CAP) != 0;
     self->task = get_task(in);
-    self->attempt = get_u32_varint(in);
+    self->attempt = trm_get_varint32(in);
     self->probe = (with & WITH_PROBE) != 0;
     if (self->probe) {
-        self->first = get_u32_varint(in);
-        self->end = get_u32_varint(in);
+        self->first = trm_get_varint32(in);
+        self->end = trm_get_varint32(in);
         if (self->first > self->end)
             trm_reader_fail(in);
     }
     if (with & WITH_SKIPS)
         self->skips_count = (uint8_t)trm_get_varint_max(in, TRM_ORDER_SKIPS_MAX);
     for (unsigned i = 0; i < self->skips_count; i++) {
-        self->skip[i] = get_u32_varint(in);
+        self->skip[i] = trm_get_varint32(in);
         if (i && self->skip[i] <= self->skip[i - 1])
             trm_reader_fail(in);
     }
@@ -397,7 +387,7 @@ void trm_resync_encode(const trm_resync *self, trm_writer *out)
 
 void trm_resync_decode(trm_resync *self, trm_reader *in)
 {
-    self->last = get_bool(in);
+    self->last = trm_get_bool(in);
 }
 
 static bool is_written(const trm_output_file *file)
@@ -433,7 +423,7 @@ void trm_output_files_decode(trm_output_file *files, trm_reader *in)
     for (uint32_t i = 0; i < count && trm_reader_ok(in); i++) {
         files[i].bytes = trm_get_varint(in);
         files[i].records = trm_get_varint(in);
-        files[i].crc = get_u32_varint(in);
+        files[i].crc = trm_get_varint32(in);
     }
     if (trm_reader_ok(in) && count && !is_written(&files[count - 1]))
         trm_reader_fail(in);
@@ -477,13 +467,13 @@ static void put_effort(const trm_effort *self, trm_writer *out)
 
 static void get_effort(trm_effort *self, trm_reader *in)
 {
-    self->cpu_ms = get_u32_varint(in);
-    self->queued_ms = get_u32_varint(in);
-    self->read_ms = get_u32_varint(in);
-    self->write_ms = get_u32_varint(in);
-    self->sync_ms = get_u32_varint(in);
-    self->sort_ms = get_u32_varint(in);
-    self->compress_ms = get_u32_varint(in);
+    self->cpu_ms = trm_get_varint32(in);
+    self->queued_ms = trm_get_varint32(in);
+    self->read_ms = trm_get_varint32(in);
+    self->write_ms = trm_get_varint32(in);
+    self->sync_ms = trm_get_varint32(in);
+    self->sort_ms = trm_get_varint32(in);
+    self->compress_ms = trm_get_varint32(in);
     self->key_records = trm_get_varint(in);
     if (self->key_records)
         trm_get_string(in, self->key, sizeof self->key);
@@ -569,18 +559,18 @@ void trm_report_decode(trm_report *self, trm_reader *in)
     memset(self, 0, sizeof *self);
     unsigned with = (unsigned)trm_get_varint_max(in, REPORT_FLAGS);
     self->task = get_task(in);
-    self->attempt = get_u32_varint(in);
+    self->attempt = trm_get_varint32(in);
     self->status = get_status(in);
     if (self->status == TRM_ENOSPACE)
         self->is_over_quota = trm_get_varint_max(in, 1);
     if (self->status != TRM_OK) {
-        self->ran_after_others = get_bool(in);
-        self->has_advanced = get_bool(in);
+        self->ran_after_others = trm_get_bool(in);
+        self->has_advanced = trm_get_bool(in);
     }
     if (self->status == TRM_EFENCED)
-        self->has_own_files = get_bool(in);
+        self->has_own_files = trm_get_bool(in);
     self->probe = (with & WITH_PROBE) != 0;
-    self->record = with & WITH_RECORD ? get_u32_varint(in) : 0;
+    self->record = with & WITH_RECORD ? trm_get_varint32(in) : 0;
     if (with & WITH_RECORD && (!self->record || self->status == TRM_OK))
         trm_reader_fail(in);
     self->executor = (uint32_t)trm_get_varint_max(in, TRM_EXECUTORS_MAX);
@@ -621,7 +611,7 @@ void trm_report_decode(trm_report *self, trm_reader *in)
     if (with & WITH_KEPT)
         self->kept = trm_kept_files_get(&self->kept_len, in);
     if (with & WITH_DIGEST) {
-        self->output[0].digest = get_u32_varint(in);
+        self->output[0].digest = trm_get_varint32(in);
         if (!self->output[0].digest)
             trm_reader_fail(in);
     }
@@ -644,14 +634,14 @@ static void get_output(trm_output_at *self, trm_reader *in)
 {
     memset(self, 0, sizeof *self);
     self->task = get_task(in);
-    self->attempt = get_u32_varint(in);
+    self->attempt = trm_get_varint32(in);
     self->rank = (uint32_t)trm_get_varint_max(in, TRM_RANKS_MAX - 1);
 }
 
 void trm_output_at_decode(trm_output_at *self, trm_reader *in)
 {
     get_output(self, in);
-    self->empty = get_bool(in);
+    self->empty = trm_get_bool(in);
 }
 
 void trm_location_encode(const trm_output_at *at, trm_partition_set partitions, trm_partition_set *latest,
@@ -702,7 +692,7 @@ void trm_recovered_encode(const trm_recovered *self, trm_writer *out)
 void trm_recovered_decode(trm_recovered *self, trm_reader *in)
 {
     trm_store_decode(&self->store, in);
-    self->last = get_bool(in);
+    self->last = trm_get_bool(in);
 }
 
 void trm_copy_encode(const trm_copy *self, trm_writer *out)
@@ -717,7 +707,7 @@ void trm_copy_decode(trm_copy *self, trm_reader *in)
 {
     memset(self, 0, sizeof *self);
     self->task = get_task(in);
-    self->attempt = get_u32_varint(in);
+    self->attempt = trm_get_varint32(in);
     self->rank = (uint32_t)trm_get_varint_max(in, TRM_RANKS_MAX - 1);
     self->epoch = trm_get_varint(in);
 }
@@ -735,7 +725,7 @@ void trm_copied_decode(trm_copied *self, trm_reader *in)
 {
     memset(self, 0, sizeof *self);
     self->task = get_task(in);
-    self->attempt = get_u32_varint(in);
+    self->attempt = trm_get_varint32(in);
     self->epoch = trm_get_varint(in);
     self->status = get_status(in);
     self->bytes = trm_get_varint(in);
@@ -757,15 +747,15 @@ void trm_pulse_encode(const trm_pulse *self, trm_writer *out)
 void trm_pulse_decode(trm_pulse *self, trm_reader *in)
 {
     memset(self, 0, sizeof *self);
-    self->running = get_u32_varint(in);
-    self->queued = get_u32_varint(in);
+    self->running = trm_get_varint32(in);
+    self->queued = trm_get_varint32(in);
     self->bytes_in = trm_get_varint(in);
     self->records_in = trm_get_varint(in);
     self->fetched_bytes = trm_get_varint(in);
     self->link_full_ms = trm_get_varint(in);
     self->link_bytes_s = trm_get_varint(in);
     self->dropped = trm_get_varint(in);
-    self->blocked = get_bool(in);
+    self->blocked = trm_get_bool(in);
 }
 
 void trm_blocked_encode(const trm_blocked *self, trm_writer *out)
@@ -778,8 +768,8 @@ void trm_blocked_encode(const trm_blocked *self, trm_writer *out)
 void trm_blocked_decode(trm_blocked *self, trm_reader *in)
 {
     memset(self, 0, sizeof *self);
-    self->task = get_u32_varint(in);
-    self->may_return = get_bool(in);
+    self->task = trm_get_varint32(in);
+    self->may_return = trm_get_bool(in);
     trm_get_string(in, self->text, sizeof self->text);
 }
 
@@ -796,11 +786,11 @@ void trm_leads_decode(trm_leads *self, trm_reader *in)
     memset(self, 0, sizeof *self);
     self->voters = (uint32_t)trm_get_varint_max(in, TRM_LEADS_VOTERS_MAX);
     for (uint32_t i = 0; i < self->voters; i++) {
-        self->voter[i] = get_u32_varint(in);
+        self->voter[i] = trm_get_varint32(in);
         if (i && self->voter[i] <= self->voter[i - 1])
             trm_reader_fail(in);
     }
-    self->is_saving = get_bool(in);
+    self->is_saving = trm_get_bool(in);
 }
 
 void trm_begun_encode(const trm_begun *self, trm_writer *out)
@@ -819,13 +809,13 @@ void trm_begun_decode(trm_begun *self, trm_reader *in)
 {
     memset(self, 0, sizeof *self);
     self->task = get_task(in);
-    self->attempt = get_u32_varint(in);
-    self->ms = get_u32_varint(in);
-    self->executor = get_u32_varint(in);
+    self->attempt = trm_get_varint32(in);
+    self->ms = trm_get_varint32(in);
+    self->executor = trm_get_varint32(in);
     self->run_bytes = trm_get_varint(in);
-    self->idle_ms = get_u32_varint(in);
-    self->has_saved = get_bool(in);
-    self->has_own_files = get_bool(in);
+    self->idle_ms = trm_get_varint32(in);
+    self->has_saved = trm_get_bool(in);
+    self->has_own_files = trm_get_bool(in);
 }
 
 void trm_begin_encode(const trm_begin *self, trm_writer *out)
@@ -873,7 +863,7 @@ void trm_end_decode(trm_end *self, trm_reader *in)
 {
     memset(self, 0, sizeof *self);
     self->exit_code = (uint32_t)trm_get_varint_max(in, 255);
-    self->keep_runs = get_bool(in);
+    self->keep_runs = trm_get_bool(in);
     self->received = true;
     trm_get_string(in, self->text, sizeof self->text);
 }
@@ -882,7 +872,7 @@ void trm_end_decode(trm_end *self, trm_reader *in)
 static void get_range(trm_reader *in, uint32_t *task, uint32_t *attempt, uint32_t *first, uint32_t *last)
 {
     *task = get_task(in);
-    *attempt = get_u32_varint(in);
+    *attempt = trm_get_varint32(in);
     *first = (uint32_t)trm_get_varint_max(in, TRM_PARTITIONS_MAX);
     *last = (uint32_t)trm_get_varint_max(in, TRM_PARTITIONS_MAX);
     if (*first > *last)
@@ -943,11 +933,11 @@ void trm_block_decode(trm_block *self, trm_reader *in)
     memset(self, 0, sizeof *self);
     get_range(in, &self->task, &self->attempt, &self->first, &self->last);
     self->status = get_status(in);
-    self->held_us = get_u32_varint(in);
+    self->held_us = trm_get_varint32(in);
     self->offset = trm_get_varint(in);
     self->total_bytes = trm_get_varint(in);
     self->more = (uint32_t)trm_get_varint_max(in, TRM_FETCH_MORE_MAX);
-    self->names_crc = get_u32_varint(in);
+    self->names_crc = trm_get_varint32(in);
     self->sent_us = trm_get_u32(in);
     self->codec = (uint32_t)trm_get_varint_max(in, TRM_CODEC_ZSTD);
     self->raw_len = (uint32_t)trm_get_varint_max(in, self->codec ? TRM_FETCH_BLOCK_BYTES : 0);

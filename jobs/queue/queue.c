@@ -13,15 +13,11 @@ static void note_ended(const trm_queue_dir *dir, const trm_queue_summary *summar
 {
     trm_queue_path path;
     trm_writer out = {0};
-    trm_file *file;
-    trm_queue_frame_begin(&out, TRM_QUEUE_ENDED);
+    trm_queue_frame_begin(&out, TRM_FRAME_QUEUE_ENDED);
     trm_queue_summary_encode(summary, &out);
     trm_queue_name(dir, path, "ended/%" PRIu64, summary->id);
-    if (trm_queue_frame_end(&out, NULL) == TRM_OK &&
-        dir->fs->ops->open(dir->fs, path, TRM_FS_WRITE | TRM_FS_CREATE, &file, NULL) == TRM_OK) {
-        dir->fs->ops->write_at(file, 0, out.data, out.len, NULL);
-        dir->fs->ops->close(file);
-    }
+    if (trm_queue_frame_end(&out, NULL) == TRM_OK)
+        trm_fs_write_file(dir->fs, path, out.data, out.len, 0, NULL);
     trm_writer_close(&out);
 }
 
@@ -31,7 +27,7 @@ bool trm_queue_has_ended(const trm_queue_dir *dir, uint64_t id, trm_queue_summar
     trm_writer bytes = {0};
     trm_reader in;
     trm_queue_name(dir, path, "ended/%" PRIu64, id);
-    bool is_whole = trm_queue_file_load(dir, path, TRM_QUEUE_ENDED, &bytes, &in, NULL) == TRM_OK;
+    bool is_whole = trm_queue_file_load(dir, path, TRM_FRAME_QUEUE_ENDED, &bytes, &in, NULL) == TRM_OK;
     if (is_whole)
         trm_queue_summary_decode(out, &in);
     trm_writer_close(&bytes);
@@ -68,7 +64,7 @@ static trm_status load(trm_queue *self, const char *path, uint64_t least, trm_er
     trm_queue_table table = {0};
     trm_writer bytes = {0};
     trm_reader in;
-    trm_status status = trm_queue_file_load(&self->dir, path, TRM_QUEUE_SNAPSHOT, &bytes, &in, err);
+    trm_status status = trm_queue_file_load(&self->dir, path, TRM_FRAME_QUEUE_SNAPSHOT, &bytes, &in, err);
     if (status == TRM_OK && (!trm_queue_table_decode(&table, in) || table.applied < least))
         status = trm_queue_damaged(path, err);
     trm_writer_close(&bytes);
@@ -255,7 +251,7 @@ void trm_queue_note_end(const trm_queue *self, uint64_t id)
 trm_status trm_queue_save(const trm_queue *self, const char *path, trm_err *err)
 {
     trm_writer out = {0};
-    trm_queue_frame_begin(&out, TRM_QUEUE_SNAPSHOT);
+    trm_queue_frame_begin(&out, TRM_FRAME_QUEUE_SNAPSHOT);
     trm_queue_frame_raise(&out);
     trm_queue_table_encode(&self->table, &out);
     trm_status status = trm_queue_frame_end(&out, err);

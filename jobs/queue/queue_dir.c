@@ -3,7 +3,6 @@
 #include "jobs/queue/queue_dir.h"
 
 #include "runtime/base/clock.h"
-#include "runtime/base/crc32c.h"
 #include "runtime/os/claim.h"
 
 #include <assert.h>
@@ -13,55 +12,51 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#define FIELDS_VERSION 2u
+
 static const char *const folders[] = {"log",    "lists",    "environments", "once",
                                       "output", "journals", "ended",        "launches"};
 #define FOLDERS (sizeof folders / sizeof folders[0])
 
 /* ---- Frames ---- */
 
-void trm_queue_frame_begin(trm_writer *out, trm_queue_magic magic)
+void trm_queue_frame_begin(trm_writer *out, trm_frame_format format)
 {
     trm_writer_reset(out);
-    trm_put_u32(out, magic);
-    trm_put_u32(out, 1);
+    trm_frame_begin_version(out, format, 1);
 }
 
 void trm_queue_frame_raise(trm_writer *out)
 {
     if (trm_writer_ok(out))
-        trm_store_u32(out->data + sizeof(uint32_t), TRM_QUEUE_VERSION);
+        trm_store_u32(out->data + sizeof(uint32_t), FIELDS_VERSION);
 }
 
 trm_status trm_queue_frame_end(trm_writer *out, trm_err *err)
 {
-    if (trm_writer_ok(out))
-        trm_put_u32(out, trm_crc32c(0, out->data, out->len));
+    trm_frame_end(out, 0);
     return trm_writer_ok(out) && out->len <= TRM_QUEUE_FILE_BYTES_MAX ? TRM_OK : trm_queue_no_memory(err);
 }
 
-trm_status trm_queue_frame_open(const uint8_t *bytes, size_t len, trm_queue_magic magic, const char *path,
+trm_status trm_queue_frame_open(const uint8_t *bytes, size_t len, trm_frame_format format, const char *path,
                                 trm_reader *body, trm_err *err)
 {
-    if (len < TRM_QUEUE_FRAME_BYTES || trm_load_u32(bytes + len - 4) != trm_crc32c(0, bytes, len - 4))
-        return trm_queue_damaged(path, err);
-    if (trm_load_u32(bytes + 4) > TRM_QUEUE_VERSION)
-        return trm_err_set(err, TRM_EVERSION, "a newer Trireme wrote '%.700s': use that release", path);
-    if (trm_load_u32(bytes) != magic)
-        return trm_queue_damaged(path, err);
-    trm_reader_init(body, bytes + 8, len - TRM_QUEUE_FRAME_BYTES);
-    return TRM_OK;
+    trm_status status = trm_frame_open(body, NULL, format, bytes, len, NULL);
+    if (status == TRM_EVERSION)
+        return trm_err_set(err, status, "a newer Trireme wrote '%.700s': use that release", path);
+    return status == TRM_OK ? TRM_OK : trm_queue_damaged(path, err);
 }
 
 /* ---- Files ---- */
 
 const char *trm_queue_name(const trm_queue_dir *self, trm_queue_path out, const char *format, ...)
 {
+    char name[TRM_FS_PATH_BYTES_MAX];
     va_list values;
-    int len = snprintf(out, sizeof(trm_queue_path), "%s/", self->path);
     va_start(values, format);
-    vsnprintf(out + len, sizeof(trm_queue_path) - (size_t)len, format, values);
+    vsnprintf(name, sizeof name, format, values);
     va_end(values);
-    return out;
+    return trm_fs_path(out, "%s/%s", self->path, name);
 }
 
 trm_status trm_queue_refresh(const trm_queue_dir *self, const char *path, trm_err *err)
@@ -98,7 +93,7 @@ trm_status trm_queue_file_read(trm_file *file, const char *path, uint64_t offset
     return status == TRM_OK && got < len ? trm_queue_damaged(path, err) : status;
 }
 
-trm_status trm_queue_file_load(const trm_queue_dir *self, const char *path, trm_queue_magic magic,
+trm_status trm_queue_file_load(const trm_queue_dir *self, const char *path, trm_frame_format format,
                                trm_writer *bytes, trm_reader *body, trm_err *err)
 {
     trm_file *file;
@@ -111,7 +106,7 @@ trm_status trm_queue_file_load(const trm_queue_dir *self, const char *path, trm_
     if (status == TRM_OK)
         status = trm_queue_file_read(file, path, 0, len, bytes, err);
     self->fs->ops->close(file);
-    return status == TRM_OK ? trm_queue_frame_open(bytes->data, bytes->len, magic, path, body, err) : status;
+    return status == TRM_OK ? trm_queue_frame_open(bytes->data, bytes->len, format, path, body, err) : status;
 }
 
 bool trm_queue_is_stale(trm_status status, const trm_err *err)
@@ -127,7 +122,7 @@ static trm_status read_format(trm_queue_dir *self, trm_err *err)
     trm_writer bytes = {0};
     trm_reader in;
     trm_status status = trm_queue_file_load(self, trm_queue_name(self, path, "format" TRM_CLAIM_DATA),
-                                            TRM_QUEUE_FORMAT, &bytes, &in, err);
+                                            TRM_FRAME_QUEUE_FORMAT, &bytes, &in, err);
     if (status == TRM_OK) {
         self->span = (uint32_t)trm_get_varint_max(&in, TRM_QUEUE_SPAN_MAX);
         self->by_rename = trm_get_varint_max(&in, 1);
@@ -190,7 +185,7 @@ static trm_status write_format(const trm_queue_dir *self, uint32_t span, trm_err
     trm_writer out = {0};
     uint8_t *winner = NULL;
     size_t len;
-    trm_queue_frame_begin(&out, TRM_QUEUE_FORMAT);
+    trm_queue_frame_begin(&out, TRM_FRAME_QUEUE_FORMAT);
     trm_put_varint(&out, span);
     trm_put_varint(&out, !has_links(self));
     trm_status status = trm_queue_frame_end(&out, err);

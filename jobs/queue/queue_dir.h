@@ -1,35 +1,16 @@
-/* A queue's directory, and the frame around what its files hold (jobs/queue/README.md):
- *
- *     u32 magic · u32 version · body · u32 CRC-32C of all before it
+/* A queue's directory, and the frame around what its files hold (jobs/queue/README.md, runtime/base/frame.h).
  *
  * The functions of jobs/queue block. Besides the file system's errors and TRM_ENOMEM, they return TRM_EINPUT
  * for a file that is damaged or missing, and TRM_EVERSION for one of a newer release. */
 #ifndef TRM_JOBS_QUEUE_QUEUE_DIR_H
 #define TRM_JOBS_QUEUE_QUEUE_DIR_H
 
-#include "runtime/base/bytes.h"
+#include "runtime/base/frame.h"
 #include "runtime/os/fs.h"
 
-#define TRM_QUEUE_VERSION 2u
 #define TRM_QUEUE_SPAN 128u /* entries in a pack */
 #define TRM_QUEUE_SPAN_MAX 1024u
-#define TRM_QUEUE_FRAME_BYTES 12u
 #define TRM_QUEUE_FILE_BYTES_MAX (256u << 20) /* of what is read whole */
-
-typedef enum trm_queue_magic { /* "TRQ" and a letter */
-                               TRM_QUEUE_FORMAT = 0x46515254,
-                               TRM_QUEUE_ENTRY = 0x45515254,
-                               TRM_QUEUE_PACK = 0x50515254,
-                               TRM_QUEUE_SNAPSHOT = 0x53515254,
-                               TRM_QUEUE_ENDED = 0x44515254,
-                               TRM_QUEUE_LIST = 0x4c515254,
-                               TRM_QUEUE_BLOCK = 0x42515254,
-                               TRM_QUEUE_VARIABLES = 0x56515254,
-                               TRM_QUEUE_ONCE = 0x4f515254,
-                               TRM_QUEUE_ANNEX = 0x41515254,
-                               TRM_QUEUE_WARNINGS = 0x57515254,
-                               TRM_QUEUE_JOURNAL = 0x4a515254
-} trm_queue_magic;
 
 /* Holds no resources, and may be copied to another thread. */
 typedef struct trm_queue_dir {
@@ -64,19 +45,19 @@ trm_status trm_queue_file_open(const trm_queue_dir *self, const char *path, int 
 trm_status trm_queue_file_read(trm_file *file, const char *path, uint64_t offset, uint64_t len,
                                trm_writer *out, trm_err *err);
 /* Reads a file that is one frame into `bytes`, and points `body` into it. TRM_ELOST: it is missing. */
-trm_status trm_queue_file_load(const trm_queue_dir *self, const char *path, trm_queue_magic magic,
+trm_status trm_queue_file_load(const trm_queue_dir *self, const char *path, trm_frame_format format,
                                trm_writer *bytes, trm_reader *body, trm_err *err);
 
 /* Whether a read has failed because another host has replaced or removed the open file. */
 bool trm_queue_is_stale(trm_status status, const trm_err *err);
 
 /* Resets `out` and begins a frame of version 1. */
-void trm_queue_frame_begin(trm_writer *out, trm_queue_magic magic);
+void trm_queue_frame_begin(trm_writer *out, trm_frame_format format);
 /* Marks the frame as one with fields (queue_fields.h). */
 void trm_queue_frame_raise(trm_writer *out);
 trm_status trm_queue_frame_end(trm_writer *out, trm_err *err);
 /* `path` is for the message. */
-trm_status trm_queue_frame_open(const uint8_t *bytes, size_t len, trm_queue_magic magic, const char *path,
+trm_status trm_queue_frame_open(const uint8_t *bytes, size_t len, trm_frame_format format, const char *path,
                                 trm_reader *body, trm_err *err);
 
 static inline trm_status trm_queue_damaged(const char *path, trm_err *err)

@@ -8,11 +8,6 @@
 
 enum { WITH_REQUEST = 1, WITH_WRITER = 2, WITH_PROFILE = 4, WITH_ALL = 7 | TRM_QUEUE_WITH_FIELDS };
 
-static uint32_t get_u32(trm_reader *in)
-{
-    return (uint32_t)trm_get_varint_max(in, UINT32_MAX);
-}
-
 static void put_list(trm_writer *out, trm_reader list)
 {
     trm_put_blob(out, list.at, trm_reader_left(&list));
@@ -87,9 +82,9 @@ bool trm_queue_claim_next(trm_queue_claim *self, trm_reader *in)
     if (!trm_reader_left(in))
         return false;
     self->needs = trm_needs_decode(in);
-    self->priority = (int32_t)get_u32(in);
-    self->seconds = get_u32(in);
-    self->count = get_u32(in);
+    self->priority = (int32_t)trm_get_varint32(in);
+    self->seconds = trm_get_varint32(in);
+    self->count = trm_get_varint32(in);
     return trm_reader_ok(in);
 }
 
@@ -106,9 +101,9 @@ void trm_queue_terms_encode(const trm_queue_terms *self, trm_writer *out)
 void trm_queue_terms_decode(trm_queue_terms *self, trm_reader *in)
 {
     self->list = trm_get_u64(in);
-    self->priority = (int32_t)get_u32(in);
-    self->takes_s = get_u32(in);
-    self->halt.count = get_u32(in);
+    self->priority = (int32_t)trm_get_varint32(in);
+    self->takes_s = trm_get_varint32(in);
+    self->halt.count = trm_get_varint32(in);
     self->halt.on = (uint8_t)trm_get_varint_max(in, TRM_HALT_ON_FAILURE | TRM_HALT_ON_SUCCESS);
     self->halt.now = trm_get_varint_max(in, 1);
     if (!self->list)
@@ -139,8 +134,8 @@ void trm_queue_profile_decode(trm_queue_profile *self, trm_reader *in)
     self->pid = trm_get_varint_max(in, INT32_MAX);
     self->writes_output = trm_get_varint_max(in, 1);
     self->deadline_ms = trm_get_varint(in);
-    self->hosts = get_u32(in);
-    self->cores = get_u32(in);
+    self->hosts = trm_get_varint32(in);
+    self->cores = trm_get_varint32(in);
     self->shapes = (uint32_t)trm_get_varint_max(in, TRM_QUEUE_SHAPES_MAX);
     for (uint32_t i = 0; i < self->shapes; i++)
         self->shape[i] = trm_needs_decode(in);

@@ -41,7 +41,7 @@ static bool is_stored(const char *variable)
 trm_status trm_queue_environment_pack(trm_writer *frame, trm_queue_key *key, char *const *own,
                                       bool takes_rest, trm_err *err)
 {
-    trm_queue_frame_begin(frame, TRM_QUEUE_VARIABLES);
+    trm_queue_frame_begin(frame, TRM_FRAME_QUEUE_VARIABLES);
     if (takes_rest)
         trm_put_bytes(frame, TAKES_REST, sizeof TAKES_REST);
     for (; *own; own++)
@@ -63,7 +63,8 @@ trm_status trm_queue_environment_store(const trm_queue_dir *dir, const trm_write
     trm_status status = trm_queue_refresh(dir, trm_queue_name(dir, path, "environments"), err);
     if (status != TRM_OK)
         return status;
-    status = trm_queue_file_load(dir, name_of(dir, key, path), TRM_QUEUE_VARIABLES, &stored, &body, NULL);
+    status =
+        trm_queue_file_load(dir, name_of(dir, key, path), TRM_FRAME_QUEUE_VARIABLES, &stored, &body, NULL);
     trm_writer_close(&stored);
     if (status == TRM_OK)
         return trm_fs_sync_name(dir->fs, path, err); /* its writer may have died before that */
@@ -96,14 +97,14 @@ static trm_status load_by_any_name(const trm_queue_dir *dir, trm_queue_key key, 
         name_of(dir, key, path);
         status = i % 2 ? dir->fs->ops->list(dir->fs, folder, take_old_name, path, err) : TRM_OK;
         if (status == TRM_OK)
-            status = trm_queue_file_load(dir, path, TRM_QUEUE_VARIABLES, bytes, body, err);
+            status = trm_queue_file_load(dir, path, TRM_FRAME_QUEUE_VARIABLES, bytes, body, err);
     }
     return status;
 }
 
 static void add(trm_queue_environment *self, const char *variable)
 {
-    trm_put_bytes(&self->variables, &variable, sizeof variable);
+    TRM_PUSH(&self->variables, (char *)variable);
 }
 
 static trm_status add_stored(trm_queue_environment *self, const trm_queue_dir *dir, trm_queue_key key,
@@ -114,7 +115,8 @@ static trm_status add_stored(trm_queue_environment *self, const trm_queue_dir *d
     trm_status status;
     name_of(dir, key, path);
     if (memcmp(&key, &self->key, sizeof key) == 0)
-        status = trm_queue_frame_open(self->bytes.data, self->bytes.len, TRM_QUEUE_VARIABLES, path, &in, err);
+        status = trm_queue_frame_open(self->bytes.data, self->bytes.len, TRM_FRAME_QUEUE_VARIABLES, path, &in,
+                                      err);
     else
         status = load_by_any_name(dir, key, &self->bytes, &in, err);
     self->key = status == TRM_OK ? key : (trm_queue_key){{0}};
@@ -132,8 +134,8 @@ static trm_status add_stored(trm_queue_environment *self, const trm_queue_dir *d
 
 static bool has(const trm_queue_environment *self, const char *variable)
 {
-    for (size_t i = 0; i < TRM_ITEMS_COUNT(&self->variables, char *); i++)
-        if (trm_variable_is(TRM_ITEMS(&self->variables, char *)[i], variable))
+    TRM_FOR_EACH (given, &self->variables)
+        if (trm_variable_is(*given, variable))
             return true;
     return false;
 }
@@ -145,15 +147,15 @@ static void offer(trm_queue_environment *self, const char *variable)
     if (self->takes_rest || trm_variable_may_be_of_batch_job(variable))
         add(self, variable);
     else
-        trm_put_bytes(&self->dropped, &variable, sizeof variable);
+        TRM_PUSH(&self->dropped, (char *)variable);
 }
 
 trm_status trm_queue_environment_load(trm_queue_environment *self, const trm_queue_dir *dir,
                                       trm_queue_key key, char *const *own, trm_err *err)
 {
     bool has_stored = key.half[0] || key.half[1];
-    trm_writer_reset(&self->variables);
-    trm_writer_reset(&self->dropped);
+    TRM_VEC_RESET(&self->variables);
+    TRM_VEC_RESET(&self->dropped);
     self->takes_rest = false;
     trm_status status = has_stored ? add_stored(self, dir, key, err) : TRM_OK;
     for (; *own; own++)
@@ -162,7 +164,7 @@ trm_status trm_queue_environment_load(trm_queue_environment *self, const trm_que
         else
             offer(self, *own);
     add(self, NULL);
-    return trm_writer_ok(&self->variables) ? status : trm_queue_no_memory(err);
+    return self->variables.failed ? trm_queue_no_memory(err) : status;
 }
 
 #define WORD_ENDS " ;\n&|"
@@ -244,17 +246,16 @@ const char *trm_queue_environment_missed(const trm_queue_environment *self, cons
 {
     if (!strchr(command, '$'))
         return NULL;
-    for (size_t i = 0; i < TRM_ITEMS_COUNT(&self->dropped, char *); i++) {
-        const char *variable = TRM_ITEMS(&self->dropped, char *)[i];
-        if (!trm_variable_is_made_for_command(variable) && needs(command, variable, strcspn(variable, "=")))
-            return variable;
-    }
+    TRM_FOR_EACH (variable, &self->dropped)
+        if (!trm_variable_is_made_for_command(*variable) &&
+            needs(command, *variable, strcspn(*variable, "=")))
+            return *variable;
     return NULL;
 }
 
 void trm_queue_environment_close(trm_queue_environment *self)
 {
     trm_writer_close(&self->bytes);
-    trm_writer_close(&self->variables);
-    trm_writer_close(&self->dropped);
+    TRM_VEC_CLOSE(&self->variables);
+    TRM_VEC_CLOSE(&self->dropped);
 }

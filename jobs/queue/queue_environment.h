@@ -5,6 +5,7 @@
 
 #include "jobs/queue/queue_dir.h"
 #include "jobs/queue/queue_result.h"
+#include "runtime/base/array.h"
 
 #define TRM_QUEUE_ENVIRONMENT_DIGITS 32 /* of HASH */
 #define TRM_QUEUE_ENVIRONMENT_OLD ".old"
@@ -24,8 +25,8 @@ bool trm_queue_environment_is_old(const char *name);
 typedef struct trm_queue_environment {
     trm_queue_key key;
     trm_writer bytes;
-    trm_writer variables; /* char *, with a NULL at the end: for `environ` */
-    trm_writer dropped;   /* char *: those of `own` whose names are not among them */
+    trm_text_vec variables; /* with a NULL at the end: for `environ` */
+    trm_text_vec dropped;   /* those of `own` whose names are not among them */
     bool takes_rest;
 } trm_queue_environment;
 

@@ -48,7 +48,7 @@ static trm_status put_settings(listing *self, uint64_t token, trm_err *err)
 {
     const trm_queue_settings *settings = self->settings;
     trm_writer *out = &self->frame;
-    trm_queue_frame_begin(out, TRM_QUEUE_LIST);
+    trm_queue_frame_begin(out, TRM_FRAME_QUEUE_LIST);
     trm_put_u64(out, token);
     trm_put_varint(out, settings->commands);
     trm_put_varint(out, settings->retries);
@@ -80,7 +80,7 @@ static void put_command(const trm_queue_command *command, trm_writer *out)
 
 static trm_status put_block(listing *self, uint32_t first, trm_err *err)
 {
-    trm_queue_frame_begin(&self->frame, TRM_QUEUE_BLOCK);
+    trm_queue_frame_begin(&self->frame, TRM_FRAME_QUEUE_BLOCK);
     trm_put_u32(&self->frame, first);
     for (uint32_t i = 0; i < block_count(self->settings, first); i++) {
         trm_queue_command command;
@@ -97,7 +97,7 @@ static trm_status put_block(listing *self, uint32_t first, trm_err *err)
 
 static trm_status put_annex(listing *self, trm_err *err)
 {
-    trm_queue_frame_begin(&self->frame, TRM_QUEUE_ANNEX);
+    trm_queue_frame_begin(&self->frame, TRM_FRAME_QUEUE_ANNEX);
     trm_put_bytes(&self->frame, self->settings->annex.at, trm_reader_left(&self->settings->annex));
     trm_status status = trm_queue_frame_end(&self->frame, err);
     trm_put_bytes(&self->pending, self->frame.data, self->frame.len);
@@ -176,11 +176,11 @@ static trm_status read_bytes(trm_queue_list *self, uint64_t offset, uint64_t len
     return trm_queue_file_read(self->file, self->path, offset, len, &self->bytes, err);
 }
 
-static trm_status read_frame(trm_queue_list *self, uint64_t offset, uint64_t len, trm_queue_magic magic,
+static trm_status read_frame(trm_queue_list *self, uint64_t offset, uint64_t len, trm_frame_format format,
                              trm_reader *body, trm_err *err)
 {
     trm_status status = read_bytes(self, offset, len, err);
-    return status == TRM_OK ? trm_queue_frame_open(self->bytes.data, len, magic, self->path, body, err)
+    return status == TRM_OK ? trm_queue_frame_open(self->bytes.data, len, format, self->path, body, err)
                             : status;
 }
 
@@ -195,7 +195,7 @@ static trm_status read_settings(trm_queue_list *self, trm_err *err)
     if (len > HEAD_BYTES_MAX)
         return trm_queue_damaged(self->path, err);
     self->index_offset = sizeof len + len;
-    status = read_frame(self, sizeof len, len, TRM_QUEUE_LIST, &in, err);
+    status = read_frame(self, sizeof len, len, TRM_FRAME_QUEUE_LIST, &in, err);
     if (status != TRM_OK)
         return status;
     uint64_t token = trm_get_u64(&in);
@@ -247,7 +247,7 @@ trm_status trm_queue_list_annex(trm_queue_list *self, trm_reader *body, trm_err 
     if (status != TRM_OK)
         return status;
     uint64_t end = trm_load_u64(self->bytes.data);
-    return size == end ? TRM_OK : read_frame(self, end, size - end, TRM_QUEUE_ANNEX, body, err);
+    return size == end ? TRM_OK : read_frame(self, end, size - end, TRM_FRAME_QUEUE_ANNEX, body, err);
 }
 
 static const char *get_string(trm_reader *in)
@@ -281,7 +281,7 @@ static trm_status read_block(trm_queue_list *self, uint32_t block, trm_err *err)
     if (status != TRM_OK)
         return status;
     uint64_t offset = trm_load_u64(self->bytes.data), end = trm_load_u64(self->bytes.data + sizeof offset);
-    status = read_frame(self, offset, end - offset, TRM_QUEUE_BLOCK, &in, err);
+    status = read_frame(self, offset, end - offset, TRM_FRAME_QUEUE_BLOCK, &in, err);
     if (status != TRM_OK)
         return status;
     self->first = block * TRM_QUEUE_BLOCK_COMMANDS;

@@ -33,7 +33,7 @@ static uint64_t head_of(const trm_queue_dir *dir, uint64_t number)
 
 static size_t index_bytes(const trm_queue_dir *dir)
 {
-    return TRM_QUEUE_FRAME_BYTES + sizeof(uint64_t) + dir->span * sizeof(uint32_t);
+    return TRM_FRAME_BYTES + sizeof(uint64_t) + dir->span * sizeof(uint32_t);
 }
 
 static trm_status refresh(const trm_queue_dir *dir, trm_err *err)
@@ -70,7 +70,7 @@ static trm_status open_pack(const trm_queue_dir *dir, uint64_t head, trm_file **
 {
     trm_queue_path path;
     trm_file *file = NULL;
-    uint32_t magic = 0;
+    uint8_t magic[4];
     size_t got;
     *out = NULL;
     trm_status status = dir->by_rename ? trm_queue_refresh(dir, claimed_name(dir, head, path), err) : TRM_OK;
@@ -78,19 +78,21 @@ static trm_status open_pack(const trm_queue_dir *dir, uint64_t head, trm_file **
         status = dir->fs->ops->open(dir->fs, file_name(dir, head, path), TRM_FS_READ, &file, err);
     if (status != TRM_OK)
         return status;
-    status = dir->fs->ops->read_at(file, 0, &magic, sizeof magic, &got, err);
-    if (status == TRM_OK && magic == TRM_QUEUE_PACK) {
+    status = dir->fs->ops->read_at(file, 0, magic, sizeof magic, &got, err);
+    if (status == TRM_OK && trm_frame_has_magic(TRM_FRAME_QUEUE_PACK, magic, got)) {
         *out = file;
         return TRM_OK;
     }
     dir->fs->ops->close(file);
-    return status == TRM_OK && magic != TRM_QUEUE_ENTRY ? trm_queue_damaged(path, err) : status;
+    if (status == TRM_OK && !trm_frame_has_magic(TRM_FRAME_QUEUE_ENTRY, magic, got))
+        return trm_queue_damaged(path, err);
+    return status;
 }
 
 static trm_status deliver(reading *self, const uint8_t *frame, size_t len, const char *path, trm_err *err)
 {
     trm_reader body;
-    trm_status status = trm_queue_frame_open(frame, len, TRM_QUEUE_ENTRY, path, &body, err);
+    trm_status status = trm_queue_frame_open(frame, len, TRM_FRAME_QUEUE_ENTRY, path, &body, err);
     if (status != TRM_OK)
         return status;
     self->visited = self->visit(self->context, self->next++, frame, len, err);
@@ -106,7 +108,7 @@ static trm_status read_pack(reading *self, trm_file *pack, uint64_t head, trm_er
     trm_status status =
         trm_queue_file_read(pack, file_name(self->dir, head, path), 0, offset, &self->frames, err);
     if (status == TRM_OK)
-        status = trm_queue_frame_open(self->frames.data, offset, TRM_QUEUE_PACK, path, &index, err);
+        status = trm_queue_frame_open(self->frames.data, offset, TRM_FRAME_QUEUE_PACK, path, &index, err);
     if (status != TRM_OK)
         return status;
     if (trm_get_u64(&index) != head)
@@ -138,7 +140,7 @@ static trm_status fetch_single(reading *self, trm_err *err)
     if (status != TRM_OK)
         return status;
     status = ops->read_at(file, 0, start, sizeof start, &got, err);
-    if (status == TRM_OK && got >= sizeof(uint32_t) && trm_load_u32(start) == TRM_QUEUE_PACK)
+    if (status == TRM_OK && trm_frame_has_magic(TRM_FRAME_QUEUE_PACK, start, got))
         status = TRM_ELOST;
     uint64_t len = got;
     trm_put_bytes(&self->frames, start, got);
@@ -251,7 +253,7 @@ static trm_status unframe(void *context, uint64_t number, const uint8_t *frame, 
 {
     const unframing *to = context;
     trm_reader bytes;
-    trm_reader_init(&bytes, frame + 2 * sizeof(uint32_t), len - TRM_QUEUE_FRAME_BYTES);
+    trm_reader_init(&bytes, frame + TRM_FRAME_HEAD_BYTES, len - TRM_FRAME_BYTES);
     trm_get_u64(&bytes);
     return to->visit(to->context, number, bytes, err);
 }
@@ -394,7 +396,7 @@ trm_status trm_queue_log_append(const trm_queue_dir *dir, const trm_writer *byte
                            .dir = trm_queue_name(dir, log, "log"),
                            .by_rename = dir->by_rename,
                            .token = trm_clock_entropy()}};
-    trm_queue_frame_begin(&frame, TRM_QUEUE_ENTRY);
+    trm_queue_frame_begin(&frame, TRM_FRAME_QUEUE_ENTRY);
     if (bytes->len && bytes->data[0] & TRM_QUEUE_WITH_FIELDS)
         trm_queue_frame_raise(&frame);
     trm_put_u64(&frame, self.claim.token);
@@ -440,7 +442,7 @@ static trm_status write_pack(const trm_queue_dir *dir, uint64_t head, const char
     trm_status status = ops->open(dir->fs, path, TRM_FS_WRITE | TRM_FS_CREATE, &self.file, err);
     if (status != TRM_OK)
         return status;
-    trm_queue_frame_begin(&self.index, TRM_QUEUE_PACK);
+    trm_queue_frame_begin(&self.index, TRM_FRAME_QUEUE_PACK);
     trm_put_u64(&self.index, head);
     status = read_frames(dir, head, head + dir->span - 1, add_to_pack, &self, err);
     if (status == TRM_OK)

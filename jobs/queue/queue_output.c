@@ -225,14 +225,14 @@ trm_status trm_queue_output_copy(trm_queue_output *self, const trm_queue_command
     trm_status status = TRM_OK;
     if (!command->results[0])
         return TRM_OK;
-    if ((size_t)snprintf(path, sizeof path, "%s/%s", command->results, names[0]) >= sizeof path)
-        return trm_err_set(err, TRM_EIO, "the path '%.80s…' is too long", path);
+    if (trm_fs_check_path(trm_fs_path(path, "%s/%s", command->results, names[0]), TRM_EIO, err) != TRM_OK)
+        return TRM_EIO;
     for (char *slash = path; (slash = strchr(slash + 1, '/')); *slash = '/') {
         *slash = 0;
         fs->ops->make_dir(fs, path, TRM_FS_SHARED, NULL); /* open reports what matters */
     }
     for (unsigned i = 0; i < COPIES && status == TRM_OK; i++) {
-        snprintf(path, sizeof path, "%s/%s", command->results, names[i]);
+        trm_fs_path(path, "%s/%s", command->results, names[i]);
         status = fs->ops->open(fs, path, TRM_FS_WRITE | TRM_FS_CREATE | TRM_FS_TRUNCATE | TRM_FS_SHARED,
                                &to.file[i], err);
     }

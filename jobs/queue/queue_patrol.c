@@ -11,7 +11,7 @@
 #define PROBATION_MS (2 * TRM_LEASE_RENEW_MS)
 #define DYING_MS 6000u /* the commands of a dead launcher have five seconds to clean up */
 
-typedef struct watched {
+typedef struct trm_watched_allocation {
     uint64_t allocation, last_entry;
     uint64_t alive_ns; /* 0: it has not been seen alive */
     uint64_t due_ns;   /* of its eviction */
@@ -20,10 +20,9 @@ typedef struct watched {
 
 static const watched *find(const trm_queue_patrol *self, uint64_t allocation)
 {
-    const watched *all = TRM_ITEMS(&self->watched, watched);
-    for (size_t i = 0; i < TRM_ITEMS_COUNT(&self->watched, watched); i++)
-        if (all[i].allocation == allocation)
-            return &all[i];
+    TRM_FOR_EACH (seen, &self->watched)
+        if (seen->allocation == allocation)
+            return seen;
     return NULL;
 }
 
@@ -59,23 +58,23 @@ static watched look_at(const trm_queue_patrol *self, const trm_queue_allocation 
 uint64_t trm_queue_patrol_look(trm_queue_patrol *self, const trm_queue_table *table, uint64_t own,
                                uint64_t now_ns, uint64_t wall_ms)
 {
-    const trm_queue_allocation *all = TRM_ITEMS(&table->allocations, trm_queue_allocation);
-    trm_writer list = {0}; /* whoever is missing for lack of memory gets a whole lease */
+    const trm_queue_allocation *all = table->allocations.at;
+    trm_watched_allocations list = {0}; /* whoever is missing for lack of memory gets a whole lease */
     uint64_t due = 0;
     if (self->looked_ns && now_ns - self->looked_ns < LOOK_MS * MS)
         return 0;
     self->alive_ns = UINT64_MAX;
-    for (size_t i = 0; i < TRM_ITEMS_COUNT(&table->allocations, trm_queue_allocation); i++) {
+    for (size_t i = 0; i < table->allocations.count; i++) {
         if (all[i].by.allocation == own)
             continue;
         watched seen = look_at(self, &all[i], now_ns, wall_ms);
-        trm_put_bytes(&list, &seen, sizeof seen);
+        TRM_PUSH(&list, seen);
         if (all[i].held && seen.alive_ns < self->alive_ns)
             self->alive_ns = seen.alive_ns;
         if (now_ns >= seen.due_ns)
             due = seen.allocation;
     }
-    trm_writer_close(&self->watched);
+    TRM_VEC_CLOSE(&self->watched);
     self->watched = list;
     self->looked_ns = now_ns;
     return due;
@@ -83,7 +82,7 @@ uint64_t trm_queue_patrol_look(trm_queue_patrol *self, const trm_queue_table *ta
 
 void trm_queue_patrol_close(trm_queue_patrol *self)
 {
-    trm_writer_close(&self->watched);
+    TRM_VEC_CLOSE(&self->watched);
 }
 
 bool trm_queue_is_expendable(const trm_queue_table *table, const trm_queue_allocation *allocation,

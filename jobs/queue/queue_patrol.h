@@ -8,10 +8,13 @@
 #define TRM_JOBS_QUEUE_QUEUE_PATROL_H
 
 #include "jobs/queue/queue_table.h"
+#include "runtime/base/array.h"
 
 #define TRM_LEASE_RENEW_MS 20000u
 #define TRM_LEASE_RUN_MS 100000u
 #define TRM_LEASE_MS 120000u
+
+typedef TRM_VEC(struct trm_watched_allocation) trm_watched_allocations;
 
 /* Zero it to begin. */
 typedef struct trm_queue_patrol {
@@ -20,7 +23,7 @@ typedef struct trm_queue_patrol {
 
     /* Private. */
     uint64_t looked_ns;
-    trm_writer watched;
+    trm_watched_allocations watched;
 } trm_queue_patrol;
 
 /* Call after each successful use of the log, which began at `now_ns`. Returns an allocation to evict, or 0.

@@ -93,8 +93,8 @@ static bool has_sound_snapshot(const trm_queue_dir *dir)
     trm_queue_path path;
     trm_writer bytes = {0};
     trm_reader body;
-    trm_status status = trm_queue_file_load(dir, trm_queue_name(dir, path, "snapshot"), TRM_QUEUE_SNAPSHOT,
-                                            &bytes, &body, NULL);
+    trm_status status = trm_queue_file_load(dir, trm_queue_name(dir, path, "snapshot"),
+                                            TRM_FRAME_QUEUE_SNAPSHOT, &bytes, &body, NULL);
     trm_writer_close(&bytes);
     return status == TRM_OK;
 }

@@ -17,7 +17,7 @@
 /* How far bytes must have come. */
 typedef enum reach { THIS_HOST, ALL_HOSTS, DISK } reach;
 
-_Static_assert(TRM_QUEUE_RESULT_BYTES_MAX + TRM_QUEUE_FRAME_BYTES <= TRM_QUEUE_RECORD_BYTES, "a result fits");
+_Static_assert(TRM_QUEUE_RESULT_BYTES_MAX + TRM_FRAME_BYTES <= TRM_QUEUE_RECORD_BYTES, "a result fits");
 
 static uint64_t file_of(trm_queue_recorder *self)
 {
@@ -229,7 +229,7 @@ static trm_status write_record(trm_queue_recorder *self, const trm_queue_result 
 {
     static const uint8_t zeros[TRM_QUEUE_RECORD_BYTES];
     trm_writer *record = &self->record;
-    trm_queue_frame_begin(record, TRM_QUEUE_JOURNAL);
+    trm_queue_frame_begin(record, TRM_FRAME_QUEUE_JOURNAL);
     trm_queue_frame_raise(record);
     trm_queue_result_encode(result, record);
     trm_put_bytes(record, zeros, sizeof zeros - sizeof(uint32_t) - record->len);

@@ -4,6 +4,7 @@
 
 #include "jobs/queue/queue_output.h"
 #include "jobs/queue/queue_recorder.h"
+#include "runtime/base/array.h"
 #include "runtime/host/machine.h"
 
 #include <errno.h>
@@ -38,7 +39,8 @@ typedef struct salvage {
     trm_int_map *wanted;
     trm_writer *results;
     trm_queue_output output;
-    trm_writer files, records;
+    trm_u64_vec files;
+    trm_writer records;
     bool has_output; /* a result from the file at hand has */
 } salvage;
 
@@ -47,9 +49,9 @@ static trm_status take_record(salvage *self, const uint8_t *record, bool *is_rec
 {
     trm_queue_result result;
     trm_reader in;
-    bool is_whole =
-        trm_queue_frame_open(record, TRM_QUEUE_RECORD_BYTES, TRM_QUEUE_JOURNAL, "", &in, NULL) == TRM_OK &&
-        trm_queue_result_next(&result, &in);
+    bool is_whole = trm_queue_frame_open(record, TRM_QUEUE_RECORD_BYTES, TRM_FRAME_QUEUE_JOURNAL, "", &in,
+                                         NULL) == TRM_OK &&
+                    trm_queue_result_next(&result, &in);
     bool is_wanted = is_whole && trm_int_map_get(self->wanted, result.ref);
     *is_recent |= is_wanted || !is_whole;
     if (!is_wanted || (result.attempt && result.attempt < trm_int_map_get(self->wanted, result.ref)))
@@ -102,7 +104,7 @@ static trm_status note_journal(const char *name, void *context)
     salvage *self = context;
     uint64_t number = strtoull(name, NULL, 16);
     if (number && !trm_int_map_get(self->accounted, (number >> 32) + 1))
-        trm_put_u64(&self->files, number);
+        TRM_PUSH(&self->files, number);
     return TRM_OK;
 }
 
@@ -124,12 +126,12 @@ trm_status trm_queue_salvage(const trm_queue_dir *dir, uint64_t allocation, cons
                                     note_journal, &self, err);
     if (status == TRM_ELOST)
         status = TRM_OK;
-    for (size_t i = 0; i < TRM_ITEMS_COUNT(&self.files, uint64_t) && wanted->count && status == TRM_OK; i++)
-        status = search_journal(&self, TRM_ITEMS(&self.files, uint64_t)[i], err);
-    if (!trm_writer_ok(&self.files) || !trm_writer_ok(results))
+    for (size_t i = 0; i < self.files.count && wanted->count && status == TRM_OK; i++)
+        status = search_journal(&self, self.files.at[i], err);
+    if (self.files.failed || !trm_writer_ok(results))
         status = trm_queue_no_memory(err);
     trm_queue_output_close(&self.output);
-    trm_writer_close(&self.files);
+    TRM_VEC_CLOSE(&self.files);
     trm_writer_close(&self.records);
     return status;
 }

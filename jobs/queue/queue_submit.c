@@ -117,7 +117,7 @@ static trm_status find_first_try(const search *self, uint64_t *next, trm_err *er
     trm_reader in;
     uint8_t *first = NULL;
     size_t len = 0;
-    trm_queue_frame_begin(&out, TRM_QUEUE_ONCE);
+    trm_queue_frame_begin(&out, TRM_FRAME_QUEUE_ONCE);
     trm_put_u64(&out, *next);
     trm_status status = trm_queue_frame_end(&out, err);
     if (status == TRM_OK) /* or a loss of power could leave the log shorter */
@@ -132,7 +132,7 @@ static trm_status find_first_try(const search *self, uint64_t *next, trm_err *er
     if (status == TRM_OK)
         status = trm_claim_settle(&claim, path, ONCE_BYTES_MAX, &first, &len, err);
     if (status == TRM_OK)
-        status = trm_queue_frame_open(first, len, TRM_QUEUE_ONCE, path, &in, err);
+        status = trm_queue_frame_open(first, len, TRM_FRAME_QUEUE_ONCE, path, &in, err);
     uint64_t noted = status == TRM_OK ? trm_get_u64(&in) : 0;
     if (noted)
         *next = noted;

@@ -10,7 +10,7 @@ static void free_submission(trm_queue_submission *self)
         trm_int_heap_close(&self->range[i].returned);
     trm_int_heap_close(&self->waiters);
     trm_int_map_close(&self->histories);
-    trm_writer_close(&self->bad_hosts);
+    TRM_VEC_CLOSE(&self->bad_hosts);
     free(self);
 }
 
@@ -25,7 +25,7 @@ void trm_queue_table_close(trm_queue_table *self)
     trm_int_map_close(&self->failures);
     trm_queue_past_close(&self->past);
     trm_int_heap_close(&self->ending);
-    trm_writer_close(&self->allocations);
+    TRM_VEC_CLOSE(&self->allocations);
     trm_queue_table_close_classes(self);
     memset(self, 0, sizeof *self);
 }
@@ -34,8 +34,8 @@ void trm_queue_table_close(trm_queue_table *self)
 
 trm_queue_allocation *trm_queue_table_allocation(const trm_queue_table *self, uint64_t id)
 {
-    trm_queue_allocation *all = TRM_ITEMS(&self->allocations, trm_queue_allocation);
-    for (size_t i = 0; i < TRM_ITEMS_COUNT(&self->allocations, trm_queue_allocation); i++)
+    trm_queue_allocation *all = self->allocations.at;
+    for (size_t i = 0; i < self->allocations.count; i++)
         if (all[i].by.allocation == id)
             return &all[i];
     return NULL;
@@ -84,9 +84,7 @@ static trm_status check_writer(const trm_queue_table *self, const trm_queue_entr
     if (trm_int_map_get(&self->past.retired, entry->by.allocation))
         return TRM_EREFUSED;
     if (!known)
-        return TRM_ITEMS_COUNT(&self->allocations, trm_queue_allocation) < TRM_QUEUE_ALLOCATIONS_MAX
-                   ? TRM_OK
-                   : TRM_ELIMIT;
+        return self->allocations.count < TRM_QUEUE_ALLOCATIONS_MAX ? TRM_OK : TRM_ELIMIT;
     if (entry->by.epoch == known->by.epoch && entry->by.term == known->by.term)
         return TRM_OK;
     bool is_later = entry->by.epoch == known->by.epoch ? entry->by.term > known->by.term
@@ -367,8 +365,8 @@ static void evict(trm_queue_table *self, trm_queue_allocation *gone)
         if (held[i].value == gone->by.allocation)
             take_back(self, gone, held[i].key);
     free(held);
-    self->allocations.len -= sizeof *gone;
-    memmove(gone, gone + 1, self->allocations.len - (size_t)((uint8_t *)gone - self->allocations.data));
+    self->allocations.count--;
+    memmove(gone, gone + 1, (size_t)(self->allocations.at + self->allocations.count - gone) * sizeof *gone);
 }
 
 static void retire(trm_queue_table *self, trm_reader allocations)
@@ -383,8 +381,7 @@ static void apply_work(trm_queue_table *self, const trm_queue_entry *entry, cons
     trm_reader results = entry->results, returns = entry->returns, claims = entry->claims;
     trm_reader attempts = entry->attempts, lanes = entry->lanes;
     if (!trm_queue_table_allocation(self, entry->by.allocation))
-        trm_put_bytes(&self->allocations, &(trm_queue_allocation){.by = entry->by},
-                      sizeof(trm_queue_allocation));
+        TRM_PUSH(&self->allocations, (trm_queue_allocation){.by = entry->by});
     trm_queue_allocation *by = trm_queue_table_allocation(self, entry->by.allocation);
     if (!by) {
         self->is_broken = true;

@@ -10,6 +10,7 @@
 #include "jobs/queue/queue_entry.h"
 #include "jobs/queue/queue_summary.h"
 #include "jobs/queue/upkeep/queue_past.h"
+#include "runtime/base/array.h"
 #include "runtime/base/int_heap.h"
 #include "runtime/base/int_map.h"
 
@@ -57,8 +58,8 @@ typedef struct trm_queue_submission {
     bool is_offered;       /* its free commands are in the table's classes */
     trm_int_heap waiters;  /* twice the ID of each that depends on it, plus 1 if it need not succeed */
     trm_int_map histories; /* read it with trm_queue_history_of */
-    trm_writer bad_hosts;  /* trm_queue_bad_host */
-    uint64_t lane;         /* of its free commands, except the singles */
+    TRM_VEC(trm_queue_bad_host) bad_hosts;
+    uint64_t lane; /* of its free commands, except the singles */
     uint32_t ranges;
     trm_queue_range range[];
 } trm_queue_submission;
@@ -69,6 +70,7 @@ typedef struct trm_queue_allocation {
     uint64_t last_entry, last_ms;
     uint32_t held;
 } trm_queue_allocation;
+typedef TRM_VEC(trm_queue_allocation) trm_queue_allocations;
 
 /* Zero it to begin. */
 typedef struct trm_queue_table {
@@ -78,10 +80,10 @@ typedef struct trm_queue_table {
     trm_int_map holders;     /* trm_queue_ref → allocation */
     trm_int_map failures; /* the IDs that have ended without success, and are neither repeated nor removed */
     trm_queue_past past;
-    trm_writer allocations; /* trm_queue_allocation, in the order in which they joined */
-    trm_writer classes;     /* private: the free commands, by priority, size and duration */
-    trm_int_heap ending;    /* private */
-    uint64_t ended;         /* submissions; number N, from 0, is recent[N % TRM_QUEUE_RECENT_MAX] */
+    trm_queue_allocations allocations;       /* in the order in which they joined */
+    TRM_VEC(struct trm_queue_class) classes; /* private: the free commands, by priority, size and duration */
+    trm_int_heap ending;                     /* private */
+    uint64_t ended; /* submissions; number N, from 0, is recent[N % TRM_QUEUE_RECENT_MAX] */
     trm_queue_summary recent[TRM_QUEUE_RECENT_MAX];
     uint64_t succeeded, failed; /* commands, ever */
     uint32_t note_len;

@@ -75,21 +75,21 @@ uint32_t trm_queue_host_key(const char *host)
 /* Also drops the hosts of allocations that have left. */
 static void drop_host(const trm_queue_table *self, trm_queue_submission *of, trm_queue_bad_host host)
 {
-    trm_queue_bad_host *all = TRM_ITEMS(&of->bad_hosts, trm_queue_bad_host);
+    trm_queue_bad_host *all = of->bad_hosts.at;
     size_t kept = 0;
-    for (size_t i = 0; i < TRM_ITEMS_COUNT(&of->bad_hosts, trm_queue_bad_host); i++) {
+    for (size_t i = 0; i < of->bad_hosts.count; i++) {
         bool is_same = all[i].allocation == host.allocation && all[i].host == host.host;
         if (!is_same && trm_queue_table_allocation(self, all[i].allocation))
             all[kept++] = all[i];
     }
-    of->bad_hosts.len = kept * sizeof *all;
+    of->bad_hosts.count = kept;
 }
 
 static void add_host(trm_queue_table *self, trm_queue_submission *of, trm_queue_bad_host host)
 {
-    if (TRM_ITEMS_COUNT(&of->bad_hosts, trm_queue_bad_host) < TRM_QUEUE_BAD_HOSTS_MAX)
-        trm_put_bytes(&of->bad_hosts, &host, sizeof host);
-    self->is_broken |= !trm_writer_ok(&of->bad_hosts);
+    if (of->bad_hosts.count < TRM_QUEUE_BAD_HOSTS_MAX)
+        TRM_PUSH(&of->bad_hosts, host);
+    self->is_broken |= of->bad_hosts.failed;
 }
 
 void trm_queue_table_note(trm_queue_table *self, trm_queue_submission *of, uint64_t allocation,
@@ -101,7 +101,7 @@ void trm_queue_table_note(trm_queue_table *self, trm_queue_submission *of, uint6
         history = trm_queue_history_after(trm_queue_history_of(of, position), outcome);
     trm_queue_table_set_history(self, of, position, history);
     bool blames = outcome->cause == TRM_CAUSE_UNFIT || outcome->cause == TRM_CAUSE_FAILED;
-    bool clears = of->bad_hosts.len && !outcome->cause && trm_queue_succeeded(outcome);
+    bool clears = of->bad_hosts.count && !outcome->cause && trm_queue_succeeded(outcome);
     if (!blames && !clears)
         return;
     trm_queue_bad_host host = {allocation, trm_queue_host_key(outcome->host),
@@ -115,8 +115,8 @@ void trm_queue_table_note(trm_queue_table *self, trm_queue_submission *of, uint6
 
 static void put_submission(const trm_queue_submission *of, trm_writer *out)
 {
-    const trm_queue_bad_host *bad = TRM_ITEMS(&of->bad_hosts, trm_queue_bad_host);
-    size_t hosts = TRM_ITEMS_COUNT(&of->bad_hosts, trm_queue_bad_host);
+    const trm_queue_bad_host *bad = of->bad_hosts.at;
+    size_t hosts = of->bad_hosts.count;
     if (!of->terms.starts_max && !hosts && !of->histories.count)
         return;
     trm_put_varint(out, of->is.id);

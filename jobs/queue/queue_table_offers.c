@@ -12,7 +12,7 @@ typedef struct class_key {
     uint32_t seconds;
 } class_key;
 
-typedef struct command_class {
+typedef struct trm_queue_class {
     class_key key;
     uint64_t count;      /* of free commands; a class without any is removed */
     trm_int_heap ranges; /* by their first commands; may also hold ranges that have left the class */
@@ -20,8 +20,7 @@ typedef struct command_class {
 
 static command_class *class_at(const trm_queue_table *self, size_t at)
 {
-    return at < TRM_ITEMS_COUNT(&self->classes, command_class) ? TRM_ITEMS(&self->classes, command_class) + at
-                                                               : NULL;
+    return at < self->classes.count ? self->classes.at + at : NULL;
 }
 
 static int compare(class_key a, class_key b)
@@ -36,15 +35,7 @@ static int compare(class_key a, class_key b)
 
 static size_t lower_bound(const trm_queue_table *self, class_key key)
 {
-    size_t low = 0, high = TRM_ITEMS_COUNT(&self->classes, command_class);
-    while (low < high) {
-        size_t middle = (low + high) / 2;
-        if (compare(TRM_ITEMS(&self->classes, command_class)[middle].key, key) < 0)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    return TRM_BISECT(i, 0, self->classes.count, compare(self->classes.at[i].key, key) < 0);
 }
 
 static class_key key_of(const trm_queue_submission *of, const trm_queue_range *range)
@@ -67,16 +58,16 @@ static uint32_t count_pooled(const trm_queue_range *range)
 /* Adds free commands to a class. `first`: of their range, if that is new to the class, or else 0. */
 static void offer(trm_queue_table *self, class_key key, uint32_t count, trm_queue_ref first)
 {
-    size_t at = lower_bound(self, key), after = self->classes.len - at * sizeof(command_class);
+    size_t at = lower_bound(self, key), after = self->classes.count - at;
     command_class *in = class_at(self, at);
     if (!count || self->is_broken)
         return;
     if (!in || compare(in->key, key) != 0) {
-        self->is_broken = !trm_writer_extend(&self->classes, sizeof *in);
+        self->is_broken = !TRM_PUSH(&self->classes, (command_class){0});
         if (self->is_broken)
             return;
-        in = TRM_ITEMS(&self->classes, command_class) + at;
-        memmove(in + 1, in, after);
+        in = self->classes.at + at;
+        memmove(in + 1, in, after * sizeof *in);
         *in = (command_class){.key = key};
     }
     in->count += count;
@@ -95,8 +86,8 @@ static void withdraw(trm_queue_table *self, class_key key, uint32_t count)
     if (in->count)
         return;
     trm_int_heap_close(&in->ranges);
-    self->classes.len -= sizeof *in;
-    memmove(in, in + 1, self->classes.len - at * sizeof *in);
+    self->classes.count--;
+    memmove(in, in + 1, (self->classes.count - at) * sizeof *in);
 }
 
 static uint32_t expected_seconds(const trm_queue_submission *of)
@@ -135,7 +126,7 @@ static void set_offered(trm_queue_table *self, trm_queue_submission *of, bool is
 void trm_queue_table_reoffer(trm_queue_table *self, trm_queue_submission *of)
 {
     uint32_t seconds = expected_seconds(of);
-    uint64_t lane = of->bad_hosts.len ? 2 * of->is.id : 0;
+    uint64_t lane = of->bad_hosts.count ? 2 * of->is.id : 0;
     if (seconds != of->seconds || lane != of->lane)
         set_offered(self, of, false);
     of->seconds = seconds;
@@ -146,15 +137,7 @@ void trm_queue_table_reoffer(trm_queue_table *self, trm_queue_submission *of)
 trm_queue_range *trm_queue_table_range(trm_queue_submission *of, uint32_t position)
 {
     assert(position < of->is.commands);
-    uint32_t low = 0, high = of->ranges - 1;
-    while (low < high) {
-        uint32_t middle = (low + high) / 2;
-        if (of->range[middle].end <= position)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return &of->range[low];
+    return &of->range[TRM_BISECT(i, 0, of->ranges - 1, of->range[i].end <= position)];
 }
 
 /* Returns the oldest free command of a class. */
@@ -252,5 +235,5 @@ void trm_queue_table_close_classes(trm_queue_table *self)
 {
     for (size_t at = 0; class_at(self, at); at++)
         trm_int_heap_close(&class_at(self, at)->ranges);
-    trm_writer_close(&self->classes);
+    TRM_VEC_CLOSE(&self->classes);
 }

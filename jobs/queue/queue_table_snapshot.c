@@ -57,8 +57,8 @@ static void put_past(const trm_queue_past *past, trm_writer *out)
 
 void trm_queue_table_encode(const trm_queue_table *self, trm_writer *out)
 {
-    const trm_queue_allocation *all = TRM_ITEMS(&self->allocations, trm_queue_allocation);
-    size_t allocations = TRM_ITEMS_COUNT(&self->allocations, trm_queue_allocation);
+    const trm_queue_allocation *all = self->allocations.at;
+    size_t allocations = self->allocations.count;
     out->failed |= self->is_broken;
     trm_put_u32(out, (uint32_t)self->submissions.count);
     trm_put_varint(out, self->applied);
@@ -117,8 +117,8 @@ static void get_allocation(trm_queue_table *self, trm_reader *in)
     one.last_ms = trm_get_varint(in);
     trm_queue_profile_decode(&one.profile, in);
     require(in, one.by.allocation && !trm_queue_table_allocation(self, one.by.allocation));
-    trm_put_bytes(&self->allocations, &one, sizeof one);
-    require(in, trm_writer_ok(&self->allocations));
+    TRM_PUSH(&self->allocations, one);
+    require(in, !self->allocations.failed);
 }
 
 static void get_submission(trm_queue_table *self, uint64_t id, trm_reader *in)

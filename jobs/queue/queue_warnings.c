@@ -82,7 +82,7 @@ trm_status trm_queue_notice_write(const trm_queue_dir *dir, uint64_t id, trm_not
     if (dir->fs->ops->check_owner(dir->fs, trm_queue_name(dir, path, NOTICE_NAME, id, source), NULL) ==
         TRM_OK)
         return TRM_OK;
-    trm_queue_frame_begin(&out, TRM_QUEUE_WARNINGS);
+    trm_queue_frame_begin(&out, TRM_FRAME_QUEUE_WARNINGS);
     trm_queue_annex_encode(notice, &out);
     trm_status status = trm_queue_frame_end(&out, err);
     if (status == TRM_OK)
@@ -124,7 +124,7 @@ static trm_status read_notice(const trm_queue_dir *dir, uint64_t id, unsigned so
     trm_writer bytes = {0};
     trm_reader body;
     trm_status status = trm_queue_file_load(dir, trm_queue_name(dir, path, NOTICE_NAME, id, source),
-                                            TRM_QUEUE_WARNINGS, &bytes, &body, err);
+                                            TRM_FRAME_QUEUE_WARNINGS, &bytes, &body, err);
     if (status == TRM_OK && !trm_queue_annex_decode(&notice, body))
         status = trm_queue_damaged(path, err);
     if (status == TRM_OK)

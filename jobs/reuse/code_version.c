@@ -7,22 +7,12 @@
 
 #define PARTS_MAX (TRM_LIBRARIES_MAX + 1024u)
 
-static const trm_version_part *first_of(const trm_code_version *self)
-{
-    return TRM_ITEMS(&self->parts, const trm_version_part);
-}
-
-static size_t count_of(const trm_code_version *self)
-{
-    return TRM_ITEMS_COUNT(&self->parts, trm_version_part);
-}
-
 void trm_code_version_encode(const trm_code_version *self, trm_writer *out)
 {
     trm_put_u32(out, self->rows_crc);
     trm_put_string(out, self->settings);
-    for (size_t i = 0; i < count_of(self); i++) {
-        const trm_version_part *part = &first_of(self)[i];
+    for (size_t i = 0; i < self->parts.count; i++) {
+        const trm_version_part *part = &self->parts.at[i];
         trm_put_u8(out, (uint8_t)part->kind);
         trm_put_string(out, part->name);
         trm_put_string(out, part->shown);
@@ -41,15 +31,14 @@ void trm_code_version_decode(trm_code_version *self, trm_reader *in)
         trm_get_string(in, part.shown, sizeof part.shown);
         part.value = trm_get_u64(in);
         part.bytes = trm_get_u64(in);
-        trm_put_bytes(&self->parts, &part, sizeof part);
-        if (!trm_writer_ok(&self->parts) || count_of(self) > PARTS_MAX)
+        if (!TRM_PUSH(&self->parts, part) || self->parts.count > PARTS_MAX)
             trm_reader_fail(in);
     }
 }
 
 void trm_code_version_close(trm_code_version *self)
 {
-    trm_writer_close(&self->parts);
+    TRM_VEC_CLOSE(&self->parts);
 }
 
 trm_version_part trm_version_part_of_library(const trm_library *library)
@@ -66,8 +55,8 @@ trm_version_part trm_version_part_of_library(const trm_library *library)
 static const trm_version_part *find(const trm_code_version *self, const trm_version_part *like)
 {
     const trm_version_part *found = NULL;
-    for (size_t i = 0; i < count_of(self); i++) {
-        const trm_version_part *part = &first_of(self)[i];
+    for (size_t i = 0; i < self->parts.count; i++) {
+        const trm_version_part *part = &self->parts.at[i];
         if (part->kind != like->kind || strcmp(part->name, like->name) != 0)
             continue;
         if (part->value == like->value)
@@ -86,10 +75,10 @@ bool trm_code_version_has(const trm_code_version *self, const trm_version_part *
 void trm_code_version_compare(const trm_code_version *then, const trm_code_version *now,
                               trm_version_difference *each, void *context)
 {
-    for (size_t i = 0; i < count_of(now); i++)
-        if (!trm_code_version_has(then, &first_of(now)[i]))
-            each(context, find(then, &first_of(now)[i]), &first_of(now)[i]);
-    for (size_t i = 0; i < count_of(then); i++)
-        if (!find(now, &first_of(then)[i]))
-            each(context, &first_of(then)[i], NULL);
+    for (size_t i = 0; i < now->parts.count; i++)
+        if (!trm_code_version_has(then, &now->parts.at[i]))
+            each(context, find(then, &now->parts.at[i]), &now->parts.at[i]);
+    for (size_t i = 0; i < then->parts.count; i++)
+        if (!find(now, &then->parts.at[i]))
+            each(context, &then->parts.at[i], NULL);
 }

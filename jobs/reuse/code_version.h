@@ -7,6 +7,7 @@
 
 #include "jobs/model/identity/library_list.h"
 #include "jobs/model/options/settings.h"
+#include "runtime/base/array.h"
 
 #define TRM_PART_TEXT_BYTES 400u
 
@@ -31,7 +32,7 @@ typedef struct trm_version_part {
 typedef struct trm_code_version {
     uint32_t rows_crc;                 /* as in trm_metadata */
     char settings[TRM_SETTINGS_BYTES]; /* they only explain a difference in the options */
-    trm_writer parts;                  /* of trm_version_part */
+    TRM_VEC(trm_version_part) parts;
 } trm_code_version;
 
 void trm_code_version_encode(const trm_code_version *self, trm_writer *out);

@@ -4,7 +4,6 @@
 #include "jobs/reuse/launch_list.h"
 
 #include "runtime/base/clock.h"
-#include "runtime/base/crc32c.h"
 #include "runtime/host/allocation.h"
 #include "runtime/host/machine.h"
 #include "runtime/os/process_stat.h"
@@ -14,8 +13,6 @@
 #include <unistd.h>
 
 #define PATH_BYTES TRM_FS_PATH_BYTES_MAX
-#define ABOUT_MAGIC 0x414d5254u  /* "TRMA" */
-#define CLAIMS_MAGIC 0x434d5254u /* "TRMC" */
 #define JOIN_TRIES_MAX 65536u
 #define RECENT_MS 120000u /* longer than a host keeps written pages to itself, and than clocks differ */
 
@@ -70,7 +67,7 @@ trm_status trm_launch_list_tell(const trm_reuse_dir *dir, trm_launch_about *abou
     char path[PATH_BYTES];
     trm_writer out = {0};
     about->wall_ms = trm_clock_wall_ms();
-    trm_reuse_file_begin(&out, ABOUT_MAGIC);
+    trm_frame_begin(&out, TRM_FRAME_REUSE_LAUNCH);
     trm_put_u8(&out, (uint8_t)about->role);
     trm_put_u8(&out, about->has_ended);
     trm_put_u8(&out, about->has_published);
@@ -82,40 +79,22 @@ trm_status trm_launch_list_tell(const trm_reuse_dir *dir, trm_launch_about *abou
                                 &out, err);
 }
 
-static trm_status replace_unsynced(trm_fs *fs, const char *path, const trm_writer *content, trm_err *err)
-{
-    const int flags = TRM_FS_WRITE | TRM_FS_CREATE | TRM_FS_TRUNCATE | TRM_FS_SHARED;
-    char aside[PATH_BYTES + 8];
-    trm_file *file;
-    snprintf(aside, sizeof aside, "%s.new", path);
-    trm_status status = fs->ops->open(fs, aside, flags, &file, err);
-    if (status != TRM_OK)
-        return status;
-    status = fs->ops->write_at(file, 0, content->data, content->len, err);
-    fs->ops->close(file);
-    return status == TRM_OK ? fs->ops->rename(fs, aside, path, err) : status;
-}
-
 trm_status trm_launch_list_claim(const trm_reuse_dir *dir, uint32_t number, const trm_launch_claims *claims,
                                  trm_err *err)
 {
     char path[PATH_BYTES];
     trm_writer out = {0};
-    trm_reuse_file_begin(&out, CLAIMS_MAGIC);
+    trm_frame_begin(&out, TRM_FRAME_REUSE_CLAIMS);
     trm_put_u64(&out, claims->wall_ms);
     trm_put_u64(&out, claims->version);
     trm_put_u64(&out, claims->job);
-    for (size_t i = 0; i < TRM_ITEMS_COUNT(&claims->ranges, trm_task_range); i++) {
-        trm_put_varint(&out, TRM_ITEMS(&claims->ranges, trm_task_range)[i].first);
-        trm_put_varint(&out, TRM_ITEMS(&claims->ranges, trm_task_range)[i].count);
+    TRM_FOR_EACH (claimed, &claims->ranges) {
+        trm_put_varint(&out, claimed->first);
+        trm_put_varint(&out, claimed->count);
     }
-    trm_put_u32(&out, trm_crc32c(0, out.data, out.len));
-    trm_status status;
-    if (trm_writer_ok(&out))
-        status =
-            replace_unsynced(dir->fs, trm_reuse_path(path, dir, TRM_LAUNCH_DIR "/claims", number), &out, err);
-    else
-        status = trm_err_set(err, TRM_ENOMEM, "no memory for the claims of this launch");
+    trm_frame_end(&out, 0);
+    trm_reuse_path(path, dir, TRM_LAUNCH_DIR "/claims", number);
+    trm_status status = trm_fs_replace_unsynced(dir->fs, path, &out, TRM_FS_SHARED, err);
     trm_writer_close(&out);
     return status;
 }
@@ -137,7 +116,7 @@ void trm_launch_list_read(const trm_reuse_dir *dir, trm_launch_about *out)
     uint8_t *bytes;
     trm_reader in;
     trm_reuse_path(path, dir, TRM_LAUNCH_DIR "/about", about.number);
-    if (trm_reuse_file_read(dir->fs, path, ABOUT_MAGIC, &bytes, &in, NULL) == TRM_OK) {
+    if (trm_reuse_file_read(dir->fs, path, TRM_FRAME_REUSE_LAUNCH, &bytes, &in, NULL) == TRM_OK) {
         about.role = (trm_launch_role)trm_get_varint_max(&in, TRM_ROLE_HELPER);
         about.has_ended = trm_get_varint_max(&in, 1);
         about.has_published = trm_get_varint_max(&in, 1);
@@ -158,7 +137,7 @@ static void read_claims(const trm_reuse_dir *dir, uint32_t number, trm_launch_cl
     uint8_t *bytes;
     trm_reader in;
     trm_reuse_path(path, dir, TRM_LAUNCH_DIR "/claims", number);
-    if (trm_reuse_file_read(dir->fs, path, CLAIMS_MAGIC, &bytes, &in, NULL) == TRM_OK) {
+    if (trm_reuse_file_read(dir->fs, path, TRM_FRAME_REUSE_CLAIMS, &bytes, &in, NULL) == TRM_OK) {
         out->wall_ms = trm_get_u64(&in);
         out->version = trm_get_u64(&in);
         out->job = trm_get_u64(&in);
@@ -166,7 +145,7 @@ static void read_claims(const trm_reuse_dir *dir, uint32_t number, trm_launch_cl
             trm_task_range range;
             range.first = (uint32_t)trm_get_varint_max(&in, INT32_MAX);
             range.count = (uint32_t)trm_get_varint_max(&in, INT32_MAX);
-            trm_put_bytes(&out->ranges, &range, sizeof range);
+            TRM_PUSH(&out->ranges, range);
         }
     }
     free(bytes);
@@ -210,7 +189,7 @@ static trm_status take_name(const char *name, void *context)
     if (self->over && launch.about.has_ended && !launch.is_recent)
         trm_int_map_put(self->over, number, 1);
     self->visit(self->context, &launch);
-    trm_writer_close(&launch.claims.ranges);
+    TRM_VEC_CLOSE(&launch.claims.ranges);
     return TRM_OK;
 }
 

@@ -11,6 +11,7 @@
 #define TRM_JOBS_REUSE_LAUNCH_LIST_H
 
 #include "jobs/reuse/reuse_dir.h"
+#include "runtime/base/array.h"
 #include "runtime/base/int_map.h"
 
 #define TRM_LAUNCH_DIR "launches/%u"
@@ -37,11 +38,12 @@ typedef struct trm_launch_about {
 typedef struct trm_task_range {
     uint32_t first, count;
 } trm_task_range;
+typedef TRM_VEC(trm_task_range) trm_task_ranges;
 
 typedef struct trm_launch_claims {
     uint64_t wall_ms; /* 0: there are none yet */
     uint64_t version, job;
-    trm_writer ranges; /* of trm_task_range */
+    trm_task_ranges ranges;
 } trm_launch_claims;
 
 typedef struct trm_listed_launch {

@@ -3,12 +3,11 @@
 
 #include "jobs/reuse/reuse_dir.h"
 
-#include "jobs/model/identity/version_files.h"
 #include "runtime/base/clock.h"
 #include "runtime/base/crc32c.h"
+#include "runtime/os/file_copy.h"
 #include "runtime/os/shared_files.h"
 
-#include <assert.h>
 #include <libgen.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -16,21 +15,18 @@
 
 #define PATH_BYTES TRM_FS_PATH_BYTES_MAX
 #define MARKER_NAME "trireme-store"
-#define MARKER_MAGIC 0x554d5254u /* "TRMU" */
 #define SMALL_FILE_BYTES_MAX (64u << 20)
-#define PIECE_BYTES (256u << 10)
 
 /* ---- Names ---- */
 
 const char *trm_reuse_path(char out[PATH_BYTES], const trm_reuse_dir *self, const char *format, ...)
 {
-    size_t len = (size_t)snprintf(out, PATH_BYTES, "%s/", self->path);
-    assert(len <= TRM_REUSE_DIR_BYTES_MAX + 1);
+    char name[PATH_BYTES];
     va_list args;
     va_start(args, format);
-    vsnprintf(out + len, PATH_BYTES - len, format, args);
+    vsnprintf(name, sizeof name, format, args);
     va_end(args);
-    return out;
+    return trm_fs_path(out, "%s/%s", self->path, name);
 }
 
 const char *trm_reuse_kept_path(char out[PATH_BYTES], const trm_reuse_dir *self, uint64_t version,
@@ -60,45 +56,24 @@ bool trm_reuse_read_id(const char *text, uint64_t *out)
 trm_status trm_reuse_list(const trm_reuse_dir *self, const char *path, trm_fs_list_cb each, void *context,
                           trm_err *err)
 {
-    char inside[PATH_BYTES + 2];
-    trm_fs_refresh(self->fs, path, NULL);          /* by its name: NFS believes its cache for "." */
-    snprintf(inside, sizeof inside, "%s/.", path); /* the listing would not follow a link */
+    char inside[PATH_BYTES];
+    trm_fs_refresh(self->fs, path, NULL); /* by its name: NFS believes its cache for "." */
+    trm_fs_path(inside, "%s/.", path);    /* the listing would not follow a link */
     trm_status status = self->fs->ops->list(self->fs, inside, each, context, err);
     return status == TRM_ELOST ? TRM_OK : status;
 }
 
 /* ---- Small files ---- */
 
-void trm_reuse_file_begin(trm_writer *content, uint32_t magic)
-{
-    assert(!content->len);
-    trm_put_u32(content, magic);
-    trm_put_u32(content, TRM_REUSE_FORMAT_VERSION);
-}
-
 trm_status trm_reuse_file_write(trm_fs *fs, const char *path, trm_writer *content, trm_err *err)
 {
-    trm_status status;
-    trm_put_u32(content, trm_crc32c(0, content->data, content->len));
-    if (trm_writer_ok(content))
-        status =
-            trm_fs_write_whole(fs, path, content->data, content->len, TRM_FS_SHARED | TRM_FS_CONCURRENT, err);
-    else
-        status = trm_err_set(err, TRM_ENOMEM, "no memory to write '%s'", path);
+    trm_frame_end(content, 0);
+    trm_status status = trm_fs_save(fs, path, content, TRM_FS_SHARED | TRM_FS_CONCURRENT, err);
     trm_writer_close(content);
     return status;
 }
 
-static bool is_newer(const uint8_t *bytes, size_t len, uint32_t magic)
-{
-    trm_reader body;
-    if (len < 8 || trm_load_u32(bytes + 4) <= TRM_REUSE_FORMAT_VERSION)
-        return false;
-    trm_version_file_open(&body, bytes, len, magic, trm_load_u32(bytes + 4));
-    return trm_reader_ok(&body);
-}
-
-trm_status trm_reuse_file_read(trm_fs *fs, const char *path, uint32_t magic, uint8_t **bytes,
+trm_status trm_reuse_file_read(trm_fs *fs, const char *path, trm_frame_format format, uint8_t **bytes,
                                trm_reader *body, trm_err *err)
 {
     size_t len = 0;
@@ -106,12 +81,12 @@ trm_status trm_reuse_file_read(trm_fs *fs, const char *path, uint32_t magic, uin
     trm_status status = trm_fs_read_whole(fs, path, SMALL_FILE_BYTES_MAX, bytes, &len, err);
     if (status != TRM_OK)
         return status;
-    if (is_newer(*bytes, len, magic))
+    status = trm_frame_open(body, NULL, format, *bytes, len, NULL);
+    if (status == TRM_EVERSION)
         return trm_err_set(
             err, TRM_EVERSION,
             "a newer Trireme has written '%s': use that release, or give --reuse another directory", path);
-    trm_version_file_open(body, *bytes, len, magic, TRM_REUSE_FORMAT_VERSION);
-    return trm_reader_ok(body) ? TRM_OK : trm_err_set(err, TRM_ECORRUPT, "'%s' is damaged", path);
+    return status == TRM_OK ? TRM_OK : trm_err_set(err, TRM_ECORRUPT, "'%s' is damaged", path);
 }
 
 /* ---- The marker ---- */
@@ -121,8 +96,8 @@ static trm_status read_marker(trm_reuse_dir *self, trm_err *err)
     char path[PATH_BYTES];
     uint8_t *bytes;
     trm_reader body;
-    trm_status status = trm_reuse_file_read(self->fs, trm_reuse_path(path, self, MARKER_NAME), MARKER_MAGIC,
-                                            &bytes, &body, err);
+    trm_status status = trm_reuse_file_read(self->fs, trm_reuse_path(path, self, MARKER_NAME),
+                                            TRM_FRAME_REUSE_MARKER, &bytes, &body, err);
     if (status == TRM_OK)
         self->id = trm_get_u64(&body);
     free(bytes);
@@ -136,7 +111,7 @@ static trm_status write_marker(trm_reuse_dir *self, trm_err *err)
     trm_status status = trm_fs_make_dirs(self->fs, self->path, TRM_FS_SHARED, err);
     if (status != TRM_OK)
         return status;
-    trm_reuse_file_begin(&content, MARKER_MAGIC);
+    trm_frame_begin(&content, TRM_FRAME_REUSE_MARKER);
     trm_put_u64(&content, trm_clock_entropy() | 1);
     status = trm_reuse_file_write(self->fs, trm_reuse_path(path, self, MARKER_NAME), &content, err);
     return status == TRM_OK ? read_marker(self, err) : status;
@@ -183,38 +158,16 @@ trm_status trm_reuse_dir_open(trm_reuse_dir *self, bool creates, trm_err *err)
 
 /* ---- Kept files and states ---- */
 
-static trm_status copy_bytes(trm_fs *fs, trm_file *from, trm_file *to, trm_err *err)
-{
-    uint8_t *piece = malloc(PIECE_BYTES);
-    if (!piece)
-        return trm_err_set(err, TRM_ENOMEM, "no memory to copy a file");
-    trm_status status = TRM_OK;
-    size_t got = PIECE_BYTES;
-    for (uint64_t at = 0; status == TRM_OK && got == PIECE_BYTES; at += got) {
-        status = fs->ops->read_at(from, at, piece, PIECE_BYTES, &got, err);
-        if (status == TRM_OK)
-            status = fs->ops->write_at(to, at, piece, got, err);
-        if (status == TRM_OK && (got < PIECE_BYTES || (at + got) % TRM_FS_UNSYNCED_BYTES_MAX == 0))
-            status = fs->ops->sync(to, err);
-    }
-    free(piece);
-    return status;
-}
-
 static trm_status copy_file(trm_fs *fs, const char *from, const char *to, trm_err *err)
 {
-    char aside[PATH_BYTES + 32];
-    trm_file *in, *out;
-    snprintf(aside, sizeof aside, "%s.%016" PRIx64 ".new", to, trm_clock_entropy());
-    trm_status status = fs->ops->open(fs, from, TRM_FS_READ, &in, err);
+    char aside[PATH_BYTES];
+    trm_fs_source source = {0};
+    trm_status status = fs->ops->open(fs, from, TRM_FS_READ, &source.file, err);
     if (status != TRM_OK)
         return status;
-    status = fs->ops->open(fs, aside, TRM_FS_WRITE | TRM_FS_CREATE | TRM_FS_SHARED, &out, err);
-    if (status == TRM_OK) {
-        status = copy_bytes(fs, in, out, err);
-        fs->ops->close(out);
-    }
-    fs->ops->close(in);
+    trm_fs_path(aside, "%s.%016" PRIx64 ".new", to, trm_clock_entropy());
+    status = trm_fs_copy(fs, &source, aside, TRM_FS_SHARED | TRM_FS_SYNCED, err);
+    fs->ops->close(source.file);
     if (status == TRM_OK)
         status = fs->ops->rename(fs, aside, to, err);
     if (status != TRM_OK)
@@ -256,9 +209,8 @@ trm_status trm_reuse_mark_written(const trm_reuse_dir *self, const char *name, t
 static bool has_mark(const trm_reuse_dir *self, const char *name, size_t len)
 {
     char path[PATH_BYTES];
-    bool is_same;
     trm_shared_refresh(self->fs, mark_path(path, self, name, len));
-    return self->fs->ops->same(self->fs, path, path, &is_same, NULL) == TRM_OK;
+    return trm_fs_find(self->fs, path, NULL) == TRM_OK;
 }
 
 bool trm_reuse_is_written(const trm_reuse_dir *self, const char *name)

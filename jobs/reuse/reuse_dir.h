@@ -18,11 +18,11 @@
 
 #include "jobs/model/identity/task_key.h"
 #include "jobs/model/results/kept_files.h"
+#include "runtime/base/frame.h"
 #include "runtime/os/fs.h"
 
 #include <inttypes.h>
 
-#define TRM_REUSE_FORMAT_VERSION 1u
 #define TRM_REUSE_DIR_BYTES_MAX 3500u /* leaves room for the names in it */
 #define TRM_VERSION_DIR "%016" PRIx64
 #define TRM_RESULTS_PREFIX "results."
@@ -52,11 +52,10 @@ bool trm_reuse_read_id(const char *text, uint64_t *out);
 trm_status trm_reuse_list(const trm_reuse_dir *self, const char *path, trm_fs_list_cb each, void *context,
                           trm_err *err);
 
-/* Small files are laid out as in version_files.h. `begin` writes the head into an empty writer, and `write`
- * closes the writer. `read` sets `body` inside *bytes, which the caller frees even after TRM_ECORRUPT. */
-void trm_reuse_file_begin(trm_writer *content, uint32_t magic);
+/* A small file is one frame. `write` ends the frame and closes the writer. `read` sets `body` inside *bytes,
+ * which the caller frees even after TRM_ECORRUPT. */
 trm_status trm_reuse_file_write(trm_fs *fs, const char *path, trm_writer *content, trm_err *err);
-trm_status trm_reuse_file_read(trm_fs *fs, const char *path, uint32_t magic, uint8_t **bytes,
+trm_status trm_reuse_file_read(trm_fs *fs, const char *path, trm_frame_format format, uint8_t **bytes,
                                trm_reader *body, trm_err *err);
 
 /* Gives the file `from` the further name `to`, or copies it where there are no links. Makes the directories

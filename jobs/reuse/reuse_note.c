@@ -2,32 +2,26 @@
 #include "jobs/reuse/reuse_note.h"
 
 #include "jobs/model/identity/version_files.h"
-#include "runtime/base/crc32c.h"
 #include "runtime/os/shared_files.h"
 
 #include <stdlib.h>
 
 #define NOTE_NAME "reuse"
-#define NOTE_MAGIC 0x4e4d5254u /* "TRMN" */
 #define NOTE_BYTES_MAX (16u << 20)
 #define KEYS_NAME "task-keys"
-#define KEYS_MAGIC 0x4b4d5254u /* "TRMK" */
-#define HEAD_BYTES 8u
-#define END_BYTES 4u
 
 static trm_status read_file(uint8_t **bytes, trm_reader *body, trm_fs *fs, const char *state_dir,
-                            const char *name, uint32_t magic, size_t bytes_max, trm_err *err)
+                            const char *name, trm_frame_format format, size_t bytes_max, trm_err *err)
 {
     char path[TRM_FS_PATH_BYTES_MAX];
     size_t len;
-    if (trm_version_file_path(path, state_dir, name, NULL) == TRM_OK) /* each launch replaces the file */
-        trm_shared_refresh(fs, path);
+    trm_shared_refresh(fs, trm_version_file_path(path, state_dir, name)); /* each launch replaces the file */
     trm_status status = trm_version_file_read(bytes, &len, fs, state_dir, name, bytes_max, err);
     if (status != TRM_OK)
         return status;
     if (!*bytes)
         return trm_err_set(err, TRM_ELOST, "the job in '%s' lacks its file '%s'", state_dir, name);
-    trm_version_file_open(body, *bytes, len, magic, TRM_REUSE_FORMAT_VERSION);
+    trm_frame_open(body, NULL, format, *bytes, len, NULL);
     return TRM_OK;
 }
 
@@ -44,7 +38,6 @@ static void put_files(const trm_parameter_files *files, trm_writer *out)
 {
     trm_writer encoded = {0};
     trm_parameter_files_encode(files, &encoded);
-    trm_put_u32(&encoded, trm_crc32c(0, encoded.data, encoded.len));
     trm_put_blob(out, encoded.data, encoded.len);
     out->failed |= encoded.failed;
     trm_writer_close(&encoded);
@@ -53,7 +46,7 @@ static void put_files(const trm_parameter_files *files, trm_writer *out)
 trm_status trm_reuse_note_save(const trm_reuse_note *self, trm_fs *fs, const char *state_dir, trm_err *err)
 {
     trm_writer out = {0};
-    trm_reuse_file_begin(&out, NOTE_MAGIC);
+    trm_frame_begin(&out, TRM_FRAME_REUSE_NOTE);
     trm_put_string(&out, self->dir);
     trm_put_u64(&out, self->dir_id);
     trm_put_u64(&out, self->version);
@@ -62,6 +55,7 @@ trm_status trm_reuse_note_save(const trm_reuse_note *self, trm_fs *fs, const cha
     trm_put_blob(&out, self->strings.data, self->strings.len);
     put_files(&self->files, &out);
     trm_code_version_encode(&self->code, &out);
+    trm_frame_end(&out, 0);
     trm_status status = trm_version_file_write(fs, state_dir, NOTE_NAME, &out, err);
     trm_writer_close(&out);
     return status;
@@ -88,7 +82,8 @@ trm_status trm_reuse_note_load(trm_reuse_note *self, trm_fs *fs, const char *sta
 {
     uint8_t *bytes;
     trm_reader body;
-    trm_status status = read_file(&bytes, &body, fs, state_dir, NOTE_NAME, NOTE_MAGIC, NOTE_BYTES_MAX, err);
+    trm_status status =
+        read_file(&bytes, &body, fs, state_dir, NOTE_NAME, TRM_FRAME_REUSE_NOTE, NOTE_BYTES_MAX, err);
     if (status == TRM_OK && !decode_note(self, &body))
         status = damaged(state_dir, NOTE_NAME, err);
     free(bytes);
@@ -98,9 +93,7 @@ trm_status trm_reuse_note_load(trm_reuse_note *self, trm_fs *fs, const char *sta
 bool trm_reuse_note_exists(trm_fs *fs, const char *state_dir)
 {
     char path[TRM_FS_PATH_BYTES_MAX];
-    bool is_same;
-    return trm_version_file_path(path, state_dir, NOTE_NAME, NULL) == TRM_OK &&
-           fs->ops->same(fs, path, path, &is_same, NULL) == TRM_OK;
+    return trm_fs_find(fs, trm_version_file_path(path, state_dir, NOTE_NAME), NULL) == TRM_OK;
 }
 
 void trm_reuse_note_close(trm_reuse_note *self)
@@ -113,39 +106,41 @@ void trm_reuse_note_close(trm_reuse_note *self)
 
 static size_t bytes_before_end(uint32_t count)
 {
-    return HEAD_BYTES + (size_t)count * sizeof(trm_task_key);
+    return TRM_FRAME_HEAD_BYTES + (size_t)count * sizeof(trm_task_key);
 }
 
 static void point_at_keys(trm_task_keys *self, size_t count)
 {
-    self->at = (trm_task_key *)(void *)(self->bytes + HEAD_BYTES);
+    self->at = (trm_task_key *)(void *)(self->bytes + TRM_FRAME_HEAD_BYTES);
     self->count = (uint32_t)count;
 }
 
 bool trm_task_keys_create(trm_task_keys *self, uint32_t count)
 {
-    self->bytes = calloc(1, bytes_before_end(count) + END_BYTES);
+    self->bytes = calloc(1, bytes_before_end(count) + TRM_FRAME_END_BYTES);
     if (!self->bytes)
         return false;
-    trm_store_u32(self->bytes, KEYS_MAGIC);
-    trm_store_u32(self->bytes + 4, TRM_REUSE_FORMAT_VERSION);
     point_at_keys(self, count);
     return true;
 }
 
-/* The writer has room for the checksum, so the keys are not copied. */
+/* The writer has room for the frame, so the keys are not copied. */
 trm_status trm_task_keys_save(const trm_task_keys *self, trm_fs *fs, const char *state_dir, trm_err *err)
 {
     size_t len = bytes_before_end(self->count);
-    trm_writer borrowed = {.data = self->bytes, .len = len, .capacity = len + END_BYTES};
+    trm_writer borrowed = {.data = self->bytes, .capacity = len + TRM_FRAME_END_BYTES};
+    trm_frame_begin(&borrowed, TRM_FRAME_REUSE_KEYS);
+    borrowed.len = len;
+    trm_frame_end(&borrowed, 0);
     return trm_version_file_write(fs, state_dir, KEYS_NAME, &borrowed, err);
 }
 
 trm_status trm_task_keys_load(trm_task_keys *self, trm_fs *fs, const char *state_dir, trm_err *err)
 {
     trm_reader body;
-    size_t bytes_max = bytes_before_end(TRM_TASKS_MAX) + END_BYTES;
-    trm_status status = read_file(&self->bytes, &body, fs, state_dir, KEYS_NAME, KEYS_MAGIC, bytes_max, err);
+    size_t bytes_max = bytes_before_end(TRM_TASKS_MAX) + TRM_FRAME_END_BYTES;
+    trm_status status =
+        read_file(&self->bytes, &body, fs, state_dir, KEYS_NAME, TRM_FRAME_REUSE_KEYS, bytes_max, err);
     if (status != TRM_OK)
         return status;
     if (!trm_reader_ok(&body) || trm_reader_left(&body) % sizeof *self->at)

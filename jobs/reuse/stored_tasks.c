@@ -41,7 +41,7 @@ void trm_stored_tasks_close(trm_stored_tasks *self)
 {
     free(self->at);
     free(self->slot);
-    trm_writer_close(&self->files);
+    TRM_VEC_CLOSE(&self->files);
     trm_int_map_close(&self->file_numbers);
     self->at = NULL;
     self->slot = NULL;
@@ -77,7 +77,7 @@ static void take_result(const scanning *it, uint32_t task, const trm_entry_head 
                                .is_adopted = head->flags & TRM_ENTRY_ADOPTED,
                                .is_own = head->job == self->job};
     if (self->news)
-        trm_put_bytes(self->news, &task, sizeof task);
+        TRM_PUSH(self->news, task);
 }
 
 static void take_entry(void *context, const trm_entry_head *head, uint64_t offset)
@@ -102,7 +102,7 @@ static trm_status scan_file(scanning *it)
 {
     char path[PATH_BYTES];
     trm_stored_tasks *self = it->self;
-    trm_results_file *known = &TRM_ITEMS(&self->files, trm_results_file)[it->file - 1];
+    trm_results_file *known = &self->files.at[it->file - 1];
     trm_fs *fs = self->dir->fs;
     trm_file *file;
     trm_err why = {0};
@@ -136,9 +136,9 @@ static trm_status take_name(const char *name, void *context)
     it->file = (uint32_t)trm_int_map_get(&self->file_numbers, added.id);
     if (it->file)
         return may_grow(it, added.id) ? scan_file(it) : TRM_OK;
-    trm_put_bytes(&self->files, &added, sizeof added);
-    it->file = (uint32_t)TRM_ITEMS_COUNT(&self->files, trm_results_file);
-    if (!trm_writer_ok(&self->files) || !trm_int_map_put(&self->file_numbers, added.id, it->file))
+    TRM_PUSH(&self->files, added);
+    it->file = (uint32_t)self->files.count;
+    if (self->files.failed || !trm_int_map_put(&self->file_numbers, added.id, it->file))
         return TRM_ENOMEM;
     return scan_file(it);
 }
@@ -150,7 +150,7 @@ trm_status trm_stored_tasks_scan(trm_stored_tasks *self, const trm_int_map *laun
     trm_reuse_path(path, self->dir, TRM_VERSION_DIR, self->version);
     if (status == TRM_OK)
         status = trm_reuse_list(self->dir, path, take_name, &(scanning){self, launches, 0}, err);
-    if (status == TRM_ENOMEM || (self->news && !trm_writer_ok(self->news)))
+    if (status == TRM_ENOMEM || (self->news && self->news->failed))
         return trm_err_set(err, TRM_ENOMEM, "no memory to look up the results of %u tasks", self->count);
     return status;
 }

@@ -5,6 +5,7 @@
 
 #include "jobs/reuse/entries.h"
 #include "jobs/reuse/reuse_dir.h"
+#include "runtime/base/array.h"
 #include "runtime/base/int_map.h"
 
 #define TRM_NO_SUCH_KEY UINT32_MAX
@@ -31,14 +32,14 @@ typedef struct trm_stored_tasks {
     const trm_task_key *keys;
     uint32_t count;
     bool ignores_places;
-    trm_writer *news; /* if not NULL, gets the uint32_t of each task whose result is new */
+    trm_u32_vec *news; /* if not NULL, gets each task whose result is new */
 
     trm_stored_task *at;
     uint32_t found;
     bool is_checked;         /* this job has made its check */
     bool has_changed_result; /* the check of some job has failed */
     bool has_damage;
-    trm_writer files; /* of trm_results_file */
+    TRM_VEC(trm_results_file) files;
     trm_int_map file_numbers;
     uint32_t *slot, mask;
 } trm_stored_tasks;
@@ -51,7 +52,7 @@ void trm_stored_tasks_close(trm_stored_tasks *self);
 
 static inline uint64_t trm_stored_tasks_file(const trm_stored_tasks *self, uint32_t task)
 {
-    return TRM_ITEMS(&self->files, const trm_results_file)[self->at[task].file - 1].id;
+    return self->files.at[self->at[task].file - 1].id;
 }
 
 /* After a scan: visits each file of a saved state whose records are those of a task. `suffix` is "" for the

@@ -42,16 +42,6 @@ trm_status trm_command_open(const void *bytes, size_t len, trm_command_type *typ
     return TRM_OK;
 }
 
-static uint32_t get_u32_varint(trm_reader *in)
-{
-    return (uint32_t)trm_get_varint_max(in, UINT32_MAX);
-}
-
-static bool get_bool(trm_reader *in)
-{
-    return trm_get_varint_max(in, 1) != 0;
-}
-
 /* An epoch must fit in 32 bits, because the table stores only that many per task. */
 static uint64_t get_epoch(trm_reader *in)
 {
@@ -100,8 +90,8 @@ void trm_identity_decode(trm_identity *self, trm_reader *in)
     self->metadata_crc = trm_get_u32(in);
     self->outputs = (uint32_t)trm_get_varint_max(in, TRM_OUTPUTS_MAX);
     self->totals = (uint32_t)trm_get_varint_max(in, TRM_TOTALS_MAX);
-    self->without_input = get_bool(in);
-    self->sorted = get_bool(in);
+    self->without_input = trm_get_bool(in);
+    self->sorted = trm_get_bool(in);
     self->pack = (trm_pack)trm_get_varint_max(in, TRM_PACK_PARQUET);
     if (!self->outputs)
         trm_reader_fail(in);
@@ -166,9 +156,9 @@ void trm_failure_decode(trm_failure *self, trm_reader *in)
     memset(self, 0, sizeof *self);
     self->epoch = get_epoch(in);
     self->task = get_task(in);
-    self->attempt = get_u32_varint(in);
+    self->attempt = trm_get_varint32(in);
     self->rank = (uint32_t)trm_get_varint_max(in, TRM_RANKS_MAX - 1);
-    self->status = get_u32_varint(in);
+    self->status = trm_get_varint32(in);
     if (!trm_status_valid(self->status) || self->status == TRM_OK)
         trm_reader_fail(in);
 }
@@ -185,8 +175,8 @@ void trm_skip_decode(trm_skip *self, trm_reader *in)
 {
     self->epoch = get_epoch(in);
     self->task = get_task(in);
-    self->record = get_u32_varint(in);
-    self->fence = get_u32_varint(in);
+    self->record = trm_get_varint32(in);
+    self->fence = trm_get_varint32(in);
 }
 
 void trm_finish_encode(const trm_finish *self, trm_writer *out)
@@ -279,7 +269,7 @@ void trm_commit_decode(trm_commit *self, uint32_t *previous, trm_reader *in)
     memset(self, 0, sizeof *self);
     self->task = trm_task_number_decode(previous, in);
     unsigned flags = trm_get_u8(in);
-    self->attempt = get_u32_varint(in);
+    self->attempt = trm_get_varint32(in);
     self->rank = (uint32_t)trm_get_varint_max(in, TRM_RANKS_MAX - 1);
     if (flags & COMMIT_FILES)
         trm_output_files_decode(self->output, in);
@@ -297,7 +287,7 @@ void trm_commit_decode(trm_commit *self, uint32_t *previous, trm_reader *in)
     if (flags & COMMIT_KEPT)
         self->kept = trm_kept_files_get(&self->kept_len, in);
     if (flags & COMMIT_DIGEST)
-        self->output[0].digest = get_u32_varint(in);
+        self->output[0].digest = trm_get_varint32(in);
     bool hollow = (flags & COMMIT_FILES && !trm_output_files_count(self->output)) ||
                   (flags & COMMIT_TOTALS && !self->totals_len) || (flags & COMMIT_ASKED && !len) ||
                   (flags & COMMIT_DIGEST && !self->output[0].digest);
@@ -316,5 +306,5 @@ void trm_output_ref_decode(trm_output_ref *self, uint32_t *previous, trm_reader 
 {
     self->task = trm_task_number_decode(previous, in);
     self->epoch = get_epoch(in);
-    self->attempt = get_u32_varint(in);
+    self->attempt = trm_get_varint32(in);
 }

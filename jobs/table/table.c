@@ -216,15 +216,7 @@ static int member_compare(const void *a, const void *b)
 static uint32_t member_position(const trm_table *self, uint64_t epoch, uint32_t rank)
 {
     trm_member wanted = {.epoch = epoch, .rank = rank};
-    uint32_t low = 0, high = self->members_count;
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-        if (member_compare(&self->members[middle], &wanted) < 0)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    return TRM_BISECT(i, 0, self->members_count, member_compare(&self->members[i], &wanted) < 0);
 }
 
 const trm_member *trm_table_member(const trm_table *self, uint64_t epoch, uint32_t rank)
@@ -341,14 +333,8 @@ static trm_status apply_member(trm_table *self, trm_reader *body, trm_err *err)
         self->refused++;
         return TRM_OK;
     }
-    if (self->members_count == self->members_capacity) {
-        uint32_t capacity = self->members_capacity ? self->members_capacity * 2 : 16;
-        trm_member *members = realloc(self->members, capacity * sizeof *members);
-        if (!members)
-            return no_memory(err);
-        self->members = members;
-        self->members_capacity = capacity;
-    }
+    if (!TRM_RESERVE(self->members, self->members_capacity, self->members_count + 1))
+        return no_memory(err);
     memmove(&self->members[at + 1], &self->members[at], (self->members_count - at) * sizeof member);
     self->members[at] = member;
     self->members_count++;
@@ -515,16 +501,9 @@ static trm_status apply_fail(trm_table *self, uint32_t number, trm_table_job *jo
 /* Returns the index of the first skip that is not below (task, record). */
 static uint32_t skip_position(const trm_table_job *job, uint32_t task, uint32_t record)
 {
-    uint32_t low = 0, high = job->skips_count;
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-        const trm_table_skip *at = &job->skips[middle];
-        if (at->task < task || (at->task == task && at->record < record))
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    const trm_table_skip *at = job->skips;
+    return TRM_BISECT(i, 0, job->skips_count,
+                      at[i].task < task || (at[i].task == task && at[i].record < record));
 }
 
 uint32_t trm_table_skips(const trm_table_job *job, uint32_t task, const trm_table_skip **out)
@@ -536,14 +515,8 @@ uint32_t trm_table_skips(const trm_table_job *job, uint32_t task, const trm_tabl
 
 static trm_status skip_insert(trm_table_job *job, const trm_skip *skip, trm_err *err)
 {
-    if (job->skips_count == job->skips_room) {
-        uint32_t room = job->skips_room ? job->skips_room * 2 : 16;
-        trm_table_skip *grown = realloc(job->skips, room * sizeof *grown);
-        if (!grown)
-            return no_memory(err);
-        job->skips = grown;
-        job->skips_room = room;
-    }
+    if (!TRM_RESERVE(job->skips, job->skips_room, job->skips_count + 1))
+        return no_memory(err);
     uint32_t at = skip_position(job, skip->task, skip->record);
     memmove(&job->skips[at + 1], &job->skips[at], (job->skips_count - at) * sizeof *job->skips);
     job->skips[at] = (trm_table_skip){.task = skip->task, .record = skip->record};

@@ -36,8 +36,7 @@
 #include "jobs/table/command.h"
 #include "jobs/model/spec.h"
 
-#define TRM_TABLE_VERSION 11u
-#define TRM_TABLE_VERSION_MIN 8u /* is only read: it has no warnings or marks of runs */
+#define TRM_TABLE_VERSION_MIN 8u /* the oldest in frame.c: it has no warnings or marks of runs */
 /* Attempt numbers per task that one master may use: see trm_table_first_attempt. */
 #define TRM_MASTER_ATTEMPTS 1024u
 #define TRM_SKIPPING_ATTEMPTS 100u /* of those, after which a SKIP adds a range for the next search */

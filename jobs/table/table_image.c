@@ -23,14 +23,14 @@
 #include "jobs/table/table.h"
 
 #include "jobs/table/table_self.h"
-#include "runtime/base/crc32c.h"
+#include "runtime/base/array.h"
+#include "runtime/base/frame.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 #define VERSION_OF_0_4 9u
 #define VERSION_OF_0_5 10u
-#define IMAGE_MAGIC 0x544d5254u /* "TRMT" */
 
 enum {
     TASK_STATE = 3, /* bits 0 and 1 */
@@ -363,9 +363,7 @@ static trm_status job_decode(trm_table_job *job, uint32_t version, uint64_t epoc
 
 void trm_table_encode(const trm_table *self, trm_writer *out)
 {
-    size_t begin = out->len;
-    trm_put_u32(out, IMAGE_MAGIC);
-    trm_put_u32(out, TRM_TABLE_VERSION);
+    size_t begin = trm_frame_begin(out, TRM_FRAME_TABLE);
     trm_put_varint(out, self->epoch);
     trm_put_varint(out, self->epoch_ranks);
     trm_put_varint(out, self->epoch_ms);
@@ -386,8 +384,7 @@ void trm_table_encode(const trm_table *self, trm_writer *out)
     for (uint32_t i = 0; i < self->jobs_count; i++)
         job_encode(self->jobs[i], out);
     trm_put_blob(out, self->warnings.bytes, self->warnings.len);
-    if (trm_writer_ok(out))
-        trm_put_u32(out, trm_crc32c(0, out->data + begin, out->len - begin));
+    trm_frame_end(out, begin);
 }
 
 #define MEMBER_BYTES_MIN 5u /* of an encoded member */
@@ -402,14 +399,8 @@ static trm_status members_decode(trm_table *self, uint32_t version, trm_reader *
         return TRM_OK;
     /* Grow the array while decoding: a member is much larger in memory than in the snapshot. */
     for (uint32_t i = 0; i < count; i++) {
-        if (i == self->members_capacity) {
-            uint32_t capacity = i ? i * 2 : 16;
-            trm_member *members = realloc(self->members, capacity * sizeof *members);
-            if (!members)
-                return TRM_ENOMEM;
-            self->members = members;
-            self->members_capacity = capacity;
-        }
+        if (!TRM_RESERVE(self->members, self->members_capacity, i + 1))
+            return TRM_ENOMEM;
         trm_member *member = &self->members[i];
         trm_member_decode(member, in);
         if (version > VERSION_OF_0_5) {
@@ -461,18 +452,13 @@ static void warnings_decode(trm_table *self, uint32_t version, trm_reader *in)
 
 trm_status trm_table_decode(trm_table *self, const void *bytes, size_t len, trm_err *err)
 {
-    if (len < 12)
+    if (len < TRM_FRAME_BYTES)
         return trm_err_set(err, TRM_ECORRUPT, "snapshot of the job table: cut short");
     trm_reader in;
-    trm_reader_init(&in, bytes, len - 4);
-    if (trm_get_u32(&in) != IMAGE_MAGIC)
-        return trm_err_set(err, TRM_ECORRUPT, "not a snapshot of the job table");
-    uint32_t version = trm_get_u32(&in);
-    if (version < TRM_TABLE_VERSION_MIN || version > TRM_TABLE_VERSION)
-        return trm_err_set(err, TRM_EVERSION, "snapshot of the job table: version %u, this program reads %u",
-                           version, TRM_TABLE_VERSION);
-    if (trm_load_u32((const uint8_t *)bytes + len - 4) != trm_crc32c(0, bytes, len - 4))
-        return trm_err_set(err, TRM_ECORRUPT, "snapshot of the job table: the checksum is wrong");
+    uint32_t version;
+    trm_status status = trm_frame_open(&in, &version, TRM_FRAME_TABLE, bytes, len, err);
+    if (status != TRM_OK)
+        return status;
     trm_table found;
     trm_table_init(&found);
     found.epoch = trm_get_varint_max(&in, UINT32_MAX);
@@ -486,7 +472,7 @@ trm_status trm_table_decode(trm_table *self, const void *bytes, size_t len, trm_
     found.refused = trm_get_varint(&in);
     if (version > VERSION_OF_0_5)
         found.has_own_files = trm_get_varint_max(&in, 1);
-    trm_status status = trm_reader_ok(&in) ? members_decode(&found, version, &in) : TRM_ECORRUPT;
+    status = trm_reader_ok(&in) ? members_decode(&found, version, &in) : TRM_ECORRUPT;
     if (status == TRM_OK)
         status = jobs_decode(&found, version, &in);
     if (status == TRM_OK)

@@ -144,9 +144,9 @@ static void compact(lane *self)
 static trm_status write_block(lane *self, uint64_t block, trm_err *err)
 {
     const assembly *of = self->of;
-    const trm_cell_place *places = TRM_ITEMS(&of->index.places, trm_cell_place);
+    const trm_cell_place *places = of->index.places.at;
     const uint64_t key = trm_block_key(of->number, block);
-    size_t at = 0, count = TRM_ITEMS_COUNT(&of->index.places, trm_cell_place);
+    size_t at = 0, count = of->index.places.count;
     for (size_t high = count; at < high;) {
         if (places[(at + high) / 2].key < key)
             at = (at + high) / 2 + 1;

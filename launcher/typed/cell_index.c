@@ -72,9 +72,9 @@ static int compare_places(const void *one, const void *other)
 
 static size_t sort_places(trm_cell_index *self)
 {
-    size_t count = TRM_ITEMS_COUNT(&self->places, trm_cell_place);
+    size_t count = self->places.count;
     if (count)
-        qsort(self->places.data, count, sizeof(trm_cell_place), compare_places);
+        qsort(self->places.at, count, sizeof(trm_cell_place), compare_places);
     return count;
 }
 
@@ -82,24 +82,24 @@ static size_t sort_places(trm_cell_index *self)
 static void narrow(trm_cell_index *self)
 {
     size_t count = sort_places(self);
-    const trm_cell_place *all = TRM_ITEMS(&self->places, trm_cell_place);
+    const trm_cell_place *all = self->places.at;
     self->end = all[count / 2].key + 1;
     while (all[count - 1].key >= self->end)
         count--;
-    self->places.len = count * sizeof *all;
+    self->places.count = count;
 }
 
 static void take_segments(trm_cell_index *self, uint32_t part, uint64_t data)
 {
-    for (size_t i = 0; i < TRM_ITEMS_COUNT(&self->head, trm_cell_segment) && trm_writer_ok(&self->places);
-         i++) {
-        const trm_cell_segment *it = &TRM_ITEMS(&self->head, trm_cell_segment)[i];
+    const trm_cell_segment *segments = (const void *)self->head.data;
+    for (size_t i = 0; i < self->head.len / sizeof *segments && !self->places.failed; i++) {
+        const trm_cell_segment *it = &segments[i];
         trm_cell_place place = {trm_block_key(it->array, it->block), data + it->offset, part, it->bytes,
                                 it->crc};
         if (place.key < self->begin || place.key >= self->end)
             continue;
-        trm_put_bytes(&self->places, &place, sizeof place);
-        if (self->places.len && TRM_ITEMS_COUNT(&self->places, trm_cell_place) % TRM_CELL_PLACES_MAX == 0)
+        TRM_PUSH(&self->places, place);
+        if (self->places.count && self->places.count % TRM_CELL_PLACES_MAX == 0)
             narrow(self);
     }
 }
@@ -136,7 +136,7 @@ trm_status trm_cell_index_advance(trm_cell_index *self, trm_err *err)
 {
     self->begin = self->end;
     self->end = UINT64_MAX;
-    trm_writer_reset(&self->places);
+    TRM_VEC_RESET(&self->places);
     for (uint32_t i = 0; i < self->parts->count; i++) {
         trm_file *file;
         trm_status status = trm_result_parts_open_file(self->parts, i, &file, err);
@@ -148,12 +148,12 @@ trm_status trm_cell_index_advance(trm_cell_index *self, trm_err *err)
             return status;
     }
     sort_places(self);
-    return trm_writer_ok(&self->places) ? TRM_OK : no_memory(err);
+    return self->places.failed ? no_memory(err) : TRM_OK;
 }
 
 void trm_cell_index_close(trm_cell_index *self)
 {
     trm_array_layout_close(&self->layout);
-    trm_writer_close(&self->places);
+    TRM_VEC_CLOSE(&self->places);
     trm_writer_close(&self->head);
 }

@@ -4,6 +4,7 @@
 
 #include "jobs/output/array_layout.h"
 #include "launcher/result_parts.h"
+#include "runtime/base/array.h"
 
 #define TRM_CELL_PLACES_MAX (1u << 20) /* in memory at once, unless one block has half as many */
 
@@ -24,7 +25,8 @@ static inline uint64_t trm_block_key(uint32_t array, uint64_t block)
 typedef struct trm_cell_index {
     const trm_result_parts *parts;
     trm_array_layout layout; /* of the file */
-    trm_writer places;       /* sorted: those of all blocks whose keys lie from `begin` to below `end` */
+    TRM_VEC(trm_cell_place)
+    places; /* sorted: those of all blocks whose keys lie from `begin` to below `end` */
     uint64_t begin, end;
     trm_writer head; /* private */
 } trm_cell_index;

@@ -1,44 +1,13 @@
 /* See paxos_store.h. */
 #include "runtime/consensus/paxos_store.h"
 
-#include "runtime/base/crc32c.h"
+#include "runtime/base/frame.h"
 
-#include <stdio.h>
+#include <inttypes.h>
 #include <stdlib.h>
 
-#define STORE_VERSION 1u
+#define REGISTER_PATH "%s/register-%016" PRIx64
 #define FILE_BYTES_MAX (TRM_PAXOS_VALUE_BYTES_MAX + 256u)
-
-static const char identity_magic[8] = {'t', 'r', 'm', '-', 'p', 'x', 'i', 'd'};
-static const char register_magic[8] = {'t', 'r', 'm', '-', 'p', 'x', 'r', 'g'};
-
-static void put_head(trm_writer *out, const char magic[8], uint64_t store_id)
-{
-    trm_put_bytes(out, magic, 8);
-    trm_put_u32(out, STORE_VERSION);
-    trm_put_u64(out, store_id);
-}
-
-static void put_crc(trm_writer *out)
-{
-    if (trm_writer_ok(out))
-        trm_put_u32(out, trm_crc32c(0, out->data, out->len));
-}
-
-/* Checks magic, version and checksum, and positions the reader after the version. */
-static trm_status get_head(trm_reader *in, const char magic[8], const uint8_t *bytes, size_t len,
-                           trm_err *err)
-{
-    if (len < 24 || memcmp(bytes, magic, 8) != 0)
-        return trm_err_set(err, TRM_ECORRUPT, "bad header at offset 0: not a file of this kind");
-    if (trm_load_u32(bytes + 8) != STORE_VERSION)
-        return trm_err_set(err, TRM_EVERSION, "format version %u; this program reads version %u",
-                           trm_load_u32(bytes + 8), STORE_VERSION);
-    if (trm_load_u32(bytes + len - 4) != trm_crc32c(0, bytes, len - 4))
-        return trm_err_set(err, TRM_ECORRUPT, "the checksum at offset %zu does not match", len - 4);
-    trm_reader_init(in, bytes + 12, len - 16);
-    return TRM_OK;
-}
 
 static void put_ballot(trm_writer *out, trm_ballot ballot)
 {
@@ -58,19 +27,20 @@ static trm_ballot get_ballot(trm_reader *in)
 
 void trm_paxos_register_encode(const trm_paxos_acceptor *state, trm_writer *out)
 {
-    put_head(out, register_magic, state->store_id);
+    size_t begin = trm_frame_begin(out, TRM_FRAME_PAXOS_REGISTER);
+    trm_put_u64(out, state->store_id);
     trm_put_u64(out, state->register_id);
     put_ballot(out, state->promised);
     put_ballot(out, state->accepted);
     trm_put_u32(out, state->value.len);
     trm_put_bytes(out, state->value.bytes, state->value.len);
-    put_crc(out);
+    trm_frame_end(out, begin);
 }
 
 trm_status trm_paxos_register_decode(trm_paxos_acceptor *out, const uint8_t *bytes, size_t len, trm_err *err)
 {
     trm_reader in;
-    trm_status status = get_head(&in, register_magic, bytes, len, err);
+    trm_status status = trm_frame_open(&in, NULL, TRM_FRAME_PAXOS_REGISTER, bytes, len, err);
     if (status != TRM_OK)
         return status;
     trm_paxos_acceptor state = {.store_id = trm_get_u64(&in), .register_id = 0};
@@ -89,23 +59,9 @@ trm_status trm_paxos_register_decode(trm_paxos_acceptor *out, const uint8_t *byt
     return TRM_OK;
 }
 
-static void path_in(char out[TRM_FS_PATH_BYTES_MAX], const char *dir, const char *name)
-{
-    snprintf(out, TRM_FS_PATH_BYTES_MAX, "%s/%s", dir, name);
-}
-
-static void register_path(char out[TRM_FS_PATH_BYTES_MAX], const char *dir, uint64_t register_id)
-{
-    snprintf(out, TRM_FS_PATH_BYTES_MAX, "%s/register-%016llx", dir, (unsigned long long)register_id);
-}
-
-/* A path truncated by snprintf could name another store. */
 static trm_status check_dir(const char *dir, trm_err *err)
 {
-    size_t len = strlen(dir);
-    if (len == 0 || len + 64 > TRM_FS_PATH_BYTES_MAX)
-        return trm_err_set(err, TRM_EIO, "not a path for a store: \"%.80s\"", dir);
-    return TRM_OK;
+    return dir[0] ? TRM_OK : trm_err_set(err, TRM_EIO, "the path of a store is empty");
 }
 
 trm_status trm_paxos_store_id(trm_fs *fs, const char *dir, uint64_t *out, trm_err *err)
@@ -114,14 +70,14 @@ trm_status trm_paxos_store_id(trm_fs *fs, const char *dir, uint64_t *out, trm_er
     trm_status status = check_dir(dir, err);
     if (status != TRM_OK)
         return status;
-    path_in(path, dir, "identity");
+    trm_fs_path(path, "%s/identity", dir);
     uint8_t *bytes;
     size_t len;
     status = trm_fs_read_whole(fs, path, FILE_BYTES_MAX, &bytes, &len, err);
     if (status != TRM_OK)
         return status;
     trm_reader in;
-    status = get_head(&in, identity_magic, bytes, len, err);
+    status = trm_frame_open(&in, NULL, TRM_FRAME_PAXOS_STORE, bytes, len, err);
     uint64_t id = 0;
     if (status == TRM_OK) {
         id = trm_get_u64(&in);
@@ -140,7 +96,7 @@ trm_status trm_paxos_store_id(trm_fs *fs, const char *dir, uint64_t *out, trm_er
 static trm_status lock_store(trm_fs *fs, const char *dir, trm_file **out, trm_err *err)
 {
     char path[TRM_FS_PATH_BYTES_MAX];
-    path_in(path, dir, "lock");
+    trm_fs_path(path, "%s/lock", dir);
     trm_file *lock;
     trm_status status = fs->ops->open(fs, path, TRM_FS_WRITE | TRM_FS_CREATE, &lock, err);
     if (status != TRM_OK)
@@ -152,17 +108,6 @@ static trm_status lock_store(trm_fs *fs, const char *dir, trm_file **out, trm_er
     }
     *out = lock;
     return TRM_OK;
-}
-
-static trm_status write_whole(trm_fs *fs, const char *path, trm_writer *content, trm_err *err)
-{
-    trm_status status = TRM_OK;
-    if (!trm_writer_ok(content))
-        status = trm_err_set(err, TRM_ENOMEM, "no memory to write %s", path);
-    if (status == TRM_OK)
-        status = trm_fs_write_whole(fs, path, content->data, content->len, 0, err);
-    trm_writer_close(content);
-    return status;
 }
 
 trm_status trm_paxos_store_make(trm_fs *fs, const char *dir, uint64_t store_id, uint64_t *out, trm_err *err)
@@ -179,12 +124,13 @@ trm_status trm_paxos_store_make(trm_fs *fs, const char *dir, uint64_t store_id, 
     status = trm_paxos_store_id(fs, dir, &id, err);
     if (status == TRM_ELOST) {
         char path[TRM_FS_PATH_BYTES_MAX];
-        path_in(path, dir, "identity");
-        trm_writer content;
-        trm_writer_init(&content);
-        put_head(&content, identity_magic, store_id);
-        put_crc(&content);
-        status = write_whole(fs, path, &content, err);
+        trm_fs_path(path, "%s/identity", dir);
+        trm_writer content = {0};
+        trm_frame_begin(&content, TRM_FRAME_PAXOS_STORE);
+        trm_put_u64(&content, store_id);
+        trm_frame_end(&content, 0);
+        status = trm_fs_save(fs, path, &content, 0, err);
+        trm_writer_close(&content);
     }
     fs->ops->close(lock);
     if (status == TRM_OK)
@@ -197,7 +143,7 @@ static trm_status read_register(trm_fs *fs, const char *dir, uint64_t store_id, 
                                 trm_paxos_acceptor *out, trm_err *err)
 {
     char path[TRM_FS_PATH_BYTES_MAX];
-    register_path(path, dir, register_id);
+    trm_fs_path(path, REGISTER_PATH, dir, register_id);
     uint8_t *bytes;
     size_t len;
     trm_status status = trm_fs_read_whole(fs, path, FILE_BYTES_MAX, &bytes, &len, err);
@@ -242,11 +188,11 @@ static trm_status answer_locked(trm_fs *fs, const char *dir, uint64_t register_i
      * the directory sync. */
     if (action == TRM_PAXOS_PERSIST || reply.type != TRM_PAXOS_REFUSED) {
         char path[TRM_FS_PATH_BYTES_MAX];
-        register_path(path, dir, register_id);
-        trm_writer content;
-        trm_writer_init(&content);
+        trm_fs_path(path, REGISTER_PATH, dir, register_id);
+        trm_writer content = {0};
         trm_paxos_register_encode(&next, &content);
-        status = write_whole(fs, path, &content, err);
+        status = trm_fs_save(fs, path, &content, 0, err);
+        trm_writer_close(&content);
     }
     if (status == TRM_OK)
         *answer = reply;

@@ -1,10 +1,10 @@
 /* See raft_log.h. */
 #include "runtime/consensus/raft_log.h"
 
+#include "runtime/base/array.h"
+
 #include <assert.h>
 #include <stdlib.h>
-
-#define FIRST_SLOTS 64u
 
 void raft_log_init(raft_log *self, uint64_t base_index, uint64_t base_term)
 {
@@ -44,14 +44,9 @@ trm_status raft_log_reserve(raft_log *self, size_t more, trm_err *err)
         self->head = 0;
         return TRM_OK;
     }
-    size_t wanted = self->capacity ? self->capacity : FIRST_SLOTS;
-    while (wanted < self->head + self->len + more)
-        wanted *= 2;
-    trm_raft_entry *slots = realloc(self->slots, wanted * sizeof *slots);
-    if (!slots)
+    size_t wanted = self->head + self->len + more;
+    if (!TRM_RESERVE(self->slots, self->capacity, wanted))
         return trm_err_set(err, TRM_ENOMEM, "no memory for %zu entries of the replicated log", wanted);
-    self->slots = slots;
-    self->capacity = wanted;
     return TRM_OK;
 }
 

@@ -2,6 +2,7 @@
 
 #include "runtime/host/allocation.h"
 
+#include "runtime/base/array.h"
 #include "runtime/os/fs.h"
 
 #include <stdio.h>
@@ -23,14 +24,8 @@ static bool add(trm_allocation *self, const char *name, size_t len, uint32_t slo
     if (!len || len >= TRM_ALLOCATION_NAME_BYTES || strspn(name, NAME_CHARACTERS) < len || name[0] == '-' ||
         self->count == TRM_ALLOCATION_HOSTS_MAX)
         return false;
-    if (self->count == self->room) {
-        uint32_t room = self->room ? self->room * 2 : 16;
-        trm_allocated_host *hosts = realloc(self->hosts, room * sizeof *hosts);
-        if (!hosts)
-            return false;
-        self->hosts = hosts;
-        self->room = room;
-    }
+    if (!TRM_RESERVE(self->hosts, self->room, self->count + 1))
+        return false;
     char *copy = strndup(name, len);
     if (copy)
         self->hosts[self->count++] = (trm_allocated_host){.name = copy, .slots = slots};

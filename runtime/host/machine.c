@@ -7,6 +7,7 @@
 #include "runtime/host/flux.h"
 #include "runtime/host/slurm_memory.h"
 #include "runtime/host/variable_number.h"
+#include "runtime/os/fs.h"
 
 #include <ctype.h>
 #include <dlfcn.h>
@@ -131,18 +132,18 @@ typedef void limit_fn(uint64_t *least, const char *dir, bool version_2);
  * counts as a limit, because a process above it is throttled until it hardly runs. */
 static void lower_by_memory(uint64_t *least, const char *dir, bool version_2)
 {
-    char path[PATH_BYTES + 64];
+    char path[TRM_FS_PATH_BYTES_MAX];
     uint64_t limit = UINT64_MAX, high, used = 0, cache = 0, active = 0;
-    snprintf(path, sizeof path, "%s/%s", dir, version_2 ? "memory.max" : "memory.limit_in_bytes");
+    trm_fs_path(path, "%s/%s", dir, version_2 ? "memory.max" : "memory.limit_in_bytes");
     file_numbers(path, &limit, 1);
-    snprintf(path, sizeof path, "%s/memory.high", dir);
+    trm_fs_path(path, "%s/memory.high", dir);
     if (version_2 && file_numbers(path, &high, 1))
         lower(&limit, high);
     if (limit == UINT64_MAX)
         return;
-    snprintf(path, sizeof path, "%s/%s", dir, version_2 ? "memory.current" : "memory.usage_in_bytes");
+    trm_fs_path(path, "%s/%s", dir, version_2 ? "memory.current" : "memory.usage_in_bytes");
     file_numbers(path, &used, 1);
-    snprintf(path, sizeof path, "%s/memory.stat", dir);
+    trm_fs_path(path, "%s/memory.stat", dir);
     line_number(path, version_2 ? "inactive_file" : "total_inactive_file", &cache);
     line_number(path, version_2 ? "active_file" : "total_active_file", &active);
     cache += active;
@@ -154,12 +155,12 @@ static void lower_by_memory(uint64_t *least, const char *dir, bool version_2)
  * limit. */
 static void lower_by_quota(uint64_t *least, const char *dir, bool version_2)
 {
-    char path[PATH_BYTES + 64];
+    char path[TRM_FS_PATH_BYTES_MAX];
     uint64_t quota_and_period_us[2];
-    snprintf(path, sizeof path, "%s/%s", dir, version_2 ? "cpu.max" : "cpu.cfs_quota_us");
+    trm_fs_path(path, "%s/%s", dir, version_2 ? "cpu.max" : "cpu.cfs_quota_us");
     if (!file_numbers(path, quota_and_period_us, version_2 ? 2 : 1))
         return;
-    snprintf(path, sizeof path, "%s/cpu.cfs_period_us", dir);
+    trm_fs_path(path, "%s/cpu.cfs_period_us", dir);
     if (!version_2 && !file_numbers(path, quota_and_period_us + 1, 1))
         return;
     if (quota_and_period_us[0] && quota_and_period_us[1])
@@ -198,9 +199,8 @@ static bool has_controller(const char *list, const char *controller)
 static void lower_by_cgroups(uint64_t *least, const char *proc, const char *cgroup, const char *controller,
                              limit_fn *lower_by)
 {
-    char path[PATH_BYTES], line[PATH_BYTES], root[PATH_BYTES];
-    snprintf(path, sizeof path, "%s/self/cgroup", proc);
-    FILE *file = fopen(path, "re");
+    char path[TRM_FS_PATH_BYTES_MAX], line[PATH_BYTES], root[PATH_BYTES];
+    FILE *file = fopen(trm_fs_path(path, "%s/self/cgroup", proc), "re");
     if (!file)
         return;
     while (fgets(line, sizeof line, file)) { /* NUMBER:CONTROLLERS:PATH; no controllers in version 2 */
@@ -239,10 +239,10 @@ static void lower_to(trm_memory_bound *least, uint64_t bytes, const char *origin
 
 trm_memory_bound trm_machine_memory_at(const char *proc, const char *cgroup)
 {
-    char path[PATH_BYTES], setting[TRM_MEMORY_ORIGIN_BYTES];
+    char path[TRM_FS_PATH_BYTES_MAX], setting[TRM_MEMORY_ORIGIN_BYTES];
     trm_memory_bound least = {.bytes = UINT64_MAX};
     uint64_t kib, of_cgroups = UINT64_MAX, of_job = UINT64_MAX;
-    snprintf(path, sizeof path, "%s/meminfo", proc);
+    trm_fs_path(path, "%s/meminfo", proc);
     if (line_number(path, "MemAvailable:", &kib) || line_number(path, "MemTotal:", &kib))
         lower_to(&least, kib * 1024, "the host's available memory");
     lower_by_cgroups(&of_cgroups, proc, cgroup, "memory", lower_by_memory);

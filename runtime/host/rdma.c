@@ -2,6 +2,8 @@
 
 #include "runtime/host/rdma.h"
 
+#include "runtime/os/fs.h"
+
 #include <glob.h>
 #include <limits.h>
 #include <stdbool.h>
@@ -14,8 +16,7 @@
 static bool begins_with(const char *port, const char *attribute, const char *text)
 {
     char path[PATH_MAX], line[64];
-    snprintf(path, sizeof path, "%s/%s", port, attribute);
-    FILE *file = fopen(path, "re");
+    FILE *file = fopen(trm_fs_path(path, "%s/%s", port, attribute), "re");
     if (!file)
         return !text[0];
     bool begins = fgets(line, sizeof line, file) && strncmp(line, text, strlen(text)) == 0;
@@ -28,8 +29,7 @@ static bool has_active_port(const char *device, const char *link_layer)
     char pattern[PATH_MAX];
     glob_t ports;
     bool found = false;
-    snprintf(pattern, sizeof pattern, "%s/ports/*", device);
-    if (glob(pattern, 0, NULL, &ports) != 0)
+    if (glob(trm_fs_path(pattern, "%s/ports/*", device), 0, NULL, &ports) != 0)
         return false;
     for (size_t i = 0; i < ports.gl_pathc && !found; i++)
         found = begins_with(ports.gl_pathv[i], "state", "4: ACTIVE") &&

@@ -5,6 +5,7 @@
 #include "runtime/mpi/transport.h"
 #include "runtime/host/rdma.h"
 #include "runtime/mpi/ucx_settings.h"
+#include "runtime/os/fs.h"
 
 #include <dlfcn.h>
 #include <libgen.h>
@@ -181,8 +182,7 @@ static bool is_built(const char *component)
     if (!symbol || !dladdr(symbol, &loaded))
         return false;
     snprintf(library, sizeof library, "%s", loaded.dli_fname);
-    snprintf(text, sizeof text, "%s/openmpi/mca_%s.so", dirname(library), component);
-    return access(text, F_OK) == 0;
+    return access(trm_fs_path(text, "%s/openmpi/mca_%s.so", dirname(library), component), F_OK) == 0;
 }
 
 typedef enum ucx_way { UCX_NOT, UCX_AS_PML, UCX_AS_BTL } ucx_way;
@@ -326,8 +326,7 @@ static bool has_psm3(void)
     char path[PATH_MAX];
     for (const char *at = getenv("FI_PROVIDER_PATH"); at && *at; at += *at == ':') {
         int len = (int)strcspn(at, ":");
-        snprintf(path, sizeof path, "%.*s/libpsm3-fi.so", len, at);
-        if (access(path, R_OK) == 0)
+        if (access(trm_fs_path(path, "%.*s/libpsm3-fi.so", len, at), R_OK) == 0)
             return true;
         at += len;
     }

@@ -3,6 +3,7 @@
 
 #include "runtime/mpi/process_manager.h"
 
+#include "runtime/base/fnv.h"
 #include "runtime/os/child.h"
 
 #include <dlfcn.h>
@@ -187,13 +188,10 @@ void trm_manager_abort(int status)
 static uint64_t hash_of(const char *first, const char *second)
 {
     char both[2 * PMI_LINE_BYTES];
-    uint64_t hash = 0xcbf29ce484222325u;
     if (!first)
         return 0;
     snprintf(both, sizeof both, "%s %s", first, second ? second : "");
-    for (const char *at = both; *at; at++)
-        hash = (hash ^ (uint8_t)*at) * 0x100000001b3u;
-    return hash;
+    return trm_fnv(TRM_FNV_BASIS, both, strlen(both));
 }
 
 /* mpirun comes first, because its ranks may inherit the variables of a step. Open MPI 4's namespace has only

@@ -4,6 +4,7 @@
 #include "runtime/mpi/ucx_settings.h"
 
 #include "runtime/host/rdma.h"
+#include "runtime/os/fs.h"
 
 #include <dlfcn.h>
 #include <libgen.h>
@@ -48,9 +49,9 @@ static void read_line(setting given[SETTINGS], const char *path, char *line)
 static void read_file(setting given[SETTINGS], const char *dir, const char *below)
 {
     char path[PATH_MAX], line[2 * VALUE_BYTES];
-    if (!dir || (size_t)snprintf(path, sizeof path, "%s%s/ucx.conf", dir, below) >= sizeof path)
+    if (!dir)
         return;
-    FILE *file = fopen(path, "re");
+    FILE *file = fopen(trm_fs_path(path, "%s%s/ucx.conf", dir, below), "re");
     if (!file)
         return;
     while (fgets(line, sizeof line, file))
@@ -69,8 +70,7 @@ static const char *find_library_dir(char out[PATH_MAX])
     }
     for (const char *at = getenv("LD_LIBRARY_PATH"); at && *at; at += *at == ':') {
         int len = (int)strcspn(at, ":");
-        snprintf(out, PATH_MAX, "%.*s/libucs.so.0", len, at);
-        if (access(out, F_OK) == 0)
+        if (access(trm_fs_path(out, "%.*s/libucs.so.0", len, at), F_OK) == 0)
             return dirname(out);
         at += len;
     }

@@ -3,6 +3,8 @@
 
 #include "runtime/os/own_files.h"
 
+#include "runtime/os/fs.h"
+
 #include <dlfcn.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -22,7 +24,6 @@ void trm_own_dir(char out[TRM_OWN_DIR_BYTES], const char *kind, const char *vari
     if (!dladdr(installed, &about) || !realpath(about.dli_fname, library))
         strcpy(library, "/"); /* the library was deleted while in use */
     *strrchr(library, '/') = 0;
-    snprintf(out, TRM_OWN_DIR_BYTES, "%s/../%s/.libs", library, kind);
-    if (access(out, X_OK) != 0)
-        snprintf(out, TRM_OWN_DIR_BYTES, "%s/%s/%s", library, installed, kind);
+    if (access(trm_fs_path(out, "%s/../%s/.libs", library, kind), X_OK) != 0)
+        trm_fs_path(out, "%s/%s/%s", library, installed, kind);
 }

@@ -9,7 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 
-typedef struct unsynced {
+typedef struct trm_unsynced_path {
     bool is_dir, is_optional;
     char path[TRM_FS_PATH_BYTES_MAX];
 } unsynced;
@@ -21,10 +21,9 @@ static trm_fs *real_of(trm_fs *fs)
 
 static unsynced *find(const trm_sync_batch *self, const char *path)
 {
-    unsynced *all = (void *)self->paths.data;
-    for (size_t i = 0; i < self->paths.len / sizeof *all; i++)
-        if (strcmp(all[i].path, path) == 0)
-            return &all[i];
+    TRM_FOR_EACH (one, &self->paths)
+        if (strcmp(one->path, path) == 0)
+            return one;
     return NULL;
 }
 
@@ -36,7 +35,7 @@ static void note(trm_sync_batch *self, const char *path, bool is_dir, bool is_op
     if (known)
         known->is_optional &= is_optional;
     else
-        trm_put_bytes(&self->paths, &added, sizeof added);
+        TRM_PUSH(&self->paths, added);
 }
 
 static trm_status open_noted(trm_fs *fs, const char *path, int flags, trm_file **out, trm_err *err)
@@ -152,15 +151,15 @@ static trm_status sync_file(trm_fs *fs, const char *path, trm_err *err)
 static trm_status sync_one(void *context, uint32_t index, trm_err *err)
 {
     const trm_sync_batch *self = context;
-    const unsynced *one = (const unsynced *)(void *)self->paths.data + index;
+    const unsynced *one = &self->paths.at[index];
     trm_status status = (one->is_dir ? self->real->ops->sync_dir : sync_file)(self->real, one->path, err);
     return status == TRM_ELOST || one->is_optional ? TRM_OK : status;
 }
 
 static trm_status sync_all(trm_sync_batch *self, trm_err *err)
 {
-    uint32_t count = (uint32_t)(self->paths.len / sizeof(unsynced));
-    if (!trm_writer_ok(&self->paths))
+    uint32_t count = (uint32_t)self->paths.count;
+    if (self->paths.failed)
         return trm_err_set(err, TRM_ENOMEM, "no memory to list the files that need a sync");
     if (self->real == trm_fs_posix()) /* no other is made for threads */
         return trm_parallel_long(count, sync_one, self, err);
@@ -187,6 +186,6 @@ trm_status trm_sync_batch_end(trm_sync_batch *self, trm_err *err)
 
 void trm_sync_batch_close(trm_sync_batch *self)
 {
-    trm_writer_close(&self->paths);
+    TRM_VEC_CLOSE(&self->paths);
     self->real = NULL;
 }

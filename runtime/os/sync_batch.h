@@ -4,14 +4,15 @@
 #ifndef TRM_RUNTIME_OS_SYNC_BATCH_H
 #define TRM_RUNTIME_OS_SYNC_BATCH_H
 
+#include "runtime/base/array.h"
 #include "runtime/base/bytes.h"
 #include "runtime/os/fs.h"
 
 typedef struct trm_sync_batch {
     trm_fs fs;
     trm_fs_ops ops;
-    trm_fs *real;     /* NULL: the batch has not begun, or has ended */
-    trm_writer paths; /* to sync */
+    trm_fs *real;                            /* NULL: the batch has not begun, or has ended */
+    TRM_VEC(struct trm_unsynced_path) paths; /* to sync */
     char seal[TRM_FS_PATH_BYTES_MAX], seal_draft[TRM_FS_PATH_BYTES_MAX];
     trm_status failure;
     trm_err why;

@@ -7,20 +7,15 @@
 
 #include <string.h>
 
-typedef struct unsynced {
+typedef struct trm_unsynced_update {
     uint64_t sequence, added_ns;
     trm_log_position last; /* zero: it has no entries */
     size_t bytes;
 } unsynced;
 
-static const unsynced *oldest(const trm_disk_lag *self)
-{
-    return (const void *)self->unsynced.data;
-}
-
 void trm_disk_lag_close(trm_disk_lag *self)
 {
-    trm_writer_close(&self->unsynced);
+    TRM_VEC_CLOSE(&self->unsynced);
     trm_int_map_close(&self->peers);
 }
 
@@ -31,12 +26,12 @@ bool trm_disk_lag_add(trm_disk_lag *self, const trm_raft_update *update, bool aw
         added.last = (trm_log_position){update->entries[i].index, update->entries[i].term};
         added.bytes += update->entries[i].len;
     }
-    trm_put_bytes(&self->unsynced, &added, sizeof added);
+    TRM_PUSH(&self->unsynced, added);
     self->unsynced_bytes += added.bytes;
     self->newest = added.sequence;
     if (awaits_disk || self->unsynced_bytes > TRM_LAG_BYTES_MAX)
         self->awaited = added.sequence;
-    return trm_writer_ok(&self->unsynced);
+    return !self->unsynced.failed;
 }
 
 /* Never asks while a sync is under way, unless something waits: snapshots are written in the gaps. */
@@ -57,10 +52,10 @@ bool trm_disk_lag_take_sync(trm_disk_lag *self, uint64_t now_ns, uint64_t *wake_
 
 bool trm_disk_lag_synced(trm_disk_lag *self, uint64_t sequence)
 {
-    const unsynced *all = oldest(self);
+    const unsynced *all = self->unsynced.at;
     size_t done = 0;
     bool has_moved = false;
-    for (; done < self->unsynced.len / sizeof *all && all[done].sequence <= sequence; done++) {
+    for (; done < self->unsynced.count && all[done].sequence <= sequence; done++) {
         self->unsynced_bytes -= all[done].bytes;
         self->synced = all[done].sequence;
         if (!all[done].last.index)
@@ -68,17 +63,18 @@ bool trm_disk_lag_synced(trm_disk_lag *self, uint64_t sequence)
         self->durable = all[done].last;
         has_moved = true;
     }
-    self->unsynced.len -= done * sizeof *all;
+    self->unsynced.count -= done;
     if (done)
-        memmove(self->unsynced.data, all + done, self->unsynced.len);
+        memmove(self->unsynced.at, all + done, self->unsynced.count * sizeof *all);
     return has_moved;
 }
 
 uint64_t trm_disk_lag_persisted(const trm_disk_lag *self, uint64_t now_ns)
 {
-    if (!self->unsynced.len || self->synced < self->awaited)
+    if (!self->unsynced.count || self->synced < self->awaited)
         return self->synced;
-    return now_ns > oldest(self)->added_ns + TRM_LAG_MS_MAX * TRM_NS_PER_MS ? self->synced : self->newest;
+    return now_ns > self->unsynced.at->added_ns + TRM_LAG_MS_MAX * TRM_NS_PER_MS ? self->synced
+                                                                                 : self->newest;
 }
 
 /* Without memory the report is lost, like any message. */

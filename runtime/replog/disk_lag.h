@@ -7,6 +7,7 @@
 #ifndef TRM_RUNTIME_REPLOG_DISK_LAG_H
 #define TRM_RUNTIME_REPLOG_DISK_LAG_H
 
+#include "runtime/base/array.h"
 #include "runtime/base/bytes.h"
 #include "runtime/base/int_map.h"
 #include "runtime/consensus/raft.h"
@@ -22,7 +23,7 @@ typedef struct trm_log_position {
 
 /* All zero at first. Sequences are those of the core's updates. */
 typedef struct trm_disk_lag {
-    trm_writer unsynced; /* the updates, oldest first */
+    TRM_VEC(struct trm_unsynced_update) unsynced; /* the updates, oldest first */
     size_t unsynced_bytes;
     uint64_t newest, awaited, requested, synced; /* sequences */
     uint64_t sync_ns; /* the earliest time for the next sync that nothing waits for */

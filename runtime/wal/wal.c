@@ -4,6 +4,7 @@
  * Crash safety depends on this order: a segment is synced before the next one starts. A new segment is
  * allocated, zeroed, given its header and synced under the name "spare", then renamed. Its name is durable
  * before it receives records. */
+#include "runtime/base/array.h"
 #include "runtime/wal/wal_internal.h"
 
 #include <assert.h>
@@ -29,7 +30,7 @@ static trm_status refuse(const trm_wal *self, trm_err *err)
 static void spare_drop(trm_wal *self)
 {
     char path[TRM_FS_PATH_BYTES_MAX];
-    wal_path(path, self->dir, WAL_SPARE_NAME);
+    trm_fs_path(path, "%s/" WAL_SPARE_NAME, self->dir);
     if (self->spare)
         self->fs->ops->close(self->spare);
     self->spare = NULL;
@@ -39,7 +40,7 @@ static void spare_drop(trm_wal *self)
 static trm_status spare_make(trm_wal *self, uint64_t bytes, trm_err *err)
 {
     char path[TRM_FS_PATH_BYTES_MAX];
-    wal_path(path, self->dir, WAL_SPARE_NAME);
+    trm_fs_path(path, "%s/" WAL_SPARE_NAME, self->dir);
     int flags = TRM_FS_WRITE | TRM_FS_CREATE | TRM_FS_TRUNCATE;
     trm_status status = self->fs->ops->open(self->fs, path, flags, &self->spare, err);
     if (status != TRM_OK)
@@ -70,19 +71,6 @@ void trm_wal_prepare(trm_wal *self)
     spare_make(self, next_capacity(self, 0), NULL);
 }
 
-static bool segments_reserve(trm_wal *self)
-{
-    if (self->segments_len < self->segments_capacity)
-        return true;
-    size_t wanted = self->segments_capacity ? 2 * self->segments_capacity : 8;
-    wal_segment *segments = realloc(self->segments, wanted * sizeof *segments);
-    if (!segments)
-        return false;
-    self->segments = segments;
-    self->segments_capacity = wanted;
-    return true;
-}
-
 /* Writes and syncs the spare segment's header. */
 static trm_status spare_head(trm_wal *self, wal_header *header, trm_err *err)
 {
@@ -110,8 +98,8 @@ static trm_status spare_head(trm_wal *self, wal_header *header, trm_err *err)
 static trm_status spare_name(trm_wal *self, uint64_t sequence, trm_err *err)
 {
     char from[TRM_FS_PATH_BYTES_MAX], to[TRM_FS_PATH_BYTES_MAX];
-    wal_path(from, self->dir, WAL_SPARE_NAME);
-    wal_numbered_path(to, self->dir, WAL_SEGMENT_FORMAT, sequence);
+    trm_fs_path(from, "%s/" WAL_SPARE_NAME, self->dir);
+    trm_fs_path(to, "%s/" WAL_SEGMENT_FORMAT, self->dir, sequence);
     trm_status status = self->fs->ops->rename(self->fs, from, to, err);
     if (status == TRM_ENOSPACE)
         return status;
@@ -125,7 +113,7 @@ trm_status wal_roll(trm_wal *self, uint64_t need, trm_err *err)
     trm_status status = trm_wal_sync(self, err);
     if (status != TRM_OK)
         return status;
-    if (!segments_reserve(self))
+    if (!TRM_RESERVE(self->segments, self->segments_capacity, self->segments_len + 1))
         return trm_err_set(err, TRM_ENOMEM, "no memory for another segment");
     if (self->spare && self->spare_bytes < need + TRM_WAL_BLOCK_BYTES)
         spare_drop(self);

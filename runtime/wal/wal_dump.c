@@ -87,10 +87,10 @@ static void show_end(const wal_scan *scan, dump *self)
             (unsigned long long)newest->sequence);
     if (scan->remains.begun || scan->remains.end || scan->short_file)
         fprintf(self->out, ", followed by an unfinished write (left by a crash; the next open drops it)");
-    if (scan->sequences_len > scan->segments_len)
+    if (scan->sequences.count > scan->segments_len)
         fprintf(self->out,
                 "\n%zu segments before it are covered by the snapshot (the next open removes them)",
-                scan->sequences_len - scan->segments_len);
+                scan->sequences.count - scan->segments_len);
     if (scan->aside)
         fprintf(self->out, "\na snapshot half written (the next open removes it)");
     if (scan->reset)
@@ -110,7 +110,7 @@ trm_status trm_wal_dump(trm_fs *fs, const char *dir, bool entries, FILE *out, tr
     scan.each = show_record;
     scan.context = &self;
     trm_status status = wal_scan_names(&scan, err);
-    if (status == TRM_OK && scan.sequences_len == 0 && scan.snapshots_len == 0)
+    if (status == TRM_OK && scan.sequences.count == 0 && scan.snapshots.count == 0)
         status = trm_err_set(err, TRM_ELOST, "there is no log in %s", dir);
     if (status == TRM_OK)
         status = wal_scan_content(&scan, err);

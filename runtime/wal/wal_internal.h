@@ -2,14 +2,17 @@
 #ifndef TRM_RUNTIME_WAL_WAL_INTERNAL_H
 #define TRM_RUNTIME_WAL_WAL_INTERNAL_H
 
+#include "runtime/base/array.h"
 #include "runtime/wal/wal_state.h"
+
+#include <inttypes.h>
 
 /* Names in the directory. */
 #define WAL_LOCK_NAME "lock"
 #define WAL_SPARE_NAME "spare"
 #define WAL_SNAPSHOT_ASIDE_NAME "snapshot.new"
-#define WAL_SEGMENT_FORMAT "segment-%016llx"
-#define WAL_SNAPSHOT_FORMAT "snapshot-%016llx"
+#define WAL_SEGMENT_FORMAT "segment-%016" PRIx64
+#define WAL_SNAPSHOT_FORMAT "snapshot-%016" PRIx64
 
 typedef struct wal_segment {
     uint64_t sequence;
@@ -24,11 +27,9 @@ typedef struct wal_segment {
 typedef struct wal_scan {
     trm_fs *fs;
     const char *dir;
-    uint64_t *sequences; /* numbers of the existing segments, ascending */
-    size_t sequences_len;
-    uint64_t *snapshots; /* indexes of the existing snapshots, ascending */
-    size_t snapshots_len;
-    bool aside; /* a half-written snapshot exists */
+    trm_u64_vec sequences; /* numbers of the existing segments, ascending */
+    trm_u64_vec snapshots; /* indexes of the existing snapshots, ascending */
+    bool aside;            /* a half-written snapshot exists */
     bool spare;
     uint8_t *snapshot_bytes; /* contents of the newest snapshot file */
     trm_wal_snapshot snapshot;
@@ -84,9 +85,6 @@ struct trm_wal {
     trm_err why;
 };
 
-/* "dir/name" of a segment or snapshot, or of a fixed name. */
-void wal_path(char out[TRM_FS_PATH_BYTES_MAX], const char *dir, const char *name);
-void wal_numbered_path(char out[TRM_FS_PATH_BYTES_MAX], const char *dir, const char *format, uint64_t number);
 /* Marks the log as permanently failed, and returns `status`. */
 trm_status wal_fail(trm_wal *self, trm_status status, trm_err *err);
 /* Adds a reset record, which discards all entries: the log continues after (index, term). */

@@ -21,7 +21,7 @@ trm_status trm_wal_exists(trm_fs *fs, const char *dir, bool *out, trm_err *err)
     wal_scan_init(&scan, fs, dir);
     trm_status status = wal_scan_names(&scan, err);
     if (status == TRM_OK || status == TRM_ELOST) {
-        *out = status == TRM_OK && (scan.sequences_len > 0 || scan.snapshots_len > 0);
+        *out = status == TRM_OK && (scan.sequences.count > 0 || scan.snapshots.count > 0);
         status = TRM_OK;
     }
     wal_scan_close(&scan);
@@ -44,7 +44,7 @@ trm_status trm_wal_check_idle(trm_fs *fs, const char *dir, trm_err *err)
     bool locked = false;
     if (strlen(dir) > DIR_BYTES_MAX)
         return TRM_OK; /* nobody can have opened it */
-    wal_path(path, dir, WAL_LOCK_NAME);
+    trm_fs_path(path, "%s/" WAL_LOCK_NAME, dir);
     trm_status status = fs->ops->open(fs, path, TRM_FS_READ, &lock, err);
     if (status != TRM_OK)
         return status == TRM_ELOST ? TRM_OK : status;
@@ -61,15 +61,14 @@ trm_status trm_wal_unlock(trm_fs *fs, const char *dir, trm_err *err)
     trm_status status = trm_wal_check_idle(fs, dir, err);
     if (status != TRM_EFENCED)
         return status;
-    wal_path(path, dir, WAL_LOCK_NAME);
-    return fs->ops->remove(fs, path, err);
+    return fs->ops->remove(fs, trm_fs_path(path, "%s/" WAL_LOCK_NAME, dir), err);
 }
 
 /* Locks a separate file, which also holds the owner's name. */
 static trm_status lock_dir(trm_wal *self, const char *owner, trm_err *err)
 {
     char path[TRM_FS_PATH_BYTES_MAX];
-    wal_path(path, self->dir, WAL_LOCK_NAME);
+    trm_fs_path(path, "%s/" WAL_LOCK_NAME, self->dir);
     trm_status status = self->fs->ops->open(self->fs, path, TRM_FS_WRITE | TRM_FS_CREATE, &self->lock, err);
     if (status != TRM_OK)
         return status;
@@ -95,34 +94,28 @@ static void repaired(trm_wal *self, const char *what)
     trm_info("%s: %s", self->dir, what);
 }
 
-static trm_status remove_numbered(trm_wal *self, const char *format, uint64_t number, trm_err *err)
-{
-    char path[TRM_FS_PATH_BYTES_MAX];
-    wal_numbered_path(path, self->dir, format, number);
-    return self->fs->ops->remove(self->fs, path, err);
-}
-
 /* Removes stray files left by a crash. */
 static trm_status tidy(trm_wal *self, const wal_scan *scan, trm_err *err)
 {
     char path[TRM_FS_PATH_BYTES_MAX];
     trm_status status = TRM_OK;
     if (scan->spare) {
-        wal_path(path, self->dir, WAL_SPARE_NAME);
-        status = self->fs->ops->remove(self->fs, path, err);
+        status = self->fs->ops->remove(self->fs, trm_fs_path(path, "%s/" WAL_SPARE_NAME, self->dir), err);
     }
     if (status == TRM_OK && scan->aside) {
-        wal_path(path, self->dir, WAL_SNAPSHOT_ASIDE_NAME);
+        trm_fs_path(path, "%s/" WAL_SNAPSHOT_ASIDE_NAME, self->dir);
         status = self->fs->ops->remove(self->fs, path, err);
         repaired(self, "removed a snapshot that was not finished");
     }
-    for (size_t i = 0; i + 1 < scan->snapshots_len && status == TRM_OK; i++) {
-        status = remove_numbered(self, WAL_SNAPSHOT_FORMAT, scan->snapshots[i], err);
+    for (size_t i = 0; i + 1 < scan->snapshots.count && status == TRM_OK; i++) {
+        status = self->fs->ops->remove(
+            self->fs, trm_fs_path(path, "%s/" WAL_SNAPSHOT_FORMAT, self->dir, scan->snapshots.at[i]), err);
         repaired(self, "removed a snapshot that a newer one replaces");
     }
     /* Not counted as a repair: compaction keeps the newest segment, which the snapshot may cover by now. */
-    for (size_t i = 0; i + scan->segments_len < scan->sequences_len && status == TRM_OK; i++)
-        status = remove_numbered(self, WAL_SEGMENT_FORMAT, scan->sequences[i], err);
+    for (size_t i = 0; i + scan->segments_len < scan->sequences.count && status == TRM_OK; i++)
+        status = self->fs->ops->remove(
+            self->fs, trm_fs_path(path, "%s/" WAL_SEGMENT_FORMAT, self->dir, scan->sequences.at[i]), err);
     return status;
 }
 
@@ -184,7 +177,7 @@ static trm_status open_newest(trm_wal *self, const wal_scan *scan, trm_err *err)
 {
     const wal_segment *newest = &self->segments[self->segments_len - 1];
     char path[TRM_FS_PATH_BYTES_MAX];
-    wal_numbered_path(path, self->dir, WAL_SEGMENT_FORMAT, newest->sequence);
+    trm_fs_path(path, "%s/" WAL_SEGMENT_FORMAT, self->dir, newest->sequence);
     trm_status status = self->fs->ops->open(self->fs, path, TRM_FS_WRITE, &self->file, err);
     if (status != TRM_OK)
         return status;
@@ -227,7 +220,7 @@ static trm_status load(trm_wal *self, wal_scan *scan, bool is_synced, trm_err *e
 static trm_status create(trm_wal *self, uint64_t log_id, trm_err *err)
 {
     char path[TRM_FS_PATH_BYTES_MAX];
-    wal_path(path, self->dir, WAL_SPARE_NAME);
+    trm_fs_path(path, "%s/" WAL_SPARE_NAME, self->dir);
     trm_status status = self->fs->ops->remove(self->fs, path, err);
     if (status != TRM_OK && status != TRM_ELOST)
         return status;
@@ -240,7 +233,7 @@ static trm_status open_locked(trm_wal *self, const trm_wal_config *config, trm_e
     wal_scan scan;
     wal_scan_init(&scan, self->fs, self->dir);
     trm_status status = wal_scan_names(&scan, err);
-    if (status == TRM_OK && (scan.sequences_len > 0 || scan.snapshots_len > 0))
+    if (status == TRM_OK && (scan.sequences.count > 0 || scan.snapshots.count > 0))
         status = load(self, &scan, config->is_synced, err);
     else if (status == TRM_OK && config->create)
         status = create(self, config->log_id, err);

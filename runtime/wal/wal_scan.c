@@ -1,5 +1,6 @@
 /* Scans a log's directory without changing it, and distinguishes the effects of a crash from corruption.
  * Used by open, which makes the repairs, and by the dump. */
+#include "runtime/base/array.h"
 #include "runtime/wal/wal_internal.h"
 
 #include <stdio.h>
@@ -7,21 +8,6 @@
 #include <string.h>
 
 #define SNAPSHOT_BYTES_MAX ((size_t)1 << 40)
-
-void wal_path(char out[TRM_FS_PATH_BYTES_MAX], const char *dir, const char *name)
-{
-    snprintf(out, TRM_FS_PATH_BYTES_MAX, "%s/%s", dir, name);
-}
-
-void wal_numbered_path(char out[TRM_FS_PATH_BYTES_MAX], const char *dir, const char *format, uint64_t number)
-{
-    char name[64];
-#pragma GCC diagnostic push
-#pragma GCC diagnostic ignored "-Wformat-nonliteral"
-    snprintf(name, sizeof name, format, (unsigned long long)number);
-#pragma GCC diagnostic pop
-    wal_path(out, dir, name);
-}
 
 void wal_scan_init(wal_scan *self, trm_fs *fs, const char *dir)
 {
@@ -34,22 +20,10 @@ void wal_scan_close(wal_scan *self)
     for (size_t i = 0; i < self->segments_len; i++)
         free(self->segments[i].bytes);
     free(self->segments);
-    free(self->sequences);
-    free(self->snapshots);
+    TRM_VEC_CLOSE(&self->sequences);
+    TRM_VEC_CLOSE(&self->snapshots);
     free(self->snapshot_bytes);
     wal_state_close(&self->state);
-}
-
-static bool add_number(uint64_t **numbers, size_t *len, uint64_t number)
-{
-    if ((*len & (*len - 1)) == 0) { /* full at every power of two */
-        uint64_t *more = realloc(*numbers, (*len ? 2 * *len : 1) * sizeof *more);
-        if (!more)
-            return false;
-        *numbers = more;
-    }
-    (*numbers)[(*len)++] = number;
-    return true;
 }
 
 /* "prefix" and 16 hexadecimal digits in lower case, nothing else. */
@@ -69,20 +43,14 @@ static trm_status see_name(const char *name, void *context)
     uint64_t number;
     bool room = true;
     if (numbered(name, "segment-", &number))
-        room = add_number(&self->sequences, &self->sequences_len, number);
+        room = TRM_PUSH(&self->sequences, number);
     else if (numbered(name, "snapshot-", &number))
-        room = add_number(&self->snapshots, &self->snapshots_len, number);
+        room = TRM_PUSH(&self->snapshots, number);
     else if (strcmp(name, WAL_SNAPSHOT_ASIDE_NAME) == 0)
         self->aside = true;
     else if (strcmp(name, WAL_SPARE_NAME) == 0)
         self->spare = true;
     return room ? TRM_OK : TRM_ENOMEM;
-}
-
-static int by_number(const void *a, const void *b)
-{
-    uint64_t x = *(const uint64_t *)a, y = *(const uint64_t *)b;
-    return x < y ? -1 : x > y;
 }
 
 trm_status wal_scan_names(wal_scan *self, trm_err *err)
@@ -92,20 +60,18 @@ trm_status wal_scan_names(wal_scan *self, trm_err *err)
         return trm_err_set(err, status, "no memory to list %s", self->dir);
     if (status != TRM_OK)
         return status;
-    if (self->sequences_len)
-        qsort(self->sequences, self->sequences_len, sizeof *self->sequences, by_number);
-    if (self->snapshots_len)
-        qsort(self->snapshots, self->snapshots_len, sizeof *self->snapshots, by_number);
+    TRM_VEC_SORT(&self->sequences, trm_compare_u64);
+    TRM_VEC_SORT(&self->snapshots, trm_compare_u64);
     return TRM_OK;
 }
 
 static trm_status read_snapshot(wal_scan *self, trm_err *err)
 {
-    if (self->snapshots_len == 0)
+    if (self->snapshots.count == 0)
         return TRM_OK;
-    uint64_t index = self->snapshots[self->snapshots_len - 1];
+    uint64_t index = self->snapshots.at[self->snapshots.count - 1];
     char path[TRM_FS_PATH_BYTES_MAX];
-    wal_numbered_path(path, self->dir, WAL_SNAPSHOT_FORMAT, index);
+    trm_fs_path(path, "%s/" WAL_SNAPSHOT_FORMAT, self->dir, index);
     size_t len;
     uint64_t log_id = 0;
     trm_status status =
@@ -125,7 +91,7 @@ static trm_status read_snapshot(wal_scan *self, trm_err *err)
 static trm_status read_segment(wal_scan *self, uint64_t sequence, wal_segment *out, trm_err *err)
 {
     char path[TRM_FS_PATH_BYTES_MAX];
-    wal_numbered_path(path, self->dir, WAL_SEGMENT_FORMAT, sequence);
+    trm_fs_path(path, "%s/" WAL_SEGMENT_FORMAT, self->dir, sequence);
     wal_segment segment = {.sequence = sequence};
     trm_status status =
         trm_fs_read_whole(self->fs, path, WAL_SEGMENT_BYTES_MAX, &segment.bytes, &segment.len, err);
@@ -151,23 +117,24 @@ static trm_status read_segment(wal_scan *self, uint64_t sequence, wal_segment *o
  * segments are leftovers from a compaction. */
 static trm_status read_segments(wal_scan *self, trm_err *err)
 {
-    self->segments = calloc(self->sequences_len, sizeof *self->segments);
+    self->segments = calloc(self->sequences.count, sizeof *self->segments);
     if (!self->segments)
-        return trm_err_set(err, TRM_ENOMEM, "no memory for %zu segments", self->sequences_len);
-    size_t first = self->sequences_len;
+        return trm_err_set(err, TRM_ENOMEM, "no memory for %zu segments", self->sequences.count);
+    size_t first = self->sequences.count;
     wal_segment *slots = self->segments;
     trm_status status = TRM_OK;
     do {
         first--;
-        if (first + 1 < self->sequences_len && self->sequences[first] + 1 != self->sequences[first + 1]) {
+        if (first + 1 < self->sequences.count &&
+            self->sequences.at[first] + 1 != self->sequences.at[first + 1]) {
             first++;
             break;
         }
-        status = read_segment(self, self->sequences[first], &slots[first], err);
+        status = read_segment(self, self->sequences.at[first], &slots[first], err);
     } while (status == TRM_OK && slots[first].header.first_index > self->snapshot.index + 1 && first > 0);
     if (status != TRM_OK)
         first++;
-    self->segments_len = self->sequences_len - first;
+    self->segments_len = self->sequences.count - first;
     memmove(slots, slots + first, self->segments_len * sizeof *slots);
     if (status == TRM_OK && slots[0].header.first_index > self->snapshot.index + 1)
         status = trm_err_set(
@@ -182,7 +149,7 @@ static trm_status corrupt_at(const wal_scan *self, const wal_segment *segment, s
                              trm_err *err)
 {
     char path[TRM_FS_PATH_BYTES_MAX];
-    wal_numbered_path(path, self->dir, WAL_SEGMENT_FORMAT, segment->sequence);
+    trm_fs_path(path, "%s/" WAL_SEGMENT_FORMAT, self->dir, segment->sequence);
     return trm_err_set(err, TRM_ECORRUPT, "%s: bad record at offset %zu: %s", path, at, why);
 }
 
@@ -232,7 +199,7 @@ static trm_status replay_segment(wal_scan *self, wal_segment *segment, const wal
 
 static trm_status replay(wal_scan *self, trm_err *err)
 {
-    if (self->snapshots_len == 0)
+    if (self->snapshots.count == 0)
         self->log_id = self->segments[0].header.log_id;
     wal_state_begin(&self->state, &self->segments[0].header);
     trm_status status = TRM_OK;
@@ -257,7 +224,7 @@ static trm_status replay(wal_scan *self, trm_err *err)
 
 trm_status wal_scan_content(wal_scan *self, trm_err *err)
 {
-    if (self->sequences_len == 0)
+    if (self->sequences.count == 0)
         return trm_err_set(err, TRM_ECORRUPT, "%s: all segments are missing; there is only a snapshot",
                            self->dir);
     trm_status status = read_snapshot(self, err);

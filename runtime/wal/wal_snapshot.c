@@ -13,7 +13,7 @@ void trm_wal_snapshot_abort(trm_wal *self)
     if (!self->aside)
         return;
     char path[TRM_FS_PATH_BYTES_MAX];
-    wal_path(path, self->dir, WAL_SNAPSHOT_ASIDE_NAME);
+    trm_fs_path(path, "%s/" WAL_SNAPSHOT_ASIDE_NAME, self->dir);
     self->fs->ops->close(self->aside);
     self->aside = NULL;
     free(self->aside_config);
@@ -43,7 +43,7 @@ trm_status trm_wal_snapshot_begin(trm_wal *self, const trm_wal_snapshot *meta, t
     self->aside_crc = trm_crc32c(0, self->aside_config, meta->config_len);
     self->aside_at = WAL_SNAPSHOT_HEADER_BYTES + meta->config_len;
     char path[TRM_FS_PATH_BYTES_MAX];
-    wal_path(path, self->dir, WAL_SNAPSHOT_ASIDE_NAME);
+    trm_fs_path(path, "%s/" WAL_SNAPSHOT_ASIDE_NAME, self->dir);
     int flags = TRM_FS_WRITE | TRM_FS_CREATE | TRM_FS_TRUNCATE;
     trm_status status = self->fs->ops->open(self->fs, path, flags, &self->aside, err);
     if (status != TRM_OK) {
@@ -84,8 +84,8 @@ static trm_status aside_finish(trm_wal *self, trm_err *err)
     if (status != TRM_OK)
         return status;
     char from[TRM_FS_PATH_BYTES_MAX], to[TRM_FS_PATH_BYTES_MAX];
-    wal_path(from, self->dir, WAL_SNAPSHOT_ASIDE_NAME);
-    wal_numbered_path(to, self->dir, WAL_SNAPSHOT_FORMAT, self->aside_meta.index);
+    trm_fs_path(from, "%s/" WAL_SNAPSHOT_ASIDE_NAME, self->dir);
+    trm_fs_path(to, "%s/" WAL_SNAPSHOT_FORMAT, self->dir, self->aside_meta.index);
     status = self->fs->ops->rename(self->fs, from, to, err);
     if (status == TRM_ENOSPACE)
         return status;
@@ -114,8 +114,7 @@ trm_status trm_wal_snapshot_commit(trm_wal *self, trm_err *err)
     if (older > 0) {
         /* If the removal fails, or a crash undoes it, the next open repeats it. */
         char path[TRM_FS_PATH_BYTES_MAX];
-        wal_numbered_path(path, self->dir, WAL_SNAPSHOT_FORMAT, older);
-        self->fs->ops->remove(self->fs, path, NULL);
+        self->fs->ops->remove(self->fs, trm_fs_path(path, "%s/" WAL_SNAPSHOT_FORMAT, self->dir, older), NULL);
     }
     if (wal_state_cover(&self->state, self->snapshot.index, self->snapshot.term))
         return TRM_OK;
@@ -129,7 +128,7 @@ trm_status trm_wal_snapshot_read(trm_wal *self, uint64_t offset, void *out, size
 {
     assert(self->snapshot.index > 0);
     char path[TRM_FS_PATH_BYTES_MAX];
-    wal_numbered_path(path, self->dir, WAL_SNAPSHOT_FORMAT, self->snapshot.index);
+    trm_fs_path(path, "%s/" WAL_SNAPSHOT_FORMAT, self->dir, self->snapshot.index);
     trm_file *file;
     trm_status status = self->fs->ops->open(self->fs, path, TRM_FS_READ, &file, err);
     if (status != TRM_OK)
@@ -148,7 +147,7 @@ static trm_status recycle(trm_wal *self, const wal_segment *segment, const char 
     if (self->spare || segment->capacity != self->segment_bytes_max)
         return self->fs->ops->remove(self->fs, path, err);
     char spare[TRM_FS_PATH_BYTES_MAX];
-    wal_path(spare, self->dir, WAL_SPARE_NAME);
+    trm_fs_path(spare, "%s/" WAL_SPARE_NAME, self->dir);
     trm_status status = self->fs->ops->rename(self->fs, path, spare, err);
     if (status == TRM_OK)
         status = self->fs->ops->sync_dir(self->fs, self->dir, err);
@@ -167,7 +166,7 @@ trm_status trm_wal_compact(trm_wal *self, trm_err *err)
     while (status == TRM_OK && gone + 1 < self->segments_len &&
            self->segments[gone].max_index <= self->snapshot.index) {
         char path[TRM_FS_PATH_BYTES_MAX];
-        wal_numbered_path(path, self->dir, WAL_SEGMENT_FORMAT, self->segments[gone].sequence);
+        trm_fs_path(path, "%s/" WAL_SEGMENT_FORMAT, self->dir, self->segments[gone].sequence);
         status = recycle(self, &self->segments[gone], path, err);
         free(self->segments[gone].bytes);
         self->segments[gone].bytes = NULL;

@@ -1,6 +1,8 @@
 /* See wal_state.h. */
 #include "runtime/wal/wal_state.h"
 
+#include "runtime/base/array.h"
+
 #include <assert.h>
 #include <stdlib.h>
 
@@ -35,15 +37,7 @@ void wal_state_forget(wal_state *self)
 /* The run that `index` lies in. */
 static size_t run_of(const wal_state *self, uint64_t index)
 {
-    size_t low = 0, high = self->runs_len;
-    while (high - low > 1) {
-        size_t middle = low + (high - low) / 2;
-        if (self->runs[middle].first <= index)
-            low = middle;
-        else
-            high = middle;
-    }
-    return low;
+    return TRM_BISECT(i, 1, self->runs_len, self->runs[i].first <= index) - 1;
 }
 
 uint64_t wal_state_term_at(const wal_state *self, uint64_t index)
@@ -74,31 +68,14 @@ static void reset_to(wal_state *self, uint64_t index, uint64_t term)
     self->runs_len = 0;
 }
 
-static void *grown(void *items, size_t *capacity, size_t item_bytes)
-{
-    size_t wanted = *capacity ? 2 * *capacity : 16;
-    void *out = realloc(items, wanted * item_bytes);
-    if (out)
-        *capacity = wanted;
-    return out;
-}
-
 static bool append(wal_state *self, const trm_wal_entry *entry)
 {
     bool new_run = self->runs_len == 0 || self->runs[self->runs_len - 1].term != entry->term;
-    if (new_run && self->runs_len == self->runs_capacity) {
-        wal_run *runs = grown(self->runs, &self->runs_capacity, sizeof *runs);
-        if (!runs)
-            return false;
-        self->runs = runs;
-    }
+    if (new_run && !TRM_RESERVE(self->runs, self->runs_capacity, self->runs_len + 1))
+        return false;
     size_t slot = (size_t)(entry->index - self->kept_base - 1);
-    if (self->keep && slot == self->kept_capacity) {
-        wal_kept *kept = grown(self->kept, &self->kept_capacity, sizeof *kept);
-        if (!kept)
-            return false;
-        self->kept = kept;
-    }
+    if (self->keep && !TRM_RESERVE(self->kept, self->kept_capacity, slot + 1))
+        return false;
     if (new_run)
         self->runs[self->runs_len++] = (wal_run){entry->index, entry->term};
     if (self->keep)

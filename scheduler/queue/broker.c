@@ -149,7 +149,7 @@ static bool continues(const trm_lot *last, const trm_lot *lot)
 static void on_claimed(void *context, const trm_queue_submission *of, trm_needs needs, uint32_t position)
 {
     broker *self = context;
-    trm_writer *lots = &self->is.answer.lots;
+    trm_lots *lots = &self->is.answer.lots;
     trm_queue_history history = trm_queue_history_of(of, position);
     trm_lot lot = {.first = trm_queue_ref_of(of->is.id, position),
                    .count = 1,
@@ -160,7 +160,7 @@ static void on_claimed(void *context, const trm_queue_submission *of, trm_needs 
                    .attempt = history.attempts + 1,
                    .failures = history.attempts - history.interruptions,
                    .halts_on = of->terms.halt.count ? of->terms.halt.on : 0};
-    trm_lot *last = lots->len ? TRM_ITEMS(lots, trm_lot) + TRM_ITEMS_COUNT(lots, trm_lot) - 1 : NULL;
+    trm_lot *last = lots->count ? lots->at + lots->count - 1 : NULL;
     trm_int_map_remove(&self->inherited, lot.first);
     if (self->farm && of->is.id != self->farm) /* a later run's, which the next reconciliation returns */
         return;
@@ -168,7 +168,7 @@ static void on_claimed(void *context, const trm_queue_submission *of, trm_needs 
         last->count++;
     } else {
         lot.placement = trm_placer_place(&self->placer, lot.first, needs);
-        trm_put_bytes(lots, &lot, sizeof lot);
+        TRM_PUSH(lots, lot);
     }
     self->is.request.known++;
 }
@@ -273,12 +273,11 @@ static trm_status sum_up(broker *self, trm_err *err)
     answer->has_held_back = self->held_back;
     answer->others_alive_ns = self->patrol.alive_ns;
     answer->has_work = table->submissions.count;
-    answer->allocations = (uint32_t)TRM_ITEMS_COUNT(&table->allocations, trm_queue_allocation);
+    answer->allocations = (uint32_t)table->allocations.count;
     answer->has_late = trm_placer_list_offers(&self->placer, self->is.request.seconds, self->is.request.room,
                                               &answer->offers);
     answer->awaits_host = self->placer.awaits_host;
-    if (!list_stops(self) || !trm_writer_ok(&answer->offers) || !trm_writer_ok(&answer->lots) ||
-        table->is_broken)
+    if (!list_stops(self) || answer->offers.failed || answer->lots.failed || table->is_broken)
         return trm_queue_no_memory(err);
     return self->farm ? trm_queue_summarise(&self->queue, self->farm, &answer->farm, err) : TRM_OK;
 }
@@ -286,8 +285,8 @@ static trm_status sum_up(broker *self, trm_err *err)
 static void clear_answer(trm_exchange_answer *self)
 {
     self->holds_unknown = false;
-    trm_writer_close(&self->lots);
-    trm_writer_close(&self->offers);
+    TRM_VEC_CLOSE(&self->lots);
+    TRM_VEC_CLOSE(&self->offers);
     trm_int_map_close(&self->unheld);
     trm_int_map_close(&self->stopped);
 }
@@ -325,7 +324,7 @@ static void destroy(trm_work *work)
     trm_int_map_close(&self->is.request.kept);
     trm_int_map_close(&self->is.request.accounted);
     trm_writer_close(&self->is.request.lanes);
-    trm_writer_close(&self->is.request.hosts);
+    TRM_VEC_CLOSE(&self->is.request.hosts);
     trm_queue_patrol_close(&self->patrol);
     trm_placer_close(&self->placer);
     trm_int_map_close(&self->inherited);

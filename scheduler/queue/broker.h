@@ -24,6 +24,7 @@ typedef struct trm_lot {
     trm_placement placement;
     uint8_t halts_on;
 } trm_lot;
+typedef TRM_VEC(trm_lot) trm_lots;
 
 typedef struct trm_exchange_request {
     uint64_t now_ns, wall_ms;
@@ -31,8 +32,8 @@ typedef struct trm_exchange_request {
     trm_queue_profile ranks;     /* its deadline, hosts, cores and shapes */
     trm_writer results, returns; /* with attempts; those not held are dropped. Emptied by success */
     trm_writer claims, lanes;
-    trm_writer hosts; /* trm_working_rank */
-    trm_needs room;   /* no rank has more that is free */
+    trm_working_ranks hosts;
+    trm_needs room; /* no rank has more that is free */
     uint32_t deaths_max;
     bool awaits_ranks;     /* a rank that has not resynced may still run what an earlier leader gave it */
     uint64_t known;        /* commands that the dealer still has */
@@ -47,16 +48,16 @@ typedef struct trm_exchange_answer {
     trm_status status; /* TRM_EFENCED: a later leader has joined. The rest is set only with TRM_OK */
     trm_err err;
     bool wrote, has_news;
-    bool was_evicted;     /* nothing that the dealer has is held any more */
-    bool holds_unknown;   /* the allocation may hold other commands than the dealer knows of */
-    trm_writer lots;      /* trm_lot: newly claimed */
-    trm_writer offers;    /* trm_placed_offer: the first that fit a rank, by priority and age */
-    bool has_late;        /* commands would fit, but not into the time */
-    bool awaits_host;     /* as in trm_placer */
-    bool has_work;        /* any submission is unfinished */
-    trm_int_map unheld;   /* those of `kept` whose attempt is not held */
-    trm_int_map stopped;  /* ID → TRM_STOPPED_…, of those that have claims */
-    uint32_t halt_margin; /* the least of those that have claims */
+    bool was_evicted;         /* nothing that the dealer has is held any more */
+    bool holds_unknown;       /* the allocation may hold other commands than the dealer knows of */
+    trm_lots lots;            /* newly claimed */
+    trm_placed_offers offers; /* the first that fit a rank, by priority and age */
+    bool has_late;            /* commands would fit, but not into the time */
+    bool awaits_host;         /* as in trm_placer */
+    bool has_work;            /* any submission is unfinished */
+    trm_int_map unheld;       /* those of `kept` whose attempt is not held */
+    trm_int_map stopped;      /* ID → TRM_STOPPED_…, of those that have claims */
+    uint32_t halt_margin;     /* the least of those that have claims */
     uint32_t allocations;
     uint64_t others_alive_ns; /* as in trm_queue_patrol */
     bool has_held_back;       /* commands are held only because of `awaits_ranks` */

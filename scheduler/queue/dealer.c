@@ -3,6 +3,7 @@
 
 #include "jobs/queue/queue_recorder.h"
 #include "runtime/base/diag.h"
+#include "runtime/base/min_max.h"
 
 #include <stdlib.h>
 
@@ -49,9 +50,12 @@ void trm_dealer_destroy(trm_dealer *self)
     for (size_t at = 0; trm_int_map_next(&self->deals, &at, &pair);)
         free((deal *)(uintptr_t)pair.value);
     for (uint32_t i = 0; self->rank && i < self->config.ranks; i++)
-        trm_writer_close(&self->rank[i].outbox);
-    trm_writer *writers[] = {&self->senders, &self->frame,   &self->stock,  &self->offers, &self->open,
-                             &self->results, &self->returns, &self->claims, &self->lanes};
+        TRM_VEC_CLOSE(&self->rank[i].outbox);
+    TRM_VEC_CLOSE(&self->senders);
+    TRM_VEC_CLOSE(&self->stock);
+    TRM_VEC_CLOSE(&self->offers);
+    TRM_VEC_CLOSE(&self->open);
+    trm_writer *writers[] = {&self->frame, &self->results, &self->returns, &self->claims, &self->lanes};
     for (size_t i = 0; i < sizeof writers / sizeof writers[0]; i++)
         trm_writer_close(writers[i]);
     trm_int_map_close(&self->deals);
@@ -66,14 +70,9 @@ const trm_dealer_status *trm_dealer_status_of(const trm_dealer *self)
     return &self->status;
 }
 
-static uint64_t earlier(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
-
 static uint64_t gather_ns(const trm_dealer *self)
 {
-    return earlier(GATHER_MS * self->allocations, GATHER_MS_MAX) * MS;
+    return trm_smaller(GATHER_MS * self->allocations, GATHER_MS_MAX) * MS;
 }
 
 /* The mean says little of uneven commands, or after one round. A farm that nobody else serves then tries
@@ -125,7 +124,7 @@ static void describe_ranks(trm_dealer *self, uint32_t hosts, trm_exchange_reques
 {
     trm_queue_profile *out = &request->ranks;
     request->room = (trm_needs){0};
-    trm_writer_reset(&request->hosts);
+    TRM_VEC_RESET(&request->hosts);
     *out = (trm_queue_profile){.hosts = hosts};
     if (self->config.deadline_ns)
         out->deadline_ms = self->wall_ms + (self->config.deadline_ns - self->now_ns) / MS;
@@ -135,10 +134,9 @@ static void describe_ranks(trm_dealer *self, uint32_t hosts, trm_exchange_reques
         out->cores += (uint32_t)self->rank[i].capacity.cores;
         add_shape(out, self->rank[i].capacity);
         add_room(&request->room, &self->rank[i]);
-        trm_put_bytes(&request->hosts, &(trm_working_rank){self->rank[i].host, self->rank[i].capacity},
-                      sizeof(trm_working_rank));
+        TRM_PUSH(&request->hosts, (trm_working_rank){self->rank[i].host, self->rank[i].capacity});
     }
-    self->is_out_of_memory |= !trm_writer_ok(&request->hosts);
+    self->is_out_of_memory |= request->hosts.failed;
 }
 
 /* Gives up the stock, and lists what runs. */
@@ -147,7 +145,7 @@ static void ask_to_reconcile(trm_dealer *self, trm_exchange_request *request)
     self->reconciliations++;
     request->awaits_ranks = self->awaits_ranks;
     request->deaths_max = self->config.attempts_max;
-    trm_writer_reset(&self->stock);
+    TRM_VEC_RESET(&self->stock);
     trm_writer_reset(&self->claims);
     trm_int_map_close(&request->kept);
     trm_int_map_close(&request->accounted);
@@ -184,8 +182,8 @@ static void begin_exchange(trm_dealer *self, uint32_t hosts)
     if (request->reconciles)
         ask_to_reconcile(self, request);
     request->known = self->status.dealt - self->displaced;
-    for (size_t i = 0; i < TRM_ITEMS_COUNT(&self->stock, trm_lot); i++)
-        request->known += TRM_ITEMS(&self->stock, trm_lot)[i].count;
+    TRM_FOR_EACH (lot, &self->stock)
+        request->known += lot->count;
     trm_writer_reset(&request->claims);
     trm_writer_reset(&request->lanes);
     move_bytes(self, &self->lanes, &request->lanes);
@@ -207,7 +205,7 @@ static void begin_exchange(trm_dealer *self, uint32_t hosts)
 
 static uint64_t exchange_due_ns(const trm_dealer *self)
 {
-    uint64_t haste_ns = earlier((self->allocations - 1) * HASTE_MS * MS, gather_ns(self));
+    uint64_t haste_ns = trm_smaller((self->allocations - 1) * HASTE_MS * MS, gather_ns(self));
     bool has_news = self->results.len || self->returns.len;
     bool may_halt = self->counted && self->status.dealt + self->counted >= self->halt_margin;
     if (self->failing_ns)
@@ -258,9 +256,9 @@ static bool may_leave(const trm_dealer *self, const trm_exchange_answer *answer)
 /* Only an answer to a request that had nothing left to say shows that there is nothing to do. */
 static void see_whether_idle(trm_dealer *self, const trm_exchange_answer *answer)
 {
-    bool has_commands = self->deals.count || self->stock.len || self->returns.len || self->results.len ||
+    bool has_commands = self->deals.count || self->stock.count || self->returns.len || self->results.len ||
                         self->must_reconcile || self->has_held_back;
-    if (has_commands || self->offers.len || !self->broker->request.ranks.cores)
+    if (has_commands || self->offers.count || !self->broker->request.ranks.cores)
         self->busy_ns = self->now_ns;
     else if (self->config.farm ? answer->has_late && !ignores_mean(self) : may_leave(self, answer))
         self->status.state = answer->has_late ? TRM_DEALING_LATE : TRM_DEALING_DONE;
@@ -296,10 +294,11 @@ static void take_answer(trm_dealer *self, trm_exchange_answer *answer)
     if (self->recording)
         self->busy_ns = self->now_ns;
     dealer_settle(self, answer);
-    for (size_t i = 0; i < TRM_ITEMS_COUNT(&answer->lots, trm_lot); i++)
-        dealer_stock(self, TRM_ITEMS(&answer->lots, trm_lot) + i);
-    trm_writer_reset(&self->offers);
-    move_bytes(self, &answer->offers, &self->offers);
+    TRM_FOR_EACH (lot, &answer->lots)
+        dealer_stock(self, lot);
+    TRM_VEC_CLOSE(&self->offers);
+    self->offers = answer->offers;
+    answer->offers = (trm_placed_offers){0};
     trm_int_map_close(&self->stopped);
     self->stopped = answer->stopped;
     answer->stopped = (trm_int_map){0};
@@ -318,7 +317,7 @@ static void keep_time(trm_dealer *self, uint64_t *wake_ns)
         dealer_next_period(self);
         self->period_ns = self->now_ns + gather_ns(self);
     }
-    *wake_ns = earlier(*wake_ns, self->period_ns);
+    *wake_ns = trm_smaller(*wake_ns, self->period_ns);
     self->seconds = UINT32_MAX;
     if (!deadline_ns)
         return;
@@ -327,8 +326,8 @@ static void keep_time(trm_dealer *self, uint64_t *wake_ns)
         return;
     }
     if (!self->config.starts_all && !ignores_mean(self))
-        self->seconds = (uint32_t)earlier((deadline_ns - self->now_ns) / TRM_NS_PER_S, UINT32_MAX);
-    *wake_ns = earlier(*wake_ns, deadline_ns);
+        self->seconds = (uint32_t)trm_smaller((deadline_ns - self->now_ns) / TRM_NS_PER_S, UINT32_MAX);
+    *wake_ns = trm_smaller(*wake_ns, deadline_ns);
 }
 
 /* After half of the lease, the allocation may have been evicted before an order starts. */
@@ -339,7 +338,7 @@ static void plan_step(trm_dealer *self, uint64_t *wake_ns)
     self->is_plan_due |= self->now_ns >= self->replan_ns;
     if (self->is_plan_due && self->now_ns >= self->plan_ns)
         dealer_plan(self);
-    *wake_ns = earlier(*wake_ns, self->is_plan_due ? self->plan_ns : self->replan_ns);
+    *wake_ns = trm_smaller(*wake_ns, self->is_plan_due ? self->plan_ns : self->replan_ns);
 }
 
 static bool exchange_step(trm_dealer *self, uint32_t hosts, uint64_t *wake_ns)
@@ -348,7 +347,7 @@ static bool exchange_step(trm_dealer *self, uint32_t hosts, uint64_t *wake_ns)
     if (self->status.exchange_ns)
         return false;
     if (self->now_ns < due_ns) {
-        *wake_ns = earlier(*wake_ns, due_ns);
+        *wake_ns = trm_smaller(*wake_ns, due_ns);
         return false;
     }
     begin_exchange(self, hosts);
@@ -390,7 +389,7 @@ bool trm_dealer_step(trm_dealer *self, uint64_t now_ns, uint64_t wall_ms, uint32
         self->status.why = trm_queue_no_memory(&self->status.err);
     }
     any |= dealer_send(self);
-    if (self->senders.len)
-        *wake_ns = earlier(*wake_ns, now_ns + SEND_AGAIN_MS * MS);
+    if (self->senders.count)
+        *wake_ns = trm_smaller(*wake_ns, now_ns + SEND_AGAIN_MS * MS);
     return any;
 }

@@ -49,7 +49,7 @@ void trm_dealer_rank_lost(trm_dealer *self, uint32_t rank, bool has_died)
 {
     dealer_rank *on = &self->rank[rank];
     on->is_accounted = false;
-    on->outbox.len = 0;
+    on->outbox.count = 0;
     if (on->dealt)
         on->lost_to = has_died ? TRM_CAUSE_DIED : TRM_CAUSE_SILENT;
     self->expiry_ns = 0;

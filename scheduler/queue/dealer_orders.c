@@ -34,11 +34,11 @@ static deal *find(const trm_dealer *self, uint32_t task, uint32_t attempt)
 
 void dealer_post(trm_dealer *self, uint32_t rank, trm_wire_type type, trm_order order)
 {
-    trm_writer *outbox = &self->rank[rank].outbox;
-    if (!outbox->len)
-        trm_put_u32(&self->senders, rank);
-    trm_put_bytes(outbox, &(message){type, self->now_ns, order}, sizeof(message));
-    self->is_out_of_memory |= !trm_writer_ok(outbox) || !trm_writer_ok(&self->senders);
+    dealer_outbox *outbox = &self->rank[rank].outbox;
+    if (!outbox->count)
+        TRM_PUSH(&self->senders, rank);
+    TRM_PUSH(outbox, (message){type, self->now_ns, order});
+    self->is_out_of_memory |= outbox->failed || self->senders.failed;
 }
 
 static void tell(trm_dealer *self, const deal *of, trm_wire_type type)
@@ -48,9 +48,9 @@ static void tell(trm_dealer *self, const deal *of, trm_wire_type type)
 
 static bool send_to(trm_dealer *self, uint32_t rank)
 {
-    trm_writer *outbox = &self->rank[rank].outbox;
-    message *all = TRM_ITEMS(outbox, message);
-    size_t count = TRM_ITEMS_COUNT(outbox, message), sent = 0;
+    dealer_outbox *outbox = &self->rank[rank].outbox;
+    message *all = outbox->at;
+    size_t count = outbox->count, sent = 0;
     for (size_t end = 0; sent < count; sent = end) {
         trm_writer_reset(&self->frame);
         for (; end < count && all[end].type == all[sent].type && end - sent < FRAME_ORDERS_MAX; end++)
@@ -62,23 +62,22 @@ static bool send_to(trm_dealer *self, uint32_t rank)
             !self->config.ops->send(self->config.context, rank, all[sent].type, &self->frame))
             break;
     }
-    outbox->len -= sent * sizeof *all;
+    outbox->count -= sent;
     if (sent)
-        memmove(all, all + sent, outbox->len);
+        memmove(all, all + sent, outbox->count * sizeof *all);
     return sent;
 }
 
 bool dealer_send(trm_dealer *self)
 {
-    uint32_t *ranks = TRM_ITEMS(&self->senders, uint32_t);
     size_t kept = 0;
     bool any = false;
-    for (size_t i = 0; i < TRM_ITEMS_COUNT(&self->senders, uint32_t); i++) {
-        any |= send_to(self, ranks[i]);
-        if (self->rank[ranks[i]].outbox.len)
-            ranks[kept++] = ranks[i];
+    TRM_FOR_EACH (rank, &self->senders) {
+        any |= send_to(self, *rank);
+        if (self->rank[*rank].outbox.count)
+            self->senders.at[kept++] = *rank;
     }
-    self->senders.len = kept * sizeof *ranks;
+    self->senders.count = kept;
     return any;
 }
 
@@ -179,8 +178,8 @@ void dealer_deal(trm_dealer *self, uint32_t rank, const trm_lot *lot)
 
 void dealer_stock(trm_dealer *self, const trm_lot *lot)
 {
-    trm_put_bytes(&self->stock, lot, sizeof *lot);
-    self->is_out_of_memory |= !trm_writer_ok(&self->stock);
+    TRM_PUSH(&self->stock, *lot);
+    self->is_out_of_memory |= self->stock.failed;
     self->is_stock_sorted = false;
 }
 
@@ -312,7 +311,7 @@ static void take_moved(trm_dealer *self, const deal *done, const trm_queue_resul
 {
     dealer_rank *on = &self->rank[done->rank];
     put_attempt(self, done, *attempt);
-    self->must_reconcile |= done->is_adopted || (attempt->cause == TRM_CAUSE_UNFIT && self->stock.len);
+    self->must_reconcile |= done->is_adopted || (attempt->cause == TRM_CAUSE_UNFIT && self->stock.count);
     self->is_claim_urgent = true;
     if (attempt->cause == TRM_CAUSE_UNFIT && report->text_len && !on->has_warned) {
         trm_warn("%.*s", (int)report->text_len, report->text);

@@ -3,6 +3,7 @@
 #include "scheduler/queue/dealer_self.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 #define ADVANCE_US 50000u     /* of work that a rank may get in advance */
 #define ADVANCE_ROUNDS_MAX 64 /* times its capacity */
@@ -68,25 +69,20 @@ void dealer_next_period(trm_dealer *self)
 
 /* ---- Room ---- */
 
-static int64_t least(int64_t a, int64_t b)
-{
-    return a < b ? a : b;
-}
-
 static int64_t count_fitting(trm_needs needs, amount room, int64_t wanted)
 {
-    int64_t count = least(wanted, room.cores / needs.cores);
+    int64_t count = MIN(wanted, room.cores / needs.cores);
     if (needs.memory_mib)
-        count = least(count, room.memory_mib / needs.memory_mib);
+        count = MIN(count, room.memory_mib / needs.memory_mib);
     if (needs.gpus)
-        count = least(count, room.gpus / needs.gpus);
+        count = MIN(count, room.gpus / needs.gpus);
     return count > 0 ? count : 0;
 }
 
 static void find_open(plan *self)
 {
     trm_dealer *dealer = self->dealer;
-    trm_writer_reset(&dealer->open);
+    TRM_VEC_RESET(&dealer->open);
     for (uint32_t i = 0; i < dealer->config.ranks; i++) {
         const dealer_rank *rank = &dealer->rank[i];
         open_rank open = {i, {-rank->used.cores, -rank->used.memory_mib, -rank->used.gpus}, 0};
@@ -94,7 +90,7 @@ static void find_open(plan *self)
         if (dealer->config.gpu_shares)
             open.room.gpus += (int64_t)rank->capacity.gpus * (dealer->config.gpu_shares - 1);
         if (rank->mean_us)
-            open.rounds = least((int64_t)(ADVANCE_US / rank->mean_us), ADVANCE_ROUNDS_MAX);
+            open.rounds = MIN((int64_t)(ADVANCE_US / rank->mean_us), ADVANCE_ROUNDS_MAX);
         if (open.room.cores + open.rounds * rank->capacity.cores <= 0 || rank->pauses)
             continue;
         if (rank->lost_to || rank->has_strays)
@@ -102,12 +98,12 @@ static void find_open(plan *self)
         if (dealer->config.ops->state_of(dealer->config.context, i) != TRM_DEALER_RANK_READY)
             continue;
         if (rank->pause_ns <= dealer->now_ns)
-            trm_put_bytes(&dealer->open, &open, sizeof open);
+            TRM_PUSH(&dealer->open, open);
         else if (rank->pause_ns < dealer->replan_ns)
             dealer->replan_ns = rank->pause_ns;
     }
-    self->open = TRM_ITEMS(&dealer->open, open_rank);
-    self->count = TRM_ITEMS_COUNT(&dealer->open, open_rank);
+    self->open = dealer->open.at;
+    self->count = dealer->open.count;
     self->visits = dealer->config.ranks;
 }
 
@@ -206,7 +202,7 @@ static void plan_lot(plan *self, trm_lot *lot)
     }
     int64_t kept = 0;
     if (!is_over && rate < RATES_MAX && may_wait(&lot->placement)) {
-        kept = least(lot->count, 2 * self->budget[rate] - self->stocked[rate]);
+        kept = MIN(lot->count, 2 * self->budget[rate] - self->stocked[rate]);
         self->stocked[rate] += kept;
     }
     dealer_return(dealer, lot->first + (uint64_t)kept, lot->count - (uint32_t)kept);
@@ -217,7 +213,7 @@ static void plan_offer(plan *self, const trm_placed_offer *placed, bool is_last)
 {
     const trm_queue_offer *offer = &placed->is;
     trm_dealer *dealer = self->dealer;
-    uint32_t offered = (uint32_t)least((int64_t)offer->count, TRM_QUEUE_HELD_MAX);
+    uint32_t offered = (uint32_t)MIN((int64_t)offer->count, TRM_QUEUE_HELD_MAX);
     trm_lot rest = {.first = placed->age,
                     .placement = placed->placement,
                     .count = offered,
@@ -230,7 +226,7 @@ static void plan_offer(plan *self, const trm_placed_offer *placed, bool is_last)
     trm_queue_claim claim = {offer->needs, offer->priority, dealer->seconds, offered - rest.count};
     dealer->is_claim_urgent |= claim.count > 0;
     if (rate < RATES_MAX && self->stocked[rate] < self->budget[rate] && may_wait(&rest.placement)) {
-        int64_t budget = self->budget[rate], ahead = least(rest.count, budget - self->stocked[rate]);
+        int64_t budget = self->budget[rate], ahead = MIN(rest.count, budget - self->stocked[rate]);
         dealer->is_claim_urgent |= budget >= URGENT_BUDGET_MIN && ahead > budget - budget / 4;
         self->stocked[rate] += ahead;
         claim.count += (uint32_t)ahead;
@@ -259,10 +255,9 @@ static bool goes_first(const trm_placed_offer *placed, const trm_lot *lot)
 void dealer_plan(trm_dealer *self)
 {
     plan now = {.dealer = self};
-    trm_lot *stock = TRM_ITEMS(&self->stock, trm_lot);
-    const trm_placed_offer *offer = TRM_ITEMS(&self->offers, trm_placed_offer);
-    size_t lots = TRM_ITEMS_COUNT(&self->stock, trm_lot),
-           offers = TRM_ITEMS_COUNT(&self->offers, trm_placed_offer), kept = 0;
+    trm_lot *stock = self->stock.at;
+    const trm_placed_offer *offer = self->offers.at;
+    size_t lots = self->stock.count, offers = self->offers.count, kept = 0;
     if (lots && !self->is_stock_sorted)
         qsort(stock, lots, sizeof *stock, by_precedence);
     self->is_stock_sorted = true;
@@ -282,10 +277,10 @@ void dealer_plan(trm_dealer *self)
     }
     for (; offers; offers--)
         plan_offer(&now, offer++, offers == 1);
-    self->stock.len = kept * sizeof *stock;
+    self->stock.count = kept;
     for (size_t i = 0; i < now.count && !kept; i++)
         self->has_idle_cores |= now.open[i].room.cores > 0;
     self->is_out_of_memory |=
-        !trm_writer_ok(&self->claims) || !trm_writer_ok(&self->lanes) || !trm_writer_ok(&self->open);
+        !trm_writer_ok(&self->claims) || !trm_writer_ok(&self->lanes) || self->open.failed;
     self->plan_ns = self->now_ns + (now.visits + lots) * NS_PER_VISIT;
 }

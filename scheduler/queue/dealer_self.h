@@ -37,6 +37,8 @@ typedef struct deal {
     struct deal *next, *previous; /* on its rank, oldest first; after its report, only `next` in a batch */
 } deal;
 
+typedef TRM_VEC(struct trm_dealer_message) dealer_outbox;
+
 typedef struct dealer_rank {
     trm_needs capacity;
     amount used;
@@ -55,7 +57,7 @@ typedef struct dealer_rank {
     uint64_t mean_us;  /* of its recent commands; 0: unknown */
     bool has_finished; /* a command */
     bool is_accounted; /* all that it has finished will be reported */
-    trm_writer outbox; /* trm_dealer_message */
+    dealer_outbox outbox;
 } dealer_rank;
 
 /* How many commands of one size have ended in the last periods. */
@@ -73,19 +75,19 @@ struct trm_dealer {
     bool has_begun, has_work, is_plan_due, is_stock_sorted, is_out_of_memory;
 
     dealer_rank *rank;
-    trm_writer senders; /* uint32_t: the ranks with an outbox */
+    trm_u32_vec senders; /* the ranks with an outbox */
     trm_writer frame;
     trm_int_map deals;  /* by task and attempt */
     trm_int_map losses; /* trm_queue_ref → how often a file has failed it */
     uint32_t next_task;
     uint64_t displaced; /* of status.dealt */
 
-    trm_writer stock; /* trm_lot */
-    trm_writer offers;
+    trm_lots stock;
+    trm_placed_offers offers;
     trm_int_map stopped;
     uint32_t halt_margin, counted; /* as in the last answer; results since then that count */
     dealer_rate rate[RATES_MAX];
-    trm_writer open; /* the plan's ranks */
+    TRM_VEC(struct open_rank) open; /* the plan's ranks */
     uint64_t plan_ns, replan_ns, period_ns;
 
     /* For the next exchange. */

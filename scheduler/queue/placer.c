@@ -27,9 +27,9 @@ bool trm_placement_allows(const trm_placement *self, uint32_t host)
 
 static trm_placement avoid(const trm_queue_submission *of, uint64_t allocation, bool only_unfit)
 {
-    const trm_queue_bad_host *bad = TRM_ITEMS(&of->bad_hosts, trm_queue_bad_host);
+    const trm_queue_bad_host *bad = of->bad_hosts.at;
     trm_placement placement = {0};
-    for (size_t i = 0, count = 0; i < TRM_ITEMS_COUNT(&of->bad_hosts, trm_queue_bad_host); i++)
+    for (size_t i = 0, count = 0; i < of->bad_hosts.count; i++)
         if (bad[i].allocation == allocation && (bad[i].is_unfit || !only_unfit))
             placement.avoids[count++] = bad[i].host;
     return placement;
@@ -37,8 +37,8 @@ static trm_placement avoid(const trm_queue_submission *of, uint64_t allocation, 
 
 static bool fits_here(const trm_placer *self, const trm_placement *placement, trm_needs needs)
 {
-    const trm_working_rank *rank = TRM_ITEMS(self->ranks, trm_working_rank);
-    for (size_t i = 0; i < TRM_ITEMS_COUNT(self->ranks, trm_working_rank); i++)
+    const trm_working_rank *rank = self->ranks->at;
+    for (size_t i = 0; i < self->ranks->count; i++)
         if (trm_needs_fit(needs, rank[i].capacity) && trm_placement_allows(placement, rank[i].host))
             return true;
     return false;
@@ -48,9 +48,9 @@ static bool fits_here(const trm_placer *self, const trm_placement *placement, tr
 static bool has_good_host(const trm_placer *self, const trm_queue_submission *of, trm_needs needs,
                           bool only_unfit)
 {
-    const trm_queue_allocation *all = TRM_ITEMS(&self->table->allocations, trm_queue_allocation);
+    const trm_queue_allocation *all = self->table->allocations.at;
     trm_placement here = avoid(of, self->allocation, only_unfit);
-    for (size_t i = 0; i < TRM_ITEMS_COUNT(&self->table->allocations, trm_queue_allocation); i++) {
+    for (size_t i = 0; i < self->table->allocations.count; i++) {
         bool may_fit = !all[i].profile.shapes || trm_queue_profile_holds(&all[i].profile, needs);
         if (all[i].by.allocation != self->allocation && may_fit &&
             !avoid(of, all[i].by.allocation, only_unfit).avoids[0])
@@ -62,7 +62,7 @@ static bool has_good_host(const trm_placer *self, const trm_queue_submission *of
 static bool has_several_hosts(const trm_placer *self)
 {
     const trm_queue_allocation *own = trm_queue_table_allocation(self->table, self->allocation);
-    return own->profile.hosts > 1 || TRM_ITEMS_COUNT(&self->table->allocations, trm_queue_allocation) > 1;
+    return own->profile.hosts > 1 || self->table->allocations.count > 1;
 }
 
 static bool has_patience(const trm_placer *self, uint64_t id)
@@ -74,7 +74,7 @@ static bool has_patience(const trm_placer *self, uint64_t id)
 static trm_placement choose_hosts(const trm_placer *self, const trm_queue_submission *of, trm_needs needs,
                                   bool is_retry)
 {
-    size_t bad = TRM_ITEMS_COUNT(&of->bad_hosts, trm_queue_bad_host);
+    size_t bad = of->bad_hosts.count;
     if (!bad)
         return (trm_placement){.may_move = has_several_hosts(self)};
     if (!has_good_host(self, of, needs, true))
@@ -116,17 +116,17 @@ static void note_wait(trm_placer *self, const trm_queue_submission *of, trm_int_
 }
 
 static void add_offer(trm_placer *self, const trm_queue_offer *offer, uint32_t seconds, trm_int_map *waiting,
-                      trm_writer *out)
+                      trm_placed_offers *out)
 {
     const trm_queue_submission *of = trm_queue_table_find(self->table, trm_queue_ref_id(offer->oldest));
     trm_queue_history history = trm_queue_history_of(of, trm_queue_ref_position(offer->oldest));
     trm_placed_offer placed = {*offer, offer->oldest, trm_placer_place(self, offer->oldest, offer->needs)};
     if (history.is_single && goes_last(history, seconds))
         placed.age = UINT64_MAX - UINT32_MAX + history.interruptions; /* such commands take turns */
-    if (of->bad_hosts.len && history.attempts > history.interruptions)
+    if (of->bad_hosts.count && history.attempts > history.interruptions)
         note_wait(self, of, waiting);
     if (!placed.placement.avoids[0] || fits_here(self, &placed.placement, offer->needs))
-        trm_put_bytes(out, &placed, sizeof placed);
+        TRM_PUSH(out, placed);
 }
 
 static int by_precedence(const void *a, const void *b)
@@ -138,19 +138,18 @@ static int by_precedence(const void *a, const void *b)
 }
 
 /* The first may need room kept for them. Half of the list is only for those that could start now. */
-static void cut(trm_writer *offers, trm_needs room)
+static void cut(trm_placed_offers *offers, trm_needs room)
 {
-    trm_placed_offer *all = TRM_ITEMS(offers, trm_placed_offer);
-    size_t count = TRM_ITEMS_COUNT(offers, trm_placed_offer), kept = 0;
-    if (count)
-        qsort(all, count, sizeof *all, by_precedence);
+    trm_placed_offer *all = offers->at;
+    size_t count = offers->count, kept = 0;
+    TRM_VEC_SORT(offers, by_precedence);
     for (size_t i = 0; i < count && kept < TRM_OFFERS_MAX; i++)
         if (kept < TRM_OFFERS_MAX / 2 || trm_needs_fit(all[i].is.needs, room))
             all[kept++] = all[i];
-    offers->len = kept * sizeof *all;
+    offers->count = kept;
 }
 
-bool trm_placer_list_offers(trm_placer *self, uint32_t seconds, trm_needs room, trm_writer *out)
+bool trm_placer_list_offers(trm_placer *self, uint32_t seconds, trm_needs room, trm_placed_offers *out)
 {
     const trm_queue_allocation *own = trm_queue_table_allocation(self->table, self->allocation);
     trm_int_map waiting = {0};

@@ -2,7 +2,6 @@
 #include "scheduler/state/checkpoint_sweep.h"
 
 #include "jobs/model/names.h"
-#include "scheduler/state/state_clear.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -29,18 +28,14 @@ static trm_status note(const char *name, void *context)
 static void run(trm_work *work)
 {
     sweep *self = (sweep *)work;
-    char dir[TRM_FS_PATH_BYTES_MAX], path[TRM_FS_PATH_BYTES_MAX], name[16];
+    char dir[TRM_FS_PATH_BYTES_MAX], path[TRM_FS_PATH_BYTES_MAX];
     trm_err err = {0};
-    if (trm_state_path(dir, self->state_dir, TRM_CHECKPOINT_NAME, &err) != TRM_OK)
-        return;
+    trm_fs_path(dir, "%s/" TRM_CHECKPOINT_NAME, self->state_dir);
     if (self->fs->ops->check_own(self->fs, dir, &err) != TRM_OK)
         return;
     self->fs->ops->list(self->fs, dir, note, self, &err);
-    for (uint32_t stage = self->end; trm_stage_set_previous(&self->obsolete, &stage);) {
-        snprintf(name, sizeof name, "%u", stage);
-        if (trm_state_path(path, dir, name, &err) == TRM_OK)
-            trm_fs_remove_tree(self->fs, path, &err);
-    }
+    for (uint32_t stage = self->end; trm_stage_set_previous(&self->obsolete, &stage);)
+        trm_fs_remove_tree(self->fs, trm_fs_path(path, "%s/%u", dir, stage), &err);
 }
 
 static void destroy(trm_work *work)

@@ -5,10 +5,11 @@
 
 #include "jobs/model/names.h"
 #include "jobs/table/table.h"
+#include "runtime/base/array.h"
 #include "runtime/base/clock.h"
 #include "runtime/consensus/paxos_store.h"
-#include "runtime/base/crc32c.h"
 #include "runtime/base/diag.h"
+#include "runtime/base/frame.h"
 #include "runtime/replog/replog_raft.h"
 
 #include <inttypes.h>
@@ -16,10 +17,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define EPOCH_MAGIC 0x454d5254u /* "TRME" */
 #define EPOCH_FILE_BYTES_MAX (64u * 1024u)
 #define EPOCH_MAX (1u << 30)
-#define OWNER_NAME "owner"
+#define EPOCH_PATH "%s/" TRM_LOG_NAME "/epoch-%" PRIu64
+#define OWNER_PATH "%s/owner"
 #define PATH_BYTES TRM_FS_PATH_BYTES_MAX
 #define DECIDE_TIMEOUT_MS 1000u /* per Paxos phase */
 #define DECIDE_BACKOFF_MS 20u
@@ -27,43 +28,22 @@
 
 /* ---- Names and files --------------------------------------------------------------------------- */
 
-static trm_status format(char out[PATH_BYTES], trm_err *err, int len)
-{
-    return len >= 0 && len < (int)PATH_BYTES
-               ? TRM_OK
-               : trm_err_set(err, TRM_EOUTPUT, "the path is too long: %.200s…", out);
-}
-
 trm_status trm_epoch_store_name(const char *state_dir, uint64_t epoch, uint32_t rank, char *out, trm_err *err)
 {
-    return format(out, err,
-                  snprintf(out, PATH_BYTES, "%s/" TRM_LOG_NAME "/e%" PRIu64 ".r%u", state_dir, epoch, rank));
-}
-
-static trm_status epoch_file_name(const char *state_dir, uint64_t epoch, char *out, trm_err *err)
-{
-    return format(out, err,
-                  snprintf(out, PATH_BYTES, "%s/" TRM_LOG_NAME "/epoch-%" PRIu64, state_dir, epoch));
-}
-
-static trm_status owner_name(const char *store, char *out, trm_err *err)
-{
-    return format(out, err, snprintf(out, PATH_BYTES, "%.3900s/" OWNER_NAME, store));
+    trm_fs_path(out, "%s/" TRM_LOG_NAME "/e%" PRIu64 ".r%u", state_dir, epoch, rank);
+    return trm_fs_check_path(out, TRM_EOUTPUT, err);
 }
 
 void trm_epoch_file_encode(uint64_t epoch, uint32_t ranks, const trm_raft_members *members, trm_writer *out)
 {
     trm_writer list = {0};
-    size_t at = out->len;
     trm_raft_members_encode(members, &list);
-    trm_put_u32(out, EPOCH_MAGIC);
-    trm_put_u32(out, TRM_EPOCH_VERSION);
+    size_t begin = trm_frame_begin(out, TRM_FRAME_EPOCH);
     trm_put_u64(out, epoch);
     trm_put_u32(out, ranks);
     trm_put_blob(out, list.data, list.len);
     out->failed |= list.failed;
-    if (trm_writer_ok(out))
-        trm_put_u32(out, trm_crc32c(0, out->data + at, out->len - at));
+    trm_frame_end(out, begin);
     trm_writer_close(&list);
 }
 
@@ -71,23 +51,16 @@ trm_status trm_epoch_file_decode(const void *bytes, size_t len, uint64_t *epoch,
                                  trm_raft_members *members, trm_err *err)
 {
     trm_reader in;
-    trm_reader_init(&in, bytes, len);
-    bool magic = trm_get_u32(&in) == EPOCH_MAGIC;
-    uint32_t version = trm_get_u32(&in);
-    if (!trm_reader_ok(&in) || !magic)
-        return trm_err_set(err, TRM_ECORRUPT, "it is not an epoch file");
-    if (version != TRM_EPOCH_VERSION)
-        return trm_err_set(err, TRM_EVERSION, "it has version %u, this program reads version %u", version,
-                           TRM_EPOCH_VERSION);
+    trm_status status = trm_frame_open(&in, NULL, TRM_FRAME_EPOCH, bytes, len, err);
+    if (status != TRM_OK)
+        return status;
     size_t list_len = 0;
     uint64_t number = trm_get_u64(&in);
     uint32_t count = trm_get_u32(&in);
     const uint8_t *list = trm_get_blob(&in, TRM_RAFT_MEMBERS_BYTES_MAX, &list_len);
-    uint32_t crc = trm_get_u32(&in);
-    if (!trm_reader_done(&in) || crc != trm_crc32c(0, bytes, len - sizeof crc) || number == 0 ||
-        number > EPOCH_MAX)
+    if (!trm_reader_done(&in) || number == 0 || number > EPOCH_MAX)
         return trm_err_set(err, TRM_ECORRUPT, "it is damaged");
-    trm_status status = trm_raft_members_decode(members, list, list_len, err);
+    status = trm_raft_members_decode(members, list, list_len, err);
     if (status != TRM_OK)
         return status;
     *epoch = number;
@@ -97,39 +70,25 @@ trm_status trm_epoch_file_decode(const void *bytes, size_t len, uint64_t *epoch,
 
 /* ---- Listing the log directory -------------------------------------------------------------------- */
 
-typedef struct rank_list {
-    uint32_t *rank;
-    unsigned count, allocated;
-} rank_list;
-
-static bool is_in(const rank_list *self, uint64_t rank)
+static bool is_in(const trm_u32_vec *self, uint64_t rank)
 {
-    for (unsigned i = 0; i < self->count; i++)
-        if (self->rank[i] == rank)
+    TRM_FOR_EACH (listed, self)
+        if (*listed == rank)
             return true;
     return false;
 }
 
-static trm_status add_rank(rank_list *self, uint32_t rank)
+static trm_status add_rank(trm_u32_vec *self, uint32_t rank)
 {
     if (is_in(self, rank))
         return TRM_OK;
-    if (self->count == self->allocated) {
-        unsigned more = self->allocated ? 2 * self->allocated : TRM_RAFT_NODES_MAX;
-        uint32_t *items = realloc(self->rank, more * sizeof *items);
-        if (!items)
-            return TRM_ENOMEM;
-        self->rank = items;
-        self->allocated = more;
-    }
-    self->rank[self->count++] = rank;
-    return TRM_OK;
+    return TRM_PUSH(self, rank) ? TRM_OK : TRM_ENOMEM;
 }
 
 typedef struct found {
     uint64_t newest; /* epoch-<n>; 0: none */
     uint64_t epoch;  /* of the stores to be listed */
-    rank_list *ranks;
+    trm_u32_vec *ranks;
 } found;
 
 static bool parse_epoch_file(const char *name, uint64_t *epoch)
@@ -157,14 +116,13 @@ static trm_status note(const char *name, void *context)
 }
 
 /* Finds the newest epoch. Unless `ranks` is NULL, adds to it the ranks that have a log of `epoch`. */
-static trm_status look(const trm_epochs_config *config, uint64_t epoch, rank_list *ranks, found *out,
+static trm_status look(const trm_epochs_config *config, uint64_t epoch, trm_u32_vec *ranks, found *out,
                        trm_err *err)
 {
     char dir[PATH_BYTES];
     *out = (found){.epoch = epoch, .ranks = ranks};
-    trm_status status = format(dir, err, snprintf(dir, sizeof dir, "%s/" TRM_LOG_NAME, config->state_dir));
-    if (status == TRM_OK)
-        status = trm_fs_make_own_dir(config->fs, dir, err);
+    trm_fs_path(dir, "%s/" TRM_LOG_NAME, config->state_dir);
+    trm_status status = trm_fs_make_own_dir(config->fs, dir, err);
     if (status == TRM_AGAIN)
         status = TRM_OK;
     return status == TRM_OK ? config->fs->ops->list(config->fs, dir, note, out, err) : status;
@@ -209,9 +167,8 @@ static trm_status read_epoch_file(const trm_epochs_config *config, uint64_t epoc
     size_t len = 0;
     uint64_t number;
     uint32_t ranks;
-    trm_status status = epoch_file_name(config->state_dir, epoch, path, err);
-    if (status == TRM_OK)
-        status = trm_fs_read_whole(config->fs, path, EPOCH_FILE_BYTES_MAX, &bytes, &len, err);
+    trm_fs_path(path, EPOCH_PATH, config->state_dir, epoch);
+    trm_status status = trm_fs_read_whole(config->fs, path, EPOCH_FILE_BYTES_MAX, &bytes, &len, err);
     if (status != TRM_OK)
         return status;
     status = trm_epoch_file_decode(bytes, len, &number, &ranks, members, err);
@@ -231,9 +188,7 @@ static trm_status open_log(const trm_epochs_config *config, store *at, trm_err *
     trm_status status = trm_wal_open(&at->wal, config->fs, at->dir, &wal, err);
     if (status != TRM_OK)
         return status;
-    status = owner_name(at->dir, owner, err);
-    if (status == TRM_OK)
-        status = trm_paxos_store_id(config->fs, owner, &at->owner_id, err);
+    status = trm_paxos_store_id(config->fs, trm_fs_path(owner, OWNER_PATH, at->dir), &at->owner_id, err);
     if (status == TRM_ELOST || status == TRM_ECORRUPT) {
         at->owner_id = 0;
         status = TRM_OK;
@@ -327,7 +282,7 @@ static unsigned stores_of_voters(last_launch *self)
 /* Opens the logs of the voters that the longest log names. With a majority of them, there can be no later
  * membership: at least one would have taken part in committing it. Without a majority, searches the
  * directory, which may have a log for every rank of the launch. */
-static trm_status open_logs(const trm_epochs_config *config, last_launch *self, rank_list *ranks,
+static trm_status open_logs(const trm_epochs_config *config, last_launch *self, trm_u32_vec *ranks,
                             trm_err *err)
 {
     found there;
@@ -344,7 +299,7 @@ static trm_status open_logs(const trm_epochs_config *config, last_launch *self, 
             status = look(config, self->epoch, ranks, &there, err);
         }
         for (; opened < ranks->count && status == TRM_OK; opened++)
-            status = open_store(config, self, ranks->rank[opened], err);
+            status = open_store(config, self, ranks->at[opened], err);
         if (status == TRM_OK && self->count)
             status = read_voters(self, err);
     }
@@ -355,7 +310,7 @@ static trm_status open_logs(const trm_epochs_config *config, last_launch *self, 
 static trm_status open_last(const trm_epochs_config *config, last_launch *self, trm_epochs_begun *out,
                             trm_err *err)
 {
-    rank_list ranks = {0};
+    trm_u32_vec ranks = {0};
     trm_status status = read_epoch_file(config, self->epoch, &self->voters, err);
     if (status == TRM_ECORRUPT) {
         trm_err why = *err;
@@ -365,7 +320,7 @@ static trm_status open_last(const trm_epochs_config *config, last_launch *self, 
     }
     if (status == TRM_OK)
         status = open_logs(config, self, &ranks, err);
-    free(ranks.rank);
+    TRM_VEC_CLOSE(&ranks);
     if (status == TRM_ENOMEM)
         return trm_err_set(err, status, "no memory for the logs of the last launch");
     if (status != TRM_OK)
@@ -406,9 +361,8 @@ static trm_status ask(const trm_epochs_config *config, const store *at, uint64_t
 {
     char owner[PATH_BYTES];
     trm_paxos_message answer;
-    trm_status status = owner_name(at->dir, owner, err);
-    if (status == TRM_OK)
-        status = trm_paxos_store_answer(config->fs, owner, register_id, request, &answer, err);
+    trm_fs_path(owner, OWNER_PATH, at->dir);
+    trm_status status = trm_paxos_store_answer(config->fs, owner, register_id, request, &answer, err);
     if (status == TRM_OK)
         trm_paxos_proposer_receive(proposer, &answer, now_ns);
     return status;
@@ -555,12 +509,9 @@ static trm_status begin(const trm_epochs_config *config, uint64_t epoch, const t
     char path[PATH_BYTES];
     trm_writer file = {0};
     trm_epoch_file_encode(epoch, config->ranks, config->voters, &file);
-    if (status == TRM_OK && !trm_writer_ok(&file))
-        status = trm_err_set(err, TRM_ENOMEM, "no memory to start the launch");
+    trm_fs_path(path, EPOCH_PATH, config->state_dir, epoch);
     if (status == TRM_OK)
-        status = epoch_file_name(config->state_dir, epoch, path, err);
-    if (status == TRM_OK)
-        status = trm_fs_write_whole(config->fs, path, file.data, file.len, 0, err);
+        status = trm_fs_save(config->fs, path, &file, 0, err);
     trm_writer_close(&file);
     return status;
 }
@@ -590,10 +541,8 @@ static trm_status check_is_first(const trm_epochs_config *config, trm_err *err)
 {
     char path[PATH_BYTES];
     trm_file *file;
-    trm_status status =
-        format(path, err, snprintf(path, sizeof path, "%s/" TRM_STATUS_NAME, config->state_dir));
-    if (status == TRM_OK)
-        status = config->fs->ops->open(config->fs, path, TRM_FS_READ, &file, err);
+    trm_fs_path(path, "%s/" TRM_STATUS_NAME, config->state_dir);
+    trm_status status = config->fs->ops->open(config->fs, path, TRM_FS_READ, &file, err);
     if (status != TRM_OK)
         return status == TRM_ELOST ? TRM_OK : status;
     config->fs->ops->close(file);
@@ -632,8 +581,7 @@ trm_status trm_epochs_join(trm_fs *fs, const char *store_dir, uint64_t entropy, 
 {
     char owner[PATH_BYTES];
     uint64_t id;
-    trm_status status = owner_name(store_dir, owner, err);
-    return status == TRM_OK ? trm_paxos_store_make(fs, owner, entropy, &id, err) : status;
+    return trm_paxos_store_make(fs, trm_fs_path(owner, OWNER_PATH, store_dir), entropy, &id, err);
 }
 
 /* ---- Checking for logs in use ------------------------------------------------------------------------ */
@@ -653,19 +601,17 @@ static trm_status ask_one(const char *name, void *context)
     uint64_t epoch;
     uint32_t rank;
     char path[PATH_BYTES];
-    if (!parse_store(name, &epoch, &rank) ||
-        snprintf(path, sizeof path, "%s/%s", self->dir, name) >= (int)sizeof path)
+    if (!parse_store(name, &epoch, &rank))
         return TRM_OK;
-    return self->call(self->fs, path, self->err);
+    return self->call(self->fs, trm_fs_path(path, "%s/%s", self->dir, name), self->err);
 }
 
 static trm_status ask_all(log_call *call, trm_fs *fs, const char *state_dir, trm_err *err)
 {
     char dir[PATH_BYTES];
     asking all = {.call = call, .fs = fs, .dir = dir, .err = err};
-    trm_status status = format(dir, err, snprintf(dir, sizeof dir, "%s/" TRM_LOG_NAME, state_dir));
-    if (status == TRM_OK)
-        status = fs->ops->list(fs, dir, ask_one, &all, err);
+    trm_fs_path(dir, "%s/" TRM_LOG_NAME, state_dir);
+    trm_status status = fs->ops->list(fs, dir, ask_one, &all, err);
     return status == TRM_ELOST ? TRM_OK : status;
 }
 
@@ -696,8 +642,8 @@ static trm_status forget_one(const char *name, void *context)
     trm_err err;
     if ((!parse_epoch_file(name, &epoch) && !parse_store(name, &epoch, &rank)) || epoch >= self->epoch)
         return TRM_OK;
-    if (snprintf(path, sizeof path, "%s/%s", self->dir, name) < (int)sizeof path)
-        trm_fs_remove_tree(self->fs, path, &err); /* on failure, the next launch retries */
+    trm_fs_path(path, "%s/%s", self->dir, name);
+    trm_fs_remove_tree(self->fs, path, &err); /* on failure, the next launch retries */
     return TRM_OK;
 }
 
@@ -705,8 +651,7 @@ void trm_epochs_forget(trm_fs *fs, const char *state_dir, uint64_t epoch)
 {
     char dir[PATH_BYTES];
     trm_err err;
-    if (snprintf(dir, sizeof dir, "%s/" TRM_LOG_NAME, state_dir) >= (int)sizeof dir)
-        return;
+    trm_fs_path(dir, "%s/" TRM_LOG_NAME, state_dir);
     forgetting all = {.fs = fs, .dir = dir, .epoch = epoch};
     fs->ops->list(fs, dir, forget_one, &all, &err);
 }

@@ -24,7 +24,6 @@
 #include "runtime/consensus/raft.h"
 #include "runtime/os/fs.h"
 
-#define TRM_EPOCH_VERSION 1u
 #define TRM_EPOCH_TRIES_MAX 1000u /* epochs used up by launches that died during start-up */
 
 typedef struct trm_epochs_config {

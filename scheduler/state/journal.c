@@ -32,28 +32,6 @@ typedef struct record_write {
     char path[TRM_INTERIM_PATH_BYTES];
 } record_write;
 
-static trm_status write_file(record_write *self, const char *path)
-{
-    trm_file *file;
-    trm_status status = self->fs->ops->open(self->fs, path, TRM_FS_WRITE | TRM_FS_CREATE | TRM_FS_TRUNCATE,
-                                            &file, &self->err);
-    if (status != TRM_OK)
-        return status;
-    status = self->fs->ops->write_at(file, 0, self->bytes.data, self->bytes.len, &self->err);
-    self->fs->ops->close(file);
-    return status;
-}
-
-/* Replaces the file atomically but without a sync: its content is stale a second later. */
-static trm_status replace(record_write *self)
-{
-    char aside[TRM_FS_PATH_BYTES_MAX];
-    if ((size_t)snprintf(aside, sizeof aside, "%s.new", self->path) >= sizeof aside)
-        return trm_err_set(&self->err, TRM_EOUTPUT, "the path is too long: %.200s…", self->path);
-    trm_status status = write_file(self, aside);
-    return status == TRM_OK ? self->fs->ops->rename(self->fs, aside, self->path, &self->err) : status;
-}
-
 static void run(trm_work *work)
 {
     record_write *self = (record_write *)work;
@@ -70,10 +48,11 @@ static void run(trm_work *work)
         self->status = trm_lines_append(self->fs, self->path, self->bytes.data, self->bytes.len, &self->err);
         break;
     case WRITE_NEW:
-        self->status = write_file(self, self->path);
+        self->status = trm_fs_write_file(self->fs, self->path, self->bytes.data, self->bytes.len,
+                                         TRM_FS_TRUNCATE, &self->err);
         break;
-    case WRITE_REPLACE:
-        self->status = replace(self);
+    case WRITE_REPLACE: /* the content is stale a second later */
+        self->status = trm_fs_replace_unsynced(self->fs, self->path, &self->bytes, 0, &self->err);
         break;
     case WRITE_DURABLE:
         self->status =

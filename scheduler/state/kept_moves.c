@@ -4,9 +4,9 @@
 #include "jobs/model/results/kept_files.h"
 #include "jobs/model/names.h"
 #include "jobs/queue/queue_result.h"
+#include "runtime/base/array.h"
 #include "runtime/base/int_map.h"
 #include "runtime/os/parallel.h"
-#include "scheduler/state/state_clear.h"
 #include "scheduler/state/state_replace.h"
 
 #include <assert.h>
@@ -22,8 +22,8 @@ typedef struct moves {
     uint32_t count;
     trm_kept_list *list;
     char attempts[PATH_BYTES], gathered[PATH_BYTES], published[PATH_BYTES];
-    trm_writer folders;    /* paths, each with its zero byte */
-    trm_writer folders_at; /* size_t: where each begins */
+    trm_writer folders;         /* paths, each with its zero byte */
+    TRM_VEC(size_t) folders_at; /* where each begins */
 } moves;
 
 static trm_status no_memory(trm_err *err)
@@ -33,8 +33,7 @@ static trm_status no_memory(trm_err *err)
 
 static trm_status find(const moves *self, const char *path, bool *is_there, trm_err *err)
 {
-    bool same;
-    trm_status status = self->fs->ops->same(self->fs, path, path, &same, err);
+    trm_status status = trm_fs_find(self->fs, path, err);
     *is_there = status == TRM_OK;
     return status == TRM_ELOST ? TRM_OK : status;
 }
@@ -42,9 +41,8 @@ static trm_status find(const moves *self, const char *path, bool *is_there, trm_
 static trm_status check_file(const moves *self, const char *dir, const trm_kept_file *file, trm_err *err)
 {
     char path[PATH_BYTES];
-    trm_status status = trm_state_path(path, dir, file->name, err);
-    if (status == TRM_OK)
-        status = trm_fs_check_size(self->fs, path, file->bytes, err);
+    trm_fs_path(path, "%s/%s", dir, file->name);
+    trm_status status = trm_fs_check_size(self->fs, path, file->bytes, err);
     if (status != TRM_ELOST)
         return status;
     return trm_err_set(err, TRM_EOUTPUT,
@@ -72,9 +70,8 @@ static trm_status make_folders(const moves *self, char *path, trm_err *err)
 static trm_status gather_file(const moves *self, const char *from, const trm_kept_file *file, trm_err *err)
 {
     char to[PATH_BYTES];
-    trm_status status = trm_state_path(to, self->gathered, file->name, err);
-    if (status == TRM_OK)
-        status = self->fs->ops->rename(self->fs, from, to, err);
+    trm_fs_path(to, "%s/%s", self->gathered, file->name);
+    trm_status status = self->fs->ops->rename(self->fs, from, to, err);
     if (status != TRM_ELOST)
         return status;
     status = make_folders(self, to, err);
@@ -111,11 +108,11 @@ static bool note_folders(moves *self, trm_int_map *seen, const char *name)
             continue;
         if (!trm_int_map_put(seen, hash.half[0] | 1, 1))
             return false;
-        trm_put_bytes(&self->folders_at, &self->folders.len, sizeof self->folders.len);
+        TRM_PUSH(&self->folders_at, self->folders.len);
         trm_put_bytes(&self->folders, name, (size_t)(end - name));
         trm_put_u8(&self->folders, 0);
     }
-    return trm_writer_ok(&self->folders) && trm_writer_ok(&self->folders_at);
+    return trm_writer_ok(&self->folders) && !self->folders_at.failed;
 }
 
 static bool list_folders(moves *self)
@@ -136,19 +133,17 @@ static bool list_folders(moves *self)
 static trm_status sync_folder(void *context, uint32_t index, trm_err *err)
 {
     const moves *self = context;
-    const char *name = (const char *)self->folders.data + TRM_ITEMS(&self->folders_at, size_t)[index];
+    const char *name = (const char *)self->folders.data + self->folders_at.at[index];
     char path[PATH_BYTES];
     __atomic_fetch_add(self->moved, 1, __ATOMIC_RELAXED);
-    trm_status status = trm_state_path(path, self->gathered, name, err);
-    return status == TRM_OK ? self->fs->ops->sync_dir(self->fs, path, err) : status;
+    return self->fs->ops->sync_dir(self->fs, trm_fs_path(path, "%s/%s", self->gathered, name), err);
 }
 
 static trm_status sync_folders(moves *self, trm_err *err)
 {
     if (!list_folders(self))
         return no_memory(err);
-    trm_status status =
-        trm_parallel((uint32_t)TRM_ITEMS_COUNT(&self->folders_at, size_t), sync_folder, self, err);
+    trm_status status = trm_parallel((uint32_t)self->folders_at.count, sync_folder, self, err);
     return status == TRM_OK ? self->fs->ops->sync_dir(self->fs, self->gathered, err) : status;
 }
 
@@ -189,9 +184,7 @@ static trm_status check_published(moves *self, trm_err *err)
     if (status == TRM_OK)
         status = find(self, path, &is_waiting, err);
     if (status == TRM_OK)
-        status = trm_state_path(path, self->gathered, first.name, err);
-    if (status == TRM_OK)
-        status = find(self, path, &is_gathered, err);
+        status = find(self, trm_fs_path(path, "%s/%s", self->gathered, first.name), &is_gathered, err);
     if (status != TRM_OK)
         return status;
     if (is_waiting || is_gathered)
@@ -204,12 +197,10 @@ static trm_status check_published(moves *self, trm_err *err)
 static trm_status publish(moves *self, trm_err *err)
 {
     bool is_there = false;
-    trm_status status = trm_state_path(self->published, self->output_dir, TRM_KEPT_NAME, err);
-    if (status == TRM_OK)
-        status =
-            trm_state_path(self->attempts, self->output_dir, TRM_STATE_DIR_NAME "/" TRM_ATTEMPTS_NAME, err);
-    if (status == TRM_OK)
-        status = trm_state_path(self->gathered, self->attempts, TRM_KEPT_NAME, err);
+    trm_fs_path(self->published, "%s/" TRM_KEPT_NAME, self->output_dir);
+    trm_fs_path(self->attempts, "%s/" TRM_STATE_DIR_NAME "/" TRM_ATTEMPTS_NAME, self->output_dir);
+    trm_status status =
+        trm_fs_check_path(trm_fs_path(self->gathered, "%s/" TRM_KEPT_NAME, self->attempts), TRM_EOUTPUT, err);
     if (status != TRM_OK)
         return status;
     trm_fs_refresh(self->fs, self->output_dir, NULL);
@@ -236,7 +227,7 @@ trm_status trm_kept_publish(const trm_writer *lists, trm_fs *fs, const char *out
     assert(trm_reader_done(&in));
     trm_status status = publish(&self, err);
     trm_writer_close(&self.folders);
-    trm_writer_close(&self.folders_at);
+    TRM_VEC_CLOSE(&self.folders_at);
     free(self.list);
     return status;
 }

@@ -6,7 +6,6 @@
 #include "runtime/os/claim.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -20,8 +19,7 @@ typedef struct content {
 
 static const char *name_of(const char *dir, uint64_t number, const char *suffix, char out[PATH_BYTES])
 {
-    snprintf(out, PATH_BYTES, "%s/" PREFIX "%" PRIu64 "%s", dir, number, suffix);
-    return out;
+    return trm_fs_path(out, "%s/" PREFIX "%" PRIu64 "%s", dir, number, suffix);
 }
 
 typedef struct bounds {

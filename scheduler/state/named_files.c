@@ -7,6 +7,7 @@
 #include "runtime/base/bytes.h"
 #include "runtime/base/crc32c.h"
 #include "runtime/base/diag.h"
+#include "runtime/base/frame.h"
 #include "runtime/os/file_changes.h"
 #include "scheduler/state/state_clear.h"
 #include "scheduler/state/state_look.h"
@@ -15,10 +16,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#define MAGIC 0x4e4d5254u /* "TRMN" */
-#define HEAD_BYTES 8u
 #define ENTRY_BYTES 8u
-#define END_BYTES 4u
 #define SAVED_BYTES_MAX (64u << 20)
 #define CONTENT_BYTES_MAX (64u << 20) /* a larger file is known by its size and time, as an input is */
 
@@ -142,27 +140,16 @@ trm_status trm_named_files_save(const trm_spec *spec, trm_fs *fs, trm_err *err)
     if (!spec->has_commands || trm_spec_is_passed_on(spec))
         return TRM_OK;
     survey self = {.err = err};
-    self.status = trm_state_path(path, spec->state_dir, TRM_NAMED_FILES_NAME, err);
-    trm_put_u32(&self.found, MAGIC);
-    trm_put_u32(&self.found, TRM_NAMED_FILES_VERSION);
+    trm_fs_path(path, "%s/" TRM_NAMED_FILES_NAME, spec->state_dir);
+    trm_frame_begin(&self.found, TRM_FRAME_NAMED_FILES);
     take_commands(&self, spec, true);
-    trm_put_u32(&self.found, trm_crc32c(0, self.found.data, self.found.len));
+    trm_frame_end(&self.found, 0);
     if (!trm_writer_ok(&self.found))
         self.status = trm_err_set(err, TRM_ENOMEM, "no memory for the files that the commands name");
-    if (self.status == TRM_OK && self.found.len > HEAD_BYTES + END_BYTES)
+    if (self.status == TRM_OK && self.found.len > TRM_FRAME_BYTES)
         self.status = trm_fs_write_whole(fs, path, self.found.data, self.found.len, 0, err);
     trm_writer_close(&self.found);
     return self.status;
-}
-
-static trm_status check_saved(const char *path, const uint8_t *bytes, size_t len, trm_err *err)
-{
-    if (len < HEAD_BYTES + END_BYTES || trm_load_u32(bytes) != MAGIC ||
-        trm_load_u32(bytes + len - END_BYTES) != trm_crc32c(0, bytes, len - END_BYTES))
-        return trm_err_set(err, TRM_ECORRUPT, "'%s' is damaged", path);
-    if (trm_load_u32(bytes + 4) != TRM_NAMED_FILES_VERSION)
-        return trm_err_set(err, TRM_EVERSION, "a newer Trireme wrote '%s': use that one", path);
-    return TRM_OK;
 }
 
 static trm_status compare(survey self, const trm_spec *spec, const char *state_dir, trm_fs *fs,
@@ -172,16 +159,19 @@ static trm_status compare(survey self, const trm_spec *spec, const char *state_d
     uint8_t *bytes = NULL;
     size_t len = 0;
     trm_err *err = self.err;
-    self.status = trm_state_path(path, state_dir, TRM_NAMED_FILES_NAME, err);
-    if (self.status == TRM_OK)
-        self.status = trm_fs_read_whole(fs, path, SAVED_BYTES_MAX, &bytes, &len, err);
+    trm_reader body;
+    trm_fs_path(path, "%s/" TRM_NAMED_FILES_NAME, state_dir);
+    self.status = trm_fs_read_whole(fs, path, SAVED_BYTES_MAX, &bytes, &len, err);
     if (self.status == TRM_ELOST)
         return TRM_OK;
-    if (self.status == TRM_OK)
-        self.status = check_saved(path, bytes, len, err);
-    if (self.status == TRM_OK) {
-        self.saved = bytes + HEAD_BYTES;
-        self.saved_len = len - HEAD_BYTES - END_BYTES;
+    if (self.status != TRM_OK)
+        return self.status;
+    self.status = trm_frame_open(&body, NULL, TRM_FRAME_NAMED_FILES, bytes, len, err);
+    if (self.status != TRM_OK) {
+        trm_err_wrap(err, "%s", path);
+    } else {
+        self.saved = body.at;
+        self.saved_len = trm_reader_left(&body);
         self.only_warns = trm_rules_asked(spec) & TRM_RULE_WARN_OF_FILES;
         self.worked_ns = trm_state_worked_ns(state_dir, spec->output_dir);
         take_commands(&self, spec, with_reduce);

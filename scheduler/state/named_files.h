@@ -13,8 +13,6 @@
 #include "jobs/model/spec.h"
 #include "runtime/os/fs.h"
 
-#define TRM_NAMED_FILES_VERSION 1u
-
 /* Writes the file durably, unless it would have no entry. Returns the errors of fs.h. */
 trm_status trm_named_files_save(const trm_spec *spec, trm_fs *fs, trm_err *err);
 

@@ -275,9 +275,7 @@ static trm_status write_manifest(trm_write_manifest *self, uint32_t of, const ch
     trm_warnings_put_json(&self->warnings, &self->policy, &json);
     trm_json_close(&json);
     trm_json_line(&json);
-    trm_status status = trm_writer_ok(&out)
-                            ? trm_fs_write_whole(self->fs, path, out.data, out.len, TRM_FS_SHARED, &self->err)
-                            : trm_err_set(&self->err, TRM_ENOMEM, "no memory for the manifest");
+    trm_status status = trm_fs_save(self->fs, path, &out, TRM_FS_SHARED, &self->err);
     trm_writer_close(&out);
     return status;
 }
@@ -313,13 +311,6 @@ static trm_status check_parts(trm_write_manifest *self)
     return status;
 }
 
-static trm_status manifest_path(trm_write_manifest *self, const char *dir, char out[TRM_FS_PATH_BYTES_MAX])
-{
-    if ((size_t)snprintf(out, TRM_FS_PATH_BYTES_MAX, "%s/%s", dir, TRM_SUCCESS_NAME) < TRM_FS_PATH_BYTES_MAX)
-        return TRM_OK;
-    return trm_err_set(&self->err, TRM_EOUTPUT, "the path of the output is too long: %s", self->output_dir);
-}
-
 /* Writes a manifest for each named output, so that its readers can tell it is complete. An output without
  * parts may have no directory yet. */
 static trm_status write_output_manifests(trm_write_manifest *self)
@@ -333,9 +324,7 @@ static trm_status write_output_manifests(trm_write_manifest *self)
         if (status == TRM_OK)
             status = make_output_dir(self->fs, dir, &self->err);
         if (status == TRM_OK)
-            status = manifest_path(self, dir, path);
-        if (status == TRM_OK)
-            status = write_manifest(self, i, path);
+            status = write_manifest(self, i, trm_fs_path(path, "%s/" TRM_SUCCESS_NAME, dir));
     }
     return status;
 }
@@ -344,7 +333,8 @@ static void run_manifest(trm_work *work)
 {
     trm_write_manifest *self = (trm_write_manifest *)work;
     char path[TRM_FS_PATH_BYTES_MAX];
-    self->status = manifest_path(self, self->output_dir, path);
+    self->status = trm_fs_check_path(trm_fs_path(path, "%s/" TRM_SUCCESS_NAME, self->output_dir), TRM_EOUTPUT,
+                                     &self->err);
     if (self->status != TRM_OK)
         return;
     if (self->restore && (self->status = find_file(self->fs, path, &self->err)) != TRM_ELOST)

@@ -4,14 +4,12 @@
 #include "scheduler/state/run_bundles.h"
 
 #include "jobs/model/names.h"
-#include "runtime/base/crc32c.h"
+#include "runtime/base/frame.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define MAGIC 0x424d5254u /* "TRMB" */
 #define HEAD_BYTES 12ul
 #define ENTRY_BYTES 12ul
 #define BATCH_RUNS_MAX 4096u
@@ -44,20 +42,20 @@ static void for_each_stage(trm_bundle_work *self, trm_status (*visit)(share *sta
     self->status = trm_writer_ok(&self->runs) && trm_writer_ok(&self->bytes) ? TRM_OK : no_memory(self);
     if (count)
         qsort(stage.run, count, sizeof *stage.run, compare_tasks);
-    snprintf(stage.top, sizeof stage.top, "%s/" TRM_CHECKPOINT_NAME, self->state_dir);
+    trm_fs_path(stage.top, "%s/" TRM_CHECKPOINT_NAME, self->state_dir);
     for (; count && self->status == TRM_OK; count -= stage.count, stage.run += stage.count) {
         stage.count = 1;
         while (stage.count < count && stage.run[stage.count].stage == stage.run->stage)
             stage.count++;
-        snprintf(stage.dir, sizeof stage.dir, "%s/%u", stage.top, stage.run->stage);
+        trm_fs_path(stage.dir, "%s/%u", stage.top, stage.run->stage);
         self->status = visit(&stage);
     }
 }
 
 static trm_status open_bundle(share *self, uint64_t bundle, int flags)
 {
-    char path[sizeof self->dir + 32];
-    snprintf(path, sizeof path, "%s/" TRM_BUNDLE_NAME "%" PRIu64, self->dir, bundle);
+    char path[TRM_FS_PATH_BYTES_MAX];
+    trm_fs_path(path, "%s/" TRM_BUNDLE_NAME "%" PRIu64, self->dir, bundle);
     self->bundle = bundle;
     self->offset = 0;
     return self->of->fs->ops->open(self->of->fs, path, flags, &self->file, &self->of->err);
@@ -83,17 +81,14 @@ static trm_bundle_work *create(void (*run)(trm_work *), trm_fs *fs, const char *
 
 static void encode_batch(const trm_transfer *run, size_t count, const uint8_t *bytes, trm_writer *out)
 {
-    size_t at = out->len;
-    trm_put_u32(out, MAGIC);
-    trm_put_u32(out, TRM_BUNDLE_VERSION);
+    size_t begin = trm_frame_begin(out, TRM_FRAME_BUNDLE);
     trm_put_u32(out, (uint32_t)count);
     for (size_t i = 0; i < count; i++) {
         trm_put_u32(out, run[i].task);
         trm_put_u32(out, run[i].attempt);
         trm_put_u32(out, run[i].place.bytes);
     }
-    if (trm_writer_ok(out))
-        trm_put_u32(out, trm_crc32c(0, out->data + at, out->len - at));
+    trm_frame_end(out, begin);
     for (size_t i = 0; i < count; i++)
         trm_put_bytes(out, bytes + run[i].place.offset, run[i].place.bytes);
 }
@@ -192,12 +187,13 @@ static trm_status read_batch(share *self)
     if (status != TRM_OK)
         return status;
     size_t count = trm_load_u32(head + 8), len = HEAD_BYTES + count * ENTRY_BYTES;
-    if (trm_load_u32(head) != MAGIC || trm_load_u32(head + 4) != TRM_BUNDLE_VERSION || count > BATCH_RUNS_MAX)
+    if (!trm_frame_has_magic(TRM_FRAME_BUNDLE, head, HEAD_BYTES) || count > BATCH_RUNS_MAX)
         return TRM_EOF;
     status = read_exactly(self, head + HEAD_BYTES, len - HEAD_BYTES + sizeof(uint32_t));
     if (status != TRM_OK)
         return status;
-    if (trm_load_u32(head + len) != trm_crc32c(0, head, len))
+    trm_reader body;
+    if (trm_frame_open(&body, NULL, TRM_FRAME_BUNDLE, head, len + TRM_FRAME_END_BYTES, NULL) != TRM_OK)
         return TRM_EOF;
     for (size_t at = HEAD_BYTES; at < len; at += ENTRY_BYTES)
         take_entry(self, head + at);

@@ -13,8 +13,6 @@
 #include "runtime/os/background.h"
 #include "runtime/os/fs.h"
 
-#define TRM_BUNDLE_VERSION 1u
-
 typedef struct trm_bundle_work {
     trm_work work;
     trm_fs *fs;

@@ -4,21 +4,17 @@
 
 #include "jobs/model/options/job_rules.h"
 #include "jobs/model/names.h"
-#include "runtime/base/crc32c.h"
-#include "scheduler/state/state_clear.h"
+#include "runtime/base/frame.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#define IDENTITY_MAGIC 0x494d5254u /* "TRMI" */
 #define RELEASE_BYTES 32u
 #define VERSION_WITHOUT_RULES 3u
 
 void trm_saved_identity_encode(const trm_saved_identity *self, trm_writer *out)
 {
-    size_t at = out->len;
-    trm_put_u32(out, IDENTITY_MAGIC);
-    trm_put_u32(out, TRM_STATE_VERSION);
+    size_t begin = trm_frame_begin(out, TRM_FRAME_IDENTITY);
     trm_put_string(out, PACKAGE_VERSION);
     trm_put_string(out, self->output_dir);
     trm_identity_encode(&self->identity, out);
@@ -26,8 +22,7 @@ void trm_saved_identity_encode(const trm_saved_identity *self, trm_writer *out)
     trm_put_u64(out, self->maps_hash);
     trm_put_u32(out, self->rules);
     trm_put_string(out, self->settings);
-    if (trm_writer_ok(out))
-        trm_put_u32(out, trm_crc32c(0, out->data + at, out->len - at));
+    trm_frame_end(out, begin);
 }
 
 /* Orders releases by their first two numbers: a third one only mends faults, and changes no format. */
@@ -53,18 +48,16 @@ trm_status trm_saved_identity_decode(trm_saved_identity *self, const void *bytes
 {
     char release[RELEASE_BYTES] = "";
     trm_reader in;
-    size_t body = len < sizeof(uint32_t) ? 0 : len - sizeof(uint32_t);
-    trm_reader_init(&in, bytes, body);
-    bool magic = trm_get_u32(&in) == IDENTITY_MAGIC;
-    self->version = trm_get_u32(&in);
-    if (!trm_reader_ok(&in) || !magic)
-        return trm_err_set(err, TRM_ECORRUPT, "not a job identity file");
-    if (self->version >= 3)
+    trm_status status = trm_frame_open(&in, &self->version, TRM_FRAME_IDENTITY, bytes, len, err);
+    if (status == TRM_ECORRUPT)
+        return status;
+    if (status == TRM_EVERSION) /* every later version begins with its release */
+        trm_reader_init(&in, (const uint8_t *)bytes + TRM_FRAME_HEAD_BYTES, len - TRM_FRAME_BYTES);
+    if (status == TRM_EVERSION || self->version >= 3)
         trm_get_string(&in, release, sizeof release);
-    if (!trm_reader_ok(&in) || !self->version ||
-        trm_load_u32((const uint8_t *)bytes + body) != trm_crc32c(0, bytes, body))
+    if (!trm_reader_ok(&in))
         return trm_err_set(err, TRM_ECORRUPT, "it is damaged");
-    if (self->version > TRM_STATE_VERSION || series_of(release) > series_of(PACKAGE_VERSION))
+    if (status == TRM_EVERSION || series_of(release) > series_of(PACKAGE_VERSION))
         return trm_err_set(err, TRM_EVERSION,
                            "Trireme %s wrote it, and this is " PACKAGE_VERSION
                            ": use that release or a later one, or name another output",
@@ -90,9 +83,8 @@ trm_status trm_saved_identity_load(trm_saved_identity *self, trm_fs *fs, const c
     char path[TRM_FS_PATH_BYTES_MAX];
     uint8_t *bytes = NULL;
     size_t len = 0;
-    trm_status status = trm_state_path(path, state_dir, TRM_IDENTITY_NAME, err);
-    if (status == TRM_OK)
-        status = trm_fs_read_whole(fs, path, TRM_SAVED_IDENTITY_BYTES_MAX, &bytes, &len, err);
+    trm_fs_path(path, "%s/" TRM_IDENTITY_NAME, state_dir);
+    trm_status status = trm_fs_read_whole(fs, path, TRM_SAVED_IDENTITY_BYTES_MAX, &bytes, &len, err);
     if (status != TRM_OK)
         return status == TRM_ELIMIT ? TRM_ECORRUPT : status;
     status = trm_saved_identity_decode(self, bytes, len, err);

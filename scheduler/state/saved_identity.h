@@ -14,7 +14,6 @@
 #include "jobs/model/options/settings.h"
 #include "runtime/os/fs.h"
 
-#define TRM_STATE_VERSION 5u
 #define TRM_STATE_VERSION_WITH_SETTINGS 5u
 #define TRM_SAVED_IDENTITY_BYTES_MAX (64ul * 1024u)
 

@@ -40,11 +40,7 @@ static trm_status write_list(const lists *self, const char *state_dir, trm_fs *f
     char path[TRM_FS_PATH_BYTES_MAX];
     trm_writer out = {0};
     trm_library_list_encode(self->loaded, self->loaded_count, &out);
-    trm_status status = trm_state_path(path, state_dir, TRM_LIBRARIES_NAME, err);
-    if (!trm_writer_ok(&out))
-        status = trm_err_set(err, TRM_ENOMEM, "no memory for the list of the job's libraries");
-    if (status == TRM_OK)
-        status = trm_fs_write_whole(fs, path, out.data, out.len, 0, err);
+    trm_status status = trm_fs_save(fs, trm_fs_path(path, "%s/" TRM_LIBRARIES_NAME, state_dir), &out, 0, err);
     trm_writer_close(&out);
     return status;
 }

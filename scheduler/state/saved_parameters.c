@@ -6,7 +6,6 @@
 #include "runtime/base/diag.h"
 #include "runtime/os/shared_files.h"
 #include "scheduler/state/parameter_search.h"
-#include "scheduler/state/state_clear.h"
 #include "scheduler/state/state_look.h"
 
 #include <assert.h>
@@ -165,9 +164,9 @@ static void read_strings(comparison *self, const char *run_store)
     char path[TRM_FS_PATH_BYTES_MAX];
     uint8_t *bytes = NULL;
     trm_err why = {0};
-    trm_status status = trm_state_path(path, run_store, TRM_STRING_PARAMETERS_NAME, &why);
-    if (status == TRM_OK)
-        status = trm_fs_read_whole(self->fs, path, STRINGS_BYTES_MAX, &bytes, &self->strings_len, &why);
+    trm_fs_path(path, "%s/" TRM_STRING_PARAMETERS_NAME, run_store);
+    trm_status status =
+        trm_fs_read_whole(self->fs, path, STRINGS_BYTES_MAX, &bytes, &self->strings_len, &why);
     if (status != TRM_OK && status != TRM_ELOST)
         trm_warn("a changed file may go unnoticed: %s", why.text);
     self->strings = (char *)bytes;

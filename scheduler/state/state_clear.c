@@ -12,9 +12,7 @@
 
 trm_status trm_state_path(char out[TRM_FS_PATH_BYTES_MAX], const char *dir, const char *name, trm_err *err)
 {
-    if ((size_t)snprintf(out, TRM_FS_PATH_BYTES_MAX, "%s/%s", dir, name) < TRM_FS_PATH_BYTES_MAX)
-        return TRM_OK;
-    return trm_err_set(err, TRM_EOUTPUT, "the path is too long: %.200s…", dir);
+    return trm_fs_check_path(trm_fs_path(out, "%s/%s", dir, name), TRM_EOUTPUT, err);
 }
 
 /* A job's files in a state directory, except the lock. The identity is removed first, and durably, so that
@@ -85,9 +83,7 @@ trm_status trm_state_clear(trm_fs *fs, const char *dir, trm_err *err)
     char path[TRM_FS_PATH_BYTES_MAX];
     trm_status status = TRM_OK;
     for (size_t i = 0; i < sizeof state_names / sizeof state_names[0] && status == TRM_OK; i++) {
-        status = trm_state_path(path, dir, state_names[i], err);
-        if (status == TRM_OK)
-            status = trm_fs_remove_tree(fs, path, err);
+        status = trm_fs_remove_tree(fs, trm_fs_path(path, "%s/%s", dir, state_names[i]), err);
         if (status == TRM_OK && i == 0)
             status = fs->ops->sync_dir(fs, dir, err);
     }
@@ -124,8 +120,8 @@ static trm_status remove_aside(const char *name, void *context)
 {
     const clearing *at = context;
     char path[TRM_FS_PATH_BYTES_MAX];
-    if (is_aside(name) && trm_state_path(path, at->dir, name, at->err) == TRM_OK)
-        at->fs->ops->remove(at->fs, path, at->err);
+    if (is_aside(name))
+        at->fs->ops->remove(at->fs, trm_fs_path(path, "%s/%s", at->dir, name), at->err);
     return TRM_OK;
 }
 
@@ -133,16 +129,14 @@ void trm_state_tidy(trm_fs *fs, const trm_spec *spec)
 {
     char private_dir[TRM_FS_PATH_BYTES_MAX], path[TRM_FS_PATH_BYTES_MAX];
     trm_err err = {0};
-    if (trm_state_path(private_dir, spec->output_dir, TRM_STATE_DIR_NAME, &err) != TRM_OK)
-        return;
+    trm_fs_path(private_dir, "%s/" TRM_STATE_DIR_NAME, spec->output_dir);
     trm_interim_settle(fs, spec->state_dir, UINT64_MAX);
     const char *dirs[] = {private_dir, spec->state_dir};
     for (unsigned i = 0; i < 2; i++) {
         clearing at = {fs, dirs[i], &err};
         fs->ops->list(fs, dirs[i], remove_aside, &at, &err);
     }
-    if (trm_state_path(path, spec->output_dir, TRM_SUCCESS_NAME ".new", &err) == TRM_OK)
-        fs->ops->remove(fs, path, &err);
+    fs->ops->remove(fs, trm_fs_path(path, "%s/" TRM_SUCCESS_NAME ".new", spec->output_dir), &err);
 }
 
 trm_status trm_state_may_clear(trm_fs *fs, const char *dir, trm_err *err)

@@ -33,7 +33,8 @@
 
 static trm_status private_path(const trm_state_dir *self, char out[PATH_BYTES], trm_err *err)
 {
-    return trm_state_path(out, self->spec->output_dir, TRM_STATE_DIR_NAME, err);
+    trm_fs_path(out, "%s/" TRM_STATE_DIR_NAME, self->spec->output_dir);
+    return trm_fs_check_path(out, TRM_EOUTPUT, err);
 }
 
 /* Different paths may name the same directory. Paths that do not exist are compared as strings. */
@@ -72,11 +73,8 @@ static trm_status save_identity(trm_state_dir *self, trm_saved_identity *saved, 
     snprintf(saved->settings, sizeof saved->settings, "%s", self->spec->settings ? self->spec->settings : "");
     trm_writer_init(&out);
     trm_saved_identity_encode(saved, &out);
-    trm_status status = trm_writer_ok(&out)
-                            ? trm_state_path(path, self->spec->state_dir, TRM_IDENTITY_NAME, err)
-                            : trm_err_set(err, TRM_ENOMEM, "no memory for the job's identity");
-    if (status == TRM_OK)
-        status = trm_fs_write_whole(self->fs, path, out.data, out.len, 0, err);
+    trm_fs_path(path, "%s/" TRM_IDENTITY_NAME, self->spec->state_dir);
+    trm_status status = trm_fs_save(self->fs, path, &out, 0, err);
     trm_writer_close(&out);
     return status;
 }
@@ -211,8 +209,7 @@ static trm_status take_lock(trm_state_dir *self, const trm_submission *submissio
     trm_status status = private_path(self, dir, err);
     if (status == TRM_OK)
         status = make_one(self, dir, &self->made_private, err);
-    if (status == TRM_OK)
-        status = trm_state_path(path, dir, TRM_LOCK_NAME, err);
+    trm_fs_path(path, "%s/" TRM_LOCK_NAME, dir);
     if (status == TRM_OK && !self->made_private && trm_state_in_use(self->spec->output_dir, self->fs))
         status = take_over(self, submission, saved, err);
     if (status == TRM_EFENCED)
@@ -260,9 +257,8 @@ static trm_status read_elsewhere(trm_state_dir *self, const char *private_dir, c
     char path[PATH_BYTES];
     uint8_t *bytes = NULL;
     size_t len = 0;
-    trm_status status = trm_state_path(path, private_dir, TRM_ELSEWHERE_NAME, err);
-    if (status == TRM_OK)
-        status = trm_fs_read_whole(self->fs, path, PATH_BYTES - 1, &bytes, &len, err);
+    trm_fs_path(path, "%s/" TRM_ELSEWHERE_NAME, private_dir);
+    trm_status status = trm_fs_read_whole(self->fs, path, PATH_BYTES - 1, &bytes, &len, err);
     out[0] = '\0';
     if (status == TRM_OK) {
         len = strnlen((const char *)bytes, len);
@@ -303,8 +299,8 @@ static trm_status refuse_as_it_is(const trm_state_dir *self, const listing *foun
 static trm_status check_result(const trm_state_dir *self, trm_err *err)
 {
     char path[PATH_BYTES];
-    trm_status status = trm_state_path(path, self->spec->output_dir, TRM_SUCCESS_NAME, err);
-    return status == TRM_OK ? self->fs->ops->check_owner(self->fs, path, err) : status;
+    trm_fs_path(path, "%s/" TRM_SUCCESS_NAME, self->spec->output_dir);
+    return self->fs->ops->check_owner(self->fs, path, err);
 }
 
 static trm_status refuse_outdated(const trm_state_dir *self, bool is_done, trm_err *err)
@@ -417,9 +413,9 @@ static bool return_to_old(trm_state_dir *self, const char *lies, const trm_submi
 {
     char old[PATH_BYTES];
     trm_err why = {0};
-    if (!trm_replace_pending(self->fs, self->spec->output_dir) ||
-        trm_state_path(old, self->spec->state_dir, TRM_OLD_NAME, &why) != TRM_OK)
+    if (!trm_replace_pending(self->fs, self->spec->output_dir))
         return false;
+    trm_fs_path(old, "%s/" TRM_OLD_NAME, self->spec->state_dir);
     saved_job *saved = calloc(1, sizeof *saved);
     if (!saved)
         return false;
@@ -437,8 +433,8 @@ static bool return_to_old(trm_state_dir *self, const char *lies, const trm_submi
 static bool has_work(trm_fs *fs, const char *state_dir)
 {
     char path[PATH_BYTES];
-    return trm_state_path(path, state_dir, TRM_IDENTITY_NAME, NULL) == TRM_OK &&
-           fs->ops->check_owner(fs, path, NULL) != TRM_ELOST && !trm_state_has_nothing_done(state_dir, fs);
+    trm_fs_path(path, "%s/" TRM_IDENTITY_NAME, state_dir);
+    return fs->ops->check_owner(fs, path, NULL) != TRM_ELOST && !trm_state_has_nothing_done(state_dir, fs);
 }
 
 /* If the command differs from the unfinished job only in a reduce that has not yet succeeded once, makes it
@@ -563,15 +559,13 @@ static trm_status make_fresh(trm_state_dir *self, const trm_submission *submissi
     trm_status status = private_path(self, private_dir, err);
     if (status == TRM_OK && self->elsewhere) {
         status = make_one(self, state, &self->made_state, err);
-        if (status == TRM_OK)
-            status = trm_state_path(path, private_dir, TRM_ELSEWHERE_NAME, err);
+        trm_fs_path(path, "%s/" TRM_ELSEWHERE_NAME, private_dir);
         if (status == TRM_OK)
             status = trm_fs_write_whole(self->fs, path, state, strlen(state), 0, err);
     }
     if (status == TRM_OK && self->elsewhere)
         status = self->fs->ops->sync_dir(self->fs, self->spec->output_dir, err);
-    if (status == TRM_OK)
-        status = trm_state_path(path, state, TRM_IDENTITY_NAME, err);
+    trm_fs_path(path, "%s/" TRM_IDENTITY_NAME, state);
     if (status == TRM_OK && batch && self->made_private) /* else a crash may bring an old job back */
         self->fs = trm_sync_batch_begin(batch, self->fs, path);
     if (status == TRM_OK)
@@ -594,10 +588,7 @@ static trm_status make_unsynced(trm_state_dir *self, const char *dir, const char
 {
     char path[PATH_BYTES];
     bool made;
-    trm_status status = trm_state_path(path, dir, name, err);
-    if (status != TRM_OK)
-        return status;
-    return make_one(self, path, &made, err);
+    return make_one(self, trm_fs_path(path, "%s/%s", dir, name), &made, err);
 }
 
 static trm_status make_rest(trm_state_dir *self, trm_err *err)
@@ -721,17 +712,16 @@ void trm_state_dir_remove_attempts(const trm_spec *spec, trm_fs *fs)
 {
     char path[PATH_BYTES];
     trm_err err = {0};
-    int len = snprintf(path, sizeof path, "%s/" TRM_STATE_DIR_NAME "/" TRM_ATTEMPTS_NAME, spec->output_dir);
-    trm_status status = len < (int)sizeof path ? trm_fs_remove_tree(fs, path, &err) : TRM_OK;
+    trm_fs_path(path, "%s/" TRM_STATE_DIR_NAME "/" TRM_ATTEMPTS_NAME, spec->output_dir);
+    trm_status status = trm_fs_remove_tree(fs, path, &err);
     if (status != TRM_OK && status != TRM_ELOST)
         trm_debug("cannot remove obsolete attempt files: %s", err.text);
     trm_fs_remove_some(fs, spec->state_dir, trm_state_is_side_name, &err);
     static const char *const unfinished[] = {TRM_CHECKPOINT_NAME, TRM_TASK_STATES_NAME, TRM_PRINTED_NAME};
     for (size_t i = 0; i < sizeof unfinished / sizeof unfinished[0]; i++)
-        if (trm_state_path(path, spec->state_dir, unfinished[i], &err) == TRM_OK)
-            trm_fs_remove_tree(fs, path, &err);
-    if (trm_state_path(path, spec->state_dir, TRM_SKIPPED_NAME, &err) == TRM_OK)
-        trm_fs_remove_some(fs, path, is_unfinished_record, &err);
+        trm_fs_remove_tree(fs, trm_fs_path(path, "%s/%s", spec->state_dir, unfinished[i]), &err);
+    trm_fs_remove_some(fs, trm_fs_path(path, "%s/" TRM_SKIPPED_NAME, spec->state_dir), is_unfinished_record,
+                       &err);
     trm_replace_end(fs, spec);
 }
 
@@ -741,8 +731,7 @@ static trm_status open_locked(trm_file **out, const trm_spec *spec, trm_fs *fs, 
     char dir[PATH_BYTES], path[PATH_BYTES];
     trm_file *file = NULL;
     trm_status status = private_path(&self, dir, err);
-    if (status == TRM_OK)
-        status = trm_state_path(path, dir, TRM_LOCK_NAME, err);
+    trm_fs_path(path, "%s/" TRM_LOCK_NAME, dir);
     if (status == TRM_OK)
         status = fs->ops->open(fs, path, TRM_FS_WRITE | TRM_FS_CREATE | TRM_FS_CONTESTED, &file, err);
     if (status != TRM_OK)
@@ -846,8 +835,7 @@ void trm_state_dir_undo(trm_state_dir *self)
         if (self->made_private || fresh) {
             if (self->claim)
                 trm_launch_claims_remove(self->fs, private_dir, self->claim + 2); /* with its release */
-            if (trm_state_path(path, private_dir, TRM_LOCK_NAME, NULL) == TRM_OK)
-                self->fs->ops->remove(self->fs, path, NULL);
+            self->fs->ops->remove(self->fs, trm_fs_path(path, "%s/" TRM_LOCK_NAME, private_dir), NULL);
             trm_state_dir_close(self); /* on NFS an open file keeps its directory */
             self->fs->ops->remove(self->fs, private_dir, NULL);
         }

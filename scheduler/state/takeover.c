@@ -9,7 +9,6 @@
 #include "runtime/os/fence.h"
 #include "scheduler/state/epochs.h"
 #include "scheduler/state/lock_holder.h"
-#include "scheduler/state/state_clear.h"
 #include "scheduler/state/state_look.h"
 
 #include <inttypes.h>
@@ -86,10 +85,8 @@ static trm_status await_silence(watch *self, uint64_t silence_ms)
 static trm_status fence_if_silent(watch *self, uint64_t silence_ms, uint32_t takeovers)
 {
     trm_err why = {0};
-    trm_status status = trm_state_path(self->lock_path, self->spec->output_dir,
-                                       TRM_STATE_DIR_NAME "/" TRM_LOCK_NAME, &self->holder);
-    if (status == TRM_OK)
-        status = await_silence(self, silence_ms);
+    trm_fs_path(self->lock_path, "%s/" TRM_STATE_DIR_NAME "/" TRM_LOCK_NAME, self->spec->output_dir);
+    trm_status status = await_silence(self, silence_ms);
     if (status != TRM_AGAIN)
         return status;
     status = trm_takeovers_add(self->spec, takeovers, self->fs, &why);

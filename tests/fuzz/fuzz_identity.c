@@ -1,6 +1,7 @@
 /* The identity of a job as a state directory holds it: whatever the bytes are, with a wrong or the right
  * checksum, they are refused or are what would be written. */
 #include "runtime/base/crc32c.h"
+#include "runtime/base/frame.h"
 #include "scheduler/state/saved_identity.h"
 
 #include <stdlib.h>
@@ -33,7 +34,7 @@ static void identity(const uint8_t *bytes, size_t len)
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len)
 {
     identity(bytes, len);
-    for (uint32_t version = 1; version <= TRM_STATE_VERSION; version++) {
+    for (uint32_t version = 1; version <= trm_frame_newest(TRM_FRAME_IDENTITY); version++) {
         trm_writer file;
         trm_writer_init(&file);
         trm_put_bytes(&file, "TRMI", 4);

@@ -41,11 +41,11 @@ static trm_reader next_chunk(void)
 
 /* Frames `prefix_bytes` of the number 1, the body, and zeros up to `least_bytes`. Returns the frame's length.
  */
-static uint32_t put_frame(trm_writer *out, trm_queue_magic magic, size_t prefix_bytes, trm_reader body,
+static uint32_t put_frame(trm_writer *out, trm_frame_format format, size_t prefix_bytes, trm_reader body,
                           size_t least_bytes)
 {
     trm_writer frame = {0};
-    trm_queue_frame_begin(&frame, magic);
+    trm_queue_frame_begin(&frame, format);
     trm_put_bytes(&frame, &(uint64_t){1}, prefix_bytes);
     trm_put_bytes(&frame, body.at, trm_reader_left(&body));
     while (frame.len + sizeof(uint32_t) < least_bytes)
@@ -106,13 +106,13 @@ static void fuzz_log(void)
     trm_queue_table table = {0};
     uint64_t next;
     for (unsigned i = 0; i < SPAN; i++) {
-        uint32_t len = put_frame(&entries, TRM_QUEUE_ENTRY, 8, next_chunk(), 0);
+        uint32_t len = put_frame(&entries, TRM_FRAME_QUEUE_ENTRY, 8, next_chunk(), 0);
         trm_put_u32(&index, len ^ trm_get_u8(&input));
     }
-    put_frame(&file, TRM_QUEUE_PACK, 8, trm_queue_bytes(&index), 0);
+    put_frame(&file, TRM_FRAME_QUEUE_PACK, 8, trm_queue_bytes(&index), 0);
     trm_put_bytes(&file, entries.data, entries.len);
     store("log", "1");
-    put_frame(&file, TRM_QUEUE_ENTRY, 0, next_chunk(), 0);
+    put_frame(&file, TRM_FRAME_QUEUE_ENTRY, 0, next_chunk(), 0);
     store("log", "3");
     trm_queue_entries_read(&dir, 1, UINT64_MAX, apply, &table, NULL);
     require(trm_queue_log_find_end_from(&dir, 0, &next, NULL) != TRM_OK || next <= 4);
@@ -126,12 +126,12 @@ static void fuzz_list(void)
     trm_queue_list list = {0};
     trm_queue_command command;
     trm_reader settings = next_chunk(), block = next_chunk();
-    trm_put_u32(&file, (uint32_t)trm_reader_left(&settings) + 8 + TRM_QUEUE_FRAME_BYTES);
-    put_frame(&file, TRM_QUEUE_LIST, 8, settings, 0);
+    trm_put_u32(&file, (uint32_t)trm_reader_left(&settings) + 8 + TRM_FRAME_BYTES);
+    put_frame(&file, TRM_FRAME_QUEUE_LIST, 8, settings, 0);
     uint64_t offset = file.len + 2 * sizeof offset;
     trm_put_u64(&file, offset);
-    trm_put_u64(&file, offset + trm_reader_left(&block) + TRM_QUEUE_FRAME_BYTES);
-    put_frame(&file, TRM_QUEUE_BLOCK, 0, block, 0);
+    trm_put_u64(&file, offset + trm_reader_left(&block) + TRM_FRAME_BYTES);
+    put_frame(&file, TRM_FRAME_QUEUE_BLOCK, 0, block, 0);
     store("lists", ONE);
     if (trm_queue_list_open(&list, &dir, 1, NULL) != TRM_OK)
         return;
@@ -188,7 +188,7 @@ static void fuzz_journal(void)
 {
     trm_int_map wanted = {0};
     for (uint64_t ref = 1; ref <= 2; ref++) {
-        put_frame(&file, TRM_QUEUE_JOURNAL, 0, next_chunk(), TRM_QUEUE_RECORD_BYTES);
+        put_frame(&file, TRM_FRAME_QUEUE_JOURNAL, 0, next_chunk(), TRM_QUEUE_RECORD_BYTES);
         trm_int_map_put(&wanted, ref, 1);
     }
     store("journals/" ONE, ONE);
@@ -234,7 +234,7 @@ static void check_past(const trm_queue_past *past)
     for (size_t at = 0; trm_int_map_next(&originals, &at, &pair);)
         require(trm_queue_past_latest(past, pair.value, TRM_LINK_REST) >= pair.key);
     for (size_t i = 0; i < trm_queue_past_count_removed(past); i++)
-        require(trm_queue_past_is_removed(past, TRM_ITEMS(&past->removed, uint64_t)[i] / 2));
+        require(trm_queue_past_is_removed(past, past->removed.at[i] / 2));
     trm_int_map_close(&originals);
 }
 
@@ -277,7 +277,7 @@ static void fuzz_floor(trm_reader in)
     check_past(&table.past);
     trm_queue_table_encode(&table, &body);
     body.data[body.len - 1 - damage_at % body.len] ^= damage; /* the past comes last */
-    put_frame(&file, TRM_QUEUE_SNAPSHOT, 0, trm_queue_bytes(&body), 0);
+    put_frame(&file, TRM_FRAME_QUEUE_SNAPSHOT, 0, trm_queue_bytes(&body), 0);
     bool is_sound = !damage;
     damage = 0;
     store("log/floors", "3");
@@ -297,17 +297,17 @@ static void fuzz_small_files(void)
     trm_queue_summary summary;
     trm_queue_dir opened;
     trm_reader whole = input;
-    put_frame(&file, TRM_QUEUE_VARIABLES, 0, next_chunk(), 0);
+    put_frame(&file, TRM_FRAME_QUEUE_VARIABLES, 0, next_chunk(), 0);
     store("environments", ONE ONE);
     if (trm_queue_environment_load(&environment, &dir, (trm_queue_key){{1, 1}}, &(char *){NULL}, NULL) ==
         TRM_OK)
-        for (char **variable = TRM_ITEMS(&environment.variables, char *); *variable; variable++)
+        for (char **variable = environment.variables.at; *variable; variable++)
             require(strlen(*variable) < UINT8_MAX);
     trm_queue_environment_close(&environment);
-    put_frame(&file, TRM_QUEUE_ENDED, 0, next_chunk(), 0);
+    put_frame(&file, TRM_FRAME_QUEUE_ENDED, 0, next_chunk(), 0);
     store("ended", "1");
     require(!trm_queue_has_ended(&dir, 1, &summary) || summary.failed <= summary.commands);
-    put_frame(&file, TRM_QUEUE_FORMAT, 0, next_chunk(), 0);
+    put_frame(&file, TRM_FRAME_QUEUE_FORMAT, 0, next_chunk(), 0);
     store("format", "data");
     require(trm_queue_dir_open(&opened, dir.fs, dir.path, NULL) != TRM_OK || opened.span);
     fuzz_annex(whole);

@@ -2,6 +2,7 @@
 #include "workers/runs/reduce_inputs.h"
 
 #include "runtime/base/crc32c.h"
+#include "runtime/base/frame.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -35,8 +36,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len)
     uint8_t *whole = malloc(16 + len + 4);
     if (!whole)
         return 0;
-    trm_store_u32(whole, TRM_REDUCE_LIST_MAGIC);
-    trm_store_u32(whole + 4, TRM_REDUCE_LIST_VERSION);
+    memcpy(whole, "TRML", 4);
+    trm_store_u32(whole + 4, trm_frame_newest(TRM_FRAME_REDUCE_LIST));
     trm_store_u64(whole + 8, 7);
     memcpy(whole + 16, bytes, len);
     whole[17] = whole[18] = whole[19] = 0; /* a few files */

@@ -2,6 +2,7 @@
  * the same, one of them by way of an image; the sums of a table are those of its tasks. */
 #include "jobs/table/table.h"
 #include "runtime/base/crc32c.h"
+#include "runtime/base/frame.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -284,7 +285,7 @@ static void image(const uint8_t *bytes, size_t len)
     trm_writer out;
     trm_writer_init(&out);
     trm_put_u32(&out, 0x544d5254u);
-    trm_put_u32(&out, TRM_TABLE_VERSION);
+    trm_put_u32(&out, trm_frame_newest(TRM_FRAME_TABLE));
     trm_put_bytes(&out, bytes, len);
     trm_put_u32(&out, trm_crc32c(0, out.data, out.len));
     trm_status status = trm_table_decode(&table, out.data, out.len, &err);

@@ -72,7 +72,7 @@ static void try_parameters(const uint8_t *bytes, size_t len)
     seal(&file, "TRMF", bytes, len);
     if (trm_parameter_files_decode(&files, file.data, file.len)) {
         trm_parameter_files_encode(&files, &again);
-        check(again.len + 4 == file.len && memcmp(again.data, file.data, again.len) == 0);
+        check(again.len == file.len && memcmp(again.data, file.data, again.len) == 0);
     } else {
         check(!files.count);
     }

@@ -36,32 +36,22 @@ typedef struct copying {
     uint8_t piece[PIECE_BYTES + OVERLAP_BYTES];
 } copying;
 
-static bool fits(int len)
-{
-    return len > 0 && len < (int)PATH_BYTES;
-}
-
-static int name_saved(copying *self)
-{
-    const trm_transfer *what = self->what;
-    if (what->place.bytes)
-        return snprintf(self->saved, PATH_BYTES, "%s/" TRM_BUNDLE_NAME "%" PRIu64, self->dir,
-                        what->place.bundle);
-    return snprintf(self->saved, PATH_BYTES, "%s/%u.a%u", self->dir, what->task, what->attempt);
-}
-
-static bool make_names(copying *self)
+static trm_status make_names(copying *self)
 {
     const trm_run_places *at = self->at;
     const trm_transfer *what = self->what;
     self->source = what->restores ? self->saved : self->run;
     self->target = what->restores ? self->run : self->saved;
-    return fits(snprintf(self->top, PATH_BYTES, "%s/" TRM_CHECKPOINT_NAME, at->state_dir)) &&
-           fits(snprintf(self->dir, PATH_BYTES, "%s/%u", self->top, what->stage)) && fits(name_saved(self)) &&
-           trm_run_name(at->run_store, at->epoch, what->task, what->attempt, self->run, PATH_BYTES) ==
-               TRM_OK &&
-           fits(snprintf(self->aside, PATH_BYTES, "%s.e%" PRIu64 ".r%u.new", self->target, at->epoch,
-                         at->rank));
+    trm_fs_path(self->top, "%s/" TRM_CHECKPOINT_NAME, at->state_dir);
+    trm_fs_path(self->dir, "%s/%u", self->top, what->stage);
+    if (what->place.bytes)
+        trm_fs_path(self->saved, "%s/" TRM_BUNDLE_NAME "%" PRIu64, self->dir, what->place.bundle);
+    else
+        trm_fs_path(self->saved, "%s/%u.a%u", self->dir, what->task, what->attempt);
+    if (trm_run_name(at->run_store, at->epoch, what->task, what->attempt, self->run, PATH_BYTES) != TRM_OK)
+        return trm_err_set(self->err, TRM_ELIMIT, "the path of the run store is too long");
+    trm_fs_path(self->aside, "%s.e%" PRIu64 ".r%u.new", self->target, at->epoch, at->rank);
+    return trm_fs_check_path(self->saved, TRM_ELIMIT, self->err);
 }
 
 static trm_status damaged(const copying *self)
@@ -236,9 +226,10 @@ static trm_status write_target(copying *self)
 
 static trm_status copy(copying *self)
 {
-    if (!make_names(self))
-        return trm_err_set(self->err, TRM_ELIMIT, "the path of the state directory is too long");
-    trm_status status = self->ops->open(self->at->fs, self->source, TRM_FS_READ, &self->from, self->err);
+    trm_status status = make_names(self);
+    if (status != TRM_OK)
+        return status;
+    status = self->ops->open(self->at->fs, self->source, TRM_FS_READ, &self->from, self->err);
     /* After TRM_ELOST the master would give the run up, although other hosts can read it. */
     if (status == TRM_ELOST && self->what->restores && trm_fs_is_void(self->at->fs, self->at->state_dir))
         return trm_err_set(self->err, TRM_EIO, "'%.400s' is not mounted on this host, or was removed",

@@ -90,12 +90,12 @@ static trm_status enter(const trm_executor_args *args, const trm_command_order *
     if (has_entered(order))
         return TRM_OK;
     self.entered.list = 0;
-    environ = TRM_ITEMS(&self.own.variables, char *);
+    environ = self.own.variables.at;
     trm_status status =
         trm_queue_environment_load(&self.given, &self.dir, settings->environment, environ, err);
     if (status != TRM_OK)
         return status;
-    environ = TRM_ITEMS(&self.given.variables, char *);
+    environ = self.given.variables.at;
     snprintf(id, sizeof id, "%" PRIu64, trm_queue_ref_id(order->ref));
     if (setenv("TRIREME_ID", id, 1) || setenv("TRIREME_QUEUE", self.dir.path, 1))
         return trm_queue_no_memory(err);
@@ -147,15 +147,15 @@ static trm_status run_tries(const trm_command_order *order, const trm_queue_comm
 /* An earlier step may have written these files on another host. */
 static void refresh_names(const trm_queue_command *command, const char *directory)
 {
-    char path[2 * TRM_FS_PATH_BYTES_MAX];
+    char path[TRM_FS_PATH_BYTES_MAX];
     if (self.fresh.count > FRESH_DIRECTORIES_MAX)
         trm_int_map_close(&self.fresh);
-    snprintf(path, sizeof path, "%s/", directory);
+    trm_fs_path(path, "%s/", directory);
     trm_shared_refresh_above(&self.fresh, path);
     trm_farm_names_find(&self.names, command);
     for (unsigned i = 0; i < self.names.count; i++) {
         const char *name = trm_farm_names_path(&self.names, &self.names.name[i]);
-        snprintf(path, sizeof path, "%s/%s", directory, name);
+        trm_fs_path(path, "%s/%s", directory, name);
         trm_shared_refresh_above(&self.fresh, name[0] == '/' ? name : path);
     }
 }

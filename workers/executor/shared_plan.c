@@ -152,7 +152,7 @@ static bool is_large(const char *state_dir)
 {
     char path[PATH_MAX];
     struct stat about;
-    snprintf(path, sizeof path, "%s/" TRM_PLAN_NAME, state_dir);
+    trm_fs_path(path, "%s/" TRM_PLAN_NAME, state_dir);
     return trm_shared_stat(path, true, &about) == 0 && about.st_size >= TRM_SHARED_PLAN_BYTES_MIN;
 }
 
@@ -160,9 +160,9 @@ static bool is_large(const char *state_dir)
  * watched, and its end frees the lock. */
 static int lock_image(const char *image)
 {
-    char path[PATH_MAX + sizeof ".lock"];
+    char path[PATH_MAX];
     int fd;
-    snprintf(path, sizeof path, "%s.lock", image);
+    trm_fs_path(path, "%s.lock", image);
     {
         TRM_FILE_CALL("open", path);
         fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
@@ -178,8 +178,8 @@ trm_status trm_shared_plan_load(trm_shared_plan *self, trm_fs *fs, const char *s
 {
     char path[PATH_MAX];
     trm_plan own;
-    bool shares = (size_t)snprintf(path, sizeof path, "%s/" TRM_SHARED_PLAN_NAME, run_store) < sizeof path &&
-                  is_large(state_dir);
+    trm_fs_path(path, "%s/" TRM_SHARED_PLAN_NAME, run_store);
+    bool shares = is_large(state_dir);
     trm_status status = shares ? map_image(self, path, crc) : TRM_ENOMEM;
     int lock = status == TRM_ELOST ? lock_image(path) : -1;
     if (lock >= 0 && (status = map_image(self, path, crc)) != TRM_ELOST) {

@@ -97,8 +97,8 @@ static void write_file(supervisor *self, unsigned index, const char *bytes, size
     if (at->file_bytes >= TRM_OUTPUT_FILE_BYTES_MAX)
         return;
     if (at->file_fd < 0) {
-        char path[TRM_SCRATCH_PATH_BYTES + 32];
-        snprintf(path, sizeof path, "%s/executor-%u", self->args->scratch->output, index);
+        char path[TRM_FS_PATH_BYTES_MAX];
+        trm_fs_path(path, "%s/executor-%u", self->args->scratch->output, index);
         at->file_fd = open(path, O_WRONLY | O_CREAT | O_APPEND | O_NOFOLLOW | O_CLOEXEC, 0600);
         if (at->file_fd < 0)
             return; /* the channel still keeps the end of the output */

@@ -48,7 +48,6 @@ libtrm_la_SOURCES += workers/input/sets/beside_series.c workers/input/sets/besid
 libtrm_la_SOURCES += workers/input/sets/beside_tiles.c workers/input/sets/beside_tiles.h
 libtrm_la_SOURCES += workers/input/sets/footprint.c workers/input/sets/footprint.h
 libtrm_la_SOURCES += workers/input/sets/overlaps.c workers/input/sets/overlaps.h
-libtrm_la_SOURCES += workers/input/sets/survey_claim.c workers/input/sets/survey_claim.h
 
 # Files with a format, and paths.
 libtrm_la_SOURCES += workers/input/typed/axis_match.c workers/input/typed/axis_match.h

@@ -3,6 +3,7 @@
 
 #include "workers/input/dialect.h"
 
+#include "runtime/base/array.h"
 #include "workers/input/byte_search.h"
 #include "workers/input/field_copy.h"
 #include "workers/input/plain_row.h"
@@ -25,14 +26,7 @@ trm_field trm_field_trim(trm_field field)
 
 bool trm_splitter_reserve(trm_splitter *self, size_t count)
 {
-    if (count <= self->room)
-        return true;
-    trm_field *more = realloc(self->field, 2 * count * sizeof *more);
-    if (!more)
-        return false;
-    self->field = more;
-    self->room = 2 * count;
-    return true;
+    return TRM_RESERVE(self->field, self->room, count);
 }
 
 bool trm_splitter_pad(trm_splitter *self, size_t count)

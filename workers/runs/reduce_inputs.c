@@ -2,6 +2,7 @@
 #include "workers/runs/reduce_inputs.h"
 
 #include "runtime/base/crc32c.h"
+#include "runtime/base/frame.h"
 #include "runtime/os/process_memory.h"
 #include "workers/runs/run_reader.h"
 
@@ -11,7 +12,6 @@
 #include <string.h>
 #include <sys/resource.h>
 
-#define HEAD_BYTES 20u
 #define DIGEST_AT 6u
 #define FILES_AT 16u
 #define CRC_BYTES 4u
@@ -30,8 +30,7 @@ void trm_reduce_list_begin(trm_reduce_list *self, uint32_t task, uint32_t attemp
     self->files = self->maps = 0;
     self->next = 0;
     self->digest = 0;
-    trm_put_u32(&self->out, TRM_REDUCE_LIST_MAGIC);
-    trm_put_u16(&self->out, TRM_REDUCE_LIST_VERSION);
+    trm_frame_begin(&self->out, TRM_FRAME_REDUCE_LIST);
     trm_put_u16(&self->out, 0);
     trm_put_u32(&self->out, task);
     trm_put_u32(&self->out, attempt);
@@ -105,12 +104,7 @@ trm_status trm_reduce_list_write(trm_reduce_list *self, trm_fs *fs, const char *
     seal(self, out->data, out->len - CRC_BYTES);
     if (out->len > TRM_REDUCE_LIST_BYTES_MAX)
         return trm_err_set(err, TRM_ELIMIT, "reduce %u has too many inputs (%u)", self->task, self->files);
-    trm_file *file;
-    trm_status status = fs->ops->open(fs, path, TRM_FS_WRITE | TRM_FS_CREATE | TRM_FS_TRUNCATE, &file, err);
-    if (status != TRM_OK)
-        return status;
-    status = fs->ops->write_at(file, 0, out->data, out->len, err);
-    fs->ops->close(file);
+    trm_status status = trm_fs_write_file(fs, path, out->data, out->len, TRM_FS_TRUNCATE, err);
     if (status != TRM_OK)
         fs->ops->remove(fs, path, NULL);
     return status;
@@ -197,21 +191,16 @@ static trm_status decode_files(trm_reduce_inputs *self, trm_reader *in, uint32_t
 trm_status trm_reduce_inputs_decode(trm_reduce_inputs *self, const void *bytes, size_t len, const char *name,
                                     trm_err *err)
 {
-    if (len < HEAD_BYTES + CRC_BYTES ||
-        trm_load_u32((const uint8_t *)bytes + len - CRC_BYTES) != trm_crc32c(0, bytes, len - CRC_BYTES))
-        return trm_err_set(err, TRM_ECORRUPT, "%s: not a list of inputs, or damaged", name);
     trm_reader in;
-    trm_reader_init(&in, bytes, len - CRC_BYTES);
-    uint32_t magic = trm_get_u32(&in);
-    uint16_t version = trm_get_u16(&in), digest = trm_get_u16(&in);
-    if (magic != TRM_REDUCE_LIST_MAGIC)
-        return trm_err_set(err, TRM_ECORRUPT, "%s: not a list of inputs", name);
-    if (version != TRM_REDUCE_LIST_VERSION)
-        return trm_err_set(err, TRM_EVERSION, "%s: a list of inputs of version %u, not %u", name, version,
-                           TRM_REDUCE_LIST_VERSION);
+    trm_status status = trm_frame_open(&in, NULL, TRM_FRAME_REDUCE_LIST, bytes, len, err);
+    if (status != TRM_OK) {
+        trm_err_wrap(err, "%s", name);
+        return status;
+    }
+    uint16_t digest = trm_get_u16(&in);
     trm_reduce_inputs found = {.task = trm_get_u32(&in), .attempt = trm_get_u32(&in), .digest = 1u + digest};
     uint32_t files = trm_get_u32(&in);
-    trm_status status = decode_files(&found, &in, files);
+    status = decode_files(&found, &in, files);
     if (status != TRM_OK) {
         trm_reduce_inputs_close(&found);
         return status == TRM_ENOMEM

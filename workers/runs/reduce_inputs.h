@@ -23,8 +23,6 @@
 
 #include <stdbool.h>
 
-#define TRM_REDUCE_LIST_MAGIC 0x4c4d5254u /* "TRML" */
-#define TRM_REDUCE_LIST_VERSION 5u
 #define TRM_LOGGED_RUN_PATH "logged run " /* its index among the files follows */
 #define TRM_REDUCE_LIST_BYTES_MAX (1u << 30)
 #define TRM_REDUCE_LIST_PATH_BYTES 2048u /* limit for a run's path */

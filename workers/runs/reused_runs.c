@@ -8,7 +8,6 @@
 
 #include <assert.h>
 #include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -32,12 +31,12 @@ static bool parse_path(const char *path, run_id *out)
 
 static void name_index(char out[PATH_BYTES], const char *path, const run_id *id)
 {
-    snprintf(out, PATH_BYTES, "%.*s/reused.e%" PRIu64, id->store_len, path, id->epoch);
+    trm_fs_path(out, "%.*s/reused.e%" PRIu64, id->store_len, path, id->epoch);
 }
 
 static void name_runs(char out[PATH_BYTES], const char *path, const run_id *id, uint32_t executor)
 {
-    snprintf(out, PATH_BYTES, "%.*s/reused.e%" PRIu64 ".x%u", id->store_len, path, id->epoch, executor);
+    trm_fs_path(out, "%.*s/reused.e%" PRIu64 ".x%u", id->store_len, path, id->epoch, executor);
 }
 
 /* ---- Writing ---- */

@@ -180,11 +180,6 @@ bool trm_run_page_open(trm_run_page *self, const trm_run_footer *footer, uint32_
     return true;
 }
 
-static uint32_t get_u32(trm_reader *in)
-{
-    return (uint32_t)trm_get_varint_max(in, UINT32_MAX);
-}
-
 static bool follows(const trm_segment *s, const trm_segment *before)
 {
     return !before->blocks || s->partition > before->partition || s->task > before->task ||
@@ -201,13 +196,13 @@ trm_status trm_run_page_next(trm_run_page *self)
     s.partition =
         before->partition + (uint32_t)trm_get_varint_max(in, self->partitions_end - 1 - before->partition);
     if (s.task == TRM_RUN_PACK) {
-        s.task = get_u32(in);
-        s.attempt = get_u32(in) ^ before->attempt;
+        s.task = trm_get_varint32(in);
+        s.attempt = trm_get_varint32(in) ^ before->attempt;
     }
-    s.spill = get_u32(in);
+    s.spill = trm_get_varint32(in);
     uint64_t gap = trm_get_varint(in);
     s.offset = before->offset + before->stored_bytes + (gap >> 1 ^ -(gap & 1));
-    s.blocks = get_u32(in);
+    s.blocks = trm_get_varint32(in);
     s.raw_bytes = trm_get_varint_max(in, UINT64_MAX / 2);
     s.stored_bytes = uncompressed_bytes(&s) - trm_get_varint_max(in, s.raw_bytes);
     s.records = trm_get_varint(in);

@@ -1,5 +1,6 @@
 #include "workers/runs/run_reader.h"
 
+#include "runtime/base/array.h"
 #include "runtime/base/crc32c.h"
 #include "workers/runs/run_columns.h"
 #include "workers/runs/run_format.h"
@@ -292,15 +293,7 @@ void trm_run_slice_close(trm_run_slice *self)
 /* The last piece that begins at or before `offset`. */
 static uint32_t find_piece(const trm_run_slice *self, uint64_t offset)
 {
-    uint32_t low = 0, high = self->pieces_count;
-    while (high - low > 1) {
-        uint32_t middle = low + (high - low) / 2;
-        if (self->pieces[middle].at <= offset)
-            low = middle;
-        else
-            high = middle;
-    }
-    return low;
+    return TRM_BISECT(i, 1, self->pieces_count, self->pieces[i].at <= offset) - 1;
 }
 
 trm_status trm_run_slice_read(const trm_run_slice *self, trm_file *file, uint64_t offset, void *out,

@@ -1,5 +1,6 @@
 #include "workers/runs/run_writer.h"
 
+#include "runtime/base/array.h"
 #include "runtime/base/bytes.h"
 #include "runtime/base/crc32c.h"
 #include "workers/runs/run_columns.h"
@@ -11,7 +12,6 @@
 
 #define OUT_BYTES (TRM_RUN_WRITE_BYTES + TRM_RUN_BLOCK_HEADER_BYTES + TRM_RUN_BLOCK_BYTES)
 #define COMPRESS_BYTES_MIN 256u /* smaller blocks are not compressed */
-#define SEGMENTS_FIRST 64u
 #define BLOCK_BINS_MAX 256u
 #define BIN_RECORDS_JOINED 96u /* neighbouring bins become one while that has no more records */
 
@@ -271,14 +271,8 @@ static trm_status end_segment(trm_run_writer *self, trm_err *err)
         return trm_err_set(err, TRM_ELIMIT,
                            "a run has more than %u segments: use fewer partitions or more memory",
                            TRM_RUN_SEGMENTS_MAX);
-    if (self->segments_count == self->segments_capacity) {
-        uint32_t capacity = self->segments_capacity ? self->segments_capacity * 2 : SEGMENTS_FIRST;
-        trm_segment *segments = realloc(self->segments, capacity * sizeof *segments);
-        if (!segments)
-            return trm_err_set(err, TRM_ENOMEM, "no memory for the index of a run");
-        self->segments = segments;
-        self->segments_capacity = capacity;
-    }
+    if (!TRM_RESERVE(self->segments, self->segments_capacity, self->segments_count + 1))
+        return trm_err_set(err, TRM_ENOMEM, "no memory for the index of a run");
     self->segments[self->segments_count++] = self->segment;
     self->totals.records += self->segment.records;
     self->totals.raw_bytes += self->segment.raw_bytes;

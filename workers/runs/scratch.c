@@ -55,9 +55,8 @@ static trm_status remove_all(const char *path, trm_err *err)
 
 static bool look_at(const char *dir, const char *name, struct stat *about)
 {
-    char path[TRM_FS_PATH_BYTES_MAX + STAMP_BYTES + 64];
-    snprintf(path, sizeof path, "%s/%s", dir, name);
-    return trm_shared_stat(path, false, about) == 0;
+    char path[TRM_FS_PATH_BYTES_MAX];
+    return trm_shared_stat(trm_fs_path(path, "%s/%s", dir, name), false, about) == 0;
 }
 
 static bool is_there(const char *dir, const char *name)
@@ -142,9 +141,8 @@ static bool remove_if_abandoned(const char *base, int base_fd, const char *name,
     close(dir);
     if (!taken)
         return false;
-    char path[TRM_SCRATCH_PATH_BYTES];
-    snprintf(path, sizeof path, "%s/%s", base, name);
-    remove_all(path, NULL);
+    char path[TRM_FS_PATH_BYTES_MAX];
+    remove_all(trm_fs_path(path, "%s/%s", base, name), NULL);
     close(lock);
     return true;
 }
@@ -209,8 +207,8 @@ void trm_scratch_abandon(const char *runs)
 
 static trm_status lock_it(trm_scratch *self, const char *boot_id, trm_err *err)
 {
-    char path[TRM_SCRATCH_PATH_BYTES + 8];
-    snprintf(path, sizeof path, "%s/owner", self->path);
+    char path[TRM_FS_PATH_BYTES_MAX];
+    trm_fs_path(path, "%s/owner", self->path);
     self->lock_fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600);
     if (self->lock_fd < 0)
         return trm_err_errno(err, TRM_EIO, errno, "%s", path);
@@ -299,10 +297,10 @@ trm_status trm_scratch_remove(const trm_scratch *self, trm_err *err)
 /* If the mark's text cannot be written, the empty mark is valid forever, like one without a job. */
 trm_status trm_scratch_keep(const trm_scratch *self, const char *output_dir, trm_err *err)
 {
-    char path[TRM_SCRATCH_PATH_BYTES + 8], mark[TRM_FS_PATH_BYTES_MAX + STAMP_BYTES], stamp[STAMP_BYTES];
+    char path[TRM_FS_PATH_BYTES_MAX], mark[TRM_FS_PATH_BYTES_MAX + STAMP_BYTES], stamp[STAMP_BYTES];
     stamp_of_job(output_dir, stamp);
     int len = snprintf(mark, sizeof mark, "%s%c%s", output_dir, 0, stamp);
-    snprintf(path, sizeof path, "%s/keep", self->path);
+    trm_fs_path(path, "%s/keep", self->path);
     TRM_FILE_CALL("write", path);
     int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0600);
     if (fd < 0)
@@ -315,8 +313,8 @@ trm_status trm_scratch_keep(const trm_scratch *self, const char *output_dir, trm
 
 trm_status trm_scratch_keep_not(const trm_scratch *self, trm_err *err)
 {
-    char path[TRM_SCRATCH_PATH_BYTES + 8];
-    snprintf(path, sizeof path, "%s/keep", self->path);
+    char path[TRM_FS_PATH_BYTES_MAX];
+    trm_fs_path(path, "%s/keep", self->path);
     TRM_FILE_CALL("remove", path);
     return unlink(path) && errno != ENOENT ? trm_err_errno(err, TRM_EIO, errno, "%s", path) : TRM_OK;
 }

@@ -2,6 +2,7 @@
 #include "workers/shuffle/copies.h"
 
 #include "jobs/model/spec.h"
+#include "runtime/base/array.h"
 #include "runtime/base/diag.h"
 #include "workers/runs/run_reader.h"
 #include "workers/runs/run_store.h"
@@ -85,14 +86,8 @@ static void say(trm_copies *self, const trm_copied *what)
 {
     if (self->said_count == TRM_COPIES_SAID_MAX)
         return;
-    if (self->said_count == self->said_room) {
-        size_t room = self->said_room ? self->said_room * 2 : 64;
-        trm_copied *grown = realloc(self->said, room * sizeof *grown);
-        if (!grown)
-            return;
-        self->said = grown;
-        self->said_room = room;
-    }
+    if (!TRM_RESERVE(self->said, self->said_room, self->said_count + 1))
+        return;
     self->said[self->said_count++] = *what;
 }
 

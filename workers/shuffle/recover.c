@@ -3,6 +3,7 @@
 
 #include "workers/shuffle/recover.h"
 
+#include "runtime/base/array.h"
 #include "runtime/base/diag.h"
 #include "runtime/os/shared_files.h"
 #include "workers/runs/run_reader.h"
@@ -150,14 +151,8 @@ static trm_status note_run(const char *name, void *context)
     if (!trm_run_name_parse(name, run.copy ? 'c' : 'm', &run.task, &run.epoch, &run.attempt) ||
         (!run.copy && run.epoch != self->at.from.epoch) || self->count == TRM_RECOVER_RUNS_MAX)
         return TRM_OK;
-    if (self->count == self->room) {
-        size_t room = self->room ? self->room * 2 : 256;
-        found_run *grown = realloc(self->runs, room * sizeof *grown);
-        if (!grown)
-            return TRM_ENOMEM;
-        self->runs = grown;
-        self->room = room;
-    }
+    if (!TRM_RESERVE(self->runs, self->room, self->count + 1))
+        return TRM_ENOMEM;
     self->runs[self->count++] = run;
     return TRM_OK;
 }

@@ -2,6 +2,7 @@
 #include "workers/shuffle/shuffle_self.h"
 
 #include "jobs/model/stages/placement.h"
+#include "runtime/base/array.h"
 #include "runtime/base/clock.h"
 #include "runtime/base/diag.h"
 #include "runtime/base/sparse_array.h"
@@ -181,22 +182,9 @@ void trm_shuffle_destroy(trm_shuffle *self)
 
 /* If memory runs out, the report or retry is dropped; the master sees no progress and eventually reassigns
  * the task. */
-static bool room_for_one(void **items, uint32_t *room, uint32_t count, size_t item_bytes)
-{
-    if (count < *room)
-        return true;
-    uint32_t more = *room ? *room * 2 : 64;
-    void *grown = realloc(*items, more * item_bytes);
-    if (!grown)
-        return false;
-    *items = grown;
-    *room = more;
-    return true;
-}
-
 static void look_again(trm_shuffle *self, const range *of, uint32_t task, uint64_t after_ms)
 {
-    if (!room_for_one((void **)&self->later, &self->later_room, self->later_count, sizeof *self->later))
+    if (!TRM_RESERVE(self->later, self->later_room, self->later_count + 1))
         return;
     self->later[self->later_count++] = (again){.first = of->first,
                                                .last = of->last,
@@ -213,7 +201,7 @@ static void tell_lost(trm_shuffle *self, uint32_t task)
         if (self->lost[i].task == task && self->lost[i].attempt == at->attempt &&
             self->lost[i].rank == at->rank)
             return;
-    if (room_for_one((void **)&self->lost, &self->lost_room, self->lost_count, sizeof *self->lost))
+    if (TRM_RESERVE(self->lost, self->lost_room, self->lost_count + 1))
         self->lost[self->lost_count++] =
             (trm_output_at){.task = task, .attempt = at->attempt, .rank = at->rank};
 }

@@ -3,6 +3,7 @@
  *     a run of this host, a slice, a fetched pack ─▶ loose ─ enough of them ─▶ packer ─▶ a pack made here
  *
  * An input changes its file only before the range's first list is written. */
+#include "runtime/base/array.h"
 #include "workers/shuffle/shuffle_self.h"
 
 #include "runtime/base/diag.h"
@@ -47,14 +48,8 @@ void shuffle_input_path(const trm_shuffle *self, const range *of, uint32_t task,
  * call pack_leave. */
 static uint32_t pack_make(trm_shuffle *self, uint32_t number, bool made_here)
 {
-    if (!self->free_pack && self->packs_count == self->packs_room) {
-        uint32_t room = self->packs_room * 2 + 16;
-        pack *grown = realloc(self->packs, room * sizeof *grown);
-        if (!grown)
-            return 0;
-        self->packs = grown;
-        self->packs_room = room;
-    }
+    if (!self->free_pack && !TRM_RESERVE(self->packs, self->packs_room, self->packs_count + 1))
+        return 0;
     uint32_t slot = self->free_pack ? self->free_pack : ++self->packs_count;
     if (self->free_pack)
         self->free_pack = self->packs[slot - 1].listed_as;

@@ -2,6 +2,7 @@
  * in-memory index and which reduces must open. When there are too many, the collector keeps the run as a
  * chunk and starts another. At the end it merges the chunks, partition by partition, into a run with one
  * spill. */
+#include "runtime/base/array.h"
 #include "workers/sort/collector_self.h"
 
 #include "workers/sort/merge.h"
@@ -23,10 +24,7 @@ typedef struct merging {
 
 static trm_status chunk_path(const trm_collector *self, uint32_t chunk, char *out, trm_err *err)
 {
-    int len = snprintf(out, PATH_MAX, "%s/s%u.run", self->scratch_dir, chunk);
-    return len > 0 && len < PATH_MAX
-               ? TRM_OK
-               : trm_err_set(err, TRM_ELIMIT, "a path is too long: %s", self->scratch_dir);
+    return trm_fs_check_path(trm_fs_path(out, "%s/s%u.run", self->scratch_dir, chunk), TRM_ELIMIT, err);
 }
 
 trm_status trm_collector_set_aside(trm_collector *self, trm_err *err)
@@ -74,12 +72,8 @@ static trm_status find_segments(merging *self, uint32_t partition, size_t *count
         size_t found = trm_run_index_segments(&self->slices[i], self->paths[i], partition, partition + 1, 0,
                                               self->segments + *count, room);
         if (found > room) {
-            size_t more = (*count + found) * 2;
-            trm_segment_at *grown = realloc(self->segments, more * sizeof *grown);
-            if (!grown)
+            if (!TRM_RESERVE(self->segments, self->room, *count + found))
                 return trm_err_set(err, TRM_ENOMEM, "no memory to merge the spills of a map");
-            self->segments = grown;
-            self->room = more;
             i--; /* retry this chunk with the larger array */
             continue;
         }

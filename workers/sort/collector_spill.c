@@ -147,13 +147,7 @@ static void find_cuts(const spilling *s, uint32_t *ends)
     for (size_t low = 0; low < s->count;) {
         for (uint32_t next = partition_of(s, low); partition < next;)
             ends[partition++] = (uint32_t)low;
-        for (size_t high = s->count; low < high;) {
-            size_t middle = low + (high - low) / 2;
-            if (partition_of(s, middle) == partition)
-                low = middle + 1;
-            else
-                high = middle;
-        }
+        low = TRM_BISECT(i, low, s->count, partition_of(s, i) == partition);
     }
     while (partition < s->collector->options.partitions)
         ends[partition++] = (uint32_t)s->count;

@@ -156,14 +156,7 @@ static uint32_t count_within(const trm_slabs *self, uint32_t number, const slab_
     uint32_t low = 0, high = cursor->count;
     if (!bound->exists || number == bound->cursor)
         return high;
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-        if (is_within(self, bound, cursor->window[middle], number))
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    return TRM_BISECT(i, low, high, is_within(self, bound, cursor->window[i], number));
 }
 
 /* Moves the first keys of a window to the slab. False: one is shorter than `depth`, so it is out of order. */

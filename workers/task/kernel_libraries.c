@@ -6,9 +6,9 @@
 #include "runtime/base/bytes.h"
 #include "runtime/base/crc32c.h"
 #include "runtime/base/diag.h"
+#include "runtime/os/claim.h"
 #include "runtime/os/file_calls.h"
 #include "runtime/os/shared_files.h"
-#include "workers/task/publish_once.h"
 
 #include <dlfcn.h>
 #include <fcntl.h>
@@ -23,7 +23,7 @@ typedef struct survey {
     const struct link_map *object[TRM_LIBRARIES_MAX];
     unsigned count;
     unsigned first_listed; /* those before it are Trireme's, and the user's code itself */
-    trm_writer *list;
+    trm_libraries *list;
 } survey;
 
 static const char *const system_directories[] = {"/lib/", "/lib64/", "/usr/lib/", "/usr/lib64/"};
@@ -152,17 +152,17 @@ static int describe(struct dl_phdr_info *object, size_t bytes, void *context)
         trm_library library = {.build_crc = build_crc_of(object)};
         library.version = is_of_system(object) ? TRM_LIBRARY_OF_SYSTEM : library.build_crc;
         snprintf(library.path, sizeof library.path, "%s", object->dlpi_name);
-        trm_put_bytes(self->list, &library, sizeof library);
+        TRM_PUSH(self->list, library);
     }
     return 0;
 }
 
 /* ---- Libraries without a build ID ---- */
 
-static bool needs_files(const trm_writer *list)
+static bool needs_files(const trm_libraries *list)
 {
-    for (size_t i = 0; i < TRM_ITEMS_COUNT(list, trm_library); i++)
-        if (TRM_ITEMS(list, trm_library)[i].version == TRM_LIBRARY_UNKNOWN)
+    TRM_FOR_EACH (library, list)
+        if (library->version == TRM_LIBRARY_UNKNOWN)
             return true;
     return false;
 }
@@ -173,7 +173,7 @@ static int lock_list(const char *run_store)
 {
     char path[PATH_MAX];
     int fd;
-    snprintf(path, sizeof path, "%s/" TRM_LIBRARIES_NAME ".lock", run_store);
+    trm_fs_path(path, "%s/" TRM_LIBRARIES_NAME ".lock", run_store);
     {
         TRM_FILE_CALL("open", path);
         fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
@@ -211,7 +211,7 @@ static void find_version(trm_library *library, const trm_library *known, size_t 
 }
 
 /* The first executor keeps the lock, so that the others wait for its list. */
-static void read_versions(trm_writer *list, const char *run_store, int *lock)
+static void read_versions(trm_libraries *list, const char *run_store, int *lock)
 {
     trm_library *known;
     size_t known_count;
@@ -219,15 +219,14 @@ static void read_versions(trm_writer *list, const char *run_store, int *lock)
     trm_library_list_read_loaded(&known, &known_count, trm_fs_posix(), run_store, &(trm_err){0});
     if (known)
         unlock_list(lock);
-    for (size_t i = 0; i < TRM_ITEMS_COUNT(list, trm_library); i++) {
-        trm_library *library = &TRM_ITEMS(list, trm_library)[i];
+    TRM_FOR_EACH (library, list) {
         if (library->version == TRM_LIBRARY_UNKNOWN)
             find_version(library, known, known_count);
     }
     free(known);
 }
 
-void trm_kernel_libraries_list(trm_writer *out, void *handle, const char *run_store)
+void trm_kernel_libraries_list(trm_libraries *out, void *handle, const char *run_store)
 {
     survey self = {.list = out};
     int lock = -1;
@@ -238,9 +237,13 @@ void trm_kernel_libraries_list(trm_writer *out, void *handle, const char *run_st
     dl_iterate_phdr(describe, &self);
     if (needs_files(out))
         read_versions(out, run_store, &lock);
-    int number = trm_publish_once(run_store, TRM_LIBRARIES_NAME, out);
+    trm_err why = {.text = "no memory"};
+    trm_status status = TRM_ENOMEM;
+    if (!out->failed)
+        status = trm_claim_once(trm_fs_posix(), run_store, TRM_LIBRARIES_NAME, out->at,
+                                out->count * sizeof *out->at, &why);
     unlock_list(&lock);
-    if (number)
+    if (status != TRM_OK)
         trm_warn("cannot write '%s/" TRM_LIBRARIES_NAME "', so a changed library may go unnoticed: %s",
-                 run_store, strerror(number));
+                 run_store, why.text);
 }

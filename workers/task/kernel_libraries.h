@@ -5,12 +5,12 @@
 #ifndef TRM_WORKERS_TASK_KERNEL_LIBRARIES_H
 #define TRM_WORKERS_TASK_KERNEL_LIBRARIES_H
 
-#include "runtime/base/bytes.h"
+#include "jobs/model/identity/library_list.h"
 
-/* Fills the empty `out` with an array of trm_library (jobs/model/identity/library_list.h), and writes that to
+/* Fills the empty `out` with the loaded libraries, and writes those to
  * `run_store` unless a list is there. `handle`: of the kernel that was just loaded, or NULL for a standalone
  * program. Leaves out Trireme's library and those that it needs. A failure is only a warning. The caller
  * closes `out`. */
-void trm_kernel_libraries_list(trm_writer *out, void *handle, const char *run_store);
+void trm_kernel_libraries_list(trm_libraries *out, void *handle, const char *run_store);
 
 #endif

@@ -7,8 +7,8 @@
 #include "jobs/model/stages/stage.h"
 #include "runtime/base/clock.h"
 #include "runtime/base/diag.h"
+#include "runtime/os/claim.h"
 #include "runtime/os/shared_files.h"
-#include "workers/task/publish_once.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -63,10 +63,14 @@ void trm_parameter_watch_list(trm_writer *out, const trm_declared *declared, con
     for (uint32_t i = 0; i < declared->params_count; i++)
         if (declared->param[i].type == TRM_DECLARE_STRING)
             add_string(out, &declared->param[i], working_dir);
-    int number = trm_publish_once(run_store, TRM_STRING_PARAMETERS_NAME, out);
-    if (number)
+    trm_err why = {.text = "no memory"};
+    trm_status status = TRM_ENOMEM;
+    if (trm_writer_ok(out))
+        status =
+            trm_claim_once(trm_fs_posix(), run_store, TRM_STRING_PARAMETERS_NAME, out->data, out->len, &why);
+    if (status != TRM_OK)
         trm_warn("cannot write '%s/" TRM_STRING_PARAMETERS_NAME "', so a changed file may go unnoticed: %s",
-                 run_store, strerror(number));
+                 run_store, why.text);
     if (!trm_writer_ok(out))
         trm_writer_close(out);
 }

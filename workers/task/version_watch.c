@@ -13,7 +13,7 @@
 struct trm_version_watch {
     const char *state_dir;
     bool has_joined, keeps_libraries;
-    trm_writer libraries; /* of trm_library; until it has joined, unless it keeps them */
+    trm_libraries libraries; /* until it has joined, unless it keeps them */
     trm_writer strings;
     trm_parameter_watch *parameters; /* NULL: they name no files */
     trm_warnings found;              /* for every later task */
@@ -23,14 +23,15 @@ struct trm_version_watch {
 trm_version_watch *trm_version_watch_open(const trm_kernel *kernel, const trm_spec *spec,
                                           const char *run_store)
 {
-    trm_writer libraries = {0}, strings = {0};
+    trm_libraries libraries = {0};
+    trm_writer strings = {0};
     trm_kernel_libraries_list(&libraries, kernel->handle, run_store);
     trm_parameter_watch_list(&strings, &kernel->declared, run_store);
     trm_version_watch *self = NULL;
-    if (libraries.len || strings.len)
+    if (libraries.count || strings.len)
         self = calloc(1, sizeof *self);
     if (!self) {
-        trm_writer_close(&libraries);
+        TRM_VEC_CLOSE(&libraries);
         trm_writer_close(&strings);
         return NULL;
     }
@@ -46,12 +47,11 @@ static void compare_libraries(const trm_version_watch *self)
     uint8_t *saved;
     size_t len;
     trm_err why = {0};
-    if (!self->libraries.len)
+    if (!self->libraries.count)
         return;
     if (trm_library_list_read_saved(&saved, &len, trm_fs_posix(), self->state_dir, &why) != TRM_OK)
         trm_warn("a changed library may go unnoticed: %s", why.text);
-    trm_library_list_compare(saved, len, TRM_ITEMS(&self->libraries, trm_library),
-                             TRM_ITEMS_COUNT(&self->libraries, trm_library));
+    trm_library_list_compare(saved, len, self->libraries.at, self->libraries.count);
     free(saved);
 }
 
@@ -64,14 +64,14 @@ void trm_version_watch_join(trm_version_watch *self)
     compare_libraries(self);
     trm_warnings_capture(outer);
     if (!self->keeps_libraries)
-        trm_writer_close(&self->libraries);
+        TRM_VEC_CLOSE(&self->libraries);
     self->parameters = trm_parameter_watch_create(&self->strings, trm_fs_posix(), self->state_dir);
 }
 
 const trm_library *trm_version_watch_libraries(const trm_version_watch *self, size_t *count)
 {
-    *count = self ? TRM_ITEMS_COUNT(&self->libraries, trm_library) : 0;
-    return *count ? TRM_ITEMS(&self->libraries, trm_library) : NULL;
+    *count = self ? self->libraries.count : 0;
+    return *count ? self->libraries.at : NULL;
 }
 
 void trm_version_watch_tell(const trm_version_watch *self, trm_warnings *out)

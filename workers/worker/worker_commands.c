@@ -4,6 +4,7 @@
 
 #include "jobs/queue/queue_entry.h"
 #include "jobs/queue/queue_recorder.h"
+#include "runtime/base/array.h"
 #include "runtime/base/clock.h"
 #include "runtime/base/int_map.h"
 #include "runtime/os/fs_retrying.h"
@@ -40,7 +41,7 @@ typedef struct report_batch {
 
 struct worker_commands {
     trm_worker *worker;
-    trm_writer waiting; /* waiting_order, from `first` on */
+    TRM_VEC(waiting_order) waiting; /* from `first` on */
     size_t first;
     trm_order running[TRM_EXECUTORS_MAX]; /* by the executor of its first place */
     trm_command_room room;
@@ -55,12 +56,12 @@ struct worker_commands {
 
 static size_t count_waiting(const worker_commands *self)
 {
-    return TRM_ITEMS_COUNT(&self->waiting, waiting_order) - self->first;
+    return self->waiting.count - self->first;
 }
 
 static waiting_order *waiting_at(const worker_commands *self, size_t at)
 {
-    return TRM_ITEMS(&self->waiting, waiting_order) + self->first + at;
+    return self->waiting.at + self->first + at;
 }
 
 static void drop_first(worker_commands *self)
@@ -69,8 +70,8 @@ static void drop_first(worker_commands *self)
     size_t left = count_waiting(self);
     if (left > self->first)
         return;
-    self->waiting.len = left * sizeof(waiting_order);
-    memmove(self->waiting.data, waiting_at(self, 0), self->waiting.len);
+    self->waiting.count = left;
+    memmove(self->waiting.at, waiting_at(self, 0), left * sizeof(waiting_order));
     self->first = 0;
 }
 
@@ -116,11 +117,7 @@ void worker_commands_kill(worker_commands *self, const trm_order *order)
 
 void worker_commands_order(worker_commands *self, const trm_order *order)
 {
-    size_t before = self->waiting.len;
-    if (self->now_ns >= self->refuse_ns)
-        trm_put_bytes(&self->waiting, &(waiting_order){*order, self->now_ns}, sizeof(waiting_order));
-    self->waiting.failed = false;
-    if (self->waiting.len == before)
+    if (self->now_ns < self->refuse_ns || !TRM_PUSH(&self->waiting, (waiting_order){*order, self->now_ns}))
         worker_refuse(self->worker, order, TRM_AGAIN, "");
 }
 
@@ -131,7 +128,7 @@ bool worker_commands_unqueue(worker_commands *self, const trm_order *order)
         if (one->order.task != order->task || one->order.attempt != order->attempt)
             continue;
         memmove(one, one + 1, (count - at - 1) * sizeof *one);
-        self->waiting.len -= sizeof *one;
+        self->waiting.count--;
         return true;
     }
     return false;
@@ -331,6 +328,6 @@ void worker_commands_destroy(worker_commands *self)
         trm_work_detach(&self->syncing->work);
     if (self->gathering)
         destroy_batch(&self->gathering->work);
-    trm_writer_close(&self->waiting);
+    TRM_VEC_CLOSE(&self->waiting);
     free(self);
 }

@@ -5,14 +5,13 @@
 #include "workers/worker/worker_self.h"
 
 #include "jobs/model/names.h"
-#include "runtime/base/crc32c.h"
 #include "runtime/base/diag.h"
+#include "runtime/os/file_copy.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 #define BATCH_MAX 64u /* attempts */
-#define READ_BYTES 32768u
 
 struct worker_parts {
     worker_parts *next;
@@ -36,20 +35,13 @@ struct worker_sync {
 
 /* ---- In the background --------------------------------------------------------------------------- */
 
-static trm_status read_back(trm_fs *fs, trm_file *file, const char *path, uint32_t crc, trm_err *err)
+static trm_status read_back(trm_file *file, const char *path, uint32_t crc, trm_err *err)
 {
-    uint8_t bytes[READ_BYTES];
-    uint32_t found = 0;
-    size_t got = sizeof bytes;
-    for (uint64_t offset = 0; got == sizeof bytes; offset += got) {
-        trm_status status = fs->ops->read_at(file, offset, bytes, sizeof bytes, &got, err);
-        if (status != TRM_OK)
-            return status;
-        found = trm_crc32c(found, bytes, got);
-    }
-    if (found != crc)
+    trm_fs_source found = {.file = file};
+    trm_status status = trm_fs_checksum(&found, err);
+    if (status == TRM_OK && found.crc != crc)
         return trm_err_set(err, TRM_EIO, "'%s' differs from what was written to it: check its disk", path);
-    return TRM_OK;
+    return status;
 }
 
 /* No process has had the file open since its executor closed it, so under memory pressure Linux may have
@@ -62,7 +54,7 @@ static trm_status sync_file(trm_fs *fs, const char *path, uint32_t crc, trm_err 
         return status == TRM_ELOST ? TRM_EIO : status; /* in a report, TRM_ELOST is about an input */
     status = fs->ops->sync(file, err);
     if (status == TRM_OK && fs->ops->is_evicted && fs->ops->is_evicted(file))
-        status = read_back(fs, file, path, crc, err);
+        status = read_back(file, path, crc, err);
     fs->ops->close(file);
     return status;
 }

@@ -12,7 +12,6 @@
 #include "workers/worker/worker_self.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 
 #define LONG_MS 1000u
@@ -95,9 +94,8 @@ void worker_printed_write(trm_worker *self, uint64_t now_ns)
         return;
     }
     *made = (writing){.work = {.run = run, .destroy = destroy}, .fs = self->fs, .text = text};
-    snprintf(made->dir, sizeof made->dir, "%s/" TRM_PRINTED_NAME, self->spec->state_dir);
-    snprintf(made->path, sizeof made->path, "%s/%" PRIu64 ".%u", made->dir, self->sender.epoch,
-             self->transport->rank);
+    trm_fs_path(made->dir, "%s/" TRM_PRINTED_NAME, self->spec->state_dir);
+    trm_fs_path(made->path, "%s/%" PRIu64 ".%u", made->dir, self->sender.epoch, self->transport->rank);
     trm_work_detach(self->printed.work);
     self->printed.work = &made->work;
     self->printed.crc = crc;

@@ -27,7 +27,7 @@ typedef struct importing {
     const trm_queue_dir *dir;
     trm_old_farm old;
     trm_queue_recorder copy[GENERATIONS];
-    const trm_writer *listed; /* the commands whose list is being written */
+    const trm_old_commands *listed; /* the commands whose list is being written */
     trm_writer encoded;
     bool may_be_committed;
 } importing;
@@ -57,8 +57,8 @@ static trm_status copy_piece(void *recorder, unsigned stream, const char *bytes,
 static trm_status copy_output(importing *self, trm_err *err)
 {
     trm_status status = TRM_OK;
-    for (size_t i = 0; i < TRM_ITEMS_COUNT(&self->old.results, trm_old_result) && status == TRM_OK; i++) {
-        trm_old_result *result = TRM_ITEMS(&self->old.results, trm_old_result) + i;
+    for (size_t i = 0; i < self->old.results.count && status == TRM_OK; i++) {
+        trm_old_result *result = self->old.results.at + i;
         trm_queue_recorder *to = &self->copy[generation_of(self, result)];
         trm_queue_result made = {0};
         status = trm_old_farm_read_output(&self->old, result, copy_piece, to, err);
@@ -132,8 +132,8 @@ static trm_status append(importing *self, trm_queue_entry *entry, trm_err *err)
 /* Their numbers keep identical commands' results in order. */
 static trm_status append_results(importing *self, unsigned generation, trm_err *err)
 {
-    const trm_old_result *all = TRM_ITEMS(&self->old.results, trm_old_result);
-    size_t count = TRM_ITEMS_COUNT(&self->old.results, trm_old_result);
+    const trm_old_result *all = self->old.results.at;
+    size_t count = self->old.results.count;
     trm_status status = TRM_OK;
     for (size_t i = 0; i < count && status == TRM_OK;) {
         trm_writer_reset(&self->encoded);
@@ -149,9 +149,9 @@ static trm_status append_results(importing *self, unsigned generation, trm_err *
 static trm_status command_at(void *context, uint32_t position, trm_queue_command *out, trm_err *err)
 {
     importing *self = context;
-    const trm_old_command *old = TRM_ITEMS(self->listed, trm_old_command) + position;
+    const trm_old_command *old = self->listed->at + position;
     trm_writer_reset(&self->encoded);
-    encode(TRM_ITEMS(&self->old.results, trm_old_result) + old->result, position, &self->encoded);
+    encode(self->old.results.at + old->result, position, &self->encoded);
     *out = (trm_queue_command){.number = position,
                                .text = (const char *)self->old.texts.data + old->text,
                                .values = "",
@@ -164,9 +164,9 @@ static trm_status command_at(void *context, uint32_t position, trm_queue_command
 
 /* Sets all of `submission` but its `since`. */
 static trm_status append_submission(importing *self, trm_farm_submission *submission,
-                                    const trm_old_pass *pass, const trm_writer *commands, trm_err *err)
+                                    const trm_old_pass *pass, const trm_old_commands *commands, trm_err *err)
 {
-    trm_queue_settings settings = {.commands = (uint32_t)TRM_ITEMS_COUNT(commands, trm_old_command)};
+    trm_queue_settings settings = {.commands = (uint32_t)commands->count};
     trm_queue_entry entry = {.request.text = "(the results of an earlier release)"};
     submission->id = self->farm->queue.table.applied + 1;
     submission->command = pass->command ? pass->command : trm_farm_text_hash(self->farm->options.command);

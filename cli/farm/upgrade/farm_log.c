@@ -103,11 +103,10 @@ static trm_status compare_record(comparison *self)
 static trm_status compare_part(const char *name, void *context)
 {
     comparison *self = context;
-    char path[sizeof self->dir + 256];
+    char path[TRM_FS_PATH_BYTES_MAX];
     if (!trm_is_part_name(name, NULL))
         return TRM_OK;
-    snprintf(path, sizeof path, "%s/%s", self->dir, name);
-    FILE *file = fopen(path, "re");
+    FILE *file = fopen(trm_fs_path(path, "%s/%s", self->dir, name), "re");
     trm_status status = TRM_OK;
     while (file && status == TRM_OK && read_record(file, &self->logged))
         status = compare_record(self);
@@ -121,7 +120,7 @@ static trm_status compare_part(const char *name, void *context)
 trm_status trm_farm_log_matches(bool *out, const char *output, trm_farm_template *commands, trm_err *err)
 {
     comparison self = {.commands = commands, .err = err};
-    snprintf(self.dir, sizeof self.dir, "%s/log", output);
+    trm_fs_path(self.dir, "%s/log", output);
     trm_status status = trm_fs_posix()->ops->list(trm_fs_posix(), self.dir, compare_part, &self, err);
     trm_writer_close(&self.logged);
     trm_writer_close(&self.wanted);

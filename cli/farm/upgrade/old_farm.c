@@ -192,7 +192,7 @@ static trm_status take_lines(trm_old_farm *self, trm_old_attempt of, char *text,
         one.by = of;
         one.flags = by_bash ? TRM_RESULT_BY_BASH : 0;
         if (counts)
-            trm_put_bytes(&self->results, &one, sizeof one);
+            TRM_PUSH(&self->results, one);
     }
     return status;
 }
@@ -233,33 +233,25 @@ static trm_status read_logs(trm_old_farm *self, const char *path, uint32_t since
     char dir[TRM_OLD_PATH_BYTES];
     snprintf(dir, sizeof dir, "%s", path);
     trm_status status = self->fs->ops->list(self->fs, dir, read_log, &(reading){self, since, err}, err);
-    if (self->results.len)
-        qsort(self->results.data, TRM_ITEMS_COUNT(&self->results, trm_old_result), sizeof(trm_old_result),
-              by_age);
+    TRM_VEC_SORT(&self->results, by_age);
     return status;
 }
 
-static void add_command(trm_old_farm *self, trm_writer *list, size_t result, const char *text)
+static void add_command(trm_old_farm *self, trm_old_commands *list, size_t result, const char *text)
 {
-    trm_put_bytes(list, &(trm_old_command){result, self->texts.len}, sizeof(trm_old_command));
+    TRM_PUSH(list, (trm_old_command){result, self->texts.len});
     trm_put_bytes(&self->texts, text, strlen(text) + 1);
 }
 
 /* ---- 0.2.0 ---- */
 
 /* Adds the command with the result of the wanted attempt, or of the next that has one. */
-static void add_if_finished(trm_old_farm *self, trm_writer *list, const trm_old_result *wanted,
+static void add_if_finished(trm_old_farm *self, trm_old_commands *list, const trm_old_result *wanted,
                             const char *text)
 {
-    const trm_old_result *all = TRM_ITEMS(&self->results, trm_old_result);
-    size_t count = TRM_ITEMS_COUNT(&self->results, trm_old_result), low = 0, high = count;
-    while (low < high) {
-        size_t middle = (low + high) / 2;
-        if (by_age(&all[middle], wanted) < 0)
-            low = middle + 1;
-        else
-            high = middle;
-    }
+    const trm_old_result *all = self->results.at;
+    size_t count = self->results.count;
+    size_t low = TRM_BISECT(i, 0, count, by_age(&all[i], wanted) < 0);
     if (low < count && all[low].by.pass == wanted->by.pass && all[low].number == wanted->number)
         add_command(self, list, low, text);
 }
@@ -282,7 +274,7 @@ static trm_status read_task(trm_file *file, const char *path, uint64_t task, trm
     return hash.half[0] == sum ? TRM_OK : trm_queue_damaged(path, err);
 }
 
-static trm_status read_tasks(trm_old_farm *self, trm_writer *list, uint32_t pass, trm_file *file,
+static trm_status read_tasks(trm_old_farm *self, trm_old_commands *list, uint32_t pass, trm_file *file,
                              trm_err *err)
 {
     trm_writer bytes = {0};
@@ -304,7 +296,8 @@ static trm_status read_tasks(trm_old_farm *self, trm_writer *list, uint32_t pass
 }
 
 /* Results are known by their keys, so they count without their list. */
-static trm_status read_list(trm_old_farm *self, trm_writer *list, const trm_old_pass *pass, trm_err *err)
+static trm_status read_list(trm_old_farm *self, trm_old_commands *list, const trm_old_pass *pass,
+                            trm_err *err)
 {
     trm_file *file;
     if (!pass->list)
@@ -337,8 +330,8 @@ static trm_status load_0_2(trm_old_farm *self, trm_err *err)
 /* It knew a result by its position. A command's last result counts, unless an earlier one is a success. */
 static trm_status find_keys(trm_old_farm *self, size_t first, trm_farm_template *commands, trm_err *err)
 {
-    trm_old_result *all = TRM_ITEMS(&self->results, trm_old_result);
-    size_t count = TRM_ITEMS_COUNT(&self->results, trm_old_result), kept = first;
+    trm_old_result *all = self->results.at;
+    size_t count = self->results.count, kept = first;
     for (size_t i = first; i < count && all[i].number < commands->values->commands; i++) {
         trm_queue_command command;
         bool is_repeated = i + 1 < count && all[i + 1].number == all[i].number;
@@ -354,14 +347,14 @@ static trm_status find_keys(trm_old_farm *self, size_t first, trm_farm_template 
         add_command(self, &self->latest, kept, command.text);
         all[kept++] = all[i];
     }
-    self->results.len = kept * sizeof *all;
+    self->results.count = kept;
     return TRM_OK;
 }
 
 static trm_status read_run(trm_old_farm *self, uint32_t pass, char *command, trm_err *err)
 {
     char lines[TRM_OLD_PATH_BYTES];
-    size_t first = TRM_ITEMS_COUNT(&self->results, trm_old_result);
+    size_t first = self->results.count;
     trm_farm_values values;
     trm_farm_template commands = {0};
     trm_farm_options then = {.command = command,
@@ -396,13 +389,13 @@ static trm_status load_run(trm_old_farm *self, uint32_t number, trm_err *err)
     char *command = (char *)text + strnlen((char *)text, sizeof COMMAND_PREFIX - 1);
     trm_old_pass pass = {.number = number, .since = number, .command = trm_farm_text_hash(command)};
     self->published = self->latest;
-    self->latest = (trm_writer){0};
+    self->latest = (trm_old_commands){0};
     status = find_file(self, &pass.has_ended, run_path(self, number, "round"), err);
     self->passes.published = pass.has_ended ? pass : self->passes.latest;
     self->passes.latest = pass;
     if (pass.has_ended) {
-        trm_writer_reset(&self->results);
-        trm_writer_close(&self->published);
+        TRM_VEC_RESET(&self->results);
+        TRM_VEC_CLOSE(&self->published);
     }
     if (status == TRM_OK)
         status = read_run(self, number, command, err);
@@ -422,8 +415,8 @@ static trm_status load_0_1(trm_old_farm *self, trm_err *err)
 trm_status trm_old_farm_load(trm_old_farm *self, trm_err *err)
 {
     trm_status status = self->passes.release == TRM_OLD_0_1 ? load_0_1(self, err) : load_0_2(self, err);
-    bool has_memory = trm_writer_ok(&self->results) && trm_writer_ok(&self->latest) &&
-                      trm_writer_ok(&self->published) && trm_writer_ok(&self->texts);
+    bool has_memory = !self->results.failed && !self->latest.failed && !self->published.failed &&
+                      trm_writer_ok(&self->texts);
     return has_memory ? status : trm_queue_no_memory(err);
 }
 
@@ -438,10 +431,9 @@ static trm_status print_piece(void *context, unsigned stream, const char *bytes,
 trm_status trm_old_farm_print(trm_old_farm *self, trm_err *err)
 {
     trm_status status = trm_old_farm_load(self, err);
-    for (size_t i = 0; i < TRM_ITEMS_COUNT(&self->latest, trm_old_command) && status == TRM_OK; i++) {
-        size_t result = TRM_ITEMS(&self->latest, trm_old_command)[i].result;
-        status = trm_old_farm_read_output(self, TRM_ITEMS(&self->results, trm_old_result) + result,
-                                          print_piece, NULL, err);
+    for (size_t i = 0; i < self->latest.count && status == TRM_OK; i++) {
+        size_t result = self->latest.at[i].result;
+        status = trm_old_farm_read_output(self, self->results.at + result, print_piece, NULL, err);
     }
     return status;
 }
@@ -449,8 +441,8 @@ trm_status trm_old_farm_print(trm_old_farm *self, trm_err *err)
 void trm_old_farm_close(trm_old_farm *self)
 {
     close_streams(self);
-    trm_writer_close(&self->results);
-    trm_writer_close(&self->latest);
-    trm_writer_close(&self->published);
+    TRM_VEC_CLOSE(&self->results);
+    TRM_VEC_CLOSE(&self->latest);
+    TRM_VEC_CLOSE(&self->published);
     trm_writer_close(&self->texts);
 }

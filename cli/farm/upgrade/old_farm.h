@@ -5,6 +5,7 @@
 
 #include "cli/farm/upgrade/old_formats.h"
 #include "jobs/queue/queue_output.h"
+#include "runtime/base/array.h"
 
 #define TRM_OLD_PATH_BYTES (TRM_FS_PATH_BYTES_MAX + 320u)
 /* These follow the output's path. */
@@ -18,14 +19,16 @@ typedef struct trm_old_command {
 } trm_old_command;
 
 /* Set the first three fields, and zero the rest. */
+typedef TRM_VEC(trm_old_command) trm_old_commands;
+
 typedef struct trm_old_farm {
     trm_fs *fs;
     const char *output;
     bool skips_refused; /* a run of 0.1 whose command is refused today has no results, and is no error */
 
     trm_old_passes passes;
-    trm_writer results;           /* trm_old_result, by pass and number */
-    trm_writer latest, published; /* trm_old_command: the finished ones of these passes, in order */
+    TRM_VEC(trm_old_result) results;    /* by pass and number */
+    trm_old_commands latest, published; /* the finished ones of these passes, in order */
     trm_writer texts;
     uint64_t lost; /* results whose output is gone */
 

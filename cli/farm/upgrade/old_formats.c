@@ -2,13 +2,12 @@
 
 #include "cli/farm/upgrade/old_formats.h"
 
-#include "runtime/base/crc32c.h"
+#include "runtime/base/frame.h"
 
 #include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 
-#define PASSES_MAGIC 0x464d5254u
 #define FENCED_VERSION 2u
 #define SECONDS_MAX 1e12
 #define UNUSED_STRINGS 3u /* of a command: its values, tag and directory of results */
@@ -37,28 +36,23 @@ static void get_pass(trm_old_pass *pass, trm_reader *in)
 void trm_old_passes_encode(const trm_old_passes *self, trm_writer *out)
 {
     const trm_old_pass shown = {.number = 1, .since = 1};
-    trm_put_u32(out, PASSES_MAGIC);
-    trm_put_u32(out, FENCED_VERSION);
+    trm_frame_begin_version(out, TRM_FRAME_OLD_PASSES, FENCED_VERSION);
     trm_put_u32(out, shown.number);
     put_pass(&shown, out);
     put_pass(&shown, out);
     trm_put_varint(out, self->release);
     put_pass(&self->latest, out);
     put_pass(&self->published, out);
-    if (trm_writer_ok(out))
-        trm_put_u32(out, trm_crc32c(0, out->data, out->len));
+    trm_frame_end(out, 0);
 }
 
 trm_status trm_old_passes_decode(trm_old_passes *self, const uint8_t *bytes, size_t len)
 {
     trm_reader in;
-    if (len < 8 || trm_load_u32(bytes) != PASSES_MAGIC ||
-        trm_load_u32(bytes + len - 4) != trm_crc32c(0, bytes, len - 4))
-        return TRM_ECORRUPT;
-    trm_reader_init(&in, bytes + 4, len - 8);
-    uint32_t version = trm_get_u32(&in);
-    if (version > FENCED_VERSION)
-        return TRM_EVERSION;
+    uint32_t version;
+    trm_status status = trm_frame_open(&in, &version, TRM_FRAME_OLD_PASSES, bytes, len, NULL);
+    if (status != TRM_OK)
+        return status;
     trm_old_passes read = {.is_fenced = version == FENCED_VERSION};
     trm_get_u32(&in);
     get_pass(&read.latest, &in);

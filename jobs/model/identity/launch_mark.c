@@ -8,23 +8,15 @@
 #include "runtime/os/shared_files.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 
 #define PATH_BYTES (TRM_FS_PATH_BYTES_MAX + 64)
 #define MARK_PREFIX "launch-"
 #define MARK_IS_SET (1ull << 63)
 
-static trm_status find(trm_fs *fs, const char *path, trm_err *err)
-{
-    bool same;
-    return fs->ops->same(fs, path, path, &same, err);
-}
-
 static const char *private_dir(const trm_spec *spec, char out[PATH_BYTES])
 {
-    snprintf(out, PATH_BYTES, "%s/" TRM_STATE_DIR_NAME, spec->output_dir);
-    return out;
+    return trm_fs_path(out, "%s/" TRM_STATE_DIR_NAME, spec->output_dir);
 }
 
 static bool has_state_elsewhere(const trm_spec *spec)
@@ -38,16 +30,14 @@ void trm_launch_refresh(const trm_spec *spec, trm_fs *fs)
     char dir[PATH_BYTES];
     if (has_state_elsewhere(spec))
         trm_shared_refresh(fs, private_dir(spec, dir));
-    snprintf(dir, sizeof dir, "%s/" TRM_LOG_NAME, spec->state_dir);
-    trm_shared_refresh(fs, dir);
+    trm_shared_refresh(fs, trm_fs_path(dir, "%s/" TRM_LOG_NAME, spec->state_dir));
 }
 
 /* ---- Takeovers ---- */
 
 static const char *fence_after(const trm_spec *spec, uint32_t count, char out[PATH_BYTES])
 {
-    snprintf(out, PATH_BYTES, "%s/" TRM_STATE_DIR_NAME "/takeover-%u", spec->output_dir, count + 1);
-    return out;
+    return trm_fs_path(out, "%s/" TRM_STATE_DIR_NAME "/takeover-%u", spec->output_dir, count + 1);
 }
 
 trm_status trm_takeovers_count(uint32_t *out, const trm_spec *spec, trm_fs *fs, trm_err *err)
@@ -55,7 +45,7 @@ trm_status trm_takeovers_count(uint32_t *out, const trm_spec *spec, trm_fs *fs, 
     char path[PATH_BYTES];
     trm_status status = trm_fs_refresh(fs, private_dir(spec, path), err);
     for (*out = 0; status == TRM_OK && *out < TRM_TAKEOVERS_MAX; *out += status == TRM_OK)
-        status = find(fs, fence_after(spec, *out, path), err);
+        status = trm_fs_find(fs, fence_after(spec, *out, path), err);
     return status == TRM_ELOST ? TRM_OK : status;
 }
 
@@ -76,8 +66,7 @@ void trm_takeovers_heed(const trm_spec *spec, uint32_t count, trm_fs *fs)
 
 static const char *mark_path(const trm_spec *spec, uint64_t mark, char out[PATH_BYTES])
 {
-    snprintf(out, PATH_BYTES, "%s/" TRM_LOG_NAME "/" MARK_PREFIX "%016" PRIx64, spec->state_dir, mark);
-    return out;
+    return trm_fs_path(out, "%s/" TRM_LOG_NAME "/" MARK_PREFIX "%016" PRIx64, spec->state_dir, mark);
 }
 
 static bool is_mark(const char *name)
@@ -89,8 +78,7 @@ trm_status trm_launch_mark_make(uint64_t *out, const trm_spec *spec, uint64_t en
                                 trm_fs *fs, trm_err *err)
 {
     char path[PATH_BYTES];
-    snprintf(path, sizeof path, "%s/" TRM_LOG_NAME, spec->state_dir);
-    trm_fs_remove_some(fs, path, is_mark, NULL);
+    trm_fs_remove_some(fs, trm_fs_path(path, "%s/" TRM_LOG_NAME, spec->state_dir), is_mark, NULL);
     *out = MARK_IS_SET | (entropy & ~(uint64_t)TRM_TAKEOVERS_MAX) | takeovers;
     return fs->ops->make_dir(fs, mark_path(spec, *out, path), 0, err);
 }
@@ -109,12 +97,12 @@ trm_status trm_launch_mark_join(const trm_spec *spec, uint64_t mark, trm_fs *fs,
     char path[PATH_BYTES];
     if (!mark)
         return TRM_OK;
-    trm_status status = find(fs, mark_path(spec, mark, path), err);
+    trm_status status = trm_fs_find(fs, mark_path(spec, mark, path), err);
     if (status == TRM_OK)
         status = trm_fs_refresh(fs, spec->state_dir, err);
     if (status != TRM_OK || has_state_elsewhere(spec)) {
         trm_launch_refresh(spec, fs);
-        status = find(fs, path, err);
+        status = trm_fs_find(fs, path, err);
     }
     if (status == TRM_OK)
         trm_launch_mark_heed(spec, mark, fs);

@@ -5,15 +5,12 @@
 
 #include "jobs/model/warnings/warning_policy.h"
 #include "runtime/base/crc32c.h"
+#include "runtime/base/frame.h"
 
 #include <assert.h>
-#include <stdio.h>
 #include <string.h>
 
-#define MAGIC 0x4c4d5254u /* "TRML" */
-#define HEAD_BYTES 8u
 #define ENTRY_BYTES 8u
-#define END_BYTES 4u
 #define FILE_BYTES_MAX (TRM_LIBRARIES_MAX * sizeof(trm_library))
 
 static trm_status read_list(uint8_t **out, size_t *len, trm_fs *fs, const char *dir, trm_err *err)
@@ -21,8 +18,7 @@ static trm_status read_list(uint8_t **out, size_t *len, trm_fs *fs, const char *
     char path[TRM_FS_PATH_BYTES_MAX];
     *out = NULL;
     *len = 0;
-    if ((size_t)snprintf(path, sizeof path, "%s/" TRM_LIBRARIES_NAME, dir) >= sizeof path)
-        return trm_err_set(err, TRM_ELIMIT, "the path is too long: %.200s…", dir);
+    trm_fs_path(path, "%s/" TRM_LIBRARIES_NAME, dir);
     trm_status status = trm_fs_read_whole(fs, path, FILE_BYTES_MAX, out, len, err);
     if (status == TRM_ELOST)
         return TRM_OK;
@@ -58,32 +54,30 @@ static uint32_t key_of(const trm_library *library)
 void trm_library_list_encode(const trm_library *libraries, size_t count, trm_writer *out)
 {
     assert(out->len == 0 && count <= TRM_LIBRARIES_MAX);
-    trm_put_u32(out, MAGIC);
-    trm_put_u32(out, TRM_SAVED_LIBRARIES_VERSION);
+    trm_frame_begin(out, TRM_FRAME_LIBRARIES);
     for (size_t i = 0; i < count; i++) {
         trm_put_u32(out, key_of(&libraries[i]));
         trm_put_u32(out, libraries[i].version);
     }
-    trm_put_u32(out, trm_crc32c(0, out->data, out->len));
+    trm_frame_end(out, 0);
 }
 
 bool trm_library_list_is_readable(const uint8_t *saved, size_t len)
 {
-    return len >= HEAD_BYTES + END_BYTES && trm_load_u32(saved) == MAGIC &&
-           trm_load_u32(saved + 4) == TRM_SAVED_LIBRARIES_VERSION &&
-           trm_load_u32(saved + len - END_BYTES) == trm_crc32c(0, saved, len - END_BYTES);
+    trm_reader entries;
+    return trm_frame_open(&entries, NULL, TRM_FRAME_LIBRARIES, saved, len, NULL) == TRM_OK;
 }
 
 /* Two libraries may share a name. An unknown name is no change: an earlier Trireme may have loaded it itself.
  */
-static bool has_changed(const uint8_t *saved, size_t len, const trm_library *library)
+static bool has_changed(trm_reader entries, const trm_library *library)
 {
     uint32_t key = key_of(library);
     bool is_known = false;
-    for (size_t at = HEAD_BYTES; at + ENTRY_BYTES + END_BYTES <= len; at += ENTRY_BYTES) {
-        if (trm_load_u32(saved + at) != key)
+    for (const uint8_t *entry; (entry = trm_get_bytes(&entries, ENTRY_BYTES));) {
+        if (trm_load_u32(entry) != key)
             continue;
-        if (trm_load_u32(saved + at + 4) == library->version)
+        if (trm_load_u32(entry + 4) == library->version)
             return false;
         is_known = true;
     }
@@ -92,10 +86,11 @@ static bool has_changed(const uint8_t *saved, size_t len, const trm_library *lib
 
 void trm_library_list_compare(const uint8_t *saved, size_t len, const trm_library *libraries, size_t count)
 {
-    if (!trm_library_list_is_readable(saved, len))
+    trm_reader entries;
+    if (trm_frame_open(&entries, NULL, TRM_FRAME_LIBRARIES, saved, len, NULL) != TRM_OK)
         return;
     for (size_t i = 0; i < count; i++) {
-        if (!has_changed(saved, len, &libraries[i]))
+        if (!has_changed(entries, &libraries[i]))
             continue;
         trm_warn_named("the library '%.400s' has changed since the work in this output began, or differs "
                        "between hosts: if that changes the result, remove the output and start again "

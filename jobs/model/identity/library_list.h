@@ -10,6 +10,7 @@
 #ifndef TRM_JOBS_MODEL_IDENTITY_LIBRARY_LIST_H
 #define TRM_JOBS_MODEL_IDENTITY_LIBRARY_LIST_H
 
+#include "runtime/base/array.h"
 #include "runtime/base/bytes.h"
 #include "runtime/os/file_changes.h"
 #include "runtime/os/fs.h"
@@ -17,7 +18,6 @@
 #include <limits.h>
 
 #define TRM_LIBRARIES_NAME "kernel-libraries" /* in the run store, and in the state directory */
-#define TRM_SAVED_LIBRARIES_VERSION 1u
 #define TRM_LIBRARIES_MAX 1024u
 /* A larger library without a build ID is known by its size and time, as a large input is. */
 #define TRM_LIBRARY_CONTENT_BYTES_MAX (16u << 20)
@@ -31,6 +31,7 @@ typedef struct trm_library {
     trm_file_stamp stamp; /* of the file from which the version was taken; else zero */
     char path[PATH_MAX];
 } trm_library;
+typedef TRM_VEC(trm_library) trm_libraries;
 
 /* These read the array in a run store, and the saved list. The caller frees *out, which is NULL if there is
  * no such file, and after the errors of fs.h. */

@@ -16,7 +16,6 @@
 #include <unistd.h>
 
 #define NAME "parameters"
-#define MAGIC 0x464d5254u /* "TRMF" */
 #define FILE_BYTES_MAX (2 * sizeof(trm_parameter_files))
 
 /* ---- Paths ---- */
@@ -105,10 +104,10 @@ static trm_status add_name(const char *name, void *sum)
 static trm_file_difference renew_directory(trm_parameter_file *self, const char *path,
                                            const struct stat *about)
 {
-    char inside[TRM_FS_PATH_BYTES_MAX + 2];
+    char inside[TRM_FS_PATH_BYTES_MAX];
     trm_fs *fs = trm_fs_posix();
     uint32_t then = self->content_crc, names = 0;
-    snprintf(inside, sizeof inside, "%s/.", path); /* the listing would not follow a link */
+    trm_fs_path(inside, "%s/.", path); /* the listing would not follow a link */
     if (fs->ops->list(fs, inside, add_name, &names, NULL) != TRM_OK)
         return TRM_FILE_UNREADABLE;
     self->stamp = trm_file_stamp_of(about);
@@ -141,20 +140,17 @@ void trm_parameter_file_advise(const trm_parameter_file *self, const char *path)
 
 /* ---- Marks ---- */
 
-static trm_status mark_path(char out[TRM_FS_PATH_BYTES_MAX], const char *parameter, const char *state_dir,
-                            trm_err *err)
+static const char *mark_path(char out[TRM_FS_PATH_BYTES_MAX], const char *parameter, const char *state_dir)
 {
     char name[sizeof "written-12345678"];
     snprintf(name, sizeof name, "written-%08x", trm_crc32c(0, parameter, strlen(parameter)));
-    return trm_version_file_path(out, state_dir, name, err);
+    return trm_version_file_path(out, state_dir, name);
 }
 
 trm_status trm_parameter_mark_written(const char *parameter, trm_fs *fs, const char *state_dir, trm_err *err)
 {
     char path[TRM_FS_PATH_BYTES_MAX];
-    trm_status status = mark_path(path, parameter, state_dir, err);
-    if (status == TRM_OK)
-        status = trm_fs_make_dir(fs, path, 0, err);
+    trm_status status = trm_fs_make_dir(fs, mark_path(path, parameter, state_dir), 0, err);
     if (status == TRM_AGAIN)
         return TRM_OK;
     return status;
@@ -163,8 +159,7 @@ trm_status trm_parameter_mark_written(const char *parameter, trm_fs *fs, const c
 bool trm_parameter_is_written(const char *parameter, trm_fs *fs, const char *state_dir)
 {
     char path[TRM_FS_PATH_BYTES_MAX];
-    return mark_path(path, parameter, state_dir, NULL) == TRM_OK &&
-           fs->ops->check_owner(fs, path, NULL) == TRM_OK;
+    return fs->ops->check_owner(fs, mark_path(path, parameter, state_dir), NULL) == TRM_OK;
 }
 
 /* ---- The file ---- */
@@ -172,8 +167,7 @@ bool trm_parameter_is_written(const char *parameter, trm_fs *fs, const char *sta
 void trm_parameter_files_encode(const trm_parameter_files *self, trm_writer *out)
 {
     assert(self->count <= TRM_PARAMETER_FILES_MAX);
-    trm_put_u32(out, MAGIC);
-    trm_put_u32(out, TRM_PARAMETER_FILES_VERSION);
+    size_t begin = trm_frame_begin(out, TRM_FRAME_PARAMETER_FILES);
     for (const trm_parameter_file *file = self->at; file < self->at + self->count; file++) {
         trm_put_string(out, file->parameter);
         trm_put_string(out, file->member);
@@ -185,13 +179,14 @@ void trm_parameter_files_encode(const trm_parameter_files *self, trm_writer *out
         trm_put_u8(out, file->is_directory);
         trm_put_u8(out, file->has_changed);
     }
+    trm_frame_end(out, begin);
 }
 
 bool trm_parameter_files_decode(trm_parameter_files *self, const uint8_t *bytes, size_t len)
 {
     trm_reader in;
     uint32_t count = 0;
-    trm_version_file_open(&in, bytes, len, MAGIC, TRM_PARAMETER_FILES_VERSION);
+    trm_frame_open(&in, NULL, TRM_FRAME_PARAMETER_FILES, bytes, len, NULL);
     while (trm_reader_ok(&in) && trm_reader_left(&in) && count < TRM_PARAMETER_FILES_MAX) {
         trm_parameter_file *file = &self->at[count++];
         trm_get_string(&in, file->parameter, sizeof file->parameter);
@@ -222,8 +217,7 @@ uint64_t trm_parameter_files_saved_ns(const char *state_dir)
 {
     char path[TRM_FS_PATH_BYTES_MAX];
     struct stat about;
-    if (trm_version_file_path(path, state_dir, NAME, NULL) != TRM_OK ||
-        trm_shared_stat(path, true, &about) != 0)
+    if (trm_shared_stat(trm_version_file_path(path, state_dir, NAME), true, &about) != 0)
         return UINT64_MAX;
     return trm_file_stamp_of(&about).mtime_ns;
 }

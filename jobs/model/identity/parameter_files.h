@@ -23,7 +23,6 @@
 #include "runtime/os/fs.h"
 
 #define TRM_STRING_PARAMETERS_NAME "string-parameters"
-#define TRM_PARAMETER_FILES_VERSION 1u
 #define TRM_PARAMETER_FILES_MAX 256u /* of all parameters, with directories and their members */
 #define TRM_PARAMETER_MEMBER_BYTES 256u
 #define TRM_PARAMETER_CONTENT_BYTES_MAX (64u << 20) /* a launch reads so much, and samples other files */
@@ -73,7 +72,7 @@ void trm_parameter_file_advise(const trm_parameter_file *self, const char *path)
 trm_status trm_parameter_mark_written(const char *parameter, trm_fs *fs, const char *state_dir, trm_err *err);
 bool trm_parameter_is_written(const char *parameter, trm_fs *fs, const char *state_dir);
 
-/* Fills the empty `out` with the file, but for its checksum. */
+/* Appends the file to `out`. */
 void trm_parameter_files_encode(const trm_parameter_files *self, trm_writer *out);
 /* Safe on arbitrary bytes. Returns false, with no entries, if they are damaged or of another version. */
 bool trm_parameter_files_decode(trm_parameter_files *self, const uint8_t *bytes, size_t len);

@@ -3,6 +3,7 @@
 #include "jobs/model/options/params.h"
 
 #include "runtime/base/decimal.h"
+#include "runtime/base/fnv.h"
 
 #include <ctype.h>
 #include <errno.h>
@@ -257,17 +258,9 @@ static trm_status check_missing(const trm_declared *declared, trm_err *err)
     return TRM_OK;
 }
 
-/* FNV-1a suffices: parameters are not hostile input. */
-static uint64_t mix(uint64_t hash, const void *bytes, size_t len)
-{
-    for (size_t i = 0; i < len; i++)
-        hash = (hash ^ ((const uint8_t *)bytes)[i]) * 0x100000001b3u;
-    return hash;
-}
-
 uint64_t trm_params_hash(const trm_declared *declared)
 {
-    uint64_t hash = 0xcbf29ce484222325u;
+    uint64_t hash = TRM_FNV_BASIS;
     for (uint32_t i = 0; i < declared->params_count; i++) {
         const trm_declared_param *param = &declared->param[i];
         const void *value = param->variable;
@@ -276,9 +269,9 @@ uint64_t trm_params_hash(const trm_declared *declared)
             value = *(const char *const *)value;
             len = strlen(value) + 1;
         }
-        hash = mix(hash, param->name, strlen(param->name) + 1);
-        hash = mix(hash, &param->type, sizeof param->type);
-        hash = mix(hash, value, len);
+        hash = trm_fnv(hash, param->name, strlen(param->name) + 1);
+        hash = trm_fnv(hash, &param->type, sizeof param->type);
+        hash = trm_fnv(hash, value, len);
     }
     return hash;
 }

@@ -1,5 +1,7 @@
 #include "jobs/model/stages/calls.h"
 
+#include "runtime/base/array.h"
+
 #include <stdlib.h>
 
 #define HAS_SHARED 0x80u /* in the flags of an encoded call */
@@ -13,22 +15,9 @@ void trm_calls_close(trm_calls *self)
     *self = (trm_calls){0};
 }
 
-static bool has_room(void **items, uint32_t *room, uint32_t count, size_t item_bytes)
-{
-    if (count <= *room)
-        return true;
-    uint32_t more = 2 * count < 16 ? 16 : 2 * count;
-    void *grown = realloc(*items, more * item_bytes);
-    if (!grown)
-        return false;
-    *items = grown;
-    *room = more;
-    return true;
-}
-
 bool trm_calls_reserve(trm_calls *self, uint32_t more)
 {
-    return has_room((void **)&self->at, &self->room, self->count + more, sizeof *self->at);
+    return TRM_RESERVE(self->at, self->room, self->count + more);
 }
 
 void trm_calls_truncate(trm_calls *self, uint32_t count, uint32_t answers)
@@ -55,9 +44,8 @@ trm_status trm_calls_add(trm_calls *self, const trm_call *call)
 trm_status trm_calls_answer(trm_calls *self, uint32_t call, const double *total)
 {
     trm_call *at = &self->at[call];
-    if (!has_room((void **)&self->total, &self->totals_room, self->totals_count + at->totals_count,
-                  sizeof *self->total) ||
-        !has_room((void **)&self->answered, &self->answers_room, self->answers + 1, sizeof *self->answered))
+    if (!TRM_RESERVE(self->total, self->totals_room, self->totals_count + at->totals_count) ||
+        !TRM_RESERVE(self->answered, self->answers_room, self->answers + 1))
         return TRM_ENOMEM;
     self->answered[self->answers++] = call;
     at->is_done = true;

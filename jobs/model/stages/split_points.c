@@ -1,14 +1,15 @@
 /* Split points: their file and the search for a key's partition. */
 #include "jobs/model/stages/split_points.h"
 
-#include "runtime/base/crc32c.h"
+#include "runtime/base/array.h"
+#include "runtime/base/frame.h"
 
 #include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define SPLIT_POINTS_MAGIC 0x434d5254u /* "TRMC" */
+#define FILE_PATH "%s/" TRM_SPLIT_POINTS_NAME "-%08x"
 #define SPLIT_POINTS_VERSION 1u
 #define SPLIT_POINTS_VERSION_DEALT 2u
 #define SPLIT_POINTS_VERSION_DIVIDED 3u
@@ -170,14 +171,7 @@ static uint32_t deal(const trm_split_points *self, const void *key, size_t key_l
 {
     if (!self->maps || end < 2 || !is_point(self, end - 2, key, key_len))
         return end;
-    uint32_t low = 0, high = end - 2; /* the first split point that equals the key is in [low, high] */
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-        if (is_point(self, middle, key, key_len))
-            high = middle;
-        else
-            low = middle + 1;
-    }
+    uint32_t low = TRM_BISECT(i, 0, end - 2, !is_point(self, i, key, key_len)); /* the first equal one */
     return low + 1 + (uint32_t)((uint64_t)self->map * (end - low - 1) / self->maps);
 }
 
@@ -192,11 +186,10 @@ uint32_t trm_split_points_find(const trm_split_points *self, const void *key, si
 void trm_split_points_encode(const trm_split_points *self, trm_writer *out)
 {
     assert(self->partitions > 0);
-    size_t begin = out->len;
-    trm_put_u32(out, SPLIT_POINTS_MAGIC);
-    trm_put_u32(out, self->divides_keys ? SPLIT_POINTS_VERSION_DIVIDED
-                     : self->deals_keys ? SPLIT_POINTS_VERSION_DEALT
-                                        : SPLIT_POINTS_VERSION);
+    uint32_t version = self->divides_keys ? SPLIT_POINTS_VERSION_DIVIDED
+                       : self->deals_keys ? SPLIT_POINTS_VERSION_DEALT
+                                          : SPLIT_POINTS_VERSION;
+    size_t begin = trm_frame_begin_version(out, TRM_FRAME_SPLIT_POINTS, version);
     trm_put_u32(out, self->partitions);
     trm_put_u64(out, self->begin[self->partitions - 1]);
     for (uint32_t i = 0; i + 1 < self->partitions; i++) {
@@ -204,8 +197,7 @@ void trm_split_points_encode(const trm_split_points *self, trm_writer *out)
         if (self->divides_keys)
             trm_put_varint(out, self->first_map[i]);
     }
-    if (trm_writer_ok(out))
-        trm_put_u32(out, trm_crc32c(0, out->data + begin, out->len - begin));
+    trm_frame_end(out, begin);
 }
 
 static trm_status split_points_corrupt(trm_err *err, const char *what)
@@ -216,17 +208,10 @@ static trm_status split_points_corrupt(trm_err *err, const char *what)
 trm_status trm_split_points_decode(trm_split_points *self, const void *bytes, size_t len, trm_err *err)
 {
     trm_reader in;
-    if (len < 24)
-        return split_points_corrupt(err, "cut short");
-    trm_reader_init(&in, bytes, len - 4);
-    if (trm_get_u32(&in) != SPLIT_POINTS_MAGIC)
-        return split_points_corrupt(err, "not a file of split points");
-    uint32_t version = trm_get_u32(&in);
-    if (version < SPLIT_POINTS_VERSION || version > SPLIT_POINTS_VERSION_DIVIDED)
-        return trm_err_set(err, TRM_EVERSION, "split points of version %u, this program reads up to %u",
-                           version, SPLIT_POINTS_VERSION_DIVIDED);
-    if (trm_load_u32((const uint8_t *)bytes + len - 4) != trm_crc32c(0, bytes, len - 4))
-        return split_points_corrupt(err, "the checksum is wrong");
+    uint32_t version;
+    trm_status status = trm_frame_open(&in, &version, TRM_FRAME_SPLIT_POINTS, bytes, len, err);
+    if (status != TRM_OK)
+        return status;
     uint32_t partitions = trm_get_u32(&in);
     uint64_t key_bytes = trm_get_u64(&in);
     /* Each split point takes at least one byte, so the file size bounds the allocation. */
@@ -234,7 +219,7 @@ trm_status trm_split_points_decode(trm_split_points *self, const void *bytes, si
         key_bytes > trm_reader_left(&in))
         return split_points_corrupt(err, "impossible counts");
     trm_split_points found;
-    trm_status status = split_points_allocate(&found, partitions, key_bytes, err);
+    status = split_points_allocate(&found, partitions, key_bytes, err);
     if (status != TRM_OK)
         return status;
     uint64_t at = 0;
@@ -270,32 +255,15 @@ trm_status trm_split_points_decode(trm_split_points *self, const void *bytes, si
     return TRM_OK;
 }
 
-static trm_status split_points_path(const char *state_dir, uint32_t crc, char *out, size_t out_bytes,
-                                    trm_err *err)
-{
-    int len = snprintf(out, out_bytes, "%s/%s-%08x", state_dir, TRM_SPLIT_POINTS_NAME, crc);
-    if (len < 0 || (size_t)len >= out_bytes)
-        return trm_err_set(err, TRM_EOUTPUT, "%s: the path is too long", state_dir);
-    return TRM_OK;
-}
-
 trm_status trm_split_points_save(const trm_split_points *self, trm_fs *fs, const char *state_dir,
                                  uint32_t *crc, trm_err *err)
 {
     char path[TRM_FS_PATH_BYTES_MAX];
-    trm_writer writer;
-    trm_writer_init(&writer);
-    uint32_t made = 0;
+    trm_writer writer = {0};
     trm_split_points_encode(self, &writer);
-    trm_status status = TRM_OK;
-    if (!trm_writer_ok(&writer))
-        status = trm_err_set(err, TRM_ENOMEM, "no memory to save the split points");
-    else
-        made = trm_load_u32(writer.data + writer.len - 4);
-    if (status == TRM_OK)
-        status = split_points_path(state_dir, made, path, sizeof path, err);
-    if (status == TRM_OK)
-        status = trm_fs_write_whole(fs, path, writer.data, writer.len, TRM_FS_CONCURRENT, err);
+    uint32_t made = trm_writer_ok(&writer) ? trm_load_u32(writer.data + writer.len - TRM_FRAME_END_BYTES) : 0;
+    trm_status status =
+        trm_fs_save(fs, trm_fs_path(path, FILE_PATH, state_dir, made), &writer, TRM_FS_CONCURRENT, err);
     if (status == TRM_OK)
         *crc = made;
     trm_writer_close(&writer);
@@ -308,9 +276,8 @@ trm_status trm_split_points_load(trm_split_points *self, trm_fs *fs, const char 
     char path[TRM_FS_PATH_BYTES_MAX];
     uint8_t *bytes = NULL;
     size_t len = 0;
-    trm_status status = split_points_path(state_dir, crc, path, sizeof path, err);
-    if (status == TRM_OK)
-        status = trm_fs_read_whole(fs, path, TRM_SPLIT_POINTS_BYTES_MAX, &bytes, &len, err);
+    trm_fs_path(path, FILE_PATH, state_dir, crc);
+    trm_status status = trm_fs_read_whole(fs, path, TRM_SPLIT_POINTS_BYTES_MAX, &bytes, &len, err);
     if (status != TRM_OK)
         return status;
     if (len < 4 || trm_load_u32(bytes + len - 4) != crc)

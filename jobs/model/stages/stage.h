@@ -26,6 +26,7 @@
 
 #include "jobs/model/spec.h"
 #include "jobs/trireme.h"
+#include "runtime/base/array.h"
 #include "runtime/base/bytes.h"
 
 #define TRM_STAGES_MAX ((1u << 20) - 1) /* of a program; every rank and executor lists them all */
@@ -137,15 +138,7 @@ static inline uint32_t trm_stages_tasks(const trm_stages *self)
 /* Returns the index of a task's stage, or `count` if there is no such task. */
 static inline uint32_t trm_stages_find(const trm_stages *self, uint32_t task)
 {
-    uint32_t low = 0, high = self->count;
-    while (low < high) {
-        uint32_t middle = (low + high) / 2;
-        if (task < self->at[middle].end)
-            high = middle;
-        else
-            low = middle + 1;
-    }
-    return low;
+    return TRM_BISECT(i, 0, self->count, self->at[i].end <= task);
 }
 static inline bool trm_stages_has(const trm_stages *self, uint32_t task, trm_stage_kind kind)
 {

@@ -61,7 +61,7 @@ trm_status trm_date_choice_check(const trm_date_choice *self, trm_err *err)
     if (!*self->zone || strcmp(self->zone, "UTC") == 0)
         return TRM_OK;
     const char *dir = trm_environment_value("TZDIR");
-    snprintf(path, sizeof path, "%s/%s", dir && *dir ? dir : "/usr/share/zoneinfo", self->zone);
+    trm_fs_path(path, "%s/%s", dir && *dir ? dir : "/usr/share/zoneinfo", self->zone);
     int fd = trm_shared_open(path, 0);
     if (fd >= 0) {
         trm_shared_read(fd, magic, strlen(ZONE_MAGIC), 0);

@@ -8,15 +8,16 @@
 #include "jobs/queue/upkeep/queue_names.h"
 #include "jobs/queue/upkeep/queue_sweep.h"
 #include "jobs/queue/upkeep/queue_trim.h"
+#include "runtime/base/array.h"
 
 #include <stdlib.h>
 
 typedef struct choice {
     const trm_queue_clean *options;
     trm_queue *queue;
-    trm_int_map named;  /* the last of each named chain */
-    trm_int_map seen;   /* the IDs in `chosen` */
-    trm_writer chosen;  /* trm_queue_removal */
+    trm_int_map named; /* the last of each named chain */
+    trm_int_map seen;  /* the IDs in `chosen` */
+    TRM_VEC(trm_queue_removal) chosen;
     trm_writer retires; /* as in an entry */
 } choice;
 
@@ -76,7 +77,7 @@ static trm_status judge(choice *self, trm_queue_removal one, trm_err *err)
     trm_status status = check_age(self, last_of(self, one.id), &is_old, err);
     if (status != TRM_OK || !is_old)
         return status;
-    trm_put_bytes(&self->chosen, &one, sizeof one);
+    TRM_PUSH(&self->chosen, one);
     return trm_int_map_put(&self->seen, one.id, 1) ? TRM_OK : trm_queue_no_memory(err);
 }
 
@@ -135,7 +136,7 @@ static trm_status choose(choice *self, trm_err *err)
         status = judge_purged(self, err);
     for (size_t i = 0; i < sizeof folders / sizeof folders[0] && status == TRM_OK; i++)
         status = trm_queue_names_walk(dir, folders[i], judge_allocation, self, err);
-    if (!trm_writer_ok(&self->chosen) || !trm_writer_ok(&self->retires))
+    if (self->chosen.failed || !trm_writer_ok(&self->retires))
         return trm_queue_no_memory(err);
     return status;
 }
@@ -154,10 +155,10 @@ static trm_status commit(const choice *self, trm_err *err)
 {
     trm_writer removals = {0};
     trm_queue_entry entry = {.wall_ms = self->options->wall_ms, .retires = trm_queue_bytes(&self->retires)};
-    if (!self->chosen.len && !self->retires.len)
+    if (!self->chosen.count && !self->retires.len)
         return TRM_OK;
-    for (size_t i = 0; i < TRM_ITEMS_COUNT(&self->chosen, trm_queue_removal); i++)
-        trm_queue_removal_encode(TRM_ITEMS(&self->chosen, trm_queue_removal) + i, &removals);
+    TRM_FOR_EACH (removal, &self->chosen)
+        trm_queue_removal_encode(removal, &removals);
     entry.removals = trm_queue_bytes(&removals);
     trm_status status = trm_writer_ok(&removals) ? trm_queue_append(self->queue, &entry, NULL, err)
                                                  : trm_queue_no_memory(err);
@@ -181,7 +182,7 @@ static trm_status try_cleaning(const trm_queue_clean *options, trm_queue *queue,
         out->submissions += self.seen.count;
     trm_int_map_close(&self.named);
     trm_int_map_close(&self.seen);
-    trm_writer_close(&self.chosen);
+    TRM_VEC_CLOSE(&self.chosen);
     trm_writer_close(&self.retires);
     if (status == TRM_OK)
         status = trm_queue_sweep(queue, &swept, err);

@@ -8,8 +8,8 @@
 void trm_queue_past_close(trm_queue_past *self)
 {
     trm_int_map_close(&self->repeats);
-    trm_writer_close(&self->removed);
-    trm_writer_close(&self->keys);
+    TRM_VEC_CLOSE(&self->removed);
+    TRM_VEC_CLOSE(&self->keys);
     trm_int_map_close(&self->retired);
 }
 
@@ -66,7 +66,7 @@ static const uint64_t *find_removed(const trm_queue_past *self, size_t count, ui
 {
     if (!count)
         return NULL;
-    return bsearch(&(uint64_t){2 * id}, self->removed.data, count, sizeof id, by_id);
+    return bsearch(&(uint64_t){2 * id}, self->removed.at, count, sizeof id, by_id);
 }
 
 bool trm_queue_past_is_removed(const trm_queue_past *self, uint64_t id)
@@ -88,22 +88,21 @@ bool trm_queue_past_remove(trm_queue_past *self, trm_reader removals, trm_int_ma
             continue;
         bool is_replaced = trm_int_map_get(&self->repeats, one.id) % TRM_LINKS != TRM_LINK_REST;
         bool has_failed = is_replaced || trm_int_map_get(failures, one.id);
-        trm_put_u64(&self->removed, 2 * one.id + has_failed);
+        TRM_PUSH(&self->removed, 2 * one.id + has_failed);
         trm_int_map_remove(failures, one.id);
         if (trm_queue_key_is_set(one.once))
-            trm_put_bytes(&self->keys, &one, sizeof one);
+            TRM_PUSH(&self->keys, one);
     }
     if (trm_queue_past_count_removed(self) > before)
-        qsort(self->removed.data, trm_queue_past_count_removed(self), sizeof(uint64_t), by_id);
-    return trm_writer_ok(&self->removed) && trm_writer_ok(&self->keys);
+        TRM_VEC_SORT(&self->removed, by_id);
+    return !self->removed.failed && !self->keys.failed;
 }
 
 uint64_t trm_queue_past_owner_of(const trm_queue_past *self, trm_queue_key once)
 {
-    const trm_queue_removal *all = TRM_ITEMS(&self->keys, trm_queue_removal);
-    for (size_t i = 0; i < TRM_ITEMS_COUNT(&self->keys, trm_queue_removal); i++)
-        if (memcmp(&all[i].once, &once, sizeof once) == 0)
-            return all[i].id;
+    TRM_FOR_EACH (key, &self->keys)
+        if (memcmp(&key->once, &once, sizeof once) == 0)
+            return key->id;
     return 0;
 }
 
@@ -123,22 +122,22 @@ static void put_pairs(const trm_int_map *map, trm_writer *out)
 
 void trm_queue_past_encode(const trm_queue_past *self, trm_writer *out)
 {
-    const uint64_t *removed = TRM_ITEMS(&self->removed, uint64_t);
+    const uint64_t *removed = self->removed.at;
     uint64_t before = 0;
-    if (!self->repeats.count && !self->removed.len && !self->retired.count)
+    if (!self->repeats.count && !self->removed.count && !self->retired.count)
         return;
     put_pairs(&self->repeats, out);
     put_pairs(&self->retired, out);
     for (size_t i = 0; i < trm_queue_past_count_removed(self); before = removed[i++])
         trm_put_varint(out, removed[i] - before);
     trm_put_varint(out, 0);
-    for (size_t i = 0; i < TRM_ITEMS_COUNT(&self->keys, trm_queue_removal); i++)
-        trm_queue_removal_encode(TRM_ITEMS(&self->keys, trm_queue_removal) + i, out);
+    TRM_FOR_EACH (key, &self->keys)
+        trm_queue_removal_encode(key, out);
 }
 
 bool trm_queue_past_decode(trm_queue_past *self, trm_reader in)
 {
-    if (self->removed.len) /* a second field would break their order */
+    if (self->removed.count) /* a second field would break their order */
         return false;
     for (uint64_t id; (id = trm_get_varint(&in));) {
         uint64_t item = trm_get_varint_max(&in, TRM_LINKS * TRM_QUEUE_NUMBER_MAX);
@@ -150,8 +149,8 @@ bool trm_queue_past_decode(trm_queue_past *self, trm_reader in)
             return false;
     for (uint64_t item = 0, step; (step = trm_get_varint_max(&in, 2 * TRM_QUEUE_NUMBER_MAX - item));
          item += step)
-        trm_put_u64(&self->removed, item + step);
+        TRM_PUSH(&self->removed, item + step);
     for (trm_queue_removal one; trm_queue_removal_next(&one, &in);)
-        trm_put_bytes(&self->keys, &one, sizeof one);
-    return trm_reader_done(&in) && trm_writer_ok(&self->removed) && trm_writer_ok(&self->keys);
+        TRM_PUSH(&self->keys, one);
+    return trm_reader_done(&in) && !self->removed.failed && !self->keys.failed;
 }

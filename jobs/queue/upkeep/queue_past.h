@@ -6,6 +6,7 @@
 #define TRM_JOBS_QUEUE_UPKEEP_QUEUE_PAST_H
 
 #include "jobs/queue/queue_entry.h"
+#include "runtime/base/array.h"
 #include "runtime/base/int_map.h"
 
 /* The values are stored. Each kind is followed by all who follow the one before. */
@@ -18,10 +19,10 @@ typedef enum trm_queue_link {
 
 /* Zero it to begin. */
 typedef struct trm_queue_past {
-    trm_int_map repeats; /* ID → TRM_LINKS times the ID of its repeat, plus the link */
-    trm_writer removed;  /* uint64_t, ascending: twice an ID, plus 1 if it did not succeed */
-    trm_writer keys;     /* trm_queue_removal, of those with a key */
-    trm_int_map retired; /* the allocations that may not join again */
+    trm_int_map repeats;             /* ID → TRM_LINKS times the ID of its repeat, plus the link */
+    trm_u64_vec removed;             /* ascending: twice an ID, plus 1 if it did not succeed */
+    TRM_VEC(trm_queue_removal) keys; /* of those with a key */
+    trm_int_map retired;             /* the allocations that may not join again */
 } trm_queue_past;
 
 void trm_queue_past_close(trm_queue_past *self);
@@ -41,7 +42,7 @@ bool trm_queue_past_is_removed(const trm_queue_past *self, uint64_t id);
 bool trm_queue_past_is_removed_failure(const trm_queue_past *self, uint64_t id);
 static inline size_t trm_queue_past_count_removed(const trm_queue_past *self)
 {
-    return TRM_ITEMS_COUNT(&self->removed, uint64_t);
+    return self->removed.count;
 }
 /* Returns the removed submission that had this key, or 0. */
 uint64_t trm_queue_past_owner_of(const trm_queue_past *self, trm_queue_key once);

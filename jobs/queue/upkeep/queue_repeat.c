@@ -42,13 +42,12 @@ static trm_status add_group(trm_queue_repeat *self, uint32_t first, trm_queue_gr
             return status;
         if (self->renumbered[command.number] == SUCCEEDED)
             continue;
-        trm_put_u32(&self->positions, position);
+        TRM_PUSH(&self->positions, position);
         rest.count++;
     }
     if (rest.count)
         trm_queue_group_encode(&rest, &self->groups);
-    return trm_writer_ok(&self->groups) && trm_writer_ok(&self->positions) ? TRM_OK
-                                                                           : trm_queue_no_memory(err);
+    return trm_writer_ok(&self->groups) && !self->positions.failed ? TRM_OK : trm_queue_no_memory(err);
 }
 
 trm_status trm_queue_repeat_read(trm_queue_repeat *self, const trm_queue *queue, uint64_t id, trm_err *err)
@@ -67,7 +66,7 @@ trm_status trm_queue_repeat_read(trm_queue_repeat *self, const trm_queue *queue,
          first += group.count)
         status = add_group(self, first, group, err);
     self->request.groups = trm_queue_bytes(&self->groups);
-    if (status == TRM_OK && TRM_ITEMS_COUNT(&self->positions, uint32_t) != self->settings.commands)
+    if (status == TRM_OK && self->positions.count != self->settings.commands)
         return trm_queue_damaged(self->scan.list.path, err);
     return status;
 }
@@ -75,8 +74,7 @@ trm_status trm_queue_repeat_read(trm_queue_repeat *self, const trm_queue *queue,
 trm_status trm_queue_repeat_get(void *context, uint32_t position, trm_queue_command *out, trm_err *err)
 {
     trm_queue_repeat *self = context;
-    trm_status status =
-        trm_queue_list_get(&self->scan.list, TRM_ITEMS(&self->positions, uint32_t)[position], out, err);
+    trm_status status = trm_queue_list_get(&self->scan.list, self->positions.at[position], out, err);
     if (status == TRM_OK)
         out->number = self->renumbered[out->number];
     return status;
@@ -87,6 +85,6 @@ void trm_queue_repeat_close(trm_queue_repeat *self)
     trm_queue_scan_close(&self->scan);
     trm_writer_close(&self->entry);
     trm_writer_close(&self->groups);
-    trm_writer_close(&self->positions);
+    TRM_VEC_CLOSE(&self->positions);
     free(self->renumbered);
 }

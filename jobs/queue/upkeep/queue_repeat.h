@@ -4,6 +4,7 @@
 #define TRM_JOBS_QUEUE_UPKEEP_QUEUE_REPEAT_H
 
 #include "jobs/queue/upkeep/queue_chain.h"
+#include "runtime/base/array.h"
 
 /* Zero it to begin. */
 typedef struct trm_queue_repeat {
@@ -12,7 +13,8 @@ typedef struct trm_queue_repeat {
     trm_queue_scan scan;         /* has the old list open */
 
     /* Private. */
-    trm_writer entry, groups, positions;
+    trm_writer entry, groups;
+    trm_u32_vec positions;
     uint32_t *renumbered; /* by the old number */
 } trm_queue_repeat;
 

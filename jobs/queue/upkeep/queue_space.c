@@ -4,7 +4,7 @@
 
 #include "jobs/queue/queue_recorder.h"
 
-typedef struct range {
+typedef struct trm_queue_hole {
     trm_queue_place place;
     uint64_t freed_bytes;
 } range;
@@ -39,12 +39,12 @@ static range *range_of(trm_queue_space *self, trm_queue_place place)
     uint64_t hash = trm_queue_file_hash(place.allocation, place.file);
     uint64_t at = trm_int_map_get(&self->index, hash);
     if (!at) {
-        trm_put_bytes(&self->ranges, &(range){0}, sizeof(range));
-        at = TRM_ITEMS_COUNT(&self->ranges, range);
-        if (!trm_writer_ok(&self->ranges) || !trm_int_map_put(&self->index, hash, at))
+        TRM_PUSH(&self->ranges, (range){0});
+        at = self->ranges.count;
+        if (self->ranges.failed || !trm_int_map_put(&self->index, hash, at))
             return NULL;
     }
-    return TRM_ITEMS(&self->ranges, range) + at - 1;
+    return self->ranges.at + at - 1;
 }
 
 void trm_queue_space_free(trm_queue_space *self, trm_queue_place place)
@@ -71,12 +71,12 @@ void trm_queue_space_free(trm_queue_space *self, trm_queue_place place)
 
 void trm_queue_space_flush(trm_queue_space *self)
 {
-    for (size_t i = 0; i < TRM_ITEMS_COUNT(&self->ranges, range); i++)
-        punch(self, TRM_ITEMS(&self->ranges, range) + i);
+    TRM_FOR_EACH (one, &self->ranges)
+        punch(self, one);
 }
 
 void trm_queue_space_close(trm_queue_space *self)
 {
     trm_int_map_close(&self->index);
-    trm_writer_close(&self->ranges);
+    TRM_VEC_CLOSE(&self->ranges);
 }

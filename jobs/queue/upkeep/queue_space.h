@@ -7,6 +7,7 @@
 
 #include "jobs/queue/queue_dir.h"
 #include "jobs/queue/queue_result.h"
+#include "runtime/base/array.h"
 #include "runtime/base/int_map.h"
 
 #define TRM_QUEUE_PRINTED_BYTES (256u << 10) /* the batch of a farm that frees what it has printed */
@@ -19,7 +20,7 @@ typedef struct trm_queue_space {
 
     /* Private. */
     trm_int_map index; /* trm_queue_file_hash → its place in `ranges`, plus 1 */
-    trm_writer ranges;
+    TRM_VEC(struct trm_queue_hole) ranges;
 } trm_queue_space;
 
 /* Never 0. */

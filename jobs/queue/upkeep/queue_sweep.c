@@ -141,8 +141,8 @@ static trm_status sweep_folders(sweeping *self, trm_err *err)
                    {"ended", sweep_by_id},         {"once", sweep_key},
                    {"journals", sweep_allocation}, {"launches", sweep_allocation}};
     trm_status status = TRM_OK;
-    for (size_t i = 0; i < TRM_ITEMS_COUNT(&self->past->keys, trm_queue_removal); i++) {
-        uint64_t half = TRM_ITEMS(&self->past->keys, trm_queue_removal)[i].once.half[0];
+    TRM_FOR_EACH (key, &self->past->keys) {
+        uint64_t half = key->once.half[0];
         if (half && !trm_int_map_put(&self->spent_keys, half, 1))
             return trm_queue_no_memory(err);
     }
@@ -155,13 +155,9 @@ static trm_status sweep_folders(sweeping *self, trm_err *err)
 static void keep_mark_young(const trm_queue_dir *dir)
 {
     trm_queue_path path;
-    trm_file *file;
     trm_queue_name(dir, path, TRM_QUEUE_FLOORS "/cleaned");
     trm_queue_name_remove(dir, path, NULL);
-    if (dir->fs->ops->open(dir->fs, path, TRM_FS_WRITE | TRM_FS_CREATE, &file, NULL) != TRM_OK)
-        return;
-    dir->fs->ops->write_at(file, 0, "\n", 1, NULL);
-    dir->fs->ops->close(file);
+    trm_fs_write_file(dir->fs, path, "\n", 1, 0, NULL);
 }
 
 /* The folder tells submitters to look for keys in the table. The sync also covers the entry of a cleaner that

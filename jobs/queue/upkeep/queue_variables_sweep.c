@@ -57,7 +57,7 @@ static trm_status move_if_unused(void *context, const char *name, const char *pa
     trm_queue_path old;
     if (strlen(name) != TRM_QUEUE_ENVIRONMENT_DIGITS || is_used(self, name))
         return TRM_OK;
-    snprintf(old, sizeof old, "%s.%016" PRIx64 TRM_QUEUE_ENVIRONMENT_OLD, path, trm_clock_entropy());
+    trm_fs_path(old, "%s.%016" PRIx64 TRM_QUEUE_ENVIRONMENT_OLD, path, trm_clock_entropy());
     return move(self, path, old, err);
 }
 

@@ -262,12 +262,12 @@ static void begin_round(trm_campaign *self, uint32_t wanted)
 static void take_news(trm_campaign *self)
 {
     trm_store_round *round = self->round;
-    for (size_t i = 0; i < TRM_ITEMS_COUNT(&round->news, uint32_t); i++) {
-        uint32_t task = TRM_ITEMS(&round->news, uint32_t)[i];
+    for (size_t i = 0; i < round->news.count; i++) {
+        uint32_t task = round->news.at[i];
         self->at[task] =
             (location){trm_stored_tasks_file(&round->stored, task), round->stored.at[task].offset};
     }
-    trm_writer_close(&round->news);
+    TRM_VEC_CLOSE(&round->news);
 }
 
 static void plan_round(trm_campaign *self)

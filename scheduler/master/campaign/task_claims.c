@@ -8,20 +8,10 @@
 
 #define SPREAD 4u /* after a conflict, launches choose among so many times what they all want */
 
-typedef struct claim {
+typedef struct trm_task_claim {
     uint32_t task;
     uint32_t active_ms; /* when the task was last seen waiting or running (trm_turn_ms) */
 } claim;
-
-static claim *first_of(const trm_task_claims *self)
-{
-    return TRM_ITEMS(&self->held, claim);
-}
-
-static size_t count_of(const trm_task_claims *self)
-{
-    return TRM_ITEMS_COUNT(&self->held, claim);
-}
 
 static bool is_unstored(const trm_task_claims *self, const trm_store_round *round, uint32_t task)
 {
@@ -35,21 +25,21 @@ static bool is_free(const trm_task_claims *self, const trm_store_round *round, u
 
 void trm_task_claims_hold(trm_task_claims *self, uint32_t task)
 {
-    trm_put_bytes(&self->held, &(claim){task, trm_turn_ms(self->turn)}, sizeof(claim));
+    TRM_PUSH(&self->held, (claim){task, trm_turn_ms(self->turn)});
 }
 
 static void drop_finished(trm_task_claims *self, const trm_store_round *round)
 {
     uint32_t now_ms = trm_turn_ms(self->turn);
     size_t kept = 0;
-    for (size_t i = 0; i < count_of(self); i++) {
-        claim one = first_of(self)[i];
+    for (size_t i = 0; i < self->held.count; i++) {
+        claim one = self->held.at[i];
         if (trm_tasks_at(self->tasks, self->first_map + one.task)->state != TRM_SOFT_IDLE)
             one.active_ms = now_ms;
         if (!round->stored.at[one.task].file && now_ms - one.active_ms < TRM_CLAIM_LINGER_MS)
-            first_of(self)[kept++] = one;
+            self->held.at[kept++] = one;
     }
-    self->held.len = kept * sizeof(claim);
+    self->held.count = kept;
 }
 
 /* The claims of another job mean nothing here, but its launches begin at the front. */
@@ -82,14 +72,14 @@ static void wish(trm_task_claims *self, const trm_store_round *round, uint32_t w
         passed /= 2;
 }
 
-static void add_to_ranges(trm_writer *ranges, uint32_t task)
+static void add_to_ranges(trm_task_ranges *ranges, uint32_t task)
 {
-    size_t count = TRM_ITEMS_COUNT(ranges, trm_task_range);
-    trm_task_range *last = count ? &TRM_ITEMS(ranges, trm_task_range)[count - 1] : NULL;
+    size_t count = ranges->count;
+    trm_task_range *last = count ? &ranges->at[count - 1] : NULL;
     if (last && last->first + last->count == task)
         last->count++;
     else
-        trm_put_bytes(ranges, &(trm_task_range){task, 1}, sizeof(trm_task_range));
+        TRM_PUSH(ranges, (trm_task_range){task, 1});
 }
 
 bool trm_task_claims_wish(trm_task_claims *self, trm_store_round *round, uint32_t wanted)
@@ -98,25 +88,25 @@ bool trm_task_claims_wish(trm_task_claims *self, trm_store_round *round, uint32_
     drop_finished(self, round);
     if (wanted)
         wish(self, round, wanted);
-    trm_writer_reset(&round->claims.ranges);
-    for (size_t i = 0; i < count_of(self); i++)
-        add_to_ranges(&round->claims.ranges, first_of(self)[i].task);
-    return trm_writer_ok(&self->held) && trm_writer_ok(&round->claims.ranges);
+    TRM_VEC_RESET(&round->claims.ranges);
+    TRM_FOR_EACH (one, &self->held)
+        add_to_ranges(&round->claims.ranges, one->task);
+    return !self->held.failed && !round->claims.ranges.failed;
 }
 
 static void queue_wished(trm_task_claims *self, const trm_store_round *round)
 {
-    size_t kept = count_of(self) - self->wished;
+    size_t kept = self->held.count - self->wished;
     bool has_conflict = false;
-    for (size_t i = kept; i < count_of(self); i++) {
-        claim one = first_of(self)[i];
+    for (size_t i = kept; i < self->held.count; i++) {
+        claim one = self->held.at[i];
         has_conflict |= round->is_claimed[one.task];
         if (!is_free(self, round, one.task))
             continue;
         trm_tasks_queue(self->tasks, self->first_map + one.task, false);
-        first_of(self)[kept++] = one;
+        self->held.at[kept++] = one;
     }
-    self->held.len = kept * sizeof(claim);
+    self->held.count = kept;
     self->wished = 0;
     self->conflicts = has_conflict ? self->conflicts + 1 : 0;
 }
@@ -135,5 +125,5 @@ bool trm_task_claims_settle(trm_task_claims *self, const trm_store_round *round)
 
 void trm_task_claims_close(trm_task_claims *self)
 {
-    trm_writer_close(&self->held);
+    TRM_VEC_CLOSE(&self->held);
 }

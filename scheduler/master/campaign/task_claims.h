@@ -8,6 +8,7 @@
 #ifndef TRM_SCHEDULER_MASTER_CAMPAIGN_TASK_CLAIMS_H
 #define TRM_SCHEDULER_MASTER_CAMPAIGN_TASK_CLAIMS_H
 
+#include "runtime/base/array.h"
 #include "scheduler/master/tasks/tasks.h"
 #include "scheduler/state/reuse/store_round.h"
 
@@ -21,7 +22,7 @@ typedef struct trm_task_claims {
     trm_tasks *tasks;
     uint32_t first_map; /* the number of the plan's task 0 */
 
-    trm_writer held;    /* of a struct in the source */
+    TRM_VEC(struct trm_task_claim) held;
     uint32_t wished;    /* so many at its end */
     uint32_t lowest;    /* no task before it is parked without a result */
     uint64_t conflicts; /* rounds in a row that had some */

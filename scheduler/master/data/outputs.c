@@ -1,6 +1,7 @@
 /* See outputs.h. */
 #include "scheduler/master/data/outputs.h"
 
+#include "runtime/base/array.h"
 #include "runtime/base/diag.h"
 
 #include "runtime/base/crc32c.h"
@@ -104,19 +105,6 @@ static void no_memory(const trm_outputs *self)
     trm_turn_end(self->turn, TRM_ENDING_UNABLE, TRM_ENOMEM, "no memory to track map outputs");
 }
 
-static bool room_for_one(void **items, size_t *room, size_t count, size_t item_bytes)
-{
-    if (count < *room)
-        return true;
-    size_t more = *room ? *room * 2 : 1024;
-    void *grown = realloc(*items, more * item_bytes);
-    if (!grown)
-        return false;
-    *items = grown;
-    *room = more;
-    return true;
-}
-
 trm_locations *trm_outputs_locations(const trm_outputs *self)
 {
     return self->locations;
@@ -126,12 +114,10 @@ trm_locations *trm_outputs_locations(const trm_outputs *self)
 
 static void propose(trm_outputs *self, uint32_t task, uint32_t rank, cause why)
 {
-    size_t room = self->changes_room;
-    if (!room_for_one((void **)&self->changes, &room, self->changes_count, sizeof *self->changes)) {
+    if (!TRM_RESERVE(self->changes, self->changes_room, self->changes_count + 1)) {
         no_memory(self);
         return;
     }
-    self->changes_room = (uint32_t)room;
     self->changes[self->changes_count++] = (change){task, rank, why};
     trm_tasks_decide(self->tasks, task, rank == TRM_RANK_NONE ? TRM_SOFT_FAILING : TRM_SOFT_PREPARED, rank,
                      known(self, task)->attempt);

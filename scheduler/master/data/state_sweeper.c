@@ -31,11 +31,10 @@ static trm_status note(const char *name, void *names)
 static void run(trm_work *work)
 {
     sweep *self = (sweep *)work;
-    char path[2 * TRM_FS_PATH_BYTES_MAX];
+    char path[TRM_FS_PATH_BYTES_MAX];
     const char *names = (const char *)self->names.data;
     for (size_t at = 0; at < self->names.len; at += strlen(names + at) + 1) {
-        snprintf(path, sizeof path, "%s/%s", self->dir, names + at);
-        self->fs->ops->remove(self->fs, path, NULL);
+        self->fs->ops->remove(self->fs, trm_fs_path(path, "%s/%s", self->dir, names + at), NULL);
     }
     trm_writer_reset(&self->names);
     if (self->fs->ops->check_own(self->fs, self->dir, NULL) == TRM_OK)

@@ -1,6 +1,8 @@
 /* See transfers.h. */
 #include "scheduler/master/data/transfers.h"
 
+#include "runtime/base/array.h"
+
 #include <assert.h>
 #include <stdlib.h>
 
@@ -39,14 +41,8 @@ bool trm_transfers_add(trm_transfers *self, trm_transfer what, uint32_t rank)
     if (!self->of)
         return false;
     requests *list = &self->of[rank];
-    if (list->count == list->room) {
-        uint32_t room = 2 * list->room + TRM_TRANSFERS_AHEAD_MAX;
-        trm_transfer *grown = realloc(list->at, room * sizeof *grown);
-        if (!grown)
-            return false;
-        list->at = grown;
-        list->room = room;
-    }
+    if (!TRM_RESERVE(list->at, list->room, list->count + 1))
+        return false;
     list->at[list->count++] = what;
     self->count++;
     self->look_ns = 0;

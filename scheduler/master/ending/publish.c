@@ -1,6 +1,7 @@
 /* See publish.h. */
 #include "scheduler/master/ending/publish.h"
 
+#include "runtime/base/array.h"
 #include "scheduler/state/kept_names.h"
 #include "scheduler/state/part_files.h"
 
@@ -111,15 +112,9 @@ void trm_publish_add(trm_publish *self, uint32_t task)
 {
     if (self->at == self->count)
         self->at = self->count = 0;
-    if (self->count == self->room) {
-        uint32_t room = self->room ? self->room * 2 : 256;
-        uint32_t *grown = realloc(self->tasks, room * sizeof *grown);
-        if (!grown) {
-            cannot(self, TRM_ENOMEM, &(trm_err){.text = "no memory to put parts into place"});
-            return;
-        }
-        self->tasks = grown;
-        self->room = room;
+    if (!TRM_RESERVE(self->tasks, self->room, self->count + 1)) {
+        cannot(self, TRM_ENOMEM, &(trm_err){.text = "no memory to put parts into place"});
+        return;
     }
     if (self->at == self->count)
         self->due_ns = trm_turn_in(self->turn, WAIT_MS);

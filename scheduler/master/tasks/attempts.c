@@ -358,15 +358,9 @@ void trm_attempts_acknowledge(trm_attempts *self, uint32_t rank, uint32_t task, 
     if (rank >= self->turn->config->ranks || trm_ranks_at(self->ranks, rank)->state != TRM_RANK_READY)
         return; /* if the rank comes back, it will ask again */
     held *of = &self->of_rank[rank];
-    if (of->ended_count == of->ended_room) {
-        uint32_t room = of->ended_room ? of->ended_room * 2 : 64;
-        ended *grown = realloc(of->ended, room * sizeof *grown);
-        if (!grown) {
-            trm_ranks_set_up(self->ranks, rank); /* the rank will report again */
-            return;
-        }
-        of->ended = grown;
-        of->ended_room = room;
+    if (!TRM_RESERVE(of->ended, of->ended_room, of->ended_count + 1)) {
+        trm_ranks_set_up(self->ranks, rank); /* the rank will report again */
+        return;
     }
     of->ended[of->ended_count++] = (ended){task, attempt};
     if (!of->listed)

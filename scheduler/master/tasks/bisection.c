@@ -1,6 +1,7 @@
 /* See bisection.h. */
 #include "scheduler/master/tasks/bisection.h"
 
+#include "runtime/base/array.h"
 #include "runtime/base/diag.h"
 
 #include <assert.h>
@@ -189,11 +190,8 @@ static bool make_trials(trm_bisection *self)
     uint32_t tasks = trm_stages_tasks(&self->turn->job->stages);
     if (self->trials && self->trials_count == tasks)
         return true;
-    void *grown = realloc(self->trials, (size_t)tasks * sizeof *self->trials);
-    if (!grown)
+    if (!trm_array_grow((void **)&self->trials, self->trials_count, tasks, sizeof *self->trials))
         return false;
-    self->trials = grown;
-    memset(self->trials + self->trials_count, 0, (tasks - self->trials_count) * sizeof *self->trials);
     self->trials_count = tasks;
     return true;
 }

@@ -1,6 +1,8 @@
 /* See retry_policy.h. */
 #include "scheduler/master/tasks/retry_policy.h"
 
+#include "runtime/base/min_max.h"
+
 #include <assert.h>
 #include <stdlib.h>
 
@@ -70,16 +72,6 @@ struct trm_policy {
     place *places;        /* as trm_ranks_place numbers them */
 };
 
-static uint64_t least(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
-
-static uint64_t most(uint64_t a, uint64_t b)
-{
-    return a > b ? a : b;
-}
-
 static uint32_t since(const trm_policy *self, uint32_t then_ms)
 {
     return trm_turn_ms(self->turn) - then_ms;
@@ -131,8 +123,8 @@ static void survey_rank(const trm_policy *self, survey *all, uint32_t rank)
 {
     const place *at = place_of(self, rank);
     all->is_outage &= at->failures >= PROBATION_FAILURES || at->hangs || at->has_warned;
-    all->failing_ns = most(all->failing_ns, at->first_failed_ns ? at->first_failed_ns : all->at_ns);
-    all->best = (health)least(all->best, health_of(at));
+    all->failing_ns = trm_larger(all->failing_ns, at->first_failed_ns ? at->first_failed_ns : all->at_ns);
+    all->best = (health)trm_smaller(all->best, health_of(at));
 }
 
 static const survey *survey_of(trm_policy *self)
@@ -158,9 +150,10 @@ void trm_policy_succeeded(trm_policy *self, const trm_running *attempt)
     self->places[attempt->rank].hung_copies = 0;
     place *at = place_of(self, attempt->rank);
     trm_stage_history *stage = trm_tasks_stage_history(self->tasks, attempt->stage);
-    uint64_t age_ns = least((since(self, attempt->ordered_ms) + 1ull) * TRM_NS_PER_MS, self->turn->now_ns);
+    uint64_t age_ns =
+        trm_smaller((since(self, attempt->ordered_ms) + 1ull) * TRM_NS_PER_MS, self->turn->now_ns);
     if (attempt->attempt >= trm_table_first_attempt(self->turn->table)) /* else that age is unknown */
-        stage->control_ns = most(stage->control_ns, self->turn->now_ns - age_ns);
+        stage->control_ns = trm_larger(stage->control_ns, self->turn->now_ns - age_ns);
     bool ends_outage = at->failures >= PROBATION_FAILURES && survey_of(self)->is_outage;
     for (uint32_t i = 0; ends_outage && i < self->turn->config->ranks; i++)
         if (!place_of(self, i)->hangs)
@@ -178,8 +171,8 @@ static void back_off(trm_policy *self, uint32_t rank, uint64_t wasted_ms, const 
     at->failed_ns = at->paused_ns = self->turn->now_ns;
     if (at->failures < PROBATION_FAILURES)
         return;
-    at->pause_ms = most(at->pause_ms * PAUSE_FACTOR, wasted_ms);
-    at->pause_ms = least(at->pause_ms, most(PAUSE_MS_MAX, wasted_ms * PAUSE_RACES_MAX));
+    at->pause_ms = trm_larger(at->pause_ms * PAUSE_FACTOR, wasted_ms);
+    at->pause_ms = trm_smaller(at->pause_ms, trm_larger(PAUSE_MS_MAX, wasted_ms * PAUSE_RACES_MAX));
     if (why && at->pause_ms >= PAUSE_MS_LONG && !survey_of(self)->is_outage)
         trm_ranks_show_probation(self->ranks, rank, why);
 }
@@ -248,11 +241,11 @@ uint64_t trm_policy_ready_ns(trm_policy *self, uint32_t rank)
 {
     const place *at = place_of(self, rank);
     uint64_t pause_ms = at->pause_ms, quiet_ms = (self->turn->now_ns - at->failed_ns) / TRM_NS_PER_MS;
-    if (!pause_ms || quiet_ms >= EXPIRY_PAUSES * most(pause_ms, PAUSE_MS_MAX))
+    if (!pause_ms || quiet_ms >= EXPIRY_PAUSES * trm_larger(pause_ms, PAUSE_MS_MAX))
         return 0;
     const survey *all = survey_of(self);
     if (all->is_outage && (!at->hangs || all->best == HANGING))
-        pause_ms = least(pause_ms, trm_policy_patience_ms(self) / OUTAGE_PAUSES);
+        pause_ms = trm_smaller(pause_ms, trm_policy_patience_ms(self) / OUTAGE_PAUSES);
     if (!pause_ms)
         return 0;
     return at->paused_ns ? at->paused_ns + pause_ms * TRM_NS_PER_MS : self->turn->now_ns;
@@ -268,7 +261,7 @@ unsigned trm_policy_risk(const trm_policy *self, uint32_t task, uint32_t rank)
         return at->hangs;
     bool is_trusted = at->has_succeeded && at->failures < PROBATION_FAILURES;
     if (place_of(self, history->failed_on) == at)
-        return STEPS * (unsigned)most(health_of(at), is_trusted ? FAILED_ONCE : EXCLUDED) + LAST;
+        return STEPS * (unsigned)trm_larger(health_of(at), is_trusted ? FAILED_ONCE : EXCLUDED) + LAST;
     return STEPS * health_of(at) +
            (history->failed_in & trm_tasks_place_bit(self->tasks, rank) ? EARLIER : NEW);
 }
@@ -380,7 +373,8 @@ uint32_t trm_policy_patience_ms(const trm_policy *self)
         return 0;
     if (turn->config->spec->skips_max || trm_metadata_cuts_by_records(&turn->config->submission->metadata))
         return TRM_OUTAGE_MS;
-    return (uint32_t)least(TRM_OUTAGE_MS, (turn->wall_ms - least(turn->wall_ms, turn->table->epoch_ms)) / 2);
+    return (uint32_t)trm_smaller(TRM_OUTAGE_MS,
+                                 (turn->wall_ms - trm_smaller(turn->wall_ms, turn->table->epoch_ms)) / 2);
 }
 
 bool trm_policy_gives_up(const trm_policy *self, uint32_t stage, uint32_t failed_tasks)
@@ -436,13 +430,13 @@ void trm_policy_step(trm_policy *self, uint64_t *wake_ns)
 static bool is_overdue(const trm_policy *self, const trm_running *at, unsigned doublings)
 {
     const trm_soft_stage *stage = trm_tasks_stage(self->tasks, at->stage);
-    uint32_t ms = since(self, at->since_ms) >> least(doublings, 31);
+    uint32_t ms = since(self, at->since_ms) >> trm_smaller(doublings, 31);
     if (at->fetching && !at->begun && ms <= FETCH_PAUSE_MS)
         return false;
     if (!stage->task_us)
         return ms > OVERDUE_BLIND_MS;
-    uint64_t usual_bytes = most(stage->run_bytes, 1u << 20);
-    double share = (double)most((uint64_t)at->run_mib << 20, usual_bytes) / (double)usual_bytes;
+    uint64_t usual_bytes = trm_larger(stage->run_bytes, 1u << 20);
+    double share = (double)trm_larger((uint64_t)at->run_mib << 20, usual_bytes) / (double)usual_bytes;
     double expected_us = share * (double)trm_tasks_expected_us(self->tasks, at->task);
     return ms > OVERDUE_MS_MIN && ms * 1000.0 > expected_us * OVERDUE_FACTOR;
 }
@@ -493,7 +487,7 @@ static trm_remedy judge_pair(const trm_policy *self, const trm_running *first, c
         return TRM_REMEDY_CANCEL_SECOND;
     if (must_restart(self, second))
         return TRM_REMEDY_CANCEL_SECOND;
-    unsigned earlier = (unsigned)most(trm_tasks_history(self->tasks, first->task)->copies, 1) - 1;
+    unsigned earlier = (unsigned)trm_larger(trm_tasks_history(self->tasks, first->task)->copies, 1) - 1;
     if (!is_overdue(self, second, earlier))
         return TRM_REMEDY_NONE;
     if (second->begun && !first->begun)

@@ -11,9 +11,7 @@
 
 #define PATH_BYTES TRM_FS_PATH_BYTES_MAX
 #define DESCRIPTION_PATH TRM_VERSION_DIR "/description"
-#define DESCRIPTION_MAGIC 0x564d5254u /* "TRMV" */
 #define USED_PATH TRM_VERSION_DIR "/used"
-#define USED_MAGIC 0x544d5254u /* "TRMT" */
 
 /* ---- Differences ---- */
 
@@ -94,10 +92,8 @@ typedef struct finding {
 static uint64_t id_of(const trm_code_version *code)
 {
     uint64_t sum = 0;
-    for (size_t i = 0; i < TRM_ITEMS_COUNT(&code->parts, trm_version_part); i++) {
-        const trm_version_part *part = &TRM_ITEMS(&code->parts, const trm_version_part)[i];
+    TRM_FOR_EACH (part, &code->parts)
         sum += trm_hash_text((trm_hash){part->value, part->kind}, part->name).low;
-    }
     return sum | 1;
 }
 
@@ -131,12 +127,12 @@ static trm_status read_version(const trm_reuse_dir *dir, trm_known_version *know
     trm_status status = find_work(dir, known, err);
     if (status != TRM_OK)
         return status;
-    if (trm_reuse_file_read(dir->fs, trm_reuse_path(path, dir, USED_PATH, known->id), USED_MAGIC, &bytes, &in,
-                            NULL) == TRM_OK)
+    if (trm_reuse_file_read(dir->fs, trm_reuse_path(path, dir, USED_PATH, known->id), TRM_FRAME_REUSE_USED,
+                            &bytes, &in, NULL) == TRM_OK)
         known->used_ms = trm_get_u64(&in);
     free(bytes);
     trm_reuse_path(path, dir, DESCRIPTION_PATH, known->id);
-    status = trm_reuse_file_read(dir->fs, path, DESCRIPTION_MAGIC, &bytes, &in, err);
+    status = trm_reuse_file_read(dir->fs, path, TRM_FRAME_REUSE_DESCRIPTION, &bytes, &in, err);
     if (status == TRM_OK)
         trm_code_version_decode(&known->code, &in);
     known->is_described = status == TRM_OK && trm_reader_done(&in);
@@ -163,7 +159,7 @@ static void keep_better(trm_known_version *best, trm_known_version *known)
         return;
     trm_code_version_close(&best->code);
     *best = *known;
-    known->code.parts = (trm_writer){0};
+    memset(&known->code.parts, 0, sizeof known->code.parts);
 }
 
 static trm_status take_name(const char *name, void *context)
@@ -217,7 +213,7 @@ trm_status trm_known_versions_use(const trm_known_versions *self, const trm_reus
     trm_status status =
         trm_fs_make_dirs(dir->fs, trm_reuse_path(path, dir, TRM_VERSION_DIR, id), TRM_FS_SHARED, err);
     if (status == TRM_OK && !self->present.is_described) {
-        trm_reuse_file_begin(&content, DESCRIPTION_MAGIC);
+        trm_frame_begin(&content, TRM_FRAME_REUSE_DESCRIPTION);
         trm_code_version_encode(now, &content);
         status =
             trm_reuse_file_write(dir->fs, trm_reuse_path(path, dir, DESCRIPTION_PATH, id), &content, err);
@@ -225,7 +221,7 @@ trm_status trm_known_versions_use(const trm_known_versions *self, const trm_reus
     if (status != TRM_OK)
         return status;
     uint64_t now_ms = trm_clock_wall_ms(); /* another host's clock may be ahead */
-    trm_reuse_file_begin(&content, USED_MAGIC);
+    trm_frame_begin(&content, TRM_FRAME_REUSE_USED);
     trm_put_u64(&content, now_ms > self->other.used_ms ? now_ms : self->other.used_ms + 1);
     return trm_reuse_file_write(dir->fs, trm_reuse_path(path, dir, USED_PATH, id), &content, err);
 }

@@ -6,7 +6,6 @@
 #include "runtime/base/diag.h"
 #include "runtime/os/shared_files.h"
 #include "scheduler/state/parameter_search.h"
-#include "scheduler/state/state_clear.h"
 
 #include <libgen.h>
 #include <stdio.h>
@@ -15,11 +14,6 @@
 
 #define PATH_BYTES TRM_FS_PATH_BYTES_MAX
 #define STRINGS_BYTES_MAX ((size_t)TRM_PARAMS_MAX * (TRM_PARAM_NAME_BYTES + PATH_BYTES))
-
-static void add_part(trm_reuse_note *note, const trm_version_part *part)
-{
-    trm_put_bytes(&note->code.parts, part, sizeof *part);
-}
 
 /* ---- The kernel and its options ---- */
 
@@ -52,8 +46,8 @@ static void add_kernel(trm_reuse_note *note, const trm_spec *spec, const trm_sub
     trm_version_part options = {.kind = TRM_VERSION_OPTIONS, .shown = "a parameter or an option for reading"};
     snprintf(kernel.shown, sizeof kernel.shown, "%s", spec->own_program ? "the program" : "the kernel");
     options.value = submission->metadata.params_hash + ((uint64_t)(spec->rules & spec->rules_given) << 32);
-    add_part(note, &kernel);
-    add_part(note, &options);
+    TRM_PUSH(&note->code.parts, kernel);
+    TRM_PUSH(&note->code.parts, options);
     note->code.rows_crc = submission->metadata.rows_crc;
     copy_settings(note->code.settings, spec->settings);
 }
@@ -65,7 +59,7 @@ static trm_status add_libraries(trm_reuse_note *note, trm_fs *fs, const char *ru
     trm_status status = trm_library_list_read_loaded(&libraries, &count, fs, run_store, err);
     for (size_t i = 0; i < count; i++) {
         trm_version_part part = trm_version_part_of_library(&libraries[i]);
-        add_part(note, &part);
+        TRM_PUSH(&note->code.parts, part);
     }
     free(libraries);
     return status;
@@ -95,7 +89,7 @@ static trm_status add_side(trm_reuse_note *note, const trm_submission *submissio
     part.value = hash.low;
     snprintf(part.name, sizeof part.name, "%s", submission->metadata.side[side]);
     snprintf(part.shown, sizeof part.shown, "the side input '%s'", submission->metadata.side[side]);
-    add_part(note, &part);
+    TRM_PUSH(&note->code.parts, part);
     return TRM_OK;
 }
 
@@ -106,9 +100,8 @@ static trm_status read_strings(trm_reuse_note *note, trm_fs *fs, const char *run
     char path[PATH_BYTES];
     uint8_t *bytes = NULL;
     size_t len = 0;
-    trm_status status = trm_state_path(path, run_store, TRM_STRING_PARAMETERS_NAME, err);
-    if (status == TRM_OK)
-        status = trm_fs_read_whole(fs, path, STRINGS_BYTES_MAX, &bytes, &len, err);
+    trm_fs_path(path, "%s/" TRM_STRING_PARAMETERS_NAME, run_store);
+    trm_status status = trm_fs_read_whole(fs, path, STRINGS_BYTES_MAX, &bytes, &len, err);
     if (status == TRM_OK)
         trm_put_bytes(&note->strings, bytes, len);
     free(bytes);
@@ -131,7 +124,7 @@ static void add_file(trm_reuse_note *note, const trm_reuse_dir *dir, const trm_p
     snprintf(part.shown, sizeof part.shown, "'%.150s%.100s' of -p %s", path, file->member, file->parameter);
     if (trm_reuse_is_written(dir, part.name) && !file->is_directory)
         trm_info("the job writes %s, so --reuse does not compare it", part.shown);
-    add_part(note, &part);
+    TRM_PUSH(&note->code.parts, part);
 }
 
 /* All launches of a campaign must agree, although they have other outputs, and the first finds none. */
@@ -201,7 +194,7 @@ trm_status trm_present_version_describe(trm_reuse_note *note, const trm_reuse_di
         return status;
     if (trm_writer_ok(&note->strings))
         add_files(note, dir, spec);
-    if (!trm_writer_ok(&note->strings) || !trm_writer_ok(&note->code.parts))
+    if (!trm_writer_ok(&note->strings) || note->code.parts.failed)
         return trm_err_set(err, TRM_ENOMEM, "no memory to describe the job for --reuse");
     return TRM_OK;
 }

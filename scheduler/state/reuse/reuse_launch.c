@@ -152,8 +152,8 @@ static void identify(const trm_reuse_launch *self)
         hash = trm_hash_number(hash, submission->plan.files[i].bytes);
     submission->identity.params_hash += hash.low;
     submission->may_replace = has_same_store(self, state_dir);
-    if (!submission->may_replace && trm_state_path(old, state_dir, TRM_OLD_NAME, NULL) == TRM_OK)
-        submission->may_replace = has_same_store(self, old);
+    if (!submission->may_replace)
+        submission->may_replace = has_same_store(self, trm_fs_path(old, "%s/" TRM_OLD_NAME, state_dir));
 }
 
 trm_status trm_reuse_launch_create(trm_reuse_launch **out, const trm_reuse_launch_config *config,

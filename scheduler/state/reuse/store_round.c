@@ -34,13 +34,11 @@ static trm_status load(trm_store_round *self, trm_err *err)
     return self->is_claimed ? TRM_OK : trm_err_set(err, TRM_ENOMEM, "no memory for --reuse");
 }
 
-static void note_claims(trm_store_round *self, const trm_writer *ranges)
+static void note_claims(trm_store_round *self, const trm_task_ranges *ranges)
 {
-    for (size_t i = 0; i < TRM_ITEMS_COUNT(ranges, trm_task_range); i++) {
-        trm_task_range range = TRM_ITEMS(ranges, const trm_task_range)[i];
-        if (range.first + (uint64_t)range.count <= self->keys.count)
-            memset(self->is_claimed + range.first, 1, range.count);
-    }
+    TRM_FOR_EACH (range, ranges)
+        if (range->first + (uint64_t)range->count <= self->keys.count)
+            memset(self->is_claimed + range->first, 1, range->count);
 }
 
 static void note_launch(void *context, const trm_listed_launch *launch)
@@ -100,8 +98,8 @@ static void destroy(trm_work *work)
     trm_store_round *self = (trm_store_round *)work;
     trm_stored_tasks_close(&self->stored);
     trm_task_keys_close(&self->keys);
-    trm_writer_close(&self->claims.ranges);
-    trm_writer_close(&self->news);
+    TRM_VEC_CLOSE(&self->claims.ranges);
+    TRM_VEC_CLOSE(&self->news);
     trm_int_map_close(&self->over);
     trm_int_map_close(&self->recent);
     free(self->is_claimed);

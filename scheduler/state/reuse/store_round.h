@@ -10,6 +10,7 @@
 #include "jobs/reuse/launch_list.h"
 #include "jobs/reuse/reuse_note.h"
 #include "jobs/reuse/stored_tasks.h"
+#include "runtime/base/array.h"
 #include "runtime/os/background.h"
 
 /* Tasks have their numbers in the plan. */
@@ -22,7 +23,7 @@ typedef struct trm_store_round {
     trm_err err;
     trm_task_keys keys;
     trm_stored_tasks stored;
-    trm_writer news;          /* as in trm_stored_tasks; the caller empties it */
+    trm_u32_vec news;         /* as in trm_stored_tasks; the caller empties it */
     uint8_t *is_claimed;      /* by task: by another live launch of this job */
     uint32_t others;          /* such launches */
     bool follows_another_job; /* an earlier live launch has the same version, but other records */

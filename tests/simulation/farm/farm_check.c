@@ -82,10 +82,9 @@ void check_begin(void)
 
 void check_wait(member *self, uint64_t ns)
 {
-    const trm_queue_allocation *all = TRM_ITEMS(&table.allocations, trm_queue_allocation);
     bool has_hope = world.locker || self->seen_entry != table.applied;
-    for (size_t i = 0; i < TRM_ITEMS_COUNT(&table.allocations, trm_queue_allocation); i++)
-        has_hope |= all[i].profile.writes_output && !member_of(&all[i].profile)->is_dead;
+    TRM_FOR_EACH (allocation, &table.allocations)
+        has_hope |= allocation->profile.writes_output && !member_of(&allocation->profile)->is_dead;
     self->seen_entry = table.applied;
     self->vain_ns = has_hope ? 0 : self->vain_ns + ns;
     REQUIRE(self->vain_ns < VAIN_NS_MAX, "%u goes on waiting for a dead writer", self->number);

@@ -77,12 +77,12 @@ static trm_status exchange(launch *self)
     request->known = self->running.count;
     request->room = core;
     request->deaths_max = UINT32_MAX;
-    trm_writer_reset(&request->hosts);
-    trm_put_bytes(&request->hosts, &(trm_working_rank){1 + self->of->host, core}, sizeof(trm_working_rank));
+    TRM_VEC_RESET(&request->hosts);
+    TRM_PUSH(&request->hosts, (trm_working_rank){1 + self->of->host, core});
     trm_writer_reset(&request->claims);
     trm_writer_reset(&request->lanes);
-    if (!self->running.count && answer->offers.len) {
-        trm_put_varint(&request->lanes, TRM_ITEMS(&answer->offers, trm_placed_offer)->is.lane);
+    if (!self->running.count && answer->offers.count) {
+        trm_put_varint(&request->lanes, answer->offers.at->is.lane);
         trm_queue_claim_encode(&(trm_queue_claim){.needs = core, .seconds = UINT32_MAX, .count = 1},
                                &request->claims);
     }
@@ -91,9 +91,9 @@ static trm_status exchange(launch *self)
         return answer->status;
     if (answer->was_evicted)
         self->running.count = 0;
-    if (answer->lots.len) {
+    if (answer->lots.count) {
         REQUIRE(world.has_state, "a command starts although no launch has accepted the output");
-        self->running = *TRM_ITEMS(&answer->lots, trm_lot);
+        self->running = *answer->lots.at;
         self->due_ns = NOW + below(world.command_ns);
     }
     return TRM_OK;

@@ -22,7 +22,7 @@ static const trm_queue_table *table_with(writer_state writer)
     all[1] = (trm_queue_allocation){.by = {.allocation = 2, .epoch = writer != STARTING},
                                     .profile.writes_output = writer != ABSENT,
                                     .last_ms = LAST_MS};
-    table.allocations = (trm_writer){.data = (uint8_t *)all, .len = sizeof all};
+    table.allocations = (trm_queue_allocations){.at = all, .count = 2};
     table.submissions.count = writer != CONCLUDING;
     return &table;
 }

@@ -17,9 +17,8 @@ static void many_commands_make_few_bars_and_all_count(void **state)
         trm_queue_result result = {.began_ms = i, .took_us = LANES * 1000ull, .status = i / LANES % 2};
         assert_true(trm_command_bars_add(&all, 7, &result));
     }
-    assert_in_range(TRM_ITEMS_COUNT(&all.bars, trm_command_bar), 20000, 80000 + LANES);
-    for (size_t i = 0; i < TRM_ITEMS_COUNT(&all.bars, trm_command_bar); i++) {
-        const trm_command_bar *bar = TRM_ITEMS(&all.bars, trm_command_bar) + i;
+    assert_in_range(all.bars.count, 20000, 80000 + LANES);
+    TRM_FOR_EACH (bar, &all.bars) {
         assert_true(bar->lane < LANES && bar->from_ms >= free_ms[bar->lane]);
         free_ms[bar->lane % LANES] = bar->to_ms;
         commands += bar->commands;

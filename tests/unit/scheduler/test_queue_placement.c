@@ -13,7 +13,9 @@ enum { OWN = 1, OTHER, PATIENCE_S = TRM_RETRY_PATIENCE_MS / 1000, LONG_S = 9000 
 static const trm_needs core = {.cores = 1};
 static trm_queue_table table;
 static trm_placer placer;
-static trm_writer ranks, list, lanes, offers;
+static trm_writer list, lanes;
+static trm_working_ranks ranks;
+static trm_placed_offers offers;
 
 static void apply(uint64_t allocation, trm_queue_entry entry)
 {
@@ -41,9 +43,9 @@ static trm_queue_ref submit(uint32_t count)
 static trm_queue_ref first_at(uint64_t second, uint32_t seconds_left)
 {
     placer.now_ns = (second + 1) * TRM_NS_PER_S;
-    trm_writer_reset(&offers);
+    TRM_VEC_RESET(&offers);
     trm_placer_list_offers(&placer, seconds_left, core, &offers);
-    return offers.len ? TRM_ITEMS(&offers, trm_placed_offer)->is.oldest : 0;
+    return offers.count ? offers.at->is.oldest : 0;
 }
 
 static trm_queue_ref claim_first(uint64_t allocation)
@@ -51,7 +53,7 @@ static trm_queue_ref claim_first(uint64_t allocation)
     trm_queue_ref ref = first_at(0, LONG_S);
     assert_true(ref);
     trm_queue_claim_encode(&(trm_queue_claim){.needs = core, .count = 1}, &list);
-    trm_put_varint(&lanes, TRM_ITEMS(&offers, trm_placed_offer)->is.lane);
+    trm_put_varint(&lanes, offers.at->is.lane);
     apply(allocation, (trm_queue_entry){.claims = trm_queue_bytes(&list), .lanes = trm_queue_bytes(&lanes)});
     return ref;
 }
@@ -67,7 +69,7 @@ static void attempt_first(uint8_t cause, uint64_t seconds)
 static int set_up(void **state)
 {
     placer = (trm_placer){.table = &table, .allocation = OWN, .ranks = &ranks};
-    trm_put_bytes(&ranks, &(trm_working_rank){trm_queue_host_key("n1"), core}, sizeof(trm_working_rank));
+    TRM_PUSH(&ranks, (trm_working_rank){trm_queue_host_key("n1"), core});
     apply(OTHER, (trm_queue_entry){0});
     return 0;
 }
@@ -76,8 +78,8 @@ static int tear_down(void **state)
 {
     trm_placer_close(&placer);
     trm_queue_table_close(&table);
-    trm_writer_close(&ranks);
-    trm_writer_close(&offers);
+    TRM_VEC_CLOSE(&ranks);
+    TRM_VEC_CLOSE(&offers);
     return 0;
 }
 
@@ -119,7 +121,7 @@ static void a_command_goes_last_if_it_has_outrun_the_time_left(void **state)
     attempt_first(TRM_CAUSE_STOPPED, 100);
     assert_int_equal(first_at(0, 101), ref);
     assert_int_equal(first_at(0, 100), ref + 1);
-    assert_int_equal(TRM_ITEMS_COUNT(&offers, trm_placed_offer), 2);
+    assert_int_equal(offers.count, 2);
 }
 
 static void a_command_goes_last_after_two_interruptions(void **state)

@@ -613,7 +613,7 @@ static void damage_and_other_versions_are_said(void **state)
     bytes[len - 9] ^= 1;
     bytes[4]++;
     temp_tree_file(&self.tree, "out/.trireme/identity", bytes, len);
-    assert_refused(&self, TRM_ECORRUPT, "it is damaged; use --overwrite");
+    assert_refused(&self, TRM_ECORRUPT, "its checksum is wrong; use --overwrite");
     bytes[4]--;
     temp_tree_file(&self.tree, "out/.trireme/identity", bytes, len);
     temp_tree_text(&self.tree, "out/.trireme/plan", "no plan");

@@ -65,7 +65,7 @@ bool trm_survey_extend(const trm_survey *self, trm_format_file *file, trm_writer
     }
     size_t count = memory->len / bytes;
     trm_put_bytes(memory, contents->variable + contents->count, contents->lists * bytes);
-    contents->variable = TRM_ITEMS(memory, trm_variable);
+    contents->variable = (const void *)memory->data;
     contents->count = count;
     return trm_writer_ok(memory);
 }
@@ -88,25 +88,21 @@ static void merge(trm_surveyed *self, const trm_column *column, uint32_t file)
 }
 
 /* Returns false if out of memory. */
-static bool add_column(trm_writer *list, const trm_format_file *raw, size_t number, const char *name)
+static bool add_column(trm_survey_list *list, const trm_format_file *raw, size_t number, const char *name)
 {
-    const trm_survey known = {TRM_ITEMS(list, trm_surveyed), list->len / sizeof(trm_surveyed)};
+    const trm_survey known = {list->at, list->count};
     size_t index = trm_survey_find(&known, raw, name, number);
     if (index == TRM_NOT_FOUND) {
-        trm_surveyed *added = (void *)trm_writer_extend(list, sizeof *added);
-        if (!added)
+        if (!TRM_PUSH(list, (trm_surveyed){.file = TRM_NOT_FOUND, .rival_file = TRM_NOT_FOUND}))
             return false;
-        memset(added, 0, sizeof *added);
-        added->file = added->rival_file = TRM_NOT_FOUND;
-        snprintf(added->name, sizeof added->name, "%s", name);
+        snprintf(list->at[known.count].name, sizeof list->at->name, "%s", name);
         index = known.count;
     }
-    merge(TRM_ITEMS(list, trm_surveyed) + index, &raw->schema.column[number],
-          (uint32_t)(raw->file - raw->context->plan->files));
+    merge(list->at + index, &raw->schema.column[number], (uint32_t)(raw->file - raw->context->plan->files));
     return true;
 }
 
-static trm_status add_table(trm_writer *list, trm_format_file *raw, trm_err *err)
+static trm_status add_table(trm_survey_list *list, trm_format_file *raw, trm_err *err)
 {
     const trm_variable *variable = raw->contents.variable;
     uint32_t *chosen = calloc(raw->contents.count + 1, sizeof *chosen), count = 0;
@@ -123,7 +119,8 @@ static trm_status add_table(trm_writer *list, trm_format_file *raw, trm_err *err
     return status;
 }
 
-trm_status trm_survey_add(trm_writer *list, const trm_format_context *context, uint32_t file, trm_err *err)
+trm_status trm_survey_add(trm_survey_list *list, const trm_format_context *context, uint32_t file,
+                          trm_err *err)
 {
     trm_format_file raw = {0};
     trm_status status = trm_format_file_open(&raw, context, &context->plan->files[file], err);

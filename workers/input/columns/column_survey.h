@@ -3,6 +3,7 @@
 #ifndef TRM_WORKERS_INPUT_COLUMN_SURVEY_H
 #define TRM_WORKERS_INPUT_COLUMN_SURVEY_H
 
+#include "runtime/base/array.h"
 #include "workers/input/columns/common_type.h"
 #include "workers/input/columns/time_cast.h"
 #include "workers/input/typed/typed_names.h"
@@ -18,6 +19,7 @@ typedef struct trm_surveyed {
     uint32_t file, rival_file;     /* the first in the plan to give each; or TRM_NOT_FOUND */
     bool varies;
 } trm_surveyed;
+typedef TRM_VEC(trm_surveyed) trm_survey_list;
 
 typedef struct trm_survey {
     const trm_surveyed *column;
@@ -28,8 +30,9 @@ typedef struct trm_survey {
  * `names` is NULL, the directories that its conditions exclude do not count. */
 uint32_t trm_survey_sample(uint32_t out[TRM_SURVEY_FILES_MAX], const trm_plan *plan, uint32_t source,
                            const trm_typed_names *names);
-/* Merges a file into a list of trm_surveyed. Fails as format_file.h says. */
-trm_status trm_survey_add(trm_writer *list, const trm_format_context *context, uint32_t file, trm_err *err);
+/* Merges a file into the list. Fails as format_file.h says. */
+trm_status trm_survey_add(trm_survey_list *list, const trm_format_context *context, uint32_t file,
+                          trm_err *err);
 /* Returns the index for a column of `file`, which may have its name in another case; or TRM_NOT_FOUND. */
 uint32_t trm_survey_find(const trm_survey *self, const trm_format_file *file, const char *name, size_t hint);
 /* Adds the columns that a table lacks to its contents, which then lie in the empty `memory`. Returns false

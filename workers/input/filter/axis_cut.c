@@ -1,6 +1,8 @@
 /* See axis_cut.h. */
 #include "workers/input/filter/axis_cut.h"
 
+#include "runtime/base/min_max.h"
+
 #include <assert.h>
 
 /* Consecutive indexes that remain. */
@@ -8,11 +10,6 @@ typedef struct run {
     uint64_t first, end;
     uint64_t before; /* in earlier runs */
 } run;
-
-static uint64_t smaller(uint64_t one, uint64_t other)
-{
-    return one < other ? one : other;
-}
 
 static run *runs_of(const trm_axis_cut *self, size_t *count)
 {
@@ -71,7 +68,7 @@ static trm_status cut_values(trm_axis_cut *self, const trm_axis *axis, trm_compa
     trm_status status = TRM_OK;
     for (uint64_t first = 0; first < axis->size && status == TRM_OK; first += TRM_BATCH_ROWS_MAX) {
         bool keep[TRM_BATCH_ROWS_MAX];
-        size_t rows = smaller(axis->size - first, TRM_BATCH_ROWS_MAX);
+        size_t rows = trm_smaller(axis->size - first, TRM_BATCH_ROWS_MAX);
         trm_column column = column_of(axis, first);
         memset(keep, true, sizeof keep);
         for (size_t i = 0; i < count && status == TRM_OK; i++)
@@ -116,19 +113,13 @@ static run run_within(const trm_axis_cut *self, uint64_t first, uint64_t end)
 {
     if (!self->is_made)
         return (run){first, end, first};
-    size_t count, low = 0;
+    size_t count;
     const run *runs = runs_of(self, &count);
-    for (size_t high = count; low < high;) {
-        size_t middle = (low + high) / 2;
-        if (runs[middle].end <= first)
-            low = middle + 1;
-        else
-            high = middle;
-    }
+    size_t low = TRM_BISECT(i, 0, count, runs[i].end <= first);
     if (low == count)
         return (run){end, end, self->size};
-    uint64_t passed = first - smaller(first, runs[low].first);
-    return (run){runs[low].first + passed, smaller(runs[low].end, end), runs[low].before + passed};
+    uint64_t passed = first - trm_smaller(first, runs[low].first);
+    return (run){runs[low].first + passed, trm_smaller(runs[low].end, end), runs[low].before + passed};
 }
 
 uint64_t trm_axis_cut_before(const trm_axis_cut *self, uint64_t index)

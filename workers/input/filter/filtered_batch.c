@@ -143,16 +143,9 @@ uint64_t trm_file_filter_row(const trm_file_filter *self, size_t row)
 
 uint64_t trm_file_filter_index(const trm_file_filter *self, size_t axis, uint64_t index)
 {
-    uint64_t low = index, high = self->of.raw->schema.axis[axis].size;
+    uint64_t size = self->of.raw->schema.axis[axis].size;
     assert(index < self->whole[axis].size);
-    while (low + 1 < high) {
-        uint64_t middle = low + (high - low) / 2;
-        if (trm_axis_cut_before(&self->cut[axis], middle) <= index)
-            low = middle;
-        else
-            high = middle;
-    }
-    return low;
+    return TRM_BISECT(i, index + 1, size, trm_axis_cut_before(&self->cut[axis], i) <= index) - 1;
 }
 
 /* Returns false if out of memory. */

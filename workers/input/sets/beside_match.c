@@ -97,14 +97,7 @@ static int compare_with(const trm_axis *axis, uint64_t index, const target *want
 /* Returns a place in `order`. A coordinate that occurs twice is not found. */
 static uint64_t search(const trm_axis *axis, const uint32_t *order, target wanted)
 {
-    uint64_t low = 0, high = axis->size;
-    while (low < high) {
-        uint64_t middle = (low + high) / 2;
-        if (compare_with(axis, order[middle], &wanted) < 0)
-            low = middle + 1;
-        else
-            high = middle;
-    }
+    uint64_t low = TRM_BISECT(i, 0, axis->size, compare_with(axis, order[i], &wanted) < 0);
     if (low == axis->size || compare_with(axis, order[low], &wanted) != 0)
         return TRM_NO_POSITION;
     if (low + 1 < axis->size && compare_with(axis, order[low + 1], &wanted) == 0)

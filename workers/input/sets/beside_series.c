@@ -143,15 +143,7 @@ static trm_status look_at(trm_series *self, uint32_t file, trm_task *user, trm_e
 /* Returns the last step that is not later, or 0. */
 static uint64_t step_up_to(const trm_series_file *file, double time)
 {
-    uint64_t low = 0, high = file->steps;
-    while (high - low > 1) {
-        uint64_t middle = (low + high) / 2;
-        if (file->time[middle] <= time)
-            low = middle;
-        else
-            high = middle;
-    }
-    return low;
+    return TRM_BISECT(i, 1, file->steps, file->time[i] <= time) - 1;
 }
 
 trm_status trm_series_find(trm_series *self, uint64_t *position, double time, double tolerance,

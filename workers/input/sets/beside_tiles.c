@@ -18,9 +18,9 @@ void trm_tiles_begin_task(trm_tiles *self)
 
 void trm_tiles_close(trm_tiles *self)
 {
-    for (size_t i = 0; i < TRM_ITEMS_COUNT(&self->all, trm_tile); i++)
-        free(TRM_ITEMS(&self->all, trm_tile)[i].value);
-    trm_writer_close(&self->all);
+    TRM_FOR_EACH (tile, &self->all)
+        free(tile->value);
+    TRM_VEC_CLOSE(&self->all);
 }
 
 static bool holds(const trm_tile *tile, const uint64_t *cell, size_t axes)
@@ -68,8 +68,8 @@ static trm_status locate(trm_tile *tile, uint64_t *piece, trm_format_file *file,
 /* Returns a tile that should go before `bytes` are added, or NULL. */
 static trm_tile *choose_victim(const trm_tiles *self, uint64_t bytes)
 {
-    trm_tile *all = TRM_ITEMS(&self->all, trm_tile), *oldest = NULL;
-    size_t count = TRM_ITEMS_COUNT(&self->all, trm_tile);
+    trm_tile *all = self->all.at, *oldest = NULL;
+    size_t count = self->all.count;
     for (size_t i = 0; i < count; i++) {
         if (all[i].cells_left <= 0)
             return &all[i];
@@ -92,8 +92,7 @@ static bool allocate(trm_tiles *self, trm_tile *tile)
         } else {
             free(victim->value);
         }
-        self->all.len -= sizeof *victim;
-        memmove(victim, self->all.data + self->all.len, sizeof *victim);
+        *victim = self->all.at[--self->all.count];
     }
     if (!tile->value)
         tile->value = malloc(cells * CELL_BYTES);
@@ -172,12 +171,10 @@ static trm_status fill(trm_tiles *self, trm_tile *tile, trm_series *series, cons
         return status;
     if (series->time != TRM_NO_AXIS)
         tile->first[series->time] += (uint64_t)tile->file << TRM_INDEX_BITS;
-    trm_tile *kept = (void *)trm_writer_extend(&self->all, sizeof *tile);
-    if (!kept)
+    if (!TRM_PUSH(&self->all, *tile))
         return trm_err_set(err, TRM_ENOMEM, "no memory to read '%s'", series->open.file->path);
-    *kept = *tile;
     tile->value = NULL;
-    self->last = TRM_ITEMS_COUNT(&self->all, trm_tile) - 1;
+    self->last = self->all.count - 1;
     self->bytes += tile->cells_max * CELL_BYTES;
     return TRM_OK;
 }
@@ -204,11 +201,11 @@ static trm_status load(trm_tiles *self, trm_series *series, const uint64_t *cell
 /* Tiles are mostly needed in the order in which they were read. */
 static bool find(trm_tiles *self, const uint64_t *cell, size_t axes)
 {
-    size_t count = TRM_ITEMS_COUNT(&self->all, trm_tile);
+    size_t count = self->all.count;
     for (size_t tried = 0; tried < count; tried++, self->last++) {
         if (self->last >= count)
             self->last = 0;
-        if (holds(&TRM_ITEMS(&self->all, trm_tile)[self->last], cell, axes))
+        if (holds(&self->all.at[self->last], cell, axes))
             return true;
     }
     return false;
@@ -222,7 +219,7 @@ trm_status trm_tiles_get(trm_tiles *self, trm_tile **out, trm_series *series, co
         if (status != TRM_OK)
             return status;
     }
-    trm_tile *tile = *out = &TRM_ITEMS(&self->all, trm_tile)[self->last];
+    trm_tile *tile = *out = &self->all.at[self->last];
     tile->used = ++self->uses;
     if (tile->task != self->task)
         trm_range_losses_warn(&tile->losses, user, &series->first.schema,

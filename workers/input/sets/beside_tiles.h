@@ -3,6 +3,7 @@
 #ifndef TRM_WORKERS_INPUT_BESIDE_TILES_H
 #define TRM_WORKERS_INPUT_BESIDE_TILES_H
 
+#include "runtime/base/array.h"
 #include "workers/input/sets/beside_series.h"
 
 typedef struct trm_tile {
@@ -22,7 +23,7 @@ typedef struct trm_tiles {
     uint64_t bytes_max;   /* the caller sets it */
     uint64_t cells_taken; /* in this task; the caller counts them */
     /* Private. */
-    trm_writer all;
+    TRM_VEC(trm_tile) all;
     size_t last;
     uint64_t bytes, uses, task, cells_read;
 } trm_tiles;

@@ -45,7 +45,7 @@ static trm_limits scaled_extent(trm_limits extent, const scale *by)
 static void put_step(trm_footprint *self, double step)
 {
     if (!isnan(step))
-        trm_put_bytes(&self->steps, &step, sizeof step);
+        TRM_PUSH(&self->steps, step);
 }
 
 /* ---- Axes ---- */
@@ -122,7 +122,7 @@ static bool may_date_numbers(const trm_format_file *first, trm_field name)
 static void take_array_steps(trm_footprint *self, const trm_typed_file *file, const trm_batch *times,
                              const scale *by)
 {
-    trm_writer_reset(&self->steps);
+    TRM_VEC_RESET(&self->steps);
     self->is_auxiliary = true;
     for (size_t i = 0; i < times->rows; i++) {
         double time = times->column->f64[i];
@@ -193,8 +193,8 @@ static int compare_steps(const void *one, const void *other)
 
 static void sort_steps(trm_footprint *self)
 {
-    double *step = TRM_ITEMS(&self->steps, double);
-    size_t count = TRM_ITEMS_COUNT(&self->steps, double), sorted = 1;
+    double *step = self->steps.at;
+    size_t count = self->steps.count, sorted = 1;
     while (sorted < count && step[sorted - 1] <= step[sorted])
         sorted++;
     if (sorted < count)
@@ -205,7 +205,7 @@ trm_status trm_footprint_take(trm_footprint *self, trm_typed_file *file, trm_typ
 {
     const trm_batch *schema = &file->schema;
     size_t time = find_time_axis(schema);
-    trm_writer_reset(&self->steps);
+    TRM_VEC_RESET(&self->steps);
     *self = (trm_footprint){.extents = OF_OTHERS, .steps = self->steps};
     if (time != TRM_NO_AXIS)
         take_axis_steps(self, file, first, time);
@@ -224,7 +224,7 @@ trm_status trm_footprint_take(trm_footprint *self, trm_typed_file *file, trm_typ
         double unique = (double)(file->raw.file - file->raw.context->plan->files) + 1;
         self->extent[OF_PLACES] = (trm_limits){unique, unique};
     }
-    if (!trm_writer_ok(&self->steps))
+    if (self->steps.failed)
         return trm_err_set(err, TRM_ENOMEM, "no memory for the steps of input '%s'", schema->path);
     sort_steps(self);
     self->file = file->raw.file;
@@ -233,7 +233,7 @@ trm_status trm_footprint_take(trm_footprint *self, trm_typed_file *file, trm_typ
 
 void trm_footprint_close(trm_footprint *self)
 {
-    trm_writer_close(&self->steps);
+    TRM_VEC_CLOSE(&self->steps);
     *self = (trm_footprint){0};
 }
 
@@ -259,10 +259,10 @@ uint64_t trm_footprint_shared(const trm_footprint *one, const trm_footprint *oth
     for (size_t i = 0; i < one->extents; i++)
         if (!trm_extents_meet(one->extent[i], other->extent[i]))
             return 0;
-    const double *left = TRM_ITEMS(&one->steps, double), *right = TRM_ITEMS(&other->steps, double);
+    const double *left = one->steps.at, *right = other->steps.at;
     uint64_t shared = 0;
     size_t i = 0, k = 0;
-    while (i < TRM_ITEMS_COUNT(&one->steps, double) && k < TRM_ITEMS_COUNT(&other->steps, double)) {
+    while (i < one->steps.count && k < other->steps.count) {
         int order = compare_steps(&left[i], &right[k]);
         shared += order == 0;
         i += order <= 0;

@@ -5,6 +5,7 @@
 #ifndef TRM_WORKERS_INPUT_FOOTPRINT_H
 #define TRM_WORKERS_INPUT_FOOTPRINT_H
 
+#include "runtime/base/array.h"
 #include "workers/input/typed/typed_file.h"
 
 #define TRM_EXTENTS_MAX (TRM_AXES_MAX + 8u)
@@ -21,7 +22,7 @@ typedef struct trm_footprint {
     bool is_cut_off;                    /* --where leaves no cell */
     trm_limits extent[TRM_EXTENTS_MAX]; /* without regard to --where */
     size_t extents;
-    trm_writer steps; /* those that --where leaves: ascending doubles, on one scale for all files */
+    TRM_VEC(double) steps; /* those that --where leaves: ascending, on one scale for all files */
 } trm_footprint;
 
 /* Both files are bound, and `self` is zeroed or was taken before. Fails as format_file.h says. */

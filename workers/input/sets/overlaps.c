@@ -1,7 +1,9 @@
 /* See overlaps.h. */
 #include "workers/input/sets/overlaps.h"
 
-#include "workers/input/sets/survey_claim.h"
+#include "jobs/model/names.h"
+#include "runtime/base/clock.h"
+#include "runtime/os/claim.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -83,6 +85,30 @@ static void warn_of_limit(const checker *self, const char *along)
                 self->begin->path, along);
 }
 
+/* Only one task surveys a source. The first to ask claims STATE/surveys/SOURCE with the number of the input
+ * that gave it the reason. So every later attempt of that task wins too, and its findings are committed with
+ * it. Returns false only if another file is known to have the claim: a failure just costs a second survey. */
+static bool claim_survey(const trm_format_context *context, uint32_t file)
+{
+    char dir[TRM_FS_PATH_BYTES_MAX], path[TRM_FS_PATH_BYTES_MAX];
+    trm_fs *fs = context->fs;
+    uint8_t *owner = NULL;
+    size_t len = 0;
+    if (!fs || !context->spec->state_dir)
+        return true;
+    trm_fs_path(dir, "%s/" TRM_SURVEYS_NAME, context->spec->state_dir);
+    trm_fs_path(path, "%s/%u", dir, trm_plan_source_of_file(context->plan, file));
+    if (trm_fs_read_whole(fs, path, sizeof file, &owner, &len, NULL) != TRM_OK) {
+        trm_claim claim = {
+            .fs = fs, .dir = dir, .token = trm_clock_entropy(), .bytes = &file, .len = sizeof file};
+        trm_fs_make_own_dir(fs, dir, NULL);
+        trm_claim_settle(&claim, path, sizeof file, &owner, &len, NULL);
+    }
+    bool has_lost = len == sizeof file && trm_load_u32(owner) != file;
+    free(owner);
+    return !has_lost;
+}
+
 static trm_status survey(const checker *self, const char *along)
 {
     size_t files = (size_t)(self->end - self->begin);
@@ -98,7 +124,7 @@ static trm_status survey(const checker *self, const char *along)
             break;
         }
         status = look_at(self, &all[i], &self->begin[i]);
-        bytes += all[i].steps.len;
+        bytes += all[i].steps.count * sizeof(double);
         for (size_t k = 0; k < i && status == TRM_OK && !has_warned; k++)
             has_warned = warn_of_overlap(self, &all[k], &all[i]);
     }
@@ -146,7 +172,7 @@ static trm_status compare(const checker *self, trm_footprint *before, const trm_
     size_t files = (size_t)(self->end - self->begin);
     if (files > SURVEY_FILES_MAX)
         warn_of_limit(self, own->along);
-    else if (files > 2 && trm_survey_claim(self->context, (uint32_t)(own->file - self->context->plan->files)))
+    else if (files > 2 && claim_survey(self->context, (uint32_t)(own->file - self->context->plan->files)))
         status = survey(self, own->along);
     return status;
 }

@@ -2,7 +2,7 @@
  *
  * The task that begins a file compares it with the one before. If each follows its predecessor, the whole set
  * is disjoint, and a task has opened at most one further file. Where the order breaks, one task of the job
- * (survey_claim.h) compares all files with each other. */
+ * (runtime/os/claim.h) compares all files with each other. */
 #ifndef TRM_WORKERS_INPUT_OVERLAPS_H
 #define TRM_WORKERS_INPUT_OVERLAPS_H
 

@@ -17,14 +17,15 @@ static trm_status write_survey(trm_file *out, void *context, trm_err *err)
     const request *self = context;
     uint32_t files[TRM_SURVEY_FILES_MAX];
     uint32_t count = trm_survey_sample(files, self->context->plan, self->source, self->names);
-    trm_writer list = {0};
+    trm_survey_list list = {0};
     trm_status status = TRM_OK;
     for (uint32_t i = 0; i < count && status == TRM_OK; i++) {
         status = trm_survey_add(&list, self->context, files[i], err);
-        if (status == TRM_OK && list.len)
-            status = out->fs->ops->write_at(out, 0, list.data, i + 1 < count ? 1 : list.len, err);
+        if (status == TRM_OK && list.count)
+            status = out->fs->ops->write_at(out, 0, list.at, i + 1 < count ? 1 : list.count * sizeof *list.at,
+                                            err);
     }
-    trm_writer_close(&list);
+    TRM_VEC_CLOSE(&list);
     return status;
 }
 

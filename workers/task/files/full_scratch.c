@@ -8,7 +8,6 @@
 #include "runtime/os/fs.h"
 
 #include <fcntl.h>
-#include <stdio.h>
 #include <unistd.h>
 
 #define FULL_BYTES (64u << 10) /* a file system refuses writes shortly before its last block */
@@ -24,7 +23,7 @@ void trm_full_mark_renew(const char *run_store, const char *host_store)
     char path[TRM_FS_PATH_BYTES_MAX];
     if (!trm_scratch_is_full(run_store))
         return;
-    snprintf(path, sizeof path, MARK_FORMAT, host_store);
+    trm_fs_path(path, MARK_FORMAT, host_store);
     TRM_FILE_CALL("write", path);
     int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
     if (fd < 0)
@@ -37,7 +36,7 @@ uint64_t trm_full_mark(const char *host_store)
 {
     char path[TRM_FS_PATH_BYTES_MAX];
     struct stat about;
-    snprintf(path, sizeof path, MARK_FORMAT, host_store);
+    trm_fs_path(path, MARK_FORMAT, host_store);
     TRM_FILE_CALL("stat", path);
     int fd = open(path, O_RDONLY | O_CLOEXEC);
     if (fd < 0)

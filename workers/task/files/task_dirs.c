@@ -27,7 +27,7 @@ static trm_status make(char **out, const char *run_store, uint32_t executor, trm
     char all[PATH_MAX - 8], path[PATH_MAX];
     if (trm_task_dirs_name(run_store, executor, all, sizeof all) != TRM_OK)
         return trm_err_set(err, TRM_EIO, "the path of the scratch directory is too long: %s", run_store);
-    snprintf(path, sizeof path, "%s/XXXXXX", all);
+    trm_fs_path(path, "%s/XXXXXX", all);
     TRM_FILE_CALL("mkdir", all);
     bool is_made = (mkdir(all, 0700) == 0 || errno == EEXIST) && mkdtemp(path);
     char *real = is_made ? realpath(path, NULL) : NULL;

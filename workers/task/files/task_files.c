@@ -4,8 +4,8 @@
 #include "workers/task/files/task_files.h"
 
 #include "jobs/model/names.h"
-#include "runtime/base/crc32c.h"
 #include "runtime/os/descriptors.h"
+#include "runtime/os/file_copy.h"
 #include "runtime/os/shared_files.h"
 #include "workers/task/files/full_scratch.h"
 
@@ -17,7 +17,6 @@
 #include <unistd.h>
 
 #define PATH_BYTES TRM_FS_PATH_BYTES_MAX
-#define PIECE_BYTES (256u << 10)
 
 /* ---- Naming files ---- */
 
@@ -190,35 +189,12 @@ trm_status trm_task_files_check_room(const trm_task_files *self, const char *run
         run_store);
 }
 
-static trm_status copy_bytes(trm_kept_file *out, int from, trm_file *to, trm_err *err)
-{
-    static uint8_t piece[PIECE_BYTES];
-    const trm_fs_ops *ops = to->fs->ops;
-    trm_status status = TRM_OK;
-    for (ssize_t got = PIECE_BYTES; status == TRM_OK && got == PIECE_BYTES;) {
-        got = trm_shared_read(from, piece, sizeof piece, out->bytes);
-        if (got < 0)
-            return trm_err_errno(err, TRM_EIO, errno, "cannot read it");
-        status = ops->write_at(to, out->bytes, piece, (size_t)got, err);
-        out->crc = trm_crc32c(out->crc, piece, (size_t)got);
-        out->bytes += (uint64_t)got;
-        if (status == TRM_OK && (got < PIECE_BYTES || out->bytes % TRM_FS_UNSYNCED_BYTES_MAX == 0))
-            status = ops->sync(to, err);
-    }
-    return status;
-}
-
 static trm_status copy(trm_task_files *self, trm_fs *fs, int from, const char *name, const char *path,
                        trm_err *err)
 {
-    trm_kept_file kept = {.bytes = 0};
-    trm_file *to;
-    const int flags = TRM_FS_WRITE | TRM_FS_CREATE | TRM_FS_TRUNCATE | TRM_FS_SHARED;
-    trm_status status = fs->ops->open(fs, path, flags, &to, err);
-    if (status == TRM_OK) {
-        status = copy_bytes(&kept, from, to, err);
-        fs->ops->close(to);
-    }
+    trm_fs_source source = {.fd = from};
+    trm_status status = trm_fs_copy(fs, &source, path, TRM_FS_TRUNCATE | TRM_FS_SHARED | TRM_FS_SYNCED, err);
+    trm_kept_file kept = {.bytes = source.bytes, .crc = source.crc};
     snprintf(kept.name, sizeof kept.name, "%s", name);
     trm_kept_file_encode(&kept, &self->list);
     if (status == TRM_OK && !trm_writer_ok(&self->list))

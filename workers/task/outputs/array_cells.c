@@ -72,8 +72,8 @@ static trm_cell_segment *segment_for(const trm_array_part *self, trm_writer *lis
 
 static void flush(trm_array_part *self)
 {
-    trm_cell_segment *pieces = TRM_ITEMS(&self->pieces, trm_cell_segment);
-    size_t count = TRM_ITEMS_COUNT(&self->pieces, trm_cell_segment);
+    trm_cell_segment *pieces = (void *)self->pieces.data;
+    size_t count = self->pieces.len / sizeof(trm_cell_segment);
     if (!count)
         return;
     qsort(pieces, count, sizeof *pieces, compare_pieces);
@@ -135,7 +135,7 @@ static void convert(const trm_array_part *self, uint8_t *to, const trm_stored_ar
 static bool is_full(const trm_array_part *self)
 {
     size_t bytes = self->runs.len + 3 * self->pieces.len; /* sorting and the head need as much again */
-    if (self->runs.len >= LARGE_PIECE_BYTES * (TRM_ITEMS_COUNT(&self->pieces, trm_cell_segment) + 1))
+    if (self->runs.len >= LARGE_PIECE_BYTES * (self->pieces.len / sizeof(trm_cell_segment) + 1))
         return true;
     return bytes >= BUFFER_BYTES_MAX || bytes >= self->attempt->env->memory_bytes / TRM_FORMAT_SHARE / 4;
 }

@@ -4,6 +4,7 @@
  *     STACKED    the indexes before each file · its labels, as blobs */
 #include "workers/task/outputs/joined_axes.h"
 
+#include "runtime/base/array.h"
 #include "workers/input/sets/footprint.h"
 
 #include <math.h>
@@ -23,7 +24,8 @@ typedef struct point {
 typedef struct tally {
     bool differs, is_unknown, lacks_bounds, rises, falls;
     uint64_t size;
-    trm_writer points, before, labels;
+    TRM_VEC(point) points;
+    trm_writer before, labels;
 } tally;
 
 typedef struct survey {
@@ -67,7 +69,7 @@ static trm_status add_points(tally *self, trm_typed_file *file, size_t number, t
                 one.bound[end] = trm_time_convert(one.bound[end], &shift->from, &shift->to);
         }
         self->is_unknown |= isnan(one.at);
-        trm_put_bytes(&self->points, &one, sizeof one);
+        TRM_PUSH(&self->points, one);
     }
     return status;
 }
@@ -88,19 +90,18 @@ static trm_status add_axis(survey *all, trm_typed_file *file, size_t number, trm
     self->size += axis->size;
     for (uint64_t i = 0; axis->label && i < axis->size; i++)
         trm_put_blob(&self->labels, axis->label[i].data, axis->label[i].len);
-    if (axis->at && (differs || !self->points.len))
+    if (axis->at && (differs || !self->points.count))
         return add_points(self, file, number, err);
     return TRM_OK;
 }
 
 static trm_status compare_scalar_times(survey *self, trm_typed_file *file, trm_err *err)
 {
-    const trm_writer *first = &self->first.steps, *own = &self->own.steps;
     if (!self->first.is_auxiliary || self->first.counter || self->scalar_times_differ)
         return TRM_OK;
     trm_status status = trm_footprint_take(&self->own, file, &self->table->first, err);
-    if (status == TRM_OK && first->len && own->len)
-        self->scalar_times_differ = *TRM_ITEMS(first, double) != *TRM_ITEMS(own, double);
+    if (status == TRM_OK && self->first.steps.count && self->own.steps.count)
+        self->scalar_times_differ = self->first.steps.at[0] != self->own.steps.at[0];
     return status;
 }
 
@@ -139,8 +140,8 @@ static int compare_points(const void *one, const void *other)
 
 static void put_merged(entry *about, trm_writer *out, tally *of)
 {
-    point *all = TRM_ITEMS(&of->points, point);
-    size_t given = TRM_ITEMS_COUNT(&of->points, point), count = 0;
+    point *all = of->points.at;
+    size_t given = of->points.count, count = 0;
     bool falls = of->falls && !of->rises;
     qsort(all, given, sizeof *all, compare_points);
     for (size_t i = 0; i < given; i++)
@@ -209,7 +210,7 @@ static trm_status make_file(trm_file *file, void *context, trm_err *err)
     trm_footprint_close(&self.first);
     trm_footprint_close(&self.own);
     for (tally *it = self.of; it < self.of + TRM_AXES_MAX; it++) {
-        trm_writer_close(&it->points);
+        TRM_VEC_CLOSE(&it->points);
         trm_writer_close(&it->before);
         trm_writer_close(&it->labels);
     }
@@ -285,15 +286,9 @@ uint64_t trm_joined_axis_index(const trm_joined_axis *self, trm_attempt *attempt
                             trm_plan_first_file(reader->plan, reader->source)] +
                of_batch->first + i;
     const double *at = self->whole.at, wanted = of_batch->at[i];
-    uint64_t low = 0, high = self->whole.size - 1;
-    const double sign = at[low] > at[high] ? -1 : 1;
-    while (low < high) {
-        uint64_t middle = (low + high) / 2;
-        if (sign * at[middle] < sign * wanted)
-            low = middle + 1;
-        else
-            high = middle;
-    }
+    uint64_t last = self->whole.size - 1;
+    const double sign = at[0] > at[last] ? -1 : 1;
+    uint64_t low = TRM_BISECT(k, 0, last, sign * at[k] < sign * wanted);
     if (at[low] != wanted)
         trm_refuse_input(&attempt->task,
                          "the coordinates of '%s' in input '%s' have changed: run the job again",

@@ -29,7 +29,7 @@ static void destroy(trm_table_part *self)
         trm_writer_close(&it->bytes);
     }
     trm_splitter_close(&self->fields);
-    trm_writer_close(&self->columns);
+    TRM_VEC_CLOSE(&self->columns);
     trm_writer_close(&self->packed_bytes);
     free(self->packed_columns);
     free(self->batch);
@@ -72,13 +72,11 @@ trm_table_column *trm_table_part_add_column(trm_table_part *self)
         trm_refuse_input(&self->attempt->task,
                          "the output has more than %u columns: write it as arrays, or as CSV",
                          TRM_TABLE_COLUMNS_MAX);
-    trm_table_column *added = (void *)trm_writer_extend(&self->columns, sizeof *added);
-    if (!added)
+    if (!TRM_PUSH(&self->columns, (trm_table_column){.field = 's'}))
         trm_attempt_lack_memory(self->attempt);
-    *added = (trm_table_column){.field = 's'};
-    self->column = TRM_ITEMS(&self->columns, trm_table_column);
-    self->end = added + 1;
-    return added;
+    self->column = self->columns.at;
+    self->end = self->column + self->columns.count;
+    return self->end - 1;
 }
 
 void trm_table_part_settle(trm_table_part *self)

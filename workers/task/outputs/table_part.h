@@ -9,6 +9,7 @@
 #define TRM_WORKERS_TASK_OUTPUTS_TABLE_PART_H
 
 #include "jobs/output/column_list.h"
+#include "runtime/base/array.h"
 #include "workers/task/tables/input_table.h"
 
 #define TRM_TABLE_COLUMNS_MAX 16384u
@@ -45,7 +46,7 @@ typedef struct trm_table_part {
     trm_writer packed_bytes;
 
     /* Private. */
-    trm_writer columns;
+    TRM_VEC(trm_table_column) columns;
     trm_stored_column *stored;
     void *file; /* the module's; NULL before the first batch */
     trm_status appended;

@@ -6,6 +6,7 @@
 #include "jobs/model/stages/save_interval.h"
 #include "runtime/base/clock.h"
 #include "runtime/base/crc32c.h"
+#include "runtime/os/file_copy.h"
 #include "runtime/os/shared_files.h"
 
 #include <assert.h>
@@ -13,7 +14,6 @@
 #include <unistd.h>
 
 #define PATH_BYTES TRM_FS_PATH_BYTES_MAX
-#define PIECE_BYTES 65536u
 
 static trm_status create(trm_executor_env *env, trm_err *err)
 {
@@ -74,23 +74,17 @@ static trm_status store_kept_file(trm_fs *fs, const trm_kept_file *file, const c
 static trm_status restore_kept_file(trm_fs *fs, const trm_kept_file *file, const char *stored,
                                     const char *waiting, trm_err *err)
 {
-    static uint8_t piece[PIECE_BYTES];
-    uint64_t bytes = 0;
-    uint32_t crc = 0;
-    trm_file *in;
-    trm_status status = fs->ops->open(fs, stored, TRM_FS_READ, &in, err);
+    trm_fs_source in = {0};
+    trm_status status = fs->ops->open(fs, stored, TRM_FS_READ, &in.file, err);
     if (status == TRM_ELOST) {
         trm_shared_refresh(fs, stored);
-        status = fs->ops->open(fs, stored, TRM_FS_READ, &in, err);
+        status = fs->ops->open(fs, stored, TRM_FS_READ, &in.file, err);
     }
     if (status != TRM_OK)
         return trm_err_set(err, status, "its kept file '%.300s' is missing", file->name);
-    for (size_t got = PIECE_BYTES; status == TRM_OK && got == PIECE_BYTES; bytes += got) {
-        status = fs->ops->read_at(in, bytes, piece, sizeof piece, &got, err);
-        crc = trm_crc32c(crc, piece, status == TRM_OK ? got : 0);
-    }
-    fs->ops->close(in);
-    if (status == TRM_OK && (bytes != file->bytes || crc != file->crc))
+    status = trm_fs_checksum(&in, err);
+    fs->ops->close(in.file);
+    if (status == TRM_OK && (in.bytes != file->bytes || in.crc != file->crc))
         return trm_err_set(err, TRM_ECORRUPT, "its kept file '%.300s' has changed", file->name);
     return status == TRM_OK ? trm_reuse_share_file(fs, stored, waiting, err) : status;
 }
@@ -196,11 +190,10 @@ static trm_status remove_state_file(const char *name, void *context)
 {
     const state_removal *it = context;
     trm_fs *fs = it->self->dir.fs;
-    char path[2 * PATH_BYTES];
+    char path[PATH_BYTES];
     if (strncmp(name, it->self->state_name, TRM_STATE_KEY_BYTES - 1) != 0)
         return TRM_OK;
-    snprintf(path, sizeof path, "%s/%s", it->dir, name);
-    fs->ops->remove(fs, path, NULL);
+    fs->ops->remove(fs, trm_fs_path(path, "%s/%s", it->dir, name), NULL);
     return TRM_OK;
 }
 

@@ -22,7 +22,7 @@
 #define LAUNCH_BITS 16u              /* the low bits of a store's number are those of its launch's epoch */
 #define LAUNCH_MASK ((1ull << LAUNCH_BITS) - 1)
 
-typedef struct block {
+typedef struct trm_saved_block {
     uint64_t offset;
     uint64_t hash; /* finds a change; a CRC has too few bits for that */
     uint32_t crc, len;
@@ -72,9 +72,9 @@ static uint64_t key_of(const char *relative)
 
 static void forget_blocks(trm_saved_files *self)
 {
-    for (size_t i = 0; i < TRM_ITEMS_COUNT(&self->blocks, trm_writer); i++)
-        trm_writer_close(&TRM_ITEMS(&self->blocks, trm_writer)[i]);
-    trm_writer_reset(&self->blocks);
+    TRM_FOR_EACH (of_file, &self->blocks)
+        TRM_VEC_CLOSE(of_file);
+    TRM_VEC_RESET(&self->blocks);
 }
 
 /* ---- Saving the kept files ---- */
@@ -124,7 +124,7 @@ static trm_status store_block(transfer *it, block *known, size_t len)
     return ops->sync(it->store, it->err);
 }
 
-static trm_status store_blocks(transfer *it, trm_writer *blocks, int fd, const char *path)
+static trm_status store_blocks(transfer *it, trm_saved_blocks *blocks, int fd, const char *path)
 {
     trm_status status = TRM_OK;
     uint64_t bytes = 0;
@@ -135,17 +135,17 @@ static trm_status store_blocks(transfer *it, trm_writer *blocks, int fd, const c
             return trm_err_errno(it->err, TRM_EIO, errno, "cannot read the kept file %s", path);
         if (got == 0)
             break;
-        if (count == TRM_ITEMS_COUNT(blocks, block))
-            trm_put_bytes(blocks, &(block){0}, sizeof(block));
-        if (!trm_writer_ok(blocks))
+        if (count == blocks->count)
+            TRM_PUSH(blocks, (block){0});
+        if (blocks->failed)
             return no_memory(it->err);
-        status = store_block(it, &TRM_ITEMS(blocks, block)[count++], (size_t)got);
+        status = store_block(it, &blocks->at[count++], (size_t)got);
         bytes += (uint64_t)got;
     }
     trm_put_varint(&it->self->list, 1 + bytes);
     for (size_t i = 0; i < count; i++) {
-        trm_put_varint(&it->self->list, TRM_ITEMS(blocks, block)[i].offset);
-        trm_put_u32(&it->self->list, TRM_ITEMS(blocks, block)[i].crc);
+        trm_put_varint(&it->self->list, blocks->at[i].offset);
+        trm_put_u32(&it->self->list, blocks->at[i].crc);
     }
     return status;
 }
@@ -154,9 +154,9 @@ static trm_status store_file(transfer *it, size_t number, const trm_task_file *f
 {
     trm_saved_files *self = it->self;
     int fd = -1;
-    if (number == TRM_ITEMS_COUNT(&self->blocks, trm_writer))
-        trm_put_bytes(&self->blocks, &(trm_writer){0}, sizeof(trm_writer));
-    if (!trm_writer_ok(&self->blocks))
+    if (number == self->blocks.count)
+        TRM_PUSH(&self->blocks, (trm_saved_blocks){0});
+    if (self->blocks.failed)
         return no_memory(it->err);
     trm_put_string(&self->list, file->name);
     trm_put_string(&self->list, relative);
@@ -167,7 +167,7 @@ static trm_status store_file(transfer *it, size_t number, const trm_task_file *f
     }
     if (status != TRM_OK)
         return status;
-    status = store_blocks(it, &TRM_ITEMS(&self->blocks, trm_writer)[number], fd, file->path);
+    status = store_blocks(it, &self->blocks.at[number], fd, file->path);
     close(fd);
     return status;
 }
@@ -347,14 +347,14 @@ static trm_status write_file(transfer *it, char *path, uint64_t bytes, trm_reade
 
 static trm_status restore_file(transfer *it, trm_task_files *files, trm_reader *in)
 {
-    char name[TRM_KEPT_NAME_BYTES], relative[TRM_KEPT_NAME_BYTES], path[PATH_BYTES + TRM_KEPT_NAME_BYTES];
+    char name[TRM_KEPT_NAME_BYTES], relative[TRM_KEPT_NAME_BYTES], path[PATH_BYTES];
     trm_task_file added;
     trm_get_string(in, name, sizeof name);
     trm_get_string(in, relative, sizeof relative);
     uint64_t size = trm_get_varint(in);
     if (!trm_reader_ok(in) || trm_kept_name_fault(name) || trm_kept_name_fault(relative))
         return damaged(it);
-    snprintf(path, sizeof path, "%s/%s", files->dirs.first, relative);
+    trm_fs_path(path, "%s/%s", files->dirs.first, relative);
     trm_status status = trm_task_files_add(files, &added, path, name, it->err);
     return status == TRM_OK && size ? write_file(it, path, size - 1, in) : status;
 }
@@ -420,7 +420,7 @@ void trm_saved_files_close(trm_saved_files *self)
     if (!self->list.capacity) /* most attempts have neither saved nor restored files */
         return;
     forget_blocks(self);
-    trm_writer_close(&self->blocks);
+    TRM_VEC_CLOSE(&self->blocks);
     trm_writer_close(&self->list);
     trm_int_map_close(&self->lost);
     *self = (trm_saved_files){0};

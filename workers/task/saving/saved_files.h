@@ -16,9 +16,12 @@
 #ifndef TRM_WORKERS_TASK_SAVING_SAVED_FILES_H
 #define TRM_WORKERS_TASK_SAVING_SAVED_FILES_H
 
+#include "runtime/base/array.h"
 #include "runtime/base/int_map.h"
 #include "workers/task/files/task_files.h"
 #include "workers/task/saving/task_state.h"
+
+typedef TRM_VEC(struct trm_saved_block) trm_saved_blocks;
 
 /* All zero when an attempt begins. */
 typedef struct trm_saved_files {
@@ -27,8 +30,8 @@ typedef struct trm_saved_files {
     uint64_t end, live; /* its bytes, and those that the last list uses */
     uint64_t listed;    /* the store that the stored state uses, as far as this attempt knows; 0: none */
     bool has_confirmed; /* `listed` is this attempt's own */
-    trm_writer blocks;  /* for each kept file, a trm_writer of its blocks in `store` */
-    trm_int_map lost;   /* the other files of the state that this attempt goes on from */
+    TRM_VEC(trm_saved_blocks) blocks; /* for each kept file, its blocks in `store` */
+    trm_int_map lost;                 /* the other files of the state that this attempt goes on from */
 } trm_saved_files;
 
 /* Stores the kept files durably, and sets `list`, which stays empty if the task has no files. TRM_EREFUSED: a

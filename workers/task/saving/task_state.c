@@ -26,15 +26,15 @@ void trm_task_state_path(const trm_task_state_file *self, char out[TRM_TASK_STAT
 {
     char number[16];
     snprintf(number, sizeof number, "%u", self->task);
-    snprintf(out, TRM_TASK_STATE_PATH_BYTES, "%s/" TRM_TASK_STATES_NAME "/%s%s", self->state_dir,
-             self->name ? self->name : number, suffix);
+    trm_fs_path(out, "%s/" TRM_TASK_STATES_NAME "/%s%s", self->state_dir, self->name ? self->name : number,
+                suffix);
 }
 
 static void make_names(names *out, const trm_task_state_file *self)
 {
     char suffix[24];
     snprintf(suffix, sizeof suffix, ".a%u.new", self->attempt);
-    snprintf(out->dir, sizeof out->dir, "%s/" TRM_TASK_STATES_NAME, self->state_dir);
+    trm_fs_path(out->dir, "%s/" TRM_TASK_STATES_NAME, self->state_dir);
     trm_task_state_path(self, out->path, "");
     trm_task_state_path(self, out->aside, suffix);
 }

@@ -37,7 +37,7 @@ static bool find_names(file_names *out, const char *store, uint64_t epoch, const
         return false;
     if (snprintf(out->whole, PATH_MAX, "%s/host.e%" PRIu64 ".%s", store, epoch, name) >= PATH_MAX)
         return false;
-    snprintf(out->draft, sizeof out->draft, "%s.new", out->whole);
+    trm_fs_path(out->draft, "%s.new", out->whole);
     return true;
 }
 

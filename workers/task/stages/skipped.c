@@ -40,11 +40,10 @@ static trm_status write_durable(const trm_skipped *self, trm_fs *fs, const char 
 static trm_status write_file(const trm_skipped *self, trm_fs *fs, const char *dir, trm_err *err)
 {
     char path[TRM_FS_PATH_BYTES_MAX], aside[TRM_FS_PATH_BYTES_MAX];
-    size_t len = (size_t)snprintf(path, sizeof path, "%s/map-%05u.record-%u", dir, self->task, self->number);
-    size_t aside_len = (size_t)snprintf(aside, sizeof aside, "%s.e%llu.a%u.new", path,
-                                        (unsigned long long)self->epoch, self->attempt);
-    if (len >= sizeof path || aside_len >= sizeof aside)
-        return trm_err_set(err, TRM_EOUTPUT, "the path is too long: %.200s…", dir);
+    trm_fs_path(path, "%s/map-%05u.record-%u", dir, self->task, self->number);
+    trm_fs_path(aside, "%s.e%llu.a%u.new", path, (unsigned long long)self->epoch, self->attempt);
+    if (trm_fs_check_path(aside, TRM_EOUTPUT, err) != TRM_OK)
+        return TRM_EOUTPUT;
     trm_file *earlier; /* a task runs again for each further bad record */
     bool is_ours = fs->ops->check_owner(fs, path, NULL) == TRM_OK;
     if (is_ours && fs->ops->open(fs, path, TRM_FS_READ, &earlier, NULL) == TRM_OK) {
@@ -74,7 +73,5 @@ static trm_status write_file(const trm_skipped *self, trm_fs *fs, const char *di
 trm_status trm_skipped_write(const trm_skipped *self, trm_fs *fs, trm_err *err)
 {
     char dir[TRM_FS_PATH_BYTES_MAX];
-    if ((size_t)snprintf(dir, sizeof dir, "%s/" TRM_SKIPPED_NAME, self->state_dir) >= sizeof dir)
-        return trm_err_set(err, TRM_EOUTPUT, "the path is too long: %.200s…", self->state_dir);
-    return write_file(self, fs, dir, err);
+    return write_file(self, fs, trm_fs_path(dir, "%s/" TRM_SKIPPED_NAME, self->state_dir), err);
 }

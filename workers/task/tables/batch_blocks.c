@@ -7,6 +7,7 @@
 #include "workers/task/tables/batch_state.h"
 
 #include "jobs/plan/record_begins.h"
+#include "runtime/base/min_max.h"
 #include "workers/task/filter/text_filter.h"
 
 #include <assert.h>
@@ -107,11 +108,6 @@ static void take_cells(trm_attempt *self, trm_batches *batches, trm_string *cell
     for (size_t i = 0; block.has_doubled_quotes && i < rows; i++)
         if (memchr(cells[i].data, '"', cells[i].len))
             cells[i] = trm_cell_undouble(trm_batches_keep(batches, self, cells[i].len), cells[i]);
-}
-
-static size_t at_most(uint64_t count, uint64_t most)
-{
-    return (size_t)(count < most ? count : most);
 }
 
 /* These two return the number of rows before the first that needs a decision. */
@@ -246,8 +242,8 @@ size_t trm_batches_take_blocks(trm_batches *self, trm_attempt *attempt, size_t f
     }
     size_t row = first, read = 0;
     for (bool goes_on = prepare(attempt, self); goes_on && row < self->rows_max;) {
-        size_t wanted = at_most(blocks->run_rows + read + BLOCK_ROWS_MIN, self->rows_max - row);
-        wanted = at_most(wanted, block_rows_max(&blocks->block));
+        size_t wanted = trm_smaller(blocks->run_rows + read + BLOCK_ROWS_MIN, self->rows_max - row);
+        wanted = trm_smaller(wanted, block_rows_max(&blocks->block));
         size_t taken = take_block(attempt, self, &row, wanted);
         read += taken;
         goes_on = taken == wanted;
@@ -257,7 +253,7 @@ size_t trm_batches_take_blocks(trm_batches *self, trm_attempt *attempt, size_t f
         blocks->next_pause_rows = 0;
     } else {
         blocks->paused_rows = blocks->next_pause_rows;
-        blocks->next_pause_rows = at_most(2 * blocks->next_pause_rows + 1, PAUSE_ROWS_MAX);
+        blocks->next_pause_rows = trm_smaller(2 * blocks->next_pause_rows + 1, PAUSE_ROWS_MAX);
     }
     return row;
 }

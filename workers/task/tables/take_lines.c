@@ -1,6 +1,7 @@
 /* trm_take_lines of trireme.h. */
 #include "config.h" /* memrchr */
 
+#include "runtime/base/min_max.h"
 #include "workers/task/tables/input_table.h"
 
 #define LANE_COUNT_MAX 255u
@@ -14,7 +15,7 @@
         while (len >= 2 * sizeof(lanes)) {                                                                   \
             const lanes *next = (const lanes *)at;                                                           \
             lanes some = {0};                                                                                \
-            size_t turns = smaller(len / (2 * sizeof some), LANE_COUNT_MAX / 2);                             \
+            size_t turns = trm_smaller(len / (2 * sizeof some), LANE_COUNT_MAX / 2);                         \
             for (size_t turn = 0; turn < turns; turn++, next += 2)                                           \
                 some -= (lanes)(next[0] == '\n') + (lanes)(next[1] == '\n');                                 \
             for (size_t i = 0; i < sizeof some; i++)                                                         \
@@ -26,11 +27,6 @@
             all += at[i] == '\n';                                                                            \
         return all;                                                                                          \
     }
-
-static inline size_t smaller(size_t one, size_t other)
-{
-    return one < other ? one : other;
-}
 
 DEFINE_COUNT(count_portably, 16)
 #if defined(__x86_64__)
@@ -62,8 +58,8 @@ size_t trm_take_lines(trm_task *task, trm_record *block, size_t bytes_max)
     trm_record_reader *reader = &self->reader;
     if (!has_plain_lines(self))
         return 0;
-    size_t most = smaller(bytes_max, reader->line_bytes_max); /* the reader refuses a longer line */
-    char *last = memrchr(reader->at, '\n', smaller(most, (size_t)(reader->limit - reader->at)));
+    size_t most = trm_smaller(bytes_max, reader->line_bytes_max); /* the reader refuses a longer line */
+    char *last = memrchr(reader->at, '\n', trm_smaller(most, (size_t)(reader->limit - reader->at)));
     if (!last)
         return 0;
     *block = reader->record;
