@@ -60,10 +60,7 @@ trm_status trm_result_parts_path(const trm_result_parts *self, uint32_t index,
                                  char out[TRM_FS_PATH_BYTES_MAX], trm_err *err)
 {
     assert(index < self->count);
-    if ((size_t)snprintf(out, TRM_FS_PATH_BYTES_MAX, "%s/%s", self->dir, self->at[index].name) >=
-        TRM_FS_PATH_BYTES_MAX)
-        return trm_err_set(err, TRM_EOUTPUT, "the output's path is too long");
-    return TRM_OK;
+    return trm_fs_check_path(trm_fs_path(out, "%s/%s", self->dir, self->at[index].name), TRM_EOUTPUT, err);
 }
 
 trm_status trm_result_parts_open_file(const trm_result_parts *self, uint32_t index, trm_file **out,

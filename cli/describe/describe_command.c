@@ -20,7 +20,7 @@ typedef struct command {
     trm_options options;
     bool wants_json;
     trm_plan plan;
-    trm_writer groups;  /* trm_description, in the order of their first files */
+    TRM_VEC(trm_description) groups; /* in the order of their first files */
     trm_int_map places; /* from a hash of a key, or the next free number, to 1 + the group's index */
 } command;
 
@@ -64,15 +64,14 @@ static bool add_to_group(command *self, trm_description *one)
 {
     uint64_t slot = (uint64_t)trm_crc32c(0, one->key.data, one->key.len) + 1;
     for (uint64_t place; (place = trm_int_map_get(&self->places, slot)); slot++) {
-        trm_description *group = &TRM_ITEMS(&self->groups, trm_description)[place - 1];
+        trm_description *group = &self->groups.at[place - 1];
         if (group->key.len == one->key.len && memcmp(group->key.data, one->key.data, one->key.len) == 0)
             return trm_description_merge(group, one);
     }
-    trm_put_bytes(&self->groups, one, sizeof *one);
-    if (!trm_writer_ok(&self->groups))
+    if (!TRM_PUSH(&self->groups, *one))
         return false;
     *one = (trm_description){0};
-    return trm_int_map_put(&self->places, slot, TRM_ITEMS_COUNT(&self->groups, trm_description));
+    return trm_int_map_put(&self->places, slot, self->groups.count);
 }
 
 static trm_status describe_all(command *self, trm_err *err)
@@ -83,10 +82,10 @@ static trm_status describe_all(command *self, trm_err *err)
     for (uint32_t i = 0; i < self->plan.files_count && status == TRM_OK; i++) {
         const trm_plan_file *file = &self->plan.files[i];
         trm_description one = {.bytes = file->bytes};
-        trm_put_bytes(&one.paths, &file->path, sizeof file->path);
+        TRM_PUSH(&one.paths, file->path);
         status = trm_describers_next(&children, &one.encoded, err);
         if (status == TRM_OK &&
-            !(trm_writer_ok(&one.paths) && trm_description_decode(&one) && add_to_group(self, &one)))
+            !(!one.paths.failed && trm_description_decode(&one) && add_to_group(self, &one)))
             status = trm_err_set(err, TRM_ENOMEM, "no memory to describe '%s'", file->path);
         trm_description_close(&one);
     }
@@ -96,8 +95,8 @@ static trm_status describe_all(command *self, trm_err *err)
 
 static trm_status print_all(const command *self, trm_err *err)
 {
-    const trm_description *group = TRM_ITEMS(&self->groups, trm_description);
-    size_t count = TRM_ITEMS_COUNT(&self->groups, trm_description);
+    const trm_description *group = self->groups.at;
+    size_t count = self->groups.count;
     trm_writer out = {0};
     if (self->wants_json) {
         trm_json json = {.out = &out};
@@ -143,13 +142,12 @@ int trm_describe_command(int argc, char **argv)
         trm_error("%s", err.text);
     if (status == TRM_EUSAGE)
         trm_help_hint("describe");
-    for (size_t i = 0; i < TRM_ITEMS_COUNT(&self.groups, trm_description); i++) {
-        trm_description *group = &TRM_ITEMS(&self.groups, trm_description)[i];
+    TRM_FOR_EACH (group, &self.groups) {
         if (report_errors(group) && status == TRM_OK)
             status = TRM_EINPUT;
         trm_description_close(group);
     }
-    trm_writer_close(&self.groups);
+    TRM_VEC_CLOSE(&self.groups);
     trm_int_map_close(&self.places);
     trm_plan_close(&self.plan);
     trm_options_close(&self.options);

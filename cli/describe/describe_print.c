@@ -105,8 +105,8 @@ static void put_size(trm_writer *out, const trm_extent *extent)
 static void put_heading(const trm_description *self, trm_writer *out)
 {
     char here[PATH_MAX], text[VALUE_BYTES];
-    const char *path = *TRM_ITEMS(&self->paths, const char *);
-    size_t others = TRM_ITEMS_COUNT(&self->paths, const char *) - 1;
+    const char *path = *self->paths.at;
+    size_t others = self->paths.count - 1;
     if (getcwd(here, sizeof here) && strncmp(path, here, strlen(here)) == 0 && path[strlen(here)] == '/')
         path += strlen(here) + 1;
     put_escaped(out, path);
@@ -364,8 +364,8 @@ void trm_description_json(const trm_description *self, trm_json *json)
 {
     trm_json_object(json, NULL);
     trm_json_list(json, "files");
-    for (size_t i = 0; i < TRM_ITEMS_COUNT(&self->paths, const char *); i++)
-        trm_json_string(json, NULL, TRM_ITEMS(&self->paths, const char *)[i]);
+    for (size_t i = 0; i < self->paths.count; i++)
+        trm_json_string(json, NULL, self->paths.at[i]);
     trm_json_close(json);
     trm_json_u64(json, "bytes", self->bytes);
     for (const trm_file_entry *one = NULL; (one = trm_description_next(self, one, TRM_ENTRY_FACT));)

@@ -34,7 +34,7 @@ typedef struct describing {
     trm_text_rules rules;
     char separator[2];
     trm_file_head head;
-    trm_writer columns; /* text_column */
+    TRM_VEC(text_column) columns;
     bool has_wide_row, has_stray_quote, has_points, has_grouped_digits;
 } describing;
 
@@ -203,13 +203,13 @@ static void choose_rules(describing *self)
 
 static void take_first_row(describing *self, const trm_splitter *row)
 {
-    for (size_t i = 0; i < row->count && trm_writer_ok(&self->columns); i++) {
+    for (size_t i = 0; i < row->count && !self->columns.failed; i++) {
         trm_field name = trm_field_trim(row->field[i]);
-        text_column *column = (void *)trm_writer_extend(&self->columns, sizeof *column);
-        if (!column)
-            return;
-        *column = (text_column){.first = strndup(name.data, name.len), .first_kind = trm_cell_of(name)};
-        self->columns.failed = !column->first;
+        text_column column = {.first = strndup(name.data, name.len), .first_kind = trm_cell_of(name)};
+        if (column.first && TRM_PUSH(&self->columns, column))
+            continue;
+        free(column.first);
+        self->columns.failed = true;
     }
 }
 
@@ -219,8 +219,8 @@ static void take_row(describing *self, const trm_splitter *row)
         trm_field cell = trm_cell_bare(row->field[i]);
         trm_cell kind = trm_cell_of(cell);
         double number;
-        if (i < TRM_ITEMS_COUNT(&self->columns, text_column)) {
-            text_column *column = &TRM_ITEMS(&self->columns, text_column)[i];
+        if (i < self->columns.count) {
+            text_column *column = &self->columns.at[i];
             column->has[kind] = true;
             column->cells |= trm_cell_type_bit(cell);
         } else if (cell.len) {
@@ -237,7 +237,7 @@ static void take_record(describing *self, const trm_record_reader *reader, trm_s
     self->head = reader->head;
     if (trm_splitter_split(row, dialect, reader->record.data, reader->record.len) != TRM_SPLIT_DONE)
         self->has_stray_quote = true;
-    else if (self->columns.len)
+    else if (self->columns.count)
         take_row(self, row);
     else
         take_first_row(self, row);
@@ -267,7 +267,7 @@ static trm_status read_records(describing *self, double *records, trm_err *err)
     trm_record_reader_end(&reader);
     trm_record_reader_close(&reader);
     trm_splitter_close(&row);
-    if (!trm_writer_ok(&self->columns))
+    if (self->columns.failed)
         return trm_err_set(err, TRM_ENOMEM, "no memory for the columns of '%s'", self->plan->files->path);
     return status;
 }
@@ -277,15 +277,15 @@ static trm_status read_records(describing *self, double *records, trm_err *err)
 static bool guess_header(const describing *self)
 {
     bool has_value = false, has_name = false;
-    for (size_t i = 0; i < TRM_ITEMS_COUNT(&self->columns, text_column); i++) {
-        const text_column *column = &TRM_ITEMS(&self->columns, text_column)[i];
+    for (size_t i = 0; i < self->columns.count; i++) {
+        const text_column *column = &self->columns.at[i];
         bool has_numbers = column->has[TRM_CELL_NUMBER] || column->has[TRM_CELL_DATE];
         if (column->first_kind == TRM_CELL_TEXT && has_numbers && !column->has[TRM_CELL_TEXT])
             return true;
         has_value |= column->first_kind == TRM_CELL_NUMBER || column->first_kind == TRM_CELL_DATE;
         has_name |= column->first_kind == TRM_CELL_TEXT;
     }
-    if (*self->separator && !has_name && has_value && !*TRM_ITEMS(&self->columns, text_column)->first)
+    if (*self->separator && !has_name && has_value && !*self->columns.at->first)
         note(self, "The first row begins with an empty cell, as a header of pandas does: if it is one, add "
                    "--header.");
     if (!*self->separator || !has_name)
@@ -308,8 +308,8 @@ static const char *type_of(const bool has[TRM_CELL_KINDS])
 
 static void add_columns(const describing *self, bool has_header)
 {
-    for (size_t i = 0; i < TRM_ITEMS_COUNT(&self->columns, text_column); i++) {
-        text_column column = TRM_ITEMS(&self->columns, text_column)[i];
+    for (size_t i = 0; i < self->columns.count; i++) {
+        text_column column = self->columns.at[i];
         char position[TRM_NUMBER_BYTES];
         trm_write_u64(position, i + 1);
         column.has[column.first_kind] |= !has_header;
@@ -350,7 +350,7 @@ static trm_status add_rows(describing *self, trm_err *err)
     trm_status status = read_records(self, &records, err);
     if (status != TRM_OK && status != TRM_EOF)
         return status;
-    bool has_header = self->columns.len && (self->spec->header || guess_header(self));
+    bool has_header = self->columns.count && (self->spec->header || guess_header(self));
     if (*self->separator) {
         say(self, "separator", self->separator);
         trm_description_say(self->out, TRM_ENTRY_FLAG, "quotes", self->rules.csv ? "yes" : "no");
@@ -375,8 +375,8 @@ trm_status trm_describe_text(trm_writer *out, trm_plan *plan, const trm_spec *sp
         note(&self, "It has zero bytes, and no known format: choose --records, or give --file-format.");
     else if (status == TRM_OK)
         status = add_rows(&self, err);
-    for (size_t i = 0; i < TRM_ITEMS_COUNT(&self.columns, text_column); i++)
-        free(TRM_ITEMS(&self.columns, text_column)[i].first);
-    trm_writer_close(&self.columns);
+    for (size_t i = 0; i < self.columns.count; i++)
+        free(self.columns.at[i].first);
+    TRM_VEC_CLOSE(&self.columns);
     return status;
 }

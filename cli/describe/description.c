@@ -105,8 +105,9 @@ bool trm_description_merge(trm_description *self, const trm_description *other)
     for (size_t i = 0; i < self->entries.count; i++)
         merge_entry(&self->entries.at[i], &other->entries.at[i]);
     self->bytes += other->bytes;
-    trm_put_bytes(&self->paths, other->paths.data, other->paths.len);
-    return trm_writer_ok(&self->paths);
+    TRM_FOR_EACH (path, &other->paths)
+        TRM_PUSH(&self->paths, *path);
+    return !self->paths.failed;
 }
 
 const trm_file_entry *trm_description_next(const trm_description *self, const trm_file_entry *last,
@@ -124,5 +125,5 @@ void trm_description_close(trm_description *self)
     trm_writer_close(&self->encoded);
     TRM_VEC_CLOSE(&self->entries);
     trm_writer_close(&self->key);
-    trm_writer_close(&self->paths);
+    TRM_VEC_CLOSE(&self->paths);
 }

@@ -44,7 +44,7 @@ typedef struct trm_description {
     trm_writer encoded;
     TRM_VEC(trm_file_entry) entries; /* they point into `encoded` */
     trm_writer key;                  /* the same bytes for files that are alike */
-    trm_writer paths;                /* const char *, borrowed */
+    TRM_VEC(const char *) paths;     /* borrowed */
     uint64_t bytes;
 } trm_description;
 

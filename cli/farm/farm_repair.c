@@ -5,8 +5,8 @@
 #include "jobs/model/results/manifest.h"
 #include "jobs/model/names.h"
 #include "jobs/plan/plan.h"
-#include "runtime/base/crc32c.h"
 #include "runtime/base/json_reader.h"
+#include "runtime/os/file_copy.h"
 #include "scheduler/state/saved_identity.h"
 #include "scheduler/state/state_look.h"
 #include "scheduler/state/state_replace.h"
@@ -16,18 +16,16 @@
 
 #define MANIFEST_BYTES_MAX (64u << 20)
 #define CHECKSUM_BYTES_MAX (256u << 20) /* of a larger output only the sizes are checked */
-#define PIECE_BYTES (1u << 20)
 
 static const char *const manifests[] = {TRM_SUCCESS_NAME, "log/" TRM_SUCCESS_NAME, "failed/" TRM_SUCCESS_NAME,
                                         "stderr/" TRM_SUCCESS_NAME};
 #define MANIFESTS (sizeof manifests / sizeof manifests[0])
 
-typedef char output_path[TRM_FS_PATH_BYTES_MAX + 256];
+typedef char output_path[TRM_FS_PATH_BYTES_MAX];
 
 static const char *path_of(const trm_farm *farm, output_path out, const char *name)
 {
-    snprintf(out, sizeof(output_path), "%s/%s", farm->output, name);
-    return out;
+    return trm_fs_path(out, "%s/%s", farm->output, name);
 }
 
 /* ---- Manifests ---- */
@@ -139,20 +137,6 @@ static trm_status say_damaged(const trm_farm *farm, const char *name, trm_err *e
     return trm_err_set(err, TRM_ELOST, "'%.600s/%.100s' is not as the farm wrote it", farm->output, name);
 }
 
-static trm_status checksum_of(trm_file *file, uint32_t *crc, trm_err *err)
-{
-    uint8_t *piece = malloc(PIECE_BYTES);
-    trm_status status = piece ? TRM_OK : trm_queue_no_memory(err);
-    *crc = 0;
-    for (size_t at = 0, got = PIECE_BYTES; got == PIECE_BYTES && status == TRM_OK; at += got) {
-        status = file->fs->ops->read_at(file, at, piece, PIECE_BYTES, &got, err);
-        if (status == TRM_OK)
-            *crc = trm_crc32c(*crc, piece, got);
-    }
-    free(piece);
-    return status;
-}
-
 /* Returns TRM_ELOST if the file `name` differs from `part`. *crc is the file's only if this `reads` it. A
  * part that cannot be opened may have been compressed or linked. trm_manifest_check finds missing ones. */
 static trm_status compare_part(const trm_farm *farm, uint32_t *crc, const char *name, const json_t *part,
@@ -167,8 +151,11 @@ static trm_status compare_part(const trm_farm *farm, uint32_t *crc, const char *
     if (fs->ops->open(fs, path_of(farm, path, name), TRM_FS_READ, &file, NULL) != TRM_OK)
         return TRM_OK;
     trm_status status = fs->ops->size(file, &bytes, err);
-    if (status == TRM_OK && reads)
-        status = checksum_of(file, crc, err);
+    if (status == TRM_OK && reads) {
+        trm_fs_source whole = {.file = file};
+        status = trm_fs_checksum(&whole, err);
+        *crc = whole.crc;
+    }
     fs->ops->close(file);
     if (status == TRM_OK && (bytes != trm_json_get_u64(part, "bytes", 0) || *crc != noted_crc))
         return say_damaged(farm, name, err);
@@ -189,7 +176,7 @@ static trm_status keep_if_edited(const trm_farm *farm, const json_t *part, trm_e
     path_of(farm, path, name);
     for (char *slash = name; (slash = strchr(slash, '/'));)
         *slash = '-';
-    snprintf(kept, sizeof kept, "%s/_edited-%08x-%s", farm->output, crc, name);
+    trm_fs_path(kept, "%s/_edited-%08x-%s", farm->output, crc, name);
     status = fs->ops->link(fs, path, kept, NULL);
     if (status != TRM_OK && status != TRM_AGAIN)
         status = fs->ops->rename(fs, path, kept, err);
@@ -240,7 +227,7 @@ static bool has_damaged_status(const trm_farm *farm)
     json_t *doc;
     uint8_t *text = NULL;
     size_t len;
-    snprintf(path, sizeof path, "%s/" TRM_STATUS_NAME, farm->run.spec.state_dir);
+    trm_fs_path(path, "%s/" TRM_STATUS_NAME, farm->run.spec.state_dir);
     trm_status status = trm_fs_read_whole(farm->queue.dir.fs, path, MANIFEST_BYTES_MAX, &text, &len, NULL);
     if (status == TRM_OK)
         status = trm_json_parse(&doc, text, len, NULL);

@@ -6,6 +6,7 @@
 #include "cli/lists/farm_table.h"
 #include "jobs/model/warnings/warning_policy.h"
 #include "jobs/plan/text_encoding.h"
+#include "runtime/base/array.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -202,13 +203,8 @@ static trm_status read_list(trm_farm_values *self, const trm_list_source *source
 
 static bool add_column(trm_farm_row *row, const char *at, size_t len)
 {
-    if (row->count == row->room) {
-        trm_span *more = realloc(row->at, (2 * row->room + 8) * sizeof *more);
-        if (!more)
-            return false;
-        row->at = more;
-        row->room = 2 * row->room + 8;
-    }
+    if (!TRM_RESERVE(row->at, row->room, row->count + 1))
+        return false;
     row->at[row->count++] = (trm_span){at, len};
     return true;
 }

@@ -46,12 +46,12 @@ static void print_text(const char *text)
 
 static void print_failure(const logs *self, const json_t *event)
 {
-    char path[TRM_FS_PATH_BYTES_MAX + 128];
+    char path[TRM_FS_PATH_BYTES_MAX];
     uint8_t *words = NULL;
     size_t len;
-    snprintf(path, sizeof path, "%s/" TRM_STDERR_NAME "/%.16s-%05" PRIu64 ".e%" PRIu64 ".a%" PRIu64,
-             self->look.state_dir, trm_json_get_string(event, "stage", ""),
-             trm_json_get_u64(event, "task", 0), self->epoch, trm_json_get_u64(event, "attempt", 0));
+    trm_fs_path(path, "%s/" TRM_STDERR_NAME "/%.16s-%05" PRIu64 ".e%" PRIu64 ".a%" PRIu64,
+                self->look.state_dir, trm_json_get_string(event, "stage", ""),
+                trm_json_get_u64(event, "task", 0), self->epoch, trm_json_get_u64(event, "attempt", 0));
     bool found = trm_fs_read_whole(trm_fs_posix(), path, WORDS_BYTES_MAX, &words, &len, NULL) == TRM_OK;
     print_text(found ? (const char *)words : trm_json_get_string(event, "why", ""));
     free(words);
@@ -102,11 +102,11 @@ static void show_event(void *context, json_t *event)
 
 static void show_unfinished(logs *self, uint32_t epoch, uint32_t rank)
 {
-    char path[TRM_FS_PATH_BYTES_MAX + 128];
+    char path[TRM_FS_PATH_BYTES_MAX];
     json_t *attempts;
     uint8_t *bytes;
     size_t len;
-    snprintf(path, sizeof path, "%s/" TRM_PRINTED_NAME "/%u.%u", self->look.state_dir, epoch, rank);
+    trm_fs_path(path, "%s/" TRM_PRINTED_NAME "/%u.%u", self->look.state_dir, epoch, rank);
     if (trm_fs_read_whole(trm_fs_posix(), path, PRINTED_BYTES_MAX, &bytes, &len, NULL) != TRM_OK)
         return;
     if (trm_json_parse(&attempts, bytes, len, NULL) == TRM_OK) {
@@ -136,9 +136,9 @@ static trm_status note_file(const char *name, void *files)
 /* The files of workers/worker/worker_printed.c, by launch and rank. */
 static void show_all_unfinished(logs *self)
 {
-    char dir[TRM_FS_PATH_BYTES_MAX + 128];
+    char dir[TRM_FS_PATH_BYTES_MAX];
     trm_int_map files = {0};
-    snprintf(dir, sizeof dir, "%s/" TRM_PRINTED_NAME, self->look.state_dir);
+    trm_fs_path(dir, "%s/" TRM_PRINTED_NAME, self->look.state_dir);
     trm_fs_posix()->ops->list(trm_fs_posix(), dir, note_file, &files, NULL);
     trm_int_pair *file = trm_int_map_sorted(&files);
     for (size_t i = 0; file && i < files.count; i++)

@@ -52,7 +52,7 @@ static trm_status ask_table(const trm_queue_dir *dir, trm_queue_summary *summary
         status = trm_queue_view_summarise(&view, summary->id, summary, err);
     if (status == TRM_OK && says_why && !summary->has_ended &&
         trm_queue_view_add(&view, summary, NULL) == TRM_OK) {
-        const char *why = view.live.len ? view.rows.at->why : "nothing serves the queue";
+        const char *why = view.live.count ? view.rows.at->why : "nothing serves the queue";
         if (why[0])
             trm_info("%" PRIu64 " waits: %s", summary->id, why);
     }

@@ -170,12 +170,12 @@ static trm_status take_entry(void *context, uint64_t number, const trm_queue_ent
 static void find_running(trm_commands *self, const trm_int_map *claimed_ms)
 {
     const trm_queue_view *view = &self->view;
-    const trm_queue_allocation *live = TRM_ITEMS(&view->live, trm_queue_allocation);
+    const trm_queue_allocation *live = view->live.at;
     trm_int_pair claim;
     for (size_t at = 0; trm_int_map_next(claimed_ms, &at, &claim);) {
         uint64_t holder = trm_int_map_get(&view->queue.table.holders, claim.key);
         uint64_t took_ms = view->wall_ms > claim.value ? view->wall_ms - claim.value : 0;
-        for (size_t i = 0; i < TRM_ITEMS_COUNT(&view->live, trm_queue_allocation); i++)
+        for (size_t i = 0; i < view->live.count; i++)
             if (live[i].by.allocation == holder)
                 keep_if_long(self->running, claim.key, claim.value, took_ms, live[i].profile.label);
     }

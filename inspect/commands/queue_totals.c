@@ -46,14 +46,14 @@ trm_queue_totals trm_queue_totals_of(const trm_queue_view *view)
     trm_queue_totals self = {.succeeded = table->succeeded,
                              .failed = table->failed,
                              .unsuccessful = table->failures.count,
-                             .allocations = TRM_ITEMS_COUNT(&view->live, trm_queue_allocation)};
+                             .allocations = view->live.count};
     trm_int_pair pair;
     for (size_t at = 0; trm_int_map_next(&table->submissions, &at, &pair);) {
         trm_queue_row row = trm_queue_view_judge(view, trm_queue_table_find(table, pair.key));
         add_row(&self, &row);
     }
     for (size_t i = 0; i < self.allocations; i++)
-        self.cores += TRM_ITEMS(&view->live, trm_queue_allocation)[i].profile.cores;
+        self.cores += view->live.at[i].profile.cores;
     judge(&self);
     return self;
 }

@@ -19,12 +19,12 @@
 
 static size_t count_live(const trm_queue_view *self)
 {
-    return TRM_ITEMS_COUNT(&self->live, trm_queue_allocation);
+    return self->live.count;
 }
 
 static const trm_queue_allocation *live_at(const trm_queue_view *self, size_t at)
 {
-    return TRM_ITEMS(&self->live, trm_queue_allocation) + at;
+    return self->live.at + at;
 }
 
 trm_status trm_queue_view_begin(trm_queue_view *self, uint64_t wall_ms, trm_err *err)
@@ -38,7 +38,7 @@ trm_status trm_queue_view_begin(trm_queue_view *self, uint64_t wall_ms, trm_err 
         if (one->by.allocation == self->leaving || trm_queue_seems_dead(one, wall_ms))
             has_memory &= trm_int_map_put(&dead, one->by.allocation, 1);
         else
-            trm_put_bytes(&self->live, one, sizeof *one);
+            TRM_PUSH(&self->live, *one);
     }
     for (size_t at = 0; trm_int_map_next(&table->holders, &at, &held);) {
         uint64_t id = trm_queue_ref_id(held.key);
@@ -46,7 +46,7 @@ trm_status trm_queue_view_begin(trm_queue_view *self, uint64_t wall_ms, trm_err 
             has_memory &= trm_int_map_put(&self->running, id, trm_int_map_get(&self->running, id) + 1);
     }
     trm_int_map_close(&dead);
-    return has_memory && trm_writer_ok(&self->live) ? TRM_OK : trm_queue_no_memory(err);
+    return has_memory && !self->live.failed ? TRM_OK : trm_queue_no_memory(err);
 }
 
 static bool has_name(const char *dir, const char *name)
@@ -76,14 +76,14 @@ void trm_queue_view_close(trm_queue_view *self)
 {
     trm_queue_close(&self->queue);
     TRM_VEC_CLOSE(&self->rows);
-    trm_writer_close(&self->live);
+    TRM_VEC_CLOSE(&self->live);
     trm_int_map_close(&self->running);
 }
 
 trm_status trm_queue_view_refresh(trm_queue_view *self, trm_err *err)
 {
     trm_status status = trm_queue_follow(&self->queue, err);
-    trm_writer_reset(&self->live);
+    TRM_VEC_RESET(&self->live);
     trm_int_map_close(&self->running);
     return status == TRM_OK ? trm_queue_view_begin(self, trm_clock_wall_ms(), err) : status;
 }

@@ -41,9 +41,9 @@ typedef struct trm_queue_view {
     uint64_t wall_ms;
     uint64_t leaving; /* an allocation that no longer counts; 0: none */
     TRM_VEC(trm_queue_row) rows;
-    uint64_t left_out;   /* submissions */
-    bool lacks_history;  /* those left out have been purged */
-    trm_writer live;     /* trm_queue_allocation */
+    uint64_t left_out;  /* submissions */
+    bool lacks_history; /* those left out have been purged */
+    TRM_VEC(trm_queue_allocation) live;
     trm_int_map running; /* by submission */
 } trm_queue_view;
 

@@ -551,10 +551,10 @@ static void put_counters(const composing *c)
 
 static void put_bindings(const composing *c)
 {
-    char path[TRM_FS_PATH_BYTES_MAX + 32];
+    char path[TRM_FS_PATH_BYTES_MAX];
     uint8_t *bytes = NULL;
     size_t len;
-    snprintf(path, sizeof path, "%s/" TRM_BINDINGS_NAME, c->history->look.state_dir);
+    trm_fs_path(path, "%s/" TRM_BINDINGS_NAME, c->history->look.state_dir);
     if (trm_fs_read_whole(trm_fs_posix(), path, BINDINGS_BYTES_MAX, &bytes, &len, NULL) == TRM_OK)
         trm_json_text(c->json, "bindings", (const char *)bytes, len);
     free(bytes);
@@ -690,12 +690,12 @@ void trm_report_compose(const trm_history *history, const trm_findings *findings
  * killed rank leaves no temporary file. */
 static trm_status save(const trm_history *history, const trm_writer *page_out, const char *path, trm_err *err)
 {
-    char own[TRM_FS_PATH_BYTES_MAX + 32];
+    char own[TRM_FS_PATH_BYTES_MAX];
     trm_fs *fs = trm_fs_posix();
     trm_file *file;
     if (path)
         return trm_fs_write_whole(fs, path, page_out->data, page_out->len, TRM_FS_SHARED, err);
-    snprintf(own, sizeof own, "%s/" TRM_REPORT_NAME, history->look.state_dir);
+    trm_fs_path(own, "%s/" TRM_REPORT_NAME, history->look.state_dir);
     trm_status status = fs->ops->open(fs, own, TRM_FS_WRITE | TRM_FS_CREATE | TRM_FS_TRUNCATE, &file, err);
     if (status != TRM_OK)
         return status;

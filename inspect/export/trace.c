@@ -290,10 +290,10 @@ static trm_status take_commands(tracing *self, const char *dir, trm_err *err)
 static trm_status take_all(tracing *self, const char *dir, const trm_state_look *look, uint64_t *damaged,
                            trm_err *err)
 {
-    char farm[TRM_FS_PATH_BYTES_MAX + sizeof TRM_FARM_NAME];
+    char farm[TRM_FS_PATH_BYTES_MAX];
     if (!look)
         return take_commands(self, dir, err);
-    snprintf(farm, sizeof farm, "%.*s/" TRM_FARM_NAME, (int)sizeof look->output_dir - 1, look->output_dir);
+    trm_fs_path(farm, "%s/" TRM_FARM_NAME, look->output_dir);
     trm_status status = trm_is_queue(farm) ? take_commands(self, dir, err) : TRM_OK;
     return status == TRM_OK ? trm_read_events(look->state_dir, take, self, damaged, err) : status;
 }

@@ -45,8 +45,8 @@ static void add_wait(trm_findings *self, const trm_queue_row *oldest, uint64_t s
 
 static void add_silent(trm_findings *self, const trm_queue_view *view)
 {
-    const trm_queue_allocation *live = TRM_ITEMS(&view->live, trm_queue_allocation);
-    for (size_t i = 0; i < TRM_ITEMS_COUNT(&view->live, trm_queue_allocation); i++) {
+    const trm_queue_allocation *live = view->live.at;
+    for (size_t i = 0; i < view->live.count; i++) {
         if (view->wall_ms <= live[i].last_ms + TRM_QUEUE_SILENT_MS)
             continue;
         trm_finding *made = trm_findings_add(self, "silent", UINT32_MAX, TRM_FINDING_ENDS);

@@ -7,6 +7,7 @@
 #include "inspect/history/history_commands.h"
 #include "inspect/history/history_store.h"
 #include "inspect/status/job_status.h"
+#include "runtime/base/array.h"
 #include "scheduler/state/interim.h"
 
 #include <errno.h>
@@ -74,14 +75,8 @@ static void take_unlisted(const reading *r)
                     .bytes_in = number(r, "bytes_in")};
     if (sum.kind == TRM_STAGE_KINDS)
         return;
-    if (self->unlisted_count == self->unlisted_room) {
-        size_t room = self->unlisted_room ? self->unlisted_room * 2 : 256;
-        trm_unlisted *made = realloc(self->unlisted, room * sizeof *made);
-        if (!made)
-            return;
-        self->unlisted = made;
-        self->unlisted_room = room;
-    }
+    if (!TRM_RESERVE(self->unlisted, self->unlisted_room, self->unlisted_count + 1))
+        return;
     /* The interval starts at the previous summary of the same kind, if that is recent. */
     for (size_t i = self->unlisted_count; i-- > 0 && self->unlisted[i].sum.to_ms > sum.from_ms;)
         if (self->unlisted[i].sum.kind == sum.kind)
@@ -356,7 +351,7 @@ static trm_status read_events_of(const char *state_dir, uint64_t term,
                                  void (*one)(void *context, json_t *event), void *context, uint64_t *damaged,
                                  trm_err *err)
 {
-    char path[TRM_INTERIM_PATH_BYTES], *line = NULL;
+    char path[TRM_FS_PATH_BYTES_MAX], *line = NULL;
     size_t room = 0;
     ssize_t len;
     trm_interim_path(path, state_dir, term, TRM_EVENTS_NAME);
@@ -404,10 +399,10 @@ static trm_status read_events(trm_history *self, trm_err *err)
 
 static void read_plan(trm_history *self)
 {
-    char path[TRM_FS_PATH_BYTES_MAX + 32];
+    char path[TRM_FS_PATH_BYTES_MAX];
     uint8_t *bytes = NULL;
     size_t len;
-    snprintf(path, sizeof path, "%s/" TRM_PLAN_NAME, self->look.state_dir);
+    trm_fs_path(path, "%s/" TRM_PLAN_NAME, self->look.state_dir);
     if (trm_fs_read_whole(trm_fs_posix(), path, PLAN_BYTES_MAX, &bytes, &len, NULL) != TRM_OK)
         return;
     self->has_plan = trm_plan_decode(&self->plan, bytes, len, NULL) == TRM_OK;
@@ -422,7 +417,7 @@ static trm_status take_crash(const char *name, void *context)
     size_t len = 0;
     if (!trm_is_crash_name(name) || self->crashes++)
         return TRM_OK;
-    snprintf(path, sizeof path, "%s/%s", self->look.state_dir, name);
+    trm_fs_path(path, "%s/%s", self->look.state_dir, name);
     trm_fs_read_whole(trm_fs_posix(), path, CRASH_BYTES_MAX, &bytes, &len, NULL);
     self->crash_name = trm_history_keep(self, name);
     self->crash_headline = len ? trm_history_keep(self, (const char *)bytes) : "Trireme crashed";

@@ -52,10 +52,10 @@ static bool has_joined(const updating *self, const trm_queue_allocation *one)
 /* Returns how many there are. */
 static size_t put_joined(updating *self)
 {
-    const trm_queue_allocation *live = TRM_ITEMS(&self->view.live, trm_queue_allocation);
+    const trm_queue_allocation *live = self->view.live.at;
     size_t count = 0;
     trm_json_list(&self->json, "joined");
-    for (size_t i = 0; i < TRM_ITEMS_COUNT(&self->view.live, trm_queue_allocation); i++) {
+    for (size_t i = 0; i < self->view.live.count; i++) {
         if (!has_joined(self, &live[i]))
             continue;
         count++;

@@ -38,8 +38,7 @@ trm_status trm_record_read(const char *state_dir, trm_fs *fs, json_t **record, u
                            trm_err *err)
 {
     char path[TRM_FS_PATH_BYTES_MAX];
-    if ((size_t)snprintf(path, sizeof path, "%s/" TRM_STATUS_NAME, state_dir) >= sizeof path)
-        return trm_err_set(err, TRM_EINPUT, "the path is too long: %.200s…", state_dir);
+    trm_fs_path(path, "%s/" TRM_STATUS_NAME, state_dir);
     trm_status status = trm_interim_read_status(fs, state_dir, bytes, len, err);
     if (status != TRM_OK)
         return status;

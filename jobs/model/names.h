@@ -55,7 +55,7 @@
 #define TRM_LOG_NAME "log"
 #define TRM_EVENTS_NAME "events.jsonl"
 #define TRM_STDERR_NAME "stderr"
-#define TRM_SURVEYS_NAME "surveys" /* workers/input/sets/survey_claim.h */
+#define TRM_SURVEYS_NAME "surveys" /* workers/input/sets/overlaps.c */
 #define TRM_SKIPPED_NAME "skipped"
 #define TRM_STATUS_NAME "status.json"
 #define TRM_BINDINGS_NAME "bindings"

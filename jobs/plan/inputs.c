@@ -8,6 +8,7 @@
 #include "jobs/model/results/manifest.h"
 #include "jobs/model/names.h"
 #include "jobs/plan/text_encoding.h"
+#include "runtime/base/array.h"
 #include "runtime/os/background.h"
 #include "runtime/base/diag.h"
 #include "runtime/os/parallel.h"
@@ -227,14 +228,8 @@ static int by_name(const void *a, const void *b)
 
 static bool keep_entry(entry_list *self, const struct dirent *found)
 {
-    if (self->count == self->room) {
-        size_t room = self->room ? self->room * 2 : 64;
-        entry *entries = realloc(self->entries, room * sizeof *entries);
-        if (!entries)
-            return false;
-        self->entries = entries;
-        self->room = room;
-    }
+    if (!TRM_RESERVE(self->entries, self->room, self->count + 1))
+        return false;
     char *name = strdup(found->d_name);
     if (!name)
         return false;
@@ -451,14 +446,8 @@ static trm_status keep_name(expansion *self, const char *name, named from)
     trm_status status = set_path(self, name);
     if (status != TRM_OK)
         return status;
-    if (self->named_count == self->named_room) {
-        uint32_t room = self->named_room ? self->named_room * 2 : 16;
-        named *grown = realloc(self->named, room * sizeof *grown);
-        if (!grown)
-            return trm_inputs_refuse(self->path, ENOMEM, self->err);
-        self->named = grown;
-        self->named_room = room;
-    }
+    if (!TRM_RESERVE(self->named, self->named_room, self->named_count + 1))
+        return trm_inputs_refuse(self->path, ENOMEM, self->err);
     from.path = strdup(self->path);
     if (!from.path)
         return trm_inputs_refuse(self->path, ENOMEM, self->err);
@@ -705,7 +694,7 @@ static trm_status add_in_output(expansion *self, const named *at)
     char path[PATH_MAX + sizeof TRM_SUCCESS_NAME];
     place at_risk = {.there = false};
     bool itself = is_same_place(&at->place, &self->output);
-    snprintf(path, sizeof path, "%s/" TRM_SUCCESS_NAME, self->spec->output_dir);
+    trm_fs_path(path, "%s/" TRM_SUCCESS_NAME, self->spec->output_dir);
     trm_status status = itself && self->spec->overwrite ? find_place(&at_risk, path, self->err) : TRM_OK;
     if (status != TRM_OK)
         return status;

@@ -30,7 +30,7 @@ static trm_status warn_of_size(const json_t *part, void *context)
     sizing *self = context;
     char path[TRM_FS_PATH_BYTES_MAX];
     uint64_t bytes = trm_json_get_u64(part, "bytes", 0);
-    snprintf(path, sizeof path, "%s/%s", self->dir, trm_json_get_string(part, "name", ""));
+    trm_fs_path(path, "%s/%s", self->dir, trm_json_get_string(part, "name", ""));
     self->parts_left--;
     if (!has_other_size(self->fs, path, bytes))
         return self->parts_left ? TRM_OK : TRM_EOF;

@@ -47,10 +47,6 @@ void trm_put_bytes(trm_writer *self, const void *bytes, size_t len);
 void trm_put_blob(trm_writer *self, const void *bytes, size_t len);
 void trm_put_string(trm_writer *self, const char *text);
 
-/* A writer also serves as an array of structs. */
-#define TRM_ITEMS(writer, type) ((type *)(void *)(writer)->data)
-#define TRM_ITEMS_COUNT(writer, type) ((writer)->len / sizeof(type))
-
 /* A cursor over borrowed bytes. */
 typedef struct trm_reader {
     const uint8_t *at;

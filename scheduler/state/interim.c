@@ -11,7 +11,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define PATH_BYTES TRM_INTERIM_PATH_BYTES
+#define PATH_BYTES TRM_FS_PATH_BYTES_MAX
 #define FILE_BYTES_MAX (64u << 20)
 #define USUAL 0u /* in place of a term */
 
@@ -20,10 +20,10 @@
 const char *trm_interim_path(char out[PATH_BYTES], const char *state_dir, uint64_t term, const char *name)
 {
     if (term == USUAL)
-        snprintf(out, PATH_BYTES, "%s/%s", state_dir, name);
+        trm_fs_path(out, "%s/%s", state_dir, name);
     else
-        snprintf(out, PATH_BYTES, "%s/" TRM_INTERIM_NAME "/%" PRIu64 "%s%s", state_dir, term,
-                 name[0] ? "/" : "", name);
+        trm_fs_path(out, "%s/" TRM_INTERIM_NAME "/%" PRIu64 "%s%s", state_dir, term, name[0] ? "/" : "",
+                    name);
     return out;
 }
 

@@ -9,10 +9,8 @@
 
 #include "runtime/os/fs.h"
 
-#define TRM_INTERIM_PATH_BYTES (TRM_FS_PATH_BYTES_MAX + 128)
-
 /* Returns `out`. The term 0 gives the usual file. Does not block. */
-const char *trm_interim_path(char out[TRM_INTERIM_PATH_BYTES], const char *state_dir, uint64_t term,
+const char *trm_interim_path(char out[TRM_FS_PATH_BYTES_MAX], const char *state_dir, uint64_t term,
                              const char *name);
 /* Returns the lowest term above `after` that has an interim record, or 0. */
 uint64_t trm_interim_next(trm_fs *fs, const char *state_dir, uint64_t after);

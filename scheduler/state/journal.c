@@ -29,7 +29,7 @@ typedef struct record_write {
     trm_err err;
     const char *state_dir;
     uint64_t term; /* of the interim record; 0: the write goes to a usual file */
-    char path[TRM_INTERIM_PATH_BYTES];
+    char path[TRM_FS_PATH_BYTES_MAX];
 } record_write;
 
 static void run(trm_work *work)

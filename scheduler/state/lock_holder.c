@@ -25,7 +25,6 @@
 #define CRC_AT (LINE_BYTES - 9u) /* eight digits and a newline */
 #define LOOK_MS 250u
 #define CLAIMS_MAX 8u /* that a launch loses before it gives up */
-#define DIR_BYTES (TRM_FS_PATH_BYTES_MAX + sizeof TRM_STATE_DIR_NAME)
 
 typedef struct holder {
     char boot[64], host[TRM_HOLDER_HOST_BYTES];
@@ -165,15 +164,14 @@ static void fence_if_unended(const char *line, trm_fs *fs, const trm_spec *spec)
         trm_takeovers_add(spec, takeovers, fs, NULL);
 }
 
-static const char *claims_dir(const trm_spec *spec, char out[DIR_BYTES])
+static const char *claims_dir(const trm_spec *spec, char out[TRM_FS_PATH_BYTES_MAX])
 {
-    snprintf(out, DIR_BYTES, "%s/" TRM_STATE_DIR_NAME, spec->output_dir);
-    return out;
+    return trm_fs_path(out, "%s/" TRM_STATE_DIR_NAME, spec->output_dir);
 }
 
 void trm_lock_holder_clear(trm_file *lock, const trm_spec *spec, uint64_t claim)
 {
-    char dir[DIR_BYTES];
+    char dir[TRM_FS_PATH_BYTES_MAX];
     lock->fs->ops->truncate(lock, 0, NULL);
     if (claim)
         trm_launch_claim_make(&(trm_launch_claim){.number = claim + 1}, lock->fs, claims_dir(spec, dir),
@@ -205,7 +203,7 @@ trm_status trm_lock_holder_check(trm_file *lock, const trm_spec *spec, trm_err *
 static trm_status claim_turn(trm_launch_claim *own, const char *ended, trm_file *lock, const trm_spec *spec,
                              trm_err *err)
 {
-    char dir[DIR_BYTES];
+    char dir[TRM_FS_PATH_BYTES_MAX];
     trm_status status = TRM_AGAIN;
     for (unsigned i = 0; i < CLAIMS_MAX && status == TRM_AGAIN; i++) {
         status = trm_launch_claim_read(own, lock->fs, claims_dir(spec, dir), NULL);

@@ -10,11 +10,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-trm_status trm_state_path(char out[TRM_FS_PATH_BYTES_MAX], const char *dir, const char *name, trm_err *err)
-{
-    return trm_fs_check_path(trm_fs_path(out, "%s/%s", dir, name), TRM_EOUTPUT, err);
-}
-
 /* A job's files in a state directory, except the lock. The identity is removed first, and durably, so that
  * any leftovers belong to no job. */
 static const char *const state_names[] = {TRM_IDENTITY_NAME,

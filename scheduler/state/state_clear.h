@@ -6,9 +6,6 @@
 #include "jobs/model/spec.h"
 #include "runtime/os/fs.h"
 
-/* dir/name; TRM_EOUTPUT: too long. */
-trm_status trm_state_path(char out[TRM_FS_PATH_BYTES_MAX], const char *dir, const char *name, trm_err *err);
-
 /* Removes all of a job's files from a state directory, except the lock. The identity is removed first, and
  * durably. */
 trm_status trm_state_clear(trm_fs *fs, const char *dir, trm_err *err);

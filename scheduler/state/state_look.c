@@ -18,9 +18,7 @@
 
 static trm_status join(char out[PATH_BYTES], const char *dir, const char *name, trm_err *err)
 {
-    if ((size_t)snprintf(out, PATH_BYTES, "%s/%s", dir, name) < PATH_BYTES)
-        return TRM_OK;
-    return trm_err_set(err, TRM_EINPUT, "the path is too long: %.200s…", dir);
+    return trm_fs_check_path(trm_fs_path(out, "%s/%s", dir, name), TRM_EINPUT, err);
 }
 
 /* A series of file probes that stops at the first error other than "not found". */
@@ -129,7 +127,7 @@ bool trm_state_has_nothing_done(const char *state_dir, trm_fs *fs)
     trm_state_progress progress = trm_state_read_progress(state_dir, fs);
     if (!progress.has_ended || progress.has_map_done || progress.has_reduce_done)
         return false;
-    snprintf(path, sizeof path, "%s/" TRM_TASK_STATES_NAME, state_dir);
+    trm_fs_path(path, "%s/" TRM_TASK_STATES_NAME, state_dir);
     return fs->ops->check_owner(fs, path, NULL) == TRM_ELOST;
 }
 

@@ -20,14 +20,17 @@ typedef struct places {
     bool has_old, has_half, has_replaced, has_output;
 } places;
 
-static trm_status find_places(const char *dir, places *out, trm_err *err)
+static const char *private_dir(char out[PATH_BYTES], const char *output_dir)
 {
-    trm_status status = trm_state_path(out->old, dir, TRM_OLD_NAME, err);
-    if (status == TRM_OK)
-        status = trm_state_path(out->half, dir, TRM_OLD_NAME ".new", err);
-    if (status == TRM_OK)
-        status = trm_state_path(out->replaced, dir, TRM_REPLACED_NAME, err);
-    return status == TRM_OK ? trm_state_path(out->output, out->old, OLD_OUTPUT_NAME, err) : status;
+    return trm_fs_path(out, "%s/" TRM_STATE_DIR_NAME, output_dir);
+}
+
+static void find_places(const char *dir, places *out)
+{
+    trm_fs_path(out->old, "%s/" TRM_OLD_NAME, dir);
+    trm_fs_path(out->half, "%s/" TRM_OLD_NAME ".new", dir);
+    trm_fs_path(out->replaced, "%s/" TRM_REPLACED_NAME, dir);
+    trm_fs_path(out->output, "%s/" TRM_OLD_NAME "/" OLD_OUTPUT_NAME, dir);
 }
 
 /* A path that cannot be examined is assumed to exist. */
@@ -62,9 +65,8 @@ static trm_status find_own_dir(trm_fs *fs, const char *path, bool *out, trm_err 
 /* Builds the paths and checks which exist. Callers remove state based on the result. */
 static trm_status look(trm_fs *fs, const char *dir, places *out, trm_err *err)
 {
-    trm_status status = find_places(dir, out, err);
-    if (status == TRM_OK)
-        status = find_own_dir(fs, out->old, &out->has_old, err);
+    find_places(dir, out);
+    trm_status status = find_own_dir(fs, out->old, &out->has_old, err);
     if (status == TRM_OK)
         status = find_own_dir(fs, out->half, &out->has_half, err);
     if (status == TRM_OK)
@@ -96,11 +98,9 @@ static trm_status move_one(const char *name, void *context)
     char from[PATH_BYTES], to[PATH_BYTES];
     if (self->takes && !self->takes(name))
         return TRM_OK;
-    trm_status status = trm_state_path(from, self->from, name, self->err);
-    if (status == TRM_OK)
-        status = trm_state_path(to, self->to, name, self->err);
-    if (status == TRM_OK)
-        status = self->fs->ops->check_owner(self->fs, from, self->err);
+    trm_fs_path(from, "%s/%s", self->from, name);
+    trm_fs_path(to, "%s/%s", self->to, name);
+    trm_status status = self->fs->ops->check_owner(self->fs, from, self->err);
     if (status == TRM_OK)
         status = self->fs->ops->rename(self->fs, from, to, self->err);
     if (status == TRM_OK) {
@@ -139,9 +139,8 @@ static trm_status rename_dir(trm_fs *fs, const char *from, const char *to, trm_e
 static trm_status put_aside(trm_fs *fs, const char *dir, trm_err *err)
 {
     places at;
-    trm_status status = find_places(dir, &at, err);
-    if (status == TRM_OK)
-        status = trm_fs_make_own_dir(fs, at.half, err);
+    find_places(dir, &at);
+    trm_status status = trm_fs_make_own_dir(fs, at.half, err);
     if (status == TRM_AGAIN)
         status = TRM_OK;
     moving names = {.fs = fs, .from = dir, .to = at.half, .takes = trm_state_is_own_name, .err = err};
@@ -170,8 +169,7 @@ static trm_status put_back(trm_fs *fs, const char *dir, trm_err *err)
 trm_status trm_replace_find_pending(trm_fs *fs, const char *output_dir, bool *out, trm_err *err)
 {
     char old[PATH_BYTES];
-    trm_status status = trm_state_path(old, output_dir, TRM_STATE_DIR_NAME "/" TRM_OLD_NAME, err);
-    return status == TRM_OK ? find_name(fs, old, out, err) : status;
+    return find_name(fs, trm_fs_path(old, "%s/" TRM_STATE_DIR_NAME "/" TRM_OLD_NAME, output_dir), out, err);
 }
 
 bool trm_replace_pending(trm_fs *fs, const char *output_dir)
@@ -186,8 +184,7 @@ bool trm_replace_is_switching(trm_fs *fs, const char *output_dir)
 {
     char dir[PATH_BYTES];
     places at;
-    return trm_state_path(dir, output_dir, TRM_STATE_DIR_NAME, NULL) != TRM_OK ||
-           look(fs, dir, &at, NULL) != TRM_OK || at.has_output || at.has_replaced;
+    return look(fs, private_dir(dir, output_dir), &at, NULL) != TRM_OK || at.has_output || at.has_replaced;
 }
 
 trm_status trm_replace_in_the_way(const char *path, trm_err *err)
@@ -220,13 +217,13 @@ static bool is_result(const char *name)
 }
 
 /* Prepares the same move for the subdirectory `name`. */
-static trm_status descend(const moving *self, const char *name, char paths[2][PATH_BYTES], moving *out)
+static void descend(const moving *self, const char *name, char paths[2][PATH_BYTES], moving *out)
 {
     *out = *self;
     out->from = paths[0];
     out->to = paths[1];
-    trm_status status = trm_state_path(paths[0], self->from, name, self->err);
-    return status == TRM_OK ? trm_state_path(paths[1], self->to, name, self->err) : status;
+    trm_fs_path(paths[0], "%s/%s", self->from, name);
+    trm_fs_path(paths[1], "%s/%s", self->to, name);
 }
 
 /* Sets files->parts from the manifest that has been moved. An unfinished job has none. */
@@ -256,9 +253,8 @@ static trm_status check_part(const char *name, void *context)
     bool is_dir = false;
     if (!is_result(name) || !trm_is_part_name(name, &number))
         return TRM_OK;
-    trm_status status = trm_state_path(path, files->from, name, files->err);
-    if (status == TRM_OK)
-        status = trm_fs_is_dir(files->fs, path, &is_dir, files->err);
+    trm_fs_path(path, "%s/%s", files->from, name);
+    trm_status status = trm_fs_is_dir(files->fs, path, &is_dir, files->err);
     if (files->moved)
         __atomic_add_fetch(files->moved, 1, __ATOMIC_RELAXED);
     return is_dir || number >= files->parts ? trm_replace_in_the_way(path, files->err) : status;
@@ -295,9 +291,9 @@ static trm_status restore_named(const char *name, void *context)
 {
     char paths[2][PATH_BYTES];
     moving files;
-    trm_status status = descend(context, name, paths, &files);
-    if (status != TRM_OK || is_result(name) || !is_there(files.fs, files.to))
-        return status;
+    descend(context, name, paths, &files);
+    if (is_result(name) || !is_there(files.fs, files.to))
+        return TRM_OK;
     ((moving *)context)->count++;
     return restore_files(&files);
 }
@@ -380,15 +376,15 @@ static trm_status take_named(const char *name, void *context)
     const switching *self = context;
     char paths[2][PATH_BYTES];
     moving files;
-    trm_status status = descend(self->top, name, paths, &files);
-    if (status != TRM_OK || name[0] == '.')
-        return status;
+    descend(self->top, name, paths, &files);
+    if (name[0] == '.')
+        return TRM_OK;
     if (files.moved) /* examining many of the user's files is progress, too */
         __atomic_add_fetch(files.moved, 1, __ATOMIC_RELAXED);
     bool needed = is_new_output(self, name), old = is_old_output(self, name, files.from);
     if (!needed && !old)
         return TRM_OK;
-    status = files.fs->ops->check_owner(files.fs, files.from, files.err);
+    trm_status status = files.fs->ops->check_owner(files.fs, files.from, files.err);
     if (status == TRM_OK)
         status = check_plain_dir(files.fs, files.from, files.err);
     if (status == TRM_ELOST && needed)
@@ -441,8 +437,8 @@ static trm_status remove_if_empty(const char *name, void *context)
     char path[PATH_BYTES];
     /* A directory that is used again keeps its permissions. A driver may not have run the output's job. */
     bool stays = is_new_output(self, name) && !self->metadata->has_driver;
-    if (!is_result(name) && !stays && trm_state_path(path, files->from, name, NULL) == TRM_OK &&
-        check_plain_dir(files->fs, path, NULL) == TRM_OK)
+    trm_fs_path(path, "%s/%s", files->from, name);
+    if (!is_result(name) && !stays && check_plain_dir(files->fs, path, NULL) == TRM_OK)
         files->fs->ops->remove(files->fs, path, NULL);
     return TRM_OK;
 }
@@ -451,9 +447,7 @@ trm_status trm_replace_begin(trm_fs *fs, const trm_spec *spec, bool shared, trm_
 {
     char dir[PATH_BYTES];
     places at;
-    trm_status status = trm_state_path(dir, spec->output_dir, TRM_STATE_DIR_NAME, err);
-    if (status == TRM_OK)
-        status = look(fs, dir, &at, err);
+    trm_status status = look(fs, private_dir(dir, spec->output_dir), &at, err);
     if (status == TRM_OK && shared) /* recovery judges the state directory by the names in this one */
         status = fs->ops->sync_dir(fs, dir, err);
     bool pending = status == TRM_OK && at.has_old;
@@ -471,17 +465,14 @@ trm_status trm_replace_make_room(trm_fs *fs, const char *output_dir, const trm_m
 {
     char dir[PATH_BYTES];
     places at;
-    trm_status status = trm_state_path(dir, output_dir, TRM_STATE_DIR_NAME, err);
-    if (status == TRM_OK)
-        status = look(fs, dir, &at, err);
+    trm_status status = look(fs, private_dir(dir, output_dir), &at, err);
     if (status != TRM_OK || !at.has_old)
         return status;
     moving files = {.fs = fs, .from = output_dir, .to = at.output, .moved = moved, .err = err};
     status = take_result(&files, metadata);
     if (status == TRM_OK)
         status = rename_dir(fs, at.old, at.replaced, err);
-    if (status == TRM_OK)
-        status = trm_state_path(at.output, at.replaced, OLD_OUTPUT_NAME, err);
+    trm_fs_path(at.output, "%s/" OLD_OUTPUT_NAME, at.replaced);
     if (status == TRM_OK)
         return fs->ops->list(fs, at.output, remove_if_empty,
                              &(switching){.top = &files, .metadata = metadata}, err);
@@ -497,9 +488,7 @@ trm_status trm_replace_give_up(trm_fs *fs, const char *output_dir, const char *s
 {
     char dir[PATH_BYTES];
     places at, elsewhere;
-    trm_status status = trm_state_path(dir, output_dir, TRM_STATE_DIR_NAME, err);
-    if (status == TRM_OK)
-        status = look(fs, dir, &at, err);
+    trm_status status = look(fs, private_dir(dir, output_dir), &at, err);
     if (status == TRM_OK)
         status = look(fs, state_dir, &elsewhere, err);
     if (status != TRM_OK)
@@ -518,11 +507,8 @@ trm_status trm_replace_recover(trm_fs *fs, const char *output_dir, const char *l
 {
     char dir[PATH_BYTES], identity[PATH_BYTES];
     places at, elsewhere;
-    trm_status status = trm_state_path(dir, output_dir, TRM_STATE_DIR_NAME, err);
-    if (status == TRM_OK)
-        status = trm_state_path(identity, lies, TRM_IDENTITY_NAME, err);
-    if (status == TRM_OK)
-        status = look(fs, dir, &at, err);
+    trm_fs_path(identity, "%s/" TRM_IDENTITY_NAME, lies);
+    trm_status status = look(fs, private_dir(dir, output_dir), &at, err);
     if (status == TRM_OK)
         status = look(fs, state_dir, &elsewhere, err);
     bool begun = false;
@@ -549,11 +535,8 @@ trm_status trm_replace_discard(trm_fs *fs, const trm_spec *spec, trm_err *err)
 {
     char dir[PATH_BYTES];
     places at, elsewhere;
-    trm_status status = trm_state_path(dir, spec->output_dir, TRM_STATE_DIR_NAME, err);
-    if (status == TRM_OK)
-        status = look(fs, dir, &at, err);
-    if (status == TRM_OK)
-        status = find_places(spec->state_dir, &elsewhere, err);
+    trm_status status = look(fs, private_dir(dir, spec->output_dir), &at, err);
+    find_places(spec->state_dir, &elsewhere);
     if (status != TRM_OK || !at.has_replaced)
         return status;
     status = remove_durably(fs, elsewhere.old, err);
@@ -565,9 +548,8 @@ void trm_replace_end(trm_fs *fs, const trm_spec *spec)
     char manifest[PATH_BYTES];
     trm_err err = {0};
     bool complete = false;
-    trm_status status = trm_state_path(manifest, spec->output_dir, TRM_SUCCESS_NAME, &err);
-    if (status == TRM_OK)
-        status = find_name(fs, manifest, &complete, &err);
+    trm_fs_path(manifest, "%s/" TRM_SUCCESS_NAME, spec->output_dir);
+    trm_status status = find_name(fs, manifest, &complete, &err);
     if (status == TRM_OK && complete && trm_replace_discard(fs, spec, &err) != TRM_OK)
         trm_debug("could not remove all of the old result: %s", err.text);
 }

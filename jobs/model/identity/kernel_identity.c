@@ -1,10 +1,11 @@
 #include "jobs/model/identity/kernel_identity.h"
 
+#include "runtime/base/fnv.h"
+
 #include <string.h>
 
 #define REVISION_TAG 0xb0d1ed00u /* the low byte is the revision */
-#define HASH_START 0xcbf29ce484222325u
-#define HEADER_HASH 256u /* larger than any trm_format */
+#define HEADER_HASH 256u         /* larger than any trm_format */
 
 /* `hashed` lists the parameters that stored jobs have hashed even at their defaults, in order, each with its
  * type then: string, unsigned, integer, floating point or bool. The lists are part of the stored format and
@@ -68,25 +69,17 @@ static void take_param(hashed_param *self, const trm_declared_param *param)
     take_value(self, param, param->variable);
 }
 
-/* FNV-1a suffices: parameters are not hostile input. */
-static uint64_t mix(uint64_t hash, const void *bytes, size_t len)
-{
-    for (size_t i = 0; i < len; i++)
-        hash = (hash ^ ((const uint8_t *)bytes)[i]) * 0x100000001b3u;
-    return hash;
-}
-
 static uint64_t mix_param(uint64_t hash, const hashed_param *param)
 {
-    hash = mix(hash, param->name, strlen(param->name) + 1);
-    return mix(mix(hash, &param->type, sizeof param->type), param->bytes, param->len);
+    hash = trm_fnv(hash, param->name, strlen(param->name) + 1);
+    return trm_fnv(trm_fnv(hash, &param->type, sizeof param->type), param->bytes, param->len);
 }
 
 /* Hashes the parameters of a `hashed` list. Returns their indexes as a bit set. */
 static uint64_t hash_listed(trm_metadata *metadata, const trm_declared *declared, const char *list)
 {
     uint64_t listed = 0;
-    metadata->params_hash = HASH_START;
+    metadata->params_hash = TRM_FNV_BASIS;
     for (const char *colon; (colon = strchr(list, ':')); list = colon + 2 + (colon[2] == ' ')) {
         size_t len = (size_t)(colon - list);
         uint32_t i = 0;
@@ -115,7 +108,7 @@ static uint64_t hash_others(const trm_params *defaults, uint64_t listed)
         take_param(&now, &defaults->declared->param[i]);
         take_value(&initial, &defaults->declared->param[i], &defaults->given[i]);
         if (!(listed >> i & 1) && (now.len != initial.len || memcmp(now.bytes, initial.bytes, now.len) != 0))
-            sum += mix_param(HASH_START, &now);
+            sum += mix_param(TRM_FNV_BASIS, &now);
     }
     return sum;
 }
@@ -131,7 +124,7 @@ static uint64_t hash_typed_fields(const trm_params *defaults)
         take_value(&initial, &defaults->declared->param[i], &defaults->given[i]);
         if (now.type == TRM_DECLARE_STRING && strstr(now.name, "field") && now.len > 1 &&
             now.bytes != initial.bytes && strcmp(now.bytes, initial.bytes) == 0)
-            sum += mix_param(HASH_START, &now);
+            sum += mix_param(TRM_FNV_BASIS, &now);
     }
     return sum;
 }
@@ -195,11 +188,13 @@ static uint64_t hash_frozen(const trm_spec *spec)
     uint64_t more = spec->format + (spec->header ? HEADER_HASH : 0);
     const uint8_t table[] = {(uint8_t)spec->separator[0], (uint8_t)spec->decimal[0]};
     if (table[0] || table[1] || spec->skip_lines)
-        more += mix(mix(HASH_START, table, sizeof table), &spec->skip_lines, sizeof spec->skip_lines);
+        more +=
+            trm_fnv(trm_fnv(TRM_FNV_BASIS, table, sizeof table), &spec->skip_lines, sizeof spec->skip_lines);
     if (spec->where)
-        more += mix(HASH_START, spec->where, strlen(spec->where));
+        more += trm_fnv(TRM_FNV_BASIS, spec->where, strlen(spec->where));
     if (spec->written)
-        more += mix(HASH_START, (const uint8_t[]){'w', (uint8_t)spec->written, (uint8_t)spec->pack}, 3);
+        more +=
+            trm_fnv(TRM_FNV_BASIS, (const uint8_t[]){'w', (uint8_t)spec->written, (uint8_t)spec->pack}, 3);
     return more;
 }
 

@@ -23,9 +23,9 @@ bool trm_is_manifest(const char *head)
 
 trm_status trm_manifest_load(trm_manifest *self, trm_fs *fs, const char *dir, trm_err *err)
 {
-    char path[TRM_FS_PATH_BYTES_MAX + sizeof TRM_SUCCESS_NAME];
+    char path[TRM_FS_PATH_BYTES_MAX];
     *self = (trm_manifest){0};
-    snprintf(path, sizeof path, "%s/" TRM_SUCCESS_NAME, dir);
+    trm_fs_path(path, "%s/" TRM_SUCCESS_NAME, dir);
     trm_status status = trm_fs_read_whole(fs, path, TRM_MANIFEST_BYTES_MAX, &self->text, &self->len, err);
     if (status != TRM_OK || trm_is_manifest((char *)self->text))
         return status;
@@ -113,8 +113,8 @@ static trm_status check_part(const json_t *part, void *context)
     const checking *self = context;
     char path[TRM_FS_PATH_BYTES_MAX];
     const char *name = trm_json_get_string(part, "name", "");
-    bool fits = (size_t)snprintf(path, sizeof path, "%s/%s", self->dir, name) < sizeof path;
-    trm_status status = fits ? find_part(self->found, self->fs, path, self->err) : TRM_ELOST;
+    trm_fs_path(path, "%s/%s", self->dir, name);
+    trm_status status = find_part(self->found, self->fs, path, self->err);
     if (status == TRM_ELOST)
         trm_err_set(self->err, status, "'%.200s' is missing from the result in '%.500s'", name, self->dir);
     return status;

@@ -1273,7 +1273,6 @@ static void blocks_at_every_split(void **state)
     static const char letters[] = "\n\n>a";
     trm_draw random = trm_draw_from(7);
     unsigned most[4] = {0};
-    uint8_t frame[64];
     for (unsigned round = 0; round < 120 / trm_test_divisor(); round++) {
         bool zstd = round % 2;
         char text[64];
