@@ -145,4 +145,4 @@ libtrm_la_SOURCES += jobs/reuse/entries.c jobs/reuse/entries.h
 libtrm_la_SOURCES += jobs/reuse/launch_list.c jobs/reuse/launch_list.h
 libtrm_la_SOURCES += jobs/reuse/reuse_dir.c jobs/reuse/reuse_dir.h
 libtrm_la_SOURCES += jobs/reuse/reuse_note.c jobs/reuse/reuse_note.h
-libtrm_la_SOURCES += jobs/reuse/stored_tasks.c jobs/reuse/stored_tasks.h
+libtrm_la_SOURCES += jobs/reuse/reuse_tasks.c jobs/reuse/reuse_tasks.h

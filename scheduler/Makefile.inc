@@ -1,8 +1,8 @@
 # scheduler/: who decides.
 
-libtrm_la_SOURCES += scheduler/master/campaign/campaign.c scheduler/master/campaign/campaign.h
-libtrm_la_SOURCES += scheduler/master/campaign/stored_check.c scheduler/master/campaign/stored_check.h
-libtrm_la_SOURCES += scheduler/master/campaign/task_claims.c scheduler/master/campaign/task_claims.h
+libtrm_la_SOURCES += scheduler/master/reuse/reuse_dispatch.c scheduler/master/reuse/reuse_dispatch.h
+libtrm_la_SOURCES += scheduler/master/reuse/reuse_check.c scheduler/master/reuse/reuse_check.h
+libtrm_la_SOURCES += scheduler/master/reuse/task_claims.c scheduler/master/reuse/task_claims.h
 libtrm_la_SOURCES += scheduler/master/master.c scheduler/master/master.h
 libtrm_la_SOURCES += scheduler/master/master_end.c scheduler/master/master_self.h
 libtrm_la_SOURCES += scheduler/master/proposals.c scheduler/master/proposals.h
@@ -75,7 +75,7 @@ libtrm_la_SOURCES += scheduler/state/reuse/adoption.c scheduler/state/reuse/adop
 libtrm_la_SOURCES += scheduler/state/reuse/known_versions.c scheduler/state/reuse/known_versions.h
 libtrm_la_SOURCES += scheduler/state/reuse/present_version.c scheduler/state/reuse/present_version.h
 libtrm_la_SOURCES += scheduler/state/reuse/reuse_launch.c scheduler/state/reuse/reuse_launch.h
-libtrm_la_SOURCES += scheduler/state/reuse/store_round.c scheduler/state/reuse/store_round.h
+libtrm_la_SOURCES += scheduler/state/reuse/reuse_round.c scheduler/state/reuse/reuse_round.h
 libtrm_la_SOURCES += scheduler/state/takeover.c scheduler/state/takeover.h
 
 libtrm_la_SOURCES += scheduler/state/run_bundles.c scheduler/state/run_bundles.h

@@ -8,7 +8,7 @@
 #include "cli/query/command_rows.h"
 #include "inspect/status/job_status.h"
 #include "cli/args/usage.h"
-#include "cli/query/campaign_status.h"
+#include "cli/query/reuse_status.h"
 #include "cli/query/queue_status.h"
 #include "cli/query/watch.h"
 
@@ -22,7 +22,7 @@ static int show(const char *dir, bool json)
     }
     int code = trm_standing_exit_status(&at);
     if (!json)
-        trm_standing_print(&at, NULL, trm_campaign_status_print, stdout);
+        trm_standing_print(&at, NULL, trm_reuse_status_print, stdout);
     else if (!at.record)
         trm_error("there is no record yet in '%s'", at.look.state_dir);
     else

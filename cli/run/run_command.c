@@ -23,7 +23,7 @@
 #include "inspect/export/metrics.h"
 #include "launcher/rendezvous.h"
 #include "cli/args/options.h"
-#include "cli/run/campaign_member.h"
+#include "cli/run/reuse_member.h"
 #include "rank/rank.h"
 #include "runtime/os/watchdog.h"
 
@@ -189,8 +189,8 @@ int trm_run_job(int argc, char **argv, const char *command, bool own_program)
             status = trm_kernel_find(&options.spec, &err);
         if (status != TRM_OK)
             code = refuse(status, command, &err);
-        else if (trm_campaign_awaits_member(&options.spec))
-            code = trm_campaign_member_run(&options, argc, argv, command, trm_run_job);
+        else if (trm_reuse_dispatch_awaits_member(&options.spec))
+            code = trm_reuse_member_run(&options, argc, argv, command, trm_run_job);
         else
             code = start(&options, argc, argv, launched, &metrics);
         trm_metrics_end(&metrics, code);

@@ -290,7 +290,7 @@ int trm_under_mpirun_launch(const trm_options *options, int argc, char **argv)
     assert(process.has_divided || (!spec->result && !spec->stdin_path));
     if (process.has_divided && spec->farm) /* `each` or `serve` has composed them */
         arguments = argv;
-    else if (spec->reuse.launch) /* likewise campaign_member.h */
+    else if (spec->reuse.launch) /* likewise reuse_member.h */
         arguments = argv + spec->own_program;
     start_watchdog(spec);
     trm_status status = trm_pipes_open(&pipes, spec, &err);

@@ -61,7 +61,7 @@ static sentence advise_skipping(const trm_history *history, bool blames_record)
 /* Writes the advice for `task`, which failed with `status`. */
 static void put_help(trm_finding *out, const trm_history *history, const trm_past *task, const char *status)
 {
-    static const char for_campaign[] =
+    static const char for_reuse[] =
         " Give it only the failing record. After a fix, `--adopt` keeps the finished tasks.";
     shell_word dir = quoted(history->look.output_dir, "DIR");
     user_code code = code_of(history);
@@ -100,7 +100,7 @@ static void put_help(trm_finding *out, const trm_history *history, const trm_pas
              " %s` prints the %s's messages. `trireme test %s %s` runs it here, without MPI, "
              "under a debugger if you like.%s%s",
              task->task, dir.is, code.name, code.argument, quoted(piece.file->path, "FILE").is,
-             reuses ? for_campaign : "", advise_skipping(history, blames_code).is);
+             reuses ? for_reuse : "", advise_skipping(history, blames_code).is);
     else if (task->kind == TRM_STAGE_REDUCE && !history->farm)
         HELP(out,
              "`trireme logs --task %" PRIu32

@@ -53,7 +53,7 @@ typedef struct expansion {
     char path[PATH_MAX]; /* absolute path of the current entry */
     size_t len;
     place output, state, scratch;
-    place store, campaign_output; /* of --reuse; a helper has an output of its own */
+    place store, reuse_output; /* of --reuse; a helper has an output of its own */
     place result;         /* this command's single file from an earlier run: read only if named explicitly */
     char asked[PATH_MAX]; /* the last directory that find_container checked */
     const place *container; /* the cached result for it */
@@ -339,9 +339,9 @@ static trm_status add_entry(expansion *self, const entry *at, unsigned depth)
     return status;
 }
 
-static bool is_of_campaign(const expansion *self, const place *here)
+static bool is_of_reuse(const expansion *self, const place *here)
 {
-    return is_same_place(here, &self->store) || is_same_place(here, &self->campaign_output);
+    return is_same_place(here, &self->store) || is_same_place(here, &self->reuse_output);
 }
 
 /* Excludes the job's own output and state directories. They may be inside an input directory, and exist when
@@ -350,7 +350,7 @@ static bool is_own(expansion *self, const place *here)
 {
     bool own = is_same_place(here, &self->output) || is_same_place(here, &self->state);
     self->outputs_left_out += own;
-    return own || is_of_campaign(self, here);
+    return own || is_of_reuse(self, here);
 }
 
 static trm_status check_complete(expansion *self)
@@ -732,7 +732,7 @@ static trm_status add_what_it_is(expansion *self, const named *at, bool in_outpu
 {
     if (in_output)
         return add_in_output(self, at);
-    if (S_ISDIR(at->mode) && is_of_campaign(self, &at->place))
+    if (S_ISDIR(at->mode) && is_of_reuse(self, &at->place))
         return TRM_OK;
     if (S_ISDIR(at->mode))
         return is_kept_dir_of_glob(self, at) ? TRM_OK : add_directory(self, at);
@@ -842,7 +842,7 @@ trm_status trm_inputs_expand(const trm_spec *spec, char *const *inputs, unsigned
     if (status == TRM_OK)
         status = find_place(&self->store, spec->reuse.dir, err);
     if (status == TRM_OK)
-        status = find_place(&self->campaign_output, spec->reuse.output, err);
+        status = find_place(&self->reuse_output, spec->reuse.output, err);
     if (status == TRM_OK && !trm_spec_is_passed_on(spec))
         status = find_place(&self->result, spec->result, err);
     if (status == TRM_OK)

@@ -181,7 +181,7 @@ void trm_master_destroy(trm_master *self)
     trm_status_file_close(&self->status);
     trm_serving_close(&self->serving);
     trm_stalls_destroy(self->stalls);
-    trm_campaign_destroy(self->campaign);
+    trm_reuse_dispatch_destroy(self->reuse);
     trm_checkpoints_destroy(self->checkpoints);
     trm_reports_destroy(self->reports);
     trm_publish_destroy(self->publish);
@@ -279,7 +279,7 @@ static trm_status make_job(trm_master *self, trm_err *err)
         status =
             trm_checkpoints_create(&self->checkpoints, self->dispatch, self->replicas, self->outputs, err);
     if (status == TRM_OK && self->config.spec->reuse.dir)
-        status = trm_campaign_create(&self->campaign, self->dispatch, &self->warnings, err);
+        status = trm_reuse_dispatch_create(&self->reuse, self->dispatch, &self->warnings, err);
     if (status == TRM_OK)
         status = trm_stalls_create(&self->stalls, self->dispatch, self->outputs, err);
     return status == TRM_OK ? trm_outputs_begin(self->outputs, self->tasks, self->replicas, err) : status;
@@ -653,10 +653,10 @@ static void forgive_silence(trm_master *self)
 }
 
 /* A helper has nothing to record at its end. */
-static bool campaign_step(trm_master *self, uint64_t *wake_ns)
+static bool reuse_step(trm_master *self, uint64_t *wake_ns)
 {
-    bool any = trm_campaign_step(self->campaign, wake_ns);
-    if (!trm_campaign_has_helped(self->campaign))
+    bool any = trm_reuse_dispatch_step(self->reuse, wake_ns);
+    if (!trm_reuse_dispatch_has_helped(self->reuse))
         return any;
     trm_master_set_end(self, TRM_EXIT_DONE, false, "");
     self->turn.life = TRM_LIFE_END;
@@ -683,9 +683,9 @@ static bool run_step(trm_master *self, uint64_t *wake_ns)
     trm_state_count_step(&self->state_count, &self->turn);
     trm_array_sweeper_step(&self->array_sweeper, &self->turn, self->attempts);
     trm_policy_step(self->policy, wake_ns);
-    if (self->campaign && trm_turn_runs(&self->turn))
-        any |= campaign_step(self, wake_ns);
-    if (trm_campaign_is_looking(self->campaign) || self->turn.life != TRM_LIFE_RUN)
+    if (self->reuse && trm_turn_runs(&self->turn))
+        any |= reuse_step(self, wake_ns);
+    if (trm_reuse_dispatch_is_looking(self->reuse) || self->turn.life != TRM_LIFE_RUN)
         return any;
     if (!trm_checkpoints_are_making_room(self->checkpoints))
         any |= trm_dispatch_step(self->dispatch, wake_ns);
@@ -848,7 +848,7 @@ const trm_exact_total *trm_master_totals(const trm_master *self)
 
 const char *trm_master_phase(const trm_master *self)
 {
-    bool is_looking = trm_campaign_is_looking(self->campaign) && trm_turn_runs(&self->turn);
+    bool is_looking = trm_reuse_dispatch_is_looking(self->reuse) && trm_turn_runs(&self->turn);
     return is_looking || trm_serving_is_starting(&self->serving) ? "starting"
                                                                  : trm_overview_phase(&self->turn);
 }
@@ -874,8 +874,8 @@ void trm_master_progress(const trm_master *self, trm_progress *out)
         trm_serving_progress(&self->serving, out);
     if (!self->stalls)
         return;
-    if (self->campaign)
-        trm_campaign_progress(self->campaign, out);
+    if (self->reuse)
+        trm_reuse_dispatch_progress(self->reuse, out);
     out->outputs_copied = trm_replicas_sums(self->replicas)->made;
     out->outputs_copied_bytes = trm_replicas_sums(self->replicas)->bytes;
     out->copies_used = trm_outputs_replicas_used(self->outputs);

@@ -151,7 +151,7 @@ static bool keeps_nothing(const trm_master *self)
 {
     if (!self->is_out_of_time || !self->config.spec->has_full_time || self->turn.follows)
         return false;
-    if (trm_tasks_keep_progress(self->tasks) || self->campaign)
+    if (trm_tasks_keep_progress(self->tasks) || self->reuse)
         return false;
     return trm_outputs_were_missing(self->outputs) && !trm_checkpoints_keep_progress(self->checkpoints) &&
            trm_time_limit_progress(&self->turn) == self->progress;

@@ -2,7 +2,7 @@
 #ifndef TRM_SCHEDULER_MASTER_MASTER_SELF_H
 #define TRM_SCHEDULER_MASTER_MASTER_SELF_H
 
-#include "scheduler/master/campaign/campaign.h"
+#include "scheduler/master/reuse/reuse_dispatch.h"
 #include "scheduler/master/ending/bye.h"
 #include "scheduler/master/data/checkpoints.h"
 #include "scheduler/master/data/kept_stages.h"
@@ -40,7 +40,7 @@ struct trm_master {
     trm_publish *publish;
     trm_reports *reports;
     trm_checkpoints *checkpoints;
-    trm_campaign *campaign; /* only with --reuse */
+    trm_reuse_dispatch *reuse; /* only with --reuse */
     trm_stalls *stalls;
     uint64_t progress; /* trm_time_limit_progress when this master began */
     trm_idle_advice idle_advice;

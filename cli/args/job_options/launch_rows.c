@@ -263,9 +263,9 @@ static const trm_option rows[] = {
     {0, "work-farm", "ID", trm_option_u64, SPEC(queue.farm), 1, INT64_MAX, NULL, OF_FULL_JOBS},
     {0, "work-idle", "MS", trm_option_u64, SPEC(queue.idle_ms), 0, INT64_MAX, NULL, OF_FULL_JOBS},
     {0, "work-collects", NULL, trm_option_flag, SPEC(queue.writes_output), 0, 0, NULL, OF_FULL_JOBS},
-    {0, "campaign-as", "N", trm_option_u32, SPEC(reuse.launch), 1, UINT32_MAX, NULL,
-     .taken_by = TRM_IN_RUN}, /* cli/run/campaign_member.h */
-    {0, "campaign-helps", NULL, trm_option_flag, SPEC(reuse.helps), 0, 0, NULL, .taken_by = TRM_IN_RUN},
+    {0, "reuse-as", "N", trm_option_u32, SPEC(reuse.launch), 1, UINT32_MAX, NULL,
+     .taken_by = TRM_IN_RUN}, /* cli/run/reuse_member.h */
+    {0, "reuse-helps", NULL, trm_option_flag, SPEC(reuse.helps), 0, 0, NULL, .taken_by = TRM_IN_RUN},
     {0, "transient", NULL, trm_option_flag, SPEC(transient), 0, 0, NULL, OF_FULL_JOBS},
     {0, "whole-hosts", NULL, trm_option_flag, IN(whole_hosts), 0, 0, NULL, OF_FULL_JOBS},
     {'q', "quiet", NULL, trm_option_flag, SPEC(quiet), 0, 0, "Print errors only.",

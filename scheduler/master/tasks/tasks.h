@@ -143,8 +143,8 @@ uint64_t trm_tasks_expected_us(const trm_tasks *self, uint32_t task);
 /* frees tasks that prefer `rank` to run anywhere */
 void trm_tasks_leave_rank(trm_tasks *self, uint32_t rank);
 
-/* For --reuse (campaign.h). A parked task does not count as waiting until it is queued again, but an attempt
- * that an earlier master has ordered still counts. */
+/* For --reuse (reuse_dispatch.h). A parked task does not count as waiting until it is queued again, but an
+ * attempt that an earlier master has ordered still counts. */
 void trm_tasks_park(trm_tasks *self, uint32_t task);
 void trm_tasks_expect_more(trm_tasks *self, bool more); /* whether parked tasks are still to be computed */
 bool trm_tasks_are_expected(const trm_tasks *self);

@@ -14,12 +14,12 @@
 
 typedef struct adoption {
     const trm_reuse_dir *dir;
-    const trm_stored_tasks *present;
-    trm_stored_tasks source; /* a task whose result cannot be adopted loses its file */
+    const trm_reuse_tasks *present;
+    trm_reuse_tasks source; /* a task whose result cannot be adopted loses its file */
     trm_adopted *counts;
     trm_entry entry;
     trm_file *in, *out;
-    uint32_t in_number; /* as in trm_stored_task */
+    uint32_t in_number; /* as in trm_reuse_task */
     trm_writer pending;
     uint64_t written, synced;
     trm_err *err;
@@ -41,14 +41,14 @@ static bool read_result(adoption *self, uint32_t task)
 {
     char path[PATH_BYTES];
     trm_fs *fs = self->dir->fs;
-    const trm_stored_task *at = &self->source.at[task];
+    const trm_reuse_task *at = &self->source.at[task];
     if (at->file != self->in_number) {
         if (self->in)
             fs->ops->close(self->in);
         self->in = NULL;
         self->in_number = at->file;
         trm_reuse_path(path, self->dir, TRM_RESULTS_PATH, self->source.version,
-                       trm_stored_tasks_file(&self->source, task));
+                       trm_reuse_tasks_file(&self->source, task));
         fs->ops->open(fs, path, TRM_FS_READ | TRM_FS_CONTESTED, &self->in, NULL);
     }
     return self->in && trm_entry_read(&self->entry, self->in, at->offset, NULL) == TRM_OK;
@@ -108,8 +108,8 @@ static trm_status adopt_result(adoption *self, uint32_t task)
 
 static int compare_places(const void *one, const void *other, void *context)
 {
-    const trm_stored_task *all = context, *a = &all[*(const uint32_t *)one],
-                          *b = &all[*(const uint32_t *)other];
+    const trm_reuse_task *all = context, *a = &all[*(const uint32_t *)one],
+                         *b = &all[*(const uint32_t *)other];
     if (a->file != b->file)
         return a->file < b->file ? -1 : 1;
     return (a->offset > b->offset) - (a->offset < b->offset);
@@ -159,7 +159,7 @@ static trm_status adopt_state_file(void *context, uint32_t task, const char *nam
                                    const char *suffix)
 {
     adoption *self = context;
-    const trm_stored_task *has = &self->present->at[task];
+    const trm_reuse_task *has = &self->present->at[task];
     char from[PATH_BYTES], to[PATH_BYTES], own[TRM_STATE_KEY_BYTES];
     if (has->file || has->has_state || self->source.at[task].file || strstr(suffix, ".new"))
         return TRM_OK;
@@ -177,24 +177,24 @@ static trm_status adopt_state_file(void *context, uint32_t task, const char *nam
     return status == TRM_ELOST ? TRM_OK : status;
 }
 
-trm_status trm_adopt(trm_adopted *out, const trm_stored_tasks *present, uint64_t from_version, trm_err *err)
+trm_status trm_adopt(trm_adopted *out, const trm_reuse_tasks *present, uint64_t from_version, trm_err *err)
 {
     adoption self = {.dir = present->dir, .present = present, .counts = out, .err = err};
-    self.source = (trm_stored_tasks){.dir = present->dir,
-                                     .version = from_version,
-                                     .keys = present->keys,
-                                     .count = present->count,
-                                     .ignores_places = true};
+    self.source = (trm_reuse_tasks){.dir = present->dir,
+                                    .version = from_version,
+                                    .keys = present->keys,
+                                    .count = present->count,
+                                    .ignores_places = true};
     *out = (trm_adopted){0};
-    trm_status status = trm_stored_tasks_scan(&self.source, NULL, err);
+    trm_status status = trm_reuse_tasks_scan(&self.source, NULL, err);
     if (status == TRM_OK)
         status = adopt_results(&self);
     if (status == TRM_OK)
-        status = trm_stored_tasks_visit_states(&self.source, adopt_state_file, &self, err);
+        status = trm_reuse_tasks_visit_states(&self.source, adopt_state_file, &self, err);
     if (self.in)
         self.dir->fs->ops->close(self.in);
     trm_writer_close(&self.pending);
     trm_writer_close(&self.entry.bytes);
-    trm_stored_tasks_close(&self.source);
+    trm_reuse_tasks_close(&self.source);
     return status;
 }

@@ -3,7 +3,7 @@
 #ifndef TRM_SCHEDULER_STATE_REUSE_ADOPTION_H
 #define TRM_SCHEDULER_STATE_REUSE_ADOPTION_H
 
-#include "jobs/reuse/stored_tasks.h"
+#include "jobs/reuse/reuse_tasks.h"
 
 typedef struct trm_adopted {
     uint32_t results, states;
@@ -12,6 +12,6 @@ typedef struct trm_adopted {
 /* Adopts what `present` lacks, which has been scanned with its states. The results appear at once, and the
  * version then has work even if there are none. Passes over what is damaged. Blocks. Errors: TRM_ENOMEM, and
  * those of writing. */
-trm_status trm_adopt(trm_adopted *out, const trm_stored_tasks *present, uint64_t from_version, trm_err *err);
+trm_status trm_adopt(trm_adopted *out, const trm_reuse_tasks *present, uint64_t from_version, trm_err *err);
 
 #endif

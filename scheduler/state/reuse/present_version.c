@@ -127,7 +127,7 @@ static void add_file(trm_reuse_note *note, const trm_reuse_dir *dir, const trm_p
     TRM_PUSH(&note->code.parts, part);
 }
 
-/* All launches of a campaign must agree, although they have other outputs, and the first finds none. */
+/* All launches with one store must agree, although they have other outputs, and the first finds none. */
 static void search(trm_reuse_note *note, const char *name, const char *path, const trm_reuse_dir *dir,
                    const trm_spec *spec, uint64_t *budget_bytes)
 {

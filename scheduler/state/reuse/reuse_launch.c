@@ -22,7 +22,7 @@ struct trm_reuse_launch {
     trm_reuse_note note;
     trm_task_keys keys;
     trm_known_versions versions;
-    trm_stored_tasks stored;
+    trm_reuse_tasks stored;
     uint32_t with_state, misplaced; /* tasks without a result */
 };
 
@@ -69,18 +69,18 @@ static trm_status look_up(trm_reuse_launch *self, trm_err *err)
                               self->keys.count * sizeof *self->keys.at)
                     .low |
                 1;
-    self->stored = (trm_stored_tasks){.dir = &self->dir,
-                                      .version = note->version,
-                                      .job = note->job,
-                                      .keys = self->keys.at,
-                                      .count = self->keys.count};
-    trm_status status = trm_stored_tasks_scan(&self->stored, NULL, err);
+    self->stored = (trm_reuse_tasks){.dir = &self->dir,
+                                     .version = note->version,
+                                     .job = note->job,
+                                     .keys = self->keys.at,
+                                     .count = self->keys.count};
+    trm_status status = trm_reuse_tasks_scan(&self->stored, NULL, err);
     if (status == TRM_OK)
-        status = trm_stored_tasks_find_states(&self->stored, err);
+        status = trm_reuse_tasks_find_states(&self->stored, err);
     for (uint32_t task = 0; status == TRM_OK && task < self->keys.count; task++) {
-        const trm_stored_task *at = &self->stored.at[task];
+        const trm_reuse_task *at = &self->stored.at[task];
         self->with_state += at->has_state && !at->file;
-        self->misplaced += trm_stored_task_is_misplaced(at);
+        self->misplaced += trm_reuse_task_is_misplaced(at);
     }
     return status;
 }
@@ -182,7 +182,7 @@ void trm_reuse_launch_destroy(trm_reuse_launch *self)
 {
     if (!self)
         return;
-    trm_stored_tasks_close(&self->stored);
+    trm_reuse_tasks_close(&self->stored);
     trm_known_versions_close(&self->versions);
     trm_task_keys_close(&self->keys);
     trm_reuse_note_close(&self->note);

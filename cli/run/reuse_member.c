@@ -1,9 +1,9 @@
-/* See campaign_member.h. */
+/* See reuse_member.h. */
 #include "config.h" /* system extensions, before any header of the system */
 
-#include "cli/run/campaign_member.h"
+#include "cli/run/reuse_member.h"
 
-#include "cli/run/campaign_output.h"
+#include "cli/run/reuse_output.h"
 #include "cli/run/under_mpirun.h"
 #include "jobs/model/exit_code.h"
 #include "jobs/reuse/launch_list.h"
@@ -127,10 +127,10 @@ static void compose(const member *self, trm_run_line *line, bool is_first)
     int at = 0;
     for (; at < self->argc && strcmp(self->argv[at], "--") != 0; at++)
         trm_run_line_put(line, "%s", self->argv[at]);
-    trm_run_line_put(line, "--campaign-as=%u", self->about.number);
+    trm_run_line_put(line, "--reuse-as=%u", self->about.number);
     if (self->about.role == TRM_ROLE_HELPER)
-        trm_run_line_put(line, "--campaign-helps");
-    else if (trm_campaign_output_is_own(&self->options->spec, &self->dir))
+        trm_run_line_put(line, "--reuse-helps");
+    else if (trm_reuse_output_is_own(&self->options->spec, &self->dir))
         trm_run_line_put(line, "--overwrite");
     uint64_t ms = left_ms(self);
     if (ms != UINT64_MAX && !is_first)
@@ -156,7 +156,7 @@ static int launch(member *self, bool is_first)
                            trm_reuse_path(path, &self->dir, TRM_LAUNCH_OUTPUT, self->about.number), NULL);
     self->about.has_published = !helps && code == TRM_EXIT_DONE;
     if (self->about.has_published)
-        trm_campaign_output_note(&self->options->spec, &self->dir);
+        trm_reuse_output_note(&self->options->spec, &self->dir);
     self->about.has_ended = true;
     tell(self, self->about.role);
     return code;
@@ -241,8 +241,8 @@ static int take_part(member *self)
     return code == TRM_EXIT_DONE ? publish(self) : code;
 }
 
-int trm_campaign_member_run(const trm_options *options, int argc, char **argv, const char *command,
-                            trm_job_runner *run)
+int trm_reuse_member_run(const trm_options *options, int argc, char **argv, const char *command,
+                         trm_job_runner *run)
 {
     const trm_spec *spec = &options->spec;
     member self = {.options = options,
@@ -257,7 +257,7 @@ int trm_campaign_member_run(const trm_options *options, int argc, char **argv, c
         return code;
     trm_diag_configure(trm_spec_diag_level(spec), -1);
     guard_calls(&self);
-    self.output = self.wanted.output = trm_campaign_output_hash(spec);
+    self.output = self.wanted.output = trm_reuse_output_hash(spec);
     code = take_part(&self);
     trm_watchdog_stop();
     trm_int_map_close(&self.over);

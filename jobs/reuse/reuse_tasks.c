@@ -1,5 +1,5 @@
-/* See stored_tasks.h. */
-#include "jobs/reuse/stored_tasks.h"
+/* See reuse_tasks.h. */
+#include "jobs/reuse/reuse_tasks.h"
 
 #include "jobs/model/names.h"
 #include "runtime/base/diag.h"
@@ -10,7 +10,7 @@
 
 /* ---- Tasks by key ---- */
 
-static uint32_t *slot_of(const trm_stored_tasks *self, trm_hash key)
+static uint32_t *slot_of(const trm_reuse_tasks *self, trm_hash key)
 {
     uint32_t at = (uint32_t)key.low & self->mask;
     while (self->slot[at] && !trm_hash_equal(self->keys[self->slot[at] - 1].hash, key))
@@ -18,12 +18,12 @@ static uint32_t *slot_of(const trm_stored_tasks *self, trm_hash key)
     return &self->slot[at];
 }
 
-static uint32_t find_task(const trm_stored_tasks *self, trm_hash key)
+static uint32_t find_task(const trm_reuse_tasks *self, trm_hash key)
 {
     return *slot_of(self, key) - 1;
 }
 
-static bool make_index(trm_stored_tasks *self)
+static bool make_index(trm_reuse_tasks *self)
 {
     for (self->mask = 1; self->mask / 2 < self->count;)
         self->mask = 2 * self->mask + 1;
@@ -37,7 +37,7 @@ static bool make_index(trm_stored_tasks *self)
     return true;
 }
 
-void trm_stored_tasks_close(trm_stored_tasks *self)
+void trm_reuse_tasks_close(trm_reuse_tasks *self)
 {
     free(self->at);
     free(self->slot);
@@ -50,12 +50,12 @@ void trm_stored_tasks_close(trm_stored_tasks *self)
 /* ---- Results ---- */
 
 typedef struct scanning {
-    trm_stored_tasks *self;
+    trm_reuse_tasks *self;
     const trm_int_map *launches;
-    uint32_t file; /* as in trm_stored_task */
+    uint32_t file; /* as in trm_reuse_task */
 } scanning;
 
-static bool is_newer(const trm_stored_task *known, uint32_t file, uint64_t offset, uint32_t wall_s)
+static bool is_newer(const trm_reuse_task *known, uint32_t file, uint64_t offset, uint32_t wall_s)
 {
     if (known->file == file)
         return offset > known->offset;
@@ -64,18 +64,18 @@ static bool is_newer(const trm_stored_task *known, uint32_t file, uint64_t offse
 
 static void take_result(const scanning *it, uint32_t task, const trm_entry_head *head, uint64_t offset)
 {
-    trm_stored_tasks *self = it->self;
-    trm_stored_task *known = &self->at[task];
+    trm_reuse_tasks *self = it->self;
+    trm_reuse_task *known = &self->at[task];
     uint32_t wall_s = (uint32_t)(head->wall_ms / 1000);
     if (!is_newer(known, it->file, offset, wall_s))
         return;
     self->found += !known->file;
-    *known = (trm_stored_task){.offset = offset,
-                               .file = it->file,
-                               .wall_s = wall_s,
-                               .took_ms = head->took_ms,
-                               .is_adopted = head->flags & TRM_ENTRY_ADOPTED,
-                               .is_own = head->job == self->job};
+    *known = (trm_reuse_task){.offset = offset,
+                              .file = it->file,
+                              .wall_s = wall_s,
+                              .took_ms = head->took_ms,
+                              .is_adopted = head->flags & TRM_ENTRY_ADOPTED,
+                              .is_own = head->job == self->job};
     if (self->news)
         TRM_PUSH(self->news, task);
 }
@@ -83,7 +83,7 @@ static void take_result(const scanning *it, uint32_t task, const trm_entry_head 
 static void take_entry(void *context, const trm_entry_head *head, uint64_t offset)
 {
     const scanning *it = context;
-    trm_stored_tasks *self = it->self;
+    trm_reuse_tasks *self = it->self;
     if (head->flags & TRM_ENTRY_CHECK) {
         self->is_checked |= head->job == self->job;
         self->has_changed_result |= (head->flags & TRM_ENTRY_DIFFERS) != 0;
@@ -101,7 +101,7 @@ static void take_entry(void *context, const trm_entry_head *head, uint64_t offse
 static trm_status scan_file(scanning *it)
 {
     char path[PATH_BYTES];
-    trm_stored_tasks *self = it->self;
+    trm_reuse_tasks *self = it->self;
     trm_results_file *known = &self->files.at[it->file - 1];
     trm_fs *fs = self->dir->fs;
     trm_file *file;
@@ -127,7 +127,7 @@ static trm_status take_name(const char *name, void *context)
 {
     static const char prefix[] = TRM_RESULTS_PREFIX;
     scanning *it = context;
-    trm_stored_tasks *self = it->self;
+    trm_reuse_tasks *self = it->self;
     trm_results_file added = {0};
     if (strncmp(name, prefix, sizeof prefix - 1) != 0 || strlen(name) != sizeof prefix - 1 + 16)
         return TRM_OK;
@@ -143,7 +143,7 @@ static trm_status take_name(const char *name, void *context)
     return scan_file(it);
 }
 
-trm_status trm_stored_tasks_scan(trm_stored_tasks *self, const trm_int_map *launches, trm_err *err)
+trm_status trm_reuse_tasks_scan(trm_reuse_tasks *self, const trm_int_map *launches, trm_err *err)
 {
     char path[PATH_BYTES];
     trm_status status = self->at || make_index(self) ? TRM_OK : TRM_ENOMEM;
@@ -158,7 +158,7 @@ trm_status trm_stored_tasks_scan(trm_stored_tasks *self, const trm_int_map *laun
 /* ---- States ---- */
 
 typedef struct state_listing {
-    const trm_stored_tasks *self;
+    const trm_reuse_tasks *self;
     trm_state_visit *visit;
     void *context;
 } state_listing;
@@ -178,8 +178,8 @@ static trm_status take_state_name(const char *name, void *context)
     return it->visit(it->context, task, name, place, name + TRM_STATE_KEY_BYTES - 1);
 }
 
-trm_status trm_stored_tasks_visit_states(const trm_stored_tasks *self, trm_state_visit *visit, void *context,
-                                         trm_err *err)
+trm_status trm_reuse_tasks_visit_states(const trm_reuse_tasks *self, trm_state_visit *visit, void *context,
+                                        trm_err *err)
 {
     char path[PATH_BYTES];
     trm_reuse_path(path, self->dir, TRM_VERSION_DIR "/" TRM_TASK_STATES_NAME, self->version);
@@ -189,7 +189,7 @@ trm_status trm_stored_tasks_visit_states(const trm_stored_tasks *self, trm_state
 static trm_status note_state(void *context, uint32_t task, const char *name, uint64_t place,
                              const char *suffix)
 {
-    const trm_stored_tasks *self = context;
+    const trm_reuse_tasks *self = context;
     if (*suffix)
         return TRM_OK;
     if (place == self->keys[task].place)
@@ -199,7 +199,7 @@ static trm_status note_state(void *context, uint32_t task, const char *name, uin
     return TRM_OK;
 }
 
-trm_status trm_stored_tasks_find_states(trm_stored_tasks *self, trm_err *err)
+trm_status trm_reuse_tasks_find_states(trm_reuse_tasks *self, trm_err *err)
 {
-    return trm_stored_tasks_visit_states(self, note_state, self, err);
+    return trm_reuse_tasks_visit_states(self, note_state, self, err);
 }

@@ -1,5 +1,5 @@
 /* See task_claims.h. */
-#include "scheduler/master/campaign/task_claims.h"
+#include "scheduler/master/reuse/task_claims.h"
 
 #include "runtime/base/siphash.h"
 
@@ -13,12 +13,12 @@ typedef struct trm_task_claim {
     uint32_t active_ms; /* when the task was last seen waiting or running (trm_turn_ms) */
 } claim;
 
-static bool is_unstored(const trm_task_claims *self, const trm_store_round *round, uint32_t task)
+static bool is_unstored(const trm_task_claims *self, const trm_reuse_round *round, uint32_t task)
 {
     return !round->stored.at[task].file && trm_tasks_at(self->tasks, self->first_map + task)->is_parked;
 }
 
-static bool is_free(const trm_task_claims *self, const trm_store_round *round, uint32_t task)
+static bool is_free(const trm_task_claims *self, const trm_reuse_round *round, uint32_t task)
 {
     return !round->is_claimed[task] && is_unstored(self, round, task);
 }
@@ -28,7 +28,7 @@ void trm_task_claims_hold(trm_task_claims *self, uint32_t task)
     TRM_PUSH(&self->held, (claim){task, trm_turn_ms(self->turn)});
 }
 
-static void drop_finished(trm_task_claims *self, const trm_store_round *round)
+static void drop_finished(trm_task_claims *self, const trm_reuse_round *round)
 {
     uint32_t now_ms = trm_turn_ms(self->turn);
     size_t kept = 0;
@@ -43,7 +43,7 @@ static void drop_finished(trm_task_claims *self, const trm_store_round *round)
 }
 
 /* The claims of another job mean nothing here, but its launches begin at the front. */
-static void wish_after(trm_task_claims *self, const trm_store_round *round, uint32_t wanted, uint64_t passed)
+static void wish_after(trm_task_claims *self, const trm_reuse_round *round, uint32_t wanted, uint64_t passed)
 {
     uint32_t count = round->keys.count;
     for (uint32_t i = self->lowest; i < count && self->wished < wanted; i++) {
@@ -59,7 +59,7 @@ static void wish_after(trm_task_claims *self, const trm_store_round *round, uint
     }
 }
 
-static void wish(trm_task_claims *self, const trm_store_round *round, uint32_t wanted)
+static void wish(trm_task_claims *self, const trm_reuse_round *round, uint32_t wanted)
 {
     uint64_t passed = 0;
     if (self->conflicts) {
@@ -82,7 +82,7 @@ static void add_to_ranges(trm_task_ranges *ranges, uint32_t task)
         TRM_PUSH(ranges, (trm_task_range){task, 1});
 }
 
-bool trm_task_claims_wish(trm_task_claims *self, trm_store_round *round, uint32_t wanted)
+bool trm_task_claims_wish(trm_task_claims *self, trm_reuse_round *round, uint32_t wanted)
 {
     assert(!self->wished);
     drop_finished(self, round);
@@ -94,7 +94,7 @@ bool trm_task_claims_wish(trm_task_claims *self, trm_store_round *round, uint32_
     return !self->held.failed && !round->claims.ranges.failed;
 }
 
-static void queue_wished(trm_task_claims *self, const trm_store_round *round)
+static void queue_wished(trm_task_claims *self, const trm_reuse_round *round)
 {
     size_t kept = self->held.count - self->wished;
     bool has_conflict = false;
@@ -111,7 +111,7 @@ static void queue_wished(trm_task_claims *self, const trm_store_round *round)
     self->conflicts = has_conflict ? self->conflicts + 1 : 0;
 }
 
-bool trm_task_claims_settle(trm_task_claims *self, const trm_store_round *round)
+bool trm_task_claims_settle(trm_task_claims *self, const trm_reuse_round *round)
 {
     if (self->wished)
         queue_wished(self, round);

@@ -1,7 +1,7 @@
-/* See campaign_output.h. */
+/* See reuse_output.h. */
 #include "config.h" /* system extensions, before any header of the system */
 
-#include "cli/run/campaign_output.h"
+#include "cli/run/reuse_output.h"
 
 #include "runtime/base/siphash.h"
 #include "runtime/os/file_changes.h"
@@ -15,7 +15,7 @@
 #define PATH_BYTES TRM_FS_PATH_BYTES_MAX
 #define DELIVERED_PATH "outputs/%016" PRIx64
 
-uint64_t trm_campaign_output_hash(const trm_spec *spec)
+uint64_t trm_reuse_output_hash(const trm_spec *spec)
 {
     char existing[PATH_BYTES], real[PATH_MAX], whole[PATH_MAX + PATH_BYTES];
     snprintf(existing, sizeof existing, "%s", spec->output_dir);
@@ -38,7 +38,7 @@ static bool find_single_file(const trm_spec *spec, trm_file_stamp *out)
     return true;
 }
 
-void trm_campaign_output_note(const trm_spec *spec, const trm_reuse_dir *dir)
+void trm_reuse_output_note(const trm_spec *spec, const trm_reuse_dir *dir)
 {
     char path[PATH_BYTES];
     trm_file_stamp now;
@@ -49,11 +49,11 @@ void trm_campaign_output_note(const trm_spec *spec, const trm_reuse_dir *dir)
     trm_frame_begin(&content, TRM_FRAME_REUSE_DELIVERED);
     trm_put_u64(&content, now.bytes);
     trm_put_u64(&content, now.mtime_ns);
-    trm_reuse_path(path, dir, DELIVERED_PATH, trm_campaign_output_hash(spec));
+    trm_reuse_path(path, dir, DELIVERED_PATH, trm_reuse_output_hash(spec));
     trm_reuse_file_write(dir->fs, path, &content, NULL);
 }
 
-bool trm_campaign_output_is_own(const trm_spec *spec, const trm_reuse_dir *dir)
+bool trm_reuse_output_is_own(const trm_spec *spec, const trm_reuse_dir *dir)
 {
     char path[PATH_BYTES];
     trm_file_stamp now;
@@ -61,7 +61,7 @@ bool trm_campaign_output_is_own(const trm_spec *spec, const trm_reuse_dir *dir)
     trm_reader in;
     if (!find_single_file(spec, &now))
         return false;
-    trm_shared_refresh(dir->fs, trm_reuse_path(path, dir, DELIVERED_PATH, trm_campaign_output_hash(spec)));
+    trm_shared_refresh(dir->fs, trm_reuse_path(path, dir, DELIVERED_PATH, trm_reuse_output_hash(spec)));
     bool is_own = trm_reuse_file_read(dir->fs, path, TRM_FRAME_REUSE_DELIVERED, &bytes, &in, NULL) == TRM_OK;
     is_own = is_own && trm_get_u64(&in) == now.bytes && trm_get_u64(&in) == now.mtime_ns;
     free(bytes);

@@ -4,17 +4,17 @@
  *
  * In this order, two launches that claim a task at once cannot both overlook it, and a task that another
  * launch has finished shows either its claim or its result. */
-#ifndef TRM_SCHEDULER_STATE_REUSE_STORE_ROUND_H
-#define TRM_SCHEDULER_STATE_REUSE_STORE_ROUND_H
+#ifndef TRM_SCHEDULER_STATE_REUSE_REUSE_ROUND_H
+#define TRM_SCHEDULER_STATE_REUSE_REUSE_ROUND_H
 
 #include "jobs/reuse/launch_list.h"
 #include "jobs/reuse/reuse_note.h"
-#include "jobs/reuse/stored_tasks.h"
+#include "jobs/reuse/reuse_tasks.h"
 #include "runtime/base/array.h"
 #include "runtime/os/background.h"
 
 /* Tasks have their numbers in the plan. */
-typedef struct trm_store_round {
+typedef struct trm_reuse_round {
     trm_work work;
     trm_launch_claims claims; /* the caller sets its ranges */
     bool drops_results;       /* the caller sets it once it needs `stored` no more, which is large */
@@ -22,8 +22,8 @@ typedef struct trm_store_round {
     trm_status status;
     trm_err err;
     trm_task_keys keys;
-    trm_stored_tasks stored;
-    trm_u32_vec news;         /* as in trm_stored_tasks; the caller empties it */
+    trm_reuse_tasks stored;
+    trm_u32_vec news;         /* as in trm_reuse_tasks; the caller empties it */
     uint8_t *is_claimed;      /* by task: by another live launch of this job */
     uint32_t others;          /* such launches */
     bool follows_another_job; /* an earlier live launch has the same version, but other records */
@@ -32,9 +32,9 @@ typedef struct trm_store_round {
     const trm_spec *spec;
     trm_reuse_dir dir;
     trm_int_map over, recent;
-} trm_store_round;
+} trm_reuse_round;
 
 /* Borrows its arguments. Returns NULL without memory. */
-trm_store_round *trm_store_round_create(const trm_spec *spec, trm_fs *fs);
+trm_reuse_round *trm_reuse_round_create(const trm_spec *spec, trm_fs *fs);
 
 #endif

@@ -1,5 +1,5 @@
-/* See stored_check.h. */
-#include "scheduler/master/campaign/stored_check.h"
+/* See reuse_check.h. */
+#include "scheduler/master/reuse/reuse_check.h"
 
 #include "runtime/base/diag.h"
 
@@ -9,12 +9,12 @@ static bool is_better(uint32_t took_ms, uint32_t best_ms)
     return are_short ? took_ms > best_ms : took_ms < best_ms;
 }
 
-void trm_stored_check_begin(trm_stored_check *self, const trm_dispatch *on, const trm_stored_tasks *stored,
-                            uint32_t first_map)
+void trm_reuse_check_begin(trm_reuse_check *self, const trm_dispatch *on, const trm_reuse_tasks *stored,
+                           uint32_t first_map)
 {
     uint32_t best_ms = TRM_TOOK_UNKNOWN;
     for (uint32_t i = 0; i < stored->count && !stored->is_checked; i++) {
-        const trm_stored_task *at = &stored->at[i];
+        const trm_reuse_task *at = &stored->at[i];
         if (!at->file || at->is_own || !trm_tasks_at(on->tasks, first_map + i)->is_parked ||
             !is_better(at->took_ms, best_ms))
             continue;
@@ -32,7 +32,7 @@ void trm_stored_check_begin(trm_stored_check *self, const trm_dispatch *on, cons
 }
 
 /* An attempt with files of its own goes on, because it has begun to overwrite those of the first. */
-bool trm_stored_check_end(trm_stored_check *self, const trm_dispatch *on)
+bool trm_reuse_check_end(trm_reuse_check *self, const trm_dispatch *on)
 {
     if (!self->is_open)
         return true;

@@ -2,28 +2,28 @@
  *
  * That is the longest of those under a minute. If all are longer, it is the shortest, and it runs only beside
  * new tasks. */
-#ifndef TRM_SCHEDULER_MASTER_CAMPAIGN_STORED_CHECK_H
-#define TRM_SCHEDULER_MASTER_CAMPAIGN_STORED_CHECK_H
+#ifndef TRM_SCHEDULER_MASTER_REUSE_REUSE_CHECK_H
+#define TRM_SCHEDULER_MASTER_REUSE_REUSE_CHECK_H
 
-#include "jobs/reuse/stored_tasks.h"
+#include "jobs/reuse/reuse_tasks.h"
 #include "scheduler/master/tasks/dispatch.h"
 
 #define TRM_CHECK_SHORT_MS 60000u
 
 /* All zero: there is none. */
-typedef struct trm_stored_check {
+typedef struct trm_reuse_check {
     bool is_open, is_long;
     uint32_t task, attempt; /* as the master numbers them; any other attempt replays */
-} trm_stored_check;
+} trm_reuse_check;
 
 /* Queues the task, if the job needs a check. `first_map` is the number of the plan's task 0. */
-void trm_stored_check_begin(trm_stored_check *self, const trm_dispatch *on, const trm_stored_tasks *stored,
-                            uint32_t first_map);
+void trm_reuse_check_begin(trm_reuse_check *self, const trm_dispatch *on, const trm_reuse_tasks *stored,
+                           uint32_t first_map);
 
 /* Call it once nothing else is left to compute. Gives up a long check. Returns whether the check is over. */
-bool trm_stored_check_end(trm_stored_check *self, const trm_dispatch *on);
+bool trm_reuse_check_end(trm_reuse_check *self, const trm_dispatch *on);
 
-static inline bool trm_stored_check_is(const trm_stored_check *self, const trm_order *order)
+static inline bool trm_reuse_check_is(const trm_reuse_check *self, const trm_order *order)
 {
     return self->is_open && order->task == self->task && order->attempt == self->attempt;
 }

@@ -1,10 +1,10 @@
-/* See campaign.h. */
-#include "scheduler/master/campaign/campaign.h"
+/* See reuse_dispatch.h. */
+#include "scheduler/master/reuse/reuse_dispatch.h"
 
 #include "runtime/base/diag.h"
 #include "runtime/base/siphash.h"
-#include "scheduler/master/campaign/stored_check.h"
-#include "scheduler/master/campaign/task_claims.h"
+#include "scheduler/master/reuse/reuse_check.h"
+#include "scheduler/master/reuse/task_claims.h"
 #include "scheduler/master/tasks/time_limit.h"
 
 #include <assert.h>
@@ -25,7 +25,7 @@ typedef struct location {
     uint64_t file, offset; /* file 0: the task has no result */
 } location;
 
-struct trm_campaign {
+struct trm_reuse_dispatch {
     const trm_dispatch *on;
     const trm_spec *spec;
     trm_job_warnings *warnings;
@@ -33,21 +33,21 @@ struct trm_campaign {
     uint32_t first_map, count;
     location *at;
     uint32_t settled; /* all tasks before it are stored or committed */
-    trm_store_round *round;
+    trm_reuse_round *round;
     bool is_in_round, has_free, is_superseded;
     uint64_t earlier_failures; /* before this master */
     uint64_t round_ns, due_ns; /* when the last round began, and the next must */
     uint64_t idle_ns;          /* since when only others have had tasks; 0: it is not so */
     trm_task_claims claims;
-    trm_stored_check check;
+    trm_reuse_check check;
 };
 
-static bool is_committed(const trm_campaign *self, uint32_t task)
+static bool is_committed(const trm_reuse_dispatch *self, uint32_t task)
 {
     return self->on->turn->job->task[self->first_map + task].state != TRM_TASK_PENDING;
 }
 
-static uint64_t count_failures(const trm_campaign *self)
+static uint64_t count_failures(const trm_reuse_dispatch *self)
 {
     const trm_table_job *job = self->on->turn->job;
     uint64_t failures = 0;
@@ -58,18 +58,18 @@ static uint64_t count_failures(const trm_campaign *self)
 
 /* ---- Orders ---- */
 
-static trm_reuse_way way_of(const trm_campaign *self, const trm_order *order, const location *at)
+static trm_reuse_way way_of(const trm_reuse_dispatch *self, const trm_order *order, const location *at)
 {
     if (!at->file)
         return self->spec->reuse.is_partial ? TRM_REUSE_OMIT : TRM_REUSE_COMPUTE;
     if (self->spec->reuse.helps) /* it has lost a run, which nobody reads */
         return TRM_REUSE_OMIT;
-    return trm_stored_check_is(&self->check, order) ? TRM_REUSE_CHECK : TRM_REUSE_REPLAY;
+    return trm_reuse_check_is(&self->check, order) ? TRM_REUSE_CHECK : TRM_REUSE_REPLAY;
 }
 
 static void add_key(const void *context, trm_order *order)
 {
-    const trm_campaign *self = context;
+    const trm_reuse_dispatch *self = context;
     uint32_t task = order->task - self->first_map;
     if (task >= self->count)
         return;
@@ -82,26 +82,26 @@ static void add_key(const void *context, trm_order *order)
 
 /* ---- Life cycle ---- */
 
-trm_status trm_campaign_create(trm_campaign **out, const trm_dispatch *on, trm_job_warnings *warnings,
-                               trm_err *err)
+trm_status trm_reuse_dispatch_create(trm_reuse_dispatch **out, const trm_dispatch *on,
+                                     trm_job_warnings *warnings, trm_err *err)
 {
     const trm_master_config *config = on->turn->config;
     const trm_stage *maps = on->turn->job->stages.at;
     while (maps->kind != TRM_STAGE_MAP)
         maps++;
-    trm_campaign *self = malloc(sizeof *self);
+    trm_reuse_dispatch *self = malloc(sizeof *self);
     if (!self)
         return trm_err_set(err, TRM_ENOMEM, "no memory for --reuse");
-    *self = (trm_campaign){.on = on,
-                           .spec = config->spec,
-                           .warnings = warnings,
-                           .first_map = maps->begin,
-                           .count = config->submission->plan.tasks,
-                           .claims = {.turn = on->turn, .tasks = on->tasks, .first_map = maps->begin}};
+    *self = (trm_reuse_dispatch){.on = on,
+                                 .spec = config->spec,
+                                 .warnings = warnings,
+                                 .first_map = maps->begin,
+                                 .count = config->submission->plan.tasks,
+                                 .claims = {.turn = on->turn, .tasks = on->tasks, .first_map = maps->begin}};
     self->at = calloc(self->count, sizeof *self->at);
-    self->round = trm_store_round_create(config->spec, config->fs);
+    self->round = trm_reuse_round_create(config->spec, config->fs);
     if (!self->at || !self->round) {
-        trm_campaign_destroy(self);
+        trm_reuse_dispatch_destroy(self);
         return trm_err_set(err, TRM_ENOMEM, "no memory to reuse %u tasks", config->submission->plan.tasks);
     }
     for (uint32_t task = self->first_map; task < self->first_map + self->count; task++)
@@ -113,7 +113,7 @@ trm_status trm_campaign_create(trm_campaign **out, const trm_dispatch *on, trm_j
     return TRM_OK;
 }
 
-void trm_campaign_destroy(trm_campaign *self)
+void trm_reuse_dispatch_destroy(trm_reuse_dispatch *self)
 {
     if (!self)
         return;
@@ -128,7 +128,7 @@ void trm_campaign_destroy(trm_campaign *self)
 
 /* ---- Phases ---- */
 
-static void begin_replaying(trm_campaign *self)
+static void begin_replaying(trm_reuse_dispatch *self)
 {
     self->phase = REPLAYING;
     trm_tasks_begin_replays(self->on->tasks);
@@ -137,7 +137,7 @@ static void begin_replaying(trm_campaign *self)
             trm_tasks_queue(self->on->tasks, task, false);
 }
 
-static void warn_of_unfinished(const trm_campaign *self)
+static void warn_of_unfinished(const trm_reuse_dispatch *self)
 {
     static trm_warnings list;
     uint32_t found = self->round->stored.found;
@@ -148,7 +148,7 @@ static void warn_of_unfinished(const trm_campaign *self)
     trm_job_warnings_take(self->warnings, list.bytes, list.len);
 }
 
-static void end_looking(trm_campaign *self)
+static void end_looking(trm_reuse_dispatch *self)
 {
     if (self->spec->reuse.is_partial) {
         warn_of_unfinished(self);
@@ -160,7 +160,7 @@ static void end_looking(trm_campaign *self)
         if (!is_committed(self, task) && !trm_tasks_at(self->on->tasks, self->first_map + task)->is_parked)
             trm_task_claims_hold(&self->claims, task);
     if (!self->spec->reuse.helps && !self->on->turn->follows)
-        trm_stored_check_begin(&self->check, self->on, &self->round->stored, self->first_map);
+        trm_reuse_check_begin(&self->check, self->on, &self->round->stored, self->first_map);
 }
 
 /* Of the map stages. */
@@ -169,7 +169,7 @@ typedef struct load {
     bool is_late; /* a further task would not end before the time limit */
 } load;
 
-static load load_of(const trm_campaign *self)
+static load load_of(const trm_reuse_dispatch *self)
 {
     const trm_stages *stages = &self->on->turn->job->stages;
     load all = {0};
@@ -185,12 +185,12 @@ static load load_of(const trm_campaign *self)
     return all;
 }
 
-static void wait_for_others(trm_campaign *self, uint64_t *wake_ns)
+static void wait_for_others(trm_reuse_dispatch *self, uint64_t *wake_ns)
 {
     const trm_turn *turn = self->on->turn;
     if (!self->idle_ns)
         self->idle_ns = turn->now_ns;
-    uint64_t until_ns = self->idle_ns + TRM_CAMPAIGN_IDLE_MS * TRM_NS_PER_MS;
+    uint64_t until_ns = self->idle_ns + TRM_REUSE_IDLE_MS * TRM_NS_PER_MS;
     trm_wake_at(wake_ns, until_ns);
     if (turn->now_ns >= until_ns)
         trm_turn_end(
@@ -198,14 +198,14 @@ static void wait_for_others(trm_campaign *self, uint64_t *wake_ns)
             "other launches are computing the remaining tasks, and the last of them will publish the output");
 }
 
-static void give_way(const trm_campaign *self)
+static void give_way(const trm_reuse_dispatch *self)
 {
     trm_turn_end(
         self->on->turn, TRM_ENDING_INTERRUPT, TRM_OK,
         "a later launch has other records or another version for this output, so this one publishes nothing");
 }
 
-static bool compute_step(trm_campaign *self, uint64_t *wake_ns)
+static bool compute_step(trm_reuse_dispatch *self, uint64_t *wake_ns)
 {
     load now = load_of(self);
     while (self->settled < self->count && (self->at[self->settled].file || is_committed(self, self->settled)))
@@ -221,7 +221,7 @@ static bool compute_step(trm_campaign *self, uint64_t *wake_ns)
         give_way(self);
     else if (self->spec->reuse.helps)
         self->phase = HELPED;
-    else if (trm_stored_check_end(&self->check, self->on))
+    else if (trm_reuse_check_end(&self->check, self->on))
         begin_replaying(self);
     return self->phase != COMPUTING;
 }
@@ -230,7 +230,7 @@ static bool compute_step(trm_campaign *self, uint64_t *wake_ns)
 
 /* Costly tasks are claimed only for idle executors, so that a late launch finds work. Near the time limit,
  * one waiting task makes the launch stop (time_limit.h). */
-static uint32_t count_wanted(const trm_campaign *self)
+static uint32_t count_wanted(const trm_reuse_dispatch *self)
 {
     load now = load_of(self);
     uint64_t executors = trm_ranks_sums(self->on->ranks)->executors, busy = now.waiting + now.running;
@@ -244,7 +244,7 @@ static uint32_t count_wanted(const trm_campaign *self)
     return now.waiting < idle + (reserve + 1) / 2 ? (uint32_t)(idle + reserve - now.waiting) : 0;
 }
 
-static void begin_round(trm_campaign *self, uint32_t wanted)
+static void begin_round(trm_reuse_dispatch *self, uint32_t wanted)
 {
     const trm_turn *turn = self->on->turn;
     self->round->drops_results = self->phase == REPLAYING;
@@ -259,18 +259,18 @@ static void begin_round(trm_campaign *self, uint32_t wanted)
     trm_background_submit(turn->config->background, &self->round->work);
 }
 
-static void take_news(trm_campaign *self)
+static void take_news(trm_reuse_dispatch *self)
 {
-    trm_store_round *round = self->round;
+    trm_reuse_round *round = self->round;
     for (size_t i = 0; i < round->news.count; i++) {
         uint32_t task = round->news.at[i];
         self->at[task] =
-            (location){trm_stored_tasks_file(&round->stored, task), round->stored.at[task].offset};
+            (location){trm_reuse_tasks_file(&round->stored, task), round->stored.at[task].offset};
     }
     TRM_VEC_CLOSE(&round->news);
 }
 
-static void plan_round(trm_campaign *self)
+static void plan_round(trm_reuse_dispatch *self)
 {
     const trm_turn *turn = self->on->turn;
     uint64_t ms = ((turn->now_ns | 1) - self->round_ns) / TRM_NS_PER_MS * ROUND_SHARE;
@@ -280,9 +280,9 @@ static void plan_round(trm_campaign *self)
 }
 
 /* An edit of the input makes tasks fail, and their retries would keep the output from the later launch. */
-static void heed_wanted_job(trm_campaign *self)
+static void heed_wanted_job(trm_reuse_dispatch *self)
 {
-    const trm_store_round *round = self->round;
+    const trm_reuse_round *round = self->round;
     self->is_superseded =
         round->wanted.launch > self->spec->reuse.launch && round->wanted.job != round->claims.job;
     if (!self->is_superseded || self->spec->reuse.is_partial)
@@ -292,9 +292,9 @@ static void heed_wanted_job(trm_campaign *self)
         give_way(self);
 }
 
-static void end_round(trm_campaign *self)
+static void end_round(trm_reuse_dispatch *self)
 {
-    const trm_store_round *round = self->round;
+    const trm_reuse_round *round = self->round;
     self->is_in_round = false;
     if (round->status != TRM_OK) {
         trm_turn_end(self->on->turn, TRM_ENDING_UNABLE, round->status == TRM_ENOMEM ? TRM_ENOMEM : TRM_EIO,
@@ -314,7 +314,7 @@ static void end_round(trm_campaign *self)
     heed_wanted_job(self);
 }
 
-static bool await_round(trm_campaign *self, uint64_t *wake_ns)
+static bool await_round(trm_reuse_dispatch *self, uint64_t *wake_ns)
 {
     uint64_t until_ns = self->round_ns + trm_spec_io_timeout_ms(self->spec) * TRM_NS_PER_MS;
     if (trm_work_is_done(&self->round->work)) {
@@ -329,7 +329,7 @@ static bool await_round(trm_campaign *self, uint64_t *wake_ns)
     return false;
 }
 
-bool trm_campaign_step(trm_campaign *self, uint64_t *wake_ns)
+bool trm_reuse_dispatch_step(trm_reuse_dispatch *self, uint64_t *wake_ns)
 {
     const trm_turn *turn = self->on->turn;
     if (self->phase == LOOKING && trm_ranks_await_resync(self->on->ranks, wake_ns))
@@ -350,18 +350,18 @@ bool trm_campaign_step(trm_campaign *self, uint64_t *wake_ns)
 
 /* ---- Queries ---- */
 
-bool trm_campaign_is_looking(const trm_campaign *self)
+bool trm_reuse_dispatch_is_looking(const trm_reuse_dispatch *self)
 {
     return self && self->phase == LOOKING;
 }
 
-bool trm_campaign_has_helped(const trm_campaign *self)
+bool trm_reuse_dispatch_has_helped(const trm_reuse_dispatch *self)
 {
     return self->phase == HELPED;
 }
 
 /* Stored tasks have read no bytes, so those tell nothing. */
-void trm_campaign_progress(const trm_campaign *self, trm_progress *out)
+void trm_reuse_dispatch_progress(const trm_reuse_dispatch *self, trm_progress *out)
 {
     uint32_t done = 0;
     for (uint32_t task = 0; task < self->count; task++)

@@ -9,31 +9,31 @@
  *
  * Replays wait for the end, because a launch that stops earlier would have made them in vain, and because
  * each executor gets hundreds at a time. Nothing here is logged: a new master finds it all in the store. */
-#ifndef TRM_SCHEDULER_MASTER_CAMPAIGN_CAMPAIGN_H
-#define TRM_SCHEDULER_MASTER_CAMPAIGN_CAMPAIGN_H
+#ifndef TRM_SCHEDULER_MASTER_REUSE_REUSE_DISPATCH_H
+#define TRM_SCHEDULER_MASTER_REUSE_REUSE_DISPATCH_H
 
 #include "scheduler/master/status/job_warnings.h"
 #include "scheduler/master/tasks/dispatch.h"
 
-#define TRM_CAMPAIGN_IDLE_MS 60000u
+#define TRM_REUSE_IDLE_MS 60000u
 
-typedef struct trm_campaign trm_campaign;
+typedef struct trm_reuse_dispatch trm_reuse_dispatch;
 
 /* Call it before any task is assigned. Borrows its arguments. TRM_ENOMEM. */
-trm_status trm_campaign_create(trm_campaign **out, const trm_dispatch *on, trm_job_warnings *warnings,
-                               trm_err *err);
-void trm_campaign_destroy(trm_campaign *self); /* NULL is fine */
+trm_status trm_reuse_dispatch_create(trm_reuse_dispatch **out, const trm_dispatch *on,
+                                     trm_job_warnings *warnings, trm_err *err);
+void trm_reuse_dispatch_destroy(trm_reuse_dispatch *self); /* NULL is fine */
 
 /* May end the job. Returns whether it did anything. */
-bool trm_campaign_step(trm_campaign *self, uint64_t *wake_ns);
+bool trm_reuse_dispatch_step(trm_reuse_dispatch *self, uint64_t *wake_ns);
 
 /* Whether no task may be assigned yet. NULL is fine. */
-bool trm_campaign_is_looking(const trm_campaign *self);
+bool trm_reuse_dispatch_is_looking(const trm_reuse_dispatch *self);
 
 /* Whether this launch is a helper with nothing left to do. */
-bool trm_campaign_has_helped(const trm_campaign *self);
+bool trm_reuse_dispatch_has_helped(const trm_reuse_dispatch *self);
 
 /* Counts the stored tasks as done. */
-void trm_campaign_progress(const trm_campaign *self, trm_progress *out);
+void trm_reuse_dispatch_progress(const trm_reuse_dispatch *self, trm_progress *out);
 
 #endif

@@ -1,5 +1,5 @@
-/* See store_round.h. */
-#include "scheduler/state/reuse/store_round.h"
+/* See reuse_round.h. */
+#include "scheduler/state/reuse/reuse_round.h"
 
 #include "runtime/base/clock.h"
 #include "runtime/base/diag.h"
@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-static trm_status load(trm_store_round *self, trm_err *err)
+static trm_status load(trm_reuse_round *self, trm_err *err)
 {
     trm_reuse_note *note = calloc(1, sizeof *note);
     if (!note)
@@ -21,12 +21,12 @@ static trm_status load(trm_store_round *self, trm_err *err)
         status = trm_task_keys_load(&self->keys, self->dir.fs, self->spec->state_dir, err);
     if (status != TRM_OK)
         return status;
-    self->stored = (trm_stored_tasks){.dir = &self->dir,
-                                      .version = self->claims.version,
-                                      .job = self->claims.job,
-                                      .keys = self->keys.at,
-                                      .count = self->keys.count,
-                                      .news = &self->news};
+    self->stored = (trm_reuse_tasks){.dir = &self->dir,
+                                     .version = self->claims.version,
+                                     .job = self->claims.job,
+                                     .keys = self->keys.at,
+                                     .count = self->keys.count,
+                                     .news = &self->news};
     trm_launch_about own = {.number = self->spec->reuse.launch};
     trm_launch_list_read(&self->dir, &own);
     self->wanted.output = own.output;
@@ -34,7 +34,7 @@ static trm_status load(trm_store_round *self, trm_err *err)
     return self->is_claimed ? TRM_OK : trm_err_set(err, TRM_ENOMEM, "no memory for --reuse");
 }
 
-static void note_claims(trm_store_round *self, const trm_task_ranges *ranges)
+static void note_claims(trm_reuse_round *self, const trm_task_ranges *ranges)
 {
     TRM_FOR_EACH (range, ranges)
         if (range->first + (uint64_t)range->count <= self->keys.count)
@@ -43,7 +43,7 @@ static void note_claims(trm_store_round *self, const trm_task_ranges *ranges)
 
 static void note_launch(void *context, const trm_listed_launch *launch)
 {
-    trm_store_round *self = context;
+    trm_reuse_round *self = context;
     uint32_t number = launch->about.number, own = self->spec->reuse.launch;
     trm_wanted_job_note(&self->wanted, launch);
     if (launch->is_recent)
@@ -59,7 +59,7 @@ static void note_launch(void *context, const trm_listed_launch *launch)
 }
 
 /* A failure here only costs repeated work. */
-static void exchange_claims(trm_store_round *self)
+static void exchange_claims(trm_reuse_round *self)
 {
     trm_err why = {0};
     self->claims.wall_ms = trm_clock_wall_ms();
@@ -77,7 +77,7 @@ static void exchange_claims(trm_store_round *self)
 
 static void run(trm_work *work)
 {
-    trm_store_round *self = (trm_store_round *)work;
+    trm_reuse_round *self = (trm_reuse_round *)work;
     bool is_first = !self->is_claimed;
     self->status = is_first ? load(self, &self->err) : TRM_OK;
     if (self->status != TRM_OK)
@@ -85,18 +85,18 @@ static void run(trm_work *work)
     if (!self->spec->reuse.is_partial)
         exchange_claims(self);
     if (self->drops_results) {
-        trm_stored_tasks_close(&self->stored);
+        trm_reuse_tasks_close(&self->stored);
         return;
     }
-    self->status = trm_stored_tasks_scan(&self->stored, &self->recent, &self->err);
+    self->status = trm_reuse_tasks_scan(&self->stored, &self->recent, &self->err);
     if (!is_first && self->status != TRM_ENOMEM) /* the next round tries again */
         self->status = TRM_OK;
 }
 
 static void destroy(trm_work *work)
 {
-    trm_store_round *self = (trm_store_round *)work;
-    trm_stored_tasks_close(&self->stored);
+    trm_reuse_round *self = (trm_reuse_round *)work;
+    trm_reuse_tasks_close(&self->stored);
     trm_task_keys_close(&self->keys);
     TRM_VEC_CLOSE(&self->claims.ranges);
     TRM_VEC_CLOSE(&self->news);
@@ -106,11 +106,11 @@ static void destroy(trm_work *work)
     free(self);
 }
 
-trm_store_round *trm_store_round_create(const trm_spec *spec, trm_fs *fs)
+trm_reuse_round *trm_reuse_round_create(const trm_spec *spec, trm_fs *fs)
 {
-    trm_store_round *self = malloc(sizeof *self);
+    trm_reuse_round *self = malloc(sizeof *self);
     if (self)
-        *self = (trm_store_round){.work = {.run = run, .destroy = destroy},
+        *self = (trm_reuse_round){.work = {.run = run, .destroy = destroy},
                                   .spec = spec,
                                   .dir = {.fs = fs, .path = spec->reuse.dir}};
     return self;

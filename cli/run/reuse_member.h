@@ -5,20 +5,20 @@
  *
  * A helper joins again only if nobody has published its job, and no later launch has another one. So status 0
  * means that the launch's own job is published. */
-#ifndef TRM_CLI_RUN_CAMPAIGN_MEMBER_H
-#define TRM_CLI_RUN_CAMPAIGN_MEMBER_H
+#ifndef TRM_CLI_RUN_REUSE_MEMBER_H
+#define TRM_CLI_RUN_REUSE_MEMBER_H
 
 #include "cli/run/run_line.h"
 #include "jobs/protocol/launch_options.h"
 
-/* Whether the command must go through trm_campaign_member_run. */
-static inline bool trm_campaign_awaits_member(const trm_spec *spec)
+/* Whether the command must go through trm_reuse_member_run. */
+static inline bool trm_reuse_dispatch_awaits_member(const trm_spec *spec)
 {
     return spec->reuse.dir && !spec->reuse.launch && !spec->reuse.adopts && !spec->reuse.is_partial;
 }
 
 /* Calls `run` with the arguments of each launch. Prints any error, and returns the exit status. */
-int trm_campaign_member_run(const trm_options *options, int argc, char **argv, const char *command,
-                            trm_job_runner *run);
+int trm_reuse_member_run(const trm_options *options, int argc, char **argv, const char *command,
+                         trm_job_runner *run);
 
 #endif

@@ -1,15 +1,15 @@
-/* See campaign_status.h. */
-#include "cli/query/campaign_status.h"
+/* See reuse_status.h. */
+#include "cli/query/reuse_status.h"
 
 #include "jobs/reuse/launch_list.h"
 #include "jobs/reuse/reuse_note.h"
-#include "jobs/reuse/stored_tasks.h"
+#include "jobs/reuse/reuse_tasks.h"
 
 #include <stdlib.h>
 
 typedef struct view {
     const trm_reuse_note *note;
-    const trm_stored_tasks *stored;
+    const trm_reuse_tasks *stored;
     FILE *out;
 } view;
 
@@ -42,18 +42,18 @@ static void print_launch(void *context, const trm_listed_launch *launch)
 static void print_store(const trm_reuse_note *note, const trm_task_keys *keys, FILE *out)
 {
     const trm_reuse_dir dir = {.fs = trm_fs_posix(), .path = note->dir};
-    trm_stored_tasks stored = {.dir = &dir, .version = note->version, .keys = keys->at, .count = keys->count};
+    trm_reuse_tasks stored = {.dir = &dir, .version = note->version, .keys = keys->at, .count = keys->count};
     trm_err why = {0};
-    if (trm_stored_tasks_scan(&stored, NULL, &why) == TRM_OK) {
+    if (trm_reuse_tasks_scan(&stored, NULL, &why) == TRM_OK) {
         fprintf(out, "campaign: %u of %u map tasks are stored in %s\n", stored.found, stored.count, dir.path);
         trm_launch_list_visit(&dir, NULL, print_launch, &(view){note, &stored, out}, NULL);
     } else {
         fprintf(out, "campaign: %s\n", why.text);
     }
-    trm_stored_tasks_close(&stored);
+    trm_reuse_tasks_close(&stored);
 }
 
-void trm_campaign_status_print(const trm_standing *standing, FILE *out)
+void trm_reuse_status_print(const trm_standing *standing, FILE *out)
 {
     const char *state_dir = standing->look.state_dir;
     trm_reuse_note *note = calloc(1, sizeof *note);

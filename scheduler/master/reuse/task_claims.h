@@ -5,12 +5,12 @@
  *
  * Both launches may step back from a task. Each then wishes from a random place, so they soon part. Tasks
  * have their numbers in the plan. No function does I/O, and those with a round need it to be idle. */
-#ifndef TRM_SCHEDULER_MASTER_CAMPAIGN_TASK_CLAIMS_H
-#define TRM_SCHEDULER_MASTER_CAMPAIGN_TASK_CLAIMS_H
+#ifndef TRM_SCHEDULER_MASTER_REUSE_TASK_CLAIMS_H
+#define TRM_SCHEDULER_MASTER_REUSE_TASK_CLAIMS_H
 
 #include "runtime/base/array.h"
 #include "scheduler/master/tasks/tasks.h"
-#include "scheduler/state/reuse/store_round.h"
+#include "scheduler/state/reuse/reuse_round.h"
 
 /* The claim on a task that has failed, or whose result does not appear, ends after so long. That is longer
  * than a host keeps written pages to itself. */
@@ -32,10 +32,10 @@ typedef struct trm_task_claims {
 void trm_task_claims_hold(trm_task_claims *self, uint32_t task);
 
 /* Before a round: wishes for up to `wanted` tasks, and sets its claims. Returns false without memory. */
-bool trm_task_claims_wish(trm_task_claims *self, trm_store_round *round, uint32_t wanted);
+bool trm_task_claims_wish(trm_task_claims *self, trm_reuse_round *round, uint32_t wanted);
 
 /* After it: queues the wished tasks that are still free. Returns whether further ones are free. */
-bool trm_task_claims_settle(trm_task_claims *self, const trm_store_round *round);
+bool trm_task_claims_settle(trm_task_claims *self, const trm_reuse_round *round);
 
 void trm_task_claims_close(trm_task_claims *self);
 
