@@ -25,8 +25,8 @@ static inline uint64_t trm_block_key(uint32_t array, uint64_t block)
 typedef struct trm_cell_index {
     const trm_result_parts *parts;
     trm_array_layout layout; /* of the file */
-    TRM_VEC(trm_cell_place)
-    places; /* sorted: those of all blocks whose keys lie from `begin` to below `end` */
+    /* Sorted: those of all blocks whose keys lie from `begin` to below `end`. */
+    TRM_VEC(trm_cell_place) places;
     uint64_t begin, end;
     trm_writer head; /* private */
 } trm_cell_index;
