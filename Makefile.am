@@ -39,7 +39,7 @@ quick_tests =
 format_libs = $(LIBISAL_LIBS) $(LIBZSTD_LIBS) $(LIBLZMA_LIBS) $(LIBBZ2_LIBS)
 libtrm_la_SOURCES =
 libtrm_la_CPPFLAGS = $(AM_CPPFLAGS) $(MPI_CFLAGS) $(PMIX_CFLAGS)
-libtrm_la_LIBADD = $(MPI_LIBS) $(HWLOC_LIBS) $(ZLIB_LIBS) $(JANSSON_LIBS) $(LIBDEFLATE_LIBS) $(format_libs)
+libtrm_la_LIBADD = $(MPI_LIBS) $(HWLOC_LIBS) $(ZLIB_LIBS) $(LIBDEFLATE_LIBS) $(format_libs)
 libtrireme_la_SOURCES =
 libtrireme_la_LIBADD = libtrm.la
 # The soname stays, so that compiled kernels and programs load. A release that adds to the interface raises the first

@@ -38,6 +38,7 @@ TRM_LIBRARY([libzstd], [zstd 1.4 or later], [read and write zstd],
   [@%:@include <zstd.h>], [_Static_assert(ZSTD_VERSION_NUMBER >= 10400, "too old"); return !ZSTD_versionNumber();],
   [required])
 
+# runtime/base/jansson_loader.c loads it, so only tests link it.
 TRM_LIBRARY([jansson], [Jansson 2.11 or later], [read JSON],
   [trm_libraries=jansson trm_header=jansson.h trm_headers=jansson_config.h trm_packages=jansson trm_stems=JANSSON],
   [@%:@include <jansson.h>], [_Static_assert(JANSSON_VERSION_HEX >= 0x020b00, "too old"); return !json_array();],

@@ -41,7 +41,7 @@ portable: all
 	rm -rf "portable.tmp$(run_links)"
 	mv "portable.tmp$(prefix)" $(portable)
 	rm -rf portable.tmp
-	ldd .libs/libtrireme.so | awk '/libhwloc|libjansson|libdeflate|libisal|libzstd|liblzma|libbz2/ { print $$3 }' | \
+	LD_PRELOAD=libjansson.so.4 ldd .libs/libtrireme.so | awk '/libhwloc|libjansson|libdeflate|libisal|libzstd|liblzma|libbz2/ { print $$3 }' | \
 	    xargs cp -L -t $(portable)/`$(relative)='$(prefix)' '$(libdir)'`
 	tar -cJf $(portable).tar.xz $(portable)
 	@echo "$(portable).tar.xz needs `objdump -T $(portable)/lib*/*.so* | grep -o 'GLIBC_[0-9.]*' | sort -Vu | tail -n 1`" \

@@ -9,7 +9,7 @@ nth_call_ldflags = $(AM_LDFLAGS) -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc,
 
 # What loads kernels that call the library: they shall find the one that is linked in here, and what they call of it
 # shall be there, though nothing else calls it.
-kernel_host_ldflags = $(AM_LDFLAGS) -export-dynamic -Wl,-u,trm_emit,-u,trm_field_f64,-u,trm_emit_record,-u,trm_task_partitions,-u,trm_warning
+kernel_host_ldflags = $(AM_LDFLAGS) -export-dynamic -Wl,-u,trm_emit,-u,trm_next,-u,trm_field_f64,-u,trm_emit_record,-u,trm_task_partitions,-u,trm_warning
 kernel_host_ldflags += -Wl,-u,trm_put,-u,trm_private_pack
 kernel_host_ldflags += -Wl,-u,trm_batch_join,-u,trm_column_numbers,-u,trm_vector,-u,trm_batch_matrix
 kernel_host_ldflags += -Wl,-u,trm_private_array_of,-u,trm_private_array_streamer
@@ -46,7 +46,7 @@ check_PROGRAMS += $(unit_tests)
 all_tests += $(unit_tests)
 quick_tests += $(unit_tests)
 endif
-LDADD = libtrm_support.la libtrm.la $(CMOCKA_LIBS)
+LDADD = libtrm_support.la libtrm.la $(JANSSON_LIBS) $(CMOCKA_LIBS)
 if HAVE_CMOCKA
 # Named as an object, because nothing refers to it.
 EXTRA_libtrm_support_la_SOURCES = tests/support/case_filter.c

@@ -1,25 +1,6 @@
-#include "config.h" /* system extensions, before any header of the system */
-
 #include "runtime/base/json_reader.h"
 
-#include <dlfcn.h>
 #include <errno.h>
-
-__typeof__(json_object_get) *trm_jansson_object_get = json_object_get;
-__typeof__(json_object_iter_next) *trm_jansson_object_iter_next = json_object_iter_next;
-
-/* Takes both functions from the library that parses. */
-__attribute__((constructor)) static void bind_to_jansson(void)
-{
-    Dl_info parser, getter;
-    if (!dladdr(json_loadb, &parser) || !dladdr(json_object_get, &getter))
-        return;
-    if (parser.dli_fbase == getter.dli_fbase)
-        return;
-    void *jansson = dlopen(parser.dli_fname, RTLD_LAZY | RTLD_NOLOAD);
-    trm_jansson_object_get = dlsym(jansson, "json_object_get");
-    trm_jansson_object_iter_next = dlsym(jansson, "json_object_iter_next");
-}
 
 /* Our writer escapes a NUL that a task has printed. */
 static trm_status load(json_t **out, const void *bytes, size_t len, size_t flags, json_error_t *why)

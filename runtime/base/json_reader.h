@@ -11,11 +11,8 @@
 
 #include <jansson.h>
 
-/* json-c has functions of these two names, and a standalone program that links it would give us those. */
-extern __typeof__(json_object_get) *trm_jansson_object_get;
-extern __typeof__(json_object_iter_next) *trm_jansson_object_iter_next;
-#define json_object_get(object, key) trm_jansson_object_get(object, key)
-#define json_object_iter_next(object, iter) trm_jansson_object_iter_next(object, iter)
+/* jansson_loader.c opens it. */
+#define TRM_JANSSON_LIBRARY "libjansson.so.4"
 
 /* Parses one object or list; the caller calls json_decref. If an object repeats a key, the last one counts.
  * TRM_ECORRUPT: the message has the reason. TRM_ENOMEM. After a failure *out is NULL. */

@@ -6,6 +6,7 @@
 #include "runtime/base/bytes.h"
 #include "runtime/base/crc32c.h"
 #include "runtime/base/diag.h"
+#include "runtime/base/json_reader.h"
 #include "runtime/os/claim.h"
 #include "runtime/os/file_calls.h"
 #include "runtime/os/shared_files.h"
@@ -45,12 +46,17 @@ static const struct link_map *find_loaded(const char *name)
     return object;
 }
 
-static void add(survey *self, const struct link_map *object)
+static bool has(const survey *self, const struct link_map *object)
 {
     for (unsigned i = 0; i < self->count; i++)
         if (self->object[i] == object)
-            return;
-    if (object && self->count < TRM_LIBRARIES_MAX)
+            return true;
+    return false;
+}
+
+static void add(survey *self, const struct link_map *object)
+{
+    if (object && !has(self, object) && self->count < TRM_LIBRARIES_MAX)
         self->object[self->count++] = object;
 }
 
@@ -92,8 +98,14 @@ static void add_those_of_kernel(survey *self, void *handle)
     struct link_map *object = NULL;
     dlinfo(handle, RTLD_DI_LINKMAP, &object);
     self->first_listed = 1;
-    for (; object; object = object->l_next)
+    survey needed = {0};
+    for (; object; object = object->l_next) {
         add(self, object);
+        add_tree(&needed, object);
+    }
+    const struct link_map *jansson = find_loaded(TRM_JANSSON_LIBRARY); /* loaded before the kernel */
+    if (has(&needed, jansson))
+        add(self, jansson);
 }
 
 static uint32_t find_build_id(const char *notes, const ElfW(Phdr) * segment)

@@ -161,10 +161,13 @@ case_a_kernel_keeps_its_own_json_library() {
     all_give 42
 }
 
-case_a_program_that_links_json_c_still_reads_its_manifest() {
+case_a_program_keeps_its_json_c_in_any_order() {
     json_c
-    for json in -ljson json.c; do
-        $cc -w -I"$srcdir/jobs" "$work/kernel.c" code.c $json -o program -L. -L"$builddir/.libs" -ltrireme \
+    echo 'void json_object_iter_next(long *); long late(void) { long at; json_object_iter_next(&at); return at + 2; }' |
+        library network -ljson
+    echo 'long late(void); long compute(void) { return late(); }' >indirect.c
+    for code in 'code.c -ljson' 'code.c json.c' 'indirect.c -lnetwork'; do
+        $cc -w -I"$srcdir/jobs" "$work/kernel.c" -o program -L. -L"$builddir/.libs" -ltrireme $code \
             -Wl,-rpath,"$PWD:$builddir/.libs"
         prints 'is\t42\n' ./program in -o -
         exits 0 ./program in -o out --overwrite

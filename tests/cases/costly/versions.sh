@@ -67,6 +67,29 @@ case_a_new_executor_that_loads_a_rebuilt_library_warns() {
     done
 }
 
+# Trireme has loaded it before the kernel.
+case_jansson_is_in_the_version_of_a_kernel_that_links_it() {
+    pkg-config --exists jansson || skip_case 'pkg-config does not know Jansson'
+    cat >job.c <<'END'
+#include <trireme.h>
+static int map(trm_task *task, const trm_record *line) { return trm_emitf(task, "", 0, "1"), 0; }
+TRM_JOB(job, .key = "", .by_content = true, .in = {{.map = map}});
+END
+    ${CC:-cc} -fPIC -shared -I"$srcdir/jobs" job.c -o without.so
+    # shellcheck disable=SC2046
+    ${CC:-cc} -fPIC -shared -I"$srcdir/jobs" job.c -o with.so -Wl,--no-as-needed $(pkg-config --libs jansson)
+    echo 1 >in
+    for kernel in with without; do exits 0 trireme run ./$kernel.so in --task-records 1 --reuse $kernel.store -o $kernel; done
+    mkdir other
+    cp "$(pkg-config --variable=libdir jansson)/libjansson.so.4" other
+    export LD_LIBRARY_PATH="$PWD/other${LD_LIBRARY_PATH:+:$LD_LIBRARY_PATH}"
+    objcopy --remove-section=.note.gnu.build-id other/libjansson.so.4
+    echo 2 >>in
+    exits 0 trireme run ./without.so in --task-records 1 --reuse without.store -o without
+    exits 3 trireme run ./with.so in --task-records 1 --reuse with.store -o with
+    says "libjansson.so.4' has changed"
+}
+
 # The three attempts load the versions 1, 2 and 1, and only the second saves.
 case_a_state_that_was_saved_with_another_library_warns() {
     mkdir 2 1
