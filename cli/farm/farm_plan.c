@@ -316,7 +316,9 @@ static bool extends_base(plan *self)
     const trm_queue *queue = &self->farm->queue;
     trm_queue_summary old;
     trm_queue_scan scan;
-    if (!count_kept(self) || trm_queue_summarise(queue, self->base->id, &old, NULL) != TRM_OK)
+    if (!count_kept(self)) /* the output of an import may have successes that its queue lacks */
+        return false;
+    if (trm_queue_summarise(queue, self->base->id, &old, NULL) != TRM_OK)
         return false;
     bool is_known = trm_queue_scan_open(&scan, &queue->dir, &old, NULL) == TRM_OK;
     bool extends = is_known && keeps_all_of(self, &scan, &old);
@@ -336,7 +338,8 @@ static trm_status check_reading(plan *self, trm_err *err)
     if (status != TRM_OK)
         return status;
     bool has_same_commands = base->list == self->farm->list_hash || extends_base(self);
-    bool mixes_shells = (self->stale || self->needless_bash) && count_to_run(self);
+    self->submission.has_old_rules = self->stale || self->needless_bash; /* so the next one is checked too */
+    bool mixes_shells = self->submission.has_old_rules && count_to_run(self);
     if (has_same_commands && !mixes_shells)
         return TRM_OK;
     return trm_err_set(err, TRM_EOUTPUT,

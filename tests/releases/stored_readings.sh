@@ -87,6 +87,9 @@ case_an_unfinished_farm_mixes_no_shells() {
     touch mended
     refused unfinished-braces trireme each -o unfinished-braces 'echo {}_{1,2}; test {} = a -o -e mended' ::: a b
     says 'another shell'
+    exits 0 trireme each -o unfinished-braces 'echo {}_{1,2}; test {} = a -o -e mended' ::: a
+    refused unfinished-braces trireme each -o unfinished-braces 'echo {}_{1,2}; test {} = a -o -e mended' ::: a b
+    says 'another shell'
 }
 
 case_an_edited_part_is_kept() {
