@@ -222,7 +222,7 @@ static void a_task_is_overdue_at_twice_the_usual_time(void **state)
         assert_int_equal(progress().speculated, 1); /* without an estimate, one at a time */
         succeed(map(0), 10);
         assert_true(w->given[0].cancelled && progress().speculated_won == 1);
-        assert_int_equal(events("'task':0,'phase':'map','attempt':1,'rank':1,'first_rank':0"), 1);
+        assert_int_equal(events("'stage':'map','task':0,'attempt':1,'rank':1,'first_rank':0"), 1);
         assert_true(events("cancelled in favour"));
     }
 }

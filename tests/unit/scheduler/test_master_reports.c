@@ -292,7 +292,7 @@ static void printed_text_is_recorded_once_with_its_commit(void **state)
     send_report(map(1), (trm_report){0});
     send_report(map(0), (trm_report){.text = "zero"});
     send_report(map(0), (trm_report){.text = "zero"});
-    assert_int_equal(events("'task':0,'phase':'map','attempt':0,'rank':0,'text':'zero'"), 1);
+    assert_int_equal(events("'stage':'map','task':0,'attempt':0,'rank':0,'text':'zero'"), 1);
     send_report(map(3), (trm_report){.text = "three"});
     assert_int_equal(events("'printed'"), 3);
     assert_int_equal(events("'event':'task'"), 4);

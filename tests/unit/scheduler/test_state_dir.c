@@ -670,7 +670,7 @@ static trm_state_found open_with_revision(place *self, uint32_t revision)
     return self->dir.found;
 }
 
-static void a_revised_kernel_redoes_only_an_unfinished_job(void **state)
+static void a_revised_kernel_refuses_only_an_unfinished_job(void **state)
 {
     place self;
     place_init(&self);
@@ -684,7 +684,10 @@ static void a_revised_kernel_redoes_only_an_unfinished_job(void **state)
     assert_refused(&self, TRM_EOUTPUT, "a file that they name");
     self.metadata.params_hash--;
     self.metadata.folds = false; /* a revision may describe the job differently */
+    assert_refused(&self, TRM_EOUTPUT, "the bundled job has been revised since");
+    self.spec.overwrite = true;
     assert_int_equal(open_with_revision(&self, 3), TRM_STATE_FRESH);
+    self.spec.overwrite = false;
     assert_true(self.dir.replaces && there(&self, "out/part-00000"));
     assert_int_equal(open_with_revision(&self, 3), TRM_STATE_RESUME);
     place_close(&self);
@@ -1285,7 +1288,7 @@ int main(void)
         cmocka_unit_test(places_are_known_however_they_are_spelled),
         cmocka_unit_test(damage_and_other_versions_are_said),
         cmocka_unit_test(a_newer_release_is_refused_by_name),
-        cmocka_unit_test(a_revised_kernel_redoes_only_an_unfinished_job),
+        cmocka_unit_test(a_revised_kernel_refuses_only_an_unfinished_job),
         cmocka_unit_test(two_launches_do_not_share_an_output),
         cmocka_unit_test(a_state_elsewhere_belongs_to_one_output),
         cmocka_unit_test(overwrite_replaces_a_damaged_external_state),

@@ -96,7 +96,7 @@ static void a_program_s_own_job(void **state)
     trm_spec spec = {.own_program = true};
     trm_declared_begin();
     assert_int_equal(trm_kernel_open(&kernel, &spec, &err), TRM_EJOB);
-    assert_string_equal(err.text, "no job is declared there: TRM_JOB(name, …)");
+    assert_non_null(strstr(err.text, "no job is declared there: write TRM_JOB(name, …)"));
     trm_declare(TRM_ABI, TRM_DECLARE_JOB, "own", NULL, &job);
     assert_int_equal(trm_kernel_open(&kernel, &spec, &err), TRM_OK);
     assert_ptr_equal(kernel.jobs[0].job, &job);
@@ -127,7 +127,7 @@ static void others_are_refused(void **state)
     refuse(temp_tree_file(&tree, "k.o", object, sizeof object), "build it with -shared -fPIC");
     assert_int_equal(mkfifo(temp_tree_name(&tree, "fifo"), 0600), 0);
     refuse(temp_tree_name(&tree, "fifo"), "is not a shared object");
-    refuse(BUILT("kernel_nothing"), "no job is declared there: TRM_JOB(name, …)");
+    refuse(BUILT("kernel_nothing"), "no job is declared there: write TRM_JOB(name, …)");
     refuse(BUILT("kernel_unresolved"), "nowhere_to_be_found");
     refuse(BUILT("kernel_old"), "compiled with a newer trireme.h (interface 9, this is 2): upgrade Trireme");
     temp_tree_close(&tree);

@@ -357,7 +357,7 @@ static int refuse_key(trm_task *task, const void *key, size_t len, trm_records *
 }
 
 #define X16 "xxxxxxxxxxxxxxxx"
-#define MINUS_2 "\xfe\xff\xff\xff\xff\xff\xff\xff"
+#define MINUS_3 "\xfd\xff\xff\xff\xff\xff\xff\xff"
 
 static void keys_in_messages_are_short_and_printable(void **state)
 {
@@ -365,9 +365,9 @@ static void keys_in_messages_are_short_and_printable(void **state)
         {"s", "a \033\177\377~", "key 'a \?\?\?~': reduce returned 2"},
         {"s", X16 X16 X16 X16, "key '" X16 X16 X16 X16 "':"},
         {"s", X16 X16 X16 X16 "y", "key '" X16 X16 X16 X16 "…':"},
-        {">i", MINUS_2, "key -2:"},
-        {"is", MINUS_2 "a", "key -2…:"},
-        {"iu", MINUS_2 MINUS_2, "key -2…:"},
+        {">i", MINUS_3, "key -3:"},
+        {"is", MINUS_3 "a", "key -3…:"},
+        {"iu", MINUS_3 MINUS_3, "key -3…:"},
     };
     for (unsigned i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         PROGRAM(JOB("a", .in = {{COUNT_LINES}}, .key = cases[i][0], .reduce = refuse_key));
