@@ -5,6 +5,7 @@
 #include "cli/lists/farm_separators.h"
 #include "cli/lists/farm_table.h"
 #include "jobs/model/warnings/warning_policy.h"
+#include "jobs/plan/input_file.h"
 #include "jobs/plan/text_encoding.h"
 #include "runtime/base/array.h"
 
@@ -189,6 +190,8 @@ static trm_status read_list(trm_farm_values *self, const trm_list_source *source
     trm_writer file = {0};
     const char *name = source->file && strcmp(source->file, "-") == 0 ? "standard input" : source->file;
     trm_status status = source->file ? read_file(&file, source->file, err) : TRM_OK;
+    if (status == TRM_OK && trm_compression_of(file.data, file.len) != TRM_PLAIN)
+        status = trm_err_set(err, TRM_ETEXT, "'%s' is compressed: decompress it into standard input", name);
     if (status == TRM_OK && source->file && self->options->csv)
         status = read_table(self, name, &file, err);
     else if (status == TRM_OK && file.len)

@@ -26,8 +26,8 @@ bool trm_text_is_tar(const uint8_t *head, size_t len);
 /* Whether it has a line end, and begins as ASCII does in UTF-16: with a zero in every other byte. */
 bool trm_text_is_wide(const void *head, size_t len);
 #define TRM_WIDE_TEXT                                                                                        \
-    "'%s' has a zero in every other byte, like UTF-16 without a byte order mark: convert it with iconv, or " \
-    "name UTF-16LE or UTF-16BE with --encoding"
+    "'%s' has a zero in every other byte, like UTF-16 without a byte order mark: convert it with "           \
+    "iconv -f UTF-16LE or UTF-16BE"
 
 typedef enum trm_line_ends {
     TRM_LINE_ENDS_LF,     /* an LF comes before the last byte */

@@ -309,7 +309,8 @@ static trm_status refuse_outdated(const trm_state_dir *self, bool is_done, trm_e
     return trm_err_set(err, TRM_EOUTPUT,
                        "an earlier release began the job in '%.300s', and %.300s: %s, or %s to start again",
                        self->spec->output_dir, why.text,
-                       is_done ? "read its result as it is" : "finish it with the release that last ran it",
+                       is_done ? "read its result as it is"
+                               : "finish it with the release, options and variables that last ran it",
                        trm_spec_discard_remedy(self->spec));
 }
 

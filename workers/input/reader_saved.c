@@ -3,6 +3,8 @@
 
 #include "workers/input/reader_self.h"
 
+#include "runtime/base/min_max.h"
+
 #include <string.h>
 
 /* ---- TRM_READ_LF ---- */
@@ -84,13 +86,19 @@ trm_status trm_record_reader_check_mark(trm_record_reader *self, trm_err *err)
     trm_status status = self->at == self->end && !self->ended ? trm_record_reader_refill(self, err) : TRM_OK;
     if (status != TRM_OK)
         return status;
-    const char *marked = trm_text_encoding(self->at, (size_t)(self->end - self->at), NULL);
-    if (!marked)
+    size_t len = trm_smaller((size_t)(self->end - self->at), TRM_TEXT_HEAD_BYTES_MAX);
+    const char *marked = trm_text_encoding(self->at, len, NULL);
+    trm_err why;
+    if (marked)
+        return trm_err_set(
+            err, TRM_ETEXT,
+            "input '%s' is in %s, but the job reads its lines as bytes: give --encoding UTF-8, "
+            "which converts each file that has a byte order mark",
+            self->record.path, marked);
+    if (trm_text_check_lines((const char *)self->at, len, self->record.path, &why) == TRM_OK)
         return TRM_OK;
-    return trm_err_set(err, TRM_ETEXT,
-                       "input '%s' is in %s, but the job reads its lines as bytes: convert it with iconv, or "
-                       "give --encoding %s if all inputs are so",
-                       self->record.path, marked, marked);
+    return trm_err_set(err, TRM_ETEXT, "input %.900s, or give --rule binary-input=bytes to read it as it is",
+                       why.text);
 }
 
 /* ---- Rows that spreadsheets append ---- */

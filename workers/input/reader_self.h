@@ -109,7 +109,7 @@ void trm_record_reader_warn_of_joined(trm_record_reader *self);
     "input '%s' has its delimiter with CRLF, so several records are read as one: convert it with dos2unix, " \
     "or give the kernel's source .reading = TRM_READ_LF"
 /* For a file that was just opened at its start: returns TRM_ETEXT if the source would get the lines of UTF-16
- * as bytes, cut within their characters. */
+ * as bytes, cut within their characters, or lines that end with CR as one. */
 trm_status trm_record_reader_check_mark(trm_record_reader *self, trm_err *err);
 
 /* reader_paths.c: the same for a path. */

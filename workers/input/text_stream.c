@@ -94,7 +94,9 @@ trm_status trm_text_stream_begin(trm_text_stream *self, trm_input_stream *input,
     if (encoding)
         status = begin_converting(self, input, piece, encoding, err);
     else if (takes_marks && trm_text_is_wide(self->raw, self->raw_len))
-        return trm_err_set(err, TRM_ETEXT, "input " TRM_WIDE_TEXT, path);
+        return trm_err_set(err, TRM_ETEXT,
+                           "input " TRM_WIDE_TEXT ", or give that name to --encoding if all inputs are so",
+                           path);
     return status == TRM_OK && reading & TRM_READ_MARKS ? refuse_cr_lines(self, input, err) : status;
 }
 

@@ -9,12 +9,12 @@ const trm_rule_row trm_rule_rows[TRM_RULES_COUNT] = {
     {"empty-rows", .value = {"skip", "keep"}},
     {"marked-rows", .value = {"keep", "skip"}},
     {"nan", .value = {"missing", "number"}},
-    {"doubtful-points", .instead = "give --decimal . or --decimal ,"},
+    {"doubtful-points", .instead = "for =decimal, give --decimal ."},
     {"written-numbers", .value = {"as-input", "plain"}},
     {"sort-text", .value = {"keep", "bad"}},
-    {"join-column", .instead = "name the key of each side, with -p left-field and -p right-field"},
+    {"join-column", .instead = "for =first, name the keys with -p left-field and -p right-field"},
     {"binary-input", .value = {"rows", "bytes"}},
-    {"small-input", .instead = "give --tasks N to cut a small input"},
+    {"small-input", .instead = "for =cut, give --tasks N"},
     {"changed-file", .value = {"refuse", "warn"}},
 };
 
@@ -34,7 +34,8 @@ static trm_status read_setting(uint32_t *bit, bool *is_set, const char *list, tr
         if (!is_word(list, name_len, row->name))
             continue;
         if (row->instead)
-            return trm_err_set(err, TRM_EUSAGE, "the rule %s no longer exists: %s", row->name, row->instead);
+            return trm_err_set(err, TRM_EUSAGE, "the rule %s no longer exists: leave it out; %s", row->name,
+                               row->instead);
         *bit = 1u << i;
         *is_set = is_word(value, value_len, row->value[1]);
         if (*is_set || is_word(value, value_len, row->value[0]))

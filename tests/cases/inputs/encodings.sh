@@ -113,10 +113,11 @@ case_utf16_without_a_mark_needs_its_name() {
     for encoding in UTF-16LE UTF-16BE; do
         seq 2000 | iconv -t $encoding >in
         gzip -f -k in
-        for command in 'run -o - --split-size 99 sort in' 'test wordcount in.gz' 'describe in' 'each echo :::: in' 'each --csv echo :::: in'; do
+        for command in 'run -o - --split-size 99 sort in' 'test wordcount in.gz' 'describe in' 'each echo :::: in' 'each --csv echo :::: in' \
+            'run -o - --split-size 99 --map cat in' 'run -o - wordcount @in'; do
             # shellcheck disable=SC2086
             exits 3 trireme $command
-            says 'zero in every other byte.*--encoding'
+            says 'zero in every other byte.*iconv -f UTF-16LE'
         done
         prints '2000\n' trireme test grep -p pattern=2000 --encoding $encoding in
     done
@@ -135,15 +136,21 @@ case_lines_that_end_with_cr_alone_are_refused() {
     done
     exits 3 trireme run wordcount @short -o -
     says 'CR alone'
+    for input in short long; do
+        exits 3 copy --split-size 99 $input
+        says 'CR alone.*binary-input=bytes'
+    done
 }
 
 case_other_crs_and_zeros_are_data() {
     printf '"a\rb",1' >quoted
     prints '"a\rb",1\n' trireme test sort --records csv quoted
     printf 'a\rb\r' >mac
-    prints 'a\rb\r\n' copy mac
+    prints 'a\rb\r\n' copy --rule binary-input=bytes mac
+    printf '"a\rb\nc\n' >progress
+    prints '"a\rb\nc\n' copy progress
     printf 'a\0\n\0b\0\n\0' >zeros
-    prints 'a\0\n\0b\0\n\0\n' copy zeros
+    prints 'a\0\n\0b\0\n\0\n' copy --rule binary-input=bytes zeros
     printf '\377\376a\0\r\0' >binary
     for records in bytes:2 file; do prints '6\n' trireme run --map 'wc -c' --records $records binary -o -; done
     printf '\0\1\r\2\3' >binary
@@ -152,13 +159,22 @@ case_other_crs_and_zeros_are_data() {
 
 case_lines_of_utf16_are_not_given_as_bytes() {
     printf '\377\376a\0\n\0' >in
+    echo plain >plain
     gzip -k in
     for input in in in.gz; do
         exits 3 copy $input
-        says 'is in UTF-16LE, but the job reads its lines as bytes.*--encoding UTF-16LE'
-        prints 'a\n' copy --encoding UTF-16LE $input
+        says 'is in UTF-16LE, but the job reads its lines as bytes.*--encoding UTF-8'
+        prints 'a\nplain\n' copy --encoding UTF-8 $input plain
     done
     prints '\0377\0376a\0\n\0\n' copy --rule binary-input=bytes in
+}
+
+case_a_compressed_list_of_values_is_refused() {
+    seq 3 | gzip >list
+    for option in -r -0 --csv; do
+        exits 3 trireme each $option echo :::: list
+        says "'list' is compressed"
+    done
 }
 
 case_lists_of_values_are_converted() {
