@@ -89,16 +89,6 @@ case_a_standalone_program_gets_them() {
     each_has_its_own
     end_with 7
 }
-int main(int argc, char **argv)
-{
-    static const trm_job job = {TRM_JOB_HEADER, .name = "old", .map = map};
-    return trm_main(argc, argv, &job);
-}
-END
-    link_program old/main.c
-    begin : ./program
-    end_with 0
-}
 
 case_ranks_in_other_containers_work_alone() {
     unshare --mount true 2>/dev/null || skip_case 'cannot create a mount namespace'
