@@ -1,4 +1,4 @@
-# shellcheck shell=sh disable=SC2154
+# shellcheck shell=sh disable=SC2034,SC2154
 # What the scripts of this folder share; sourced after tests/cluster/lib.sh. It lays out the headers and
 # pkg-config files of the build as an installation has them, and changes to $work.
 plain_file_system
