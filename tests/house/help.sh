@@ -51,7 +51,7 @@ is_listed() {
     for command in $commands; do ./trireme "$command" --help; done >"$work/all"
     grep -l 'trm_option ' "$srcdir"/cli/*.c "$srcdir"/cli/*/*.c "$srcdir"/cli/*/*/*.c | while read -r file; do
         sed -En "s/.*\{(0,|'.',|\.name =) \"([a-z0-9-]+)\",.*/--\2/p" "$file"
-    done | grep -vx -e --farm -e --whole-hosts -e --transient -e '--work-.*' -e '--campaign-.*' -e --dryrun | # for the ranks of `each`, `serve` and --reuse; a second spelling
+    done | grep -vx -e --farm -e --whole-hosts -e --transient -e '--work-.*' -e '--reuse-.*' -e --dryrun -e --defaults | # for the ranks of `each`, `serve` and --reuse; a second spelling; a refusal
         sort -u | while read -r option; do grep -q -- "$option\b" "$work/all" || echo "no help has $option"; done
 }
 check 'each option that a command reads is in a help' is_listed

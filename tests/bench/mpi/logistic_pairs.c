@@ -1,4 +1,4 @@
-/* Logistic regression in the interface of 0.3.0: one point per pair, and the weights as a side data set. */
+/* Logistic regression with one point per pair, and the weights as a side data set. */
 #include <trireme.h>
 
 #include "logistic_step.h"

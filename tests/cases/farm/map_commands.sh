@@ -23,8 +23,8 @@ case_other_tasks_make_another_job() {
     says '--tasks was 3 and is now 1'
     seq 300000 >in
     exits 0 trireme run --map 'wc -l' in -o large
-    exits 0 trireme run --tasks 1 --map 'wc -l' in -o large
-    says 'warning: .*cut into 2 pieces'
+    exits 3 trireme run --tasks 1 --map 'wc -l' in -o large
+    says '--tasks was not given and is 1 now'
 }
 
 case_a_changed_script_is_noticed_however_it_is_named() {
