@@ -162,6 +162,7 @@ case_a_kernel_keeps_its_own_json_library() {
 }
 
 case_a_program_keeps_its_json_c_in_any_order() {
+    need_own_malloc
     json_c
     echo 'void json_object_iter_next(long *); long late(void) { long at; json_object_iter_next(&at); return at + 2; }' |
         library network -ljson
