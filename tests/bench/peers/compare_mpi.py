@@ -85,7 +85,7 @@ def is_same(one, other):
     return len(one) == len(other) and all(math.isclose(a, b, rel_tol=1e-5) for a, b in zip(one, other))
 
 
-def run(command, counts, warm_mib, output):
+def run(command, counts, warm_mib, output=None):
     shutil.rmtree(WORK, ignore_errors=True)
     (WORK / "tmp").mkdir(parents=True)
     if output:
