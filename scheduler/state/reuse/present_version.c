@@ -40,6 +40,15 @@ static void copy_settings(char out[TRM_SETTINGS_BYTES], const char *settings)
     out[used] = 0;
 }
 
+/* Elsewhere a rule can only change which records a task has, and so its key. */
+static bool reads_fields(const trm_spec *spec, const trm_metadata *metadata)
+{
+    for (uint32_t i = 0; i < metadata->sources_count; i++)
+        if (metadata->source[i].cut.is_table)
+            return true;
+    return spec->where;
+}
+
 static void add_kernel(trm_reuse_note *note, const trm_spec *spec, const trm_submission *submission)
 {
     trm_version_part kernel = {.kind = TRM_VERSION_KERNEL, .value = submission->identity.kernel_crc};
@@ -48,6 +57,9 @@ static void add_kernel(trm_reuse_note *note, const trm_spec *spec, const trm_sub
     options.value = submission->metadata.params_hash + ((uint64_t)(spec->rules & spec->rules_given) << 32);
     TRM_PUSH(&note->code.parts, kernel);
     TRM_PUSH(&note->code.parts, options);
+    trm_version_part rules = {.kind = TRM_VERSION_OPTIONS, .name = TRM_VERSION_RULES_NAME};
+    if (reads_fields(spec, &submission->metadata))
+        TRM_PUSH(&note->code.parts, rules);
     note->code.rows_crc = submission->metadata.rows_crc;
     copy_settings(note->code.settings, spec->settings);
 }

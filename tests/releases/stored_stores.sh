@@ -1,0 +1,43 @@
+#!/bin/sh
+# A store of 0.6.0 (make-stored-stores) may hold results of other rules, so it serves only where that is known.
+here=$(cd "$(dirname "$0")" && pwd)
+[ "$(uname -m)" = x86_64 ] || { echo 'skipped: the stored kernel is for x86-64' && exit 77; }
+# shellcheck source=tests/cases/cases.sh
+. "${srcdir:-.}/tests/cases/cases.sh"
+
+unpack() { tar -xpJ --no-same-owner --strip-components 1 -f "$here/0.6.0-stores.tar.xz"; }
+field() { trireme run ./field.so --header --separator , list "$@"; }
+
+case_results_of_the_old_rules_are_refused() {
+    unpack
+    holds old/part-00000 'position\n'
+    for output in old new -; do
+        exits 3 field --reuse old-store -o $output
+        says 'whether TRIREME_DEFAULTS was set.*--adopt'
+    done
+    exits 3 field --reuse old-store -o plain
+    holds old/part-00000 'position\n'
+    exits 0 field --reuse new-store -o new
+    holds new/part-00000 'name\n'
+}
+
+case_the_output_vouches_for_its_store() {
+    unpack
+    prints 'name\n' field --reuse plain-store -o plain --finished
+    echo more,words >>list
+    exits 0 field --reuse plain-store -o plain
+    says 'reusing 1 of 2 '
+    exits 0 field --reuse plain-store -o other
+    says 'reusing 2 of 2 '
+}
+
+case_the_user_vouches_for_a_store() {
+    unpack
+    exits 3 field --reuse plain-store -o new
+    exits 0 field --reuse plain-store -o new --adopt
+    exits 0 field --reuse plain-store -o new
+    says 'reusing 1 of 1 '
+    holds new/part-00000 'name\n'
+}
+
+run_cases
