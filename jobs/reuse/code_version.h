@@ -28,8 +28,8 @@ typedef struct trm_version_part {
     uint64_t bytes; /* of a file */
 } trm_version_part;
 
-/* The name of a part of the kind TRM_VERSION_OPTIONS, which says that the other one covers all rules for
- * tables. Stores of 0.6.0 lack it, and may have been filled by the rules of TRIREME_DEFAULTS. */
+/* The name of a second part of the kind TRM_VERSION_OPTIONS, which says that the first covers all rules for
+ * fields. Stores of 0.6.0 lack it, and may have been filled by the rules of TRIREME_DEFAULTS. */
 #define TRM_VERSION_RULES_NAME "rules"
 
 /* All zero is empty. */

@@ -1,5 +1,5 @@
 #!/bin/sh
-# A store of 0.6.0 (make-stored-stores) may hold results of other rules, so it serves only where that is known.
+# A store of 0.6.0 (make-stored-stores) may hold results of other rules, so it serves only on the user's word.
 here=$(cd "$(dirname "$0")" && pwd)
 [ "$(uname -m)" = x86_64 ] || { echo 'skipped: the stored kernel is for x86-64' && exit 77; }
 # shellcheck source=tests/cases/cases.sh
@@ -21,19 +21,9 @@ case_results_of_the_old_rules_are_refused() {
     holds new/part-00000 'name\n'
 }
 
-case_the_output_vouches_for_its_store() {
-    unpack
-    prints 'name\n' field --reuse plain-store -o plain --finished
-    echo more,words >>list
-    exits 0 field --reuse plain-store -o plain
-    says 'reusing 1 of 2 '
-    exits 0 field --reuse plain-store -o other
-    says 'reusing 2 of 2 '
-}
-
 case_the_user_vouches_for_a_store() {
     unpack
-    exits 3 field --reuse plain-store -o new
+    exits 3 field --reuse plain-store -o plain
     exits 0 field --reuse plain-store -o new --adopt
     exits 0 field --reuse plain-store -o new
     says 'reusing 1 of 1 '

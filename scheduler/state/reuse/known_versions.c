@@ -25,14 +25,8 @@ static bool is_written(const trm_reuse_dir *dir, const trm_version_part *part)
     return is_file(part) && trm_reuse_is_written(dir, part->name);
 }
 
-static bool is_rules(const trm_version_part *part)
-{
-    return part && part->kind == TRM_VERSION_OPTIONS && strcmp(part->name, TRM_VERSION_RULES_NAME) == 0;
-}
-
 typedef struct comparison {
     const trm_reuse_dir *dir;
-    bool lacks_rules;
     bool is_beginning; /* a launch uses the version, but no task has told yet which files the job writes */
     bool differs;
 } comparison;
@@ -47,10 +41,6 @@ static bool may_be_written(const trm_version_part *then, const trm_version_part 
 static void note_difference(void *context, const trm_version_part *then, const trm_version_part *now)
 {
     comparison *self = context;
-    if (is_rules(now)) {
-        self->lacks_rules = true;
-        return;
-    }
     if (self->differs || (self->is_beginning && may_be_written(then, now)))
         return;
     self->differs = !is_written(self->dir, now ? now : then);
@@ -68,9 +58,10 @@ static void explain(void *context, const trm_version_part *then, const trm_versi
     const explanation *self = context;
     const trm_version_part *part = now ? now : then;
     trm_err clause;
-    if (is_written(self->dir, part) || is_rules(then))
+    bool is_rules = part->kind == TRM_VERSION_OPTIONS && strcmp(part->name, TRM_VERSION_RULES_NAME) == 0;
+    if (is_written(self->dir, part) || (is_rules && !now))
         return;
-    if (is_rules(now))
+    if (is_rules)
         trm_err_set(&clause, TRM_EOUTPUT, "the store does not say whether TRIREME_DEFAULTS was set for them");
     else if (part->kind != TRM_VERSION_OPTIONS ||
              !trm_settings_differ(self->then->settings, self->now->settings, &clause))
@@ -152,19 +143,14 @@ static trm_status read_version(const trm_reuse_dir *dir, trm_known_version *know
     return status == TRM_ELOST || status == TRM_ECORRUPT ? TRM_OK : status;
 }
 
-static bool is_present(const finding *it, trm_known_version *known)
+static bool is_present(const finding *it, const trm_known_version *known)
 {
     bool is_in_use = trm_int_map_get(&it->in_use, known->id);
     comparison found = {.dir = it->dir, .is_beginning = is_in_use && !known->has_work};
     if (known->id == it->new_id || !known->is_described)
         return known->id == it->new_id;
     trm_code_version_compare(&known->code, it->now, note_difference, &found);
-    if (found.differs || !found.lacks_rules)
-        return !found.differs;
-    if (known->id != it->self->with_same_rules)
-        return false;
-    known->is_described = false; /* so the store gets the whole description */
-    return true;
+    return !found.differs;
 }
 
 /* Takes over the code of `known`. */

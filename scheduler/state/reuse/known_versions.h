@@ -13,9 +13,8 @@ typedef struct trm_known_version {
     trm_code_version code;
 } trm_known_version;
 
-/* All zero at first, but for `with_same_rules`. */
+/* All zero at first. */
 typedef struct trm_known_versions {
-    uint64_t with_same_rules;  /* a version of which the caller knows that it has today's rules; or 0 */
     trm_known_version present; /* it has an id even if it is new */
     trm_known_version other;   /* of the rest that have work, the one that was used last */
 } trm_known_versions;

@@ -57,9 +57,9 @@ static void add_kernel(trm_reuse_note *note, const trm_spec *spec, const trm_sub
     options.value = submission->metadata.params_hash + ((uint64_t)(spec->rules & spec->rules_given) << 32);
     TRM_PUSH(&note->code.parts, kernel);
     TRM_PUSH(&note->code.parts, options);
-    trm_version_part rules = {.kind = TRM_VERSION_OPTIONS, .name = TRM_VERSION_RULES_NAME};
     if (reads_fields(spec, &submission->metadata))
-        TRM_PUSH(&note->code.parts, rules);
+        TRM_PUSH(&note->code.parts,
+                 (trm_version_part){.kind = TRM_VERSION_OPTIONS, .name = TRM_VERSION_RULES_NAME});
     note->code.rows_crc = submission->metadata.rows_crc;
     copy_settings(note->code.settings, spec->settings);
 }

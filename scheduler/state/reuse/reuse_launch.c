@@ -2,13 +2,11 @@
 #include "scheduler/state/reuse/reuse_launch.h"
 
 #include "jobs/model/names.h"
-#include "jobs/model/options/job_rules.h"
 #include "jobs/model/warnings/warning_policy.h"
 #include "runtime/base/diag.h"
 #include "scheduler/state/reuse/adoption.h"
 #include "scheduler/state/reuse/known_versions.h"
 #include "scheduler/state/reuse/present_version.h"
-#include "scheduler/state/saved_identity.h"
 #include "scheduler/state/state_clear.h"
 #include "scheduler/state/state_replace.h"
 
@@ -131,40 +129,16 @@ static trm_status judge(const trm_reuse_launch *self, trm_err *err)
 
 /* ---- The job's identity ---- */
 
-/* Returns the version with which the job in `state_dir` used this store; 0 if it did not use it. */
-static uint64_t version_in(const trm_reuse_launch *self, const char *state_dir)
+static bool has_same_store(const trm_reuse_launch *self, const char *state_dir)
 {
     trm_reuse_note *then = calloc(1, sizeof *then);
     if (!then)
-        return 0;
+        return false;
     bool is_same = trm_reuse_note_load(then, self->of.fs, state_dir, NULL) == TRM_OK;
     is_same &= strcmp(then->dir, self->dir.path) == 0 || (then->dir_id && then->dir_id == self->dir.id);
-    uint64_t version = is_same ? then->version : 0;
     trm_reuse_note_close(then);
     free(then);
-    return version;
-}
-
-static uint64_t version_with_same_rules(const trm_reuse_launch *self, const char *state_dir)
-{
-    trm_saved_identity saved;
-    if (trm_saved_identity_load(&saved, self->of.fs, state_dir, NULL) != TRM_OK)
-        return 0;
-    uint32_t differing = (saved.rules ^ self->of.submission->rules) & (TRM_RULES_NAMED | TRM_RULES_REMOVED);
-    return differing ? 0 : version_in(self, state_dir);
-}
-
-/* The output's state has the rules even where the store lacks them. A helper's own state is elsewhere. */
-static trm_status find_versions(trm_reuse_launch *self, trm_err *err)
-{
-    char state_dir[TRM_FS_PATH_BYTES_MAX];
-    const trm_spec *spec = self->of.spec;
-    uint64_t known = version_with_same_rules(self, spec->state_dir);
-    if (!known && spec->reuse.output)
-        known = version_with_same_rules(self,
-                                        trm_fs_path(state_dir, "%s/" TRM_STATE_DIR_NAME, spec->reuse.output));
-    self->versions.with_same_rules = known;
-    return trm_known_versions_find(&self->versions, &self->dir, &self->note.code, err);
+    return is_same;
 }
 
 /* The sizes count, so that no job is resumed with inputs that have grown. */
@@ -177,9 +151,9 @@ static void identify(const trm_reuse_launch *self)
     for (uint32_t i = 0; i < submission->plan.files_count; i++)
         hash = trm_hash_number(hash, submission->plan.files[i].bytes);
     submission->identity.params_hash += hash.low;
-    submission->may_replace = version_in(self, state_dir) != 0;
+    submission->may_replace = has_same_store(self, state_dir);
     if (!submission->may_replace)
-        submission->may_replace = version_in(self, trm_fs_path(old, "%s/" TRM_OLD_NAME, state_dir)) != 0;
+        submission->may_replace = has_same_store(self, trm_fs_path(old, "%s/" TRM_OLD_NAME, state_dir));
 }
 
 trm_status trm_reuse_launch_create(trm_reuse_launch **out, const trm_reuse_launch_config *config,
@@ -195,7 +169,7 @@ trm_status trm_reuse_launch_create(trm_reuse_launch **out, const trm_reuse_launc
     if (status == TRM_OK)
         status = trm_present_version_describe(&self->note, &self->dir, config->spec, config->submission, err);
     if (status == TRM_OK)
-        status = find_versions(self, err);
+        status = trm_known_versions_find(&self->versions, &self->dir, &self->note.code, err);
     if (status == TRM_OK)
         status = look_up(self, err);
     if (status != TRM_OK || config->spec->reuse.adopts)
