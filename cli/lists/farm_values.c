@@ -191,7 +191,8 @@ static trm_status read_list(trm_farm_values *self, const trm_list_source *source
     const char *name = source->file && strcmp(source->file, "-") == 0 ? "standard input" : source->file;
     trm_status status = source->file ? read_file(&file, source->file, err) : TRM_OK;
     if (status == TRM_OK && trm_compression_of(file.data, file.len) != TRM_PLAIN)
-        status = trm_err_set(err, TRM_ETEXT, "'%s' is compressed: decompress it into standard input", name);
+        status =
+            trm_err_set(err, TRM_ETEXT, "'%s' is compressed: give the list decompressed, as from zcat", name);
     if (status == TRM_OK && source->file && self->options->csv)
         status = read_table(self, name, &file, err);
     else if (status == TRM_OK && file.len)
