@@ -10,6 +10,9 @@
 
 #define EXIT_NOT_LOADED 127 /* the loader's status for a missing library */
 
+static void *library; /* NULL: it is not loaded */
+__attribute__((constructor)) static void load_jansson(void);
+
 /* clang-format off */
 #define EACH_FUNCTION(F) \
     F(json_t *,     json_array_get,          (const json_t *array, size_t index), (array, index)) \
@@ -33,7 +36,7 @@
 /* NOLINTBEGIN(bugprone-macro-parentheses): the arguments are parts of declarations */
 #define PASS_ON(type, name, parameters, arguments) \
     static __typeof__(name) *real_##name;          \
-    type name parameters { return real_##name arguments; }
+    type name parameters { load_jansson(); return real_##name arguments; }
 /* NOLINTEND(bugprone-macro-parentheses) */
 /* clang-format on */
 
@@ -43,6 +46,7 @@ static __typeof__(json_delete) *real_json_delete;
 
 void json_delete(json_t *json)
 {
+    load_jansson();
     real_json_delete(json);
 }
 
@@ -55,10 +59,19 @@ static void *found(void *address)
 }
 
 /* At the start, so that no reader can take a missing library for a damaged file. */
-__attribute__((constructor)) static void load_jansson(void)
+static void load_jansson(void)
 {
-    void *library = found(dlopen(TRM_JANSSON_LIBRARY, RTLD_NOW | RTLD_LOCAL));
+    if (library)
+        return;
+    library = found(dlopen("libjansson.so.4", RTLD_NOW | RTLD_LOCAL));
 #define FIND(type, name, parameters, arguments) real_##name = found(dlsym(library, #name));
     EACH_FUNCTION(FIND)
     real_json_delete = found(dlsym(library, "json_delete"));
+}
+
+void trm_json_unload(void)
+{
+    if (library)
+        dlclose(library);
+    library = NULL;
 }

@@ -11,8 +11,9 @@
 
 #include <jansson.h>
 
-/* jansson_loader.c opens it. */
-#define TRM_JANSSON_LIBRARY "libjansson.so.4"
+/* Call it before a kernel is loaded, which may bring a Jansson of its own under the same name. The next call
+ * of Jansson loads one again. No other thread may read JSON at either time. */
+void trm_json_unload(void);
 
 /* Parses one object or list; the caller calls json_decref. If an object repeats a key, the last one counts.
  * TRM_ECORRUPT: the message has the reason. TRM_ENOMEM. After a failure *out is NULL. */

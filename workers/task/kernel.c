@@ -2,6 +2,7 @@
 
 #include "jobs/model/identity/kernel_identity.h"
 #include "jobs/model/options/params.h"
+#include "runtime/base/json_reader.h"
 #include "workers/task/kernel_jobs.h"
 #include "workers/task/kernel_note.h"
 #include "workers/task/loading/kernel_loader.h"
@@ -55,6 +56,7 @@ static trm_status load(trm_kernel *self, trm_kernel_note *note, const char *path
     if (status != TRM_OK)
         return status;
     trm_declared_begin();
+    trm_json_unload();
     status = trm_kernel_note_check(note, err);
     if (status == TRM_OK)
         self->handle = trm_kernel_loader_open(self->metadata.shadowed_names, here);

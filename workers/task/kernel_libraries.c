@@ -6,7 +6,6 @@
 #include "runtime/base/bytes.h"
 #include "runtime/base/crc32c.h"
 #include "runtime/base/diag.h"
-#include "runtime/base/json_reader.h"
 #include "runtime/os/claim.h"
 #include "runtime/os/file_calls.h"
 #include "runtime/os/shared_files.h"
@@ -98,14 +97,8 @@ static void add_those_of_kernel(survey *self, void *handle)
     struct link_map *object = NULL;
     dlinfo(handle, RTLD_DI_LINKMAP, &object);
     self->first_listed = 1;
-    survey needed = {0};
-    for (; object; object = object->l_next) {
+    for (; object; object = object->l_next)
         add(self, object);
-        add_tree(&needed, object);
-    }
-    const struct link_map *jansson = find_loaded(TRM_JANSSON_LIBRARY); /* loaded before the kernel */
-    if (has(&needed, jansson))
-        add(self, jansson);
 }
 
 static uint32_t find_build_id(const char *notes, const ElfW(Phdr) * segment)

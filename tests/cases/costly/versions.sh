@@ -90,6 +90,20 @@ END
     says "libjansson.so.4' has changed"
 }
 
+case_a_kernel_gets_its_own_jansson() {
+    echo 'const char *jansson_version_str(void) { return "own"; }' >own.c
+    ${CC:-cc} -fPIC -shared -Wl,-soname,libjansson.so.4 own.c -o libjansson.so.4
+    cat >job.c <<'END'
+#include <trireme.h>
+const char *jansson_version_str(void);
+static int map(trm_task *task, const trm_record *line) { return trm_emitf(task, "", 0, "%s", jansson_version_str()), 0; }
+TRM_JOB(job, .key = "", .in = {{.map = map}});
+END
+    ${CC:-cc} -fPIC -shared -I"$srcdir/jobs" job.c -o job.so ./libjansson.so.4 -Wl,-rpath,"$PWD"
+    echo 1 >in
+    prints 'own\n' trireme run ./job.so in -o -
+}
+
 # The three attempts load the versions 1, 2 and 1, and only the second saves.
 case_a_state_that_was_saved_with_another_library_warns() {
     mkdir 2 1
