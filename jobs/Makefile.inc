@@ -80,7 +80,7 @@ libtrm_la_SOURCES += jobs/table/table_kept.c
 libtrm_la_SOURCES += jobs/table/table_runs.c
 libtrm_la_SOURCES += jobs/table/table_sides.c
 libtrm_la_SOURCES += jobs/table/table_self.h
-libtrm_la_SOURCES += jobs/table/table_use.c jobs/table/table_digests.c
+libtrm_la_SOURCES += jobs/table/table_use.c jobs/table/table_repeats.c jobs/table/table_versions.c
 libtrm_la_SOURCES += jobs/table/table_history.c
 
 libtrm_la_SOURCES += jobs/commands/child_program.c jobs/commands/child_program.h

@@ -78,7 +78,6 @@ libtrm_la_SOURCES += workers/sort/collector_self.h
 libtrm_la_SOURCES += workers/sort/collector_spill.c
 libtrm_la_SOURCES += workers/sort/collector_vectors.c
 libtrm_la_SOURCES += workers/sort/pair_buffer.c workers/sort/pair_buffer.h
-libtrm_la_SOURCES += workers/sort/pair_digest.h
 libtrm_la_SOURCES += workers/sort/folds.c workers/sort/folds.h
 libtrm_la_SOURCES += workers/sort/group.c workers/sort/group.h
 libtrm_la_SOURCES += workers/sort/group_out.h

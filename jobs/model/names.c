@@ -4,6 +4,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <stdlib.h>
 #include <string.h>
 
 #define PART_DIGITS_MIN 5
@@ -52,6 +53,16 @@ trm_status trm_part_attempt_name(const char *output_dir, uint32_t output, uint32
     return name_format(out, out_bytes,
                        "%s/" TRM_STATE_DIR_NAME "/" TRM_ATTEMPTS_NAME "/part-%05u.o%u.e%llu.a%u", output_dir,
                        task, output, (unsigned long long)epoch, attempt);
+}
+
+bool trm_part_attempt_parse(const char *name, uint32_t *task, uint32_t *attempt)
+{
+    const char *last = strrchr(name, '.');
+    if (strncmp(name, "part-", strlen("part-")) != 0 || !last || last[1] != 'a')
+        return false;
+    *task = (uint32_t)strtoul(name + strlen("part-"), NULL, 10);
+    *attempt = (uint32_t)strtoul(last + 2, NULL, 10);
+    return true;
 }
 
 bool trm_is_crash_name(const char *name)

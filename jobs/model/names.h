@@ -103,5 +103,7 @@ trm_status trm_single_name(const char *file, char *out, size_t out_bytes);
  * directory even if the state is elsewhere, so that a rename can publish it. */
 trm_status trm_part_attempt_name(const char *output_dir, uint32_t output, uint32_t task, uint64_t epoch,
                                  uint32_t attempt, char *out, size_t out_bytes);
+/* Reads the last component of such a name. Returns false if `name` is another one. */
+bool trm_part_attempt_parse(const char *name, uint32_t *task, uint32_t *attempt);
 
 #endif

@@ -250,8 +250,8 @@ void trm_setup_close(trm_setup *self)
 enum { WITH_PROBE = 1, WITH_SKIPS = 2, WITH_RECORD = 2, WITH_ASKED = 4, WITH_EFFORT = 8, WITH_WARNINGS = 16 };
 enum { WITH_COMMAND = 32, WITH_RESULT = 32, WITH_CAP = 64, WITH_PARTITIONS = 64, WITH_NO_INPUTS = 128 };
 enum { WITH_LIST = 4, WITH_ONLY_ENDS = 16, WITH_VALUES = 128, WITH_NEW_EXECUTOR = 8 };
-enum { WITH_NO_EMPTY_ROWS = 256, WITH_KEY = 512, ORDER_FLAGS = 1023 };
-enum { WITH_KEPT = 256, WITH_DIGEST = 512, REPORT_FLAGS = 1023 };
+enum { WITH_NO_EMPTY_ROWS = 256, WITH_KEY = 512, WITH_READ_ATTEMPTS = 1024, ORDER_FLAGS = 2047 };
+enum { WITH_KEPT = 256, WITH_CHECKSUM = 512, REPORT_FLAGS = 1023 };
 
 static void put_command(const trm_command_order *self, trm_writer *out)
 {
@@ -320,6 +320,7 @@ void trm_order_encode(const trm_order *self, trm_writer *out)
     with |= self->needs_new_executor ? WITH_NEW_EXECUTOR : 0;
     with |= self->skips_empty_rows ? WITH_NO_EMPTY_ROWS : 0;
     with |= self->has_key ? WITH_KEY : 0;
+    with |= self->read_attempts ? WITH_READ_ATTEMPTS : 0;
     trm_put_varint(out, with);
     trm_put_varint(out, self->task);
     trm_put_varint(out, self->attempt);
@@ -337,6 +338,8 @@ void trm_order_encode(const trm_order *self, trm_writer *out)
         put_command(&self->command, out);
     if (self->has_key)
         put_keyed(&self->keyed, out);
+    if (self->read_attempts)
+        trm_put_u32(out, self->read_attempts);
 }
 
 void trm_order_decode(trm_order *self, trm_reader *in)
@@ -378,6 +381,11 @@ void trm_order_decode(trm_order *self, trm_reader *in)
         trm_reader_fail(in);
     if (self->has_key)
         get_keyed(&self->keyed, in);
+    if (with & WITH_READ_ATTEMPTS) {
+        self->read_attempts = trm_get_u32(in);
+        if (!self->read_attempts)
+            trm_reader_fail(in);
+    }
 }
 
 void trm_resync_encode(const trm_resync *self, trm_writer *out)
@@ -512,8 +520,8 @@ void trm_report_encode(const trm_report *self, trm_writer *out)
         with |= WITH_VALUES;
     if (self->kept_len)
         with |= WITH_KEPT;
-    if (self->output[0].digest)
-        with |= WITH_DIGEST;
+    if (self->output[0].checksum)
+        with |= WITH_CHECKSUM;
     trm_put_varint(out, with);
     trm_put_varint(out, self->task);
     trm_put_varint(out, self->attempt);
@@ -550,8 +558,10 @@ void trm_report_encode(const trm_report *self, trm_writer *out)
         trm_put_blob(out, self->values, self->values_len);
     if (self->kept_len)
         trm_put_blob(out, self->kept, self->kept_len);
-    if (with & WITH_DIGEST)
-        trm_put_varint(out, self->output[0].digest);
+    if (with & WITH_CHECKSUM) {
+        trm_put_u32(out, self->output[0].checksum);
+        trm_put_varint(out, self->read_attempts);
+    }
 }
 
 void trm_report_decode(trm_report *self, trm_reader *in)
@@ -610,9 +620,10 @@ void trm_report_decode(trm_report *self, trm_reader *in)
         self->values = trm_new_values_get(&self->values_len, in);
     if (with & WITH_KEPT)
         self->kept = trm_kept_files_get(&self->kept_len, in);
-    if (with & WITH_DIGEST) {
-        self->output[0].digest = trm_get_varint32(in);
-        if (!self->output[0].digest)
+    if (with & WITH_CHECKSUM) {
+        self->output[0].checksum = trm_get_u32(in);
+        self->read_attempts = trm_get_varint32(in);
+        if (!(self->output[0].checksum & TRM_CHECKSUM_MARK))
             trm_reader_fail(in);
     }
     if (self->probe && (self->output[0].bytes || self->output[0].records))

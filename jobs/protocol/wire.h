@@ -64,7 +64,7 @@
 #include "runtime/base/status.h"
 
 #define TRM_WIRE_MAGIC 0x574d5254u /* "TRMW" */
-#define TRM_WIRE_VERSION 38u
+#define TRM_WIRE_VERSION 39u
 #define TRM_WIRE_HEADER_BYTES 28u
 #define TRM_PULSE_MS 200u
 #define TRM_MASTER_PULSE_MS 1000u
@@ -242,6 +242,9 @@ typedef struct trm_order {
     uint32_t task;         /* as numbered through all stages */
     uint32_t attempt;      /* from 0; unique per task across all launches */
     uint32_t first, end;
+    /* trm_versions_add over the attempts of all its sources that have a run; only a rank tells its executor
+     */
+    uint32_t read_attempts;
     /* Further records to skip. In ORDER they follow, each as a varint of its distance from the one before. */
     uint32_t listed_skips;
     union {
@@ -266,10 +269,18 @@ typedef struct trm_output_file {
     /* Of a part, or split points. A run's blocks carry their own, so it has instead the data sets whose side
      * files this attempt has saved, as bits. */
     uint32_t crc;
-    /* Only in the first file of a report or commit, even without bytes; 0: none. A map's covers its pairs,
-     * and a reduce's the attempts that it has read (jobs/table/table_digests.c). */
-    uint32_t digest;
+    /* Only in the first file of a report or commit, even without bytes: TRM_CHECKSUM_MARK, with the checksum
+     * of the run if there is one. 0: the task is never compared (jobs/table/table_repeats.c). */
+    uint32_t checksum;
 } trm_output_file;
+#define TRM_CHECKSUM_MARK (1u << 31)
+
+/* Adds a task's attempt or checksum to a sum over tasks. Such sums are stored, so the hash must stay. */
+static inline uint32_t trm_versions_add(uint32_t sum, uint32_t task, uint32_t version)
+{
+    uint64_t hash = ((uint64_t)task << 32 | version) * 0x9e3779b97f4a7c15u + 1;
+    return sum + (uint32_t)((hash ^ hash >> 32) * 0xd1342543de82ef95u >> 32);
+}
 
 /* A breakdown of an attempt's time, for the event log. The remainder is computation or, beyond the CPU time
  * used, waiting. */
@@ -317,6 +328,7 @@ typedef struct trm_report {
     uint32_t values_len;
     const uint8_t *kept; /* its list for jobs/model/results/kept_files.h; not copied */
     uint32_t kept_len;
+    uint32_t read_attempts; /* of its order; travels only with a checksum */
 } trm_report;
 
 typedef struct trm_output_at { /* a committed run */

@@ -230,8 +230,8 @@ enum {
     COMMIT_PARTITIONS = 8,
     COMMIT_VALUES = 16,
     COMMIT_KEPT = 32,
-    COMMIT_DIGEST = 64,
-    COMMIT_FLAGS = 127
+    COMMIT_DIGEST = 64, /* a varint of version 10, which is skipped */
+    COMMIT_CHECKSUM = 128
 };
 
 void trm_commit_encode(const trm_commit *self, uint32_t *previous, trm_writer *out)
@@ -242,7 +242,7 @@ void trm_commit_encode(const trm_commit *self, uint32_t *previous, trm_writer *o
     flags |= self->partitions.len ? COMMIT_PARTITIONS : 0;
     flags |= self->values_len ? COMMIT_VALUES : 0;
     flags |= self->kept_len ? COMMIT_KEPT : 0;
-    flags |= self->output[0].digest ? COMMIT_DIGEST : 0;
+    flags |= self->output[0].checksum ? COMMIT_CHECKSUM : 0;
     trm_task_number_encode(self->task, previous, out);
     trm_put_u8(out, (uint8_t)flags);
     trm_put_varint(out, self->attempt);
@@ -260,8 +260,10 @@ void trm_commit_encode(const trm_commit *self, uint32_t *previous, trm_writer *o
         trm_put_blob(out, self->values, self->values_len);
     if (flags & COMMIT_KEPT)
         trm_put_blob(out, self->kept, self->kept_len);
-    if (flags & COMMIT_DIGEST)
-        trm_put_varint(out, self->output[0].digest);
+    if (flags & COMMIT_CHECKSUM) {
+        trm_put_u32(out, self->output[0].checksum);
+        trm_put_varint(out, self->read_attempts);
+    }
 }
 
 void trm_commit_decode(trm_commit *self, uint32_t *previous, trm_reader *in)
@@ -287,11 +289,15 @@ void trm_commit_decode(trm_commit *self, uint32_t *previous, trm_reader *in)
     if (flags & COMMIT_KEPT)
         self->kept = trm_kept_files_get(&self->kept_len, in);
     if (flags & COMMIT_DIGEST)
-        self->output[0].digest = trm_get_varint32(in);
+        trm_get_varint32(in);
+    if (flags & COMMIT_CHECKSUM) {
+        self->output[0].checksum = trm_get_u32(in);
+        self->read_attempts = trm_get_varint32(in);
+    }
     bool hollow = (flags & COMMIT_FILES && !trm_output_files_count(self->output)) ||
                   (flags & COMMIT_TOTALS && !self->totals_len) || (flags & COMMIT_ASKED && !len) ||
-                  (flags & COMMIT_DIGEST && !self->output[0].digest);
-    if (hollow || flags & ~(unsigned)COMMIT_FLAGS)
+                  (flags & COMMIT_CHECKSUM && !(self->output[0].checksum & TRM_CHECKSUM_MARK));
+    if (hollow)
         trm_reader_fail(in);
 }
 

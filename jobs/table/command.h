@@ -8,7 +8,8 @@
  *   MASTER     a master starts: the launch's first, or the successor of a lost one
  *   MEMBER     a rank of this epoch: its host and its run store
  *   COMMIT     accepts these attempts, with their output, kept files and counters;
- *              a driver's commit also adds the stages that it requested
+ *              a driver's commit also adds the stages that it requested,
+ *              and a repeat with another checksum withdraws its readers
  *   FAIL       an attempt failed, and the failure counts against its task
  *   LOST       these committed map outputs are gone: their tasks must run again
  *   MOVE       these map outputs, made elsewhere, are now in this rank's store
@@ -36,7 +37,7 @@
 #include "jobs/protocol/wire.h"
 
 #define TRM_ASKED_TASKS (1ull << 62)
-#define TRM_COMMAND_VERSION 10u
+#define TRM_COMMAND_VERSION 11u
 #define TRM_COMMAND_VERSION_MIN 7u /* is only read: it has the types up to SKIP */
 #define TRM_COMMAND_ITEMS_MAX 65536u
 #define TRM_IDENTITY_PATH_BYTES 4096u
@@ -122,6 +123,7 @@ typedef struct trm_commit {
     uint32_t values_len;
     const uint8_t *kept; /* not copied; as in trm_report */
     uint32_t kept_len;
+    uint32_t read_attempts; /* as in trm_report */
 } trm_commit;
 
 typedef struct trm_failure {

@@ -25,7 +25,7 @@ static void job_destroy(trm_table_job *job)
     if (!job)
         return;
     trm_sparse_array_free(job->task);
-    trm_sparse_array_free(job->digest);
+    trm_table_versions_close(job);
     free(job->part);
     free(job->skips);
     free(job->text);
@@ -51,36 +51,7 @@ void trm_table_close(trm_table *self)
     trm_table_init(self);
 }
 
-/* ---- Stages ---------------------------------------------------------------------------- */
-
-static void add_stage(trm_table_stage *sum, const trm_table_stage *of)
-{
-    sum->tasks += of->tasks;
-    sum->committed += of->committed;
-    sum->live += of->live;
-    sum->published += of->published;
-    sum->counted += of->counted;
-    sum->failures += of->failures;
-    sum->lost += of->lost;
-}
-
-trm_table_stage trm_table_kind(const trm_table_job *job, trm_stage_kind kind)
-{
-    trm_table_stage sum = {0};
-    for (uint32_t i = 0; i < job->stages.count; i++)
-        if (job->stages.at[i].kind == kind)
-            add_stage(&sum, &job->stage[i]);
-    return sum;
-}
-
-trm_table_stage trm_table_output(const trm_table_job *job)
-{
-    trm_table_stage sum = {0};
-    for (uint32_t i = trm_stages_parts(&job->stages); i < job->stages.count; i++)
-        add_stage(&sum, &job->stage[i]);
-    sum.tasks += trm_table_is_driven(job);
-    return sum;
-}
+/* ---- Attempts -------------------------------------------------------------------------- */
 
 uint32_t trm_table_first_attempt(const trm_table *self)
 {
@@ -364,7 +335,7 @@ static trm_table_task *job_task(trm_table_job *job, uint32_t task, uint32_t *sta
     return *stage < job->stages.count ? &job->task[task] : NULL;
 }
 
-/* Adds an attempt's counters and totals. Called once per task, however often it is recomputed. */
+/* Adds an attempt's counters and totals. A recomputation adds none, unless the task was withdrawn. */
 static trm_status count(trm_table_job *job, uint32_t stage, const trm_commit *commit)
 {
     uint32_t call = job->stages.at[stage].call;
@@ -372,7 +343,8 @@ static trm_status count(trm_table_job *job, uint32_t stage, const trm_commit *co
     trm_reader in;
     if (!totals)
         return TRM_ENOMEM;
-    trm_counters_add(&job->counters, &commit->counters);
+    if (!job->task[commit->task].has_counters)
+        trm_counters_add(&job->counters, &commit->counters);
     trm_reader_init(&in, commit->totals, commit->totals_len);
     if (commit->totals_len)
         trm_totals_decode(totals, job->identity.totals, &in);
@@ -390,12 +362,30 @@ static bool changes_kept_files(const trm_table_job *job, const trm_commit *commi
     return output.committed < output.tasks;
 }
 
+/* Returns false, and fences the attempt, if it neither fits the versions that count nor can replace them. */
+static bool admit_version(const trm_table *self, trm_table_job *job, const trm_commit *commit,
+                          const trm_table_watch *watch)
+{
+    if (commit->output[0].checksum && job->task[commit->task].counted)
+        trm_table_update_use(job); /* only a replica with a watch has done so since the last commit */
+    trm_table_verdict verdict = trm_table_judge(job, commit);
+    if (verdict == TRM_COMMIT_REPLACES)
+        trm_table_replace(job, &(trm_table_change){commit->task, self->epoch, watch});
+    bool is_admitted = verdict == TRM_COMMIT_FITS || verdict == TRM_COMMIT_REPLACES;
+    if (!is_admitted)
+        job->task[commit->task].attempt = commit->attempt + 1;
+    return is_admitted;
+}
+
 /* Returns TRM_EFENCED if the table refuses the commit. */
-static trm_status commit_apply(trm_table *self, trm_table_job *job, const trm_commit *commit)
+static trm_status commit_apply(trm_table *self, trm_table_job *job, const trm_commit *commit,
+                               const trm_table_watch *watch)
 {
     uint32_t stage;
     trm_table_task *task = job_task(job, commit->task, &stage);
     if (!task || task->state != TRM_TASK_PENDING || commit->attempt < task->attempt)
+        return TRM_EFENCED;
+    if (!admit_version(self, job, commit, watch))
         return TRM_EFENCED;
     bool drives = job->stages.at[stage].kind == TRM_STAGE_DRIVER && !trm_stage_prints(&job->stages.at[stage]);
     uint32_t stages = job->stages.count, calls = job->calls.count, answers = job->calls.answers;
@@ -413,7 +403,7 @@ static trm_status commit_apply(trm_table *self, trm_table_job *job, const trm_co
         return TRM_ENOMEM;
     if (changes_kept_files(job, commit) && !trm_table_keep(job, commit, self->epoch))
         return TRM_ENOMEM;
-    if (!trm_table_note_digest(self, job, stage, commit))
+    if (!trm_table_note_version(job, stage, commit))
         return TRM_ENOMEM;
     task = &job->task[commit->task];
     trm_output_file *parts = trm_table_parts(job, commit->task);
@@ -457,7 +447,8 @@ static trm_status apply_commit(trm_table *self, uint32_t number, trm_table_job *
         return malformed(err, "COMMIT");
     for (uint32_t previous = 0; trm_reader_left(body);) {
         trm_commit_decode(&commit, &previous, body);
-        trm_status status = job_is_closed(self, job, epoch) ? TRM_EFENCED : commit_apply(self, job, &commit);
+        trm_status status =
+            job_is_closed(self, job, epoch) ? TRM_EFENCED : commit_apply(self, job, &commit, watch);
         bool accepted = status == TRM_OK;
         if (status == TRM_ENOMEM)
             return no_memory(err);

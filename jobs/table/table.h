@@ -22,6 +22,9 @@
  * FORGET frees the rows of an inactive stage. The command that makes it active again brings them back, as
  * dropped runs (table_history.c).
  *
+ * A repeat whose run differs from the lost one makes all tasks that derive from it PENDING again, even
+ * PUBLISHED ones (table_repeats.c).
+ *
  * A side task that is not needed is committed without an attempt (table_sides.c).
  *
  * The table also lists skipped bad records, so all later attempts skip the same ones under any master.
@@ -29,7 +32,7 @@
  * A task's kept files are those of its last commit before all parts were committed (table_kept.c).
  *
  * Memory: 16 bytes per task, 24 more per output where a task leaves parts; 8 per skipped record; about 80 and
- * the list for a task that keeps files; 4 for a map with a digest (table_digests.c). */
+ * the list for a task that keeps files; 4 for a task with a checksum, and about 70 if it adds to totals. */
 #ifndef TRM_JOBS_TABLE_TABLE_H
 #define TRM_JOBS_TABLE_TABLE_H
 
@@ -54,17 +57,18 @@ typedef enum trm_table_task_state {
 } trm_table_task_state;
 
 typedef struct trm_table_task {
-    uint32_t attempt;      /* PENDING: attempts below it are fenced; else the committed one */
-    uint32_t epoch;        /* epoch of the commit or adoption */
-    uint32_t failed_high;  /* 1 + the highest attempt whose failure was counted, saturating */
-    uint16_t rank;         /* rank of the commit or adoption; until `counted`, of the latest failure */
-    uint8_t failures;      /* counted attempts of this epoch, saturating */
-    uint8_t state : 2;     /* trm_table_task_state */
-    uint8_t empty : 1;     /* nothing was written */
-    uint8_t counted : 1;   /* its counters were added; a recomputation adds none */
-    uint8_t dropped : 1;   /* ranks may have deleted its run and any replica */
-    uint8_t saved : 1;     /* the checkpoint has its run */
-    uint8_t is_logged : 1; /* the table has its run, and no rank does (jobs/protocol/partition_set.h) */
+    uint32_t attempt;         /* PENDING: attempts below it are fenced; else the committed one */
+    uint32_t epoch;           /* epoch of the commit or adoption */
+    uint32_t failed_high;     /* 1 + the highest attempt whose failure was counted, saturating */
+    uint16_t rank;            /* rank of the commit or adoption; until `counted`, of the latest failure */
+    uint8_t failures;         /* counted attempts of this epoch, saturating */
+    uint8_t state : 2;        /* trm_table_task_state */
+    uint8_t empty : 1;        /* nothing was written */
+    uint8_t counted : 1;      /* its counters and totals were added; a recomputation adds none */
+    uint8_t dropped : 1;      /* ranks may have deleted its run and any replica */
+    uint8_t saved : 1;        /* the checkpoint has its run */
+    uint8_t is_logged : 1;    /* the table has its run, and no rank does (jobs/protocol/partition_set.h) */
+    uint8_t has_counters : 1; /* they stayed when it was withdrawn, and only its totals were taken back */
 } trm_table_task;
 
 /* For a committed task that leaves a run: whether it needs a rank's store. */
@@ -85,11 +89,11 @@ static inline bool trm_table_is_unsaved(const trm_table_task *task)
     return task->state == TRM_TASK_COMMITTED && trm_table_has_file(task) && !task->saved;
 }
 
-/* Of a stage of maps: see table_digests.c. */
+/* Of a stage: see table_versions.c. */
 typedef struct trm_table_versions {
-    uint32_t changed_task;   /* 1 + the last one whose repeat had other pairs; 0: none */
-    uint32_t readers_digest; /* of the first reduce that had one */
-    uint8_t flags;
+    uint32_t known;   /* tasks that have a checksum */
+    uint32_t past;    /* the sum of the checksums that were forgotten; 0: none */
+    bool has_changed; /* a repeat has replaced one of its outputs, or an output that it derives from */
 } trm_table_versions;
 
 /* Progress of one stage, or the sum of several. */
@@ -134,14 +138,15 @@ typedef struct trm_table_job {
     trm_exact_total **added; /* partial totals per call; NULL: none yet, or call done */
     uint32_t added_room;
     trm_table_task *task; /* of all stages: `tasks` of them, in a sparse array */
-    uint32_t *digest;     /* likewise, up to the last stage that has digests; 0: none */
+    uint32_t *checksum;   /* likewise, up to the last stage that has checksums; 0: none */
     uint32_t tasks;
     uint32_t parts_begin;  /* the first task that writes parts */
     trm_output_file *part; /* all parts: see trm_table_parts */
     trm_table_skip *skips; /* in ascending order of (task, record) */
     uint32_t skips_count, skips_room;
     trm_partition_sets partitions; /* of the runs that have never been dropped */
-    trm_int_map kept; /* by 1 + task: the address of a trm_kept_list, from malloc with its bytes */
+    trm_int_map kept;   /* by 1 + task: the address of a trm_kept_list, from malloc with its bytes */
+    trm_int_map shares; /* likewise: what the task has added to the totals (table_versions.c) */
     trm_counters counters;
     trm_exact_total *totals; /* identity.totals entries; with a driver, from each job's last finished run */
 } trm_table_job;
@@ -171,6 +176,8 @@ typedef struct trm_table_watch {
     void (*lost)(void *context, uint32_t job, const trm_output_ref *ref, bool accepted);
     void (*adopted)(void *context, uint32_t job, uint32_t rank, const trm_output_ref *ref, bool accepted);
     void (*skipped)(void *context, uint32_t job, const trm_skip *skip, bool accepted);
+    /* The commit of `cause`, which is still being applied, has made `task` pending again. */
+    void (*withdrawn)(void *context, uint32_t task, uint32_t cause);
     void *context;
 } trm_table_watch;
 
@@ -188,6 +195,16 @@ void trm_table_close(trm_table *self);
  * nothing has changed, and the replica must stop. */
 trm_status trm_table_apply(trm_table *self, const void *command, size_t len, const trm_table_watch *watch,
                            trm_err *err);
+
+typedef enum trm_table_verdict {
+    TRM_COMMIT_FITS,
+    TRM_COMMIT_REPLACES,   /* its run differs from the lost one, whose readers it withdraws */
+    TRM_COMMIT_STALE,      /* refused: it may have read a run that has been replaced */
+    TRM_COMMIT_NEEDLESS,   /* refused: its run differs, and no task waits for it */
+    TRM_COMMIT_CONTRADICTS /* refused: its run differs, and a driver or side data set rests on the lost one */
+} trm_table_verdict;
+/* How the commit of a pending task fits the versions that count. */
+trm_table_verdict trm_table_judge(const trm_table_job *job, const trm_commit *commit);
 
 /* Returns a task's identity.outputs parts, or NULL if it writes none. */
 static inline trm_output_file *trm_table_parts(const trm_table_job *job, uint32_t task)

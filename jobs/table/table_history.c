@@ -29,7 +29,7 @@ static void forget(trm_table_job *job, uint32_t stage)
     }
     sum->live = sum->is_void ? sum->tasks : 0;
     trm_sparse_array_clear(job->task, at->begin, at->end, sizeof *job->task);
-    trm_table_digests_forget(job, stage);
+    trm_table_versions_forget(job, stage);
 }
 
 void trm_table_forget(trm_table_job *job, const trm_stage_set *stages)

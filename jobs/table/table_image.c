@@ -8,7 +8,8 @@
  *   job:     identity · stages · calls · varint state, exit code, submitted epoch, finished ms ·
  *            u32 split points · u8 has text · [string] · counters · totals ·
  *            totals of each unfinished call · each stage · skips · runs · from version 10, blob values ·
- *            from version 11, the kept files (trm_table_kept_encode) and the digests (table_digests.c)
+ *            from version 11, the kept files (trm_table_kept_encode) ·
+ *            from version 12, checksums and shares (table_versions.c); version 11 has digests there
  *   stage:   varint failures, lost · from version 10, u8 its form · if it is forgotten, varint last attempt;
  *            else per task: u8 flags, then the fields that they select
  *   skips:   varint count, then each as varint task · varint record, in ascending order
@@ -31,6 +32,7 @@
 
 #define VERSION_OF_0_4 9u
 #define VERSION_OF_0_5 10u
+#define VERSION_OF_0_6 11u
 
 enum {
     TASK_STATE = 3, /* bits 0 and 1 */
@@ -146,12 +148,13 @@ static void stage_decode(trm_table_job *job, uint32_t stage, uint32_t version, u
     }
 }
 
-enum { MARK_DROPPED = 1, MARK_SAVED = 2, MARK_PARTITIONS = 4, MARKS = 7 };
+enum { MARK_DROPPED = 1, MARK_SAVED = 2, MARK_PARTITIONS = 4, MARK_COUNTERS = 8, MARKS = 15 };
 
 static uint8_t marks_of(const trm_table_job *job, uint32_t number)
 {
     const trm_table_task *task = &job->task[number];
-    unsigned marks = task->dropped * MARK_DROPPED | task->saved * MARK_SAVED;
+    unsigned marks =
+        task->dropped * MARK_DROPPED | task->saved * MARK_SAVED | task->has_counters * MARK_COUNTERS;
     if (!task->dropped && !task->empty && trm_table_partitions(job, number).len)
         marks |= MARK_PARTITIONS;
     return (uint8_t)marks;
@@ -216,6 +219,7 @@ static trm_status runs_decode(trm_table_job *job, uint64_t epoch, trm_reader *in
                 job->stage[trm_stages_find(&job->stages, i)].live--;
             task->dropped = (marks & MARK_DROPPED) != 0;
             task->saved = (marks & MARK_SAVED) != 0;
+            task->has_counters = (marks & MARK_COUNTERS) != 0;
             if (marks & MARK_PARTITIONS &&
                 !trm_partition_sets_put(&job->partitions, &job->stages, trm_stages_find(&job->stages, i), i,
                                         trm_partition_set_decode(in)))
@@ -254,7 +258,7 @@ static void job_encode(const trm_table_job *job, trm_writer *out)
     runs_encode(job, out);
     trm_put_blob(out, job->calls.values.entries.data, job->calls.values.entries.len);
     trm_table_kept_encode(job, out);
-    trm_table_digests_encode(job, out);
+    trm_table_versions_encode(job, out);
 }
 
 /* Enforces the same limits as apply_skip. */
@@ -355,8 +359,10 @@ static trm_status job_decode(trm_table_job *job, uint32_t version, uint64_t epoc
     }
     if (status == TRM_OK && version > VERSION_OF_0_5)
         status = trm_table_kept_decode(job, in);
-    if (status == TRM_OK && version > VERSION_OF_0_5)
-        status = trm_table_digests_decode(job, in);
+    if (status == TRM_OK && version == VERSION_OF_0_6)
+        trm_table_skip_digests(job, in);
+    if (status == TRM_OK && version > VERSION_OF_0_6)
+        status = trm_table_versions_decode(job, in);
     trm_table_find_use(job);
     return status;
 }

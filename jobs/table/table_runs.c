@@ -18,22 +18,26 @@ static bool is_same_attempt(const change *self)
     return self->task->state == TRM_TASK_COMMITTED && self->task->attempt == self->ref.attempt;
 }
 
+void trm_table_reopen(trm_table_job *job, uint32_t stage, uint32_t task, uint64_t epoch)
+{
+    trm_table_task *row = &job->task[task];
+    job->stage[stage].live -= trm_table_is_live(row, epoch);
+    job->stage[stage].committed--;
+    row->attempt++;
+    row->state = TRM_TASK_PENDING;
+    row->saved = 0;
+    if (row->is_logged) /* cannot fail */
+        trm_partition_sets_put(&job->partitions, &job->stages, stage, task, (trm_partition_set){0});
+    row->is_logged = 0;
+    trm_stage_set_add(&job->active, stage);
+}
+
 static bool lose(const change *self)
 {
-    trm_table_stage *stage = &self->job->stage[self->stage];
     if (!is_same_attempt(self) || self->task->epoch != self->ref.epoch)
         return false;
-    stage->live -= trm_table_is_live(self->task, self->epoch);
-    stage->committed--;
-    stage->lost++;
-    self->task->attempt++;
-    self->task->state = TRM_TASK_PENDING;
-    self->task->saved = 0;
-    if (self->task->is_logged) /* cannot fail */
-        trm_partition_sets_put(&self->job->partitions, &self->job->stages, self->stage, self->ref.task,
-                               (trm_partition_set){0});
-    self->task->is_logged = 0;
-    trm_stage_set_add(&self->job->active, self->stage);
+    self->job->stage[self->stage].lost++;
+    trm_table_reopen(self->job, self->stage, self->ref.task, self->epoch);
     return true;
 }
 
@@ -56,6 +60,8 @@ static bool find(const change *self)
         task->state == TRM_TASK_PENDING && task->counted && task->attempt == self->ref.attempt + 1ULL;
     bool was_there = task->epoch == self->epoch && task->rank == self->rank;
     if (!is_lost || !was_there || task->dropped)
+        return false;
+    if (self->job->stage[self->stage].versions.has_changed) /* the run may derive from a replaced one */
         return false;
     task->attempt--;
     task->state = TRM_TASK_COMMITTED;

@@ -46,13 +46,34 @@ bool trm_table_keep(trm_table_job *job, const trm_commit *commit, uint64_t epoch
 trm_status trm_table_kept_decode(trm_table_job *job, trm_reader *in);
 void trm_table_kept_close(trm_table_job *job);
 
-/* Records the digest of a commit that is about to be accepted, and may add a warning. Returns false if out of
- * memory. */
-bool trm_table_note_digest(trm_table *self, trm_table_job *job, uint32_t stage, const trm_commit *commit);
-void trm_table_digests_forget(trm_table_job *job, uint32_t stage);
-void trm_table_digests_encode(const trm_table_job *job, trm_writer *out);
+/* Makes a committed task pending, and fences its attempt. */
+void trm_table_reopen(trm_table_job *job, uint32_t stage, uint32_t task, uint64_t epoch);
+
+typedef struct trm_table_change {
+    uint32_t task;
+    uint64_t epoch;
+    const trm_table_watch *watch; /* may be NULL */
+} trm_table_change;
+/* Withdraws the task's totals and all that derives from its stage, for TRM_COMMIT_REPLACES. */
+void trm_table_replace(trm_table_job *job, const trm_table_change *by);
+/* Records the checksum and share of a commit that is about to be accepted. Returns false if out of memory. */
+bool trm_table_note_version(trm_table_job *job, uint32_t stage, const trm_commit *commit);
+
+/* table_versions.c. Functions that return false are out of memory. */
+uint32_t trm_table_checksum(const trm_table_job *job, uint32_t stage, uint32_t task); /* 0: none */
+/* The sum that the stage would have if `task` had this checksum. It has TRM_CHECKSUM_MARK. */
+uint32_t trm_table_checksum_with(const trm_table_job *job, uint32_t stage, uint32_t task, uint32_t checksum);
+bool trm_table_set_checksum(trm_table_job *job, uint32_t stage, uint32_t task, uint32_t checksum);
+bool trm_table_keep_share(trm_table_job *job, uint32_t task, const uint8_t *totals, uint32_t len);
+/* Subtracts it from the totals. The stage's call must not be done. */
+void trm_table_take_back_share(trm_table_job *job, uint32_t stage, uint32_t task);
+void trm_table_versions_forget(trm_table_job *job, uint32_t stage);
+void trm_table_versions_close(trm_table_job *job);
+void trm_table_versions_encode(const trm_table_job *job, trm_writer *out);
 /* Errors: TRM_ECORRUPT, TRM_ENOMEM. */
-trm_status trm_table_digests_decode(trm_table_job *job, trm_reader *in);
+trm_status trm_table_versions_decode(trm_table_job *job, trm_reader *in);
+/* Skips what a snapshot of version 11 has in their place. */
+void trm_table_skip_digests(const trm_table_job *job, trm_reader *in);
 
 /* Like trm_table_job_make, but leaves the new rows zero. */
 bool trm_table_job_allocate(trm_table_job *job);

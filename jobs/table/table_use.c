@@ -1,4 +1,4 @@
-/* Which runs a job still needs, and the record of those that ranks may delete. See table.h. */
+/* How far a job is, which runs it still needs, and the record of those that ranks may delete. See table.h. */
 #include "jobs/table/table_self.h"
 
 bool trm_table_is_driven(const trm_table_job *job)
@@ -6,6 +6,35 @@ bool trm_table_is_driven(const trm_table_job *job)
     uint32_t last = job->stages.count - 1;
     return job->stages.at[last].kind == TRM_STAGE_DRIVER && !trm_stage_prints(&job->stages.at[last]) &&
            !job->stage[last].committed;
+}
+
+static void add_stage(trm_table_stage *sum, const trm_table_stage *of)
+{
+    sum->tasks += of->tasks;
+    sum->committed += of->committed;
+    sum->live += of->live;
+    sum->published += of->published;
+    sum->counted += of->counted;
+    sum->failures += of->failures;
+    sum->lost += of->lost;
+}
+
+trm_table_stage trm_table_kind(const trm_table_job *job, trm_stage_kind kind)
+{
+    trm_table_stage sum = {0};
+    for (uint32_t i = 0; i < job->stages.count; i++)
+        if (job->stages.at[i].kind == kind)
+            add_stage(&sum, &job->stage[i]);
+    return sum;
+}
+
+trm_table_stage trm_table_output(const trm_table_job *job)
+{
+    trm_table_stage sum = {0};
+    for (uint32_t i = trm_stages_parts(&job->stages); i < job->stages.count; i++)
+        add_stage(&sum, &job->stage[i]);
+    sum.tasks += trm_table_is_driven(job);
+    return sum;
 }
 
 /* Whether the call or side data set that a driver waits for is complete. */

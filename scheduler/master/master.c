@@ -90,6 +90,13 @@ static void on_adopted(void *context, uint32_t job, uint32_t rank, const trm_out
         trm_outputs_adopted(self->outputs, rank, ref, accepted);
 }
 
+static void on_withdrawn(void *context, uint32_t task, uint32_t cause)
+{
+    trm_master *self = context;
+    if (self->stalls)
+        trm_outputs_withdrawn(self->outputs, task, cause);
+}
+
 static void on_skipped(void *context, uint32_t job, const trm_skip *skip, bool accepted)
 {
     trm_master *self = context;
@@ -151,6 +158,7 @@ trm_status trm_master_create(trm_master **out, const trm_master_config *config, 
                                     .lost = on_lost,
                                     .adopted = on_adopted,
                                     .skipped = on_skipped,
+                                    .withdrawn = on_withdrawn,
                                     .context = self};
     trm_status status = make_base(self, err);
     if (status != TRM_OK) {

@@ -87,11 +87,69 @@ static trm_status make_output(trm_rename_parts *self, uint32_t output)
     return status;
 }
 
+static int by_task(const void *a, const void *b)
+{
+    const trm_committed_part *x = a, *y = b;
+    return (x->task > y->task) - (x->task < y->task);
+}
+
+typedef struct withdrawn_files {
+    const trm_rename_parts *batch;
+    trm_writer names; /* each with its NUL */
+} withdrawn_files;
+
+static trm_status note_if_withdrawn(const char *name, void *context)
+{
+    withdrawn_files *self = context;
+    trm_committed_part file;
+    if (!trm_part_attempt_parse(name, &file.task, &file.attempt))
+        return TRM_OK;
+    const trm_committed_part *part =
+        bsearch(&file, self->batch->part, self->batch->count, sizeof file, by_task);
+    if (part && file.attempt < part->attempt)
+        trm_put_bytes(&self->names, name, strlen(name) + 1);
+    return trm_writer_ok(&self->names) ? TRM_OK : TRM_ENOMEM;
+}
+
+static trm_status remove_if_there(trm_fs *fs, const char *path, trm_err *err)
+{
+    trm_status status = fs->ops->remove(fs, path, err);
+    return status == TRM_ELOST ? TRM_OK : status;
+}
+
+/* A suspended leader could otherwise still rename such a file over its successor. */
+static trm_status remove_withdrawn(trm_rename_parts *self)
+{
+    char dir[TRM_FS_PATH_BYTES_MAX], path[TRM_FS_PATH_BYTES_MAX];
+    withdrawn_files found = {.batch = self};
+    qsort(self->part, self->count, sizeof *self->part, by_task);
+    trm_fs_path(dir, "%s/" TRM_STATE_DIR_NAME "/" TRM_ATTEMPTS_NAME, self->output_dir);
+    trm_status status = self->fs->ops->list(self->fs, dir, note_if_withdrawn, &found, &self->err);
+    for (size_t at = 0; status == TRM_OK && at < found.names.len;) {
+        const char *name = (const char *)found.names.data + at;
+        status = remove_if_there(self->fs, trm_fs_path(path, "%s/%s", dir, name), &self->err);
+        at += strlen(name) + 1;
+        __atomic_fetch_add(&self->moved, 1, __ATOMIC_RELAXED);
+    }
+    trm_writer_close(&found.names);
+    return status == TRM_ELOST ? TRM_OK : status;
+}
+
+/* For an empty part, whose earlier version may have had a file. */
+static trm_status remove_part(trm_rename_parts *self, const trm_committed_part *part, uint32_t output)
+{
+    char dir[TRM_FS_PATH_BYTES_MAX], path[TRM_FS_PATH_BYTES_MAX];
+    trm_status status = output_path(&self->outputs, output, self->output_dir, dir, &self->err);
+    if (status != TRM_OK || part_name(&self->outputs, output, dir, part->task, self->pack, path) != TRM_OK)
+        return status;
+    return remove_if_there(self->fs, path, &self->err);
+}
+
 static trm_status rename_part(trm_rename_parts *self, const trm_committed_part *part, uint32_t output)
 {
     char dir[TRM_FS_PATH_BYTES_MAX], from[TRM_FS_PATH_BYTES_MAX], to[TRM_FS_PATH_BYTES_MAX];
     if (!part->bytes[output])
-        return TRM_OK;
+        return self->replaces ? remove_part(self, part, output) : TRM_OK;
     trm_status status = output_path(&self->outputs, output, self->output_dir, dir, &self->err);
     if (status != TRM_OK)
         return status;
@@ -131,8 +189,10 @@ static void rename_all(trm_work *work)
     trm_err err = {0};
     for (uint32_t i = 0; i < self->outputs.count && self->status == TRM_OK; i++)
         self->status = make_output(self, i);
+    if (self->replaces && self->status == TRM_OK)
+        self->status = remove_withdrawn(self);
     while (at < self->count && self->status == TRM_OK) {
-        files += !self->part[at].empty;
+        files += self->replaces || !self->part[at].empty;
         self->status = rename_task(self, &self->part[at]);
         at += self->status == TRM_OK;
         __atomic_fetch_add(&self->moved, 1, __ATOMIC_RELAXED);

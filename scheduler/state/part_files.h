@@ -36,6 +36,7 @@ typedef struct trm_rename_parts {
     const char *output_dir;
     trm_output_names outputs;
     trm_pack pack;
+    bool replaces;  /* earlier attempts of these tasks may be in place, or on their way; `part` gets sorted */
     uint64_t moved; /* atomic: parts processed so far */
     /* Results. The first `done` entries are durably in place; if that is not all, `status` and `err` say why.
      * TRM_EOUTPUT: a part was modified externally. */

@@ -24,4 +24,4 @@ cluster_scripts += tests/cases/costly/kept_files.sh tests/cases/costly/saved_fil
 cluster_scripts += tests/cases/costly/reuse.sh tests/cases/costly/reuse_versions.sh tests/cases/costly/reuse_launches.sh
 EXTRA_DIST += tests/cases/costly/reuse_lib.sh
 cluster_scripts += tests/cases/costly/names.sh tests/cases/costly/saved_lists.sh
-cluster_scripts += tests/cases/costly/versions.sh tests/cases/costly/changed_map.sh tests/cases/costly/retries.sh
+cluster_scripts += tests/cases/costly/versions.sh tests/cases/costly/repeated_map.sh tests/cases/costly/retries.sh

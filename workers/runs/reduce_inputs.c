@@ -12,7 +12,6 @@
 #include <string.h>
 #include <sys/resource.h>
 
-#define DIGEST_AT 6u
 #define FILES_AT 16u
 #define CRC_BYTES 4u
 #define FILE_BYTES_MIN 7u /* smallest encoded entry of a file */
@@ -29,7 +28,7 @@ void trm_reduce_list_begin(trm_reduce_list *self, uint32_t task, uint32_t attemp
     self->attempt = attempt;
     self->files = self->maps = 0;
     self->next = 0;
-    self->digest = 0;
+    self->read_attempts = 0;
     trm_frame_begin(&self->out, TRM_FRAME_REDUCE_LIST);
     trm_put_u16(&self->out, 0);
     trm_put_u32(&self->out, task);
@@ -77,11 +76,9 @@ void trm_reduce_list_again(trm_reduce_list *self, uint32_t file, uint32_t task, 
     trm_put_varint(&self->out, task - before);
 }
 
-/* Fills in the digest, the number of inputs, and the checksum after `len` bytes. */
+/* Fills in the number of inputs, and the checksum after `len` bytes. */
 static void seal(const trm_reduce_list *self, uint8_t *bytes, size_t len)
 {
-    bytes[DIGEST_AT] = (uint8_t)self->digest;
-    bytes[DIGEST_AT + 1] = (uint8_t)(self->digest >> 8);
     trm_store_u32(bytes + FILES_AT, self->maps);
     trm_store_u32(bytes + len, trm_crc32c(0, bytes, len));
 }
@@ -197,8 +194,8 @@ trm_status trm_reduce_inputs_decode(trm_reduce_inputs *self, const void *bytes, 
         trm_err_wrap(err, "%s", name);
         return status;
     }
-    uint16_t digest = trm_get_u16(&in);
-    trm_reduce_inputs found = {.task = trm_get_u32(&in), .attempt = trm_get_u32(&in), .digest = 1u + digest};
+    trm_get_u16(&in);
+    trm_reduce_inputs found = {.task = trm_get_u32(&in), .attempt = trm_get_u32(&in)};
     uint32_t files = trm_get_u32(&in);
     status = decode_files(&found, &in, files);
     if (status != TRM_OK) {

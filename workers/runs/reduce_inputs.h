@@ -2,7 +2,7 @@
  * when all of them are on this host, and that the executor reads. Lives and dies with the attempt,
  * never leaves the host, is not synced. A short one stays in memory (shared_lists.h).
  *
- *   u32 magic "TRML" · u16 version · u16 digest · u32 reduce task · u32 attempt · u32 inputs ·
+ *   u32 magic "TRML" · u16 version · u16 0 · u32 reduce task · u32 attempt · u32 inputs ·
  *   per input, in the order of the edges of the task's stage, and of the tasks of each, either of:
  *       varint fetched (0 it is from this host, 1 from another) · u8 2 * edge + is a pack · varint map task ·
  *           varint map attempt · varint the rank that has the output · blob path (no 0 in it) ·
@@ -45,7 +45,6 @@ typedef struct trm_reduce_map {
 
 typedef struct trm_reduce_inputs {
     uint32_t task, attempt; /* of the reduce */
-    uint32_t digest;        /* 1 + that of trm_reduce_list_note; 0: there was no list */
     trm_reduce_input *files;
     uint32_t files_count;
     trm_reduce_map *maps; /* which file has each map's output, in the order of the list */
@@ -91,18 +90,11 @@ void trm_reduce_inputs_close(trm_reduce_inputs *self);
 typedef struct trm_reduce_list { /* zero-initialise; keeps its memory from one list to the next */
     trm_writer out;
     uint32_t task, attempt, files, maps;
-    uint16_t digest;
-    uint64_t next; /* lower bound for the next file's (edge, map task) */
+    uint32_t read_attempts; /* for trm_order; the file does not have it */
+    uint64_t next;          /* lower bound for the next file's (edge, map task) */
 } trm_reduce_list;
 
 void trm_reduce_list_begin(trm_reduce_list *self, uint32_t task, uint32_t attempt);
-/* Call it for every map, also for one without pairs for this reduce. Reduces that read the same attempts then
- * have the same digest. The job table stores it, so the hash must stay. */
-static inline void trm_reduce_list_note(trm_reduce_list *self, uint32_t task, uint32_t attempt)
-{
-    uint64_t hash = ((uint64_t)task << 32 | attempt) * 0x9e3779b97f4a7c15u;
-    self->digest += (uint16_t)((hash ^ hash >> 32) * 0xd1342543de82ef95u >> 48);
-}
 /* Adds a map's output, with the run, slice or pack that holds it. Within an edge, map tasks must be in
  * increasing order. Returns the file's number. */
 uint32_t trm_reduce_list_file(trm_reduce_list *self, uint32_t edge, const char *path,

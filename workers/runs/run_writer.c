@@ -35,7 +35,7 @@ struct trm_run_writer {
     trm_file *file; /* NULL: none is open */
     char *path;
     trm_segment segment; /* the open segment */
-    bool remote;
+    bool remote, has_checksum;
     uint64_t value_left; /* of a record whose value comes in pieces */
 
     uint32_t task, attempt, partitions;
@@ -82,6 +82,18 @@ void trm_run_writer_destroy(trm_run_writer *self)
     free(self->segments);
     trm_writer_close(&self->partition_set);
     free(self);
+}
+
+void trm_run_writer_use_checksums(trm_run_writer *self)
+{
+    assert(!self->file);
+    self->has_checksum = true;
+}
+
+static void add_to_checksum(trm_run_writer *self, const void *bytes, size_t len)
+{
+    if (self->has_checksum)
+        self->totals.checksum = trm_crc32c(self->totals.checksum, bytes, len);
 }
 
 bool trm_run_writer_is_open(const trm_run_writer *self)
@@ -239,6 +251,7 @@ static void close_block(trm_run_writer *self, uint8_t kind)
         .partition = self->segment.partition,
         .kind = kind,
     };
+    add_to_checksum(self, self->out + self->block, raw);
     header.codec = pack(self, raw, &stored);
     size_t listed = list_bins(self, self->out + self->block + stored);
     self->bins_count = 0;
@@ -274,6 +287,7 @@ static trm_status end_segment(trm_run_writer *self, trm_err *err)
     if (!TRM_RESERVE(self->segments, self->segments_capacity, self->segments_count + 1))
         return trm_err_set(err, TRM_ENOMEM, "no memory for the index of a run");
     self->segments[self->segments_count++] = self->segment;
+    add_to_checksum(self, &self->segment.partition, sizeof self->segment.partition);
     self->totals.records += self->segment.records;
     self->totals.raw_bytes += self->segment.raw_bytes;
     self->totals.stored_bytes += self->segment.stored_bytes;

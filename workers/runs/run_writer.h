@@ -26,6 +26,7 @@ typedef struct trm_run_totals {
     uint64_t raw_bytes, stored_bytes; /* of all segments */
     uint32_t segments;
     uint32_t spills;
+    uint32_t checksum; /* of the records in their order, however they are compressed; 0 unless asked for */
     trm_partition_set partitions; /* valid until the writer finishes another run, or is destroyed */
 } trm_run_totals;
 
@@ -33,6 +34,7 @@ typedef struct trm_run_totals {
  * trm_clock_now_ns; NULL: nothing is measured), which must outlive it. TRM_ENOMEM. */
 trm_status trm_run_writer_create(trm_run_writer **out, trm_fs *fs, trm_compress_policy *policy,
                                  uint64_t (*now_ns)(void), trm_err *err);
+void trm_run_writer_use_checksums(trm_run_writer *self); /* for trm_run_totals, from the next run on */
 /* Aborts a run that is open. NULL is fine. */
 void trm_run_writer_destroy(trm_run_writer *self);
 

@@ -635,13 +635,13 @@ bool trm_shuffle_list(trm_shuffle *self, uint32_t task, uint32_t *at, trm_reduce
         range *of = range_with(self, task, edge);
         uint32_t count = of->end - of->begin, first = partition_of(self, task, edge);
         assert(of->ready == count);
-        bool reads_maps = !stage_of(self, task)->edge[edge].data;
         of->sealed = true;
         self->batches++;
         for (; *at < before + count && left; ++*at, left--) {
             uint32_t from = of->begin + *at - before;
-            if (reads_maps)
-                trm_reduce_list_note(out, from, self->known[from].attempt);
+            if (self->known[from].rank !=
+                EMPTY) /* even without pairs for this task: a repeat may have some */
+                out->read_attempts = trm_versions_add(out->read_attempts, from, self->known[from].attempt);
             if (!input_of(of, from)->is_void && has_pairs(self, of, from, first, first + width))
                 list_input(self, of, edge, from, out);
         }

@@ -115,6 +115,8 @@ trm_status trm_collector_create(trm_collector **out, const trm_collector_options
     self->ends = malloc(options->partitions * sizeof *self->ends);
     trm_status status =
         trm_run_writer_create(&self->writer, options->fs, options->policy, options->now_ns, err);
+    if (status == TRM_OK && options->has_checksum)
+        trm_run_writer_use_checksums(self->writer);
     if (status == TRM_OK && (!self->buffers || !self->ends || (options->scratch_dir && !self->scratch_dir) ||
                              (options->combine && !self->waiting)))
         status = trm_err_set(err, TRM_ENOMEM, "no memory for a collector");

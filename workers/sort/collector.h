@@ -24,7 +24,6 @@
 typedef struct trm_collector trm_collector;
 struct trm_split_points;
 struct trm_pair_buffer;
-struct trm_pair_digest;
 struct trm_pair_trace;
 struct trm_vector_table;
 
@@ -66,7 +65,7 @@ typedef struct trm_collector_options {
     /* Asked, with combine_context, whether a map's full table may move to an arena twice as large. NULL:
      * never. */
     bool (*may_double)(void *context);
-    struct trm_pair_digest *digest; /* gets the spills; the caller begins it for each attempt. NULL: none */
+    bool has_checksum; /* for trm_run_totals */
 } trm_collector_options;
 
 /* How many spills and bins took the ways that the data chooses. */

@@ -163,16 +163,6 @@ static bool needs_sorting(const bin_spill *self, const trm_pair_bin *bin)
     return options->split_points && may_hold_split_point(self, bin);
 }
 
-static void digest_bin(trm_pair_digest *digest, const trm_pair_bins *bins, const trm_pair_bin *bin)
-{
-    for (uint32_t next = bin->first; next;) {
-        const trm_pair_chunk *chunk = trm_pair_bins_chunk(bins, next);
-        next = chunk->next;
-        prefetch_chunk(bins, next);
-        trm_pair_digest_add_records(digest, (const uint8_t *)(chunk + 1), chunk->bytes);
-    }
-}
-
 trm_status trm_collector_write_bins(trm_collector *self, size_t *kept, trm_err *err)
 {
     trm_pair_buffer *buffer = self->buffer;
@@ -183,14 +173,11 @@ trm_status trm_collector_write_bins(trm_collector *self, size_t *kept, trm_err *
         .collector = self, .bins = bins, .entries = trm_pair_bins_finish(bins), .partition = NO_PARTITION};
     trm_status status = TRM_OK;
     size_t crowded = 0;
-    bool digests = trm_pair_digest_takes_spill(self->options.digest, bins->records, bins->bytes);
     for (const trm_pair_bin *bin = bins->bin; bin < bins->bin + bins->count && status == TRM_OK; bin++) {
         if (!bin->records)
             continue;
         if ((size_t)bin->records * bins->partitions > bins->records / 2)
             crowded += bin->records;
-        if (digests)
-            digest_bin(self->options.digest, bins, bin);
         status =
             needs_sorting(&spill, bin) ? write_sorted(&spill, bin, err) : write_unsorted(&spill, bin, err);
     }

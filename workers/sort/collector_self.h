@@ -5,7 +5,6 @@
 #include "jobs/model/stages/split_points.h"
 #include "workers/sort/collector.h"
 #include "workers/sort/pair_buffer.h"
-#include "workers/sort/pair_digest.h"
 #include "workers/sort/vector_growth.h"
 
 /* A pair larger than its data set's share of the arena divided by this is spilled on its own. */

@@ -47,8 +47,6 @@ trm_status trm_collector_begin_spill(trm_collector *self, trm_err *err)
 trm_status trm_collector_open_segment(trm_collector *self, uint32_t partition, trm_err *err)
 {
     const trm_collector_options *o = &self->options;
-    if (o->digest)
-        trm_pair_digest_note_partition(o->digest, partition);
     bool remote = o->is_remote && o->is_remote(o->is_remote_context, partition % o->partitions);
     return trm_run_writer_segment(self->writer, self->spills, partition, remote, err);
 }
@@ -404,8 +402,6 @@ static trm_status sort_and_write(trm_collector *self, size_t *kept, trm_err *err
     size_t bytes = (size_t)(buffer->at - buffer->records);
     spilling s = spilling_of(self, trm_pair_buffer_entries(buffer), buffer->count, bytes / buffer->count);
     s.first = trm_record_load(buffer->records);
-    if (trm_pair_digest_takes_spill(self->options.digest, buffer->count, bytes))
-        trm_pair_digest_add_records(self->options.digest, buffer->records, bytes);
     order_entries(&s, bytes);
     self->paths.spills_in_entries += s.in_entries;
     for (uint32_t i = 0, from = 0; i < self->options.partitions && status == TRM_OK; from = self->ends[i++]) {
@@ -453,8 +449,6 @@ trm_status trm_collector_spill_pair(trm_collector *self, const void *key, size_t
         status = trm_collector_open_segment(self, trm_collector_partition_of(self, key, key_len), err);
     if (status == TRM_OK)
         status = trm_run_writer_put(self->writer, key, key_len, value, value_len, err);
-    if (trm_pair_digest_takes_spill(self->options.digest, 1, key_len + value_len))
-        trm_pair_digest_add(self->options.digest, (trm_stored_pair){key, value, key_len, value_len});
     self->buffer->pairs_spilled++;
     self->buffer->bytes_in += key_len + value_len;
     self->spills++;

@@ -14,10 +14,6 @@ trm_status trm_collector_spill_vectors(trm_collector *self, trm_err *err)
         if (trm_load_u64((const uint8_t *)entry->value + entry->len) != TRM_VECTOR_GUARD)
             return trm_vector_refuse_overrun(entry, err);
         sorted[i].prefix = trm_collector_partition_of(self, entry->key, entry->key_len);
-        if (trm_pair_digest_takes_spill(self->options.digest, 1, entry->key_len + entry->len))
-            trm_pair_digest_add(
-                self->options.digest,
-                (trm_stored_pair){entry->key, (const uint8_t *)entry->value, entry->key_len, entry->len});
     }
     trm_sort_prefixes(sorted, sorted + table->count, table->count); /* stable, so keys stay in order */
     trm_status status = trm_collector_begin_spill(self, err);

@@ -65,11 +65,6 @@ bool trm_fold_is_exact(const trm_fold *self)
     return kind_of(self) != OWN && !(kind_of(self) == SUM && has_doubles);
 }
 
-bool trm_fold_sums_integers(const trm_fold *self)
-{
-    return kind_of(self) == SUM && trm_fold_is_exact(self);
-}
-
 void trm_fold_call(const trm_fold *self, void *into, const void *value)
 {
     uint64_t aligned[2][TRM_FOLD_NUMBERS_MAX];

@@ -154,6 +154,5 @@ static inline uint64_t trm_fold_one(const trm_fold *self, uint64_t into, uint64_
 
 /* Whether the result is the same in whatever groups the values are folded. */
 bool trm_fold_is_exact(const trm_fold *self);
-bool trm_fold_sums_integers(const trm_fold *self);
 
 #endif

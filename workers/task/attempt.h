@@ -57,7 +57,6 @@ typedef struct trm_executor_env {
     bool varies_boxes;                     /* for a trial: cuts the boxes of a source without .whole */
     bool shows_places;                     /* for a trial: ignores .by_content */
     bool has_met_boxes;                    /* map_batch has had such a box */
-    bool has_told_spare_bytes;             /* the kernel has asked, in this or an earlier attempt */
     struct trm_saving_trial *saving_trial; /* NULL outside a trial */
     struct trm_version_watch *versions;    /* may be NULL */
     trm_board *board;
@@ -79,6 +78,11 @@ static inline const char *trm_executor_host_store(const trm_executor_env *env)
 static inline bool trm_has_trait(const trm_executor_env *env, uint32_t trait)
 {
     return env->metadata->traits & trait;
+}
+
+static inline bool trm_env_runs_user_code(const trm_executor_env *env)
+{
+    return !env->is_bundled || env->spec->has_commands;
 }
 
 /* Has the rank warn that the running map task `what`. Unlike a kernel's warning, this appears at once, and

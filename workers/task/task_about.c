@@ -21,8 +21,7 @@ uint32_t trm_task_partitions(const trm_task *task)
 
 uint64_t trm_task_spare_bytes(const trm_task *task)
 {
-    trm_executor_env *env = ((const trm_attempt *)task)->env;
-    __atomic_store_n(&env->has_told_spare_bytes, true, __ATOMIC_RELAXED);
+    const trm_executor_env *env = ((const trm_attempt *)task)->env;
     uint64_t planned = env->plan->spare_bytes;
     if (planned && planned <= trm_record_share(env))
         return planned;

@@ -23,7 +23,7 @@ static inline trm_attempt *attempt_of(trm_task *task)
 static void choose_mode(trm_attempt *self)
 {
     const trm_row *value = &self->shape->value[self->task.source];
-    if (self->fold[self->task.source].wide || self->vectors || self->digest.way == TRM_DIGEST_EMITTED) {
+    if (self->fold[self->task.source].wide || self->vectors) {
         self->mode = TRM_EMIT_COLLECT_CODED;
         return;
     }
@@ -41,12 +41,6 @@ static trm_status begin_run(trm_attempt *self)
     if (status == TRM_OK)
         choose_mode(self);
     return status;
-}
-
-__attribute__((noinline)) static void digest_emitted(trm_attempt *self, trm_stored_pair pair)
-{
-    if (!trm_pair_digest_add_emitted(&self->digest, pair))
-        choose_mode(self);
 }
 
 /* Checks the key as trm_group_out_put does, so that the final combine follows the same rule as earlier
@@ -83,8 +77,6 @@ __attribute__((noinline)) static trm_status emit_otherwise(trm_attempt *self, co
             trm_attempt_encode(self, self->task.source, &key, &key_len, value, value_len, rooms->emitted);
         if (status == TRM_OK && value_len > TRM_FOLD_BYTES_MAX && self->fold[self->task.source].wide)
             status = trm_attempt_check_width(self, value_len / 8);
-        if (status == TRM_OK && self->digest.way == TRM_DIGEST_EMITTED)
-            digest_emitted(self, (trm_stored_pair){key, value, key_len, value_len});
         return status == TRM_OK
                    ? trm_collector_add(self->collector, key, key_len, value, value_len, &self->err)
                    : status;

@@ -229,6 +229,7 @@ trm_status trm_attempt_begin(trm_attempt **out, trm_executor_env *env, const trm
     self->thread = trm_thread_mark();
     self->order = *order;
     trm_input_cache_yield(env, order->task);
+    env->inputs.read_attempts = order->read_attempts;
     trm_driver_process_release(env->stages);
     uint32_t stage = trm_stages_find(env->stages, order->task);
     if (stage != self->stage_number && take_stage(self, stage) != TRM_OK) {
@@ -302,9 +303,23 @@ static void report_key(const trm_attempt *self, trm_report *report)
     memcpy(report->effort.key, self->key_text, sizeof report->effort.key);
 }
 
+bool trm_attempt_is_compared(const trm_attempt *self)
+{
+    uint32_t kind = self->stage.kind;
+    if (!trm_env_runs_user_code(self->env))
+        return false;
+    if (kind == TRM_STAGE_MAP)
+        return self->stage.partitions || trm_stages_reads_runs(self->env->stages, self->stage_number);
+    return kind == TRM_STAGE_FOLD || kind == TRM_STAGE_REDUCE || kind == TRM_STAGE_SIDE;
+}
+
 trm_status trm_attempt_end(trm_attempt *self, trm_status status, trm_report *report, trm_err *err)
 {
     running = NULL;
+    if (status == TRM_OK && trm_attempt_is_compared(self)) {
+        report->output[0].checksum |= TRM_CHECKSUM_MARK;
+        report->read_attempts = self->order.read_attempts;
+    }
     self->mode = TRM_EMIT_ENDED;
     for (uint32_t i = 0; i < TRM_OUTPUTS_MAX; i++)
         self->route[i].buffer = NULL;

@@ -20,7 +20,6 @@
 #include "workers/sort/group_out.h"
 #include "workers/sort/merge.h"
 #include "workers/sort/pair_buffer.h"
-#include "workers/sort/pair_digest.h"
 #include "workers/sort/vector_growth.h"
 #include "jobs/model/stages/split_points.h"
 #include "workers/task/attempt.h"
@@ -193,7 +192,6 @@ struct trm_attempt {
     uint64_t pairs_put;    /* by trm_attempt_put and trm_attempt_emit_record */
     trm_warnings warnings;
     trm_key_sample sample;
-    trm_pair_digest digest; /* of the latest map */
     trm_vector_table sampled_vectors;
     trm_vector_growth sampled_growth;
     trm_split_points split_points; /* borrows those of `env`, and adds the running map's place */
@@ -305,6 +303,8 @@ trm_status trm_attempt_begin(trm_attempt **out, trm_executor_env *env, const trm
 /* Ends the attempt; user code may no longer call the API. Aborts unfinished output if `status` is a failure,
  * fills in the report's counters and totals, and passes on `status` and the attempt's message. */
 trm_status trm_attempt_end(trm_attempt *self, trm_status status, trm_report *report, trm_err *err);
+/* Whether its report has a checksum: it writes or reads pairs that user code has made. */
+bool trm_attempt_is_compared(const trm_attempt *self);
 /* Ends a successful attempt and discards its output, counters and totals. */
 trm_status trm_attempt_discard(trm_attempt *self, trm_report *report, trm_err *err);
 /* Whether it has emitted anything, or added to a total. */

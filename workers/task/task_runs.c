@@ -126,8 +126,6 @@ static void collect_for_reduce(trm_attempt *self, trm_collector_options *options
     options->source = source;
     options->leaves_bins = true;
     options->may_double = may_double;
-    if (self->stage.kind == TRM_STAGE_MAP && !env->is_bundled)
-        options->digest = &self->digest;
     options->fold[0] = self->job->in[source].fold ? &self->fold[source] : NULL;
     options->split_points = is_sorted && env->split_points ? &self->split_points : NULL;
     options->combine = self->job->in[source].combine ? trm_attempt_combine_group : NULL;
@@ -156,6 +154,7 @@ trm_status trm_attempt_need_collector(trm_attempt *self)
         .now_ns = trm_clock_now_ns,
         .seed = trm_clock_entropy(),
         .scratch_dir = scratch_dir,
+        .has_checksum = trm_env_runs_user_code(env),
         .pairs_first = env->pairs_first,
         .folds_at_once = env->spec->skips_max > 0, /* so that a crash names its record */
     };
@@ -321,6 +320,8 @@ trm_status trm_attempt_finish_run(trm_attempt *self, trm_collector_stats *stats,
         return status;
     report->output[0].bytes = stats->run.file_bytes;
     report->output[0].records = stats->run.records;
+    if (trm_attempt_is_compared(self))
+        report->output[0].checksum = stats->run.checksum;
     if (self->env->data &&
         self->env->data->count) /* a single job may have a million runs, and packs serve it */
         report->partitions = stats->run.partitions;

@@ -81,6 +81,7 @@ bool worker_lists_step(trm_worker *self)
         at->status = trm_shuffle_state(self->shuffle, at->order.task, &at->err);
         if (at->status != TRM_OK || !trm_shuffle_list(self->shuffle, at->order.task, &at->map, &at->list))
             continue;
+        at->order.read_attempts = at->list.read_attempts;
         at->order.lacks_inputs = !at->list.maps;
         at->needs_no_file = at->order.lacks_inputs || trm_shared_lists_put(shared_lists(self), &at->list);
         if (at->needs_no_file)

@@ -50,6 +50,15 @@ void trm_total_merge(trm_exact_total *self, const trm_exact_total *other)
     }
 }
 
+void trm_total_subtract(trm_exact_total *self, const trm_exact_total *other)
+{
+    unsigned __int128 sum = (unsigned __int128)1 << 64; /* two's complement: ~other + 1 */
+    for (unsigned i = 0; i < TRM_TOTAL_WORDS; i++) {
+        sum = (sum >> 64) + self->word[i] + ~other->word[i];
+        self->word[i] = (uint64_t)sum;
+    }
+}
+
 bool trm_total_is_zero(const trm_exact_total *self)
 {
     uint64_t any = 0;

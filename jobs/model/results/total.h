@@ -25,6 +25,7 @@ typedef struct trm_exact_total {
 /* `amount` must be finite. */
 void trm_total_add(trm_exact_total *self, double amount);
 void trm_total_merge(trm_exact_total *self, const trm_exact_total *other);
+void trm_total_subtract(trm_exact_total *self, const trm_exact_total *other);
 bool trm_total_is_zero(const trm_exact_total *self);
 /* Rounds to the nearest double, ties to even. Returns an infinity on overflow. */
 double trm_total_round(const trm_exact_total *self);

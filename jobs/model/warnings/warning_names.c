@@ -104,8 +104,6 @@ static const struct {
     {"other-shell", TRM_WARNING_STALE, "/bin/sh made saved results of commands that need bash."},
 
     {"kernel", TRM_WARNING_OTHER, "Your kernel called trm_warning without a name."},
-    {"changed-map", TRM_WARNING_OTHER,
-     "A repeated map emitted other pairs, and the result mixes both versions."},
     {"emit-in-reduce", TRM_WARNING_OTHER, "A kernel's setup or cleanup also emitted in the reduce tasks."},
     {"lower-limit", TRM_WARNING_OTHER, "An allocation could not give a command its submitter's ulimit."},
     {"open-file", TRM_WARNING_OTHER, "A kept file was still open when its task ended."},

@@ -62,7 +62,7 @@ struct trm_outputs {
     uint32_t changes_count, changes_room;
     uint64_t replicas_used;
     trm_restores restores;
-    bool has_lost, repeat_said;
+    bool has_lost, repeat_said, change_said;
 };
 
 static const trm_table_task *known(const trm_outputs *self, uint32_t task)
@@ -425,6 +425,41 @@ static bool store_gone(trm_outputs *self, trm_left_store *store)
         return false;
     give_up(self, store);
     return true;
+}
+
+/* ---- Outputs that derive from a replaced run --------------------------------------------------------- */
+
+static void say_change(trm_outputs *self, uint32_t repeat)
+{
+    char name[TRM_TASK_NAME_BYTES];
+    if (self->change_said)
+        return;
+    self->change_said = true;
+    trm_task_name(self->turn, repeat, name);
+    trm_info("%s may have emitted other pairs when it was repeated, so the tasks that have read it run again",
+             name);
+}
+
+static void leave_store(trm_outputs *self, uint32_t task)
+{
+    trm_left_store *store = self->stores;
+    while (store->epoch != known(self, task)->epoch || store->rank != known(self, task)->rank)
+        store = store->next;
+    store_take(self, store, task);
+}
+
+/* A task whose run is being moved, restored or declared lost is queued when the table refuses that. */
+void trm_outputs_withdrawn(trm_outputs *self, uint32_t task, uint32_t repeat)
+{
+    say_change(self, repeat);
+    look_again(self); /* its other inputs are needed again */
+    if (trm_tasks_at(self->tasks, task)->state == TRM_SOFT_RECOVERED)
+        leave_store(self, task);
+    if (!is_idle(self, task))
+        return;
+    trm_tasks_rest(self->tasks, task); /* brings back the soft state of a past round */
+    trm_tasks_keep_from(self->tasks, task, TRM_RANK_NONE);
+    trm_tasks_return(self->tasks, task, false, "a task that it reads was repeated and emitted other pairs");
 }
 
 /* ---- Creation and destruction ------------------------------------------------------------------------ */

@@ -49,6 +49,8 @@ void trm_outputs_adopted(trm_outputs *self, uint32_t rank, const trm_output_ref 
 /* Call after stages were added. */
 void trm_outputs_grow(trm_outputs *self);
 void trm_outputs_lost(trm_outputs *self, const trm_output_ref *ref);
+/* Call when the table has made `task` pending, because task `repeat` has made another run. */
+void trm_outputs_withdrawn(trm_outputs *self, uint32_t task, uint32_t repeat);
 
 void trm_outputs_rank_left(trm_outputs *self, uint32_t rank);
 trm_locations *trm_outputs_locations(const trm_outputs *self);

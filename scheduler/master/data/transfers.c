@@ -26,7 +26,8 @@ void trm_transfers_close(trm_transfers *self)
 trm_transfer trm_transfers_of_task(const trm_transfers *self, uint32_t task)
 {
     const trm_table_job *job = self->turn->job;
-    assert(job->task[task].state == TRM_TASK_COMMITTED);
+    assert(job->task[task].state == TRM_TASK_COMMITTED ||
+           self->restores); /* withdrawn since it was asked for */
     return (trm_transfer){.stage = trm_stages_find(&job->stages, task),
                           .task = task,
                           .attempt = job->task[task].attempt,

@@ -170,13 +170,33 @@ static bool room_step(trm_publish *self, uint64_t *wake_ns)
 
 /* ---- Batches ------------------------------------------------------------------------------------- */
 
+/* Whether parts may have been withdrawn, so that their next version replaces them. */
+static bool has_changed(const trm_table_job *job)
+{
+    for (uint32_t i = trm_stages_parts(&job->stages); i < job->stages.count; i++)
+        if (job->stage[i].versions.has_changed)
+            return true;
+    return false;
+}
+
+static bool has_batch(const trm_publish *self)
+{
+    for (unsigned i = 0; i < BATCHES_MAX; i++)
+        if (self->batch[i].parts)
+            return true;
+    return false;
+}
+
 static void propose_published(trm_publish *self, const trm_rename_parts *batch)
 {
     trm_writer *out = trm_proposals_begin(self->proposals, TRM_COMMAND_PUBLISHED);
     uint32_t previous = 0;
     trm_put_varint(out, self->turn->epoch);
-    for (uint32_t i = 0; i < batch->done; i++)
-        trm_task_number_encode(self->turn->job->parts_begin + batch->part[i].task, &previous, out);
+    for (uint32_t i = 0; i < batch->done; i++) {
+        uint32_t task = self->turn->job->parts_begin + batch->part[i].task;
+        if (self->turn->job->task[task].attempt == batch->part[i].attempt) /* else it was withdrawn */
+            trm_task_number_encode(task, &previous, out);
+    }
     trm_proposals_end(self->proposals);
 }
 
@@ -190,9 +210,13 @@ static trm_rename_parts *take_batch(trm_publish *self)
     trm_rename_parts *batch =
         trm_rename_parts_create(config->fs, config->spec->output_dir, &config->submission->metadata,
                                 &job->stages, job->identity.pack, room);
-    while (batch && batch->count < room && files < BATCH_MAX) {
+    if (batch)
+        batch->replaces = has_changed(job);
+    for (; batch && room && files < BATCH_MAX; room--) {
         uint32_t task = self->tasks[self->at++];
         const trm_table_task *known = &job->task[task];
+        if (known->state != TRM_TASK_COMMITTED) /* it was withdrawn */
+            continue;
         trm_committed_part *part = &batch->part[batch->count++];
         *part = (trm_committed_part){.task = task - job->parts_begin,
                                      .epoch = known->epoch,
@@ -210,6 +234,8 @@ static bool batch_is_due(const trm_publish *self, uint64_t *wake_ns)
     trm_table_stage output = trm_table_output(self->turn->job);
     uint32_t waiting = self->count - self->at;
     if (!waiting || self->waits || !(trm_turn_runs(self->turn) || self->turn->interrupted))
+        return false;
+    if (has_changed(self->turn->job) && has_batch(self)) /* which may have a withdrawn version of a part */
         return false;
     if (waiting >= BATCH_MAX || output.committed == output.tasks || self->turn->life == TRM_LIFE_FLUSH ||
         self->turn->now_ns >= self->due_ns)
@@ -251,9 +277,8 @@ static bool batches_step(trm_publish *self, uint64_t *wake_ns)
 
 bool trm_publish_is_idle(const trm_publish *self)
 {
-    for (unsigned i = 0; i < BATCHES_MAX; i++)
-        if (self->batch[i].parts)
-            return false;
+    if (has_batch(self))
+        return false;
     return (self->at == self->count || self->waits) && !self->make_room && !self->manifest;
 }
 

@@ -100,7 +100,6 @@ static void say_how_to_start_again(const trm_job_warnings *self)
 void trm_job_warnings_begin(trm_job_warnings *self)
 {
     self->all = self->turn->table->warnings;
-    self->table_len = self->all.len;
     if (!self->turn->follows) {
         announce(self, 0);
         say_how_to_start_again(self);
@@ -120,22 +119,9 @@ void trm_job_warnings_take(trm_job_warnings *self, const void *bytes, size_t len
     trm_proposals_end(self->proposals);
 }
 
-/* The table adds a warning of its own when it applies a commit (jobs/table/table_digests.c). */
-static void follow_table(trm_job_warnings *self)
-{
-    const trm_warnings *logged = &self->turn->table->warnings;
-    uint32_t from = self->all.len;
-    if (self->table_len == logged->len)
-        return;
-    self->table_len = logged->len;
-    trm_warnings_merge(&self->all, logged->bytes, logged->len);
-    announce(self, from);
-}
-
 void trm_job_warnings_step(trm_job_warnings *self)
 {
     trm_err err;
-    follow_table(self);
     if (!self->has_derived)
         derive(self);
     if (self->judged_len == self->all.len)

@@ -17,7 +17,6 @@ typedef struct trm_job_warnings {
 
     trm_warnings all;
     uint32_t judged_len;
-    uint32_t table_len; /* of the table's warnings that `all` has */
     bool has_derived;
 } trm_job_warnings;
 

@@ -102,7 +102,8 @@ static void prepared(trm_reports *self, uint32_t from, const trm_report *report)
                          .values = report->values,
                          .values_len = report->values_len,
                          .kept = report->kept,
-                         .kept_len = report->kept_len};
+                         .kept_len = report->kept_len,
+                         .read_attempts = report->read_attempts};
     memcpy(commit.output, report->output, sizeof commit.output);
     const trm_soft_stage *left =
         trm_tasks_stage(self->on->tasks, trm_stages_find(&self->on->turn->job->stages, report->task));
@@ -132,6 +133,32 @@ static void unqueue_spared(trm_reports *self, uint32_t stage)
     }
 }
 
+static void end_for_contradiction(const trm_turn *turn, uint32_t task)
+{
+    const trm_stages *stages = &turn->job->stages;
+    char job[TRM_JOB_LABEL_BYTES];
+    trm_turn_end(
+        turn, TRM_ENDING_FAIL, TRM_EKERNEL,
+        "a %s task%s emitted other pairs when its lost output was computed again, but the driver or a "
+        "side data set has already used the first version: if --memory or --executors have changed, "
+        "resume with the earlier values; otherwise make the pairs and their order repeatable, as "
+        "with trm_seed, and start again with a new output",
+        trm_stages_kind_name(stages, task),
+        trm_stages_job_label(stages, job, &turn->config->submission->metadata, task));
+}
+
+/* The table has refused a commit, and its task is still pending. */
+static void refused(trm_reports *self, const trm_commit *commit)
+{
+    trm_table_verdict verdict = trm_table_judge(self->on->turn->job, commit);
+    if (verdict == TRM_COMMIT_CONTRADICTS)
+        end_for_contradiction(self->on->turn, commit->task);
+    else if (verdict == TRM_COMMIT_STALE)
+        trm_tasks_return(self->on->tasks, commit->task, false, "it had read an output that was replaced");
+    else
+        trm_tasks_queue(self->on->tasks, commit->task, true);
+}
+
 void trm_reports_committed(trm_reports *self, const trm_commit *commit, bool accepted)
 {
     const trm_table_job *job = self->on->turn->job;
@@ -144,7 +171,7 @@ void trm_reports_committed(trm_reports *self, const trm_commit *commit, bool acc
         trm_tasks_rest(self->on->tasks, task);
     if (!accepted) {
         if (job->task[task].state == TRM_TASK_PENDING && task_of(self, task)->state == TRM_SOFT_IDLE)
-            trm_tasks_queue(self->on->tasks, task, true);
+            refused(self, commit);
         return;
     }
     trm_publish_check_kept(self->publish, task);

@@ -1009,39 +1009,80 @@ static void a_snapshot_remembers_that_tasks_have_own_files(void **state)
     trm_table_close(&table);
 }
 
-/* Each commit is "m" for the only map or "r" for the next reduce, and its digest. */
-static bool warns_after(const char *commits)
+/* Commits a task of a job with one map, whose attempt `read` a reduce has read. `version` is the run's
+ * checksum and the task's total. Returns whether the table accepts it. */
+static bool commit_version(trm_table *table, uint32_t task, uint32_t version, uint32_t read)
 {
-    trm_table table;
-    uint32_t maps = 0, reduces = 0;
-    begin(&table, 1, 3);
-    for (const char *at = commits; (at = strpbrk(at, "mr")); at++) {
-        trm_commit commit = {.output[0] = {.bytes = 1, .digest = (uint32_t)(at[1] - '0')}};
-        if (*at == 'r')
-            commit.task = ++reduces;
-        else
-            commit.attempt = maps++;
-        if (commit.attempt)
-            lose(&table, 0, commit.attempt - 1);
-        commit_and_reload(&table, &commit);
-    }
-    assert_int_equal(table.refused, 0);
-    bool warns = table.warnings.len > 0;
-    trm_table_close(&table);
-    return warns;
+    trm_exact_total total = {{0}};
+    trm_writer totals = {0};
+    trm_total_add(&total, version);
+    trm_totals_encode(&total, 1, &totals);
+    trm_commit commit = {.task = task,
+                         .attempt = table->jobs[0]->task[task].attempt,
+                         .output[0] = {.bytes = 1, .checksum = TRM_CHECKSUM_MARK | version},
+                         .counters.value[TRM_COUNTER_SPILLS] = 1,
+                         .totals = totals.data,
+                         .totals_len = (uint32_t)totals.len,
+                         .read_attempts = task ? trm_versions_add(0, 0, read) : 0};
+    uint64_t refused = table->refused;
+    commit_and_reload(table, &commit);
+    trm_writer_close(&totals);
+    return table->refused == refused;
 }
 
-static void reduces_that_read_two_versions_of_a_map_get_a_warning(void **state)
+static void begin_with_lost_map(trm_table *table)
 {
-    assert_true(warns_after("m1 r1 m2 r2"));
-    assert_true(warns_after("m1 m2 r2 r1")); /* the last still had the old run */
-    assert_true(warns_after("m1 r1 m2 m2 r3"));
-    assert_true(warns_after("m1 r0 m2 r2"));
-    assert_false(warns_after("m1 r1 m1 r2"));
-    assert_false(warns_after("m1 m2 r2 r0 r2"));
-    assert_false(warns_after("m1 r1 m2 r1 r1")); /* all had fetched the old run */
-    assert_false(warns_after("m0 r0 m2 r2"));    /* begun by 0.5.0 */
-    assert_false(warns_after("m1 r1 m0 r2"));
+    begin(table, 1, 2);
+    assert_true(commit_version(table, 0, 1, 0));
+    assert_true(commit_version(table, 1, 10, 0));
+    lose(table, 0, 0);
+}
+
+static void a_changed_map_withdraws_its_readers_and_their_totals(void **state)
+{
+    trm_table table;
+    begin_with_lost_map(&table);
+    assert_true(commit_version(&table, 0, 2, 0));
+    assert_int_equal(table.jobs[0]->task[1].state, TRM_TASK_PENDING);
+    assert_false(commit_version(&table, 2, 100, 0)); /* its rank still had the old run */
+    assert_true(commit_version(&table, 2, 200, 1));
+    assert_true(commit_version(&table, 1, 20, 1));
+    assert_true(trm_total_round(&table.jobs[0]->totals[0]) == 222);
+    assert_int_equal(table.jobs[0]->counters.value[TRM_COUNTER_SPILLS], 3);
+    trm_table_close(&table);
+}
+
+static void readers_of_an_equal_repeat_may_read_either_attempt(void **state)
+{
+    trm_table table;
+    begin_with_lost_map(&table);
+    assert_true(commit_version(&table, 0, 1, 0));
+    assert_true(commit_version(&table, 2, 100, 0));
+    assert_int_equal(table.jobs[0]->stage[1].committed, 2);
+    assert_true(trm_total_round(&table.jobs[0]->totals[0]) == 111);
+    trm_table_close(&table);
+}
+
+static void a_changed_map_is_refused_after_the_last_part(void **state)
+{
+    trm_table table;
+    begin_with_lost_map(&table);
+    assert_true(commit_version(&table, 2, 100, 0));
+    assert_false(commit_version(&table, 0, 2, 0));
+    assert_true(trm_total_round(&table.jobs[0]->totals[0]) == 111);
+    trm_table_close(&table);
+}
+
+static void a_map_of_an_earlier_release_is_not_known_to_be_equal(void **state)
+{
+    trm_table table;
+    begin(&table, 1, 2);
+    commit_and_reload(&table, &(trm_commit){.task = 0, .output[0].bytes = 1});
+    commit_and_reload(&table, &(trm_commit){.task = 1, .output[0].bytes = 1});
+    lose(&table, 0, 0);
+    assert_true(commit_version(&table, 0, 1, 0));
+    assert_int_equal(table.jobs[0]->stage[1].committed, 0);
+    trm_table_close(&table);
 }
 
 int main(int argc, char **argv)
@@ -1062,7 +1103,10 @@ int main(int argc, char **argv)
         cmocka_unit_test(kept_files_do_not_change_after_the_last_part),
         cmocka_unit_test(a_member_counts_its_failures_since_its_last_commit),
         cmocka_unit_test(a_snapshot_remembers_that_tasks_have_own_files),
-        cmocka_unit_test(reduces_that_read_two_versions_of_a_map_get_a_warning),
+        cmocka_unit_test(a_changed_map_withdraws_its_readers_and_their_totals),
+        cmocka_unit_test(readers_of_an_equal_repeat_may_read_either_attempt),
+        cmocka_unit_test(a_changed_map_is_refused_after_the_last_part),
+        cmocka_unit_test(a_map_of_an_earlier_release_is_not_known_to_be_equal),
         cmocka_unit_test(totals_do_not_depend_on_order),
         cmocka_unit_test(a_map_output_of_another_launch_lives_when_it_is_adopted),
         cmocka_unit_test(a_launch_is_remembered_as_long_as_it_holds_an_output),

@@ -54,8 +54,9 @@ static trm_reader *first_bytes(size_t len)
 
 static void plain_messages_arrive(void **state)
 {
-    ARRIVES(order, .probe = true, .skips_count = 16, .is_capped = true, .lacks_inputs = true, .task = TASK,
-            U32(0), U32(2), U32(1), .skip = {0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, U32(3)});
+    ARRIVES(order, .probe = true, .skips_count = 16, .is_capped = true, .lacks_inputs = true,
+            .read_attempts = UINT32_MAX, .task = TASK, U32(0), U32(2), U32(1),
+            .skip = {0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, U32(3)});
     ARRIVES(order, .probe = true, .first = 4, .end = 4);
     ARRIVES(order, .probe = true, .only_ends = true, .first = 4, .end = 9);
     ARRIVES(order, .skips_count = 1);
@@ -100,9 +101,10 @@ static void a_report_arrives(void **state)
 {
     SEND(report, true, TASK, U32(0), TRM_ENOSPACE, false, true, true, true, false, U32(1),
          TRM_EXECUTORS_MAX - 1, U64(0), U64(1), {1, 2, 3, 4, 5, 6, 7, U64(2), "key"},
-         {{U64(3), U64(4), U32(2), U32(3)}, [TRM_OUTPUTS_MAX - 1] = {1, 2, 3, 0}},
+         {{U64(3), U64(4), U32(2), UINT32_MAX}, [TRM_OUTPUTS_MAX - 1] = {1, 2, 3, 0}},
          {{8, [TRM_COUNTER_COUNT - 1] = U64(5)}}, NULL, 0, "why", 3, BYTES("lost"), 4, BYTES("calls"), 5,
-         BYTES("mind"), 4, BYTES("result"), 6, {BYTES("\1\2"), 2, false}, NULL, 0, BYTES("\1f\3crc!"), 7);
+         BYTES("mind"), 4, BYTES("result"), 6, {BYTES("\1\2"), 2, false}, NULL, 0, BYTES("\1f\3crc!"), 7,
+         U32(3));
     assert_true(got.is_over_quota);
     assert_memory_equal(got.partitions.bytes, "\1\2", 2);
     got.partitions.bytes = sent.partitions.bytes;
@@ -136,7 +138,10 @@ static void an_optional_field_arrives_alone(void **state)
     ARRIVES_ALONE(output[1].bytes);
     ARRIVES_ALONE(output[1].records);
     ARRIVES_ALONE(output[1].crc);
-    ARRIVES_ALONE(output[0].digest);
+    {
+        SEND(report, true, .output[0].checksum = TRM_CHECKSUM_MARK, .read_attempts = 7);
+        assert_true(got.output[0].checksum == TRM_CHECKSUM_MARK && got.read_attempts == 7);
+    }
     {
         SEND(report, true, .status = TRM_EKERNEL, .has_advanced = true);
         assert_true(got.has_advanced && !got.ran_after_others);

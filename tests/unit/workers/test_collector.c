@@ -4,7 +4,6 @@
 #include "workers/sort/collector.h"
 
 #include "workers/sort/pair_buffer.h"
-#include "workers/sort/pair_digest.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -472,57 +471,6 @@ static void a_split_point_belongs_to_the_partition_that_it_begins(void **state)
     trm_split_points_close(&points);
 }
 
-static uint64_t digest_clock_ns;
-
-static uint64_t digest_now_ns(void)
-{
-    return digest_clock_ns;
-}
-
-/* The same pairs for any odd `stride`, apart from the value of one. */
-static uint32_t digest_of(uint64_t stride, uint64_t one_value, uint64_t elapsed_ns)
-{
-    enum { PAIRS = 1 << 17 };
-    static trm_pair_digest digest;
-    struct trm_vector_table *table;
-    options.digest = &digest;
-    begin();
-    trm_pair_digest_begin(&digest, options.fold[0], digest_now_ns);
-    digest_clock_ns += elapsed_ns;
-    for (uint64_t i = 0; i < PAIRS; i++) {
-        uint64_t number = i * stride % PAIRS, key = number / 2 * TRM_KEY_HASH_A;
-        OK(trm_collector_add(collector, &key, sizeof key, number ? &number : &one_value, sizeof number,
-                             &err));
-        if (options.fold[0] && i == PAIRS - stride)
-            OK(trm_collector_use_vectors(collector, &table, &err));
-    }
-    if (!options.fold[0])
-        OK(add("large", 270000));
-    OK(finish());
-    unlink("run");
-    return trm_pair_digest_value(&digest);
-}
-
-static void a_digest_depends_on_the_pairs_alone(void **state)
-{
-    const uint64_t long_ns = 1ull << 40;
-    trm_arena large;
-    OK(trm_arena_open(&large, 32u << 20, &err));
-    options.partitions = 3;
-    options.leaves_bins = true;
-    for (int folds = 0; folds < 2; folds++) {
-        options.fold[0] = folds ? &adding : NULL;
-        options.arena = large;
-        uint32_t first = digest_of(1, 0, long_ns);
-        assert_true(folds || stats.paths.bins_unsorted);
-        assert_int_not_equal(digest_of(1, 1, long_ns), first);
-        assert_int_equal(digest_of(1, 0, 0), 0);
-        options.arena = arena;
-        assert_int_equal(digest_of(12345, 0, long_ns), first);
-    }
-    trm_arena_close(&large);
-}
-
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -544,7 +492,6 @@ int main(void)
         TEST(an_arena_is_whole_pages_and_is_given_back),
         TEST(merged_spills_are_combined_within_the_limit_of_the_reduce),
         TEST(any_call_may_fail_with_many_data_sets),
-        TEST(a_digest_depends_on_the_pairs_alone),
         TEST(a_segment_may_fail_to_open),
         TEST(a_split_point_belongs_to_the_partition_that_it_begins),
     };

@@ -71,7 +71,8 @@ static trm_cached_input *find(trm_executor_env *env, uint32_t stage, uint32_t ta
     trm_input_cache *self = &env->inputs;
     uint32_t index = task - env->stages->at[stage].begin;
     for (trm_cached_input *at = self->entry; at < self->entry + self->count; at++)
-        if (at->index == index && trm_stages_map_the_same(env->stages, at->stage, stage))
+        if (at->index == index && at->read_attempts == self->read_attempts &&
+            trm_stages_map_the_same(env->stages, at->stage, stage))
             return at;
     return NULL;
 }
@@ -113,8 +114,11 @@ bool trm_input_cache_begin(trm_executor_env *env, uint32_t task)
         return false;
     if (room > SMALL_BYTES)
         madvise(bytes + SMALL_BYTES, room - SMALL_BYTES, MADV_HUGEPAGE);
-    self->filling = (trm_cached_input){
-        .stage = stage, .index = task - env->stages->at[stage].begin, .bytes = bytes, .room = room};
+    self->filling = (trm_cached_input){.stage = stage,
+                                       .index = task - env->stages->at[stage].begin,
+                                       .read_attempts = self->read_attempts,
+                                       .bytes = bytes,
+                                       .room = room};
     return true;
 }
 

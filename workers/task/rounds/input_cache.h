@@ -15,8 +15,9 @@
 #define TRM_CACHED_INPUTS_MAX 256u
 
 typedef struct trm_cached_input {
-    uint32_t stage, index; /* of the task that has read it last */
-    uint8_t *bytes;        /* aligned to a page, and read only once it is kept; NULL: too large */
+    uint32_t stage, index;  /* of the task that has read it last */
+    uint32_t read_attempts; /* as in trm_order: a repeat may have replaced the data set */
+    uint8_t *bytes;         /* aligned to a page, and read only once it is kept; NULL: too large */
     size_t len, room;
     trm_cold_bytes cold; /* its user may open it while it fills the entry */
 } trm_cached_input;
@@ -26,7 +27,8 @@ typedef struct trm_input_cache {
     trm_cached_input entry[TRM_CACHED_INPUTS_MAX], filling;
     uint32_t count;
     uint64_t bytes, peak_bytes;
-    uint32_t known_work; /* a bit for the maps and the reduces of each job that have run here */
+    uint32_t read_attempts; /* of the running task */
+    uint32_t known_work;    /* a bit for the maps and the reduces of each job that have run here */
 } trm_input_cache;
 
 struct trm_executor_env;

@@ -219,22 +219,6 @@ static trm_status finish_run(trm_attempt *self, trm_report *report)
     return TRM_OK;
 }
 
-/* A kernel that obeys the rules may still emit other pairs if it gets other input: --memory decides how the
- * sums of a data set are rounded, and where blocks and batches end. Those ends change no sum of integers. */
-static void begin_digest(trm_attempt *self)
-{
-    const trm_source *source = &self->job->in[self->task.source];
-    const trm_fold *fold = source->fold ? &self->fold[self->task.source] : NULL;
-    bool has_several_readers = self->stage.partitions > 1 && !self->about->collects;
-    if (self->env->is_bundled || !has_several_readers)
-        return;
-    if (trm_stages_reads_runs(self->env->stages, self->stage_number))
-        return;
-    bool gets_records = source->input != TRM_BLOCK && !source->map_batch;
-    if (gets_records || (fold && trm_fold_sums_integers(fold)))
-        trm_pair_digest_begin(&self->digest, fold, trm_clock_now_ns);
-}
-
 static trm_status map_or_replay(trm_attempt *self)
 {
     trm_reuser *reuser = self->env->reuser;
@@ -262,8 +246,6 @@ trm_status trm_map_task_run(trm_executor_env *env, const trm_order *order, trm_r
     if (status != TRM_OK)
         return status;
     self->mode = self->shape->map_only ? TRM_EMIT_PART : TRM_EMIT_COLLECT_FIRST;
-    self->digest = (trm_pair_digest){0};
-    begin_digest(self);
     status = map_input(self, report);
     self->mode = TRM_EMIT_ENDED;
     if (order->probe && status == TRM_OK)
@@ -274,8 +256,5 @@ trm_status trm_map_task_run(trm_executor_env *env, const trm_order *order, trm_r
         status = trm_attempt_finish_parts(self, report);
     else if (status == TRM_OK && self->begun)
         status = finish_run(self, report);
-    /* A kernel that aggregates in its spare memory emits other pairs with another --memory. */
-    if (!env->has_told_spare_bytes || self->digest.way == TRM_DIGEST_SUMS)
-        report->output[0].digest = trm_pair_digest_value(&self->digest);
     return trm_attempt_end(self, status, report, err);
 }

@@ -205,13 +205,10 @@ trm_status trm_reduce_task_run(trm_executor_env *env, const trm_order *order, tr
     status = trm_attempt_open_inputs(self, &it.inputs);
     if (status == TRM_OK)
         status = reduce_all(self, &it);
-    uint32_t digest = it.inputs.digest;
     trm_attempt_close_inputs(self, &it.inputs, status, report);
     if (status == TRM_OK)
         status = trm_attempt_finish_parts(self, report);
     if (status == TRM_OK && self->shape->writes_data)
         report->output[0].crc = trm_side_save_early(self, report->output[0].bytes != 0);
-    if (!env->is_bundled)
-        report->output[0].digest = digest;
     return trm_attempt_end(self, status, report, err);
 }
