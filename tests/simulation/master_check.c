@@ -18,8 +18,10 @@ static void on_commit(void *context, uint32_t job, const trm_commit *commit, boo
 {
     history *self = context;
     self->commits += accepted;
-    if (!accepted)
+    if (!accepted && !self->habits.read_versions)
         fail(self, "a commit was refused", commit->task);
+    if (accepted && !trm_int_map_put(&self->last_attempts, commit->task + 1ull, commit->attempt))
+        abort();
 }
 
 static void on_failed(void *context, uint32_t job, const trm_failure *failed, bool accepted)
@@ -135,6 +137,12 @@ static void output_path(const history *self, uint32_t output, const char *name, 
     snprintf(out, 256, OUT "/%s%s%s", dir, dir[0] ? "/" : "", name);
 }
 
+/* A withdrawn part stays until its next version replaces it. */
+static bool is_uncommitted(const trm_table_job *job, uint32_t task)
+{
+    return job->task[task].state == TRM_TASK_PENDING && !job->task[task].has_counters;
+}
+
 static void check_part(history *self, uint32_t part, uint32_t parts, uint32_t output, bool success)
 {
     char dir[256], path[256];
@@ -144,8 +152,8 @@ static void check_part(history *self, uint32_t part, uint32_t parts, uint32_t ou
     dir[strlen(dir) - 1] = '\0';
     trm_part_name(dir, part, parts, false, path, sizeof path);
     bool there = file_is_there(self, path, &bytes);
-    if (there && (!job || job->parts_begin + part >= job->tasks ||
-                  job->task[job->parts_begin + part].state == TRM_TASK_PENDING))
+    if (there &&
+        (!job || job->parts_begin + part >= job->tasks || is_uncommitted(job, job->parts_begin + part)))
         fail(self, "a part is in place that is not committed", part);
     if (there && bytes != expected)
         fail(self, "a part has not its length", part);
@@ -215,6 +223,40 @@ void check_counters(history *self)
     for (unsigned i = 0; i < SIM_TOTALS; i++)
         if (memcmp(&totals[i], &job->totals[i], sizeof totals[i]) != 0)
             fail(self, "a total is wrong", i);
+}
+
+static uint32_t last_attempt(const history *self, uint32_t task)
+{
+    return (uint32_t)trm_int_map_get(&self->last_attempts, task + 1ull);
+}
+
+static uint32_t last_versions_for(const history *self, const trm_stage *reader, uint32_t number)
+{
+    uint32_t sum = 0;
+    for (uint32_t edge = 0; edge < reader->edges; edge++) {
+        const trm_stage *from = &job_of(self)->stages.at[reader->edge[edge].stage];
+        for (uint32_t task = from->begin; task < from->end; task++)
+            if (!sim_map_is_empty(&self->habits, task) &&
+                sim_has_partition(task, reader->edge[edge].partition + number, from->partitions))
+                sum = trm_versions_add(sum, task, last_attempt(self, task));
+    }
+    return sum;
+}
+
+void check_versions(history *self)
+{
+    const trm_stages *stages = &job_of(self)->stages;
+    for (uint32_t task = 0; self->habits.read_versions && task < trm_stages_tasks(stages); task++) {
+        uint32_t stage = trm_stages_find(stages, task);
+        const trm_stage *at = &stages->at[stage];
+        if (!trm_stages_reads_runs(stages, stage) ||
+            (at->kind != TRM_STAGE_MAP && at->kind != TRM_STAGE_REDUCE))
+            continue;
+        uint64_t read =
+            trm_int_map_get(&self->read_versions, sim_attempt_key(task, last_attempt(self, task)));
+        if (read != last_versions_for(self, at, task - at->begin))
+            fail(self, "a task has read a run that was replaced", task);
+    }
 }
 
 /* ---- Workers ---------------------------------------------------------------------------------------- */

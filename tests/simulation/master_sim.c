@@ -8,7 +8,8 @@
  *
  * worker_sim is the same with real workers (worker_rank.c): runs are files, which are written, fetched,
  * copied and taken over, by executors that are simulated (worker_pool.c). Each task that reads runs sees that
- * it is given all of its inputs, once and whole; nothing but runs is left in a store.
+ * it is given all of its inputs, once and whole; nothing but runs is left in a store. In some
+ * histories each attempt makes another run, and all readers must in the end have read the last one.
  *
  * In every other history a trouble is followed by another while it is being dealt with: soon after a message
  * that tells of it (RECOVER, COPY, CANCEL …). A table counts these pairs; all must have come.
@@ -64,6 +65,10 @@ static void draw_job(history *self)
                                 .poison_task = UINT32_MAX,
                                 .empty_permille = often(self, 300) ? 500 : 0,
                                 .writes_parts = true};
+#ifdef REAL_WORKERS
+    if (!self->metadata.has_driver && self->seed % 7 < 4)
+        self->habits.read_versions = &self->read_versions;
+#endif
     self->habits.task_max_ns = self->habits.task_min_ns + (1 + below(self, 400)) * TRM_NS_PER_MS;
     self->habits.fail_permille = often(self, 300) ? (unsigned)below(self, 100) : 0;
     self->habits.refuse_permille = often(self, 200) ? (unsigned)below(self, 100) : 0;
@@ -115,6 +120,8 @@ void end_history(history *self)
     trm_table_close(&self->table);
     trm_log_disk_destroy(self->disk);
     sim_runs_close(&self->runs);
+    trm_int_map_close(&self->read_versions);
+    trm_int_map_close(&self->last_attempts);
     free(self->seen);
     trm_fs_mem_destroy(self->fs);
 }
@@ -128,6 +135,7 @@ static bool check_end(history *self, const trm_end *end)
         if (!job || job->state != TRM_JOB_DONE || self->must_fail)
             fail(self, "the job says that it is done", 0);
         check_counters(self);
+        check_versions(self);
         uint64_t bytes;
         if (!file_is_there(self, OUT "/" TRM_SUCCESS_NAME, &bytes))
             fail(self, "a job is done without _SUCCESS", 0);

@@ -97,6 +97,8 @@ typedef struct history {
     /* The second table, and what was ever ordered: a set. */
     trm_table table;
     size_t applied;
+    trm_int_map read_versions; /* see sim_habits */
+    trm_int_map last_attempts; /* by 1 + task: that of its last commit */
     uint64_t *seen;
     size_t seen_count, seen_room;
     uint64_t steps, orders, commits, losses, kills, crashes, launches, failovers, again, skips;
@@ -138,6 +140,7 @@ const trm_table_job *job_of(const history *self);
 bool file_is_there(history *self, const char *path, uint64_t *bytes);
 void check_output(history *self);
 void check_counters(history *self);
+void check_versions(history *self);
 /* An order has come to a worker. */
 void on_order(void *context, uint32_t rank, const trm_order *order);
 /* … and what it may forget. */

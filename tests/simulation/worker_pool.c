@@ -1,6 +1,7 @@
 /* See worker_pool.h. */
 #include "tests/simulation/worker_pool.h"
 
+#include "runtime/base/int_map.h"
 #include "tests/simulation/master_world.h"
 
 #include "jobs/model/names.h"
@@ -230,12 +231,6 @@ bool trm_pool_blocked(const trm_pool *self, const trm_file_observer *observer, t
 
 /* ---- Runs ------------------------------------------------------------------------------------------- */
 
-/* Every third run has a single partition. */
-static bool has_partition(uint32_t task, uint32_t partition, uint32_t partitions)
-{
-    return task % 3 || partition == task / 3 % partitions;
-}
-
 /* One record a partition: who made it. */
 static trm_status write_run(trm_pool *self, const trm_order *order, uint32_t partitions, trm_report *out)
 {
@@ -249,8 +244,9 @@ static trm_status write_run(trm_pool *self, const trm_order *order, uint32_t par
     trm_status status = trm_run_writer_open(writer, path, order->task, order->attempt, partitions, &err);
     for (uint32_t i = 0; i < partitions && status == TRM_OK; i++) {
         status = trm_run_writer_segment(writer, 0, i, false, &err);
-        if (status == TRM_OK && has_partition(order->task, i, partitions))
-            status = trm_run_writer_put(writer, &order->task, sizeof order->task, &i, sizeof i, &err);
+        if (status == TRM_OK && sim_has_partition(order->task, i, partitions))
+            status =
+                trm_run_writer_put(writer, (uint32_t[]){order->task, order->attempt}, 8, &i, sizeof i, &err);
     }
     if (status == TRM_OK)
         status = trm_run_writer_finish(writer, &totals, &err);
@@ -269,7 +265,7 @@ static trm_status write_run(trm_pool *self, const trm_order *order, uint32_t par
 }
 
 static trm_status read_segment(trm_pool *self, const trm_order *order, const trm_segment_at *from,
-                               uint32_t wanted)
+                               uint32_t wanted, uint32_t *versions)
 {
     trm_block_reader shared;
     trm_segment_reader reader;
@@ -288,6 +284,8 @@ static trm_status read_segment(trm_pool *self, const trm_order *order, const trm
     if (status == TRM_OK) {
         memcpy(&task, reader.key, sizeof task);
         memcpy(&partition, reader.value, sizeof partition);
+        *versions =
+            trm_versions_add(*versions, task, trm_load_u32((const uint8_t *)reader.key + sizeof task));
         if (task != from->task || partition != wanted)
             wrong(self, order, "it is given what is not of its partition");
     }
@@ -317,7 +315,7 @@ static trm_status read_inputs(trm_pool *self, const trm_order *order, const trm_
     if (status != TRM_OK)
         return status == TRM_ELOST ? TRM_EIO : status;
     trm_writer_reset(&self->lost);
-    uint32_t number = order->task - stage->begin;
+    uint32_t number = order->task - stage->begin, versions = 0;
     size_t at = 0;
     status = trm_reduce_inputs_find(&inputs, self->config.fs, stage, number, &self->lost, &err);
     for (uint32_t edge = 0; edge < stage->edges; edge++) {
@@ -327,11 +325,11 @@ static trm_status read_inputs(trm_pool *self, const trm_order *order, const trm_
             bool is_there = segment && segment->task == task;
             if (!is_there && stage->kind != TRM_STAGE_SPLIT && /* samples that fail are left out */
                 !sim_map_is_empty(self->config.habits, task) &&
-                has_partition(task, stage->edge[edge].partition + number, from->partitions))
+                sim_has_partition(task, stage->edge[edge].partition + number, from->partitions))
                 wrong(self, order, "it is not given all of its inputs");
             if (!is_there)
                 continue;
-            status = read_segment(self, order, segment, stage->edge[edge].partition + number);
+            status = read_segment(self, order, segment, stage->edge[edge].partition + number, &versions);
             if (status != TRM_OK)
                 add_lost(self, &inputs, task);
             at++;
@@ -339,6 +337,9 @@ static trm_status read_inputs(trm_pool *self, const trm_order *order, const trm_
     }
     if (status == TRM_OK && at < inputs.count)
         wrong(self, order, "it is given an input twice");
+    trm_int_map *read = self->config.habits->read_versions;
+    if (read && !trm_int_map_put(read, sim_attempt_key(order->task, order->attempt), versions))
+        abort();
     out->unreadable = self->lost.data;
     out->unreadable_len = status == TRM_ELOST || status == TRM_ECORRUPT ? (uint32_t)self->lost.len : 0;
     trm_reduce_inputs_close(&inputs);
@@ -379,6 +380,15 @@ static trm_status write_parts(trm_pool *self, const trm_order *order, trm_report
 }
 
 /* ---- Attempts ---------------------------------------------------------------------------------------- */
+
+static void add_checksum(const trm_pool *self, const trm_order *order, trm_report *out)
+{
+    uint32_t kind = self->stages.at[trm_stages_find(&self->stages, order->task)].kind;
+    if (order->probe || (kind != TRM_STAGE_MAP && kind != TRM_STAGE_REDUCE))
+        return;
+    out->output[0].checksum = TRM_CHECKSUM_MARK | (self->config.habits->read_versions ? order->attempt : 0);
+    out->read_attempts = order->read_attempts;
+}
 
 static trm_status do_task(trm_pool *self, const trm_order *order, trm_report *out)
 {
@@ -473,6 +483,8 @@ static void tell_report(trm_pool *self, executor *at, trm_pool_event *out)
                                .ended_ms = self->now_ns / TRM_NS_PER_MS};
     out->status = do_task(self, order, &out->report);
     out->report.status = out->status;
+    if (out->status == TRM_OK)
+        add_checksum(self, order, &out->report);
     at->end_ns = 0;
     memmove(at->queue, at->queue + 1, --at->queued * sizeof at->queue[0]);
 }

@@ -21,7 +21,21 @@ typedef struct sim_habits {
     uint64_t hang_ns;         /* so long an attempt takes that comes to a bad record: it times out */
     bool writes_parts;        /* parts as files in `fs` */
     bool leaves_nothing;      /* no output, no counters: empty tasks */
+    /* Only for real workers. If set, each attempt makes another run, and a reader puts here trm_versions_add
+     * over those whose records it has read, under sim_attempt_key. */
+    struct trm_int_map *read_versions;
 } sim_habits;
+
+static inline uint64_t sim_attempt_key(uint32_t task, uint32_t attempt)
+{
+    return (task + 1ull) << 32 | attempt;
+}
+
+/* With real workers, every third run has a single partition. */
+static inline bool sim_has_partition(uint32_t task, uint32_t partition, uint32_t partitions)
+{
+    return task % 3 || partition == task / 3 % partitions;
+}
 
 /* A job without input. Its outputs lie in directories of their own, but for the first of one or of three. */
 #define SIM_OUTPUTS_MAX 3u
