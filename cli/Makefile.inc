@@ -61,6 +61,7 @@ libtrm_la_SOURCES += cli/query/report_command.c cli/query/report_command.h
 libtrm_la_SOURCES += cli/query/status_command.c cli/query/status_command.h
 libtrm_la_SOURCES += cli/query/watch.c cli/query/watch.h
 
+libtrm_la_SOURCES += cli/run/default_store.c cli/run/default_store.h
 libtrm_la_SOURCES += cli/run/reuse_member.c cli/run/reuse_member.h
 libtrm_la_SOURCES += cli/run/reuse_output.c cli/run/reuse_output.h
 libtrm_la_SOURCES += cli/run/crash.c cli/run/crash.h
@@ -73,7 +74,7 @@ libtrm_la_SOURCES += cli/run/under_mpirun.c cli/run/under_mpirun.h
 libtrm_la_SOURCES += cli/run/sbatch.c cli/run/sbatch.h
 libtrm_la_SOURCES += cli/run/sbatch_serve.c cli/run/sbatch_serve.h
 libtrm_la_SOURCES += cli/run/serve_options.c cli/run/serve_options.h
-libtrm_la_SOURCES += cli/run/shuffles.c cli/run/shuffles.h
+libtrm_la_SOURCES += cli/run/kernel_probe.c cli/run/kernel_probe.h
 
 libtrm_la_SOURCES += cli/farm/each_command.c cli/farm/each_command.h
 libtrm_la_SOURCES += cli/farm/farm.h

@@ -1,10 +1,37 @@
-/* Tells the library when dlopen is about to run constructors (workers/task/loading/kernel_loader.h).
+/* Tells the library when dlopen is about to run constructors (workers/task/loading/kernel_loader.h), and
+ * which variables user code asks for (workers/watch/watch.h).
  *
  * This is in the program because every file that is linked with the library would otherwise come to need the
  * symbol from it, and so would not load with an earlier release. */
 #include "workers/task/loading/kernel_loader.h"
+#include "workers/watch/watch.h"
 
 #pragma weak trm_private_objects_loaded /* LD_LIBRARY_PATH may lead to the library of an earlier release */
+#pragma weak trm_private_variable_asked
+
+#include <stdlib.h>
+
+extern char **environ;
+
+/* A sanitizer's library may ask before it can check any access. */
+__attribute__((no_sanitize("address", "thread", "undefined"))) static char *find_variable(const char *name)
+{
+    for (char **at = environ; at && *at; at++) {
+        size_t len = 0;
+        while (name[len] && (*at)[len] == name[len])
+            len++;
+        if (len && !name[len] && (*at)[len] == '=')
+            return *at + len + 1;
+    }
+    return NULL;
+}
+
+TRM_API __attribute__((no_sanitize("address", "thread", "undefined"))) char *getenv(const char *name)
+{
+    if (trm_private_variable_asked)
+        trm_private_variable_asked(name);
+    return find_variable(name);
+}
 
 /* Weak, because a build with -pg brings its own. */
 TRM_API __attribute__((weak)) void __gmon_start__(void);

@@ -20,8 +20,10 @@
  * options of `trireme run`.
  *
  * Rules for your functions
- *  - A process runs one task at a time on one thread, so you need no locks and can use globals. Globals
- *    persist from one task to the next: initialise per-task state in `setup`, or set `new_process`.
+ *  - A process runs one task at a time on one thread, so you need no locks and can use globals.
+ *  - A *case* is a map task that is cut by records, or has TRM_NONE or TRM_PATH. It runs in a fork of the
+ *    loaded kernel, which then calls exit, and rand(), random() and drand48() start from its seed. For other
+ *    tasks, globals persist from one to the next: initialise per-task state in `setup`.
  *  - A task may run more than once, even twice at the same time; only one attempt counts. It must depend only
  *    on its records, parameters and side inputs, and have no effects other than emitting pairs, adding to
  *    totals and keeping files.
@@ -280,18 +282,22 @@ typedef struct trm_job {
     /* The keys, of the row "u" or "i", number things from 0 up. They are then dealt evenly over the
      * partitions. In the data sets that the job writes with them, row i of trm_side_matrix() is key i. */
     bool dense __attribute__((aligned(8)));
-    /* For code that keeps state in globals, or works only once in a process. Each task of the program starts
-     * from the freshly loaded kernel, in a process of its own, which then calls exit. If an exit handler
-     * fails, so does the attempt. That process is a fork, so it lacks threads that the kernel has started
-     * earlier. */
+    /* Each task of the program, and not only each case, starts from the freshly loaded kernel in a process of
+     * its own. Trireme does not seed `rand`, and if an exit handler fails, so does the attempt. */
     bool new_process __attribute__((aligned(8)));
 
-    /* What a map task emits depends on the bytes of its records, and not on their place in the input, so
-     * --reuse finds its result after any edit. Map then sees 0 as `index`, `count` and `offset`, and "" as
-     * `path`. A task of TRM_NONE keeps its index, and a record of TRM_PATH its path. Not for `map_batch`. */
+    /* What a case emits does not depend on its place in the input. Trireme sees whether map reads `index`,
+     * `count`, `path` or `offset`, and needs this word only where it cannot, as in a map that forks. A task
+     * of TRM_NONE may then use its index, and sees 0 as `count`. Not for `map_batch`. */
     bool by_content __attribute__((aligned(8)));
+    /* Cases share their executor's process and its globals, as other tasks do, and are stored only with
+     * --reuse. For very short cases, or a model that the first one loads. */
+    bool same_process __attribute__((aligned(8)));
+    /* Each case starts in a directory of its own, where it finds the files of the launch directory. What it
+     * leaves there is kept in OUT/_files. For code that writes files with fixed names. */
+    bool private_dir __attribute__((aligned(8)));
 
-    const void *reserved[3];
+    const void *reserved[1];
 } trm_job;
 
 /* Declares a job at file scope: TRM_JOB(words, .in = …, .reduce = …); `words` is both the job's name and a

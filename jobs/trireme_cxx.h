@@ -142,8 +142,24 @@ template <int order> struct fields;
 #define TRM_FIELD(name) decltype(trm_job::name) name{}; /* NOLINT(bugprone-macro-parentheses) */
 #define TRM_ORDER(order, a, b, c, d, e, f, g, h, i, j, k, l, m)                                              \
     template <> struct fields<order> {                                                                       \
-        [[maybe_unused]] static constexpr const char *names[] = {                                            \
-            #a, #b, #c, #d, #e, #f, #g, #h, #i, #j, #k, #l, #m, "new_process", "by_content", nullptr};       \
+        [[maybe_unused]] static constexpr const char *names[] = {#a,                                         \
+                                                                 #b,                                         \
+                                                                 #c,                                         \
+                                                                 #d,                                         \
+                                                                 #e,                                         \
+                                                                 #f,                                         \
+                                                                 #g,                                         \
+                                                                 #h,                                         \
+                                                                 #i,                                         \
+                                                                 #j,                                         \
+                                                                 #k,                                         \
+                                                                 #l,                                         \
+                                                                 #m,                                         \
+                                                                 "new_process",                              \
+                                                                 "by_content",                               \
+                                                                 "same_process",                             \
+                                                                 "private_dir",                              \
+                                                                 nullptr};                                   \
         TRM_FIELD(a)                                                                                         \
         TRM_FIELD(b)                                                                                         \
         TRM_FIELD(c)                                                                                         \
@@ -153,7 +169,10 @@ template <int order> struct fields;
         TRM_FIELD(g)                                                                                         \
         TRM_FIELD(h)                                                                                         \
         TRM_FIELD(i)                                                                                         \
-        TRM_FIELD(j) TRM_FIELD(k) TRM_FIELD(l) TRM_FIELD(m) TRM_FIELD(new_process) TRM_FIELD(by_content)     \
+        TRM_FIELD(j)                                                                                         \
+        TRM_FIELD(k)                                                                                         \
+        TRM_FIELD(l) TRM_FIELD(m) TRM_FIELD(new_process) TRM_FIELD(by_content) TRM_FIELD(same_process)       \
+            TRM_FIELD(private_dir)                                                                           \
     }
 TRM_ORDER(0, help, in, out, side, totals, key, dense, setup, cleanup, reduce, sorted, divisible, configure);
 TRM_ORDER(1, help, in, key, dense, setup, reduce, cleanup, sorted, divisible, configure, out, side, totals);
@@ -222,6 +241,8 @@ template <class Fields> trm_job job_of(const char *name, const Fields &given) no
     job.dense = given.dense;
     job.new_process = given.new_process;
     job.by_content = given.by_content;
+    job.same_process = given.same_process;
+    job.private_dir = given.private_dir;
     job.configure = given.configure;
     guard_all(&job, true);
     return job;

@@ -291,7 +291,7 @@ static void say_resumed(const trm_leader *self)
     trm_progress at;
     trm_master_progress(self->master, &at);
     const trm_table *table = &trm_node_replica(self->node)->table;
-    if (self->epoch == 1 || self->spec->queue.dir || self->spec->reuse.dir || table->epoch_masters != 1)
+    if (self->epoch == 1 || self->spec->queue.dir || at.is_stored || table->epoch_masters != 1)
         return;
     if (self->spec->overwrite)
         trm_info("--overwrite keeps the work of an unfinished job; to compute all again, name another output "

@@ -92,7 +92,12 @@ static trm_status look_into_store(trm_preparation *self, trm_err *err)
                                       .fs = self->platform->fs,
                                       .memory_bytes = self->registry.executor_memory_bytes,
                                       .read_keys = self->platform->read_keys};
-    return trm_reuse_launch_create(&self->reuse, &config, err);
+    if (trm_metadata_stores_tasks(&self->submission.metadata))
+        return trm_reuse_launch_create(&self->reuse, &config, err);
+    if (!self->spec->reuse.helps)
+        return TRM_OK;
+    return trm_err_set(err, TRM_EFENCED, "another launch is writing to the output directory '%s'",
+                       self->spec->reuse.output);
 }
 
 /* If rank 0 has handed the launch over, its host may not reach the logs either. So that the voters on other
@@ -155,12 +160,11 @@ static void sum_inputs(trm_preparation *self)
         self->has_sums_to_save = trm_input_sums_take(&self->submission.plan);
 }
 
-static trm_status save_versions(trm_preparation *self, trm_fs *fs, trm_err *err)
+static trm_status save_sums(trm_preparation *self, trm_fs *fs, trm_err *err)
 {
     const trm_submission *submission = &self->submission;
-    trm_status status = trm_saved_parameters_save(self->parameters, fs, err);
-    if (status != TRM_OK || !self->has_sums_to_save)
-        return status;
+    if (!self->has_sums_to_save)
+        return TRM_OK;
     return trm_input_sums_save(&submission->plan, submission->identity.plan_crc, fs, self->spec->state_dir,
                                err);
 }
@@ -187,7 +191,7 @@ static trm_status begin_launch(trm_preparation *self, trm_err *err)
     if (self->warnings.len)
         config.warnings = &self->warnings;
     if (status == TRM_OK)
-        status = save_versions(self, config.fs, err);
+        status = save_sums(self, config.fs, err);
     if (status == TRM_OK && self->reuse)
         status = trm_reuse_launch_save(self->reuse, config.fs, entropy, err);
     if (status == TRM_OK)
@@ -217,22 +221,12 @@ static trm_status recall_farm_warnings(trm_preparation *self, trm_err *err)
     return trm_queue_warnings_recall(&self->warnings, fs, self->spec->queue.dir, self->spec->queue.farm, err);
 }
 
-/* The versions are saved only if the launch begins, so that a refused one finds the same warning again. */
-static trm_status compare_parameters(trm_preparation *self, trm_err *err)
-{
-    trm_warnings_capture(&self->warnings);
-    self->parameters = trm_saved_parameters_compare(self->spec, self->submission.run_store,
-                                                    self->state_dir.found, self->platform->fs);
-    trm_warnings_capture(NULL);
-    return trm_warnings_judge(&self->warnings, &self->spec->warnings, err);
-}
-
 static trm_status prepare_all(trm_preparation *self, trm_err *err)
 {
     trm_launch_refresh(self->spec, self->platform->fs);
     trm_warnings_capture(&self->warnings);
     trm_status status = submit(self, err);
-    if (status == TRM_OK && self->spec->reuse.dir)
+    if (status == TRM_OK)
         status = look_into_store(self, err);
     trm_warnings_capture(NULL);
     if (status == TRM_OK && self->spec->reuse.adopts)
@@ -250,7 +244,7 @@ static trm_status prepare_all(trm_preparation *self, trm_err *err)
         trm_warnings_merge(&self->warnings, self->state_dir.warnings.bytes, self->state_dir.warnings.len);
     }
     if (status == TRM_OK)
-        status = compare_parameters(self, err);
+        status = trm_warnings_judge(&self->warnings, &self->spec->warnings, err);
     if (status == TRM_ECORRUPT) /* the job's identity or plan is damaged */
         status = TRM_EOUTPUT;
     if (status != TRM_OK || self->state_dir.found == TRM_STATE_DONE) {
@@ -284,7 +278,6 @@ static void destroy(trm_work *work)
     trm_registry_close(&self->registry);
     trm_sync_batch_close(&self->batch);
     trm_writer_close(&self->patrons);
-    trm_saved_parameters_destroy(self->parameters);
     trm_reuse_launch_destroy(self->reuse);
     if (self->opened)
         trm_state_dir_close(&self->state_dir);

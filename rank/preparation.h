@@ -9,7 +9,6 @@
 #ifndef TRM_RANK_PREPARATION_H
 #define TRM_RANK_PREPARATION_H
 
-#include "scheduler/state/saved_parameters.h"
 #include "scheduler/state/state_dir.h"
 #include "rank/platform.h"
 #include "rank/registry.h"
@@ -31,9 +30,8 @@ typedef struct trm_preparation {
     trm_submission submission;
     trm_state_dir state_dir;
     bool submitted, opened;
-    trm_saved_parameters *parameters; /* NULL: there are none to save */
-    trm_reuse_launch *reuse;          /* with --reuse, until the launch has begun; else NULL */
-    bool has_sums_to_save;            /* jobs/plan/input_sums.h */
+    trm_reuse_launch *reuse; /* with --reuse, until the launch has begun; else NULL */
+    bool has_sums_to_save;   /* jobs/plan/input_sums.h */
     /* Results. TRM_OK with epoch 0: the job is done already, or --adopt is. */
     trm_status status;
     trm_err err;

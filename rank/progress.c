@@ -300,7 +300,7 @@ void trm_progress_kept(const trm_progress *progress, const trm_spec *spec, uint3
     char of_reduces[64] = "", place[TRM_FS_PATH_BYTES_MAX + 96] = " and kept";
     if (progress->has_saved_states && trm_spec_can_resume(spec))
         trm_info("tasks have saved their states: the same command goes on from them");
-    if (spec->reuse.dir) {
+    if (progress->is_stored) {
         say_stored(maps, spec, exit_code);
         return;
     }

@@ -52,23 +52,46 @@ static const char *own_program(void)
     return called && called[0] == '/' ? called : OWN_LINK;
 }
 
-void trm_rank_execute(char *const *arguments)
+static size_t count_words(char *const *words)
 {
-    char path[PATH_MAX];
     size_t count = 0;
-    while (arguments[count])
+    while (words[count])
         count++;
-    char **argv = count ? calloc(count + 2, sizeof *argv) : read_arguments();
+    return count;
+}
+
+/* Returns `own` with `added` before any "--", or NULL. The words are not copied. */
+static char **add_words(char *const *own, char *const *added)
+{
+    size_t count = count_words(own), more = count_words(added), at = 1;
+    char **argv = calloc(count + more + 1, sizeof *argv);
     if (!argv)
+        return NULL;
+    while (at < count && strcmp(own[at], "--") != 0)
+        at++;
+    memcpy(argv, own, at * sizeof *argv);
+    memcpy(argv + at, added, more * sizeof *argv);
+    memcpy(argv + at + more, own + at, (count - at) * sizeof *argv);
+    return argv;
+}
+
+void trm_rank_execute(char *const *arguments, bool are_added)
+{
+    char path[PATH_MAX], *name[] = {program_invocation_name, NULL};
+    bool repeats = are_added || !*arguments;
+    char **own = repeats ? read_arguments() : NULL;
+    if (repeats && !own)
         return;
-    if (count) {
-        argv[0] = program_invocation_name;
-        memcpy(argv + 1, arguments, count * sizeof *argv);
+    char **argv = add_words(own ? own : name, arguments);
+    if (!argv) {
+        free(own);
+        return;
     }
     if (strcmp(own_program(), OWN_LINK) == 0 && realpath(OWN_LINK, path)) /* or the rank is named "exe" */
         execv(path, argv);
     execv(own_program(), argv);
     free(argv);
+    free(own);
 }
 
 /* ---- The user's environment ---------------------------------------------------------------------- */

@@ -16,7 +16,8 @@ trm_status trm_rank_take_environment(const trm_options *options, trm_err *err);
 void trm_rank_become_child(void);
 
 /* In a keeper's child: executes this program with `arguments`, which end with NULL and lack the program's
- * name. If there are none, repeats those of this process. Returns only after a failure, with errno set. */
-void trm_rank_execute(char *const *arguments);
+ * name. If there are none, repeats those of this process. If they `are_added`, they follow its options.
+ * Returns only after a failure, with errno set. */
+void trm_rank_execute(char *const *arguments, bool are_added);
 
 #endif

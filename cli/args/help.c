@@ -205,12 +205,13 @@ static const struct {
      "\n"
      "Examples:\n"
      "\ttrireme describe 'tas_*.nc' sales.csv\n"},
-    {"new", "Usage: trireme new [--language c|c++] NAME\n"
+    {"new", "Usage: trireme new [--cases] [--language c|c++] NAME\n"
             "\n"
             "Makes the directory NAME with a kernel of that name, a Makefile, and an input with its "
             "expected result for `make check`.\n"
             "\n"
             "Options:\n"
+            "--cases\tMake a kernel that computes one costly case for each line.\n"
             "--language c|c++\tThe language of the kernel [c].\n"},
     {"test", "Usage: trireme test [OPTION]... JOB [INPUT]...\n"
              "\n"

@@ -7,6 +7,7 @@
 #include "jobs/model/spec_memory.h"
 #include "jobs/reuse/launch_list.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -22,10 +23,10 @@ static trm_status check(const trm_options *self, trm_err *err)
     if (spec->reuse.adopts && spec->reuse.is_partial)
         return trm_err_set(err, TRM_EUSAGE,
                            "--adopt and --finished cannot be combined: give one after the other");
-    if (spec->has_commands)
-        return trm_err_set(err, TRM_EUSAGE,
-                           "--reuse works only with a kernel: for costly commands, `trireme each` with -o "
-                           "keeps their results");
+    if (spec->reuse.is_default)
+        return TRM_OK;
+    if (spec->has_commands && !trm_spec_param(spec, "map"))
+        return trm_err_set(err, TRM_EUSAGE, "--reuse needs a kernel or --map, whose results it stores");
     if (spec->overwrite && !spec->reuse.launch)
         return trm_err_set(err, TRM_EUSAGE,
                            "with --reuse, a changed job replaces its output anyway: leave out --overwrite; "
@@ -48,20 +49,40 @@ static trm_status redirect(trm_options *self, const char *output, trm_err *err)
     return spec->output_dir ? TRM_OK : trm_options_no_memory(err);
 }
 
+static trm_status name_default_store(trm_options *self, trm_err *err)
+{
+    trm_spec *spec = &self->spec;
+    if (!spec->output_dir || strcmp(spec->output_dir, "-") == 0 || self->single)
+        return trm_err_set(err, TRM_EUSAGE,
+                           "--%s needs the job's stored results: give its output directory with -o, or its "
+                           "--reuse DIR",
+                           spec->reuse.adopts ? "adopt" : "finished");
+    spec->reuse.is_default = true;
+    if (asprintf(&spec->reuse.dir, "%s/" TRM_DEFAULT_STORE_PATH, spec->output_dir) >= 0)
+        return TRM_OK;
+    spec->reuse.dir = NULL;
+    return trm_options_no_memory(err);
+}
+
 trm_status trm_reuse_options_apply(trm_options *self, trm_err *err)
 {
     char path[TRM_FS_PATH_BYTES_MAX];
     trm_spec *spec = &self->spec;
-    const trm_reuse_dir dir = {.path = spec->reuse.dir};
-    if (!dir.path && (spec->reuse.adopts || spec->reuse.is_partial))
-        return trm_err_set(err, TRM_EUSAGE, "--%s needs the job's stored results: add --reuse DIR",
-                           spec->reuse.adopts ? "adopt" : "finished");
-    trm_status status = dir.path ? check(self, err) : TRM_OK;
-    if (!dir.path || status != TRM_OK)
+    bool only_looks = spec->reuse.adopts || spec->reuse.is_partial;
+    if (!spec->reuse.dir && !spec->reuse.is_default && !only_looks)
+        return TRM_OK;
+    trm_status status = spec->reuse.dir ? TRM_OK : name_default_store(self, err);
+    if (status == TRM_OK)
+        status = check(self, err);
+    if (status != TRM_OK)
         return status;
 
+    const trm_reuse_dir dir = {.path = spec->reuse.dir};
     bool is_passed_on = spec->output_dir && strcmp(spec->output_dir, "-") == 0;
-    spec->no_checkpoints = true; /* the store has it all */
+    if (only_looks || spec->reuse.helps) { /* its output is not the job's */
+        spec->no_checkpoints = true;
+        spec->overwrite = false;
+    }
     spec->reuse.is_joined = is_passed_on || self->single;
     if (spec->output_dir && !is_passed_on) {
         spec->reuse.output = strdup(spec->output_dir);

@@ -1,4 +1,4 @@
-/* What --reuse, --adopt and --finished imply for the other options. */
+/* What a store, --adopt and --finished imply for the other options. */
 #ifndef TRM_CLI_ARGS_REUSE_OPTIONS_H
 #define TRM_CLI_ARGS_REUSE_OPTIONS_H
 

@@ -40,12 +40,9 @@ static const char c_source[] =
     "    return 0;\n"
     "}\n"
     "\n"
-    "/* A value is an unsigned number, and those of a key are added up. Text from Windows is welcome.\n"
-    " * With .by_content, --task-records 1 --reuse DIR keeps the results of costly lines through any edit.\n"
-    " * Seed random numbers with trm_seed(task) then. */\n"
+    "/* A value is an unsigned number, and those of a key are added up. Text from Windows is welcome. */\n"
     "TRM_JOB(@, .help = \"count words\",\n"
-    "        .in = {{.map = map, .value = \"u\", .fold = trm_sum, .reading = TRM_READ_LF}},\n"
-    "        .by_content = true);\n";
+    "        .in = {{.map = map, .value = \"u\", .fold = trm_sum, .reading = TRM_READ_LF}});\n";
 
 static const char cxx_source[] =
     "#include <sstream>\n"
@@ -62,11 +59,25 @@ static const char cxx_source[] =
     "}\n"
     "\n"
     "// A value is an unsigned number, and those of a key are added up. Text from Windows is welcome.\n"
-    "// With .by_content, --task-records 1 --reuse DIR keeps the results of costly lines through any edit.\n"
-    "// Seed random numbers with trm_seed(task) then.\n"
     "TRM_JOB(@, .help = \"count words\",\n"
-    "        .in = {{.map = map, .value = \"u\", .fold = trm_sum, .reading = TRM_READ_LF}},\n"
-    "        .by_content = true);\n";
+    "        .in = {{.map = map, .value = \"u\", .fold = trm_sum, .reading = TRM_READ_LF}});\n";
+
+/* For both languages. */
+static const char cases_source[] =
+    "#include <trireme.h>\n"
+    "\n"
+    "/* Gets one line of the input: a case. It has a process and a directory of its own, so the code that "
+    "you\n"
+    " * call here may keep state in globals, write files with fixed names, and use rand() without a seed. "
+    "*/\n"
+    "static int map(trm_task *task, const trm_record *line)\n"
+    "{\n"
+    "    trm_emitf(task, line->data, line->len, \"%zu\", line->len);\n"
+    "    return 0;\n"
+    "}\n"
+    "\n"
+    "/* Results are stored in the output. Edit the input and run the same command: only new cases run. */\n"
+    "TRM_JOB(@, .in = {{.map = map, .task_records = 1}}, .private_dir = true);\n";
 
 #define MAKEFILE(source, compiler, flags, standard)                                                          \
     "# make          builds the kernel; then: trireme run -n 4 ./@.so INPUT... -o OUTPUT\n"                  \
@@ -141,15 +152,16 @@ static bool is_name(const char *name, const language *chosen)
     return isalpha((unsigned char)name[0]) && len < NAME_BYTES_MAX && !strstr(chosen->taken, word);
 }
 
-static trm_status make(const char *dir, const language *chosen, trm_err *err)
+static trm_status make(const char *dir, const language *chosen, bool has_cases, trm_err *err)
 {
     const struct {
         const char *name, *text;
     } files[] = {
-        {chosen->file, chosen->source},
+        {chosen->file, has_cases ? cases_source : chosen->source},
         {"Makefile", chosen->makefile},
         {"input.txt", "to be or not to be\nthat is the question\n"},
-        {"expected.txt", "be\t2\nis\t1\nnot\t1\nor\t1\nquestion\t1\nthat\t1\nthe\t1\nto\t2\n"},
+        {"expected.txt", has_cases ? "to be or not to be\t18\nthat is the question\t20\n"
+                                   : "be\t2\nis\t1\nnot\t1\nor\t1\nquestion\t1\nthat\t1\nthe\t1\nto\t2\n"},
     };
     const char *slash = strrchr(dir, '/'), *name = slash ? slash + 1 : dir;
     if (!is_name(name, chosen))
@@ -180,17 +192,23 @@ static const language *find_language(const char *name)
 int trm_new_command(int argc, char **argv)
 {
     trm_err err = {0};
-    static const trm_option option = {0, "language", "c|c++", .read = trm_option_string};
-    const char *dir, *wanted = "c";
-    if (!trm_syntax_parse_one(&(trm_syntax){.options = &option, .count = 1}, &wanted, &dir,
+    struct choices {
+        const char *language;
+        bool has_cases;
+    } wanted = {.language = "c"};
+    static const trm_option options[] = {
+        {0, "language", "c|c++", .read = trm_option_string},
+        {0, "cases", NULL, trm_option_flag, offsetof(struct choices, has_cases), .min = 0}};
+    const char *dir;
+    if (!trm_syntax_parse_one(&(trm_syntax){.options = options, .count = 2}, &wanted, &dir,
                               "name of the kernel", argc, argv))
         return TRM_EXIT_USAGE;
-    const language *chosen = find_language(wanted);
+    const language *chosen = find_language(wanted.language);
     if (!chosen) {
-        trm_error("--language must be c or c++, not '%s'", wanted);
+        trm_error("--language must be c or c++, not '%s'", wanted.language);
         return trm_help_hint("new");
     }
-    trm_status status = make(dir, chosen, &err);
+    trm_status status = make(dir, chosen, wanted.has_cases, &err);
     if (status != TRM_OK)
         trm_error("%s", err.text);
     else

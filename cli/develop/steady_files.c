@@ -50,7 +50,7 @@ void trm_steady_files_find(trm_writer *out, const char *const dirs[2])
     if (unsteady)
         trm_warn(
             "%.*s differs between two runs; that is harmless if it holds times or paths, but otherwise seed "
-            "random numbers for each record, or give the job .new_process = true",
+            "random numbers for each record, or give the job .task_records = 1",
             LINE_NAME(unsteady));
     trm_put_u8(out, 0);
     free(one);

@@ -6,8 +6,7 @@
  *     test ──┬─ strict run ─ result on standard output ─▶ go ─┐           ┌▶ compare ─ end
  *            └─ keeper ─ waits ───────────────────────────────┴ plain run ┴ waits, removes files
  *
- * The keeper also starts further runs: with several partitions, with a task that is interrupted, and with the
- * places that .by_content hides. */
+ * The keeper also starts further runs: with several partitions, and with a task that is interrupted. */
 #include "config.h" /* system extensions, before any header of the system */
 
 #include "cli/develop/test_command.h"
@@ -52,7 +51,7 @@
 
 /* A run that the keeper starts. */
 typedef struct request {
-    bool plain, keeps_states, shows_places;
+    bool plain, keeps_states;
     uint32_t partitions;
     uint64_t stops_at, whole; /* as `progress` and `whole` of trm_saving_trial */
 } request;
@@ -170,7 +169,6 @@ static _Noreturn void run_again(test *self, const request *asked)
     trm_trial trial = {.spec = &self->options.spec,
                        .dir = self->other,
                        .plain = asked->plain,
-                       .shows_places = asked->shows_places,
                        .board = &here,
                        .partitions = asked->partitions,
                        .saving = {.state_dir = asked->keeps_states ? self->dir : NULL,
@@ -443,23 +441,6 @@ static trm_status check_partitions(const test *self, trm_err *err)
     return status;
 }
 
-/* A seed from task->index would be 0 in every task, and nothing else would show that. */
-static trm_status check_places(const test *self, trm_err *err)
-{
-    static const char advice[] = "with .by_content, map sees no index, count, path or offset, so seed with "
-                                 "trm_seed, or leave out .by_content";
-    comparison it = {0};
-    if (run_in_keeper(self, (request){.shows_places = true}) != 0)
-        return trm_err_set(err, TRM_EKERNEL, "the kernel fails if it sees the places of its records: %s",
-                           advice);
-    trm_status status = compare(self, &it, err);
-    if (!it.found.differs)
-        return status;
-    return trm_err_set(err, TRM_EKERNEL,
-                       "the %s changes from '%s' to '%s' if the kernel sees the places of its records: %s",
-                       it.name, it.found.line[0], it.found.line[1], advice);
-}
-
 static trm_status compare_plainly(const test *self, trm_err *err)
 {
     comparison it = {.only_totals = self->trial.has_doubles};
@@ -513,8 +494,6 @@ int trm_test_command(int argc, char **argv)
             status = check_plainly(&self, &err);
         if (status == TRM_OK)
             status = check_files_and_saving(&self, &err);
-        if (status == TRM_OK && self.trial.by_content)
-            status = check_places(&self, &err);
         if (status == TRM_OK && self.trial.sees_partitions)
             status = check_partitions(&self, &err);
         end_keeper(&self);

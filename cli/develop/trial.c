@@ -126,7 +126,6 @@ static trm_status prepare(trial *self, trm_err *err)
             leave_out_combiners(&self->jobs[i]);
         job->job = &self->jobs[i];
         self->how->has_doubles |= has_doubles(job);
-        self->how->by_content |= job->job->by_content;
         self->how->sees_partitions |= self->kernel.metadata.has_driver || self->kernel.metadata.job[i].sides;
         for (uint32_t output = 0; output < job->shape.outputs; output++)
             self->how->is_binary |=
@@ -154,7 +153,6 @@ static trm_status prepare(trial *self, trm_err *err)
         .memory_bytes = MEMORY_BYTES,
         .host_count = 1,
         .varies_boxes = self->how->plain && !(self->kernel.metadata.traits & TRM_TRAITS_OF_TOOLS),
-        .shows_places = self->how->shows_places,
         .pairs_first = self->how->plain ? 0 : PAIRS_FIRST,
         .saving_trial = &self->how->saving,
         .board = self->how->board};
@@ -223,17 +221,6 @@ static trm_status take_kept(trial *self, const trm_report *report, trm_err *err)
     return trm_kept_names_add(&self->kept_names, &list, &self->stages, err);
 }
 
-/* A job would repeat the task in a new executor, and so find out. */
-static void advise_new_process(const trial *self, uint32_t task)
-{
-    const trm_stage *stage = &self->stages.at[trm_stages_find(&self->stages, task)];
-    if (stage->kind != TRM_STAGE_MAP || task == stage->begin || self->jobs[stage->job].new_process)
-        return;
-    if (self->kernel.metadata.job[stage->job].by_records)
-        trm_warn("earlier tasks have run in this process: if your code works only once, give the job "
-                 ".new_process = true");
-}
-
 static trm_status run_task(trial *self, uint32_t task, trm_err *err)
 {
     trm_order order = {.task = task};
@@ -255,7 +242,6 @@ static trm_status run_task(trial *self, uint32_t task, trm_err *err)
         trm_err_wrap(err, "%s task %u%s", trm_stages_kind_name(&self->stages, task),
                      trm_stages_number(&self->stages, task),
                      trm_stages_job_label(&self->stages, job, &self->kernel.metadata, task));
-        advise_new_process(self, task);
         return status;
     }
     status = report->kept_len ? take_kept(self, report, err) : TRM_OK;

@@ -25,14 +25,12 @@ typedef struct trm_trial {
     const trm_spec *spec;
     const char *dir; /* an empty directory for the result and totals */
     bool plain;
-    bool shows_places;   /* ignores .by_content */
     uint32_t partitions; /* 0: one */
     trm_saving_trial saving;
     trm_board *board; /* records the current position of user code */
 
     uint32_t tasks; /* how many maps there were */
     bool has_driver;
-    bool by_content;      /* some job declares it */
     bool keeps_tasks;     /* a plain trial has the same */
     bool sees_partitions; /* user code may read a data set as a whole */
     bool is_binary;       /* the result does not consist of lines */

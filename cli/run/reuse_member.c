@@ -74,6 +74,8 @@ static bool has_owner(member *self)
     self->owner.number = self->silent_owner.number = 0;
     self->is_any_unknown = false;
     trm_launch_list_visit(&self->dir, &self->over, note_launch, self, NULL);
+    if (self->options->spec.overwrite) /* the user's word that a silent launch is not to be helped */
+        return self->owner.number;
     if (!self->owner.number && self->silent_owner.number &&
         trm_state_in_use(self->options->spec.output_dir, self->dir.fs))
         self->owner = self->silent_owner; /* it is suspended, its clock is behind, or its host is dead */
@@ -127,7 +129,9 @@ static void compose(const member *self, trm_run_line *line, bool is_first)
     int at = 0;
     for (; at < self->argc && strcmp(self->argv[at], "--") != 0; at++)
         trm_run_line_put(line, "%s", self->argv[at]);
-    trm_run_line_put(line, "--reuse-as=%u", self->about.number);
+    trm_run_line_put(line, TRM_FIRST_ADDED_WORD "%u", self->about.number);
+    if (self->options->spec.reuse.is_default)
+        trm_run_line_put(line, "--reuse-default");
     if (self->about.role == TRM_ROLE_HELPER)
         trm_run_line_put(line, "--reuse-helps");
     else if (trm_reuse_output_is_own(&self->options->spec, &self->dir))

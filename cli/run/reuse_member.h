@@ -1,4 +1,4 @@
-/* The command with --reuse as one of several launches (jobs/reuse/launch_list.h).
+/* The command with a store as one of several launches (jobs/reuse/launch_list.h).
  *
  *     join ─┬─ no earlier live launch wants this output ─▶ run as its owner: compute, reduce, publish
  *           └─ otherwise ─▶ run as a helper ─ every task is stored ─▶ wait for the owner to end ─▶ join again

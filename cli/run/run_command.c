@@ -9,8 +9,9 @@
 #include "runtime/host/slurm_memory.h"
 #include "runtime/os/file_calls.h"
 #include "cli/run/crash.h"
+#include "cli/run/default_store.h"
+#include "cli/run/kernel_probe.h"
 #include "cli/run/output_name.h"
-#include "cli/run/shuffles.h"
 #include "cli/run/under_mpirun.h"
 #include "runtime/host/allocation.h"
 #include "runtime/mpi/process_manager.h"
@@ -125,9 +126,7 @@ static int be_keeper(const trm_options *options, int argc, char **argv)
             "srun may end the job when a rank dies; use `trireme run` without srun in front to survive that");
     if (trm_spec_is_passed_on(spec))
         shared = NULL;
-    bool has_divided = spec->reuse.launch;
-    if ((spec->result || spec->stdin_path) && !has_divided &&
-        trm_under_mpirun_divide(options, shared, TRM_DIGEST_JOB, &code))
+    if ((spec->result || spec->stdin_path) && trm_under_mpirun_divide(options, shared, TRM_DIGEST_JOB, &code))
         return code;
     return trm_under_mpirun_launch(options, argc, argv);
 }
@@ -161,6 +160,33 @@ static int start(trm_options *options, int argc, char **argv, trm_launched launc
     return code;
 }
 
+static bool chooses_store(const trm_options *options, trm_launched launched)
+{
+    if (trm_launch_is_watched() || !trm_default_store_is_possible(&options->spec))
+        return false;
+    return launched == TRM_LAUNCHED_ALONE || trm_rendezvous_is_possible();
+}
+
+static int choose_store(trm_options *options, int argc, char **argv, const char *command,
+                        trm_metrics *metrics)
+{
+    trm_default_store store;
+    int code;
+    if (trm_under_mpirun_divide(options, options->spec.output_dir, TRM_DIGEST_JOB, &code))
+        return code;
+    trm_default_store_open(&store, &options->spec);
+    if (store.is_used) {
+        trm_options stored = *options;
+        stored.spec.reuse.dir = store.path;
+        stored.spec.reuse.is_default = true;
+        code = trm_reuse_member_run(&stored, argc, argv, command, trm_run_job);
+    } else {
+        code = start(options, argc, argv, trm_launched_as(options->ranks), metrics);
+    }
+    trm_default_store_close(&store);
+    return code;
+}
+
 int trm_run_job(int argc, char **argv, const char *command, bool own_program)
 {
     static trm_file_calls calls; /* a hung thread may outlive this function */
@@ -191,6 +217,8 @@ int trm_run_job(int argc, char **argv, const char *command, bool own_program)
             code = refuse(status, command, &err);
         else if (trm_reuse_dispatch_awaits_member(&options.spec))
             code = trm_reuse_member_run(&options, argc, argv, command, trm_run_job);
+        else if (chooses_store(&options, launched))
+            code = choose_store(&options, argc, argv, command, &metrics);
         else
             code = start(&options, argc, argv, launched, &metrics);
         trm_metrics_end(&metrics, code);

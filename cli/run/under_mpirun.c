@@ -34,15 +34,17 @@
 #define DISCARD_MS 30000u
 #define DIGEST_BYTES 4u
 
-/* The message is the command's digest, and for a launch these words, each with its NUL. Without arguments, a
- * rank has those of its keeper. */
+/* The message is the command's digest, and for a launch these words, each with its NUL. The arguments are
+ * all of a farm's, and otherwise those to add to a keeper's own. */
 enum { WORD_OUTPUT, WORD_STATE, WORD_ARGUMENTS };
 
 static struct {
     trm_rendezvous rendezvous;
     char shared[PATH_MAX], scratch[PATH_MAX];
     uint32_t digest;
+    trm_digest_scope scope;
     bool has_divided;
+    bool adds_arguments;
     bool others_wait; /* for the message */
     bool has_used_mpi;
     bool is_lost;
@@ -105,7 +107,7 @@ static void execute(const void *arguments)
         trm_machine_forget(trm_variable_is_of_rank);
         setenv(TRM_LOCAL_VARIABLE, "1", 1);
     }
-    trm_rank_execute(arguments);
+    trm_rank_execute(arguments, process.adds_arguments);
 }
 
 static trm_kept keep(const trm_options *options, char *const *arguments)
@@ -134,6 +136,7 @@ static int obey(const trm_options *given, char *message, size_t len)
     trm_options options = *given;
     options.spec.output_dir = words[WORD_OUTPUT];
     options.spec.state_dir = words[WORD_STATE];
+    process.adds_arguments = process.scope == TRM_DIGEST_JOB;
     trm_kept kept = keep(&options, words + WORD_ARGUMENTS);
     free(words);
     if (kept.is_lost)
@@ -216,8 +219,7 @@ bool trm_under_mpirun_divide(const trm_options *options, const char *shared, trm
 {
     trm_err err = {0};
     trm_launched launched = trm_launched_as(options->ranks);
-    assert(!process.has_divided);
-    if (launched == TRM_LAUNCHED_ALONE)
+    if (launched == TRM_LAUNCHED_ALONE || process.has_divided)
         return false;
     trm_status status = trm_under_mpirun_check(launched, &err);
     if (status == TRM_OK && !trm_rendezvous_is_possible())
@@ -239,6 +241,7 @@ bool trm_under_mpirun_divide(const trm_options *options, const char *shared, trm
                                           .count = trm_launched_count(),
                                           .timeout_ms = options->start_timeout_ms};
     process.digest = trm_command_digest(same);
+    process.scope = same;
     process.has_divided = true;
     process.others_wait = process.rendezvous.number == 0;
     if (process.others_wait) {
@@ -260,6 +263,16 @@ static trm_status send_message(const void *bytes, size_t len, trm_err *err)
     return status;
 }
 
+static void put_added(trm_writer *message, char *const *arguments)
+{
+    char *const *first = NULL, *const *end = arguments;
+    for (; *end && strcmp(*end, "--") != 0; end++)
+        if (strncmp(*end, TRM_FIRST_ADDED_WORD, strlen(TRM_FIRST_ADDED_WORD)) == 0)
+            first = end;
+    for (; first && first < end; first++)
+        trm_put_bytes(message, *first, strlen(*first) + 1);
+}
+
 static trm_status send_launch(const trm_spec *spec, char *const *arguments, trm_err *err)
 {
     trm_writer message = {0};
@@ -267,7 +280,9 @@ static trm_status send_launch(const trm_spec *spec, char *const *arguments, trm_
     trm_put_u32(&message, process.digest);
     trm_put_bytes(&message, spec->output_dir, strlen(spec->output_dir) + 1);
     trm_put_bytes(&message, spec->state_dir, strlen(spec->state_dir) + 1);
-    for (; *arguments; arguments++)
+    if (process.scope == TRM_DIGEST_JOB)
+        put_added(&message, arguments);
+    for (; process.scope == TRM_DIGEST_ALL && *arguments; arguments++)
         trm_put_bytes(&message, *arguments, strlen(*arguments) + 1);
     /* The job would create it anyway, and the working directory may not be shared. */
     trm_fs_make_dirs(trm_fs_posix(), process.rendezvous.places[0], TRM_FS_SHARED, err);

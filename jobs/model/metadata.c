@@ -511,6 +511,7 @@ void trm_metadata_encode(const trm_metadata *self, trm_writer *out)
     trm_put_u32(out, self->rows_crc);
     trm_put_varint(out, self->has_user_code);
     trm_put_string(out, self->shadowed_names);
+    trm_put_varint(out, self->unwatched);
     for (uint32_t i = 0; i < self->sources_count; i++)
         trm_put_string(out, self->source[i].named_fields);
     for (uint32_t i = 0; i < self->sources_count && trm_metadata_cuts_by_records(self); i++)
@@ -519,6 +520,14 @@ void trm_metadata_encode(const trm_metadata *self, trm_writer *out)
 
 void trm_metadata_advise(const trm_metadata *self)
 {
+    static const char *const causes[] = {[TRM_UNWATCHED_FORBIDDEN] = "this host forbids ptrace or seccomp",
+                                         [TRM_UNWATCHED_TRACED] = "a debugger or another tracer is attached",
+                                         [TRM_UNWATCHED_LEAK_CHECK] = "LeakSanitizer needs ptrace",
+                                         [TRM_UNWATCHED_PROGRAM] =
+                                             "one of their programs cannot run under ptrace"};
+    if (causes[self->unwatched])
+        trm_info("tasks run unwatched, because %s: a changed file or a conflict will go unnoticed",
+                 causes[self->unwatched]);
     if (self->shadowed_names[0])
         trm_warn("the kernel or a library of it defines %s, but gets the definition that Trireme already "
                  "uses; if that matters, rename yours, or name an allocator in LD_PRELOAD",
@@ -610,6 +619,7 @@ void trm_metadata_decode(trm_metadata *self, trm_reader *in)
     self->rows_crc = trm_get_u32(in);
     self->has_user_code = trm_get_varint_max(in, 1);
     trm_get_string(in, self->shadowed_names, sizeof self->shadowed_names);
+    self->unwatched = (uint32_t)trm_get_varint_max(in, TRM_UNWATCHED_PROGRAM);
     for (uint32_t i = 0; i < self->sources_count; i++)
         trm_get_string(in, self->source[i].named_fields, TRM_NAMED_FIELDS_BYTES);
     for (uint32_t i = 0; i < self->sources_count && trm_metadata_cuts_by_records(self); i++)

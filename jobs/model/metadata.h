@@ -51,6 +51,12 @@ static inline bool trm_form_is_per_file(uint32_t form)
     return form == TRM_FORM_FILE || form == TRM_FORM_PATH;
 }
 
+/* Whether its map tasks are cases (workers/task/cases.h), however they are cut. */
+static inline bool trm_form_makes_cases(uint32_t form)
+{
+    return form == TRM_FORM_NONE || form == TRM_FORM_PATH;
+}
+
 typedef struct trm_record_form {
     uint32_t form;               /* trm_form */
     uint32_t size;               /* LINES, BYTES; else 0 */
@@ -87,6 +93,16 @@ typedef struct trm_metadata_job {
     uint8_t totals, totals_count;
 } trm_metadata_job;
 
+/* Why Trireme does not see what user code reads and writes. */
+typedef enum trm_unwatched {
+    TRM_WATCHED = 0, /* or there is no user code */
+    TRM_UNWATCHED_ASKED,
+    TRM_UNWATCHED_FORBIDDEN,
+    TRM_UNWATCHED_TRACED,
+    TRM_UNWATCHED_LEAK_CHECK,
+    TRM_UNWATCHED_PROGRAM /* a task has started one that cannot run under the watcher */
+} trm_unwatched;
+
 typedef struct trm_metadata {
     char name[TRM_JOB_NAME_BYTES]; /* of the last job */
     uint32_t jobs_count;
@@ -118,9 +134,10 @@ typedef struct trm_metadata {
     /* CRC-32C of the shared object or program, or a bundled kernel's revision (kernel_identity.h); 0: unknown
      */
     uint32_t kernel_crc;
-    uint32_t rows_crc; /* with --reuse: of what gives a stored transcript its meaning; else 0 */
+    uint32_t rows_crc; /* of what gives a stored transcript its meaning; 0: the job stores no tasks */
     /* Names of the kernel that stay with another definition, as a list for a message. Hosts may differ. */
     char shadowed_names[TRM_SHADOWED_TEXT_BYTES];
+    uint32_t unwatched; /* trm_unwatched; set by executors, and hosts may differ */
 } trm_metadata;
 
 /* Returns the number that the command or the program asks for; 0: neither does. */
@@ -129,6 +146,18 @@ static inline uint32_t trm_partitions_asked(const trm_metadata *self, const trm_
     if (spec->partitions)
         return spec->partitions;
     return self->traits & TRM_TRAIT_ONE_PART ? 1 : 0;
+}
+
+/* Whether the job uses a store. spec->reuse.dir does not tell, because the default store is only an offer. */
+static inline bool trm_metadata_stores_tasks(const trm_metadata *self)
+{
+    return self->rows_crc;
+}
+
+/* Whether its map is the command of --map. */
+static inline bool trm_metadata_has_map_command(const trm_metadata *self, const trm_spec *spec)
+{
+    return self->maps_hash && trm_spec_param(spec, "map");
 }
 
 /* A sample would map costly records twice, so a job that is sorted and cut by records has one reduce task. */

@@ -96,7 +96,15 @@ typedef struct trm_spec {
         bool adopts;
         bool is_partial; /* --finished */
         bool is_joined;  /* the command's own output is one file or stream */
+        bool is_default; /* no option has named `dir`, which is in the output */
     } reuse;
+
+    bool same_process, private_dir; /* as in trm_job */
+    /* --unwatched (workers/watch/watch.h). */
+    struct {
+        bool is_all;
+        char *names; /* of variables, and absolute paths, each followed by a newline; or NULL */
+    } unwatched;
 
     /* --records: the record format for sources that read lines; fields as in trm_source. All zero: not
      * given. */
@@ -264,10 +272,16 @@ static inline trm_diag_level trm_spec_diag_level(const trm_spec *spec)
     return spec->transient ? TRM_DIAG_WARN : TRM_DIAG_INFO;
 }
 
+/* Whether --reuse names the store. --overwrite is then refused. */
+static inline bool trm_spec_names_store(const trm_spec *spec)
+{
+    return spec->reuse.dir && !spec->reuse.is_default;
+}
+
 /* How to discard the job in an output directory, for messages. */
 static inline const char *trm_spec_discard_remedy(const trm_spec *spec)
 {
-    return spec->reuse.dir ? "remove it" : "use --overwrite";
+    return trm_spec_names_store(spec) ? "remove it" : "use --overwrite";
 }
 
 /* The location of the result, for messages. */

@@ -250,8 +250,9 @@ void trm_setup_close(trm_setup *self)
 enum { WITH_PROBE = 1, WITH_SKIPS = 2, WITH_RECORD = 2, WITH_ASKED = 4, WITH_EFFORT = 8, WITH_WARNINGS = 16 };
 enum { WITH_COMMAND = 32, WITH_RESULT = 32, WITH_CAP = 64, WITH_PARTITIONS = 64, WITH_NO_INPUTS = 128 };
 enum { WITH_LIST = 4, WITH_ONLY_ENDS = 16, WITH_VALUES = 128, WITH_NEW_EXECUTOR = 8 };
-enum { WITH_NO_EMPTY_ROWS = 256, WITH_KEY = 512, WITH_READ_ATTEMPTS = 1024, ORDER_FLAGS = 2047 };
-enum { WITH_KEPT = 256, WITH_CHECKSUM = 512, REPORT_FLAGS = 1023 };
+enum { WITH_NO_EMPTY_ROWS = 256, WITH_KEY = 512, WITH_READ_ATTEMPTS = 1024, WITH_SECOND = 2048 };
+enum { WITH_KEPT = 256, WITH_CHECKSUM = 512, WITH_EXIT = 1024, WITH_COSTLY = 2048 };
+enum { WITH_UNSTORED = 4096, ORDER_FLAGS = 4095, REPORT_FLAGS = 8191 };
 
 static void put_command(const trm_command_order *self, trm_writer *out)
 {
@@ -320,6 +321,7 @@ void trm_order_encode(const trm_order *self, trm_writer *out)
     with |= self->needs_new_executor ? WITH_NEW_EXECUTOR : 0;
     with |= self->skips_empty_rows ? WITH_NO_EMPTY_ROWS : 0;
     with |= self->has_key ? WITH_KEY : 0;
+    with |= self->is_second ? WITH_SECOND : 0;
     with |= self->read_attempts ? WITH_READ_ATTEMPTS : 0;
     trm_put_varint(out, with);
     trm_put_varint(out, self->task);
@@ -348,6 +350,7 @@ void trm_order_decode(trm_order *self, trm_reader *in)
     unsigned with = (unsigned)trm_get_varint_max(in, ORDER_FLAGS);
     self->skips_empty_rows = (with & WITH_NO_EMPTY_ROWS) != 0;
     self->needs_new_executor = (with & WITH_NEW_EXECUTOR) != 0;
+    self->is_second = (with & WITH_SECOND) != 0;
     self->only_ends = (with & WITH_ONLY_ENDS) != 0;
     self->lacks_inputs = (with & WITH_NO_INPUTS) != 0;
     self->is_capped = (with & WITH_CAP) != 0;
@@ -522,6 +525,9 @@ void trm_report_encode(const trm_report *self, trm_writer *out)
         with |= WITH_KEPT;
     if (self->output[0].checksum)
         with |= WITH_CHECKSUM;
+    with |= self->failed_exit ? WITH_EXIT : 0;
+    with |= self->is_unstored ? WITH_UNSTORED : 0;
+    with |= self->has_costly_process ? WITH_COSTLY : 0;
     trm_put_varint(out, with);
     trm_put_varint(out, self->task);
     trm_put_varint(out, self->attempt);
@@ -562,6 +568,8 @@ void trm_report_encode(const trm_report *self, trm_writer *out)
         trm_put_u32(out, self->output[0].checksum);
         trm_put_varint(out, self->read_attempts);
     }
+    if (with & WITH_EXIT)
+        trm_put_varint(out, self->failed_exit - 1u);
 }
 
 void trm_report_decode(trm_report *self, trm_reader *in)
@@ -626,6 +634,10 @@ void trm_report_decode(trm_report *self, trm_reader *in)
         if (!(self->output[0].checksum & TRM_CHECKSUM_MARK))
             trm_reader_fail(in);
     }
+    if (with & WITH_EXIT)
+        self->failed_exit = (uint16_t)(trm_get_varint_max(in, UINT16_MAX - 1) + 1);
+    self->is_unstored = (with & WITH_UNSTORED) != 0;
+    self->has_costly_process = (with & WITH_COSTLY) != 0;
     if (self->probe && (self->output[0].bytes || self->output[0].records))
         trm_reader_fail(in);
 }

@@ -237,6 +237,7 @@ typedef struct trm_order {
     bool is_capped;          /* allocations fail at the memory limit; only a rank tells its executor so */
     bool lacks_inputs;       /* no run has pairs for it, so it has no list; likewise */
     bool needs_new_executor; /* one in which no task has run */
+    bool is_second;          /* another attempt runs, so this one must write no shared file */
     bool skips_empty_rows; /* map has failed at a row of only separators; only a rank tells its executor so */
     uint16_t executor;     /* of an order that its rank repeats: where; never sent */
     uint32_t task;         /* as numbered through all stages */
@@ -304,6 +305,9 @@ typedef struct trm_report {
     bool ran_after_others; /* of a failure: earlier tasks had run user code in the same process */
     bool has_advanced;     /* of a failure: it had saved a newer state than the one that it began with */
     bool has_own_files;    /* of a cancelled attempt: as in trm_begun, at its death */
+    bool is_unstored;      /* of a map that has succeeded: the job has a store, but that lacks this result */
+    bool has_costly_process; /* of a case: its executor spends most of its time on forks and exits */
+    uint16_t failed_exit;    /* of a case: the wait status of its process, if an exit handler has failed */
     /* with --skip-bad-records: 1 + the last record given to the failed map; 0: unknown or none */
     uint32_t record;
     uint32_t executor;

@@ -34,7 +34,7 @@ void trm_entry_head_encode(const trm_entry_head *self, uint8_t out[HEAD_BYTES])
     trm_store_u32(out + HEAD_CRC_AT, trm_crc32c(0, out + KEY_AT, HEAD_BYTES - KEY_AT));
 }
 
-static bool decode_head(trm_entry_head *out, const uint8_t *bytes)
+bool trm_entry_head_decode(trm_entry_head *out, const uint8_t bytes[HEAD_BYTES])
 {
     if (trm_load_u32(bytes) != MAGIC)
         return false;
@@ -129,13 +129,13 @@ static trm_status read_exactly(trm_file *file, uint64_t offset, uint8_t *out, si
     return status == TRM_OK && got < len ? trm_err_set(err, TRM_ECORRUPT, "it is cut off") : status;
 }
 
-trm_status trm_entry_read(trm_entry *self, trm_file *file, uint64_t offset, trm_err *err)
+trm_status trm_entry_read_bytes(trm_entry *self, trm_file *file, uint64_t offset, trm_err *err)
 {
     uint8_t head[HEAD_BYTES];
     trm_status status = read_exactly(file, offset, head, sizeof head, err);
     if (status != TRM_OK)
         return status;
-    if (!decode_head(&self->head, head) || !self->head.len)
+    if (!trm_entry_head_decode(&self->head, head) || !self->head.len)
         return trm_err_set(err, TRM_ECORRUPT, "it is damaged");
     trm_writer_reset(&self->bytes);
     uint8_t *body = trm_writer_extend(&self->bytes, self->head.len);
@@ -144,10 +144,17 @@ trm_status trm_entry_read(trm_entry *self, trm_file *file, uint64_t offset, trm_
     status = read_exactly(file, offset + HEAD_BYTES, body, self->head.len, err);
     if (status != TRM_OK)
         return status;
-    if (trm_crc32c(0, body, self->head.len) != self->head.crc ||
-        !decode_body(&self->body, body, self->head.len))
+    if (trm_crc32c(0, body, self->head.len) != self->head.crc)
         return trm_err_set(err, TRM_ECORRUPT, "it is damaged");
     return TRM_OK;
+}
+
+trm_status trm_entry_read(trm_entry *self, trm_file *file, uint64_t offset, trm_err *err)
+{
+    trm_status status = trm_entry_read_bytes(self, file, offset, err);
+    if (status == TRM_OK && !decode_body(&self->body, self->bytes.data, self->head.len))
+        return trm_err_set(err, TRM_ECORRUPT, "it is damaged");
+    return status;
 }
 
 /* ---- Scanning ---- */
@@ -160,6 +167,8 @@ typedef struct scanner {
     uint64_t unchecked; /* the last entry, if its body was not read; or NOWHERE */
     trm_status status;
     trm_err *err;
+    const uint8_t *body; /* of the last entry, if it is a list */
+    trm_entry list;      /* one that is not small */
     uint8_t window[WINDOW_BYTES];
 } scanner;
 
@@ -181,11 +190,21 @@ static const uint8_t *view(scanner *self, uint64_t at, size_t len)
 static bool has_entry(scanner *self, uint64_t at, trm_entry_head *head)
 {
     const uint8_t *bytes = view(self, at, HEAD_BYTES);
-    if (!bytes || !decode_head(head, bytes) || head->len > self->size - at - HEAD_BYTES)
+    if (!bytes || !trm_entry_head_decode(head, bytes) || head->len > self->size - at - HEAD_BYTES)
         return false;
-    if (head->len > SMALL_BODY_BYTES)
+    bool is_list = head->flags & (TRM_ENTRY_USES | TRM_ENTRY_SHARED);
+    self->body = NULL;
+    if (head->len > SMALL_BODY_BYTES && !is_list)
         return true;
+    if (head->len > SMALL_BODY_BYTES) {
+        trm_status status = trm_entry_read_bytes(&self->list, self->file, at, self->err);
+        self->status = status == TRM_ECORRUPT ? TRM_OK : status;
+        self->body = self->list.bytes.data;
+        return status == TRM_OK && self->list.head.len == head->len;
+    }
     bytes = view(self, at, HEAD_BYTES + head->len);
+    if (bytes && is_list)
+        self->body = bytes + HEAD_BYTES;
     return bytes && trm_crc32c(0, bytes + HEAD_BYTES, head->len) == head->crc;
 }
 
@@ -203,8 +222,8 @@ static void scan(scanner *self, trm_entry_cursor *cursor, trm_entry_visit *visit
     for (uint64_t at = end; self->status == TRM_OK && at < self->size;) {
         trm_entry_head head;
         if (at + HEAD_BYTES <= self->size && has_entry(self, at, &head)) {
-            visit(context, &head, at);
-            self->unchecked = head.len > SMALL_BODY_BYTES ? at : NOWHERE;
+            visit(context, &head, at, self->body);
+            self->unchecked = head.len > SMALL_BODY_BYTES && !self->body ? at : NOWHERE;
             at = end = at + HEAD_BYTES + head.len;
             continue;
         }
@@ -234,8 +253,10 @@ trm_status trm_entries_scan(trm_entry_cursor *cursor, trm_file *file, trm_entry_
     self->unchecked = NOWHERE;
     self->status = TRM_OK;
     self->err = err;
+    self->list = (trm_entry){0};
     scan(self, cursor, visit, context);
     status = self->status;
+    trm_writer_close(&self->list.bytes);
     free(self);
     return status;
 }

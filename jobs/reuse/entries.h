@@ -6,6 +6,8 @@
  *                calls up to the end
  *     a call:    u8 kind · varint number · blob key · blob value
  *
+ * Other entries have a list of uses as their body (uses.h). A task's list directly precedes its result.
+ *
  * Several processes append to a file, so sound entries may follow a torn one. All readers are safe on
  * arbitrary bytes. */
 #ifndef TRM_JOBS_REUSE_ENTRIES_H
@@ -20,23 +22,26 @@
 #define TRM_ENTRY_CALLS_BYTES_MAX (1u << 30)
 #define TRM_TOOK_UNKNOWN UINT32_MAX /* the task has gone on from a saved state */
 
-/* The warning for TRM_ENTRY_DIFFERS. */
-#define TRM_REUSE_START_AGAIN "give --reuse and -o new directories"
+/* The warning for TRM_ENTRY_DIFFERS. Its argument is trm_reuse_start_again. */
 #define TRM_CHANGED_RESULT_TEXT                                                                              \
-    "a task that was computed again as a check has given another result than its stored one, so the other "  \
-    "stored results may be stale: if the kernel now computes something else, " TRM_REUSE_START_AGAIN         \
-    "; if it draws random numbers, seed them with trm_seed"
+    "an adopted task was computed again as a check, and its result differs: if the kernel now computes "     \
+    "something else, %s [changed-result]"
 
 enum {
     TRM_ENTRY_ADOPTED = 1,
-    TRM_ENTRY_CHECK = 2,  /* no result, and no body: `job` has computed the task again … */
-    TRM_ENTRY_DIFFERS = 4 /* … and got other calls */
+    TRM_ENTRY_CHECK = 2,         /* no result, and no body: `job` has computed the task again … */
+    TRM_ENTRY_DIFFERS = 4,       /* … and got another result */
+    TRM_ENTRY_USES = 8,          /* the list of an attempt */
+    TRM_ENTRY_SHARED = 16,       /* a list that others name as their parent, by the low half of its key */
+    TRM_ENTRY_WATCHED = 32,      /* a result that follows its list */
+    TRM_ENTRY_READS_PLACE = 128, /* otherwise a place is there only in doubt */
+    TRM_ENTRY_LEFT_OUT = 64      /* no body: an adoption has left out the earlier results of this key */
 };
 
 typedef struct trm_entry_head {
     trm_hash key;
-    uint64_t place;
-    uint64_t job; /* that has computed it; 0 if it is adopted */
+    uint64_t place; /* 0: the result does not depend on it */
+    uint64_t job;   /* that has computed or adopted it */
     uint64_t wall_ms;
     uint32_t took_ms, flags, len, crc;
 } trm_entry_head;
@@ -63,6 +68,7 @@ typedef struct trm_noted_call {
 } trm_noted_call;
 
 void trm_entry_head_encode(const trm_entry_head *self, uint8_t out[TRM_ENTRY_HEAD_BYTES]);
+bool trm_entry_head_decode(trm_entry_head *out, const uint8_t bytes[TRM_ENTRY_HEAD_BYTES]);
 /* Appends all but the calls. */
 void trm_entry_body_begin(const trm_entry_body *self, trm_writer *out);
 
@@ -82,6 +88,8 @@ typedef struct trm_entry {
     trm_writer bytes; /* of the body; initially zero, and the caller closes it */
 } trm_entry;
 
+/* Reads and checks the entry at `offset`, and leaves `body` alone. Fails like the next. */
+trm_status trm_entry_read_bytes(trm_entry *self, trm_file *file, uint64_t offset, trm_err *err);
 /* Reads and checks the result at `offset`. TRM_ECORRUPT, TRM_ENOMEM, and the errors of fs.h. */
 trm_status trm_entry_read(trm_entry *self, trm_file *file, uint64_t offset, trm_err *err);
 
@@ -92,9 +100,10 @@ typedef struct trm_entry_cursor {
     bool has_damage; /* the last scan has passed over some bytes */
 } trm_entry_cursor;
 
-typedef void trm_entry_visit(void *context, const trm_entry_head *head, uint64_t offset);
+/* `body` is that of a list of uses, and otherwise NULL. */
+typedef void trm_entry_visit(void *context, const trm_entry_head *head, uint64_t offset, const uint8_t *body);
 
-/* Visits the entries from the cursor on, in their order, without reading large bodies. A writer on another
+/* Visits the entries from the cursor on, in their order, without reading large results. A writer on another
  * host may not have filled a gap yet, so the next few scans visit the entries after a gap again. */
 trm_status trm_entries_scan(trm_entry_cursor *cursor, trm_file *file, trm_entry_visit *visit, void *context,
                             trm_err *err);

@@ -37,10 +37,9 @@ const char *trm_reuse_kept_path(char out[PATH_BYTES], const trm_reuse_dir *self,
                           version, (unsigned)(key.high >> 56), key.high, key.low, name_crc, file->crc);
 }
 
-void trm_reuse_state_name(char out[TRM_STATE_KEY_BYTES], const trm_task_key *key)
+void trm_reuse_state_name(char out[TRM_STATE_KEY_BYTES], trm_hash key, uint64_t place)
 {
-    snprintf(out, TRM_STATE_KEY_BYTES, "%016" PRIx64 "%016" PRIx64 ".%016" PRIx64, key->hash.high,
-             key->hash.low, key->place);
+    snprintf(out, TRM_STATE_KEY_BYTES, "%016" PRIx64 "%016" PRIx64 ".%016" PRIx64, key.high, key.low, place);
 }
 
 bool trm_reuse_read_id(const char *text, uint64_t *out)
@@ -198,12 +197,6 @@ trm_status trm_reuse_share_file(trm_fs *fs, const char *from, const char *to, tr
 static const char *mark_path(char out[PATH_BYTES], const trm_reuse_dir *self, const char *name, size_t len)
 {
     return trm_reuse_path(out, self, "written/%08x", trm_crc32c(0, name, len));
-}
-
-trm_status trm_reuse_mark_written(const trm_reuse_dir *self, const char *name, trm_err *err)
-{
-    char path[PATH_BYTES];
-    return trm_fs_make_dirs(self->fs, mark_path(path, self, name, strlen(name)), TRM_FS_SHARED, err);
 }
 
 static bool has_mark(const trm_reuse_dir *self, const char *name, size_t len)

@@ -1,7 +1,8 @@
 /* The directory of --reuse, the *store*: what map tasks have emitted, by the content of their records.
  *
  *     DIR/trireme-store              marks the directory, and has its format version and a random id
- *     DIR/written/CRC/               the job itself writes this file of a parameter
+ *     DIR/written/CRC/               the job itself writes this file of a parameter; only 0.6.0 made it
+ *     DIR/created.ID                 the files that tasks have made in the launch directory (write_marks.h)
  *     DIR/outputs/HASH               the size and time of a single output file that a job has delivered
  *     DIR/launches/N/                launch_list.h
  *     DIR/VERSION/                   16 hex digits
@@ -18,12 +19,15 @@
 
 #include "jobs/model/identity/task_key.h"
 #include "jobs/model/results/kept_files.h"
+#include "jobs/model/spec.h"
 #include "runtime/base/frame.h"
 #include "runtime/os/fs.h"
 
 #include <inttypes.h>
 
-#define TRM_REUSE_DIR_BYTES_MAX 3500u /* leaves room for the names in it */
+#define TRM_REUSE_DIR_BYTES_MAX 3500u  /* leaves room for the names in it */
+#define TRM_DEFAULT_STORE_NAME "store" /* in OUT/.trireme */
+#define TRM_DEFAULT_STORE_PATH ".trireme/" TRM_DEFAULT_STORE_NAME
 #define TRM_VERSION_DIR "%016" PRIx64
 #define TRM_RESULTS_PREFIX "results."
 #define TRM_RESULTS_PATH TRM_VERSION_DIR "/" TRM_RESULTS_PREFIX "%016" PRIx64
@@ -39,12 +43,19 @@ typedef struct trm_reuse_dir {
  * TRM_EOUTPUT: it holds something else; TRM_EVERSION: a newer release has made it. */
 trm_status trm_reuse_dir_open(trm_reuse_dir *self, bool creates, trm_err *err);
 
+/* The remedy that computes everything anew. */
+static inline const char *trm_reuse_start_again(const trm_spec *spec)
+{
+    return spec->reuse.is_default ? "give --overwrite to compute all again"
+                                  : "give --reuse and -o new directories";
+}
+
 /* Formats a path below the directory, and returns `out`. */
 const char *trm_reuse_path(char out[TRM_FS_PATH_BYTES_MAX], const trm_reuse_dir *self, const char *format,
                            ...) __attribute__((format(printf, 3, 4)));
 const char *trm_reuse_kept_path(char out[TRM_FS_PATH_BYTES_MAX], const trm_reuse_dir *self, uint64_t version,
                                 trm_hash key, const trm_kept_file *file);
-void trm_reuse_state_name(char out[TRM_STATE_KEY_BYTES], const trm_task_key *key);
+void trm_reuse_state_name(char out[TRM_STATE_KEY_BYTES], trm_hash key, uint64_t place);
 /* Reads 16 hex digits. */
 bool trm_reuse_read_id(const char *text, uint64_t *out);
 
@@ -64,7 +75,6 @@ trm_status trm_reuse_share_file(trm_fs *fs, const char *from, const char *to, tr
 
 /* `name` is a parameter's, followed by "/MEMBER" for what lies in its directory. The mark of a directory
  * covers all that is in it. */
-trm_status trm_reuse_mark_written(const trm_reuse_dir *self, const char *name, trm_err *err);
 bool trm_reuse_is_written(const trm_reuse_dir *self, const char *name);
 
 #endif

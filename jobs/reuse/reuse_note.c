@@ -10,8 +10,9 @@
 #define NOTE_BYTES_MAX (16u << 20)
 #define KEYS_NAME "task-keys"
 
-static trm_status read_file(uint8_t **bytes, trm_reader *body, trm_fs *fs, const char *state_dir,
-                            const char *name, trm_frame_format format, size_t bytes_max, trm_err *err)
+static trm_status read_file(uint8_t **bytes, trm_reader *body, uint32_t *version, trm_fs *fs,
+                            const char *state_dir, const char *name, trm_frame_format format,
+                            size_t bytes_max, trm_err *err)
 {
     char path[TRM_FS_PATH_BYTES_MAX];
     size_t len;
@@ -21,7 +22,7 @@ static trm_status read_file(uint8_t **bytes, trm_reader *body, trm_fs *fs, const
         return status;
     if (!*bytes)
         return trm_err_set(err, TRM_ELOST, "the job in '%s' lacks its file '%s'", state_dir, name);
-    trm_frame_open(body, NULL, format, *bytes, len, NULL);
+    trm_frame_open(body, version, format, *bytes, len, NULL);
     return TRM_OK;
 }
 
@@ -34,15 +35,6 @@ static trm_status damaged(const char *state_dir, const char *name, trm_err *err)
 
 /* ---- The note ---- */
 
-static void put_files(const trm_parameter_files *files, trm_writer *out)
-{
-    trm_writer encoded = {0};
-    trm_parameter_files_encode(files, &encoded);
-    trm_put_blob(out, encoded.data, encoded.len);
-    out->failed |= encoded.failed;
-    trm_writer_close(&encoded);
-}
-
 trm_status trm_reuse_note_save(const trm_reuse_note *self, trm_fs *fs, const char *state_dir, trm_err *err)
 {
     trm_writer out = {0};
@@ -52,8 +44,8 @@ trm_status trm_reuse_note_save(const trm_reuse_note *self, trm_fs *fs, const cha
     trm_put_u64(&out, self->version);
     trm_put_u64(&out, self->job);
     trm_put_u64(&out, self->token);
-    trm_put_blob(&out, self->strings.data, self->strings.len);
-    put_files(&self->files, &out);
+    trm_put_u64(&out, self->life);
+    trm_put_blob(&out, self->variables.data, self->variables.len);
     trm_code_version_encode(&self->code, &out);
     trm_frame_end(&out, 0);
     trm_status status = trm_version_file_write(fs, state_dir, NOTE_NAME, &out, err);
@@ -61,30 +53,34 @@ trm_status trm_reuse_note_save(const trm_reuse_note *self, trm_fs *fs, const cha
     return status;
 }
 
-static bool decode_note(trm_reuse_note *self, trm_reader *in)
+static bool decode_note(trm_reuse_note *self, trm_reader *in, uint32_t version)
 {
-    size_t strings_len = 0, files_len = 0;
+    size_t len = 0;
     trm_get_string(in, self->dir, sizeof self->dir);
     self->dir_id = trm_get_u64(in);
     self->version = trm_get_u64(in);
     self->job = trm_get_u64(in);
     self->token = trm_get_u64(in);
-    const uint8_t *strings = trm_get_blob(in, NOTE_BYTES_MAX, &strings_len);
-    const uint8_t *files = trm_get_blob(in, NOTE_BYTES_MAX, &files_len);
+    if (version == 1)
+        trm_get_blob(in, NOTE_BYTES_MAX, &len);
+    else
+        self->life = trm_get_u64(in);
+    const uint8_t *variables = trm_get_blob(in, NOTE_BYTES_MAX, &len);
     trm_code_version_decode(&self->code, in);
-    if (!trm_reader_done(in) || (strings_len && strings[strings_len - 1]))
-        return false;
-    trm_put_bytes(&self->strings, strings, strings_len);
-    return trm_writer_ok(&self->strings) && trm_parameter_files_decode(&self->files, files, files_len);
+    if (!trm_reader_done(in) || version == 1 || !len)
+        return trm_reader_done(in);
+    trm_put_bytes(&self->variables, variables, len);
+    return trm_writer_ok(&self->variables) && !variables[len - 1];
 }
 
 trm_status trm_reuse_note_load(trm_reuse_note *self, trm_fs *fs, const char *state_dir, trm_err *err)
 {
     uint8_t *bytes;
     trm_reader body;
-    trm_status status =
-        read_file(&bytes, &body, fs, state_dir, NOTE_NAME, TRM_FRAME_REUSE_NOTE, NOTE_BYTES_MAX, err);
-    if (status == TRM_OK && !decode_note(self, &body))
+    uint32_t version = 0;
+    trm_status status = read_file(&bytes, &body, &version, fs, state_dir, NOTE_NAME, TRM_FRAME_REUSE_NOTE,
+                                  NOTE_BYTES_MAX, err);
+    if (status == TRM_OK && !decode_note(self, &body, version))
         status = damaged(state_dir, NOTE_NAME, err);
     free(bytes);
     return status;
@@ -98,7 +94,7 @@ bool trm_reuse_note_exists(trm_fs *fs, const char *state_dir)
 
 void trm_reuse_note_close(trm_reuse_note *self)
 {
-    trm_writer_close(&self->strings);
+    trm_writer_close(&self->variables);
     trm_code_version_close(&self->code);
 }
 
@@ -135,14 +131,33 @@ trm_status trm_task_keys_save(const trm_task_keys *self, trm_fs *fs, const char 
     return trm_version_file_write(fs, state_dir, KEYS_NAME, &borrowed, err);
 }
 
+static trm_status widen_keys(trm_task_keys *self, trm_reader *body, trm_err *err)
+{
+    uint8_t *narrow = self->bytes;
+    bool is_made = trm_task_keys_create(self, (uint32_t)(trm_reader_left(body) / (4 * sizeof(uint64_t))));
+    for (uint32_t task = 0; is_made && task < self->count; task++) {
+        trm_task_key *key = &self->at[task];
+        key->hash.low = trm_get_u64(body);
+        key->hash.high = trm_get_u64(body);
+        key->watched = key->hash;
+        key->place = trm_get_u64(body);
+        key->content = trm_get_u64(body);
+    }
+    free(narrow);
+    return is_made ? TRM_OK : trm_err_set(err, TRM_ENOMEM, "no memory for the keys of the tasks");
+}
+
 trm_status trm_task_keys_load(trm_task_keys *self, trm_fs *fs, const char *state_dir, trm_err *err)
 {
     trm_reader body;
+    uint32_t version = 0;
     size_t bytes_max = bytes_before_end(TRM_TASKS_MAX) + TRM_FRAME_END_BYTES;
-    trm_status status =
-        read_file(&self->bytes, &body, fs, state_dir, KEYS_NAME, TRM_FRAME_REUSE_KEYS, bytes_max, err);
+    trm_status status = read_file(&self->bytes, &body, &version, fs, state_dir, KEYS_NAME,
+                                  TRM_FRAME_REUSE_KEYS, bytes_max, err);
     if (status != TRM_OK)
         return status;
+    if (trm_reader_ok(&body) && version == 1)
+        return widen_keys(self, &body, err);
     if (!trm_reader_ok(&body) || trm_reader_left(&body) % sizeof *self->at)
         return damaged(state_dir, KEYS_NAME, err);
     point_at_keys(self, trm_reader_left(&body) / sizeof *self->at);

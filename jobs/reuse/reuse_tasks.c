@@ -10,30 +10,36 @@
 
 /* ---- Tasks by key ---- */
 
+/* A slot holds 1 + twice the task, and one more for its key `watched`. */
 static uint32_t *slot_of(const trm_reuse_tasks *self, trm_hash key)
 {
-    uint32_t at = (uint32_t)key.low & self->mask;
-    while (self->slot[at] && !trm_hash_equal(self->keys[self->slot[at] - 1].hash, key))
-        at = (at + 1) & self->mask;
-    return &self->slot[at];
+    for (uint32_t at = (uint32_t)key.low & self->mask;; at = (at + 1) & self->mask) {
+        uint32_t number = self->slot[at];
+        const trm_task_key *known = number ? &self->keys[(number - 1) / 2] : NULL;
+        if (!known || trm_hash_equal(number % 2 ? known->hash : known->watched, key))
+            return &self->slot[at];
+    }
 }
 
 static uint32_t find_task(const trm_reuse_tasks *self, trm_hash key)
 {
-    return *slot_of(self, key) - 1;
+    uint32_t number = *slot_of(self, key);
+    return number ? (number - 1) / 2 : TRM_NO_SUCH_KEY;
 }
 
 static bool make_index(trm_reuse_tasks *self)
 {
-    for (self->mask = 1; self->mask / 2 < self->count;)
+    for (self->mask = 1; self->mask / 3 <= self->count;)
         self->mask = 2 * self->mask + 1;
     self->slot = calloc(self->mask + 1ul, sizeof *self->slot);
     if (self->slot)
         self->at = calloc(self->count + 1ul, sizeof *self->at);
     if (!self->at)
         return false;
-    for (uint32_t task = 0; task < self->count; task++)
-        *slot_of(self, self->keys[task].hash) = task + 1;
+    for (uint32_t task = 0; task < self->count; task++) {
+        *slot_of(self, self->keys[task].hash) = 2 * task + 1;
+        *slot_of(self, self->keys[task].watched) = 2 * task + 2;
+    }
     return true;
 }
 
@@ -42,7 +48,10 @@ void trm_reuse_tasks_close(trm_reuse_tasks *self)
     free(self->at);
     free(self->slot);
     TRM_VEC_CLOSE(&self->files);
+    TRM_VEC_CLOSE(&self->unjudged);
     trm_int_map_close(&self->file_numbers);
+    trm_int_map_close(&self->left_out_ms);
+    trm_writer_close(&self->others);
     self->at = NULL;
     self->slot = NULL;
 }
@@ -53,49 +62,103 @@ typedef struct scanning {
     trm_reuse_tasks *self;
     const trm_int_map *launches;
     uint32_t file; /* as in trm_reuse_task */
+    uint32_t list; /* of the last entry, if it was a task's; else 0 */
+    uint64_t list_end;
 } scanning;
 
-static bool is_newer(const trm_reuse_task *known, uint32_t file, uint64_t offset, uint32_t wall_s)
+typedef struct trm_found_result {
+    uint32_t task;
+    bool is_in_place;
+    uint64_t key;
+    trm_reuse_task as;
+} found_result;
+
+static bool is_newer(const trm_reuse_task *known, const trm_reuse_task *found)
 {
-    if (known->file == file)
-        return offset > known->offset;
-    return !known->file || wall_s > known->wall_s || (wall_s == known->wall_s && file > known->file);
+    if (known->file == found->file)
+        return found->offset > known->offset;
+    return !known->file || found->wall_ms > known->wall_ms ||
+           (found->wall_ms == known->wall_ms && found->file > known->file);
 }
 
-static void take_result(const scanning *it, uint32_t task, const trm_entry_head *head, uint64_t offset)
+static bool is_in_place(const trm_reuse_tasks *self, uint32_t task, uint64_t place)
 {
-    trm_reuse_tasks *self = it->self;
-    trm_reuse_task *known = &self->at[task];
-    uint32_t wall_s = (uint32_t)(head->wall_ms / 1000);
-    if (!is_newer(known, it->file, offset, wall_s))
+    return !place || place == self->keys[task].place;
+}
+
+/* A running job compares its own results only before it publishes. */
+static trm_use_verdict judge(const trm_reuse_tasks *self, uint32_t list)
+{
+    if (!list || (self->news && self->check->lists.at[list - 1].is_relied_on))
+        return TRM_USES_HOLD;
+    return trm_use_check_judge(self->check, list);
+}
+
+/* Notes why work is of no use. Returns whether it is to be taken. */
+static bool is_usable(const trm_reuse_tasks *self, uint32_t task, uint32_t list, bool in_place)
+{
+    trm_use_verdict verdict = judge(self, list);
+    if (verdict == TRM_USES_CONFLICT || self->to_adopt)
+        return verdict != TRM_USES_CONFLICT;
+    self->at[task].is_stale |= verdict == TRM_USES_CHANGED;
+    self->at[task].has_moved |= verdict == TRM_USES_HOLD && !in_place;
+    return verdict == TRM_USES_HOLD && in_place;
+}
+
+static void take_result(trm_reuse_tasks *self, const found_result *found)
+{
+    trm_reuse_task *known = &self->at[found->task];
+    if (self->to_adopt && found->as.wall_ms <= trm_int_map_get(&self->left_out_ms, found->key))
+        return;
+    if (!is_usable(self, found->task, found->as.list, found->is_in_place))
+        return;
+    bool holds = judge(self, found->as.list) == TRM_USES_HOLD;
+    bool held = known->file && judge(self, known->list) == TRM_USES_HOLD;
+    if (holds == held ? !is_newer(known, &found->as) : held)
         return;
     self->found += !known->file;
-    *known = (trm_reuse_task){.offset = offset,
-                              .file = it->file,
-                              .wall_s = wall_s,
-                              .took_ms = head->took_ms,
-                              .is_adopted = head->flags & TRM_ENTRY_ADOPTED,
-                              .is_own = head->job == self->job};
+    *known = found->as;
     if (self->news)
-        TRM_PUSH(self->news, task);
+        TRM_PUSH(self->news, found->task);
 }
 
-static void take_entry(void *context, const trm_entry_head *head, uint64_t offset)
+static void note_result(const scanning *it, const trm_entry_head *head, uint64_t offset)
 {
-    const scanning *it = context;
     trm_reuse_tasks *self = it->self;
-    if (head->flags & TRM_ENTRY_CHECK) {
-        self->is_checked |= head->job == self->job;
-        self->has_changed_result |= (head->flags & TRM_ENTRY_DIFFERS) != 0;
-        return;
-    }
     uint32_t task = find_task(self, head->key);
-    if (task == TRM_NO_SUCH_KEY)
+    bool needs_list = self->check && head->flags & TRM_ENTRY_WATCHED;
+    if (task == TRM_NO_SUCH_KEY && self->to_adopt)
+        trm_put_bytes(&self->others, &head->key, sizeof head->key);
+    if (task == TRM_NO_SUCH_KEY || (needs_list && (!it->list || it->list_end != offset)))
         return;
-    if (self->ignores_places || head->place == self->keys[task].place)
-        take_result(it, task, head, offset);
-    else
-        self->at[task].has_moved = true;
+    TRM_PUSH(&self->unjudged, (found_result){.task = task,
+                                             .is_in_place = is_in_place(self, task, head->place),
+                                             .key = head->key.low | 1,
+                                             .as = {.offset = offset,
+                                                    .file = it->file,
+                                                    .wall_ms = head->wall_ms,
+                                                    .took_ms = head->took_ms,
+                                                    .list = needs_list ? it->list : 0,
+                                                    .is_adopted = head->flags & TRM_ENTRY_ADOPTED,
+                                                    .is_own = head->job == self->job}});
+}
+
+static void take_entry(void *context, const trm_entry_head *head, uint64_t offset, const uint8_t *body)
+{
+    scanning *it = context;
+    trm_reuse_tasks *self = it->self;
+    if (body) {
+        it->list = self->check ? trm_use_check_add(self->check, head, body, false) : 0;
+        it->list_end = offset + TRM_ENTRY_HEAD_BYTES + head->len;
+    } else if (head->flags & TRM_ENTRY_CHECK) {
+        self->checked_ms = head->wall_ms > self->checked_ms ? head->wall_ms : self->checked_ms;
+        if (head->flags & TRM_ENTRY_DIFFERS && head->wall_ms > self->differed_ms)
+            self->differed_ms = head->wall_ms;
+    } else if (!(head->flags & TRM_ENTRY_LEFT_OUT)) {
+        note_result(it, head, offset);
+    } else if (head->wall_ms > trm_int_map_get(&self->left_out_ms, head->key.low | 1)) {
+        self->unjudged.failed |= !trm_int_map_put(&self->left_out_ms, head->key.low | 1, head->wall_ms);
+    }
 }
 
 static trm_status scan_file(scanning *it)
@@ -106,6 +169,7 @@ static trm_status scan_file(scanning *it)
     trm_fs *fs = self->dir->fs;
     trm_file *file;
     trm_err why = {0};
+    it->list = 0;
     trm_reuse_path(path, self->dir, TRM_RESULTS_PATH, self->version, known->id);
     trm_status status = fs->ops->open(fs, path, TRM_FS_READ | TRM_FS_CONTESTED, &file, &why);
     if (status == TRM_OK) {
@@ -149,8 +213,14 @@ trm_status trm_reuse_tasks_scan(trm_reuse_tasks *self, const trm_int_map *launch
     trm_status status = self->at || make_index(self) ? TRM_OK : TRM_ENOMEM;
     trm_reuse_path(path, self->dir, TRM_VERSION_DIR, self->version);
     if (status == TRM_OK)
-        status = trm_reuse_list(self->dir, path, take_name, &(scanning){self, launches, 0}, err);
-    if (status == TRM_ENOMEM || (self->news && self->news->failed))
+        status =
+            trm_reuse_list(self->dir, path, take_name, &(scanning){.self = self, .launches = launches}, err);
+    TRM_FOR_EACH (found, &self->unjudged)
+        take_result(self, found);
+    bool lacks_memory =
+        self->unjudged.failed || self->others.failed || (self->check && self->check->lacks_memory);
+    TRM_VEC_CLOSE(&self->unjudged);
+    if (status == TRM_ENOMEM || lacks_memory || (self->news && self->news->failed))
         return trm_err_set(err, TRM_ENOMEM, "no memory to look up the results of %u tasks", self->count);
     return status;
 }
@@ -186,16 +256,36 @@ trm_status trm_reuse_tasks_visit_states(const trm_reuse_tasks *self, trm_state_v
     return trm_reuse_list(self->dir, path, take_state_name, &(state_listing){self, visit, context}, err);
 }
 
+/* The file of a watched state begins with its list. */
+static uint32_t add_list_of_state(const trm_reuse_tasks *self, const char *name)
+{
+    char path[PATH_BYTES];
+    trm_fs *fs = self->dir->fs;
+    trm_entry entry = {0};
+    trm_file *file;
+    uint32_t list = 0;
+    trm_reuse_path(path, self->dir, TRM_VERSION_DIR "/" TRM_TASK_STATES_NAME "/%s", self->version, name);
+    if (!self->check || fs->ops->open(fs, path, TRM_FS_READ | TRM_FS_CONTESTED, &file, NULL) != TRM_OK)
+        return 0;
+    if (trm_entry_read_bytes(&entry, file, 0, NULL) == TRM_OK)
+        list = trm_use_check_add(self->check, &entry.head, entry.bytes.data, false);
+    fs->ops->close(file);
+    trm_writer_close(&entry.bytes);
+    return list;
+}
+
 static trm_status note_state(void *context, uint32_t task, const char *name, uint64_t place,
                              const char *suffix)
 {
     const trm_reuse_tasks *self = context;
-    if (*suffix)
+    trm_reuse_task *at = &self->at[task];
+    if (*suffix || at->file)
         return TRM_OK;
-    if (place == self->keys[task].place)
-        self->at[task].has_state = true;
-    else
-        self->at[task].has_moved = true;
+    uint32_t list = add_list_of_state(self, name);
+    if (!is_usable(self, task, list, is_in_place(self, task, place)))
+        return TRM_OK;
+    at->has_state = true;
+    at->state_list = list;
     return TRM_OK;
 }
 

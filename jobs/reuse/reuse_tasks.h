@@ -1,23 +1,23 @@
 /* Finds the stored results of a job's map tasks in one version of the store, and follows its files as they
- * grow. Of several results for a task, the newest counts. The functions block. */
+ * grow. Of several results for a task, the newest that holds (use_check.h) counts. The functions block. */
 #ifndef TRM_JOBS_REUSE_REUSE_TASKS_H
 #define TRM_JOBS_REUSE_REUSE_TASKS_H
 
-#include "jobs/reuse/entries.h"
 #include "jobs/reuse/reuse_dir.h"
-#include "runtime/base/array.h"
-#include "runtime/base/int_map.h"
+#include "jobs/reuse/use_check.h"
 
 #define TRM_NO_SUCH_KEY UINT32_MAX
 
 typedef struct trm_reuse_task {
-    uint64_t offset;
+    uint64_t offset, wall_ms;
     uint32_t file; /* 1 + its index in `files`; 0: the task has no result */
-    uint32_t wall_s, took_ms;
+    uint32_t took_ms;
+    uint32_t list, state_list; /* in `check`; 0: none */
     bool is_adopted;
-    bool is_own;    /* this job has computed it */
+    bool is_own;    /* this job has computed or adopted it */
     bool has_state; /* after trm_reuse_tasks_find_states */
     bool has_moved; /* there is a result or a state for its records in another place */
+    bool is_stale;  /* likewise, whose inputs have changed */
 } trm_reuse_task;
 
 typedef struct trm_results_file {
@@ -31,15 +31,18 @@ typedef struct trm_reuse_tasks {
     uint64_t version, job;
     const trm_task_key *keys;
     uint32_t count;
-    bool ignores_places;
-    trm_u32_vec *news; /* if not NULL, gets each task whose result is new */
+    trm_use_check *check; /* NULL: all results hold */
+    bool to_adopt;        /* takes work whatever its place and its inputs, unless it was left out */
+    trm_u32_vec *news;    /* if not NULL, gets each task whose result is new */
 
     trm_reuse_task *at;
     uint32_t found;
-    bool is_checked;         /* this job has made its check */
-    bool has_changed_result; /* the check of some job has failed */
+    uint64_t checked_ms, differed_ms; /* when the last check was made, and when one last failed; 0: never */
     bool has_damage;
     TRM_VEC(trm_results_file) files;
+    TRM_VEC(struct trm_found_result) unjudged;
+    trm_int_map left_out_ms; /* by the low half of a key */
+    trm_writer others;       /* with `to_adopt`: the keys, as trm_hash, of results that belong to no task */
     trm_int_map file_numbers;
     uint32_t *slot, mask;
 } trm_reuse_tasks;
@@ -63,10 +66,14 @@ trm_status trm_reuse_tasks_visit_states(const trm_reuse_tasks *self, trm_state_v
                                         trm_err *err);
 trm_status trm_reuse_tasks_find_states(trm_reuse_tasks *self, trm_err *err);
 
-/* Whether the task's work is lost only because its place has changed. */
-static inline bool trm_reuse_task_is_misplaced(const trm_reuse_task *self)
+static inline bool trm_reuse_task_has_work(const trm_reuse_task *self)
 {
-    return self->has_moved && !self->file && !self->has_state;
+    return self->file || self->has_state;
+}
+
+static inline bool trm_reuse_task_needs_check(const trm_reuse_tasks *self, uint32_t task)
+{
+    return self->at[task].is_adopted && self->at[task].wall_ms > self->checked_ms;
 }
 
 #endif

@@ -58,6 +58,12 @@ uint64_t trm_clock_queued_ns(void)
     return strtoull(queued, NULL, 10);
 }
 
+uint64_t trm_clock_wall_us(void)
+{
+    struct timespec at = read_clock(CLOCK_REALTIME);
+    return (uint64_t)at.tv_sec * 1000000 + (uint64_t)at.tv_nsec / 1000;
+}
+
 uint64_t trm_clock_wall_ms(void)
 {
     struct timespec at = read_clock(CLOCK_REALTIME);

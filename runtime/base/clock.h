@@ -21,6 +21,8 @@ uint64_t trm_clock_cpu_ns(void);
 uint64_t trm_clock_queued_ns(void);
 /* Wall-clock milliseconds since 1970, for records that people read. */
 uint64_t trm_clock_wall_ms(void);
+/* The same in microseconds, to tell whether two tasks on any hosts have overlapped. */
+uint64_t trm_clock_wall_us(void);
 /* 64 bits from the system's generator: seeds, and names nobody can guess. */
 uint64_t trm_clock_entropy(void);
 

@@ -85,6 +85,21 @@ bool trm_variable_is_of_host(const char *variable)
                              "SLURM_GPUS_ON_NODE SLURM_TOPOLOGY_ADDR PBS_NODENUM");
 }
 
+bool trm_variable_is_of_computation(const char *variable)
+{
+    if (trm_variable_is_of_host(variable) || trm_variable_is_made_for_command(variable))
+        return false;
+    if (trm_variable_is_of_batch_job(variable) || trm_variable_may_be_of_batch_job(variable))
+        return false;
+    if (matches(variable,
+                "OMPI_* OPAL_* ORTE_* PRTE_* PMI* HYD* MPI* I_MPI_* MV2_* SRUN_* HWLOC_* UCX_* FI_* "
+                "PSM* HFI_* IPATH_* ZES_* GFORTRAN_UNBUFFERED_PRECONNECTED"))
+        return false;
+    return !matches(variable,
+                    "SSH_* XDG_SESSION_* DBUS_* TERM* COLORTERM TMUX* STY WINDOW WINDOWID COLUMNS LINES "
+                    "LS_COLORS HOST ENVIRONMENT _");
+}
+
 bool trm_variable_suits_ranks(const char *variable)
 {
     size_t len = strspn(variable, NAME_CHARACTERS);

@@ -30,6 +30,10 @@ bool trm_variable_may_be_of_batch_job(const char *variable);
 /* Whether it names a directory that may exist on one host only. */
 bool trm_variable_is_local_dir(const char *variable);
 
+/* Whether a result may depend on it: it describes no host, login, batch job or launch, and no MPI's settings.
+ */
+bool trm_variable_is_of_computation(const char *variable);
+
 /* Whether a rank on another host may start with it: its name is plain, and neither that host nor MPI nor a
  * batch system has a value of its own for it. */
 bool trm_variable_suits_ranks(const char *variable);

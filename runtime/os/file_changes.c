@@ -6,6 +6,7 @@
 #include "runtime/base/clock.h"
 #include "runtime/base/crc32c.h"
 #include "runtime/os/file_calls.h"
+#include "runtime/os/own_calls.h"
 #include "runtime/os/shared_files.h"
 
 #include <errno.h>
@@ -76,6 +77,14 @@ bool trm_file_is_intact(trm_file_stamp then, int fd, const struct stat *about)
         return trm_file_stamps_agree(then, now) && (!is_coarse(now.mtime_ns) || is_same_inode(then, fd, now));
     uint32_t sample_crc = then.sample_crc ? trm_file_sample(fd, then.bytes) : 0;
     return is_same_inode(then, fd, now) && (!sample_crc || sample_crc == then.sample_crc);
+}
+
+bool trm_file_give_attributes(const char *path, const struct stat *of)
+{
+    const struct timespec times[] = {{.tv_nsec = UTIME_OMIT}, of->st_mtim};
+    TRM_FILE_CALL("set the time of", path);
+    return fchmodat(trm_own_at(path), path, of->st_mode & 0777, 0) == 0 &&
+           utimensat(trm_own_at(path), path, times, 0) == 0;
 }
 
 /* ---- Content ---- */

@@ -29,6 +29,9 @@ bool trm_file_stamps_agree(trm_file_stamp one, trm_file_stamp other);
  * only a file that has grown. */
 bool trm_file_is_intact(trm_file_stamp then, int fd, const struct stat *about);
 
+/* Gives the file the permissions and the time of another. Returns false, and sets errno, if that fails. */
+bool trm_file_give_attributes(const char *path, const struct stat *of);
+
 /* A checksum of a few evenly spaced blocks of the first `bytes`, including the first and the last block. It
  * is 0 only if they cannot be read. */
 uint32_t trm_file_sample(int fd, uint64_t bytes);

@@ -7,6 +7,7 @@
 #include "runtime/os/fs.h"
 
 #include "runtime/os/file_calls.h"
+#include "runtime/os/own_calls.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -175,7 +176,7 @@ static trm_status open_file(trm_fs *fs, const char *path, int flags, trm_file **
     file->base.fs = fs;
     memcpy(file->path, path, path_bytes);
     trm_status status = TRM_OK;
-    file->fd = open(path, open_flags(flags), flags & TRM_FS_SHARED ? 0666 : 0600);
+    file->fd = openat(trm_own_at(path), path, open_flags(flags), flags & TRM_FS_SHARED ? 0666 : 0600);
     if (file->fd < 0) {
         status = errno == EEXIST ? trm_err_set(err, TRM_AGAIN, "%s already exists", path)
                                  : failed(err, "open", path);
@@ -379,7 +380,7 @@ static trm_status posix_drop(trm_file *file, uint64_t offset, uint64_t len, trm_
 static trm_status posix_sync_dir(trm_fs *fs, const char *path, trm_err *err)
 {
     TRM_FILE_CALL("sync", path);
-    int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    int fd = openat(trm_own_at(path), path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (fd < 0)
         return failed(err, "open the directory", path);
     trm_status status = TRM_OK;
@@ -394,7 +395,8 @@ static trm_status posix_rename(trm_fs *fs, const char *from, const char *to, trm
 {
     TRM_FILE_CALL("rename", from);
     RETURN_IF_GUARDED(to, false);
-    for (unsigned waited_ms = 0; rename(from, to) != 0; waited_ms += BUSY_LOOK_MS) {
+    for (unsigned waited_ms = 0; renameat(trm_own_at(from), from, AT_FDCWD, to) != 0;
+         waited_ms += BUSY_LOOK_MS) {
         if (errno != EBUSY || waited_ms >= TRM_FS_BUSY_MS)
             return failed_to(err, "rename", from, to);
         poll(NULL, 0, BUSY_LOOK_MS);
@@ -420,7 +422,7 @@ static trm_status posix_same(trm_fs *fs, const char *a, const char *b, bool *out
 static trm_status posix_refresh(trm_fs *fs, const char *path, trm_err *err)
 {
     TRM_FILE_CALL("open", path);
-    int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    int fd = openat(trm_own_at(path), path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (fd < 0)
         return failed(err, "open", path);
     close(fd);
@@ -455,7 +457,7 @@ static trm_status posix_remove(trm_fs *fs, const char *path, trm_err *err)
 {
     TRM_FILE_CALL("remove", path);
     RETURN_IF_GUARDED(path, false);
-    if (unlink(path) == 0)
+    if (unlinkat(trm_own_at(path), path, 0) == 0)
         return TRM_OK;
     if (errno != EISDIR && errno != EPERM)
         return failed(err, "remove", path);
@@ -476,7 +478,7 @@ static trm_status posix_make_dir(trm_fs *fs, const char *path, int flags, trm_er
 {
     TRM_FILE_CALL("mkdir", path);
     RETURN_IF_GUARDED(path, false);
-    if (mkdir(path, flags & TRM_FS_SHARED ? 0777 : 0700) == 0) {
+    if (mkdirat(trm_own_at(path), path, flags & TRM_FS_SHARED ? 0777 : 0700) == 0) {
         if (flags & TRM_FS_SHARED || trm_fs_close_to_others(path))
             return TRM_OK;
         trm_status status = failed(err, "look at", path);
@@ -547,7 +549,7 @@ static bool is_dot(const char *name)
 static trm_status posix_list(trm_fs *fs, const char *path, trm_fs_list_cb each, void *context, trm_err *err)
 {
     TRM_FILE_CALL("list", path);
-    int fd = open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+    int fd = openat(trm_own_at(path), path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
     if (fd < 0)
         return failed(err, "open the directory", path);
     DIR *dir = fdopendir(fd);

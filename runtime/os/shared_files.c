@@ -7,6 +7,7 @@
 #include "runtime/os/background.h"
 #include "runtime/os/file_calls.h"
 #include "runtime/os/fs_retrying.h"
+#include "runtime/os/own_calls.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -41,9 +42,9 @@ static struct timespec time_of(struct statx_timestamp time)
 static int stat_at_server(const char *path, int flags, struct stat *about)
 {
     struct statx got;
-    if (statx(AT_FDCWD, path, flags | AT_STATX_FORCE_SYNC, STATX_BASIC_STATS, &got) != 0) {
+    if (statx(trm_own_at(path), path, flags | AT_STATX_FORCE_SYNC, STATX_BASIC_STATS, &got) != 0) {
         bool is_refused = errno == ENOSYS || errno == EPERM || errno == EINVAL;
-        return is_refused ? fstatat(AT_FDCWD, path, about, flags) : -1;
+        return is_refused ? fstatat(trm_own_at(path), path, about, flags) : -1;
     }
     *about = (struct stat){.st_dev = makedev(got.stx_dev_major, got.stx_dev_minor),
                            .st_ino = got.stx_ino,
@@ -97,7 +98,7 @@ int trm_shared_open(const char *path, int more_flags)
     int fd;
     TRM_FILE_CALL("open", path);
     do
-        fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY | more_flags);
+        fd = openat(trm_own_at(path), path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY | more_flags);
     while (fd < 0 && (waits_for_lease(errno, &polls) || may_try_again(errno, &tries)));
     if (fd >= 0)
         fcntl(fd, F_SETFL, 0);

@@ -286,7 +286,7 @@ static trm_status make_job(trm_master *self, trm_err *err)
     if (status == TRM_OK)
         status =
             trm_checkpoints_create(&self->checkpoints, self->dispatch, self->replicas, self->outputs, err);
-    if (status == TRM_OK && self->config.spec->reuse.dir)
+    if (status == TRM_OK && trm_metadata_stores_tasks(&self->config.submission->metadata))
         status = trm_reuse_dispatch_create(&self->reuse, self->dispatch, &self->warnings, err);
     if (status == TRM_OK)
         status = trm_stalls_create(&self->stalls, self->dispatch, self->outputs, err);
@@ -880,6 +880,7 @@ void trm_master_progress(const trm_master *self, trm_progress *out)
         trm_overview_add_job(turn, self->ranks, self->tasks, self->stalls ? self->attempts : NULL, out);
     if (self->serving.dealer)
         trm_serving_progress(&self->serving, out);
+    out->is_stored = trm_metadata_stores_tasks(&self->config.submission->metadata);
     if (!self->stalls)
         return;
     if (self->reuse)

@@ -105,6 +105,7 @@ typedef struct trm_progress {
     uint64_t dropped;   /* frames and items that were ignored */
     bool has_driver, has_record_tasks;
     bool may_have_bad_record; /* the kernel has made a map task fail for good */
+    bool is_stored;           /* its map tasks go into a store */
     bool has_saved_states;    /* with trm_save */
     uint32_t unsaved;         /* at the end: finished tasks whose output is needed, and only in scratch */
 } trm_progress;

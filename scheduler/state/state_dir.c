@@ -7,12 +7,14 @@
 #include "jobs/plan/result_doubts.h"
 #include "jobs/model/warnings/warnings_json.h"
 #include "jobs/model/names.h"
+#include "jobs/reuse/reuse_dir.h"
 #include "runtime/base/diag.h"
 #include "scheduler/state/epochs.h"
 #include "scheduler/state/kept_check.h"
 #include "scheduler/state/launch_claims.h"
 #include "scheduler/state/lock_holder.h"
 #include "scheduler/state/named_files.h"
+#include "scheduler/state/relied_inputs.h"
 #include "scheduler/state/saved_job.h"
 #include "scheduler/state/saved_libraries.h"
 #include "scheduler/state/state_clear.h"
@@ -198,7 +200,8 @@ static trm_status take_over(trm_state_dir *self, const trm_submission *submissio
     return trm_err_set(err, TRM_EFENCED,
                        "another launch is writing to the output directory '%s', for another job: name "
                        "another output or, if its host has died, %s",
-                       self->spec->output_dir, self->spec->reuse.dir ? "remove it" : "give --overwrite");
+                       self->spec->output_dir,
+                       trm_spec_names_store(self->spec) ? "remove it" : "give --overwrite");
 }
 
 /* Locks the output directory against other launches. */
@@ -279,10 +282,14 @@ static trm_status compare(const trm_state_dir *self, const char *dir, const save
     const trm_saved_job job = {&saved->file, dir, self->fs, done};
     trm_status status = trm_saved_job_judge(&job, self->spec, submission, err);
     bool is_replaced = done && self->spec->overwrite && !self->spec->result;
-    if (status != TRM_OK || !self->spec->has_commands || is_replaced)
+    if (status != TRM_OK || is_replaced)
         return status;
-    bool with_reduce = done || !trm_state_has_no_reduce_done(dir, self->fs);
-    return trm_named_files_compare(self->spec, dir, self->fs, with_reduce, err);
+    if (submission->cannot_resume)
+        return trm_err_set(err, TRM_EOUTPUT, "its stored results do not hold");
+    if (self->spec->has_commands)
+        status = trm_named_files_compare(self->spec, dir, self->fs,
+                                         done || !trm_state_has_no_reduce_done(dir, self->fs), err);
+    return status == TRM_OK ? trm_relied_inputs_compare(self->spec, submission, dir, self->fs, err) : status;
 }
 
 static trm_status refuse_as_it_is(const trm_state_dir *self, const listing *found, trm_err *err)
@@ -444,6 +451,9 @@ static trm_status correct_reduce(trm_state_dir *self, saved_job *saved, const tr
                                  trm_err *err)
 {
     uint64_t before = saved->file.params_hash;
+    if (trm_metadata_stores_tasks(
+            &submission->metadata)) /* the store keeps them, and the hash covers the records */
+        return TRM_OK;
     if (!saved->file.maps_hash || saved->file.maps_hash != submission->metadata.maps_hash ||
         before == submission->identity.params_hash ||
         !trm_state_has_no_reduce_done(self->spec->state_dir, self->fs))
@@ -550,6 +560,19 @@ static void sync_names(trm_fs *fs, const char *path)
     }
 }
 
+/* Later commands would take it for the store of this job. */
+static trm_status remove_default_store(const trm_state_dir *self, const trm_submission *submission,
+                                       trm_err *err)
+{
+    char path[PATH_BYTES];
+    if (self->made_private ||
+        (self->spec->reuse.is_default && trm_metadata_stores_tasks(&submission->metadata)))
+        return TRM_OK;
+    trm_fs_path(path, "%s/" TRM_DEFAULT_STORE_PATH, self->spec->output_dir);
+    trm_status status = trm_fs_remove_tree(self->fs, path, err);
+    return status == TRM_ELOST ? TRM_OK : status;
+}
+
 /* Saves the identity last: its presence means that everything else is there. */
 static trm_status make_fresh(trm_state_dir *self, const trm_submission *submission, trm_sync_batch *batch,
                              trm_err *err)
@@ -558,6 +581,8 @@ static trm_status make_fresh(trm_state_dir *self, const trm_submission *submissi
     const char *state = self->spec->state_dir;
     uint32_t crc;
     trm_status status = private_path(self, private_dir, err);
+    if (status == TRM_OK)
+        status = remove_default_store(self, submission, err);
     if (status == TRM_OK && self->elsewhere) {
         status = make_one(self, state, &self->made_state, err);
         trm_fs_path(path, "%s/" TRM_ELSEWHERE_NAME, private_dir);
@@ -624,7 +649,7 @@ static trm_status confirm_done(trm_state_dir *self, trm_err *err)
     trm_status status = self->spec->result ? TRM_OK : check_whole(self->fs, dir, &why);
     if (status == TRM_ELOST)
         return trm_err_set(err, status, "%s: %s to compute it again", why.text,
-                           self->spec->reuse.dir ? "remove the output" : "use --overwrite");
+                           trm_spec_names_store(self->spec) ? "remove the output" : "use --overwrite");
     if (status != TRM_OK)
         return trm_err_pass(err, status, &why);
     return self->fs->ops->sync_dir(self->fs, dir, err);

@@ -9,7 +9,7 @@
  *                                    other job is removed, FRESH
  *     another's    nothing done      cleared, FRESH: its kernel never worked and has been changed
  *     another's    ·                 refused, naming the difference; --overwrite: put aside, FRESH
- *     another's    the same --reuse  put aside, FRESH
+ *     another's    the same store    put aside, FRESH
  *     any job's    work, elsewhere   refused, naming its state directory; --overwrite: put aside, FRESH
  *     any job's    a newer release   refused, even with --overwrite
  *     no job's     ·                 refused, even with --overwrite

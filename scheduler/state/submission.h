@@ -14,6 +14,7 @@ typedef struct trm_submission {
     uint32_t rules;      /* jobs/model/options/job_rules.h; of a resumed job, the stored ones */
     bool replaces;       /* an old result stays until all parts are committed */
     bool may_replace;    /* the output's job has used the same store of --reuse */
+    bool cannot_resume;  /* the results in that store do not hold */
     bool has_new_stamps; /* the resumed plan has stamps that are not saved yet (jobs/plan/input_sums.h) */
     char run_store[TRM_STORE_PATH_BYTES]; /* the coordinator's, with its executors' lists; "": none */
 } trm_submission;

@@ -3,6 +3,7 @@
 
 #include "workers/executor/supervisor.h"
 
+#include "jobs/reuse/use_check.h"
 #include "runtime/base/signals.h"
 #include "runtime/os/child.h"
 #include "runtime/os/process_memory.h"
@@ -150,11 +151,29 @@ static trm_status describe_retirement(const trm_diagnosis *self, trm_err *err)
     return trm_err_set(err, TRM_EKERNEL, "%s", how);
 }
 
+static trm_status describe_watch_stop(const trm_board *board, trm_err *err)
+{
+    char path[TRM_PLACE_BYTES];
+    copy_path(path, board->watch_path);
+    switch (board->watch_stop) {
+    case TRM_WATCH_CONFLICT:
+        return trm_err_set(err, TRM_EUSAGE, TRM_CONFLICT_TEXT, path, path);
+    case TRM_WATCH_SECOND_WRITES:
+        return trm_err_set(err, TRM_EFENCED, "as a second attempt, it may not write '%s'", path);
+    case TRM_WATCH_CANNOT_FETCH:
+        return trm_err_set(err, TRM_EIO, "its private directory cannot get %s", path);
+    default:
+        return trm_err_set(err, TRM_EKERNEL, "%s cannot run under the watcher: give --unwatched", path);
+    }
+}
+
 trm_status trm_diagnosis_write(const trm_diagnosis *self, const trm_channel *channel, trm_err *err)
 {
     char where[WHERE_BYTES], how[HOW_BYTES], limit[TRM_MEMORY_LIMIT_BYTES];
     if (trm_board_is_exiting(&channel->board))
         return describe_retirement(self, err);
+    if (channel->board.watch_stop && channel->board.watch_stop <= TRM_WATCH_CANNOT_FETCH)
+        return describe_watch_stop(&channel->board, err);
     describe_place(channel, where);
     trm_status status = TRM_EKERNEL;
     if (self->timeout_ms) {

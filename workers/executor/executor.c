@@ -293,6 +293,17 @@ static trm_status judge_failure(const trm_board *board, const trm_order *order, 
     return order->probe ? trm_shortage_trial_status(shortage, failure) : failure;
 }
 
+static bool needs_new_executor(const executor *self, const trm_order *order)
+{
+    const trm_executor_ops *ops = self->args->ops;
+    if (!self->channel->board.was_used)
+        return false;
+    if (order->needs_new_executor)
+        return true;
+    return self->setup_status == TRM_OK && ops->needs_new_executor &&
+           ops->needs_new_executor(self->job, order);
+}
+
 static void run_order(executor *self, const trm_order *order, uint64_t now_ns)
 {
     trm_report *report = &self->report;
@@ -305,7 +316,7 @@ static void run_order(executor *self, const trm_order *order, uint64_t now_ns)
     report->started_ms = trm_clock_wall_ms();
     renew_baseline(self, now_ns);
     begin_order(self, order, now_ns);
-    if (order->needs_new_executor && self->channel->board.was_used)
+    if (needs_new_executor(self, order))
         retire(self); /* the rank gives the order to the replacement */
     trm_status status = self->setup_status;
     if (status == TRM_OK) {

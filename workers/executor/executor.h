@@ -48,6 +48,8 @@ typedef struct trm_executor_ops {
     trm_status (*setup)(void *job, trm_pool_setup_msg *setup, trm_err *err);
     /* As trm_map_task_run, for the order's stage. */
     trm_status (*run)(void *job, const trm_order *order, trm_report *report, trm_err *err);
+    /* Whether the order must not run after those that this executor has run. May be NULL. */
+    bool (*needs_new_executor)(void *job, const trm_order *order);
 } trm_executor_ops;
 
 /* The production implementation. */

@@ -11,8 +11,10 @@
 #include "workers/runs/reused_runs.h"
 #include "workers/runs/run_store.h"
 #include "workers/runs/timed_fs.h"
+#include "workers/task/cases.h"
 #include "workers/task/files/full_scratch.h"
 #include "workers/task/kernel_jobs.h"
+#include "workers/task/task_watch.h"
 #include "workers/task/version_watch.h"
 
 #include <errno.h>
@@ -46,14 +48,17 @@ static trm_status job_open(const trm_executor_place *place, void **out, trm_meta
     executor_job *self = calloc(1, sizeof *self);
     if (!self)
         return trm_err_set(err, TRM_ENOMEM, "no memory for the job");
-    trm_status status = trm_kernel_open_kept(&self->kernel, place->spec, place->run_store, err);
+    trm_task_watch *watch;
+    trm_status status = trm_task_watch_open(&watch, place->spec, place->run_store, place->board, err);
+    if (status == TRM_OK)
+        status = trm_kernel_open_kept(&self->kernel, place->spec, place->run_store, err);
     if (status != TRM_OK) {
         free(self);
         return status;
     }
     trm_fs *fs = trm_user_writes_exempt_fs(trm_timed_fs(), place->board);
     self->env = (trm_executor_env){
-        .fs = place->spec->reuse.dir ? trm_reused_runs_fs(fs) : fs,
+        .fs = trm_metadata_stores_tasks(&self->kernel.metadata) ? trm_reused_runs_fs(fs) : fs,
         .spec = place->spec,
         .jobs = self->kernel.jobs,
         .data = &self->kernel.data,
@@ -68,12 +73,17 @@ static trm_status job_open(const trm_executor_place *place, void **out, trm_meta
         .logs_runs = true,
         .board = place->board,
         .lists = place->lists,
+        .watch = watch,
     };
     if (!self->env.is_bundled)
         self->env.versions = trm_version_watch_open(&self->kernel, place->spec, place->run_store);
+    size_t count;
+    const trm_library *libraries = trm_version_watch_libraries(self->env.versions, &count);
+    trm_task_watch_loaded(watch, place->spec, libraries, count);
     self->is_always_capped = trm_spec_limits_memory(place->spec) && !trm_memory_watch_applies(place->spec);
     *metadata = self->kernel.metadata;
     metadata->has_user_code = !self->env.is_bundled;
+    metadata->unwatched = watch ? watch->why : TRM_WATCHED;
     *out = self;
     return TRM_OK;
 }
@@ -205,13 +215,21 @@ static trm_status run_task(executor_job *self, const trm_order *order, trm_repor
 static trm_status job_run(void *job, const trm_order *order, trm_report *report, trm_err *err)
 {
     executor_job *self = job;
-    trm_status status = run_task(self, order, report, err);
-    trm_version_watch_report(self->env.versions, self->env.board->kind, status, report);
+    trm_status status = trm_version_watch_judge(self->env.versions, self->env.spec, err);
+    if (status == TRM_OK)
+        status = run_task(self, order, report, err);
+    trm_version_watch_report(self->env.versions, status, report);
     return status;
+}
+
+static bool needs_new_executor(void *job, const trm_order *order)
+{
+    return trm_case_needs_new_executor(&((executor_job *)job)->env, order);
 }
 
 const trm_executor_ops *trm_executor_job_ops(void)
 {
-    static const trm_executor_ops ops = {.open = job_open, .setup = job_setup, .run = job_run};
+    static const trm_executor_ops ops = {
+        .open = job_open, .setup = job_setup, .run = job_run, .needs_new_executor = needs_new_executor};
     return &ops;
 }

@@ -8,6 +8,7 @@
 #include "runtime/os/process_memory.h"
 #include "runtime/os/shared_files.h"
 #include "workers/task/loading/kernel_loader.h"
+#include "runtime/os/own_calls.h"
 
 #include <dirent.h>
 #include <dlfcn.h>
@@ -135,7 +136,9 @@ static void load(void)
 
 void trm_format_preload_in_executor(void)
 {
+    trm_own_calls_pause(true);
     load();
+    trm_own_calls_pause(false);
 }
 
 /* The libraries start with the executors' variables. The supervisor goes on with a copy of its own, because

@@ -470,7 +470,7 @@ static void tell_death(trm_pool *self, unsigned executor, trm_pool_event *out)
     out->has_own_files = last.has_own_files;
     if (out->running && board->has_failed_at_empty_row && !self->lost[0].skips_empty_rows)
         out->is_inconclusive = self->lost[0].skips_empty_rows = true;
-    else if (out->running && trm_board_is_exiting(board))
+    else if (out->running && (trm_board_is_exiting(board) || board->watch_stop == TRM_WATCH_IMPOSSIBLE))
         out->is_inconclusive = true;
     else if (out->running)
         judge_death_at_limit(self, &self->lost[0], out);

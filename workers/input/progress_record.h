@@ -11,6 +11,14 @@
 
 typedef enum trm_place_unit { TRM_PLACE_BYTE = 0, TRM_PLACE_ROW, TRM_PLACE_FILE } trm_place_unit;
 
+typedef enum trm_watch_stop {
+    TRM_WATCH_GOES_ON = 0,
+    TRM_WATCH_CONFLICT,      /* the attempt uses a file together with another task */
+    TRM_WATCH_SECOND_WRITES, /* it is a second attempt, and was about to write outside its own directory */
+    TRM_WATCH_IMPOSSIBLE,    /* it has started a program that must run unwatched */
+    TRM_WATCH_CANNOT_FETCH   /* into its private directory */
+} trm_watch_stop;
+
 /* An executor's progress record, in shared memory. The executor writes it with relaxed atomics; the rank and
  * the supervisor read it without a system call. */
 typedef struct trm_board {
@@ -42,6 +50,10 @@ typedef struct trm_board {
     uint32_t was_used;                  /* is_used when the running attempt began */
     uint32_t exit_mark;                 /* TRM_EXIT_MARK: the executor has called exit on purpose */
     uint64_t exempt_bytes;              /* that Trireme itself has written in this generation */
+    /* workers/watch/watch.h. */
+    uint32_t runs_alone; /* 1: the attempt may have written outside its own directory, or is unwatched */
+    uint32_t watch_stop; /* trm_watch_stop: why the watcher has killed the executor */
+    char watch_path[TRM_PLACE_BYTES]; /* the file that is the cause */
     /* For a task that saves itself. */
     uint64_t tick_ns;   /* the time, which the rank sets with each heartbeat; TRM_TICK_STOP: it is leaving */
     uint64_t save_ns;   /* a save is due after this tick; 0: the attempt does not save */

@@ -3,12 +3,14 @@
 
 #include "workers/input/record_keys.h"
 
+#include "jobs/reuse/uses.h"
 #include "runtime/base/int_map.h"
 #include "workers/input/reader.h"
 #include "workers/input/record_count.h"
 
 #include <assert.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 typedef struct walk {
     const trm_record_cutter *of;
@@ -22,6 +24,8 @@ typedef struct walk {
 
     uint32_t records; /* this and the next: of the task that is being read */
     trm_hash content, context, place;
+    trm_hash names; /* for TRM_PATH: of its files, as a moved project has them too */
+    char *launch_dir;
 } walk;
 
 static trm_hash content_of_index(uint64_t index)
@@ -37,8 +41,6 @@ uint64_t trm_seed_of_index(uint64_t index)
 static uint64_t place_of(const walk *self)
 {
     const trm_spec *spec = self->of->spec;
-    if (self->of->metadata->job[0].by_content)
-        return 0;
     const uint64_t facts[] = {self->done, self->tasks, spec->reuse.is_joined};
     return trm_hash_more(self->place, facts, sizeof facts).low | 1;
 }
@@ -47,16 +49,22 @@ static void put_task(walk *self, uint64_t earlier)
 {
     trm_hash seed = trm_hash_number(self->content, earlier);
     const uint64_t facts[] = {self->of->source, self->context.low, self->context.high};
+    trm_hash hash = trm_hash_more(seed, facts, sizeof facts);
+    trm_hash watched = hash;
+    if (self->names.low)
+        watched = trm_hash_number(trm_hash_number(self->names, earlier), self->of->source);
     assert(self->seeds || self->keys);
     if (self->seeds)
         self->seeds[self->done] = seed.low;
     else
-        self->keys[self->done] = (trm_task_key){.hash = trm_hash_more(seed, facts, sizeof facts),
+        self->keys[self->done] = (trm_task_key){.hash = hash,
+                                                .watched = watched,
                                                 .place = place_of(self),
-                                                .content = self->content.low};
+                                                .content = self->content.low,
+                                                .seed = seed.low};
     self->done++;
     self->records = 0;
-    self->content = self->context = self->place = (trm_hash){0};
+    self->content = self->context = self->place = self->names = (trm_hash){0};
 }
 
 static trm_status refuse_change(trm_err *err)
@@ -96,11 +104,20 @@ static trm_status turn_to_file(walk *self, trm_record_reader *reader, trm_err *e
     return status;
 }
 
+static trm_hash hash_name(trm_hash so_far, const char *path, const char *launch_dir)
+{
+    char name[TRM_FS_PATH_BYTES_MAX];
+    trm_use_name_of(name, sizeof name, path, launch_dir);
+    return trm_hash_text(so_far, trm_use_file_name(name));
+}
+
 static trm_status take_record(walk *self, trm_record_reader *reader, trm_err *err)
 {
     trm_status status = reader->file == self->file ? TRM_OK : turn_to_file(self, reader, err);
     if (status != TRM_OK)
         return status;
+    if (reader->form->form == TRM_FORM_PATH && self->launch_dir)
+        self->names = hash_name(self->names, reader->file->path, self->launch_dir);
     self->content = trm_hash_more(self->content, reader->record.data, reader->record.len);
     self->context = trm_hash_more(self->context, &self->layout, sizeof self->layout);
     self->place = trm_hash_number(self->place, self->path.low + reader->record.offset);
@@ -139,7 +156,8 @@ static trm_status read_source(walk self, trm_err *err)
 
 trm_status trm_read_task_keys(const trm_record_cutter *of, trm_task_key *out, trm_err *err)
 {
-    return read_source((walk){.of = of, .keys = out}, err);
+    char dir[TRM_FS_PATH_BYTES_MAX];
+    return read_source((walk){.of = of, .keys = out, .launch_dir = getcwd(dir, sizeof dir)}, err);
 }
 
 trm_status trm_read_task_seeds(const trm_record_cutter *of, uint64_t *out, trm_err *err)

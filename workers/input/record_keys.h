@@ -4,6 +4,7 @@
  *     seed       the content, and how many earlier tasks of the source have the same
  *     key        the seed, the source, and of the records' files: the header, the separator and the decimal
  *                commas, also those of the first file; for TRM_PATH, the size and the time
+ *     watched    the key; for TRM_PATH only the files' names, because the watcher lists their content
  *
  * Stored results and users' random numbers rest on these values, so they never change. The functions read the
  * whole source, and fail like the reader, or with TRM_EINPUT if its records are not the planned ones. Any

@@ -55,10 +55,11 @@ typedef struct trm_executor_env {
     bool (*partition_is_remote)(const struct trm_executor_env *env, uint32_t partition); /* may be NULL */
     uint32_t pairs_first;                  /* see trm_collector_options; usually 0 */
     bool varies_boxes;                     /* for a trial: cuts the boxes of a source without .whole */
-    bool shows_places;                     /* for a trial: ignores .by_content */
+    bool watches_place;                    /* the next attempt is a stored case with a process of its own */
     bool has_met_boxes;                    /* map_batch has had such a box */
     struct trm_saving_trial *saving_trial; /* NULL outside a trial */
     struct trm_version_watch *versions;    /* may be NULL */
+    struct trm_task_watch *watch;          /* NULL: there is no user code */
     trm_board *board;
     const struct trm_shared_lists *lists; /* may be NULL */
     trm_side_copies sides;                /* initially zero */

@@ -3,10 +3,11 @@
 
 #include "workers/task/kernel_cuts.h"
 
+#include <assert.h>
 #include <stdio.h>
 
 /* Beside a source without input, --tasks is meant for that. */
-static bool asks_for_bytes(const trm_metadata *metadata, const trm_spec *spec)
+bool trm_kernel_is_cut_by_bytes(const trm_metadata *metadata, const trm_spec *spec)
 {
     bool counts_tasks = false;
     for (uint32_t i = 0; i < metadata->sources_count; i++)
@@ -19,9 +20,9 @@ static const char *bytes_option(const trm_spec *spec)
     return spec->split_bytes ? "--split-size" : "--tasks";
 }
 
-static trm_record_cut cut_of(const trm_source *in, const trm_spec *spec)
+static trm_record_cut cut_of(const trm_source *in, uint32_t records)
 {
-    trm_record_cut cut = {.records = spec->task_records ? spec->task_records : trm_source_task_records(in),
+    trm_record_cut cut = {.records = records,
                           .reading = in->reading,
                           .is_table = in->fields,
                           .has_whole = trm_source_whole(in)};
@@ -36,6 +37,15 @@ static bool can_collect(const trm_job *job, const trm_spec *spec)
     return !out->arrays && !(spec->written && out->header && out->format == TRM_RECORDS);
 }
 
+static void choose_collecting(trm_metadata *all, trm_metadata_job *about, const trm_job *job,
+                              const trm_spec *spec)
+{
+    if (!about->by_records || !about->map_only || !can_collect(job, spec))
+        return;
+    about->collects = true;
+    about->map_only = all->map_only = all->one_group = false;
+}
+
 static trm_status choose_for_job(trm_metadata *all, trm_metadata_job *about, const trm_job *job,
                                  const trm_spec *spec, trm_err *err)
 {
@@ -45,20 +55,19 @@ static trm_status choose_for_job(trm_metadata *all, trm_metadata_job *about, con
                                "job '%s': source %u reads a data set, which has one task per partition: "
                                "leave out .task_records, and make its writer .dense",
                                job->name, i);
-        if (job->new_process && trm_source_task_records(&job->in[i]) && asks_for_bytes(all, spec))
+        if (job->new_process && trm_source_task_records(&job->in[i]) && trm_kernel_is_cut_by_bytes(all, spec))
             return trm_err_set(
                 err, TRM_EUSAGE,
                 "job '%s' asks for a new process for its records, which %s would put into one: leave "
                 "that out, or give --task-records",
                 job->name, bytes_option(spec));
-        if (about->data[i] || asks_for_bytes(all, spec))
+        if (about->data[i] || trm_kernel_is_cut_by_bytes(all, spec))
             continue;
-        all->source[number].cut = cut_of(&job->in[i], spec);
+        uint32_t records = spec->task_records ? spec->task_records : trm_source_task_records(&job->in[i]);
+        all->source[number].cut = cut_of(&job->in[i], records);
         about->by_records |= all->source[number++].cut.records > 0;
     }
-    about->collects = about->by_records && about->map_only && can_collect(job, spec);
-    if (about->collects)
-        about->map_only = all->map_only = all->one_group = false;
+    choose_collecting(all, about, job, spec);
     return TRM_OK;
 }
 
@@ -66,11 +75,25 @@ trm_status trm_kernel_choose_cuts(trm_kernel *self, const trm_spec *spec, trm_er
 {
     trm_metadata *all = &self->metadata;
     trm_status status = TRM_OK;
-    if (spec->task_records && asks_for_bytes(all, spec))
+    if (spec->task_records && trm_kernel_is_cut_by_bytes(all, spec))
         return trm_err_set(err, TRM_EUSAGE,
                            "--task-records and %s both say how to cut the input: leave out one",
                            bytes_option(spec));
     for (uint32_t i = 0; i < all->jobs_count && status == TRM_OK; i++)
         status = choose_for_job(all, &all->job[i], self->jobs[i].job, spec, err);
     return status;
+}
+
+void trm_kernel_cut_paths(trm_kernel *self, const trm_spec *spec)
+{
+    trm_metadata *all = &self->metadata;
+    const trm_job *job = self->jobs[0].job;
+    assert(all->jobs_count == 1);
+    for (uint32_t i = 0; i < all->sources_count; i++) {
+        if (all->source[i].form.form != TRM_FORM_PATH || all->source[i].cut.records)
+            continue;
+        all->source[i].cut = cut_of(&job->in[i], 1);
+        all->job[0].by_records = true;
+    }
+    choose_collecting(all, &all->job[0], job, spec);
 }

@@ -308,7 +308,7 @@ trm_status trm_kernel_take_jobs(trm_kernel *self, const trm_spec *spec, bool to_
         status = trm_conditions_check(spec, &self->metadata, err);
     if (status == TRM_OK && to_run)
         status = trm_kernel_choose_cuts(self, spec, err);
-    if (status == TRM_OK && to_run && spec->reuse.dir)
-        status = trm_kernel_allow_reuse(self, spec, err);
+    if (status == TRM_OK && to_run)
+        status = trm_kernel_choose_store(self, spec, err);
     return status;
 }

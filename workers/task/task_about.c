@@ -11,10 +11,11 @@ const char *trm_version(void)
     return PACKAGE_VERSION;
 }
 
+/* --map always asks, only to set variables of Hadoop's. */
 uint32_t trm_task_partitions(const trm_task *task)
 {
     const trm_attempt *self = (const trm_attempt *)task;
-    if (self->transcript)
+    if (self->transcript && !trm_metadata_has_map_command(self->env->metadata, self->env->spec))
         self->transcript->shared->partitions = self->env->plan->partitions;
     return self->env->plan->partitions;
 }

@@ -1,6 +1,7 @@
 /* Calls user code, and leaves it after a failure or a misuse. See task_context.h. */
 #include "workers/task/task_context.h"
 
+#include "workers/task/reuse/transcript.h"
 #include "workers/task/shortage.h"
 
 #include <assert.h>
@@ -79,15 +80,10 @@ _Noreturn void trm_called_outside(const char *what)
     _exit(TRM_EXIT_EMIT_AFTER_END);
 }
 
-void trm_attempt_refuse_reuse(trm_attempt *self, const char *function)
+void trm_attempt_forgo_storing(trm_attempt *self)
 {
-    if (!self->env->spec->reuse.dir || self->task.reducing || !self->escape)
-        return;
-    __atomic_store_n(&self->board->record, 0, __ATOMIC_RELAXED); /* the record is good, so never skip it */
-    trm_attempt_escape(self, trm_err_set(&self->err, TRM_EUSAGE,
-                                         "%s makes a task depend on the records of others: read them as a "
-                                         "side input, or leave out --reuse",
-                                         function));
+    if (self->transcript)
+        self->transcript->shared->is_unstorable = true;
 }
 
 _Noreturn void trm_attempt_misuse(trm_attempt *self)

@@ -2,6 +2,7 @@
 
 #include "jobs/plan/starts.h"
 #include "workers/input/dates/dating.h"
+#include "workers/task/place_page.h"
 #include "workers/task/rounds/driver_process.h"
 #include "workers/task/task_memory.h"
 #include "workers/task/version_watch.h"
@@ -50,12 +51,17 @@ static void destroy(trm_attempt *self)
     trm_logged_runs_close(&self->runs);
     trm_values_close(&self->values);
     trm_writer_close(&self->skips);
+    trm_writer_close(&self->saving.uses.bytes);
+    trm_writer_close(&self->saving.new_uses);
     trm_writer_close(&self->text);
     trm_writer_close(&self->combined_text);
     free(self->totals);
     free(self->data);
     free(self->rooms);
-    free(self);
+    if (self->place.alias)
+        trm_place_page_destroy(self);
+    else
+        free(self);
 }
 
 static trm_status find_starts(void *context, uint32_t task, trm_task_start starts[2], trm_err *err)
@@ -69,7 +75,9 @@ _Static_assert(_Alignof(trm_attempt) <= _Alignof(max_align_t), "it comes from ca
 static trm_status create(trm_executor_env *env, trm_err *err)
 {
     const trm_spec *spec = env->spec;
-    trm_attempt *self = calloc(1, sizeof *self);
+    trm_attempt *self = env->watches_place ? trm_place_page_create() : NULL;
+    if (!self)
+        self = calloc(1, sizeof *self);
     if (!self)
         return trm_err_set(err, TRM_ENOMEM, "no memory for a task");
     self->env = env;
@@ -123,11 +131,8 @@ static void find_task(trm_attempt *self)
                             .source = of->source,
                             .joined = self->env->spec->result || self->env->spec->reuse.is_joined,
                             .reducing = of->kind == TRM_STAGE_REDUCE || of->kind == TRM_STAGE_SPLIT};
-    if (!trm_attempt_hides_places(self))
-        return;
-    self->task.count = 0;
-    if (self->job->in[of->source].input != TRM_NONE)
-        self->task.index = 0;
+    if (trm_attempt_hides_count(self))
+        self->task.count = 0;
 }
 
 /* The shuffle of a job that collects has the items of stages/collected.h in place of pairs. */
@@ -335,7 +340,7 @@ trm_status trm_attempt_end(trm_attempt *self, trm_status status, trm_report *rep
     free(self->saving.state);
     self->saving.state = NULL;
     self->saving.len = 0;
-    self->saving.has_begun = self->saving.is_restored = false;
+    self->saving.has_begun = self->saving.is_restored = self->saving.is_size_in_doubt = false;
     trm_saved_files_close(&self->saving.files);
     __atomic_store_n(&self->board->save_ns, 0, __ATOMIC_RELAXED);
     __atomic_store_n(&self->board->has_saved, 0, __ATOMIC_RELAXED);

@@ -169,7 +169,7 @@ struct trm_attempt {
     uint32_t stage_number;
     trm_stage stage;       /* the task's stage */
     uint32_t number;       /* the task's number within its kind; for a sample, that of the sampled map task */
-    uint64_t index, count; /* as in `task`, where .by_content may hide them */
+    uint64_t index, count; /* as in `task`, which only the kernel may read (place_page.h) */
     const trm_job *job;    /* the stage's job; NULL before the first task */
     const trm_shape *shape;
     const trm_metadata_job *about;
@@ -201,7 +201,11 @@ struct trm_attempt {
     trm_value_file value_file; /* of this executor */
     trm_writer skips;          /* uint32_t: the records that the order skips */
     trm_record_reader reader;
-    trm_record placeless;      /* what a map with .by_content gets in place of the reader's record */
+    struct {                     /* place_page.h */
+        uint8_t *alias;          /* NULL: it has no such page */
+        const trm_record *shown; /* what map has got in place of the reader's record */
+        bool is_hidden;
+    } place;
     struct trm_tables *tables; /* input_table.h; NULL until the job asks for fields */
     trm_records *cursors;      /* over side inputs */
     unsigned cursors_count;
@@ -232,7 +236,11 @@ struct trm_attempt {
         bool is_restored;                          /* it has looked for an earlier attempt's state */
         trm_saved_files files;
         trm_task_state_file file;
-        uint8_t *state; /* that an earlier attempt has saved; or NULL */
+        trm_entry uses;
+        trm_writer new_uses;
+        bool
+            is_size_in_doubt; /* the state is of another version, and the kernel has not asked for its size */
+        uint8_t *state;       /* that an earlier attempt has saved; or NULL */
         size_t len;
         uint64_t first_ns, cost_ns; /* of this executor: its first such attempt, and its last save */
     } saving;
@@ -249,9 +257,11 @@ static inline bool trm_attempt_maps_files(const trm_attempt *self)
     return maps && !self->about->data[self->task.source];
 }
 
-static inline bool trm_attempt_hides_places(const trm_attempt *self)
+/* No page can hold `count` without `index`, which is the content of a task of TRM_NONE. */
+static inline bool trm_attempt_hides_count(const trm_attempt *self)
 {
-    return self->about->by_content && trm_attempt_maps_files(self) && !self->env->shows_places;
+    return self->about->by_content && trm_attempt_maps_files(self) &&
+           self->job->in[self->task.source].input == TRM_NONE;
 }
 
 static inline uint64_t trm_record_bytes_max(const trm_executor_env *env)
@@ -326,8 +336,8 @@ static inline void trm_attempt_check_thread(const trm_attempt *self)
 }
 /* Fails the attempt for misuse of the API. The caller has set self->err. */
 _Noreturn void trm_attempt_misuse(trm_attempt *self);
-/* For a function whose result depends on other tasks' records: with --reuse, it ends the job. */
-void trm_attempt_refuse_reuse(trm_attempt *self, const char *function);
+/* For a function whose result depends on other tasks' records: the task is then not stored. */
+void trm_attempt_forgo_storing(trm_attempt *self);
 
 /* Jumps out of user code to the innermost guard. The caller has set self->err. */
 _Noreturn void trm_attempt_escape(trm_attempt *self, trm_status status);

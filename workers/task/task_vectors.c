@@ -96,7 +96,7 @@ static trm_status find_or_add(trm_attempt *self, void **out, char type, const vo
     key = memmove(self->rooms->emitted, key, key_len); /* it may lie in a vector, which growth unmaps */
     if (self->mode == TRM_EMIT_SAMPLE)
         return sample_vector(self, out, key, key_len, count * 8);
-    if (self->transcript)
+    if (self->transcript && self->vectors == &self->transcript->vectors)
         return trm_attempt_noted_vector(self, out, key, key_len, count * 8);
     return trm_collector_vector(self->collector, out, key, key_len, count * 8, &self->err);
 }
@@ -108,6 +108,10 @@ __attribute__((noinline)) static void *vector_checked(trm_attempt *self, char ty
     if (self->mode == TRM_EMIT_ENDED)
         trm_called_outside("emitted after its task ended");
     trm_status status = find_or_add(self, &vector, type, key, key_len, count);
+    if (status == TRM_AGAIN && self->transcript) {
+        trm_attempt_emit_noted_vectors(self);
+        status = find_or_add(self, &vector, type, key, key_len, count);
+    }
     if (status != TRM_OK)
         trm_attempt_escape(self, status);
     return vector;

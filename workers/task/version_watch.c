@@ -2,43 +2,34 @@
 #include "workers/task/version_watch.h"
 
 #include "jobs/model/identity/library_list.h"
-#include "runtime/base/clock.h"
 #include "runtime/base/diag.h"
 #include "workers/task/kernel_libraries.h"
-#include "workers/task/parameter_watch.h"
 
 #include <assert.h>
 #include <stdlib.h>
 
 struct trm_version_watch {
     const char *state_dir;
-    bool has_joined, keeps_libraries;
-    trm_libraries libraries; /* until it has joined, unless it keeps them */
-    trm_writer strings;
-    trm_parameter_watch *parameters; /* NULL: they name no files */
-    trm_warnings found;              /* for every later task */
-    trm_warnings reported;           /* those and the latest task's own */
+    bool has_joined;
+    trm_libraries libraries;
+    trm_warnings found;    /* for every later task */
+    trm_warnings reported; /* those and the latest task's own */
 };
 
 trm_version_watch *trm_version_watch_open(const trm_kernel *kernel, const trm_spec *spec,
                                           const char *run_store)
 {
     trm_libraries libraries = {0};
-    trm_writer strings = {0};
     trm_kernel_libraries_list(&libraries, kernel->handle, run_store);
-    trm_parameter_watch_list(&strings, &kernel->declared, run_store);
     trm_version_watch *self = NULL;
-    if (libraries.count || strings.len)
+    if (libraries.count)
         self = calloc(1, sizeof *self);
     if (!self) {
         TRM_VEC_CLOSE(&libraries);
-        trm_writer_close(&strings);
         return NULL;
     }
     self->state_dir = spec->state_dir;
-    self->keeps_libraries = spec->reuse.dir;
     self->libraries = libraries;
-    self->strings = strings;
     return self;
 }
 
@@ -63,9 +54,6 @@ void trm_version_watch_join(trm_version_watch *self)
     trm_warnings *outer = trm_warnings_capture(&self->found);
     compare_libraries(self);
     trm_warnings_capture(outer);
-    if (!self->keeps_libraries)
-        TRM_VEC_CLOSE(&self->libraries);
-    self->parameters = trm_parameter_watch_create(&self->strings, trm_fs_posix(), self->state_dir);
 }
 
 const trm_library *trm_version_watch_libraries(const trm_version_watch *self, size_t *count)
@@ -74,25 +62,25 @@ const trm_library *trm_version_watch_libraries(const trm_version_watch *self, si
     return *count ? self->libraries.at : NULL;
 }
 
+trm_status trm_version_watch_judge(const trm_version_watch *self, const trm_spec *spec, trm_err *err)
+{
+    trm_err why;
+    if (!self || trm_warnings_judge(&self->found, &spec->warnings, &why) == TRM_OK)
+        return TRM_OK;
+    return trm_err_pass(err, TRM_EREFUSED, &why);
+}
+
 void trm_version_watch_tell(const trm_version_watch *self, trm_warnings *out)
 {
     if (self)
         trm_warnings_merge(out, self->found.bytes, self->found.len);
 }
 
-void trm_version_watch_look(trm_version_watch *self, uint32_t stage_kind)
-{
-    if (self && self->parameters)
-        trm_parameter_watch_look(self->parameters, stage_kind, trm_clock_now_ns(), &self->found);
-}
-
-void trm_version_watch_report(trm_version_watch *self, uint32_t stage_kind, trm_status status,
-                              trm_report *report)
+void trm_version_watch_report(trm_version_watch *self, trm_status status, trm_report *report)
 {
     if (!self)
         return;
     assert(self->has_joined);
-    trm_version_watch_look(self, stage_kind);
     if (status != TRM_OK || !self->found.len)
         return;
     self->reported.len = 0;

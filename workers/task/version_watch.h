@@ -1,12 +1,11 @@
-/* Notices that an executor works with another version than the job's, so that one result does not mix two
- * without a warning.
+/* Notices that an executor has loaded other libraries than the job's, so that no result mixes two versions.
  *
- *     open    the kernel is loaded: lists its libraries and string parameters, also for the coordinator
- *     join    the launch has begun: compares the libraries with those of the job, in the state directory
- *     report  a task has ended: looks at the parameters' files (parameter_watch.h), and if the task has
- *             succeeded, its report carries the warnings
+ *     open    the kernel is loaded: lists its libraries, also for the coordinator
+ *     join    the launch has begun: compares them with those of the job, in the state directory
+ *     judge   a task is to begin: refuses it, unless the user allows the change
+ *     report  it has succeeded: its report carries the warning
  *
- * So an executor whose work the job does not get causes no warning. No failure here fails a task. */
+ * So an executor whose work the job does not get stops nothing. */
 #ifndef TRM_WORKERS_TASK_VERSION_WATCH_H
 #define TRM_WORKERS_TASK_VERSION_WATCH_H
 
@@ -26,14 +25,11 @@ void trm_version_watch_join(trm_version_watch *self);
 /* With --reuse: the libraries that this executor has loaded for the kernel. */
 const trm_library *trm_version_watch_libraries(const trm_version_watch *self, size_t *count);
 
+/* TRM_EREFUSED: this executor must do no task of the job. */
+trm_status trm_version_watch_judge(const trm_version_watch *self, const trm_spec *spec, trm_err *err);
 /* Adds the warnings so far to `out`. */
 void trm_version_watch_tell(const trm_version_watch *self, trm_warnings *out);
-/* Looks at the parameters' files. A long task calls it when it saves, because it may not end in this launch.
- */
-void trm_version_watch_look(trm_version_watch *self, uint32_t stage_kind);
-/* `stage_kind` and `status` are the task's. report->warnings may then point into the watch, until the next
- * call. A child that was forked for the task may call it. */
-void trm_version_watch_report(trm_version_watch *self, uint32_t stage_kind, trm_status status,
-                              trm_report *report);
+/* `status` is the task's. report->warnings may then point into the watch, until the next call. */
+void trm_version_watch_report(trm_version_watch *self, trm_status status, trm_report *report);
 
 #endif

@@ -7,6 +7,7 @@
 #include "jobs/model/options/params.h"
 #include "runtime/base/codec.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 
 #define HOUR_MS 3600000ull
@@ -109,6 +110,26 @@ static trm_status read_farm(void *target, const trm_option *option, const char *
     return TRM_OK;
 }
 
+/* A word may be the name of a variable, or of a file. */
+static trm_status read_unwatched(void *target, const trm_option *option, const char *value, trm_err *err)
+{
+    trm_spec *spec = &((trm_options *)target)->spec;
+    spec->unwatched.is_all |= !value;
+    if (!value)
+        return TRM_OK;
+    if (!*value || strchr(value, '\n'))
+        return trm_err_set(err, TRM_EUSAGE, "--unwatched= takes one path or the name of one variable");
+    char *path = trm_options_absolute(value), *names = NULL;
+    const char *earlier = spec->unwatched.names ? spec->unwatched.names : "";
+    bool is_made = path && asprintf(&names, "%s%s\n%s\n", earlier, path, value) >= 0;
+    free(path);
+    if (!is_made)
+        return trm_options_no_memory(err);
+    free(spec->unwatched.names);
+    spec->unwatched.names = names;
+    return TRM_OK;
+}
+
 /* Two attempts at once would write the same restart files. */
 static trm_status read_restartable(void *target, const trm_option *option, const char *value, trm_err *err)
 {
@@ -202,13 +223,24 @@ static const trm_option rows[] = {
      "computing it again, and before a time limit. The next launch then needs no scratch from this one.",
      .taken_by = TRM_IN_RUN, .group = TRM_GROUP_FAILURES},
     {0, "adopt", NULL, trm_option_flag, SPEC(reuse.adopts), 0, 0,
-     "With --reuse: declare that the stored results of these records still hold, although the kernel, a "
-     "library, a parameter or a file has changed. It computes nothing, and leaves the output alone.",
+     "Declare that the stored results of these cases still hold, although the kernel, a library, a "
+     "parameter or a file has changed. It computes nothing, and leaves the result alone.",
      .taken_by = TRM_IN_RUN, .group = TRM_GROUP_FAILURES},
     {0, "finished", NULL, trm_option_flag, SPEC(reuse.is_partial), 0, 0,
-     "With --reuse: print the result of the map tasks that are done so far. It changes nothing, so it also "
-     "works while the job runs.",
+     "Print the result of the cases that are done so far. It changes nothing, so it also works while the "
+     "job runs.",
      .taken_by = TRM_IN_RUN, .group = TRM_GROUP_OUTPUT},
+    {0, "private-dir", NULL, trm_option_flag, SPEC(private_dir), 0, 0,
+     "Start each case in a directory of its own, for code that writes files with fixed names. It finds the "
+     "files of this directory there, and what it leaves is kept in the output's _files.",
+     .taken_by = TRM_IN_RUN | TRM_IN_TEST, .group = TRM_GROUP_RESOURCES},
+    {0, "same-process", NULL, trm_option_flag, SPEC(same_process), 0, 0,
+     "Run cases in their executor's process, where they share its globals, and store them only with --reuse.",
+     .taken_by = TRM_IN_RUN | TRM_IN_TEST, .group = TRM_GROUP_RESOURCES},
+    {0, "unwatched", "[=NAME]", read_unwatched, 0, 0, 0,
+     "Do not watch which files and variables tasks use, as for a debugger. With a NAME, leave out only that "
+     "file, directory or variable; may be repeated.",
+     .taken_by = TRM_IN_RUN, .group = TRM_GROUP_FAILURES},
     {0, "state", "DIR", trm_option_path, SPEC(state_dir), 0, 0,
      "Directory for the job's log, status and events [.trireme in the output].", OF_FULL_JOBS,
      .group = TRM_GROUP_FAILURES},
@@ -265,6 +297,7 @@ static const trm_option rows[] = {
     {0, "work-collects", NULL, trm_option_flag, SPEC(queue.writes_output), 0, 0, NULL, OF_FULL_JOBS},
     {0, "reuse-as", "N", trm_option_u32, SPEC(reuse.launch), 1, UINT32_MAX, NULL,
      .taken_by = TRM_IN_RUN}, /* cli/run/reuse_member.h */
+    {0, "reuse-default", NULL, trm_option_flag, SPEC(reuse.is_default), 0, 0, NULL, .taken_by = TRM_IN_RUN},
     {0, "reuse-helps", NULL, trm_option_flag, SPEC(reuse.helps), 0, 0, NULL, .taken_by = TRM_IN_RUN},
     {0, "transient", NULL, trm_option_flag, SPEC(transient), 0, 0, NULL, OF_FULL_JOBS},
     {0, "whole-hosts", NULL, trm_option_flag, IN(whole_hosts), 0, 0, NULL, OF_FULL_JOBS},

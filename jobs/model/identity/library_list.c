@@ -93,7 +93,7 @@ void trm_library_list_compare(const uint8_t *saved, size_t len, const trm_librar
         if (!has_changed(entries, &libraries[i]))
             continue;
         trm_warn_named("the library '%.400s' has changed since the work in this output began, or differs "
-                       "between hosts: if that changes the result, remove the output and start again "
+                       "between hosts: restore it, or remove the output and start again "
                        "[changed-library]",
                        libraries[i].path);
         return;

@@ -6,8 +6,10 @@
 
 typedef struct trm_task_key {
     trm_hash hash;    /* of its records, and of what else in their file the kernel sees */
-    uint64_t place;   /* a hash of its index, the count, and its records' paths and offsets; 0 by content */
+    trm_hash watched; /* the same for a task whose inputs are listed; it differs only for TRM_PATH */
+    uint64_t place;   /* a hash of its index, the count, and its records' paths and offsets */
     uint64_t content; /* of its records alone, so that an executor can tell that it has read the same */
+    uint64_t seed;    /* as trm_read_task_seeds gives it */
 } trm_task_key;
 
 typedef enum trm_reuse_way {

@@ -50,10 +50,23 @@ void trm_warnings_show(const trm_warnings *self, uint32_t from, const trm_warnin
             trm_warn("%s [%s]", one.text, one.name);
 }
 
+static trm_status refuse_mixture(const trm_warnings *self, const trm_warning_policy *policy, trm_err *err)
+{
+    trm_named_warning one;
+    for (uint32_t at = 0; trm_warnings_next(self, &at, &one);) {
+        bool mixes = strcmp(one.name, "changed-library") == 0 || strcmp(one.name, "changed-result") == 0;
+        if (mixes && !trm_warning_is_allowed(policy, one.name))
+            return trm_err_set(err, TRM_EOUTPUT, "%.800s; to mix the versions, add --allow %s", one.text,
+                               one.name);
+    }
+    return TRM_OK;
+}
+
 trm_status trm_warnings_judge(const trm_warnings *self, const trm_warning_policy *policy, trm_err *err)
 {
-    if (!policy->is_strict)
-        return TRM_OK;
+    trm_status status = refuse_mixture(self, policy, err);
+    if (status != TRM_OK || !policy->is_strict)
+        return status;
     trm_warning_policy needed = {0};
     trm_named_warning one, first = {0};
     for (uint32_t at = 0; trm_warnings_next(self, &at, &one);) {

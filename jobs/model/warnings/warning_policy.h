@@ -21,7 +21,7 @@ bool trm_warning_is_shown(const trm_warning_policy *policy, const char *name);
 /* Prints the warnings that are shown, from the offset `from` on. */
 void trm_warnings_show(const trm_warnings *self, uint32_t from, const trm_warning_policy *policy);
 /* TRM_EINPUT if --strict refuses any. `err` then has the first one's text, and the option that accepts all.
- */
+ * TRM_EOUTPUT, also without --strict, if one says that the result would mix two versions. */
 trm_status trm_warnings_judge(const trm_warnings *self, const trm_warning_policy *policy, trm_err *err);
 
 /* Gives a warning whose format ends with a name of warning_names.h. If this thread captures warnings, it goes

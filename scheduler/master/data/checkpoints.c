@@ -41,6 +41,7 @@ struct trm_checkpoints {
     uint64_t saved_ns;         /* when the last complete checkpoint began */
     trm_stage_set whole;       /* its stages; at first, all that the table has */
     phase phase;
+    bool has_unstored; /* some finished map is not in the job's store */
     bool has_new_data_set, keeps_progress;
     bool has_warned, has_warned_of_loss; /* since that checkpoint */
 
@@ -83,6 +84,7 @@ trm_status trm_checkpoints_create(trm_checkpoints **out, const trm_dispatch *on,
     self->bundler.turn = on->turn;
     self->idle_ns = self->saved_ns = on->turn->now_ns;
     self->recorded = on->turn->job->checkpoints;
+    self->has_unstored = trm_table_has_checkpoint(on->turn->job);
     trm_holds_init(&self->holds, on->turn, on->proposals, on->ranks, replicas);
     *out = self;
     return TRM_OK;
@@ -101,10 +103,13 @@ void trm_checkpoints_destroy(trm_checkpoints *self)
     free(self);
 }
 
-/* The tasks of a farm only copy results that its queue keeps. */
+/* The tasks of a farm only copy results that its queue keeps, and a store has what a checkpoint would. */
 static bool is_enabled(const trm_checkpoints *self)
 {
-    return !self->turn->config->spec->no_checkpoints && !self->turn->config->spec->queue.dir;
+    const trm_master_config *config = self->turn->config;
+    if (config->spec->no_checkpoints || config->spec->queue.dir)
+        return false;
+    return self->has_unstored || !trm_metadata_stores_tasks(&config->submission->metadata);
 }
 
 static uint32_t hosts(const trm_checkpoints *self)
@@ -474,6 +479,7 @@ static bool has_filled_scratch(const trm_checkpoints *self, uint32_t from, const
 void trm_checkpoints_task_ended(trm_checkpoints *self, uint32_t from, const trm_report *report)
 {
     const trm_master_config *config = self->turn->config;
+    self->has_unstored |= report->is_unstored;
     if (report->status != TRM_ENOSPACE || self->full_disk)
         return;
     if (!is_freeing(self) && !has_files(self))

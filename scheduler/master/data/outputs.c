@@ -186,7 +186,7 @@ static void say_repeat(trm_outputs *self)
 {
     if (self->turn->epoch == 1 || !self->has_lost || self->repeat_said || !repeats_tasks(self->turn->job))
         return;
-    if (self->turn->config->spec->reuse.dir) /* they come from the store */
+    if (trm_metadata_stores_tasks(&self->turn->config->submission->metadata)) /* they come from the store */
         return;
     self->repeat_said = true;
     bool has_rounds = trm_table_has_driver(self->turn->job);

@@ -4,6 +4,7 @@
 #include "runtime/base/array.h"
 #include "scheduler/state/kept_names.h"
 #include "scheduler/state/part_files.h"
+#include "scheduler/state/relied_inputs.h"
 
 #include <stdlib.h>
 
@@ -27,7 +28,10 @@ struct trm_publish {
         trm_rename_parts *parts; /* NULL: none */
         patience patience;
     } batch[BATCHES_MAX];
-    bool waits;               /* hold all parts back: see room_step */
+    bool waits; /* hold all parts back: see room_step */
+    bool has_sure_inputs;
+    trm_last_comparison *comparison; /* NULL: not running */
+    patience comparison_patience;
     trm_make_room *make_room; /* moves an old result away; NULL: not running */
     patience room_patience;
     trm_write_manifest *manifest; /* being written; NULL: not running */
@@ -47,6 +51,7 @@ trm_status trm_publish_create(trm_publish **out, const trm_turn *turn, trm_propo
     self->proposals = proposals;
     self->waits = turn->config->submission->replaces || turn->config->submission->metadata.jobs_count > 1;
     self->waits |= turn->config->spec->warnings.is_strict;
+    self->has_sure_inputs = !trm_job_has_inputs_to_compare(turn->config->spec, turn->config->submission);
     *out = self;
     for (uint32_t i = turn->job->parts_begin; i < trm_stages_tasks(&turn->job->stages); i++)
         if (turn->job->task[i].state == TRM_TASK_COMMITTED)
@@ -64,6 +69,8 @@ void trm_publish_destroy(trm_publish *self)
     for (unsigned i = 0; i < BATCHES_MAX; i++)
         if (self->batch[i].parts)
             trm_work_detach(&self->batch[i].parts->work);
+    if (self->comparison)
+        trm_work_detach(&self->comparison->work);
     if (self->make_room)
         trm_work_detach(&self->make_room->work);
     if (self->manifest)
@@ -133,6 +140,36 @@ void trm_publish_check_kept(trm_publish *self, uint32_t task)
         trm_turn_end(self->turn, TRM_ENDING_FAIL, status, "%s", why.text);
 }
 
+/* ---- Comparing the inputs ---- */
+
+static bool comparison_step(trm_publish *self, uint64_t *wake_ns)
+{
+    const trm_master_config *config = self->turn->config;
+    trm_last_comparison *it = self->comparison;
+    if (it && !trm_work_is_done(&it->work))
+        return is_stuck(self, &self->comparison_patience, &it->moved, wake_ns);
+    if (it) {
+        self->has_sure_inputs = it->status == TRM_OK;
+        if (it->status == TRM_EINPUT || it->status == TRM_EUSAGE)
+            trm_turn_end(self->turn, TRM_ENDING_FAIL, it->status, "%s", it->err.text);
+        else if (it->status != TRM_OK)
+            cannot(self, it->status, &it->err);
+        trm_work_detach(&it->work);
+        self->comparison = NULL;
+        return true;
+    }
+    trm_table_stage output = trm_table_output(self->turn->job);
+    if (self->has_sure_inputs || !trm_turn_runs(self->turn) || output.committed < output.tasks)
+        return false;
+    self->comparison = trm_last_comparison_create(config->spec, config->fs);
+    self->comparison_patience = begin_to_wait(self);
+    if (self->comparison)
+        trm_background_submit(config->background, &self->comparison->work);
+    else
+        cannot(self, TRM_ENOMEM, &(trm_err){.text = "no memory to compare the files that tasks have read"});
+    return true;
+}
+
 /* ---- Moving an old result away ----------------------------------------------------------------------- */
 
 /* With --overwrite, the old result stays until all new parts are committed. A program of several jobs also
@@ -144,7 +181,7 @@ static bool room_step(trm_publish *self, uint64_t *wake_ns)
         return false;
     if (!self->make_room) {
         trm_table_stage output = trm_table_output(self->turn->job);
-        if (!trm_turn_runs(self->turn) || output.committed < output.tasks)
+        if (!trm_turn_runs(self->turn) || output.committed < output.tasks || !self->has_sure_inputs)
             return false;
         self->waits = config->submission->replaces;
         if (!self->waits)
@@ -279,7 +316,8 @@ bool trm_publish_is_idle(const trm_publish *self)
 {
     if (has_batch(self))
         return false;
-    return (self->at == self->count || self->waits) && !self->make_room && !self->manifest;
+    return (self->at == self->count || self->waits) && !self->comparison && !self->make_room &&
+           !self->manifest;
 }
 
 /* ---- The manifest --------------------------------------------------------------------------------- */
@@ -312,7 +350,7 @@ static bool manifest_step(trm_publish *self, uint64_t *wake_ns)
 {
     trm_table_stage output = trm_table_output(self->turn->job);
     if (!self->manifest_begun && !self->waits && trm_turn_runs(self->turn) && !self->turn->awaits_exits &&
-        output.published == output.tasks) {
+        output.published == output.tasks && self->has_sure_inputs) {
         begin_manifest(self, false);
         return true;
     }
@@ -340,7 +378,8 @@ bool trm_publish_is_done(const trm_publish *self)
 
 bool trm_publish_step(trm_publish *self, uint64_t *wake_ns)
 {
-    bool any = room_step(self, wake_ns);
+    bool any = comparison_step(self, wake_ns);
+    any |= room_step(self, wake_ns);
     any |= batches_step(self, wake_ns);
     return manifest_step(self, wake_ns) || any;
 }

@@ -3,7 +3,7 @@
  * leader repeats this for parts that are committed but not logged as published. The manifest comes last.
  *
  *     COMMIT applied ─▶ batch ─▶ [renamed, synced] ─▶ PUBLISHED ─▶ … all parts
- *       ─▶ [kept files, _SUCCESS] ─▶ done */
+ *       ─▶ [inputs compared] ─▶ [kept files, _SUCCESS] ─▶ done */
 #ifndef TRM_SCHEDULER_MASTER_ENDING_PUBLISH_H
 #define TRM_SCHEDULER_MASTER_ENDING_PUBLISH_H
 

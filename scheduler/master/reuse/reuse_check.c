@@ -13,9 +13,9 @@ void trm_reuse_check_begin(trm_reuse_check *self, const trm_dispatch *on, const 
                            uint32_t first_map)
 {
     uint32_t best_ms = TRM_TOOK_UNKNOWN;
-    for (uint32_t i = 0; i < stored->count && !stored->is_checked; i++) {
+    for (uint32_t i = 0; i < stored->count; i++) {
         const trm_reuse_task *at = &stored->at[i];
-        if (!at->file || at->is_own || !trm_tasks_at(on->tasks, first_map + i)->is_parked ||
+        if (!trm_reuse_task_needs_check(stored, i) || !trm_tasks_at(on->tasks, first_map + i)->is_parked ||
             !is_better(at->took_ms, best_ms))
             continue;
         best_ms = at->took_ms;
@@ -26,7 +26,7 @@ void trm_reuse_check_begin(trm_reuse_check *self, const trm_dispatch *on, const 
     self->is_open = best_ms != TRM_TOOK_UNKNOWN && (!self->is_long || has_company);
     if (!self->is_open)
         return;
-    trm_info("computing the stored map task %u again, as a check", self->task - first_map);
+    trm_info("computing the adopted map task %u again, as a check", self->task - first_map);
     self->attempt = trm_tasks_at(on->tasks, self->task)->attempts;
     trm_tasks_queue(on->tasks, self->task, true);
 }

@@ -296,6 +296,10 @@ static void end_round(trm_reuse_dispatch *self)
 {
     const trm_reuse_round *round = self->round;
     self->is_in_round = false;
+    if (round->status == TRM_EUSAGE) {
+        trm_turn_end(self->on->turn, TRM_ENDING_FAIL, TRM_EUSAGE, "%s", round->err.text);
+        return;
+    }
     if (round->status != TRM_OK) {
         trm_turn_end(self->on->turn, TRM_ENDING_UNABLE, round->status == TRM_ENOMEM ? TRM_ENOMEM : TRM_EIO,
                      "%s", round->err.text);

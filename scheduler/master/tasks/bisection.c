@@ -478,7 +478,7 @@ static result works_once(trm_bisection *self, const search *at)
     if (!self->has_advised)
         trm_warn(
             "the kernel fails at the second record of a process, whichever that is, so none is skipped: if "
-            "your code works only once in a process, give the job .task_records = 1 and .new_process = true");
+            "your code works only once in a process, give the job .task_records = 1");
     self->has_advised = true;
     return in_vain(at, "the kernel fails at any second record");
 }

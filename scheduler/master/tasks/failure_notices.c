@@ -2,6 +2,7 @@
 #include "scheduler/master/tasks/failure_notices.h"
 
 #include "runtime/base/diag.h"
+#include "runtime/os/child.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -24,9 +25,26 @@ static bool have_new_executors_failed_too(const trm_failure_notices *self, uint3
     return self->fresh_failure_ns && turn->now_ns - self->fresh_failure_ns < window_ms * TRM_NS_PER_MS;
 }
 
+static void advise_on_process(trm_failure_notices *self, const trm_report *report)
+{
+    char what[TRM_CHILD_EXIT_TEXT_BYTES];
+    if (report->failed_exit && !self->exit_said) {
+        trm_child_describe_exit(what, report->failed_exit,
+                                trm_spec_io_notice_ms(self->on->turn->config->spec));
+        trm_warn(TRM_EXIT_ADVICE "; with --same-process, handlers do not run after each case", what);
+        self->exit_said = true;
+    }
+    if (report->has_costly_process && !self->cost_said) {
+        trm_info("starting and ending a process for each case takes longer than the cases: raise "
+                 "--task-records, or give .same_process or --same-process");
+        self->cost_said = true;
+    }
+}
+
 void trm_failure_notices_succeeded(trm_failure_notices *self, const trm_report *report)
 {
     char name[TRM_TASK_NAME_BYTES];
+    advise_on_process(self, report);
     if (self->new_process_said || !task_of(self, report->task)->failed_after_others)
         return;
     if (report->counters.value[TRM_COUNTER_MAP_RECORDS_SKIPPED]) /* that explains its failure */

@@ -13,7 +13,7 @@
 typedef struct trm_failure_notices {
     const trm_dispatch *on;
     uint64_t fresh_failure_ns; /* set by the caller: when a task last failed as the first of its executor */
-    bool wait_said, failure_said, new_process_said;
+    bool wait_said, failure_said, new_process_said, exit_said, cost_said;
     uint32_t failed_tasks;                /* permanently */
     trm_status failed_status;             /* of the first of them */
     char failed_text[TRM_TEXT_BYTES_MAX]; /* likewise */
@@ -24,7 +24,8 @@ void trm_failure_notices_retry(trm_failure_notices *self, uint32_t from, uint32_
                                size_t len);
 /* Takes a task's last failure, once the job table has it. May fail the job. */
 void trm_failure_notices_final(trm_failure_notices *self, const trm_failure *last, const char *why);
-/* Advises .new_process, once, if the task had failed only after other tasks. */
+/* Advises on the task's process, once for each cause: the task had failed only after other tasks, an exit
+ * handler has failed, or processes take most of the time. */
 void trm_failure_notices_succeeded(trm_failure_notices *self, const trm_report *report);
 /* Says once that a retry waits for a control, which would otherwise look like a hang. */
 void trm_failure_notices_say_wait(trm_failure_notices *self);

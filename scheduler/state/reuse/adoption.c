@@ -5,6 +5,7 @@
 
 #include "jobs/model/names.h"
 #include "runtime/base/clock.h"
+#include "runtime/base/diag.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -14,28 +15,59 @@
 
 typedef struct adoption {
     const trm_reuse_dir *dir;
+    const trm_adoption *how;
     const trm_reuse_tasks *present;
+    trm_use_check check;
+    uint64_t now_ms;
+    trm_int_map has_state;
     trm_reuse_tasks source; /* a task whose result cannot be adopted loses its file */
     trm_adopted *counts;
     trm_entry entry;
     trm_file *in, *out;
     uint32_t in_number; /* as in trm_reuse_task */
     trm_writer pending;
-    uint64_t written, synced;
+    uint64_t written, synced, state_begin;
     trm_err *err;
 } adoption;
 
-/* The user's word on another version says nothing about places, unless the job has .by_content. Work that has
- * moved then keeps its old place, so that the next launch asks. */
-static trm_task_key adopted_key(const adoption *self, uint32_t task, uint64_t old_place)
+/* The user's word on another version says nothing about places. Work that has moved then keeps its old place,
+ * so that the next launch asks. */
+static uint64_t adopted_place(const adoption *self, uint32_t task, uint64_t old_place)
 {
-    trm_task_key key = self->present->keys[task];
-    if (key.place && self->source.version != self->present->version)
-        key.place = old_place;
-    return key;
+    bool is_within = self->source.version == self->present->version;
+    return old_place && is_within ? self->present->keys[task].place : old_place;
+}
+
+static bool holds(adoption *self, uint32_t list)
+{
+    return !list || trm_use_check_judge(&self->check, list) == TRM_USES_HOLD;
+}
+
+static trm_status renew_inputs(adoption *self)
+{
+    char changes[600];
+    trm_u32_vec lists = {0};
+    for (const trm_reuse_task *at = self->source.at; at < self->source.at + self->source.count; at++)
+        if (at->list || at->state_list)
+            TRM_PUSH(&lists, at->list ? at->list : at->state_list);
+    if (lists.count && trm_use_check_choose_renewals(&self->check, &lists, self->how->takes_any_change)) {
+        trm_use_check_say_changes(&self->check, changes, sizeof changes);
+        trm_info("%s", changes);
+    }
+    trm_use_check_end_choice(&self->check);
+    bool has_failed = lists.failed || self->check.lacks_memory;
+    TRM_VEC_CLOSE(&lists);
+    return has_failed ? trm_err_set(self->err, TRM_ENOMEM, "no memory to adopt results") : TRM_OK;
 }
 
 /* ---- Results ---- */
+
+static void close_input(adoption *self)
+{
+    if (self->in)
+        self->dir->fs->ops->close(self->in);
+    self->in = NULL;
+}
 
 static bool read_result(adoption *self, uint32_t task)
 {
@@ -43,9 +75,7 @@ static bool read_result(adoption *self, uint32_t task)
     trm_fs *fs = self->dir->fs;
     const trm_reuse_task *at = &self->source.at[task];
     if (at->file != self->in_number) {
-        if (self->in)
-            fs->ops->close(self->in);
-        self->in = NULL;
+        close_input(self);
         self->in_number = at->file;
         trm_reuse_path(path, self->dir, TRM_RESULTS_PATH, self->source.version,
                        trm_reuse_tasks_file(&self->source, task));
@@ -97,9 +127,13 @@ static trm_status adopt_result(adoption *self, uint32_t task)
 
     trm_entry_head head = self->entry.head;
     self->counts->results++;
-    head.place = adopted_key(self, task, head.place).place;
-    head.job = 0;
+    bool has_place = !self->how->by_content || head.flags & TRM_ENTRY_READS_PLACE;
+    head.place = has_place ? adopted_place(self, task, head.place) : 0;
+    head.job = self->present->job;
+    head.wall_ms = self->now_ms;
     head.flags |= TRM_ENTRY_ADOPTED;
+    if (self->source.at[task].list)
+        trm_use_check_put_renewed(&self->check, self->source.at[task].list, head.key, 0, &self->pending);
     trm_entry_head_encode(&head, bytes);
     trm_put_bytes(&self->pending, bytes, sizeof bytes);
     trm_put_bytes(&self->pending, self->entry.bytes.data, head.len);
@@ -115,6 +149,14 @@ static int compare_places(const void *one, const void *other, void *context)
     return (a->offset > b->offset) - (a->offset < b->offset);
 }
 
+static bool is_wanted(adoption *self, uint32_t task)
+{
+    const trm_reuse_task *has = &self->present->at[task];
+    bool is_unlisted = self->how->takes_unlisted && !has->list && !has->is_own;
+    return self->source.at[task].file && (!has->file || is_unlisted) &&
+           holds(self, self->source.at[task].list);
+}
+
 /* Reads each file from its start to its end. */
 static trm_status write_results(adoption *self)
 {
@@ -122,7 +164,7 @@ static trm_status write_results(adoption *self)
     if (!tasks)
         return trm_err_set(self->err, TRM_ENOMEM, "no memory to adopt %u results", self->source.found);
     for (uint32_t task = 0; task < self->source.count; task++)
-        if (self->source.at[task].file && !self->present->at[task].file)
+        if (is_wanted(self, task))
             tasks[count++] = task;
     qsort_r(tasks, count, sizeof *tasks, compare_places, self->source.at);
     trm_status status = TRM_OK;
@@ -132,18 +174,38 @@ static trm_status write_results(adoption *self)
     return status == TRM_OK ? flush(self, true) : status;
 }
 
-static trm_status adopt_results(adoption *self)
+static void leave_out(adoption *self, trm_hash key)
 {
-    char path[PATH_BYTES], aside[PATH_BYTES];
+    uint8_t bytes[TRM_ENTRY_HEAD_BYTES];
+    trm_entry_head_encode(&(trm_entry_head){.key = key, .wall_ms = self->now_ms, .flags = TRM_ENTRY_LEFT_OUT},
+                          bytes);
+    trm_put_bytes(&self->pending, bytes, sizeof bytes);
+}
+
+static trm_status write_left_out(adoption *self)
+{
+    const trm_writer *others = &self->source.others;
+    for (size_t i = 0; i < others->len / sizeof(trm_hash); i++)
+        leave_out(self, ((const trm_hash *)(const void *)others->data)[i]);
+    for (uint32_t task = 0; task < self->source.count; task++)
+        if (!holds(self, self->source.at[task].list))
+            leave_out(self, self->source.keys[task].watched);
+    return flush(self, true);
+}
+
+/* Makes `path` appear whole. */
+static trm_status write_file(adoption *self, const char *path, trm_status (*write_all)(adoption *self))
+{
+    char aside[PATH_BYTES];
     trm_fs *fs = self->dir->fs;
-    uint64_t id = (uint32_t)trm_clock_entropy() | 1;
-    trm_reuse_path(path, self->dir, TRM_RESULTS_PATH, self->present->version, id);
-    trm_reuse_path(aside, self->dir, TRM_VERSION_DIR "/adopted.%" PRIx64 ".new", self->present->version, id);
+    self->written = self->synced = 0;
+    trm_reuse_path(aside, self->dir, TRM_VERSION_DIR "/adopted.%" PRIx64 ".new", self->present->version,
+                   trm_clock_entropy());
     trm_status status = fs->ops->open(
         fs, aside, TRM_FS_WRITE | TRM_FS_CREATE | TRM_FS_EXCLUSIVE | TRM_FS_SHARED, &self->out, self->err);
     if (status != TRM_OK)
         return status == TRM_AGAIN ? TRM_EIO : status;
-    status = write_results(self);
+    status = write_all(self);
     fs->ops->close(self->out);
     if (status == TRM_OK)
         status = fs->ops->rename(fs, aside, path, self->err);
@@ -153,48 +215,113 @@ static trm_status adopt_results(adoption *self)
     return status;
 }
 
+static trm_status add_results_file(adoption *self, uint64_t version, trm_status (*write_all)(adoption *self))
+{
+    char path[PATH_BYTES];
+    uint64_t id = (uint32_t)trm_clock_entropy() | 1;
+    return write_file(self, trm_reuse_path(path, self->dir, TRM_RESULTS_PATH, version, id), write_all);
+}
+
 /* ---- States ---- */
+
+/* Copies self->in from self->state_begin on, after the list that is pending. */
+static trm_status write_state(adoption *self)
+{
+    static uint8_t piece[FLUSH_BYTES];
+    trm_status status = TRM_OK;
+    size_t got = sizeof piece;
+    for (uint64_t at = self->state_begin; status == TRM_OK && got == sizeof piece; at += got) {
+        status = self->dir->fs->ops->read_at(self->in, at, piece, sizeof piece, &got, self->err);
+        if (status != TRM_OK)
+            break;
+        trm_put_bytes(&self->pending, piece, got);
+        status = flush(self, got < sizeof piece);
+    }
+    return status;
+}
+
+/* Its list gets the flag by which the task knows that the state may have another layout. */
+static trm_status adopt_state(adoption *self, uint32_t task, const char *from, const char *to)
+{
+    trm_fs *fs = self->dir->fs;
+    const trm_entry_head *head = &self->entry.head;
+    close_input(self);
+    trm_status status = fs->ops->open(fs, from, TRM_FS_READ | TRM_FS_CONTESTED, &self->in, self->err);
+    if (status != TRM_OK)
+        return status;
+    bool has_list = trm_entry_read_bytes(&self->entry, self->in, 0, NULL) == TRM_OK;
+    uint32_t list = has_list ? trm_use_check_add(&self->check, head, self->entry.bytes.data, false) : 0;
+    if (!holds(self, list))
+        return TRM_OK;
+    self->state_begin = has_list ? TRM_ENTRY_HEAD_BYTES + head->len : 0;
+    if (list)
+        trm_use_check_put_renewed(&self->check, list, head->key, TRM_ENTRY_ADOPTED, &self->pending);
+    else
+        trm_use_list_encode(&(trm_use_list){0}, (trm_hash){0}, TRM_ENTRY_USES | TRM_ENTRY_ADOPTED,
+                            &(trm_writer){0}, &self->pending);
+    trm_int_map_put(&self->has_state, task + 1ull, 1);
+    self->counts->states++;
+    return write_file(self, to, write_state);
+}
 
 static trm_status adopt_state_file(void *context, uint32_t task, const char *name, uint64_t place,
                                    const char *suffix)
 {
     adoption *self = context;
-    const trm_reuse_task *has = &self->present->at[task];
-    char from[PATH_BYTES], to[PATH_BYTES], own[TRM_STATE_KEY_BYTES];
-    if (has->file || has->has_state || self->source.at[task].file || strstr(suffix, ".new"))
+    char dir[PATH_BYTES], from[PATH_BYTES], to[PATH_BYTES];
+    bool has_result = self->source.at[task].file && holds(self, self->source.at[task].list);
+    if (trm_reuse_task_has_work(&self->present->at[task]) || has_result || strstr(suffix, ".new"))
         return TRM_OK;
-    trm_task_key key = adopted_key(self, task, place);
-    trm_reuse_state_name(own, &key);
     trm_reuse_path(from, self->dir, TRM_VERSION_DIR "/" TRM_TASK_STATES_NAME "/%s", self->source.version,
                    name);
-    trm_reuse_path(to, self->dir, TRM_VERSION_DIR "/" TRM_TASK_STATES_NAME "/%s%s", self->present->version,
-                   own, suffix);
-    if (strcmp(from, to) == 0) /* the listing has met what this has just made */
-        return TRM_OK;
-    trm_status status = trm_reuse_share_file(self->dir->fs, from, to, self->err);
-    if (status == TRM_OK && !*suffix)
-        self->counts->states++;
+    trm_reuse_path(dir, self->dir, TRM_VERSION_DIR "/" TRM_TASK_STATES_NAME, self->present->version);
+    trm_fs_path(to, "%s/%.33s%016" PRIx64 "%s", dir, name, adopted_place(self, task, place), suffix);
+    trm_status status = trm_fs_make_dirs(self->dir->fs, dir, TRM_FS_SHARED, self->err);
+    if (status == TRM_OK && *suffix && strcmp(from, to) != 0)
+        status = trm_reuse_share_file(self->dir->fs, from, to, self->err);
+    if (status == TRM_OK && !*suffix && !trm_int_map_get(&self->has_state, task + 1ull))
+        status = adopt_state(self, task, from, to);
     return status == TRM_ELOST ? TRM_OK : status;
 }
 
-trm_status trm_adopt(trm_adopted *out, const trm_reuse_tasks *present, uint64_t from_version, trm_err *err)
+static trm_status adopt_all(adoption *self)
 {
-    adoption self = {.dir = present->dir, .present = present, .counts = out, .err = err};
+    trm_status status = trm_reuse_tasks_scan(&self->source, NULL, self->err);
+    if (status == TRM_OK)
+        status = trm_reuse_tasks_find_states(&self->source, self->err);
+    if (status == TRM_OK)
+        status = renew_inputs(self);
+    if (status == TRM_OK)
+        status = add_results_file(self, self->source.version, write_left_out);
+    if (status == TRM_OK)
+        status = add_results_file(self, self->present->version, write_results);
+    return status == TRM_OK ? trm_reuse_tasks_visit_states(&self->source, adopt_state_file, self, self->err)
+                            : status;
+}
+
+trm_status trm_adopt(trm_adopted *out, const trm_adoption *how, trm_err *err)
+{
+    const trm_reuse_tasks *present = how->present;
+    adoption self = {.dir = present->dir,
+                     .how = how,
+                     .present = present,
+                     .check.world = *how->world,
+                     .now_ms = trm_clock_wall_ms(),
+                     .counts = out,
+                     .err = err};
     self.source = (trm_reuse_tasks){.dir = present->dir,
-                                    .version = from_version,
+                                    .version = how->from_version,
                                     .keys = present->keys,
                                     .count = present->count,
-                                    .ignores_places = true};
+                                    .check = &self.check,
+                                    .to_adopt = true};
     *out = (trm_adopted){0};
-    trm_status status = trm_reuse_tasks_scan(&self.source, NULL, err);
-    if (status == TRM_OK)
-        status = adopt_results(&self);
-    if (status == TRM_OK)
-        status = trm_reuse_tasks_visit_states(&self.source, adopt_state_file, &self, err);
-    if (self.in)
-        self.dir->fs->ops->close(self.in);
+    trm_status status = adopt_all(&self);
+    close_input(&self);
     trm_writer_close(&self.pending);
     trm_writer_close(&self.entry.bytes);
+    trm_int_map_close(&self.has_state);
+    trm_use_check_close(&self.check);
     trm_reuse_tasks_close(&self.source);
     return status;
 }

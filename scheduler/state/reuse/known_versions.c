@@ -2,8 +2,8 @@
 #include "scheduler/state/reuse/known_versions.h"
 
 #include "jobs/model/names.h"
-#include "jobs/reuse/launch_list.h"
 #include "runtime/base/clock.h"
+#include "scheduler/state/old_parameters.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -15,60 +15,47 @@
 
 /* ---- Differences ---- */
 
+typedef struct comparison {
+    const trm_reuse_dir *dir;
+    const trm_spec *spec;
+    const trm_code_version *then, *now;
+    bool differs;
+    void (*say)(void *context, const char *clause);
+    void *context;
+} comparison;
+
 static bool is_file(const trm_version_part *part)
 {
     return part->kind == TRM_VERSION_FILE || part->kind == TRM_VERSION_DIRECTORY;
 }
 
-static bool is_written(const trm_reuse_dir *dir, const trm_version_part *part)
+static bool is_same_file(const comparison *self, const trm_version_part *then)
 {
-    return is_file(part) && trm_reuse_is_written(dir, part->name);
-}
-
-typedef struct comparison {
-    const trm_reuse_dir *dir;
-    bool is_beginning; /* a launch uses the version, but no task has told yet which files the job writes */
-    bool differs;
-} comparison;
-
-static bool may_be_written(const trm_version_part *then, const trm_version_part *now)
-{
-    if (!now || !is_file(now))
-        return false;
-    return !then || !then->bytes;
+    return then && is_file(then) && trm_old_parameter_holds(then, self->then, self->dir, self->spec);
 }
 
 static void note_difference(void *context, const trm_version_part *then, const trm_version_part *now)
 {
     comparison *self = context;
-    if (self->differs || (self->is_beginning && may_be_written(then, now)))
-        return;
-    self->differs = !is_written(self->dir, now ? now : then);
+    self->differs = self->differs || !is_same_file(self, then);
 }
-
-typedef struct explanation {
-    const trm_reuse_dir *dir;
-    const trm_code_version *then, *now;
-    void (*say)(void *context, const char *clause);
-    void *context;
-} explanation;
 
 static void explain(void *context, const trm_version_part *then, const trm_version_part *now)
 {
-    const explanation *self = context;
+    const comparison *self = context;
     const trm_version_part *part = now ? now : then;
     trm_err clause;
     bool is_rules = part->kind == TRM_VERSION_OPTIONS && strcmp(part->name, TRM_VERSION_RULES_NAME) == 0;
-    if (is_written(self->dir, part) || (is_rules && !now))
+    if (is_same_file(self, then) || (is_rules && !now))
         return;
     if (is_rules)
         trm_err_set(&clause, TRM_EOUTPUT, "the store does not say whether TRIREME_DEFAULTS was set for them");
     else if (part->kind != TRM_VERSION_OPTIONS ||
              !trm_settings_differ(self->then->settings, self->now->settings, &clause))
         trm_err_set(&clause, TRM_EOUTPUT, "%s %s", part->shown,
-                    !then ? "is new"
-                    : now ? "has changed"
-                          : "is gone");
+                    !then                  ? "is new"
+                    : now || is_file(then) ? "has changed"
+                                           : "is gone");
     self->say(self->context, clause.text);
 }
 
@@ -77,7 +64,7 @@ void trm_known_versions_explain(const trm_known_versions *self, const trm_reuse_
                                 void *context)
 {
     trm_code_version_compare(&self->other.code, now, explain,
-                             &(explanation){dir, &self->other.code, now, say, context});
+                             &(comparison){dir, self->spec, &self->other.code, now, false, say, context});
 }
 
 /* ---- Finding ---- */
@@ -87,7 +74,6 @@ typedef struct finding {
     const trm_reuse_dir *dir;
     const trm_code_version *now;
     uint64_t new_id;
-    trm_int_map in_use; /* by version */
     trm_err *err;
 } finding;
 
@@ -145,8 +131,7 @@ static trm_status read_version(const trm_reuse_dir *dir, trm_known_version *know
 
 static bool is_present(const finding *it, const trm_known_version *known)
 {
-    bool is_in_use = trm_int_map_get(&it->in_use, known->id);
-    comparison found = {.dir = it->dir, .is_beginning = is_in_use && !known->has_work};
+    comparison found = {.dir = it->dir, .spec = it->self->spec, .then = &known->code};
     if (known->id == it->new_id || !known->is_described)
         return known->id == it->new_id;
     trm_code_version_compare(&known->code, it->now, note_difference, &found);
@@ -180,20 +165,11 @@ static trm_status take_name(const char *name, void *context)
     return status;
 }
 
-static void note_launch(void *context, const trm_listed_launch *launch)
-{
-    finding *it = context;
-    if (launch->is_live && launch->claims.version)
-        trm_int_map_put(&it->in_use, launch->claims.version, 1);
-}
-
 trm_status trm_known_versions_find(trm_known_versions *self, const trm_reuse_dir *dir,
                                    const trm_code_version *now, trm_err *err)
 {
     finding it = {.self = self, .dir = dir, .now = now, .new_id = id_of(now), .err = err};
-    trm_launch_list_visit(dir, NULL, note_launch, &it, NULL);
     trm_status status = trm_reuse_list(dir, dir->path, take_name, &it, err);
-    trm_int_map_close(&it.in_use);
     if (!self->present.id)
         self->present.id = it.new_id;
     return status;
@@ -227,4 +203,26 @@ trm_status trm_known_versions_use(const trm_known_versions *self, const trm_reus
     trm_frame_begin(&content, TRM_FRAME_REUSE_USED);
     trm_put_u64(&content, now_ms > self->other.used_ms ? now_ms : self->other.used_ms + 1);
     return trm_reuse_file_write(dir->fs, trm_reuse_path(path, dir, USED_PATH, id), &content, err);
+}
+
+typedef struct emptying {
+    const trm_reuse_dir *dir;
+    trm_err *err;
+} emptying;
+
+static trm_status remove_version(const char *name, void *context)
+{
+    const emptying *it = context;
+    char path[PATH_BYTES];
+    uint64_t id;
+    if (!trm_reuse_read_id(name, &id) || name[16])
+        return TRM_OK;
+    return trm_fs_remove_tree(it->dir->fs, trm_reuse_path(path, it->dir, TRM_VERSION_DIR, id), it->err);
+}
+
+trm_status trm_known_versions_remove(trm_known_versions *self, const trm_reuse_dir *dir, trm_err *err)
+{
+    self->present.has_work = self->present.is_described = false;
+    trm_status status = trm_reuse_list(dir, dir->path, remove_version, &(emptying){dir, err}, err);
+    return status == TRM_OK ? dir->fs->ops->sync_dir(dir->fs, dir->path, err) : status;
 }

@@ -13,8 +13,9 @@ typedef struct trm_known_version {
     trm_code_version code;
 } trm_known_version;
 
-/* All zero at first. */
+/* Set `spec`, and zero the rest. */
 typedef struct trm_known_versions {
+    const trm_spec *spec;
     trm_known_version present; /* it has an id even if it is new */
     trm_known_version other;   /* of the rest that have work, the one that was used last */
 } trm_known_versions;
@@ -32,5 +33,8 @@ void trm_known_versions_explain(const trm_known_versions *self, const trm_reuse_
 /* Makes the present version's directory unless it exists, and notes that it is used. */
 trm_status trm_known_versions_use(const trm_known_versions *self, const trm_reuse_dir *dir,
                                   const trm_code_version *now, trm_err *err);
+
+/* Durably removes all versions, with their work. */
+trm_status trm_known_versions_remove(trm_known_versions *self, const trm_reuse_dir *dir, trm_err *err);
 
 #endif

@@ -5,12 +5,11 @@
 #include "jobs/reuse/reuse_note.h"
 #include "scheduler/state/submission.h"
 
-/* Of the files that parameters name, and of each file of a side input, so much is read. The rest is known by
- * its size and time. */
+/* Of each file of a side input, so much is read. The rest is known by its size and time. */
 #define TRM_VERSION_CONTENT_BYTES_MAX (1ull << 30)
 
-/* Fills `strings`, `files` and `code` of the empty note. Leaves out the parameters whose files the job
- * writes. Blocks. Errors: TRM_ENOMEM, TRM_EINPUT, and those of reading the coordinator's scratch. */
+/* Fills `code` of the empty note. Blocks. Errors: TRM_ENOMEM, TRM_EINPUT, and those of reading the
+ * coordinator's scratch. */
 trm_status trm_present_version_describe(trm_reuse_note *note, const trm_reuse_dir *dir, const trm_spec *spec,
                                         const trm_submission *submission, trm_err *err);
 

@@ -1,8 +1,12 @@
 /* See reuse_launch.h. */
+#include "config.h" /* system extensions, before any header of the system */
+
 #include "scheduler/state/reuse/reuse_launch.h"
 
 #include "jobs/model/names.h"
 #include "jobs/model/warnings/warning_policy.h"
+#include "jobs/reuse/job_uses.h"
+#include "runtime/base/clock.h"
 #include "runtime/base/diag.h"
 #include "scheduler/state/reuse/adoption.h"
 #include "scheduler/state/reuse/known_versions.h"
@@ -13,6 +17,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
 #define CLAUSES_SHOWN_MAX 3u
 
@@ -23,7 +28,11 @@ struct trm_reuse_launch {
     trm_task_keys keys;
     trm_known_versions versions;
     trm_reuse_tasks stored;
-    uint32_t with_state, misplaced; /* tasks without a result */
+    trm_use_check check;
+    uint32_t with_state, misplaced, stale; /* tasks without a result */
+    uint32_t unlisted;                     /* results of another job, whose inputs nobody has watched */
+    bool has_unlisted, awaits_check, has_failed_check;
+    char changes[600]; /* of the stale tasks' inputs */
 };
 
 static const char *plural(uint32_t count)
@@ -59,29 +68,64 @@ static trm_status read_keys(trm_reuse_launch *self, trm_err *err)
     return status;
 }
 
+/* Stored jobs have this value in their identity. Returns 0 without memory. */
+static uint64_t hash_job(const trm_reuse_launch *self)
+{
+    bool by_content = self->of.submission->metadata.job[0].by_content;
+    trm_writer all = {0};
+    for (const trm_task_key *key = self->keys.at; key < self->keys.at + self->keys.count; key++) {
+        const uint64_t facts[] = {key->hash.low, key->hash.high, by_content ? 0 : key->place, key->content};
+        trm_put_bytes(&all, facts, sizeof facts);
+    }
+    uint64_t job = trm_hash_more((trm_hash){.low = self->note.version}, all.data, all.len).low | 1;
+    job = trm_writer_ok(&all) ? job : 0;
+    trm_writer_close(&all);
+    return job;
+}
+
+static void count_work(trm_reuse_launch *self)
+{
+    bool has_users_word = !self->of.spec->reuse.is_default || self->of.spec->unwatched.is_all;
+    for (uint32_t task = 0; task < self->keys.count; task++) {
+        const trm_reuse_task *at = &self->stored.at[task];
+        bool is_unlisted = at->file && !at->list && !has_users_word;
+        self->with_state += at->has_state && !at->file;
+        self->misplaced += !trm_reuse_task_has_work(at) && at->has_moved;
+        self->stale += !trm_reuse_task_has_work(at) && !at->has_moved && at->is_stale;
+        self->unlisted += is_unlisted && !at->is_own;
+        self->has_unlisted |= is_unlisted;
+        self->awaits_check |= trm_reuse_task_needs_check(&self->stored, task);
+        self->has_failed_check |= at->is_adopted && at->wall_ms <= self->stored.differed_ms;
+    }
+    trm_use_check_say_changes(&self->check, self->changes, sizeof self->changes);
+}
+
 static trm_status look_up(trm_reuse_launch *self, trm_err *err)
 {
     trm_reuse_note *note = &self->note;
     snprintf(note->dir, sizeof note->dir, "%s", self->dir.path);
     note->dir_id = self->dir.id;
     note->version = self->versions.present.id;
-    note->job = trm_hash_more((trm_hash){.low = note->version}, self->keys.at,
-                              self->keys.count * sizeof *self->keys.at)
-                    .low |
-                1;
+    note->job = hash_job(self);
+    if (!note->job)
+        return trm_err_set(err, TRM_ENOMEM, "no memory for the keys of %u tasks", self->keys.count);
     self->stored = (trm_reuse_tasks){.dir = &self->dir,
                                      .version = note->version,
                                      .job = note->job,
                                      .keys = self->keys.at,
-                                     .count = self->keys.count};
-    trm_status status = trm_reuse_tasks_scan(&self->stored, NULL, err);
+                                     .count = self->keys.count,
+                                     .check = &self->check};
+    trm_use_world *world = &self->check.world;
+    trm_status status = trm_use_world_open(world, self->of.spec->unwatched.names, self->of.fs,
+                                           self->of.submission->run_store, err);
+    trm_put_bytes(&note->variables, world->variables.data, world->variables.len);
+    if (status == TRM_OK)
+        status = trm_reuse_tasks_scan(&self->stored, NULL, err);
     if (status == TRM_OK)
         status = trm_reuse_tasks_find_states(&self->stored, err);
-    for (uint32_t task = 0; status == TRM_OK && task < self->keys.count; task++) {
-        const trm_reuse_task *at = &self->stored.at[task];
-        self->with_state += at->has_state && !at->file;
-        self->misplaced += trm_reuse_task_is_misplaced(at);
-    }
+    if (status == TRM_OK)
+        count_work(self);
+    trm_use_check_close(&self->check);
     return status;
 }
 
@@ -102,33 +146,51 @@ static void add_clause(void *context, const char *clause)
     self->count++;
 }
 
-static trm_status refuse_version(const trm_reuse_launch *self, trm_err *err)
+static const char *place_of_results(const trm_reuse_launch *self)
 {
-    clauses found = {0};
-    trm_known_versions_explain(&self->versions, &self->dir, &self->note.code, add_clause, &found);
-    return trm_err_set(err, TRM_EOUTPUT,
-                       "the results in '%.200s' are of another version, because %s: if they still hold, run "
-                       "this command once with --adopt; otherwise " TRM_REUSE_START_AGAIN,
-                       self->dir.path, found.text);
+    const trm_spec *spec = self->of.spec;
+    return spec->reuse.is_default && spec->reuse.output ? spec->reuse.output : self->dir.path;
+}
+
+static trm_status refuse(const trm_reuse_launch *self, const char *cause, const char *detail, trm_err *err)
+{
+    return trm_err_set(
+        err, TRM_EOUTPUT,
+        "the results in '%.200s' %s%s: if they still hold, run this command once with --adopt; otherwise %s",
+        place_of_results(self), cause, detail, trm_reuse_start_again(self->of.spec));
+}
+
+static bool is_all_stale(const trm_reuse_launch *self)
+{
+    return self->stale && !self->stored.found && !self->with_state && !self->misplaced;
 }
 
 static trm_status judge(const trm_reuse_launch *self, trm_err *err)
 {
-    if (!self->versions.present.has_work && self->versions.other.id)
-        return refuse_version(self, err);
-    if (self->misplaced)
-        return trm_err_set(err, TRM_EOUTPUT,
-                           "'%.200s' has the work of %u task%s whose index, count, path or offset has "
-                           "changed: if map uses none of these, give the job .by_content = true, and run "
-                           "this command once with --adopt; otherwise " TRM_REUSE_START_AGAIN,
-                           self->dir.path, self->misplaced, plural(self->misplaced));
-    if (self->stored.has_changed_result)
-        trm_warn_named(TRM_CHANGED_RESULT_TEXT " [changed-result]");
+    const trm_spec *spec = self->of.spec;
+    clauses found = {0};
+    if (!self->versions.present.has_work && self->versions.other.id) {
+        trm_known_versions_explain(&self->versions, &self->dir, &self->note.code, add_clause, &found);
+        return refuse(self, "are of another version, because ", found.text, err);
+    }
+    if (is_all_stale(self))
+        return refuse(self, "are all out of date, because ", self->changes, err);
+    if (self->misplaced > self->stored.found + self->with_state)
+        return refuse(self, "are of tasks that may have read their index, count, path or offset, ",
+                      "which have changed", err);
+    if (self->unlisted)
+        return refuse(self, "were computed unwatched, for other records, ",
+                      "so nothing shows whether a file has changed too", err);
+    if (self->has_failed_check && !trm_warning_is_allowed(&spec->warnings, "changed-result"))
+        return trm_err_set(err, TRM_EOUTPUT, TRM_CHANGED_RESULT_TEXT, trm_reuse_start_again(spec));
+    if (self->has_failed_check)
+        trm_warn_named(TRM_CHANGED_RESULT_TEXT, trm_reuse_start_again(spec));
     return TRM_OK;
 }
 
 /* ---- The job's identity ---- */
 
+/* A changed file that a command names would not show in results without a list. */
 static bool has_same_store(const trm_reuse_launch *self, const char *state_dir)
 {
     trm_reuse_note *then = calloc(1, sizeof *then);
@@ -136,6 +198,7 @@ static bool has_same_store(const trm_reuse_launch *self, const char *state_dir)
         return false;
     bool is_same = trm_reuse_note_load(then, self->of.fs, state_dir, NULL) == TRM_OK;
     is_same &= strcmp(then->dir, self->dir.path) == 0 || (then->dir_id && then->dir_id == self->dir.id);
+    is_same &= !(self->has_unlisted && self->of.spec->has_commands && then->job == self->note.job);
     trm_reuse_note_close(then);
     free(then);
     return is_same;
@@ -156,6 +219,11 @@ static void identify(const trm_reuse_launch *self)
         submission->may_replace = has_same_store(self, trm_fs_path(old, "%s/" TRM_OLD_NAME, state_dir));
 }
 
+static bool may_empty_store(const trm_spec *spec)
+{
+    return spec->overwrite && spec->reuse.is_default && !spec->reuse.helps && !spec->reuse.is_partial;
+}
+
 trm_status trm_reuse_launch_create(trm_reuse_launch **out, const trm_reuse_launch_config *config,
                                    trm_err *err)
 {
@@ -163,6 +231,7 @@ trm_status trm_reuse_launch_create(trm_reuse_launch **out, const trm_reuse_launc
     if (!self)
         return trm_err_set(err, TRM_ENOMEM, "no memory for --reuse");
     self->of = *config;
+    self->versions.spec = config->spec;
     trm_status status = open_store(self, err);
     if (status == TRM_OK)
         status = read_keys(self, err);
@@ -175,7 +244,9 @@ trm_status trm_reuse_launch_create(trm_reuse_launch **out, const trm_reuse_launc
     if (status != TRM_OK || config->spec->reuse.adopts)
         return status;
     identify(self);
-    return judge(self, err);
+    status = judge(self, err);
+    config->submission->cannot_resume = status != TRM_OK;
+    return may_empty_store(config->spec) ? TRM_OK : status;
 }
 
 void trm_reuse_launch_destroy(trm_reuse_launch *self)
@@ -183,6 +254,7 @@ void trm_reuse_launch_destroy(trm_reuse_launch *self)
     if (!self)
         return;
     trm_reuse_tasks_close(&self->stored);
+    trm_use_world_close(&self->check.world);
     trm_known_versions_close(&self->versions);
     trm_task_keys_close(&self->keys);
     trm_reuse_note_close(&self->note);
@@ -201,35 +273,49 @@ static void say_adopted(const trm_reuse_launch *self, const trm_adopted *taken)
     uint32_t tasks = self->keys.count;
     trm_info("adopted the results of %u of %u map task%s; the same command without --adopt computes the "
              "remaining %u",
-             taken->results, tasks, plural(tasks), tasks - taken->results - self->stored.found);
+             taken->results, tasks, plural(tasks),
+             tasks - taken->results - (self->stored.found - self->unlisted));
     if (taken->states)
         trm_info("adopted %u saved state%s too: the kernel must have kept their layout", taken->states,
                  plural(taken->states));
-    if (self->stored.found && !self->misplaced)
-        trm_info("%u had results already, and this takes none back: to undo an earlier --adopt, remove the "
-                 "output and '%s/" TRM_VERSION_DIR "/" TRM_RESULTS_PREFIX "00000000'*",
-                 self->stored.found, self->dir.path, self->note.version);
+}
+
+static void say_source(const trm_reuse_launch *self)
+{
+    const trm_known_version *from = &self->versions.other;
+    char when[32];
+    time_t seconds = (time_t)(from->used_ms / 1000);
+    strftime(when, sizeof when, "%F %T", localtime_r(&seconds, &(struct tm){0}));
+    trm_info("adopting from the version " TRM_VERSION_DIR ", last used at %s", from->id, when);
+    trm_known_versions_explain(&self->versions, &self->dir, &self->note.code, say_clause, NULL);
 }
 
 trm_status trm_reuse_launch_adopt(trm_reuse_launch *self, trm_err *err)
 {
-    const trm_known_version *from = self->misplaced ? &self->versions.present : &self->versions.other;
+    bool is_within = self->misplaced || self->unlisted || is_all_stale(self);
+    const trm_known_version *from = is_within ? &self->versions.present : &self->versions.other;
+    const trm_adoption how = {.present = &self->stored,
+                              .from_version = from->id,
+                              .world = &self->check.world,
+                              .by_content = self->of.submission->metadata.job[0].by_content,
+                              .takes_any_change = is_all_stale(self),
+                              .takes_unlisted = self->unlisted > 0};
     trm_adopted taken;
     if (!from->id) {
-        trm_info("there is nothing to adopt: '%s' has no work of another version", self->dir.path);
+        trm_info("there is nothing to adopt: '%s' has no work of another version", place_of_results(self));
         return TRM_OK;
     }
-    if (!self->misplaced && from->code.rows_crc != self->note.code.rows_crc)
+    if (!is_within && from->code.rows_crc != self->note.code.rows_crc)
         return trm_err_set(
             err, TRM_EOUTPUT,
             "the results in '%.300s' have other rows or totals than the job has now, so they cannot be "
-            "adopted: restore .key, .value and .totals, or " TRM_REUSE_START_AGAIN,
-            self->dir.path);
-    if (!self->misplaced)
-        trm_known_versions_explain(&self->versions, &self->dir, &self->note.code, say_clause, NULL);
+            "adopted: restore .key, .value and .totals, or %s",
+            place_of_results(self), trm_reuse_start_again(self->of.spec));
+    if (!is_within)
+        say_source(self);
     trm_status status = trm_known_versions_use(&self->versions, &self->dir, &self->note.code, err);
     if (status == TRM_OK)
-        status = trm_adopt(&taken, &self->stored, from->id, err);
+        status = trm_adopt(&taken, &how, err);
     if (status == TRM_OK)
         say_adopted(self, &taken);
     return status;
@@ -237,15 +323,34 @@ trm_status trm_reuse_launch_adopt(trm_reuse_launch *self, trm_err *err)
 
 /* ---- Beginning ---- */
 
+/* A state has no note until its first launch has come this far. */
+static trm_status continue_life(trm_reuse_launch *self, trm_err *err)
+{
+    trm_reuse_note *then = calloc(1, sizeof *then);
+    if (!then)
+        return trm_err_set(err, TRM_ENOMEM, "no memory for the job's store");
+    trm_status status = trm_reuse_note_load(then, self->of.fs, self->of.spec->state_dir, err);
+    self->note.life = then->life ? then->life : trm_clock_entropy() | 1;
+    trm_reuse_note_close(then);
+    free(then);
+    if (status != TRM_ELOST)
+        return status == TRM_ECORRUPT ? TRM_OK : status;
+    return may_empty_store(self->of.spec) ? trm_known_versions_remove(&self->versions, &self->dir, err)
+                                          : TRM_OK;
+}
+
 trm_status trm_reuse_launch_save(trm_reuse_launch *self, trm_fs *state_fs, uint64_t token, trm_err *err)
 {
     const trm_spec *spec = self->of.spec;
     trm_err why = {0};
+    trm_status status = self->note.life ? TRM_OK : continue_life(self, err);
+    if (status != TRM_OK)
+        return status;
     if (!spec->reuse.is_partial &&
         trm_known_versions_use(&self->versions, &self->dir, &self->note.code, &why) != TRM_OK)
         trm_warn("this launch may store no results for later jobs: %s", why.text);
     self->note.token = token;
-    trm_status status = trm_reuse_note_save(&self->note, state_fs, spec->state_dir, err);
+    status = trm_reuse_note_save(&self->note, state_fs, spec->state_dir, err);
     return status == TRM_OK ? trm_task_keys_save(&self->keys, state_fs, spec->state_dir, err) : status;
 }
 
@@ -254,14 +359,19 @@ static void say_reused(const trm_reuse_launch *self)
     uint32_t tasks = self->keys.count, found = self->stored.found, left = tasks - found;
     char rest[128] = "";
     if (!self->versions.present.has_work) {
-        trm_info("'%s' has no results yet: computing %u map task%s", self->dir.path, tasks, plural(tasks));
+        if (!self->of.spec->reuse.is_default)
+            trm_info("'%s' has no results yet: computing %u map task%s", self->dir.path, tasks,
+                     plural(tasks));
         return;
     }
     if (left)
         snprintf(rest, sizeof rest, "; %u %s new, changed or unfinished%s", left, left == 1 ? "is" : "are",
                  self->stored.has_damage ? ", or lost in a damaged file" : "");
-    trm_info("reusing %u of %u map task%s from '%s'%s", found, tasks, plural(tasks), self->dir.path, rest);
-    if (!found && tasks > 1 && !self->with_state)
+    trm_info("reusing %u of %u map task%s from '%s'%s", found, tasks, plural(tasks), place_of_results(self),
+             rest);
+    if (self->stale)
+        trm_info("%u task%s will run again, because %s", self->stale, plural(self->stale), self->changes);
+    if (!found && tasks > 1 && !self->with_state && self->stored.files.count)
         trm_info("no record is the same as a stored one, byte for byte: if the list was only saved in "
                  "another form or with another header, restore it");
     if (self->with_state)
@@ -289,5 +399,6 @@ void trm_reuse_launch_begin(const trm_reuse_launch *self)
     if (self->of.spec->reuse.is_partial)
         return;
     say_reused(self);
-    withdraw_old_result(self);
+    if (!self->of.spec->overwrite && !self->awaits_check)
+        withdraw_old_result(self);
 }

@@ -7,6 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define ACCEPTED_BYTES (1u << 20) /* in one list */
+
 static trm_status load(trm_reuse_round *self, trm_err *err)
 {
     trm_reuse_note *note = calloc(1, sizeof *note);
@@ -15,6 +17,15 @@ static trm_status load(trm_reuse_round *self, trm_err *err)
     trm_status status = trm_reuse_note_load(note, self->dir.fs, self->spec->state_dir, err);
     self->claims.version = note->version;
     self->claims.job = note->job;
+    self->check.life = note->life;
+    trm_use_world *world = &self->check.world;
+    if (status == TRM_OK)
+        status = trm_use_world_open(world, self->spec->unwatched.names, self->dir.fs, "", err);
+    trm_writer_close(&world->variables);
+    world->variables = note->variables;
+    note->variables = (trm_writer){0};
+    self->accepted =
+        (trm_job_uses){.fs = self->dir.fs, .state_dir = self->spec->state_dir, .id = trm_clock_entropy()};
     trm_reuse_note_close(note);
     free(note);
     if (status == TRM_OK)
@@ -26,6 +37,7 @@ static trm_status load(trm_reuse_round *self, trm_err *err)
                                      .job = self->claims.job,
                                      .keys = self->keys.at,
                                      .count = self->keys.count,
+                                     .check = &self->check,
                                      .news = &self->news};
     trm_launch_about own = {.number = self->spec->reuse.launch};
     trm_launch_list_read(&self->dir, &own);
@@ -75,6 +87,30 @@ static void exchange_claims(trm_reuse_round *self)
         trm_debug("cannot read the claims of other launches: %s", why.text);
 }
 
+/* The inputs go in lists of their own stage, so that they are in conflict with nothing. */
+static trm_status accept_news(trm_reuse_round *self)
+{
+    trm_writer uses = {0}, entries = {0};
+    for (size_t i = 0; i < self->news.count; i++) {
+        uint32_t list = self->stored.at[self->news.at[i]].list;
+        if (list)
+            trm_use_check_accept(&self->check, list, &uses);
+        bool is_due = uses.len >= ACCEPTED_BYTES || i + 1 == self->news.count;
+        if (!is_due || !(uses.len || uses.failed))
+            continue;
+        trm_use_list_encode(&(trm_use_list){.stage = TRM_USE_STAGE_LOADING}, (trm_hash){0}, TRM_ENTRY_USES,
+                            &uses, &entries);
+        trm_writer_reset(&uses);
+    }
+    trm_status status = TRM_OK;
+    if (entries.len || entries.failed)
+        status = trm_job_uses_append(&self->accepted, &entries, true, &self->err);
+    trm_writer_close(&uses);
+    trm_writer_close(&entries);
+    const char *file = trm_use_check_find_conflict(&self->check);
+    return file ? trm_err_set(&self->err, TRM_EUSAGE, TRM_CONFLICT_TEXT, file, file) : status;
+}
+
 static void run(trm_work *work)
 {
     trm_reuse_round *self = (trm_reuse_round *)work;
@@ -86,17 +122,23 @@ static void run(trm_work *work)
         exchange_claims(self);
     if (self->drops_results) {
         trm_reuse_tasks_close(&self->stored);
+        trm_use_check_close(&self->check);
         return;
     }
     self->status = trm_reuse_tasks_scan(&self->stored, &self->recent, &self->err);
     if (!is_first && self->status != TRM_ENOMEM) /* the next round tries again */
         self->status = TRM_OK;
+    if (self->status == TRM_OK && self->news.count)
+        self->status = accept_news(self);
 }
 
 static void destroy(trm_work *work)
 {
     trm_reuse_round *self = (trm_reuse_round *)work;
     trm_reuse_tasks_close(&self->stored);
+    trm_use_check_close(&self->check);
+    trm_use_world_close(&self->check.world);
+    trm_job_uses_close(&self->accepted);
     trm_task_keys_close(&self->keys);
     TRM_VEC_CLOSE(&self->claims.ranges);
     TRM_VEC_CLOSE(&self->news);

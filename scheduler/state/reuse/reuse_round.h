@@ -1,12 +1,13 @@
 /* A leader's file operations for --reuse, as one work item (runtime/os/background.h) that runs many times:
  *
- *     write this launch's claims ─▶ read those of the others ─▶ scan the new results
+ *     write this launch's claims ─▶ read those of the others ─▶ scan the new results ─▶ note their inputs
  *
  * In this order, two launches that claim a task at once cannot both overlook it, and a task that another
  * launch has finished shows either its claim or its result. */
 #ifndef TRM_SCHEDULER_STATE_REUSE_REUSE_ROUND_H
 #define TRM_SCHEDULER_STATE_REUSE_REUSE_ROUND_H
 
+#include "jobs/reuse/job_uses.h"
 #include "jobs/reuse/launch_list.h"
 #include "jobs/reuse/reuse_note.h"
 #include "jobs/reuse/reuse_tasks.h"
@@ -19,7 +20,7 @@ typedef struct trm_reuse_round {
     trm_launch_claims claims; /* the caller sets its ranges */
     bool drops_results;       /* the caller sets it once it needs `stored` no more, which is large */
     /* Results. `keys` stays as it is after the first round. */
-    trm_status status;
+    trm_status status; /* TRM_EUSAGE: tasks are in conflict */
     trm_err err;
     trm_task_keys keys;
     trm_reuse_tasks stored;
@@ -32,6 +33,8 @@ typedef struct trm_reuse_round {
     const trm_spec *spec;
     trm_reuse_dir dir;
     trm_int_map over, recent;
+    trm_use_check check;
+    trm_job_uses accepted;
 } trm_reuse_round;
 
 /* Borrows its arguments. Returns NULL without memory. */

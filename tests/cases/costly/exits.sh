@@ -49,7 +49,8 @@ static int map(trm_task *task, const trm_record *none)
     trm_emit_u64(task, "", 0, task->index);
     return 0;
 }
-TRM_JOB(library, .key = "", .in = {{.input = TRM_NONE, .map = map, .value = "u", .fold = trm_sum}});
+TRM_JOB(library, .key = "", .in = {{.input = TRM_NONE, .map = map, .value = "u", .fold = trm_sum}},
+        .same_process = true);
 END
 
 # Like a main that has become a function, it works once in a process. The record "bad" never works.
@@ -66,7 +67,7 @@ static int map(trm_task *task, const trm_record *line)
     trm_emit(task, "", 0, line->data, line->len);
     return 0;
 }
-TRM_JOB(once, .key = "", .in = {{.map = map, .task_records = 1}});
+TRM_JOB(once, .key = "", .in = {{.map = map, .task_records = 1}}, .same_process = true);
 END
 cd "$OLDPWD" || exit
 library="trireme run --strict $work/library.so --tasks 6 --speculate off -o out"
@@ -145,7 +146,7 @@ static int map(trm_task *task, const trm_record *none)
 TRM_JOB(notes, .in = {{.input = TRM_NONE, .map = map}});
 END
     gfortran -fPIC -shared -I"$srcdir/jobs" note.f90 k.c -o k.so
-    exits 0 trireme run ./k.so --tasks 3 --executors 1 --speculate off -o out
+    exits 0 trireme run ./k.so --same-process --tasks 3 --executors 1 --speculate off -o out
     holds fort.7 '0\n1\n2\n'
 }
 
@@ -184,7 +185,7 @@ case_the_first_of_several_records_is_not_blamed_for_the_second() {
     seq 5 >in
     exits 1 $once --task-records 5 --skip-bad-records --max-attempts 1 -o -
     never_says 'record . of map task 0 is skipped'
-    says 'at the second record .*task_records = 1 and .new_process'
+    says 'at the second record .*task_records = 1'
 }
 
 run_cases

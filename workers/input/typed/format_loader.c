@@ -4,6 +4,7 @@
 #include "workers/input/typed/format_loader.h"
 
 #include "jobs/plan/module_files.h"
+#include "runtime/os/own_calls.h"
 
 #include <dlfcn.h>
 #include <pthread.h>
@@ -95,11 +96,14 @@ static void *open_apart(const char *path)
  * In a namespace of its own, the module gets those that it was linked with. */
 void *trm_module_open(const char *path, trm_err *err)
 {
+    trm_own_calls_pause(true);
     void *handle = dlopen(path, RTLD_LAZY | RTLD_LOCAL);
-    if (handle)
-        return handle;
-    trm_err_set(err, TRM_EINPUT, "%s", dlerror());
-    return open_apart(path);
+    if (!handle) {
+        trm_err_set(err, TRM_EINPUT, "%s", dlerror());
+        handle = open_apart(path);
+    }
+    trm_own_calls_pause(false);
+    return handle;
 }
 
 static trm_status check_format(const trm_file_format *format, const char *path, trm_err *err)

@@ -1,5 +1,6 @@
 /* trm_enter_dir and trm_keep_file of trireme.h. task_run.c takes the files and removes the directories. */
 #include "jobs/model/names.h"
+#include "workers/task/files/private_files.h"
 #include "workers/task/saving/save_calls.h"
 #include "workers/task/tables/input_table.h"
 
@@ -30,11 +31,8 @@ const char *trm_enter_dir(trm_task *task)
     trm_attempt *self = attempt_of(task);
     trm_executor_env *env = self->env;
     trm_err why;
-    if (env->files.has_shared)
-        reject_kernel(
-            self, "trm_keep_file was given a file in the directory that all tasks share: call trm_enter_dir "
-                  "before it");
     trm_attempt_restore(self);
+    trm_private_files_give_way(env, true);
     trm_task_files_expect_dirs(&env->files, trm_executor_host_store(env));
     trm_status status = trm_task_dirs_enter(&env->files.dirs, env->run_store, env->executor, &why);
     if (status != TRM_OK)
@@ -63,15 +61,10 @@ void trm_keep_file(trm_task *task, const char *file, const char *name)
     check_output(self);
     if (!file || !name)
         trm_attempt_reject(self, "trm_keep_file was given NULL in place of a file or a name");
+    trm_private_files_give_way(self->env, false);
     trm_status status = trm_task_files_add(files, &added, file, name, &why);
     if (status != TRM_OK)
         fail(self, status, &why);
-    if (file[0] != '/' && !files->dirs.entered && !files->has_shared) {
-        files->has_shared = true;
-        trm_warning(
-            task, "a kept file is in the working directory, where other tasks and attempts may write it too: "
-                  "call trm_enter_dir first [shared-file]");
-    }
     if (added.path && trm_saved_files_lack(&self->saving.files, files, added.path))
         trm_warning(
             task,

@@ -97,6 +97,31 @@ trm_status trm_task_dirs_enter(trm_task_dirs *self, const char *run_store, uint3
     return self->entered++ ? enter_another(run_store, executor, err) : enter(self->first, err);
 }
 
+trm_status trm_task_dirs_enter_private(trm_task_dirs *self, char root[PATH_MAX], const char *run_store,
+                                       uint32_t executor, const char *launch_dir, trm_err *err)
+{
+    char path[PATH_MAX], *made = NULL;
+    trm_status status = note_left(self, err);
+    if (status == TRM_OK)
+        status = make(&made, run_store, executor, err);
+    if (status != TRM_OK)
+        return status;
+    size_t len = strlen(made);
+    trm_fs_path(path, "%s%s", made, launch_dir[1] ? launch_dir : "");
+    free(made);
+    self->first = strdup(path);
+    if (!self->first)
+        return trm_err_set(err, TRM_ENOMEM, "no memory for the task's directory");
+    for (size_t end = len; self->first[end];) { /* a failure shows when it is entered */
+        end += 1 + strcspn(self->first + end + 1, "/");
+        snprintf(path, sizeof path, "%.*s", (int)end, self->first);
+        trm_fs_posix()->ops->make_dir(trm_fs_posix(), path, TRM_FS_SHARED, NULL);
+    }
+    status = enter(self->first, err);
+    snprintf(root, PATH_MAX, "%.*s", (int)len, self->first);
+    return status;
+}
+
 const char *trm_task_dirs_relative(const trm_task_dirs *self, const char *path)
 {
     size_t len = self->first ? strlen(self->first) : 0;

@@ -6,6 +6,8 @@
 
 #include "runtime/base/status.h"
 
+#include <linux/limits.h>
+
 /* All zero: the attempt has none. */
 typedef struct trm_task_dirs {
     char *first;      /* the path of its first directory, without links; NULL: not made yet */
@@ -20,6 +22,10 @@ trm_status trm_task_dirs_make_first(trm_task_dirs *self, const char *run_store, 
                                     trm_err *err);
 /* Enters the first directory, and at each further call a new one. The same errors. */
 trm_status trm_task_dirs_enter(trm_task_dirs *self, const char *run_store, uint32_t executor, trm_err *err);
+/* Makes `root`, which stands for "/", and enters its `launch_dir` as the first directory. That does not count
+ * in `entered`. The same errors. */
+trm_status trm_task_dirs_enter_private(trm_task_dirs *self, char root[PATH_MAX], const char *run_store,
+                                       uint32_t executor, const char *launch_dir, trm_err *err);
 /* Returns the part of an absolute path that follows the first directory, or NULL if it is elsewhere. */
 const char *trm_task_dirs_relative(const trm_task_dirs *self, const char *path);
 /* Goes back to `left`, and zeroes `self`. The directories stay. */

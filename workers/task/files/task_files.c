@@ -5,6 +5,7 @@
 
 #include "jobs/model/names.h"
 #include "runtime/os/descriptors.h"
+#include "runtime/os/file_changes.h"
 #include "runtime/os/file_copy.h"
 #include "runtime/os/shared_files.h"
 #include "workers/task/files/full_scratch.h"
@@ -194,6 +195,11 @@ static trm_status copy(trm_task_files *self, trm_fs *fs, int from, const char *n
 {
     trm_fs_source source = {.fd = from};
     trm_status status = trm_fs_copy(fs, &source, path, TRM_FS_TRUNCATE | TRM_FS_SHARED | TRM_FS_SYNCED, err);
+    struct stat about;
+    if (status == TRM_OK && self->is_automatic && fstat(from, &about) == 0) {
+        about.st_mode |= S_IRUSR;
+        trm_file_give_attributes(path, &about); /* some file systems have none */
+    }
     trm_kept_file kept = {.bytes = source.bytes, .crc = source.crc};
     snprintf(kept.name, sizeof kept.name, "%s", name);
     trm_kept_file_encode(&kept, &self->list);
@@ -254,7 +260,7 @@ trm_status trm_task_files_take(trm_task_files *self, trm_kept_list *out, trm_fs 
 void trm_task_files_end(trm_task_files *self, const char *run_store, uint32_t executor)
 {
     trm_writer_reset(&self->text);
-    self->has_shared = false;
+    self->is_automatic = false;
     if (!self->has_dirs)
         return;
     self->has_dirs = false;
@@ -264,7 +270,6 @@ void trm_task_files_end(trm_task_files *self, const char *run_store, uint32_t ex
 
 void trm_task_files_close(trm_task_files *self)
 {
-    assert(!self->has_dirs);
     trm_writer_close(&self->text);
     trm_writer_close(&self->list);
 }

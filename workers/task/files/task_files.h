@@ -18,7 +18,7 @@ typedef struct trm_task_file {
 typedef struct trm_task_files {
     trm_task_dirs dirs;
     bool has_dirs;      /* some are to be removed, which another process may have made */
-    bool has_shared;    /* a file is in the working directory of all tasks */
+    bool is_automatic;  /* they are what a case has left (private_files.h) */
     uint64_t full_mark; /* with `has_dirs`: trm_full_mark before the first was made */
     trm_writer text;    /* for each file its path and its name, with their zero bytes */
     trm_writer list;    /* of the last trm_task_files_take */

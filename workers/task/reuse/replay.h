@@ -16,4 +16,7 @@ trm_status trm_attempt_replay(trm_attempt *self, void *unused);
 /* Likewise, after the cleanup of a task with a transcript: emits its vectors, and checks its records. */
 trm_status trm_attempt_end_transcript(trm_attempt *self, void *unused);
 
+/* For a map that has just succeeded: whether the job has a store that cannot replay it. */
+bool trm_task_is_unstorable(const trm_executor_env *env, const trm_order *order);
+
 #endif

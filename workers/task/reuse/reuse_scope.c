@@ -2,26 +2,56 @@
 #include "workers/task/reuse/reuse_scope.h"
 
 #include "runtime/base/siphash.h"
+#include "workers/task/kernel_cuts.h"
+#include "workers/task/kernel_jobs.h"
+
+static bool has_paths_per_task(const trm_kernel *self)
+{
+    for (uint32_t i = 0; i < self->declared.params_count && trm_kernel_is_bundled(self); i++)
+        if (strcmp(self->declared.param[i].name, "per_task") == 0)
+            return *(const bool *)self->declared.param[i].variable;
+    return false;
+}
+
+static bool has_whole_records(const trm_kernel *self, const trm_spec *spec, uint32_t source)
+{
+    const trm_metadata *all = &self->metadata;
+    if (all->source[source].form.form == TRM_FORM_NONE || all->source[source].cut.records)
+        return true;
+    if (all->source[source].form.form != TRM_FORM_PATH)
+        return false;
+    return !trm_kernel_is_cut_by_bytes(all, spec) && !has_paths_per_task(self);
+}
 
 /* Returns NULL if nothing is in the way. */
-static const char *find_obstacle(const trm_kernel *self)
+static const char *find_obstacle(const trm_kernel *self, const trm_spec *spec)
 {
     const trm_metadata *all = &self->metadata;
     const trm_job *job = self->jobs[0].job;
     if (all->jobs_count > 1 || all->has_driver)
         return "has several jobs or a driver: run its costly job as a program of its own";
-    if (all->traits)
-        return "is a tool, whose tasks are quicker than their storing: leave out --reuse";
     if (job->out[0].arrays)
-        return "writes arrays: emit pairs instead, or leave out --reuse";
+        return "writes arrays: emit pairs instead";
     for (uint32_t i = 0; i < all->sources_count; i++) {
         if (job->in[i].map_batch)
             return "has map_batch, whose batches depend on their neighbours: use .map";
-        if (all->source[i].form.form != TRM_FORM_NONE && !all->source[i].cut.records)
+        if (!has_whole_records(self, spec, i))
             return "is cut by size, so an edit would change all its tasks: give --task-records 1, without "
                    "--tasks and --split-size";
     }
     return NULL;
+}
+
+/* With a store, a sorted job has one reduce task. One that is cut by records has that anyway. */
+static bool suits_default_store(const trm_kernel *self, const trm_spec *spec)
+{
+    const trm_metadata *all = &self->metadata;
+    if (find_obstacle(self, spec) || spec->same_process || self->jobs[0].job->same_process)
+        return false;
+    for (uint32_t i = 0; i < all->sources_count && all->sorted; i++)
+        if (!all->source[i].cut.records)
+            return false;
+    return !trm_kernel_is_bundled(self) || trm_spec_param(spec, "map");
 }
 
 /* Marks are left out, because they only order the pairs. */
@@ -46,14 +76,36 @@ static uint32_t rows_crc_of(const trm_shaped_job *of)
     return (uint32_t)hash.low;
 }
 
-trm_status trm_kernel_allow_reuse(trm_kernel *self, const trm_spec *spec, trm_err *err)
+static bool is_asked_for(const trm_spec *spec)
+{
+    return trm_spec_names_store(spec) || spec->reuse.adopts || spec->reuse.is_partial;
+}
+
+/* A result on standard output must have the same cases and seeds as one in a directory. Other jobs without a
+ * store keep their cuts, because an earlier release may have begun them. */
+trm_status trm_kernel_choose_store(trm_kernel *self, const trm_spec *spec, trm_err *err)
 {
     trm_metadata *all = &self->metadata;
-    const char *obstacle = find_obstacle(self);
-    if (obstacle)
-        return trm_err_set(err, TRM_EUSAGE, "--reuse cannot store the tasks of '%s', which %s", all->name,
-                           obstacle);
+    const char *obstacle = find_obstacle(self, spec);
+    if (obstacle && is_asked_for(spec))
+        return trm_err_set(err, TRM_EUSAGE, "%s cannot store the tasks of '%s', which %s",
+                           spec->reuse.is_default ? "Trireme" : "--reuse", all->name, obstacle);
+    if (!is_asked_for(spec) && !suits_default_store(self, spec))
+        return TRM_OK;
+    if (spec->reuse.dir || trm_spec_is_passed_on(spec))
+        trm_kernel_cut_paths(self, spec);
+    if (!spec->reuse.dir)
+        return TRM_OK;
     all->rows_crc = rows_crc_of(&self->jobs[0]);
     all->job[0].by_records |= all->sorted; /* so that no sample computes stored tasks */
     return TRM_OK;
+}
+
+bool trm_kernel_may_store(trm_kernel *self, const trm_spec *spec)
+{
+    if (self->metadata.jobs_count > 1 || self->metadata.has_driver)
+        return false;
+    if (self->jobs[0].job->configure || spec->records.path) /* they may change the sources */
+        return true;
+    return trm_kernel_choose_cuts(self, spec, &(trm_err){0}) == TRM_OK && suits_default_store(self, spec);
 }

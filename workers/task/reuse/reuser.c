@@ -3,11 +3,16 @@
 
 #include "workers/task/reuse/reuser.h"
 
+#include "jobs/model/names.h"
 #include "jobs/model/stages/save_interval.h"
 #include "runtime/base/clock.h"
 #include "runtime/base/crc32c.h"
 #include "runtime/os/file_copy.h"
 #include "runtime/os/shared_files.h"
+#include "workers/task/cases.h"
+#include "workers/task/place_page.h"
+#include "workers/task/task_watch.h"
+#include "workers/task/version_watch.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -15,14 +20,45 @@
 
 #define PATH_BYTES TRM_FS_PATH_BYTES_MAX
 
+static const char *find_other_library(const trm_executor_env *env, const trm_code_version *version)
+{
+    size_t count;
+    const trm_library *libraries = trm_version_watch_libraries(env->versions, &count);
+    for (size_t i = 0; i < count; i++) {
+        trm_version_part part = trm_version_part_of_library(&libraries[i]);
+        if (!trm_code_version_has(version, &part))
+            return libraries[i].path;
+    }
+    return NULL;
+}
+
+/* Whether the attempt's work is of the job's version. Otherwise the warning stops the job. */
+static bool is_of_version(const trm_reuser *self, trm_warnings *warnings)
+{
+    if (self->other_library)
+        trm_warnings_addf(
+            warnings,
+            "the library '%.400s' has changed since the job began, or differs between hosts, so "
+            "the tasks that use it are not stored: run the same command again, once all hosts "
+            "have one version [changed-library]",
+            self->other_library);
+    return !self->other_library;
+}
+
+/* A result without a list has the key that covers the size and the time of a file of TRM_PATH. */
+static trm_hash key_of(const trm_order *order, bool has_list)
+{
+    return has_list ? order->keyed.key.watched : order->keyed.key.hash;
+}
+
 static trm_status create(trm_executor_env *env, trm_err *err)
 {
     trm_reuser *self = calloc(1, sizeof *self);
     if (!self)
-        return trm_err_set(err, TRM_ENOMEM, "no memory for --reuse");
+        return trm_err_set(err, TRM_ENOMEM, "no memory to store results");
     trm_status status = trm_reuse_note_load(&self->note, env->fs, env->spec->state_dir, err);
     if (status == TRM_OK)
-        status = trm_transcript_open(&self->transcript, env->memory_bytes, err);
+        status = trm_transcript_open(&self->transcript, env, err);
     if (status != TRM_OK) {
         trm_reuse_note_close(&self->note);
         free(self);
@@ -31,7 +67,7 @@ static trm_status create(trm_executor_env *env, trm_err *err)
     self->dir = (trm_reuse_dir){.fs = env->fs, .path = self->note.dir};
     trm_shared_refresh(env->fs,
                        trm_reuse_path(self->version_dir, &self->dir, TRM_VERSION_DIR, self->note.version));
-    trm_version_guard_init(&self->guard, env, &self->dir, &self->note);
+    self->other_library = find_other_library(env, &self->note.code);
     self->first_ns = trm_clock_now_ns();
     env->reuser = self;
     return TRM_OK;
@@ -43,8 +79,8 @@ typedef trm_status kept_action(trm_fs *fs, const trm_kept_file *file, const char
                                trm_err *err);
 
 /* `waiting` is the name under which the attempt's file waits to be published. */
-static trm_status for_kept_files(const trm_executor_env *env, const trm_order *order, trm_string list,
-                                 kept_action *act, trm_err *err)
+static trm_status for_kept_files(const trm_executor_env *env, const trm_order *order, trm_hash key,
+                                 trm_string list, kept_action *act, trm_err *err)
 {
     const trm_reuser *self = env->reuser;
     const trm_kept_list of = {.task = order->task, .epoch = (uint32_t)env->epoch, .attempt = order->attempt};
@@ -54,7 +90,7 @@ static trm_status for_kept_files(const trm_executor_env *env, const trm_order *o
     trm_reader in;
     trm_reader_init(&in, list.data, list.len);
     for (uint32_t number = 0; status == TRM_OK && trm_kept_file_next(&file, &in); number++) {
-        trm_reuse_kept_path(stored, &self->dir, self->note.version, order->keyed.key.hash, &file);
+        trm_reuse_kept_path(stored, &self->dir, self->note.version, key, &file);
         status = trm_kept_attempt_name(&of, waiting, sizeof waiting, env->spec->output_dir, number, err);
         if (status == TRM_OK)
             status = act(env->fs, &file, stored, waiting, err);
@@ -124,15 +160,16 @@ static trm_status load(const trm_executor_env *env, const trm_order *order, trm_
     trm_status status = read_entry(self, &order->keyed, err);
     if (status != TRM_OK)
         return status;
-    if (!trm_hash_equal(entry->head.key, order->keyed.key.hash) ||
-        entry->head.place != order->keyed.key.place)
+    bool has_key = trm_hash_equal(entry->head.key, key_of(order, true)) ||
+                   trm_hash_equal(entry->head.key, key_of(order, false));
+    if (!has_key || (entry->head.place && entry->head.place != order->keyed.key.place))
         return trm_err_set(err, TRM_ECORRUPT, "its file has been replaced");
     if (entry->body.partitions && entry->body.partitions != env->plan->partitions)
         return trm_err_set(err, TRM_EREFUSED, "it has asked for the number of partitions, which was %u",
                            entry->body.partitions);
     if (self->way != TRM_REUSE_REPLAY || env->spec->reuse.is_partial)
         return TRM_OK;
-    return for_kept_files(env, order, entry->body.kept, restore_kept_file, err);
+    return for_kept_files(env, order, entry->head.key, entry->body.kept, restore_kept_file, err);
 }
 
 trm_status trm_reuser_begin(trm_executor_env *env, const trm_order *order, trm_err *err)
@@ -150,40 +187,79 @@ trm_status trm_reuser_begin(trm_executor_env *env, const trm_order *order, trm_e
     }
     if (self->way == TRM_REUSE_OMIT)
         self->entry.body.calls = (trm_string){"", 0};
-    if (self->way == TRM_REUSE_COMPUTE)
-        trm_reuse_state_name(self->state_name, &order->keyed.key);
     trm_transcript_clear(&self->transcript);
-    trm_version_guard_begin_task(&self->guard);
+    self->transcript.shared->place_use = TRM_PLACE_UNREAD;
+    env->watches_place = trm_reuser_computes(self) && !env->is_bundled && trm_case_is_alone(env, order);
     self->began_ns = trm_clock_now_ns();
     return TRM_OK;
 }
 
+void trm_attempt_note_place(trm_attempt *self)
+{
+    uint8_t *known = &self->env->reuser->transcript.shared->place_use;
+    trm_place_use now = self->env->is_bundled ? TRM_PLACE_UNREAD : trm_place_page_find_use(self);
+    *known = now > *known ? now : *known;
+}
+
 /* ---- Saved states ---- */
 
-void trm_attempt_store_state_by_key(trm_attempt *self)
+static void name_state(trm_attempt *self, bool has_list, bool has_place)
 {
+    trm_hash key = key_of(&self->order, has_list);
+    trm_reuse_state_name(self->env->reuser->state_name, key, has_place ? self->order.keyed.key.place : 0);
+    self->saving.file.job = key.low;
+}
+
+static bool has_state(trm_attempt *self, bool has_list, bool has_place)
+{
+    char path[TRM_TASK_STATE_PATH_BYTES];
+    name_state(self, has_list, has_place);
+    trm_task_state_path(&self->saving.file, path, "");
+    return trm_fs_find(self->env->fs, path, NULL) == TRM_OK;
+}
+
+/* A state has its place in its name once the task has read that. */
+void trm_attempt_find_stored_state(trm_attempt *self)
+{
+    char dir[PATH_BYTES];
     trm_task_state_file *file = &self->saving.file;
-    const trm_reuser *reuser = self->env->reuser;
-    if (!self->order.has_key || reuser->way != TRM_REUSE_COMPUTE)
+    trm_reuser *reuser = self->env->reuser;
+    if (!self->order.has_key || reuser->way != TRM_REUSE_COMPUTE) {
+        file->state_dir = self->order.has_key ? NULL : file->state_dir;
         return;
+    }
     file->state_dir = reuser->version_dir;
     file->name = reuser->state_name;
-    file->job = self->order.keyed.key.hash.low;
     file->task = 0;
     file->attempt = (uint32_t)(reuser->note.token >> 32) + self->order.attempt; /* launches count alike */
     file->epoch = reuser->note.token;
+    trm_fs_refresh(file->fs, file->state_dir, NULL);
+    trm_fs_refresh(file->fs, trm_fs_path(dir, "%s/" TRM_TASK_STATES_NAME, file->state_dir), NULL);
+    bool has_two_keys = !trm_hash_equal(key_of(&self->order, true), key_of(&self->order, false));
+    for (unsigned other = 0; other <= has_two_keys; other++) {
+        bool has_list = trm_is_watched(self->env) != other;
+        if (has_state(self, has_list, true)) {
+            reuser->transcript.shared->place_use =
+                self->about->by_content ? TRM_PLACE_READ : TRM_PLACE_IN_DOUBT;
+            return;
+        }
+        if (has_state(self, has_list, false))
+            return;
+    }
 }
 
 bool trm_attempt_may_store_state(trm_attempt *self)
 {
     trm_reuser *reuser = self->env->reuser;
     reuser->transcript.shared->has_state = true;
-    return trm_version_guard_allows(&reuser->guard, &self->warnings);
+    trm_attempt_note_place(self);
+    name_state(self, trm_is_watched(self->env), reuser->transcript.shared->place_use != TRM_PLACE_UNREAD);
+    return is_of_version(reuser, &self->warnings);
 }
 
 typedef struct state_removal {
     const trm_reuser *self;
-    char dir[PATH_BYTES];
+    char dir[PATH_BYTES], name[2][TRM_STATE_KEY_BYTES];
 } state_removal;
 
 static trm_status remove_state_file(const char *name, void *context)
@@ -191,15 +267,18 @@ static trm_status remove_state_file(const char *name, void *context)
     const state_removal *it = context;
     trm_fs *fs = it->self->dir.fs;
     char path[PATH_BYTES];
-    if (strncmp(name, it->self->state_name, TRM_STATE_KEY_BYTES - 1) != 0)
+    size_t key_len = strcspn(it->name[0], ".");
+    if (strncmp(name, it->name[0], key_len) != 0 && strncmp(name, it->name[1], key_len) != 0)
         return TRM_OK;
     fs->ops->remove(fs, trm_fs_path(path, "%s/%s", it->dir, name), NULL);
     return TRM_OK;
 }
 
-static void remove_state(const trm_reuser *self)
+static void remove_state(const trm_reuser *self, const trm_order *order)
 {
     state_removal it = {.self = self};
+    for (unsigned has_list = 0; has_list < 2; has_list++)
+        trm_reuse_state_name(it.name[has_list], key_of(order, has_list), 0);
     trm_reuse_path(it.dir, &self->dir, TRM_VERSION_DIR "/" TRM_TASK_STATES_NAME, self->note.version);
     trm_reuse_list(&self->dir, it.dir, remove_state_file, &it, NULL);
 }
@@ -231,7 +310,25 @@ static trm_status sync_own_file(trm_reuser *self, trm_err *err)
     return status;
 }
 
-/* One write, so that the entries of several executors do not mix. `body` is NULL for a check. */
+/* A list that has no room before the transcript needs a copy of both. */
+static trm_status write_entries(trm_reuser *self, uint8_t *start, size_t len, trm_err *err)
+{
+    const trm_fs_ops *ops = self->dir.fs->ops;
+    trm_writer *list = &self->list;
+    if (list->len <= (size_t)(start - self->transcript.shared->head)) {
+        if (list->len)
+            memcpy(start - list->len, list->data, list->len);
+        return ops->write_at(self->own_file, 0, start - list->len, list->len + len, err);
+    }
+    trm_put_bytes(list, start, len);
+    trm_status status = trm_writer_ok(list) ? ops->write_at(self->own_file, 0, list->data, list->len, err)
+                                            : trm_err_set(err, TRM_ENOMEM, "no memory for it");
+    trm_writer_close(list);
+    return status;
+}
+
+/* One write with self->list, so that the entries of several executors do not mix. `body` is NULL for a check.
+ */
 static trm_status append(const trm_executor_env *env, trm_entry_head head, const trm_entry_body *body,
                          trm_err *err)
 {
@@ -240,7 +337,7 @@ static trm_status append(const trm_executor_env *env, trm_entry_head head, const
     trm_writer_reset(&self->head);
     if (body)
         trm_entry_body_begin(body, &self->head);
-    if (!trm_writer_ok(&self->head))
+    if (!trm_writer_ok(&self->head) || !trm_writer_ok(&self->list))
         return trm_err_set(err, TRM_ENOMEM, "no memory for it");
     assert(self->head.len + TRM_ENTRY_HEAD_BYTES <= sizeof shared->head);
     uint8_t *start = (uint8_t *)shared + offsetof(trm_transcript_shared, calls) - self->head.len;
@@ -252,7 +349,7 @@ static trm_status append(const trm_executor_env *env, trm_entry_head head, const
     trm_entry_head_encode(&head, start);
     trm_status status = self->own_file ? TRM_OK : open_own_file(env, err);
     if (status == TRM_OK)
-        status = env->fs->ops->write_at(self->own_file, 0, start, TRM_ENTRY_HEAD_BYTES + head.len, err);
+        status = write_entries(self, start, TRM_ENTRY_HEAD_BYTES + head.len, err);
     if (status == TRM_OK && (shared->has_state || trm_clock_now_ns() >= self->sync_ns))
         status = sync_own_file(self, err);
     return status;
@@ -262,8 +359,7 @@ static trm_entry_head head_of(const trm_reuser *self, const trm_order *order, ui
 {
     uint64_t took_ms = (trm_clock_now_ns() - self->began_ns) / TRM_NS_PER_MS;
     bool is_known = !self->transcript.shared->is_resumed && took_ms < TRM_TOOK_UNKNOWN;
-    return (trm_entry_head){.key = order->keyed.key.hash,
-                            .place = order->keyed.key.place,
+    return (trm_entry_head){.key = key_of(order, flags & TRM_ENTRY_WATCHED),
                             .job = self->note.job,
                             .wall_ms = trm_clock_wall_ms(),
                             .took_ms = is_known ? (uint32_t)took_ms : TRM_TOOK_UNKNOWN,
@@ -276,15 +372,47 @@ static void take_lasting_warnings(trm_warnings *out, const trm_warnings *all)
     trm_named_warning one;
     out->len = 0;
     for (uint32_t at = 0; trm_warnings_next(all, &at, &one);)
-        if (strcmp(one.name, "changed-library") != 0 && strcmp(one.name, "rewritten-file") != 0)
+        if (strcmp(one.name, "changed-library") != 0)
             trm_warnings_add(out, &one);
 }
 
-static trm_status store(const trm_executor_env *env, const trm_order *order, const trm_report *report,
-                        trm_err *err)
+static const trm_plan_source *source_of(const trm_executor_env *env, const trm_order *order)
+{
+    return &env->plan
+                ->source[trm_plan_source_of_task(env->plan, trm_stages_planned(env->stages, order->task))];
+}
+
+/* A command learns its place only from variables, or by the header that the first part alone gets. */
+static trm_place_use find_place_use(const trm_executor_env *env, const trm_order *order)
+{
+    if (!env->is_bundled)
+        return env->reuser->transcript.shared->place_use;
+    if (!trm_is_watched(env) || (env->spec->reuse.is_joined && env->spec->header))
+        return TRM_PLACE_IN_DOUBT;
+    const trm_watch *seen = env->watch->shared;
+    bool is_path = source_of(env, order)->form.form == TRM_FORM_PATH;
+    return seen->names_task || (seen->names_file && !is_path) ? TRM_PLACE_READ : TRM_PLACE_UNREAD;
+}
+
+/* A record of TRM_PATH is absolute, but its key is not. */
+static void note_location(trm_executor_env *env, const trm_order *order, trm_string kept)
+{
+    const trm_transcript_shared *calls = env->reuser->transcript.shared;
+    if (!trm_is_watched(env) || source_of(env, order)->form.form != TRM_FORM_PATH)
+        return;
+    const char *dir = env->watch->world.launch_dir;
+    trm_use use = {.kind = TRM_USE_LOCATION, .name = "."};
+    if (!memmem(calls->calls, calls->len, dir, strlen(dir)) &&
+        !memmem(kept.data, kept.len, dir + 1, strlen(dir + 1)))
+        return;
+    trm_use_renew(&use, &env->watch->world);
+    trm_use_encode(&use, &env->watch->uses);
+}
+
+static trm_status store(trm_executor_env *env, const trm_order *order, const trm_report *report, trm_err *err)
 {
     static trm_warnings lasting;
-    const trm_reuser *self = env->reuser;
+    trm_reuser *self = env->reuser;
     take_lasting_warnings(&lasting, &self->warnings);
     const trm_entry_body body = {
         .records_in = report->counters.value[TRM_COUNTER_MAP_RECORDS_IN],
@@ -292,11 +420,20 @@ static trm_status store(const trm_executor_env *env, const trm_order *order, con
         .partitions = self->transcript.shared->partitions,
         .warnings = {(const char *)lasting.bytes, lasting.len},
         .kept = {report->kept_len ? (const char *)report->kept : "", report->kept_len}};
-    trm_status status = for_kept_files(env, order, body.kept, store_kept_file, err);
+    note_location(env, order, body.kept);
+    bool has_list = trm_task_watch_put_list(env, key_of(order, true), self->note.life, &self->list);
+    trm_place_use place = find_place_use(env, order);
+    uint32_t flags =
+        (has_list ? TRM_ENTRY_WATCHED : 0) | (place == TRM_PLACE_READ ? TRM_ENTRY_READS_PLACE : 0);
+    trm_entry_head head = head_of(self, order, flags);
+    head.place = place == TRM_PLACE_UNREAD ? 0 : order->keyed.key.place;
+    trm_status status = for_kept_files(env, order, head.key, body.kept, store_kept_file, err);
     if (status == TRM_OK)
-        status = append(env, head_of(self, order, 0), &body, err);
+        status = append(env, head, &body, err);
+    if (status != TRM_OK)
+        trm_task_watch_forget_store(env->watch);
     if (status == TRM_OK && self->transcript.shared->has_state)
-        remove_state(self);
+        remove_state(self, order);
     return status;
 }
 
@@ -312,16 +449,31 @@ static uint64_t sum_calls(const void *calls, size_t len)
     return sum;
 }
 
-/* Warnings name places, and kept files often hold the time, so only the calls count. */
-static trm_status conclude_check(const trm_executor_env *env, const trm_order *order, trm_err *err)
+static uint64_t sum_kept(const void *list, size_t len)
+{
+    uint64_t sum = 0;
+    trm_kept_file file;
+    trm_reader in;
+    trm_reader_init(&in, list, len);
+    while (trm_kept_file_next(&file, &in))
+        sum += trm_hash_text((trm_hash){file.bytes, file.crc}, file.name).low;
+    return sum;
+}
+
+/* Warnings name places, and a private directory has logs with the time, so those do not count. */
+static trm_status conclude_check(const trm_executor_env *env, const trm_order *order,
+                                 const trm_report *report, trm_err *err)
 {
     trm_reuser *self = env->reuser;
     const trm_transcript_shared *now = self->transcript.shared;
-    trm_string then = self->entry.body.calls;
+    const trm_entry_body *then = &self->entry.body;
     uint32_t flags = TRM_ENTRY_CHECK;
-    if (sum_calls(then.data, then.len) != sum_calls(now->calls, now->len)) {
+    bool differs = sum_calls(then->calls.data, then->calls.len) != sum_calls(now->calls, now->len);
+    if (!env->files.is_automatic)
+        differs |= sum_kept(then->kept.data, then->kept.len) != sum_kept(report->kept, report->kept_len);
+    if (differs) {
         flags |= TRM_ENTRY_DIFFERS;
-        trm_warnings_addf(&self->warnings, TRM_CHANGED_RESULT_TEXT " [changed-result]");
+        trm_warnings_addf(&self->warnings, TRM_CHANGED_RESULT_TEXT, trm_reuse_start_again(env->spec));
     }
     return append(env, head_of(self, order, flags), NULL, err);
 }
@@ -340,30 +492,34 @@ static void end_replay(const trm_executor_env *env, trm_report *report)
     report->kept_len = (uint32_t)entry->body.kept.len;
 }
 
-static void end_computing(const trm_executor_env *env, const trm_order *order, const trm_report *report)
+static bool end_computing(trm_executor_env *env, const trm_order *order, const trm_report *report)
 {
     trm_reuser *self = env->reuser;
     trm_err why = {0};
-    if (!trm_version_guard_allows(&self->guard, &self->warnings))
-        return;
-    trm_status status =
-        self->way == TRM_REUSE_CHECK ? conclude_check(env, order, &why) : store(env, order, report, &why);
+    if (!is_of_version(self, &self->warnings) || self->transcript.shared->is_unstorable)
+        return false;
+    trm_writer_reset(&self->list);
+    trm_status status = self->way == TRM_REUSE_CHECK ? conclude_check(env, order, report, &why)
+                                                     : store(env, order, report, &why);
     if (status != TRM_OK)
         trm_board_tell_trouble(env->board, "cannot store its result for later jobs", why.text);
+    return status == TRM_OK && self->way == TRM_REUSE_COMPUTE;
 }
 
-void trm_reuser_end(trm_executor_env *env, const trm_order *order, trm_report *report)
+bool trm_reuser_end(trm_executor_env *env, const trm_order *order, trm_report *report)
 {
     trm_reuser *self = env->reuser;
+    bool has_uses = self->way == TRM_REUSE_OMIT;
     self->warnings.len = 0;
     trm_warnings_merge(&self->warnings, report->warnings, report->warnings_len);
     if (self->way == TRM_REUSE_REPLAY)
         end_replay(env, report);
     else if (self->way != TRM_REUSE_OMIT)
-        end_computing(env, order, report);
+        has_uses = end_computing(env, order, report);
     else if (order->keyed.way != TRM_REUSE_OMIT) /* the leader knows of the others */
         trm_warnings_addf(&self->warnings,
                           "the result lacks a task whose stored result cannot be used [unfinished]");
     report->warnings = self->warnings.bytes;
     report->warnings_len = self->warnings.len;
+    return has_uses;
 }

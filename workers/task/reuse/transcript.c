@@ -10,14 +10,16 @@
 
 #define KEPT_BYTES (1u << 20) /* of the calls' pages stay resident between tasks */
 
-trm_status trm_transcript_open(trm_transcript *self, uint64_t memory_bytes, trm_err *err)
+trm_status trm_transcript_open(trm_transcript *self, const trm_executor_env *env, trm_err *err)
 {
-    uint64_t room = memory_bytes / TRM_TRANSCRIPT_SHARE;
-    self->room = room < TRM_ENTRY_CALLS_BYTES_MAX ? room : TRM_ENTRY_CALLS_BYTES_MAX;
+    uint64_t room = env->memory_bytes / TRM_TRANSCRIPT_SHARE;
+    uint64_t most =
+        env->spec->reuse.is_default ? TRM_TRANSCRIPT_DEFAULT_BYTES_MAX : TRM_ENTRY_CALLS_BYTES_MAX;
+    self->room = room < most ? room : most;
     void *made = mmap(NULL, sizeof *self->shared + self->room, PROT_READ | PROT_WRITE,
                       MAP_SHARED | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
     if (made == MAP_FAILED)
-        return trm_err_errno(err, TRM_ENOMEM, errno, "no memory for the results that --reuse stores");
+        return trm_err_errno(err, TRM_ENOMEM, errno, "no memory for the results to store");
     self->shared = made;
     return TRM_OK;
 }
@@ -28,24 +30,14 @@ void trm_transcript_clear(trm_transcript *self)
     if (shared->len > KEPT_BYTES)
         madvise((uint8_t *)shared + KEPT_BYTES, sizeof *shared + shared->len - KEPT_BYTES, MADV_REMOVE);
     shared->len = shared->partitions = 0;
-    shared->has_state = shared->is_resumed = self->is_mute = false;
+    shared->has_state = shared->is_resumed = shared->is_unstorable = self->is_mute = false;
     self->content = (trm_hash){0};
 }
 
-/* The record is good, so it must never be skipped. */
-static trm_status refuse(trm_attempt *self, trm_status status)
+static trm_status overflow(trm_attempt *self)
 {
-    __atomic_store_n(&self->board->record, 0, __ATOMIC_RELAXED);
-    return status;
-}
-
-static trm_status refuse_size(trm_attempt *self)
-{
-    return refuse(self,
-                  trm_err_set(&self->err, TRM_EREFUSED,
-                              "--reuse stores up to %zu MiB of a task's pairs, an eighth of its memory: add "
-                              "them up with trm_vector, write them with trm_keep_file, or raise --memory",
-                              self->transcript->room >> 20));
+    self->transcript->shared->is_unstorable = true;
+    return TRM_AGAIN;
 }
 
 /* ---- Vectors ---- */
@@ -75,7 +67,7 @@ static trm_status find_or_insert(trm_attempt *self, trm_vector_entry **out, bool
     if (!entry)
         entry = trm_vector_table_insert(self->vectors, key, key_len, len);
     *out = entry;
-    return entry ? TRM_OK : refuse_size(self);
+    return entry ? TRM_OK : overflow(self);
 }
 
 trm_status trm_attempt_noted_vector(trm_attempt *self, void **out, const void *key, size_t key_len,
@@ -109,9 +101,31 @@ static trm_status fold_pair(trm_attempt *self, trm_string key, trm_string value)
     }
     void *spare = trm_vector_table_spare(self->vectors, value.len);
     if (!spare)
-        return refuse_size(self);
+        return overflow(self);
     trm_fold_vector(&self->fold[self->task.source], entry->value, value.data, value.len, spare);
     return TRM_OK;
+}
+
+static void emit_vector(trm_attempt *self, const trm_vector_entry *entry)
+{
+    if (trm_load_u64(entry->value + entry->len) != TRM_VECTOR_GUARD)
+        trm_attempt_escape(self, trm_vector_refuse_overrun(entry, &self->err));
+    size_t group_len = trm_key_group_len(&self->keys, entry->key, entry->key_len);
+    size_t key_len = trm_attempt_show_key(self->rooms->map_key, &self->keys, entry->key, group_len);
+    trm_emit(&self->task, self->rooms->map_key, key_len, entry->value, entry->len);
+}
+
+void trm_attempt_emit_noted_vectors(trm_attempt *self)
+{
+    const trm_vector_table *own = &self->transcript->vectors;
+    if (self->vectors != own)
+        return;
+    self->vectors = NULL;
+    trm_attempt_note_call(self, (trm_noted_call){.kind = TRM_NOTED_VECTORS});
+    trm_attempt_use_vectors(self);
+    const trm_vector_entry *entry = (const trm_vector_entry *)(const void *)own->entries;
+    for (size_t i = 0; i < own->count; i++, entry = trm_vector_entry_after(entry))
+        emit_vector(self, entry);
 }
 
 /* ---- Calls ---- */
@@ -124,14 +138,17 @@ bool trm_attempt_note_call(trm_attempt *self, trm_noted_call call)
         return false;
     if (call.kind == TRM_NOTED_PAIR && self->vectors == &own->vectors) {
         trm_status status = fold_pair(self, call.key, call.value);
-        if (status != TRM_OK)
+        if (status == TRM_OK)
+            return false;
+        if (status != TRM_AGAIN)
             trm_attempt_escape(self, status);
-        return false;
+        trm_attempt_emit_noted_vectors(self);
     }
     bool is_absurd = call.key.len > own->room || call.value.len > own->room; /* their sum might wrap around */
     if (is_absurd || trm_noted_call_bytes_max(&call) > own->room - shared->len)
-        trm_attempt_escape(self, refuse_size(self));
-    shared->len = (size_t)(trm_noted_call_store(&call, shared->calls + shared->len) - shared->calls);
+        shared->is_unstorable = true;
+    if (!shared->is_unstorable)
+        shared->len = (size_t)(trm_noted_call_store(&call, shared->calls + shared->len) - shared->calls);
     return true;
 }
 
@@ -144,7 +161,8 @@ void trm_attempt_check_records(trm_attempt *self)
         return;
     trm_err_set(&self->err, TRM_EINPUT,
                 "the input has changed since the job began: run the same command again");
-    trm_attempt_escape(self, refuse(self, TRM_EINPUT));
+    __atomic_store_n(&self->board->record, 0, __ATOMIC_RELAXED); /* the record is good, so never skip it */
+    trm_attempt_escape(self, TRM_EINPUT);
 }
 
 void trm_attempt_note_record(trm_attempt *self)

@@ -1,4 +1,4 @@
-/* The *transcript* of a map task with --reuse: its emits and amounts, in their order (jobs/reuse/entries.h).
+/* The *transcript* of a map task with a store: its emits and amounts, in their order (jobs/reuse/entries.h).
  *
  * The calls take effect as usual, and are noted on the way. The routes stay closed, so that other jobs pay
  * nothing in their fast path. What a combine or a header function does is not noted, because a replay calls
@@ -7,7 +7,9 @@
  * A kernel changes vectors in place, so they live in a table of the transcript's own until the task ends.
  * Pairs that follow the first vector are folded into that table, as the collector would do.
  *
- * The memory is shared, so that the process of a job with .new_process leaves its transcript to the executor.
+ * If the calls or the vectors do not fit, the task goes on as in a job without a store, and is *unstorable*.
+ *
+ * The memory is shared, so that a case's process leaves its transcript to the executor.
  */
 #ifndef TRM_WORKERS_TASK_REUSE_TRANSCRIPT_H
 #define TRM_WORKERS_TASK_REUSE_TRANSCRIPT_H
@@ -15,14 +17,17 @@
 #include "jobs/reuse/entries.h"
 #include "workers/task/task_context.h"
 
-#define TRM_TRANSCRIPT_SHARE 8u                /* of an executor's memory */
-#define TRM_TRANSCRIPT_HEAD_BYTES (128u << 10) /* for the rest of its entry */
+#define TRM_TRANSCRIPT_SHARE 8u                      /* of an executor's memory */
+#define TRM_TRANSCRIPT_DEFAULT_BYTES_MAX (64u << 20) /* in the default store, which nobody has asked for */
+#define TRM_TRANSCRIPT_HEAD_BYTES (128u << 10)       /* for the rest of its entry */
 
 typedef struct trm_transcript_shared {
     size_t len;
     uint32_t partitions; /* as in trm_entry_body */
     bool has_state;      /* the task has saved or loaded one in the store */
+    uint8_t place_use;   /* trm_place_use */
     bool is_resumed;     /* it has loaded one */
+    bool is_unstorable;  /* the calls are not all there, or depend on other tasks' records */
     uint8_t head[TRM_TRANSCRIPT_HEAD_BYTES];
     uint8_t calls[];
 } trm_transcript_shared;
@@ -37,7 +42,7 @@ typedef struct trm_transcript {
 } trm_transcript;
 
 /* Errors: TRM_ENOMEM. It lasts as long as the process. */
-trm_status trm_transcript_open(trm_transcript *self, uint64_t memory_bytes, trm_err *err);
+trm_status trm_transcript_open(trm_transcript *self, const trm_executor_env *env, trm_err *err);
 void trm_transcript_clear(trm_transcript *self);
 
 /* The rest is for an attempt whose `transcript` is set, under a guard. Failures end the attempt. */
@@ -56,7 +61,9 @@ void trm_attempt_check_records(trm_attempt *self);
 
 /* Sets self->vectors to the transcript's empty table. */
 trm_status trm_attempt_open_noted_vectors(trm_attempt *self);
-/* Like trm_collector_vector, for that table. */
+/* Emits that table, if it is in use, and lets the collector's take its place. Its memory stays valid. */
+void trm_attempt_emit_noted_vectors(trm_attempt *self);
+/* Like trm_collector_vector, for that table. TRM_AGAIN: it is full, so emit it, and try again. */
 trm_status trm_attempt_noted_vector(trm_attempt *self, void **out, const void *key, size_t key_len,
                                     size_t len);
 

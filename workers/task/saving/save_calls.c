@@ -7,10 +7,11 @@
 #include "jobs/model/stages/save_interval.h"
 #include "runtime/base/clock.h"
 #include "runtime/base/crc32c.h"
+#include "workers/task/files/private_files.h"
 #include "workers/task/reuse/reuser.h"
 #include "workers/task/tables/input_table.h"
+#include "workers/task/task_watch.h"
 #include "workers/task/user_buffers.h"
-#include "workers/task/version_watch.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -55,12 +56,19 @@ static void plan_save(trm_attempt *self, uint64_t now_ns)
     __atomic_store_n(&self->board->save_ns, due_ns, __ATOMIC_RELAXED);
 }
 
-/* A state is useless without its files. */
+/* The next attempt begins without the state. */
+static _Noreturn void start_again(trm_attempt *self, const char *why)
+{
+    trm_task_state_remove(&self->saving.file);
+    __atomic_store_n(&self->board->record, 0, __ATOMIC_RELAXED);
+    trm_board_tell_trouble(self->board, "starts again without its saved state", why);
+    trm_attempt_escape(self, trm_err_set(&self->err, TRM_AGAIN, "its saved state is of no use: %s", why));
+}
+
 static void drop_state(trm_attempt *self)
 {
-    trm_executor_env *env = self->env;
     trm_task_state_remove(&self->saving.file);
-    trm_task_files_end(&env->files, env->run_store, env->executor);
+    trm_writer_reset(&self->saving.files.list);
     trm_int_map_close(&self->saving.files.lost);
     free(self->saving.state);
     self->saving.state = NULL;
@@ -74,8 +82,12 @@ static trm_status restore_files(trm_attempt *self, trm_err *why)
     trm_status status = trm_task_dirs_make_first(&env->files.dirs, env->run_store, env->executor, why);
     if (status == TRM_OK)
         status = trm_saved_files_restore(&self->saving.files, &env->files, &self->saving.file, why);
-    if (status == TRM_ECORRUPT)
+    if (status == TRM_ECORRUPT && env->files.is_automatic) /* its directory cannot be made again */
+        start_again(self, why->text);
+    if (status == TRM_ECORRUPT) { /* a state is useless without its files */
+        trm_task_files_end(&env->files, env->run_store, env->executor);
         drop_state(self);
+    }
     return status == TRM_ELOST ? TRM_EIO : status;
 }
 
@@ -91,6 +103,10 @@ static void load(trm_attempt *self)
 {
     trm_err why = {0};
     trm_status status = trm_task_state_load(&self->saving.file, &self->saving.state, &self->saving.len, &why);
+    if (status == TRM_OK && !trm_task_watch_inherit(self->env, &self->saving.uses, &why)) {
+        drop_state(self);
+        status = TRM_ECORRUPT;
+    }
     if (status == TRM_OK && self->saving.files.list.len)
         status = restore_files(self, &why);
     if (status == TRM_OK)
@@ -135,12 +151,16 @@ void trm_attempt_restore(trm_attempt *self)
                                               .attempt = self->order.attempt,
                                               .epoch = env->epoch,
                                               .warnings = &self->warnings,
-                                              .files = &self->saving.files.list};
+                                              .files = &self->saving.files.list,
+                                              .uses = &self->saving.uses,
+                                              .new_uses = &self->saving.new_uses};
     if (env->saving_trial)
         self->saving.file.state_dir = env->saving_trial->state_dir;
-    trm_attempt_store_state_by_key(self);
+    trm_attempt_find_stored_state(self);
     if (self->saving.file.state_dir)
         load(self);
+    self->saving.is_size_in_doubt =
+        self->saving.state && self->saving.uses.head.len && self->saving.uses.head.flags & TRM_ENTRY_ADOPTED;
     if (self->saving.file.name && self->saving.state) {
         env->reuser->transcript.shared->has_state = true;
         env->reuser->transcript.shared->is_resumed = true;
@@ -193,6 +213,7 @@ const void *trm_saved(trm_task *task, size_t *len)
     begin(self, "trm_saved");
     if (len)
         *len = self->saving.len;
+    self->saving.is_size_in_doubt &= !len;
     return self->saving.state;
 }
 
@@ -204,17 +225,18 @@ bool trm_save_due(trm_task *task)
     count_progress(self);
     self->saving.has_asked = true;
     return __atomic_load_n(&self->board->tick_ns, __ATOMIC_RELAXED) > self->board->save_ns ||
-           ends_trial(self);
+           self->saving.is_size_in_doubt || ends_trial(self);
 }
 
 /* A file that full scratch has cut off must neither be saved nor grow on, and a misuse is no record's fault.
  */
 static trm_status store_files(trm_attempt *self, trm_err *why)
 {
-    const trm_executor_env *env = self->env;
+    trm_executor_env *env = self->env;
     trm_user_buffers_flush();
-    trm_status status =
-        trm_task_files_check_room(&env->files, env->run_store, trm_executor_host_store(env), why);
+    trm_status status = trm_private_files_collect(env, why);
+    if (status == TRM_OK)
+        status = trm_task_files_check_room(&env->files, env->run_store, trm_executor_host_store(env), why);
     if (status != TRM_OK)
         trm_attempt_escape(self, trm_err_pass(&self->err, status, why));
     status = trm_saved_files_store(&self->saving.files, &env->files, &self->saving.file, why);
@@ -237,6 +259,10 @@ static void save(trm_attempt *self, const void *state, size_t len)
     if (self->saving.file.name && !trm_attempt_may_store_state(self))
         return;
     trm_status status = store_files(self, &why);
+    trm_writer_reset(&self->saving.new_uses);
+    trm_task_watch_put_so_far(self->env, &self->saving.new_uses);
+    if (status == TRM_OK && !trm_writer_ok(&self->saving.new_uses))
+        status = trm_err_set(&why, TRM_ENOMEM, "no memory to list the files that it has read");
     if (status == TRM_OK)
         status = trm_task_state_save(&self->saving.file, state, len, &why);
     if (status == TRM_OK) {
@@ -251,13 +277,15 @@ static void save(trm_attempt *self, const void *state, size_t len)
         trm_board_tell_trouble(self->board, "cannot save its state, and goes on", why.text);
     if (ends_trial(self))
         _exit(0);
-    trm_version_watch_look(self->env->versions, self->stage.kind);
 }
 
 void trm_save(trm_task *task, const void *state, size_t len)
 {
     trm_attempt *self = trm_attempt_of(task);
     begin(self, "trm_save");
+    if (self->saving.is_size_in_doubt && len != self->saving.len)
+        start_again(self, "that of the adopted version has another size");
+    self->saving.is_size_in_doubt = false;
     uint64_t began_ns = trm_clock_now_ns();
     if (!self->saving.has_asked)
         count_progress(self);

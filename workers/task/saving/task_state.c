@@ -51,10 +51,32 @@ static trm_status check_head(const trm_task_state_file *self, const uint8_t *hea
     return is_own ? TRM_OK : TRM_ECORRUPT;
 }
 
+/* Moves the list of uses out of `file`. */
+static trm_status take_uses(const trm_task_state_file *self, uint8_t *file, size_t *len)
+{
+    trm_entry_head head;
+    self->uses->head.len = 0;
+    if (*len < TRM_ENTRY_HEAD_BYTES || !trm_entry_head_decode(&head, file))
+        return TRM_OK;
+    const uint8_t *body = file + TRM_ENTRY_HEAD_BYTES;
+    if (head.len > *len - TRM_ENTRY_HEAD_BYTES || trm_crc32c(0, body, head.len) != head.crc)
+        return TRM_ECORRUPT;
+    trm_writer_reset(&self->uses->bytes);
+    trm_put_bytes(&self->uses->bytes, body, head.len);
+    if (!trm_writer_ok(&self->uses->bytes))
+        return TRM_ENOMEM;
+    self->uses->head = head;
+    *len -= TRM_ENTRY_HEAD_BYTES + head.len;
+    memmove(file, body + head.len, *len);
+    return TRM_OK;
+}
+
 /* Leaves the state alone in `file`. */
 static trm_status decode(trm_task_state_file *self, uint8_t *file, size_t *len)
 {
-    trm_status status = check_head(self, file, *len);
+    trm_status status = take_uses(self, file, len);
+    if (status == TRM_OK)
+        status = check_head(self, file, *len);
     if (status != TRM_OK)
         return status;
     uint64_t body = *len - HEAD_BYTES, state = trm_load_u64(file + LEN_AT);
@@ -109,12 +131,15 @@ trm_status trm_task_state_load(trm_task_state_file *self, uint8_t **bytes, size_
 
 static bool is_overtaken(const trm_task_state_file *self, const char *path)
 {
-    uint8_t head[HEAD_BYTES];
+    uint8_t head[TRM_ENTRY_HEAD_BYTES];
+    trm_entry_head uses;
     trm_file *file;
     size_t got = 0;
     if (self->fs->ops->open(self->fs, path, TRM_FS_READ, &file, NULL) != TRM_OK)
         return false;
     trm_status status = self->fs->ops->read_at(file, 0, head, sizeof head, &got, NULL);
+    if (status == TRM_OK && got == sizeof head && trm_entry_head_decode(&uses, head))
+        status = self->fs->ops->read_at(file, sizeof head + uses.len, head, HEAD_BYTES, &got, NULL);
     self->fs->ops->close(file);
     return status == TRM_OK && check_head(self, head, got) == TRM_OK &&
            trm_load_u64(head + PROGRESS_AT) > self->progress;
@@ -141,19 +166,22 @@ static trm_status write_file(const trm_task_state_file *self, trm_file *file, co
     const trm_fs_ops *ops = self->fs->ops;
     uint8_t head[HEAD_BYTES];
     encode_head(self, bytes, len, head);
-    trm_status status = ops->write_at(file, 0, head, sizeof head, err);
+    uint64_t body = self->new_uses->len + HEAD_BYTES;
+    trm_status status = ops->write_at(file, self->new_uses->len, head, sizeof head, err);
+    if (status == TRM_OK && self->new_uses->len)
+        status = ops->write_at(file, 0, self->new_uses->data, self->new_uses->len, err);
     for (size_t at = 0; at < len && status == TRM_OK; at += TRM_FS_UNSYNCED_BYTES_MAX) {
         bool is_last = len - at <= TRM_FS_UNSYNCED_BYTES_MAX;
-        status = ops->write_at(file, HEAD_BYTES + at, bytes + at,
-                               is_last ? len - at : TRM_FS_UNSYNCED_BYTES_MAX, err);
+        status =
+            ops->write_at(file, body + at, bytes + at, is_last ? len - at : TRM_FS_UNSYNCED_BYTES_MAX, err);
         if (status == TRM_OK && !is_last)
             status = ops->sync(file, err);
     }
     if (status == TRM_OK && self->warnings->len)
-        status = ops->write_at(file, HEAD_BYTES + len, self->warnings->bytes, self->warnings->len, err);
+        status = ops->write_at(file, body + len, self->warnings->bytes, self->warnings->len, err);
     if (status == TRM_OK && self->files->len)
-        status = ops->write_at(file, HEAD_BYTES + len + self->warnings->len, self->files->data,
-                               self->files->len, err);
+        status =
+            ops->write_at(file, body + len + self->warnings->len, self->files->data, self->files->len, err);
     return status == TRM_OK ? ops->sync(file, err) : status;
 }
 

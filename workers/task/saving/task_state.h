@@ -4,13 +4,14 @@
  *   u64 bytes of the state · u32 CRC-32C of the body · u32 CRC-32C of all before it ·
  *   the body: the state · the warnings · in version 2, up to the end, the list of its files (saved_files.h)
  *
- * A state without such a list has version 1.
+ * A state without such a list has version 1. The file of a watched task begins with an entry that lists its
+ * uses so far (jobs/reuse/uses.h), and the state follows that.
  * An attempt writes TASK.aATTEMPT.new and renames it, so two attempts may save at once. */
 #ifndef TRM_WORKERS_TASK_SAVING_TASK_STATE_H
 #define TRM_WORKERS_TASK_SAVING_TASK_STATE_H
 
 #include "jobs/model/warnings/warnings.h"
-#include "runtime/base/bytes.h"
+#include "jobs/reuse/entries.h"
 #include "runtime/os/fs.h"
 
 #define TRM_TASK_STATE_VERSION 2u
@@ -24,6 +25,8 @@ typedef struct trm_task_state_file {
     uint64_t progress;      /* over all attempts, in any unit */
     trm_warnings *warnings; /* of the work that the state stands for */
     trm_writer *files;      /* its list of files, which may be empty */
+    trm_entry *uses;        /* a load sets it, with a length of 0 if there is none */
+    trm_writer *new_uses;   /* a save writes it; it may be empty */
     uint64_t epoch;         /* of this launch */
     uint64_t first_digest;  /* of the state that the attempt began with; 0: it had none */
 } trm_task_state_file;

@@ -3,6 +3,8 @@
 #include "runtime/base/clock.h"
 #include "workers/input/dates/dating.h"
 #include "workers/runs/shared_lists.h"
+#include "workers/task/files/private_files.h"
+#include "workers/task/place_page.h"
 #include "workers/task/reuse/replay.h"
 #include "workers/task/reuse/reuser.h"
 #include "workers/task/shortage.h"
@@ -44,21 +46,20 @@ static inline bool is_mapped(trm_attempt *self)
 
 typedef int map_function(trm_task *task, const trm_record *record);
 
-/* The reader's own record keeps its place, for messages. */
-static int map_without_place(trm_task *task, const trm_record *record)
+static int map_case(trm_task *task, const trm_record *record)
 {
     trm_attempt *self = (trm_attempt *)task;
-    const trm_source *in = &self->job->in[task->source];
-    self->placeless = *record;
-    self->placeless.offset = 0;
-    if (in->input != TRM_PATH)
-        self->placeless.path = "";
-    return in->map(task, &self->placeless);
+    if (self->env->files.is_automatic && self->reader.records_in <= 1)
+        trm_private_files_name_case(self->env, record);
+    if (self->place.alias)
+        record = trm_place_page_show(self, record);
+    return self->job->in[task->source].map(task, record);
 }
 
 static map_function *map_of(const trm_attempt *self)
 {
-    return trm_attempt_hides_places(self) ? map_without_place : self->job->in[self->task.source].map;
+    return self->place.alias || self->env->files.is_automatic ? map_case
+                                                              : self->job->in[self->task.source].map;
 }
 
 static trm_status map_split(trm_attempt *self, bool sample)
@@ -225,9 +226,11 @@ static trm_status map_or_replay(trm_attempt *self)
     if (!trm_reuser_computes(reuser))
         return trm_attempt_guard(self, trm_attempt_replay, NULL);
     self->transcript = &reuser->transcript;
+    trm_place_page_hide(self);
     trm_status status = trm_attempt_map_records(self, false);
     if (status == TRM_OK)
         status = trm_attempt_guard(self, trm_attempt_end_transcript, NULL);
+    trm_attempt_note_place(self);
     self->transcript = NULL;
     return status;
 }

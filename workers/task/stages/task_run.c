@@ -1,10 +1,13 @@
 /* Runs an attempt by the kind of its stage, in the right process. */
 #include "workers/task/task_context.h"
 
+#include "workers/task/cases.h"
 #include "workers/task/files/full_scratch.h"
+#include "workers/task/files/private_files.h"
 #include "workers/task/reuse/replay.h"
 #include "workers/task/reuse/reuser.h"
 #include "workers/task/task_process.h"
+#include "workers/task/task_watch.h"
 #include "workers/task/user_buffers.h"
 
 #include <limits.h>
@@ -41,14 +44,17 @@ static bool calls_kernel(uint32_t kind)
            kind == TRM_STAGE_REDUCE;
 }
 
-static bool needs_new_process(const trm_executor_env *env, uint32_t kind)
+static trm_status run_seeded(trm_executor_env *env, const trm_order *order, trm_report *report, trm_err *err)
 {
-    if (kind == TRM_STAGE_DRIVER) /* it has its own anyway */
-        return false;
-    for (uint32_t i = 0; i < env->metadata->jobs_count; i++)
-        if (env->jobs[i].job->new_process)
-            return true;
-    return false;
+    trm_status status = trm_case_set_seeds(env, order, err);
+    return status == TRM_OK ? run_stage(env, order, report, err) : status;
+}
+
+static bool runs_in_fork(const trm_executor_env *env, const trm_order *order)
+{
+    if (trm_program_has_new_process(env))
+        return env->board->kind != TRM_STAGE_DRIVER; /* it has its own process anyway */
+    return trm_case_is_isolated(env, order) && trm_task_process_can_fork();
 }
 
 /* Not refused, because the flush may have completed the file. */
@@ -61,7 +67,7 @@ static void warn_of_open_file(const trm_executor_env *env, trm_report *report)
     trm_warnings_addf(
         warnings,
         "the kept file '%.200s' was still open when its task ended, so it lacks what a library such as HDF5 "
-        "or a C++ stream holds back: close it, or give the job .new_process = true [open-file]",
+        "or a C++ stream holds back: close it before the task ends [open-file]",
         file);
     report->warnings = warnings->bytes;
     report->warnings_len = warnings->len;
@@ -70,9 +76,10 @@ static void warn_of_open_file(const trm_executor_env *env, trm_report *report)
 static trm_status run_here(trm_executor_env *env, const trm_order *order, trm_report *report, trm_err *err)
 {
     if (env->is_bundled || !calls_kernel(env->board->kind))
-        return run_stage(env, order, report, err);
+        return run_seeded(env, order, report, err);
     __atomic_store_n(&env->board->is_used, 1, __ATOMIC_RELAXED);
-    trm_status status = run_stage(env, order, report, err);
+    trm_task_process_forget_executor();
+    trm_status status = run_seeded(env, order, report, err);
     if (status != TRM_OK)
         return status;
     trm_user_buffers_flush();
@@ -83,9 +90,17 @@ static trm_status run_here(trm_executor_env *env, const trm_order *order, trm_re
 static trm_status run_somewhere(trm_executor_env *env, const trm_order *order, trm_report *report,
                                 trm_err *err)
 {
-    if (needs_new_process(env, env->board->kind))
-        return trm_task_process_run(env, order, run_stage, report, err);
+    if (runs_in_fork(env, order))
+        return trm_task_process_run(env, order, run_seeded, trm_program_has_new_process(env), report, err);
     return run_here(env, order, report, err);
+}
+
+static trm_status compute(trm_executor_env *env, const trm_order *order, trm_report *report, trm_err *err)
+{
+    trm_status status = trm_private_files_begin(env, order, err);
+    if (status == TRM_OK)
+        status = run_somewhere(env, order, report, err);
+    return status == TRM_OK ? trm_private_files_collect(env, err) : status;
 }
 
 /* The files that count are the stored ones, and not those that a setup names. */
@@ -95,7 +110,7 @@ static trm_status run_keyed(trm_executor_env *env, const trm_order *order, trm_r
     if (status != TRM_OK)
         return status;
     if (trm_reuser_computes(env->reuser))
-        return run_somewhere(env, order, report, err);
+        return compute(env, order, report, err);
     if (!trm_replay_calls_kernel(&env->jobs[0]))
         return run_stage(env, order, report, err);
     status = run_somewhere(env, order, report, err);
@@ -149,25 +164,46 @@ static void withdraw(const trm_executor_env *env, const trm_order *order, const 
         report->record = (uint32_t)env->board->record;
 }
 
-trm_status trm_task_run(trm_executor_env *env, const trm_order *order, trm_report *report, trm_err *err)
+static trm_status run_attempt(trm_executor_env *env, const trm_order *order, const trm_stage *stage,
+                              trm_report *report, trm_err *err)
 {
-    uint32_t stage = trm_stages_find(env->stages, order->task);
-    if (stage == env->stages->count)
-        return trm_err_set(err, TRM_EPEER, "task %u was assigned, but the job has %u", order->task,
-                           trm_stages_tasks(env->stages));
-    uint32_t kind = env->stages->at[stage].kind;
-    env->board->kind = kind;
-    env->board->number = trm_stages_number(env->stages, order->task);
+    trm_task_watch_begin(env, order);
     trm_status status =
-        order->has_key ? run_keyed(env, order, report, err) : run_somewhere(env, order, report, err);
+        order->has_key ? run_keyed(env, order, report, err) : compute(env, order, report, err);
+    env->watches_place = false;
     if (status == TRM_OK && env->files.text.len)
-        status = keep_files(env, order, kind, report, err);
-    if (status == TRM_OK && order->has_key)
-        trm_reuser_end(env, order, report);
+        status = keep_files(env, order, stage->kind, report, err);
+    trm_task_watch_end(env, order, status, err);
+    bool has_stored_uses = status == TRM_OK && order->has_key && trm_reuser_end(env, order, report);
+    if (status == TRM_OK && !has_stored_uses && !order->probe)
+        status = trm_task_watch_tell_job(env, err);
+    if (status == TRM_OK && stage->kind == TRM_STAGE_MAP && !order->probe)
+        report->is_unstored |= trm_task_is_unstorable(env, order);
     if (env->files.has_dirs)
         trm_full_mark_renew(env->run_store, trm_executor_host_store(env));
     trm_task_files_end(&env->files, env->run_store, env->executor);
     if (status != TRM_OK)
-        withdraw(env, order, &env->stages->at[stage], report);
+        withdraw(env, order, stage, report);
     return status;
+}
+
+trm_status trm_task_run(trm_executor_env *env, const trm_order *order, trm_report *report, trm_err *err)
+{
+    uint32_t number = trm_stages_find(env->stages, order->task);
+    if (number == env->stages->count)
+        return trm_err_set(err, TRM_EPEER, "task %u was assigned, but the job has %u", order->task,
+                           trm_stages_tasks(env->stages));
+    const trm_stage *stage = &env->stages->at[number];
+    const trm_report empty = *report;
+    env->board->kind = stage->kind;
+    env->board->number = trm_stages_number(env->stages, order->task);
+    trm_status status = run_attempt(env, order, stage, report, err);
+    if (status == TRM_OK || !order->has_key || order->keyed.way != TRM_REUSE_CHECK)
+        return status;
+    trm_order replay = *order;
+    replay.keyed.way = TRM_REUSE_REPLAY;
+    trm_board_tell_trouble(env->board, "cannot be computed as a check, and keeps its adopted result",
+                           err->text);
+    *report = empty;
+    return run_attempt(env, &replay, stage, report, err);
 }

@@ -176,7 +176,7 @@ const trm_parsed *trm_columns(trm_task *task, unsigned source)
 trm_content trm_column_content(trm_task *task, unsigned source, uint32_t column)
 {
     trm_attempt *self = trm_attempt_of(task);
-    trm_attempt_refuse_reuse(self, "trm_column_content");
+    trm_attempt_forgo_storing(self);
     trm_input_table *table = trm_attempt_table(self, source);
     trm_file_head *head = &table->first.head;
     const trm_derived *derived = trm_input_table_derived(table, column);
@@ -397,13 +397,13 @@ __attribute__((always_inline)) static inline trm_input_table *split_record(trm_a
 
 const trm_parsed *trm_attempt_split_record(trm_attempt *self, const trm_record *record)
 {
-    return &split_record(self, record == &self->placeless ? &self->reader.record : record)->row;
+    return &split_record(self, record == self->place.shown ? &self->reader.record : record)->row;
 }
 
 const trm_parsed *trm_fields(trm_task *task, const trm_record *record)
 {
     trm_attempt *self = trm_attempt_of(task);
-    trm_input_table *table = split_record(self, record == &self->placeless ? &self->reader.record : record);
+    trm_input_table *table = split_record(self, record == self->place.shown ? &self->reader.record : record);
     const trm_parsed *row = &table->row;
     if (table->hidden)
         extend_row(self, table);

@@ -18,7 +18,7 @@ typedef struct visit {
 static uint32_t borrow_reader(trm_attempt *self, visit *it)
 {
     const trm_record_reader *reader = &self->reader;
-    trm_attempt_refuse_reuse(self, "trm_visit");
+    trm_attempt_forgo_storing(self);
     if (self->stage.kind != TRM_STAGE_MAP || self->job->sorted || !reader->plan || reader->records_in ||
         reader->pieces_before)
         trm_attempt_reject(

@@ -1,0 +1,437 @@
+/* See use_check.h. */
+#include "config.h" /* system extensions, before any header of the system */
+
+#include "jobs/reuse/use_check.h"
+
+#include "runtime/base/clock.h"
+#include "runtime/os/shared_files.h"
+
+#include <stdio.h>
+
+#define SEVERAL UINT64_MAX /* in `written` and `writers` */
+#define CHANGES_SHOWN_MAX 3u
+
+static void note_progress(const trm_use_check *self)
+{
+    if (self->moved)
+        __atomic_fetch_add(self->moved, 1, __ATOMIC_RELAXED);
+}
+
+/* ---- Adding ---- */
+
+static uint64_t hash_name(const char *name, size_t len, uint64_t one, uint64_t other)
+{
+    return trm_hash_more((trm_hash){one, other}, name, len).low | 1;
+}
+
+static uint64_t key_of_file(const trm_use *use)
+{
+    const char *name = trm_use_file_name(use->name);
+    return hash_name(name, strlen(name), 0, 0);
+}
+
+static uint64_t key_of_writing(const trm_use *use, uint32_t stage, uint64_t which)
+{
+    const char *name = trm_use_file_name(use->name);
+    return hash_name(name, strlen(name), stage + 1ull, which);
+}
+
+static void note_once(trm_use_check *self, trm_int_map *map, uint64_t key, uint64_t value)
+{
+    uint64_t known = trm_int_map_get(map, key);
+    self->lacks_memory |= !trm_int_map_put(map, key, !known || known == value ? value : SEVERAL);
+}
+
+static void note_write(trm_use_check *self, const trm_checked_use *known, const trm_use_list *about,
+                       uint64_t task)
+{
+    const trm_use *use = &known->use;
+    const char *name = trm_use_file_name(use->name), *slash = strrchr(name, '/');
+    note_once(self, &self->written, key_of_file(use), about->stage + 1ull);
+    if (slash)
+        note_once(self, &self->written, hash_name(name, (size_t)(slash - name), 0, 0), SEVERAL);
+    if (!about->began_us || trm_use_is_exempt(&self->world, use))
+        return;
+    if (use->stamp)
+        note_once(self, &self->writers, key_of_writing(use, about->stage, use->stamp >> 32), task);
+    TRM_PUSH(&self->writings, (trm_file_writing){.file = key_of_writing(use, about->stage, use->value),
+                                                 .task = task,
+                                                 .began_us = about->began_us,
+                                                 .ended_us = about->ended_us,
+                                                 .list = (uint32_t)self->lists.count + 1,
+                                                 .reads = use->kind == TRM_USE_READ_BACK,
+                                                 .name = name});
+}
+
+static void add_use(trm_use_check *self, const trm_use *use, const trm_use_list *about, uint64_t task)
+{
+    uint64_t hash = trm_use_hash(use) + 2ull * about->stage;
+    uint32_t number = (uint32_t)trm_int_map_get(&self->use_numbers, hash);
+    if (!number) {
+        trm_checked_use made = {.use = *use, .task = task, .stage = about->stage};
+        char *name = strdup(use->name);
+        made.use.name = name;
+        if (!name || !TRM_PUSH(&self->uses, made)) {
+            free(name);
+            self->lacks_memory = true;
+            return;
+        }
+        number = (uint32_t)self->uses.count;
+        self->lacks_memory |= !trm_int_map_put(&self->use_numbers, hash, number);
+    }
+    trm_checked_use *known = &self->uses.at[number - 1];
+    if (known->task != task)
+        known->task = 0;
+    TRM_PUSH(&self->members, number - 1);
+    if (trm_use_is_write(use->kind))
+        note_write(self, known, about, task);
+}
+
+static trm_checked_list *parent_of(const trm_use_check *self, const trm_checked_list *list)
+{
+    uint64_t number = list->parent ? trm_int_map_get(&self->shared_lists, list->parent) : 0;
+    /* A parent is written first, so no chain is a circle. */
+    return number && &self->lists.at[number - 1] < list ? &self->lists.at[number - 1] : NULL;
+}
+
+static trm_checked_use *member_of(const trm_use_check *self, const trm_checked_list *list, uint32_t number)
+{
+    return &self->uses.at[self->members.at[list->first + number]];
+}
+
+void trm_use_check_accept(trm_use_check *self, uint32_t number, trm_writer *uses)
+{
+    for (trm_checked_list *list = &self->lists.at[number - 1]; list && !list->is_relied_on;
+         list = parent_of(self, list)) {
+        list->is_relied_on = true;
+        for (uint32_t i = 0; i < list->count; i++) {
+            trm_checked_use *known = member_of(self, list, i);
+            if (uses && !known->is_relied_on && !trm_use_is_write(known->use.kind))
+                trm_use_encode(&known->use, uses);
+            known->is_relied_on = true;
+        }
+    }
+}
+
+uint32_t trm_use_check_add(trm_use_check *self, const trm_entry_head *head, const uint8_t *body,
+                           bool is_relied_on)
+{
+    bool is_shared = head->flags & TRM_ENTRY_SHARED;
+    uint32_t known = is_shared ? (uint32_t)trm_int_map_get(&self->shared_lists, head->key.low | 1) : 0;
+    if (known)
+        return known;
+    note_progress(self);
+    trm_use_list about;
+    trm_use use;
+    trm_reader in;
+    trm_reader_init(&in, body, head->len);
+    trm_use_list_decode(&about, &in);
+    trm_reader whole = in;
+    while (trm_use_next(&use, &whole))
+        continue;
+    if (!trm_reader_done(&whole) || self->lacks_memory)
+        return 0;
+    trm_checked_list list = {
+        .parent = about.parent, .first = (uint32_t)self->members.count, .stage = about.stage};
+    while (trm_use_next(&use, &in))
+        add_use(self, &use, &about, is_shared ? 0 : head->key.low);
+    list.count = (uint32_t)self->members.count - list.first;
+    TRM_PUSH(&self->lists, list);
+    uint32_t number = (uint32_t)self->lists.count;
+    if (is_shared)
+        self->lacks_memory |= !trm_int_map_put(&self->shared_lists, head->key.low | 1, number);
+    self->lacks_memory |= self->lists.failed || self->members.failed || self->writings.failed;
+    if (self->lacks_memory)
+        return 0;
+    if (is_relied_on || (self->life && about.life == self->life))
+        trm_use_check_accept(self, number, NULL);
+    return number;
+}
+
+void trm_use_check_close(trm_use_check *self)
+{
+    TRM_FOR_EACH (known, &self->uses)
+        free((char *)(uintptr_t)known->use.name);
+    TRM_VEC_CLOSE(&self->uses);
+    TRM_VEC_CLOSE(&self->lists);
+    TRM_VEC_CLOSE(&self->writings);
+    TRM_VEC_CLOSE(&self->members);
+    trm_int_map *maps[] = {&self->use_numbers, &self->shared_lists, &self->written, &self->writers,
+                           &self->refreshed};
+    for (size_t i = 0; i < sizeof maps / sizeof maps[0]; i++)
+        trm_int_map_close(maps[i]);
+    self->swept = 0;
+}
+
+/* ---- Conflicts ---- */
+
+static int compare_writings(const void *one, const void *other)
+{
+    const trm_file_writing *a = one, *b = other;
+    return a->file != b->file ? trm_compare_u64(&a->file, &b->file)
+                              : trm_compare_u64(&a->began_us, &b->began_us);
+}
+
+static bool overlaps(const trm_file_writing *earlier, const trm_file_writing *later)
+{
+    return earlier && earlier->task != later->task && later->began_us < earlier->ended_us;
+}
+
+/* An attempt that was killed has left no list. So all that read the file before the last clash count too. */
+static void sweep_file(trm_use_check *self, const trm_file_writing *first, const trm_file_writing *end)
+{
+    const trm_file_writing *writer = NULL, *reader = NULL, *last_clash = NULL; /* the first two end last */
+    for (const trm_file_writing *at = first; at < end; at++) {
+        if (overlaps(reader, at) || (at->reads && overlaps(writer, at)))
+            last_clash = at;
+        if (!writer || at->ended_us > writer->ended_us)
+            writer = at;
+        if (at->reads && (!reader || at->ended_us > reader->ended_us))
+            reader = at;
+    }
+    for (const trm_file_writing *at = first; last_clash && at <= last_clash; at++)
+        if (at->reads)
+            self->lists.at[at->list - 1].clash = at->name;
+}
+
+static void sweep(trm_use_check *self)
+{
+    if (self->swept == self->writings.count || self->lacks_memory)
+        return;
+    self->swept = self->writings.count;
+    TRM_VEC_SORT(&self->writings, compare_writings);
+    const trm_file_writing *all = self->writings.at;
+    for (size_t first = 0, end = 0; first < self->swept; first = end) {
+        while (end < self->swept && all[end].file == all[first].file)
+            end++;
+        sweep_file(self, all + first, all + end);
+    }
+}
+
+static bool is_of_other_task(const trm_use_check *self, const trm_checked_use *known)
+{
+    bool reads = known->use.kind == TRM_USE_READ || known->use.kind == TRM_USE_TAKEN;
+    if (!reads || !known->use.stamp || !self->writers.count)
+        return false;
+    uint64_t writer =
+        trm_int_map_get(&self->writers, key_of_writing(&known->use, known->stage, known->use.stamp >> 32));
+    return writer && writer != known->task;
+}
+
+const char *trm_use_check_find_conflict(trm_use_check *self)
+{
+    sweep(self);
+    TRM_FOR_EACH (list, &self->lists)
+        if (list->is_relied_on && list->clash)
+            return list->clash;
+    TRM_FOR_EACH (known, &self->uses)
+        if (known->is_relied_on && is_of_other_task(self, known))
+            return trm_use_file_name(known->use.name);
+    return NULL;
+}
+
+/* ---- Changes ---- */
+
+static bool is_left_out(const trm_use_check *self, const trm_checked_use *known)
+{
+    const trm_use *use = &known->use;
+    uint64_t stage = trm_int_map_get(&self->written, key_of_file(use));
+    if (use->kind >= TRM_USE_TAKEN || trm_use_is_exempt(&self->world, use))
+        return true;
+    switch (use->kind) {
+    case TRM_USE_READ:
+    case TRM_USE_UPDATED:
+        return stage && stage != known->stage + 1ull;
+    case TRM_USE_SOUGHT:
+        return stage || self->is_running;
+    case TRM_USE_LOOKED:
+    case TRM_USE_LISTED:
+        return stage;
+    default:
+        return self->is_running;
+    }
+}
+
+static bool is_as_it_was(trm_use_check *self, const trm_use *use)
+{
+    char path[TRM_FS_PATH_BYTES_MAX];
+    note_progress(self);
+    const char *name = trm_use_file_name(use->name);
+    if (use->kind <= TRM_USE_LISTED)
+        trm_shared_refresh_above(&self->refreshed,
+                                 name[0] == '/' ? name
+                                                : trm_fs_path(path, "%s/%s", self->world.launch_dir, name));
+    return trm_use_holds(use, &self->world);
+}
+
+static trm_use_verdict judge_use(trm_use_check *self, trm_checked_use *known)
+{
+    if (is_of_other_task(self, known))
+        return TRM_USES_CONFLICT;
+    if (known->verdict)
+        return known->verdict;
+    bool holds = is_left_out(self, known) || is_as_it_was(self, &known->use);
+    known->verdict = holds ? TRM_USES_HOLD : TRM_USES_CHANGED;
+    return known->verdict;
+}
+
+static trm_use_verdict judge_own_uses(trm_use_check *self, const trm_checked_list *list)
+{
+    trm_use_verdict worst = TRM_USES_HOLD;
+    if (list->clash || (list->parent && !parent_of(self, list)))
+        return TRM_USES_CONFLICT;
+    for (uint32_t i = 0; i < list->count; i++) {
+        trm_use_verdict one = judge_use(self, member_of(self, list, i));
+        worst = one > worst ? one : worst;
+    }
+    return worst;
+}
+
+/* A chain may have a list for each task, so this does not recurse. */
+trm_use_verdict trm_use_check_judge(trm_use_check *self, uint32_t number)
+{
+    TRM_VEC(trm_checked_list *) chain = {0};
+    trm_checked_list *list = &self->lists.at[number - 1];
+    sweep(self);
+    for (; list && !list->verdict; list = parent_of(self, list))
+        TRM_PUSH(&chain, list);
+    trm_use_verdict worst = list ? list->verdict : TRM_USES_HOLD;
+    self->lacks_memory |= chain.failed;
+    while (chain.count) {
+        list = chain.at[--chain.count];
+        trm_use_verdict own = judge_own_uses(self, list);
+        worst = own > worst ? own : worst;
+        list->verdict = worst;
+    }
+    TRM_VEC_CLOSE(&chain);
+    return worst;
+}
+
+size_t trm_use_check_count_changes(trm_use_check *self)
+{
+    size_t count = 0;
+    TRM_FOR_EACH (known, &self->uses)
+        count += known->is_relied_on && judge_use(self, known) == TRM_USES_CHANGED;
+    return count;
+}
+
+static void say_use(const trm_use *use, char *out, size_t room)
+{
+    const char *name = trm_use_file_name(use->name);
+    if (use->kind == TRM_USE_VARIABLE)
+        snprintf(out, room, "$%.100s", name);
+    else if (use->kind == TRM_USE_FOUND)
+        snprintf(out, room, "the '%.100s' of $%.*s", name + strcspn(name, "=") + !!strchr(name, '='),
+                 (int)strcspn(name, "="), name);
+    else if (use->kind == TRM_USE_LOCATION)
+        snprintf(out, room, "the working directory");
+    else
+        snprintf(out, room, "'%.150s'", name);
+}
+
+void trm_use_check_say_changes(const trm_use_check *self, char *out, size_t room)
+{
+    trm_int_map said = {0};
+    size_t len = 0;
+    TRM_FOR_EACH (known, &self->uses) {
+        char text[200];
+        uint64_t key = key_of_file(&known->use);
+        if (known->verdict != TRM_USES_CHANGED || trm_int_map_get(&said, key) ||
+            !trm_int_map_put(&said, key, 1))
+            continue;
+        say_use(&known->use, text, sizeof text);
+        if (said.count <= CHANGES_SHOWN_MAX && len < room)
+            len += (size_t)snprintf(out + len, room - len, "%s%s", len ? ", " : "", text);
+    }
+    if (said.count > CHANGES_SHOWN_MAX && len < room)
+        len += (size_t)snprintf(out + len, room - len, " and %zu more", said.count - CHANGES_SHOWN_MAX);
+    if (len < room)
+        snprintf(out + len, room - len, said.count == 1 ? " has changed" : " have changed");
+    trm_int_map_close(&said);
+}
+
+/* ---- Renewing ---- */
+
+/* Sets `users`, by name, to the number of those lists that have such a changed input. */
+static void count_users(trm_use_check *self, const trm_u32_vec *lists, trm_int_map *users)
+{
+    TRM_FOR_EACH (number, lists)
+        self->lists.at[*number - 1].users++;
+    for (size_t number = self->lists.count; number-- > 0;) {
+        trm_checked_list *list = &self->lists.at[number], *parent = parent_of(self, list);
+        if (parent)
+            parent->users += list->users;
+        for (uint32_t i = 0; i < list->count && list->users; i++) {
+            trm_checked_use *known = member_of(self, list, i);
+            uint64_t key = key_of_file(&known->use);
+            if (judge_use(self, known) == TRM_USES_CHANGED)
+                self->lacks_memory |= !trm_int_map_put(users, key, trm_int_map_get(users, key) + list->users);
+        }
+    }
+}
+
+bool trm_use_check_choose_renewals(trm_use_check *self, const trm_u32_vec *lists, bool or_all)
+{
+    trm_int_map users = {0};
+    trm_int_pair pair;
+    uint64_t needed = or_all ? 1 : lists->count;
+    bool has_chosen = false;
+    count_users(self, lists, &users);
+    for (size_t at = 0; trm_int_map_next(&users, &at, &pair);)
+        needed = pair.value >= lists->count ? lists->count : needed;
+    TRM_FOR_EACH (known, &self->uses) {
+        if (known->verdict != TRM_USES_CHANGED)
+            continue;
+        known->is_renewed = trm_int_map_get(&users, key_of_file(&known->use)) >= needed;
+        has_chosen |= known->is_renewed;
+        if (!known->is_renewed) { /* so that only the chosen ones are named */
+            known->verdict = 0;
+            continue;
+        }
+        char *name = (char *)(uintptr_t)known->use.name;
+        const char *inside = trm_use_file_name(name);
+        memmove(name, inside, strlen(inside) + 1);
+        trm_use_renew(&known->use, &self->world);
+    }
+    trm_int_map_close(&users);
+    return has_chosen;
+}
+
+void trm_use_check_end_choice(trm_use_check *self)
+{
+    TRM_FOR_EACH (known, &self->uses)
+        if (known->is_renewed)
+            known->verdict = TRM_USES_HOLD;
+    TRM_FOR_EACH (list, &self->lists)
+        list->verdict = 0;
+}
+
+static void put_list(const trm_use_check *self, const trm_checked_list *list, trm_hash key, uint32_t flags,
+                     trm_writer *out)
+{
+    const trm_checked_list *parent = parent_of(self, list);
+    trm_writer uses = {0};
+    for (uint32_t i = 0; i < list->count; i++)
+        trm_use_encode(&member_of(self, list, i)->use, &uses);
+    trm_use_list_encode(&(trm_use_list){.parent = parent ? parent->renewed_key : 0, .stage = list->stage},
+                        key, flags, &uses, out);
+    trm_writer_close(&uses);
+}
+
+void trm_use_check_put_renewed(trm_use_check *self, uint32_t number, trm_hash key, uint32_t flags,
+                               trm_writer *out)
+{
+    TRM_VEC(trm_checked_list *) chain = {0};
+    const trm_checked_list *own = &self->lists.at[number - 1];
+    for (trm_checked_list *list = parent_of(self, own); list && !list->renewed_key;
+         list = parent_of(self, list))
+        TRM_PUSH(&chain, list);
+    out->failed |= chain.failed;
+    while (chain.count) {
+        trm_checked_list *list = chain.at[--chain.count];
+        list->renewed_key = trm_clock_entropy() | 1;
+        put_list(self, list, (trm_hash){.low = list->renewed_key}, TRM_ENTRY_SHARED, out);
+    }
+    TRM_VEC_CLOSE(&chain);
+    put_list(self, own, key, flags | TRM_ENTRY_USES, out);
+}

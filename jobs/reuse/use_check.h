@@ -1,0 +1,97 @@
+/* Compares lists of uses (uses.h) with the present, and with each other. Each distinct input is looked at
+ * once.
+ *
+ * A list *holds* if its inputs are as they were, and it is in no *conflict*. Two tasks of one stage conflict
+ * if one has read what the other has left in a file, or if both wrote a file at the same time and one read
+ * it.
+ *
+ * What the job itself writes is no input: a name that some task writes counts for those that only sought it
+ * or listed its directory, and for other stages, as unchanged.
+ *
+ * The job *relies* on the lists of its own life, and on those that it has accepted. Functions that compare
+ * block. Lists have numbers from 1. */
+#ifndef TRM_JOBS_REUSE_USE_CHECK_H
+#define TRM_JOBS_REUSE_USE_CHECK_H
+
+#include "jobs/reuse/entries.h"
+#include "jobs/reuse/uses.h"
+#include "runtime/base/array.h"
+#include "runtime/base/int_map.h"
+
+#define TRM_CONFLICT_TEXT                                                                                    \
+    "tasks get in each other's way through the file '%.400s': give --private-dir, or a name of its own to "  \
+    "each; if they share it on purpose, give --unwatched=%.400s"
+
+typedef struct trm_checked_use {
+    trm_use use;   /* owns its name */
+    uint64_t task; /* that has made it, or 0 for several */
+    uint32_t stage;
+    uint8_t verdict;
+    bool is_relied_on, is_renewed;
+} trm_checked_use;
+
+typedef struct trm_checked_list {
+    uint64_t parent, renewed_key;
+    uint32_t first, count; /* in `members` */
+    uint32_t stage, users;
+    uint8_t verdict;
+    bool is_relied_on;
+    const char *clash; /* a file that another task wrote while this one needed it; or NULL */
+} trm_checked_list;
+
+typedef struct trm_file_writing {
+    uint64_t file, task, began_us, ended_us;
+    uint32_t list;
+    bool reads;
+    const char *name;
+} trm_file_writing;
+
+typedef struct trm_use_check {
+    /* Set these, and zero the rest. */
+    trm_use_world world; /* borrowed */
+    uint64_t life;
+    uint64_t *moved; /* if not NULL, counts its work for another thread */
+    bool is_running; /* leaves out what a running job may not notice: variables, and names that were sought */
+
+    TRM_VEC(trm_checked_use) uses;
+    TRM_VEC(trm_checked_list) lists;
+    TRM_VEC(trm_file_writing) writings;
+    trm_u32_vec members;
+    trm_int_map use_numbers, shared_lists, written, writers, refreshed;
+    size_t swept; /* writings that are compared */
+    bool lacks_memory;
+} trm_use_check;
+
+void trm_use_check_close(trm_use_check *self);
+
+/* Takes an entry with TRM_ENTRY_USES or TRM_ENTRY_SHARED. Returns its list, or 0 for bad bytes or without
+ * memory. With `is_relied_on`, the job relies on it whatever its life. */
+uint32_t trm_use_check_add(trm_use_check *self, const trm_entry_head *head, const uint8_t *body,
+                           bool is_relied_on);
+
+typedef enum trm_use_verdict { TRM_USES_HOLD = 1, TRM_USES_CHANGED, TRM_USES_CONFLICT } trm_use_verdict;
+
+/* Call it once all known lists are added. A list whose parent is missing counts as a conflict: nothing can
+ * bring it back. */
+trm_use_verdict trm_use_check_judge(trm_use_check *self, uint32_t list);
+/* Says what the first changes are that trm_use_check_judge has found: "'a.dat' and $T have changed". */
+void trm_use_check_say_changes(const trm_use_check *self, char *out, size_t room);
+
+/* Makes the job rely on a list, and appends those of its inputs on which it did not rely yet. */
+void trm_use_check_accept(trm_use_check *self, uint32_t list, trm_writer *uses);
+/* Returns the file of a conflict in what the job relies on, or NULL. Looks at no file. */
+const char *trm_use_check_find_conflict(trm_use_check *self);
+/* Returns how many of the inputs on which the job relies have changed. */
+size_t trm_use_check_count_changes(trm_use_check *self);
+
+/* For --adopt. Chooses the changed inputs that all these lists have. If there are none, it chooses all
+ * changed ones with `or_all`. Returns whether it has chosen any. */
+bool trm_use_check_choose_renewals(trm_use_check *self, const trm_u32_vec *lists, bool or_all);
+/* From now on the chosen inputs hold, and are no longer named as changes. */
+void trm_use_check_end_choice(trm_use_check *self);
+/* Appends the list as an entry of `key`, with the present values of the chosen inputs, after those of its
+ * parents that it has not appended yet. */
+void trm_use_check_put_renewed(trm_use_check *self, uint32_t list, trm_hash key, uint32_t flags,
+                               trm_writer *out);
+
+#endif

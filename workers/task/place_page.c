@@ -1,0 +1,105 @@
+/* See place_page.h. */
+#include "config.h" /* system extensions, before any header of the system */
+
+#include "workers/task/place_page.h"
+
+#include "runtime/os/own_calls.h"
+
+#include <pthread.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+#define PRESENT_OR_SWAPPED (3ull << 62) /* in /proc/self/pagemap */
+
+static bool has_forked; /* the child reads the page through a table of its own */
+
+static void note_fork(void)
+{
+    has_forked = true;
+}
+
+static size_t page_bytes(void)
+{
+    return (size_t)getpagesize();
+}
+
+static uint8_t *page_of(const trm_attempt *self)
+{
+    return (uint8_t *)(uintptr_t)self + offsetof(trm_task, source) - page_bytes();
+}
+
+static size_t all_bytes(void)
+{
+    return 2 * page_bytes() + sizeof(trm_attempt);
+}
+
+trm_attempt *trm_place_page_create(void)
+{
+    const int both = PROT_READ | PROT_WRITE;
+    size_t page = page_bytes();
+    uint8_t *all = mmap(NULL, all_bytes(), both, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+    if (all == MAP_FAILED)
+        return NULL;
+    void *alias = mmap(all + page, page, both, MAP_SHARED | MAP_ANONYMOUS | MAP_FIXED, -1, 0);
+    if (alias != MAP_FAILED)
+        alias = mremap(alias, 0, page, MREMAP_MAYMOVE);
+    if (alias == MAP_FAILED) {
+        munmap(all, all_bytes());
+        return NULL;
+    }
+    trm_attempt *self = (trm_attempt *)(void *)(all + 2 * page - offsetof(trm_task, source));
+    self->place.alias = alias;
+    return self;
+}
+
+void trm_place_page_destroy(trm_attempt *self)
+{
+    munmap(self->place.alias, page_bytes());
+    munmap(page_of(self) - page_bytes(), all_bytes());
+}
+
+/* The lock keeps the system from unmapping the page once it has been read. */
+void trm_place_page_hide(trm_attempt *self)
+{
+    static bool has_handler;
+    if (!self->place.alias)
+        return;
+    has_handler = has_handler || pthread_atfork(NULL, note_fork, NULL) == 0;
+    has_forked = false;
+    self->place.is_hidden = has_handler && madvise(page_of(self), page_bytes(), MADV_DONTNEED) == 0 &&
+                            mlock2(page_of(self), page_bytes(), MLOCK_ONFAULT) == 0;
+}
+
+const trm_record *trm_place_page_show(trm_attempt *self, const trm_record *record)
+{
+    bool is_path = self->reader.form->form == TRM_FORM_PATH;
+    size_t before = is_path ? offsetof(trm_record, offset) : offsetof(trm_record, path);
+    uint8_t *shown = page_of(self) - before;
+    memcpy(shown, record, before);
+    memcpy(self->place.alias, (const uint8_t *)record + before, sizeof *record - before);
+    self->place.shown = (const trm_record *)(const void *)shown;
+    return self->place.shown;
+}
+
+static trm_place_use look_at_page(const trm_attempt *self)
+{
+    static const char path[] = "/proc/self/pagemap";
+    uint64_t bits = 0;
+    int fd = self->place.is_hidden ? openat(TRM_OWN_AT, path, O_RDONLY | O_CLOEXEC) : -1;
+    if (fd < 0)
+        return TRM_PLACE_IN_DOUBT;
+    off_t at = (off_t)((uintptr_t)page_of(self) / page_bytes() * sizeof bits);
+    bool is_known = pread(fd, &bits, sizeof bits, at) == sizeof bits;
+    close(fd);
+    if (bits & PRESENT_OR_SWAPPED)
+        return TRM_PLACE_READ;
+    return is_known && !has_forked ? TRM_PLACE_UNREAD : TRM_PLACE_IN_DOUBT;
+}
+
+trm_place_use trm_place_page_find_use(const trm_attempt *self)
+{
+    if (trm_attempt_hides_count(self))
+        return TRM_PLACE_UNREAD;
+    trm_place_use found = look_at_page(self);
+    return found == TRM_PLACE_IN_DOUBT && self->about->by_content ? TRM_PLACE_UNREAD : found;
+}

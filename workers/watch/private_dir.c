@@ -1,0 +1,319 @@
+/* See private_dir.h. */
+#include "config.h" /* system extensions, before any header of the system */
+
+#include "workers/watch/private_dir.h"
+
+#include "runtime/os/file_changes.h"
+#include "runtime/os/file_copy.h"
+#include "runtime/os/shared_files.h"
+#include "workers/watch/use_log.h"
+#include "workers/watch/write_marks.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <ftw.h>
+#include <stdio.h>
+#include <unistd.h>
+
+#define PATH_BYTES TRM_FS_PATH_BYTES_MAX
+#define LINKS_MAX 40u
+#define FILL_BYTES_MAX (64u << 20) /* of a hole, for a reader that would also take a link */
+#define WALK_DESCRIPTORS 16
+
+typedef enum state { UNKNOWN = 0, ABSENT, STAND_IN, HOLE, LINK, COPY, DIRECTORY, LISTED, OWN } state;
+
+static struct {
+    trm_int_map states; /* by the path in scratch */
+    trm_int_map inodes; /* of holes, links and copies */
+    trm_int_map stamps; /* of holes and copies, as they were made */
+    unsigned fetched;   /* by the current call */
+    trm_writer *left;   /* nftw passes no context */
+} mirror;
+
+static state state_of(const char *own)
+{
+    return (state)trm_int_map_get(&mirror.states, trm_watcher_key(own));
+}
+
+static state set_state(const char *own, state to)
+{
+    trm_watcher_needs(trm_int_map_put(&mirror.states, trm_watcher_key(own), to));
+    trm_watcher.shared->is_touched = 1;
+    return to;
+}
+
+static const char *real_of(const char *own)
+{
+    return own + strlen(trm_watcher.shared->attempt.private_root);
+}
+
+static void insist(bool has_worked, const char *own)
+{
+    char text[TRM_PLACE_BYTES];
+    if (has_worked)
+        return;
+    snprintf(text, sizeof text, "'%.380s': %s", real_of(own),
+             errno == E2BIG ? "it has too many files" : strerror(errno));
+    trm_watcher_stop(TRM_WATCH_CANNOT_FETCH, text);
+}
+
+static void count_fetch(const char *own)
+{
+    errno = E2BIG;
+    insist(++mirror.fetched <= TRM_PRIVATE_NAMES_MAX, own);
+}
+
+/* ---- Fetching ---- */
+
+/* Returns false for what the attempt is not to find. */
+static bool find_original(const char *own, struct stat *about)
+{
+    char name[PATH_BYTES];
+    trm_path_access original = {.is_relative = true};
+    if (trm_shared_stat(real_of(own), true, about) != 0)
+        return false;
+    snprintf(original.path, sizeof original.path, "%s", real_of(own));
+    return !trm_watched_path_name(name, &original) || !trm_leftovers_have(name, about);
+}
+
+/* A hole keeps its inode, because cp and tar compare that. A file that may not be read stays a hole. */
+static void make_file(const char *own, const struct stat *about, state as)
+{
+    struct stat made;
+    trm_fs_source from = {.fd = as == COPY ? trm_shared_open(real_of(own), 0) : -1};
+    trm_err why = {0};
+    chmod(own, 0600);
+    if (from.fd >= 0) {
+        trm_status status = trm_fs_copy(trm_fs_posix(), &from, own, 0, &why);
+        close(from.fd);
+        errno = why.number ? why.number : EIO;
+        insist(status == TRM_OK, own);
+    } else {
+        insist(as == HOLE || errno == EACCES, own);
+        int fd = open(own, O_WRONLY | O_CREAT, 0600);
+        insist(fd >= 0 && ftruncate(fd, about->st_size) == 0 && close(fd) == 0, own);
+    }
+    insist(trm_file_give_attributes(own, about) && trm_shared_stat(own, false, &made) == 0, own);
+    trm_watcher_needs(trm_int_map_put(&mirror.stamps, trm_watcher_key(own), trm_use_stamp(&made) >> 32));
+}
+
+static state wanted_for_file(state now, const struct stat *about, const trm_path_access *access)
+{
+    bool only_looks = access->how <= TRM_ACCESS_LOOK;
+    if (access->how == TRM_ACCESS_REPLACE || access->how == TRM_ACCESS_MAKE_DIR || access->flags & O_EXCL)
+        return now == LINK ? LINK : HOLE;
+    if (access->flags & O_TRUNC && about->st_size > TRM_PRIVATE_COPY_BYTES_MAX)
+        return HOLE;
+    if (access->how >= TRM_ACCESS_CHANGE_MODE || (!only_looks && !access->follows))
+        return COPY;
+    if (only_looks)
+        return now == LINK && access->follows ? LINK : HOLE;
+    return about->st_size <= (now == HOLE ? FILL_BYTES_MAX : TRM_PRIVATE_COPY_BYTES_MAX) ? COPY : LINK;
+}
+
+/* The watcher does not see whether a call that makes or removes a name has worked. */
+static state find_state(const char *own)
+{
+    struct stat about;
+    state now = state_of(own);
+    if (now != ABSENT && (now < HOLE || now > COPY))
+        return now;
+    uint64_t inode = trm_shared_stat(own, false, &about) == 0 ? about.st_ino : 0;
+    return inode == trm_int_map_get(&mirror.inodes, trm_watcher_key(own)) ? now : set_state(own, OWN);
+}
+
+static state fetch(const char *own, const trm_path_access *access)
+{
+    struct stat about;
+    state now = find_state(own);
+    if (now == ABSENT || now >= COPY)
+        return now;
+    if (now == UNKNOWN &&
+        trm_shared_stat(own, false, &about) == 0) /* restored, or above the launch directory */
+        return set_state(own, S_ISDIR(about.st_mode) ? DIRECTORY : OWN);
+    bool is_found = find_original(own, &about);
+    state wanted = !is_found ? ABSENT : S_ISDIR(about.st_mode) ? DIRECTORY : LINK;
+    if (is_found && S_ISREG(about.st_mode))
+        wanted = wanted_for_file(now, &about, access);
+    if (wanted == now)
+        return now;
+    if (now != UNKNOWN && !(now == HOLE && wanted == COPY))
+        unlink(own);
+    if (wanted == DIRECTORY)
+        insist(mkdir(own, 0700) == 0, own);
+    else if (wanted == LINK)
+        insist(symlink(real_of(own), own) == 0, own);
+    else if (wanted != ABSENT)
+        make_file(own, &about, wanted);
+    uint64_t inode = wanted != ABSENT && trm_shared_stat(own, false, &about) == 0 ? about.st_ino : 0;
+    trm_watcher_needs(trm_int_map_put(&mirror.inodes, trm_watcher_key(own), inode));
+    return set_state(own, wanted);
+}
+
+/* Links to one empty file need no inode, until there are too many. */
+static void add_stand_in(const char *own, unsigned char type)
+{
+    static char empty[PATH_BYTES];
+    static const trm_path_access look = {.how = TRM_ACCESS_SEEK, .follows = true};
+    char name[PATH_BYTES];
+    trm_path_access original = {.is_relative = true};
+    snprintf(original.path, sizeof original.path, "%s", real_of(own));
+    bool may_be_leftover =
+        trm_watched_path_name(name, &original) && trm_leftovers_have(name, &(struct stat){0});
+    if (state_of(own) != UNKNOWN)
+        return;
+    if (type != DT_REG || may_be_leftover) {
+        fetch(own, &look);
+        return;
+    }
+    for (unsigned tries = 0; link(empty, own) != 0; tries++) {
+        if (errno == EEXIST)
+            return;
+        insist(!tries, own);
+        unlink(trm_fs_path(empty, "%s.empty", trm_watcher.shared->attempt.private_root));
+        close(creat(empty, 0600));
+    }
+    set_state(own, STAND_IN);
+}
+
+/* Calls `visit` for each name of the directory `real`, with its path below `own`. */
+static void visit_names(const char *real, const char *own, void (*visit)(const char *own, unsigned char type))
+{
+    char path[PATH_BYTES];
+    DIR *dir = opendir(real[0] ? real : "/");
+    for (const struct dirent *at; dir && (at = readdir(dir));) {
+        if (strcmp(at->d_name, ".") == 0 || strcmp(at->d_name, "..") == 0)
+            continue;
+        count_fetch(own);
+        visit(trm_fs_path(path, "%s/%s", own, at->d_name), at->d_type);
+    }
+    if (dir)
+        closedir(dir);
+}
+
+static void fetch_names(const char *own)
+{
+    if (state_of(own) != DIRECTORY)
+        return;
+    visit_names(real_of(own), own, add_stand_in);
+    set_state(own, LISTED);
+}
+
+/* Under its new name, nothing would be fetched any more. Each level adds to the path, which bounds the depth.
+ */
+static void fetch_tree(const char *own, unsigned char type)
+{
+    trm_path_access access = {.how = TRM_ACCESS_MOVE, .is_relative = true, .is_private = true};
+    state now = fetch(own, &access);
+    snprintf(access.path, sizeof access.path, "%s", real_of(own));
+    if (now == DIRECTORY || now == LISTED)
+        visit_names(real_of(own), own, fetch_tree);
+    else if (now == COPY)
+        trm_use_log_note(&access);
+    set_state(own, OWN);
+}
+
+/* ---- Walking a path ---- */
+
+static bool is_original_state(const char *own, state now)
+{
+    bool is_leftover = now == ABSENT && trm_shared_stat(real_of(own), true, &(struct stat){0}) == 0;
+    return now != OWN && !is_leftover;
+}
+
+/* Returns whether what the call meets is still the launch directory's. */
+static bool prepare(const char *own, const trm_path_access *access)
+{
+    state now = fetch(own, access);
+    bool is_directory = now == DIRECTORY || now == LISTED;
+    if (is_directory && (access->how == TRM_ACCESS_LIST || access->how == TRM_ACCESS_REPLACE))
+        fetch_names(own);
+    if (is_directory && access->how == TRM_ACCESS_MOVE)
+        fetch_tree(own, DT_DIR);
+    if (is_directory)
+        return access->how <= TRM_ACCESS_LIST;
+    bool writes =
+        access->how >= TRM_ACCESS_UPDATE && access->how <= TRM_ACCESS_WRITE && !(access->flags & O_EXCL);
+    if (writes && now != ABSENT && now != LINK)
+        set_state(own, OWN);
+    return is_original_state(own, now);
+}
+
+typedef enum outcome { IS_OWN, IS_OUTSIDE, MEETS_LINK } outcome;
+
+static outcome follow_link(trm_path_access *access, char *own, const char *target, const char *rest)
+{
+    char joined[PATH_BYTES];
+    *strrchr(own, '/') = 0;
+    return trm_watched_path_join(access, own, trm_fs_path(joined, "%s%s", target, rest)) ? MEETS_LINK
+                                                                                         : IS_OWN;
+}
+
+static outcome walk(trm_path_access *access, size_t top_len)
+{
+    static const trm_path_access passing = {.how = TRM_ACCESS_SEEK, .follows = true};
+    const char *root = trm_watcher.shared->attempt.private_root;
+    char own[PATH_BYTES], target[PATH_BYTES];
+    bool is_original = false;
+    for (size_t end = top_len; access->path[end];) {
+        const char *name = access->path + end + 1;
+        end += 1 + strcspn(name, "/");
+        bool is_last = !access->path[end], is_mirrored = is_original;
+        snprintf(own, sizeof own, "%.*s", (int)end, access->path);
+        if (strncmp(name, "..", 2) == 0 && strcspn(name, "/") == 2)
+            return follow_link(access, own, "..", access->path + end);
+        if (is_mirrored && is_last)
+            is_original = prepare(own, access);
+        else if (is_mirrored)
+            is_original = is_original_state(own, fetch(own, &passing));
+        else
+            is_original = strcmp(own, root) == 0;
+        ssize_t len =
+            is_original || (is_last && !access->follows) ? 0 : readlink(own, target, sizeof target - 1);
+        if (len <= 0)
+            continue;
+        target[len] = 0;
+        return follow_link(access, own, target, access->path + end);
+    }
+    if (!is_original || !*real_of(access->path))
+        return IS_OWN;
+    memmove(access->path, real_of(access->path), strlen(real_of(access->path)) + 1);
+    access->is_relative = access->is_private = true;
+    return IS_OUTSIDE;
+}
+
+bool trm_private_dir_resolve(trm_path_access *access)
+{
+    mirror.fetched = 0;
+    for (unsigned links = 0; links < LINKS_MAX; links++) {
+        size_t top_len = trm_watched_path_in_scratch(access->path);
+        outcome found = top_len ? walk(access, top_len) : IS_OUTSIDE;
+        if (found != MEETS_LINK)
+            return found == IS_OUTSIDE;
+    }
+    return false;
+}
+
+/* ---- What is left ---- */
+
+static int note_left(const char *own, const struct stat *about, int kind, struct FTW *place)
+{
+    uint64_t stamp = trm_int_map_get(&mirror.stamps, trm_watcher_key(own));
+    if (S_ISREG(about->st_mode) && state_of(own) != STAND_IN && stamp != trm_use_stamp(about) >> 32)
+        trm_put_bytes(mirror.left, own, strlen(own) + 1);
+    return 0;
+}
+
+void trm_private_dir_list_left(trm_writer *out)
+{
+    mirror.left = out;
+    nftw(trm_watcher.shared->attempt.private_root, note_left, WALK_DESCRIPTORS, FTW_PHYS);
+}
+
+void trm_private_dir_forget(void)
+{
+    trm_int_map_close(&mirror.states);
+    trm_int_map_close(&mirror.inodes);
+    trm_int_map_close(&mirror.stamps);
+}

@@ -1,0 +1,284 @@
+/* See watcher.h. */
+#include "config.h" /* system extensions, before any header of the system */
+
+#include "workers/watch/watcher.h"
+
+#include "runtime/os/descriptors.h"
+#include "runtime/os/shared_files.h"
+#include "workers/watch/named_variables.h"
+#include "workers/watch/private_dir.h"
+#include "workers/watch/use_log.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <stdio.h>
+#include <sys/prctl.h>
+#include <sys/ptrace.h>
+#include <sys/socket.h>
+#include <sys/syscall.h>
+#include <sys/uio.h>
+#include <sys/wait.h>
+#include <sys/xattr.h>
+#include <unistd.h>
+
+#define PATH_BYTES TRM_FS_PATH_BYTES_MAX
+#define PEEK_BYTES 256u             /* a read of so many, aligned, crosses no page */
+#define ARGUMENT_BYTES (128u << 10) /* Linux allows no longer word in a command */
+#define STEP_SIGNAL (SIGTRAP | 0x80)
+
+trm_watcher_state trm_watcher;
+
+/* ---- A tracee's memory ---- */
+
+static bool peek(pid_t pid, uint64_t address, void *out, size_t len)
+{
+    struct iovec to = {out, len},
+                 from = {(void *)(uintptr_t)address, len}; /* NOLINT(performance-no-int-to-ptr) */
+    return process_vm_readv(pid, &to, 1, &from, 1, 0) == (ssize_t)len;
+}
+
+/* The next executors start without a watcher, and one of them repeats the attempt. */
+static _Noreturn void give_up(const char *what)
+{
+    char path[PATH_BYTES];
+    trm_fs_path(path, "%s/" TRM_WATCH_OFF_NAME, trm_watcher.of.run_store);
+    trm_watcher_needs(trm_fs_write_file(trm_fs_posix(), path, "", 0, 0, NULL) == TRM_OK);
+    trm_watcher_stop(TRM_WATCH_IMPOSSIBLE, what);
+}
+
+/* A call with a bad address or too long a path fails by itself. */
+static bool peek_text(pid_t pid, uint64_t address, char *out, size_t room)
+{
+    for (size_t len = 0, step; len < room; len += step) {
+        step = PEEK_BYTES - (address + len) % PEEK_BYTES;
+        step = step < room - len ? step : room - len;
+        bool is_read = peek(pid, address + len, out + len, step);
+        if (!is_read && errno != EFAULT && errno != ESRCH)
+            give_up("a process whose memory cannot be read");
+        if (!is_read || memchr(out + len, 0, step))
+            return is_read;
+    }
+    return false;
+}
+
+static bool read_link_of(char out[PATH_BYTES], pid_t pid, int fd)
+{
+    char link[64];
+    if (fd == AT_FDCWD)
+        snprintf(link, sizeof link, "/proc/%d/cwd", pid);
+    else
+        snprintf(link, sizeof link, "/proc/%d/fd/%d", pid, fd);
+    ssize_t len = readlink(link, out, PATH_BYTES - 1);
+    out[len > 0 ? len : 0] = 0;
+    return out[0] == '/';
+}
+
+/* ---- Calls with a path ---- */
+
+static trm_access access_of_open(uint64_t flags)
+{
+    if (flags & (O_PATH | O_DIRECTORY)) /* O_TMPFILE has the second too */
+        return TRM_ACCESS_SEEK;
+    if ((flags & O_ACCMODE) == O_RDONLY)
+        return TRM_ACCESS_READ;
+    if ((flags & O_ACCMODE) == O_RDWR)
+        return TRM_ACCESS_UPDATE;
+    return flags & O_APPEND && !(flags & O_TRUNC) ? TRM_ACCESS_APPEND : TRM_ACCESS_WRITE;
+}
+
+static void take_flags(trm_path_access *access, const trm_call_row *row, const trm_stopped_call *call,
+                       pid_t pid)
+{
+    uint64_t flags = row->flags == TRM_NO_ARGUMENT ? 0 : call->argument[row->flags];
+    if (row->access == TRM_ACCESS_OPEN_HOW && !peek(pid, flags, &flags, sizeof flags))
+        flags = O_PATH;
+    if (row->access == TRM_ACCESS_WRITE) /* creat */
+        access->flags = O_CREAT | O_TRUNC;
+    if (row->access != TRM_ACCESS_OPEN && row->access != TRM_ACCESS_OPEN_HOW) {
+        access->follows &= !(flags & AT_SYMLINK_NOFOLLOW);
+        return;
+    }
+    access->how = access_of_open(flags);
+    access->flags = (int)flags;
+    access->follows = !(flags & O_NOFOLLOW);
+}
+
+/* The filter has taken away the right to gain privileges. */
+static bool gains_privileges(const char *path)
+{
+    struct stat about;
+    if (trm_shared_stat(path, true, &about) != 0 || !S_ISREG(about.st_mode))
+        return false;
+    if (about.st_mode & S_ISUID && about.st_uid != geteuid())
+        return true;
+    if (about.st_mode & S_ISGID && about.st_mode & S_IXGRP && about.st_gid != getegid())
+        return true;
+    return geteuid() != 0 && getxattr(path, "security.capability", NULL, 0) > 0;
+}
+
+static void take_command(pid_t pid, uint64_t words, const char *program)
+{
+    static char word[ARGUMENT_BYTES];
+    if (gains_privileges(program))
+        give_up(program);
+    for (uint64_t at = 0; peek(pid, words, &at, sizeof at) && at; words += sizeof at)
+        if (peek_text(pid, at, word, sizeof word))
+            trm_named_variables_scan(word, strlen(word));
+    trm_use_log_program(program);
+}
+
+static void take_row(pid_t pid, const trm_call_row *row, const trm_stopped_call *call)
+{
+    char name[PATH_BYTES] = "", base[PATH_BYTES] = "";
+    trm_path_access access = {.how = row->access, .follows = row->follows};
+    int dir = row->dir == TRM_NO_ARGUMENT ? AT_FDCWD : (int)call->argument[row->dir];
+    if (row->access == TRM_ACCESS_ESCAPE)
+        give_up("a debugger or a container");
+    if (row->path != TRM_NO_ARGUMENT && !peek_text(pid, call->argument[row->path], name, sizeof name))
+        return;
+    if (!name[0] && row->access != TRM_ACCESS_LIST && row->access != TRM_ACCESS_EXECUTE)
+        return;
+    if (name[0] != '/' && !read_link_of(base, pid, dir))
+        return;
+    take_flags(&access, row, call, pid);
+    if (!trm_watched_path_join(&access, base, name))
+        return;
+    bool is_shared = trm_private_dir_resolve(&access);
+    if (access.how == TRM_ACCESS_EXECUTE)
+        take_command(pid, call->argument[row->path + 1], access.path);
+    if (is_shared)
+        trm_use_log_note(&access);
+}
+
+/* ---- Calls with a descriptor ---- */
+
+static void take_step(pid_t pid, const trm_stopped_call *call)
+{
+    char path[PATH_BYTES];
+    trm_access how = TRM_ACCESS_READ;
+    int fd = (int)call->argument[0];
+    switch (call->number) {
+    case SYS_mmap:
+        fd = (int)call->argument[4];
+        break;
+    case SYS_read:
+    case SYS_readv:
+    case SYS_pread64:
+    case SYS_preadv:
+        break;
+    case SYS_write:
+    case SYS_writev:
+    case SYS_pwrite64:
+    case SYS_pwritev:
+    case SYS_ftruncate:
+        how = TRM_ACCESS_WRITE;
+        break;
+    case SYS_close:
+        how = TRM_ACCESS_SEEK;
+        break;
+    default:
+        return;
+    }
+    if (fd > STDERR_FILENO && read_link_of(path, pid, fd))
+        trm_use_log_step(path, how);
+}
+
+/* ---- The loop ---- */
+
+static void obey(trm_watch_command command)
+{
+    trm_watch *shared = trm_watcher.shared;
+    trm_writer out = {0};
+    if (command == TRM_WATCH_INHERIT) {
+        trm_use_log_inherit(shared->bytes, shared->len);
+        return;
+    }
+    if (command == TRM_WATCH_LEFT)
+        trm_private_dir_list_left(&out);
+    else
+        trm_use_log_describe(&out, command == TRM_WATCH_END);
+    if (command == TRM_WATCH_END)
+        trm_private_dir_forget();
+    shared->len = out.failed || out.len > sizeof shared->bytes ? SIZE_MAX : out.len;
+    if (shared->len != SIZE_MAX && out.len)
+        memcpy(shared->bytes, out.data, out.len);
+    trm_writer_close(&out);
+}
+
+static void take_call(pid_t pid, const trm_stopped_call *call)
+{
+    if (call->is_foreign)
+        give_up("a program for another processor");
+    if (call->number == SYS_faccessat && (int)call->argument[0] == TRM_WATCH_COMMAND_DIR) {
+        obey((trm_watch_command)call->argument[2]);
+        return;
+    }
+    if (trm_watcher.shared->is_paused || trm_watcher.of.board->in_module[0])
+        return;
+    for (const trm_call_row *row = trm_call_rows; row < trm_call_rows + trm_call_rows_count; row++)
+        if (row->number == call->number)
+            take_row(pid, row, call);
+}
+
+static void take_stop(pid_t pid, int how)
+{
+    trm_stopped_call call;
+    int event = how >> 16, number = WSTOPSIG(how);
+    if (event == PTRACE_EVENT_STOP && number != SIGTRAP) { /* it is suspended, and stays so */
+        ptrace(PTRACE_LISTEN, pid, 0, 0);
+        return;
+    }
+    if (event == PTRACE_EVENT_SECCOMP && trm_stopped_call_read(&call, pid))
+        take_call(pid, &call);
+    if (number == STEP_SIGNAL && trm_stopped_call_read(&call, pid) && call.is_entering)
+        take_step(pid, &call);
+    long passed_on = event || number == STEP_SIGNAL ? 0 : number;
+    ptrace(trm_use_log_wants_step() ? PTRACE_SYSCALL : PTRACE_CONT, pid, 0, passed_on);
+}
+
+static bool attach(pid_t executor, int fd)
+{
+    const long options = PTRACE_O_TRACESECCOMP | PTRACE_O_TRACEFORK | PTRACE_O_TRACEVFORK |
+                         PTRACE_O_TRACECLONE | PTRACE_O_TRACEEXEC | PTRACE_O_TRACESYSGOOD | PTRACE_O_EXITKILL;
+    pid_t own = getpid();
+    char path[PATH_BYTES], byte;
+    if (send(fd, &own, sizeof own, MSG_NOSIGNAL) != sizeof own || recv(fd, &byte, 1, 0) != 1)
+        return false;
+    bool sees_all =
+        peek(executor, (uintptr_t)&trm_watcher, &byte, 1) && read_link_of(path, executor, AT_FDCWD);
+    bool is_attached = sees_all && ptrace(PTRACE_SEIZE, executor, 0, options) == 0;
+    send(fd, &is_attached, 1, MSG_NOSIGNAL);
+    return is_attached;
+}
+
+/* What is sent to the executor's group is meant for the tasks. */
+static void settle(int fd)
+{
+    sigset_t all;
+    sigfillset(&all);
+    sigprocmask(SIG_SETMASK, &all, NULL);
+    prctl(PR_SET_NAME, "trireme-watch");
+    trm_descriptors_keep_only((const int[]){STDIN_FILENO, fd}, 2);
+    dup2(STDIN_FILENO, STDOUT_FILENO);
+    dup2(STDIN_FILENO, STDERR_FILENO);
+}
+
+_Noreturn void trm_watcher_main(const trm_watch_config *config, trm_watch *shared, pid_t executor, int fd)
+{
+    trm_watcher = (trm_watcher_state){*config, shared};
+    settle(fd);
+    if (!attach(executor, fd))
+        _exit(0);
+    close(fd);
+    trm_watched_paths_begin();
+    for (int how;;) {
+        pid_t pid = waitpid(-1, &how, __WALL);
+        if (pid < 0 && errno == EINTR)
+            continue;
+        if (pid < 0 || (pid == executor && !WIFSTOPPED(how)))
+            _exit(0);
+        if (WIFSTOPPED(how))
+            take_stop(pid, how);
+    }
+}

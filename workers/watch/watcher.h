@@ -1,0 +1,54 @@
+/* The watcher's own process (watch.h), and what its modules share:
+ *
+ *     watcher.c         waits for stops, and reads the calls
+ *     watched_paths.c   turns a path into the name of a use, or finds that it does not count
+ *     private_dir.c     fetches files into an attempt's own directory, and follows the links there
+ *     use_log.c         the uses of the running attempt
+ *     named_variables.c the variables that commands and scripts name
+ *     write_marks.c     finds conflicts with the host's other tasks, and remembers leftovers
+ *
+ * All of them keep their state in static variables. A lack of memory ends the watcher, and so the attempt. */
+#ifndef TRM_WORKERS_WATCH_WATCHER_H
+#define TRM_WORKERS_WATCH_WATCHER_H
+
+#include "workers/watch/watch.h"
+
+#include <stdlib.h>
+#include <sys/types.h>
+
+typedef struct trm_watcher_state {
+    trm_watch_config of;
+    trm_watch *shared;
+} trm_watcher_state;
+
+extern trm_watcher_state trm_watcher;
+
+/* Sends its pid to `fd`, waits for a byte, attaches to the executor, and sends whether that has worked. */
+_Noreturn void trm_watcher_main(const trm_watch_config *config, trm_watch *shared, pid_t executor, int fd);
+
+/* Ends the attempt before its stopped call is made. */
+static inline _Noreturn void trm_watcher_stop(trm_watch_stop why, const char *path)
+{
+    trm_board_set_place(trm_watcher.of.board->watch_path, path);
+    __atomic_store_n(&trm_watcher.of.board->watch_stop, why, __ATOMIC_RELEASE);
+    _Exit(0);
+}
+
+static inline void trm_watcher_needs(bool has_memory)
+{
+    if (!has_memory)
+        _Exit(1);
+}
+
+static inline uint64_t trm_watcher_key(const char *path)
+{
+    return trm_hash_text((trm_hash){0}, path).low | 1;
+}
+
+static inline bool trm_path_is_under(const char *path, const char *dir)
+{
+    size_t len = strlen(dir);
+    return len && strncmp(path, dir, len) == 0 && (!path[len] || path[len] == '/');
+}
+
+#endif

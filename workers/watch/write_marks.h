@@ -1,0 +1,36 @@
+/* Finds a conflict with another task of this host before it does harm. In the watcher.
+ *
+ *     HOST_STORE/written/HASH    for a shared file: u64 task · u64 stage of each attempt that has written it
+ *     STORE/created.ID           u64 hashes of the names that tasks have made in the launch directory
+ *
+ * An attempt holds a shared lock on its marks until it ends. Both files are only an early warning, and are
+ * not synced: the lists decide (jobs/reuse/use_check.h). So a failure here is no error. */
+#ifndef TRM_WORKERS_WATCH_WRITE_MARKS_H
+#define TRM_WORKERS_WATCH_WRITE_MARKS_H
+
+#include "workers/watch/watcher.h"
+
+#define TRM_WRITE_MARKS_OPEN_MAX 256u
+
+/* All zero: the attempt has not written the file. */
+typedef struct trm_write_mark {
+    int fd; /* 0: it is not marked */
+    uint64_t seen_bytes;
+    bool has_company;
+} trm_write_mark;
+
+/* `real` is a path without links. */
+void trm_write_mark_set(trm_write_mark *self, const char *real);
+/* Whether another task has written the file while this attempt had it. */
+bool trm_write_mark_has_company(trm_write_mark *self);
+/* With `removes`, nobody will use that name again. */
+void trm_write_mark_close(trm_write_mark *self, const char *real, bool removes);
+/* Whether another task of the attempt's stage has written the file last. */
+bool trm_write_mark_is_foreign(const char *real);
+
+/* Call it when an attempt writes a file in the launch directory, and when that attempt ends. */
+void trm_leftovers_note(const char *name, bool is_created);
+/* Whether a task has made this file, and nobody has changed it since tasks wrote there. */
+bool trm_leftovers_have(const char *name, const struct stat *about);
+
+#endif
