@@ -13,6 +13,7 @@
 #include "workers/runs/run_store.h"
 #include "workers/task/kernel.h"
 #include "workers/task/kernel_jobs.h"
+#include "workers/task/task_watch.h"
 
 #include <inttypes.h>
 #include <limits.h>
@@ -110,6 +111,17 @@ static bool has_doubles(const trm_shaped_job *of)
     return false;
 }
 
+/* Only private directories need one here, and it would keep a debugger out. */
+static trm_status start_watcher(trial *self, trm_err *err)
+{
+    bool is_needed = self->spec.private_dir;
+    for (uint32_t i = 0; i < self->kernel.metadata.jobs_count; i++)
+        is_needed |= self->jobs[i].private_dir;
+    if (!is_needed)
+        return TRM_OK;
+    return trm_task_watch_open(&self->env.watch, &self->spec, self->runs, self->how->board, err);
+}
+
 static trm_status prepare(trial *self, trm_err *err)
 {
     self->spec = *self->how->spec;
@@ -156,7 +168,8 @@ static trm_status prepare(trial *self, trm_err *err)
         .pairs_first = self->how->plain ? 0 : PAIRS_FIRST,
         .saving_trial = &self->how->saving,
         .board = self->how->board};
-    return make_plan(self, err);
+    status = make_plan(self, err);
+    return status == TRM_OK ? start_watcher(self, err) : status;
 }
 
 /* ---- Tasks ----------------------------------------------------------------------------------- */

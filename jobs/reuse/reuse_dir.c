@@ -144,8 +144,7 @@ trm_status trm_reuse_dir_open(trm_reuse_dir *self, bool creates, trm_err *err)
         status = write_marker(self, err);
     else if (status == TRM_ELOST)
         return trm_err_set(err, status,
-                           "'%s' holds no results yet: check the directory of --reuse; a job stores its "
-                           "results only if it began with that option",
+                           "'%s' holds no results yet: check the directory of -o or --reuse",
                            self->path);
     else if (status == TRM_ECORRUPT)
         return TRM_OK;

@@ -95,12 +95,16 @@ static trm_use_verdict judge(const trm_reuse_tasks *self, uint32_t list)
 }
 
 /* Notes why work is of no use. Returns whether it is to be taken. */
-static bool is_usable(const trm_reuse_tasks *self, uint32_t task, uint32_t list, bool in_place)
+static bool is_usable(const trm_reuse_tasks *self, uint32_t task, uint32_t list, bool in_place,
+                      uint64_t wall_ms)
 {
     trm_use_verdict verdict = judge(self, list);
     if (verdict == TRM_USES_CONFLICT || self->to_adopt)
         return verdict != TRM_USES_CONFLICT;
-    self->at[task].is_stale |= verdict == TRM_USES_CHANGED;
+    if (verdict == TRM_USES_CHANGED && wall_ms >= self->at[task].stale_ms) {
+        self->at[task].stale_list = list;
+        self->at[task].stale_ms = wall_ms;
+    }
     self->at[task].has_moved |= verdict == TRM_USES_HOLD && !in_place;
     return verdict == TRM_USES_HOLD && in_place;
 }
@@ -110,7 +114,7 @@ static void take_result(trm_reuse_tasks *self, const found_result *found)
     trm_reuse_task *known = &self->at[found->task];
     if (self->to_adopt && found->as.wall_ms <= trm_int_map_get(&self->left_out_ms, found->key))
         return;
-    if (!is_usable(self, found->task, found->as.list, found->is_in_place))
+    if (!is_usable(self, found->task, found->as.list, found->is_in_place, found->as.wall_ms))
         return;
     bool holds = judge(self, found->as.list) == TRM_USES_HOLD;
     bool held = known->file && judge(self, known->list) == TRM_USES_HOLD;
@@ -282,7 +286,7 @@ static trm_status note_state(void *context, uint32_t task, const char *name, uin
     if (*suffix || at->file)
         return TRM_OK;
     uint32_t list = add_list_of_state(self, name);
-    if (!is_usable(self, task, list, is_in_place(self, task, place)))
+    if (!is_usable(self, task, list, is_in_place(self, task, place), UINT64_MAX))
         return TRM_OK;
     at->has_state = true;
     at->state_list = list;

@@ -9,15 +9,15 @@
 #define TRM_NO_SUCH_KEY UINT32_MAX
 
 typedef struct trm_reuse_task {
-    uint64_t offset, wall_ms;
+    uint64_t offset, wall_ms, stale_ms;
     uint32_t file; /* 1 + its index in `files`; 0: the task has no result */
     uint32_t took_ms;
     uint32_t list, state_list; /* in `check`; 0: none */
+    uint32_t stale_list;       /* of its newest work whose inputs have changed; 0: none */
     bool is_adopted;
     bool is_own;    /* this job has computed or adopted it */
     bool has_state; /* after trm_reuse_tasks_find_states */
     bool has_moved; /* there is a result or a state for its records in another place */
-    bool is_stale;  /* likewise, whose inputs have changed */
 } trm_reuse_task;
 
 typedef struct trm_results_file {

@@ -315,6 +315,15 @@ size_t trm_use_check_count_changes(trm_use_check *self)
     return count;
 }
 
+void trm_use_check_forget_changes(trm_use_check *self)
+{
+    TRM_FOR_EACH (known, &self->uses)
+        if (known->verdict == TRM_USES_CHANGED)
+            known->verdict = 0;
+    TRM_FOR_EACH (list, &self->lists)
+        list->verdict = 0;
+}
+
 static void say_use(const trm_use *use, char *out, size_t room)
 {
     const char *name = trm_use_file_name(use->name);

@@ -74,6 +74,8 @@ typedef enum trm_use_verdict { TRM_USES_HOLD = 1, TRM_USES_CHANGED, TRM_USES_CON
 /* Call it once all known lists are added. A list whose parent is missing counts as a conflict: nothing can
  * bring it back. */
 trm_use_verdict trm_use_check_judge(trm_use_check *self, uint32_t list);
+/* Forgets the changes that it has found, so that only those of the lists that are judged next are named. */
+void trm_use_check_forget_changes(trm_use_check *self);
 /* Says what the first changes are that trm_use_check_judge has found: "'a.dat' and $T have changed". */
 void trm_use_check_say_changes(const trm_use_check *self, char *out, size_t room);
 

@@ -37,7 +37,7 @@ static void hang(void) { for (;;) pause(); }
 static int map(trm_task *task, const trm_record *none) { return trm_emitf(task, "", 0, "result"), atexit(hang); }
 TRM_JOB(hangs, .key = "", .in = {{.input = TRM_NONE, .map = map}});
 END
-    exits 0 trireme run ./hangs.so --tasks 1 --time-left 30s -o out
+    exits 0 trireme run ./hangs.so --same-process --tasks 1 --time-left 30s -o out
     says 'did not end in time'
     prints 'result\n' parts out
 }

@@ -3,8 +3,11 @@
 #define TRM_WORKERS_KERNEL_H
 
 #include "jobs/model/declared.h"
+#include "jobs/model/identity/kernel_identity.h"
 #include "jobs/model/metadata.h"
 #include "jobs/model/options/params.h"
+
+#include <dlfcn.h>
 
 typedef struct trm_kernel {
     void *handle;         /* NULL for a program's own jobs */
@@ -33,5 +36,11 @@ trm_status trm_kernel_open_kept(trm_kernel *self, const trm_spec *spec, const ch
 /* Like trm_kernel_open, but sets no parameters; for displaying a kernel's description. */
 trm_status trm_kernel_describe(trm_kernel *self, const trm_spec *spec, trm_err *err);
 void trm_kernel_close(trm_kernel *self);
+
+/* Whether the kernel comes with Trireme. */
+static inline bool trm_kernel_is_bundled(const trm_kernel *self)
+{
+    return self->handle && dlsym(self->handle, TRM_BUNDLED_SYMBOL);
+}
 
 #endif

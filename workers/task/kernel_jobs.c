@@ -2,7 +2,6 @@
 
 #include "jobs/plan/conditions.h"
 
-#include "jobs/model/identity/kernel_identity.h"
 #include "jobs/model/options/params.h"
 #include "jobs/output/output_check.h"
 #include "workers/task/kernel_cuts.h"
@@ -10,7 +9,6 @@
 #include "workers/task/tables/batch_state.h"
 
 #include <assert.h>
-#include <dlfcn.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -87,11 +85,6 @@ static trm_status check_required(const trm_declared *declared, const trm_spec *s
                                param->name, param->help ? "; " : "", param->help ? param->help : "");
     }
     return TRM_OK;
-}
-
-bool trm_kernel_is_bundled(const trm_kernel *self)
-{
-    return self->handle && dlsym(self->handle, TRM_BUNDLED_SYMBOL);
 }
 
 /* Applies the command line to the jobs. */

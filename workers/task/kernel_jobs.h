@@ -8,7 +8,5 @@
  * it first applies the command line. Errors: TRM_EJOB, TRM_EUSAGE, TRM_ENOMEM; the caller then closes `self`.
  */
 trm_status trm_kernel_take_jobs(trm_kernel *self, const trm_spec *spec, bool to_run, trm_err *err);
-/* Whether the kernel comes with Trireme. */
-bool trm_kernel_is_bundled(const trm_kernel *self);
 
 #endif

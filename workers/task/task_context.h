@@ -385,7 +385,9 @@ static inline trm_status trm_attempt_encode(trm_attempt *self, uint32_t source, 
 
 /* Begins the attempt's output run, creating the collector if needed. */
 trm_status trm_attempt_begin_run(trm_attempt *self);
-/* task_vectors.c: from now on, the collector keeps the pairs as vectors. Ends the attempt on failure. */
+/* From now on, the collector keeps the pairs as vectors. The source must have a fold. */
+trm_status trm_attempt_collect_vectors(trm_attempt *self);
+/* task_vectors.c: the same for any source. Ends the attempt on failure. */
 void trm_attempt_use_vectors(trm_attempt *self);
 /* Opens a route, for the present mode, to the collector's current data set. */
 void trm_attempt_open_route(trm_attempt *self, uint32_t output, const trm_key_order *keys, uint32_t source);

@@ -7,6 +7,7 @@
 #include "runtime/mpi/transport.h"
 #include "runtime/os/child.h"
 #include "runtime/os/descriptors.h"
+#include "runtime/os/shared_files.h"
 #include "workers/task/user_buffers.h"
 
 #include <assert.h>
@@ -157,7 +158,7 @@ static void end_openmp_threads(void)
 static bool is_threaded(void)
 {
     struct stat about; /* the directory has two links, and one for each thread */
-    return stat("/proc/self/task", &about) == 0 && about.st_nlink > 3;
+    return trm_shared_stat("/proc/self/task", true, &about) == 0 && about.st_nlink > 3;
 }
 
 /* Libraries such as OpenBLAS end their threads before a fork, and start them again when they need them. */

@@ -278,6 +278,16 @@ trm_status trm_attempt_begin_run(trm_attempt *self)
     return status;
 }
 
+trm_status trm_attempt_collect_vectors(trm_attempt *self)
+{
+    trm_status status = self->begun ? TRM_OK : trm_attempt_begin_run(self);
+    if (status != TRM_OK)
+        return status;
+    self->mode = TRM_EMIT_COLLECT_CODED;
+    self->route[0].buffer = NULL;
+    return trm_collector_use_vectors(self->collector, &self->vectors, &self->err);
+}
+
 static trm_word_way word_way_of(const trm_emit_route *route)
 {
     const trm_key_order *keys = &route->keys;

@@ -31,20 +31,10 @@ static trm_status check_call(trm_attempt *self, char type, size_t count)
     return status;
 }
 
-static trm_status use_collector(trm_attempt *self)
-{
-    trm_status status = self->begun ? TRM_OK : trm_attempt_begin_run(self);
-    if (status != TRM_OK)
-        return status;
-    self->mode = TRM_EMIT_COLLECT_CODED;
-    self->route[0].buffer = NULL;
-    return trm_collector_use_vectors(self->collector, &self->vectors, &self->err);
-}
-
 void trm_attempt_use_vectors(trm_attempt *self)
 {
-    trm_status status =
-        self->job->in[self->task.source].fold ? use_collector(self) : check_call(self, ANY_TYPE, 0);
+    trm_status status = self->job->in[self->task.source].fold ? trm_attempt_collect_vectors(self)
+                                                              : check_call(self, ANY_TYPE, 0);
     if (status != TRM_OK)
         trm_attempt_escape(self, status);
 }
@@ -57,7 +47,7 @@ static trm_status open_table(trm_attempt *self)
         self->vectors = &self->sampled_vectors;
         return TRM_OK;
     }
-    return self->transcript ? trm_attempt_open_noted_vectors(self) : use_collector(self);
+    return self->transcript ? trm_attempt_open_noted_vectors(self) : trm_attempt_collect_vectors(self);
 }
 
 static trm_status sample_vector(trm_attempt *self, void **out, const void *key, size_t key_len, size_t len)
@@ -109,8 +99,9 @@ __attribute__((noinline)) static void *vector_checked(trm_attempt *self, char ty
         trm_called_outside("emitted after its task ended");
     trm_status status = find_or_add(self, &vector, type, key, key_len, count);
     if (status == TRM_AGAIN && self->transcript) {
-        trm_attempt_emit_noted_vectors(self);
-        status = find_or_add(self, &vector, type, key, key_len, count);
+        status = trm_attempt_spill_noted_vectors(self);
+        if (status == TRM_OK)
+            status = find_or_add(self, &vector, type, key, key_len, count);
     }
     if (status != TRM_OK)
         trm_attempt_escape(self, status);

@@ -67,7 +67,7 @@ trm_status trm_version_watch_judge(const trm_version_watch *self, const trm_spec
     trm_err why;
     if (!self || trm_warnings_judge(&self->found, &spec->warnings, &why) == TRM_OK)
         return TRM_OK;
-    return trm_err_pass(err, TRM_EREFUSED, &why);
+    return trm_err_pass(err, TRM_EVERSION, &why);
 }
 
 void trm_version_watch_tell(const trm_version_watch *self, trm_warnings *out)

@@ -25,7 +25,7 @@ void trm_version_watch_join(trm_version_watch *self);
 /* With --reuse: the libraries that this executor has loaded for the kernel. */
 const trm_library *trm_version_watch_libraries(const trm_version_watch *self, size_t *count);
 
-/* TRM_EREFUSED: this executor must do no task of the job. */
+/* TRM_EVERSION: this executor must do no task of the job. */
 trm_status trm_version_watch_judge(const trm_version_watch *self, const trm_spec *spec, trm_err *err);
 /* Adds the warnings so far to `out`. */
 void trm_version_watch_tell(const trm_version_watch *self, trm_warnings *out);

@@ -7,7 +7,6 @@
 #include "scheduler/master/reuse/task_claims.h"
 #include "scheduler/master/tasks/time_limit.h"
 
-#include <assert.h>
 #include <stdlib.h>
 
 #define ROUND_MS_MIN 1000u /* between rounds that nothing asks for, and as much again at random */
@@ -71,9 +70,8 @@ static void add_key(const void *context, trm_order *order)
 {
     const trm_reuse_dispatch *self = context;
     uint32_t task = order->task - self->first_map;
-    if (task >= self->count)
+    if (task >= self->count || self->phase == LOOKING) /* no task is assigned then */
         return;
-    assert(self->phase != LOOKING);
     const location *at = &self->at[task];
     order->has_key = true;
     order->keyed =

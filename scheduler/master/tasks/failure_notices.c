@@ -116,7 +116,8 @@ void trm_failure_notices_final(trm_failure_notices *self, const trm_failure *las
     }
     /* No launch can resume after an input has changed, or with the option that a refused text needs, so
      * running the other tasks would be pointless. */
-    bool is_of_use = last->status != TRM_EINPUT && last->status != TRM_ETEXT && last->status != TRM_EUSAGE;
+    bool is_of_use = last->status != TRM_EINPUT && last->status != TRM_ETEXT && last->status != TRM_EUSAGE &&
+                     last->status != TRM_EVERSION;
     uint32_t stage = trm_stages_find(&job->stages, last->task);
     if (!is_of_use || trm_policy_gives_up(self->on->policy, stage, self->failed_tasks)) {
         fail_job(self);

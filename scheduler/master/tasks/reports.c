@@ -222,7 +222,7 @@ static bool is_bad_sample(const trm_reports *self, uint32_t task, trm_status sta
 
 static bool is_permanent(uint32_t status)
 {
-    return status == TRM_EREFUSED || status == TRM_ETEXT || status == TRM_EUSAGE;
+    return status == TRM_EREFUSED || status == TRM_ETEXT || status == TRM_EUSAGE || status == TRM_EVERSION;
 }
 
 /* What earlier tasks have left in an executor may explain a map's failure there. So its later attempts run in
@@ -258,8 +258,23 @@ static trm_failure log_failure(trm_reports *self, uint32_t from, const trm_repor
     return fail;
 }
 
+/* The next attempt replays the adopted result. Returns whether the task was returned. */
+static bool spare_if_check(trm_reports *self, uint32_t from, const trm_report *report)
+{
+    trm_order order = {.task = report->task, .attempt = report->attempt};
+    trm_tasks_add_key(self->on->tasks, &order);
+    if (order.keyed.way != TRM_REUSE_CHECK)
+        return false;
+    trm_warn("the check could not run, so the adopted results stay unchecked: %.*s", (int)report->text_len,
+             report->text);
+    return_task(self, from, report, false, "it was only a check");
+    return true;
+}
+
 static void propose_fail(trm_reports *self, uint32_t from, const trm_report *report)
 {
+    if (spare_if_check(self, from, report))
+        return;
     if (spare_if_after_others(self, from, report) || !trm_turn_runs(self->on->turn))
         return;
     failure *made = malloc(sizeof *made + report->text_len + 1);

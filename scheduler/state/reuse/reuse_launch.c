@@ -86,12 +86,16 @@ static uint64_t hash_job(const trm_reuse_launch *self)
 static void count_work(trm_reuse_launch *self)
 {
     bool has_users_word = !self->of.spec->reuse.is_default || self->of.spec->unwatched.is_all;
+    trm_use_check_forget_changes(&self->check);
     for (uint32_t task = 0; task < self->keys.count; task++) {
         const trm_reuse_task *at = &self->stored.at[task];
         bool is_unlisted = at->file && !at->list && !has_users_word;
         self->with_state += at->has_state && !at->file;
         self->misplaced += !trm_reuse_task_has_work(at) && at->has_moved;
-        self->stale += !trm_reuse_task_has_work(at) && !at->has_moved && at->is_stale;
+        if (!trm_reuse_task_has_work(at) && !at->has_moved && at->stale_list) {
+            self->stale++;
+            trm_use_check_judge(&self->check, at->stale_list);
+        }
         self->unlisted += is_unlisted && !at->is_own;
         self->has_unlisted |= is_unlisted;
         self->awaits_check |= trm_reuse_task_needs_check(&self->stored, task);

@@ -7,7 +7,7 @@
 
 job() { rm -f calls && trireme run ./k.so in -n 1 --executors 2 --max-attempts 1 -o out "$@"; }
 lines_are() { [ "$(parts out | wc -l)" = "$1" ] || wrong "the output does not have $1 lines"; }
-lacks() { [ ! -e "$1" ] || wrong "$1 exists: $(find "$1" | xargs)"; }
+lacks() { [ ! -e "$1" ] || wrong "$1 exists: $(ls -A "$1")"; }
 
 case_an_edit_repeats_only_the_new_cases() {
     build

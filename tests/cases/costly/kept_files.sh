@@ -117,7 +117,7 @@ case_only_the_attempt_that_counts_is_published() {
 # The result is too long for the log, so it is lost with scratch.
 case_a_repeated_map_brings_its_own_file() {
     seq 2 >in
-    set -- --executors 1 --checkpoints off -o out \
+    set -- --same-process --executors 1 --checkpoints off -o out \
         -p 'command=until [ $1 = 1 ] || [ -e "$2/open" ]; do sleep 0.1; done; od -An -N1300 -tx1 /dev/urandom | tr -d "\n" >fort.7'
     start $wrap "$@"
     eventually 'trireme status out | grep -q "1 of 2"'
@@ -259,9 +259,9 @@ case_a_file_of_the_shared_directory_is_not_kept_silently() {
 
 case_a_kept_file_that_is_still_open_gets_a_warning() {
     compile_steps
-    exits 3 trireme run ./steps.so in -p steps=ekw --strict -o refused
-    exits 0 trireme run ./steps.so in -p steps=ekw -o open
-    says "'log' was still open.*new_process.*open-file"
+    exits 3 trireme run ./steps.so in -p steps=ekw --same-process --strict -o refused
+    exits 0 trireme run ./steps.so in -p steps=ekw --same-process -o open
+    says "'log' was still open.*close it.*open-file"
     holds open/_files/2 text
     exits 0 trireme run ./steps.so in -p steps=ekwc -o closed
     never_says warning
@@ -269,12 +269,12 @@ case_a_kept_file_that_is_still_open_gets_a_warning() {
 
 case_the_test_notices_what_earlier_tasks_have_left() {
     compile_steps
-    exits 0 trireme test ./steps.so in -p steps=ekwnc
-    says '_files/1 differs between two runs.*new_process'
+    exits 0 trireme test ./steps.so in -p steps=ekwnc --same-process
+    says '_files/1 differs between two runs.*task_records'
     exits 0 trireme test ./steps.so in -p steps=ekwc
     never_says warning
-    exits 1 trireme test ./steps.so in -p steps=o
-    says 'works only once.*new_process'
+    exits 1 trireme test ./steps.so in -p steps=o --same-process
+    exits 0 trireme test ./steps.so in -p steps=o
 }
 
 case_a_launch_that_died_before_its_manifest_is_completed() {

@@ -300,24 +300,14 @@ case_what_cannot_be_reused_is_refused() {
     exits 2 job --tasks 2
     says 'cut by size'
     exits 2 trireme run --map cat in --reuse kept -o out
-    exits 2 trireme run ./k.so in --adopt -o out
+    exits 3 trireme run ./k.so in --adopt -o out
     kernel '.in = {{SOURCE, .fields = "1"}}' 'trm_column_content(task, 0, 0)'
-    exits 2 job
-    says 'depend on the records of others'
+    exits 0 job
+    has_stored 0
     rm -r out
     exits 0 trireme run ./k.so in -o out
     exits 3 job
     says 'belongs to another job.*remove it'
-}
-
-case_test_finds_a_use_of_the_hidden_place() {
-    seq 3 >in
-    for place in 'task->index' 'line->offset' 'strlen(line->path)' 'task->count'; do
-        kernel '.in = {{SOURCE, .value = "u"}}' "trm_emit_u64(task, line->data, line->len, $place)"
-        exits 1 trireme test ./k.so in
-        says 'sees the places of its records'
-        holds "$work/stdout" '1\t0\n2\t0\n3\t0\n'
-    done
 }
 
 case_the_page_is_true() {

@@ -46,7 +46,7 @@ static const char *configure(trm_job *job)
 TRM_JOB(member, .key = "", .in = {{.map = map, .value = "u"}}, .totals = {"count"}, .configure = configure);
 END
 cd "$OLDPWD" || exit
-members="trireme run $work/member.so --tasks 2 --executors 2 --scratch scratch -o out"
+members="trireme run $work/member.so --same-process --tasks 2 --executors 2 --scratch scratch -o out"
 states=out/.trireme/trireme.tasks
 
 start() {
@@ -171,7 +171,7 @@ screen() {
     last=$1
     shift
     [ -e ../in ] || seq 40 >../in
-    start trireme run ../in --task-records 1 --speculate off --max-attempts 1 --scratch scratch "$@" -o out --reduce count \
+    start trireme run ../in --same-process --task-records 1 --speculate off --max-attempts 1 --scratch scratch "$@" -o out --reduce count \
         --map "until [ \$TRIREME_TASK != 39 ] || ls | grep -q op.n; do $last; done; echo >>calls; echo done"
 }
 

@@ -119,7 +119,7 @@ case_a_file_that_changes_while_the_job_runs_is_never_published() {
     mkfifo asked changed
     kernel 'say("%s", slurp(line->data)); if (*line->data == 98 && !access("changed", F_OK)) spill("asked", "w", ""), slurp("changed");'
     (cat asked >/dev/null && echo 7 >b && echo >changed) &
-    exits 1 job
+    exits 3 job
     wait
     says "'b' has changed while the job ran"
     is_unpublished
@@ -182,7 +182,7 @@ case_a_check_that_cannot_run_fails_nothing() {
     exits 0 job
     kernel 'abort();'
     exits 0 job --adopt
-    exits 0 job --attempts 1
+    exits 0 job --max-attempts 1
     result_is 'a 1 b 1 c 1'
 }
 

@@ -51,15 +51,15 @@ case_a_changed_file_is_noticed() {
         exits 3 trireme run --records path -p per-task --map "read -r p; $change" --max-attempts 1 a -o -
         says "/a' "
     done
-    exits 0 trireme run --records path --map cat b -o out
+    exits 0 trireme run --records path --same-process --map cat b -o out
     echo 4 >>b
-    exits 3 trireme run --records path --map cat b -o out
+    exits 3 trireme run --records path --same-process --map cat b -o out
     says "/b' has changed"
 }
 
 case_a_file_that_grew_before_a_resume_is_noticed() {
     seq 3 | tee a >b
-    set -- trireme run --records path --map 'grep /a$ || [ -d ready ]' --max-attempts 1 a b -o out
+    set -- trireme run --records path --same-process --map 'grep /a$ || [ -d ready ]' --max-attempts 1 a b -o out
     exits 1 "$@"
     mkdir ready
     echo 4 >>a

@@ -72,10 +72,27 @@ trm_status trm_attempt_replay(trm_attempt *self, void *unused)
     return has_setup ? call_mutely(self, trm_attempt_clean_up_map) : TRM_OK;
 }
 
+static void emit_vector(trm_attempt *self, const trm_vector_entry *entry)
+{
+    if (trm_load_u64(entry->value + entry->len) != TRM_VECTOR_GUARD)
+        trm_attempt_escape(self, trm_vector_refuse_overrun(entry, &self->err));
+    size_t group_len = trm_key_group_len(&self->keys, entry->key, entry->key_len);
+    size_t key_len = trm_attempt_show_key(self->rooms->map_key, &self->keys, entry->key, group_len);
+    trm_emit(&self->task, self->rooms->map_key, key_len, entry->value, entry->len);
+}
+
 trm_status trm_attempt_end_transcript(trm_attempt *self, void *unused)
 {
+    const trm_vector_table *own = &self->transcript->vectors;
     trm_attempt_check_records(self);
-    trm_attempt_emit_noted_vectors(self);
+    if (self->vectors != own)
+        return TRM_OK;
+    self->vectors = NULL;
+    trm_attempt_note_call(self, (trm_noted_call){.kind = TRM_NOTED_VECTORS});
+    trm_attempt_use_vectors(self);
+    const trm_vector_entry *entry = (const trm_vector_entry *)(const void *)own->entries;
+    for (size_t i = 0; i < own->count; i++, entry = trm_vector_entry_after(entry))
+        emit_vector(self, entry);
     return TRM_OK;
 }
 

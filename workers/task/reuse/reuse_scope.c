@@ -3,7 +3,6 @@
 
 #include "runtime/base/siphash.h"
 #include "workers/task/kernel_cuts.h"
-#include "workers/task/kernel_jobs.h"
 
 static bool has_paths_per_task(const trm_kernel *self)
 {

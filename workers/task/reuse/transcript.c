@@ -5,6 +5,7 @@
 
 #include "runtime/base/clock.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <sys/mman.h>
 
@@ -106,26 +107,21 @@ static trm_status fold_pair(trm_attempt *self, trm_string key, trm_string value)
     return TRM_OK;
 }
 
-static void emit_vector(trm_attempt *self, const trm_vector_entry *entry)
-{
-    if (trm_load_u64(entry->value + entry->len) != TRM_VECTOR_GUARD)
-        trm_attempt_escape(self, trm_vector_refuse_overrun(entry, &self->err));
-    size_t group_len = trm_key_group_len(&self->keys, entry->key, entry->key_len);
-    size_t key_len = trm_attempt_show_key(self->rooms->map_key, &self->keys, entry->key, group_len);
-    trm_emit(&self->task, self->rooms->map_key, key_len, entry->value, entry->len);
-}
-
-void trm_attempt_emit_noted_vectors(trm_attempt *self)
+/* A digest of emitted pairs would depend on the moment of the overflow. */
+trm_status trm_attempt_spill_noted_vectors(trm_attempt *self)
 {
     const trm_vector_table *own = &self->transcript->vectors;
-    if (self->vectors != own)
-        return;
+    assert(self->vectors == own && self->transcript->shared->is_unstorable);
     self->vectors = NULL;
-    trm_attempt_note_call(self, (trm_noted_call){.kind = TRM_NOTED_VECTORS});
-    trm_attempt_use_vectors(self);
+    trm_status status = trm_attempt_collect_vectors(self);
     const trm_vector_entry *entry = (const trm_vector_entry *)(const void *)own->entries;
-    for (size_t i = 0; i < own->count; i++, entry = trm_vector_entry_after(entry))
-        emit_vector(self, entry);
+    for (size_t i = 0; i < own->count && status == TRM_OK; i++, entry = trm_vector_entry_after(entry)) {
+        if (trm_load_u64(entry->value + entry->len) != TRM_VECTOR_GUARD)
+            return trm_vector_refuse_overrun(entry, &self->err);
+        status = trm_collector_add(self->collector, entry->key, entry->key_len, entry->value, entry->len,
+                                   &self->err);
+    }
+    return status;
 }
 
 /* ---- Calls ---- */
@@ -140,9 +136,10 @@ bool trm_attempt_note_call(trm_attempt *self, trm_noted_call call)
         trm_status status = fold_pair(self, call.key, call.value);
         if (status == TRM_OK)
             return false;
-        if (status != TRM_AGAIN)
+        if (status == TRM_AGAIN)
+            status = trm_attempt_spill_noted_vectors(self);
+        if (status != TRM_OK)
             trm_attempt_escape(self, status);
-        trm_attempt_emit_noted_vectors(self);
     }
     bool is_absurd = call.key.len > own->room || call.value.len > own->room; /* their sum might wrap around */
     if (is_absurd || trm_noted_call_bytes_max(&call) > own->room - shared->len)

@@ -61,9 +61,9 @@ void trm_attempt_check_records(trm_attempt *self);
 
 /* Sets self->vectors to the transcript's empty table. */
 trm_status trm_attempt_open_noted_vectors(trm_attempt *self);
-/* Emits that table, if it is in use, and lets the collector's take its place. Its memory stays valid. */
-void trm_attempt_emit_noted_vectors(trm_attempt *self);
-/* Like trm_collector_vector, for that table. TRM_AGAIN: it is full, so emit it, and try again. */
+/* Moves that table to the collector, whose own then takes its place. Its memory stays valid. */
+trm_status trm_attempt_spill_noted_vectors(trm_attempt *self);
+/* Like trm_collector_vector, for that table. TRM_AGAIN: it is full, so spill it, and try again. */
 trm_status trm_attempt_noted_vector(trm_attempt *self, void **out, const void *key, size_t key_len,
                                     size_t len);
 

@@ -175,6 +175,8 @@ static trm_status run_attempt(trm_executor_env *env, const trm_order *order, con
         status = keep_files(env, order, stage->kind, report, err);
     trm_task_watch_end(env, order, status, err);
     bool has_stored_uses = status == TRM_OK && order->has_key && trm_reuser_end(env, order, report);
+    report->is_unstored =
+        order->has_key && !has_stored_uses && env->reuser && env->reuser->way == TRM_REUSE_COMPUTE;
     if (status == TRM_OK && !has_stored_uses && !order->probe)
         status = trm_task_watch_tell_job(env, err);
     if (status == TRM_OK && stage->kind == TRM_STAGE_MAP && !order->probe)
@@ -193,17 +195,7 @@ trm_status trm_task_run(trm_executor_env *env, const trm_order *order, trm_repor
     if (number == env->stages->count)
         return trm_err_set(err, TRM_EPEER, "task %u was assigned, but the job has %u", order->task,
                            trm_stages_tasks(env->stages));
-    const trm_stage *stage = &env->stages->at[number];
-    const trm_report empty = *report;
-    env->board->kind = stage->kind;
+    env->board->kind = env->stages->at[number].kind;
     env->board->number = trm_stages_number(env->stages, order->task);
-    trm_status status = run_attempt(env, order, stage, report, err);
-    if (status == TRM_OK || !order->has_key || order->keyed.way != TRM_REUSE_CHECK)
-        return status;
-    trm_order replay = *order;
-    replay.keyed.way = TRM_REUSE_REPLAY;
-    trm_board_tell_trouble(env->board, "cannot be computed as a check, and keeps its adopted result",
-                           err->text);
-    *report = empty;
-    return run_attempt(env, &replay, stage, report, err);
+    return run_attempt(env, order, &env->stages->at[number], report, err);
 }
