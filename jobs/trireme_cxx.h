@@ -172,8 +172,8 @@ template <int order> struct fields;
         TRM_FIELD(j)                                                                                         \
         TRM_FIELD(k)                                                                                         \
         TRM_FIELD(l)                                                                                         \
-        TRM_FIELD(m) TRM_FIELD(new_process) TRM_FIELD(by_content) TRM_FIELD(same_process)                    \
-            TRM_FIELD(private_dir)                                                                           \
+        TRM_FIELD(m)                                                                                         \
+        TRM_FIELD(new_process) TRM_FIELD(by_content) TRM_FIELD(same_process) TRM_FIELD(private_dir)          \
     }
 TRM_ORDER(0, help, in, out, side, totals, key, dense, setup, cleanup, reduce, sorted, divisible, configure);
 TRM_ORDER(1, help, in, key, dense, setup, reduce, cleanup, sorted, divisible, configure, out, side, totals);

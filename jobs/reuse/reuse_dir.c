@@ -143,8 +143,7 @@ trm_status trm_reuse_dir_open(trm_reuse_dir *self, bool creates, trm_err *err)
     if (creates && (status == TRM_ELOST || status == TRM_ECORRUPT))
         status = write_marker(self, err);
     else if (status == TRM_ELOST)
-        return trm_err_set(err, status,
-                           "'%s' holds no results yet: check the directory of -o or --reuse",
+        return trm_err_set(err, status, "'%s' holds no results yet: check the directory of -o or --reuse",
                            self->path);
     else if (status == TRM_ECORRUPT)
         return TRM_OK;

@@ -349,8 +349,10 @@ void trm_publish_restore(trm_publish *self)
 static bool manifest_step(trm_publish *self, uint64_t *wake_ns)
 {
     trm_table_stage output = trm_table_output(self->turn->job);
+    if (!self->manifest_begun && !self->has_sure_inputs)
+        return false;
     if (!self->manifest_begun && !self->waits && trm_turn_runs(self->turn) && !self->turn->awaits_exits &&
-        output.published == output.tasks && self->has_sure_inputs) {
+        output.published == output.tasks) {
         begin_manifest(self, false);
         return true;
     }

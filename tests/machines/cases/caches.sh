@@ -11,6 +11,14 @@ case_input_grown_elsewhere() {
     on n1 '[ $(stat -c %s in) = 3893 ]; trireme run --strict wordcount in -o out; [ $(cat out/part-* | wc -l) = 2000 ]'
 }
 
+case_file_of_a_case_edited_elsewhere() {
+    local run="trireme run --task-records 1 --map 'xargs cat' in -o out"
+    on head 'echo 1 >a; echo 2 >b; ls a b >in'
+    on n1 "$run"
+    on head 'echo 3 >b'
+    on n1 "$run; cat out/part-* | xargs | grep -x '1 3'"
+}
+
 case_input_directory_replaced() {
     on head 'mkdir -p data/a; seq 100 >data/a/in'
     for_each 'n1 n2' on 'wc -l data/a/in'

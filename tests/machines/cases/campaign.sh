@@ -1,7 +1,7 @@
 # shellcheck shell=bash disable=SC2154,SC2016
-# A job with --reuse on NFS, in several allocations at once.
+# A campaign on NFS, in several allocations at once.
 
-screen='./dock.so ligands --strict --reuse kept -o out'
+screen='./dock.so ligands --strict -o out'
 
 # A record takes a second, and notes its call in a file of its host. Without MENDED, the record `odd` crashes.
 build_screen() {
@@ -29,7 +29,7 @@ static int map(trm_task *task, const trm_record *line)
     trm_emit_f64(task, line->data, 1, 1 / (double)trm_seed(task));
     return 0;
 }
-TRM_JOB(dock, .in = {{.map = map, .task_records = 1, .value = "f", .fold = trm_sum}}, .sorted = true, .by_content = true);
+TRM_JOB(dock, .in = {{.map = map, .task_records = 1, .value = "f", .fold = trm_sum}}, .sorted = true);
 END
     base64 "$made" | { echo 'base64 -d >new.so <<END' && cat && echo END && echo 'mv new.so dock.so'; } | on head
     rm "$made"
@@ -67,6 +67,23 @@ case_array_outlasts_limit_power_cut_and_edits() {
     on head "! trireme run $screen; [ ! -e out/_SUCCESS ]"
     build_screen -DMENDED
     on head "trireme run $screen --adopt; trireme run $screen"
-    [ "$(count_calls)" = 4 ] || wrong "$(count_calls) calls for two records and two checks"
+    [ "$(count_calls)" = 3 ] || wrong "$(count_calls) calls for two records and the check"
     on head 'QUICK=1 trireme run -q ./dock.so ligands -o fresh; cmp out/part-00000 fresh/part-00000'
+}
+
+case_watched_screen_outlasts_a_power_cut_and_sees_an_edit() {
+    local run="--task-records 1 --map 'read f; echo \$f >>calls.\$(hostname); sleep 1; cat data/\$f' in -o out"
+    on head 'mkdir data; seq 30 >in; for f in $(cat in); do echo $f >data/$f; done'
+    start head "trireme run --host n1,n2,n3 $run"
+    await '[ $(cat calls.* | wc -l) -ge 9 ]'
+    power_off "$(other_than "$(leader_host)")"
+    ends_with 0
+    on_server 'cat out/part-* | cmp - in; rm calls.*'
+    power_on_the_rest
+    on n1 'cat data/* >/dev/null'
+    on n2 'echo 8 >data/7'
+    start n1 "$mpirun run $run"
+    ends_with 0
+    says "1 task will run again, because 'data/7' has changed"
+    on_server '[ "$(cat calls.*)" = 7 ]; sed s/^7/8/ in | cmp - out/part-00000'
 }
