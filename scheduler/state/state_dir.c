@@ -15,6 +15,7 @@
 #include "scheduler/state/lock_holder.h"
 #include "scheduler/state/named_files.h"
 #include "scheduler/state/relied_inputs.h"
+#include "scheduler/state/reuse/known_versions.h"
 #include "scheduler/state/saved_job.h"
 #include "scheduler/state/saved_libraries.h"
 #include "scheduler/state/state_clear.h"
@@ -386,6 +387,31 @@ static trm_status put_aside(trm_state_dir *self, const saved_job *saved, const l
                                                                 : status;
 }
 
+static bool uses_default_store(const trm_spec *spec, const trm_submission *submission)
+{
+    return spec->reuse.is_default && trm_metadata_stores_tasks(&submission->metadata);
+}
+
+/* A state that has nothing done may stand beside weeks of stored results. */
+static trm_status spare_default_store(const trm_state_dir *self, const trm_submission *submission,
+                                      trm_err *err)
+{
+    char path[PATH_BYTES];
+    if (self->made_private || self->spec->overwrite || uses_default_store(self->spec, submission))
+        return TRM_OK;
+    const trm_reuse_dir dir = {
+        .fs = self->fs, .path = trm_fs_path(path, "%s/" TRM_DEFAULT_STORE_PATH, self->spec->output_dir)};
+    trm_known_versions found = {.spec = self->spec};
+    trm_status status = trm_known_versions_find(&found, &dir, &(trm_code_version){0}, err);
+    trm_known_versions_close(&found);
+    if (status != TRM_OK || !found.other.id)
+        return status;
+    return trm_err_set(err, TRM_EOUTPUT,
+                       "'%.400s' has stored results of cases, which this job would discard: run it as "
+                       "before, or %s to start again",
+                       self->spec->output_dir, trm_spec_discard_remedy(self->spec));
+}
+
 /* Runs every check before changing anything. `own`: the output points to the external state directory, whose
  * identity is damaged, or missing because a launch died before saving it. */
 static trm_status begin_anew(trm_state_dir *self, const saved_job *saved, const listing *found,
@@ -540,7 +566,8 @@ static trm_status decide(trm_state_dir *self, trm_submission *submission, listin
         return refuse_as_it_is(self, found, err);
     }
     bool own = elsewhere[0] && here && (saved->status == TRM_ELOST || saved->status == TRM_ECORRUPT);
-    return begin_anew(self, saved, found, lies, own && exists, err);
+    status = spare_default_store(self, submission, err);
+    return status == TRM_OK ? begin_anew(self, saved, found, lies, own && exists, err) : status;
 }
 
 /* ---- Creating the state ----------------------------------------------------------------------------- */
@@ -565,8 +592,7 @@ static trm_status remove_default_store(const trm_state_dir *self, const trm_subm
                                        trm_err *err)
 {
     char path[PATH_BYTES];
-    if (self->made_private ||
-        (self->spec->reuse.is_default && trm_metadata_stores_tasks(&submission->metadata)))
+    if (self->made_private || uses_default_store(self->spec, submission))
         return TRM_OK;
     trm_fs_path(path, "%s/" TRM_DEFAULT_STORE_PATH, self->spec->output_dir);
     trm_status status = trm_fs_remove_tree(self->fs, path, err);

@@ -333,8 +333,7 @@ static const trm_option rows[] = {
      OF_KERNELS, .remedy = {TRM_IN_EACH, "use -N"}, .group = TRM_GROUP_RESOURCES, .is_common = true},
     {0, "reuse", "DIR", trm_option_path, SPEC(reuse.dir), 0, 0,
      "Store the result of each case in DIR, and not in the output's .trireme: to share it between outputs, "
-     "or "
-     "with -o - or a single file. After an edit of the input, the same command computes only what is new.",
+     "or with -o - or a single file. After an edit of the input, the same command computes only what is new.",
      .taken_by = TRM_IN_RUN, .ignored_by = TRM_IN_TEST,
      .remedy = {TRM_IN_EACH, "a farm with -o keeps its results anyway"}, .group = TRM_GROUP_FAILURES,
      .is_common = true, .is_frozen = true},

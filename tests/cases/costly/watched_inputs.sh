@@ -160,6 +160,17 @@ case_only_a_task_that_has_read_its_place_loses_it() {
     says 'index, count, path or offset'
 }
 
+case_a_job_without_a_store_discards_none_unasked() {
+    three_files
+    kernel 'say("1");'
+    exits 0 job
+    mv out/.trireme/store . && rm -r out && mkdir -p out/.trireme && mv store out/.trireme
+    exits 3 job --same-process
+    says 'has stored results of cases.*--overwrite'
+    exits 0 job
+    computed ''
+}
+
 case_a_failed_check_leaves_the_old_output() {
     three_files
     kernel 'say("1");'
