@@ -80,7 +80,6 @@ libtrm_la_SOURCES += runtime/os/parallel.c runtime/os/parallel.h
 libtrm_la_SOURCES += runtime/os/process_memory.c runtime/os/process_memory.h
 libtrm_la_SOURCES += runtime/host/rdma.c runtime/host/rdma.h
 libtrm_la_SOURCES += runtime/os/process_stat.c runtime/os/process_stat.h
-libtrm_la_SOURCES += runtime/os/process_activity.c runtime/os/process_activity.h
 libtrm_la_SOURCES += runtime/os/process_tree.c runtime/os/process_tree.h
 libtrm_la_SOURCES += runtime/os/same_disk.c runtime/os/same_disk.h
 libtrm_la_SOURCES += runtime/os/shared_segment.c runtime/os/shared_segment.h

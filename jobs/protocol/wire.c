@@ -539,7 +539,7 @@ void trm_report_encode(const trm_report *self, trm_writer *out)
         trm_put_varint(out, self->has_advanced);
     }
     if (self->status == TRM_EFENCED)
-        trm_put_varint(out, self->has_own_files);
+        trm_put_varint(out, self->would_write);
     if (self->record)
         trm_put_varint(out, self->record);
     trm_put_varint(out, self->executor);
@@ -586,7 +586,7 @@ void trm_report_decode(trm_report *self, trm_reader *in)
         self->has_advanced = trm_get_bool(in);
     }
     if (self->status == TRM_EFENCED)
-        self->has_own_files = trm_get_bool(in);
+        self->would_write = trm_get_bool(in);
     self->probe = (with & WITH_PROBE) != 0;
     self->record = with & WITH_RECORD ? trm_get_varint32(in) : 0;
     if (with & WITH_RECORD && (!self->record || self->status == TRM_OK))

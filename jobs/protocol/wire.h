@@ -304,7 +304,7 @@ typedef struct trm_report {
     bool is_over_quota;    /* with TRM_ENOSPACE: it was EDQUOT */
     bool ran_after_others; /* of a failure: earlier tasks had run user code in the same process */
     bool has_advanced;     /* of a failure: it had saved a newer state than the one that it began with */
-    bool has_own_files;    /* of a cancelled attempt: as in trm_begun, at its death */
+    bool would_write;      /* with TRM_EFENCED: a second attempt was stopped before it could write a file */
     bool is_unstored;      /* of a map that has succeeded: the job has a store, but that lacks this result */
     bool has_costly_process; /* of a case: its executor spends most of its time on forks and exits */
     uint16_t failed_exit;    /* of a case: the wait status of its process, if an exit handler has failed */
@@ -404,7 +404,7 @@ typedef struct trm_begun {
     uint64_t run_bytes; /* stored bytes of the runs that it reads; 0: none, or not known yet */
     uint32_t idle_ms;   /* for how long it and its children are known to have used no CPU time */
     bool has_saved;     /* with trm_save */
-    bool has_own_files; /* it has written files outside its task's directory */
+    bool has_own_files; /* it has opened one for writing outside its own directory, or is unwatched */
 } trm_begun;
 
 typedef struct trm_end {

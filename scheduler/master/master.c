@@ -678,7 +678,6 @@ static bool run_step(trm_master *self, uint64_t *wake_ns)
     self->is_in_vain = self->verdict.ending == TRM_ENDING_FAIL;
     if (!trm_turn_runs(&self->turn))
         return true;
-    trm_reports_take_held(self->reports);
     if (self->may_reclaim)
         trm_reclaim_runs(self->dispatch);
     self->may_reclaim = false;

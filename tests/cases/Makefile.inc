@@ -25,5 +25,5 @@ cluster_scripts += tests/cases/costly/reuse.sh tests/cases/costly/reuse_versions
 cluster_scripts += tests/cases/costly/default_store.sh tests/cases/costly/watched_inputs.sh
 cluster_scripts += tests/cases/costly/conflicts.sh tests/cases/costly/unwatched.sh
 EXTRA_DIST += tests/cases/costly/reuse_lib.sh tests/cases/costly/watch_lib.sh
-cluster_scripts += tests/cases/costly/names.sh tests/cases/costly/saved_lists.sh
+cluster_scripts += tests/cases/costly/names.sh tests/cases/costly/new_columns.sh tests/cases/costly/saved_lists.sh
 cluster_scripts += tests/cases/costly/versions.sh tests/cases/costly/repeated_map.sh tests/cases/costly/retries.sh

@@ -13,7 +13,7 @@ start() {
     shift 2
     rm -rf "$work/out" "$gate" "$gate.waiting"
     timeout -k 5 "$JOB_SECONDS" "$trireme" run -n "$ranks" --split-size 12 --partitions 6 -p gate="$gate" -p after=10 \
-        "$@" "$kernels/kernel_gate.so" "$work/lines" -o "$work/out" >"$work/stdout" 2>"$work/err" &
+        --unwatched="$gate.waiting" "$@" "$kernels/kernel_gate.so" "$work/lines" -o "$work/out" >"$work/stdout" 2>"$work/err" &
     job=$!
 }
 begin() {

@@ -76,7 +76,6 @@ static bool has_rested(trm_activity_watch *self, const trm_process_tree *tree, u
 static void publish(trm_activity *shared, const trm_activity *found)
 {
     __atomic_store_n(&shared->idle_ms, found->idle_ms, __ATOMIC_RELAXED);
-    __atomic_store_n(&shared->has_own_files, found->has_own_files, __ATOMIC_RELAXED);
     __atomic_store_n(&shared->began_ns, found->began_ns, __ATOMIC_RELEASE);
 }
 
@@ -97,23 +96,12 @@ void trm_activity_watch_look(trm_activity_watch *self, const trm_process_tree *o
         self->found.idle_ms = 0;
     else if (self->found.idle_ms < UINT32_MAX - GAP_MS_MAX)
         self->found.idle_ms += (uint32_t)(gap_ns / TRM_NS_PER_MS);
-    if (!self->found.has_own_files && !self->found.idle_ms)
-        self->found.has_own_files = trm_user_writes_are_found(&self->writes, &tree);
     publish(&self->channel->activity, &self->found);
 }
 
-void trm_activity_watch_assume(trm_activity_watch *self, bool has_commands)
-{
-    const trm_board *board = &self->channel->board;
-    self->found.began_ns = __atomic_load_n(&board->began_ns, __ATOMIC_ACQUIRE);
-    self->found.has_own_files = has_commands || !__atomic_load_n(&board->is_bundled, __ATOMIC_RELAXED);
-    publish(&self->channel->activity, &self->found);
-}
-
-void trm_activity_read(const trm_activity *self, trm_begun *out, uint64_t began_ns)
+uint32_t trm_activity_idle_ms(const trm_activity *self, uint64_t began_ns)
 {
     if (__atomic_load_n(&self->began_ns, __ATOMIC_ACQUIRE) != began_ns)
-        return;
-    out->idle_ms = __atomic_load_n(&self->idle_ms, __ATOMIC_RELAXED);
-    out->has_own_files = __atomic_load_n(&self->has_own_files, __ATOMIC_RELAXED);
+        return 0;
+    return __atomic_load_n(&self->idle_ms, __ATOMIC_RELAXED);
 }

@@ -46,7 +46,7 @@ typedef struct trm_fault {
 /* Written by the supervisor (activity_watch.h). */
 typedef struct trm_activity {
     uint64_t began_ns; /* of the attempt that it describes */
-    uint32_t idle_ms, has_own_files;
+    uint32_t idle_ms;
 } trm_activity;
 
 typedef struct trm_channel {
@@ -59,7 +59,6 @@ typedef struct trm_channel {
     char words[TRM_WORDS_BYTES];
     trm_file_calls calls;
     trm_activity activity;
-    uint64_t writes_baseline;                   /* set by the executor (user_writes.h) */
     uint64_t head __attribute__((aligned(64))); /* moved by the executor */
     uint64_t tail __attribute__((aligned(64))); /* moved by the rank */
     uint8_t ring[TRM_RING_BYTES] __attribute__((aligned(64)));

@@ -12,7 +12,6 @@
 #include "runtime/base/clock.h"
 #include "runtime/os/child.h"
 #include "workers/executor/executor_commands.h"
-#include "workers/executor/user_writes.h"
 #include "workers/task/shortage.h"
 #include "workers/runs/timed_fs.h"
 
@@ -46,8 +45,7 @@ typedef struct executor {
     uint64_t queued_ns;
     trm_fs_times fs;  /* file system time up to the same point */
     unsigned unasked; /* successful tasks since the last check for printed output */
-    uint64_t baseline_due_ns;
-    bool is_flooded; /* a thread or child prints without a pause, also between tasks */
+    bool is_flooded;  /* a thread or child prints without a pause, also between tasks */
     trm_writer out;
     trm_report report;
     char text[TRM_TEXT_BYTES_MAX];
@@ -68,7 +66,6 @@ static _Noreturn void leave(int status)
 static void wake_rank(executor *self, uint64_t now_ns)
 {
     uint64_t one = 1;
-    __atomic_add_fetch(&self->channel->board.exempt_bytes, sizeof one, __ATOMIC_RELAXED);
     if (write(self->args->wake_fd, &one, sizeof one) < 0 && errno != EAGAIN)
         leave(EXIT_FAILURE);
     self->unwoken = 0;
@@ -199,23 +196,13 @@ static void skip_words(executor *self)
     self->unasked = 0;
 }
 
-static void renew_baseline(executor *self, uint64_t now_ns)
-{
-    if (now_ns < self->baseline_due_ns || self->setup_status != TRM_OK)
-        return;
-    if (!self->is_flooded)
-        self->is_flooded = !settle_words(self);
-    trm_user_writes_set_baseline(self->channel);
-    self->baseline_due_ns = now_ns + TRM_WRITES_BASELINE_MS * TRM_NS_PER_MS;
-}
-
 static void begin_order(executor *self, const trm_order *order, uint64_t now_ns)
 {
     trm_board *board = &self->channel->board;
     board->bytes_in = board->records_in = board->record = board->place_offset = board->run_bytes = 0;
     board->place[0] = 0;
     board->kernel_errno = 0;
-    board->has_advanced = 0;
+    board->has_advanced = board->runs_alone = 0;
     board->was_used = board->is_used;
     board->kind = TRM_STAGE_KINDS; /* the task code fills it in */
     board->number = order->task;
@@ -314,7 +301,6 @@ static void run_order(executor *self, const trm_order *order, uint64_t now_ns)
     report->probe = order->probe;
     report->executor = self->args->place.executor;
     report->started_ms = trm_clock_wall_ms();
-    renew_baseline(self, now_ns);
     begin_order(self, order, now_ns);
     if (needs_new_executor(self, order))
         retire(self); /* the rank gives the order to the replacement */

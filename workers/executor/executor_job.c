@@ -7,7 +7,6 @@
 #include "workers/executor/memory_limit.h"
 #include "workers/executor/memory_watch.h"
 #include "workers/executor/shared_plan.h"
-#include "workers/executor/user_writes.h"
 #include "workers/runs/reused_runs.h"
 #include "workers/runs/run_store.h"
 #include "workers/runs/timed_fs.h"
@@ -56,7 +55,7 @@ static trm_status job_open(const trm_executor_place *place, void **out, trm_meta
         free(self);
         return status;
     }
-    trm_fs *fs = trm_user_writes_exempt_fs(trm_timed_fs(), place->board);
+    trm_fs *fs = trm_timed_fs();
     self->env = (trm_executor_env){
         .fs = trm_metadata_stores_tasks(&self->kernel.metadata) ? trm_reused_runs_fs(fs) : fs,
         .spec = place->spec,

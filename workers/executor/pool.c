@@ -368,7 +368,10 @@ bool trm_pool_begun(const trm_pool *self, uint32_t executor, uint64_t now_ns, tr
         .executor = executor,
         .has_saved = __atomic_load_n(&self->channels.channel[executor].board.has_saved, __ATOMIC_RELAXED),
         .run_bytes = __atomic_load_n(&self->channels.channel[executor].board.run_bytes, __ATOMIC_RELAXED)};
-    trm_activity_read(&self->channels.channel[executor].activity, out, began_ns);
+    const trm_channel *channel = &self->channels.channel[executor];
+    out->idle_ms = trm_activity_idle_ms(&channel->activity, began_ns);
+    if (!order->is_second) /* which is stopped before it writes */
+        out->has_own_files = __atomic_load_n(&channel->board.runs_alone, __ATOMIC_RELAXED) != 0;
     return true;
 }
 
@@ -465,9 +468,7 @@ static void tell_death(trm_pool *self, unsigned executor, trm_pool_event *out)
     const trm_board *board = &self->channels.channel[executor].board;
     out->ran_after_others = board->was_used;
     out->has_advanced = board->has_advanced == 1; /* user code may have overwritten it */
-    trm_begun last = {0};
-    trm_activity_read(&self->channels.channel[executor].activity, &last, board->began_ns);
-    out->has_own_files = last.has_own_files;
+    out->would_write = board->watch_stop == TRM_WATCH_SECOND_WRITES;
     if (out->running && board->has_failed_at_empty_row && !self->lost[0].skips_empty_rows)
         out->is_inconclusive = self->lost[0].skips_empty_rows = true;
     else if (out->running && (trm_board_is_exiting(board) || board->watch_stop == TRM_WATCH_IMPOSSIBLE))

@@ -57,10 +57,10 @@ typedef struct trm_pool_event {
     uint32_t record; /* the running order's current record, as in a report */
     const trm_order *lost;
     unsigned lost_count;
-    const char *last_words;           /* tail of its standard error, may be "" */
-    bool is_inconclusive;             /* DIED: run lost[0] again in the replacement instead of reporting it */
-    bool ran_after_others;            /* DIED: as in the report of lost[0] */
-    bool has_advanced, has_own_files; /* likewise */
+    const char *last_words;         /* tail of its standard error, may be "" */
+    bool is_inconclusive;           /* DIED: run lost[0] again in the replacement instead of reporting it */
+    bool ran_after_others;          /* DIED: as in the report of lost[0] */
+    bool has_advanced, would_write; /* likewise */
 } trm_pool_event;
 
 /* Forks the supervisor and the executors. Call it before MPI_Init and before starting any thread. `rank_hint`

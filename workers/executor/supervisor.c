@@ -64,7 +64,7 @@ typedef struct supervisor {
     const trm_supervisor_args *args;
     child *children;
     int signal_fd;
-    bool watches_memory, watches_activity, sees_processes, is_scratch_local;
+    bool watches_memory, watches_activity;
     uint64_t activity_due_ns;
     pid_t own_pid, rank_pid;
     uint64_t hold_ns; /* no death is reported before this time */
@@ -176,16 +176,6 @@ static void list_orphans(const supervisor *self, trm_process_tree *out)
         if (index_of(self, out->pid[i]) == self->args->executors)
             out->pid[count++] = out->pid[i];
     out->count = count;
-}
-
-/* A cancelled attempt may have begun to write since the last look (scheduler/master/tasks/losers.h). */
-static void take_last_look(const supervisor *self, child *at)
-{
-    trm_process_tree orphans;
-    if (!self->sees_processes)
-        return;
-    list_orphans(self, &orphans);
-    trm_activity_watch_look(&at->activity, &orphans, trm_clock_now_ns());
 }
 
 /* What a dead executor's command has started in other groups must not run beside the next attempt. A live
@@ -344,13 +334,7 @@ static void spawn(supervisor *self, unsigned index)
                                     .board = &channel_of(self, index)->board,
                                     .share_bytes = self->args->executor_memory_bytes,
                                     .cores = self->args->slots->cores};
-    at->activity = (trm_activity_watch){.pid = pid,
-                                        .channel = channel_of(self, index),
-                                        .writes = {.channel = channel_of(self, index),
-                                                   .scratch = self->args->scratch,
-                                                   .is_scratch_local = self->is_scratch_local,
-                                                   .executor = index,
-                                                   .output_fd = &at->output_fd}};
+    at->activity = (trm_activity_watch){.pid = pid, .channel = channel_of(self, index)};
 }
 
 static uint64_t respawn_delay_ms(unsigned deaths)
@@ -509,7 +493,6 @@ static void obey(supervisor *self, const trm_pool_command *command)
             kill(at->pid, SIGTERM); /* it gives its command time to clean up */
             kill(at->pid, SIGCONT);
         } else {
-            take_last_look(self, at);
             end_child(at, SIGKILL);
         }
     }
@@ -587,10 +570,6 @@ static void look_at_attempts(supervisor *self, uint64_t now_ns)
         child *at = &self->children[i];
         if (at->life != LIFE_ALIVE || !trm_activity_watch_is_due(&at->activity, now_ns))
             continue;
-        if (!self->sees_processes) {
-            trm_activity_watch_assume(&at->activity, self->args->spec->has_commands);
-            continue;
-        }
         if (!has_listed)
             list_orphans(self, &orphans);
         has_listed = true;
@@ -705,9 +684,7 @@ _Noreturn void trm_supervisor_main(const trm_supervisor_args *args)
     self.own_pid = getpid();
     settle(&self);
     self.watches_memory = trm_memory_watch_applies(args->spec);
-    self.watches_activity = !args->spec->farm && !args->spec->queue.dir;
-    self.sees_processes = self.watches_activity && trm_process_memory_is_visible();
-    self.is_scratch_local = self.watches_activity && trm_fs_posix_is_local(args->scratch->path);
+    self.watches_activity = !args->spec->farm && !args->spec->queue.dir && trm_process_memory_is_visible();
     trm_executor_exec_publish(args);
     bool preloads = args->executors > 1 && trm_format_predict(args->spec);
     trm_writer_init(&self.out);

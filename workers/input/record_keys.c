@@ -26,6 +26,9 @@ typedef struct walk {
     trm_hash content, context, place;
     trm_hash names; /* for TRM_PATH: of its files, as a moved project has them too */
     char *launch_dir;
+
+    trm_writer narrowed; /* a row without the absent columns */
+    bool has_narrowed;
 } walk;
 
 static trm_hash content_of_index(uint64_t index)
@@ -83,6 +86,57 @@ static trm_status end_task(walk *self, trm_err *err)
     return TRM_OK;
 }
 
+static bool is_separator(char separator, char byte)
+{
+    return byte == separator || (separator == ' ' && byte == '\t');
+}
+
+static size_t end_of_field(const trm_record_reader *reader, trm_string row, size_t at)
+{
+    char separator = reader->head.separator;
+    while (separator == ' ' && at < row.len && is_separator(' ', row.data[at]))
+        at++;
+    bool has_quotes = (reader->quotes || reader->head.quotes) && at < row.len && row.data[at] == '"';
+    for (bool is_quoted = false; at < row.len && (is_quoted || !is_separator(separator, row.data[at])); at++)
+        is_quoted ^= has_quotes && row.data[at] == '"';
+    return at;
+}
+
+/* Keeps the other columns byte for byte, which splitting and joining would not. A zero byte follows. */
+static trm_string narrow(walk *self, const trm_record_reader *reader, trm_string row)
+{
+    if (!self->of->absent_column)
+        return row;
+    size_t begin = 0, end = end_of_field(reader, row, 0);
+    for (uint32_t column = 1; column < self->of->absent_column; column++) {
+        if (end == row.len)
+            return row;
+        begin = end;
+        end = end_of_field(reader, row, begin + 1);
+    }
+    if (self->of->is_rest_absent)
+        end = row.len;
+    else if (self->of->absent_column == 1 && end < row.len)
+        end++;
+    self->has_narrowed = true;
+    trm_writer_reset(&self->narrowed);
+    trm_put_bytes(&self->narrowed, row.data, begin);
+    trm_put_bytes(&self->narrowed, row.data + end, row.len - end);
+    trm_put_u8(&self->narrowed, 0);
+    if (!trm_writer_ok(&self->narrowed)) /* then no stored key fits */
+        return row;
+    return (trm_string){(const char *)self->narrowed.data, self->narrowed.len - 1};
+}
+
+/* The same for a set of trm_column_bit. */
+static uint64_t narrow_set(const walk *self, uint64_t columns)
+{
+    if (!self->of->absent_column)
+        return columns;
+    uint64_t before = trm_column_bit(self->of->absent_column - 1) - 1;
+    return (columns & before) | (self->of->is_rest_absent ? 0 : columns >> 1 & ~before);
+}
+
 static trm_status turn_to_file(walk *self, trm_record_reader *reader, trm_err *err)
 {
     const trm_plan_file *file = reader->file;
@@ -91,8 +145,14 @@ static trm_status turn_to_file(walk *self, trm_record_reader *reader, trm_err *e
     trm_status status = TRM_OK;
     if (reader->header)
         status = trm_record_reader_header(reader, self->of->plan, self->of->source, &header, err);
-    const uint64_t dialect[] = {
-        (uint8_t)head->separator, head->quotes, head->mirrored, head->commas, head->unsure, head->tolerated};
+    if (header)
+        header = narrow(self, reader, (trm_string){header, strlen(header)}).data;
+    const uint64_t dialect[] = {(uint8_t)head->separator,
+                                head->quotes,
+                                head->mirrored,
+                                narrow_set(self, head->commas),
+                                narrow_set(self, head->unsure),
+                                narrow_set(self, head->tolerated)};
     trm_hash own = trm_hash_more(trm_hash_text((trm_hash){0}, header), dialect, sizeof dialect);
     if (!self->file)
         self->first_layout = own;
@@ -118,7 +178,8 @@ static trm_status take_record(walk *self, trm_record_reader *reader, trm_err *er
         return status;
     if (reader->form->form == TRM_FORM_PATH && self->launch_dir)
         self->names = hash_name(self->names, reader->file->path, self->launch_dir);
-    self->content = trm_hash_more(self->content, reader->record.data, reader->record.len);
+    trm_string row = narrow(self, reader, (trm_string){reader->record.data, reader->record.len});
+    self->content = trm_hash_more(self->content, row.data, row.len);
     self->context = trm_hash_more(self->context, &self->layout, sizeof self->layout);
     self->place = trm_hash_number(self->place, self->path.low + reader->record.offset);
     return ++self->records == self->of->plan->source[self->of->source].task_records ? end_task(self, err)
@@ -151,7 +212,8 @@ static trm_status read_source(walk self, trm_err *err)
         put_task(&self, 0);
     }
     trm_int_map_close(&self.repeats);
-    return status;
+    trm_writer_close(&self.narrowed);
+    return status == TRM_OK && self.of->absent_column && !self.has_narrowed ? TRM_EOF : status;
 }
 
 trm_status trm_read_task_keys(const trm_record_cutter *of, trm_task_key *out, trm_err *err)

@@ -15,7 +15,7 @@
 #include "jobs/model/identity/task_key.h"
 #include "jobs/plan/record_tasks.h"
 
-/* Both fill an entry for each task of of->source. */
+/* Both fill an entry for each task of of->source. TRM_EOF: no row has of->absent_column. */
 trm_status trm_read_task_keys(const trm_record_cutter *of, trm_task_key *out, trm_err *err);
 trm_status trm_read_task_seeds(const trm_record_cutter *of, uint64_t *out, trm_err *err);
 

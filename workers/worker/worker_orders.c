@@ -118,7 +118,7 @@ static void report_end(trm_worker *self, const trm_order *order, trm_status stat
                          .is_over_quota = error_number == EDQUOT,
                          .ran_after_others = death && death->ran_after_others,
                          .has_advanced = death && death->has_advanced,
-                         .has_own_files = death && death->has_own_files,
+                         .would_write = death && death->would_write,
                          .record =
                              trm_stages_has(&self->setup.stages, order->task, TRM_STAGE_MAP) ? record : 0,
                          .text = text,

@@ -79,7 +79,6 @@ static const struct {
     {"overlap", TRM_WARNING_GUESS, "Inputs overlap, so values may count twice."},
     {"pattern-syntax", TRM_WARNING_GUESS, "A pattern of grep has syntax that POSIX reads in another way."},
     {"placeholder", TRM_WARNING_GUESS, "Braces could be a placeholder or text."},
-    {"shared-file", TRM_WARNING_GUESS, "A task kept a file of the working directory, which all tasks share."},
     {"shell-choice", TRM_WARNING_GUESS, "A command means different things to bash and to /bin/sh."},
     {"short-row", TRM_WARNING_GUESS, "An empty or short row of a table became a command."},
     {"split-quotes", TRM_WARNING_GUESS, "A column in quotes was split at the separator."},
@@ -119,8 +118,6 @@ static const struct {
     {"no-cf", TRM_WARNING_ADVICE, "collapse wrote NetCDF with other names or axes than its input has."},
     {"overwrite-resumed", TRM_WARNING_ADVICE,
      "--overwrite went on with an unfinished farm, and kept its results."},
-    {"rewritten-file", TRM_WARNING_ADVICE,
-     "A file that a parameter names was rewritten while the job ran, perhaps by the job."},
     {"slow-join", TRM_WARNING_ADVICE, "Another way of joining may be faster."},
 };
 

@@ -164,6 +164,8 @@ static void end_looking(trm_reuse_dispatch *self)
 /* Of the map stages. */
 typedef struct load {
     uint64_t waiting, running, task_us;
+    uint64_t
+        retries;  /* those of `running` that wait for a control or a better place, and occupy no executor */
     bool is_late; /* a further task would not end before the time limit */
 } load;
 
@@ -177,6 +179,7 @@ static load load_of(const trm_reuse_dispatch *self)
             continue;
         all.waiting += trm_tasks_ordinary(self->on->tasks, i);
         all.running += in->running + in->waiting - trm_tasks_ordinary(self->on->tasks, i);
+        all.retries += in->waiting - trm_tasks_ordinary(self->on->tasks, i);
         all.task_us = in->task_us > all.task_us ? in->task_us : all.task_us;
         all.is_late |= !trm_time_limit_tasks(self->on->turn, self->on->tasks, i);
     }
@@ -238,7 +241,7 @@ static uint32_t count_wanted(const trm_reuse_dispatch *self)
         return !busy;
     uint64_t reserve = now.task_us ? executors * RESERVE_US / now.task_us : 0;
     reserve = reserve < RESERVE_MAX ? reserve : RESERVE_MAX;
-    uint64_t idle = now.running < executors ? executors - now.running : 0;
+    uint64_t occupied = now.running - now.retries, idle = occupied < executors ? executors - occupied : 0;
     return now.waiting < idle + (reserve + 1) / 2 ? (uint32_t)(idle + reserve - now.waiting) : 0;
 }
 

@@ -323,8 +323,6 @@ void trm_attempts_begun(trm_attempts *self, uint32_t from, const trm_begun *said
     self->at[number].seen_ms = trm_turn_ms(self->turn);
     self->at[number].ran_ms = said->ms;
     self->at[number].idle_ms = said->idle_ms;
-    if (!self->at[number].has_own_files)
-        self->at[number].files_ms = trm_turn_ms(self->turn);
     self->at[number].has_own_files |= said->has_own_files;
     self->at[number].run_mib =
         said->run_bytes >> 20 < UINT32_MAX ? (uint32_t)(said->run_bytes >> 20) : UINT32_MAX;

@@ -22,7 +22,6 @@ typedef struct trm_running {
     uint32_t ordered_ms; /* or when this master learnt of it */
     uint32_t idle_ms;    /* these two as in trm_begun */
     bool has_own_files;
-    uint32_t files_ms; /* when the master learnt of those (trm_turn_ms) */
     uint8_t postponed; /* scans that would have given it a second attempt */
     bool had_company;  /* its task has had two attempts during its life */
     bool begun;        /* its executor has begun it */

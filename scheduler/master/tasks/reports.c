@@ -349,27 +349,6 @@ uint32_t trm_reports_failed_tasks(const trm_reports *self)
     return self->notices.failed_tasks;
 }
 
-/* A result whose attempt has been cancelled meanwhile does not count. */
-void trm_reports_take_held(trm_reports *self)
-{
-    for (trm_loser loser; trm_speculation_release(self->speculation, &loser);
-         trm_writer_close(&loser.winner)) {
-        trm_report result;
-        trm_reader in;
-        if (!loser.winner.len || !trm_turn_runs(self->on->turn))
-            continue;
-        trm_reader_init(&in, loser.winner.data, loser.winner.len);
-        trm_report_decode(&result, &in);
-        assert(trm_reader_ok(&in));
-        trm_ranks_want(self->on->ranks, loser.winner_rank);
-        if (trm_attempts_find(self->on->attempts, result.task, loser.winner_rank, result.attempt) ==
-            TRM_RUNNING_NONE)
-            acknowledge(self, loser.winner_rank, &result);
-        else
-            trm_reports_take(self, loser.winner_rank, &result);
-    }
-}
-
 /* Before failing the job, waits for finished tasks to be committed and published. */
 void trm_reports_step(trm_reports *self)
 {
@@ -540,7 +519,6 @@ static void succeeded(trm_reports *self, uint32_t from, const trm_report *report
 
 static bool take_untracked(trm_reports *self, uint32_t from, const trm_report *report)
 {
-    trm_speculation_loser_ended(self->speculation, report);
     if (!is_welcome(self, report))
         return is_being_decided(self, from, report) || trm_bisection_knows(self->on->bisection, from, report);
     trm_running unknown = {.task = report->task,
@@ -566,10 +544,12 @@ static bool take(trm_reports *self, uint32_t from, trm_report *report)
         return take_untracked(self, from, report);
     if (report->probe != trm_bisection_is_probing(on->bisection, report->task))
         return false;
-    if (report->status == TRM_OK && !trm_speculation_succeeded(self->speculation, number, report))
-        return true;
+    if (report->status == TRM_OK)
+        trm_speculation_succeeded(self->speculation, number);
     trm_running ended = *trm_attempts_at(on->attempts, number);
     trm_attempts_remove(on->attempts, number);
+    if (report->would_write)
+        trm_speculation_stopped(self->speculation, report->task);
     if (report->status != TRM_OK)
         return failed(self, &ended, report);
     if (report->probe) {

@@ -33,8 +33,6 @@ void trm_reports_recovered(trm_reports *self, uint32_t from, const trm_order *or
 void trm_reports_committed(trm_reports *self, const trm_commit *commit, bool accepted);
 void trm_reports_failed(trm_reports *self, const trm_failure *fail, bool accepted);
 
-void trm_reports_take_held(trm_reports *self); /* those whose wait is over (losers.h) */
-
 uint32_t trm_reports_failed_tasks(const trm_reports *self); /* tasks that failed permanently */
 void trm_reports_step(trm_reports *self);                   /* may fail the job */
 

@@ -22,7 +22,6 @@
 #define OVERDUE_MS_MIN 1000u    /* shorter tasks are not worth a second executor */
 #define OVERDUE_BLIND_MS 60000u /* until the stage has a duration estimate */
 #define OBSERVED_MS 750u        /* an earlier heartbeat may not know of the attempt's files yet */
-#define FILES_SEEN_MS 2000u     /* from the opening of a file until the master knows of it, at most */
 #define LIFELESS_MS 5000u
 #define HUNG_MS 30000u       /* without life, for a warning */
 #define SLOW_DOUBLINGS 4u    /* of the time until it is overdue, for a warning in spite of life */
@@ -446,9 +445,14 @@ bool trm_policy_is_overdue(const trm_policy *self, const trm_running *attempt)
     return is_overdue(self, attempt, 0);
 }
 
+static bool writes_files(const trm_policy *self, const trm_running *at)
+{
+    return at->has_own_files || (at->begun && trm_tasks_history(self->tasks, at->task)->writes_files);
+}
+
 static bool must_run_alone(const trm_policy *self, const trm_running *at)
 {
-    if (at->has_own_files || (at->begun && at->ran_ms < OBSERVED_MS))
+    if (writes_files(self, at) || (at->begun && at->ran_ms < OBSERVED_MS))
         return true;
     bool is_fragile = trm_tasks_history(self->tasks, at->task)->failed_in_company;
     return shows_life(self, at) && (is_fragile || trm_turn_maps_by_records(self->turn, at->stage));
@@ -474,10 +478,11 @@ static bool must_restart(const trm_policy *self, const trm_running *at)
     if (spec->task_timeout_ms || idle_ms(self, at) >> history->restarts < trm_spec_io_timeout_ms(spec))
         return false;
     bool has_failed = history->failed_in || history->failed_in_company;
-    return has_failed || (at->has_own_files && !spec->never_twice);
+    return has_failed || (writes_files(self, at) && !spec->never_twice);
 }
 
-/* Once the second has opened its files, it may have truncated those of the first. */
+/* The later attempt has files only if it is the repeat of one that was given up and has come back. It may
+ * have truncated those of the first. */
 static trm_remedy judge_pair(const trm_policy *self, const trm_running *first, const trm_running *second)
 {
     assert(first->task == second->task && second->speculative);
@@ -495,18 +500,6 @@ static trm_remedy judge_pair(const trm_policy *self, const trm_running *first, c
     return shows_life(self, second) ? TRM_REMEDY_NONE : TRM_REMEDY_CANCEL_SECOND;
 }
 
-/* A licence server releases both attempts at once. One may truncate the other's file, and then fail on a
- * lock. */
-static bool has_clashed(const trm_policy *self, const trm_running *survivor)
-{
-    const trm_task_history *history = trm_tasks_history(self->tasks, survivor->task);
-    if (!survivor->has_own_files || !survivor->had_company || !history->failed_in_company)
-        return false;
-    uint32_t failed_ms = since(self, history->failed_ms);
-    return failed_ms < since(self, survivor->ordered_ms) &&
-           failed_ms < since(self, survivor->files_ms) + FILES_SEEN_MS;
-}
-
 trm_remedy trm_policy_judge(const trm_policy *self, const trm_running *first)
 {
     const trm_spec *spec = self->turn->config->spec;
@@ -516,8 +509,6 @@ trm_remedy trm_policy_judge(const trm_policy *self, const trm_running *first)
         return TRM_REMEDY_NONE;
     if (first->other != TRM_RUNNING_NONE)
         return judge_pair(self, first, trm_attempts_at(self->attempts, first->other));
-    if (has_clashed(self, first))
-        return TRM_REMEDY_REDO;
     if (!is_overdue(self, first, 0) || !trm_table_wants(job, first->stage) ||
         !trm_table_has_inputs(job, first->stage))
         return TRM_REMEDY_NONE;

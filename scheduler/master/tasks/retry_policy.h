@@ -16,8 +16,9 @@
  * 5. A verdict needs a control. A task's third and last runs are deferred until a task that was ordered
  *    later has succeeded, or TRM_OUTAGE_MS have passed. So an outage costs at most two attempts.
  * 6. An overdue attempt gets a second one, each time after twice as long. It gets none if it has files
- *    of its own, or is cut by records and shows life. Without life it gets a warning, and if it has
- *    files or its task has failed, it is restarted after --io-timeout. */
+ *    of its own, if a second one was stopped for writing, or if it is cut by records and shows life. Without
+ *    life it gets a warning, and if its task writes files or has failed, it is restarted after
+ *    --io-timeout. */
 #ifndef TRM_SCHEDULER_MASTER_TASKS_RETRY_POLICY_H
 #define TRM_SCHEDULER_MASTER_TASKS_RETRY_POLICY_H
 

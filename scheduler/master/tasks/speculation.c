@@ -24,7 +24,6 @@ struct trm_speculation {
     trm_policy *policy;
     uint32_t looks, starts_left; /* scans so far; of LOOK_MAX */
     uint64_t look_ns, made, won;
-    trm_losers losers;
 };
 
 trm_status trm_speculation_create(trm_speculation **out, const trm_dispatch *on, trm_err *err)
@@ -46,8 +45,6 @@ trm_status trm_speculation_create(trm_speculation **out, const trm_dispatch *on,
 
 void trm_speculation_destroy(trm_speculation *self)
 {
-    if (self)
-        trm_losers_close(&self->losers);
     free(self);
 }
 
@@ -198,7 +195,8 @@ static void ask_back(trm_speculation *self, uint32_t stage, uint32_t number, uin
 static bool run_twice(trm_speculation *self, const trm_running *first, uint32_t to)
 {
     trm_running it = *first;
-    trm_order order = {.task = it.task, .attempt = trm_tasks_at(self->tasks, it.task)->attempts};
+    trm_order order = {
+        .task = it.task, .attempt = trm_tasks_at(self->tasks, it.task)->attempts, .is_second = true};
     if (!trm_attempts_reserve(self->attempts, 1))
         return false;
     trm_bisection_put_order(self->bisection, order, trm_ranks_frame(self->ranks, TRM_WIRE_ORDER));
@@ -219,8 +217,6 @@ static void start_second(trm_speculation *self, uint32_t number)
 {
     const trm_running *first = trm_attempts_at(self->attempts, number);
     if (!self->starts_left || trm_bisection_has(self->bisection, first->task))
-        return;
-    if (trm_losers_have(&self->losers, first->task)) /* this attempt may have finished */
         return;
     if (!trm_time_limit_tasks(self->turn, self->tasks, first->stage))
         return;
@@ -258,46 +254,28 @@ static void restart(trm_speculation *self, trm_running first, bool has_clashed)
     trm_tasks_return(self->tasks, first.task, false, why);
 }
 
-static void cancel_loser(trm_speculation *self, uint32_t number)
-{
-    const trm_running *loser = trm_attempts_at(self->attempts, number);
-    bool answers = trm_rank_answers(trm_ranks_at(self->ranks, loser->rank));
-    bool may_have_written = loser->begun && answers && trm_turn_runs_user_code(self->turn);
-    if (may_have_written && !trm_losers_add(&self->losers, loser, self->turn->now_ns))
-        trm_turn_end(self->turn, TRM_ENDING_UNABLE, TRM_ENOMEM, "no memory to track a cancelled attempt");
-    trm_attempts_cancel(self->attempts, number);
-}
-
-bool trm_speculation_succeeded(trm_speculation *self, uint32_t number, const trm_report *result)
+void trm_speculation_succeeded(trm_speculation *self, uint32_t number)
 {
     trm_running winner = *trm_attempts_at(self->attempts, number);
     uint32_t first = trm_attempts_of_task(self->attempts, winner.task);
     if (first != number) {
         self->won++;
         trm_policy_overtaken(self->policy, trm_attempts_at(self->attempts, first));
-        cancel_loser(self, first);
+        trm_attempts_cancel(self->attempts, first);
     } else if (winner.other != TRM_RUNNING_NONE) {
-        cancel_loser(self, winner.other);
+        trm_attempts_cancel(self->attempts, winner.other);
     }
-    if (trm_losers_hold(&self->losers, winner.rank, result, self->turn->now_ns))
-        return false;
     trm_stage_history *stage = trm_tasks_stage_history(self->tasks, winner.stage);
     stage->wasted -= winner.speculative && stage->wasted > 0; /* an earlier master's were not counted */
-    return true;
 }
 
-void trm_speculation_loser_ended(trm_speculation *self, const trm_report *report)
+/* An attempt that has not begun may be queued behind one that hangs, so it makes way. */
+void trm_speculation_stopped(trm_speculation *self, uint32_t task)
 {
-    if (!trm_losers_ended(&self->losers, report) || !report->has_own_files)
-        return;
-    uint32_t first = trm_attempts_of_task(self->attempts, report->task);
-    if (first != TRM_RUNNING_NONE)
-        restart(self, *trm_attempts_at(self->attempts, first), true);
-}
-
-bool trm_speculation_release(trm_speculation *self, trm_loser *out)
-{
-    return trm_losers_take(&self->losers, self->turn->now_ns, out);
+    uint32_t first = trm_attempts_of_task(self->attempts, task);
+    trm_tasks_history(self->tasks, task)->writes_files = true;
+    if (first != TRM_RUNNING_NONE && !trm_attempts_at(self->attempts, first)->begun)
+        trm_attempts_cancel(self->attempts, first);
 }
 
 static void warn_of_hang(const trm_speculation *self, const trm_running *at)
@@ -331,11 +309,11 @@ static bool treat(trm_speculation *self, uint32_t number, bool has_spare_executo
         return false;
     case TRM_REMEDY_CANCEL_FIRST:
         trm_policy_overtaken(self->policy, first);
-        cancel_loser(self, number);
+        trm_attempts_cancel(self->attempts, number);
         break;
     case TRM_REMEDY_CANCEL_SECOND:
         trm_policy_wasted(self->policy, trm_attempts_at(self->attempts, first->other)->rank, true);
-        cancel_loser(self, first->other);
+        trm_attempts_cancel(self->attempts, first->other);
         break;
     case TRM_REMEDY_RESTART:
         restart(self, *first, false);

@@ -2,6 +2,9 @@
  * cancellations, restarts and warnings. A second attempt starts only on an executor that no waiting task
  * could use. The job table commits only one of two attempts, and a new master learns of both at resync.
  *
+ * A second attempt writes no file outside its own directory: the watcher kills it first, and an executor that
+ * could not refuses it. That stays so if it outlives the first attempt, and its task is then queued again.
+ *
  * The master also recalls tasks queued behind long ones when an executor is idle elsewhere, even with
  * speculation off, because this runs nothing twice. A task already queued in an executor cannot be
  * recalled. It becomes overdue, timed from its order, but does not count as a lost race. PULSE reports
@@ -10,7 +13,6 @@
 #define TRM_SCHEDULER_MASTER_TASKS_SPECULATION_H
 
 #include "scheduler/master/tasks/dispatch.h"
-#include "scheduler/master/tasks/losers.h"
 
 typedef struct trm_speculation trm_speculation;
 
@@ -18,13 +20,10 @@ typedef struct trm_speculation trm_speculation;
 trm_status trm_speculation_create(trm_speculation **out, const trm_dispatch *on, trm_err *err);
 void trm_speculation_destroy(trm_speculation *self); /* NULL is fine */
 
-/* Call when attempt `number` has succeeded. Cancels the task's other attempt. Returns false if the result
- * must wait for that (losers.h): the attempt then stays, and trm_speculation_release hands its report back.
- */
-bool trm_speculation_succeeded(trm_speculation *self, uint32_t number, const trm_report *result);
-/* Call for the report of an untracked attempt. If a loser has written files, its task starts again. */
-void trm_speculation_loser_ended(trm_speculation *self, const trm_report *report);
-bool trm_speculation_release(trm_speculation *self, trm_loser *out); /* as trm_losers_take */
+/* Call when attempt `number` has succeeded. Cancels the task's other attempt. */
+void trm_speculation_succeeded(trm_speculation *self, uint32_t number);
+/* Call after removing a second attempt that was stopped because it would write. May cancel the first. */
+void trm_speculation_stopped(trm_speculation *self, uint32_t task);
 uint64_t trm_speculation_made(const trm_speculation *self); /* speculative attempts started by this master */
 uint64_t trm_speculation_won(const trm_speculation *self);  /* speculative attempts that won */
 void trm_speculation_step(trm_speculation *self, uint64_t *wake_ns);

@@ -45,6 +45,7 @@ typedef struct trm_task_history {
     bool has_stray : 1;         /* an attempt that the master has given up may still be running */
     bool has_lost_writer : 1;   /* one was given up that had files of its own */
     bool was_deferred : 1;
+    bool writes_files : 1; /* a second attempt was stopped for that */
 } trm_task_history;
 
 typedef struct trm_stage_history {

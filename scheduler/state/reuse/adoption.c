@@ -38,6 +38,12 @@ static uint64_t adopted_place(const adoption *self, uint32_t task, uint64_t old_
     return old_place && is_within ? self->present->keys[task].place : old_place;
 }
 
+static trm_hash adopted_key(const adoption *self, uint32_t task, trm_hash old_key)
+{
+    const trm_task_key *now = &self->present->keys[task];
+    return trm_hash_equal(old_key, self->source.keys[task].hash) ? now->hash : now->watched;
+}
+
 static bool holds(adoption *self, uint32_t list)
 {
     return !list || trm_use_check_judge(&self->check, list) == TRM_USES_HOLD;
@@ -84,18 +90,19 @@ static bool read_result(adoption *self, uint32_t task)
     return self->in && trm_entry_read(&self->entry, self->in, at->offset, NULL) == TRM_OK;
 }
 
-static trm_status share_kept_files(const adoption *self)
+static trm_status share_kept_files(const adoption *self, uint32_t task)
 {
     char from[PATH_BYTES], to[PATH_BYTES];
     trm_status status = TRM_OK;
     trm_kept_file file;
     trm_reader in;
-    if (self->source.version == self->present->version)
+    trm_hash key = adopted_key(self, task, self->entry.head.key);
+    if (self->source.version == self->present->version && trm_hash_equal(key, self->entry.head.key))
         return TRM_OK;
     trm_reader_init(&in, self->entry.body.kept.data, self->entry.body.kept.len);
     while (status == TRM_OK && trm_kept_file_next(&file, &in)) {
         trm_reuse_kept_path(from, self->dir, self->source.version, self->entry.head.key, &file);
-        trm_reuse_kept_path(to, self->dir, self->present->version, self->entry.head.key, &file);
+        trm_reuse_kept_path(to, self->dir, self->present->version, key, &file);
         status = trm_reuse_share_file(self->dir->fs, from, to, self->err);
     }
     return status;
@@ -119,7 +126,7 @@ static trm_status flush(adoption *self, bool is_last)
 static trm_status adopt_result(adoption *self, uint32_t task)
 {
     uint8_t bytes[TRM_ENTRY_HEAD_BYTES];
-    trm_status status = read_result(self, task) ? share_kept_files(self) : TRM_ELOST;
+    trm_status status = read_result(self, task) ? share_kept_files(self, task) : TRM_ELOST;
     if (status == TRM_ELOST)
         self->source.at[task].file = 0;
     if (status != TRM_OK)
@@ -129,6 +136,7 @@ static trm_status adopt_result(adoption *self, uint32_t task)
     self->counts->results++;
     bool has_place = !self->how->by_content || head.flags & TRM_ENTRY_READS_PLACE;
     head.place = has_place ? adopted_place(self, task, head.place) : 0;
+    head.key = adopted_key(self, task, head.key);
     head.job = self->present->job;
     head.wall_ms = self->now_ms;
     head.flags |= TRM_ENTRY_ADOPTED;
@@ -272,6 +280,8 @@ static trm_status adopt_state_file(void *context, uint32_t task, const char *nam
     bool has_result = self->source.at[task].file && holds(self, self->source.at[task].list);
     if (trm_reuse_task_has_work(&self->present->at[task]) || has_result || strstr(suffix, ".new"))
         return TRM_OK;
+    if (!trm_hash_equal(self->source.keys[task].hash, self->present->keys[task].hash))
+        return TRM_OK; /* a state has its key inside */
     trm_reuse_path(from, self->dir, TRM_VERSION_DIR "/" TRM_TASK_STATES_NAME "/%s", self->source.version,
                    name);
     trm_reuse_path(dir, self->dir, TRM_VERSION_DIR "/" TRM_TASK_STATES_NAME, self->present->version);
@@ -311,7 +321,7 @@ trm_status trm_adopt(trm_adopted *out, const trm_adoption *how, trm_err *err)
                      .err = err};
     self.source = (trm_reuse_tasks){.dir = present->dir,
                                     .version = how->from_version,
-                                    .keys = present->keys,
+                                    .keys = how->from_keys ? how->from_keys : present->keys,
                                     .count = present->count,
                                     .check = &self.check,
                                     .to_adopt = true};

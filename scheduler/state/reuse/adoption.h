@@ -1,5 +1,5 @@
 /* --adopt: copies the results and saved states of a job's tasks from one version of the store to another, or
- * to their new places and inputs in the same one.
+ * to their new keys, places and inputs in the same one.
  *
  * The user's word covers a changed input only if all tasks have it. What an adoption leaves out, no later one
  * takes. */
@@ -11,6 +11,7 @@
 typedef struct trm_adoption {
     const trm_reuse_tasks *present; /* scanned, with its states */
     uint64_t from_version;
+    const trm_task_key *from_keys; /* of the same tasks, if they differ (new_columns.h); or NULL */
     const trm_use_world *world;
     bool by_content;
     bool takes_any_change; /* if there is none that all tasks have */

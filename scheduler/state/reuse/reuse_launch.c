@@ -10,6 +10,7 @@
 #include "runtime/base/diag.h"
 #include "scheduler/state/reuse/adoption.h"
 #include "scheduler/state/reuse/known_versions.h"
+#include "scheduler/state/reuse/new_columns.h"
 #include "scheduler/state/reuse/present_version.h"
 #include "scheduler/state/state_clear.h"
 #include "scheduler/state/state_replace.h"
@@ -20,6 +21,7 @@
 #include <time.h>
 
 #define CLAUSES_SHOWN_MAX 3u
+#define COLUMN_SEARCH_BYTES (256u << 20) /* that a launch without --adopt may read to find new columns */
 
 struct trm_reuse_launch {
     trm_reuse_launch_config of;
@@ -29,6 +31,7 @@ struct trm_reuse_launch {
     trm_known_versions versions;
     trm_reuse_tasks stored;
     trm_use_check check;
+    trm_new_columns columns;
     uint32_t with_state, misplaced, stale; /* tasks without a result */
     uint32_t unlisted;                     /* results of another job, whose inputs nobody has watched */
     bool has_unlisted, awaits_check, has_failed_check;
@@ -62,6 +65,11 @@ static trm_status read_keys(trm_reuse_launch *self, trm_err *err)
                             .memory_bytes = self->of.memory_bytes};
     if (!trm_task_keys_create(&self->keys, plan->tasks))
         return trm_err_set(err, TRM_ENOMEM, "no memory for the keys of %u tasks", plan->tasks);
+    self->columns =
+        (trm_new_columns){.of = of,
+                          .read_keys = self->of.read_keys,
+                          .present = &self->stored,
+                          .bytes_left = self->of.spec->reuse.adopts ? UINT64_MAX : COLUMN_SEARCH_BYTES};
     trm_status status = TRM_OK;
     for (; of.source < plan->sources_count && status == TRM_OK; of.source++)
         status = self->of.read_keys(&of, self->keys.at + trm_plan_first_task(plan, of.source), err);
@@ -192,6 +200,15 @@ static trm_status judge(const trm_reuse_launch *self, trm_err *err)
     return TRM_OK;
 }
 
+static trm_status judge_columns(trm_reuse_launch *self, trm_err *err)
+{
+    if (!self->versions.present.has_work || self->stored.found || self->with_state)
+        return TRM_OK;
+    trm_status status = trm_new_columns_find(&self->columns, self->note.version, err);
+    return self->columns.keys ? refuse(self, "are of other records, because ", self->columns.text, err)
+                              : status;
+}
+
 /* ---- The job's identity ---- */
 
 /* A changed file that a command names would not show in results without a list. */
@@ -249,6 +266,8 @@ trm_status trm_reuse_launch_create(trm_reuse_launch **out, const trm_reuse_launc
         return status;
     identify(self);
     status = judge(self, err);
+    if (status == TRM_OK)
+        status = judge_columns(self, err);
     config->submission->cannot_resume = status != TRM_OK;
     return may_empty_store(config->spec) ? TRM_OK : status;
 }
@@ -261,6 +280,7 @@ void trm_reuse_launch_destroy(trm_reuse_launch *self)
     trm_use_world_close(&self->check.world);
     trm_known_versions_close(&self->versions);
     trm_task_keys_close(&self->keys);
+    free(self->columns.keys);
     trm_reuse_note_close(&self->note);
     free(self);
 }
@@ -296,10 +316,18 @@ static void say_source(const trm_reuse_launch *self)
 
 trm_status trm_reuse_launch_adopt(trm_reuse_launch *self, trm_err *err)
 {
-    bool is_within = self->misplaced || self->unlisted || is_all_stale(self);
+    trm_status status = TRM_OK;
+    if (self->versions.present.has_work)
+        status = trm_new_columns_find(&self->columns, self->note.version, err);
+    bool is_within = self->misplaced || self->unlisted || is_all_stale(self) || self->columns.keys;
     const trm_known_version *from = is_within ? &self->versions.present : &self->versions.other;
+    if (status == TRM_OK && !is_within && from->id)
+        status = trm_new_columns_find(&self->columns, from->id, err);
+    if (status != TRM_OK)
+        return status;
     const trm_adoption how = {.present = &self->stored,
                               .from_version = from->id,
+                              .from_keys = self->columns.keys,
                               .world = &self->check.world,
                               .by_content = self->of.submission->metadata.job[0].by_content,
                               .takes_any_change = is_all_stale(self),
@@ -317,7 +345,9 @@ trm_status trm_reuse_launch_adopt(trm_reuse_launch *self, trm_err *err)
             place_of_results(self), trm_reuse_start_again(self->of.spec));
     if (!is_within)
         say_source(self);
-    trm_status status = trm_known_versions_use(&self->versions, &self->dir, &self->note.code, err);
+    if (self->columns.keys)
+        trm_info("%s", self->columns.text);
+    status = trm_known_versions_use(&self->versions, &self->dir, &self->note.code, err);
     if (status == TRM_OK)
         status = trm_adopt(&taken, &how, err);
     if (status == TRM_OK)

@@ -248,13 +248,9 @@ END
     seq 2 >in
 }
 
-case_a_file_of_the_shared_directory_is_not_kept_silently() {
+case_the_names_of_former_warnings_may_be_allowed() {
     compile_steps
-    echo stale >log
-    exits 1 trireme run ./steps.so in -p steps=kewc --skip-bad-records -o out
-    says 'call trm_enter_dir before it'
-    exits 3 trireme run ./steps.so in -p steps=kwc --strict -o shared
-    says 'call trm_enter_dir first .shared-file'
+    exits 0 trireme run ./steps.so in -p steps=ekwc --strict --allow shared-file,rewritten-file -o own
 }
 
 case_a_kept_file_that_is_still_open_gets_a_warning() {

@@ -10,8 +10,9 @@ run="timeout $JOB_SECONDS trireme run --task-records 1 in -o out"
 on_hosts="$run --executors 1 --mpirun-option $work/apart -n"
 has_all_records() { parts out | cmp -s - in || wrong "the result is $(parts out | xargs)"; }
 count_events() { grep -c "\"event\":\"$1\"" out/.trireme/events.jsonl || :; }
-# A task that leaves a mark on a disk has written a file of its own, and gets no second attempt.
-keep_marks_in_memory() { MARKS=$(mktemp -d -p /dev/shm) && export MARKS; }
+# A task that leaves a watched mark has written a file of its own, and gets no second attempt.
+export MARKS=marks
+marking="--unwatched=$MARKS"
 
 # The outage lasts for sixteen failures.
 case_an_outage_makes_no_record_bad() {
@@ -19,7 +20,7 @@ case_an_outage_makes_no_record_bad() {
     export LOG=failures
     for option in --skip-bad-records --strict; do
         : >failures
-        exits 0 $on_hosts 2 $option --overwrite --map '[ "$(wc -l <$LOG)" -ge 16 ] || { echo >>$LOG; exit 1; }; cat'
+        exits 0 $on_hosts 2 $option --unwatched=$LOG --overwrite --map '[ "$(wc -l <$LOG)" -ge 16 ] || { echo >>$LOG; exit 1; }; cat'
         has_all_records
     done
 }
@@ -55,27 +56,39 @@ case_a_few_bad_records_do_not_stop_the_others() {
     says '4 of 8 map tasks are done'
 }
 
-# The first attempt waits, without a sign of life, until a second has met its lock. It reads no file on a disk,
-# whose new access time could count as its write.
+# The first attempt waits, without a sign of life, until a second has met its lock.
 case_a_solver_that_locks_its_case_succeeds() {
     seq 3 >in
-    keep_marks_in_memory
+    mkdir $MARKS
     mkfifo "$MARKS/met"
     (job=$$ && await 'the second attempt' grep -qs '"event":"returned' out/.trireme/events.jsonl && mkdir "$MARKS/go") &
-    exits 0 $run -n 1 --executors 2 --max-attempts 1 --map 'read id; mkdir $MARKS/lock.$id || { : >$MARKS/met; exit 1; }
+    exits 0 $run $marking -n 1 --executors 2 --max-attempts 1 --map 'read id; mkdir $MARKS/lock.$id || { : >$MARKS/met; exit 1; }
         [ $id != 1 ] || { : <$MARKS/met; until [ -e $MARKS/go ]; do sleep 0.1; done; }; echo $id'
     wait $!
-    rm -r "$MARKS"
     has_all_records
 }
 
 case_a_host_that_hangs_is_overcome() {
     seq 4 >in
-    keep_marks_in_memory
-    exits 0 $on_hosts 2 --map '[ $TRIREME_HOST != host1 ] || { mkdir -p $MARKS/hung; sleep 600; }
+    mkdir $MARKS
+    exits 0 $on_hosts 2 $marking --map '[ $TRIREME_HOST != host1 ] || { mkdir -p $MARKS/hung; sleep 600; }
         until [ -e $MARKS/hung ]; do sleep 0.1; done; cat'
-    rm -r "$MARKS"
     has_all_records
+}
+
+# The first attempt of record 1 waits, without a sign of life, until the second has ended.
+case_a_second_attempt_is_killed_before_it_writes() {
+    seq 3 >in
+    mkdir $MARKS
+    mkfifo "$MARKS/go"
+    (job=$$ && await 'the second attempt' grep -qs 'may not write' out/.trireme/events.jsonl; : >"$MARKS/go") &
+    exits 0 $run $marking -n 1 --executors 2 --max-attempts 1 --strict --map 'read id
+        [ $id != 1 ] || ! mkdir $MARKS/first 2>/dev/null || : <$MARKS/go; echo $id >>log.$id; echo $id'
+    wait $!
+    has_all_records
+    holds log.1 '1\n'
+    prints '1\n' count_events speculated
+    prints '0\n' count_events failed
 }
 
 # The long record writes frames for several times as long as a second attempt would need to start.

@@ -147,8 +147,8 @@ static void an_optional_field_arrives_alone(void **state)
         assert_true(got.has_advanced && !got.ran_after_others);
     }
     {
-        SEND(report, true, .status = TRM_EFENCED, .has_own_files = true);
-        assert_true(got.has_own_files);
+        SEND(report, true, .status = TRM_EFENCED, .would_write = true);
+        assert_true(got.would_write);
     }
 }
 

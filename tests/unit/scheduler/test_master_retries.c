@@ -3,7 +3,6 @@
 #include "config.h" /* system extensions, before any header of the system */
 
 #include "jobs/model/stages/save_interval.h"
-#include "scheduler/master/tasks/losers.h"
 #include "scheduler/master/tasks/retry_policy.h"
 #include "tests/support/timed_master.h"
 
@@ -431,64 +430,46 @@ static void no_attempt_goes_on_whose_files_another_may_have_truncated(void **sta
     }
 }
 
-static void a_result_waits_to_hear_whether_the_loser_has_written(void **state)
+static void stop_for_writing(given *second)
 {
-    enum { NOTHING, FILES, NO_ANSWER, CASES };
-    for (unsigned loser = 0; loser < CASES; loser++) {
-        given *first = begin_straggler("11", 2);
-        make_costly();
-        run_ms(7000);
-        given *second = map(0);
-        succeed(first, 100);
-        assert_true(second->cancelled && !first->forgotten);
-        if (loser == NO_ANSWER)
-            run_ms(TRM_LOSER_WAIT_MS + 300);
-        else
-            send_report(second, (trm_report){.status = TRM_EFENCED, .has_own_files = loser == FILES});
-        run_ms(SOON_MS);
-        assert_true(first->forgotten);
-        assert_int_equal(job()->task[0].counted, loser != FILES);
-        if (loser == FILES)
-            assert_between(0, 11000, map(0) != second);
-    }
+    assert_true(second->order.is_second);
+    send_report(second, (trm_report){.status = TRM_EFENCED, .would_write = true});
+    run_ms(SOON_MS);
+    assert_int_equal(job()->task[0].failures, 0);
 }
 
-static void no_loser_is_forgotten_when_many_races_end_at_once(void **state)
-{
-    enum { RACES = 1000 };
-    trm_losers losers = {0};
-    for (uint32_t task = 0; task < RACES; task++)
-        assert_true(trm_losers_add(&losers, &(trm_running){.task = task}, 1));
-    for (uint32_t task = 0; task < RACES; task++)
-        assert_true(trm_losers_hold(&losers, 0, &(trm_report){.task = task}, 1));
-    trm_losers_close(&losers);
-}
-
-static void a_survivor_starts_again_if_the_loser_has_written(void **state)
+static void a_task_whose_second_attempt_would_write_gets_no_other(void **state)
 {
     given *first = begin_straggler("11", 2);
-    make_costly();
-    run_ms(7000);
-    given *second = map(0);
-    second->has_own_files = true;
-    assert_between(0, 500, first->cancelled);
-    send_report(first, (trm_report){.status = TRM_EFENCED, .has_own_files = true});
-    run_ms(SOON_MS);
-    assert_true(second->cancelled && said("may have written the same files"));
+    run_ms(1500);
+    stop_for_writing(map(0));
+    assert_false(first->order.is_second);
+    assert_between(325000, 331000, first->cancelled);
+    assert_int_equal(progress().speculated, 1);
 }
 
-static void a_survivor_starts_again_if_it_opens_files_as_the_other_fails(void **state)
+static void a_second_attempt_that_is_left_alone_makes_way_for_one_that_may_write(void **state)
 {
-    for (unsigned is_later = 0; is_later < 2; is_later++) {
-        given *first = begin_straggler("11", 2);
-        run_ms(1500);
-        fail_with(map(0), TRM_EKERNEL);
-        w->spec.never_twice = true;
-        run_ms(is_later ? 3000 : 500);
-        first->has_own_files = true;
-        run_ms(1000);
-        assert_int_equal(first->cancelled, !is_later);
-    }
+    given *first = begin_straggler("11", 2);
+    w->spec.attempts_max = 1;
+    run_ms(1500);
+    given *second = map(0);
+    fail_with(first, TRM_EKERNEL);
+    stop_for_writing(second);
+    assert_true(map(0) != second && !map(0)->order.is_second);
+    succeed(map(0), 100);
+    assert_true(job()->task[0].counted);
+}
+
+static void a_task_that_writes_does_not_stay_behind_a_hung_one(void **state)
+{
+    START("11", .tasks = 2, .hosts = 2);
+    w->spec.never_twice = false;
+    succeed(map(1), 100);
+    given *first = map(0);
+    assert_between(0, 5000, map(0) != first);
+    stop_for_writing(map(0));
+    assert_true(first->cancelled && !map(0)->order.is_second);
 }
 
 static void a_new_master_waits_for_a_silent_rank_only_if_tasks_may_have_files(void **state)
@@ -599,10 +580,9 @@ int main(void)
         cmocka_unit_test(a_hung_task_with_files_is_ended_before_it_runs_elsewhere),
         cmocka_unit_test(a_late_result_does_not_count_if_its_repeat_shares_its_files),
         cmocka_unit_test(no_attempt_goes_on_whose_files_another_may_have_truncated),
-        cmocka_unit_test(a_result_waits_to_hear_whether_the_loser_has_written),
-        cmocka_unit_test(no_loser_is_forgotten_when_many_races_end_at_once),
-        cmocka_unit_test(a_survivor_starts_again_if_the_loser_has_written),
-        cmocka_unit_test(a_survivor_starts_again_if_it_opens_files_as_the_other_fails),
+        cmocka_unit_test(a_task_whose_second_attempt_would_write_gets_no_other),
+        cmocka_unit_test(a_second_attempt_that_is_left_alone_makes_way_for_one_that_may_write),
+        cmocka_unit_test(a_task_that_writes_does_not_stay_behind_a_hung_one),
         cmocka_unit_test(a_new_master_waits_for_a_silent_rank_only_if_tasks_may_have_files),
         cmocka_unit_test(that_wait_does_not_delay_the_stop_at_the_time_limit),
         cmocka_unit_test(a_new_master_leaves_costly_tasks_to_a_rank_that_may_be_paused),

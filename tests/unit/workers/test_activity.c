@@ -71,8 +71,8 @@ static void act_in_child(unsigned deed, const char *path)
 static int act(trm_task *task, const trm_record *record)
 {
     static const char value[1000];
-    const char *path = temp_tree_name(&tree, "file");
     unsigned deed = (unsigned)task->index;
+    const char *path = temp_tree_name(&tree, deed < HOLDS_FILE ? "file" : "log"); /* or they would conflict */
     pthread_t thread;
     if (deed == EMITS_AND_PRINTS) {
         puts("a line");
@@ -83,13 +83,11 @@ static int act(trm_task *task, const trm_record *record)
         trm_enter_dir(task);
         put("fort.7", "w", "a result");
         creat("fort.8", 0600);
-        if (link(path, "mesh") != 0)
-            abort();
     }
     if (deed == SAVES)
         trm_save(task, value, sizeof value);
     if (deed == READS || deed == HOLDS_FILE)
-        open(path, deed == READS ? O_RDONLY : O_WRONLY);
+        open(path, deed == READS ? O_RDONLY : O_WRONLY | O_APPEND);
     if (deed == APPENDS || deed == APPENDS_BESIDE_ITS_DIR)
         put(path, "a", "x");
     if (deed == CHILD_APPENDS || deed == CHILD_NAPS || deed == ORPHAN_NAPS || deed == HAS_DAEMON)
@@ -123,6 +121,7 @@ static void prepare(unsigned executors)
 {
     temp_tree_init(&tree);
     temp_tree_text(&tree, "file", "a line\n");
+    temp_tree_text(&tree, "log", "a line\n");
     whole_job_init(&job, tree.path);
     job.through_pool = true;
     job.spec.executors = executors;
@@ -139,8 +138,8 @@ static void open_job(void)
 static void start_kernel(int (*map)(trm_task *, const trm_record *), unsigned executors, bool new_process)
 {
     static trm_job kernel;
-    kernel =
-        (trm_job){WHOLE_JOB("deeds"), .in = {{.input = TRM_NONE, .map = map}}, .new_process = new_process};
+    kernel = (trm_job){WHOLE_JOB("deeds"), .in = {{.input = TRM_NONE, .map = map}},
+                       .new_process = new_process, .same_process = !new_process};
     prepare(executors);
     whole_job_declare(&job, &kernel);
     job.spec.tasks = DEEDS;
@@ -211,22 +210,24 @@ static void idleness_and_files_are_told_per_attempt(void **state)
     kill((pid_t)trm_pool_channel(job.pool, APPENDS)->pid, SIGUSR1);
     assert_int_equal(pool_wait(job.pool, &event), TRM_OK);
     assert_int_equal(event.kind, TRM_POOL_REPORT);
-    submit(APPENDS, PAUSES);
-    expect_idle(APPENDS, false);
+    trm_order second = {.task = PAUSES, .attempt = job.attempt++, .is_second = true};
+    assert_int_equal(trm_pool_submit(job.pool, APPENDS, &second, 1), TRM_OK);
+    assert_int_equal(pool_wait(job.pool, &event), TRM_OK);
+    assert_true(event.status == TRM_EFENCED && event.report.would_write); /* the file may still be open */
     stop();
 }
 
-static void a_cancelled_attempt_gets_a_last_look(void **state)
+static void a_second_attempt_is_stopped_before_it_writes(void **state)
 {
-    struct stat about = {0};
+    struct stat about;
     trm_pool_event event;
     start_kernel(act, 1, false);
-    submit(0, APPENDS);
-    while (about.st_size <= (off_t)strlen("a line\n"))
-        assert_int_equal(stat(temp_tree_name(&tree, "file"), &about), 0);
-    assert_true(trm_pool_cancel(job.pool, &(trm_order){.task = APPENDS, .attempt = job.attempt - 1}));
+    assert_int_equal(trm_pool_submit(job.pool, 0, &(trm_order){.task = APPENDS, .is_second = true}, 1),
+                     TRM_OK);
     assert_int_equal(pool_wait(job.pool, &event), TRM_OK);
-    assert_true(event.kind == TRM_POOL_DIED && event.has_own_files);
+    assert_true(event.kind == TRM_POOL_DIED && event.status == TRM_EFENCED && event.would_write);
+    assert_int_equal(stat(temp_tree_name(&tree, "log"), &about), 0);
+    assert_int_equal(about.st_size, strlen("a line\n"));
     stop();
 }
 
@@ -255,12 +256,9 @@ static void check_program(const char *script, bool has_own_files)
 
 static void programs_are_watched(void **state)
 {
-    uint64_t bytes;
     check_program("cat | cat; seq 500000; echo word >&2", false);
     check_program("exec 3>>file", true);
-    const char *base = getenv("TMPDIR");
-    if (!trm_fs_posix_is_memory(base ? base : "/tmp", &bytes))
-        check_program("(echo x >>new)", true);
+    check_program("(echo x >>new)", true);
 }
 
 static bool advances(const char *state, const char *kept)
@@ -297,7 +295,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(idleness_and_files_are_told_per_attempt),
-        cmocka_unit_test(a_cancelled_attempt_gets_a_last_look),
+        cmocka_unit_test(a_second_attempt_is_stopped_before_it_writes),
         cmocka_unit_test(a_new_process_is_watched_too),
         cmocka_unit_test(programs_are_watched),
         cmocka_unit_test(only_another_state_is_an_advance),

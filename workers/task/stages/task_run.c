@@ -195,6 +195,9 @@ trm_status trm_task_run(trm_executor_env *env, const trm_order *order, trm_repor
     if (number == env->stages->count)
         return trm_err_set(err, TRM_EPEER, "task %u was assigned, but the job has %u", order->task,
                            trm_stages_tasks(env->stages));
+    report->would_write = order->is_second && env->watch && env->watch->has_written;
+    if (report->would_write)
+        return trm_err_set(err, TRM_EFENCED, "as a second attempt, it could write a file unnoticed");
     env->board->kind = env->stages->at[number].kind;
     env->board->number = trm_stages_number(env->stages, order->task);
     return run_attempt(env, order, &env->stages->at[number], report, err);
