@@ -8,7 +8,7 @@
 #
 #   BENCH_BYTES    size of the inputs; 250000000, or with K, M or G
 #   BENCH_ONLY     sections, with commas: peers,questions,shapes,growth,plans,formats,mpi,frameworks,memory,programs,bgzf,tasks,chain,
-#                  rounds,costly,wrapping,campaign,sweep,queue,python,idle,failover,cluster,shuffle,hosts; and, not by default, core, headline and rdma.
+#                  rounds,costly,wrapping,campaign,cases,sweep,queue,python,idle,failover,cluster,shuffle,hosts; and, not by default, core, headline and rdma.
 #                  peers/compare*.py and bench_cluster.py have more settings
 #   BENCH_ALSO     further sections
 #   BENCH_DATA     keeps the inputs of the first eight sections for the next time; default: a temporary directory
@@ -16,6 +16,7 @@
 #   BENCH_WARM     bytes of memory that are touched before each run; three times BENCH_BYTES
 #   BENCH_DIR      where a temporary directory is made; $TMPDIR, or /tmp
 #   BENCH_TASKS    empty tasks; 1000000
+#   BENCH_CASES, BENCH_STORED_CASES   cases whose CPU time is measured, and stored ones that are checked; 5000, 100000
 #   BENCH_KILLS    leaders that are killed, in each of two ways; 50
 #   BENCH_PACED_TASKS, BENCH_RESUMED_TASKS   of the jobs that lose ranks, that go on; 2500, 100000
 #   BENCH_LIMIT    of a rank in the section on memory, whose input is 4 times BENCH_BYTES; 128M
@@ -27,7 +28,7 @@ bytes=${BENCH_BYTES:-250000000}
 runs=${BENCH_RUNS:-5}
 tasks=${BENCH_TASKS:-1000000}
 limit=${BENCH_LIMIT:-128M}
-sections=${BENCH_ONLY:-peers,questions,shapes,growth,plans,formats,mpi,frameworks,memory,programs,bgzf,tasks,chain,rounds,costly,wrapping,campaign,sweep,queue,python,idle,failover,cluster,shuffle,hosts}
+sections=${BENCH_ONLY:-peers,questions,shapes,growth,plans,formats,mpi,frameworks,memory,programs,bgzf,tasks,chain,rounds,costly,wrapping,campaign,cases,sweep,queue,python,idle,failover,cluster,shuffle,hosts}
 sections=$sections${BENCH_ALSO:+,$BENCH_ALSO}
 trireme=$here/trireme
 TRIREME_KERNEL_DIR=$here/kernels/.libs
@@ -210,6 +211,12 @@ section_wrapping() {
 section_campaign() {
     printf '## A campaign\n\n'
     python3 -B "$source/tests/bench/costly/bench_campaign.py" "$here" "$runs" || die "a job failed, or its result is wrong"
+    echo
+}
+
+section_cases() {
+    printf '## Watched and stored cases\n\n'
+    python3 -B "$source/tests/bench/costly/bench_cases.py" "$here" "$runs" || die "a job failed, or its result is wrong"
     echo
 }
 

@@ -27,3 +27,4 @@ cluster_scripts += tests/cases/costly/conflicts.sh tests/cases/costly/unwatched.
 EXTRA_DIST += tests/cases/costly/reuse_lib.sh tests/cases/costly/watch_lib.sh
 cluster_scripts += tests/cases/costly/names.sh tests/cases/costly/new_columns.sh tests/cases/costly/saved_lists.sh
 cluster_scripts += tests/cases/costly/versions.sh tests/cases/costly/repeated_map.sh tests/cases/costly/retries.sh
+cluster_scripts += tests/cases/costly/watched_campaigns.sh

@@ -101,6 +101,8 @@ fuzz_targets += tests/fuzz/fuzz_values
 tests_fuzz_fuzz_values_LDFLAGS = $(fuzz_ldflags)
 fuzz_targets += tests/fuzz/fuzz_share_file
 tests_fuzz_fuzz_share_file_LDFLAGS = $(fuzz_ldflags)
+fuzz_targets += tests/fuzz/fuzz_uses
+tests_fuzz_fuzz_uses_LDFLAGS = $(fuzz_ldflags)
 EXTRA_DIST += tests/fuzz/fuzz_main.c tests/fuzz/corpus
 if FUZZ
 fuzz_ldflags = $(AM_LDFLAGS) -fsanitize=fuzzer

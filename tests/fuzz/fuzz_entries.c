@@ -17,22 +17,25 @@ typedef struct reading {
     uint64_t last_offset;
 } reading;
 
-static void put_entry(trm_writer *out, uint64_t job, const void *body, size_t len)
+static void put_entry(trm_writer *out, uint64_t job, uint32_t flags, const void *body, size_t len)
 {
     uint8_t head[TRM_ENTRY_HEAD_BYTES];
     trm_entry_head_encode(
-        &(trm_entry_head){.job = job, .len = (uint32_t)len, .crc = trm_crc32c(0, body, len)}, head);
+        &(trm_entry_head){.job = job, .flags = flags, .len = (uint32_t)len, .crc = trm_crc32c(0, body, len)},
+        head);
     trm_put_bytes(out, head, sizeof head);
     trm_put_bytes(out, body, len);
 }
 
-static void visit(void *context, const trm_entry_head *head, uint64_t offset)
+static void visit(void *context, const trm_entry_head *head, uint64_t offset, const uint8_t *body)
 {
     reading *self = context;
     trm_noted_call call;
     trm_reader in;
     if (head->job == LAST_JOB)
         self->last_offset = offset;
+    if (body && trm_crc32c(0, body, head->len) != head->crc)
+        abort();
     if (trm_entry_read(&self->entry, self->file, offset, NULL) != TRM_OK)
         return;
     trm_reader_init(&in, self->entry.body.calls.data, self->entry.body.calls.len);
@@ -47,10 +50,11 @@ static void try_file(const uint8_t *bytes, size_t len)
     trm_fs *fs = trm_fs_mem_create(1);
     trm_writer content = {0};
     reading self = {0};
-    put_entry(&content, 1, bytes, len);
+    put_entry(&content, 1, TRM_ENTRY_USES, bytes, len);
+    put_entry(&content, 1, 0, bytes, len);
     trm_put_bytes(&content, bytes, len);
     uint64_t last_offset = content.len;
-    put_entry(&content, LAST_JOB, "\0\0\0\0", 5);
+    put_entry(&content, LAST_JOB, 0, "\0\0\0\0", 5);
     if (fs->ops->open(fs, "results", TRM_FS_WRITE | TRM_FS_CREATE, &self.file, NULL) != TRM_OK)
         abort();
     fs->ops->write_at(self.file, 0, content.data, content.len, NULL);

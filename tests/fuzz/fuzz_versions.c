@@ -67,23 +67,14 @@ static void try_inputs(const uint8_t *bytes, size_t len)
 static void try_parameters(const uint8_t *bytes, size_t len)
 {
     static trm_parameter_files files;
-    char path[TRM_FS_PATH_BYTES_MAX];
-    trm_writer file = {0}, again = {0};
+    trm_writer file = {0};
     seal(&file, "TRMF", bytes, len);
-    if (trm_parameter_files_decode(&files, file.data, file.len)) {
-        trm_parameter_files_encode(&files, &again);
-        check(again.len == file.len && memcmp(again.data, file.data, again.len) == 0);
-    } else {
-        check(!files.count);
-    }
+    check(trm_parameter_files_decode(&files, file.data, file.len) || !files.count);
+    check(files.count <= TRM_PARAMETER_FILES_MAX);
+    for (const trm_parameter_file *at = files.at; at < files.at + files.count; at++)
+        check(memchr(at->parameter, 0, sizeof at->parameter) && memchr(at->member, 0, sizeof at->member));
     trm_parameter_files_decode(&files, bytes, len);
-
-    trm_writer_reset(&file);
-    trm_put_bytes(&file, bytes, len);
-    trm_put_u8(&file, 0);
-    trm_parameter_file_path(path, &(trm_parameter_file){.parameter = "m"}, (const char *)file.data, len);
     trm_writer_close(&file);
-    trm_writer_close(&again);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len)

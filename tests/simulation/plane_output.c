@@ -90,7 +90,7 @@ static bool old_stands(world *w)
 static void output_dir(const world *w, uint32_t output, char out[64])
 {
     const char *name = w->metadata.output[output];
-    snprintf(out, 64, OUT "%s%s", name[0] ? "/" : "", name);
+    snprintf(out, 64, OUT "%s%.58s", name[0] ? "/" : "", name);
 }
 
 static bool bytes_of_part(world *w, uint32_t output, uint32_t task, uint32_t tasks, uint64_t *bytes)

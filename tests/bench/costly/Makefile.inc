@@ -1,4 +1,4 @@
-# The sections `costly`, `wrapping` and `campaign`.
+# The sections `costly`, `wrapping`, `campaign` and `cases`.
 EXTRA_PROGRAMS += tests/bench/costly/plain_screen
 tests_bench_costly_plain_screen_CFLAGS = $(AM_CFLAGS) $(MPI_CFLAGS)
 tests_bench_costly_plain_screen_LDADD = $(MPI_LIBS)
@@ -13,3 +13,7 @@ tests_bench_costly_campaign_screen_la_LDFLAGS = $(test_kernel_flags)
 bench_needs += tests/bench/costly/plain_screen$(EXEEXT) $(costly_kernels)
 EXTRA_DIST += tests/bench/costly/spend.h tests/bench/costly/bench_costly.py tests/bench/costly/bench_wrapping.py
 EXTRA_DIST += tests/bench/costly/bench_campaign.py
+check_LTLIBRARIES += tests/bench/costly/watched_case.la
+tests_bench_costly_watched_case_la_LDFLAGS = $(test_kernel_flags)
+bench_needs += tests/bench/costly/watched_case.la
+EXTRA_DIST += tests/bench/costly/bench_cases.py

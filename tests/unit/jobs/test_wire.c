@@ -99,13 +99,14 @@ static void a_block_arrives(void **state)
 
 static void a_report_arrives(void **state)
 {
-    SEND(report, true, TASK, U32(0), TRM_ENOSPACE, false, true, true, true, false, U32(1),
-         TRM_EXECUTORS_MAX - 1, U64(0), U64(1), {1, 2, 3, 4, 5, 6, 7, U64(2), "key"},
+    SEND(report, true, TASK, U32(0), TRM_ENOSPACE, false, true, true, true, false, true, true, UINT16_MAX,
+         U32(1), TRM_EXECUTORS_MAX - 1, U64(0), U64(1), {1, 2, 3, 4, 5, 6, 7, U64(2), "key"},
          {{U64(3), U64(4), U32(2), UINT32_MAX}, [TRM_OUTPUTS_MAX - 1] = {1, 2, 3, 0}},
          {{8, [TRM_COUNTER_COUNT - 1] = U64(5)}}, NULL, 0, "why", 3, BYTES("lost"), 4, BYTES("calls"), 5,
          BYTES("mind"), 4, BYTES("result"), 6, {BYTES("\1\2"), 2, false}, NULL, 0, BYTES("\1f\3crc!"), 7,
          U32(3));
-    assert_true(got.is_over_quota);
+    assert_true(got.is_over_quota && got.is_unstored && got.has_costly_process);
+    assert_int_equal(got.failed_exit, UINT16_MAX);
     assert_memory_equal(got.partitions.bytes, "\1\2", 2);
     got.partitions.bytes = sent.partitions.bytes;
     got.totals = NULL;

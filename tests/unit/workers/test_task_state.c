@@ -17,18 +17,34 @@ static void begin(uint64_t seed)
     assert_int_equal(trm_fs_make_dir(fs, "/state", 0, &(trm_err){0}), TRM_OK);
 }
 
+static trm_task_state_file state_file(uint64_t job, uint32_t attempt, uint64_t progress)
+{
+    static trm_writer empty;
+    static trm_entry uses;
+    return (trm_task_state_file){.fs = fs,
+                                 .state_dir = "/state",
+                                 .job = job,
+                                 .task = 7,
+                                 .attempt = attempt,
+                                 .progress = progress,
+                                 .warnings = &warnings,
+                                 .files = &empty,
+                                 .uses = &uses,
+                                 .new_uses = &empty,
+                                 .epoch = 1};
+}
+
 /* The state is its own progress. */
 static trm_status save(uint32_t attempt, uint64_t progress)
 {
-    trm_task_state_file file = {fs,        "/state",         NULL, 1, 7, attempt, progress,
-                                &warnings, &(trm_writer){0}, 1,    0};
+    trm_task_state_file file = state_file(1, attempt, progress);
     return trm_task_state_save(&file, &progress, sizeof progress, &(trm_err){0});
 }
 
 /* Returns 0 if there is no sound state. */
 static uint64_t load(uint64_t job)
 {
-    trm_task_state_file file = {fs, "/state", NULL, job, 7, 9, 0, &warnings, &(trm_writer){0}, 1, 0};
+    trm_task_state_file file = state_file(job, 9, 0);
     uint8_t *bytes;
     size_t len;
     if (trm_task_state_load(&file, &bytes, &len, &(trm_err){0}) != TRM_OK)
