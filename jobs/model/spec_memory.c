@@ -3,6 +3,7 @@
 #include "jobs/model/spec_memory.h"
 
 #include <assert.h>
+#include <stddef.h>
 #include <stdlib.h>
 
 void trm_spec_own_text(trm_spec *self, size_t at)
@@ -83,6 +84,7 @@ static void copy_pointers(copier *self, trm_spec *spec)
     spec->params = copy_bytes(self, spec->params, spec->params_count * sizeof *spec->params);
     spec->inputs = copy_bytes(self, spec->inputs, spec->inputs_count * sizeof *spec->inputs);
     copy_text(self, (char **)&spec->array_format);
+    trm_spec_own_text(spec, offsetof(trm_spec, reuse.dir)); /* no option has set the default store */
     visit_texts(spec, copy_text, self);
 }
 

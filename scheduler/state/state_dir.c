@@ -287,10 +287,11 @@ static trm_status compare(const trm_state_dir *self, const char *dir, const save
         return status;
     if (submission->cannot_resume)
         return trm_err_set(err, TRM_EOUTPUT, "its stored results do not hold");
-    if (self->spec->has_commands)
+    status = trm_relied_inputs_compare(self->spec, submission, dir, self->fs, err);
+    if (status == TRM_OK && self->spec->has_commands)
         status = trm_named_files_compare(self->spec, dir, self->fs,
                                          done || !trm_state_has_no_reduce_done(dir, self->fs), err);
-    return status == TRM_OK ? trm_relied_inputs_compare(self->spec, submission, dir, self->fs, err) : status;
+    return status;
 }
 
 static trm_status refuse_as_it_is(const trm_state_dir *self, const listing *found, trm_err *err)

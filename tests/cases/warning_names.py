@@ -6,12 +6,15 @@ from pathlib import Path
 CALL = re.compile(r"^\s+(?:trm_warning|trm_warn_named|trm_warnings_addf)\((.*?)\);$", re.S | re.M)
 source = Path(sys.argv[1])
 names = set(re.findall(r"^    (\S+)", Path(sys.argv[2]).read_text(), re.M))
+TEXT = re.compile(r'^#define (TRM_\w+_TEXT)\b.*?( \[[a-z0-9-]+\]")$', re.S | re.M)
+texts = dict(TEXT.findall((source / "jobs/reuse/entries.h").read_text()))
 unused = names - {"kernel", "more-warnings"}
 for makefile in source.glob("*/Makefile.inc"):
     if makefile.parent.name == "tests":
         continue
     for path in makefile.parent.rglob("*.[ch]"):
         for call in CALL.findall(path.read_text()):
+            call = re.sub(r"\w+", lambda word: texts.get(word[0], word[0]), call)
             found = set(re.findall(r' \[([a-z0-9-]+)\]"', re.sub(r'(?<!\\)"\s+"', "", call)))
             unused -= found
             if not found or found - names:

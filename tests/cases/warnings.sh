@@ -169,7 +169,7 @@ case_warnings_of_totals_come_before_any_part() {
 
 case_a_refused_resume_is_refused_again() {
     printf 'a\nb\n' >in
-    set -- trireme run --split-size 2 --max-attempts 1 --map 'grep -E "$WORD" || exit 9' in -o out
+    set -- trireme run --unwatched --split-size 2 --max-attempts 1 --map 'grep -E "$WORD" || exit 9' in -o out
     exits 1 env WORD=a "$@"
     export WORD=b
     exits 3 "$@" --strict

@@ -7,6 +7,7 @@ here=$(cd "$(dirname "$0")" && pwd)
 
 unpack() { tar -xpJ --no-same-owner --strip-components 1 -f "$here/0.6.0-stores.tar.xz"; }
 field() { trireme run ./field.so --header --separator , list "$@"; }
+scale() { trireme run ./scale.so numbers -p model=factor --reuse scale-store "$@"; }
 
 case_results_of_the_old_rules_are_refused() {
     unpack
@@ -28,6 +29,21 @@ case_the_user_vouches_for_a_store() {
     exits 0 field --reuse plain-store -o new
     says 'reusing 1 of 1 '
     holds new/part-00000 'name\n'
+}
+
+case_a_store_goes_on_until_the_file_that_a_parameter_names_changes() {
+    unpack
+    touch factor
+    seq 4 >numbers
+    exits 0 scale -o new
+    says 'reusing 3 of 4 '
+    holds new/part-00000 '10\n20\n30\n40\n'
+    echo '10 and a remark' >factor
+    exits 3 scale -o new
+    says "factor' of -p model has changed.*--adopt"
+    exits 0 scale -o new --adopt
+    exits 0 scale -o new
+    holds new/part-00000 '10\n20\n30\n40\n'
 }
 
 run_cases

@@ -93,7 +93,8 @@ trm_watch *trm_watch_start(const trm_watch_config *config, trm_unwatched *why)
     bool is_attached = socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) == 0;
     if (is_attached) {
         is_attached = attach(config, made, ends);
-        close(ends[0]);
+        if (!is_attached)
+            close(ends[0]);
     }
     if (!is_attached && is_traced())
         *why = TRM_UNWATCHED_TRACED;

@@ -252,16 +252,26 @@ static bool attach(pid_t executor, int fd)
     return is_attached;
 }
 
-/* What is sent to the executor's group is meant for the tasks. */
+/* A batch system's signals are meant for the tasks, and so is a SIGKILL for the executor's group. */
 static void settle(int fd)
 {
     sigset_t all;
     sigfillset(&all);
     sigprocmask(SIG_SETMASK, &all, NULL);
+    setpgid(0, 0);
     prctl(PR_SET_NAME, "trireme-watch");
     trm_descriptors_keep_only((const int[]){STDIN_FILENO, fd}, 2);
     dup2(STDIN_FILENO, STDOUT_FILENO);
     dup2(STDIN_FILENO, STDERR_FILENO);
+}
+
+/* Nobody can reap a dead executor while its watcher waits for a file server. So the closing of the executor's
+ * end of `fd` kills the watcher. */
+static void die_with_executor(int fd)
+{
+    fcntl(fd, F_SETSIG, SIGKILL);
+    fcntl(fd, F_SETOWN, getpid());
+    fcntl(fd, F_SETFL, O_ASYNC);
 }
 
 _Noreturn void trm_watcher_main(const trm_watch_config *config, trm_watch *shared, pid_t executor, int fd)
@@ -270,7 +280,7 @@ _Noreturn void trm_watcher_main(const trm_watch_config *config, trm_watch *share
     settle(fd);
     if (!attach(executor, fd))
         _exit(0);
-    close(fd);
+    die_with_executor(fd);
     trm_watched_paths_begin();
     for (int how;;) {
         pid_t pid = waitpid(-1, &how, __WALL);

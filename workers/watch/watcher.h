@@ -23,7 +23,8 @@ typedef struct trm_watcher_state {
 
 extern trm_watcher_state trm_watcher;
 
-/* Sends its pid to `fd`, waits for a byte, attaches to the executor, and sends whether that has worked. */
+/* Sends its pid to `fd`, waits for a byte, attaches to the executor, and sends whether that has worked.
+ * The executor then keeps its end open. */
 _Noreturn void trm_watcher_main(const trm_watch_config *config, trm_watch *shared, pid_t executor, int fd);
 
 /* Ends the attempt before its stopped call is made. */

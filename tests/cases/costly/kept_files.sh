@@ -110,7 +110,7 @@ case_files_outlive_a_leader_and_a_launch_with_its_scratch() {
 # short ones before it, and get no second attempt.
 case_only_the_attempt_that_counts_is_published() {
     seq 6 >in
-    exits 0 $wrap --executors 2 -o out -p 'command=if [ $1 = 1 ] && mkdir "$2/first"; then echo half >fort.7; sleep 600; fi; echo $1 >fort.7'
+    exits 0 $wrap --executors 2 --unwatched=first -o out -p 'command=if [ $1 = 1 ] && mkdir "$2/first"; then echo half >fort.7; sleep 600; fi; echo $1 >fort.7'
     has_each_file_once
 }
 
@@ -250,6 +250,9 @@ END
 
 case_the_names_of_former_warnings_may_be_allowed() {
     compile_steps
+    echo stale >log
+    exits 1 trireme run ./steps.so in -p steps=kewc --skip-bad-records -o out
+    says 'call trm_enter_dir before it'
     exits 0 trireme run ./steps.so in -p steps=ekwc --strict --allow shared-file,rewritten-file -o own
 }
 

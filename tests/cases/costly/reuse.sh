@@ -6,7 +6,7 @@
 # shellcheck source=tests/cases/costly/reuse_lib.sh
 . "$srcdir/tests/cases/costly/reuse_lib.sh"
 
-case_an_edited_list_costs_its_new_records_and_one_check() {
+case_an_edited_list_costs_its_new_records() {
     build
     seq 20 >in
     exits 0 job
@@ -17,8 +17,8 @@ case_an_edited_list_costs_its_new_records_and_one_check() {
     { echo 77 && sed '3d; s/^9$/99/' in && echo 5; } >edited && mv edited in
     exits 0 job --strict
     says "reusing 18 of 21 map tasks from .*kept'; 3 are new"
-    calls_are 4
-    prints '17\n' jq .counters.map_tasks_reused out/_SUCCESS
+    calls_are 3
+    prints '18\n' jq .counters.map_tasks_reused out/_SUCCESS
     is_fresh
     [ "$(parts out | grep '^5	' | sort -u | wc -l)" = 2 ] || wrong "replicates have one seed"
 }
@@ -48,7 +48,7 @@ case_a_failed_job_shows_its_results_and_keeps_them() {
     find kept out -type f -exec cksum {} + | sort | cmp - before
     sed -i 's/^11$/111/' in
     exits 0 job
-    calls_are 2
+    calls_are 1
     is_fresh
     exits 0 job --finished --strict
     parts out | cmp - "$work/stdout"
@@ -89,8 +89,7 @@ replays() {
     is_fresh "$@"
     seq 13 -1 1 >in
     exits 0 job "$@"
-    says 'map_tasks_reused +1[01]$'
-    never_says changed-result
+    says 'map_tasks_reused +12$'
     is_fresh "$@"
 }
 
@@ -129,7 +128,7 @@ END
     exits 0 "${MPIRUN:-mpirun}" --oversubscribe -n 3 sh -c 'TRIREME_HOST=host$OMPI_COMM_WORLD_RANK exec "$@"' sh \
         trireme run ./k.so in --executors 1 --reuse kept -o out --scratch scratch --partitions 3
     [ "$(sort -u runs | wc -l)" -lt 10 ] || wrong "reused tasks have files of their own"
-    prints '299\n' jq .counters.map_tasks_reused out/_SUCCESS
+    prints '300\n' jq .counters.map_tasks_reused out/_SUCCESS
     parts out >reused
     exits 0 trireme run ./k.so in -o fresh --partitions 3
     parts fresh | cmp - reused
@@ -232,7 +231,7 @@ case_a_failed_job_is_told_whether_it_can_adopt() {
     seq 3 >in
     echo '[ $1 != 2 ]' >hook
     exits 3 job --adopt
-    says 'only if it began with that option'
+    says 'holds no results yet'
     exits 1 job --max-attempts 1
     trireme explain out | tr -s ' \n' ' ' >advice
     grep -q 'only the failing record.*--adopt. keeps' advice || wrong "$(cat advice)"

@@ -27,7 +27,7 @@ ends_with() {
 }
 each_once() { sort -n calls | cmp -s - in || wrong "the calls were: $(xargs <calls)"; }
 
-line='run ./k.so in --executors 1 --reuse kept -o out'
+line='run ./k.so in --executors 1 --reuse kept --unwatched=hook --unwatched=open --unwatched=later -o out'
 
 # shellcheck disable=SC2086
 start_two() {

@@ -8,9 +8,6 @@ build() {
 #include <stdlib.h>
 #include <trireme.h>
 #include <unistd.h>
-#ifndef BY_CONTENT
-#define BY_CONTENT true
-#endif
 #ifndef VALUE
 #define VALUE 0
 #endif
@@ -29,25 +26,29 @@ static int map(trm_task *task, const trm_record *line)
     int noise = getenv("NOISE") ? atoi(getenv("NOISE")) : 0;
     trm_emitf(task, line->data, line->len, "%jx", (uintmax_t)(trm_seed(task) + steps + VALUE + noise));
     trm_add(task, 0, atoi(line->data));
+#ifdef READS_PLACE
+    if (task->index >= task->count)
+        return 1;
+#endif
     return 0;
 }
-TRM_JOB(k, .in = {{.map = map, .task_records = 1}}, .totals = {"sum"}, .by_content = BY_CONTENT);
+TRM_JOB(k, .in = {{.map = map, .task_records = 1}}, .totals = {"sum"});
 END
 }
 
-# What a fresh run and one with --reuse must agree in.
+# What a fresh run and one with stored results must agree in.
 result_of() {
     parts "$1"
     jq -c '[.warnings[]?.name], (.counters | del(.map_tasks_reused, .map_tasks_adopted, .map_records_out, .map_bytes_out))' "$1/_SUCCESS"
 }
 
-job() { rm -f calls && trireme run ./k.so in --executors 2 --reuse kept -o out "$@"; }
+job() { rm -f calls && trireme run ./k.so in --executors 2 --reuse kept --unwatched=hook -o out "$@"; }
 calls_are() { [ "$(cat calls 2>/dev/null | wc -l)" = "$1" ] || wrong "map was not called $1 times, but for: $(xargs <calls)"; }
 
-# is_fresh [OPTION…]: `out` is as without --reuse.
+# is_fresh [OPTION…]: `out` is as from an empty store.
 is_fresh() {
     rm -rf fresh
-    exits 0 trireme run ./k.so in --executors 2 -o fresh "$@"
+    exits 0 trireme run ./k.so in --executors 2 --unwatched=hook -o fresh "$@"
     result_of fresh >wanted
     result_of out | cmp -s - wanted || wrong "not as in a fresh run: $(result_of out | diff - wanted | head -c 900)"
     [ ! -e fresh/_files ] || diff -r fresh/_files out/_files

@@ -23,23 +23,23 @@ refused_until_adopted() {
     says 'map_tasks_adopted +5'
 }
 
-case_a_changed_kernel_parameter_or_file_is_named() {
+case_a_changed_kernel_file_or_parameter_is_named() {
     build
     seq 6 >in
     mkdir m && echo 1 >m/weights
-    exits 0 job -p model=m
+    echo 'read -r _ <m/weights' >hook
+    exits 0 job
     build -O1
-    refused_until_adopted 'the kernel has changed' -p model=m
+    refused_until_adopted 'the kernel has changed'
     touch m/weights
-    exits 0 job -p model=m
+    exits 0 job
     says 'done already'
     echo 2 >m/weights
-    refused_until_adopted "m/weights' of -p model has changed" -p model=m
-    refused_until_adopted '-p steps' -p model=m -p steps=2
-    says '\[changed-result\]'
+    refused_until_adopted "'m/weights' has changed"
+    refused_until_adopted '-p steps' -p steps=2 --allow changed-result
     seq 5 >in
-    exits 3 job -p model=m -p steps=2 --strict
-    says '\[changed-result\]'
+    exits 3 job -p steps=2
+    says 'its result differs'
 }
 
 library() { echo "int value = $1;" | ${CC:-cc} -shared -fPIC -x c - -o "${2:-.}/libvalue.so"; }
@@ -50,12 +50,12 @@ case_a_changed_library_is_named_and_its_results_are_not_stored() {
     seq 6 >in
     exits 0 job
     library 2
-    refused_until_adopted "libvalue.so' has changed"
+    refused_until_adopted "libvalue.so' has changed" --allow changed-result
     rm -r kept out
     mkdir new && library 3 new
-    echo '[ $1 != 3 ] || [ ! -e new/libvalue.so ] || { mv new/libvalue.so . && kill -9 $(ps -o ppid= -p $PPID); }' >hook
-    exits 0 job --executors 1
-    says '\[changed-library\]'
+    echo '[ $1 != 3 ] || [ ! -e new/libvalue.so ] || { mv new/libvalue.so . && kill -9 $(ps -o ppid= -p $(ps -o ppid= -p $PPID)); }' >hook
+    exits 0 job --executors 1 --allow changed-library --unwatched=new
+    grep -q changed-library out/_SUCCESS || wrong 'the mixture is not recorded'
     library 2
     rm -r out
     exits 0 job
@@ -85,14 +85,18 @@ END
     exits 3 job site=renamed
 }
 
-case_a_file_that_changes_during_the_job_stops_the_storing() {
+case_a_file_that_changes_during_the_job_costs_its_earlier_readers() {
     build
     seq 6 >in
     echo 1 >m
-    echo '[ $1 != 1 ] || echo 2 >m' >hook
-    exits 0 job -p model=m --executors 1
-    says 'stores no more.*\[changed-file\]'
-    has_stored 0
+    echo 'read -r _ <m; [ $1 != 2 ] || until [ -e open ]; do sleep 0.05; done' >hook
+    (until_true has_stored 1 && echo 2 >>m && touch open) &
+    exits 3 job --executors 1 --unwatched=open
+    wait
+    says "'m' has changed while the job ran"
+    exits 0 job --unwatched=open
+    says 'reusing [45] of 6'
+    is_fresh
 }
 
 case_a_file_that_the_job_writes_is_no_part_of_the_version() {
@@ -104,57 +108,32 @@ case_a_file_that_the_job_writes_is_no_part_of_the_version() {
     says 'reusing 6 of 7'
 }
 
-case_a_file_that_grows_is_not_taken_for_a_log() {
-    build
-    seq 6 >in
-    echo 1 >m
-    echo '[ $1 != 3 ] || echo 2 >>m' >hook
-    exits 0 job -p model=m --executors 1
-    says 'stores no more.*\[changed-file\]'
-    exits 3 job -p model=m
-    says "m' of -p model has changed"
-}
-
 case_a_file_that_the_job_adds_to_a_directory_leaves_the_others_in_the_version() {
     build
     seq 6 >in
     mkdir m
     echo 1 >m/weights
-    echo 'echo $1 >>m/index' >hook
+    echo 'ls m >/dev/null; read -r _ <m/weights; echo $1 >>m/index' >hook
     exits 0 job -p model=m --strict
     seq 7 >in
     exits 0 job -p model=m --strict
     says 'reusing 6 of 7'
     echo 2 >m/weights
     exits 3 job -p model=m
-    says "m/weights' of -p model has changed:"
+    says "because 'm/weights' has changed:"
 }
 
 case_adopting_another_version_does_not_excuse_other_places() {
-    build -DBY_CONTENT=false
+    build -DREADS_PLACE
     seq 6 >in
     exits 0 job
-    build -DBY_CONTENT=false -O1
+    build -DREADS_PLACE -O1
     seq 2 6 >some
     exits 0 trireme run ./k.so some --reuse kept --adopt
     exits 3 trireme run ./k.so some --reuse kept -o out
-    says '5 tasks whose index'
+    says 'may have read their index'
     exits 0 job
     says 'reusing 5 of 6'
-}
-
-case_an_adoption_can_be_undone() {
-    build
-    seq 6 >in
-    exits 0 job
-    build -O1
-    exits 0 job --adopt
-    seq 4 >some
-    exits 0 trireme run ./k.so some --reuse kept --adopt
-    eval "rm $(sed -n 's/.*to undo an earlier --adopt, remove the output and //p' "$work/err")"
-    exits 0 trireme run ./k.so some --reuse kept --adopt
-    exits 0 job
-    says 'reusing 4 of 6'
 }
 
 case_the_check_accepts_pairs_in_another_order() {
@@ -169,8 +148,9 @@ TRM_JOB(k, .in = {{.map = map, .task_records = 1, .value = "u", .fold = trm_sum}
 END
     seq 3 >in
     exits 0 job
-    seq 4 >in
-    exits 0 env TURN=1 trireme run ./k.so in --reuse kept -o out --strict
+    export TURN=1
+    exits 0 job --adopt
+    exits 0 job --strict
     says 'again, as a check'
 }
 
@@ -201,7 +181,7 @@ END
 }
 
 case_records_that_have_moved_need_the_users_word() {
-    build -DBY_CONTENT=false
+    build -DREADS_PLACE
     seq 6 >in
     exits 0 job
     sed -i 's/^2$/7/' in
@@ -209,20 +189,23 @@ case_records_that_have_moved_need_the_users_word() {
     says 'reusing 5 of 6'
     echo 8 >>in
     exits 3 job
-    says '6 tasks whose index.*\.by_content = true'
+    says 'may have read their index.*--adopt'
     exits 0 job --adopt
     exits 0 job
     says 'reusing 6 of 7'
     is_fresh
 }
 
-case_the_check_finds_an_undeclared_input() {
+case_the_check_finds_a_wrong_adoption() {
     build
     seq 6 >in
     exits 0 job
-    seq 7 >in
-    exits 3 env NOISE=1 trireme run ./k.so in --reuse kept -o out --strict
-    says '\[changed-result\]'
+    export NOISE=1
+    exits 3 job
+    says '\$NOISE has changed'
+    exits 0 job --adopt
+    exits 3 job
+    says 'its result differs'
 }
 
 run_cases

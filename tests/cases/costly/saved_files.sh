@@ -58,7 +58,7 @@ static const char *configure(trm_job *job)
 TRM_JOB(frames, .in = {{.input = TRM_NONE, .map = map}}, .configure = configure);
 END
 cd "$OLDPWD" || exit
-frames="trireme run $work/frames.so --same-process --tasks 1 --speculate off --relaunch 0 --scratch scratch"
+frames="trireme run $work/frames.so --same-process --unwatched=wait.7 --unwatched=wait.13 --tasks 1 --speculate off --relaunch 0 --scratch scratch"
 states=out/.trireme/trireme.tasks
 
 start_until() { # STEP OPTION…

@@ -46,7 +46,7 @@ static const char *configure(trm_job *job)
 TRM_JOB(member, .key = "", .in = {{.map = map, .value = "u"}}, .totals = {"count"}, .configure = configure);
 END
 cd "$OLDPWD" || exit
-members="trireme run $work/member.so --same-process --tasks 2 --executors 2 --scratch scratch -o out"
+members="trireme run $work/member.so --same-process --unwatched=open --unwatched=open.0 --tasks 2 --executors 2 --scratch scratch -o out"
 states=out/.trireme/trireme.tasks
 
 start() {

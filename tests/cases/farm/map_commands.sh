@@ -82,13 +82,17 @@ case_a_reducer_may_be_corrected_until_it_has_succeeded() {
     exits 3 "$@"
 }
 
-case_a_changed_variable_gets_a_warning() {
+case_a_changed_variable_is_refused_and_gets_a_warning_if_unwatched() {
     echo ab >in
     set -- trireme run --map 'tr -d $LETTER' in -o out
     exits 0 env LETTER=a "$@"
     exits 0 env LETTER=a "$@"
     never_says warning
-    exits 0 env LETTER=b "$@"
+    exits 3 env LETTER=b "$@"
+    says '\$LETTER has changed'
+    never_says warning
+    exits 0 env LETTER=a "$@" --unwatched --overwrite
+    exits 0 env LETTER=b "$@" --unwatched
     says 'warning: \$LETTER, which --map uses, had another value'
 }
 

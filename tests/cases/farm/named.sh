@@ -65,15 +65,18 @@ case_map_notices_every_edit() {
     echo x >in
     while IFS='|' read -r verdict file command <&3; do
         rm -rf out
-        exits 0 trireme run --map "$command" in -o out
+        exits 0 trireme run --map "$command" in -o out --unwatched
+        [ "$verdict" = refuses ] || exits 0 trireme run --map "$command" in -o watched --overwrite
         edit "$file" newer
         if [ "$verdict" = refuses ]; then
-            exits 3 trireme run --map "$command" in -o out
+            exits 3 trireme run --map "$command" in -o out --unwatched
         else
-            exits 0 trireme run --map "$command" in -o out
+            exits 3 trireme run --map "$command" in -o watched
+            never_says warning
+            exits 0 trireme run --map "$command" in -o out --unwatched
             says "warning: '.*$file', which --map names, has changed.*start again"
             edit "$file" old
-            exits 0 trireme run --map "$command" in -o out
+            exits 0 trireme run --map "$command" in -o out --unwatched
             never_says changed
         fi
         holds out/part-00000 'old\n'

@@ -27,7 +27,8 @@ END
     export LD_LIBRARY_PATH=".${LD_LIBRARY_PATH:+:$LD_LIBRARY_PATH}"
 }
 
-kernel() { trireme run ./job.so -n 1 --executors 1 --max-attempts 1 --tasks 2 -o out "$@"; }
+# It has no store. reuse_versions.sh has the cases with one.
+kernel() { trireme run ./job.so --same-process -n 1 --executors 1 --max-attempts 1 --tasks 2 -o out "$@"; }
 
 case_a_finished_job_names_the_changed_library() {
     for id in sha1 none; do
@@ -38,18 +39,19 @@ case_a_finished_job_names_the_changed_library() {
         touch -d 2001-01-01 libmodel.so
         exits 0 kernel --strict
         model 3 -Wl,--build-id=$id
-        exits 0 kernel
-        says "libmodel.so' has changed.*changed-library"
+        exits 3 kernel
+        says "libmodel.so' has changed.*--allow changed-library"
+        exits 0 kernel --allow changed-library
         prints 'k\t2\nk\t2\n' parts out
     done
     for bytes in 13 0; do
         truncate -s $bytes out/.trireme/kernel-libraries
-        exits 0 kernel
+        exits 3 kernel
         says 'is damaged.*changed-library'
     done
 }
 
-case_a_resumed_job_warns_only_if_work_was_saved() {
+case_a_resumed_job_stops_only_if_work_was_saved() {
     model 0
     build
     exits 1 kernel
@@ -57,9 +59,9 @@ case_a_resumed_job_warns_only_if_work_was_saved() {
     exits 1 kernel
     never_says changed-library
     model 2
-    exits 3 kernel --strict
-    exits 3 kernel --strict
-    exits 0 kernel
+    exits 3 kernel
+    exits 3 kernel
+    exits 0 kernel --allow changed-library
     prints 'changed-library\n' jq -r '.warnings[].name' out/_SUCCESS
 }
 
@@ -81,8 +83,8 @@ case_a_program_counts_its_libraries_but_not_those_of_trireme() {
     for library in $(ldd job | awk '/libtrireme|libz[.]/ { print $3 }'); do other_build "$library"; done
     exits 0 ./job --tasks 2 -o out --strict
     model 3
-    exits 0 ./job --tasks 2 -o out
-    says "libmodel.so' has changed.*changed-library"
+    exits 3 ./job --tasks 2 -o out
+    says "libmodel.so' has changed.*--adopt"
 }
 
 run_cases

@@ -31,6 +31,10 @@ const char *trm_enter_dir(trm_task *task)
     trm_attempt *self = attempt_of(task);
     trm_executor_env *env = self->env;
     trm_err why;
+    if (env->files.has_shared)
+        reject_kernel(
+            self, "trm_keep_file was given a file in the directory that all tasks share: call trm_enter_dir "
+                  "before it");
     trm_attempt_restore(self);
     trm_private_files_give_way(env, true);
     trm_task_files_expect_dirs(&env->files, trm_executor_host_store(env));
@@ -65,6 +69,7 @@ void trm_keep_file(trm_task *task, const char *file, const char *name)
     trm_status status = trm_task_files_add(files, &added, file, name, &why);
     if (status != TRM_OK)
         fail(self, status, &why);
+    files->has_shared |= file[0] != '/' && !files->dirs.entered;
     if (added.path && trm_saved_files_lack(&self->saving.files, files, added.path))
         trm_warning(
             task,

@@ -260,7 +260,7 @@ trm_status trm_task_files_take(trm_task_files *self, trm_kept_list *out, trm_fs 
 void trm_task_files_end(trm_task_files *self, const char *run_store, uint32_t executor)
 {
     trm_writer_reset(&self->text);
-    self->is_automatic = false;
+    self->is_automatic = self->has_shared = false;
     if (!self->has_dirs)
         return;
     self->has_dirs = false;

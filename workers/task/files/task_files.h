@@ -19,6 +19,7 @@ typedef struct trm_task_files {
     trm_task_dirs dirs;
     bool has_dirs;      /* some are to be removed, which another process may have made */
     bool is_automatic;  /* they are what a case has left (private_files.h) */
+    bool has_shared;    /* a kept file is in the directory that all tasks share */
     uint64_t full_mark; /* with `has_dirs`: trm_full_mark before the first was made */
     trm_writer text;    /* for each file its path and its name, with their zero bytes */
     trm_writer list;    /* of the last trm_task_files_take */
