@@ -1,10 +1,10 @@
 /* Tells the library when dlopen is about to run constructors (workers/task/loading/kernel_loader.h), and
- * which variables user code asks for (workers/watch/watch.h).
+ * which variables user code asks for (workers/watch/watching.h).
  *
  * This is in the program because every file that is linked with the library would otherwise come to need the
  * symbol from it, and so would not load with an earlier release. */
 #include "workers/task/loading/kernel_loader.h"
-#include "workers/watch/watch.h"
+#include "workers/watch/watching.h"
 
 #pragma weak trm_private_objects_loaded /* LD_LIBRARY_PATH may lead to the library of an earlier release */
 #pragma weak trm_private_variable_asked

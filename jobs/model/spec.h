@@ -100,7 +100,7 @@ typedef struct trm_spec {
     } reuse;
 
     bool same_process, private_dir; /* as in trm_job */
-    /* --unwatched (workers/watch/watch.h). */
+    /* --unwatched (workers/watch/watching.h). */
     struct {
         bool is_all;
         char *names; /* of variables, and absolute paths, each followed by a newline; or NULL */

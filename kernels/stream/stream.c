@@ -47,7 +47,7 @@ static size_t record_bytes;      /* 0: records have no fixed size */
 static trm_field input_header;   /* without --map: the header that a line may repeat */
 static bool paths;               /* --records path */
 static bool skips_headers;       /* lines that repeat the header are left out */
-static uint64_t files_stamp;     /* hash of sizes and mtimes of the files in `files` */
+static uint64_t files_stamp[2], files_content[2]; /* of what map tasks and reduce tasks name */
 
 /* Runs a map ($0) and its combiner ($1). It collects each exit status itself, because the shell reports only
  * that of a pipeline's last command. */
@@ -342,6 +342,13 @@ static int go_on(trm_task *task)
 
 /* ---- Configuring the job ----------------------------------------------------------------------------- */
 
+/* A map task must not look at the files of --reduce, or they would count among its inputs. */
+static uint64_t sum_task_files(bool reducing, bool by_content)
+{
+    const char *used[] = {commands[0], reducing ? commands[1] : "", commands[2]};
+    return sum_files(used, by_content);
+}
+
 /* Leaves out a --reduce command and the files that it names, so that they can be corrected. */
 static uint64_t sum_maps(void)
 {
@@ -441,8 +448,11 @@ static const char *configure(trm_job *job)
     }
     if (pairs && !ready)
         job->out[0].format = TRM_PAIRS;
-    files_stamp = sum_files(commands, false);
-    files = sum_files(commands, true);
+    for (int reducing = 0; reducing < 2; reducing++) {
+        files_stamp[reducing] = sum_task_files(reducing, false);
+        files_content[reducing] = sum_task_files(reducing, true);
+    }
+    files = files_content[true];
     maps = sum_maps();
     return NULL;
 }
@@ -480,8 +490,8 @@ static int begin(trm_task *task)
     begun = awaits_first = warned_of_null = false;
     if (!commands[task->reducing][0])
         return 0;
-    if (sum_files(commands, false) != files_stamp &&
-        sum_files(commands, true) != files) /* stat first: files may be large */
+    if (sum_task_files(task->reducing, false) != files_stamp[task->reducing] && /* files may be large */
+        sum_task_files(task->reducing, true) != files_content[task->reducing])
         return trm_fail(task,
                         "a file named in '%s' has changed since the job began: restore it, or start again "
                         "with --overwrite",

@@ -62,6 +62,7 @@ def run_job(place: Path, inputs: Path, blocks: int, options: list[str]) -> None:
     (inputs / "prints").mkdir()
     stages = [f'--{stage}=eval "$(printenv TRIREME_PYTHON) {stage}"' for stage in ("map", "reduce")]
     words = ["-q", "-ppairs", "--speculate=off", *stages, "--tasks", index.name.split("-")[1], *options]
+    words.append("--unwatched")  # check_uses and on_change decide what a change costs
     line = CHECKED_TASK % f"{_command.task_line('_pairs')} {shlex.quote(str(inputs))}"
     with _command.Command("run", *words, index, "-o", place / "job", TRIREME_PYTHON=line) as job:
         while job.is_alive() and not os.listdir(inputs / "failed"):

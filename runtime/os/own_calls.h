@@ -1,4 +1,4 @@
-/* Lets Trireme's own file calls pass the watcher (workers/watch/watch.h) without a stop.
+/* Lets Trireme's own file calls pass the watcher (workers/watch/watching.h) without a stop.
  *
  * The system ignores the directory of an absolute path. So such a call gives a descriptor that cannot exist,
  * and the watcher's filter knows it. */
@@ -17,7 +17,8 @@ static inline int trm_own_at(const char *path)
     return path[0] == '/' ? TRM_OWN_AT : AT_FDCWD;
 }
 
-/* For a library that Trireme itself loads: between the two calls, the watcher notes nothing. */
+/* For a library that Trireme itself loads, and its own listings: between the two calls, the watcher notes
+ * nothing. */
 void trm_own_calls_pause(bool pauses);
 /* Names the word that the watcher reads. */
 void trm_own_calls_pause_by(uint32_t *word);

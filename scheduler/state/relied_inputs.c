@@ -18,9 +18,9 @@ bool trm_job_has_inputs_to_compare(const trm_spec *spec, const trm_submission *s
 }
 
 /* With a store, a change costs only the tasks that have read the file. */
-static bool allows_change(const trm_spec *spec)
+static bool allows_change(const trm_spec *spec, bool is_stored)
 {
-    if (spec->reuse.dir)
+    if (is_stored)
         return false;
     return spec->rules & TRM_RULE_WARN_OF_FILES || trm_warning_is_allowed(&spec->warnings, "changed-file");
 }
@@ -74,12 +74,13 @@ trm_status trm_relied_inputs_compare(const trm_spec *spec, const trm_submission 
                                      const char *state_dir, trm_fs *fs, trm_err *err)
 {
     trm_err why = {0};
+    bool is_stored = trm_metadata_stores_tasks(&submission->metadata);
     if (!trm_job_has_inputs_to_compare(spec, submission))
         return TRM_OK;
     trm_status status = compare(&(trm_use_check){0}, spec, state_dir, submission->run_store, fs, &why);
-    if (status == TRM_OK && !spec->reuse.dir)
+    if (status == TRM_OK && !is_stored)
         status = trm_old_parameters_compare(spec, state_dir, fs, &why);
-    if (status == TRM_EINPUT && allows_change(spec)) {
+    if (status == TRM_EINPUT && allows_change(spec, is_stored)) {
         trm_warn_named("%s since the work in this output was done [changed-file]", why.text);
         return TRM_OK;
     }
@@ -97,12 +98,12 @@ static void run(trm_work *work)
     if (self->status != TRM_EINPUT)
         return;
     const trm_err changes = self->err;
-    self->status = allows_change(spec) ? TRM_OK : TRM_EINPUT;
+    self->status = allows_change(spec, self->is_stored) ? TRM_OK : TRM_EINPUT;
     trm_err_set(&self->err, TRM_EINPUT,
                 "%.600s while the job ran, so it publishes nothing: %s; if that does not matter, give "
                 "--unwatched=PATH",
                 changes.text,
-                spec->reuse.dir ? "run the same command again, which repeats the tasks that read it"
+                self->is_stored ? "run the same command again, which repeats the tasks that read it"
                                 : "run it again with --overwrite");
 }
 
@@ -111,10 +112,11 @@ static void destroy(trm_work *work)
     free(work);
 }
 
-trm_last_comparison *trm_last_comparison_create(const trm_spec *spec, trm_fs *fs)
+trm_last_comparison *trm_last_comparison_create(const trm_spec *spec, bool is_stored, trm_fs *fs)
 {
     trm_last_comparison *self = malloc(sizeof *self);
     if (self)
-        *self = (trm_last_comparison){.work = {.run = run, .destroy = destroy}, .spec = spec, .fs = fs};
+        *self = (trm_last_comparison){
+            .work = {.run = run, .destroy = destroy}, .spec = spec, .is_stored = is_stored, .fs = fs};
     return self;
 }

@@ -21,10 +21,11 @@ typedef struct trm_last_comparison {
     trm_status status; /* TRM_EINPUT: an input has changed; TRM_EUSAGE: a conflict; or an error of fs.h */
     trm_err err;
     const trm_spec *spec;
+    bool is_stored; /* the job has a store */
     trm_fs *fs;
 } trm_last_comparison;
 
 /* Borrows its arguments. Returns NULL without memory. */
-trm_last_comparison *trm_last_comparison_create(const trm_spec *spec, trm_fs *fs);
+trm_last_comparison *trm_last_comparison_create(const trm_spec *spec, bool is_stored, trm_fs *fs);
 
 #endif

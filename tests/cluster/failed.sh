@@ -7,12 +7,13 @@ export LC_ALL
 cases=$work/cases
 mkdir "$cases"
 
-# sweep NAME CODE ARGUMENT…: 12 cases, into $work/out
+# sweep NAME CODE ARGUMENT…: 12 cases without a store, into $work/out
 kernel=$kernels/kernel_sweep.so
 sweep() {
     name=$1 code=$2
     shift 2
-    run_job "$name" "$code" -n 2 --executors 1 --partitions 2 --tasks 12 -p dir="$cases" "$@" "$kernel" -o "$work/out"
+    run_job "$name" "$code" -n 2 --executors 1 --partitions 2 --tasks 12 -p dir="$cases" \
+        --same-process --unwatched="$cases" "$@" "$kernel" -o "$work/out"
 }
 anew() { rm -rf "$work/out" "${cases:?}"/*; }
 ran() { sort -n "$cases/ran" 2>/dev/null | uniq -c | awk '$1 == '"$1"' { printf "%s%s", n++ ? " " : "", $2 }'; } # cases that ran so often
@@ -37,7 +38,7 @@ if sweep 'one case fails' 1 && says 'error: map task 7 failed 4 times' && says '
     # It is mended outside of the job.
     rm "$cases/broken.7"
     run_job 'the same command' 0 -n 3 --executors 2 --partitions 2 --tasks 12 -p dir="$cases" --max-attempts 2 --memory 64M \
-        --speculate off --task-timeout 1m --compress none --skip-bad-records "$kernel" -o "$work/out" && whole "$name" && {
+        --same-process --unwatched="$cases" --speculate off --task-timeout 1m --compress none --skip-bad-records "$kernel" -o "$work/out" && whole "$name" && {
         [ "$(ran 1)" = "$all_but_7" ] && [ "$(ran 5)" = 7 ] && pass "$name" || fail "$name" "once ran: $(ran 1)"
     }
 fi

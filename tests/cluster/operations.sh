@@ -30,7 +30,7 @@ job() {
     timeout -k 60 "$JOB_SECONDS" "$trireme" run "$@" -o "$work/out" >"$work/stdout" 2>"$work/err"
     got=$?
 }
-gated() { job "$@" --executors 1 --speculate off --split-size 21 --partitions 2 -p gate="$gate" -p after=20 "$kernel" "$work/lines"; }
+gated() { job "$@" --executors 1 --speculate off --split-size 21 --partitions 2 --unwatched="$work/gate" -p gate="$gate" -p after=20 "$kernel" "$work/lines"; }
 
 # begin RANKS: a job of its own, $job, of which half is done and half waits
 begin() {

@@ -98,7 +98,7 @@ single 'in place' 0 --overwrite --map "tr -cs A-Za-z '\n'" --reduce count "$file
 rm "$file"
 mkdir "$file" && single 'a directory' 3 wordcount - --overwrite && [ -d "$file" ] && rmdir "$file" && pass "$name"
 begin_single() {
-    "$trireme" run -n 3 --executors 1 --map "cat; : >'$gate'.\$TRIREME_TASK; [ \$TRIREME_TASK = 0 ] || while [ ! -e '$gate' ]; do sleep 0.1; done" \
+    "$trireme" run --unwatched="$gate" -n 3 --executors 1 --map "cat; : >'$gate'.\$TRIREME_TASK; [ \$TRIREME_TASK = 0 ] || while [ ! -e '$gate' ]; do sleep 0.1; done" \
         --split-size 500K --single "$@" -o "$file" - <"$work/text" >"$work/stdout" 2>"$work/err" &
     job=$!
 }

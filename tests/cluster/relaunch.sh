@@ -24,7 +24,7 @@ begin() {
 
 # What waits at the gate would be overdue, and be run anew: that would say that the next launch waits there.
 launch() {
-    exec timeout --foreground -k 5 "$JOB_SECONDS" "$trireme" run -n 3 --speculate off --split-size 21 --partitions 2 -p gate="$work/gate/open" \
+    exec timeout --foreground -k 5 "$JOB_SECONDS" "$trireme" run -n 3 --speculate off --split-size 21 --partitions 2 --unwatched="$work/gate" -p gate="$work/gate/open" \
         -p after=20 "$@" "$kernels/kernel_gate.so" "$work/gate/input" -o "$work/out" >"$work/stdout" 2>"$work/err"
 }
 

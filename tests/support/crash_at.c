@@ -337,6 +337,18 @@ SHOWN int rename(const char *from, const char *to)
     return REAL(rename)(from, to);
 }
 
+SHOWN int renameat(int from_fd, const char *from, int to_fd, const char *to)
+{
+    crash_point("rename", to_fd, to);
+    return REAL(renameat)(from_fd, from, to_fd, to);
+}
+
+SHOWN int mkdirat(int dir_fd, const char *path, mode_t mode)
+{
+    crash_point("mkdir", dir_fd, path);
+    return REAL(mkdirat)(dir_fd, path, mode);
+}
+
 SHOWN int mkdir(const char *path, mode_t mode)
 {
     crash_point("mkdir", AT_FDCWD, path);

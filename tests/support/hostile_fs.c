@@ -484,7 +484,8 @@ SHOWN int rename(const char *from, const char *to)
 
 SHOWN int renameat(int from_fd, const char *from, int to_fd, const char *to)
 {
-    DO(meet(RENAME, true, to_fd, to), REAL(renameat)(from_fd, from, to_fd, to));
+    DO(meet(RENAME, true, to_fd, to),
+       REAL(renameat)(from_fd, SEEN(from_fd, from, false), to_fd, SEEN(to_fd, to, true)));
 }
 
 SHOWN int link(const char *from, const char *to)
@@ -514,7 +515,7 @@ SHOWN int mkdir(const char *path, mode_t mode)
 
 SHOWN int mkdirat(int dir_fd, const char *path, mode_t mode)
 {
-    DO(meet(MKDIR, true, dir_fd, path), REAL(mkdirat)(dir_fd, path, mode));
+    DO(meet(MKDIR, true, dir_fd, path), REAL(mkdirat)(dir_fd, SEEN(dir_fd, path, true), mode));
 }
 
 /* ---- Directories ------------------------------------------------------------------------------ */

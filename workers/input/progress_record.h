@@ -49,7 +49,7 @@ typedef struct trm_board {
     uint32_t is_used;                   /* 1: an attempt has run user code in the executor's own process */
     uint32_t was_used;                  /* is_used when the running attempt began */
     uint32_t exit_mark;                 /* TRM_EXIT_MARK: the executor has called exit on purpose */
-    /* workers/watch/watch.h. */
+    /* workers/watch/watching.h. */
     uint32_t runs_alone; /* 1: the attempt may have written outside its own directory, or is unwatched */
     uint32_t watch_stop; /* trm_watch_stop: why the watcher has killed the executor */
     char watch_path[TRM_PLACE_BYTES]; /* the file that is the cause */

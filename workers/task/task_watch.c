@@ -104,7 +104,8 @@ void trm_task_watch_loaded(trm_task_watch *self, const trm_spec *spec, const trm
         return;
     take_uses(self, TRM_WATCH_END, &self->uses);
     for (size_t at = 0; next_use(&use, &self->uses, &at);) {
-        bool is_code = is_named_like(&use, spec->kernel_path);
+        /* The kernel of commands reads their scripts only for the job's identity. */
+        bool is_code = spec->has_commands || is_named_like(&use, spec->kernel_path);
         for (size_t i = 0; i < count; i++)
             is_code |= is_named_like(&use, libraries[i].path);
         if (!is_code)

@@ -1,4 +1,4 @@
-/* An executor's use of its watcher (workers/watch/watch.h).
+/* An executor's use of its watcher (workers/watch/watching.h).
  *
  *     open ─▶ the kernel is loaded ─▶ loaded ─▶ begin ─▶ the attempt ─▶ end ─┬─▶ put_list, with a stored
  * result └─▶ tell_job, for any other
@@ -11,7 +11,7 @@
 #include "jobs/model/identity/library_list.h"
 #include "jobs/reuse/job_uses.h"
 #include "workers/task/attempt.h"
-#include "workers/watch/watch.h"
+#include "workers/watch/watching.h"
 
 typedef struct trm_task_watch {
     trm_watch *shared; /* NULL: the user's code runs unwatched */

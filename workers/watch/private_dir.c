@@ -123,6 +123,14 @@ static state find_state(const char *own)
     return inode == trm_int_map_get(&mirror.inodes, trm_watcher_key(own)) ? now : set_state(own, OWN);
 }
 
+/* The original may change before the attempt reads its copy. */
+static void note_copying(const char *own)
+{
+    trm_path_access access = {.how = TRM_ACCESS_READ, .is_relative = true, .is_private = true};
+    snprintf(access.path, sizeof access.path, "%s", real_of(own));
+    trm_use_log_note(&access);
+}
+
 static state fetch(const char *own, const trm_path_access *access)
 {
     struct stat about;
@@ -140,6 +148,8 @@ static state fetch(const char *own, const trm_path_access *access)
         return now;
     if (now != UNKNOWN && !(now == HOLE && wanted == COPY))
         unlink(own);
+    if (wanted == COPY && !(access->flags & O_TRUNC))
+        note_copying(own);
     if (wanted == DIRECTORY)
         insist(mkdir(own, 0700) == 0, own);
     else if (wanted == LINK)
@@ -206,11 +216,8 @@ static void fetch_tree(const char *own, unsigned char type)
 {
     trm_path_access access = {.how = TRM_ACCESS_MOVE, .is_relative = true, .is_private = true};
     state now = fetch(own, &access);
-    snprintf(access.path, sizeof access.path, "%s", real_of(own));
     if (now == DIRECTORY || now == LISTED)
         visit_names(real_of(own), own, fetch_tree);
-    else if (now == COPY)
-        trm_use_log_note(&access);
     set_state(own, OWN);
 }
 

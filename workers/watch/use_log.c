@@ -231,9 +231,11 @@ static void note_read(file *self, bool is_private)
         note_searches(trm_use_search_paths[i], self->path);
 }
 
+/* A task that has waited for a name relies on its being there. */
 static void note_look(file *self, trm_use_kind kind)
 {
-    bool knows_more = self->is_input && (self->before.kind != TRM_USE_SOUGHT || kind == TRM_USE_SOUGHT);
+    bool knows_more = self->is_input &&
+                      (self->before.kind != TRM_USE_SOUGHT || (kind == TRM_USE_SOUGHT && self->before.value));
     if (!self->is_written && !knows_more && !is_in_own_dir(self))
         learn(self, kind);
 }
@@ -477,6 +479,8 @@ static void describe_file(file *self, trm_writer *out, bool ends)
         describe_written(self, out, ends);
         return;
     }
+    if (has_read_old_bytes(self) && look_now(self, TRM_USE_READ).value != before.value)
+        before = (trm_use){TRM_USE_READ, TWO_VERSIONS, 0, self->name}; /* it may have been open meanwhile */
     if (self->is_copy_updated && before.kind == TRM_USE_READ)
         before = (trm_use){TRM_USE_UPDATED, before.value, before.value, self->name};
     if (self->is_listed)

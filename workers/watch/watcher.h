@@ -1,4 +1,4 @@
-/* The watcher's own process (watch.h), and what its modules share:
+/* The watcher's own process (watching.h), and what its modules share:
  *
  *     watcher.c         waits for stops, and reads the calls
  *     watched_paths.c   turns a path into the name of a use, or finds that it does not count
@@ -11,7 +11,7 @@
 #ifndef TRM_WORKERS_WATCH_WATCHER_H
 #define TRM_WORKERS_WATCH_WATCHER_H
 
-#include "workers/watch/watch.h"
+#include "workers/watch/watching.h"
 
 #include <stdlib.h>
 #include <sys/types.h>

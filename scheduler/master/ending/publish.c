@@ -161,7 +161,8 @@ static bool comparison_step(trm_publish *self, uint64_t *wake_ns)
     trm_table_stage output = trm_table_output(self->turn->job);
     if (self->has_sure_inputs || !trm_turn_runs(self->turn) || output.committed < output.tasks)
         return false;
-    self->comparison = trm_last_comparison_create(config->spec, config->fs);
+    self->comparison = trm_last_comparison_create(
+        config->spec, trm_metadata_stores_tasks(&config->submission->metadata), config->fs);
     self->comparison_patience = begin_to_wait(self);
     if (self->comparison)
         trm_background_submit(config->background, &self->comparison->work);

@@ -164,9 +164,8 @@ static void end_looking(trm_reuse_dispatch *self)
 /* Of the map stages. */
 typedef struct load {
     uint64_t waiting, running, task_us;
-    uint64_t
-        retries;  /* those of `running` that wait for a control or a better place, and occupy no executor */
-    bool is_late; /* a further task would not end before the time limit */
+    uint64_t retries; /* those of `running` that wait, and occupy no executor */
+    bool is_late;     /* a further task would not end before the time limit */
 } load;
 
 static load load_of(const trm_reuse_dispatch *self)

@@ -60,4 +60,16 @@ case_a_check_that_saves_itself_gives_no_warning() {
     never_says 'warning'
 }
 
+case_a_save_beside_a_kept_file_in_a_private_directory_adds_no_input() {
+    three_files
+    mkdir unread
+    kernel 'spill("track", "w", "x"), trm_keep_file(task, "track", line->data);
+    trm_save(task, "", 1); say("%s", slurp(line->data));'
+    exits 0 job --private-dir
+    echo 7 >b
+    : >unread/new
+    exits 0 job --private-dir
+    computed b
+}
+
 run_cases

@@ -50,6 +50,17 @@ case_a_variable_and_a_missing_file_count() {
     result_is 'a 300 b 2 c 5'
 }
 
+case_a_file_that_a_task_has_waited_for_has_not_changed() {
+    echo a >in
+    mkfifo asked made
+    kernel 'if (access("ready", F_OK)) spill("asked", "w", ""), slurp("made"); say("%d", access("ready", F_OK));'
+    (cat asked >/dev/null && touch ready && echo >made) &
+    exits 0 job
+    wait
+    exits 0 job
+    says 'done already'
+}
+
 case_a_file_of_all_tasks_needs_the_users_word() {
     three_files
     kernel 'say("%s", slurp("a"));'

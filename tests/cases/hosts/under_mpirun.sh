@@ -253,7 +253,7 @@ teams_end() {
 case_surplus_ranks_lend_their_cores() {
     begin_teams
     prints "$(seq 10)\n" sort -n slots
-    prints '4\n' pgrep -c -P "$(pgrep -x -P "$(rank 6)" trireme-pool)"
+    prints '4\n' pgrep -c -P "$(pgrep -x -P "$(rank 6)" trireme-pool)" '^trireme-x'
     exits 0 trireme status --json out
     [ "$(grep -o lends_to "$work/stdout" | wc -l)" = 7 ]
     exits 0 trireme status out

@@ -79,7 +79,7 @@ case_private_directories_stay_private_under_inherited_permissions() {
     cat >inherit.c <<'END'
 #include <fcntl.h>
 #include <sys/stat.h>
-int mkdir(const char *path, mode_t mode) { return mkdirat(AT_FDCWD, path, mode) ? -1 : chmod(path, mode | 070); }
+int mkdirat(int dir_fd, const char *path, mode_t mode) { return mkdir(path, mode) ? -1 : chmod(path, mode | 070); }
 END
     ${CC:-cc} -shared -fPIC inherit.c -o inherit.so
     set -- env LD_PRELOAD="$PWD/inherit.so" ASAN_OPTIONS="${ASAN_OPTIONS:-}:verify_asan_link_order=0" trireme

@@ -84,7 +84,7 @@ static int loop(trm_driver *driver)
 TRM_DRIVER(loop, "adds up");
 END
 cd "$OLDPWD" || exit
-loop="trireme run $work/loop.so --speculate off"
+loop="trireme run $work/loop.so --speculate off --unwatched=closed"
 
 case_every_round_gets_its_arrays_and_the_unchanged_pairs() {
     for how in singly blocks replace; do

@@ -256,6 +256,8 @@ static void note_advance(trm_attempt *self, const void *state, size_t len)
 static void save(trm_attempt *self, const void *state, size_t len)
 {
     trm_err why = {0};
+    if (!self->saving.file.state_dir) /* it is a check */
+        return;
     if (self->saving.file.name && !trm_attempt_may_store_state(self))
         return;
     trm_status status = store_files(self, &why);

@@ -5,6 +5,7 @@
 
 #include "runtime/base/clock.h"
 #include "runtime/base/crc32c.h"
+#include "runtime/os/own_calls.h"
 #include "runtime/os/shared_files.h"
 #include "workers/sort/key.h"
 
@@ -247,7 +248,9 @@ static bool put_others(trm_saved_files *self, const trm_task_files *files)
 {
     trm_int_map others = {0};
     trm_int_pair pair;
-    bool is_whole = find_others(&others, self, files);
+    trm_own_calls_pause(true); /* or the listing would fetch the launch directory */
+    bool is_whole = files->is_automatic || find_others(&others, self, files);
+    trm_own_calls_pause(false);
     trm_put_varint(&self->list, others.count);
     for (size_t at = 0; trm_int_map_next(&others, &at, &pair);)
         trm_put_u32(&self->list, (uint32_t)(pair.key - 1));

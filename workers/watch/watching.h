@@ -9,8 +9,8 @@
  * the executor's death ends the watcher.
  *
  * This header is the executor's side. A process has at most one watcher, which its forks share. */
-#ifndef TRM_WORKERS_WATCH_WATCH_H
-#define TRM_WORKERS_WATCH_WATCH_H
+#ifndef TRM_WORKERS_WATCH_WATCHING_H
+#define TRM_WORKERS_WATCH_WATCHING_H
 
 #include "jobs/model/metadata.h"
 #include "jobs/reuse/uses.h"

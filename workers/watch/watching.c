@@ -1,7 +1,7 @@
-/* See watch.h. */
+/* See watching.h. */
 #include "config.h" /* system extensions, before any header of the system */
 
-#include "workers/watch/watch.h"
+#include "workers/watch/watching.h"
 
 #include "runtime/base/fnv.h"
 #include "runtime/os/child.h"
