@@ -6,4 +6,4 @@ static int map(trm_task *task, const trm_record *record)
     return 0;
 }
 
-TRM_JOB(empty, .in = {{.input = TRM_NONE, .map = map, .value = "u", .fold = trm_sum}});
+TRM_JOB(empty, .in = {{.input = TRM_NONE, .map = map, .value = "u", .fold = trm_sum}}, .same_process = true);

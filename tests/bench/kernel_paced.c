@@ -43,4 +43,4 @@ static int map(trm_task *task, const trm_record *record)
     return 0;
 }
 
-TRM_JOB(paced, .in = {{.input = TRM_NONE, .map = map, .value = "u", .fold = trm_sum}});
+TRM_JOB(paced, .in = {{.input = TRM_NONE, .map = map, .value = "u", .fold = trm_sum}}, .same_process = true);

@@ -21,7 +21,7 @@ patience='--io-timeout 8s'
 start() { # ARGUMENT…
     # shellcheck disable=SC2086
     timeout -k 60 "$JOB_SECONDS" $launcher "$trireme" run --executors 1 $patience --split-size 120 --partitions 3 "$@" \
-        -p gate="$gate" -p after=3 "$kernels/kernel_gate.so" "$work/input" -o "$work/out" >"$work/stdout" 2>"$work/err" &
+        --unwatched="$work/hang" -p gate="$gate" -p after=3 "$kernels/kernel_gate.so" "$work/input" -o "$work/out" >"$work/stdout" 2>"$work/err" &
     job=$!
 }
 are_at_gate() { # RANKS: the tasks before the gate are done, and each rank has begun another

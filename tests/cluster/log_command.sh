@@ -49,7 +49,7 @@ drop_empty_segments() {
         ! is_empty "$one" || rm "$one"
     done
 }
-run_job "$name" 0 -n 3 --tasks 200000 "$builddir/tests/bench/.libs/kernel_empty.so" -o "$work/out" && agree_all "$name" && drop_empty_segments && {
+run_job "$name" 0 -n 3 --same-process --tasks 200000 "$builddir/tests/bench/.libs/kernel_empty.so" -o "$work/out" && agree_all "$name" && drop_empty_segments && {
     [ $count = 3 ] || fail "$name" "$count logs, not 3"
     grep -q 'voters 0 1 2$' "$work/read" && [ "$(find "$work/out/.trireme/log/e1.r0" -name 'segment-*' | wc -l)" -gt 1 ] &&
         pass "$name" || fail "$name" 'not three voters, or one segment only'

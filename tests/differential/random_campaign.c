@@ -19,6 +19,11 @@
 #endif
 
 #define STEPS 3
+#ifndef GATE /* for the linter */
+#define GATE ""
+extern const int FILES, SAVES, COMMON, UNIT, FORMULA;
+#define BUILD 0
+#endif
 
 const int build = BUILD;
 
@@ -104,7 +109,7 @@ int main(int argc, char **argv)
 static int map(trm_task *task, const trm_record *line)
 {
     char name[64];
-    int record = atoi(line->data), gate = open_gate();
+    int record = (int)strtol(line->data, NULL, 10), gate = open_gate();
     unsigned long long seed = trm_seed(task);
     const state *saved = SAVES ? trm_saved(task, NULL) : NULL;
     state now = saved ? *saved : begin(record);

@@ -1,17 +1,15 @@
-"""The section `campaign` of bench.sh: what --reuse saves and costs.
+"""The section `campaign` of bench.sh: what stored results save.
 
-    bench_campaign.py BUILD RUNS
+    bench_campaign.py BUILD
 """
 import json
-import resource
-import statistics
 import subprocess
 import sys
 import tempfile
 import time
 from pathlib import Path
 
-BUILD, RUNS = Path(sys.argv[1]), int(sys.argv[2])
+BUILD = Path(sys.argv[1])
 PLAIN = [BUILD / "trireme", "run", "-q", BUILD / "tests/bench/costly/.libs/campaign_screen.so", "in"]
 REUSE = [*PLAIN, "--reuse", "kept", "-o", "out"]
 SLEEPING = ["--bind", "none", "--executors", "8"]
@@ -58,27 +56,6 @@ def after_a_correction(place):
     assert_fresh(place)
 
 
-def cpu_seconds():
-    used = resource.getrusage(resource.RUSAGE_CHILDREN)
-    return used.ru_utime + used.ru_stime
-
-
-def cost_of_storing(place):
-    tasks = 20000
-    write_list(place, range(tasks))
-
-    def ms_per_task(*options):
-        began = cpu_seconds()
-        subprocess.run([*PLAIN, *options], cwd=place, check=True)
-        return 1000 * (cpu_seconds() - began) / tasks
-
-    pairs = [(ms_per_task("-o", f"a{run}"), ms_per_task("--reuse", f"kept{run}", "-o", f"b{run}"))
-             for run in range(RUNS)]
-    added = [stored - plain for plain, stored in pairs]
-    yield "CPU time of an empty task without `--reuse`", f"{statistics.median(pair[0] for pair in pairs):.2f} ms"
-    yield "what storing adds to it", f"{statistics.median(added):.2f} ms ({min(added):.2f} to {max(added):.2f})"
-
-
 def leader_peak_mb(place, job):
     peak = 0
     while job.poll() is None:
@@ -95,11 +72,12 @@ def leader_peak_mb(place, job):
 def a_million(place):
     tasks = 1000000
     write_list(place, range(tasks))
-    subprocess.run(REUSE, cwd=place, check=True)
+    job = [*REUSE, "--same-process"]
+    subprocess.run(job, cwd=place, check=True)
     before = result(place, "out")
     write_list(place, range(tasks + 1))
     began = time.monotonic()
-    peak = leader_peak_mb(place, subprocess.Popen(REUSE, cwd=place))
+    peak = leader_peak_mb(place, subprocess.Popen(job, cwd=place))
     took = time.monotonic() - began
     after = result(place, "out")
     assert after.startswith(before) and after.count(b"\n") == tasks + 1
@@ -122,8 +100,8 @@ def three_allocations(place):
 
 
 def main():
-    print("| with `--reuse` | |\n| --- | --- |")
-    for measure in after_a_fix, after_a_correction, cost_of_storing, a_million, three_allocations:
+    print("| | |\n| --- | --- |")
+    for measure in after_a_fix, after_a_correction, a_million, three_allocations:
         with tempfile.TemporaryDirectory() as name:
             for title, figure in measure(Path(name)):
                 print(f"| {title} | {figure} |", flush=True)

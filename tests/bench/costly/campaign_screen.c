@@ -26,4 +26,4 @@ static int map(trm_task *task, const trm_record *line)
     return fclose(calls);
 }
 
-TRM_JOB(campaign_screen, .in = {{.map = map, .value = "u", .task_records = 1}}, .by_content = true);
+TRM_JOB(campaign_screen, .in = {{.map = map, .value = "u", .task_records = 1}});

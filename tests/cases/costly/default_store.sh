@@ -94,7 +94,7 @@ case_a_job_that_began_without_a_store_goes_on_without_one() {
     build
     seq 3 >in
     echo '[ $1 != 3 ]' >hook
-    exits 1 job --same-process
+    exits 1 job --same-process --unwatched=hook
     rm hook
     exits 0 job
     calls_are 1

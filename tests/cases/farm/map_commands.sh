@@ -42,7 +42,7 @@ case_a_changed_script_is_noticed_however_it_is_named() {
         exits 0 trireme run --map "$command" in -o out
         echo 'sed s/x/new/' | tee bin/m.sh >'my tools/m.sh'
         exits 3 trireme run --map "$command" in -o out
-        says "m.sh', which --map names, has changed"
+        says "m.sh'.* has changed"
         holds out/part-00000 'old\n'
     done
 }

@@ -47,7 +47,7 @@ static int descent(trm_driver *driver)
 TRM_DRIVER(descent, "adds to a model in every round");
 END
 cd "$OLDPWD" || exit
-descend() { trireme run -q --scratch scratch --speculate off "$work/descent.so" "$@"; }
+descend() { trireme run -q --scratch scratch --speculate off --unwatched=event --unwatched=out "$work/descent.so" "$@"; }
 first_number() { parts "$1" | cut -d ' ' -f 1; }
 count_files='find out -name "side-*" | wc -l >files'
 

@@ -175,8 +175,8 @@ static trm_status run_attempt(trm_executor_env *env, const trm_order *order, con
         status = keep_files(env, order, stage->kind, report, err);
     trm_task_watch_end(env, order, status, err);
     bool has_stored_uses = status == TRM_OK && order->has_key && trm_reuser_end(env, order, report);
-    report->is_unstored =
-        order->has_key && !has_stored_uses && env->reuser && env->reuser->way == TRM_REUSE_COMPUTE;
+    report->is_unstored = status == TRM_OK && order->has_key && !has_stored_uses && env->reuser &&
+                          env->reuser->way == TRM_REUSE_COMPUTE;
     if (status == TRM_OK && !has_stored_uses && !order->probe)
         status = trm_task_watch_tell_job(env, err);
     if (status == TRM_OK && stage->kind == TRM_STAGE_MAP && !order->probe)
