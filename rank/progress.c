@@ -284,7 +284,9 @@ static void say_stored(const trm_stage_progress *maps, const trm_spec *spec, uin
     if (!maps->done || spec->reuse.is_partial)
         return;
     const char *next = "the same command does the rest";
-    if (exit_code == TRM_EXIT_FAILED && maps->done == maps->total)
+    if (exit_code == TRM_EXIT_USAGE)
+        next = "the corrected command does the rest";
+    else if (exit_code == TRM_EXIT_FAILED && maps->done == maps->total)
         next = "after a change to the kernel, run the command once with --adopt, and then as before";
     else if (exit_code == TRM_EXIT_FAILED)
         next = "correct the input and run the same command; after a change to the kernel, run it once with "

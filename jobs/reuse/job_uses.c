@@ -101,8 +101,11 @@ trm_status trm_use_world_open(trm_use_world *self, const char *exempt, trm_fs *f
     char path[PATH_BYTES];
     uint8_t *bytes = NULL;
     size_t len = 0;
-    *self = (trm_use_world){.launch_dir = getcwd(NULL, 0), .exempt = exempt};
-    if (!self->launch_dir)
+    char *dir = malloc(PATH_BYTES);
+    *self = (trm_use_world){.launch_dir = dir, .exempt = exempt};
+    if (!dir)
+        return trm_err_set(err, TRM_ENOMEM, "no memory for the working directory");
+    if (!getcwd(dir, PATH_BYTES))
         return trm_err_errno(err, TRM_EIO, errno, "cannot find the working directory");
     trm_status status = TRM_ELOST;
     if (run_store[0])

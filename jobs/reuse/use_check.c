@@ -246,6 +246,7 @@ static bool is_left_out(const trm_use_check *self, const trm_checked_use *known)
         return stage || self->is_running;
     case TRM_USE_LOOKED:
     case TRM_USE_LISTED:
+    case TRM_USE_LINKED:
         return stage;
     default:
         return self->is_running;
@@ -257,7 +258,7 @@ static bool is_as_it_was(trm_use_check *self, const trm_use *use)
     char path[TRM_FS_PATH_BYTES_MAX];
     note_progress(self);
     const char *name = trm_use_file_name(use->name);
-    if (use->kind <= TRM_USE_LISTED)
+    if (use->kind <= TRM_USE_LINKED)
         trm_shared_refresh_above(&self->refreshed,
                                  name[0] == '/' ? name
                                                 : trm_fs_path(path, "%s/%s", self->world.launch_dir, name));

@@ -19,7 +19,8 @@
 #include "runtime/base/int_map.h"
 
 #define TRM_CONFLICT_TEXT                                                                                    \
-    "tasks get in each other's way through the file '%.400s': give --private-dir, or a name of its own to "  \
+    "tasks get in each other's way through the file '%.400s': give --private-dir and use a relative path, "  \
+    "or give a name of its own to "                                                                          \
     "each; if they share it on purpose, give --unwatched=%.400s"
 
 typedef struct trm_checked_use {

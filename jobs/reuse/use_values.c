@@ -11,6 +11,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -200,6 +201,16 @@ static uint64_t hash_names(const char *path)
     return fs->ops->list(fs, inside, add_name, &sum, NULL) == TRM_OK ? sum | 1 : 0;
 }
 
+static uint64_t hash_target(const char *path, const trm_use_world *world)
+{
+    char real[PATH_BYTES], name[PATH_BYTES];
+    TRM_FILE_CALL("look at", path);
+    if (!realpath(path, real))
+        return 0;
+    trm_use_name_of(name, sizeof name, real, world->launch_dir);
+    return trm_hash_text((trm_hash){0}, trm_use_file_name(name)).low | 1;
+}
+
 /* ---- Any input ---- */
 
 void trm_use_renew(trm_use *self, const trm_use_world *world)
@@ -222,6 +233,9 @@ void trm_use_renew(trm_use *self, const trm_use_world *world)
         break;
     case TRM_USE_LISTED:
         self->value = hash_names(path);
+        break;
+    case TRM_USE_LINKED:
+        self->value = hash_target(path, world);
         break;
     case TRM_USE_VARIABLE:
         text = trm_use_variable_find(world, self->name);

@@ -349,16 +349,14 @@ static uint64_t sum_task_files(bool reducing, bool by_content)
     return sum_files(used, by_content);
 }
 
+uint64_t trm_private_named_share;
+
 /* Leaves out a --reduce command and the files that it names, so that they can be corrected. */
-static uint64_t sum_maps(void)
+static uint64_t sum_maps(bool with_files)
 {
-    const char *reducer = commands[1], *texts[] = {map, combine, totals, shell,
-                                                   ready       ? reduce
-                                                   : reduce[0] ? "command"
-                                                               : ""};
-    commands[1] = "";
-    uint64_t hash = mix(mix(sum_files(commands, true), &pairs, sizeof pairs), &per_file, sizeof per_file);
-    commands[1] = reducer;
+    const char *texts[] = {map, combine, totals, shell, ready ? reduce : reduce[0] ? "command" : ""};
+    uint64_t hash = with_files ? sum_task_files(false, true) : 0;
+    hash = mix(mix(hash, &pairs, sizeof pairs), &per_file, sizeof per_file);
     for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++)
         hash = mix(hash, texts[i], strlen(texts[i]) + 1);
     return hash;
@@ -453,7 +451,8 @@ static const char *configure(trm_job *job)
         files_content[reducing] = sum_task_files(reducing, true);
     }
     files = files_content[true];
-    maps = sum_maps();
+    maps = sum_maps(true);
+    trm_private_named_share = maps - sum_maps(false);
     return NULL;
 }
 
@@ -490,7 +489,8 @@ static int begin(trm_task *task)
     begun = awaits_first = warned_of_null = false;
     if (!commands[task->reducing][0])
         return 0;
-    if (sum_task_files(task->reducing, false) != files_stamp[task->reducing] && /* files may be large */
+    if (!trm_private_is_watched(task) &&
+        sum_task_files(task->reducing, false) != files_stamp[task->reducing] && /* files may be large */
         sum_task_files(task->reducing, true) != files_content[task->reducing])
         return trm_fail(task,
                         "a file named in '%s' has changed since the job began: restore it, or start again "

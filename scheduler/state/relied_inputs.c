@@ -1,7 +1,6 @@
 /* See relied_inputs.h. */
 #include "scheduler/state/relied_inputs.h"
 
-#include "jobs/model/identity/kernel_identity.h"
 #include "jobs/model/options/job_rules.h"
 #include "jobs/reuse/job_uses.h"
 #include "jobs/reuse/reuse_note.h"
@@ -14,7 +13,7 @@ bool trm_job_has_inputs_to_compare(const trm_spec *spec, const trm_submission *s
 {
     if (spec->farm || spec->queue.dir)
         return false;
-    return spec->has_commands || !trm_kernel_revision(submission->identity.kernel_crc);
+    return spec->has_commands || submission->metadata.has_user_code;
 }
 
 /* With a store, a change costs only the tasks that have read the file. */

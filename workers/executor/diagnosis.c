@@ -158,6 +158,11 @@ static trm_status describe_watch_stop(const trm_board *board, trm_err *err)
     switch (board->watch_stop) {
     case TRM_WATCH_CONFLICT:
         return trm_err_set(err, TRM_EUSAGE, TRM_CONFLICT_TEXT, path, path);
+    case TRM_WATCH_SPOILT:
+        return trm_err_set(err, TRM_EUSAGE,
+                           "an earlier task without a private directory has changed '%s': restore or remove "
+                           "that file; if it is right, touch it in a minute",
+                           path);
     case TRM_WATCH_SECOND_WRITES:
         return trm_err_set(err, TRM_EFENCED, "as a second attempt, it may not write '%s'", path);
     case TRM_WATCH_CANNOT_FETCH:

@@ -6,6 +6,7 @@
 #include "workers/task/kernel_jobs.h"
 #include "workers/task/kernel_note.h"
 #include "workers/task/loading/kernel_loader.h"
+#include "workers/task/reuse/reuse_scope.h"
 
 #include <dlfcn.h>
 #include <elf.h>
@@ -129,6 +130,8 @@ static trm_status open_kernel(trm_kernel *self, const trm_spec *spec, bool to_ru
     kernel.metadata.traits = traits_of(&kernel);
     if (to_run)
         trm_kernel_identify(&kernel.metadata, &kernel.params, trm_kernel_is_bundled(&kernel), spec);
+    if (to_run)
+        trm_kernel_leave_out_named_files(&kernel);
     *self = kernel;
     trm_params_keep(&self->params, &self->declared);
     return TRM_OK;

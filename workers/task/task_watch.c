@@ -26,6 +26,8 @@ static bool has_user_code(const trm_spec *spec)
         return false;
     if (spec->has_commands || spec->own_program)
         return true;
+    if (!spec->kernel_path)
+        return false;
     int fd = trm_shared_open(spec->kernel_path, 0);
     if (fd < 0)
         return true;

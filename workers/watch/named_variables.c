@@ -10,6 +10,7 @@
 #include <ctype.h>
 
 #define NAME_BYTES 128u
+#define CAPITALS_MIN 4u /* shorter strings are often just bytes of code */
 #define SCANNED_FILES_MAX 65536u
 #define SCANNED_BYTES_MAX (16u << 20)
 
@@ -69,6 +70,14 @@ static bool is_word_for_environment(const char *word, size_t len)
     return false;
 }
 
+static bool is_capital(const char *word, size_t len)
+{
+    for (size_t i = 0; i < len; i++)
+        if (islower((unsigned char)word[i]))
+            return false;
+    return len >= CAPITALS_MIN;
+}
+
 static void find_names(trm_writer *out, const char *text, size_t len, bool is_text)
 {
     unsigned expected = 0; /* words that may still be the name, as in environ.get("NAME") */
@@ -79,7 +88,8 @@ static void find_names(trm_writer *out, const char *text, size_t len, bool is_te
         if (!word_len || word_len >= NAME_BYTES || isdigit((unsigned char)text[at]))
             continue;
         bool is_string = at && end < len && !text[at - 1] && !text[end];
-        bool is_named = is_text && (expected || follows_dollar(text, at));
+        bool is_named =
+            is_text ? expected || follows_dollar(text, at) : is_string && is_capital(text + at, word_len);
         if (is_named || ((is_text || is_string) && is_set(text + at, word_len))) {
             trm_put_bytes(out, text + at, word_len);
             trm_put_u8(out, 0);

@@ -1,7 +1,8 @@
 /* The variables on which an attempt may depend. In the watcher.
  *
  * Nobody sees what another program takes from its environment. So a variable counts if a command, a script or
- * a program's file names it: as $NAME, after a word such as getenv or environ, or at all if it is set. */
+ * a program's file names it: as $NAME, after a word such as getenv or environ, as a string of capitals in a
+ * binary, or at all if it is set. */
 #ifndef TRM_WORKERS_WATCH_NAMED_VARIABLES_H
 #define TRM_WORKERS_WATCH_NAMED_VARIABLES_H
 

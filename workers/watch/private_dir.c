@@ -131,6 +131,22 @@ static void note_copying(const char *own)
     trm_use_log_note(&access);
 }
 
+/* ".." must lead where it does from the original. */
+static bool mirror_link(const char *own)
+{
+    char real[PATH_BYTES], target[PATH_BYTES];
+    trm_path_access access = {.how = TRM_ACCESS_SEEK, .is_relative = true, .is_private = true};
+    struct stat about;
+    if (trm_shared_stat(real_of(own), false, &about) != 0 || !S_ISLNK(about.st_mode))
+        return false;
+    snprintf(access.path, sizeof access.path, "%s", real_of(own));
+    trm_use_log_note(&access);
+    insist(realpath(real_of(own), real), own);
+    trm_fs_path(target, "%s%s", trm_watcher.shared->attempt.private_root, real);
+    insist(symlink(target, own) == 0, own);
+    return true;
+}
+
 static state fetch(const char *own, const trm_path_access *access)
 {
     struct stat about;
@@ -148,6 +164,8 @@ static state fetch(const char *own, const trm_path_access *access)
         return now;
     if (now != UNKNOWN && !(now == HOLE && wanted == COPY))
         unlink(own);
+    if (wanted == DIRECTORY && mirror_link(own))
+        return set_state(own, OWN);
     if (wanted == COPY && !(access->flags & O_TRUNC))
         note_copying(own);
     if (wanted == DIRECTORY)

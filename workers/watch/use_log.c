@@ -18,14 +18,16 @@
 #define FREE_STEPS 20000u
 #define STEP_SHARE_NS 2000000u /* of the attempt's time, for each further step */
 #define VALUES_KEPT_MAX 65536u
+#define SHEBANG_BYTES 256u
 #define TWO_VERSIONS 4u /* a value that no file has */
 
 typedef struct file {
     char *name, *path;
-    char *real;       /* NULL until it is needed */
-    trm_use before;   /* what the attempt has learnt of it, with is_input */
-    uint64_t listing; /* with is_listed */
-    bool is_input, is_listed;
+    char *real;             /* NULL until it is needed */
+    trm_use before;         /* what the attempt has learnt of it, with is_input */
+    uint64_t listing;       /* with is_listed */
+    uint64_t stepped_bytes; /* that it has written through descriptors for reading and writing */
+    bool is_input, is_listed, is_followed;
     bool is_written;
     bool is_own; /* its bytes are all the attempt's */
     bool is_read_back;
@@ -215,8 +217,18 @@ static void look_for_variables(const file *self, bool is_program)
         trm_named_variables_scan_file(self->path, self->before.value, is_program);
 }
 
+/* Fortran rewrites a sequential file whole, but only single records of one with direct access. */
+static bool is_rewritten(const file *self)
+{
+    struct stat about;
+    if (!self->stepped_bytes || has_read_old_bytes(self) || trm_shared_stat(self->path, true, &about) != 0)
+        return false;
+    return self->stepped_bytes >= (uint64_t)about.st_size;
+}
+
 static void note_read(file *self, bool is_private)
 {
+    self->is_own = self->is_own || is_rewritten(self);
     self->is_read_back |= self->is_written;
     check_company(self);
     if (self->is_own)
@@ -224,6 +236,9 @@ static void note_read(file *self, bool is_private)
     bool is_first = !has_read_old_bytes(self);
     if (!is_in_own_dir(self))
         learn(self, TRM_USE_READ);
+    if (is_private && has_read_old_bytes(self) &&
+        trm_leftovers_spoil(self->name, self->path, self->before.value))
+        stop(TRM_WATCH_SPOILT, self);
     bool may_be_foreign = !is_private && !self->is_written && (!self->is_input || self->before.stamp);
     if (may_be_foreign && trm_write_mark_is_foreign(real_of(self)))
         stop(TRM_WATCH_CONFLICT, self);
@@ -238,6 +253,38 @@ static void note_look(file *self, trm_use_kind kind)
                       (self->before.kind != TRM_USE_SOUGHT || (kind == TRM_USE_SOUGHT && self->before.value));
     if (!self->is_written && !knows_more && !is_in_own_dir(self))
         learn(self, kind);
+}
+
+/* After chdir or realpath, later calls name only the target. */
+static void note_link(file *self)
+{
+    if (self->is_followed || self->is_written || !self->is_input || !self->before.value)
+        return;
+    self->is_followed = true;
+    if (strcmp(real_of(self), self->path) == 0)
+        return;
+    trm_use use = look_now(self, TRM_USE_LINKED);
+    add_other(&use);
+}
+
+/* The system opens it without a call. */
+static void note_interpreter(const file *self)
+{
+    char line[PATH_BYTES] = "";
+    trm_path_access access = {.how = TRM_ACCESS_READ};
+    int fd = self->is_input && self->before.stamp ? trm_shared_open(self->path, 0) : -1;
+    if (fd < 0)
+        return;
+    trm_shared_read(fd, line, SHEBANG_BYTES, 0);
+    close(fd);
+    char *name = line + 2 + strspn(line + 2, " \t");
+    name[strcspn(name, " \t\n")] = 0;
+    if (strncmp(line, "#!", 2) != 0 ||
+        !trm_watched_path_join(&access, trm_watcher.of.world->launch_dir, name))
+        return;
+    trm_use_log_note(&access);
+    if (find(access.path))
+        look_for_variables(find(access.path), true);
 }
 
 static void note_listing(file *self)
@@ -264,6 +311,8 @@ static void note_write(file *self, bool replaces)
     bool is_created = !self->is_written && !exists(self);
     if (inside[0] != '/')
         trm_leftovers_note(inside, is_created);
+    if (inside[0] != '/' && !is_created && !self->is_written && (replaces || self->is_input))
+        trm_leftovers_note_change(inside, self->is_input ? self->before.value : 0);
     self->is_read_back |= has_read_old_bytes(self);
     self->is_own |= replaces || is_created;
     self->is_written = true;
@@ -344,7 +393,9 @@ void trm_use_log_note(const trm_path_access *access)
     case TRM_ACCESS_LINK:
     case TRM_ACCESS_EXECUTE:
         note_read(self, access->is_private);
-        look_for_variables(self, access->how == TRM_ACCESS_EXECUTE);
+        look_for_variables(self, access->how == TRM_ACCESS_EXECUTE || strstr(basename(self->path), ".so"));
+        if (access->how == TRM_ACCESS_EXECUTE)
+            note_interpreter(self);
         break;
     case TRM_ACCESS_LIST:
         note_listing(self);
@@ -365,6 +416,7 @@ void trm_use_log_note(const trm_path_access *access)
         break;
     default:
         note_look(self, TRM_USE_SOUGHT);
+        note_link(self);
         break;
     }
 }
@@ -386,7 +438,7 @@ static void assume_read(file *self)
     end_stepping(self);
 }
 
-void trm_use_log_step(const char *real, trm_access how)
+void trm_use_log_step(const char *real, trm_access how, uint64_t bytes)
 {
     uint64_t number = trm_int_map_get(&seen.by_real, trm_watcher_key(real));
     file *self = number ? seen.files.at[number - 1] : NULL;
@@ -395,7 +447,8 @@ void trm_use_log_step(const char *real, trm_access how)
     if (how == TRM_ACCESS_READ && (self->is_written || !has_read_old_bytes(self)))
         note_read(self, false);
     if (how == TRM_ACCESS_WRITE && !self->is_written)
-        note_write(self, !has_read_old_bytes(self));
+        note_write(self, false);
+    self->stepped_bytes += bytes;
     bool closes = how != TRM_ACCESS_READ && how != TRM_ACCESS_WRITE;
     if (closes && self->open_to_step > 1) {
         self->open_to_step--;

@@ -18,7 +18,8 @@ void trm_use_log_program(const char *path);
 /* Call it once for each stop. */
 bool trm_use_log_wants_step(void);
 /* `how` is TRM_ACCESS_READ or TRM_ACCESS_WRITE, and anything else for close. */
-void trm_use_log_step(const char *real, trm_access how);
+/* `bytes`: how many the call writes, if that is known. */
+void trm_use_log_step(const char *real, trm_access how, uint64_t bytes);
 
 /* Adds the uses of a saved state. */
 void trm_use_log_inherit(const uint8_t *uses, size_t len);

@@ -79,7 +79,9 @@ static bool is_under_any(const char *path, const char *const *dirs)
 static bool is_of_trireme(const char *path)
 {
     const trm_spec *spec = trm_watcher.of.spec;
-    const char *const dirs[] = {spec->state_dir ? spec->state_dir : "", spec->reuse.dir, NULL};
+    const char *const dirs[] = {spec->state_dir ? spec->state_dir : "",
+                                spec->reuse.output ? spec->reuse.output : spec->output_dir, spec->reuse.dir,
+                                NULL};
     return is_under_any(path, dirs) || strstr(path, "/" TRM_STATE_DIR_NAME "/") ||
            trm_watched_path_in_scratch(path);
 }

@@ -181,7 +181,8 @@ static void take_step(pid_t pid, const trm_stopped_call *call)
         return;
     }
     if (fd > STDERR_FILENO && read_link_of(path, pid, fd))
-        trm_use_log_step(path, how);
+        trm_use_log_step(path, how,
+                         call->number == SYS_write || call->number == SYS_pwrite64 ? call->argument[2] : 0);
 }
 
 /* ---- The loop ---- */

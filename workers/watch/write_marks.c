@@ -109,23 +109,41 @@ bool trm_write_mark_is_foreign(const char *real)
 
 /* ---- Leftovers ---- */
 
-void trm_leftovers_note(const char *name, bool is_created)
+/* With the key 0, it only renews the file's time. */
+static void append_key(uint64_t key)
 {
     static int fd = -1;
     static uint64_t touched_ns;
     const trm_watched_attempt *attempt = &trm_watcher.shared->attempt;
     char path[PATH_BYTES];
-    uint64_t key = trm_watcher_key(name), now_ns = trm_clock_now_ns();
-    if (!attempt->store[0] || (!is_created && now_ns < touched_ns + TOUCH_MS * TRM_NS_PER_MS))
+    uint64_t now_ns = trm_clock_now_ns();
+    if (!attempt->store[0] || (!key && now_ns < touched_ns + TOUCH_MS * TRM_NS_PER_MS))
         return;
     trm_fs_path(path, "%s/" CREATED_PREFIX "%016" PRIx64, attempt->store,
                 trm_watcher_key(attempt->host_store));
     TRM_FILE_CALL("write", path);
     if (fd < 0)
         fd = open(path, O_WRONLY | O_CREAT | O_APPEND, 0666);
-    if (!is_created || write(fd, &key, sizeof key) != sizeof key)
+    if (!key || write(fd, &key, sizeof key) != sizeof key)
         futimens(fd, NULL);
     touched_ns = now_ns;
+}
+
+void trm_leftovers_note(const char *name, bool is_created)
+{
+    append_key(is_created ? trm_watcher_key(name) : 0);
+}
+
+static uint64_t key_of_change(const char *name, uint64_t value)
+{
+    return trm_hash_text((trm_hash){value, 1}, name).low | 1;
+}
+
+void trm_leftovers_note_change(const char *name, uint64_t old_value)
+{
+    append_key(key_of_change(name, 0));
+    if (old_value)
+        append_key(key_of_change(name, old_value));
 }
 
 typedef struct leftovers {
@@ -155,15 +173,29 @@ static trm_status load_names(const char *name, void *context)
     return TRM_OK;
 }
 
-bool trm_leftovers_have(const char *name, const struct stat *about)
+static leftovers known;
+
+static bool has_key(uint64_t key)
 {
-    static leftovers known;
     const trm_reuse_dir store = {.fs = trm_fs_posix(), .path = trm_watcher.shared->attempt.store};
     if (!store.path[0])
         return false;
     if (!known.is_loaded)
         trm_reuse_list(&store, store.path, load_names, &known, NULL);
     known.is_loaded = true;
-    return trm_int_map_get(&known.names, trm_watcher_key(name)) &&
-           trm_file_stamp_of(about).mtime_ns <= known.until_ns;
+    return trm_int_map_get(&known.names, key);
+}
+
+bool trm_leftovers_have(const char *name, const struct stat *about)
+{
+    return has_key(trm_watcher_key(name)) && trm_file_stamp_of(about).mtime_ns <= known.until_ns;
+}
+
+bool trm_leftovers_spoil(const char *name, const char *path, uint64_t value)
+{
+    struct stat about;
+    name = trm_use_file_name(name);
+    if (!has_key(key_of_change(name, 0)) || has_key(key_of_change(name, value)))
+        return false;
+    return trm_shared_stat(path, true, &about) == 0 && trm_file_changed_ns(&about) <= known.until_ns;
 }

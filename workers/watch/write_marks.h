@@ -33,4 +33,10 @@ void trm_leftovers_note(const char *name, bool is_created);
 /* Whether a task has made this file, and nobody has changed it since tasks wrote there. */
 bool trm_leftovers_have(const char *name, const struct stat *about);
 
+/* Notes that a task changes a file that was there before, with its value (uses.h), or 0 if that is unknown.
+ */
+void trm_leftovers_note_change(const char *name, uint64_t old_value);
+/* Whether such a file is still as tasks have left it. */
+bool trm_leftovers_spoil(const char *name, const char *path, uint64_t value);
+
 #endif

@@ -97,14 +97,14 @@ static void count_work(trm_reuse_launch *self)
     trm_use_check_forget_changes(&self->check);
     for (uint32_t task = 0; task < self->keys.count; task++) {
         const trm_reuse_task *at = &self->stored.at[task];
-        bool is_unlisted = at->file && !at->list && !has_users_word;
+        bool is_unlisted = at->file && !at->list;
         self->with_state += at->has_state && !at->file;
         self->misplaced += !trm_reuse_task_has_work(at) && at->has_moved;
         if (!trm_reuse_task_has_work(at) && !at->has_moved && at->stale_list) {
             self->stale++;
             trm_use_check_judge(&self->check, at->stale_list);
         }
-        self->unlisted += is_unlisted && !at->is_own;
+        self->unlisted += is_unlisted && !at->is_own && !has_users_word;
         self->has_unlisted |= is_unlisted;
         self->awaits_check |= trm_reuse_task_needs_check(&self->stored, task);
         self->has_failed_check |= at->is_adopted && at->wall_ms <= self->stored.differed_ms;
@@ -316,6 +316,8 @@ static void say_source(const trm_reuse_launch *self)
 
 trm_status trm_reuse_launch_adopt(trm_reuse_launch *self, trm_err *err)
 {
+    if (self->has_failed_check && !trm_warning_is_allowed(&self->of.spec->warnings, "changed-result"))
+        return trm_err_set(err, TRM_EOUTPUT, TRM_CHANGED_RESULT_TEXT, trm_reuse_start_again(self->of.spec));
     trm_status status = TRM_OK;
     if (self->versions.present.has_work)
         status = trm_new_columns_find(&self->columns, self->note.version, err);

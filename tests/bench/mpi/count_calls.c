@@ -88,9 +88,9 @@ static ssize_t count_descriptor(int fd, int call, ssize_t amount)
     return amount;
 }
 
-static int open_counted(const char *path, int flags, mode_t mode)
+static int open_counted(int dir, const char *path, int flags, mode_t mode)
 {
-    int fd = (int)syscall(SYS_openat, AT_FDCWD, flags & O_DIRECTORY ? path : delayed(path), flags, mode);
+    int fd = (int)syscall(SYS_openat, dir, flags & O_DIRECTORY ? path : delayed(path), flags, mode);
     if (fd < 0) {
         count_path(path, OPENS, 1);
         return fd;
@@ -108,14 +108,25 @@ EXPORTED int open(const char *path, int flags, ...)
     if (flags & O_CREAT || (flags & O_TMPFILE) == O_TMPFILE)
         mode = va_arg(args, mode_t);
     va_end(args);
-    return open_counted(path, flags, mode);
+    return open_counted(AT_FDCWD, path, flags, mode);
+}
+
+EXPORTED int openat(int dir, const char *path, int flags, ...)
+{
+    mode_t mode = 0;
+    va_list args;
+    va_start(args, flags);
+    if (flags & O_CREAT || (flags & O_TMPFILE) == O_TMPFILE)
+        mode = va_arg(args, mode_t);
+    va_end(args);
+    return open_counted(dir, path, flags, mode);
 }
 
 /* _FORTIFY_SOURCE calls this if the flags are not constant. */
 EXPORTED int open_fortified(const char *path, int flags) __asm__("__open_2");
 int open_fortified(const char *path, int flags)
 {
-    return open_counted(path, flags, 0);
+    return open_counted(AT_FDCWD, path, flags, 0);
 }
 
 EXPORTED ssize_t read(int fd, void *out, size_t len)
@@ -135,17 +146,32 @@ EXPORTED ssize_t pwrite(int fd, const void *bytes, size_t len, off_t offset)
 
 EXPORTED int rename(const char *from, const char *to)
 {
-    return renameat(AT_FDCWD, from, AT_FDCWD, delayed(to));
+    return renameat(AT_FDCWD, from, AT_FDCWD, to);
+}
+
+EXPORTED int renameat(int from_dir, const char *from, int to_dir, const char *to)
+{
+    return (int)syscall(SYS_renameat2, from_dir, from, to_dir, delayed(to), 0);
 }
 
 EXPORTED int unlink(const char *path)
 {
-    return unlinkat(AT_FDCWD, delayed(path), 0);
+    return unlinkat(AT_FDCWD, path, 0);
+}
+
+EXPORTED int unlinkat(int dir, const char *path, int flags)
+{
+    return (int)syscall(SYS_unlinkat, dir, delayed(path), flags);
 }
 
 EXPORTED int mkdir(const char *path, mode_t mode)
 {
-    return mkdirat(AT_FDCWD, delayed(path), mode);
+    return mkdirat(AT_FDCWD, path, mode);
+}
+
+EXPORTED int mkdirat(int dir, const char *path, mode_t mode)
+{
+    return (int)syscall(SYS_mkdirat, dir, delayed(path), mode);
 }
 
 static int sync_counted(long call, int fd)

@@ -34,6 +34,28 @@ case_a_scratch_file_that_two_write_at_once_stops_the_job() {
     result_is 'a a b b'
 }
 
+case_the_remedy_works_for_a_file_that_the_command_names() {
+    three_files
+    map='cat job.in 2>/dev/null; cat >job.in; cat job.in'
+    stops_for job.in commands --map "$map" --executors 1
+    exits 0 commands --map "$map" --private-dir
+    result_is 'a b c'
+    exits 2 trireme run --map "$map" in --private-dir -o bytes
+    says 'add --task-records'
+}
+
+case_an_input_that_a_task_has_changed_must_be_restored() {
+    three_files
+    echo X >template
+    map='read -r f; sed -i s/X/$f/ template; cat template'
+    stops_for template commands --map "$map" --executors 1
+    exits 2 commands --map "$map" --private-dir
+    says "has changed 'template': restore"
+    echo X >template
+    exits 0 commands --map "$map" --private-dir
+    result_is 'a b c'
+}
+
 case_logs_and_names_of_their_own_are_no_conflict() {
     three_files
     kernel 'char own[16];

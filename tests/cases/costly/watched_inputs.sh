@@ -101,6 +101,55 @@ case_a_command_is_watched_with_its_children() {
     says '\$UNIT has changed'
 }
 
+case_a_link_that_a_task_has_entered_counts_by_its_target() {
+    echo a >in
+    mkdir -p one/sub two/sub && echo 1 >one/p && echo 2 >two/p
+    for private in '' --private-dir; do
+        ln -sfn one/sub now
+        exits 0 commands --map 'cd -P now; cat ../p' --overwrite $private
+        result_is 1
+        ln -sfn two/sub now
+        exits 3 commands --map 'cd -P now; cat ../p' $private
+        says "'now' has changed"
+    done
+}
+
+case_a_file_that_is_written_in_part_is_an_input() {
+    three_files
+    kernel 'char rest = 0;
+    int fd = open(line->data, O_RDWR);
+    say("%c", write(fd, "x", 1) == 1 && read(fd, &rest, 1) == 1 && rest != 10 ? rest : 45);'
+    exits 0 job
+    echo x5 >b
+    exits 0 job
+    computed b
+}
+
+case_a_programs_interpreter_and_unset_variable_count() {
+    echo a >in
+    own() { echo "char *getenv(const char *); int main(void) { return __builtin_puts(getenv(\"CUTOFF\") ? \"set\" : \"$1\") < 0; }" | ${CC:-cc} -x c - -o own; }
+    own 1
+    echo "#!$PWD/own" >script && chmod +x script
+    exits 0 commands --map ./script
+    own 2
+    exits 3 commands --map ./script
+    says "'own' has changed"
+    own 1
+    export CUTOFF=5
+    exits 3 commands --map ./script
+    says CUTOFF
+}
+
+case_a_file_that_a_command_names_counts_only_for_its_readers() {
+    three_files
+    map='read -r f; if [ $f = b ]; then cat b; else find . -name none; echo 0; fi'
+    exits 0 commands --map "$map"
+    echo 7 >b
+    exits 0 commands --map "$map"
+    says '1 task will run again'
+    result_is '0 0 7'
+}
+
 case_a_file_of_TRM_PATH_counts_by_content() {
     mkdir in && echo 1 >in/a && echo 2 >in/b
     kernel 'trm_emitf(task, "k", 1, "%s", slurp(line->data));' '.in = {{.map = map, .input = TRM_PATH, .task_records = 1}}'

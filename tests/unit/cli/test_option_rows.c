@@ -55,7 +55,7 @@ static uint64_t hash_of(const trm_spec *spec)
 static bool shapes_submission(const trm_spec *spec)
 {
     return spec->params_count || spec->records.csv || spec->skip_bytes || spec->rules_given || spec->pack ||
-           spec->partitions || spec->tasks || spec->split_bytes || spec->reuse.dir;
+           spec->partitions || spec->tasks || spec->split_bytes || trm_spec_names_store(spec);
 }
 
 static void only_options_of_the_result_make_another_job(void **state)

@@ -268,7 +268,7 @@ static void the_formats_change_only_with_their_versions(void **state)
         if (step < mapped - 1) /* the results of calls are in the machine's byte order */
             images = trm_crc32c(images, image.data, image.len - 4);
     }
-    assert_int_equal((uint64_t)commands << 32 | images, 0x1f60ffda1344a143);
+    assert_int_equal((uint64_t)commands << 32 | images, 0x29496a5b0c7d88bc);
     history[0].data[0]++;
     assert_int_equal(apply(&table, 0), TRM_EVERSION);
     image.data[4] = TRM_TABLE_VERSION_MIN - 1;

@@ -52,7 +52,7 @@ runtime_tests += tests/unit/runtime/test_diag
 runtime_tests += tests/unit/runtime/test_fs_calls
 tests_unit_runtime_test_fs_calls_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=pread,--wrap=pwrite,--wrap=read,--wrap=write \
 	-Wl,--wrap=open,--wrap=openat,--wrap=fstat,--wrap=ftruncate,--wrap=fallocate,--wrap=fcntl,--wrap=flock \
-	-Wl,--wrap=rename,--wrap=link,--wrap=unlink,--wrap=unlinkat,--wrap=mkdir,--wrap=fsync,--wrap=fdatasync \
+	-Wl,--wrap=renameat,--wrap=link,--wrap=unlink,--wrap=unlinkat,--wrap=mkdir,--wrap=mkdirat,--wrap=fsync,--wrap=fdatasync \
 	-Wl,--wrap=sync_file_range,--wrap=fdopendir,--wrap=lstat,--wrap=statvfs,--wrap=statfs,--wrap=geteuid,--wrap=trm_clock_now_ns
 runtime_tests += tests/unit/runtime/test_wal
 runtime_tests += tests/unit/runtime/test_wal_damage

@@ -55,6 +55,13 @@ static bool fails(const char *call)
     return true;
 }
 
+/* Without a directory, the call stands for the plain one (runtime/os/own_calls.h). */
+static bool fails_as(const char *call, const char *plain, int dir)
+{
+    bool is_plain = dir < 0 && sys.call && strcmp(sys.call, plain) == 0;
+    return fails(is_plain ? plain : call);
+}
+
 static int as_seen(int result, const char *path, struct stat *about)
 {
     if (result == 0 && sys.foreign && !strcmp(path, sys.foreign)) {
@@ -82,17 +89,21 @@ WRAP(ssize_t, pwrite, (int fd, const void *from, size_t n, off_t at), fd, from, 
 WRAP(ssize_t, read, (int fd, void *to, size_t n), fd, to, n)
 WRAP(ssize_t, write, (int fd, const void *from, size_t n), fd, from, sys.bytewise ? 3 : n)
 WRAP(int, open, (const char *path, int flags, mode_t mode), path, handle ? private(flags) : flags, mode)
-WRAP(int, openat, (int fd, const char *path, int flags, mode_t mode), fd, path, private(flags), mode)
+REPLACE(int, openat, (int fd, const char *path, int flags, mode_t mode),
+        fails_as("openat", "open", fd) ? -1 : __real_openat(fd, path, private(flags), mode))
 WRAP(int, fstat, (int fd, struct stat *about), fd, about)
 WRAP(int, ftruncate, (int fd, off_t len), fd, len)
 WRAP(int, fallocate, (int fd, int mode, off_t at, off_t len), fd, mode, at, len)
 WRAP(int, fcntl, (int fd, int what, void *lock), fd, what, lock)
 WRAP(int, flock, (int fd, int how), (__real_fcntl(fd, F_GETFL, NULL) & O_ACCMODE) ? fd : -1, how) /* as NFS */
-WRAP(int, rename, (const char *from, const char *to), from, to)
+REPLACE(int, renameat, (int at, const char *from, int to_at, const char *to),
+        fails("rename") ? -1 : __real_renameat(at, from, to_at, to))
 WRAP(int, link, (const char *from, const char *to), from, to)
 WRAP(int, unlink, (const char *path), path)
-WRAP(int, unlinkat, (int fd, const char *path, int flags), fd, path, flags)
+REPLACE(int, unlinkat, (int fd, const char *path, int flags),
+        fails_as("unlinkat", "unlink", fd) ? -1 : __real_unlinkat(fd, path, flags))
 WRAP(int, mkdir, (const char *path, mode_t mode), path, mode)
+REPLACE(int, mkdirat, (int at, const char *path, mode_t mode), fails("mkdir") ? -1 : __real_mkdirat(at, path, mode))
 REPLACE(int, fsync, (int fd), -fails("fsync"))
 REPLACE(int, fdatasync, (int fd), -fails("fdatasync"))
 REPLACE(int, sync_file_range, (int fd, off_t at, off_t len, unsigned how), -fails("sync_file_range"))

@@ -28,6 +28,11 @@ static char *name_of_case(const trm_executor_env *env)
 trm_status trm_private_files_begin(trm_executor_env *env, const trm_order *order, trm_err *err)
 {
     uint64_t seed;
+    bool has_one_source = env->metadata->sources_count == 1 && env->metadata->jobs_count == 1;
+    if (env->spec->private_dir && has_one_source && env->board->kind == TRM_STAGE_MAP &&
+        !is_asked(env, order))
+        return trm_err_set(err, TRM_EUSAGE,
+                           "--private-dir is for cases, but the input is cut by size: add --task-records N");
     if (!is_asked(env, order))
         return TRM_OK;
     if (!trm_is_watched(env))

@@ -108,3 +108,12 @@ bool trm_kernel_may_store(trm_kernel *self, const trm_spec *spec)
         return true;
     return trm_kernel_choose_cuts(self, spec, &(trm_err){0}) == TRM_OK && suits_default_store(self, spec);
 }
+
+void trm_kernel_leave_out_named_files(trm_kernel *self)
+{
+    if (!trm_metadata_stores_tasks(&self->metadata) || !trm_kernel_is_bundled(self))
+        return;
+    const uint64_t *share = dlsym(self->handle, "trm_private_named_share");
+    if (share)
+        self->metadata.maps_hash -= *share;
+}

@@ -200,5 +200,6 @@ trm_status trm_task_run(trm_executor_env *env, const trm_order *order, trm_repor
         return trm_err_set(err, TRM_EFENCED, "as a second attempt, it could write a file unnoticed");
     env->board->kind = env->stages->at[number].kind;
     env->board->number = trm_stages_number(env->stages, order->task);
-    return run_attempt(env, order, &env->stages->at[number], report, err);
+    const trm_stage stage = env->stages->at[number]; /* a driver moves the list */
+    return run_attempt(env, order, &stage, report, err);
 }

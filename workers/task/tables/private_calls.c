@@ -2,6 +2,7 @@
 #include "workers/task/tables/input_table.h"
 
 #include "jobs/trireme_private.h"
+#include "workers/task/task_watch.h"
 
 bool trm_private_has_rule(trm_task *task, const char *setting)
 {
@@ -45,4 +46,9 @@ void trm_private_count_pairs(trm_task *task, uint64_t pairs, uint64_t bytes)
     uint64_t *value = trm_attempt_of(task)->counters.value;
     value[TRM_COUNTER_MAP_RECORDS_OUT] += pairs;
     value[TRM_COUNTER_MAP_BYTES_OUT] += bytes;
+}
+
+bool trm_private_is_watched(trm_task *task)
+{
+    return trm_is_watched(trm_attempt_of(task)->env);
 }
