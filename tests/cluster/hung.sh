@@ -65,6 +65,13 @@ name='the input hangs for all ranks'
 hangs_midway '*' "$work/input" -n 3
 ends 5 && says "error: .*has not answered '[a-z]+ $work/input' for 8 s" && resumes
 
+name='a file that a task reads hangs under its watcher'
+rm -rf "$work/out" && echo 1 >"$work/model" && echo "cat '$work/model'" >"$work/reads" && hang '*' "$work/model"
+timeout -k 60 "$JOB_SECONDS" "$trireme" run -n 1 --executors 1 --io-timeout 3s --map "sh '$work/reads'" "$work/input" \
+    -o "$work/out" 2>"$work/err" &
+job=$!
+ends 5 && says "has not answered 'watch $work/model'" && { no_process_left || fail "$name" "$why"; } && pass "$name"
+
 name="the leader's log hangs"
 hangs_midway leader "$work/out/.trireme/log" -n 3
 ends 0 && says "no longer keeps a copy of the job's log: .*has not answered" && is_right

@@ -4,6 +4,7 @@
 #include "workers/watch/watcher.h"
 
 #include "runtime/os/descriptors.h"
+#include "runtime/os/file_calls.h"
 #include "runtime/os/shared_files.h"
 #include "workers/watch/named_variables.h"
 #include "workers/watch/private_dir.h"
@@ -144,6 +145,7 @@ static void take_row(pid_t pid, const trm_call_row *row, const trm_stopped_call 
     take_flags(&access, row, call, pid);
     if (!trm_watched_path_join(&access, base, name))
         return;
+    TRM_FILE_CALL("watch", access.path); /* which also covers its marks and copies in scratch */
     bool is_shared = trm_private_dir_resolve(&access);
     if (access.how == TRM_ACCESS_EXECUTE)
         take_command(pid, call->argument[row->path + 1], access.path);
@@ -180,9 +182,11 @@ static void take_step(pid_t pid, const trm_stopped_call *call)
     default:
         return;
     }
-    if (fd > STDERR_FILENO && read_link_of(path, pid, fd))
-        trm_use_log_step(path, how,
-                         call->number == SYS_write || call->number == SYS_pwrite64 ? call->argument[2] : 0);
+    if (fd <= STDERR_FILENO || !read_link_of(path, pid, fd))
+        return;
+    TRM_FILE_CALL("watch", path);
+    trm_use_log_step(path, how,
+                     call->number == SYS_write || call->number == SYS_pwrite64 ? call->argument[2] : 0);
 }
 
 /* ---- The loop ---- */
@@ -191,6 +195,7 @@ static void obey(trm_watch_command command)
 {
     trm_watch *shared = trm_watcher.shared;
     trm_writer out = {0};
+    TRM_FILE_CALL("list", "the files of a task");
     if (command == TRM_WATCH_INHERIT) {
         trm_use_log_inherit(shared->bytes, shared->len);
         return;
