@@ -84,7 +84,8 @@ ok "links in what is installed lead somewhere" links
     echo main             # of a program that only declares a job
     echo trm_command_main # of the `trireme` program, in no header for users
     echo trm_private_objects_loaded # likewise
-    grep -oh 'trm_private_[a-z_]*' "$top/jobs/trireme_private.h"
+    echo trm_private_variable_asked # likewise
+    grep -oh 'trm_private_[a-z_]*' "$top/jobs/trireme_private.h" | grep -v named_share # which a kernel defines
 } | sort -u >"$work/declared"
 nm -D --defined-only "$library" | awk '$2 != "A" { sub(/@.*/, "", $3); print $3 }' | sort >"$work/shown"
 

@@ -94,7 +94,7 @@ cd "$OLDPWD" || exit
 # Stops the job while its third reduce waits, and loses all runs. $command resumes it.
 interrupt() {
     rm -rf out again waits repeated
-    command="trireme run $* --tasks 4 --partitions 4 --checkpoints off --scratch scratch -o out"
+    command="trireme run $* --tasks 4 --partitions 4 --checkpoints off --same-process --unwatched --scratch scratch -o out"
     $command --executors 1 2>"$work/err" &
     job=$!
     await 'a reduce waits' test -e waits || wrong "$why"
