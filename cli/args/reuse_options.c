@@ -7,6 +7,7 @@
 #include "jobs/model/spec_memory.h"
 #include "jobs/reuse/launch_list.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -72,6 +73,7 @@ trm_status trm_reuse_options_apply(trm_options *self, trm_err *err)
     if (!spec->reuse.dir && !spec->reuse.is_default && !only_looks)
         return TRM_OK;
     trm_status status = spec->reuse.dir ? TRM_OK : name_default_store(self, err);
+    assert(status != TRM_OK || spec->reuse.dir);
     if (status == TRM_OK)
         status = check(self, err);
     if (status != TRM_OK)

@@ -4,6 +4,7 @@
 #include "jobs/model/names.h"
 #include "runtime/base/diag.h"
 
+#include <assert.h>
 #include <stdlib.h>
 
 #define PATH_BYTES TRM_FS_PATH_BYTES_MAX
@@ -111,6 +112,7 @@ static bool is_usable(const trm_reuse_tasks *self, uint32_t task, uint32_t list,
 
 static void take_result(trm_reuse_tasks *self, const found_result *found)
 {
+    assert(self->at);
     trm_reuse_task *known = &self->at[found->task];
     if (self->to_adopt && found->as.wall_ms <= trm_int_map_get(&self->left_out_ms, found->key))
         return;

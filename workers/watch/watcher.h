@@ -35,11 +35,7 @@ static inline _Noreturn void trm_watcher_stop(trm_watch_stop why, const char *pa
     _Exit(0);
 }
 
-static inline void trm_watcher_needs(bool has_memory)
-{
-    if (!has_memory)
-        _Exit(1);
-}
+#define trm_watcher_needs(has_memory) ((has_memory) ? (void)0 : _Exit(1))
 
 static inline uint64_t trm_watcher_key(const char *path)
 {

@@ -41,7 +41,6 @@ struct trm_checkpoints {
     uint64_t saved_ns;         /* when the last complete checkpoint began */
     trm_stage_set whole;       /* its stages; at first, all that the table has */
     phase phase;
-    bool has_unstored; /* some finished map is not in the job's store */
     bool has_new_data_set, keeps_progress;
     bool has_warned, has_warned_of_loss; /* since that checkpoint */
 
@@ -51,8 +50,9 @@ struct trm_checkpoints {
     survey unsaved;
     trm_output_ref *copied; /* room for unsaved.at_hand */
     uint32_t copied_count, proposed_count;
-    bool has_gaps;   /* it lacks some runs */
-    bool has_failed; /* it is given up, for lack of space or memory */
+    bool has_unstored; /* some finished map is not in the job's store, so there can be one */
+    bool has_gaps;     /* it lacks some runs */
+    bool has_failed;   /* it is given up, for lack of space or memory */
     uint64_t begun_ns;
     uint64_t recorded; /* job->checkpoints once the table has all proposed ones */
     trm_work *sweep;

@@ -4,6 +4,7 @@
 #include "runtime/base/clock.h"
 #include "runtime/base/diag.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -91,6 +92,7 @@ static void exchange_claims(trm_reuse_round *self)
 static trm_status accept_news(trm_reuse_round *self)
 {
     trm_writer uses = {0}, entries = {0};
+    assert(self->stored.at);
     for (size_t i = 0; i < self->news.count; i++) {
         uint32_t list = self->stored.at[self->news.at[i]].list;
         if (list)
