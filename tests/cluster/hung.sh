@@ -85,7 +85,7 @@ hangs_midway '*' "$work/scratch/trireme-" -n 1
 ends 5 && says "error: .*has not answered '[a-z ]+ $work/scratch/" && resumes
 
 name='the log hangs, and two ranks that have no copy of it could work'
-hangs_midway '*' "$work/out/.trireme/log" -n 3 --voters 1
+hangs_midway '*' "$work/out/.trireme/log" -n 3 --voters 1 --unwatched # or executors would meet the fence there first
 ends 5 && says "error: .*has not answered '[a-z ]+ $work/out/.trireme/log" && resumes
 
 name='scratch hangs for one rank from the start'
