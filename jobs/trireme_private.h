@@ -44,7 +44,7 @@ static inline void trm_add_traits(uint32_t bits)
 
 /* Whether the job has a NAME=VALUE of --rule. It is too slow to call for each record. */
 TRM_API bool trm_private_has_rule(trm_task *task, const char *setting);
-/* Whether Trireme sees which files the task reads. */
+/* Whether the job has cases whose files Trireme watches one by one. */
 TRM_API bool trm_private_is_watched(trm_task *task);
 /* The kernel of --map defines it: what the files that its commands name add to its parameter `maps`. */
 extern __attribute__((visibility("default"))) uint64_t trm_private_named_share;

@@ -5,14 +5,16 @@
  *   steps     gets a line for each step of any executor, with its process id
  *   allowed   step N, counted from 1, waits while this file exists and has fewer than N bytes
  *
- * Ranks are never held, so heartbeats, elections and copies go on. */
+ * The watcher sees neither. Ranks are never held, so heartbeats, elections and copies go on. */
 #include "config.h" /* system extensions, before any header of the system */
 
 #undef _FORTIFY_SOURCE /* it would define recv */
 
+#include "runtime/os/own_calls.h"
 #include "workers/executor/pool_wire.h"
 
 #include <fcntl.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -34,9 +36,11 @@ static bool is_executor(void)
 }
 
 /* Returns the step's number. Appends are atomic, so no two steps get the same. */
-static off_t record_step(int gate)
+static off_t record_step(const char *gate)
 {
-    int steps = openat(gate, "steps", O_WRONLY | O_APPEND | O_CLOEXEC);
+    char path[PATH_MAX];
+    snprintf(path, sizeof path, "%s/steps", gate);
+    int steps = openat(trm_own_at(path), path, O_WRONLY | O_APPEND | O_CLOEXEC);
     if (steps < 0 || dprintf(steps, "%*d\n", LINE_BYTES - 1, (int)getpid()) != LINE_BYTES)
         abort();
     off_t step = lseek(steps, 0, SEEK_CUR) / LINE_BYTES;
@@ -44,11 +48,13 @@ static off_t record_step(int gate)
     return step;
 }
 
-static void await_turn(int gate, off_t step)
+static void await_turn(const char *gate, off_t step)
 {
+    char path[PATH_MAX];
+    snprintf(path, sizeof path, "%s/allowed", gate);
     for (unsigned i = 0; i < POLLS_MAX; i++) {
         struct stat allowed;
-        if (fstatat(gate, "allowed", &allowed, 0) != 0 || allowed.st_size >= step)
+        if (fstatat(trm_own_at(path), path, &allowed, 0) != 0 || allowed.st_size >= step)
             return;
         usleep(POLL_US);
     }
@@ -58,11 +64,8 @@ static void await_turn(int gate, off_t step)
 static void pass_gate(void)
 {
     const char *path = getenv("TRM_TASK_GATE");
-    if (!path)
-        return;
-    int gate = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    await_turn(gate, record_step(gate));
-    close(gate);
+    if (path)
+        await_turn(path, record_step(path));
 }
 
 __attribute__((visibility("default"))) ssize_t recv(int fd, void *bytes, size_t room, int flags)

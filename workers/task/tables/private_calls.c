@@ -50,5 +50,6 @@ void trm_private_count_pairs(trm_task *task, uint64_t pairs, uint64_t bytes)
 
 bool trm_private_is_watched(trm_task *task)
 {
-    return trm_is_watched(trm_attempt_of(task)->env);
+    const trm_executor_env *env = trm_attempt_of(task)->env;
+    return trm_is_watched(env) && (trm_metadata_stores_tasks(env->metadata) || env->spec->private_dir);
 }
