@@ -32,7 +32,7 @@ uses() {
     echo "exec hold_gpus $(echo "$1" | wc -w) CUDA_VISIBLE_DEVICES '\$SLURMD_NODENAME:\$CUDA_VISIBLE_DEVICES'" >hold
     case $3 in
     *' each'*) batch "$2" "$3 --gpus 1 -o out sh hold :::: in" ;;
-    *) batch "$2" "$3 --gpus 1 --split-size 3 --speculate off --map 'sh hold' in -o out" ;;
+    *) batch "$2" "$3 --gpus 1 --split-size 3 --speculate off --unwatched=arrived --map 'sh hold' in -o out" ;;
     esac
     got=$(parts out | sort -u | xargs)
     [ "$got" = "$1" ] || wrong "$2, $3: '$got', not '$1'"
