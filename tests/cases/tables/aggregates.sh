@@ -136,7 +136,7 @@ static int map(trm_task *task, const trm_record *line)
 TRM_JOB(spare, .in = {{.map = map, .value = "u", .fold = trm_sum}});
 END
     echo one >text
-    set -- trireme run ./spare.so text --executors 1
+    set -- trireme run ./spare.so text --executors 1 --unwatched=FAIL
     for memory in 2G:32 400M:32 100M:4; do
         exits 1 env FAIL=1 "$@" -o "out${memory%:*}" --memory 800M
         exits 0 "$@" -o "out${memory%:*}" --memory "${memory%:*}"
