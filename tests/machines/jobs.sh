@@ -47,7 +47,7 @@ rdma_bytes() { for_each "$nodes" on 'tc -s qdisc show dev eth0' | awk '/netem/ {
 # ---- A job of 12 maps, of which the last six wait at a gate. A listing is never stale. ----
 
 at_gate='until touch gate/waits; ls gate | grep -q open; do sleep 3; done'
-gated="--tasks 12 --speculate off --map 'cat; [ \$TRIREME_TASK -lt 6 ] || $at_gate' --reduce count in -o out"
+gated="--unwatched=gate --tasks 12 --speculate off --map 'cat; [ \$TRIREME_TASK -lt 6 ] || $at_gate' --reduce count in -o out"
 
 close_gate() { on head 'mkdir gate; seq 1200 >in'; }
 await_gate() { await '[ -e gate/waits ] && grep -qs "\"event\":\"task\"" out/.trireme/events.jsonl'; }

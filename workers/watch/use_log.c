@@ -430,10 +430,12 @@ static void end_stepping(file *self)
     trm_int_map_remove(&seen.by_real, trm_watcher_key(self->real));
 }
 
-/* Another thread, or a copy of the descriptor, may have read it unseen. */
+/* Another thread, or a copy of the descriptor, may have read it unseen. A lock file has nothing to read. */
 static void assume_read(file *self)
 {
-    if (!has_read_old_bytes(self))
+    struct stat about;
+    bool is_empty = trm_shared_stat(self->path, true, &about) == 0 && !about.st_size;
+    if (!has_read_old_bytes(self) && !is_empty)
         note_read(self, false);
     end_stepping(self);
 }

@@ -61,6 +61,7 @@ case_logs_and_names_of_their_own_are_no_conflict() {
     kernel 'char own[16];
     sprintf(own, "%s.tmp", line->data);
     spill("log", "a", "x"), spill("unread", "w", "x"), spill(own, "w", line->data);
+    close(open("lock", O_RDWR | O_CREAT, 0666));
     say("%s", slurp(own));'
     exits 0 job
     echo d >>in

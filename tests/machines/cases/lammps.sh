@@ -1,7 +1,7 @@
 # shellcheck shell=bash disable=SC2154,SC2016,SC2086
 # A LAMMPS sweep keeps a trajectory for each record, although machines lose their power. The kernel is that of tests/libraries.
 
-sweep="$mpirun run --strict --speculate off /opt/lammps/kernel.so cases -p 'gate=$at_gate' -o out"
+sweep="$mpirun run --unwatched=gate --strict --speculate off /opt/lammps/kernel.so cases -p 'gate=$at_gate' -o out"
 
 # The real machine compiles. The guests get the libraries that they lack, and compute the reference themselves,
 # because their processor may round differently.

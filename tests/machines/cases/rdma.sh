@@ -4,7 +4,7 @@
 ucx_gives_up_seconds=35 # its default for UD is 30, and RC gives up sooner
 
 # Two thirds of its 12 MB cross the network. The reduces wait at the gate.
-shuffling="--tasks 12 --partitions 3 --compress none --speculate off --map cat --reduce 'cat; $at_gate' in -o out"
+shuffling="--unwatched=gate --tasks 12 --partitions 3 --compress none --speculate off --map cat --reduce 'cat; $at_gate' in -o out"
 
 has_sent() { [ "$(rdma_bytes)" -ge "$1" ]; }
 
