@@ -9,6 +9,11 @@
 # shellcheck source=tests/cluster/lib.sh
 . "${srcdir:-.}/tests/cluster/lib.sh"
 plain_file_system
+case $0 in # a leak check keeps the watcher out
+*/costly/* | */values/* | */farm/map_commands.sh | */farm/named.sh | */inputs/paths.sh)
+    export ASAN_OPTIONS="${ASAN_OPTIONS:-}:detect_leaks=0"
+    ;;
+esac
 mkdir "$work/bin"
 ln -s "$trireme" "$work/bin/trireme"
 PATH=$work/bin:$PATH
