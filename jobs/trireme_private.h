@@ -47,7 +47,7 @@ TRM_API bool trm_private_has_rule(trm_task *task, const char *setting);
 /* Whether the job has cases whose files Trireme watches one by one. */
 TRM_API bool trm_private_is_watched(trm_task *task);
 /* The kernel of --map defines it: what the files that its commands name add to its parameter `maps`. */
-extern __attribute__((visibility("default"))) uint64_t trm_private_named_share;
+__attribute__((visibility("default"))) uint64_t trm_private_named_share(void);
 /* Whether the first rows of two columns, of sources 0 and 1 that are text, have a value in common. Always
  * false in a stored job that began without this comparison. It reads files, so call it in `setup`. */
 TRM_API bool trm_private_columns_meet(trm_task *task, const uint32_t column[2]);

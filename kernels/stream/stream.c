@@ -349,7 +349,12 @@ static uint64_t sum_task_files(bool reducing, bool by_content)
     return sum_files(used, by_content);
 }
 
-uint64_t trm_private_named_share;
+static uint64_t named_share;
+
+uint64_t trm_private_named_share(void)
+{
+    return named_share;
+}
 
 /* Leaves out a --reduce command and the files that it names, so that they can be corrected. */
 static uint64_t sum_maps(bool with_files)
@@ -452,7 +457,7 @@ static const char *configure(trm_job *job)
     }
     files = files_content[true];
     maps = sum_maps(true);
-    trm_private_named_share = maps - sum_maps(false);
+    named_share = maps - sum_maps(false);
     return NULL;
 }
 

@@ -113,7 +113,8 @@ void trm_kernel_leave_out_named_files(trm_kernel *self)
 {
     if (!trm_metadata_stores_tasks(&self->metadata) || !trm_kernel_is_bundled(self))
         return;
-    const uint64_t *share = dlsym(self->handle, "trm_private_named_share");
+    uint64_t (*share)(void);
+    *(void **)&share = dlsym(self->handle, "trm_private_named_share");
     if (share)
-        self->metadata.maps_hash -= *share;
+        self->metadata.maps_hash -= share();
 }
