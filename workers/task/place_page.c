@@ -33,6 +33,10 @@ static size_t all_bytes(void)
     return 2 * page_bytes() + sizeof(trm_attempt);
 }
 
+/* LeakSanitizer, which a kernel may bring, looks for pointers only in the memory that it knows. */
+void trm_add_leak_root(const void *begin, size_t len) __asm__("__lsan_register_root_region")
+    __attribute__((weak));
+
 trm_attempt *trm_place_page_create(void)
 {
     const int both = PROT_READ | PROT_WRITE;
@@ -49,6 +53,8 @@ trm_attempt *trm_place_page_create(void)
     }
     trm_attempt *self = (trm_attempt *)(void *)(all + 2 * page - offsetof(trm_task, source));
     self->place.alias = alias;
+    if (trm_add_leak_root)
+        trm_add_leak_root(all, all_bytes());
     return self;
 }
 
