@@ -4,6 +4,7 @@
 #include "jobs/reuse/job_uses.h"
 
 #include "jobs/model/identity/version_files.h"
+#include "jobs/reuse/created_names.h"
 #include "jobs/reuse/reuse_dir.h"
 #include "runtime/os/shared_files.h"
 
@@ -95,16 +96,18 @@ trm_status trm_job_uses_load(trm_use_check *check, trm_fs *fs, const char *state
 
 /* ---- The world ---- */
 
-trm_status trm_use_world_open(trm_use_world *self, const char *exempt, trm_fs *fs, const char *run_store,
+trm_status trm_use_world_open(trm_use_world *self, const trm_spec *spec, trm_fs *fs, const char *run_store,
                               trm_err *err)
 {
     char path[PATH_BYTES];
     uint8_t *bytes = NULL;
     size_t len = 0;
     char *dir = malloc(PATH_BYTES);
-    *self = (trm_use_world){.launch_dir = dir, .exempt = exempt};
-    if (!dir)
+    *self = (trm_use_world){.launch_dir = dir, .exempt = spec->unwatched.names, .spec = spec};
+    self->created = calloc(1, sizeof *self->created);
+    if (!dir || !self->created)
         return trm_err_set(err, TRM_ENOMEM, "no memory for the working directory");
+    self->created->spec = spec;
     if (!getcwd(dir, PATH_BYTES))
         return trm_err_errno(err, TRM_EIO, errno, "cannot find the working directory");
     trm_status status = TRM_ELOST;
@@ -125,5 +128,8 @@ void trm_use_world_close(trm_use_world *self)
 {
     free((char *)(uintptr_t)self->launch_dir);
     trm_writer_close(&self->variables);
-    self->launch_dir = NULL;
+    if (self->created)
+        trm_created_names_close(self->created);
+    free(self->created);
+    *self = (trm_use_world){0};
 }

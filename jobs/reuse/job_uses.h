@@ -7,6 +7,7 @@
 #ifndef TRM_JOBS_REUSE_JOB_USES_H
 #define TRM_JOBS_REUSE_JOB_USES_H
 
+#include "jobs/model/spec.h"
 #include "jobs/reuse/use_check.h"
 
 /* Set `fs`, `state_dir` and `id`, and zero the rest. */
@@ -26,8 +27,8 @@ void trm_job_uses_close(trm_job_uses *self);
 trm_status trm_job_uses_load(trm_use_check *check, trm_fs *fs, const char *state_dir, trm_err *err);
 
 /* Fills a world for this process's working directory, with the variables of the executors of `run_store`,
- * or its own if that is "" or has none. Borrows `exempt`. Close it in any case. */
-trm_status trm_use_world_open(trm_use_world *self, const char *exempt, trm_fs *fs, const char *run_store,
+ * or its own if that is "" or has none. Borrows `spec`. Close it in any case. */
+trm_status trm_use_world_open(trm_use_world *self, const trm_spec *spec, trm_fs *fs, const char *run_store,
                               trm_err *err);
 void trm_use_world_close(trm_use_world *self);
 

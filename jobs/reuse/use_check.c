@@ -3,6 +3,7 @@
 
 #include "jobs/reuse/use_check.h"
 
+#include "jobs/reuse/listings.h"
 #include "runtime/base/clock.h"
 #include "runtime/os/shared_files.h"
 
@@ -46,10 +47,8 @@ static void note_write(trm_use_check *self, const trm_checked_use *known, const 
                        uint64_t task)
 {
     const trm_use *use = &known->use;
-    const char *name = trm_use_file_name(use->name), *slash = strrchr(name, '/');
+    const char *name = trm_use_file_name(use->name);
     note_once(self, &self->written, key_of_file(use), about->stage + 1ull);
-    if (slash)
-        note_once(self, &self->written, hash_name(name, (size_t)(slash - name), 0, 0), SEVERAL);
     if (!about->began_us || trm_use_is_exempt(&self->world, use))
         return;
     if (use->stamp)
@@ -194,6 +193,16 @@ static void sweep_file(trm_use_check *self, const trm_file_writing *first, const
             self->lists.at[at->list - 1].clash = at->name;
 }
 
+/* A file that several tasks write is a log, and nobody's result. */
+static void find_superseded(trm_use_check *self, const trm_file_writing *first, const trm_file_writing *end)
+{
+    for (const trm_file_writing *at = first; at < end; at++)
+        if (at->task != first->task)
+            return;
+    for (const trm_file_writing *at = first; at < end && at->began_us < end[-1].began_us; at++)
+        self->lists.at[at->list - 1].is_superseded = true;
+}
+
 static void sweep(trm_use_check *self)
 {
     if (self->swept == self->writings.count || self->lacks_memory)
@@ -205,6 +214,7 @@ static void sweep(trm_use_check *self)
         while (end < self->swept && all[end].file == all[first].file)
             end++;
         sweep_file(self, all + first, all + end);
+        find_superseded(self, all + first, all + end);
     }
 }
 
@@ -245,9 +255,10 @@ static bool is_left_out(const trm_use_check *self, const trm_checked_use *known)
     case TRM_USE_SOUGHT:
         return stage || self->is_running;
     case TRM_USE_LOOKED:
-    case TRM_USE_LISTED:
     case TRM_USE_LINKED:
         return stage;
+    case TRM_USE_LISTED:
+        return false;
     default:
         return self->is_running;
     }
@@ -262,7 +273,9 @@ static bool is_as_it_was(trm_use_check *self, const trm_use *use)
         trm_shared_refresh_above(&self->refreshed,
                                  name[0] == '/' ? name
                                                 : trm_fs_path(path, "%s/%s", self->world.launch_dir, name));
-    return trm_use_holds(use, &self->world);
+    if (trm_use_holds(use, &self->world))
+        return true;
+    return use->kind == TRM_USE_LISTED && trm_listing_is_spoilt(&self->world, name);
 }
 
 static trm_use_verdict judge_use(trm_use_check *self, trm_checked_use *known)
@@ -278,7 +291,7 @@ static trm_use_verdict judge_use(trm_use_check *self, trm_checked_use *known)
 
 static trm_use_verdict judge_own_uses(trm_use_check *self, const trm_checked_list *list)
 {
-    trm_use_verdict worst = TRM_USES_HOLD;
+    trm_use_verdict worst = list->is_superseded ? TRM_USES_CHANGED : TRM_USES_HOLD;
     if (list->clash || (list->parent && !parent_of(self, list)))
         return TRM_USES_CONFLICT;
     for (uint32_t i = 0; i < list->count; i++) {
@@ -333,6 +346,8 @@ static void say_use(const trm_use *use, char *out, size_t room)
     else if (use->kind == TRM_USE_FOUND)
         snprintf(out, room, "the '%.100s' of $%.*s", name + strcspn(name, "=") + !!strchr(name, '='),
                  (int)strcspn(name, "="), name);
+    else if (use->kind == TRM_USE_LISTED)
+        snprintf(out, room, "the list of files in '%.150s'", name);
     else if (use->kind == TRM_USE_LOCATION)
         snprintf(out, room, "the working directory");
     else

@@ -5,8 +5,9 @@
  * if one has read what the other has left in a file, or if both wrote a file at the same time and one read
  * it.
  *
- * What the job itself writes is no input: a name that some task writes counts for those that only sought it
- * or listed its directory, and for other stages, as unchanged.
+ * What the job itself writes is no input: a name that some task writes counts as unchanged for those that
+ * only sought it, and for other stages. A list whose files a later attempt of its task has replaced counts as
+ * changed.
  *
  * The job *relies* on the lists of its own life, and on those that it has accepted. Functions that compare
  * block. Lists have numbers from 1. */
@@ -37,7 +38,8 @@ typedef struct trm_checked_list {
     uint32_t stage, users;
     uint8_t verdict;
     bool is_relied_on;
-    const char *clash; /* a file that another task wrote while this one needed it; or NULL */
+    bool is_superseded; /* a later attempt of its task has written one of its files */
+    const char *clash;  /* a file that another task wrote while this one needed it; or NULL */
 } trm_checked_list;
 
 typedef struct trm_file_writing {

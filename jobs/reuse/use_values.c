@@ -3,12 +3,16 @@
 
 #include "jobs/reuse/uses.h"
 
+#include "jobs/model/names.h"
+#include "jobs/model/spec.h"
+#include "jobs/reuse/listings.h"
 #include "runtime/base/clock.h"
 #include "runtime/host/variables.h"
 #include "runtime/os/file_calls.h"
 #include "runtime/os/file_changes.h"
 #include "runtime/os/shared_files.h"
 
+#include <fnmatch.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -97,6 +101,23 @@ bool trm_use_is_exempt(const trm_use_world *world, const trm_use *use)
     return false;
 }
 
+bool trm_use_is_never_data(const trm_use_world *world, const char *path)
+{
+    /* Of Python, Open MPI 4 and 5, and Java. */
+    static const char *const of_others[] = {"*/__pycache__*", "*/ompi.*.[0-9]*", "*/prte.*.[0-9]*",
+                                            "*/hsperfdata_*"};
+    const trm_spec *spec = world->spec;
+    const char *const own[] = {spec->state_dir, spec->output_dir, spec->reuse.output, spec->reuse.dir,
+                               spec->result};
+    for (size_t i = 0; i < sizeof own / sizeof own[0]; i++)
+        if (own[i] && trm_path_is_under(path, own[i]))
+            return true;
+    for (size_t i = 0; i < sizeof of_others / sizeof of_others[0]; i++)
+        if (fnmatch(of_others[i], path, 0) == 0)
+            return true;
+    return strstr(path, "/" TRM_STATE_DIR_NAME "/");
+}
+
 bool trm_use_search(char *out, const trm_use_world *world, const char *name)
 {
     char variable[32], path[PATH_BYTES];
@@ -183,24 +204,6 @@ static void renew_file(trm_use *self, const char *path)
     close(fd);
 }
 
-/* An editor's swap files and backups, and Python's cache, are no data. */
-static trm_status add_name(const char *name, void *sum)
-{
-    if (name[0] != '.' && name[strlen(name) - 1] != '~' && strcmp(name, "__pycache__") != 0)
-        *(uint64_t *)sum += trm_hash_text((trm_hash){0}, name).low;
-    return TRM_OK;
-}
-
-static uint64_t hash_names(const char *path)
-{
-    char inside[PATH_BYTES];
-    trm_fs *fs = trm_fs_posix();
-    uint64_t sum = 0;
-    trm_fs_refresh(fs, path, NULL);
-    trm_fs_path(inside, "%s/.", path); /* the listing would not follow a link */
-    return fs->ops->list(fs, inside, add_name, &sum, NULL) == TRM_OK ? sum | 1 : 0;
-}
-
 static uint64_t hash_target(const char *path, const trm_use_world *world)
 {
     char real[PATH_BYTES], name[PATH_BYTES];
@@ -217,6 +220,7 @@ void trm_use_renew(trm_use *self, const trm_use_world *world)
 {
     char room[PATH_BYTES];
     struct stat about;
+    trm_listing listing;
     const char *path = path_of(room, world, self->name), *text;
     switch (self->kind) {
     case TRM_USE_READ:
@@ -232,7 +236,8 @@ void trm_use_renew(trm_use *self, const trm_use_world *world)
         self->value = trm_shared_stat(path, true, &about) == 0;
         break;
     case TRM_USE_LISTED:
-        self->value = hash_names(path);
+        listing = trm_listing_take(world, self->name, path);
+        self->value = self->stamp == TRM_LISTING_WITH_LOGS ? listing.with_logs : listing.value;
         break;
     case TRM_USE_LINKED:
         self->value = hash_target(path, world);

@@ -15,6 +15,7 @@
 #include "runtime/base/bytes.h"
 #include "runtime/base/siphash.h"
 
+#include <string.h>
 #include <sys/stat.h>
 
 #define TRM_USES_BYTES_MAX (32u << 20)      /* of a list */
@@ -30,7 +31,7 @@ typedef enum trm_use_kind {
     TRM_USE_UPDATED,  /* the same, but it then wrote the file; `stamp` is the value that it has left */
     TRM_USE_LOOKED,   /* the attributes of a file, as Python does before it takes a compiled module */
     TRM_USE_SOUGHT,   /* whether a name exists: 1 or 0 */
-    TRM_USE_LISTED,   /* the names in a directory, but for hidden ones */
+    TRM_USE_LISTED,   /* the names in a directory (listings.h) */
     TRM_USE_LINKED,   /* where a name with a symbolic link leads */
     TRM_USE_VARIABLE,
     TRM_USE_FOUND,    /* where a search path leads for a name, as in "PATH=xtb" */
@@ -81,6 +82,8 @@ typedef struct trm_use_world {
     const char *launch_dir;
     trm_writer variables; /* from trm_use_variables_describe */
     const char *exempt;   /* as spec->unwatched.names */
+    const struct trm_spec *spec;
+    struct trm_created_names *created;
 } trm_use_world;
 
 /* Appends a table of this process's environment. Only search paths can be read from it. */
@@ -90,6 +93,14 @@ bool trm_use_variable_counts(const char *name);
 /* Returns its entry's value in the table, or NULL. */
 const char *trm_use_variable_find(const trm_use_world *world, const char *name);
 bool trm_use_is_exempt(const trm_use_world *world, const trm_use *use);
+/* Whether an absolute path belongs to Trireme, or to a runtime system's cache or session. */
+bool trm_use_is_never_data(const trm_use_world *world, const char *path);
+
+static inline bool trm_path_is_under(const char *path, const char *dir)
+{
+    size_t len = strlen(dir);
+    return len && strncmp(path, dir, len) == 0 && (!path[len] || path[len] == '/');
+}
 
 /* The variables for which TRM_USE_FOUND is noted; NULL ends them. */
 extern const char *const trm_use_search_paths[];

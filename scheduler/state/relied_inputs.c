@@ -57,7 +57,7 @@ static trm_status judge(trm_use_check *check, trm_err *err)
 static trm_status compare(trm_use_check *check, const trm_spec *spec, const char *state_dir,
                           const char *run_store, trm_fs *fs, trm_err *err)
 {
-    trm_status status = trm_use_world_open(&check->world, spec->unwatched.names, fs, run_store, err);
+    trm_status status = trm_use_world_open(&check->world, spec, fs, run_store, err);
     if (status == TRM_OK && spec->reuse.dir)
         status = load_stored(check, spec, state_dir, fs, err);
     if (status == TRM_OK)

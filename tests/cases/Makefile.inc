@@ -23,6 +23,7 @@ cluster_scripts += tests/cases/costly/exits.sh tests/cases/costly/new_process.sh
 cluster_scripts += tests/cases/costly/kept_files.sh tests/cases/costly/saved_files.sh
 cluster_scripts += tests/cases/costly/reuse.sh tests/cases/costly/reuse_versions.sh tests/cases/costly/reuse_launches.sh
 cluster_scripts += tests/cases/costly/default_store.sh tests/cases/costly/watched_inputs.sh
+cluster_scripts += tests/cases/costly/watched_listings.sh
 cluster_scripts += tests/cases/costly/conflicts.sh tests/cases/costly/unwatched.sh
 EXTRA_DIST += tests/cases/costly/reuse_lib.sh tests/cases/costly/watch_lib.sh
 cluster_scripts += tests/cases/costly/names.sh tests/cases/costly/new_columns.sh tests/cases/costly/saved_lists.sh

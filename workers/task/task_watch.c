@@ -43,7 +43,7 @@ trm_status trm_task_watch_open(trm_task_watch **out, const trm_spec *spec, const
     *out = NULL;
     if (!has_user_code(spec))
         return TRM_OK;
-    trm_status status = trm_use_world_open(&self.world, spec->unwatched.names, trm_fs_posix(), "", err);
+    trm_status status = trm_use_world_open(&self.world, spec, trm_fs_posix(), "", err);
     if (status != TRM_OK)
         return status;
     trm_writer *variables = &self.world.variables;
@@ -144,7 +144,7 @@ void trm_task_watch_begin(trm_executor_env *env, const trm_order *order)
     attempt->stage = order->has_key ? TRM_USE_STAGE_STORED : trm_stages_find(env->stages, order->task) + 1;
     attempt->is_second = order->is_second;
     copy_path(attempt->host_store, trm_executor_host_store(env));
-    copy_path(attempt->store, env->metadata->rows_crc ? env->spec->reuse.dir : "");
+    attempt->has_store = trm_metadata_stores_tasks(env->metadata);
     self->shared->names_task = self->shared->names_file = false;
     self->shared->company[0] = 0;
     self->list = (trm_use_list){.began_us = trm_clock_wall_us(), .stage = attempt->stage};

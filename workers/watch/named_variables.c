@@ -143,6 +143,21 @@ void trm_named_variables_scan_file(const char *path, uint64_t value, bool is_pro
     add_all((const char *)known.found.data + trm_int_map_get(&known.scanned, key) - 1);
 }
 
+/* ---- Those of the C library ---- */
+
+void trm_named_variables_add_locale(void)
+{
+    add_all("LANG\0LC_ALL\0LC_COLLATE\0LC_CTYPE\0LC_NUMERIC\0LC_TIME\0");
+}
+
+void trm_named_variables_note_path(const char *path)
+{
+    if (strcmp(path, "/etc/localtime") == 0 || strstr(path, "/zoneinfo/"))
+        add("TZ");
+    if (trm_path_is_under(path, "/usr/lib/locale"))
+        trm_named_variables_add_locale();
+}
+
 /* ---- The uses ---- */
 
 bool trm_named_variables_describe(trm_writer *out, bool forgets)

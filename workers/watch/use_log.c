@@ -3,10 +3,12 @@
 
 #include "workers/watch/use_log.h"
 
+#include "jobs/reuse/listings.h"
 #include "runtime/base/array.h"
 #include "runtime/base/clock.h"
 #include "runtime/os/file_calls.h"
 #include "runtime/os/shared_files.h"
+#include "workers/watch/launch_listing.h"
 #include "workers/watch/named_variables.h"
 #include "workers/watch/write_marks.h"
 
@@ -29,7 +31,8 @@ typedef struct file {
     uint64_t stepped_bytes; /* that it has written through descriptors for reading and writing */
     bool is_input, is_listed, is_followed;
     bool is_written;
-    bool is_own; /* its bytes are all the attempt's */
+    bool is_created; /* its name was new */
+    bool is_own;     /* its bytes are all the attempt's */
     bool is_read_back;
     bool is_unique;        /* it was made exclusively, as a temporary file is */
     bool is_copy_updated;  /* in the private directory */
@@ -177,6 +180,7 @@ static void note_searches(const char *variable, const char *path)
 void trm_use_log_program(const char *path)
 {
     seen.has_programs = true;
+    trm_named_variables_add_locale();
     trm_watcher.shared->is_touched = 1;
     note_searches(trm_use_search_paths[0], path);
 }
@@ -291,7 +295,7 @@ static void note_listing(file *self)
 {
     if (self->is_listed || self->is_own || is_in_own_dir(self))
         return;
-    self->listing = look_now(self, TRM_USE_LISTED).value;
+    self->listing = trm_listing_take(trm_watcher.of.world, self->name, self->path).value;
     self->is_listed = true;
 }
 
@@ -304,13 +308,34 @@ static void begin_writing(const file *self)
         stop(TRM_WATCH_SECOND_WRITES, self);
 }
 
+/* A listing knows its directory without links. */
+static const char *listed_name_of(char out[PATH_BYTES], file *self)
+{
+    trm_use_name_of(out, PATH_BYTES, real_of(self), trm_watcher.of.world->launch_dir);
+    return trm_use_file_name(out);
+}
+
+static void note_creation(file *self)
+{
+    char room[PATH_BYTES];
+    const char *name = trm_use_file_name(self->name), *listed = listed_name_of(room, self);
+    self->is_created = true;
+    if (trm_watched_path_is_temporary(real_of(self)))
+        return;
+    trm_leftovers_note_creation(listed);
+    if (name[0] != '/' && strcmp(name, listed) != 0)
+        trm_leftovers_note_creation(name);
+}
+
 static void note_write(file *self, bool replaces)
 {
     const char *inside = trm_use_file_name(self->name);
     begin_writing(self);
     bool is_created = !self->is_written && !exists(self);
-    if (inside[0] != '/')
-        trm_leftovers_note(inside, is_created);
+    if (is_created)
+        note_creation(self);
+    else if (inside[0] != '/')
+        trm_leftovers_note_writing();
     if (inside[0] != '/' && !is_created && !self->is_written && (replaces || self->is_input))
         trm_leftovers_note_change(inside, self->is_input ? self->before.value : 0);
     self->is_read_back |= has_read_old_bytes(self);
@@ -325,8 +350,7 @@ static void note_new_dir(file *self)
     if (exists(self))
         return;
     begin_writing(self);
-    if (trm_use_file_name(self->name)[0] != '/')
-        trm_leftovers_note(trm_use_file_name(self->name), true);
+    note_creation(self);
     self->is_written = self->is_own = seen.has_own_dirs = true;
 }
 
@@ -376,6 +400,7 @@ void trm_use_log_note(const trm_path_access *access)
 {
     char name[PATH_BYTES];
     file *self = find(access->path);
+    trm_named_variables_note_path(access->path);
     if (!self && !trm_watched_path_name(name, access))
         return;
     if (!self)
@@ -516,6 +541,8 @@ static void describe_written(file *self, trm_writer *out, bool ends)
         trm_use_encode(
             &(trm_use){TRM_USE_UPDATED, self->before.value, look_now(self, TRM_USE_READ).value, self->name},
             out);
+    if (ends && !is_there && !self->is_created)
+        trm_leftovers_note_removal(listed_name_of((char[PATH_BYTES]){""}, self));
     self->is_unique &= !is_there;
     if (self->is_unique)
         return;
@@ -524,7 +551,7 @@ static void describe_written(file *self, trm_writer *out, bool ends)
         use.stamp = trm_use_stamp(&about);
     trm_use_encode(&use, out);
     if (ends && trm_use_file_name(self->name)[0] != '/')
-        trm_leftovers_note("", false);
+        trm_leftovers_note_writing();
 }
 
 static void describe_file(file *self, trm_writer *out, bool ends)
@@ -581,12 +608,15 @@ static void forget(void)
 
 void trm_use_log_describe(trm_writer *out, bool ends)
 {
+    bool has_read_log = false;
     trm_watcher.shared->company[0] = 0;
     TRM_FOR_EACH (at, &seen.files) {
         if ((*at)->open_to_step && !(*at)->is_written && ends)
             assume_read(*at);
         describe_file(*at, out, ends);
+        has_read_log |= has_read_old_bytes(*at) && trm_is_log_name(trm_use_file_name((*at)->name));
     }
+    trm_launch_listing_describe(out, has_read_log, ends);
     describe_others(out);
     out->failed |= !trm_named_variables_describe(out, ends);
     if (ends)

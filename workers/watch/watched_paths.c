@@ -5,7 +5,6 @@
 
 #include "jobs/model/names.h"
 
-#include <fnmatch.h>
 #include <libgen.h>
 #include <stdio.h>
 
@@ -14,6 +13,7 @@
 static struct {
     char scratch[2][PATH_BYTES];       /* the start of any rank's directory: as given, and without links */
     char spelt_launch_dir[PATH_BYTES]; /* $PWD, if that has links */
+    char temporary_dir[PATH_BYTES];    /* $TMPDIR, without links */
     const char *home;
 } known;
 
@@ -27,6 +27,8 @@ void trm_watched_paths_begin(void)
     trm_fs_path(known.scratch[1], "%s/" TRM_SCRATCH_PREFIX, realpath(base, real) ? real : base);
     if (pwd && realpath(pwd, real) && strcmp(real, trm_watcher.of.world->launch_dir) == 0)
         snprintf(known.spelt_launch_dir, sizeof known.spelt_launch_dir, "%s", pwd);
+    if (getenv("TMPDIR") && realpath(getenv("TMPDIR"), real))
+        snprintf(known.temporary_dir, sizeof known.temporary_dir, "%s", real);
     known.home = home && realpath(home, real) ? strdup(real) : NULL;
 }
 
@@ -76,21 +78,21 @@ static bool is_under_any(const char *path, const char *const *dirs)
     return false;
 }
 
-static bool is_of_trireme(const char *path)
+/* Everybody's files come and go there. */
+static bool is_for_temporary_files(const char *path)
 {
-    const trm_spec *spec = trm_watcher.of.spec;
-    const char *const dirs[] = {spec->state_dir ? spec->state_dir : "",
-                                spec->reuse.output ? spec->reuse.output : spec->output_dir, spec->reuse.dir,
-                                NULL};
-    return is_under_any(path, dirs) || strstr(path, "/" TRM_STATE_DIR_NAME "/") ||
-           trm_watched_path_in_scratch(path);
+    const char *const dirs[] = {"/tmp", "/var/tmp", "/dev/shm", known.temporary_dir};
+    for (size_t i = 0; i < sizeof dirs / sizeof dirs[0]; i++)
+        if (strcmp(path, dirs[i]) == 0)
+            return true;
+    return false;
 }
 
-static bool is_temporary(const char *path)
+bool trm_watched_path_is_temporary(const char *path)
 {
-    return strstr(path, "/__pycache__") ||
-           fnmatch("*/ompi.*.[0-9]*", path, 0) == 0 || /* Open MPI's sessions */
-           fnmatch("*/prte.*.[0-9]*", path, 0) == 0;
+    char dir[PATH_BYTES];
+    snprintf(dir, sizeof dir, "%s", path);
+    return is_for_temporary_files(dirname(dir)) && strcmp(dir, trm_watcher.of.world->launch_dir) != 0;
 }
 
 /* Users install programs in three of the hidden directories. */
@@ -127,10 +129,12 @@ bool trm_watched_path_name(char out[PATH_BYTES], const trm_path_access *access)
     const char *path = access->path;
     bool is_in_project = trm_path_is_under(path, world->launch_dir) &&
                          !(known.home && strcmp(known.home, world->launch_dir) == 0);
-    if (is_of_trireme(path) || is_temporary(path) || (!is_in_project && is_of_system(path)))
+    if (trm_use_is_never_data(world, path) || trm_watched_path_in_scratch(path))
+        return false;
+    if (!is_in_project && (is_of_system(path) || is_for_temporary_files(path)))
         return false;
     if (strcmp(path, world->launch_dir) == 0 || strcmp(path, known.spelt_launch_dir) == 0)
-        return false; /* logs and outputs appear there all the time */
+        return false; /* launch_listing.h */
     if (access->is_relative && world->launch_dir[1])
         name_from_launch_dir(out, path);
     else

@@ -20,6 +20,8 @@ void trm_watched_paths_begin(void);
 bool trm_watched_path_join(trm_path_access *self, const char *base, const char *name);
 /* Returns the length of the rank's directory in scratch in which the path lies, or 0. */
 size_t trm_watched_path_in_scratch(const char *path);
+/* Whether it lies directly in a directory such as /tmp, whose listing does not count. */
+bool trm_watched_path_is_temporary(const char *path);
 /* Returns false for the files of the system, of caches, of Trireme, and those of --unwatched. */
 bool trm_watched_path_name(char out[TRM_FS_PATH_BYTES_MAX], const trm_path_access *access);
 

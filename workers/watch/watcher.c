@@ -6,6 +6,7 @@
 #include "runtime/os/descriptors.h"
 #include "runtime/os/file_calls.h"
 #include "runtime/os/shared_files.h"
+#include "workers/watch/launch_listing.h"
 #include "workers/watch/named_variables.h"
 #include "workers/watch/private_dir.h"
 #include "workers/watch/use_log.h"
@@ -149,6 +150,7 @@ static void take_row(pid_t pid, const trm_call_row *row, const trm_stopped_call 
     bool is_shared = trm_private_dir_resolve(&access);
     if (access.how == TRM_ACCESS_EXECUTE)
         take_command(pid, call->argument[row->path + 1], access.path);
+    trm_launch_listing_note(pid, &access);
     if (is_shared)
         trm_use_log_note(&access);
 }

@@ -4,6 +4,7 @@
  *     watched_paths.c   turns a path into the name of a use, or finds that it does not count
  *     private_dir.c     fetches files into an attempt's own directory, and follows the links there
  *     use_log.c         the uses of the running attempt
+ *     launch_listing.c  whether it has listed the launch directory
  *     named_variables.c the variables that commands and scripts name
  *     write_marks.c     finds conflicts with the host's other tasks, and remembers leftovers
  *
@@ -40,12 +41,6 @@ static inline _Noreturn void trm_watcher_stop(trm_watch_stop why, const char *pa
 static inline uint64_t trm_watcher_key(const char *path)
 {
     return trm_hash_text((trm_hash){0}, path).low | 1;
-}
-
-static inline bool trm_path_is_under(const char *path, const char *dir)
-{
-    size_t len = strlen(dir);
-    return len && strncmp(path, dir, len) == 0 && (!path[len] || path[len] == '/');
 }
 
 #endif

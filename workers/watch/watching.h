@@ -25,9 +25,8 @@
 typedef struct trm_watched_attempt {
     uint64_t task; /* tells it from the other tasks of its stage */
     uint32_t stage;
-    bool is_second;
+    bool is_second, has_store;
     char host_store[TRM_FS_PATH_BYTES_MAX];   /* for write_marks.h; "": no task is running yet */
-    char store[TRM_FS_PATH_BYTES_MAX];        /* likewise; or "" */
     char private_root[TRM_FS_PATH_BYTES_MAX]; /* for private_dir.h; or "" */
     char name[TRM_CASE_NAME_BYTES];           /* this and the next: workers/task/files/private_files.h */
     bool is_kept_by_kernel;

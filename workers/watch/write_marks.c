@@ -3,7 +3,8 @@
 
 #include "workers/watch/write_marks.h"
 
-#include "jobs/reuse/reuse_dir.h"
+#include "jobs/model/identity/version_files.h"
+#include "jobs/reuse/created_names.h"
 #include "runtime/base/clock.h"
 #include "runtime/os/file_calls.h"
 #include "runtime/os/file_changes.h"
@@ -11,13 +12,13 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
+#include <libgen.h>
 #include <stdio.h>
 #include <sys/file.h>
 #include <unistd.h>
 
 #define PATH_BYTES TRM_FS_PATH_BYTES_MAX
-#define CREATED_PREFIX "created."
-#define CREATED_BYTES_MAX (256u << 20)
 #define TOUCH_MS 2000u   /* between two renewals of the time of `created` */
 #define LINGER_MS 15000u /* for which a stopped job's tasks may have gone on writing */
 
@@ -109,93 +110,95 @@ bool trm_write_mark_is_foreign(const char *real)
 
 /* ---- Leftovers ---- */
 
+static int open_notes(char path[PATH_BYTES])
+{
+    const trm_watched_attempt *attempt = &trm_watcher.shared->attempt;
+    const trm_spec *spec = trm_watcher.of.spec;
+    char room[PATH_BYTES];
+    const char *dir = attempt->has_store ? spec->reuse.dir : trm_version_file_path(room, spec->state_dir, "");
+    trm_fs_path(path, "%s/" TRM_CREATED_PREFIX "%016" PRIx64, dir, trm_watcher_key(attempt->host_store));
+    TRM_FILE_CALL("write", path);
+    if (!attempt->has_store)
+        mkdir(dir, 0700);
+    return open(path, O_WRONLY | O_CREAT | O_APPEND, 0666);
+}
+
 /* With the key 0, it only renews the file's time. */
 static void append_key(uint64_t key)
 {
+    static char path[PATH_BYTES];
     static int fd = -1;
     static uint64_t touched_ns;
-    const trm_watched_attempt *attempt = &trm_watcher.shared->attempt;
-    char path[PATH_BYTES];
     uint64_t now_ns = trm_clock_now_ns();
-    if (!attempt->store[0] || (!key && now_ns < touched_ns + TOUCH_MS * TRM_NS_PER_MS))
+    if (!trm_watcher.shared->attempt.host_store[0] ||
+        (!key && now_ns < touched_ns + TOUCH_MS * TRM_NS_PER_MS))
         return;
-    trm_fs_path(path, "%s/" CREATED_PREFIX "%016" PRIx64, attempt->store,
-                trm_watcher_key(attempt->host_store));
-    TRM_FILE_CALL("write", path);
     if (fd < 0)
-        fd = open(path, O_WRONLY | O_CREAT | O_APPEND, 0666);
+        fd = open_notes(path);
+    TRM_FILE_CALL("write", path);
     if (!key || write(fd, &key, sizeof key) != sizeof key)
         futimens(fd, NULL);
+    close(dup(fd)); /* NFS then shows the key to other hosts */
     touched_ns = now_ns;
 }
 
-void trm_leftovers_note(const char *name, bool is_created)
+void trm_leftovers_note_creation(const char *name)
 {
-    append_key(is_created ? trm_watcher_key(name) : 0);
+    append_key(trm_key_of_creation(name));
 }
 
-static uint64_t key_of_change(const char *name, uint64_t value)
+void trm_leftovers_note_removal(const char *name)
 {
-    return trm_hash_text((trm_hash){value, 1}, name).low | 1;
+    char dir[PATH_BYTES];
+    trm_created_names *created = trm_watcher.of.world->created;
+    snprintf(dir, sizeof dir, "%s", name);
+    uint64_t made = trm_key_of_creation(name), removal = trm_key_of_removal(dirname(dir));
+    if (trm_created_names_have(created, made) || trm_created_names_have(created, removal))
+        return;
+    trm_created_names_update(created);
+    if (!trm_created_names_have(created, made))
+        append_key(removal);
+}
+
+void trm_leftovers_note_writing(void)
+{
+    append_key(0);
 }
 
 void trm_leftovers_note_change(const char *name, uint64_t old_value)
 {
-    append_key(key_of_change(name, 0));
+    append_key(trm_key_of_change(name, 0));
     if (old_value)
-        append_key(key_of_change(name, old_value));
+        append_key(trm_key_of_change(name, old_value));
 }
 
-typedef struct leftovers {
-    bool is_loaded;
-    trm_int_map names;
-    uint64_t until_ns; /* by the file system's clock */
-} leftovers;
-
-static trm_status load_names(const char *name, void *context)
-{
-    leftovers *self = context;
-    char path[PATH_BYTES];
-    struct stat about;
-    uint8_t *bytes;
-    size_t len;
-    trm_fs_path(path, "%s/%s", trm_watcher.shared->attempt.store, name);
-    if (strncmp(name, CREATED_PREFIX, strlen(CREATED_PREFIX)) != 0 ||
-        trm_shared_stat(path, true, &about) != 0)
-        return TRM_OK;
-    if (trm_fs_read_whole(trm_fs_posix(), path, CREATED_BYTES_MAX, &bytes, &len, NULL) != TRM_OK)
-        return TRM_OK;
-    for (size_t at = 0; at + sizeof(uint64_t) <= len; at += sizeof(uint64_t))
-        trm_watcher_needs(trm_int_map_put(&self->names, trm_load_u64(bytes + at) | 1, 1));
-    free(bytes);
-    uint64_t until_ns = trm_file_stamp_of(&about).mtime_ns + LINGER_MS * TRM_NS_PER_MS;
-    self->until_ns = until_ns > self->until_ns ? until_ns : self->until_ns;
-    return TRM_OK;
-}
-
-static leftovers known;
+/* What earlier launches have left. */
+static trm_created_names known;
 
 static bool has_key(uint64_t key)
 {
-    const trm_reuse_dir store = {.fs = trm_fs_posix(), .path = trm_watcher.shared->attempt.store};
-    if (!store.path[0])
-        return false;
-    if (!known.is_loaded)
-        trm_reuse_list(&store, store.path, load_names, &known, NULL);
-    known.is_loaded = true;
-    return trm_int_map_get(&known.names, key);
+    if (!known.spec) {
+        known.spec = trm_watcher.of.spec;
+        trm_created_names_update(&known);
+    }
+    return trm_created_names_have(&known, key);
+}
+
+static bool is_of_tasks(uint64_t file_ns)
+{
+    return file_ns <= known.newest_ns + LINGER_MS * TRM_NS_PER_MS;
 }
 
 bool trm_leftovers_have(const char *name, const struct stat *about)
 {
-    return has_key(trm_watcher_key(name)) && trm_file_stamp_of(about).mtime_ns <= known.until_ns;
+    return has_key(trm_key_of_creation(name)) && is_of_tasks(trm_file_stamp_of(about).mtime_ns);
 }
 
 bool trm_leftovers_spoil(const char *name, const char *path, uint64_t value)
 {
     struct stat about;
     name = trm_use_file_name(name);
-    if (!has_key(key_of_change(name, 0)) || has_key(key_of_change(name, value)))
+    if (!has_key(trm_key_of_change(name, 0)) || has_key(trm_key_of_change(name, value)))
         return false;
-    return trm_shared_stat(path, true, &about) == 0 && trm_file_changed_ns(&about) <= known.until_ns;
+    return trm_shared_stat(path, true, &about) == 0 && is_of_tasks(trm_file_changed_ns(&about));
 }

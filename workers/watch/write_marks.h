@@ -1,10 +1,11 @@
 /* Finds a conflict with another task of this host before it does harm. In the watcher.
  *
  *     HOST_STORE/written/HASH    for a shared file: u64 task · u64 stage of each attempt that has written it
- *     STORE/created.ID           u64 hashes of the names that tasks have made in the launch directory
  *
- * An attempt holds a shared lock on its marks until it ends. Both files are only an early warning, and are
- * not synced: the lists decide (jobs/reuse/use_check.h). So a failure here is no error. */
+ * An attempt holds a shared lock on its marks until it ends. They are only an early warning, and are not
+ * synced: the lists decide (jobs/reuse/use_check.h). So a failure here is no error.
+ *
+ * It also writes the notes of jobs/reuse/created_names.h, and asks them which files are *leftovers*. */
 #ifndef TRM_WORKERS_WATCH_WRITE_MARKS_H
 #define TRM_WORKERS_WATCH_WRITE_MARKS_H
 
@@ -28,8 +29,11 @@ void trm_write_mark_close(trm_write_mark *self, const char *real, bool removes);
 /* Whether another task of the attempt's stage has written the file last. */
 bool trm_write_mark_is_foreign(const char *real);
 
+/* Call it before the name is made. */
+void trm_leftovers_note_creation(const char *name);
+void trm_leftovers_note_removal(const char *name);
 /* Call it when an attempt writes a file in the launch directory, and when that attempt ends. */
-void trm_leftovers_note(const char *name, bool is_created);
+void trm_leftovers_note_writing(void);
 /* Whether a task has made this file, and nobody has changed it since tasks wrote there. */
 bool trm_leftovers_have(const char *name, const struct stat *about);
 

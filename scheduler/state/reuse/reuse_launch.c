@@ -128,8 +128,8 @@ static trm_status look_up(trm_reuse_launch *self, trm_err *err)
                                      .count = self->keys.count,
                                      .check = &self->check};
     trm_use_world *world = &self->check.world;
-    trm_status status = trm_use_world_open(world, self->of.spec->unwatched.names, self->of.fs,
-                                           self->of.submission->run_store, err);
+    trm_status status =
+        trm_use_world_open(world, self->of.spec, self->of.fs, self->of.submission->run_store, err);
     trm_put_bytes(&note->variables, world->variables.data, world->variables.len);
     if (status == TRM_OK)
         status = trm_reuse_tasks_scan(&self->stored, NULL, err);

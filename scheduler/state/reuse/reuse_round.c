@@ -21,7 +21,7 @@ static trm_status load(trm_reuse_round *self, trm_err *err)
     self->check.life = note->life;
     trm_use_world *world = &self->check.world;
     if (status == TRM_OK)
-        status = trm_use_world_open(world, self->spec->unwatched.names, self->dir.fs, "", err);
+        status = trm_use_world_open(world, self->spec, self->dir.fs, "", err);
     trm_writer_close(&world->variables);
     world->variables = note->variables;
     note->variables = (trm_writer){0};

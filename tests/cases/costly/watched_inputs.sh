@@ -101,6 +101,37 @@ case_a_command_is_watched_with_its_children() {
     says '\$UNIT has changed'
 }
 
+case_a_program_depends_on_the_locale_and_a_kernel_on_the_time_zone() {
+    echo a >in
+    export LC_ALL=C TZ=UTC0
+    exits 0 commands --map sort
+    export LC_ALL=C.UTF-8
+    exits 3 commands --map sort
+    says '\$LC_ALL has changed'
+    kernel 'say("%d", localtime_r(&(time_t){0}, &(struct tm){0})->tm_hour);' "$cases_of" '#include <time.h>'
+    exits 0 job --overwrite
+    export LC_ALL=C
+    exits 0 job
+    export TZ=CET-1
+    exits 3 job
+    says '\$TZ has changed'
+}
+
+case_no_result_returns_whose_file_a_later_attempt_has_replaced() {
+    three_files
+    mkdir made
+    kernel 'char name[] = "made/?"; name[5] = *line->data; spill(name, "w", slurp(line->data)); say("1");'
+    exits 0 job
+    echo 7 >b
+    exits 0 job
+    echo 2 >b
+    exits 0 job
+    computed b
+    holds made/b '2\n'
+    exits 0 job
+    computed ''
+}
+
 case_a_link_that_a_task_has_entered_counts_by_its_target() {
     echo a >in
     mkdir -p one/sub two/sub && echo 1 >one/p && echo 2 >two/p

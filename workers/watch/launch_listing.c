@@ -1,0 +1,106 @@
+/* See launch_listing.h. The calls are those of FileFinder, in CPython's importlib/_bootstrap_external.py. */
+#include "config.h" /* system extensions, before any header of the system */
+
+#include "workers/watch/launch_listing.h"
+
+#include "jobs/reuse/listings.h"
+#include "runtime/base/int_map.h"
+
+#include <fnmatch.h>
+#include <stdio.h>
+
+#define LOOKS_OF_FINDER 3u /* by zipimport, by the path hook, and for the time of the directory */
+#define MAY_IMPORT UINT64_MAX
+
+static struct {
+    trm_int_map looks; /* by process: how often in a row it has looked at the directory, or MAY_IMPORT */
+    trm_listing first;
+    bool is_listed;
+    bool is_on_path; /* of Python; it lasts longer than an attempt, as an embedded interpreter does */
+} seen;
+
+static bool runs_python(pid_t pid)
+{
+    char line[TRM_FS_PATH_BYTES_MAX];
+    bool is_found = false;
+    snprintf(line, sizeof line, "/proc/%d/maps", pid);
+    FILE *maps = fopen(line, "re");
+    while (maps && !is_found && fgets(line, sizeof line, maps))
+        is_found = strncmp(basename(line), "python", strlen("python")) == 0 || strstr(line, "/libpython");
+    if (maps)
+        fclose(maps);
+    return is_found;
+}
+
+static void take_listing(void)
+{
+    const trm_use_world *world = trm_watcher.of.world;
+    if (seen.is_listed || trm_use_is_exempt(world, &(trm_use){.name = world->launch_dir}))
+        return;
+    seen.first = trm_listing_take(world, TRM_LAUNCH_DIR_NAME, world->launch_dir);
+    seen.is_listed = true;
+}
+
+/* An import goes on with a module or a package of this directory, or with the next one of its path. */
+static bool goes_on_as_import(const trm_path_access *access)
+{
+    const char *dir = trm_watcher.of.world->launch_dir;
+    if (access->how != TRM_ACCESS_LOOK)
+        return false;
+    if (!trm_path_is_under(access->path, dir))
+        return true;
+    const char *name = access->path + strlen(dir);
+    return name[0] && (strchr(name + 1, '/') || fnmatch("*.@(py|pyc|so)", name, FNM_EXTMATCH) == 0);
+}
+
+static uint64_t follow(pid_t pid, uint64_t looks, const trm_path_access *access)
+{
+    bool is_here = strcmp(access->path, trm_watcher.of.world->launch_dir) == 0;
+    if (looks == MAY_IMPORT && is_here && access->how == TRM_ACCESS_LIST)
+        return MAY_IMPORT;
+    if (looks == MAY_IMPORT && !goes_on_as_import(access))
+        take_listing();
+    if (!is_here)
+        return 0;
+    looks = looks == MAY_IMPORT ? 0 : looks;
+    switch (access->how) {
+    case TRM_ACCESS_LOOK:
+        seen.is_on_path = seen.is_on_path || (looks + 1 == LOOKS_OF_FINDER && runs_python(pid));
+        return looks + 1;
+    case TRM_ACCESS_LIST:
+        if (!seen.is_listed && looks && seen.is_on_path && runs_python(pid))
+            return MAY_IMPORT;
+        take_listing();
+        return 0;
+    default:
+        return looks;
+    }
+}
+
+void trm_launch_listing_note(pid_t pid, const trm_path_access *access)
+{
+    uint64_t looks = follow(pid, trm_int_map_get(&seen.looks, (uint64_t)pid), access);
+    if (looks)
+        trm_watcher_needs(trm_int_map_put(&seen.looks, (uint64_t)pid, looks));
+    else
+        trm_int_map_remove(&seen.looks, (uint64_t)pid);
+    if (looks || seen.is_listed)
+        trm_watcher.shared->is_touched = 1;
+}
+
+void trm_launch_listing_describe(trm_writer *out, bool has_read_log, bool ends)
+{
+    trm_int_pair process;
+    for (size_t at = 0; trm_int_map_next(&seen.looks, &at, &process);)
+        if (process.value == MAY_IMPORT)
+            take_listing();
+    trm_use use = {TRM_USE_LISTED, seen.first.value, 0, TRM_LAUNCH_DIR_NAME};
+    if (has_read_log)
+        use = (trm_use){TRM_USE_LISTED, seen.first.with_logs, TRM_LISTING_WITH_LOGS, TRM_LAUNCH_DIR_NAME};
+    if (seen.is_listed)
+        trm_use_encode(&use, out);
+    if (!ends)
+        return;
+    trm_int_map_close(&seen.looks);
+    seen.is_listed = false;
+}
