@@ -3,15 +3,18 @@
  *
  * This is in the program because every file that is linked with the library would otherwise come to need the
  * symbol from it, and so would not load with an earlier release. */
+#include "config.h" /* system extensions, before any header of the system */
+
 #include "workers/task/loading/kernel_loader.h"
 #include "workers/watch/watching.h"
 
 #pragma weak trm_private_objects_loaded /* LD_LIBRARY_PATH may lead to the library of an earlier release */
 #pragma weak trm_private_variable_asked
 
+#include <dlfcn.h>
+#include <locale.h>
 #include <stdlib.h>
-
-extern char **environ;
+#include <unistd.h>
 
 /* A sanitizer's library may ask before it can check any access. */
 __attribute__((no_sanitize("address", "thread", "undefined"))) static char *find_variable(const char *name)
@@ -31,6 +34,17 @@ TRM_API __attribute__((no_sanitize("address", "thread", "undefined"))) char *get
     if (trm_private_variable_asked)
         trm_private_variable_asked(name);
     return find_variable(name);
+}
+
+/* The C library takes the locale "" from the environment by a getenv of its own. */
+TRM_API char *setlocale(int category, const char *locale)
+{
+    char *(*next)(int, const char *);
+    *(void **)&next = dlsym(RTLD_NEXT, "setlocale");
+    for (const char *name = TRM_LOCALE_VARIABLES; *name && locale && !*locale; name += strlen(name) + 1)
+        if (trm_private_variable_asked)
+            trm_private_variable_asked(name);
+    return next(category, locale);
 }
 
 /* Weak, because a build with -pg brings its own. */

@@ -41,7 +41,8 @@ static trm_status read_file(const char *name, void *context)
     trm_created_names *self = it->self;
     char path[PATH_BYTES];
     struct stat about;
-    if (strncmp(name, TRM_CREATED_PREFIX, strlen(TRM_CREATED_PREFIX)) != 0)
+    bool is_left = self->with_replaced_jobs && strncmp(name, TRM_LEFT_PREFIX, strlen(TRM_LEFT_PREFIX)) == 0;
+    if (!is_left && strncmp(name, TRM_CREATED_PREFIX, strlen(TRM_CREATED_PREFIX)) != 0)
         return TRM_OK;
     trm_fs_path(path, "%s/%s", it->dir, name);
     TRM_FILE_CALL("read", path);

@@ -1,6 +1,7 @@
 /* The names that a job's tasks have made, also in attempts that were killed and left no list of uses.
  *
  *     DIR/created.ID    u64 keys; one host appends to it in one launch
+ *     DIR/left.ID       the same, of the jobs that --overwrite has replaced
  *
  * DIR is the store, or STATE/trireme.versions for a job that has none. The files have no checksum and are not
  * synced, so a failure here is no error: a name that is lost counts as the user's. The functions block. */
@@ -12,10 +13,12 @@
 #include "runtime/base/siphash.h"
 
 #define TRM_CREATED_PREFIX "created."
+#define TRM_LEFT_PREFIX "left."
 
-/* Set `spec`, and zero the rest. */
+/* Set the first two, and zero the rest. */
 typedef struct trm_created_names {
     const trm_spec *spec;
+    bool with_replaced_jobs;
     trm_int_map keys;
     trm_int_map read_bytes; /* by file */
     uint64_t newest_ns;     /* when a file was last written, by the file system's clock */
@@ -37,6 +40,12 @@ static inline uint64_t trm_key_of_change(const char *name, uint64_t value)
 static inline uint64_t trm_key_of_removal(const char *dir)
 {
     return trm_hash_text((trm_hash){0, 2}, dir).low | 1;
+}
+
+/* The name was there at the first such removal from its directory. */
+static inline uint64_t trm_key_of_presence(const char *name)
+{
+    return trm_hash_text((trm_hash){0, 3}, name).low | 1;
 }
 
 /* Reads the keys that are new. */

@@ -5,75 +5,133 @@
 
 #include "jobs/model/names.h"
 #include "jobs/reuse/created_names.h"
-#include "runtime/base/array.h"
-#include "runtime/os/fs.h"
+#include "runtime/os/file_changes.h"
+#include "runtime/os/shared_files.h"
 
 #include <fnmatch.h>
+#include <stdio.h>
 
 #define PATH_BYTES TRM_FS_PATH_BYTES_MAX
 
-typedef struct entry {
-    uint64_t hash, creation;
-    bool is_log;
-} entry;
-
-typedef struct taking {
+typedef struct directory {
     const trm_use_world *world;
-    const char *name, *path; /* `name` is NULL for the launch directory */
-    TRM_VEC(entry) entries;
-} taking;
+    const char *name; /* NULL for the launch directory */
+    char path[PATH_BYTES];
+    trm_writer names; /* of uses, each with its zero byte */
+} directory;
 
 bool trm_is_log_name(const char *name)
 {
-    /* The last two are those of PBS and Grid Engine, and of a crash. */
-    static const char *const patterns[] = {"*.out", "*.err", "*.log", "*.[oe][0-9]*", "core?(.+([0-9]))"};
+    return fnmatch("*.@(out|err|log)", name, FNM_PATHNAME | FNM_EXTMATCH) == 0;
+}
+
+static bool is_passing(const char *last)
+{
+    static const char *const patterns[] = {".*",
+                                           "*~",
+                                           "@(slurm|flux)-*.out",
+                                           "*.[oe]+([0-9])?([.-]+([0-9]))", /* of PBS and Grid Engine */
+                                           "core.+([0-9])",
+                                           TRM_SCRATCH_PREFIX "+([[:alnum:]])"};
     for (size_t i = 0; i < sizeof patterns / sizeof patterns[0]; i++)
-        if (fnmatch(patterns[i], name, FNM_PATHNAME | FNM_EXTMATCH) == 0)
+        if (fnmatch(patterns[i], last, FNM_EXTMATCH) == 0)
             return true;
     return false;
 }
 
-static trm_status add_entry(const char *last, void *context)
+static trm_status add_name(const char *last, void *context)
 {
-    taking *it = context;
+    directory *self = context;
     char room[PATH_BYTES], path[PATH_BYTES];
-    const char *name = it->name ? trm_fs_path(room, "%s/%s", it->name, last) : last;
-    if (last[0] == '.' || last[strlen(last) - 1] == '~')
+    const char *name = self->name ? trm_fs_path(room, "%s/%s", self->name, last) : last;
+    if (is_passing(last) || trm_use_is_never_data(self->world, trm_fs_path(path, "%s/%s", self->path, last)))
         return TRM_OK;
-    if (fnmatch(TRM_SCRATCH_PREFIX "+([[:alnum:]])", last, FNM_EXTMATCH) == 0)
-        return TRM_OK;
-    trm_fs_path(path, "%s/%s", it->path, last);
-    if (trm_use_is_never_data(it->world, path) || trm_use_is_exempt(it->world, &(trm_use){.name = name}))
-        return TRM_OK;
-    const entry found = {trm_hash_text((trm_hash){0}, last).low, trm_key_of_creation(name),
-                         trm_is_log_name(name)};
-    return TRM_PUSH(&it->entries, found) ? TRM_OK : TRM_ENOMEM;
+    if (!trm_use_is_exempt(self->world, &(trm_use){.name = name}))
+        trm_put_bytes(&self->names, name, strlen(name) + 1);
+    return trm_writer_ok(&self->names) ? TRM_OK : TRM_ENOMEM;
 }
 
-/* A task notes a name before it makes it, so the notes are read after the names. */
-trm_listing trm_listing_take(const trm_use_world *world, const char *name, const char *path)
+/* A task notes a name before it makes it, so the notes are read after the names. Close the names in any case.
+ */
+static bool read_names(directory *self, const trm_use_world *world, const char *name)
 {
     char inside[PATH_BYTES];
     trm_fs *fs = trm_fs_posix();
-    bool is_launch_dir = strcmp(name, TRM_LAUNCH_DIR_NAME) == 0;
-    taking it = {.world = world,
-                 .name = is_launch_dir ? NULL : trm_use_file_name(name),
-                 .path = is_launch_dir ? world->launch_dir : path};
+    *self = (directory){.world = world};
+    if (strcmp(name, TRM_LAUNCH_DIR_NAME) != 0)
+        self->name = trm_use_file_name(name);
+    if (self->name && name[0] != '/')
+        trm_fs_path(self->path, "%s/%s", world->launch_dir, name);
+    else
+        trm_fs_path(self->path, "%s", self->name ? name : world->launch_dir);
+    trm_fs_refresh(fs, self->path, NULL);
+    trm_fs_path(inside, "%s/.", self->path); /* the listing would not follow a link */
+    bool is_whole = fs->ops->list(fs, inside, add_name, self, NULL) == TRM_OK;
+    trm_created_names_update(world->created);
+    return is_whole;
+}
+
+/* Returns the user's next name after `name`, or the first after NULL. */
+static const char *next_name(const directory *self, const char *name)
+{
+    const char *first = (const char *)self->names.data;
+    for (size_t at = name ? (size_t)(name - first) + strlen(name) + 1 : 0; at < self->names.len;
+         at += strlen(first + at) + 1)
+        if (!trm_created_names_have(self->world->created, trm_key_of_creation(first + at)))
+            return first + at;
+    return NULL;
+}
+
+trm_listing trm_listing_take(const trm_use_world *world, const char *name)
+{
+    directory dir;
     uint64_t sums[2] = {0};
-    trm_fs_refresh(fs, it.path, NULL);
-    trm_fs_path(inside, "%s/.", it.path); /* the listing would not follow a link */
-    bool is_whole = fs->ops->list(fs, inside, add_entry, &it, NULL) == TRM_OK;
-    if (it.entries.count)
-        trm_created_names_update(world->created);
-    TRM_FOR_EACH (at, &it.entries)
-        if (!trm_created_names_have(world->created, at->creation))
-            sums[at->is_log] += at->hash;
-    TRM_VEC_CLOSE(&it.entries);
+    bool is_whole = read_names(&dir, world, name);
+    for (const char *at = NULL; (at = next_name(&dir, at));)
+        sums[trm_is_log_name(at)] += trm_hash_text((trm_hash){0}, basename(at)).low;
+    trm_writer_close(&dir.names);
     return is_whole ? (trm_listing){sums[0] | 1, (sums[0] + sums[1]) | 1} : (trm_listing){0};
 }
 
-bool trm_listing_is_spoilt(const trm_use_world *world, const char *name)
+void trm_listing_note_removal(const trm_use_world *world, const char *name, trm_writer *keys)
 {
-    trm_created_names_update(world->created);
-    return trm_created_names_have(world->created, trm_key_of_removal(trm_use_file_name(name)));
+    directory dir;
+    read_names(&dir, world, name);
+    for (const char *at = NULL; (at = next_name(&dir, at));)
+        trm_put_u64(keys, trm_key_of_presence(at));
+    trm_put_u64(keys, trm_key_of_removal(name));
+    trm_writer_close(&dir.names);
+}
+
+bool trm_listing_has_only_shrunk(const trm_use_world *world, const char *name)
+{
+    directory dir;
+    if (!trm_created_names_have(world->created, trm_key_of_removal(name)))
+        return false;
+    bool has_only_shrunk = read_names(&dir, world, name);
+    for (const char *at = NULL; (at = next_name(&dir, at));)
+        has_only_shrunk &=
+            trm_is_log_name(at) || trm_created_names_have(world->created, trm_key_of_presence(at));
+    trm_writer_close(&dir.names);
+    return has_only_shrunk;
+}
+
+void trm_listing_find_newest(char *out, size_t room, const trm_use_world *world, const char *name)
+{
+    char path[PATH_BYTES];
+    directory dir;
+    struct stat about;
+    uint64_t newest_ns[2] = {0};
+    out[0] = 0;
+    read_names(&dir, world, name);
+    for (const char *at = NULL; (at = next_name(&dir, at));) {
+        bool is_log = trm_is_log_name(at); /* which may still be growing */
+        if (trm_shared_stat(trm_fs_path(path, "%s/%s", dir.path, basename(at)), false, &about) != 0)
+            continue;
+        if (trm_file_changed_ns(&about) < newest_ns[is_log] || (is_log && newest_ns[0]))
+            continue;
+        newest_ns[is_log] = trm_file_changed_ns(&about);
+        snprintf(out, room, "%s", at);
+    }
+    trm_writer_close(&dir.names);
 }

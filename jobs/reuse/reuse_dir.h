@@ -2,7 +2,7 @@
  *
  *     DIR/trireme-store              marks the directory, and has its format version and a random id
  *     DIR/written/CRC/               the job itself writes this file of a parameter; only 0.6.0 made it
- *     DIR/created.ID                 created_names.h
+ *     DIR/created.ID, DIR/left.ID    created_names.h
  *     DIR/outputs/HASH               the size and time of a single output file that a job has delivered
  *     DIR/launches/N/                launch_list.h
  *     DIR/VERSION/                   16 hex digits

@@ -275,7 +275,7 @@ static bool is_as_it_was(trm_use_check *self, const trm_use *use)
                                                 : trm_fs_path(path, "%s/%s", self->world.launch_dir, name));
     if (trm_use_holds(use, &self->world))
         return true;
-    return use->kind == TRM_USE_LISTED && trm_listing_is_spoilt(&self->world, name);
+    return use->kind == TRM_USE_LISTED && trm_listing_has_only_shrunk(&self->world, name);
 }
 
 static trm_use_verdict judge_use(trm_use_check *self, trm_checked_use *known)
@@ -338,14 +338,19 @@ void trm_use_check_forget_changes(trm_use_check *self)
         list->verdict = 0;
 }
 
-static void say_use(const trm_use *use, char *out, size_t room)
+static void say_use(const trm_use_world *world, const trm_use *use, char *out, size_t room)
 {
+    char newest[90] = "";
     const char *name = trm_use_file_name(use->name);
+    if (use->kind == TRM_USE_LISTED && world->created)
+        trm_listing_find_newest(newest, sizeof newest, world, name);
     if (use->kind == TRM_USE_VARIABLE)
         snprintf(out, room, "$%.100s", name);
     else if (use->kind == TRM_USE_FOUND)
         snprintf(out, room, "the '%.100s' of $%.*s", name + strcspn(name, "=") + !!strchr(name, '='),
                  (int)strcspn(name, "="), name);
+    else if (newest[0])
+        snprintf(out, room, "the list of files in '%.60s', whose newest is '%s',", name, newest);
     else if (use->kind == TRM_USE_LISTED)
         snprintf(out, room, "the list of files in '%.150s'", name);
     else if (use->kind == TRM_USE_LOCATION)
@@ -364,9 +369,10 @@ void trm_use_check_say_changes(const trm_use_check *self, char *out, size_t room
         if (known->verdict != TRM_USES_CHANGED || trm_int_map_get(&said, key) ||
             !trm_int_map_put(&said, key, 1))
             continue;
-        say_use(&known->use, text, sizeof text);
-        if (said.count <= CHANGES_SHOWN_MAX && len < room)
-            len += (size_t)snprintf(out + len, room - len, "%s%s", len ? ", " : "", text);
+        if (said.count > CHANGES_SHOWN_MAX || len >= room)
+            continue;
+        say_use(&self->world, &known->use, text, sizeof text);
+        len += (size_t)snprintf(out + len, room - len, "%s%s", len ? ", " : "", text);
     }
     if (said.count > CHANGES_SHOWN_MAX && len < room)
         len += (size_t)snprintf(out + len, room - len, " and %zu more", said.count - CHANGES_SHOWN_MAX);

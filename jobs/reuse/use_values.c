@@ -236,7 +236,7 @@ void trm_use_renew(trm_use *self, const trm_use_world *world)
         self->value = trm_shared_stat(path, true, &about) == 0;
         break;
     case TRM_USE_LISTED:
-        listing = trm_listing_take(world, self->name, path);
+        listing = trm_listing_take(world, self->name);
         self->value = self->stamp == TRM_LISTING_WITH_LOGS ? listing.with_logs : listing.value;
         break;
     case TRM_USE_LINKED:

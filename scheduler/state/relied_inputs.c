@@ -98,12 +98,14 @@ static void run(trm_work *work)
         return;
     const trm_err changes = self->err;
     self->status = allows_change(spec, self->is_stored) ? TRM_OK : TRM_EINPUT;
-    trm_err_set(&self->err, TRM_EINPUT,
-                "%.600s while the job ran, so it publishes nothing: %s; if that does not matter, give "
-                "--unwatched=PATH",
-                changes.text,
-                self->is_stored ? "run the same command again, which repeats the tasks that read it"
-                                : "run it again with --overwrite");
+    trm_err_set(
+        &self->err, TRM_EINPUT,
+        "%.600s while the job ran, so it publishes nothing: %s; if that does not matter, give "
+        "--unwatched=PATH",
+        changes.text,
+        self->is_stored
+            ? "run the same command again, which repeats the tasks that read it, or offers --adopt if all did"
+            : "run it again with --overwrite");
 }
 
 static void destroy(trm_work *work)

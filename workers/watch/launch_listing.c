@@ -5,6 +5,9 @@
 
 #include "jobs/reuse/listings.h"
 #include "runtime/base/int_map.h"
+#include "runtime/os/shared_files.h"
+#include "workers/watch/named_variables.h"
+#include "workers/watch/use_log.h"
 
 #include <fnmatch.h>
 #include <stdio.h>
@@ -13,7 +16,8 @@
 #define MAY_IMPORT UINT64_MAX
 
 static struct {
-    trm_int_map looks; /* by process: how often in a row it has looked at the directory, or MAY_IMPORT */
+    trm_int_map looks;   /* by process: how often in a row it has looked at the directory, or MAY_IMPORT */
+    trm_int_map scripts; /* whose imports are sought */
     trm_listing first;
     bool is_listed;
     bool is_on_path; /* of Python; it lasts longer than an attempt, as an embedded interpreter does */
@@ -37,20 +41,61 @@ static void take_listing(void)
     const trm_use_world *world = trm_watcher.of.world;
     if (seen.is_listed || trm_use_is_exempt(world, &(trm_use){.name = world->launch_dir}))
         return;
-    seen.first = trm_listing_take(world, TRM_LAUNCH_DIR_NAME, world->launch_dir);
+    seen.first = trm_listing_take(world, TRM_LAUNCH_DIR_NAME);
     seen.is_listed = true;
 }
 
 /* An import goes on with a module or a package of this directory, or with the next one of its path. */
 static bool goes_on_as_import(const trm_path_access *access)
 {
-    const char *dir = trm_watcher.of.world->launch_dir;
+    const trm_use_world *world = trm_watcher.of.world;
+    const char *more_dirs = trm_use_variable_find(world, "PYTHONPATH");
+    struct stat about;
     if (access->how != TRM_ACCESS_LOOK)
         return false;
-    if (!trm_path_is_under(access->path, dir))
+    if (!trm_path_is_under(access->path, world->launch_dir))
+        return trm_shared_stat(access->path, true, &about) != 0 || S_ISDIR(about.st_mode);
+    const char *name = access->path + strlen(world->launch_dir);
+    if (fnmatch("/*.@(py|pyc|so)", name, FNM_EXTMATCH | FNM_PATHNAME) == 0 || strstr(name, "/__init__."))
         return true;
-    const char *name = access->path + strlen(dir);
-    return name[0] && (strchr(name + 1, '/') || fnmatch("*.@(py|pyc|so)", name, FNM_EXTMATCH) == 0);
+    return name[0] && (strstr(name, "/lib/python") || (more_dirs && strstr(more_dirs, name + 1)));
+}
+
+/* Python takes a module for missing from its listing alone. */
+static void seek_imports(const char *path)
+{
+    static const char word_characters[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_";
+    uint8_t *bytes = NULL;
+    size_t len = 0;
+    if (trm_int_map_get(&seen.scripts, trm_watcher_key(path)))
+        return;
+    trm_watcher_needs(trm_int_map_put(&seen.scripts, trm_watcher_key(path), 1));
+    trm_watcher.shared->is_touched = 1;
+    if (trm_fs_read_whole(trm_fs_posix(), path, TRM_SCRIPT_BYTES_MAX, &bytes, &len, NULL) != TRM_OK)
+        return;
+    for (const char *at = (const char *)bytes; *at; at += strcspn(at, "\n:;"), at += *at != 0) {
+        at += strspn(at, " \t");
+        bool is_from = strncmp(at, "from ", strlen("from ")) == 0;
+        if (!is_from && strncmp(at, "import ", strlen("import ")) != 0)
+            continue;
+        for (at += strcspn(at, " "); *at == ' ' || (*at == ',' && !is_from); at += strcspn(at, ",\n:;")) {
+            trm_path_access module = {.how = TRM_ACCESS_SEEK, .is_relative = true};
+            at += strspn(at, ", ");
+            trm_fs_path(module.path, "%s/%.*s.py", trm_watcher.of.world->launch_dir,
+                        (int)strspn(at, word_characters), at);
+            trm_use_log_note(&module);
+        }
+    }
+    free(bytes);
+}
+
+static bool is_script_here(const trm_path_access *access)
+{
+    const char *dir = trm_watcher.of.world->launch_dir;
+    if (access->how != TRM_ACCESS_LOOK && access->how != TRM_ACCESS_READ)
+        return false;
+    return trm_path_is_under(access->path, dir) &&
+           fnmatch("/*.py", access->path + strlen(dir), FNM_PATHNAME) == 0;
 }
 
 static uint64_t follow(pid_t pid, uint64_t looks, const trm_path_access *access)
@@ -84,6 +129,8 @@ void trm_launch_listing_note(pid_t pid, const trm_path_access *access)
         trm_watcher_needs(trm_int_map_put(&seen.looks, (uint64_t)pid, looks));
     else
         trm_int_map_remove(&seen.looks, (uint64_t)pid);
+    if (is_script_here(access))
+        seek_imports(access->path);
     if (looks || seen.is_listed)
         trm_watcher.shared->is_touched = 1;
 }
@@ -102,5 +149,6 @@ void trm_launch_listing_describe(trm_writer *out, bool has_read_log, bool ends)
     if (!ends)
         return;
     trm_int_map_close(&seen.looks);
+    trm_int_map_close(&seen.scripts);
     seen.is_listed = false;
 }

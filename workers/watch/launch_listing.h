@@ -2,7 +2,8 @@
  *
  * Python lists the directory of its script to find modules. If that counted, any new file beside a script
  * would put all its results out of date. So this module follows each process's calls, and knows that listing
- * by those before and after it. In doubt, a listing counts. */
+ * by those before and after it. In doubt, a listing counts. The modules that those scripts name
+ * count as sought. */
 #ifndef TRM_WORKERS_WATCH_LAUNCH_LISTING_H
 #define TRM_WORKERS_WATCH_LAUNCH_LISTING_H
 

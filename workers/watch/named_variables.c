@@ -147,15 +147,13 @@ void trm_named_variables_scan_file(const char *path, uint64_t value, bool is_pro
 
 void trm_named_variables_add_locale(void)
 {
-    add_all("LANG\0LC_ALL\0LC_COLLATE\0LC_CTYPE\0LC_NUMERIC\0LC_TIME\0");
+    add_all(TRM_LOCALE_VARIABLES);
 }
 
-void trm_named_variables_note_path(const char *path)
+void trm_named_variables_note_zone(const char *path)
 {
     if (strcmp(path, "/etc/localtime") == 0 || strstr(path, "/zoneinfo/"))
         add("TZ");
-    if (trm_path_is_under(path, "/usr/lib/locale"))
-        trm_named_variables_add_locale();
 }
 
 /* ---- The uses ---- */

@@ -14,9 +14,9 @@ void trm_named_variables_scan(const char *text, size_t len);
 /* `value` is that of its use. Passes over a file that is large or binary, unless it is a program. */
 void trm_named_variables_scan_file(const char *path, uint64_t value, bool is_program);
 /* The C library does not call our getenv. Any program may use the locale, and the files that the library
- * seeks show whether a kernel does, or anybody the time zone. */
+ * seeks show who uses the time zone. */
 void trm_named_variables_add_locale(void);
-void trm_named_variables_note_path(const char *path);
+void trm_named_variables_note_zone(const char *path);
 /* Appends their uses, with those that getenv was asked for. Returns false if some are lost. */
 bool trm_named_variables_describe(trm_writer *out, bool forgets);
 

@@ -295,7 +295,7 @@ static void note_listing(file *self)
 {
     if (self->is_listed || self->is_own || is_in_own_dir(self))
         return;
-    self->listing = trm_listing_take(trm_watcher.of.world, self->name, self->path).value;
+    self->listing = trm_listing_take(trm_watcher.of.world, self->name).value;
     self->is_listed = true;
 }
 
@@ -400,7 +400,7 @@ void trm_use_log_note(const trm_path_access *access)
 {
     char name[PATH_BYTES];
     file *self = find(access->path);
-    trm_named_variables_note_path(access->path);
+    trm_named_variables_note_zone(access->path);
     if (!self && !trm_watched_path_name(name, access))
         return;
     if (!self)
@@ -541,7 +541,7 @@ static void describe_written(file *self, trm_writer *out, bool ends)
         trm_use_encode(
             &(trm_use){TRM_USE_UPDATED, self->before.value, look_now(self, TRM_USE_READ).value, self->name},
             out);
-    if (ends && !is_there && !self->is_created)
+    if (ends && !is_there && !self->is_created && !trm_watched_path_is_temporary(self->path))
         trm_leftovers_note_removal(listed_name_of((char[PATH_BYTES]){""}, self));
     self->is_unique &= !is_there;
     if (self->is_unique)
@@ -606,6 +606,13 @@ static void forget(void)
     trm_watcher.shared->is_touched = 0;
 }
 
+/* A shell passes on a pattern that matches nothing. */
+static bool wants_logs(const file *self)
+{
+    return (has_read_old_bytes(self) || strchr(self->name, '*')) &&
+           trm_is_log_name(trm_use_file_name(self->name));
+}
+
 void trm_use_log_describe(trm_writer *out, bool ends)
 {
     bool has_read_log = false;
@@ -614,7 +621,7 @@ void trm_use_log_describe(trm_writer *out, bool ends)
         if ((*at)->open_to_step && !(*at)->is_written && ends)
             assume_read(*at);
         describe_file(*at, out, ends);
-        has_read_log |= has_read_old_bytes(*at) && trm_is_log_name(trm_use_file_name((*at)->name));
+        has_read_log |= wants_logs(*at);
     }
     trm_launch_listing_describe(out, has_read_log, ends);
     describe_others(out);

@@ -82,8 +82,8 @@ static trm_access access_of_open(uint64_t flags)
 {
     if (flags & (O_PATH | O_DIRECTORY)) /* O_TMPFILE has the second too */
         return TRM_ACCESS_SEEK;
-    if ((flags & O_ACCMODE) == O_RDONLY)
-        return TRM_ACCESS_READ;
+    if ((flags & O_ACCMODE) == O_RDONLY) /* flock creates its file so */
+        return flags & O_CREAT ? TRM_ACCESS_UPDATE : TRM_ACCESS_READ;
     if ((flags & O_ACCMODE) == O_RDWR)
         return TRM_ACCESS_UPDATE;
     return flags & O_APPEND && !(flags & O_TRUNC) ? TRM_ACCESS_APPEND : TRM_ACCESS_WRITE;

@@ -20,6 +20,7 @@
 #define TRM_WATCH_NAMES_BYTES (1u << 20)
 #define TRM_CASE_NAME_BYTES 64u
 #define TRM_WATCH_OFF_NAME "unwatched" /* in the run store: its executors start without a watcher */
+#define TRM_LOCALE_VARIABLES "LANG\0LC_ALL\0LC_COLLATE\0LC_CTYPE\0LC_NUMERIC\0LC_TIME\0" /* "" ends them */
 
 /* The executor sets it before an attempt. */
 typedef struct trm_watched_attempt {

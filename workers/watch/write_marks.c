@@ -5,6 +5,7 @@
 
 #include "jobs/model/identity/version_files.h"
 #include "jobs/reuse/created_names.h"
+#include "jobs/reuse/listings.h"
 #include "runtime/base/clock.h"
 #include "runtime/os/file_calls.h"
 #include "runtime/os/file_changes.h"
@@ -123,23 +124,32 @@ static int open_notes(char path[PATH_BYTES])
     return open(path, O_WRONLY | O_CREAT | O_APPEND, 0666);
 }
 
-/* With the key 0, it only renews the file's time. */
-static void append_key(uint64_t key)
+/* Without keys, it only renews the file's time. */
+static void append_keys(const void *keys, size_t len)
 {
     static char path[PATH_BYTES];
     static int fd = -1;
     static uint64_t touched_ns;
     uint64_t now_ns = trm_clock_now_ns();
     if (!trm_watcher.shared->attempt.host_store[0] ||
-        (!key && now_ns < touched_ns + TOUCH_MS * TRM_NS_PER_MS))
+        (!len && now_ns < touched_ns + TOUCH_MS * TRM_NS_PER_MS))
         return;
     if (fd < 0)
         fd = open_notes(path);
+    if (fd < 0)
+        return;
     TRM_FILE_CALL("write", path);
-    if (!key || write(fd, &key, sizeof key) != sizeof key)
+    if (!len || write(fd, keys, len) != (ssize_t)len)
         futimens(fd, NULL);
-    close(dup(fd)); /* NFS then shows the key to other hosts */
+    int copy = dup(fd);
+    if (copy >= 0)
+        close(copy); /* NFS then shows the keys to other hosts */
     touched_ns = now_ns;
+}
+
+static void append_key(uint64_t key)
+{
+    append_keys(&key, sizeof key);
 }
 
 void trm_leftovers_note_creation(const char *name)
@@ -149,20 +159,26 @@ void trm_leftovers_note_creation(const char *name)
 
 void trm_leftovers_note_removal(const char *name)
 {
-    char dir[PATH_BYTES];
+    char room[PATH_BYTES];
     trm_created_names *created = trm_watcher.of.world->created;
-    snprintf(dir, sizeof dir, "%s", name);
-    uint64_t made = trm_key_of_creation(name), removal = trm_key_of_removal(dirname(dir));
-    if (trm_created_names_have(created, made) || trm_created_names_have(created, removal))
-        return;
-    trm_created_names_update(created);
-    if (!trm_created_names_have(created, made))
-        append_key(removal);
+    trm_writer keys = {0};
+    snprintf(room, sizeof room, "%s", name);
+    const char *dir = dirname(room);
+    for (unsigned looks = 0; looks < 2; looks++) {
+        if (looks)
+            trm_created_names_update(created);
+        if (trm_created_names_have(created, trm_key_of_creation(name)) ||
+            trm_created_names_have(created, trm_key_of_removal(dir)))
+            return;
+    }
+    trm_listing_note_removal(trm_watcher.of.world, dir, &keys);
+    append_keys(keys.data, keys.len);
+    trm_writer_close(&keys);
 }
 
 void trm_leftovers_note_writing(void)
 {
-    append_key(0);
+    append_keys(NULL, 0);
 }
 
 void trm_leftovers_note_change(const char *name, uint64_t old_value)
@@ -173,7 +189,7 @@ void trm_leftovers_note_change(const char *name, uint64_t old_value)
 }
 
 /* What earlier launches have left. */
-static trm_created_names known;
+static trm_created_names known = {.with_replaced_jobs = true};
 
 static bool has_key(uint64_t key)
 {

@@ -1,6 +1,7 @@
 /* See known_versions.h. */
 #include "scheduler/state/reuse/known_versions.h"
 
+#include "jobs/reuse/created_names.h"
 #include "jobs/model/names.h"
 #include "runtime/base/clock.h"
 #include "scheduler/state/old_parameters.h"
@@ -214,10 +215,16 @@ static trm_status remove_version(const char *name, void *context)
 {
     const emptying *it = context;
     char path[PATH_BYTES];
+    char left[PATH_BYTES];
     uint64_t id;
+    trm_fs *fs = it->dir->fs;
+    if (strncmp(name, TRM_CREATED_PREFIX, strlen(TRM_CREATED_PREFIX)) == 0)
+        fs->ops->rename(
+            fs, trm_reuse_path(path, it->dir, "%s", name),
+            trm_reuse_path(left, it->dir, TRM_LEFT_PREFIX "%s", name + strlen(TRM_CREATED_PREFIX)), NULL);
     if (!trm_reuse_read_id(name, &id) || name[16])
         return TRM_OK;
-    return trm_fs_remove_tree(it->dir->fs, trm_reuse_path(path, it->dir, TRM_VERSION_DIR, id), it->err);
+    return trm_fs_remove_tree(fs, trm_reuse_path(path, it->dir, TRM_VERSION_DIR, id), it->err);
 }
 
 trm_status trm_known_versions_remove(trm_known_versions *self, const trm_reuse_dir *dir, trm_err *err)

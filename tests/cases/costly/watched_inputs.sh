@@ -115,6 +115,10 @@ case_a_program_depends_on_the_locale_and_a_kernel_on_the_time_zone() {
     export TZ=CET-1
     exits 3 job
     says '\$TZ has changed'
+    kernel 'say("%s", setlocale(LC_ALL, ""));' "$cases_of" '#include <locale.h>'
+    exits 0 job --overwrite
+    export LC_ALL=C.UTF-8
+    exits 3 job
 }
 
 case_no_result_returns_whose_file_a_later_attempt_has_replaced() {

@@ -21,17 +21,20 @@ case_a_glob_in_the_working_directory_finds_a_new_file() {
         is_done commands --map "$map" $private
         echo 2 >two.dat
         exits 0 commands --map "$map" $private
-        says "1 task will run again, because the list of files in '.' has changed"
+        says "1 task will run again, because the list of files in '.', whose newest is 'two.dat', has changed"
         result_is '0 1 2'
     done
 }
 
 case_logs_count_for_a_task_that_has_read_one() {
     echo a >in
-    echo 1 >one.log
-    exits 0 commands --map 'cat *.log'
-    echo 2 >two.log
-    exits 3 commands --map 'cat *.log'
+    for name in one.out two.out gas.o2.out; do
+        exits 0 commands --map 'cat *.out || echo none' --overwrite
+        touch "slurm-${#name}${name%%.*}.out" && is_done commands --map 'cat *.out || echo none'
+        rm slurm-*
+        echo 1 >$name
+        exits 3 commands --map 'cat *.out || echo none'
+    done
 }
 
 case_a_directory_that_the_job_writes_to_counts_by_the_other_names() {
@@ -69,21 +72,44 @@ case_a_task_may_remove_what_was_there_before() {
     map='read -r f; rm -f $f.o*; echo $f'
     exits 0 commands --map "$map"
     is_done commands --map "$map"
+    touch a.other
+    exits 3 commands --map "$map"
+    is_done commands --map "$map" --unwatched=a.other
+}
+
+case_what_a_replaced_job_has_made_is_the_users() {
+    echo a >in
+    exits 0 commands --map 'touch a.dat b.dat'
+    mv b.dat b.away
+    exits 0 commands --map 'echo *.dat' --overwrite
+    touch b.dat
+    exits 3 commands --map 'echo *.dat'
+}
+
+case_a_new_lock_file_has_not_changed() {
+    printf 'a\nb\n' >in
+    exits 0 commands --map 'flock lock cat'
+    is_done commands --map 'flock lock cat'
 }
 
 case_pythons_search_for_modules_is_no_glob() {
     echo a >in
-    echo 1 >one.dat
-    echo 'value = 5' >own.py
-    echo 'import json, own; print(own.value, open("one.dat").read())' >plain.py
-    echo 'import pathlib; print(*(one.read_text() for one in pathlib.Path.cwd().glob("*.dat")))' >globs.py
+    mkdir one && echo 1 >one/e.dat && echo 1 >one.dat
+    printf 'import json, os\ntry: import sys, own\nexcept ImportError: pass\nprint(open("one.dat").read())\n' >plain.py
     python=$(python3 -c 'import sys; print(sys.executable)')
     exits 0 commands --map "$python plain.py"
-    touch plot.png
+    touch plot.png plot.py
     is_done commands --map "$python plain.py"
-    exits 0 commands --map "$python globs.py" --overwrite
-    echo 2 >two.dat
-    exits 3 commands --map "$python globs.py"
+    touch own.py
+    exits 3 commands --map "$python plain.py"
+    says "'own.py' has changed"
+    for pattern in '*.dat' '*/e.dat'; do
+        echo "import pathlib; print(*(one.read_text() for one in pathlib.Path.cwd().glob('$pattern')))" >globs.py
+        exits 0 commands --map "$python globs.py" --overwrite
+        mkdir two && echo 2 >two/e.dat && echo 2 >two.dat
+        exits 3 commands --map "$python globs.py"
+        rm -r two two.dat
+    done
 }
 
 run_cases
