@@ -403,6 +403,9 @@ static trm_status commit_apply(trm_table *self, trm_table_job *job, const trm_co
         return TRM_ENOMEM;
     if (changes_kept_files(job, commit) && !trm_table_keep(job, commit, self->epoch))
         return TRM_ENOMEM;
+    if (commit->kept_len && commit->output[0].checksum && changes_kept_files(job, commit))
+        trm_table_uncount(job, stage,
+                          commit->task); /* its totals go with its files, even if the pairs are equal */
     if (!trm_table_note_version(job, stage, commit))
         return TRM_ENOMEM;
     task = &job->task[commit->task];

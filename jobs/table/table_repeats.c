@@ -153,8 +153,8 @@ trm_table_verdict trm_table_judge(const trm_table_job *job, const trm_commit *co
 
 /* ---- Withdrawing ---- */
 
-/* The next commit of the task adds its totals again. An earlier release has kept no share to take back. */
-static void uncount(trm_table_job *job, uint32_t stage, uint32_t task)
+/* An earlier release has kept no share to take back. */
+void trm_table_uncount(trm_table_job *job, uint32_t stage, uint32_t task)
 {
     if (!job->task[task].counted || is_answered(job, stage) || !trm_table_checksum(job, stage, task))
         return;
@@ -168,7 +168,7 @@ static void uncount(trm_table_job *job, uint32_t stage, uint32_t task)
 static bool withdraw_task(trm_table_job *job, uint32_t stage, uint32_t task, uint64_t epoch)
 {
     trm_output_file *parts = trm_table_parts(job, task);
-    uncount(job, stage, task);
+    trm_table_uncount(job, stage, task);
     if (trm_table_checksum(job, stage, task))
         job->checksum[task] = WITHDRAWN;
     if (job->task[task].state == TRM_TASK_PENDING)
@@ -203,7 +203,7 @@ void trm_table_replace(trm_table_job *job, const trm_table_change *by)
     uint32_t stage = trm_stages_find(&job->stages, by->task);
     trm_stage_set derived;
     find_derived(job, stage, &derived);
-    uncount(job, stage, by->task);
+    trm_table_uncount(job, stage, by->task);
     for (uint32_t i = job->stages.count; trm_stage_set_previous(&derived, &i);) {
         job->stage[i].versions.has_changed = true;
         if (i != stage)

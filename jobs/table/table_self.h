@@ -54,6 +54,8 @@ typedef struct trm_table_change {
     uint64_t epoch;
     const trm_table_watch *watch; /* may be NULL */
 } trm_table_change;
+/* Takes back the task's totals, so that its next commit adds them again, unless a driver has them. */
+void trm_table_uncount(trm_table_job *job, uint32_t stage, uint32_t task);
 /* Withdraws the task's totals and all that derives from its stage, for TRM_COMMIT_REPLACES. */
 void trm_table_replace(trm_table_job *job, const trm_table_change *by);
 /* Records the checksum and share of a commit that is about to be accepted. Returns false if out of memory. */

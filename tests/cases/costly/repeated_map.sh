@@ -138,6 +138,30 @@ case_an_equal_repeat_keeps_its_readers() {
     [ ! -e repeated ] || wrong 'a finished reduce has run again'
 }
 
+case_totals_follow_the_kept_files_of_a_repeat_with_equal_pairs() {
+    cat "$work/bins.h" - <<'END' | compile_kernel keeps
+static int keep(trm_task *task)
+{
+    char name[32];
+    int version = access("again", F_OK) ? 1 : 2;
+    snprintf(name, sizeof name, "version%d", (int)task->index);
+    FILE *file = fopen(name, "w");
+    fprintf(file, "%d\n", version);
+    fclose(file);
+    trm_add(task, 2, version);
+    trm_keep_file(task, name, name);
+    return 0;
+}
+TRM_JOB(keeps, .key = "u", .in = {{.input = TRM_NONE, .map = draw, .value = "u", .cleanup = keep}},
+        .totals = {"drawn", "binned", "versions"}, .reduce = wait_and_add, WRITES);
+END
+    interrupt ./keeps.so -p second=1
+    exits 0 $command
+    has_samples 4000 'drawn binned'
+    [ "$(cat out/_files/version* | xargs)" = '2 2 2 2' ] || wrong 'the kept files are not those of the repeats'
+    grep -q '"versions": *8[,}]' out/_SUCCESS || wrong "the total is of other attempts: $(cat out/_SUCCESS)"
+}
+
 case_a_change_passes_through_a_data_set() {
     interrupt "$work/two.so"
     exits 0 $command
@@ -181,6 +205,19 @@ END
     interrupt --map ./map --reduce ./reduce in
     exits 0 $command
     has_samples 800
+}
+
+case_a_job_stops_if_a_side_data_set_has_the_first_version() {
+    cat "$work/bins.h" - <<'END' | compile_kernel side
+static int look(trm_task *task) { return trm_side(task, "counts") ? 0 : 1; }
+TRM_JOB(first, DRAWS, .reduce = add, KEEPS);
+TRM_JOB(last, .key = "u", .in = {{.from = "counts", .map = pass, .value = "u", .setup = look}}, .side = {"counts"},
+        .totals = {"unused", "written"}, WRITES, .reduce = wait_and_add);
+END
+    interrupt ./side.so
+    exits 1 $command
+    says 'emitted other pairs.*already used'
+    [ ! -e out/_SUCCESS ] || wrong 'there is a result'
 }
 
 run_cases
