@@ -10,6 +10,7 @@
 #include <stdio.h>
 
 #define SEVERAL UINT64_MAX /* in `written` and `writers` */
+#define ANY_WRITING UINT64_MAX
 #define CHANGES_SHOWN_MAX 3u
 
 static void note_progress(const trm_use_check *self)
@@ -51,6 +52,7 @@ static void note_write(trm_use_check *self, const trm_checked_use *known, const 
     note_once(self, &self->written, key_of_file(use), about->stage + 1ull);
     if (!about->began_us || trm_use_is_exempt(&self->world, use))
         return;
+    note_once(self, &self->writers, key_of_writing(use, about->stage, ANY_WRITING), task);
     if (use->stamp)
         note_once(self, &self->writers, key_of_writing(use, about->stage, use->stamp >> 32), task);
     TRM_PUSH(&self->writings, (trm_file_writing){.file = key_of_writing(use, about->stage, use->value),
@@ -242,11 +244,28 @@ const char *trm_use_check_find_conflict(trm_use_check *self)
 
 /* ---- Changes ---- */
 
+/* For a name that a task has sought in vain and then made: whether nobody but tasks may have written it. */
+static bool is_of_tasks(const trm_use_check *self, const trm_checked_use *known)
+{
+    char path[TRM_FS_PATH_BYTES_MAX];
+    struct stat about;
+    const char *name = trm_use_file_name(known->use.name);
+    if (trm_int_map_get(&self->writers, key_of_writing(&known->use, known->stage, ANY_WRITING)) == SEVERAL)
+        return true;
+    name = name[0] == '/' ? name : trm_fs_path(path, "%s/%s", self->world.launch_dir, name);
+    if (trm_shared_stat(name, true, &about) != 0)
+        return true;
+    return trm_int_map_get(&self->writers,
+                           key_of_writing(&known->use, known->stage, trm_use_stamp(&about) >> 32));
+}
+
 static bool is_left_out(const trm_use_check *self, const trm_checked_use *known)
 {
     const trm_use *use = &known->use;
     uint64_t stage = trm_int_map_get(&self->written, key_of_file(use));
     if (use->kind >= TRM_USE_TAKEN || trm_use_is_exempt(&self->world, use))
+        return true;
+    if (use->kind == TRM_USE_UPDATED && !use->value && (self->is_running || is_of_tasks(self, known)))
         return true;
     switch (use->kind) {
     case TRM_USE_READ:

@@ -28,11 +28,12 @@
 
 typedef enum trm_use_kind {
     TRM_USE_READ = 0, /* bytes that the attempt had not written */
-    TRM_USE_UPDATED,  /* the same, but it then wrote the file; `stamp` is the value that it has left */
-    TRM_USE_LOOKED,   /* the attributes of a file, as Python does before it takes a compiled module */
-    TRM_USE_SOUGHT,   /* whether a name exists: 1 or 0 */
-    TRM_USE_LISTED,   /* the names in a directory (listings.h) */
-    TRM_USE_LINKED,   /* where a name with a symbolic link leads */
+    TRM_USE_UPDATED, /* the same, or its absence, but it then wrote the file; `stamp` is the value that it has
+                        left */
+    TRM_USE_LOOKED,  /* the attributes of a file, as Python does before it takes a compiled module */
+    TRM_USE_SOUGHT,  /* whether a name exists: 1 or 0 */
+    TRM_USE_LISTED,  /* the names in a directory (listings.h) */
+    TRM_USE_LINKED,  /* where a name with a symbolic link leads */
     TRM_USE_VARIABLE,
     TRM_USE_FOUND,    /* where a search path leads for a name, as in "PATH=xtb" */
     TRM_USE_LOCATION, /* the result has the path of the launch directory */

@@ -537,7 +537,8 @@ static void describe_written(file *self, trm_writer *out, bool ends)
         trm_board_set_place(trm_watcher.shared->company, trm_use_file_name(self->name));
     if (has_read_old_bytes(self))
         trm_use_encode(&(trm_use){TRM_USE_TAKEN, 0, self->before.stamp, self->name}, out);
-    if (has_read_old_bytes(self) && ends)
+    bool has_missed_it = self->is_input && self->before.kind == TRM_USE_SOUGHT && !self->before.value;
+    if (ends && (has_read_old_bytes(self) || (has_missed_it && is_there && S_ISREG(about.st_mode))))
         trm_use_encode(
             &(trm_use){TRM_USE_UPDATED, self->before.value, look_now(self, TRM_USE_READ).value, self->name},
             out);

@@ -106,4 +106,24 @@ case_the_field_serves_a_trial_too() {
     [ ! -e RESTART ] || wrong 'the launch directory has the file'
 }
 
+case_a_renamed_directory_keeps_its_files() {
+    three_files
+    mkdir -p template/deep && echo x >template/deep/unit
+    exits 0 commands --map 'read -r f; mv template run; echo $f $(cat run/deep/unit)' --private-dir
+    result_is 'a x b x c x'
+    holds template/deep/unit 'x\n'
+}
+
+case_a_later_file_with_the_name_of_a_leftover_is_an_input() {
+    three_files
+    kernel 'say("%s", slurp("RESTART")); spill("RESTART", "w", line->data);'
+    stops_for RESTART job --executors 1
+    echo mine >RESTART
+    touch -d '1 minute' RESTART
+    exits 3 job --private-dir
+    says "'RESTART' has changed"
+    exits 0 job --private-dir --overwrite
+    result_is 'a mine b mine c mine'
+}
+
 run_cases

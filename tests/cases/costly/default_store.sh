@@ -181,4 +181,15 @@ case_new_writes_a_kernel_of_cases() {
     has_stored 2
 }
 
+case_a_job_that_has_done_nothing_gets_a_store() {
+    build
+    seq 3 >in
+    echo false >hook
+    exits 1 job --same-process --unwatched=hook
+    lacks out/.trireme/store
+    rm hook
+    exits 0 job
+    has_stored 3
+}
+
 run_cases

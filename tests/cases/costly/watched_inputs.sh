@@ -50,6 +50,24 @@ case_a_variable_and_a_missing_file_count() {
     result_is 'a 300 b 2 c 5'
 }
 
+case_a_file_that_a_task_has_missed_and_made_counts_once_it_is_edited() {
+    three_files
+    kernel 'char name[] = "?.set"; name[0] = *line->data;
+    if (access(name, F_OK))
+        spill(name, "w", "300");
+    if (access("log", F_OK) || *line->data)
+        spill("log", "a", "seen");
+    say("%s", slurp(name));'
+    exits 0 job
+    touch -d yesterday a.set
+    echo 500 >b.set
+    rm c.set
+    echo more >>log
+    exits 0 job
+    computed b
+    result_is 'a 300 b 500 c 300'
+}
+
 case_a_file_that_a_task_has_waited_for_has_not_changed() {
     echo a >in
     mkfifo asked made
@@ -317,6 +335,39 @@ case_adopting_takes_no_state_of_another_size() {
     exits 0 job --adopt
     exits 0 job
     result_is 'a 2'
+}
+
+case_a_size_and_a_listing_count() {
+    three_files
+    mkdir d
+    kernel 'struct stat about;
+    glob_t found = {0};
+    if (*line->data == 98)
+        glob("d/*", 0, NULL, &found);
+    say("%d", *line->data == 97 && !stat("a", &about) ? (int)about.st_size : (int)found.gl_pathc);' "$cases_of" '#include <glob.h>'
+    exits 0 job
+    echo 1000 >a
+    exits 0 job
+    computed a
+    : >d/new
+    exits 0 job
+    computed b
+    result_is 'a 5 b 1 c 0'
+}
+
+case_adopting_takes_no_state_whose_input_has_changed() {
+    three_files
+    kernel 'trm_save(task, slurp(line->data), 256); return trm_fail(task, "asked to");'
+    exits 1 job --executors 3
+    kernel 'const char *saved = trm_saved(task, NULL);
+    if (!saved)
+        trm_save(task, saved = slurp(line->data), 256);
+    say("%s", saved);'
+    echo 7 >a
+    exits 0 job --adopt
+    says 'adopted 2 saved states'
+    exits 0 job
+    result_is 'a 7 b 2 c 3'
 }
 
 run_cases
