@@ -1,5 +1,7 @@
 #include "runtime/base/clock.h"
 
+#include "runtime/base/own_calls.h"
+
 #include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -48,7 +50,7 @@ uint64_t trm_clock_cpu_ns(void)
 uint64_t trm_clock_queued_ns(void)
 {
     char text[128] = "", *queued; /* "used queued slices" */
-    int fd = open("/proc/self/schedstat", O_RDONLY | O_CLOEXEC);
+    int fd = openat(TRM_OWN_AT, "/proc/self/schedstat", O_RDONLY | O_CLOEXEC);
     ssize_t len = fd < 0 ? 0 : read(fd, text, sizeof text - 1);
     if (fd >= 0)
         close(fd);

@@ -6,7 +6,7 @@
 #include "runtime/base/clock.h"
 #include "runtime/base/crc32c.h"
 #include "runtime/os/file_calls.h"
-#include "runtime/os/own_calls.h"
+#include "runtime/base/own_calls.h"
 #include "runtime/os/shared_files.h"
 
 #include <errno.h>

@@ -7,7 +7,7 @@
 #include "runtime/os/fs.h"
 
 #include "runtime/os/file_calls.h"
-#include "runtime/os/own_calls.h"
+#include "runtime/base/own_calls.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -488,7 +488,7 @@ static trm_status posix_make_dir(trm_fs *fs, const char *path, int flags, trm_er
     if (errno != EEXIST)
         return failed(err, "make the directory", path);
     struct stat about;
-    if (stat(path, &about) != 0)
+    if (fstatat(trm_own_at(path), path, &about, 0) != 0)
         return failed(err, "look at", path);
     if (!S_ISDIR(about.st_mode))
         return trm_err_set(err, TRM_EIO, "%s exists and is not a directory", path);

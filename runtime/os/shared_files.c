@@ -7,7 +7,7 @@
 #include "runtime/os/background.h"
 #include "runtime/os/file_calls.h"
 #include "runtime/os/fs_retrying.h"
-#include "runtime/os/own_calls.h"
+#include "runtime/base/own_calls.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -10,7 +10,7 @@
 
 #undef _FORTIFY_SOURCE /* it would define recv */
 
-#include "runtime/os/own_calls.h"
+#include "runtime/base/own_calls.h"
 #include "workers/executor/pool_wire.h"
 
 #include <fcntl.h>

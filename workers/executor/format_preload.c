@@ -8,7 +8,7 @@
 #include "runtime/os/process_memory.h"
 #include "runtime/os/shared_files.h"
 #include "workers/task/loading/kernel_loader.h"
-#include "runtime/os/own_calls.h"
+#include "runtime/base/own_calls.h"
 
 #include <dirent.h>
 #include <dlfcn.h>

@@ -3,7 +3,7 @@
 
 #include "workers/task/place_page.h"
 
-#include "runtime/os/own_calls.h"
+#include "runtime/base/own_calls.h"
 
 #include <pthread.h>
 #include <sys/mman.h>

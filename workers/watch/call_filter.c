@@ -3,7 +3,7 @@
 
 #include "workers/watch/call_filter.h"
 
-#include "runtime/os/own_calls.h"
+#include "runtime/base/own_calls.h"
 
 #include <elf.h>
 #include <errno.h>

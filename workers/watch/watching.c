@@ -5,7 +5,7 @@
 
 #include "runtime/base/fnv.h"
 #include "runtime/os/child.h"
-#include "runtime/os/own_calls.h"
+#include "runtime/base/own_calls.h"
 #include "workers/watch/call_filter.h"
 #include "workers/watch/watcher.h"
 

@@ -55,7 +55,7 @@ static bool fails(const char *call)
     return true;
 }
 
-/* Without a directory, the call stands for the plain one (runtime/os/own_calls.h). */
+/* Without a directory, the call stands for the plain one (runtime/base/own_calls.h). */
 static bool fails_as(const char *call, const char *plain, int dir)
 {
     bool is_plain = dir < 0 && sys.call && strcmp(sys.call, plain) == 0;

@@ -4,7 +4,7 @@
 #include "workers/input/typed/format_loader.h"
 
 #include "jobs/plan/module_files.h"
-#include "runtime/os/own_calls.h"
+#include "runtime/base/own_calls.h"
 
 #include <dlfcn.h>
 #include <pthread.h>

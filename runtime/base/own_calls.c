@@ -1,5 +1,5 @@
 /* See own_calls.h. */
-#include "runtime/os/own_calls.h"
+#include "runtime/base/own_calls.h"
 
 static uint32_t unseen, *paused = &unseen;
 

@@ -2,8 +2,8 @@
  *
  * The system ignores the directory of an absolute path. So such a call gives a descriptor that cannot exist,
  * and the watcher's filter knows it. */
-#ifndef TRM_RUNTIME_OS_OWN_CALLS_H
-#define TRM_RUNTIME_OS_OWN_CALLS_H
+#ifndef TRM_RUNTIME_BASE_OWN_CALLS_H
+#define TRM_RUNTIME_BASE_OWN_CALLS_H
 
 #include <fcntl.h>
 #include <stdbool.h>
