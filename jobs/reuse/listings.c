@@ -116,21 +116,22 @@ bool trm_listing_has_only_shrunk(const trm_use_world *world, const char *name)
     return has_only_shrunk;
 }
 
-void trm_listing_find_newest(char *out, size_t room, const trm_use_world *world, const char *name)
+void trm_listing_find_newest(char *out, size_t room, const trm_use_world *world, const trm_use *use)
 {
     char path[PATH_BYTES];
     directory dir;
     struct stat about;
-    uint64_t newest_ns[2] = {0};
+    uint64_t newest_ns = 0;
     out[0] = 0;
-    read_names(&dir, world, name);
+    read_names(&dir, world, trm_use_file_name(use->name));
     for (const char *at = NULL; (at = next_name(&dir, at));) {
-        bool is_log = trm_is_log_name(at); /* which may still be growing */
+        if (trm_is_log_name(at) && use->stamp != TRM_LISTING_WITH_LOGS)
+            continue;
         if (trm_shared_stat(trm_fs_path(path, "%s/%s", dir.path, basename(at)), false, &about) != 0)
             continue;
-        if (trm_file_changed_ns(&about) < newest_ns[is_log] || (is_log && newest_ns[0]))
+        if (trm_file_changed_ns(&about) < newest_ns)
             continue;
-        newest_ns[is_log] = trm_file_changed_ns(&about);
+        newest_ns = trm_file_changed_ns(&about);
         snprintf(out, room, "%s", at);
     }
     trm_writer_close(&dir.names);

@@ -23,7 +23,7 @@ void trm_listing_note_removal(const trm_use_world *world, const char *name, trm_
 /* After such a removal, the values tell nothing. Returns whether there was one, and no name is new since. */
 bool trm_listing_has_only_shrunk(const trm_use_world *world, const char *name);
 /* Writes the name that has changed last, or "". */
-void trm_listing_find_newest(char *out, size_t room, const trm_use_world *world, const char *name);
+void trm_listing_find_newest(char *out, size_t room, const trm_use_world *world, const trm_use *use);
 /* Whether this name of a use is that of a log in the launch directory. */
 bool trm_is_log_name(const char *name);
 

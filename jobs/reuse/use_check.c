@@ -362,7 +362,7 @@ static void say_use(const trm_use_world *world, const trm_use *use, char *out, s
     char newest[90] = "";
     const char *name = trm_use_file_name(use->name);
     if (use->kind == TRM_USE_LISTED && world->created)
-        trm_listing_find_newest(newest, sizeof newest, world, name);
+        trm_listing_find_newest(newest, sizeof newest, world, use);
     if (use->kind == TRM_USE_VARIABLE)
         snprintf(out, room, "$%.100s", name);
     else if (use->kind == TRM_USE_FOUND)
