@@ -26,6 +26,7 @@
 #include "runtime/os/watchdog.h"
 #include "workers/input/record_count.h"
 #include "workers/input/record_keys.h"
+#include "workers/runs/pooled_fs.h"
 #include "workers/runs/reused_runs.h"
 #include "workers/runs/scratch.h"
 #include "workers/worker/worker.h"
@@ -443,7 +444,7 @@ static trm_status work(rank *self, trm_rank_outcome *out, trm_err *err)
         trm_pool_wake(self->pool);
     if (!self->pool && !self->lending.team.is_lender)
         trm_lending_close(&self->lending);
-    trm_fs *fs = self->spec->reuse.dir ? trm_reused_runs_fs(trm_fs_posix()) : trm_fs_posix();
+    trm_fs *fs = self->spec->reuse.dir ? trm_reused_runs_fs(trm_pooled_fs()) : trm_pooled_fs();
     trm_status status =
         trm_worker_create(&self->worker, self->spec, fs, self->files, self->platform.transport, self->pool,
                           self->pool_status, self->pool_err.text, err);

@@ -56,6 +56,7 @@ libtrm_la_SOURCES += runtime/host/ask.c runtime/host/ask.h
 libtrm_la_SOURCES += runtime/os/background.c runtime/os/background.h
 libtrm_la_SOURCES += runtime/os/child.c runtime/os/child.h
 libtrm_la_SOURCES += runtime/os/claim.c runtime/os/claim.h
+libtrm_la_SOURCES += runtime/os/direct_writer.c runtime/os/direct_writer.h
 libtrm_la_SOURCES += runtime/os/descriptors.c runtime/os/descriptors.h
 libtrm_la_SOURCES += runtime/host/environment.c runtime/host/environment.h
 libtrm_la_SOURCES += runtime/os/file_calls.c runtime/os/file_calls.h

@@ -27,7 +27,7 @@ libtrm_la_SOURCES += workers/task/saving/saved_files.c workers/task/saving/saved
 libtrm_la_SOURCES += workers/task/cases.c workers/task/cases.h
 libtrm_la_SOURCES += workers/task/task_process.c workers/task/task_process.h
 libtrm_la_SOURCES += workers/task/user_buffers.c workers/task/user_buffers.h
-libtrm_la_SOURCES += workers/worker/worker_exits.c
+libtrm_la_SOURCES += workers/worker/worker_exits.c workers/worker/worker_memory.c
 libtrm_la_SOURCES += workers/executor/executor_start.c
 libtrm_la_SOURCES += workers/executor/memory_cap.c workers/executor/memory_cap.h
 libtrm_la_SOURCES += workers/executor/memory_limit.c workers/executor/memory_limit.h
@@ -43,6 +43,8 @@ libtrm_la_SOURCES += workers/executor/supervisor.c workers/executor/supervisor.h
 include workers/input/Makefile.inc
 
 libtrm_la_SOURCES += workers/runs/compress_policy.c workers/runs/compress_policy.h
+libtrm_la_SOURCES += workers/runs/pooled_fs.c workers/runs/pooled_fs.h
+libtrm_la_SOURCES += workers/runs/run_pool.c workers/runs/run_pool.h
 libtrm_la_SOURCES += workers/runs/reduce_inputs.c workers/runs/reduce_inputs.h
 libtrm_la_SOURCES += workers/runs/shared_lists.c workers/runs/shared_lists.h
 libtrm_la_SOURCES += workers/runs/record.h workers/runs/run.h

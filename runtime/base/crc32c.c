@@ -4,13 +4,19 @@
  * The instruction has a latency of three cycles and a throughput of one per cycle, so long input is
  * processed in three interleaved streams. A table shifts one stream's checksum past the bytes of the next:
  * feeding zeros is linear in the bits of the register. */
+#include "config.h"
+
 #include "runtime/base/crc32c.h"
 
 #include "runtime/base/bytes.h"
 
 #include <pthread.h>
+#if HAVE_LIBISAL
+#include <isa-l.h>
+#endif
 
 #define POLYNOMIAL 0x82f63b78u
+#define ISAL_BYTES_MIN 1024u
 
 typedef uint32_t (*crc_function)(uint32_t crc, const uint8_t *at, size_t len);
 
@@ -124,9 +130,26 @@ USES_INSTRUCTION static uint32_t crc_by_instruction(uint32_t crc, const uint8_t 
     return crc;
 }
 
+#if HAVE_LIBISAL && defined(__x86_64__)
+/* With AVX-512 it is twice as fast. But version 2.30 returns without vzeroupper, after which a kernel's SSE
+ * code takes almost four times as long. */
+__attribute__((target("avx"))) static uint32_t crc_by_isal(uint32_t crc, const uint8_t *at, size_t len)
+{
+    if (len < ISAL_BYTES_MIN || len > INT32_MAX)
+        return crc_by_instruction(crc, at, len);
+    crc = crc32_iscsi((uint8_t *)(uintptr_t)at, (int)len, crc);
+    __builtin_ia32_vzeroupper();
+    return crc;
+}
+#endif
+
 static crc_function choose(void)
 {
     over_channel_fill();
+#if HAVE_LIBISAL && defined(__x86_64__)
+    if (__builtin_cpu_supports("avx512f"))
+        return crc_by_isal;
+#endif
     return has_instruction() ? crc_by_instruction : crc_by_table;
 }
 #else

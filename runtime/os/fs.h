@@ -32,8 +32,10 @@ enum {
     /* A dead host may have the file open, for which an NFS 4 server waits until that host's lease ends. The
      * wait does not count as a hung call, and does not hold up other calls in the directory. */
     TRM_FS_CONTESTED = 1 << 7,
-    TRM_FS_APPEND = 1 << 8, /* each write goes to the end, whatever its offset */
-    TRM_FS_SYNCED = 1 << 9  /* for trm_fs_write_file and trm_fs_copy; `open` ignores it */
+    TRM_FS_APPEND = 1 << 8,   /* each write goes to the end, whatever its offset */
+    TRM_FS_SYNCED = 1 << 9,   /* for trm_fs_write_file and trm_fs_copy; `open` ignores it */
+    TRM_FS_DIRECT = 1 << 10,  /* past the cache, in whole pages. TRM_EREFUSED: it is not on a local disk */
+    TRM_FS_VOLATILE = 1 << 11 /* with TRUNCATE, a hint: the content may stay in memory, and be lost with it */
 };
 
 /* Limits on path length and directory depth. */
@@ -114,10 +116,12 @@ struct trm_fs {
 };
 struct trm_file {
     trm_fs *fs;
+    void *layer; /* of a file system that builds on the one that has opened it; at first NULL */
 };
 
 /* The real file system; never freed. Any thread. */
 trm_fs *trm_fs_posix(void);
+int trm_fs_posix_fd(trm_file *file); /* of a file that it has opened */
 
 /* Whether `path` is on a file system in memory (tmpfs, ramfs). If so, *free_bytes is the room there, or
  * UINT64_MAX if it has no limit. */

@@ -35,6 +35,10 @@ static int fd_of(trm_file *file)
 {
     return ((posix_file *)file)->fd;
 }
+int trm_fs_posix_fd(trm_file *file)
+{
+    return fd_of(file);
+}
 static const char *path_of(trm_file *file)
 {
     return ((posix_file *)file)->path;
@@ -167,13 +171,24 @@ static int open_flags(int flags)
     return out;
 }
 
+/* Network and parallel file systems may keep a file out of the page cache for reasons of their own. */
+static bool is_on_local_disk(int fd)
+{
+    static const uint32_t ext = 0xef53, xfs = 0x58465342, btrfs = 0x9123683e;
+    struct statfs about;
+    if (fstatfs(fd, &about) != 0)
+        return false;
+    uint32_t type = (uint32_t)about.f_type;
+    return type == ext || type == xfs || type == btrfs;
+}
+
 static trm_status open_file(trm_fs *fs, const char *path, int flags, trm_file **out, trm_err *err)
 {
     size_t path_bytes = strlen(path) + 1;
     posix_file *file = malloc(sizeof *file + path_bytes);
     if (!file)
         return trm_err_set(err, TRM_ENOMEM, "no memory to open %s", path);
-    file->base.fs = fs;
+    file->base = (trm_file){.fs = fs};
     memcpy(file->path, path, path_bytes);
     trm_status status = TRM_OK;
     file->fd = openat(trm_own_at(path), path, open_flags(flags), flags & TRM_FS_SHARED ? 0666 : 0600);
@@ -189,6 +204,10 @@ static trm_status open_file(trm_fs *fs, const char *path, int flags, trm_file **
     }
     if (!S_ISREG(about.st_mode)) {
         status = trm_err_set(err, TRM_EIO, "%s is not a regular file", path);
+        goto close_fd;
+    }
+    if (flags & TRM_FS_DIRECT && !(is_on_local_disk(file->fd) && fcntl(file->fd, F_SETFL, O_DIRECT) == 0)) {
+        status = trm_err_set(err, TRM_EREFUSED, "%s cannot bypass the cache", path);
         goto close_fd;
     }
     *out = &file->base;
@@ -325,17 +344,6 @@ static trm_status posix_flush(trm_file *file, trm_err *err)
     if (copy < 0 || close(copy) != 0)
         return failed(err, "write", path_of(file));
     return TRM_OK;
-}
-
-/* Network and parallel file systems may keep a file out of the page cache for reasons of their own. */
-static bool is_on_local_disk(int fd)
-{
-    static const uint32_t ext = 0xef53, xfs = 0x58465342, btrfs = 0x9123683e;
-    struct statfs about;
-    if (fstatfs(fd, &about) != 0)
-        return false;
-    uint32_t type = (uint32_t)about.f_type;
-    return type == ext || type == xfs || type == btrfs;
 }
 
 /* Does not read: a hole, which is what a failed write leaves, would be back in the cache at once. */

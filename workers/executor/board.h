@@ -52,10 +52,11 @@ typedef struct trm_activity {
 typedef struct trm_channel {
     trm_board board;
     trm_fault fault;
-    uint64_t pid;         /* the executor's; the supervisor sets 0 when it dies */
-    uint64_t words_end;   /* total bytes written to `words` in this generation */
-    uint64_t words_since; /* words_end when the attempt started; set by the executor */
-    uint32_t words_busy;  /* 1: the supervisor is copying from the pipe to `words` */
+    uint64_t pid;          /* the executor's; the supervisor sets 0 when it dies */
+    uint64_t memory_bytes; /* that it used at the supervisor's last look */
+    uint64_t words_end;    /* total bytes written to `words` in this generation */
+    uint64_t words_since;  /* words_end when the attempt started; set by the executor */
+    uint32_t words_busy;   /* 1: the supervisor is copying from the pipe to `words` */
     char words[TRM_WORDS_BYTES];
     trm_file_calls calls;
     trm_activity activity;

@@ -64,6 +64,7 @@ bool trm_memory_watch_finds_excess(trm_memory_watch *self, uint64_t now_ns)
     if (now_ns < self->due_ns)
         return false;
     trm_process_memory memory = trm_process_memory_of_tree(self->pid);
+    self->used_bytes = memory.used_bytes;
     uint64_t limit = trm_memory_watch_limit_bytes(self->board, self->share_bytes);
     uint64_t tick_ns = TICK_MS * TRM_NS_PER_MS, ticks = 1;
     if (memory.used_bytes < limit)

@@ -24,6 +24,7 @@ typedef struct trm_memory_watch {
     uint64_t share_bytes;
     unsigned cores;
 
+    uint64_t used_bytes;            /* at the last measurement */
     uint64_t due_ns;                /* of the next measurement */
     uint64_t progress, progress_ns; /* a digest of the board, and when it last changed */
 } trm_memory_watch;

@@ -47,6 +47,11 @@ struct trm_shared_lists *trm_pool_lists(const trm_pool *self)
     return self->channels.lists;
 }
 
+struct trm_run_pool *trm_pool_runs(const trm_pool *self)
+{
+    return self->runs;
+}
+
 const char *trm_pool_run_store(const trm_pool *self)
 {
     return self->scratch.runs;

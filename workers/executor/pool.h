@@ -90,6 +90,7 @@ void trm_pool_keep_scratch(trm_pool *self, bool keep);
 void trm_pool_leaves(trm_pool *self, const char *path);
 /* The directory of this rank's runs, inside its scratch directory. It exists from the start. */
 const char *trm_pool_run_store(const trm_pool *self);
+struct trm_run_pool *trm_pool_runs(const trm_pool *self); /* the memory of that store, or NULL */
 struct trm_shared_lists *trm_pool_lists(const trm_pool *self);
 
 /* Stores the SETUP data for the executors: the plan, the split points and the epoch. Every executor,

@@ -36,6 +36,7 @@ struct trm_pool {
     uint64_t executor_memory_bytes;
     char *bindings;
     trm_scratch scratch;
+    struct trm_run_pool *runs;
     uint64_t scratch_bytes; /* the bound on this host's scratch if it is in memory; otherwise 0 */
     const char *output_dir; /* borrowed, of the job */
     trm_channels channels;

@@ -12,6 +12,8 @@
 #include "runtime/os/process_memory.h"
 #include "workers/executor/executor_exec.h"
 #include "workers/executor/memory_limit.h"
+#include "workers/executor/memory_watch.h"
+#include "workers/runs/run_pool.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -309,6 +311,9 @@ static trm_status start(trm_pool **out, const trm_spec *spec, int rank_hint, trm
             trm_debug("scratch is in memory, and may use %llu MiB on this host",
                       (unsigned long long)(self->scratch_bytes >> 20));
     }
+    if (!status && trm_memory_watch_applies(spec)) /* otherwise nobody knows what the executors leave */
+        self->runs = trm_run_pool_create(self->scratch.path, self->executors * self->executor_memory_bytes,
+                                         local_ranks > 1);
     if (!status)
         status = fork_supervisor(self, spec, ops, rank_fd, team->is_lender, err);
     if (rank_fd >= 0)

@@ -554,6 +554,7 @@ static uint64_t watch_memory(supervisor *self, uint64_t now_ns, uint64_t next_ns
         if (at->life != LIFE_ALIVE || at->over_memory)
             continue;
         at->over_memory = trm_memory_watch_finds_excess(&at->memory, now_ns);
+        __atomic_store_n(&channel_of(self, i)->memory_bytes, at->memory.used_bytes, __ATOMIC_RELAXED);
         if (at->over_memory)
             end_child(at, SIGKILL);
         if (at->memory.due_ns < next_ns)

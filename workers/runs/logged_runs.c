@@ -21,6 +21,14 @@ static bool is_own(const trm_logged_runs *self, const char *path)
     return self->bytes_max && strcmp(path, self->path) == 0;
 }
 
+static trm_status open_real(const trm_logged_runs *self, const char *path, int flags, trm_file **out,
+                            trm_err *err)
+{
+    if (flags & TRM_FS_TRUNCATE && self->is_volatile && strcmp(path, self->path) == 0)
+        flags |= TRM_FS_VOLATILE;
+    return self->real->ops->open(self->real, path, flags, out, err);
+}
+
 static const trm_reduce_input *find_input(const trm_logged_runs *self, const char *path)
 {
     static const char prefix[] = TRM_LOGGED_RUN_PATH;
@@ -41,7 +49,7 @@ static trm_status open_run(trm_fs *fs, const char *path, int flags, trm_file **o
     }
     const trm_reduce_input *input = find_input(self, path);
     if (!input && !is_own(self, path))
-        return self->real->ops->open(self->real, path, flags, out, err);
+        return open_real(self, path, flags, out, err);
     handle *made = malloc(sizeof *made);
     if (!made)
         return trm_err_set(err, TRM_ENOMEM, "no memory to open a run");
@@ -96,8 +104,7 @@ static trm_status spill(trm_logged_runs *self, trm_file **out, trm_err *err)
 {
     self->bytes_max = 0;
     self->real->ops->remove(self->real, self->path, NULL); /* another store may have a link to it */
-    trm_status status = self->real->ops->open(self->real, self->path,
-                                              TRM_FS_WRITE | TRM_FS_CREATE | TRM_FS_TRUNCATE, out, err);
+    trm_status status = open_real(self, self->path, TRM_FS_WRITE | TRM_FS_CREATE | TRM_FS_TRUNCATE, out, err);
     if (status != TRM_OK || !self->own.len)
         return status;
     return self->real->ops->write_at(*out, 0, self->own.data, self->own.len, err);

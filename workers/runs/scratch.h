@@ -7,6 +7,7 @@
  *         keep                     exists if the directory must stay; identifies the job by its
  *                                  output directory and its start time there
  *         runs/                    the run store
+ *         pool                     run_pool.h
  *         output/                  what each executor's kernels print
  *
  * The last of the rank and its supervisor to exit removes the directory. If both are killed at once, the

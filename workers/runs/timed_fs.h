@@ -1,5 +1,6 @@
-/* Wraps an executor's file system to measure I/O time. Calls are large, so two clock reads per call are
- * negligible. Code that reads files directly, or compresses or decompresses runs, adds its own time. */
+/* Wraps an executor's file system (pooled_fs.h) to measure I/O time. Calls are large, so two clock reads per
+ * call are negligible. Code that reads files directly, or compresses or decompresses runs, adds its own time.
+ */
 #ifndef TRM_WORKERS_TIMED_FS_H
 #define TRM_WORKERS_TIMED_FS_H
 

@@ -235,6 +235,7 @@ static bool file_add(trm_fetcher *self, uint32_t number, bool whole)
     if (!file)
         return false;
     assert(self->files_count < FILES_MAX);
+    file->more_flags = self->kind == 'f' ? TRM_FS_VOLATILE : 0; /* a replica must outlast its rank */
     file->slice = number;
     file->whole = whole;
     self->slices[number].file = file;

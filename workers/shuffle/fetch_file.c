@@ -22,8 +22,9 @@ static void write_blocks(trm_fetch_file *self)
 {
     trm_block_codec codec = {0};
     if (self->status == TRM_OK && self->writing && !self->file)
-        self->status = self->fs->ops->open(
-            self->fs, self->path, TRM_FS_WRITE | TRM_FS_CREATE | TRM_FS_TRUNCATE, &self->file, &self->err);
+        self->status = self->fs->ops->open(self->fs, self->path,
+                                           TRM_FS_WRITE | TRM_FS_CREATE | TRM_FS_TRUNCATE | self->more_flags,
+                                           &self->file, &self->err);
     self->made |= self->file != NULL;
     for (const trm_fetch_buffer *at = self->writing; at && self->status == TRM_OK; at = at->next)
         self->status = write_block(self, &codec, at);

@@ -31,6 +31,7 @@ typedef struct trm_fetch_file {
     trm_work work;
     trm_fs *fs;
     trm_file *file; /* NULL: not open */
+    int more_flags; /* for opening it */
     bool made;      /* the file exists and is ours */
     bool close;     /* close after writing these blocks */
     bool remove;

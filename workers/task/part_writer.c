@@ -1,10 +1,13 @@
 #include "workers/task/part_writer.h"
 
 #include "runtime/base/bytes.h"
+#include "runtime/base/clock.h"
 #include "runtime/base/crc32c.h"
 #include "runtime/base/decimal.h"
 #include "runtime/base/json.h"
+#include "runtime/os/direct_writer.h"
 #include "workers/runs/record.h"
+#include "workers/runs/timed_fs.h"
 #include "workers/sort/key.h"
 
 #include <assert.h>
@@ -23,7 +26,9 @@ static row_form form_of(const trm_row *row)
 }
 
 struct trm_part_writer {
-    uint8_t *buffer; /* formatted bytes not yet written */
+    uint8_t *buffer; /* formatted bytes not yet written: `own`, or a piece of the direct writer */
+    uint8_t *own;
+    bool may_bypass;
     size_t used;
     trm_format format;
     row_form key_form, value_form;
@@ -64,13 +69,18 @@ void trm_part_writer_destroy(trm_part_writer *self)
         return;
     trm_part_writer_abort(self);
     trm_part_codec_close(&self->codec);
-    free(self->buffer);
+    free(self->own);
     free(self);
 }
 
 void trm_part_writer_keep_cached(trm_part_writer *self)
 {
     self->cached_bytes = TRM_PART_KEPT_BYTES;
+}
+
+void trm_part_writer_allow_bypass(trm_part_writer *self)
+{
+    self->may_bypass = true;
 }
 
 bool trm_part_writer_is_open(const trm_part_writer *self)
@@ -81,7 +91,7 @@ bool trm_part_writer_is_open(const trm_part_writer *self)
 static trm_status prepare(trm_part_writer *self, trm_err *err)
 {
     if (!self->buffer)
-        self->buffer = malloc(TRM_PART_BUFFER_BYTES);
+        self->buffer = self->own = malloc(TRM_PART_BUFFER_BYTES);
     if (!self->buffer)
         return trm_err_set(err, TRM_ENOMEM, "no memory to write a part");
     return trm_part_codec_prepare(&self->codec, err);
@@ -111,10 +121,24 @@ trm_status trm_part_writer_open(trm_part_writer *self, const char *path, trm_err
     return TRM_OK;
 }
 
+/* Leaves the last, partial buffer to the cache. */
+static trm_status end_bypass(trm_part_writer *self, trm_err *err)
+{
+    if (self->buffer == self->own)
+        return TRM_OK;
+    uint64_t began_ns = trm_clock_now_ns();
+    trm_status status = trm_direct_writer_end(err);
+    trm_timed_fs_times()->write_ns += trm_clock_now_ns() - began_ns;
+    self->buffer = memcpy(self->own, self->buffer, self->used);
+    self->written_back = self->totals.file_bytes;
+    return status;
+}
+
 void trm_part_writer_abort(trm_part_writer *self)
 {
     if (!self->file)
         return;
+    end_bypass(self, NULL);
     self->fs->ops->close(self->file);
     self->file = NULL;
     self->fs->ops->remove(self->fs, self->path, NULL);
@@ -154,10 +178,37 @@ static trm_status write_out(trm_part_writer *self, const void *bytes, size_t len
                                                                                 : TRM_OK;
 }
 
+/* A small part stays in the cache. So does the first page of any, which tells the rank that Linux still knows
+ * of a failed write. */
+static trm_status begin_bypass(trm_part_writer *self, trm_err *err)
+{
+    trm_status status = write_out(self, self->buffer, TRM_PART_BUFFER_BYTES, err);
+    if (status == TRM_OK)
+        status = send_off(self, err);
+    uint8_t *piece = status == TRM_OK ? trm_direct_writer_begin(self->path, self->totals.file_bytes) : NULL;
+    self->buffer = piece ? piece : self->own;
+    return status;
+}
+
+static trm_status bypass(trm_part_writer *self, trm_err *err)
+{
+    self->totals.crc = trm_crc32c(self->totals.crc, self->buffer, TRM_PART_BUFFER_BYTES);
+    self->totals.file_bytes += TRM_PART_BUFFER_BYTES;
+    uint64_t began_ns = trm_clock_now_ns();
+    trm_status status = trm_direct_writer_advance(&self->buffer, TRM_PART_BUFFER_BYTES, err);
+    trm_timed_fs_times()->write_ns += trm_clock_now_ns() - began_ns;
+    return status;
+}
+
 static trm_status flush(trm_part_writer *self, trm_err *err)
 {
     size_t len = self->used;
     self->used = 0;
+    assert(self->buffer == self->own || len == TRM_PART_BUFFER_BYTES);
+    if (self->buffer != self->own)
+        return bypass(self, err);
+    if (self->may_bypass && !self->codec.pack && self->totals.file_bytes + len == TRM_DIRECT_STEP_BYTES)
+        return begin_bypass(self, err);
     /* An empty part gets one empty member; for gzip, that is trm_bgzf_end. */
     if (!self->codec.pack || (!len && (self->totals.file_bytes || self->codec.pack == TRM_PACK_GZIP)))
         return write_out(self, self->buffer, len, err);
@@ -579,7 +630,9 @@ trm_status trm_part_writer_put_line(trm_part_writer *self, const char *data, siz
 trm_status trm_part_writer_finish(trm_part_writer *self, trm_part_totals *totals, trm_err *err)
 {
     assert(self->file);
-    trm_status status = flush(self, err);
+    trm_status status = end_bypass(self, err);
+    if (status == TRM_OK)
+        status = flush(self, err);
     if (status == TRM_OK && self->codec.pack == TRM_PACK_GZIP)
         status = write_out(self, trm_bgzf_end, TRM_BGZF_END_BYTES, err);
     if (status == TRM_OK && self->fs->ops->flush)

@@ -38,6 +38,9 @@ trm_status trm_part_writer_create(trm_part_writer **out, trm_fs *fs, trm_format 
 void trm_part_writer_destroy(trm_part_writer *self); /* aborts; NULL is fine */
 /* Says that the parts that are opened from now on will be read again at once. */
 void trm_part_writer_keep_cached(trm_part_writer *self);
+/* Lets its large parts bypass the cache where they can (runtime/os/direct_writer.h). `fs` must be the real
+ * one. */
+void trm_part_writer_allow_bypass(trm_part_writer *self);
 
 /* Begins a part at `path` (copied), as a user-visible file (TRM_FS_SHARED). No other part may be open. */
 trm_status trm_part_writer_open(trm_part_writer *self, const char *path, trm_err *err);

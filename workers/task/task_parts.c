@@ -4,6 +4,7 @@
 
 #include "jobs/model/names.h"
 #include "jobs/output/output_check.h"
+#include "runtime/os/direct_writer.h"
 #include "workers/task/outputs/array_part.h"
 #include "workers/task/outputs/table_part.h"
 #include "workers/task/reuse/transcript.h"
@@ -95,6 +96,14 @@ static trm_status call_header(trm_attempt *self, void *context)
     return header ? trm_part_writer_put_header(self->part[*output], header, &self->err) : TRM_OK;
 }
 
+/* The ring and its thread's stack come out of what a kernel may use. */
+static bool may_bypass_cache(const trm_executor_env *env, bool is_copied)
+{
+    if (env->spec->result && (is_copied || trm_spec_is_passed_on(env->spec))) /* it is read again at once */
+        return false;
+    return env->fs->ops->drop && env->memory_bytes >= 16ull * TRM_DIRECT_RING_BYTES;
+}
+
 __attribute__((noinline)) static trm_status open_part(trm_attempt *self, uint32_t output)
 {
     const trm_executor_env *env = self->env;
@@ -116,6 +125,8 @@ __attribute__((noinline)) static trm_status open_part(trm_attempt *self, uint32_
     bool is_copied = !is_first(self) || trm_spec_writes_arrays(env->spec); /* by the launcher */
     if (status == TRM_OK && env->spec->result && is_copied)
         trm_part_writer_keep_cached(self->part[output]);
+    if (status == TRM_OK && may_bypass_cache(env, is_copied))
+        trm_part_writer_allow_bypass(self->part[output]);
     char path[PATH_MAX];
     if (status == TRM_OK)
         status = part_path(self, output, path);

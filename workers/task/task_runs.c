@@ -5,6 +5,8 @@
 #include "runtime/base/clock.h"
 #include "runtime/os/process_memory.h"
 #include "workers/runs/reused_runs.h"
+#include "workers/runs/pooled_fs.h"
+#include "workers/runs/run_pool.h"
 #include "workers/runs/run_store.h"
 #include "workers/task/reuse/reuser.h"
 #include "workers/task/task_memory.h"
@@ -13,7 +15,8 @@
 #include <limits.h>
 #include <string.h>
 
-#define RANK_SHARE 8u /* a rank keeps at most this fraction of --memory from its executors */
+#define CHEAP_NS_PER_BYTE 3u /* of a run; writing a costlier one to scratch adds less than a tenth */
+#define RANK_SHARE 8u        /* a rank keeps at most this fraction of --memory from its executors */
 
 /* ---- Memory ------------------------------------------------------------------------- */
 
@@ -256,6 +259,28 @@ static trm_status place_run(trm_attempt *self, trm_report *report)
     return TRM_OK;
 }
 
+/* Memory does not outlast a rank. So it takes only runs that are cheap to make again: those of maps, because
+ * a reduce would need its inputs again, and of no fold, which makes little of much work. */
+static bool may_be_volatile(const trm_attempt *self)
+{
+    if (self->stage.kind != TRM_STAGE_MAP || self->order.has_key || self->has_costly_maps)
+        return false;
+    return !self->job->in[self->task.source].fold;
+}
+
+/* A short task's time by the clock says more about its host than about the task. */
+static trm_status secure_if_costly(trm_attempt *self, uint64_t run_bytes)
+{
+    if (self->stage.kind != TRM_STAGE_MAP || run_bytes < TRM_CHUNK_BYTES / 2)
+        return TRM_OK;
+    uint64_t wall_ns = trm_clock_now_ns() - self->board->began_ns;
+    uint64_t cost_ns = wall_ns > TRM_NS_PER_S ? wall_ns : trm_clock_cpu_ns() - self->began_cpu_ns;
+    self->has_costly_maps = cost_ns > CHEAP_NS_PER_BYTE * run_bytes;
+    if (!self->has_costly_maps || !self->runs.is_volatile)
+        return TRM_OK;
+    return trm_pooled_fs_write_out(self->runs.path, &self->err);
+}
+
 trm_status trm_attempt_begin_run(trm_attempt *self)
 {
     const trm_executor_env *env = self->env;
@@ -273,6 +298,9 @@ trm_status trm_attempt_begin_run(trm_attempt *self)
         return trm_err_set(&self->err, TRM_ELIMIT, "the path of the run store is too long: %s",
                            env->run_store);
     trm_logged_runs_expect(&self->runs, path, fileless_bytes_max(self));
+    self->runs.is_volatile = may_be_volatile(self);
+    if (self->stage.kind == TRM_STAGE_MAP) /* the time before the first pair counts too */
+        self->began_cpu_ns = trm_clock_cpu_ns() - (trm_clock_now_ns() - self->board->began_ns);
     status = trm_collector_begin(self->collector, path, self->order.task, self->order.attempt, &self->err);
     self->begun = status == TRM_OK;
     return status;
@@ -339,5 +367,6 @@ trm_status trm_attempt_finish_run(trm_attempt *self, trm_collector_stats *stats,
     value[TRM_COUNTER_SPILLS] = stats->run.spills;
     value[TRM_COUNTER_RUN_BYTES_RAW] = stats->run.raw_bytes;
     value[TRM_COUNTER_RUN_BYTES_STORED] = stats->run.stored_bytes;
-    return place_run(self, report);
+    status = secure_if_costly(self, stats->run.raw_bytes);
+    return status == TRM_OK ? place_run(self, report) : status;
 }

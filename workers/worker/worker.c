@@ -689,6 +689,7 @@ bool trm_worker_step(trm_worker *self, uint64_t now_ns, uint64_t *wake_ns)
     watch_master(self, now_ns, wake_ns);
     self->step_ns = now_ns;
     worker_removals_step(self);
+    worker_memory_step(self, now_ns);
     if (now_ns >= self->printed.due_ns)
         worker_printed_write(self, now_ns);
     bool any = worker_pool_step(self);

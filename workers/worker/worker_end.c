@@ -12,6 +12,7 @@
 #include "runtime/base/clock.h"
 #include "runtime/base/diag.h"
 #include "workers/input/progress_record.h"
+#include "workers/runs/pooled_fs.h"
 #include "workers/runs/scratch.h"
 
 #include <stdio.h>
@@ -53,6 +54,7 @@ static void close_files(trm_work *work)
         trm_scratch_abandon(at);
     if (!self->pool)
         return;
+    bool has_run_pool = trm_pool_runs(self->pool);
     if (self->is_marked && !self->keep)
         trm_pool_keep_scratch(self->pool, false);
     trm_pool_stop(self->pool, self->grace_ms);
@@ -60,8 +62,11 @@ static void close_files(trm_work *work)
     at = (const char *)self->rest.data;
     for (const char *end = at + self->rest.len; at < end; at += strlen(at) + 1)
         self->fs->ops->remove(self->fs, at, NULL);
-    if (self->is_marked && self->keep)
-        trm_fs_remove_some(self->fs, self->run_store, is_no_run, NULL);
+    if (!self->is_marked || !self->keep)
+        return;
+    trm_fs_remove_some(self->fs, self->run_store, is_no_run, NULL);
+    if (has_run_pool)
+        trm_pooled_fs_write_out_all(self->run_store);
 }
 
 static void destroy(trm_work *work)
@@ -186,6 +191,7 @@ void worker_end_destroy(trm_worker *self)
 {
     close_data(self);
     trm_work_detach(self->mark);
+    trm_work_detach(self->memory.work);
     trm_work_detach(self->printed.work);
     trm_work_detach(self->closing ? &self->closing->work : NULL);
     trm_background_destroy(self->background, STOP_WAIT_MS);

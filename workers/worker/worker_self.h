@@ -109,6 +109,11 @@ struct trm_worker {
         uint32_t crc; /* of the file; 0: there is none */
     } printed;
 
+    struct {
+        trm_work *work; /* the last one that spills, or NULL */
+        uint64_t look_ns, spill_ns;
+    } memory;
+
     /* Data path. */
     trm_shuffle *shuffle; /* created by the first SETUP */
     trm_fetch_server *server;
@@ -158,6 +163,7 @@ bool worker_lists_step(trm_worker *self);
 bool worker_list_next(trm_worker *self, trm_order *order, trm_status *status, trm_err *err);
 void worker_list_remove(trm_worker *self, const trm_order *order);
 void worker_remove(trm_worker *self, const char *path);
+void worker_memory_step(trm_worker *self, uint64_t now_ns);
 void worker_removals_step(trm_worker *self);
 void worker_files_close(trm_worker *self);
 /* Takes the report of an attempt that has left parts, and releases it when they are durable. Returns false

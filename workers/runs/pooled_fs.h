@@ -1,0 +1,24 @@
+/* The real file system, in which files of a run store may have chunks in their rank's memory (run_pool.h).
+ *
+ * Such a file is made with TRM_FS_VOLATILE. It has its name and size on the disk, with a hole for each chunk
+ * that is in the pool, and the sticky bit as its mark. So *spilling* a chunk converts nothing, and a file
+ * that is *written out* is an ordinary one. A new name for a file writes it out.
+ *
+ * Once its rank is dead, opening or reading a marked file fails with TRM_ELOST. After its removal, an open
+ * one reads as zeros, which the checksums of runs refuse. All functions block. */
+#ifndef TRM_WORKERS_RUNS_POOLED_FS_H
+#define TRM_WORKERS_RUNS_POOLED_FS_H
+
+#include "runtime/os/fs.h"
+
+/* Never freed. Any thread. */
+trm_fs *trm_pooled_fs(void);
+
+/* For a closed file. TRM_OK also if it is not marked. */
+trm_status trm_pooled_fs_write_out(const char *path, trm_err *err);
+/* The same for all files of a store. Goes on after a failure. */
+void trm_pooled_fs_write_out_all(const char *run_store);
+/* In the rank: spills the chunks of closed files that lie beyond the pool's limit, and frees their memory. */
+void trm_pooled_fs_give_way(const char *run_store);
+
+#endif

@@ -1,0 +1,54 @@
+/* A rank's *run pool*: private memory in huge pages that holds *chunks* of the files in its run store.
+ *
+ *     SCRATCH/trireme-XXXXXX/pool    a link to the table of the chunks, which all readers and writers map
+ *
+ * Other processes copy with process_vm_readv and process_vm_writev, so no kernel's stray pointer reaches the
+ * data, and it outlives an executor. It ends with the rank. pooled_fs.h makes files of the chunks.
+ *
+ * The table has no lock, so any process may be killed or stopped anywhere. That costs at most one chunk's
+ * room. Any thread may call the functions; only the last two suit a control loop. */
+#ifndef TRM_WORKERS_RUNS_RUN_POOL_H
+#define TRM_WORKERS_RUNS_RUN_POOL_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#define TRM_CHUNK_BYTES (256u << 10)
+
+typedef struct trm_run_pool trm_run_pool;
+
+typedef struct trm_chunk_id {
+    uint64_t inode;
+    uint32_t index;
+} trm_chunk_id;
+
+/* Reserves `bytes`, of which none may be used yet. Call it before forking the executors. `has_neighbours`:
+ * other ranks of the host will read it. Returns NULL if a pool would not pay here, or cannot be made. A pool
+ * lasts as long as the process. */
+trm_run_pool *trm_run_pool_create(const char *scratch_dir, uint64_t bytes, bool has_neighbours);
+/* Returns the pool of the scratch directory that is the first `len` bytes of `path`; NULL if it has none, or
+ * its rank is out of reach. */
+trm_run_pool *trm_run_pool_find(const char *path, size_t len);
+
+/* Makes room for a chunk, unless it is there. Returns false if the pool is full. Only one process may add the
+ * chunks of one file. */
+bool trm_run_pool_add(trm_run_pool *self, trm_chunk_id id);
+bool trm_run_pool_has(const trm_run_pool *self, trm_chunk_id id);
+void trm_run_pool_drop(trm_run_pool *self, trm_chunk_id id);
+
+typedef enum trm_chunk_copy { TRM_CHUNK_COPIED, TRM_CHUNK_ABSENT, TRM_CHUNK_UNREACHABLE } trm_chunk_copy;
+/* Both copy within one chunk. A chunk may be dropped while it is read, but not while it is written. */
+trm_chunk_copy trm_run_pool_read(trm_run_pool *self, trm_chunk_id id, size_t offset, void *out, size_t len);
+trm_chunk_copy trm_run_pool_write(trm_run_pool *self, trm_chunk_id id, size_t offset, const void *bytes,
+                                  size_t len);
+
+/* Whether the chunk lies in memory that the pool must give up. */
+bool trm_run_pool_is_in_the_way(trm_run_pool *self, trm_chunk_id id);
+/* In the rank: returns the free memory beyond the limit to the system. */
+void trm_run_pool_shrink(trm_run_pool *self);
+
+void trm_run_pool_set_limit(trm_run_pool *self, uint64_t bytes);
+bool trm_run_pool_exceeds_limit(const trm_run_pool *self);
+
+#endif
