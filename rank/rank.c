@@ -43,6 +43,7 @@
 
 #define FDS_MAX 10u
 #define IDLE_PER_SLEEP 16u
+#define SHUFFLE_SLEEP_US 200u /* a fast link delivers a window of blocks in a few of these */
 #define ROUND_SLEEP_US 1000u
 #define REPORT_MS 60000u      /* interval between reports of a running job */
 #define FILES_LINGER_MS 2000u /* wait at exit for an unresponsive file system */
@@ -186,6 +187,8 @@ static void hand_over(void *context, uint32_t successor)
  * that it has already waited. In a loop, each poll beside busy executors delays the whole round. */
 static uint64_t sleep_ns(const rank *self, uint64_t now_ns)
 {
+    if (self->sleep_us > SHUFFLE_SLEEP_US && trm_worker_shuffles(self->worker))
+        return SHUFFLE_SLEEP_US * 1000ull;
     if (self->sleep_us < ROUND_SLEEP_US && trm_worker_only_computes(self->worker))
         return ROUND_SLEEP_US * 1000ull;
     uint64_t us = TRM_LOOP_SLEEP_US_MIN + trm_worker_idle_ns(self->worker, now_ns) / 1000 / IDLE_PER_SLEEP;

@@ -480,6 +480,32 @@ trm_status trm_merge_next(trm_merge *self, trm_group **group, trm_err *err)
     return TRM_OK;
 }
 
+static trm_status pass_next(trm_merge *self, const trm_pair_sink *sink, trm_err *err)
+{
+    const void *value;
+    size_t len;
+    self->stats.groups += !trm_sort_key_repeats(self->slabs.at->key);
+    take_key(self);
+    trm_status status = take_value(self, &value, &len, err);
+    return status == TRM_OK ? sink->one(sink->context, self->key, self->group.key_len, value, len) : status;
+}
+
+trm_status trm_merge_pass(trm_merge *self, const trm_pair_sink *sink, trm_err *err)
+{
+    trm_status status;
+    assert(!self->folds && !self->options.order->ordered);
+    while ((status = peek(self, err)) == TRM_OK) {
+        const trm_sort_entry *left =
+            sink->some(sink->context, self->slabs.base, self->slabs.at, self->slabs.end);
+        for (; self->slabs.at < left; self->slabs.at++)
+            self->stats.groups += !trm_sort_key_repeats(self->slabs.at->key);
+        status = left == self->slabs.end ? TRM_OK : pass_next(self, sink, err);
+        if (status != TRM_OK)
+            return status;
+    }
+    return status == TRM_EOF ? TRM_OK : status;
+}
+
 /* ---- Writing ------------------------------------------------------------------------- */
 
 static trm_status copy_spread(trm_merge *self, trm_run_writer *writer, trm_err *err)

@@ -74,7 +74,18 @@ trm_status trm_merge_open(trm_merge *self, const char *name, const trm_segment_a
 /* Gets the next group in key order, valid until the next call. Skips unread values of the previous group.
  * Returns TRM_EOF after the last group, or TRM_ELIMIT if a value exceeds the buffer. */
 trm_status trm_merge_next(trm_merge *self, trm_group **group, trm_err *err);
-/* Alternative to reading groups: writes all pairs, folded or combined, to the open segment of
+/* Takes the pairs of a merge without folds and tails, in order. `some` may take the first of the sorted
+ * entries [at, end), if each is one record, and returns the first that it leaves. `one` gets all other pairs.
+ */
+typedef struct trm_pair_sink {
+    const trm_sort_entry *(*some)(void *context, const uint8_t *base, const trm_sort_entry *at,
+                                  const trm_sort_entry *end);
+    trm_status (*one)(void *context, const void *key, size_t key_len, const void *value, size_t value_len);
+    void *context;
+} trm_pair_sink;
+/* Alternative to reading groups: gives all pairs to `sink`. */
+trm_status trm_merge_pass(trm_merge *self, const trm_pair_sink *sink, trm_err *err);
+/* Another: writes all pairs, folded or combined, to the open segment of
  * `writer`. */
 trm_status trm_merge_write(trm_merge *self, trm_run_writer *writer, trm_err *err);
 /* Closes files and removes scratch. Safe in every state. */

@@ -613,6 +613,40 @@ trm_status trm_part_writer_put(trm_part_writer *self, const void *key, size_t ke
     return TRM_OK;
 }
 
+bool trm_part_writer_takes_sorted(const trm_part_writer *self)
+{
+    return self->format == TRM_RAW && self->key_form == ROW_TEXT && self->value_form == ROW_TEXT;
+}
+
+const trm_sort_entry *trm_part_writer_put_sorted(trm_part_writer *self, const uint8_t *base,
+                                                 const trm_sort_entry *at, const trm_sort_entry *end,
+                                                 size_t values_below)
+{
+    enum { LEN_MIN = 16, LEN_MAX = 128, AHEAD = 16, WRITE_AHEAD_BYTES = 1024, LINE_BYTES = 64 };
+    uint8_t *begin = self->buffer + self->used, *to = begin;
+    const uint8_t *limit = self->buffer + TRM_PART_BUFFER_BYTES - LEN_MAX;
+    const trm_sort_entry *first = at;
+    for (; at < end && to < limit; at++) {
+        const uint8_t *key = base + at->key.place, *ahead = base + at[end - at > AHEAD ? AHEAD : 0].key.place;
+        if (trm_sort_key_records(at->key) != 1 || trm_sort_key_head(at->key) != 2)
+            break;
+        size_t len = (size_t)key[-2] + key[-1];
+        if (len < LEN_MIN || len > LEN_MAX || key[-1] >= values_below)
+            break;
+        __builtin_prefetch(ahead - 2);
+        __builtin_prefetch(ahead + LINE_BYTES - 2);
+        __builtin_prefetch(ahead + len - 1);
+        __builtin_prefetch(to + WRITE_AHEAD_BYTES, 1); /* a device has read this memory last */
+        __builtin_prefetch(to + WRITE_AHEAD_BYTES + LINE_BYTES, 1);
+        trm_copy_short(to, key, len);
+        to += len;
+    }
+    self->used += (size_t)(to - begin);
+    self->totals.records += (uint64_t)(at - first);
+    self->totals.pair_bytes += (uint64_t)(to - begin);
+    return at;
+}
+
 trm_status trm_part_writer_put_line(trm_part_writer *self, const char *data, size_t len, trm_err *err)
 {
     trm_part_writer_count(self, len);

@@ -13,6 +13,7 @@
 #include "jobs/model/names.h"
 #include "jobs/model/row.h"
 #include "runtime/os/fs.h"
+#include "workers/sort/sort.h"
 #include "workers/task/part_codec.h"
 
 /* Write-back starts after every so many bytes, so that the final sync has little left to do. */
@@ -60,6 +61,12 @@ trm_status trm_part_writer_put_line(trm_part_writer *self, const char *data, siz
  * error. The caller must then abort. */
 trm_status trm_part_writer_put(trm_part_writer *self, const void *key, size_t key_len, const void *value,
                                size_t value_len, trm_err *err);
+/* For raw pairs of text, as trm_pair_sink.some (workers/sort/merge.h): takes short pairs while the buffer has
+ * room, and their values are shorter than `values_below`. */
+const trm_sort_entry *trm_part_writer_put_sorted(trm_part_writer *self, const uint8_t *base,
+                                                 const trm_sort_entry *at, const trm_sort_entry *end,
+                                                 size_t values_below);
+bool trm_part_writer_takes_sorted(const trm_part_writer *self);
 /* Writes the rest, and closes. The rank syncs the file (worker_parts.c). On failure the file is removed. */
 trm_status trm_part_writer_finish(trm_part_writer *self, trm_part_totals *totals, trm_err *err);
 /* Closes and removes the file; nothing when none is open. */

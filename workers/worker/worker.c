@@ -713,9 +713,14 @@ uint64_t trm_worker_idle_ns(const trm_worker *self, uint64_t now_ns)
     return UINT64_MAX;
 }
 
+bool trm_worker_shuffles(const trm_worker *self)
+{
+    return self->step_ns < self->shuffles_until_ns;
+}
+
 bool trm_worker_only_computes(const trm_worker *self)
 {
-    if (!self->pool || !self->metadata.has_driver || self->step_ns < self->shuffles_until_ns)
+    if (!self->pool || !self->metadata.has_driver || trm_worker_shuffles(self))
         return false;
     return trm_worker_idle_ns(self, self->step_ns) == UINT64_MAX;
 }

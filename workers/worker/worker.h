@@ -50,6 +50,7 @@ bool trm_worker_step(trm_worker *self, uint64_t now_ns, uint64_t *wake_ns);
 uint64_t trm_worker_idle_ns(const trm_worker *self, uint64_t now_ns);
 /* Whether all executors are busy with a driver's job, and no run has been fetched or served lately. */
 bool trm_worker_only_computes(const trm_worker *self);
+bool trm_worker_shuffles(const trm_worker *self); /* it has just been asked for a block, or got one */
 /* Descriptors for the loop's poll, as trm_pool_fds. */
 unsigned trm_worker_fds(const trm_worker *self, int *out, unsigned max);
 /* Leaves the job as if the master had sent `end`. */

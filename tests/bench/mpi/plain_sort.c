@@ -1,13 +1,17 @@
 /* A sample sort of terasort's records: one exchange, then a radix sort of the keys. */
+#include "config.h" /* system extensions, before any header of the system */
+
 #include "tests/bench/mpi/plain_jobs.h"
 
 #include <endian.h>
+#include <fcntl.h>
 
 #define RECORD_BYTES 100u
 #define KEY_BYTES 10u
 #define SAMPLES ((size_t)1024) /* per rank */
 #define RADIX_KEYS_MIN 40u
 #define PREFETCH_KEYS 16u
+#define WRITE_BACK_RECORDS 40000u /* so that the disk works while the records are written */
 
 typedef struct sort_key {
     uint64_t head;
@@ -103,5 +107,7 @@ void plain_sort(const char *path, FILE *out)
             __builtin_prefetch(keys[i + PREFETCH_KEYS].record + RECORD_BYTES - 1);
         }
         fwrite_unlocked(keys[i].record, 1, RECORD_BYTES, out);
+        if (i % WRITE_BACK_RECORDS == WRITE_BACK_RECORDS - 1)
+            sync_file_range(fileno(out), 0, 0, SYNC_FILE_RANGE_WRITE);
     }
 }

@@ -59,12 +59,37 @@ static trm_status write_folded(trm_attempt *self, trm_group *group)
 
 /* ---- All groups -------------------------------------------------------------------------- */
 
+/* The first pairs go one by one, because they open the part and are examined. */
+static const trm_sort_entry *pass_some(void *context, const uint8_t *base, const trm_sort_entry *at,
+                                       const trm_sort_entry *end)
+{
+    trm_attempt *self = context;
+    if (!self->unchecked_below[0] || !trm_part_writer_takes_sorted(self->part[0]))
+        return at;
+    const trm_sort_entry *left =
+        trm_part_writer_put_sorted(self->part[0], base, at, end, self->unchecked_below[0]);
+    self->pairs_put += (uint64_t)(left - at);
+    if (left == end)
+        trm_attempt_show_progress(self);
+    return left;
+}
+
+static trm_status pass_one(void *context, const void *key, size_t key_len, const void *value, size_t len)
+{
+    trm_attempt *self = context;
+    if (self->pairs_put % GROUPS_BETWEEN_SHOWN == 0)
+        trm_attempt_show_progress(self);
+    return trm_attempt_put(self, 0, key, key_len, value, len);
+}
+
 /* If the job has no reduce, fold or combine, pairs go to the output in merge order. */
 static trm_status pass_pairs(trm_attempt *self)
 {
     trm_group *group;
     trm_status status;
     unsigned pairs = 0;
+    if (self->keys.plain && !self->keys.ordered && self->job->out[0].format == TRM_RAW)
+        return trm_merge_pass(self->merge, &(trm_pair_sink){pass_some, pass_one, self}, &self->err);
     while ((status = trm_merge_next(self->merge, &group, &self->err)) == TRM_OK) {
         const void *key = group->key, *value;
         size_t key_len = group->key_len, len;
