@@ -444,7 +444,7 @@ static trm_status work(rank *self, trm_rank_outcome *out, trm_err *err)
     trm_lenders lenders;
     trm_end end = {0};
     if (self->pool && self->lending.team.is_lender)
-        trm_pool_wake(self->pool);
+        trm_pool_wake(self->pool, TRM_EXECUTORS_MAX);
     if (!self->pool && !self->lending.team.is_lender)
         trm_lending_close(&self->lending);
     trm_fs *fs = self->spec->reuse.dir ? trm_reused_runs_fs(trm_pooled_fs()) : trm_pooled_fs();

@@ -39,6 +39,7 @@ typedef enum trm_written {
 #define TRM_SPLIT_BYTES_MIN (1ull << 20)
 #define TRM_SPLIT_BYTES_MAX (256ull << 20)
 #define TRM_MEMORY_BYTES_MIN (16ull << 20)
+#define TRM_FEW_EXECUTORS 8u /* even the smallest job gets so many, if there are */
 #define TRM_EXECUTORS_MAX 256u
 #define TRM_RANKS_MAX 65536u
 #define TRM_PARTITIONS_MAX 65536u

@@ -22,6 +22,8 @@
 #define PARTITIONS_CAP_MIN 4096u
 #define PARTITIONS_CAP_AT_1_TB 1300.0 /* it grows with the square root of the input */
 
+#define BYTES_PER_EXECUTOR_COST 5e5
+
 #define SEGMENTS_MAX (1u << 24) /* maps times partitions, for small runs */
 
 #define SPARE_SHARE 16u                        /* half of what an executor keeps free for a large record */
@@ -193,14 +195,31 @@ static void split_without_fold(const problem *job, trm_task_sizes *out)
     out->are_maps_capped = tasks < executors && !job->spec->split_bytes && !job->spec->tasks;
 }
 
+/* The cost of a bundled job follows its input. If a byte takes 2 ns, and each further executor costs the job
+ * 1 ms, this many are the fastest. */
+static uint32_t useful_executors(const problem *job)
+{
+    const trm_metadata *metadata = job->metadata;
+    bool is_cheap =
+        !metadata->has_user_code && !job->spec->has_commands && !trm_metadata_cuts_by_records(metadata);
+    bool is_one_shuffle = metadata->jobs_count == 1 && !metadata->has_driver && !metadata->map_only;
+    if (!is_cheap || !is_one_shuffle || !job->input.bytes || !job->input.is_divisible)
+        return job->capacity.executors;
+    uint64_t useful = (uint64_t)sqrt((double)job->input.bytes / BYTES_PER_EXECUTOR_COST) + 1;
+    return (uint32_t)trm_smaller(trm_larger(useful, TRM_FEW_EXECUTORS), job->capacity.executors);
+}
+
 trm_task_sizes trm_task_sizes_choose(const trm_spec *spec, const trm_metadata *metadata,
                                      const trm_capacity *capacity, trm_input_size input)
 {
     assert(capacity->ranks > 0 && capacity->executors > 0);
     problem job = {.spec = spec, .metadata = metadata, .capacity = *capacity, .input = input};
     trm_task_sizes sizes = {.whole_tasks = UINT64_MAX};
+    job.capacity.executors = useful_executors(&job);
     choose_partitions(&job, &sizes);
-    if (metadata->folds)
+    if (job.capacity.executors < capacity->executors)
+        set_split(&job, split_for(&job, 1), &sizes);
+    else if (metadata->folds)
         split_with_fold(&job, &sizes);
     else
         split_without_fold(&job, &sizes);

@@ -252,7 +252,7 @@ enum { WITH_COMMAND = 32, WITH_RESULT = 32, WITH_CAP = 64, WITH_PARTITIONS = 64,
 enum { WITH_LIST = 4, WITH_ONLY_ENDS = 16, WITH_VALUES = 128, WITH_NEW_EXECUTOR = 8 };
 enum { WITH_NO_EMPTY_ROWS = 256, WITH_KEY = 512, WITH_READ_ATTEMPTS = 1024, WITH_SECOND = 2048 };
 enum { WITH_KEPT = 256, WITH_CHECKSUM = 512, WITH_EXIT = 1024, WITH_COSTLY = 2048 };
-enum { WITH_UNSTORED = 4096, ORDER_FLAGS = 4095, REPORT_FLAGS = 8191 };
+enum { WITH_UNSTORED = 4096, WITH_PIN = 4096, ORDER_FLAGS = 8191, REPORT_FLAGS = 8191 };
 
 static void put_command(const trm_command_order *self, trm_writer *out)
 {
@@ -321,6 +321,7 @@ void trm_order_encode(const trm_order *self, trm_writer *out)
     with |= self->needs_new_executor ? WITH_NEW_EXECUTOR : 0;
     with |= self->skips_empty_rows ? WITH_NO_EMPTY_ROWS : 0;
     with |= self->has_key ? WITH_KEY : 0;
+    with |= self->pin_ms ? WITH_PIN : 0;
     with |= self->is_second ? WITH_SECOND : 0;
     with |= self->read_attempts ? WITH_READ_ATTEMPTS : 0;
     trm_put_varint(out, with);
@@ -342,6 +343,8 @@ void trm_order_encode(const trm_order *self, trm_writer *out)
         put_keyed(&self->keyed, out);
     if (self->read_attempts)
         trm_put_u32(out, self->read_attempts);
+    if (self->pin_ms)
+        trm_put_varint(out, self->pin_ms - 1);
 }
 
 void trm_order_decode(trm_order *self, trm_reader *in)
@@ -389,6 +392,8 @@ void trm_order_decode(trm_order *self, trm_reader *in)
         if (!self->read_attempts)
             trm_reader_fail(in);
     }
+    if (with & WITH_PIN)
+        self->pin_ms = 1 + (uint32_t)trm_get_varint_max(in, TRM_PIN_MS_MAX - 1);
 }
 
 void trm_resync_encode(const trm_resync *self, trm_writer *out)

@@ -64,7 +64,7 @@
 #include "runtime/base/status.h"
 
 #define TRM_WIRE_MAGIC 0x574d5254u /* "TRMW" */
-#define TRM_WIRE_VERSION 39u
+#define TRM_WIRE_VERSION 40u
 #define TRM_WIRE_HEADER_BYTES 28u
 #define TRM_PULSE_MS 200u
 #define TRM_MASTER_PULSE_MS 1000u
@@ -226,7 +226,8 @@ typedef struct trm_command_order {
 
 /* Records are numbered from 0 within the map task. A trial run (`probe`) maps some of them to see whether the
  * kernel survives. It writes no output and is never committed. */
-#define TRM_ORDER_SKIPS_MAX 16u  /* in the order itself */
+#define TRM_ORDER_SKIPS_MAX 16u /* in the order itself */
+#define TRM_PIN_MS_MAX 2000000u
 #define TRM_ORDER_BYTES_MAX 120u /* encoded */
 typedef struct trm_order {
     bool probe;          /* of a map: records [first, end) only */
@@ -239,10 +240,12 @@ typedef struct trm_order {
     bool needs_new_executor; /* one in which no task has run */
     bool is_second;          /* another attempt runs, so this one must write no shared file */
     bool skips_empty_rows; /* map has failed at a row of only separators; only a rank tells its executor so */
-    uint16_t executor;     /* of an order that its rank repeats: where; never sent */
-    uint32_t task;         /* as numbered through all stages */
-    uint32_t attempt;      /* from 0; unique per task across all launches */
+    bool has_read_dropped_text; /* its rank has repeated it for that; never sent */
+    uint16_t executor;          /* of an order that its rank repeats: where; never sent */
+    uint32_t task;              /* as numbered through all stages */
+    uint32_t attempt;           /* from 0; unique per task across all launches */
     uint32_t first, end;
+    uint32_t pin_ms; /* of a loop's map: for so long, other executors stay idle and leave it to its cache */
     /* trm_versions_add over the attempts of all its sources that have a run; only a rank tells its executor
      */
     uint32_t read_attempts;

@@ -111,6 +111,13 @@ void trm_pool_keep_scratch(trm_pool *self, bool keep)
     self->keep = keep;
 }
 
+struct trm_run_pool *trm_pool_runs(const trm_pool *self)
+{
+    return NULL;
+}
+
+void trm_pool_wake(trm_pool *self, unsigned count) {}
+
 void trm_pool_leaves(trm_pool *self, const char *path) {}
 
 unsigned trm_pool_fds(const trm_pool *self, int *out, unsigned max)

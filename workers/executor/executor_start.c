@@ -12,6 +12,7 @@
 #include "workers/executor/slots.h"
 #include "runtime/host/machine.h"
 #include "runtime/os/descriptors.h"
+#include "workers/task/rounds/dropped_text.h"
 
 #include <dlfcn.h>
 #include <errno.h>
@@ -213,6 +214,8 @@ static void print_stack(void *const *frames, int count)
 static void on_fault(int number, siginfo_t *info, void *context)
 {
     int error = errno;
+    if (number == SIGSEGV)
+        trm_dropped_text_check(info->si_addr);
     if (is_noted() && number == SIGSEGV)
         noted->stack_bytes = trm_stack_overflow_bytes(context);
     note(number, (uint64_t)(uintptr_t)info->si_addr, error);
@@ -252,4 +255,5 @@ void trm_executor_watch_faults(trm_fault *fault)
     sigemptyset(&action.sa_mask);
     for (size_t i = 0; i < sizeof numbers / sizeof numbers[0]; i++)
         sigaction(numbers[i], &action, NULL);
+    trm_dropped_text_allow(on_fault);
 }

@@ -217,10 +217,10 @@ void trm_pool_displace(trm_pool *self, unsigned executor)
     member->cancelled = true;
 }
 
-void trm_pool_wake(trm_pool *self)
+void trm_pool_wake(trm_pool *self, unsigned count)
 {
-    for (unsigned i = 0; i < self->executors; i++)
-        command(self, TRM_POOL_KIND_RESPAWN, i, self->member[i].generation, NULL);
+    for (; self->awake < count && self->awake < self->executors; self->awake++)
+        command(self, TRM_POOL_KIND_RESPAWN, self->awake, self->member[self->awake].generation, NULL);
 }
 
 void trm_pool_lease(trm_pool *self, uint64_t until_ns)
@@ -476,6 +476,8 @@ static void tell_death(trm_pool *self, unsigned executor, trm_pool_event *out)
     out->would_write = board->watch_stop == TRM_WATCH_SECOND_WRITES;
     if (out->running && board->has_failed_at_empty_row && !self->lost[0].skips_empty_rows)
         out->is_inconclusive = self->lost[0].skips_empty_rows = true;
+    else if (out->running && board->has_read_dropped_text && !self->lost[0].has_read_dropped_text)
+        out->is_inconclusive = self->keeps_text = self->lost[0].has_read_dropped_text = true;
     else if (out->running && (trm_board_is_exiting(board) || board->watch_stop == TRM_WATCH_IMPOSSIBLE))
         out->is_inconclusive = true;
     else if (out->running)
@@ -500,6 +502,8 @@ static void tell_death(trm_pool *self, unsigned executor, trm_pool_event *out)
         trm_channel_reset(&self->channels.channel[executor], member->generation);
         command(self, TRM_POOL_KIND_RESPAWN, executor, member->generation, NULL);
     }
+    for (unsigned i = 0; self->keeps_text && i < self->executors; i++)
+        __atomic_store_n(&self->channels.channel[i].board.keeps_text, 1, __ATOMIC_RELAXED);
 }
 
 /* The supervisor has ended: its executors die with it. */

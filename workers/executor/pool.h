@@ -72,7 +72,9 @@ trm_status trm_pool_start(trm_pool **out, const trm_spec *spec, int rank_hint, t
  * start only with trm_pool_wake. */
 trm_status trm_pool_start_in_team(trm_pool **out, const trm_spec *spec, int rank_hint, trm_team *team,
                                   trm_err *err);
-void trm_pool_wake(trm_pool *self);
+/* Starts the first `count` executors, unless they have been. A wide pool of a bundled job begins with only a
+ * few. */
+void trm_pool_wake(trm_pool *self, unsigned count);
 
 unsigned trm_pool_executors(const trm_pool *self);
 /* The result belongs to the pool. */

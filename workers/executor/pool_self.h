@@ -33,6 +33,8 @@ typedef struct trm_pool_member {
 
 struct trm_pool {
     unsigned executors;
+    unsigned awake;  /* so many of them have been started */
+    bool keeps_text; /* workers/task/rounds/dropped_text.h */
     uint64_t executor_memory_bytes;
     char *bindings;
     trm_scratch scratch;

@@ -251,7 +251,7 @@ static trm_status make_sockets(trm_pool *self, int *rank_fd, trm_err *err)
 }
 
 static trm_status fork_supervisor(trm_pool *self, const trm_spec *spec, const trm_executor_ops *ops,
-                                  int rank_fd, bool is_dormant, trm_err *err)
+                                  int rank_fd, trm_err *err)
 {
     fflush(NULL); /* otherwise executors would write buffered output again */
     self->supervisor_pid = fork();
@@ -271,9 +271,18 @@ static trm_status fork_supervisor(trm_pool *self, const trm_spec *spec, const tr
         .rank_fd = rank_fd,
         .order_fds = self->order_fds,
         .wake_fd = self->wake_fd,
-        .is_dormant = is_dormant,
+        .awake = self->awake,
     };
     trm_supervisor_main(&args); /* keeps the descriptors named here and no others */
+}
+
+/* A small job of a bundled kernel may need only a few. A user's kernel may take long to load. */
+static unsigned executors_at_first(const trm_pool *self, const trm_spec *spec)
+{
+    bool is_bundled = !spec->own_program && spec->kernel_name && !strchr(spec->kernel_name, '/');
+    if (!is_bundled || trm_spec_runs_commands(spec) || self->executors <= TRM_FEW_EXECUTORS)
+        return self->executors;
+    return 1;
 }
 
 static trm_status start(trm_pool **out, const trm_spec *spec, int rank_hint, trm_team *team,
@@ -314,8 +323,9 @@ static trm_status start(trm_pool **out, const trm_spec *spec, int rank_hint, trm
     if (!status && trm_memory_watch_applies(spec)) /* otherwise nobody knows what the executors leave */
         self->runs = trm_run_pool_create(self->scratch.path, self->executors * self->executor_memory_bytes,
                                          local_ranks > 1);
+    self->awake = team->is_lender ? 0 : executors_at_first(self, spec);
     if (!status)
-        status = fork_supervisor(self, spec, ops, rank_fd, team->is_lender, err);
+        status = fork_supervisor(self, spec, ops, rank_fd, err);
     if (rank_fd >= 0)
         close(rank_fd);
     if (status) {

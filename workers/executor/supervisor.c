@@ -693,8 +693,8 @@ _Noreturn void trm_supervisor_main(const trm_supervisor_args *args)
     if (self.signal_fd < 0 || !self.children)
         _exit(EXIT_FAILURE); /* the rank sees the socket close */
     for (unsigned i = 0; i < args->executors; i++) {
-        self.children[i] = (child){.generation = !args->is_dormant, .output_fd = -1, .file_fd = -1};
-        if (args->is_dormant)
+        self.children[i] = (child){.generation = i < args->awake, .output_fd = -1, .file_fd = -1};
+        if (i >= args->awake)
             self.children[i].life = LIFE_TOLD;
         else
             spawn(&self, i);

@@ -30,7 +30,7 @@ typedef struct trm_supervisor_args {
     int rank_fd;          /* to the rank */
     const int *order_fds; /* the executors' ends */
     int wake_fd;
-    bool is_dormant; /* each executor waits for a RESPAWN */
+    unsigned awake; /* the later executors wait for a RESPAWN */
 } trm_supervisor_args;
 
 /* The supervisor's main function; call it in the rank's newly forked child. It closes the rank's ends of all

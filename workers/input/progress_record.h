@@ -50,6 +50,8 @@ typedef struct trm_board {
     uint32_t is_used;                   /* 1: an attempt has run user code in the executor's own process */
     uint32_t was_used;                  /* is_used when the running attempt began */
     uint32_t exit_mark;                 /* TRM_EXIT_MARK: the executor has called exit on purpose */
+    /* workers/task/rounds/dropped_text.h; the rank sets the second. */
+    uint32_t has_read_dropped_text, keeps_text;
     /* workers/watch/watching.h. */
     uint32_t runs_alone; /* 1: the attempt may have written outside its own directory, or is unwatched */
     uint32_t watch_stop; /* trm_watch_stop: why the watcher has killed the executor */

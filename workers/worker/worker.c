@@ -103,6 +103,7 @@ void trm_worker_destroy(trm_worker *self)
     order_queue_close(&self->ready);
     order_queue_close(&self->reduces);
     order_queue_close(&self->repeats);
+    TRM_VEC_CLOSE(&self->losers);
     trm_unacked_close(&self->unacked);
     trm_writer_close(&self->report);
     trm_int_map_close(&self->skips);
@@ -690,6 +691,7 @@ bool trm_worker_step(trm_worker *self, uint64_t now_ns, uint64_t *wake_ns)
     self->step_ns = now_ns;
     worker_removals_step(self);
     worker_memory_step(self, now_ns);
+    worker_losers_step(self);
     if (now_ns >= self->printed.due_ns)
         worker_printed_write(self, now_ns);
     bool any = worker_pool_step(self);

@@ -9,7 +9,9 @@
 #include "workers/worker/worker_self.h"
 
 #include "jobs/model/names.h"
+#include "runtime/base/clock.h"
 #include "runtime/base/diag.h"
+#include "runtime/base/min_max.h"
 #include "workers/runs/run_store.h"
 #include "workers/worker/worker_repeats.h"
 
@@ -158,6 +160,7 @@ void worker_order(trm_worker *self, const trm_order *order)
         worker_commands_order(self->commands, order);
         return;
     }
+    self->pinned_ns = self->step_ns;
     if (status == TRM_OK && reduce)
         status = trm_shuffle_want(self->shuffle, order->task);
     if (status == TRM_OK && !order_queue_put(reduce ? &self->reduces : &self->ready, order)) {
@@ -213,8 +216,8 @@ void worker_recall(trm_worker *self, const trm_order *order)
         end_unbegun(self, order, TRM_AGAIN, "it was queued behind other tasks");
 }
 
-/* Cancels a running attempt by killing its executor: see on_died. An attempt that is queued in an executor
- * still runs, to no effect. */
+/* Cancels a running attempt by killing its executor, now or later: see on_died. An attempt that is queued in
+ * an executor still runs, to no effect. */
 void worker_cancel(trm_worker *self, const trm_order *order)
 {
     if (!trm_unacked_cancel(&self->unacked, order))
@@ -222,7 +225,7 @@ void worker_cancel(trm_worker *self, const trm_order *order)
     if (unqueue(self, order))
         end_unbegun(self, order, TRM_EFENCED, "it was cancelled");
     else if (self->pool)
-        trm_pool_cancel(self->pool, order);
+        worker_stop_loser(self, order);
 }
 
 static void remove_part(trm_worker *self, const trm_order *order, uint32_t output)
@@ -368,9 +371,12 @@ static void on_ready(trm_worker *self, const trm_pool_event *event)
         self->metadata = *event->metadata;
         self->capacity = event->capacity;
         self->hello_due = true;
+        if (self->metadata.has_user_code || self->metadata.has_driver)
+            trm_pool_wake(self->pool, self->executors);
         return;
     }
     return_repeats(self);
+    trm_pool_wake(self->pool, self->executors); /* each may fail, or not */
     if (++self->executors_failed >= self->executors)
         no_executor_left(self, event->status, event->err.text);
 }
@@ -492,6 +498,20 @@ static bool feed_as_before(trm_worker *self, unsigned most)
     return any;
 }
 
+/* Whether the orders that are left are to wait for their own executors, although others may be idle. */
+static bool waits_for_caches(trm_worker *self)
+{
+    uint32_t pin_ms = TRM_PIN_MS_MAX;
+    for (uint32_t i = 0; i < self->ready.count && pin_ms; i++)
+        pin_ms = (uint32_t)trm_smaller(pin_ms, order_queue_at(&self->ready, i)->pin_ms);
+    if (!pin_ms || self->executors == 1 || self->executors_failed)
+        return false;
+    bool has_idle_executor = trm_worker_idle_ns(self, self->step_ns) != UINT64_MAX;
+    if (!has_idle_executor)
+        self->pinned_ns = self->step_ns;
+    return self->step_ns - self->pinned_ns < pin_ms * TRM_NS_PER_MS;
+}
+
 bool worker_feed(trm_worker *self)
 {
     if (!self->pool || !self->set_up)
@@ -502,11 +522,14 @@ bool worker_feed(trm_worker *self)
     unsigned target = queue_target(self), total = self->ready.count;
     for (uint32_t i = 0; i < self->executors; i++)
         total += trm_pool_queued(self->pool, i);
+    trm_pool_wake(self->pool, total + self->executors_failed);
     /* feed idle executors before queueing more */
     unsigned fair = (total + self->executors - 1) / self->executors;
     unsigned most = target < fair ? target : fair;
     if (self->metadata.has_driver && self->executors > 1)
         any |= feed_as_before(self, most);
+    if (waits_for_caches(self))
+        return any;
     for (uint32_t i = 0; i < self->executors && self->ready.count; i++) {
         unsigned queued = trm_pool_queued(self->pool, i);
         if (queued >= most)

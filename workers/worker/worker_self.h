@@ -3,6 +3,7 @@
 #ifndef TRM_WORKERS_WORKER_SELF_H
 #define TRM_WORKERS_WORKER_SELF_H
 
+#include "runtime/base/array.h"
 #include "workers/checkpoint/transfer_queue.h"
 #include "workers/runs/shared_lists.h"
 #include "workers/worker/order_queue.h"
@@ -37,6 +38,11 @@ typedef struct worker_parts worker_parts;
 typedef struct worker_sync worker_sync;
 typedef struct worker_removal worker_removal;
 typedef struct worker_closing worker_closing;
+
+typedef struct worker_loser {
+    trm_order order;
+    uint64_t due_ns;
+} worker_loser;
 
 /* See worker_end.c. */
 typedef enum worker_end_stage {
@@ -81,6 +87,8 @@ struct trm_worker {
     order_queue ready;   /* to be given to an executor */
     order_queue reduces; /* waiting for their inputs */
     order_queue repeats; /* waiting for a new executor (worker_repeats.h) */
+    TRM_VEC(worker_loser) losers;
+    uint64_t pinned_ns; /* of the last order, or when all executors were last busy */
     uint32_t executors, executors_failed;
     uint32_t running_us;                /* moving average of task durations */
     trm_order held[TRM_POOL_QUEUE_MAX]; /* buffer for one batch */
@@ -163,6 +171,8 @@ bool worker_lists_step(trm_worker *self);
 bool worker_list_next(trm_worker *self, trm_order *order, trm_status *status, trm_err *err);
 void worker_list_remove(trm_worker *self, const trm_order *order);
 void worker_remove(trm_worker *self, const char *path);
+void worker_stop_loser(trm_worker *self, const trm_order *order);
+void worker_losers_step(trm_worker *self);
 void worker_memory_step(trm_worker *self, uint64_t now_ns);
 void worker_removals_step(trm_worker *self);
 void worker_files_close(trm_worker *self);

@@ -202,6 +202,14 @@ bool trm_stages_map_the_same(const trm_stages *self, uint32_t one, uint32_t othe
 /* Returns the latest such stage among the TRM_ROUND_STAGES_MAX before `stage`, or else `stage`. */
 #define TRM_ROUND_STAGES_MAX 128u
 uint32_t trm_stages_last_round(const trm_stages *self, uint32_t stage);
+/* Whether its executors keep its input for later rounds. Most data sets are read only once. */
+static inline bool trm_stages_may_cache(const trm_stages *self, uint32_t stage)
+{
+    const trm_stage *at = &self->at[stage];
+    if (at->call == TRM_CALL_NONE || at->kind != TRM_STAGE_MAP)
+        return false;
+    return !trm_stages_reads_runs(self, stage) || trm_stages_last_round(self, stage) != stage;
+}
 /* Whether the stage's tasks find something of the last round if they run in the same executors. */
 static inline bool trm_stages_repeats(const trm_stages *self, uint32_t stage)
 {

@@ -24,8 +24,8 @@ static uint32_t target_of(const trm_dispatch *self, const trm_rank *rank, uint32
     if (task_us && AHEAD_US / task_us > 1)
         each = 1 + (uint32_t)(AHEAD_US / task_us);
     if (trm_turn_maps_by_records(self->turn, stage) && (!task_us || task_us >= COSTLY_US))
-        each = 1; /* a queued task might wait behind a long one */
-    if (in->replays)
+        each = 1;                                            /* a queued task might wait behind a long one */
+    if (in->replays || trm_tasks_pin_ms(self->tasks, stage)) /* tasks that wait here could be stolen */
         each = AHEAD_REPLAYS;
     if (each > TRM_AHEAD_TASKS_MAX)
         each = TRM_AHEAD_TASKS_MAX;
@@ -240,6 +240,7 @@ static bool feed(trm_dispatch *self, uint32_t number, uint32_t stage, bool *any,
         if (task == TRM_TASK_NONE)
             break;
         trm_order order = {.task = task, .attempt = trm_tasks_at(self->tasks, task)->attempts};
+        order.pin_ms = trm_tasks_at(self->tasks, task)->returns ? 0 : trm_tasks_pin_ms(self->tasks, stage);
         trm_bisection_put_order(self->bisection, order, frame);
         self->picked[count++] = task;
     }

@@ -430,6 +430,7 @@ static bool is_overdue(const trm_policy *self, const trm_running *at, unsigned d
 {
     const trm_soft_stage *stage = trm_tasks_stage(self->tasks, at->stage);
     uint32_t ms = since(self, at->since_ms) >> trm_smaller(doublings, 31);
+    ms -= (uint32_t)trm_smaller(ms, trm_tasks_pin_ms(self->tasks, at->stage));
     if (at->fetching && !at->begun && ms <= FETCH_PAUSE_MS)
         return false;
     if (!stage->task_us)

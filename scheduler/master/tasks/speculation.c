@@ -146,11 +146,11 @@ static uint32_t wanted_by_idle(const trm_speculation *self, uint32_t stage)
  * returns. */
 static uint32_t find_stuck(const trm_speculation *self, uint32_t stage, uint32_t at)
 {
-    uint32_t now_ms = trm_turn_ms(self->turn);
+    uint32_t now_ms = trm_turn_ms(self->turn), stuck_ms = STUCK_MS + trm_tasks_pin_ms(self->tasks, stage);
     for (; at != TRM_RUNNING_NONE; at = trm_attempts_at(self->attempts, at)->next) {
         const trm_running *it = trm_attempts_at(self->attempts, at);
         bool alone = it->other == TRM_RUNNING_NONE;
-        if (it->stage == stage && alone && !it->begun && !it->recalled && now_ms - it->since_ms >= STUCK_MS &&
+        if (it->stage == stage && alone && !it->begun && !it->recalled && now_ms - it->since_ms >= stuck_ms &&
             trm_tasks_at(self->tasks, it->task)->returns < RECALLS_MAX)
             break;
     }

@@ -2,6 +2,7 @@
 #include "scheduler/master/tasks/tasks.h"
 
 #include "runtime/base/array.h"
+#include "runtime/base/min_max.h"
 #include "runtime/base/sparse_array.h"
 
 #include <assert.h>
@@ -11,6 +12,9 @@
 #define HANGS_MAX 7u              /* what trm_soft_task can count */
 #define TASK_US_MIN 50u           /* duration assumed below the clock's resolution */
 #define TASK_MS_MAX 8640000000ull /* cap on reported durations: 100 days */
+
+#define PIN_MS_MIN 1000u
+#define SAVED_SHARE_MIN 4u /* of a task's time; if the cache saves less, balance matters more */
 
 typedef struct stage {
     trm_soft_stage is;
@@ -49,7 +53,10 @@ static bool make_stage(trm_tasks *self, uint32_t number)
     made->is.last_round = trm_stages_last_round(self->stages, number);
     if (self->turn->job->stage[number].is_forgotten)
         return true;
+    const trm_soft_stage *last = &self->stage[made->is.last_round].is;
+    made->is.first_us = last->first_us ? last->first_us : last->task_us;
     bool stays = trm_stages_repeats(self->stages, number) && !trm_turn_maps_by_records(self->turn, number);
+    stays |= trm_tasks_pin_ms(self, number) > 0;
     if (!trm_stages_reads_runs(self->stages, number) && !stays)
         return true;
     made->preferred = malloc(ranks * sizeof *made->preferred);
@@ -444,6 +451,32 @@ bool trm_tasks_keep_progress(const trm_tasks *self)
 uint64_t trm_tasks_learnt_ns(const trm_tasks *self)
 {
     return self->learnt_ns;
+}
+
+static bool may_cache(const trm_tasks *self, uint32_t number)
+{
+    const trm_metadata *metadata = &self->turn->config->submission->metadata;
+    const trm_stage *at = &self->stages->at[number];
+    if (!trm_stages_may_cache(self->stages, number) || trm_turn_maps_by_records(self->turn, number))
+        return false;
+    const trm_metadata_job *job = &metadata->job[at->job];
+    uint32_t source = job->files;
+    for (uint32_t i = 0; i < at->source; i++)
+        source += !job->data[i];
+    return job->data[at->source] || !trm_form_makes_cases(metadata->source[source].form.form);
+}
+
+/* Moving a task costs what the cache saves. Until a round has run from the cache, that may be all its time.
+ */
+uint32_t trm_tasks_pin_ms(const trm_tasks *self, uint32_t number)
+{
+    const trm_soft_stage *in = &self->stage[number].is, *last = &self->stage[in->last_round].is;
+    if (!may_cache(self, number))
+        return 0;
+    uint64_t saved_us = in->first_us - (last->first_us ? trm_smaller(last->task_us, in->first_us) : 0);
+    if (saved_us < in->first_us / SAVED_SHARE_MIN)
+        return 0;
+    return (uint32_t)trm_smaller(PIN_MS_MIN + saved_us / 1000, TRM_PIN_MS_MAX);
 }
 
 uint64_t trm_tasks_expected_us(const trm_tasks *self, uint32_t task)

@@ -73,6 +73,7 @@ typedef struct trm_soft_task {
 typedef struct trm_soft_stage {
     uint32_t waiting, running; /* tasks */
     uint64_t task_us;          /* estimated task duration; 0: none has finished */
+    uint64_t first_us;         /* task_us of the loop's first round, which had no cache; 0: this is it */
     uint64_t run_bytes;        /* the size of the runs that a task read in that time */
     uint64_t out_bytes;        /* and of the output that it wrote */
     uint32_t last_round;       /* the stage of a loop that mapped the same input, or this one */
@@ -141,6 +142,9 @@ bool trm_tasks_keep_progress(const trm_tasks *self);
 /* The task's estimated duration in microseconds; 0: unknown. It is scaled up for a map with a larger
  * split. */
 uint64_t trm_tasks_expected_us(const trm_tasks *self, uint32_t task);
+/* How long it pays to wait for the executor that has a task's input in its cache; 0: tasks run as well
+ * anywhere. */
+uint32_t trm_tasks_pin_ms(const trm_tasks *self, uint32_t stage);
 /* frees tasks that prefer `rank` to run anywhere */
 void trm_tasks_leave_rank(trm_tasks *self, uint32_t rank);
 

@@ -24,6 +24,16 @@ static points read_points(const char *path)
     return all;
 }
 
+/* Writes when each round has ended, in seconds, to the file `rounds`. */
+static void note_round(void)
+{
+    static FILE *file;
+    if (plain_rank)
+        return;
+    file = file ? file : fopen("rounds", "w");
+    plain_require(file && fprintf(file, "%.6f\n", MPI_Wtime()) > 0, "note a round");
+}
+
 static void add_up(void *numbers, size_t count)
 {
     MPI_Allreduce(MPI_IN_PLACE, numbers, (int)count, MPI_DOUBLE, MPI_SUM, MPI_COMM_WORLD);
@@ -97,6 +107,7 @@ void plain_kmeans(const char *path, FILE *out, long rounds)
         add_up(sums, cells + CENTRES);
         for (size_t i = 0; i < cells; i++)
             centres[i] = sums[i] / members[i / width];
+        note_round();
     }
     for (size_t centre = 0; centre < CENTRES && plain_rank == 0; centre++) {
         fprintf(out, "%zu", centre);
@@ -117,6 +128,7 @@ void plain_logistic(const char *path, FILE *out, long rounds)
             gradient_add(&total, weights, own.at + i * own.width);
         add_up(&total, FEATURES + 1);
         gradient_apply(&total, weights);
+        note_round();
     }
     for (int i = 0; i < FEATURES && plain_rank == 0; i++)
         fprintf(out, "%.17g\n", weights[i]);

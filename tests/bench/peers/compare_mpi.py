@@ -5,10 +5,12 @@ BENCH_BASELINE    another build's trireme, which then runs too
 BENCH_RUNS        [5]
 
 In a turn, each contender runs once, and another one goes first. A ratio is the median of the turns' own ratios.
-A round is the difference between a long and a short job of one turn, divided by the extra rounds. Calls are counted in
-runs that are not timed. Every result is compared with the others of its row; the exit status is 1 if one differs.
+A round's time is a median within a long job, from its events. Its CPU time and calls are the difference between that job
+and a short one of the same turn, divided by the extra rounds. Calls are counted in runs that are not timed.
+Every result is compared with the others of its row; the exit status is 1 if one differs.
 The rows on two hosts need two_hosts.sh around this script.
 """
+import json
 import math
 import os
 import shlex
@@ -37,6 +39,7 @@ PAIRS = shlex.quote(str(MPI / ".libs/logistic_pairs.so"))
 COUNT_CALLS = str(MPI / ".libs/count_calls.so")
 FEW_TASKS = "--tasks 16 --partitions 16"
 SHORT_ROUNDS = 4  # caches are full by then
+TIMED_TOGETHER = 8  # rounds, because events have whole milliseconds
 COUNTERS = [f"{place} {call}" for place in ("shared", "scratch", "input")
             for call in ("opens", "creates", "syncs", "bytes", "written")]  # as in count_calls.c
 INPUTS.update({
@@ -85,6 +88,19 @@ def is_same(one, other):
     return len(one) == len(other) and all(math.isclose(a, b, rel_tol=1e-5) for a, b in zip(one, other))
 
 
+def round_seconds():
+    """Of the loop that has just run; 0 if there was none, or only a short one."""
+    plain, events = WORK / "rounds", WORK / "out/.trireme/events.jsonl"
+    ends = []
+    if plain.exists():
+        ends = [float(line) for line in plain.read_text().split()]
+    elif events.exists():
+        lines = (line for line in events.read_text().splitlines() if '"stage":"driver"' in line)
+        ends = [event["from"] / 1e3 for event in map(json.loads, lines) if event["event"] == "task"]
+    ends = ends[SHORT_ROUNDS:-1:TIMED_TOGETHER]
+    return median(b - a for a, b in zip(ends, ends[1:])) / TIMED_TOGETHER if ends[1:] else 0
+
+
 def run(command, counts, warm_mib, output=None):
     shutil.rmtree(WORK, ignore_errors=True)
     (WORK / "tmp").mkdir(parents=True)
@@ -106,7 +122,8 @@ def run(command, counts, warm_mib, output=None):
         say(done.stderr[-2000:])
         raise Failed(f"exit status {done.returncode} of {command}")
     wall, cpu, _ = map(float, (WORK / "report").read_text().split())
-    return dict(zip(COUNTERS, struct.unpack(f"{len(COUNTERS)}Q", counters.read_bytes())), wall=wall, cpu=cpu)
+    return dict(zip(COUNTERS, struct.unpack(f"{len(COUNTERS)}Q", counters.read_bytes())), wall=wall, cpu=cpu,
+                round=round_seconds())
 
 
 def race(commands, check, counts=False, turns=RUNS, warm_mib=3 * SIZE >> 20, output=None, alike=lambda name: None):
@@ -128,8 +145,8 @@ def race_rounds(commands, rounds, **how):
     runs = race({(name, count): f"{command}{count}" for count in counts for name, command in commands.items()},
                 "numbers", warm_mib=0, alike=lambda name: name[1], **how)
     short, long = ({name: runs[name, count] for name in commands} for count in counts)
-    return {name: [{key: (b[key] - a[key]) / rounds for key in b} for a, b in zip(short[name], long[name])]
-            for name in commands}, short
+    return {name: [{**{key: (b[key] - a[key]) / rounds for key in b}, "round": b["round"], "whole": b["wall"]}
+                   for a, b in zip(short[name], long[name])] for name in commands}, short
 
 
 def slowed(command, name_ms, sync_ms):
@@ -162,22 +179,23 @@ def loop(job, plain_job, points, rounds, delay_ms=0):
     figures, short = race_rounds({"MPI": f"{ONE_HOST} {PLAIN} {plain_job} {path} ", **commands}, rounds)
     if points == "few-points":
         del figures["MPI"]  # its rounds are lost in the noise of its start
-    yield "ms per round", column(figures, "wall", 1e3)
+    yield "ms per round", column(figures, "round", 1e3)
     yield "CPU ms per round", column(figures, "cpu", 1e3)
     if "MPI" in figures and not delay_ms:
         yield f"ms for a job of {SHORT_ROUNDS} rounds", column(short, "wall", 1e3)
+        yield f"ms for a job of {SHORT_ROUNDS + rounds} rounds", column(figures, "whole", 1e3)
 
 
-def times(figures):
+def times(figures, name):
     yield "ms", column(figures, "wall", 1e3)
-    yield "CPU ms", column(figures, "cpu", 1e3)
+    yield "CPU s per GB", column(figures, "cpu", 1e9 / (DATA / name).stat().st_size)
 
 
 def one_pass(job, plain_job, name, check, **how):
     path = input_path(name)
-    warm_mib = min(4 * (DATA / name).stat().st_size, 16 * SIZE) >> 20
+    warm_mib = 4 * (DATA / name).stat().st_size >> 20  # the plain sort needs over three times its input
     commands = {"MPI": f"{ONE_HOST} {PLAIN} {plain_job} {path}", **builds(f"{job} {path}")}
-    return times(race(commands, check, warm_mib=warm_mib, **how))
+    return times(race(commands, check, warm_mib=warm_mib, **how), name)
 
 
 def sort_into_memory():
@@ -185,15 +203,15 @@ def sort_into_memory():
         return one_pass("terasort", "sort", "mpi-records", "ordered", output=Path(place) / "out")
 
 
-def sort_on_two_hosts(name):
+def sort_on_two_hosts(name, options=""):
     on_first, hosts = setting("BENCH_ON_FIRST", ""), setting("BENCH_HOSTS", "")
     if not hosts:
         raise Skipped("root, ip and Open MPI 4, to make two hosts")
     path, place = input_path(name), f"--host {hosts}"
-    own = builds(f"{place} --bind none terasort {path}")
+    own = builds(f"{place} --bind none {options} terasort {path}")
     commands = {"MPI": f"{on_first} {MPIRUN} -n 2 {place} --bind-to none {PLAIN_PROGRAM} sort {path}",
                 **{build: f"{on_first} sh -c {shlex.quote(command)}" for build, command in own.items()}}
-    return times(race(commands, "ordered", warm_mib=min(6 * (DATA / name).stat().st_size, 24 * SIZE) >> 20))
+    return times(race(commands, "ordered", warm_mib=4 * (DATA / name).stat().st_size >> 20), name)
 
 
 def wide_kmeans():
@@ -243,7 +261,7 @@ WORKLOADS = {
     "kmeans": lambda: loop(KMEANS, "kmeans", "points", 40),
     "logistic-pairs": lambda: loop(PAIRS, "logistic", "points", 80),
     "logistic": lambda: loop(LOGISTIC, "logistic", "points", 150),
-    "logistic-10x": lambda: loop(LOGISTIC, "logistic", "10x-points", 50),
+    "logistic-10x": lambda: loop(LOGISTIC, "logistic", "10x-points", 36),
     "logistic-example": lambda: loop(EXAMPLE, "logistic", "points", 150),
     "logistic-5ms": lambda: loop(LOGISTIC, "logistic", "points", 150, delay_ms=5),
     "empty-round": lambda: loop(PAIRS, "logistic", "few-points", 200),
@@ -252,6 +270,7 @@ WORKLOADS = {
     "sort-memory": sort_into_memory,
     "sort-hosts": lambda: sort_on_two_hosts("mpi-records"),
     "sort-hosts-10x": lambda: sort_on_two_hosts("10x-records"),
+    "sort-hosts-1g": lambda: sort_on_two_hosts("10x-records", "--memory 1G"),
     "wordcount": lambda: one_pass("wordcount", "wordcount", "mpi-text", "set"),
     "wordcount-10x": lambda: one_pass("wordcount", "wordcount", "10x-text", "set"),
     "tiny": lambda: one_pass("wordcount", "wordcount", "tiny", "set", turns=5 * RUNS),

@@ -65,7 +65,7 @@ static void close_transport(trm_transport *self, uint64_t linger_ms)
 // clang-format off
 trm_status trm_pool_start_in_team(trm_pool **out, const trm_spec *spec, int rank, trm_team *team, trm_err *err)
 { return make("pool", out, err); }
-void trm_pool_wake(trm_pool *self) { NOTE("wake "); }
+void trm_pool_wake(trm_pool *self, unsigned count) { NOTE("wake "); }
 void trm_worker_set_lenders(trm_worker *self, const trm_lenders *lenders) { assert_int_equal(lenders->count, 0); }
 bool trm_worker_is_unfit(const trm_worker *self) { return false; }
 void trm_control_begin(trm_control *self, uint64_t epoch, const trm_begin *begin, uint64_t ns) { NOTE("begin "); }

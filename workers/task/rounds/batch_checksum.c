@@ -46,7 +46,8 @@ uint64_t trm_checksum_of_batch(const trm_batches *batches)
     const trm_batch *batch = &batches->batch;
     uint64_t sum = 0;
     for (size_t i = 0; i < batch->count; i++) {
-        sum += of_column(&batch->column[i], batch->rows);
+        if (!batches->own[i].drops_text || batches->is_typed)
+            sum += of_column(&batch->column[i], batch->rows);
         for (trm_view_kind kind = 0; kind < TRM_VIEWS; kind++)
             sum += trm_checksum_of_view(kind, batches->own[i].given.view[kind], batch->rows);
     }

@@ -5,6 +5,7 @@
 
 #include "runtime/os/process_memory.h"
 #include "workers/task/attempt.h"
+#include "workers/task/rounds/dropped_text.h"
 
 #include <assert.h>
 #include <sys/mman.h>
@@ -23,7 +24,6 @@ static void unmap(trm_cached_input *entry)
         munmap(entry->bytes, entry->room);
     entry->bytes = NULL;
     entry->room = 0;
-    trm_cold_bytes_close(&entry->cold);
 }
 
 static void drop(trm_input_cache *self, uint32_t index)
@@ -58,8 +58,10 @@ void trm_input_cache_yield(trm_executor_env *env, uint32_t task)
     if (!trm_stage_kind_has_job(at->kind))
         return;
     uint32_t work = 1u << (2 * at->job + (at->kind == TRM_STAGE_REDUCE));
-    if (!(self->known_work & work) || (env->board && env->board->is_capped))
+    if (env->board && env->board->is_capped)
         trm_input_cache_close(self);
+    while (!(self->known_work & work) && self->bytes > env->memory_bytes / MARGIN_SHARE)
+        drop(self, self->count - 1);
     self->known_work |= work;
     for (uint32_t i = self->count; i-- > 0;)
         if (is_stale(env->stages, &self->entry[i], stage))
@@ -81,6 +83,10 @@ const trm_cached_input *trm_input_cache_find(trm_executor_env *env, uint32_t tas
 {
     uint32_t stage = trm_stages_find(env->stages, task);
     trm_cached_input *entry = find(env, stage, task);
+    if (entry && entry->lacks_text && entry->bytes && !trm_dropped_text_guard(env->board)) {
+        drop(&env->inputs, (uint32_t)(entry - env->inputs.entry));
+        return NULL;
+    }
     if (!entry)
         return NULL;
     entry->stage = stage;
@@ -105,7 +111,7 @@ bool trm_input_cache_begin(trm_executor_env *env, uint32_t task)
     assert(!self->filling.bytes);
     if (self->count == TRM_CACHED_INPUTS_MAX || find(env, stage, task))
         return false;
-    if (trm_stages_last_round(env->stages, stage) == stage)
+    if (!trm_stages_may_cache(env->stages, stage))
         return false;
     size_t room = free_bytes(env);
     uint8_t *bytes =
@@ -153,7 +159,6 @@ void trm_input_cache_finish(trm_input_cache *self)
     if (used < entry.room)
         munmap(entry.bytes + used, entry.room - used);
     entry.room = used;
-    trm_cold_bytes_finish(&entry.cold);
     mprotect(entry.bytes, used, PROT_READ);
     self->bytes += used;
     self->entry[self->count++] = entry;

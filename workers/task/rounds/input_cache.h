@@ -1,7 +1,8 @@
 /* Keeps the decoded input of a loop's map tasks in their executor. The file or run remains the durable copy.
  *
- *     an earlier call has read the same ─▶ FILLING ─▶ KEPT ─▶ dropped: unread for long, or a new kind of task
- * begins └─▶ TOO LARGE, and not tried again
+ *     a map of files, or of a data set that an earlier call has read
+ *         ─▶ FILLING ─▶ KEPT ─▶ dropped: unread for long, or in the way of a new kind of task
+ *               └─▶ TOO LARGE, and not tried again
  *
  * An entry is bytes in its user's own layout. It belongs to one task of one source of one job.
  * The cache takes only memory that the executor's earlier tasks have left unused, and none under a limit on
@@ -10,7 +11,6 @@
 #define TRM_WORKERS_TASK_ROUNDS_INPUT_CACHE_H
 
 #include "jobs/model/stages/stage.h"
-#include "workers/task/rounds/cold_bytes.h"
 
 #define TRM_CACHED_INPUTS_MAX 256u
 
@@ -19,7 +19,7 @@ typedef struct trm_cached_input {
     uint32_t read_attempts; /* as in trm_order: a repeat may have replaced the data set */
     uint8_t *bytes;         /* aligned to a page, and read only once it is kept; NULL: too large */
     size_t len, room;
-    trm_cold_bytes cold; /* its user may open it while it fills the entry */
+    bool lacks_text; /* dropped_text.h; its user sets it while it fills the entry */
 } trm_cached_input;
 
 /* All zero is an empty cache. */

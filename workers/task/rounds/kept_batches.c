@@ -3,13 +3,9 @@
 
 #include "workers/sort/key.h"
 #include "workers/task/rounds/batch_checksum.h"
-#include "workers/task/task_memory.h"
-
-#include <stdlib.h>
+#include "workers/task/rounds/dropped_text.h"
 
 #define LINE_BYTES 64u
-#define COLD_PER_BYTE 8u     /* of text, at most, for each byte in memory */
-#define SCRATCH_PER_BYTE 20u /* of input: kept text takes up to 9, and runs need room too */
 
 static void *take_room(trm_batch_keeper *self, size_t len)
 {
@@ -43,8 +39,7 @@ static size_t strings_bytes(const trm_string *from, size_t count)
 
 _Static_assert(TRM_PAD_BYTES >= sizeof(trm_key16), "the last cell is copied in whole words");
 
-/* Fills `out` as it must be when it lies at `home`. */
-static void copy_strings(trm_string *out, const void *home, const trm_string *from, size_t count)
+static void copy_strings(trm_string *out, const trm_string *from, size_t count)
 {
     for (size_t i = 0, at = count * sizeof *out; i < count; at += from[i++].len) {
         if (from[i].len > sizeof(trm_key16)) {
@@ -54,7 +49,7 @@ static void copy_strings(trm_string *out, const void *home, const trm_string *fr
             trm_store_u64((uint8_t *)out + at, words.low);
             trm_store_u64((uint8_t *)out + at + 8, words.high);
         }
-        out[i] = (trm_string){(const char *)home + at, from[i].len};
+        out[i] = (trm_string){(const char *)out + at, from[i].len};
     }
 }
 
@@ -62,23 +57,8 @@ static const trm_string *keep_strings(trm_batch_keeper *self, const trm_string *
 {
     trm_string *out = from ? take_room(self, strings_bytes(from, count)) : NULL;
     if (out)
-        copy_strings(out, out, from, count);
+        copy_strings(out, from, count);
     return out;
-}
-
-static const trm_string *keep_cold_strings(trm_batch_keeper *self, const trm_string *from, size_t count)
-{
-    trm_cold_bytes *cold = self->cache ? &self->cache->filling.cold : NULL;
-    if (!cold || !cold->room || !from)
-        return keep_strings(self, from, count);
-    size_t len = strings_bytes(from, count);
-    const void *home = cold->bytes + cold->len;
-    trm_string *draft = calloc(1, len);
-    if (draft)
-        copy_strings(draft, home, from, count);
-    bool is_kept = draft && trm_cold_bytes_add(cold, draft, len);
-    free(draft);
-    return is_kept ? home : keep_strings(self, from, count);
 }
 
 /* ---- What the batches of one file share ---------------------------------------------------------------- */
@@ -163,10 +143,10 @@ static const trm_axis *keep_box(trm_batch_keeper *self, const trm_batch *batch, 
     return keep(self, axes, batch->axes * sizeof *axes);
 }
 
-static void keep_values(trm_batch_keeper *self, trm_column *column, size_t rows, bool is_cold)
+static void keep_values(trm_batch_keeper *self, trm_column *column, size_t rows, bool drops_text)
 {
     if (column->type == TRM_COLUMN_TEXT)
-        column->text = (is_cold ? keep_cold_strings : keep_strings)(self, column->text, rows);
+        column->text = drops_text ? self->guard : keep_strings(self, column->text, rows);
     else
         column->i64 = keep(self, column->i64, rows * sizeof *column->i64);
     column->missing = keep(self, column->missing, rows * sizeof *column->missing);
@@ -214,6 +194,16 @@ static bool is_taken_as_numbers(const trm_batches *batches, size_t number)
     return as_numbers && !batches->own[number].given.has[TRM_VIEW_TEXT];
 }
 
+/* The first batch decides, so that the others need no checksum of that text. */
+static void choose_dropped_text(trm_batch_keeper *self, trm_batches *batches)
+{
+    bool fits = batches->rows_max * sizeof(trm_string) <= TRM_DROPPED_TEXT_BYTES && !batches->is_typed;
+    for (size_t i = 0; self->guard && fits && i < batches->batch.count; i++) {
+        batches->own[i].drops_text = is_taken_as_numbers(batches, i);
+        self->cache->filling.lacks_text |= batches->own[i].drops_text;
+    }
+}
+
 /* `like` is NULL, or a batch of the same file. */
 static void keep_columns(trm_batch_keeper *self, trm_kept_batch *out, const trm_batches *batches,
                          const trm_kept_batch *like)
@@ -229,7 +219,7 @@ static void keep_columns(trm_batch_keeper *self, trm_kept_batch *out, const trm_
             share_description(&column, &like->batch.column[i]);
         else
             keep_description(self, &column);
-        keep_values(self, &column, batches->batch.rows, is_taken_as_numbers(batches, i));
+        keep_values(self, &column, batches->batch.rows, batches->own[i].drops_text && !batches->is_typed);
         if (self->cache)
             columns[i] = column;
         trm_given_views views = keep_views(self, batches, i, &columns[i]);
@@ -268,20 +258,20 @@ void trm_batch_keeper_begin(trm_batch_keeper *self, trm_attempt *attempt)
     if (!trm_input_cache_begin(attempt->env, attempt->order.task))
         return;
     self->cache = &attempt->env->inputs;
-    if (trm_task_scratch_holds(attempt->env, SCRATCH_PER_BYTE))
-        trm_cold_bytes_open(&self->cache->filling.cold, attempt->env->run_store,
-                            COLD_PER_BYTE * self->cache->filling.room);
+    self->guard = trm_dropped_text_guard(attempt->env->board);
     self->all = take_room(self, sizeof *self->all);
 }
 
 void trm_batch_keeper_expect(const trm_batch_keeper *self, trm_batches *batches)
 {
     batches->has_checksum = self->cache != NULL;
+    for (size_t i = 0; self->cache && !self->last && i < batches->batch.count; i++)
+        batches->own[i].drops_text = false;
     if (batches->has_checksum)
         batches->checksum = trm_checksum_of_batch(batches);
 }
 
-void trm_batch_keeper_add(trm_batch_keeper *self, const trm_batches *batches, const trm_record_reader *reader)
+void trm_batch_keeper_add(trm_batch_keeper *self, trm_batches *batches, const trm_record_reader *reader)
 {
     bool was_written = batches->has_checksum && batches->checksum != trm_checksum_of_batch(batches);
     if (batches->needs_reader || was_written)
@@ -289,6 +279,8 @@ void trm_batch_keeper_add(trm_batch_keeper *self, const trm_batches *batches, co
     if (!self->cache)
         return;
     const trm_kept_batch *like = self->last;
+    if (!like)
+        choose_dropped_text(self, batches);
     trm_kept_batch made = {.number = like ? like->number + 1 : 0,
                            .batch = batches->batch,
                            .whole = batches->whole,

@@ -36,6 +36,7 @@ typedef struct trm_batch_keeper {
     trm_input_cache *cache; /* NULL: there is no entry, or no longer, and the others are invalid */
     trm_kept_batches *all;
     trm_kept_batch *last;
+    const void *guard; /* dropped_text.h, or NULL */
 } trm_batch_keeper;
 
 /* Begins an entry for the attempt's task, if the cache wants one. */
@@ -44,8 +45,7 @@ void trm_batch_keeper_begin(trm_batch_keeper *self, trm_attempt *attempt);
 void trm_batch_keeper_expect(const trm_batch_keeper *self, trm_batches *batches);
 /* Adds the batch that map_batch has just had. Gives the entry up if it has no room, or cannot serve the
  * kernel. */
-void trm_batch_keeper_add(trm_batch_keeper *self, const trm_batches *batches,
-                          const trm_record_reader *reader);
+void trm_batch_keeper_add(trm_batch_keeper *self, trm_batches *batches, const trm_record_reader *reader);
 void trm_batch_keeper_finish(trm_batch_keeper *self, const trm_record_reader *reader);
 
 #endif

@@ -42,6 +42,7 @@ typedef struct trm_batch_column {
     char *name;
     trm_column numbers; /* without values: it has others than plain numbers */
     trm_view view[TRM_VIEWS];
+    bool drops_text; /* the cache does not keep its text */
     trm_given_views given;
 } trm_batch_column;
 
