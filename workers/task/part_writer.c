@@ -207,7 +207,8 @@ static trm_status flush(trm_part_writer *self, trm_err *err)
     assert(self->buffer == self->own || len == TRM_PART_BUFFER_BYTES);
     if (self->buffer != self->own)
         return bypass(self, err);
-    if (self->may_bypass && !self->codec.pack && self->totals.file_bytes + len == TRM_DIRECT_STEP_BYTES)
+    bool ends_first_step = len && self->totals.file_bytes + len == TRM_DIRECT_STEP_BYTES;
+    if (self->may_bypass && !self->codec.pack && ends_first_step)
         return begin_bypass(self, err);
     /* An empty part gets one empty member; for gzip, that is trm_bgzf_end. */
     if (!self->codec.pack || (!len && (self->totals.file_bytes || self->codec.pack == TRM_PACK_GZIP)))
