@@ -1,12 +1,15 @@
 /* Lets a cancelled attempt of a loop run on for a while.
  *
  * Killing its executor would lose the cache, and whatever the kernel has prepared in its first call. If that
- * call is slow, the next executor would be overtaken and killed too, in every round. */
+ * call is slow, the next executor would be overtaken and killed too, in every round. So the grace doubles
+ * whenever it was too short for a first call. */
 #include "workers/worker/worker_self.h"
 
 #include "runtime/base/clock.h"
+#include "workers/executor/board.h"
 
-#define GRACE_MS 30000u
+#define GRACE_MS 5000ull
+#define DOUBLINGS_MAX 6u
 
 static bool find_running(const trm_worker *self, const trm_order *order, trm_begun *out)
 {
@@ -17,30 +20,52 @@ static bool find_running(const trm_worker *self, const trm_order *order, trm_beg
     return false;
 }
 
-/* Another attempt may be about to write the same files. */
-static bool may_run_on(const trm_worker *self, const trm_order *order)
+static bool is_first_call(const trm_worker *self, const trm_begun *begun)
+{
+    const trm_channel *channel = trm_pool_channel(self->pool, begun->executor);
+    return channel && !__atomic_load_n(&channel->board.was_used, __ATOMIC_RELAXED);
+}
+
+/* Returns false if the attempt is over, or has been killed. */
+static bool runs_on(trm_worker *self, worker_loser *it)
 {
     trm_begun begun;
-    return !find_running(self, order, &begun) || !begun.has_own_files;
+    if (!trm_unacked_is_cancelled(&self->unacked, &it->order))
+        return false;
+    bool is_running = find_running(self, &it->order, &begun);
+    it->executor = is_running ? begun.executor : UINT32_MAX;
+    bool is_first = is_running && is_first_call(self, &begun);
+    bool is_due = self->step_ns - it->since_ns >= GRACE_MS * TRM_NS_PER_MS
+                                                      << (is_first ? self->doublings : 0);
+    bool may_clash = is_running && begun.has_own_files; /* another attempt may be about to write them */
+    if (!is_due && !may_clash)
+        return true;
+    self->doublings += is_due && is_first && self->doublings < DOUBLINGS_MAX;
+    trm_pool_cancel(self->pool, &it->order);
+    return false;
 }
 
 void worker_stop_loser(trm_worker *self, const trm_order *order)
 {
+    worker_loser loser = {.order = *order, .since_ns = self->step_ns};
     bool has_cache = self->metadata.has_driver && !trm_metadata_cuts_by_records(&self->metadata);
-    const worker_loser loser = {*order, self->step_ns + GRACE_MS * TRM_NS_PER_MS};
-    if (!has_cache || !may_run_on(self, order) || !TRM_PUSH(&self->losers, loser))
+    if (has_cache && !runs_on(self, &loser))
+        return;
+    if (!has_cache || !TRM_PUSH(&self->losers, loser))
         trm_pool_cancel(self->pool, order);
 }
 
 void worker_losers_step(trm_worker *self)
 {
-    for (size_t i = self->losers.count; self->pool && i-- > 0;) {
-        const worker_loser *it = &self->losers.at[i];
-        bool is_over = !trm_unacked_is_cancelled(&self->unacked, &it->order);
-        if (!is_over && self->step_ns < it->due_ns && may_run_on(self, &it->order))
-            continue;
-        if (!is_over)
-            trm_pool_cancel(self->pool, &it->order);
-        self->losers.at[i] = self->losers.at[--self->losers.count];
-    }
+    for (size_t i = self->losers.count; self->pool && i-- > 0;)
+        if (!runs_on(self, &self->losers.at[i]))
+            self->losers.at[i] = self->losers.at[--self->losers.count];
+}
+
+bool worker_has_loser(const trm_worker *self, uint32_t executor)
+{
+    TRM_FOR_EACH (it, &self->losers)
+        if (it->executor == executor)
+            return true;
+    return false;
 }

@@ -467,6 +467,12 @@ static unsigned queue_target(const trm_worker *self)
     return target < TRM_POOL_QUEUE_MAX ? target : TRM_POOL_QUEUE_MAX;
 }
 
+/* An order behind a cancelled attempt could not be recalled. */
+static unsigned load_of(const trm_worker *self, uint32_t executor)
+{
+    return worker_has_loser(self, executor) ? TRM_POOL_QUEUE_MAX : trm_pool_queued(self->pool, executor);
+}
+
 /* Submits a batch to one executor. Returns false if the executor cannot take it. */
 static bool feed_one(trm_worker *self, uint32_t executor, unsigned count)
 {
@@ -489,8 +495,7 @@ static bool feed_as_before(trm_worker *self, unsigned most)
     for (uint32_t left = self->ready.count; left && order_queue_take(&self->ready, &order); left--) {
         uint32_t stage = trm_stages_find(stages, order.task);
         uint32_t executor = (order.task - stages->at[stage].begin) % self->executors;
-        if (trm_pool_queued(self->pool, executor) < most &&
-            trm_pool_submit(self->pool, executor, &order, 1) == TRM_OK)
+        if (load_of(self, executor) < most && trm_pool_submit(self->pool, executor, &order, 1) == TRM_OK)
             any = true;
         else
             order_queue_put(&self->ready, &order); /* cannot fail: reuses the slot just freed */
@@ -531,7 +536,7 @@ bool worker_feed(trm_worker *self)
     if (waits_for_caches(self))
         return any;
     for (uint32_t i = 0; i < self->executors && self->ready.count; i++) {
-        unsigned queued = trm_pool_queued(self->pool, i);
+        unsigned queued = load_of(self, i);
         if (queued >= most)
             continue;
         unsigned count = most - queued < self->ready.count ? most - queued : self->ready.count;

@@ -41,7 +41,8 @@ typedef struct worker_closing worker_closing;
 
 typedef struct worker_loser {
     trm_order order;
-    uint64_t due_ns;
+    uint64_t since_ns;
+    uint32_t executor; /* UINT32_MAX: it has not begun */
 } worker_loser;
 
 /* See worker_end.c. */
@@ -88,6 +89,7 @@ struct trm_worker {
     order_queue reduces; /* waiting for their inputs */
     order_queue repeats; /* waiting for a new executor (worker_repeats.h) */
     TRM_VEC(worker_loser) losers;
+    unsigned doublings; /* of their grace */
     uint64_t pinned_ns; /* of the last order, or when all executors were last busy */
     uint32_t executors, executors_failed;
     uint32_t running_us;                /* moving average of task durations */
@@ -173,6 +175,7 @@ void worker_list_remove(trm_worker *self, const trm_order *order);
 void worker_remove(trm_worker *self, const char *path);
 void worker_stop_loser(trm_worker *self, const trm_order *order);
 void worker_losers_step(trm_worker *self);
+bool worker_has_loser(const trm_worker *self, uint32_t executor);
 void worker_memory_step(trm_worker *self, uint64_t now_ns);
 void worker_removals_step(trm_worker *self);
 void worker_files_close(trm_worker *self);

@@ -24,9 +24,9 @@ static uint32_t target_of(const trm_dispatch *self, const trm_rank *rank, uint32
     if (task_us && AHEAD_US / task_us > 1)
         each = 1 + (uint32_t)(AHEAD_US / task_us);
     if (trm_turn_maps_by_records(self->turn, stage) && (!task_us || task_us >= COSTLY_US))
-        each = 1;                                            /* a queued task might wait behind a long one */
-    if (in->replays || trm_tasks_pin_ms(self->tasks, stage)) /* tasks that wait here could be stolen */
-        each = AHEAD_REPLAYS;
+        each = 1; /* a queued task might wait behind a long one */
+    if (in->replays || trm_tasks_pin_ms(self->tasks, stage))
+        each = AHEAD_REPLAYS; /* tasks that wait at the master could be stolen from their caches */
     if (each > TRM_AHEAD_TASKS_MAX)
         each = TRM_AHEAD_TASKS_MAX;
     uint64_t fair = ((uint64_t)in->waiting + in->running + executors - 1) / executors;

@@ -157,14 +157,20 @@ static uint32_t find_stuck(const trm_speculation *self, uint32_t stage, uint32_t
     return at;
 }
 
+/* Only the heartbeat counts cancelled attempts that run on. */
+static bool is_full(const trm_speculation *self, uint32_t number)
+{
+    const trm_rank *rank = trm_ranks_at(self->ranks, number);
+    return rank->pulse.running >= rank->executors || busy_executors(self, number, false) >= rank->executors;
+}
+
 /* Recalls tasks that wait on rank `number` while an executor is idle elsewhere. *wanted: how many more the
  * idle executors can take; UINT32_MAX if not computed yet. */
 static void ask_back(trm_speculation *self, uint32_t stage, uint32_t number, uint32_t *wanted)
 {
     const trm_attempts *attempts = self->attempts;
     uint32_t first = find_stuck(self, stage, trm_attempts_of_rank(attempts, number)), count = 0;
-    if (first == TRM_RUNNING_NONE || !*wanted ||
-        busy_executors(self, number, false) < trm_ranks_at(self->ranks, number)->executors)
+    if (first == TRM_RUNNING_NONE || !*wanted || !is_full(self, number))
         return;
     if (*wanted == UINT32_MAX)
         *wanted = wanted_by_idle(self, stage);

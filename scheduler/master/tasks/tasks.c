@@ -466,8 +466,7 @@ static bool may_cache(const trm_tasks *self, uint32_t number)
     return job->data[at->source] || !trm_form_makes_cases(metadata->source[source].form.form);
 }
 
-/* Moving a task costs what the cache saves. Until a round has run from the cache, that may be all its time.
- */
+/* Moving a task costs what the cache saves. Until a round has used the cache, that may be all its time. */
 uint32_t trm_tasks_pin_ms(const trm_tasks *self, uint32_t number)
 {
     const trm_soft_stage *in = &self->stage[number].is, *last = &self->stage[in->last_round].is;
