@@ -41,6 +41,7 @@ void trm_pool_free(trm_pool *self)
         close(self->wake_fd);
     if (self->supervisor_fd >= 0)
         close(self->supervisor_fd);
+    trm_run_pool_withdraw(self->runs);
     trm_scratch_close(&self->scratch);
     trm_channels_close(&self->channels);
     trm_topology_destroy(self->topology);

@@ -60,6 +60,7 @@ struct trm_run_pool {
     uint32_t chunks;
     table *table;
     bucket *buckets;
+    int fd; /* of the table, in its rank */
     char dir[];
 };
 
@@ -151,7 +152,18 @@ trm_run_pool *trm_run_pool_create(const char *scratch_dir, uint64_t bytes, bool 
     made->rank = getpid();
     made->chunks = chunks;
     prctl(PR_SET_PTRACER, has_neighbours ? PR_SET_PTRACER_ANY : (unsigned long)getpid()); /* for Yama */
-    return remember(made, scratch_dir, strlen(scratch_dir));
+    trm_run_pool *self = remember(made, scratch_dir, strlen(scratch_dir));
+    if (self)
+        self->fd = fd;
+    else
+        close(fd);
+    return self;
+}
+
+void trm_run_pool_withdraw(trm_run_pool *self)
+{
+    if (self)
+        close(self->fd);
 }
 
 static bool read_link(char out[PATH_BYTES], const char *link)

@@ -27,6 +27,8 @@ typedef struct trm_chunk_id {
  * other ranks of the host will read it. Returns NULL if a pool would not pay here, or cannot be made. A pool
  * lasts as long as the process. */
 trm_run_pool *trm_run_pool_create(const char *scratch_dir, uint64_t bytes, bool has_neighbours);
+/* Only processes that have found the pool reach it from now on. Call it once; NULL is fine. */
+void trm_run_pool_withdraw(trm_run_pool *self);
 /* Returns the pool of the scratch directory that is the first `len` bytes of `path`; NULL if it has none, or
  * its rank is out of reach. */
 trm_run_pool *trm_run_pool_find(const char *path, size_t len);
