@@ -259,6 +259,13 @@ const char *trm_pool_run_store(const trm_pool *self)
     return w.store;
 }
 
+struct trm_run_pool *trm_pool_runs(const trm_pool *self)
+{
+    return NULL;
+}
+
+void trm_pool_wake(trm_pool *self, unsigned count) {}
+
 void trm_pool_keep_scratch(trm_pool *self, bool keep)
 {
     note(POOL, keep ? "keep" : "release");

@@ -9,3 +9,5 @@ EXTRA_DIST += tests/cases/values/memory_holder.c tests/cases/values/vector_model
 cluster_scripts += tests/cases/values/rounds.sh
 cluster_scripts += tests/cases/values/long_loops.sh
 cluster_scripts += tests/cases/values/little_room.sh
+cluster_scripts += tests/cases/values/runs_in_memory.sh
+cluster_scripts += tests/cases/values/loop_caches.sh

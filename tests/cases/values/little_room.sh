@@ -27,34 +27,6 @@ END
     prints '2\n' grep -Ec '"event":"task".*"spills":2\b' out/.trireme/events.jsonl
 }
 
-case_text_that_was_taken_as_numbers_is_still_there_in_a_later_round() {
-    compile_kernel lengths <<'END'
-TRM_PARAM(uint64_t, turn, 0, "set by the driver");
-static int map(trm_task *task, const trm_batch *batch)
-{
-    const double *numbers = trm_batch_matrix(task)->at;
-    double *sum = trm_vector_f64(task, "", 0, 1);
-    for (size_t i = 0; i < batch->rows; i++)
-        *sum += turn < 5 ? numbers[i] : batch->column->text[i].len + (batch->column->text[i].data[0] == '7');
-    return 0;
-}
-TRM_JOB(step, .key = "", .out = {{.to = "sum"}}, .in = {{.map_batch = map, .fields = "1", .value = "f", .fold = trm_sum}});
-static int lengths(trm_driver *driver)
-{
-    double sum[6];
-    for (turn = 0; turn < 6; turn++) {
-        trm_run(driver, &step);
-        sum[turn] = *(double *)trm_next(trm_read(driver, "sum"))->value;
-    }
-    printf("%.0f %.0f\n", sum[4], sum[5]);
-    return 0;
-}
-TRM_DRIVER(lengths, "adds numbers, and then looks at their text");
-END
-    seq 100000 >in
-    prints '5000050000 500006\n' trireme run --executors 1 --scratch scratch ./lengths.so in -o -
-}
-
 case_runs_are_compressed_if_scratch_is_smaller_than_they() {
     unshare --mount true 2>/dev/null || skip_case 'this user cannot make mount namespaces'
     mkdir scratch

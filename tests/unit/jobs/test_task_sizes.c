@@ -125,7 +125,8 @@ static void a_fold_gets_few_large_splits(void **state)
 
 static void no_executor_lacks_a_reduce_without_a_notice(void **state)
 {
-    static const trm_metadata many = {.jobs_count = 1, .job = {{.data_sets = TRM_OUTPUTS_MAX}}};
+    static const trm_metadata many = {
+        .has_user_code = true, .jobs_count = 1, .job = {{.data_sets = TRM_OUTPUTS_MAX}}};
     static const trm_metadata *const jobs[] = {&sorts, &folds, &loops, &many};
     trm_draw draw = trm_draw_from(1);
     for (unsigned i = 0; i < 20000; i++) {
@@ -139,6 +140,16 @@ static void no_executor_lacks_a_reduce_without_a_notice(void **state)
     }
 }
 
+static void a_bundled_job_gets_the_executors_that_its_data_is_worth(void **state)
+{
+    static const trm_metadata bundled = {.jobs_count = 1}, own = {.jobs_count = 1, .has_user_code = true};
+    assert_int_equal(choose(&bundled, MB, 1, 128).partitions, TRM_FEW_EXECUTORS);
+    assert_int_equal(choose(&bundled, 200 * MB, 1, 128).partitions, 21);
+    assert_int_equal(choose(&bundled, 20 * GB, 1, 128).partitions, 128);
+    assert_int_equal(choose(&own, 200 * MB, 1, 128).partitions, 128);
+    assert_in_range(maps(&bundled, 200 * MB, 128), 20, 22);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -150,6 +161,7 @@ int main(void)
         cmocka_unit_test_setup(the_maps_of_a_shuffle_do_not_grow_with_the_hosts, reset),
         cmocka_unit_test_setup(a_cap_is_reported_if_it_leaves_executors_idle, reset),
         cmocka_unit_test_setup(a_fold_gets_few_large_splits, reset),
+        cmocka_unit_test_setup(a_bundled_job_gets_the_executors_that_its_data_is_worth, reset),
         cmocka_unit_test_setup(no_executor_lacks_a_reduce_without_a_notice, reset),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -113,6 +113,7 @@ void trm_worker_receive(trm_worker *self, uint32_t from, const trm_wire_header *
 bool trm_worker_step(trm_worker *self, uint64_t now_ns, uint64_t *wake_ns) { return false; }
 uint64_t trm_worker_idle_ns(const trm_worker *self, uint64_t now_ns)
 { return given("IDLE_US") ? given("IDLE_US") * 1000 : UINT64_MAX; }
+bool trm_worker_shuffles(const trm_worker *self) { return false; }
 bool trm_worker_only_computes(const trm_worker *self) { return given("COMPUTES"); }
 unsigned trm_worker_fds(const trm_worker *self, int *out, unsigned max) { *out = WORKER_FD; return 1; }
 void trm_worker_leave(trm_worker *self, const trm_end *end) {}

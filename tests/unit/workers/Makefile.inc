@@ -18,6 +18,7 @@ workers_tests += tests/unit/workers/test_pool_life
 workers_tests += tests/unit/workers/test_activity
 tests_unit_workers_test_activity_LDFLAGS = $(kernel_host_ldflags)
 workers_tests += tests/unit/workers/test_pool_wire
+workers_tests += tests/unit/workers/test_pooled_fs
 workers_tests += tests/unit/workers/test_replay
 workers_tests += tests/unit/workers/test_bins
 workers_tests += tests/unit/workers/test_run

@@ -226,9 +226,14 @@ static void a_failed_start_leaves_nothing(void **state)
         assert_int_equal(entries("/proc/self/fd"), descriptors);
         assert_int_equal(entries(it.tree.path), 0);
         machine.call_fails = ++n;
-    } while (trm_pool_start_with(&it.pool, &it.spec, 0, &ops, &err) != TRM_OK);
-    assert_says(err.text, "cannot fork the supervisor");
-    assert_int_equal(entries("/proc/self/fd"), descriptors + 5); /* two executors, supervisor, wakes, lock */
+        if (trm_pool_start_with(&it.pool, &it.spec, 0, &ops, &err) == TRM_OK) /* it needs no run pool */
+            trm_pool_stop(it.pool, 0);
+    } while (!strstr(err.text, "cannot fork the supervisor"));
+    assert_int_equal(entries("/proc/self/fd"), descriptors);
+    assert_int_equal(entries(it.tree.path), 0);
+    start_with(&it, &ops);
+    /* Two executors, the supervisor, wakes, the lock, and perhaps the table of the run pool. */
+    assert_int_equal(entries("/proc/self/fd"), descriptors + 5 + (trm_pool_runs(it.pool) != NULL));
     stop(&it);
     assert_int_equal(entries("/proc/self/fd"), descriptors);
 }
@@ -313,7 +318,7 @@ static trm_status look_around(uint32_t task, trm_report *report)
     char line[1024];
     for (uintptr_t from, to; fgets(line, sizeof line, maps);)
         if (sscanf(line, "%" SCNxPTR "-%" SCNxPTR, &from, &to) == 2 && strstr(line, " rw-s ") &&
-            !strstr(line, ".profraw"))
+            !strstr(line, ".profraw") && !strstr(line, "trireme-pool-"))
             shared += (unsigned)(to - from);
     CHECK(shared < 2 * sizeof(trm_channel));
     return TRM_OK;

@@ -1,0 +1,174 @@
+#!/bin/sh
+# Cheap runs stay in their rank's memory and large parts bypass the cache, and no promise gets weaker for it.
+# shellcheck disable=SC2086,SC2016,SC2046
+# shellcheck source=tests/cases/cases.sh
+. "${srcdir:-.}/tests/cases/cases.sh"
+
+# Each map emits 16 MB. The reduces note when they begin, and wait for the file `open`.
+cd "$work" || exit
+compile_kernel bulk <<'END'
+#include <time.h>
+#include <unistd.h>
+TRM_PARAM(uint64_t, pairs, 4000, "of a map");
+TRM_PARAM(double, cost, 0, "seconds of CPU time in a map");
+TRM_PARAM(uint64_t, grows, 0, "MiB that a reduce takes");
+static int map(trm_task *task, const trm_record *none)
+{
+    static uint64_t value[512];
+    for (clock_t began = clock(); clock() - began < cost * CLOCKS_PER_SEC;)
+        continue;
+    for (uint64_t i = 0; i < pairs; i++) {
+        value[0] = value[511] = task->index * pairs + i;
+        trm_emit(task, &(uint64_t){value[0] * 7919 % 1009}, 8, value, sizeof value);
+    }
+    return 0;
+}
+static int begin(trm_task *task)
+{
+    static char *volatile held;
+    if (!task->reducing)
+        return 0;
+    if (grows && !held)
+        held = memset(malloc(grows << 20), 1, grows << 20);
+    for (; access("open", F_OK); usleep(10000))
+        fclose(fopen("waits", "w"));
+    return 0;
+}
+static int add(trm_task *task, const void *key, size_t len, trm_records *values)
+{
+    uint64_t sum = 0;
+    for (const trm_record *one; (one = trm_next(values));)
+        sum += ((const uint64_t *)one->value)[0] + ((const uint64_t *)one->value)[511];
+    trm_emit_u64(task, key, len, sum);
+    return 0;
+}
+TRM_JOB(bulk, .key = "u", .in = {{.input = TRM_NONE, .map = map}}, .setup = begin, .reduce = add,
+        .out = {{.key = "u", .value = "u"}});
+END
+cd "$OLDPWD" || exit
+bulk="trireme run $work/bulk.so --tasks 6 --same-process --unwatched --compress none --scratch scratch -o out"
+
+# Starts the job, and returns when its maps are done.
+begin() {
+    [ "$sanitized" = 0 ] || skip_case 'a sanitizer makes every map costly'
+    grep -qs '\[always\]\|\[madvise\]' /sys/kernel/mm/transparent_hugepage/enabled || skip_case 'there are no huge pages'
+    "$@" 2>"$work/err" &
+    job=$!
+    await 'a reduce waits' test -e waits || wrong "$why"
+    await 'the maps are committed' has_run_maps -ge 6 || wrong "$why"
+}
+
+has_run_maps() { test "$(grep -s '"event":"task","stage":"map"' out/.trireme/events.jsonl | wc -l)" "$@"; }
+maps_were() { has_run_maps "$@" || wrong "the maps have not run $* times"; }
+runs_in_memory() { find scratch -name '*.run' -perm -1000; }
+rank_of_a_run() { runs_in_memory | sed 's|/runs/.*|/pool|;q' | xargs readlink | cut -d / -f 3; }
+
+# has_sum PAIRS: each number below PAIRS was added twice.
+has_sum() { prints "$(($1 * ($1 - 1)))\n" awk '{ sum += $2 } END { printf "%.0f\n", sum }' out/part-*; }
+
+ends_right() {
+    : >open
+    wait "$job" || wrong "status $?"
+    has_sum 24000
+}
+
+resumes_right() {
+    wait "$job" 2>/dev/null || :
+    no_process_left || wrong "$why"
+    : >open
+    exits 0 $bulk "$@"
+    has_sum "${pairs:-24000}"
+}
+
+case_a_clean_stop_keeps_the_runs() {
+    begin $bulk --checkpoints off
+    exits 0 test -n "$(runs_in_memory)"
+    kill "$job"
+    resumes_right --checkpoints off
+    maps_were -eq 6
+}
+
+case_a_killed_launch_repeats_its_cheap_maps() {
+    begin $bulk --checkpoints off
+    exits 0 test -n "$(runs_in_memory)"
+    kill -9 $(tree_of "$job")
+    resumes_right --checkpoints off
+    maps_were -le 12
+}
+
+case_a_killed_launch_keeps_its_costly_maps() {
+    begin $bulk --checkpoints off -p cost=0.1
+    prints '' runs_in_memory
+    kill -9 $(tree_of "$job")
+    resumes_right --checkpoints off -p cost=0.1
+    maps_were -eq 6
+}
+
+case_the_death_of_a_rank_repeats_each_map_at_most_once() {
+    begin $bulk -n 3 --partitions 6 --checkpoints off
+    kill -9 "$(rank_of_a_run)"
+    ends_right
+    maps_were -le 12
+}
+
+case_a_checkpoint_has_what_was_in_memory() {
+    bulk="$bulk -p pairs=500" pairs=3000
+    begin $bulk
+    exits 0 test -n "$(runs_in_memory)"
+    kill "$job"
+    wait "$job" || :
+    rm -r scratch
+    resumes_right
+    maps_were -eq 6
+}
+
+is_small() { [ "$(awk '/^RssAnon/ { print $2 }' "/proc/$1/status")" -lt 50000 ]; }
+
+case_the_runs_give_way_to_a_kernel_that_grows() {
+    begin $bulk --executors 1 --partitions 1 --memory 512M -p grows=400
+    await 'the rank has given its memory back' is_small "$(rank_of_a_run)" || wrong "$why"
+    ends_right
+    maps_were -eq 6
+}
+
+case_data_may_be_ten_times_the_memory() {
+    : >open
+    exits 0 $bulk --executors 1 --memory 96M -p pairs=40000
+    has_sum 240000
+}
+
+case_files_serve_where_the_memory_is_out_of_reach() {
+    strace -o /dev/null true 2>/dev/null || skip_case 'strace does not work here'
+    : >open
+    exits 0 strace -f --seccomp-bpf -o trace -e trace=process_vm_readv,process_vm_writev \
+        -e inject=process_vm_readv,process_vm_writev:error=EPERM $bulk
+    has_sum 24000
+    maps_were -eq 6
+}
+
+# Sizes around the first byte past the cache, and around the end of the ring.
+case_a_part_is_whole_whatever_its_size() {
+    seq -f %063.0f 300000 >all
+    for lines in 32767 32768 32769 65536 294912 300000; do
+        head -n $lines all >in
+        exits 0 trireme run --executors 1 --partitions 1 sort in -o out --overwrite
+        cmp in out/part-00000
+    done
+}
+
+case_sorted_pairs_reach_a_raw_part_whatever_their_lengths() {
+    compile_kernel lengths <<'END'
+static int map(trm_task *task, const trm_record *line)
+{
+    for (int copies = 1 + (line->data[5] == '7'); copies--;)
+        trm_emit(task, line->data, 6, line->data + 6, line->len - 6);
+    return 0;
+}
+TRM_JOB(lengths, .in = {{.map = map}}, .sorted = true, .out = {{.format = TRM_RAW}});
+END
+    awk 'BEGIN { for (i = 0; i < 100000; i++) printf "%06d%0" 1 + i * 31 % (i % 50 ? 140 : 700) "d\n", i * 7919 % 100000, 0 }' >in
+    exits 0 trireme run ./lengths.so in --partitions 1 -o out
+    LC_ALL=C sort in | awk '{ for (n = substr($0, 6, 1) == 7; n >= 0; n--) printf "%s", $0 }' | cmp - out/part-00000
+}
+
+run_cases
