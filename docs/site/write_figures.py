@@ -39,6 +39,7 @@ DESCRIPTIONS = {
     "wordcount-10x": "count words, 1.4 GB",
     "sort-10x": "sort records, 2 GB", "sort-memory": "sort records, with the output in memory",
     "sort-hosts": "sort records on two hosts", "sort-hosts-10x": "sort records on two hosts, 2 GB",
+    "sort-hosts-1g": "the same with 1 GB a core",
     "logistic-example": "the bundled example, which is not compiled for one width",
     "logistic-5ms": "a round if each call on the shared file system takes 5 ms"}
 # The README's rows, which `section_headline` in bench.sh repeats. The worst loss of the run follows them.
@@ -73,13 +74,13 @@ class Run:
         return [dict(zip(head, row)) for row in rows]
 
     def elapsed_beside_mpi(self) -> dict[str, list[str]]:
-        """A loop has two entries: NAME for a round, and "NAME job"."""
-        return {row["workload"] + " job" * ("job" in row["measure"]): [row["Trireme"], row["plain MPI"], row["ratio"]]
+        """A loop has NAME for a round, and "NAME job of N rounds" for whole jobs."""
+        return {row["workload"] + row["measure"].partition(" for a")[2]: [row["Trireme"], row["plain MPI"], row["ratio"]]
                 for row in self.rows(MPI) if row["ratio"] and row["measure"].startswith("ms")}
 
     def beside_mpi(self) -> str:
         return table(["workload", "Trireme ms", "plain MPI ms", "ratio"],
-                     [["… a whole job of four rounds" if name.endswith(" job") else name, *cells]
+                     [[re.sub(r".* job", "… a whole job", name), *cells]
                       for name, cells in self.elapsed_beside_mpi().items()])
 
     def many_executors(self) -> str:
