@@ -75,7 +75,8 @@ class Run:
 
     def elapsed_beside_mpi(self) -> dict[str, list[str]]:
         """A loop has NAME for a round, and "NAME job of N rounds" for whole jobs."""
-        return {row["workload"] + row["measure"].partition(" for a")[2]: [row["Trireme"], row["plain MPI"], row["ratio"]]
+        return {row["workload"] + row["measure"].partition(" for a")[2]:
+                [row["Trireme"], row["plain MPI"], row["ratio"]]
                 for row in self.rows(MPI) if row["ratio"] and row["measure"].startswith("ms")}
 
     def beside_mpi(self) -> str:

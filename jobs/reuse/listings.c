@@ -32,7 +32,7 @@ static bool is_passing(const char *last)
                                            "@(slurm|flux)-*.out",
                                            "*.[oe]+([0-9])?([.-]+([0-9]))", /* of PBS and Grid Engine */
                                            "core.+([0-9])",
-                                           TRM_SCRATCH_PREFIX "+([[:alnum:]])"};
+                                           (TRM_SCRATCH_PREFIX "+([[:alnum:]])")};
     for (size_t i = 0; i < sizeof patterns / sizeof patterns[0]; i++)
         if (fnmatch(patterns[i], last, FNM_EXTMATCH) == 0)
             return true;

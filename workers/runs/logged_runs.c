@@ -55,7 +55,7 @@ static trm_status open_run(trm_fs *fs, const char *path, int flags, trm_file **o
         return trm_err_set(err, TRM_ENOMEM, "no memory to open a run");
     if (flags & TRM_FS_TRUNCATE)
         trm_writer_reset(&self->own);
-    *made = (handle){.base = {fs},
+    *made = (handle){.base = {.fs = fs},
                      .bytes = input ? input->run : self->own.data,
                      .len = input ? input->run_len : self->own.len};
     *out = &made->base;

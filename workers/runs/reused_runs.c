@@ -121,7 +121,7 @@ static trm_status load(trm_fs *fs, const char *path, const run_id *id, trm_file 
     loaded_run *made = malloc(sizeof *made + len);
     if (!made)
         return trm_err_set(err, TRM_ENOMEM, "no memory to open a run");
-    *made = (loaded_run){.base = {&loaded_fs}, .len = len};
+    *made = (loaded_run){.base = {.fs = &loaded_fs}, .len = len};
     name_runs(name, path, id, trm_load_u32(slot + 12));
     status = read_piece(fs, name, offset, made->bytes, len, err);
     if (status == TRM_OK)

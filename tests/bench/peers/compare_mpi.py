@@ -5,8 +5,8 @@ BENCH_BASELINE    another build's trireme, which then runs too
 BENCH_RUNS        [5]
 
 In a turn, each contender runs once, and another one goes first. A ratio is the median of the turns' own ratios.
-A round's time is a median within a long job, from its events. Its CPU time and calls are the difference between that job
-and a short one of the same turn, divided by the extra rounds. Calls are counted in runs that are not timed.
+A round's time is a median within a long job, from its events. Its CPU time and calls are the difference between that
+job and a short one of the same turn, divided by the extra rounds. Calls are counted in runs that are not timed.
 Every result is compared with the others of its row; the exit status is 1 if one differs.
 The rows on two hosts need two_hosts.sh around this script.
 """

@@ -28,7 +28,8 @@ is_kept() {
     counters >with_cache
     reads_in 11111 lllll "$@"
     counters | cmp - with_cache
-    reads_in 1101 mvvm "$@"
+    reads_in 100 mmm "$@"
+    reads_in 11101 mvvvm "$@"
 }
 
 case_text_is_kept() {

@@ -79,16 +79,18 @@ static trm_cached_input *find(trm_executor_env *env, uint32_t stage, uint32_t ta
     return NULL;
 }
 
-const trm_cached_input *trm_input_cache_find(trm_executor_env *env, uint32_t task)
+trm_cached_input *trm_input_cache_find(trm_executor_env *env, uint32_t task)
 {
     uint32_t stage = trm_stages_find(env->stages, task);
     trm_cached_input *entry = find(env, stage, task);
-    if (entry && entry->lacks_text && entry->bytes && !trm_dropped_text_guard(env->board)) {
+    if (!entry)
+        return NULL;
+    bool is_unguarded = entry->lacks_text && entry->bytes && !trm_dropped_text_guard(env->board);
+    bool gets_second_try = entry->is_of_first_round && (!entry->bytes || entry->has_fallen_short);
+    if (is_unguarded || gets_second_try) {
         drop(&env->inputs, (uint32_t)(entry - env->inputs.entry));
         return NULL;
     }
-    if (!entry)
-        return NULL;
     entry->stage = stage;
     return entry->bytes ? entry : NULL;
 }
@@ -125,6 +127,7 @@ bool trm_input_cache_begin(trm_executor_env *env, uint32_t task)
                                        .read_attempts = self->read_attempts,
                                        .bytes = bytes,
                                        .room = room};
+    self->filling.is_of_first_round = trm_stages_last_round(env->stages, stage) == stage;
     return true;
 }
 

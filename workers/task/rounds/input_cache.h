@@ -2,7 +2,7 @@
  *
  *     a map of files, or of a data set that an earlier call has read
  *         ─▶ FILLING ─▶ KEPT ─▶ dropped: unread for long, or in the way of a new kind of task
- *               └─▶ TOO LARGE, and not tried again
+ *               └─▶ TOO LARGE, and tried again only after the first round
  *
  * An entry is bytes in its user's own layout. It belongs to one task of one source of one job.
  * The cache takes only memory that the executor's earlier tasks have left unused, and none under a limit on
@@ -19,7 +19,9 @@ typedef struct trm_cached_input {
     uint32_t read_attempts; /* as in trm_order: a repeat may have replaced the data set */
     uint8_t *bytes;         /* aligned to a page, and read only once it is kept; NULL: too large */
     size_t len, room;
-    bool lacks_text; /* dropped_text.h; its user sets it while it fills the entry */
+    bool is_of_first_round; /* which often asks for other things than the later ones */
+    bool has_fallen_short;  /* its user sets it if the input had to be read after all */
+    bool lacks_text;        /* dropped_text.h; its user sets it while it fills the entry */
 } trm_cached_input;
 
 /* All zero is an empty cache. */
@@ -36,7 +38,7 @@ struct trm_executor_env;
 /* Call it before each task, which may need the cache's memory. */
 void trm_input_cache_yield(struct trm_executor_env *env, uint32_t task);
 /* Returns the input of a map task, valid until the task ends; or NULL. */
-const trm_cached_input *trm_input_cache_find(struct trm_executor_env *env, uint32_t task);
+trm_cached_input *trm_input_cache_find(struct trm_executor_env *env, uint32_t task);
 /* After a miss, returns whether the task should fill an entry while it reads its whole input. */
 bool trm_input_cache_begin(struct trm_executor_env *env, uint32_t task);
 /* Returns `len` more bytes, which are zero and never move. NULL: no entry is being filled, or it has just

@@ -67,5 +67,5 @@ void trm_memory_file_init(trm_memory_file *self)
                                    .size = memory_size,
                                    .truncate = memory_truncate};
     static trm_fs fs = {&ops};
-    *self = (trm_memory_file){.base = {&fs}};
+    *self = (trm_memory_file){.base = {.fs = &fs}};
 }

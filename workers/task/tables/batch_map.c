@@ -262,8 +262,9 @@ static void stand_at(trm_attempt *self, const trm_kept_place *place)
     trm_record_reader_stand_at(&self->reader, place->file, place->head, place->records_in, place->bytes_in);
 }
 
-static trm_status map_kept(trm_attempt *self, const trm_kept_batches *all)
+static trm_status map_kept(trm_attempt *self, trm_cached_input *entry)
 {
+    const trm_kept_batches *all = (const void *)entry->bytes;
     for (const trm_kept_batch *kept = all->first; kept; kept = kept->next) {
         stand_at(self, &kept->place);
         trm_batch_point(&kept->batch, kept->whole, &self->reader);
@@ -272,7 +273,8 @@ static trm_status map_kept(trm_attempt *self, const trm_kept_batches *all)
         self->kept_batch = NULL;
         if (!trm_attempt_went_well(self, result))
             return trm_attempt_refuse(self, "map_batch", result);
-        if (self->reader.opened) /* by trm_attempt_reach_kept_batch */
+        entry->has_fallen_short = self->reader.opened; /* by trm_attempt_reach_kept_batch */
+        if (entry->has_fallen_short)
             return map_the_rest(self, trm_attempt_batches(self, self->task.source), &(trm_batch_keeper){0});
     }
     stand_at(self, &all->end);
@@ -281,9 +283,9 @@ static trm_status map_kept(trm_attempt *self, const trm_kept_batches *all)
 
 trm_status trm_attempt_map_batches(trm_attempt *self)
 {
-    const trm_cached_input *entry = trm_input_cache_find(self->env, self->order.task);
+    trm_cached_input *entry = trm_input_cache_find(self->env, self->order.task);
     if (entry)
-        return map_kept(self, (const void *)entry->bytes);
+        return map_kept(self, entry);
     trm_batch_keeper keeper;
     trm_batch_keeper_begin(&keeper, self);
     return map_the_rest(self, begin_batches(self), &keeper);
