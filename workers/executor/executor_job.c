@@ -8,6 +8,7 @@
 #include "workers/executor/memory_watch.h"
 #include "workers/executor/shared_plan.h"
 #include "workers/runs/reused_runs.h"
+#include "workers/runs/pooled_fs.h"
 #include "workers/runs/run_store.h"
 #include "workers/runs/timed_fs.h"
 #include "workers/task/cases.h"
@@ -44,6 +45,7 @@ static void remove_rest(const trm_executor_place *place)
 static trm_status job_open(const trm_executor_place *place, void **out, trm_metadata *metadata, trm_err *err)
 {
     remove_rest(place);
+    trm_pooled_fs_probe(place->run_store);
     executor_job *self = calloc(1, sizeof *self);
     if (!self)
         return trm_err_set(err, TRM_ENOMEM, "no memory for the job");

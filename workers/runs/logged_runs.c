@@ -21,11 +21,11 @@ static bool is_own(const trm_logged_runs *self, const char *path)
     return self->bytes_max && strcmp(path, self->path) == 0;
 }
 
-static trm_status open_real(const trm_logged_runs *self, const char *path, int flags, trm_file **out,
-                            trm_err *err)
+static trm_status open_real(trm_logged_runs *self, const char *path, int flags, trm_file **out, trm_err *err)
 {
-    if (flags & TRM_FS_TRUNCATE && self->is_volatile && strcmp(path, self->path) == 0)
-        flags |= TRM_FS_VOLATILE;
+    bool is_volatile = flags & TRM_FS_TRUNCATE && self->may_be_volatile && strcmp(path, self->path) == 0;
+    self->is_volatile |= is_volatile;
+    flags |= is_volatile ? TRM_FS_VOLATILE : 0;
     return self->real->ops->open(self->real, path, flags, out, err);
 }
 

@@ -13,7 +13,8 @@ typedef struct trm_logged_runs {
     const trm_reduce_inputs *inputs;  /* the caller sets it while they are open, else NULL */
     char path[TRM_FS_PATH_BYTES_MAX]; /* of the attempt's own run */
     size_t bytes_max;                 /* 0: that run is, or will be, a file */
-    bool is_volatile;                 /* that file gets TRM_FS_VOLATILE; the caller sets it */
+    bool may_be_volatile;             /* that file gets TRM_FS_VOLATILE; the caller sets it */
+    bool is_volatile;                 /* it has been made so; the caller clears it */
     trm_writer own;
 } trm_logged_runs;
 

@@ -97,7 +97,7 @@ static trm_status open_pooled(trm_fs *fs, const char *path, int flags, trm_file 
     if (!is_marked && !(flags & TRM_FS_VOLATILE))
         return TRM_OK;
     trm_run_pool *pool = trm_run_pool_find(path, len);
-    if (pool && add_layer(*out, pool, about.st_ino, path)) {
+    if (pool && trm_run_pool_is_reached(pool) && add_layer(*out, pool, about.st_ino, path)) {
         pooled *self = (*out)->layer;
         self->writes = flags & TRM_FS_TRUNCATE;
         return TRM_OK;
@@ -114,7 +114,8 @@ static void end_writing(trm_file *file, const pooled *self)
 {
     TRM_FILE_CALL("close", self->path);
     bool is_cut = posix->truncate(file, self->bytes, NULL) == TRM_OK;
-    fchmod(trm_fs_posix_fd(file), CLOSED_MODE);
+    bool has_chunks = self->places.count && memchr(self->places.at, IN_POOL, self->places.count);
+    fchmod(trm_fs_posix_fd(file), has_chunks ? CLOSED_MODE : PLAIN_MODE);
     if (!is_cut || !about_of(file).st_nlink)
         drop_chunks(self, self->bytes);
 }
@@ -303,11 +304,13 @@ typedef struct spilling {
     bool is_whole;
 } spilling;
 
+/* The memory is promised to a kernel. The repeat of a run that is lost for this will report the full disk. */
 static trm_status spill_named(const char *name, void *context)
 {
     const spilling *it = context;
     char path[PATH_BYTES];
-    spill(trm_fs_path(path, "%s/%s", it->run_store, name), it->is_whole, NULL);
+    if (spill(trm_fs_path(path, "%s/%s", it->run_store, name), it->is_whole, NULL) == TRM_ENOSPACE)
+        trm_pooled_fs()->ops->remove(trm_pooled_fs(), path, NULL);
     return TRM_OK;
 }
 
@@ -322,9 +325,22 @@ void trm_pooled_fs_write_out_all(const char *run_store)
     spill_all(run_store, true);
 }
 
+static trm_run_pool *pool_of(const char *run_store)
+{
+    const char *slash = strrchr(run_store, '/');
+    return slash ? trm_run_pool_find(run_store, (size_t)(slash - run_store)) : NULL;
+}
+
+void trm_pooled_fs_probe(const char *run_store)
+{
+    trm_run_pool *pool = pool_of(run_store);
+    if (pool)
+        trm_run_pool_probe(pool);
+}
+
 void trm_pooled_fs_give_way(const char *run_store)
 {
-    trm_run_pool *pool = trm_run_pool_find(run_store, (size_t)(strrchr(run_store, '/') - run_store));
+    trm_run_pool *pool = pool_of(run_store);
     assert(pool);
     trm_run_pool_shrink(pool);
     if (trm_run_pool_exceeds_limit(pool))

@@ -14,9 +14,12 @@
 /* Never freed. Any thread. */
 trm_fs *trm_pooled_fs(void);
 
+/* Call it in each new executor. Until then, and if it fails, the store's files are ordinary ones. */
+void trm_pooled_fs_probe(const char *run_store);
+
 /* For a closed file. TRM_OK also if it is not marked. */
 trm_status trm_pooled_fs_write_out(const char *path, trm_err *err);
-/* The same for all files of a store. Goes on after a failure. */
+/* The same for all files of a store. Goes on after a failure, and removes those that find the disk full. */
 void trm_pooled_fs_write_out_all(const char *run_store);
 /* In the rank: spills the chunks of closed files that lie beyond the pool's limit, and frees their memory. */
 void trm_pooled_fs_give_way(const char *run_store);

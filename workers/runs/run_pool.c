@@ -50,6 +50,7 @@ typedef struct table {
     _Atomic uint32_t limit, used;
     _Atomic uint32_t lowest_free; /* a hint */
     _Atomic uint32_t touched;     /* no later chunk has memory */
+    _Atomic bool is_reached;      /* by an executor */
     _Alignas(128) slot slots[];   /* the buckets follow */
 } table;
 
@@ -362,6 +363,19 @@ trm_chunk_copy trm_run_pool_write(trm_run_pool *self, trm_chunk_id id, size_t of
     struct iovec here = {(void *)(uintptr_t)bytes, len}, there = range_of(self, at, offset, len);
     bool is_copied = process_vm_writev(self->rank, &here, 1, &there, 1, 0) == (ssize_t)len;
     return is_copied ? TRM_CHUNK_COPIED : TRM_CHUNK_UNREACHABLE;
+}
+
+void trm_run_pool_probe(trm_run_pool *self)
+{
+    char byte;
+    struct iovec here = {&byte, 1}, there = {self->data, 1};
+    if (!self->table->is_reached && process_vm_readv(self->rank, &here, 1, &there, 1, 0) == 1)
+        self->table->is_reached = true;
+}
+
+bool trm_run_pool_is_reached(const trm_run_pool *self)
+{
+    return self->table->is_reached;
 }
 
 /* ---- Giving way ---- */

@@ -45,6 +45,11 @@ trm_chunk_copy trm_run_pool_read(trm_run_pool *self, trm_chunk_id id, size_t off
 trm_chunk_copy trm_run_pool_write(trm_run_pool *self, trm_chunk_id id, size_t offset, const void *bytes,
                                   size_t len);
 
+/* A rank may always copy within itself, also where its executors may not. So each executor tries that once,
+ * and nothing must be added until one has succeeded. */
+void trm_run_pool_probe(trm_run_pool *self);
+bool trm_run_pool_is_reached(const trm_run_pool *self);
+
 /* Whether the chunk lies in memory that the pool must give up. */
 bool trm_run_pool_is_in_the_way(trm_run_pool *self, trm_chunk_id id);
 /* In the rank: returns the free memory beyond the limit to the system. */

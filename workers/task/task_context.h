@@ -197,7 +197,7 @@ struct trm_attempt {
     trm_split_points split_points; /* borrows those of `env`, and adds the running map's place */
     trm_writer lost;
     uint64_t began_cpu_ns; /* of a map with a run */
-    bool has_costly_maps;  /* the last one with a large run was */
+    bool has_costly_maps;  /* the last one with a run was */
     trm_logged_runs runs;
     trm_values values;         /* that this attempt has stored */
     trm_value_file value_file; /* of this executor */

@@ -6,7 +6,6 @@
 #include "runtime/os/process_memory.h"
 #include "workers/runs/pooled_fs.h"
 #include "workers/runs/reused_runs.h"
-#include "workers/runs/run_pool.h"
 #include "workers/runs/run_store.h"
 #include "workers/task/reuse/reuser.h"
 #include "workers/task/task_memory.h"
@@ -271,7 +270,7 @@ static bool is_plain_map(const trm_attempt *self)
 /* A short task's time by the clock says more about its host than about the task. */
 static trm_status secure_if_costly(trm_attempt *self, uint64_t run_bytes)
 {
-    if (!is_plain_map(self) || run_bytes < TRM_CHUNK_BYTES / 2)
+    if (!is_plain_map(self) || !run_bytes)
         return TRM_OK;
     uint64_t wall_ns = trm_clock_now_ns() - self->board->began_ns;
     uint64_t cost_ns = wall_ns > TRM_NS_PER_S ? wall_ns : trm_clock_cpu_ns() - self->began_cpu_ns;
@@ -298,7 +297,8 @@ trm_status trm_attempt_begin_run(trm_attempt *self)
         return trm_err_set(&self->err, TRM_ELIMIT, "the path of the run store is too long: %s",
                            env->run_store);
     trm_logged_runs_expect(&self->runs, path, fileless_bytes_max(self));
-    self->runs.is_volatile = is_plain_map(self) && !self->has_costly_maps;
+    self->runs.may_be_volatile = is_plain_map(self) && !self->has_costly_maps;
+    self->runs.is_volatile = false;
     if (is_plain_map(self)) /* the time before the first pair counts too */
         self->began_cpu_ns = trm_clock_cpu_ns() - (trm_clock_now_ns() - self->board->began_ns);
     status = trm_collector_begin(self->collector, path, self->order.task, self->order.attempt, &self->err);

@@ -8,6 +8,7 @@
 #include "runtime/base/clock.h"
 #include "runtime/base/int_map.h"
 #include "runtime/os/fs_retrying.h"
+#include "workers/runs/pooled_fs.h"
 #include "workers/worker/command_room.h"
 #include "workers/worker/worker_self.h"
 
@@ -183,7 +184,7 @@ static report_batch *create_batch(const worker_commands *self)
     if (!batch)
         return NULL;
     batch->work = (trm_work){.run = sync_files, .destroy = destroy_batch};
-    batch->dir.fs = worker->fs == trm_fs_posix() ? trm_fs_retrying() : worker->fs;
+    batch->dir.fs = worker->fs == trm_pooled_fs() ? trm_fs_retrying() : worker->fs;
     snprintf(batch->dir.path, sizeof batch->dir.path, "%s", worker->spec->queue.dir);
     batch->allocation = worker->spec->queue.allocation;
     batch->since_ns = self->now_ns;

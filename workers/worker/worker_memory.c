@@ -13,7 +13,7 @@
 #include <stdlib.h>
 
 #define LOOK_MS 10u
-#define SPILL_AGAIN_MS 100u /* files that were being written, or that found the disk full */
+#define SPILL_AGAIN_MS 100u /* for files that were being written */
 /* All kernels may take their whole shares faster than the pool can spill. The host has this much to spare. */
 #define SHARE_BESIDE_USER_CODE 3u
 

@@ -104,6 +104,13 @@ case_a_killed_launch_keeps_its_costly_maps() {
     maps_were -eq 6
 }
 
+case_a_costly_run_that_is_mostly_its_index_is_not_in_memory() {
+    begin $bulk -p cost=0.1 -p pairs=30 --partitions 512
+    prints '' runs_in_memory
+    : >open
+    wait "$job"
+}
+
 case_the_death_of_a_rank_repeats_each_map_at_most_once() {
     begin $bulk -n 3 --partitions 6 --checkpoints off
     kill -9 "$(rank_of_a_run)"

@@ -14,7 +14,6 @@
 #include <pthread.h>
 #include <signal.h>
 #include <stdatomic.h>
-#include <sys/uio.h>
 #include <sys/wait.h>
 
 #define OK(call) assert_int_equal(call, TRM_OK)
@@ -50,12 +49,12 @@ static int remove_store(void **state)
 
 static bool open_pool(void)
 {
-    char byte = 0;
-    struct iovec one = {&byte, 1};
     pool = trm_run_pool_create(scratch, POOL_BYTES, false);
-    if (pool)
-        trm_run_pool_set_limit(pool, POOL_BYTES);
-    return pool && process_vm_readv(getpid(), &one, 1, &one, 1, 0) == 1;
+    if (!pool)
+        return false;
+    trm_run_pool_set_limit(pool, POOL_BYTES);
+    trm_pooled_fs_probe(store);
+    return trm_run_pool_is_reached(pool);
 }
 
 static void need_pool(void)
@@ -136,6 +135,16 @@ static void a_small_file_is_an_ordinary_one(void **state)
     need_pool();
     put(first, 5000);
     assert_true(holds(trm_fs_posix(), first, 5000));
+}
+
+static void the_rank_uses_no_pool_that_its_executors_have_not_reached(void **state)
+{
+    pool = trm_run_pool_create(scratch, POOL_BYTES, false);
+    if (!pool)
+        skip();
+    trm_run_pool_set_limit(pool, POOL_BYTES);
+    put(first, FILE_BYTES);
+    assert_true(holds(trm_fs_posix(), first, FILE_BYTES));
 }
 
 static void a_new_name_writes_a_file_out(void **state)
@@ -257,6 +266,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         IN_A_STORE(pieces_may_come_in_any_order),
         IN_A_STORE(a_small_file_is_an_ordinary_one),
+        IN_A_STORE(the_rank_uses_no_pool_that_its_executors_have_not_reached),
         IN_A_STORE(a_new_name_writes_a_file_out),
         IN_A_STORE(a_lower_limit_spills_all_but_the_files_that_are_being_written),
         IN_A_STORE(a_file_that_is_removed_while_it_is_written_frees_its_room),
