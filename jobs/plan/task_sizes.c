@@ -5,6 +5,7 @@
 
 #include <assert.h>
 #include <math.h>
+#include <string.h>
 
 #define SEGMENT_BYTES (64ull << 10) /* of a map for one partition; smaller ones cost more per byte */
 #define TASKS_AN_EXECUTOR_MIN 3u    /* even if segments are smaller */
@@ -195,15 +196,24 @@ static void split_without_fold(const problem *job, trm_task_sizes *out)
     out->are_maps_capped = tasks < executors && !job->spec->split_bytes && !job->spec->tasks;
 }
 
-/* The cost of a bundled job follows its input. If a byte takes 2 ns, and each further executor costs the job
- * 1 ms, this many are the fastest. */
+/* Whether the job is known to take a few nanoseconds for each byte. */
+static bool is_cheap(const trm_metadata *metadata)
+{
+    static const char *const names[] = {"distinct", "group", "join", "sort", "terasort", "top", "wordcount"};
+    for (size_t i = 0; !metadata->has_user_code && i < sizeof names / sizeof *names; i++)
+        if (strcmp(metadata->name, names[i]) == 0)
+            return true;
+    return false;
+}
+
+/* If a byte takes 2 ns, and each further executor costs the job 1 ms, this many are the fastest. */
 static uint32_t useful_executors(const problem *job)
 {
     const trm_metadata *metadata = job->metadata;
-    bool is_cheap =
-        !metadata->has_user_code && !job->spec->has_commands && !trm_metadata_cuts_by_records(metadata);
     bool is_one_shuffle = metadata->jobs_count == 1 && !metadata->has_driver && !metadata->map_only;
-    if (!is_cheap || !is_one_shuffle || !job->input.bytes || !job->input.is_divisible)
+    bool is_sized_by_bytes =
+        job->input.bytes && job->input.is_divisible && !trm_metadata_cuts_by_records(metadata);
+    if (!is_cheap(metadata) || !is_one_shuffle || !is_sized_by_bytes)
         return job->capacity.executors;
     uint64_t useful = (uint64_t)sqrt((double)job->input.bytes / BYTES_PER_EXECUTOR_COST) + 1;
     return (uint32_t)trm_smaller(trm_larger(useful, TRM_FEW_EXECUTORS), job->capacity.executors);

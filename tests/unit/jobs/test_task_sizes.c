@@ -125,8 +125,7 @@ static void a_fold_gets_few_large_splits(void **state)
 
 static void no_executor_lacks_a_reduce_without_a_notice(void **state)
 {
-    static const trm_metadata many = {
-        .has_user_code = true, .jobs_count = 1, .job = {{.data_sets = TRM_OUTPUTS_MAX}}};
+    static const trm_metadata many = {.jobs_count = 1, .job = {{.data_sets = TRM_OUTPUTS_MAX}}};
     static const trm_metadata *const jobs[] = {&sorts, &folds, &loops, &many};
     trm_draw draw = trm_draw_from(1);
     for (unsigned i = 0; i < 20000; i++) {
@@ -142,7 +141,10 @@ static void no_executor_lacks_a_reduce_without_a_notice(void **state)
 
 static void a_bundled_job_gets_the_executors_that_its_data_is_worth(void **state)
 {
-    static const trm_metadata bundled = {.jobs_count = 1}, own = {.jobs_count = 1, .has_user_code = true};
+    static const trm_metadata bundled = {.name = "sort", .jobs_count = 1},
+                              costly = {.name = "trajectory", .jobs_count = 1},
+                              own = {.name = "sort", .jobs_count = 1, .has_user_code = true};
+    assert_int_equal(choose(&costly, 200 * MB, 1, 128).partitions, 128);
     assert_int_equal(choose(&bundled, MB, 1, 128).partitions, TRM_FEW_EXECUTORS);
     assert_int_equal(choose(&bundled, 200 * MB, 1, 128).partitions, 21);
     assert_int_equal(choose(&bundled, 20 * GB, 1, 128).partitions, 128);
