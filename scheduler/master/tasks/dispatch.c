@@ -25,7 +25,7 @@ static uint32_t target_of(const trm_dispatch *self, const trm_rank *rank, uint32
         each = 1 + (uint32_t)(AHEAD_US / task_us);
     if (trm_turn_maps_by_records(self->turn, stage) && (!task_us || task_us >= COSTLY_US))
         each = 1; /* a queued task might wait behind a long one */
-    if (in->replays || trm_tasks_pin_ms(self->tasks, stage))
+    if (in->replays || (task_us && trm_tasks_pin_ms(self->tasks, stage)))
         each = AHEAD_REPLAYS; /* tasks that wait at the master could be stolen from their caches */
     if (each > TRM_AHEAD_TASKS_MAX)
         each = TRM_AHEAD_TASKS_MAX;

@@ -13,8 +13,8 @@
 #define TASK_US_MIN 50u           /* duration assumed below the clock's resolution */
 #define TASK_MS_MAX 8640000000ull /* cap on reported durations: 100 days */
 
-#define PIN_MS_MIN 1000u
-#define SAVED_SHARE_MIN 4u /* of a task's time; if the cache saves less, balance matters more */
+#define DECODING_NS_PER_BYTE 20u /* at most, for most inputs */
+#define MOVES_PER_TASK_MAX 4u    /* if a task takes longer than so many moves, balance matters more */
 
 typedef struct stage {
     trm_soft_stage is;
@@ -53,8 +53,6 @@ static bool make_stage(trm_tasks *self, uint32_t number)
     made->is.last_round = trm_stages_last_round(self->stages, number);
     if (self->turn->job->stage[number].is_forgotten)
         return true;
-    const trm_soft_stage *last = &self->stage[made->is.last_round].is;
-    made->is.first_us = last->first_us ? last->first_us : last->task_us;
     bool stays = trm_stages_repeats(self->stages, number) && !trm_turn_maps_by_records(self->turn, number);
     stays |= trm_tasks_pin_ms(self, number) > 0;
     if (!trm_stages_reads_runs(self->stages, number) && !stays)
@@ -466,16 +464,26 @@ static bool may_cache(const trm_tasks *self, uint32_t number)
     return job->data[at->source] || !trm_form_makes_cases(metadata->source[source].form.form);
 }
 
-/* Moving a task costs what the cache saves. Until a round has used the cache, that may be all its time. */
+static uint64_t input_bytes_of_a_task(const trm_tasks *self, uint32_t number)
+{
+    const trm_plan *plan = &self->turn->config->submission->plan;
+    const trm_stage *at = &self->stages->at[number];
+    uint32_t tasks = at->end - at->begin;
+    if (trm_stages_reads_runs(self->stages, number))
+        return self->stage[self->stage[number].is.last_round].is.run_bytes;
+    return plan->begin && tasks ? (plan->begin[at->planned + tasks] - plan->begin[at->planned]) / tasks : 0;
+}
+
+/* A task that moves must decode its input again. */
 uint32_t trm_tasks_pin_ms(const trm_tasks *self, uint32_t number)
 {
     const trm_soft_stage *in = &self->stage[number].is, *last = &self->stage[in->last_round].is;
     if (!may_cache(self, number))
         return 0;
-    uint64_t saved_us = in->first_us - (last->first_us ? trm_smaller(last->task_us, in->first_us) : 0);
-    if (saved_us < in->first_us / SAVED_SHARE_MIN)
+    uint64_t move_us = input_bytes_of_a_task(self, number) / 1000 * DECODING_NS_PER_BYTE;
+    if ((in->task_us ? in->task_us : last->task_us) > MOVES_PER_TASK_MAX * move_us)
         return 0;
-    return (uint32_t)trm_smaller(PIN_MS_MIN + saved_us / 1000, TRM_PIN_MS_MAX);
+    return (uint32_t)trm_smaller(move_us / 1000, TRM_PIN_MS_MAX);
 }
 
 uint64_t trm_tasks_expected_us(const trm_tasks *self, uint32_t task)

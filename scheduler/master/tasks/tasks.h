@@ -73,7 +73,6 @@ typedef struct trm_soft_task {
 typedef struct trm_soft_stage {
     uint32_t waiting, running; /* tasks */
     uint64_t task_us;          /* estimated task duration; 0: none has finished */
-    uint64_t first_us;         /* task_us of the loop's first round, which had no cache; 0: this is it */
     uint64_t run_bytes;        /* the size of the runs that a task read in that time */
     uint64_t out_bytes;        /* and of the output that it wrote */
     uint32_t last_round;       /* the stage of a loop that mapped the same input, or this one */
