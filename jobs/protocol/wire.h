@@ -240,10 +240,10 @@ typedef struct trm_order {
     bool needs_new_executor; /* one in which no task has run */
     bool is_second;          /* another attempt runs, so this one must write no shared file */
     bool skips_empty_rows; /* map has failed at a row of only separators; only a rank tells its executor so */
-    bool has_read_dropped_text; /* its rank has repeated it for that; never sent */
-    uint16_t executor;          /* of an order that its rank repeats: where; never sent */
-    uint32_t task;              /* as numbered through all stages */
-    uint32_t attempt;           /* from 0; unique per task across all launches */
+    uint8_t cache_risks;   /* for which its rank has repeated it; never sent */
+    uint16_t executor;     /* of an order that its rank repeats: where; never sent */
+    uint32_t task;         /* as numbered through all stages */
+    uint32_t attempt;      /* from 0; unique per task across all launches */
     uint32_t first, end;
     uint32_t pin_ms; /* of a loop's map: for so long, other executors stay idle and leave it to its cache */
     /* trm_versions_add over the attempts of all its sources that have a run; only a rank tells its executor

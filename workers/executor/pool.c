@@ -458,6 +458,20 @@ static void judge_death_at_limit(const trm_pool *self, trm_order *order, trm_poo
         death->status = trm_shortage_trial_status(shortage, death->status);
 }
 
+/* A thread that blocks SIGSEGV dies of it without a trace of the address. */
+static bool blame_cache(trm_pool *self, unsigned executor, trm_order *order)
+{
+    const trm_channel *channel = &self->channels.channel[executor];
+    bool is_unexplained = !channel->fault.signal && channel->board.fatal_signal == SIGSEGV;
+    uint32_t risks = channel->board.over_memory ? TRM_RISK_MEMORY : 0;
+    if (channel->board.has_read_dropped_text || is_unexplained)
+        risks |= TRM_RISK_TEXT;
+    risks &= channel->board.risks_taken & ~(uint32_t)order->cache_risks;
+    order->cache_risks |= (uint8_t)risks;
+    self->risks_forbidden |= risks;
+    return risks != 0;
+}
+
 /* Reports the executor's death. Call it only after draining its ring. */
 static void tell_death(trm_pool *self, unsigned executor, trm_pool_event *out)
 {
@@ -476,8 +490,8 @@ static void tell_death(trm_pool *self, unsigned executor, trm_pool_event *out)
     out->would_write = board->watch_stop == TRM_WATCH_SECOND_WRITES;
     if (out->running && board->has_failed_at_empty_row && !self->lost[0].skips_empty_rows)
         out->is_inconclusive = self->lost[0].skips_empty_rows = true;
-    else if (out->running && board->has_read_dropped_text && !self->lost[0].has_read_dropped_text)
-        out->is_inconclusive = self->keeps_text = self->lost[0].has_read_dropped_text = true;
+    else if (out->running && blame_cache(self, executor, &self->lost[0]))
+        out->is_inconclusive = true;
     else if (out->running && (trm_board_is_exiting(board) || board->watch_stop == TRM_WATCH_IMPOSSIBLE))
         out->is_inconclusive = true;
     else if (out->running)
@@ -502,8 +516,9 @@ static void tell_death(trm_pool *self, unsigned executor, trm_pool_event *out)
         trm_channel_reset(&self->channels.channel[executor], member->generation);
         command(self, TRM_POOL_KIND_RESPAWN, executor, member->generation, NULL);
     }
-    for (unsigned i = 0; self->keeps_text && i < self->executors; i++)
-        __atomic_store_n(&self->channels.channel[i].board.keeps_text, 1, __ATOMIC_RELAXED);
+    for (unsigned i = 0; self->risks_forbidden && i < self->executors; i++)
+        __atomic_store_n(&self->channels.channel[i].board.risks_forbidden, self->risks_forbidden,
+                         __ATOMIC_RELAXED);
 }
 
 /* The supervisor has ended: its executors die with it. */

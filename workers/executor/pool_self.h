@@ -33,8 +33,8 @@ typedef struct trm_pool_member {
 
 struct trm_pool {
     unsigned executors;
-    unsigned awake;  /* so many of them have been started */
-    bool keeps_text; /* workers/task/rounds/dropped_text.h */
+    unsigned awake;           /* so many of them have been started */
+    uint32_t risks_forbidden; /* trm_cache_risk */
     uint64_t executor_memory_bytes;
     char *bindings;
     trm_scratch scratch;

@@ -220,6 +220,7 @@ static void reap_child(supervisor *self, unsigned index)
     trm_status status = trm_diagnosis_write(&diagnosis, channel_of(self, index), &err);
     trm_board *board = &channel_of(self, index)->board;
     board->over_memory = at->over_memory;
+    board->fatal_signal = WIFSIGNALED(diagnosis.wait_status) ? (uint32_t)WTERMSIG(diagnosis.wait_status) : 0;
     if (was_killed_from_outside(at, diagnosis.wait_status)) /* no earlier task is to blame */
         board->was_used = 0;
     bool was_terminated = WIFSIGNALED(diagnosis.wait_status) && WTERMSIG(diagnosis.wait_status) == SIGTERM;

@@ -20,6 +20,13 @@ typedef enum trm_watch_stop {
     TRM_WATCH_CANNOT_FETCH   /* into its private directory */
 } trm_watch_stop;
 
+/* What the cache of a loop dares. If that may have killed an executor, the rank forbids it to all, and
+ * repeats the task. */
+typedef enum trm_cache_risk {
+    TRM_RISK_TEXT = 1,  /* it has dropped text */
+    TRM_RISK_MEMORY = 2 /* it has held memory beside work whose need was unknown */
+} trm_cache_risk;
+
 /* An executor's progress record, in shared memory. The executor writes it with relaxed atomics; the rank and
  * the supervisor read it without a system call. */
 typedef struct trm_board {
@@ -40,18 +47,19 @@ typedef struct trm_board {
     /* the record's file, updated when the file changes; "": none. Messages use it for "FILE at byte
      * place_offset", best effort */
     char place[TRM_PLACE_BYTES];
-    uint32_t place_unit;                /* trm_place_unit of place_offset */
-    char in_module[TRM_PLACE_BYTES];    /* the file for which a format module is running; "": none is */
-    uint32_t is_bundled, reads_formats; /* 1: the kernel comes with Trireme; inputs have a file format */
-    uint32_t is_capped;                 /* 1: as the running order says */
-    uint32_t over_memory;               /* 1: the supervisor has killed it for that; set after its death */
-    int32_t kernel_errno;               /* when user code returned a failure in this attempt; else 0 */
-    uint32_t has_failed_at_empty_row;   /* 1: the order is to be repeated with skips_empty_rows */
-    uint32_t is_used;                   /* 1: an attempt has run user code in the executor's own process */
-    uint32_t was_used;                  /* is_used when the running attempt began */
-    uint32_t exit_mark;                 /* TRM_EXIT_MARK: the executor has called exit on purpose */
-    /* workers/task/rounds/dropped_text.h; the rank sets the second. */
-    uint32_t has_read_dropped_text, keeps_text;
+    uint32_t place_unit;                   /* trm_place_unit of place_offset */
+    char in_module[TRM_PLACE_BYTES];       /* the file for which a format module is running; "": none is */
+    uint32_t is_bundled, reads_formats;    /* 1: the kernel comes with Trireme; inputs have a file format */
+    uint32_t is_capped;                    /* 1: as the running order says */
+    uint32_t over_memory;                  /* 1: the supervisor has killed it for that; set after its death */
+    uint32_t fatal_signal;                 /* set then too; 0: it has exited */
+    int32_t kernel_errno;                  /* when user code returned a failure in this attempt; else 0 */
+    uint32_t has_failed_at_empty_row;      /* 1: the order is to be repeated with skips_empty_rows */
+    uint32_t is_used;                      /* 1: an attempt has run user code in the executor's own process */
+    uint32_t was_used;                     /* is_used when the running attempt began */
+    uint32_t exit_mark;                    /* TRM_EXIT_MARK: the executor has called exit on purpose */
+    uint32_t risks_taken, risks_forbidden; /* trm_cache_risk; the rank sets the second */
+    uint32_t has_read_dropped_text;        /* workers/task/rounds/dropped_text.h */
     /* workers/watch/watching.h. */
     uint32_t runs_alone; /* 1: the attempt may have written outside its own directory, or is unwatched */
     uint32_t watch_stop; /* trm_watch_stop: why the watcher has killed the executor */
@@ -64,6 +72,11 @@ typedef struct trm_board {
     uint32_t has_trouble;  /* 1: the rank has yet to show this warning */
     char trouble[TRM_PLACE_BYTES];
 } trm_board;
+
+static inline bool trm_board_allows(const trm_board *self, trm_cache_risk risk)
+{
+    return self && !(__atomic_load_n(&self->risks_forbidden, __ATOMIC_RELAXED) & risk);
+}
 
 static inline bool trm_board_is_exiting(const trm_board *board)
 {

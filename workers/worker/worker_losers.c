@@ -2,11 +2,10 @@
  *
  * Killing its executor would lose the cache, and whatever the kernel has prepared in its first call. If that
  * call is slow, the next executor would be overtaken and killed too, in every round. So the grace doubles
- * whenever it was too short for a first call. */
+ * whenever it was too short. */
 #include "workers/worker/worker_self.h"
 
 #include "runtime/base/clock.h"
-#include "workers/executor/board.h"
 
 #define GRACE_MS 5000ull
 #define DOUBLINGS_MAX 6u
@@ -20,12 +19,6 @@ static bool find_running(const trm_worker *self, const trm_order *order, trm_beg
     return false;
 }
 
-static bool is_first_call(const trm_worker *self, const trm_begun *begun)
-{
-    const trm_channel *channel = trm_pool_channel(self->pool, begun->executor);
-    return channel && !__atomic_load_n(&channel->board.was_used, __ATOMIC_RELAXED);
-}
-
 /* Returns false if the attempt is over, or has been killed. */
 static bool runs_on(trm_worker *self, worker_loser *it)
 {
@@ -34,20 +27,19 @@ static bool runs_on(trm_worker *self, worker_loser *it)
         return false;
     bool is_running = find_running(self, &it->order, &begun);
     it->executor = is_running ? begun.executor : UINT32_MAX;
-    bool is_first = is_running && is_first_call(self, &begun);
-    bool is_due = self->step_ns - it->since_ns >= GRACE_MS * TRM_NS_PER_MS
-                                                      << (is_first ? self->doublings : 0);
+    bool is_due = self->step_ns - it->since_ns >= GRACE_MS * TRM_NS_PER_MS << it->doublings;
     bool may_clash = is_running && begun.has_own_files; /* another attempt may be about to write them */
     if (!is_due && !may_clash)
         return true;
-    self->doublings += is_due && is_first && self->doublings < DOUBLINGS_MAX;
+    if (is_due && it->doublings == self->doublings && self->doublings < DOUBLINGS_MAX)
+        self->doublings++;
     trm_pool_cancel(self->pool, &it->order);
     return false;
 }
 
 void worker_stop_loser(trm_worker *self, const trm_order *order)
 {
-    worker_loser loser = {.order = *order, .since_ns = self->step_ns};
+    worker_loser loser = {.order = *order, .since_ns = self->step_ns, .doublings = self->doublings};
     bool has_cache = self->metadata.has_driver && !trm_metadata_cuts_by_records(&self->metadata);
     if (has_cache && !runs_on(self, &loser))
         return;

@@ -42,6 +42,7 @@ typedef struct worker_closing worker_closing;
 typedef struct worker_loser {
     trm_order order;
     uint64_t since_ns;
+    unsigned doublings;
     uint32_t executor; /* UINT32_MAX: it has not begun */
 } worker_loser;
 

@@ -23,18 +23,20 @@ reads_in() {
 
 counters() { grep -Eo '"map_(records|bytes)_in": *[0-9]+' out/_SUCCESS; }
 
+# The digest reads text that it also takes as numbers, so the first round that uses such a cache fills it again.
 is_kept() {
-    reads_in 11010 lmmlm "$@"
+    reads_in "11${refills:-0}10" lmmlm "$@"
     counters >with_cache
     reads_in 11111 lllll "$@"
     counters | cmp - with_cache
-    reads_in 100 mmm "$@"
-    reads_in 11101 mvvvm "$@"
+    reads_in "1${refills:-0}0" mmm "$@"
+    reads_in "11$((1 - ${refills:-0}))01" mvvvm "$@"
 }
 
 case_text_is_kept() {
     { echo x,y,z && numbers 3000 3 | tr '\t' , && echo '"4",NA,1e3'; } >a.csv
     printf 'z;y;x\n1,5;2;3\n' | gzip >b.csv.gz
+    refills=1
     is_kept --records csv --header a.csv b.csv.gz
 }
 

@@ -7,6 +7,7 @@
 # Adds numbers for five rounds, and then looks at their text.
 cd "$work" || exit
 compile_kernel lengths <<'END'
+#include <pthread.h>
 #include <signal.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -25,6 +26,9 @@ static int map(trm_task *task, const trm_batch *batch)
         wait(&status);
         return *sum += batch->rows * WEXITSTATUS(status), 0;
     }
+    sigset_t all;
+    if (!strcmp(how, "masked") && !sigfillset(&all))
+        pthread_sigmask(SIG_BLOCK, &all, NULL);
     for (size_t i = 0; i < batch->rows; i++)
         *sum += turn < 5 ? numbers[i] : batch->column->text[i].len + (batch->column->text[i].data[0] == '7');
     return 0;
@@ -55,7 +59,35 @@ case_text_that_was_taken_as_numbers_is_still_there_in_a_later_round() {
 }
 
 case_it_is_there_for_a_kernel_with_a_handler_of_its_own() { prints '5000050000 500006\n' $lengths --executors 1 -p how=handler; }
+case_it_is_there_for_a_thread_that_blocks_signals() { prints '5000050000 500006\n' $lengths --executors 1 -p how=masked; }
 case_it_is_there_for_a_fork_of_the_kernel() { prints '5000050000 100000\n' $lengths --executors 1 -p how=fork; }
+
+case_a_kernel_gets_its_two_thirds_late_in_the_first_round() {
+    [ "$sanitized" = 0 ] || skip_case 'a sanitizer takes memory of its own'
+    compile_kernel greedy <<'END'
+#include <unistd.h>
+static int map(trm_task *task, const trm_batch *batch) { return *trm_vector_f64(task, "", 0, 1) += trm_batch_matrix(task)->rows, 0; }
+static int grow(trm_task *task)
+{
+    char *volatile reserved = malloc(1 << 30);
+    if (!reserved)
+        return 1;
+    memset(reserved, 1, 130 << 20);
+    usleep(600000); /* the supervisor looks four times a second */
+    return free(reserved), 0;
+}
+TRM_JOB(step, .key = "", .out = {{.to = "sum"}}, .in = {{.map_batch = map, .cleanup = grow, .fields = "*", .value = "f", .fold = trm_sum}});
+static int greedy(trm_driver *driver)
+{
+    trm_run(driver, &step);
+    return printf("%.0f\n", *(double *)trm_next(trm_read(driver, "sum"))->value) < 0;
+}
+TRM_DRIVER(greedy, "counts rows");
+END
+    yes 1,2,3,4,5,6,7,8 | head -n 2200000 >in
+    prints '2200000\n' trireme run ./greedy.so in --separator , --executors 1 --tasks 1 --memory 256M --max-attempts 1 -o -
+    never_says memory
+}
 
 # One executor's first call ends only when another has done its task, and the loop has gone on.
 case_an_executor_that_was_overtaken_works_again() {

@@ -32,7 +32,7 @@ void trm_dropped_text_check(const void *address)
 const void *trm_dropped_text_guard(trm_board *board)
 {
     struct sigaction now;
-    if (!self.handler || !board || __atomic_load_n(&board->keeps_text, __ATOMIC_RELAXED))
+    if (!self.handler || !trm_board_allows(board, TRM_RISK_TEXT))
         return NULL;
     if (sigaction(SIGSEGV, NULL, &now) != 0 || now.sa_sigaction != self.handler)
         return NULL;
@@ -40,6 +40,7 @@ const void *trm_dropped_text_guard(trm_board *board)
         return self.guard;
     void *made = mmap(NULL, TRM_DROPPED_TEXT_BYTES, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
     self.board = board;
+    board->risks_taken |= TRM_RISK_TEXT;
     self.guard = made == MAP_FAILED ? NULL : made;
     return self.guard;
 }

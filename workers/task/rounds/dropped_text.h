@@ -1,8 +1,8 @@
 /* Stands for the text of columns that a kernel has taken as numbers, and that the cache of a loop does not
  * keep.
  *
- * A kernel that reads it after all meets a guard page. Its executor then dies, and the rank repeats the task.
- * From then on the boards of that rank say that caches keep their text. */
+ * A kernel that reads it after all meets a guard page. Its executor then dies, and the rank repeats the task
+ * with text (trm_cache_risk). */
 #ifndef TRM_WORKERS_TASK_ROUNDS_DROPPED_TEXT_H
 #define TRM_WORKERS_TASK_ROUNDS_DROPPED_TEXT_H
 

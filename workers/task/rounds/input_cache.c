@@ -49,6 +49,14 @@ static bool is_stale(const trm_stages *stages, const trm_cached_input *entry, ui
     return is_same_source && !trm_stages_map_the_same(stages, entry->stage, now);
 }
 
+static bool dares_memory(const trm_executor_env *env)
+{
+    if (!trm_board_allows(env->board, TRM_RISK_MEMORY))
+        return false;
+    env->board->risks_taken |= TRM_RISK_MEMORY;
+    return true;
+}
+
 void trm_input_cache_yield(trm_executor_env *env, uint32_t task)
 {
     trm_input_cache *self = &env->inputs;
@@ -60,8 +68,8 @@ void trm_input_cache_yield(trm_executor_env *env, uint32_t task)
     uint32_t work = 1u << (2 * at->job + (at->kind == TRM_STAGE_REDUCE));
     if (env->board && env->board->is_capped)
         trm_input_cache_close(self);
-    while (!(self->known_work & work) && self->bytes > env->memory_bytes / MARGIN_SHARE)
-        drop(self, self->count - 1);
+    if (!(self->known_work & work) && self->count && !dares_memory(env))
+        trm_input_cache_close(self);
     self->known_work |= work;
     for (uint32_t i = self->count; i-- > 0;)
         if (is_stale(env->stages, &self->entry[i], stage))
@@ -115,6 +123,9 @@ bool trm_input_cache_begin(trm_executor_env *env, uint32_t task)
         return false;
     if (!trm_stages_may_cache(env->stages, stage))
         return false;
+    bool is_first_round = trm_stages_last_round(env->stages, stage) == stage;
+    if (is_first_round && !dares_memory(env))
+        return false;
     size_t room = free_bytes(env);
     uint8_t *bytes =
         mmap(NULL, room, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
@@ -126,8 +137,8 @@ bool trm_input_cache_begin(trm_executor_env *env, uint32_t task)
                                        .index = task - env->stages->at[stage].begin,
                                        .read_attempts = self->read_attempts,
                                        .bytes = bytes,
-                                       .room = room};
-    self->filling.is_of_first_round = trm_stages_last_round(env->stages, stage) == stage;
+                                       .room = room,
+                                       .is_of_first_round = is_first_round};
     return true;
 }
 

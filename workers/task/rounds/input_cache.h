@@ -1,7 +1,7 @@
 /* Keeps the decoded input of a loop's map tasks in their executor. The file or run remains the durable copy.
  *
  *     a map of files, or of a data set that an earlier call has read
- *         ─▶ FILLING ─▶ KEPT ─▶ dropped: unread for long, or in the way of a new kind of task
+ *         ─▶ FILLING ─▶ KEPT ─▶ dropped: unread for long
  *               └─▶ TOO LARGE, and tried again only after the first round
  *
  * An entry is bytes in its user's own layout. It belongs to one task of one source of one job.
