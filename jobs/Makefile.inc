@@ -150,4 +150,4 @@ libtrm_la_SOURCES += jobs/reuse/reuse_note.c jobs/reuse/reuse_note.h
 libtrm_la_SOURCES += jobs/reuse/reuse_tasks.c jobs/reuse/reuse_tasks.h
 libtrm_la_SOURCES += jobs/reuse/job_uses.c jobs/reuse/job_uses.h
 libtrm_la_SOURCES += jobs/reuse/use_check.c jobs/reuse/use_check.h
-libtrm_la_SOURCES += jobs/reuse/uses.c jobs/reuse/uses.h jobs/reuse/use_values.c
+libtrm_la_SOURCES += jobs/reuse/uses.c jobs/reuse/uses.h jobs/reuse/use_values.c jobs/reuse/use_exemptions.c

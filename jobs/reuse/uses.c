@@ -1,4 +1,4 @@
-/* The format and the names of uses.h. use_values.c has the rest. */
+/* The format and the names of uses.h. use_values.c and use_exemptions.c have the rest. */
 #include "jobs/reuse/uses.h"
 
 #include "jobs/reuse/entries.h"

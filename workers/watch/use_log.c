@@ -8,7 +8,6 @@
 #include "runtime/base/clock.h"
 #include "runtime/os/file_calls.h"
 #include "runtime/os/shared_files.h"
-#include "workers/watch/launch_listing.h"
 #include "workers/watch/named_variables.h"
 #include "workers/watch/write_marks.h"
 
@@ -614,7 +613,7 @@ static bool wants_logs(const file *self)
            trm_is_log_name(trm_use_file_name(self->name));
 }
 
-void trm_use_log_describe(trm_writer *out, bool ends)
+bool trm_use_log_describe(trm_writer *out, bool ends)
 {
     bool has_read_log = false;
     trm_watcher.shared->company[0] = 0;
@@ -624,9 +623,9 @@ void trm_use_log_describe(trm_writer *out, bool ends)
         describe_file(*at, out, ends);
         has_read_log |= wants_logs(*at);
     }
-    trm_launch_listing_describe(out, has_read_log, ends);
     describe_others(out);
     out->failed |= !trm_named_variables_describe(out, ends);
     if (ends)
         forget();
+    return has_read_log;
 }

@@ -23,7 +23,8 @@ void trm_use_log_step(const char *real, trm_access how, uint64_t bytes);
 
 /* Adds the uses of a saved state. */
 void trm_use_log_inherit(const uint8_t *uses, size_t len);
-/* Appends the uses, or marks `out` failed. With `ends`, the attempt is over, and the log begins anew. */
-void trm_use_log_describe(trm_writer *out, bool ends);
+/* Appends the uses, or marks `out` failed. With `ends`, the attempt is over, and the log begins anew.
+ * Returns whether the attempt has read a log in the launch directory. */
+bool trm_use_log_describe(trm_writer *out, bool ends);
 
 #endif

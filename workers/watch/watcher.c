@@ -193,6 +193,12 @@ static void take_step(pid_t pid, const trm_stopped_call *call)
 
 /* ---- The loop ---- */
 
+static void describe(trm_writer *out, bool ends)
+{
+    bool has_read_log = trm_use_log_describe(out, ends);
+    trm_launch_listing_describe(out, has_read_log, ends);
+}
+
 static void obey(trm_watch_command command)
 {
     trm_watch *shared = trm_watcher.shared;
@@ -205,7 +211,7 @@ static void obey(trm_watch_command command)
     if (command == TRM_WATCH_LEFT)
         trm_private_dir_list_left(&out);
     else
-        trm_use_log_describe(&out, command == TRM_WATCH_END);
+        describe(&out, command == TRM_WATCH_END);
     if (command == TRM_WATCH_END)
         trm_private_dir_forget();
     shared->len = out.failed || out.len > sizeof shared->bytes ? SIZE_MAX : out.len;
