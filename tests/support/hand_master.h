@@ -253,7 +253,7 @@ static inline void say_pulse_of(world *self, uint32_t from, const trm_pulse *pul
 
 static inline void say_pulse(world *self, uint32_t from)
 {
-    say_pulse_of(self, from, &(trm_pulse){.running = self->runs[from] != 0});
+    say_pulse_of(self, from, &(trm_pulse){.running = 1});
 }
 
 static inline void say_report(world *self, given *of, trm_status status, uint64_t took_ms)

@@ -462,6 +462,7 @@ static void a_queued_task_is_recalled_for_an_idle_executor(void **state)
     for (unsigned why = 0; why < CASES; why++) {
         START("11", .tasks = 3);
         w->runs[0] = why != NOT_BUSY;
+        peer[0].pulse.running = w->runs[0];
         peer[0].refuses = why == NO_ROOM ? TRM_WIRE_RECALL : 0;
         if (why != NOBODY_IDLE)
             succeed(map(2), 100);
@@ -474,6 +475,15 @@ static void a_queued_task_is_recalled_for_an_idle_executor(void **state)
         assert_int_equal(peer[0].got[TRM_WIRE_RECALL], why <= NO_ROOM);
         assert_false(map(0)->recalled);
     }
+}
+
+static void a_task_is_recalled_from_behind_an_attempt_that_only_the_heartbeat_counts(void **state)
+{
+    START("11", .tasks = 3);
+    w->runs[0] = 0;
+    succeed(map(2), 100);
+    run_ms(750);
+    assert_int_equal(peer[0].got[TRM_WIRE_RECALL], 1);
 }
 
 /* ---- The time limit ----------------------------------------------------------------------------- */
@@ -553,6 +563,7 @@ int main(void)
         cmocka_unit_test(all_tasks_of_a_rank_that_hangs_may_run_twice),
         cmocka_unit_test(as_many_tasks_are_recalled_as_idle_executors_can_run),
         cmocka_unit_test(a_queued_task_is_recalled_for_an_idle_executor),
+        cmocka_unit_test(a_task_is_recalled_from_behind_an_attempt_that_only_the_heartbeat_counts),
         cmocka_unit_test(the_job_stops_twenty_seconds_before_the_limit),
         cmocka_unit_test(tasks_are_ordered_as_far_as_they_fit),
         cmocka_unit_test(a_new_master_does_not_cut_off_attempts_it_has_yet_to_hear_of),
