@@ -9,6 +9,10 @@ AM_SILENT_RULES([yes])
 AM_MAINTAINER_MODE([enable])
 AC_USE_SYSTEM_EXTENSIONS
 AC_PROG_CC
+AC_COMPILE_IFELSE([AC_LANG_SOURCE([[#if __GNUC__ < 16 && __clang_major__ < 22
+#error too old
+#endif]])], [], [
+  AC_MSG_ERROR([$CC is older than GCC 16 and Clang 22: load a newer compiler's module, or name one with CC= (for mpicc, with OMPI_CC or MPICH_CC in the environment)])])
 AC_PROG_CXX dnl optional: only the module for Parquet needs it
 
 AM_PROG_AR
@@ -85,15 +89,13 @@ TRM_LIBRARY([netcdf], [NetCDF 4.6 or later], [read classic NetCDF],
   [_Static_assert(NC_VERSION_MAJOR * 100 + NC_VERSION_MINOR >= 406, "too old"); return !nc_inq_libvers();])
 
 AC_LANG_PUSH([C++])
-plain_cxxflags=$CXXFLAGS CXXFLAGS="$CXXFLAGS -std=c++20"
-AC_COMPILE_IFELSE([AC_LANG_SOURCE([@%:@include <span>])], [cxx_standard=-std=c++20], [cxx_standard=-std=c++17])
-CXXFLAGS=$plain_cxxflags
-TRM_LIBRARY([parquet], [libparquet 16 or later with a C++ compiler], [read Parquet],
+cxx_standard=-std=c++23
+TRM_LIBRARY([parquet], [libparquet 25 or later with a C++23 compiler], [read Parquet],
   [trm_libraries='parquet arrow' trm_header=parquet/types.h trm_packages=parquet trm_stems='PARQUET ARROW' trm_user=c++-module
    trm_test_cflags=$cxx_standard],
   [@%:@include <parquet/parquet_version.h>
    @%:@include <parquet/types.h>],
-  [static_assert(PARQUET_VERSION_MAJOR >= 16, "earlier versions misread some files");
+  [static_assert(PARQUET_VERSION_MAJOR >= 25, "too old");
    return parquet::TypeToString(parquet::Type::INT32).empty();])
 AS_IF([test $have_parquet = 1], [PARQUET_CFLAGS="$PARQUET_CFLAGS $cxx_standard"])
 AC_LANG_POP([C++])
@@ -111,9 +113,14 @@ AM_CONDITIONAL([HAVE_MPICH], [test $have_mpich = yes && test "x$MPI_LIBS" != "x$
 # Ways to build.
 dnl No vectors of two numbers: gcc makes one of each key's two halves, and moving them between the
 dnl units costs more than it saves in the loops that a pair passes.
-TRM_CFLAGS="-std=gnu11 -Wall -Wextra -Wshadow -Wstrict-prototypes -Wmissing-prototypes -Wpointer-arith -Wundef -Wvla -Wno-unused-parameter -fvisibility=hidden -fno-strict-aliasing -fno-tree-slp-vectorize"
+TRM_CFLAGS="-std=gnu23 -Wall -Wextra -Wshadow -Wstrict-prototypes -Wmissing-prototypes -Wpointer-arith -Wundef -Wvla -Wno-unused-parameter -fvisibility=hidden -fno-strict-aliasing -fno-tree-slp-vectorize"
 TRM_PLAIN_FLAGS="-Wall -Wextra -Wno-unused-parameter -fvisibility=hidden" # for C and C++, never instrumented
 TRM_LDFLAGS=""
+dnl GCC's {0} clears only a union's first member and no padding, but records are compared and summed by their bytes.
+dnl Clang clears all of it, and lacks the option.
+AC_COMPILE_IFELSE([AC_LANG_SOURCE([[#ifdef __clang__
+#error clang
+#endif]])], [TRM_CFLAGS="$TRM_CFLAGS -fzero-init-padding-bits=all"])
 AC_ARG_ENABLE([werror], [AS_HELP_STRING([--enable-werror], [warnings are errors (CI)])])
 dnl Skylake and Cascade Lake decode a loop again and again if a jump touches a 32-byte boundary (Intel's JCC erratum).
 plain_cflags=$CFLAGS

@@ -1,11 +1,5 @@
 # inspect/: reads a job's record.
-# The page of `trireme report`, as the numbers of its bytes.
 EXTRA_DIST += inspect/export/report.html
-CLEANFILES += inspect/report_page.inc
-inspect/report_page.inc: inspect/export/report.html
-	@$(MKDIR_P) inspect
-	$(AM_V_GEN)od -An -v -tu1 $(srcdir)/inspect/export/report.html | sed 's/[0-9][0-9]*/&,/g' >$@.new && mv $@.new $@
-$(libtrm_la_OBJECTS): | inspect/report_page.inc
 
 libtrm_la_SOURCES += inspect/commands/attempt_sums.c inspect/commands/attempt_sums.h
 libtrm_la_SOURCES += inspect/commands/attempt_text.c inspect/commands/attempt_text.h

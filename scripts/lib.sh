@@ -26,7 +26,7 @@ have_mpi() { have_module ompi-c || have_module mpich; }
 have_hdf5() { have_module hdf5-serial || have_module hdf5; }
 have_file() { [ -e "$1" ]; }
 have_python() { "${TRM_PYTHON:-/usr/bin/python3}" -c "import $1" 2>/dev/null; }
-have_header() { echo "#include <$1>" | "${CC:-gcc}" -E - >/dev/null 2>&1; }
+have_header() { echo "#include <$1>" | cc -E - >/dev/null 2>&1; }
 
 # need PACKAGE TEST [ARGUMENT]: names the package in $missing unless the test succeeds.
 missing=
@@ -36,8 +36,14 @@ need() {
     "$@" || missing="$missing $package"
 }
 
+# Trireme needs GCC 16 or Clang 22. Debian 12 has only the second.
+if [ -z "${CC:-}" ] && ! [ "$(gcc -dumpversion 2>/dev/null | cut -d . -f 1)" -ge 16 ] 2>/dev/null; then
+    export CC=clang-22 CXX=clang++-22
+fi
+
 needs_of_the_build() {
-    need gcc have_command "${CC:-gcc}"
+    need gcc have_command cc # for kernels
+    [ "${CC:-}" != clang-22 ] || need clang-22 have_command clang-22
     need libc6-dev have_file /usr/include/stdio.h
     need make have_command make
     need autoconf have_command autoconf
@@ -60,14 +66,14 @@ needs_of_the_build() {
     need libbz2-dev have_header bzlib.h
     need libhdf5-dev have_hdf5
     need libnetcdf-dev have_module netcdf
-    case $(parquet_source) in no | nowhere) ;; *) need g++ have_command "${CXX:-g++}" ;; esac
+    case $(parquet_source) in no | nowhere) ;; *) need g++ have_command g++ ;; esac
 }
 
 # Other versions of clang-format lay the same code out differently.
 needs_of_the_linter() {
     clang_format=clang-format-14
     need clang-format-14 have_command $clang_format
-    need clang-tidy have_command clang-tidy
+    need clang-tidy-22 have_command clang-tidy-22
     need shellcheck have_command shellcheck
     need flake8 have_command flake8
     need mypy have_command mypy
@@ -75,6 +81,7 @@ needs_of_the_linter() {
 }
 
 needs_of_aarch64() {
+    need clang-22 have_command clang-22
     need gcc-aarch64-linux-gnu have_command aarch64-linux-gnu-gcc
     need libc6-dev-arm64-cross have_file /usr/aarch64-linux-gnu/include/stdio.h
     need qemu-user have_command qemu-aarch64
@@ -174,7 +181,7 @@ copy_tree() {
 parquet_source() {
     if [ -n "${TRM_PARQUET:-}" ]; then
         say "$TRM_PARQUET"
-    elif have_module 'parquet >= 16'; then
+    elif have_module 'parquet >= 25'; then
         say pkg-config
     elif [ -e "$builds/build-parquet/ready" ]; then
         say "$builds/build-parquet"
@@ -216,7 +223,7 @@ await_parquet() {
     with_parquet=--without-parquet
     case $(parquet_source) in
     no) say "Parquet is skipped: TRM_PARQUET is \"no\"." ;;
-    nowhere) say "Parquet is skipped: pkg-config finds no libparquet 16 or later. docs/install.md says where to get it." ;;
+    nowhere) say "Parquet is skipped: pkg-config finds no libparquet 25 or later. docs/install.md says where to get it." ;;
     micromamba | conda) say "Parquet is skipped: the download of libparquet failed." ;;
     pkg-config) with_parquet=--with-parquet ;;
     *) with_parquet=--with-parquet=$(realpath -m "$(parquet_source)") ;;

@@ -106,7 +106,7 @@ typedef struct language {
 
 static const language languages[] = {
     {"c", TAKEN, "@.c", c_source, MAKEFILE("@.c", "$(CC)", "CFLAGS", "")},
-    {"c++", TAKEN TAKEN_IN_CXX, "@.cpp", cxx_source, MAKEFILE("@.cpp", "$(CXX)", "CXXFLAGS", " -std=c++17")},
+    {"c++", TAKEN TAKEN_IN_CXX, "@.cpp", cxx_source, MAKEFILE("@.cpp", "$(CXX)", "CXXFLAGS", " -std=c++23")},
 };
 
 /* Replaces '@' with `name` and "@@" with '@'. The caller frees the result. */

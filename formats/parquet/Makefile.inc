@@ -9,7 +9,7 @@ formats_parquet_la_SOURCES += formats/parquet/parquet_snappy.hpp formats/parquet
 formats_parquet_la_SOURCES += formats/parquet/snappy_block.c formats/parquet/snappy_block.h
 parquet_sanitizers = $(TRM_LDFLAGS)
 formats_parquet_la_CXXFLAGS = $(TRM_PLAIN_FLAGS) $(parquet_sanitizers) $(PARQUET_CFLAGS) -fvisibility-inlines-hidden -ftree-vectorize
-formats_parquet_la_CFLAGS = -std=gnu11 $(TRM_PLAIN_FLAGS) $(parquet_sanitizers)
+formats_parquet_la_CFLAGS = -std=gnu23 $(TRM_PLAIN_FLAGS) $(parquet_sanitizers)
 formats_parquet_la_LDFLAGS = -module -avoid-version
 formats_parquet_la_LIBADD = $(PARQUET_LIBS)
 formats_parquet_la_SOURCES += formats/parquet/parquet_type_names.hpp

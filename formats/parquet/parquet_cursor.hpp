@@ -98,8 +98,7 @@ class cursor
         }
     }
 
-    /* Inlined, it draws a false warning of dangling pointers from GCC 12. */
-    template <class Reader> [[gnu::noinline]] void read_codes(Reader &typed)
+    template <class Reader> void read_codes(Reader &typed)
     {
         const typename Reader::T *raw = nullptr;
         int32_t entries = 0;

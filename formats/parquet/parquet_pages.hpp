@@ -170,11 +170,7 @@ class chunk_pages final : public parquet::PageReader
         stream->start(range.first, range.bytes);
         bool always_compressed = from.footer->writer_version().VersionLt(
             parquet::ApplicationVersion::PARQUET_CPP_10353_FIXED_VERSION());
-#if PARQUET_VERSION_MAJOR >= 25
         pages = Open(stream, rows, codec, from.properties, column, always_compressed);
-#else
-        pages = Open(stream, rows, codec, from.properties, always_compressed);
-#endif
         pages->set_data_page_filter([this](const parquet::DataPageStats &page) { return skips(page); });
     }
 

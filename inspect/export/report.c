@@ -1,4 +1,4 @@
-/* The build turns the template report.html into report_page.inc. This file fills its placeholders with a
+/* This file embeds the template report.html, and fills its placeholders with a
  * title, the text for browsers without scripts, and the data: one JSON object, with times in milliseconds
  * since begun_ms:
  *
@@ -58,7 +58,7 @@
 _Static_assert(TRM_STAGE_KINDS <= 8 && BLOCKS_MAX >= LANES_MAX * CODES, "see code_of and make_blocks");
 
 static const uint8_t page[] = {
-#include "inspect/report_page.inc"
+#embed "report.html"
 };
 
 typedef struct composing {

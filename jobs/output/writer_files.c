@@ -15,7 +15,7 @@ static const struct {
 } modules[] = {
     [TRM_MODULE_PARQUET] =
         {"write_parquet", "Parquet",
-         "give --format csv, or install libparquet 16 or later and configure with --with-parquet=PREFIX"},
+         "give --format csv, or install libparquet 25 or later and configure with --with-parquet=PREFIX"},
     [TRM_MODULE_PARQUET_JOINER] = {"join_parquet", "Parquet", INSTALL},
     [TRM_MODULE_NETCDF] = {"write_netcdf", "NetCDF", INSTALL},
     [TRM_MODULE_NETCDF4] = {"write_netcdf4", "NetCDF-4",

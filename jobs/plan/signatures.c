@@ -20,7 +20,7 @@
 #define BUILD_NETCDF                                                                                         \
     "install the NetCDF library (libnetcdf-dev, or your site's module) and build trireme again"
 #define BUILD_PARQUET                                                                                        \
-    "install libparquet 16 or later (conda, Spack, or your site's Arrow module) and configure with "         \
+    "install libparquet 25 or later (conda, Spack, or your site's Arrow module) and configure with "         \
     "--with-parquet=PREFIX"
 
 static const trm_signature signatures[] = {

@@ -85,7 +85,7 @@ from_old_tools() {
     needs micromamba
     clone_sources
     old=$PWD/old
-    micromamba create -y -q -p "$old" -c conda-forge gcc_linux-64=8 sysroot_linux-64=2.28 openmpi=4 libhwloc zlib zstd jansson ||
+    micromamba create -y -q -p "$old" -c conda-forge gcc_linux-64=16 sysroot_linux-64=2.28 openmpi=4 libhwloc zlib zstd jansson ||
         { echo 'conda-forge cannot be reached'; exit "$SKIPPED"; }
     mkdir -p sources/m4
     AUTOCONF=autoconf2.69 AUTOHEADER=autoheader2.69 AUTOM4TE=autom4te2.69 autoreconf2.69 --install sources

@@ -177,7 +177,7 @@ page() {
 with_cmake() (
     mkdir cmake && cp "$words/words.c" cmake && cd cmake || return 1
     cat >CMakeLists.txt <<END
-cmake_minimum_required(VERSION 3.10)
+cmake_minimum_required(VERSION 4.4)
 project(words C)
 find_package(Trireme 999 QUIET)
 if(Trireme_FOUND)
@@ -243,8 +243,10 @@ END
     ok "moved: … with the same result" sh -c 'cat before/part-* | sort >1; cat after/part-* | sort | cmp - 1'
     ok "moved: a program of one's own compiles" sh -c "$CC '$words/words.c' -o own $flags"
     ok "moved: … and runs" ./own -n 2 "$words/data/LICENSE" -o own-out
-    if command -v cmake >/dev/null 2>&1; then
+    if echo 'cmake_minimum_required(VERSION 4.4)' >least.cmake && cmake -P least.cmake >/dev/null 2>&1; then
         ok "moved: CMake builds a kernel and a program, and both run" with_cmake
+    else
+        echo 'skipped: there is no CMake 4.4'
     fi
     with_formats
     ok "moved: nothing was written into the tree" [ -z "$(find "$new" -newer "$work/then")" ]

@@ -9,8 +9,8 @@ try() { "$trireme" test ./program.so numbers "$@"; }
 echo anything >a.own
 try_batches() { "$trireme" test --file-format .own=./format.so ./batches.so a.own "$@"; }
 
-builds='g++:c++17 clang++:c++20'
-[ -z "${TRM_TEST_FULL:-}" ] || builds="$builds g++:c++20 clang++:c++17"
+builds='g++:c++23 clang++-22:c++17'
+[ -z "${TRM_TEST_FULL:-}" ] || builds="$builds g++:c++17 g++:c++20 clang++-22:c++20 clang++-22:c++23"
 for build in $builds; do
     compiler=${build%:*}
     command -v "$compiler" >/dev/null || { skip "$build" "no $compiler"; continue; }

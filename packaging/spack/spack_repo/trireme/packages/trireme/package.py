@@ -55,6 +55,8 @@ class Trireme(AutotoolsPackage):
     depends_on("c", type="build")
     depends_on("cxx", type="build", when="+parquet")
     depends_on("pkgconfig", type="build")
+    conflicts("%gcc@:15", when="@0.7:", msg="Trireme needs GCC 16 or Clang 22")
+    conflicts("%clang@:21", when="@0.7:", msg="Trireme needs GCC 16 or Clang 22")
 
     depends_on("mpi")
     depends_on("hwloc@2:")
@@ -68,7 +70,7 @@ class Trireme(AutotoolsPackage):
     depends_on("bzip2", when="+libbz2")
     depends_on("hdf5@1.10.3:", when="+hdf5")
     depends_on("netcdf-c@4.6:", when="+netcdf")
-    depends_on("arrow@16: +parquet +snappy +zstd +zlib +lz4", when="+parquet")
+    depends_on("arrow@25: +parquet +snappy +zstd +zlib +lz4", when="+parquet")
     depends_on("hyperscan@5.4:5", when="+libhs")
     depends_on("python@3.9:", type=("build", "run"), when="+python")
     depends_on("py-cloudpickle@2:", type=("build", "run"), when="+python")
