@@ -2,8 +2,6 @@
 #ifndef TRM_CLI_PARENT_H
 #define TRM_CLI_PARENT_H
 
-#include <stdbool.h>
-
 /* If the variable is set, removes it and asks for SIGTERM at the end of the thread that started this process.
  * Returns false if the process that it names has ended already. */
 bool trm_tie_to_parent(void);

@@ -10,7 +10,7 @@
 
 #define HEAD_BYTES 60000u
 
-_Static_assert(HEAD_BYTES <= TRM_KEY_BYTES_MAX, "a head is a key");
+static_assert(HEAD_BYTES <= TRM_KEY_BYTES_MAX, "a head is a key");
 
 static inline void emit_keyed(trm_task *task, const char *key, size_t key_len, const char *value, size_t len)
 {

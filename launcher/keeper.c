@@ -58,7 +58,7 @@ typedef struct keeper {
 
 /* ---- The rank ---- */
 
-static _Noreturn void be_rank(pid_t parent, int fd, trm_keeper_execute *execute, const void *context)
+[[noreturn]] static void be_rank(pid_t parent, int fd, trm_keeper_execute *execute, const void *context)
 {
     char text[16];
     sigset_t none;

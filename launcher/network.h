@@ -8,8 +8,6 @@
 
 #include "runtime/mpi/network_choice.h"
 
-#include <stdbool.h>
-
 /* What the ranks of one launch have said. Zero it before each launch. */
 typedef struct trm_network {
     trm_network_choice choice; /* rank 0's */

@@ -63,7 +63,7 @@ const char *trm_option_scope_name(unsigned commands)
 {
     static const char *const names[] = {"run",  "each",   "test",   "submit", "serve", "queue",
                                         "wait", "cancel", "repair", "clean",  "sbatch"};
-    _Static_assert(1u << (sizeof names / sizeof names[0] - 1) == TRM_IN_SBATCH, "a name for each command");
+    static_assert(1u << (sizeof names / sizeof names[0] - 1) == TRM_IN_SBATCH, "a name for each command");
     assert(commands && commands < 2 * TRM_IN_SBATCH);
     return names[__builtin_ctz(commands)];
 }

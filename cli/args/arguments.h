@@ -8,7 +8,6 @@
 
 #include "runtime/base/status.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -12,7 +12,6 @@
 #include "cli/args/arguments.h"
 #include "jobs/queue/queue_entry.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define TRM_FARM_SOURCES_MAX 64u

@@ -2,8 +2,6 @@
 #ifndef TRM_CLI_ARGS_USAGE_H
 #define TRM_CLI_ARGS_USAGE_H
 
-#include <stdbool.h>
-
 /* Prints a named item, such as an option, with its description. Brief help prints only the first sentence of
  * `text`. */
 void trm_help_item(const char *name, const char *text, bool brief);

@@ -36,7 +36,7 @@ static void describe(trm_writer *out, trm_plan_file file, const trm_spec *spec)
     trm_description_say(out, TRM_ENTRY_ERROR, NULL, err.text);
 }
 
-_Noreturn static void serve(const trm_describers *self, uint32_t first, int fd)
+[[noreturn]] static void serve(const trm_describers *self, uint32_t first, int fd)
 {
     FILE *to = fdopen(fd, "w");
     trm_writer out = {0};

@@ -4,8 +4,6 @@
 
 #include "runtime/base/status.h"
 
-#include <stdbool.h>
-
 #define TRM_SHOWN_LINE_BYTES 200
 
 typedef struct trm_result_difference {

@@ -3,7 +3,6 @@
 #include "cli/lists/farm_separators.h"
 
 #include <ctype.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 

@@ -12,6 +12,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <stdckdint.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -261,7 +262,7 @@ static trm_status count_combinations(trm_farm_values *self, trm_err *err)
             self->list[i].period = self->combinations;
             self->list[i].steps = steps;
         }
-        if (__builtin_mul_overflow(self->combinations, steps, &self->combinations))
+        if (ckd_mul(&self->combinations, self->combinations, steps))
             return too_long(err);
     }
     self->commands = self->combinations / per_command + (self->combinations % per_command != 0);

@@ -2,7 +2,6 @@
 #ifndef TRM_CLI_QUERY_COMMAND_LOGS_H
 #define TRM_CLI_QUERY_COMMAND_LOGS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Prints the output of this attempt, or with 0 of the latest. If it `follows`, it goes on until that attempt,

@@ -7,7 +7,6 @@
 #include "cli/args/options.h"
 #include "runtime/base/crc32c.h"
 
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -21,7 +21,7 @@ static trm_status name_new_queue(const char *name, trm_queue_path out, trm_err *
 /* The job may wait for hours before `serve` could refuse the directory. */
 static trm_status find_queue(const char *name, trm_queue_path out, trm_err *err)
 {
-    _Static_assert(sizeof(trm_queue_path) >= PATH_MAX, "realpath writes so much");
+    static_assert(sizeof(trm_queue_path) >= PATH_MAX, "realpath writes so much");
     trm_queue_dir dir;
     if (!name || !name[0])
         return trm_err_set(err, TRM_EUSAGE,

@@ -11,7 +11,7 @@
 
 #define ROWS_MAX 160u /* of both tables */
 
-_Static_assert(offsetof(trm_serve_options, given) == 0, "the rows of both tables get one target");
+static_assert(offsetof(trm_serve_options, given) == 0, "the rows of both tables get one target");
 
 static trm_status pass_on(void *target, const trm_option *option, const char *value, trm_err *err)
 {

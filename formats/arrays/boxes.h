@@ -2,6 +2,7 @@
 #ifndef TRM_FORMATS_BOXES_H
 #define TRM_FORMATS_BOXES_H
 
+#include <stdckdint.h>
 #include <trireme.h>
 
 typedef struct box {
@@ -23,7 +24,7 @@ static inline uint64_t most(uint64_t a, uint64_t b)
 static inline uint64_t capped_product(uint64_t a, uint64_t b)
 {
     uint64_t product;
-    return __builtin_mul_overflow(a, b, &product) ? UINT64_MAX : product;
+    return ckd_mul(&product, a, b) ? UINT64_MAX : product;
 }
 
 static inline uint64_t capped_sum(uint64_t a, uint64_t b)

@@ -6,6 +6,7 @@
 
 #include <assert.h>
 #include <math.h>
+#include <stdckdint.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -103,7 +104,7 @@ LOOPS double hide_f64(double value, bool is_missing)
                 ((int64_t *)out)[i] = (int64_t)(in[i] & (type)(missing[i] - 1));                             \
         return removed;                                                                                      \
     }
-_Static_assert(TRM_BATCH_ROWS_MAX <= UINT16_MAX, "16 bits count the cells of a batch");
+static_assert(TRM_BATCH_ROWS_MAX <= UINT16_MAX, "16 bits count the cells of a batch");
 
 LOOPS size_t keep_range(double *values, size_t count, double low, double high)
 {
@@ -205,7 +206,7 @@ static int64_t first_day(int64_t month)
 static const char *scale_times(const cell_type *type, int64_t *times, const bool *missing, size_t count)
 {
     for (size_t i = 0; i < count; i++) {
-        if (__builtin_mul_overflow(times[i], type->factor, &times[i]))
+        if (ckd_mul(&times[i], times[i], type->factor))
             return "a time that is out of range";
         if (type->kind != CELL_SECONDS && times[i] != (int32_t)times[i])
             return "a date that is out of range";

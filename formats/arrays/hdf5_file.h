@@ -15,7 +15,7 @@
 
 #include <hdf5.h>
 
-_Static_assert(H5S_MAX_RANK <= TRM_AXES_MAX, "every data set has room in a box");
+static_assert(H5S_MAX_RANK <= TRM_AXES_MAX, "every data set has room in a box");
 
 typedef struct hdf5_set hdf5_set;
 

@@ -109,7 +109,7 @@ static void clip(const pieces *self, uint64_t *shape)
 /* Stretches the shape over the whole axes, and sizes the batches. */
 static void hold_records(pieces *self, const array_file *file)
 {
-    size_t axes = self->whole.axes, fastest = file->column_major ? 0 : axes - 1;
+    size_t axes = self->whole.axes, fastest = file->column_major || !axes ? 0 : axes - 1;
     self->record_cells = 1;
     self->batch_records = TRM_BATCH_ROWS_MAX;
     if (!self->uncut)

@@ -175,10 +175,7 @@ class chunk_pages final : public parquet::PageReader
     }
 
     /* The next data page is the one with this row. */
-    void want(int64_t row)
-    {
-        wanted = row;
-    }
+    void want(int64_t row) { wanted = row; }
 
     /* In place of reading: calls `visit` for each data page, with the statistics in its header or NULL. */
     template <class Visit> void visit_headers(Visit visit)
@@ -194,18 +191,9 @@ class chunk_pages final : public parquet::PageReader
     }
 
     /* Of the current data page. */
-    int64_t first_row() const
-    {
-        return first;
-    }
-    int64_t end_row() const
-    {
-        return end;
-    }
-    bool uses_dictionary() const
-    {
-        return coded;
-    }
+    int64_t first_row() const { return first; }
+    int64_t end_row() const { return end; }
+    bool uses_dictionary() const { return coded; }
 
     std::shared_ptr<parquet::Page> NextPage() override
     {
@@ -223,10 +211,7 @@ class chunk_pages final : public parquet::PageReader
         return page;
     }
 
-    void set_max_page_header_size(uint32_t bytes) override
-    {
-        pages->set_max_page_header_size(bytes);
-    }
+    void set_max_page_header_size(uint32_t bytes) override { pages->set_max_page_header_size(bytes); }
 
   private:
     static bool is_coded(parquet::Encoding::type encoding)

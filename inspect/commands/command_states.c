@@ -46,7 +46,7 @@ void trm_command_states_close(trm_command_states *self)
 static slot *find_slot(const trm_command_states *self, trm_queue_ref ref)
 {
     uint64_t found = trm_int_map_get(&self->slot_of, ref);
-    return found ? self->slots.at + found - 1 : NULL;
+    return found ? &self->slots.at[found - 1] : NULL;
 }
 
 /* Returns its link, or 0 if out of memory. */

@@ -1,6 +1,5 @@
-/* This file embeds the template report.html, and fills its placeholders with a
- * title, the text for browsers without scripts, and the data: one JSON object, with times in milliseconds
- * since begun_ms:
+/* This file embeds the template report.html, and fills its placeholders with a title, the text for browsers
+ * without scripts, and the data: one JSON object, with times in milliseconds since begun_ms:
  *
  *     state, summary, dir, made_ms, begun_ms, ended_ms, paused_ms
  *     damaged      lines of the record

@@ -9,7 +9,6 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -202,7 +201,9 @@ int trm_program_begin(program *self, char *const *words, bool reads)
             theirs[i] = ends[i != 0];
         }
     }
-    if (!error && (self->pid = vfork()) == 0) { /* fork is costly in a large process; posix_spawn is slower */
+    /* NOLINTNEXTLINE(*-unsafe-functions,cert-msc*): fork is costly in a large process; posix_spawn is slower
+     */
+    if (!error && (self->pid = vfork()) == 0) {
         for (int i = 0; i < 3; i++)
             if (theirs[i] >= 0)
                 dup2(theirs[i], i);

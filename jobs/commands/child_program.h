@@ -12,7 +12,6 @@
 #include "jobs/commands/mpiruns.h"
 
 #include <signal.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/resource.h>
 #include <sys/types.h>

@@ -3,7 +3,6 @@
 #define TRM_JOBS_COMMANDS_PATH_SEARCH_H
 
 #include <limits.h>
-#include <stdbool.h>
 
 /* Names the directory that Trireme has put first on a command's PATH. The search skips it, so that an
  * executor finds the same files as the submitter. */

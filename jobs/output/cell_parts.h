@@ -33,7 +33,7 @@ typedef struct trm_cell_run {
     uint32_t first, count; /* in row-major order of the block's full shape */
 } trm_cell_run;
 
-_Static_assert(sizeof(trm_cell_section) == 16 && sizeof(trm_cell_segment) == 24 && sizeof(trm_cell_run) == 8,
-               "they are stored");
+static_assert(sizeof(trm_cell_section) == 16 && sizeof(trm_cell_segment) == 24 && sizeof(trm_cell_run) == 8,
+              "they are stored");
 
 #endif

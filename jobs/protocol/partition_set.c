@@ -7,7 +7,7 @@
 
 #define OMITTED_SHARE_MIN 4u /* a set leaves out at least this fraction of the partitions */
 
-_Static_assert(TRM_PARTITIONS_MAX < 1u << 21, "a span takes at most 6 bytes");
+static_assert(TRM_PARTITIONS_MAX < 1u << 21, "a span takes at most 6 bytes");
 
 /* ---- One set ------------------------------------------------------------------------------------ */
 

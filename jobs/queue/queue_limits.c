@@ -7,7 +7,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-_Static_assert(RLIM_INFINITY == UINT64_MAX, "no limit is the highest one");
+static_assert(RLIM_INFINITY == UINT64_MAX, "no limit is the highest one");
 
 enum { STACK = 0 }; /* its place in `kinds` */
 

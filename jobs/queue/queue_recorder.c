@@ -17,7 +17,7 @@
 /* How far bytes must have come. */
 typedef enum reach { THIS_HOST, ALL_HOSTS, DISK } reach;
 
-_Static_assert(TRM_QUEUE_RESULT_BYTES_MAX + TRM_FRAME_BYTES <= TRM_QUEUE_RECORD_BYTES, "a result fits");
+static_assert(TRM_QUEUE_RESULT_BYTES_MAX + TRM_FRAME_BYTES <= TRM_QUEUE_RECORD_BYTES, "a result fits");
 
 static uint64_t file_of(trm_queue_recorder *self)
 {

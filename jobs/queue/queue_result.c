@@ -6,7 +6,7 @@
 
 #define WITH_FIELDS (TRM_RESULT_FLAGS + 1u) /* among the stored flags */
 
-_Static_assert(TRM_QUEUE_COMMANDS_MAX < 1u << TRM_QUEUE_POSITION_BITS, "a position fits into a reference");
+static_assert(TRM_QUEUE_COMMANDS_MAX < 1u << TRM_QUEUE_POSITION_BITS, "a position fits into a reference");
 
 static uint64_t mix(uint64_t x)
 {

@@ -16,7 +16,7 @@
 
 #define WITHDRAWN 1u /* in place of a checksum: nothing that counts derives from the last output */
 
-_Static_assert(!(WITHDRAWN & TRM_CHECKSUM_MARK), "no run has this checksum");
+static_assert(!(WITHDRAWN & TRM_CHECKSUM_MARK), "no run has this checksum");
 
 /* ---- Readers of old attempts ---- */
 

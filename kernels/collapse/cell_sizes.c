@@ -67,7 +67,7 @@ const trm_batch *cell_sizes_measure(trm_task *task, char absent[NAME_BYTES], con
     return NULL;
 }
 
-_Noreturn static void refuse_measure(trm_task *task, const trm_batch *of, const char *axis)
+[[noreturn]] static void refuse_measure(trm_task *task, const trm_batch *of, const char *axis)
 {
     trm_refuse_input(task,
                      "'%s' of '%s' does not fit input '%s' along '%s': give the sizes of that input's grid",
@@ -141,7 +141,7 @@ static double width_of(const double edges[2], const trm_axis *axis, uint64_t i)
     return edges_width(edges, axis, i);
 }
 
-_Noreturn static void refuse_axis(trm_task *task, const trm_batch *of, const trm_axis *axis)
+[[noreturn]] static void refuse_axis(trm_task *task, const trm_batch *of, const trm_axis *axis)
 {
     if (*sizes.absent && kind_of_axis(axis) != TIME)
         trm_refuse_input(

@@ -17,8 +17,8 @@
 
 #define DIMENSIONS_MAX (TRM_AXES_MAX + GRID_ARRAYS_MAX + 2)
 #define VARIABLES_MAX (2 * TRM_AXES_MAX + GRID_ARRAYS_MAX + TRM_DATE_PARTS + AGGREGATES_MAX)
-_Static_assert(DIMENSIONS_MAX <= TRM_STORED_AXES_MAX && VARIABLES_MAX <= TRM_STORED_ARRAYS_MAX,
-               "a module takes any result");
+static_assert(DIMENSIONS_MAX <= TRM_STORED_AXES_MAX && VARIABLES_MAX <= TRM_STORED_ARRAYS_MAX,
+              "a module takes any result");
 
 typedef struct result_attribute {
     struct result_attribute *next;

@@ -8,7 +8,7 @@
 #include <trireme_private.h>
 
 #define SPELLING_BYTES 48u /* of a number or a date */
-_Static_assert(SPELLING_BYTES > TRM_NUMBER_BYTES, "a number may get one more digit");
+static_assert(SPELLING_BYTES > TRM_NUMBER_BYTES, "a number may get one more digit");
 #define FIELDS_MAX (TRM_DATE_PARTS + TRM_AXES_MAX + AGGREGATES_MAX)
 
 typedef struct spelling {

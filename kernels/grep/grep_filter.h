@@ -6,7 +6,6 @@
 #ifndef TRM_KERNELS_GREP_FILTER_H
 #define TRM_KERNELS_GREP_FILTER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -16,13 +16,13 @@ struct grep_hyperscan {
 };
 
 static struct {
-    __typeof__(hs_valid_platform) *valid_platform;
-    __typeof__(hs_compile_multi) *compile_multi;
-    __typeof__(hs_free_compile_error) *free_compile_error;
-    __typeof__(hs_free_database) *free_database;
-    __typeof__(hs_alloc_scratch) *alloc_scratch;
-    __typeof__(hs_free_scratch) *free_scratch;
-    __typeof__(hs_scan) *scan;
+    typeof(hs_valid_platform) *valid_platform;
+    typeof(hs_compile_multi) *compile_multi;
+    typeof(hs_free_compile_error) *free_compile_error;
+    typeof(hs_free_database) *free_database;
+    typeof(hs_alloc_scratch) *alloc_scratch;
+    typeof(hs_free_scratch) *free_scratch;
+    typeof(hs_scan) *scan;
 } hs;
 
 /* The library stays until the process ends. */
@@ -31,7 +31,7 @@ static bool load_library(void)
     void *library = dlopen(LIBHS_DIR "/" LIBRARY, RTLD_LAZY | RTLD_LOCAL);
     if (!library)
         library = dlopen(LIBRARY, RTLD_LAZY | RTLD_LOCAL);
-#define FIND(name) (hs.name = (__typeof__(hs.name))dlsym(library, "hs_" #name))
+#define FIND(name) (hs.name = (typeof(hs.name))dlsym(library, "hs_" #name))
     return library && FIND(valid_platform) && FIND(compile_multi) && FIND(free_compile_error) &&
            FIND(free_database) && FIND(alloc_scratch) && FIND(free_scratch) && FIND(scan) &&
            hs.valid_platform() == HS_SUCCESS;

@@ -5,6 +5,8 @@
 
 #include "group_table.h"
 
+#include <stdckdint.h>
+
 #define PLACES_MIN 6u /* those of SCALE */
 #define PLACES_MAX 30u
 #define NO_DECIMAL UINT32_MAX
@@ -30,7 +32,7 @@ static inline wide power_of_ten(uint32_t exponent)
 static inline void fold_units(total *all, const total *more, uint32_t places)
 {
     wide sum;
-    if (__builtin_add_overflow(all->millionths, more->millionths, &sum)) {
+    if (ckd_add(&sum, all->millionths, more->millionths)) {
         wide unit = power_of_ten(places ? places : PLACES_MIN);
         wide whole = all->millionths / unit + more->millionths / unit;
         all->others += (double)whole;

@@ -14,7 +14,7 @@ typedef struct __attribute__((may_alias)) total {
 } total;
 
 #define TOTAL_WORDS 3u /* in a mean, a count follows */
-_Static_assert(sizeof(total) == TOTAL_WORDS * sizeof(uint64_t), "stored runs have this layout");
+static_assert(sizeof(total) == TOTAL_WORDS * sizeof(uint64_t), "stored runs have this layout");
 
 static inline wide whole_of(exact number)
 {

@@ -28,7 +28,7 @@
 #define NO_ROOM UINT32_MAX
 #define INLINE __attribute__((always_inline)) static inline
 
-_Static_assert(INDEX_KEYS_MAX < 1u << (32 - TAG_BITS), "a slot holds any number");
+static_assert(INDEX_KEYS_MAX < 1u << (32 - TAG_BITS), "a slot holds any number");
 
 /* ---- Keys ---------------------------------------------------------------------------------------------- */
 

@@ -8,7 +8,7 @@
 #define KEY_COLUMNS_MAX 64u
 #define JOIN_COPY_BYTES 32u
 
-_Static_assert(JOIN_COPY_BYTES <= TRM_PAD_BYTES, "lines are copied in such steps");
+static_assert(JOIN_COPY_BYTES <= TRM_PAD_BYTES, "lines are copied in such steps");
 
 enum { RIGHT, LEFT }; /* the output has the separator of the last source */
 

@@ -10,7 +10,7 @@
 #define SLOT_BITS 11u
 #define SLOTS (1u << SLOT_BITS)
 
-_Static_assert(LISTED_KEYS_MAX + SAMPLE_ROWS / FREQUENT_ROWS_MIN <= SLOTS / 2, "the table never fills");
+static_assert(LISTED_KEYS_MAX + SAMPLE_ROWS / FREQUENT_ROWS_MIN <= SLOTS / 2, "the table never fills");
 
 /* Its hash of 64 bits stands for a key. */
 typedef struct frequent_key {

@@ -3,7 +3,6 @@
 #ifndef TRM_KERNELS_HEADER_ECHO_H
 #define TRM_KERNELS_HEADER_ECHO_H
 
-#include <stdbool.h>
 #include <string.h>
 
 #define ECHO_BETWEEN_WORDS ",;\t| \"\r"

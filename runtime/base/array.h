@@ -6,7 +6,6 @@
 #define TRM_RUNTIME_BASE_ARRAY_H
 
 #include <assert.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
@@ -60,7 +59,7 @@ typedef TRM_VEC(char *) trm_text_vec;
     })
 /* A loop in which `item` points to each item in turn. Its body must not add to the vector. */
 #define TRM_FOR_EACH(item, vec)                                                                              \
-    for (__typeof__(*(vec)->at) *(item) = (vec)->at; (item) && (item) < (vec)->at + (vec)->count; (item)++)
+    for (typeof(*(vec)->at) *(item) = (vec)->at; (item) && (item) < (vec)->at + (vec)->count; (item)++)
 #define TRM_VEC_SORT(vec, compare)                                                                           \
     ((vec)->count ? qsort((vec)->at, (vec)->count, sizeof *(vec)->at, compare) : (void)0)
 /* Forgets the items and the failure, and keeps the memory. */
@@ -71,9 +70,9 @@ typedef TRM_VEC(char *) trm_text_vec;
  * The expression must be true up to some index, and false from there on. `index` has the type of `high`. */
 #define TRM_BISECT(index, low, high, is_before)                                                              \
     __extension__({                                                                                          \
-        __typeof__((high) + 0) low_ = (low), high_ = (high);                                                 \
+        typeof((high) + 0) low_ = (low), high_ = (high);                                                     \
         while (low_ < high_) {                                                                               \
-            __typeof__(low_)(index) = low_ + (high_ - low_) / 2;                                             \
+            typeof(low_)(index) = low_ + (high_ - low_) / 2;                                                 \
             if (is_before)                                                                                   \
                 low_ = (index) + 1;                                                                          \
             else                                                                                             \

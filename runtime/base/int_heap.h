@@ -2,7 +2,6 @@
 #ifndef TRM_RUNTIME_BASE_INT_HEAP_H
 #define TRM_RUNTIME_BASE_INT_HEAP_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 typedef struct trm_int_heap {

@@ -2,7 +2,6 @@
 #ifndef TRM_RUNTIME_BASE_INT_MAP_H
 #define TRM_RUNTIME_BASE_INT_MAP_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

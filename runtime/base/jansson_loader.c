@@ -35,14 +35,14 @@ __attribute__((constructor)) static void load_jansson(void);
 
 /* NOLINTBEGIN(bugprone-macro-parentheses): the arguments are parts of declarations */
 #define PASS_ON(type, name, parameters, arguments) \
-    static __typeof__(name) *real_##name;          \
+    static typeof(name) *real_##name;          \
     type name parameters { load_jansson(); return real_##name arguments; }
 /* NOLINTEND(bugprone-macro-parentheses) */
 /* clang-format on */
 
 EACH_FUNCTION(PASS_ON)
 
-static __typeof__(json_delete) *real_json_delete;
+static typeof(json_delete) *real_json_delete;
 
 void json_delete(json_t *json)
 {

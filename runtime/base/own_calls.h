@@ -6,7 +6,6 @@
 #define TRM_RUNTIME_BASE_OWN_CALLS_H
 
 #include <fcntl.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #define TRM_OWN_AT (-0x54524d)

@@ -3,7 +3,6 @@
 #ifndef TRM_RUNTIME_BASE_SIPHASH_H
 #define TRM_RUNTIME_BASE_SIPHASH_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -3,7 +3,6 @@
 #ifndef TRM_RUNTIME_BASE_SPARSE_ARRAY_H
 #define TRM_RUNTIME_BASE_SPARSE_ARRAY_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* Makes room for `count` items; new ones are zero. Returns false, and changes nothing, if out of memory. */

@@ -8,7 +8,6 @@
 #ifndef TRM_RUNTIME_OS_ALLOCATION_H
 #define TRM_RUNTIME_OS_ALLOCATION_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -17,7 +17,6 @@
 #include "runtime/base/bytes.h"
 #include "runtime/base/status.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #define TRM_PACKED_VARIABLE "TRIREME_PACKED"

@@ -3,7 +3,6 @@
 #ifndef TRM_RUNTIME_HOST_FLUX_H
 #define TRM_RUNTIME_HOST_FLUX_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Whether `flux run` has started this process, as opposed to a script of `flux batch` or `flux alloc`. */

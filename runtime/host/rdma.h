@@ -2,7 +2,6 @@
 #ifndef TRM_RUNTIME_OS_RDMA_H
 #define TRM_RUNTIME_OS_RDMA_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* Writes the names of those with an active port, with commas between them: "mlx5_2,mlx5_3". `link_layer` is

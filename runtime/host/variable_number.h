@@ -2,8 +2,6 @@
 #ifndef TRM_RUNTIME_HOST_VARIABLE_NUMBER_H
 #define TRM_RUNTIME_HOST_VARIABLE_NUMBER_H
 
-#include <stdbool.h>
-
 /* Reads a decimal integer; false if the variable is unset or malformed. */
 bool trm_variable_number(const char *name, unsigned long *out);
 

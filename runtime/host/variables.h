@@ -2,8 +2,6 @@
 #ifndef TRM_RUNTIME_OS_VARIABLES_H
 #define TRM_RUNTIME_OS_VARIABLES_H
 
-#include <stdbool.h>
-
 /* Whether the entry has the name that `name` holds up to its end or its first "=". */
 bool trm_variable_is(const char *variable, const char *name);
 

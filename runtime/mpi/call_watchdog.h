@@ -8,7 +8,6 @@
 #ifndef TRM_RUNTIME_MPI_CALL_WATCHDOG_H
 #define TRM_RUNTIME_MPI_CALL_WATCHDOG_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define TRM_CALL_LOOK_MS 500u

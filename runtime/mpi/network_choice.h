@@ -9,8 +9,6 @@
 #include "runtime/mpi/mpi_version.h"
 #include "runtime/mpi/own_settings.h"
 
-#include <stdbool.h>
-
 typedef enum trm_network_mode {
     TRM_NETWORK_AUTO, /* the fastest transport that is expected to survive a death */
     TRM_NETWORK_FAST, /* whatever MPI and the site choose */

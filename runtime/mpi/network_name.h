@@ -2,8 +2,6 @@
 #ifndef TRM_RUNTIME_MPI_NETWORK_NAME_H
 #define TRM_RUNTIME_MPI_NETWORK_NAME_H
 
-#include <stdbool.h>
-
 #define TRM_NETWORK_NAME_BYTES 128u
 
 /* Writes a name such as "ob1 (sm, tcp)", "ucx", "cm (ofi)" or "ch4:ucx". " over TCP" follows if UCX or

@@ -13,7 +13,6 @@
 #define TRM_RUNTIME_MPI_PROCESS_MANAGER_H
 
 #include <limits.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #define TRM_MANAGER_ANSWER_MS 10000u /* the longest wait for one answer */

@@ -11,8 +11,8 @@
  * block, so it needs no such protection. */
 static void avoid_handshakes(void)
 {
-    _Static_assert(TRM_PACKET_HEAD_BYTES + TRM_MESSAGE_BYTES_MAX + 1024 < 270000,
-                   "a message and MPI's header must fit");
+    static_assert(TRM_PACKET_HEAD_BYTES + TRM_MESSAGE_BYTES_MAX + 1024 < 270000,
+                  "a message and MPI's header must fit");
     setenv("OMPI_MCA_btl_tcp_eager_limit", "270000", 0);
 }
 

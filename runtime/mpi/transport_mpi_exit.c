@@ -23,7 +23,7 @@ void trm_transport_mpi_exit_status(int status, unsigned wait_s)
 }
 
 /* Exits the process, instead of MPI_Finalize or while it hangs. */
-_Noreturn void trm_transport_mpi_exit(void)
+[[noreturn]] void trm_transport_mpi_exit(void)
 {
     if (trm_transport_mpi_segment()[0])
         unlink(trm_transport_mpi_segment());

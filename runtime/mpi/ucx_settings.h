@@ -9,7 +9,6 @@
 
 #include "runtime/mpi/own_settings.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* Writes the active RDMA devices that UCX_NET_DEVICES allows, in the environment or in a ucx.conf, as

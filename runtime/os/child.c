@@ -137,7 +137,7 @@ int trm_child_reap(pid_t pid)
     return status;
 }
 
-_Noreturn void trm_child_end_like(int how)
+[[noreturn]] void trm_child_end_like(int how)
 {
     if (WIFSIGNALED(how)) {
         signal(WTERMSIG(how), SIG_DFL);
@@ -146,7 +146,7 @@ _Noreturn void trm_child_end_like(int how)
     _exit(WEXITSTATUS(how));
 }
 
-_Noreturn void trm_child_exit_within(uint64_t timeout_ms)
+[[noreturn]] void trm_child_exit_within(uint64_t timeout_ms)
 {
     const struct itimerval once = {.it_value = {.tv_sec = (time_t)(timeout_ms / 1000),
                                                 .tv_usec = (suseconds_t)(timeout_ms % 1000 * 1000)}};

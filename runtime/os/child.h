@@ -8,7 +8,6 @@
 #ifndef TRM_RUNTIME_OS_CHILD_H
 #define TRM_RUNTIME_OS_CHILD_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 
@@ -49,11 +48,11 @@ void trm_child_await_parent(int fd, short events);
 /* Waits without a limit for any kind of child. Returns its wait status, or -1. */
 int trm_child_reap(pid_t pid);
 /* Ends this process in the same way as a child with the wait status `how`. */
-_Noreturn void trm_child_end_like(int how);
+[[noreturn]] void trm_child_end_like(int how);
 
 /* For a child that has run user code: calls exit(0), and dies of SIGALRM if its exit handlers take longer
  * than `timeout_ms`. */
-_Noreturn void trm_child_exit_within(uint64_t timeout_ms);
+[[noreturn]] void trm_child_exit_within(uint64_t timeout_ms);
 /* Writes how such an exit has failed: "an exit handler died of SIGSEGV". `how` is a wait status other than 0.
  */
 #define TRM_CHILD_EXIT_TEXT_BYTES 96u

@@ -7,8 +7,6 @@
 #ifndef TRM_RUNTIME_OS_FENCE_H
 #define TRM_RUNTIME_OS_FENCE_H
 
-#include <stdbool.h>
-
 #define TRM_FENCE_LEASE_MS 5000u
 
 /* From now on, changes below `one_dir` and `other_dir` fail with TRM_EFENCED once `fence` exists.

@@ -21,7 +21,7 @@
 #define FINE_TICK_MS 20u /* Linux dates files by its timer's ticks, of up to 10 ms */
 #define FUSE_MAGIC 0x65735546
 
-_Static_assert(SAMPLE_BLOCKS *SAMPLE_BLOCK_BYTES == TRM_FILE_SAMPLE_BYTES, "the header promises it");
+static_assert(SAMPLE_BLOCKS * SAMPLE_BLOCK_BYTES == TRM_FILE_SAMPLE_BYTES, "the header promises it");
 
 /* ---- Stamps ---- */
 

@@ -7,7 +7,6 @@
 #ifndef TRM_RUNTIME_OS_FILE_CHANGES_H
 #define TRM_RUNTIME_OS_FILE_CHANGES_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/stat.h>
 

@@ -2,7 +2,6 @@
 #ifndef TRM_RUNTIME_OS_PROCESS_MEMORY_H
 #define TRM_RUNTIME_OS_PROCESS_MEMORY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

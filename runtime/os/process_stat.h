@@ -2,7 +2,6 @@
 #ifndef TRM_RUNTIME_OS_PROCESS_STAT_H
 #define TRM_RUNTIME_OS_PROCESS_STAT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

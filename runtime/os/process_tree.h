@@ -3,7 +3,6 @@
 #ifndef TRM_RUNTIME_OS_PROCESS_TREE_H
 #define TRM_RUNTIME_OS_PROCESS_TREE_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 #define TRM_PROCESS_LIST_MAX 4096u /* further descendants are left out */

@@ -9,8 +9,7 @@
 #define WAIT_MS (TRM_RANK_LEASE_MS + TRM_STALE_FRAME_MS + MARGIN_MS)
 #define LOOK_MS 100u /* a rank may be found dead before its lease ends */
 
-_Static_assert(TRM_LEASE_RUN_MS + WAIT_MS < TRM_LEASE_MS,
-               "commands pause before their allocation is evicted");
+static_assert(TRM_LEASE_RUN_MS + WAIT_MS < TRM_LEASE_MS, "commands pause before their allocation is evicted");
 
 static uint64_t wait_ns(const trm_dealer *self)
 {

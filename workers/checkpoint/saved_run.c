@@ -19,7 +19,7 @@
 #define UNSYNCED_BYTES_MAX (64u << 20) /* a longer sync on a slow file server would look like a hung one */
 #define PATH_BYTES TRM_FS_PATH_BYTES_MAX
 
-_Static_assert(TRM_RUN_VERSION == 4, "checkpoints of version 1 hold such runs: keep a reader for them");
+static_assert(TRM_RUN_VERSION == 4, "checkpoints of version 1 hold such runs: keep a reader for them");
 
 typedef struct copying {
     const trm_run_places *at;

@@ -4,7 +4,6 @@
 #ifndef TRM_WORKERS_EXECUTOR_COMMAND_PROCESSES_H
 #define TRM_WORKERS_EXECUTOR_COMMAND_PROCESSES_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

@@ -20,7 +20,7 @@
 
 #define FRESH_DIRECTORIES_MAX 65536u
 
-_Static_assert(TRM_QUEUE_RESULT_BYTES_MAX <= TRM_RESULT_BYTES_MAX, "a result fits into a report");
+static_assert(TRM_QUEUE_RESULT_BYTES_MAX <= TRM_RESULT_BYTES_MAX, "a result fits into a report");
 
 static struct {
     bool is_open;

@@ -155,7 +155,7 @@ void trm_executor_exec(const trm_executor_args *args)
 
 /* ---- After it ------------------------------------------------------------------------ */
 
-static _Noreturn void give_up(const char *why)
+[[noreturn]] static void give_up(const char *why)
 {
     trm_error("cannot start an executor: %s", why);
     _exit(EXIT_FAILURE);

@@ -95,10 +95,12 @@ static void wrap_srun(const char *cores)
     if (!dir[0])
         trm_own_dir(dir, "wrappers", NULL);
     snprintf(shape, sizeof shape, "%s/%s", job, tasks ? tasks : "");
+    if (trm_path_begins_with(path, dir) || asprintf(&longer, "%s:%s", dir, path) < 0)
+        longer = NULL;
     setenv("SLURM_TRIREME_JOB", shape, 1);
     setenv("SLURM_TRIREME_CORES", cores, 1);
     setenv(TRM_WRAPPERS_VARIABLE, dir, 1);
-    if (trm_path_begins_with(path, dir) || asprintf(&longer, "%s:%s", dir, path) < 0)
+    if (!longer)
         return;
     setenv("PATH", longer, 1);
     free(longer);

@@ -5,6 +5,7 @@
 #include "workers/input/short_numbers.h"
 
 #include <math.h>
+#include <stdckdint.h>
 #include <stdlib.h>
 
 #define DIGITS_MAX 18u
@@ -32,7 +33,7 @@ static bool note_missing(trm_column *out, bool *missing, const trm_string *text,
 
 static inline bool scale_up(uint64_t *size, unsigned by)
 {
-    return !__builtin_mul_overflow(*size, (uint64_t)trm_powers_of_ten[by], size) && *size < EXACT_MAX;
+    return !ckd_mul(size, *size, (uint64_t)trm_powers_of_ten[by]) && *size < EXACT_MAX;
 }
 
 static bool scale_all_up(int64_t *values, size_t count, unsigned by)

@@ -19,7 +19,7 @@ static inline uint64_t trm_plain_find(const char *at, size_t left, char byte)
 /* Stores the column and the flags as one word. */
 static inline void trm_plain_field(trm_field *out, const char *begin, const char *end, uint32_t column)
 {
-    _Static_assert(sizeof *out - offsetof(trm_field, column) == sizeof(uint64_t), "they fill a word");
+    static_assert(sizeof *out - offsetof(trm_field, column) == sizeof(uint64_t), "they fill a word");
     out->data = begin;
     out->len = (size_t)(end - begin);
     trm_store_u64((char *)out + offsetof(trm_field, column), column);

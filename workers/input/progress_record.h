@@ -1,7 +1,6 @@
 #ifndef TRM_WORKERS_INPUT_PROGRESS_RECORD_H
 #define TRM_WORKERS_INPUT_PROGRESS_RECORD_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <string.h>
 

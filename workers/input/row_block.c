@@ -10,7 +10,7 @@
 #define AHEAD_BYTES 512u
 #define INLINE __attribute__((always_inline)) static inline
 
-_Static_assert(STEP_BYTES <= TRM_PAD_BYTES, "the last step reads into the padding");
+static_assert(STEP_BYTES <= TRM_PAD_BYTES, "the last step reads into the padding");
 
 /* Returns the mask of the bytes that equal either. */
 typedef uint64_t finder(const char *at, char one, char other);

@@ -7,7 +7,6 @@
 #ifndef TRM_WORKERS_RUN_COLUMNS_H
 #define TRM_WORKERS_RUN_COLUMNS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

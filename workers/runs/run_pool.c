@@ -51,7 +51,7 @@ typedef struct table {
     _Atomic uint32_t lowest_free; /* a hint */
     _Atomic uint32_t touched;     /* no later chunk has memory */
     _Atomic bool is_reached;      /* by an executor */
-    _Alignas(128) slot slots[];   /* the buckets follow */
+    alignas(128) slot slots[];    /* the buckets follow */
 } table;
 
 /* The first three are copies, because a kernel can overwrite the table. */

@@ -10,7 +10,6 @@
 #ifndef TRM_WORKERS_RUNS_RUN_POOL_H
 #define TRM_WORKERS_RUNS_RUN_POOL_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -2,7 +2,6 @@
 #ifndef TRM_WORKERS_DIGIT_H
 #define TRM_WORKERS_DIGIT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The bits of `word` under the mask, side by side. Only if trm_sort_gathers (sort.h). */

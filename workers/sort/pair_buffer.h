@@ -28,6 +28,8 @@
 #include "workers/sort/key.h"
 #include "workers/sort/pair_bins.h"
 
+#include <stddef.h>
+
 #define TRM_PAIR_KEY_SHORT 16u /* keys up to this length are handled as two words */
 #define TRM_PAIR_QUEUE 64u
 #define TRM_PAIR_REPLAY_AHEAD 16u /* pairs whose records are prefetched */
@@ -238,7 +240,7 @@ __attribute__((always_inline)) static inline bool trm_pair_buffer_add_short(trm_
             return value_len > 8 && self->queued_max == 1 &&
                    trm_pair_buffer_fold_now(self, key, key_len, value);
         if (key_len > TRM_PAIR_KEY_SHORT)
-            __builtin_unreachable();
+            unreachable();
         self->queue[self->queued].key.words = key;
         trm_pair_buffer_push(self, key_len, value, value_len);
         return true;

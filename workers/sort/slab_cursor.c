@@ -2,7 +2,7 @@
 
 #include "workers/runs/record.h"
 
-_Static_assert(TRM_RUN_RECORD_HEAD_BYTES_MAX - 2 < 8, "a sort key has three bits for the head");
+static_assert(TRM_RUN_RECORD_HEAD_BYTES_MAX - 2 < 8, "a sort key has three bits for the head");
 
 trm_status trm_merge_cursor_refuse(const trm_merge_cursor *self, trm_err *err)
 {

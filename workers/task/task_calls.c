@@ -30,7 +30,7 @@ trm_status trm_attempt_guard(trm_attempt *self, trm_status (*body)(trm_attempt *
     return status;
 }
 
-_Noreturn void trm_attempt_escape(trm_attempt *self, trm_status status)
+[[noreturn]] void trm_attempt_escape(trm_attempt *self, trm_status status)
 {
     assert(self->escape && status != TRM_OK);
     self->escaped = status;
@@ -71,7 +71,7 @@ trm_status trm_attempt_clean_up_map(trm_attempt *self)
     return trm_attempt_call(self, self->job->cleanup, "cleanup");
 }
 
-_Noreturn void trm_called_outside(const char *what)
+[[noreturn]] void trm_called_outside(const char *what)
 {
     char line[160];
     int len = snprintf(line, sizeof line, "trireme: the kernel %s\n", what);
@@ -86,7 +86,7 @@ void trm_attempt_forgo_storing(trm_attempt *self)
         self->transcript->shared->is_unstorable = true;
 }
 
-_Noreturn void trm_attempt_misuse(trm_attempt *self)
+[[noreturn]] void trm_attempt_misuse(trm_attempt *self)
 {
     if (!self->escape)
         trm_called_outside("called a Trireme function after its task ended");

@@ -120,8 +120,8 @@ static uint64_t exit_ms(const trm_spec *spec, bool needs_exit, uint64_t run_ns)
     return half_ms < notice_ms ? half_ms : notice_ms;
 }
 
-static _Noreturn void run_in_child(trm_executor_env *env, const trm_order *order, trm_attempt_runner *run,
-                                   bool needs_exit, trm_report *report, pid_t parent)
+[[noreturn]] static void run_in_child(trm_executor_env *env, const trm_order *order, trm_attempt_runner *run,
+                                      bool needs_exit, trm_report *report, pid_t parent)
 {
     prctl(PR_SET_PDEATHSIG, SIGKILL);
     if (getppid() != parent) /* the parent died between fork and prctl */

@@ -240,7 +240,7 @@ static size_t logged_bytes_max(const trm_attempt *self)
 /* The size up to which the run gets no file of its own. */
 static size_t fileless_bytes_max(const trm_attempt *self)
 {
-    _Static_assert(TRM_REUSED_RUN_BYTES_MAX >= TRM_LOGGED_RUN_BYTES_MAX, "a reused run may go into the log");
+    static_assert(TRM_REUSED_RUN_BYTES_MAX >= TRM_LOGGED_RUN_BYTES_MAX, "a reused run may go into the log");
     bool is_reused = self->order.has_key && !trm_reuser_computes(self->env->reuser);
     return is_reused ? TRM_REUSED_RUN_BYTES_MAX : logged_bytes_max(self);
 }

@@ -2,7 +2,6 @@
 #ifndef TRM_WORKERS_WATCH_CALL_FILTER_H
 #define TRM_WORKERS_WATCH_CALL_FILTER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

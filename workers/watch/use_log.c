@@ -127,7 +127,7 @@ static bool is_in_own_dir(const file *self)
     return false;
 }
 
-static _Noreturn void stop(trm_watch_stop why, const file *self)
+[[noreturn]] static void stop(trm_watch_stop why, const file *self)
 {
     trm_watcher_stop(why, trm_use_file_name(self->name));
 }

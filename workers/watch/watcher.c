@@ -41,7 +41,7 @@ static bool peek(pid_t pid, uint64_t address, void *out, size_t len)
 }
 
 /* The next executors start without a watcher, and one of them repeats the attempt. */
-static _Noreturn void give_up(const char *what)
+[[noreturn]] static void give_up(const char *what)
 {
     char path[PATH_BYTES];
     trm_fs_path(path, "%s/" TRM_WATCH_OFF_NAME, trm_watcher.of.run_store);
@@ -288,7 +288,7 @@ static void die_with_executor(int fd)
     fcntl(fd, F_SETFL, O_ASYNC);
 }
 
-_Noreturn void trm_watcher_main(const trm_watch_config *config, trm_watch *shared, pid_t executor, int fd)
+[[noreturn]] void trm_watcher_main(const trm_watch_config *config, trm_watch *shared, pid_t executor, int fd)
 {
     trm_watcher = (trm_watcher_state){*config, shared};
     settle(fd);

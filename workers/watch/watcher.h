@@ -26,10 +26,10 @@ extern trm_watcher_state trm_watcher;
 
 /* Sends its pid to `fd`, waits for a byte, attaches to the executor, and sends whether that has worked.
  * The executor then keeps its end open. */
-_Noreturn void trm_watcher_main(const trm_watch_config *config, trm_watch *shared, pid_t executor, int fd);
+[[noreturn]] void trm_watcher_main(const trm_watch_config *config, trm_watch *shared, pid_t executor, int fd);
 
 /* Ends the attempt before its stopped call is made. */
-static inline _Noreturn void trm_watcher_stop(trm_watch_stop why, const char *path)
+[[noreturn]] static inline void trm_watcher_stop(trm_watch_stop why, const char *path)
 {
     trm_board_set_place(trm_watcher.of.board->watch_path, path);
     __atomic_store_n(&trm_watcher.of.board->watch_stop, why, __ATOMIC_RELEASE);

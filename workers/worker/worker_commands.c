@@ -20,7 +20,7 @@
 #define GATHER_MS 100u   /* for a report, while enough orders wait */
 #define REFUSE_MS 1000u  /* for the orders that were under way to arrive */
 
-_Static_assert(TRM_NEEDS_CORES_MAX == TRM_EXECUTORS_MAX, "a command may have all executors' places");
+static_assert(TRM_NEEDS_CORES_MAX == TRM_EXECUTORS_MAX, "a command may have all executors' places");
 
 typedef struct waiting_order {
     trm_order order;

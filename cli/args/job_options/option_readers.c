@@ -11,7 +11,7 @@
 #include <limits.h>
 #include <stdlib.h>
 
-_Static_assert(offsetof(trm_options, spec) == 0, "an offset in the options is one in the spec");
+static_assert(offsetof(trm_options, spec) == 0, "an offset in the options is one in the spec");
 
 /* Formats a size with a unit: 16M instead of 16777216. */
 static const char *size_text(uint64_t bytes, char out[24])

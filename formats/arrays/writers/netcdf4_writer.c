@@ -8,7 +8,7 @@ typedef struct chunked {
     int id;
 } chunked;
 
-_Static_assert(sizeof(size_t) == sizeof(uint64_t), "boxes are passed on as they are");
+static_assert(sizeof(size_t) == sizeof(uint64_t), "boxes are passed on as they are");
 
 static const char *message_of(int error)
 {

@@ -3,6 +3,7 @@
 #include "jobs/model/numbers/decimal_digits.h"
 
 #include <pthread.h>
+#include <stdckdint.h>
 
 #define POWER_MIN (-327) /* beyond these, no digits give a normal double */
 #define POWER_MAX 308
@@ -36,8 +37,7 @@ trm_digits trm_digits_read_by_byte(const char *text, size_t len)
         unsigned digit = (unsigned char)text[at] - (unsigned)'0';
         if (digit > 9 && text[at] == '.' && point == len && len - at < UINT32_MAX)
             point = at;
-        else if (digit > 9 || __builtin_mul_overflow(value, 10, &value) ||
-                 __builtin_add_overflow(value, digit, &value))
+        else if (digit > 9 || ckd_mul(&value, value, 10) || ckd_add(&value, value, digit))
             return (trm_digits){0};
     }
     bool has_point = point < len;

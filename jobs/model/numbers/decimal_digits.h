@@ -4,6 +4,8 @@
 
 #include "runtime/base/bytes.h"
 
+#include <stdckdint.h>
+
 #define TRM_EIGHT_ZEROS 0x3030303030303030u
 
 extern const int64_t trm_powers_of_ten[19] __attribute__((visibility("hidden")));
@@ -78,9 +80,8 @@ __attribute__((always_inline)) static inline trm_digits trm_digits_read(const ch
         left -= 8;
     }
     uint64_t last = trm_digits_load(text + len - 8, 8) & UINT64_MAX << (64 - 8 * left), value;
-    if (others | trm_digits_others(last) ||
-        __builtin_mul_overflow(all.value, (uint64_t)trm_powers_of_ten[left], &value) ||
-        __builtin_add_overflow(value, trm_digits_value(last), &value))
+    if (others | trm_digits_others(last) || ckd_mul(&value, all.value, (uint64_t)trm_powers_of_ten[left]) ||
+        ckd_add(&value, value, trm_digits_value(last)))
         return trm_digits_read_by_byte(text, len);
     all.value = value;
     return all;

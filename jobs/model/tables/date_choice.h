@@ -4,8 +4,6 @@
 
 #include "runtime/base/status.h"
 
-#include <stdbool.h>
-
 #define TRM_ZONE_NAME_BYTES 64u
 #define TRM_SHIFT_MONTHS_MAX 11
 

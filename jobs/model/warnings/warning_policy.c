@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-static _Thread_local trm_warnings *captured;
+static thread_local trm_warnings *captured;
 
 trm_status trm_warning_policy_allow(trm_warning_policy *self, const char *names, trm_err *err)
 {

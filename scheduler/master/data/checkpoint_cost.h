@@ -3,7 +3,6 @@
 #ifndef TRM_SCHEDULER_MASTER_CHECKPOINT_COST_H
 #define TRM_SCHEDULER_MASTER_CHECKPOINT_COST_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* A run weighs its size, and this much for its file and syncs. Small runs share them. */

@@ -15,7 +15,7 @@
 #define RESERVE_US 4000000u /* of claimed work that waits, for each executor */
 #define RESERVE_MAX 65536u
 
-_Static_assert(2 * ROUND_MS_MAX < TRM_LAUNCH_SILENT_MS / 2, "a live launch does not seem dead");
+static_assert(2 * ROUND_MS_MAX < TRM_LAUNCH_SILENT_MS / 2, "a live launch does not seem dead");
 
 typedef enum phase { LOOKING = 0, COMPUTING, REPLAYING, HELPED } phase;
 

@@ -29,7 +29,7 @@
 #define WASTED_FREE 8u       /* second attempts of a stage that may lose */
 #define WASTED_SHARE 10u     /* plus one for so many tasks; beyond that, one at a time */
 
-_Static_assert(TRM_PULSE_MS_MAX < FETCH_PAUSE_MS, "only a heartbeat shows that a rank is fetching");
+static_assert(TRM_PULSE_MS_MAX < FETCH_PAUSE_MS, "only a heartbeat shows that a rank is fetching");
 
 typedef enum health {
     SOUND,

@@ -14,12 +14,13 @@
 #include <ctype.h>
 #include <float.h>
 #include <math.h>
+#include <stdckdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 #define TEXT_BYTES 128u
 
-_Static_assert(TEXT_BYTES >= TRM_VALUE_TEXT_BYTES, "it holds any value");
+static_assert(TEXT_BYTES >= TRM_VALUE_TEXT_BYTES, "it holds any value");
 
 /* Returns the double with the fewest digits that is this float, so that 10.1 stays 10.1. */
 static double shortest_of(float number)
@@ -56,7 +57,7 @@ static size_t write_timestamp(char room[TEXT_BYTES], int64_t time, uint32_t scal
     if (is_utc != (as == TRM_COLUMN_UTC))
         offset_s = is_utc ? trm_dating_offset_s(seconds) : -trm_dating_offset_of_local_s(seconds);
     int64_t moved;
-    if (!__builtin_add_overflow(time, offset_s * second, &moved))
+    if (!ckd_add(&moved, time, offset_s * second))
         time = moved;
     trm_column one = {.type = as == TRM_COLUMN_UTC ? as : TRM_COLUMN_TIMESTAMP, .scale = scale, .i64 = &time};
     size_t len = trm_value_text(room, &one, 0, false);

@@ -7,6 +7,7 @@
 #include "jobs/model/tables/civil_dates.h"
 #include "workers/input/dates/dating.h"
 
+#include <stdckdint.h>
 #include <string.h>
 
 bool trm_zone_is_dropped(const trm_column *column)
@@ -38,7 +39,7 @@ bool trm_zone_local_time(int64_t *out, const trm_column *column, size_t row)
     int64_t utc_s = trm_take_whole(&(int64_t){column->i64[row]}, second);
     if (!read_offset(&offset_s, zone) && !trm_dating_offset_in(&offset_s, zone, utc_s))
         return false;
-    return !__builtin_add_overflow(column->i64[row], offset_s * second, out);
+    return !ckd_add(out, column->i64[row], offset_s * second);
 }
 
 void trm_zone_doubt(const trm_column *column, const char *path)

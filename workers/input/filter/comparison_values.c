@@ -9,6 +9,7 @@
 #include <assert.h>
 #include <ctype.h>
 #include <math.h>
+#include <stdckdint.h>
 
 static trm_relation of_difference(int64_t more)
 {
@@ -275,8 +276,7 @@ static trm_relation of_bound(const trm_comparison *self, const trm_column *bound
 static bool widen_by_a_day(int64_t out[2], const trm_column *bounds)
 {
     int64_t day = TRM_DAY_NS / trm_powers_of_ten[9 - bounds->scale];
-    return !__builtin_sub_overflow(bounds->i64[0], day, &out[0]) &&
-           !__builtin_add_overflow(bounds->i64[1], day, &out[1]);
+    return !ckd_sub(&out[0], bounds->i64[0], day) && !ckd_add(&out[1], bounds->i64[1], day);
 }
 
 bool trm_comparison_may_match(const trm_comparison *self, const trm_column *bounds)

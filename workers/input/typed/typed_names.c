@@ -7,7 +7,7 @@
 
 /* ---- Finding names ------------------------------------------------------------------------------------- */
 
-_Static_assert(offsetof(trm_variable, name) == 0 && offsetof(trm_field, data) == 0, "find takes either");
+static_assert(offsetof(trm_variable, name) == 0 && offsetof(trm_field, data) == 0, "find takes either");
 
 static const char *name_at(const void *items, size_t item_bytes, size_t index)
 {

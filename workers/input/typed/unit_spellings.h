@@ -3,8 +3,6 @@
 #ifndef TRM_WORKERS_INPUT_UNIT_SPELLINGS_H
 #define TRM_WORKERS_INPUT_UNIT_SPELLINGS_H
 
-#include <stdbool.h>
-
 /* Accepts any text, and NULL for "". Text that is no product of powers equals only itself. */
 bool trm_is_same_unit(const char *one, const char *other);
 

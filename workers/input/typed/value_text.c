@@ -8,6 +8,7 @@
 #include "jobs/model/tables/civil_dates.h"
 
 #include <math.h>
+#include <stdckdint.h>
 
 #define DAY_S 86400
 #define RECENT_DAYS 8192u
@@ -180,7 +181,7 @@ static inline bool write_plain(trm_row_text *self, const trm_column *columns, co
         } else if (column->type == TRM_COLUMN_TEXT) {
             trm_string text = trm_text_or_mark(column, row, self->marks_empty);
             len = text.len;
-            if (__builtin_sub_overflow(spare, len, &spare))
+            if (ckd_sub(&spare, spare, len))
                 return false;
             doubt |= trm_field_copy(to, text, separator);
         } else {

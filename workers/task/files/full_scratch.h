@@ -6,7 +6,6 @@
 #ifndef TRM_WORKERS_TASK_FILES_FULL_SCRATCH_H
 #define TRM_WORKERS_TASK_FILES_FULL_SCRATCH_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 bool trm_scratch_is_full(const char *run_store);

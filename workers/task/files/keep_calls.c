@@ -13,14 +13,14 @@ static trm_attempt *attempt_of(trm_task *task)
 }
 
 /* After trm_fail, its message counts. */
-static _Noreturn void fail(trm_attempt *self, trm_status status, const trm_err *why)
+[[noreturn]] static void fail(trm_attempt *self, trm_status status, const trm_err *why)
 {
     if (!self->failed)
         self->err = *why;
     trm_attempt_escape(self, status);
 }
 
-static _Noreturn void reject_kernel(trm_attempt *self, const char *text)
+[[noreturn]] static void reject_kernel(trm_attempt *self, const char *text)
 {
     __atomic_store_n(&self->board->record, 0, __ATOMIC_RELAXED); /* the record is good, so never skip it */
     trm_attempt_reject(self, "%s", text);

@@ -208,10 +208,9 @@ static void correct_late(void *handle)
 
 static void list_names(char out[TRM_SHADOWED_TEXT_BYTES], const trm_shadowed_names *shadowed)
 {
-    _Static_assert(TRM_SHADOWED_NAMES_MAX * (TRM_SHADOWED_NAME_BYTES + sizeof ", ''") +
-                           sizeof " and others" <=
-                       TRM_SHADOWED_TEXT_BYTES,
-                   "the list fits");
+    static_assert(TRM_SHADOWED_NAMES_MAX * (TRM_SHADOWED_NAME_BYTES + sizeof ", ''") + sizeof " and others" <=
+                      TRM_SHADOWED_TEXT_BYTES,
+                  "the list fits");
     const char *separator = "";
     out[0] = 0;
     for (unsigned i = 0; i < shadowed->count; i++) {

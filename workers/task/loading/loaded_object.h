@@ -6,7 +6,6 @@
 #define TRM_WORKERS_TASK_LOADING_LOADED_OBJECT_H
 
 #include <elf.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -65,8 +65,8 @@ void trm_table_part_finish(trm_table_part *self);
 
 /* Returns the value that a text means in a column that is not text, or refuses it. */
 uint64_t trm_table_part_parse(const trm_table_part *self, const trm_table_column *column, trm_string text);
-_Noreturn void trm_table_part_refuse(const trm_table_part *self, const trm_table_column *column,
-                                     trm_string value);
+[[noreturn]] void trm_table_part_refuse(const trm_table_part *self, const trm_table_column *column,
+                                        trm_string value);
 
 /* Set the cell of the current row. */
 static inline void trm_table_part_set_null(trm_table_part *self, trm_table_column *column)

@@ -111,8 +111,8 @@ void trm_driver_process_pause(trm_executor_env *env, const trm_calls *calls)
         receive_update(env);
 }
 
-static _Noreturn void run_in_child(trm_executor_env *env, const trm_order *order, trm_driver_replay *replay,
-                                   pid_t parent)
+[[noreturn]] static void run_in_child(trm_executor_env *env, const trm_order *order,
+                                      trm_driver_replay *replay, pid_t parent)
 {
     exchange *out = process.shared;
     prctl(PR_SET_PDEATHSIG, SIGKILL);

@@ -16,7 +16,7 @@
 #define MARGIN_SHARE 8u        /* of the executor's memory stays free */
 #define UNREAD_CALLS_MAX (2u * TRM_JOBS_MAX)
 
-_Static_assert(2 * TRM_JOBS_MAX <= 32, "known_work has two bits per job");
+static_assert(2 * TRM_JOBS_MAX <= 32, "known_work has two bits per job");
 
 static void unmap(trm_cached_input *entry)
 {

@@ -37,7 +37,7 @@ static size_t strings_bytes(const trm_string *from, size_t count)
     return (len + LINE_BYTES - 1) / LINE_BYTES * LINE_BYTES;
 }
 
-_Static_assert(TRM_PAD_BYTES >= sizeof(trm_key16), "the last cell is copied in whole words");
+static_assert(TRM_PAD_BYTES >= sizeof(trm_key16), "the last cell is copied in whole words");
 
 static void copy_strings(trm_string *out, const trm_string *from, size_t count)
 {

@@ -57,7 +57,7 @@ static void plan_save(trm_attempt *self, uint64_t now_ns)
 }
 
 /* The next attempt begins without the state. */
-static _Noreturn void start_again(trm_attempt *self, const char *why)
+[[noreturn]] static void start_again(trm_attempt *self, const char *why)
 {
     trm_task_state_remove(&self->saving.file);
     __atomic_store_n(&self->board->record, 0, __ATOMIC_RELAXED);

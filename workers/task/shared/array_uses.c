@@ -5,7 +5,7 @@
 
 #include <assert.h>
 
-_Static_assert(TRM_DATA_SETS_MAX + TRM_JOBS_MAX <= 64, "each holder has a bit");
+static_assert(TRM_DATA_SETS_MAX + TRM_JOBS_MAX <= 64, "each holder has a bit");
 
 void trm_array_uses_close(trm_array_uses *self)
 {

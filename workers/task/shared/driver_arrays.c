@@ -53,7 +53,7 @@ static trm_status finish(trm_driver_arrays *self, trm_value *out, trm_writer *fi
     return status;
 }
 
-_Static_assert(TRM_LISTED_ARRAY_BYTES_MAX > TRM_LISTED_BYTES_MAX, "an unused value borrows nothing");
+static_assert(TRM_LISTED_ARRAY_BYTES_MAX > TRM_LISTED_BYTES_MAX, "an unused value borrows nothing");
 
 static void discard(trm_value *unused, const trm_executor_env *env)
 {

@@ -4,6 +4,7 @@
 #include "jobs/queue/queue_result.h"
 
 #include <assert.h>
+#include <stdckdint.h>
 #include <stdio.h>
 
 #define MAGIC 0x414d5254u /* "TRMA" */
@@ -54,8 +55,7 @@ static bool decode_entry(trm_array_entry *out, trm_reader *in)
     out->matrix.rows = trm_get_u64(in);
     out->matrix.columns = trm_get_u64(in);
     out->elsewhere = trm_get_u64(in);
-    if (__builtin_mul_overflow(out->matrix.rows, out->matrix.columns, &numbers) ||
-        numbers > SIZE_MAX / sizeof(double))
+    if (ckd_mul(&numbers, out->matrix.rows, out->matrix.columns) || numbers > SIZE_MAX / sizeof(double))
         return false;
     if (!out->elsewhere)
         out->matrix.at = (const void *)trm_get_bytes(in, numbers * sizeof(double));

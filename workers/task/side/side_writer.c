@@ -39,7 +39,7 @@ static trm_status write_piece(side_writer *self, bool is_last)
     return status;
 }
 
-_Static_assert(TRM_LISTED_BYTES_MAX < TRM_SIDE_PIECE_BYTES, "a listed value has one piece");
+static_assert(TRM_LISTED_BYTES_MAX < TRM_SIDE_PIECE_BYTES, "a listed value has one piece");
 
 /* Ends the value, whatever the `status` so far. */
 static trm_status finish(side_writer *self, trm_status status)

@@ -215,8 +215,8 @@ __attribute__((noinline)) static trm_input_table *turn_to_record(trm_attempt *se
     return table;
 }
 
-_Noreturn static void reject_quotes(trm_attempt *self, const trm_input_table *table, trm_split_result result,
-                                    const trm_record *record)
+[[noreturn]] static void reject_quotes(trm_attempt *self, const trm_input_table *table,
+                                       trm_split_result result, const trm_record *record)
 {
     if (result == TRM_SPLIT_NO_MEMORY)
         trm_attempt_lack_memory(self);
@@ -229,7 +229,8 @@ _Noreturn static void reject_quotes(trm_attempt *self, const trm_input_table *ta
                                        "--separator in place of --records csv"));
 }
 
-_Noreturn static void reject_short(trm_attempt *self, const trm_input_table *table, const trm_record *record)
+[[noreturn]] static void reject_short(trm_attempt *self, const trm_input_table *table,
+                                      const trm_record *record)
 {
     const char *advice = table->split.count > 1 ? ""
                          : !table->rules->csv && strpbrk(record->data, ",;")

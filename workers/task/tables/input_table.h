@@ -100,8 +100,8 @@ const trm_parsed *trm_attempt_split_record(trm_attempt *self, const trm_record *
 /* Returns the dialect of trm_join. */
 trm_dialect trm_attempt_written_dialect(trm_attempt *self);
 /* Ends the attempt because of the current record. Such a failure is not retried. */
-_Noreturn void trm_attempt_reject(trm_attempt *self, const char *format, ...) TRM_PRINTF(2, 3);
-_Noreturn void trm_attempt_lack_memory(trm_attempt *self);
+[[noreturn]] void trm_attempt_reject(trm_attempt *self, const char *format, ...) TRM_PRINTF(2, 3);
+[[noreturn]] void trm_attempt_lack_memory(trm_attempt *self);
 
 /* Returns the attempt behind a handle, if this thread may use it. */
 static inline trm_attempt *trm_attempt_of(trm_task *task)

@@ -85,7 +85,7 @@ static trm_status visit_all(trm_attempt *self, void *context)
     return TRM_OK;
 }
 
-_Noreturn static void fail_visit(trm_attempt *self, trm_status status)
+[[noreturn]] static void fail_visit(trm_attempt *self, trm_status status)
 {
     size_t len = strlen(self->err.text);
     if (status == TRM_EREFUSED && self->env->spec->skips_max)

@@ -16,7 +16,8 @@ static const trm_field *name_of(const trm_attempt *self, const trm_field *field)
     return field->column < names->count ? &names->field[field->column] : NULL;
 }
 
-_Noreturn static void reject(trm_attempt *self, const trm_field *field, const char *what, const char *advice)
+[[noreturn]] static void reject(trm_attempt *self, const trm_field *field, const char *what,
+                                const char *advice)
 {
     trm_record_reader *reader = &self->reader;
     const trm_field *name = name_of(self, field);
