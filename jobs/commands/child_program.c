@@ -201,8 +201,8 @@ int trm_program_begin(program *self, char *const *words, bool reads)
             theirs[i] = ends[i != 0];
         }
     }
-    /* NOLINTNEXTLINE(*-unsafe-functions,cert-msc*): fork is costly in a large process; posix_spawn is slower
-     */
+    /* fork is costly in a large process; posix_spawn is slower. */
+    /* NOLINTNEXTLINE(*-unsafe-functions,cert-msc*) */
     if (!error && (self->pid = vfork()) == 0) {
         for (int i = 0; i < 3; i++)
             if (theirs[i] >= 0)

@@ -50,8 +50,6 @@ static bool read_record(FILE *file, trm_writer *out)
     bool quoted = false;
     int byte, before = 0;
     trm_writer_reset(out);
-    /* NOLINTNEXTLINE(clang-analyzer-unix.Stream): after an escape that the end cuts short, it gets EOF again
-     */
     for (; (byte = getc(file)) != EOF && (quoted || byte != '\n'); before = byte) {
         if (format == UNKNOWN && byte == '\t')
             format = TEXT;

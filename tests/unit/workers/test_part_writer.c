@@ -150,7 +150,7 @@ static void csv_and_json(void **state)
         uint64_t u;
         double f[6];
         char text[2];
-    } row = {UINT64_MAX, {3, -0.0, 0.1, INFINITY, -INFINITY, 1e300}, "x,"};
+    } row = {UINT64_MAX, {3, -0.0, 0.1, INFINITY, -INFINITY, 1e300}, {'x', ','}};
     char *line = line_of(TRM_TEXT_CSV, "u", "6fs", &row.u, 8, row.f, sizeof row.f + 2);
     assert_string_equal(line, "18446744073709551615,3,-0,0.1,inf,-inf,1e+300,\"x,\"\n");
     free(line);
