@@ -153,6 +153,41 @@ case_files_serve_where_the_memory_is_out_of_reach() {
     maps_were -eq 6
 }
 
+# draw SEED WHAT CHOICE…
+draw() {
+    drawn=$(($(echo "$1 $2" | cksum | cut -d ' ' -f 1) % ($# - 2)))
+    shift $((2 + drawn))
+    echo "$1"
+}
+
+pid_of_rank() { jq -r "select(.event == \"rank_ready\" and .rank == $1).pid" out/.trireme/events.jsonl | grep .; }
+
+# The seed draws the link, the memory, the victim and its moment. With 64M, a rank has no room for all its runs.
+lose_a_rank_on_a_slow_link() {
+    mbit=$(draw "$1" link 200 400 2000) memory=$(draw "$1" memory 64M 64M 512M)
+    victim=$(draw "$1" victim 0 1 2 3) maps=$(draw "$1" moment 1 4 8 12 12)
+    echo "seed $1: $mbit Mbit/s, --memory $memory, rank $victim dies after $maps maps"
+    rm -rf out open waits
+    CLUSTER_MBIT=$mbit "$on_cluster" trireme run "$work/bulk.so" --tasks 12 --same-process --unwatched --memory "$memory" \
+        --compress "$(draw "$1" codec none none zlib)" --executors 1 -o out 2>"$work/err" &
+    job=$!
+    await 'the moment has come' has_run_maps -ge "$maps" || wrong "$why"
+    await 'the victim is known' pid_of_rank "$victim" || wrong "$why"
+    kill -9 "$(pid_of_rank "$victim")"
+    : >open
+    wait "$job" || wrong "status $?"
+    has_sum 48000
+    maps_were -le 24
+}
+
+case_seeded_deaths_with_spills_and_slow_links() {
+    on_cluster=$srcdir/tests/support/on_cluster.sh
+    "$on_cluster" true || skip_case 'this machine cannot make the hosts'
+    launches=3
+    [ -z "${TRM_TEST_FULL:-}" ] || launches=40
+    for launch in $(seq $launches); do lose_a_rank_on_a_slow_link "${TRM_SAMPLE_SEED:-1}.$launch"; done
+}
+
 # Sizes around the first byte past the cache, and around the end of the ring.
 case_a_part_is_whole_whatever_its_size() {
     seq -f %063.0f 300000 >all
