@@ -48,6 +48,7 @@ libtrireme_la_LDFLAGS = $(AM_LDFLAGS) -version-info 5:0:5 -no-undefined -Wl,-rpa
 # With .new_process, each task's process would bind the same functions again at their first call.
 libtrireme_la_LDFLAGS += -Wl,-z,now
 libtrireme_la_LDFLAGS += -Wl,--version-script=$(srcdir)/libtrireme.map
+libtrireme_la_LDFLAGS += -Wl,--build-id
 EXTRA_libtrireme_la_DEPENDENCIES = libtrireme.map
 
 include runtime/Makefile.inc

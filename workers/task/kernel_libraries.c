@@ -12,6 +12,7 @@
 
 #include <dlfcn.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <link.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -195,11 +196,49 @@ static void unlock_list(int *fd)
     *fd = -1;
 }
 
+/* Returns the inode of the loaded file if it has been removed or replaced since, and else 0. */
+static uint64_t replaced_inode(const trm_library *library)
+{
+    const struct link_map *object = find_loaded(library->path);
+    FILE *maps = object ? fopen("/proc/self/maps", "re") : NULL;
+    if (!maps)
+        return 0;
+    char line[PATH_MAX + 128];
+    uint64_t found = 0;
+    while (!found && fgets(line, sizeof line, maps)) {
+        uintptr_t begin, end, inside = (uintptr_t)object->l_ld;
+        uint64_t inode;
+        /* NOLINTNEXTLINE(cert-err34-c,bugprone-unchecked-string-*): Linux has written these numbers */
+        if (sscanf(line, "%" SCNxPTR "-%" SCNxPTR " %*s %*s %*s %" SCNu64, &begin, &end, &inode) != 3)
+            continue;
+        if (begin <= inside && inside < end && strstr(line, " (deleted)\n"))
+            found = inode;
+    }
+    fclose(maps);
+    return found;
+}
+
+/* The file at its path is not the code that runs. If no executor has seen that, no file may have its version.
+ */
+static uint32_t version_of_replaced(uint64_t inode, const char *path, const trm_library *known,
+                                    size_t known_count)
+{
+    for (size_t i = 0; known && i < known_count; i++)
+        if (known[i].stamp.inode == inode && strcmp(known[i].path, path) == 0)
+            return known[i].version;
+    return trm_crc32c(0, &inode, sizeof inode) | 2;
+}
+
 /* `known`: the list of the rank's first executor, or NULL. */
 static void find_version(trm_library *library, const trm_library *known, size_t known_count)
 {
     struct stat about;
     uint32_t version;
+    uint64_t inode = replaced_inode(library);
+    if (inode) {
+        library->version = version_of_replaced(inode, library->path, known, known_count);
+        return;
+    }
     if (trm_shared_stat(library->path, true, &about) != 0)
         return;
     library->stamp = trm_file_stamp_of(&about);

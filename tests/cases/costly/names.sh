@@ -415,8 +415,8 @@ case_an_own_operator_new_is_used_unless_the_command_has_the_library_already() {
     cat >code.cpp <<'END'
 #include <cstdlib>
 #include <string>
-static long uses;
-void *operator new(size_t bytes) { return uses++, (char *)malloc(bytes + 16) + 16; }
+static volatile long uses;
+void *operator new(size_t bytes) { return uses = 1, (char *)malloc(bytes + 16) + 16; }
 void operator delete(void *block) noexcept { free((char *)block - 16); }
 void operator delete(void *block, size_t) noexcept { operator delete(block); }
 extern "C" long compute()
@@ -426,7 +426,7 @@ extern "C" long compute()
     return uses > 0;
 }
 END
-    c++ -O2 -fPIC -c code.cpp
+    c++ -std=c++17 -O2 -fPIC -c code.cpp # in later standards, the library's string is inlined
     link_both code.o -lstdc++
     all_give 1
     prints 'is\t0\n' env LD_PRELOAD=libstdc++.so.6 trireme test ./k.so in

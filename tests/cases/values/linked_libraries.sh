@@ -115,9 +115,10 @@ case_bound_openmp_leaves_the_job_its_cores() {
 }
 
 case_a_new_executor_keeps_the_code_that_the_job_began_with() {
-    for replaced in job libmodel.so; do
+    for way in job:sha1 libmodel.so:none libmodel.so:sha1; do
+        replaced=${way%:*}
         rm -f job
-        echo 'int model(void) { return 2; }' | ${CC:-cc} -shared -fPIC -x c - -o libmodel.so
+        echo 'int model(void) { return 2; }' | ${CC:-cc} -shared -fPIC -x c - -o libmodel.so "-Wl,--build-id=${way#*:}"
         echo 'int model(void) { return 3; }' | ${CC:-cc} -shared -fPIC -x c - -o new
         build -L. -lmodel <<'END'
 #include <stdio.h>
@@ -135,6 +136,32 @@ END
         prints "k\t2 $path\n" env LD_LIBRARY_PATH="$path" ./job -n 1 --executors 1 --tasks 1 -p replaced=$replaced -o -
     done
     says 'a library has been replaced'
+}
+
+case_a_library_that_is_replaced_while_it_loads_is_not_taken_for_its_successor() {
+    for number in 3 2; do
+        [ ! -e libmodel.so ] || mv libmodel.so new
+        ${CC:-cc} -shared -fPIC -Wl,--build-id=none -x c - -o libmodel.so <<END
+#include <stdio.h>
+#include <unistd.h>
+int model(void) { return $number; }
+__attribute__((constructor)) static void replace(void) { access("scratch", F_OK) || rename("new", "libmodel.so"); }
+END
+    done
+    build -L. -lmodel <<'END'
+int model(void);
+static int map(trm_task *task, const trm_record *nothing)
+{
+    trm_emitf(task, "k", 1, "%d", model());
+    return 0;
+}
+END
+    export LD_LIBRARY_PATH="$PWD${LD_LIBRARY_PATH:+:$LD_LIBRARY_PATH}"
+    exits 0 trireme run ./job.so -n 1 --executors 1 --scratch scratch --unwatched --tasks 1 -o out
+    exits 1 test -e new
+    prints 'k\t2\n' cat out/part-*
+    exits 3 trireme run ./job.so -n 1 --executors 1 --scratch scratch --unwatched --tasks 1 -o out
+    says 'libmodel.so.* has changed'
 }
 
 case_executors_get_every_pointer_of_the_options() {
