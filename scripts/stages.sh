@@ -117,8 +117,6 @@ if ! is_full; then
     # mpirun and every rank would load these and look for devices. The tests describe their devices in files.
     export HWLOC_PLUGINS_BLACKLIST=hwloc_pci,hwloc_opencl,hwloc_gl,hwloc_xml_libxml
 fi
-# The samples of long stages build with these. Without optimisation, gcc warns of copies that cannot happen.
-quick_gcc_flags='-O0 -Wno-stringop-overread -Wno-stringop-overflow'
 # With relative paths, the copy of scripts/mutate and other clones find the objects of this tree.
 for compilers in /usr/lib/ccache /usr/lib64/ccache; do PATH=$compilers:$PATH; done
 export CCACHE_BASEDIR="$top" CCACHE_NOHASHDIR=1 CCACHE_DEPEND=1

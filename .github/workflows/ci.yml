@@ -18,6 +18,15 @@ jobs:
     steps:
       - name: Install git, without which the checkout has no history
         run: apt-get update -qq && apt-get install -qq -y git && git config --global --add safe.directory "$PWD"
+      - name: Make GCC 16 and CMake 4.4 the defaults, with Debian's headers and libraries
+        run: |
+          micromamba create -q -y -p /opt/gcc --override-channels -c conda-forge gcc_impl_linux-64=16 gxx_impl_linux-64=16
+          micromamba create -q -y -p /opt/cmake --override-channels -c conda-forge cmake=4.4
+          for tool in gcc cc g++ c++; do
+            printf '#!/bin/sh\nexec /opt/gcc/bin/x86_64-conda-linux-gnu-%s --sysroot=/ "$@"\n' "$tool" >"/usr/local/bin/$tool"
+            chmod +x "/usr/local/bin/$tool"
+          done
+          ln -s /opt/cmake/bin/cmake /usr/local/bin
       - uses: actions/checkout@v4
         with:
           fetch-depth: 0

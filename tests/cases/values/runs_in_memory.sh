@@ -91,7 +91,7 @@ case_a_clean_stop_keeps_the_runs() {
 case_a_killed_launch_repeats_its_cheap_maps() {
     begin $bulk --checkpoints off
     exits 0 test -n "$(runs_in_memory)"
-    kill -9 $(tree_of "$job")
+    kill -9 $(tree_of "$job") || : # some die with their parents first
     resumes_right --checkpoints off
     maps_were -le 12
 }
@@ -99,7 +99,7 @@ case_a_killed_launch_repeats_its_cheap_maps() {
 case_a_killed_launch_keeps_its_costly_maps() {
     begin $bulk --checkpoints off -p cost=0.1
     prints '' runs_in_memory
-    kill -9 $(tree_of "$job")
+    kill -9 $(tree_of "$job") || : # some die with their parents first
     resumes_right --checkpoints off -p cost=0.1
     maps_were -eq 6
 }
