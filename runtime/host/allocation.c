@@ -248,7 +248,7 @@ uint32_t trm_allocation_cores(const trm_allocation *self, uint32_t index, uint32
     if (self->system != TRM_BATCH_SLURM)
         return cores_here;
     uint32_t cpus_here = trm_slurm_count_at(getenv("SLURM_CPUS_ON_NODE"), 0); /* unset on a login host */
-    uint32_t threads = cores_here && cpus_here > cores_here ? (cpus_here + cores_here - 1) / cores_here : 1;
+    uint32_t threads = cores_here && cpus_here > cores_here ? (cpus_here - 1) / cores_here + 1 : 1;
     return (self->hosts[index].cpus + threads - 1) / threads;
 }
 
