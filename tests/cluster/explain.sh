@@ -89,7 +89,8 @@ job 'too little memory for the kernel' 1 -n 1 --executors 1 --max-attempts 1 --m
 
 mkdir "$work/disk" "$work/files"
 head -c 80000000 /dev/urandom >"$work/records" # compression cannot make up for the disk
-hostile_job "$work/disk" 0 60 'a slow scratch' 0 -n 1 --executors 1 --scratch "$work/disk" terasort "$work/records" &&
+hostile_job "$work/disk" 0 60 'a slow scratch' 0 -n 1 --executors 1 --scratch "$work/disk" --memory 32M \
+    terasort "$work/records" &&
     explained "scratch directory, '$work/disk', is slow" '--scratch DIR'
 
 hostile_job "$work/disk" 0 60 'too little memory to sort' 0 -n 1 --executors 1 --scratch "$work/disk" --memory 20M \

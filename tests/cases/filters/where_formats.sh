@@ -186,10 +186,10 @@ case_later_rounds_get_the_same_rows() {
     as_npy table a.npy
     for input in 'table --where 2>3000' 'a.npy --where dim_0>=1000 --where value!=9000'; do
         # shellcheck disable=SC2086
-        exits 0 trireme run -n 1 --executors 1 --tasks 1 "$(kernel_of batch_digest)" -p asks=lmmlm $input -o out --overwrite
+        exits 0 trireme run -n 1 --executors 1 --tasks 1 "$(kernel_of batch_digest)" -p asks=lmmmlm $input -o out --overwrite
         awk '$1 in seen && seen[$1] != $2 { printf "(differs)" } { seen[$1] = $2; printf "%d", ($3 > 0) }' out/part-* >reads
-        holds reads 11010
-        grep -Eq '"map_records_in": *20000[^0-9]' out/_SUCCESS
+        exits 0 grep -x '11[01]010' reads # a cache of the first round that falls short is filled again
+        grep -Eq '"map_records_in": *24000[^0-9]' out/_SUCCESS
     done
 }
 

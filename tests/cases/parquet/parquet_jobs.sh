@@ -73,8 +73,7 @@ case_one_executor_reads_parquet_and_hdf5() {
 }
 
 case_malloc_knows_of_the_threads_of_a_module_with_its_own_c_library() {
-    [ -e /usr/include/sys/single_threaded.h ] || [ -e "/usr/include/$(cc -dumpmachine)/sys/single_threaded.h" ] ||
-        skip_case 'it needs glibc 2.32'
+    echo '#include <sys/single_threaded.h>' | ${CC:-cc} -E - >/dev/null 2>&1 || skip_case 'it needs glibc 2.32'
     compile_kernel locks <<'END'
 #include <glob.h>
 #include <sys/single_threaded.h>
