@@ -117,10 +117,10 @@ TRM_CFLAGS="-std=gnu23 -Wall -Wextra -Wshadow -Wstrict-prototypes -Wmissing-prot
 TRM_PLAIN_FLAGS="-Wall -Wextra -Wno-unused-parameter -fvisibility=hidden" # for C and C++, never instrumented
 TRM_LDFLAGS=""
 dnl GCC's {0} clears only a union's first member and no padding, but records are compared and summed by their bytes.
-dnl Clang clears all of it, and lacks the option.
+dnl Clang clears all of it, and lacks the option. Debian 12's Valgrind cannot read Clang's DWARF 5.
 AC_COMPILE_IFELSE([AC_LANG_SOURCE([[#ifdef __clang__
 #error clang
-#endif]])], [TRM_CFLAGS="$TRM_CFLAGS -fzero-init-padding-bits=all"])
+#endif]])], [TRM_CFLAGS="$TRM_CFLAGS -fzero-init-padding-bits=all"], [CFLAGS="$CFLAGS -fdebug-default-version=4"])
 AC_ARG_ENABLE([werror], [AS_HELP_STRING([--enable-werror], [warnings are errors (CI)])])
 dnl Skylake and Cascade Lake decode a loop again and again if a jump touches a 32-byte boundary (Intel's JCC erratum).
 plain_cflags=$CFLAGS

@@ -180,7 +180,7 @@ case_a_file_that_is_written_in_part_is_an_input() {
 
 case_a_programs_interpreter_and_unset_variable_count() {
     echo a >in
-    own() { echo "char *getenv(const char *); int main(void) { return __builtin_puts(getenv(\"CUTOFF\") ? \"set\" : \"$1\") < 0; }" | ${CC:-cc} -x c - -o own; }
+    own() { echo "char *getenv(const char *); int puts(const char *); int main(void) { return puts(getenv(\"CUTOFF\") ? \"set\" : \"$1\") < 0; }" | ${CC:-cc} -x c - -o own; }
     own 1
     echo "#!$PWD/own" >script && chmod +x script
     exits 0 commands --map ./script
