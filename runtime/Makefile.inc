@@ -78,6 +78,7 @@ libtrm_la_SOURCES += runtime/host/mpi_caller.c runtime/host/mpi_caller.h
 libtrm_la_SOURCES += runtime/os/own_files.c runtime/os/own_files.h
 libtrm_la_SOURCES += runtime/base/own_calls.c runtime/base/own_calls.h
 libtrm_la_SOURCES += runtime/os/parallel.c runtime/os/parallel.h
+libtrm_la_SOURCES += runtime/os/process_maps.c runtime/os/process_maps.h
 libtrm_la_SOURCES += runtime/os/process_memory.c runtime/os/process_memory.h
 libtrm_la_SOURCES += runtime/host/rdma.c runtime/host/rdma.h
 libtrm_la_SOURCES += runtime/os/process_stat.c runtime/os/process_stat.h

@@ -5,6 +5,7 @@
 
 #include "runtime/base/fnv.h"
 #include "runtime/os/child.h"
+#include "runtime/os/process_maps.h"
 
 #include <dlfcn.h>
 #include <poll.h>
@@ -81,20 +82,17 @@ static bool pmi_ask(char answer[PMI_LINE_BYTES], const char *request, const char
 
 /* ---- PMIx: the library that MPI has loaded, because another version may not understand the server ---- */
 
+static bool has_name(const trm_mapping *file, const void *name)
+{
+    return strstr(file->path, name);
+}
+
 static bool find_mapped(char path[PATH_MAX], const char *name)
 {
-    char line[PATH_MAX];
-    bool found = false;
-    FILE *maps = fopen("/proc/self/maps", "re");
-    if (!maps)
+    trm_mapping file;
+    if (!trm_mapping_find(&file, 0, has_name, name))
         return false;
-    while (!found && fgets(line, sizeof line, maps))
-        found = strstr(line, name) != NULL;
-    fclose(maps);
-    if (!found)
-        return false;
-    line[strcspn(line, "\n")] = 0;
-    snprintf(path, PATH_MAX, "%s", line + strcspn(line, "/"));
+    memcpy(path, file.path, strlen(file.path) + 1);
     return true;
 }
 

@@ -8,6 +8,7 @@
 
 #include "runtime/base/clock.h"
 #include "runtime/host/machine.h"
+#include "runtime/os/process_maps.h"
 #include "runtime/os/shared_segment.h"
 #include "jobs/model/spec_memory.h"
 #include "workers/executor/memory_limit.h"
@@ -114,20 +115,19 @@ void trm_executor_exec_publish(const trm_supervisor_args *args)
     trm_writer_close(&out);
 }
 
+static bool is_replaced_library(const trm_mapping *file, const void *program)
+{
+    return file->is_code && file->is_removed && strstr(file->path, ".so") &&
+           strncmp(file->path, program, strlen(file->path)) != 0;
+}
+
 static bool has_replaced_library(void)
 {
-    char program[PATH_MAX] = "", line[PATH_MAX + 128];
+    char program[PATH_MAX] = "";
+    trm_mapping library;
     if (readlink(OWN_PROGRAM, program, sizeof program - 1) < 0)
         return false;
-    FILE *maps = fopen("/proc/self/maps", "re");
-    if (!maps)
-        return false;
-    bool found = false;
-    while (!found && fgets(line, sizeof line, maps))
-        found = strstr(line, " r-xp ") && strstr(line, ".so") && strstr(line, " (deleted)\n") &&
-                !strstr(line, program);
-    fclose(maps);
-    return found;
+    return trm_mapping_find(&library, 0, is_replaced_library, program);
 }
 
 void trm_executor_exec_check(void)

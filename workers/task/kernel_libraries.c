@@ -8,11 +8,11 @@
 #include "runtime/base/diag.h"
 #include "runtime/os/claim.h"
 #include "runtime/os/file_calls.h"
+#include "runtime/os/process_maps.h"
 #include "runtime/os/shared_files.h"
 
 #include <dlfcn.h>
 #include <fcntl.h>
-#include <inttypes.h>
 #include <link.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -196,50 +196,17 @@ static void unlock_list(int *fd)
     *fd = -1;
 }
 
-/* Returns the inode of the loaded file if it has been removed or replaced since, and else 0. */
-static uint64_t replaced_inode(const trm_library *library)
+static bool has_address(const trm_mapping *file, const void *address)
 {
-    const struct link_map *object = find_loaded(library->path);
-    FILE *maps = object ? fopen("/proc/self/maps", "re") : NULL;
-    if (!maps)
-        return 0;
-    char line[PATH_MAX + 128];
-    uint64_t found = 0;
-    while (!found && fgets(line, sizeof line, maps)) {
-        uintptr_t begin, end, inside = (uintptr_t)object->l_ld;
-        uint64_t inode;
-        /* NOLINTNEXTLINE(cert-err34-c,bugprone-unchecked-string-*): Linux has written these numbers */
-        if (sscanf(line, "%" SCNxPTR "-%" SCNxPTR " %*s %*s %*s %" SCNu64, &begin, &end, &inode) != 3)
-            continue;
-        if (begin <= inside && inside < end && strstr(line, " (deleted)\n"))
-            found = inode;
-    }
-    fclose(maps);
-    return found;
-}
-
-/* The file at its path is not the code that runs. If no executor has seen that, no file may have its version.
- */
-static uint32_t version_of_replaced(uint64_t inode, const char *path, const trm_library *known,
-                                    size_t known_count)
-{
-    for (size_t i = 0; known && i < known_count; i++)
-        if (known[i].stamp.inode == inode && strcmp(known[i].path, path) == 0)
-            return known[i].version;
-    return trm_crc32c(0, &inode, sizeof inode) | 2;
+    return file->begin <= (uintptr_t)address && (uintptr_t)address < file->end;
 }
 
 /* `known`: the list of the rank's first executor, or NULL. */
-static void find_version(trm_library *library, const trm_library *known, size_t known_count)
+static void read_version(trm_library *library, const char *path, const trm_library *known, size_t known_count)
 {
     struct stat about;
     uint32_t version;
-    uint64_t inode = replaced_inode(library);
-    if (inode) {
-        library->version = version_of_replaced(inode, library->path, known, known_count);
-        return;
-    }
-    if (trm_shared_stat(library->path, true, &about) != 0)
+    if (trm_shared_stat(path, true, &about) != 0)
         return;
     library->stamp = trm_file_stamp_of(&about);
     for (size_t i = 0; known && i < known_count; i++) {
@@ -250,8 +217,33 @@ static void find_version(trm_library *library, const trm_library *known, size_t 
             return;
         }
     }
-    if (trm_file_version(&version, library->path, &about, TRM_LIBRARY_CONTENT_BYTES_MAX) == 0)
+    if (trm_file_version(&version, path, &about, TRM_LIBRARY_CONTENT_BYTES_MAX) == 0)
         library->version = version;
+}
+
+/* Unless the first executor has read the file, it gets a version that no content is likely to have. */
+static void recall_version(trm_library *library, uint64_t inode, const trm_library *known, size_t known_count)
+{
+    library->stamp = (trm_file_stamp){.inode = inode};
+    library->version = trm_crc32c(0, &inode, sizeof inode) | 2; /* neither UNKNOWN nor OF_SYSTEM */
+    for (size_t i = 0; known && i < known_count; i++)
+        if (known[i].stamp.inode == inode && strcmp(known[i].path, library->path) == 0)
+            library->version = known[i].version;
+}
+
+/* The version is that of the file that was loaded, whatever has its name now. The second look comes after the
+ * reading, because only that makes an NFS client see a replacement by another host. */
+static void find_version(trm_library *library, const trm_library *known, size_t known_count)
+{
+    trm_mapping before, after;
+    const struct link_map *object = find_loaded(library->path);
+    if (!object || !trm_mapping_find(&before, 0, has_address, object->l_ld))
+        return;
+    if (!before.is_removed)
+        read_version(library, before.path, known, known_count);
+    bool is_mapped = trm_mapping_find(&after, 0, has_address, object->l_ld);
+    if (!is_mapped || after.is_removed || strcmp(before.path, after.path) != 0)
+        recall_version(library, before.inode, known, known_count);
 }
 
 /* The first executor keeps the lock, so that the others wait for its list. */

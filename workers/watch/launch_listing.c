@@ -5,6 +5,7 @@
 
 #include "jobs/reuse/listings.h"
 #include "runtime/base/int_map.h"
+#include "runtime/os/process_maps.h"
 #include "runtime/os/shared_files.h"
 #include "workers/watch/named_variables.h"
 #include "workers/watch/use_log.h"
@@ -23,17 +24,15 @@ static struct {
     bool is_on_path; /* of Python; it lasts longer than an attempt, as an embedded interpreter does */
 } seen;
 
+static bool is_python(const trm_mapping *file, const void *unused)
+{
+    return strncmp(basename(file->path), "python", strlen("python")) == 0 || strstr(file->path, "/libpython");
+}
+
 static bool runs_python(pid_t pid)
 {
-    char line[TRM_FS_PATH_BYTES_MAX];
-    bool is_found = false;
-    snprintf(line, sizeof line, "/proc/%d/maps", pid);
-    FILE *maps = fopen(line, "re");
-    while (maps && !is_found && fgets(line, sizeof line, maps))
-        is_found = strncmp(basename(line), "python", strlen("python")) == 0 || strstr(line, "/libpython");
-    if (maps)
-        fclose(maps);
-    return is_found;
+    trm_mapping file;
+    return trm_mapping_find(&file, pid, is_python, NULL);
 }
 
 static void take_listing(void)

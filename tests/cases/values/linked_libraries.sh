@@ -138,14 +138,15 @@ END
     says 'a library has been replaced'
 }
 
-case_a_library_that_is_replaced_while_it_loads_is_not_taken_for_its_successor() {
+# replaced_while_it_loads EXPRESSION: its constructor evaluates that before it puts the next version in its place.
+replaced_while_it_loads() {
     for number in 3 2; do
         [ ! -e libmodel.so ] || mv libmodel.so new
         ${CC:-cc} -shared -fPIC -Wl,--build-id=none -x c - -o libmodel.so <<END
 #include <stdio.h>
 #include <unistd.h>
 int model(void) { return $number; }
-__attribute__((constructor)) static void replace(void) { access("scratch", F_OK) || rename("new", "libmodel.so"); }
+__attribute__((constructor)) static void replace(void) { access("scratch", F_OK) || access("new", F_OK) || $1 || rename("new", "libmodel.so"); }
 END
     done
     build -L. -lmodel <<'END'
@@ -162,6 +163,14 @@ END
     prints 'k\t2\n' cat out/part-*
     exits 3 trireme run ./job.so -n 1 --executors 1 --scratch scratch --unwatched --tasks 1 -o out
     says 'libmodel.so.* has changed'
+}
+
+case_a_library_that_is_replaced_while_it_loads_is_not_taken_for_its_successor() { replaced_while_it_loads 0; }
+
+case_a_library_that_is_moved_away_while_it_loads_is_known_by_its_content() {
+    replaced_while_it_loads 'rename("libmodel.so", "old")'
+    cp old libmodel.so
+    exits 0 trireme run ./job.so -n 1 --executors 1 --unwatched --tasks 1 -o out
 }
 
 case_executors_get_every_pointer_of_the_options() {
