@@ -286,6 +286,9 @@ static void say_stored(const trm_stage_progress *maps, const trm_spec *spec, uin
     const char *next = "the same command does the rest";
     if (exit_code == TRM_EXIT_USAGE)
         next = "the corrected command does the rest";
+    else if (exit_code == TRM_EXIT_REFUSED)
+        next = "the same command does the rest; if the kernel or a library has changed, restore it first, or "
+               "run the command once with --adopt";
     else if (exit_code == TRM_EXIT_FAILED && maps->done == maps->total)
         next = "after a change to the kernel, run the command once with --adopt, and then as before";
     else if (exit_code == TRM_EXIT_FAILED)

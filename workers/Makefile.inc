@@ -139,6 +139,7 @@ libtrm_la_SOURCES += workers/task/shared/array_uses.c workers/task/shared/array_
 libtrm_la_SOURCES += workers/task/kernel_jobs.c workers/task/kernel_jobs.h
 libtrm_la_SOURCES += workers/task/kernel_note.c workers/task/kernel_note.h
 libtrm_la_SOURCES += workers/task/kernel_libraries.c workers/task/kernel_libraries.h
+libtrm_la_SOURCES += workers/task/loaded_code.c workers/task/loaded_code.h
 libtrm_la_SOURCES += workers/task/version_watch.c workers/task/version_watch.h
 libtrm_la_SOURCES += workers/task/stages/key_sample.c
 libtrm_la_SOURCES += workers/task/stages/map_pairs.c

@@ -38,3 +38,13 @@ bool trm_mapping_find(trm_mapping *out, pid_t pid, trm_mapping_test *test, const
     fclose(maps);
     return is_found;
 }
+
+static bool has_address(const trm_mapping *file, const void *address)
+{
+    return file->begin <= (uintptr_t)address && (uintptr_t)address < file->end;
+}
+
+bool trm_mapping_at(trm_mapping *out, const void *address)
+{
+    return trm_mapping_find(out, 0, has_address, address);
+}

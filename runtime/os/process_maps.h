@@ -19,5 +19,7 @@ typedef bool trm_mapping_test(const trm_mapping *file, const void *context);
 /* Gets the first mapping that passes the test. `pid` 0 is this process. Returns false if there is none, or if
  * the mappings cannot be read. */
 bool trm_mapping_find(trm_mapping *out, pid_t pid, trm_mapping_test *test, const void *context);
+/* The same for the mapping in which an address of this process lies. */
+bool trm_mapping_at(trm_mapping *out, const void *address);
 
 #endif

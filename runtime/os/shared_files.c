@@ -39,12 +39,12 @@ static struct timespec time_of(struct statx_timestamp time)
 }
 
 /* Old kernels and the filters of some containers refuse statx. */
-static int stat_at_server(const char *path, int flags, struct stat *about)
+static int stat_with(int at, const char *path, int flags, struct stat *about)
 {
     struct statx got;
-    if (statx(trm_own_at(path), path, flags | AT_STATX_FORCE_SYNC, STATX_BASIC_STATS, &got) != 0) {
+    if (statx(at, path, flags, STATX_BASIC_STATS, &got) != 0) {
         bool is_refused = errno == ENOSYS || errno == EPERM || errno == EINVAL;
-        return is_refused ? fstatat(trm_own_at(path), path, about, flags) : -1;
+        return is_refused ? fstatat(at, path, about, flags & ~AT_STATX_SYNC_TYPE) : -1;
     }
     *about = (struct stat){.st_dev = makedev(got.stx_dev_major, got.stx_dev_minor),
                            .st_ino = got.stx_ino,
@@ -62,7 +62,8 @@ static int stat_at_server(const char *path, int flags, struct stat *about)
 static int stat_with_retries(const char *path, bool follow, struct stat *about)
 {
     unsigned tries = 0;
-    while (stat_at_server(path, follow ? 0 : AT_SYMLINK_NOFOLLOW, about) != 0)
+    int flags = AT_STATX_FORCE_SYNC | (follow ? 0 : AT_SYMLINK_NOFOLLOW);
+    while (stat_with(trm_own_at(path), path, flags, about) != 0)
         if (!may_try_again(errno, &tries))
             return errno;
     return 0;
@@ -78,6 +79,11 @@ int trm_shared_stat_unrecorded(const char *path, bool follow, struct stat *about
 {
     trm_blocking("stat", path);
     return stat_with_retries(path, follow, about);
+}
+
+int trm_shared_stat_cached(int fd, struct stat *about)
+{
+    return stat_with(fd, "", AT_EMPTY_PATH | AT_STATX_DONT_SYNC, about) == 0 ? 0 : errno;
 }
 
 /* A file server that exports the file may hold a lease on it. The failed open has asked for it back. */

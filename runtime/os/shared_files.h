@@ -22,6 +22,9 @@
 int trm_shared_stat(const char *path, bool follow, struct stat *about);
 /* The same for a path that the job can do without: a hang does not count against --io-timeout. */
 int trm_shared_stat_unrecorded(const char *path, bool follow, struct stat *about);
+/* Asks no server. That is enough to tell whether this host can have read other bytes of the file than before.
+ */
+int trm_shared_stat_cached(int fd, struct stat *about);
 /* Opens for reading, and waits for a lease to be given up. Returns a descriptor, or -1 and sets errno. */
 int trm_shared_open(const char *path, int more_flags);
 ssize_t trm_shared_read(int fd, void *out, size_t bytes, uint64_t offset); /* as pread */

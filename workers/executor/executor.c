@@ -283,9 +283,7 @@ static trm_status judge_failure(const trm_board *board, const trm_order *order, 
 static bool needs_new_executor(const executor *self, const trm_order *order)
 {
     const trm_executor_ops *ops = self->args->ops;
-    if (!self->channel->board.was_used)
-        return false;
-    if (order->needs_new_executor)
+    if (self->channel->board.was_used && order->needs_new_executor)
         return true;
     return self->setup_status == TRM_OK && ops->needs_new_executor &&
            ops->needs_new_executor(self->job, order);

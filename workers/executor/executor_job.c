@@ -14,6 +14,7 @@
 #include "workers/task/cases.h"
 #include "workers/task/files/full_scratch.h"
 #include "workers/task/kernel_jobs.h"
+#include "workers/task/loaded_code.h"
 #include "workers/task/task_watch.h"
 #include "workers/task/version_watch.h"
 
@@ -225,7 +226,10 @@ static trm_status job_run(void *job, const trm_order *order, trm_report *report,
 
 static bool needs_new_executor(void *job, const trm_order *order)
 {
-    return trm_case_needs_new_executor(&((executor_job *)job)->env, order);
+    trm_executor_env *env = &((executor_job *)job)->env;
+    if (trm_loaded_code_find_overwritten())
+        return true;
+    return env->board->was_used && trm_case_needs_new_executor(env, order);
 }
 
 const trm_executor_ops *trm_executor_job_ops(void)

@@ -10,6 +10,7 @@
 #include "runtime/os/file_calls.h"
 #include "runtime/os/process_maps.h"
 #include "runtime/os/shared_files.h"
+#include "workers/task/loaded_code.h"
 
 #include <dlfcn.h>
 #include <fcntl.h>
@@ -130,10 +131,10 @@ static bool is_loaded_note(const struct dl_phdr_info *object, const ElfW(Phdr) *
     return false;
 }
 
-static bool is_of_system(const struct dl_phdr_info *object)
+static bool is_of_system(const char *path)
 {
     for (size_t i = 0; i < sizeof system_directories / sizeof system_directories[0]; i++)
-        if (strncmp(object->dlpi_name, system_directories[i], strlen(system_directories[i])) == 0)
+        if (strncmp(path, system_directories[i], strlen(system_directories[i])) == 0)
             return true;
     return false;
 }
@@ -156,7 +157,7 @@ static int describe(struct dl_phdr_info *object, size_t bytes, void *context)
         if (strcmp(self->object[i]->l_name, object->dlpi_name) != 0)
             continue;
         trm_library library = {.build_crc = build_crc_of(object)};
-        library.version = is_of_system(object) ? TRM_LIBRARY_OF_SYSTEM : library.build_crc;
+        library.version = is_of_system(object->dlpi_name) ? TRM_LIBRARY_OF_SYSTEM : library.build_crc;
         snprintf(library.path, sizeof library.path, "%s", object->dlpi_name);
         TRM_PUSH(self->list, library);
     }
@@ -196,11 +197,6 @@ static void unlock_list(int *fd)
     *fd = -1;
 }
 
-static bool has_address(const trm_mapping *file, const void *address)
-{
-    return file->begin <= (uintptr_t)address && (uintptr_t)address < file->end;
-}
-
 /* `known`: the list of the rank's first executor, or NULL. */
 static void read_version(trm_library *library, const char *path, const trm_library *known, size_t known_count)
 {
@@ -237,11 +233,11 @@ static void find_version(trm_library *library, const trm_library *known, size_t 
 {
     trm_mapping before, after;
     const struct link_map *object = find_loaded(library->path);
-    if (!object || !trm_mapping_find(&before, 0, has_address, object->l_ld))
+    if (!object || !trm_mapping_at(&before, object->l_ld))
         return;
     if (!before.is_removed)
         read_version(library, before.path, known, known_count);
-    bool is_mapped = trm_mapping_find(&after, 0, has_address, object->l_ld);
+    bool is_mapped = trm_mapping_at(&after, object->l_ld);
     if (!is_mapped || after.is_removed || strcmp(before.path, after.path) != 0)
         recall_version(library, before.inode, known, known_count);
 }
@@ -270,6 +266,8 @@ void trm_kernel_libraries_list(trm_libraries *out, void *handle, const char *run
         add_those_of_kernel(&self, handle);
     else
         add_those_of_program(&self);
+    for (unsigned i = handle ? 0 : self.first_listed; i < self.count; i++) /* Linux guards a program's file */
+        trm_loaded_code_note(self.object[i], is_of_system(self.object[i]->l_name));
     dl_iterate_phdr(describe, &self);
     if (needs_files(out))
         read_versions(out, run_store, &lock);

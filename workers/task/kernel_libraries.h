@@ -10,7 +10,7 @@
 /* Fills the empty `out` with the loaded libraries, and writes those to
  * `run_store` unless a list is there. `handle`: of the kernel that was just loaded, or NULL for a standalone
  * program. Leaves out Trireme's library and those that it links. A failure is only a warning. The caller
- * closes `out`. */
+ * closes `out`. Call it once: it also notes them, and the kernel, for loaded_code.h. */
 void trm_kernel_libraries_list(trm_libraries *out, void *handle, const char *run_store);
 
 #endif

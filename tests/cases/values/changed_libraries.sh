@@ -65,6 +65,64 @@ case_a_resumed_job_stops_only_if_work_was_saved() {
     prints 'changed-library\n' jq -r '.warnings[].name' out/_SUCCESS
 }
 
+# The second of three cases runs the file `act`. Without relocations, the libraries do not crash when they are overwritten.
+build_overwritten() {
+    for factor in 3 2; do
+        echo "int set; __attribute__((constructor)) static void start(void) { set = 1; } int factor(void) { return $factor; }" |
+            ${CC:-cc} -shared -fPIC -O2 -nostartfiles -Wl,-Bsymbolic -x c - -o libmodel.so
+        cp -p libmodel.so "model$factor"
+    done
+    export LD_LIBRARY_PATH="$PWD${LD_LIBRARY_PATH:+:$LD_LIBRARY_PATH}"
+    ${CC:-cc} -shared -fPIC -Wl,-z,now -I"$srcdir/jobs" -include trireme.h -include stdlib.h -x c - -o job.so -L. -lmodel <<'END'
+extern int set;
+int factor(void);
+static int map(trm_task *task, const trm_record *line)
+{
+    if (line->data[0] == 'b' && system("[ ! -e act ] || { mv act acts && sh acts; }"))
+        return 1;
+    trm_emitf(task, line->data, 1, "%d", set * factor());
+    return 0;
+}
+TRM_JOB(job, .in = {{.map = map, .task_records = 1}});
+END
+    printf 'a\nb\nc\n' >in
+}
+
+# Unwatched, because the watcher would object to the case's own writes.
+cases() { trireme run ./job.so in --unwatched -n 1 --executors 1 -o out "$@"; }
+
+case_a_library_that_is_overwritten_with_itself_changes_no_result() {
+    for process in '' --same-process; do
+        build_overwritten
+        echo 'cp -p model2 libmodel.so' >act
+        exits 0 cases --overwrite $process
+        says "libmodel.so' was written to while it was loaded"
+        prints 'a\t2\nb\t2\nc\t2\n' parts out
+    done
+}
+
+case_a_library_that_is_overwritten_with_another_is_never_mixed_in() {
+    for act in 'cp model3 libmodel.so' 'dd if=model3 of=libmodel.so conv=notrunc status=none'; do
+        rm -rf out
+        build_overwritten
+        echo "$act" >act
+        exits 3 cases
+        says "libmodel.so' has changed"
+        cp model2 libmodel.so
+        exits 0 cases
+        prints 'a\t2\nb\t2\nc\t2\n' parts out
+    done
+}
+
+case_a_kernel_that_is_overwritten_is_taken_from_its_copy() {
+    build_overwritten
+    sed 's/%d/%c/' job.so >second.so
+    echo 'dd if=second.so of=job.so conv=notrunc status=none' >act
+    exits 0 cases
+    says "job.so' was written to while it was loaded"
+    prints 'a\t2\nb\t2\nc\t2\n' parts out
+}
+
 # other_build LIBRARY: copies it here, with another build ID.
 other_build() {
     objcopy -O binary -j .note.gnu.build-id "$1" note

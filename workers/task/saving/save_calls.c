@@ -8,6 +8,7 @@
 #include "runtime/base/clock.h"
 #include "runtime/base/crc32c.h"
 #include "workers/task/files/private_files.h"
+#include "workers/task/loaded_code.h"
 #include "workers/task/reuse/reuser.h"
 #include "workers/task/tables/input_table.h"
 #include "workers/task/task_watch.h"
@@ -259,6 +260,8 @@ static void save(trm_attempt *self, const void *state, size_t len)
     if (!self->saving.file.state_dir) /* it is a check */
         return;
     if (self->saving.file.name && !trm_attempt_may_store_state(self))
+        return;
+    if (trm_loaded_code_find_overwritten()) /* the attempt will fail */
         return;
     trm_status status = store_files(self, &why);
     trm_writer_reset(&self->saving.new_uses);

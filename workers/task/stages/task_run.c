@@ -4,6 +4,7 @@
 #include "workers/task/cases.h"
 #include "workers/task/files/full_scratch.h"
 #include "workers/task/files/private_files.h"
+#include "workers/task/loaded_code.h"
 #include "workers/task/reuse/replay.h"
 #include "workers/task/reuse/reuser.h"
 #include "workers/task/task_process.h"
@@ -90,9 +91,19 @@ static trm_status run_here(trm_executor_env *env, const trm_order *order, trm_re
 static trm_status run_somewhere(trm_executor_env *env, const trm_order *order, trm_report *report,
                                 trm_err *err)
 {
+    trm_status status;
     if (runs_in_fork(env, order))
-        return trm_task_process_run(env, order, run_seeded, trm_program_has_new_process(env), report, err);
-    return run_here(env, order, report, err);
+        status = trm_task_process_run(env, order, run_seeded, trm_program_has_new_process(env), report, err);
+    else
+        status = run_here(env, order, report, err);
+    const char *overwritten = trm_loaded_code_find_overwritten();
+    if (!overwritten)
+        return status;
+    __atomic_store_n(&env->board->record, 0, __ATOMIC_RELAXED); /* no record is to blame */
+    return trm_err_set(
+        err, TRM_EKERNEL,
+        "'%.400s' was written to while it was loaded: replace it with mv or install, not with cp",
+        overwritten);
 }
 
 static trm_status compute(trm_executor_env *env, const trm_order *order, trm_report *report, trm_err *err)
