@@ -37,14 +37,27 @@ TRM_API __attribute__((no_sanitize("address", "thread", "undefined"))) char *get
 }
 
 /* The C library takes the locale "" from the environment by a getenv of its own. */
+static void note_locale(const char *locale)
+{
+    for (const char *name = TRM_LOCALE_VARIABLES; *name && locale && !*locale; name += strlen(name) + 1)
+        if (trm_private_variable_asked)
+            trm_private_variable_asked(name);
+}
+
 TRM_API char *setlocale(int category, const char *locale)
 {
     char *(*next)(int, const char *);
     *(void **)&next = dlsym(RTLD_NEXT, "setlocale");
-    for (const char *name = TRM_LOCALE_VARIABLES; *name && locale && !*locale; name += strlen(name) + 1)
-        if (trm_private_variable_asked)
-            trm_private_variable_asked(name);
+    note_locale(locale);
     return next(category, locale);
+}
+
+TRM_API locale_t newlocale(int categories, const char *locale, locale_t base)
+{
+    locale_t (*next)(int, const char *, locale_t);
+    *(void **)&next = dlsym(RTLD_NEXT, "newlocale");
+    note_locale(locale);
+    return next(categories, locale, base);
 }
 
 /* Weak, because a build with -pg brings its own. */

@@ -25,18 +25,19 @@ bool trm_is_log_name(const char *name)
     return fnmatch("*.@(out|err|log)", name, FNM_PATHNAME | FNM_EXTMATCH) == 0;
 }
 
-static bool is_passing(const char *last)
+static bool matches(const char *pattern, const char *last)
 {
-    static const char *const patterns[] = {".*",
-                                           "*~",
-                                           "@(slurm|flux)-*.out",
-                                           "*.[oe]+([0-9])?([.-]+([0-9]))", /* of PBS and Grid Engine */
-                                           "core.+([0-9])",
-                                           (TRM_SCRATCH_PREFIX "+([[:alnum:]])")};
-    for (size_t i = 0; i < sizeof patterns / sizeof patterns[0]; i++)
-        if (fnmatch(patterns[i], last, FNM_EXTMATCH) == 0)
-            return true;
-    return false;
+    return fnmatch(pattern, last, FNM_EXTMATCH) == 0;
+}
+
+static bool is_passing(const directory *self, const char *last)
+{
+    if (matches("@(.*|*~|" TRM_SCRATCH_PREFIX "+([[:alnum:]]))", last))
+        return true;
+    if (self->name)
+        return false;
+    return matches("@(slurm|flux)-*.out", last) || matches("core.+([0-9])", last) ||
+           matches("*.[oe]+([0-9])?([.-]+([0-9]))", last); /* of PBS and Grid Engine */
 }
 
 static trm_status add_name(const char *last, void *context)
@@ -44,7 +45,8 @@ static trm_status add_name(const char *last, void *context)
     directory *self = context;
     char room[PATH_BYTES], path[PATH_BYTES];
     const char *name = self->name ? trm_fs_path(room, "%s/%s", self->name, last) : last;
-    if (is_passing(last) || trm_use_is_never_data(self->world, trm_fs_path(path, "%s/%s", self->path, last)))
+    if (is_passing(self, last) ||
+        trm_use_is_never_data(self->world, trm_fs_path(path, "%s/%s", self->path, last)))
         return TRM_OK;
     if (!trm_use_is_exempt(self->world, &(trm_use){.name = name}))
         trm_put_bytes(&self->names, name, strlen(name) + 1);
@@ -103,15 +105,21 @@ void trm_listing_note_removal(const trm_use_world *world, const char *name, trm_
     trm_writer_close(&dir.names);
 }
 
-bool trm_listing_has_only_shrunk(const trm_use_world *world, const char *name)
+static bool is_ignored_log(const trm_use *use, const char *name)
+{
+    return trm_is_log_name(name) && use->stamp != TRM_LISTING_WITH_LOGS;
+}
+
+bool trm_listing_has_only_shrunk(const trm_use_world *world, const trm_use *use)
 {
     directory dir;
+    const char *name = trm_use_file_name(use->name);
     if (!trm_created_names_have(world->created, trm_key_of_removal(name)))
         return false;
     bool has_only_shrunk = read_names(&dir, world, name);
     for (const char *at = NULL; (at = next_name(&dir, at));)
         has_only_shrunk &=
-            trm_is_log_name(at) || trm_created_names_have(world->created, trm_key_of_presence(at));
+            is_ignored_log(use, at) || trm_created_names_have(world->created, trm_key_of_presence(at));
     trm_writer_close(&dir.names);
     return has_only_shrunk;
 }
@@ -125,7 +133,7 @@ void trm_listing_find_newest(char *out, size_t room, const trm_use_world *world,
     out[0] = 0;
     read_names(&dir, world, trm_use_file_name(use->name));
     for (const char *at = NULL; (at = next_name(&dir, at));) {
-        if (trm_is_log_name(at) && use->stamp != TRM_LISTING_WITH_LOGS)
+        if (is_ignored_log(use, at))
             continue;
         if (trm_shared_stat(trm_fs_path(path, "%s/%s", dir.path, basename(at)), false, &about) != 0)
             continue;

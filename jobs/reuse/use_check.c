@@ -9,8 +9,9 @@
 
 #include <stdio.h>
 
-#define SEVERAL UINT64_MAX /* in `written` and `writers` */
-#define ANY_WRITING UINT64_MAX
+#define SEVERAL UINT64_MAX  /* in `written` and `writers` */
+#define WRITINGS UINT64_MAX /* these two count in `writers` */
+#define MISSES (UINT64_MAX - 1)
 #define CHANGES_SHOWN_MAX 3u
 
 static void note_progress(const trm_use_check *self)
@@ -44,6 +45,22 @@ static void note_once(trm_use_check *self, trm_int_map *map, uint64_t key, uint6
     self->lacks_memory |= !trm_int_map_put(map, key, !known || known == value ? value : SEVERAL);
 }
 
+static uint64_t count_of(const trm_use_check *self, const trm_checked_use *known, uint64_t what)
+{
+    return trm_int_map_get(&self->writers, key_of_writing(&known->use, known->stage, what));
+}
+
+static void count_one(trm_use_check *self, const trm_checked_use *known, uint64_t what)
+{
+    uint64_t key = key_of_writing(&known->use, known->stage, what);
+    self->lacks_memory |= !trm_int_map_put(&self->writers, key, count_of(self, known, what) + 1);
+}
+
+static bool has_made_missed_file(const trm_use *use)
+{
+    return use->kind == TRM_USE_UPDATED && !use->value;
+}
+
 static void note_write(trm_use_check *self, const trm_checked_use *known, const trm_use_list *about,
                        uint64_t task)
 {
@@ -52,7 +69,7 @@ static void note_write(trm_use_check *self, const trm_checked_use *known, const 
     note_once(self, &self->written, key_of_file(use), about->stage + 1ull);
     if (!about->began_us || trm_use_is_exempt(&self->world, use))
         return;
-    note_once(self, &self->writers, key_of_writing(use, about->stage, ANY_WRITING), task);
+    count_one(self, known, WRITINGS);
     if (use->stamp)
         note_once(self, &self->writers, key_of_writing(use, about->stage, use->stamp >> 32), task);
     TRM_PUSH(&self->writings, (trm_file_writing){.file = key_of_writing(use, about->stage, use->value),
@@ -86,6 +103,8 @@ static void add_use(trm_use_check *self, const trm_use *use, const trm_use_list 
     TRM_PUSH(&self->members, number - 1);
     if (trm_use_is_write(use->kind))
         note_write(self, known, about, task);
+    else if (about->began_us && has_made_missed_file(use))
+        count_one(self, known, MISSES);
 }
 
 static trm_checked_list *parent_of(const trm_use_check *self, const trm_checked_list *list)
@@ -250,7 +269,7 @@ static bool is_of_tasks(const trm_use_check *self, const trm_checked_use *known)
     char path[TRM_FS_PATH_BYTES_MAX];
     struct stat about;
     const char *name = trm_use_file_name(known->use.name);
-    if (trm_int_map_get(&self->writers, key_of_writing(&known->use, known->stage, ANY_WRITING)) == SEVERAL)
+    if (count_of(self, known, WRITINGS) > count_of(self, known, MISSES)) /* it is a log, and no default */
         return true;
     name = name[0] == '/' ? name : trm_fs_path(path, "%s/%s", self->world.launch_dir, name);
     if (trm_shared_stat(name, true, &about) != 0)
@@ -265,7 +284,7 @@ static bool is_left_out(const trm_use_check *self, const trm_checked_use *known)
     uint64_t stage = trm_int_map_get(&self->written, key_of_file(use));
     if (use->kind >= TRM_USE_TAKEN || trm_use_is_exempt(&self->world, use))
         return true;
-    if (use->kind == TRM_USE_UPDATED && !use->value && (self->is_running || is_of_tasks(self, known)))
+    if (has_made_missed_file(use) && (self->is_running || is_of_tasks(self, known)))
         return true;
     switch (use->kind) {
     case TRM_USE_READ:
@@ -294,7 +313,7 @@ static bool is_as_it_was(trm_use_check *self, const trm_use *use)
                                                 : trm_fs_path(path, "%s/%s", self->world.launch_dir, name));
     if (trm_use_holds(use, &self->world))
         return true;
-    return use->kind == TRM_USE_LISTED && trm_listing_has_only_shrunk(&self->world, name);
+    return use->kind == TRM_USE_LISTED && trm_listing_has_only_shrunk(&self->world, use);
 }
 
 static trm_use_verdict judge_use(trm_use_check *self, trm_checked_use *known)
@@ -315,7 +334,8 @@ static trm_use_verdict judge_own_uses(trm_use_check *self, const trm_checked_lis
         return TRM_USES_CONFLICT;
     for (uint32_t i = 0; i < list->count; i++) {
         trm_use_verdict one = judge_use(self, member_of(self, list, i));
-        worst = one > worst ? one : worst;
+        if (one > worst)
+            worst = one;
     }
     return worst;
 }
@@ -333,7 +353,8 @@ trm_use_verdict trm_use_check_judge(trm_use_check *self, uint32_t number)
     while (chain.count) {
         list = chain.at[--chain.count];
         trm_use_verdict own = judge_own_uses(self, list);
-        worst = own > worst ? own : worst;
+        if (own > worst)
+            worst = own;
         list->verdict = worst;
     }
     TRM_VEC_CLOSE(&chain);

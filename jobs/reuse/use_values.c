@@ -224,6 +224,8 @@ static uint64_t value_under(const trm_use *self, const char *name, const trm_use
 /* Whoever cleans up a task's restart files has changed no input. */
 static bool accepts(const trm_use *self, uint64_t value)
 {
+    if (self->kind == TRM_USE_LISTED && self->stamp == TRM_LISTING_OF_OWN && !value)
+        return true;
     return value == self->value || (self->kind == TRM_USE_UPDATED && (!value || value == self->stamp));
 }
 

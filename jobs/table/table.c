@@ -401,11 +401,13 @@ static trm_status commit_apply(trm_table *self, trm_table_job *job, const trm_co
     if (job->stages.at[stage].partitions &&
         !trm_partition_sets_put(&job->partitions, &job->stages, stage, commit->task, commit->partitions))
         return TRM_ENOMEM;
-    if (changes_kept_files(job, commit) && !trm_table_keep(job, commit, self->epoch))
+    bool replaces_files = changes_kept_files(job, commit) &&
+                          (commit->kept_len || trm_int_map_get(&job->kept, commit->task + 1ull));
+    if (replaces_files && !trm_table_keep(job, commit, self->epoch))
         return TRM_ENOMEM;
-    if (commit->kept_len && commit->output[0].checksum && changes_kept_files(job, commit))
-        trm_table_uncount(job, stage,
-                          commit->task); /* its totals go with its files, even if the pairs are equal */
+    if (replaces_files &&
+        commit->output[0].checksum) /* totals go with the files, even if the pairs are equal */
+        trm_table_uncount(job, stage, commit->task);
     if (!trm_table_note_version(job, stage, commit))
         return TRM_ENOMEM;
     task = &job->task[commit->task];

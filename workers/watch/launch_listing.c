@@ -60,6 +60,13 @@ static bool goes_on_as_import(const trm_path_access *access)
     return name[0] && (strstr(name, "/lib/python") || (more_dirs && strstr(more_dirs, name + 1)));
 }
 
+static void seek_module(const char *name, size_t len, const char *ending)
+{
+    trm_path_access module = {.how = TRM_ACCESS_SEEK, .is_relative = true};
+    trm_fs_path(module.path, "%s/%.*s%s", trm_watcher.of.world->launch_dir, (int)len, name, ending);
+    trm_use_log_note(&module);
+}
+
 /* Python takes a module for missing from its listing alone. */
 static void seek_imports(const char *path)
 {
@@ -78,11 +85,9 @@ static void seek_imports(const char *path)
         if (!is_from && strncmp(at, "import ", strlen("import ")) != 0)
             continue;
         for (at += strcspn(at, " "); *at == ' ' || (*at == ',' && !is_from); at += strcspn(at, ",\n:;")) {
-            trm_path_access module = {.how = TRM_ACCESS_SEEK, .is_relative = true};
             at += strspn(at, ", ");
-            trm_fs_path(module.path, "%s/%.*s.py", trm_watcher.of.world->launch_dir,
-                        (int)strspn(at, word_characters), at);
-            trm_use_log_note(&module);
+            seek_module(at, strspn(at, word_characters), ".py");
+            seek_module(at, strspn(at, word_characters), "/__init__.py");
         }
     }
     free(bytes);

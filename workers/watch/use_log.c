@@ -29,6 +29,7 @@ typedef struct file {
     uint64_t listing;       /* with is_listed */
     uint64_t stepped_bytes; /* that it has written through descriptors for reading and writing */
     bool is_input, is_listed, is_followed;
+    bool would_list; /* it was missing when the attempt opened it as a directory */
     bool is_written;
     bool is_created; /* its name was new */
     bool is_own;     /* its bytes are all the attempt's */
@@ -191,6 +192,11 @@ static bool has_read_old_bytes(const file *self)
     return self->is_input && self->before.kind == TRM_USE_READ;
 }
 
+static bool has_missed_it(const file *self)
+{
+    return self->is_input && self->before.kind == TRM_USE_SOUGHT && !self->before.value;
+}
+
 static void check_company(file *self)
 {
     if (self->is_read_back && trm_write_mark_has_company(&self->mark))
@@ -292,9 +298,10 @@ static void note_interpreter(const file *self)
 
 static void note_listing(file *self)
 {
-    if (self->is_listed || self->is_own || is_in_own_dir(self))
+    if (self->is_listed || (!self->is_own && is_in_own_dir(self)))
         return;
-    self->listing = trm_listing_take(trm_watcher.of.world, self->name).value;
+    if (!self->is_own) /* describe_own_listing takes that */
+        self->listing = trm_listing_take(trm_watcher.of.world, self->name).value;
     self->is_listed = true;
 }
 
@@ -389,10 +396,12 @@ static void note_private(file *self, const trm_path_access *access)
 {
     bool replaces =
         access->how == TRM_ACCESS_REPLACE || access->how == TRM_ACCESS_MAKE_DIR || access->flags & O_TRUNC;
+    bool has_missed = has_missed_it(self);
     if (!replaces)
         note_read(self, true);
     self->is_copy_updated = true;
-    self->is_input = has_read_old_bytes(self) || (self->is_input && !replaces && !(access->flags & O_CREAT));
+    bool needs_name = self->is_input && !replaces && !(access->flags & O_CREAT);
+    self->is_input = has_read_old_bytes(self) || has_missed || needs_name;
 }
 
 void trm_use_log_note(const trm_path_access *access)
@@ -443,6 +452,7 @@ void trm_use_log_note(const trm_path_access *access)
         note_link(self);
         break;
     }
+    self->would_list |= (access->flags & (O_DIRECTORY | O_PATH)) == O_DIRECTORY && has_missed_it(self);
 }
 
 /* ---- Stepping ---- */
@@ -524,6 +534,15 @@ static uint64_t machine_of(const file *self)
     return trm_watcher_key(host);
 }
 
+/* The user may later put files into a directory that the attempt has made. */
+static void describe_own_listing(file *self, trm_writer *out)
+{
+    if (trm_watched_path_is_temporary(real_of(self)))
+        return;
+    uint64_t value = trm_listing_take(trm_watcher.of.world, self->name).value;
+    trm_use_encode(&(trm_use){TRM_USE_LISTED, value, TRM_LISTING_OF_OWN, self->name}, out);
+}
+
 /* A task that goes on from a state finds its files as it has left them later, so they are no inputs of that.
  */
 static void describe_written(file *self, trm_writer *out, bool ends)
@@ -536,11 +555,12 @@ static void describe_written(file *self, trm_writer *out, bool ends)
         trm_board_set_place(trm_watcher.shared->company, trm_use_file_name(self->name));
     if (has_read_old_bytes(self))
         trm_use_encode(&(trm_use){TRM_USE_TAKEN, 0, self->before.stamp, self->name}, out);
-    bool has_missed_it = self->is_input && self->before.kind == TRM_USE_SOUGHT && !self->before.value;
-    if (ends && (has_read_old_bytes(self) || (has_missed_it && is_there && S_ISREG(about.st_mode))))
+    if (ends && (has_read_old_bytes(self) || (has_missed_it(self) && is_there && S_ISREG(about.st_mode))))
         trm_use_encode(
             &(trm_use){TRM_USE_UPDATED, self->before.value, look_now(self, TRM_USE_READ).value, self->name},
             out);
+    if (ends && is_there && S_ISDIR(about.st_mode) && (self->is_listed || self->would_list))
+        describe_own_listing(self, out);
     if (ends && !is_there && !self->is_created && !trm_watched_path_is_temporary(self->path))
         trm_leftovers_note_removal(listed_name_of((char[PATH_BYTES]){""}, self));
     self->is_unique &= !is_there;

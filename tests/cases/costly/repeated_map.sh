@@ -138,8 +138,9 @@ case_an_equal_repeat_keeps_its_readers() {
     [ ! -e repeated ] || wrong 'a finished reduce has run again'
 }
 
-case_totals_follow_the_kept_files_of_a_repeat_with_equal_pairs() {
-    cat "$work/bins.h" - <<'END' | compile_kernel keeps
+# repeat_with_kept_files CONDITION: under which a version keeps its file.
+repeat_with_kept_files() {
+    { cat "$work/bins.h" && echo "#define KEEPS_FILE ($1)" && cat; } <<'END' | compile_kernel keeps
 static int keep(trm_task *task)
 {
     char name[32];
@@ -149,7 +150,8 @@ static int keep(trm_task *task)
     fprintf(file, "%d\n", version);
     fclose(file);
     trm_add(task, 2, version);
-    trm_keep_file(task, name, name);
+    if (KEEPS_FILE)
+        trm_keep_file(task, name, name);
     return 0;
 }
 TRM_JOB(keeps, .key = "u", .in = {{.input = TRM_NONE, .map = draw, .value = "u", .cleanup = keep}},
@@ -158,8 +160,17 @@ END
     interrupt ./keeps.so -p second=1
     exits 0 $command
     has_samples 4000 'drawn binned'
-    [ "$(cat out/_files/version* | xargs)" = '2 2 2 2' ] || wrong 'the kept files are not those of the repeats'
     grep -q '"versions": *8[,}]' out/_SUCCESS || wrong "the total is of other attempts: $(cat out/_SUCCESS)"
+}
+
+case_totals_follow_the_kept_files_of_a_repeat_with_equal_pairs() {
+    repeat_with_kept_files true
+    [ "$(cat out/_files/version* | xargs)" = '2 2 2 2' ] || wrong 'the kept files are not those of the repeats'
+}
+
+case_totals_follow_a_repeat_that_keeps_no_file() {
+    repeat_with_kept_files 'version == 1'
+    [ ! -e out/_files/version0 ] || wrong 'a file of the first attempt is kept'
 }
 
 case_a_change_passes_through_a_data_set() {

@@ -68,6 +68,28 @@ case_a_file_that_a_task_has_missed_and_made_counts_once_it_is_edited() {
     result_is 'a 300 b 500 c 300'
 }
 
+case_a_default_that_a_case_has_made_in_private_yields_to_the_users() {
+    echo a >in
+    map='cat setting 2>/dev/null || { echo 1 >setting; echo 1; }'
+    exits 0 commands --private-dir --map "$map"
+    echo 2 >setting
+    exits 3 commands --private-dir --map "$map"
+    says "'setting' has changed"
+}
+
+# Both cases miss the file before either makes it.
+case_a_default_that_two_cases_have_made_counts_once_it_is_edited() {
+    printf 'a\nb\n' >in
+    mkfifo meet
+    map='read -r f; [ -e setting ] || { if [ $f = a ]; then echo >meet; else read -r none <meet; fi; echo 1 >setting; }'
+    exits 0 commands --map "$map"
+    exits 0 commands --map "$map"
+    never_says 'has changed'
+    echo 2 >setting
+    exits 3 commands --map "$map"
+    says "'setting' has changed"
+}
+
 case_a_file_that_a_task_has_waited_for_has_not_changed() {
     echo a >in
     mkfifo asked made
@@ -133,10 +155,13 @@ case_a_program_depends_on_the_locale_and_a_kernel_on_the_time_zone() {
     export TZ=CET-1
     exits 3 job
     says '\$TZ has changed'
-    kernel 'say("%s", setlocale(LC_ALL, ""));' "$cases_of" '#include <locale.h>'
-    exits 0 job --overwrite
-    export LC_ALL=C.UTF-8
-    exits 3 job
+    for call in 'setlocale(LC_ALL, "")' 'newlocale(LC_ALL_MASK, "", 0)'; do
+        kernel "say(\"%d\", !$call);" "$cases_of" '#include <locale.h>'
+        export LC_ALL=C
+        exits 0 job --overwrite
+        export LC_ALL=C.UTF-8
+        exits 3 job
+    done
 }
 
 case_no_result_returns_whose_file_a_later_attempt_has_replaced() {

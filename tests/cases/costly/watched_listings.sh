@@ -56,6 +56,29 @@ case_a_directory_that_the_job_writes_to_counts_by_the_other_names() {
     done
 }
 
+case_a_directory_that_a_case_has_made_counts_by_the_users_names() {
+    echo a >in
+    for map in 'mkdir -p made; touch made/own.dat; echo made/*.dat' 'echo made/*.dat; mkdir -p made'; do
+        rm -rf made
+        exits 0 commands --map "$map" --overwrite
+        is_done commands --map "$map"
+        touch made/new.dat
+        exits 3 commands --map "$map"
+        rm -r made
+        is_done commands --map "$map"
+    done
+}
+
+case_data_elsewhere_may_be_named_like_the_log_of_a_batch_job() {
+    echo a >in
+    mkdir data
+    for name in gas.o3 flux-300K.out core.1; do
+        exits 0 commands --map 'echo data/*' --overwrite
+        touch data/$name
+        exits 3 commands --map 'echo data/*'
+    done
+}
+
 case_what_a_failed_attempt_has_left_is_no_new_file() {
     printf 'a\nb\n' >in
     mkdir data && echo 1 >data/one.dat
@@ -75,6 +98,14 @@ case_a_task_may_remove_what_was_there_before() {
     touch a.other
     exits 3 commands --map "$map"
     is_done commands --map "$map" --unwatched=a.other
+}
+
+case_a_removal_hides_no_new_log_from_its_reader() {
+    echo a >in
+    touch one.out old
+    exits 0 commands --map 'rm -f old; cat *.out'
+    touch two.out
+    exits 3 commands --map 'rm -f old; cat *.out'
 }
 
 case_what_a_replaced_job_has_made_is_the_users() {
@@ -103,6 +134,9 @@ case_pythons_search_for_modules_is_no_glob() {
     touch own.py
     exits 3 commands --map "$python plain.py"
     says "'own.py' has changed"
+    rm own.py
+    mkdir own && touch own/__init__.py
+    exits 3 commands --map "$python plain.py"
     for pattern in '*.dat' '*/e.dat'; do
         echo "import pathlib; print(*(one.read_text() for one in pathlib.Path.cwd().glob('$pattern')))" >globs.py
         exits 0 commands --map "$python globs.py" --overwrite
