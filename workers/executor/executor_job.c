@@ -227,7 +227,7 @@ static trm_status job_run(void *job, const trm_order *order, trm_report *report,
 static bool needs_new_executor(void *job, const trm_order *order)
 {
     trm_executor_env *env = &((executor_job *)job)->env;
-    if (trm_loaded_code_find_overwritten())
+    if (!env->is_bundled && trm_loaded_code_check(NULL) != TRM_OK)
         return true;
     return env->board->was_used && trm_case_needs_new_executor(env, order);
 }

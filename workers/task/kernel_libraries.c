@@ -267,7 +267,8 @@ void trm_kernel_libraries_list(trm_libraries *out, void *handle, const char *run
     else
         add_those_of_program(&self);
     for (unsigned i = handle ? 0 : self.first_listed; i < self.count; i++) /* Linux guards a program's file */
-        trm_loaded_code_note(self.object[i], is_of_system(self.object[i]->l_name));
+        if (!is_of_system(self.object[i]->l_name))
+            trm_loaded_code_note(self.object[i]);
     dl_iterate_phdr(describe, &self);
     if (needs_files(out))
         read_versions(out, run_store, &lock);

@@ -12,76 +12,98 @@
 #include <stdlib.h>
 #include <string.h>
 
-typedef struct loaded {
-    ElfW(Addr) base;
+typedef struct noted {
     char *name;
-    /* Truncating a file discards what the loader has relocated, even if `cp -p` then restores the stamp. */
-    const volatile ElfW(Addr) * relocated;
-    ElfW(Addr) value;
-    /* A write by another host, or without truncation, shows only in the stamp. */
-    int fd; /* -1: the stamp is not looked at */
+    int fd;
     trm_file_stamp stamp;
-} loaded;
+} noted;
 
-static TRM_VEC(loaded) files;
+static TRM_VEC(noted) files;
+static unsigned long long loads_checked;
 
-/* Returns a descriptor of the very file that is loaded, or -1. */
-static int open_loaded(const struct link_map *object)
+/* ---- Stamps ---- */
+
+void trm_loaded_code_note(const struct link_map *object)
 {
-    trm_mapping file;
-    if (!trm_mapping_at(&file, object->l_ld) || file.is_removed)
-        return -1;
-    return trm_shared_open(file.path, O_PATH);
-}
-
-void trm_loaded_code_note(const struct link_map *object, bool is_of_system)
-{
+    trm_mapping mapping;
     struct stat about = {0};
-    const ElfW(Dyn) *entry = object->l_ld;
-    while (entry->d_tag != DT_NULL && entry->d_tag != DT_STRTAB)
-        entry++;
-    loaded file = {.base = object->l_addr,
-                   .name = strdup(object->l_name),
-                   .relocated = &entry->d_un.d_ptr,
-                   .value = entry->d_un.d_ptr,
-                   .fd = is_of_system ? -1 : open_loaded(object)};
-    if (file.fd >= 0)
-        trm_shared_stat_cached(file.fd, &about);
+    if (!trm_mapping_at(&mapping, object->l_ld) || mapping.is_removed)
+        return;
+    noted file = {.fd = trm_shared_open(mapping.path, O_PATH)};
+    if (file.fd < 0)
+        return;
+    trm_shared_stat_cached(file.fd, &about);
     file.stamp = trm_file_stamp_of(&about);
+    file.name = strdup(object->l_name);
     if (!file.name || !TRM_PUSH(&files, file))
         abort(); /* as after any failed allocation */
 }
 
 /* The user's code may have closed the descriptor, and opened another file with its number. */
-static bool is_overwritten(const loaded *file)
+static bool has_new_stamp(const noted *file)
 {
     struct stat about;
-    if (*file->relocated != file->value)
-        return true;
-    if (file->fd < 0 || trm_shared_stat_cached(file->fd, &about) != 0)
+    if (trm_shared_stat_cached(file->fd, &about) != 0)
         return false;
     trm_file_stamp now = trm_file_stamp_of(&about);
     return now.inode == file->stamp.inode && !trm_file_stamps_agree(now, file->stamp);
 }
 
-/* Going by the loader's list leaves out what the user's code has unloaded. */
-static int look_at(struct dl_phdr_info *object, size_t bytes, void *found)
+/* ---- Truncation ---- */
+
+/* On these processors, glibc adds the library's address to the entries of a writable dynamic section.
+ * Truncating the file undoes that, even if `cp -p` then restores the stamp. */
+static bool has_lost_relocation(const struct dl_phdr_info *object, const ElfW(Phdr) * segment)
 {
-    TRM_FOR_EACH (file, &files) {
-        if (file->base != object->dlpi_addr || strcmp(file->name, object->dlpi_name) != 0)
-            continue;
-        if (!is_overwritten(file))
-            return 0;
-        *(const char **)found = file->name;
-        return 1;
+#if defined(__GLIBC__) && (defined(__x86_64__) || defined(__aarch64__) || defined(__powerpc64__))
+    if (segment->p_type != PT_DYNAMIC || !(segment->p_flags & PF_W))
+        return false;
+    if ((intptr_t)object->dlpi_addr < 0) /* it lies below the address that it was linked for */
+        return false;
+    const ElfW(Dyn) *entry = (const ElfW(Dyn) *)(object->dlpi_addr + segment->p_vaddr);
+    for (; entry->d_tag != DT_NULL; entry++)
+        if (entry->d_tag == DT_STRTAB)
+            return entry->d_un.d_ptr < object->dlpi_addr;
+#endif
+    return false;
+}
+
+static int find_truncated(struct dl_phdr_info *object, size_t bytes, void *name)
+{
+    loads_checked = object->dlpi_adds;
+    for (unsigned i = 0; i < object->dlpi_phnum; i++) {
+        if (has_lost_relocation(object, &object->dlpi_phdr[i])) {
+            *(const char **)name = object->dlpi_name;
+            return 1;
+        }
     }
     return 0;
 }
 
-const char *trm_loaded_code_find_overwritten(void)
+/* ---- Checks ---- */
+
+trm_status trm_loaded_code_check(trm_err *err)
 {
-    const char *found = NULL;
-    if (files.count)
-        dl_iterate_phdr(look_at, &found);
-    return found;
+    const char *name = NULL;
+    TRM_FOR_EACH (file, &files)
+        if (has_new_stamp(file))
+            name = file->name;
+    if (!name && !dl_iterate_phdr(find_truncated, &name))
+        return TRM_OK;
+    return trm_err_set(
+        err, TRM_EKERNEL,
+        "'%.400s' was written to while it was loaded: replace it with mv or install, not with cp", name);
+}
+
+static int compare_loads(struct dl_phdr_info *first, size_t bytes, void *has_grown)
+{
+    *(bool *)has_grown = first->dlpi_adds != loads_checked;
+    return 1;
+}
+
+bool trm_loaded_code_has_grown(void)
+{
+    bool has_grown = false;
+    dl_iterate_phdr(compare_loads, &has_grown);
+    return has_grown;
 }

@@ -114,6 +114,29 @@ case_a_library_that_is_overwritten_with_another_is_never_mixed_in() {
     done
 }
 
+# compile_in_place BODY: a kernel for the files of build_overwritten. `act()` runs that file in the second case.
+compile_in_place() {
+    ${CC:-cc} -shared -fPIC -I"$srcdir/jobs" -include trireme.h -include stdlib.h -include dlfcn.h -x c - -o job.so <<END
+#define act() (line->data[0] == 'b' && system("[ ! -e act ] || { mv act acts && sh acts; }"))
+static int map(trm_task *task, const trm_record *line)
+{
+    $1
+    return 0;
+}
+TRM_JOB(job, .in = {{.map = map, .task_records = 1}});
+END
+}
+
+case_a_library_that_a_task_has_opened_is_guarded_too() {
+    for process in '' --same-process; do
+        build_overwritten
+        compile_in_place 'int *set = dlsym(dlopen("libmodel.so", RTLD_NOW), "set"); act(); trm_emitf(task, line->data, 1, "%d", *set);'
+        echo 'cp -p model2 libmodel.so' >act
+        exits 0 cases --overwrite $process
+        prints 'a\t1\nb\t1\nc\t1\n' parts out
+    done
+}
+
 case_a_kernel_that_is_overwritten_is_taken_from_its_copy() {
     build_overwritten
     sed 's/%d/%c/' job.so >second.so

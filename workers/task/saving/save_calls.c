@@ -261,8 +261,8 @@ static void save(trm_attempt *self, const void *state, size_t len)
         return;
     if (self->saving.file.name && !trm_attempt_may_store_state(self))
         return;
-    if (trm_loaded_code_find_overwritten()) /* the attempt will fail */
-        return;
+    if (trm_loaded_code_check(&self->err) != TRM_OK)
+        trm_attempt_escape(self, TRM_EKERNEL);
     trm_status status = store_files(self, &why);
     trm_writer_reset(&self->saving.new_uses);
     trm_task_watch_put_so_far(self->env, &self->saving.new_uses);

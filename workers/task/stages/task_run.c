@@ -88,22 +88,33 @@ static trm_status run_here(trm_executor_env *env, const trm_order *order, trm_re
     return TRM_OK;
 }
 
+/* Overwritten code fails the attempt, for which neither a record nor an earlier task is to blame. */
+static trm_status check_code(trm_executor_env *env, trm_status status, trm_err *err)
+{
+    if (env->is_bundled || trm_loaded_code_check(err) == TRM_OK)
+        return status;
+    __atomic_store_n(&env->board->record, 0, __ATOMIC_RELAXED);
+    env->board->was_used = 0;
+    return TRM_EKERNEL;
+}
+
+static trm_status run_in_child(trm_executor_env *env, const trm_order *order, trm_report *report,
+                               trm_err *err)
+{
+    trm_status status = run_seeded(env, order, report, err);
+    return trm_loaded_code_has_grown() ? check_code(env, status, err) : status;
+}
+
 static trm_status run_somewhere(trm_executor_env *env, const trm_order *order, trm_report *report,
                                 trm_err *err)
 {
     trm_status status;
     if (runs_in_fork(env, order))
-        status = trm_task_process_run(env, order, run_seeded, trm_program_has_new_process(env), report, err);
+        status =
+            trm_task_process_run(env, order, run_in_child, trm_program_has_new_process(env), report, err);
     else
         status = run_here(env, order, report, err);
-    const char *overwritten = trm_loaded_code_find_overwritten();
-    if (!overwritten)
-        return status;
-    __atomic_store_n(&env->board->record, 0, __ATOMIC_RELAXED); /* no record is to blame */
-    return trm_err_set(
-        err, TRM_EKERNEL,
-        "'%.400s' was written to while it was loaded: replace it with mv or install, not with cp",
-        overwritten);
+    return check_code(env, status, err);
 }
 
 static trm_status compute(trm_executor_env *env, const trm_order *order, trm_report *report, trm_err *err)
