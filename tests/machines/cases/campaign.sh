@@ -87,3 +87,35 @@ case_watched_screen_outlasts_a_power_cut_and_sees_an_edit() {
     says "1 task will run again, because 'data/7' has changed"
     on_server '[ "$(cat calls.*)" = 7 ]; sed s/^7/8/ in | cmp - out/part-00000'
 }
+
+# Each waiting case reads the library's file, as any program on its host might, and so brings in the new pages.
+case_library_overwritten_by_another_host_is_never_mixed_in() {
+    local run='./job.so in --unwatched -o out'
+    on head <<'END'
+mkdir gate; seq 9 >in
+for factor in 2 3; do echo "int factor(void) { return $factor; }" | cc -shared -fPIC -O2 -x c - -o model$factor; done
+cp model2 libmodel.so
+cc -shared -fPIC $(pkg-config --cflags trireme) -include trireme.h -include stdlib.h -x c - -o job.so -L. -lmodel -Wl,-rpath,$PWD <<'KERNEL'
+int factor(void);
+static int map(trm_task *task, const trm_record *line)
+{
+    factor();
+    if (line->data[0] > '3' && system("until touch gate/waits; ls gate | grep -q open; do sleep 3; done; cat libmodel.so >/dev/null"))
+        return 1;
+    trm_emitf(task, line->data, 1, "%d", factor());
+    return 0;
+}
+TRM_JOB(job, .in = {{.map = map, .task_records = 1}});
+KERNEL
+END
+    start n1 "$mpirun run $run"
+    await_gate
+    on head 'cp model3 libmodel.so'
+    open_gate
+    ends_with 3
+    says 'was written to while it was loaded'
+    on head 'cp model2 libmodel.so'
+    start n1 "$mpirun run $run"
+    ends_with 0
+    on_server '[ "$(cut -f 2 out/part-* | xargs)" = "2 2 2 2 2 2 2 2 2" ]'
+}

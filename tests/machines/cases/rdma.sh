@@ -152,3 +152,13 @@ case_open_mpi_5_survives_its_leader_under_trireme_run() {
     environment="$environment; export OMPI_MCA_pml_ucx_devices=any"
     lose_leader n1 "$trireme run --host n1,n2,n3"
 }
+
+# A run with chunks in its rank's memory has the sticky bit. Those whose name begins with f have been fetched.
+has_slice_in_memory() { as_root n2 'find /tmp /var/tmp /scratch -name "f*.run" -perm -1000 2>/dev/null' | grep -q .; }
+
+case_slices_arrive_in_memory() {
+    start_shuffle n1 "$mpirun run"
+    await_gate
+    eventually has_slice_in_memory
+    finish_in_the_same_launch
+}
