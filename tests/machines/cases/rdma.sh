@@ -154,9 +154,28 @@ case_open_mpi_5_survives_its_leader_under_trireme_run() {
 }
 
 # A run with chunks in its rank's memory has the sticky bit. Those whose name begins with f have been fetched.
-has_slice_in_memory() { as_root n2 'find /tmp /var/tmp /scratch -name "f*.run" -perm -1000 2>/dev/null' | grep -q .; }
+has_slice_in_memory() { as_root n2 'find /tmp -name "f*.run" -perm -1000 2>/dev/null' | grep -q .; }
 
+# A job of commands has no pool, so this one is a kernel.
 case_slices_arrive_in_memory() {
+    local shuffling='./job.so --unwatched=gate --tasks 6 --partitions 3 --compress none --speculate off in -o out'
+    on head <<END
+cc -shared -fPIC \$(pkg-config --cflags trireme) -include trireme.h -include stdlib.h -x c - -o job.so <<'KERNEL'
+static int map(trm_task *task, const trm_record *line)
+{
+    trm_emit(task, line->data, 5, line->data + 6, line->len - 6);
+    return 0;
+}
+static int await(trm_task *task) { return task->reducing && system("$at_gate"); }
+static int pass(trm_task *task, const void *key, size_t len, trm_records *values)
+{
+    for (const trm_record *one; (one = trm_next(values));)
+        trm_emit(task, key, len, one->value, one->len);
+    return 0;
+}
+TRM_JOB(job, .in = {{.map = map}}, .setup = await, .reduce = pass);
+KERNEL
+END
     start_shuffle n1 "$mpirun run"
     await_gate
     eventually has_slice_in_memory
