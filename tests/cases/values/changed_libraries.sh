@@ -68,7 +68,7 @@ case_a_resumed_job_stops_only_if_work_was_saved() {
 # The second of three cases runs the file `act`. Without relocations, the libraries do not crash when they are overwritten.
 build_overwritten() {
     for factor in 3 2; do
-        echo "int set; __attribute__((constructor)) static void start(void) { set = 1; } int factor(void) { return $factor; }" |
+        echo "int set = 7; __attribute__((constructor)) static void start(void) { set = 1; } int factor(void) { return $factor; }" |
             ${CC:-cc} -shared -fPIC -O2 -nostartfiles -Wl,-Bsymbolic -x c - -o libmodel.so
         cp -p libmodel.so "model$factor"
     done
@@ -133,8 +133,22 @@ case_a_library_that_a_task_has_opened_is_guarded_too() {
         compile_in_place 'int *set = dlsym(dlopen("libmodel.so", RTLD_NOW), "set"); act(); trm_emitf(task, line->data, 1, "%d", *set);'
         echo 'cp -p model2 libmodel.so' >act
         exits 0 cases --overwrite $process
+        says "libmodel.so' was written to while it was loaded"
         prints 'a\t1\nb\t1\nc\t1\n' parts out
     done
+}
+
+case_overwritten_code_saves_no_state() {
+    build_overwritten
+    compile_in_place 'const int *saved = trm_saved(task, NULL), *set = dlsym(dlopen("libmodel.so", RTLD_NOW), "set");
+    act();
+    int state = saved ? *saved : *set;
+    trm_save(task, &state, sizeof state);
+    trm_emitf(task, line->data, 1, "%d", state);'
+    echo 'cp -p model2 libmodel.so' >act
+    exits 0 cases
+    says "libmodel.so' was written to while it was loaded"
+    prints 'a\t1\nb\t1\nc\t1\n' parts out
 }
 
 case_a_kernel_that_is_overwritten_is_taken_from_its_copy() {
