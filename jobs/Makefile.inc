@@ -27,6 +27,7 @@ libtrm_la_SOURCES += jobs/model/results/kept_files.c jobs/model/results/kept_fil
 libtrm_la_SOURCES += jobs/model/results/manifest.c jobs/model/results/manifest.h
 libtrm_la_SOURCES += jobs/model/results/total.c jobs/model/results/total.h
 libtrm_la_SOURCES += jobs/model/stages/calls.c jobs/model/stages/calls.h
+libtrm_la_SOURCES += jobs/model/stages/loss.c jobs/model/stages/loss.h
 libtrm_la_SOURCES += jobs/model/stages/placement.h
 libtrm_la_SOURCES += jobs/model/stages/save_interval.c jobs/model/stages/save_interval.h
 libtrm_la_SOURCES += jobs/model/stages/split_points.c jobs/model/stages/split_points.h

@@ -42,6 +42,7 @@ libtrm_la_SOURCES += scheduler/master/tasks/past_rounds.c scheduler/master/tasks
 libtrm_la_SOURCES += scheduler/master/tasks/failure_notices.c scheduler/master/tasks/failure_notices.h
 libtrm_la_SOURCES += scheduler/master/tasks/printed.c scheduler/master/tasks/printed.h
 libtrm_la_SOURCES += scheduler/master/tasks/reports.c scheduler/master/tasks/reports.h
+libtrm_la_SOURCES += scheduler/master/tasks/division.c scheduler/master/tasks/division.h
 libtrm_la_SOURCES += scheduler/master/tasks/speculation.c scheduler/master/tasks/speculation.h
 libtrm_la_SOURCES += scheduler/master/tasks/task_list.h
 libtrm_la_SOURCES += scheduler/master/tasks/tasks.c scheduler/master/tasks/tasks.h

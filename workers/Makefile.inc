@@ -130,6 +130,7 @@ libtrm_la_SOURCES += workers/task/loading/object_list.c workers/task/loading/obj
 libtrm_la_SOURCES += workers/task/rounds/driver_process.c workers/task/rounds/driver_process.h
 libtrm_la_SOURCES += workers/task/rounds/input_cache.c workers/task/rounds/input_cache.h
 libtrm_la_SOURCES += workers/task/rounds/pair_blocks.c workers/task/rounds/pair_blocks.h
+libtrm_la_SOURCES += workers/task/rounds/shares.c workers/task/rounds/shares.h
 libtrm_la_SOURCES += workers/task/rounds/dropped_text.c workers/task/rounds/dropped_text.h
 libtrm_la_SOURCES += workers/task/shared/share_file.c workers/task/shared/share_file.h
 libtrm_la_SOURCES += workers/task/shared/driver_arrays.c workers/task/shared/driver_arrays.h

@@ -1,5 +1,6 @@
 /* Builds the stages of stage.h from a plan. */
 #include "jobs/plan/plan.h"
+#include "jobs/model/stages/loss.h"
 #include "jobs/model/stages/stage.h"
 
 #include <assert.h>
@@ -30,6 +31,38 @@ static trm_stage *add(const layout *self, const trm_stages_job *of, trm_stage_ki
 static void read_stage(trm_stage *self, uint32_t stage)
 {
     self->edge[self->edges++] = (trm_edge){.stage = stage};
+}
+
+/* Puts the shares of the last stage before it. */
+static void add_shares(const layout *self, const trm_loss *loss)
+{
+    trm_stages *stages = self->stages;
+    const trm_stage undivided = stages->at[stages->count - 1];
+    trm_stage whole = undivided;
+    uint32_t tasks = whole.end - whole.begin;
+    if (tasks != self->plan->partitions || whole.edges + loss->ranges > TRM_SOURCES_MAX)
+        return;
+    stages->count--;
+    for (const trm_stage_span *lost = loss->range; lost < loss->range + loss->ranges; lost++) {
+        read_stage(&whole, stages->count);
+        trm_stage *added = &stages->at[stages->count++];
+        *added = undivided;
+        added->shares = (uint8_t)loss->shares;
+        added->planned = lost->first;
+        added->partitions = tasks;
+        added->names = 0;
+        added->begin = whole.begin;
+        added->end = whole.begin += lost->width * loss->shares;
+    }
+    whole.end = whole.begin + tasks;
+    stages->at[stages->count++] = whole;
+}
+
+static uint32_t skip_shares(const trm_stages *stages, uint32_t stage)
+{
+    while (stages->at[stage].shares)
+        stage++;
+    return stage;
 }
 
 /* Returns the stage that completes the scan, or `count` if there is none. */
@@ -123,6 +156,8 @@ static uint32_t add_maps(const layout *self, const trm_stages_job *job)
             read_stage(added, first - 1);
         else
             await_scan(self, added);
+        if (job->divided_maps >> i & 1)
+            add_shares(self, job->loss);
     }
     return first;
 }
@@ -134,6 +169,7 @@ static uint32_t add_maps(const layout *self, const trm_stages_job *job)
  * are. */
 static uint32_t add_groups(const layout *self, const trm_stages_job *job, uint32_t maps)
 {
+    maps = skip_shares(self->stages, maps);
     uint32_t tasks = self->stages->at[maps].end - self->stages->at[maps].begin, size = 1;
     if (tasks < GROUPED_MAPS_MIN)
         return maps;
@@ -154,11 +190,11 @@ static void leave_data(const layout *self, trm_stages_job *job, uint32_t reduce)
 static void add_reduce(const layout *self, trm_stages_job *job, uint32_t maps)
 {
     const trm_metadata_job *of = &self->metadata->job[job->job];
-    uint32_t reduce = self->stages->count;
     trm_stage *added =
         add(self, job, TRM_STAGE_REDUCE, reduces(self, job->job), of->data_sets * self->plan->partitions);
     for (uint32_t i = 0; i < of->sources_count; i++) {
         if (of->maps[i]) {
+            maps = skip_shares(self->stages, maps);
             read_stage(added, maps++);
         } else {
             trm_edge *edge = &added->edge[added->edges++];
@@ -168,7 +204,9 @@ static void add_reduce(const layout *self, trm_stages_job *job, uint32_t maps)
     }
     for (uint32_t i = 0; i < of->data_sets; i++)
         added->names |= 1u << of->writes[i];
-    leave_data(self, job, reduce);
+    if (job->divides_reduces)
+        add_shares(self, job->loss);
+    leave_data(self, job, self->stages->count - 1);
 }
 
 /* What a single reduce has written, a single task can copy. */
@@ -233,6 +271,9 @@ bool trm_stages_add(trm_stages *self, const trm_plan *plan, const trm_metadata *
         scans |= needs_scan(plan, &metadata->job[jobs[i].job]);
         stages += count_stages(&metadata->job[jobs[i].job]) + jobs[i].has_large_value;
         tasks += count_tasks(&made, &metadata->job[jobs[i].job]) * (1 + jobs[i].has_large_value);
+        uint32_t divided = (uint32_t)__builtin_popcount(jobs[i].divided_maps) + jobs[i].divides_reduces;
+        stages += divided * TRM_LOSS_RANGES_MAX;
+        tasks += (uint64_t)divided * plan->partitions * TRM_SHARES_MAX;
     }
     stages += scans ? 2 : 0;
     tasks += scans ? TRM_STAGE_SCANS_MAX + 1 : 0;

@@ -252,7 +252,7 @@ enum { WITH_COMMAND = 32, WITH_RESULT = 32, WITH_CAP = 64, WITH_PARTITIONS = 64,
 enum { WITH_LIST = 4, WITH_ONLY_ENDS = 16, WITH_VALUES = 128, WITH_NEW_EXECUTOR = 8 };
 enum { WITH_NO_EMPTY_ROWS = 256, WITH_KEY = 512, WITH_READ_ATTEMPTS = 1024, WITH_SECOND = 2048 };
 enum { WITH_KEPT = 256, WITH_CHECKSUM = 512, WITH_EXIT = 1024, WITH_COSTLY = 2048 };
-enum { WITH_UNSTORED = 4096, WITH_PIN = 4096, ORDER_FLAGS = 8191, REPORT_FLAGS = 8191 };
+enum { WITH_UNSTORED = 4096, WITH_PIN = 4096, WITH_LOSS = 8192, ORDER_FLAGS = 16383, REPORT_FLAGS = 8191 };
 
 static void put_command(const trm_command_order *self, trm_writer *out)
 {
@@ -324,6 +324,7 @@ void trm_order_encode(const trm_order *self, trm_writer *out)
     with |= self->pin_ms ? WITH_PIN : 0;
     with |= self->is_second ? WITH_SECOND : 0;
     with |= self->read_attempts ? WITH_READ_ATTEMPTS : 0;
+    with |= self->has_loss ? WITH_LOSS : 0;
     trm_put_varint(out, with);
     trm_put_varint(out, self->task);
     trm_put_varint(out, self->attempt);
@@ -341,6 +342,8 @@ void trm_order_encode(const trm_order *self, trm_writer *out)
         put_command(&self->command, out);
     if (self->has_key)
         put_keyed(&self->keyed, out);
+    if (self->has_loss)
+        trm_loss_encode(&self->loss, out);
     if (self->read_attempts)
         trm_put_u32(out, self->read_attempts);
     if (self->pin_ms)
@@ -387,6 +390,11 @@ void trm_order_decode(trm_order *self, trm_reader *in)
         trm_reader_fail(in);
     if (self->has_key)
         get_keyed(&self->keyed, in);
+    self->has_loss = with & WITH_LOSS;
+    if (self->has_loss && with & (WITH_SKIPS | WITH_KEY))
+        trm_reader_fail(in);
+    if (self->has_loss)
+        trm_loss_decode(&self->loss, in);
     if (with & WITH_READ_ATTEMPTS) {
         self->read_attempts = trm_get_u32(in);
         if (!self->read_attempts)

@@ -53,6 +53,7 @@
 #include "jobs/model/metadata.h"
 #include "jobs/model/commands/needs.h"
 #include "jobs/model/identity/task_key.h"
+#include "jobs/model/stages/loss.h"
 #include "jobs/model/stages/stage.h"
 #include "jobs/model/stages/stage_set.h"
 #include "jobs/model/results/total.h"
@@ -64,7 +65,7 @@
 #include "runtime/base/status.h"
 
 #define TRM_WIRE_MAGIC 0x574d5254u /* "TRMW" */
-#define TRM_WIRE_VERSION 40u
+#define TRM_WIRE_VERSION 41u
 #define TRM_WIRE_HEADER_BYTES 28u
 #define TRM_PULSE_MS 200u
 #define TRM_MASTER_PULSE_MS 1000u
@@ -235,10 +236,11 @@ typedef struct trm_order {
     uint8_t skips_count; /* of a map */
     bool has_command;
     bool has_key;            /* of a map with --reuse, which is no trial run and skips nothing */
+    bool has_loss;           /* of a driver */
     bool is_capped;          /* allocations fail at the memory limit; only a rank tells its executor so */
     bool lacks_inputs;       /* no run has pairs for it, so it has no list; likewise */
     bool needs_new_executor; /* one in which no task has run */
-    bool is_second;          /* another attempt runs, so this one must write no shared file */
+    bool is_second;          /* another attempt or share runs, so this one must write no shared file */
     bool skips_empty_rows; /* map has failed at a row of only separators; only a rank tells its executor so */
     uint8_t cache_risks;   /* for which its rank has repeated it; never sent */
     uint16_t executor;     /* of an order that its rank repeats: where; never sent */
@@ -255,8 +257,14 @@ typedef struct trm_order {
         uint32_t skip[TRM_ORDER_SKIPS_MAX]; /* ascending: records that are left out */
         trm_command_order command;
         trm_keyed_order keyed;
+        trm_loss loss;
     };
 } trm_order;
+
+static inline trm_loss trm_order_loss(const trm_order *self)
+{
+    return self->has_loss ? self->loss : (trm_loss){0};
+}
 
 /* The header of a RESYNC, followed by attempts encoded as in ORDER. The list may span several frames; the
  * last one sets `last`, even if it is empty. ACK, CANCEL and RECALL are such lists without a header. The

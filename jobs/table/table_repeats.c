@@ -35,6 +35,8 @@ static bool has_read_old_attempts(const trm_table_job *job, uint32_t stage, cons
     if (!trm_stages_reads_runs(&job->stages, stage) || !reads_changed_stage(job, reader))
         return false;
     for (uint32_t edge = 0; edge < reader->edges; edge++) {
+        if (trm_stages_edge_has_shares(&job->stages, reader, edge)) /* their reader checks them itself */
+            continue;
         trm_stage_span sources = trm_stages_sources(&job->stages, reader, commit->task, edge);
         for (uint32_t i = sources.first; i < sources.first + sources.width; i++) {
             if (job->task[i].state != TRM_TASK_COMMITTED)

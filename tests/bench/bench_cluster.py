@@ -84,7 +84,8 @@ class Loop:
         (self.place / "starts").write_text("")
         return Launch(self.place, ["run", BUILD / "tests/bench/.libs/kernel_timed_loop.so", "--tasks", "8", *options,
                                    "-p", f"keys={KEYS}", "-p", f"rounds={self.rounds}",
-                                   "-p", f"starts={self.place}/starts", "-o", "out"], ranks)
+                                   "-p", f"starts={self.place}/starts", f"--unwatched={self.place}/starts",
+                                   "-o", "out"], ranks)
 
     def starts(self):
         """Of the latest launch."""
@@ -227,8 +228,8 @@ def lose_rank(options):
 
 def waves():
     for what, options in (("a round after losing one rank of eight, over one before", []),
-                          ("the same with `--partitions 32`, four per executor", ["--partitions", "32"]),
-                          ("the same with `--partitions 7`, which leaves a spare rank", ["--partitions", "7"])):
+                          ("the same for a job with a `.setup`, which is not divided", ["-p", "hooks"]),
+                          ("… with `--partitions 7`, which leaves a spare rank", ["-p", "hooks", "--partitions", "7"])):
         runs = [lose_rank(options) for _ in range(RUNS)]
         ratios = summary((after / before for before, after in runs), 2)
         row(what, f"{ratios}; before, {median(before for before, _ in runs):.2f} s")

@@ -69,8 +69,8 @@ static bool make_preferred(trm_shuffle *self, uint32_t new)
         uint32_t first = trm_partition_home_begin(self->position, at->end - at->begin, self->ranks);
         uint32_t end =
             trm_partition_home_begin(self->position + 1 + self->lenders, at->end - at->begin, self->ranks);
-        /* Not all tasks of a side stage will run, and a group's runs are mostly here. */
-        if (trm_stage_gathers(at) || at->kind == TRM_STAGE_FOLD)
+        /* Not all tasks of a side stage will run, a group's runs are mostly here, and shares run anywhere. */
+        if (trm_stage_gathers(at) || at->kind == TRM_STAGE_FOLD || at->shares)
             continue;
         for (uint32_t edge = 0; edge < at->edges && first < end && trm_stages_reads_runs(&self->stages, i);
              edge++) {
@@ -634,13 +634,14 @@ bool trm_shuffle_list(trm_shuffle *self, uint32_t task, uint32_t *at, trm_reduce
     for (uint32_t edge = 0; edge < stage_of(self, task)->edges; edge++) {
         range *of = range_with(self, task, edge);
         uint32_t count = of->end - of->begin, first = partition_of(self, task, edge);
+        bool is_input = !trm_stages_edge_has_shares(&self->stages, stage_of(self, task), edge);
         assert(of->ready == count);
         of->sealed = true;
         self->batches++;
         for (; *at < before + count && left; ++*at, left--) {
             uint32_t from = of->begin + *at - before;
-            if (self->known[from].rank !=
-                EMPTY) /* even without pairs for this task: a repeat may have some */
+            /* Even without pairs for this task: a repeat may have some. */
+            if (is_input && self->known[from].rank != EMPTY)
                 out->read_attempts = trm_versions_add(out->read_attempts, from, self->known[from].attempt);
             if (!input_of(of, from)->is_void && has_pairs(self, of, from, first, first + width))
                 list_input(self, of, edge, from, out);

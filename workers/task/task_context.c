@@ -4,6 +4,7 @@
 #include "workers/input/dates/dating.h"
 #include "workers/task/place_page.h"
 #include "workers/task/rounds/driver_process.h"
+#include "workers/task/rounds/shares.h"
 #include "workers/task/task_memory.h"
 #include "workers/task/version_watch.h"
 
@@ -41,6 +42,7 @@ static void destroy(trm_attempt *self)
         trm_writer_close(&self->headers[i]);
     }
     trm_attempt_close_tables(self);
+    trm_shares_destroy(self->shares);
     trm_record_reader_close(&self->reader);
     if (self->arena.base)
         trm_arena_close(&self->arena);
@@ -124,8 +126,8 @@ static void find_task(trm_attempt *self)
     uint32_t task = samples ? trm_stages_sampled(stages, self->order.task) : self->order.task;
     const trm_stage *of = &stages->at[trm_stages_find(stages, task)];
     self->number = trm_stages_planned(stages, task);
-    self->index = task - of->begin;
-    self->count = of->end - of->begin;
+    self->index = of->shares ? trm_stage_span_of(of, task).first : task - of->begin;
+    self->count = of->shares ? of->partitions : of->end - of->begin;
     self->task = (trm_task){.index = self->index,
                             .count = self->count,
                             .source = of->source,

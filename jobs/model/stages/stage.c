@@ -79,7 +79,7 @@ bool trm_stages_map_the_same(const trm_stages *self, uint32_t one, uint32_t othe
     const trm_stage *a = &self->at[one], *b = &self->at[other];
     if (a->kind != TRM_STAGE_MAP || b->kind != TRM_STAGE_MAP || a->job != b->job || a->source != b->source)
         return false;
-    if (a->end - a->begin != b->end - b->begin)
+    if (a->shares || b->shares || a->end - a->begin != b->end - b->begin)
         return false;
     return a->edge->stage == b->edge->stage && a->edge->partition == b->edge->partition;
 }
@@ -90,6 +90,18 @@ uint32_t trm_stages_last_round(const trm_stages *self, uint32_t stage)
         if (trm_stages_map_the_same(self, stage - back, stage))
             return stage - back;
     return stage;
+}
+
+trm_stage_span trm_stages_shares_of(const trm_stages *self, uint32_t task)
+{
+    const trm_stage *whole = &self->at[trm_stages_find(self, task)];
+    for (uint32_t edge = 0; edge < whole->edges; edge++) {
+        const trm_stage *of = &self->at[whole->edge[edge].stage];
+        uint32_t before = task - whole->begin - of->planned; /* too many if it lies before them */
+        if (of->shares && before < (of->end - of->begin) / of->shares)
+            return (trm_stage_span){of->begin + before * of->shares, of->shares};
+    }
+    return (trm_stage_span){0, 0};
 }
 
 uint32_t trm_stages_parts(const trm_stages *self)
@@ -210,7 +222,7 @@ void trm_stages_encode_range(const trm_stages *self, uint32_t first, uint32_t en
         trm_put_varint(out, at->end - at->begin);
         trm_put_varint(out, at->partitions);
         trm_put_u32(out, at->names);
-        trm_put_u8(out, at->is_gone);
+        trm_put_u8(out, (uint8_t)(at->shares << 1 | at->is_gone));
     }
 }
 
@@ -230,6 +242,12 @@ static bool is_sound(const trm_stages *self, uint32_t stage)
         read = 1;
         sound &= at->edges == 1 && at->partitions == 1;
     }
+    if (at->shares) {
+        sound &= read % at->shares == 0 && at->call != TRM_CALL_NONE && at->edges;
+        sound &= at->kind == TRM_STAGE_MAP || at->kind == TRM_STAGE_REDUCE;
+        read = at->planned + read / at->shares;
+        sound &= read <= at->partitions;
+    }
     for (uint32_t i = 0; sound && i < at->edges; i++) {
         const trm_edge *edge = &at->edge[i];
         uint32_t partitions = edge->stage < stage ? self->at[edge->stage].partitions : 0;
@@ -239,6 +257,8 @@ static bool is_sound(const trm_stages *self, uint32_t stage)
     }
     for (uint32_t i = 0; sound && i < at->sides; i++)
         sound = at->side[i] < stage && self->at[at->side[i]].kind == TRM_STAGE_SIDE;
+    if (sound && at->shares)
+        return trm_stages_reads_runs(self, stage);
     return sound && (at->kind != TRM_STAGE_SIDE || (trm_stages_reads_runs(self, stage) && !at->partitions));
 }
 
@@ -266,9 +286,10 @@ static void decode_one(trm_stage *self, uint32_t begin, trm_reader *in)
     self->end = begin + (uint32_t)trm_get_varint_max(in, TRM_TASK_NUMBERS_MAX - begin);
     self->partitions = (uint32_t)trm_get_varint_max(in, TRM_PARTITIONS_MAX);
     self->names = trm_get_u32(in);
-    uint8_t gone = trm_get_u8(in);
-    self->is_gone = gone;
-    if (gone > 1)
+    uint8_t last = trm_get_u8(in);
+    self->is_gone = last & 1;
+    self->shares = last >> 1;
+    if (self->shares == 1 || self->shares > TRM_SHARES_MAX)
         trm_reader_fail(in);
 }
 

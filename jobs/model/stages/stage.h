@@ -36,6 +36,7 @@
 #define TRM_TASK_NUMBERS_MAX (1u << 31) /* across all stages */
 #define TRM_STAGE_SAMPLES_MAX 64u       /* tasks of a sample stage */
 #define TRM_STAGE_SIDE_FILES_MAX 64u    /* of a large data set; each of its readers opens them all */
+#define TRM_SHARES_MAX 8u               /* of a task (loss.h); each fetches all its input */
 #define TRM_STAGE_SCANS_MAX 4096u       /* tasks of a scan stage: one task reads all their runs */
 
 typedef enum trm_stage_kind {
@@ -67,10 +68,13 @@ typedef struct trm_stage {
     trm_edge edge[TRM_SOURCES_MAX];
     uint32_t side[TRM_SIDES_MAX]; /* SIDE stages whose data sets it reads whole */
     uint8_t sides;                /* entries in `side` */
+    uint8_t shares;               /* not 0: it has so many shares (loss.h) of each of some partitions */
     uint32_t begin, end;          /* its tasks */
-    uint32_t planned; /* if it reads files: its first task's index in the plan; SIDE: see trm_stage_gathers */
-    uint32_t names;   /* bit mask of data sets written; later stages supersede them */
-    bool is_gone;     /* its runs are never needed again: trm_table_find_use */
+    /* If it reads files: its first task's index in the plan. With shares: their first partition. SIDE: see
+     * trm_stage_gathers. */
+    uint32_t planned;
+    uint32_t names;      /* bit mask of data sets written; later stages supersede them */
+    bool is_gone;        /* its runs are never needed again: trm_table_find_use */
     uint32_t partitions; /* of its output runs; 0: it writes parts or split points */
     uint32_t earlier;    /* tasks of its class in earlier stages: trm_stages_count_tasks */
 } trm_stage;
@@ -96,6 +100,7 @@ void trm_stages_truncate(trm_stages *self, uint32_t count);
 /* Call after appending the stages from `first` on, so that trm_stages_number knows their tasks. */
 void trm_stages_count_tasks(trm_stages *self, uint32_t first);
 
+struct trm_loss;
 struct trm_plan;
 struct trm_metadata;
 /* Builds the stages of a planned program; with a driver, only the stage of its first attempt. Returns false
@@ -110,6 +115,9 @@ typedef struct trm_stages_job {
     trm_edge data[TRM_DATA_SETS_MAX]; /* updated with the data sets that it writes */
     uint32_t side[TRM_SIDES_MAX];     /* private */
     bool has_large_value; /* its only source folds one large value, which many maps fold in groups first */
+    const struct trm_loss *loss; /* for the next two */
+    uint8_t divided_maps;        /* the sources whose maps get shares, as bits */
+    bool divides_reduces;
 } trm_stages_job;
 /* Adds the stages of `jobs`, which may read data sets already in `self` but not each other's. Stages that
  * write parts come last. Returns false, and changes nothing, if there is no room. */
@@ -167,6 +175,8 @@ static inline trm_stage_span trm_stage_span_of(const trm_stage *self, uint32_t t
     uint64_t number = task - self->begin, others = self->end - self->begin - 1;
     if (self->kind == TRM_STAGE_FOLD)
         return (trm_stage_span){0, 1};
+    if (self->shares)
+        return (trm_stage_span){self->planned + (uint32_t)number / self->shares, 1};
     if (!trm_stage_gathers(self))
         return (trm_stage_span){(uint32_t)number, 1};
     if (!number)
@@ -185,6 +195,20 @@ static inline trm_stage_span trm_stages_sources(const trm_stages *self, const tr
         return (trm_stage_span){source->begin, (uint32_t)maps};
     uint32_t first = (uint32_t)(group * maps / groups);
     return (trm_stage_span){source->begin + first, (uint32_t)((group + 1) * maps / groups) - first};
+}
+
+/* The shares (loss.h) that a task replays; none if it is not divided. */
+trm_stage_span trm_stages_shares_of(const trm_stages *self, uint32_t task);
+/* Whether an edge of the stage leads to shares, and so not to its input. */
+static inline bool trm_stages_edge_has_shares(const trm_stages *self, const trm_stage *reader, uint32_t edge)
+{
+    return self->at[reader->edge[edge].stage].shares != 0;
+}
+/* A bit for all maps of a job, or for its reduces. */
+static inline uint32_t trm_stage_work_bit(uint32_t job, unsigned kind)
+{
+    static_assert(2 * TRM_JOBS_MAX <= 32, "each job has two bits");
+    return 1u << (2 * job + (kind == TRM_STAGE_REDUCE));
 }
 
 static inline bool trm_stage_prints(const trm_stage *self)
@@ -206,7 +230,7 @@ uint32_t trm_stages_last_round(const trm_stages *self, uint32_t stage);
 static inline bool trm_stages_may_cache(const trm_stages *self, uint32_t stage)
 {
     const trm_stage *at = &self->at[stage];
-    if (at->call == TRM_CALL_NONE || at->kind != TRM_STAGE_MAP)
+    if (at->call == TRM_CALL_NONE || at->kind != TRM_STAGE_MAP || at->shares)
         return false;
     return !trm_stages_reads_runs(self, stage) || trm_stages_last_round(self, stage) != stage;
 }

@@ -241,6 +241,7 @@ static bool feed(trm_dispatch *self, uint32_t number, uint32_t stage, bool *any,
             break;
         trm_order order = {.task = task, .attempt = trm_tasks_at(self->tasks, task)->attempts};
         order.pin_ms = trm_tasks_at(self->tasks, task)->returns ? 0 : trm_tasks_pin_ms(self->tasks, stage);
+        trm_division_prepare(&self->division, self->turn, self->ranks, self->tasks, &order);
         trm_bisection_put_order(self->bisection, order, frame);
         self->picked[count++] = task;
     }

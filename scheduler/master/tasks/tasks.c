@@ -51,7 +51,7 @@ static bool make_stage(trm_tasks *self, uint32_t number)
         (trm_soft_task){.rank = TRM_RANK_NONE, .attempts = trm_table_first_attempt(self->turn->table)};
     made->is_released = true;
     made->is.last_round = trm_stages_last_round(self->stages, number);
-    if (self->turn->job->stage[number].is_forgotten)
+    if (self->turn->job->stage[number].is_forgotten || self->stages->at[number].shares)
         return true;
     bool stays = trm_stages_repeats(self->stages, number) && !trm_turn_maps_by_records(self->turn, number);
     stays |= trm_tasks_pin_ms(self, number) > 0;
@@ -420,6 +420,8 @@ void trm_tasks_add_key(const trm_tasks *self, trm_order *order)
 void trm_tasks_learn(trm_tasks *self, const trm_report *report)
 {
     if (report->counters.value[TRM_COUNTER_MAP_TASKS_REUSED])
+        return;
+    if (trm_stages_shares_of(self->stages, report->task).width) /* it was only a replay */
         return;
     uint64_t ms = report->ended_ms > report->started_ms ? report->ended_ms - report->started_ms : 0;
     uint64_t us = ms ? (ms < TASK_MS_MAX ? ms : TASK_MS_MAX) * 1000 : TASK_US_MIN;

@@ -10,4 +10,5 @@ cluster_scripts += tests/cases/values/rounds.sh
 cluster_scripts += tests/cases/values/long_loops.sh
 cluster_scripts += tests/cases/values/little_room.sh
 cluster_scripts += tests/cases/values/runs_in_memory.sh
+cluster_scripts += tests/cases/values/divided_loops.sh
 cluster_scripts += tests/cases/values/loop_caches.sh

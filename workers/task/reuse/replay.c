@@ -42,6 +42,15 @@ static void make_call(trm_attempt *self, const trm_noted_call *call)
     }
 }
 
+void trm_attempt_make_calls(trm_attempt *self, trm_string calls)
+{
+    trm_noted_call call;
+    trm_reader in;
+    trm_reader_init(&in, calls.data, calls.len);
+    while (trm_noted_call_next(&call, &in))
+        make_call(self, &call);
+}
+
 static trm_status call_mutely(trm_attempt *self, trm_status (*function)(trm_attempt *self))
 {
     trm_vector_table *vectors = self->vectors;
@@ -59,16 +68,11 @@ static trm_status call_mutely(trm_attempt *self, trm_status (*function)(trm_atte
 
 trm_status trm_attempt_replay(trm_attempt *self, void *unused)
 {
-    trm_string calls = self->env->reuser->entry.body.calls;
     bool has_setup = needs_setup(self->job, self->shape, self->task.source);
     trm_status status = has_setup ? call_mutely(self, trm_attempt_set_up_map) : TRM_OK;
     if (status != TRM_OK)
         return status;
-    trm_noted_call call;
-    trm_reader in;
-    trm_reader_init(&in, calls.data, calls.len);
-    while (trm_noted_call_next(&call, &in))
-        make_call(self, &call);
+    trm_attempt_make_calls(self, self->env->reuser->entry.body.calls);
     return has_setup ? call_mutely(self, trm_attempt_clean_up_map) : TRM_OK;
 }
 

@@ -8,6 +8,9 @@
 /* Whether a replay of the job's maps calls any function of the kernel. */
 bool trm_replay_calls_kernel(const trm_shaped_job *job);
 
+/* Makes noted calls, under a guard. */
+void trm_attempt_make_calls(trm_attempt *self, trm_string calls);
+
 /* These take the place of the kernel in a map task; use them as the body of a guard. A fold, combine or
  * header function may need what `setup` makes, so then the replay runs between a setup and a cleanup without
  * effects. */

@@ -146,7 +146,7 @@ bool trm_attempt_note_call(trm_attempt *self, trm_noted_call call)
         shared->is_unstorable = true;
     if (!shared->is_unstorable)
         shared->len = (size_t)(trm_noted_call_store(&call, shared->calls + shared->len) - shared->calls);
-    return true;
+    return !own->withholds_calls;
 }
 
 /* ---- Records ---- */

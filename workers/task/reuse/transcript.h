@@ -34,8 +34,9 @@ typedef struct trm_transcript_shared {
 
 typedef struct trm_transcript {
     trm_transcript_shared *shared;
-    size_t room;  /* for calls, and as much for vectors */
-    bool is_mute; /* calls have no effect, and are not noted */
+    size_t room;          /* for calls, and as much for vectors */
+    bool is_mute;         /* calls have no effect, and are not noted */
+    bool withholds_calls; /* they are noted, but have no effect */
     trm_hash content;
     trm_arena arena; /* of `vectors`; opened when it is first needed */
     trm_vector_table vectors;

@@ -33,6 +33,7 @@ typedef struct exchange {
     trm_status status;
     trm_err err;
     trm_report report;
+    trm_loss loss;                /* of the order */
     uint32_t stages, request_crc; /* of a paused driver, with what it has asked for */
     uint8_t asked[TRM_ASKED_BYTES_MAX];
     uint8_t values[TRM_NEW_VALUES_BYTES_MAX];
@@ -97,7 +98,7 @@ static void receive_update(trm_executor_env *env)
         abort(); /* as after any failed allocation */
 }
 
-void trm_driver_process_pause(trm_executor_env *env, const trm_calls *calls)
+void trm_driver_process_pause(trm_executor_env *env, const trm_calls *calls, trm_loss *loss)
 {
     fflush(stdout);
     process.shared->status = TRM_OK;
@@ -109,6 +110,7 @@ void trm_driver_process_pause(trm_executor_env *env, const trm_calls *calls)
     trm_stages_truncate(env->stages, process.known.stages);
     for (process.known.is_whole = false; !process.known.is_whole;)
         receive_update(env);
+    *loss = process.shared->loss;
 }
 
 [[noreturn]] static void run_in_child(trm_executor_env *env, const trm_order *order,
@@ -280,6 +282,7 @@ trm_status trm_driver_process_run(trm_executor_env *env, const trm_order *order,
     exchange *shared = process.shared;
     shared->outcome = NO_REPORT;
     shared->report = *report;
+    shared->loss = trm_order_loss(order);
     fflush(stdout);
     if (!is_awaited(env, order) || !resume(env)) {
         trm_driver_process_release(NULL);

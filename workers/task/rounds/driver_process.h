@@ -27,7 +27,7 @@ void trm_driver_process_release(const trm_stages *stages);
 /* In the driver: whether it may pause until the attempt of the last stage. */
 bool trm_driver_process_may_pause(const trm_stages *stages);
 /* Hands over the report of `replay`, which asks for `calls` and the new stages. Returns when `env` has these,
- * and the latest results. */
-void trm_driver_process_pause(trm_executor_env *env, const trm_calls *calls);
+ * and the latest results. Sets *loss to that of the new order. */
+void trm_driver_process_pause(trm_executor_env *env, const trm_calls *calls, trm_loss *loss);
 
 #endif

@@ -16,8 +16,6 @@
 #define MARGIN_SHARE 8u        /* of the executor's memory stays free */
 #define UNREAD_CALLS_MAX (2u * TRM_JOBS_MAX)
 
-static_assert(2 * TRM_JOBS_MAX <= 32, "known_work has two bits per job");
-
 static void unmap(trm_cached_input *entry)
 {
     if (entry->bytes)
@@ -46,7 +44,7 @@ static bool is_stale(const trm_stages *stages, const trm_cached_input *entry, ui
     if (at->call > then->call + UNREAD_CALLS_MAX)
         return true;
     bool is_same_source = at->kind == TRM_STAGE_MAP && at->job == then->job && at->source == then->source;
-    return is_same_source && !trm_stages_map_the_same(stages, entry->stage, now);
+    return is_same_source && !at->shares && !trm_stages_map_the_same(stages, entry->stage, now);
 }
 
 static bool dares_memory(const trm_executor_env *env)
@@ -65,7 +63,7 @@ void trm_input_cache_yield(trm_executor_env *env, uint32_t task)
     unmap(&self->filling);
     if (!trm_stage_kind_has_job(at->kind))
         return;
-    uint32_t work = 1u << (2 * at->job + (at->kind == TRM_STAGE_REDUCE));
+    uint32_t work = trm_stage_work_bit(at->job, at->kind);
     if (env->board && env->board->is_capped)
         trm_input_cache_close(self);
     if (!(self->known_work & work) && self->count && !dares_memory(env))

@@ -3,6 +3,8 @@
  *     cached_input · for each block: cached_block · values · ends of the keys · keys */
 #include "workers/task/rounds/pair_blocks.h"
 
+#include "workers/task/rounds/shares.h"
+
 #include <assert.h>
 
 #define SHORT_VALUE_BYTES 64u
@@ -43,7 +45,7 @@ static void *room_to_show(trm_pair_blocks *self, size_t len)
 static trm_status call_map(trm_pair_blocks *self, trm_attempt *attempt)
 {
     const trm_pair_block block = self->block;
-    int (*const map)(trm_task *, const trm_record *) = attempt->job->in[attempt->task.source].map;
+    trm_map_function *const map = trm_shares_map_of(attempt);
     char *value = room_to_show(self, block.value_len + SHORT_VALUE_BYTES + TRM_PAD_BYTES),
          *key = (char *)attempt->rooms->map_key;
     trm_record record = {.key = key, .source = attempt->task.source, .path = ""};

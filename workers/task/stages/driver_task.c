@@ -8,6 +8,7 @@
 
 #include "workers/task/rounds/driver_process.h"
 #include "jobs/model/options/job_rules.h"
+#include "workers/task/rounds/shares.h"
 #include "workers/task/shared/driver_arrays.h"
 #include "workers/task/stages/printed_result.h"
 
@@ -38,6 +39,7 @@ struct trm_driver {
     uint32_t last[TRM_JOBS_MAX]; /* 1 + the last call of each job; 0: none */
     trm_edge data[TRM_DATA_SETS_MAX];
     uint32_t written; /* data sets, as bits */
+    trm_loss loss;    /* as the latest order has it */
     /* Jobs that write files. */
     trm_stages_job file[TRM_JOBS_MAX];
     trm_call file_call[TRM_JOBS_MAX];
@@ -192,7 +194,7 @@ static void wait_for(trm_driver *self, uint32_t stage)
     bool is_replaying = self->shown_from || self->made < self->env->calls->count;
     if (is_replaying || !trm_driver_process_may_pause(self->stages))
         trm_attempt_escape(self->attempt, TRM_AGAIN);
-    trm_driver_process_pause(self->attempt->env, &self->calls);
+    trm_driver_process_pause(self->attempt->env, &self->calls, &self->loss);
     trm_calls_truncate(&self->calls, 0, 0);
     trm_values_close(&self->attempt->values);
     self->known_stages = self->stages->count;
@@ -278,6 +280,7 @@ void trm_run(trm_driver *self, const trm_job *job)
             show_output(self);
         add_call(self, &call);
         next.has_large_value = has_large_value(self, number);
+        trm_shares_choose(&next, self->env, &self->loss);
         if (!trm_stages_add(self->stages, self->env->plan, metadata, &next, 1))
             too_many(self);
     }
@@ -428,6 +431,7 @@ static trm_status run_here(trm_executor_env *env, const trm_order *order, int pr
         driver->env = env;
         driver->arrays.added = &self->values;
         driver->report = report;
+        driver->loss = trm_order_loss(order);
         driver->stages = env->stages;
         driver->known_stages = env->stages->count;
         driver->new_output = printed;

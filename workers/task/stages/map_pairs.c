@@ -1,6 +1,7 @@
 /* The map of a data set: list of inputs → their segments → merge → pairs → MAP → as from records. */
 #include "workers/runs/reduce_inputs.h"
 #include "workers/task/rounds/pair_blocks.h"
+#include "workers/task/rounds/shares.h"
 
 #define PAIRS_BETWEEN_SHOWN 256u /* pairs between progress updates */
 #define CACHED_PAIR_BYTES_MAX (4u << 20)
@@ -13,7 +14,7 @@ typedef struct mapping {
 } mapping;
 
 /* Decodes the key for each value, because map may write to it. */
-static trm_status map_group(trm_attempt *self, trm_group *group)
+static trm_status map_group(trm_attempt *self, trm_map_function *map, trm_group *group)
 {
     trm_rooms *rooms = self->rooms;
     trm_record record = {.key = rooms->map_key, .source = self->task.source, .path = ""};
@@ -22,7 +23,7 @@ static trm_status map_group(trm_attempt *self, trm_group *group)
     while ((status = trm_group_next(group, &value, &record.len, &self->err)) == TRM_OK) {
         record.key_len = trm_attempt_show_key(rooms->map_key, &self->data->order, group->key, group->key_len);
         record.value = trm_attempt_show_value(rooms->map_value, value, record.len);
-        int result = self->job->in[self->task.source].map(&self->task, &record);
+        int result = map(&self->task, &record);
         if (++self->counters.value[TRM_COUNTER_MAP_RECORDS_IN] % PAIRS_BETWEEN_SHOWN == 0)
             trm_attempt_show_progress(self);
         if (!trm_attempt_went_well(self, result))
@@ -48,8 +49,9 @@ static trm_status map_runs(trm_attempt *self, mapping *it)
     bool is_cached = !has_large_pairs(&it->inputs) && trm_input_cache_begin(self->env, self->order.task);
     if (is_cached || self->job->in[self->task.source].map_batch)
         return trm_pair_blocks_map_merge(&it->blocks, self);
+    trm_map_function *const map = trm_shares_map_of(self);
     while (status == TRM_OK && (status = trm_merge_next(self->merge, &it->group, &self->err)) == TRM_OK)
-        status = map_group(self, it->group);
+        status = map_group(self, map, it->group);
     if (status == TRM_EOF)
         it->group = NULL;
     return status;
@@ -69,7 +71,10 @@ trm_status trm_attempt_map_pairs(trm_attempt *self, trm_report *report)
     mapping it = {.cached = trm_input_cache_find(self->env, self->order.task)};
     __atomic_store_n(&self->board->record, 0, __ATOMIC_RELAXED); /* pairs have no record numbers */
     trm_writer_reset(&self->lost);
-    trm_status status = it.cached ? TRM_OK : trm_attempt_open_inputs(self, &it.inputs);
+    bool is_divided = trm_stages_shares_of(self->env->stages, self->order.task).width;
+    trm_status status = it.cached && !is_divided ? TRM_OK : trm_attempt_open_inputs(self, &it.inputs);
+    if (status == TRM_OK)
+        status = trm_shares_take(self, &it.inputs);
     if (status == TRM_OK)
         status = trm_attempt_guard(self, map_body, &it);
     bool blames_kernel = status == TRM_EKERNEL || status == TRM_EREFUSED || status == TRM_ERECORD;
@@ -80,6 +85,7 @@ trm_status trm_attempt_map_pairs(trm_attempt *self, trm_report *report)
         trm_err_wrap(&self->err, "data set '%s'", self->job->in[self->task.source].from);
     }
     trm_pair_blocks_close(&it.blocks, self);
+    trm_shares_end_replay(self);
     trm_attempt_close_inputs(self, &it.inputs, status, report);
     return status;
 }

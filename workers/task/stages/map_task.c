@@ -7,6 +7,7 @@
 #include "workers/task/place_page.h"
 #include "workers/task/reuse/replay.h"
 #include "workers/task/reuse/reuser.h"
+#include "workers/task/rounds/shares.h"
 #include "workers/task/shortage.h"
 #include "workers/task/stages/collected.h"
 #include "workers/task/tables/batch_state.h"
@@ -44,8 +45,6 @@ static inline bool is_mapped(trm_attempt *self)
     return trm_attempt_keeps_record(self);
 }
 
-typedef int map_function(trm_task *task, const trm_record *record);
-
 static int map_case(trm_task *task, const trm_record *record)
 {
     trm_attempt *self = (trm_attempt *)task;
@@ -56,7 +55,7 @@ static int map_case(trm_task *task, const trm_record *record)
     return self->job->in[task->source].map(task, record);
 }
 
-static map_function *map_of(const trm_attempt *self)
+static trm_map_function *map_of(const trm_attempt *self)
 {
     return self->place.alias || self->env->files.is_automatic ? map_case
                                                               : self->job->in[self->task.source].map;
@@ -64,7 +63,7 @@ static map_function *map_of(const trm_attempt *self)
 
 static trm_status map_split(trm_attempt *self, bool sample)
 {
-    map_function *const map = map_of(self);
+    trm_map_function *const map = map_of(self);
     trm_record_reader *reader = &self->reader;
     if (self->job->in[self->task.source].map_batch && !sample)
         return trm_attempt_map_batches(self);
@@ -134,7 +133,7 @@ static trm_status write_skipped(trm_attempt *self, uint32_t number)
  * would also drop good lines. */
 static trm_status map_body_numbered(trm_attempt *self, void *context)
 {
-    map_function *const map = map_of(self);
+    trm_map_function *const map = map_of(self);
     const trm_order *order = &self->order;
     trm_record_reader *reader = &self->reader;
     uint64_t *at = &self->board->record, end = order->probe ? order->end : UINT64_MAX;
@@ -249,6 +248,8 @@ trm_status trm_map_task_run(trm_executor_env *env, const trm_order *order, trm_r
     if (status != TRM_OK)
         return status;
     self->mode = self->shape->map_only ? TRM_EMIT_PART : TRM_EMIT_COLLECT_FIRST;
+    if (self->stage.shares)
+        return trm_attempt_end(self, trm_share_run(self, trm_attempt_map_pairs, report), report, err);
     status = map_input(self, report);
     self->mode = TRM_EMIT_ENDED;
     if (order->probe && status == TRM_OK)

@@ -1,5 +1,6 @@
 /* list of inputs → their segments → merge → group → REDUCE | finish | fold → part, or run of data sets. */
 #include "workers/runs/reduce_inputs.h"
+#include "workers/task/rounds/shares.h"
 #include "workers/task/side/side_writer.h"
 #include "workers/task/stages/collected.h"
 
@@ -16,14 +17,15 @@ typedef struct reducing {
 /* ---- One group ------------------------------------------------------------------------ */
 
 /* One cursor serves all groups. */
-static inline trm_status reduce_group(trm_attempt *self, trm_group *group, trm_records *values)
+static inline trm_status reduce_group(trm_attempt *self, trm_group_function reduce, trm_group *group,
+                                      trm_records *values)
 {
     uint64_t *key = self->rooms->key;
     size_t len = values->record.key_len = trm_attempt_show_key(key, &self->keys, group->key, group->key_len);
     values->group = group;
     values->values = 0;
     values->ended = values->held = false;
-    int result = self->job->reduce(&self->task, key, len, values);
+    int result = reduce(&self->task, key, len, values);
     if (values->values > self->key_records)
         trm_attempt_note_largest(self, group, values->values);
     return trm_attempt_went_well(self, result) ? TRM_OK : trm_attempt_refuse(self, "reduce", result);
@@ -110,7 +112,8 @@ static trm_status pass_pairs(trm_attempt *self)
 
 static trm_status reduce_groups(trm_attempt *self, reducing *it)
 {
-    const bool reduces = self->job->reduce, folds = self->job->in[0].fold;
+    const trm_group_function reduce = trm_shares_reduce_of(self);
+    const bool folds = self->job->in[0].fold;
     trm_records values = {.attempt = self,
                           .record = {.key = self->rooms->key, .path = ""},
                           .sources = self->shape->by_source ? self->shape->sources : 0};
@@ -120,8 +123,8 @@ static trm_status reduce_groups(trm_attempt *self, reducing *it)
         status = trm_merge_next(self->merge, &it->group, &self->err);
         if (status != TRM_OK)
             break;
-        if (reduces)
-            status = reduce_group(self, it->group, &values);
+        if (reduce)
+            status = reduce_group(self, reduce, it->group, &values);
         else
             status = folds ? write_folded(self, it->group) : combine_group(self, it->group);
         if (groups % GROUPS_BETWEEN_SHOWN == 0)
@@ -219,18 +222,29 @@ static trm_status reduce_all(trm_attempt *self, reducing *it)
     return status;
 }
 
+static trm_status reduce_inputs(trm_attempt *self, trm_report *report)
+{
+    reducing it = {.group = NULL};
+    trm_status status = trm_attempt_open_inputs(self, &it.inputs);
+    if (status == TRM_OK)
+        status = trm_shares_take(self, &it.inputs);
+    if (status == TRM_OK)
+        status = reduce_all(self, &it);
+    trm_shares_end_replay(self);
+    trm_attempt_close_inputs(self, &it.inputs, status, report);
+    return status;
+}
+
 trm_status trm_reduce_task_run(trm_executor_env *env, const trm_order *order, trm_report *report,
                                trm_err *err)
 {
     trm_attempt *self;
-    reducing it = {.group = NULL};
     trm_status status = trm_attempt_begin(&self, env, order, err);
     if (status != TRM_OK)
         return status;
-    status = trm_attempt_open_inputs(self, &it.inputs);
-    if (status == TRM_OK)
-        status = reduce_all(self, &it);
-    trm_attempt_close_inputs(self, &it.inputs, status, report);
+    if (self->stage.shares)
+        return trm_attempt_end(self, trm_share_run(self, reduce_inputs, report), report, err);
+    status = reduce_inputs(self, report);
     if (status == TRM_OK)
         status = trm_attempt_finish_parts(self, report);
     if (status == TRM_OK && self->shape->writes_data)
