@@ -8,40 +8,68 @@
 #include <assert.h>
 #include <pthread.h>
 #include <signal.h>
+#include <string.h>
 #include <sys/mman.h>
 
-#define WRITE_BYTES_MAX (TRM_DIRECT_RING_BYTES / 2) /* the other half is filled meanwhile */
+#define STEPS (TRM_DIRECT_RING_BYTES / TRM_DIRECT_STEP_BYTES)
+#define THREADS (STEPS / 2)    /* the other half of the ring is filled meanwhile */
+#define STACK_BYTES (1u << 20) /* it counts under `ulimit -d` */
+/* Each allocation waits for the writes under way, but its unused end is space that other parts lack. */
+#define AHEAD_SHARE 16u
+#define AHEAD_BYTES_MAX (64u << 20)
 
 static struct {
     uint8_t *ring;
     trm_file *file; /* NULL: there is no writer */
     uint64_t end;   /* of the appended pieces */
-    pthread_t thread;
+    uint64_t allocated;
+    pthread_t thread[THREADS];
+    unsigned threads;
     pthread_mutex_t mutex; /* for the rest */
-    pthread_cond_t changed;
-    uint64_t filled, written;
+    pthread_cond_t has_work, has_room;
+    uint64_t filled, taken; /* by the threads */
+    bool is_busy[STEPS];    /* filled, and not yet written */
+    unsigned idle_threads;
     bool is_over;
-    trm_status status; /* of the first failure; nothing is written after it */
+    trm_status status; /* of the first failure; no write begins after it */
     trm_err err;
-} self = {.mutex = PTHREAD_MUTEX_INITIALIZER, .changed = PTHREAD_COND_INITIALIZER};
+} self = {.mutex = PTHREAD_MUTEX_INITIALIZER,
+          .has_work = PTHREAD_COND_INITIALIZER,
+          .has_room = PTHREAD_COND_INITIALIZER};
+
+static bool *busy_at(uint64_t offset)
+{
+    return &self.is_busy[offset / TRM_DIRECT_STEP_BYTES % STEPS];
+}
+
+/* Releases the mutex meanwhile. */
+static void write_step(void)
+{
+    trm_err err;
+    uint64_t offset = self.taken;
+    size_t len = trm_smaller(self.filled - offset, TRM_DIRECT_STEP_BYTES);
+    self.taken += len;
+    pthread_mutex_unlock(&self.mutex);
+    trm_status status = self.file->fs->ops->write_at(self.file, offset,
+                                                     self.ring + offset % TRM_DIRECT_RING_BYTES, len, &err);
+    pthread_mutex_lock(&self.mutex);
+    if (status != TRM_OK && self.status == TRM_OK)
+        self.status = trm_err_pass(&self.err, status, &err);
+    *busy_at(offset) = false;
+    pthread_cond_signal(&self.has_room);
+}
 
 static void *drain(void *unused)
 {
     pthread_mutex_lock(&self.mutex);
-    while (self.status == TRM_OK && (self.written < self.filled || !self.is_over)) {
-        uint64_t offset = self.written, at = offset % TRM_DIRECT_RING_BYTES;
-        size_t len =
-            trm_smaller(trm_smaller(self.filled - offset, WRITE_BYTES_MAX), TRM_DIRECT_RING_BYTES - at);
-        if (!len) {
-            pthread_cond_wait(&self.changed, &self.mutex);
+    while (self.status == TRM_OK && (self.taken < self.filled || !self.is_over)) {
+        if (self.taken < self.filled) {
+            write_step();
             continue;
         }
-        pthread_mutex_unlock(&self.mutex);
-        trm_status status = self.file->fs->ops->write_at(self.file, offset, self.ring + at, len, &self.err);
-        pthread_mutex_lock(&self.mutex);
-        self.status = status;
-        self.written += len;
-        pthread_cond_signal(&self.changed);
+        self.idle_threads++;
+        pthread_cond_wait(&self.has_work, &self.mutex);
+        self.idle_threads--;
     }
     pthread_mutex_unlock(&self.mutex);
     return NULL;
@@ -64,10 +92,15 @@ static bool make_ring(void)
 static bool start_thread(void)
 {
     sigset_t all, before;
+    pthread_attr_t how;
+    pthread_attr_init(&how);
+    pthread_attr_setstacksize(&how, STACK_BYTES);
     sigfillset(&all);
     pthread_sigmask(SIG_SETMASK, &all, &before);
-    bool is_started = pthread_create(&self.thread, NULL, drain, NULL) == 0;
+    bool is_started = pthread_create(&self.thread[self.threads], &how, drain, NULL) == 0;
+    self.threads += is_started;
     pthread_sigmask(SIG_SETMASK, &before, NULL);
+    pthread_attr_destroy(&how);
     return is_started;
 }
 
@@ -85,7 +118,9 @@ uint8_t *trm_direct_writer_begin(const char *path, uint64_t offset)
     if (self.file || fs->ops->open(fs, path, TRM_FS_WRITE | TRM_FS_DIRECT, &file, NULL) != TRM_OK)
         return NULL;
     self.file = file;
-    self.end = self.filled = self.written = offset;
+    self.end = self.allocated = self.filled = self.taken = offset;
+    self.threads = 0;
+    memset(self.is_busy, 0, sizeof self.is_busy);
     self.is_over = false;
     self.status = TRM_OK;
     if ((self.ring || make_ring()) && start_thread())
@@ -99,6 +134,16 @@ static trm_status outcome(trm_err *err)
     return self.status == TRM_OK ? TRM_OK : trm_err_pass(err, self.status, &self.err);
 }
 
+/* A write that extends the file excludes all others. If there is no room ahead, the writes will tell. */
+static void allocate_ahead(void)
+{
+    if (self.end <= self.allocated)
+        return;
+    uint64_t ahead = trm_smaller(trm_larger(self.end / AHEAD_SHARE, TRM_DIRECT_RING_BYTES), AHEAD_BYTES_MAX);
+    trm_fs_posix_reserve(self.file, self.allocated, ahead);
+    self.allocated += ahead;
+}
+
 trm_status trm_direct_writer_advance(uint8_t **piece, size_t len, trm_err *err)
 {
     assert(self.file && TRM_DIRECT_STEP_BYTES % len == 0);
@@ -106,11 +151,15 @@ trm_status trm_direct_writer_advance(uint8_t **piece, size_t len, trm_err *err)
     *piece = self.ring + self.end % TRM_DIRECT_RING_BYTES;
     if (self.end % TRM_DIRECT_STEP_BYTES)
         return TRM_OK;
+    allocate_ahead();
     pthread_mutex_lock(&self.mutex);
+    *busy_at(self.filled) = true;
     self.filled = self.end;
-    pthread_cond_signal(&self.changed);
-    while (self.status == TRM_OK && self.end + TRM_DIRECT_STEP_BYTES - self.written > TRM_DIRECT_RING_BYTES)
-        pthread_cond_wait(&self.changed, &self.mutex);
+    if (!self.idle_threads && self.threads < THREADS)
+        start_thread();
+    pthread_cond_signal(&self.has_work);
+    while (self.status == TRM_OK && *busy_at(self.end))
+        pthread_cond_wait(&self.has_room, &self.mutex);
     trm_status status = outcome(err);
     pthread_mutex_unlock(&self.mutex);
     return status;
@@ -122,9 +171,12 @@ trm_status trm_direct_writer_end(trm_err *err)
     pthread_mutex_lock(&self.mutex);
     self.filled = self.end;
     self.is_over = true;
-    pthread_cond_signal(&self.changed);
+    pthread_cond_broadcast(&self.has_work);
     pthread_mutex_unlock(&self.mutex);
-    pthread_join(self.thread, NULL);
+    while (self.threads)
+        pthread_join(self.thread[--self.threads], NULL);
+    if (self.status == TRM_OK && self.allocated > self.end)
+        self.status = self.file->fs->ops->truncate(self.file, self.end, &self.err);
     close_file();
     return outcome(err);
 }

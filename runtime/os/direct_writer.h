@@ -1,6 +1,9 @@
 /* Appends to a file past the page cache, which costs a tenth of the CPU time.
  *
- *     the caller fills pieces of a ring ─▶ a thread writes them with O_DIRECT
+ *     the caller fills pieces of a ring ─▶ a few threads write them with O_DIRECT
+ *
+ * Several writes at once keep the device busy. They need a file that is longer already, so its size means
+ * nothing until the writer ends.
  *
  * A process has one ring, so one writer at a time. All functions belong to one thread, and block. */
 #ifndef TRM_RUNTIME_OS_DIRECT_WRITER_H

@@ -8,6 +8,7 @@
 
 #include "runtime/os/file_calls.h"
 #include "runtime/base/own_calls.h"
+#include "runtime/os/process_memory.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -17,6 +18,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/vfs.h>
 #include <unistd.h>
@@ -314,6 +316,13 @@ static trm_status posix_punch(trm_file *file, uint64_t offset, uint64_t len, trm
             return failed(err, "free a part of", path_of(file));
     }
     return TRM_OK;
+}
+
+void trm_fs_posix_reserve(trm_file *file, uint64_t offset, uint64_t len)
+{
+    TRM_FILE_CALL("allocate", path_of(file));
+    if (offset + len <= trm_process_limit(RLIMIT_FSIZE))
+        (void)fallocate(fd_of(file), 0, (off_t)offset, (off_t)len);
 }
 
 static trm_status posix_allocate(trm_file *file, uint64_t len, trm_err *err)

@@ -96,7 +96,7 @@ static trm_status call_header(trm_attempt *self, void *context)
     return header ? trm_part_writer_put_header(self->part[*output], header, &self->err) : TRM_OK;
 }
 
-/* The ring and its thread's stack come out of what a kernel may use. */
+/* The ring and its threads' stacks come out of what a kernel may use. */
 static bool may_bypass_cache(const trm_executor_env *env, bool is_copied)
 {
     if (env->spec->result && (is_copied || trm_spec_is_passed_on(env->spec))) /* it is read again at once */
