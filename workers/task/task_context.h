@@ -58,8 +58,8 @@ typedef struct trm_key_sample {
     uint32_t scale; /* multiplies the room for keys and the input that is read */
     /* The task stands for `splits` map tasks from plan number `first` on, and reads `visits` of them. */
     uint32_t first, splits, visits, visited;
-    uint32_t places;     /* per visit */
-    uint64_t records_in; /* of the visits before the current one */
+    uint32_t places, records; /* per visit */
+    uint64_t records_in;      /* of the visits before the current one */
 } trm_key_sample;
 
 typedef struct trm_attempt trm_attempt;

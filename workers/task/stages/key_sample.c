@@ -1,6 +1,8 @@
 /* The keys that a sample task has collected, and how far it reads. */
 #include "workers/task/task_context.h"
 
+#include "runtime/base/min_max.h"
+
 /* These bounds are per task, and multiplied by its scale. */
 #define SAMPLE_RECORDS_MAX 4096u
 #define SAMPLE_BYTES_MAX (1u << 20)
@@ -11,6 +13,10 @@
 #define SCALES_MAX 256u     /* of all tasks together: one task sorts all their keys in memory */
 #define PARTITION_VISITS 8u /* splits read per partition: ordered input is cut no finer than that */
 #define VISIT_RECORDS_MIN 4u
+/* All executors wait for the sample. These many records cut a partition to within a few percent, and a larger
+ * input is worth a finer cut. */
+#define PARTITION_RECORDS 2048u
+#define INPUT_BYTES_PER_RECORD (32u << 10)
 /* Longer keys are truncated; a prefix is enough for an approximate split point. */
 #define SAMPLE_KEY_BYTES_MAX 512u
 
@@ -80,6 +86,16 @@ static void find_splits(trm_attempt *self)
     self->sample.splits = (end < maps->end ? end : maps->end) - first;
 }
 
+/* Each place gets the same number of records. */
+static uint32_t records_per_visit(const trm_key_sample *sample, const trm_plan *plan, uint32_t tasks)
+{
+    uint32_t most = SAMPLE_RECORDS_MAX * sample->scale / sample->visits;
+    uint64_t all =
+        trm_larger((uint64_t)plan->partitions * PARTITION_RECORDS, plan->bytes / INPUT_BYTES_PER_RECORD);
+    uint64_t per_place = all / tasks / sample->visits / sample->places;
+    return (uint32_t)trm_smaller(trm_larger(per_place, VISIT_RECORDS_MIN) * sample->places, most);
+}
+
 void trm_sample_plan(trm_attempt *self)
 {
     const trm_plan *plan = self->env->plan;
@@ -96,6 +112,7 @@ void trm_sample_plan(trm_attempt *self)
     visits = visits < sample->splits ? visits : sample->splits;
     sample->visits = is_costly || !visits ? 1 : visits;
     sample->places = between(TRM_SAMPLE_PLACES * sample->scale / sample->visits, 1, UINT32_MAX);
+    sample->records = records_per_visit(sample, plan, tasks);
 }
 
 bool trm_sample_visit(trm_attempt *self)
@@ -118,7 +135,7 @@ bool trm_sample_goes_on(trm_attempt *self)
 {
     const trm_key_sample *sample = &self->sample;
     trm_record_reader *reader = &self->reader;
-    uint32_t records = SAMPLE_RECORDS_MAX * sample->scale / sample->visits;
+    uint32_t records = sample->records;
     if (reader->form->form == TRM_FORM_PATH) /* one file may take minutes */
         return false;
     if (reader->records_in % (records / sample->places) == 0)
