@@ -1,6 +1,7 @@
 #include "workers/runs/compress_policy.h"
 
 #include <assert.h>
+#include <math.h>
 #include <string.h>
 
 #define AVERAGE_WEIGHT 0.125 /* of a new measurement */
@@ -13,6 +14,8 @@
  * than compression costs. */
 #define DISK_MUCH_FASTER 3.0
 #define WRITE_BYTES_MIN (64u * 1024u) /* smaller writes do not reflect the bandwidth */
+/* The average begins with the fastest of these: one that waits for a core or a page is no slow disk. */
+#define FIRST_WRITES 3u
 
 void trm_compress_policy_init(trm_compress_policy *self, trm_compress_mode mode, int level,
                               double link_bytes_s)
@@ -135,6 +138,13 @@ void trm_compress_policy_decompressed(trm_compress_policy *self, trm_codec_id co
 
 void trm_compress_policy_wrote(trm_compress_policy *self, size_t bytes, uint64_t ns)
 {
-    if (bytes >= WRITE_BYTES_MIN && ns)
+    if (bytes < WRITE_BYTES_MIN || !ns)
+        return;
+    if (self->first_writes == FIRST_WRITES) {
         average(&self->disk_bytes_s, bytes_s(bytes, ns));
+        return;
+    }
+    self->first_bytes_s = fmax(self->first_bytes_s, bytes_s(bytes, ns));
+    if (++self->first_writes == FIRST_WRITES)
+        self->disk_bytes_s = self->first_bytes_s;
 }

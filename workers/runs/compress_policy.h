@@ -38,9 +38,11 @@ typedef struct trm_codec_figures {
 typedef struct trm_compress_policy {
     trm_compress_mode mode;
     int level;
-    bool lacks_space;    /* `auto` then always compresses; set this after trm_compress_policy_init */
-    double link_bytes_s; /* 0: not known */
-    double disk_bytes_s; /* an average; 0: not known */
+    bool lacks_space;      /* `auto` then always compresses; set this after trm_compress_policy_init */
+    double link_bytes_s;   /* 0: not known */
+    double disk_bytes_s;   /* an average; 0: not known */
+    double first_bytes_s;  /* until then: the fastest … */
+    uint32_t first_writes; /* … of so many writes */
     trm_codec_figures zlib, zstd;
     uint32_t probe_interval, probe_in; /* blocks */
     uint32_t blocks_wanted;

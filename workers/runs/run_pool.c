@@ -29,6 +29,7 @@
 #define CHUNKS_MAX (1u << 22)
 #define BUCKET_ENTRIES 16u
 #define CHUNKS_PER_BUCKET 4u /* so that fewer than one bucket in a million overflows */
+#define PAGE_BUCKETS 32u
 #define MEMFD_PREFIX "trireme-pool-"
 #define NONE UINT32_MAX
 
@@ -220,10 +221,13 @@ typedef struct place {
     uint64_t word;
 } place;
 
+/* Neighbouring chunks have neighbouring buckets, because each page of the table costs every executor a fault.
+ */
 static bucket *bucket_of(const trm_run_pool *self, trm_chunk_id id)
 {
-    uint64_t hash = (id.inode * 0x9e3779b97f4a7c15u + id.index) * 0xd1342543de82ef95u;
-    return &self->buckets[(hash >> 32) * (self->chunks / CHUNKS_PER_BUCKET) >> 32];
+    uint32_t buckets = self->chunks / CHUNKS_PER_BUCKET;
+    uint64_t hash = (id.inode * 0x9e3779b97f4a7c15u + id.index / PAGE_BUCKETS) * 0xd1342543de82ef95u;
+    return &self->buckets[(((hash >> 32) * buckets >> 32) + id.index % PAGE_BUCKETS) % buckets];
 }
 
 /* Returns the slot to which an entry leads, if it still does. */
