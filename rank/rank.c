@@ -44,7 +44,7 @@
 #define FDS_MAX 10u
 #define IDLE_PER_SLEEP 16u
 #define SHUFFLE_SLEEP_US 200u /* a fast link delivers a window of blocks in a few of these */
-#define ROUND_SLEEP_US 1000u
+#define ROUND_SLEEP_US 4000u
 #define REPORT_MS 60000u      /* interval between reports of a running job */
 #define FILES_LINGER_MS 2000u /* wait at exit for an unresponsive file system */
 #define ROLL_SLEEP_US 500u    /* between the steps of the roll call */

@@ -319,7 +319,7 @@ static void an_idle_loop_backs_off(void **state)
     run("TURNS=30 IDLE_US=8000");
     assert_in_range(world.slept_us[30], 2 * TRM_LOOP_SLEEP_US_MIN, 1000);
     run("TURNS=30 COMPUTES=1");
-    assert_int_equal(world.slept_us[1], 1000);
+    assert_int_equal(world.slept_us[1], 4000);
     assert_int_equal(world.slept_us[29], TRM_LOOP_SLEEP_US_MAX);
     run("TURNS=30 WAKE_US=700");
     assert_int_equal(world.slept_us[30], 699);
