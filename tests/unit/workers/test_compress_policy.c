@@ -94,6 +94,14 @@ static void the_formula_decides(void **state)
     }
 }
 
+static void a_slow_first_write_is_no_slow_disk(void **state)
+{
+    trm_compress_policy policy;
+    trm_compress_policy_init(&policy, TRM_COMPRESS_AUTO, 1, 0);
+    trm_compress_policy_wrote(&policy, BLOCK, at_rate(BLOCK, 5));
+    assert_int_equal(run(&policy, false, 20, 3000, 300, 3), 0);
+}
+
 static void one_odd_measurement_changes_little(void **state)
 {
     trm_compress_policy policy;
@@ -162,6 +170,7 @@ int main(void)
         cmocka_unit_test(what_does_not_shrink_is_soon_left_alone_but_asked_again),
         cmocka_unit_test(the_codec_that_saves_more_time_is_chosen),
         cmocka_unit_test(the_formula_decides),
+        cmocka_unit_test(a_slow_first_write_is_no_slow_disk),
         cmocka_unit_test(one_odd_measurement_changes_little),
         cmocka_unit_test(an_interrupted_first_block_does_not_end_compression),
         cmocka_unit_test(probes_are_frequent_again_after_compression_has_paid),
