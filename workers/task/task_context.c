@@ -4,7 +4,6 @@
 #include "workers/input/dates/dating.h"
 #include "workers/task/place_page.h"
 #include "workers/task/rounds/driver_process.h"
-#include "workers/task/rounds/shares.h"
 #include "workers/task/task_memory.h"
 #include "workers/task/version_watch.h"
 
@@ -42,7 +41,6 @@ static void destroy(trm_attempt *self)
         trm_writer_close(&self->headers[i]);
     }
     trm_attempt_close_tables(self);
-    trm_shares_destroy(self->shares);
     trm_record_reader_close(&self->reader);
     if (self->arena.base)
         trm_arena_close(&self->arena);

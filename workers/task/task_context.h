@@ -220,7 +220,6 @@ struct trm_attempt {
     bool passes_empty_rows;                  /* of only separators */
     trm_board *board, no_board;              /* the executor's board, or else `no_board` */
     const trm_matrix *pairs_matrix;          /* while map_batch has a block of a data set; else NULL */
-    struct trm_shares *shares;               /* rounds/shares.h; NULL until needed */
     trm_merge *merge;
     bool merging; /* this attempt has opened it */
     trm_arena arena;

@@ -39,6 +39,8 @@ typedef struct trm_shares {
     trm_writer large;
 } trm_shares;
 
+/* A process runs one attempt at a time. */
+static trm_shares shares;
 static trm_transcript notes = {.withholds_calls = true};
 
 void trm_shares_choose(trm_stages_job *job, const trm_executor_env *env, const trm_loss *loss)
@@ -58,30 +60,17 @@ void trm_shares_choose(trm_stages_job *job, const trm_executor_env *env, const t
     }
 }
 
-static trm_status begin(trm_attempt *self, role as, uint32_t count)
+static void begin(role as, uint32_t count)
 {
-    if (!self->shares)
-        self->shares = calloc(1, sizeof *self->shares);
-    if (!self->shares)
-        return trm_err_set(&self->err, TRM_ENOMEM, "no memory for the shares of a task");
-    assert(self->shares->role == COMPUTES_ALL && count <= TRM_SHARES_MAX);
-    self->shares->role = as;
-    self->shares->count = count;
-    self->shares->turn = 0;
-    return TRM_OK;
+    assert(shares.role == COMPUTES_ALL && count <= TRM_SHARES_MAX);
+    trm_run_writer_destroy(shares.writer);
+    shares = (trm_shares){.role = as, .count = count};
 }
 
-void trm_shares_destroy(trm_shares *self)
+static uint32_t take_turn(void)
 {
-    if (self)
-        trm_run_writer_destroy(self->writer);
-    free(self);
-}
-
-static uint32_t take_turn(trm_shares *self)
-{
-    uint32_t turn = self->turn;
-    self->turn = (turn + 1) % self->count;
+    uint32_t turn = shares.turn;
+    shares.turn = (turn + 1) % shares.count;
     return turn;
 }
 
@@ -91,22 +80,21 @@ static trm_status open_run(trm_attempt *self)
 {
     const trm_executor_env *env = self->env;
     const trm_order *order = &self->order;
-    trm_run_writer **writer = &self->shares->writer;
     char path[PATH_MAX];
     uint8_t read_attempts[sizeof order->read_attempts];
     trm_store_u32(read_attempts, order->read_attempts);
     if (trm_run_name(env->run_store, env->epoch, order->task, order->attempt, path, sizeof path) != TRM_OK)
         return trm_err_set(&self->err, TRM_ELIMIT, "the path of the run store is too long: %s",
                            env->run_store);
-    trm_status status = *writer ? TRM_OK : trm_run_writer_create(writer, env->fs, NULL, NULL, &self->err);
+    trm_status status = trm_run_writer_create(&shares.writer, env->fs, NULL, NULL, &self->err);
     if (status == TRM_OK)
-        status = trm_run_writer_open(*writer, path, order->task, order->attempt, self->stage.partitions,
+        status = trm_run_writer_open(shares.writer, path, order->task, order->attempt, self->stage.partitions,
                                      &self->err);
     if (status == TRM_OK)
-        status = trm_run_writer_segment(*writer, 0, (uint32_t)self->index, false, &self->err);
+        status = trm_run_writer_segment(shares.writer, 0, (uint32_t)self->index, false, &self->err);
     if (status != TRM_OK)
         return status;
-    return trm_run_writer_put(*writer, "", 0, read_attempts, sizeof read_attempts, &self->err);
+    return trm_run_writer_put(shares.writer, "", 0, read_attempts, sizeof read_attempts, &self->err);
 }
 
 static bool has_state_of_task(const trm_attempt *self)
@@ -115,23 +103,22 @@ static bool has_state_of_task(const trm_attempt *self)
     return self->vectors || files->dirs.entered || files->text.len;
 }
 
-static bool emits_too_fast(const trm_shares *self)
+static bool emits_too_fast(void)
 {
-    return self->bytes > FREE_BYTES && trm_clock_now_ns() - self->began_ns < self->bytes * NS_PER_BYTE_MIN;
+    return shares.bytes > FREE_BYTES && trm_clock_now_ns() - shares.began_ns < shares.bytes * NS_PER_BYTE_MIN;
 }
 
 /* Passes on the kernel's result. */
 static int keep_notes(trm_attempt *self, int result)
 {
-    trm_shares *shares = self->shares;
     if (!trm_attempt_went_well(self, result))
         return result;
-    shares->bytes += notes.shared->len;
-    shares->has_given_up = notes.shared->is_unstorable || has_state_of_task(self) || emits_too_fast(shares);
-    if (shares->has_given_up)
+    shares.bytes += notes.shared->len;
+    shares.has_given_up = notes.shared->is_unstorable || has_state_of_task(self) || emits_too_fast();
+    if (shares.has_given_up)
         trm_attempt_escape(self, TRM_AGAIN);
     trm_status status =
-        trm_run_writer_put(shares->writer, "", 0, notes.shared->calls, notes.shared->len, &self->err);
+        trm_run_writer_put(shares.writer, "", 0, notes.shared->calls, notes.shared->len, &self->err);
     if (status != TRM_OK)
         trm_attempt_escape(self, status);
     trm_transcript_clear(&notes);
@@ -141,7 +128,7 @@ static int keep_notes(trm_attempt *self, int result)
 static int note_map(trm_task *task, const trm_record *pair)
 {
     trm_attempt *self = (trm_attempt *)task;
-    if (take_turn(self->shares) != self->shares->own)
+    if (take_turn() != shares.own)
         return 0;
     return keep_notes(self, self->job->in[self->stage.source].map(task, pair));
 }
@@ -149,7 +136,7 @@ static int note_map(trm_task *task, const trm_record *pair)
 static int note_reduce(trm_task *task, const void *key, size_t len, trm_records *values)
 {
     trm_attempt *self = (trm_attempt *)task;
-    if (take_turn(self->shares) != self->shares->own)
+    if (take_turn() != shares.own)
         return 0;
     return keep_notes(self, self->job->reduce(task, key, len, values));
 }
@@ -157,7 +144,7 @@ static int note_reduce(trm_task *task, const void *key, size_t len, trm_records 
 static trm_status finish_run(trm_attempt *self, trm_report *report)
 {
     trm_run_totals totals;
-    trm_status status = trm_run_writer_finish(self->shares->writer, &totals, &self->err);
+    trm_status status = trm_run_writer_finish(shares.writer, &totals, &self->err);
     if (status != TRM_OK)
         return status;
     report->output[0] = (trm_output_file){.bytes = totals.file_bytes, .records = totals.records};
@@ -179,15 +166,11 @@ trm_status trm_share_run(trm_attempt *self, trm_status (*compute)(trm_attempt *s
     if (!self->order.is_second) /* nothing would stop it from writing files */
         return TRM_OK;
     trm_status status = notes.shared ? TRM_OK : trm_transcript_open(&notes, self->env, &self->err);
-    if (status == TRM_OK)
-        status = begin(self, NOTES, self->stage.shares);
     if (status != TRM_OK)
         return status;
-    trm_shares *shares = self->shares;
-    shares->own = (self->order.task - self->stage.begin) % shares->count;
-    shares->has_given_up = false;
-    shares->began_ns = trm_clock_now_ns();
-    shares->bytes = 0;
+    begin(NOTES, self->stage.shares);
+    shares.own = (self->order.task - self->stage.begin) % shares.count;
+    shares.began_ns = trm_clock_now_ns();
     trm_transcript_clear(&notes);
     self->transcript = &notes;
     status = open_run(self);
@@ -195,14 +178,14 @@ trm_status trm_share_run(trm_attempt *self, trm_status (*compute)(trm_attempt *s
         status = compute(self, report);
     if (status == TRM_OK)
         status = finish_run(self, report);
-    else if (shares->writer)
-        trm_run_writer_abort(shares->writer);
-    if (shares->has_given_up)
+    else if (shares.writer)
+        trm_run_writer_abort(shares.writer);
+    if (shares.has_given_up)
         give_up(self);
-    shares->role = COMPUTES_ALL;
+    shares.role = COMPUTES_ALL;
     self->counters = (trm_counters){0}; /* the whole task counts */
     self->key_records = 0;
-    return shares->has_given_up ? TRM_OK : status;
+    return shares.has_given_up ? TRM_OK : status;
 }
 
 /* ---- The replay ---- */
@@ -222,8 +205,8 @@ static trm_status read_large(trm_writer *out, trm_segment_reader *reader, trm_er
 
 static trm_status read_notes(trm_attempt *self, trm_string *out, uint32_t share)
 {
-    trm_segment_reader *reader = &self->shares->run[share].reader;
-    trm_writer *large = &self->shares->large;
+    trm_segment_reader *reader = &shares.run[share].reader;
+    trm_writer *large = &shares.large;
     trm_status status = trm_segment_next(reader, &self->err);
     if (status == TRM_EOF)
         status = trm_err_set(&self->err, TRM_ECORRUPT, "%s: the notes end early", reader->source->path);
@@ -240,7 +223,7 @@ static int replay_item(trm_task *task)
 {
     trm_attempt *self = (trm_attempt *)task;
     trm_string calls;
-    trm_status status = read_notes(self, &calls, take_turn(self->shares));
+    trm_status status = read_notes(self, &calls, take_turn());
     if (status != TRM_OK)
         trm_attempt_escape(self, status);
     trm_attempt_make_calls(self, calls);
@@ -260,7 +243,7 @@ static int replay_reduce(trm_task *task, const void *key, size_t len, trm_record
 /* Sets *is_current unless the share has read another version of an input. */
 static trm_status open_notes(trm_attempt *self, bool *is_current, uint32_t share, const trm_segment_at *at)
 {
-    noted_run *run = &self->shares->run[share];
+    noted_run *run = &shares.run[share];
     trm_fs *fs = &self->runs.fs;
     size_t bytes = trm_segment_buffer_bytes(&at->segment);
     run->buffer = malloc(bytes);
@@ -271,7 +254,7 @@ static trm_status open_notes(trm_attempt *self, bool *is_current, uint32_t share
         trm_attempt_lose_input(self, self->runs.inputs, at);
     if (status != TRM_OK)
         return status;
-    trm_segment_reader_init(&run->reader, at, run->file, &self->shares->blocks, run->buffer, bytes);
+    trm_segment_reader_init(&run->reader, at, run->file, &shares.blocks, run->buffer, bytes);
     trm_string first;
     status = read_notes(self, &first, share);
     if (status == TRM_OK && first.len == sizeof(uint32_t))
@@ -281,14 +264,13 @@ static trm_status open_notes(trm_attempt *self, bool *is_current, uint32_t share
 
 static trm_status begin_replay(trm_attempt *self, const trm_segment_at *segments, uint32_t count)
 {
-    trm_status status = begin(self, REPLAYS, count);
-    if (status == TRM_OK)
-        status = trm_block_reader_init(&self->shares->blocks, NULL, NULL, &self->err);
+    begin(REPLAYS, count);
+    trm_status status = trm_block_reader_init(&shares.blocks, NULL, NULL, &self->err);
     for (uint32_t i = 0; status == TRM_OK && i < count; i++) {
         bool is_current = false;
         status = open_notes(self, &is_current, i, &segments[i]);
         if (!is_current) {
-            trm_shares_end_replay(self);
+            trm_shares_end_replay();
             break;
         }
     }
@@ -298,49 +280,43 @@ static trm_status begin_replay(trm_attempt *self, const trm_segment_at *segments
 /* Shares are on the last edges, and each has one segment or none. */
 trm_status trm_shares_take(trm_attempt *self, trm_reduce_inputs *inputs)
 {
-    trm_stage_span shares = trm_stages_shares_of(self->env->stages, self->order.task);
+    trm_stage_span own = trm_stages_shares_of(self->env->stages, self->order.task);
     uint32_t found = 0;
-    while (inputs->count && inputs->segments[inputs->count - 1].task - shares.first < shares.width) {
+    while (inputs->count && inputs->segments[inputs->count - 1].task - own.first < own.width) {
         inputs->count--;
         found++;
     }
-    if (!found || found != shares.width)
+    if (!found || found != own.width)
         return TRM_OK;
     return begin_replay(self, &inputs->segments[inputs->count], found);
 }
 
-void trm_shares_end_replay(trm_attempt *self)
+void trm_shares_end_replay(void)
 {
-    trm_shares *shares = self->shares;
-    if (!shares || shares->role != REPLAYS)
+    if (shares.role != REPLAYS)
         return;
-    for (noted_run *run = shares->run; run < shares->run + shares->count; run++) {
+    for (noted_run *run = shares.run; run < shares.run + shares.count; run++) {
         if (run->file)
             run->file->fs->ops->close(run->file);
         free(run->buffer);
     }
-    trm_block_reader_close(&shares->blocks);
-    trm_writer_close(&shares->large);
-    *shares = (trm_shares){.writer = shares->writer};
+    trm_block_reader_close(&shares.blocks);
+    trm_writer_close(&shares.large);
+    shares = (trm_shares){0};
 }
 
 /* ---- In place of the kernel ---- */
 
-static role role_of(const trm_attempt *self)
-{
-    return self->shares ? self->shares->role : COMPUTES_ALL;
-}
-
 trm_map_function *trm_shares_map_of(const trm_attempt *self)
 {
-    if (role_of(self) == COMPUTES_ALL)
+    if (shares.role == COMPUTES_ALL)
         return self->job->in[self->stage.source].map;
-    return role_of(self) == NOTES ? note_map : replay_map;
+    return shares.role == NOTES ? note_map : replay_map;
 }
 
 trm_group_function trm_shares_reduce_of(const trm_attempt *self)
 {
-    if (role_of(self) == COMPUTES_ALL)
+    if (shares.role == COMPUTES_ALL)
         return self->job->reduce;
-    return role_of(self) == NOTES ? note_reduce : replay_reduce;
+    return shares.role == NOTES ? note_reduce : replay_reduce;
 }

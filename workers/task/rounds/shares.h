@@ -26,8 +26,7 @@ trm_status trm_share_run(trm_attempt *self, trm_status (*compute)(trm_attempt *s
  * begins to replay if all are there. Errors: those of reading a run. */
 trm_status trm_shares_take(trm_attempt *self, struct trm_reduce_inputs *inputs);
 /* Ends the replay, if there is one, before the inputs are closed. */
-void trm_shares_end_replay(trm_attempt *self);
-void trm_shares_destroy(struct trm_shares *self); /* NULL is fine */
+void trm_shares_end_replay(void);
 
 /* What to call for each item: the kernel's function, or its stand-in in a share or a replay. */
 typedef int trm_map_function(trm_task *task, const trm_record *record);

@@ -85,7 +85,7 @@ trm_status trm_attempt_map_pairs(trm_attempt *self, trm_report *report)
         trm_err_wrap(&self->err, "data set '%s'", self->job->in[self->task.source].from);
     }
     trm_pair_blocks_close(&it.blocks, self);
-    trm_shares_end_replay(self);
+    trm_shares_end_replay();
     trm_attempt_close_inputs(self, &it.inputs, status, report);
     return status;
 }

@@ -230,7 +230,7 @@ static trm_status reduce_inputs(trm_attempt *self, trm_report *report)
         status = trm_shares_take(self, &it.inputs);
     if (status == TRM_OK)
         status = reduce_all(self, &it);
-    trm_shares_end_replay(self);
+    trm_shares_end_replay();
     trm_attempt_close_inputs(self, &it.inputs, status, report);
     return status;
 }
