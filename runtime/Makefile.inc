@@ -48,6 +48,9 @@ libtrm_la_SOURCES += runtime/mpi/process_manager.c runtime/mpi/process_manager.h
 libtrm_la_SOURCES += runtime/mpi/transport.h
 libtrm_la_SOURCES += runtime/mpi/transport_local.c
 libtrm_la_SOURCES += runtime/mpi/transport_mpi.c runtime/mpi/transport_mpi_self.h
+libtrm_la_SOURCES += runtime/os/loaded_object.c runtime/os/loaded_object.h
+libtrm_la_SOURCES += runtime/mpi/tcp_resets.c runtime/mpi/tcp_resets.h
+libtrm_la_SOURCES += runtime/mpi/transport_mpi_attach.c runtime/mpi/transport_mpi_attach.h
 libtrm_la_SOURCES += runtime/mpi/transport_mpi_exit.c runtime/mpi/transport_mpi_probe.c runtime/mpi/mpi_segment.c
 libtrm_la_SOURCES += runtime/mpi/ucx_settings.c runtime/mpi/ucx_settings.h
 

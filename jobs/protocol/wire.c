@@ -933,7 +933,7 @@ void trm_fetch_decode(trm_fetch *self, trm_reader *in)
     memset(self, 0, sizeof *self);
     get_range(in, &self->task, &self->attempt, &self->first, &self->last);
     self->offset = trm_get_varint(in);
-    self->bytes = (uint32_t)trm_get_varint_max(in, TRM_FETCH_BLOCK_BYTES);
+    self->bytes = (uint32_t)trm_get_varint_max(in, TRM_FETCH_BYTES_MAX);
     self->more = (uint32_t)trm_get_varint_max(in, self->offset ? 0 : TRM_FETCH_MORE_MAX);
     self->names = self->more ? trm_get_bytes(in, (size_t)self->more * TRM_FETCH_NAME_BYTES) : NULL;
     self->link_bytes_s = trm_get_varint(in);

@@ -73,8 +73,9 @@
 #define TRM_STALE_FRAME_MS 3000u /* after so long a silence, the leader's next frames may be old */
 #define TRM_HOST_NAME_BYTES 256u
 #define TRM_STORE_PATH_BYTES 1024u
-#define TRM_TEXT_BYTES_MAX 4096u               /* an error with the end of the kernel's stderr */
-#define TRM_BINDINGS_BYTES_MAX 16384u          /* the printed map of a rank's executors */
+#define TRM_TEXT_BYTES_MAX 4096u      /* an error with the end of the kernel's stderr */
+#define TRM_BINDINGS_BYTES_MAX 16384u /* the printed map of a rank's executors */
+#define TRM_FETCH_BYTES_MAX (2u << 20)
 #define TRM_FETCH_BLOCK_BYTES (256u * 1024u)   /* the payload of a BLOCK */
 #define TRM_FETCH_MORE_MAX 63u                 /* further runs that a FETCH may name */
 #define TRM_FETCH_NAME_BYTES 8u                /* of each: u32 task, u32 attempt */
@@ -432,7 +433,10 @@ typedef struct trm_end {
 /* A range of the run of (task, attempt): the stored bytes of partitions
  * [first, last), from `offset` within that range on. A FETCH is a credit for one
  * BLOCK of at most `bytes`. At offset 0 it may name more runs. The BLOCK may then be a whole pack
- * (workers/runs/run_pack.h) of this run and the first few of those. */
+ * (workers/runs/run_pack.h) of this run and the first few of those.
+ *
+ * A FETCH of more than TRM_FETCH_BLOCK_BYTES says that its rank has a room for an attachment
+ * (runtime/mpi/transport.h). The bytes of the BLOCK may then be that attachment. */
 typedef struct trm_fetch {
     uint32_t task, attempt;
     uint32_t first, last;

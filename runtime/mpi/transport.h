@@ -16,6 +16,7 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <stdlib.h>
+#include <sys/uio.h>
 
 /* The largest message: a data block of a fetch with its header. */
 #define TRM_MESSAGE_BYTES_MAX (256u * 1024u + 512u)
@@ -29,7 +30,10 @@ typedef struct trm_packet {
     uint32_t peer;           /* where it came from, or goes to */
     uint32_t room, len;      /* capacity and length of the payload */
     uint32_t skip;           /* unused bytes before the head */
-    uint8_t bytes[];         /* head and payload */
+    uint32_t marks;          /* for the length in its head */
+    uint32_t attached_len;
+    uint8_t *attached; /* the room that its attachment has filled, or NULL */
+    uint8_t bytes[];   /* head and payload */
 } trm_packet;
 
 /* Allocates a packet whose payload has room for TRM_MESSAGE_BYTES_MAX. NULL: no memory. */
@@ -48,6 +52,42 @@ static inline uint8_t *trm_packet_payload(trm_packet *self)
 
 typedef struct trm_transport trm_transport;
 
+/* A message may have an *attachment*, which MPI sends from the sender's own memory and receives into a *room*
+ * that the receiver has offered. Such a message may be overtaken, and is dropped if there is no room. */
+#define TRM_ATTACHMENT_BYTES_MAX (2u << 20) /* the size of a room */
+#define TRM_ATTACHMENT_PIECES_MAX 12u
+#define TRM_ATTACHMENT_ROOMS_MAX 32u /* with the transport and its user together */
+
+typedef struct trm_attachment {
+    struct iovec piece[TRM_ATTACHMENT_PIECES_MAX];
+    unsigned pieces;
+    /* Called once for each piece, when MPI has stopped reading it. That may be never, if the receiver dies.
+     */
+    void (*release)(void *context, struct iovec piece);
+    void *context;
+} trm_attachment;
+
+/* Releases the pieces from `first` on. */
+static inline void trm_attachment_release(const trm_attachment *self, unsigned first)
+{
+    for (unsigned i = first; i < self->pieces; i++)
+        self->release(self->context, self->piece[i]);
+}
+
+typedef struct trm_attachment_ops {
+    /* Like trm_transport_ops.send, to another rank, for a message of under a kilobyte. It takes the pieces
+     * even if it fails. The last of them may be missing from what arrives. */
+    trm_status (*send)(trm_transport *self, uint32_t to, const void *bytes, size_t len,
+                       const trm_attachment *attachment);
+    /* Hands over a room whose pages are resident. One whose sender dies while filling it never comes back. */
+    void (*offer)(trm_transport *self, uint8_t *room);
+    unsigned (*rooms)(trm_transport *self);    /* that are offered and not in use */
+    uint8_t *(*withdraw)(trm_transport *self); /* one of those, or NULL */
+    /* Takes the room of the message that receive last gave, and sets *len. NULL: it has no attachment. A room
+     * that is not taken is offered again. */
+    uint8_t *(*keep)(trm_transport *self, size_t *len);
+} trm_attachment_ops;
+
 typedef struct trm_transport_ops {
     /* Queues a copy of `len` bytes for `to` (which may be the caller's own rank).
      * TRM_AGAIN: the queue to that rank is at its bound; try again after a poll. */
@@ -63,6 +103,7 @@ typedef struct trm_transport_ops {
     /* Trades *packet for that of the message that receive last gave, whose bytes then stay valid. Returns
      * false and changes nothing if that message is too small to be worth it. */
     bool (*keep_packet)(trm_transport *self, trm_packet **packet);
+    const trm_attachment_ops *attachments; /* NULL: it has none */
     /* Makes progress on sends and receives. Returns how many have completed, so that the loop knows whether
      * it may sleep. */
     unsigned (*poll)(trm_transport *self);

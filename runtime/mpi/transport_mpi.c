@@ -24,7 +24,9 @@
 #include "runtime/base/diag.h"
 #include "runtime/mpi/call_watchdog.h"
 #include "runtime/mpi/leak_check.h"
+#include "runtime/mpi/tcp_resets.h"
 #include "runtime/mpi/tcp_tuning.h"
+#include "runtime/mpi/transport_mpi_attach.h"
 
 #include <mpi.h>
 #ifdef __has_include
@@ -40,6 +42,7 @@
 
 #define TAG 1
 #define HEAD_BYTES TRM_PACKET_HEAD_BYTES
+#define HAS_TRAILER (1u << 31) /* in the length */
 #define RECEIVES 16u
 #define RECEIVES_MAX 1024u    /* with those that dead ranks keep */
 #define BLOCKED_LOOK_MS 200u  /* between looks for those */
@@ -101,6 +104,7 @@ typedef struct transport {
     MPI_Status *statuses;
     packet *small_free, *large_free;
     unsigned small_kept, large_kept;
+    trm_attachments *attachments;
     uint64_t dropped;
 } transport;
 
@@ -125,7 +129,7 @@ static packet *packet_take(transport *self, size_t len)
     *(small ? &self->small_kept : &self->large_kept) -= 1;
     taken->next = NULL;
     taken->len = (uint32_t)len;
-    taken->skip = 0;
+    taken->skip = taken->marks = 0;
     return taken;
 }
 
@@ -133,6 +137,9 @@ static void packet_give(transport *self, packet *given)
 {
     if (!given)
         return;
+    if (given->attached)
+        trm_attachments_offer(self->attachments, given->attached);
+    given->attached = NULL;
     bool small = given->room == SMALL_BYTES;
     unsigned *kept = small ? &self->small_kept : &self->large_kept;
     bool reusable = small || given->room == TRM_MESSAGE_BYTES_MAX;
@@ -289,7 +296,7 @@ static trm_status put_in_flight(transport *self, packet *out)
         return TRM_ENOMEM;
     uint8_t *head = out->bytes + out->skip;
     trm_store_u32(head, to->sequence_next);
-    trm_store_u32(head + 4, out->len);
+    trm_store_u32(head + 4, out->len | out->marks);
     trm_call_begin(out->peer);
     bound_tries(1);
     int result = MPI_Isend(head, (int)(HEAD_BYTES + out->len), MPI_BYTE, (int)out->peer, TAG, MPI_COMM_WORLD,
@@ -450,8 +457,35 @@ static trm_status mpi_send_packet(trm_transport *base, uint32_t to, packet **len
     out->peer = to;
     out->len = (uint32_t)len;
     out->skip = (uint32_t)at;
+    out->marks = 0;
     enqueue(self, out);
     return TRM_OK;
+}
+
+/* Pieces go at once, so a message that waits in the queue only delays their receiver. */
+static trm_status mpi_send_attached(trm_transport *base, uint32_t to, const void *bytes, size_t len,
+                                    const trm_attachment *attachment)
+{
+    transport *self = (transport *)base;
+    const peer *other = &self->peers[to];
+    assert(to < base->ranks && to != base->rank && len + TRM_TRAILER_BYTES <= SMALL_BYTES);
+    bool goes = !other->swallowing && has_room(other, len + TRM_TRAILER_BYTES);
+    packet *made = goes ? packet_take(self, len + TRM_TRAILER_BYTES) : NULL;
+    if (!made) {
+        trm_attachment_release(attachment, 0);
+        return other->swallowing ? TRM_OK : TRM_AGAIN;
+    }
+    made->peer = to;
+    made->marks = HAS_TRAILER;
+    memcpy(trm_packet_payload(made), bytes, len);
+    bound_tries(1);
+    bool has_begun = trm_attachments_send(self->attachments, to, attachment, trm_packet_payload(made) + len);
+    bound_tries(TRIES_UNBOUNDED);
+    if (has_begun)
+        enqueue(self, made);
+    else
+        packet_give(self, made);
+    return has_begun ? TRM_OK : TRM_AGAIN;
 }
 
 static void mpi_forget(trm_transport *base, uint32_t rank)
@@ -533,10 +567,39 @@ static packet *shrink(transport *self, packet *large)
     return small;
 }
 
-static void make_ready(transport *self, packet *in)
+static void add_ready(transport *self, packet *in)
 {
     list_add(&self->ready, in);
     self->ready_count++;
+}
+
+static void drop(transport *self, packet *in)
+{
+    self->dropped++;
+    packet_give(self, in);
+}
+
+static void make_ready(transport *self, packet *in)
+{
+    if (!(trm_load_u32(in->bytes + 4) & HAS_TRAILER)) {
+        add_ready(self, in);
+        return;
+    }
+    in = shrink(self, in);
+    if (!trm_attachments_expect(self->attachments, in))
+        drop(self, in);
+}
+
+static unsigned take_attachments(transport *self)
+{
+    unsigned pieces = trm_attachments_poll(self->attachments);
+    for (packet *in; (in = trm_attachments_next(self->attachments));) {
+        if (in->attached)
+            add_ready(self, in);
+        else
+            drop(self, in);
+    }
+    return pieces;
 }
 
 static void hold(transport *self, peer *from, packet *early)
@@ -546,8 +609,7 @@ static void hold(transport *self, peer *from, packet *early)
     while (*place && (int32_t)(trm_load_u32((*place)->bytes) - sequence) < 0)
         place = &(*place)->next;
     if (*place && trm_load_u32((*place)->bytes) == sequence) {
-        self->dropped++;
-        packet_give(self, early);
+        drop(self, early);
         return;
     }
     early = shrink(self, early);
@@ -561,8 +623,7 @@ static void take_in_order(transport *self, packet *in)
     peer *from = &self->peers[in->peer];
     uint32_t ahead = trm_load_u32(in->bytes) - from->sequence_due;
     if (ahead >= HELD_MAX) { /* a duplicate, or not a message of ours */
-        self->dropped++;
-        packet_give(self, in);
+        drop(self, in);
     } else if (ahead > 0) {
         hold(self, from, in);
     } else {
@@ -581,11 +642,10 @@ static void take_message(transport *self, packet *in, MPI_Status *status)
 {
     int bytes = 0;
     bool whole = MPI_Get_count(status, MPI_BYTE, &bytes) == MPI_SUCCESS && bytes >= (int)HEAD_BYTES &&
-                 trm_load_u32(in->bytes + 4) == (uint32_t)bytes - HEAD_BYTES && status->MPI_SOURCE >= 0 &&
-                 (uint32_t)status->MPI_SOURCE < self->base.ranks;
+                 (trm_load_u32(in->bytes + 4) & ~HAS_TRAILER) == (uint32_t)bytes - HEAD_BYTES &&
+                 status->MPI_SOURCE >= 0 && (uint32_t)status->MPI_SOURCE < self->base.ranks;
     if (!whole) {
-        self->dropped++;
-        packet_give(self, in);
+        drop(self, in);
         return;
     }
     in->len = (uint32_t)bytes - HEAD_BYTES;
@@ -699,7 +759,33 @@ static unsigned mpi_poll(trm_transport *base)
     unsigned sent = take_sends(self), received = take_receives(self);
     if (now_ns >= self->look_ns)
         replace_blocked_receives(self, now_ns);
-    return sent + received;
+    return sent + received + take_attachments(self);
+}
+
+static void mpi_offer(trm_transport *base, uint8_t *room)
+{
+    trm_attachments_offer(((transport *)base)->attachments, room);
+}
+
+static unsigned mpi_rooms(trm_transport *base)
+{
+    return trm_attachments_rooms(((transport *)base)->attachments);
+}
+
+static uint8_t *mpi_withdraw(trm_transport *base)
+{
+    return trm_attachments_withdraw(((transport *)base)->attachments);
+}
+
+static uint8_t *mpi_keep_room(trm_transport *base, size_t *len)
+{
+    packet *message = ((transport *)base)->current;
+    uint8_t *room = message ? message->attached : NULL;
+    if (!room)
+        return NULL;
+    *len = message->attached_len;
+    message->attached = NULL;
+    return room;
 }
 
 static size_t mpi_pending_bytes(trm_transport *base, uint32_t to)
@@ -758,6 +844,7 @@ static void free_all(transport *self)
     free_packets(self->ready.first);
     free_packets(self->small_free);
     free_packets(self->large_free);
+    trm_attachments_destroy(self->attachments);
     free(self->current);
     free(self->sends);
     free(self->sending);
@@ -802,10 +889,17 @@ static void mpi_close(trm_transport *base, uint64_t linger_ms)
     free_all(self);
 }
 
+static const trm_attachment_ops attachment_ops = {.send = mpi_send_attached,
+                                                  .offer = mpi_offer,
+                                                  .rooms = mpi_rooms,
+                                                  .withdraw = mpi_withdraw,
+                                                  .keep = mpi_keep_room};
+
 static const trm_transport_ops mpi_ops = {.send = mpi_send,
                                           .receive = mpi_receive,
                                           .send_packet = mpi_send_packet,
                                           .keep_packet = mpi_keep_packet,
+                                          .attachments = &attachment_ops,
                                           .poll = mpi_poll,
                                           .pending_bytes = mpi_pending_bytes,
                                           .forget = mpi_forget,
@@ -829,6 +923,7 @@ static trm_status begin_mpi(int *rank, int *ranks, trm_err *err)
         MPI_Comm_size(MPI_COMM_WORLD, ranks) != MPI_SUCCESS)
         return trm_err_set(err, TRM_ELAUNCH, "cannot get this process's rank from MPI");
     allow_refusals();
+    trm_tcp_resets_hide();
     trm_transport_mpi_find_segment();
     return TRM_OK;
 }
@@ -846,7 +941,8 @@ trm_status trm_transport_mpi_open(trm_transport **out, trm_err *err)
             self->receives[i] = MPI_REQUEST_NULL;
         self->receives_count = RECEIVES;
         self->peers = calloc((size_t)ranks, sizeof *self->peers);
-        if (self->peers && sends_grow(self)) {
+        self->attachments = trm_attachments_create();
+        if (self->peers && self->attachments && sends_grow(self)) {
             for (unsigned i = 0; i < RECEIVES; i++)
                 post_receive(self, i);
             *out = &self->base;

@@ -77,6 +77,7 @@ cluster_scripts += tests/cluster/recipes.sh tests/cluster/operations.sh tests/cl
 if HAVE_MPICH
 check_PROGRAMS += tests/cluster/trireme_mpich
 tests_cluster_trireme_mpich_SOURCES = cli/main.c runtime/mpi/transport_mpi.c runtime/mpi/transport_mpi_exit.c runtime/mpi/transport_mpi_probe.c
+tests_cluster_trireme_mpich_SOURCES += runtime/mpi/transport_mpi_attach.c
 tests_cluster_trireme_mpich_CPPFLAGS = $(AM_CPPFLAGS) $(MPICH_CFLAGS)
 tests_cluster_trireme_mpich_LDFLAGS = $(kernel_host_ldflags) -Wl,--as-needed -Wl,-u,trm_private_farm_map $(uninstalled_run_path)
 tests_cluster_trireme_mpich_LDADD = $(MPICH_LIBS) libtrm.la

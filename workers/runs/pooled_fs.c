@@ -7,7 +7,6 @@
 #include "runtime/base/array.h"
 #include "runtime/base/min_max.h"
 #include "runtime/os/file_calls.h"
-#include "workers/runs/run_pool.h"
 
 #include <errno.h>
 #include <fnmatch.h>
@@ -197,15 +196,22 @@ static bool copy_in(const pooled *self, uint64_t offset, const void *bytes, size
     return trm_run_pool_write(self->pool, id, offset % TRM_CHUNK_BYTES, bytes, len) == TRM_CHUNK_COPIED;
 }
 
+static uint8_t *place_of(pooled *self, trm_chunk_id id)
+{
+    while (self->places.count <= id.index)
+        if (!TRM_PUSH(&self->places, UNWRITTEN))
+            return NULL;
+    return &self->places.at[id.index];
+}
+
 /* The first write of a chunk decides its place. A removed file with this inode may have left a chunk. */
 static trm_status write_piece(trm_file *file, uint64_t offset, const void *bytes, size_t len, trm_err *err)
 {
     pooled *self = file->layer;
     trm_chunk_id id = chunk_at(self, offset);
-    while (self->places.count <= id.index)
-        if (!TRM_PUSH(&self->places, UNWRITTEN))
-            return trm_err_set(err, TRM_ENOMEM, "no memory to write %s", self->path);
-    uint8_t *place = &self->places.at[id.index];
+    uint8_t *place = place_of(self, id);
+    if (!place)
+        return trm_err_set(err, TRM_ENOMEM, "no memory to write %s", self->path);
     if (*place == IN_POOL)
         return copy_in(self, offset, bytes, len) ? TRM_OK : lose(self->path, err);
     if (*place == UNWRITTEN) {
@@ -245,6 +251,53 @@ static void read_ahead_pooled(trm_file *file, uint64_t offset, uint64_t len)
     }
     if (!self)
         posix->read_ahead(file, offset, len);
+}
+
+/* ---- Without a copy ---- */
+
+static pooled *layer_of(trm_file *file)
+{
+    return file->fs == trm_pooled_fs() ? file->layer : NULL;
+}
+
+struct iovec trm_pooled_fs_pin(trm_file *file, uint64_t offset, size_t len)
+{
+    const pooled *self = layer_of(file);
+    uint8_t *chunk = self && len ? trm_run_pool_pin(self->pool, chunk_at(self, offset)) : NULL;
+    if (!chunk)
+        return (struct iovec){NULL, 0};
+    return (struct iovec){chunk + offset % TRM_CHUNK_BYTES, len_within_chunk(offset, len)};
+}
+
+static bool adopt_chunk(trm_file *file, uint64_t offset, const trm_run_pool *pool, const uint8_t *room)
+{
+    pooled *self = layer_of(file);
+    if (!self || self->pool != pool || offset % TRM_CHUNK_BYTES)
+        return false;
+    assert(self->writes);
+    uint8_t *place = place_of(self, chunk_at(self, offset));
+    if (!place || *place != UNWRITTEN || !prepare(file, self, offset + TRM_CHUNK_BYTES))
+        return false;
+    if (!trm_run_pool_adopt(self->pool, chunk_at(self, offset), room))
+        return false;
+    *place = IN_POOL;
+    self->bytes = trm_larger(self->bytes, offset + TRM_CHUNK_BYTES);
+    return true;
+}
+
+trm_status trm_pooled_fs_adopt(trm_file *file, uint64_t offset, trm_run_pool *pool, const uint8_t *page,
+                               size_t len, trm_err *err)
+{
+    trm_status status = TRM_OK;
+    for (size_t at = 0; at < TRM_POOL_PAGE_BYTES; at += TRM_CHUNK_BYTES) {
+        size_t now = status == TRM_OK && at < len ? trm_smaller(len - at, TRM_CHUNK_BYTES) : 0;
+        if (now == TRM_CHUNK_BYTES && adopt_chunk(file, offset + at, pool, page + at))
+            continue;
+        if (now)
+            status = file->fs->ops->write_at(file, offset + at, page + at, now, err);
+        trm_run_pool_give(pool, page + at, TRM_CHUNK_BYTES);
+    }
+    return status;
 }
 
 /* ---- Spilling ---- */

@@ -24,8 +24,8 @@
 #include <unistd.h>
 
 #define PATH_BYTES TRM_FS_PATH_BYTES_MAX
-#define HUGE_PAGE_BYTES (2u << 20)
-#define PAGE_CHUNKS (HUGE_PAGE_BYTES / TRM_CHUNK_BYTES)
+#define PAGE_CHUNKS (TRM_POOL_PAGE_BYTES / TRM_CHUNK_BYTES)
+#define SMALL_PAGE_BYTES 4096u
 #define CHUNKS_MAX (1u << 22)
 #define BUCKET_ENTRIES 16u
 #define CHUNKS_PER_BUCKET 4u /* so that fewer than one bucket in a million overflows */
@@ -38,6 +38,7 @@ enum { FREE = 0, CLAIMED = 1, HELD = 2, STATE_MASK = 3, GENERATION = 4 };
 typedef struct slot {
     _Atomic uint64_t word; /* the chunk's index in its file << 32, plus generation, plus state */
     _Atomic uint64_t inode;
+    _Atomic uint32_t pins; /* it may be freed meanwhile, but not used again */
 } slot;
 
 typedef struct bucket {
@@ -50,6 +51,7 @@ typedef struct table {
     uint32_t chunks;
     _Atomic uint32_t limit, used;
     _Atomic uint32_t lowest_free; /* a hint */
+    _Atomic uint32_t lowest_page; /* likewise: the first chunk of a page that is all free */
     _Atomic uint32_t touched;     /* no later chunk has memory */
     _Atomic bool is_reached;      /* by an executor */
     alignas(128) slot slots[];    /* the buckets follow */
@@ -112,7 +114,7 @@ static bool pays(const char *scratch_dir)
 
 static uint8_t *reserve(size_t bytes)
 {
-    bytes += HUGE_PAGE_BYTES;
+    bytes += TRM_POOL_PAGE_BYTES;
     uint8_t *at =
         mmap(NULL, bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
     if (at == MAP_FAILED)
@@ -120,7 +122,7 @@ static uint8_t *reserve(size_t bytes)
     madvise(at, bytes, MADV_HUGEPAGE);
     madvise(at, bytes, MADV_DONTFORK);
     madvise(at, bytes, MADV_DONTDUMP);
-    return at + -(uintptr_t)at % HUGE_PAGE_BYTES;
+    return at + -(uintptr_t)at % TRM_POOL_PAGE_BYTES;
 }
 
 /* The name tells the table from whatever a later process with the same id has open. */
@@ -134,7 +136,7 @@ static void name_table(char out[PATH_BYTES], const char *dir, size_t len)
 trm_run_pool *trm_run_pool_create(const char *scratch_dir, uint64_t bytes, bool has_neighbours)
 {
     char name[PATH_BYTES], link[PATH_BYTES];
-    uint32_t chunks = (uint32_t)trm_smaller(bytes / HUGE_PAGE_BYTES * PAGE_CHUNKS, CHUNKS_MAX);
+    uint32_t chunks = (uint32_t)trm_smaller(bytes / TRM_POOL_PAGE_BYTES * PAGE_CHUNKS, CHUNKS_MAX);
     if (!chunks || !pays(scratch_dir))
         return NULL;
     name_table(name, scratch_dir, strlen(scratch_dir));
@@ -254,13 +256,11 @@ static place locate(const trm_run_pool *self, trm_chunk_id id)
     return (place){NONE, 0};
 }
 
-static bool claim(trm_run_pool *self, uint32_t number)
+static void lower(_Atomic uint32_t *hint, uint32_t to)
 {
-    slot *at = &self->table->slots[number];
-    uint64_t word = at->word;
-    if ((word & STATE_MASK) != FREE)
-        return false;
-    return atomic_compare_exchange_strong(&at->word, &word, (uint32_t)(word + GENERATION + CLAIMED));
+    for (uint32_t now = *hint; to < now;)
+        if (atomic_compare_exchange_weak(hint, &now, to))
+            break;
 }
 
 /* Returns false if the slot no longer has that word. */
@@ -270,10 +270,49 @@ static bool release(trm_run_pool *self, place at)
     uint64_t freed = (uint32_t)at.word & ~(uint32_t)STATE_MASK;
     if (!atomic_compare_exchange_strong(&all->slots[at.number].word, &at.word, freed))
         return false;
-    for (uint32_t lowest = all->lowest_free; at.number < lowest;)
-        if (atomic_compare_exchange_weak(&all->lowest_free, &lowest, at.number))
-            break;
+    lower(&all->lowest_free, at.number);
+    lower(&all->lowest_page, at.number / PAGE_CHUNKS * PAGE_CHUNKS);
     return true;
+}
+
+static void release_claimed(trm_run_pool *self, uint32_t first, uint32_t end)
+{
+    for (uint32_t number = first; number < end; number++)
+        release(self, (place){number, self->table->slots[number].word});
+}
+
+/* A pin counts only if the slot was held afterwards, so a free slot gets no new one. */
+static bool is_free(const slot *at, uint64_t word)
+{
+    return (word & STATE_MASK) == FREE && !at->pins;
+}
+
+static bool claim(trm_run_pool *self, uint32_t number)
+{
+    slot *at = &self->table->slots[number];
+    uint64_t word = at->word;
+    if (!is_free(at, word))
+        return false;
+    return atomic_compare_exchange_strong(&at->word, &word, (uint32_t)(word + GENERATION + CLAIMED));
+}
+
+/* Claims all of a page, or nothing. */
+static bool claim_page(trm_run_pool *self, uint32_t first)
+{
+    uint32_t end = first;
+    while (end < first + PAGE_CHUNKS && claim(self, end))
+        end++;
+    if (end < first + PAGE_CHUNKS)
+        release_claimed(self, first, end);
+    return end == first + PAGE_CHUNKS;
+}
+
+static uint32_t touch(trm_run_pool *self, uint32_t number)
+{
+    for (uint32_t touched = self->table->touched; touched <= number;)
+        if (atomic_compare_exchange_weak(&self->table->touched, &touched, number + 1))
+            break;
+    return number;
 }
 
 /* The lowest, so that pages are used again. */
@@ -286,19 +325,44 @@ static uint32_t claim_any(trm_run_pool *self, uint32_t limit)
         if (!claim(self, number))
             continue;
         atomic_compare_exchange_strong(&all->lowest_free, &lowest, number + 1);
-        for (uint32_t touched = all->touched; touched <= number;)
-            if (atomic_compare_exchange_weak(&all->touched, &touched, number + 1))
-                break;
-        return number;
+        return touch(self, number);
     }
     return NONE;
 }
 
+/* Returns the first chunk of the lowest page that seems all free, or NONE. Others will look behind it. */
+static uint32_t find_page(trm_run_pool *self, uint32_t limit)
+{
+    table *all = self->table;
+    uint32_t lowest = all->lowest_page, first = lowest / PAGE_CHUNKS * PAGE_CHUNKS;
+    for (uint32_t free = 0; first < limit && free < PAGE_CHUNKS;) {
+        const slot *at = &all->slots[first + free];
+        free = is_free(at, at->word) ? free + 1 : 0;
+        first += free ? 0 : PAGE_CHUNKS;
+    }
+    atomic_compare_exchange_strong(&all->lowest_page, &lowest, first < limit ? first + PAGE_CHUNKS : first);
+    return first < limit ? first : NONE;
+}
+
+/* A long file fills pages of its own, so that MPI can send it in few pieces. Short ones fill the gaps, as do
+ * those that the rank has fetched. */
+static uint32_t claim_for(trm_run_pool *self, trm_chunk_id id, uint32_t limit)
+{
+    if (id.index < PAGE_CHUNKS || self->rank == getpid())
+        return claim_any(self, limit);
+    uint32_t last = locate(self, (trm_chunk_id){id.inode, id.index - 1}).number;
+    if (last < limit && (last + 1) % PAGE_CHUNKS && claim(self, last + 1))
+        return touch(self, last + 1);
+    uint32_t first = find_page(self, limit);
+    return first != NONE && claim(self, first) ? touch(self, first) : claim_any(self, limit);
+}
+
+/* If its bucket is full, the slot is claimed again. */
 static bool enter(trm_run_pool *self, trm_chunk_id id, uint32_t number)
 {
     slot *at = &self->table->slots[number];
     bucket *in = bucket_of(self, id);
-    uint32_t low = (uint32_t)at->word - CLAIMED + HELD;
+    uint32_t claimed = (uint32_t)at->word, low = claimed - CLAIMED + HELD;
     at->inode = id.inode;
     at->word = (uint64_t)id.index << 32 | low;
     for (unsigned i = 0; i < BUCKET_ENTRIES; i++) {
@@ -307,19 +371,26 @@ static bool enter(trm_run_pool *self, trm_chunk_id id, uint32_t number)
             atomic_compare_exchange_strong(&in->entry[i], &entry, (uint64_t)number << 32 | low))
             return true;
     }
-    release(self, (place){number, at->word});
+    at->word = claimed;
     return false;
+}
+
+static uint32_t limit_of(const trm_run_pool *self)
+{
+    return (uint32_t)trm_smaller(self->table->limit, self->chunks) / PAGE_CHUNKS * PAGE_CHUNKS;
 }
 
 bool trm_run_pool_add(trm_run_pool *self, trm_chunk_id id)
 {
     table *all = self->table;
-    uint32_t limit = (uint32_t)trm_smaller(all->limit, self->chunks);
+    uint32_t limit = limit_of(self);
     if (trm_run_pool_has(self, id))
         return true;
-    uint32_t number = all->used++ < limit ? claim_any(self, limit) : NONE;
+    uint32_t number = all->used++ < limit ? claim_for(self, id, limit) : NONE;
     if (number != NONE && enter(self, id, number))
         return true;
+    if (number != NONE)
+        release_claimed(self, number, number + 1);
     all->used--;
     return false;
 }
@@ -382,11 +453,72 @@ bool trm_run_pool_is_reached(const trm_run_pool *self)
     return self->table->is_reached;
 }
 
+/* ---- For MPI ---- */
+
+static uint32_t number_of(const trm_run_pool *self, const uint8_t *at)
+{
+    assert(at >= self->data && at < self->data + (size_t)self->chunks * TRM_CHUNK_BYTES);
+    return (uint32_t)((size_t)(at - self->data) / TRM_CHUNK_BYTES);
+}
+
+uint8_t *trm_run_pool_pin(trm_run_pool *self, trm_chunk_id id)
+{
+    place at = locate(self, id);
+    if (at.number == NONE || self->rank != getpid())
+        return NULL;
+    slot *its = &self->table->slots[at.number];
+    its->pins++;
+    if (its->word == at.word)
+        return range_of(self, at, 0, 0).iov_base;
+    its->pins--;
+    return NULL;
+}
+
+void trm_run_pool_unpin(trm_run_pool *self, struct iovec range)
+{
+    const uint8_t *at = range.iov_base;
+    assert(range.iov_len);
+    for (uint32_t number = number_of(self, at); number <= number_of(self, at + range.iov_len - 1); number++)
+        self->table->slots[number].pins--;
+}
+
+uint8_t *trm_run_pool_take_page(trm_run_pool *self)
+{
+    uint32_t first;
+    assert(self->rank == getpid());
+    do
+        first = find_page(self, limit_of(self));
+    while (first != NONE && !claim_page(self, first));
+    if (first == NONE)
+        return NULL;
+    self->table->used += PAGE_CHUNKS;
+    touch(self, first + PAGE_CHUNKS - 1);
+    uint8_t *page = self->data + (size_t)first * TRM_CHUNK_BYTES;
+    for (size_t at = 0; at < TRM_POOL_PAGE_BYTES; at += SMALL_PAGE_BYTES) /* it may not get a huge one */
+        ((volatile uint8_t *)page)[at] = 0;
+    return page;
+}
+
+bool trm_run_pool_adopt(trm_run_pool *self, trm_chunk_id id, const uint8_t *room)
+{
+    assert((size_t)(room - self->data) % TRM_CHUNK_BYTES == 0);
+    trm_run_pool_drop(self, id);
+    return enter(self, id, number_of(self, room));
+}
+
+void trm_run_pool_give(trm_run_pool *self, const uint8_t *room, size_t len)
+{
+    uint32_t first = number_of(self, room), count = (uint32_t)(len / TRM_CHUNK_BYTES);
+    assert(len % TRM_CHUNK_BYTES == 0);
+    release_claimed(self, first, first + count);
+    self->table->used -= count;
+}
+
 /* ---- Giving way ---- */
 
 void trm_run_pool_set_limit(trm_run_pool *self, uint64_t bytes)
 {
-    self->table->limit = (uint32_t)trm_smaller(bytes / HUGE_PAGE_BYTES * PAGE_CHUNKS, self->chunks);
+    self->table->limit = (uint32_t)trm_smaller(bytes / TRM_POOL_PAGE_BYTES * PAGE_CHUNKS, self->chunks);
 }
 
 bool trm_run_pool_exceeds_limit(const trm_run_pool *self)
@@ -403,18 +535,14 @@ bool trm_run_pool_is_in_the_way(trm_run_pool *self, trm_chunk_id id)
 /* Its slots are claimed meanwhile, so that nobody writes there. */
 static bool free_page(trm_run_pool *self, uint32_t first, bool is_last)
 {
-    uint32_t end = first;
-    while (end < first + PAGE_CHUNKS && claim(self, end))
-        end++;
-    bool is_free = end == first + PAGE_CHUNKS;
-    if (is_free)
-        madvise(self->data + (size_t)first * TRM_CHUNK_BYTES, HUGE_PAGE_BYTES, MADV_DONTNEED);
+    if (!claim_page(self, first))
+        return false;
+    madvise(self->data + (size_t)first * TRM_CHUNK_BYTES, TRM_POOL_PAGE_BYTES, MADV_DONTNEED);
     uint32_t touched = self->table->touched;
-    if (is_free && is_last && touched <= end)
+    if (is_last && touched <= first + PAGE_CHUNKS)
         atomic_compare_exchange_strong(&self->table->touched, &touched, first);
-    while (end-- > first)
-        release(self, (place){end, self->table->slots[end].word});
-    return is_free;
+    release_claimed(self, first, first + PAGE_CHUNKS);
+    return true;
 }
 
 void trm_run_pool_shrink(trm_run_pool *self)

@@ -6,14 +6,16 @@
  * data, and it outlives an executor. It ends with the rank. pooled_fs.h makes files of the chunks.
  *
  * The table has no lock, so any process may be killed or stopped anywhere. That costs at most one chunk's
- * room. Any thread may call the functions; only the last two suit a control loop. */
+ * room. Any thread may call the functions; only those that say so suit a control loop. */
 #ifndef TRM_WORKERS_RUNS_RUN_POOL_H
 #define TRM_WORKERS_RUNS_RUN_POOL_H
 
 #include <stddef.h>
 #include <stdint.h>
+#include <sys/uio.h>
 
 #define TRM_CHUNK_BYTES (256u << 10)
+#define TRM_POOL_PAGE_BYTES (2u << 20)
 
 typedef struct trm_run_pool trm_run_pool;
 
@@ -44,6 +46,24 @@ trm_chunk_copy trm_run_pool_read(trm_run_pool *self, trm_chunk_id id, size_t off
 trm_chunk_copy trm_run_pool_write(trm_run_pool *self, trm_chunk_id id, size_t offset, const void *bytes,
                                   size_t len);
 
+/* ---- In the rank, for MPI to send from and receive into ---- */
+
+/* Returns the memory of a chunk, which keeps its bytes until it is unpinned; NULL if the chunk is not there,
+ * or the pool is another rank's. */
+uint8_t *trm_run_pool_pin(trm_run_pool *self, trm_chunk_id id);
+/* Once for each pin, with any bytes of its chunk; one range may touch several. Suits a control loop. */
+void trm_run_pool_unpin(trm_run_pool *self, struct iovec range);
+
+/* Returns a resident page that belongs to no file; NULL if none is free. */
+uint8_t *trm_run_pool_take_page(trm_run_pool *self);
+/* Makes a chunk's room in such a page the chunk `id`, in place of trm_run_pool_add. On failure, it is still
+ * the caller's. */
+bool trm_run_pool_adopt(trm_run_pool *self, trm_chunk_id id, const uint8_t *room);
+/* Returns `len` bytes of such a page, in whole chunks. Suits a control loop. */
+void trm_run_pool_give(trm_run_pool *self, const uint8_t *room, size_t len);
+
+/* ---- Reach and size ---- */
+
 /* A rank may always copy within itself, also where its executors may not. So each executor tries that once,
  * and nothing must be added until one has succeeded. */
 void trm_run_pool_probe(trm_run_pool *self);
@@ -54,6 +74,7 @@ bool trm_run_pool_is_in_the_way(trm_run_pool *self, trm_chunk_id id);
 /* In the rank: returns the free memory beyond the limit to the system. */
 void trm_run_pool_shrink(trm_run_pool *self);
 
+/* Both suit a control loop. */
 void trm_run_pool_set_limit(trm_run_pool *self, uint64_t bytes);
 bool trm_run_pool_exceeds_limit(const trm_run_pool *self);
 

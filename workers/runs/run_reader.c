@@ -291,9 +291,14 @@ void trm_run_slice_close(trm_run_slice *self)
 }
 
 /* The last piece that begins at or before `offset`. */
-static uint32_t find_piece(const trm_run_slice *self, uint64_t offset)
+uint64_t trm_run_slice_locate(const trm_run_slice *self, uint64_t offset, uint64_t *in_run)
 {
-    return TRM_BISECT(i, 1, self->pieces_count, self->pieces[i].at <= offset) - 1;
+    if (offset >= self->tail_at)
+        return 0;
+    const struct trm_run_piece *piece =
+        &self->pieces[TRM_BISECT(i, 1, self->pieces_count, self->pieces[i].at <= offset) - 1];
+    *in_run = piece->offset + (offset - piece->at);
+    return piece->bytes - (offset - piece->at);
 }
 
 trm_status trm_run_slice_read(const trm_run_slice *self, trm_file *file, uint64_t offset, void *out,
@@ -301,12 +306,9 @@ trm_status trm_run_slice_read(const trm_run_slice *self, trm_file *file, uint64_
 {
     assert(offset <= self->total_bytes && len <= self->total_bytes - offset);
     uint8_t *to = out;
-    for (uint32_t i = offset < self->tail_at ? find_piece(self, offset) : 0; len && offset < self->tail_at;
-         i++) {
-        const struct trm_run_piece *piece = &self->pieces[i];
-        uint64_t within = offset - piece->at;
-        size_t n = piece->bytes - within < len ? (size_t)(piece->bytes - within) : len;
-        trm_status status = read_exactly(file, "a run", piece->offset + within, to, n, err);
+    for (uint64_t in_run, together; len && (together = trm_run_slice_locate(self, offset, &in_run));) {
+        size_t n = together < len ? (size_t)together : len;
+        trm_status status = read_exactly(file, "a run", in_run, to, n, err);
         if (status != TRM_OK)
             return status;
         to += n;

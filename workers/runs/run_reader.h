@@ -58,6 +58,9 @@ typedef struct trm_run_slice {
 trm_status trm_run_slice_open(trm_run_slice *self, trm_file *file, const char *path, uint32_t first,
                               uint32_t last, trm_err *err);
 void trm_run_slice_close(trm_run_slice *self);
+/* Sets *in_run to where the slice's byte at `offset` lies in the run, and returns how many lie there
+ * together. Returns 0 for a byte of the index. */
+uint64_t trm_run_slice_locate(const trm_run_slice *self, uint64_t offset, uint64_t *in_run);
 /* Reads exactly `len` bytes at `offset`; asserts offset + len ≤ total_bytes. The receiver verifies the
  * checksums. Errors: TRM_ECORRUPT if the file has shrunk, TRM_EIO. */
 trm_status trm_run_slice_read(const trm_run_slice *self, trm_file *file, uint64_t offset, void *out,

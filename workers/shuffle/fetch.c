@@ -3,6 +3,7 @@
 #include "workers/shuffle/fetch_self.h"
 
 #include "runtime/base/clock.h"
+#include "runtime/base/min_max.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -42,6 +43,11 @@ trm_status trm_fetcher_create(trm_fetcher **out, trm_fs *fs, trm_background *bac
     return trm_err_set(err, TRM_ENOMEM, "no memory to fetch from %u ranks", ranks);
 }
 
+void trm_fetcher_use_pool(trm_fetcher *self, trm_run_pool *pool)
+{
+    trm_fetch_rooms_open(&self->rooms, pool, self->sender->transport, self->background);
+}
+
 void trm_fetcher_path(const trm_fetcher *self, const trm_slice_id *id, char *out)
 {
     int len = snprintf(out, TRM_FETCH_PATH_BYTES, "%s/%c%u.e%llu.a%u.p%u-%u.run", self->run_store, self->kind,
@@ -65,6 +71,7 @@ void trm_fetcher_destroy(trm_fetcher *self)
     for (uint32_t i = 0; i < self->count; i++)
         free(self->slices[i].why);
     free_spare(self);
+    trm_fetch_rooms_close(&self->rooms);
     free(self->slices);
     free(self->buckets);
     free(self->peers);
@@ -274,6 +281,7 @@ static void take_back(trm_fetcher *self, trm_fetch_buffer *first)
     while (first) {
         trm_fetch_buffer *next = first->next;
         settle(self, &self->credits[first->credit], first);
+        trm_fetch_buffer_drop_page(first);
         first->next = self->spare;
         self->spare = first;
         first = next;
@@ -366,7 +374,7 @@ static trm_fetch_buffer *take_spare(trm_fetcher *self)
 }
 
 /* If memory runs out, treats the block as lost in transit: it will be requested again. */
-static bool keep_block(trm_fetcher *self, slice *to, credit *answered, const trm_block *block)
+static bool keep_block(trm_fetcher *self, slice *to, credit *answered, const trm_block *block, uint8_t **page)
 {
     trm_fetch_buffer *buffer = take_spare(self);
     if (!buffer)
@@ -383,9 +391,12 @@ static bool keep_block(trm_fetcher *self, slice *to, credit *answered, const trm
     buffer->codec = (trm_codec_id)block->codec;
     buffer->credit = (uint32_t)(answered - self->credits);
     trm_transport *transport = self->sender->transport;
-    bool kept = transport->ops->keep_packet && transport->ops->keep_packet(transport, &buffer->packet);
-    buffer->bytes =
-        kept ? block->bytes : memcpy(trm_packet_payload(buffer->packet), block->bytes, block->bytes_len);
+    buffer->bytes = block->bytes;
+    if (*page)
+        buffer->page_of = self->rooms.pool;
+    else if (!transport->ops->keep_packet || !transport->ops->keep_packet(transport, &buffer->packet))
+        buffer->bytes = memcpy(trm_packet_payload(buffer->packet), block->bytes, block->bytes_len);
+    *page = NULL;
     trm_fetch_file_add(to->file, buffer);
     answered->due_ns = UINT64_MAX;
     return true;
@@ -413,6 +424,7 @@ static void adapt(trm_fetcher *self, peer *from, const credit *answered, const t
                              .bytes = block->bytes_len,
                              .saved_bytes = trm_block_covers(block) - block->bytes_len,
                              .credits = from->credits,
+                             .may_attach = self->rooms.pool != NULL,
                              .credits_are_short =
                                  self->credits_out > TRM_FETCH_CREDITS_ALL - TRM_FETCH_CREDITS};
     if (answered->tries) /* nobody knows which of the requests this answers */
@@ -421,7 +433,9 @@ static void adapt(trm_fetcher *self, peer *from, const credit *answered, const t
         trm_fetch_window_replied(&from->window, &self->link, &reply);
 }
 
-bool trm_fetcher_take(trm_fetcher *self, uint32_t from, const trm_block *block, uint64_t now_ns)
+/* If the block's bytes are *page, it clears that once it owns the page. */
+static bool take_block(trm_fetcher *self, uint32_t from, const trm_block *block, uint8_t **page,
+                       uint64_t now_ns)
 {
     trm_slice_id id = {block->task, block->attempt, block->first, block->last};
     uint32_t number = fetch_find(self, &id), covered = trm_block_covers(block);
@@ -441,7 +455,7 @@ bool trm_fetcher_take(trm_fetcher *self, uint32_t from, const trm_block *block, 
         refused(self, number, TRM_ECORRUPT);
         return true;
     }
-    if (!keep_block(self, to, answered, block))
+    if (!keep_block(self, to, answered, block, page))
         return true;
     adapt(self, &self->peers[from], answered, block, now_ns);
     postpone(self, from, now_ns);
@@ -455,21 +469,77 @@ bool trm_fetcher_take(trm_fetcher *self, uint32_t from, const trm_block *block, 
     return true;
 }
 
+static bool is_attached(const trm_block *block, size_t len)
+{
+    if (block->status != TRM_OK || block->bytes_len || block->codec || block->more)
+        return false;
+    return len <= block->total_bytes - block->offset;
+}
+
+bool trm_fetcher_take(trm_fetcher *self, uint32_t from, const trm_block *block, uint64_t now_ns)
+{
+    size_t len = 0;
+    uint8_t *page = trm_fetch_rooms_keep(&self->rooms, &len);
+    if (!page)
+        return take_block(self, from, block, &page, now_ns);
+    trm_block whole = *block;
+    whole.bytes = page;
+    whole.bytes_len = (uint32_t)len;
+    if (is_attached(block, len))
+        take_block(self, from, &whole, &page, now_ns);
+    if (page)
+        trm_run_pool_give(self->rooms.pool, page, TRM_POOL_PAGE_BYTES);
+    return true; /* no other fetcher has asked for an attachment */
+}
+
 /* ---- Sending requests --------------------------------------------------------------------------- */
+
+/* The rooms that requests count on. One that a reply is filling is no longer unused, so it counts twice. */
+static unsigned promised_rooms(const trm_fetcher *self)
+{
+    unsigned count = 0;
+    for (const credit *at = self->credits; at < self->credits + TRM_FETCH_CREDITS_ALL; at++)
+        count += at->slice != NONE && at->has_room && at->due_ns != UINT64_MAX;
+    return count;
+}
+
+static bool has_spare_room(const trm_fetcher *self)
+{
+    unsigned unused = trm_fetch_rooms_unused(&self->rooms);
+    return unused && unused > promised_rooms(self);
+}
+
+/* A large request ends with a chunk of the file, so that the next one's page needs no copy. */
+static uint32_t next_request_bytes(trm_fetcher *self, const slice *of)
+{
+    uint32_t most = trm_fetch_window_request_bytes(&self->peers[of->from].window);
+    uint32_t within = (uint32_t)(of->asked % TRM_CHUNK_BYTES);
+    if (!of->total)
+        return (uint32_t)trm_smaller(most, TRM_FETCH_BLOCK_BYTES);
+    bool is_large = trm_smaller(most, of->total - of->asked) >= 2ul * TRM_CHUNK_BYTES;
+    self->wants_rooms |= is_large;
+    if (is_large && !within && has_spare_room(self))
+        most -= most % TRM_CHUNK_BYTES;
+    else
+        most = (uint32_t)trm_smaller(most, TRM_FETCH_BLOCK_BYTES - (is_large ? within : 0));
+    return (uint32_t)trm_smaller(most, of->total - of->asked);
+}
 
 static bool ask(trm_fetcher *self, credit *with, uint64_t now_ns)
 {
     const slice *of = &self->slices[with->slice];
-    trm_fetch fetch = {.task = of->id.task,
-                       .attempt = of->id.attempt,
-                       .first = of->id.first,
-                       .last = of->id.last,
-                       .offset = with->offset,
-                       .bytes = with->bytes,
-                       .more = with->more,
-                       .names = self->names[with - self->credits],
-                       .link_bytes_s =
-                           trm_fetch_window_link_bytes_s(&self->peers[of->from].window, &self->link)};
+    with->has_room = false;
+    with->has_room = with->bytes > TRM_FETCH_BLOCK_BYTES && has_spare_room(self);
+    trm_fetch fetch = {
+        .task = of->id.task,
+        .attempt = of->id.attempt,
+        .first = of->id.first,
+        .last = of->id.last,
+        .offset = with->offset,
+        .bytes = with->has_room ? with->bytes : (uint32_t)trm_smaller(with->bytes, TRM_FETCH_BLOCK_BYTES),
+        .more = with->more,
+        .names = self->names[with - self->credits],
+        .link_bytes_s = trm_fetch_window_link_bytes_s(&self->peers[of->from].window, &self->link)};
     trm_fetch_encode(&fetch, trm_sender_begin(self->sender, TRM_WIRE_FETCH));
     if (trm_sender_send(self->sender, of->from) != TRM_OK)
         return false;
@@ -487,9 +557,7 @@ static bool ask_next(trm_fetcher *self, uint32_t number, uint64_t now_ns)
         if (self->credits[i].slice == NONE)
             with = &self->credits[i];
     assert(with);
-    uint32_t most = trm_fetch_window_request_bytes(&self->peers[of->from].window);
-    uint64_t left = of->total ? of->total - of->asked : most;
-    *with = (credit){.slice = number, .offset = of->asked, .bytes = left < most ? (uint32_t)left : most};
+    *with = (credit){.slice = number, .offset = of->asked, .bytes = next_request_bytes(self, of)};
     if (of->place == IN_WAITING)
         fetch_take_along(self, with);
     if (!ask(self, with, now_ns)) {
@@ -599,6 +667,11 @@ bool trm_fetcher_step(trm_fetcher *self, uint64_t now_ns, uint64_t *wake_ns)
         self->quiet_ns = now_ns;
     self->has_taken = false;
     bool asked = files_step(self);
+    self->wants_rooms &= self->busy_count > 0;
+    if (self->wants_rooms || self->rooms.out || self->rooms.refill) {
+        unsigned spare = self->wants_rooms ? TRM_FETCH_ROOMS_SPARE : 0;
+        asked |= trm_fetch_rooms_step(&self->rooms, promised_rooms(self) + spare, now_ns);
+    }
     if (self->busy_count == 0) {
         if (self->files_count == 0)
             free_spare(self);

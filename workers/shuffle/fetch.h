@@ -13,12 +13,16 @@
  * While a peer's slices are small, one FETCH names several of those that wait. They arrive as one pack
  * (run_pack.h), in one BLOCK and one file.
  *
+ * On a fast link, a request for a large slice takes up to TRM_FETCH_BYTES_MAX. MPI then receives its bytes
+ * into a page of the run pool, which becomes a part of the file.
+ *
  * No clock: time is passed in. Files are not synced, because lost data can be fetched or computed again. */
 #ifndef TRM_WORKERS_FETCH_H
 #define TRM_WORKERS_FETCH_H
 
 #include "runtime/os/background.h"
 #include "runtime/os/fs.h"
+#include "workers/runs/run_pool.h"
 #include "workers/shuffle/fetch_window.h"
 #include "workers/shuffle/sender.h"
 
@@ -38,6 +42,8 @@ typedef struct trm_slice_id {
  * names, so that two fetchers can share a store. Can fail with TRM_ENOMEM. */
 trm_status trm_fetcher_create(trm_fetcher **out, trm_fs *fs, trm_background *background, trm_sender *sender,
                               const char *run_store, uint32_t ranks, char kind, trm_err *err);
+/* Lets it receive attachments into this rank's pool. Only one fetcher of a transport may. NULL is fine. */
+void trm_fetcher_use_pool(trm_fetcher *self, trm_run_pool *pool);
 /* Removes partly fetched files in the background. Accepts NULL. */
 void trm_fetcher_destroy(trm_fetcher *self);
 

@@ -1,14 +1,19 @@
 /* See fetch_file.h. */
 #include "workers/shuffle/fetch_file.h"
 
+#include "workers/runs/pooled_fs.h"
 #include "workers/shuffle/block_codec.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-static trm_status write_block(trm_fetch_file *self, trm_block_codec *codec, const trm_fetch_buffer *block)
+static trm_status write_block(trm_fetch_file *self, trm_block_codec *codec, trm_fetch_buffer *block)
 {
     const uint8_t *bytes = block->bytes;
+    trm_run_pool *pool = block->page_of;
+    block->page_of = NULL;
+    if (pool)
+        return trm_pooled_fs_adopt(self->file, block->offset, pool, bytes, block->bytes_len, &self->err);
     trm_status status = TRM_OK;
     if (block->codec != TRM_CODEC_NONE)
         status = trm_block_codec_restore(codec, block->codec, &bytes, block->stored_len, block->bytes_len,
@@ -26,7 +31,7 @@ static void write_blocks(trm_fetch_file *self)
                                            TRM_FS_WRITE | TRM_FS_CREATE | TRM_FS_TRUNCATE | self->more_flags,
                                            &self->file, &self->err);
     self->made |= self->file != NULL;
-    for (const trm_fetch_buffer *at = self->writing; at && self->status == TRM_OK; at = at->next)
+    for (trm_fetch_buffer *at = self->writing; at && self->status == TRM_OK; at = at->next)
         self->status = write_block(self, &codec, at);
     trm_block_codec_close(&codec);
 }
@@ -52,17 +57,25 @@ static void run(trm_work *work)
 
 trm_fetch_buffer *trm_fetch_buffer_create(void)
 {
-    trm_fetch_buffer *made = malloc(sizeof *made);
+    trm_fetch_buffer *made = calloc(1, sizeof *made);
     if (made && (made->packet = trm_packet_create()))
         return made;
     free(made);
     return NULL;
 }
 
+void trm_fetch_buffer_drop_page(trm_fetch_buffer *self)
+{
+    if (self->page_of)
+        trm_run_pool_give(self->page_of, self->bytes, TRM_POOL_PAGE_BYTES);
+    self->page_of = NULL;
+}
+
 void trm_fetch_buffers_free(trm_fetch_buffer *first)
 {
     while (first) {
         trm_fetch_buffer *next = first->next;
+        trm_fetch_buffer_drop_page(first);
         free(first->packet);
         free(first);
         first = next;

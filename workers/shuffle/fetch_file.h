@@ -12,6 +12,7 @@
 #include "runtime/mpi/transport.h"
 #include "runtime/os/background.h"
 #include "runtime/os/fs.h"
+#include "workers/runs/run_pool.h"
 
 typedef struct trm_fetch_buffer {
     struct trm_fetch_buffer *next;
@@ -20,12 +21,14 @@ typedef struct trm_fetch_buffer {
     uint32_t stored_len; /* of `bytes` */
     trm_codec_id codec;
     uint32_t credit;      /* the request's credit, held until the block is written */
-    const uint8_t *bytes; /* within `packet` */
+    const uint8_t *bytes; /* within `packet`, unless `page_of` is set */
     trm_packet *packet;
+    trm_run_pool *page_of; /* `bytes` is a page of this pool, which the buffer owns until it is written */
 } trm_fetch_buffer;
 
-trm_fetch_buffer *trm_fetch_buffer_create(void);      /* NULL: no memory */
-void trm_fetch_buffers_free(trm_fetch_buffer *first); /* a list */
+trm_fetch_buffer *trm_fetch_buffer_create(void);         /* NULL: no memory */
+void trm_fetch_buffer_drop_page(trm_fetch_buffer *self); /* if it has one */
+void trm_fetch_buffers_free(trm_fetch_buffer *first);    /* a list */
 
 typedef struct trm_fetch_file {
     trm_work work;

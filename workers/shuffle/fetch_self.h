@@ -5,6 +5,7 @@
 
 #include "workers/shuffle/fetch.h"
 #include "workers/shuffle/fetch_file.h"
+#include "workers/shuffle/fetch_rooms.h"
 
 #define NONE UINT32_MAX
 #define BUCKETS_MIN 64u
@@ -54,6 +55,7 @@ typedef struct credit {
     uint64_t asked_ns;
     uint64_t due_ns;       /* reply deadline; UINT64_MAX: writing the reply */
     uint32_t more, packed; /* further runs that the request names; those of them in the reply */
+    bool has_room;         /* the reply may be an attachment */
 } credit;
 
 struct trm_fetcher {
@@ -79,6 +81,8 @@ struct trm_fetcher {
     uint32_t credits_out;
     uint32_t packs, last_pack; /* the number of the newest; for trm_fetcher_pack */
     uint64_t bytes;
+    trm_fetch_rooms rooms;
+    bool wants_rooms; /* a peer's window is large enough */
     trm_link link;
     uint64_t quiet_ns; /* of the last step before which no block had arrived */
     bool has_taken;    /* a block since the last step */

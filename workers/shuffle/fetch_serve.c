@@ -4,7 +4,9 @@
 
 #include "runtime/base/crc32c.h"
 #include "runtime/base/diag.h"
+#include "runtime/base/min_max.h"
 #include "workers/runs/compress_policy.h"
+#include "workers/runs/pooled_fs.h"
 #include "workers/runs/run_pack.h"
 #include "workers/runs/run_reader.h"
 #include "workers/runs/run_store.h"
@@ -33,8 +35,9 @@ typedef struct answer {
     trm_codec_id codec;  /* to try */
     uint32_t stored_len; /* 0: the packet has the bytes as they were read */
     uint64_t compress_ns;
-    uint32_t more;      /* not 0: a pack, with this many further runs */
-    trm_packet *packet; /* the block is read into it, behind room for the frame's head */
+    uint32_t more;         /* not 0: a pack, with this many further runs */
+    trm_packet *packet;    /* the block is read into it, behind room for the frame's head */
+    trm_attachment pinned; /* in place of that, if it has pieces; possible if it has a context */
 } answer;
 
 _Static_assert(TRM_BLOCK_HEAD_BYTES + TRM_FETCH_BLOCK_BYTES <= TRM_MESSAGE_BYTES_MAX,
@@ -75,7 +78,8 @@ struct trm_fetch_server {
     unsigned answers; /* in use, that is, not in `spare` */
     trm_compress_policy policy;
     uint64_t (*now_ns)(void);
-    uint64_t step_ns; /* of the last step */
+    uint64_t step_ns;   /* of the last step */
+    trm_run_pool *pool; /* NULL: it sends no attachments */
 };
 
 trm_status trm_fetch_server_create(trm_fetch_server **out, trm_fs *fs, trm_background *background,
@@ -101,10 +105,21 @@ void trm_fetch_server_allow_compression(trm_fetch_server *self, uint64_t (*now_n
     self->now_ns = now_ns;
 }
 
+void trm_fetch_server_use_pool(trm_fetch_server *self, trm_run_pool *pool)
+{
+    self->pool = self->sender->transport->ops->attachments ? pool : NULL;
+}
+
+static void unpin(void *pool, struct iovec piece)
+{
+    trm_run_pool_unpin(pool, piece);
+}
+
 static void free_answers(answer *first)
 {
     while (first) {
         answer *next = first->next;
+        trm_attachment_release(&first->pinned, 0);
         free(first->asked.names);
         free(first->packet);
         free(first);
@@ -127,6 +142,28 @@ static trm_status open_slice(open_run *self)
                        self->what.task, self->what.attempt);
 }
 
+/* Pins as many bytes as lie in the pool without a gap. Returns false if there are none. */
+static bool pin_block(const open_run *self, answer *to)
+{
+    const trm_fetch *fetch = &to->asked.fetch;
+    trm_attachment *all = &to->pinned;
+    for (uint64_t in_run = 0; all->context && all->pieces < TRM_ATTACHMENT_PIECES_MAX;) {
+        uint64_t together = trm_run_slice_locate(&self->slice, fetch->offset + to->bytes_len, &in_run);
+        struct iovec next =
+            trm_pooled_fs_pin(self->file, in_run, trm_smaller(together, fetch->bytes - to->bytes_len));
+        if (!next.iov_len)
+            break;
+        to->bytes_len += (uint32_t)next.iov_len;
+        struct iovec *end = all->piece + all->pieces;
+        bool begins_chunk = in_run % TRM_CHUNK_BYTES == 0; /* a piece has only one pin of each */
+        if (all->pieces && begins_chunk && (uint8_t *)end[-1].iov_base + end[-1].iov_len == next.iov_base)
+            end[-1].iov_len += next.iov_len;
+        else
+            all->piece[all->pieces++] = next;
+    }
+    return all->pieces > 0;
+}
+
 static trm_status read_block(open_run *self, answer *to)
 {
     const trm_fetch *fetch = &to->asked.fetch;
@@ -134,6 +171,8 @@ static trm_status read_block(open_run *self, answer *to)
     if (fetch->offset >= total)
         return trm_err_set(&self->err, TRM_ECORRUPT, "rank %u requested bytes past the end of a run",
                            to->asked.from);
+    if (pin_block(self, to))
+        return TRM_OK;
     uint64_t left = total - fetch->offset;
     uint32_t most = fetch->bytes < TRM_FETCH_BLOCK_BYTES ? fetch->bytes : TRM_FETCH_BLOCK_BYTES;
     to->bytes_len = left < most ? (uint32_t)left : most;
@@ -325,7 +364,7 @@ bool trm_fetch_server_request(trm_fetch_server *self, uint32_t from, const trm_f
 
 static answer *answer_create(void)
 {
-    answer *made = malloc(sizeof *made);
+    answer *made = calloc(1, sizeof *made);
     if (made && (made->packet = trm_packet_create()))
         return made;
     free(made);
@@ -357,6 +396,10 @@ static bool begin(trm_fetch_server *self, const request *asked)
     made->asked = *asked;
     trm_compress_policy_set_link(&self->policy, (double)asked->fetch.link_bytes_s);
     made->codec = trm_compress_policy_wants(&self->policy, true);
+    bool may_attach = asked->fetch.bytes > TRM_FETCH_BLOCK_BYTES && asked->from != transport->rank;
+    made->pinned = (trm_attachment){.release = unpin};
+    if (may_attach && made->codec == TRM_CODEC_NONE)
+        made->pinned.context = self->pool;
     *from->last = made;
     from->last = &made->next;
     from->used_last = ++self->requests;
@@ -406,9 +449,19 @@ static void tell(trm_fetch_server *self, const open_run *run, answer *read, uint
                   read->asked.from, run->err.text);
         block.status = told_status(read->status);
     }
+    if (read->pinned.pieces)
+        block.bytes_len = 0;
     trm_block_encode_head(&block, trm_sender_begin(self->sender, TRM_WIRE_BLOCK));
-    if (trm_sender_send_packet(self->sender, read->asked.from, &read->packet, block.bytes_len) != TRM_OK)
-        trm_fetch_server_request(self, read->asked.from, fetch, read->asked.came_ns);
+    trm_status status;
+    trm_fetch again = *fetch;
+    if (read->pinned.pieces)
+        status = trm_sender_send_attached(self->sender, read->asked.from, &read->pinned);
+    else
+        status = trm_sender_send_packet(self->sender, read->asked.from, &read->packet, block.bytes_len);
+    read->pinned.pieces = 0;
+    again.bytes = (uint32_t)trm_smaller(again.bytes, TRM_FETCH_BLOCK_BYTES); /* packets have a queue */
+    if (status != TRM_OK)
+        trm_fetch_server_request(self, read->asked.from, &again, read->asked.came_ns);
 }
 
 static void end_reading(trm_fetch_server *self, open_run *run, uint64_t now_ns)

@@ -2,6 +2,7 @@
  * them. It keeps a few runs open, each with its pending reads. A request that names several small runs is
  * answered with one pack. With `--compress auto`, it compresses the blocks whose request reports a link
  * that is slow enough, so the runs that maps wrote before anything was measured cross it compressed too.
+ * A large request for bytes in the run pool is answered from there, without a copy.
  *
  *     FETCH ─▶ queue ─ a block is free, the peer has room ─▶ its run's next ─ read ─▶ BLOCK
  */
@@ -10,6 +11,7 @@
 
 #include "runtime/os/background.h"
 #include "runtime/os/fs.h"
+#include "workers/runs/run_pool.h"
 #include "workers/shuffle/sender.h"
 
 #define TRM_SERVE_OPEN_MAX 32u    /* runs kept open */
@@ -24,6 +26,8 @@ trm_status trm_fetch_server_create(trm_fetch_server **out, trm_fs *fs, trm_backg
 /* Call it before the first request, for `--compress auto`. `now_ns` times the codec, in any thread; NULL: its
  * speed is taken for the usual one. */
 void trm_fetch_server_allow_compression(trm_fetch_server *self, uint64_t (*now_ns)(void));
+/* Lets it send attachments from this rank's pool, if the transport can. NULL is fine. */
+void trm_fetch_server_use_pool(trm_fetch_server *self, trm_run_pool *pool);
 void trm_fetch_server_destroy(trm_fetch_server *self);
 /* Queues a FETCH. Returns false and drops it if the queue is full or the request is invalid. */
 bool trm_fetch_server_request(trm_fetch_server *self, uint32_t from, const trm_fetch *fetch, uint64_t now_ns);

@@ -4,7 +4,6 @@
 #include "runtime/base/clock.h"
 
 #define WINDOW_FIRST (TRM_FETCH_CREDITS * TRM_FETCH_BYTES_MIN)
-#define WINDOW_MAX (TRM_FETCH_CREDITS * TRM_FETCH_BLOCK_BYTES)
 #define FIRST_BYTES_S 1000000u
 #define QUEUE_NS (TRM_WINDOW_QUEUE_MS * TRM_NS_PER_MS)
 
@@ -107,5 +106,6 @@ void trm_fetch_window_replied(trm_fetch_window *self, trm_link *link, const trm_
     } else if (was_filled(self, reply)) {
         bytes += growth(self, reply, queued_ns);
     }
-    self->bytes = bytes < WINDOW_MAX ? (uint32_t)bytes : WINDOW_MAX;
+    uint32_t most = TRM_FETCH_CREDITS * (reply->may_attach ? TRM_FETCH_BYTES_MAX : TRM_FETCH_BLOCK_BYTES);
+    self->bytes = bytes < most ? (uint32_t)bytes : most;
 }

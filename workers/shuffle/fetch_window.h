@@ -48,13 +48,14 @@ typedef struct trm_fetch_reply {
     uint32_t bytes, saved_bytes; /* on the link; saved by compression */
     uint32_t credits;            /* in use at the peer, this one included */
     bool credits_are_short;      /* the limit for all peers together holds requests back */
+    bool may_attach;             /* so requests may exceed TRM_FETCH_BLOCK_BYTES */
 } trm_fetch_reply;
 
 void trm_fetch_window_init(trm_fetch_window *self);
 /* After a timeout: returns to the first size, unless the window is already smaller. */
 void trm_fetch_window_restart(trm_fetch_window *self);
 uint32_t trm_fetch_window_credits(const trm_fetch_window *self);       /* 1 to TRM_FETCH_CREDITS */
-uint32_t trm_fetch_window_request_bytes(const trm_fetch_window *self); /* up to TRM_FETCH_BLOCK_BYTES */
+uint32_t trm_fetch_window_request_bytes(const trm_fetch_window *self); /* up to TRM_FETCH_BYTES_MAX */
 /* The rate that a request reports. Until the link is measured, a peer's first window counts as slow: on a
  * fast link its compression costs next to nothing, and on a slow one it may be much of the whole shuffle. */
 uint64_t trm_fetch_window_link_bytes_s(const trm_fetch_window *self, const trm_link *link);

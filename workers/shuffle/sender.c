@@ -31,6 +31,16 @@ trm_status trm_sender_send_packet(trm_sender *self, uint32_t to, trm_packet **pa
                             : ops->send(self->transport, to, frame, frame_len);
 }
 
+trm_status trm_sender_send_attached(trm_sender *self, uint32_t to, const trm_attachment *attachment)
+{
+    trm_wire_seal(&self->frame);
+    if (trm_writer_ok(&self->frame))
+        return self->transport->ops->attachments->send(self->transport, to, self->frame.data, self->frame.len,
+                                                       attachment);
+    trm_attachment_release(attachment, 0);
+    return TRM_ENOMEM;
+}
+
 void trm_sender_close(trm_sender *self)
 {
     trm_writer_close(&self->frame);

@@ -19,6 +19,8 @@ trm_status trm_sender_send(trm_sender *self, uint32_t to);
 /* The same for a frame that ends with the `len` bytes at byte TRM_BLOCK_HEAD_BYTES of the packet's payload.
  * The writer's bytes are put in front of them. *packet may be traded for another (transport.h). */
 trm_status trm_sender_send_packet(trm_sender *self, uint32_t to, trm_packet **packet, size_t len);
+/* The same for a frame with an attachment, whose pieces it takes in any case. */
+trm_status trm_sender_send_attached(trm_sender *self, uint32_t to, const trm_attachment *attachment);
 void trm_sender_close(trm_sender *self);
 
 #endif

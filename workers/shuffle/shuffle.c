@@ -149,6 +149,11 @@ trm_status trm_shuffle_create(trm_shuffle **out, trm_fs *fs, trm_background *bac
     return TRM_OK;
 }
 
+void trm_shuffle_use_pool(trm_shuffle *self, trm_run_pool *pool)
+{
+    trm_fetcher_use_pool(self->fetcher, pool);
+}
+
 static void range_free(range *gone)
 {
     trm_writer_close(&gone->loose);

@@ -44,6 +44,7 @@ trm_status trm_shuffle_create(trm_shuffle **out, trm_fs *fs, trm_background *bac
                               const char *run_store, const trm_setup *setup, trm_err *err);
 /* Lets the shuffle pack inputs here, for that many executors, using at most about `memory_bytes`. */
 void trm_shuffle_allow_packing(trm_shuffle *self, uint32_t executors, uint64_t memory_bytes);
+void trm_shuffle_use_pool(trm_shuffle *self, trm_run_pool *pool); /* as trm_fetcher_use_pool */
 void trm_shuffle_destroy(trm_shuffle *self);
 /* Applies a later SETUP of the same job: ranks that joined late, and stages that a driver added. Can fail
  * with TRM_ENOMEM. */

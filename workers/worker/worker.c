@@ -207,6 +207,10 @@ static void on_setup(trm_worker *self, const trm_wire_header *header, trm_reader
     if (status == TRM_OK && self->pool) /* executors have seven eighths; packs get a quarter of the rest */
         trm_shuffle_allow_packing(self->shuffle, self->executors,
                                   self->executors * trm_pool_executor_memory_bytes(self->pool) / 28);
+    if (status == TRM_OK && self->pool) {
+        trm_shuffle_use_pool(self->shuffle, trm_pool_runs(self->pool));
+        trm_fetch_server_use_pool(self->server, trm_pool_runs(self->pool));
+    }
     if (status == TRM_OK && self->pool && self->pool_setup_due)
         status = trm_pool_setup(self->pool, &self->setup, header->epoch);
     if (status == TRM_OK) {

@@ -48,10 +48,14 @@ END
 cd "$OLDPWD" || exit
 bulk="trireme run $work/bulk.so --tasks 6 --same-process --unwatched --compress none --scratch scratch -o out"
 
-# Starts the job, and returns when its maps are done.
-begin() {
+needs_pool() {
     [ "$sanitized" = 0 ] || skip_case 'a sanitizer makes every map costly'
     grep -qs '\[always\]\|\[madvise\]' /sys/kernel/mm/transparent_hugepage/enabled || skip_case 'there are no huge pages'
+}
+
+# Starts the job, and returns when its maps are done.
+begin() {
+    needs_pool
     "$@" 2>"$work/err" &
     job=$!
     await 'a reduce waits' test -e waits || wrong "$why"
@@ -164,7 +168,7 @@ pid_of_rank() { jq -r "select(.event == \"rank_ready\" and .rank == $1).pid" out
 
 # The seed draws the link, the memory, the victim and its moment. With 64M, a rank has no room for all its runs.
 lose_a_rank_on_a_slow_link() {
-    mbit=$(draw "$1" link 200 400 2000) memory=$(draw "$1" memory 64M 64M 512M)
+    mbit=$(draw "$1" link 200 400 2000 20000) memory=$(draw "$1" memory 64M 64M 512M)
     victim=$(draw "$1" victim 0 1 2 3) maps=$(draw "$1" moment 1 4 8 12 12)
     echo "seed $1: $mbit Mbit/s, --memory $memory, rank $victim dies after $maps maps"
     rm -rf out open waits
@@ -186,6 +190,68 @@ case_seeded_deaths_with_spills_and_slow_links() {
     launches=3
     [ -z "${TRM_TEST_FULL:-}" ] || launches=40
     for launch in $(seq $launches); do lose_a_rank_on_a_slow_link "${TRM_SAMPLE_SEED:-1}.$launch"; done
+}
+
+# on_fast_link CALL: the first of ranks 1 to 3 to make that call five times for an attachment dies there. All note
+# such calls in `pieces`. The CPU clock stands still, so that no map counts as costly.
+on_fast_link() {
+    "$srcdir/tests/support/on_cluster.sh" true || skip_case 'this machine cannot make the hosts'
+    needs_pool
+    pkg-config --exists ompi-c || skip_case 'it needs the headers of Open MPI'
+    ${CC:-cc} -shared -fPIC $(pkg-config --cflags ompi-c) -DFATAL="\"$1\"" -DLOG="\"$PWD/pieces\"" -x c - -o spy.so <<'END'
+#include <mpi.h>
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/resource.h>
+#include <sys/stat.h>
+#pragma weak PMPI_Isend
+#pragma weak PMPI_Irecv
+#pragma weak PMPI_Comm_rank
+static int note(const char *call, int bytes, int tag, MPI_Comm all, int result)
+{
+    static int count, rank;
+    FILE *log = tag > 1 ? fopen(LOG, "a") : NULL;
+    if (!log)
+        return result;
+    PMPI_Comm_rank(all, &rank);
+    fprintf(log, "%s %d\n", call, bytes);
+    fclose(log);
+    return rank && !strcmp(call, FATAL) && ++count == 5 && !mkdir(LOG ".died", 0700) ? raise(SIGKILL) : result;
+}
+int getrusage(int who, struct rusage *out) { return *out = (struct rusage){.ru_utime = {1000}}, 0; }
+int MPI_Isend(const void *at, int bytes, MPI_Datatype type, int to, int tag, MPI_Comm all, MPI_Request *out)
+{
+    return note("send", bytes, tag, all, PMPI_Isend(at, bytes, type, to, tag, all, out));
+}
+int MPI_Irecv(void *at, int bytes, MPI_Datatype type, int from, int tag, MPI_Comm all, MPI_Request *out)
+{
+    return note("receive", bytes, tag, all, PMPI_Irecv(at, bytes, type, from, tag, all, out));
+}
+END
+    : >open
+    exits 0 "$srcdir/tests/support/on_cluster.sh" mpirun -n 4 env LD_PRELOAD="$PWD/spy.so" trireme run "$work/bulk.so" \
+        --tasks 8 -p pairs=12000 --same-process --unwatched --compress none --executors 1 -o out
+    has_sum 96000
+    exits 0 grep -q receive pieces
+}
+
+case_mpi_sends_from_the_pool_and_receives_into_it() {
+    on_fast_link none
+    maps_were -eq 8
+    prints '0\n' awk '{ bytes += $1 == "send" ? $2 : -$2 } END { print bytes }' pieces
+}
+
+case_a_rank_dies_while_it_sends_from_its_pool() {
+    on_fast_link send
+    exits 0 test -d pieces.died
+    maps_were -le 16
+}
+
+case_a_rank_dies_while_it_receives_into_its_pool() {
+    on_fast_link receive
+    exits 0 test -d pieces.died
+    maps_were -le 16
 }
 
 # Sizes around the first byte past the cache, and around the end of the ring.

@@ -175,7 +175,7 @@ static void impossible_values_are_refused(void **state)
     IS_VALID(false, end, .exit_code = 256);
     IS_VALID(false, fetch, .first = 2, .last = 1);
     IS_VALID(false, fetch, .last = TRM_PARTITIONS_MAX + 1);
-    IS_VALID(false, fetch, .bytes = TRM_FETCH_BLOCK_BYTES + 1);
+    IS_VALID(false, fetch, .bytes = TRM_FETCH_BYTES_MAX + 1);
     IS_VALID(true, fetch, .more = 1, .names = BYTES("12345678"));
     IS_VALID(false, fetch, .offset = 1, .more = 1, .names = BYTES("12345678"));
     IS_VALID(true, block, .total_bytes = 3, .bytes = BYTES("abc"), .bytes_len = 3, .more = 1);

@@ -534,6 +534,101 @@ static void receives_that_a_dead_rank_keeps_are_replaced(void **state)
     assert_int_equal(block_receives(UINT32_MAX), 16);
 }
 
+static uint8_t room[TRM_ATTACHMENT_BYTES_MAX];
+
+static void count_released(void *bytes, struct iovec piece)
+{
+    *(size_t *)bytes += piece.iov_len;
+}
+
+/* Sends two pieces to rank 3, and lets their message come back from rank 4. */
+static void announce(size_t *released, uint32_t sequence)
+{
+    trm_attachment two = {{{payload + 7, 1000}, {payload + 5000, 200000}}, 2, count_released, released};
+    assert_int_equal(net->ops->attachments->send(net, 3, "head", 4, &two), TRM_OK);
+    for (request *out; (out = pending(3, 0)); out->peer = 6) {
+        if (out->bytes == payload + 7 || out->bytes == payload + 5000)
+            continue;
+        request *in = arrive(4, 0);
+        memcpy(in->bytes, out->bytes, (size_t)(in->len = out->len));
+        trm_store_u32(in->bytes, sequence);
+    }
+    expect(4, 0, 0);
+}
+
+static void an_attachment_is_sent_and_received_in_place(void **state)
+{
+    const trm_attachment_ops *ops = net->ops->attachments;
+    static size_t released; /* some are released only when the transport closes */
+    size_t len;
+    uint32_t from;
+    const uint8_t *bytes;
+    ops->offer(net, room);
+    announce(&released, 0);
+    assert_int_equal(ops->rooms(net), 0);
+    request *first = pending(4, 0);
+    assert_true(first->bytes == room && first->len == 1000);
+    first->done = true;
+    expect(4, 0, 0);
+    request *second = pending(4, 0);
+    assert_true(second->bytes == room + 1000 && second->len == 200000);
+    second->done = true;
+    assert_int_equal(released, 0);
+    mpi.eager = true;
+    net->ops->poll(net);
+    assert_int_equal(released, 201000);
+    assert_int_equal(net->ops->receive(net, &from, &bytes, &len), TRM_OK);
+    assert_true(from == 4 && len == 4 && memcmp(bytes, "head", 4) == 0);
+    assert_ptr_equal(ops->keep(net, &len), room);
+    assert_int_equal(len, 201000);
+    assert_null(ops->keep(net, &len));
+}
+
+static void a_room_comes_back_unless_it_is_kept(void **state)
+{
+    enum { UNREAD, BROKEN, SHORT, WAYS };
+    static size_t released; /* some are released only when the transport closes */
+    size_t len;
+    uint32_t from;
+    const uint8_t *bytes;
+    net->ops->attachments->offer(net, room);
+    for (uint32_t way = 0; way < WAYS; way++) {
+        announce(&released, way);
+        pending(4, 0)->error = way == BROKEN ? MPI_ERR_OTHER : 0;
+        pending(4, 0)->len -= way == SHORT;
+        for (request *piece; (piece = pending(4, 0));)
+            piece->done = true;
+        net->ops->poll(net);
+        assert_int_equal(net->ops->receive(net, &from, &bytes, &len), way == UNREAD ? TRM_OK : TRM_AGAIN);
+        net->ops->poll(net);
+        assert_int_equal(net->ops->attachments->rooms(net), 1);
+    }
+}
+
+static void an_attachment_without_a_room_is_drained_and_dropped(void **state)
+{
+    static size_t released;
+    unsigned pieces = 0;
+    announce(&released, 0);
+    for (request *piece; (piece = pending(4, 0)); pieces++)
+        piece->done = true;
+    assert_int_equal(pieces, 2);
+    expect(4, 0, 0);
+    arrive(4, 1);
+    expect(4, 1, 2);
+}
+
+static void pieces_that_are_not_sent_are_released(void **state)
+{
+    static size_t released;
+    trm_attachment one = {{{payload, 1000}}, 1, count_released, &released};
+    mpi.refusals = 1;
+    assert_int_equal(net->ops->attachments->send(net, 3, "head", 4, &one), TRM_AGAIN);
+    net->ops->forget(net, 3);
+    assert_int_equal(net->ops->attachments->send(net, 3, "head", 4, &one), TRM_OK);
+    assert_true(released == 2000 && mpi.sent == 0);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -541,6 +636,10 @@ int main(void)
         TEST(messages_arrive_whole_and_in_order),
         TEST(a_sender_stays_within_its_window),
         TEST(a_large_message_is_sent_and_received_in_place),
+        TEST(an_attachment_is_sent_and_received_in_place),
+        TEST(a_room_comes_back_unless_it_is_kept),
+        TEST(an_attachment_without_a_room_is_drained_and_dropped),
+        TEST(pieces_that_are_not_sent_are_released),
         TEST(each_queue_has_its_bound),
         TEST(small_messages_to_a_dead_rank_take_little_memory),
         TEST(a_rank_is_stalled_from_30_s_after_its_last_progress_until_its_next),

@@ -259,6 +259,57 @@ static void a_reader_never_sees_the_next_owner_of_a_chunk(void **state)
     assert_int_equal(wrong_reads, 0);
 }
 
+static void a_pinned_chunk_keeps_its_bytes_after_its_file(void **state)
+{
+    trm_file *file;
+    need_pool();
+    put(first, FILE_BYTES);
+    OK(fs->ops->open(fs, first, TRM_FS_READ, &file, NULL));
+    struct iovec pinned = trm_pooled_fs_pin(file, 3 * TRM_CHUNK_BYTES + 5, TRM_CHUNK_BYTES);
+    fs->ops->close(file);
+    assert_int_equal(pinned.iov_len, TRM_CHUNK_BYTES - 5);
+    OK(fs->ops->remove(fs, first, NULL));
+    trm_run_pool_set_limit(pool, 0);
+    trm_pooled_fs_give_way(store);
+    trm_run_pool_set_limit(pool, POOL_BYTES);
+    put(second, sizeof content);
+    assert_int_equal(chunks_in_memory(second), POOL_BYTES / TRM_CHUNK_BYTES - 1);
+    assert_memory_equal(pinned.iov_base, content + 3 * TRM_CHUNK_BYTES + 5, pinned.iov_len);
+    trm_run_pool_unpin(pool, pinned);
+    OK(fs->ops->remove(fs, second, NULL));
+    has_all_its_room();
+}
+
+static void a_page_becomes_a_part_of_a_file(void **state)
+{
+    need_pool();
+    for (size_t before = TRM_CHUNK_BYTES; before <= TRM_CHUNK_BYTES + 1; before++) {
+        const size_t len = 3 * TRM_CHUNK_BYTES + 99;
+        trm_file *file = begin(first, before);
+        uint8_t *page = memcpy(trm_run_pool_take_page(pool), content + before, len);
+        OK(trm_pooled_fs_adopt(file, before, pool, page, len, NULL));
+        struct iovec chunk = trm_pooled_fs_pin(file, 2ul * TRM_CHUNK_BYTES, 1);
+        assert_true(before % TRM_CHUNK_BYTES || chunk.iov_base == page + TRM_CHUNK_BYTES);
+        trm_run_pool_unpin(pool, chunk);
+        fs->ops->close(file);
+        assert_true(holds(fs, first, before + len));
+        OK(fs->ops->remove(fs, first, NULL));
+        has_all_its_room();
+    }
+}
+
+static void pages_stay_within_the_limit(void **state)
+{
+    need_pool();
+    trm_run_pool_set_limit(pool, 2ul * TRM_POOL_PAGE_BYTES);
+    put(first, TRM_CHUNK_BYTES);
+    uint8_t *page = trm_run_pool_take_page(pool);
+    assert_non_null(page);
+    assert_null(trm_run_pool_take_page(pool));
+    trm_run_pool_give(pool, page, TRM_POOL_PAGE_BYTES);
+    assert_ptr_equal(trm_run_pool_take_page(pool), page);
+}
+
 #define IN_A_STORE(test) cmocka_unit_test_setup_teardown(test, make_store, remove_store)
 
 int main(void)
@@ -273,6 +324,9 @@ int main(void)
         IN_A_STORE(a_file_outlives_its_writer_and_a_killed_one_leaks_nothing),
         IN_A_STORE(only_what_was_written_out_outlives_its_rank),
         IN_A_STORE(a_reader_never_sees_the_next_owner_of_a_chunk),
+        IN_A_STORE(a_pinned_chunk_keeps_its_bytes_after_its_file),
+        IN_A_STORE(a_page_becomes_a_part_of_a_file),
+        IN_A_STORE(pages_stay_within_the_limit),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

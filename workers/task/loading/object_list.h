@@ -8,7 +8,7 @@
 #ifndef TRM_WORKERS_TASK_LOADING_OBJECT_LIST_H
 #define TRM_WORKERS_TASK_LOADING_OBJECT_LIST_H
 
-#include "workers/task/loading/loaded_object.h"
+#include "runtime/os/loaded_object.h"
 
 typedef enum trm_object_owner {
     TRM_OWNER_UNKNOWN,

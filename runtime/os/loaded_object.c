@@ -1,7 +1,7 @@
 /* See loaded_object.h. The tables are those of the System V ABI, with GNU's hashes and versions. */
 #include "config.h" /* system extensions, before any header of the system */
 
-#include "workers/task/loading/loaded_object.h"
+#include "runtime/os/loaded_object.h"
 
 #include <assert.h>
 #include <link.h>
@@ -376,4 +376,9 @@ bool trm_reference_move(const trm_reference *self, trm_definition from, trm_defi
     if (!self->is_call && target_of(self->object, self->relocation) != address_of(from))
         return true;
     return store(self, address_of(to) + addend);
+}
+
+bool trm_reference_redirect(const trm_reference *self, void (*to)(void))
+{
+    return store(self, (uintptr_t)to);
 }

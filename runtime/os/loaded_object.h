@@ -2,8 +2,8 @@
  *
  * Reads only tables that the dynamic loader has already accepted and used, so it checks none of them. Calls
  * nothing of the loader, and therefore works inside dlopen. An object is valid until it is unloaded. */
-#ifndef TRM_WORKERS_TASK_LOADING_LOADED_OBJECT_H
-#define TRM_WORKERS_TASK_LOADING_LOADED_OBJECT_H
+#ifndef TRM_RUNTIME_OS_LOADED_OBJECT_H
+#define TRM_RUNTIME_OS_LOADED_OBJECT_H
 
 #include <elf.h>
 #include <stddef.h>
@@ -76,5 +76,7 @@ trm_symbol_name trm_reference_name(const trm_reference *self);
  * holds something else, so a repeated call does no harm. Returns false if the word cannot be written, or if
  * this kind of reference cannot be changed. No other thread may be using the object. */
 bool trm_reference_move(const trm_reference *self, trm_definition from, trm_definition to);
+/* The same for a reference to a function, wherever it leads now. */
+bool trm_reference_redirect(const trm_reference *self, void (*to)(void));
 
 #endif
