@@ -78,6 +78,8 @@ uint8_t *trm_attachments_withdraw(trm_attachments *self)
     return self->rooms ? self->room[--self->rooms] : NULL;
 }
 
+/* NOLINTBEGIN(clang-analyzer-optin.mpi.MPI-Checker): it does not know that MPI_Testsome ends a request */
+
 /* ---- Sending ---- */
 
 static bool send_piece(trm_attachments *self, uint32_t to, uint32_t tag, const trm_attachment *of, unsigned i)
@@ -186,6 +188,8 @@ trm_packet *trm_attachments_next(trm_attachments *self)
     free(ended);
     return message;
 }
+
+/* NOLINTEND(clang-analyzer-optin.mpi.MPI-Checker) */
 
 /* ---- Progress ---- */
 

@@ -1,5 +1,6 @@
 /* jobs/model/stages/stage, jobs/model/stages/calls and jobs/table/table_calls: layouts, limits, and requests
  * that no driver makes. */
+#include "jobs/model/stages/loss.h"
 #include "jobs/plan/plan.h"
 #include "jobs/table/table_self.h"
 #include "jobs/protocol/wire.h"
@@ -151,6 +152,55 @@ static void unsound_stages_are_refused(void **state)
     WITH(stages.count, 0, !decodes());
 }
 
+static trm_loss loss = {.costly = 1, .shares = 4, .ranges = 2, .range = {{0, 1}, {2, 1}}};
+
+static void lost_partitions_get_shares(void **state)
+{
+    enum { FIRST = 4, SECOND, WHOLE };
+    trm_stages_job job = {.job = 1, .call = 2, .loss = &loss, .divides_reduces = true};
+    trm_stages_truncate(&stages, 0);
+    assert_true(trm_stages_add(&stages, &plan, &metadata, &job, 1));
+    trm_stage *at = stages.at;
+    assert_int_equal(stages.count, WHOLE + 1);
+    assert_int_equal(job.data[0].stage, WHOLE);
+    assert_true(at[WHOLE].names == 3 && !at[FIRST].names && !at[SECOND].names);
+    const trm_stage_span expected[] = {{at[FIRST].begin, 4}, {0, 0}, {at[SECOND].begin, 4}};
+    for (uint32_t partition = 0; partition < 3; partition++) {
+        trm_stage_span got = trm_stages_shares_of(&stages, at[WHOLE].begin + partition);
+        assert_true(got.first == expected[partition].first && got.width == expected[partition].width);
+        for (uint32_t task = got.first; task < got.first + got.width; task++)
+            assert_int_equal(trm_stage_span_of(&at[trm_stages_find(&stages, task)], task).first, partition);
+    }
+    WITH(at[SECOND].is_gone, true, decodes() && back.at[SECOND].is_gone && back.at[SECOND].shares == 4);
+    WITH(at[SECOND].shares, 1, !decodes());
+    WITH(at[SECOND].shares, 3, !decodes());
+    WITH(at[SECOND].planned, 3, !decodes());
+    WITH(at[SECOND].call, TRM_CALL_NONE, !decodes());
+    WITH(at[SECOND].edges, 0, !decodes());
+}
+
+static bool loss_arrives(void)
+{
+    trm_loss got;
+    trm_reader in;
+    trm_writer_reset(&bytes);
+    trm_loss_encode(&loss, &bytes);
+    trm_reader_init(&in, bytes.data, bytes.len);
+    trm_loss_decode(&got, &in);
+    return trm_reader_ok(&in) && !memcmp(&got, &loss, sizeof got);
+}
+
+static void impossible_losses_are_refused(void **state)
+{
+    WITH(loss.shares, TRM_SHARES_MAX, loss_arrives());
+    WITH(loss.shares, TRM_SHARES_MAX + 1, !loss_arrives());
+    WITH(loss.shares, 1, !loss_arrives());
+    WITH(loss.range[0].width, 2, loss_arrives());
+    WITH(loss.range[0].width, 3, !loss_arrives());
+    WITH(loss.range[1].width, 0, !loss_arrives());
+    WITH(loss.range[1].width, TRM_PARTITIONS_MAX, !loss_arrives());
+}
+
 static trm_call call[3];
 static double answers[TRM_TOTALS_MAX];
 static trm_calls calls = {.at = call, .total = answers};
@@ -255,6 +305,8 @@ int main(void)
         cmocka_unit_test(samples_are_few),
         cmocka_unit_test(nothing_is_added_beyond_the_limits),
         cmocka_unit_test(unsound_stages_are_refused),
+        cmocka_unit_test(lost_partitions_get_shares),
+        cmocka_unit_test(impossible_losses_are_refused),
         cmocka_unit_test(impossible_requests_are_refused),
         cmocka_unit_test(a_damaged_list_adds_no_call),
         cmocka_unit_test(the_last_run_of_a_job_gives_its_totals),
