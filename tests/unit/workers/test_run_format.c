@@ -317,7 +317,7 @@ static void compression_is_decided_and_timed_block_by_block(void **state)
     nth.writes = 0;
     OK(write_run(&policy, 1, 1, sizeof filler));
     assert_true(policy.blocks_no_gain == 2 && policy.zlib.ratio > 2 &&
-                policy.disk_bytes_s == (double)totals.file_bytes * 1e6 && nth.writes == 1);
+                policy.first_bytes_s == (double)totals.file_bytes * 1e6 && nth.writes == 1);
     segments_of("run", 0, 1, &at, 1);
     OK(read_segment(&at, &records));
     assert_true(policy.zlib.decompress_bytes_s == BLOCK * 1e6);
