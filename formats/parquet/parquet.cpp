@@ -124,7 +124,7 @@ class table
     {
         assert(index < pieces.size() && chosen < leaves.size());
         const parquet::ColumnDescriptor &stored = *from.footer->schema()->Column(leaves[chosen]);
-        if (declares_order(stored) && !merges_bounds_wrongly(*from.footer, stored))
+        if (declares_order(stored) && !has_wrong_bounds(*from.footer, stored))
             bounds[chosen].show(batch, *from.footer, pieces[index].group, leaves[chosen]);
     }
 

@@ -17,10 +17,9 @@ inline bool declares_order(const parquet::ColumnDescriptor &column)
     return column.column_order().get_order() == parquet::ColumnOrder::TYPE_DEFINED_ORDER;
 }
 
-/* Polars makes a chunk's bounds from those of its pages. It leaves out the pages that have a NaN, and
- * compares unsigned numbers as signed ones. The pages' own bounds are right. */
-inline bool merges_bounds_wrongly(const parquet::FileMetaData &footer,
-                                  const parquet::ColumnDescriptor &column)
+/* Polars compares unsigned numbers as signed ones, and a NaN makes it overlook other values. That spoils the
+ * bounds of chunks, and in 0.20 those of pages too. Its files do not name their version. */
+inline bool has_wrong_bounds(const parquet::FileMetaData &footer, const parquet::ColumnDescriptor &column)
 {
     if (footer.created_by().rfind("Polars", 0) != 0)
         return false;

@@ -45,7 +45,7 @@ class dropped_pages
         auto row_group = from.footer->RowGroup(group);
         auto chunk = row_group->ColumnChunk(leaf);
         dropped.clear();
-        if (!declares_order(column))
+        if (!declares_order(column) || has_wrong_bounds(*from.footer, column))
             return;
         try {
             if (chunk->is_stats_set()) /* libparquet knows which writers' statistics are wrong */

@@ -105,17 +105,19 @@ END
     prints 'v\n16705\n' trireme run sort --where v=16705 old.parquet -o -
 }
 
-case_polars_statistics_of_floats_and_unsigned_numbers_drop_no_row_group() {
+case_polars_statistics_of_floats_and_unsigned_numbers_drop_no_rows() {
     needs_parquet
     need_python pyarrow
     "$python" - <<'END'
 import struct, pyarrow as pa, pyarrow.parquet as pq
-pq.write_table(pa.table({"f": [1.5, 9.5], "u": pa.array([0x4141, 0x4343], "u8"), "i": [0x4545, 0x4747]}), "a.parquet")
+pq.write_table(pa.table({"f": [1.5, 9.5], "u": pa.array([0x4141, 0x4343], "u8"), "i": [0x4545, 0x4747]}), "a.parquet",
+               compression="none", use_dictionary=False)
 data = open("a.parquet", "rb").read()
-at = len(data) - 8 - int.from_bytes(data[-8:-4], "little")
-footer = data[at:].replace(struct.pack("d", 1.5), struct.pack("d", 8.5))
-footer = footer.replace(b"AA\0\0", b"BB\0\0").replace(b"EE\0\0", b"FF\0\0")
-open("polars.parquet", "wb").write(data[:at] + footer.replace(b"parquet-cpp", b"Polars-----"))
+for form, least, wrong in ("<Bd", 1.5, 8.5), ("<Bq", 0x4141, 0x4242), ("<Bq", 0x4545, 0x4646):
+    bound = struct.pack(form, 8, least)  # with its length, in the page's header and in the footer
+    assert data.count(bound) >= 2
+    data = data.replace(bound, struct.pack(form, 8, wrong))
+open("polars.parquet", "wb").write(data.replace(b"parquet-cpp", b"Polars-----"))
 END
     for condition in 'f<2' u=16705; do
         prints 'f,u,i\n1.5,16705,17733\n' trireme run sort --where $condition polars.parquet -o -
