@@ -8,10 +8,10 @@
 #include "runtime/os/child.h"
 #include "runtime/os/descriptors.h"
 #include "runtime/os/shared_files.h"
+#include "workers/task/openmp_threads.h"
 #include "workers/task/user_buffers.h"
 
 #include <assert.h>
-#include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
@@ -141,20 +141,6 @@ static uint64_t exit_ms(const trm_spec *spec, bool needs_exit, uint64_t run_ns)
 
 /* ---- The executor ---- */
 
-/* A fork would wait for ever for the threads that libgomp has started. */
-static void end_openmp_threads(void)
-{
-    enum { PAUSE_SOFT = 1 };
-    int (*pause_all)(int kind);
-    void *library = dlopen("libgomp.so.1", RTLD_LAZY | RTLD_NOLOAD);
-    if (!library)
-        return;
-    *(void **)&pause_all = dlsym(library, "omp_pause_resource_all");
-    if (pause_all)
-        pause_all(PAUSE_SOFT);
-    dlclose(library);
-}
-
 static bool is_threaded(void)
 {
     struct stat about; /* the directory has two links, and one for each thread */
@@ -180,7 +166,7 @@ static void prepare(void)
 {
     if (process.is_prepared)
         return;
-    end_openmp_threads();
+    trm_openmp_end_threads();
     trm_user_buffers_flush(); /* or every child would write them again */
     process.has_threads = keeps_threads();
     process.inputs = 0;

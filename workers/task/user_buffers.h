@@ -5,8 +5,7 @@
 #define TRM_WORKERS_TASK_USER_BUFFERS_H
 
 /* Flushes C's streams, except those that another thread is using, and the units of each libgfortran that is
- * loaded. Like exit, it ignores errors. It makes no system call unless there is something to write. Call it
- * on the task's thread. */
+ * loaded. Like exit, it ignores errors. Call it on the task's thread. */
 void trm_user_buffers_flush(void);
 
 #endif

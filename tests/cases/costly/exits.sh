@@ -131,7 +131,17 @@ case_a_stream_that_another_thread_reads_does_not_hang_the_job() {
 
 case_fortran_units_are_flushed_before_a_task_commits() {
     command -v gfortran >/dev/null || skip_case 'there is no gfortran'
-    printf 'subroutine note(n) bind(c)\ninteger, value :: n\nwrite (7, "(i0)") n\nend\n' >note.f90
+    cat >note.f90 <<'END'
+subroutine note(n) bind(c)
+  integer, value :: n
+  integer, save :: chosen = 0
+  character(9) text
+  if (chosen == 0) open (newunit=chosen, file='chosen')
+  write (text, '(i0)') n ! leaves a unit without a file
+  write (7, '(a)') trim(text)
+  write (chosen, '(a)') trim(text)
+end
+END
     cat >k.c <<'END'
 #include <trireme.h>
 #include <stdlib.h>
@@ -148,6 +158,7 @@ END
     gfortran -fPIC -shared -I"$srcdir/jobs" note.f90 k.c -o k.so
     exits 0 trireme run ./k.so --same-process --tasks 3 --executors 1 --speculate off -o out
     holds fort.7 '0\n1\n2\n'
+    holds chosen '0\n1\n2\n'
 }
 
 case_a_handler_that_crashes_or_hangs_costs_one_line_of_advice() {

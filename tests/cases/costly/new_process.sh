@@ -84,9 +84,10 @@ END
     prints 'a\na\n' trireme run ./table.so in --executors 1 -o -
 }
 
-case_OpenMP_works_although_it_was_used_while_loading() {
+# with_openmp FLAGS…: makes threads.so of standard input, after code that uses two threads while it loads.
+with_openmp() {
     [ "$sanitized" = 0 ] || skip_case 'a sanitizer does not know the threads of libgomp'
-    CC='gcc -fopenmp' compile_kernel threads <<'END'
+    cat - /dev/fd/3 3<&0 <<'END' | CC="gcc -fopenmp $*" compile_kernel threads
 static int count(void)
 {
     int threads = 0;
@@ -97,10 +98,27 @@ static int count(void)
 static int first;
 __attribute__((constructor)) static void load(void) { first = count(); }
 static int map(trm_task *task, const trm_record *line) { return trm_emitf(task, "", 0, "%d", first + count()), 0; }
-TRM_JOB(threads, .key = "", .in = {{.map = map, .task_records = 1}}, .new_process = true);
 END
     seq 2 >in
-    prints '4\n4\n' trireme run ./threads.so in --task-timeout "$JOB_SECONDS" --max-attempts 1 -o -
+}
+
+case_OpenMP_works_although_it_was_used_while_loading() {
+    # Python's wheels bring a libgomp with a name of its own.
+    LC_ALL=C sed 's/libgomp\.so\.1/libgomp-7.so/' "$(gcc -print-file-name=libgomp.so.1)" >libgomp-7.so
+    for flags in '' "-Wl,--no-as-needed,-rpath,$PWD ./libgomp-7.so -Wl,--as-needed"; do
+        echo 'TRM_JOB(threads, .key = "", .in = {{.map = map, .task_records = 1}}, .new_process = true);' >job.c
+        with_openmp "$flags" <job.c
+        prints '4\n4\n' trireme run ./threads.so in --task-timeout "$JOB_SECONDS" --max-attempts 1 -o -
+    done
+}
+
+case_OpenMP_works_in_a_driver_although_it_was_used_while_loading() {
+    with_openmp <<'END'
+TRM_JOB(threads, .in = {{.map = map}}, .out = {{.to = "counts"}});
+static int drive(trm_driver *driver) { return printf("%d\n", first + count()) < 0; }
+TRM_DRIVER(drive, "");
+END
+    prints '4\n' trireme run ./threads.so in --task-timeout "$JOB_SECONDS" --max-attempts 1 -o -
 }
 
 case_a_file_is_kept_after_the_exit_handlers() {

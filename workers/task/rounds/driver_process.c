@@ -6,6 +6,7 @@
 #include "jobs/model/stages/update.h"
 #include "runtime/base/crc32c.h"
 #include "runtime/os/child.h"
+#include "workers/task/openmp_threads.h"
 #include "workers/task/task_context.h"
 
 #include <errno.h>
@@ -188,6 +189,7 @@ static trm_status start(trm_executor_env *env, const trm_order *order, trm_drive
         return TRM_ENOMEM;
     }
     process.known = trm_update_mark_of(env->stages, env->calls);
+    trm_openmp_end_threads();
     advise_large_memory(env, MADV_DONTFORK);
     pid_t parent = getpid(), child = fork();
     int error = errno;
