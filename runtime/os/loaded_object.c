@@ -249,12 +249,22 @@ static uintptr_t address_of(trm_definition definition)
 
 /* ---- References ---- */
 
+/* On x86-64 the loader ignores that of a call, where `ld -z mark-plt` keeps an offset. */
+static uintptr_t addend_of(const Elf64_Rela *relocation)
+{
+#ifdef __x86_64__
+    if (ELF64_R_TYPE(relocation->r_info) == R_X86_64_JUMP_SLOT)
+        return 0;
+#endif
+    return (uintptr_t)relocation->r_addend;
+}
+
 /* The word without its addend. */
 static uintptr_t target_of(const trm_object *self, const Elf64_Rela *relocation)
 {
     uintptr_t word;
     memcpy(&word, (const void *)(self->base + relocation->r_offset), sizeof word);
-    return word - (uintptr_t)relocation->r_addend;
+    return word - addend_of(relocation);
 }
 
 static bool is_skipped(const trm_object *self, const Elf64_Rela *relocation,
@@ -284,6 +294,18 @@ bool trm_object_next_reference(const trm_object *self, trm_reference *out, trm_r
         *out = (trm_reference){self, relocation, symbol, is_call};
         cursor->next = at + 1;
         return true;
+    }
+    return false;
+}
+
+bool trm_object_shares_unique_name(const trm_object *self, const trm_object *other)
+{
+    trm_reference reference;
+    for (trm_reference_cursor cursor = {0}; trm_object_next_reference(self, &reference, &cursor);) {
+        if (ELF64_ST_BIND(reference.symbol->st_info) != STB_GNU_UNIQUE)
+            continue;
+        if (!other || trm_object_defines(other, self->strings + reference.symbol->st_name))
+            return true;
     }
     return false;
 }
@@ -367,7 +389,6 @@ static bool move_thread_local(const trm_reference *self, trm_definition to)
 
 bool trm_reference_move(const trm_reference *self, trm_definition from, trm_definition to)
 {
-    uintptr_t addend = (uintptr_t)self->relocation->r_addend;
     assert(from.object);
     if (is_thread_local(self->symbol))
         return move_thread_local(self, to);
@@ -375,7 +396,7 @@ bool trm_reference_move(const trm_reference *self, trm_definition from, trm_defi
         return false;
     if (!self->is_call && target_of(self->object, self->relocation) != address_of(from))
         return true;
-    return store(self, address_of(to) + addend);
+    return store(self, address_of(to) + addend_of(self->relocation));
 }
 
 bool trm_reference_redirect(const trm_reference *self, void (*to)(void))

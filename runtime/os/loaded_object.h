@@ -64,6 +64,9 @@ const char *trm_object_next_needed(const trm_object *self, size_t *cursor);
 /* Gets the next reference that another object could satisfy. */
 bool trm_object_next_reference(const trm_object *self, trm_reference *out, trm_reference_cursor *cursor);
 bool trm_object_refers_to(const trm_object *self, const char *name);
+/* Whether it uses a name of its own of which the loader keeps one definition for the whole process
+ * (STB_GNU_UNIQUE), and which `other` defines too. With NULL, whether it has any such name. */
+bool trm_object_shares_unique_name(const trm_object *self, const trm_object *other);
 /* Returns the definition that the loader would accept from this object, with its rules for versions. */
 trm_definition trm_object_find(const trm_object *self, const trm_symbol_name *name);
 bool trm_object_defines(const trm_object *self, const char *name);

@@ -95,7 +95,9 @@ static bool kernel_needs_no_library(const char *path)
         return false;
     dlopen("libm.so.6", RTLD_LAZY); /* part of the C library, of which there is only one */
     void *handle = trm_kernel_loader_open(shadowed, path);
-    return handle && dlinfo(handle, RTLD_DI_LINKMAP, &object) == 0 && !object->l_next;
+    if (!handle || trm_kernel_loader_has_unique_names()) /* it contains a library: -static-libstdc++ */
+        return false;
+    return dlinfo(handle, RTLD_DI_LINKMAP, &object) == 0 && !object->l_next;
 }
 
 /* Writes pointers to signatures, which are static, and so valid in the parent. */

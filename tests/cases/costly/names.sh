@@ -80,6 +80,18 @@ case_they_are_with_any_options_of_the_linker() {
     done
 }
 
+case_they_are_with_offsets_in_the_relocations_of_calls() { # as from ld -z mark-plt, which older linkers lack
+    [ "$(uname -m)" = x86_64 ] || skip_case 'the option is for x86-64'
+    own_names
+    # shellcheck disable=SC2046
+    set -- $(readelf -rW k.so | awk '/^Relocation section .\.rela\.plt/ { print $6, $8 }')
+    for entry in $(seq "$2"); do
+        printf '\100' | dd of=k.so bs=1 seek=$(($1 + 24 * entry - 8)) conv=notrunc status=none
+    done
+    readelf -rW k.so | grep -q 'JUMP_SLOT.* accept + 40$' || wrong 'the call has no addend'
+    kernel_gives 7654323
+}
+
 case_a_pointer_far_into_an_array_is_too() {
     code <<'END'
 char y0[1 << 26], *places[] = {y0 + (1 << 20), y0 + (1 << 22), y0 + (1 << 24), y0 + (1 << 26)};
@@ -221,6 +233,49 @@ END
     c++ -fPIC -c code.cpp
     link_both code.o -lstdc++
     all_give 42
+}
+
+static_cxx() {
+    need c++
+    need_own_malloc
+    cat >code.cpp <<'END'
+#include <exception>
+#include <iostream>
+#include <sstream>
+#include <vector>
+extern "C" long compute()
+{
+    double half = 0;
+    std::stringstream text("20.5 ");
+    text >> half;
+    try {
+        std::vector<int>().at(1) = 0;
+    } catch (...) {
+        text.str("");
+        text << 2 * half + !!std::current_exception();
+    }
+    return std::atol(text.str().c_str());
+}
+END
+    echo 1 >in
+    $cc -fPIC -I"$srcdir/jobs" -c "$work/kernel.c"
+    c++ -O1 -fPIC -shared -static-libstdc++ -static-libgcc kernel.o code.cpp -o k.so
+}
+
+case_a_static_cxx_library_works_beside_a_loaded_one() {
+    static_cxx
+    kernel_gives 42
+    prints 'is\t42\n' env LD_PRELOAD=libstdc++.so.6 trireme run ./k.so in -o -
+}
+
+case_a_static_cxx_library_works_with_Parquet_input() {
+    [ -e "$builddir/formats/.libs/parquet.so" ] || skip_case 'built without Parquet'
+    static_cxx
+    printf 'n\n1\n' >one.csv
+    exits 0 trireme run convert --records csv --header one.csv -o 1.parquet
+    for copy in $(seq 2 24); do cp 1.parquet "$copy.parquet"; done
+    exits 0 trireme run ./k.so ./*.parquet --executors 4 --tasks 24 -o out
+    prints '24\n' sh -c 'cat out/part-* | grep -c "^is.42$"'
 }
 
 # ---- What the kernel opens later ----

@@ -243,3 +243,9 @@ void trm_kernel_loader_close(void *handle)
         state.phase = IDLE;
     dlclose(handle);
 }
+
+bool trm_kernel_loader_has_unique_names(void)
+{
+    const trm_listed_object *kernel = find_kernel();
+    return !kernel || trm_object_shares_unique_name(&kernel->object, NULL);
+}

@@ -23,6 +23,8 @@
  * other thread may be loading. */
 void *trm_kernel_loader_open(char shadowed[TRM_SHADOWED_TEXT_BYTES], const char *path);
 void trm_kernel_loader_close(void *handle);
+/* Whether the open kernel has variables that it would have to share with any C++ library loaded before it. */
+bool trm_kernel_loader_has_unique_names(void);
 
 /* For the program's `__gmon_start__`, on any thread and even before main. In a program that has none, the
  * kernel is corrected after its constructors, and later loads are not. Keeps errno. */

@@ -9,9 +9,16 @@
 #define WRAPPER_NAME_BYTES 128u
 #define VDSO_BYTES_MAX (256u << 10)
 
+/* The last answer of is_of_second_cxx_library, which is asked thousands of times for the same two. */
+typedef struct compared_objects {
+    const trm_object *host, *user;
+    bool share_variables;
+} compared_objects;
+
 /* One reference, and the definitions that compete for it. */
 typedef struct clash {
     const trm_name_scopes *scopes;
+    compared_objects *compared;
     trm_reference reference;
     trm_symbol_name name;
     trm_definition given, wanted; /* by the loader; by the rules */
@@ -150,6 +157,19 @@ static bool is_of_shared_cxx_library(const clash *self)
     return false;
 }
 
+/* With -static-libstdc++, the loader still gives the kernel the host's copy of each unique variable, such as
+ * the IDs of locale facets. The kernel's copy of the code would then read and print no numbers. */
+static bool is_of_second_cxx_library(const clash *self)
+{
+    compared_objects *last = self->compared;
+    const trm_object *host = self->given.object, *user = self->wanted.object;
+    if (!has_prefix(self, "_Z") && !has_prefix(self, "__")) /* the latter for exceptions and casts */
+        return false;
+    if (last->host != host || last->user != user)
+        *last = (compared_objects){host, user, trm_object_shares_unique_name(user, host)};
+    return last->share_variables;
+}
+
 /* Whether the kernel would start with the same bytes in either variable. Open MPI declares its COMMON blocks
  * smaller in C than in Fortran, and uses only their addresses. */
 static bool starts_equal(const clash *self)
@@ -185,7 +205,7 @@ static verdict judge(const clash *self)
     if (wants_function(self) &&
         is_variable(self->wanted)) /* a library calls time(), and the kernel has `double time` */
         return LEAVE;
-    bool is_shared_cxx = is_of_shared_cxx_library(self);
+    bool is_shared_cxx = is_of_shared_cxx_library(self) || is_of_second_cxx_library(self);
     if (is_shared_cxx && is_weak(self->wanted.symbol)) /* an instance of the same template */
         return LEAVE;
     if (is_shared_cxx || is_of_allocator(self))
@@ -281,9 +301,13 @@ bool trm_names_correct(trm_shadowed_names *shadowed, const trm_listed_object *ob
     if (scopes->own == scopes->kernel)
         cursor = skip_those_between_hosts(scopes->list, &object->object);
     bool uses_dlopen = false;
+    compared_objects compared = {0};
     trm_reference reference;
     while (trm_object_next_reference(&object->object, &reference, &cursor)) {
-        clash one = {.scopes = scopes, .reference = reference, .name = trm_reference_name(&reference)};
+        clash one = {.scopes = scopes,
+                     .compared = &compared,
+                     .reference = reference,
+                     .name = trm_reference_name(&reference)};
         uses_dlopen |= strcmp(one.name.text, "dlopen") == 0;
         if (object->owner == TRM_OWNER_USER)
             correct_user(shadowed, &one);
