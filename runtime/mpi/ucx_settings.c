@@ -123,22 +123,25 @@ typedef enum device_list {
     INTERFACES /* "eth0", which means TCP */
 } device_list;
 
-static device_list kind_of(const char *devices)
+/* From UCX 1.21 on, a device's name alone stands for its port. */
+static bool has_port_of(const char *devices, const char *device, size_t len)
+{
+    for (const char *at = devices; *(at += strspn(at, "^,")); at += strcspn(at, ","))
+        if (strcspn(at, ":,") == len && strncmp(at, device, len) == 0)
+            return true;
+    return false;
+}
+
+static device_list kind_of(const char *devices, const char *active)
 {
     if (!devices[0] || strcmp(devices, "all") == 0)
         return ANY_DEVICE;
     if (devices[0] == '^')
         return ALL_BUT;
+    for (const char *at = active; *(at += strspn(at, ",")); at += strcspn(at, ","))
+        if (has_port_of(devices, at, strcspn(at, ",")))
+            return PORTS;
     return strchr(devices, ':') ? PORTS : INTERFACES;
-}
-
-static bool has_port_of(const char *devices, const char *device)
-{
-    size_t len = strlen(device);
-    for (const char *at = devices; *(at += strspn(at, "^,")); at += strcspn(at, ","))
-        if (strncmp(at, device, len) == 0 && at[len] == ':')
-            return true;
-    return false;
 }
 
 bool trm_ucx_allowed_devices(char *out, size_t out_bytes)
@@ -147,13 +150,13 @@ bool trm_ucx_allowed_devices(char *out, size_t out_bytes)
     setting given[SETTINGS] = {0};
     read_given(given);
     const char *devices = given[DEVICES].value;
-    device_list kind = kind_of(devices);
-    bool lists_allowed = kind == PORTS || kind == INTERFACES;
     trm_rdma_list_active(active, sizeof active, "");
+    device_list kind = kind_of(devices, active);
+    bool lists_allowed = kind == PORTS || kind == INTERFACES;
     out[0] = 0;
     for (char *name = strtok_r(active, ",", &rest); name; name = strtok_r(NULL, ",", &rest)) {
         size_t len = strlen(out);
-        if (has_port_of(devices, name) == lists_allowed)
+        if (has_port_of(devices, name, strlen(name)) == lists_allowed)
             snprintf(out + len, out_bytes - len, "%s%s", len ? "," : "", name);
     }
     return kind != ANY_DEVICE;
@@ -197,7 +200,7 @@ void trm_ucx_settings_apply(trm_own_settings *own, char *obstacle, size_t obstac
         return;
     read_given(given);
     const char *transports = given[TRANSPORTS].value;
-    device_list devices = kind_of(given[DEVICES].value);
+    device_list devices = kind_of(given[DEVICES].value, active);
     if (devices == INTERFACES)
         return;
     bool connects = allows(transports, "rc") || allows(transports, "dc");

@@ -293,6 +293,7 @@ static void open_mpi_5_takes_the_devices_that_ucx_is_given(void **state)
     assert_string_equal(uct_devices_with("UCX_NET_DEVICES=all"), "");
     assert_string_equal(uct_devices_with("UCX_NET_DEVICES=eth0,mlx5_2:1"), "mlx5_2");
     assert_string_equal(uct_devices_with("UCX_NET_DEVICES=^mlx5_2:1"), "mlx5_0");
+    assert_string_equal(uct_devices_with("UCX_NET_DEVICES=mlx5_2"), "mlx5_2");
     HOSTS(OPEN5, AUTO, "UCX_NET_DEVICES=eth0", TCP "UCX_NET_DEVICES=eth0 ");
     HOSTS(OPEN5, AUTO, "UCX_NET_DEVICES=mlx5_20:1", TCP "UCX_NET_DEVICES=mlx5_20:1 ");
     symbols = "";
@@ -347,6 +348,7 @@ static void ucx_gets_datagrams_and_no_timeout_unless_others_have_chosen(void **s
     assert_string_equal(ucx_with("MPICH 4.0", TRM_NETWORK_AUTO, ""), "ud,tcp,self 525600m inf ");
     assert_string_equal(ucx_with(OPEN4, TRM_NETWORK_FAST, ""), "- - - ");
     UCX("OMPI_MCA_pml=ucx UCX_NET_DEVICES=mlx5_0:1 UCX_RNDV_THRESH=8k", "ud,self 525600m 8k ");
+    UCX("OMPI_MCA_pml=ucx UCX_NET_DEVICES=mlx5_0 UCX_RNDV_THRESH=8k", "ud,self 525600m 8k ");
     UCX("UCX_NET_DEVICES=eth0", "- - - ");
     UCX("UCX_TLS=tcp,self", "tcp,self - - ");
     UCX("UCX_TLS=^rc,dc", "^rc,dc 525600m - ");
