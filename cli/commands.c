@@ -8,6 +8,7 @@
 #include "jobs/trireme.h"
 #include "runtime/base/diag.h"
 #include "runtime/host/machine.h"
+#include "runtime/os/descriptors.h"
 #include "cli/describe/describe_command.h"
 #include "cli/farm/each_command.h"
 #include "cli/parent.h"
@@ -136,6 +137,7 @@ static int check_said(int code)
 int trm_command_main(int argc, char **argv)
 {
     trm_machine_restore_signals();
+    trm_descriptors_ensure_stderr();
     if (!trm_tie_to_parent())
         return TRM_EXIT_INTERRUPTED;
     if (argc < 2) {

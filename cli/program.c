@@ -6,6 +6,7 @@
 #include "runtime/os/library_start.h"
 #include "workers/executor/executor_exec.h"
 #include "runtime/host/machine.h"
+#include "runtime/os/descriptors.h"
 #include "cli/run/run_command.h"
 
 #include <string.h>
@@ -16,6 +17,7 @@ TRM_API int main(int argc, char **argv)
     trm_library_start_unbind();
     trm_library_start_drop_threads(argv);
     trm_machine_restore_signals();
+    trm_descriptors_ensure_stderr();
     const char *slash = argc > 0 ? strrchr(argv[0], '/') : NULL;
     return trm_run_command(argc, argv, argc < 1 ? "this program" : slash ? slash + 1 : argv[0], true);
 }

@@ -52,7 +52,8 @@ def worker_line(module: str, *words: Any) -> str:
             '[ ! -e "$p" ] || { tail -qc 4000 "$p" "$p.err" >&2 2>/dev/null; rm -f "$p" "$p.err"; }; exit $s')
 
 
-def start(*words: Any, directory: str | None = None, base: dict[bytes, bytes] | None = None, **variables: str) -> Any:
+def start(*words: Any, directory: str | None = None, base: dict[bytes, bytes] | None = None,
+          stdout: int = subprocess.PIPE, **variables: str) -> Any:
     """The process ends with the calling thread. It has its own session, so that Ctrl-C reaches only the caller."""
     if IN_TASK in os.environ:
         raise Error("a task cannot use trireme itself: call it from the main script, and not when a module is imported")
@@ -62,7 +63,7 @@ def start(*words: Any, directory: str | None = None, base: dict[bytes, bytes] | 
     given = {os.fsdecode(name): os.fsdecode(value) for name, value in (base or os.environb).items()}
     return subprocess.Popen([command, *map(str, words)], cwd=directory, start_new_session=True,
                             env=dict(given, TRIREME_PARENT=str(os.getpid()), **variables),
-                            stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE)
+                            stdin=subprocess.PIPE, stdout=stdout, stderr=subprocess.PIPE)
 
 
 def outdated_version(command: str) -> str | None:
@@ -102,8 +103,9 @@ class Command(threading.Thread):
 
     def __init__(self, *words: Any, **variables: Any) -> None:
         super().__init__(daemon=True)
+        has_events = "--results" in words  # any other output is mpirun's, and would fill a pipe that nobody reads
         with NO_FORK:
-            self.process = start(*words, **variables)
+            self.process = start(*words, stdout=subprocess.PIPE if has_events else subprocess.DEVNULL, **variables)
             self.process.stdin.close()
         self.said: collections.deque[bytes] = collections.deque(maxlen=MESSAGES_KEPT)
         self.is_stopping = False

@@ -5,6 +5,7 @@
 
 #include <assert.h>
 #include <dirent.h>
+#include <fcntl.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
@@ -60,4 +61,15 @@ bool trm_descriptors_visit(bool (*visit)(int fd, void *context), void *context)
     }
     closedir(all);
     return has_stopped;
+}
+
+void trm_descriptors_ensure_stderr(void)
+{
+    if (fcntl(STDERR_FILENO, F_GETFD) >= 0)
+        return;
+    int fd = open("/dev/null", O_WRONLY);
+    if (fd < 0 || fd == STDERR_FILENO)
+        return;
+    dup2(fd, STDERR_FILENO);
+    close(fd);
 }

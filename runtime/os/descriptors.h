@@ -14,4 +14,8 @@ void trm_descriptors_keep_only(const int *kept, unsigned count);
  * did; false also without /proc. */
 bool trm_descriptors_visit(bool (*visit)(int fd, void *context), void *context);
 
+/* If standard error is closed, opens /dev/null there. Otherwise the next file opened would get the messages.
+ */
+void trm_descriptors_ensure_stderr(void);
+
 #endif

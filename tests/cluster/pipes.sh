@@ -59,6 +59,12 @@ name='closed ones'
 got=$?
 "$trireme" run -n 1 wordcount "$work/text" -o - >&- 2>>"$work/err"
 is "$got $? $(grep -c 'is closed' "$work/err")" '3 3 2'
+name='closed standard error'
+if timeout -k 60 "$JOB_SECONDS" "$trireme" run -n 1 wordcount "$work/text" -o - >"$work/stdout" 2>&-; then
+    counted
+else
+    fail "$name" "exit status $?"
+fi
 
 # ---- The same command ----
 piped 'into a directory' 0 wordcount - -o "$out" && parts "$out" >"$work/stdout" && counted

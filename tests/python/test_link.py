@@ -112,3 +112,14 @@ def test_calls_go_through_files_with_a_command_that_cannot_keep_workers(monkeypa
     monkeypatch.setenv("PATH", os.getcwd(), prepend=":")
     assert trireme.map(abs, [-1, -2]) == [1, 2]
     assert capsys.readouterr().err.count("older than this package") == 1
+
+
+def test_a_launcher_that_prints_much_blocks_nothing(monkeypatch):
+    Path("trireme").write_text(f"""#!/bin/sh
+        case $1 in run | serve) head -c 2M /dev/zero; esac
+        exec '{shutil.which("trireme")}' "$@"
+    """)
+    Path("trireme").chmod(0o755)
+    monkeypatch.setenv("PATH", os.getcwd(), prepend=":")
+    assert trireme.map(abs, [-1, -2]) == [1, 2]
+    assert dict(trireme.mapreduce(lambda n: [(0, n)], lambda _, all: sum(all), [1, 2])) == {0: 3}
