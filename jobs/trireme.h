@@ -296,6 +296,9 @@ typedef struct trm_job {
     /* Each case starts in a directory of its own, where it finds the files of the launch directory. What it
      * leaves there is kept in OUT/_files. For code that writes files with fixed names. */
     bool private_dir __attribute__((aligned(8)));
+    /* No call of map or reduce depends on an earlier one or shares a file with it: each seeds its own random
+     * numbers, for example. After a loss, a loop may then divide a task's calls among several processes. */
+    bool stateless;
 
     const void *reserved[1];
 } trm_job;

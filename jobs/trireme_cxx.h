@@ -159,6 +159,7 @@ template <int order> struct fields;
                                                                  "by_content",                               \
                                                                  "same_process",                             \
                                                                  "private_dir",                              \
+                                                                 "stateless",                                \
                                                                  nullptr};                                   \
         TRM_FIELD(a)                                                                                         \
         TRM_FIELD(b)                                                                                         \
@@ -173,7 +174,8 @@ template <int order> struct fields;
         TRM_FIELD(k)                                                                                         \
         TRM_FIELD(l)                                                                                         \
         TRM_FIELD(m)                                                                                         \
-        TRM_FIELD(new_process) TRM_FIELD(by_content) TRM_FIELD(same_process) TRM_FIELD(private_dir)          \
+        TRM_FIELD(new_process)                                                                               \
+        TRM_FIELD(by_content) TRM_FIELD(same_process) TRM_FIELD(private_dir) TRM_FIELD(stateless)            \
     }
 TRM_ORDER(0, help, in, out, side, totals, key, dense, setup, cleanup, reduce, sorted, divisible, configure);
 TRM_ORDER(1, help, in, key, dense, setup, reduce, cleanup, sorted, divisible, configure, out, side, totals);
@@ -244,6 +246,7 @@ template <class Fields> trm_job job_of(const char *name, const Fields &given) no
     job.by_content = given.by_content;
     job.same_process = given.same_process;
     job.private_dir = given.private_dir;
+    job.stateless = given.stateless;
     job.configure = given.configure;
     guard_all(&job, true);
     return job;

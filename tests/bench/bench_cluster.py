@@ -227,8 +227,8 @@ def lose_rank(options):
 
 
 def waves():
-    for what, options in (("a round after losing one rank of eight, over one before", []),
-                          ("the same for a job with a `.setup`, which is not divided", ["-p", "hooks"]),
+    for what, options in (("a round after losing one rank of eight, over one before, with `.stateless`", []),
+                          ("the same for another job, which is not divided", ["-p", "hooks"]),
                           ("… with `--partitions 7`, which leaves a spare rank", ["-p", "hooks", "--partitions", "7"])):
         runs = [lose_rank(options) for _ in range(RUNS)]
         ratios = summary((after / before for before, after in runs), 2)

@@ -67,7 +67,7 @@ static int move_value(trm_task *task, const void *key, size_t len, trm_records *
 TRM_JOB(fill, .key = "u", .in = {{.input = TRM_NONE, .map = first_values, .value = "u"}},
         .out = {{.to = "values"}});
 TRM_JOB(move, .in = {{.from = "values"}}, .reduce = move_value, .out = {{.to = "values", .value = "u"}},
-        .totals = {"records"});
+        .totals = {"records"}, .stateless = true);
 TRM_JOB(hooked, .in = {{.from = "values"}}, .setup = note_start_once, .reduce = move_value,
         .out = {{.to = "values", .value = "u"}}, .totals = {"records"});
 TRM_JOB(print, .in = {{.from = "values"}});

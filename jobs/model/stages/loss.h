@@ -9,7 +9,8 @@
  * Of n shares, each calls the kernel for every nth key, and only notes what it emits. The whole task replays
  * those notes in order, so the result keeps its last bits (workers/task/rounds/shares.h).
  *
- * The master tells each attempt of the driver of the loss, and the driver adds the stages. */
+ * The master tells each attempt of the driver of the loss, and the driver adds the stages. It does so only
+ * for a job with .stateless, because nothing shows whether a call leaves state for the next. */
 #ifndef TRM_JOBS_MODEL_STAGES_LOSS_H
 #define TRM_JOBS_MODEL_STAGES_LOSS_H
 

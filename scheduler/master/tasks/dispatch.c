@@ -221,12 +221,26 @@ static void unpick(trm_dispatch *self, uint32_t count)
         trm_tasks_queue(self->tasks, self->picked[--count], true);
 }
 
+/* The shares of several lost ranges are adjacent stages. They run at once, so they count together. */
+static uint32_t count_in_hand(const trm_dispatch *self, uint32_t number, uint32_t stage)
+{
+    const trm_stage *at = self->turn->job->stages.at;
+    uint32_t count = 0;
+    if (!at[stage].shares)
+        return trm_attempts_count_of(self->attempts, number, stage);
+    while (at[stage - 1].shares) /* their inputs come before them, and the whole stage after them */
+        stage--;
+    for (; stage < self->turn->job->stages.count && at[stage].shares; stage++)
+        count += trm_attempts_count_of(self->attempts, number, stage);
+    return count;
+}
+
 /* Tops up the rank's tasks of the stage to their target. False: no memory, or the send queue is full. */
 static bool feed(trm_dispatch *self, uint32_t number, uint32_t stage, bool *any, uint64_t *wake_ns)
 {
     const trm_rank *rank = trm_ranks_at(self->ranks, number);
     uint32_t target = target_of(self, rank, stage), count = 0;
-    uint32_t has = trm_attempts_count_of(self->attempts, number, stage);
+    uint32_t has = count_in_hand(self, number, stage);
     /* Assign in batches: a rank with many tasks gets more only after it has finished some. */
     if (has >= target || (has > 2 * rank->executors && target - has < target / 4))
         return true;

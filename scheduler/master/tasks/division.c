@@ -1,6 +1,7 @@
 /* See division.h. */
 #include "scheduler/master/tasks/division.h"
 
+#include "runtime/base/diag.h"
 #include "runtime/base/min_max.h"
 
 #define STAGES_MAX (TRM_STAGES_MAX / 8) /* shares must not bring a long loop to its limit */
@@ -71,6 +72,9 @@ void trm_division_prepare(trm_division *self, const trm_turn *turn, const trm_ra
     const trm_stages *stages = &turn->job->stages;
     const trm_stage *at = &stages->at[trm_stages_find(stages, order->task)];
     if (at->shares) {
+        if (!self->is_announced)
+            trm_info("the other ranks divide the work of the lost partitions, in further tasks");
+        self->is_announced = true;
         self->has_writers |= trm_tasks_at(tasks, order->task)->history.writes_files;
         order->is_second = !self->has_writers;
     }

@@ -11,6 +11,7 @@
 
 typedef struct trm_division { /* zero at first */
     bool has_writers;         /* a share was stopped before it could write a file */
+    bool is_announced;
 } trm_division;
 
 /* Completes an order: a driver's gets the loss, and a share's says whether it may call the kernel. For a

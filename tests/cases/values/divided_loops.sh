@@ -53,8 +53,11 @@ static uint64_t keys_so_far;
 static int clear(trm_task *task) { return keys_so_far = 0; }
 static int pull(trm_task *task, const void *at, size_t len, trm_records *values)
 {
+    static uint64_t last_task;
     uint64_t key = *(const uint64_t *)at;
-    double sum = costly(task, "reduce", key) + (is("setup") ? keys_so_far++ : 0);
+    if (is("state") && last_task != turn * task->count + task->index)
+        last_task = turn * task->count + task->index, keys_so_far = 0;
+    double sum = costly(task, "reduce", key) + (is("setup") || is("state") ? keys_so_far++ : 0);
     for (const trm_record *one; (one = trm_next(values));)
         sum += *(const double *)one->value / 3;
     if (is("file") && turn > 3)
@@ -67,16 +70,18 @@ static int pull(trm_task *task, const void *at, size_t len, trm_records *values)
     .in = {{.from = "fixed", .map = push, .value = "f", .fold = trm_sum}, {.from = "state", .fold = trm_sum}}
 TRM_JOB(fix, .key = "u", .dense = true, .in = {{.input = TRM_NONE, .map = create, .value = "f"}}, .out = {{.to = "fixed"}});
 TRM_JOB(start, .key = "u", .in = {{.input = TRM_NONE, .map = create, .value = "f"}}, .out = {{.to = "state"}});
-TRM_JOB(step, STEP);
-TRM_JOB(counting, STEP, .setup = clear);
+TRM_JOB(step, STEP, .stateless = true);
+TRM_JOB(counting, STEP, .stateless = true, .setup = clear);
+TRM_JOB(undeclared, STEP);
 static int spread(trm_driver *driver)
 {
     turn = 0;
     trm_run(driver, &fix);
     trm_run(driver, &start);
     for (turn = 1; turn <= 8; turn++) {
-        trm_run(driver, is("setup") ? &counting : &step);
-        printf("%a\n", trm_total(driver, is("setup") ? &counting : &step, 0));
+        const trm_job *job = is("setup") ? &counting : is("state") ? &undeclared : &step;
+        trm_run(driver, job);
+        printf("%a\n", trm_total(driver, job, 0));
     }
     trm_records *state = trm_read(driver, "state");
     for (const trm_record *one; (one = trm_next(state));)
@@ -131,6 +136,7 @@ is_divided() {
 
 case_survivors_divide_a_lost_partition() {
     lose plain 4 2
+    says 'divide the work of the lost partitions'
     is_divided map 2 15
     is_divided reduce 2 15
     prints '15 1\n' last_round reduce 1
@@ -150,6 +156,11 @@ case_notes_may_be_larger_than_a_block() {
 
 case_a_job_with_a_setup_is_not_divided() {
     lose setup 4 2
+    prints '15 1\n' last_round reduce 2
+}
+
+case_a_job_may_keep_state_unless_it_says_otherwise() {
+    lose state 4 2
     prints '15 1\n' last_round reduce 2
 }
 

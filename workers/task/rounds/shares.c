@@ -47,6 +47,8 @@ void trm_shares_choose(trm_stages_job *job, const trm_executor_env *env, const t
 {
     const trm_job *of = env->jobs[job->job].job;
     const trm_metadata_job *about = &env->metadata->job[job->job];
+    if (!of->stateless) /* a stream of random numbers, say, would be the same in every share */
+        return;
     if (of->setup || of->cleanup || trm_program_has_new_process(env)) /* new globals are a setup too */
         return;
     job->loss = loss;
