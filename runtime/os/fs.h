@@ -122,7 +122,8 @@ struct trm_file {
 /* The real file system; never freed. Any thread. */
 trm_fs *trm_fs_posix(void);
 int trm_fs_posix_fd(trm_file *file); /* of a file that it has opened */
-/* Allocates [offset, offset + len) of such a file, which grows to hold it. Only a hint. */
+/* Allocates [offset, offset + len) of such a file, which grows to hold it. Only a hint: it does nothing if
+ * other writers might then lack room. */
 void trm_fs_posix_reserve(trm_file *file, uint64_t offset, uint64_t len);
 
 /* Whether `path` is on a file system in memory (tmpfs, ramfs). If so, *free_bytes is the room there, or

@@ -318,9 +318,14 @@ static trm_status posix_punch(trm_file *file, uint64_t offset, uint64_t len, trm
     return TRM_OK;
 }
 
+#define RESERVERS_MAX 256u /* executors of a wide host, which may all reserve at once */
+
 void trm_fs_posix_reserve(trm_file *file, uint64_t offset, uint64_t len)
 {
     TRM_FILE_CALL("allocate", path_of(file));
+    struct statfs about;
+    if (fstatfs(fd_of(file), &about) != 0 || about.f_bavail * (uint64_t)about.f_bsize / RESERVERS_MAX < len)
+        return;
     if (offset + len <= trm_process_limit(RLIMIT_FSIZE))
         (void)fallocate(fd_of(file), 0, (off_t)offset, (off_t)len);
 }

@@ -20,6 +20,7 @@
 #include <string.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -104,6 +105,21 @@ static void reads_and_writes_at_offsets(void **state)
     assert_int_equal(fs->ops->open(fs, in("f"), TRM_FS_WRITE | TRM_FS_TRUNCATE, &file, &err), TRM_OK);
     assert_int_equal(fs->ops->size(file, &size, &err), TRM_OK);
     assert_int_equal(size, 0);
+    fs->ops->close(file);
+}
+
+static void room_is_reserved_only_if_there_is_much_more(void **state)
+{
+    trm_fs *fs = trm_fs_posix();
+    trm_file *file;
+    struct statvfs about;
+    uint64_t size;
+    assert_int_equal(fs->ops->open(fs, in("ahead"), TRM_FS_WRITE | TRM_FS_CREATE, &file, &err), TRM_OK);
+    assert_int_equal(fstatvfs(trm_fs_posix_fd(file), &about), 0);
+    trm_fs_posix_reserve(file, 0, 4096);
+    trm_fs_posix_reserve(file, 4096, about.f_bavail * about.f_bsize / 100);
+    assert_int_equal(fs->ops->size(file, &size, &err), TRM_OK);
+    assert_int_equal(size, 4096);
     fs->ops->close(file);
 }
 
@@ -443,6 +459,7 @@ int main(void)
         TEST(whole_files_round_trip),
         TEST(a_file_left_aside_is_replaced),
         TEST(reads_and_writes_at_offsets),
+        TEST(room_is_reserved_only_if_there_is_much_more),
         TEST(links_and_pipes_are_refused),
         TEST(directories_are_made_and_removed),
         TEST(two_remove_one_tree),
