@@ -365,7 +365,7 @@ static void choose_for_mpich(trm_network_choice *out, trm_network_mode mode, con
     const char *devices = getenv("UCX_NET_DEVICES");
     if (devices && strchr(devices, ':')) /* "mlx5_0:1" is no interface for TCP */
         unsetenv("UCX_NET_DEVICES");
-    trm_own_settings_replace(&out->own, "UCX_TLS", "tcp,sm,self");
+    trm_own_settings_replace(&out->own, "UCX_TLS", "tcp,posix,sysv,self");
     if (!one_host && use_psm3_sockets(out, mpi))
         return;
     trm_own_settings_replace(&out->own, "FI_PROVIDER", "tcp");
@@ -382,6 +382,8 @@ void trm_network_choose(trm_network_choice *out, trm_network_mode mode, const tr
         choose_for_mpich(out, mode, mpi, one_host);
     if (mode == TRM_NETWORK_AUTO && out->may_fall_back && !one_host)
         trm_ucx_settings_apply(&out->own, out->ucx_obstacle, sizeof out->ucx_obstacle);
+    if (mode == TRM_NETWORK_AUTO && out->may_fall_back && mpi->family == TRM_MPI_MPICH && !mpi->is_intel)
+        trm_ucx_settings_avoid_cma(&out->own);
     if (one_host || mode == TRM_NETWORK_FAST) /* there is no other choice to advise */
         out->own = (trm_own_settings){0};
 }

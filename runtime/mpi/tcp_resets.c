@@ -30,7 +30,8 @@ static bool is_btl_socket(int fd, int option, int wanted)
 
 static bool is_peer_gone(int error)
 {
-    return error == ECONNRESET || error == EPIPE || error == ETIMEDOUT || error == EHOSTUNREACH;
+    bool is_unreachable = error == ETIMEDOUT || error == EHOSTUNREACH || error == ENETUNREACH;
+    return is_unreachable || error == ECONNRESET || error == ECONNABORTED || error == EPIPE;
 }
 
 /* A closed connection is always readable, so libevent would never return. A datagram socket without an

@@ -217,3 +217,11 @@ void trm_ucx_settings_apply(trm_own_settings *own, char *obstacle, size_t obstac
     else if (!outlasts_a_job(given[TIMEOUT].value))
         describe(given, TIMEOUT, obstacle, obstacle_bytes);
 }
+
+void trm_ucx_settings_avoid_cma(trm_own_settings *own)
+{
+    setting given[SETTINGS] = {0};
+    read_given(given);
+    if (!given[TRANSPORTS].value[0])
+        trm_own_settings_replace(own, names[TRANSPORTS], "^cma");
+}

@@ -19,5 +19,8 @@ bool trm_ucx_allowed_devices(char *out, size_t out_bytes);
  * Call it before MPI_Init and any thread. `obstacle` gets a given setting with which a death aborts other
  * ranks, as "UCX_TLS=rc in ./ucx.conf", or else "". */
 void trm_ucx_settings_apply(trm_own_settings *own, char *obstacle, size_t obstacle_bytes);
+/* Leaves out the transport cma unless UCX_TLS is given or set. It reads a large message from its sender's
+ * memory, and aborts the receiver if the sender has died. */
+void trm_ucx_settings_avoid_cma(trm_own_settings *own);
 
 #endif

@@ -133,13 +133,15 @@ static void tcp_overrides_all(void **state)
     HOSTS(OPEN4, TCP, "OMPI_MCA_pml=ucx OMPI_MCA_btl=self,tcp", "pml=ob1 btl=self,tcp ");
     HOSTS(OPEN4, TCP, "OMPI_MCA_btl=tcp", "pml=ob1 btl=self,tcp ");
 #define MPICH_TCP "FI_PROVIDER=tcp I_MPI_OFI_PROVIDER=tcp "
-    HOSTS("MPICH 4.0", TCP, "UCX_TLS=rc UCX_NET_DEVICES=mlx5_0:1", "UCX_TLS=tcp,sm,self " MPICH_TCP);
-    HOSTS("MPICH 4.0", TCP, "UCX_NET_DEVICES=lo", "UCX_TLS=tcp,sm,self UCX_NET_DEVICES=lo " MPICH_TCP);
+    HOSTS("MPICH 4.0", TCP, "UCX_TLS=rc UCX_NET_DEVICES=mlx5_0:1", "UCX_TLS=tcp,posix,sysv,self " MPICH_TCP);
+    HOSTS("MPICH 4.0", TCP, "UCX_NET_DEVICES=lo",
+          "UCX_TLS=tcp,posix,sysv,self UCX_NET_DEVICES=lo " MPICH_TCP);
 }
 
 static void mpich_keeps_its_default(void **state)
 {
-    HOSTS("MPICH 4.0", AUTO, "", "| ");
+    HOSTS("MPICH 4.0", AUTO, "", "UCX_TLS=^cma | ");
+    HOSTS("MPICH 4.0", AUTO, "UCX_TLS=sm,tcp", "UCX_TLS=sm,tcp | UCX_TLS=sm,tcp");
     HOSTS("Intel(R) MPI 2021", FAST, "FI_PROVIDER=efa", "FI_PROVIDER=efa | FI_PROVIDER=efa");
     HOSTS("CRAY MPICH 8.1", AUTO, "", "");
 }
@@ -365,9 +367,9 @@ static void intel_mpi_uses_psm3_for_tcp_if_it_has_that(void **state)
 {
 #define INTEL "Intel(R) MPI Library 2021.17"
 #define PSM3 "FI_PROVIDER=psm3 I_MPI_OFI_PROVIDER=psm3 "
-    HOSTS(INTEL, TCP, "FI_PROVIDER_PATH=none:lib", "UCX_TLS=tcp,sm,self " MPICH_TCP);
+    HOSTS(INTEL, TCP, "FI_PROVIDER_PATH=none:lib", "UCX_TLS=tcp,posix,sysv,self " MPICH_TCP);
     put_file("lib/libpsm3-fi.so", "");
-    HOSTS(INTEL, TCP, "FI_PROVIDER_PATH=none:lib", "UCX_TLS=tcp,sm,self " PSM3);
+    HOSTS(INTEL, TCP, "FI_PROVIDER_PATH=none:lib", "UCX_TLS=tcp,posix,sysv,self " PSM3);
     HOSTS(INTEL, AUTO, "FI_PROVIDER_PATH=lib", PSM3 "| ");
     assert_string_equal(choice.own.text, PSM3 "PSM3_HAL=sockets PSM3_ALLOW_ROUTERS=1");
     HOSTS(INTEL, AUTO, "FI_PROVIDER_PATH=lib FI_PROVIDER=tcp", "FI_PROVIDER=tcp | FI_PROVIDER=tcp");
