@@ -478,8 +478,13 @@ void trm_run_pool_unpin(trm_run_pool *self, struct iovec range)
 {
     const uint8_t *at = range.iov_base;
     assert(range.iov_len);
-    for (uint32_t number = number_of(self, at); number <= number_of(self, at + range.iov_len - 1); number++)
+    for (uint32_t number = number_of(self, at); number <= number_of(self, at + range.iov_len - 1); number++) {
         self->table->slots[number].pins--;
+        if (!is_free(&self->table->slots[number], self->table->slots[number].word))
+            continue;
+        lower(&self->table->lowest_free, number); /* a search may have passed it meanwhile */
+        lower(&self->table->lowest_page, number / PAGE_CHUNKS * PAGE_CHUNKS);
+    }
 }
 
 uint8_t *trm_run_pool_take_page(trm_run_pool *self)
