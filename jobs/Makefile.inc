@@ -52,6 +52,7 @@ libtrm_la_SOURCES += jobs/plan/inputs.c jobs/plan/inputs.h
 libtrm_la_SOURCES += jobs/plan/plan.c jobs/plan/plan.h
 libtrm_la_SOURCES += jobs/plan/plan_build.c
 libtrm_la_SOURCES += jobs/plan/plan_codec.c
+libtrm_la_SOURCES += jobs/plan/science_records.c jobs/plan/science_records.h
 libtrm_la_SOURCES += jobs/plan/record_begins.c jobs/plan/record_begins.h
 libtrm_la_SOURCES += jobs/plan/module_files.c jobs/plan/module_files.h
 libtrm_la_SOURCES += jobs/plan/path_tasks.c jobs/plan/path_tasks.h

@@ -121,7 +121,14 @@ typedef enum trm_input {
     TRM_FILE,  /* a whole file, up to --record-max */
     TRM_NONE,  /* no input files: --tasks N tasks, with one empty record each */
     TRM_CSV,   /* a CSV row; it spans several lines if a quoted field does */
-    TRM_PATH   /* the absolute path of a file, which map opens itself. The file must not change */
+    TRM_PATH,  /* the absolute path of a file, which map opens itself. The file must not change */
+    /* One molecule, model, frame or read: all of its lines, with LF between them. */
+    TRM_SDF,
+    TRM_MOL2,
+    TRM_PDB,
+    TRM_XYZ,
+    TRM_FASTA,
+    TRM_FASTQ
 } trm_input;
 
 /* How a source of files tolerates the ways in which text is saved; combine them with '|'. Any of them also

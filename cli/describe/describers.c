@@ -23,7 +23,7 @@ static void describe(trm_writer *out, trm_plan_file file, const trm_spec *spec)
     trm_err err = {0};
     trm_status status = trm_plan_lay_files(&plan, &err);
     if (status == TRM_OK)
-        status = trm_inputs_look(&plan, spec, 0, 1, &err);
+        status = trm_inputs_look(&plan, spec, 0, 1, false, &err);
     if (status == TRM_OK && file.typed)
         status = trm_describe_typed(out, &plan, spec, &err);
     else if (status == TRM_OK)

@@ -38,8 +38,11 @@ trm_status trm_job_check_version(const trm_job *job, trm_err *err)
 
 bool trm_record_form_valid(const trm_record_form *self)
 {
-    bool sized = self->form == TRM_FORM_LINES || self->form == TRM_FORM_BYTES;
+    bool sized =
+        self->form == TRM_FORM_LINES || self->form == TRM_FORM_BYTES || self->form == TRM_FORM_SCIENCE;
     uint32_t most = self->form == TRM_FORM_LINES ? TRM_FORM_LINES_MAX : TRM_FORM_BYTES_MAX;
+    if (self->form == TRM_FORM_SCIENCE)
+        most = TRM_SCIENCE_LAST;
     const char *newline = strchr(self->begin, '\n');
     bool begins = (self->form == TRM_FORM_BEGIN) == (self->begin[0] != 0) && (!newline || !newline[1]);
     return self->form <= TRM_FORM_LAST && sized == (self->size > 0) && self->size <= most &&
@@ -58,13 +61,15 @@ static trm_status read_form(trm_record_form *self, const trm_job *job, uint32_t 
     static const trm_form plain[] = {TRM_FORM_LINE, TRM_FORM_BLOCK, TRM_FORM_FILE,
                                      TRM_FORM_NONE, TRM_FORM_CSV,   TRM_FORM_PATH};
     const trm_source *in = &job->in[source];
-    if (count_forms(in) > 1 || (unsigned)in->input > TRM_PATH)
+    if (count_forms(in) > 1 || (unsigned)in->input > TRM_FASTQ)
         return trm_err_set(err, TRM_EJOB,
                            "job '%s': source %u must have one of .input, .lines, .bytes, .begin and .end",
                            job->name, source);
-    trm_record_form form = {.form = plain[in->input]};
+    trm_record_form form = {.form = in->input <= TRM_PATH ? plain[in->input] : TRM_FORM_SCIENCE};
     const char *text = in->begin ? in->begin : in->end;
-    if (in->lines) {
+    if (form.form == TRM_FORM_SCIENCE) {
+        form.size = in->input - TRM_SDF + TRM_SCIENCE_SDF;
+    } else if (in->lines) {
         form.form = TRM_FORM_LINES;
         form.size = in->lines;
     } else if (in->bytes) {

@@ -27,16 +27,37 @@ typedef enum trm_form {
     TRM_FORM_BEGIN, /* lines that begin with `begin` */
     TRM_FORM_CSV,
     TRM_FORM_END, /* up to the delimiter in `begin` */
-    TRM_FORM_PATH
+    TRM_FORM_PATH,
+    TRM_FORM_SCIENCE /* `size` is a trm_science_format */
 } trm_form;
-#define TRM_FORM_LAST TRM_FORM_PATH
+#define TRM_FORM_LAST TRM_FORM_SCIENCE
+
+/* In the order of trm_input. jobs/plan/science_records.h says what a record is. */
+typedef enum trm_science_format {
+    TRM_SCIENCE_NONE,
+    TRM_SCIENCE_SDF,
+    TRM_SCIENCE_MOL2,
+    TRM_SCIENCE_PDB,
+    TRM_SCIENCE_XYZ,
+    TRM_SCIENCE_FASTA,
+    TRM_SCIENCE_FASTQ
+} trm_science_format;
+#define TRM_SCIENCE_LAST TRM_SCIENCE_FASTQ
+
+static inline const char *trm_science_format_name(trm_science_format format)
+{
+    static const char *const names[] = {"", "SDF", "MOL2", "PDB", "XYZ", "FASTA", "FASTQ"};
+    return names[format];
+}
+
 #define TRM_BEGIN_BYTES 64u
 #define TRM_NAMED_FIELDS_BYTES 64u
 
 /* Whether records are made of lines. */
 static inline bool trm_form_is_text(uint32_t form)
 {
-    return form <= TRM_FORM_BLOCK || form == TRM_FORM_LINES || form == TRM_FORM_BEGIN || form == TRM_FORM_CSV;
+    return form <= TRM_FORM_BLOCK || form == TRM_FORM_LINES || form == TRM_FORM_BEGIN ||
+           form == TRM_FORM_CSV || form == TRM_FORM_SCIENCE;
 }
 
 /* Whether --encoding applies to it. */
@@ -59,7 +80,7 @@ static inline bool trm_form_makes_cases(uint32_t form)
 
 typedef struct trm_record_form {
     uint32_t form;               /* trm_form */
-    uint32_t size;               /* LINES, BYTES; else 0 */
+    uint32_t size;               /* LINES, BYTES, SCIENCE; else 0 */
     char begin[TRM_BEGIN_BYTES]; /* for BEGIN and END (there "" means a zero byte); else "" */
 } trm_record_form;
 

@@ -114,6 +114,7 @@ typedef struct trm_spec {
         uint64_t bytes;
         char *begin, *end;
         bool file, csv, path;
+        uint8_t science; /* trm_science_format */
     } records;
     char *encoding;      /* of text without a byte order mark, as iconv names it; NULL: not given */
     bool header;         /* the first record of each file is left out */

@@ -3,6 +3,7 @@
 
 #include "jobs/model/options/job_rules.h"
 #include "jobs/plan/input_file.h"
+#include "jobs/plan/science_records.h"
 #include "jobs/plan/typed_sources.h"
 #include "runtime/os/parallel.h"
 
@@ -20,7 +21,7 @@ typedef struct looking {
     uint32_t stride;
     uint64_t whole_bytes_max;
     uint32_t executors;
-    bool wants_bytes, accepts_bytes;
+    bool wants_bytes, accepts_bytes, has_user_code;
 } looking;
 
 /* With the delimiter "||", a reader that starts within "|||||" cannot tell where records end. */
@@ -39,9 +40,22 @@ static bool is_cut_at_blocks(const looking *self, uint32_t index)
     const trm_plan *plan = self->plan;
     uint32_t source = trm_plan_source_of_file(plan, index), form = plan->source[source].form.form;
     uint64_t files = (uint64_t)self->executors * WHOLE_FILES_AN_EXECUTOR;
+    if (plan->files[index].science)
+        return false;
     if (form == TRM_FORM_LINES)
         return !trm_plan_counts_lines(plan, source) || plan->files[index].bytes >= plan->bytes / files;
     return form == TRM_FORM_LINE || form == TRM_FORM_BLOCK || form == TRM_FORM_BEGIN || form == TRM_FORM_END;
+}
+
+/* A command or a user's kernel may put its task's lines together again. A bundled job takes each alone. */
+static trm_science_format science_of(const looking *self, const trm_plan_file *file,
+                                     const trm_record_form *form)
+{
+    if (form->form == TRM_FORM_SCIENCE)
+        return form->size;
+    if (form->form > TRM_FORM_BLOCK || !self->has_user_code)
+        return TRM_SCIENCE_NONE;
+    return trm_science_format_of_name(file->path);
 }
 
 static trm_status look_at_bytes(const looking *self, uint32_t index, const trm_record_form *form, int fd,
@@ -55,6 +69,7 @@ static trm_status look_at_bytes(const looking *self, uint32_t index, const trm_r
     bool is_sequential = ambiguous || (self->spec->encoding && trm_form_has_encoding(form->form));
     file->whole =
         compression != TRM_PLAIN || is_sequential || (text && !trm_input_file_is_plain_text(file, fd));
+    file->science = science_of(self, file, form);
     file->blocks = (compression == TRM_BGZF || compression == TRM_ZSTD) && !is_sequential &&
                    is_cut_at_blocks(self, index);
     file->sample_crc = trm_file_sample(fd, file->bytes);
@@ -100,7 +115,7 @@ static trm_status look_and_decide(looking *self, trm_err *err)
 }
 
 trm_status trm_inputs_look(trm_plan *plan, const trm_spec *spec, uint64_t whole_bytes_max, uint32_t executors,
-                           trm_err *err)
+                           bool has_user_code, trm_err *err)
 {
     looking self = {.plan = plan,
                     .spec = spec,
@@ -108,6 +123,7 @@ trm_status trm_inputs_look(trm_plan *plan, const trm_spec *spec, uint64_t whole_
                     .stride = (plan->files_count + TRM_INPUTS_LOOKS_MAX - 1) / TRM_INPUTS_LOOKS_MAX,
                     .whole_bytes_max = whole_bytes_max,
                     .executors = executors,
+                    .has_user_code = has_user_code || spec->maps_by_command,
                     .accepts_bytes = spec->maps_by_command,
                     .wants_bytes = trm_rules_asked(spec) & TRM_RULE_BYTES};
     if (!self.looks)

@@ -37,10 +37,11 @@ trm_status trm_inputs_expand(const trm_spec *spec, char *const *inputs, unsigned
                              trm_err *err);
 
 /* Detects the compression or format of all files larger than `whole_bytes_max`, which may be split, and of a
- * sample of the others. The rest stay whole, and the reader examines them. Returns TRM_EINPUT for an
- * unreadable file, or an unsupported compression or format. */
+ * sample of the others. The rest stay whole, and the reader examines them. `has_user_code`: no task of lines
+ * may begin within a record of science_records.h. Returns TRM_EINPUT for an unreadable file, or an
+ * unsupported compression or format. */
 trm_status trm_inputs_look(trm_plan *plan, const trm_spec *spec, uint64_t whole_bytes_max, uint32_t executors,
-                           trm_err *err);
+                           bool has_user_code, trm_err *err);
 
 /* Returns the status, and sets the message, for a call on an input that failed with this errno. */
 trm_status trm_inputs_refuse(const char *path, int number, trm_err *err);

@@ -55,6 +55,7 @@ typedef struct trm_plan_file {
     bool typed;           /* a format module reads it */
     bool as_table;        /* it has bytes, in a source that `types_text` */
     bool fixed;           /* growth is a change too: it is typed, or a kernel opens it */
+    uint8_t science;      /* the trm_science_format at whose records tasks begin. It is not encoded */
     uint64_t begin;       /* offset in the concatenation of all files */
 } trm_plan_file;
 

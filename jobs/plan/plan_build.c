@@ -194,8 +194,10 @@ static void drop_empty_tasks(trm_plan *self)
 static trm_status move_begins(trm_plan *self, trm_err *err)
 {
     bool blocks = false, records = false;
-    for (uint32_t i = 0; i < self->files_count; i++)
+    for (uint32_t i = 0; i < self->files_count; i++) {
         blocks |= self->files[i].blocks;
+        records |= self->files[i].science != TRM_SCIENCE_NONE;
+    }
     for (uint32_t i = 0; i < self->sources_count; i++)
         records |= self->source[i].form.form == TRM_FORM_CSV;
     if (!blocks && !records)
@@ -348,7 +350,7 @@ static trm_status plan_without_input(trm_plan *self, const trm_spec *spec, const
             self->tasks += (uint32_t)tasks;
         self->source[i].tasks_end = self->tasks;
     }
-    return trm_inputs_look(self, spec, UINT64_MAX, 1, err); /* there may be side inputs */
+    return trm_inputs_look(self, spec, UINT64_MAX, 1, false, err); /* there may be side inputs */
 }
 
 /* ---- Named inputs ------------------------------------------------------------ */
@@ -455,7 +457,8 @@ static trm_status plan_input(trm_plan *self, const trm_spec *spec, const trm_met
                            "--tasks and --split-size cannot be combined: each determines the other");
     /* The split size decides which files are examined, and those decide whether it may be larger. */
     uint64_t whole_tasks = choose_sizes(self, spec, metadata, capacity, false);
-    trm_status status = trm_inputs_look(self, spec, self->split_bytes / WHOLE_FILES_A_SPLIT, executors, err);
+    trm_status status = trm_inputs_look(self, spec, self->split_bytes / WHOLE_FILES_A_SPLIT, executors,
+                                        metadata->has_user_code, err);
     if (status == TRM_OK)
         status = trm_bundled_inputs_check(self, metadata, err);
     if (status == TRM_OK)

@@ -12,7 +12,8 @@
  *
  * Version 8 is for a plan with a source that is cut by records, or with typed text, whose `typed` is 3. It
  * has { varint spare bytes · per source varint records per task } in place of version 7's field, and an
- * uncompressed offset for each task of such a source but its first.
+ * uncompressed offset for each task of such a source but its first. Version 9 is the same, for a plan
+ * with TRM_FORM_SCIENCE.
  *
  * Another plan has version 7 if it has spare bytes, or else version 6 if it has paths, typed files or skipped
  * bytes, or else version 5 if some task needs a scan. Otherwise it has version 4, in which every task begins
@@ -32,6 +33,7 @@
 #define PLAN_VERSION_BINARY 6u
 #define PLAN_VERSION_SPARE 7u
 #define PLAN_VERSION_RECORDS 8u
+#define PLAN_VERSION_SCIENCE 9u
 #define FILE_TYPED 3u
 #define SOURCE_TYPES_TEXT 3u
 #define PATH_BYTES_MAX PATH_MAX
@@ -59,6 +61,9 @@ static bool may_have_window(const trm_plan *self, uint32_t task)
 
 static unsigned version_of(const trm_plan *self)
 {
+    for (uint32_t i = 0; i < self->sources_count + self->sides_count; i++)
+        if (self->source[i].form.form == TRM_FORM_SCIENCE)
+            return PLAN_VERSION_SCIENCE;
     for (uint32_t i = 0; i < self->sources_count; i++)
         if (self->source[i].task_records || self->source[i].types_text)
             return PLAN_VERSION_RECORDS;

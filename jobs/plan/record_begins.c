@@ -2,6 +2,8 @@
 #include "jobs/plan/record_begins.h"
 
 #include "jobs/plan/input_file.h"
+#include "jobs/plan/science_records.h"
+#include "runtime/base/min_max.h"
 #include "runtime/os/parallel.h"
 
 #include <stdlib.h>
@@ -14,6 +16,8 @@
 #define LANES 64u
 #define LARGE_BYTES (16u << 20)     /* total input that is worth several threads */
 #define UNDECIDED_BYTES (64u << 20) /* give up a CSV split after this much ambiguous data */
+#define LINE_START_BYTES 256u
+#define SCIENCE_CONTEXT_BYTES (1u << 20) /* after the start of a record, to be sure of it */
 
 typedef struct begins {
     const trm_plan *plan;
@@ -124,18 +128,75 @@ static uint64_t find_row(window *on)
     return on->end;
 }
 
+/* ---- Molecules and reads --------------------------------------------------------------------------- */
+
+/* Gives the scan the start of each line, from the window's first newline on unless `is_at_line`. Returns
+ * whether it has ended the scan. */
+static bool scan_lines(window *on, trm_science_scan *scan, bool is_at_line)
+{
+    char line[LINE_START_BYTES];
+    size_t len = 0;
+    uint64_t begin = on->at;
+    for (size_t got; (got = read_on(on)) > 0;) {
+        for (const uint8_t *at = on->bytes, *end = at + got; at < end;) {
+            const uint8_t *newline = memchr(at, '\n', (size_t)(end - at));
+            size_t more = trm_smaller((size_t)((newline ? newline : end) - at), sizeof line - len);
+            memcpy(line + len, at, more);
+            len += more;
+            if (!newline)
+                break;
+            if (is_at_line && trm_science_scan_line(scan, line, len, begin))
+                return true;
+            at = newline + 1;
+            begin = on->at - (uint64_t)(end - at);
+            len = 0;
+            is_at_line = true;
+        }
+    }
+    return false;
+}
+
+/* A cloud of points has the extension of frames too, but no count. */
+static bool is_cloud_of_points(window *on)
+{
+    trm_science_scan scan;
+    trm_science_scan_begin(&scan, TRM_SCIENCE_XYZ, false);
+    on->at = 0;
+    on->end = WINDOW_BYTES;
+    return scan_lines(on, &scan, true) && scan.begin == TRM_SCIENCE_NOWHERE;
+}
+
+/* What lies further on is for the next task to find. */
+static uint64_t find_science_record(window *on, const trm_piece *piece, bool reads_lines)
+{
+    const trm_plan_file *file = piece->file;
+    trm_science_scan scan;
+    if (reads_lines && file->science == TRM_SCIENCE_XYZ && is_cloud_of_points(on))
+        return piece->offset;
+    on->at = piece->offset - 1;
+    on->end = trm_smaller(piece->offset + piece->bytes + SCIENCE_CONTEXT_BYTES, file->bytes);
+    trm_science_scan_begin(&scan, file->science, true);
+    return scan_lines(on, &scan, false) ? scan.next : file->bytes;
+}
+
+/* ---- All of them ----------------------------------------------------------------------------------- */
+
 static trm_status find_begin(void *context, uint32_t task, trm_err *err)
 {
     const begins *self = context;
     const trm_plan *plan = self->plan;
+    uint32_t form = plan->source[trm_plan_source_of_task(plan, task)].form.form;
     trm_piece piece;
-    if (plan->source[trm_plan_source_of_task(plan, task)].form.form != TRM_FORM_CSV ||
-        !trm_plan_pieces(plan, task, 0, &piece, 1) || !piece.offset || piece.file->whole || piece.file->typed)
+    if (!trm_plan_pieces(plan, task, 0, &piece, 1) || !piece.offset || piece.file->whole || piece.file->typed)
+        return TRM_OK;
+    if (form != TRM_FORM_CSV && !piece.file->science)
         return TRM_OK;
     window *on = open_window(piece.file, piece.offset - 1, piece.file->bytes);
     if (!on)
         return trm_err_set(err, TRM_ENOMEM, "no memory to look for records in input '%s'", piece.file->path);
-    self->begin[task] = piece.file->begin + find_row(on);
+    uint64_t found =
+        form == TRM_FORM_CSV ? find_row(on) : find_science_record(on, &piece, form != TRM_FORM_SCIENCE);
+    self->begin[task] = piece.file->begin + found;
     close_window(on);
     return TRM_OK;
 }

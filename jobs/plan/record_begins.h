@@ -1,4 +1,5 @@
-/* Finds task boundaries in plain CSV files, whose rows cannot be recognised from an arbitrary offset.
+/* Finds task boundaries in plain files whose records a reader cannot recognise from an arbitrary offset: CSV,
+ * and those of science_records.h.
  *
  * A CSV row may contain quoted newlines, so an offset is either inside or outside quotes. The scan follows
  * both interpretations, for each separator, until they all agree on the start of a row, usually after one or

@@ -96,7 +96,7 @@ static trm_status decide_source(trm_plan *plan, uint32_t source, const trm_spec 
     trm_status status = check_modules(plan, &found, looks, err);
     if (status != TRM_OK)
         return status;
-    if (form == TRM_FORM_LINES || form == TRM_FORM_BEGIN)
+    if (form == TRM_FORM_LINES || form == TRM_FORM_BEGIN || form == TRM_FORM_SCIENCE)
         return trm_err_set(
             err, TRM_EINPUT,
             "input '%s' is %s, which has rows, not records of several lines: leave out --records, "

@@ -19,7 +19,7 @@ typedef struct row {
 /* Some formats share a magic, and differ by the name of their file. Give a new format its own. */
 static const row formats[TRM_FRAME_FORMATS] = {
     [TRM_FRAME_IDENTITY] = {"TRMI", 1, 5, "job identity file", PLAIN},          /* saved_identity.h */
-    [TRM_FRAME_PLAN] = {"TRMP", 4, 8, "plan", SHORT_VERSION},                   /* plan_codec.c */
+    [TRM_FRAME_PLAN] = {"TRMP", 4, 9, "plan", SHORT_VERSION},                   /* plan_codec.c */
     [TRM_FRAME_EPOCH] = {"TRME", 1, 1, "launch record", VERSION_FIRST},         /* epochs.h */
     [TRM_FRAME_PAXOS_STORE] = {"trm-pxid", 1, 1, "Paxos store", VERSION_FIRST}, /* paxos_store.h */
     [TRM_FRAME_PAXOS_REGISTER] = {"trm-pxrg", 1, 1, "Paxos register", VERSION_FIRST},

@@ -210,6 +210,8 @@ static void as_file(const uint8_t *bytes, size_t len, const uint8_t shape[3])
                                      a_begin(bytes, len, shape[2])};
     for (size_t i = 0; i < sizeof forms / sizeof forms[0]; i++)
         as_format(path, forms[i], split, buffer, bytes, len);
+    for (uint32_t format = TRM_SCIENCE_SDF; format <= TRM_SCIENCE_LAST; format++)
+        as_format(path, (trm_record_form){TRM_FORM_SCIENCE, format, ""}, split, buffer, NULL, 0);
     close(fd);
 }
 

@@ -8,6 +8,7 @@ libtrm_la_SOURCES += workers/input/progress_record.h
 libtrm_la_SOURCES += workers/input/reader.c workers/input/reader.h
 libtrm_la_SOURCES += workers/input/reader_buffer.c
 libtrm_la_SOURCES += workers/input/reader_saved.c
+libtrm_la_SOURCES += workers/input/reader_science.c
 libtrm_la_SOURCES += workers/input/reader_forms.c
 libtrm_la_SOURCES += workers/input/reader_self.h
 libtrm_la_SOURCES += workers/input/repeated_header.c workers/input/repeated_header.h

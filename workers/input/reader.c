@@ -182,7 +182,8 @@ void trm_record_reader_spread(trm_record_reader *self, uint32_t places)
     const trm_plan *plan = self->plan;
     uint32_t form = self->form->form;
     uint64_t unit = form == TRM_FORM_BYTES ? self->form->size : 1;
-    if (form == TRM_FORM_NONE || trm_form_is_per_file(form) || form == TRM_FORM_LINES)
+    if (form == TRM_FORM_NONE || trm_form_is_per_file(form) || form == TRM_FORM_LINES ||
+        form == TRM_FORM_SCIENCE)
         return;
     uint64_t stride = (plan->begin[self->task + 1] - plan->begin[self->task]) / places;
     self->stride = (stride / unit + 1) * unit;

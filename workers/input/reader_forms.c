@@ -237,16 +237,14 @@ static trm_status advance_bytes(trm_record_reader *self, trm_err *err)
     }
 }
 
-/* A record of several lines, without its last newline. */
-static trm_status give_lines(trm_record_reader *self, size_t len, size_t skip, trm_err *err)
+trm_status trm_record_reader_give_lines(trm_record_reader *self, size_t len, size_t skip, trm_err *err)
 {
     if (len > self->record_bytes_max)
         return trm_record_reader_too_large(self, self->record_bytes_max, "--record-max", err);
     return give(self, len, skip);
 }
 
-/* Reads more of a record that is at least `len` bytes long. */
-static trm_status read_on(trm_record_reader *self, size_t len, trm_err *err)
+trm_status trm_record_reader_read_on(trm_record_reader *self, size_t len, trm_err *err)
 {
     if (len > self->record_bytes_max)
         return trm_record_reader_too_large(self, self->record_bytes_max, "--record-max", err);
@@ -270,16 +268,17 @@ static trm_status advance_lines(trm_record_reader *self, trm_err *err)
     for (uint32_t lines = 0;;) {
         char *newline = memchr(self->at + scanned, '\n', (size_t)(self->end - self->at) - scanned);
         if (newline && ++lines == self->form->size)
-            return give_lines(self, (size_t)(newline - self->at), 1, err);
+            return trm_record_reader_give_lines(self, (size_t)(newline - self->at), 1, err);
         scanned = (size_t)((newline ? newline + 1 : self->end) - self->at);
         if (newline)
             continue;
         if (self->ended && has_only_line_ends(self))
             return TRM_EOF;
         if (self->ended) /* the last line may end without a newline */
-            return lines + 1 == self->form->size && self->end[-1] != '\n' ? give_lines(self, scanned, 0, err)
-                                                                          : refuse_rest(self, "lines", err);
-        trm_status status = read_on(self, scanned, err);
+            return lines + 1 == self->form->size && self->end[-1] != '\n'
+                       ? trm_record_reader_give_lines(self, scanned, 0, err)
+                       : refuse_rest(self, "lines", err);
+        trm_status status = trm_record_reader_read_on(self, scanned, err);
         if (status != TRM_OK)
             return status;
     }
@@ -290,7 +289,7 @@ static trm_status give_delimited(trm_record_reader *self, size_t len, size_t ski
     bool is_whole_file = !position(self, self->at) && self->at + len + skip == self->end && self->ended;
     if (trm_record_reader_misses_delimiter(self, len, !is_whole_file))
         trm_record_reader_warn_of_joined(self);
-    return give_lines(self, len, skip, err);
+    return trm_record_reader_give_lines(self, len, skip, err);
 }
 
 /* Returns how many bytes at the file's end are no part of its last record. An editor may have dropped the
@@ -322,7 +321,7 @@ static trm_status advance_begun(trm_record_reader *self, trm_err *err)
             return TRM_EOF;
         if (self->ended)
             return give_delimited(self, len - ending_len(self), ending_len(self), err);
-        trm_status status = read_on(self, again, err);
+        trm_status status = trm_record_reader_read_on(self, again, err);
         if (status == TRM_ELIMIT && trm_record_reader_misses_delimiter(self, len, false))
             return trm_err_set(err, TRM_ETEXT, TRM_CR_DELIMITER_TEXT, piece_of(self)->file->path);
         if (status != TRM_OK)
@@ -389,8 +388,8 @@ static trm_status advance_row(trm_record_reader *self, trm_err *err)
                                 "; if the field really has a megabyte without a quote, raise --split-size",
                                 err);
         if (ends || self->ended)
-            return scanned || ends ? give_lines(self, scanned, ends, err) : TRM_EOF;
-        trm_status status = read_on(self, scanned, err);
+            return scanned || ends ? trm_record_reader_give_lines(self, scanned, ends, err) : TRM_EOF;
+        trm_status status = trm_record_reader_read_on(self, scanned, err);
         if (status == TRM_ELIMIT && state == TRM_CSV_QUOTED && scanned > TRM_CSV_QUIET_BYTES)
             return refuse_quote(self,
                                 "a quote in this row is never closed, or not within the limit for a record",
@@ -438,6 +437,8 @@ trm_status trm_record_reader_advance_in_piece(trm_record_reader *self, trm_err *
         return advance_begun(self, err);
     case TRM_FORM_CSV:
         return advance_row(self, err);
+    case TRM_FORM_SCIENCE:
+        return trm_record_reader_advance_science(self, err);
     case TRM_FORM_FILE:
         return advance_file(self, err);
     case TRM_FORM_PATH:

@@ -95,6 +95,12 @@ trm_status trm_record_reader_too_large(const trm_record_reader *self, uint64_t m
 trm_status trm_record_reader_skip_to_record(trm_record_reader *self, trm_err *err);
 /* Reads the next record of the open piece, or returns TRM_EOF. */
 trm_status trm_record_reader_advance_in_piece(trm_record_reader *self, trm_err *err);
+/* Gives `len` bytes as a record of several lines, and passes over `skip` more, such as its last newline. */
+trm_status trm_record_reader_give_lines(trm_record_reader *self, size_t len, size_t skip, trm_err *err);
+/* Reads more of a record that is at least `len` bytes long. */
+trm_status trm_record_reader_read_on(trm_record_reader *self, size_t len, trm_err *err);
+/* reader_science.c: trm_record_reader_advance_in_piece for TRM_FORM_SCIENCE. */
+trm_status trm_record_reader_advance_science(trm_record_reader *self, trm_err *err);
 
 /* reader_saved.c: text that was saved with CRLF, a byte order mark or in UTF-16.
  * Returns the length of `delimiter` at `at`, where a CR may precede each LF after its first byte; or 0. */

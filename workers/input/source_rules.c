@@ -34,6 +34,11 @@ static trm_text_rules rules_of(const trm_source *in, const trm_format_context *o
                                uint32_t job_rules, bool is_typed)
 {
     const trm_spec *spec = of->spec;
+    trm_source as_block = *in;
+    as_block.input = TRM_BLOCK;
+    as_block.reading |= TRM_READ_LF;
+    if (of->plan->source[source].form.form == TRM_FORM_SCIENCE) /* these formats are text by nature */
+        in = &as_block;
     const uint64_t others = TRM_READ_NAMES | TRM_READ_CHOSEN | TRM_READ_WHOLE_ROWS;
     trm_text_rules rules = {.reading = in->reading & ~others,
                             .fields = in->fields,

@@ -34,6 +34,8 @@ static unsigned set_records(const trm_kernel *self, trm_job *job, const trm_spec
         in->input = spec->records.file ? TRM_FILE : spec->records.csv ? TRM_CSV : TRM_LINE;
         if (spec->records.path)
             in->input = TRM_PATH;
+        if (spec->records.science)
+            in->input = TRM_SDF + spec->records.science - TRM_SCIENCE_SDF;
         in->lines = spec->records.lines;
         in->bytes = spec->records.bytes;
         in->begin = spec->records.begin;
@@ -91,7 +93,8 @@ static trm_status check_required(const trm_declared *declared, const trm_spec *s
 static trm_status configure(trm_kernel *self, const trm_job **jobs, const trm_spec *spec, trm_err *err)
 {
     bool has_records = spec->records.lines || spec->records.bytes || spec->records.begin ||
-                       spec->records.end || spec->records.file || spec->records.csv || spec->records.path;
+                       spec->records.end || spec->records.file || spec->records.csv || spec->records.path ||
+                       spec->records.science;
     unsigned set = 0, formats = 0;
     uint64_t hash;
     trm_status status = trm_params_set(&self->declared, spec->params, spec->params_count, &hash, err);

@@ -4,6 +4,7 @@
 #include "cli/args/job_options/option_rows.h"
 
 #include "cli/args/option_values.h"
+#include "jobs/model/metadata.h"
 #include "jobs/model/options/job_rules.h"
 #include "jobs/model/options/params.h"
 #include "jobs/output/column_list.h"
@@ -11,6 +12,7 @@
 #include "jobs/plan/text_encoding.h"
 
 #include <stdlib.h>
+#include <strings.h>
 
 static trm_status read_types(void *target, const trm_option *option, const char *value, trm_err *err)
 {
@@ -73,7 +75,14 @@ static trm_status read_escaped(char **out, const char *text, trm_err *err)
     return to ? TRM_OK : trm_options_no_memory(err);
 }
 
-/* lines:N, bytes:N, begin:TEXT, end:TEXT, csv, file, path */
+static uint8_t find_science_format(const char *name)
+{
+    for (trm_science_format one = TRM_SCIENCE_SDF; one <= TRM_SCIENCE_LAST; one++)
+        if (strcasecmp(name, trm_science_format_name(one)) == 0)
+            return one;
+    return TRM_SCIENCE_NONE;
+}
+
 static trm_status read_records(void *target, const trm_option *option, const char *value, trm_err *err)
 {
     trm_options *self = target;
@@ -85,6 +94,9 @@ static trm_status read_records(void *target, const trm_option *option, const cha
     free(spec->records.begin);
     free(spec->records.end);
     memset(&spec->records, 0, sizeof spec->records);
+    spec->records.science = find_science_format(value);
+    if (spec->records.science)
+        return TRM_OK;
     if (strcmp(value, "file") == 0) {
         spec->records.file = true;
     } else if (strcmp(value, "path") == 0) {
@@ -102,9 +114,10 @@ static trm_status read_records(void *target, const trm_option *option, const cha
                bytes) {
         spec->records.bytes = bytes;
     } else {
-        return trm_err_set(
-            err, TRM_EUSAGE,
-            "--records takes lines:N, bytes:N, begin:TEXT, end:TEXT, csv, file or path, not '%s'", value);
+        return trm_err_set(err, TRM_EUSAGE,
+                           "--records takes lines:N, bytes:N, begin:TEXT, end:TEXT, csv, file, path, sdf, "
+                           "mol2, pdb, xyz, fasta or fastq, not '%s'",
+                           value);
     }
     return TRM_OK;
 }
@@ -226,9 +239,9 @@ static const trm_option rows[] = {
      "pipeline must succeed.",
      OF_KERNELS, .is_frozen = true},
     {0, "records", "FORM", read_records, 0, 0, 0,
-     "Record type: lines:N, bytes:N, begin:TEXT, end:TEXT, csv, file or path [lines:1]. Use lines:4 for "
-     "FASTQ. "
-     "With begin:TEXT, each line that starts with TEXT begins a record, as in FASTA or mbox. With end:TEXT, "
+     "Record type: lines:N, bytes:N, begin:TEXT, end:TEXT, csv, file, path, sdf, mol2, pdb, xyz, fasta or "
+     "fastq [lines:1]. "
+     "With begin:TEXT, each line that starts with TEXT begins a record, as in mbox. With end:TEXT, "
      "TEXT is the delimiter. TEXT may contain \\n, \\r, \\t, \\f and \\\\: 'begin:\\n' is a blank line. "
      "'end:\\0' is a zero byte. csv is a row, which may contain quoted newlines. file is a whole file, up to "
      "--record-max. path is the name of each file, which the job opens itself.",

@@ -7,3 +7,4 @@ cluster_scripts += tests/cases/inputs/skipped_names.sh
 cluster_scripts += tests/cases/inputs/doubted_results.sh
 cluster_scripts += tests/cases/inputs/once_per_host.sh
 cluster_scripts += tests/cases/inputs/encodings.sh
+cluster_scripts += tests/cases/inputs/science_records.sh
