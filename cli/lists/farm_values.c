@@ -47,13 +47,25 @@ static trm_status too_long(trm_err *err)
                        TRM_QUEUE_COMMANDS_MAX, TRM_FARM_LISTS_BYTES_MAX >> 20);
 }
 
+static bool is_blank(trm_span value)
+{
+    size_t blanks = 0;
+    while (blanks < value.len && (value.at[blanks] == ' ' || value.at[blanks] == '\t'))
+        blanks++;
+    return blanks == value.len;
+}
+
+static bool ends_list(const trm_farm_options *options, trm_span value)
+{
+    return options->last_value && strlen(options->last_value) == value.len &&
+           !memcmp(options->last_value, value.at, value.len);
+}
+
 /* TRM_EOF: this value ends its list. `number` counts from 1. */
 static trm_status add_value(trm_farm_values *self, trm_span value, uint64_t number, trm_err *err)
 {
     const trm_farm_options *options = self->options;
-    size_t blanks = 0;
-    if (options->last_value && strlen(options->last_value) == value.len &&
-        !memcmp(options->last_value, value.at, value.len))
+    if (ends_list(options, value))
         return TRM_EOF;
     if (!options->csv && memchr(value.at, 0, value.len))
         return trm_err_set(err, TRM_EUSAGE,
@@ -63,9 +75,7 @@ static trm_status add_value(trm_farm_values *self, trm_span value, uint64_t numb
         return trm_err_set(err, TRM_EUSAGE,
                            "value %" PRIu64 " has %zu bytes: a command takes no more than %u", number,
                            value.len, VALUE_BYTES_MAX - 1);
-    while (blanks < value.len && strchr(" \t", value.at[blanks]))
-        blanks++;
-    if (options->skip_empty && blanks == value.len)
+    if (options->skip_empty && is_blank(value))
         return TRM_OK;
     if (self->text.len + value.len >= TRM_FARM_LISTS_BYTES_MAX)
         return too_long(err);
@@ -112,7 +122,16 @@ static bool has_lines(const trm_farm_options *options)
     return !options->null && !options->delimiter;
 }
 
-/* Lines may end with CRLF. Other delimiters are taken as they are. */
+/* Whether a value's place in its list decides what it goes with. */
+static bool pairs_by_place(const trm_farm_options *options)
+{
+    bool pairs = options->link && options->sources > 1;
+    for (unsigned i = 0; i < options->sources; i++)
+        pairs |= options->source[i].linked;
+    return pairs || (options->per_command > 1 && options->command && strstr(options->command, "{2"));
+}
+
+/* Lines may end with CRLF, and blank ones are no values. Other delimiters are taken as they are. */
 static trm_status split_values(trm_farm_values *self, const char *at, const char *end, trm_err *err)
 {
     const trm_farm_options *options = self->options;
@@ -122,12 +141,22 @@ static trm_status split_values(trm_farm_values *self, const char *at, const char
     if (!len)
         return trm_err_set(err, TRM_EUSAGE, "the delimiter is empty");
     trm_status status = TRM_OK;
-    for (uint64_t number = 1; at < end && status == TRM_OK; number++) {
+    for (uint64_t number = 1, blank = 0; at < end && status == TRM_OK; number++) {
         const char *next = memmem(at, (size_t)(end - at), delimiter, len);
         trm_span value = {at, (size_t)((next ? next : end) - at)};
         value.len -= lines && value.len && at[value.len - 1] == '\r';
-        status = add_value(self, value, number, err);
         at = next ? next + len : end;
+        if (lines && is_blank(value) && !ends_list(options, value)) {
+            blank = number;
+            continue;
+        }
+        if (blank && !options->skip_empty && !ends_list(options, value) && pairs_by_place(options))
+            return trm_err_set(
+                err, TRM_EINPUT,
+                "line %" PRIu64 " of a list is blank, so the values after it might go with the "
+                "wrong ones: give -r to skip blank lines, or -d '\\n' to make them empty values",
+                blank);
+        status = add_value(self, value, number, err);
     }
     return status;
 }

@@ -74,9 +74,6 @@ static trm_status read_size(unsigned kind, const char *given, const trm_farm_row
     if (!given)
         return TRM_OK;
     const trm_span *value = is_column(given) ? find_column(given, names, row) : NULL;
-    if (is_column(given) && row->count == 1 && !row->at[0].len)
-        return trm_err_set(err, TRM_EUSAGE, "its line is empty, so it has no %s: -r skips such lines",
-                           kinds[kind].option);
     if (is_column(given) && !value)
         return trm_err_set(
             err, TRM_EUSAGE,

@@ -87,6 +87,16 @@ case_delimiters() {
     says 'is one value'
 }
 
+case_a_blank_line_is_no_command() {
+    printf 'a\n\n \t\r\nb\n\n' >list
+    prints '1 scratch/a\n2 scratch/b\n' trireme each -k 'echo {#} scratch/{}' :::: list
+    printf 'a\n\nb\n' >gap
+    prints '[a]\n[]\n[b]\n' trireme each -k -d '\n' 'echo "[{}]"' :::: gap
+    exits 3 trireme each 'echo {1} {2}' :::: gap :::+ 1 2 3
+    says 'line 2 of a list is blank'
+    prints 'a 1\nb 2\n' trireme each -k -r 'echo {1} {2}' :::: gap :::+ 1 2
+}
+
 case_an_empty_list_among_several_is_named() {
     prints '' trireme each --dry-run f ::: a :::
     says 'one of the lists is empty'

@@ -52,7 +52,7 @@ case_a_malformed_table_is_refused_with_its_line() {
 }
 
 case_a_split_table_warns_of_empty_and_short_rows() {
-    for row in '' ' ' ',' b '"b\nc",2'; do
+    for row in ',' b '"b\nc",2'; do
         exits 0 rows "a,1\n$row\n" --colsep ,
         says 'row 2 of the table is empty or lacks columns \(1 in all\).*\[short-row\]'
     done

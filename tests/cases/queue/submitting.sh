@@ -76,9 +76,7 @@ case_a_repeated_command_submits_once() {
 
 case_sizes_come_from_columns() {
     printf 'name,cores,mb\na,2,100\nb,1,200\nc,2.0,100\n\n' >jobs.csv
-    exits 2 trireme submit --colsep , --header : --cores '{cores}' echo :::: jobs.csv
-    says 'command 4: its line is empty.*-r skips'
-    submit -r --colsep , --header : --cores '{cores}' --memory '{mb}M' 'echo {name} $TRIREME_CORES' :::: jobs.csv
+    submit --colsep , --header : --cores '{cores}' --memory '{mb}M' 'echo {name} $TRIREME_CORES' :::: jobs.csv
     serve -j+1
     prints 'a 2\nb 1\nc 2\n' trireme wait --print 1
     exits 2 trireme submit --colsep , --header : --memory '{mb}' echo :::: jobs.csv
