@@ -20,7 +20,7 @@
 TRM_PARAM(uint64_t, k, 8, "number of centres");
 TRM_PARAM(uint64_t, columns, 0, "coordinates per point, before any other fields; 0: two, and no others");
 TRM_PARAM(double, precision, 1e-6, "stop when the centres move less than this in total");
-TRM_PARAM(uint64_t, rounds, 100, "maximum number of rounds");
+TRM_PARAM(uint64_t, rounds, 100, "the most rounds; unless you give it, reaching it is a failure");
 TRM_PARAM(const char *, fields, "", "the fields with the coordinates, such as x,y or 3-40; default: all");
 
 static bool takes_all; /* no parameter chooses fields, so a further one may be a forgotten coordinate */
@@ -337,6 +337,8 @@ static int kmeans(trm_driver *driver)
         moved = trm_total(driver, &step, 0);
         printf("round %llu: centres have moved by %.3g\n", (unsigned long long)round + 1, moved);
     }
+    if (moved > precision && !trm_private_accepts_limit(driver, rounds))
+        return 1;
     trm_run(driver, &show);
     return 0;
 }

@@ -9,6 +9,7 @@
  *     lines ─▶ load ─▶ links ─▶ start ─▶ pages, shares ─▶ step ─▶ pages, shares ─▶ step … ─▶ show ─▶ files
  */
 #include <trireme.h>
+#include <trireme_private.h>
 
 #include <math.h>
 #include <stdio.h>
@@ -16,7 +17,7 @@
 
 TRM_PARAM(double, damping, 0.85, "the fraction of its rank that a page passes on");
 TRM_PARAM(double, precision, 1e-6, "stop when ranks move less than this, on average");
-TRM_PARAM(uint64_t, rounds, 100, "stop after this many rounds at the latest");
+TRM_PARAM(uint64_t, rounds, 100, "the most rounds; unless you give it, reaching it is a failure");
 TRM_PARAM(double, spare, 0, "set by the driver: the share that each page gets from pages without links");
 TRM_PARAM(const char *, fields, "1,2", "the two fields of a link, by number or name");
 
@@ -113,6 +114,8 @@ static int pagerank(trm_driver *driver)
         if (round)
             printf("round %llu: ranks have moved by %.3g\n", (unsigned long long)round, moved);
     } while (round++ < rounds && moved > precision);
+    if (moved > precision && !trm_private_accepts_limit(driver, rounds))
+        return 1;
     trm_run(driver, &show);
     return 0;
 }

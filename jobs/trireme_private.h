@@ -40,6 +40,12 @@ static inline void trm_add_traits(uint32_t bits)
     trm_declare(TRM_ABI, TRM_DECLARE_TRAITS, NULL, NULL, &bits);
 }
 
+/* ---- Drivers (workers/task/stages/driver_task.c) ---- */
+
+/* For a loop that has used up its parameter `rounds` without converging. Returns whether the user has set
+ * that limit, and so accepts the result. Otherwise it prints the remedy, and the driver must fail. */
+TRM_API bool trm_private_accepts_limit(trm_driver *driver, uint64_t rounds);
+
 /* ---- Tables (workers/task/tables/private_calls.c) ---- */
 
 /* Whether the job has a NAME=VALUE of --rule. It is too slow to call for each record. */

@@ -203,4 +203,11 @@ case_a_driver_need_not_run_its_job_that_writes_files() {
     cmp out/part-00000 expected
 }
 
+case_skipping_every_record_is_a_failure() {
+    printf 'k\tmany\n' >in
+    exits 1 trireme run --skip-bad-records top -p field=2 in -o out
+    says 'every record has failed'
+    [ ! -e out/_SUCCESS ] || wrong 'it is published'
+}
+
 run_cases

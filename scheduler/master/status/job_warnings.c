@@ -83,6 +83,12 @@ static void derive(trm_job_warnings *self)
     if (job->totals)
         warn_of_totals(&self->all, job->totals, &config->submission->metadata);
     announce(self, from);
+    const uint64_t *count = job->counters.value;
+    bool has_records = count[TRM_COUNTER_MAP_RECORDS_IN] || count[TRM_COUNTER_MAP_TASKS_REUSED];
+    if (count[TRM_COUNTER_MAP_RECORDS_SKIPPED] && !has_records)
+        trm_turn_end(self->turn, TRM_ENDING_FAIL, TRM_EKERNEL,
+                     "every record has failed and was skipped, so there is no result: correct the cause, and "
+                     "start again with a new output");
 }
 
 /* The same command resumes an unfinished job even with --overwrite, so it would be refused for ever. */

@@ -198,4 +198,18 @@ case_an_array_that_does_not_fit_names_the_memory() {
     says "'sum' is a data set or a side input"
 }
 
+case_a_loop_that_has_not_converged_fails_unless_its_limit_was_given() {
+    printf '0\t1\n1\t0\n2\t0\n' >links
+    for job in pagerank pagerank_blocked; do
+        exits 1 trireme run $job links -p damping=0.99 -o $job
+        says 'not converged in 100 rounds'
+        [ ! -e $job/_SUCCESS ] || wrong 'it is published'
+        exits 0 trireme run $job links -p damping=0.99 -p rounds=100 -o $job
+        never_says 'round 50:'
+    done
+    printf '1\t1\n2\t3\n' >points
+    exits 1 trireme run kmeans points -p k=1 -p precision=-1 -o centres
+    says 'not converged in 100 rounds'
+}
+
 run_cases

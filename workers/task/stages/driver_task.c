@@ -8,6 +8,7 @@
 
 #include "workers/task/rounds/driver_process.h"
 #include "jobs/model/options/job_rules.h"
+#include "jobs/trireme_private.h"
 #include "workers/task/rounds/shares.h"
 #include "workers/task/shared/driver_arrays.h"
 #include "workers/task/stages/printed_result.h"
@@ -289,6 +290,17 @@ void trm_run(trm_driver *self, const trm_job *job)
         self->written |= 1u << of->writes[i];
     note_arrays(self, number);
     self->last[number] = ++self->made;
+}
+
+bool trm_private_accepts_limit(trm_driver *self, uint64_t rounds)
+{
+    if (trm_spec_param(self->env->spec, "rounds"))
+        return true;
+    fprintf(stderr,
+            "the loop has not converged in %llu rounds: give a higher -p rounds or -p precision, or accept "
+            "the result with -p rounds=%llu\n",
+            (unsigned long long)rounds, (unsigned long long)rounds);
+    return false;
 }
 
 double trm_total(trm_driver *self, const trm_job *job, unsigned total)
