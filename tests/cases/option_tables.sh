@@ -81,7 +81,7 @@ case_a_refusal_names_the_setting_that_has_changed() {
     printf 'k,v\na,1\n' >t.csv
     exits 0 trireme run group -p by=k --records csv --header t.csv -o g
     exits 3 trireme run group -p by=v --records csv --header t.csv -o g
-    says 'another job: -p by was k and is now v; '
+    says 'another job: -p by has changed; '
     exits 0 trireme run group --header --records=csv --param by=k --skip-lines 0 --memory 1G t.csv -o g
     says 'done already'
     echo cat >map.sh

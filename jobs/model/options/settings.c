@@ -103,9 +103,13 @@ static bool say_difference(trm_err *said, const char *then, const char *now, con
     const trm_err before = *said;
     const char *joint = *before.text ? "; " : "";
     int name_len = (int)strcspn(line, "=");
+    bool is_param = strncmp(line, "-p ", strlen("-p ")) == 0; /* it may be a token, and a log is shared */
     if (!first_then)
         trm_err_set(said, TRM_EOUTPUT, "%s%s%.*s was not given before", before.text, joint, name_len, line);
-    else if (strstr(was, HIDDEN) || strstr(is, HIDDEN) || strlen(was) + strlen(is) > 2ul * VALUE_BYTES)
+    else if (!first_now && is_param)
+        trm_err_set(said, TRM_EOUTPUT, "%s%s%.*s was given before", before.text, joint, name_len, line);
+    else if (is_param || strstr(was, HIDDEN) || strstr(is, HIDDEN) ||
+             strlen(was) + strlen(is) > 2ul * VALUE_BYTES)
         trm_err_set(said, TRM_EOUTPUT, "%s%s%.*s has changed", before.text, joint, name_len, line);
     else
         trm_err_set(said, TRM_EOUTPUT, "%s%s%.*s was %s and is now %s", before.text, joint, name_len, line,

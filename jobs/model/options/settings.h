@@ -16,8 +16,8 @@
 /* `option` is a long name without dashes, and `value` is NULL for a switch. Returns false without memory. */
 bool trm_settings_add(trm_spec *spec, const char *option, const char *value, bool is_frozen);
 
-/* If the two differ, says how in `err`, as in "-p by was k and is now v". Safe on any strings, and on NULL
- * for none. */
+/* If the two differ, says how in `err`, as in "--tasks was 2 and is now 3", but without a parameter's values.
+ * Safe on any strings, and on NULL for none. */
 bool trm_settings_differ(const char *then, const char *now, trm_err *err);
 
 #endif

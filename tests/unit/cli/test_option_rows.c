@@ -131,8 +131,8 @@ static void differences_are_named(void **state)
 {
     static const char *const rows[][3] = {
         {"-p by=k\n--header=given\n", "--header=given\n-p by=k\n", ""},
-        {"-p by=k\n", "-p by=v\n", "-p by was k and is now v"},
-        {"-p b=1\n", "-p by=1\n", "-p b was 1 and is now not given; -p by was not given before"},
+        {"-p by=k\n", "-p by=v\n", "-p by has changed"},
+        {"-p b=1\n", "-p by=1\n", "-p b was given before; -p by was not given before"},
         {"--where=a=1\n--where=b=2\n", "--where=a=1\n", "--where was a=1, b=2 and is now a=1"},
         {"--map=…01234567\n", "--map=cat\n", "--map has changed"},
         {"damaged\n\nwithout an end", NULL, ""},
