@@ -320,6 +320,6 @@ copy && { tail -c 100 "$work/valid/$part"; head -c -100 "$work/valid/$part"; } >
     spoiled "the last record first"
 copy && mv "$work/spoiled/part-00003" "$work/part" && mv "$work/spoiled/$part" "$work/spoiled/part-00003" &&
     mv "$work/part" "$work/spoiled/$part" && spoiled "two parts in each other's place"
-copy && printf X | dd of="$work/spoiled/$part" bs=1 seek=4050 conv=notrunc 2>/dev/null && spoiled "a byte has changed"
+copy && printf '\001' | dd of="$work/spoiled/$part" bs=1 seek=4050 conv=notrunc 2>/dev/null && spoiled "a byte has changed"
 
 finish

@@ -55,7 +55,8 @@ job 'a kernel that loops' 1 -n 1 --max-attempts 1 --task-timeout 1s "$slow" "$wo
 
 mkdir "$work/small"
 if mount -t tmpfs -o size=1m trireme-test "$work/small" 2>/dev/null; then
-    job 'a full scratch' '[15]' -n 2 --max-attempts 1 --scratch "$work/small" terasort "$work/records" &&
+    job 'a full scratch' '[15]' -n 2 --executors 1 --memory 20M --max-attempts 1 --scratch "$work/small" \
+        terasort "$work/records" &&
         explained "$work/small" '--scratch DIR'
 else
     skip 'a full scratch' 'no tmpfs can be mounted'
