@@ -309,7 +309,7 @@ static void records_that_cannot_be(void **state)
         {JOB(.in = {{.map = map, .lines = 2, .bytes = 3}}), ONE_OF},
         {JOB(.in = {{.map = map, .input = TRM_BLOCK, .begin = ">"}}), ONE_OF},
         {JOB(.in = {{.map = map, .input = TRM_CSV, .lines = 2}}), ONE_OF},
-        {JOB(.in = {{.map = map, .input = (trm_input)6}}), ONE_OF},
+        {JOB(.in = {{.map = map, .input = (trm_input)(TRM_FASTQ + 1)}}), ONE_OF},
         {JOB(.in = {{.map = map, .input = (trm_input)-1}}), ONE_OF},
         {JOB(.in = {{.map = map, .lines = (1u << 20) + 1}}), FORMS},
         {JOB(.in = {{.map = map, .bytes = (1u << 30) + 1}}), FORMS},
