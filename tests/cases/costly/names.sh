@@ -239,8 +239,8 @@ static_cxx() {
     need c++
     need_own_malloc
     cat >code.cpp <<'END'
+#include <cstdlib>
 #include <exception>
-#include <iostream>
 #include <sstream>
 #include <vector>
 extern "C" long compute()

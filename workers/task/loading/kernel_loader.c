@@ -221,6 +221,16 @@ static void list_names(char out[TRM_SHADOWED_TEXT_BYTES], const trm_shadowed_nam
         sprintf(out, " and others");
 }
 
+/* A static libstdc++ numbers its locale's facets at their first use. A libstdc++ that a format loads before
+ * that would number some of them, in the unique variables that both share, and the two counts would clash. */
+static void start_cxx_locale(void *handle)
+{
+    const void *(*classic)(void);
+    *(void **)&classic = dlsym(handle, "_ZNSt6locale7classicEv");
+    if (classic)
+        classic();
+}
+
 void *trm_kernel_loader_open(char shadowed[TRM_SHADOWED_TEXT_BYTES], const char *path)
 {
     assert(strchr(path, '/'));
@@ -234,6 +244,8 @@ void *trm_kernel_loader_open(char shadowed[TRM_SHADOWED_TEXT_BYTES], const char 
     state.handle = handle;
     list_names(shadowed, &state.shadowed);
     pthread_mutex_unlock(&state.lock);
+    if (handle)
+        start_cxx_locale(handle);
     return handle;
 }
 
