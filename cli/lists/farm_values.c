@@ -123,16 +123,18 @@ static bool has_lines(const trm_farm_options *options)
 }
 
 /* Whether a value's place in its list decides what it goes with. */
-static bool pairs_by_place(const trm_farm_options *options)
+static bool pairs_by_place(const trm_farm_options *options, const trm_list_source *list)
 {
-    bool pairs = options->link && options->sources > 1;
-    for (unsigned i = 0; i < options->sources; i++)
-        pairs |= options->source[i].linked;
-    return pairs || (options->per_command > 1 && options->command && strstr(options->command, "{2"));
+    bool is_last = list == &options->source[options->sources - 1];
+    if (list->linked || (!is_last && list[1].linked) || (options->link && options->sources > 1))
+        return true;
+    bool takes_several = options->per_command > 1 && options->per_command != UINT32_MAX;
+    return takes_several && options->command && strstr(options->command, "{2");
 }
 
 /* Lines may end with CRLF, and blank ones are no values. Other delimiters are taken as they are. */
-static trm_status split_values(trm_farm_values *self, const char *at, const char *end, trm_err *err)
+static trm_status split_values(trm_farm_values *self, const char *at, const char *end, bool is_paired,
+                               trm_err *err)
 {
     const trm_farm_options *options = self->options;
     char delimiter[TRM_FARM_SEPARATOR_BYTES];
@@ -150,7 +152,7 @@ static trm_status split_values(trm_farm_values *self, const char *at, const char
             blank = number;
             continue;
         }
-        if (blank && !options->skip_empty && !ends_list(options, value) && pairs_by_place(options))
+        if (blank && !options->skip_empty && !ends_list(options, value) && is_paired)
             return trm_err_set(
                 err, TRM_EINPUT,
                 "line %" PRIu64 " of a list is blank, so the values after it might go with the "
@@ -172,7 +174,7 @@ static trm_status add_argument(trm_farm_values *self, const char *word, uint64_t
             splits &= !self->options->source[i].file;
         if (splits) {
             self->doubts.splits_argument = true;
-            return split_values(self, word, word + len, err);
+            return split_values(self, word, word + len, false, err);
         }
         self->doubts.keeps_argument = true;
     }
@@ -198,7 +200,8 @@ static trm_status read_table(trm_farm_values *self, const char *name, const trm_
     return status;
 }
 
-static trm_status read_values(trm_farm_values *self, const char *name, trm_writer *file, trm_err *err)
+static trm_status read_values(trm_farm_values *self, const trm_list_source *source, const char *name,
+                              trm_writer *file, trm_err *err)
 {
     const trm_farm_options *options = self->options;
     char *text = (char *)file->data;
@@ -210,7 +213,7 @@ static trm_status read_values(trm_farm_values *self, const char *name, trm_write
     if (status == TRM_OK && has_lines(options))
         status = trm_text_check_lines(text, len, name, err);
     if (status == TRM_OK)
-        status = split_values(self, text, text + len, err);
+        status = split_values(self, text, text + len, pairs_by_place(options, source), err);
     free(text);
     return status;
 }
@@ -226,7 +229,7 @@ static trm_status read_list(trm_farm_values *self, const trm_list_source *source
     if (status == TRM_OK && source->file && self->options->csv)
         status = read_table(self, name, &file, err);
     else if (status == TRM_OK && file.len)
-        status = read_values(self, name, &file, err);
+        status = read_values(self, source, name, &file, err);
     for (unsigned i = 0; i < source->words_count && status == TRM_OK; i++)
         status = add_argument(self, source->words[i], i + 1, err);
     trm_writer_close(&file);

@@ -94,6 +94,7 @@ case_a_blank_line_is_no_command() {
     prints '[a]\n[]\n[b]\n' trireme each -k -d '\n' 'echo "[{}]"' :::: gap
     exits 3 trireme each 'echo {1} {2}' :::: gap :::+ 1 2 3
     says 'line 2 of a list is blank'
+    prints 'ax1\nbx1\n' trireme each -k 'echo {1}{2}{3}' :::: gap ::: x :::+ 1
     prints 'a 1\nb 2\n' trireme each -k -r 'echo {1} {2}' :::: gap :::+ 1 2
 }
 
