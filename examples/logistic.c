@@ -11,7 +11,7 @@
 #define FEATURES_MAX 10000u
 #define AT_ONCE 4u
 
-TRM_PARAM(uint64_t, rounds, 100, "maximum number of rounds");
+TRM_PARAM(uint64_t, rounds, 100, "the most rounds; unless you give it, reaching it is a failure");
 TRM_PARAM(double, rate, 1, "the length of a step, as a multiple of the mean gradient");
 TRM_PARAM(double, precision, 1e-6, "stop when the weights move less than this in total");
 TRM_PARAM(const char *, fields, "*", "the fields or arrays with the features, and then the label");
@@ -95,6 +95,8 @@ static int logistic(trm_driver *driver)
         return 1;
     }
     fprintf(stderr, "the last round has moved the weights by %.3g\n", moved);
+    if (moved > precision && !trm_private_accepts_limit(driver, rounds))
+        return 1;
     for (size_t i = 0; i < features; i++)
         printf("%.17g\n", weights[i]);
     return 0;

@@ -60,6 +60,8 @@ case_logistic_finds_the_log_odds() {
     printf '%s\n' 1,0,1 1,0,1 1,0,0 1,0,1 0,1,0 0,1,1 0,1,0 >in
     exits 0 trireme run logistic in -p rate=8 --tasks 3 -o out
     prints '1.0986\n-0.6931\n' awk '{ printf "%.4f\n", $1 }' out/part-00000
+    exits 1 trireme run logistic in -p rate=0.01 -o slow
+    says 'not converged in 100 rounds'
     for row in 1,NA,1 1,1,NA; do
         echo $row | cat in - >bad
         exits 1 trireme run logistic bad -o -

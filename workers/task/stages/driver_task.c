@@ -297,8 +297,8 @@ bool trm_private_accepts_limit(trm_driver *self, uint64_t rounds)
     if (trm_spec_param(self->env->spec, "rounds"))
         return true;
     fprintf(stderr,
-            "the loop has not converged in %llu rounds: give a higher -p rounds or -p precision, or accept "
-            "the result with -p rounds=%llu\n",
+            "the loop has not converged in %llu rounds: accept the result with -p rounds=%llu, or start "
+            "again with --overwrite and a higher -p rounds or -p precision\n",
             (unsigned long long)rounds, (unsigned long long)rounds);
     return false;
 }
