@@ -69,8 +69,10 @@ static bool take_sdf(trm_science_scan *self, line it)
         return it.len > 0;
     }
     add(self, it);
-    if (it.len)
-        self->state = begins_with(it, "$$$$") ? CLOSED : WITHIN;
+    if (begins_with(it, "$$$$"))
+        self->state = CLOSED;
+    else if (begins_with(it, "M  END")) /* a file of one molecule may end here */
+        self->state = WITHIN;
     return false;
 }
 
@@ -162,6 +164,10 @@ static bool take_xyz(trm_science_scan *self, line it)
     }
     if (!it.len)
         return false;
+    if (self->state == CLOSED && begins_with(it, "VEC")) { /* ASE may write the cell after the atoms */
+        add(self, it);
+        return false;
+    }
     if (!read_count(&self->left, it))
         return fail(self, "a frame must begin with its count of atoms");
     if (self->state == CLOSED) {
@@ -247,7 +253,7 @@ static const struct {
     taker *take, *search;
     const char *has_none; /* for text without any record */
 } formats[] = {
-    [TRM_SCIENCE_SDF] = {"*.@(sdf|sd)", take_sdf, take_sdf, NULL},
+    [TRM_SCIENCE_SDF] = {"*.@(sdf|sd)", take_sdf, take_sdf, "it ends with neither M  END nor $$$$"},
     [TRM_SCIENCE_MOL2] = {"*.mol2", take_mol2, take_mol2, "no line begins with @<TRIPOS>MOLECULE"},
     [TRM_SCIENCE_PDB] = {"*.@(pdb|pdbqt|ent)", take_pdb, take_pdb, "no line begins with ATOM or HETATM"},
     [TRM_SCIENCE_XYZ] = {"*.@(xyz|extxyz)", take_xyz, search_xyz, NULL},

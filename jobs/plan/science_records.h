@@ -4,7 +4,7 @@
  *     MOL2    from @<TRIPOS>MOLECULE, with the comments before it, where DOCK writes its scores. Other text
  *             before the first is left out
  *     PDB     up to ENDMDL or END. The head of a file goes with its first model, and the tail with its last
- *     XYZ     a count, a comment, and so many atoms
+ *     XYZ     a count, a comment, so many atoms, and any lines of VEC
  *     FASTA   from a line that begins with >. Text before the first is left out
  *     FASTQ   a title, a sequence, a + and as many qualities; both may be wrapped
  *

@@ -613,7 +613,8 @@ trm_status trm_record_reader_advance(trm_record_reader *self, trm_err *err)
             continue;
         }
         bool header = is_header(self);
-        status = trm_record_reader_advance_in_piece(self, err);
+        status = self->form->form == TRM_FORM_SCIENCE ? trm_record_reader_advance_science(self, err)
+                                                      : trm_record_reader_advance_in_piece(self, err);
         if (status == TRM_OK && reading_of(self) && !clean(self)) {
             self->records_in--;
             take_lent(self);

@@ -437,10 +437,9 @@ trm_status trm_record_reader_advance_in_piece(trm_record_reader *self, trm_err *
         return advance_begun(self, err);
     case TRM_FORM_CSV:
         return advance_row(self, err);
-    case TRM_FORM_SCIENCE:
-        return trm_record_reader_advance_science(self, err);
     case TRM_FORM_FILE:
         return advance_file(self, err);
+    case TRM_FORM_SCIENCE:
     case TRM_FORM_PATH:
     case TRM_FORM_NONE:
         break;

@@ -242,6 +242,9 @@ static trm_status check_table_options(const trm_kernel *self, const trm_spec *sp
         uint32_t form = metadata->source[i].form.form;
         lines &= form <= TRM_FORM_BLOCK || form == TRM_FORM_CSV;
         bytes |= form == TRM_FORM_BYTES;
+        if (form == TRM_FORM_SCIENCE && spec->header && metadata->sources_count + metadata->sides_count == 1)
+            return trm_err_set(err, TRM_EUSAGE, "%s has no header: leave out --header",
+                               trm_science_format_name(metadata->source[i].form.size));
     }
     if (!bytes && spec->skip_bytes)
         return trm_err_set(

@@ -55,7 +55,7 @@ case_PDB_gives_its_head_to_the_first_model_and_its_tail_to_the_last() {
 
 case_XYZ_frames_differ_in_size() {
     for between in '' '\n'; do
-        has xyz '' "$between" '2|1|H 0 0 0|H 0 0 1' '  1||O 1 1 1' '0|a b c d' '3|2|C 0 0 0|O 0 0 1|O 0 0 2'
+        has xyz '' "$between" '2|1|H 0 0 0|H 0 0 1' '  1||O 1 1 1|VEC1 9 0 0' '0|a b c d' '3|2|C 0 0 0|O 0 0 1|O 0 0 2'
     done
 }
 
@@ -77,12 +77,14 @@ xyz 1\nc\nH\t0\t0\t0\nH\t0\t0\t1\n count of atoms
 fastq @a\nACGT\n+\nII\n ends within
 fastq @a\nACGT\n+\nII\n@next\nAC\n+\nII\n number of qualities
 fastq >a\nACGT\n must begin with @
+sdf a\n$$$$\nhalf\n neither M  END
 fasta ACGT\n no line begins
 mol2 text\n no line begins
 pdb text\n no line begins
 END
     : >in
     prints '' $show --records fastq in
+    exits 2 $show --records fastq --header in
 }
 
 case_a_command_gets_whole_reads_without_any_option() {
