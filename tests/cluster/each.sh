@@ -28,9 +28,9 @@ is "$(parts "$out/log" | awk -F '\t' 'NR == 1 { print $1, $7 } NR == 43 { print 
 run_job 'its result as an input' 0 --map cat "$out" -o - && is "$(grep -o 'also reading [^,]*' "$work/err")" "also reading '$out/log'"
 clear
 plain_file_system # quoting does not depend on it
-printf '%s\n' "it's" 'a  b' '$(touch x)' '-n' '*' '' 'ä\n' >"$in" && each 'odd ones, without a shell' 0 'printf %s,' && is "$(parts "$out")" "it's,a  b,\$(touch x),-n,*,,ä\\n,"
+printf '%s\n' "it's" 'a  b' '$(touch x)' '-n' '*' '' 'ä\n' >"$in" && each 'odd ones, without a shell' 0 'printf %s,' -d '\n' && is "$(parts "$out")" "it's,a  b,\$(touch x),-n,*,,ä\\n,"
 clear
-printf '%s\n' "it's" 'a  b' '$(touch x)' '-n' '*' '' 'ä\n' >"$in" && each 'odd ones, with a shell' 0 'printf "%s|" {}; :' && is "$(parts "$out")" "it's|a  b|\$(touch x)|-n|*||ä\\n|"
+printf '%s\n' "it's" 'a  b' '$(touch x)' '-n' '*' '' 'ä\n' >"$in" && each 'odd ones, with a shell' 0 'printf "%s|" {}; :' -d '\n' && is "$(parts "$out")" "it's|a  b|\$(touch x)|-n|*||ä\\n|"
 clear
 each 'within quotes' 0 'printf "%s|" "<{}>" '"'{/}' \"\$(printf %s {} \"{}\")\" \`echo \"{}\"\`" ::: "it's" 'a  b/$x' '"' &&
     is "$(parts "$out")" "<it's>|it's|it'sit's|it's|<a  b/\$x>|\$x|a  b/\$xa  b/\$x|a|b/\$x|<\">|\"|\"\"|\"|"

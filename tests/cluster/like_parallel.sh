@@ -47,7 +47,7 @@ X -d '\t' echo {#} {} :::: table.tsv
 X -0 echo {#} {} :::: zeros
 X -E green echo :::: colours
 printf 'a\n\n \nb\n' | X -r echo {#} {}
-printf 'a\n\nb\n' | X echo {#} {} end
+printf 'a\n\nb\n' | X -d '\n' echo {#} {} end
 X ::: 'echo one' 'echo two | tr t T'
 X greet ::: you me
 X echo {} {.} {/} {//} {/.} {#} ::: dir/sub/file.tar.gz name

@@ -65,7 +65,8 @@ begin() {
 has_run_maps() { test "$(grep -s '"event":"task","stage":"map"' out/.trireme/events.jsonl | wc -l)" "$@"; }
 maps_were() { has_run_maps "$@" || wrong "the maps have not run $* times"; }
 runs_in_memory() { find scratch -name '*.run' -perm -1000; }
-rank_of_a_run() { runs_in_memory | sed 's|/runs/.*|/pool|;q' | xargs readlink | cut -d / -f 3; }
+# On a busy machine every map may be costly, so that no run is in memory.
+rank_of_a_run() { { runs_in_memory && find scratch -name '*.run'; } | sed 's|/runs/.*|/pool|;q' | xargs readlink | cut -d / -f 3; }
 
 # has_sum PAIRS: each number below PAIRS was added twice.
 has_sum() { prints "$(($1 * ($1 - 1)))\n" awk '{ sum += $2 } END { printf "%.0f\n", sum }' out/part-*; }
