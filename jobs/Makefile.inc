@@ -90,6 +90,7 @@ libtrm_la_SOURCES += jobs/commands/mpiruns.c jobs/commands/mpiruns.h
 libtrm_la_SOURCES += jobs/commands/command_files.c jobs/commands/command_files.h
 libtrm_la_SOURCES += jobs/commands/command_names.c jobs/commands/command_names.h
 libtrm_la_SOURCES += jobs/commands/path_search.c jobs/commands/path_search.h
+libtrm_la_SOURCES += jobs/commands/pipelines.c jobs/commands/pipelines.h
 libtrm_la_SOURCES += jobs/commands/shell.h
 libtrm_la_SOURCES += jobs/commands/shell_scope.c jobs/commands/shell_scope.h
 libtrm_la_SOURCES += jobs/commands/shell_tokens.c jobs/commands/shell_tokens.h
