@@ -89,6 +89,7 @@ libtrm_la_SOURCES += cli/lists/header_doubts.c cli/lists/header_doubts.h
 libtrm_la_SOURCES += cli/lists/farm_pieces.c cli/lists/farm_pieces.h
 libtrm_la_SOURCES += cli/farm/farm_plan.c cli/farm/farm_plan.h
 libtrm_la_SOURCES += cli/farm/farm_repair.c cli/farm/farm_repair.h
+libtrm_la_SOURCES += cli/farm/farm_setting.c cli/farm/farm_setting.h
 libtrm_la_SOURCES += cli/farm/farm_space.c cli/farm/farm_space.h
 libtrm_la_SOURCES += cli/lists/farm_separators.c cli/lists/farm_separators.h
 libtrm_la_SOURCES += cli/lists/farm_shell.c cli/lists/farm_shell.h

@@ -74,8 +74,7 @@ static int read_fields(trm_task *task, const trm_parsed *row)
                             (unsigned long long)columns, row->line);
     for (size_t i = 0; i < coordinates; i++) {
         if (trm_field_is_null(&field[i])) {
-            trm_warning(task, "points with a missing value were left out: \"%.80s\" [missing-values]",
-                        row->line);
+            trm_warning(task, "points with a missing value were left out: \"%.80s\" [note]", row->line);
             return 0;
         }
         point[i] = trm_field_f64(task, &field[i]);
@@ -104,7 +103,7 @@ static int read_matrix(trm_task *task, const trm_matrix *points)
         }
         unsigned long long number = trm_batch_place(task) + row + 1;
         if (isnan(point[i]))
-            trm_warning(task, "points with a missing value were left out: row %llu [missing-values]", number);
+            trm_warning(task, "points with a missing value were left out: row %llu [note]", number);
         else
             return trm_fail(task, "expected finite numbers in point %llu", number);
     }

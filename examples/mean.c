@@ -24,7 +24,7 @@ static int map(trm_task *task, const trm_record *line)
             trm_field_f64(task, &row->field[1]); /* fails, and says why */
         trm_warning(task,
                     "rows with a missing value were left out: \"%.80s\" (for NaN, see --rule nan=number) "
-                    "[missing-values]",
+                    "[note]",
                     line->data);
         return 0;
     }

@@ -27,8 +27,7 @@ static int map(trm_task *task, const trm_record *line)
     const trm_field *id = &row->field[0], *what = &row->field[1];
     if (line->source == EVENTS) {
         if (trm_field_is_null(what)) {
-            trm_warning(task, "events with a missing value were left out: \"%.80s\" [missing-values]",
-                        line->data);
+            trm_warning(task, "events with a missing value were left out: \"%.80s\" [note]", line->data);
             return 0;
         }
         int64_t at = trm_field_i64(task, what);

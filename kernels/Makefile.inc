@@ -40,7 +40,7 @@ kernels_stream_la_SOURCES += kernels/stream/stream_headers.c kernels/stream/stre
 kernels_stream_la_SOURCES += kernels/stream/stream_reducers.c kernels/stream/stream_reducers.h kernels/stream/csv_cells.h
 # The library does not export these.
 kernels_stream_la_SOURCES += jobs/commands/child_program.c jobs/commands/shell_tokens.c runtime/base/clock.c
-kernels_stream_la_SOURCES += jobs/commands/mpiruns.c runtime/os/process_tree.c
+kernels_stream_la_SOURCES += jobs/commands/mpiruns.c jobs/commands/pipelines.c runtime/os/process_tree.c
 kernels_stream_la_LDFLAGS = $(kernel_ldflags)
 kernel_LTLIBRARIES += kernels/top.la
 kernels_top_la_SOURCES = kernels/top.c kernels/fields.h kernels/field_values.h kernels/exact_column.h

@@ -80,9 +80,8 @@ static int setup(trm_task *task)
     if (!columns->count && field != whole_line && trm_private_has_rule(task, "column-numbers=names"))
         named = find_named(columns, (trm_field){.data = field, .len = strlen(field)});
     if (named)
-        trm_warning(
-            task,
-            "-p field=0 means the column of that name: leave it out to compare whole rows [column-name]");
+        trm_warning(task,
+                    "-p field=0 means the column of that name: leave it out to compare whole rows [note]");
     for (size_t i = 0; i < columns->count; i++)
         trm_private_use_as_key(task, columns->field[i].column);
     for (uint32_t i = 0; !columns->count && i < columns->width; i++)

@@ -49,7 +49,7 @@ static void prefer_name(trm_task *task, part *by, const trm_parsed *header)
     by->numeric = by->general = by->reverse = false;
     trm_warning(task,
                 "the key %.*s means the column of that name, sorted as text: write %.*s:n for numbers, or "
-                "give --rule column-numbers=positions [column-name]",
+                "give --rule column-numbers=positions [note]",
                 (int)by->text.len, by->text.data, (int)by->text.len, by->text.data);
 }
 

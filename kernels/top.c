@@ -72,11 +72,10 @@ static void leave_out(trm_task *task, const trm_batch *batch, size_t row)
     if (warned)
         return;
     if (trm_private_row_place(task, row, &at.file, &at.row))
-        trm_warning(task,
-                    "rows with a missing value were left out, such as row %llu of '%s' [missing-values]",
+        trm_warning(task, "rows with a missing value were left out, such as row %llu of '%s' [note]",
                     (unsigned long long)at.row + 1, batch->path);
     else
-        trm_warning(task, "rows with a missing value were left out, such as \"%.80s\" [missing-values]",
+        trm_warning(task, "rows with a missing value were left out, such as \"%.80s\" [note]",
                     trm_batch_row(task, row)->line);
     warned = true;
 }

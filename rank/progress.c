@@ -274,9 +274,7 @@ static void advise_skipping(const trm_progress *progress, const trm_spec *spec)
 {
     if (!progress->has_record_tasks || !progress->may_have_bad_record || spec->skips_max)
         return;
-    bool is_refused = spec->warnings.is_strict && !trm_warning_is_allowed(&spec->warnings, "bad-records");
-    trm_info("to keep that work if a record is bad, leave the input as it is and add --skip-bad-records%s",
-             is_refused ? " --allow bad-records" : "");
+    trm_info("to keep that work if a record is bad, leave the input as it is and add --skip-bad-records");
 }
 
 static void say_stored(const trm_stage_progress *maps, const trm_spec *spec, uint32_t exit_code)

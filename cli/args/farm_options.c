@@ -108,7 +108,8 @@ static const trm_option table[] = {
      "count other commands.",
      OF_BOTH, .group = TRM_GROUP_FAILURES, .is_common = true},
     {0, "shell", "PROGRAM", trm_option_string, AT(shell), 0, 0,
-     "The shell that runs the commands [/bin/sh, or bash if they need it]. 'bash' is bash with pipefail.",
+     "The shell that runs the commands [bash, where a failed stage fails its pipeline]. 'bash' gives plain "
+     "pipefail.",
      OF_BOTH},
     {0, "tag", NULL, trm_option_flag, AT(tag), 0, 0, "Put the values and a TAB before each line of output.",
      OF_BOTH, .group = TRM_GROUP_OUTPUT, .is_common = true},
@@ -118,8 +119,8 @@ static const trm_option table[] = {
     {0, "redo", "VALUE", take_redo, 0, 0, 0, "Run the commands that have this value again. May be repeated.",
      .taken_by = TRM_IN_EACH, .remedy = {TRM_IN_SUBMIT, "use --again ID"}},
     {0, "redo-changed", NULL, trm_option_flag, AT(redoes_changed), 0, 0,
-     "Run the commands again whose script or input files have changed.", .taken_by = TRM_IN_EACH,
-     .is_common = true},
+     "Run all commands again if a file has changed that all of them name, such as a script.",
+     .taken_by = TRM_IN_EACH, .is_common = true},
     {0, "dry-run", NULL, trm_option_flag, AT(dry_run), 0, 0, "Print the commands instead of running them.",
      OF_BOTH, .is_common = true},
     {0, "finished", NULL, trm_option_flag, AT(finished), 0, 0,
@@ -274,6 +275,18 @@ static bool options_follow(const trm_farm_options *self, const char *command, in
     return has_output;
 }
 
+/* Whether the shell would cut the word, or take it for other than one argument. Operators, variables and
+ * patterns are quoted for the sake of that shell, as in `each cat {} '>' '$HOME/x'`. */
+static bool needs_quotes(const char *word)
+{
+    const char *brace = strchr(word, '{');
+    if (!word[0] || word[0] == '#' || strpbrk(word, " \t\n\"'\\`()"))
+        return true;
+    if (brace && !strstr(word, "{}") && (strchr(brace, ',') || strstr(brace, "..")))
+        return true;
+    return strpbrk(word + strspn(word, "0123456789|&;<>"), "|&;<>");
+}
+
 static trm_status join_command(trm_farm_options *self, char **words, int count, trm_err *err)
 {
     size_t bytes = 1, len = 0;
@@ -287,8 +300,7 @@ static trm_status join_command(trm_farm_options *self, char **words, int count, 
             self->command[len++] = ' ';
         memcpy(self->command + len, words[i], strlen(words[i]));
         len += strlen(words[i]);
-        self->loses_quotes |=
-            count > 1 && (!words[i][0] || words[i][0] == '#' || strpbrk(words[i], " \t\n\"'\\$`|&;<>()*?["));
+        self->loses_quotes |= count > 1 && needs_quotes(words[i]);
     }
     return count && !len ? trm_err_set(err, TRM_EUSAGE, "the command is empty") : TRM_OK;
 }

@@ -96,7 +96,7 @@ static const trm_option table[] = {
      .is_common = true},
     {0, "env", "WHOSE", trm_option_string, AT(environment), 0, 0,
      "The commands' variables: yours with 'submit', the allocation's with 'serve', or 'both', where yours "
-     "come first [submit].",
+     "come first [both].",
      .taken_by = TRM_IN_SUBMIT},
     {0, "limits", "WHOSE", trm_option_string, AT(limits), 0, 0,
      "The commands' ulimit: yours with 'submit', the allocation's with 'serve', or the 'higher' one [serve].",
@@ -107,10 +107,10 @@ static const trm_option table[] = {
      "Wait, and print the output in place of the ID. A single command's exit status becomes this one's.",
      .taken_by = TRM_IN_SUBMIT, .is_common = true},
     {0, "strict", NULL, trm_option_flag, AT(warnings.is_strict), 0, 0,
-     "Submit nothing if there is a named warning. A command that gets one later fails with status 3.",
-     .taken_by = TRM_IN_SUBMIT, .group = TRM_GROUP_MESSAGES},
+     "Has no effect here: every doubt stops a submission.", .taken_by = TRM_IN_SUBMIT,
+     .group = TRM_GROUP_MESSAGES},
     {0, "allow", "NAME", take_allow, 0, 0, 0,
-     "Accept and silence the warnings of this name. It can be repeated, and takes lists with commas.",
+     "Go on in spite of the doubt of this name. It can be repeated, and takes lists with commas.",
      .taken_by = TRM_IN_SUBMIT, .group = TRM_GROUP_MESSAGES},
     {'h', "help", NULL, trm_option_flag, AT(help), 0, 0, NULL, .taken_by = TRM_IN_SUBMIT},
 

@@ -159,8 +159,7 @@ static trm_status run_farm(trm_farm *self, int *code, trm_err *err)
 {
     trm_child remover = {0};
     self->settings.commands = (uint32_t)self->values.commands;
-    self->settings.bash = self->commands.shell.bash_stands_in;
-    self->settings.xpg_echo = self->commands.shell.xpg_echo;
+    self->settings.bash = self->commands.shell.needed && !self->options.shell;
     self->settings.stamps_files = self->options.has_output;
     trm_status status = self->options.has_output ? TRM_OK : make_temporary(self, &remover, err);
     trm_queue_guard_calls(trm_spec_io_timeout_ms(&self->run.spec));

@@ -186,8 +186,7 @@ static trm_status check_same_farm(trm_farm *self, trm_err *err)
                            self->output, other->profile.label, difference);
     uint32_t from = self->warnings.len;
     if (self->run.spec.overwrite && self->submissions.latest.since != self->submissions.latest.id)
-        trm_warn_named(
-            "this joins a running farm, so --overwrite keeps the results that it has [overwrite-resumed]");
+        trm_warn_named("this joins a running farm, so --overwrite keeps the results that it has [note]");
     trm_warnings_show(&self->warnings, from, &self->run.spec.warnings);
     self->warnings.len = from; /* it is no part of the running submission */
     if (own.limits != self->submissions.latest.limits)

@@ -166,10 +166,6 @@ trm_status trm_farm_output_recognise(trm_farm *self, int *code, trm_err *err)
         status = trm_each_read_counts(&counts, self->output, err);
     if (status != TRM_OK)
         return status;
-    if (self->commands.shell.bash_stands_in && !trm_farm_result_warns(self, "shell-choice"))
-        trm_warn_named(
-            TRM_QUEUE_SHELL
-            ", not bash, may have made this result: use --overwrite to run all commands again [other-shell]");
     status = trm_farm_warnings_recall(self, NULL, err);
     if (status == TRM_OK)
         status = trm_farm_warnings_conclude(self, err);

@@ -3,6 +3,7 @@
 #include "cli/farm/farm_plan.h"
 
 #include "cli/farm/farm_repair.h"
+#include "cli/farm/farm_setting.h"
 #include "cli/farm/farm_successes.h"
 #include "cli/farm/farm_warnings.h"
 #include "jobs/commands/child_program.h"
@@ -38,9 +39,9 @@ typedef struct plan {
     trm_u32_vec to_run; /* numbers, if they are sorted */
     TRM_VEC(kept_success) kept;
     trm_writer forgotten;
-    uint64_t stale, damaged; /* successes that need bash but had /bin/sh; whose output is gone */
-    uint64_t needless_bash;  /* successes that had bash, which no command gets now */
-    uint64_t redone;         /* the set of the values of --redo that some command has */
+    uint64_t stale, damaged; /* successes whose echo was that of /bin/sh; whose output is gone */
+    trm_writer variables;
+    uint64_t redone; /* the set of the values of --redo that some command has */
     trm_queue_key hash;
     trm_writer hashed, tagged;
 } plan;
@@ -102,13 +103,13 @@ static trm_status choose_base(plan *self, trm_err *err)
                            "the farm in '%.600s' has a different command: name another output, or use "
                            "--overwrite to start again",
                            farm->output);
-    bool may_resume = farm->run.spec.overwrite && has_base && base == latest && !latest->has_ended;
+    bool may_resume = farm->run.spec.overwrite && has_base && base == latest && !latest->has_ended &&
+                      !latest->began_plainly;
     trm_status status = may_resume ? trm_farm_hash_list(farm, err) : TRM_OK;
     self->resumes = may_resume && (!latest->list || latest->list == farm->list_hash);
     if (has_base && (self->resumes || !farm->run.spec.overwrite)) {
         self->base = base;
         self->submission.since = base->since;
-        self->submission.knows_warnings = base->knows_warnings;
         self->has_other_shell = base->shell && base->shell != self->submission.shell;
     }
     return status;
@@ -145,19 +146,22 @@ static void forget(plan *self, const trm_queue_command *command)
         trm_queue_result_encode(&result, &self->forgotten);
 }
 
+static bool keeps_changed(const trm_farm *farm)
+{
+    return !farm->options.redoes_changed && trm_warning_is_allowed(&farm->run.spec.warnings, "changed-file");
+}
+
 static void sort_command(plan *self, const trm_queue_command *command)
 {
-    const trm_farm_shell *shell = &self->farm->commands.shell;
     kept_success one = {command->number, trm_farm_successes_take(&self->successes, command)};
     trm_reader in = one.result;
     trm_queue_result result;
     bool is_redone = is_to_be_redone(self, command), has_success = trm_queue_result_next(&result, &in);
     if (has_success && !is_redone && trm_farm_changes_check(&self->successes.changes, command, &result))
-        is_redone = self->farm->options.redoes_changed;
+        is_redone = !keeps_changed(self->farm);
     if (has_success && !is_redone) {
-        bool needs_bash = shell->bash_stands_in && (shell->for_syntax || strchr(command->values, '\\'));
-        self->stale += needs_bash && !(result.flags & TRM_RESULT_BY_BASH);
-        self->needless_bash += !shell->bash_stands_in && (result.flags & TRM_RESULT_BY_BASH);
+        bool had_sh = self->farm->settings.bash && !(result.flags & TRM_RESULT_BY_BASH);
+        self->stale += had_sh && strstr(command->text, "echo") && strchr(command->text, '\\');
         if (trm_queue_killed_rest(&result))
             trm_warn_named("'%.100s': " PROGRAM_HELPERS_KILLED " [background-killed]", command->text);
         TRM_PUSH(&self->kept, one);
@@ -326,8 +330,8 @@ static bool extends_base(plan *self)
     return extends;
 }
 
-/* Earlier rules made other commands of some command lines, or gave them another shell. Such a farm goes on
- * only if today's reading drops none of its finished commands, and adds none to those of another shell. */
+/* Earlier rules made other commands of some command lines. Such a farm goes on only if today's reading drops
+ * none of its finished commands. */
 static trm_status check_reading(plan *self, trm_err *err)
 {
     const trm_farm_submission *base = self->base;
@@ -337,16 +341,12 @@ static trm_status check_reading(plan *self, trm_err *err)
     trm_status status = trm_farm_hash_list(self->farm, err);
     if (status != TRM_OK)
         return status;
-    bool has_same_commands = base->list == self->farm->list_hash || extends_base(self);
-    self->submission.has_old_rules = self->stale || self->needless_bash; /* so the next one is checked too */
-    bool mixes_shells = self->submission.has_old_rules && count_to_run(self);
-    if (has_same_commands && !mixes_shells)
+    if (base->list == self->farm->list_hash || extends_base(self))
         return TRM_OK;
     return trm_err_set(err, TRM_EOUTPUT,
                        "the farm in '%.600s' has the rules of an earlier release, and this command line now "
-                       "gives %s: go on with release 0.6.0, name another output, or %s",
+                       "gives other commands: go on with release 0.6.0, name another output, or %s",
                        self->farm->output,
-                       has_same_commands ? "its commands another shell" : "other commands",
                        self->resumes ? "remove it to start again" : "use --overwrite to start again");
 }
 
@@ -383,11 +383,14 @@ static trm_status write_list(plan *self, uint64_t *list, trm_err *err)
 {
     trm_queue_settings settings = self->farm->settings;
     trm_writer annex = {0};
-    trm_queue_annex_encode(&(trm_queue_annex){.warnings = self->farm->warnings}, &annex);
+    trm_queue_annex_encode(
+        &(trm_queue_annex){.warnings = self->farm->warnings, .stamps = trm_queue_bytes(&self->variables)},
+        &annex);
     settings.annex = trm_queue_bytes(&annex);
-    trm_status status = trm_writer_ok(&annex) ? trm_queue_list_write(&self->farm->queue.dir, &settings,
-                                                                     command_at, self, list, err)
-                                              : trm_queue_no_memory(err);
+    trm_status status =
+        trm_writer_ok(&annex) && trm_writer_ok(&self->variables)
+            ? trm_queue_list_write(&self->farm->queue.dir, &settings, command_at, self, list, err)
+            : trm_queue_no_memory(err);
     trm_writer_close(&annex);
     return status;
 }
@@ -440,38 +443,32 @@ static void say_what_has_changed(const trm_farm *farm, const trm_farm_changes *c
     if (changes->files > TRM_FARM_CHANGES_NAMED)
         snprintf(files + len, sizeof files - len, " and %" PRIu64 " more",
                  changes->files - TRM_FARM_CHANGES_NAMED);
-    if (farm->options.redoes_changed && !farm->warns)
-        return;
-    if (farm->options.redoes_changed)
+    bool is_shared = changes->widest > 1 && changes->widest == changes->checked;
+    if (!farm->options.redoes_changed && (is_shared || keeps_changed(farm)))
+        trm_warn_named("%s changed after %" PRIu64
+                       " of the finished commands began: --redo-changed runs them "
+                       "again [changed-file]",
+                       files, changes->commands);
+    else if (farm->warns)
         trm_info("%s changed, so %" PRIu64 " of the finished commands will run again", files,
                  changes->commands);
-    else
-        trm_warn_named("%s changed after %" PRIu64 " of the finished commands began: their results are kept "
-                       "unless you use --redo-changed [changed-file]",
-                       files, changes->commands);
 }
 
-static void warn_of_kept(const plan *self, bool is_done)
+static void warn_of_kept(const plan *self)
 {
     trm_farm *farm = self->farm;
-    uint32_t from = farm->warnings.len;
     if (self->resumes)
         trm_warn_named(
-            "this repeats an interrupted run, so --overwrite keeps the results that it had. If you have "
-            "changed the program, remove '%s' or name another output [overwrite-resumed]",
+            "this repeats an interrupted run with --overwrite, and keeps the results that it had: to "
+            "start again, remove '%s' [note]",
             farm->output);
-    if (!farm->warns) /* even -q shows this one */
-        trm_warnings_show(&farm->warnings, from, &farm->run.spec.warnings);
-    bool may_be_old = !self->submission.knows_warnings && count_kept(self);
-    if (is_done)
-        may_be_old = trm_farm_result_warns(farm, "unrecorded");
-    if (may_be_old)
-        trm_warnings_add_unrecorded(&farm->warnings);
     say_what_has_changed(farm, &self->successes.changes);
-    if (self->stale)
-        trm_warn_named(TRM_QUEUE_SHELL ", not bash, made %" PRIu64
-                                       " of the saved results, so they may be wrong: use --overwrite to run "
-                                       "all commands again [other-shell]",
+    if (count_kept(self))
+        trm_farm_setting_compare(farm, self->base, &self->submission);
+    if (self->stale && count_to_run(self))
+        trm_warn_named(TRM_QUEUE_SHELL
+                       " made %" PRIu64 " of the saved results, and its echo may treat "
+                       "backslashes otherwise than bash's: go on with --shell /bin/sh [old-result]",
                        self->stale);
 }
 
@@ -523,7 +520,7 @@ trm_farm_submission trm_farm_describe_submission(const trm_farm *farm)
         .command = trm_farm_text_hash(farm->options.command),
         .shell = (uint32_t)trm_farm_text_hash(farm->options.shell ? farm->options.shell : "") | 1,
         .layout = spec->partitions << 8 | (uint32_t)spec->format,
-        .knows_warnings = true,
+        .began_plainly = !spec->overwrite,
         .directory = hash_directory(),
         .redo = hash_redo(&farm->options),
         .limits = hash_limits(farm)};
@@ -534,6 +531,7 @@ trm_status trm_farm_submit(trm_farm *farm, uint64_t *allocation, trm_err *err)
     plan self = {
         .farm = farm, .submission = trm_farm_describe_submission(farm), .output.dir = &farm->queue.dir};
     uint64_t list = 0;
+    trm_farm_setting_encode(farm, &self.variables);
     trm_status status = choose_base(&self, err);
     if (status == TRM_OK)
         status = sort_commands(&self, err);
@@ -547,7 +545,7 @@ trm_status trm_farm_submit(trm_farm *farm, uint64_t *allocation, trm_err *err)
     if (status == TRM_OK)
         status = drop_damaged(&self, err);
     if (status == TRM_OK || status == TRM_EOF)
-        warn_of_kept(&self, status == TRM_EOF);
+        warn_of_kept(&self);
     if (status == TRM_OK)
         status = trm_warnings_judge(&farm->warnings, &farm->run.spec.warnings, err);
     if (status == TRM_OK)
@@ -568,6 +566,7 @@ trm_status trm_farm_submit(trm_farm *farm, uint64_t *allocation, trm_err *err)
     TRM_VEC_CLOSE(&self.kept);
     trm_writer_close(&self.forgotten);
     trm_writer_close(&self.tagged);
+    trm_writer_close(&self.variables);
     trm_writer_close(&self.hashed);
     return status;
 }

@@ -10,20 +10,14 @@ trm_status trm_farm_warn_of_command_line(trm_farm *self, trm_err *err)
     const trm_farm_options *options = &self->options;
     const trm_warning_policy *policy = &self->run.spec.warnings;
     unsigned ranks = self->run.ranks;
-    if (options->has_q && options->loses_quotes) {
-        trm_warn_named("-q means --quiet and does not quote as in GNU parallel, so the shell reads `%.200s`: "
-                       "quote the whole command as one argument [lost-quotes]",
-                       options->command);
-        if (!policy->is_strict) /* this user may not have asked for silence */
-            trm_warnings_show(&self->warnings, 0, policy);
-    } else if (options->loses_quotes) {
-        trm_warn_named("the shell reads `%.200s` without your quotes: quote the whole command as one "
+    if (options->loses_quotes)
+        trm_warn_named("%sthe shell would read `%.200s` without your quotes: quote the whole command as one "
                        "argument [lost-quotes]",
-                       options->command);
-    }
+                       options->has_q ? "-q means --quiet here, so " : "", options->command);
     if (options->has_n && ranks > 1 && !options->has_output && options->per_command == UINT32_MAX)
         trm_warn_named(
-            "-n %u means --ranks: for %u values per command, as with xargs, write -N %u [option-meaning]",
+            "-n %u is ambiguous: write --ranks %u, or -N %u for so many values per command, as with xargs "
+            "[option-meaning]",
             ranks, ranks, ranks);
     trm_farm_template_warn(&self->commands);
     return trm_warnings_judge(&self->warnings, policy, err);

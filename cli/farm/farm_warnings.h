@@ -4,7 +4,7 @@
  * them
  *
  * Every run finds them anew, so a warning goes with its cause. A run without a launch prints them itself.
- * TRM_EINPUT: --strict refuses one. */
+ * TRM_EINPUT: one stops the farm. */
 #ifndef TRM_CLI_FARM_FARM_WARNINGS_H
 #define TRM_CLI_FARM_FARM_WARNINGS_H
 

@@ -19,7 +19,6 @@ typedef struct finder {
     trm_farm_pieces *out;
     const trm_farm_values *values;
     const char *command;
-    bool extended;
     bool one_list;   /* without columns, so that {} would serve for {1} */
     bool old_braces; /* as in trm_farm_options */
     bool lacks_file;
@@ -39,6 +38,20 @@ static size_t read_kind(const char *at, piece *out)
     return 0;
 }
 
+/* Returns the length of the {name} at `at`, or 0. The case of a single letter counts, as in {T} and {t}. */
+static size_t read_name(const trm_farm_row *names, const char *at, typeof(strncmp) compare, piece *out)
+{
+    for (size_t i = 0; i < names->count; i++) {
+        trm_span name = names->at[i];
+        bool is_same = name.len > 1 ? compare(at + 1, name.at, name.len) == 0 : name.len && at[1] == *name.at;
+        size_t rest = is_same ? read_kind(at + 1 + name.len, out) : 0;
+        out->column = (long)i + 1;
+        if (rest)
+            return 1 + name.len + rest;
+    }
+    return 0;
+}
+
 /* Returns the length of the placeholder at `at`, or 0. */
 static size_t read_mark(const trm_farm_values *values, const char *at, piece *out)
 {
@@ -53,14 +66,11 @@ static size_t read_mark(const trm_farm_values *values, const char *at, piece *ou
     }
     if (longest || *at != '{')
         return longest;
-    for (size_t i = 0; i < values->names.count; i++) {
-        trm_span name = values->names.at[i];
-        size_t rest =
-            name.len && strncmp(at + 1, name.at, name.len) == 0 ? read_kind(at + 1 + name.len, out) : 0;
-        out->column = (long)i + 1;
-        if (rest)
-            return 1 + name.len + rest;
-    }
+    size_t named = read_name(&values->names, at, strncmp, out);
+    if (!named)
+        named = read_name(&values->names, at, strncasecmp, out);
+    if (named)
+        return named;
     const char *digits = at + 1 + (at[1] == '-');
     size_t len = strspn(digits, "0123456789"),
            rest = len && len < 7 && *digits != '0' ? read_kind(digits + len, out) : 0;
@@ -124,18 +134,6 @@ static bool is_own_syntax(const finder *self, const piece *found)
     return found->kind == TRM_MARK_VALUE && (self->lacks_file || is_in_format(self, found->text.at));
 }
 
-/* With one plain list: whether this {1}, taken as a placeholder, might be a program's own. */
-static bool is_doubtful(const finder *self, const piece *found)
-{
-    unsigned char before = byte_before(self, found->text.at);
-    if (found->kind != TRM_MARK_VALUE)
-        return false;
-    if (self->has_whole || isalnum(before) || before == '@')
-        return true;
-    bool fills_quotes = strchr("'\"", before) && found->text.at[found->text.len] == (char)before;
-    return found->quotes != SHELL_BARE && !fills_quotes;
-}
-
 /* Decides whether text with the form of a placeholder is one. */
 static bool is_mark(const finder *self, const piece *found)
 {
@@ -150,15 +148,11 @@ static bool is_mark(const finder *self, const piece *found)
         return true;
     if (is_own_syntax(self, found)) {
         snprintf(self->out->warning, sizeof self->out->warning,
-                 "%.*s is passed on as text here: if you mean the value, write {}", (int)text.len, text.at);
+                 "%.*s may be the value or text here: write {} for the value, or put an empty pair of quotes "
+                 "after the opening brace for text",
+                 (int)text.len, text.at);
         return false;
     }
-    if (is_doubtful(self, found))
-        snprintf(
-            self->out->warning, sizeof self->out->warning,
-            "%.*s is replaced by the value here: write {} for that, or put an empty pair of quotes after the "
-            "opening brace if it is text",
-            (int)text.len, text.at);
     return true;
 }
 
@@ -171,8 +165,18 @@ static trm_status check_perl(const finder *self, const piece *found, trm_err *er
         return trm_err_set(err, TRM_EUSAGE,
                            "{= =} is not supported: compute the text in the command, with $(…)");
     snprintf(self->out->warning, sizeof self->out->warning,
-             "{= =} is passed on as text: to compute a text from the value, use $(…)");
+             "{= =} is not supported: compute the text with $(…), or put an empty pair of quotes after the "
+             "opening brace if it is text");
     return TRM_OK;
+}
+
+static bool has_program_with_braces(const char *command)
+{
+    static const char *const programs[] = {"awk ", "jq ", "sed ", "perl ", "python"};
+    for (size_t i = 0; i < sizeof programs / sizeof programs[0]; i++)
+        if (strstr(command, programs[i]))
+            return true;
+    return false;
 }
 
 /* In quotes, {name} may be awk's or jq's. */
@@ -184,7 +188,7 @@ static trm_status check_name(const finder *self, const piece *found, trm_err *er
     if (!names->count) {
         if (len && self->values->options->csv && found->quotes == SHELL_BARE)
             snprintf(self->out->warning, sizeof self->out->warning,
-                     "%.*s is passed on as text: give `--header :` if the first row names the columns", len,
+                     "%.*s names no column: give `--header :` if the first row has the names", len,
                      found->text.at);
         return TRM_OK;
     }
@@ -192,11 +196,14 @@ static trm_status check_name(const finder *self, const piece *found, trm_err *er
         return trm_err_set(err, TRM_EUSAGE,
                            "the header has no column for %.*s: it has %s. Check the name and --colsep", len,
                            found->text.at, trm_header_list(names, columns));
-    if (!len && !self->out->warning[0] && byte_before(self, found->text.at) != '$')
+    if (self->out->warning[0] || byte_before(self, found->text.at) == '$')
+        return TRM_OK;
+    if (!len || has_program_with_braces(self->command))
         len = (int)trm_header_lookalike(names, found->text.at);
     if (len)
         snprintf(self->out->warning, sizeof self->out->warning,
-                 "the header has no column for %.*s, so it is passed on as text: check the name and --colsep",
+                 "the header has no column for %.*s: check the name and --colsep, or put an empty pair of "
+                 "quotes after the opening brace if it is text",
                  len, found->text.at);
     return TRM_OK;
 }
@@ -206,8 +213,8 @@ static void check_repeated_name(const finder *self, const piece *mark)
     size_t other = trm_header_repeated(&self->values->names, mark->column, mark->text);
     if (other && !self->out->warning[0])
         snprintf(self->out->warning, sizeof self->out->warning,
-                 "%.*s names columns %ld and %zu, and is replaced by the first: rename one of them",
-                 (int)mark->text.len, mark->text.at, mark->column, other);
+                 "%.*s names columns %ld and %zu: rename one of them", (int)mark->text.len, mark->text.at,
+                 mark->column, other);
 }
 
 static trm_status check_piece(const finder *self, const piece *found, trm_err *err)
@@ -255,7 +262,7 @@ static void add_piece(trm_farm_pieces *self, const piece *found)
  * quoted regular expression. */
 static trm_status cut(const finder *self, trm_err *err)
 {
-    shell_reader shell = {.text = self->command, .extended = self->extended};
+    shell_reader shell = {.text = self->command, .extended = true};
     trm_span beyond = {NULL, 0};
     bool numbered = !self->one_list;
     *self->out = (trm_farm_pieces){.at = self->out->at, .plain = true};
@@ -310,14 +317,12 @@ static void find_repeated_words(trm_farm_pieces *self)
     }
 }
 
-trm_status trm_farm_pieces_find(trm_farm_pieces *self, const trm_farm_values *values, bool extended,
-                                trm_err *err)
+trm_status trm_farm_pieces_find(trm_farm_pieces *self, const trm_farm_values *values, trm_err *err)
 {
     const trm_farm_options *options = values->options;
     finder with = {.out = self,
                    .values = values,
                    .command = options->command,
-                   .extended = extended,
                    .one_list = !trm_farm_options_have_columns(options),
                    .old_braces = options->old_braces,
                    .lacks_file = lacks_file(options->command),

@@ -1,5 +1,5 @@
 /* Cuts a farm's command into text and placeholders. Braces may also be a program's own syntax, as in a{1} or
- * HEAD@{1}; where both readings are possible, a warning names the one chosen. */
+ * HEAD@{1}; where both readings are possible, a warning stops the farm. */
 #ifndef TRM_CLI_FARM_FARM_PIECES_H
 #define TRM_CLI_FARM_FARM_PIECES_H
 
@@ -26,9 +26,8 @@ typedef struct trm_farm_pieces {
     char warning[256]; /* "": none */
 } trm_farm_pieces;
 
-/* Appends a placeholder if the command has none. `extended`: see shell_reader. The pieces point into the
+/* Appends a placeholder if the command has none. The pieces point into the
  * command. The caller frees self->at, also after a failure. Errors: TRM_EUSAGE, TRM_ENOMEM. */
-trm_status trm_farm_pieces_find(trm_farm_pieces *self, const trm_farm_values *values, bool extended,
-                                trm_err *err);
+trm_status trm_farm_pieces_find(trm_farm_pieces *self, const trm_farm_values *values, trm_err *err);
 
 #endif

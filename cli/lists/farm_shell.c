@@ -26,28 +26,12 @@ typedef enum view {
     VIEW_BARE,     /* hides all within quotes */
 } view;
 
-typedef enum feature {
-    BASH_SYNTAX,
-    BASH_VARIABLE,
-    BASH_BRACES,
-    BRACE_LIST,
-    REPEAT_COUNT,
-    ECHO,
-    ESCAPE,
-    VALUE_IN_VARIABLE,
-    PROMPT,
-    EVALUATION,
-    SUBSCRIPT,
-    FEATURES
-} feature;
+typedef enum feature { BRACE_LIST, INNER_SHELL, PROMPT, EVALUATION, SUBSCRIPT, FEATURES } feature;
 
 #define IN_WORD "[^ \t\n;&|<>()]*"
 #define COMMAND                                                                                              \
     "(^|[;&|(){`!\n]|\\<(if|then|elif|else|while|until|do|time|command|builtin)[ \t])[ \t]*(\\w+=" IN_WORD   \
     " +)*"
-#define LIST "\\{[^ \t\n{}:" HIDDEN "]*,[^ \t\n{}:" HIDDEN "]*\\}"
-#define ESCAPED "abcefnrtv01234567\\" /* by dash's echo */
-#define OF_BASH "(S?RANDOM|SECONDS|EPOCHSECONDS|EPOCHREALTIME|BASHPID|PIPESTATUS|HOSTNAME|E?UID|OSTYPE)"
 #define REREAD "\\<(declare|typeset|local|readonly|export) +-\\w*[aA]|\\<compgen "
 
 /* tests/unit/cli/test_shell_features.c has examples for and against each pattern. */
@@ -56,28 +40,11 @@ static const struct {
     const char *pattern;
     const char *needs; /* one of these bytes; saves time */
 } features[FEATURES] = {
-    [BASH_SYNTAX] = {VIEW_BARE,
-                     COMMAND
-                     "((\\[\\[|source|let|declare|typeset|shopt|pushd|mapfile|readarray|function|echo "
-                     "+-n?[eE]n?|(\\[|test) [^];&|]* ==)[ \t]|\\(\\(|\\w+\\+=)|&>|\\|&|<<<|[<>=]\\(|\\$'",
-                     " \t(&<'+"},
-    [BASH_VARIABLE] = {VIEW_EXPANDED, /* ${NAME:-…} provides for other shells */
-                       "\\$" OF_BASH "\\>|\\$\\{" OF_BASH "([[}%#/^,]|:[^-=?+])|\\$\\[", "$"},
-    [BASH_BRACES] = {VIEW_BARE,
-                     "\\{(-?[0-9]+\\.\\.-?[0-9]+|[a-zA-Z]\\.\\.[a-zA-Z])(\\.\\.[0-9]+)?\\}|" MARK IN_WORD LIST
-                     "|" LIST IN_WORD MARK,
-                     "{"},
     [BRACE_LIST] = {VIEW_BARE, "\\{[^ \t\n{}]*(,|\\.\\.)[^ \t\n{}]*\\}", "{"},
-    [REPEAT_COUNT] = {VIEW_BARE, /* in the first operand, which is a pattern and cannot be two words */
-                      "\\<((z|bz|xz|zstd)?e?grep|rg|sed|[gm]?awk)( +-[a-eg-zA-Z0-9-]+| +-[ABCm] +[0-9]+)* "
-                      "+([^- \t\n;&|<>()]" IN_WORD ")?\\{[0-9]*,[0-9]*\\}",
-                      "{"},
-    [ECHO] = {VIEW_BARE, "(^|[^/])\\<echo\\>", "h"},
-    [ESCAPE] = {VIEW_ALL, "\\\\[" ESCAPED "]", "\\"},
-    [VALUE_IN_VARIABLE] = {VIEW_BARE,
-                           COMMAND "(((export|readonly) +)?\\w+=" IN_WORD MARK "|(for|set) [^;&|\n]*" MARK
-                                   "|read |\\w+ *\\(\\))",
-                           MARK},
+    [INNER_SHELL] = {VIEW_ALL, /* a value that is all of the script is meant as code */
+                     "\\<(ba|da|k|z)?sh( +-\\w+)* +-\\w*c +('[^']+" MARK "|'" MARK "[^']|\"[^\"]+" MARK
+                     "|\"" MARK "[^\"])",
+                     MARK},
     [PROMPT] = {VIEW_EXPANDED, "@P\\}|\\<(PS4|BASH_ENV)\\+?=[^;&|\n]*[$`" MARK "]", MARK},
     [EVALUATION] = {VIEW_EXPANDED,
                     COMMAND
@@ -95,7 +62,6 @@ typedef struct matcher {
     bool compiled[FEATURES];
     bool out_of_memory;
     trm_writer viewed;
-    char found[48]; /* the latest match, for messages */
 } matcher;
 
 static bool is_hidden(view in, const shell_reader *shell, char byte)
@@ -127,34 +93,17 @@ static void put_view(trm_writer *out, const char *command, view in)
     trm_put_u8(out, 0);
 }
 
-static void note_match(matcher *self, const char *at, const char *end)
-{
-    size_t len = 0;
-    for (at += strspn(at, " \t\n;"); at < end && len + 3 < sizeof self->found; at++) {
-        if (*at == *MARK) {
-            self->found[len++] = '{';
-            self->found[len++] = '}';
-        } else if (*at != *HIDDEN && (*at != ' ' || at + 1 < end)) {
-            self->found[len++] = *at;
-        }
-    }
-    self->found[len] = 0;
-}
-
 static bool has(matcher *self, feature which)
 {
-    regmatch_t match;
     if (!strpbrk(self->command, features[which].needs))
         return false;
     if (!self->compiled[which])
-        self->compiled[which] = regcomp(&self->pattern[which], features[which].pattern, REG_EXTENDED) == 0;
+        self->compiled[which] =
+            regcomp(&self->pattern[which], features[which].pattern, REG_EXTENDED | REG_NOSUB) == 0;
     put_view(&self->viewed, self->command, features[which].in);
     self->out_of_memory |= !self->compiled[which] || !trm_writer_ok(&self->viewed);
     const char *text = (const char *)self->viewed.data;
-    if (self->out_of_memory || regexec(&self->pattern[which], text, 1, &match, 0) != 0)
-        return false;
-    note_match(self, text + match.rm_so, text + match.rm_eo);
-    return true;
+    return !self->out_of_memory && regexec(&self->pattern[which], text, 0, NULL, 0) == 0;
 }
 
 /* Whether one of `bytes` is in the words from `at` to one of `ends`. Redirections and the commands within
@@ -232,153 +181,23 @@ static bool is_bash(const char *shell)
     if (!strchr(shell, '/') || !realpath(shell, path))
         return strstr(shell, "bash");
     return strstr(strrchr(path, '/'), "bash") ||
-           (!trm_shared_stat(path, true, &own) && !trm_shared_stat(TRM_QUEUE_BASH, true, &bash) &&
+           (!trm_shared_stat(path, true, &own) && !trm_shared_stat(TRM_BASH, true, &bash) &&
             own.st_size == bash.st_size);
 }
 
-bool trm_farm_shell_init(trm_farm_shell *self, const trm_farm_options *options)
+void trm_farm_shell_init(trm_farm_shell *self, const trm_farm_options *options)
 {
     const char *command = options->command;
     *self = (trm_farm_shell){.named = options->shell};
     if (!self->named && find_function(command) == command + strspn(command, " "))
-        self->named = TRM_QUEUE_BASH;
-    self->is_bash = is_bash(self->named ? self->named : TRM_QUEUE_SHELL);
-    shell_reader shell = {.text = command, .extended = true};
-    for (const char *at = command; *at && shell.open[shell.depth] != SHELL_ESCAPED;)
-        at = shell_step(&shell, at);
-    return self->named || shell.open[shell.depth] == SHELL_ESCAPED;
+        self->named = TRM_BASH;
+    self->is_bash = !self->named || is_bash(self->named);
 }
 
-typedef struct choice {
-    trm_farm_shell *shell;
-    matcher in;
-    bool keeps_braces;
-} choice;
-
-/* A variable that the user or the command sets is not bash's own. */
-static bool has_bash_variable(matcher *in)
+static bool may_redirect_to_value(const trm_farm_shell *shell, matcher *in)
 {
-    if (!has(in, BASH_VARIABLE))
-        return false;
-    char name[sizeof in->found];
-    const char *begin = in->found + strspn(in->found, "${");
-    snprintf(name, sizeof name, "%.*s", (int)strspn(begin + 1, SHELL_NAME) + 1, begin);
-    for (const char *at = in->command; (at = strstr(at, name)); at++)
-        if (at == in->command || (strchr(SHELL_BETWEEN, at[-1]) && !strspn(at + strlen(name), SHELL_NAME)))
-            return false;
-    return !getenv(name);
-}
-
-/* A list in braces may be meant for the program, as for jq or grep. */
-static void warn_of_braces(choice *self)
-{
-    if (!self->keeps_braces && !self->shell->warning[0] && has(&self->in, BRACE_LIST))
-        snprintf(self->shell->warning, sizeof self->shell->warning,
-                 "%s is not expanded: give --shell bash for that, or put it in quotes", self->in.found);
-}
-
-/* Whether there is a ((…)) outside quotes and $((…)). Other shells than bash take it for two subshells. */
-static bool has_arithmetic_command(const char *command)
-{
-    shell_reader shell = {.text = command};
-    unsigned inner = 0; /* the depth within the last (( while it is open */
-    for (const char *at = command; *at; at = shell_step(&shell, at)) {
-        if (!inner && shell.open[shell.depth] == SHELL_BARE && strncmp(at, "((", 2) == 0)
-            inner = shell.depth + 2;
-        if (!inner || shell.depth != inner || *at != ')')
-            continue;
-        if (at[1] == ')')
-            return true;
-        inner = 0;
-    }
-    return false;
-}
-
-static void warn_of_subshells(choice *self)
-{
-    if (!self->shell->warning[0] && has_arithmetic_command(self->in.command))
-        snprintf(self->shell->warning, sizeof self->shell->warning,
-                 "((…)) runs as a command: give --shell bash for arithmetic, or write ( (…) )");
-}
-
-static bool expands_braces(choice *self)
-{
-    return !self->keeps_braces && has(&self->in, BASH_BRACES) && !has(&self->in, REPEAT_COUNT);
-}
-
-static bool needs_bash(const char *command, void *context)
-{
-    choice *self = context;
-    matcher *in = &self->in;
-    in->command = command;
-    const char *function = find_function(command);
-    if (function) {
-        note_match(in, function, function + strcspn(function, SHELL_BETWEEN "`'\""));
-        return true;
-    }
-    warn_of_braces(self);
-    warn_of_subshells(self);
-    return has(in, BASH_SYNTAX) || has_bash_variable(in) || expands_braces(self);
-}
-
-static void call_for_bash(choice *self)
-{
-    trm_farm_shell *shell = self->shell;
-    shell->is_bash = shell->bash_stands_in = shell->for_syntax = access(TRM_QUEUE_BASH, X_OK) == 0;
-    snprintf(shell->warning, sizeof shell->warning,
-             TRM_QUEUE_SHELL " does not know `%s`, %s: give --shell bash or --shell sh to choose, or put it "
-                             "in quotes to keep it as text",
-             self->in.found,
-             shell->is_bash ? "so bash runs the commands" : "and there is no " TRM_QUEUE_BASH);
-}
-
-/* Whether the command may rely on an echo that replaces \t and the like, as dash's does. */
-static bool echoes_own_escape(const char *command, void *context)
-{
-    choice *self = context;
-    self->in.command = command;
-    return has(&self->in, ESCAPE) && gives(command, "echo", "\\$`");
-}
-
-static bool has_escape(const char *value, void *context)
-{
-    for (const char *at = value; (at = strchr(at, '\\')); at++)
-        if (at[1] && strchr(ESCAPED, at[1]))
-            return true;
-    return false;
-}
-
-/* An echo that replaces escapes does so in a value too. Bash's can do either, but not both. */
-static trm_status mind_echo(choice *self, const trm_farm_values *values, trm_err *err)
-{
-    trm_farm_shell *shell = self->shell;
-    const char *value = has(&self->in, ECHO) ? trm_farm_values_find(values, has_escape, NULL) : NULL;
-    bool relies = echoes_own_escape(self->in.command, self);
-    shell->xpg_echo = shell->bash_stands_in && relies;
-    if (!value || (shell->is_bash && !shell->xpg_echo))
-        return TRM_OK;
-    if (!shell->named && !relies && access(TRM_QUEUE_BASH, X_OK) == 0) {
-        shell->is_bash = shell->bash_stands_in = true;
-        snprintf(shell->warning, sizeof shell->warning,
-                 "echo in " TRM_QUEUE_SHELL " would change the backslashes of '%.80s', so bash runs the "
-                 "commands: give --shell bash or --shell sh to choose",
-                 value);
-        return TRM_OK;
-    }
-    snprintf(shell->echo_warning, sizeof shell->echo_warning,
-             "this shell's echo may change the backslashes of '%.80s': print values with printf %%s, or give "
-             "--shell bash",
-             value);
-    const char *carriers = has(&self->in, VALUE_IN_VARIABLE) ? "$" MARK : MARK;
-    if (!shell->named && gives(self->in.command, "echo", carriers))
-        return trm_err_set(err, TRM_EUSAGE, "%s", shell->echo_warning);
-    return TRM_OK;
-}
-
-static bool may_redirect_to_value(choice *self)
-{
-    char *command = strdup(self->in.command);
-    self->in.out_of_memory |= !command;
+    char *command = strdup(in->command);
+    in->out_of_memory |= !command;
     if (!command)
         return true;
     for (char *at = command; (at = strchr(at, '$')); at++) {
@@ -386,7 +205,7 @@ static bool may_redirect_to_value(choice *self)
             continue;
         if (at[1] == '$')
             at[0] = at[1] = '_';
-        else if (trm_farm_variable_is_fixed(self->in.command, at, self->shell->evaluates))
+        else if (trm_farm_variable_is_fixed(in->command, at, shell->evaluates))
             at[0] = '_';
     }
     bool may = gives(command, ">&", "$`*?" MARK);
@@ -394,31 +213,19 @@ static bool may_redirect_to_value(choice *self)
     return may;
 }
 
-static trm_status choose_for_command(choice *self, const trm_farm_values *values, trm_err *err)
+static void examine(trm_farm_shell *shell, matcher *in)
 {
-    trm_farm_shell *shell = self->shell;
-    const char *command = self->in.command;
-    if (!shell->needed && !expands_braces(self)) {
-        warn_of_braces(self);
-        return TRM_OK;
-    }
-    if (!shell->needed)
-        snprintf(shell->warning, sizeof shell->warning,
-                 "bash expands the braces of `%s`: put it in quotes to keep it as text", self->in.found);
-    shell->needed = true;
-    if (!shell->named && !shell->is_bash && needs_bash(command, self))
-        call_for_bash(self);
-    trm_status status = mind_echo(self, values, err);
+    const char *command = in->command;
     if (shell->named || shell->is_bash) {
-        shell->evaluates = has(&self->in, EVALUATION) || find_function(command) ||
+        shell->evaluates = has(in, EVALUATION) || find_function(command) ||
                            gives(command, "read", "$`[" MARK) || gives(command, "unset", "$`[" MARK);
-        shell->has_subscript = has(&self->in, SUBSCRIPT);
+        shell->has_subscript = has(in, SUBSCRIPT);
     }
-    if (has(&self->in, PROMPT))
+    shell->passes_code = has(in, INNER_SHELL);
+    if (has(in, PROMPT))
         shell->expands_again = "in PS4, BASH_ENV or ${NAME@P}: keep values out of these";
-    if (shell->is_bash && may_redirect_to_value(self))
+    if (shell->is_bash && may_redirect_to_value(shell, in))
         shell->expands_again = "after >&: write &> instead";
-    return status;
 }
 
 trm_status trm_farm_shell_choose(trm_farm_shell *self, const trm_farm_pieces *pieces,
@@ -434,24 +241,18 @@ trm_status trm_farm_shell_choose(trm_farm_shell *self, const trm_farm_pieces *pi
             trm_put_bytes(&command, at->text.at, at->text.len);
     }
     trm_put_u8(&command, 0);
-    choice made = {
-        .shell = self, .in.command = (const char *)command.data, .keeps_braces = values->options->old_braces};
-    trm_status status = TRM_OK;
+    matcher in = {.command = (const char *)command.data, .out_of_memory = !trm_writer_ok(&command)};
     self->needed = self->named || !pieces->plain || !pieces->count;
-    if (!trm_writer_ok(&command))
-        made.in.out_of_memory = true;
-    else if (pieces->count)
-        status = choose_for_command(&made, values, err);
-    else if (!self->named && !self->is_bash && trm_farm_values_find(values, needs_bash, &made))
-        call_for_bash(&made);
-    if (!pieces->count && self->bash_stands_in)
-        self->xpg_echo = trm_farm_values_find(values, echoes_own_escape, &made);
+    if (!in.out_of_memory && !self->needed && !values->options->old_braces)
+        self->needed = has(&in, BRACE_LIST);
+    if (!in.out_of_memory && self->needed && pieces->count)
+        examine(self, &in);
     for (unsigned i = 0; i < FEATURES; i++)
-        if (made.in.compiled[i])
-            regfree(&made.in.pattern[i]);
-    trm_writer_close(&made.in.viewed);
+        if (in.compiled[i])
+            regfree(&in.pattern[i]);
+    trm_writer_close(&in.viewed);
     trm_writer_close(&command);
-    return made.in.out_of_memory ? trm_err_set(err, TRM_ENOMEM, "no memory for the command") : status;
+    return in.out_of_memory ? trm_err_set(err, TRM_ENOMEM, "no memory for the command") : TRM_OK;
 }
 
 /* ---- Values that could run ---------------------------------------------------------------------------- */
@@ -467,6 +268,8 @@ void trm_farm_risk_add(trm_farm_risk *self, trm_span value)
         char byte = value.at[i];
         if (strchr("$`\\'\"<>{*?[", byte) || (byte == '~' && i == 0))
             self->expandable = value;
+        if (strchr("$`\\'\";&|<>()\n", byte))
+            self->code = value;
         if (expands && byte == ']')
             self->subscript = value;
         if (byte == '`' || (byte == '$' && i + 1 < value.len && strchr("({\\", value.at[i + 1])))
@@ -507,6 +310,11 @@ trm_status trm_farm_shell_check(const trm_farm_shell *self, const trm_farm_risk 
         return trm_err_set(err, TRM_EUSAGE,
                            "the shell could change or run the value '%.*s' of command %" PRIu64 " %s",
                            shown_len(risk->expandable), risk->expandable.at, number + 1, self->expands_again);
+    if (self->passes_code && risk->code.at)
+        return trm_err_set(err, TRM_EUSAGE,
+                           "`sh -c` would run the value '%.*s' of command %" PRIu64
+                           " as code: leave out `sh -c`, or write sh -c '… \"$1\"' sh {}",
+                           shown_len(risk->code), risk->code.at, number + 1);
     trm_span runnable = find_runnable(self, risk);
     if (!runnable.at)
         return TRM_OK;

@@ -30,8 +30,8 @@ trm_status trm_farm_template_init(trm_farm_template *self, const trm_farm_values
         if (trm_farm_values_row(values, i, &self->row))
             for (size_t k = 0; k < self->row.count; k++)
                 self->names_empty |= is_named_like_a_result(self->row.at[k]);
-    bool extended = trm_farm_shell_init(&self->shell, values->options);
-    trm_status status = trm_farm_pieces_find(&self->pieces, values, extended, err);
+    trm_farm_shell_init(&self->shell, values->options);
+    trm_status status = trm_farm_pieces_find(&self->pieces, values, err);
     return status == TRM_OK ? trm_farm_shell_choose(&self->shell, &self->pieces, values, err) : status;
 }
 
@@ -382,10 +382,6 @@ void trm_farm_template_warn(const trm_farm_template *self)
     trm_farm_values_warn(self->values);
     if (self->pieces.warning[0])
         trm_warn_named("%s [placeholder]", self->pieces.warning);
-    if (self->shell.warning[0])
-        trm_warn_named("%s [shell-choice]", self->shell.warning);
-    if (self->shell.echo_warning[0])
-        trm_warn_named("%s [echo-escapes]", self->shell.echo_warning);
 }
 
 trm_status trm_farm_template_print(trm_farm_template *self, trm_err *err)

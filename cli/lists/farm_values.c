@@ -457,31 +457,30 @@ void trm_farm_values_warn(const trm_farm_values *self)
 {
     if (self->doubts.splits_argument)
         trm_warn_named("-d splits an argument after ::: into several values: leave out -d to keep it whole "
-                       "[value-split]");
+                       "[note]");
     if (self->doubts.keeps_argument)
         trm_warn_named("an argument after ::: contains a newline or the delimiter, but is one value: to "
-                       "split it, give it on standard input [value-split]");
+                       "split it, give it on standard input [note]");
     if (self->doubts.keeps_line)
         trm_warn_named("the command names no column of the header, so each line is one value: --colsep '\\t' "
-                       "splits it [one-column]");
+                       "splits it [note]");
     if (self->doubts.cuts_quotes)
-        trm_warn_named("a value in quotes is split at the separator, which shifts the later columns: read "
+        trm_warn_named("a value in quotes has the separator, which would shift the later columns: read "
                        "the table with --csv [split-quotes]");
     if (self->doubts.short_rows)
         trm_warn_named("row %" PRIu64 " of the table is empty or lacks columns (%" PRIu64
-                       " in all), so its command gets empty values: correct it, or read the table with --csv "
-                       "[short-row]",
+                       " in all), so its command would get empty values: correct it [short-row]",
                        self->doubts.first_short_row, self->doubts.short_rows);
     if (self->doubts.drops_empty_row)
-        trm_warn_named("rows whose cells are all empty get no command: -r accepts that [comments]");
+        trm_warn_named("rows whose cells are all empty get no command: -r accepts that [note]");
     if (self->doubts.drops_header)
-        trm_warn_named("rows that repeat the header get no command [repeated-header]");
+        trm_warn_named("rows that repeat the header get no command [note]");
     if (self->doubts.has_empty_list)
         trm_warn_named(
-            "one of the lists is empty, so no command runs: write ::: '' for one empty value [empty-list]");
+            "one of the lists is empty, so no command runs: write ::: '' for one empty value [note]");
     else if (self->doubts.drops_values)
         trm_warn_named("the lists that :::+ pairs have different lengths, so the last values of the longer "
-                       "one are left out [uneven-lists]");
+                       "one would be left out [uneven-lists]");
 }
 
 void trm_farm_values_close(trm_farm_values *self)

@@ -123,9 +123,10 @@ static void take_notice(void *context, uint64_t id, const trm_queue_annex *notic
     late_warnings *self = context;
     trm_named_warning one;
     trm_err why = {0};
-    if (notice->policy.is_strict && trm_queue_past_next(self->past, id))
+    bool stops = trm_warnings_judge(&notice->warnings, &notice->policy, &why) != TRM_OK;
+    if (stops && trm_queue_past_next(self->past, id))
         return;
-    if (!self->is_refused && trm_warnings_judge(&notice->warnings, &notice->policy, &why) != TRM_OK) {
+    if (stops && !self->is_refused) {
         trm_error("%s to `trireme submit --again %" PRIu64 "`", why.text, id);
         self->is_refused = true;
         return;

@@ -133,8 +133,7 @@ static trm_status read_commands(submission *self, int argc, char **argv, trm_err
     self->settings.umask = umask(0);
     umask(self->settings.umask);
     self->settings.commands = (uint32_t)list->values.commands;
-    self->settings.bash = list->template.shell.bash_stands_in;
-    self->settings.xpg_echo = list->template.shell.xpg_echo;
+    self->settings.bash = list->template.shell.needed && !list->options.shell;
     self->request.groups = trm_queue_bytes(&self->sizes.groups);
     if (!self->given.name)
         snprintf(self->request.text, sizeof self->request.text, "%s", (const char *)list->text.data);
@@ -233,7 +232,7 @@ static trm_status write_files(submission *self, const trm_queue_dir *dir, trm_er
         self->settings.environment = (trm_queue_key){{0}};
     if (!stores_variables)
         return write_list(self, dir, err);
-    bool takes_rest = self->given.environment && strcmp(self->given.environment, "both") == 0;
+    bool takes_rest = !self->given.environment || strcmp(self->given.environment, "both") == 0;
     trm_status status =
         trm_queue_environment_pack(&variables, &self->settings.environment, environ, takes_rest, err);
     if (status == TRM_OK)

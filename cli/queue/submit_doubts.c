@@ -54,13 +54,14 @@ void trm_submit_warn_of_words(const trm_submit_list *list, char **argv)
             late = find_late_option(&options->others, source->words, source->words + source->words_count);
     if (late && strcmp(words[-1], "--") != 0)
         trm_warn_named(
-            "%.60s goes to the command: put options of `submit` first, or -- before the command to hide "
-            "this warning [option-meaning]",
+            "%.60s may be meant for `submit` or for the command: put it first, or put -- before the command "
+            "[option-meaning]",
             late);
     if (options->loses_quotes && !list->words.len)
-        trm_warn_named("with a list of values, the shell reads `%.200s` without your quotes: quote the whole "
-                       "command as one argument, or add --literal if there is no list [lost-quotes]",
-                       options->command);
+        trm_warn_named(
+            "with a list of values, the shell would read `%.200s` without your quotes: quote the whole "
+            "command as one argument, or add --literal if there is no list [lost-quotes]",
+            options->command);
     if (options->words && is_batch_script(words[0]))
         trm_warn_named(
             "the batch system's directives in '%.200s' have no effect here: use --cores, --memory, "
@@ -72,7 +73,7 @@ void trm_submit_warn_of_input(const trm_submit_list *list)
 {
     int bytes = 0;
     if (!isatty(STDIN_FILENO) && ioctl(STDIN_FILENO, FIONREAD, &bytes) == 0 && bytes > 0)
-        trm_warn_named("standard input does not reach the command: write '%.100s <FILE' [unused-input]",
+        trm_warn_named("standard input does not reach the command: write '%.100s <FILE' [note]",
                        (const char *)list->text.data);
 }
 

@@ -1,5 +1,5 @@
 /* `trireme wait`: waits for submissions in the order of the command line. After a failed submission it
- * waits for the rest, and exits with status 1, or 3 for --strict. An unknown ID, an unreadable queue or a
+ * waits for the rest, and exits with status 1, or 3 for a stop. An unknown ID, an unreadable queue or a
  * closed output ends it at once. */
 #include "config.h" /* system extensions, before any header of the system */
 
@@ -8,7 +8,6 @@
 #include "cli/queue/queue_arguments.h"
 #include "cli/queue/queue_wait.h"
 #include "jobs/model/exit_code.h"
-#include "jobs/model/warnings/warning_policy.h"
 #include "jobs/queue/queue_list.h"
 #include "jobs/queue/queue_purge.h"
 #include "runtime/base/diag.h"
@@ -67,13 +66,16 @@ static trm_status print_all(trm_queue_arguments *self, int *code, const trm_queu
     uint64_t first = trm_queue_history_start(&queue->dir);
     gathering all = {
         .queue = queue, .ids = &self->ids, .is_purged = trm_queue_history_is_purged(&queue->dir, first)};
-    if (all.is_purged)
-        trm_warn_named(
-            "old files of the queue are gone, so the output of their submissions is left out [purged]");
     trm_status status =
         trm_queue_entries_read(&queue->dir, first, queue->table.applied, add_if_submitted, &all, err);
     trm_int_map_close(&all.merged);
-    return status == TRM_OK ? wait_for_each(self, code, &queue->dir, err) : status;
+    if (status == TRM_OK)
+        status = wait_for_each(self, code, &queue->dir, err);
+    if (status != TRM_OK || !all.is_purged)
+        return status;
+    return trm_err_set(err, TRM_EINPUT,
+                       "old files of the queue are gone, so the output lacks their submissions: name the IDs "
+                       "that you need");
 }
 
 static trm_status wait_for_all(trm_queue_arguments *self, int *code, const trm_queue_dir *dir, trm_err *err)

@@ -103,10 +103,11 @@ static trm_status warn_of_nodes(const batch *self, const trm_farm_options *farm,
 {
     trm_warnings doubts = {0};
     if (farm->per_command != UINT32_MAX && farm->per_command > 1 && !self->given.values[TRM_SBATCH_NODES])
-        trm_warnings_addf(&doubts,
-                          "after 'each', -N %u gives each command %u values, and the job gets one node: for "
-                          "the number of nodes, put -N or --nodes before 'each' [option-meaning]",
-                          farm->per_command, farm->per_command);
+        trm_warnings_addf(
+            &doubts,
+            "after 'each', -N %u gives each command %u values, and the job gets one node: for "
+            "the number of nodes, put -N or --nodes before 'each', also if it is 1 [option-meaning]",
+            farm->per_command, farm->per_command);
     trm_status status = trm_warnings_judge(&doubts, &self->run.spec.warnings, err);
     if (status == TRM_OK)
         trm_warnings_show(&doubts, 0, &self->run.spec.warnings);

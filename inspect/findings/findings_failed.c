@@ -53,8 +53,7 @@ static sentence advise_skipping(const trm_history *history, bool blames_record)
     sentence out = {""};
     if (blames_record && !history->skips_max)
         snprintf(out.is, sizeof out.is,
-                 " If a bad record is the cause, `--skip-bad-records%s` finds it and leaves it out.",
-                 history->refuses_skips ? " --allow bad-records" : "");
+                 " If a bad record is the cause, `--skip-bad-records` finds it and leaves it out.");
     return out;
 }
 

@@ -222,7 +222,6 @@ static void take_launch(const reading *r)
     snprintf(self->compress, sizeof self->compress, "%s", text(r, "compress"));
     self->skips_max = number(r, "skips_max");
     self->replicas = number(r, "replicas");
-    self->refuses_skips = trm_json_get_bool(r->event, "refuses_skips", false);
     self->scratch = text(r, "scratch")[0] ? trm_history_keep(self, text(r, "scratch")) : NULL;
     self->transport = text(r, "transport")[0] ? trm_history_keep(self, text(r, "transport")) : NULL;
     if (follows) {
@@ -253,10 +252,11 @@ static void take_warning(trm_history *self, const json_t *of)
 {
     char warning[TRM_WARNING_BYTES];
     const char *name = trm_json_get_string(of, "name", "");
-    if (strcmp(name, "bad-records") == 0) /* `skipped` says it, and the warning's path may be stale */
+    if (strstr(trm_json_get_string(of, "text", ""),
+               " bad record")) /* `skipped` says it, with the path of today */
         return;
     int len = snprintf(warning, sizeof warning, "%.950s", trm_json_get_string(of, "text", ""));
-    if (name[0])
+    if (name[0] && strcmp(name, "note") != 0)
         snprintf(warning + len, sizeof warning - (size_t)len, " [%.40s]", name);
     for (uint32_t i = 0; i < self->warnings; i++)
         if (strcmp(self->warning[i], warning) == 0)

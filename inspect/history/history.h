@@ -103,7 +103,6 @@ typedef struct trm_history {
     char compress[8]; /* the last launch's --compress: "auto", "none", "zlib" */
     /* More options of the last launch; all zero for 0.5.0 and before. */
     uint64_t skips_max, replicas;
-    bool refuses_skips; /* --strict without --allow bad-records */
     uint64_t skipped, outputs_lost, ranks_lost;
     const char *warning[TRM_HISTORY_WARNINGS_MAX]; /* all differ */
     uint32_t warnings;

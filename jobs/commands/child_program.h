@@ -101,10 +101,9 @@ bool trm_program_lost_work(const program *self, const char *shell, const char *s
 bool trm_program_kill_rest(const program *self, int64_t until_ns);
 
 #define PROGRAM_HELPERS_KILLED                                                                               \
-    "the command ended, but left processes running, which were killed: if their work matters, end it with "  \
-    "`wait`"
+    "the command ended, but left processes running, which were killed: end it with `wait`"
 #define PROGRAM_REST_KILLED                                                                                  \
     "the command ended, but left processes running, which were killed: end it with `wait`, or `kill` "       \
-    "those that only help (/bin/sh reads &> as & and >)"
+    "those that only help"
 
 #endif

@@ -11,6 +11,7 @@ typedef struct trm_farm_name {
     uint64_t hash; /* of the path; never 0 */
     size_t offset; /* in `paths` */
     trm_name_use use;
+    uint32_t state; /* for farm_stamps.h */
 } trm_farm_name;
 
 /* Zero it to begin. */

@@ -12,6 +12,7 @@
 #define STAMP_BYTES 8u
 #define STATE_OFFSET 4u
 #define WRITTEN 0u
+#define CONTENT_BYTES_MAX (1u << 20)
 
 /* The lower half is stored. The upper half is what 0.4.0 and earlier stored, without the tiebreak. */
 trm_farm_state trm_farm_file_state(const char *path)
@@ -32,6 +33,17 @@ bool trm_farm_state_is(trm_farm_state now, uint32_t stored)
     return (uint32_t)now == stored || (now != TRM_FILE_ABSENT && now >> 32 == stored);
 }
 
+uint32_t trm_farm_file_stamp(const char *path, trm_farm_state now)
+{
+    struct stat about;
+    uint32_t content;
+    if (now == TRM_FILE_ABSENT || trm_shared_stat(path, true, &about) || about.st_size > CONTENT_BYTES_MAX)
+        return (uint32_t)now;
+    if (trm_file_version(&content, path, &about, CONTENT_BYTES_MAX))
+        return (uint32_t)now;
+    return content << 1 | 1;
+}
+
 /* Keeps only the stamped names, in the order of their stamps. */
 void trm_farm_stamps_begin(trm_farm_names *names, trm_queue_result *result, const trm_queue_command *command)
 {
@@ -41,11 +53,13 @@ void trm_farm_stamps_begin(trm_farm_names *names, trm_queue_result *result, cons
         trm_farm_name name = names->name[i];
         if (name.use == TRM_USE_WRITTEN)
             continue;
-        uint32_t state = (uint32_t)trm_farm_file_state(trm_farm_names_path(names, &name));
-        if (state == TRM_FILE_ABSENT)
+        const char *path = trm_farm_names_path(names, &name);
+        name.state = (uint32_t)trm_farm_file_state(path);
+        if (name.state == TRM_FILE_ABSENT)
             continue;
         trm_store_u32(result->stamps + kept * STAMP_BYTES, (uint32_t)name.hash);
-        trm_store_u32(result->stamps + kept * STAMP_BYTES + STATE_OFFSET, state);
+        trm_store_u32(result->stamps + kept * STAMP_BYTES + STATE_OFFSET,
+                      trm_farm_file_stamp(path, name.state));
         names->name[kept++] = name;
     }
     names->count = (unsigned)kept;
@@ -58,7 +72,7 @@ void trm_farm_stamps_end(const trm_farm_names *names, trm_queue_result *result)
         const trm_farm_name *name = &names->name[i];
         uint8_t *state = result->stamps + i * STAMP_BYTES + STATE_OFFSET;
         if (name->use != TRM_USE_READ &&
-            !trm_farm_state_is(trm_farm_file_state(trm_farm_names_path(names, name)), trm_load_u32(state)))
+            !trm_farm_state_is(trm_farm_file_state(trm_farm_names_path(names, name)), name->state))
             trm_store_u32(state, WRITTEN);
     }
 }
@@ -70,30 +84,43 @@ void trm_farm_changes_note(trm_farm_changes *self, const trm_queue_result *resul
             self->lacks_memory |= !trm_int_map_put(&self->written, trm_load_u32(result->stamps + at) | 1, 1);
 }
 
+static bool has_changed_since(trm_farm_changes *self, uint64_t hash, const char *path, uint32_t then)
+{
+    uint64_t now = trm_int_map_get(&self->states, hash), stamp = trm_int_map_get(&self->stamps, hash);
+    if (!now)
+        now = trm_farm_file_state(path);
+    self->lacks_memory |= !trm_int_map_put(&self->states, hash, now);
+    if (now == TRM_FILE_ABSENT || trm_farm_state_is(now, then))
+        return false;
+    if (!stamp)
+        stamp = trm_farm_file_stamp(path, now);
+    self->lacks_memory |= !trm_int_map_put(&self->stamps, hash, stamp);
+    return stamp != then;
+}
+
 static bool differs(trm_farm_changes *self, const trm_farm_name *name, uint32_t then)
 {
     const char *path = trm_farm_names_path(&self->names, name);
     if (name->use != TRM_USE_READ &&
         (self->only_read || trm_int_map_get(&self->written, (uint32_t)name->hash)))
         return false;
-    uint64_t now = trm_int_map_get(&self->states, name->hash);
-    if (!now)
-        now = trm_farm_file_state(path);
-    bool has_changed = now != TRM_FILE_ABSENT && !trm_farm_state_is(now, then);
-    if (has_changed && !trm_int_map_get(&self->counted, name->hash)) {
-        if (self->files < TRM_FARM_CHANGES_NAMED)
-            snprintf(self->path[self->files], sizeof self->path[0], "%s", path);
-        self->files++;
-        self->lacks_memory |= !trm_int_map_put(&self->counted, name->hash, 1);
-    }
-    self->lacks_memory |= !trm_int_map_put(&self->states, name->hash, now);
-    return has_changed;
+    if (!has_changed_since(self, name->hash, path, then))
+        return false;
+    uint64_t commands = trm_int_map_get(&self->counted, name->hash) + 1;
+    if (commands == 1 && self->files < TRM_FARM_CHANGES_NAMED)
+        snprintf(self->path[self->files], sizeof self->path[0], "%s", path);
+    self->files += commands == 1;
+    if (commands > self->widest)
+        self->widest = commands;
+    self->lacks_memory |= !trm_int_map_put(&self->counted, name->hash, commands);
+    return true;
 }
 
 bool trm_farm_changes_check(trm_farm_changes *self, const trm_queue_command *command,
                             const trm_queue_result *result)
 {
     bool has_changed = false;
+    self->checked++;
     if (!result->stamps_len)
         return false;
     trm_farm_names_find(&self->names, command);
@@ -110,5 +137,6 @@ void trm_farm_changes_close(trm_farm_changes *self)
     trm_farm_names_close(&self->names);
     trm_int_map_close(&self->written);
     trm_int_map_close(&self->states);
+    trm_int_map_close(&self->stamps);
     trm_int_map_close(&self->counted);
 }

@@ -17,6 +17,9 @@
 typedef uint64_t trm_farm_state;
 trm_farm_state trm_farm_file_state(const char *path);
 bool trm_farm_state_is(trm_farm_state now, uint32_t stored);
+/* What a stamp holds: for a file of up to 1 MiB an odd hash of its content, so that `touch` and a copy cost
+ * nothing. Otherwise the state above, which earlier releases stored for all files. */
+uint32_t trm_farm_file_stamp(const char *path, trm_farm_state now);
 
 /* Call these before and after the command runs. `names` belongs to them in between. */
 void trm_farm_stamps_begin(trm_farm_names *names, trm_queue_result *result, const trm_queue_command *command);
@@ -26,12 +29,13 @@ void trm_farm_stamps_end(const trm_farm_names *names, trm_queue_result *result);
 typedef struct trm_farm_changes {
     bool only_read;           /* only files that are surely inputs count, for which nothing need be noted */
     uint64_t commands, files; /* that are concerned; that have changed */
+    uint64_t checked, widest; /* commands: all; the most that one changed file concerns */
     char path[TRM_FARM_CHANGES_NAMED][256]; /* of the first files */
     bool lacks_memory;
 
     /* Private. */
     trm_farm_names names;
-    trm_int_map written, states, counted; /* by the hash of a path */
+    trm_int_map written, states, stamps, counted; /* by the hash of a path */
 } trm_farm_changes;
 
 /* Call it for all results that count, also failures, before the first check. */

@@ -7,7 +7,7 @@
 /* The guard's byte. Any other value of the two bits of the rules stands for earlier ones. */
 #define GUARD_MASK 0x0fu
 #define CURRENT_RULES 0x30u
-#define KNOWS_WARNINGS 0x40u
+#define BEGAN_PLAINLY 0x80u /* 0x40 is set in stored notes, and means nothing */
 
 static void put_submission(const trm_farm_submission *submission, trm_writer *out)
 {
@@ -23,8 +23,8 @@ static void put_submission(const trm_farm_submission *submission, trm_writer *ou
     unsigned bits = submission->guard;
     if (!submission->has_old_rules)
         bits |= CURRENT_RULES;
-    if (submission->knows_warnings)
-        bits |= KNOWS_WARNINGS;
+    if (submission->began_plainly)
+        bits |= BEGAN_PLAINLY;
     trm_put_u8(out, (uint8_t)bits);
     trm_put_u8(out, submission->has_ended);
 }
@@ -41,7 +41,7 @@ static void get_submission(trm_farm_submission *submission, trm_reader *in)
     submission->redo = trm_get_u32(in);
     submission->limits = trm_get_u32(in);
     unsigned bits = trm_get_u8(in);
-    submission->knows_warnings = bits & KNOWS_WARNINGS;
+    submission->began_plainly = bits & BEGAN_PLAINLY;
     submission->guard = bits & GUARD_MASK;
     submission->has_old_rules = (bits & CURRENT_RULES) != CURRENT_RULES;
     submission->has_ended = trm_get_u8(in);

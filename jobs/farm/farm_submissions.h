@@ -3,9 +3,8 @@
 #ifndef TRM_JOBS_FARM_FARM_SUBMISSIONS_H
 #define TRM_JOBS_FARM_FARM_SUBMISSIONS_H
 
+#include "jobs/model/names.h"
 #include "jobs/queue/queue.h"
-
-#define TRM_FARM_NAME ".each"
 
 /* When a submission must not replace the result before it. */
 enum {
@@ -23,9 +22,9 @@ typedef struct trm_farm_submission {
     uint32_t directory, redo, limits; /* hashes of the working directory; of --redo and --redo-changed; of
                                          --retries, --timeout and --halt */
     uint8_t guard;
-    bool has_old_rules;  /* an earlier release may have read its command line otherwise */
-    bool knows_warnings; /* all results that count were stored with their warnings */
-    bool has_ended;      /* --overwrite no longer resumes it */
+    bool has_old_rules; /* an earlier release may have read its command line otherwise */
+    bool began_plainly; /* without --overwrite, so that option does not resume it */
+    bool has_ended;     /* --overwrite no longer resumes it */
 } trm_farm_submission;
 
 /* Whether it stands for a run in one of the formats before the queue (cli/farm/upgrade/old_formats.h). */

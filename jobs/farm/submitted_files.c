@@ -13,7 +13,7 @@ static bool stamp_names(trm_submitted_files *self, trm_writer *out, bool only_re
         const char *path = trm_farm_names_path(&self->names, name);
         if (!counts || strstr(path, PYTHON_FILES) || trm_int_map_get(&self->states, name->hash))
             continue;
-        uint32_t state = (uint32_t)trm_farm_file_state(path);
+        uint32_t state = trm_farm_file_stamp(path, trm_farm_file_state(path));
         if (!trm_int_map_put(&self->states, name->hash, state))
             return false;
         if (state == TRM_FILE_ABSENT)
@@ -72,6 +72,8 @@ const char *trm_submitted_files_before(trm_submitted_files *self, const trm_queu
             continue;
         trm_farm_state now = trm_farm_file_state(path);
         if (trm_farm_state_is(now, (uint32_t)then) || now == TRM_FILE_ABSENT)
+            continue;
+        if (trm_farm_file_stamp(path, now) == then)
             continue;
         if (name->use == TRM_USE_READ)
             return path;

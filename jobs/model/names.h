@@ -43,6 +43,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#define TRM_FARM_NAME ".each"
 #define TRM_STATE_DIR_NAME ".trireme"
 #define TRM_SUCCESS_NAME "_SUCCESS"
 #define TRM_KEPT_NAME "_files"

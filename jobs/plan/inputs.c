@@ -23,6 +23,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#define PART_PREFIX "part-"
+
 /* A directory or file, identified by device and inode rather than by path. */
 typedef struct place {
     bool there;
@@ -57,11 +59,12 @@ typedef struct expansion {
     place result;         /* this command's single file from an earlier run: read only if named explicitly */
     char asked[PATH_MAX]; /* the last directory that find_container checked */
     const place *container; /* the cached result for it */
-    uint64_t links_left_out, outputs_left_out, names_left_out;
+    uint64_t outputs_left_out, names_left_out;
     char data_left_out[PATH_MAX]; /* the first skipped name that may hold data */
     bool state_left_out, result_left_out, result_named;
-    bool in_result;   /* a directory above the current one is a finished job's */
-    uint64_t results; /* job manifests seen; a result may have no other file */
+    const struct entry_list *result_above; /* of the directory above the current one, if that is a job's */
+    char checked[PATH_MAX];                /* the last directory whose part was named */
+    uint64_t results;                      /* job manifests seen; a result may have no other file */
     trm_err *err;
     trm_int_map fresh; /* the directories that have been refreshed */
 } expansion;
@@ -205,13 +208,13 @@ static bool skips(expansion *self, const char *path, const char *name)
 
 typedef struct entry {
     char *name;
-    unsigned char type; /* DT_REG, DT_DIR or DT_UNKNOWN */
+    unsigned char type; /* DT_REG, DT_DIR, DT_LNK or DT_UNKNOWN */
 } entry;
 
 typedef struct entry_list {
     entry *entries;
     size_t count, room;
-    bool has_state, has_manifest; /* as the output directory of a job has */
+    bool has_state, has_manifest, has_part, has_farm; /* as the output directory of a job has */
 } entry_list;
 
 static void free_entries(entry_list *self)
@@ -270,13 +273,14 @@ static trm_status list_directory(expansion *self, DIR *stream, bool in_scratch, 
             break;
         unsigned char type = found->d_type;
         out->has_state |= strcmp(found->d_name, TRM_STATE_DIR_NAME) == 0;
+        out->has_farm |= strcmp(found->d_name, TRM_FARM_NAME) == 0;
         out->has_manifest |=
             strcmp(found->d_name, TRM_SUCCESS_NAME) == 0 && (type == DT_REG || type == DT_UNKNOWN);
         if (is_left_out(self, found, in_scratch))
             continue;
-        if (type == DT_LNK)
-            self->links_left_out++;
-        else if ((type == DT_REG || type == DT_DIR || type == DT_UNKNOWN) && !keep_entry(out, found))
+        out->has_part |= strncmp(found->d_name, PART_PREFIX, strlen(PART_PREFIX)) == 0;
+        bool may_be_data = type == DT_REG || type == DT_DIR || type == DT_LNK || type == DT_UNKNOWN;
+        if (may_be_data && !keep_entry(out, found))
             return trm_inputs_refuse(self->path, ENOMEM, self->err);
     }
     if (out->count)
@@ -291,20 +295,19 @@ static bool is_result(expansion *self, const place *file)
     return result;
 }
 
-/* Sets *out to DT_REG or DT_DIR, or to DT_LNK for an entry to skip. Calls stat only if readdir gave no type,
- * or the name is that of the result. */
+/* Sets *out to DT_REG or DT_DIR, or to DT_LNK for an entry to skip. Calls stat only for a link, if readdir
+ * gave no type, or if the name is that of the result. */
 static trm_status find_type(expansion *self, const entry *at, unsigned char *out)
 {
     struct stat about;
     *out = at->type;
-    if (at->type != DT_UNKNOWN &&
+    if (at->type != DT_UNKNOWN && at->type != DT_LNK &&
         !(self->result.there && strcmp(at->name, basename(self->spec->result)) == 0))
         return TRM_OK;
-    int number = trm_shared_stat(self->path, false, &about);
+    int number = trm_shared_stat(self->path, true, &about);
     if (number != 0)
         return trm_inputs_refuse(self->path, number, self->err);
     place found = place_of(&about);
-    self->links_left_out += S_ISLNK(about.st_mode);
     *out = S_ISDIR(about.st_mode)                               ? DT_DIR
            : S_ISREG(about.st_mode) && !is_result(self, &found) ? DT_REG
                                                                 : DT_LNK;
@@ -315,7 +318,7 @@ static trm_status walk(expansion *self, int fd, unsigned depth);
 
 static trm_status walk_below(expansion *self, unsigned depth)
 {
-    int fd = trm_shared_open(self->path, O_DIRECTORY | O_NOFOLLOW);
+    int fd = trm_shared_open(self->path, O_DIRECTORY);
     return fd < 0 ? trm_inputs_refuse(self->path, errno, self->err) : walk(self, fd, depth + 1);
 }
 
@@ -356,13 +359,49 @@ static bool is_own(expansion *self, const place *here)
 static trm_status check_complete(expansion *self)
 {
     trm_err why = {0};
-    trm_result_warn_of_doubts(self->spec, trm_fs_posix(), self->path);
+    trm_result_warn_of_doubts(trm_fs_posix(), self->path);
     trm_status status = trm_manifest_check(trm_fs_posix(), self->path, &why);
     if (status == TRM_OK)
         return status;
-    return trm_err_set(self->err, status == TRM_ENOMEM ? status : TRM_EINPUT, "%s%s", why.text,
-                       status == TRM_ELOST ? ": compute it again, or name its parts to read what is there"
-                                           : "");
+    return trm_err_set(
+        self->err, status == TRM_ENOMEM ? status : TRM_EINPUT, "%s%s", why.text,
+        status == TRM_ELOST ? ": compute it again, or name its parts and add --allow edited-output" : "");
+}
+
+/* A result stands for its main output. */
+static trm_status skip_named_output(const expansion *self)
+{
+    if (self->result_above->has_part || self->result_above->has_farm)
+        return TRM_OK;
+    return trm_err_set(self->err, TRM_EINPUT,
+                       "an input is a result with only named outputs: name one of them, such as '%s'",
+                       self->path);
+}
+
+static trm_status walk_entries(expansion *self, const entry_list *list, unsigned depth)
+{
+    const entry_list *above = self->result_above;
+    if (above && list->has_manifest)
+        return skip_named_output(self);
+    bool is_unfinished = list->has_state && !list->has_manifest;
+    if (is_unfinished && depth == 1)
+        return trm_err_set(
+            self->err, TRM_EINPUT,
+            "input '%s' is the output of an unfinished job: finish that job, or name its parts "
+            "and add --allow edited-output",
+            self->path);
+    if (is_unfinished) {
+        trm_warn_named("'%s' is the output of an unfinished job: finish that job, or name the other inputs "
+                       "[unfinished-input]",
+                       self->path);
+        return TRM_OK;
+    }
+    trm_status status = list->has_manifest ? check_complete(self) : TRM_OK;
+    self->result_above = list->has_manifest && list->has_state ? list : NULL;
+    for (size_t i = 0; i < list->count && status == TRM_OK; i++)
+        status = add_entry(self, &list->entries[i], depth);
+    self->result_above = above;
+    return status;
 }
 
 /* Takes ownership of `fd`. */
@@ -387,25 +426,8 @@ static trm_status walk(expansion *self, int fd, unsigned depth)
     }
     entry_list list = {0};
     status = list_directory(self, stream, is_same_place(&here, &self->scratch), &list);
-    bool unfinished = status == TRM_OK && list.has_state && !list.has_manifest;
-    if (unfinished && depth == 1)
-        status = trm_err_set(self->err, TRM_EINPUT,
-                             "input '%s' is the output of an unfinished job: finish that job, or name its "
-                             "parts to read what is there",
-                             self->path);
-    else if (unfinished)
-        trm_warn_named("skipped '%s', the output of an unfinished job [unfinished-input]", self->path);
-    else if (status == TRM_OK && list.has_manifest)
-        status = check_complete(self);
-    bool in_result = self->in_result;
-    if (status == TRM_OK && in_result && list.has_manifest && list.count)
-        trm_warn_named("also reading '%s', a separate output of its job; to read one output, name its parts "
-                       "[mixed-outputs]",
-                       self->path);
-    self->in_result |= list.has_manifest && list.has_state;
-    for (size_t i = 0; i < list.count && status == TRM_OK && !unfinished; i++)
-        status = add_entry(self, &list.entries[i], depth);
-    self->in_result = in_result;
+    if (status == TRM_OK)
+        status = walk_entries(self, &list, depth);
     free_entries(&list);
     closedir(stream);
     return status;
@@ -671,7 +693,7 @@ static trm_status look_at_named(void *context, uint32_t index, trm_err *err)
 static trm_status add_directory(expansion *self, const named *at)
 {
     uint32_t before = self->plan->files_count;
-    uint64_t links = self->links_left_out, results = self->results, names = self->names_left_out;
+    uint64_t results = self->results, names = self->names_left_out;
     int fd = trm_shared_open(at->path, O_DIRECTORY);
     if (fd < 0)
         return trm_inputs_refuse(at->path, errno, self->err);
@@ -681,8 +703,7 @@ static trm_status add_directory(expansion *self, const named *at)
     if (status != TRM_OK || self->plan->files_count > before || self->results > results)
         return status;
     return trm_err_set(self->err, TRM_EINPUT, "input directory '%s' holds no file%s", at->path,
-                       self->links_left_out > links ? " (links in a directory are not followed)"
-                       : self->names_left_out > names
+                       self->names_left_out > names
                            ? " (files whose names mark them as hidden or unfinished are skipped)"
                            : "");
 }
@@ -728,6 +749,20 @@ static bool is_kept_dir_of_glob(const expansion *self, const named *at)
     return false;
 }
 
+/* A pattern such as out/part-* cannot tell that a part is missing. */
+static void check_result_of_part(expansion *self, const named *at)
+{
+    const char *name = strrchr(at->path, '/') + 1;
+    size_t len = (size_t)(name - 1 - at->path);
+    if (strncmp(name, PART_PREFIX, strlen(PART_PREFIX)) != 0)
+        return;
+    if (strlen(self->checked) == len && memcmp(self->checked, at->path, len) == 0)
+        return;
+    snprintf(self->checked, sizeof self->checked, "%.*s", (int)len, at->path);
+    trm_result_warn_of_gaps(trm_fs_posix(), self->checked);
+    trm_result_warn_of_doubts(trm_fs_posix(), self->checked);
+}
+
 static trm_status add_what_it_is(expansion *self, const named *at, bool in_output)
 {
     if (in_output)
@@ -737,6 +772,7 @@ static trm_status add_what_it_is(expansion *self, const named *at, bool in_outpu
     if (S_ISDIR(at->mode))
         return is_kept_dir_of_glob(self, at) ? TRM_OK : add_directory(self, at);
     self->result_named |= is_same_place(&at->place, &self->result);
+    check_result_of_part(self, at);
     bool manifest;
     trm_status status = find_manifest(at, &manifest, self->err);
     self->results += manifest;
@@ -769,7 +805,7 @@ static trm_status look_at_file(void *context, uint32_t index, trm_err *err)
     struct stat about;
     if (file->inode) /* look_at_named has done it */
         return TRM_OK;
-    int number = trm_shared_stat(file->path, false, &about);
+    int number = trm_shared_stat(file->path, true, &about);
     if (number != 0)
         return trm_inputs_refuse(file->path, number, err);
     if (!S_ISREG(about.st_mode))
@@ -782,17 +818,34 @@ static trm_status look_at_file(void *context, uint32_t index, trm_err *err)
 
 static void say_left_out(const expansion *self)
 {
-    if (self->links_left_out)
-        trm_warn_named("%llu symbolic links inside input directories are not followed; name them to read "
-                       "them [skipped-links]",
-                       (unsigned long long)self->links_left_out);
     if (self->data_left_out[0])
         trm_warn_named(
-            "skipped '%.600s', and any other name that begins with '_' or looks unfinished (.new, .tmp, "
-            ".part); name such a file explicitly to read it [skipped-names]",
+            "'%.600s' would be skipped, because its name begins with '_' or looks unfinished: rename "
+            "it, or choose the inputs with a pattern [skipped-names]",
             self->data_left_out);
     if (self->outputs_left_out)
         trm_info("the output directory is among the inputs and is skipped");
+}
+
+/* The plan keeps no device, so the time and the size tell equal inodes of two file systems apart. */
+static trm_status warn_of_repeats(const expansion *self, uint32_t first)
+{
+    trm_int_map seen = {0};
+    trm_status status = TRM_OK;
+    for (uint32_t i = first; i < self->plan->files_count && status == TRM_OK; i++) {
+        const trm_plan_file *file = &self->plan->files[i];
+        uint64_t earlier = file->inode ? trm_int_map_get(&seen, file->inode) : 0;
+        const trm_plan_file *other = earlier ? &self->plan->files[earlier - 1] : NULL;
+        if (other && file->bytes && other->bytes == file->bytes && other->mtime_ns == file->mtime_ns)
+            trm_warn_named(
+                "the inputs '%.400s' and '%.400s' are one file, which would count twice: name it once "
+                "[overlap]",
+                other->path, file->path);
+        if (file->inode && !trm_int_map_put(&seen, file->inode, i + 1ull))
+            status = trm_inputs_refuse(file->path, ENOMEM, self->err);
+    }
+    trm_int_map_close(&seen);
+    return status;
 }
 
 static trm_status expand(expansion *self)
@@ -819,7 +872,7 @@ static trm_status expand(expansion *self)
                                                     : "");
     if (status == TRM_OK)
         status = trm_parallel(self->plan->files_count, look_at_file, self->plan, self->err);
-    return status;
+    return status == TRM_OK ? warn_of_repeats(self, before) : status;
 }
 
 trm_status trm_inputs_expand(const trm_spec *spec, char *const *inputs, unsigned count, trm_plan *plan,

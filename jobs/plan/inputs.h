@@ -3,16 +3,16 @@
  *   FILE        a plain file; a link to one is followed
  *   DIRECTORY   every plain file below it, depth first, sorted by name (unsigned bytes) in each
  *               directory. Skipped: names that begin with '.' or '_', such as _SUCCESS; names with the
- *               suffix of an unfinished file (.new, .tmp, .part …); special files; and symbolic links, so
- *               that no file outside is read and none twice. Skipped links and unfinished files are
- *               reported once. A directory NAME=VALUE is not skipped for its name
+ *               suffix of an unfinished file (.new, .tmp, .part …); special files; and the named
+ *               outputs of a result. Links are followed. A skipped name that may hold data stops the job.
+ *               A directory NAME=VALUE is not skipped for its name
  *   PATTERN     expanded as by the shell (* ? [ ]), sorted by name. Matches are files or directories;
  *               the same names are skipped, unless the pattern spells them out. The name of an existing
  *               file is never treated as a pattern
  *   @LIST       a file that names files or directories, one per line, literally (no patterns);
  *               empty lines are skipped. Relative ones are relative to the working directory
  *
- * Files keep the order of the arguments; a file named twice is read twice. Trireme's own files are never
+ * Files keep the order of the arguments; a file named twice stops the job. Trireme's own files are never
  * input, however they are named: manifests (recognised by content) and everything in a .trireme directory.
  * A directory that holds only a manifest is valid: an empty result can be an input.
  *

@@ -113,7 +113,7 @@ static trm_status decide_source(trm_plan *plan, uint32_t source, const trm_spec 
     if (spec->maps_by_command && !expects_rows)
         trm_warn_named(
             "input '%s' is %s, and --map gets its rows as CSV: confirm that with --rule binary-input=rows, "
-            "or give it the file with --rule binary-input=bytes [binary-as-rows]",
+            "or give it the file with --rule binary-input=bytes [note]",
             path, name);
     plan->source[source].typed = found.text.files ? TRM_TYPED_SOME : TRM_TYPED_ALL;
     mark_files(plan, &found, looks, plan->source[source].typed);

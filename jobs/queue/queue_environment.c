@@ -4,7 +4,6 @@
 
 #include "runtime/host/variables.h"
 
-#include <ctype.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -146,8 +145,6 @@ static void offer(trm_queue_environment *self, const char *variable)
         return;
     if (self->takes_rest || trm_variable_may_be_of_batch_job(variable))
         add(self, variable);
-    else
-        TRM_PUSH(&self->dropped, (char *)variable);
 }
 
 trm_status trm_queue_environment_load(trm_queue_environment *self, const trm_queue_dir *dir,
@@ -155,7 +152,6 @@ trm_status trm_queue_environment_load(trm_queue_environment *self, const trm_que
 {
     bool has_stored = key.half[0] || key.half[1];
     TRM_VEC_RESET(&self->variables);
-    TRM_VEC_RESET(&self->dropped);
     self->takes_rest = false;
     trm_status status = has_stored ? add_stored(self, dir, key, err) : TRM_OK;
     for (; *own; own++)
@@ -167,95 +163,8 @@ trm_status trm_queue_environment_load(trm_queue_environment *self, const trm_que
     return self->variables.failed ? trm_queue_no_memory(err) : status;
 }
 
-#define WORD_ENDS " ;\n&|"
-
-static bool is_in_name(char byte)
-{
-    return isalnum((unsigned char)byte) || byte == '_';
-}
-
-static bool follows(const char *command, const char *at, const char *word)
-{
-    size_t len = strlen(word);
-    return (size_t)(at - command) >= len && memcmp(at - len, word, len) == 0;
-}
-
-/* Whether the assignment at `name` puts directories before or after the old value: A=x:$A, or A="${A}:x". */
-static bool extends_path(const char *name, size_t len)
-{
-    const char *end = name + strcspn(name, WORD_ENDS);
-    for (const char *at = name + len; (at = memmem(at, (size_t)(end - at), name, len)); at += len) {
-        const char *dollar = at - 1 - (at[-1] == '{'), *after = at + len + (at[-1] == '{');
-        if (*dollar != '$' || is_in_name(at[len]))
-            continue;
-        dollar -= dollar[-1] == '"';
-        after += after < end && *after == '"';
-        bool is_last = after == end || strchr(")'", *after);
-        return is_last ? dollar[-1] == ':' : *after == ':';
-    }
-    return false;
-}
-
-static bool is_tested(const char *command, const char *dollar)
-{
-    static const char *const tests[] = {"[ -n \"", "[ -z \"", "[ \"", "test -n \"", "test -z \""};
-    for (size_t i = 0; i < sizeof tests / sizeof tests[0]; i++)
-        if (follows(command, dollar, tests[i]))
-            return true;
-    return false;
-}
-
-/* Returns the first word of a command that may set any variable, or the end. */
-static const char *find_setter(const char *command)
-{
-    static const char *const words[] = {". ", "source ", "module ", "eval ", "read "};
-    const char *at = command;
-    for (; *(at += strspn(at, " \t\n;&|(")); at += strcspn(at, "\n;&|("))
-        for (size_t i = 0; i < sizeof words / sizeof words[0]; i++)
-            if (strncmp(at, words[i], strlen(words[i])) == 0)
-                return at;
-    return at;
-}
-
-/* A command that may set the variable, extends it as a search path, tests it, or gives it a default, does not
- * count on the allocation. */
-static bool needs(const char *command, const char *name, size_t len)
-{
-    const char *end = find_setter(command);
-    for (const char *at = command; len && at < end && (at = memmem(at, (size_t)(end - at), name, len));
-         at += len) {
-        if (is_in_name(at[len]) || (at > command && is_in_name(at[-1])))
-            continue;
-        if (follows(command, at, "\\$"))
-            continue;
-        if (follows(command, at, "$"))
-            return !is_tested(command, at - 1);
-        if (follows(command, at, "${"))
-            return !strchr("-+=", at[len + (at[len] == ':')]) && !is_tested(command, at - 2);
-        if (follows(command, at, "for ") || follows(command, at, "read "))
-            return false;
-        if (at[len] == '=' && extends_path(at, len))
-            return false;
-        if (at[len] == '=') /* its new value may still use the old */
-            end = at + strcspn(at, WORD_ENDS);
-    }
-    return false;
-}
-
-const char *trm_queue_environment_missed(const trm_queue_environment *self, const char *command)
-{
-    if (!strchr(command, '$'))
-        return NULL;
-    TRM_FOR_EACH (variable, &self->dropped)
-        if (!trm_variable_is_made_for_command(*variable) &&
-            needs(command, *variable, strcspn(*variable, "=")))
-            return *variable;
-    return NULL;
-}
-
 void trm_queue_environment_close(trm_queue_environment *self)
 {
     trm_writer_close(&self->bytes);
     TRM_VEC_CLOSE(&self->variables);
-    TRM_VEC_CLOSE(&self->dropped);
 }

@@ -26,7 +26,6 @@ typedef struct trm_queue_environment {
     trm_queue_key key;
     trm_writer bytes;
     trm_text_vec variables; /* with a NULL at the end: for `environ` */
-    trm_text_vec dropped;   /* those of `own` whose names are not among them */
     bool takes_rest;
 } trm_queue_environment;
 
@@ -34,8 +33,6 @@ typedef struct trm_queue_environment {
  * borrow from `self` and `own`, and the caller may change the array. */
 trm_status trm_queue_environment_load(trm_queue_environment *self, const trm_queue_dir *dir,
                                       trm_queue_key key, char *const *own, trm_err *err);
-/* Returns a dropped variable, as NAME=VALUE, that the command uses; or NULL. */
-const char *trm_queue_environment_missed(const trm_queue_environment *self, const char *command);
 void trm_queue_environment_close(trm_queue_environment *self);
 
 #endif

@@ -8,6 +8,7 @@
 #ifndef TRM_JOBS_QUEUE_QUEUE_LIST_H
 #define TRM_JOBS_QUEUE_QUEUE_LIST_H
 
+#include "jobs/commands/pipelines.h"
 #include "jobs/queue/queue_dir.h"
 #include "jobs/queue/queue_result.h"
 
@@ -16,16 +17,15 @@
 #define TRM_QUEUE_LIST_NAME "lists/%016" PRIx64
 #define TRM_QUEUE_BLOCK_COMMANDS 32u
 #define TRM_QUEUE_SHELL "/bin/sh" /* the default shell's name in a command's words */
-#define TRM_QUEUE_BASH "/bin/bash"
 
 typedef struct trm_queue_settings {
     uint32_t commands;
-    uint32_t retries;                      /* after a first failure */
-    uint64_t timeout_ms;                   /* 0: none */
-    bool bash, xpg_echo;                   /* bash runs in place of TRM_QUEUE_SHELL; with this option */
-    bool stamps_files;                     /* results note the files that their commands name */
-    trm_queue_key environment;             /* zeros: the launch's */
-    uint32_t umask;                        /* applies with a directory */
+    uint32_t retries;          /* after a first failure */
+    uint64_t timeout_ms;       /* 0: none */
+    bool bash, xpg_echo;       /* the default shell is bash; only in stored lists: with this option */
+    bool stamps_files;         /* results note the files that their commands name */
+    trm_queue_key environment; /* zeros: the launch's */
+    uint32_t umask;            /* applies with a directory */
     char directory[TRM_FS_PATH_BYTES_MAX]; /* "": the launch's */
     trm_reader annex;                      /* its body, only for writing; empty: none */
 } trm_queue_settings;

@@ -38,7 +38,7 @@ typedef enum trm_notice_source {
     TRM_NOTICE_FILES,
     TRM_NOTICE_BACKGROUND,
     TRM_NOTICE_LIMITS,
-    TRM_NOTICE_VARIABLES,
+    TRM_NOTICE_VARIABLES, /* only in stored queues */
     TRM_NOTICE_SOURCES
 } trm_notice_source;
 

@@ -654,8 +654,6 @@ trm_status trm_table_apply(trm_table *self, const void *command, size_t len, con
     switch (type) {
     case TRM_COMMAND_SUBMIT:
         status = apply_submit(self, job, &body, err);
-        if (status == TRM_OK && *(const uint8_t *)command == TRM_COMMAND_VERSION_MIN)
-            trm_warnings_add_unrecorded(&self->warnings);
         break;
     case TRM_COMMAND_WARN:
         status = apply_warn(self, &body, err);

@@ -446,11 +446,8 @@ static trm_status jobs_decode(trm_table *self, uint32_t version, trm_reader *in)
 static void warnings_decode(trm_table *self, uint32_t version, trm_reader *in)
 {
     size_t len = 0;
-    if (version == TRM_TABLE_VERSION_MIN) {
-        if (self->jobs_count)
-            trm_warnings_add_unrecorded(&self->warnings);
+    if (version == TRM_TABLE_VERSION_MIN)
         return;
-    }
     const void *list = trm_get_blob(in, TRM_WARNINGS_BYTES_MAX, &len);
     if (!trm_reader_ok(in) || !trm_warnings_merge(&self->warnings, list, len) || self->warnings.len != len)
         trm_reader_fail(in);

@@ -452,7 +452,7 @@ static void advise_on_frame(trm_task *task)
             continue;
         trm_warning(task,
                     "the result has '%s' without the axis '%s', so CDO and NCO may skip it when they merge "
-                    "or subtract files: -p cf keeps axes and names [no-cf]",
+                    "or subtract files: -p cf keeps axes and names [note]",
                     wanted.name[0], axis->name);
         return;
     }
@@ -461,7 +461,7 @@ static void advise_on_frame(trm_task *task)
             continue;
         trm_warning(task,
                     "the result has '%s' in place of '%s', so NCO and xarray skip it when they subtract "
-                    "files: -p cf keeps the name [no-cf]",
+                    "files: -p cf keeps the name [note]",
                     wanted.name[i], name_in_frame(i));
         return;
     }

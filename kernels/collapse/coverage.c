@@ -142,12 +142,12 @@ static void check_kept_axis(trm_task *task, const char *path, const trm_axis *ow
     if (own->places == TRM_PLACES_UNKNOWN)
         trm_warning(task,
                     "the auxiliary coordinates of inputs '%s' and '%s' were not compared: raise --memory "
-                    "[not-compared]",
+                    "[note]",
                     first_path, path);
     if (own->size > 1 && descends(own) != descends(first))
         trm_warning(task,
                     "the result is not in the order of '%s', which descends in only one of the inputs '%s' "
-                    "and '%s': the first input gives the direction [axis-direction]",
+                    "and '%s': the first input gives the direction [note]",
                     own->name, first_path, path);
 }
 
@@ -274,7 +274,7 @@ void coverage_check(trm_task *task, const void *key, size_t key_len)
         return;
     }
     if (task->index)
-        trm_warning(task, "not all inputs were checked for overlaps: use --partitions 1 [not-compared]");
+        trm_warning(task, "not all inputs were checked for overlaps: use --partitions 1 [note]");
     bool follows = *previous.path && !memcmp(&own, &previous, offsetof(note, span));
     bool is_same = follows && !memcmp(&own.span, &previous.span, sizeof own.span);
     if (be64toh(own.section) == SECTION_EXTENTS) {

@@ -62,7 +62,7 @@ static void add(grid *self, trm_task *task, const trm_batch *array, grid_role ro
     if (why) {
         trm_warning(task,
                     "the result lacks '%s' of input '%s', because %s, so other tools may misplace its cells "
-                    "[lost-metadata]",
+                    "[note]",
                     array->column->name, array->path, why);
         return;
     }
@@ -81,7 +81,7 @@ static void add_bounds(grid *self, trm_task *task, const char *const *attributes
     if (trm_attribute(attributes, "formula_terms"))
         trm_warning(task,
                     "the result lacks the formula_terms of input '%s', so other tools cannot compute the "
-                    "height of its levels [lost-metadata]",
+                    "height of its levels [note]",
                     wanted.schema->path);
 }
 
@@ -102,7 +102,7 @@ static void add_axis_bounds(grid *self, trm_task *task, size_t a)
     if (trm_attribute(axis->attributes, "compress"))
         trm_warning(task,
                     "the result lacks the axes that '%s' of input '%s' compresses, so other tools cannot "
-                    "place its cells [lost-metadata]",
+                    "place its cells [note]",
                     axis->name, wanted.schema->path);
     if (intervals_apply(a))
         return;
@@ -111,7 +111,7 @@ static void add_axis_bounds(grid *self, trm_task *task, size_t a)
     else if (trm_attribute(axis->attributes, "climatology") || edges_end_at_stamps(task, a))
         trm_warning(task,
                     "the result lacks the bounds of '%s', without which other tools take its steps for other "
-                    "periods: add -p cf [lost-metadata]",
+                    "periods: add -p cf [note]",
                     axis->name);
 }
 

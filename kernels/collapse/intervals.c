@@ -52,7 +52,7 @@ static bool read_edges(trm_task *task, double (*out)[2], const trm_batch *batch,
     if (!bounds)
         bounds = edges_find(task, of, a, "climatology");
     if (bounds && !bounds->rows)
-        trm_warning(task, "the result lacks the bounds '%s' of input '%s': raise --memory [lost-metadata]",
+        trm_warning(task, "the result lacks the bounds '%s' of input '%s': raise --memory [note]",
                     bounds->column->name, of->path);
     if (!bounds || !bounds->rows)
         return false;

@@ -87,7 +87,7 @@ void table_begin(trm_task *task)
             continue;
         has_dates[k] = date_type(task, axis);
         if (!has_dates[k] && axis->units && trm_is_time(axis->name, axis->units))
-            trm_warning(task, "the column '%s' counts %s, in the %s calendar; %s [bare-times]", axis->name,
+            trm_warning(task, "the column '%s' counts %s, in the %s calendar; %s [note]", axis->name,
                         axis->units, calendar ? calendar : "standard",
                         trm_private_date_type(task, axis) ? "-p dates writes dates"
                                                           : "these units, or its type, give no dates");

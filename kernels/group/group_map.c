@@ -301,6 +301,6 @@ int group_end_map(trm_task *task)
     trm_add(task, MISSING_VALUES, (double)missing_values);
     if (missing_values)
         trm_warning(task, "missing values were left out of the aggregates, but the column 'count' includes "
-                          "their rows [missing-values]");
+                          "their rows [note]");
     return 0;
 }

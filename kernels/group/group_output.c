@@ -167,7 +167,7 @@ static size_t spell(trm_task *task, char *text, size_t digits)
         warned = true;
         trm_warning(task,
                     "numbers such as %.*s were written so that a job reads them as it reads the input: "
-                    "--rule written-numbers=plain writes a point and no further zero [written-numbers]",
+                    "--rule written-numbers=plain writes a point and no further zero [note]",
                     (int)len, text);
     }
     return len;

@@ -151,7 +151,7 @@ static void tell_apart(trm_task *task, trm_field *names, size_t count)
         if (!*suffix)
             trm_warning(task,
                         "the output has two columns '%.*s': to choose them by name in another job, rename "
-                        "that of right with -p suffix=_right [same-column-names]",
+                        "that of right with -p suffix=_right [note]",
                         (int)name->len, name->data);
         char *end = mempcpy(mempcpy(at, name->data, name->len), suffix, strlen(suffix));
         *name = (trm_field){.data = at, .len = (size_t)(end - at)};

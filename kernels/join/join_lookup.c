@@ -83,7 +83,7 @@ static int load_right(trm_task *task)
     if (table.bytes > table_bytes_max(task))
         trm_warning(task,
                     "right does not fit in memory, so its table of %.0f MB was built in scratch: the "
-                    "job may be faster with -p balance in place of -p unsorted [slow-join]",
+                    "job may be faster with -p balance in place of -p unsorted [note]",
                     (double)table.bytes / 1e6);
     return 0;
 }

@@ -6,6 +6,7 @@
  */
 #define _GNU_SOURCE
 #include "jobs/commands/child_program.h"
+#include "jobs/commands/pipelines.h"
 #include "stream_files.h"
 #include "stream_headers.h"
 #include "stream_reducers.h"
@@ -34,10 +35,12 @@ TRM_PARAM(bool, per_task, false, "with --records path, one process reads all pat
 TRM_PARAM(const char *, totals, "", "A,B: lines \"reporter:counter:GROUP,A,N\" on standard error add N to A");
 TRM_PARAM(bool, sort_values, false, "give --reduce the lines of each key sorted, not in input order");
 TRM_PARAM(uint64_t, files, 0, "set automatically: a checksum of the files that the commands name");
-TRM_PARAM(const char *, shell, "/bin/sh", "the shell that runs the commands; bash is bash with pipefail");
+TRM_PARAM(const char *, shell, "",
+          "the shell that runs the commands; default: bash, where a failed stage fails its pipeline");
 TRM_PARAM(uint64_t, maps, 0, "set automatically: a checksum of all that the maps' output depends on");
 
 static const char *commands[3];  /* map, reduce, combine; "": there is none */
+static char *scripts[3];         /* the same, as the shell gets them */
 static bool whole_files, blocks; /* record type; if neither: --records, without final newline */
 static const char *delimiter;    /* appended to each record sent to the map */
 static size_t delimiter_len;     /* 0 for fixed-size records */
@@ -259,16 +262,20 @@ static int flush(trm_task *task)
 
 static int start(const trm_task *task)
 {
-    const char *command = commands[task->reducing];
-    const char *combiner = task->reducing || !combine[0] ? NULL : combine;
+    const char *command = scripts[task->reducing];
+    const char *combiner = task->reducing || !combine[0] ? NULL : scripts[2];
     const char *script = combiner ? combined : task->reducing && sort_values ? sorted : command;
+    const char *usual[] = {
+        TRM_BASH, TRM_BASH_OPTION, "-c", script, script == command ? "bash" : command, combiner, NULL};
     const char *plain[] = {shell, "-c", script, command, combiner, NULL};
     const char *strict[] = {shell, "-o", "pipefail", "-c", script, command, combiner, NULL};
     const char **arguments = strcmp(shell, "bash") == 0 ? strict : plain;
+    if (!shell[0])
+        arguments = usual;
     signal(SIGPIPE, SIG_IGN); /* this process only: the program keeps SIGPIPE */
     int error = trm_program_begin(&running, (char **)(uintptr_t)arguments, true);
     if (error) {
-        fprintf(stderr, "cannot start a process for '%s': %s\n", command, strerror(error));
+        fprintf(stderr, "cannot start a process for '%s': %s\n", commands[task->reducing], strerror(error));
         return -1;
     }
     begun = true;
@@ -314,7 +321,7 @@ static int finish(trm_task *task)
     const char *command = commands[task->reducing];
     int status = trm_program_end(&running);
     bool left = trm_program_kill_rest(&running, 0);
-    if (!status && left && trm_program_lost_work(&running, shell, command))
+    if (!status && left && trm_program_lost_work(&running, shell[0] ? shell : TRM_BASH, command))
         return trm_fail(task, "'%.300s': " PROGRAM_REST_KILLED, command);
     if (!status && left)
         trm_warning(task, "'%.100s': " PROGRAM_HELPERS_KILLED " [background-killed]", command);
@@ -359,7 +366,10 @@ uint64_t trm_private_named_share(void)
 /* Leaves out a --reduce command and the files that it names, so that they can be corrected. */
 static uint64_t sum_maps(bool with_files)
 {
-    const char *texts[] = {map, combine, totals, shell, ready ? reduce : reduce[0] ? "command" : ""};
+    const char *texts[] = {map, combine, totals, shell[0] ? shell : "/bin/sh" /* as stored jobs have it */,
+                           ready       ? reduce
+                           : reduce[0] ? "command"
+                                       : ""};
     uint64_t hash = with_files ? sum_task_files(false, true) : 0;
     hash = mix(mix(hash, &pairs, sizeof pairs), &per_file, sizeof per_file);
     for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++)
@@ -451,6 +461,12 @@ static const char *configure(trm_job *job)
     }
     if (pairs && !ready)
         job->out[0].format = TRM_PAIRS;
+    for (unsigned i = 0; i < sizeof scripts / sizeof scripts[0]; i++) {
+        free(scripts[i]);
+        scripts[i] = shell[0] ? strdup(commands[i]) : trm_pipelines_guard(commands[i]);
+        if (!scripts[i])
+            return "no memory for the commands";
+    }
     for (int reducing = 0; reducing < 2; reducing++) {
         files_stamp[reducing] = sum_task_files(reducing, false);
         files_content[reducing] = sum_task_files(reducing, true);
@@ -550,7 +566,7 @@ static void emit_unless_header(trm_task *task, char *line, size_t len)
     if (bare == input_header.len && memcmp(line + mark, input_header.data, bare) == 0)
         trm_warning(task,
                     "the input repeats its header \"%.80s\"; such lines were left out: --rule "
-                    "repeated-header=keep makes them rows [repeated-header]",
+                    "repeated-header=keep makes them rows [note]",
                     line + mark);
     else
         emit_line(task, line, len);

@@ -13,7 +13,7 @@ bool is_surplus_header(trm_task *task, const char *line, const char *reduce, boo
         return false;
     if (!reduce[0] && echo == ECHO_CERTAIN && repeats_columns && !per_file) {
         trm_warning(task, "several processes of --map were given the header, and the copies that those after "
-                          "the first wrote were left out [repeated-header]");
+                          "the first wrote were left out [note]");
         return true;
     }
     trm_warning(task,

@@ -22,7 +22,7 @@ static void emit_number(trm_task *task, const trm_field *key, const trm_field *v
         if (!warned_of_null)
             trm_warning(task,
                         "--reduce %s left out lines with a missing value, such as one with the key \"%.*s\" "
-                        "(for NaN, see --rule nan=number) [missing-values]",
+                        "(for NaN, see --rule nan=number) [note]",
                         ready->name, (int)(key->len < 80 ? key->len : 80), key->data);
         warned_of_null = true;
         return;

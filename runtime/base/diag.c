@@ -4,6 +4,7 @@
 #include <stdarg.h>
 #include <stdint.h>
 #include <stdio.h>
+#include <string.h>
 #include <unistd.h>
 
 #define LINE_BYTES_MAX 4096 /* fits an error with a kernel's last output; atomic on a pipe */
@@ -45,9 +46,10 @@ void trm_diag(trm_diag_level level, const char *format, ...)
         return;
     int saved_errno = errno;
     static const char *const kinds[] = {"error: ", "warning: ", "", ""};
+    const char *kind = strncmp(format, TRM_NOTE_PREFIX, strlen(TRM_NOTE_PREFIX)) ? kinds[level] : "";
     char line[LINE_BYTES_MAX];
-    int at = own_rank < 0 ? snprintf(line, sizeof line, "trireme: %s", kinds[level])
-                          : snprintf(line, sizeof line, "trireme[%d]: %s", own_rank, kinds[level]);
+    int at = own_rank < 0 ? snprintf(line, sizeof line, "trireme: %s", kind)
+                          : snprintf(line, sizeof line, "trireme[%d]: %s", own_rank, kind);
     va_list args;
     va_start(args, format);
     int more = vsnprintf(line + at, sizeof line - (size_t)at - 1, format, args);

@@ -31,8 +31,11 @@ void trm_diag_mask_controls(char *text, size_t len);
 
 void trm_diag(trm_diag_level level, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
+#define TRM_NOTE_PREFIX "note: " /* takes the place of "warning: " */
+
 #define trm_error(...) trm_diag(TRM_DIAG_ERROR, __VA_ARGS__)
 #define trm_warn(...) trm_diag(TRM_DIAG_WARN, __VA_ARGS__)
+#define trm_note(format, ...) trm_diag(TRM_DIAG_WARN, TRM_NOTE_PREFIX format __VA_OPT__(, ) __VA_ARGS__)
 #define trm_info(...) trm_diag(TRM_DIAG_INFO, __VA_ARGS__)
 #define trm_debug(...) trm_diag(TRM_DIAG_DEBUG, __VA_ARGS__)
 

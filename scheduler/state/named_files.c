@@ -27,7 +27,7 @@ typedef struct survey {
     size_t saved_len;
     bool only_warns, only_finds;
     uint64_t worked_ns; /* when the stored job last wrote its status or its result */
-    bool warned, warned_of_file;
+    bool warned;
     trm_status status;
     trm_err *err;
 } survey;
@@ -63,14 +63,18 @@ static bool add_entry(survey *self, const char *kind, const char *word, uint32_t
     return is_saved;
 }
 
+static bool is_log(const trm_command_name *name)
+{
+    const char *suffix = strrchr(name->path, '.');
+    return suffix && strcmp(suffix, ".log") == 0 && name->use != TRM_USE_READ;
+}
+
 /* Whether a change makes this another job; the others get a warning. For most direct names the job's identity
  * has refused already. */
 static bool is_binding(const trm_command_name *name, const char *real)
 {
-    const char *suffix = strrchr(name->path, '.');
-    bool is_log = suffix && strcmp(suffix, ".log") == 0;
     bool is_in_memory = strncmp(name->path, "/dev/", 5) == 0 || strncmp(real, "/dev/", 5) == 0;
-    return !name->is_direct && !name->is_intricate && !is_log && !is_in_memory;
+    return !name->is_direct && !name->is_intricate && !is_log(name) && !is_in_memory;
 }
 
 /* An argument that changed while the job ran, and not since, is most likely the command's own output. */
@@ -101,12 +105,13 @@ static void take_file(void *context, const trm_command_name *name, const char *r
                                    "'%.400s', which --%s names, has changed (if the command writes it, give "
                                    "--rule changed-file=warn)",
                                    name->path, self->option);
-    } else if (!self->warned_of_file) {
-        self->warned_of_file = true;
-        trm_warn_named(
-            "'%.400s', which --%s names, has changed since the work in this output was done: if that changes "
-            "the result, remove the output and start again [changed-file]",
-            name->path, self->option);
+    } else if (self->only_warns || is_output(self, name, about) || is_log(name)) {
+        trm_warn_named("'%.400s', which --%s names, has changed, but counts as the command's output [note]",
+                       name->path, self->option);
+    } else {
+        trm_warn_named("'%.400s', which --%s names, has changed since the work in this output was done: "
+                       "remove the output and start again [changed-file]",
+                       name->path, self->option);
     }
 }
 
@@ -116,10 +121,9 @@ static void take_variable(void *context, const char *name, const char *value)
     if (!add_entry(self, "variable", name, add_text(0, value)) || self->warned || self->only_finds)
         return;
     self->warned = true;
-    trm_warn_named(
-        "$%s, which --%s uses, had another value when the work in this output was done: if that changes "
-        "the result, remove the output and start again [changed-variable]",
-        name, self->option);
+    trm_warn_named("$%s, which --%s uses, had another value when the work in this output was done: remove "
+                   "the output and start again [changed-variable]",
+                   name, self->option);
 }
 
 static void take_commands(survey *self, const trm_spec *spec, bool with_reduce)

@@ -80,7 +80,7 @@ trm_status trm_relied_inputs_compare(const trm_spec *spec, const trm_submission 
     if (status == TRM_OK && !is_stored)
         status = trm_old_parameters_compare(spec, state_dir, fs, &why);
     if (status == TRM_EINPUT && allows_change(spec, is_stored)) {
-        trm_warn_named("%s since the work in this output was done [changed-file]", why.text);
+        trm_warn_named("%s since the work in this output was done [note]", why.text);
         return TRM_OK;
     }
     if (status == TRM_EINPUT || status == TRM_EUSAGE)

@@ -210,6 +210,6 @@ trm_status trm_saved_job_continue(const trm_saved_job *self, const trm_spec *spe
             then);
     if (is_revised(saved, submission)) /* its plan may not fit today's description */
         return TRM_OK;
-    submission->rules = saved->rules;
+    submission->rules = saved->rules & ~(uint32_t)TRM_RULE_BEGUN_PLAINLY;
     return trm_submission_resume(submission, &saved->identity, self->fs, self->state_dir, err);
 }

@@ -3,6 +3,7 @@
 
 #include "jobs/farm/farm_submissions.h"
 #include "jobs/model/identity/launch_mark.h"
+#include "jobs/model/options/job_rules.h"
 #include "jobs/model/results/manifest.h"
 #include "jobs/plan/result_doubts.h"
 #include "jobs/model/warnings/warnings_json.h"
@@ -495,6 +496,16 @@ static trm_status correct_reduce(trm_state_dir *self, saved_job *saved, const tr
     return save_identity(self, &saved->file, err);
 }
 
+/* The same command must resume a job, so --overwrite spares an unfinished one that began with it. */
+static bool is_to_be_replaced(const trm_state_dir *self, const saved_job *saved, bool is_done)
+{
+    if (!self->spec->overwrite)
+        return false;
+    if (saved->file.rules & TRM_RULE_BEGUN_PLAINLY)
+        return true;
+    return is_done && !self->spec->result; /* a single file has yet to be delivered */
+}
+
 /* Implements the table in state_dir.h. TRM_AGAIN: an old result's state was restored; call again. */
 static trm_status decide(trm_state_dir *self, trm_submission *submission, listing *found, saved_job *saved,
                          trm_err *err)
@@ -548,9 +559,7 @@ static trm_status decide(trm_state_dir *self, trm_submission *submission, listin
             return status;
         if (status == TRM_EIO || status == TRM_EVERSION) /* it may be readable later, so replace nothing */
             return refuse(self, saved, status, err);
-        bool keeps =
-            status == TRM_OK &&
-            !(success && overwrite && !self->spec->result); /* spec->result: it has yet to be delivered */
+        bool keeps = status == TRM_OK && !is_to_be_replaced(self, saved, success);
         if (keeps) {
             const trm_saved_job job = {&saved->file, self->spec->state_dir, self->fs, success};
             self->found = success ? TRM_STATE_DONE : TRM_STATE_RESUME;
@@ -632,6 +641,8 @@ static trm_status make_fresh(trm_state_dir *self, const trm_submission *submissi
                                 .params_hash = submission->identity.params_hash,
                                 .maps_hash = submission->metadata.maps_hash,
                                 .rules = submission->rules};
+    if (!self->spec->overwrite)
+        saved.rules |= TRM_RULE_BEGUN_PLAINLY;
     snprintf(saved.output_dir, sizeof saved.output_dir, "%s", self->spec->output_dir);
     return status == TRM_OK ? save_identity(self, &saved, err) : status;
 }
@@ -725,7 +736,7 @@ trm_status trm_state_dir_open_batched(trm_state_dir *self, const trm_spec *spec,
         status = trm_saved_libraries_compare(spec->state_dir, submission->run_store, fs,
                                              self->found == TRM_STATE_DONE, err);
     if (status == TRM_OK && self->found == TRM_STATE_DONE && !spec->farm && !spec->result)
-        trm_result_warn_of_doubts(spec, fs, spec->output_dir);
+        trm_result_warn_of_doubts(fs, spec->output_dir);
     trm_warnings_capture(outer);
     free(saved);
     if (status == TRM_OK)

@@ -142,13 +142,11 @@ trm_status trm_submission_resume(trm_submission *self, const trm_identity *saved
     bool is_growth_unchecked = take_stamps(self, &plan);
     if (is_growth_unchecked)
         trm_warn_named(
-            "the inputs have grown, and may also have been edited, because only samples of them were "
-            "compared; the resumed job keeps its work, and reads only as much as they held when it "
-            "began; once it has finished, --overwrite reads all [grown-input]");
+            "the inputs have grown, and may also have been edited, but this job would read only as "
+            "much as they held when it began: remove the output to start again [grown-input]");
     else if (bytes_of(&self->plan) > bytes_of(&plan))
-        trm_warn_named(
-            "the inputs have grown, but the resumed job reads only what they held when it began; once "
-            "it has finished, --overwrite reads all [grown-input]");
+        trm_warn_named("the inputs have grown, but this job would read only what they held when it began: "
+                       "remove the output to start again [grown-input]");
     trm_plan_close(&self->plan);
     self->plan = plan;
     self->identity.plan_crc = saved->plan_crc;
@@ -281,8 +279,9 @@ bool trm_plan_same_inputs(const trm_plan *saved, const trm_plan *now, bool goes_
     if (saved->files_count != files && !may_be_more)
         return differ(err, "the number of input files", saved->files_count, files);
     if (saved->files_count != files)
-        trm_warn_named("ignoring %u input files that were added after the job began; once it has finished, "
-                       "--overwrite reads all [grown-input]",
-                       files - saved->files_count);
+        trm_warn_named(
+            "this job would not read the %u input files that were added after it began: remove the "
+            "output to start again [grown-input]",
+            files - saved->files_count);
     return true;
 }

@@ -18,8 +18,8 @@
 #include <unistd.h>
 
 #define STOP_SPREADS_NS 500000000l
-#define SHELL_WORDS 4u
-#define OPTION_WORDS 2u
+#define SHELL_WORDS 5u
+#define OPTION_WORDS 3u
 #define MS ((int64_t)TRM_NS_PER_MS)
 #define TURN_NS_MAX (500 * MS) /* a longer turn of the loop was a suspension, or a wait for the disk */
 #define WRITE_NS (250 * MS)
@@ -45,6 +45,14 @@ typedef struct child {
     int sent;                                          /* the last one; 0: none */
 } child;
 
+/* The words name the default shell as earlier releases did, because they identify a saved result. */
+static bool has_default_shell(const child *self, const trm_queue_command *command)
+{
+    if (!self->settings->bash || !command->words_count)
+        return false;
+    return strcmp(command->words, TRM_QUEUE_SHELL) == 0 || strcmp(command->words, TRM_BASH) == 0;
+}
+
 /* Returns 0 or an errno. A shell gets what cannot be executed: it has built-ins, and reports missing
  * programs. */
 static int start(child *self, const trm_queue_command *command)
@@ -53,25 +61,32 @@ static int start(child *self, const trm_queue_command *command)
                *at = command->words;
     if (!words)
         return ENOMEM;
-    memcpy(words, (const char *[]){TRM_QUEUE_SHELL, "-c", "\"$@\"", "sh"}, SHELL_WORDS * sizeof *words);
-    size_t count = SHELL_WORDS;
+    bool is_default = has_default_shell(self, command);
+    memcpy(words, (const char *[]){TRM_BASH, TRM_BASH_OPTION, "-c", "\"$@\"", "sh"},
+           SHELL_WORDS * sizeof *words);
+    size_t count = SHELL_WORDS, script = 0;
     for (size_t i = 0; i < command->words_count; i++, at += strlen(at) + 1) {
-        bool stands_in = i == 0 && self->settings->bash && strcmp(at, TRM_QUEUE_SHELL) == 0;
-        words[count++] = stands_in ? TRM_QUEUE_BASH : at;
-        if (stands_in && self->settings->xpg_echo) {
-            words[count++] = "-O";
-            words[count++] = "xpg_echo";
-        }
+        if (i > 1 && !script && strcmp(words[count - 1], "-c") == 0)
+            script = count;
+        words[count++] = at;
+        if (i || !is_default)
+            continue;
+        words[count - 1] = TRM_BASH;
+        words[count++] = TRM_BASH_OPTION;
+        words[count++] = self->settings->xpg_echo ? "-O" : "+O";
+        words[count++] = "xpg_echo";
     }
     self->shell = words[SHELL_WORDS];
-    for (size_t i = 1; SHELL_WORDS + i < count && !self->script; i++)
-        if (strcmp(words[SHELL_WORDS + i], "-c") == 0)
-            self->script = words[SHELL_WORDS + i + 1];
-    int error = command->words_count
-                    ? trm_program_begin(&self->running, (char **)(words + SHELL_WORDS), false)
-                    : ENOENT;
-    if (error)
+    self->script = script ? words[script] : NULL;
+    char *guarded = is_default && script ? trm_pipelines_guard(self->script) : NULL;
+    if (guarded)
+        words[script] = guarded;
+    int error = is_default && script && !guarded ? ENOMEM : ENOENT;
+    if (command->words_count && error != ENOMEM)
+        error = trm_program_begin(&self->running, (char **)(words + SHELL_WORDS), false);
+    if (error && error != ENOMEM)
         error = trm_program_begin(&self->running, (char **)words, false);
+    free(guarded);
     free(words);
     return error;
 }

@@ -43,11 +43,7 @@ bool trm_command_warnings_begin(trm_command_warnings *self, const trm_queue_comm
     self->changed = NULL;
     if (self->files.states.count && enter_directory(settings->directory))
         self->changed = trm_submitted_files_before(&self->files, command);
-    if (self->limits.shortfall[0] && policy->is_strict && !trm_warning_is_allowed(policy, "lower-limit"))
-        return false;
-    if (self->missed && policy->is_strict && !trm_warning_is_allowed(policy, "dropped-variable"))
-        return false;
-    return !self->changed || !policy->is_strict || trm_warning_is_allowed(policy, "changed-file");
+    return !self->changed || !trm_warning_stops(policy, "changed-file");
 }
 
 /* Passes on the one warning in `notice`. */
@@ -56,19 +52,22 @@ static trm_status give(trm_command_warnings *self, trm_queue_result *result, trm
 {
     const trm_queue_annex *notice = &self->notice;
     trm_named_warning one;
-    char line[sizeof one + 32];
+    char line[sizeof one + 64];
     trm_warnings_next(&notice->warnings, &(uint32_t){0}, &one);
-    bool serves = trm_spec_serves(self->spec), is_shown = trm_warning_is_shown(&notice->policy, one.name);
-    bool shares_stderr = !serves && self->spec->transient; /* with the leader, which prints it */
-    trm_status status = TRM_OK;
-    if (is_shown || !serves)
+    if (!trm_spec_serves(self->spec)) { /* the farm's job judges it */
         trm_warnings_add(&self->reported, &one);
-    snprintf(line, sizeof line, "trireme: warning: %s [%s]\n", one.text, one.name);
-    if (is_shown && !shares_stderr)
+        return TRM_OK;
+    }
+    trm_err why = {0};
+    bool stops = trm_warnings_judge(&notice->warnings, &notice->policy, &why) != TRM_OK;
+    snprintf(line, sizeof line, "trireme: %s: %.1000s\n", stops ? "error" : "note",
+             stops ? why.text : one.text);
+    trm_status status = TRM_OK;
+    if (!trm_warning_is_allowed(&notice->policy, one.name))
         status = trm_queue_recorder_print(self->recorder, 1, line, strlen(line), err);
-    if (status != TRM_OK || !serves)
+    if (status != TRM_OK)
         return status;
-    if (is_shown && notice->policy.is_strict && trm_queue_succeeded(result))
+    if (stops && trm_queue_succeeded(result))
         result->status = TRM_EXIT_REFUSED;
     return trm_queue_notice_write(self->recorder->dir, trm_queue_ref_id(result->ref), source, notice, err);
 }
@@ -98,25 +97,17 @@ trm_status trm_command_warnings_end(trm_command_warnings *self, trm_queue_result
     }
     if (status == TRM_OK && self->limits.shortfall[0]) {
         list->len = 0;
-        trm_warnings_addf(
-            list, "the submitter had %s: raise that hard limit, or submit with --limits serve [lower-limit]",
-            self->limits.shortfall);
-        status = give(self, result, TRM_NOTICE_LIMITS, err);
-    }
-    if (status == TRM_OK && self->missed) {
-        list->len = 0;
         trm_warnings_addf(list,
-                          "'%.100s' uses $%.*s, which only the allocation has, so it is empty: submit "
-                          "with --env both [dropped-variable]",
-                          command->text, (int)strcspn(self->missed, "="), self->missed);
-        status = give(self, result, TRM_NOTICE_VARIABLES, err);
+                          "the submitter had %s: raise that hard limit, or submit with --limits serve [note]",
+                          self->limits.shortfall);
+        status = give(self, result, TRM_NOTICE_LIMITS, err);
     }
     if (status != TRM_OK || !self->changed)
         return status;
     list->len = 0;
     trm_warnings_addf(list,
-                      "'%.300s' changed after '%.100s' was submitted, and the queue keeps no copy: give each "
-                      "submission a file of its own [changed-file]",
+                      "'%.300s' changed after '%.100s' was submitted, and the queue keeps no copy: "
+                      "`trireme repair` runs it with the new file [changed-file]",
                       self->changed, command->text);
     return give(self, result, TRM_NOTICE_FILES, err);
 }

@@ -1,6 +1,6 @@
 /* Gives the named warnings of a queue's command: to the leader, to its standard error, and to the queue.
  *
- * A farm's job judges its warnings. A served queue has no job to refuse, so `submit --strict` fails the
+ * A farm's job judges its warnings. A served queue has no job to refuse, so a stop fails the
  * command with status 3, which also holds back its dependents. Errors are those of jobs/queue. */
 #ifndef TRM_WORKERS_EXECUTOR_COMMAND_WARNINGS_H
 #define TRM_WORKERS_EXECUTOR_COMMAND_WARNINGS_H
@@ -16,7 +16,6 @@ typedef struct trm_command_warnings {
     trm_queue_recorder *recorder;
     trm_warnings reported;     /* of the latest command, for the leader */
     trm_granted_limits limits; /* the caller grants them from notice.limits */
-    const char *missed;        /* the caller sets it from trm_queue_environment_missed, for each command */
     trm_queue_annex notice;    /* begins as the list's annex */
 
     /* Private. */
@@ -27,7 +26,7 @@ typedef struct trm_command_warnings {
 
 /* Reads the list's annex unless it has that already, which invalidates the list's commands. */
 trm_status trm_command_warnings_open(trm_command_warnings *self, trm_queue_list *list, trm_err *err);
-/* Returns false if --strict forbids the command to start. */
+/* Returns false if a stop forbids the command to start. */
 bool trm_command_warnings_begin(trm_command_warnings *self, const trm_queue_command *command,
                                 const trm_queue_settings *settings);
 /* Call it in either case, before the recorder finishes the result. */

@@ -166,7 +166,6 @@ static trm_status run(const trm_command_order *order, const trm_queue_command *c
     trm_status status = TRM_OK;
     if (self.list.settings.directory[0])
         refresh_names(command, self.list.settings.directory);
-    self.warnings.missed = trm_queue_environment_missed(&self.given, command->text);
     if (trm_command_warnings_begin(&self.warnings, command, &self.list.settings))
         status = run_tries(order, command, result, err);
     else

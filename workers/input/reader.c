@@ -524,7 +524,7 @@ static bool is_left_out(trm_record_reader *self)
     const char *remedy = reading_of(self) & TRM_READ_NOTES ? "" : ": --rule empty-rows=keep counts them";
     if (reading & TRM_READ_TABLE_NOTES && line.len && trm_record_reader_warns(self, TRM_GUESS_NOTE))
         trm_warning(self->user,
-                    "comments and empty rows, such as \"%.80s\" in input '%s', were left out%s [comments]",
+                    "comments and empty rows, such as \"%.80s\" in input '%s', were left out%s [note]",
                     line.data, record->path, remedy);
     return true;
 }
@@ -559,7 +559,7 @@ static bool repeats_header(trm_record_reader *self)
     else
         trm_warning(self->user,
                     "input '%s' repeats its header \"%.80s\" at byte %llu; such lines were left out: "
-                    "--rule repeated-header=keep makes them rows [repeated-header]",
+                    "--rule repeated-header=keep makes them rows [note]",
                     record->path, record->data, (unsigned long long)record->offset);
     return !is_row;
 }

@@ -156,10 +156,10 @@ static const trm_option rows[] = {
      .ignored_by = TRM_IN_TEST, .remedy = {TRM_IN_EACH, "leave out -o, and redirect standard output"},
      .group = TRM_GROUP_OUTPUT, .is_common = true},
     {0, "strict", NULL, trm_option_flag, SPEC(warnings.is_strict), 0, 0,
-     "End with status 3, and publish nothing, if there is a named warning. Finished work is kept.",
-     OF_FULL_JOBS, .group = TRM_GROUP_MESSAGES, .is_common = true},
+     "End with status 3, and publish nothing, if your kernel gives a warning. Finished work is kept.",
+     OF_FULL_JOBS, .group = TRM_GROUP_MESSAGES},
     {0, "allow", "NAME", read_allow, SPEC(warnings), 0, 0,
-     "Accept and silence the warnings of this name. It can be repeated, and takes lists with commas. "
+     "Go on in spite of the doubt of this name. It can be repeated, and takes lists with commas. "
      "`trireme help warnings` lists the names.",
      .taken_by = TRM_IN_RUN | TRM_IN_EACH | TRM_IN_TEST, .group = TRM_GROUP_MESSAGES},
     {0, "overwrite", NULL, trm_option_flag, SPEC(overwrite), 0, 0,

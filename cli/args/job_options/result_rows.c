@@ -235,8 +235,8 @@ static const trm_option rows[] = {
      "reducers count, sum, min, max and mean.",
      OF_KERNELS, .is_common = true, .is_frozen = true},
     {0, "shell", "PROGRAM", read_command, 0, 0, 0,
-     "The shell that runs these commands [/bin/sh]. 'bash' is bash with pipefail, so that every program of a "
-     "pipeline must succeed.",
+     "The shell that runs these commands [bash, where a failed stage fails its pipeline]. 'bash' gives plain "
+     "pipefail.",
      OF_KERNELS, .is_frozen = true},
     {0, "records", "FORM", read_records, 0, 0, 0,
      "Record type: lines:N, bytes:N, begin:TEXT, end:TEXT, csv, file, path, sdf, mol2, pdb, xyz, fasta or "

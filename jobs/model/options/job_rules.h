@@ -20,6 +20,7 @@ enum {
     TRM_RULE_TEXT_IS_BAD = 1 << 7,
     TRM_RULE_BYTES = 1 << 9,
     TRM_RULE_WARN_OF_FILES = 1 << 11,
+    TRM_RULE_BEGUN_PLAINLY = 1 << 16, /* only in the state: the job began without --overwrite */
     /* No option sets these. A new job has each that applies to it; a stored one may lack it. */
     TRM_RULE_ARRAY_MEANINGS = 1 << 24,  /* signs, groups and round-off in arrays count */
     TRM_RULE_FOLD_GROUPS = 1 << 25,     /* a loop folds large values in groups */

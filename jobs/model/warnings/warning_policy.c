@@ -15,8 +15,8 @@ trm_status trm_warning_policy_allow(trm_warning_policy *self, const char *names,
         size_t len = strcspn(at, ",");
         if (!trm_is_warning_name(at, len))
             return trm_err_set(err, TRM_EUSAGE,
-                               "--allow takes the names that warnings end with, without brackets, as in "
-                               "missing-values,comments; not '%.200s'",
+                               "--allow takes names of `trireme help warnings`, as in overlap,short-row; "
+                               "not '%.200s'",
                                names);
         at += len;
         if (!*at)
@@ -38,50 +38,50 @@ bool trm_warning_is_allowed(const trm_warning_policy *policy, const char *name)
     return false;
 }
 
+bool trm_warning_stops(const trm_warning_policy *policy, const char *name)
+{
+    trm_warning_class of = trm_warning_class_of(name);
+    if (of == TRM_WARNING_NOTE || trm_warning_is_allowed(policy, name))
+        return false;
+    return of != TRM_WARNING_OF_KERNEL || policy->is_strict;
+}
+
 bool trm_warning_is_shown(const trm_warning_policy *policy, const char *name)
 {
-    return !trm_warning_is_allowed(policy, name) && trm_warning_class_of(name) != TRM_WARNING_UNKNOWN_PAST;
+    return !trm_warning_is_allowed(policy, name) && !trm_warning_stops(policy, name);
 }
 
 void trm_warnings_show(const trm_warnings *self, uint32_t from, const trm_warning_policy *policy)
 {
-    for (trm_named_warning one; trm_warnings_next(self, &from, &one);)
-        if (trm_warning_is_shown(policy, one.name))
+    for (trm_named_warning one; trm_warnings_next(self, &from, &one);) {
+        if (!trm_warning_is_shown(policy, one.name))
+            continue;
+        if (trm_warning_class_of(one.name) == TRM_WARNING_NOTE)
+            trm_note("%s", one.text);
+        else
             trm_warn("%s [%s]", one.text, one.name);
+    }
 }
 
-static trm_status refuse_mixture(const trm_warnings *self, const trm_warning_policy *policy, trm_err *err)
+static trm_status refuse(const trm_named_warning *one, trm_err *err)
 {
-    trm_named_warning one;
-    for (uint32_t at = 0; trm_warnings_next(self, &at, &one);) {
-        bool mixes = strcmp(one.name, "changed-library") == 0 || strcmp(one.name, "changed-result") == 0;
-        if (mixes && !trm_warning_is_allowed(policy, one.name))
-            return trm_err_set(err, TRM_EOUTPUT, "%.800s; to mix the versions, add --allow %s", one.text,
-                               one.name);
-    }
-    return TRM_OK;
+    trm_warning_class of = trm_warning_class_of(one->name);
+    if (of == TRM_WARNING_CHOICE)
+        return trm_err_set(err, TRM_EINPUT, "%s", one->text);
+    if (of == TRM_WARNING_STOP)
+        return trm_err_set(err, TRM_EINPUT, "%.800s; to accept that, add --allow %s", one->text, one->name);
+    return trm_err_set(err, TRM_EINPUT,
+                       "--strict refuses a warning: %.600s; remove the cause, or add --allow %s", one->text,
+                       one->name);
 }
 
 trm_status trm_warnings_judge(const trm_warnings *self, const trm_warning_policy *policy, trm_err *err)
 {
-    trm_status status = refuse_mixture(self, policy, err);
-    if (status != TRM_OK || !policy->is_strict)
-        return status;
-    trm_warning_policy needed = {0};
-    trm_named_warning one, first = {0};
-    for (uint32_t at = 0; trm_warnings_next(self, &at, &one);) {
-        if (trm_warning_is_allowed(policy, one.name) || trm_warning_class_of(one.name) == TRM_WARNING_ADVICE)
-            continue;
-        if (!first.name[0])
-            first = one;
-        if (!trm_warning_is_allowed(&needed, one.name))
-            trm_warning_policy_allow(&needed, one.name, NULL);
-    }
-    if (!first.name[0])
-        return TRM_OK;
-    return trm_err_set(err, TRM_EINPUT,
-                       "--strict refuses a warning: %.600s; remove the cause, or add --allow %.*s",
-                       first.text, (int)strlen(needed.allowed) - 1, needed.allowed);
+    trm_named_warning one;
+    for (uint32_t at = 0; trm_warnings_next(self, &at, &one);)
+        if (trm_warning_stops(policy, one.name))
+            return refuse(&one, err);
+    return TRM_OK;
 }
 
 void trm_warn_named(const char *format, ...)

@@ -16,12 +16,13 @@ typedef struct trm_warning_policy {
 /* Takes the value of --allow: names between commas. Errors: TRM_EUSAGE. */
 trm_status trm_warning_policy_allow(trm_warning_policy *self, const char *names, trm_err *err);
 bool trm_warning_is_allowed(const trm_warning_policy *policy, const char *name);
+bool trm_warning_stops(const trm_warning_policy *policy, const char *name);
+/* One that stops is not shown, because the error has its text. */
 bool trm_warning_is_shown(const trm_warning_policy *policy, const char *name);
 
 /* Prints the warnings that are shown, from the offset `from` on. */
 void trm_warnings_show(const trm_warnings *self, uint32_t from, const trm_warning_policy *policy);
-/* TRM_EINPUT if --strict refuses any. `err` then has the first one's text, and the option that accepts all.
- * TRM_EOUTPUT, also without --strict, if one says that the result would mix two versions. */
+/* TRM_EINPUT if any stops the job. `err` then has the first one's text and remedy. */
 trm_status trm_warnings_judge(const trm_warnings *self, const trm_warning_policy *policy, trm_err *err);
 
 /* Gives a warning whose format ends with a name of warning_names.h. If this thread captures warnings, it goes

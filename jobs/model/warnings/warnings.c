@@ -1,5 +1,6 @@
 #include "jobs/model/warnings/warnings.h"
 
+#include "jobs/model/warnings/warning_names.h"
 #include "runtime/base/crc32c.h"
 
 #include <assert.h>
@@ -7,10 +8,8 @@
 #include <string.h>
 
 #define KIND_BYTES 4u
-#define OVERFLOW_BYTES 128u /* stay free for the last warning */
-
-static const trm_named_warning overflow = {1, "more-warnings",
-                                           "there were too many kinds of warnings to keep them all"};
+#define OVERFLOW_BYTES 4000u /* stay free, so that each name of warning_names.h fits with this text */
+#define OVERFLOW_TEXT "there were too many warnings to keep this one's text"
 
 bool trm_is_warning_name(const char *text, size_t len)
 {
@@ -61,6 +60,10 @@ void trm_warnings_add(trm_warnings *self, const trm_named_warning *warning)
     assert(trm_is_warning_name(warning->name, strlen(warning->name)));
     if (!is_news(self, warning) || append(self, warning, sizeof self->bytes - OVERFLOW_BYTES))
         return;
+    trm_warning_class of = trm_warning_class_of(warning->name);
+    trm_named_warning overflow = {1, "kernel", OVERFLOW_TEXT};
+    if (of != TRM_WARNING_OF_KERNEL)
+        memcpy(overflow.name, warning->name, strlen(warning->name) + 1);
     if (is_news(self, &overflow))
         append(self, &overflow, sizeof self->bytes);
 }
@@ -102,12 +105,6 @@ void trm_warnings_addf(trm_warnings *self, const char *format, ...)
     va_start(args, format);
     trm_warnings_addv(self, format, args);
     va_end(args);
-}
-
-void trm_warnings_add_unrecorded(trm_warnings *self)
-{
-    trm_warnings_addf(self, "an earlier release worked on this result, and kept no warnings with it, which "
-                            "only a new output would have [unrecorded]");
 }
 
 /* ---- Reading ---- */

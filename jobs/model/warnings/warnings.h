@@ -1,9 +1,9 @@
-/* Warnings about a result: data was left out, a reading was guessed, or the result may be stale.
+/* Doubts and notes about a result. warning_policy.h says which of them stop a job.
  *
  *     an attempt ─▶ its report ─▶ WARN, before its COMMIT ─▶ job table ─▶ status.json, _SUCCESS
  *     planning ─▶ the launch's first snapshot ───────────────────┘
  *
- * A warning's format string ends with its name, as in "… were left out [missing-values]"; without one, the
+ * A warning's format string ends with its name, as in "… were left out [note]"; without one, the
  * name is "kernel". Warnings with the same format are of one *kind*. A list keeps only the first of a kind,
  * so a million tasks cost the user one line.
  *
@@ -18,7 +18,7 @@
 #define TRM_WARNING_KINDS_MAX 16u  /* a list with so many takes only new names */
 #define TRM_WARNING_NAME_BYTES 32u /* this and the next with the zero byte */
 #define TRM_WARNING_BYTES 1024u
-/* A list that would outgrow this gets "more-warnings" instead, so that --strict misses nothing. */
+/* Near this size, a list keeps names without their texts, so that no stop is lost. */
 #define TRM_WARNINGS_BYTES_MAX 18000u
 
 typedef struct trm_named_warning {
@@ -44,8 +44,6 @@ void trm_warnings_addv(trm_warnings *self, const char *format, va_list args)
 void trm_warnings_addf(trm_warnings *self, const char *format, ...) __attribute__((format(printf, 2, 3)));
 /* Adds the warnings of an encoded list. Returns false, and adds none, if that is malformed. */
 bool trm_warnings_merge(trm_warnings *self, const void *bytes, size_t len);
-/* Says that a release which kept no warnings has worked on the result. */
-void trm_warnings_add_unrecorded(trm_warnings *self);
 
 /* Reads the warning at the offset *at, which begins at 0 or an earlier `len`, and advances it. False: the
  * end. */

@@ -42,7 +42,5 @@ trm_status trm_warnings_read_result(trm_warnings *self, trm_fs *fs, const char *
     trm_manifest_close(&manifest);
     if (status == TRM_ENOMEM)
         return trm_err_set(err, status, "no memory for the warnings of '%s'", dir);
-    if (status != TRM_OK)
-        trm_warnings_add_unrecorded(self);
     return TRM_OK;
 }

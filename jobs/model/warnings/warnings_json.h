@@ -8,7 +8,7 @@
 
 /* Writes that member. */
 void trm_warnings_put_json(const trm_warnings *self, const trm_warning_policy *policy, trm_json *json);
-/* Adds the warnings of the finished result in `dir`, or "unrecorded" if its _SUCCESS has no sound list.
+/* Adds the warnings of the finished result in `dir`, as far as its _SUCCESS has a sound list.
  * Returns the file system's errors, or TRM_ENOMEM. */
 trm_status trm_warnings_read_result(trm_warnings *self, trm_fs *fs, const char *dir, trm_err *err);
 

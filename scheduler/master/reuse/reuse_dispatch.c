@@ -141,8 +141,8 @@ static void warn_of_unfinished(const trm_reuse_dispatch *self)
     uint32_t found = self->round->stored.found;
     list.len = 0;
     if (found < self->count)
-        trm_warnings_addf(&list, "this result covers only the %u of %u map tasks that are done [unfinished]",
-                          found, self->count);
+        trm_warnings_addf(&list, "this result covers only the %u of %u map tasks that are done [note]", found,
+                          self->count);
     trm_job_warnings_take(self->warnings, list.bytes, list.len);
 }
 

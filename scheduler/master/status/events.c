@@ -97,8 +97,6 @@ void trm_events_launch(trm_events *self)
     const trm_spec *spec = self->turn->config->spec;
     trm_json_u64(json, "replicas", spec->replicas);
     trm_json_u64(json, "skips_max", spec->skips_max);
-    trm_json_bool(json, "refuses_skips",
-                  spec->warnings.is_strict && !trm_warning_is_allowed(&spec->warnings, "bad-records"));
     trm_json_list(json, "jobs");
     for (uint32_t i = 0; i < metadata->jobs_count; i++)
         trm_json_string(json, NULL, metadata->job[i].name);

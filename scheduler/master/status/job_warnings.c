@@ -38,7 +38,7 @@ static void warn_of_totals(trm_warnings *out, const trm_exact_total *totals, con
         trm_warnings_addf(
             out, "no key of left matches a key of right: check -p left-field and -p right-field; keys are "
                  "compared as text, so 1 differs from 1.0 and 01 (-p left-outer -p right-outer shows them) "
-                 "[no-matches]");
+                 "[note]");
 }
 
 static void warn_of_counters(trm_warnings *out, const trm_counters *counters, const trm_spec *spec)
@@ -47,19 +47,18 @@ static void warn_of_counters(trm_warnings *out, const trm_counters *counters, co
              escaped = counters->value[TRM_COUNTER_PAIRS_ESCAPED];
     if (spec->where && !counters->value[TRM_COUNTER_MAP_RECORDS_IN])
         trm_warnings_addf(out, "nothing in the input matches --where: check the spelling and the units of "
-                               "its constants [no-matches]");
+                               "its constants [note]");
     if (escaped)
         trm_warnings_addf(out,
                           "%" PRIu64
                           " pair%s a newline or a tab in a column; the output has \\n and \\t there "
-                          "(--format csv keeps them) [escaped-text]",
+                          "(--format csv keeps them) [note]",
                           escaped, escaped == 1 ? " had" : "s had");
     if (skipped && (spec->result || !trm_spec_can_resume(spec))) /* its state will be removed */
-        trm_warnings_addf(out,
-                          "%" PRIu64 " bad record%s skipped: a job with -o DIR keeps a copy [bad-records]",
+        trm_warnings_addf(out, "%" PRIu64 " bad record%s skipped: a job with -o DIR keeps a copy [note]",
                           skipped, skipped == 1 ? " was" : "s were");
     else if (skipped)
-        trm_warnings_addf(out, "%" PRIu64 " bad record%s skipped: see %s/" TRM_SKIPPED_NAME " [bad-records]",
+        trm_warnings_addf(out, "%" PRIu64 " bad record%s skipped: see %s/" TRM_SKIPPED_NAME " [note]",
                           skipped, skipped == 1 ? " was" : "s were", spec->state_dir);
 }
 

@@ -295,7 +295,7 @@ void trm_type_cast_warn(trm_type_cast *self, trm_task *user, const char *column,
     if (*self->zero_led && !is_directory)
         trm_warning(user,
                     "cells such as %s in column '%.80s' lose their leading zeros: if they are codes, give it "
-                    "the type text [leading-zeros]",
+                    "the type text [note]",
                     self->zero_led, column);
     *self->rounded = *self->zero_led = 0;
 }

@@ -374,7 +374,7 @@ static void warn(const trm_beside_match *self, trm_task *user)
         if (!self->pair[a].is_verified)
             trm_warning(user,
                         "'%s' of --beside and input '%s' were paired by index along '%.80s', for lack of "
-                        "coordinates [not-compared]",
+                        "coordinates [note]",
                         own->file->path, self->input->file->path, own->schema.axis[a].name);
 }
 

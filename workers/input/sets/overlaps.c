@@ -81,7 +81,7 @@ static void warn_of_limit(const checker *self, const char *along)
 {
     trm_warning(self->user,
                 "'%s' and the other inputs are too many to check for repeated steps: give them in the order "
-                "of '%.80s' [not-compared]",
+                "of '%.80s' [note]",
                 self->begin->path, along);
 }
 
@@ -160,10 +160,9 @@ static trm_status compare(const checker *self, trm_footprint *before, const trm_
     } while (status == TRM_OK && before->file != previous);
     warn_of_indexes(self, own);
     if (own->is_too_long && self->context->periods)
-        trm_warning(
-            self->user,
-            "input '%s' has too many coordinates of '%.80s' to check for repeated steps [not-compared]",
-            own->file->path, own->along);
+        trm_warning(self->user,
+                    "input '%s' has too many coordinates of '%.80s' to check for repeated steps [note]",
+                    own->file->path, own->along);
     if (status != TRM_OK || trm_footprint_precedes(before, own) || warn_of_overlap(self, before, own))
         return status;
     bool are_in_order = trm_footprint_restarts(before, own) && before->times.high < own->times.low;

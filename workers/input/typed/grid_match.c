@@ -428,7 +428,7 @@ void trm_grid_doubts_warn(const trm_grid_doubts *self, trm_task *user, const cha
     if (self->dangling)
         trm_warning(user,
                     "inputs '%s' and '%s' may have other places or times, because \"%.80s\" names no array "
-                    "to compare [not-compared]",
+                    "to compare [note]",
                     first_path, own_path, self->dangling);
     if (self->rounded)
         trm_warning(user,
@@ -436,8 +436,7 @@ void trm_grid_doubts_warn(const trm_grid_doubts *self, trm_task *user, const cha
                     "two: convert one of them [grids-differ]",
                     first_path, own_path, self->rounded);
     if (self->too_large)
-        trm_warning(
-            user,
-            "the coordinate '%.80s' of inputs '%s' and '%s' was not compared: raise --memory [not-compared]",
-            self->too_large, first_path, own_path);
+        trm_warning(user,
+                    "the coordinate '%.80s' of inputs '%s' and '%s' was not compared: raise --memory [note]",
+                    self->too_large, first_path, own_path);
 }

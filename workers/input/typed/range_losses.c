@@ -40,6 +40,6 @@ void trm_range_losses_warn(const trm_range_losses *self, trm_task *user, const t
     write_limits(limits, &schema->column[self->column]);
     trm_warning(user,
                 "'%.80s' of input '%s' lost at least %" PRIu64
-                " of its values to its valid range%s: --valid-range off keeps them [valid-range]",
+                " of its values to its valid range%s: --valid-range off keeps them [note]",
                 schema->column[self->column].name, path, self->values, limits);
 }

@@ -52,10 +52,10 @@ static void name_unit(trm_task *task, const trm_column *column)
         trm_warning(
             task,
             "'%.80s' is written in %s (%s calendar): --column-types '%.80s:timestamp(3)' writes dates "
-            "[bare-times]",
+            "[note]",
             column->name, scale.units, scale.calendar, column->name);
     else if (scale.kind || counts_since(column))
-        trm_warning(task, "'%.80s' is written in %.100s [bare-times]", column->name, column->units);
+        trm_warning(task, "'%.80s' is written in %.100s [note]", column->name, column->units);
 }
 
 void trm_private_show_column(trm_task *task, uint32_t column)

@@ -273,7 +273,6 @@ void trm_array_part_describe(trm_array_part *self)
             break;
     }
     if (*self->losses)
-        trm_warning(&self->attempt->task,
-                    "the result lacks %s, so other tools may misplace its cells [lost-metadata]",
+        trm_warning(&self->attempt->task, "the result lacks %s, so other tools may misplace its cells [note]",
                     self->losses + strlen(", "));
 }

@@ -121,7 +121,7 @@ static void doubt_text(trm_attempt *attempt)
     const char *path = spec->result ? spec->result : spec->output_dir;
     if (path && !spec->format && strchr(trm_base_name(path), '.'))
         trm_warning(&attempt->task, "the arrays were written as text: name the output *.nc or *.npy, or give "
-                                    "--format [lost-metadata]");
+                                    "--format [note]");
 }
 
 trm_array_part *trm_array_part_of(trm_attempt *attempt)

@@ -27,7 +27,7 @@ void trm_table_warn_of_unit(trm_task *task, const trm_batch *schema, uint32_t nu
 {
     const trm_column *from = &schema->column[number];
     if (from->units && (!schema->axes || strstr(from->units, " since ")))
-        trm_warning(task, "the output has '%.80s' as bare numbers, without its unit '%.80s' [lost-metadata]",
+        trm_warning(task, "the output has '%.80s' as bare numbers, without its unit '%.80s' [note]",
                     from->name, from->units);
 }
 

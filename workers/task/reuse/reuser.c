@@ -518,7 +518,7 @@ bool trm_reuser_end(trm_executor_env *env, const trm_order *order, trm_report *r
         has_uses = end_computing(env, order, report);
     else if (order->keyed.way != TRM_REUSE_OMIT) /* the leader knows of the others */
         trm_warnings_addf(&self->warnings,
-                          "the result lacks a task whose stored result cannot be used [unfinished]");
+                          "the result lacks a task whose stored result cannot be used [note]");
     report->warnings = self->warnings.bytes;
     report->warnings_len = self->warnings.len;
     return has_uses;

@@ -111,7 +111,7 @@ static void warn_of_result(trm_task *task, const trm_queue_command *command, con
         trm_warning(task, "'%.100s': " PROGRAM_HELPERS_KILLED " [background-killed]", command->text);
     if (self.examined++ < EXAMINED_MAX && trm_farm_changes_check(&self.changes, command, result))
         trm_warning(task,
-                    "'%s' changed while the farm ran, so the results may be mixed: --redo-changed runs the "
+                    "'%s' changed while the farm ran, so the results would be mixed: --redo-changed runs the "
                     "earlier commands again [changed-file]",
                     self.changes.path[0]);
 }

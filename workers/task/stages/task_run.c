@@ -1,6 +1,7 @@
 /* Runs an attempt by the kind of its stage, in the right process. */
 #include "workers/task/task_context.h"
 
+#include "jobs/model/warnings/warning_names.h"
 #include "workers/task/cases.h"
 #include "workers/task/files/full_scratch.h"
 #include "workers/task/files/private_files.h"
@@ -58,7 +59,6 @@ static bool runs_in_fork(const trm_executor_env *env, const trm_order *order)
     return trm_case_is_isolated(env, order) && trm_task_process_can_fork();
 }
 
-/* Not refused, because the flush may have completed the file. */
 static void warn_of_open_file(const trm_executor_env *env, trm_report *report)
 {
     const char *file = trm_task_files_find_open(&env->files);
@@ -117,11 +117,32 @@ static trm_status run_somewhere(trm_executor_env *env, const trm_order *order, t
     return check_code(env, status, err);
 }
 
+/* The remedy for most stops makes another job, which starts without --overwrite only if no task is done. But
+ * what the user's code has computed is kept, if --allow is all that it needs. */
+static trm_status judge_warnings(trm_executor_env *env, const trm_report *report, trm_err *err)
+{
+    static trm_warnings all, due;
+    trm_named_warning one;
+    all.len = due.len = 0;
+    trm_warnings_merge(&all, report->warnings, report->warnings_len);
+    for (uint32_t at = 0; trm_warnings_next(&all, &at, &one);) {
+        trm_warning_class of = trm_warning_class_of(one.name);
+        if (of == TRM_WARNING_CHOICE || (of == TRM_WARNING_STOP && env->is_bundled))
+            trm_warnings_add(&due, &one);
+    }
+    if (trm_warnings_judge(&due, &env->spec->warnings, err) == TRM_OK)
+        return TRM_OK;
+    __atomic_store_n(&env->board->record, 0, __ATOMIC_RELAXED); /* no single record is to blame */
+    return TRM_ETEXT;
+}
+
 static trm_status compute(trm_executor_env *env, const trm_order *order, trm_report *report, trm_err *err)
 {
     trm_status status = trm_private_files_begin(env, order, err);
     if (status == TRM_OK)
         status = run_somewhere(env, order, report, err);
+    if (status == TRM_OK)
+        status = judge_warnings(env, report, err);
     return status == TRM_OK ? trm_private_files_collect(env, err) : status;
 }
 

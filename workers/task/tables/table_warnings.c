@@ -79,7 +79,7 @@ void trm_input_table_warn(const trm_input_table *self, trm_attempt *attempt, con
     if (self->overruled)
         trm_warning(&attempt->task,
                     "%u means the column of that name in input '%s', not the one at that position, which is "
-                    "'%.*s': for that, give --rule column-numbers=positions [column-name]",
+                    "'%.*s': for that, give --rule column-numbers=positions [note]",
                     self->overruled, first->file->path,
                     trm_shown_len(first->names.field[self->overruled - 1].len),
                     first->names.field[self->overruled - 1].data);
@@ -91,7 +91,7 @@ void trm_input_table_warn(const trm_input_table *self, trm_attempt *attempt, con
     if (own->header && own->dialect.separator == ' ' && strncmp(own->header, "# ", 2) == 0)
         trm_warning(&attempt->task,
                     "the header of input '%s' begins with '# ', which counts as the name of column 1: if it "
-                    "only marks a comment, as NumPy's does, delete it [column-name]",
+                    "only marks a comment, as NumPy's does, delete it [note]",
                     own->file->path);
     if (own->head.hides_row)
         trm_warning(&attempt->task,
@@ -101,7 +101,7 @@ void trm_input_table_warn(const trm_input_table *self, trm_attempt *attempt, con
     if (own->head.begins_with_note && !(self->rules->reading & TRM_READ_NOTES))
         trm_warning(&attempt->task,
                     "the comments at the start of input '%s' were left out: --rule empty-rows=keep counts "
-                    "them [comments]",
+                    "them [note]",
                     own->file->path);
     bool copies_cells = attempt->job->out[0].format == TRM_RECORDS && !attempt->job->in[record->source].fold;
     for (unsigned source = 0; copies_cells && source < attempt->shape->sources; source++)

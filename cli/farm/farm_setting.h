@@ -1,0 +1,15 @@
+/* Tells whether a farm's saved results were made in another directory, or with other values of the variables
+ * that its commands name. A list's annex keeps them in place of stamps:
+ *
+ *     u64 hash of the name · u32 hash of the value, repeated */
+#ifndef TRM_CLI_FARM_FARM_SETTING_H
+#define TRM_CLI_FARM_FARM_SETTING_H
+
+#include "cli/farm/farm.h"
+
+void trm_farm_setting_encode(const trm_farm *farm, trm_writer *out);
+/* Gives the warning changed-variable. `base`, which may be NULL, has made the results. */
+void trm_farm_setting_compare(const trm_farm *farm, const trm_farm_submission *base,
+                              const trm_farm_submission *now);
+
+#endif
