@@ -152,6 +152,7 @@ typedef enum trm_reading {
      * and matches an LF in the delimiter. With BLANKS, a record of `begin` or `end` is left out if it is
      * blank. */
     TRM_READ_LF = 8192,
+    TRM_READ_BYTES = 16384, /* alone: records keep their CR, a byte order mark, and blank lines among cases */
     /* These two leave the default of `reading` as it is. */
     TRM_READ_CHOSEN = 2048,    /* map uses only trm_parsed.field, so a file format may skip other columns */
     TRM_READ_WHOLE_ROWS = 4096 /* map_batch calls trm_batch_row(), so it may not */
@@ -190,7 +191,8 @@ typedef struct trm_source {
     /* The separator of a table, or several of which each file's first lines choose one. " " is any run of
      * blanks. Default: TAB; for TRM_CSV a comma, semicolon, TAB or '|'. --separator overrides it. */
     const char *separator;
-    /* trm_reading. Default: TRM_READ_TABLE with `fields`, else the bytes as they are. A source with `fields`
+    /* trm_reading. Default: TRM_READ_TABLE with `fields`, else TRM_READ_LF, and for cases also
+     * TRM_READ_BLANKS. An `end` without an LF, or with a CR, defaults to the bytes. A source with `fields`
      * always has TRM_READ_TABLE for CSV and with --header. */
     uint64_t reading;
     /* Run in each map task of this source, before its first record and after its last, between the job's own

@@ -54,9 +54,11 @@ TRM_API bool trm_private_has_rule(trm_task *task, const char *setting);
 TRM_API bool trm_private_is_watched(trm_task *task);
 /* The kernel of --map defines it: what the files that its commands name add to its parameter `maps`. */
 __attribute__((visibility("default"))) uint64_t trm_private_named_share(void);
-/* Whether the first rows of two columns, of sources 0 and 1 that are text, have a value in common. Always
- * false in a stored job that began without this comparison. It reads files, so call it in `setup`. */
-TRM_API bool trm_private_columns_meet(trm_task *task, const uint32_t column[2]);
+/* Whether a column has a numeric type, or its first rows hold numbers and nothing else but missing values. It
+ * may read a file, so call it in `setup`. */
+TRM_API bool trm_private_holds_numbers(trm_task *task, unsigned source, uint32_t column);
+/* The same for cells that begin like dates, in a table of text. */
+TRM_API bool trm_private_holds_dates(trm_task *task, unsigned source, uint32_t column);
 /* Counts pairs that a map has folded by itself, as if it had emitted them. */
 TRM_API void trm_private_count_pairs(trm_task *task, uint64_t pairs, uint64_t bytes);
 
@@ -68,8 +70,9 @@ TRM_API bool trm_private_is_untyped(trm_task *task,
 TRM_API void trm_private_show_column(trm_task *task, uint32_t column);
 TRM_API bool trm_private_sort_as_text(trm_task *task,
                                       uint32_t column); /* returns whether it has dates or times */
-/* Likewise for keys of sources 0 (right) and 1 (left) that must be equal. It converts times to one unit. */
-TRM_API void trm_private_pair_keys(trm_task *task, const uint32_t column[2]);
+/* Likewise for keys of sources 0 (right) and 1 (left) that must be equal. It converts times to one unit,
+ * and returns whether both have types that write equal values alike. */
+TRM_API bool trm_private_pair_keys(trm_task *task, const uint32_t column[2]);
 
 /* For the `setup` of a job with one source that keeps few of its rows (workers/task/filter/late_rows.c): lets
  * a format read only the fields. */

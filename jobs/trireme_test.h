@@ -445,7 +445,7 @@ trm_field trm_field_number(trm_task *task, const trm_field *field)
 
 bool trm_field_is_null(const trm_field *field)
 {
-    static const char *const words[] = {"", "NA", "NULL", "NAN", "-NAN", "\\N"};
+    static const char *const words[] = {"", "NA", "N/A", "#N/A", "NULL", "NAN", "-NAN", "\\N"};
     const char *at = field->data, *end = at + field->len;
     while (at < end && (*at == ' ' || *at == '\t'))
         at++;

@@ -50,7 +50,7 @@ static inline void warn_of_long_decimals(trm_task *task, const trm_column *colum
     if (row < rows)
         trm_warning(task,
                     "'%s' has decimals such as %.*s, which were rounded to doubles: sort orders them exactly "
-                    "[rounded]",
+                    "[note]",
                     column->name, (int)column->text[row].len, column->text[row].data);
 }
 
@@ -116,7 +116,7 @@ static inline void exact_column_take(exact_column *self, trm_task *task, const t
     self->nearest = self->converted;
     self->has_rests = !convert_small(self->converted, numbers, first, count);
     if (self->has_rests && column->type == TRM_COLUMN_DECIMAL && column->scale)
-        trm_warning(task, "'%s' has decimals of more than 15 digits, which were rounded to doubles [rounded]",
+        trm_warning(task, "'%s' has decimals of more than 15 digits, which were rounded to doubles [note]",
                     column->name);
     for (size_t i = 0; self->has_rests && i < count; i++) {
         exact number = convert_one(task, column, numbers, first + i);

@@ -2,6 +2,7 @@
  *
  * Trireme orders keys as memcmp does, so the kernel only builds a key whose bytes have the requested order.
  */
+#include "cell_times.h"
 #include "long_keys.h"
 #include "sort_typed.h"
 
@@ -20,10 +21,11 @@ TRM_PARAM(bool, unique, false, "keep only the first line for each key");
 typedef struct part {
     trm_field name; /* its number or name; empty: the whole line */
     bool numeric, general, reverse;
-    bool has_dates;         /* by its type */
-    trm_field text, stem;   /* as it was given, and the same without its letters */
-    const trm_field *named; /* the header's field, if it overrules `name` */
-    uint32_t column;        /* if rows are packed */
+    bool has_dates;                  /* by its type */
+    bool numbers_first, dates_first; /* no letter says so, but the first rows of a table of text */
+    trm_field text, stem;            /* as it was given, and the same without its letters */
+    const trm_field *named;          /* the header's field, if it overrules `name` */
+    uint32_t column;                 /* if rows are packed */
 } part;
 
 static part parts[FIELDS_MAX];
@@ -48,9 +50,9 @@ static void prefer_name(trm_task *task, part *by, const trm_parsed *header)
         return; /* as a letter it means the same column */
     by->numeric = by->general = by->reverse = false;
     trm_warning(task,
-                "the key %.*s means the column of that name, sorted as text: write %.*s:n for numbers, or "
+                "the key %.*s means the column of that name, not a letter: for that, "
                 "give --rule column-numbers=positions [note]",
-                (int)by->text.len, by->text.data, (int)by->text.len, by->text.data);
+                (int)by->text.len, by->text.data);
 }
 
 /* Where files have types, numbers sort as numbers without a letter. So do parts of dates, which lie beyond
@@ -68,6 +70,9 @@ static void follow_types(trm_task *task, const trm_parsed *header)
             trm_column_content(task, 0, field->column) == TRM_CONTENT_NUMBERS)
             by->numeric = by->general = true;
         by->has_dates = field && !by->numeric && trm_private_sort_as_text(task, field->column);
+        bool is_untyped = field && !by->numeric && !trm_schema(task, 0);
+        by->numbers_first = is_untyped && trm_private_holds_numbers(task, 0, field->column);
+        by->dates_first = is_untyped && trm_private_holds_dates(task, 0, field->column);
     }
 }
 
@@ -155,6 +160,52 @@ static void put_cell(trm_task *task, buffer *made, const part *by, trm_field fie
     }
 }
 
+typedef enum rank : char { MISSING, VALUE, TEXT } rank;
+
+/* A code such as 007 stays apart from 7. */
+static bool put_if_number(trm_task *task, buffer *made, const part *by, trm_field field)
+{
+    if (put_whole(made, field.data, field.len)) {
+        *extend(made, 1) = 0;
+        return true;
+    }
+    if (!is_number(task, field))
+        return false;
+    put_cell(task, made, by, field);
+    bool is_code = *field.data == '0' && is_digit(field.data + 1, field.data + field.len);
+    *extend(made, 1) = (char)is_code;
+    if (is_code)
+        put_text(made, field.data, field.len, false);
+    return true;
+}
+
+static bool put_if_date(trm_task *task, buffer *made, trm_field field)
+{
+    instant time;
+    if (has_doubtful_day(field.data, field.len))
+        trm_refuse_input(
+            task,
+            "the date \"%.*s\" in field %u may have its day or its month first: write dates like "
+            "2025-03-01, or sort them as text with --column-types NAME:text",
+            (int)(field.len < 40 ? field.len : 40), field.data, field.column + 1);
+    if (!read_instant(&time, field.data, field.len))
+        return false;
+    put_word(made, (uint64_t)time.seconds);
+    append(made, &(uint32_t){htobe32(time.nanoseconds)}, sizeof(uint32_t));
+    return true;
+}
+
+/* Later rows may hold what the first ones did not, so any cell has its place. */
+static void put_by_value(trm_task *task, buffer *made, const part *by, trm_field field)
+{
+    size_t begin = made->len;
+    *extend(made, 1) = VALUE;
+    if (by->numbers_first ? put_if_number(task, made, by, field) : put_if_date(task, made, field))
+        return;
+    made->data[begin] = trm_field_is_null(&field) ? MISSING : TEXT;
+    put_text(made, field.data, field.len, false);
+}
+
 static void map_fields(trm_task *task, const trm_parsed *row)
 {
     static buffer made;
@@ -173,7 +224,9 @@ static void map_fields(trm_task *task, const trm_parsed *row)
             field.len && field.data + field.len == row->line + row->len && field.data[field.len - 1] == '\r';
         if (by->has_dates)
             put_far_year(&made, field.data, field.len);
-        if (!by->numeric)
+        if (by->numbers_first || by->dates_first)
+            put_by_value(task, &made, by, field);
+        else if (!by->numeric)
             put_text(&made, field.data, field.len, by + 1 == parts + parts_count && !by->reverse);
         else if (!put_whole(&made, field.data, field.len))
             (is_table && (by->name.len || by->named) ? put_cell : put_start)(task, &made, by, field);

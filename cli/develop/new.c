@@ -42,7 +42,7 @@ static const char c_source[] =
     "\n"
     "/* A value is an unsigned number, and those of a key are added up. Text from Windows is welcome. */\n"
     "TRM_JOB(@, .help = \"count words\",\n"
-    "        .in = {{.map = map, .value = \"u\", .fold = trm_sum, .reading = TRM_READ_LF}});\n";
+    "        .in = {{.map = map, .value = \"u\", .fold = trm_sum}});\n";
 
 static const char cxx_source[] =
     "#include <sstream>\n"
@@ -60,7 +60,7 @@ static const char cxx_source[] =
     "\n"
     "// A value is an unsigned number, and those of a key are added up. Text from Windows is welcome.\n"
     "TRM_JOB(@, .help = \"count words\",\n"
-    "        .in = {{.map = map, .value = \"u\", .fold = trm_sum, .reading = TRM_READ_LF}});\n";
+    "        .in = {{.map = map, .value = \"u\", .fold = trm_sum}});\n";
 
 /* For both languages. */
 static const char cases_source[] =

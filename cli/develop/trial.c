@@ -150,24 +150,24 @@ static trm_status prepare(trial *self, trm_err *err)
     self->spec.pack = TRM_PACK_NONE;
     self->spec.written = TRM_WRITES_PLAIN;
     self->spec.skips_max = 0;
-    self->env = (trm_executor_env){
-        .fs = trm_fs_posix(),
-        .rules = trm_rules_of_new_job(&self->spec, self->kernel.metadata.sources_count),
-        .spec = &self->spec,
-        .jobs = self->kernel.jobs,
-        .data = &self->kernel.data,
-        .metadata = &self->kernel.metadata,
-        .plan = &self->plan,
-        .stages = &self->stages,
-        .calls = &self->calls,
-        .params = &self->kernel.params,
-        .run_store = self->runs,
-        .memory_bytes = MEMORY_BYTES,
-        .host_count = 1,
-        .varies_boxes = self->how->plain && !(self->kernel.metadata.traits & TRM_TRAITS_OF_TOOLS),
-        .pairs_first = self->how->plain ? 0 : PAIRS_FIRST,
-        .saving_trial = &self->how->saving,
-        .board = self->how->board};
+    self->env = (trm_executor_env){.fs = trm_fs_posix(),
+                                   .rules = trm_rules_of_new_job(&self->spec),
+                                   .spec = &self->spec,
+                                   .jobs = self->kernel.jobs,
+                                   .data = &self->kernel.data,
+                                   .metadata = &self->kernel.metadata,
+                                   .plan = &self->plan,
+                                   .stages = &self->stages,
+                                   .calls = &self->calls,
+                                   .params = &self->kernel.params,
+                                   .run_store = self->runs,
+                                   .memory_bytes = MEMORY_BYTES,
+                                   .host_count = 1,
+                                   .varies_boxes = self->how->plain &&
+                                                   !(self->kernel.metadata.traits & TRM_TRAITS_OF_TOOLS),
+                                   .pairs_first = self->how->plain ? 0 : PAIRS_FIRST,
+                                   .saving_trial = &self->how->saving,
+                                   .board = self->how->board};
     status = make_plan(self, err);
     return status == TRM_OK ? start_watcher(self, err) : status;
 }

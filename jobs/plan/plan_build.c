@@ -459,6 +459,9 @@ static trm_status plan_input(trm_plan *self, const trm_spec *spec, const trm_met
     uint64_t whole_tasks = choose_sizes(self, spec, metadata, capacity, false);
     trm_status status = trm_inputs_look(self, spec, self->split_bytes / WHOLE_FILES_A_SPLIT, executors,
                                         metadata->has_user_code, err);
+    if (status == TRM_OK && trm_typed_sources_take_tables(self, metadata))
+        status = trm_inputs_look(self, spec, self->split_bytes / WHOLE_FILES_A_SPLIT, executors,
+                                 metadata->has_user_code, err);
     if (status == TRM_OK)
         status = trm_bundled_inputs_check(self, metadata, err);
     if (status == TRM_OK)

@@ -44,7 +44,8 @@ static inline bool trm_has_only_bytes(const trm_recognised *self)
 }
 
 #define TRM_BYTES_WARNING                                                                                    \
-    "input '%s' is %s, and the job gets its bytes, which tasks may cut at any newline: confirm that with "   \
+    "input '%s' is %s, and the job would get its bytes, which tasks may cut at any newline: confirm that "   \
+    "with "                                                                                                  \
     "--rule binary-input=bytes, or keep files whole with --records file"
 
 static inline bool trm_is_recognised(const trm_recognised *self)

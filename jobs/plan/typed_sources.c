@@ -78,16 +78,17 @@ static trm_status decide_source(trm_plan *plan, uint32_t source, const trm_spec 
     const char *path = plan->files[found.typed.first].path;
     const char *name = trm_recognised_name(&looks[found.typed.first].format);
     if (form == TRM_FORM_BYTES && !spec->skip_bytes && !spec->header)
-        trm_warn_named("input '%s' is %s, but all its bytes count as records: --skip-bytes leaves out a "
-                       "header [binary-input]",
-                       path, name);
+        trm_warn_named(
+            "input '%s' is %s, but all its bytes would count as records: --skip-bytes leaves out a "
+            "header [binary-input]",
+            path, name);
     if (!trm_form_is_text(form))
         return TRM_OK;
     if (found.text.files && !found.complete)
         return TRM_AGAIN;
     if (found.text.files && !spec->header && !found.has_own) {
         trm_warn_named(
-            "input '%s' is text, so '%s' counts as text too, although it is %s: choose one kind with a "
+            "input '%s' is text, so '%s' would count as text too, although it is %s: choose one kind with a "
             "pattern [binary-input]",
             plan->files[found.text.first].path, path, name);
         mark_files(plan, &found, looks, TRM_TYPED_NONE);
@@ -137,9 +138,9 @@ static void warn_of_unused_modules(const trm_plan *plan, const trm_spec *spec)
         while (i < plan->files_count && !trm_own_format_applies(own, plan->files[i].path))
             i++;
         if (i == plan->files_count)
-            trm_warn_named(
-                "no input ends with '%s', so --file-format has no effect: check the suffix [unused-format]",
-                own->suffix);
+            trm_warn_named("no input ends with '%s', so --file-format has no effect: correct the suffix, or "
+                           "leave it out [unused-format]",
+                           own->suffix);
     }
 }
 
@@ -224,9 +225,22 @@ static const trm_plan_file *find_other_name(const trm_plan *plan, uint32_t sourc
     return NULL;
 }
 
+bool trm_typed_sources_take_tables(trm_plan *plan, const trm_metadata *metadata)
+{
+    bool has_changed = false;
+    for (uint32_t i = 0; i < plan->sources_count; i++) {
+        trm_plan_source *source = &plan->source[i];
+        if (!metadata->source[i].named_fields[0] || source->typed || source->form.form != TRM_FORM_LINE)
+            continue;
+        source->form.form = TRM_FORM_CSV;
+        has_changed = true;
+    }
+    return has_changed;
+}
+
 /* For a source of text whose fields have names, without --header. */
-static trm_status refuse_names(const trm_plan *plan, uint32_t source, const trm_metadata *metadata,
-                               trm_err *err)
+static trm_status check_names(const trm_plan *plan, uint32_t source, const trm_metadata *metadata,
+                              trm_err *err)
 {
     for (uint32_t i = trm_plan_first_file(plan, source); i < plan->source[source].files_end; i++) {
         const trm_signature *named = named_like(&plan->files[i]);
@@ -243,21 +257,25 @@ static trm_status refuse_names(const trm_plan *plan, uint32_t source, const trm_
                            "kinds, decompress it, or see whether its download has failed",
                            plan->files[i].path, named->name);
     }
+    if (plan->source[source].form.form == TRM_FORM_CSV)
+        return TRM_OK;
     return trm_err_set(err, TRM_EUSAGE,
                        "job '%s' has no fields '%s': number them from 1, or use --header to name them",
                        metadata->name, metadata->source[source].named_fields);
 }
 
 /* Beside a source that has a header without --header, it is easy to forget the option for the others. */
-static void warn_of_text(const trm_plan *plan)
+static void warn_of_text(const trm_plan *plan, const trm_metadata *metadata)
 {
     for (uint32_t i = 0; i < plan->sources_count; i++) {
         uint32_t first = trm_plan_first_file(plan, i);
         const trm_plan_source *source = &plan->source[i];
-        if (!source->typed && trm_form_is_text(source->form.form) && first < source->files_end)
-            trm_warn_named("the first line of input '%s' counts as a row: use --header if it has the names "
-                           "of columns [header-as-data]",
-                           plan->files[first].path);
+        bool has_header = source->typed || metadata->source[i].named_fields[0];
+        if (!has_header && trm_form_is_text(source->form.form) && first < source->files_end)
+            trm_warn_named(
+                "the first line of input '%s' would count as a row: use --header if it has the names "
+                "of columns [header-as-data]",
+                plan->files[first].path);
     }
 }
 
@@ -286,8 +304,10 @@ trm_status trm_typed_sources_check(const trm_plan *plan, const trm_spec *spec, c
 {
     uint32_t typed = 0;
     for (uint32_t i = 0; i < plan->sources_count; i++) {
-        if (metadata->source[i].named_fields[0] && !plan->source[i].typed)
-            return refuse_names(plan, i, metadata, err);
+        bool has_names = metadata->source[i].named_fields[0] && !plan->source[i].typed;
+        trm_status status = has_names ? check_names(plan, i, metadata, err) : TRM_OK;
+        if (status != TRM_OK)
+            return status;
         if (plan->source[i].form.form == TRM_FORM_PATH && has_pipe(plan, spec, i))
             return trm_err_set(err, TRM_EUSAGE,
                                "the job takes paths, but an input is a pipe: write @- if it lists files");
@@ -302,7 +322,7 @@ trm_status trm_typed_sources_check(const trm_plan *plan, const trm_spec *spec, c
         typed += plan->source[i].typed == TRM_TYPED_ALL;
     }
     if (typed && typed < plan->sources_count && !spec->header)
-        warn_of_text(plan);
+        warn_of_text(plan, metadata);
     if (plan->bytes && ((spec->columns && !typed) || (spec->column_types && !trm_plan_has_formats(plan))))
         return trm_err_set(err, TRM_EUSAGE,
                            "%s needs named columns, in files of one kind: for a table of text, add --header, "

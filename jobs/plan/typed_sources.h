@@ -28,4 +28,8 @@ trm_status trm_typed_sources_decide(trm_plan *plan, const trm_spec *spec, const 
 trm_status trm_typed_sources_check(const trm_plan *plan, const trm_spec *spec, const trm_metadata *metadata,
                                    trm_err *err);
 
+/* Reads as CSV each source of lines whose fields have names but no header. Returns whether there is one: its
+ * files must then be examined again. */
+bool trm_typed_sources_take_tables(trm_plan *plan, const trm_metadata *metadata);
+
 #endif

@@ -9,6 +9,7 @@
 #ifndef TRM_KERNELS_EXTREMES_H
 #define TRM_KERNELS_EXTREMES_H
 
+#include "../cell_times.h"
 #include "../field_values.h"
 
 #include <ctype.h>
@@ -105,6 +106,31 @@ static inline void spell_alike(char *out, const uint64_t *state)
         out[10] = ' ';
 }
 
+/* Whether a text is no date, or one whose spelling has its order. */
+static inline bool has_plain_order(trm_field text)
+{
+    if (text.len < strlen("1.1.2000") || !isdigit((unsigned char)*text.data))
+        return true;
+    if (text.len < DATE_BYTES - 1 || text.data[4] != '-' || text.data[7] != '-')
+        return false;
+    if (text.len < strlen("2025-03-01 09:30"))
+        return text.len == DATE_BYTES - 1;
+    size_t rest = text.len - DATE_BYTES;
+    return text.data[13] == ':' && !memchr(text.data + DATE_BYTES, '+', rest) &&
+           !memchr(text.data + DATE_BYTES, '-', rest);
+}
+
+/* Returns 0 also if the spellings must decide. */
+static inline int compare_times(trm_field one, trm_field other)
+{
+    instant times[2];
+    if (has_plain_order(one) && has_plain_order(other))
+        return 0;
+    if (!read_instant(&times[0], one.data, one.len) || !read_instant(&times[1], other.data, other.len))
+        return 0;
+    return compare_instants(times[0], times[1]);
+}
+
 /* Bytes break a tie, so that the order of folding does not matter. */
 static inline int compare_texts(const uint64_t *one, const uint64_t *other, size_t words, text_order by)
 {
@@ -115,6 +141,8 @@ static inline int compare_texts(const uint64_t *one, const uint64_t *other, size
                 other_year = far_year_of((const char *)other + 1, text_room(words));
         order = (year > other_year) - (year < other_year);
     }
+    if (by == BY_SPELLING)
+        order = compare_times(load_text(one, words), load_text(other, words));
     if (by != BY_BYTES && !order) {
         spell_alike(alike[0], one);
         spell_alike(alike[1], other);

@@ -43,7 +43,7 @@ static bool read_units(wide *out, trm_field text, uint32_t places)
 static void warn_of_rounding(trm_task *task, const trm_column *column)
 {
     trm_warning(task,
-                "'%s' has numbers with too many digits to be exact, which were rounded to doubles [rounded]",
+                "'%s' has numbers with too many digits to be exact, which were rounded to doubles [note]",
                 column->name);
 }
 

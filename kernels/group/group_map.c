@@ -48,17 +48,25 @@ static int check_order(trm_task *task, const trm_field *text, trm_content conten
 {
     if (plan.as_text || is_iso_time(text) || (content == TRM_CONTENT_TEXT && !has_digit(text)))
         return 0;
+    if (read_instant(&(instant){0}, text->data, text->len))
+        return 0;
     int len = (int)(text->len < 80 ? text->len : 80);
     if (is_other_time(text))
         return trm_fail(task,
                         "min and max cannot order \"%.*s\" in field %u: write dates and times like "
                         "2025-03-01 09:30, or compare bytes with -p as-text",
                         len, text->data, text->column + 1);
-    if (!warned)
-        trm_warning(task,
-                    "min and max compared cells such as \"%.*s\" in field %u as text, where 9 comes after "
-                    "10 and words after dates: confirm that with -p as-text [not-numbers]",
-                    len, text->data, text->column + 1);
+    if (!warned && content == TRM_CONTENT_TEXT)
+        trm_warning(
+            task,
+            "min and max compared cells such as \"%.*s\" in field %u as text, where 9 comes after 10 [note]",
+            len, text->data, text->column + 1);
+    if (content != TRM_CONTENT_TEXT)
+        trm_warning(
+            task,
+            "min and max cannot order \"%.*s\" in field %u by value: correct it, or compare bytes with "
+            "-p as-text [not-numbers]",
+            len, text->data, text->column + 1);
     warned = true;
     return 0;
 }
@@ -68,10 +76,11 @@ static int add_cell(trm_task *task, uint64_t *state, const step *it, const trm_f
     exact number;
     if (!(plan.as_text && is_extreme(it->of.what)) && read_exact(task, cell, &number)) {
         if (warns_of_numbers && it->content == TRM_CONTENT_TEXT) {
-            trm_warning(task,
-                        "field %u holds text, but min and max read cells such as \"%.*s\" as numbers: -p "
-                        "as-text compares bytes [not-numbers]",
-                        cell->column + 1, (int)cell->len, cell->data);
+            trm_warning(
+                task,
+                "field %u holds text, but min and max would read cells such as \"%.*s\" as numbers: -p "
+                "as-text compares bytes [not-numbers]",
+                cell->column + 1, (int)cell->len, cell->data);
             warns_of_numbers = false;
         }
         add_number(state, it->of.what, number);

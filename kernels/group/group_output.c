@@ -131,7 +131,7 @@ int group_spell_aggregate(trm_task *task, trm_field *out, char room[SUM_BYTES], 
         return take_text(task, out, of, value + of->at);
     *out = (trm_field){.data = room, .len = write_aggregate(room, of, value + of->at)};
     if (has_rounded_decimals(of, value))
-        trm_warning(task, "a sum of field %u has too many digits, and was rounded to a double [rounded]",
+        trm_warning(task, "a sum of field %u has too many digits, and was rounded to a double [note]",
                     trm_columns(task, 0)->field[of->field].column + 1);
     return 0;
 }

@@ -35,8 +35,7 @@ TRM_PARAM(uint64_t, shares, 256, "into how many shares each key of spread is div
 TRM_PARAM(bool, balance, false, "find the frequent keys of left in a sample, and spread them");
 TRM_PARAM(bool, unsorted, false,
           "keep the order of left and look its keys up in right; faster if right is small");
-TRM_PARAM(bool, match_nulls, true,
-          "null or empty keys match each other; false: they match nothing, as in SQL");
+TRM_PARAM(bool, match_nulls, false, "null or empty keys match each other; default: nothing, as in SQL");
 
 static join_layout layout;
 static uint64_t counts[TOTALS]; /* of keys, in this task */
@@ -61,6 +60,12 @@ static void declare_columns(trm_task *task)
                 trm_private_add_column(task, NULL, side, i);
 }
 
+/* Without a header, keys are text, as in join(1). */
+static bool has_numbers(trm_task *task, unsigned side, uint32_t column)
+{
+    return trm_columns(task, side)->line && trm_private_holds_numbers(task, side, column);
+}
+
 static int setup(trm_task *task)
 {
     const char *const given[] = {[LEFT] = left_field == not_given ? NULL : left_field,
@@ -69,9 +74,13 @@ static int setup(trm_task *task)
         return -1;
     if (*spread && layout.keys[LEFT].count > 1)
         return trm_fail(task, "-p spread needs a key of one field: use -p balance");
-    for (size_t i = 0; i < layout.keys[LEFT].count; i++)
-        trm_private_pair_keys(
-            task, (uint32_t[]){[LEFT] = layout.keys[LEFT].at[i], [RIGHT] = layout.keys[RIGHT].at[i]});
+    layout.by_value = 0;
+    for (size_t i = 0; i < layout.keys[LEFT].count; i++) {
+        const uint32_t columns[] = {[LEFT] = layout.keys[LEFT].at[i], [RIGHT] = layout.keys[RIGHT].at[i]};
+        bool is_alike = trm_private_pair_keys(task, columns);
+        if (!is_alike && has_numbers(task, LEFT, columns[LEFT]) && has_numbers(task, RIGHT, columns[RIGHT]))
+            layout.by_value |= 1ull << i;
+    }
     layout.matches_nulls = match_nulls;
     memset(counts, 0, sizeof counts);
     layout.between = trm_columns(task, LEFT)->separator;
@@ -291,15 +300,18 @@ static int reduce(trm_task *task, const void *key, size_t len, trm_records *valu
             return refuse_file(task, key);
     const trm_record *left = trm_next_from(values, LEFT);
     const trm_string text = {key, len};
-    bool has_nulls = left && kept.count && join_is_null(&layout, text);
-    if (has_nulls && match_nulls) {
-        join_warn_of_nulls(task);
-    } else if (has_nulls) {
+    if (!match_nulls && left && kept.count && join_is_null(&layout, text)) {
         if (write_key(task, text, NULL, values, is_copy))
             return 1;
         forget();
     }
     return write_key(task, text, left, values, is_copy);
+}
+
+/* Names that are given for one side hold for both. */
+static const char *fields_for(const char *own, const char *other)
+{
+    return own == not_given && other[strspn(other, "0123456789,-:")] ? other : own;
 }
 
 static const char *configure(trm_job *job)
@@ -311,8 +323,8 @@ static const char *configure(trm_job *job)
     has_shares = !looks_up && (*spread || balance || unsorted);
     if (looks_up)
         join_lookup_configure(job, &layout, !unpaired, left_outer || unpaired);
-    job->in[LEFT].fields = left_field;
-    job->in[RIGHT].fields = right_field;
+    job->in[LEFT].fields = fields_for(left_field, right_field);
+    job->in[RIGHT].fields = fields_for(right_field, left_field);
     return set_separator(job);
 }
 

@@ -34,11 +34,8 @@ static int add_right(trm_task *task, const trm_record *line)
     join_expect_header(wanted.layout, task, RIGHT, line->path);
     if (join_divide(wanted.layout, task, &pair, RIGHT, trm_fields(task, line)))
         return -1;
-    if (join_is_null(wanted.layout, pair.key)) {
-        if (!wanted.layout->matches_nulls)
-            return 0;
-        table.has_nulls = true;
-    }
+    if (!wanted.layout->matches_nulls && join_is_null(wanted.layout, pair.key))
+        return 0;
     if (!wanted.writes_matched)
         pair.others.len = 0;
     if (table.rows % HEARTBEAT_ROWS == 0) /* keeps the other executors waiting */
@@ -167,9 +164,6 @@ static int join_left(trm_task *task, const trm_batch *batch)
     size_t matched = 0;
     for (size_t i = 0; i < batch->rows; i++)
         matched += matches[i] != NULL;
-    for (size_t i = 0; table.has_nulls && i < batch->rows; i++)
-        if (matches[i] && join_is_null(wanted.layout, (trm_string){matches[i]->text, matches[i]->key_len}))
-            join_warn_of_nulls(task);
     trm_add(task, MATCHED, (double)matched);
     trm_add(task, ONLY_LEFT, (double)(batch->rows - matched));
     return 0;

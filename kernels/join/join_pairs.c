@@ -1,5 +1,7 @@
 #include "join_pairs.h"
 
+#include "join_numbers.h"
+
 void join_list_keys(const key_columns *self, buffer *list, const trm_parsed *row)
 {
     for (size_t i = 0; i < self->count; i++)
@@ -35,13 +37,6 @@ bool join_has_empty_field(const join_layout *self, trm_string key)
     return false;
 }
 
-void join_warn_of_nulls(trm_task *task)
-{
-    trm_warning(task,
-                "null or empty keys have matched each other: with -p match-nulls=false they match nothing, "
-                "as in SQL [null-keys]");
-}
-
 void join_expect_header(const join_layout *self, trm_task *task, unsigned side, const char *path)
 {
     if (self->lacks_header[side])
@@ -51,11 +46,22 @@ void join_expect_header(const join_layout *self, trm_task *task, unsigned side, 
                          path);
 }
 
-static trm_string spell_key(const key_columns *keys, trm_task *task, const trm_parsed *row)
+static trm_string spell_key(const key_columns *keys, uint64_t by_value, trm_task *task, const trm_parsed *row)
 {
     static buffer made;
+    static char numbers[KEY_COLUMNS_MAX][JOIN_NUMBER_BYTES];
     made.len = 0;
-    join_list_keys(keys, &made, row);
+    for (size_t i = 0; i < keys->count; i++) {
+        trm_field cell = row->all[keys->at[i]];
+        trm_string text = {cell.data, cell.len};
+        if (by_value >> i & 1)
+            text = join_respell(numbers[i], text);
+        if (keys->count == 1)
+            return text;
+        cell.data = text.data;
+        cell.len = text.len;
+        append(&made, &cell, sizeof cell);
+    }
     trm_field key = join_list(task, &made);
     made.len = 0;
     append(&made, key.data, key.len);
@@ -114,12 +120,10 @@ int join_divide(const join_layout *self, trm_task *task, join_pair *pair, unsign
     for (size_t i = 0; i < keys->count; i++)
         if (keys->at[i] >= row->width && !trm_columns(task, side)->line) /* else a part of a date */
             return trm_fail(task, "no field %u in \"%.80s\"", keys->at[i] + 1, row->line);
-    if (keys->count > 1)
-        pair->key = spell_key(keys, task, row);
-    else
-        pair->key = (trm_string){row->all[keys->at[0]].data, row->all[keys->at[0]].len};
+    const trm_field *first = &row->all[keys->at[0]];
+    pair->key = spell_key(keys, self->by_value, task, row);
     if (keys->count == 1 && keys->at[0] < row->width && is_plain(self, row))
-        pair->others = cut_key_out(row, pair->key);
+        pair->others = cut_key_out(row, (trm_string){first->data, first->len});
     else
         pair->others = spell_others(keys, task, row);
     return 0;
@@ -158,6 +162,9 @@ bool join_take_plain(const join_layout *self, trm_task *task, join_plain *out, c
         if (same > 1 || keys->at[i] != columns->field[i].column)
             return false;
         out->cells[before] = batch->column[i].text;
+        for (size_t row = 0; self->by_value >> i & 1 && row < batch->rows; row++)
+            if (join_may_respell(batch->column[i].text[row]))
+                return false;
     }
     out->keys = batch->column->text;
     if (keys->count == 1)

@@ -19,7 +19,8 @@ typedef struct key_columns {
 
 typedef struct join_layout {
     key_columns keys[2];
-    char between; /* the output's separator */
+    uint64_t by_value; /* bit N: field N of the key holds numbers (join_numbers.h) */
+    char between;      /* the output's separator */
     bool matches_nulls;
     bool lacks_header[2]; /* although the other side has one */
     buffer missing[2];    /* the others of an unmatched side: empty columns with --header */
@@ -40,7 +41,6 @@ static inline bool is_key_column(const key_columns *self, size_t column)
 
 /* Whether a key of several fields has an empty one. */
 bool join_has_empty_field(const join_layout *self, trm_string key);
-void join_warn_of_nulls(trm_task *task);
 
 static inline bool join_is_null(const join_layout *self, trm_string key)
 {

@@ -126,7 +126,6 @@ bool join_table_index(join_table *self)
     while (self->last)
         index_last_rows(self);
     memcpy(self->block, &self->slot_bits, sizeof self->slot_bits);
-    self->block[sizeof self->slot_bits] = (char)self->has_nulls;
     return true;
 }
 
@@ -135,7 +134,6 @@ void join_table_adopt(join_table *self, trm_string block)
     join_table_close(self);
     *self = (join_table){.block = (char *)block.data, .bytes = block.len, .is_mapped = true};
     memcpy(&self->slot_bits, block.data, sizeof self->slot_bits);
-    self->has_nulls = block.data[sizeof self->slot_bits];
     self->slots = (join_slot *)(self->block + block.len) - ((size_t)1 << self->slot_bits);
 }
 

@@ -32,7 +32,6 @@ typedef struct join_table {
     join_slot *slots;
     unsigned slot_bits;
     bool is_mapped;
-    bool has_nulls; /* among the keys; the caller sets it before indexing, and the head keeps it */
 } join_table;
 
 /* It may allocate twice `bytes_max`. */

@@ -18,7 +18,7 @@ bool is_surplus_header(trm_task *task, const char *line, const char *reduce, boo
     }
     trm_warning(task,
                 "each process of --map is given the header, and the line \"%.80s\" that seems to come from "
-                "it was kept as data: to leave it out, end the command with `| sed 1d`%s [header-as-data]",
+                "it would count as data: to leave it out, end the command with `| sed 1d`%s [header-as-data]",
                 line, reduce[0] ? "" : ", or use one process with --tasks 1");
     return false;
 }

@@ -27,6 +27,11 @@ static void emit_number(trm_task *task, const trm_field *key, const trm_field *v
         warned_of_null = true;
         return;
     }
+    if ((number >= 0x1p53 || number <= -0x1p53) && !ready->value[1] &&
+        value->len == strspn(value->data, "-0123456789"))
+        trm_warning(
+            task, "--reduce %s would round the integer %.*s: use the job group, which is exact [not-numbers]",
+            ready->name, (int)(value->len < 80 ? value->len : 80), value->data);
     struct {
         double sum;
         uint64_t count;

@@ -42,8 +42,7 @@ static void add_reading(trm_metadata *metadata, const trm_plan *plan)
 trm_status trm_submission_init(trm_submission *self, const trm_spec *spec, const trm_metadata *metadata,
                                const trm_capacity *capacity, trm_err *err)
 {
-    trm_submission made = {.metadata = *metadata,
-                           .rules = trm_rules_of_new_job(spec, metadata->sources_count)};
+    trm_submission made = {.metadata = *metadata, .rules = trm_rules_of_new_job(spec)};
     trm_identity *identity = &made.identity;
     const char *kernel = spec->kernel_path ? spec->kernel_path : ""; /* a standalone job has none */
     if ((size_t)snprintf(identity->kernel, sizeof identity->kernel, "%s", kernel) >= sizeof identity->kernel)

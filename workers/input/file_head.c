@@ -2,7 +2,6 @@
 #include "workers/input/file_head.h"
 
 #include "jobs/plan/record_begins.h"
-#include "runtime/base/crc32c.h"
 
 #include <ctype.h>
 #include <stdlib.h>
@@ -10,7 +9,8 @@
 
 #define HEAD_BYTES (32u << 10)
 #define HEAD_BYTES_MAX (16u << 20)
-#define COUNTED_BYTES_MAX (1u << 30)  /* how far lines are counted for a message */
+#define COUNTED_BYTES_MAX (1u << 30) /* how far lines are counted for a message */
+#define TITLE_LINES_MAX 50u
 #define SEPARATOR_ROWS 20u            /* rows that decide the separator */
 #define NUMBER_ROWS TRM_SURVEYED_ROWS /* rows that are searched for decimal commas */
 
@@ -78,6 +78,20 @@ static trm_split_result next_row(lines *self, trm_dialect dialect, bool comments
     return result;
 }
 
+/* NumPy writes "# x y" above rows of two fields. Returns the bytes before that header's first name, or 0. */
+static size_t comment_mark_bytes(lines sample, const trm_text_rules *rules, trm_splitter *fields)
+{
+    trm_dialect dialect = {' ', rules->csv};
+    const char *begin = sample.at;
+    if (sample.end - begin < 2 || !is_marked(begin, 1) || (begin[1] != ' ' && begin[1] != '\t'))
+        return 0;
+    if (next_row(&sample, dialect, false, fields) != TRM_SPLIT_DONE)
+        return 0;
+    size_t words = fields->count;
+    bool has_row = next_row(&sample, dialect, true, fields) == TRM_SPLIT_DONE;
+    return !has_row || fields->count + 1 == words ? 2 : 0;
+}
+
 typedef struct fit {
     size_t first;       /* fields of the first row */
     bool everywhere;    /* every row has several fields */
@@ -87,6 +101,8 @@ typedef struct fit {
 
 static fit try_separator(lines sample, const trm_text_rules *rules, char separator, trm_splitter *fields)
 {
+    if (rules->header && separator == ' ')
+        sample.at += comment_mark_bytes(sample, rules, fields);
     fit found = {.everywhere = true, .even = true, .within_digits = true};
     for (unsigned row = 0; row < SEPARATOR_ROWS; row++) {
         bool comments = rules->reading & TRM_READ_NOTES && !(rules->header && rules->csv && !row);
@@ -118,6 +134,8 @@ static void find_separator(trm_file_head *self, const trm_text_rules *rules, lin
     for (const char *candidate = rules->separators; rules->separators[1] && *candidate; candidate++) {
         fit found = try_separator(sample, rules, *candidate, fields);
         unsigned score = (found.first > 1) + found.everywhere + (found.even && rules->csv);
+        if (*candidate == ' ' && rules->names && (best || !found.even)) /* text has blanks too */
+            continue;
         bool rivals = score == best && chosen.even && found.even && self->separator == ',';
         if (rivals && (chosen.within_digits || (rules->header && found.first > chosen.first)))
             self->rival = *candidate;
@@ -193,12 +211,6 @@ static bool are_equal(const trm_splitter *one, const trm_splitter *other)
     return one->count > 1;
 }
 
-static void add_to_sample(trm_column_sample *self, const trm_splitter *fields, uint32_t column)
-{
-    if (column < fields->count && fields->field[column].len && self->count < TRM_SURVEYED_ROWS)
-        self->crc[self->count++] = trm_crc32c(0, fields->field[column].data, fields->field[column].len);
-}
-
 static void survey(trm_file_head *self, const trm_text_rules *rules, lines sample, trm_splitter *fields)
 {
     trm_dialect dialect = {self->separator, rules->csv || self->quotes};
@@ -212,8 +224,6 @@ static void survey(trm_file_head *self, const trm_text_rules *rules, lines sampl
             continue;
         if (!self->width)
             self->width = fields->count;
-        if (rules->sample)
-            add_to_sample(rules->sample, fields, rules->surveyed_from);
         for (size_t i = rules->surveyed_from; i < fields->count; i++)
             self->cells[trm_cell_of(fields->field[i])] |= trm_column_bit(i - rules->surveyed_from);
     }
@@ -314,6 +324,51 @@ static const char *find_marked_row(trm_file_head *self, lines comments, trm_spli
     return comments.end;
 }
 
+/* Counts the cells of the next row that are not empty. Sets *has_name if the job names one of them. */
+static size_t count_cells(lines text, const trm_text_rules *rules, char separator, trm_splitter *fields,
+                          bool *has_name)
+{
+    size_t count = 0;
+    if (next_row(&text, (trm_dialect){separator, true}, false, fields) != TRM_SPLIT_DONE)
+        return 0;
+    for (size_t i = 0; i < fields->count; i++) {
+        trm_field cell = trm_field_trim(fields->field[i]);
+        count += cell.len > 0;
+        for (const char *name = rules->names; cell.len && *name; name += *name != 0) {
+            size_t len = strcspn(name, ",");
+            *has_name |=
+                len == cell.len && !isdigit((unsigned char)*name) && !strncasecmp(name, cell.data, len);
+            name += len;
+        }
+    }
+    return count;
+}
+
+/* The header is the first line with a column that the job names, if all lines above it are comments or have
+ * fewer cells. Otherwise nothing is skipped. */
+static void skip_title(lines *self, const trm_text_rules *rules, trm_splitter *fields)
+{
+    lines rest = *self;
+    trm_field line;
+    for (unsigned i = 0; i < TITLE_LINES_MAX; i++) {
+        trm_file_head head = {0};
+        bool has_name = false, ignored = false;
+        find_separator(&head, rules, rest, fields);
+        size_t width = count_cells(rest, rules, head.separator, fields, &has_name);
+        for (lines above = {self->at, rest.at, true}; has_name && next_line(&above, &line);) {
+            lines one = {line.data, line.data + line.len, true};
+            bool is_title = is_marked(line.data, line.len) ||
+                            count_cells(one, rules, head.separator, fields, &ignored) < width;
+            if (!is_title)
+                return;
+        }
+        if (has_name)
+            *self = rest;
+        if (has_name || !next_line(&rest, &line))
+            return;
+    }
+}
+
 static trm_status examine(trm_file_head *self, const trm_text_rules *rules, const char *text, size_t len,
                           bool all)
 {
@@ -329,6 +384,8 @@ static trm_status examine(trm_file_head *self, const trm_text_rules *rules, cons
     uint32_t skipped = 0;
     while (skipped < rules->skip_lines && next_line(&rest, &line))
         skipped++;
+    if (rules->names && !rules->skip_lines)
+        skip_title(&rest, rules, &fields);
     if (rules->separators)
         find_separator(&head, rules, rest, &fields);
     if (declared)
@@ -336,6 +393,8 @@ static trm_status examine(trm_file_head *self, const trm_text_rules *rules, cons
     head.mirrored = is_mirrored(rest);
     lines comments = rest;
     bool complete = (all || skipped == rules->skip_lines) && find_first_record(&rest, rules, head.separator);
+    if (rules->header && head.separator == ' ')
+        rest.at += comment_mark_bytes(rest, rules, &fields);
     /* Where the job finds the separator itself, it also finds quotes. Between tabs they are mostly text. */
     head.quotes = rules->separators && rules->separators[1] &&
                   (head.separator == ',' || head.separator == ';' || (rest.at < rest.end && *rest.at == '"'));

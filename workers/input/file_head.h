@@ -9,29 +9,24 @@
 
 #define TRM_SURVEYED_ROWS 200u
 
-/* The checksums of the cells of one column that are not empty. */
-typedef struct trm_column_sample {
-    uint32_t count, crc[TRM_SURVEYED_ROWS];
-} trm_column_sample;
-
 /* How one source is read: its trm_source, completed by the command line. All zero: as bytes. */
 typedef struct trm_text_rules {
     uint64_t reading;       /* trm_reading */
     const char *encoding;   /* the value of --encoding, if it applies; or NULL */
     const char *separators; /* the candidates, the most likely first; NULL: the source has no fields */
     const char *fields;     /* as in trm_source */
+    const char *names;      /* likewise, if their names stand in for --header and --records csv; or NULL */
     bool batches;           /* the source has map_batch */
     bool csv, header;
     bool surveys;           /* set trm_file_head.cells and .width */
     uint32_t surveyed_from; /* the column that bit 0 of .cells stands for */
     uint32_t skip_lines;
-    uint32_t of_job;           /* job_rules.h */
-    bool accepts_bytes;        /* of a binary file for which Trireme has no rows */
-    trm_column_sample *sample; /* if not NULL, a survey fills it from column `surveyed_from` */
-    const char *whole;         /* of the source */
-    bool needs_filter; /* --where applies, and some files are text, which the reader does not filter */
-    bool takes_lists;  /* `fields` may name them */
-    bool marks_empty;  /* rows of a file format have TRM_EMPTY_MARK */
+    uint32_t of_job;    /* job_rules.h */
+    bool accepts_bytes; /* of a binary file for which Trireme has no rows */
+    const char *whole;  /* of the source */
+    bool needs_filter;  /* --where applies, and some files are text, which the reader does not filter */
+    bool takes_lists;   /* `fields` may name them */
+    bool marks_empty;   /* rows of a file format have TRM_EMPTY_MARK */
 } trm_text_rules;
 
 typedef struct trm_file_head {

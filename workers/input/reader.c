@@ -517,7 +517,7 @@ static bool is_left_out(trm_record_reader *self)
         if (trm_record_reader_warns(self, TRM_GUESS_ROW))
             trm_warning(self->user,
                         "the line \"%.80s\" of input '%s' has the fields of a row, and was read as one: "
-                        "if it is a comment, give --rule marked-rows=skip [comment-or-row]",
+                        "if it is a comment, give --rule marked-rows=skip [note]",
                         line.data, record->path);
         return false;
     }
@@ -553,8 +553,8 @@ static bool repeats_header(trm_record_reader *self)
         return !is_row;
     if (is_row)
         trm_warning(self->user,
-                    "input '%s' repeats its header \"%.80s\" at byte %llu; such lines may be data, and were "
-                    "kept: if cat joined several files, name those instead [header-as-data]",
+                    "input '%s' repeats its header \"%.80s\" at byte %llu, but such a line may be data: "
+                    "if cat joined several files, name those instead [header-as-data]",
                     record->path, record->data, (unsigned long long)record->offset);
     else
         trm_warning(self->user,
@@ -574,7 +574,8 @@ static bool clean(trm_record_reader *self)
     size_t mark = marked ? trm_text_mark_bytes(record->data, record->len) : 0;
     record->data += mark;
     record->len -= mark;
-    while (reading & TRM_READ_CRLF && record->len && record->data[record->len - 1] == '\r')
+    bool ends_line = reading & TRM_READ_CRLF && self->form->form != TRM_FORM_BLOCK;
+    while (ends_line && record->len && record->data[record->len - 1] == '\r')
         record->data[--record->len] = 0;
     if (reading & TRM_READ_LF && !trm_record_reader_drop_crs(self))
         return false;

@@ -41,8 +41,7 @@ typedef enum trm_guess {
     TRM_GUESS_COMMA,
     TRM_GUESS_POINT,
     TRM_GUESS_DECIMAL_POINT,
-    TRM_GUESS_OTHER_HEADER,
-    TRM_GUESS_DELIMITER
+    TRM_GUESS_OTHER_HEADER
 } trm_guess;
 
 typedef struct trm_record_reader {

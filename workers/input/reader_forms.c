@@ -41,18 +41,33 @@ static bool allows_crs(const trm_record_reader *self)
            !strchr(self->form->begin, '\r');
 }
 
+/* Whether the text from `at` on may still turn out to be the delimiter, once more of it is read. */
+static bool may_match_later(const trm_record_reader *self, const char *at, const char *delimiter)
+{
+    size_t lines = 0, left = (size_t)(self->end - at);
+    for (const char *byte = delimiter; *byte; byte++)
+        lines += *byte == '\n';
+    if (self->ended || left >= strlen(delimiter) + lines * (TRM_DELIMITER_BLANKS_MAX + 1))
+        return false;
+    for (; at < self->end; at++)
+        if (!strchr(delimiter, *at) && !strchr(" \t\r", *at))
+            return false;
+    return true;
+}
+
 static char *find_delimiter_with_crs(trm_record_reader *self, char *from, size_t *again)
 {
     const char *delimiter = self->form->begin;
-    size_t longest = 2 * strlen(delimiter), have = (size_t)(self->end - self->at);
     for (; (from = memchr(from, *delimiter, (size_t)(self->end - from))); from++) {
         size_t len = trm_match_with_crs(from, self->end, delimiter);
         if (len) {
             self->crs_passed = len - strlen(delimiter);
             return from + len;
         }
+        if (may_match_later(self, from, delimiter))
+            break;
     }
-    *again = self->ended ? have : have < longest ? 0 : have - longest + 1;
+    *again = (size_t)((from ? from : self->end) - self->at);
     return NULL;
 }
 
@@ -91,6 +106,10 @@ static char *find_begin(trm_record_reader *self, char *from, size_t *again)
             return newline + 1;
         if (has_crs && trm_match_with_crs(newline, self->end, after_newline))
             return newline + 1;
+        if (has_crs && may_match_later(self, newline, after_newline)) {
+            *again = (size_t)(newline - self->at);
+            return NULL;
+        }
     }
     *again = (size_t)(self->end - self->at);
     return NULL;
@@ -284,14 +303,6 @@ static trm_status advance_lines(trm_record_reader *self, trm_err *err)
     }
 }
 
-static trm_status give_delimited(trm_record_reader *self, size_t len, size_t skip, trm_err *err)
-{
-    bool is_whole_file = !position(self, self->at) && self->at + len + skip == self->end && self->ended;
-    if (trm_record_reader_misses_delimiter(self, len, !is_whole_file))
-        trm_record_reader_warn_of_joined(self);
-    return trm_record_reader_give_lines(self, len, skip, err);
-}
-
 /* Returns how many bytes at the file's end are no part of its last record. An editor may have dropped the
  * newline of the last delimiter. */
 static size_t ending_len(const trm_record_reader *self)
@@ -315,15 +326,13 @@ static trm_status advance_begun(trm_record_reader *self, trm_err *err)
         char *next = find_begin(self, self->at + again, &again);
         size_t skip = delimiter_len(self) + self->crs_passed;
         if (next)
-            return give_delimited(self, (size_t)(next - self->at) - skip, skip, err);
+            return trm_record_reader_give_lines(self, (size_t)(next - self->at) - skip, skip, err);
         size_t len = (size_t)(self->end - self->at);
         if (self->ended && len == 0)
             return TRM_EOF;
         if (self->ended)
-            return give_delimited(self, len - ending_len(self), ending_len(self), err);
+            return trm_record_reader_give_lines(self, len - ending_len(self), ending_len(self), err);
         trm_status status = trm_record_reader_read_on(self, again, err);
-        if (status == TRM_ELIMIT && trm_record_reader_misses_delimiter(self, len, false))
-            return trm_err_set(err, TRM_ETEXT, TRM_CR_DELIMITER_TEXT, piece_of(self)->file->path);
         if (status != TRM_OK)
             return status;
     }

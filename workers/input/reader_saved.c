@@ -13,7 +13,11 @@ size_t trm_match_with_crs(const char *at, const char *end, const char *delimiter
 {
     const char *from = at;
     for (const char *wanted = delimiter; *wanted; wanted++) {
-        at += *wanted == '\n' && wanted > delimiter && at < end && *at == '\r';
+        bool ends_line = *wanted == '\n' && wanted > delimiter;
+        const char *most = at + trm_smaller((size_t)(end - at), TRM_DELIMITER_BLANKS_MAX);
+        while (ends_line && at < most && (*at == ' ' || *at == '\t'))
+            at++;
+        at += ends_line && at < end && *at == '\r';
         if (at == end || *at++ != *wanted)
             return 0;
     }
@@ -27,49 +31,40 @@ static bool is_blank(const char *at, const char *end)
     return at == end;
 }
 
+static void drop_blank_lines(trm_record *block)
+{
+    char *to = block->data, *end = block->data + block->len;
+    for (char *at = block->data, *next; at < end; at = next) {
+        char *newline = memchr(at, '\n', (size_t)(end - at));
+        next = newline ? newline + 1 : end;
+        if (!is_blank(at, next))
+            to = (char *)memmove(to, at, (size_t)(next - at)) + (next - at);
+    }
+    *to = 0;
+    block->len = (size_t)(to - block->data);
+}
+
 bool trm_record_reader_drop_crs(trm_record_reader *self)
 {
     trm_record *record = &self->record;
     char *end = record->data + record->len, *to = memchr(record->data, '\r', record->len);
-    for (const char *at = to; at && at < end; at++)
+    if (to && memchr(record->data, 0, record->len)) /* it is no text */
+        return true;
+    for (const char *at = to; to && at < end; at++)
         if (*at != '\r' || at + 1 == end || at[1] != '\n')
             *to++ = *at;
     if (to) {
         *to = 0;
         record->len = (size_t)(to - record->data);
     }
-    return !(reading_of(self) & TRM_READ_BLANKS) || !is_blank(record->data, record->data + record->len);
+    if (!(reading_of(self) & TRM_READ_BLANKS))
+        return true;
+    if (self->form->form == TRM_FORM_BLOCK)
+        drop_blank_lines(record);
+    return !is_blank(record->data, record->data + record->len);
 }
 
 /* ---- Without it ---- */
-
-bool trm_record_reader_misses_delimiter(const trm_record_reader *self, size_t len, bool has_plain_one)
-{
-    const char *given = self->form->begin, *at = self->at, *end = at + len;
-    char delimiter[TRM_BEGIN_BYTES + 1] = "\n";
-    if (reading_of(self) & TRM_READ_LF || !strchr(given, '\n') || strchr(given, '\r'))
-        return false;
-    /* Where blank lines of LF divide the records, those of CRLF are data, as in a log of HTTP. */
-    if (!given[strspn(given, "\n")] && has_plain_one)
-        return false;
-    memcpy(delimiter + (self->form->form == TRM_FORM_BEGIN), given, strlen(given) + 1);
-    for (; (at = memchr(at, *delimiter, (size_t)(end - at))); at++) {
-        size_t matched = trm_match_with_crs(at, end, delimiter);
-        if (matched > strlen(delimiter))
-            return !is_blank(at + matched, end);
-    }
-    return false;
-}
-
-void trm_record_reader_warn_of_joined(trm_record_reader *self)
-{
-    if (!trm_record_reader_warns(self, TRM_GUESS_DELIMITER))
-        return;
-    const trm_spec *spec = self->formats.spec;
-    bool gets_one_stream = spec->maps_by_command && !spec->task_records; /* however that is cut */
-    if (!gets_one_stream)
-        trm_warning(self->user, TRM_CR_DELIMITER_TEXT " [cr-delimiter]", piece_of(self)->file->path);
-}
 
 static bool has_line_ends(const trm_record_form *form)
 {

@@ -103,17 +103,12 @@ trm_status trm_record_reader_read_on(trm_record_reader *self, size_t len, trm_er
 trm_status trm_record_reader_advance_science(trm_record_reader *self, trm_err *err);
 
 /* reader_saved.c: text that was saved with CRLF, a byte order mark or in UTF-16.
- * Returns the length of `delimiter` at `at`, where a CR may precede each LF after its first byte; or 0. */
+ * Returns the length of `delimiter` at `at`, where blanks and a CR may precede each LF after its first byte;
+ * or 0. */
+#define TRM_DELIMITER_BLANKS_MAX 128u /* PDB pads its lines to 80 columns */
 size_t trm_match_with_crs(const char *at, const char *end, const char *delimiter);
 /* For TRM_READ_LF. Returns false if the record is to be left out. */
 bool trm_record_reader_drop_crs(trm_record_reader *self);
-/* Whether a record of `len` bytes at `self->at` holds several, because its delimiters have CRLF.
- * `has_plain_one`: a delimiter without a CR precedes or follows it. */
-bool trm_record_reader_misses_delimiter(const trm_record_reader *self, size_t len, bool has_plain_one);
-void trm_record_reader_warn_of_joined(trm_record_reader *self);
-#define TRM_CR_DELIMITER_TEXT                                                                                \
-    "input '%s' has its delimiter with CRLF, so several records are read as one: convert it with dos2unix, " \
-    "or give the kernel's source .reading = TRM_READ_LF"
 /* For a file that was just opened at its start: returns TRM_ETEXT if the source would get the lines of UTF-16
  * as bytes, cut within their characters, or lines that end with CR as one. */
 trm_status trm_record_reader_check_mark(trm_record_reader *self, trm_err *err);

@@ -292,9 +292,10 @@ trm_status trm_record_reader_check_text(trm_record_reader *self, trm_err *err)
                            "input '%s' is %s, but other inputs are text: choose one kind with a pattern",
                            path, found->name);
     if (self->user)
-        trm_warning(self->user,
-                    "input '%s' is %s, but its bytes were read as text, like other inputs: choose one kind "
-                    "with a pattern [binary-input]",
-                    path, found->name);
+        trm_warning(
+            self->user,
+            "input '%s' is %s, but its bytes would be read as text, like other inputs: choose one kind "
+            "with a pattern [binary-input]",
+            path, found->name);
     return TRM_OK;
 }

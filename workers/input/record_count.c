@@ -27,8 +27,7 @@ static trm_text_rules rules_of(const trm_record_cutter *cutter)
     else if (form->form != TRM_FORM_LINE)
         in.input = TRM_BLOCK;
     trm_format_context job = {.spec = cutter->spec, .plan = cutter->plan, .metadata = cutter->metadata};
-    return trm_text_rules_of(&in, &job, cutter->source,
-                             trm_rules_of_new_job(cutter->spec, cutter->metadata->sources_count));
+    return trm_text_rules_of(&in, &job, cutter->source, trm_rules_of_new_job(cutter->spec));
 }
 
 /* The planner finds the delimiter before a record by its length as declared. */

@@ -41,7 +41,8 @@ trm_field trm_cell_bare(trm_field field)
 
 bool trm_field_is_null(const trm_field *field)
 {
-    static const char *const words[] = {"NA", "NULL", "NaN", "-NaN", "\\N"}; /* printf writes -nan */
+    static const char *const words[] = {"NA",  "N/A",  "#N/A", "NULL",
+                                        "NaN", "-NaN", "\\N"}; /* printf writes -nan */
     if (field->len && (unsigned)(*field->data - '0') <= 9)
         return false;
     trm_field bare = trm_cell_bare(*field);

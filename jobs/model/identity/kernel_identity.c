@@ -21,7 +21,7 @@ static const struct bundled {
     {"grep", 1, "pattern:s ignore_case:b invert:b path:b offset:b count:b"},
     {"group", 2, ""},
     {"invertedindex", 2, "names:b separator:s"},
-    {"join", 3, "separator:s left_field:u right_field:u left_outer:b right_outer:b unpaired:b"},
+    {"join", 4, "separator:s left_field:u right_field:u left_outer:b right_outer:b unpaired:b"},
     {"kmeans", 2, "k:u columns:u precision:f rounds:u"},
     {"matmul", 1, "rows:u inner:u columns:u band:u"},
     {"mean", 3, ""},
@@ -176,7 +176,8 @@ static uint8_t revision_for(struct bundled kernel, const trm_spec *spec)
 {
     bool records = spec->records.csv || spec->records.lines || spec->records.bytes || spec->records.begin ||
                    spec->records.end || spec->records.file;
-    return kernel.revision + (spec->header && reads_columns(kernel.name, spec)) +
+    bool sorts_by_value = strcmp(kernel.name, "sort") == 0 && spec->header && trm_spec_param(spec, "key");
+    return kernel.revision + sorts_by_value + (spec->header && reads_columns(kernel.name, spec)) +
            ((strcmp(kernel.name, "grep") == 0 && (records || spec->header || has_word_edge(spec))) ||
             (strcmp(kernel.name, "stream") == 0 && spec->records.csv));
 }

@@ -93,10 +93,7 @@ uint32_t trm_rules_asked(const trm_spec *spec)
     return spec->farm || spec->queue.dir ? 0 : spec->rules;
 }
 
-uint32_t trm_rules_of_new_job(const trm_spec *spec, uint32_t sources)
+uint32_t trm_rules_of_new_job(const trm_spec *spec)
 {
-    uint32_t rules = trm_rules_asked(spec);
-    if (spec->header && sources > 1)
-        rules |= TRM_RULE_COMPARE_KEYS;
-    return rules;
+    return trm_rules_asked(spec) | TRM_RULE_TEXT;
 }

@@ -26,8 +26,8 @@ enum {
     TRM_RULE_FOLD_GROUPS = 1 << 25,     /* a loop folds large values in groups */
     TRM_RULE_DECLARED_ORDERS = 1 << 26, /* Parquet's statistics need a declared order */
     TRM_RULE_DOUBTED_WRITERS = 1 << 27, /* some of Polars' statistics do not count */
-    TRM_RULE_COMPARE_KEYS = 1 << 29,    /* join looks at values to choose its column */
-    /* Only stored jobs have these. */
+    TRM_RULE_TEXT = 1 << 23,            /* lines are text, unless their source asks for bytes */
+    /* Only stored jobs have these, and bit 29, which means nothing. */
     TRM_RULES_REMOVED = 1 << 5 | 1 << 8 | 1 << 10 | 1 << 28,
     TRM_RULES_OF_RELEASE =
         1 << 30 /* the state has no rules, so they are those of the release that wrote it */
@@ -55,7 +55,6 @@ bool trm_rules_have(uint32_t rules, const char *setting);
 
 /* Returns the rules that the command line asks for. */
 uint32_t trm_rules_asked(const trm_spec *spec);
-/* Returns the rules of a new job with so many sources of files. */
-uint32_t trm_rules_of_new_job(const trm_spec *spec, uint32_t sources);
+uint32_t trm_rules_of_new_job(const trm_spec *spec);
 
 #endif

@@ -26,7 +26,7 @@ const char *trm_kept_name_fault(const char *name)
     if (strlen(name) >= TRM_KEPT_NAME_BYTES)
         return "has more than 1023 bytes";
     if (strchr(name, '\r'))
-        return "has a carriage return, as records from Windows do without .reading = TRM_READ_TEXT";
+        return "has a carriage return";
     for (const char *at = name; *at; at++)
         if ((unsigned char)*at < ' ' || *at == 0x7f)
             return "has a TAB or another control character";

@@ -1,6 +1,7 @@
 /* See job_warnings.h. */
 #include "scheduler/master/status/job_warnings.h"
 
+#include "jobs/model/options/job_rules.h"
 #include "runtime/base/diag.h"
 
 #include <inttypes.h>
@@ -16,7 +17,8 @@ static double total_named(const trm_exact_total *totals, const trm_metadata *met
 }
 
 /* The warnings of sort and join that no single task can give. */
-static void warn_of_totals(trm_warnings *out, const trm_exact_total *totals, const trm_metadata *metadata)
+static void warn_of_totals(trm_warnings *out, const trm_exact_total *totals, const trm_metadata *metadata,
+                           const trm_spec *spec)
 {
     double not_numbers = total_named(totals, metadata, "not_numbers");
     /* A join counts either keys or, with -p unsorted, lines. */
@@ -26,19 +28,18 @@ static void warn_of_totals(trm_warnings *out, const trm_exact_total *totals, con
         total_named(totals, metadata, "keys_only_right") + total_named(totals, metadata, "lines_of_right");
     double matched =
         total_named(totals, metadata, "keys_matched") + total_named(totals, metadata, "lines_matched");
-    if (not_numbers > 0)
+    if (not_numbers > 0 && !(spec->rules_given & TRM_RULE_TEXT_IS_BAD))
         trm_warnings_addf(
             out,
-            "%.0f numeric fields were not wholly numbers, and only their start counted (with g in "
-            "place of n, sort reads exponents, and puts missing values first instead of at 0; dates "
-            "like 2025-03-01 need neither; --rule sort-text=bad makes such rows of a table bad records) "
+            "%.0f numeric fields are not wholly numbers: for exponents and missing values write g "
+            "in place of n, or sort by their start, as sort(1) does, with --rule sort-text=keep "
             "[not-numbers]",
             not_numbers);
     if (left > 0 && right > 0 && matched == 0)
-        trm_warnings_addf(
-            out, "no key of left matches a key of right: check -p left-field and -p right-field; keys are "
-                 "compared as text, so 1 differs from 1.0 and 01 (-p left-outer -p right-outer shows them) "
-                 "[note]");
+        trm_warnings_addf(out,
+                          "no key of left matches a key of right: check -p left-field and -p right-field "
+                          "(-p left-outer -p right-outer shows them) "
+                          "[note]");
 }
 
 static void warn_of_counters(trm_warnings *out, const trm_counters *counters, const trm_spec *spec)
@@ -80,7 +81,7 @@ static void derive(trm_job_warnings *self)
         return;
     warn_of_counters(&self->all, &job->counters, config->spec);
     if (job->totals)
-        warn_of_totals(&self->all, job->totals, &config->submission->metadata);
+        warn_of_totals(&self->all, job->totals, &config->submission->metadata, config->spec);
     announce(self, from);
     const uint64_t *count = job->counters.value;
     bool has_records = count[TRM_COUNTER_MAP_RECORDS_IN] || count[TRM_COUNTER_MAP_TASKS_REUSED];

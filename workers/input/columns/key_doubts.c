@@ -44,7 +44,7 @@ static void doubt_directory(const trm_settled *columns, const trm_typed_file *ow
         return;
     trm_warning(
         user,
-        "directories such as %.80s=%.40s were sorted as text, where 10 comes before 2: give the column "
+        "directories such as %.80s=%.40s would be sorted as text, where 10 comes before 2: give the column "
         "a type, as with --column-types '%.80s:int64' [not-numbers]",
         name, text.data, name);
 }
@@ -80,10 +80,11 @@ static void doubt_spellings(const trm_column *keys, size_t rows, bool meets_exac
             continue;
         char text[TRM_NUMBER_BYTES];
         trm_write_f64(text, key);
-        trm_warning(user,
-                    "keys such as %s were compared as text with ones of another type: give both one type, as "
-                    "with --column-types '%.80s:%s' [column-types]",
-                    text, keys->name, is_long ? "float" : "int64");
+        trm_warning(
+            user,
+            "keys such as %s would be compared as text with ones of another type: give both one type, as "
+            "with --column-types '%.80s:%s' [column-types]",
+            text, keys->name, is_long ? "float" : "int64");
         return;
     }
 }
@@ -106,10 +107,9 @@ void trm_key_doubts_of_batch(const trm_settled *columns, const trm_batch *batch,
         if (has_negative_zero && !is_converted)
             trm_warning(
                 user,
-                "the key -0 is not the key 0: --column-types '%.80s:double' makes them one [negative-zero]",
+                "the key -0 is not the key 0: --column-types '%.80s:double' makes them one [column-types]",
                 keys->name);
-        bool meets_exact =
-            uses & TRM_USE_MEETS_EXACT || columns->schema.column[number].type != TRM_COLUMN_F64;
+        bool meets_exact = columns->schema.column[number].type != TRM_COLUMN_F64;
         bool is_widened = uses & TRM_USE_MEETS_DOUBLES && shortened.is_float32 && !is_converted;
         if (meets_exact || is_widened)
             doubt_spellings(keys, batch->rows, meets_exact, is_widened, user);

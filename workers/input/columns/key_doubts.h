@@ -7,8 +7,7 @@
 /* The bits of trm_settled.uses. */
 enum {
     TRM_USE_KEY = 1 << 0,
-    TRM_USE_MEETS_EXACT = 1 << 1,   /* it is compared with integers or text */
-    TRM_USE_MEETS_DOUBLES = 1 << 2, /* or with doubles or text */
+    TRM_USE_MEETS_DOUBLES = 1 << 2, /* it is compared with doubles or text */
     TRM_USE_TEXT_ORDER = 1 << 3
 };
 

@@ -290,7 +290,7 @@ void trm_type_cast_warn(trm_type_cast *self, trm_task *user, const char *column,
     if (*self->rounded)
         trm_warning(user,
                     "integers such as %s in column '%.80s' were rounded to doubles: if they are identifiers, "
-                    "give it the type int64 or text [rounded]",
+                    "give it the type int64 or text [note]",
                     self->rounded, column);
     if (*self->zero_led && !is_directory)
         trm_warning(user,

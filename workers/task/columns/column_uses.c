@@ -101,8 +101,8 @@ static void match_units(trm_attempt *self, const key *left, const key *right)
             "converted: give both units such as 'days since 2000-01-01'",
             left->column->name, units[0], left->settled->schema.path, units[1], right->settled->schema.path);
     trm_warning(&self->task,
-                "the key '%.80s' has the unit '%.80s' in left and '%.80s' in right, but its numbers were "
-                "compared as they are [key-units]",
+                "the key '%.80s' has the unit '%.80s' in left and '%.80s' in right, but its numbers would be "
+                "compared as they are: convert one input [key-units]",
                 left->column->name, units[0], units[1]);
 }
 
@@ -127,22 +127,14 @@ static bool has_floats(const key *self)
     return axis == TRM_NOT_FOUND ? self->column->is_float32 : self->settled->schema.axis[axis].is_float32;
 }
 
-static void mark(trm_task *task, const key *own, const key *other)
+static void mark(const key *own, const key *other)
 {
     if (!own->settled)
         return;
     uint8_t *uses = &own->settled->uses[own->number];
     *uses |= TRM_USE_KEY;
-    if (!other->settled || other->column->type != TRM_COLUMN_F64)
-        *uses |= TRM_USE_MEETS_EXACT;
     if (!other->settled || !has_floats(other))
         *uses |= TRM_USE_MEETS_DOUBLES;
-    const trm_stored_column type = trm_stored_type_of(own->column, false);
-    if (!other->settled && type.digits && type.scale && !own->settled->of[own->number])
-        trm_warning(task,
-                    "the decimals of '%.80s' were compared as text, where 1.50 is not 1.5: --column-types "
-                    "'%.80s:double' drops such zeros [column-types]",
-                    own->column->name, own->column->name);
 }
 
 static const char *type_name_of(char out[TRM_TYPE_NAME_BYTES], const key *self)
@@ -151,7 +143,7 @@ static const char *type_name_of(char out[TRM_TYPE_NAME_BYTES], const key *self)
     return trm_column_type_name(out, &type);
 }
 
-void trm_private_pair_keys(trm_task *task, const uint32_t column[2])
+bool trm_private_pair_keys(trm_task *task, const uint32_t column[2])
 {
     key keys[2], *right = &keys[0], *left = &keys[1];
     char type[2][TRM_TYPE_NAME_BYTES];
@@ -164,15 +156,21 @@ void trm_private_pair_keys(trm_task *task, const uint32_t column[2])
         match_units(trm_attempt_of(task), left, right);
     if (are_typed && trm_attempt_of(task)->env->spec->written == TRM_WRITES_PARQUET)
         match_types(trm_attempt_of(task), keys);
-    mark(task, left, right);
-    mark(task, right, left);
+    mark(left, right);
+    mark(right, left);
     if (!are_typed || trm_column_holds(left->column, "nothing") || trm_column_holds(right->column, "nothing"))
-        return;
+        return false;
+    if (trm_column_is_untyped(left->column) || trm_column_is_untyped(right->column))
+        return false;
+    const trm_stored_column types[] = {trm_stored_type_of(left->column, false),
+                                       trm_stored_type_of(right->column, false)};
+    if (trm_is_number_type(&types[0]) && trm_is_number_type(&types[1]))
+        return trm_is_same_type(&types[0], &types[1]);
     if (!trm_are_written_alike(left->column, right->column))
-        trm_warning(
-            task,
-            "the key '%.80s' of left is %s and '%.80s' of right is %s, but they were compared as text: "
-            "give both one type with --column-types [column-types]",
-            left->column->name, type_name_of(type[0], left), right->column->name,
-            type_name_of(type[1], right));
+        trm_warning(task,
+                    "the key '%.80s' of left is %s, but '%.80s' of right is %s: give both one type with "
+                    "--column-types [column-types]",
+                    left->column->name, type_name_of(type[0], left), right->column->name,
+                    type_name_of(type[1], right));
+    return true;
 }

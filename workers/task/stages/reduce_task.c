@@ -142,11 +142,12 @@ static trm_status call_hook(trm_attempt *self, int (*function)(trm_task *), cons
     self->route[0].buffer = NULL; /* pairs on a route are not counted */
     trm_status status = trm_attempt_call(self, function, name);
     if (self->pairs_put != before)
-        trm_warning(&self->task,
-                    "job '%s' has no reduce, but its %s also ran in the reduce tasks, and what it emitted "
-                    "there was added to the output: if it is meant for maps, make it the source's, as in .in "
-                    "= {{.map = …, .%s = …}} [emit-in-reduce]",
-                    self->job->name, name, name);
+        trm_warning(
+            &self->task,
+            "job '%s' has no reduce, but its %s also ran in the reduce tasks, and what it emitted "
+            "there would be added to the output: if it is meant for maps, make it the source's, as in .in "
+            "= {{.map = …, .%s = …}} [emit-in-reduce]",
+            self->job->name, name, name);
     return status;
 }
 

@@ -48,7 +48,7 @@ void trm_layout_warn_of_header(const trm_layout *self, trm_attempt *attempt, con
     if (trm_layout_is_other_header(self, record->data) &&
         trm_record_reader_warns(&attempt->reader, TRM_GUESS_OTHER_HEADER))
         trm_warning(&attempt->task,
-                    "\"%.80s\" in input '%s' was read as a row, but " TRM_OTHER_HEADER_ADVICE
+                    "\"%.80s\" in input '%s' would be read as a row, but " TRM_OTHER_HEADER_ADVICE
                     " [header-as-data]",
                     record->data, record->path);
 }

@@ -70,12 +70,19 @@ trm_status trm_layout_read(trm_layout *self, trm_attempt *attempt, const trm_inp
 
 /* ---- Names --------------------------------------------------------------------------------------------- */
 
+/* A header may be marked as a comment, as in "# x,y". */
+static trm_field bare_name(trm_field name)
+{
+    size_t mark = name.len > 1 && (*name.data == '#' || *name.data == '%') && !name.column;
+    return trm_field_trim((trm_field){.data = name.data + mark, .len = name.len - mark});
+}
+
 static bool is_same(trm_field one, trm_field other, bool loosely)
 {
     if (!loosely)
         return one.len == other.len && memcmp(one.data, other.data, one.len) == 0;
-    one = trm_field_trim(one);
-    other = trm_field_trim(other);
+    one = bare_name(one);
+    other = bare_name(other);
     return one.len == other.len && strncasecmp(one.data, other.data, one.len) == 0;
 }
 

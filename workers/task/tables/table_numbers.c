@@ -58,8 +58,8 @@ static bool tolerates_point(trm_attempt *self, const trm_field *field)
         return false;
     if (trm_record_reader_warns(&self->reader, TRM_GUESS_DECIMAL_POINT))
         trm_warning(&self->task,
-                    "the point of \"%.*s\" in field %u counts as a decimal point, though another field has "
-                    "commas between digits: confirm that with --decimal . or read it as thousands with "
+                    "the point of \"%.*s\" in field %u may separate thousands, since another field has "
+                    "commas between digits: say which mark is the decimal one with --decimal . or "
                     "--decimal , [decimal-mark]",
                     trm_shown_len(field->len), field->data, field->column + 1);
     return true;
@@ -76,8 +76,8 @@ static bool guess(trm_attempt *self, trm_writer *out, const trm_field *field, tr
     if (trm_number_marked(number, ',') == TRM_MARKED_FRACTION && !is_comma_separated(self)) {
         if (!field->comma && !field->unsure && trm_record_reader_warns(&self->reader, TRM_GUESS_COMMA))
             trm_warning(&self->task,
-                        "\"%.*s\" in field %u was read with a decimal comma, but 1.250 there would be read "
-                        "with a decimal point: if points separate thousands, use --records csv --decimal , "
+                        "\"%.*s\" in field %u has a decimal comma, but the first rows have none: "
+                        "give --decimal , or correct it "
                         "[decimal-mark]",
                         trm_shown_len(number.len), number.data, field->column + 1);
         return trm_number_rewrite(out, number, ',', &grouped);
@@ -132,7 +132,7 @@ static bool make_plain(trm_attempt *self, trm_writer *out, const trm_field *fiel
         trm_warning(
             &self->task,
             "the point of \"%.*s\" in field %u counts as a thousands separator: leave out --decimal if "
-            "the input was written with --format csv, which has decimal points [decimal-mark]",
+            "the input was written with --format csv, which has decimal points [note]",
             trm_shown_len(number.len), number.data, field->column + 1);
     if (!good && decimal && trm_number_rewrite(out, number, decimal == ',' ? '.' : ',', &grouped))
         reject(self, field, "no number", " (it has another decimal mark than --decimal says)");

@@ -16,7 +16,7 @@ static void warn_of_one_column(const trm_input_table *self, trm_attempt *attempt
     as_csv.csv = true;
     as_csv.separators = ",;\t|";
     if (trm_line_is_json(record->data, record->len)) {
-        trm_warning(&attempt->task, "'%s' was read as a table, but " TRM_JSON_ADVICE " [json-as-table]",
+        trm_warning(&attempt->task, "'%s' would be read as a table, but " TRM_JSON_ADVICE " [json-as-table]",
                     record->path);
         return;
     }
@@ -27,10 +27,11 @@ static void warn_of_one_column(const trm_input_table *self, trm_attempt *attempt
         TRM_OK)
         return;
     if (head.fits && head.separator != trm_decimal_mark(attempt->env))
-        trm_warning(&attempt->task,
-                    "input '%s' was read as one column, but its first lines all have '%c': use --records csv "
-                    "or --separator to split them, or --separator '\\t' if they are one column [one-column]",
-                    record->path, head.separator);
+        trm_warning(
+            &attempt->task,
+            "input '%s' would be read as one column, but its first lines all have '%c': use --records csv "
+            "or --separator to split them, or --separator '\\t' if they are one column [one-column]",
+            record->path, head.separator);
 }
 
 static void warn_of_points(const trm_input_table *self, trm_attempt *attempt, uint32_t column)
@@ -38,16 +39,17 @@ static void warn_of_points(const trm_input_table *self, trm_attempt *attempt, ui
     const trm_layout *own = &self->own;
     char decimal = trm_decimal_mark(attempt->env);
     if (!decimal && own->head.doubtful & trm_column_bit(column))
-        trm_warning(&attempt->task,
-                    "field %u of input '%s' has numbers like 1.250, whose point counts as a decimal point: "
-                    "confirm that with --decimal . or read them as thousands with --decimal , [decimal-mark]",
-                    column + 1, own->file->path);
+        trm_warning(
+            &attempt->task,
+            "field %u of input '%s' has numbers like 1.250: give --decimal . if that is a decimal point, "
+            "or --decimal , if it separates thousands [decimal-mark]",
+            column + 1, own->file->path);
     bool like_text_output = own->dialect.separator == '\t' && !own->head.commas;
     if (decimal == ',' && like_text_output && own->head.either & trm_column_bit(column))
         trm_warning(&attempt->task,
                     "input '%s' shows no decimal comma, and numbers like 1.250 in field %u count as "
                     "thousands: leave out --decimal if it is a job's text output, which has decimal points "
-                    "[decimal-mark]",
+                    "[note]",
                     own->file->path, column + 1);
 }
 
@@ -67,7 +69,7 @@ static void warn_of_marks(trm_attempt *attempt, const trm_layout *own, const trm
             &attempt->task,
             "input '%s' has decimal commas, unlike '%s', and copied cells keep their marks: if the output "
             "mixes them, a job with --decimal , takes its 1.250 for 1250, so convert one input first "
-            "[decimal-mark]",
+            "[note]",
             commas->file->path, points->file->path);
 }
 
@@ -85,18 +87,13 @@ void trm_input_table_warn(const trm_input_table *self, trm_attempt *attempt, con
                     first->names.field[self->overruled - 1].data);
     if (self->renames)
         trm_warning(&attempt->task,
-                    "the inputs have different column names, and were matched by position: '%s' has "
+                    "the inputs have different column names, so only positions could match them: '%s' has "
                     "\"%.200s\", but '%s' has \"%.200s\" [columns-by-position]",
                     first->file->path, first->header, own->file->path, own->header);
-    if (own->header && own->dialect.separator == ' ' && strncmp(own->header, "# ", 2) == 0)
-        trm_warning(&attempt->task,
-                    "the header of input '%s' begins with '# ', which counts as the name of column 1: if it "
-                    "only marks a comment, as NumPy's does, delete it [note]",
-                    own->file->path);
     if (own->head.hides_row)
         trm_warning(&attempt->task,
                     "input '%s' begins with a comment that has the fields of a row: if it is one, move it "
-                    "below another row [comment-or-row]",
+                    "below another row [note]",
                     own->file->path);
     if (own->head.begins_with_note && !(self->rules->reading & TRM_READ_NOTES))
         trm_warning(&attempt->task,
@@ -107,7 +104,7 @@ void trm_input_table_warn(const trm_input_table *self, trm_attempt *attempt, con
     for (unsigned source = 0; copies_cells && source < attempt->shape->sources; source++)
         warn_of_marks(attempt, own, &attempt->tables->of[source].first);
     if ((self->chosen.count || self->filter) && attempt->reader.lines && !own->head.typed &&
-        !is_separator_named(attempt, record))
+        !self->rules->names && !is_separator_named(attempt, record))
         warn_of_one_column(self, attempt, record);
     for (size_t i = 0; i < self->chosen.count; i++)
         warn_of_points(self, attempt, trm_input_table_in_file(self, self->asked[i].column));

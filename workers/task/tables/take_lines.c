@@ -47,9 +47,11 @@ static size_t count_newlines(const char *at, size_t len)
 static bool has_plain_lines(const trm_attempt *self)
 {
     const trm_record_reader *reader = &self->reader;
-    return reader->lines && !reader->picky && !reader->needs_filter && reader->at < reader->limit &&
-           !reader->one_line && !reader->rules[reader->source].batches && self->mode != TRM_EMIT_SAMPLE &&
-           self->mode != TRM_EMIT_COMBINE;
+    const trm_text_rules *rules = &reader->rules[reader->source];
+    bool is_only_text = rules->reading == TRM_READ_TEXT && !rules->separators && !reader->quotes;
+    return reader->lines && (!reader->picky || is_only_text) && !reader->needs_filter &&
+           reader->at < reader->limit && !reader->one_line && !reader->rules[reader->source].batches &&
+           self->mode != TRM_EMIT_SAMPLE && self->mode != TRM_EMIT_COMBINE;
 }
 
 size_t trm_take_lines(trm_task *task, trm_record *block, size_t bytes_max)
@@ -59,7 +61,13 @@ size_t trm_take_lines(trm_task *task, trm_record *block, size_t bytes_max)
     if (!has_plain_lines(self))
         return 0;
     size_t most = trm_smaller(bytes_max, reader->line_bytes_max); /* the reader refuses a longer line */
-    char *last = memrchr(reader->at, '\n', trm_smaller(most, (size_t)(reader->limit - reader->at)));
+    most = trm_smaller(most, (size_t)(reader->limit - reader->at));
+    for (const char *byte = "\r\xef"; reader->picky && *byte; byte++) { /* CRLF, and a byte order mark */
+        const char *found = memchr(reader->at, *byte, most);
+        if (found)
+            most = (size_t)(found - reader->at);
+    }
+    char *last = memrchr(reader->at, '\n', most);
     if (!last)
         return 0;
     *block = reader->record;
