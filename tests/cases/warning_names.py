@@ -8,7 +8,11 @@ source = Path(sys.argv[1])
 names = set(re.findall(r"^    (\S+)", Path(sys.argv[2]).read_text(), re.M))
 TEXT = re.compile(r'^#define (TRM_\w+_TEXT)\b.*?( \[[a-z0-9-]+\]")$', re.S | re.M)
 texts = dict(TEXT.findall((source / "jobs/reuse/entries.h").read_text()))
-unused = names - {"kernel", "more-warnings"}
+CHOICES = re.search(r"choices\[\] = {(.*?)}", (source / "jobs/model/warnings/warning_names.c").read_text(), re.S)
+if len(names) > 25:
+    print(f"{len(names)} names are too many to learn")
+names |= {"note", *re.findall(r'"(.*?)"', CHOICES[1])}
+unused = names - {"kernel", "formula"}
 for makefile in source.glob("*/Makefile.inc"):
     if makefile.parent.name == "tests":
         continue

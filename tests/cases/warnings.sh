@@ -1,5 +1,5 @@
 #!/bin/sh
-# Named warnings, --strict and --allow, for `trireme run`.
+# Stops, notes, --strict and --allow, for `trireme run`.
 # shellcheck disable=SC2016
 # shellcheck source=tests/cases/cases.sh
 . "${srcdir:-.}/tests/cases/cases.sh"
@@ -76,34 +76,30 @@ case_strict_holds_back_parts_that_precede_the_warning() {
     nothing_is_published
 }
 
-case_strict_keeps_the_run_of_the_first_map() {
+case_a_note_stops_nothing() {
     printf 'a\t1\na\tNA\n' >in
-    for ranks in 1 3; do
-        set -- trireme run --strict -n $ranks --speculate off --map 'echo >>"ran$N"; cat' --reduce sum in -o out$ranks
-        exits 3 env N=$ranks "$@"
-        exits 0 env N=$ranks "$@" --allow missing-values
-        holds ran$ranks '\n'
-    done
+    exits 0 trireme run --strict --reduce sum in -o out
+    says '^trireme.*: note: --reduce sum left out[^[]*$'
+    recorded 'note false\n'
+    exits 0 trireme run --strict --allow missing-values --reduce sum in -o out
 }
 
-case_a_stored_warning_names_the_way_out() {
-    mkdir in
-    echo a >in/text
-    ln -s text in/link
-    set -- trireme run --max-attempts 1 --map 'grep "$WORD"' in -o out
-    exits 1 env WORD='[' "$@"
-    rm in/link
-    exits 3 "$@" --strict --overwrite
-    says "start again, remove '.*/out'"
-    rm -r out
-    exits 0 "$@" --strict
+case_the_remedy_of_a_stop_needs_no_overwrite() {
+    printf 'a,1\nb,2\n' >in
+    exits 3 trireme run group -p by=1 in -o out
+    says 'one column.*--records csv'
+    never_says allow
+    nothing_is_published
+    exits 0 trireme run group -p by=1 --records csv in -o out
+    prints_sorted 'a,1\nb,1\n' cat out/part-*
+    prints_sorted 'a,1\t1\nb,2\t1\n' trireme run --strict --allow one-column group -p by=1 in -o -
 }
 
 case_allow_silences_each_skipped_record() {
     printf 'a;1\na;x\n' >in
     exits 0 trireme run mean in --skip-bad-records=1 --strict --allow bad-records -o out
     never_says warning
-    recorded 'bad-records true\n'
+    recorded 'note false\n'
 }
 
 case_strict_leaves_an_old_result_and_prints_no_new_one() {
@@ -121,7 +117,7 @@ case_strict_leaves_an_old_result_and_prints_no_new_one() {
 }
 
 case_data_cannot_name_a_warning() {
-    echo '! [slow-join]' >in
+    echo '! [note]' >in
     exits 3 $doubts --strict
     says '--allow kernel$'
     exits 2 $doubts --allow '[kernel]'
@@ -143,28 +139,25 @@ case_a_warning_survives_its_leader() {
     prints '1\n' grep -c odd ran
 }
 
-case_warnings_of_planning_are_kept_and_refused() {
-    mkdir in
-    echo a >in/text
-    exits 1 trireme run --max-attempts 1 --map false in/text -o in/broken
-    exits 3 trireme run --strict wordcount in -o out
-    says '--allow unfinished-input'
+case_a_doubt_of_planning_stops_before_any_work() {
+    echo a >in
+    exits 3 trireme run wordcount in in -o out
+    says '--allow overlap$'
     [ ! -e out ]
     for _ in run again; do
-        exits 0 trireme run -n 3 wordcount in -o out
-        [ "$(grep -c unfinished-input "$work/err")" = 1 ] || wrong 'it is not said once'
+        exits 0 trireme run -n 3 wordcount in in -o out --allow overlap
+        never_says 'warning|twice'
     done
-    recorded 'unfinished-input false\n'
+    recorded 'overlap true\n'
 }
 
-case_warnings_of_totals_come_before_any_part() {
-    printf 'a\t1\n' >left
-    printf 'b\t1\n' >right
-    set -- trireme run --strict join -p left-outer left=left right=right -o out
+case_a_doubt_of_the_totals_keeps_the_work() {
+    printf '10\n9kB\n' >in
+    set -- trireme run sort -p key=1n in -o out
     exits 3 "$@"
-    nothing_is_published
-    exits 0 "$@" --allow no-matches
-    recorded 'no-matches true\n'
+    [ ! -e out/_SUCCESS ]
+    exits 0 "$@" --rule sort-text=keep
+    prints '9kB\n10\n' cat out/part-*
 }
 
 case_a_refused_resume_is_refused_again() {
@@ -172,20 +165,10 @@ case_a_refused_resume_is_refused_again() {
     set -- trireme run --unwatched --split-size 2 --max-attempts 1 --map 'grep -E "$WORD" || exit 9' in -o out
     exits 1 env WORD=a "$@"
     export WORD=b
-    exits 3 "$@" --strict
-    exits 3 "$@" --strict
-    exits 0 "$@"
-    recorded 'changed-variable false\n'
-}
-
-case_strict_doubts_a_result_without_a_list() {
-    echo abc >in
-    exits 0 $doubts
-    sed -i 's/,"warnings":..//' out/_SUCCESS
-    exits 0 $doubts
-    never_says warning
-    exits 3 $doubts --strict
-    says '--allow unrecorded'
+    exits 3 "$@"
+    exits 3 "$@"
+    exits 0 "$@" --allow changed-variable
+    recorded 'changed-variable true\n'
 }
 
 case_the_sources_and_the_page_have_the_names_of_the_table() {
