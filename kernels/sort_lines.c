@@ -128,14 +128,9 @@ static void put_start(trm_task *task, buffer *made, const part *by, trm_field fi
         put_number(made, &number);
 }
 
-/* Fortran's 1.5D+02 sorts by its start, as in sort -g, unless such text would be refused. */
 static bool is_number(trm_task *task, trm_field field)
 {
-    double value;
-    if (!trm_field_try_f64(task, &field, &value))
-        return false;
-    bool has_d = memchr(field.data, 'D', field.len) || memchr(field.data, 'd', field.len);
-    return !has_d || refuses_text || trm_read_f64(field.data, field.len, &value);
+    return trm_field_try_f64(task, &field, &(double){0});
 }
 
 /* A table's numbers may have exponents, decimal commas and thousands separators. */
@@ -200,7 +195,8 @@ static void put_by_value(trm_task *task, buffer *made, const part *by, trm_field
 {
     size_t begin = made->len;
     *extend(made, 1) = VALUE;
-    if (by->numbers_first ? put_if_number(task, made, by, field) : put_if_date(task, made, field))
+    bool is_numeric = by->numbers_first || memchr(field.data, 'D', field.len); /* Fortran's 1.5D+02 */
+    if (is_numeric ? put_if_number(task, made, by, field) : put_if_date(task, made, field))
         return;
     made->data[begin] = trm_field_is_null(&field) ? MISSING : TEXT;
     put_text(made, field.data, field.len, false);

@@ -234,6 +234,14 @@ static trm_status take_kept(trial *self, const trm_report *report, trm_err *err)
     return trm_kept_names_add(&self->kept_names, &list, &self->stages, err);
 }
 
+static trm_status judge_warnings(trial *self, uint32_t shown, trm_err *err)
+{
+    self->spec.warnings.is_strict = false; /* the option has no effect here */
+    if (!self->how->plain)
+        trm_warnings_show(&self->warned, shown, &self->spec.warnings);
+    return trm_warnings_judge(&self->warned, &self->spec.warnings, err);
+}
+
 static trm_status run_task(trial *self, uint32_t task, trm_err *err)
 {
     trm_order order = {.task = task};
@@ -263,8 +271,9 @@ static trm_status run_task(trial *self, uint32_t task, trm_err *err)
     trm_reader in;
     uint32_t shown = self->warned.len;
     trm_warnings_merge(&self->warned, report->warnings, report->warnings_len);
-    if (!self->how->plain)
-        trm_warnings_show(&self->warned, shown, &self->spec.warnings);
+    status = judge_warnings(self, shown, err);
+    if (status != TRM_OK)
+        return status;
     trm_reader_init(&in, report->totals, report->totals_len);
     if (report->totals_len)
         trm_totals_decode(self->totals, self->kernel.metadata.totals_count, &in);
@@ -388,7 +397,11 @@ trm_status trm_trial_run(trm_trial *how, trm_err *err)
     if (!self)
         return trm_err_set(err, TRM_ENOMEM, "no memory for the job");
     self->how = how;
+    trm_warnings *outer = trm_warnings_capture(&self->warned);
     trm_status status = prepare(self, err);
+    trm_warnings_capture(outer);
+    if (status == TRM_OK)
+        status = judge_warnings(self, 0, err);
     if (status == TRM_OK)
         status = run_tasks(self, err);
     if (status == TRM_OK)

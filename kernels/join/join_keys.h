@@ -7,6 +7,19 @@
 
 static const char *const side_names[] = {[RIGHT] = "right", [LEFT] = "left"};
 
+/* `boss` of one table may refer to the first column of the other, `id`, although that has a `boss` too. */
+static inline void refuse_two_keys(trm_task *task, unsigned side)
+{
+    const trm_parsed *own = trm_columns(task, side);
+    const trm_field *named = own->field, *first = own->all;
+    if (!own->line || own->count != 1 || named->column == 0)
+        return;
+    if (trm_column_content(task, side, 0) == trm_column_content(task, side, named->column))
+        trm_refuse_input(task, "the key of %s may be its column '%.*s' or '%.*s': choose with -p %s-field",
+                         side_names[side], (int)named->len, named->data, (int)first->len, first->data,
+                         side_names[side]);
+}
+
 /* For a side without a parameter, if the other has several numbers: takes the same names, or without a header
  * the same positions. */
 static inline int follow_list(trm_task *task, key_columns *self, unsigned side, const char *list)
@@ -44,6 +57,8 @@ static inline int choose_keys(trm_task *task, key_columns keys[2], const char *c
     }
     for (unsigned side = RIGHT; side <= LEFT; side++) {
         const char *other = given[!side];
+        if (!given[side] && other)
+            refuse_two_keys(task, side);
         if (!given[side] && other && keys[side].count < keys[!side].count)
             return follow_list(task, &keys[side], side, other);
     }

@@ -48,6 +48,10 @@ static inline header_echo echo_of(const char *header, const char *line)
     size_t len = echo_next_word(&word);
     if (!echo_is_name(header, word, len))
         return strcmp(header, line) == 0 ? ECHO_LIKELY : ECHO_NONE;
+    size_t cell_len = strcspn(word, ",;\t|\"");
+    bool has_longer_cell = word[cell_len] && cell_len > len; /* as "town 7" under the name town */
+    if (has_longer_cell && !memmem(header, strlen(header), word, cell_len))
+        return ECHO_NONE;
     word += len;
     return echo_is_same(header, line) && echo_next_word(&word) ? ECHO_CERTAIN : ECHO_LIKELY;
 }

@@ -1,3 +1,4 @@
+#define _GNU_SOURCE
 #include "stream_headers.h"
 
 #include "header_echo.h"

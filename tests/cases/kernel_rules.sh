@@ -96,15 +96,15 @@ case_a_source_without_a_map_has_no_cleanup() {
     says 'would never run'
 }
 
-case_a_cleanup_that_emits_without_a_reduce_gets_a_warning() {
+case_a_cleanup_that_emits_without_a_reduce_is_refused() {
     histogram 'TRM_JOB(k, .key = "u", HOOKS, .in = {{SUMS}});'
     for command in 'run -o -' test; do
-        exits 0 trireme $command ./k.so in
-        says "warning: job 'k' has no reduce, but its cleanup"
+        exits 3 trireme $command ./k.so in
+        says "job 'k' has no reduce, but its cleanup"
     done
     histogram 'TRM_JOB(k, .key = "u", HOOKS, .in = {{SUMS}}, .out = {{.to = "d"}}); TRM_JOB(b, .in = {{.from = "d"}});'
-    exits 0 trireme test ./k.so in
-    says "warning: job 'k' has no reduce, but its cleanup"
+    exits 3 trireme test ./k.so in
+    says "job 'k' has no reduce, but its cleanup"
 }
 
 # emits STATUS DEFINITION ROW [FORMAT]: runs a job that emits the variable x as its value.
@@ -117,13 +117,13 @@ END
     exits "$1" trireme test ./k.so
 }
 
-case_binary_bytes_in_text_get_a_warning() {
+case_binary_bytes_in_text_are_refused() {
     for definition in 'int x = 7' 'double x = 0.1' 'double x = 1.0 / 3' 'double x[] = {2.5, -1}'; do
-        emits 0 "$definition" s
-        says 'warning: .*binary bytes as text, in a value'
+        emits 3 "$definition" s
+        says 'binary bytes as text, in a value'
     done
-    exits 0 trireme run ./k.so -o -
-    says 'warning: .*binary bytes as text'
+    exits 3 trireme run ./k.so -o -
+    says 'binary bytes as text'
 }
 
 case_text_and_binary_outputs_get_no_warning() {
@@ -135,9 +135,9 @@ case_text_and_binary_outputs_get_no_warning() {
     done
 }
 
-case_an_integer_in_the_place_of_a_double_gets_a_warning() {
-    emits 0 'struct { uint64_t n; double sum; } x = {100, 2.5}' fu
-    says 'warning: .*number 1 of a value: if that is the integer 100,'
+case_an_integer_in_the_place_of_a_double_is_refused() {
+    emits 3 'struct { uint64_t n; double sum; } x = {100, 2.5}' fu
+    says 'number 1 of a value: if that is the integer 100,'
 }
 
 case_a_wrong_length_names_the_row() {

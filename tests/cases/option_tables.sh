@@ -94,7 +94,7 @@ case_a_refusal_names_the_setting_that_has_changed() {
 
 case_overwrite_says_that_it_resumes() {
     seq 2 >in
-    exits 1 trireme run --map 'grep 1' --reduce false --max-attempts 1 in -o out
+    exits 1 trireme run --map 'grep 1' --reduce false --max-attempts 1 in -o out --overwrite
     exits 1 trireme run --map 'grep 1' --reduce false --max-attempts 1 in -o out --overwrite
     says 'keeps the work of an unfinished job'
 }

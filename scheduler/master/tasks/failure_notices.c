@@ -66,6 +66,10 @@ static void describe(const trm_failure_notices *self, const trm_failure *last, c
     unsigned failures = self->on->turn->job->task[last->task].failures;
     const char *host = trm_ranks_at(self->on->ranks, last->rank)->host_name;
     trm_task_name(self->on->turn, last->task, name);
+    if (last->status == TRM_ETEXT && why[0]) { /* the input is refused, on any host */
+        snprintf(out, TRM_TEXT_BYTES_MAX, "%s: %s", name, why);
+        return;
+    }
     snprintf(out, TRM_TEXT_BYTES_MAX, "%s failed %u time%s, the last time on rank %u (%s): %s", name,
              failures, failures == 1 ? "" : "s", last->rank, host ? host : "?",
              why[0] ? why : trm_status_name((trm_status)last->status));

@@ -81,10 +81,10 @@ case_sort_and_join_continue_no_job_with_other_keys() {
     table a 1 v:i32
     prints 02 revision_of sort a
     prints 03 revision_of sort a -p key=v
-    prints 04 revision_of join left=a right=a
+    prints 05 revision_of join left=a right=a
 }
 
-case_keys_of_other_types_meet_when_told() {
+case_keys_of_other_types_meet_by_value() {
     table a '125 150' k:cents
     table b '1.25 1.5 10.1 1e15' k:f64
     table c '1.5 10.1' k:f32
@@ -93,16 +93,19 @@ case_keys_of_other_types_meet_when_told() {
     for sides in 'a b double 1.25\n1.5' 'c b float 1.5\n10.1' 'd b double 1e+15' 'c e float 1.5\n10.1' 'a e double 1.5'; do
         # shellcheck disable=SC2086
         set -- $sides
-        exits 0 job join left="$1" right="$2" --header
-        says '\[column-types]'
+        case $1 in
+        c) exits 3 job join left="$1" right="$2" --header ;;
+        d) prints 'k\n1000000000000000\n' job join left="$1" right="$2" --header ;;
+        *) prints "k\n$4\n" job join left="$1" right="$2" --header ;;
+        esac
         prints "k\n$4\n" job join left="$1" right="$2" --header --column-types "k:$3" --strict
     done
 }
 
-case_negative_zero_is_a_key_of_its_own_unless_converted() {
+case_a_key_of_negative_zero_must_be_converted() {
     table a '-0.0 0' k:f64
-    prints 'k,count\n-0,1\n0,1\n' job group -p by=k a
-    says '\[negative-zero]'
+    exits 3 job group -p by=k a
+    says "k:double' makes them one"
     prints 'k,count\n0,2\n' job group -p by=k a --column-types k:double --strict
 }
 
@@ -111,8 +114,8 @@ case_directories_are_text_unless_converted() {
     table t/m=2/batch/a 2 v:i32
     prints 'v\n1\n2\n' rows t
     prints 'v\n2\n' rows t --where m=2
-    prints 'v,m\n1,10\n2,2\n' job sort -p key=m t
-    says 'sorted as text.*\[not-numbers]'
+    exits 3 job sort -p key=m t
+    says 'sorted as text'
     prints 'v,m\n2,2\n1,10\n' job sort -p key=m t --column-types m:int32 --strict
 }
 
@@ -127,13 +130,12 @@ case_far_dates_have_extremes() {
     never_says warning
 }
 
-case_null_keys_match_unless_told() {
+case_null_keys_match_only_when_told() {
     table a '1|x,,y |z' k:i32 t:text
     for way in unsorted=false unsorted; do
         set -- join left=a right=a -p left-field=k,t -p $way
-        prints_sorted ',z\n1,"x,,y"\nk,t\n' job "$@"
-        says '\[null-keys]'
-        prints 'k,t\n1,"x,,y"\n' job "$@" -p match-nulls=false --strict
+        prints_sorted ',z\n1,"x,,y"\nk,t\n' job "$@" -p match-nulls
+        prints 'k,t\n1,"x,,y"\n' job "$@"
     done
     prints 'k,t\n,z\n' job join left=a right=a -p unpaired -p match-nulls=false
 }
@@ -167,9 +169,9 @@ case_rounding_long_decimals_is_told() {
     table a 0x01000000000000000001 v:wide
     table b 0x01 v:wide
     exits 0 job top -p field=v a
-    says '\[rounded]'
+    says 'note: .*rounded'
     exits 0 job group -p max=v a
-    says '\[rounded]'
+    says 'note: .*rounded'
     prints 'count,sum_v\n2,472236648286964521.3698\n' job group -p sum=v a b --strict
     exits 0 job top -p field=v b --strict
 }
@@ -220,7 +222,7 @@ case_single_letters_in_another_case_are_absent_columns() {
 
 case_a_long_integer_that_becomes_a_double_is_rounded() {
     table a 39089837499752854 id:i64
-    exits 3 job convert --strict --column-types id:double a
+    exits 0 job convert --column-types id:double a
     says rounded
     table month=02/a 9007199254740992 id:i64
     prints 'month,count\n2,1\n' job group --strict -p by=month --column-types id:double,month:int32 month=02

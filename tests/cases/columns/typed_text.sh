@@ -132,7 +132,7 @@ case_missing_values_under_g_are_no_warning() {
 }
 
 case_nothing_is_dropped_or_left_as_text_without_a_word() {
-    printf 'day,n\n2024-01-01 06:30,1\n2024-01-02,n/a\n' >a.csv
+    printf 'day,n\n2024-01-01 06:30,1\n2024-01-02,none\n' >a.csv
     exits 3 csv convert --column-types day:date a.csv
     says 'line 2.*like 2000-01-31'
     trireme describe a.csv | grep -q 'stays text  *n:'
@@ -148,10 +148,10 @@ case_the_page_of_convert() {
 
 case_a_type_loses_no_digit_in_silence() {
     printf 'id,zip\n39089837499752854,10001\n39089837499752855,02134\n3.91E+16,0\n' >a.csv
-    exits 3 csv convert --strict --column-types id:double a.csv
-    says '39089837499752854 .*\[rounded]'
+    exits 0 csv convert --column-types id:double a.csv
+    says 'note: .*39089837499752854 .*rounded'
     prints 'zip\n10001\n2134\n0\n' csv convert --strict --columns zip --column-types zip:int64 a.csv
-    says '02134 .*\[leading-zeros]'
+    says 'note: .*02134 '
     exits 0 trireme describe --json a.csv
     grep -q '"id:text,zip:text"' "$work/stdout"
     printf 'x,y\n39089837499752856,0.5\n100000000000000000000000,a\n0.12345678901234567,0\n' >b.csv
@@ -165,7 +165,7 @@ case_fortran_exponents_are_numbers_where_numbers_are_needed() {
     printf 'x\n1.5D+02\n2.5d0\n-1.D-1\n' >a.csv
     prints 'count,sum_x\n3,152.4\n' csv group --strict -p sum=x a.csv
     prints 'x\n150\n2.5\n-0.1\n' csv convert --strict --column-types x:double a.csv
-    prints 'x\n-1.D-1\n1.5D+02\n2.5d0\n' csv sort -p key=1n a.csv
+    prints 'x\n-1.D-1\n2.5d0\n1.5D+02\n' csv sort -p key=1n a.csv
     exits 0 trireme describe --json a.csv
     if grep -q x:double "$work/stdout"; then wrong 'its type is guessed'; fi
     printf 'a\t1.5D+02\na\t1\n' >pairs

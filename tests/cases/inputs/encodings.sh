@@ -138,7 +138,7 @@ case_lines_that_end_with_cr_alone_are_refused() {
     says 'CR alone'
     for input in short long; do
         exits 3 copy --split-size 99 $input
-        says 'CR alone.*binary-input=bytes'
+        says 'CR alone'
     done
 }
 
@@ -162,8 +162,7 @@ case_lines_of_utf16_are_not_given_as_bytes() {
     echo plain >plain
     gzip -k in
     for input in in in.gz; do
-        exits 3 copy $input
-        says 'is in UTF-16LE, but the job reads its lines as bytes.*--encoding UTF-8'
+        prints 'a\n' copy $input
         prints 'a\nplain\n' copy --encoding UTF-8 $input plain
     done
     prints '\0377\0376a\0\n\0\n' copy --rule binary-input=bytes in

@@ -61,11 +61,11 @@ END
     says 'trm_visit works only in the setup'
 }
 
-case_patterns_of_other_dialects_get_a_warning() {
+case_patterns_of_other_dialects_are_refused() {
     seq 3 >text
     for pattern in "$(printf '1\n2')" 'x\d+' '[:digit:]'; do
-        exits 0 trireme run grep -p pattern="$pattern" text -o -
-        says 'warning: .*pattern'
+        exits 3 trireme run grep -p pattern="$pattern" text -o -
+        says 'error: .*pattern'
     done
     exits 0 trireme run grep -p pattern='[:]|\\d|[[:digit:]]' text -o -
     never_says warning

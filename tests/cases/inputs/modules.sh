@@ -92,9 +92,9 @@ case_text_beside_such_files_needs_a_header() {
     says "b.csv' is not.*--header"
     prints 'id,word\n0,word\n1,"a,b"\n7,x\n' rows --records csv --header a.toy b.csv
     prints 'word;id\nx;7\nword;0\na,b;1\n' rows --records csv --header b.csv a.toy
-    prints 'count,sum_id\n5,9\n' toy group -p sum=id --records csv --header a.toy b.csv a.toy
+    prints 'count,sum_id\n5,9\n' toy group -p sum=id --records csv --header --allow overlap a.toy b.csv a.toy
     exits 3 toy join left=a.toy right=b.csv
-    says "b.csv' needs names"
+    says "b.csv' would count as a row"
 }
 
 case_a_side_input_has_its_header_as_a_line() {
@@ -150,7 +150,7 @@ case_options_for_the_other_kind_of_input_are_refused() {
     exits 2 rows --skip-lines 1 a.toy
     exits 2 rows --decimal , a.toy
     exits 2 rows --format npy a.toy
-    exits 2 toy group -p by=id b
+    exits 3 toy group -p by=id b
     exits 3 rows --records lines:2 a.toy
     prints '2 1 id\n' toy --records file --map cat a.toy
 }
@@ -183,16 +183,18 @@ case_text_stays_text() {
     printf 'PAR1\t7\n' >a
     printf 'G01 X1\n' >b.nc
     printf 'ORCID\n' >c
-    prints 'PAR1\t7\nG01 X1\nORCID\n' rows a b.nc c
+    prints 'PAR1\t7\nG01 X1\nORCID\n' rows a b.nc c --allow unused-format
     printf 'CDF\001x\n' >e
     printf 'SIMPLE  =                    T\n' >f
     echo G1 | tee g.nc | gzip >h.nc.gz
-    prints 'CDF\001x\nSIMPLE  =                    T\nG1\nG1\n' rows e f g.nc h.nc.gz
+    prints 'CDF\001x\nSIMPLE  =                    T\nG1\nG1\n' rows e f g.nc h.nc.gz --allow unused-format
+    exits 3 rows e
     says "no input ends with '.toy'"
     printf 'CDF\1\0\0' >d
     seq 99 >>d
-    prints 'ORCID\n' toy grep -p pattern=ID c d
-    says "d' is NetCDF, but its bytes were read as text"
+    exits 3 toy grep -p pattern=ID c d --allow unused-format
+    says "d' would count as text too"
+    prints 'ORCID\n' toy grep -p pattern=ID c d --allow unused-format,binary-input
     exits 3 toy group -p by=1 a b.nc c d
     mv d d.nc
     exits 3 toy group -p by=name c d.nc

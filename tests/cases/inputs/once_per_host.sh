@@ -59,7 +59,7 @@ case_the_ranks_of_a_host_share_the_table_of_a_join() {
     seq 7 7 400000 | sed 's/$/\tleft/' >left
     head -c 120 /dev/zero >counters
     exits 0 env LD_PRELOAD="$builddir/tests/bench/mpi/.libs/count_calls.so" COUNT_FILE="$PWD/counters" COUNT_INPUT="$(pwd -P)/right" \
-        trireme run -n 3 --executors 2 --speculate off join -p unsorted left=left left=left left=left left=left right=right --split-size 400K -o -
+        trireme run -n 3 --executors 2 --speculate off join --allow overlap -p unsorted left=left left=left left=left left=left right=right --split-size 400K -o -
     sed 's/$/\tright/' left left left left | cmp - "$work/stdout"
     # Once for the table, and once by the maps of right.
     [ $(($(od -An -j104 -N8 -tu8 counters) / $(wc -c <right))) = 2 ] || wrong "bytes read: $(od -An -j104 -N8 -tu8 counters)"

@@ -44,7 +44,7 @@ case_join() { same sort join left=sales right=towns -p left-field=town -p right-
 case_distinct() {
     same sort distinct -p field=town -p lines sales
     same sort distinct -p field=items,town -p lines sales
-    same sort distinct -p lines towns towns
+    same sort distinct -p lines --allow overlap towns towns
 }
 
 case_top() { same cat top -p field=price -p n=7 sales; }
@@ -128,7 +128,7 @@ case_a_row_group_may_be_larger_than_memory_but_not_a_page() {
 case_durations_must_have_the_same_unit() {
     echo 1000 | write_parquet a.parquet d:i64 duration=1
     echo 1 | write_parquet b.parquet d:i64 duration=0
-    prints 'count,sum_d\n2,2000\n' trireme run group -p sum=d a.parquet a.parquet -o -
+    prints 'count,sum_d\n2,2000\n' trireme run group -p sum=d --allow overlap a.parquet a.parquet -o -
     exits 3 trireme run group -p sum=d a.parquet b.parquet -o -
     says 'b.parquet.* seconds, not milliseconds'
 }
@@ -141,7 +141,7 @@ case_types_decide_the_order() {
     prints 't 007 10 7 8 9\n' sorted_by t
     prints 'count,max_w\n5,10\n' trireme run group -p max=w a.parquet -o -
     never_says warning
-    exits 0 trireme run group -p min=t a.parquet -o -
+    exits 3 trireme run group -p min=t a.parquet -o -
     says 'holds text.*as-text'
 }
 

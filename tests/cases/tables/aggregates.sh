@@ -24,9 +24,9 @@ case_ranges_go_by_number_or_name_and_a_name_wins() {
 
 case_a_wrong_range_is_refused() {
     printf '1\t2\n' >in
-    exits 2 plain top -p field=1-2
-    exits 2 plain group -p sum=2-1
-    exits 2 plain group -p sum=0-1
+    exits 3 plain top -p field=1-2
+    exits 3 plain group -p sum=2-1
+    exits 3 plain group -p sum=0-1
     printf 'k,0-4\nx,7\n' >in
     exits 3 csv top -p field=1-2
     prints 'k,0-4\nx,7\n' csv top -p field=0-4

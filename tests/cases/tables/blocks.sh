@@ -52,7 +52,7 @@ case_seeded_tables_read_alike() {
 case_another_header_is_noticed_within_a_block() {
     for other in 'Name,ID' '"name","id"\r'; do
         printf 'id,name\n1,a\n2,b\n%b\n3,c\n' "$other" >in
-        exits 0 trireme run group --records csv --header -p by=id in -o -
+        exits 3 trireme run group --records csv --header -p by=id in -o -
         says 'header of another table'
     done
 }

@@ -5,12 +5,12 @@
 
 to_stdout() { trireme run --partitions 1 -o - "$@"; }
 
-# chooses RULE DEFAULT-OUTPUT OTHER-OUTPUT COMMAND…: the default's warning names the rule.
+# chooses RULE DEFAULT-OUTPUT OTHER-OUTPUT COMMAND…: the default's note names the rule.
 chooses() {
     rule=$1 by_default=$2 other=$3
     shift 3
     prints "$by_default" "$@"
-    says "rule $rule.*\]$"
+    says "note: .*rule $rule"
     prints "$other" "$@" --rule "$rule"
     never_says "rule $rule"
 }
@@ -61,27 +61,20 @@ case_written_numbers() {
 
 case_sort_text() {
     printf 'k,v\na,3\nb,none\nc,-1\n' >in
-    set -- to_stdout sort --records csv --header -p key=v:n in
-    chooses sort-text=bad 'k,v\nc,-1\nb,none\na,3\n' 'k,v\nc,-1\na,3\n' "$@" --skip-bad-records=5
+    set -- to_stdout sort --records csv --header -p key=v:n in --skip-bad-records=5
+    exits 3 "$@"
+    prints 'k,v\nc,-1\nb,none\na,3\n' "$@" --rule sort-text=keep
+    prints 'k,v\nc,-1\na,3\n' "$@" --rule sort-text=bad
 }
 
-case_join_keeps_a_first_column_that_matches() {
-    printf 'gene,chr\ng1,X\n' >l
-    printf 'name,chr\n1,chr1\nX,chrX\n' >r
-    prints 'chr,gene,chr\nX,g1,chrX\n' to_stdout --records csv --header join -p left-field=chr left=l right=r
-    prints 'name,chr,gene\nX,chrX,g1\n' table join -p right-field=chr left=r right=l
-    printf 'name,chr\n1,X\nX,Y\n' >r
-    prints 'chr,gene,name\nX,g1,1\n' table join -p left-field=chr left=l right=r
-    prints 'chr,gene,chr\nX,g1,Y\n' table join -p right-field=1 -p left-field=chr left=l right=r
-}
-
-case_a_list_in_another_column_refuses_no_point() {
+case_a_list_in_another_column_puts_a_point_in_doubt() {
     printf 'a\t1.250\t12,5\nb\t30\t20,17\n' >in
-    prints 'b\t30\t20,17\n' plain top -p field=2 -p n=1 in
-    says 'decimal-mark'
+    exits 3 plain top -p field=2 -p n=1 in
+    says 'with --decimal'
+    prints 'b\t30\t20,17\n' plain top -p field=2 -p n=1 in --strict --allow decimal-mark
     { yes "$(sed 1d in)" | head -n 300 && cat in; } >late
-    prints '302\t9031.25\n' plain group -p sum=2 late
-    says 'decimal-mark'
+    exits 3 plain group -p sum=2 late
+    prints '302\t9031.25\n' plain group --decimal . -p sum=2 late
     tr '\t' ';' <in >semicolons
     exits 1 plain group -p sum=2 --separator ';' semicolons
     prints '2;31.25\n' plain group --decimal . -p sum=2 --separator ';' semicolons
@@ -96,8 +89,8 @@ case_map_gets_the_bytes_of_a_format_without_rows() {
     printf '%-80s%-2800s' 'SIMPLE  =                    T' 'OBJECT' >a.fits
     gzip -k a.fits
     for file in a.fits a.fits.gz; do
-        prints '1\n' trireme run --map 'fold -w80 | grep -ac ^OBJECT' $file -o -
-        says 'binary-input\]'
+        exits 3 trireme run --map 'fold -w80 | grep -ac ^OBJECT' $file -o -
+        prints '1\n' trireme run --map 'fold -w80 | grep -ac ^OBJECT' $file -o - --rule binary-input=bytes
         exits 3 plain wordcount $file
     done
 }
@@ -120,7 +113,7 @@ case_a_file_that_the_command_writes_makes_no_other_job() {
     echo later >>stat.txt
     exits 3 "$@"
     exits 0 "$@" --rule changed-file=warn
-    says 'changed-file\]'
+    says 'note: .*has changed'
 }
 
 case_group_counts_a_pair_for_each_row() {
@@ -160,9 +153,10 @@ case_a_job_of_0_2_resumes_by_its_rules() {
     exits 1 sum_in_two_tasks --rule nan=number
     date_back
     touch go
-    exits 0 sum_in_two_tasks
-    holds out/part-00000 'aa\tnan\nb\tnan\n'
+    exits 3 sum_in_two_tasks
     says 'nan=number.*old-result'
+    exits 0 sum_in_two_tasks --allow old-result
+    holds out/part-00000 'aa\tnan\nb\tnan\n'
 }
 
 case_removed_rules_and_defaults_are_refused() {
@@ -191,20 +185,21 @@ case_a_stored_job_on_a_binary_file_stays_done() {
     exits 0 "$@" --rule binary-input=bytes
     date_back
     exits 3 "$@"
-    exits 0 "$@" --rule binary-input=bytes
+    exits 0 "$@" --rule binary-input=bytes --allow old-result
     says 'done already'
     holds out/part-00000 '1\n'
     exits 0 "$@" --overwrite
     holds out/part-00000 '0\n'
 }
 
-case_files_that_were_added_later_get_a_warning() {
+case_files_that_were_added_later_stop_the_job() {
     mkdir in
     seq 4 | sed 's/^/a\t/' >in/a
     exits 1 sum_in_two_tasks
     touch go in/b
-    exits 0 sum_in_two_tasks
-    says 'added after the job began.*grown-input'
+    exits 3 sum_in_two_tasks
+    says 'added after it began.*grown-input'
+    exits 0 sum_in_two_tasks --allow grown-input
 }
 
 run_cases

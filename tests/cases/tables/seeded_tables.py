@@ -67,7 +67,7 @@ def check_join(draw, run, left, right):
     want = [key + rest + other for key, rest in (split(row, a) for row in left)
             for other in [other for its, other in rights if its == key] or [[""] * len(rest)] * outer]
     got = run(f"join left=l right=r -p left-field={names_of(a)} -p right-field={names_of(b)}" +
-              " -p left-outer" * outer)
+              " -p match-nulls" + " -p left-outer" * outer)
     assert sorted(got) == sorted(want)
 
 

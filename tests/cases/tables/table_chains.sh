@@ -36,7 +36,7 @@ case_mixed_decimal_marks_get_a_warning() {
 case_the_header_of_another_table_is_noticed() {
     for header in 'k;lo;hi' 'k,hi,lo' '"K","LO"'; do
         printf 'k,lo,hi\na,1,100\n%s\n' "$header" >in
-        exits 0 table sort -p key=k in
+        exits 3 table sort -p key=k in
         says 'header of another table'
     done
     for header in 'k,hi,lo' 'k,lo,hi,more'; do

@@ -14,12 +14,13 @@ case_a_repeated_header_is_no_row() {
     prints 'a\t3\n' plain --header --reduce sum tsv
 }
 
-case_a_row_that_may_equal_the_header_is_kept() {
+case_a_row_that_may_equal_the_header_stops_the_job() {
     printf 'word\na\nword\n' >words
-    prints 'word\na\nword\n' table sort words
-    says 'were kept'
+    prints 'word\na\nword\n' table sort words --allow header-as-data
+    exits 3 table sort words
+    says 'may be data'
     printf '0,1\n0,1\n' >numbers
-    prints 'count\n1\n' table group numbers
+    prints 'count\n1\n' table group numbers --allow header-as-data
 }
 
 case_a_name_beats_a_sort_letter() {
@@ -47,8 +48,10 @@ case_other_names_are_matched_by_position() {
     printf 'id,jan\na,1\n' >jan
     printf 'id,feb\nb,2\n' >feb
     printf 'mar,id\n3,c\n' >mar
-    prints 'id,jan\nb,2\na,1\n' trireme run sort -p key=2nr --records csv --header jan feb -o -
-    says 'matched by position'
+    prints 'id,jan\nb,2\na,1\n' trireme run sort -p key=2nr --records csv --header jan feb -o - \
+        --allow columns-by-position
+    exits 3 table sort -p key=2nr jan feb
+    says 'only positions'
     exits 3 table top -p field=jan jan feb
     exits 3 table top jan mar
     says 'skip-lines 1'
@@ -56,9 +59,9 @@ case_other_names_are_matched_by_position() {
 
 case_csv_as_one_column_is_noticed() {
     printf 'id,x\n1,a\n1,b\n' >in
-    exits 0 plain group --header -p by=1 in
+    exits 3 plain group --header -p by=1 in
     says "one column.*','"
-    exits 0 plain sort -p key=2 in
+    exits 3 plain sort -p key=2 in
     says 'one column'
     exits 0 plain group -p by=1 --separator '\t' in
     never_says warning
@@ -69,7 +72,7 @@ case_csv_as_one_column_is_noticed() {
 
 case_other_formats_are_named() {
     printf '{"k":"a","v":1}\n{"k":"a","v":2}\n' >json
-    exits 0 plain group -p by=1 json
+    exits 3 plain group -p by=1 json
     says 'JSON Lines.*--map'
     exits 3 table group -p by=k json
     says 'JSON Lines'
@@ -132,13 +135,11 @@ case_join_follows_a_name() {
     printf 'id,x\n1,a\n' >l
     printf 'name,id\np,1\n' >r
     prints 'id,x,name\n1,a,p\n' table join -p left-field=id left=l right=r
-    says "right was joined by its column 'id'"
     prints 'id,x,id\n' table join -p left-field=id -p right-field=1 left=l right=r
     printf 'id,boss\n1,\n2,1\n' >staff
-    prints 'boss,id,boss\n1,2,\n' table join -p left-field=boss left=staff right=staff
-    printf 'order,boss\n7,1\n' >orders
-    prints 'boss,order,boss\n1,7,\n' table join -p left-field=boss left=orders right=staff
-    says "by its column 'id', not by 'boss'"
+    exits 3 table join -p left-field=boss left=staff right=staff
+    says "'boss' or 'id': choose with -p right-field"
+    prints 'boss,id,boss\n1,2,\n' table join -p left-field=boss -p right-field=id left=staff right=staff
 }
 
 case_join_warns_if_nothing_matches() {

@@ -24,7 +24,9 @@ case_other_jobs_leave_out_missing_values() {
 
 case_sort_takes_the_start_of_a_cell() {
     printf 'k,v\na,30 kg\nb,NA\nc,4\nd,-1\n' >in
-    prints 'k,v\nd,-1\nb,NA\nc,4\na,30 kg\n' trireme run sort --records csv --header -p key=2n in -o -
+    prints 'k,v\nd,-1\nb,NA\nc,4\na,30 kg\n' trireme run sort --records csv --header -p key=2n in -o - \
+        --rule sort-text=keep
+    exits 3 trireme run sort --records csv --header -p key=2n in -o -
     says '2 numeric fields'
     prints 'k,v\nb,NA\nd,-1\nc,4\na,30 kg\n' table sort -p key=v:g in
 }
@@ -38,23 +40,24 @@ case_a_decimal_comma_puts_the_points_of_other_columns_in_doubt() {
         exits 1 table group -p sum=qty $input
         says 'may separate thousands'
     done
-    prints 'count,sum_qty\n2,901.25\n' table group -p sum=qty commas # "2,50" may be a list
-    says 'decimal-mark'
+    exits 3 table group -p sum=qty commas # "2,50" may be a list
+    says 'may separate thousands'
     prints 'count;sum_qty\n2;2150\n' table group -p sum=qty --decimal , semicolons
 }
 
-case_a_weaker_doubt_is_a_warning() {
+case_a_weaker_doubt_stops_the_job_too() {
     printf 'a;1.250\n' >in
-    prints 'a\t1.25\t1\n' plain mean in
+    exits 3 plain mean in
     says 'numbers like 1.250'
     printf 'a\t1.250\na\t2,5\n' >mixed
-    exits 0 plain --reduce sum mixed
-    says 'read with a decimal comma'
+    exits 3 plain --reduce sum mixed
+    says 'has a decimal comma'
 }
 
 case_a_list_in_another_column_is_no_proof_of_decimal_commas() {
     printf 'a\t1,2\t1.125\nb\t3\t2.370\n' >in
-    prints '2\t3.495\n' plain group -p sum=3 in
+    prints '2\t3.495\n' plain group -p sum=3 in --decimal .
+    exits 3 plain group -p sum=3 in
     says 'numbers like 1.250'
 }
 
@@ -92,15 +95,15 @@ case_min_and_max_take_dates_and_text() {
 }
 
 case_min_and_max_do_not_guess_an_order() {
-    printf '31.12.2024\n01.03.2025\n' >dates
+    printf '31/12/2024\n01/03/2025\n' >dates
     exits 1 plain group -p max=1 dates
-    says 'cannot order "31.12.2024"'
+    says 'cannot order "31/12/2024"'
     printf '9 kg\n10 kg\n' >weights
     exits 0 plain group -p max=1 weights
     says 'as text'
     printf '2025-03-01\nunknown\n' >gaps
-    exits 0 plain group -p max=1 gaps
-    says '"unknown".* as text'
+    exits 3 plain group -p max=1 gaps
+    says '"unknown".*as-text'
     printf '9\nx\n10\n' >early
     exits 1 plain group -p max=1 early
     says 'no number'

@@ -59,6 +59,10 @@ void trm_key_doubts_of_file(const trm_settled *columns, const trm_typed_file *ow
         bool is_alike = trm_are_written_alike(settled, given);
         if (columns->uses[number] & TRM_USE_KEY && !columns->of[number])
             is_alike &= settled->type != given->type || settled->is_float32 == given->is_float32;
+        const trm_stored_column types[] = {trm_stored_type_of(settled, false),
+                                           trm_stored_type_of(given, false)};
+        if (!columns->uses[number] && trm_is_number_type(&types[0]) && trm_is_number_type(&types[1]))
+            is_alike = true; /* only its values count */
         if (!is_alike)
             trm_warning(user,
                         "column '%.80s' has another type in input '%s' than in '%s', so equal values may be "
