@@ -43,6 +43,11 @@ double radians_of(const char *units)
     return units && !strncasecmp(units, "rad", 3) ? 1 : M_PI / 180;
 }
 
+double turn_of(const trm_axis *axis)
+{
+    return radians_of(axis->units) == 1 ? 2 * M_PI : 360;
+}
+
 const trm_batch *edges_find(trm_task *task, const trm_batch *of, size_t a, const char *attribute)
 {
     const trm_axis *axis = &of->whole[a];
@@ -68,7 +73,7 @@ static double step_after(const trm_axis *axis, uint64_t i)
 {
     double step = axis->at[i + 1] - axis->at[i];
     if (kind_of_axis(axis) == LONGITUDE)
-        return remainder(step, 2 * M_PI / radians_of(axis->units));
+        return remainder(step, turn_of(axis));
     return step;
 }
 
@@ -84,7 +89,7 @@ void edges_guess(trm_task *task, double out[2], const trm_batch *of, size_t a, u
 
 double edges_width(const double edges[2], const trm_axis *axis, uint64_t i)
 {
-    double width = fabs(edges[1] - edges[0]), circle = 2 * M_PI / radians_of(axis->units);
+    double width = fabs(edges[1] - edges[0]), circle = turn_of(axis);
     bool is_inside = axis->at && (axis->at[i] - edges[0]) * (axis->at[i] - edges[1]) < 0;
     if (!is_inside && width > circle / 2 && width < circle && kind_of_axis(axis) == LONGITUDE)
         return circle - width;

@@ -12,6 +12,7 @@ axis_kind kind_of(const char *name, const char *const *attributes);
 axis_kind kind_of_axis(const trm_axis *axis);
 /* Returns the size of one unit of an angle. `units` may be NULL. */
 double radians_of(const char *units);
+double turn_of(const trm_axis *axis); /* a full circle, in its unit */
 
 /* Returns the array that this attribute of axis `a` names, if it has two numbers per cell; else NULL. It has
  * no rows if it does not fit the memory. */

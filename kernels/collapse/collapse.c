@@ -46,6 +46,7 @@ static int setup(trm_task *task)
     table_set_types(task);
     coverage_begin(task, over);
     intervals_begin();
+    size_advice_begin();
     has_begun = false;
     results = 0;
     return 0;
@@ -68,10 +69,8 @@ static int reduce(trm_task *task, const void *key, size_t key_len, trm_records *
     if (from->disagrees) /* along an axis too long for Trireme to compare */
         trm_refuse_input(task, "an input has other coordinates than '%s': convert it, or run the job on each",
                          wanted.schema->path);
-    if (!has_begun) {
+    if (!has_begun)
         writers[wanted.format].begin(task);
-        size_advice_give(task);
-    }
     has_begun = true;
     writers[wanted.format].write(task, from);
     results += from->shape.cells * from->shape.aggregates;

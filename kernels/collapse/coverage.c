@@ -160,10 +160,11 @@ static void check_scalar_time(trm_task *task, const trm_batch *batch)
     const char *names = trm_attribute(wanted.schema->column->attributes, "coordinates");
     for (const trm_batch *array; (array = trm_next_named_array(task, 0, &names));)
         if (!array->axes && trm_is_time(array->column->name, array->column->units))
-            trm_warning(task,
-                        "'%s' is no axis, so the inputs '%s' and '%s' were combined: for a series use the "
-                        "job group, with -p by=%s [merged-times]",
-                        array->column->name, wanted.schema->path, batch->path, array->column->name);
+            trm_warning(
+                task,
+                "'%s' is no axis, so the inputs '%s' and '%s' would be combined: for a series use the "
+                "job group, with -p by=%s [merged-times]",
+                array->column->name, wanted.schema->path, batch->path, array->column->name);
 }
 
 static bool has_same_units(const trm_column *one, const trm_column *other)
@@ -191,16 +192,17 @@ static void check_counter(trm_task *task, const trm_batch *batch)
             has_same_units(own->column, first->column))
             continue;
         if (trm_is_time(axis->name, NULL))
+            trm_warning(task,
+                        "inputs '%s' and '%s' share their steps along '%s', which would be combined: for a "
+                        "series give "
+                        "parts such as -p by=%s.year,%s.month [overlap]",
+                        wanted.schema->path, batch->path, axis->name, name, name);
+        else
             trm_warning(
                 task,
-                "inputs '%s' and '%s' share their steps along '%s', which were combined: for a series give "
-                "parts such as -p by=%s.year,%s.month [overlap]",
-                wanted.schema->path, batch->path, axis->name, name, name);
-        else
-            trm_warning(task,
-                        "'%s' is the same in the inputs '%s' and '%s', so their times were combined: for a "
-                        "series give parts such as -p by=%s.year,%s.month [merged-times]",
-                        axis->name, wanted.schema->path, batch->path, name, name);
+                "'%s' is the same in the inputs '%s' and '%s', so their times would be combined: for a "
+                "series give parts such as -p by=%s.year,%s.month [merged-times]",
+                axis->name, wanted.schema->path, batch->path, name, name);
     }
 }
 

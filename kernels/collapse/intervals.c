@@ -6,6 +6,7 @@
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
+#include <trireme_private.h>
 
 #define INTERVALS_MAX (1u << 25) /* of one axis */
 
@@ -60,6 +61,25 @@ static bool read_edges(trm_task *task, double (*out)[2], const trm_batch *batch,
     return true;
 }
 
+/* A box across the edge of a grid has cells at both its ends. Returns the longitude from which on they lie in
+ * the box's western part, or infinity for any other axis. */
+static double seam_of(trm_task *task, const trm_batch *batch, size_t a)
+{
+    const trm_axis *axis = &batch->whole[a];
+    if (!wanted.is_collapsed[a] || !axis->at || kind_of_axis(axis) != LONGITUDE ||
+        axis->size == trm_private_stored_axis(task, batch, a)->size)
+        return INFINITY;
+    double seam = INFINITY, widest = turn_of(axis) - fabs(axis->at[axis->size - 1] - axis->at[0]);
+    for (uint64_t i = 1; i < axis->size; i++) {
+        double gap = fabs(axis->at[i] - axis->at[i - 1]);
+        if (gap <= widest)
+            continue;
+        widest = gap;
+        seam = fmax(axis->at[i], axis->at[i - 1]);
+    }
+    return seam;
+}
+
 void intervals_note(trm_task *task, const trm_batch *batch, size_t a, const uint64_t place[PLACE_WORDS],
                     size_t from, size_t count)
 {
@@ -70,12 +90,14 @@ void intervals_note(trm_task *task, const trm_batch *batch, size_t a, const uint
                 {.first = NAN, .last = NAN, .lower = INFINITY, .upper = -INFINITY}};
     bool has_edges = wanted.format == AS_NETCDF && read_edges(task, edges, batch, a, from, count);
     memcpy(key.covered.place, place, sizeof key.covered.place);
+    const double seam = seam_of(task, batch, a);
     for (size_t i = 0; i < count; i++) {
         double at = batch->axis[a].at[from + i];
-        interval step = {.first = at, .last = at, .lower = NAN, .upper = NAN};
+        double turn = at >= seam && isfinite(seam) ? turn_of(&batch->axis[a]) : 0;
+        interval step = {.first = at - turn, .last = at - turn, .lower = NAN, .upper = NAN};
         if (has_edges) {
-            step.lower = fmin(edges[i][0], edges[i][1]);
-            step.upper = fmax(edges[i][0], edges[i][1]);
+            step.lower = fmin(edges[i][0], edges[i][1]) - turn;
+            step.upper = fmax(edges[i][0], edges[i][1]) - turn;
         }
         widen(&key.covered, &step);
     }

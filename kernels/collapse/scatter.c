@@ -18,8 +18,6 @@ static struct {
     size_t cell_step[TRM_AXES_MAX];
 } tiling;
 
-static bool warned_of_rounding;
-
 /* A batch, and the part of it that goes to one tile. */
 typedef struct visit {
     trm_task *task;
@@ -39,7 +37,6 @@ static uint64_t least(uint64_t a, uint64_t b)
 
 int scatter_begin(trm_task *task)
 {
-    warned_of_rounding = false;
     cell_sizes_begin();
     tiling.aggregates = wanted.format == AS_NETCDF ? 1 : wanted.aggregates;
     tiling.range = TILE_CELLS / tiling.aggregates;
@@ -243,15 +240,15 @@ static const double *numbers_of(trm_task *task, const trm_batch *batch, size_t a
         trm_refuse_input(task, "'%s' of input '%s' holds text or dates, not numbers: use the job group",
                          column->name, batch->path);
     const double *values = trm_column_f64(task, column);
-    if (column->type == TRM_COLUMN_F64 || aggregate >= wanted.aggregates ||
-        wanted.operation[aggregate] == COUNT || warned_of_rounding)
+    if (column->type == TRM_COLUMN_F64 || aggregate >= wanted.aggregates)
         return values;
-    warned_of_rounding = has_long_integers(column, batch->rows);
-    if (warned_of_rounding)
-        trm_warning(task,
-                    "'%s' of input '%s' has integers beyond 2^53, which were rounded: the job group is exact "
-                    "[rounded]",
-                    column->name, batch->path);
+    operation op = wanted.operation[aggregate];
+    bool is_exact = op != COUNT && !takes_weights(op); /* nobody expects every digit of a mean */
+    if (is_exact && has_long_integers(column, batch->rows))
+        trm_refuse_input(task,
+                         "'%s' of input '%s' has integers beyond 2^53, which would be rounded: use the job "
+                         "group, or ask for doubles with --column-types '%s:double'",
+                         column->name, batch->path, column->name);
     return values;
 }
 

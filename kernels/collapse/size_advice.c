@@ -6,13 +6,20 @@
 
 #include <math.h>
 #include <string.h>
-#include <string.h>
 #include <trireme_private.h>
 
 #define UNEVEN_RATIO 1.05 /* months differ by more; years, and the rows of a Gaussian grid, by less */
+#define NARROW_RATIO 1.01
 #define MONTH_DAYS_MIN 27
 #define SAME_SHARE 1e-6
 #define CELLS_EXAMINED_MAX 10000u
+
+static bool has_advised;
+
+void size_advice_begin(void)
+{
+    has_advised = false;
+}
 
 static bool is_at_pole(const trm_axis *axis, uint64_t i)
 {
@@ -49,12 +56,31 @@ static bool is_uneven(trm_task *task, size_t a)
     return false;
 }
 
+/* CDO and xarray both count steps of time alike. */
 static void warn_of_widths(trm_task *task, const trm_axis *axis)
 {
-    trm_warning(task,
-                "the cells along '%s' differ in size, which the result ignores: give -p weight=@size "
-                "[no-weights]",
-                axis->name);
+    if (kind_of_axis(axis) == TIME)
+        trm_warning(task,
+                    "the steps along '%s' differ in length, but count alike without -p weight=@size [note]",
+                    axis->name);
+    else
+        trm_warning(
+            task,
+            "the cells along '%s' differ in size, which the result would ignore: give -p weight=@size "
+            "[no-weights]",
+            axis->name);
+}
+
+/* The rows of a small region have nearly the same area. */
+static bool is_narrow(const trm_axis *latitudes)
+{
+    double least = 1, most = 0;
+    for (uint64_t i = 0; latitudes->at && i < latitudes->size; i++) {
+        double share = cos(latitudes->at[i] * radians_of(latitudes->units));
+        least = fmin(least, share);
+        most = fmax(most, share);
+    }
+    return latitudes->at && most < least * NARROW_RATIO;
 }
 
 /* Returns whether it warned of the cells' areas. */
@@ -69,8 +95,13 @@ static bool advise_on_axis(trm_task *task, size_t a)
     }
     if (wanted.weighting || kind_of_axis(axis) != LATITUDE)
         return false;
+    if (is_narrow(axis)) {
+        trm_warning(task, "the cells along '%s' count alike, though their areas differ by up to 1%% [note]",
+                    axis->name);
+        return false;
+    }
     trm_warning(task,
-                "the mean over '%s' has no weights, though cells shrink towards the poles: add -p "
+                "the mean over '%s' would have no weights, though cells shrink towards the poles: add -p "
                 "'weight=cos(%s)' [no-weights]",
                 axis->name, axis->name);
     return true;
@@ -141,17 +172,19 @@ static void advise_on_areas(trm_task *task, const trm_column *column, bool has_w
     bool ignores_areas = !wanted.weighting || (wanted.weighting == BY_COSINE && is_curved);
     if (*absent && is_curved)
         trm_warning(task,
-                    "the true sizes of the cells of '%s' lie in another file: give -p weight=@size, and "
+                    "the true sizes of the cells of '%s' lie in another file, and would be ignored: give -p "
+                    "weight=@size, and "
                     "the file of '%s' with --beside [no-weights]",
                     column->name, absent);
     else if (measure && ignores_areas && varies(measure))
-        trm_warning(task,
-                    "the result ignores '%s', which has the sizes of the cells of '%s': give -p weight=@size "
-                    "[no-weights]",
-                    measure->column->name, column->name);
+        trm_warning(
+            task,
+            "the result would ignore '%s', which has the sizes of the cells of '%s': give -p weight=@size "
+            "[no-weights]",
+            measure->column->name, column->name);
     else if (!measure && is_curved && !wanted.weighting && !has_warned)
         trm_warning(task,
-                    "the mean of '%s' has no weights, though its cells may differ in area: name their "
+                    "the mean of '%s' would have no weights, though its cells may differ in area: name their "
                     "areas with -p weight [no-weights]",
                     column->name);
 }
@@ -173,17 +206,17 @@ static void advise_on_fraction(trm_task *task)
         if (wanted.is_collapsed[a] && wanted.schema->axis[a].size > 1 &&
             kind_of_axis(&wanted.schema->axis[a]) == LATITUDE)
             trm_warning(task,
-                        "'%s' is a fraction of each cell, so the result ignores their areas: give -p "
+                        "'%s' is a fraction of each cell, so the result would ignore their areas: give -p "
                         "weight=@size,%s [no-weights]",
                         weight->name, weight->name);
 }
 
-void size_advice_give(trm_task *task)
+static void advise_on_first_file(trm_task *task)
 {
     size_t weighted = reduction_find_weighted(), sum = reduction_find(SUM);
     bool has_warned = false;
     if (wanted.weighting && sum < wanted.aggregates && reduction_find(INTEGRAL) == wanted.aggregates)
-        trm_warning(task, "-p weight does not apply to %s: -p integral gives the weighted sum [no-weights]",
+        trm_warning(task, "-p weight does not apply to %s: -p integral gives the weighted sum [note]",
                     wanted.name[sum]);
     if (wanted.weighting == BY_VALUE && wanted.factors == 1)
         advise_on_fraction(task);
@@ -210,6 +243,7 @@ static double days_of_step(trm_task *task, const trm_batch *of, size_t a)
     return fabs(edges[0][1] - edges[0][0]) / day;
 }
 
+/* A file with one month cannot show alone that months differ. */
 static void compare_steps(trm_task *task, const trm_batch *batch, size_t a)
 {
     double first = days_of_step(task, wanted.schema, a);
@@ -225,6 +259,9 @@ void size_advice_note(trm_task *task, const trm_batch *batch)
     for (size_t a = 0; a < batch->axes; a++)
         if (batch->axis[a].first)
             return;
+    if (!has_advised)
+        advise_on_first_file(task);
+    has_advised = true;
     if (wanted.weighting && wanted.weighting != BY_COSINE)
         return;
     if (reduction_find_weighted() == wanted.aggregates || wanted.by.has[TRM_DATE_MONTH])

@@ -38,9 +38,10 @@ case_periods_span_files_with_other_origins() {
 case_periods_name_their_doubts() {
     months a.nc 2001 '1, 2' 's/15, 45/31, 59/'
     cp a.nc b.nc
-    exits 0 collapse -p by=time.month -p mean=v a.nc b.nc
-    says time-stamps
-    says overlap
+    exits 3 collapse -p by=time.month -p mean=v a.nc
+    says 'dates middle'
+    exits 3 collapse -p by=time.month -p mean=v --dates middle a.nc b.nc
+    says 'allow overlap'
     exits 3 collapse -p by=date.month -p mean=v a.nc
     says "no axis 'date'"
     exits 2 collapse -p by=time.week -p mean=v a.nc
@@ -62,7 +63,7 @@ case_months_weigh_by_their_bounds() {
     months a.nc 2001 '0, 59'
     months b.nc 2002 '0, 59' 's/days/hours/; s/31/744/g; s/59; v/1416; v/'
     prints '29.5 ' rounded -p mean=v a.nc
-    says "along 'time' differ.*@size"
+    says "note: .*along 'time' differ.*@size"
     exits 0 trireme run collapse --strict -p mean=v -p integral=v -p weight=@size a.nc b.nc -o out.nc
     dumps out.nc 'mean_v=28;integral_v=3304;' 'integral_v:units="\(mm/day\)days"'
     months c.nc 2001 '0, 59' 's/time:bounds/time:note/; s/15, 45/15, 35/'
@@ -73,7 +74,8 @@ case_months_weigh_by_their_bounds() {
 case_a_cosine_does_not_suit_uneven_latitudes() {
     netcdf a.nc nc3 'dimensions: lat = 3; n = 2; variables: float lat(lat), ends(lat, n), v(lat); lat:bounds = "ends";
         data: lat = 0.5, 1.5, 6; ends = 0, 1, 1, 2, 2, 10; v = 30, 30, 20;'
-    prints '26.68 ' rounded -p mean=v -p 'weight=cos(lat)' a.nc
+    prints '26.68 ' rounded -p mean=v -p 'weight=cos(lat)' --allow no-weights a.nc
+    exits 3 collapse -p mean=v -p 'weight=cos(lat)' a.nc
     says @size
     prints '22.01 ' rounded --strict -p mean=v -p weight=@size a.nc
 }
@@ -91,10 +93,10 @@ case_a_measure_may_lie_in_another_file() {
     netcdf b.nc nc3 "$start data: c = 5, 6; v = 1, 3;"
     netcdf wide.nc nc4 'dimensions: c = 3; variables: int c(c), area(c); data: c = 4, 5, 6; area = 7, 10, 30;'
     netcdf other.nc nc3 'dimensions: c = 2; variables: int c(c), area(c); data: c = 6, 7; area = 30, 10;'
-    prints '2 ' rounded -p mean=v a.nc
-    says "ignores 'area'"
+    exits 3 collapse -p mean=v a.nc
+    says "would ignore 'area'"
     prints '4 ' rounded -p mean=v -p sum=v -p weight=area a.nc
-    says '-p integral'
+    says 'note: .*-p integral'
     prints 'mean_v,integral_v\n2.5,100\n' collapse --strict -p mean=v -p integral=v -p weight=@size a.nc
     exits 3 collapse -p mean=v -p weight=@size b.nc
     says "'area'.*--beside"
@@ -116,6 +118,13 @@ case_cells_keep_their_sizes_and_bounds_in_a_cut() {
     prints '40 ' rounded -p integral=v -p weight=@size:area --where 'lat<60' --where lon=180 c.nc --beside area.nc
 }
 
+case_a_box_across_the_edge_of_the_grid_keeps_its_place() {
+    netcdf a.nc nc3 'dimensions: lon = 4; n = 2; variables: double lon(lon), ends(lon, n), v(lon); lon:bounds = "ends";
+        data: lon = 45, 135, 225, 315; ends = 0, 90, 90, 180, 180, 270, 270, 360; v = 1, 2, 4, 8;'
+    exits 0 trireme run collapse -p sum=v -p cf --where 'lon>-90' --where 'lon<90' a.nc -o out.nc
+    dumps out.nc 'lon=0;' 'lon_bnds=-90,90;' 'v=9;'
+}
+
 peers() {
     netcdf probe.nc nc4 ''
     need_python netCDF4 xarray
@@ -134,20 +143,20 @@ case_files_of_one_month_differ_in_size() {
     months jan.nc 2001 0 's/= 2; n/= 1; n/; s/, 45//; s/, 31, 59//'
     months feb.nc 2001 59 's/= 2; n/= 1; n/; s/15, //; s/0, 31, //'
     prints '29.5 ' rounded -p mean=v jan.nc feb.nc
-    says "along 'time' differ.*@size"
+    says "note: .*along 'time' differ.*@size"
     prints '28 ' rounded --strict -p mean=v -p weight=@size jan.nc feb.nc
     exits 0 collapse --strict -p mean=v -p by=time.month jan.nc feb.nc
     exits 0 collapse --strict -p mean=v jan.nc
 }
 
-case_hours_that_floats_round_down_get_a_warning() {
+case_hours_that_floats_round_down_stop_the_job() {
     months rounded.nc 2001 '1, 2' 's/double/float/; s/15, 45/15, 45.083333333/'
     months exact.nc 2001 '1, 2' 's/double/float/; s/15, 45/15, 45.25/'
     for job in 'collapse -p by=time.hour' 'group -p by=time.hour' 'group --where time.hour>=2'; do
         # shellcheck disable=SC2086
         set -- $job -p sum=v -o -
-        exits 0 trireme run "$@" rounded.nc
-        says 'as floats.*\[time-stamps]'
+        exits 3 trireme run "$@" rounded.nc
+        says 'as floats.*--allow time-stamps'
         exits 0 trireme run "$@" --strict exact.nc
     done
     exits 0 collapse --strict -p by=time.day -p sum=v rounded.nc

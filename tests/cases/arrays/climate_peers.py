@@ -74,7 +74,7 @@ def compare_with_xarray(seed, random):
     weight = random.choice(["", "@size"])
     by = ",".join("time." + part for part in parts)
     run(f"trireme run collapse -q -p over={','.join(over)} -p by={by} -p weight={weight} -p cf={int(seed % 3 > 0)} "
-        "-p mean=v -p sd=v -p max=v --tasks 5 a.nc b.nc c.nc -o out.nc")
+        f"{'' if weight else '--allow no-weights'} -p mean=v -p sd=v -p max=v --tasks 5 a.nc b.nc c.nc -o out.nc")
     result, weights = load("out.nc"), sizes_of(data, over if weight else [])
     if not parts:
         check_cells(result, data.v, weights, over, offset)
