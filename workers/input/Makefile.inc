@@ -39,7 +39,7 @@ libtrm_la_SOURCES += workers/input/filter/filtered_batch.c
 libtrm_la_SOURCES += workers/input/filter/hidden_columns.c workers/input/filter/hidden_columns.h
 libtrm_la_SOURCES += workers/input/filter/idle_mask.c workers/input/filter/idle_mask.h
 libtrm_la_SOURCES += workers/input/filter/row_sieve.c
-libtrm_la_SOURCES += workers/input/filter/cut_doubts.c workers/input/filter/cut_doubts.h
+libtrm_la_SOURCES += workers/input/filter/longitudes.c workers/input/filter/longitudes.h
 
 # The files of arrays as a set, and --beside.
 libtrm_la_SOURCES += workers/input/sets/beside_cells.c workers/input/sets/beside_cells.h
@@ -70,7 +70,6 @@ libtrm_la_SOURCES += workers/input/reader_paths.c workers/input/reader_typed.c
 libtrm_la_SOURCES += workers/input/typed/box_records.c workers/input/typed/box_records.h
 libtrm_la_SOURCES += workers/input/source_rules.c workers/input/source_rules.h
 libtrm_la_SOURCES += workers/input/record_count.c workers/input/record_count.h
-libtrm_la_SOURCES += workers/input/dates/zone_doubts.c workers/input/dates/zone_doubts.h
 libtrm_la_SOURCES += workers/input/dates/dating.c workers/input/dates/dating.h
 libtrm_la_SOURCES += workers/input/dates/step_times.c workers/input/dates/step_times.h
 libtrm_la_SOURCES += workers/input/dates/steps.c workers/input/dates/steps.h

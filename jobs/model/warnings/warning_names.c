@@ -36,9 +36,9 @@ static const struct {
 };
 
 static const char *const choices[] = {
-    "binary-input", "column-types", "comment-or-row", "decimal-mark", "emit-in-reduce",   "json-as-table",
-    "lost-quotes",  "not-numbers",  "one-column",     "other-arrays", "option-meaning",   "pattern-syntax",
-    "placeholder",  "split-quotes", "time-stamps",    "time-units",   "unfinished-input", "unused-format"};
+    "binary-input", "column-types", "comment-or-row", "decimal-mark",     "emit-in-reduce", "json-as-table",
+    "lost-quotes",  "not-numbers",  "one-column",     "other-arrays",     "option-meaning", "pattern-syntax",
+    "placeholder",  "split-quotes", "time-stamps",    "unfinished-input", "unused-format"};
 
 trm_warning_class trm_warning_class_of(const char *name)
 {

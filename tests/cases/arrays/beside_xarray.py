@@ -50,7 +50,7 @@ def play() -> None:
     for weight in ["area", "@size"]:
         command = (f"trireme run collapse -p over=lat,lon -p mean=u,v -p weight={weight} u_*.nc --strict "
                    "--beside v_*.nc --beside area.nc --beside land.nc --where land>0.5 --where u>0.3 "
-                   f"--allow lost-metadata --where lat>=-50 --tasks {rng.integers(1, 6)} -o -")
+                   f"--where lat>=-50 --tasks {rng.integers(1, 6)} -o -")
         lines = subprocess.check_output(command.split(), text=True).splitlines()
         found = np.loadtxt(lines[1:], delimiter=",", usecols=(1, 2))
         np.testing.assert_allclose(found.T, [expected.u, expected.v], rtol=1e-11, err_msg=command)

@@ -105,20 +105,22 @@ case_labels_of_the_first_axis_may_differ_unless_it_is_kept() {
     prints 'site,count,sum_v\nBonn,1,4\nOslo,2,9\n"Rio, RJ",1,2\n' \
         trireme run group -p by=site -p sum=v --partitions 1 a.nc b.nc -o -
     cp a.nc c.nc
-    prints 'x,sum_v\n0,6\n' collapse -p over=site -p sum=v a.nc c.nc
-    says 'counted twice'
+    prints 'x,sum_v\n0,6\n' collapse -p over=site -p sum=v --allow overlap a.nc c.nc
+    exits 3 collapse -p over=site -p sum=v a.nc c.nc
+    says 'count twice'
 }
 
-case_files_that_overlap_are_reported() {
+case_files_that_overlap_stop_the_job() {
     series
     climate c.nc nc3 02 0 '1, 2, 3'
-    exits 0 collapse -p over=time -p mean=tas ./*.nc
-    says "b\.nc.*c\.nc.*counted twice"
-    exits 3 collapse -p over=lat -p mean=tas ./*.nc
+    exits 3 collapse -p over=time -p mean=tas ./*.nc
+    says "b\.nc.*c\.nc.*count twice"
+    exits 3 collapse -p over=lat -p max=tas --allow overlap ./*.nc
     says "b\.nc.*c\.nc.*overlap along 'time'"
     cp a.nc c.nc
-    prints 'time,sum_tas\n0,18\n' collapse -p over=lat -p sum=tas a.nc c.nc
-    says 'counted twice'
+    prints 'time,sum_tas\n0,18\n' collapse -p over=lat -p sum=tas --allow overlap a.nc c.nc
+    exits 3 collapse -p over=lat -p sum=tas a.nc c.nc
+    says 'count twice'
 }
 
 case_an_array_with_gaps_is_refused() {
@@ -143,8 +145,10 @@ case_files_without_coordinates_continue_only_a_collapsed_axis() {
 
 case_mistakes_name_their_remedy() {
     { npy_header '>i8' '1,' && printf '\1\0\0\0\0\0\0\1'; } >a.npy
-    exits 0 collapse -p max=value a.npy
-    says 'rounded'
+    exits 3 collapse -p max=value a.npy
+    says 'would be rounded.*value:double'
+    prints 'max_value\n7.205759403792794e+16\n' collapse -p max=value --column-types value:double a.npy
+    exits 0 collapse -p mean=value a.npy
     exits 3 collapse -p over=time -p max=value a.npy
     says "no axis 'time'.*dim_0.*over=none"
     printf 'a,b\n1,2\n' >a.csv

@@ -5,19 +5,14 @@
 
 rows() { trireme run --max-attempts 1 grep -p pattern=. "$@" -o -; }
 
-warns_only_of_ranges() {
-    sed -i '/\[valid-range]$/d' "$work/err"
-    never_says warning
-}
-
 # reads_as ROWS CDL. ncgen narrows 64-bit integers in CDF-5, so nccopy makes that file.
 reads_as() {
     netcdf 4.nc nc4 "$2"
     nccopy -k nc5 4.nc 5.nc
     prints "$1" rows 4.nc
-    warns_only_of_ranges
+    never_says warning
     prints "$1" rows 5.nc
-    warns_only_of_ranges
+    never_says warning
 }
 
 case_fill_values_and_ranges_are_missing() {
@@ -67,10 +62,11 @@ case_an_infinite_time_equals_no_other() {
     prints 't,v\ninf,7\n0.5,8\n' rows a.nc b.nc
 }
 
-case_the_largest_variable_leads_unless_one_is_named() {
+case_arrays_with_different_axes_need_a_choice() {
     netcdf a.nc nc3 'dimensions: x = 1; y = 2; variables: int small(x), large(y); data: small = 5; large = 6, 7;'
-    prints 'y,large\n0,6\n1,7\n' rows a.nc
-    says "without 'small'"
+    exits 3 rows a.nc
+    says "without 'small'.*--columns 'large'$"
+    prints 'y,large\n0,6\n1,7\n' rows --columns large a.nc
     prints 'x,small\n0,5\n' rows --columns small a.nc
     never_says warning
     exits 3 rows --columns small,large a.nc

@@ -46,7 +46,8 @@ def restrict(data, conditions):
 
 def run(*words):
     print(*words, file=sys.stderr)
-    subprocess.run(["trireme", "run", "-q", *words, "--tasks=5", "--overwrite", "-o", "out.nc"], check=True)
+    subprocess.run(["trireme", "run", "-q", *words, "--tasks=5", "--allow=no-weights", "--overwrite", "-o", "out.nc"],
+                   check=True)
     return xr.load_dataset("out.nc", decode_times=False)
 
 

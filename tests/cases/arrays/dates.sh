@@ -20,13 +20,14 @@ dated_at_the_end() {
         data: time = $(seq -s , 30 30 720); ends = 0, $(seq 30 30 690 | sed 's/.*/&,&,/') 720; v = $(seq -s , 24);"
 }
 
-case_steps_dated_at_their_end_warn_or_take_their_middle() {
+case_steps_dated_at_their_end_stop_or_take_their_middle() {
     dated_at_the_end
-    prints 'mean_v\n18\n' collapse -p mean=v --where time.month=1 a.nc
-    says 'dates middle \[time-stamps]'
-    exits 0 group -p by=time.year -p mean=v a.nc
-    says time-stamps
-    exits 0 collapse --strict -p mean=v --where 'time>2002-01-01' a.nc
+    exits 3 collapse -p mean=v --where time.month=1 a.nc
+    says 'give --dates middle$'
+    prints 'mean_v\n18\n' collapse -p mean=v --where time.month=1 --allow time-stamps a.nc
+    exits 3 group -p by=time.year -p mean=v a.nc
+    says 'dates middle'
+    prints 'mean_v\n18.5\n' collapse -p mean=v --where 'time>2002-01-01' a.nc
     set -- --strict --dates middle -p mean=v a.nc
     prints 'mean_v\n7\n' collapse --where time.month=1 "$@"
     prints 'time.year,mean_v\n2001,6.5\n2002,18.5\n' collapse -p by=time.year "$@"
@@ -58,7 +59,7 @@ case_a_zone_dates_arrays_and_text_alike() {
     says 'no time zone'
 }
 
-case_a_dropped_zone_is_a_warning() {
+case_times_are_dated_in_their_own_zone() {
     needs_zones
     need_python pandas pyarrow
     [ -e "$modules/parquet.so" ] || skip_case 'built without Parquet'
@@ -66,11 +67,19 @@ case_a_dropped_zone_is_a_warning() {
 d.to_parquet("a.parquet"); d.to_csv("a.csv")'
     for input in a.parquet a.csv; do
         set -- --records csv --header $input
-        prints 'count\n2\n' group --where 't>=2024-01-01' "$@"
-        says time-stamps
-        exits 0 group --strict --dates UTC -p by=t.year "$@"
+        prints 't.year,count\n2024,3\n' group -p by=t.year --where 't>=2024-01-01' "$@"
+        prints 'count\n2\n' group --where 't>=2024-01-01T00:00Z' "$@"
+        prints_sorted '2023,1\n2024,2\nt.year,count\n' group --dates UTC -p by=t.year "$@"
+        exits 3 trireme run convert --column-types 't:timestamp(3)' "$@" -o -
+        says 'or --dates UTC$'
         prints 't.year,count\n2024,3\n' group --strict --dates Europe/Berlin -p by=t.year --where 't>=2024-01-01' "$@"
     done
+}
+
+case_a_whole_day_is_local() {
+    needs_zones
+    series a.nc '1990, 1991, 2013, 2014' '1, 2, 4, 8' hours # that day has 23 hours
+    prints 'sum_v\n6\n' collapse --dates Europe/Berlin -p sum=v --where time=2001-03-25 a.nc
 }
 
 case_an_auxiliary_time_has_periods_and_no_overlap() {
@@ -80,11 +89,11 @@ case_an_auxiliary_time_has_periods_and_no_overlap() {
     done
     prints 'mean_v\n1.5\n' collapse --strict -p mean=v ./?.nc
     prints 't.month,sum_v\n1,2\n2,4\n' collapse --strict -p by=t.month -p sum=v ./?.nc
-    exits 0 collapse -p over=x -p max=v ./?.nc
-    says 'by=t.year.*merged-times'
+    exits 3 collapse -p over=x -p max=v ./?.nc
+    says 'by=t.year.*--allow merged-times'
     cp 1.nc 3.nc
-    exits 0 collapse -p by=t.month -p sum=v ./?.nc
-    says '\[overlap]'
+    exits 3 collapse -p by=t.month -p sum=v ./?.nc
+    says 'allow overlap'
 }
 
 case_collapse_writes_dates() {
@@ -95,7 +104,7 @@ case_collapse_writes_dates() {
     exits 2 trireme run collapse -p over=none -p max=v -p dates a.nc -o out.nc
     says 'is for tables'
     prints 'time,max_v\n0.5,1\n31,2\n' collapse --strict -p over=none -p max=v --column-types 'time:timestamp(3)' a.nc
-    says 'p dates.*bare-times'
+    says 'note: .*p dates'
     netcdf b.nc nc3 'dimensions: time = 1; variables: double time(time), v(time);
         time:units = "days since 2001-01-01"; time:calendar = "360_day"; data: time = 59.5; v = 1;'
     prints 'time,max_v\n2001-02-30 12:00:00,1\n' collapse -p over=none -p max=v -p dates b.nc
@@ -111,9 +120,9 @@ case_weights_multiply_and_a_fixed_field_repeats() {
     netcdf land.nc nc3 "dimensions: time = 1; $grid land(time, lat); land:units = \"%\"; data: time = 0; lat = 0, 60; land = 0.125, 1;"
     for weight in area,land land,@size:area; do
         prints 'time,mean_v\n5,5\n6,7\n' collapse -p over=lat -p mean=v -p weight=$weight a.nc --beside land.nc
-        says 'used for all times.*grids-differ'
+        says 'note: .*used for all times'
     done
-    exits 0 collapse -p mean=v -p weight=land a.nc --beside land.nc
+    exits 3 collapse -p mean=v -p weight=land a.nc --beside land.nc
     says 'weight=@size,land'
 }
 
@@ -130,8 +139,8 @@ case_a_month_weighs_its_days() {
 case_an_auxiliary_time_takes_its_middle_everywhere() {
     netcdf a.nc nc3 'dimensions: step = 2; n = 2; variables: int t(step), ends(step, n), v(step, n);
         t:units = "days since 2001-01-01"; t:bounds = "ends"; data: t = 31, 59; ends = 0, 31, 31, 59; v = 1, 2, 4, 8;'
-    exits 0 group -p by=t.month -p sum=v a.nc
-    says time-stamps
+    exits 3 group -p by=t.month -p sum=v a.nc
+    says 'dates middle'
     prints_sorted '1,2,3\n2,2,12\nt.month,count,sum_v\n' group --strict --dates middle -p by=t.month -p sum=v a.nc
     prints 't.month,sum_v\n1,3\n2,\n' collapse --strict --dates middle -p by=t.month --where t.month=1 -p sum=v a.nc
 }
@@ -147,7 +156,7 @@ case_netcdf_keeps_true_dates_and_bounds() {
     prints 'integral_mean_v\n365\n' collapse -p integral=mean_v -p weight=@size months.nc
 }
 
-case_a_zone_that_moves_no_row_is_no_warning() {
+case_a_zone_has_a_name_or_an_offset() {
     needs_zones
     need_python pandas pyarrow
     [ -e "$modules/parquet.so" ] || skip_case 'built without Parquet'
@@ -158,9 +167,12 @@ for name, zone in ("berlin", "Europe/Berlin"), ("fixed", "+01:00"):
     prints 't.month,count\n1,2\n' group --strict -p by=t.month --where 't>=2025-01-01' fixed.parquet
     prints 'count\n2\n' group --strict --where t.year=2025 berlin.parquet
     exits 0 trireme run --strict convert --column-types t:date berlin.parquet -o -
-    exits 3 group --strict -p by=t.hour berlin.parquet
-    exits 3 group --strict --where 't>=2025-01-01 11:30' berlin.parquet # the bounds exclude that row
-    says 'Europe/Berlin.*time-stamps'
+    for input in berlin.parquet fixed.parquet; do
+        prints 't.hour,count\n12,4\n' group -p by=t.hour $input
+        prints 'count\n2\n' group --where 't>=2025-01-01 11:30' $input # in UTC, the bounds would exclude a row
+    done
+    exits 3 env TZDIR="$PWD" trireme run group -p by=t.hour berlin.parquet -o -
+    says 'Europe/Berlin.*this host lacks'
 }
 
 case_records_that_count_anew_at_later_times_do_not_overlap() {

@@ -30,11 +30,15 @@ s/conic/polar/|mapping 'crs'
 END
 }
 
-case_a_scalar_that_differs_or_a_lacking_coordinate_is_a_warning() {
+case_a_scalar_that_differs_or_a_lacking_coordinate_stops_the_job() {
     stations a.nc 0
-    stations b.nc 1 's/850/500/; s/lat/y/g'
-    exits 0 collapse -p over=time -p mean=v a.nc b.nc
-    says "'level' has other values"
+    stations b.nc 1 s/850/500/
+    exits 3 collapse -p over=time -p mean=v a.nc b.nc
+    says "'level' has other values.*--allow grids-differ"
+    exits 3 trireme run group -p by=start -p sum=v a.nc b.nc -o -
+    prints_sorted '500,2,101\n850,2,101\nlevel,count,sum_v\n' trireme run group -p by=level -p sum=v a.nc b.nc -o -
+    stations b.nc 1 s/lat/y/g
+    exits 3 collapse -p over=time -p mean=v a.nc b.nc
     says 'only one of the inputs'
 }
 
@@ -69,7 +73,7 @@ case_equal_numbers_may_mean_other_places() {
         says "$message"
     done <<'END'
 |s/z(time, y, x)/z(time, x, y)/|3|'z' differs
-|s/"m"/"km"/|0|'z' has other values or units
+|s/"m"/"km"/|3|'z' has other values or units
 |s/"up"/"down"/|3|direction of 'x'
 |s/2001/2000/; s/0.1;/366.1;/; s/3, 4/3, 5/|3|'z' differs
 s/double time.*//; s/time = 0.1;//|s/3, 4/3, 5/|3|other auxiliary coordinates
@@ -80,7 +84,7 @@ END
 case_converted_times_agree_but_their_bounds_do_not() {
     square a.nc
     square b.nc 's/2001/2000/; s/0.1;/366.1;/'
-    prints 'time,sum_v\n0.1,16\n' collapse -p over=x,y -p sum=v a.nc b.nc
+    prints 'time,sum_v\n0.1,16\n' collapse -p over=x,y -p sum=v --allow overlap a.nc b.nc
     exits 3 collapse -p over=x -p sum=ends a.nc b.nc
     says 'unit of the bounds'
 }
@@ -96,7 +100,7 @@ case_netcdf_keeps_the_grid() {
     stations a.nc 0
     stations b.nc 1 's/float/double/'
     exits 0 trireme run collapse -p over=time -p sum=v --format netcdf a.nc b.nc -o out
-    never_says lost-metadata
+    never_says 'result lacks'
     ncdump out | tr -d ' \n' >"$work/err"
     for line in 'sum_v:coordinates="namelat";' 'sum_v:grid_mapping="crs"' 'crs:standard_parallel=30.,60.;' \
         'lat:bounds="edges"' 'name="A","B";' 'edges=0,9,9,70;' 'sum_v=2,200;'; do
@@ -123,8 +127,13 @@ case_means_take_weights() {
     exits 0 collapse -p over=lat -p mean=v -p 'weight=cos(lat)' a.nc
     never_says warning
     [ "$(awk -F, 'NR > 1 { printf "%g ", $2 }' "$work/stdout")" = '4.5 2 ' ]
-    exits 0 collapse -p mean=v a.nc
-    says 'weight=cos.lat'
+    exits 3 collapse -p mean=v a.nc
+    says 'weight=cos.lat.*--allow no-weights'
+    never_says 'reduce task'
+    prints 'mean_v\n3.8\n' collapse -p mean=v --allow no-weights a.nc
+    netcdf town.nc nc3 'dimensions: lat = 2; variables: double lat(lat), v(lat); data: lat = 50, 50.25; v = 1, 2;'
+    prints 'mean_v\n1.5\n' collapse -p mean=v town.nc
+    says 'note: .*count alike'
     exits 3 collapse -p sum=v,area a.nc
     says "'area'.*other axes"
 }

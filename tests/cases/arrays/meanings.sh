@@ -10,7 +10,7 @@ case_a_range_counts_what_only_it_removes() {
         'short v(n); v:add_offset = 0.; v:valid_min = 0.'; do
         netcdf a.nc nc3 "dimensions: n = 5; variables: $variable; v:missing_value = -9, -8, -8; data: v = -9, -8, -1, -2, 7;"
         prints 'sum_v\n7\n' collapse -p sum=v a.nc
-        says 'at least 2 of.*valid_min=0.*\[valid-range]'
+        says 'note: .*at least 2 values.*valid_min=0'
         prints 'sum_v\n4\n' collapse -p sum=v --valid-range off --strict a.nc
     done
     exits 0 trireme run collapse -p sum=v a.nc -o out
@@ -29,7 +29,7 @@ pairs() {
         netcdf a.nc nc4 "$(echo "$1" | sed "$both")"
         netcdf b.nc nc4 "$(echo "$1" | sed "$both; $second")"
         exits "$wanted" collapse -p over=none -p sum="${2:-v}" a.nc b.nc
-        if [ -n "$message" ]; then says "$message"; else never_says 'warning.*input'; fi
+        if [ -n "$message" ]; then says "$message"; else never_says '(warning|note).*input'; fi
     done
 }
 
@@ -54,23 +54,23 @@ s,kg m-2 s-1,kg/kg,|s/kg/mol/g|3|the unit of
 END
 }
 
-case_fluxes_of_other_directions_are_doubted() {
-    echo 's/v:units/v:positive = "up"; &/|s/up/down/|0|direction of' | pairs "$plain"
+case_fluxes_of_other_directions_stop_the_job() {
+    echo 's/v:units/v:positive = "up"; &/|s/up/down/|3|direction of' | pairs "$plain"
 }
 
-case_other_hybrid_levels_are_doubted() {
+case_other_hybrid_levels_stop_the_job() {
     pairs 'dimensions: lev = 1; x = 1; variables: int lev(lev), a(lev), ps(x), v(lev, x); lev:formula_terms = "a: a ps: ps";
         data: lev = 1; a = 2; ps = 3; v = 4;' <<'END'
 |s/ps = 3/ps = 9/|0|
-|s/a = 2/a = 9/|0|'a' has other values
+|s/a = 2/a = 9/|3|'a' has other values
 END
 }
 
 case_coordinates_in_groups_are_compared() {
     pairs 'dimensions: t = 1; y = 2; group: geo { variables: int lat(y); data: lat = 10, 11; }
         group: g { variables: int y(y), v(t, y); v:coordinates = "../geo/lat"; data: y = 20, 21; v = 1, 2; }' g/v <<'END'
-|s/10, 11/50, 51/|0|'geo/lat' has other values
-|s/20, 21/50, 51/|0|'y' has other values
+|s/10, 11/50, 51/|3|'geo/lat' has other values
+|s/20, 21/50, 51/|3|'y' has other values
 s,/geo/,/none/,||0|names no array
 END
 }
@@ -79,16 +79,16 @@ series='dimensions: time = 2; variables: double time(time), v(time); int start; 
     data: start = 5; time = 0.1, 0.2; v = 1, 2;'
 
 case_an_origin_of_time_may_be_an_array() {
-    echo "|s/start = 5/start = 6/|0|'start' has other values" | pairs "$series"
+    echo "|s/start = 5/start = 6/|3|'start' has other values" | pairs "$series"
 }
 
 case_times_as_floats_and_doubles_are_the_same_steps() {
     netcdf a.nc nc3 "$series"
     netcdf b.nc nc3 "$(echo "$series" | sed s/double/float/)"
     netcdf c.nc nc3 "$(echo "$series" | sed 's/double/float/; s/0.2/0.3/')"
-    prints 'time,count\n0.1,2\n0.2,2\n' trireme run group -p by=time --partitions 1 a.nc b.nc -o -
-    exits 0 trireme run group -p by=time a.nc c.nc -o -
-    says 'one step may count as two'
+    prints 'time,count\n0.1,2\n0.2,2\n' trireme run group -p by=time --partitions 1 --allow overlap a.nc b.nc -o -
+    exits 3 trireme run group -p by=time --allow overlap a.nc c.nc -o -
+    says 'one step would count as two'
 }
 
 run_cases

@@ -48,13 +48,13 @@ case_a_result_outside_the_frame_gets_advice() {
     stations a.nc '0, 40'
     set -- --strict -p over=time -p max=v a.nc
     exits 0 collapse "$@" -o undated.nc
-    says "'max_v' without the axis 'time'.*-p cf.*no-cf"
+    says "'max_v' without the axis 'time'.*-p cf"
     exits 0 collapse "$@" -p by=time.month -o renamed.nc
-    says "'max_v' in place of 'v'.*-p cf.*no-cf"
+    says "'max_v' in place of 'v'.*-p cf"
     exits 0 collapse "$@" -p cf -o framed.nc
-    never_says warning
+    never_says note
     exits 0 collapse "$@" -o bare.npy
-    never_says warning
+    never_says note
 }
 
 case_a_cut_keeps_labels_and_indexes() {
@@ -77,7 +77,7 @@ case_a_cut_that_leaves_nothing_names_the_cause() {
     says 'no array to write.*--where'
     compile_putter
     exits 1 copy --where time.month=9 a.nc -o copy.nc
-    says no-matches
+    says 'note: .*--where'
     never_says memory
 }
 

@@ -12,22 +12,23 @@ steps() {
         time:units = \"days since 2000-01-01\"; data: x = 5; time = $3; $2 = $4;" | sed "${5:-}")"
 }
 
-case_every_job_warns_of_a_repeated_step() {
+case_every_job_stops_at_a_repeated_step() {
     steps a.nc v 0,2 1,2
     steps b.nc v 0,1 4,8 s/01-01/01-03/
     steps between.nc v 1,4 16,32
     for tasks in 1 5; do
-        prints 'count\n4\n' group --tasks $tasks a.nc b.nc
-        says "a\.nc.*b\.nc' share 1 of.*\[overlap]"
+        prints 'count\n4\n' group --tasks $tasks --allow overlap a.nc b.nc
+        exits 3 group --tasks $tasks a.nc b.nc
+        says "a\.nc.*b\.nc' share 1 of.*allow overlap"
     done
-    exits 0 trireme run --map cat a.nc b.nc -o -
-    says '\[overlap]'
+    exits 3 trireme run --map cat a.nc b.nc -o -
+    says 'allow overlap'
     exits 0 group --strict --where 'time!=2000-01-03' a.nc b.nc
     exits 0 group --strict a.nc between.nc
     steps hour.nc v 0.041666666666666664 1
     steps same.nc v 36524.041666666664 1 s/2000/1900/
-    exits 0 group hour.nc same.nc
-    says '\[overlap]'
+    exits 3 group hour.nc same.nc
+    says 'allow overlap'
 }
 
 case_only_files_out_of_order_are_surveyed() {
@@ -37,8 +38,8 @@ case_only_files_out_of_order_are_surveyed() {
     exits 1 test -e ordered/.trireme/surveys
     exits 0 trireme run group --strict --tasks 4 4.nc 3.nc 2.nc 1.nc -o out
     prints '0\n' ls out/.trireme/surveys
-    exits 0 trireme run group --tasks 4 1.nc 2.nc 3.nc 4.nc copy.nc -o out --overwrite
-    says '3\.nc.*copy\.nc.*\[overlap]'
+    exits 3 trireme run group --tasks 4 1.nc 2.nc 3.nc 4.nc copy.nc -o out --overwrite
+    says '3\.nc.*copy\.nc.*allow overlap'
 }
 
 # wrf FILE VARIABLE MINUTE LATITUDE
@@ -52,12 +53,13 @@ case_time_may_be_an_auxiliary_coordinate() {
     wrf b.nc T2 60 10
     wrf nest.nc T2 0 60
     exits 0 collapse --strict -p over=Time -p sum=T2 a.nc b.nc
-    exits 0 collapse -p over=Time -p sum=T2 a.nc b.nc a.nc
-    says "along 'XTIME'.*\[overlap]"
-    exits 0 group -p by=Time -p sum=T2 a.nc b.nc
-    says "name 'XTIME'.*\[merged-times]"
+    cp a.nc again.nc
+    exits 3 collapse -p over=Time -p sum=T2 a.nc b.nc again.nc
+    says "along 'XTIME'.*allow overlap"
+    exits 3 group -p by=Time -p sum=T2 a.nc b.nc
+    says "name 'XTIME'.*allow merged-times"
     exits 0 group --strict -p by=XTIME -p sum=T2 a.nc b.nc
-    exits 0 collapse -p over=Time -p sum=T2 a.nc nest.nc
+    exits 3 collapse -p over=Time -p sum=T2 a.nc nest.nc
     says "'XLAT' has other values"
     never_says overlap
 }
@@ -66,18 +68,19 @@ case_time_may_be_a_scalar() {
     for day in 1 2; do
         netcdf $day.nc nc3 "dimensions: y = 1; variables: int time, v(y); v:coordinates = \"time\"; data: time = $day; v = 1;"
     done
-    exits 0 collapse -p over=y -p sum=v 1.nc 2.nc
-    says 'by=time \[merged-times]'
+    exits 3 collapse -p over=y -p sum=v 1.nc 2.nc
+    says 'by=time.*allow merged-times'
     exits 0 collapse --strict -p sum=v 1.nc 2.nc
-    exits 0 group -p sum=v 1.nc 2.nc 2.nc
-    says '\[overlap]'
+    cp 2.nc again.nc
+    exits 3 group -p sum=v 1.nc 2.nc again.nc
+    says 'allow overlap'
 }
 
 case_the_first_file_hides_no_direction() {
     steps a.nc v 0 1
     steps b.nc v 1 1 's/data:/v:positive = "up"; &/'
-    exits 0 group -p sum=v a.nc b.nc
-    says "'positive'.*\[grids-differ]"
+    exits 3 group -p sum=v a.nc b.nc
+    says "'positive'.*allow grids-differ"
 }
 
 case_jobs_on_rows_take_tiles() {
@@ -85,8 +88,9 @@ case_jobs_on_rows_take_tiles() {
     steps b.nc v 0,1 4,8 's/x = 5/x = 6/'
     steps finer.nc v 2 4,8 's/x = 5/x = 4.5, 5.5/; s/x = 1/x = 2/'
     prints 'x,count,max_v\n5,2,2\n6,2,8\n' group --strict -p by=x -p max=v a.nc b.nc
-    exits 0 group -p max=v b.nc a.nc b.nc
-    says '\[overlap]'
+    cp b.nc again.nc
+    exits 3 group -p max=v b.nc a.nc again.nc
+    says 'allow overlap'
     exits 3 group -p max=v a.nc finer.nc
     exits 3 collapse -p max=v a.nc b.nc
     says "coordinate of axis 'x'"
@@ -148,7 +152,7 @@ case_a_series_beside_must_fit_together() {
         says "$message"
     done <<'END'
 0||3|order of time
-2||0|overlap in time
+2||3|overlap in time
 3|s/x = 5/x = 6/|3|the axis 'x'
 3|s/data:/v:units = "knots"; &/|3|the unit of 'v'
 3|s/data:/time:calendar = "noleap"; &/|3|the calendar
@@ -175,7 +179,8 @@ case_finer_steps_beside_are_doubted() {
     steps v1.nc v 0,0.5,1 1,2,4
     steps v2.nc v 1.5 8
     for files in v1.nc 'v?.nc'; do
-        prints 'sum_v\n5\n' collapse -p sum=v u.nc --beside "$files"
+        prints 'sum_v\n5\n' collapse -p sum=v u.nc --beside "$files" --allow grids-differ
+        exits 3 collapse -p sum=v u.nc --beside "$files"
         says 'cells between'
     done
 }
@@ -199,7 +204,7 @@ static int map(trm_task *task, const trm_record *record)
 }
 TRM_JOB(rows, .in = {{.map = map, .fields = "v"}});
 END
-    set -- trireme run ./rows.so --executors 2 --tasks 2 a.nc b.nc
+    set -- trireme run ./rows.so --executors 2 --tasks 2 --allow overlap a.nc b.nc
     exits 1 env STOPS=1 "$@" -o out
     python3 "$srcdir/tests/support/date_back.py" out 0.3.0
     exits 3 "$@" -o out
@@ -207,7 +212,7 @@ END
     exits 0 "$@" -o out --overwrite
     holds out/part-00001 'row\t0.1,-2\n'
     python3 "$srcdir/tests/support/date_back.py" out 0.3.0
-    exits 0 "$@" -o out
+    exits 3 "$@" -o out
     says 'arrays has been corrected.*old-result'
 }
 
@@ -222,9 +227,11 @@ case_a_file_without_the_variable_is_passed_over() {
     steps a.nc v 0 1
     steps none.nc u 1 2
     steps c.nc v 2 4
-    prints 'count,sum_v\n2,5\n' group -p sum=v --absent-as-null --strict none.nc c.nc none.nc a.nc
-    exits 0 group -p sum=v --absent-as-null --tasks 3 a.nc none.nc a.nc
-    says '\[overlap]'
+    cp none.nc nil.nc
+    cp a.nc again.nc
+    prints 'count,sum_v\n2,5\n' group -p sum=v --absent-as-null --strict none.nc c.nc nil.nc a.nc
+    exits 3 group -p sum=v --absent-as-null --tasks 3 a.nc none.nc again.nc
+    says 'allow overlap'
     netcdf land.nc nc3 'dimensions: x = 1; variables: double x(x), land(x); data: x = 5; land = 1;'
     prints 'sum_v\n5\n' collapse -p sum=v --absent-as-null --beside land.nc --where land=1 a.nc none.nc c.nc
 }
@@ -236,10 +243,11 @@ case_a_counter_without_units_is_no_time() {
     done
     exits 0 group --strict -p sum=v 1.nc 2.nc
     exits 0 group --strict -p by=time_counter -p sum=v 1.nc 3.nc
-    exits 0 group -p by=time_counter -p sum=v 1.nc 2.nc
-    says "name 't'.*\[merged-times]"
-    exits 0 group -p sum=v 1.nc 1.nc
-    says "along 't'.*\[overlap]"
+    exits 3 group -p by=time_counter -p sum=v 1.nc 2.nc
+    says "name 't'.*allow merged-times"
+    cp 1.nc again.nc
+    exits 3 group -p sum=v 1.nc again.nc
+    says "along 't'.*allow overlap"
 }
 
 run_cases

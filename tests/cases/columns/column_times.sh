@@ -16,7 +16,7 @@ case_join_pairs_equal_times() {
     series a 'days since 2000-01-01' '0, 1, 2'
     series b 'days since 2000-01-02' '0, 1, 2'
     prints 'time,a,b\n1,2,1\n2,3,2\n' joined
-    says 'days since 2000-01-01.*\[bare-times]'
+    says 'note: .*days since 2000-01-01'
     series a 'days since 1850-01-01' '54786, 54786.041666666664, 54786.083333333336'
     series b 'hours since 2000-01-01' '1, 2, 3'
     prints 'time,a,b\n1,2,1\n2,3,2\n' joined -p unsorted
@@ -53,11 +53,11 @@ case_join_does_not_guess_units() {
     exits 0 joined -p left-field=a -p right-field=b
     series a m '0, 1, 2'
     series b km '0, 1, 2'
-    exits 0 joined
-    says '\[key-units]'
+    exits 3 joined
+    says 'allow key-units'
 }
 
-case_a_kernel_gets_common_times_when_told() {
+case_a_kernel_gets_common_times() {
     compile_kernel days <<'END'
 static int map(trm_task *task, const trm_batch *batch)
 {
@@ -72,8 +72,9 @@ TRM_JOB(days, .in = {{.from = "a", .map_batch = map, .fields = "time"}, {.from =
 END
     series a 'hours since 2000-01-01' '0, 1, 2'
     series b 'days since 2000-01-03' '0, 1, 2'
-    prints '0 0 0 0 1\n0 0 0 0 3\n' trireme run ./days.so a=a.nc b=b.nc -o -
-    says '\[time-units]'
+    prints '0 0 0 0 1\n48 48 48 48 3\n' trireme run ./days.so a=a.nc b=b.nc -o -
+    says 'note: .*all in hours since 2000-01-01'
+    prints '0 0 0 0 1\n0 0 0 0 3\n' trireme run ./days.so a=a.nc b=b.nc --allow time-units -o -
     prints '0 0 0 0 1\n48 48 48 48 3\n' trireme run ./days.so a=a.nc b=b.nc --common-times --strict -o -
 }
 
@@ -82,7 +83,7 @@ case_a_variable_of_times_has_the_units_of_the_first_file() {
         netcdf $day.nc nc3 "dimensions: n = 1; variables: int t(n); t:units = \"hours since 2000-01-0$day\"; data: t = 5;"
     done
     prints 'n,t\n0,29\n0,5\n' job top -p field=t 1.nc 2.nc --strict
-    says "'t' is written in hours since 2000-01-01.*bare-times"
+    says "'t' is written in hours since 2000-01-01"
     prints 'count,max_t\n2,2000-01-02 05:00:00\n' job group -p max=t 1.nc 2.nc --column-types 't:timestamp(3)'
     exits 3 job top -p field=t 1.nc 2.nc --where 't>6'
 }

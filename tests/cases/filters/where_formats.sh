@@ -49,7 +49,7 @@ case_a_condition_with_more_axes_needs_its_column() {
     set -- trireme run -q group -p by=time.month -p sum=land --where 'v>2' 2000.nc -o -
     exits 3 "$@"
     says 'different axes: .*axes of v, list it and .* in --columns'
-    prints_sorted '1,3,1\n12,3,2\n2,3,2\ntime.month,count,sum_land\n' "$@" --columns time.month,land,v
+    prints_sorted '1,1,1\n12,3,2\n2,3,2\ntime.month,count,sum_land\n' "$@" --columns time.month,land,v
     exits 3 trireme run collapse -p over=lat -p sum=land -p max=v --where 'v>2' 2000.nc -o -
     says 'the job group'
     exits 3 trireme run group -p sum=v --where 'edges>2' 2000.nc -o -
@@ -73,7 +73,7 @@ case_repeating_is_advised_only_where_it_works() {
     says 'axes of ta, list it'
     exits 3 "$@" --where thaw.month=2
     says 'axes of thaw, list it'
-    prints 'count,sum_height\n6,110\n' "$@" --where thaw.month=2 --columns height,thaw
+    prints 'count,sum_height\n2,110\n' "$@" --where thaw.month=2 --columns height,thaw
     for other in 'top>0' 'ragged>0'; do
         exits 3 "$@" --where 'tas>30' --where "$other"
         never_says 'to repeat'
@@ -82,35 +82,23 @@ case_repeating_is_advised_only_where_it_works() {
     says 'separate jobs$'
 }
 
-case_a_mask_that_changes_nothing_is_a_warning() {
+case_a_tool_counts_only_the_cells_that_match() {
     stations
     set -- --where 'tas>30' a.nc -o -
-    for key in name time; do
-        exits 0 trireme run group -p by=$key --columns $key,tas "$@"
-        says "'tas>30' has no effect.* collapse -p count=tas "
-    done
-    prints 'station,count_tas\n0,2\n1,1\n2,0\n' trireme run collapse -p over=time -p count=tas "$@"
-    exits 0 trireme run group -p by=time --columns time,tas,name --where name=a a.nc -o -
-    says "'name=a' has no effect"
-    never_says collapse # it refuses text and dates
-    exits 0 trireme run group -p by=time --columns time,tas,thaw --column-types thaw:date --where thaw.month=2 a.nc -o -
-    says "'thaw.month=2' has no effect"
-    never_says collapse
-    exits 0 trireme run group -p by=name --columns name,tas --where name=a "$@" --where height=1
-    says "'tas>30' has no effect"
-    exits 0 trireme run "$(kernel_of matrix_printer)" -p fields=top --columns top,ta --where 'ta>0' a.nc -o -
-    says no-effect
-    prints_sorted 'a,2,2\nb,2,10\nc,2,\nname,count,sum_height\n' \
+    prints_sorted 'a,2\nb,1\nname,count\n' trireme run group -p by=name --columns name,tas "$@"
+    prints_sorted '0,1\n1,2\ntime,count\n' trireme run group -p by=time --skip-bad-records "$@" --columns time,tas
+    prints_sorted 'a,2,2\nb,1,10\nname,count,sum_height\n' \
         trireme run group -p by=name -p sum=height --columns name,height,tas "$@"
-    never_says no-effect
-    exits 0 trireme run group -p by=thaw.month "$@" --columns thaw.month,tas
-    never_says no-effect
-    exits 0 trireme run group -p by=name -p max=tas "$@"
-    never_says no-effect
+    prints 'time,count\n1,1\n' trireme run group -p by=time --columns time,tas,name --where name=b --where time=1 a.nc -o -
+    prints 'station,count_tas\n0,2\n1,1\n2,0\n' trireme run collapse -p over=time -p count=tas "$@"
     exits 0 trireme run sort --columns name,tas "$@"
-    never_says no-effect
-    exits 0 trireme run group -p by=name --columns name,tas --where time=0 a.nc -o -
-    never_says no-effect
+    [ "$(wc -l <"$work/stdout")" = 7 ]
+}
+
+case_a_kernel_stops_at_a_mask_that_changes_nothing() {
+    stations
+    exits 3 trireme run "$(kernel_of matrix_printer)" -p fields=top --columns top,ta --where 'ta>0' a.nc -o -
+    says "'ta>0' would have no effect.*name 'ta'"
 }
 
 case_a_mask_may_serve_only_one_job_of_a_program() {
@@ -153,20 +141,55 @@ case_a_year_is_not_taken_for_a_number_of_days() {
     exits 0 rows --where 'time<2001.0' 2000.nc
 }
 
-case_a_longitude_of_the_other_convention_is_a_warning() {
-    netcdf a.nc nc3 'dimensions: lon = 3; variables: double lon(lon), v(lon); lon:units = "degrees_east";
-        data: lon = 5, 180, 355; v = 1, 2, 3;'
-    prints 'lon,v\n5,1\n' trireme run grep -p pattern=^ --where 'lon>=-10' --where 'lon<40' a.nc -o -
-    says "'lon>=-10' does not wrap"
-    exits 0 rows --strict --where 'lon>=0' --where 'lon<=360' a.nc
-    exits 3 rows --strict --where 'lon>=-5' a.nc
+# selects: each line of the input has the values of v that remain in a.nc, and the conditions.
+selects() {
+    while IFS='|' read -r wanted one other third; do
+        exits 0 rows --columns "v" --where "$one" --where "${other:-$one}" --where "${third:-$one}" a.nc </dev/null
+        got=$(sed '1d; s/.*,//' "$work/stdout" | tr -d '\n')
+        [ "$got" = "$wanted" ] || wrong "$one $other $third leave $got, not $wanted"
+    done
 }
 
-case_a_period_that_ends_at_midnight_of_its_last_day_is_a_warning() {
-    year 2000
-    exits 3 rows --columns v --strict --where 'time<=2000-12-01' 2000.nc
-    says 'allow midnight'
-    exits 0 rows --columns v --strict --where 'time<2000-12-01' --where 'time<=2000-12-01T00:00' --where 'time>2000-02-29' 2000.nc
+case_longitudes_wrap_around() {
+    for type in float double; do
+        netcdf a.nc nc3 "dimensions: x = 5; variables: $type x(x), v(x); x:units = \"degrees_east\";
+            data: x = 0, 5, 180, 350.1, 355; v = 1, 2, 3, 4, 5;"
+        selects <<'END'
+1245|x>=-9.9|x<40
+125|x>-9.9|x<40
+145|x>=350|x<364
+124|x>=-10|x<40|x!=355
+4|x=-9.9
+1235|x!=-9.9
+125|x>=-5
+345|x>=180|x<=360
+END
+    done
+    netcdf a.nc nc3 'dimensions: lon = 4; variables: double lon(lon), v(lon); data: lon = -175, -5, 5, 175; v = 1, 2, 3, 4;'
+    printf '14|lon>170|lon<190\n2|lon>300\n|lon>170|lon<-170\n' | selects
+    netcdf a.nc nc3 'dimensions: cell = 4; variables: double lon(cell), v(cell); data: lon = 355, 100, 5, _; v = 1, 2, 3, 4;'
+    echo '13|lon>=-10|lon<=10' | selects
+}
+
+case_a_date_covers_its_day_in_an_array() {
+    for times in 'double t(t); t:units = "days since 2000-01-01"; data: t = 0.99, 1, 1.99, 1.99999999999' \
+        'int t(n); t:units = "hours since 2000-01-01"; data: t = 23, 24, 47, 48' \
+        'string t(t); data: t = "2000-01-01 23:00", "2000-01-02", "2000-01-02 23:00", "2000-01-03 00:00+01:00"'; do
+        case $times in int*) axis=n ;; *) axis=t ;; esac
+        netcdf a.nc nc4 "dimensions: $axis = 4; variables: int v($axis); $times; v = 1, 2, 3, 4;"
+        selects <<'END'
+123|t<=2000-01-02
+23|t=2000-01-02
+14|t!=2000-01-02
+4|t>2000-01-02
+1|t<2000-01-02
+12|t<=2000-01-02T00:00
+END
+    done
+    { npy_header '<M8[s]' 2, && printf '\177\121\1\0\0\0\0\0\200\121\1\0\0\0\0\0'; } >a.npy # 86399 and 86400
+    prints 'count\n1\n' trireme run group --where 'value<=1970-01-01' a.npy -o -
+    printf 't\n2000-01-02 06:00\n2000-01-02\n' >a.csv
+    prints 't\n2000-01-02\n' rows --header --where 't<=2000-01-02' a.csv
 }
 
 case_a_matrix_loses_rows_and_columns() {

@@ -17,7 +17,8 @@ case_the_constant_decides_how_cells_compare() {
     prints 'b d\n' ids --where 'price!=10.0' sales.csv
     prints 'a b c\n' ids --where 'town!="A, B"' sales.csv
     prints 'b c\n' ids --where 'price>"5"' sales.csv
-    prints 'd\n' ids --where 'town==A, B' --where 'day>=2001-01-01' sales.csv
+    prints 'd\n' ids --where 'town==A, B' --where 'day<2001-01-01' sales.csv
+    prints 'd\n' ids --where 'town==A, B' --where 'day>=2001-01-01' --dates UTC sales.csv
     prints 'b\n' ids --where day.season=DJF --where 2.hour=6 sales.csv
     printf 'id,n\na,9007199254740992\nb,9007199254740993\nc,X\n' >large.csv
     prints 'a c\n' ids --where 'n!=9007199254740993' large.csv
@@ -96,7 +97,7 @@ case_a_condition_may_name_its_input() {
 
 case_parts_of_dates_are_fields() {
     sales
-    prints_sorted ',,1\n2000,DJF,1\n2000,SON,1\n2001,DJF,1\nday.year,day.season,count\n' csv group -p by=day.year,day.season sales.csv
+    prints_sorted ',,1\n2000,DJF,2\n2000,SON,1\nday.year,day.season,count\n' csv group -p by=day.year,day.season sales.csv
     prints 'id,day,town,price\nb,2000-02-01T06:30,Bonn,9.5\na,2000-10-31,Oslo,10\n' csv sort -p key=day.month --where 'id<c' sales.csv
     printf 'm,name\n10,October\n' >months.csv
     prints 'day.month,id,day,town,price,name\n10,a,2000-10-31,Oslo,10,October\n' csv join -p left-field=day.month left=sales.csv right=months.csv

@@ -111,7 +111,7 @@ case_axes_are_joined_by_their_coordinates() {
             lat=59,60 'x:units="K";x:coordinates="lat";x:grid_mapping="crs"' crs:radius=6.5; do dumps x.nc "$text"; done
     done
     series c.nc 01 3,4 3,4,4,5 1,1,1,1
-    exits 1 putter a.nc c.nc -p copy=t -p 'arrays=float x like t' -o y.nc
+    exits 1 putter --allow overlap a.nc c.nc -p copy=t -p 'arrays=float x like t' -o y.nc
     says 'x\[time=1, at=0\] was written twice'
 }
 
@@ -122,14 +122,14 @@ case_files_without_coordinates_follow_each_other() {
     { npy_header '<i4' '2, 2, ' && printf '%s\000\000\000' a b c d; } | cmp - x.npy
 }
 
-case_the_histogram_of_the_manual_warns_of_counters_and_of_text() {
+case_the_histogram_of_the_manual_stops_at_counters_and_notes_text() {
     steps . "$srcdir/docs/kernels/typed-data.md#writing-arrays"
     compile_kernel sky <sky.c
     sed 's/double .stars = trm_vector_f64/uint64_t *stars = trm_vector_u64/; s/"\*f"/"*u"/' sky.c | compile_kernel counters
     printf 'ra\tdec\n3.5\t-88\n3\t-87.5\n' >in
     exits 0 trireme run ./sky.so --strict --header in -o sky.npy
     prints 'dim_0,dim_1,value\n2,3,2\n' trireme run -q top -p n=1 -p field=value sky.npy -o -
-    exits 0 trireme run ./counters.so --header in -o zeros.npy
+    exits 3 trireme run ./counters.so --header in -o zeros.npy
     says 'look like integers'
     exits 0 trireme run ./sky.so --header in -o sky.zarr
     says 'written as text'
@@ -223,14 +223,13 @@ case_cells_do_not_get_the_place_or_time_of_another_file() {
     dumps x.nc 'x=1,2;time=1,2;}'
 }
 
-case_steps_along_an_axis_of_space_get_a_warning() {
+case_steps_along_an_axis_of_space_stop_the_job() {
     for day in 1 2; do
         netcdf $day.nc nc3 "dimensions: y = 1; variables: int time, v(y); v:coordinates = \"time\"; data: time = $day; v = 1;"
     done
-    exits 0 copy 1.nc 2.nc
-    says "along 'y'.*\[merged-times]"
-    exits 0 copy 1.nc 1.nc
-    never_says merged-times
+    exits 3 copy 1.nc 2.nc
+    says "along 'y'.*allow merged-times"
+    exits 0 copy 1.nc 1.nc --allow overlap
 }
 
 case_other_coordinates_in_a_group_are_neither_cut_nor_written() {
@@ -244,10 +243,10 @@ case_other_coordinates_in_a_group_are_neither_cut_nor_written() {
     says "'lat' is 50, not 10"
 }
 
-case_the_warning_names_all_that_is_lost() {
+case_a_note_names_all_that_is_lost() {
     netcdf a.nc nc3 'dimensions: Time = 1; y = 1; variables: float XTIME(Time), XLAT(Time, y), y(y), v(Time, y);
         v:coordinates = "XLAT XTIME"; y:compress = "a b"; data: XTIME = 0; XLAT = 1; y = 0; v = 1;'
-    exits 0 copy a.nc a.nc
+    exits 0 copy a.nc a.nc --allow overlap
     says "lacks 'compress'.*'XLAT'.*'XTIME'"
     dumps x.nc 'floaty(y);data'
 }

@@ -41,7 +41,8 @@ static bool find_uses(uses *self, const trm_typed_file *file, size_t a, uint32_t
             self->parts |= 1u << names->derived[i].part;
     for (size_t i = 0; i < names->where.count; i++) {
         trm_comparison *test = &self->test[self->tests];
-        *test = (trm_comparison){.where = &names->where.at[i], .part = names->subject[i].part, .path = ""};
+        *test = (trm_comparison){
+            .where = &names->where.at[i], .part = names->subject[i].part, .in_array = true, .path = ""};
         bool is_tested = is_axis ? names->subject[i].axes >> a & 1 : names->subject[i].column == column;
         if (is_tested && trm_comparison_prepare(test, &self->times, &ignored) == TRM_OK)
             self->tests += test->is_by_date;
@@ -76,8 +77,9 @@ static void doubt_floats(uses *of, const trm_axis *axis, const char *path, trm_t
         if (!decides(of, axis->at[i], latest, true))
             continue;
         trm_warning(user,
-                    "input '%s' stores '%.80s' as floats, whose rounding puts some steps into the hour "
-                    "before: give it exact times, as with `cdo settaxis` [time-stamps]",
+                    "input '%s' stores '%.80s' as floats, whose rounding would put some steps into the hour "
+                    "before: give it exact times, as with `cdo settaxis`, or accept that with --allow "
+                    "time-stamps [time-stamps]",
                     path, axis->name);
         return;
     }
@@ -103,10 +105,11 @@ static trm_status doubt_ends(trm_date_doubts *self, uses *of, const trm_format_f
         matters = decides(of, steps.times.at[i], steps.middle[i], false);
     trm_steps_close(&steps);
     if (matters)
-        trm_warning(user,
-                    "input '%s' dates the steps of '%.80s' at their end, so some count in the next period: "
-                    "give --dates middle [time-stamps]",
-                    files[1]->file->path, of->times.name);
+        trm_warning(
+            user,
+            "input '%s' dates the steps of '%.80s' at their end, so some would count in the next period: "
+            "give --dates middle [time-stamps]",
+            files[1]->file->path, of->times.name);
     return status;
 }
 

@@ -5,7 +5,6 @@
 
 #include "jobs/model/tables/civil_dates.h"
 
-#include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,11 +12,6 @@
 
 #define DAY_S 86400
 #define KNOWN_DAYS 16384u
-#define DOUBT_PATH_BYTES 400u
-
-static struct {
-    char column[84], path[DOUBT_PATH_BYTES], zone[TRM_ZONE_NAME_BYTES]; /* zone "": none */
-} doubted;
 
 /* No zone changes its clocks and changes them back within a day. */
 typedef struct known_day {
@@ -44,7 +38,6 @@ trm_status trm_dating_begin(const trm_date_choice *choice, trm_err *err)
     bool has_zone = strcmp(chosen.zone, choice->zone) == 0;
     chosen.shift_months = choice->shift_months;
     has_doubt = false;
-    *doubted.zone = 0;
     if (has_zone)
         return TRM_OK;
     trm_status status = trm_date_choice_check(choice, err);
@@ -98,27 +91,67 @@ int64_t trm_dating_offset_s(int64_t utc_s)
     return known ? offset_in(known, NULL, utc_s) : 0;
 }
 
-bool trm_dating_offset_in(int64_t *out_s, const char *zone, int64_t utc_s)
+/* Arrow writes a fixed offset as "+01:00". */
+static bool read_offset(int64_t *out_s, const char *zone)
+{
+    if ((*zone != '+' && *zone != '-') || strlen(zone) != strlen("+01:00") ||
+        strspn(zone + 1, "0123456789:") != 5)
+        return false;
+    int64_t minutes = (zone[1] - '0') * 600 + (zone[2] - '0') * 60 + (zone[4] - '0') * 10 + zone[5] - '0';
+    *out_s = (*zone == '-' ? -60 : 60) * minutes;
+    return true;
+}
+
+/* Returns NULL if this host lacks the zone. Only the last zone is remembered. */
+static known_day *days_in(const char *zone)
 {
     static trm_date_choice last;
-    static known_day *days; /* of that zone; NULL: it is unknown */
-    if (strcmp(last.zone, zone) != 0) {
-        trm_err ignored;
-        free(days);
-        snprintf(last.zone, sizeof last.zone, "%s", zone);
-        days = trm_date_choice_check(&last, &ignored) == TRM_OK ? calloc(KNOWN_DAYS, sizeof *days) : NULL;
-    }
-    if (days)
-        *out_s = offset_in(days, last.zone, utc_s);
+    static known_day *days;
+    if (strcmp(last.zone, zone) == 0)
+        return days;
+    trm_err ignored;
+    free(days);
+    snprintf(last.zone, sizeof last.zone, "%s", zone);
+    days = trm_date_choice_check(&last, &ignored) == TRM_OK ? calloc(KNOWN_DAYS, sizeof *days) : NULL;
     return days;
+}
+
+trm_status trm_column_zone(const char **out, const trm_column *column, const char *path, trm_err *err)
+{
+    *out = NULL;
+    if (column->type == TRM_COLUMN_UTC && !*chosen.zone)
+        *out = trm_attribute(column->attributes, "zone");
+    if (!*out || read_offset(&(int64_t){0}, *out) || days_in(*out))
+        return TRM_OK;
+    return trm_err_set(err, TRM_ETEXT,
+                       "'%.80s' of input '%s' has the time zone '%.80s', which this host lacks: install "
+                       "tzdata, or name another zone, as with --dates UTC",
+                       column->name, path, *out);
+}
+
+int64_t trm_zone_offset_s(const char *zone, int64_t utc_s)
+{
+    int64_t fixed_s;
+    if (!zone)
+        return trm_dating_offset_s(utc_s);
+    if (read_offset(&fixed_s, zone))
+        return fixed_s;
+    known_day *days = days_in(zone);
+    return days ? offset_in(days, zone, utc_s) : ask_library(zone, utc_s);
+}
+
+int64_t trm_zone_offset_of_local_s(const char *zone, int64_t local_s)
+{
+    int64_t before = trm_zone_offset_s(zone, local_s - DAY_S),
+            after = trm_zone_offset_s(zone, local_s + DAY_S);
+    bool is_after = trm_zone_offset_s(zone, local_s - before) != before &&
+                    trm_zone_offset_s(zone, local_s - after) == after;
+    return is_after ? after : before;
 }
 
 int64_t trm_dating_offset_of_local_s(int64_t local_s)
 {
-    int64_t before = trm_dating_offset_s(local_s - DAY_S), after = trm_dating_offset_s(local_s + DAY_S);
-    bool is_after =
-        trm_dating_offset_s(local_s - before) != before && trm_dating_offset_s(local_s - after) == after;
-    return is_after ? after : before;
+    return trm_zone_offset_of_local_s(NULL, local_s);
 }
 
 trm_date trm_dating_shift(trm_date date)
@@ -141,30 +174,10 @@ bool trm_dating_is_named(void)
     return *chosen.zone;
 }
 
-void trm_dating_doubt_column(const char *column, const char *path, const char *zone)
-{
-    snprintf(doubted.column, sizeof doubted.column, "%s", column);
-    snprintf(doubted.path, sizeof doubted.path, "%s", path);
-    snprintf(doubted.zone, sizeof doubted.zone, "%s", zone);
-}
-
-bool trm_dating_doubts_column(void)
-{
-    return *doubted.zone;
-}
-
 void trm_dating_warn(trm_task *user)
 {
     if (has_doubt)
-        trm_warning(user, "times with an offset such as +01:00 were dated in UTC: name their zone, as with "
-                          "--dates Europe/Berlin, or confirm with --dates UTC [time-stamps]");
+        trm_warning(user, "times with a zone would get the date and hour of UTC in a type without one: name "
+                          "their zone, as with --dates Europe/Berlin, or --dates UTC [time-stamps]");
     has_doubt = false;
-    if (*doubted.zone)
-        trm_warning(
-            user,
-            "'%s' of input '%s' has the time zone %s, but was dated in UTC: give --dates %s, or confirm "
-            "with --dates UTC [time-stamps]",
-            doubted.column, doubted.path, doubted.zone,
-            isalpha((unsigned char)*doubted.zone) ? doubted.zone : "and the zone's name");
-    *doubted.zone = 0;
 }

@@ -16,17 +16,18 @@ bool trm_dating_is_named(void); /* the job names a zone, which may be UTC */
 int64_t trm_dating_offset_s(int64_t utc_s);
 int64_t trm_dating_offset_of_local_s(int64_t local_s);
 
-/* The first of these in another zone. Returns false if this host lacks it. */
-bool trm_dating_offset_in(int64_t *out_s, const char *zone, int64_t utc_s);
+/* Gets the zone in which a column of timestamps is dated: its own, or NULL for that of the job. Returns
+ * TRM_ETEXT if this host lacks it. */
+trm_status trm_column_zone(const char **out, const trm_column *column, const char *path, trm_err *err);
+/* The two offsets above, in such a zone. */
+int64_t trm_zone_offset_s(const char *zone, int64_t utc_s);
+int64_t trm_zone_offset_of_local_s(const char *zone, int64_t local_s);
 
 /* Shifts the year and the month. */
 trm_date trm_dating_shift(trm_date date);
 
-/* Notes that a text's own time zone would have given another result than UTC. */
+/* Notes that a conversion to a type without a zone has given a time another date or hour than it states. */
 void trm_dating_doubt(void);
-/* The same for a column that names its zone; and whether this task has noted one. */
-void trm_dating_doubt_column(const char *column, const char *path, const char *zone);
-bool trm_dating_doubts_column(void);
 /* Warns if that has happened since the last call, and no zone is named. */
 void trm_dating_warn(trm_task *user);
 

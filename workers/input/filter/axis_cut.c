@@ -2,6 +2,7 @@
 #include "workers/input/filter/axis_cut.h"
 
 #include "runtime/base/min_max.h"
+#include "workers/input/filter/longitudes.h"
 
 #include <assert.h>
 
@@ -65,13 +66,18 @@ static trm_column column_of(const trm_axis *axis, uint64_t first)
 static trm_status cut_values(trm_axis_cut *self, const trm_axis *axis, trm_comparison *tests, size_t count,
                              trm_err *err)
 {
+    const trm_column whole = column_of(axis, 0);
+    const uint32_t all = UINT32_MAX >> (TRM_CONDITIONS_MAX - count);
+    const bool wraps = trm_holds_longitudes(&whole) && trm_longitudes_wrap(tests, all, axis->at, axis->size);
     trm_status status = TRM_OK;
     for (uint64_t first = 0; first < axis->size && status == TRM_OK; first += TRM_BATCH_ROWS_MAX) {
         bool keep[TRM_BATCH_ROWS_MAX];
         size_t rows = trm_smaller(axis->size - first, TRM_BATCH_ROWS_MAX);
         trm_column column = column_of(axis, first);
         memset(keep, true, sizeof keep);
-        for (size_t i = 0; i < count && status == TRM_OK; i++)
+        if (wraps)
+            trm_longitudes_apply(tests, all, keep, &column, rows);
+        for (size_t i = 0; !wraps && i < count && status == TRM_OK; i++)
             status = trm_comparison_apply(&tests[i], keep, &column, rows, err);
         for (size_t row = 0; row < rows; row++)
             if (keep[row])

@@ -24,12 +24,14 @@ typedef struct trm_comparison {
     const trm_where *where;
     trm_date_part part;
     bool is_untyped; /* text that may stand for any type, as in a text file or a directory's name */
+    bool in_array;   /* so a date without a time stands for its whole day, as in CDO and xarray */
     const char *path;
 
     trm_compared how;
     uint32_t type, scale; /* of the column */
     bool is_by_date;      /* so it does not depend on the units of a CF time */
-    bool drops_zone;      /* the column has a time zone, which neither the job nor the constant names */
+    bool is_whole_day;
+    const char *zone;     /* as trm_column_zone gives it */
     bool has_decimals;    /* text whose fractions are exact */
     trm_i128 least, most; /* the range for integers and parts */
     double low, high;     /* and for doubles and numerals */

@@ -2,7 +2,7 @@
 #include "workers/input/filter/comparison.h"
 
 #include "jobs/model/numbers/decimal_digits.h"
-#include "workers/input/dates/zone_doubts.h"
+#include "workers/input/dates/dating.h"
 
 #include <math.h>
 #include <strings.h>
@@ -58,18 +58,32 @@ static void take_quotient(trm_comparison *self, trm_i128 value, trm_i128 unit)
     self->most = value / unit - (value % unit < 0);
 }
 
+/* Returns the nanoseconds from the midnight of the constant's date to the constant, or to `days` later. A day
+ * may have 23 or 25 hours. */
+static int64_t clock_after(const trm_comparison *self, int days, bool in_utc)
+{
+    trm_moment moment = self->moment;
+    moment.clock_ns += days * TRM_DAY_NS;
+    return trm_moment_in_zone(moment, in_utc, self->zone).clock_ns;
+}
+
 static const char *take_cf_time(trm_comparison *self, const trm_time_units *units)
 {
     long double seconds;
     if (!trm_time_since_origin(&seconds, self->moment.date, units))
         return NEEDS_DAY;
-    long double ns =
-        roundl(seconds * TRM_SECOND_NS) + (long double)trm_moment_in(self->moment, true).clock_ns;
+    long double midnight_ns = roundl(seconds * TRM_SECOND_NS);
+    long double ns = midnight_ns + (long double)clock_after(self, 0, true);
     long double slack_ns = units->unit_ns >= TRM_SECOND_NS ? HALF_MS_NS : 0;
     take_quotient(self, (trm_i128)ns, (trm_i128)units->unit_ns);
     self->low = (double)((ns - slack_ns) / units->unit_ns);
     self->high = (double)((ns + slack_ns) / units->unit_ns);
     self->is_by_date = true;
+    if (!self->is_whole_day)
+        return NULL;
+    long double end_ns = midnight_ns + (long double)clock_after(self, 1, true);
+    self->most = (trm_i128)ceill(end_ns / units->unit_ns) - 1;
+    self->high = nextafter((double)((end_ns - slack_ns) / units->unit_ns), -INFINITY);
     return NULL;
 }
 
@@ -115,8 +129,15 @@ static const char *take_date(trm_comparison *self)
         return NEEDS_DATE;
     if (!trm_days_since_1970(&days, self->moment.date))
         return NEEDS_DAY;
-    take_ns(self,
-            (trm_i128)days * TRM_DAY_NS + trm_moment_in(self->moment, self->type == TRM_COLUMN_UTC).clock_ns);
+    const bool in_utc = self->type == TRM_COLUMN_UTC;
+    const trm_i128 midnight_ns = (trm_i128)days * TRM_DAY_NS;
+    take_ns(self, midnight_ns + clock_after(self, 0, in_utc));
+    if (!self->is_whole_day || self->type == TRM_COLUMN_DATE)
+        return NULL;
+    const trm_i128 least = self->least;
+    take_ns(self, midnight_ns + clock_after(self, 1, in_utc));
+    self->most = self->least - 1;
+    self->least = least;
     return NULL;
 }
 
@@ -214,11 +235,13 @@ trm_status trm_comparison_prepare(trm_comparison *self, const trm_column *column
     self->how = TRM_COMPARE_NOTHING;
     if (trm_column_holds(column, "nothing"))
         return TRM_OK;
+    self->is_whole_day = self->in_array && where->constant.len == strlen("2000-01-31");
+    if (trm_column_zone(&self->zone, column, self->path, err) != TRM_OK)
+        return TRM_ETEXT;
     const char *wrong = take_constant(self, column);
     if (wrong)
         return trm_err_set(err, TRM_ETEXT, "--where '%.*s': '%.*s' of input '%s' holds %s",
                            (int)where->text.len, where->text.data, (int)where->column.len, where->column.data,
                            self->path, wrong);
-    self->drops_zone = trm_zone_is_dropped(column) && !self->moment.has_zone;
     return self->part ? trm_part_reader_init(&self->parts, self->part, column, self->path, err) : TRM_OK;
 }

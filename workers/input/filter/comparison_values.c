@@ -3,13 +3,11 @@
 
 #include "jobs/model/numbers/decimal_digits.h"
 #include "workers/input/dates/dating.h"
-#include "workers/input/dates/zone_doubts.h"
 #include "workers/input/table_cells.h"
 
 #include <assert.h>
 #include <ctype.h>
 #include <math.h>
-#include <stdckdint.h>
 
 static trm_relation of_difference(int64_t more)
 {
@@ -91,27 +89,19 @@ static int64_t rank_of(trm_date date)
     return date.year * 10000 + date.month * 100 + date.day;
 }
 
-static trm_relation of_moment(const trm_comparison *self, const trm_moment *moment)
-{
-    const trm_moment *constant = &self->for_text[moment->has_zone];
-    int64_t more = rank_of(moment->date) - rank_of(constant->date);
-    return of_difference(more ? more : moment->clock_ns - constant->clock_ns);
-}
-
 static trm_relation of_date(const trm_comparison *self, trm_field cell)
 {
     trm_moment moment;
     cell = trm_cell_bare(cell);
-    if (!trm_moment_read(&moment, cell) || !trm_moment_settle(&moment))
+    if (!trm_moment_read(&moment, cell))
         return of_other_kind(self, cell);
-    trm_relation relation = of_moment(self, &moment);
-    if (!moment.offset_ns || self->moment.has_zone)
-        return relation;
-    const unsigned accepts = self->where->accepts;
-    moment.clock_ns += moment.offset_ns;
-    if (trm_moment_settle(&moment) && !(of_moment(self, &moment) & accepts) != !(relation & accepts))
-        trm_dating_doubt();
-    return relation;
+    if (self->is_whole_day || (!self->moment.has_zone && !trm_dating_is_named()))
+        moment = trm_moment_as_dated(moment);
+    if (!trm_moment_settle(&moment))
+        return of_other_kind(self, cell);
+    const trm_moment *constant = &self->for_text[moment.has_zone];
+    int64_t more = rank_of(moment.date) - rank_of(constant->date);
+    return of_difference(more || self->is_whole_day ? more : moment.clock_ns - constant->clock_ns);
 }
 
 trm_relation trm_comparison_of_text(const trm_comparison *self, trm_field cell)
@@ -214,32 +204,6 @@ static bool has_type_of(const trm_comparison *self, const trm_column *column)
     return column->type == self->type && column->scale == self->scale;
 }
 
-/* Notes a doubt if the column's own zone would decide otherwise of a row that is still kept. */
-static void doubt_zone(trm_comparison *self, const bool *keep, const trm_column *column, size_t rows)
-{
-    int64_t times[2];
-    trm_column both = *column;
-    trm_err ignored;
-    both.i64 = times;
-    both.missing = NULL;
-    for (size_t row = 0; row < rows; row++) {
-        bool kept[] = {true, true};
-        if (!keep[row])
-            continue;
-        times[0] = column->i64[row];
-        if (!trm_zone_local_time(&times[1], column, row))
-            kept[1] = false;
-        else if (self->part)
-            apply_to_parts(self, kept, &both, 2, &ignored);
-        else
-            apply_to_numbers(self, kept, &both, 2);
-        if (kept[0] != kept[1]) {
-            trm_zone_doubt(column, self->path);
-            return;
-        }
-    }
-}
-
 trm_status trm_comparison_apply(trm_comparison *self, bool *keep, const trm_column *column, size_t rows,
                                 trm_err *err)
 {
@@ -248,8 +212,6 @@ trm_status trm_comparison_apply(trm_comparison *self, bool *keep, const trm_colu
         return status;
     for (size_t row = 0; column->missing && row < rows; row++)
         keep[row] &= !column->missing[row];
-    if (self->drops_zone && trm_zone_is_in_doubt(column))
-        doubt_zone(self, keep, column, rows);
     if (self->how == TRM_COMPARE_NOTHING)
         memset(keep, false, rows);
     else if (column->type == TRM_COLUMN_TEXT)
@@ -273,22 +235,10 @@ static trm_relation of_bound(const trm_comparison *self, const trm_column *bound
     return TRM_IS_MISSING;
 }
 
-static bool widen_by_a_day(int64_t out[2], const trm_column *bounds)
-{
-    int64_t day = TRM_DAY_NS / trm_powers_of_ten[9 - bounds->scale];
-    return !ckd_sub(&out[0], bounds->i64[0], day) && !ckd_add(&out[1], bounds->i64[1], day);
-}
-
 bool trm_comparison_may_match(const trm_comparison *self, const trm_column *bounds)
 {
     if (!has_type_of(self, bounds))
         return true;
-    int64_t wider[2];
-    trm_column widened = *bounds;
-    if (self->drops_zone && widen_by_a_day(wider, bounds)) { /* for the rows that doubt_zone must see */
-        widened.i64 = wider;
-        bounds = &widened;
-    }
     unsigned low = of_bound(self, bounds, 0), high = of_bound(self, bounds, 1);
     if (low == TRM_IS_MISSING || low > high || high > TRM_IS_GREATER)
         return true;

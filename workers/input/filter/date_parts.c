@@ -2,7 +2,6 @@
 #include "workers/input/filter/date_parts.h"
 
 #include "workers/input/dates/dating.h"
-#include "workers/input/dates/zone_doubts.h"
 #include "workers/input/table_cells.h"
 #include "jobs/model/tables/civil_dates.h"
 #include "workers/input/typed/value_text.h"
@@ -63,22 +62,33 @@ static int64_t seconds_of(trm_moment moment)
     return days * DAY_S + trm_take_whole(&moment.clock_ns, TRM_SECOND_NS);
 }
 
-trm_moment trm_moment_in(trm_moment moment, bool in_utc)
+trm_moment trm_moment_in_zone(trm_moment moment, bool in_utc, const char *zone)
 {
-    if (!trm_dating_is_local() || moment.has_zone == in_utc)
+    if ((!zone && !trm_dating_is_local()) || moment.has_zone == in_utc)
         return moment;
     if (in_utc)
-        moment.clock_ns -= trm_dating_offset_of_local_s(seconds_of(moment)) * TRM_SECOND_NS;
+        moment.clock_ns -= trm_zone_offset_of_local_s(zone, seconds_of(moment)) * TRM_SECOND_NS;
     else
-        moment.clock_ns += trm_dating_offset_s(seconds_of(moment)) * TRM_SECOND_NS;
+        moment.clock_ns += trm_zone_offset_s(zone, seconds_of(moment)) * TRM_SECOND_NS;
     moment.has_zone = in_utc;
     return moment;
 }
 
-static int64_t part_of_moment(trm_date_part part, trm_moment moment)
+trm_moment trm_moment_in(trm_moment moment, bool in_utc)
 {
-    return trm_moment_settle(&moment) ? part_of(part, moment.date, moment.clock_ns / TRM_SECOND_NS)
-                                      : TRM_DATE_INVALID;
+    return trm_moment_in_zone(moment, in_utc, NULL);
+}
+
+trm_moment trm_moment_as_dated(trm_moment moment)
+{
+    if (!moment.has_zone)
+        return moment;
+    if (trm_dating_is_named())
+        moment = trm_moment_in(moment, false);
+    else
+        moment.clock_ns += moment.offset_ns;
+    moment.has_zone = false;
+    return moment;
 }
 
 int64_t trm_date_part_of_text(trm_date_part part, trm_field text)
@@ -86,13 +96,10 @@ int64_t trm_date_part_of_text(trm_date_part part, trm_field text)
     trm_moment moment;
     if (!trm_moment_read(&moment, trm_cell_bare(text)))
         return trm_field_is_null(&text) ? TRM_DATE_MISSING : TRM_DATE_INVALID;
-    if (!moment.has_zone)
-        return part_of_moment(part, moment);
-    int64_t value = part_of_moment(part, trm_moment_in(moment, false));
-    moment.clock_ns += moment.offset_ns;
-    if (moment.offset_ns && value != part_of_moment(part, moment))
-        trm_dating_doubt();
-    return value;
+    moment = trm_moment_as_dated(moment);
+    if (!trm_moment_settle(&moment))
+        return TRM_DATE_INVALID;
+    return part_of(part, moment.date, moment.clock_ns / TRM_SECOND_NS);
 }
 
 trm_string trm_date_part_text(trm_date_part part, int64_t value)
@@ -138,7 +145,7 @@ trm_status trm_part_reader_init(trm_part_reader *self, trm_date_part part, const
     if (column->type == TRM_COLUMN_TIME)
         has_part = part == TRM_DATE_HOUR;
     if (has_part || trm_column_time_units(&self->units, column) || trm_column_holds(column, "nothing"))
-        return TRM_OK;
+        return trm_column_zone(&self->zone, column, path, err);
     return trm_err_set(err, TRM_ETEXT,
                        "'%.100s' of input '%s' has no %s: that needs dates, or units such as 'days since "
                        "2000-01-01' in a known calendar",
@@ -173,11 +180,12 @@ static int64_t part_of_time(const trm_part_reader *self, double time)
     return part_of(self->part, date, (int64_t)date.second);
 }
 
-static int64_t part_of_timestamp(trm_date_part part, int64_t value, const trm_column *column)
+static int64_t part_of_timestamp(trm_date_part part, int64_t value, const trm_column *column,
+                                 const char *zone)
 {
     int64_t seconds = trm_take_whole(&value, trm_powers_of_ten[column->scale]);
     if (column->type == TRM_COLUMN_UTC)
-        seconds += trm_dating_offset_s(seconds);
+        seconds += trm_zone_offset_s(zone, seconds);
     int64_t days = trm_take_whole(&seconds, DAY_S);
     return part_of(part, trm_civil_date(days), seconds);
 }
@@ -199,7 +207,7 @@ int64_t trm_part_reader_at(const trm_part_reader *self, const trm_column *column
     case TRM_COLUMN_DATE:
         return part_of(self->part, trm_civil_date(column->i64[row]), 0);
     default:
-        return part_of_timestamp(self->part, column->i64[row], column);
+        return part_of_timestamp(self->part, column->i64[row], column, self->zone);
     }
 }
 
@@ -229,17 +237,18 @@ static bool repeats(const trm_column *column, size_t row)
 
 void trm_date_part_doubt_zone(trm_date_part part, const trm_column *column, size_t rows, const char *path)
 {
-    if (!trm_zone_is_in_doubt(column))
-        return;
-    for (size_t row = 0; row < rows; row++) {
-        int64_t local;
+    const char *zone;
+    trm_err ignored;
+    bool is_unknown = trm_column_zone(&zone, column, path, &ignored) != TRM_OK;
+    for (size_t row = 0; zone && row < rows; row++) {
+        int64_t time = column->i64[row];
         if ((column->missing && column->missing[row]) || repeats(column, row))
             continue;
-        if (trm_zone_local_time(&local, column, row) &&
-            part_of_timestamp(part, local, column) == part_of_timestamp(part, column->i64[row], column))
-            continue;
-        trm_zone_doubt(column, path);
-        return;
+        if (is_unknown ||
+            part_of_timestamp(part, time, column, zone) != part_of_timestamp(part, time, column, NULL)) {
+            trm_dating_doubt();
+            return;
+        }
     }
 }
 
@@ -252,7 +261,6 @@ trm_status trm_part_reader_fill(const trm_part_reader *self, trm_column *out, tr
         return trm_err_set(err, TRM_ENOMEM, "no memory for the dates of input '%s'", self->path);
     bool *missing = (bool *)((trm_string *)values + rows), misses = false;
     int64_t value = 0;
-    trm_date_part_doubt_zone(self->part, column, rows, self->path);
     for (size_t row = 0; row < rows; row++) {
         if (!repeats(column, row))
             value = trm_part_reader_at(self, column, row);

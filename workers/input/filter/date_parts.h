@@ -29,6 +29,9 @@ trm_date_part trm_date_part_take(trm_field *name);
 bool trm_moment_settle(trm_moment *self);
 /* Converts to UTC, or else to the local time of dating.h. A moment without a zone is local. */
 trm_moment trm_moment_in(trm_moment moment, bool in_utc);
+trm_moment trm_moment_in_zone(trm_moment moment, bool in_utc, const char *zone); /* of trm_column_zone */
+/* Converts to the zone that the job names, or else to the moment's own. */
+trm_moment trm_moment_as_dated(trm_moment moment);
 /* Like trm_time_date, in local time. Other calendars get the offset of the same Gregorian date. */
 bool trm_time_local_date(trm_date *out, double time, const trm_time_units *units);
 void trm_date_parts_of(int64_t out[1 + TRM_DATE_PARTS], trm_date local); /* by trm_date_part */
@@ -43,11 +46,11 @@ bool trm_column_time_units(trm_time_units *out, const trm_column *column);
 /* Reads one part from the batches of one column. */
 typedef struct trm_part_reader {
     trm_date_part part;
-    const char *path;
+    const char *path, *zone;
     trm_time_units units;
 } trm_part_reader;
 
-/* Returns TRM_ETEXT if the column cannot hold dates. Borrows `path`, for messages. */
+/* Returns TRM_ETEXT if the column cannot hold dates, or as trm_column_zone does. Borrows `path`. */
 trm_status trm_part_reader_init(trm_part_reader *self, trm_date_part part, const trm_column *column,
                                 const char *path, trm_err *err);
 int64_t trm_part_reader_at(const trm_part_reader *self, const trm_column *column, size_t row);
@@ -58,7 +61,7 @@ trm_status trm_part_reader_refuse(const trm_part_reader *self, const trm_column 
 trm_status trm_part_reader_fill(const trm_part_reader *self, trm_column *out, trm_writer *memory,
                                 const trm_column *column, size_t rows, trm_err *err);
 
-/* Notes a doubt (zone_doubts.h) if the column's own zone would give a row another part. */
+/* For a conversion that drops the column's own zone: notes a doubt (dating.h) if a row gets another part. */
 void trm_date_part_doubt_zone(trm_date_part part, const trm_column *column, size_t rows, const char *path);
 
 /* Whether the column's attribute `content` says this (formats/README.md). */

@@ -1,6 +1,8 @@
 /* What a filter does once per file: see file_filter.h. */
 #include "workers/input/filter/file_filter.h"
 
+#include "workers/input/filter/longitudes.h"
+
 #include <assert.h>
 #include <stdlib.h>
 
@@ -20,8 +22,10 @@ static trm_status no_memory(const trm_filtered *of, trm_err *err)
 
 static trm_comparison comparison_for(const trm_typed_names *names, size_t condition, const char *path)
 {
-    return (trm_comparison){
-        .where = &names->where.at[condition], .part = names->subject[condition].part, .path = path};
+    return (trm_comparison){.where = &names->where.at[condition],
+                            .part = names->subject[condition].part,
+                            .in_array = names->lead,
+                            .path = path};
 }
 
 /* ---- Axes ---------------------------------------------------------------------------------------------- */
@@ -92,8 +96,6 @@ static trm_status cut_axis(trm_file_filter *self, size_t a, trm_err *err)
         status = trm_axis_cut_make(&self->cut[a], &axis, tests, count, err);
     if (status == TRM_OK && !shrink_axis(self, a, axis.at))
         status = no_memory(of, err);
-    for (size_t i = 0; i < count && status == TRM_OK; i++)
-        trm_cut_doubts_add(&self->doubts, &tests[i], &axis);
     trm_whole_arrays_close(&memory);
     for (size_t i = 0; i < count; i++)
         if (!tests[i].is_by_date)
@@ -196,6 +198,22 @@ static trm_status prepare_test(trm_file_filter *self, size_t condition, const tr
     return trm_comparison_prepare(test, &schema->column[column], err);
 }
 
+/* The extent of a curved grid is unknown here, so a single limit on it stays as it is typed. */
+static uint32_t find_boxed(const trm_file_filter *self, const trm_batch *schema)
+{
+    const trm_typed_names *names = self->of.names;
+    uint32_t chosen = 0, column = TRM_NOT_FOUND;
+    for (size_t i = 0; i < names->where.count; i++) {
+        if (!self->test[i].where || !trm_holds_longitudes(&schema->column[names->subject[i].column]))
+            continue;
+        if (!chosen)
+            column = names->subject[i].column;
+        if (column == names->subject[i].column)
+            chosen |= 1u << i;
+    }
+    return trm_longitudes_are_boxed(self->test, chosen) ? chosen : 0;
+}
+
 trm_status trm_file_filter_create(trm_file_filter **out, trm_batch *schema, const trm_filtered *of,
                                   trm_err *err)
 {
@@ -215,7 +233,9 @@ trm_status trm_file_filter_create(trm_file_filter **out, trm_batch *schema, cons
     for (size_t i = 0; i < of->names->where.count && status == TRM_OK; i++)
         if (!of->names->subject[i].axes)
             status = prepare_test(self, i, schema, err);
-    if (!of->names->lead)
+    if (of->names->lead)
+        self->boxed = find_boxed(self, schema);
+    else
         of->raw->sieve = trm_file_filter_sieve(self);
     return status == TRM_OK ? list_pieces(self, err) : status;
 }

@@ -2,7 +2,8 @@
  *
  *     create: cut the axes ─▶ list the pieces that may match
  *     a batch of a table     compare ─▶ copy the rows that match
- *     a box of an array      copy the cells within the cuts ─▶ compare ─▶ make the others missing
+ *     a box of an array      copy the cells within the cuts ─▶ compare ─▶ make the others missing, or drop
+ * them
  *
  * Files are compared with each other before they are cut. A module's bounds only save reading: every row that
  * it gives is compared. Failures are those of comparison.h and format_file.h, or TRM_ENOMEM. */
@@ -10,7 +11,6 @@
 #define TRM_WORKERS_INPUT_FILE_FILTER_H
 
 #include "workers/input/filter/axis_cut.h"
-#include "workers/input/filter/cut_doubts.h"
 #include "workers/input/typed/axis_match.h"
 #include "workers/input/typed/typed_names.h"
 #include "workers/input/typed/whole_array.h"
@@ -29,7 +29,9 @@ typedef struct trm_filtered {
 typedef struct trm_file_filter {
     uint64_t pieces;    /* that may match */
     trm_column *column; /* of the last result; the caller may fill those without values */
-    trm_cut_doubts doubts;
+    /* The caller may set this for a job that sees only rows: the cells that fail are then left out. Such a
+     * batch keeps the axes of its box, but has fewer rows. */
+    bool drops_cells;
 
     /* Private. */
     trm_filtered of;
@@ -37,6 +39,7 @@ typedef struct trm_file_filter {
     trm_writer live;                         /* the numbers of those pieces; empty if they are all */
     trm_comparison test[TRM_CONDITIONS_MAX]; /* by condition; `where` is NULL for one on an axis */
     bool has_tests;
+    uint32_t boxed; /* a bit for each test of a variable of longitudes that has both limits */
     const trm_where *by_number[TRM_AXES_MAX]; /* a condition that depends on the axis's units, or NULL */
     uint64_t tested_axes;                     /* of their columns */
     uint32_t sieved[TRM_CONDITIONS_MAX];      /* for trm_sieve.tested */
@@ -76,7 +79,7 @@ trm_sieve trm_file_filter_sieve(trm_file_filter *self);
 trm_status trm_file_filter_apply(trm_file_filter *self, trm_batch *batch, trm_err *err);
 /* Whether an array's column, which `own` describes, becomes missing in the cells that fail. */
 bool trm_file_filter_masks(const trm_file_filter *self, const trm_column *own, uint32_t column);
-/* Returns the number in the file of a row of that result, for a table. */
+/* Returns the number of a row of that result: in the file for a table, and in its box for an array. */
 uint64_t trm_file_filter_row(const trm_file_filter *self, size_t row);
 /* Returns the index in the file of one that remains along an axis. */
 uint64_t trm_file_filter_index(const trm_file_filter *self, size_t axis, uint64_t index);

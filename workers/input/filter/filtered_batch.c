@@ -1,6 +1,8 @@
 /* What a filter does to each batch: see file_filter.h. */
 #include "workers/input/filter/file_filter.h"
 
+#include "workers/input/filter/longitudes.h"
+
 #include <assert.h>
 #include <math.h>
 
@@ -34,6 +36,7 @@ static column_room room_for(const trm_column *column, trm_writer *memory, size_t
     return (column_room){values, code, (bool *)(code + rows)};
 }
 
+/* The values may be in `memory` already, since none moves to a higher address. */
 bool trm_column_gather(trm_column *column, trm_writer *memory, const uint32_t *rows, size_t count)
 {
     const trm_column from = *column;
@@ -105,14 +108,18 @@ static trm_status compare(trm_file_filter *self, const trm_batch *batch, trm_err
     if (!keep)
         return no_memory(batch, err);
     memset(keep, true, batch->rows);
+    if (self->boxed) {
+        uint32_t column = names->subject[__builtin_ctz(self->boxed)].column;
+        trm_longitudes_apply(self->test, self->boxed, keep, &batch->column[column], batch->rows);
+    }
     for (size_t i = 0; i < names->where.count && status == TRM_OK && memchr(keep, true, batch->rows); i++)
-        if (self->test[i].where)
+        if (self->test[i].where && !(self->boxed >> i & 1))
             status = trm_comparison_apply(&self->test[i], keep, &batch->column[names->subject[i].column],
                                           batch->rows, err);
     return status;
 }
 
-/* ---- Tables -------------------------------------------------------------------------------------------- */
+/* ---- Rows ---------------------------------------------------------------------------------------------- */
 
 static trm_status drop_rows(trm_file_filter *self, trm_batch *batch, trm_err *err)
 {
@@ -128,14 +135,18 @@ static trm_status drop_rows(trm_file_filter *self, trm_batch *batch, trm_err *er
         kept[count] = row;
         count += keep[row];
     }
-    self->first_row = batch->first;
-    batch->first += *kept;
+    if (!self->of.names->lead) {
+        self->first_row = batch->first;
+        batch->first += *kept;
+    }
     return gather(self, batch, kept, count, err);
 }
 
 uint64_t trm_file_filter_row(const trm_file_filter *self, size_t row)
 {
-    assert(!self->of.names->lead && row < self->kept.len / sizeof(uint32_t));
+    if (self->of.names->lead && !self->drops_cells)
+        return row;
+    assert(row < self->kept.len / sizeof(uint32_t));
     return self->first_row + ((const uint32_t *)(void *)self->kept.data)[row];
 }
 
@@ -255,5 +266,5 @@ trm_status trm_file_filter_apply(trm_file_filter *self, trm_batch *batch, trm_er
     trm_status status = cut_box(self, batch, err);
     if (status != TRM_OK || !batch->rows || !self->has_tests)
         return status;
-    return mask_cells(self, batch, err);
+    return self->drops_cells ? drop_rows(self, batch, err) : mask_cells(self, batch, err);
 }

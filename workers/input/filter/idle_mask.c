@@ -1,23 +1,11 @@
 /* See idle_mask.h. */
 #include "workers/input/filter/idle_mask.h"
 
-#include <stdio.h>
-
-static uint32_t base_of(const trm_file_filter *filter, uint32_t column)
-{
-    const trm_derived *derived = trm_derived_of_column(filter->of.names, column);
-    return derived ? derived->base : column;
-}
-
 static bool is_masked(const trm_file_filter *filter, const trm_batch *schema, uint32_t column)
 {
-    uint32_t base = base_of(filter, column);
+    const trm_derived *derived = trm_derived_of_column(filter->of.names, column);
+    uint32_t base = derived ? derived->base : column;
     return trm_file_filter_masks(filter, &schema->column[base], base);
-}
-
-static bool has_numbers(const trm_column *column)
-{
-    return column->type != TRM_COLUMN_TEXT && column->type <= TRM_COLUMN_BOOL;
 }
 
 /* Returns a condition on a variable, or TRM_NOT_FOUND if all are on axes. The message advises reading that
@@ -36,29 +24,21 @@ static uint32_t find_mask(const trm_file_filter *filter, const trm_batch *schema
     return found;
 }
 
-void trm_idle_mask_warn(const trm_file_filter *filter, const trm_batch *schema, const trm_batch *settled,
-                        const bool *is_used, trm_task *user)
+bool trm_mask_is_idle(const trm_file_filter *filter, const trm_batch *schema, const bool *is_used)
+{
+    for (uint32_t column = 0; filter->has_tests && column < filter->of.names->count; column++)
+        if (is_used[column] && is_masked(filter, schema, column))
+            return false;
+    return filter->has_tests;
+}
+
+trm_status trm_idle_mask_refuse(const trm_file_filter *filter, const trm_batch *schema, trm_err *err)
 {
     const trm_typed_names *names = filter->of.names;
-    if (!names->lead)
-        return;
-    if (filter->of.raw->context->plan->sources_count > 1) /* the condition may be meant for another source */
-        return;
-    uint32_t mask = find_mask(filter, schema);
-    if (mask == TRM_NOT_FOUND)
-        return;
-    for (uint32_t column = 0; column < names->count; column++)
-        if (is_used[column] && is_masked(filter, schema, column))
-            return;
+    const uint32_t mask = find_mask(filter, schema);
     const trm_string text = names->where.at[mask].text;
-    uint32_t tested = names->subject[mask].column;
-    const char *variable = names->all.field[tested].data;
-    char counting[160] = "";
-    if (has_numbers(&settled->column[base_of(filter, tested)])) /* collapse refuses text and dates */
-        snprintf(counting, sizeof counting, ", or count the cells that match with collapse -p count=%.100s",
-                 variable);
-    trm_warning(user,
-                "--where '%.*s' has no effect, because it drops no cell and the job uses none of the values "
-                "that it makes missing: name '%.100s' in the job's parameters or .fields%s [no-effect]",
-                (int)text.len, text.data, variable, counting);
+    return trm_err_set(err, TRM_ETEXT,
+                       "--where '%.*s' would have no effect, because the job uses none of the values that it "
+                       "makes missing: name '%.100s' in the job's parameters or .fields",
+                       (int)text.len, text.data, names->all.field[names->subject[mask].column].data);
 }

@@ -1,63 +1,90 @@
-/* See cut_doubts.h. */
-#include "workers/input/filter/cut_doubts.h"
+/* See longitudes.h. */
+#include "workers/input/filter/longitudes.h"
 
-#include "workers/input/columns/time_cast.h"
 #include "workers/input/typed/axis_match.h"
 #include "workers/input/typed/unit_spellings.h"
 
+#include <float.h>
 #include <math.h>
+#include <strings.h>
 
 #define TURN_DEGREES 360.0
 
-static bool wraps_around(const trm_comparison *test, const trm_axis *axis)
+static const trm_comparison *first_of(const trm_comparison *tests, uint32_t chosen)
 {
-    if (!trm_is_same_unit(axis->units, "degrees_east"))
+    return &tests[__builtin_ctz(chosen)];
+}
+
+bool trm_holds_longitudes(const trm_column *column)
+{
+    if (column->type != TRM_COLUMN_F64)
         return false;
-    const trm_limits grid = trm_extent_of(axis->at, axis->size);
+    if (column->units && strcmp(column->units, "degrees") != 0)
+        return trm_is_same_unit(column->units, "degrees_east");
+    return !strcasecmp(column->name, "lon") || !strcasecmp(column->name, "longitude");
+}
+
+static bool reaches_around(const trm_comparison *test, trm_limits grid)
+{
     const double west = grid.high - TURN_DEGREES, east = grid.low + TURN_DEGREES;
-    if (trm_extents_meet(grid, (trm_limits){test->low, test->high}))
+    if (trm_extents_meet(grid, (trm_limits){test->low, test->high}) || isinf(test->low))
         return false;
     if (fmod(test->low, TURN_DEGREES / 2) == 0) /* lon<=360 means the end of the grid, not its start */
         return test->low < west || test->low > east;
     return test->low <= west || test->high >= east;
 }
 
-static bool divides_day(const trm_comparison *test, const trm_axis *axis)
+bool trm_longitudes_wrap(const trm_comparison *tests, uint32_t chosen, const double *at, uint64_t count)
 {
-    const trm_column times = trm_axis_as_column(axis);
-    const unsigned accepts = test->where->accepts;
-    trm_time_units units;
-    if (!test->is_by_date || test->where->constant.len != strlen("2000-01-31"))
-        return false;
-    if (!(accepts & TRM_IS_EQUAL) == !(accepts & TRM_IS_GREATER) || !trm_column_time_units(&units, &times))
-        return false;
-    const double next_day = test->low + (double)TRM_DAY_NS / units.unit_ns;
-    for (uint64_t i = 0; i < axis->size; i++)
-        if (axis->at[i] > test->high && axis->at[i] < next_day)
+    const trm_limits grid = trm_extent_of(at, count);
+    for (; chosen; chosen &= chosen - 1)
+        if (reaches_around(first_of(tests, chosen), grid))
             return true;
     return false;
 }
 
-void trm_cut_doubts_add(trm_cut_doubts *self, const trm_comparison *test, const trm_axis *axis)
+bool trm_longitudes_are_boxed(const trm_comparison *tests, uint32_t chosen)
 {
-    if (test->how != TRM_COMPARE_DOUBLES || !axis->size)
-        return;
-    if (wraps_around(test, axis))
-        self->wrapping = test->where;
-    if (divides_day(test, axis))
-        self->midnight = test->where;
+    unsigned accepted = TRM_IS_LESS | TRM_IS_GREATER;
+    for (; chosen; chosen &= chosen - 1)
+        accepted &= first_of(tests, chosen)->where->accepts;
+    return !accepted;
 }
 
-void trm_cut_doubts_warn(const trm_cut_doubts *self, trm_task *user)
+static bool all_accept(const trm_comparison *tests, uint32_t chosen, double at, double slack)
 {
-    if (self->wrapping)
-        trm_warning(user,
-                    "--where '%.*s' does not wrap around the input's longitudes: add or subtract 360, "
-                    "or shift the grid first if the box crosses its edge [longitudes]",
-                    (int)self->wrapping->text.len, self->wrapping->text.data);
-    if (self->midnight)
-        trm_warning(user,
-                    "--where '%.*s' compares with midnight, but that day has later steps: bound whole days "
-                    "with >= and <, or add a time such as T00:00 [midnight]",
-                    (int)self->midnight->text.len, self->midnight->text.data);
+    for (; chosen; chosen &= chosen - 1) {
+        const trm_comparison *test = first_of(tests, chosen);
+        unsigned relation = 1u << ((at + slack >= test->low) + (at - slack > test->high));
+        if (!(relation & test->where->accepts))
+            return false;
+    }
+    return true;
+}
+
+void trm_longitudes_apply(const trm_comparison *tests, uint32_t chosen, bool *keep, const trm_column *column,
+                          size_t rows)
+{
+    const double round_off = TURN_DEGREES * (column->is_float32 ? FLT_EPSILON : DBL_EPSILON);
+    const bool is_boxed = trm_longitudes_are_boxed(tests, chosen);
+    uint32_t exclusions = 0;
+    double west = 0;
+    for (uint32_t rest = chosen; rest; rest &= rest - 1) {
+        const trm_comparison *test = first_of(tests, rest);
+        if (test->where->accepts & TRM_IS_LESS && test->where->accepts & TRM_IS_GREATER)
+            exclusions |= 1u << (test - tests);
+        else if (test->low < 0)
+            west = -TURN_DEGREES / 2;
+    }
+    for (size_t row = 0; row < rows; row++) {
+        bool is_inside = false;
+        for (int turns = -1; turns <= 1; turns++) {
+            double at = column->f64[row] + turns * TURN_DEGREES;
+            double slack = turns ? round_off : 0; /* 350.1 - 360 is not quite -9.9 */
+            if (is_boxed ? !isnan(at) : at >= west && at < west + TURN_DEGREES)
+                is_inside |= all_accept(tests, chosen & ~exclusions, at, slack);
+            keep[row] &= all_accept(tests, exclusions, at, slack);
+        }
+        keep[row] &= is_inside;
+    }
 }

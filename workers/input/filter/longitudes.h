@@ -1,17 +1,18 @@
-/* Conditions on an axis that often mean something else to the user, as they do in CDO or xarray. */
-#ifndef TRM_WORKERS_INPUT_CUT_DOUBTS_H
-#define TRM_WORKERS_INPUT_CUT_DOUBTS_H
+/* Conditions on longitudes, which wrap around: -10 is the 350 of a grid from 0 to 360. The comparisons are
+ * prepared, and a bit of `chosen` stands for each that applies to the column. */
+#ifndef TRM_WORKERS_INPUT_LONGITUDES_H
+#define TRM_WORKERS_INPUT_LONGITUDES_H
 
 #include "workers/input/filter/comparison.h"
 
-/* It starts zeroed, and borrows the conditions. */
-typedef struct trm_cut_doubts {
-    const trm_where *wrapping; /* has a longitude such as -10 for a grid from 0 to 360 */
-    const trm_where *midnight; /* has a date alone, and parts its midnight from later steps of that day */
-} trm_cut_doubts;
-
-/* The comparison is prepared for this whole axis. */
-void trm_cut_doubts_add(trm_cut_doubts *self, const trm_comparison *test, const trm_axis *axis);
-void trm_cut_doubts_warn(const trm_cut_doubts *self, trm_task *user);
+bool trm_holds_longitudes(const trm_column *column);
+/* Whether a constant lies outside these longitudes, which are a whole axis, but reaches them by a turn. */
+bool trm_longitudes_wrap(const trm_comparison *tests, uint32_t chosen, const double *at, uint64_t count);
+/* Whether the conditions limit both the west and the east. */
+bool trm_longitudes_are_boxed(const trm_comparison *tests, uint32_t chosen);
+/* Clears `keep` for the longitudes that match at no turn. A single limit reaches to the end of its own
+ * convention: to 180 or -180 if it is negative, and else to 360 or 0. */
+void trm_longitudes_apply(const trm_comparison *tests, uint32_t chosen, bool *keep, const trm_column *column,
+                          size_t rows);
 
 #endif

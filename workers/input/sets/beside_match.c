@@ -361,14 +361,12 @@ static void warn(const trm_beside_match *self, trm_task *user)
 {
     const trm_format_file *own = &self->series->first;
     if (self->repeated)
-        trm_warning(user,
-                    "'%s' of --beside has one step of '%.80s', which was used for all times: if it is a "
-                    "fixed field, add --allow grids-differ [grids-differ]",
+        trm_warning(user, "'%s' of --beside has one step of '%.80s', which is used for all times [note]",
                     own->file->path, self->repeated);
     if (self->finer)
         trm_warning(user,
-                    "'%s' of --beside has cells between those of input '%s' along '%.80s', so its areas or "
-                    "means may be those of a finer grid [grids-differ]",
+                    "'%s' of --beside has cells between those of input '%s' along '%.80s', so areas or "
+                    "means of a finer grid would be used: give files on the input's grid [grids-differ]",
                     own->file->path, self->input->file->path, self->finer);
     for (size_t a = 0; a < own->schema.axes; a++)
         if (!self->pair[a].is_verified)

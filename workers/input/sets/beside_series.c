@@ -189,7 +189,8 @@ trm_status trm_series_check_order(trm_series *self, uint32_t begin, uint32_t end
                                paths[1], paths[0]);
         if (user && before->time[before->steps - 1] >= *own->time)
             trm_warning(user,
-                        "'%s' and '%s' of --beside overlap in time, and the second was read there [overlap]",
+                        "'%s' and '%s' of --beside overlap in time, and only the second would be read there: "
+                        "cut one of them [overlap]",
                         paths[0], paths[1]);
     }
     return TRM_OK;

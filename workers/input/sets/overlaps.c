@@ -71,8 +71,8 @@ static bool warn_of_overlap(const checker *self, const trm_footprint *one, const
     if (shared)
         trm_warning(self->user,
                     "inputs '%s' and '%s' share %" PRIu64
-                    " of their steps along '%.80s', which were counted twice: cut one of them, unless they "
-                    "are members of an ensemble [overlap]",
+                    " of their steps along '%.80s', which would count twice, as the members of an ensemble "
+                    "do: cut one of them [overlap]",
                     one->file->path, other->file->path, shared, one->along);
     return shared;
 }
@@ -139,10 +139,11 @@ static void warn_of_indexes(const checker *self, const trm_footprint *own)
     const trm_typed_file *first = self->first;
     if (own->counts_again && first->wanted->narrowed && reads(first, own->counter) &&
         !reads(first, own->along))
-        trm_warning(self->user,
-                    "'%.80s' counts from 0 again in input '%s', so it does not tell the steps apart: name "
-                    "'%.80s' in its place [merged-times]",
-                    own->counter, own->file->path, own->along);
+        trm_warning(
+            self->user,
+            "'%.80s' counts from 0 again in input '%s', so steps of different times would be combined: name "
+            "'%.80s' in its place [merged-times]",
+            own->counter, own->file->path, own->along);
 }
 
 static trm_status compare(const checker *self, trm_footprint *before, const trm_footprint *own)

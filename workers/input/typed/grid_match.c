@@ -109,6 +109,15 @@ static trm_places compare_values(const trm_batch *first, const trm_batch *own)
     return same ? TRM_PLACES_SAME : TRM_PLACES_DIFFER;
 }
 
+static bool reads(const matching *self, const trm_variable *array)
+{
+    const trm_batch *schema = &self->file[0]->schema;
+    for (size_t i = 0; i < schema->count; i++)
+        if (strcmp(schema->column[i].name, array->name) == 0)
+            return true;
+    return false;
+}
+
 /* A job that reads a coordinate with these axes, such as the names of stations, can tell the places apart. */
 static bool reads_places(const matching *self, const trm_column *owner, const trm_variable *array)
 {
@@ -117,9 +126,8 @@ static bool reads_places(const matching *self, const trm_column *owner, const tr
         uint32_t index = trm_find_beside(&first->contents, owner->name, trm_next_name(&at));
         if (index == TRM_NOT_FOUND || !trm_have_same_axes(&first->contents.variable[index], array))
             continue;
-        for (size_t i = 0; i < first->schema.count; i++)
-            if (strcmp(first->schema.column[i].name, first->contents.variable[index].name) == 0)
-                return true;
+        if (reads(self, &first->contents.variable[index]))
+            return true;
     }
     return false;
 }
@@ -143,7 +151,10 @@ static trm_status judge(const matching *self, const trm_column *owner, const trm
     }
     if (array->axes && !reads_places(self, owner, array)) /* a scalar may be the member of an ensemble */
         return refuse(self, "the coordinate", array->name);
-    self->doubts->differing = array->name;
+    if (array->axes || reads(self, array))
+        self->doubts->moved = array->name;
+    else
+        self->doubts->differing = array->name;
     for (size_t a = 0; a < self->file[0]->schema.axes; a++)
         if (has_axis(self, array, a))
             self->doubts->places[a] = places;
@@ -176,7 +187,7 @@ static void compare_first_steps(const matching *self, trm_batch one, trm_batch o
 }
 
 /* The owner names it in the file `side`. A count or a maximum is right even if the terms of a formula
- * differ, or what "../" leads to, so these only warn. */
+ * differ, or what "../" leads to, so --allow accepts these. */
 static trm_status match_coordinate(const matching *self, int side, const trm_column *owner, trm_field name,
                                    bool is_term)
 {
@@ -413,28 +424,36 @@ void trm_grid_doubts_warn(const trm_grid_doubts *self, trm_task *user, const cha
 {
     if (self->differing)
         trm_warning(user,
-                    "the coordinate '%.80s' has other values or units in input '%s' than in '%s', and both "
-                    "were read [grids-differ]",
+                    "the coordinate '%.80s' has other values or units in input '%s' than in '%s', so cells "
+                    "of different places would be combined: run the job on each [grids-differ]",
                     self->differing, own_path, first_path);
+    if (self->moved)
+        trm_warning(user,
+                    "the coordinate '%.80s' has other values in input '%s' than in '%s', so an index does "
+                    "not tell the place [note]",
+                    self->moved, own_path, first_path);
     if (self->reversed)
         trm_warning(user,
-                    "the direction of '%.80s' in input '%s' is not that in '%s', and both were read: convert "
+                    "the direction of '%.80s' in input '%s' is not that in '%s', so opposite signs would be "
+                    "combined: convert "
                     "one of them [grids-differ]",
                     self->reversed, own_path, first_path);
     if (self->lacking)
-        trm_warning(
-            user, "only one of the inputs '%s' and '%s' has %.80s, so their grids may differ [grids-differ]",
-            first_path, own_path, self->lacking);
+        trm_warning(user,
+                    "only one of the inputs '%s' and '%s' has %.80s, so cells of different grids might be "
+                    "combined: run the job on each [grids-differ]",
+                    first_path, own_path, self->lacking);
     if (self->dangling)
         trm_warning(user,
                     "inputs '%s' and '%s' may have other places or times, because \"%.80s\" names no array "
                     "to compare [note]",
                     first_path, own_path, self->dangling);
     if (self->rounded)
-        trm_warning(user,
-                    "only one of the inputs '%s' and '%s' stores '%.80s' as floats, so one step may count as "
-                    "two: convert one of them [grids-differ]",
-                    first_path, own_path, self->rounded);
+        trm_warning(
+            user,
+            "only one of the inputs '%s' and '%s' stores '%.80s' as floats, so one step would count as "
+            "two: convert one of them [grids-differ]",
+            first_path, own_path, self->rounded);
     if (self->too_large)
         trm_warning(user,
                     "the coordinate '%.80s' of inputs '%s' and '%s' was not compared: raise --memory [note]",

@@ -6,9 +6,10 @@
 #include "workers/input/typed/axis_match.h"
 #include "workers/input/typed/whole_array.h"
 
-/* What does not justify a refusal. The names are NULL, or valid while both files are open. */
+/* What the user may accept. The names are NULL, or valid while both files are open. */
 typedef struct trm_grid_doubts {
-    const char *differing; /* a scalar, or one whose places the job reads */
+    const char *differing; /* a scalar, a term of a formula or the like */
+    const char *moved;     /* one whose places the job reads, and so can tell apart */
     const char *lacking;   /* only one file has it */
     const char *too_large; /* to be compared */
     const char *dangling;  /* an attribute that names no array */

@@ -38,8 +38,9 @@ void trm_range_losses_warn(const trm_range_losses *self, trm_task *user, const t
     if (!self->values || !user)
         return;
     write_limits(limits, &schema->column[self->column]);
-    trm_warning(user,
-                "'%.80s' of input '%s' lost at least %" PRIu64
-                " of its values to its valid range%s: --valid-range off keeps them [note]",
-                schema->column[self->column].name, path, self->values, limits);
+    trm_warning(
+        user,
+        "'%.80s' of input '%s' has at least %" PRIu64
+        " values outside its valid range%s, which count as missing: --valid-range off keeps them [note]",
+        schema->column[self->column].name, path, self->values, limits);
 }

@@ -677,11 +677,13 @@ trm_status trm_typed_file_read(trm_typed_file *self, uint64_t piece, bool begin,
 
 uint64_t trm_typed_file_record(const trm_typed_file *self, size_t row)
 {
+    if (self->filter)
+        row = trm_file_filter_row(self->filter, row);
     if (self->names->lead)
         return trm_box_record_of(&self->batch, self->names->whole, row);
     if (self->raw.file->as_table)
-        return self->raw.text_rows.offset[self->filter ? trm_file_filter_row(self->filter, row) : row];
-    return self->filter ? trm_file_filter_row(self->filter, row) : self->batch.first + row;
+        return self->raw.text_rows.offset[row];
+    return self->filter ? row : self->batch.first + row;
 }
 
 void trm_typed_file_defer(trm_typed_file *self, const bool *marks)

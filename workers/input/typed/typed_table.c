@@ -182,7 +182,7 @@ void trm_typed_table_narrow(trm_typed_table *self, const trm_field *fields, size
     for (size_t i = 0; i < count; i++)
         self->is_used[fields[i].column] = true;
     wanted->count = wanted->shown = 0;
-    wanted->narrowed = true;
+    wanted->narrowed = self->reads_only_fields = true;
     for (uint32_t i = 0; i < self->names.count; i++) {
         if (!self->marks[i])
             continue;
@@ -230,20 +230,32 @@ static trm_status turn_to(trm_typed_table *self, const trm_plan_file *file, trm_
     return status == TRM_OK ? trm_settled_check(&self->settled, self->own, err) : status;
 }
 
+/* A tool that counts or aggregates must see only the cells that match. Others keep the shape of the array. */
+static trm_status choose_masking(const trm_typed_table *self, trm_err *err)
+{
+    trm_file_filter *filter = self->own->filter;
+    const trm_format_context *context = self->own->raw.context;
+    if (!self->names.lead || !filter || !filter->has_tests)
+        return TRM_OK;
+    bool is_idle = trm_mask_is_idle(filter, &self->own->schema, self->is_used);
+    bool sees_rows = context->takes_tiles && !self->naming.whole;
+    filter->drops_cells = sees_rows && (self->reads_only_fields || is_idle);
+    if (!is_idle || sees_rows || context->plan->sources_count > 1) /* it may be meant for another source */
+        return TRM_OK;
+    return trm_idle_mask_refuse(filter, &self->own->schema, err);
+}
+
 static void warn(const trm_typed_table *self, trm_task *user)
 {
     const trm_batch *first = &self->first.schema, *own = &self->own->schema;
     trm_grid_doubts_warn(&self->own->doubts, user, first->path, own->path);
-    if (self->own->filter) {
-        trm_cut_doubts_warn(&self->own->filter->doubts, user);
-        trm_idle_mask_warn(self->own->filter, own, &self->settled.schema, self->is_used, user);
-    }
     if (self->names.left_out)
-        trm_warning(
-            user,
-            "input '%s' has arrays of several kinds, and was read as %.200s, without '%.80s': choose with "
-            "--columns [other-arrays]",
-            first->path, (const char *)self->header.data, self->names.left_out);
+        trm_warning(user,
+                    "input '%s' has arrays with different axes, so it would be read as %.200s, without "
+                    "'%.80s': choose the variables, as with "
+                    "--columns '%.80s' [other-arrays]",
+                    first->path, (const char *)self->header.data, self->names.left_out,
+                    self->names.lead->name);
     trm_key_doubts_of_file(&self->settled, self->own, user);
 }
 
@@ -263,7 +275,8 @@ trm_status trm_typed_table_begin(trm_typed_table *self, const trm_piece *bytes, 
         trm_typed_table_skip(self, 0);
         return TRM_OK;
     }
-    if (self->own->raw.beside)
+    status = note_failure(self, choose_masking(self, err));
+    if (status == TRM_OK && self->own->raw.beside)
         status = note_failure(self, trm_beside_begin(self->own->raw.beside, !bytes->offset, err));
     if (status != TRM_OK)
         return status;

@@ -34,6 +34,7 @@ typedef struct trm_typed_table {
     /* Private. */
     bool begun; /* `piece` */
     bool has_others;
+    bool reads_only_fields; /* trm_typed_table_narrow has chosen them */
     trm_task *user;
     trm_writer all_variables; /* with --absent-as-null */
     bool *marks;              /* by column: the fields or the conditions need it */

@@ -24,23 +24,19 @@ static trm_time_scale first_scale(const trm_typed_table *table, trm_time_kind ki
     return (trm_time_scale){0};
 }
 
-static void warn(trm_attempt *self, trm_typed_table *const *tables, trm_time_kind kind)
+/* Whether two sources count differently. Columns that differ only within a source are the kernel's affair. */
+static bool sources_differ(trm_typed_table *const *tables, trm_time_kind kind)
 {
     trm_time_scale before = {0};
-    const char *path = NULL;
     for (unsigned source = 0; source < TRM_SOURCES_MAX; source++) {
         trm_time_scale own = first_scale(tables[source], kind);
         if (!own.kind)
             continue;
-        if (path && !trm_is_same_scale(&before, &own))
-            trm_warning(&self->task,
-                        "the inputs count time differently, so give --common-times if the job compares their "
-                        "numbers: %s (%s calendar) in '%s', but %s (%s calendar) in '%s' [time-units]",
-                        before.units, before.calendar, path, own.units, own.calendar,
-                        tables[source]->settled.schema.path);
+        if (before.kind && !trm_is_same_scale(&before, &own))
+            return true;
         before = own;
-        path = tables[source]->settled.schema.path;
     }
+    return false;
 }
 
 /* Bounds have the units of their axis without saying so. */
@@ -61,11 +57,12 @@ static trm_status rescale(trm_attempt *self, trm_typed_table *table, size_t i, c
     const trm_axis *axis = &schema->axis[i];
     if (self->job->out[0].arrays || reads_bounds(table, axis, "bounds") ||
         reads_bounds(table, axis, "climatology"))
-        return trm_err_set(
-            &self->err, TRM_ETEXT,
-            "--common-times cannot convert '%.80s' of input '%s' in a job that reads its bounds "
-            "or writes arrays: compare the dates of trm_date_of instead",
-            axis->name, schema->path);
+        return trm_err_set(&self->err, TRM_ETEXT,
+                           "the inputs count time differently, and '%.80s' of '%s' cannot be converted in a "
+                           "job that reads its bounds "
+                           "or writes arrays: compare the dates of trm_date_of, and give --allow time-units "
+                           "without --common-times",
+                           axis->name, schema->path);
     return trm_settled_rescale_axis(&table->settled, i, to, &self->err);
 }
 
@@ -81,6 +78,9 @@ static void convert(trm_attempt *self, trm_typed_table *const *tables, trm_time_
             differ |= common.kind && !trm_is_same_scale(&common, &own);
             trm_time_scale_widen(&common, &own);
         }
+    if (differ && !self->env->spec->common_times)
+        trm_warning(&self->task, "the inputs count time differently, so the job gets all in %s [note]",
+                    common.units);
     for (unsigned source = 0; differ && source < TRM_SOURCES_MAX; source++)
         for (size_t i = 0; i < count_of(tables[source]); i++)
             if (scale_at(tables[source], i).kind == kind)
@@ -99,11 +99,11 @@ void trm_attempt_expect_settled(trm_attempt *self, trm_status status)
 
 void trm_attempt_match_times(trm_attempt *self, trm_typed_table *const tables[TRM_SOURCES_MAX])
 {
+    const trm_spec *spec = self->env->spec;
+    const bool knows_units = trm_warning_is_allowed(&spec->warnings, "time-units");
     for (trm_time_kind kind = TRM_INSTANT; kind <= TRM_DURATION; kind++)
-        if (self->env->spec->common_times)
+        if (spec->common_times || (!knows_units && sources_differ(tables, kind)))
             convert(self, tables, kind);
-        else
-            warn(self, tables, kind);
     for (unsigned source = 0; source < TRM_SOURCES_MAX; source++)
         if (tables[source])
             tables[source]->has_matched_times = true;

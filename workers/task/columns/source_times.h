@@ -1,5 +1,5 @@
-/* The times and durations of the sources of a user's job. trireme.h promises each source the units of its own
- * first file, so they are converted only with --common-times. Otherwise the job warns if they differ. */
+/* The times and durations of the sources of a user's job, which get one unit and calendar if the sources
+ * differ. With --allow time-units, each source keeps the units of its first file. */
 #ifndef TRM_WORKERS_TASK_SOURCE_TIMES_H
 #define TRM_WORKERS_TASK_SOURCE_TIMES_H
 

@@ -48,8 +48,8 @@ static void doubt_integers(trm_task *task, const char *name, const double *cells
         bits |= trm_load_u64(&cells[i]);
     if (bits && bits <= UINT32_MAX)
         trm_warning(task,
-                    "the cells for '%.80s' look like integers, but trm_put takes doubles for any array: "
-                    "convert them, or count in doubles [row-types]",
+                    "the cells for '%.80s' look like integers, which trm_put would write as tiny doubles: "
+                    "convert them to doubles [row-types]",
                     name);
 }
 

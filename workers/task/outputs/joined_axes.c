@@ -243,7 +243,7 @@ static void take_entry(trm_joined_axis *self, trm_attempt *attempt, const trm_ho
     }
     if (about->stacks_times)
         trm_warning(&attempt->task,
-                    "the inputs' time is no axis, so in the output their steps follow each other along "
+                    "the inputs' time is no axis, so in the output their steps would follow each other along "
                     "'%.80s': give them an axis of time, as ncecat does [merged-times]",
                     self->whole.name);
     self->whole.at = NULL;
