@@ -57,7 +57,7 @@ case_join_does_not_guess_units() {
     says 'allow key-units'
 }
 
-case_a_kernel_gets_common_times_when_told() {
+case_a_kernel_gets_common_times() {
     compile_kernel days <<'END'
 static int map(trm_task *task, const trm_batch *batch)
 {
@@ -72,8 +72,9 @@ TRM_JOB(days, .in = {{.from = "a", .map_batch = map, .fields = "time"}, {.from =
 END
     series a 'hours since 2000-01-01' '0, 1, 2'
     series b 'days since 2000-01-03' '0, 1, 2'
-    prints '0 0 0 0 1\n0 0 0 0 3\n' trireme run ./days.so a=a.nc b=b.nc -o -
-    says '\[time-units]'
+    prints '0 0 0 0 1\n48 48 48 48 3\n' trireme run ./days.so a=a.nc b=b.nc -o -
+    says 'note: .*all in hours since 2000-01-01'
+    prints '0 0 0 0 1\n0 0 0 0 3\n' trireme run ./days.so a=a.nc b=b.nc --allow time-units -o -
     prints '0 0 0 0 1\n48 48 48 48 3\n' trireme run ./days.so a=a.nc b=b.nc --common-times --strict -o -
 }
 
