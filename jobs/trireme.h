@@ -654,7 +654,7 @@ typedef struct trm_axis {
     const char *name;      /* dim_0, dim_1 … if the file has none */
     uint64_t size;         /* in this file */
     uint64_t first, count; /* the batch has the indexes from `first` to first + count - 1 */
-    /* Their `count` coordinates, or else the indexes. Times are in the units of the source's first file. A
+    /* Their `count` coordinates, or else the indexes. Times have one unit in all sources. A
      * whole axis has NULL if it has no coordinates, or more than TRM_COORDINATES_MAX. */
     const double *at;
     bool has_coordinates, is_float32;

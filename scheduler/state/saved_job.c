@@ -163,6 +163,8 @@ static const char *find_correction(const trm_saved_identity *saved, const trm_sp
         return "the bundled job has been revised since";
     if (!(saved->rules & TRM_RULE_ARRAY_MEANINGS) && has_file(plan, trm_plan_file_may_hold_arrays))
         return "the reading of arrays has been corrected since";
+    if (!(saved->rules & TRM_RULE_WHOLE_DAYS) && spec->where && has_file(plan, trm_plan_file_may_hold_arrays))
+        return "--where on arrays has been corrected since";
     /* The statistics decide which task reads a row group, so tasks that trust others would lose rows. */
     bool uses_statistics = spec->where && has_file(plan, trm_plan_file_may_be_parquet);
     if (!(saved->rules & TRM_RULE_DOUBTED_WRITERS) && uses_statistics)

@@ -32,11 +32,9 @@ static uint64_t honoured_by(const trm_source *in)
     return in->end ? TRM_READ_RAGGED : TRM_READ_RAGGED | TRM_READ_UTF16 | TRM_READ_MARKS;
 }
 
-static bool wants_bytes(const trm_source *in, const trm_spec *spec, uint32_t job_rules)
+static bool wants_bytes(const trm_source *in, uint32_t job_rules)
 {
     if (in->reading & TRM_READ_BYTES || job_rules & TRM_RULE_BYTES || !(job_rules & TRM_RULE_TEXT))
-        return true;
-    if (trm_warning_is_allowed(&spec->warnings, "binary-input"))
         return true;
     return in->end && (!strchr(in->end, '\n') || strchr(in->end, '\r'));
 }
@@ -48,7 +46,7 @@ static uint64_t reading_for(const trm_source *in, const trm_format_context *of, 
     const trm_plan_source *planned = &of->plan->source[source];
     if (planned->form.form == TRM_FORM_SCIENCE) /* these formats are text by nature */
         return in->reading | TRM_READ_LF;
-    if (in->fields || wants_bytes(in, of->spec, job_rules))
+    if (in->fields || wants_bytes(in, job_rules))
         return in->reading;
     bool is_text = (in->reading & TRM_READ_TEXT) == TRM_READ_TEXT || in->reading & TRM_READ_LF;
     if (in->reading & TRM_READ_TEXT && !is_text &&

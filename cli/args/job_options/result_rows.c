@@ -273,7 +273,7 @@ static const trm_option rows[] = {
      "Read a column that only some of those files have as null in the others.",
      .taken_by = TRM_IN_RUN | TRM_IN_TEST, .group = TRM_GROUP_INPUT, .is_frozen = true},
     {0, "common-times", NULL, trm_option_flag, SPEC(common_times), 0, 0,
-     "Give a kernel the times of all its sources in one unit and calendar.",
+     "Give a kernel all times in one unit and calendar, also those of different columns of one source.",
      .taken_by = TRM_IN_RUN | TRM_IN_TEST, .group = TRM_GROUP_INPUT, .is_frozen = true},
     {0, "where", "CONDITION", read_where, 0, 0, 0,
      "Read only the rows or cells that match, such as 'price>=10'; may be repeated. The operators are = != < "

@@ -95,5 +95,10 @@ uint32_t trm_rules_asked(const trm_spec *spec)
 
 uint32_t trm_rules_of_new_job(const trm_spec *spec)
 {
-    return trm_rules_asked(spec) | TRM_RULE_TEXT;
+    uint32_t rules = trm_rules_asked(spec) | TRM_RULE_WHOLE_DAYS;
+    if (!trm_warning_is_allowed(&spec->warnings, "binary-input"))
+        rules |= TRM_RULE_TEXT;
+    if (!trm_warning_is_allowed(&spec->warnings, "time-units"))
+        rules |= TRM_RULE_ONE_TIME_UNIT;
+    return rules;
 }

@@ -26,6 +26,8 @@ enum {
     TRM_RULE_FOLD_GROUPS = 1 << 25,     /* a loop folds large values in groups */
     TRM_RULE_DECLARED_ORDERS = 1 << 26, /* Parquet's statistics need a declared order */
     TRM_RULE_DOUBTED_WRITERS = 1 << 27, /* some of Polars' statistics do not count */
+    TRM_RULE_WHOLE_DAYS = 1 << 21,      /* --where on arrays takes whole days, and wraps longitudes */
+    TRM_RULE_ONE_TIME_UNIT = 1 << 22,   /* for all sources of a kernel */
     TRM_RULE_TEXT = 1 << 23,            /* lines are text, unless their source asks for bytes */
     /* Only stored jobs have these, and bit 29, which means nothing. */
     TRM_RULES_REMOVED = 1 << 5 | 1 << 8 | 1 << 10 | 1 << 28,

@@ -86,10 +86,9 @@ case_numbers_may_have_any_usual_separator() {
     done
 }
 
-case_a_comment_mark_that_shifts_the_names_is_reported() {
+case_a_comment_mark_shifts_no_name() {
     printf '# a b c\n1 2 3\n4 5 6\n' >saved
-    exits 3 rows --strict --header -p fields=a saved
-    says "begins with '# '.*column-name"
+    prints '0\t1\n1\t4\n' rows --header -p fields=a saved
 }
 
 case_a_separator_that_ends_each_line_adds_no_column() {

@@ -100,7 +100,7 @@ void trm_attempt_expect_settled(trm_attempt *self, trm_status status)
 void trm_attempt_match_times(trm_attempt *self, trm_typed_table *const tables[TRM_SOURCES_MAX])
 {
     const trm_spec *spec = self->env->spec;
-    const bool knows_units = trm_warning_is_allowed(&spec->warnings, "time-units");
+    const bool knows_units = !(self->env->rules & TRM_RULE_ONE_TIME_UNIT);
     for (trm_time_kind kind = TRM_INSTANT; kind <= TRM_DURATION; kind++)
         if (spec->common_times || (!knows_units && sources_differ(tables, kind)))
             convert(self, tables, kind);
