@@ -11,7 +11,8 @@ import pickle
 import sys
 from typing import IO, Any
 
-from . import _hashing, _memmaps, _modules
+from . import Error, _hashing, _memmaps, _modules
+from ._doubts import Doubts
 from ._pickles import ATOMS, DEFINITIONS, LOCAL_NAMES, SCRIPT_GLOBALS, encode, encode_failure
 
 IN_TASK = "TRIREME_PYTHON_TASK"
@@ -65,6 +66,7 @@ class Interpreter:
         os.environ[IN_TASK] = "1"
         _memmaps.task_inputs = inputs
         self.modules = _modules.Imports(inputs)
+        self.doubts = Doubts(self.modules)
         self.function: Any = call
         self.initializers: set[str] = set()  # the globals that it has made
         self.directory = ""
@@ -83,6 +85,8 @@ class Interpreter:
             initializer()
             self.is_initializing, self.directory = False, os.getcwd()
             self.initializers |= SCRIPT_GLOBALS.keys() - before
+        if changes:
+            self.doubts.begin_anew()
 
     def take_directory(self, directory: tuple[str, int]) -> None:
         os.chdir(directory[0])
@@ -114,7 +118,9 @@ class Interpreter:
 
     def take_piece(self, blob: bytes | str) -> None:
         """A global that the initializer has made through globals() stays until the script changes its own."""
-        for name, value in load(blob).items():
+        values = load(blob)
+        self.modules.generators.watch_unpickled(", ".join(values))
+        for name, value in values.items():
             if name not in self.initializers:
                 SCRIPT_GLOBALS[name] = value
             self.initializers.discard(name)
@@ -127,11 +133,15 @@ class Interpreter:
         """Returns an encoded result or failure. A pair is an Executor's encoded function and its plain arguments."""
         try:
             if type(item) is tuple:
-                outcome = load(item[0])(*item[1])
+                function, args, kind = load(item[0]), item[1], item[0]
+                self.modules.generators.watch_unpickled("the executor's function")
             else:
-                outcome = self.function(pickle.loads(item) if type(item) is bytes else item)
+                function, args = self.function, (pickle.loads(item) if type(item) is bytes else item,)
+                kind = function is not call and type(args[0])
+            outcome = function(*args)
             if os.getpid() != self.process:  # the function has forked, and returned twice
                 os._exit(0)
+            self.doubts.check((function, args), kind)
             return outcome if type(outcome) in ATOMS else encode(outcome, {}, "the result")
         except BaseException as error:
             if os.getpid() != self.process:
@@ -139,4 +149,6 @@ class Interpreter:
                 os._exit(status if isinstance(status, int) else 1)
             if self.is_used and isinstance(error, MemoryError):
                 raise
+            if not isinstance(error, Error):  # a missing setting may be the cause
+                self.doubts.warn()
             return encode_failure(error)

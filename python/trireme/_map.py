@@ -82,7 +82,7 @@ class Map(Calls):
                 else:
                     outdated.pop(key, None)
                     del missing[key]
-        review.tell(set(outdated.values()))
+        review.tell(set(outdated.values()), can_keep=True)
         self.waiting.extend(index for key, index in missing.items() if key not in outdated)
 
     def pack(self, source: deque[Any], count: int) -> Batch:

@@ -81,7 +81,7 @@ def check_uses(place: Path, review: Review) -> None:
     records = list(place.glob("uses-*"))
     changes = {change for path in records if (change := review.changed(_pairs.read_published(path), 1)[0])}
     if not any(map(review.rejects, changes)):
-        return review.tell(changes)
+        return review.tell(changes, can_keep=False)
     with _places.temporary(within=place) as aside, contextlib.suppress(FileNotFoundError):
         (place / "job").rename(Path(aside, "job"))
     for path in records:

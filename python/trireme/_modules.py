@@ -9,7 +9,7 @@ from importlib.machinery import SourceFileLoader
 from typing import Any
 
 from ._fingerprints import setting
-from ._pickles import is_generator
+from ._generators import Generators, is_generator
 
 LIBRARIES = tuple(os.path.dirname(path) + os.sep for path in (pickle.__file__, __file__))
 first_read: dict[str, tuple[dict[str, Any], Any, bytes]] = {}  # by path: the module's variables, its spec, its source
@@ -84,7 +84,8 @@ class Imports:
         self.inputs = inputs
         self.imported: dict[str, dict[str, Any]] = {}
         self.first: dict[str, dict[str, bytes]] = {}
-        self.generators: list[tuple[str, str]] = []  # that began as the script's, and have not been used
+        self.generators = Generators()
+        self.unlike: list[tuple[str, str]] = []  # files and names of the variables that the script has otherwise
         self.expect({}, {})
         compiled, executed = SourceFileLoader.get_code, SourceFileLoader.exec_module
 
@@ -113,8 +114,9 @@ class Imports:
             first_read[path] = names, names.get("__spec__"), self.sources[path]
         if path in self.callers:
             self.first[path] = settings_in(names)
-            self.generators += [(path, name) for name, digest in self.first[path].items()
-                                if is_generator(names[name]) and digest == self.callers[path].get(name)]
+            for name, digest in self.first[path].items():
+                if is_generator(names[name]) and digest == self.callers[path].get(name):
+                    self.generators.watch(f"{name} of {path}", names[name])
 
     def agreed(self) -> dict[str, bytes]:
         """The values that an import gives both here and in the script."""
@@ -130,21 +132,13 @@ class Imports:
         return [name for name in self.first.get(path, ())
                 if name not in self.callers[path] and name in self.imported[path]]
 
-    def warn(self) -> None:
+    def compare(self) -> None:
         """A worker that has filled a cache, or made the setting itself, had the caller's value at first or has now."""
-        for path, name in self.generators[:]:
-            if self.now(path, name) != self.first[path][name]:
-                self.generators.remove((path, name))
-                self.say(f"{name} of {path} starts alike in every worker, and so draws the same numbers: create the "
-                         "generator inside the function, from a seed in the item")
-        for path in () if self.is_compared else list(self.imported):
+        self.unlike, self.is_compared = [], True
+        for path in list(self.imported):
             names = [name for name, digest in self.callers.get(path, {}).items()
                      if digest != self.first.get(path, {}).get(name) and digest != self.now(path, name)]
-            names += self.deleted(path)
-            if names:
-                self.say(f"{', '.join(names[:5])} of {path} is not the same in tasks, which import it anew: make "
-                         "settings inside the function or an initializer, and reload an edited module")
-        self.is_compared = True
+            self.unlike += [(path, name) for name in names + self.deleted(path)]
 
     def say(self, text: str) -> None:
         with contextlib.suppress(OSError):  # only one worker warns

@@ -128,7 +128,7 @@ def work(task: Task, stage: str) -> None:
     uses = Uses(interpreter.modules, is_saved)
     interpreter.apply(changes)
     getattr(task, stage)({**SCRIPT_GLOBALS, "the mapper": uses.watching(SCRIPT_GLOBALS["the mapper"])})
-    interpreter.modules.warn()
+    interpreter.doubts.check([SCRIPT_GLOBALS["the mapper" if stage == "map" else "the reducer"]], is_last=True)
     if record := uses.record():
         publish(record, SCRIPT_GLOBALS["the place"], "uses-" + hashlib.sha256(repr(record).encode()).hexdigest()[:32])
 

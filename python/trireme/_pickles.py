@@ -17,7 +17,7 @@ from types import CodeType, FunctionType
 from typing import Any, NamedTuple
 from weakref import WeakKeyDictionary, WeakSet
 
-from . import Error, RemoteError, _memmaps
+from . import Error, RemoteError, _generators, _memmaps
 
 try:
     import cloudpickle  # type: ignore
@@ -87,10 +87,6 @@ def is_imported(definition: Any) -> bool:
     return module == "builtins" or look_up(module, definition.__qualname__) is definition
 
 
-def is_generator(value: Any) -> bool:
-    return type(value).__name__ in ("Random", "RandomState", "Generator") and "random" in type(value).__module__
-
-
 class ScriptGlobals:
     def __reduce__(self) -> Any:
         return look_up, (__name__, "SCRIPT_GLOBALS")
@@ -109,10 +105,11 @@ class Pickler(cloudpickle.CloudPickler):  # type: ignore
     Otherwise each takes a copy along."""
 
     watches_memmaps = True
+    is_for_many_calls = False
 
     def __init__(self, file: Any, names: dict[str, Any], defines: bool | set[str]) -> None:
         super().__init__(file, PROTOCOL)
-        self.names, self.defines, self.has_generator = names, defines, False
+        self.names, self.defines, self.generators = names, defines, 0
         self.script = vars(sys.modules["__main__"])
 
     def goes_by_name(self, definition: Any) -> bool:
@@ -151,7 +148,9 @@ class Pickler(cloudpickle.CloudPickler):  # type: ignore
             for name, own in vars(import_module(kind.__module__)).items():
                 if own is value:
                     return look_up, (kind.__module__, name)
-        self.has_generator |= is_generator(value)
+        if self.is_for_many_calls and _generators.is_generator(value):
+            self.generators += 1
+            return _generators.watched_copy, (pickle.dumps(value, PROTOCOL),)
         if isinstance(value, Exception) and isinstance(kind.__init__, FunctionType):
             if not isinstance(kind.__reduce__, FunctionType) and not hasattr(kind, "__slots__"):
                 return remake_exception, value.__reduce__()[:2], vars(value)

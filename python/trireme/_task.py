@@ -9,6 +9,7 @@ import pickle
 from time import monotonic, time
 from typing import Any, NamedTuple
 
+from . import Error, _memmaps
 from ._interpreter import BYTES_MAX, Interpreter, Prints
 from ._pickles import PROTOCOL, encode_failure
 from ._uses import Uses
@@ -69,7 +70,8 @@ def main(prints: str, path: str, offset: str) -> None:
     else:
         interpreter.function = uses.watching(interpreter.function)
         outcomes, times = make_calls(uses.counting(interpreter.call), items, path, limits)
-    interpreter.modules.warn()
+    if (lost := _memmaps.take_written(checks_all=True)) and type(outcomes) is list:  # any call may have written
+        outcomes = [encode_failure(Error(lost))] * len(outcomes)
     with printed.real as out:
         pickle.dump((FORMAT, keys[:len(outcomes)], outcomes, printed.take().encode(), times), out, PROTOCOL)
         pickle.dump(uses.record(), out, PROTOCOL)

@@ -1,8 +1,9 @@
 """What saved results have really used, beyond the digest of their code.
 
 A record is stored, and maps (kind, name) to (stamp, first, last): the calls of a task that may depend on it. The kinds
-are "file", "code" for a file of a package that the function names, "enum" for an enum's values, and "value" for a
-variable of a user's module. The output's file .kept has a line for each change that the user has accepted."""
+are "file", "code" for a file of a package that the function names, "enum" for an enum's values, "setting" for a
+variable of a user's module that the function can read, and "value" for any other. A *change* is such a key, but has the
+kind "item" for a file that an item names. The output's file .kept has a line for each change that is accepted."""
 from __future__ import annotations
 
 import hashlib
@@ -15,11 +16,13 @@ from typing import Any, Callable
 
 from . import Error, _modules
 from ._pickles import SCRIPT_GLOBALS
+from ._reach import Reach
 
 HASHED_BYTES_MAX = 1 << 20  # a larger file counts by its size and time
 NAMED_PARTS_MAX = 16  # of an item that is a tuple, list or dict
 USES_MAX = 100_000  # of a task
 NOT_DATA = re.compile(r"^/(proc|sys|etc|usr/(lib|share)|dev(?!/shm))/|/(\.cache|__pycache__|\.trireme-python-\w+)/")
+FILES = "file", "item"
 ALL = sys.maxsize
 ACCEPTED = "accepted", ""  # in place of a change that is in .kept, or of an input that is gone
 
@@ -50,6 +53,7 @@ class Uses:
         self.modules, self.is_wanted, self.call = modules, is_wanted, 0
         self.files: dict[str, list[Any]] = {}
         self.written: set[str] = set()
+        self.own: tuple[str, ...] = ()  # what the present item names, each with a slash after it
         if is_wanted:
             sys.addaudithook(self.hear)
 
@@ -60,7 +64,8 @@ class Uses:
         if event == "open" and args[2] & os.O_ACCMODE:
             self.written.add(os.path.realpath(path))
         elif self.is_wanted:
-            self.note(path, ALL)
+            is_own = self.own and (os.path.abspath(path) + "/").startswith(self.own)
+            self.note(path, self.call if is_own else ALL)
 
     def note(self, path: str, last: int) -> None:
         is_folder = last != ALL and os.path.isdir(path) and not os.path.samefile(path, ".")
@@ -77,14 +82,17 @@ class Uses:
             return function
         here = set(os.listdir() if os.access(".", os.R_OK) else ())
 
-        def note_names(parts: Any, last: int) -> None:
-            for part in parts:
-                if isinstance(part, os.PathLike) or (isinstance(part, str) and (part in here or "/" in part)):
-                    self.note(str(part), last)
+        def note_names(parts: Any, last: int) -> list[str]:
+            names = [str(part) for part in parts
+                     if isinstance(part, os.PathLike) or (isinstance(part, str) and (part in here or "/" in part))]
+            for name in names:
+                self.note(name, last)
+            return [name for name in names if name in self.files]
 
         def watched(item: Any) -> Any:
             parts = list(item.values()) if type(item) is dict else item
-            note_names(parts[:NAMED_PARTS_MAX] if isinstance(parts, (tuple, list)) else [item], self.call)
+            names = note_names(parts[:NAMED_PARTS_MAX] if isinstance(parts, (tuple, list)) else [item], self.call)
+            self.own = tuple(os.path.abspath(name) + "/" for name in names)
             return function(item)
 
         note_names([value for name, value in SCRIPT_GLOBALS.items() if name[:2] != "__"], ALL)
@@ -108,7 +116,9 @@ class Uses:
             is_named = names["__name__"].partition(".")[0] in SCRIPT_GLOBALS.get("the packages", ())
             code[path] = "code" if is_named else "file"
         found = {(kind, path): stamp(kind, path) for path, kind in code.items()}
-        found.update((("value", name), digest) for name, digest in self.modules.agreed().items())
+        read = Reach(SCRIPT_GLOBALS.values(), [SCRIPT_GLOBALS, *self.modules.imported.values()]).read
+        found.update((("setting" if name.partition(" ")[0] in read else "value", name), digest)
+                     for name, digest in self.modules.agreed().items())
         found.update(SCRIPT_GLOBALS.get("the uses", {}))
         files = {("file", path): use for path, use in self.files.items()
                  if path not in code and os.path.realpath(path) not in self.written and use[0] == stamp("file", path)}
@@ -123,7 +133,8 @@ class Review:
         self.file = Path(output, ".kept")
         self.kept = set(self.file.read_text().splitlines() if self.file.exists() else ())
         self.met: set[str] = set()
-        self.present.update((("value", name), digest) for name, digest in _modules.flat(_modules.settings()).items())
+        for name, digest in _modules.flat(_modules.settings()).items():
+            self.present["setting", name] = self.present["value", name] = digest
 
     def changed(self, record: dict[tuple[str, str], Any], calls: int) -> list[tuple[str, str] | None]:
         """The gravest change for each call. The kinds sort by that, and ACCEPTED is the mildest.
@@ -141,30 +152,36 @@ class Review:
                 accepted.append((ACCEPTED, first, last))
             else:
                 self.met.add(line)
-                others.append((key, first, last))
+                others.append((("item", key[1]) if key[0] == "file" and last != ALL else key, first, last))
         if self.on_change == "keep":
-            others.sort(key=lambda other: other[0][0] == "file")
+            others.sort(key=lambda other: other[0][0] in FILES)
         found: list[Any] = [None] * calls
         for change, first, last in accepted + others:
             found[first:last + 1] = [change] * len(found[first:last + 1])
         return found
 
     def rejects(self, change: tuple[str, str] | None) -> bool:
-        """A module's variable may hold the batch job's ID, so recomputing for it might never end."""
-        return change is not None and change[0] not in ("value", ACCEPTED[0]) and self.on_change == "recompute"
+        """A value may be the batch job's ID, so recomputing for it might never end."""
+        if change is None or change[0] in ("value", ACCEPTED[0]):
+            return False
+        return self.on_change == "recompute" or (self.on_change == "error" and change[0] == "item")
 
-    def tell(self, kept: set[tuple[str, str]]) -> None:
+    def tell(self, kept: set[tuple[str, str]], can_keep: bool) -> None:
         """Gets the changes of the results that are to be returned."""
         kept = kept - {ACCEPTED}
         if kept and self.on_change == "keep":
             with open(os.open(self.file, os.O_WRONLY | os.O_CREAT | os.O_APPEND | os.O_NOFOLLOW, 0o600), "a") as file:
                 file.writelines(f"{line}\n" for line in self.met)
-            kept = {change for change in kept if change[0] == "file"}  # the user may have meant only the code
+            kept = {change for change in kept if change[0] in FILES}  # the user may have meant only the code
         if not kept:
             return
         kind, names = min(kept)[0], ", ".join(name for _, name in sorted(kept)[:5])
         text = f"({names}) since the results in '{self.output}' were computed: "
-        remedy = "name another output" if kind == "value" else "pass on_change='recompute'"
-        if kind in ("code", "enum"):
-            raise Error(f"the code or its data has changed {text}name another output, or {remedy}")
-        print(f"trireme: warning: an input has changed {text}they are kept; if that matters, {remedy}", file=sys.stderr)
+        if self.on_change == "keep" or kind == "value":
+            remedy = "name another output" if kind == "value" else "pass on_change='recompute'"
+            print(f"trireme: warning: an input has changed {text}they are kept; if that matters, {remedy}",
+                  file=sys.stderr)
+            return
+        what = "the code or its data" if kind in ("code", "enum") else "an input"
+        keep = ", or 'keep' if they still hold" if can_keep else ""
+        raise Error(f"{what} has changed {text}name another output, or pass on_change='recompute'{keep}")

@@ -44,15 +44,16 @@ class Blob:
         self.file.write(data)
 
     def fill(self, pickler: Pickler, value: Any, what: str) -> None:
+        pickler.is_for_many_calls = True
         try:
             pickler.dump_or_explain(value, what)
             if isinstance(self.file, io.BytesIO):
                 self.value = self.file.getvalue()
         finally:
             self.file.close()
-        if pickler.has_generator:
-            warnings.warn("every task gets a copy of the function's random generator, and so draws the same "
-                          "numbers: create it inside the function, from a seed in the item", RuntimeWarning)
+        if pickler.generators > 1:  # a worker watches a single one
+            warnings.warn("every task gets copies of the function's random generators: two calls that use the same one "
+                          "may draw the same numbers", RuntimeWarning)
 
 
 class Piece(NamedTuple):

@@ -15,7 +15,7 @@ from collections import deque
 from time import monotonic
 from typing import Any
 
-from . import _link
+from . import _link, _memmaps
 from ._interpreter import BYTES_MAX, NO_LINK, SPENT, Interpreter, Prints
 from ._pickles import encode_failure
 
@@ -76,7 +76,6 @@ class Worker:
             except IndexError:
                 break
             self.outcomes.append(outcome)
-        self.interpreter.modules.warn()
         with self.lock:
             self.outcomes.append(outcome)
             self.report()
@@ -117,6 +116,7 @@ class Worker:
         """The socket stays open until the process has gone, so that the script waits for its files."""
         if os.getpid() == self.interpreter.process:
             with contextlib.suppress(OSError):
+                _memmaps.warn_at_end()
                 self.send([], 0)
             self.link.socket.detach()
 

@@ -81,7 +81,7 @@ def test_results_of_unknown_seeds_are_kept_with_a_warning(apply, capsys):
 
 
 @everywhere
-def test_a_lost_write_to_a_memmap_is_named(apply, capsys):
+def test_a_lost_write_to_a_memmap_raises(apply):
     variable, item, view = (numpy.memmap(name, "f8", "w+", shape=4) for name in ("variable", "item", "view"))
     view = numpy.asarray(view)[::2]
 
@@ -90,9 +90,8 @@ def test_a_lost_write_to_a_memmap_is_named(apply, capsys):
         variable[0] = part[0] = view[0] = 1
         variable.flush()
 
-    apply(write, [[item[:2]], [item[2:]]])
-    said = capsys.readouterr().err
-    assert [said.count(f"/{name}' has not changed") for name in ("variable", "item", "view")] == [1, 1, 1]
+    with pytest.raises(trireme.Error, match="/item', '.*/variable', '.*/view' has not changed: return the values"):
+        apply(write, [[item[:2]], [item[2:]]])
 
 
 def test_a_memmap_can_be_read_and_a_private_one_written(capsys):

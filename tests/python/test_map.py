@@ -177,11 +177,11 @@ def test_a_task_cannot_start_more():
         trireme.map(lambda x: trireme.map(abs, [x]), [1])
 
 
-def test_random_numbers_differ_or_get_a_warning():
+def test_random_numbers_differ_or_raise():
     from random import random
     assert len(set(trireme.map(lambda _: random(), range(2), chunksize=1))) == 2
     generator = numpy.random.default_rng()
-    with pytest.warns(RuntimeWarning, match="same numbers"):
+    with pytest.raises(trireme.Error, match="same numbers"):
         trireme.map(lambda _: generator.random(), [1])
 
 

@@ -1,6 +1,7 @@
 """One table of scripts, which runs through every interface. In a script, `apply` is that interface."""
 import importlib.util
 import os
+import re
 import subprocess
 import textwrap
 import zipfile
@@ -27,6 +28,17 @@ names, log, pattern, rng = {"a", "b", "c", "d"}, logging.getLogger("a"), re.comp
 @functools.lru_cache
 def f(x, unused=("a", "b")): return math.floor(x) if x not in {"p", "q", "r"} else ("a", "b")
 def draw(_): return rng.random()
+cache, model = {}, None
+def cached(x):
+    if x and x not in cache: cache[x] = 2 * x
+    return cache.get(x, 0)
+def load():
+    global model
+    model = model or 5
+    return model
+def limit(): return many[-1]
+class Solver:
+    def solve(self, _): return limit()
 """
 # A script, and what it must say. One that is to say nothing must not warn.
 RULES = {
@@ -80,17 +92,30 @@ RULES = {
         importlib.reload(cfg)
         assert apply(cfg.f, [1.5]) == [2]
     """, ""),
-    "settings of any type are named": ("""
+    "settings that the function does not read are named": ("""
         import array, cfg
         cfg.none, cfg.day, cfg.mode = array.array("d", [1]), cfg.day.replace(day=2), cfg.Mode.B
         cfg.plain.k = cfg.many[150] = 2
-        apply(cfg.f, [1])
-    """, "none, day, mode, plain, many of"),
-    "a generator of a module is named": ("import cfg; apply(cfg.draw, [1])", "draws the same numbers"),
-    "a bound generator is named": ("""
-        import functools, random
-        apply(functools.partial(random.Random.randrange, random.Random()), [9])
-    """, "draws the same numbers"),
+        assert apply(cfg.f, [1]) == [1]
+    """, "warning: none, day, mode, plain, many of"),
+    "caches, clocks and a function's own settings are no errors": ("""
+        with open("cfg.py", "a") as file: file.write("START = datetime.datetime.now(); LABEL = str(START)")
+        import cfg
+        cfg.cached(1), cfg.load()
+        cfg.day = None
+        def work(x):
+            cfg.day = cfg.datetime.date(2000, 1, 1)
+            return cfg.cached(x) + cfg.load() + cfg.day.day + (cfg.LABEL == "")
+        assert apply(work, [2, 0]) == [10, 6]
+    """, "warning: "),
+    "generators that are unused, seeded or one for each item are no errors": ("""
+        import cfg, random
+        unused, each, own = random.Random(), [random.Random(0), random.Random(1)], random.Random()
+        def work(n):
+            own.seed(n)
+            return bool(unused) and each[n].random() == own.random()
+        assert apply(work, [0, 1]) == [True, True]
+    """, "unless each call seeds it"),
     "an exit with 0 is no result": ("""
         import traceback
         try:
@@ -118,10 +143,26 @@ def test_a_task_sees_what_the_script_saw_or_the_difference_is_named(rule, interf
     assert expected in said if expected else not said
 
 
+@pytest.mark.parametrize("interface", APPLY)
+@pytest.mark.parametrize("text, expected", [
+    ("cfg.many[-1] = 5; apply(cfg.Solver().solve, [1])", "Error: many of .* inside the function"),
+    ("cfg.plain.k = 5; apply(lambda _: cfg.plain.k, [1])", "Error: plain of"),
+    ("apply(cfg.draw, [1])", "Error: the random generator in rng of .* a seed in the item"),
+    ("apply(functools.partial(random.Random.randrange, random.Random()), [9])", "Error: the random generator")])
+def test_a_call_that_would_give_another_result_raises(text, expected, interface):
+    Path("cfg.py").write_text(CFG)
+    assert re.search(expected, run(interface, "import cfg, functools, random; " + text, status=1)[1])
+
+
 def in_json(k):
     Path("k.json").write_text(str(k))
     Path("cfg.py").write_text("K = int(open('k.json').read())")
     return "import cfg\ndef f(_): return cfg.K"
+
+
+def in_setting(k):
+    Path("cfg.py").write_text("import os; K = int(os.environ['K'])")
+    return f"os.environ['K'] = '{k}'\nimport cfg\ndef f(_): return cfg.K"
 
 
 def in_linked_package(k):
@@ -158,6 +199,12 @@ def in_items_directory(k):
     return "def f(item): return len(os.listdir(item))"
 
 
+def in_file_of_items_directory(k):
+    os.makedirs("item.txt", exist_ok=True)
+    Path("item.txt/a").write_text(str(k))
+    return "def f(item): return open(os.path.abspath(item) + '/a').read()"
+
+
 def in_variables_file(k):
     Path("mask").write_text(str(k))
     return "MASK = 'mask'\ndef f(_): return int(os.popen(f'cat {MASK}').read())"
@@ -167,14 +214,16 @@ saving = pytest.mark.parametrize("interface", ["map", "mapreduce"])
 
 
 @saving
-@pytest.mark.parametrize("place, status", [(in_json, 0), (in_linked_package, 1), (in_zip, 1), (in_enum, 1),
-                                           (in_library, 0), (in_items_file, 0), (in_items_directory, 0),
-                                           (in_variables_file, 0)])
-def test_saved_results_depend_on_what_was_used(place, status, interface):
+@pytest.mark.parametrize("place", [in_json, in_setting, in_linked_package, in_zip, in_enum, in_library, in_items_file,
+                                   in_items_directory, in_file_of_items_directory, in_variables_file])
+def test_saved_results_depend_on_what_was_used(place, interface):
     call = "\nprint(*apply(lambda x: note(1) or f(x), ['item.txt'], output='o', on_change=sys.argv[1]))"
     assert run(interface, place(1) + call, "error") == ("1", "")
     text = place(2) + call
-    assert "has changed" in run(interface, text, "error", status=status)[1]
+    if "items" in place.__name__:
+        assert run(interface, text, "error") == ("2", "")
+    else:
+        assert re.search("has changed .*on_change='recompute'", run(interface, text, "error", status=1)[1])
     assert run(interface, text, "recompute") == run(interface, text, "error") == ("2", "")
     assert len(ran()) == 2
 
@@ -190,6 +239,18 @@ def test_only_the_items_of_a_changed_file_are_computed_again():
     assert "(3.txt)" in run("map", text, "keep", *names)[1]
     assert run("map", text, "recompute", *names) == ("a a a b a a", "")
     assert ran() == sorted([*names, "3.txt"])
+    Path("1.txt").write_text("c")
+    Path("2.txt").touch()
+    assert run("map", text, "error", *names) == ("a c a b a a", "")
+    assert ran() == ["1.txt"]
+
+
+def test_a_variable_that_the_function_does_not_read_stops_nothing():
+    Path("cfg.py").write_text("import os; JOB = os.environ['JOB']\ndef f(x): return x")
+    for job in "12":
+        text = f"os.environ['JOB'] = '{job}'; import cfg; print(*apply(lambda x: note(x) or cfg.f(x), [7], output='o'))"
+        assert run("map", text)[0] == "7"
+    assert ran() == ["7"]
 
 
 def test_keeping_results_does_not_bring_back_those_that_were_replaced():

@@ -24,7 +24,7 @@ class Slots:
     __slots__ = "k",
 slots, step, field = Slots(), [numpy.float64(0)], numpy.zeros(200)
 slots.k = 0
-def work(): return K
+def work(): return 0
 """
 
 
@@ -56,6 +56,20 @@ def test_a_setting_for_only_one_call_is_named():
                           + "; call()")
     assert [line.split()[2] for line in said.splitlines()] == list(changes)
     assert said.count("is not the same in tasks") == len(changes)
+
+
+def test_only_the_calls_that_lack_a_setting_fail():
+    Path("cfg.py").write_text("K = 1\ndef work(): return K\ndef prepare(k): globals()['K'] = k")
+    assert script("""
+        import cfg
+        with trireme.Executor(1) as pool:
+            for cfg.K in 1, 5, 1:
+                future = pool.submit(cfg.work)
+                print(type(future.exception()).__name__, pool.submit(abs, -2).result())
+        cfg.K = 5
+        with trireme.Executor(1, initializer=cfg.prepare, initargs=[6]) as pool:
+            print(pool.submit(cfg.work).result())
+    """) == "NoneType 2\nError 2\nNoneType 2\n6\n"
 
 
 def test_a_deleted_variable_is_named():
