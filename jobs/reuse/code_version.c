@@ -43,7 +43,8 @@ void trm_code_version_close(trm_code_version *self)
 
 trm_version_part trm_version_part_of_library(const trm_library *library)
 {
-    trm_version_part part = {.kind = TRM_VERSION_LIBRARY, .value = library->version};
+    trm_version_part part = {
+        .kind = TRM_VERSION_LIBRARY, .value = library->version, .is_linked = library->is_linked};
     if (library->version == TRM_LIBRARY_OF_SYSTEM)
         part.value = library->build_crc;
     snprintf(part.name, sizeof part.name, "%.300s", basename(library->path));
@@ -69,7 +70,7 @@ static const trm_version_part *find(const trm_code_version *self, const trm_vers
 bool trm_code_version_has(const trm_code_version *self, const trm_version_part *part)
 {
     const trm_version_part *found = find(self, part);
-    return found && found->value == part->value;
+    return found ? found->value == part->value : part->is_linked;
 }
 
 void trm_code_version_compare(const trm_code_version *then, const trm_code_version *now,

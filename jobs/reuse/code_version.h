@@ -26,6 +26,7 @@ typedef struct trm_version_part {
     char shown[TRM_PART_TEXT_BYTES]; /* such as "the library 'libx.so'" */
     uint64_t value;
     uint64_t bytes; /* of a file */
+    bool is_linked; /* as in trm_library; it is not stored */
 } trm_version_part;
 
 /* The name of a second part of the kind TRM_VERSION_OPTIONS, which says that the first covers all rules for
@@ -45,7 +46,8 @@ void trm_code_version_decode(trm_code_version *self, trm_reader *in);
 void trm_code_version_close(trm_code_version *self);
 
 trm_version_part trm_version_part_of_library(const trm_library *library);
-/* Whether the version has the part with this value. */
+/* Whether the version has the part with this value. It may lack a linked library: that follows from the code
+ * which links it, and 0.6.0 has left out one that a preloaded library needed too. */
 bool trm_code_version_has(const trm_code_version *self, const trm_version_part *part);
 
 /* Decides on a part that differs. `then` or `now` is NULL if that version lacks it. */

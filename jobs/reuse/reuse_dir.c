@@ -133,8 +133,10 @@ static trm_status find_marker(trm_reuse_dir *self, trm_err *err)
     if (status != TRM_ELOST || !has_other)
         return status;
     return trm_err_set(err, TRM_EOUTPUT,
-                       "'%s' holds other files than stored results: give --reuse a new or empty directory",
-                       self->path);
+                       "'%s' holds other files, and no marker of a store: give --reuse a new or empty "
+                       "directory. If it is a store whose marker was purged, run `touch '%s/" MARKER_NAME
+                       "'`",
+                       self->path, self->path);
 }
 
 trm_status trm_reuse_dir_open(trm_reuse_dir *self, bool creates, trm_err *err)

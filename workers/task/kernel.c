@@ -4,6 +4,7 @@
 #include "jobs/model/options/params.h"
 #include "runtime/base/json_reader.h"
 #include "workers/task/kernel_jobs.h"
+#include "workers/task/kernel_libraries.h"
 #include "workers/task/kernel_note.h"
 #include "workers/task/loading/kernel_loader.h"
 #include "workers/task/reuse/reuse_scope.h"
@@ -64,9 +65,12 @@ static trm_status load(trm_kernel *self, trm_kernel_note *note, const char *path
     if (status == TRM_OK && !self->handle) {
         const char *error = dlerror();
         status = trm_kernel_note_check_missing(note, error, err);
+        const char *remedy = error && strstr(error, "static TLS") ? ": name that library in LD_PRELOAD" : "";
         if (status == TRM_OK)
-            return trm_err_set(err, TRM_EJOB, "kernel '%s' does not load: %s", path, error);
+            return trm_err_set(err, TRM_EJOB, "kernel '%s' does not load: %s%s", path, error, remedy);
     }
+    if (status == TRM_OK)
+        status = trm_kernel_libraries_check(self->handle, err);
     if (status != TRM_OK)
         trm_err_wrap(err, "kernel '%s'", path);
     return status;

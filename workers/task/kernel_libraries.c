@@ -25,6 +25,7 @@ typedef struct survey {
     const struct link_map *object[TRM_LIBRARIES_MAX];
     unsigned count;
     unsigned first_listed; /* those before it are Trireme's, and the user's code itself */
+    unsigned linked_end;   /* constructors have opened those from here on */
     trm_libraries *list;
 } survey;
 
@@ -61,7 +62,7 @@ static void add(survey *self, const struct link_map *object)
         self->object[self->count++] = object;
 }
 
-static void add_needed(survey *self, const struct link_map *object)
+static const char *name_in(const struct link_map *object, const ElfW(Dyn) * needed)
 {
     uintptr_t names = 0;
     for (const ElfW(Dyn) *entry = object->l_ld; entry->d_tag != DT_NULL; entry++)
@@ -69,9 +70,14 @@ static void add_needed(survey *self, const struct link_map *object)
             names = entry->d_un.d_ptr;
     if (names < object->l_addr) /* not every loader relocates it */
         names += object->l_addr;
+    return at_address(names + needed->d_un.d_val);
+}
+
+static void add_needed(survey *self, const struct link_map *object)
+{
     for (const ElfW(Dyn) *entry = object->l_ld; entry->d_tag != DT_NULL; entry++)
         if (entry->d_tag == DT_NEEDED)
-            add(self, find_loaded(at_address(names + entry->d_un.d_val)));
+            add(self, find_loaded(name_in(object, entry)));
 }
 
 static void add_tree(survey *self, const struct link_map *root)
@@ -93,14 +99,18 @@ static void add_those_of_program(survey *self)
     add_tree(self, program);
 }
 
-/* The loader appends to its chain, so this also finds what constructors have opened. */
+/* A library counts even if a preloaded one has brought it in first. The loader appends to its chain, so that
+ * has what constructors have opened. */
 static void add_those_of_kernel(survey *self, void *handle)
 {
     struct link_map *object = NULL;
     dlinfo(handle, RTLD_DI_LINKMAP, &object);
-    self->first_listed = 1;
+    add_tree(self, find_loaded(NULL));
+    self->first_listed = self->count + 1;
+    add_tree(self, object);
+    self->linked_end = self->count;
     for (; object; object = object->l_next)
-        add(self, object);
+        add_tree(self, object);
 }
 
 static uint32_t find_build_id(const char *notes, const ElfW(Phdr) * segment)
@@ -156,7 +166,7 @@ static int describe(struct dl_phdr_info *object, size_t bytes, void *context)
     for (unsigned i = self->first_listed; i < self->count; i++) {
         if (strcmp(self->object[i]->l_name, object->dlpi_name) != 0)
             continue;
-        trm_library library = {.build_crc = build_crc_of(object)};
+        trm_library library = {.build_crc = build_crc_of(object), .is_linked = i < self->linked_end};
         library.version = is_of_system(object->dlpi_name) ? TRM_LIBRARY_OF_SYSTEM : library.build_crc;
         snprintf(library.path, sizeof library.path, "%s", object->dlpi_name);
         TRM_PUSH(self->list, library);
@@ -258,6 +268,79 @@ static void read_versions(trm_libraries *list, const char *run_store, int *lock)
     free(known);
 }
 
+/* ---- Libraries that Trireme has loaded first ---- */
+
+/* The loader checks the versions of these itself, and a process can have only one of each. */
+static bool is_runtime(const char *name)
+{
+    static const char *const starts[] = {"ld-",         "libc.",     "libm.",      "libdl.",     "librt.",
+                                         "libpthread.", "libgcc_s.", "libstdc++.", "libtrireme", "libmpi"};
+    for (size_t i = 0; i < sizeof starts / sizeof starts[0]; i++)
+        if (strncmp(name, starts[i], strlen(starts[i])) == 0)
+            return true;
+    return false;
+}
+
+/* Finds the file that a plain program would load. False: that is left to the system's directories. */
+static bool find_own_file(char path[PATH_MAX], void *handle, const char *name)
+{
+    Dl_serinfo size;
+    struct stat about;
+    Dl_serinfo *search = dlinfo(handle, RTLD_DI_SERINFOSIZE, &size) == 0 ? malloc(size.dls_size) : NULL;
+    if (!search)
+        return false;
+    *search = size;
+    const Dl_serpath *directory = search->dls_serpath;
+    unsigned left = dlinfo(handle, RTLD_DI_SERINFO, search) == 0 ? search->dls_cnt : 0;
+    for (; left; left--, directory++) {
+        snprintf(path, PATH_MAX, "%s/%s", directory->dls_name, name);
+        if (trm_shared_stat(path, true, &about) == 0)
+            break;
+    }
+    free(search);
+    return left && !is_of_system(path);
+}
+
+static bool files_differ(const char *path, const char *other)
+{
+    struct stat one, two;
+    uint32_t version, others;
+    if (trm_shared_stat(path, true, &one) != 0 || trm_shared_stat(other, true, &two) != 0)
+        return false;
+    if (one.st_size != two.st_size)
+        return true;
+    if (one.st_dev == two.st_dev && one.st_ino == two.st_ino)
+        return false;
+    return trm_file_version(&version, path, &one, UINT64_MAX) == 0 &&
+           trm_file_version(&others, other, &two, UINT64_MAX) == 0 && version != others;
+}
+
+trm_status trm_kernel_libraries_check(void *handle, trm_err *err)
+{
+    survey of_trireme = {0};
+    struct link_map *kernel = NULL;
+    char own[PATH_MAX];
+    dlinfo(handle, RTLD_DI_LINKMAP, &kernel);
+    for (const ElfW(Dyn) *entry = kernel->l_ld; entry->d_tag != DT_NULL; entry++) {
+        const char *name = entry->d_tag == DT_NEEDED ? name_in(kernel, entry) : NULL;
+        if (!name || is_runtime(name))
+            continue;
+        if (!of_trireme.count)
+            add_tree(&of_trireme, find_loaded(NULL));
+        const struct link_map *used = find_loaded(name);
+        if (!has(&of_trireme, used) || !find_own_file(own, handle, name) || !files_differ(own, used->l_name))
+            continue;
+        const char *preloaded =
+            getenv("LD_PRELOAD"); /* only now: stored results depend on what is read here */
+        if (!preloaded || !strstr(preloaded, used->l_name))
+            return trm_err_set(err, TRM_EJOB,
+                               "it links '%.300s', but would get '%.300s', which Trireme has loaded under "
+                               "that name: put the one that you want into LD_PRELOAD",
+                               own, used->l_name);
+    }
+    return TRM_OK;
+}
+
 void trm_kernel_libraries_list(trm_libraries *out, void *handle, const char *run_store)
 {
     survey self = {.list = out};
@@ -266,7 +349,8 @@ void trm_kernel_libraries_list(trm_libraries *out, void *handle, const char *run
         add_those_of_kernel(&self, handle);
     else
         add_those_of_program(&self);
-    for (unsigned i = handle ? 0 : self.first_listed; i < self.count; i++) /* Linux guards a program's file */
+    unsigned first = self.first_listed - (handle != NULL); /* Linux guards a program's file */
+    for (unsigned i = first; i < self.count; i++)
         if (!is_of_system(self.object[i]->l_name))
             trm_loaded_code_note(self.object[i]);
     dl_iterate_phdr(describe, &self);

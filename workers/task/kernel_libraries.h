@@ -12,5 +12,8 @@
  * program. Leaves out Trireme's library and those that it links. A failure is only a warning. The caller
  * closes `out`. Call it once: it also notes them, and the kernel, for loaded_code.h. */
 void trm_kernel_libraries_list(trm_libraries *out, void *handle, const char *run_store);
+/* The loader gives a kernel any loaded library of the name that it needs. Returns TRM_EJOB if the kernel's
+ * search path has another file than the one that Trireme links, unless the user has preloaded that. */
+trm_status trm_kernel_libraries_check(void *handle, trm_err *err);
 
 #endif

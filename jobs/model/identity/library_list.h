@@ -28,6 +28,7 @@
 typedef struct trm_library {
     uint32_t version;     /* one of the above, the CRC-32C of its build ID, or trm_file_version */
     uint32_t build_crc;   /* of its build ID, also in a library of the system; or TRM_LIBRARY_UNKNOWN */
+    bool is_linked;       /* the user's code needs it, itself or through another; no constructor chose it */
     trm_file_stamp stamp; /* of the file from which the version was taken; else zero */
     char path[PATH_MAX];
 } trm_library;

@@ -546,6 +546,27 @@ END
     kernel_gives 1
 }
 
+case_an_own_zlib_is_used_or_refused() {
+    zlib=$(ldd "$builddir/trireme" | awk '/libz.so.1/ { print $3 }')
+    [ -n "$zlib" ] || skip_case 'it does not link zlib'
+    mkdir lib
+    cp "$zlib" lib/libz.so.1
+    echo 'char *zlibVersion(void); long compute(void) { return *zlibVersion() - 48; }' | code lib/libz.so.1 "-Wl,-rpath,$PWD/lib"
+    kernel_gives 1
+    version=$(readlink -f "$zlib" | sed 's/.*libz.so.1//')
+    LC_ALL=C sed "s/1$version\x00/7$version\x00/g" "$zlib" >lib/libz.so.1
+    ! cmp -s "$zlib" lib/libz.so.1 || skip_case 'zlib does not name its version'
+    exits 3 trireme run ./k.so in -o refused
+    says "links '.*/lib/libz.so.1', but would get .*LD_PRELOAD"
+    (LD_PRELOAD=$PWD/lib/libz.so.1 && export LD_PRELOAD && kernel_gives 7)
+}
+
+case_a_library_that_must_be_preloaded_says_so() {
+    echo '__attribute__((tls_model("initial-exec"))) __thread char heap[1 << 20]; long compute(void) { return *heap; }' | code
+    exits 3 trireme run ./k.so in -o out
+    says 'static TLS.*LD_PRELOAD'
+}
+
 case_an_environ_without_extern_is_still_that_of_libc() {
     echo 'char **environ; long compute(void) { return environ != 0; }' | code
     prints 'is\t1\n' trireme test ./k.so in

@@ -286,6 +286,17 @@ case_a_full_disk_costs_a_warning() {
     is_fresh
 }
 
+case_a_store_whose_marker_was_purged_is_saved_as_the_message_says() {
+    build
+    seq 3 >in
+    exits 0 job
+    rm -r kept/trireme-store out
+    exits 3 job
+    eval "$(sed -n 's/.*run `\(.*\)`.*/\1/p' "$work/err")"
+    exits 0 job
+    calls_are 0
+}
+
 case_what_cannot_be_reused_is_refused() {
     build
     seq 3 >in

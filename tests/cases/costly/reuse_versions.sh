@@ -44,6 +44,20 @@ case_a_changed_kernel_file_or_parameter_is_named() {
 
 library() { echo "int value = $1;" | ${CC:-cc} -shared -fPIC -x c - -o "${2:-.}/libvalue.so"; }
 
+case_a_preloaded_library_makes_no_new_version() {
+    library 1
+    build -DVALUE=value -L. -lvalue "-Wl,-rpath,$PWD"
+    echo 'int nothing;' | ${CC:-cc} -shared -fPIC -x c - -o allocator.so -Wl,--no-as-needed -L. -lvalue "-Wl,-rpath,$PWD"
+    seq 3 >in
+    (LD_PRELOAD=$PWD/allocator.so && export LD_PRELOAD && exits 0 job)
+    seq 4 >in
+    exits 0 job
+    calls_are 1
+    library 2
+    (LD_PRELOAD=$PWD/allocator.so && export LD_PRELOAD && exits 3 job)
+    says "libvalue.so' has changed"
+}
+
 case_a_changed_library_is_named_and_its_results_are_not_stored() {
     library 1
     build -DVALUE=value -L. -lvalue "-Wl,-rpath,$PWD"

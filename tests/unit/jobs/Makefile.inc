@@ -14,6 +14,7 @@ jobs_tests += tests/unit/jobs/test_queue_upkeep
 jobs_tests += tests/unit/jobs/test_queue_table
 jobs_tests += tests/unit/jobs/test_queue_fields
 jobs_tests += tests/unit/jobs/test_queue_patrol
+jobs_tests += tests/unit/jobs/test_code_version
 jobs_tests += tests/unit/jobs/test_command_names
 jobs_tests += tests/unit/jobs/test_row
 jobs_tests += tests/unit/jobs/test_shell_tokens
