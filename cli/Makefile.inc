@@ -65,7 +65,6 @@ libtrm_la_SOURCES += cli/run/default_store.c cli/run/default_store.h
 libtrm_la_SOURCES += cli/run/reuse_member.c cli/run/reuse_member.h
 libtrm_la_SOURCES += cli/run/reuse_output.c cli/run/reuse_output.h
 libtrm_la_SOURCES += cli/run/crash.c cli/run/crash.h
-libtrm_la_SOURCES += cli/run/output_name.c cli/run/output_name.h
 libtrm_la_SOURCES += cli/run/queue_member.c cli/run/queue_member.h
 libtrm_la_SOURCES += cli/run/run_command.c cli/run/run_command.h
 libtrm_la_SOURCES += cli/run/command_digest.c cli/run/command_digest.h

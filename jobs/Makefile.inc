@@ -141,6 +141,7 @@ libtrm_la_SOURCES += jobs/output/array_list.c jobs/output/array_list.h
 libtrm_la_SOURCES += jobs/output/cell_parts.h
 libtrm_la_SOURCES += jobs/output/cell_text.c jobs/output/cell_text.h
 libtrm_la_SOURCES += jobs/output/column_list.c jobs/output/column_list.h
+libtrm_la_SOURCES += jobs/model/output_name.c jobs/model/output_name.h
 libtrm_la_SOURCES += jobs/output/output_check.c jobs/output/output_check.h
 libtrm_la_SOURCES += jobs/output/writer_files.c jobs/output/writer_files.h
 libtrm_la_SOURCES += jobs/reuse/code_version.c jobs/reuse/code_version.h

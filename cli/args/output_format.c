@@ -4,6 +4,7 @@
 
 #include "cli/args/kernels.h"
 #include "cli/args/option_values.h"
+#include "jobs/model/output_name.h"
 #include "jobs/output/output_check.h"
 #include "jobs/protocol/launched.h"
 #include "runtime/os/child.h"
@@ -11,7 +12,6 @@
 #include "workers/task/kernel.h"
 
 #include <stdlib.h>
-#include <strings.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -34,13 +34,13 @@ typedef struct question {
 /* What a job with TRM_TRAIT_ARRAY_FILE gets as -p format; NULL: nothing. */
 static const char *array_format_of(const trm_spec *spec)
 {
-    const char *suffix = strrchr(spec->output_dir, '.');
+    trm_written named = trm_output_name_of(spec).written;
     bool is_chosen = spec->format || spec->array_format || spec->written || trm_spec_param(spec, "format");
-    if (is_chosen || !suffix)
+    if (is_chosen)
         return spec->array_format;
-    if (strcmp(suffix, ".nc") == 0)
+    if (named == TRM_WRITES_NETCDF)
         return "netcdf";
-    return strcmp(suffix, ".npy") == 0 ? "npy" : NULL;
+    return named == TRM_WRITES_NPY ? "npy" : NULL;
 }
 
 static int look(int fd, const void *context)
@@ -95,17 +95,6 @@ static findings find_out(const trm_spec *spec)
     return found;
 }
 
-static trm_written format_of_name(const char *path)
-{
-    static const char *const suffixes[] = {
-        [TRM_WRITES_PARQUET] = ".parquet", [TRM_WRITES_NETCDF] = ".nc", [TRM_WRITES_NPY] = ".npy"};
-    const char *suffix = strrchr(path, '.');
-    for (trm_written format = TRM_WRITES_PARQUET; suffix && format <= TRM_WRITES_NPY; format++)
-        if (strcasecmp(suffix, suffixes[format]) == 0)
-            return format;
-    return TRM_WRITES_PLAIN;
-}
-
 static bool can_be_one_file(const trm_options *options, findings found)
 {
     if (options->names_directory || options->spec.state_dir)
@@ -113,28 +102,44 @@ static bool can_be_one_file(const trm_options *options, findings found)
     return found.offer != TRM_OFFERS_TABLES && found.place != IS_DIRECTORY;
 }
 
-/* Where the name cannot stand for such a file, it stays a directory of text. */
-static void follow_name(trm_options *options, trm_written named)
+/* Whether the user's own code makes the output's bytes, which may then have any format. */
+static bool writes_own_bytes(const trm_spec *spec)
 {
-    trm_spec *spec = &options->spec;
-    findings found = find_out(spec);
-    if (found.offer == OFFERS_OWN_FILE)
-        spec->array_format = array_format_of(spec);
-    if (found.offer == OFFERS_OWN_FILE || found.offer == TRM_OFFERS_BYTES)
-        return;
-    bool is_possible =
-        can_be_one_file(options, found) && (named == TRM_WRITES_PARQUET || found.offer == OFFERS_UNKNOWN);
-    spec->is_misnamed = !is_possible && !options->single && found.offer != TRM_OFFERS_ARRAYS;
-    if (spec->is_misnamed)
-        return;
-    spec->written = named;
-    options->single = true;
+    bool is_users = spec->own_program || strchr(spec->kernel_name, '/');
+    return is_users && find_out(spec).offer == TRM_OFFERS_BYTES;
 }
 
-/* Those may write any bytes. */
-static bool runs_commands(const trm_spec *spec)
+/* For a name that only a file can have, when the job cannot write that file. */
+static trm_status refuse_name(const trm_options *options, const char *remedy, trm_err *err)
 {
-    return spec->has_commands || (spec->kernel_name && strcmp(spec->kernel_name, "stream") == 0);
+    const trm_spec *spec = &options->spec;
+    if (options->names_directory || find_out(spec).place == IS_DIRECTORY || writes_own_bytes(spec))
+        return TRM_OK;
+    return trm_err_set(err, TRM_EUSAGE, "this job cannot write the format of '%.300s': %s", spec->output_dir,
+                       remedy);
+}
+
+static trm_status follow_name(trm_options *options, trm_output_name name, trm_err *err)
+{
+    trm_spec *spec = &options->spec;
+    if (name.is_foreign || name.pack)
+        return refuse_name(options, "name it *.csv, *.parquet or, for arrays, *.nc", err);
+    findings found = find_out(spec);
+    if (found.offer == OFFERS_OWN_FILE) {
+        spec->array_format = array_format_of(spec);
+        return TRM_OK;
+    }
+    bool has_tables = found.offer == TRM_OFFERS_TABLE || found.offer == TRM_OFFERS_TABLES;
+    bool wants_arrays = name.written != TRM_WRITES_PARQUET;
+    if (wants_arrays && found.offer != TRM_OFFERS_ARRAYS && trm_spec_param(spec, "format"))
+        return TRM_OK;
+    if (found.offer == TRM_OFFERS_BYTES)
+        return refuse_name(options, "it has neither columns nor arrays, so give another name", err);
+    if (has_tables && wants_arrays)
+        return refuse_name(options, "it writes a table, so name it *.parquet or *.csv", err);
+    spec->written = name.written;
+    options->single |= found.offer == TRM_OFFERS_ARRAYS || can_be_one_file(options, found);
+    return TRM_OK;
 }
 
 static trm_status check_pack(const trm_spec *spec, trm_err *err)
@@ -155,7 +160,8 @@ trm_status trm_output_format_choose(trm_options *options, trm_err *err)
                            "the log of commands cannot be Parquet: give --format csv or json");
     if (!spec->output_dir || spec->farm)
         return TRM_OK;
-    trm_written named = format_of_name(spec->output_dir);
+    trm_output_name name = trm_output_name_of(spec);
+    trm_status status = TRM_OK;
     if (spec->array_format) {
         char offer = find_out(spec).offer;
         if (offer == OFFERS_PARAMETER || offer == OFFERS_OWN_FILE)
@@ -164,9 +170,11 @@ trm_status trm_output_format_choose(trm_options *options, trm_err *err)
         spec->array_format = NULL;
         options->single = true;
     } else if (spec->written) {
-        options->single |= named == spec->written && can_be_one_file(options, find_out(spec));
-    } else if (named && !spec->format && !runs_commands(spec)) {
-        follow_name(options, named);
+        options->single |= name.written == spec->written && can_be_one_file(options, find_out(spec));
+    } else if ((name.written || name.is_foreign) && !spec->format) {
+        status = follow_name(options, name, err);
+    } else if (!spec->pack) {
+        spec->pack = name.pack;
     }
-    return check_pack(spec, err);
+    return status == TRM_OK ? check_pack(spec, err) : status;
 }

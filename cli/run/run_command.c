@@ -11,7 +11,6 @@
 #include "cli/run/crash.h"
 #include "cli/run/default_store.h"
 #include "cli/run/kernel_probe.h"
-#include "cli/run/output_name.h"
 #include "cli/run/under_mpirun.h"
 #include "runtime/host/allocation.h"
 #include "runtime/mpi/process_manager.h"
@@ -147,10 +146,8 @@ static int start(trm_options *options, int argc, char **argv, trm_launched launc
 {
     int code;
     trm_crash_watch(&options->spec, trm_launch_is_watched() ? (int)trm_launched_number() : -1, argc, argv);
-    if (!trm_launch_is_watched() && trm_launched_number() == 0) {
-        trm_output_name_check(&options->spec);
+    if (!trm_launch_is_watched() && trm_launched_number() == 0)
         trm_metrics_begin(metrics, options->metrics, &options->spec);
-    }
     if (trm_launch_is_watched())
         code = be_rank(options);
     else if (launched == TRM_LAUNCHED_RANK)

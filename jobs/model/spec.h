@@ -150,7 +150,6 @@ typedef struct trm_spec {
     trm_format format;        /* of outputs that are text: TRM_TEXT_CSV, _JSON or _SHEET; 0: not given */
     const char *array_format; /* --format netcdf or npy, which is also among `params`; static, or NULL */
     trm_written written;      /* in place of those two; `pack` then applies inside the file */
-    bool is_misnamed;         /* the output is named like such a file, but gets text */
 
     uint32_t partitions;   /* 0: chosen from the total number of executors */
     uint64_t tasks;        /* --tasks; 0: not given */

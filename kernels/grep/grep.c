@@ -62,6 +62,8 @@ static const char *configure(trm_job *job)
     static char why[256];
     const trm_source *in = &job->in[0];
     reads_lines = in->input == TRM_LINE && !in->lines && !in->bytes && !in->begin && !in->end;
+    if (!path && !offset)
+        trm_add_traits(TRM_TRAIT_NULLS);
     bool multibyte = wants_characters(pattern) && take_utf8();
     if (!multibyte && !is_ascii(pattern))
         return "this host has no locale for the pattern: install C.UTF-8 or en_US.UTF-8";
@@ -147,10 +149,39 @@ static int search_block(trm_task *task, const trm_record *block, size_t lines)
     return 0;
 }
 
+/* With TRM_TRAIT_NULLS, the reader gives this for an empty text, which Parquet tells from a null. It equals
+ * TRM_EMPTY_MARK of workers/input, which no kernel may include. */
+static const char empty_mark[] = "\x01\xfe\xc0\xf8\xc1\xf5\xfd\xf9\xc0\xfb\xf6\xfc";
+static bool has_marks;
+
+/* Returns the row as text would have it, or no data without memory. */
+static trm_string without_marks(const trm_record *row)
+{
+    const size_t mark_len = sizeof empty_mark - 1;
+    size_t len = 0;
+    if (!make_room(row->len + 1))
+        return (trm_string){};
+    for (size_t at = 0; at < row->len;) {
+        if (row->len - at >= mark_len && memcmp(row->data + at, empty_mark, mark_len) == 0)
+            at += mark_len;
+        else
+            text[len++] = row->data[at++];
+    }
+    text[len] = 0;
+    return (trm_string){text, len};
+}
+
 static int search_record(trm_task *task, const trm_record *line)
 {
+    trm_string searched = {line->data, line->len};
+    if (has_marks && memchr(line->data, empty_mark[0], line->len))
+        searched = without_marks(line);
+    if (!searched.data) {
+        fprintf(stderr, "no memory for a row of %zu bytes\n", line->len);
+        return -1;
+    }
     counts[LINES]++;
-    if (grep_search_record(&search, line->data, line->len) == invert)
+    if (grep_search_record(&search, searched.data, searched.len) == invert)
         return 0;
     counts[MATCHES]++;
     return count ? 0 : write_line(task, line);
@@ -199,6 +230,7 @@ static int setup(trm_task *task)
     counts[LINES] = counts[MATCHES] = 0;
     if (task->index == 0)
         warn_of_pattern(task);
+    has_marks = trm_private_has_types(task);
     const trm_parsed *columns = trm_columns(task, 0);
     is_table =
         columns->is_table && (columns->width > 1 || columns->separator != '\t'); /* else it is a text */

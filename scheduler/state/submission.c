@@ -1,6 +1,7 @@
 /* See submission.h. */
 #include "scheduler/state/submission.h"
 
+#include "jobs/model/output_name.h"
 #include "jobs/model/options/job_rules.h"
 #include "jobs/plan/bundled_inputs.h"
 #include "jobs/plan/input_file.h"
@@ -57,7 +58,8 @@ trm_status trm_submission_init(trm_submission *self, const trm_spec *spec, const
         made.rules |= TRM_RULE_ARRAY_MEANINGS | TRM_RULE_DECLARED_ORDERS | TRM_RULE_DOUBTED_WRITERS;
     if (metadata->has_driver)
         made.rules |= TRM_RULE_FOLD_GROUPS;
-    identity->params_hash = made.metadata.params_hash;
+    /* Parts of two formats must not mix, but the results that maps have stored serve any. */
+    identity->params_hash = made.metadata.params_hash + trm_output_named_text(spec);
     identity->kernel_crc = metadata->kernel_crc + trm_bundled_inputs_revisions(&made.plan, spec, metadata);
     identity->asked_partitions = trm_partitions_asked(metadata, spec);
     identity->asked_split_bytes = spec->split_bytes;

@@ -3,21 +3,6 @@
 # shellcheck source=tests/cases/cases.sh
 . "${srcdir:-.}/tests/cases/cases.sh"
 
-case_a_name_that_promises_another_format_gets_one_warning() {
-    echo a >in
-    exits 0 trireme run wordcount in -o x.Xlsx
-    [ "$(grep -c 'warning: .* ends in .xlsx.*--format csv' "$work/err")" = 1 ]
-    exits 0 trireme run --map cat in --single -o x.tsv.gz
-    says 'give --gzip'
-    holds x.tsv.gz 'a\n'
-    exits 0 trireme run wordcount in --gzip --single -o y.gz
-    never_says warning
-    exits 0 trireme run wordcount in -o run.nc/out
-    never_says warning
-    exits 0 trireme run "$TRIREME_KERNEL_DIR/wordcount.so" in -o own.npy
-    says 'warning: .* ends in .npy'
-}
-
 case_overwrite_needs_no_old_state_directory() {
     echo a >in
     exits 0 trireme run --map cat in -o out --state state

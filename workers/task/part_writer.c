@@ -1,3 +1,5 @@
+#include "config.h" /* system extensions, before any header of the system */
+
 #include "workers/task/part_writer.h"
 
 #include "runtime/base/bytes.h"
@@ -25,6 +27,9 @@ static row_form form_of(const trm_row *row)
     return row->numbers == 1 && !row->open && row->piece[0].type == 'u' ? ROW_COUNT : ROW_OTHER;
 }
 
+/* What the lines of a part have shown of their form, where the name has chosen the format. */
+typedef enum line_form { LINES_UNKNOWN, LINES_OF_COLUMNS, LINES_IN_FORMAT } line_form;
+
 struct trm_part_writer {
     uint8_t *buffer; /* formatted bytes not yet written: `own`, or a piece of the direct writer */
     uint8_t *own;
@@ -43,6 +48,10 @@ struct trm_part_writer {
     trm_file *file;
     char *path;
     trm_part_codec codec;
+    trm_part_style style;
+    line_form lines;
+    bool in_quotes; /* the last line of CSV has ended inside a cell */
+    bool packs;     /* the present part goes through the codec */
 };
 
 trm_status trm_part_writer_create(trm_part_writer **out, trm_fs *fs, trm_format format, const trm_row *key,
@@ -71,6 +80,16 @@ void trm_part_writer_destroy(trm_part_writer *self)
     trm_part_codec_close(&self->codec);
     free(self->own);
     free(self);
+}
+
+void trm_part_writer_set_style(trm_part_writer *self, trm_part_style style)
+{
+    self->style = style;
+}
+
+trm_part_style trm_part_writer_style(const trm_part_writer *self)
+{
+    return self->style;
 }
 
 void trm_part_writer_keep_cached(trm_part_writer *self)
@@ -116,6 +135,9 @@ trm_status trm_part_writer_open(trm_part_writer *self, const char *path, trm_err
     self->path = copy;
     self->totals = (trm_part_totals){0};
     self->used = 0;
+    self->lines = LINES_UNKNOWN;
+    self->in_quotes = false;
+    self->packs = self->codec.pack != TRM_PACK_NONE;
     self->written_back = 0;
     self->dropped = self->cached_bytes;
     return TRM_OK;
@@ -200,6 +222,17 @@ static trm_status bypass(trm_part_writer *self, trm_err *err)
     return status;
 }
 
+static bool is_packed(const trm_part_writer *self, const void *bytes, size_t len)
+{
+    static const char *const magics[TRM_PACK_LAST + 1] = {[TRM_PACK_GZIP] = "\x1f\x8b\x08",
+                                                          [TRM_PACK_ZSTD] = "\x28\xb5\x2f\xfd",
+                                                          [TRM_PACK_XZ] = "\xfd\x37zXZ",
+                                                          [TRM_PACK_BZIP2] = "BZh91AY&SY"};
+    const char *magic = magics[self->codec.pack];
+    return self->style.may_be_packed && magic && len >= strlen(magic) &&
+           memcmp(bytes, magic, strlen(magic)) == 0;
+}
+
 static trm_status flush(trm_part_writer *self, trm_err *err)
 {
     size_t len = self->used;
@@ -210,8 +243,10 @@ static trm_status flush(trm_part_writer *self, trm_err *err)
     bool ends_first_step = len && self->totals.file_bytes + len == TRM_DIRECT_STEP_BYTES;
     if (self->may_bypass && !self->codec.pack && ends_first_step)
         return begin_bypass(self, err);
+    if (!self->totals.file_bytes && is_packed(self, self->buffer, len))
+        self->packs = false;
     /* An empty part gets one empty member; for gzip, that is trm_bgzf_end. */
-    if (!self->codec.pack || (!len && (self->totals.file_bytes || self->codec.pack == TRM_PACK_GZIP)))
+    if (!self->packs || (!len && (self->totals.file_bytes || self->codec.pack == TRM_PACK_GZIP)))
         return write_out(self, self->buffer, len, err);
     size_t packed = trm_part_codec_pack(&self->codec, self->buffer, len);
     return packed ? write_out(self, self->codec.packed, packed, err)
@@ -255,28 +290,26 @@ size_t trm_number_format(char type, const void *number, char out[TRM_NUMBER_BYTE
                          : trm_write_f64(out, real);
 }
 
-/* Finds the first byte that must be escaped in a column, or returns NULL. */
-static const uint8_t *find_break(const uint8_t *bytes, size_t len, bool in_key)
+static bool has_break(const uint8_t *bytes, size_t len, bool in_key)
 {
-    const uint8_t *newline = len ? memchr(bytes, '\n', len) : NULL;
-    const uint8_t *tab =
-        in_key && len ? memchr(bytes, '\t', newline ? (size_t)(newline - bytes) : len) : NULL;
-    return tab ? tab : newline;
+    return len && (memchr(bytes, '\n', len) || (in_key && memchr(bytes, '\t', len)));
 }
 
 static trm_status put_escaped(trm_part_writer *self, const uint8_t *bytes, size_t len, bool in_key,
-                              const uint8_t *at, trm_err *err)
+                              trm_err *err)
 {
     trm_status status = TRM_OK;
-    for (; at && status == TRM_OK; at = find_break(bytes, len, in_key)) {
-        size_t before = (size_t)(at - bytes);
-        status = append(self, bytes, before, err);
-        if (status == TRM_OK)
-            status = append(self, *at == '\n' ? "\\n" : "\\t", 2, err);
-        bytes += before + 1;
-        len -= before + 1;
+    for (const uint8_t *at = bytes; at < bytes + len && status == TRM_OK; at++) {
+        if (*at == '\n')
+            status = append(self, "\\n", 2, err);
+        else if (*at == '\t' && in_key)
+            status = append(self, "\\t", 2, err);
+        else if (*at == '\\')
+            status = append(self, "\\\\", 2, err);
+        else
+            status = append(self, at, 1, err);
     }
-    return status == TRM_OK ? append(self, bytes, len, err) : status;
+    return status;
 }
 
 /* All columns of a row, with TABs between them. */
@@ -294,9 +327,10 @@ static trm_status put_columns(trm_part_writer *self, const trm_row *row, bool in
         }
     if (status != TRM_OK || !row->text)
         return status;
-    const uint8_t *at = find_break(bytes, len, in_key);
-    *escaped |= at != NULL;
-    return at ? put_escaped(self, bytes, len, in_key, at, err) : append(self, bytes, len, err);
+    if (!has_break(bytes, len, in_key))
+        return append(self, bytes, len, err);
+    *escaped = true;
+    return put_escaped(self, bytes, len, in_key, err);
 }
 
 __attribute__((noinline)) static trm_status put_text(trm_part_writer *self, const void *key, size_t key_len,
@@ -402,10 +436,20 @@ static size_t find_special(const uint8_t *bytes, size_t len, bool json, char esc
     return len;
 }
 
+/* Whether a spreadsheet could call a function, another sheet or a program. `@ada` and `-3 m` cannot. */
+static bool can_call(const uint8_t *bytes, size_t len)
+{
+    if (!len || (*bytes != '+' && *bytes != '-' && *bytes != '@'))
+        return len && *bytes == '=';
+    return memchr(bytes, '(', len) || memchr(bytes, '!', len) || memchr(bytes, '|', len);
+}
+
 /* Whether a spreadsheet would run the text as a formula (CWE-1236). It reads a signed number as a number. */
 static bool is_formula(const trm_part_writer *self, const uint8_t *bytes, size_t len)
 {
     double number;
+    if (self->style.guards_formulas)
+        return can_call(bytes, len);
     return self->format == TRM_TEXT_SHEET && len && *bytes && strchr("=+-@\t\r", *bytes) &&
            !(trm_read_f64((const char *)bytes, len, &number) && !memchr(bytes, 'n', len));
 }
@@ -414,7 +458,9 @@ static trm_status put_quoted(trm_part_writer *self, const uint8_t *bytes, size_t
 {
     char escape[8];
     size_t plain;
-    trm_status status = append(self, "\"'", 1u + is_formula(self, bytes, len), err);
+    bool is_marked = is_formula(self, bytes, len);
+    self->totals.formulas += is_marked && self->style.guards_formulas;
+    trm_status status = append(self, "\"'", 1u + is_marked, err);
     while (status == TRM_OK && (plain = find_special(bytes, len, json, escape)) < len) {
         status = append(self, bytes, plain, err);
         if (status == TRM_OK)
@@ -427,11 +473,16 @@ static trm_status put_quoted(trm_part_writer *self, const uint8_t *bytes, size_t
     return status == TRM_OK ? append(self, "\"", 1, err) : status;
 }
 
+static char separator_of(const trm_part_writer *self)
+{
+    return self->style.named == TRM_NAMED_TSV ? '\t' : ',';
+}
+
 /* An empty field alone on its line needs quotes, because many readers skip empty lines. */
-static bool needs_quotes(const uint8_t *bytes, size_t len, bool alone)
+static bool needs_quotes(const uint8_t *bytes, size_t len, char separator, bool alone)
 {
     for (size_t i = 0; i < len; i++)
-        if (bytes[i] == ',' || bytes[i] == '"' || bytes[i] == '\n' || bytes[i] == '\r')
+        if (bytes[i] == separator || bytes[i] == '"' || bytes[i] == '\n' || bytes[i] == '\r')
             return true;
     return alone && !len;
 }
@@ -456,34 +507,16 @@ static size_t format_column(char type, const uint8_t *number, bool json, char ou
 static trm_status put_bytes(trm_part_writer *self, const uint8_t *bytes, size_t len, bool alone, trm_err *err)
 {
     bool json = self->format == TRM_TEXT_JSON;
-    return json || needs_quotes(bytes, len, alone) || is_formula(self, bytes, len)
+    return json || needs_quotes(bytes, len, separator_of(self), alone) || is_formula(self, bytes, len)
                ? put_quoted(self, bytes, len, json, err)
                : append(self, bytes, len, err);
 }
 
-/* Writes the columns of a row. `before`: other columns precede them. */
-static trm_status put_fields(trm_part_writer *self, const trm_row *row, const uint8_t *bytes, size_t len,
-                             bool before, bool alone, trm_err *err)
-{
-    char number[TRM_NUMBER_BYTES_MAX + 3];
-    trm_status status = TRM_OK;
-    for (uint32_t i = 0; i < row->numbers && status == TRM_OK; i++, bytes += 8, len -= 8) {
-        size_t digits = format_column(trm_row_type(row, i), bytes, self->format == TRM_TEXT_JSON, number);
-        status = append(self, ",", before || i, err);
-        if (status == TRM_OK)
-            status = append(self, number, digits, err);
-    }
-    if (status != TRM_OK || !row->text)
-        return status;
-    status = append(self, ",", before || row->numbers, err);
-    return status == TRM_OK ? put_bytes(self, bytes, len, alone, err) : status;
-}
-
 /* A value without a key is a line of text: splits it into columns at TABs. */
-static trm_status split_line(trm_part_writer *self, const uint8_t *bytes, size_t len, trm_err *err)
+static trm_status split_line(trm_part_writer *self, const uint8_t *bytes, size_t len, bool alone,
+                             trm_err *err)
 {
     const uint8_t *tab;
-    bool alone = !len;
     trm_status status = TRM_OK;
     while (status == TRM_OK && len && (tab = memchr(bytes, '\t', len))) {
         size_t column = (size_t)(tab - bytes);
@@ -496,6 +529,112 @@ static trm_status split_line(trm_part_writer *self, const uint8_t *bytes, size_t
     return status == TRM_OK ? put_bytes(self, bytes, len, alone, err) : status;
 }
 
+/* Writes the columns of a row. `before`: other columns precede them. */
+static trm_status put_fields(trm_part_writer *self, const trm_row *row, const uint8_t *bytes, size_t len,
+                             bool in_key, bool before, bool alone, trm_err *err)
+{
+    char number[TRM_NUMBER_BYTES_MAX + 3];
+    trm_status status = TRM_OK;
+    for (uint32_t i = 0; i < row->numbers && status == TRM_OK; i++, bytes += 8, len -= 8) {
+        size_t digits = format_column(trm_row_type(row, i), bytes, self->format == TRM_TEXT_JSON, number);
+        status = append(self, ",", before || i, err);
+        if (status == TRM_OK)
+            status = append(self, number, digits, err);
+    }
+    if (status != TRM_OK || !row->text)
+        return status;
+    status = append(self, ",", before || row->numbers, err);
+    if (status != TRM_OK)
+        return status;
+    if (self->style.named && !in_key) /* as text, its TABs would separate columns */
+        return split_line(self, bytes, len, alone, err);
+    return put_bytes(self, bytes, len, alone, err);
+}
+
+/* Returns the end of the cell at `at`. */
+static const char *skip_cell(trm_part_writer *self, const char *at, const char *end, char separator)
+{
+    bool is_quoted = self->in_quotes || (at < end && *at == '"');
+    for (; at < end && (self->in_quotes || *at != separator); at++)
+        if (is_quoted && *at == '"')
+            self->in_quotes = !self->in_quotes;
+    return at;
+}
+
+/* Most lines have no byte that a formula needs. */
+static bool may_need_guard(const trm_part_writer *self, const char *data, size_t len)
+{
+    uint8_t found = self->in_quotes;
+    for (size_t i = 0; i < len; i++)
+        found |= (data[i] == '=') | (data[i] == '(') | (data[i] == '!') | (data[i] == '|') | (data[i] == '"');
+    return found;
+}
+
+trm_status trm_part_writer_put_csv(trm_part_writer *self, const char *data, size_t len, char separator,
+                                   trm_err *err)
+{
+    const char *end = data + len;
+    bool guards = self->style.guards_formulas && may_need_guard(self, data, len);
+    trm_status status = TRM_OK;
+    for (const char *cell = data; guards && cell < end && status == TRM_OK;) {
+        bool goes_on = self->in_quotes;
+        const char *text = cell + (*cell == '"'), *after = skip_cell(self, cell, end, separator);
+        if (!goes_on && can_call((const uint8_t *)text, (size_t)(after - text))) {
+            status = trm_part_writer_put_record(self, data, (size_t)(text - data), "'", 1, err);
+            self->totals.formulas++;
+            data = text;
+        }
+        cell = after + (after < end);
+    }
+    return status == TRM_OK ? trm_part_writer_put_record(self, data, (size_t)(end - data), "\n", 1, err)
+                            : status;
+}
+
+/* A part may begin at any line of an indented document. */
+static line_form form_for_json(const char *data, size_t len)
+{
+    const char *end = data + len;
+    double number;
+    while (data < end && strchr(" \t", *data))
+        data++;
+    while (data < end && strchr(" \r", end[-1]))
+        end--;
+    if (data == end || trm_read_f64(data, (size_t)(end - data), &number))
+        return LINES_UNKNOWN;
+    bool is_member = *data == '"' && memmem(data, (size_t)(end - data), "\":", 2);
+    bool is_enclosed = strchr("{}[]\"", *data) && strchr("{}[]\",", end[-1]);
+    return is_member || is_enclosed ? LINES_IN_FORMAT : LINES_OF_COLUMNS;
+}
+
+static line_form form_for_csv(const char *data, size_t len)
+{
+    bool in_quotes = false, has_comma = false;
+    for (const char *at = data; at < data + len; at++) {
+        if (*at == '"' && (in_quotes || at == data || at[-1] == ',' || at[-1] == '"'))
+            in_quotes = !in_quotes;
+        if (*at == '\t' && !in_quotes)
+            return LINES_OF_COLUMNS;
+        has_comma |= *at == ',';
+    }
+    return has_comma ? LINES_IN_FORMAT : LINES_UNKNOWN;
+}
+
+/* The first line that shows a form decides for the part, because later ones may be inside a cell. */
+trm_status trm_part_writer_put_any_line(trm_part_writer *self, const char *data, size_t len, trm_err *err)
+{
+    bool json = self->format == TRM_TEXT_JSON;
+    if (self->lines == LINES_UNKNOWN && is_packed(self, data, len))
+        self->lines = LINES_IN_FORMAT;
+    if (self->lines == LINES_UNKNOWN)
+        self->lines = json ? form_for_json(data, len) : form_for_csv(data, len);
+    if (self->lines != LINES_OF_COLUMNS)
+        return trm_part_writer_put_csv(self, data, len, ',', err);
+    trm_status status = append(self, "[", json, err);
+    if (status == TRM_OK)
+        status = split_line(self, (const uint8_t *)data, len, !len, err);
+    return status == TRM_OK ? append(self, json ? "]\n" : "\n", json + 1u, err) : status;
+}
+
 __attribute__((noinline)) static trm_status put_line(trm_part_writer *self, const uint8_t *key,
                                                      size_t key_len, const uint8_t *value, size_t value_len,
                                                      trm_err *err)
@@ -503,17 +642,21 @@ __attribute__((noinline)) static trm_status put_line(trm_part_writer *self, cons
     bool json = self->format == TRM_TEXT_JSON, has_key = self->key->numbers || self->key->text,
          has_value = self->value->numbers || self->value->text,
          is_line = !has_key && self->value->text && !self->value->numbers;
+    if (is_line && self->style.named)
+        return trm_part_writer_put_any_line(self, (const char *)value, value_len, err);
     trm_status status = append(self, "[", json, err);
     if (status == TRM_OK)
-        status = put_fields(self, self->key, key, key_len, false, !has_value, err);
+        status = put_fields(self, self->key, key, key_len, true, false, !has_value, err);
     if (status == TRM_OK)
-        status = is_line ? split_line(self, value, value_len, err)
-                         : put_fields(self, self->value, value, value_len, has_key, false, err);
+        status = is_line ? split_line(self, value, value_len, !value_len, err)
+                         : put_fields(self, self->value, value, value_len, false, has_key, false, err);
     return status == TRM_OK ? append(self, json ? "]\n" : "\n", json + 1u, err) : status;
 }
 
 trm_status trm_part_writer_put_header(trm_part_writer *self, const char *line, trm_err *err)
 {
+    if (self->style.named)
+        return trm_part_writer_put_any_line(self, line, strlen(line), err);
     trm_status status = append(self, line, strlen(line), err);
     return status == TRM_OK ? append(self, "\n", 1, err) : status;
 }
@@ -533,7 +676,7 @@ trm_status trm_part_writer_put_columns(trm_part_writer *self, const trm_field *f
     bool json = self->format == TRM_TEXT_JSON;
     trm_status status = append(self, "[", json, err);
     for (size_t i = 0; i < count && status == TRM_OK; i++) {
-        status = append(self, ",", i > 0, err);
+        status = append(self, &(char){separator_of(self)}, i > 0, err);
         if (status == TRM_OK)
             status = put_bytes(self, (const uint8_t *)fields[i].data, fields[i].len, count == 1, err);
     }
@@ -668,7 +811,7 @@ trm_status trm_part_writer_finish(trm_part_writer *self, trm_part_totals *totals
     trm_status status = end_bypass(self, err);
     if (status == TRM_OK)
         status = flush(self, err);
-    if (status == TRM_OK && self->codec.pack == TRM_PACK_GZIP)
+    if (status == TRM_OK && self->packs && self->codec.pack == TRM_PACK_GZIP)
         status = write_out(self, trm_bgzf_end, TRM_BGZF_END_BYTES, err);
     if (status == TRM_OK && self->fs->ops->flush)
         status = self->fs->ops->flush(self->file, err);

@@ -5,12 +5,14 @@
  *
  * Text: key TAB value NEWLINE, without the TAB if either row is "". Numbers are decimal and separated by
  * TABs; doubles have 15, 16 or 17 significant digits, the first count that round-trips. A newline, or a TAB
- * in a key, is written as \n or \t. Pairs: u32 key length · u32 value length · key · value. Raw: key, value.
+ * in a key, is written as \n or \t, and a backslash in that column as \\. Pairs: u32 key length · u32 value
+ * length · key · value. Raw: key, value.
  */
 #ifndef TRM_WORKERS_PART_WRITER_H
 #define TRM_WORKERS_PART_WRITER_H
 
 #include "jobs/model/names.h"
+#include "jobs/model/output_name.h"
 #include "jobs/model/row.h"
 #include "runtime/os/fs.h"
 #include "workers/sort/sort.h"
@@ -27,16 +29,26 @@ typedef struct trm_part_writer trm_part_writer;
 typedef struct trm_part_totals {
     uint64_t records;
     uint64_t escaped;    /* records with an escaped newline or TAB */
+    uint64_t formulas;   /* cells that `guards_formulas` has changed */
     uint64_t pair_bytes; /* keys and values as given */
     uint64_t file_bytes;
     uint32_t crc; /* CRC-32C of the file */
 } trm_part_totals;
+
+/* What the output's name adds to the format. All zero is nothing. */
+typedef struct trm_part_style {
+    trm_named_text named; /* no option has asked for it, so a line may have that format already */
+    bool guards_formulas; /* a cell of CSV that a spreadsheet would run gets an apostrophe */
+    bool may_be_packed;   /* a part that begins like compressed data is not compressed again */
+} trm_part_style;
 
 /* A writer is reused for successive parts; the first open allocates its buffers. Borrows `fs` and the
  * rows. */
 trm_status trm_part_writer_create(trm_part_writer **out, trm_fs *fs, trm_format format, const trm_row *key,
                                   const trm_row *value, trm_pack pack, trm_err *err);
 void trm_part_writer_destroy(trm_part_writer *self); /* aborts; NULL is fine */
+void trm_part_writer_set_style(trm_part_writer *self, trm_part_style style);
+trm_part_style trm_part_writer_style(const trm_part_writer *self);
 /* Says that the parts that are opened from now on will be read again at once. */
 void trm_part_writer_keep_cached(trm_part_writer *self);
 /* Lets its large parts bypass the cache where they can (runtime/os/direct_writer.h). `fs` must be the real
@@ -54,6 +66,11 @@ trm_status trm_part_writer_put_record(trm_part_writer *self, const char *data, s
                                       size_t end_len, trm_err *err);
 trm_status trm_part_writer_put_columns(trm_part_writer *self, const trm_field *fields, size_t count,
                                        trm_err *err);
+/* The same for a line of CSV that keeps its quotes and its separator. */
+trm_status trm_part_writer_put_csv(trm_part_writer *self, const char *data, size_t len, char separator,
+                                   trm_err *err);
+/* The same for a line of unknown form: it is copied if it has the format, and else split at its TABs. */
+trm_status trm_part_writer_put_any_line(trm_part_writer *self, const char *data, size_t len, trm_err *err);
 void trm_part_writer_count(trm_part_writer *self, size_t len);
 /* Writes bytes and a newline, and counts them as a record. */
 trm_status trm_part_writer_put_line(trm_part_writer *self, const char *data, size_t len, trm_err *err);

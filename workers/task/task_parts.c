@@ -3,6 +3,7 @@
 #include "workers/task/tables/input_table.h"
 
 #include "jobs/model/names.h"
+#include "jobs/model/output_name.h"
 #include "jobs/output/output_check.h"
 #include "runtime/os/direct_writer.h"
 #include "workers/task/outputs/array_part.h"
@@ -35,10 +36,83 @@ static bool writes_table(const trm_attempt *self)
     return self->env->spec->written == TRM_WRITES_PARQUET;
 }
 
+static bool reads_lines(const trm_attempt *self)
+{
+    for (uint32_t i = 0; i < self->shape->sources; i++)
+        if (self->job->in[i].end || self->job->in[i].bytes)
+            return false;
+    return true;
+}
+
+/* What the name changes in this output. Bytes, and a format that the kernel has declared, stay. */
+static trm_named_text named_text(const trm_attempt *self, uint32_t output)
+{
+    trm_format format = self->job->out[output].format;
+    trm_named_text named = trm_output_named_text(self->env->spec);
+    if (format == TRM_RECORDS)
+        return reads_lines(self) ? named : TRM_NAMED_NO_TEXT;
+    return format == TRM_TEXT && named != TRM_NAMED_TSV ? named : TRM_NAMED_NO_TEXT;
+}
+
+static trm_format format_of(const trm_attempt *self, uint32_t output)
+{
+    trm_format format = self->job->out[output].format;
+    trm_named_text named = named_text(self, output);
+    if (named)
+        return named == TRM_NAMED_JSON ? TRM_TEXT_JSON : TRM_TEXT_CSV;
+    if (format != TRM_RECORDS)
+        return format;
+    return self->env->spec->format ? self->env->spec->format : TRM_RAW;
+}
+
+static trm_part_style style_of(const trm_attempt *self, uint32_t output)
+{
+    const trm_spec *spec = self->env->spec;
+    trm_output_name name = trm_output_name_of(spec);
+    trm_named_text named = named_text(self, output);
+    bool is_for_sheets = spec->result && name.text == TRM_NAMED_CSV && !spec->pack;
+    return (trm_part_style){.named = named,
+                            .guards_formulas = is_for_sheets && format_of(self, output) == TRM_TEXT_CSV &&
+                                               !trm_warning_is_allowed(&spec->warnings, "formula"),
+                            .may_be_packed = name.pack && name.pack == spec->pack};
+}
+
+static trm_status put_split(trm_attempt *self, trm_part_writer *part, trm_dialect dialect, const char *data,
+                            size_t len)
+{
+    trm_splitter *fields = &self->tables->converted;
+    trm_split_result result = trm_splitter_split(fields, dialect, data, len);
+    if (result == TRM_SPLIT_NO_MEMORY)
+        trm_attempt_lack_memory(self);
+    if (result != TRM_SPLIT_DONE)
+        trm_attempt_reject(
+            self, "the row \"%.*s\" cannot get the format of the output's name: field %zu has a stray quote",
+            trm_shown_len(len), data, fields->count + 1);
+    return trm_part_writer_put_columns(part, fields->field, fields->count, &self->err);
+}
+
+/* A row that has the name's format already keeps its bytes. For CSV, that includes semicolons. */
+static trm_status put_record(trm_attempt *self, uint32_t output, const char *data, size_t len)
+{
+    trm_part_writer *part = self->part[output];
+    trm_part_style style = trm_part_writer_style(part);
+    if (!style.named)
+        return trm_attempt_put_record(self, part, data, len);
+    trm_dialect dialect = trm_attempt_written_dialect(self);
+    bool has_tabs = dialect.separator == '\t';
+    if (style.named == TRM_NAMED_TSV && has_tabs)
+        return trm_attempt_put_record(self, part, data, len);
+    if (has_tabs && !dialect.quotes)
+        return trm_part_writer_put_any_line(part, data, len, &self->err);
+    if (style.named == TRM_NAMED_CSV && (dialect.separator == ',' || dialect.separator == ';'))
+        return trm_part_writer_put_csv(part, data, len, dialect.separator, &self->err);
+    return put_split(self, part, dialect, data, len);
+}
+
 static bool has_header(const trm_attempt *self, uint32_t output)
 {
     const trm_output *out = &self->job->out[output];
-    trm_format format = out->format == TRM_RECORDS ? self->env->spec->format : out->format;
+    trm_format format = named_text(self, output) == TRM_NAMED_TSV ? TRM_TEXT : format_of(self, output);
     return out->header || (out->columns && (format == TRM_TEXT_CSV || format == TRM_TEXT_SHEET));
 }
 
@@ -92,7 +166,7 @@ static trm_status call_header(trm_attempt *self, void *context)
     if (self->failed && !failed_before)
         return TRM_EREFUSED;
     if (header && self->job->out[*output].format == TRM_RECORDS)
-        return trm_attempt_put_record(self, self->part[*output], header, strlen(header));
+        return put_record(self, *output, header, strlen(header));
     return header ? trm_part_writer_put_header(self->part[*output], header, &self->err) : TRM_OK;
 }
 
@@ -115,13 +189,13 @@ __attribute__((noinline)) static trm_status open_part(trm_attempt *self, uint32_
         value = &numbers;
     }
     trm_pack pack = env->spec->written ? TRM_PACK_NONE : env->spec->pack;
-    trm_format format = self->job->out[output].format;
+    trm_format format = format_of(self, output);
     trm_status status = TRM_OK;
     self->to_examine[output] = trm_pairs_to_examine(self, output);
-    if (format == TRM_RECORDS)
-        format = env->spec->format ? env->spec->format : TRM_RAW;
     if (!self->part[output])
         status = trm_part_writer_create(&self->part[output], env->fs, format, key, value, pack, &self->err);
+    if (status == TRM_OK)
+        trm_part_writer_set_style(self->part[output], style_of(self, output));
     bool is_copied = !is_first(self) || trm_spec_writes_arrays(env->spec); /* by the launcher */
     if (status == TRM_OK && env->spec->result && is_copied)
         trm_part_writer_keep_cached(self->part[output]);
@@ -167,12 +241,12 @@ static trm_status open_for_pair(trm_attempt *self, uint32_t output, const void *
     return open_part(self, output);
 }
 
-static bool writes_plain_lines(const trm_attempt *self)
+static bool writes_plain_lines(trm_attempt *self)
 {
-    for (uint32_t i = 0; i < self->shape->sources; i++)
-        if (self->job->in[i].end || self->job->in[i].bytes)
-            return false;
-    return !self->env->spec->format && !writes_table(self);
+    trm_part_style style = trm_part_writer_style(self->part[0]);
+    if (style.named)
+        return style.named == TRM_NAMED_TSV && trm_attempt_written_dialect(self).separator == '\t';
+    return reads_lines(self) && !self->env->spec->format && !writes_table(self);
 }
 
 __attribute__((noinline)) static trm_status emit_any_record(trm_attempt *self, const void *data, size_t len)
@@ -186,7 +260,7 @@ __attribute__((noinline)) static trm_status emit_any_record(trm_attempt *self, c
     if (status == TRM_OK && writes_table(self))
         trm_table_part_put_record(self->table[0], (trm_string){data, len});
     else if (status == TRM_OK)
-        status = trm_attempt_put_record(self, self->part[0], data, len);
+        status = put_record(self, 0, data, len);
     if (status == TRM_OK)
         trm_part_writer_count(self->part[0], len);
     self->takes_lines = status == TRM_OK && writes_plain_lines(self);
@@ -326,6 +400,9 @@ static trm_status finish_part(trm_attempt *self, uint32_t output, trm_output_fil
         status = trm_part_writer_finish(self->part[output], &totals, &self->err);
     if (status != TRM_OK)
         return status;
+    if (totals.formulas)
+        trm_warning(&self->task, "cells that a spreadsheet would run as formulas got a ' in front: --allow "
+                                 "formula writes them unchanged [note]");
     if (totals.file_bytes == 0) /* only empty raw pairs: leave no part */
         remove_part(self, output);
     *file = (trm_output_file){.bytes = totals.file_bytes, .records = totals.records, .crc = totals.crc};

@@ -308,9 +308,9 @@ static const trm_option rows[] = {
      OF_KERNELS, .group = TRM_GROUP_INPUT, .is_frozen = true},
     {0, "format", "FORMAT", read_format, 0, 0, 0,
      "Write rows as csv, json, spreadsheet or parquet, and arrays as netcdf or npy [key, tab, value]. json "
-     "has an array per line. spreadsheet is CSV in which text that begins with =, +, - or @ stays text. A "
-     "table named *.parquet, or an array named *.nc or *.npy, is one file in that format. With --map, the "
-     "name chooses no format.",
+     "has an array per line. spreadsheet is CSV in which text that begins with =, +, - or @ stays text. "
+     "Without it, a name such as *.csv, *.tsv, *.json or *.csv.gz chooses. A table named *.parquet, or an "
+     "array named *.nc or *.npy, is also one file.",
      OF_KERNELS, .group = TRM_GROUP_OUTPUT, .is_common = true, .is_frozen = true},
     {0, "format", "FORMAT", read_format, 0, 0, 0,
      "Write DIR/log and DIR/failed as csv, json or spreadsheet [tabs].", .taken_by = TRM_IN_EACH,

@@ -50,8 +50,8 @@ static void warn_of_counters(trm_warnings *out, const trm_counters *counters, co
                                "its constants [note]");
     if (escaped)
         trm_warnings_addf(out,
-                          "%" PRIu64
-                          " pair%s a newline or a tab in a column; the output has \\n and \\t there "
+                          "%" PRIu64 " pair%s a newline or a tab in a column; the output has \\n and \\t "
+                          "there, and \\\\ for a backslash "
                           "(--format csv keeps them) [note]",
                           escaped, escaped == 1 ? " had" : "s had");
     if (skipped && (spec->result || !trm_spec_can_resume(spec))) /* its state will be removed */

@@ -131,7 +131,8 @@ case_the_histogram_of_the_manual_warns_of_counters_and_of_text() {
     prints 'dim_0,dim_1,value\n2,3,2\n' trireme run -q top -p n=1 -p field=value sky.npy -o -
     exits 0 trireme run ./counters.so --header in -o zeros.npy
     says 'look like integers'
-    exits 0 trireme run ./sky.so --header in -o sky.zarr
+    exits 2 trireme run ./sky.so --header in -o sky.zarr
+    exits 0 trireme run ./sky.so --header in -o sky.out
     says 'written as text'
     exits 0 trireme run ./sky.so --strict --header in -o -
 }
@@ -180,8 +181,6 @@ END
     holds x.parquet/part-00000 own
     exits 0 trireme run ./raw.so in --single -o x.npy
     holds x.npy own
-    exits 0 trireme run --map cat in --single -o y.parquet
-    holds y.parquet 'a\n'
     exits 0 trireme run ./raw.so in --format netcdf -o x.nc
     holds x.nc netcdf
 }

@@ -57,7 +57,7 @@ def play(seed):
               f"SELECT {listed}, count(*), sum(i16)::bigint, sum(f64), sum(cents), sum(money), sum(fine), sum(wide), "
               "min(fine), min(word), min(day), min(f32), max(wide), max(u64), max(zoned), max(cents), "
               "sum(i8) / count(i8) FROM a.parquet GROUP BY ALL")
-    check("distinct -p lines a.parquet a.parquet", "FROM a.parquet")
+    check("distinct -p lines --allow overlap a.parquet a.parquet", "FROM a.parquet")
     check("distinct -p lines -p field=word a.parquet", "SELECT DISTINCT word FROM a.parquet")
     check("sample -p n=99 b.parquet", "FROM b.parquet")
     check("top -p field=u64 -p n=99 a.parquet", "FROM a.parquet ORDER BY u64 DESC LIMIT 99", ordered=True)

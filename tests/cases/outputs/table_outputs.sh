@@ -20,7 +20,7 @@ TRM_JOB(typer, .key = "u", .in = {{.map = map}}, .configure = configure);
 END
 typer() { trireme run "$work/typer.so" "$@"; }
 
-case_numbers_that_lose_their_type_are_a_warning() {
+case_numbers_that_lose_their_type_get_a_note() {
     printf 'town,price\nOslo,12.5\n7,NA\n' >a.csv
     exits 0 trireme run sort --records csv --header a.csv --partitions 1 -o a.parquet
     says "the numbers of 'price' come from text"
@@ -28,8 +28,6 @@ case_numbers_that_lose_their_type_are_a_warning() {
     exits 0 typer -p 'columns=at:decimal(9,2),line' a.csv --format csv -o -
     says "CSV has 'at' as the integers"
     exits 0 typer -p columns=at:int32,line:date --strict a.csv --format csv -o -
-    exits 0 trireme run sort a.csv -o a.pq
-    says 'ends in .pq'
 }
 
 case_seeded_round_trips_agree_with_duckdb_and_open_in_pandas() {
@@ -55,6 +53,23 @@ case_a_kernel_names_its_columns() {
     prints 'offset,word\n0,a\n' typer in -p columns=offset,word --format csv -o -
     exits 0 trireme run wordcount in -o words.parquet
     prints 'key,value\na,1\n' rows words.parquet
+}
+
+case_a_name_chooses_parquet_for_parts_and_commands_too() {
+    printf 'a\t2\n' >in
+    exits 0 trireme run --map cat --reduce sum in -o x.pq
+    prints 'a,2\n' sh -c 'trireme run convert x.pq -o - | sed 1d'
+    exits 0 trireme run wordcount in --partitions 1 -o parts.parquet/
+    [ -f parts.parquet/part-00000.parquet ]
+}
+
+case_grep_keeps_an_empty_text_apart_from_a_null() {
+    echo >in
+    exits 0 typer in -p columns=at,text -o a.parquet
+    exits 0 trireme run convert a.parquet -o all.parquet
+    exits 0 trireme run grep -p 'pattern=^0,$' a.parquet -o x.parquet
+    never_says null
+    cmp all.parquet x.parquet
 }
 
 case_an_empty_result_has_its_columns() {

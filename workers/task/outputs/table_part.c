@@ -121,7 +121,7 @@ uint64_t trm_table_part_parse(const trm_table_part *self, const trm_table_column
         trm_table_part_refuse(self, column, text);
     if (column->type.type == TRM_COLUMN_F64 && trm_cell_is_too_long_for_double(text))
         trm_warning(&self->attempt->task,
-                    "integers such as %.*s were rounded to doubles in the output's column '%.80s' [rounded]",
+                    "integers such as %.*s were rounded to doubles in the output's column '%.80s' [note]",
                     trm_shown_len(text.len), text.data, column->type.name);
     return word;
 }
@@ -204,7 +204,7 @@ static void doubt_numerals(const trm_table_part *self, const trm_table_column *c
     if (numerals)
         trm_warning(&self->attempt->task,
                     "the numbers of '%.80s' come from text, so Parquet has them as text: give them a type, "
-                    "as with --column-types '%.80s:double', which `trireme describe` prints [not-numbers]",
+                    "as with --column-types '%.80s:double', which `trireme describe` prints [note]",
                     column->type.name, column->type.name);
 }
 

@@ -14,7 +14,7 @@ void trm_table_part_put_field(trm_table_part *self, trm_string field)
         column->loses_empty = false;
         trm_warning(&self->attempt->task,
                     "this job reads an empty text and a null alike, so both are null in the output's column "
-                    "'%.80s' [lost-empty-text]",
+                    "'%.80s' [note]",
                     column->type.name);
     }
     if (!field.len)
