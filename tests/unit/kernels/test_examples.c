@@ -371,8 +371,8 @@ static void sort_refuses_a_wrong_key(void **state)
         job.spec.inputs_count = 1;
         load(BUILT("sort"));
         give(wrong[i][0], wrong[i][1]);
-        assert_int_equal(whole_job_run(&job), TRM_EUSAGE);
-        assert_non_null(strstr(job.err.text, i < 3 ? "number them from 1" : "must be one character"));
+        assert_int_equal(whole_job_run(&job), i < 3 ? TRM_ETEXT : TRM_EUSAGE);
+        assert_non_null(strstr(job.err.text, i < 3 ? "has no column" : "must be one character"));
         close_all(state);
         init(state);
     }
@@ -500,7 +500,7 @@ static void join_pairs_lines(void **state)
     snprintf(expected, sizeof expected, "%s4,four\n", inner);
     expect_joined("right-outer", "true", expected);
     expect_joined("unpaired", "true", ",e,\n2,b,y\n");
-    expect_joined("right-field", "2", ",e,,3\n");
+    expect_joined("right-field", "2", ""); /* only empty keys are equal */
 }
 
 static int by_text(const void *one, const void *other)

@@ -772,6 +772,7 @@ static void cleanup_may_emit_after_the_last_combiner(void **state)
 {
     PROGRAM(JOB("a", .in = {{COUNT_LINES, .combine = add_up}}, .cleanup = emit_around));
     input("", "a\na\n");
+    strcpy(job.spec.warnings.allowed, "emit-in-reduce,");
     succeeds();
     expect_part(0, 0, "a\t2\nend\t0\n");
 }

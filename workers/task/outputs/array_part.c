@@ -1,6 +1,8 @@
 /* Completes an output's .arrays from the job's sources: see array_part.h. */
 #include "workers/task/outputs/array_part.h"
 
+#include "jobs/model/output_name.h"
+
 #include <stdlib.h>
 
 static void release(trm_attempt *attempt)
@@ -119,7 +121,7 @@ static void doubt_text(trm_attempt *attempt)
 {
     const trm_spec *spec = attempt->env->spec;
     const char *path = spec->result ? spec->result : spec->output_dir;
-    if (path && !spec->format && strchr(trm_base_name(path), '.'))
+    if (path && !spec->format && !trm_output_named_text(spec) && strchr(trm_base_name(path), '.'))
         trm_warning(&attempt->task, "the arrays were written as text: name the output *.nc or *.npy, or give "
                                     "--format [note]");
 }
