@@ -256,11 +256,11 @@ case_the_names_of_former_warnings_may_be_allowed() {
     exits 0 trireme run ./steps.so in -p steps=ekwc --strict --allow shared-file,rewritten-file -o own
 }
 
-case_a_kept_file_that_is_still_open_gets_a_warning() {
+case_a_kept_file_that_is_still_open_stops_the_job() {
     compile_steps
-    exits 3 trireme run ./steps.so in -p steps=ekw --same-process --strict -o refused
-    exits 0 trireme run ./steps.so in -p steps=ekw --same-process -o open
+    exits 3 trireme run ./steps.so in -p steps=ekw --same-process -o open
     says "'log' was still open.*close it.*open-file"
+    exits 0 trireme run ./steps.so in -p steps=ekw --same-process -o open --allow open-file
     holds open/_files/2 text
     exits 0 trireme run ./steps.so in -p steps=ekwc -o closed
     never_says warning
@@ -299,7 +299,7 @@ case_reading_the_result_passes_over_the_kept_files() {
 }
 
 case_bad_names_are_refused() {
-    for name in '../x has .[.][.].' '/tmp/x begins with' 'a//b empty part' 'a\r carriage return' 'a\tb control character'; do
+    for name in '../x has .[.][.].' '/tmp/x begins with' 'a//b empty part' 'a\rb carriage return' 'a\tb control character'; do
         printf '%b\n' "${name%% *}" >in
         exits 1 $wrap -o out
         says "trm_keep_file: the name .*${name#* }"

@@ -172,7 +172,7 @@ case_the_test_compares_the_files_after_interruptions() {
         exits 0 trireme test "$work/frames.so" -p fault=$fault
         never_says 'changes when'
     done
-    exits 0 trireme test "$work/frames.so" -p fault=late
+    exits 0 trireme test "$work/frames.so" -p fault=late --allow unsaved-file
     says '_files/frames changes when its task goes on from a saved state'
 }
 

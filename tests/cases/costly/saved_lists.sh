@@ -25,29 +25,18 @@ first_lines() { trireme run --strict --task-records 1 --map 'head -n 1' "$@" -o 
 with_lf=reading=8200 # TRM_READ_LF | TRM_READ_BLANKS
 as_text=reading=15   # TRM_READ_TEXT | TRM_READ_BLANKS
 
-case_a_delimiter_with_crlf_is_a_warning() {
+case_a_delimiter_matches_crlf() {
     printf 'm1\r\n$$$$\r\nm2\r\n$$$$\r\nm3\r\n$$$$\r\n' >windows
-    printf 'm1\n$$$$\nm2\r\n$$$$\r\nm3\n$$$$\n' >joined
-    { echo '# library' && cat windows; } >titled
-    for input in windows joined titled; do
-        exits 3 first_lines --records 'end:$$$$\n' $input
-        says 'dos2unix.*\[cr-delimiter]'
-    done
-    exits 3 first_lines --records 'end:$$$$\n' --record-max 20 windows
-    says 'delimiter with CRLF'
-    prints '3\n' trireme run --strict --records 'end:$$$$\n' --map 'grep -c ^m' windows -o -
-    printf 'a\r\n\r\nb\r\n' >paragraphs
-    exits 3 first_lines --records 'begin:\n' paragraphs
-    says cr-delimiter
+    printf 'm1\n$$$$\nm2\r\n$$$$ \r\nm3\n$$$$\n' >joined
+    for input in windows joined; do prints 'm1\nm2\nm3\n' first_lines --records 'end:$$$$\n' $input; done
+    prints 'm1\r\nm2\r\nm3\r\n' first_lines --records 'end:$$$$\r\n' windows
+    printf 'a\r\n\r\nb\n \nc\n' >paragraphs
+    prints 'a\n/b\n /c\n' list --records 'begin:\n' paragraphs
 }
 
-case_crlf_that_joins_no_records_is_none() {
-    printf 'm1\r\n$$$$\r\n' >one
-    prints 'm1\r\n' first_lines --records 'end:$$$$\n' one
+case_bytes_keep_crlf_apart_from_a_blank_line() {
     printf 'GET /a\r\n\r\nbody\n\nGET /b\r\n\r\nbody\n' >log
-    prints 'GET /a\r\nGET /b\r\n' first_lines --records 'end:\n\n' log
-    printf 'm1\r\n$$$$\r\nm2\r\n$$$$\r\n' >windows
-    prints 'm1\r\nm2\r\n' first_lines --records 'end:$$$$\r\n' windows
+    prints 'GET /a\r\nGET /b\r\n' first_lines --records 'end:\n\n' --rule binary-input=bytes log
 }
 
 case_a_flag_reads_delimited_records_however_they_were_saved() {
@@ -74,8 +63,7 @@ case_a_flag_reads_lines_however_they_were_saved() {
     printf '\357\273\2773.5\n3.7\n\n' >marked
     printf '3.5\r\n3.7\r\n' | iconv -t UTF-16 >wide
     for input in marked wide; do prints '3.5\n3.7\n' list -p $as_text -p numbers $input; done
-    exits 3 list wide
-    says 'is in UTF-16.*--encoding'
+    prints '3.5\n3.7\n' list wide
 }
 
 case_rows_of_separators_are_skipped_only_where_they_fail() {

@@ -200,10 +200,10 @@ case_finished_tasks_are_saved_at_a_signal() {
     repeats_nothing
 }
 
-case_the_hint_to_skip_records_satisfies_strict() {
+case_a_failure_hints_at_skipping_records() {
     screen 'exit 1' --strict
     ends_with 1
-    says 'add --skip-bad-records --allow bad-records$'
+    says 'add --skip-bad-records$'
 }
 
 # The second launch takes over runs that no checkpoint has.

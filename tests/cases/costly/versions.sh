@@ -231,8 +231,9 @@ case_an_input_that_was_edited_and_extended_has_not_merely_grown() {
     exits 3 unstored_job
     says "in' has changed"
     edit in x
-    exits 0 unstored_job
+    exits 3 unstored_job
     says 'have grown, but.*grown-input'
+    exits 0 unstored_job --allow grown-input
 }
 
 case_only_a_small_input_is_read_for_its_checksum() {
@@ -254,7 +255,7 @@ case_growth_without_a_checksum_is_reported_as_a_possible_edit() {
     stop_at 2
     truncate -s 20 out/.trireme/trireme.versions/inputs
     echo more >>in
-    exits 0 unstored_job
+    exits 3 unstored_job
     says 'may also have been edited.*grown-input'
 }
 
