@@ -11,24 +11,31 @@
 #define NESTING_MAX 64u
 #define SUBSTITUTIONS_MAX 16u /* within each other */
 
-/* The shell runs a trap between two commands, so nothing after the failed pipeline starts. A stage that a
- * batch system has stopped has not failed. */
+/* _trm_guard STATUS NAME TOLERATED MAY_BE_CUT LAST_WORD keeps $? and $_ for the stage. Its trap also runs
+ * under `set -e`. A pipe without readers counts as readable, so `read -t 0` tells that a program that ignores
+ * SIGPIPE, such as Python, was cut off. A stage that a batch system has stopped has not failed. The shell
+ * runs a trap between two commands, so nothing after the failed pipeline starts. */
 static const char prologue[] =
-    "_trm_top=$BASHPID; trap 'exit 1' VTALRM; _trm_stage() { [[ -o pipefail ]] || case $1 in 0 | 141 | $2) "
-    ";; "
-    "143) kill $_trm_top ;; *) echo \"trireme: '$3' ended with status $1 in a pipeline: if that is no "
-    "failure, write { $3 ... || true; } |\" >&2; kill -VTALRM $_trm_top ;; esac; }; ";
+    "_trm_top=$BASHPID; trap 'exit 1' VTALRM; "
+    "_trm_guard() { [[ -o pipefail ]] || trap \"_trm_check \\\"\\$?\\\" $2 $3 $4\" EXIT; return \"$1\"; }; "
+    "_trm_check() { case $1 in 0 | 141 | $3) return ;; 143) kill \"$_trm_top\"; return ;; esac; "
+    "if (($4 && $1 < 128)) && read -t 0 <&1; then return; fi; "
+    "echo \"trireme: '$2' ended with status $1 in a pipeline: "
+    "if that is no failure, write { $2 ... || true; } |\" >&2; kill -VTALRM \"$_trm_top\"; }; ";
+static const char exports[] = "export _trm_top; export -f _trm_guard _trm_check; ";
 
-/* What goes before a byte of the script. */
-typedef enum mark : uint8_t { NONE, OPENS, OPENS_SEARCH, CLOSES } mark;
+/* What goes before a byte of the script: a set of these. */
+typedef uint8_t mark;
+enum { OPENS = 1, CLOSES = 2, SEARCHES = 4, MAY_BE_CUT = 8 };
 
 typedef enum place : uint8_t { AT_COMMAND, IN_ARGUMENTS, AT_NAME, IN_CASE_HEAD, IN_PATTERN, IN_TEST } place;
 
 /* A list of commands: the script, or the body of a compound command. */
 typedef struct list {
     const char *closer;
-    const char *condition;        /* where the one at hand begins, or NULL */
+    const char *condition;        /* where that of a loop begins, or NULL */
     const char *pipeline, *stage; /* likewise */
+    trm_token program;            /* of the stage; empty if it is no simple command */
     bool stage_searches;
     bool list_searches; /* since the last ; or newline */
     bool is_argument;   /* <(…) */
@@ -40,6 +47,7 @@ typedef struct parser {
     unsigned substitutions;
     trm_tokenizer tokens;
     place at;
+    bool had_document;
     unsigned depth;
     list open[NESTING_MAX];
 } parser;
@@ -53,15 +61,21 @@ static bool is_among(const trm_token *token, const char *const *words)
 
 #define IS(token, ...) is_among(token, (const char *const[]){__VA_ARGS__, nullptr})
 
-/* Whether status 1 of this program means "no". */
-static bool is_search(const trm_token *word)
+static trm_token base_name(const trm_token *word)
 {
-    const char *end = word->at + word->len, *slash = memrchr(word->at, '/', word->len);
-    trm_token name = {.at = slash ? slash + 1 : word->at};
-    name.len = (size_t)(end - name.at);
-    if (name.len >= 4 && memcmp(end - 4, "grep", 4) == 0)
-        return true;
-    return IS(&name, "rg", "diff", "cmp", "test", "[", "[[", "read");
+    const char *slash = memrchr(word->at, '/', word->len), *name = slash ? slash + 1 : word->at;
+    return (trm_token){.at = name, .len = (size_t)(word->at + word->len - name)};
+}
+
+static bool is_grep(const trm_token *name)
+{
+    return name->len >= 4 && memcmp(name->at + name->len - 4, "grep", 4) == 0;
+}
+
+/* Whether status 1 of this program means "no". */
+static bool is_search(const trm_token *name)
+{
+    return is_grep(name) || IS(name, "rg", "diff", "zdiff", "cmp", "test", "[", "[[", "read", "which");
 }
 
 static trm_token peek(trm_tokenizer tokens)
@@ -73,7 +87,7 @@ static trm_token peek(trm_tokenizer tokens)
 
 static void unmark(const parser *self, const char *from, const char *to)
 {
-    memset(self->marks + (from - self->text), NONE, (size_t)(to - from));
+    memset(self->marks + (from - self->text), 0, (size_t)(to - from));
 }
 
 static void begin_stage(list *in, const char *at)
@@ -81,6 +95,7 @@ static void begin_stage(list *in, const char *at)
     if (in->stage)
         return;
     in->stage = at;
+    in->program = (trm_token){.at = ""};
     in->stage_searches = false;
     if (!in->pipeline)
         in->pipeline = at;
@@ -90,6 +105,15 @@ static void note_search(list *in, bool searches)
 {
     in->stage_searches = searches;
     in->list_searches |= searches;
+}
+
+/* The stage at hand may end before it has read all. */
+static void note_early_end(const parser *self, const list *in)
+{
+    for (mark *at = self->marks + (in->pipeline - self->text); at < self->marks + (in->stage - self->text);
+         at++)
+        if (*at & OPENS)
+            *at |= MAY_BE_CUT;
 }
 
 static void end_pipeline(parser *self)
@@ -128,7 +152,9 @@ static bool take_compound(parser *self, const trm_token *word)
         return push(self, "esac", IN_CASE_HEAD);
     if (IS(word, "for", "select"))
         return push(self, "done", AT_NAME);
-    bool fits = push(self, IS(word, "if") ? "fi" : "done", AT_COMMAND);
+    if (IS(word, "if"))
+        return push(self, "fi", AT_COMMAND);
+    bool fits = push(self, "done", AT_COMMAND);
     self->open[self->depth].condition = word->at + word->len;
     return fits;
 }
@@ -141,7 +167,7 @@ static bool take_command(parser *self, const trm_token *word)
     if (IS(word, "then", "do", "else", "elif")) {
         if (in->condition)
             unmark(self, in->condition, word->at);
-        in->condition = IS(word, "elif") ? word->at : nullptr;
+        in->condition = nullptr;
         end_pipeline(self);
         return true;
     }
@@ -157,7 +183,10 @@ static bool take_command(parser *self, const trm_token *word)
     size_t name_len = strspn(word->at, SHELL_NAME);
     if (name_len && name_len < word->len && word->at[name_len] == '=')
         return true;
-    note_search(in, is_search(word));
+    in->program = base_name(word);
+    note_search(in, is_search(&in->program));
+    if (is_grep(&in->program) || IS(&in->program, "head", "sed", "awk"))
+        note_early_end(self, in);
     self->at = IN_ARGUMENTS;
     if (IS(word, "[["))
         self->at = IN_TEST;
@@ -166,29 +195,46 @@ static bool take_command(parser *self, const trm_token *word)
     return true;
 }
 
-static bool parse(const char *text, size_t len, mark *marks, unsigned substitutions);
+static bool parse(const char *text, size_t len, mark *marks, unsigned substitutions, bool is_script);
 
+/* $((…)) and ${…} hold no commands, but may hold substitutions. */
 // NOLINTNEXTLINE(misc-no-recursion): bounded by SUBSTITUTIONS_MAX
 static bool take_substitutions(const parser *self, const trm_token *word)
 {
     trm_word_parts parts;
+    if (word->kind > TRM_TOKEN_OUTPUT)
+        return true;
     trm_word_parts_init(&parts, &self->tokens, word);
     for (trm_word_part part; trm_word_parts_next(&parts, &part);) {
-        if (part.kind != TRM_WORD_COMMAND)
+        if (!part.inner_len)
             continue;
         if (*part.at == '`' && memchr(part.inner, '\\', part.inner_len)) /* the shell reads another text */
             continue;
         if (!parse(part.inner, part.inner_len, self->marks + (part.inner - self->text),
-                   self->substitutions + 1))
+                   self->substitutions + 1, part.kind == TRM_WORD_COMMAND))
             return false;
     }
     return true;
 }
 
+/* As in a[1|2] and $[1|2]. */
+static bool ends_within_brackets(const trm_token *word)
+{
+    const char *end = word->at + word->len, *open = memrchr(word->at, '[', word->len);
+    if (!open || open == word->at || *end != '|')
+        return false;
+    return strspn(open + 1, "$" SHELL_NAME) == (size_t)(end - open - 1);
+}
+
 static bool take_word(parser *self, const trm_token *word)
 {
+    if (ends_within_brackets(word))
+        return false;
     if (self->at == AT_COMMAND)
         return take_command(self, word);
+    list *in = &self->open[self->depth];
+    if (in->stage && is_grep(word) && IS(&in->program, "command", "env", "git", "nice", "stdbuf", "timeout"))
+        note_search(in, true);
     if (self->at == IN_PATTERN && IS(word, "esac"))
         return pop(self, word);
     if (self->at == IN_CASE_HEAD && IS(word, "in"))
@@ -206,6 +252,7 @@ static bool holds_commands(const parser *self, const trm_token *open)
     return self->at == AT_COMMAND && !self->open[self->depth].stage && open->at[1] != '(';
 }
 
+// NOLINTNEXTLINE(misc-no-recursion): bounded by SUBSTITUTIONS_MAX
 static bool take_parenthesis(parser *self, const trm_token *open)
 {
     list *in = &self->open[self->depth];
@@ -221,24 +268,58 @@ static bool take_parenthesis(parser *self, const trm_token *open)
         note_search(in, true);
     if (self->at == AT_NAME || peek(self->tokens).kind == TRM_TOKEN_CLOSE)
         self->at = AT_COMMAND;
+    const char *here = self->tokens.here;
     unsigned depth = 1;
     for (trm_token token; depth && trm_tokenizer_next(&self->tokens, &token);) {
+        if (!take_substitutions(self, &token))
+            return false;
+        self->tokens.here = here; /* << is a shift here */
         depth += token.kind == TRM_TOKEN_OPEN;
         depth -= token.kind == TRM_TOKEN_CLOSE;
     }
     return !depth;
 }
 
+/* A subshell has no jobs to list, and `ls x* 2>/dev/null | wc -l` counts what may not be there. */
+static bool needs_guard(const list *in, const char *end)
+{
+    static const char silenced[] = "2>/dev/null";
+    if (IS(&in->program, "jobs"))
+        return false;
+    return !IS(&in->program, "ls") ||
+           !memmem(in->stage, (size_t)(end - in->stage), silenced, strlen(silenced));
+}
+
+/* bash 5.2 prints a substitution or an exported function and reads it again, and spoils a wrapper
+ * around or after a here-document. */
+static bool would_spoil_wrapper(const parser *self)
+{
+    if (!self->had_document)
+        return false;
+    return self->substitutions || strstr(self->text, "<(") || strstr(self->text, "export -f");
+}
+
 static bool take_pipe(parser *self, const trm_token *pipe)
 {
     list *in = &self->open[self->depth];
-    if (!in->stage)
+    if (!in->stage || would_spoil_wrapper(self))
         return false;
-    self->marks[in->stage - self->text] = in->stage_searches ? OPENS_SEARCH : OPENS;
-    self->marks[pipe->at - self->text] = CLOSES;
+    if (needs_guard(in, pipe->at)) {
+        self->marks[in->stage - self->text] = in->stage_searches ? OPENS | SEARCHES : OPENS;
+        self->marks[pipe->at - self->text] = CLOSES;
+    }
     in->stage = nullptr;
     self->at = AT_COMMAND;
     return true;
+}
+
+/* Whether `token` says that the pipeline before it may fail. A script kills a helper by its stages' IDs. */
+static bool excuses(const parser *self, const trm_token *token)
+{
+    trm_token next = peek(self->tokens);
+    if (token->kind == TRM_TOKEN_BACKGROUND)
+        return strstr(self->text, "kill");
+    return IS(token, "||") && IS(&next, "true", ":") && !self->open[self->depth].stage_searches;
 }
 
 static void take_separator(parser *self, const trm_token *token)
@@ -247,7 +328,7 @@ static void take_separator(parser *self, const trm_token *token)
     trm_token next = peek(self->tokens);
     if (in->pipeline && !in->stage) /* a newline after a pipe */
         return;
-    if (in->pipeline && IS(token, "||") && IS(&next, "true", ":") && !in->stage_searches)
+    if (in->pipeline && excuses(self, token))
         unmark(self, in->pipeline, token->at);
     end_pipeline(self);
     bool is_last = next.kind == TRM_TOKEN_END || (in->closer && trm_token_is(&next, in->closer));
@@ -257,6 +338,7 @@ static void take_separator(parser *self, const trm_token *token)
         self->at = IN_PATTERN;
 }
 
+// NOLINTNEXTLINE(misc-no-recursion): bounded by SUBSTITUTIONS_MAX
 static bool take(parser *self, const trm_token *token)
 {
     if (token->kind == TRM_TOKEN_WORD)
@@ -289,7 +371,7 @@ static bool take(parser *self, const trm_token *token)
 
 /* Sets the marks of `text`. Returns false if its nesting is unclear. */
 // NOLINTNEXTLINE(misc-no-recursion): bounded by SUBSTITUTIONS_MAX
-static bool parse(const char *text, size_t len, mark *marks, unsigned substitutions)
+static bool parse(const char *text, size_t len, mark *marks, unsigned substitutions, bool is_script)
 {
     char *copy = strndup(text, len);
     parser self = {.text = copy,
@@ -297,48 +379,61 @@ static bool parse(const char *text, size_t len, mark *marks, unsigned substituti
                    .substitutions = substitutions,
                    .tokens = {.at = copy, .extended = true}};
     bool is_clear = copy && substitutions < SUBSTITUTIONS_MAX;
-    for (trm_token token; is_clear && trm_tokenizer_next(&self.tokens, &token);) {
-        if (token.kind <= TRM_TOKEN_OUTPUT)
-            is_clear = take_substitutions(&self, &token);
-        is_clear = is_clear && take(&self, &token);
+    const char *here = nullptr;
+    for (trm_token token; is_clear && trm_tokenizer_next(&self.tokens, &token); here = self.tokens.here) {
+        is_clear = take_substitutions(&self, &token);
+        if (!is_script)
+            continue;
+        bool is_second_document = here && self.tokens.here == token.at; /* the tokenizer knows one a line */
+        self.had_document |= here != nullptr;
+        is_clear = is_clear && !is_second_document && take(&self, &token);
     }
     free(copy);
     return is_clear && !self.depth;
 }
 
-/* A trap also runs under `set -e`. The inner subshell takes SIGPIPE, `exit` and the stage's own traps. */
-static void put_opening(FILE *out, const char *stage, bool searches)
+/* The inner subshell takes SIGPIPE, `exit` and the stage's own traps. The outer one is no { }, because bash
+ * runs no trap for that in the background. */
+static void put_opening(FILE *out, const char *stage, mark of)
 {
     int name_len = (int)strspn(stage, "./-" SHELL_NAME);
     if (!name_len || stage[name_len] == '=') {
         stage = "STAGE";
         name_len = (int)strlen(stage);
     }
-    fprintf(out, "{ trap '_trm_stage $? %d %.*s' EXIT; ( ", searches, name_len, stage);
+    fprintf(out, "( _trm_guard \"$?\" %.*s %d %d \"$_\" && : \"$_\"; ( ", name_len, stage,
+            (bool)(of & SEARCHES), (bool)(of & MAY_BE_CUT));
 }
 
 static void put_guarded(FILE *out, const char *script, const mark *marks)
 {
-    if (memchr(marks, CLOSES, strlen(script)))
+    bool has_stage = memchr(marks, CLOSES, strlen(script));
+    if (has_stage)
         fputs(prologue, out);
+    if (has_stage && strstr(script, "export -f"))
+        fputs(exports, out);
     for (size_t i = 0; script[i]; i++) {
-        if (marks[i] == CLOSES)
-            fputs(" ); } ", out);
-        else if (marks[i] != NONE)
-            put_opening(out, script + i, marks[i] == OPENS_SEARCH);
-        fputc(script[i], out);
+        if (marks[i] & OPENS)
+            put_opening(out, script + i, marks[i]);
+        if (marks[i] != CLOSES) {
+            fputc(script[i], out);
+            continue;
+        }
+        bool joins_errors = script[i + 1] == '&'; /* but not the guard's message */
+        fputs(joins_errors ? " ) 2>&1 ) | " : " ) ) |", out);
+        i += joins_errors;
     }
 }
 
 char *trm_pipelines_guard(const char *script)
 {
-    if (!strchr(script, '|'))
+    if (!strchr(script, '|') || strstr(script, "PIPESTATUS"))
         return strdup(script);
     char *text = nullptr;
     size_t bytes = 0, len = strlen(script);
     mark *marks = calloc(len, sizeof *marks);
     FILE *out = marks ? open_memstream(&text, &bytes) : nullptr;
-    if (out && parse(script, len, marks, 0))
+    if (out && parse(script, len, marks, 0, true))
         put_guarded(out, script, marks);
     else if (out)
         fprintf(out, "set -o pipefail; %s", script);

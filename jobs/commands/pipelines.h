@@ -4,11 +4,9 @@
  * also misses `echo $(a | b)`. So each earlier stage gets a wrapper, which ends the whole script with status
  * 1:
  *
- *     a | b   ─▶   { trap CHECK EXIT; ( a ); } | b
+ *     a | b   ─▶   ( trap CHECK EXIT; ( a ) ) | b
  *
- * SIGPIPE is no failure, and neither is status 1 of a search or a test. Left as they are: conditions of `if`
- * and loops, pipelines before `|| true` that do not end with a search, and all under the script's own
- * pipefail. */
+ * cli/lists/README.md says what counts as a failure, and which pipelines are left as they are. */
 #ifndef TRM_JOBS_COMMANDS_PIPELINES_H
 #define TRM_JOBS_COMMANDS_PIPELINES_H
 
