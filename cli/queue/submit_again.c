@@ -61,13 +61,13 @@ void trm_submit_again_close(trm_submit_again *self)
     trm_queue_close(&self->queue);
 }
 
-trm_status trm_submit_stamp_files(trm_writer *out, const trm_queue_settings *settings, bool only_read,
+trm_status trm_submit_stamp_files(trm_writer *out, const trm_queue_settings *settings, bool only_scripts,
                                   trm_queue_command_source *source, void *context, trm_err *err)
 {
     char here[sizeof settings->directory];
     if (!getcwd(here, sizeof here) || strcmp(here, settings->directory) != 0)
         return TRM_OK;
-    return trm_submitted_files_stamp(out, settings->commands, only_read, source, context, err);
+    return trm_submitted_files_stamp(out, settings->commands, only_scripts, source, context, err);
 }
 
 static void tell_repeat(void *counts, uint64_t id, const trm_queue_request *repeat, uint32_t commands)

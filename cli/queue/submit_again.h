@@ -19,7 +19,7 @@ trm_status trm_submit_again_read(trm_submit_again *self, const trm_queue_dir *di
 void trm_submit_again_close(trm_submit_again *self);
 
 /* As trm_submitted_files_stamp. A repeat that is submitted from another directory gets no stamps. */
-trm_status trm_submit_stamp_files(trm_writer *out, const trm_queue_settings *settings, bool only_read,
+trm_status trm_submit_stamp_files(trm_writer *out, const trm_queue_settings *settings, bool only_scripts,
                                   trm_queue_command_source *source, void *context, trm_err *err);
 
 typedef struct trm_repair_counts {

@@ -138,6 +138,7 @@ static void take_name(const walk *self, const word *one, trm_name_use use, role 
         .word = one->spelling, .path = one->value.is, .use = use, .is_intricate = one->value.is_intricate};
     if (one->value.is_unknown)
         return;
+    name.is_input = use == TRM_USE_READ && as == ARGUMENT;
     name.is_direct = !self->scope.has_moved && strcmp(name.word, name.path) == 0;
     if (!is_bare || as != PROGRAM || is_thorough)
         report(self, name);

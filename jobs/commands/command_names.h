@@ -21,6 +21,7 @@ typedef struct trm_command_name {
     const char *word; /* as in the command, without quotes, and with ${PWD} for $(pwd) */
     const char *path; /* which need not exist */
     trm_name_use use;
+    bool is_input;     /* after < */
     bool is_direct;    /* the command spells the path out */
     bool is_module;    /* `word` is the file of Python's -m */
     bool is_pattern;   /* as *.awk, unlike a product or a regular expression */

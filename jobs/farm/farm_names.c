@@ -28,7 +28,7 @@ static const char *lookup(void *context, const char *variable)
 static void add(void *context, const trm_command_name *name)
 {
     trm_farm_names *names = ((search *)context)->names;
-    trm_farm_name one = {trm_farm_text_hash(name->path) | 1, names->paths.len, name->use, 0};
+    trm_farm_name one = {trm_farm_text_hash(name->path) | 1, names->paths.len, name->use, name->is_input, 0};
     for (trm_farm_name *known = names->name; known < names->name + names->count; known++) {
         if (known->hash != one.hash)
             continue;

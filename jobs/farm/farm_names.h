@@ -11,7 +11,8 @@ typedef struct trm_farm_name {
     uint64_t hash; /* of the path; never 0 */
     size_t offset; /* in `paths` */
     trm_name_use use;
-    uint32_t state; /* for farm_stamps.h */
+    bool is_input;  /* as in trm_command_name */
+    uint32_t state; /* for farm_stamps.h; 0: it has no stamp */
 } trm_farm_name;
 
 /* Zero it to begin. */

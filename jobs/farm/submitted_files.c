@@ -3,20 +3,42 @@
 #include "jobs/farm/submitted_files.h"
 
 #include "jobs/farm/farm_stamps.h"
+#include "runtime/os/shared_files.h"
+
+#include <elf.h>
+#include <unistd.h>
 
 #define PYTHON_FILES "/.trireme-python-" /* the package signals to queued tasks by changing these */
 
-static bool stamp_names(trm_submitted_files *self, trm_writer *out, bool only_read)
+static bool is_compiled(const char *path)
+{
+    char head[SELFMAG] = "";
+    int fd = trm_shared_open(path, 0);
+    if (fd < 0)
+        return false;
+    trm_shared_read(fd, head, sizeof head, 0);
+    close(fd);
+    return memcmp(head, ELFMAG, SELFMAG) == 0;
+}
+
+static bool counts(const trm_farm_name *name, bool only_scripts)
+{
+    if (only_scripts)
+        return name->use == TRM_USE_READ && !name->is_input;
+    return name->use != TRM_USE_WRITTEN;
+}
+
+static bool stamp_names(trm_submitted_files *self, trm_writer *out, bool only_scripts)
 {
     for (const trm_farm_name *name = self->names.name; name < self->names.name + self->names.count; name++) {
-        bool counts = name->use == TRM_USE_READ || (name->use == TRM_USE_UNKNOWN && !only_read);
         const char *path = trm_farm_names_path(&self->names, name);
-        if (!counts || strstr(path, PYTHON_FILES) || trm_int_map_get(&self->states, name->hash))
+        if (!counts(name, only_scripts) || strstr(path, PYTHON_FILES) ||
+            trm_int_map_get(&self->states, name->hash))
             continue;
         uint32_t state = trm_farm_file_stamp(path, trm_farm_file_state(path));
         if (!trm_int_map_put(&self->states, name->hash, state))
             return false;
-        if (state == TRM_FILE_ABSENT)
+        if (state == TRM_FILE_ABSENT || (only_scripts && is_compiled(path)))
             continue;
         trm_put_u64(out, name->hash);
         trm_put_u32(out, state);
@@ -24,7 +46,7 @@ static bool stamp_names(trm_submitted_files *self, trm_writer *out, bool only_re
     return trm_writer_ok(out);
 }
 
-trm_status trm_submitted_files_stamp(trm_writer *out, uint32_t commands, bool only_read,
+trm_status trm_submitted_files_stamp(trm_writer *out, uint32_t commands, bool only_scripts,
                                      trm_queue_command_source *source, void *context, trm_err *err)
 {
     trm_submitted_files seen = {0};
@@ -35,7 +57,7 @@ trm_status trm_submitted_files_stamp(trm_writer *out, uint32_t commands, bool on
         if (status != TRM_OK)
             break;
         trm_farm_names_find(&seen.names, &command);
-        if (!stamp_names(&seen, out, only_read))
+        if (!stamp_names(&seen, out, only_scripts))
             status = trm_queue_no_memory(err);
     }
     trm_submitted_files_close(&seen);

@@ -10,9 +10,9 @@
 
 #define TRM_STAMPED_COMMANDS_MAX 1024u /* of a submission, so that a long list costs no more file calls */
 
-/* Writes the stamps of a list's first commands. With `only_read`, plain arguments get none. Returns the
- * errors of `source`, or TRM_ENOMEM. */
-trm_status trm_submitted_files_stamp(trm_writer *out, uint32_t commands, bool only_read,
+/* Writes the stamps of a list's first commands. `only_scripts` is for commands that follow others, which may
+ * write their inputs or build their programs. Returns the errors of `source`, or TRM_ENOMEM. */
+trm_status trm_submitted_files_stamp(trm_writer *out, uint32_t commands, bool only_scripts,
                                      trm_queue_command_source *source, void *context, trm_err *err);
 
 /* Zero it to begin. */

@@ -17,7 +17,7 @@ typedef struct trm_queue_repair {
     uint64_t wall_ms;
 
     /* Stamps the files of a repeat (jobs/farm/submitted_files.h). NULL: it gets no stamps. */
-    trm_status (*stamp)(trm_writer *out, const trm_queue_settings *settings, bool only_read,
+    trm_status (*stamp)(trm_writer *out, const trm_queue_settings *settings, bool only_scripts,
                         trm_queue_command_source *source, void *context, trm_err *err);
     /* Called when a repeat is durable. */
     void (*repeated)(void *context, uint64_t id, const trm_queue_request *repeat, uint32_t commands);

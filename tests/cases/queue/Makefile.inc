@@ -14,5 +14,5 @@ cluster_scripts += tests/cases/queue/submitting.sh
 cluster_scripts += tests/cases/queue/cleaning.sh
 cluster_scripts += tests/cases/queue/purges.sh
 cluster_scripts += tests/cases/queue/repairing.sh
-cluster_scripts += tests/cases/queue/submit_strict.sh
+cluster_scripts += tests/cases/queue/submit_stops.sh
 EXTRA_DIST += tests/cases/queue/queue.sh

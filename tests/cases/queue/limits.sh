@@ -40,7 +40,7 @@ case_a_command_gets_the_limit_that_was_chosen() {
     with_stack 20000 submit --limits serve 'ulimit -s'
     with_stack 9000 serve -q -j 1 --idle 0
     prints '20000\n9000\n4000\n9000\n' trireme wait --print
-    never_says lower-limit
+    never_says 'allows only'
     exits 2 trireme submit --limits mine true
     says 'write submit, serve or higher'
 }
@@ -73,15 +73,11 @@ case_a_repair_keeps_the_limits_of_its_original() {
     holds seen '20000\n20000\n'
 }
 
-case_a_limit_that_cannot_be_given_has_a_warning() {
+case_a_limit_that_cannot_be_given_has_a_note() {
     with_stack 20000 submit --limits higher 'ulimit -s'
-    with_stack 20000 submit --limits higher --strict touch refused
-    with_stack 20000 submit --limits higher --strict --allow lower-limit true
     exits 0 prlimit --stack=8192000:10240000 trireme serve --idle 0
     prints '10000\n' trireme wait --print 1
-    says 'ulimit -s 20000, but the allocation allows only 10000.*\[lower-limit\]'
-    prints 'failed\nsuccess\n' trireme queue --word 2 3
-    [ ! -e refused ] || wrong '--strict has let it run'
+    says 'note: .*ulimit -s 20000, but the allocation allows only 10000'
 }
 
 run_cases

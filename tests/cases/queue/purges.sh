@@ -13,8 +13,9 @@ case_old_packs_cost_only_history() {
     submit --after 1 echo later
     serve
     prints 'pending\n' trireme wait --print "$id"
-    prints 'pending\nlater\n' trireme wait --print
-    says '\[purged\]'
+    exits 3 trireme wait --print
+    holds "$work/stdout" 'pending\nlater\n'
+    says 'output lacks their submissions'
     exits 0 trireme wait 1 2
     trireme queue --all | grep -q 'echo pending'
     exits 0 trireme status --json q

@@ -76,7 +76,7 @@ case_a_repeat_keeps_its_settings() {
     printf '#!/bin/sh\nexit 1\n' >there/script
     chmod +x there/script
     # shellcheck disable=SC3045
-    (cd there && ulimit -Sn 200 && MARK=kept submit --queue ../q --strict --cores 2 --limits submit ./script)
+    (cd there && ulimit -Sn 200 && MARK=kept submit --queue ../q --cores 2 --limits submit ./script)
     serve -j2
     echo 'echo $MARK $TRIREME_CORES ${PWD##*/} $(ulimit -n)' >there/script
     repairs 1

@@ -62,7 +62,7 @@ case_a_command_has_the_directory_and_variables_of_its_submitter() {
     (cd below && umask 027 && MINE=first PBS_JOBNAME=old submit --queue ../q --cores 2 "$show")
     (cd below && umask 002 && MINE=secret submit --queue ../q --env serve "$show")
     SERVED=yes PBS_JOBNAME=new serve -j+1
-    prints 'below first new 0027 1 2\nbelow yes new 0002 2 1\n' trireme wait --print 1 2
+    prints 'below first yes new 0027 1 2\nbelow yes new 0002 2 1\n' trireme wait --print 1 2
     exits 1 grep -r MINE=secret q
     prints '' find q -perm /077
 }
@@ -126,18 +126,18 @@ case_damage_is_named_and_never_passed_on() {
     shows '^1 +done'
 }
 
-case_doubtful_lines_get_a_warning() {
+case_doubtful_lines_are_refused() {
     printf '#!/bin/sh\n#SBATCH -c 4\n' >job
-    exits 0 trireme submit echo late --after 1
-    says '--after goes to the command'
-    exits 0 trireme submit 'echo {}' ::: a --cores=2
-    says '--cores=2 goes to the command'
-    exits 0 trireme submit grep 'a b' {} ::: x
+    exits 3 trireme submit echo late --after 1
+    says '--after may be meant for'
+    exits 3 trireme submit 'echo {}' ::: a --cores=2
+    says '--cores=2 may be meant for'
+    exits 3 trireme submit grep 'a b' {} ::: x
     says 'without your quotes'
-    exits 0 trireme submit ./job
-    says 'directives'
+    exits 3 trireme submit ./job
+    says 'allow batch-directives'
     exits 0 trireme submit -- ./tool 'a b' --cores 2
-    never_says warning
+    never_says .
     exits 2 trireme submit --mem=1G true
     says 'use --memory'
     trireme cancel 1 2>/dev/null
