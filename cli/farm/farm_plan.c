@@ -39,7 +39,7 @@ typedef struct plan {
     trm_u32_vec to_run; /* numbers, if they are sorted */
     TRM_VEC(kept_success) kept;
     trm_writer forgotten;
-    uint64_t stale, damaged; /* successes whose echo was that of /bin/sh; whose output is gone */
+    uint64_t stale, damaged; /* successes that /bin/sh may have made otherwise; whose output is gone */
     trm_writer variables;
     uint64_t redone; /* the set of the values of --redo that some command has */
     trm_queue_key hash;
@@ -151,6 +151,16 @@ static bool keeps_changed(const trm_farm *farm)
     return !farm->options.redoes_changed && trm_warning_is_allowed(&farm->run.spec.warnings, "changed-file");
 }
 
+static bool may_differ_in_bash(const trm_farm *farm, const trm_queue_command *command,
+                               const trm_queue_result *result)
+{
+    if (!farm->settings.bash || (result->flags & TRM_RESULT_BY_BASH))
+        return false;
+    if (farm->commands.shell.has_brace_list)
+        return true;
+    return strstr(command->text, "echo") && strchr(command->text, '\\');
+}
+
 static void sort_command(plan *self, const trm_queue_command *command)
 {
     kept_success one = {command->number, trm_farm_successes_take(&self->successes, command)};
@@ -160,8 +170,7 @@ static void sort_command(plan *self, const trm_queue_command *command)
     if (has_success && !is_redone && trm_farm_changes_check(&self->successes.changes, command, &result))
         is_redone = !keeps_changed(self->farm);
     if (has_success && !is_redone) {
-        bool had_sh = self->farm->settings.bash && !(result.flags & TRM_RESULT_BY_BASH);
-        self->stale += had_sh && strstr(command->text, "echo") && strchr(command->text, '\\');
+        self->stale += may_differ_in_bash(self->farm, command, &result);
         if (trm_queue_killed_rest(&result))
             trm_warn_named("'%.100s': " PROGRAM_HELPERS_KILLED " [background-killed]", command->text);
         TRM_PUSH(&self->kept, one);
@@ -450,7 +459,7 @@ static void say_what_has_changed(const trm_farm *farm, const trm_farm_changes *c
                        "again [changed-file]",
                        files, changes->commands);
     else if (farm->warns)
-        trm_info("%s changed, so %" PRIu64 " of the finished commands will run again", files,
+        trm_info("%s changed or went missing, so %" PRIu64 " of the finished commands will run again", files,
                  changes->commands);
 }
 
@@ -467,8 +476,9 @@ static void warn_of_kept(const plan *self)
         trm_farm_setting_compare(farm, self->base, &self->submission);
     if (self->stale && count_to_run(self))
         trm_warn_named(TRM_QUEUE_SHELL
-                       " made %" PRIu64 " of the saved results, and its echo may treat "
-                       "backslashes otherwise than bash's: go on with --shell /bin/sh [old-result]",
+                       " made %" PRIu64
+                       " of the saved results, and bash treats braces or backslashes otherwise: "
+                       "go on with --shell /bin/sh, or use --overwrite [old-result]",
                        self->stale);
 }
 
@@ -479,7 +489,7 @@ static void say_what_is_kept(const plan *self, bool submits)
         return;
     if (self->damaged)
         trm_warn("the saved output of %" PRIu64 " commands is damaged, so they run again", self->damaged);
-    if (self->has_other_shell && count_to_run(self))
+    if (self->has_other_shell && count_to_run(self) && !count_kept(self))
         trm_warn("--shell differs from that of the last run, whose results therefore do not count");
     if (count_kept(self) && submits && !farm->quiet)
         trm_info("%u of %" PRIu64 " commands are done already", count_kept(self), farm->values.commands);

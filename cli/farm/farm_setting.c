@@ -7,10 +7,12 @@
 #include "runtime/host/variables.h"
 
 #include <stdlib.h>
+#include <unistd.h>
 
 #define NAME_BYTES 128u
 #define VARIABLES_MAX 1024u
 #define UNSET 2u
+#define PLACE 3u /* stands for the hash of a name */
 
 typedef struct survey {
     trm_int_map seen, saved; /* by the hash of a name */
@@ -64,8 +66,33 @@ static void take_commands(survey *self, const trm_farm *farm)
     trm_int_map_close(&self->saved);
 }
 
+/* Returns a hash of the output's path within the working directory, or UNSET if it lies elsewhere. */
+static uint32_t hash_place(const trm_farm *farm)
+{
+    char here[TRM_FS_PATH_BYTES_MAX];
+    if (!getcwd(here, sizeof here))
+        return UNSET;
+    size_t len = strlen(here);
+    if (strncmp(farm->output, here, len) != 0)
+        return UNSET;
+    const char *rest = farm->output + len;
+    if (*rest != '/' || strstr(rest, "/../"))
+        return UNSET;
+    return (uint32_t)trm_farm_text_hash(rest) | 1;
+}
+
+/* A project may be renamed or copied together with its output. Earlier releases noted no place. */
+static bool has_moved_with_output(const survey *self, const trm_farm *farm)
+{
+    uint64_t then = trm_int_map_get(&self->saved, PLACE);
+    uint32_t now = hash_place(farm);
+    return now != UNSET && (!then || then == now);
+}
+
 void trm_farm_setting_encode(const trm_farm *farm, trm_writer *out)
 {
+    trm_put_u64(out, PLACE);
+    trm_put_u32(out, hash_place(farm));
     take_commands(&(survey){.out = out}, farm);
 }
 
@@ -94,8 +121,9 @@ void trm_farm_setting_compare(const trm_farm *farm, const trm_farm_submission *b
     if (!base)
         return;
     load(&self, &farm->queue, base->id);
-    take_commands(&self, farm);
-    if (base->directory && base->directory != now->directory)
+    bool is_elsewhere = base->directory && base->directory != now->directory;
+    if (is_elsewhere && !has_moved_with_output(&self, farm))
         trm_warn_named("the saved results were made in another working directory: run the farm there, or use "
                        "--overwrite [changed-variable]");
+    take_commands(&self, farm);
 }

@@ -1,7 +1,9 @@
 /* Tells whether a farm's saved results were made in another directory, or with other values of the variables
  * that its commands name. A list's annex keeps them in place of stamps:
  *
- *     u64 hash of the name · u32 hash of the value, repeated */
+ *     u64 hash of the name · u32 hash of the value, repeated
+ *
+ * One entry holds the place of the output within the working directory. */
 #ifndef TRM_CLI_FARM_FARM_SETTING_H
 #define TRM_CLI_FARM_FARM_SETTING_H
 

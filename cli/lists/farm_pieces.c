@@ -172,7 +172,7 @@ static trm_status check_perl(const finder *self, const piece *found, trm_err *er
 
 static bool has_program_with_braces(const char *command)
 {
-    static const char *const programs[] = {"awk ", "jq ", "sed ", "perl ", "python"};
+    static const char *const programs[] = {"awk ", "jq ", "sed ", "perl ", "python", "Rscript ", "julia "};
     for (size_t i = 0; i < sizeof programs / sizeof programs[0]; i++)
         if (strstr(command, programs[i]))
             return true;

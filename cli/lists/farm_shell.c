@@ -26,7 +26,15 @@ typedef enum view {
     VIEW_BARE,     /* hides all within quotes */
 } view;
 
-typedef enum feature { BRACE_LIST, INNER_SHELL, PROMPT, EVALUATION, SUBSCRIPT, FEATURES } feature;
+typedef enum feature {
+    BRACE_LIST,
+    REPEAT_COUNT,
+    INNER_SHELL,
+    PROMPT,
+    EVALUATION,
+    SUBSCRIPT,
+    FEATURES
+} feature;
 
 #define IN_WORD "[^ \t\n;&|<>()]*"
 #define COMMAND                                                                                              \
@@ -41,6 +49,10 @@ static const struct {
     const char *needs; /* one of these bytes; saves time */
 } features[FEATURES] = {
     [BRACE_LIST] = {VIEW_BARE, "\\{[^ \t\n{}]*(,|\\.\\.)[^ \t\n{}]*\\}", "{"},
+    [REPEAT_COUNT] = {VIEW_BARE, /* in the first operand, which is a pattern and cannot be two words */
+                      "\\<((z|bz|xz|zstd)?e?grep|rg|sed|[gm]?awk)( +-[a-eg-zA-Z0-9-]+| +-[ABCm] +[0-9]+)* "
+                      "+([^- \t\n;&|<>()]" IN_WORD ")?\\{[0-9]*,[0-9]*\\}",
+                      "{"},
     [INNER_SHELL] = {VIEW_ALL, /* a value that is all of the script is meant as code */
                      "\\<(ba|da|k|z)?sh( +-\\w+)* +-\\w*c +('[^']+" MARK "|'" MARK "[^']|\"[^\"]+" MARK
                      "|\"" MARK "[^\"])",
@@ -149,8 +161,7 @@ static bool gives(const char *command, const char *taker, const char *bytes)
     return false;
 }
 
-/* ---- Choosing the shell ---------------------------------------------------------------------------------
- */
+/* ---- What a command asks of its shell ---- */
 
 /* Returns the first word of `command`, quoted or not, that names a function that bash has exported; or NULL.
  */
@@ -216,11 +227,9 @@ static bool may_redirect_to_value(const trm_farm_shell *shell, matcher *in)
 static void examine(trm_farm_shell *shell, matcher *in)
 {
     const char *command = in->command;
-    if (shell->named || shell->is_bash) {
-        shell->evaluates = has(in, EVALUATION) || find_function(command) ||
-                           gives(command, "read", "$`[" MARK) || gives(command, "unset", "$`[" MARK);
-        shell->has_subscript = has(in, SUBSCRIPT);
-    }
+    shell->evaluates = has(in, EVALUATION) || find_function(command) || gives(command, "read", "$`[" MARK) ||
+                       gives(command, "unset", "$`[" MARK);
+    shell->has_subscript = has(in, SUBSCRIPT);
     shell->passes_code = has(in, INNER_SHELL);
     if (has(in, PROMPT))
         shell->expands_again = "in PS4, BASH_ENV or ${NAME@P}: keep values out of these";
@@ -243,8 +252,9 @@ trm_status trm_farm_shell_choose(trm_farm_shell *self, const trm_farm_pieces *pi
     trm_put_u8(&command, 0);
     matcher in = {.command = (const char *)command.data, .out_of_memory = !trm_writer_ok(&command)};
     self->needed = self->named || !pieces->plain || !pieces->count;
-    if (!in.out_of_memory && !self->needed && !values->options->old_braces)
-        self->needed = has(&in, BRACE_LIST);
+    self->has_brace_list = !in.out_of_memory && has(&in, BRACE_LIST);
+    if (self->has_brace_list && !self->needed && !values->options->old_braces)
+        self->needed = !has(&in, REPEAT_COUNT);
     if (!in.out_of_memory && self->needed && pieces->count)
         examine(self, &in);
     for (unsigned i = 0; i < FEATURES; i++)

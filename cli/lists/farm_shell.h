@@ -1,13 +1,13 @@
-/* What a farm's commands need of their shell, and which values that shell might run as code.
- */
+/* What a farm's commands need of their shell, and which values that shell might run as code. */
 #ifndef TRM_CLI_FARM_FARM_SHELL_H
 #define TRM_CLI_FARM_FARM_SHELL_H
 
 #include "cli/lists/farm_pieces.h"
 
 typedef struct trm_farm_shell {
-    const char *named; /* the shell in the commands' words; NULL: the default */
-    bool needed;       /* false: the commands are executed directly */
+    const char *named;   /* the shell in the commands' words; NULL: the default */
+    bool needed;         /* false: the commands are executed directly */
+    bool has_brace_list; /* as a{1,2}, outside quotes */
 
     /* Private. */
     bool is_bash;

@@ -12,6 +12,8 @@
 #define STAMP_BYTES 8u
 #define STATE_OFFSET 4u
 #define WRITTEN 0u
+#define PRODUCT 2u
+#define SEVERAL_WRITERS 2u
 #define CONTENT_BYTES_MAX (1u << 20)
 
 /* The lower half is stored. The upper half is what 0.4.0 and earlier stored, without the tiebreak. */
@@ -44,44 +46,80 @@ uint32_t trm_farm_file_stamp(const char *path, trm_farm_state now)
     return content << 1 | 1;
 }
 
-/* Keeps only the stamped names, in the order of their stamps. */
+static void add_stamp(trm_queue_result *result, const trm_farm_name *name, uint32_t state)
+{
+    trm_store_u32(result->stamps + result->stamps_len, (uint32_t)name->hash);
+    trm_store_u32(result->stamps + result->stamps_len + STATE_OFFSET, state);
+    result->stamps_len += STAMP_BYTES;
+}
+
+static bool has_room(const trm_queue_result *result)
+{
+    return result->stamps_len + STAMP_BYTES <= sizeof result->stamps;
+}
+
 void trm_farm_stamps_begin(trm_farm_names *names, trm_queue_result *result, const trm_queue_command *command)
 {
-    size_t kept = 0;
     trm_farm_names_find(names, command);
-    for (unsigned i = 0; i < names->count && kept < sizeof result->stamps / STAMP_BYTES; i++) {
-        trm_farm_name name = names->name[i];
-        if (name.use == TRM_USE_WRITTEN)
+    result->stamps_len = 0;
+    for (trm_farm_name *name = names->name; name < names->name + names->count && has_room(result); name++) {
+        if (name->use == TRM_USE_WRITTEN)
             continue;
-        const char *path = trm_farm_names_path(names, &name);
-        name.state = (uint32_t)trm_farm_file_state(path);
-        if (name.state == TRM_FILE_ABSENT)
+        const char *path = trm_farm_names_path(names, name);
+        trm_farm_state now = trm_farm_file_state(path);
+        if (now == TRM_FILE_ABSENT)
             continue;
-        trm_store_u32(result->stamps + kept * STAMP_BYTES, (uint32_t)name.hash);
-        trm_store_u32(result->stamps + kept * STAMP_BYTES + STATE_OFFSET,
-                      trm_farm_file_stamp(path, name.state));
-        names->name[kept++] = name;
+        name->state = (uint32_t)now;
+        add_stamp(result, name, trm_farm_file_stamp(path, now));
     }
-    names->count = (unsigned)kept;
-    result->stamps_len = (uint8_t)(kept * STAMP_BYTES);
+}
+
+/* People tidy logs away, and do not mean to repeat the work by that. */
+static bool is_product(const char *path)
+{
+    const char *suffix = strrchr(path, '.');
+    if (suffix && (strcmp(suffix, ".log") == 0 || strcmp(suffix, ".err") == 0))
+        return false;
+    return trm_farm_file_state(path) != TRM_FILE_ABSENT;
 }
 
 void trm_farm_stamps_end(const trm_farm_names *names, trm_queue_result *result)
 {
-    for (size_t i = 0; i < names->count; i++) {
-        const trm_farm_name *name = &names->name[i];
-        uint8_t *state = result->stamps + i * STAMP_BYTES + STATE_OFFSET;
+    const trm_farm_name *end = names->name + names->count;
+    uint8_t *state = result->stamps + STATE_OFFSET;
+    for (const trm_farm_name *name = names->name; name < end; name++) {
+        if (!name->state)
+            continue;
         if (name->use != TRM_USE_READ &&
             !trm_farm_state_is(trm_farm_file_state(trm_farm_names_path(names, name)), name->state))
             trm_store_u32(state, WRITTEN);
+        state += STAMP_BYTES;
     }
+    if (trm_queue_killed_rest(result)) /* its mark follows the stamps */
+        return;
+    for (const trm_farm_name *name = names->name; name < end && has_room(result); name++)
+        if (name->use == TRM_USE_WRITTEN && is_product(trm_farm_names_path(names, name)))
+            add_stamp(result, name, PRODUCT);
+}
+
+static void note_writer(trm_farm_changes *self, uint32_t path, const trm_queue_result *result)
+{
+    uint64_t writer = result->key.half[0] | 1, known = trm_int_map_get(&self->writers, path);
+    if (known && known != writer)
+        writer = SEVERAL_WRITERS;
+    self->lacks_memory |= !trm_int_map_put(&self->writers, path, writer);
 }
 
 void trm_farm_changes_note(trm_farm_changes *self, const trm_queue_result *result)
 {
-    for (size_t at = 0; at + STAMP_BYTES <= result->stamps_len; at += STAMP_BYTES)
-        if (trm_load_u32(result->stamps + at + STATE_OFFSET) == WRITTEN)
-            self->lacks_memory |= !trm_int_map_put(&self->written, trm_load_u32(result->stamps + at) | 1, 1);
+    for (size_t at = 0; at + STAMP_BYTES <= result->stamps_len; at += STAMP_BYTES) {
+        uint32_t path = trm_load_u32(result->stamps + at) | 1;
+        uint32_t state = trm_load_u32(result->stamps + at + STATE_OFFSET);
+        if (state == WRITTEN)
+            self->lacks_memory |= !trm_int_map_put(&self->written, path, 1);
+        if (state == PRODUCT)
+            note_writer(self, path, result);
+    }
 }
 
 static bool has_changed_since(trm_farm_changes *self, uint64_t hash, const char *path, uint32_t then)
@@ -98,13 +136,23 @@ static bool has_changed_since(trm_farm_changes *self, uint64_t hash, const char 
     return stamp != then;
 }
 
+static bool is_outdated(trm_farm_changes *self, const trm_farm_name *name, const char *path, uint32_t then)
+{
+    if (name->use != TRM_USE_READ && self->only_read)
+        return false;
+    if (then == PRODUCT && trm_int_map_get(&self->writers, (uint32_t)name->hash) == SEVERAL_WRITERS)
+        return false;
+    if (then == PRODUCT)
+        return trm_farm_file_state(path) == TRM_FILE_ABSENT;
+    if (name->use != TRM_USE_READ && trm_int_map_get(&self->written, (uint32_t)name->hash))
+        return false;
+    return has_changed_since(self, name->hash, path, then);
+}
+
 static bool differs(trm_farm_changes *self, const trm_farm_name *name, uint32_t then)
 {
     const char *path = trm_farm_names_path(&self->names, name);
-    if (name->use != TRM_USE_READ &&
-        (self->only_read || trm_int_map_get(&self->written, (uint32_t)name->hash)))
-        return false;
-    if (!has_changed_since(self, name->hash, path, then))
+    if (!is_outdated(self, name, path, then))
         return false;
     uint64_t commands = trm_int_map_get(&self->counted, name->hash) + 1;
     if (commands == 1 && self->files < TRM_FARM_CHANGES_NAMED)
@@ -136,6 +184,7 @@ void trm_farm_changes_close(trm_farm_changes *self)
 {
     trm_farm_names_close(&self->names);
     trm_int_map_close(&self->written);
+    trm_int_map_close(&self->writers);
     trm_int_map_close(&self->states);
     trm_int_map_close(&self->stamps);
     trm_int_map_close(&self->counted);

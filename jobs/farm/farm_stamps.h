@@ -1,9 +1,11 @@
 /* Tells whether the files that a finished command names have changed. Its result holds a *stamp* for each:
  *
- *     u32 hash of the path · u32 its state at the command's start, or 0
+ *     u32 hash of the path · u32 its state at the command's start, or 0, or 2
  *
  * 0 marks a file that the command is taken to have written, because it changed meanwhile and is no script.
- * Such a file counts for no command of the farm: a shared log stays the same while some of them run. */
+ * Such a file counts for no command of the farm: a shared log stays the same while some of them run.
+ * 2 marks a file after > or `tee` that was there at the command's end. Only its removal counts, and only if
+ * no other command writes it. */
 #ifndef TRM_JOBS_FARM_FARM_STAMPS_H
 #define TRM_JOBS_FARM_FARM_STAMPS_H
 
@@ -35,12 +37,12 @@ typedef struct trm_farm_changes {
 
     /* Private. */
     trm_farm_names names;
-    trm_int_map written, states, stamps, counted; /* by the hash of a path */
+    trm_int_map written, writers, states, stamps, counted; /* by the hash of a path */
 } trm_farm_changes;
 
 /* Call it for all results that count, also failures, before the first check. */
 void trm_farm_changes_note(trm_farm_changes *self, const trm_queue_result *result);
-/* Returns whether one of the command's files has changed; one that is gone has not. Examines a file only
+/* Returns whether one of the command's files has changed; an input that is gone has not. Examines a file only
  * once, however many commands name it. */
 bool trm_farm_changes_check(trm_farm_changes *self, const trm_queue_command *command,
                             const trm_queue_result *result);

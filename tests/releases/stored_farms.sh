@@ -112,17 +112,6 @@ case_damage_costs_only_what_is_damaged() {
     holds failed/part-00000 'a-1-old\na-3-new\n'
 }
 
-case_results_that_bash_made_get_no_warning() {
-    [ "$(basename "$(readlink -f /bin/sh)")" != bash ] || skip_case '/bin/sh is bash'
-    unpack 9ba0ea7
-    cp -a shell marked
-    touch marked/.each/1.0.bash
-    exits 0 farm shell "\$RANDOM" ::: 1
-    says 'not bash, made 1'
-    exits 0 farm marked "\$RANDOM" ::: 1
-    never_says 'not bash, made'
-}
-
 # 0.2.0 refuses version 2, but still removes the directory unless it reads a published pass.
 case_a_new_farm_is_fenced() {
     exits 0 trireme each -o out true ::: 1

@@ -76,7 +76,7 @@ case_an_unfinished_farm_mixes_no_readings() {
         touch mended
         set -- -o unfinished -N 2 'echo x{}; test {#} = 1 -o -e mended' ::: a b c d
         refused unfinished trireme each "$@"
-        exits 0 trireme each --strict --overwrite "$@"
+        exits 0 trireme each --overwrite "$@"
         holds unfinished/part-00000 'xa xb\nxc xd\n'
     done
 }
@@ -86,10 +86,12 @@ case_an_unfinished_farm_mixes_no_shells() {
     unpack 0.6.0
     touch mended
     refused unfinished-braces trireme each -o unfinished-braces 'echo {}_{1,2}; test {} = a -o -e mended' ::: a b
-    says 'another shell'
+    says 'go on with --shell /bin/sh'
     exits 0 trireme each -o unfinished-braces 'echo {}_{1,2}; test {} = a -o -e mended' ::: a
     refused unfinished-braces trireme each -o unfinished-braces 'echo {}_{1,2}; test {} = a -o -e mended' ::: a b
-    says 'another shell'
+    exits 0 trireme each --shell /bin/sh -o unfinished-braces 'echo {}_{1,2}; test {} = a -o -e mended' ::: a b
+    says '1 of 2 commands are done already'
+    holds unfinished-braces/part-00000 'a_{1,2}\nb_{1,2}\n'
 }
 
 case_an_edited_part_is_kept() {

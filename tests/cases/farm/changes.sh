@@ -11,15 +11,99 @@ case_only_the_commands_of_a_changed_input_are_redone() {
     echo old | tee a 'b c' d >/dev/null
     exits 0 farm cat ::: a 'b c' d
     echo new >'b c'
-    touch -d 2001-01-01 'b c'
     rm d
+    exits 0 farm --allow changed-file cat ::: a 'b c' d
+    holds out/part-00000 'old\nold\nold\n'
     exits 0 farm cat ::: a 'b c' d
-    says "warning: 'b c' changed after 1 of.*--redo-changed"
-    says 'done already: '
-    exits 0 farm --redo-changed cat ::: a 'b c' d
+    says "'b c' changed.*, so 1 of"
     holds out/part-00000 'old\nnew\nold\n'
     exits 0 farm cat ::: a 'b c' d
     never_says changed
+}
+
+case_a_changed_script_of_all_commands_stops_the_farm() {
+    echo 'echo 1 $1' >script
+    exits 0 farm sh script ::: a b
+    echo 'echo 2 $1' >script
+    exits 3 farm sh script ::: a b c
+    says "'script' changed.*--redo-changed"
+    holds out/part-00000 '1 a\n1 b\n'
+    exits 0 farm --redo-changed sh script ::: a b c
+    holds out/part-00000 '2 a\n2 b\n2 c\n'
+}
+
+case_touch_and_a_copy_cost_nothing() {
+    echo 'echo $1 >>ran' | tee script a >b
+    exits 0 farm sh script ::: a b
+    touch -d 2001-01-01 script a
+    cp b copy
+    mv copy b
+    exits 0 farm sh script ::: a b
+    holds ran 'a\nb\n'
+}
+
+case_another_value_of_a_variable_stops_the_farm() {
+    set -- trireme each -o out 'echo $V {}' ::: a
+    exits 0 env V=1 "$@"
+    exits 3 env V=2 "$@"
+    exits 3 env V=2 "$@" b
+    says '\$V had another value.*--allow changed-variable'
+    exits 3 env -u V "$@" b
+    exits 0 env V=1 OTHER=2 "$@" b
+    holds out/part-00000 '1 a\n1 b\n'
+    exits 0 env V=2 trireme each --overwrite -o out 'echo $V {}' ::: a b
+    holds out/part-00000 '2 a\n2 b\n'
+}
+
+case_variables_of_the_host_may_change() {
+    mkdir one two
+    set -- trireme each -o out 'for x in {}; do : "$TMPDIR $RANDOM $SLURM_ARRAY_TASK_ID $x"; done' ::: a
+    exits 0 env TMPDIR="$PWD/one" SLURM_ARRAY_TASK_ID=1 "$@"
+    exits 0 env TMPDIR="$PWD/two" SLURM_ARRAY_TASK_ID=2 "$@" b
+}
+
+case_another_directory_stops_the_farm() {
+    mkdir other
+    exits 0 farm echo ::: a
+    cd other
+    exits 3 trireme each -o ../out echo ::: a b
+    says 'another working directory'
+    exits 0 trireme each -o ../out --allow changed-variable echo ::: a b
+    cd ..
+    exits 3 farm echo ::: a b c
+}
+
+case_a_project_may_move_with_its_output() {
+    mkdir first
+    (cd first && exits 0 farm "$noted" ::: a)
+    mv first second
+    (cd second && exits 0 farm "$noted" ::: a b)
+    holds second/ran 'a\nb\n'
+}
+
+case_a_command_runs_again_if_its_own_output_file_is_gone() {
+    set -- 'echo {} >>ran; echo {} >{}.txt 2>{}.err' ::: a b c
+    exits 0 farm "$@"
+    rm ran b.txt c.err
+    echo edited >a.txt
+    exits 0 farm "$@"
+    holds ran 'b\n'
+    holds b.txt 'b\n'
+}
+
+case_overwrite_resumes_only_a_farm_that_began_with_it() {
+    set -- 'echo {} >>ran; [ {} = a ] || gate b' ::: a b
+    for first in -k --overwrite; do
+        rm -rf out ran b b.began
+        start trireme each -o out -j1 $first "$@"
+        eventually has_lines b.began 1
+        kill "$job"
+        ends 4 "$job"
+        touch b
+        exits 0 farm --overwrite "$@"
+        grep -c a ran >>counts
+    done
+    holds counts '2\n1\n'
 }
 
 case_a_file_in_shared_memory_is_not_taken_for_a_device() {
@@ -29,7 +113,7 @@ case_a_file_in_shared_memory_is_not_taken_for_a_device() {
     echo new >"$input"
     touch -d 2001-01-01 "$input"
     exits 0 farm cat ::: "$input"
-    says 'changed after 1 of'
+    says 'so 1 of the finished'
 }
 
 case_files_are_found_however_a_command_names_them() {
@@ -40,16 +124,13 @@ case_files_are_found_however_a_command_names_them() {
     set -- 'A=1 tool {.}.in --with=option "$PLACE/variable" <input 2>&1; (cd sub && cat inner); cat outer' ::: 'x y.z'
     exits 0 farm "$@"
     for file in bin/tool 'x y.in' option input sub/inner sub/variable outer; do
-        cp -p "$file" before
         echo >>"$file"
-        touch -r before "$file"
         exits 0 farm "$@"
-        says "warning: '[^']*$file' changed"
-        mv before "$file"
+        says "'[^']*$file' changed"
     done
 }
 
-case_what_commands_write_gets_no_warning() {
+case_what_commands_write_is_no_change() {
     touch all some errors 1.out quiet
     echo 'echo $1 >>$2; [ $1 != 2 ] || echo >>$3; echo >>$5; [ $1 != 3 ] || { echo >>$4; false; }' >script
     set -- 'sh script {} all some errors {}.out 2>>quiet' ::: 1 2 3
@@ -66,8 +147,8 @@ case_a_script_that_is_edited_counts_for_the_running_command() {
     echo 'echo new' >edited
     mv edited script
     touch a
-    ends 0 "$job"
-    exits 0 farm --redo-changed sh script ::: 1 2 3
+    ends 3 "$job"
+    exits 0 farm sh script ::: 1 2 3
     says "'script' changed"
     holds out/part-00000 'new\nnew\nnew\n'
 }

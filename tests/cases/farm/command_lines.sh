@@ -10,20 +10,24 @@ becomes() {
     prints "$commands\n" trireme each --dry-run "$@"
 }
 
-case_braces_of_a_program_stay_text() {
-    becomes 'echo HEAD@{1} a' 'echo HEAD@{1} {}' ::: a
-    says 'warning: \{1\} is passed on as text'
-    becomes "grep -cE '^a{1}b' f" "grep -cE '^a{1}b'" ::: f
-    becomes "py '\"{0}-{1}\".format(1, 2)' a" "py '\"{0}-{1}\".format(1, 2)'" ::: a
-    becomes "echo a | sed 's/{=/</; s/=}/>/'" "echo {} | sed 's/{=/</; s/=}/>/'" ::: a
-    says 'warning: \{= =\} is passed on as text'
+# stops MESSAGE ARGUMENT…
+stops() {
+    message=$1
+    shift
+    exits 3 trireme each --dry-run "$@"
+    says "$message"
+}
+
+case_braces_that_may_be_a_programs_stop_the_farm() {
+    stops '\{1\} may be the value or text' 'echo HEAD@{1} {}' ::: a
+    stops '\{= =\} is not supported' "echo {} | sed 's/{=/</; s/=}/>/'" ::: a
+    becomes "grep -cE '^a{1}b' f" --allow placeholder "grep -cE '^a{1}b'" ::: f
+    becomes "py '\"{0}-{1}\".format(1, 2)' a" --allow placeholder "py '\"{0}-{1}\".format(1, 2)'" ::: a
 }
 
 case_a_number_in_braces_is_otherwise_the_value() {
     becomes 'cp a out_a' 'cp {} out_{1}' ::: a
-    says 'warning: \{1\} is replaced'
     becomes "grep -E '^chr7' f" "grep -E '^chr{1}' f" ::: 7
-    says 'warning: \{1\} is replaced'
     becomes 'ssh me@a f a' 'ssh me@{1} f {}' ::: a
     becomes 'py "{0}" "xa"' 'py "{0}" "x{1}"' ::: a
     becomes 'pgrep "xa"' 'pgrep "x{1}"' ::: a
@@ -75,14 +79,13 @@ case_a_header_splits_at_tabs() {
     becomes "f '1\tx' v" --header : 'f {1} {2}' :::: list ::: k v
     says 'each line is one value'
     becomes 'f x v' --header : 'f {2} {3}' :::: list ::: k v
-    becomes 'f "{id}" 1,x' --header : 'f "{id}"' ::: id,name 1,x
-    says 'no column for \{id\}'
+    stops 'no column for \{id\}' --header : 'f "{id}"' ::: id,name 1,x
 }
 
 case_delimiters() {
     printf a_b | becomes 'f a\nf b' -d '\137' f
     becomes 'f a\nf b' -d , f ::: a,b
-    says 'warning: -d splits'
+    says 'note: -d splits'
     becomes "f 'a\nb'" f ::: "$(printf 'a\nb')"
     says 'is one value'
 }
@@ -113,18 +116,17 @@ case_spellings_of_parallel() {
     says 'with -o DIR'
 }
 
-case_letters_with_another_meaning_get_a_warning() {
-    exits 0 trireme each --dry-run -q printf '%s\n' ::: a
-    says 'warning: -q means --quiet'
-    becomes 'f a' -n 2 f ::: a
-    says 'write -N 2'
+case_letters_with_another_meaning_stop_the_farm() {
+    stops '-q means --quiet' -q printf '%s\n' ::: a
+    stops '--ranks 2, or -N 2' -n 2 f ::: a
+    becomes 'f a' --ranks 2 f ::: a
     becomes 'f --x=a' -q f '--x={}' ::: a
     never_says .
 }
 
 case_options_of_Slurm_in_the_wrong_place() {
-    exits 0 trireme sbatch each -N 2 -o out f ::: 1 2
-    says "warning: .*--nodes before 'each'"
+    exits 3 trireme sbatch each -N 2 -o out f ::: 1 2
+    says "error: .*--nodes before 'each'"
     exits 0 trireme sbatch -N 1 each -N 2 -o out f ::: 1 2
     never_says .
     exits 2 trireme sbatch each -t 10 -o out f ::: 1
@@ -154,11 +156,10 @@ case_a_finished_farm_is_known_by_its_log() {
     done
 }
 
-case_a_separator_in_quotes_gets_a_warning() {
+case_a_separator_in_quotes_stops_the_farm() {
     exits 0 trireme each --dry-run --colsep , echo '{2}' ::: '"a",1' '5",2'
-    never_says warning
-    exits 0 trireme each --dry-run --colsep , echo '{2}' ::: 'a,1' '"5"" a, b",2'
-    says 'shifts the later columns'
+    never_says .
+    stops 'shift the later columns' --colsep , echo '{2}' ::: 'a,1' '"5"" a, b",2'
 }
 
 case_options_with_a_placeholder_are_the_programs() {

@@ -124,9 +124,8 @@ case_a_failure_names_the_memory_limit() {
 }
 
 case_only_work_in_the_background_fails_a_command() {
-    exits 1 trireme each -j6 --shell sh -o out ::: 'sleep 1000 >/dev/null 2>&1 & echo a' 'sleep 1000 & echo "&" && : # &' \
+    exits 1 trireme each -j6 --shell sh --allow background-killed -o out ::: 'sleep 1000 >/dev/null 2>&1 & echo a' 'sleep 1000 & echo "&" && : # &' \
         'sleep 1000 &' 'for i in 1; do sleep 1000 & done' '(sleep 1000 &) # a' 'sleep 1000 & >log'
-    [ "$(grep -c 'warning: .*were killed' "$work/err")" = 1 ]
     prints 'Signal\n0\n0\n9\n9\n9\n9\n' cut -f 8 out/log/part-00000
 }
 
@@ -134,17 +133,19 @@ case_killed_work_is_a_failure_or_stays_on_record() {
     echo '(sleep 1000; echo a) & pid=$!' >silent
     echo 'sleep 1000 & echo started' >talks
     echo 'sleep 1000 >/dev/null & :' >helped
-    exits 1 trireme each -q -j3 -o out sh ::: silent talks helped
+    exits 1 trireme each -q -j3 --allow background-killed -o out sh ::: silent talks helped
     holds out/failed/part-00000 'silent\n'
-    prints '2\n' grep -c 'warning: .*were killed' out/stderr/part-00000
+    prints 'background-killed\n' jq -r '[.warnings[].name] | unique[]' out/_SUCCESS
 }
 
-case_a_helper_in_the_background_gets_a_warning() {
-    prints 'a\n' trireme each 'sleep 1000 & echo {}' ::: a
-    says 'warning: .*were killed'
-    [ "$(wc -l <"$work/err")" = 1 ]
-    echo a | prints 'a\n' trireme run --map 'sleep 1000 & cat' - -o -
-    says 'warning: .*were killed'
+case_a_helper_in_the_background_must_be_allowed() {
+    exits 3 trireme each 'sleep 1000 & echo {}' ::: a
+    says 'were killed.*--allow background-killed'
+    prints 'a\n' trireme each --allow background-killed 'sleep 1000 & echo {}' ::: a
+    never_says .
+    echo a | exits 3 trireme run --map 'sleep 1000 & cat' - -o -
+    says 'were killed.*--allow background-killed'
+    echo a | prints 'a\n' trireme run --allow background-killed --map 'sleep 1000 & cat' - -o -
     exits 1 trireme run --max-attempts 1 --map 'sleep 1000 &' "$srcdir/LICENSE" -o -
     exits 1 trireme run -q --map 'sleep 1000 & pid=$!' "$srcdir/LICENSE" -o -
 }

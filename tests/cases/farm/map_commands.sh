@@ -82,7 +82,7 @@ case_a_reducer_may_be_corrected_until_it_has_succeeded() {
     exits 3 "$@"
 }
 
-case_a_changed_variable_is_refused_and_gets_a_warning_if_unwatched() {
+case_a_changed_variable_is_refused_also_if_unwatched() {
     echo ab >in
     set -- trireme run --map 'tr -d $LETTER' in -o out
     exits 0 env LETTER=a "$@"
@@ -92,8 +92,8 @@ case_a_changed_variable_is_refused_and_gets_a_warning_if_unwatched() {
     says '\$LETTER has changed'
     never_says warning
     exits 0 env LETTER=a "$@" --unwatched --overwrite
-    exits 0 env LETTER=b "$@" --unwatched
-    says 'warning: \$LETTER, which --map uses, had another value'
+    exits 3 env LETTER=b "$@" --unwatched
+    says 'error: \$LETTER, which --map uses, had another value'
 }
 
 case_a_resume_without_its_scratch_says_that_it_repeats_maps() {
@@ -116,16 +116,16 @@ table() { printf 'town,n,x\nBonn,1,a\nUlm,2,b\nKiel,3,c\nJena,4,d\n' >in; }
 case_one_file_has_one_header() {
     table
     prints 'town,n,x\nBonn,1,a\nKiel,3,c\nJena,4,d\n' trireme run --header --tasks 4 --map 'grep -v Ulm' in -o -
-    says 'warning: .*were left out'
+    says 'note: .*were left out'
 }
 
 case_a_row_of_column_names_is_not_left_out() {
     printf 'home,away,winner,loser\n' >in
     yes a,b,home,away | head -n 40 >>in
-    exits 0 trireme run --header --tasks 4 --map 'sed 1d | cut -d, -f3,4' in --single -o one
+    exits 0 trireme run --header --tasks 4 --allow header-as-data --map 'sed 1d | cut -d, -f3,4' in --single -o one
     prints '40\n' grep -c . one
     yes word | head -n 41 >in
-    exits 0 trireme run --header --tasks 4 --map 'sed 1d' in --single -o other
+    exits 0 trireme run --header --tasks 4 --allow header-as-data --map 'sed 1d' in --single -o other
     prints '40\n' grep -c . other
 }
 
@@ -138,16 +138,17 @@ case_each_part_keeps_its_header() {
 case_another_header_is_not_left_out() {
     printf 'a,b\n1,2\n' >first
     printf 'b,a\n3,4\n' >second
-    prints 'a,b\n1,2\nb,a\n3,4\n' trireme run --header --tasks 2 --map cat first second -o -
-    says 'warning: .*"b,a"'
+    exits 3 trireme run --header --tasks 2 --map cat first second -o -
+    says '"b,a"'
+    prints 'a,b\n1,2\nb,a\n3,4\n' trireme run --header --tasks 2 --allow header-as-data --map cat first second -o -
 }
 
-case_a_header_that_stays_as_data_gets_a_warning() {
+case_a_header_that_would_stay_as_data_stops_the_job() {
     table
-    exits 0 trireme run --header --map 'cut -d, -f1' --reduce count in -o -
-    says 'warning: .*the line "town"'
-    exits 0 trireme run --header --tasks 2 --map 'sed "s/$/,new/"' in -o -
-    says 'warning: .*the line "town,n,x,new"'
+    exits 3 trireme run --header --map 'cut -d, -f1' --reduce count in -o -
+    says 'the line "town"'
+    exits 3 trireme run --header --tasks 2 --map 'sed "s/$/,new/"' in -o -
+    says 'the line "town,n,x,new"'
     exits 0 trireme run --header --map 'cut -d, -f1 | sed 1d' --reduce count in -o -
     never_says warning
 }
@@ -158,6 +159,20 @@ case_a_skipped_record_is_not_placed_in_a_later_file() {
     exits 0 trireme run --tasks 1 --skip-bad-records --map 'sed -n /bad/q3' first second -o out
     says 'record 1 of map task 0 is skipped'
     never_says 'is skipped.*second'
+}
+
+case_overwrite_resumes_only_a_job_that_began_with_it() {
+    printf 'a\nb\n' >in
+    echo 'tee -a ran | grep a || [ -e mended ]' >script
+    set -- trireme run --unwatched --tasks 2 --executors 1 --max-attempts 1 --map 'sh script' in -o out
+    for first in --quiet --overwrite; do
+        rm -rf out ran mended
+        exits 1 "$@" $first
+        touch mended
+        exits 0 "$@" --overwrite
+        grep -c a ran >>counts
+    done
+    holds counts '2\n1\n'
 }
 
 run_cases

@@ -4,7 +4,7 @@
 # shellcheck source=tests/cases/queue/queue.sh
 . "${srcdir:-.}/tests/cases/queue/queue.sh"
 
-# What --map does after an edit | the file | a command that prints what the file says
+# Whether an edit makes another job of --map, or --allow accepts it | the file | a command that prints what the file says
 table() {
     cat <<'END'
 refuses|s.py|python3 s.py
@@ -19,23 +19,23 @@ refuses|d/in.sh|echo "$(cd d && sh in.sh)"
 refuses|d3/r.sh|sh ${NOPE:-"d3"}/r.sh
 refuses|d/or.sh|echo ${NOPE:-$(cd d; sh or.sh)}
 refuses|bin/tool|tool
-warns|lg/a.log|cd lg; sh a.log
-warns|d/a b|cd d; sh 'a b'
-warns|c.sh|sh -c "$CODE"
+refuses|lg/a.log|cd lg; sh a.log
+allows|d/a b|cd d; sh 'a b'
+allows|c.sh|sh -c "$CODE"
 refuses|d/glued.sh|export D=d; sh -c '/bin/sh $D/glued.sh'
-warns|n=1|sh n=1
+allows|n=1|sh n=1
 refuses|up.sh|mkdir -p new/dir && cd new/dir && ../../up.sh
-warns|lib/mod.py|PYTHONPATH=none:lib python3 -B -m mod
-warns|joined.py|python3 -Bum joined
-warns|lib/own|PATH=$PWD/lib:$PATH own
-warns|run.sh|R='sh run'; R=$R.sh; $R
+allows|lib/mod.py|PYTHONPATH=none:lib python3 -B -m mod
+allows|joined.py|python3 -Bum joined
+allows|lib/own|PATH=$PWD/lib:$PATH own
+allows|run.sh|R='sh run'; R=$R.sh; $R
 refuses|d/ev.sh|eval cd d; sh ev.sh
-warns|back.sh|sh `pwd`/back.sh
-warns|after.sh|x=`cd lib; pwd`; cd d; sh ../after.sh
-warns|d/later.sh|sh -c 'cd lib'; cd d; sh later.sh
+allows|back.sh|sh `pwd`/back.sh
+allows|after.sh|x=`cd lib; pwd`; cd d; sh ../after.sh
+allows|d/later.sh|sh -c 'cd lib'; cd d; sh later.sh
 refuses|d/then.sh|x=$(cd lib; pwd); cd d; sh then.sh
 END
-    [ -z "$memory" ] || echo "warns|$memory/r.sh|sh $memory/r.sh"
+    [ -z "$memory" ] || echo "allows|$memory/r.sh|sh $memory/r.sh"
 }
 
 # edit FILE WORD
@@ -73,8 +73,8 @@ case_map_notices_every_edit() {
         else
             exits 3 trireme run --map "$command" in -o watched
             never_says warning
-            exits 0 trireme run --map "$command" in -o out --unwatched
-            says "warning: '.*$file', which --map names, has changed.*start again"
+            exits 3 trireme run --map "$command" in -o out --unwatched
+            says "error: '.*$file', which --map names, has changed.*--allow changed-file"
             edit "$file" old
             exits 0 trireme run --map "$command" in -o out --unwatched
             never_says changed
@@ -99,9 +99,7 @@ case_each_notices_every_edit() {
     never_says changed
     edit_all newer
     exits 0 trireme each -o out :::: commands
-    says "changed after $(wc -l <rows) of"
-    prints 'old\n' sort -u out/part-*
-    exits 0 trireme each -o out --redo-changed :::: commands
+    says "so $(wc -l <rows) of"
     prints 'newer\n' sort -u out/part-*
 }
 

@@ -56,7 +56,7 @@ case_a_value_that_is_redone_never_gets_its_old_result_back() {
     rm a
     exits 2 farm --redo c cat ::: a b
     exits 1 farm --redo a cat ::: a b
-    echo new | tee a >b
+    echo new >a
     exits 0 farm cat ::: a b
     holds out/part-00000 'new\nold\n'
 }
@@ -139,10 +139,11 @@ case_a_broken_script_does_not_cost_the_result() {
     says 'done already'
 }
 
-case_a_script_that_is_edited_meanwhile_is_named_at_the_end() {
+case_a_script_that_is_edited_meanwhile_stops_the_output() {
     echo : >script
     echo 'echo : >>script' >edit
-    exits 0 farm -j1 sh ::: script edit
+    exits 3 farm -j1 sh ::: script edit
+    [ ! -e out/_SUCCESS ]
     says "script' changed while the farm ran"
 }
 

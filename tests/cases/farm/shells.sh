@@ -1,53 +1,14 @@
 #!/bin/sh
-# `trireme each` and the shell: a value arrives whole and never runs, and what needs bash gets it.
+# `trireme each` and the shell: a value arrives whole and never runs, and the shell is bash.
 # shellcheck source=tests/cases/cases.sh
 . "${srcdir:-.}/tests/cases/cases.sh"
 
-needs_dash() { [ "$(/bin/sh -c 'echo "\x41\0101"')" = '\x41A' ] || skip_case '/bin/sh is not dash'; }
 with_function() { bash -c 'up() { tr a-z A-Z; }; export -f up; "$@"' bash "$@"; }
 where_sh_is_bash() { unshare -rm bash -c 'mount --bind /bin/bash "$(realpath /bin/sh)" && exec "$@"' bash "$@"; }
 
 case_echo_keeps_the_backslashes_of_a_value() {
     prints 'C:\\temp\\new\n' trireme each 'echo {} | cat' ::: 'C:\temp\new'
     prints 'a\\cb\na[$x]\n' trireme each 'v={}; echo "$v"' ::: 'a\cb' 'a[$x]'
-}
-
-case_a_command_may_rely_on_the_escapes_of_echo() {
-    needs_dash
-    prints 'a\tb\n' trireme each 'echo "{}\tb"' ::: a
-    prints 'a\\n\tb\n' trireme each 'printf %s {}; echo "\tb"' ::: 'a\n'
-    exits 2 trireme each 'echo "{}\tb"' ::: 'a\n'
-    says 'printf %s'
-    exits 2 trireme each 'v={}; echo "$v\tx"' ::: 'C:\temp'
-    exits 2 trireme each '[[ a ]] && echo >&2 "$(: | :)\t{}"' ::: 'C:\temp'
-    prints '1\tok\n' trireme each 'sep="\t"; echo "{#}${sep}ok"; test -n {}' ::: 'C:\temp'
-    prints '1\t4\n' trireme each 'echo "{#}\t$(printf %s {} | wc -c)"' ::: 'a\tb'
-    prints 'a\\tb,' trireme each 'echo {} | tr "\n" ,' ::: 'a\tb'
-}
-
-case_bash_stands_in_with_those_escapes() {
-    needs_dash
-    prints 'a\tb\n' trireme each ::: 'echo "a\tb"' 'echo $RANDOM >/dev/null'
-    prints 'a\tb\nc\td\n' trireme each 'echo "{}\tb"; echo -e "c\td"' ::: a
-    unset HOSTNAME
-    prints 'a\tb\n' trireme each 'echo "{}\t${HOSTNAME:-b}"' ::: a
-    never_says .
-    exits 0 trireme each --dry-run 'echo ${HOSTNAME:-b} ${RANDOM}' ::: a
-    says 'so bash runs'
-}
-
-case_saved_results_of_the_other_shell_are_named() {
-    needs_dash
-    command='[[ {} = a* ]] && echo yes || echo no'
-    exits 0 trireme each --shell /bin/sh -o out "$command" ::: a1
-    exits 0 trireme each -o out "$command" ::: a1
-    says 'made 1 of the saved.*--overwrite'
-    exits 0 trireme each -o out "$command" ::: a2
-    never_says overwrite
-    exits 0 trireme each -o out "$command" ::: a1 a2
-    says 'made 1 of the saved'
-    exits 0 trireme each -o out "$command" ::: a2
-    never_says overwrite
 }
 
 case_a_variable_without_a_value_may_name_the_log() {
@@ -88,41 +49,18 @@ case_values_that_are_only_data_are_taken() {
     prints 'see [1] `x`\n' trireme each --shell bash 'read -r x <<< "see {}"; echo "$x"' ::: '[1] `x`'
 }
 
-case_two_subshells_are_no_arithmetic() {
-    printf '#!/bin/sh\necho a\n' >prog
-    chmod +x prog
-    echo a >a
-    for command in '((echo {}))' '((cat <{}))' '((./prog -{}))' '((cd . && cat {}))' '((:); (echo {}))'; do
-        prints 'a\n' trireme each "$command" ::: a
-    done
-    prints 'a\n' trireme each '(({}))' ::: ./prog
-    says 'give --shell bash for arithmetic'
-    prints 'a\n' env P=cat trireme each '(($P < {}))' ::: a
-    prints 'yes\n' trireme each --shell bash 'if (({} == 1)); then echo yes; else echo no; fi' ::: 1
-    exits 3 trireme each --strict 'if (({} == 1)); then echo yes; else echo no; fi' ::: 1
-}
-
 case_bash_runs_its_own_syntax() {
     prints 'yes\n' trireme each 'if [[ {} == a ]]; then echo yes; else echo no; fi' ::: a
     prints 's_1.fq s_2.fq\n' trireme each 'echo {}_{1,2}.fq' ::: s
-    says 'in quotes to keep it'
     prints 'a\n' trireme each 'test -n "$RANDOM" && echo {}' ::: a
     prints 'a b\tc' trireme each "printf %s \$'{}\\tc'" ::: 'a b'
     prints '1 2 3\n' trireme each ::: 'echo {1..3}'
     prints '' trireme each 'echo {} &>log' ::: a
     holds log 'a\n'
-}
-
-case_the_choice_of_bash_is_shown() {
-    needs_dash
-    exits 0 trireme each --dry-run 'cat <<<{}' ::: a
-    says 'warning: .*`<<<`, so bash runs'
-    exits 0 trireme each --dry-run --shell sh 'cat <<<{}' ::: a
+    prints 'a c b c\n' trireme each 'echo {a,b}" "{}' ::: c
+    prints 'a b c\n' trireme each 'echo {a,b}' ::: c
+    prints 'yes\n' trireme each 'if (({} == 1)); then echo yes; else echo no; fi' ::: 1
     never_says .
-    exits 0 trireme each --dry-run "read UID; echo '[[ \$RANDOM' \"a{1,2} &>\" source \$UID \$((1 + (2))) {} # <<<" ::: a
-    never_says .
-    prints '{a,b} c\n' trireme each 'echo {a,b}' ::: c
-    says 'not expanded: give --shell bash'
 }
 
 case_an_exported_function_works_anywhere() {
@@ -130,7 +68,7 @@ case_an_exported_function_works_anywhere() {
     prints 'b\nA\n' with_function trireme each ::: 'echo b' 'cd . && echo a|up'
 }
 
-case_the_choice_of_bash_repeats_no_command() {
+case_an_exported_function_repeats_no_command() {
     exits 0 trireme each -o out 'echo {} up >>ran' ::: a
     exits 0 with_function trireme each -o out 'echo {} up >>ran' ::: a
     exits 0 trireme each -o out 'echo {} up >>ran' ::: a 'b\n'
@@ -151,7 +89,7 @@ case_no_subscript_is_joined_from_parts() {
 
 case_no_value_runs_where_sh_is_bash() {
     where_sh_is_bash true 2>/dev/null || skip_case 'no private mounts'
-    exits 2 where_sh_is_bash trireme each 'n={}; echo $((n + 1))' ::: 'a[$(touch x)]'
+    exits 2 where_sh_is_bash trireme each --shell sh 'n={}; echo $((n + 1))' ::: 'a[$(touch x)]'
     exits 2 where_sh_is_bash trireme each "'read' {}" ::: 'a[$(touch x)]'
     prints '$(touch x)\n' where_sh_is_bash trireme each 'echo {} | cat' ::: '$(touch x)'
     [ ! -e x ]
@@ -164,6 +102,21 @@ case_a_dry_run_can_be_given_to_a_shell() {
     done
     trireme each --dry-run 'echo $(({}))' ::: '$(touch x)' | sh 2>/dev/null || :
     [ ! -e x ]
+}
+
+case_another_shell_may_be_named() {
+    [ "$(/bin/sh -c 'echo "\x41\0101"')" = '\x41A' ] || skip_case '/bin/sh is not dash'
+    prints 'a\\tb\n' trireme each 'echo "{}\tb"' ::: a
+    prints 'a\tb\n' trireme each --shell sh 'echo "{}\tb"' ::: a
+}
+
+case_an_inner_shell_gets_no_value_as_code() {
+    exits 2 trireme each "sh -c 'echo {}'" ::: a 'b; touch x'
+    says 'would run the value'
+    [ ! -e x ]
+    prints 'a\n' trireme each "sh -c 'echo {}'" ::: a
+    prints 'b; touch x\n' trireme each "sh -c 'echo \"\$1\"' sh {}" ::: 'b; touch x'
+    prints 'a\nb\n' trireme each 'sh -c {}' ::: 'echo a; echo b'
 }
 
 run_cases

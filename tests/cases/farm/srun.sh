@@ -8,7 +8,7 @@ printf '#!/bin/sh\necho here\n' >"$work/bin/scontrol"
 chmod +x "$work/bin/srun" "$work/bin/scontrol"
 PATH=$builddir/wrappers/.libs:$PATH
 export SLURM_JOB_ID=7 SLURM_NTASKS=2 SLURMD_NODENAME=first SLURM_TRIREME_JOB=7/2 SLURM_TRIREME_CORES=4 SLURM_TRIREME_WRAPPERS=w
-export TRIREME_SRUN=command
+unset TRIREME_SRUN
 
 confined() { echo "--nodes=1|--ntasks=$1|--nodelist=here|--overcommit|--cpu-bind=none|--task-prolog=w/trireme-task-prolog"; }
 
@@ -33,17 +33,8 @@ case_a_step_that_asks_for_more_is_not_changed() {
     prints '--nodes=1|--ntasks=1|-c8|p|' srun -c8 p
 }
 
-case_by_default_no_step_is_changed_and_unasked_copies_have_a_warning() {
-    prints '-l|p|' env -u TRIREME_SRUN srun -l p
-    says 'a copy of its program for each task.*TRIREME_SRUN=command'
-    for line in '-n1 -c2 --exact p' '-N2 p' '-w n2 p' --version '--site x p'; do
-        prints "$(printf '%s|' $line)" env -u TRIREME_SRUN srun $line
-        never_says trireme
-    done
-    for setting in TRIREME_SRUN=job 'SLURM_NTASKS=1 SLURM_TRIREME_JOB=7/1'; do
-        prints 'p|' env -u TRIREME_SRUN $setting srun p
-        never_says trireme
-    done
+case_the_variable_has_two_values() {
+    prints "$(confined 1)|p|" env TRIREME_SRUN=command srun p
     exits 2 env TRIREME_SRUN=yes srun p
     says "is 'yes': set it to command or job"
 }
