@@ -397,7 +397,8 @@ static trm_status walk_entries(expansion *self, const entry_list *list, unsigned
         return TRM_OK;
     }
     trm_status status = list->has_manifest ? check_complete(self) : TRM_OK;
-    self->result_above = list->has_manifest && list->has_state ? list : NULL;
+    bool is_of_job = list->has_state || list->has_farm || list->has_part; /* the state may be elsewhere */
+    self->result_above = list->has_manifest && is_of_job ? list : NULL;
     for (size_t i = 0; i < list->count && status == TRM_OK; i++)
         status = add_entry(self, &list->entries[i], depth);
     self->result_above = above;
@@ -733,20 +734,39 @@ static bool is_beside(const named *other, const char *path, size_t len)
     return strncmp(other->path, path, len) == 0 && !strchr(other->path + len, '/');
 }
 
-/* A shell glob over a result matches its kept files together with its manifest. They count if named alone. */
-static bool is_kept_dir_of_glob(const expansion *self, const named *at)
+/* Whether a name that begins with `prefix` was given together with `at`, from the same directory. */
+static bool is_named_with(const expansion *self, const named *at, const char *prefix)
 {
-    const char *name = strrchr(at->path, '/') + 1;
-    size_t len = (size_t)(name - at->path);
+    size_t len = (size_t)(strrchr(at->path, '/') + 1 - at->path);
     const named *other = at, *end = self->named + self->named_count;
-    if (strcmp(name, TRM_KEPT_NAME) != 0)
-        return false;
     while (other > self->named && is_beside(other - 1, at->path, len))
         other--;
     for (; other < end && is_beside(other, at->path, len); other++)
-        if (strcmp(other->path + len, TRM_SUCCESS_NAME) == 0)
+        if (strncmp(other->path + len, prefix, strlen(prefix)) == 0)
             return true;
     return false;
+}
+
+static bool has_manifest_in(const char *dir, size_t len)
+{
+    struct stat about;
+    char path[PATH_MAX + sizeof TRM_SUCCESS_NAME];
+    snprintf(path, sizeof path, "%.*s/" TRM_SUCCESS_NAME, (int)len, dir);
+    return trm_shared_stat(path, true, &about) == 0;
+}
+
+/* A glob over a result also matches its kept files and its named outputs. They count if named on purpose. */
+static bool is_side_dir_of_glob(const expansion *self, const named *at)
+{
+    const char *name = strrchr(at->path, '/') + 1;
+    if (strcmp(name, TRM_KEPT_NAME) == 0)
+        return is_named_with(self, at, TRM_SUCCESS_NAME);
+    if (!has_manifest_in(at->path, (size_t)(name - 1 - at->path)) ||
+        !has_manifest_in(at->path, strlen(at->path)))
+        return false;
+    if (!at->matched && !is_named_with(self, at, TRM_SUCCESS_NAME))
+        return false;
+    return is_named_with(self, at, PART_PREFIX);
 }
 
 /* A pattern such as out/part-* cannot tell that a part is missing. */
@@ -770,7 +790,7 @@ static trm_status add_what_it_is(expansion *self, const named *at, bool in_outpu
     if (S_ISDIR(at->mode) && is_of_reuse(self, &at->place))
         return TRM_OK;
     if (S_ISDIR(at->mode))
-        return is_kept_dir_of_glob(self, at) ? TRM_OK : add_directory(self, at);
+        return is_side_dir_of_glob(self, at) ? TRM_OK : add_directory(self, at);
     self->result_named |= is_same_place(&at->place, &self->result);
     check_result_of_part(self, at);
     bool manifest;

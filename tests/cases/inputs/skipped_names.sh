@@ -18,28 +18,47 @@ case_a_partition_is_data_whatever_its_name() {
     done
 }
 
-case_a_skipped_name_that_may_hold_data_is_named() {
+case_a_skipped_name_that_may_hold_data_stops_the_job() {
     for name in e=1.tmp _2020.csv _old/f; do
         rm -rf t
         make_files t/f t/_metadata "t/$name"
-        prints 'w\t1\n' trireme run wordcount t -o -
-        says "t/${name%/f}'.*skipped-names"
-        exits 3 trireme run --strict wordcount 't/*' -o -
+        exits 3 trireme run wordcount t -o -
+        says "t/${name%/f}'.*--allow skipped-names"
+        exits 3 trireme run wordcount 't/*' -o -
+        prints 'w\t1\n' trireme run --allow skipped-names wordcount t -o -
     done
 }
 
-case_a_skipped_link_is_named() {
-    make_files t/f other/f
-    ln -s ../other/f t/link
-    exits 3 trireme run --strict wordcount t -o -
-    says '--allow skipped-links'
-    prints 'w\t2\n' trireme run --strict wordcount 't/*' -o -
+case_links_are_followed() {
+    make_files t/f other/f far/f
+    ln -s ../other/f t/file
+    ln -s ../far t/directory
+    prints 'w\t3\n' trireme run wordcount t -o -
 }
 
-case_bookkeeping_and_the_own_output_get_no_warning() {
+case_a_link_to_nothing_or_to_its_own_directory_is_refused() {
+    make_files t/f
+    for target in nothing .; do
+        ln -sfn $target t/link
+        exits 3 trireme run wordcount t -o -
+        says t/link
+    done
+}
+
+case_a_file_that_is_named_twice_stops_the_job() {
+    make_files t/f
+    exits 3 trireme run wordcount t/f t -o -
+    says 'are one file.*--allow overlap'
+    prints 'w\t2\n' trireme run --allow overlap wordcount t/f t -o -
+    ln -s f t/latest
+    exits 3 trireme run wordcount t -o -
+    exits 0 trireme run join left=t/f right=t/f -o -
+}
+
+case_bookkeeping_and_the_own_output_stop_nothing() {
     make_files t/f t/_metadata t/_common_metadata t/.f.tmp t/_temporary/0/f t/_committed_1
     for _ in run again; do
-        exits 0 trireme run --strict wordcount t -o t/_out
+        exits 0 trireme run wordcount t -o t/_out
     done
     prints 'w\t1\n' parts t/_out
 }
