@@ -3,7 +3,7 @@
  *     output       state             result
  *     none, empty  ·                 FRESH
  *     this job's   _SUCCESS          DONE, or refused if a part is gone; --overwrite: put aside, FRESH
- *     this job's   unfinished        RESUME, even with --overwrite
+ *     this job's   unfinished        RESUME; --overwrite, unless the job began with it: put aside, FRESH
  *     this job's   outdated          refused (saved_job.h); --overwrite: put aside, FRESH
  *     this job's   being replaced    the other job is abandoned, DONE or RESUME; --overwrite: only the
  *                                    other job is removed, FRESH

@@ -84,16 +84,17 @@ LD_LIBRARY_PATH=$builddir/.libs timeout "$JOB_SECONDS" "$mpirun" --oversubscribe
 grep -Eq 'error: rank (0 .* and rank 1|1 .* and rank 0) .* have loaded different kernels' "$work/err" && [ ! -e "$work/out" ] && pass "$name" ||
     fail "$name" 'it is not refused'
 
-# A log that grows between two launches of a job: it goes on with what it has planned.
+# A log that grows between two launches of a job: it stops, or goes on with what it has planned.
 name='an input that has grown since the job was interrupted'
 if began "$kernels/kernel_gate.so"; then
     kill -TERM $job
     wait $job
     echo 'more words' >>"$in/lines"
     : >"$gate"
-    run_job "$name" 0 -n 1 --executors 1 --split-size 12 -p gate="$gate" -p after=1 "$kernels/kernel_gate.so" "$in/lines" \
-        -o "$work/out" && result "$name" 'a=40 b=40 c=40 '
+    set -- -n 1 --executors 1 --split-size 12 -p gate="$gate" -p after=1 "$kernels/kernel_gate.so" "$in/lines" -o "$work/out"
+    run_job "$name" 3 "$@"
     grep -q 'the inputs have grown' "$work/err" || fail "$name" 'it is not said'
+    run_job "$name" 0 --allow grown-input "$@" && result "$name" 'a=40 b=40 c=40 '
 fi
 name='… and since it was done'
 run_job "$name" 3 -n 1 --executors 1 --split-size 12 -p gate="$gate" -p after=1 "$kernels/kernel_gate.so" "$in/lines" -o "$work/out" &&

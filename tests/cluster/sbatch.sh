@@ -7,7 +7,7 @@ export LC_ALL
 cd "$work" || exit 1
 
 title='the script of the documentation'
-"$trireme" sbatch -N 4 -t 4:00:00 --strict wordcount data -o out >script 2>err
+"$trireme" sbatch -N 4 -t 4:00:00 wordcount data -o out >script 2>err
 awk '/^#!\/bin\/sh/ { inside = 1 } inside && /^```/ { exit } inside' "$srcdir/docs/cluster/batch-systems.md" >documented
 sed "s|^cd .*|cd /home/me \|\| exit|; s|^/[^ ]* run|/usr/bin/trireme run|" script | diff - documented >err &&
     pass "$title" || fail "$title" 'it is another one'

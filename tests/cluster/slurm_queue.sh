@@ -75,8 +75,7 @@ END
 chmod +x "$work/bin/place"
 
 case_srun_stays_on_the_cores_and_GPUs_of_its_command() {
-    export TRIREME_SRUN=command
-    submit --strict --gpus 1 'place >{#}.own; srun $(echo {}) place open >{#}.step' ::: '' -n1 '--exclusive -N 1 -uc1' '--mem 10'
+    submit --gpus 1 'place >{#}.own; srun $(echo {}) place open >{#}.step' ::: '' -n1 '--exclusive -N 1 -uc1' '--mem 10'
     batch -N 2 -c 2 --gpus-per-node 4 serve -j 2 --idle 0 --submit
     eventually has_lines open.began 4
     : >open
@@ -86,7 +85,6 @@ case_srun_stays_on_the_cores_and_GPUs_of_its_command() {
 }
 
 case_srun_gets_the_tasks_and_hosts_that_it_asks_for() {
-    export TRIREME_SRUN=command
     printf '#!/bin/sh\necho export MINE=yes\n' >prolog
     chmod +x prolog
     submit --cores 2 'hostname >own; srun -n 2 hostname >pair; srun --mpi=pmix -n 2 ./caller "echo once" >mpi
@@ -105,21 +103,13 @@ case_srun_gets_the_tasks_and_hosts_that_it_asks_for() {
 has_ended() { ! grep -qs '^State:.[^Z]' "/proc/$1/status"; }
 
 case_srun_ends_its_step_when_its_command_is_cancelled() {
-    submit 'TRIREME_SRUN=command srun gate open; true'
+    submit 'srun gate open; true'
     batch -c 1 serve --submit
     eventually test -s open.began
     exits 0 trireme cancel 1
     eventually has_ended "$(cat open.began)"
     scancel "$id"
     eventually has_state "$id" CANCELLED
-}
-
-case_srun_has_all_tasks_of_the_job_by_default() {
-    submit --strict 'SLURM_OVERLAP=1 srun hostname'
-    batch -N 2 -c 2 serve --idle 0 --submit
-    completes "$id"
-    prints_sorted 'n1\nn2\n' trireme wait --print
-    says TRIREME_SRUN=command
 }
 
 case_srun_is_not_found_where_Slurm_is_not_on_the_PATH() {
@@ -130,8 +120,7 @@ case_srun_is_not_found_where_Slurm_is_not_on_the_PATH() {
 }
 
 case_srun_in_a_farm_runs_once() {
-    export TRIREME_SRUN=command
-    set -- each --strict -j 1 -o farm srun echo ::: a b c
+    set -- each -j 1 -o farm srun echo ::: a b c
     id=$(sbatch --parsable -N 2 -n 4 --gpus 4 -o said -e "$work/err" --wrap "trireme $*")
     completes "$id"
     prints 'a\nb\nc\n' parts farm

@@ -25,7 +25,7 @@ is 'a column that no line has' "$(each --colsep , echo '{1}' '"{2}"' ::: 'a;1') 
 is 'a column that one line has' "$(each --colsep , 'echo {2} | grep -E "^x{3}|^$"' ::: a b,xxx c,x)" 'xxx status 1'
 is 'a mistyped name' "$(each --header : echo '{sed}' ::: seed 1) $(said "no column for {sed}.*'seed'")" 'status 2 1'
 is "a program's own {1}" "$(each --dry-run "f '{1}' {}" ::: a) $(each --dry-run "f '[0-9]{1}'" ::: a) $(each --dry-run "f '{1}'" ::: a)" \
-    'f {1} a status 0 f [0-9]{1} a status 0 f a status 0'
+    'status 3 status 3 f a status 0'
 is 'a value too long for --results' "$(each --results long 'touch x' ::: "$(printf %0256d 1)") $(ls x 2>/dev/null)" 'status 2 '
 is 'an unknown option' "$(each --pipe cat ::: a) $(said '--pipe is not')" 'status 2 1'
 is "run's letters" "$(each echo -qn 1 -o letters ::: a) $(parts letters)" 'status 0 a'
@@ -34,7 +34,7 @@ is 'results stay in their directory' "$(each --results kept/in true ::: .. ../..
 is 'a reader that leaves' "$(mkdir below && cd below && seq 100000 | "$trireme" each echo 2>../err | head -n 1) $(find . -name '.trireme-*')" '1 '
 
 # --- Shells and MPI programs --------------------------------------------------------------------------------
-is 'a pipeline' "$(each 'cat {} | wc -l' ::: nosuch)" '0 status 0'
+is 'a pipeline' "$(each 'cat {} | wc -l' ::: nosuch)" '0 status 1'
 is 'with pipefail' "$(each --shell bash '[[ {} ]] && cat {} | wc -l' ::: nosuch)" '0 status 1'
 is "bash's numbers are never code" "$(each --shell bash '[[ {} -eq 1 ]]' ::: 'a[$(touch x)]') $(ls x 2>/dev/null)" 'status 2 '
 is "bash's quotes and shifts" "$(each --shell bash "((x = 1 << 2))
@@ -90,9 +90,9 @@ interrupted() {
     : >go
 }
 echo old >version && interrupted ::: 1 2 && echo new >version
-is '--overwrite warns that it resumes' "$(each -o versions --overwrite "$versioned" ::: 1 2) $(parts versions | xargs) $(said 'keeps the results')" 'status 0 old new 1'
+is '--overwrite starts an interrupted farm again' "$(each -o versions --overwrite "$versioned" ::: 1 2) $(parts versions | xargs) $(said 'keeps the results')" 'status 0 new new 0'
 interrupted ::: 1 2 2
-is 'but not with other values' "$(each -o versions --overwrite "$versioned" ::: 1 3) $(parts versions | xargs) $(said 'keeps the results')" 'status 0 new new 0'
+is 'also with other values' "$(each -o versions --overwrite "$versioned" ::: 1 3) $(parts versions | xargs) $(said 'keeps the results')" 'status 0 new new 0'
 
 for aside in old.new old; do
     mkdir versions/.trireme/$aside && mv versions/.trireme/identity versions/.trireme/plan versions/.trireme/$aside

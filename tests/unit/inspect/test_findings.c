@@ -659,7 +659,7 @@ static void skipping_is_advised_only_where_it_can_help(void **state)
     static const struct {
         const char *options, *stage, *help;
     } cases[] = {
-        {"\"refuses_skips\":true", "map", "`--skip-bad-records --allow bad-records`"},
+        {"\"skips_max\":0", "map", "`--skip-bad-records` finds"},
         {"\"skips_max\":100", "map", "`--task-timeout`. `trireme logs"},
         {"\"skips_max\":0", "reduce", "`--task-timeout`. `trireme logs"},
     };

@@ -167,9 +167,9 @@ static void directories_with_and_without_entry_types(void **state)
     assert_false(symlink("b", "d/link") || symlink("a", "d/way") || mkfifo("d/pipe", 0600) ||
                  symlink("../d/b", "links/b"));
     for (unsigned i = 0; i < 2; i++, no_types = true) {
-        expect("d", "Z c b \xc3\xa4");
+        expect("d", "Z c b link c \xc3\xa4");
         expect("d/way d/link", "c link");
-        expect("d links", "!holds no file (links in a directory are not followed)");
+        expect("links", "b");
     }
     expect("@d/pipe", "!is not a regular file");
     expect("@d", "!is not a regular file");
@@ -250,7 +250,7 @@ static void a_single_result_is_read_only_by_its_name(void **state)
     assert_int_equal(symlink("d", "way"), 0);
     spec.result = strcpy(result, temp_tree_name(&tree, "d/result"));
     expect("d d/* d/result", "a a result");
-    expect(".", "a result");
+    expect(".", "a result a");
     expect("way way/* e/../d", "a a a");
     spec.overwrite = true;
     expect("d", "!is among the inputs");
@@ -289,8 +289,8 @@ static void what_is_skipped_is_reported(void **state)
     files_of("*");
     trm_diag_redirect(NULL, NULL);
     trm_diag_configure(TRM_DIAG_SILENT, -1);
-    assert_says(said, "1 symbolic links");
-    assert_says(said, "skipped 'e.tmp'");
+    assert_says(said, "d/link' are one file");
+    assert_says(said, "'e.tmp' would be skipped");
     assert_says(said, "the output directory is among the inputs");
 }
 

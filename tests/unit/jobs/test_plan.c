@@ -153,9 +153,8 @@ static void a_directory_is_walked_in_order(void **state)
     temp_tree_text(&tree, "d/part-00000.attempt", "no");
     temp_tree_text(&tree, "d/a", "1");
     temp_tree_text(&tree, "d/b.", "4");
-    assert_int_equal(symlink("a", temp_tree_name(&tree, "d/link")), 0);
-    assert_int_equal(symlink("..", temp_tree_name(&tree, "d/loop")), 0);
-    assert_int_equal(symlink("d/a", temp_tree_name(&tree, "outer")), 0);
+    temp_tree_text(&tree, "far", "5");
+    assert_int_equal(symlink("far", temp_tree_name(&tree, "outer")), 0);
     trm_plan plan;
     trm_err err;
     char *inputs[] = {temp_tree_name(&tree, "d//"), temp_tree_name(&tree, "outer")};

@@ -50,7 +50,10 @@ static void a_long_list_loses_no_name_in_silence(void **state)
     for (unsigned name = 2; name < 40; name++)
         add(&list, 0, name, 1000);
     count_of(&list);
-    assert_string_equal(last.name, "more-warnings");
+    assert_string_equal(last.name, "kernel");
+    trm_warnings_addf(&list, "%1000d [overlap]", 1);
+    count_of(&list);
+    assert_string_equal(last.name, "overlap");
     for (unsigned name = 40; name < 400; name++)
         add(&list, 0, name, 1);
     assert_true(trm_warnings_merge(&copy, list.bytes, list.len));

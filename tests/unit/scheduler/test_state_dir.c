@@ -138,6 +138,8 @@ static void an_input_may_grow_until_the_job_is_done(void **state)
     assert_int_equal(open_it(&self), TRM_OK);
     close_it(&self);
     temp_tree_text(&self.tree, "in", "a\nb\nc\nd\n");
+    assert_refused(&self, TRM_EINPUT, "--allow grown-input");
+    strcpy(self.spec.warnings.allowed, "grown-input,");
     run_to_success(&self);
     assert_int_equal(self.dir.found, TRM_STATE_RESUME);
     assert_refused(&self, TRM_EOUTPUT, "in' has changed");
@@ -161,11 +163,11 @@ static void the_same_job_is_resumed_with_its_plan(void **state)
 {
     place self;
     place_init(&self);
+    self.spec.overwrite = true; /* a run that began with it goes on with it */
     assert_int_equal(open_it(&self), TRM_OK);
     uint32_t partitions = self.submission.plan.partitions;
     close_it(&self);
     temp_tree_text(&self.tree, "out/part-00000", "x\n");
-    self.spec.overwrite = true; /* an unfinished run goes on all the same */
     trm_status status = trm_submission_init(&self.submission, &self.spec, one_job(&self.metadata),
                                             &(trm_capacity){1, 9, 64u << 20, NULL}, &self.err);
     assert_int_equal(status, TRM_OK);
@@ -695,6 +697,7 @@ static void a_revised_kernel_refuses_only_an_unfinished_job(void **state)
     place_init(&self);
     open_with_revision(&self, 2);
     run_to_success(&self);
+    strcpy(self.spec.warnings.allowed, "old-result,");
     assert_int_equal(open_with_revision(&self, 3), TRM_STATE_DONE);
     self.spec.overwrite = true;
     assert_int_equal(open_with_revision(&self, 3), TRM_STATE_FRESH);

@@ -142,15 +142,11 @@ static void a_failed_call_changes_no_decision(void **state)
         char job;
         trm_state_found found; /* 0: refused */
         bool restores;         /* a failure may leave a part of the way back done */
-    } cases[] = {{"", 'a', TRM_STATE_FRESH, false},
-                 {"a1", 'A', TRM_STATE_RESUME, false},
-                 {"a1", 'b', 0, false},
-                 {"a1", 'B', TRM_STATE_FRESH, false},
-                 {"a4", 'a', TRM_STATE_DONE, false},
-                 {"a4", 'A', TRM_STATE_FRESH, false},
-                 {"a4B1", 'B', TRM_STATE_RESUME, false},
-                 {"a4B2", 'B', TRM_STATE_RESUME, false},
-                 {"a4B1", 'a', TRM_STATE_DONE, true},
+    } cases[] = {{"", 'a', TRM_STATE_FRESH, false},      {"a1", 'A', TRM_STATE_FRESH, false},
+                 {"A1", 'A', TRM_STATE_RESUME, false},   {"a1", 'b', 0, false},
+                 {"a1", 'B', TRM_STATE_FRESH, false},    {"a4", 'a', TRM_STATE_DONE, false},
+                 {"a4", 'A', TRM_STATE_FRESH, false},    {"a4B1", 'B', TRM_STATE_RESUME, false},
+                 {"a4B2", 'B', TRM_STATE_RESUME, false}, {"a4B1", 'a', TRM_STATE_DONE, true},
                  {"a4B1", 'C', TRM_STATE_FRESH, true}};
     for (unsigned i = 0; i < 2 * sizeof cases / sizeof cases[0]; i++) {
         char before[TREE_BYTES], wanted[TREE_BYTES];
@@ -447,7 +443,7 @@ static void only_a_job_that_ended_with_nothing_done_gives_way(void **state)
 
 static void a_result_that_is_not_delivered_is_not_computed_again(void **state)
 {
-    after("a4", false);
+    after("A4", false);
     spec.result = "/t/file";
     assert_true(launch('A', 0) == TRM_OK && dir.found == TRM_STATE_DONE);
 }
