@@ -501,9 +501,9 @@ static bool is_to_be_replaced(const trm_state_dir *self, const saved_job *saved,
 {
     if (!self->spec->overwrite)
         return false;
-    if (saved->file.rules & TRM_RULE_BEGUN_PLAINLY)
-        return true;
-    return is_done && !self->spec->result; /* a single file has yet to be delivered */
+    if (is_done)
+        return !self->spec->result; /* a single file has yet to be delivered, which may need the option */
+    return saved->file.rules & TRM_RULE_BEGUN_PLAINLY;
 }
 
 /* Implements the table in state_dir.h. TRM_AGAIN: an old result's state was restored; call again. */

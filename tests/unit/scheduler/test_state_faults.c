@@ -443,7 +443,7 @@ static void only_a_job_that_ended_with_nothing_done_gives_way(void **state)
 
 static void a_result_that_is_not_delivered_is_not_computed_again(void **state)
 {
-    after("A4", false);
+    after("a4", false);
     spec.result = "/t/file";
     assert_true(launch('A', 0) == TRM_OK && dir.found == TRM_STATE_DONE);
 }
