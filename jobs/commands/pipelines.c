@@ -175,6 +175,9 @@ static bool take_command(parser *self, const trm_token *word)
         self->at = IN_ARGUMENTS;
         return true;
     }
+    bool is_substituted = self->substitutions || in->is_argument;
+    if (is_substituted && IS(word, "time") && strchr(word->at, '|')) /* bash 5.2 takes no ( after it there */
+        return false;
     if (!in->pipeline && IS(word, "!", "time", "-p"))
         return true;
     begin_stage(in, word->at);

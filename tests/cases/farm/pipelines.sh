@@ -34,6 +34,7 @@ cat <<A; cat <<B⏎a | b⏎A⏎c | d⏎B⏎echo z | cat
 cat <<A | cat - /dev/fd/3 3<<-'B'⏎a | b⏎A⏎	c | d⏎	B
 x=$(cat <<EOF | cat⏎a | b's⏎EOF⏎); echo $x | cat
 x=$(cat <<EOF⏎a⏎EOF⏎echo b | cat); echo $x
+TIMEFORMAT=; echo $(time echo a | cat)
 cat <<"E F" | cat⏎a | b⏎E F
 echo $((1<<2)) | cat⏎echo a | cat
 ((x=1<<2))⏎echo a | cat⏎echo "a⏎2⏎b | c"
