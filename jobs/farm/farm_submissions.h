@@ -3,8 +3,9 @@
 #ifndef TRM_JOBS_FARM_FARM_SUBMISSIONS_H
 #define TRM_JOBS_FARM_FARM_SUBMISSIONS_H
 
-#include "jobs/model/names.h"
 #include "jobs/queue/queue.h"
+
+#define TRM_FARM_NAME ".each" /* as in jobs/model/names.h, which this layer may not include */
 
 /* When a submission must not replace the result before it. */
 enum {
