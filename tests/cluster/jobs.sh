@@ -156,7 +156,7 @@ if interrupted 'the log is lost' TERM; then
     }
     for lost in epoch-1 ''; do
         rm -rf "${log:?}/$lost"
-        for option in --quiet --overwrite --unsafe-recover; do
+        for option in --quiet --unsafe-recover; do
             what="log/$lost is lost, $option"
             gate_job "$what" 3 $option || continue
             [ "$(grep -c 'error: ' "$work/err")" = 1 ] || { fail "$what" 'not one error'; continue; }

@@ -125,9 +125,11 @@ fi
 # ---- Read by the next job
 
 mv "$work/out" "$work/first"
-for what in sessions unknown .; do # in the order of names
-    [ $what != . ] && parts "$work/first/$what" >"$work/want" || parts "$work/first/sessions" >"$work/want"
-    [ $what != . ] || parts "$work/first/unknown" >>"$work/want"
+rm -rf "$work/out"
+run_job 'the next job must name an output' 3 grep -p pattern=^id "$work/first" -o "$work/out" &&
+    { grep -q 'only named outputs' "$work/err" && pass "$name" || fail "$name" 'it is not said'; }
+for what in sessions unknown; do
+    parts "$work/first/$what" >"$work/want"
     rm -rf "$work/out"
     run_job "the next job reads $what" 0 -n 2 --split-size 4K grep -p pattern=^id "$work/first/$what" -o "$work/out" && {
         parts "$work/out" | cmp -s - "$work/want" && nothing_left "$name" && pass "$name" || fail "$name" 'another result'

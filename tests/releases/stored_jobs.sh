@@ -19,6 +19,10 @@ unpack() {
 # again OUTPUT ARGUMENTS [STATUS]
 again() {
     job_command "$trireme" "$1" "$2"
+    case ${PWD##*/}:$2 in
+    *' ::: '*) ;;
+    8e393cf:* | 9ba0ea7:* | 0.3.0:*) command="$command --allow old-result" ;; # they had other rules, or read arrays otherwise
+    esac
     timeout "$JOB_SECONDS" sh -c "exec $command" </dev/null >"$work/stdout" 2>"$work/err"
     status=$?
     why="exit status $status"
