@@ -241,9 +241,10 @@ static void columns(void **state)
 static size_t escape(const char *text, size_t len, bool key, char *out)
 {
     char *at = out;
+    bool has_break = memchr(text, '\n', len) || (key && memchr(text, '\t', len));
     for (size_t i = 0; i < len; i++) {
         bool breaks = text[i] == '\n' || (key && text[i] == '\t');
-        if (breaks)
+        if (breaks || (has_break && text[i] == '\\'))
             *at++ = '\\';
         *at++ = !breaks ? text[i] : text[i] == '\n' ? 'n' : 't';
     }
