@@ -54,11 +54,9 @@ TRM_API bool trm_private_has_rule(trm_task *task, const char *setting);
 TRM_API bool trm_private_is_watched(trm_task *task);
 /* The kernel of --map defines it: what the files that its commands name add to its parameter `maps`. */
 __attribute__((visibility("default"))) uint64_t trm_private_named_share(void);
-/* Whether a column has a numeric type, or its first rows hold numbers and nothing else but missing values. It
+/* Whether a column has a numeric type, or its first rows hold nothing but numbers and missing values. It
  * may read a file, so call it in `setup`. */
 TRM_API bool trm_private_holds_numbers(trm_task *task, unsigned source, uint32_t column);
-/* The same for cells that begin like dates, in a table of text. */
-TRM_API bool trm_private_holds_dates(trm_task *task, unsigned source, uint32_t column);
 /* Counts pairs that a map has folded by itself, as if it had emitted them. */
 TRM_API void trm_private_count_pairs(trm_task *task, uint64_t pairs, uint64_t bytes);
 

@@ -5,6 +5,7 @@
 #include <trireme.h>
 
 #include <string.h>
+#include <strings.h>
 
 typedef struct instant {
     int64_t seconds; /* from an arbitrary day on; a time without a zone counts as UTC */
@@ -112,7 +113,27 @@ static inline bool has_doubtful_day(const char *text, size_t len)
     for (int i = 0; i < 2; i++)
         if (!take_digits(&self, &number, 2) || !take_mark(&self, "/-"))
             return false;
-    return take_digits(&self, &number, 4) == 4 && (self.at == self.end || *self.at == ' ');
+    int year_digits = take_digits(&self, &number, 4);
+    bool is_year = year_digits == 4 || (year_digits == 2 && self.at[-3] == '/');
+    return is_year && (self.at == self.end || *self.at == ' ');
+}
+
+/* Whether it is like 15-Jan-2024 or 9:30 PM. */
+static inline bool is_time_in_words(const char *text, size_t len)
+{
+    time_text self = {text, text + len};
+    int number;
+    if (!take_digits(&self, &number, 2))
+        return false;
+    if (len > 5 && memchr(text, ':', len))
+        if (strncasecmp(self.end - 2, "am", 2) == 0 || strncasecmp(self.end - 2, "pm", 2) == 0)
+            return true;
+    if (!take_mark(&self, "-/") || self.end - self.at < 6 || self.at[3] != self.at[-1])
+        return false;
+    for (const char *month = "janfebmaraprmayjunjulaugsepoctnovdec"; *month; month += 3)
+        if (strncasecmp(self.at, month, 3) == 0)
+            return true;
+    return false;
 }
 
 #endif

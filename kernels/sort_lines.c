@@ -21,11 +21,11 @@ TRM_PARAM(bool, unique, false, "keep only the first line for each key");
 typedef struct part {
     trm_field name; /* its number or name; empty: the whole line */
     bool numeric, general, reverse;
-    bool has_dates;                  /* by its type */
-    bool numbers_first, dates_first; /* no letter says so, but the first rows of a table of text */
-    trm_field text, stem;            /* as it was given, and the same without its letters */
-    const trm_field *named;          /* the header's field, if it overrules `name` */
-    uint32_t column;                 /* if rows are packed */
+    bool has_dates;         /* by its type */
+    bool by_value;          /* no letter says so, but the first rows of a table of text */
+    trm_field text, stem;   /* as it was given, and the same without its letters */
+    const trm_field *named; /* the header's field, if it overrules `name` */
+    uint32_t column;        /* if rows are packed */
 } part;
 
 static part parts[FIELDS_MAX];
@@ -70,9 +70,9 @@ static void follow_types(trm_task *task, const trm_parsed *header)
             trm_column_content(task, 0, field->column) == TRM_CONTENT_NUMBERS)
             by->numeric = by->general = true;
         by->has_dates = field && !by->numeric && trm_private_sort_as_text(task, field->column);
-        bool is_untyped = field && !by->numeric && !trm_schema(task, 0);
-        by->numbers_first = is_untyped && trm_private_holds_numbers(task, 0, field->column);
-        by->dates_first = is_untyped && trm_private_holds_dates(task, 0, field->column);
+        bool is_untyped =
+            field && !by->numeric && (!trm_schema(task, 0) || trm_private_is_untyped(task, field->column));
+        by->by_value = is_untyped && trm_column_content(task, 0, field->column) != TRM_CONTENT_TEXT;
     }
 }
 
@@ -84,7 +84,7 @@ static bool find_typed_columns(trm_task *task, const trm_field *next)
         const trm_field *field = by->name.len ? next++ : NULL;
         if (by->named)
             field = by->named;
-        if (!field || field->column >= trm_columns(task, 0)->width)
+        if (!field || field->column >= trm_columns(task, 0)->width || by->by_value)
             return false;
         by->column = field->column;
         uint32_t type = all[by->column].type;
@@ -155,9 +155,9 @@ static void put_cell(trm_task *task, buffer *made, const part *by, trm_field fie
     }
 }
 
-typedef enum rank : char { MISSING, VALUE, TEXT } rank;
+typedef enum rank : char { MISSING, NUMBER, TIME, TEXT } rank;
 
-/* A code such as 007 stays apart from 7. */
+/* A code such as 007 stays apart from 7, and `unique` keeps both 1.1 and 1.10. */
 static bool put_if_number(trm_task *task, buffer *made, const part *by, trm_field field)
 {
     if (put_whole(made, field.data, field.len)) {
@@ -167,7 +167,7 @@ static bool put_if_number(trm_task *task, buffer *made, const part *by, trm_fiel
     if (!is_number(task, field))
         return false;
     put_cell(task, made, by, field);
-    bool is_code = *field.data == '0' && is_digit(field.data + 1, field.data + field.len);
+    bool is_code = unique || (*field.data == '0' && is_digit(field.data + 1, field.data + field.len));
     *extend(made, 1) = (char)is_code;
     if (is_code)
         put_text(made, field.data, field.len, false);
@@ -177,14 +177,14 @@ static bool put_if_number(trm_task *task, buffer *made, const part *by, trm_fiel
 static bool put_if_date(trm_task *task, buffer *made, trm_field field)
 {
     instant time;
-    if (has_doubtful_day(field.data, field.len))
-        trm_refuse_input(
-            task,
-            "the date \"%.*s\" in field %u may have its day or its month first: write dates like "
-            "2025-03-01, or sort them as text with --column-types NAME:text",
-            (int)(field.len < 40 ? field.len : 40), field.data, field.column + 1);
-    if (!read_instant(&time, field.data, field.len))
+    if (!read_instant(&time, field.data, field.len)) {
+        if (has_doubtful_day(field.data, field.len) || is_time_in_words(field.data, field.len))
+            trm_refuse_input(task,
+                             "the time \"%.*s\" in field %u has no sure order: write times like 2025-03-01 "
+                             "14:30, or sort text with --records csv --header --column-types NAME:text",
+                             (int)(field.len < 40 ? field.len : 40), field.data, field.column + 1);
         return false;
+    }
     put_word(made, (uint64_t)time.seconds);
     append(made, &(uint32_t){htobe32(time.nanoseconds)}, sizeof(uint32_t));
     return true;
@@ -194,9 +194,11 @@ static bool put_if_date(trm_task *task, buffer *made, trm_field field)
 static void put_by_value(trm_task *task, buffer *made, const part *by, trm_field field)
 {
     size_t begin = made->len;
-    *extend(made, 1) = VALUE;
-    bool is_numeric = by->numbers_first || memchr(field.data, 'D', field.len); /* Fortran's 1.5D+02 */
-    if (is_numeric ? put_if_number(task, made, by, field) : put_if_date(task, made, field))
+    *extend(made, 1) = NUMBER;
+    if (put_if_number(task, made, by, field))
+        return;
+    made->data[begin] = TIME;
+    if (put_if_date(task, made, field))
         return;
     made->data[begin] = trm_field_is_null(&field) ? MISSING : TEXT;
     put_text(made, field.data, field.len, false);
@@ -220,7 +222,7 @@ static void map_fields(trm_task *task, const trm_parsed *row)
             field.len && field.data + field.len == row->line + row->len && field.data[field.len - 1] == '\r';
         if (by->has_dates)
             put_far_year(&made, field.data, field.len);
-        if (by->numbers_first || by->dates_first)
+        if (by->by_value)
             put_by_value(task, &made, by, field);
         else if (!by->numeric)
             put_text(&made, field.data, field.len, by + 1 == parts + parts_count && !by->reverse);

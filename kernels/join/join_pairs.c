@@ -46,6 +46,15 @@ void join_expect_header(const join_layout *self, trm_task *task, unsigned side, 
                          path);
 }
 
+static void note_respelling(trm_task *task)
+{
+    static bool has_noted;
+    if (!has_noted)
+        trm_warning(task, "keys that are numbers match by value, and 1.10 is written as 1.1: for text, give "
+                          "--records csv --header --column-types NAME:text [note]");
+    has_noted = true;
+}
+
 static trm_string spell_key(const key_columns *keys, uint64_t by_value, trm_task *task, const trm_parsed *row)
 {
     static buffer made;
@@ -56,6 +65,8 @@ static trm_string spell_key(const key_columns *keys, uint64_t by_value, trm_task
         trm_string text = {cell.data, cell.len};
         if (by_value >> i & 1)
             text = join_respell(numbers[i], text);
+        if (text.data != cell.data)
+            note_respelling(task);
         if (keys->count == 1)
             return text;
         cell.data = text.data;

@@ -145,7 +145,7 @@ static trm_status put_column_names(trm_attempt *self, uint32_t output)
             trm_warning(
                 &self->task,
                 "CSV has '%.*s' as the integers that were emitted, without the scale or the dates of its "
-                "type: write Parquet [note]",
+                "type: write Parquet [row-types]",
                 (int)column.name.len, column.name.data);
         names->field[count] = (trm_field){.data = column.name.data, .len = column.name.len};
     }

@@ -21,7 +21,7 @@ static const struct bundled {
     {"grep", 1, "pattern:s ignore_case:b invert:b path:b offset:b count:b"},
     {"group", 2, ""},
     {"invertedindex", 2, "names:b separator:s"},
-    {"join", 4, "separator:s left_field:u right_field:u left_outer:b right_outer:b unpaired:b"},
+    {"join", 3, "separator:s left_field:u right_field:u left_outer:b right_outer:b unpaired:b"},
     {"kmeans", 2, "k:u columns:u precision:f rounds:u"},
     {"matmul", 1, "rows:u inner:u columns:u band:u"},
     {"mean", 3, ""},
@@ -170,14 +170,32 @@ static bool reads_columns(const char *name, const trm_spec *spec)
     return strcmp(name, "stream") == 0 && !trm_spec_param(spec, "map");
 }
 
+/* Under a header, earlier revisions compared as text the keys of join, and those of sort without n or g. */
+static bool compares_by_value(const char *name, const trm_spec *spec)
+{
+    if (!spec->header || strcmp(name, "sort") != 0)
+        return spec->header && strcmp(name, "join") == 0;
+    for (unsigned i = 0; i < spec->params_count; i++) {
+        const char *at = strcmp(spec->params[i].name, "key") == 0 ? spec->params[i].value : NULL;
+        for (; at && *at; at += *at == ',') {
+            const char *end = at + strcspn(at, ","), *colon = memchr(at, ':', (size_t)(end - at));
+            const char *letters = colon ? colon + 1 : at + strspn(at, "0123456789");
+            if (letters == at || letters + strcspn(letters, "ng") >= end)
+                return true;
+            at = end;
+        }
+    }
+    return false;
+}
+
 /* grep writes other parts than at revision 1 only for --records, --header, \< and \>, and stream has other
  * pairs only for CSV. Their other jobs keep their work. */
 static uint8_t revision_for(struct bundled kernel, const trm_spec *spec)
 {
     bool records = spec->records.csv || spec->records.lines || spec->records.bytes || spec->records.begin ||
                    spec->records.end || spec->records.file;
-    bool sorts_by_value = strcmp(kernel.name, "sort") == 0 && spec->header && trm_spec_param(spec, "key");
-    return kernel.revision + sorts_by_value + (spec->header && reads_columns(kernel.name, spec)) +
+    return kernel.revision + compares_by_value(kernel.name, spec) +
+           (spec->header && reads_columns(kernel.name, spec)) +
            ((strcmp(kernel.name, "grep") == 0 && (records || spec->header || has_word_edge(spec))) ||
             (strcmp(kernel.name, "stream") == 0 && spec->records.csv));
 }

@@ -81,7 +81,7 @@ case_sort_and_join_continue_no_job_with_other_keys() {
     table a 1 v:i32
     prints 02 revision_of sort a
     prints 03 revision_of sort a -p key=v
-    prints 05 revision_of join left=a right=a
+    prints 04 revision_of join left=a right=a
 }
 
 case_keys_of_other_types_meet_by_value() {

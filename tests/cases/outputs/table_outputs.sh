@@ -25,7 +25,7 @@ case_numbers_that_lose_their_type_get_a_note() {
     exits 0 trireme run sort --records csv --header a.csv --partitions 1 -o a.parquet
     says "the numbers of 'price' come from text"
     never_says "'town'"
-    exits 0 typer -p 'columns=at:decimal(9,2),line' a.csv --format csv -o -
+    exits 3 typer -p 'columns=at:decimal(9,2),line' a.csv --format csv -o -
     says "CSV has 'at' as the integers"
     exits 0 typer -p columns=at:int32,line:date --strict a.csv --format csv -o -
 }

@@ -7,6 +7,7 @@
 case_names_need_no_option() {
     for text in 'town,price\n"Halle, Saale",2\nOslo,N/A\n"Halle, Saale",3\n' \
         '\0357\0273\0277Sales by town,\r\n\r\nTown,Price\r\n"Halle, Saale",2\r\nOslo,#N/A\r\n"Halle, Saale",3' \
+        'Sales, by town\ntown,price\n"Halle, Saale",5\nOslo,\n"Halle, Saale",0\n' \
         '# run 7\n# town,price\n"Halle, Saale",5\nOslo,\n"Halle, Saale",0\n'; do
         printf '%b' "$text" >in
         trireme run group -p by=town -p sum=price in -o - | prints_sorted '"Halle, Saale",2,5\nOslo,1,\n' sed 1d
@@ -33,8 +34,14 @@ case_sort_compares_by_value() {
     printf 'v\n10\n9\nNA\n100\n-1.5e0\n007\n7\n' >in
     prints 'v\nNA\n-1.5e0\n7\n007\n9\n10\n100\n' trireme run sort -p key=v -p unique in -o -
     prints 'v\n100\n10\n9\n007\n7\n-1.5e0\nNA\n' plain sort -p key=v:r in
+    printf 'id,v\n1,10\n2,9\n' >in
+    prints 'id,v\n2,9\n1,10\n' plain sort -p key=v --records csv --header --column-types id:int32 in
+    prints 'id,v\n1,10\n2,9\n' plain sort -p key=v --records csv --header --column-types v:text in
     printf 'chr\n10\nX\n9\n' >in
-    prints 'chr\n10\n9\nX\n' plain sort -p key=chr in
+    prints 'chr\n9\n10\nX\n' plain sort -p key=chr in
+    printf 'v\n' >empty
+    printf 'v\n10\n1.10\n9\n1.1\n9\n' >in
+    prints 'v\n1.1\n1.10\n9\n10\n' plain sort -p key=v -p unique empty in
     { echo v && seq 300 && echo late && echo 0; } >in
     plain sort -p key=v in | prints '0\n300\nlate\n' sed -n '2p;302,$p'
 }
@@ -46,9 +53,15 @@ case_dates_compare_by_value() {
     printf 'day\n2024-03-01T00:30+02:00\n2024-02-29T23:00Z\n' >in
     prints 'count,max_day\n2,2024-02-29T23:00Z\n' plain group -p max=day in
     prints 'day\n2024-03-01T00:30+02:00\n2024-02-29T23:00Z\n' plain sort -p key=day in
-    printf 'day\n1/2/2024\n' >in
-    exits 3 plain sort -p key=day in
-    says 'day or its month'
+    for time in 1/2/2024 1/2/24 15-Jan-2024 '2024-01-15 9:30 PM'; do
+        printf 'day\n%s\n' "$time" >in
+        exits 3 plain sort -p key=day in
+        says 'has no sure order'
+        prints "day\n$time\n" plain sort -p key=day --records csv --header --column-types day:text in
+    done
+    printf 'day,n\n31.12.2023,1\n2024/1/15,2\n1.2.2024,4\n' >in
+    plain group -p by=day.year -p sum=n in | prints_sorted '2023,1,1\n2024,2,6\n' sed 1d
+    prints 'count,sum_n\n1,4\n' plain group -p sum=n --where "day > '2024-01-31'" in
 }
 
 case_join_compares_by_value() {
@@ -58,6 +71,8 @@ case_join_compares_by_value() {
         prints_sorted '0,g,v\n0.05,e,t\n1,a,p\n100000,c,r\n2,b,q\nid,x,y\n' \
             trireme run join left=left right=right -p left-field=id -p $how -o -
     done
+    exits 0 trireme run join left=left right=right -p left-field=id -o -
+    says 'match by value'
     printf '1\ta\n' >left
     printf '1.0\tp\n' >right
     prints '' plain join left=left right=right

@@ -140,14 +140,35 @@ static bool take_zone(scanner *self, trm_moment *out)
     return true;
 }
 
+static bool take_short_number(scanner *self, int64_t *out, int64_t most)
+{
+    int digits = self->end - self->at > 1 && (unsigned)(self->at[1] - '0') <= 9 ? 2 : 1;
+    return take_number(self, out, digits, most);
+}
+
+/* Takes 2024-01-31, 2024/1/31 or 31.1.2024. With the year last, only points prove that the day is first. */
+static bool take_date(scanner *self, trm_date *out)
+{
+    const scanner start = *self;
+    if (!take_number(self, &out->year, 4, 9999)) {
+        *self = start;
+        return take_short_number(self, &out->day, 31) && take(self, '.') &&
+               take_short_number(self, &out->month, 12) && take(self, '.') &&
+               take_number(self, &out->year, 4, 9999);
+    }
+    if (take(self, '/'))
+        return take_short_number(self, &out->month, 12) && take(self, '/') &&
+               take_short_number(self, &out->day, 31);
+    return take(self, '-') && take_number(self, &out->month, 2, 12) && take(self, '-') &&
+           take_number(self, &out->day, 2, 31);
+}
+
 bool trm_moment_read(trm_moment *self, trm_field text)
 {
     scanner rest = {text.data, text.data + text.len};
     trm_date *date = &self->date;
     *self = (trm_moment){0};
-    if (!take_number(&rest, &date->year, 4, 9999) || !take(&rest, '-') ||
-        !take_number(&rest, &date->month, 2, 12) || !take(&rest, '-') ||
-        !take_number(&rest, &date->day, 2, 31))
+    if (!take_date(&rest, date))
         return false;
     bool has_clock = take(&rest, 'T') || take(&rest, ' ');
     if (has_clock && !(take_clock(&rest, &self->clock_ns) && take_zone(&rest, self)))

@@ -170,33 +170,14 @@ static trm_content content_by_type(trm_attempt *self, unsigned source, uint32_t 
     return type == TRM_COLUMN_TEXT || type == TRM_COLUMN_BOOL ? TRM_CONTENT_TEXT : TRM_CONTENT_NUMBERS;
 }
 
-/* Call it after trm_column_content, which has surveyed the column. */
-static bool has_only(trm_task *task, unsigned source, uint32_t column, trm_cell kind)
-{
-    const trm_file_head *head = &trm_attempt_table(trm_attempt_of(task), source)->first.head;
-    uint64_t bit = trm_column_bit(column % 63);
-    for (trm_cell other = 0; other < TRM_CELL_KINDS; other++)
-        if (other != TRM_CELL_NULL && (other == kind) != ((head->cells[other] & bit) != 0))
-            return false;
-    return true;
-}
-
 bool trm_private_holds_numbers(trm_task *task, unsigned source, uint32_t column)
 {
     const trm_input_table *table = trm_attempt_table(trm_attempt_of(task), source);
-    if (trm_column_content(task, source, column) != TRM_CONTENT_NUMBERS)
-        return false;
-    if (table->first.head.typed || trm_input_table_derived(table, column))
-        return true;
-    return has_only(task, source, column, TRM_CELL_NUMBER);
-}
-
-bool trm_private_holds_dates(trm_task *task, unsigned source, uint32_t column)
-{
-    const trm_input_table *table = trm_attempt_table(trm_attempt_of(task), source);
-    if (trm_column_content(task, source, column) != TRM_CONTENT_OTHER || table->first.head.typed)
-        return false;
-    return has_only(task, source, column, TRM_CELL_DATE);
+    const trm_file_head *head = &table->first.head;
+    trm_content content = trm_column_content(task, source, column); /* surveys the column */
+    if (head->typed || trm_input_table_derived(table, column))
+        return content == TRM_CONTENT_NUMBERS;
+    return !((head->cells[TRM_CELL_TEXT] | head->cells[TRM_CELL_DATE]) & trm_column_bit(column % 63));
 }
 
 const trm_parsed *trm_columns(trm_task *task, unsigned source)
