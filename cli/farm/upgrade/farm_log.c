@@ -73,6 +73,21 @@ static bool read_record(FILE *file, trm_writer *out)
     return byte != EOF;
 }
 
+/* Since 0.7, a text log doubles the backslashes of a command that has a newline. */
+static trm_status compare_command(comparison *self, const char *logged, const char *command, bool doubles)
+{
+    trm_writer_reset(&self->wanted);
+    for (const char *at = command; *at; at++) {
+        if (doubles && *at == '\\')
+            put_comparable(&self->wanted, *at);
+        put_comparable(&self->wanted, *at);
+    }
+    trm_put_u8(&self->wanted, 0);
+    if (!trm_writer_ok(&self->wanted))
+        return trm_err_set(self->err, TRM_ENOMEM, "no memory for the farm's log");
+    return strcmp(logged, (const char *)self->wanted.data) == 0 ? TRM_OK : TRM_AGAIN;
+}
+
 /* TRM_AGAIN: the record is another command's. */
 static trm_status compare_record(comparison *self)
 {
@@ -90,14 +105,10 @@ static trm_status compare_record(comparison *self)
     trm_status status = trm_farm_template_expand(self->commands, number - 1, false, &command, self->err);
     if (status != TRM_OK)
         return status;
-    trm_writer_reset(&self->wanted);
-    for (const char *at = command.text; *at; at++)
-        put_comparable(&self->wanted, *at);
-    trm_put_u8(&self->wanted, 0);
-    if (!trm_writer_ok(&self->wanted))
-        return trm_err_set(self->err, TRM_ENOMEM, "no memory for the farm's log");
     self->matched++;
-    return strcmp(line + 1, (const char *)self->wanted.data) == 0 ? TRM_OK : TRM_AGAIN;
+    status = compare_command(self, line + 1, command.text, false);
+    bool may_be_escaped = status == TRM_AGAIN && strchr(command.text, '\n');
+    return may_be_escaped ? compare_command(self, line + 1, command.text, true) : status;
 }
 
 static trm_status compare_part(const char *name, void *context)
