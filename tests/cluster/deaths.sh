@@ -83,7 +83,7 @@ name='an executor is killed in the middle of a run'
 rm -rf "$work/out" "$gate" "$gate.waiting"
 echo line >"$work/line"
 timeout -k 60 "$JOB_SECONDS" "$trireme" run -n 2 --executors 1 --memory 64M --partitions 2 -p gate="$gate" -p keys=150000 \
-    "$kernels/kernel_spill.so" "$work/line" -o "$work/out" >"$work/stdout" 2>"$work/err" &
+    --allow row-types "$kernels/kernel_spill.so" "$work/line" -o "$work/out" >"$work/stdout" 2>"$work/err" &
 job=$!
 if ! await_run 0; then
     fail "$name" 'no run was begun'

@@ -72,7 +72,7 @@ tried 'a global of the task before' 1 "depends on how .*'lines.17'" -p how=state
 tried 'a combiner that makes means' 1 "depends on how .*'lines.17'" -p how=mean "$wrong" "$work/lines"
 tried 'a combiner that writes what map uses' 1 "depends on how .*'a.16'" -p how=shared "$wrong" "$work/lines"
 tried 'results that differ right behind a number' 1 'depends on how' --map "awk 'END { print 1.5 (NR < 17 ? \"a\" : \"b\") }'" "$work/lines"
-tried 'a failure' 1 'map task [0-9]+: .*/lines. at byte 64: that is bad' -p how=fail "$wrong" "$work/lines"
+tried 'a failure' 1 'map task [0-9]+: .*/lines. at byte 64, line 17: that is bad' -p how=fail "$wrong" "$work/lines"
 tried 'exit' 1 'called exit.* at byte 64 of ' -p how=exit "$wrong" "$work/lines"
 tried 'exit in a reduce, which has no place in the input' 1 'called exit.* in reduce task 0$' -p how=late "$wrong" "$work/lines"
 if grep -q '^#define TRM_SANITIZED' "$builddir/config.h"; then

@@ -42,7 +42,7 @@ CASES = [
     ("top a -p n=1 --decimal , --separator ;", "a;1.250\nb;999,5\n", "", "a;1.250\n"),
     ("top a --separator ;", "a;1.250\nb;999,5\n", "", no("line 1: .*--decimal")),
     ("top a -p field=cost " + TABLE, SALES, "", no("no column 'cost'.*town")),
-    ("top a -p field=cost", "a\t1\n", "", no("use --header")),
+    ("top a -p field=cost", "a\t1\n", "", no("no column 'cost'")),
     ("top a", "a,1\n", "", no("no field 2.*--records csv")),
     ("top a --header --format json", "k\tv\na\t1\n", "", '["k","v"]\n["a","1"]\n'),
     ("top a -p n=1", f"k\t1\t{LONG * 20}\n", "", f"k\t1\t{LONG * 20}\n"),
@@ -122,7 +122,7 @@ CASES = [
     ("wordcount a", bgzf(b"pear\n") + bgzf(b""), "", "pear\t1\n"),
     ("wordcount @a", "b\r\n".encode("utf-16"), "pear\n", "pear\t1\n"),
     ("wordcount a --separator ,", "", "", no("reads no fields")),
-    ("matmul a=a b=a -p rows=1", b"\x93NUMPY\1\0", "", no(r"\.npy")),
+    ("matmul a=a b=a -p rows=1", b"\x93NUMPY\1\0", "", no("NumPy")),
 ]
 
 for arguments, a, b, right in CASES:

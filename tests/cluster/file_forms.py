@@ -76,7 +76,7 @@ FORMS = [
     ("a stray quote", "", True, lambda r: spoilt(r, '"1"2'), "", "line 3: .*after its closing quote"),
     ("an unclosed quote", "", True, lambda r: spoilt(r, '"1'), "", "line 3: .*never closed"),
     ("thousands", "t", True, lambda r: spoilt(r, '"1,250"'), "", "line 3: .*thousands.*--decimal"),
-    ("no number", "n", True, lambda r: spoilt(r, "n/a"), "", "line 3: no number in field 2"),
+    ("no number", "n", True, lambda r: spoilt(r, "none"), "", "line 3: no number in field 2"),
 ]
 
 

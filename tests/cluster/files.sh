@@ -24,7 +24,7 @@ fi
 
 printf 'a,b\n1,2\n' >"$work/table"
 if run_job 'an unknown column' 3 top -p field=c --records csv --header "$work/table" -o "$work/top" &&
-    grep -q "failed 1 time,.*no column 'c'" "$work/err"; then
+    grep -q "error: .*no column 'c'" "$work/err" && ! grep -q 'failed' "$work/err"; then
     pass 'an unknown column is not retried'
 else
     fail 'an unknown column' 'it is retried, or not named'

@@ -38,7 +38,7 @@ cat colours | X -a - -a numbers echo
 X echo :::: colours numbers
 X echo :::: colours ::: 1 2
 X --link echo ::: a b c d e ::: 1 2
-X echo ::: a b c :::+ 1 2 ::: x y
+X echo ::: a b :::+ 1 2 ::: x y
 X echo :::: colours ::::+ numbers
 X --arg-sep ,, echo ,, a b :::: numbers
 X --arg-file-sep // echo ::: a b // numbers

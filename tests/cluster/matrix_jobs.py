@@ -43,7 +43,7 @@ MORE_ARGUMENTS = {
     "pairs": ("points.tsv",),
     "sample": ("logs",),
     "sessions": ("users=users.tsv", "events=logs"),
-    "sort": ("data", "counted/part-00000"),
+    "sort": ("data", "counted/part-00000", "--rule", "sort-text=keep"),
     "stream": ("data", "logs/*.gz"),
     "suggest": ("acquaintances.tsv",),
     "top": ("sales.csv",),

@@ -158,7 +158,7 @@ case_a_step_on_the_last_host_starts_a_farm_on_all_hosts() {
 }
 
 case_a_step_on_the_last_host_starts_the_ranks_that_it_asks_for() {
-    echo 'trireme each -q -n 2 -j1 echo ::: a b' >farm
+    echo 'trireme each -q --ranks 2 -j1 echo ::: a b' >farm
     id=$(sbatch --parsable -N 2 -o said -e "$work/err" --wrap 'srun -N 1 -n 1 -w n2 sh farm')
     completes "$id"
     holds said 'a\nb\n'

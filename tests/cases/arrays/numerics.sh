@@ -39,8 +39,8 @@ case_q_is_orthonormal_and_times_r_is_the_matrix() {
     scattered 8194 4 10007 >a # the last batch has two rows
     as_npy a a.npy True
     for input in a a.npy; do
-        exits 0 trireme run ./tsqr.so $input -o "of-$input"
-        sort -n "of-$input"/q/part-* | cut -f 2- | paste - a | cat "of-$input"/r/part-* - | awk '
+        exits 0 trireme run ./tsqr.so $input -o "$input.qr"
+        sort -n "$input.qr"/q/part-* | cut -f 2- | paste - a | cat "$input.qr"/r/part-* - | awk '
             function near(x, y) { good += (x - y) ^ 2 < 1e-18 }
             NR <= 4 { for (j = 1; j <= 4; j++) { r[NR, j] = $(j + 1); if (j < NR) near($(j + 1), 0) } next }
             { for (j = 1; j <= 4; j++) {

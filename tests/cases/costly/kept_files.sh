@@ -299,9 +299,9 @@ case_reading_the_result_passes_over_the_kept_files() {
 }
 
 case_bad_names_are_refused() {
-    for name in '../x has .[.][.].' '/tmp/x begins with' 'a//b empty part' 'a\rb carriage return' 'a\tb control character'; do
+    for name in '../x has .[.][.].' '/tmp/x begins with' 'a//b empty part' 'a\r carriage return' 'a\tb control character'; do
         printf '%b\n' "${name%% *}" >in
-        exits 1 $wrap -o out
+        exits 1 $wrap -o out --rule binary-input=bytes
         says "trm_keep_file: the name .*${name#* }"
     done
 }

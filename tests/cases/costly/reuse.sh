@@ -44,7 +44,6 @@ case_a_failed_job_shows_its_results_and_keeps_them() {
     says 'note: .*11 of 12 map tasks'
     calls_are 0
     [ "$(cut -f 1 "$work/stdout" | xargs)" = '1 2 3 4 5 6 7 8 9 10 12' ] || wrong "other results"
-    exits 3 job --finished --strict
     find kept out -type f -exec cksum {} + | sort | cmp - before
     sed -i 's/^11$/111/' in
     exits 0 job

@@ -100,7 +100,7 @@ case_parts_of_dates_are_fields() {
     prints_sorted ',,1\n2000,DJF,2\n2000,SON,1\nday.year,day.season,count\n' csv group -p by=day.year,day.season sales.csv
     prints 'id,day,town,price\nb,2000-02-01T06:30,Bonn,9.5\na,2000-10-31,Oslo,10\n' csv sort -p key=day.month --where 'id<c' sales.csv
     printf 'm,name\n10,October\n' >months.csv
-    prints 'day.month,id,day,town,price,name\n10,a,2000-10-31,Oslo,10,October\n' csv join -p left-field=day.month left=sales.csv right=months.csv
+    prints 'day.month,id,day,town,price,name\n10,a,2000-10-31,Oslo,10,October\n' csv join -p left-field=day.month -p right-field=m left=sales.csv right=months.csv
     exits 1 csv group -p by=town.year sales.csv
     says "'town.year' needs a date"
     printf 'day,day.year\n2000-01-01,7\n' >real.csv
