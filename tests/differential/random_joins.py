@@ -40,11 +40,14 @@ class Join:
         self.is_csv = seed % 5 not in (0, 3)
         self.key_fields = 2 if seed % 7 == 3 else 1
         self.oddness = self.random.choice([0, 0.0005, 0.1]) * self.is_csv
-        self.pool = ["", *(self.cell() for _ in range(self.random.choice([40, 3000])))]
+        matches_nulls = self.is_csv and seed % 2 == 0
+        self.pool = [self.cell() for _ in range(self.random.choice([40, 3000]))]
+        self.pool += [""] * (matches_nulls or not self.is_csv)
         self.left = self.table("l", rows, 0.4)
         self.right = self.table("r", len(self.pool), 2 / len(self.pool))
         self.arguments = self.write("left", self.left) + self.write("right", self.right)
         self.arguments += [f"-p{one}" for one in self.kind] + ["--records", "csv", "--header"] * self.is_csv
+        self.arguments += ["-pmatch-nulls"] * matches_nulls
 
     def cell(self) -> str:
         text = "".join(self.random.choices("ab1", k=self.random.choice([1, 3, 4, 7, 8, 9, 17, 33, 70])))

@@ -126,7 +126,7 @@ case_a_rank_that_cannot_start_ends_the_launch() {
 
 case_any_bytes_pass_through_the_pipes() {
     { seq 3000 && printf 'a\r\n\004\377\t\n'; } >bytes
-    exits 0 under run --map cat - -o - --gzip <bytes
+    exits 0 under run --map cat --rule binary-input=bytes - -o - --gzip <bytes
     gzip -d <"$work/stdout" | cmp - bytes
     leaves_no_files
 }

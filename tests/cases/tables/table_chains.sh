@@ -57,7 +57,7 @@ case_parts_can_be_concatenated() {
 case_rows_that_look_like_no_rows_survive() {
     printf 'a,b,c\na,b,1\n,,2\n# x,y,3\n' >in
     table distinct -p field=a,b -p lines --allow header-as-data in >some 2>/dev/null
-    prints 'a,count\n,1\n# x,1\na,1\n' table group -p by=a some
+    prints 'a,count\n,1\n# x,1\na,1\n' table group -p by=a --allow header-as-data some
 }
 
 case_columns_of_the_same_name_can_be_told_apart() {
