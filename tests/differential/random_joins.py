@@ -40,9 +40,9 @@ class Join:
         self.is_csv = seed % 5 not in (0, 3)
         self.key_fields = 2 if seed % 7 == 3 else 1
         self.oddness = self.random.choice([0, 0.0005, 0.1]) * self.is_csv
-        matches_nulls = self.is_csv and seed % 2 == 0
+        matches_nulls = seed % 2 == 0
         self.pool = [self.cell() for _ in range(self.random.choice([40, 3000]))]
-        self.pool += [""] * (matches_nulls or not self.is_csv)
+        self.pool += [""] * matches_nulls
         self.left = self.table("l", rows, 0.4)
         self.right = self.table("r", len(self.pool), 2 / len(self.pool))
         self.arguments = self.write("left", self.left) + self.write("right", self.right)

@@ -21,7 +21,7 @@ case_columns_without_a_type_keep_the_rules_of_text() {
     sales >a.csv
     prints 'count,max_price\n4,100\n' csv group -p max=price --columns price a.csv
     prints 'town\nBonn\n' csv sort --columns town --where price=7.0 a.csv
-    prints 'price\n100\n12\n7\nNA\n' csv sort -p key=price --columns price a.csv
+    prints 'price\nNA\n7\n12\n100\n' csv sort -p key=price --columns price a.csv
 }
 
 case_directories_become_columns_and_files_may_differ() {

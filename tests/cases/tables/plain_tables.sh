@@ -61,7 +61,7 @@ case_dates_compare_by_value() {
     done
     printf 'day,n\n31.12.2023,1\n2024/1/15,2\n1.2.2024,4\n' >in
     plain group -p by=day.year -p sum=n in | prints_sorted '2023,1,1\n2024,2,6\n' sed 1d
-    prints 'count,sum_n\n1,4\n' plain group -p sum=n --where "day > '2024-01-31'" in
+    prints 'count,sum_n\n1,4\n' plain group -p sum=n --where 'day>2024-01-31' in
 }
 
 case_join_compares_by_value() {
