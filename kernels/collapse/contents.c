@@ -338,7 +338,7 @@ static void add_date_part(builder *self, trm_date_part part)
         for (size_t i = 0; i < count; i++)
             label[i] = period_season(be64toh(*cell[i].place));
         set_labels(self, made, label, count);
-        return;
+        return; /* NOLINT(clang-analyzer-unix.Malloc): the builder frees it */
     }
     double *number = allocate(self, count * sizeof *number);
     for (size_t i = 0; i < count; i++)

@@ -386,7 +386,7 @@ static trm_status examine(trm_file_head *self, const trm_text_rules *rules, cons
     uint32_t skipped = 0;
     while (skipped < rules->skip_lines && next_line(&rest, &line))
         skipped++;
-    if (rules->names && !rules->skip_lines)
+    if (rules->names && rules->separators && !rules->skip_lines)
         skip_title(&rest, rules, &fields);
     if (rules->separators)
         find_separator(&head, rules, rest, &fields);

@@ -35,10 +35,10 @@ static const struct {
     {"row-types", "A kernel wrote bytes that do not seem to fit their declared row."},
 };
 
-static const char *const choices[] = {
-    "binary-input", "column-types", "decimal-mark", "emit-in-reduce",   "json-as-table",  "lost-quotes",
-    "not-numbers",  "one-column",   "other-arrays", "option-meaning",   "pattern-syntax", "placeholder",
-    "split-quotes", "time-stamps",  "unfinished-input", "unused-format"};
+static const char *const choices[] = {"binary-input",  "column-types",   "decimal-mark",     "emit-in-reduce",
+                                      "json-as-table", "lost-quotes",    "not-numbers",      "one-column",
+                                      "other-arrays",  "option-meaning", "pattern-syntax",   "placeholder",
+                                      "split-quotes",  "time-stamps",    "unfinished-input", "unused-format"};
 
 trm_warning_class trm_warning_class_of(const char *name)
 {
