@@ -24,6 +24,7 @@ TRM_PARAM(bool, count, false, "write no lines, only count them");
 
 static grep_search search;
 static bool reads_lines;
+static bool ignores_cr;    /* at the end of a line, where $ would not match before it */
 static uint64_t counts[2]; /* this task's totals: trm_add costs more than ruling a line out */
 
 static char *text; /* a line with its prefix; grows */
@@ -62,6 +63,7 @@ static const char *configure(trm_job *job)
     static char why[256];
     const trm_source *in = &job->in[0];
     reads_lines = in->input == TRM_LINE && !in->lines && !in->bytes && !in->begin && !in->end;
+    ignores_cr = reads_lines && strchr(pattern, '$') && !strchr(pattern, '\r');
     if (!path && !offset)
         trm_add_traits(TRM_TRAIT_NULLS);
     bool multibyte = wants_characters(pattern) && take_utf8();
@@ -171,6 +173,17 @@ static trm_string without_marks(const trm_record *row)
     return (trm_string){text, len};
 }
 
+static bool matches(trm_string line)
+{
+    if (!ignores_cr || !line.len || line.data[line.len - 1] != '\r')
+        return grep_search_record(&search, line.data, line.len);
+    char *cr = (char *)line.data + line.len - 1;
+    *cr = 0;
+    bool is_found = grep_search_record(&search, line.data, line.len - 1);
+    *cr = '\r';
+    return is_found;
+}
+
 static int search_record(trm_task *task, const trm_record *line)
 {
     trm_string searched = {line->data, line->len};
@@ -181,10 +194,27 @@ static int search_record(trm_task *task, const trm_record *line)
         return -1;
     }
     counts[LINES]++;
-    if (grep_search_record(&search, searched.data, searched.len) == invert)
+    if (matches(searched) == invert)
         return 0;
     counts[MATCHES]++;
     return count ? 0 : write_line(task, line);
+}
+
+static int search_each_line(trm_task *task, const trm_record *block)
+{
+    for (char *at = block->data, *end = at + block->len, *newline; at < end; at = newline + 1) {
+        newline = memchr(at, '\n', (size_t)(end - at));
+        trm_record line = {.data = at,
+                           .len = (size_t)(newline - at),
+                           .path = block->path,
+                           .offset = block->offset + (size_t)(at - block->data)};
+        *newline = 0;
+        int failed = search_record(task, &line);
+        *newline = '\n';
+        if (failed)
+            return -1;
+    }
+    return 0;
 }
 
 static bool is_table; /* CSV or --header: rows get the columns of the first file */
@@ -202,6 +232,8 @@ static int map(trm_task *task, const trm_record *line)
         return -1;
     trm_record block;
     size_t lines = trm_take_lines(task, &block, GREP_BLOCK_BYTES_MAX);
+    if (lines && ignores_cr && memchr(block.data, '\r', block.len))
+        return search_each_line(task, &block);
     return lines ? search_block(task, &block, lines) : 0;
 }
 

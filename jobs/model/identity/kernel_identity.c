@@ -148,11 +148,10 @@ static struct bundled find_bundled(const char *name)
     return (struct bundled){name, 1, ""};
 }
 
-static bool has_word_edge(const trm_spec *spec)
+static bool mentions(const trm_spec *spec, const char *text)
 {
     for (unsigned i = 0; i < spec->params_count; i++)
-        if (spec->params[i].value &&
-            (strstr(spec->params[i].value, "\\<") || strstr(spec->params[i].value, "\\>")))
+        if (spec->params[i].value && strstr(spec->params[i].value, text))
             return true;
     return false;
 }
@@ -188,15 +187,17 @@ static bool compares_by_value(const char *name, const trm_spec *spec)
     return false;
 }
 
-/* grep writes other parts than at revision 1 only for --records, --header, \< and \>, and stream has other
+/* grep writes other parts than at revision 1 only for --records, --header, $, \< and \>, and stream has other
  * pairs only for CSV. Their other jobs keep their work. */
 static uint8_t revision_for(struct bundled kernel, const trm_spec *spec)
 {
     bool records = spec->records.csv || spec->records.lines || spec->records.bytes || spec->records.begin ||
                    spec->records.end || spec->records.file;
-    return kernel.revision + compares_by_value(kernel.name, spec) +
+    bool has_word_edge = mentions(spec, "\\<") || mentions(spec, "\\>");
+    bool ignores_cr = strcmp(kernel.name, "grep") == 0 && mentions(spec, "$");
+    return kernel.revision + ignores_cr + compares_by_value(kernel.name, spec) +
            (spec->header && reads_columns(kernel.name, spec)) +
-           ((strcmp(kernel.name, "grep") == 0 && (records || spec->header || has_word_edge(spec))) ||
+           ((strcmp(kernel.name, "grep") == 0 && (records || spec->header || has_word_edge)) ||
             (strcmp(kernel.name, "stream") == 0 && spec->records.csv));
 }
 

@@ -8,9 +8,10 @@ make_text() {
                  printf "7.77 é" }' >text
 }
 
-# like_grep OPTIONS PATTERN ARGUMENT…
+# like_grep OPTIONS PATTERN ARGUMENT…: grep(1) is told that a CR may end a line, and that it is no character of it.
 like_grep() {
-    LC_ALL=C.UTF-8 grep -aE "$1" -e "$2" text >want
+    cr=$(printf '\r')
+    LC_ALL=C.UTF-8 grep -aE "$1" -e "$(printf '%s\n' "$2" | sed "s/\\\$\$/$cr?&/; s/^^[.]/^[^$cr]/")" text >want
     pattern=$2
     shift 2
     exits 0 trireme test grep -p pattern="$pattern" --split-size 400K "$@"
@@ -25,6 +26,12 @@ case_blocks_give_the_lines_and_offsets_of_grep() {
     done
     like_grep -vb '[1-5]{2}.*é$' -p invert -p offset text.gz
     like_grep -i '7 É' -p ignore-case text
+}
+
+case_a_line_ends_before_its_cr() {
+    printf 'ba\r\nab\r\nca\r\na\n' >text
+    prints 'ba\r\nca\r\na\n' trireme run grep -p 'pattern=a$' text -o -
+    prints 'ba\r\nab\r\nca\r\n' trireme run grep -p "pattern=$(printf '\r')\$" text -o -
 }
 
 case_taken_lines_are_counted() {
