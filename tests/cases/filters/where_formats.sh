@@ -166,9 +166,13 @@ case_longitudes_wrap_around() {
 END
     done
     netcdf a.nc nc3 'dimensions: lon = 4; variables: double lon(lon), v(lon); data: lon = -175, -5, 5, 175; v = 1, 2, 3, 4;'
-    printf '14|lon>170|lon<190\n2|lon>300\n|lon>170|lon<-170\n' | selects
+    printf '14|lon>170|lon<190\n2|lon>300\n' | selects
+    exits 3 rows --columns v --where 'lon>170' --where 'lon<-170' a.nc
+    says 'write the second as 190'
     netcdf a.nc nc3 'dimensions: cell = 4; variables: double lon(cell), v(cell); data: lon = 355, 100, 5, _; v = 1, 2, 3, 4;'
     echo '13|lon>=-10|lon<=10' | selects
+    exits 3 rows --columns v --where 'lon>350' --where 'lon<10' a.nc
+    says 'write the second as 370'
 }
 
 case_a_date_covers_its_day_in_an_array() {

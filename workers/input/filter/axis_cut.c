@@ -69,7 +69,7 @@ static trm_status cut_values(trm_axis_cut *self, const trm_axis *axis, trm_compa
     const trm_column whole = column_of(axis, 0);
     const uint32_t all = UINT32_MAX >> (TRM_CONDITIONS_MAX - count);
     const bool wraps = trm_holds_longitudes(&whole) && trm_longitudes_wrap(tests, all, axis->at, axis->size);
-    trm_status status = TRM_OK;
+    trm_status status = trm_holds_longitudes(&whole) ? trm_longitudes_check(tests, all, err) : TRM_OK;
     for (uint64_t first = 0; first < axis->size && status == TRM_OK; first += TRM_BATCH_ROWS_MAX) {
         bool keep[TRM_BATCH_ROWS_MAX];
         size_t rows = trm_smaller(axis->size - first, TRM_BATCH_ROWS_MAX);

@@ -237,6 +237,8 @@ trm_status trm_file_filter_create(trm_file_filter **out, trm_batch *schema, cons
         self->boxed = find_boxed(self, schema);
     else
         of->raw->sieve = trm_file_filter_sieve(self);
+    if (status == TRM_OK)
+        status = trm_longitudes_check(self->test, self->boxed, err);
     return status == TRM_OK ? list_pieces(self, err) : status;
 }
 

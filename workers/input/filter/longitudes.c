@@ -51,6 +51,25 @@ bool trm_longitudes_are_boxed(const trm_comparison *tests, uint32_t chosen)
     return !accepted;
 }
 
+trm_status trm_longitudes_check(const trm_comparison *tests, uint32_t chosen, trm_err *err)
+{
+    double west = -INFINITY, east = INFINITY;
+    for (; chosen; chosen &= chosen - 1) {
+        const trm_comparison *test = first_of(tests, chosen);
+        unsigned sides = test->where->accepts & (TRM_IS_LESS | TRM_IS_GREATER);
+        if (sides == TRM_IS_GREATER)
+            west = fmax(west, test->low);
+        if (sides == TRM_IS_LESS)
+            east = fmin(east, test->high);
+    }
+    if (west <= east)
+        return TRM_OK;
+    return trm_err_set(err, TRM_ETEXT,
+                       "no longitude is above %g and below %g: for a box that goes east from the first, "
+                       "write the second as %g",
+                       west, east, east + TURN_DEGREES);
+}
+
 static bool all_accept(const trm_comparison *tests, uint32_t chosen, double at, double slack)
 {
     for (; chosen; chosen &= chosen - 1) {

@@ -10,6 +10,8 @@ bool trm_holds_longitudes(const trm_column *column);
 bool trm_longitudes_wrap(const trm_comparison *tests, uint32_t chosen, const double *at, uint64_t count);
 /* Whether the conditions limit both the west and the east. */
 bool trm_longitudes_are_boxed(const trm_comparison *tests, uint32_t chosen);
+/* TRM_ETEXT: the western limit is above the eastern one, which some tools wrap and others do not. */
+trm_status trm_longitudes_check(const trm_comparison *tests, uint32_t chosen, trm_err *err);
 /* Clears `keep` for the longitudes that match at no turn. A single limit reaches to the end of its own
  * convention: to 180 or -180 if it is negative, and else to 360 or 0. */
 void trm_longitudes_apply(const trm_comparison *tests, uint32_t chosen, bool *keep, const trm_column *column,
