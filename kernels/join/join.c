@@ -60,10 +60,16 @@ static void declare_columns(trm_task *task)
                 trm_private_add_column(task, NULL, side, i);
 }
 
-/* Without a header, keys are text, as in join(1). */
-static bool has_numbers(trm_task *task, unsigned side, uint32_t column)
+/* Without a header, keys are text, as in join(1). The first rows of one side may be without a value. */
+static bool are_numbers(trm_task *task, const uint32_t columns[2])
 {
-    return trm_columns(task, side)->line && trm_private_holds_numbers(task, side, column);
+    bool has_number = false;
+    for (unsigned side = RIGHT; side <= LEFT; side++) {
+        if (!trm_columns(task, side)->line || !trm_private_holds_numbers(task, side, columns[side]))
+            return false;
+        has_number |= trm_column_content(task, side, columns[side]) == TRM_CONTENT_NUMBERS;
+    }
+    return has_number;
 }
 
 static int setup(trm_task *task)
@@ -78,7 +84,7 @@ static int setup(trm_task *task)
     for (size_t i = 0; i < layout.keys[LEFT].count; i++) {
         const uint32_t columns[] = {[LEFT] = layout.keys[LEFT].at[i], [RIGHT] = layout.keys[RIGHT].at[i]};
         bool is_alike = trm_private_pair_keys(task, columns);
-        if (!is_alike && has_numbers(task, LEFT, columns[LEFT]) && has_numbers(task, RIGHT, columns[RIGHT]))
+        if (!is_alike && are_numbers(task, columns))
             layout.by_value |= 1ull << i;
     }
     layout.matches_nulls = match_nulls;

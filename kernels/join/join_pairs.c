@@ -22,15 +22,25 @@ trm_field join_list(trm_task *task, const buffer *list)
     return trm_join(task, (const trm_field *)(const void *)list->data, list->len / sizeof(trm_field));
 }
 
-bool join_has_empty_field(const join_layout *self, trm_string key)
+static bool is_null_number(const join_layout *self, size_t field, const char *text, size_t len)
 {
+    return self->by_value >> field & 1 && trm_field_is_null(&(trm_field){.data = text, .len = len});
+}
+
+bool join_has_null_field(const join_layout *self, trm_string key)
+{
+    if (self->keys[LEFT].count == 1)
+        return is_null_number(self, 0, key.data, key.len);
     bool is_quoted = false;
+    size_t field = 0;
     for (const char *at = key.data, *begin = at, *end = at + key.len; at <= end; at++) {
         if (at < end && (*at != self->between || is_quoted)) {
             is_quoted ^= *at == '"' && *begin == '"';
             continue;
         }
         if (at == begin || (at == begin + 2 && memcmp(begin, "\"\"", 2) == 0))
+            return true;
+        if (field < self->keys[LEFT].count && is_null_number(self, field++, begin, (size_t)(at - begin)))
             return true;
         begin = at + 1;
     }

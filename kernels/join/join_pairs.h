@@ -39,12 +39,12 @@ static inline bool is_key_column(const key_columns *self, size_t column)
     return false;
 }
 
-/* Whether a key of several fields has an empty one. */
-bool join_has_empty_field(const join_layout *self, trm_string key);
+/* Whether a field of a key is empty, or is a missing value such as NA among numbers. */
+bool join_has_null_field(const join_layout *self, trm_string key);
 
 static inline bool join_is_null(const join_layout *self, trm_string key)
 {
-    return !key.len || (self->keys[LEFT].count > 1 && join_has_empty_field(self, key));
+    return !key.len || ((self->keys[LEFT].count > 1 || self->by_value) && join_has_null_field(self, key));
 }
 
 /* These append the join fields, or the others, to a list of trm_field, and make a row of such a list. */

@@ -65,14 +65,16 @@ case_dates_compare_by_value() {
 }
 
 case_join_compares_by_value() {
-    printf 'x,id\na,1\nb,2\nc,100000\nd,007\ne,0.05\nf,\ng,0\n' >left
-    printf 'y,id\np,1.0\nq,2\nr,1e+05\ns,7\nt,5.0e-2\nu,\nv,-0.0\n' >right
+    printf 'x,id\na,1\nb,2\nc,100000\nd,007\ne,0.05\nf,\ng,0\nh,NA\n' >left
+    printf 'y,id\np,1.0\nq,2\nr,1e+05\ns,7\nt,5.0e-2\nu,\nv,-0.0\nw,NA\n' >right
     for how in unsorted=false unsorted balance; do
         prints_sorted '0,g,v\n0.05,e,t\n1,a,p\n100000,c,r\n2,b,q\nid,x,y\n' \
             trireme run join left=left right=right -p left-field=id -p $how -o -
     done
     exits 0 trireme run join left=left right=right -p left-field=id -o -
     says 'match by value'
+    printf 'id,n\nNA,NA\nNA,1\nZA,2\n' >left
+    prints_sorted 'NA,1\nZA,2\nid,n\n' plain join left=left right=left -p left-field=id,n
     printf '1\ta\n' >left
     printf '1.0\tp\n' >right
     prints '' plain join left=left right=right
