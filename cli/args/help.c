@@ -148,15 +148,16 @@ static const struct {
                "Cancels these submissions, and those that come --after them. Running commands get SIGTERM, "
                "and five seconds later SIGKILL. Finished ones keep their output.\n"
                "@\n"},
-    {"repair", "Usage: trireme repair [OPTION]... [ID]...\n"
-               "\n"
-               "Submits again the commands of these submissions that have not succeeded, and all submissions "
-               "that were cancelled because of them. Without an ID, it repairs every failure. It prints the "
-               "new IDs, and the old ones then stand for those.\n"
-               "@\n"
-               "\n"
-               "Exit status:\n"
-               "1\tA submission could not be repeated.\n"},
+    {"repair",
+     "Usage: trireme repair [OPTION]... [ID]...\n"
+     "\n"
+     "Submits again the commands of these submissions that have not succeeded, and all submissions "
+     "that were cancelled because of them. Without an ID, it repairs every failure. It prints the "
+     "new IDs, and the old ones then stand for those.\n"
+     "@\n"
+     "\n"
+     "Exit status:\n"
+     "1\tA submission could not be repeated, or one with --after-any has not waited for a repeat.\n"},
     {"clean", "Usage: trireme clean [OPTION]... [ID]...\n"
               "\n"
               "Removes these ended submissions with their output, or without an ID all that have succeeded. "

@@ -19,7 +19,6 @@ case_old_ids_stand_for_a_repaired_pipeline() {
     printf 'a,200\nb,300\nc,200\nd,300\n' | submit --colsep , --memory '{2}M' step '{1}'
     submit --after 1 step second
     submit --after 2 --once key step third
-    submit --after-any 1 step anyway
     serve
     rm b.bad
     repairs 3
@@ -32,14 +31,28 @@ case_old_ids_stand_for_a_repaired_pipeline() {
     repairs 3 1
     submit --after "$(trireme submit --once key step third 2>/dev/null)" step fourth
     serve
-    prints 'a\nb\nc\nd\nsecond\nthird\nanyway\nfourth\n' trireme wait --print
+    prints 'a\nb\nc\nd\nsecond\nthird\nfourth\n' trireme wait --print
     prints 'success\nsuccess\n' trireme queue --word 1 3
     exits 0 trireme status q
     trireme explain q >explained
     exits 1 grep 'of the commands failed' explained
     shows 'repeated as'
     repairs 0
-    prints_sorted 'a\nanyway\nb\nb\nc\nc\nc\nd\nfourth\nsecond\nthird\n' cat ran
+    prints_sorted 'a\nb\nb\nc\nc\nc\nd\nfourth\nsecond\nthird\n' cat ran
+}
+
+case_a_step_that_has_missed_the_repeat_is_named() {
+    touch a.bad
+    submit step a
+    submit --after-any 1 step summary
+    serve
+    rm a.bad
+    exits 1 trireme repair
+    says '2 has not waited for the repeat .*--after-any 1$'
+    submit --after-any 1 step summary
+    repairs 0
+    serve
+    holds ran 'a\nsummary\na\nsummary\n'
 }
 
 case_an_id_repairs_only_its_dependents() {
