@@ -3,6 +3,7 @@
 #ifndef TRM_KERNELS_HEADER_ECHO_H
 #define TRM_KERNELS_HEADER_ECHO_H
 
+#define _GNU_SOURCE /* as its includers have it, for memmem */
 #include <string.h>
 
 #define ECHO_BETWEEN_WORDS ",;\t| \"\r"

@@ -31,8 +31,8 @@ typedef struct trm_comparison {
     uint32_t type, scale; /* of the column */
     bool is_by_date;      /* so it does not depend on the units of a CF time */
     bool is_whole_day;
-    const char *zone;     /* as trm_column_zone gives it */
     bool has_decimals;    /* text whose fractions are exact */
+    const char *zone;     /* as trm_column_zone gives it */
     trm_i128 least, most; /* the range for integers and parts */
     double low, high;     /* and for doubles and numerals */
     trm_numeral numeral;
