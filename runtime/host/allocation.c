@@ -264,4 +264,8 @@ void trm_allocation_label(char *out, size_t bytes)
         if (job && job[0])
             snprintf(out, bytes, "%s job %s", systems[i][1], job);
     }
+    /* One element has the ID of the whole array, with which scancel would end all of them. */
+    const char *array = getenv("SLURM_ARRAY_JOB_ID"), *element = getenv("SLURM_ARRAY_TASK_ID");
+    if (array && element)
+        snprintf(out, bytes, "Slurm job %s_%s", array, element);
 }

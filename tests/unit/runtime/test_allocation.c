@@ -143,6 +143,16 @@ static void the_limit_of_the_jobs_cgroup_outweighs_the_variables(void **state)
     assert_string_equal(trm_machine_memory_at(".", "groups").origin, "the memory of the Slurm job");
 }
 
+static void an_element_of_an_array_is_labelled_as_such(void **state)
+{
+    char label[64];
+    setenv("SLURM_JOB_ID", "7030", 1);
+    setenv("SLURM_ARRAY_JOB_ID", "7030", 1);
+    setenv("SLURM_ARRAY_TASK_ID", "20", 1);
+    trm_allocation_label(label, sizeof label);
+    assert_string_equal(label, "Slurm job 7030_20");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -154,6 +164,7 @@ int main(void)
         command_test(only_the_memory_that_this_job_has_asked_for_counts),
         command_test(the_limit_of_the_jobs_cgroup_outweighs_the_variables),
         command_test(flux_is_asked_once_for_an_uneven_spread),
+        command_test(an_element_of_an_array_is_labelled_as_such),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
