@@ -469,8 +469,8 @@ TRM_API const char *trm_enter_dir(trm_task *task);
 /* Publishes `file` as OUTPUT/_files/`name` if this attempt counts. A relative `file` starts from the present
  * working directory, so call trm_enter_dir() first. It need not exist yet: Trireme flushes the buffers of C
  * and Fortran, and copies it, when the attempt has ended, which with `new_process` is after the exit
- * handlers. `name` may have folders, but no other task may use it. A task may keep 1000 files. Repeating a
- * call has no effect.
+ * handlers. It keeps its mode and time. A directory stands for the files below it then. `name` may have
+ * folders, but no other task may use it. A task may keep 1000 files. Repeating a call has no effect.
  *
  * Each trm_save() stores the kept files with the state. So call this before the first save, for files in the
  * task's directory. */

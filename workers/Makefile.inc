@@ -20,6 +20,7 @@ libtrm_la_SOURCES += workers/task/shared/kernel_host_file.c
 libtrm_la_SOURCES += workers/task/shortage.c workers/task/shortage.h
 libtrm_la_SOURCES += workers/task/files/full_scratch.c workers/task/files/full_scratch.h
 libtrm_la_SOURCES += workers/task/files/keep_calls.c
+libtrm_la_SOURCES += workers/task/files/kept_folders.c workers/task/files/kept_folders.h
 libtrm_la_SOURCES += workers/task/files/task_dirs.c workers/task/files/task_dirs.h
 libtrm_la_SOURCES += workers/task/files/task_files.c workers/task/files/task_files.h
 libtrm_la_SOURCES += workers/task/saving/save_calls.h

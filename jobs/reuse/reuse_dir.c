@@ -5,6 +5,7 @@
 
 #include "runtime/base/clock.h"
 #include "runtime/base/crc32c.h"
+#include "runtime/os/file_changes.h"
 #include "runtime/os/file_copy.h"
 #include "runtime/os/shared_files.h"
 
@@ -157,7 +158,7 @@ trm_status trm_reuse_dir_open(trm_reuse_dir *self, bool creates, trm_err *err)
 
 /* ---- Kept files and states ---- */
 
-static trm_status copy_file(trm_fs *fs, const char *from, const char *to, trm_err *err)
+trm_status trm_reuse_copy_file(trm_fs *fs, const char *from, const char *to, trm_err *err)
 {
     char aside[PATH_BYTES];
     trm_fs_source source = {0};
@@ -167,6 +168,9 @@ static trm_status copy_file(trm_fs *fs, const char *from, const char *to, trm_er
     trm_fs_path(aside, "%s.%016" PRIx64 ".new", to, trm_clock_entropy());
     status = trm_fs_copy(fs, &source, aside, TRM_FS_SHARED | TRM_FS_SYNCED, err);
     fs->ops->close(source.file);
+    struct stat about;
+    if (status == TRM_OK && trm_shared_stat(from, true, &about) == 0)
+        trm_file_give_attributes(aside, &about); /* some file systems have none */
     if (status == TRM_OK)
         status = fs->ops->rename(fs, aside, to, err);
     if (status != TRM_OK)
@@ -189,7 +193,7 @@ trm_status trm_reuse_share_file(trm_fs *fs, const char *from, const char *to, tr
     status = status == TRM_AGAIN ? fs->ops->remove(fs, to, err) : make_parents(fs, to, err);
     if (status != TRM_OK && status != TRM_ELOST)
         return status;
-    return fs->ops->link(fs, from, to, err) == TRM_OK ? TRM_OK : copy_file(fs, from, to, err);
+    return fs->ops->link(fs, from, to, err) == TRM_OK ? TRM_OK : trm_reuse_copy_file(fs, from, to, err);
 }
 
 /* ---- Files that the job writes ---- */

@@ -69,6 +69,8 @@ trm_status trm_reuse_file_write(trm_fs *fs, const char *path, trm_writer *conten
 trm_status trm_reuse_file_read(trm_fs *fs, const char *path, trm_frame_format format, uint8_t **bytes,
                                trm_reader *body, trm_err *err);
 
+/* Copies `from` with its mode and time, and replaces `to` in one step. */
+trm_status trm_reuse_copy_file(trm_fs *fs, const char *from, const char *to, trm_err *err);
 /* Gives the file `from` the further name `to`, or copies it where there are no links. Makes the directories
  * of `to`, and replaces what is there. */
 trm_status trm_reuse_share_file(trm_fs *fs, const char *from, const char *to, trm_err *err);

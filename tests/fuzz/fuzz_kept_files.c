@@ -58,9 +58,11 @@ static void restore(const uint8_t *bytes, size_t len)
     trm_put_bytes(&saved.list, bytes, len);
     trm_saved_files_restore(&saved, &files, &state, &err);
     for (size_t at = 0; trm_task_files_next(&files, &at, &file);) {
+        check_stays_inside(file.name);
+        if (strcmp(file.path, TASK_DIR) == 0)
+            continue;
         check(strncmp(file.path, TASK_DIR "/", sizeof TASK_DIR) == 0);
         check_stays_inside(file.path + sizeof TASK_DIR);
-        check_stays_inside(file.name);
     }
     trm_writer_close(&files.text);
     trm_saved_files_close(&saved);

@@ -15,6 +15,7 @@
 #include "workers/executor/format_preload.h"
 #include "workers/executor/memory_watch.h"
 #include "workers/executor/slots.h"
+#include "workers/task/files/full_scratch.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -579,6 +580,19 @@ static void look_at_attempts(supervisor *self, uint64_t now_ns)
     }
 }
 
+static void look_at_scratch(const supervisor *self)
+{
+    const char *runs = self->args->scratch->runs;
+    for (unsigned i = 0; i < self->args->executors; i++) {
+        const trm_board *board = &channel_of(self, i)->board;
+        if (__atomic_load_n(&board->has_had_dirs, __ATOMIC_RELAXED) &&
+            __atomic_load_n(&board->began_ns, __ATOMIC_RELAXED)) {
+            trm_full_mark_renew(runs, runs);
+            return;
+        }
+    }
+}
+
 /* Returns the time of the next call, at most `next_ns`. */
 static uint64_t watch_activity(supervisor *self, uint64_t now_ns, uint64_t next_ns)
 {
@@ -586,6 +600,7 @@ static uint64_t watch_activity(supervisor *self, uint64_t now_ns, uint64_t next_
         return next_ns;
     if (now_ns >= self->activity_due_ns) {
         look_at_attempts(self, now_ns);
+        look_at_scratch(self);
         self->activity_due_ns = now_ns + TRM_ACTIVITY_TICK_MS * TRM_NS_PER_MS;
     }
     return self->activity_due_ns < next_ns ? self->activity_due_ns : next_ns;

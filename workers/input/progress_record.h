@@ -56,6 +56,7 @@ typedef struct trm_board {
     uint32_t has_failed_at_empty_row;      /* 1: the order is to be repeated with skips_empty_rows */
     uint32_t is_used;                      /* 1: an attempt has run user code in the executor's own process */
     uint32_t was_used;                     /* is_used when the running attempt began */
+    uint32_t has_had_dirs;                 /* 1: an attempt has had a directory in scratch */
     uint32_t exit_mark;                    /* TRM_EXIT_MARK: the executor has called exit on purpose */
     uint32_t risks_taken, risks_forbidden; /* trm_cache_risk; the rank sets the second */
     uint32_t has_read_dropped_text;        /* workers/task/rounds/dropped_text.h */

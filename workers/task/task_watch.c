@@ -8,6 +8,7 @@
 #include "runtime/os/claim.h"
 #include "runtime/os/shared_files.h"
 #include "workers/task/cases.h"
+#include "workers/task/files/kept_folders.h"
 
 #include <fcntl.h>
 #include <stdio.h>
@@ -153,12 +154,17 @@ void trm_task_watch_begin(trm_executor_env *env, const trm_order *order)
 /* Trireme's own calls are not watched, but its copy of a kept file is a reading like any other. */
 static void read_kept_files(const trm_executor_env *env)
 {
+    trm_task_files all;
     trm_task_file file;
-    for (size_t at = 0; trm_task_files_next(&env->files, &at, &file);) {
-        int fd = env->files.is_automatic ? -1 : open(file.path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+    if (env->files.is_automatic || !env->files.text.len)
+        return;
+    trm_kept_folders_unfold(&all, &env->files, &(trm_err){}); /* after an error, no file is kept */
+    for (size_t at = 0; trm_task_files_next(&all, &at, &file);) {
+        int fd = open(file.path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
         if (fd >= 0)
             close(fd);
     }
+    trm_writer_close(&all.text);
 }
 
 /* What the attempt has read may stay in the process's memory. */

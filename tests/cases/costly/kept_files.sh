@@ -338,8 +338,44 @@ case_a_missing_file_fails_its_record() {
     says "left no file 'fort.7' to keep as '2'"
     exits 0 $wrap "$@" --skip-bad-records
     prints '1\n3\n' ls out/_files
-    exits 1 $wrap_once -p 'command=mkdir fort.7' -o folder
+    exits 1 $wrap_once -p fault=silent -p 'command=mkdir fort.7; ln -s .. fort.7/up' -o folder
     says 'no regular file'
+}
+
+case_a_directory_is_kept_with_modes_and_times() {
+    echo one >in
+    exits 0 $wrap -p fault=silent -o out \
+        -p 'command=mkdir -p fort.7/a fort.7/empty; echo 1 >fort.7/run; echo 2 >fort.7/a/b; chmod 750 fort.7/run; touch -d @1000 fort.7/a/b'
+    prints '_files/one/a/b\n_files/one/run\n' jq -r '.kept_files[].name' out/_SUCCESS
+    prints '1\n2\n' cat out/_files/one/run out/_files/one/a/b
+    prints '750\n' stat -c %a out/_files/one/run
+    prints '1000\n' stat -c %Y out/_files/one/a/b
+    exits 0 $wrap -p fault=silent -p 'command=mkdir fort.7' -o empty
+    [ ! -e empty/_files ] || wrong 'an empty directory has files'
+}
+
+case_two_outputs_of_a_store_share_no_file() {
+    set -- --reuse kept -p 'command=echo $1 >fort.7; chmod 740 fort.7; touch -d @1000 fort.7'
+    seq 2 >in
+    exits 0 $wrap "$@" -o first
+    seq 3 >in
+    exits 0 $wrap "$@" -o second
+    says 'reusing 2 of 3'
+    prints '740 1000\n' stat -c '%a %Y' second/_files/1
+    echo note >>second/_files/1
+    prints '1\n' cat first/_files/1
+}
+
+case_a_reused_file_takes_the_group_of_its_output() {
+    seq 2 >in
+    mkdir project
+    chgrp 4321 project 2>/dev/null || skip_case 'cannot give away a directory'
+    chmod g+s project
+    exits 0 $wrap --reuse kept -o trial
+    rm -r trial
+    exits 0 $wrap --reuse kept -o project/out
+    says 'reusing 2 of 2'
+    prints '4321\n4321\n' stat -c %g project/out/_files/1 project/out/_files/2
 }
 
 case_a_result_without_a_directory_is_refused() {
@@ -392,6 +428,24 @@ END
     $wrap "$@" 2>"$work/err" || exits 0 $wrap "$@"
     umount scratch
     prints 'whole\nwhole\n' cat out/_files/1 out/_files/2
+}
+
+case_scratch_that_another_program_has_filled_for_a_while_fails_the_attempt() {
+    echo 1 >in
+    mkdir scratch
+    mount -t tmpfs -o size=24M,mode=755 tmpfs scratch 2>/dev/null || skip_case 'cannot mount a tmpfs'
+    cat >steps.sh <<'END'
+if [ -e "$2/again" ]; then echo whole >fort.7; exit; fi
+touch "$2/again"
+head -c 30M /dev/zero >filler
+echo whole >fort.7
+until [ -n "$(find "$TRIREME_SCRATCH" -name was-full)" ]; do sleep 0.02; done
+rm filler
+END
+    set -- -n 1 --executors 1 --unwatched -p fault=silent -p 'command=sh "$2/steps.sh" "$@"' -o out
+    $wrap "$@" 2>"$work/err" || exits 0 $wrap "$@"
+    umount scratch
+    holds out/_files/1 'whole\n'
 }
 
 case_a_long_list_of_kept_files_hides_no_missing_part() {

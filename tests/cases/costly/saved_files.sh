@@ -144,6 +144,35 @@ case_the_store_of_another_attempt_of_the_launch_stays() {
     equals_an_undisturbed_run
 }
 
+# Each attempt makes one step and dies. A step replaces the restart file, and needs the mode and time of the last.
+case_a_directory_with_modes_and_times_outlives_each_attempt() {
+    compile_kernel steps <<'END'
+#include <unistd.h>
+static int map(trm_task *task, const trm_record *none)
+{
+    char command[8192];
+    const int *saved = trm_saved(task, NULL);
+    int step = saved ? *saved + 1 : 1;
+    const char *left = trm_enter_dir(task);
+    if (!saved)
+        trm_keep_file(task, "run", "run");
+    snprintf(command, sizeof command,
+             "set -e; n=%d; mkdir -p run; cd run; [ $n = 1 ] || stat -c '%%n %%a %%Y' rst.* >>log; rm -f rst.*;"
+             "echo >rst.$n; chmod 750 rst.$n; touch -d @$n rst.$n; find '%s/out' -name '*.files' | wc -l >'%s/stores'",
+             step, left, left);
+    if (system(command) || step == 6)
+        return step != 6;
+    trm_save(task, &step, sizeof step);
+    _exit(1);
+}
+TRM_JOB(steps, .in = {{.input = TRM_NONE, .map = map}});
+END
+    exits 0 trireme run ./steps.so --unwatched --tasks 1 --scratch scratch -o out
+    prints 'log\nrst.6\n' ls out/_files/run
+    holds out/_files/run/log 'rst.1 750 1\nrst.2 750 2\nrst.3 750 3\nrst.4 750 4\nrst.5 750 5\n'
+    holds stores '2\n'
+}
+
 case_a_damaged_or_missing_store_costs_a_warning_and_the_steps() {
     for harm in 'printf x | dd of=$0 bs=1 seek=70000 conv=notrunc' 'truncate -s 70000 $0' 'rm $0'; do
         rm -rf out whole

@@ -8,6 +8,7 @@
 #include "runtime/os/fs.h"
 
 #include <fcntl.h>
+#include <string.h>
 #include <unistd.h>
 
 #define FULL_BYTES (64u << 10) /* a file system refuses writes shortly before its last block */
@@ -32,11 +33,11 @@ void trm_full_mark_renew(const char *run_store, const char *host_store)
     close(fd);
 }
 
-uint64_t trm_full_mark(const char *host_store)
+static uint64_t read_mark(const char *store)
 {
     char path[TRM_FS_PATH_BYTES_MAX];
     struct stat about;
-    trm_fs_path(path, MARK_FORMAT, host_store);
+    trm_fs_path(path, MARK_FORMAT, store);
     TRM_FILE_CALL("stat", path);
     int fd = open(path, O_RDONLY | O_CLOEXEC);
     if (fd < 0)
@@ -44,4 +45,9 @@ uint64_t trm_full_mark(const char *host_store)
     bool is_known = fstat(fd, &about) == 0;
     close(fd);
     return is_known ? trm_file_stamp_of(&about).mtime_ns : 0;
+}
+
+uint64_t trm_full_mark(const char *run_store, const char *host_store)
+{
+    return read_mark(host_store) + (strcmp(run_store, host_store) != 0 ? read_mark(run_store) : 0);
 }

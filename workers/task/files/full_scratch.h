@@ -2,7 +2,10 @@
  *
  * An attempt that finds it full fails, and its directory is removed. Others would then find room again,
  * although their own writes have failed too. So whoever is about to make room first changes a mark, which all
- * of the host see: the time of an empty file in `host_store`, the run store of the host's first rank. */
+ * of the host see: the time of an empty file in `host_store`, the run store of the host's first rank.
+ *
+ * Other programs fill scratch and make room too. So each supervisor looks while tasks run, and changes a mark
+ * in its own run store. */
 #ifndef TRM_WORKERS_TASK_FILES_FULL_SCRATCH_H
 #define TRM_WORKERS_TASK_FILES_FULL_SCRATCH_H
 
@@ -11,7 +14,7 @@
 bool trm_scratch_is_full(const char *run_store);
 /* Changes the mark if `run_store` is full. */
 void trm_full_mark_renew(const char *run_store, const char *host_store);
-/* Returns 0 if there is none. */
-uint64_t trm_full_mark(const char *host_store);
+/* Returns a number that changes with either mark. */
+uint64_t trm_full_mark(const char *run_store, const char *host_store);
 
 #endif

@@ -37,7 +37,7 @@ const char *trm_enter_dir(trm_task *task)
                   "before it");
     trm_attempt_restore(self);
     trm_private_files_give_way(env, true);
-    trm_task_files_expect_dirs(&env->files, trm_executor_host_store(env));
+    trm_private_files_expect_dirs(env);
     trm_status status = trm_task_dirs_enter(&env->files.dirs, env->run_store, env->executor, &why);
     if (status != TRM_OK)
         fail(self, status, &why);

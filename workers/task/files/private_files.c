@@ -25,6 +25,12 @@ static char *name_of_case(const trm_executor_env *env)
     return env->watch->shared->attempt.name;
 }
 
+void trm_private_files_expect_dirs(trm_executor_env *env)
+{
+    __atomic_store_n(&env->board->has_had_dirs, 1, __ATOMIC_RELAXED);
+    trm_task_files_expect_dirs(&env->files, env->run_store, trm_executor_host_store(env));
+}
+
 trm_status trm_private_files_begin(trm_executor_env *env, const trm_order *order, trm_err *err)
 {
     uint64_t seed;
@@ -44,7 +50,7 @@ trm_status trm_private_files_begin(trm_executor_env *env, const trm_order *order
     if (status != TRM_OK)
         return status;
     snprintf(attempt->name, sizeof attempt->name, "%012" PRIx64, seed >> 16);
-    trm_task_files_expect_dirs(&env->files, trm_executor_host_store(env));
+    trm_private_files_expect_dirs(env);
     env->files.is_automatic = true;
     attempt->is_kept_by_kernel = false;
     return trm_task_dirs_enter_private(&env->files.dirs, attempt->private_root, env->run_store, env->executor,

@@ -17,5 +17,7 @@ void trm_private_files_give_way(trm_executor_env *env, bool stops_fetching);
 /* Unless the kernel decides, makes env->files what the case has left so far. Fails like trm_task_files_add.
  */
 trm_status trm_private_files_collect(trm_executor_env *env, trm_err *err);
+/* Call it before any directory of a task is made, so that full scratch is noticed from then on. */
+void trm_private_files_expect_dirs(trm_executor_env *env);
 
 #endif

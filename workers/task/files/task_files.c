@@ -9,6 +9,7 @@
 #include "runtime/os/file_copy.h"
 #include "runtime/os/shared_files.h"
 #include "workers/task/files/full_scratch.h"
+#include "workers/task/files/kept_folders.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -49,11 +50,34 @@ bool trm_task_files_next(const trm_task_files *self, size_t *at, trm_task_file *
     return true;
 }
 
-/* TRM_EOF: it is `known` again. */
+/* Whether keeping `folder` keeps `file` too, under its name. */
+static bool covers(const trm_task_file *folder, const trm_task_file *file)
+{
+    size_t path_len = strlen(folder->path), name_len = strlen(folder->name);
+    if (strncmp(file->path, folder->path, path_len) != 0 || file->path[path_len] != '/')
+        return false;
+    return strncmp(file->name, folder->name, name_len) == 0 &&
+           strcmp(file->name + name_len, file->path + path_len) == 0;
+}
+
+/* A restored state lists the files of a kept directory one by one, but the task may yet remove them. */
+static void drop_covered(trm_task_files *self, const trm_task_file *folder)
+{
+    trm_task_file known;
+    for (size_t begin = 0, end = 0; trm_task_files_next(self, &end, &known); begin = end) {
+        if (!covers(folder, &known))
+            continue;
+        memmove(self->text.data + begin, self->text.data + end, self->text.len - end);
+        self->text.len -= end - begin;
+        end = begin;
+    }
+}
+
+/* TRM_EOF: it is `known` again, or lies in it. */
 static trm_status compare(const trm_task_file *file, const trm_task_file *known, trm_err *err)
 {
     bool is_same_file = strcmp(file->path, known->path) == 0;
-    if (is_same_file && strcmp(file->name, known->name) == 0)
+    if ((is_same_file && strcmp(file->name, known->name) == 0) || covers(known, file))
         return TRM_EOF;
     if (is_same_file)
         return trm_err_set(
@@ -98,8 +122,11 @@ trm_status trm_task_files_add(trm_task_files *self, trm_task_file *added, const 
                            "trm_keep_file: the name '%.300s' %s: give one like 'case-7/energy.dat'", name,
                            fault);
     trm_status status = make_absolute(path, file, err);
-    if (status == TRM_OK)
-        status = check_new(self, &(trm_task_file){.path = path, .name = name}, err);
+    if (status == TRM_OK) {
+        const trm_task_file wanted = {.path = path, .name = name};
+        drop_covered(self, &wanted);
+        status = check_new(self, &wanted, err);
+    }
     *added = (trm_task_file){0};
     if (status != TRM_OK)
         return status == TRM_EOF ? TRM_OK : status;
@@ -132,11 +159,10 @@ trm_status trm_task_file_open(const trm_task_file *self, int *fd, trm_err *err)
         return TRM_OK;
     }
     close(opened);
-    return trm_err_set(
-        err, TRM_EREFUSED,
-        "'%.300s' cannot be kept, because it is no regular file: call trm_keep_file for each file "
-        "of a directory",
-        basename(self->path));
+    return trm_err_set(err, TRM_EREFUSED,
+                       "'%.300s' cannot be kept, because it is no regular file: remove it, or keep the other "
+                       "files one by one",
+                       basename(self->path));
 }
 
 typedef struct search {
@@ -156,9 +182,11 @@ static bool writes_kept_file(int fd, void *context)
     if (len < 0)
         return false;
     path[len] = 0;
-    for (size_t at = 0; trm_task_files_next(self->files, &at, &self->file);)
-        if (strcmp(self->file.path, path) == 0)
+    for (size_t at = 0; trm_task_files_next(self->files, &at, &self->file);) {
+        size_t kept_len = strlen(self->file.path);
+        if (strncmp(self->file.path, path, kept_len) == 0 && (!path[kept_len] || path[kept_len] == '/'))
             return true;
+    }
     return false;
 }
 
@@ -170,10 +198,10 @@ const char *trm_task_files_find_open(const trm_task_files *self)
     return basename(all.file.path);
 }
 
-void trm_task_files_expect_dirs(trm_task_files *self, const char *host_store)
+void trm_task_files_expect_dirs(trm_task_files *self, const char *run_store, const char *host_store)
 {
     if (!self->has_dirs)
-        self->full_mark = trm_full_mark(host_store);
+        self->full_mark = trm_full_mark(run_store, host_store);
     self->has_dirs = true;
 }
 
@@ -182,7 +210,7 @@ trm_status trm_task_files_check_room(const trm_task_files *self, const char *run
 {
     if (!self->has_dirs || !self->text.len)
         return TRM_OK;
-    if (!trm_scratch_is_full(run_store) && trm_full_mark(host_store) == self->full_mark)
+    if (!trm_scratch_is_full(run_store) && trm_full_mark(run_store, host_store) == self->full_mark)
         return TRM_OK;
     return trm_err_set(
         err, TRM_ENOSPACE,
@@ -196,7 +224,7 @@ static trm_status copy(trm_task_files *self, trm_fs *fs, int from, const char *n
     trm_fs_source source = {.fd = from};
     trm_status status = trm_fs_copy(fs, &source, path, TRM_FS_TRUNCATE | TRM_FS_SHARED | TRM_FS_SYNCED, err);
     struct stat about;
-    if (status == TRM_OK && self->is_automatic && fstat(from, &about) == 0) {
+    if (status == TRM_OK && fstat(from, &about) == 0) {
         about.st_mode |= S_IRUSR;
         trm_file_give_attributes(path, &about); /* some file systems have none */
     }
@@ -236,23 +264,25 @@ trm_status trm_task_files_take(trm_task_files *self, trm_kept_list *out, trm_fs 
                                trm_err *err)
 {
     char path[PATH_BYTES];
-    trm_status status = TRM_OK;
+    trm_task_files all;
     trm_task_file file;
     uint32_t copies = 0;
     trm_writer_reset(&self->list);
-    for (size_t at = 0; status == TRM_OK && trm_task_files_next(self, &at, &file);) {
+    trm_status status = trm_kept_folders_unfold(&all, self, err);
+    for (size_t at = 0; status == TRM_OK && trm_task_files_next(&all, &at, &file);) {
         if (output_dir)
             status = trm_kept_attempt_name(out, path, sizeof path, output_dir, copies++, err);
         if (status == TRM_OK)
             status = take(self, fs, &file, output_dir ? path : NULL, err);
     }
+    trm_writer_close(&all.text);
     if (status == TRM_OK && copies)
         status = trm_fs_sync_name(fs, path, err);
     if (status != TRM_OK) {
         remove_copies(out, fs, output_dir, copies);
         return status == TRM_ELOST ? TRM_EIO : status; /* in a report, TRM_ELOST is about an input */
     }
-    out->bytes = self->list.data;
+    out->bytes = self->list.len ? self->list.data : NULL;
     out->len = (uint32_t)self->list.len;
     return TRM_OK;
 }

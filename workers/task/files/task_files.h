@@ -25,9 +25,10 @@ typedef struct trm_task_files {
     trm_writer list;    /* of the last trm_task_files_take */
 } trm_task_files;
 
-/* Adds a file, unless it is there with that name. `file` may be relative to the working directory.
- * TRM_EREFUSED: the name is bad or taken, the file has another name, or there are too many. Also TRM_EIO and
- * TRM_ENOMEM. On success, *added is the new entry until the next call, or all NULL if it was there. */
+/* Adds a file or a directory, unless it is there with that name. `file` may be relative to the working
+ * directory. TRM_EREFUSED: the name is bad or taken, the file has another name, or there are too many. Also
+ * TRM_EIO and TRM_ENOMEM. On success, *added is the new entry until the next call, or all NULL if it was
+ * there. */
 trm_status trm_task_files_add(trm_task_files *self, trm_task_file *added, const char *file, const char *name,
                               trm_err *err);
 /* Iterates in the order of adding, from *at = 0. */
@@ -39,7 +40,7 @@ trm_status trm_task_file_open(const trm_task_file *self, int *fd, trm_err *err);
 /* Returns the last part of the path of a file that this process has open for writing, or NULL. */
 const char *trm_task_files_find_open(const trm_task_files *self);
 /* Call it before a directory is made. `host_store` is as in full_scratch.h. */
-void trm_task_files_expect_dirs(trm_task_files *self, const char *host_store);
+void trm_task_files_expect_dirs(trm_task_files *self, const char *run_store, const char *host_store);
 /* Returns TRM_ENOSPACE if scratch is full or has been since then, because few libraries notice that their
  * writes fail. */
 trm_status trm_task_files_check_room(const trm_task_files *self, const char *run_store,

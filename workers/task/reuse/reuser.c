@@ -75,8 +75,8 @@ static trm_status create(trm_executor_env *env, trm_err *err)
 
 /* ---- Kept files ---- */
 
-typedef trm_status kept_action(trm_fs *fs, const trm_kept_file *file, const char *stored, const char *waiting,
-                               trm_err *err);
+typedef trm_status kept_action(const trm_executor_env *env, const trm_kept_file *file, const char *stored,
+                               const char *waiting, trm_err *err);
 
 /* `waiting` is the name under which the attempt's file waits to be published. */
 static trm_status for_kept_files(const trm_executor_env *env, const trm_order *order, trm_hash key,
@@ -93,23 +93,59 @@ static trm_status for_kept_files(const trm_executor_env *env, const trm_order *o
         trm_reuse_kept_path(stored, &self->dir, self->note.version, key, &file);
         status = trm_kept_attempt_name(&of, waiting, sizeof waiting, env->spec->output_dir, number, err);
         if (status == TRM_OK)
-            status = act(env->fs, &file, stored, waiting, err);
+            status = act(env, &file, stored, waiting, err);
         if (status == TRM_OK && !trm_reader_left(&in))
             status = trm_fs_sync_name(env->fs, waiting, err);
     }
     return status;
 }
 
-static trm_status store_kept_file(trm_fs *fs, const trm_kept_file *file, const char *stored,
+static trm_status store_kept_file(const trm_executor_env *env, const trm_kept_file *file, const char *stored,
                                   const char *waiting, trm_err *err)
 {
-    return trm_reuse_share_file(fs, waiting, stored, err);
+    return trm_reuse_share_file(env->fs, waiting, stored, err);
+}
+
+/* A link does not take the group that a new file would get. */
+static bool has_other_group(const char *waiting, const struct stat *file)
+{
+    char folder[PATH_BYTES];
+    struct stat about;
+    trm_fs_path(folder, "%.*s", (int)(strrchr(waiting, '/') - waiting), waiting);
+    return trm_shared_stat(folder, true, &about) == 0 && about.st_mode & S_ISGID &&
+           about.st_gid != file->st_gid;
+}
+
+/* The store has one name, the attempt another, and the result that this launch replaces may have a third. */
+static bool may_be_in_other_output(const trm_executor_env *env, const char *waiting, const char *name,
+                                   nlink_t names)
+{
+    char published[PATH_BYTES];
+    bool is_same = false;
+    if (!trm_spec_names_store(env->spec) || names <= 2)
+        return false;
+    trm_fs_path(published, "%s/" TRM_KEPT_NAME "/%s", env->spec->output_dir, name);
+    return names > 3 || env->fs->ops->same(env->fs, waiting, published, &is_same, NULL) != TRM_OK || !is_same;
+}
+
+/* Links first and counts afterwards, so that of two launches at once at most one keeps its link. */
+static trm_status take_from_store(const trm_executor_env *env, const trm_kept_file *file, const char *stored,
+                                  const char *waiting, trm_err *err)
+{
+    struct stat about;
+    trm_status status = trm_reuse_share_file(env->fs, stored, waiting, err);
+    if (status != TRM_OK)
+        return status;
+    bool may_share = trm_shared_stat(waiting, false, &about) == 0 && !has_other_group(waiting, &about) &&
+                     !may_be_in_other_output(env, waiting, file->name, about.st_nlink);
+    return may_share ? TRM_OK : trm_reuse_copy_file(env->fs, stored, waiting, err);
 }
 
 /* The user may have edited the file through its name in an output. */
-static trm_status restore_kept_file(trm_fs *fs, const trm_kept_file *file, const char *stored,
-                                    const char *waiting, trm_err *err)
+static trm_status restore_kept_file(const trm_executor_env *env, const trm_kept_file *file,
+                                    const char *stored, const char *waiting, trm_err *err)
 {
+    trm_fs *fs = env->fs;
     trm_fs_source in = {0};
     trm_status status = fs->ops->open(fs, stored, TRM_FS_READ, &in.file, err);
     if (status == TRM_ELOST) {
@@ -122,7 +158,7 @@ static trm_status restore_kept_file(trm_fs *fs, const trm_kept_file *file, const
     fs->ops->close(in.file);
     if (status == TRM_OK && (in.bytes != file->bytes || in.crc != file->crc))
         return trm_err_set(err, TRM_ECORRUPT, "its kept file '%.300s' has changed", file->name);
-    return status == TRM_OK ? trm_reuse_share_file(fs, stored, waiting, err) : status;
+    return status == TRM_OK ? take_from_store(env, file, stored, waiting, err) : status;
 }
 
 /* ---- Before an attempt ---- */

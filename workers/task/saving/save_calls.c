@@ -79,7 +79,7 @@ static void drop_state(trm_attempt *self)
 static trm_status restore_files(trm_attempt *self, trm_err *why)
 {
     trm_executor_env *env = self->env;
-    trm_task_files_expect_dirs(&env->files, trm_executor_host_store(env));
+    trm_private_files_expect_dirs(env);
     trm_status status = trm_task_dirs_make_first(&env->files.dirs, env->run_store, env->executor, why);
     if (status == TRM_OK)
         status = trm_saved_files_restore(&self->saving.files, &env->files, &self->saving.file, why);

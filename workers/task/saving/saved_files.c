@@ -6,8 +6,10 @@
 #include "runtime/base/clock.h"
 #include "runtime/base/crc32c.h"
 #include "runtime/base/own_calls.h"
+#include "runtime/os/file_changes.h"
 #include "runtime/os/shared_files.h"
 #include "workers/sort/key.h"
+#include "workers/task/files/kept_folders.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -33,8 +35,9 @@ typedef struct trm_saved_block {
 typedef struct transfer {
     trm_saved_files *self;
     const trm_task_state_file *state;
-    trm_file *store; /* NULL: not open yet */
-    uint64_t synced; /* of the store */
+    trm_file *store;  /* NULL: not open yet */
+    uint64_t synced;  /* of the store */
+    trm_writer later; /* what the list's last part needs: a save's attributes, or a restore's paths */
     trm_err *err;
 } transfer;
 
@@ -151,6 +154,17 @@ static trm_status store_blocks(transfer *it, trm_saved_blocks *blocks, int fd, c
     return status;
 }
 
+static trm_status put_attributes(transfer *it, int fd, const char *path)
+{
+    struct stat about;
+    if (fstat(fd, &about) != 0)
+        return trm_err_errno(it->err, TRM_EIO, errno, "cannot read the kept file %s", path);
+    trm_put_varint(&it->later, about.st_mode & 0777);
+    trm_put_u64(&it->later, (uint64_t)about.st_mtim.tv_sec);
+    trm_put_varint(&it->later, (uint64_t)about.st_mtim.tv_nsec);
+    return TRM_OK;
+}
+
 static trm_status store_file(transfer *it, size_t number, const trm_task_file *file, const char *relative)
 {
     trm_saved_files *self = it->self;
@@ -168,7 +182,9 @@ static trm_status store_file(transfer *it, size_t number, const trm_task_file *f
     }
     if (status != TRM_OK)
         return status;
-    status = store_blocks(it, &self->blocks.at[number], fd, file->path);
+    status = put_attributes(it, fd, file->path);
+    if (status == TRM_OK)
+        status = store_blocks(it, &self->blocks.at[number], fd, file->path);
     close(fd);
     return status;
 }
@@ -224,10 +240,14 @@ static trm_status note_other(const char *name, void *context)
     if (len + 1 + strlen(name) >= sizeof self->path)
         return TRM_OK;
     snprintf(self->path + len, sizeof self->path - len, "/%s", name);
+    unsigned seen = self->seen;
     trm_status status = self->fs->ops->list(self->fs, self->path, note_other, self, NULL);
-    if (status != TRM_OK && status != TRM_EOF && status != TRM_ENOMEM) /* it is no directory */
-        status =
-            trm_int_map_put(self->others, key_of(self->path + self->top_len + 1), 1) ? TRM_OK : TRM_ENOMEM;
+    bool is_file = status != TRM_OK && status != TRM_EOF && status != TRM_ENOMEM;
+    if (is_file)
+        status = TRM_OK;
+    if (is_file || self->seen > seen) /* an empty directory loses nothing */
+        if (!trm_int_map_put(self->others, key_of(self->path + self->top_len + 1), 1))
+            status = TRM_ENOMEM;
     self->path[len] = 0;
     return status;
 }
@@ -260,12 +280,18 @@ static bool put_others(trm_saved_files *self, const trm_task_files *files)
 
 /* ---- A save ---- */
 
+static bool is_own_dir(const trm_task_files *files, const char *path)
+{
+    return files->dirs.first && strcmp(path, files->dirs.first) == 0;
+}
+
 static trm_status count_files(const trm_task_files *files, size_t *count, trm_err *err)
 {
     trm_task_file file;
     for (size_t at = 0; trm_task_files_next(files, &at, &file); ++*count) {
         const char *relative = trm_task_dirs_relative(&files->dirs, file.path);
-        if (!relative || trm_kept_name_fault(relative) || files->dirs.entered > 1)
+        bool is_inside = relative ? !trm_kept_name_fault(relative) : is_own_dir(files, file.path);
+        if (!is_inside || files->dirs.entered > 1)
             return trm_err_set(
                 err, TRM_EREFUSED,
                 "trm_save cannot store the kept file %.600s: call trm_enter_dir once, and keep "
@@ -275,23 +301,49 @@ static trm_status count_files(const trm_task_files *files, size_t *count, trm_er
     return TRM_OK;
 }
 
+static bool put_last_part(transfer *it, const trm_task_files *files)
+{
+    trm_saved_files *self = it->self;
+    trm_task_file file;
+    trm_put_u64(&self->list, self->has_confirmed ? self->spared : self->listed);
+    if (it->later.len)
+        trm_put_bytes(&self->list, it->later.data, it->later.len);
+    for (size_t at = 0; !files->is_automatic && trm_task_files_next(files, &at, &file);) {
+        if (!trm_kept_is_folder(&file))
+            continue;
+        trm_put_string(&self->list, file.name);
+        trm_put_string(&self->list, file.path + strlen(files->dirs.first));
+    }
+    return trm_writer_ok(&it->later) && trm_writer_ok(&self->list);
+}
+
+static trm_status store_unfolded(transfer *it, const trm_task_files *all)
+{
+    size_t count = 0;
+    trm_status status = count_files(all, &count, it->err);
+    if (status != TRM_OK || count)
+        return status == TRM_OK ? store_kept(it, all, count) : status;
+    trm_put_u64(&it->self->list, 0);
+    trm_put_varint(&it->self->list, 0);
+    return TRM_OK;
+}
+
 trm_status trm_saved_files_store(trm_saved_files *self, const trm_task_files *files,
                                  const trm_task_state_file *state, trm_err *err)
 {
     transfer it = {.self = self, .state = state, .err = err};
-    size_t count = 0;
+    trm_task_files all;
     trm_writer_reset(&self->list);
-    trm_status status = count_files(files, &count, err);
+    trm_status status = count_files(files, &(size_t){0}, err);
     if (status != TRM_OK || !files->dirs.first)
         return status;
-    if (count) {
-        status = store_kept(&it, files, count);
-    } else {
-        trm_put_u64(&self->list, 0);
-        trm_put_varint(&self->list, 0);
-    }
-    if (status == TRM_OK && !put_others(self, files))
-        return no_memory(err);
+    status = trm_kept_folders_unfold(&all, files, err);
+    if (status == TRM_OK)
+        status = store_unfolded(&it, &all);
+    if (status == TRM_OK && !(put_others(self, files) && put_last_part(&it, files)))
+        status = no_memory(err);
+    trm_writer_close(&all.text);
+    trm_writer_close(&it.later);
     return status;
 }
 
@@ -301,6 +353,11 @@ void trm_saved_files_confirm(trm_saved_files *self, const trm_task_state_file *s
     bool may_be_in_use = !self->has_confirmed && ((self->listed ^ state->epoch) & LAUNCH_MASK) == 0;
     if (self->listed && self->listed != self->store && !may_be_in_use)
         remove_store(state, self->listed);
+    if (!self->has_confirmed) {
+        if (self->spared) /* two attempts have gone on since */
+            remove_store(state, self->spared);
+        self->spared = self->listed;
+    }
     self->listed = self->store;
     self->has_confirmed = true;
 }
@@ -359,6 +416,8 @@ static trm_status restore_file(transfer *it, trm_task_files *files, trm_reader *
         return damaged(it);
     trm_fs_path(path, "%s/%s", files->dirs.first, relative);
     trm_status status = trm_task_files_add(files, &added, path, name, it->err);
+    if (size)
+        trm_put_bytes(&it->later, path, strlen(path) + 1);
     return status == TRM_OK && size ? write_file(it, path, size - 1, in) : status;
 }
 
@@ -376,6 +435,54 @@ static trm_status restore_kept(transfer *it, trm_task_files *files, trm_reader *
     return status;
 }
 
+static trm_status restore_others(transfer *it, trm_reader *in)
+{
+    for (uint64_t left = trm_get_varint_max(in, OTHERS_MAX); left > 0; left--)
+        if (!trm_int_map_put(&it->self->lost, trm_get_u32(in) + 1ull, 1))
+            return no_memory(it->err);
+    return TRM_OK;
+}
+
+static trm_status restore_attributes(transfer *it, trm_reader *in)
+{
+    if (!trm_writer_ok(&it->later))
+        return no_memory(it->err);
+    for (size_t at = 0; at < it->later.len; at += strlen((const char *)it->later.data + at) + 1) {
+        const char *path = (const char *)it->later.data + at;
+        struct stat about = {.st_mode = (mode_t)trm_get_varint_max(in, 0777)};
+        about.st_mtim.tv_sec = (time_t)trm_get_u64(in);
+        about.st_mtim.tv_nsec = (long)trm_get_varint_max(in, TRM_NS_PER_S - 1);
+        if (!trm_reader_ok(in))
+            return damaged(it);
+        trm_file_give_attributes(path, &about); /* some file systems have none */
+    }
+    return TRM_OK;
+}
+
+static trm_status restore_folder(transfer *it, trm_task_files *files, trm_reader *in)
+{
+    char name[TRM_KEPT_NAME_BYTES], below[TRM_KEPT_NAME_BYTES + 1], path[PATH_BYTES];
+    trm_task_file added;
+    trm_get_string(in, name, sizeof name);
+    trm_get_string(in, below, sizeof below);
+    if (!trm_reader_ok(in) || trm_kept_name_fault(name))
+        return damaged(it);
+    if (below[0] && (below[0] != '/' || trm_kept_name_fault(below + 1)))
+        return damaged(it);
+    trm_fs_path(path, "%s%s", files->dirs.first, below);
+    trm_status status = trm_fs_make_dirs(it->state->fs, path, TRM_FS_SHARED, it->err);
+    return status == TRM_OK ? trm_task_files_add(files, &added, path, name, it->err) : status;
+}
+
+static trm_status restore_last_part(transfer *it, trm_task_files *files, trm_reader *in)
+{
+    it->self->spared = trm_get_u64(in);
+    trm_status status = restore_attributes(it, in);
+    while (status == TRM_OK && trm_reader_ok(in) && trm_reader_left(in))
+        status = restore_folder(it, files, in);
+    return status;
+}
+
 trm_status trm_saved_files_restore(trm_saved_files *self, trm_task_files *files,
                                    const trm_task_state_file *state, trm_err *err)
 {
@@ -385,18 +492,19 @@ trm_status trm_saved_files_restore(trm_saved_files *self, trm_task_files *files,
     trm_reader_init(&in, self->list.data, self->list.len);
     self->listed = trm_get_u64(&in);
     trm_status status = restore_kept(&it, files, &in);
-    if (status != TRM_OK)
-        return status;
-    for (uint64_t left = trm_get_varint_max(&in, OTHERS_MAX); left > 0; left--)
-        if (!trm_int_map_put(&self->lost, trm_get_u32(&in) + 1ull, 1))
-            return no_memory(err);
-    return trm_reader_done(&in) ? TRM_OK : damaged(&it);
+    if (status == TRM_OK)
+        status = restore_others(&it, &in);
+    if (status == TRM_OK && trm_reader_ok(&in) && trm_reader_left(&in))
+        status = restore_last_part(&it, files, &in);
+    trm_writer_close(&it.later);
+    return status != TRM_OK || trm_reader_done(&in) ? status : damaged(&it);
 }
 
 bool trm_saved_files_lack(const trm_saved_files *self, const trm_task_files *files, const char *path)
 {
     const char *relative = trm_task_dirs_relative(&files->dirs, path);
-    return relative && trm_int_map_get(&self->lost, key_of(relative));
+    return relative ? trm_int_map_get(&self->lost, key_of(relative))
+                    : is_own_dir(files, path) && self->lost.count;
 }
 
 uint32_t trm_saved_files_digest(const trm_saved_files *self)

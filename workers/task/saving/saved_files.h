@@ -8,9 +8,13 @@
  * Two attempts may save at once, so each writes a store of its own. It begins another when more than half of
  * its store is garbage.
  *
- *     the list:  u64 store · varint count · files · varint count · u32 CRC-32C of each other file's path
+ *     the list:  u64 store · varint count · files · varint count · u32 CRC-32C of each other file's path ·
+ *                from version 3 on, its last part
  *     a file:    string name · string path · varint 1 + bytes, or 0 if it does not exist yet ·
  *                for each block, varint offset · u32 CRC-32C
+ *     the last part:  u64 the store that is spared · for each file that exists, varint mode · u64 seconds ·
+ *                varint nanoseconds · up to the end, for each kept directory, string name · string "/path" or
+ * ""
  *
  * Paths are relative to the task's directory. The other files are there but not kept, so they are lost. */
 #ifndef TRM_WORKERS_TASK_SAVING_SAVED_FILES_H
@@ -29,6 +33,7 @@ typedef struct trm_saved_files {
     uint64_t store;     /* the number of this attempt's store; 0: it has none that it can trust */
     uint64_t end, live; /* its bytes, and those that the last list uses */
     uint64_t listed;    /* the store that the stored state uses, as far as this attempt knows; 0: none */
+    uint64_t spared;    /* the store before that attempt's first, which a third attempt removes; 0: none */
     bool has_confirmed; /* `listed` is this attempt's own */
     TRM_VEC(trm_saved_blocks) blocks; /* for each kept file, its blocks in `store` */
     trm_int_map lost;                 /* the other files of the state that this attempt goes on from */
@@ -39,7 +44,7 @@ typedef struct trm_saved_files {
 trm_status trm_saved_files_store(trm_saved_files *self, const trm_task_files *files,
                                  const trm_task_state_file *state, trm_err *err);
 /* Call it once the state with that list is saved. Removes the store that the last state used, unless that is
- * another attempt's of this launch. */
+ * another attempt's of this launch. The next attempt then removes it. */
 void trm_saved_files_confirm(trm_saved_files *self, const trm_task_state_file *state);
 
 /* Writes the files of a loaded `list` into the task's first directory, which must exist, and adds them to

@@ -2,7 +2,8 @@
  *
  *   u32 magic "TRMS" · u32 version · u64 job · u32 task · u32 bytes of warnings · u64 progress ·
  *   u64 bytes of the state · u32 CRC-32C of the body · u32 CRC-32C of all before it ·
- *   the body: the state · the warnings · in version 2, up to the end, the list of its files (saved_files.h)
+ *   the body: the state · the warnings · from version 2 on, up to the end, the list of its files
+ * (saved_files.h)
  *
  * A state without such a list has version 1. The file of a watched task begins with an entry that lists its
  * uses so far (jobs/reuse/uses.h), and the state follows that.
@@ -14,7 +15,7 @@
 #include "jobs/reuse/entries.h"
 #include "runtime/os/fs.h"
 
-#define TRM_TASK_STATE_VERSION 2u
+#define TRM_TASK_STATE_VERSION 3u
 
 typedef struct trm_task_state_file {
     trm_fs *fs;
