@@ -98,6 +98,14 @@ static inline bool read_instant(instant *out, const char *text, size_t len)
     return self.at == self.end;
 }
 
+/* Takes a time of day alone, such as 9:15. */
+static inline bool read_clock(instant *out, const char *text, size_t len)
+{
+    time_text self = {text, text + len};
+    *out = (instant){};
+    return take_clock(&self, out) && self.at == self.end;
+}
+
 static inline int compare_instants(instant one, instant other)
 {
     if (one.seconds != other.seconds)
@@ -125,7 +133,7 @@ static inline bool is_time_in_words(const char *text, size_t len)
     int number;
     if (!take_digits(&self, &number, 2))
         return false;
-    if (len > 5 && memchr(text, ':', len))
+    if (len > 5 && memchr(text, ':', len) && (self.end[-3] == ' ' || (unsigned)(self.end[-3] - '0') <= 9))
         if (strncasecmp(self.end - 2, "am", 2) == 0 || strncasecmp(self.end - 2, "pm", 2) == 0)
             return true;
     if (!take_mark(&self, "-/") || self.end - self.at < 6 || self.at[3] != self.at[-1])

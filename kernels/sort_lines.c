@@ -157,7 +157,7 @@ static void put_cell(trm_task *task, buffer *made, const part *by, trm_field fie
 
 typedef enum rank : char { MISSING, NUMBER, TIME, TEXT } rank;
 
-/* A code such as 007 stays apart from 7, and `unique` keeps both 1.1 and 1.10. */
+/* A code such as 007 stays apart from 7. */
 static bool put_if_number(trm_task *task, buffer *made, const part *by, trm_field field)
 {
     if (put_whole(made, field.data, field.len)) {
@@ -167,7 +167,7 @@ static bool put_if_number(trm_task *task, buffer *made, const part *by, trm_fiel
     if (!is_number(task, field))
         return false;
     put_cell(task, made, by, field);
-    bool is_code = unique || (*field.data == '0' && is_digit(field.data + 1, field.data + field.len));
+    bool is_code = *field.data == '0' && is_digit(field.data + 1, field.data + field.len);
     *extend(made, 1) = (char)is_code;
     if (is_code)
         put_text(made, field.data, field.len, false);
@@ -177,7 +177,7 @@ static bool put_if_number(trm_task *task, buffer *made, const part *by, trm_fiel
 static bool put_if_date(trm_task *task, buffer *made, trm_field field)
 {
     instant time;
-    if (!read_instant(&time, field.data, field.len)) {
+    if (!read_instant(&time, field.data, field.len) && !read_clock(&time, field.data, field.len)) {
         if (has_doubtful_day(field.data, field.len) || is_time_in_words(field.data, field.len))
             trm_refuse_input(task,
                              "the time \"%.*s\" in field %u has no sure order: write times like 2025-03-01 "
@@ -206,9 +206,9 @@ static void put_by_value(trm_task *task, buffer *made, const part *by, trm_field
 
 static void map_fields(trm_task *task, const trm_parsed *row)
 {
-    static buffer made;
+    static buffer made, spellings; /* the second ends the key, so that `unique` keeps both 1.1 and 1.10 */
     const trm_field *next = row->field;
-    made.len = 0;
+    made.len = spellings.len = 0;
     for (const part *by = parts; by < parts + parts_count; by++) {
         trm_field field = by->name.len ? *next++ : (trm_field){.data = row->line, .len = row->len};
         if (by->named)
@@ -222,15 +222,20 @@ static void map_fields(trm_task *task, const trm_parsed *row)
             field.len && field.data + field.len == row->line + row->len && field.data[field.len - 1] == '\r';
         if (by->has_dates)
             put_far_year(&made, field.data, field.len);
+        if (by->by_value && unique)
+            put_text(&spellings, field.data, field.len, false);
         if (by->by_value)
             put_by_value(task, &made, by, field);
         else if (!by->numeric)
-            put_text(&made, field.data, field.len, by + 1 == parts + parts_count && !by->reverse);
+            put_text(&made, field.data, field.len,
+                     by + 1 == parts + parts_count && !by->reverse && !spellings.len);
         else if (!put_whole(&made, field.data, field.len))
             (is_table && (by->name.len || by->named) ? put_cell : put_start)(task, &made, by, field);
         if (by->reverse)
             flip_from(&made, begin);
     }
+    if (spellings.len)
+        append(&made, spellings.data, spellings.len);
     emit_keyed(task, made.data, made.len, row->line, row->len);
 }
 

@@ -63,7 +63,7 @@ static const char *configure(trm_job *job)
     static char why[256];
     const trm_source *in = &job->in[0];
     reads_lines = in->input == TRM_LINE && !in->lines && !in->bytes && !in->begin && !in->end;
-    ignores_cr = reads_lines && strchr(pattern, '$') && !strchr(pattern, '\r');
+    ignores_cr = !in->bytes && strchr(pattern, '$') && !strchr(pattern, '\r');
     if (!path && !offset)
         trm_add_traits(TRM_TRAIT_NULLS);
     bool multibyte = wants_characters(pattern) && take_utf8();

@@ -324,9 +324,9 @@ static const char *find_marked_row(trm_file_head *self, lines comments, trm_spli
     return comments.end;
 }
 
-/* Counts the cells of the next row that are not empty. Adds those that the job names to *named. */
+/* Counts the cells of the next row that are not empty. Sets *has_name if the job names one of them. */
 static size_t count_cells(lines text, const trm_text_rules *rules, char separator, trm_splitter *fields,
-                          size_t *named)
+                          bool *has_name)
 {
     size_t count = 0;
     if (next_row(&text, (trm_dialect){separator, true}, false, fields) != TRM_SPLIT_DONE)
@@ -334,39 +334,37 @@ static size_t count_cells(lines text, const trm_text_rules *rules, char separato
     for (size_t i = 0; i < fields->count; i++) {
         trm_field cell = trm_field_trim(fields->field[i]);
         count += cell.len > 0;
-        bool is_named = false;
         for (const char *name = rules->names; cell.len && *name; name += *name != 0) {
             size_t len = strcspn(name, ",");
-            is_named |=
+            *has_name |=
                 len == cell.len && !isdigit((unsigned char)*name) && !strncasecmp(name, cell.data, len);
             name += len;
         }
-        *named += is_named;
     }
     return count;
 }
 
 /* The header is the first line with a column that the job names, if all lines above it are comments or have
- * fewer cells, or if it has several such columns. Otherwise nothing is skipped. */
+ * fewer cells. Otherwise nothing is skipped. */
 static void skip_title(lines *self, const trm_text_rules *rules, trm_splitter *fields)
 {
     lines rest = *self;
     trm_field line;
     for (unsigned i = 0; i < TITLE_LINES_MAX; i++) {
         trm_file_head head = {0};
-        size_t named = 0, ignored = 0;
+        bool has_name = false, ignored = false;
         find_separator(&head, rules, rest, fields);
-        size_t width = count_cells(rest, rules, head.separator, fields, &named);
-        for (lines above = {self->at, rest.at, true}; named == 1 && next_line(&above, &line);) {
+        size_t width = count_cells(rest, rules, head.separator, fields, &has_name);
+        for (lines above = {self->at, rest.at, true}; has_name && next_line(&above, &line);) {
             lines one = {line.data, line.data + line.len, true};
             bool is_title = is_marked(line.data, line.len) ||
                             count_cells(one, rules, head.separator, fields, &ignored) < width;
             if (!is_title)
                 return;
         }
-        if (named)
+        if (has_name)
             *self = rest;
-        if (named || !next_line(&rest, &line))
+        if (has_name || !next_line(&rest, &line))
             return;
     }
 }

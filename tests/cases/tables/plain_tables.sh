@@ -7,7 +7,6 @@
 case_names_need_no_option() {
     for text in 'town,price\n"Halle, Saale",2\nOslo,N/A\n"Halle, Saale",3\n' \
         '\0357\0273\0277Sales by town,\r\n\r\nTown,Price\r\n"Halle, Saale",2\r\nOslo,#N/A\r\n"Halle, Saale",3' \
-        'Sales, by town\ntown,price\n"Halle, Saale",5\nOslo,\n"Halle, Saale",0\n' \
         '# run 7\n# town,price\n"Halle, Saale",5\nOslo,\n"Halle, Saale",0\n'; do
         printf '%b' "$text" >in
         trireme run group -p by=town -p sum=price in -o - | prints_sorted '"Halle, Saale",2,5\nOslo,1,\n' sed 1d
@@ -20,6 +19,8 @@ case_a_row_is_never_taken_for_the_header() {
     printf 'town,price\nBonn,1\nOslo,2\n' >in
     exits 3 plain group -p by=Oslo in
     says "no column 'Oslo'"
+    printf 'A,1\ntown,price\nC,3\n' >in
+    exits 3 plain group -p by=town -p sum=price in
 }
 
 case_numpys_header_shifts_no_column() {
@@ -42,6 +43,10 @@ case_sort_compares_by_value() {
     printf 'v\n' >empty
     printf 'v\n10\n1.10\n9\n1.1\n9\n' >in
     prints 'v\n1.1\n1.10\n9\n10\n' plain sort -p key=v -p unique empty in
+    printf 'v,w\n1,c\n1.00,a\n1,a\n1,a\n' >in
+    prints 'v,w\n1,a\n1.00,a\n1,c\n' plain sort -p key=v,w -p unique in
+    printf 'at\n10:30\n12:1 Adam\n9:15\n' >in
+    prints 'at\n9:15\n10:30\n12:1 Adam\n' plain sort -p key=at in
     { echo v && seq 300 && echo late && echo 0; } >in
     plain sort -p key=v in | prints '0\n300\nlate\n' sed -n '2p;302,$p'
 }
@@ -62,6 +67,10 @@ case_dates_compare_by_value() {
     printf 'day,n\n31.12.2023,1\n2024/1/15,2\n1.2.2024,4\n' >in
     plain group -p by=day.year -p sum=n in | prints_sorted '2023,1,1\n2024,2,6\n' sed 1d
     prints 'count,sum_n\n1,4\n' plain group -p sum=n --where 'day>2024-01-31' in
+    prints 'count,sum_n\n1,4\n' plain group -p sum=n --where 'day>31.1.2024' in
+    printf 'version,n\n6.1.7601,1\n10.0.19041,2\n' >in
+    prints 'count,sum_n\n1,1\n' plain group -p sum=n --where version=6.1.7601 in
+    prints 'count,sum_n\n1,2\n' plain group -p sum=n --where version=10.0.19041 in
 }
 
 case_join_compares_by_value() {

@@ -41,6 +41,12 @@ typedef struct trm_comparison {
     trm_part_reader parts;
 } trm_comparison;
 
+/* Text such as 6.1.7601 may be a version, so it counts as a date only for an order, or beside a sure date. */
+static inline bool trm_comparison_takes_date(const trm_comparison *self, trm_field text)
+{
+    return trm_where_orders(self->where) || (text.len > 4 && text.data[4] == '-');
+}
+
 /* Needs only the column's description. Returns TRM_ETEXT if the constant or the part does not suit it. */
 trm_status trm_comparison_prepare(trm_comparison *self, const trm_column *column, trm_err *err);
 

@@ -176,7 +176,8 @@ static const char *take_part(trm_comparison *self)
 
 static bool take_date_for_text(trm_comparison *self)
 {
-    bool is_date = trm_moment_read(&self->moment, self->where->constant);
+    trm_field text = self->where->constant;
+    bool is_date = trm_comparison_takes_date(self, text) && trm_moment_read(&self->moment, text);
     for (int in_utc = 0; is_date && in_utc < 2; in_utc++) {
         self->for_text[in_utc] = trm_moment_in(self->moment, in_utc);
         is_date = trm_moment_settle(&self->for_text[in_utc]);

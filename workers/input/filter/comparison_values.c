@@ -40,9 +40,9 @@ static bool is_number(trm_field cell)
     return trm_numeral_read(&(trm_numeral){0}, cell);
 }
 
-static bool is_date(trm_field cell)
+static bool is_date(const trm_comparison *self, trm_field cell)
 {
-    return trm_moment_read(&(trm_moment){0}, cell);
+    return trm_comparison_takes_date(self, cell) && trm_moment_read(&(trm_moment){0}, cell);
 }
 
 static trm_relation of_word(const trm_comparison *self, trm_field cell)
@@ -50,7 +50,7 @@ static trm_relation of_word(const trm_comparison *self, trm_field cell)
     bool orders = trm_where_orders(self->where);
     if (orders && is_number(cell))
         return TRM_IS_INCOMPARABLE;
-    if ((orders || isdigit((unsigned char)*self->where->constant.data)) && is_date(cell))
+    if ((orders || isdigit((unsigned char)*self->where->constant.data)) && is_date(self, cell))
         return TRM_IS_INCOMPARABLE;
     return of_bytes(self, cell);
 }
@@ -60,7 +60,7 @@ static trm_relation of_other_kind(const trm_comparison *self, trm_field cell)
 {
     if (trm_field_is_null(&cell))
         return TRM_IS_MISSING;
-    if (trm_where_orders(self->where) || is_date(cell))
+    if (trm_where_orders(self->where) || is_date(self, cell))
         return TRM_IS_INCOMPARABLE;
     if (self->how == TRM_COMPARE_DATES && isdigit((unsigned char)*cell.data))
         return TRM_IS_INCOMPARABLE;
@@ -131,7 +131,7 @@ trm_status trm_comparison_refuse(const trm_comparison *self, trm_field cell, trm
     const char *remedy =
         "correct one of them, or first leave that value out with --where 'COLUMN!=\"VALUE\"'";
     if (self->how == TRM_COMPARE_WORDS) {
-        cause = is_date(cell) ? "the constant is no such date" : "the constant is no number";
+        cause = is_date(self, cell) ? "the constant is no such date" : "the constant is no number";
         remedy = "write the constant like 1000.5 or 2000-01-31";
     }
     return trm_err_set(err, TRM_ETEXT, "--where '%.*s' cannot compare \"%.*s\", because %s: %s",

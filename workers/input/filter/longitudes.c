@@ -67,7 +67,7 @@ trm_status trm_longitudes_check(const trm_comparison *tests, uint32_t chosen, tr
     return trm_err_set(err, TRM_ETEXT,
                        "no longitude is above %g and below %g: for a box that goes east from the first, "
                        "write the second as %g",
-                       west, east, east + TURN_DEGREES);
+                       west, east, east + TURN_DEGREES * ceil((west - east) / TURN_DEGREES));
 }
 
 static bool all_accept(const trm_comparison *tests, uint32_t chosen, double at, double slack)
