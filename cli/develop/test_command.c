@@ -60,7 +60,7 @@ static trm_board board; /* progress of the strict run; signal handlers read it *
 
 typedef struct test {
     trm_options options;
-    char dir[PATH_MAX], strict[PATH_MAX + 8], other[PATH_MAX + 8];
+    char dir[PATH_MAX], strict[PATH_MAX + 16], other[PATH_MAX + 16];
     pid_t keeper;
     int keeper_fd;
     trm_trial trial;
@@ -208,8 +208,9 @@ static trm_status start_keeper(test *self, trm_err *err)
         trm_fs_remove_tree(trm_fs_posix(), self->dir, NULL);
         return trm_err_errno(err, TRM_EIO, error, "cannot create a directory in '%s' (TMPDIR)", self->dir);
     }
-    trm_fs_path(self->strict, "%s/strict", self->dir);
-    trm_fs_path(self->other, "%s/plain", self->dir);
+    /* The watcher knows scratch by the prefix and six further letters. */
+    trm_fs_path(self->strict, "%s/" TRM_SCRATCH_PREFIX "strict", self->dir);
+    trm_fs_path(self->other, "%s/" TRM_SCRATCH_PREFIX "second", self->dir);
     fflush(NULL);
     self->keeper = socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, fds) ? -1 : fork();
     if (self->keeper < 0) {
