@@ -25,6 +25,7 @@ libtrm_la_SOURCES += workers/task/files/task_dirs.c workers/task/files/task_dirs
 libtrm_la_SOURCES += workers/task/files/task_files.c workers/task/files/task_files.h
 libtrm_la_SOURCES += workers/task/saving/save_calls.h
 libtrm_la_SOURCES += workers/task/saving/saved_files.c workers/task/saving/saved_files.h
+libtrm_la_SOURCES += workers/task/saving/saved_tree.c workers/task/saving/saved_tree.h
 libtrm_la_SOURCES += workers/task/cases.c workers/task/cases.h
 libtrm_la_SOURCES += workers/task/task_process.c workers/task/task_process.h
 libtrm_la_SOURCES += workers/task/fortran_units.c workers/task/fortran_units.h

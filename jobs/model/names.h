@@ -52,6 +52,7 @@
 #define TRM_ELSEWHERE_NAME "elsewhere"
 #define TRM_OLD_NAME "old"
 #define TRM_REPLACED_NAME "replaced"
+#define TRM_OLD_OUTPUT_NAME "output" /* in either */
 #define TRM_IDENTITY_NAME "identity"
 #define TRM_LOG_NAME "log"
 #define TRM_EVENTS_NAME "events.jsonl"

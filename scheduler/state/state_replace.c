@@ -10,7 +10,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define OLD_OUTPUT_NAME "output"
 #define PATH_BYTES TRM_FS_PATH_BYTES_MAX
 
 /* Paths within a state directory. */
@@ -30,7 +29,7 @@ static void find_places(const char *dir, places *out)
     trm_fs_path(out->old, "%s/" TRM_OLD_NAME, dir);
     trm_fs_path(out->half, "%s/" TRM_OLD_NAME ".new", dir);
     trm_fs_path(out->replaced, "%s/" TRM_REPLACED_NAME, dir);
-    trm_fs_path(out->output, "%s/" TRM_OLD_NAME "/" OLD_OUTPUT_NAME, dir);
+    trm_fs_path(out->output, "%s/" TRM_OLD_NAME "/" TRM_OLD_OUTPUT_NAME, dir);
 }
 
 /* A path that cannot be examined is assumed to exist. */
@@ -472,7 +471,7 @@ trm_status trm_replace_make_room(trm_fs *fs, const char *output_dir, const trm_m
     status = take_result(&files, metadata);
     if (status == TRM_OK)
         status = rename_dir(fs, at.old, at.replaced, err);
-    trm_fs_path(at.output, "%s/" OLD_OUTPUT_NAME, at.replaced);
+    trm_fs_path(at.output, "%s/" TRM_OLD_OUTPUT_NAME, at.replaced);
     if (status == TRM_OK)
         return fs->ops->list(fs, at.output, remove_if_empty,
                              &(switching){.top = &files, .metadata = metadata}, err);

@@ -354,6 +354,32 @@ case_a_directory_is_kept_with_modes_and_times() {
     [ ! -e empty/_files ] || wrong 'an empty directory has files'
 }
 
+case_a_directory_with_the_output_is_not_kept() {
+    compile_kernel all <<'END'
+static int map(trm_task *task, const trm_record *none) { trm_keep_file(task, ".", "all"); return 0; }
+TRM_JOB(all, .in = {{.input = TRM_NONE, .map = map}});
+END
+    exits 1 trireme run ./all.so --tasks 1 -o out
+    says 'is the output of a job'
+}
+
+case_the_test_finds_the_inputs_of_a_private_directory() {
+    compile_kernel reads <<'END'
+static int map(trm_task *task, const trm_record *line) { trm_emitf(task, "", 0, "%d", !!fopen(line->data, "r")); return 0; }
+TRM_JOB(reads, .key = "", .in = {{.map = map, .task_records = 1}}, .private_dir = true);
+END
+    printf 'in\nabsent\n' >in
+    prints '1\n0\n' trireme test ./reads.so in
+}
+
+case_one_output_of_a_store_needs_no_copies() {
+    for count in 1 2 3; do
+        seq $count >in
+        exits 0 $wrap --reuse kept -o out
+        prints '2\n' stat -c %h out/_files/1
+    done
+}
+
 case_two_outputs_of_a_store_share_no_file() {
     set -- --reuse kept -p 'command=echo $1 >fort.7; chmod 740 fort.7; touch -d @1000 fort.7'
     seq 2 >in

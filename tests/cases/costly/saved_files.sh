@@ -173,6 +173,33 @@ END
     holds stores '2\n'
 }
 
+# A listing fills a private directory with empty stand-ins, which are not the task's files.
+case_folders_links_and_inputs_are_as_they_were_before_the_save() {
+    compile_kernel halves <<'END'
+#include <unistd.h>
+TRM_PARAM(const char *, keep, "", "");
+static int map(trm_task *task, const trm_record *none)
+{
+    bool is_second = trm_saved(task, NULL);
+    if (*keep)
+        trm_keep_file(task, keep, "0");
+    if (is_second)
+        return system("cat input >>last && echo b >dump/b && echo c >link/c");
+    if (system("ls >/dev/null && mkdir dump && echo a >a && ln -s a last && ln -s dump link"))
+        return 1;
+    trm_save(task, "", 1);
+    _exit(1);
+}
+TRM_JOB(halves, .in = {{.input = TRM_NONE, .map = map}});
+END
+    echo read >input
+    for keep in '' .; do
+        exits 0 trireme run ./halves.so --private-dir --tasks 1 -p keep="$keep" -o "out$keep-"
+        (cd "out$keep-/_files/0" && find . -type f | sort | xargs grep '') >found
+        holds found './a:a\n./a:read\n./dump/b:b\n./dump/c:c\n'
+    done
+}
+
 case_a_damaged_or_missing_store_costs_a_warning_and_the_steps() {
     for harm in 'printf x | dd of=$0 bs=1 seek=70000 conv=notrunc' 'truncate -s 70000 $0' 'rm $0'; do
         rm -rf out whole

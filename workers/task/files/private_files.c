@@ -52,6 +52,7 @@ trm_status trm_private_files_begin(trm_executor_env *env, const trm_order *order
     snprintf(attempt->name, sizeof attempt->name, "%012" PRIx64, seed >> 16);
     trm_private_files_expect_dirs(env);
     env->files.is_automatic = true;
+    env->files.mirror = env->watch->shared;
     attempt->is_kept_by_kernel = false;
     return trm_task_dirs_enter_private(&env->files.dirs, attempt->private_root, env->run_store, env->executor,
                                        env->watch->world.launch_dir, err);

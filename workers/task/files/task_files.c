@@ -167,24 +167,25 @@ trm_status trm_task_file_open(const trm_task_file *self, int *fd, trm_err *err)
 
 typedef struct search {
     const trm_task_files *files;
-    trm_task_file file;
+    char path[PATH_BYTES];
 } search;
 
 static bool writes_kept_file(int fd, void *context)
 {
     search *self = context;
-    char link[32], path[PATH_BYTES];
+    char link[32], *path = self->path;
+    trm_task_file file;
     int flags = fcntl(fd, F_GETFL);
     if (flags < 0 || (flags & O_ACCMODE) == O_RDONLY)
         return false;
     snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
-    ssize_t len = readlink(link, path, sizeof path - 1);
+    ssize_t len = readlink(link, path, sizeof self->path - 1);
     if (len < 0)
         return false;
     path[len] = 0;
-    for (size_t at = 0; trm_task_files_next(self->files, &at, &self->file);) {
-        size_t kept_len = strlen(self->file.path);
-        if (strncmp(self->file.path, path, kept_len) == 0 && (!path[kept_len] || path[kept_len] == '/'))
+    for (size_t at = 0; trm_task_files_next(self->files, &at, &file);) {
+        size_t kept_len = strlen(file.path);
+        if (strncmp(file.path, path, kept_len) == 0 && (!path[kept_len] || path[kept_len] == '/'))
             return true;
     }
     return false;
@@ -192,10 +193,11 @@ static bool writes_kept_file(int fd, void *context)
 
 const char *trm_task_files_find_open(const trm_task_files *self)
 {
-    search all = {.files = self};
+    static search all;
+    all.files = self;
     if (!self->text.len || !trm_descriptors_visit(writes_kept_file, &all))
         return NULL;
-    return basename(all.file.path);
+    return basename(all.path);
 }
 
 void trm_task_files_expect_dirs(trm_task_files *self, const char *run_store, const char *host_store)
@@ -291,6 +293,7 @@ void trm_task_files_end(trm_task_files *self, const char *run_store, uint32_t ex
 {
     trm_writer_reset(&self->text);
     self->is_automatic = self->has_shared = false;
+    self->mirror = NULL;
     if (!self->has_dirs)
         return;
     self->has_dirs = false;

@@ -17,12 +17,13 @@ typedef struct trm_task_file {
 /* All zero is empty. */
 typedef struct trm_task_files {
     trm_task_dirs dirs;
-    bool has_dirs;      /* some are to be removed, which another process may have made */
-    bool is_automatic;  /* they are what a case has left (private_files.h) */
-    bool has_shared;    /* a kept file is in the directory that all tasks share */
-    uint64_t full_mark; /* with `has_dirs`: trm_full_mark before the first was made */
-    trm_writer text;    /* for each file its path and its name, with their zero bytes */
-    trm_writer list;    /* of the last trm_task_files_take */
+    bool has_dirs;                  /* some are to be removed, which another process may have made */
+    bool is_automatic;              /* they are what a case has left (private_files.h) */
+    bool has_shared;                /* a kept file is in the directory that all tasks share */
+    const struct trm_watch *mirror; /* the watcher, if the attempt has begun in a private directory */
+    uint64_t full_mark;             /* with `has_dirs`: trm_full_mark before the first was made */
+    trm_writer text;                /* for each file its path and its name, with their zero bytes */
+    trm_writer list;                /* of the last trm_task_files_take */
 } trm_task_files;
 
 /* Adds a file or a directory, unless it is there with that name. `file` may be relative to the working
@@ -37,7 +38,8 @@ bool trm_task_files_next(const trm_task_files *self, size_t *at, trm_task_file *
 /* Opens a file for reading, and sets *fd. TRM_ELOST: it does not exist. TRM_EREFUSED: it is no regular file.
  * Also TRM_EIO. */
 trm_status trm_task_file_open(const trm_task_file *self, int *fd, trm_err *err);
-/* Returns the last part of the path of a file that this process has open for writing, or NULL. */
+/* Returns the last part of the path of a file that this process has open for writing, or NULL. It holds until
+ * the next call. */
 const char *trm_task_files_find_open(const trm_task_files *self);
 /* Call it before a directory is made. `host_store` is as in full_scratch.h. */
 void trm_task_files_expect_dirs(trm_task_files *self, const char *run_store, const char *host_store);

@@ -120,12 +120,17 @@ static bool has_other_group(const char *waiting, const struct stat *file)
 static bool may_be_in_other_output(const trm_executor_env *env, const char *waiting, const char *name,
                                    nlink_t names)
 {
+    static const char *const places[] = {"", "/" TRM_STATE_DIR_NAME "/" TRM_REPLACED_NAME
+                                             "/" TRM_OLD_OUTPUT_NAME};
     char published[PATH_BYTES];
     bool is_same = false;
     if (!trm_spec_names_store(env->spec) || names <= 2)
         return false;
-    trm_fs_path(published, "%s/" TRM_KEPT_NAME "/%s", env->spec->output_dir, name);
-    return names > 3 || env->fs->ops->same(env->fs, waiting, published, &is_same, NULL) != TRM_OK || !is_same;
+    for (size_t i = 0; i < sizeof places / sizeof places[0] && names == 3 && !is_same; i++) {
+        trm_fs_path(published, "%s%s/" TRM_KEPT_NAME "/%s", env->spec->output_dir, places[i], name);
+        env->fs->ops->same(env->fs, waiting, published, &is_same, NULL);
+    }
+    return !is_same;
 }
 
 /* Links first and counts afterwards, so that of two launches at once at most one keeps its link. */

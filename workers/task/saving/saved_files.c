@@ -10,6 +10,7 @@
 #include "runtime/os/shared_files.h"
 #include "workers/sort/key.h"
 #include "workers/task/files/kept_folders.h"
+#include "workers/task/saving/saved_tree.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -225,7 +226,7 @@ static trm_status store_kept(transfer *it, const trm_task_files *files, size_t c
 
 typedef struct survey {
     trm_fs *fs;
-    trm_int_map *others;
+    trm_int_map *others, kept;
     unsigned seen;
     size_t top_len;
     char path[PATH_BYTES];
@@ -240,14 +241,15 @@ static trm_status note_other(const char *name, void *context)
     if (len + 1 + strlen(name) >= sizeof self->path)
         return TRM_OK;
     snprintf(self->path + len, sizeof self->path - len, "/%s", name);
-    unsigned seen = self->seen;
+    size_t others = self->others->count;
+    uint64_t key = key_of(self->path + self->top_len + 1);
     trm_status status = self->fs->ops->list(self->fs, self->path, note_other, self, NULL);
     bool is_file = status != TRM_OK && status != TRM_EOF && status != TRM_ENOMEM;
+    bool is_lost = is_file ? !trm_int_map_get(&self->kept, key) : self->others->count > others;
     if (is_file)
         status = TRM_OK;
-    if (is_file || self->seen > seen) /* an empty directory loses nothing */
-        if (!trm_int_map_put(self->others, key_of(self->path + self->top_len + 1), 1))
-            status = TRM_ENOMEM;
+    if (is_lost && !trm_int_map_put(self->others, key, 1))
+        status = TRM_ENOMEM;
     self->path[len] = 0;
     return status;
 }
@@ -256,14 +258,19 @@ static bool find_others(trm_int_map *out, const trm_saved_files *self, const trm
 {
     survey all = {.fs = trm_fs_posix(), .others = out, .top_len = strlen(files->dirs.first)};
     snprintf(all.path, sizeof all.path, "%s", files->dirs.first);
-    bool is_whole = all.fs->ops->list(all.fs, files->dirs.first, note_other, &all, NULL) != TRM_ENOMEM;
+    bool is_whole = true;
+    trm_task_file file;
+    for (size_t at = 0; trm_task_files_next(files, &at, &file);)
+        is_whole &= trm_int_map_put(&all.kept, key_of(file.path + all.top_len + 1), 1);
+    is_whole &= all.fs->ops->list(all.fs, files->dirs.first, note_other, &all, NULL) != TRM_ENOMEM;
+    trm_int_map_close(&all.kept);
     trm_int_pair pair;
     for (size_t at = 0; out->count < OTHERS_MAX && trm_int_map_next(&self->lost, &at, &pair);)
         is_whole &= trm_int_map_put(out, pair.key, 1);
     return is_whole;
 }
 
-/* A kept file among them does no harm, because the next attempt keeps it from the start. */
+/* `files` is unfolded. A directory counts if it has such a file. */
 static bool put_others(trm_saved_files *self, const trm_task_files *files)
 {
     trm_int_map others = {0};
@@ -313,7 +320,10 @@ static bool put_last_part(transfer *it, const trm_task_files *files)
             continue;
         trm_put_string(&self->list, file.name);
         trm_put_string(&self->list, file.path + strlen(files->dirs.first));
+        trm_saved_tree_put(files, file.path, &self->list);
     }
+    if (files->is_automatic)
+        trm_saved_tree_put(files, files->dirs.first, &self->list);
     return trm_writer_ok(&it->later) && trm_writer_ok(&self->list);
 }
 
@@ -340,7 +350,7 @@ trm_status trm_saved_files_store(trm_saved_files *self, const trm_task_files *fi
     status = trm_kept_folders_unfold(&all, files, err);
     if (status == TRM_OK)
         status = store_unfolded(&it, &all);
-    if (status == TRM_OK && !(put_others(self, files) && put_last_part(&it, files)))
+    if (status == TRM_OK && !(put_others(self, &all) && put_last_part(&it, files)))
         status = no_memory(err);
     trm_writer_close(&all.text);
     trm_writer_close(&it.later);
@@ -459,19 +469,24 @@ static trm_status restore_attributes(transfer *it, trm_reader *in)
     return TRM_OK;
 }
 
+/* Restores a kept directory, or an entry of saved_tree.h. */
 static trm_status restore_folder(transfer *it, trm_task_files *files, trm_reader *in)
 {
-    char name[TRM_KEPT_NAME_BYTES], below[TRM_KEPT_NAME_BYTES + 1], path[PATH_BYTES];
+    char name[TRM_KEPT_NAME_BYTES], below[TRM_KEPT_NAME_BYTES + 1], path[PATH_BYTES], target[PATH_BYTES] = "";
     trm_task_file added;
     trm_get_string(in, name, sizeof name);
     trm_get_string(in, below, sizeof below);
-    if (!trm_reader_ok(in) || trm_kept_name_fault(name))
+    if (trm_reader_ok(in) && !name[0])
+        trm_get_string(in, target, sizeof target);
+    if (!trm_reader_ok(in) || (name[0] && trm_kept_name_fault(name)))
         return damaged(it);
-    if (below[0] && (below[0] != '/' || trm_kept_name_fault(below + 1)))
+    if ((below[0] || !name[0]) && (below[0] != '/' || trm_kept_name_fault(below + 1)))
         return damaged(it);
     trm_fs_path(path, "%s%s", files->dirs.first, below);
+    if (target[0])
+        return trm_saved_tree_link(path, target, it->err);
     trm_status status = trm_fs_make_dirs(it->state->fs, path, TRM_FS_SHARED, it->err);
-    return status == TRM_OK ? trm_task_files_add(files, &added, path, name, it->err) : status;
+    return status == TRM_OK && name[0] ? trm_task_files_add(files, &added, path, name, it->err) : status;
 }
 
 static trm_status restore_last_part(transfer *it, trm_task_files *files, trm_reader *in)

@@ -13,8 +13,8 @@
  *     a file:    string name · string path · varint 1 + bytes, or 0 if it does not exist yet ·
  *                for each block, varint offset · u32 CRC-32C
  *     the last part:  u64 the store that is spared · for each file that exists, varint mode · u64 seconds ·
- *                varint nanoseconds · up to the end, for each kept directory, string name · string "/path" or
- * ""
+ *                varint nanoseconds · up to the end, entries of saved_tree.h, and for each kept directory
+ *                string name · string "/path" or ""
  *
  * Paths are relative to the task's directory. The other files are there but not kept, so they are lost. */
 #ifndef TRM_WORKERS_TASK_SAVING_SAVED_FILES_H

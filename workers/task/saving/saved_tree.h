@@ -1,0 +1,18 @@
+/* The folders and symbolic links among a task's kept files, as a part of its saved state (saved_files.h). A
+ * code that goes on would not make them again.
+ *
+ *     an entry:  string "" · string "/path" in the task's directory · string target, or "" for a folder */
+#ifndef TRM_WORKERS_TASK_SAVING_SAVED_TREE_H
+#define TRM_WORKERS_TASK_SAVING_SAVED_TREE_H
+
+#include "workers/task/files/task_files.h"
+
+/* Appends those below `folder`, which lies in the task's first directory. Leaves out the links that lead into
+ * scratch by an absolute path, and those that the watcher has made. */
+void trm_saved_tree_put(const trm_task_files *files, const char *folder, trm_writer *out);
+
+/* Makes a link, after all files are restored. One whose target is lost stays the copy that it was saved as.
+ * Returns TRM_EIO if it cannot. */
+trm_status trm_saved_tree_link(const char *path, const char *target, trm_err *err);
+
+#endif
