@@ -87,6 +87,20 @@ bool trm_file_give_attributes(const char *path, const struct stat *of)
            utimensat(trm_own_at(path), path, times, 0) == 0;
 }
 
+void trm_file_attributes_put(const struct stat *of, trm_writer *out)
+{
+    trm_put_varint(out, of->st_mode & 0777);
+    trm_put_u64(out, (uint64_t)of->st_mtim.tv_sec);
+    trm_put_varint(out, (uint64_t)of->st_mtim.tv_nsec);
+}
+
+void trm_file_attributes_get(struct stat *out, trm_reader *in)
+{
+    *out = (struct stat){.st_mode = (mode_t)trm_get_varint_max(in, 0777)};
+    out->st_mtim.tv_sec = (time_t)trm_get_u64(in);
+    out->st_mtim.tv_nsec = (long)trm_get_varint_max(in, 999999999);
+}
+
 /* ---- Content ---- */
 
 uint32_t trm_file_sample(int fd, uint64_t bytes)

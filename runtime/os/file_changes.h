@@ -7,6 +7,8 @@
 #ifndef TRM_RUNTIME_OS_FILE_CHANGES_H
 #define TRM_RUNTIME_OS_FILE_CHANGES_H
 
+#include "runtime/base/bytes.h"
+
 #include <stdint.h>
 #include <sys/stat.h>
 
@@ -30,6 +32,9 @@ bool trm_file_is_intact(trm_file_stamp then, int fd, const struct stat *about);
 
 /* Gives the file the permissions and the time of another. Returns false, and sets errno, if that fails. */
 bool trm_file_give_attributes(const char *path, const struct stat *of);
+/* Those two, to be stored: varint mode · u64 seconds · varint nanoseconds. Bad bytes mark `in` failed. */
+void trm_file_attributes_put(const struct stat *of, trm_writer *out);
+void trm_file_attributes_get(struct stat *out, trm_reader *in);
 
 /* A checksum of a few evenly spaced blocks of the first `bytes`, including the first and the last block. It
  * is 0 only if they cannot be read. */

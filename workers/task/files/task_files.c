@@ -9,7 +9,6 @@
 #include "runtime/os/file_copy.h"
 #include "runtime/os/shared_files.h"
 #include "workers/task/files/full_scratch.h"
-#include "workers/task/files/kept_folders.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -262,22 +261,20 @@ static void remove_copies(const trm_kept_list *list, trm_fs *fs, const char *out
             fs->ops->remove(fs, path, NULL);
 }
 
-trm_status trm_task_files_take(trm_task_files *self, trm_kept_list *out, trm_fs *fs, const char *output_dir,
-                               trm_err *err)
+trm_status trm_task_files_take(trm_task_files *self, const trm_task_files *all, trm_kept_list *out,
+                               trm_fs *fs, const char *output_dir, trm_err *err)
 {
     char path[PATH_BYTES];
-    trm_task_files all;
+    trm_status status = TRM_OK;
     trm_task_file file;
     uint32_t copies = 0;
     trm_writer_reset(&self->list);
-    trm_status status = trm_kept_folders_unfold(&all, self, err);
-    for (size_t at = 0; status == TRM_OK && trm_task_files_next(&all, &at, &file);) {
+    for (size_t at = 0; status == TRM_OK && trm_task_files_next(all, &at, &file);) {
         if (output_dir)
             status = trm_kept_attempt_name(out, path, sizeof path, output_dir, copies++, err);
         if (status == TRM_OK)
             status = take(self, fs, &file, output_dir ? path : NULL, err);
     }
-    trm_writer_close(&all.text);
     if (status == TRM_OK && copies)
         status = trm_fs_sync_name(fs, path, err);
     if (status != TRM_OK) {

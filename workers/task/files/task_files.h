@@ -48,11 +48,12 @@ void trm_task_files_expect_dirs(trm_task_files *self, const char *run_store, con
 trm_status trm_task_files_check_room(const trm_task_files *self, const char *run_store,
                                      const char *host_store, trm_err *err);
 
-/* Copies all files, durably, to where they wait to be published, and points `out` at their list. The caller
- * has set its task, epoch and attempt. With no `output_dir`, only checks that they exist. TRM_EREFUSED: one
- * does not. Also the file system's errors. After a failure no copy remains. */
-trm_status trm_task_files_take(trm_task_files *self, trm_kept_list *out, trm_fs *fs, const char *output_dir,
-                               trm_err *err);
+/* Copies the files of `all`, which is `self` unfolded (kept_folders.h), durably, to where they wait to be
+ * published, and points `out` at their list. The caller has set its task, epoch and attempt. With no
+ * `output_dir`, only checks that they exist. TRM_EREFUSED: one does not. Also the file system's errors. After
+ * a failure no copy remains. */
+trm_status trm_task_files_take(trm_task_files *self, const trm_task_files *all, trm_kept_list *out,
+                               trm_fs *fs, const char *output_dir, trm_err *err);
 
 /* Forgets the files, and leaves and removes the directories. Keeps `list`. */
 void trm_task_files_end(trm_task_files *self, const char *run_store, uint32_t executor);

@@ -160,9 +160,7 @@ static trm_status put_attributes(transfer *it, int fd, const char *path)
     struct stat about;
     if (fstat(fd, &about) != 0)
         return trm_err_errno(it->err, TRM_EIO, errno, "cannot read the kept file %s", path);
-    trm_put_varint(&it->later, about.st_mode & 0777);
-    trm_put_u64(&it->later, (uint64_t)about.st_mtim.tv_sec);
-    trm_put_varint(&it->later, (uint64_t)about.st_mtim.tv_nsec);
+    trm_file_attributes_put(&about, &it->later);
     return TRM_OK;
 }
 
@@ -459,9 +457,8 @@ static trm_status restore_attributes(transfer *it, trm_reader *in)
         return no_memory(it->err);
     for (size_t at = 0; at < it->later.len; at += strlen((const char *)it->later.data + at) + 1) {
         const char *path = (const char *)it->later.data + at;
-        struct stat about = {.st_mode = (mode_t)trm_get_varint_max(in, 0777)};
-        about.st_mtim.tv_sec = (time_t)trm_get_u64(in);
-        about.st_mtim.tv_nsec = (long)trm_get_varint_max(in, TRM_NS_PER_S - 1);
+        struct stat about;
+        trm_file_attributes_get(&about, in);
         if (!trm_reader_ok(in))
             return damaged(it);
         trm_file_give_attributes(path, &about); /* some file systems have none */

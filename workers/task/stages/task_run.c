@@ -4,6 +4,7 @@
 #include "jobs/model/warnings/warning_names.h"
 #include "workers/task/cases.h"
 #include "workers/task/files/full_scratch.h"
+#include "workers/task/files/kept_folders.h"
 #include "workers/task/files/private_files.h"
 #include "workers/task/loaded_code.h"
 #include "workers/task/reuse/replay.h"
@@ -170,9 +171,13 @@ static trm_status keep_files(trm_executor_env *env, const trm_order *order, uint
         return TRM_OK;
     trm_status status =
         trm_task_files_check_room(&env->files, env->run_store, trm_executor_host_store(env), err);
+    trm_task_files all = {0};
     if (status == TRM_OK)
-        status = trm_task_files_take(&env->files, &list, env->fs, order->probe ? NULL : env->spec->output_dir,
-                                     err);
+        status = trm_kept_folders_unfold(&all, &env->files, err);
+    if (status == TRM_OK)
+        status = trm_task_files_take(&env->files, &all, &list, env->fs,
+                                     order->probe ? NULL : env->spec->output_dir, err);
+    trm_writer_close(&all.text);
     report->kept = list.bytes;
     report->kept_len = list.len;
     return status;
