@@ -161,7 +161,7 @@ static trm_string without_marks(const trm_record *row)
 {
     const size_t mark_len = sizeof empty_mark - 1;
     size_t len = 0;
-    if (!make_room(row->len + 1))
+    if (!make_room(row->len + 1 + TRM_PAD_BYTES))
         return (trm_string){};
     for (size_t at = 0; at < row->len;) {
         if (row->len - at >= mark_len && memcmp(row->data + at, empty_mark, mark_len) == 0)
