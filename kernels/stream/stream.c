@@ -406,6 +406,12 @@ static int feed_group(trm_task *task, const void *key, size_t key_len, trm_recor
     return go_on(task);
 }
 
+[[gnu::destructor]] static void free_scripts(void)
+{
+    for (unsigned i = 0; i < sizeof scripts / sizeof scripts[0]; i++)
+        free(scripts[i]);
+}
+
 static const char *configure(trm_job *job)
 {
     static char names[TRM_TOTALS_MAX * 48];

@@ -547,6 +547,7 @@ END
 }
 
 case_an_own_zlib_is_used_or_refused() {
+    need_own_malloc
     zlib=$(ldd "$builddir/trireme" | awk '/libz.so.1/ { print $3 }')
     [ -n "$zlib" ] || skip_case 'it does not link zlib'
     mkdir lib

@@ -45,6 +45,7 @@ case_a_changed_kernel_file_or_parameter_is_named() {
 library() { echo "int value = $1;" | ${CC:-cc} -shared -fPIC -x c - -o "${2:-.}/libvalue.so"; }
 
 case_a_preloaded_library_makes_no_new_version() {
+    [ "$sanitized" = 0 ] || skip_case 'a sanitizer must be loaded first'
     library 1
     build -DVALUE=value -L. -lvalue "-Wl,-rpath,$PWD"
     echo 'int nothing;' | ${CC:-cc} -shared -fPIC -x c - -o allocator.so -Wl,--no-as-needed -L. -lvalue "-Wl,-rpath,$PWD"
