@@ -5,7 +5,7 @@ static uint32_t unseen, *paused = &unseen;
 
 void trm_own_calls_pause_by(uint32_t *word)
 {
-    paused = word;
+    paused = word ? word : &unseen;
 }
 
 void trm_own_calls_pause(bool pauses)

@@ -19,7 +19,7 @@ static inline int trm_own_at(const char *path)
 /* For a library that Trireme itself loads, and its own listings: between the two calls, the watcher notes
  * nothing. */
 void trm_own_calls_pause(bool pauses);
-/* Names the word that the watcher reads. */
+/* Names the word that the watcher reads, or none with NULL. */
 void trm_own_calls_pause_by(uint32_t *word);
 
 #endif

@@ -127,6 +127,16 @@ static void put_row(program *self, const trm_call_row *row)
     self->step[first].jf = (uint8_t)(self->count - first - 1);
 }
 
+bool trm_call_row_stops(const trm_call_row *row, const trm_stopped_call *call)
+{
+    if (row->number != call->number || (row->dir != NO && (int)call->argument[row->dir] == TRM_OWN_AT))
+        return false;
+    if (row->access == TRM_ACCESS_LOOK && row->flags != NO)
+        return !(call->argument[row->flags] & AT_EMPTY_PATH);
+    return row->access != TRM_ACCESS_ESCAPE || row->flags == NO ||
+           call->argument[row->flags] & CLONE_UNTRACED;
+}
+
 bool trm_call_filter_is_possible(void)
 {
     uint32_t action = SECCOMP_RET_TRACE;

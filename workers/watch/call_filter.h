@@ -54,5 +54,7 @@ typedef struct trm_stopped_call {
 
 /* Reads the call of a stopped tracee. Returns false if that has died. */
 bool trm_stopped_call_read(trm_stopped_call *out, pid_t pid);
+/* Whether the filter stops the call for this row. */
+bool trm_call_row_stops(const trm_call_row *row, const trm_stopped_call *call);
 
 #endif

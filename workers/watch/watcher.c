@@ -222,21 +222,30 @@ static void obey(trm_watch_command command)
 
 static void take_call(pid_t pid, const trm_stopped_call *call)
 {
+    bool is_command = call->number == SYS_faccessat && (int)call->argument[0] == TRM_WATCH_COMMAND_DIR;
     if (call->is_foreign)
         give_up("a program for another processor");
-    if (call->number == SYS_faccessat && (int)call->argument[0] == TRM_WATCH_COMMAND_DIR) {
+    if (is_command && call->argument[2] == TRM_WATCH_LEAVE) {
+        ptrace(PTRACE_DETACH, pid, 0, 0);
+        return;
+    }
+    if (is_command) {
         obey((trm_watch_command)call->argument[2]);
         return;
     }
     if (trm_watcher.shared->is_paused || trm_watcher.of.board->in_module[0])
         return;
-    for (const trm_call_row *row = trm_call_rows; row < trm_call_rows + trm_call_rows_count; row++)
-        if (row->number == call->number)
+    bool is_stopped = !trm_watcher.of.may_leave;
+    for (const trm_call_row *row = trm_call_rows; row < trm_call_rows + trm_call_rows_count; row++) {
+        is_stopped = is_stopped || trm_call_row_stops(row, call);
+        if (is_stopped && row->number == call->number)
             take_row(pid, row, call);
+    }
 }
 
 static void take_stop(pid_t pid, int how)
 {
+    static bool is_stepping;
     trm_stopped_call call;
     int event = how >> 16, number = WSTOPSIG(how);
     if (event == PTRACE_EVENT_STOP && number != SIGTRAP) { /* it is suspended, and stays so */
@@ -245,10 +254,14 @@ static void take_stop(pid_t pid, int how)
     }
     if (event == PTRACE_EVENT_SECCOMP && trm_stopped_call_read(&call, pid))
         take_call(pid, &call);
-    if (number == STEP_SIGNAL && trm_stopped_call_read(&call, pid) && call.is_entering)
+    bool is_step = number == STEP_SIGNAL && trm_stopped_call_read(&call, pid);
+    if (is_step && call.is_entering && is_stepping)
         take_step(pid, &call);
+    if (is_step && (call.is_entering || call.is_foreign) && trm_watcher.of.may_leave)
+        take_call(pid, &call);
     long passed_on = event || number == STEP_SIGNAL ? 0 : number;
-    ptrace(trm_use_log_wants_step() ? PTRACE_SYSCALL : PTRACE_CONT, pid, 0, passed_on);
+    is_stepping = trm_use_log_wants_step();
+    ptrace(is_stepping || trm_watcher.of.may_leave ? PTRACE_SYSCALL : PTRACE_CONT, pid, 0, passed_on);
 }
 
 static bool attach(pid_t executor, int fd)
@@ -262,6 +275,8 @@ static bool attach(pid_t executor, int fd)
     bool sees_all =
         peek(executor, (uintptr_t)&trm_watcher, &byte, 1) && read_link_of(path, executor, AT_FDCWD);
     bool is_attached = sees_all && ptrace(PTRACE_SEIZE, executor, 0, options) == 0;
+    if (is_attached && trm_watcher.of.may_leave) /* its first stop, from which on it is stepped */
+        ptrace(PTRACE_INTERRUPT, executor, 0, 0);
     send(fd, &is_attached, 1, MSG_NOSIGNAL);
     return is_attached;
 }

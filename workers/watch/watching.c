@@ -98,7 +98,7 @@ trm_watch *trm_watch_start(const trm_watch_config *config, trm_unwatched *why)
     }
     if (!is_attached && is_traced())
         *why = TRM_UNWATCHED_TRACED;
-    if (!is_attached || !trm_call_filter_install()) {
+    if (!is_attached || !(config->may_leave || trm_call_filter_install())) {
         munmap(made, sizeof *made);
         return NULL;
     }
@@ -114,6 +114,14 @@ void trm_watch_ask(trm_watch_command command)
     int number = errno;
     syscall(SYS_faccessat, TRM_WATCH_COMMAND_DIR, "", (long)command);
     errno = number;
+}
+
+void trm_watch_leave(void)
+{
+    trm_watch_ask(TRM_WATCH_LEAVE);
+    trm_own_calls_pause_by(NULL);
+    munmap(shared, sizeof *shared);
+    shared = NULL;
 }
 
 /* ---- Variables ---- */

@@ -37,7 +37,8 @@ typedef enum trm_watch_command {
     TRM_WATCH_END = 1, /* writes the uses since the last END to `bytes`, and forgets them */
     TRM_WATCH_SO_FAR,  /* writes those that a saved state depends on */
     TRM_WATCH_INHERIT, /* adds the uses in `bytes` */
-    TRM_WATCH_LEFT     /* writes the paths of the files that are new or changed in the private directory */
+    TRM_WATCH_LEFT,    /* writes the paths of the files that are new or changed in the private directory */
+    TRM_WATCH_LEAVE    /* for trm_watch_leave */
 } trm_watch_command;
 
 /* The memory that both sides see. */
@@ -58,10 +59,15 @@ typedef struct trm_watch_config {
     const trm_use_world *world;
     const char *run_store;
     trm_board *board;
+    bool may_leave; /* a filter is for good, so the watcher stops at every call instead, which is slower */
 } trm_watch_config;
 
 /* Starts the watcher of this process. Returns NULL, and sets *why, if that is impossible. */
 trm_watch *trm_watch_start(const trm_watch_config *config, trm_unwatched *why);
+/* With `may_leave`, in a process without other threads: ends the watching, so that each fork can start its
+ * own.
+ */
+void trm_watch_leave(void);
 /* Returns once the watcher has carried it out. Keeps errno. */
 void trm_watch_ask(trm_watch_command command);
 
