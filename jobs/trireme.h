@@ -309,7 +309,10 @@ typedef struct trm_job {
      * numbers, for example. After a loss, a loop may then divide a task's calls among several processes. */
     bool stateless;
 
-    const void *reserved[1];
+    /* Reads a model or an index into global variables: once for each working rank, after `configure`. The
+     * rank's executors are forks of that process, and share its memory as long as they only read it. It must
+     * leave no thread running, and must not start CUDA or MPI. Returns NULL, or an error message. */
+    const char *(*load)(void);
 } trm_job;
 
 /* Declares a job at file scope: TRM_JOB(words, .in = …, .reduce = …); `words` is both the job's name and a

@@ -36,6 +36,7 @@ libtrm_la_SOURCES += workers/executor/executor_start.c
 libtrm_la_SOURCES += workers/executor/memory_cap.c workers/executor/memory_cap.h
 libtrm_la_SOURCES += workers/executor/memory_limit.c workers/executor/memory_limit.h
 libtrm_la_SOURCES += workers/executor/memory_watch.c workers/executor/memory_watch.h
+libtrm_la_SOURCES += workers/executor/model_loader.c workers/executor/model_loader.h
 libtrm_la_SOURCES += workers/executor/activity_watch.c workers/executor/activity_watch.h
 libtrm_la_SOURCES += workers/executor/pool.c workers/executor/pool.h
 libtrm_la_SOURCES += workers/executor/pool_self.h

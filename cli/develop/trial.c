@@ -128,6 +128,8 @@ static trm_status prepare(trial *self, trm_err *err)
     trm_status status = make_dirs(self, err);
     if (status == TRM_OK)
         status = trm_kernel_open(&self->kernel, &self->spec, err);
+    if (status == TRM_OK)
+        status = trm_kernel_load(&self->kernel, err);
     if (status != TRM_OK)
         return status;
     trm_metadata_advise(&self->kernel.metadata);

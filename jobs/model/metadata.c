@@ -282,7 +282,7 @@ static bool has_reserved(const void *const *words, size_t count)
 
 static bool uses_reserved(const trm_job *job)
 {
-    bool any = has_reserved(job->reserved, sizeof job->reserved / sizeof job->reserved[0]);
+    bool any = false;
     for (unsigned i = 0; i < TRM_OUTPUTS_MAX; i++)
         any |=
             has_reserved(job->out[i].reserved, sizeof job->out[i].reserved / sizeof job->out[i].reserved[0]);

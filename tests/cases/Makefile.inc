@@ -20,6 +20,7 @@ cluster_scripts += tests/cases/warnings.sh
 EXTRA_DIST += tests/cases/warning_names.py
 cluster_scripts += tests/cases/costly/record_tasks.sh tests/cases/costly/saving.sh tests/cases/costly/dense.sh
 cluster_scripts += tests/cases/costly/exits.sh tests/cases/costly/new_process.sh tests/cases/costly/processes.sh
+cluster_scripts += tests/cases/costly/models.sh
 cluster_scripts += tests/cases/costly/kept_files.sh tests/cases/costly/saved_files.sh
 cluster_scripts += tests/cases/costly/reuse.sh tests/cases/costly/reuse_versions.sh tests/cases/costly/reuse_launches.sh
 cluster_scripts += tests/cases/costly/default_store.sh tests/cases/costly/watched_inputs.sh

@@ -89,7 +89,7 @@ says 'a newer interface' 3 'newer trireme.h \(interface 3, this is 2\): upgrade'
 newer TRM_VERSION 990102 'trm_future()'
 says 'a function of a newer release' 3 "for Trireme 99.1.2, and this is $version, which lacks trm_future: upgrade" \
     "$trireme" test ./newer.so words
-newer TRM_VERSION 990102 0 '.reserved = {"new"}'
+newer TRM_VERSION 990102 0 '.out = {{.reserved = {"new"}}}'
 says 'a field of a newer release' 3 "for Trireme 99.1.2, and this is $version" "$trireme" test ./newer.so words
 newer TRM_VERSION 990102 "__builtin_strcmp(trm_version(), \"$version\")"
 ok 'a newer release, and nothing new is used' "$trireme" test ./newer.so words

@@ -68,6 +68,7 @@ static bool was_its_memory(const trm_diagnosis *self, const trm_channel *channel
     uint64_t limit = trm_executor_data_limit_bytes(self->memory_bytes);
     if (!limit || !self->memory_bytes)
         return false;
+    limit += self->model_bytes;
     if (self->is_watched && !channel->board.is_capped) /* then only the user's own limit refuses memory */
         return channel->fault.refused ||
                channel->fault.data_bytes + LEFT_BYTES > trm_process_limit(RLIMIT_DATA);

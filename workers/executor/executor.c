@@ -12,6 +12,7 @@
 #include "runtime/base/clock.h"
 #include "runtime/os/child.h"
 #include "workers/executor/executor_commands.h"
+#include "workers/executor/model_loader.h"
 #include "workers/task/shortage.h"
 #include "workers/runs/timed_fs.h"
 
@@ -404,9 +405,39 @@ static void open_job(executor *self)
     __atomic_store_n(began_ns, trm_clock_now_ns(), __ATOMIC_RELEASE);
     ready.status = args->ops->open(&args->place, &self->job, &ready.metadata, &ready.err);
     __atomic_store_n(began_ns, 0, __ATOMIC_RELEASE);
+    ready.awaits_model = ready.status == TRM_AGAIN;
+    if (ready.awaits_model)
+        ready.status = TRM_OK;
     trm_pool_ready_encode(&ready, &self->out);
     send_record(self);
     wake_rank(self, trm_clock_now_ns());
+    if (ready.awaits_model)
+        trm_model_loader_demand(&self->channel->board);
+}
+
+static trm_channel *take_channel(trm_executor_args *args)
+{
+    trm_channel *channel = &args->channels.channel[args->place.executor];
+    args->place.board = &channel->board;
+    args->place.lists = args->channels.lists;
+    trm_file_calls_record(&channel->calls);
+    trm_executor_watch_faults(&channel->fault);
+    return channel;
+}
+
+/* Returns in a fork, which is then a plain executor. */
+static void be_loader(trm_executor_args *args)
+{
+    trm_writer variables = {};
+    for (char **variable = environ; !variables.len || variable[-1]; variable++)
+        trm_put_bytes(&variables, variable, sizeof *variable);
+    if (!trm_writer_ok(&variables))
+        abort();
+    args->first_variables = (char **)(void *)variables.data;
+    __atomic_store_n(&take_channel(args)->board.began_ns, trm_clock_now_ns(), __ATOMIC_RELEASE);
+    args->ops->load(&args->place);
+    trm_executor_watch_faults(NULL); /* the channel is another process's from now on */
+    trm_model_loader_serve(args);
 }
 
 _Noreturn void trm_executor_serve(const trm_executor_args *given)
@@ -414,13 +445,11 @@ _Noreturn void trm_executor_serve(const trm_executor_args *given)
     trm_executor_args args = *given;
     static executor self;
     self.args = &args;
-    self.channel = &args.channels.channel[args.place.executor];
-    args.place.board = &self.channel->board;
-    args.place.lists = args.channels.lists;
-    trm_file_calls_record(&self.channel->calls);
+    if (args.role == TRM_EXECUTOR_LOADER)
+        be_loader(&args);
+    self.channel = take_channel(&args);
     self.setup_status = trm_err_set(&self.setup_err, TRM_EPEER, "received a task before the plan");
     trm_writer_init(&self.out);
-    trm_executor_watch_faults(&self.channel->fault);
     open_job(&self);
     if (args.when_ready)
         args.when_ready();

@@ -27,6 +27,7 @@
 #define TRM_EXECUTOR_SLACK_BYTES (32ull << 20)
 #define TRM_EXECUTOR_ORDER_FD 3 /* after trm_executor_prepare */
 #define TRM_EXECUTOR_WAKE_FD 4
+#define TRM_EXECUTOR_LOADER_FD 5 /* except in TRM_EXECUTOR_PLAIN */
 /* The status with which an executor makes way for a new one, after a failure that a leak may explain. */
 #define TRM_EXIT_SHORTAGE 114
 
@@ -41,7 +42,8 @@ typedef struct trm_executor_place {
 } trm_executor_place;
 
 typedef struct trm_executor_ops {
-    /* Loads the job, once. `place` outlives the job. */
+    /* Loads the job, once. `place` outlives the job. TRM_AGAIN: it has set only `metadata`, and needs a
+     * loader. */
     trm_status (*open)(const trm_executor_place *place, void **job, trm_metadata *metadata, trm_err *err);
     /* Called before the first order and whenever the setup changes. `setup` is the same object in
      * every call, and lives as long as the executor. */
@@ -50,10 +52,20 @@ typedef struct trm_executor_ops {
     trm_status (*run)(void *job, const trm_order *order, trm_report *report, trm_err *err);
     /* Whether the order must not run after those that this executor has run. May be NULL. */
     bool (*needs_new_executor)(void *job, const trm_order *order);
+    /* In a loader (model_loader.h): does the part of `open` that all executors share. `open` reports its
+     * errors.
+     */
+    void (*load)(const trm_executor_place *place);
 } trm_executor_ops;
 
 /* The production implementation. */
 const trm_executor_ops *trm_executor_job_ops(void);
+
+typedef enum trm_executor_role {
+    TRM_EXECUTOR_PLAIN = 0,
+    TRM_EXECUTOR_LOADER, /* this and the next: model_loader.h */
+    TRM_EXECUTOR_ASKER
+} trm_executor_role;
 
 typedef struct trm_executor_args {
     trm_executor_place place;
@@ -67,6 +79,9 @@ typedef struct trm_executor_args {
     uint64_t generation;
     int order_fd, wake_fd, output_fd; /* output_fd: the kernels' stdout and stderr */
     int parent;                       /* the supervisor's process id */
+    trm_executor_role role;
+    int loader_fd;
+    char **first_variables; /* of a loader: its environment before it has loaded anything */
 } trm_executor_args;
 
 /* The memory limit of an executor with `memory_bytes`; 0 means no limit (sanitizer builds). */

@@ -1,7 +1,7 @@
 /* Carries an executor across exec. See executor_exec.h.
  *
  * Descriptors, binding, limits and variables survive exec. A shared segment has the rest: a `handover`, then
- * the spec. TRIREME_EXECUTOR holds the numbers of that segment and of the executor. */
+ * the spec. TRIREME_EXECUTOR holds the numbers of that segment and of the executor, and its role. */
 #include "config.h" /* system extensions, before any header of the system */
 
 #include "workers/executor/executor_exec.h"
@@ -50,6 +50,7 @@ static struct {
 
 static char **arguments;
 static int published_id = -1;
+static trm_executor_role role;
 
 /* ---- On both sides of exec ----------------------------------------------------------- */
 
@@ -65,6 +66,8 @@ static void set_descriptor_flags(int flags)
 {
     fcntl(TRM_EXECUTOR_ORDER_FD, F_SETFD, flags);
     fcntl(TRM_EXECUTOR_WAKE_FD, F_SETFD, flags);
+    if (role == TRM_EXECUTOR_LOADER)
+        fcntl(TRM_EXECUTOR_LOADER_FD, F_SETFD, flags);
 }
 
 static void begin_exec(void)
@@ -143,7 +146,8 @@ void trm_executor_exec(const trm_executor_args *args)
     if (published_id < 0)
         return;
     char numbers[32];
-    snprintf(numbers, sizeof numbers, "%d %u", published_id, args->place.executor);
+    snprintf(numbers, sizeof numbers, "%d %u %d", published_id, args->place.executor, (int)args->role);
+    role = args->role;
     trm_board *board = &args->channels.channel[args->place.executor].board;
     __atomic_store_n(&board->began_ns, trm_clock_now_ns(), __ATOMIC_RELEASE); /* constructors may hang */
     begin_exec();
@@ -190,13 +194,14 @@ void trm_executor_exec_resume(char **argv)
     trm_memory_limit_set_origin(head.memory_origin);
     trm_executor_args args = {.place = {.spec = &spec,
                                         .run_store = head.run_store,
-                                        .executor = (unsigned)strtoul(numbers, NULL, 10),
+                                        .executor = (unsigned)strtoul(numbers, &numbers, 10),
                                         .memory_bytes = head.memory_bytes},
                               .ops = trm_executor_job_ops(),
                               .order_fd = TRM_EXECUTOR_ORDER_FD,
                               .wake_fd = TRM_EXECUTOR_WAKE_FD,
                               .output_fd = STDERR_FILENO,
                               .parent = head.supervisor};
+    args.role = role = (trm_executor_role)strtol(numbers, NULL, 10);
     if (args.place.executor >= head.executors ||
         !trm_channels_attach(&args.channels, head.executors, head.channels_id))
         give_up("it cannot share memory with its rank");

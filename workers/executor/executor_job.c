@@ -15,6 +15,7 @@
 #include "workers/task/files/full_scratch.h"
 #include "workers/task/kernel_jobs.h"
 #include "workers/task/loaded_code.h"
+#include "workers/task/task_process.h"
 #include "workers/task/task_watch.h"
 #include "workers/task/version_watch.h"
 
@@ -25,7 +26,6 @@
 
 typedef struct executor_job {
     trm_executor_env env; /* must be first: partition_is_remote casts from it */
-    trm_kernel kernel;
     const trm_pool_setup_msg *setup;
     uint32_t plan_crc, split_points_crc; /* of the last successful setup */
     trm_shared_plan shared;              /* plan.tasks == 0: not loaded */
@@ -43,49 +43,95 @@ static void remove_rest(const trm_executor_place *place)
         trm_fs_remove_tree(trm_fs_posix(), path, NULL); /* any leftovers are removed with the run store */
 }
 
+/* What a loader does once for all its forks. */
+typedef struct loaded_kernel {
+    trm_kernel kernel;
+    trm_task_watch *watch;
+    trm_version_watch *versions;
+    trm_status status;
+    trm_err err;
+    bool is_of_loader;
+} loaded_kernel;
+
+static loaded_kernel loaded;
+
+static trm_status run_load(const trm_kernel *kernel, trm_err *err)
+{
+    trm_status status = trm_kernel_load(kernel, err);
+    if (status == TRM_OK && !trm_task_process_can_fork())
+        status =
+            trm_err_set(err, TRM_EJOB,
+                        "threads are running after .load, and the executors would lack them: end them there, "
+                        "or load in .configure, which runs in each executor");
+    trm_task_process_forget_executor();
+    return status;
+}
+
+static trm_status load_kernel(const trm_executor_place *place, trm_err *err)
+{
+    const trm_spec *spec = place->spec;
+    trm_status status = (loaded.is_of_loader ? trm_task_watch_open_loader : trm_task_watch_open)(
+        &loaded.watch, spec, place->run_store, place->board, err);
+    if (status == TRM_OK)
+        status = trm_kernel_open_kept(&loaded.kernel, spec, place->run_store, err);
+    if (status != TRM_OK)
+        return status;
+    if (!trm_kernel_is_bundled(&loaded.kernel))
+        loaded.versions = trm_version_watch_open(&loaded.kernel, spec, place->run_store);
+    if (loaded.is_of_loader)
+        status = run_load(&loaded.kernel, err);
+    size_t count;
+    const trm_library *libraries = trm_version_watch_libraries(loaded.versions, &count);
+    trm_task_watch_loaded(loaded.watch, spec, libraries, count);
+    return status;
+}
+
+static void job_load(const trm_executor_place *place)
+{
+    loaded.is_of_loader = true;
+    loaded.status = load_kernel(place, &loaded.err);
+    trm_task_watch_leave(loaded.watch);
+}
+
 static trm_status job_open(const trm_executor_place *place, void **out, trm_metadata *metadata, trm_err *err)
 {
     remove_rest(place);
     trm_pooled_fs_probe(place->run_store);
+    if (loaded.is_of_loader)
+        trm_task_watch_rejoin(loaded.watch, place->spec, place->run_store, place->board);
+    else
+        loaded.status = load_kernel(place, &loaded.err);
+    if (loaded.status != TRM_OK)
+        return trm_err_pass(err, loaded.status, &loaded.err);
+    *metadata = loaded.kernel.metadata;
+    metadata->has_user_code = !trm_kernel_is_bundled(&loaded.kernel);
+    metadata->unwatched = loaded.watch ? loaded.watch->why : TRM_WATCHED;
+    if (!loaded.is_of_loader && trm_kernel_has_load(&loaded.kernel))
+        return TRM_AGAIN;
     executor_job *self = calloc(1, sizeof *self);
     if (!self)
         return trm_err_set(err, TRM_ENOMEM, "no memory for the job");
-    trm_task_watch *watch;
-    trm_status status = trm_task_watch_open(&watch, place->spec, place->run_store, place->board, err);
-    if (status == TRM_OK)
-        status = trm_kernel_open_kept(&self->kernel, place->spec, place->run_store, err);
-    if (status != TRM_OK) {
-        free(self);
-        return status;
-    }
     trm_fs *fs = trm_timed_fs();
     self->env = (trm_executor_env){
-        .fs = trm_metadata_stores_tasks(&self->kernel.metadata) ? trm_reused_runs_fs(fs) : fs,
+        .fs = trm_metadata_stores_tasks(&loaded.kernel.metadata) ? trm_reused_runs_fs(fs) : fs,
         .spec = place->spec,
-        .jobs = self->kernel.jobs,
-        .data = &self->kernel.data,
-        .metadata = &self->kernel.metadata,
+        .jobs = loaded.kernel.jobs,
+        .data = &loaded.kernel.data,
+        .metadata = &loaded.kernel.metadata,
         .plan = &self->shared.plan,
-        .params = &self->kernel.params,
+        .params = &loaded.kernel.params,
         .run_store = place->run_store,
         .memory_bytes = place->memory_bytes,
-        .is_bundled = trm_kernel_is_bundled(&self->kernel),
+        .is_bundled = trm_kernel_is_bundled(&loaded.kernel),
         .executor = place->executor,
         .host_count = 1,
         .logs_runs = true,
         .board = place->board,
         .lists = place->lists,
-        .watch = watch,
+        .watch = loaded.watch,
+        .versions = loaded.versions,
     };
-    if (!self->env.is_bundled)
-        self->env.versions = trm_version_watch_open(&self->kernel, place->spec, place->run_store);
-    size_t count;
-    const trm_library *libraries = trm_version_watch_libraries(self->env.versions, &count);
-    trm_task_watch_loaded(watch, place->spec, libraries, count);
     self->is_always_capped = trm_spec_limits_memory(place->spec) && !trm_memory_watch_applies(place->spec);
-    *metadata = self->kernel.metadata;
-    metadata->has_user_code = !self->env.is_bundled;
-    metadata->unwatched = watch ? watch->why : TRM_WATCHED;
     *out = self;
     return TRM_OK;
 }
@@ -234,7 +280,10 @@ static bool needs_new_executor(void *job, const trm_order *order)
 
 const trm_executor_ops *trm_executor_job_ops(void)
 {
-    static const trm_executor_ops ops = {
-        .open = job_open, .setup = job_setup, .run = job_run, .needs_new_executor = needs_new_executor};
+    static const trm_executor_ops ops = {.open = job_open,
+                                         .setup = job_setup,
+                                         .run = job_run,
+                                         .needs_new_executor = needs_new_executor,
+                                         .load = job_load};
     return &ops;
 }

@@ -33,26 +33,26 @@
 
 /* ---- Descriptors and signals --------------------------------------------------- */
 
-/* Sets up the descriptors: 0 /dev/null, 1 and 2 the kernels' output, 3 orders, 4 wake-ups. First duplicates
- * them above that range, so they do not overwrite each other. */
+/* Sets up the descriptors: 0 /dev/null, 1 and 2 the kernels' output, 3 orders, 4 wake-ups, 5 the loader.
+ * First duplicates them above that range, so they do not overwrite each other. */
 static void keep_own_descriptors(trm_executor_args *args)
 {
     int null_fd = open("/dev/null", O_RDONLY);
-    int own[] = {null_fd, args->output_fd, args->output_fd, args->order_fd, args->wake_fd};
-    enum { OWN = sizeof own / sizeof own[0] };
-    for (int i = 0; i < OWN; i++) {
-        own[i] = fcntl(own[i], F_DUPFD, OWN); /* no higher: the limit of descriptors may be low */
+    int own[] = {null_fd, args->output_fd, args->output_fd, args->order_fd, args->wake_fd, args->loader_fd};
+    int count = TRM_EXECUTOR_LOADER_FD + (args->role != TRM_EXECUTOR_PLAIN);
+    for (int i = 0; i < count; i++) {
+        own[i] = fcntl(own[i], F_DUPFD, count); /* no higher: the limit of descriptors may be low */
         if (own[i] < 0)
             _exit(127);
     }
-    for (int i = 0; i < OWN; i++)
+    for (int i = 0; i < count; i++)
         if (dup2(own[i], i) < 0)
             _exit(127);
-    static const int kept[] = {0, 1, 2, 3, 4};
-    trm_descriptors_keep_only(kept, OWN);
+    static const int kept[] = {0, 1, 2, 3, 4, 5};
+    trm_descriptors_keep_only(kept, (unsigned)count);
     /* A program that a kernel starts gets the three standard ones only. */
-    fcntl(3, F_SETFD, FD_CLOEXEC);
-    fcntl(4, F_SETFD, FD_CLOEXEC);
+    for (int fd = TRM_EXECUTOR_ORDER_FD; fd < count; fd++)
+        fcntl(fd, F_SETFD, FD_CLOEXEC);
     args->output_fd = STDERR_FILENO;
     args->order_fd = TRM_EXECUTOR_ORDER_FD;
     args->wake_fd = TRM_EXECUTOR_WAKE_FD;
@@ -111,7 +111,7 @@ static void set_limits(const trm_executor_args *args)
     core.rlim_cur = 0;
     setrlimit(RLIMIT_CORE, &core);
     trm_machine_raise_files(); /* a merge has many runs open */
-    if (!args->is_watched && trm_spec_limits_memory(args->place.spec))
+    if (!args->is_watched && args->role == TRM_EXECUTOR_PLAIN && trm_spec_limits_memory(args->place.spec))
         trm_memory_cap_set(trm_executor_data_limit_bytes(args->place.memory_bytes));
     int fd = open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC);
     if (fd >= 0) {
@@ -133,7 +133,8 @@ void trm_executor_settle(trm_executor_args *args)
     /* Keeps lines printed before a crash. A stream that has been used changes mode only with a new buffer. */
     static char line[BUFSIZ];
     setvbuf(stdout, line, _IOLBF, sizeof line);
-    trm_channels_keep_only(&args->channels, args->place.executor);
+    if (args->role != TRM_EXECUTOR_LOADER)
+        trm_channels_keep_only(&args->channels, args->place.executor);
 }
 
 void trm_executor_prepare(trm_executor_args *args)
@@ -241,8 +242,11 @@ static void on_exit_called(void)
 
 void trm_executor_watch_faults(trm_fault *fault)
 {
+    bool is_installed = noting_pid; /* then the handlers that `load` has set must stay */
     noted = fault;
     noting_pid = getpid();
+    if (is_installed)
+        return;
     atexit(on_exit_called);
     trm_stack_limit_note();
     static char stack[SIGNAL_STACK_BYTES];

@@ -11,6 +11,7 @@
 #define BLAS_THREAD_BYTES (136ull << 20) /* a buffer and a stack */
 
 static uint64_t uncapped_bytes; /* 0: there has been no cap */
+static uint64_t exempt_bytes;
 
 static void set_soft_limit(uint64_t bytes)
 {
@@ -50,7 +51,12 @@ void trm_memory_cap_set(uint64_t bytes)
     if (!uncapped_bytes)
         uncapped_bytes = trm_process_limit(RLIMIT_DATA);
     set_soft_limit(UINT64_MAX);
-    set_soft_limit(bytes + prepare_blas());
+    set_soft_limit(bytes + exempt_bytes + prepare_blas());
+}
+
+void trm_memory_cap_exempt(uint64_t bytes)
+{
+    exempt_bytes = bytes;
 }
 
 void trm_memory_cap_lift(void)

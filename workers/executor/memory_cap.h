@@ -11,6 +11,8 @@
 /* Caps this process and its later children at `bytes`, plus the buffers of OpenBLAS if that is loaded. The
  * user's hard limit still holds. A second call replaces the cap. 0 does nothing. */
 void trm_memory_cap_set(uint64_t bytes);
+/* Later caps leave out so many bytes. */
+void trm_memory_cap_exempt(uint64_t bytes);
 /* Restores the limit that held before the first cap. */
 void trm_memory_cap_lift(void);
 

@@ -2,6 +2,7 @@
 #include "workers/executor/memory_watch.h"
 
 #include "runtime/base/clock.h"
+#include "runtime/base/min_max.h"
 #include "runtime/os/process_memory.h"
 #include "workers/executor/executor.h"
 
@@ -64,6 +65,7 @@ bool trm_memory_watch_finds_excess(trm_memory_watch *self, uint64_t now_ns)
     if (now_ns < self->due_ns)
         return false;
     trm_process_memory memory = trm_process_memory_of_tree(self->pid);
+    memory.used_bytes -= trm_smaller(memory.used_bytes, self->model_bytes);
     self->used_bytes = memory.used_bytes;
     uint64_t limit = trm_memory_watch_limit_bytes(self->board, self->share_bytes);
     uint64_t tick_ns = TICK_MS * TRM_NS_PER_MS, ticks = 1;

@@ -17,14 +17,15 @@
 
 #include <sys/types.h>
 
-/* One per executor process. Set the first four fields, and zero the others. */
+/* One per executor process. Set the first five fields, and zero the others. */
 typedef struct trm_memory_watch {
     pid_t pid;
     const trm_board *board;
     uint64_t share_bytes;
+    uint64_t model_bytes; /* that it shares with the others (model_loader.h) */
     unsigned cores;
 
-    uint64_t used_bytes;            /* at the last measurement */
+    uint64_t used_bytes;            /* at the last measurement, without the model */
     uint64_t due_ns;                /* of the next measurement */
     uint64_t progress, progress_ns; /* a digest of the board, and when it last changed */
 } trm_memory_watch;

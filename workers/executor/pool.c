@@ -302,9 +302,9 @@ static bool take_ready(trm_pool *self, unsigned executor, trm_reader *in, trm_po
     out->kind = TRM_POOL_READY;
     out->status = ready.status;
     out->err = ready.err;
-    member->ready = ready.status == TRM_OK;
-    member->failed = !member->ready;
-    if (member->ready) {
+    member->failed = ready.status != TRM_OK;
+    member->ready = !member->failed && !ready.awaits_model;
+    if (!member->failed) {
         self->metadata = ready.metadata;
         out->metadata = &self->metadata;
         out->capacity = self->capacity;

@@ -98,6 +98,7 @@ void trm_pool_ready_encode(const trm_pool_ready *self, trm_writer *out)
     trm_put_u64(out, self->generation);
     trm_put_varint(out, self->status);
     trm_put_string(out, self->err.text);
+    trm_put_u8(out, self->awaits_model);
     if (self->status == TRM_OK)
         trm_metadata_encode(&self->metadata, out);
 }
@@ -107,6 +108,7 @@ void trm_pool_ready_decode(trm_pool_ready *self, trm_reader *in)
     self->generation = trm_get_u64(in);
     self->status = get_status(in);
     trm_get_string(in, self->err.text, sizeof self->err.text);
+    self->awaits_model = trm_get_varint_max(in, 1);
     if (self->status == TRM_OK)
         trm_metadata_decode(&self->metadata, in);
 }

@@ -61,6 +61,7 @@ typedef struct trm_pool_ready {
     trm_status status;
     trm_err err;
     trm_metadata metadata; /* when status is TRM_OK */
+    bool awaits_model;     /* it only describes the job; another READY follows (model_loader.h) */
 } trm_pool_ready;
 
 typedef struct trm_pool_died {

@@ -14,6 +14,7 @@
 #include "workers/executor/executor_exec.h"
 #include "workers/executor/format_preload.h"
 #include "workers/executor/memory_watch.h"
+#include "workers/executor/model_loader.h"
 #include "workers/executor/slots.h"
 #include "workers/task/files/full_scratch.h"
 
@@ -41,10 +42,11 @@
 #define STOP_SPREAD_MS 500u /* for a SIGTERM that has killed an executor to reach the supervisor too */
 #define ADOPTED_READ_BYTES 4096u
 
-typedef enum life { LIFE_ALIVE = 1, LIFE_DEAD, LIFE_TOLD, LIFE_WAITING } life;
+typedef enum life { LIFE_ALIVE = 1, LIFE_DEAD, LIFE_TOLD, LIFE_WAITING, LIFE_AWAITS_MODEL } life;
 
 typedef struct child {
     life life;
+    trm_executor_role role; /* of `pid` */
     pid_t pid;
     uint64_t generation;
     int output_fd; /* of the pipe; -1: none */
@@ -71,6 +73,12 @@ typedef struct supervisor {
     uint64_t hold_ns; /* no death is reported before this time */
     trm_writer out;
     trm_command_guard guard;
+    struct {
+        bool is_demanded;
+        int fd;    /* -1: there is none */
+        pid_t pid; /* 0 until it serves */
+        trm_model_size size;
+    } loader;
 } supervisor;
 
 static trm_channel *channel_of(const supervisor *self, unsigned index)
@@ -198,6 +206,38 @@ static bool was_killed_from_outside(const child *at, int wait_status)
     return WTERMSIG(wait_status) == SIGKILL || WTERMSIG(wait_status) == SIGTERM;
 }
 
+static void forget_loader(supervisor *self)
+{
+    close(self->loader.fd);
+    self->loader.fd = -1;
+    self->loader.pid = 0;
+}
+
+/* The rank need not know that the process has changed. */
+static void await_model(supervisor *self, unsigned index)
+{
+    child *at = &self->children[index];
+    trm_board *board = &channel_of(self, index)->board;
+    read_output(self, index);
+    if (at->output_fd >= 0)
+        close(at->output_fd);
+    at->output_fd = -1;
+    at->life = LIFE_AWAITS_MODEL;
+    board->began_ns = board->loading = 0;
+}
+
+/* Otherwise each executor would try a failing `load` several times. */
+static void bury_with_loader(supervisor *self, const trm_pool_died *died)
+{
+    forget_loader(self);
+    for (unsigned i = 0; i < self->args->executors; i++) {
+        if (self->children[i].life != LIFE_AWAITS_MODEL)
+            continue;
+        bury(self, i, &died->err, died->status);
+        memcpy(self->children[i].died.words, died->words, sizeof died->words);
+    }
+}
+
 static void reap_child(supervisor *self, unsigned index)
 {
     child *at = &self->children[index];
@@ -208,11 +248,17 @@ static void reap_child(supervisor *self, unsigned index)
     end_child(at, SIGKILL); /* before reaping, while the pid cannot be reused */
     if (wait4(at->pid, &diagnosis.wait_status, 0, &usage) != at->pid)
         return;
+    if (channel_of(self, index)->board.loading == TRM_LOADING_DEMANDED && !at->condemned) {
+        self->loader.is_demanded = true;
+        await_model(self, index);
+        return;
+    }
     read_output(self, index);
     diagnosis.peak_bytes = (uint64_t)usage.ru_maxrss * 1024;
     if (trm_spec_limits_memory(self->args->spec))
-        diagnosis.memory_bytes = self->args->executor_memory_bytes;
-    diagnosis.is_watched = self->watches_memory;
+        diagnosis.memory_bytes = at->memory.share_bytes;
+    diagnosis.model_bytes = at->memory.model_bytes;
+    diagnosis.is_watched = self->watches_memory || at->role == TRM_EXECUTOR_LOADER;
     diagnosis.over_memory = at->over_memory;
     diagnosis.exit_ms = trm_spec_io_notice_ms(self->args->spec);
     diagnosis.timeout_ms = at->timed_out ? self->args->spec->task_timeout_ms : 0;
@@ -230,6 +276,22 @@ static void reap_child(supervisor *self, unsigned index)
     at->starts_capped |= at->over_memory && board->began_ns && board->task == TRM_IDLE;
     channel_of(self, index)->pid = 0;
     bury(self, index, &err, status);
+    if (at->role == TRM_EXECUTOR_LOADER)
+        bury_with_loader(self, &at->died);
+}
+
+static void follow_askers(supervisor *self)
+{
+    for (unsigned i = 0; i < self->args->executors; i++) {
+        child *at = &self->children[i];
+        pid_t pid = (pid_t)__atomic_load_n(&channel_of(self, i)->pid, __ATOMIC_ACQUIRE);
+        if (at->life != LIFE_ALIVE || at->role != TRM_EXECUTOR_ASKER || pid <= 0 || pid == at->pid)
+            continue;
+        at->role = TRM_EXECUTOR_PLAIN;
+        at->pid = at->memory.pid = at->activity.pid = pid;
+        if (at->condemned)
+            end_child(at, SIGKILL);
+    }
 }
 
 static void reap(supervisor *self)
@@ -238,6 +300,9 @@ static void reap(supervisor *self)
         siginfo_t info = {.si_pid = 0};
         if (waitid(P_ALL, 0, &info, WEXITED | WNOHANG | WNOWAIT) || info.si_pid == 0)
             return;
+        follow_askers(self);
+        if (info.si_pid == self->loader.pid)
+            forget_loader(self);
         unsigned index = index_of(self, info.si_pid);
         if (index < self->args->executors)
             reap_child(self, index);
@@ -280,7 +345,7 @@ static void drain_orders(int fd)
         continue;
 }
 
-static _Noreturn void become_executor(supervisor *self, unsigned index, int output_fd)
+static _Noreturn void become_executor(supervisor *self, unsigned index, int output_fd, int loader_fd)
 {
     const trm_supervisor_args *args = self->args;
     channel_of(self, index)->pid = (uint64_t)getpid(); /* before it can send READY */
@@ -301,15 +366,65 @@ static _Noreturn void become_executor(supervisor *self, unsigned index, int outp
         .wake_fd = args->wake_fd,
         .output_fd = output_fd,
         .parent = self->own_pid,
+        .role = self->children[index].role,
+        .loader_fd = loader_fd,
     };
+    trm_slots unbound;
+    if (executor.role == TRM_EXECUTOR_LOADER) {
+        unbound = *args->slots;
+        unbound.threads_float = true;
+        executor.slots = &unbound;
+        executor.grain = TRM_GRAIN_NONE;
+    }
     trm_executor_prepare(&executor);
+    if (executor.role == TRM_EXECUTOR_ASKER)
+        trm_model_loader_ask(&executor);
     trm_executor_exec(&executor);
     trm_executor_serve(&executor);
+}
+
+static void begin_watches(supervisor *self, unsigned index)
+{
+    child *at = &self->children[index];
+    at->memory = (trm_memory_watch){.pid = at->pid,
+                                    .board = &channel_of(self, index)->board,
+                                    .share_bytes = self->args->executor_memory_bytes,
+                                    .cores = self->args->slots->cores};
+    if (at->role == TRM_EXECUTOR_LOADER)
+        at->memory.share_bytes = trm_model_bytes_max(at->memory.share_bytes, self->args->executors);
+    if (at->role == TRM_EXECUTOR_ASKER) {
+        at->memory.share_bytes = self->loader.size.share_bytes;
+        at->memory.model_bytes = self->loader.size.used_bytes;
+    }
+    at->activity = (trm_activity_watch){.pid = at->pid, .channel = channel_of(self, index)};
+}
+
+/* Returns the new process's end of the socket, or -1. */
+static int make_loader_socket(supervisor *self)
+{
+    int ends[2] = {-1, -1};
+    socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends);
+    self->loader.fd = ends[0];
+    return ends[1];
+}
+
+static bool is_loading(const supervisor *self)
+{
+    return self->loader.fd >= 0 && !self->loader.pid;
 }
 
 static void spawn(supervisor *self, unsigned index)
 {
     child *at = &self->children[index];
+    if (is_loading(self)) {
+        at->life = LIFE_AWAITS_MODEL;
+        return;
+    }
+    at->role = self->loader.pid ? TRM_EXECUTOR_ASKER : TRM_EXECUTOR_PLAIN;
+    if (self->loader.is_demanded && !self->loader.pid)
+        at->role = TRM_EXECUTOR_LOADER;
+    int loader_fd = at->role == TRM_EXECUTOR_LOADER ? make_loader_socket(self) : self->loader.fd;
+    channel_of(self, index)->pid = 0;
     at->timed_out = at->over_memory = at->condemned = false;
     drain_orders(self->args->order_fds[index]);
     trm_executor_exec_check();
@@ -318,8 +433,10 @@ static void spawn(supervisor *self, unsigned index)
     if (!pipe2(ends, O_CLOEXEC) && !fcntl(ends[0], F_SETFL, O_NONBLOCK))
         pid = fork();
     if (pid == 0)
-        become_executor(self, index, ends[1]);
+        become_executor(self, index, ends[1], loader_fd);
     int error = errno;
+    if (at->role == TRM_EXECUTOR_LOADER)
+        close(loader_fd);
     if (ends[1] >= 0)
         close(ends[1]);
     at->output_fd = ends[0];
@@ -328,15 +445,27 @@ static void spawn(supervisor *self, unsigned index)
         trm_err err;
         trm_status status = trm_err_errno(&err, TRM_ELAUNCH, error, "cannot fork executor %u", index);
         bury(self, index, &err, status);
+        if (at->role == TRM_EXECUTOR_LOADER)
+            bury_with_loader(self, &at->died);
         return;
     }
     setpgid(pid, pid); /* the child does this too, to avoid a race */
     at->life = LIFE_ALIVE;
-    at->memory = (trm_memory_watch){.pid = pid,
-                                    .board = &channel_of(self, index)->board,
-                                    .share_bytes = self->args->executor_memory_bytes,
-                                    .cores = self->args->slots->cores};
-    at->activity = (trm_activity_watch){.pid = pid, .channel = channel_of(self, index)};
+    begin_watches(self, index);
+}
+
+/* The end of the socket needs no action, because the loader's death follows. */
+static void read_loader(supervisor *self)
+{
+    trm_model_size *size = &self->loader.size;
+    if (recv(self->loader.fd, size, sizeof *size, MSG_DONTWAIT) != sizeof *size)
+        return;
+    for (unsigned i = 0; i < self->args->executors; i++) {
+        if (self->children[i].life != LIFE_ALIVE || self->children[i].role != TRM_EXECUTOR_LOADER)
+            continue;
+        self->loader.pid = self->children[i].pid;
+        await_model(self, i);
+    }
 }
 
 static uint64_t respawn_delay_ms(unsigned deaths)
@@ -443,6 +572,8 @@ static void watch_rank(const supervisor *self)
 
 static _Noreturn void leave(supervisor *self, uint64_t grace_ms)
 {
+    if (self->loader.pid)
+        kill(-self->loader.pid, SIGKILL);
     for (unsigned i = 0; i < self->args->executors; i++)
         if (lacks_lease(self, i) || (!grace_ms && has_command(self, i)))
             trm_command_guard_kill(self->children[i].pid);
@@ -537,7 +668,7 @@ static uint64_t run_timers(supervisor *self, uint64_t now_ns)
             began_ns < now_ns && now_ns - began_ns > timeout_ns) {
             at->timed_out = true;
             end_child(at, SIGKILL);
-        } else if (at->life == LIFE_WAITING && at->respawn_ns <= now_ns) {
+        } else if (at->life == LIFE_AWAITS_MODEL || (at->life == LIFE_WAITING && at->respawn_ns <= now_ns)) {
             spawn(self, i);
         } else if (at->life == LIFE_WAITING && at->respawn_ns < next_ns) {
             next_ns = at->respawn_ns;
@@ -556,7 +687,8 @@ static uint64_t watch_memory(supervisor *self, uint64_t now_ns, uint64_t next_ns
         if (at->life != LIFE_ALIVE || at->over_memory)
             continue;
         at->over_memory = trm_memory_watch_finds_excess(&at->memory, now_ns);
-        __atomic_store_n(&channel_of(self, i)->memory_bytes, at->memory.used_bytes, __ATOMIC_RELAXED);
+        uint64_t used_bytes = at->memory.used_bytes + at->memory.model_bytes / self->args->executors;
+        __atomic_store_n(&channel_of(self, i)->memory_bytes, used_bytes, __ATOMIC_RELAXED);
         if (at->over_memory)
             end_child(at, SIGKILL);
         if (at->memory.due_ns < next_ns)
@@ -624,7 +756,7 @@ static void on_signal(supervisor *self)
 static void turn(supervisor *self)
 {
     unsigned count = self->args->executors;
-    struct pollfd polled[TRM_EXECUTORS_MAX + 2];
+    struct pollfd polled[TRM_EXECUTORS_MAX + 3];
     polled[0] = (struct pollfd){.fd = self->args->rank_fd, .events = POLLIN};
     polled[1] = (struct pollfd){.fd = self->signal_fd, .events = POLLIN};
     for (unsigned i = 0; i < count; i++)
@@ -643,8 +775,11 @@ static void turn(supervisor *self)
     for (unsigned i = 0; i < count; i++)
         if (polled[2 + i].fd != self->children[i].output_fd)
             wait_ms = 0;
-    if (poll(polled, count + 2, wait_ms) < 0)
+    polled[count + 2] = (struct pollfd){.fd = is_loading(self) ? self->loader.fd : -1, .events = POLLIN};
+    if (poll(polled, count + 3, wait_ms) < 0)
         return;
+    if (polled[count + 2].revents & POLLIN)
+        read_loader(self);
     if (polled[0].revents)
         read_rank(self);
     for (unsigned i = 0; i < count; i++)
@@ -699,6 +834,7 @@ _Noreturn void trm_supervisor_main(const trm_supervisor_args *args)
     static supervisor self;
     self.args = args;
     self.own_pid = getpid();
+    self.loader.fd = -1;
     settle(&self);
     self.watches_memory = trm_memory_watch_applies(args->spec);
     self.watches_activity = !args->spec->farm && !args->spec->queue.dir && trm_process_memory_is_visible();

@@ -3,6 +3,8 @@
  *
  *     executor:  alive ── death ──▶ dead ── DIED is sent ──▶ told ── RESPAWN ──▶ waiting ── time ──▶ alive
  *
+ * If the kernel has `load`, an executor also waits for the loader (model_loader.h).
+ *
  * As the executors' parent, it alone reaps them, and they die with it. It reads their kernels' output,
  * kills attempts that take too long or too much memory, and adopts processes that kernels leave running. It
  * exits on STOP, or when its socket closes because the rank is gone. It first kills all its descendants and
@@ -45,6 +47,7 @@ typedef struct trm_diagnosis {
     int wait_status;
     uint64_t peak_bytes;   /* resident */
     uint64_t memory_bytes; /* the executor's memory share; 0: it has no limit */
+    uint64_t model_bytes;  /* that it shares with the others (model_loader.h) */
     bool is_watched;       /* that limit is on memory in use, not on reservations */
     bool over_memory;      /* killed for exceeding it */
     uint64_t timeout_ms;   /* not 0: killed for exceeding this task timeout */

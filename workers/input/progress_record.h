@@ -7,6 +7,7 @@
 #define TRM_PLACE_BYTES 512u
 #define TRM_TICK_STOP UINT64_MAX
 #define TRM_EXIT_MARK 0x54495845u /* not 1, which a kernel that overwrites the board may well leave there */
+#define TRM_LOADING_DEMANDED 0x44414f4cu
 
 typedef enum trm_place_unit { TRM_PLACE_BYTE = 0, TRM_PLACE_ROW, TRM_PLACE_FILE } trm_place_unit;
 
@@ -59,6 +60,7 @@ typedef struct trm_board {
     uint32_t has_had_dirs;                 /* 1: an attempt has had a directory in scratch */
     uint32_t exit_mark;                    /* TRM_EXIT_MARK: the executor has called exit on purpose */
     uint32_t risks_taken, risks_forbidden; /* trm_cache_risk; the rank sets the second */
+    uint32_t loading;                      /* TRM_LOADING_DEMANDED: workers/executor/model_loader.h */
     uint32_t has_read_dropped_text;        /* workers/task/rounds/dropped_text.h */
     /* workers/watch/watching.h. */
     uint32_t runs_alone; /* 1: the attempt may have written outside its own directory, or is unwatched */

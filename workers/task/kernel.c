@@ -151,6 +151,28 @@ trm_status trm_kernel_open(trm_kernel *self, const trm_spec *spec, trm_err *err)
     return open_kernel(self, spec, true, err);
 }
 
+bool trm_kernel_has_load(const trm_kernel *self)
+{
+    for (uint32_t i = 0; i < self->metadata.jobs_count; i++)
+        if (self->jobs[i].job->load)
+            return true;
+    return false;
+}
+
+trm_status trm_kernel_load(const trm_kernel *self, trm_err *err)
+{
+    for (uint32_t i = 0; i < self->metadata.jobs_count; i++) {
+        const trm_job *job = self->jobs[i].job;
+        uint32_t first = 0;
+        while (self->jobs[first].job->load != job->load)
+            first++;
+        const char *wrong = job->load && first == i ? job->load() : NULL;
+        if (wrong)
+            return trm_err_set(err, TRM_EJOB, "job '%s' cannot load: %s", job->name, wrong);
+    }
+    return TRM_OK;
+}
+
 void trm_kernel_close(trm_kernel *self)
 {
     free(self->configured);

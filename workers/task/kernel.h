@@ -35,6 +35,9 @@ trm_status trm_kernel_open(trm_kernel *self, const trm_spec *spec, trm_err *err)
 trm_status trm_kernel_open_kept(trm_kernel *self, const trm_spec *spec, const char *dir, trm_err *err);
 /* Like trm_kernel_open, but sets no parameters; for displaying a kernel's description. */
 trm_status trm_kernel_describe(trm_kernel *self, const trm_spec *spec, trm_err *err);
+bool trm_kernel_has_load(const trm_kernel *self);
+/* Calls each `load` of the jobs once. TRM_EJOB: one has returned an error. */
+trm_status trm_kernel_load(const trm_kernel *self, trm_err *err);
 void trm_kernel_close(trm_kernel *self);
 
 /* Whether the kernel comes with Trireme. */

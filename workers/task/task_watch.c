@@ -37,22 +37,58 @@ static bool has_user_code(const trm_spec *spec)
     return len <= 0 || !memmem(start, (size_t)len, TRM_BUNDLED_SYMBOL, sizeof TRM_BUNDLED_SYMBOL);
 }
 
-trm_status trm_task_watch_open(trm_task_watch **out, const trm_spec *spec, const char *run_store,
-                               trm_board *board, trm_err *err)
+static void start(trm_task_watch *self, trm_watch_config config)
+{
+    config.world = &self->world;
+    self->shared = trm_watch_start(&config, &self->why);
+    self->has_written |= !self->shared;
+}
+
+static trm_status open_watch(trm_task_watch **out, trm_watch_config config, trm_err *err)
 {
     static trm_task_watch self;
     *out = NULL;
-    if (!has_user_code(spec))
+    if (!has_user_code(config.spec))
         return TRM_OK;
-    trm_status status = trm_use_world_open(&self.world, spec, trm_fs_posix(), "", err);
+    trm_status status = trm_use_world_open(&self.world, config.spec, trm_fs_posix(), "", err);
     if (status != TRM_OK)
         return status;
     trm_writer *variables = &self.world.variables;
-    trm_claim_once(trm_fs_posix(), run_store, TRM_USE_VARIABLES_NAME, variables->data, variables->len, NULL);
-    self.shared = trm_watch_start(&(trm_watch_config){spec, &self.world, run_store, board}, &self.why);
-    self.has_written = !self.shared;
+    trm_claim_once(trm_fs_posix(), config.run_store, TRM_USE_VARIABLES_NAME, variables->data, variables->len,
+                   NULL);
+    start(&self, config);
     *out = &self;
     return TRM_OK;
+}
+
+trm_status trm_task_watch_open(trm_task_watch **out, const trm_spec *spec, const char *run_store,
+                               trm_board *board, trm_err *err)
+{
+    return open_watch(out, (trm_watch_config){.spec = spec, .run_store = run_store, .board = board}, err);
+}
+
+trm_status trm_task_watch_open_loader(trm_task_watch **out, const trm_spec *spec, const char *run_store,
+                                      trm_board *board, trm_err *err)
+{
+    return open_watch(
+        out, (trm_watch_config){.spec = spec, .run_store = run_store, .board = board, .may_leave = true},
+        err);
+}
+
+void trm_task_watch_leave(trm_task_watch *self)
+{
+    if (!self || !self->shared)
+        return;
+    trm_watch_leave();
+    self->shared = NULL;
+}
+
+/* Lists without the inputs of `load` would mislead. */
+void trm_task_watch_rejoin(trm_task_watch *self, const trm_spec *spec, const char *run_store,
+                           trm_board *board)
+{
+    if (self && self->why == TRM_WATCHED)
+        start(self, (trm_watch_config){.spec = spec, .run_store = run_store, .board = board});
 }
 
 static void take_uses(trm_task_watch *self, trm_watch_command command, trm_writer *out)

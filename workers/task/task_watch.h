@@ -39,6 +39,13 @@ typedef struct trm_task_watch {
  * Errors: TRM_ENOMEM, TRM_EIO. */
 trm_status trm_task_watch_open(trm_task_watch **out, const trm_spec *spec, const char *run_store,
                                trm_board *board, trm_err *err);
+/* The same in a loader (workers/executor/model_loader.h), which calls `leave` after `loaded`. Each of its
+ * forks then calls `rejoin`. */
+trm_status trm_task_watch_open_loader(trm_task_watch **out, const trm_spec *spec, const char *run_store,
+                                      trm_board *board, trm_err *err);
+void trm_task_watch_leave(trm_task_watch *self);
+void trm_task_watch_rejoin(trm_task_watch *self, const trm_spec *spec, const char *run_store,
+                           trm_board *board);
 /* Leaves out the kernel and these libraries, which are part of its version. */
 void trm_task_watch_loaded(trm_task_watch *self, const trm_spec *spec, const trm_library *libraries,
                            size_t count);
