@@ -49,6 +49,8 @@ libtrm_la_SOURCES += cli/develop/trial.c cli/develop/trial.h
 libtrm_la_SOURCES += cli/develop/result_difference.c cli/develop/result_difference.h
 libtrm_la_SOURCES += cli/develop/shared_writes.c cli/develop/shared_writes.h
 libtrm_la_SOURCES += cli/develop/steady_files.c cli/develop/steady_files.h
+libtrm_la_SOURCES += cli/query/campaign_commands.h cli/query/cases_command.c cli/query/clean_output.c
+libtrm_la_SOURCES += cli/query/campaign_view.c cli/query/campaign_view.h
 libtrm_la_SOURCES += cli/query/reuse_status.c cli/query/reuse_status.h
 libtrm_la_SOURCES += cli/query/command_choice.c cli/query/command_choice.h
 libtrm_la_SOURCES += cli/query/command_logs.c cli/query/command_logs.h
@@ -63,6 +65,7 @@ libtrm_la_SOURCES += cli/query/watch.c cli/query/watch.h
 
 libtrm_la_SOURCES += cli/run/default_store.c cli/run/default_store.h
 libtrm_la_SOURCES += cli/run/reuse_member.c cli/run/reuse_member.h
+libtrm_la_SOURCES += cli/run/campaign_election.c cli/run/campaign_election.h cli/run/owner_election.h
 libtrm_la_SOURCES += cli/run/reuse_output.c cli/run/reuse_output.h
 libtrm_la_SOURCES += cli/run/crash.c cli/run/crash.h
 libtrm_la_SOURCES += cli/run/queue_member.c cli/run/queue_member.h

@@ -13,6 +13,7 @@
 #include "cli/farm/each_command.h"
 #include "cli/parent.h"
 #include "cli/queue/queue_commands.h"
+#include "cli/query/campaign_commands.h"
 #include "cli/query/explain.h"
 #include "cli/develop/gen.h"
 #include "cli/args/help.h"
@@ -30,10 +31,19 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 static int run(int argc, char **argv)
 {
     return trm_run_command(argc, argv, "trireme run", false);
+}
+
+/* A queue's operands are numbers, so an output with such a name needs "./". */
+static int clean(int argc, char **argv)
+{
+    bool is_output = argc == 2 && argv[1][0] != '-' && argv[1][strspn(argv[1], "0123456789, \t\n")];
+    return is_output && access(argv[1], F_OK) == 0 ? trm_clean_output(argv[1])
+                                                   : trm_clean_command(argc, argv);
 }
 
 static int version(int argc, char **argv)
@@ -56,6 +66,7 @@ static const struct {
     {"each", trm_each_command, "run a command for each of many values", NULL},
     {"sbatch", trm_sbatch_command, "generate a Slurm batch script for a job", NULL},
     {"status", trm_status_command, "show a job's progress", "Watching jobs"},
+    {"cases", trm_cases_command, "list a job's cases, and why some have failed", NULL},
     {"explain", trm_explain_command, "explain why a job failed, is stalled or is slow", NULL},
     {"report", trm_report_command, "write an HTML report on a job", NULL},
     {"logs", trm_logs_command, "show what a job's kernels printed", NULL},
@@ -71,7 +82,7 @@ static const struct {
     {"wait", trm_wait_command, "wait for submissions, and print their output", NULL},
     {"cancel", trm_cancel_command, "cancel submissions", NULL},
     {"repair", trm_repair_command, "repeat what has failed in a queue, and all that waited for it", NULL},
-    {"clean", trm_clean_command, "remove a queue's ended submissions", NULL},
+    {"clean", clean, "remove a queue's ended submissions, or an output's unused results", NULL},
     {"version", version, "print the version", "About Trireme"},
     {"help", help, "list the commands, or explain one", NULL},
 };

@@ -239,7 +239,7 @@ static void settle(trm_coordinator *self, uint64_t now_ns)
         self->begin = prepared->begin;
         self->life = LIFE_TELLING;
     } else if (prepared->status == TRM_OK) {
-        if (!self->spec->reuse.adopts)
+        if (!self->spec->reuse.adopts && !self->spec->reuse.is_dry_run)
             trm_info("done already: %s", trm_spec_result(self->spec));
         refuse(self, TRM_OK, "done already");
     } else if (may_wait(self, prepared->status, now_ns)) {

@@ -231,6 +231,8 @@ static trm_status prepare_all(trm_preparation *self, trm_err *err)
     trm_warnings_capture(NULL);
     if (status == TRM_OK && self->spec->reuse.adopts)
         return trm_reuse_launch_adopt(self->reuse, err);
+    if (status == TRM_OK && self->spec->reuse.is_dry_run)
+        return trm_reuse_launch_foretell(self->reuse, err);
     if (status == TRM_OK && self->spec->queue.farm)
         status = recall_farm_warnings(self, err);
     if (status == TRM_OK)

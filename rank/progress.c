@@ -279,6 +279,9 @@ static void advise_skipping(const trm_progress *progress, const trm_spec *spec)
 
 static void say_stored(const trm_stage_progress *maps, const trm_spec *spec, uint32_t exit_code)
 {
+    if (exit_code == TRM_EXIT_FAILED && maps->done < maps->total && spec->reuse.output &&
+        !spec->reuse.is_partial)
+        trm_info("`trireme cases --failed %s` lists the records that have failed", spec->reuse.output);
     if (!maps->done || spec->reuse.is_partial)
         return;
     const char *next = "the same command does the rest";

@@ -1,6 +1,7 @@
 # scheduler/: who decides.
 
 libtrm_la_SOURCES += scheduler/master/reuse/reuse_dispatch.c scheduler/master/reuse/reuse_dispatch.h
+libtrm_la_SOURCES += scheduler/master/tasks/lone_runs.c scheduler/master/tasks/lone_runs.h
 libtrm_la_SOURCES += scheduler/master/reuse/reuse_check.c scheduler/master/reuse/reuse_check.h
 libtrm_la_SOURCES += scheduler/master/reuse/task_claims.c scheduler/master/reuse/task_claims.h
 libtrm_la_SOURCES += scheduler/master/master.c scheduler/master/master.h
@@ -72,6 +73,9 @@ libtrm_la_SOURCES += scheduler/state/relied_inputs.c scheduler/state/relied_inpu
 libtrm_la_SOURCES += scheduler/state/old_parameters.c scheduler/state/old_parameters.h
 libtrm_la_SOURCES += scheduler/state/interim.c scheduler/state/interim.h
 libtrm_la_SOURCES += scheduler/state/reuse/adoption.c scheduler/state/reuse/adoption.h
+libtrm_la_SOURCES += scheduler/state/reuse/chosen_cases.c scheduler/state/reuse/chosen_cases.h
+libtrm_la_SOURCES += scheduler/state/reuse/store_clean.c scheduler/state/reuse/store_clean.h
+libtrm_la_SOURCES += scheduler/master/reuse/case_journal.c scheduler/master/reuse/case_journal.h
 libtrm_la_SOURCES += scheduler/state/reuse/known_versions.c scheduler/state/reuse/known_versions.h
 libtrm_la_SOURCES += scheduler/state/reuse/new_columns.c scheduler/state/reuse/new_columns.h
 libtrm_la_SOURCES += scheduler/state/reuse/present_version.c scheduler/state/reuse/present_version.h

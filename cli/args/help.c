@@ -158,11 +158,16 @@ static const struct {
      "\n"
      "Exit status:\n"
      "1\tA submission could not be repeated, or one with --after-any has not waited for a repeat.\n"},
-    {"clean", "Usage: trireme clean [OPTION]... [ID]...\n"
-              "\n"
-              "Removes these ended submissions with their output, or without an ID all that have succeeded. "
-              "The queue may be in use.\n"
-              "@\n"},
+    {"clean",
+     "Usage: trireme clean [OPTION]... [ID]...\n"
+     "       trireme clean OUT\n"
+     "\n"
+     "Removes these ended submissions with their output, or without an ID all that have succeeded. "
+     "The queue may be in use.\n"
+     "\n"
+     "With the output of a job that is not running, frees the stored results that its last launch had no "
+     "use for: those of other records, and of earlier versions.\n"
+     "@\n"},
     {"sbatch",
      "Usage: trireme sbatch [OPTION]... JOB [INPUT]... -o DIR\n"
      "       trireme sbatch [OPTION]... each -o DIR ARGUMENT...\n"
@@ -267,6 +272,15 @@ static const struct {
                "Exit status:\n"
                "0\tThe file is written.\n"
                "3\tThere is no job in DIR, or the file cannot be written.\n"},
+    {"cases",
+     "Usage: trireme cases [--failed] [--json] DIR\n"
+     "\n"
+     "Lists each record of the job in the output DIR, also while it runs: its state, attempts, seconds, host "
+     "and line, why it has failed, and where its files are.\n"
+     "\n"
+     "Options:\n"
+     "--failed\tList only the cases that have failed or were skipped.\n"
+     "--json\tPrint one JSON object per line.\n"},
     {"logs", "Usage: trireme logs [--task N] DIR\n"
              "       trireme logs -c ID.N [--follow] [--attempt K] [DIR]\n"
              "\n"

@@ -21,9 +21,13 @@ static bool lies_in(const char *path, const char *dir)
 static trm_status check(const trm_options *self, trm_err *err)
 {
     const trm_spec *spec = &self->spec;
-    if (spec->reuse.adopts && spec->reuse.is_partial)
-        return trm_err_set(err, TRM_EUSAGE,
-                           "--adopt and --finished cannot be combined: give one after the other");
+    bool computes = spec->reuse.is_dry_run || spec->reuse.redo;
+    if (spec->reuse.adopts + spec->reuse.is_partial + computes > 1)
+        return trm_err_set(err, TRM_EUSAGE, "%s and %s cannot be combined: give one after the other",
+                           trm_reuse_option_given(spec),
+                           !computes          ? "--finished"
+                           : spec->reuse.redo ? "--redo"
+                                              : "--dry-run");
     if (spec->reuse.is_default)
         return TRM_OK;
     if (spec->has_commands && !trm_spec_param(spec, "map"))
@@ -55,9 +59,9 @@ static trm_status name_default_store(trm_options *self, trm_err *err)
     trm_spec *spec = &self->spec;
     if (!spec->output_dir || strcmp(spec->output_dir, "-") == 0 || self->single)
         return trm_err_set(err, TRM_EUSAGE,
-                           "--%s needs the job's stored results: give its output directory with -o, or its "
+                           "%s needs the job's stored results: give its output directory with -o, or its "
                            "--reuse DIR",
-                           spec->reuse.adopts ? "adopt" : "finished");
+                           trm_reuse_option_given(spec));
     spec->reuse.is_default = true;
     if (asprintf(&spec->reuse.dir, "%s/" TRM_DEFAULT_STORE_PATH, spec->output_dir) >= 0)
         return TRM_OK;
@@ -69,8 +73,8 @@ trm_status trm_reuse_options_apply(trm_options *self, trm_err *err)
 {
     char path[TRM_FS_PATH_BYTES_MAX];
     trm_spec *spec = &self->spec;
-    bool only_looks = spec->reuse.adopts || spec->reuse.is_partial;
-    if (!spec->reuse.dir && !spec->reuse.is_default && !only_looks)
+    bool only_looks = trm_spec_only_looks(spec);
+    if (!spec->reuse.dir && !spec->reuse.is_default && !trm_reuse_option_given(spec))
         return TRM_OK;
     trm_status status = spec->reuse.dir ? TRM_OK : name_default_store(self, err);
     assert(status != TRM_OK || spec->reuse.dir);
@@ -83,7 +87,7 @@ trm_status trm_reuse_options_apply(trm_options *self, trm_err *err)
     bool is_passed_on = spec->output_dir && strcmp(spec->output_dir, "-") == 0;
     if (only_looks || spec->reuse.helps) { /* its output is not the job's */
         spec->no_checkpoints = true;
-        spec->overwrite = false;
+        spec->overwrite &= spec->reuse.is_dry_run;
     }
     spec->reuse.is_joined = is_passed_on || self->single;
     if (spec->output_dir && !is_passed_on) {
@@ -93,7 +97,7 @@ trm_status trm_reuse_options_apply(trm_options *self, trm_err *err)
     }
     if (spec->reuse.is_partial)
         return redirect(self, "-", err);
-    if (spec->reuse.adopts) /* it is never made */
+    if (only_looks) /* it is never made */
         return redirect(self, trm_reuse_path(path, &dir, "adoption"), err);
     if (spec->reuse.helps)
         return redirect(self, trm_reuse_path(path, &dir, TRM_LAUNCH_OUTPUT, spec->reuse.launch), err);

@@ -94,7 +94,7 @@ static trm_status make_plan(trial *self, trm_err *err)
     if (trm_stages_of_plan(&self->stages, &self->plan, metadata))
         self->report = calloc(trm_stages_tasks(&self->stages), sizeof *self->report);
     self->how->tasks = self->plan.tasks;
-    self->how->has_driver = metadata->has_driver;
+    self->how->has_driver = trm_metadata_has_own_driver(metadata);
     self->how->keeps_tasks = tasks_are_input || trm_metadata_cuts_by_records(metadata);
     return self->report ? TRM_OK : trm_err_set(err, TRM_ENOMEM, "no memory for the tasks");
 }

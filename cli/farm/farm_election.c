@@ -12,21 +12,18 @@ const trm_queue_allocation *trm_farm_writer_of(const trm_queue_table *table)
     return NULL;
 }
 
-trm_farm_writer_verdict trm_farm_judge_writer(const trm_queue_table *table, trm_farm_writer_signs signs)
+trm_owner_verdict trm_farm_judge_writer(const trm_queue_table *table, trm_farm_writer_signs signs)
 {
     const trm_queue_allocation *writer = trm_farm_writer_of(table);
     assert(writer);
-    if (signs.is_locked)
-        return TRM_FARM_WRITER_HOLDS;
-    bool is_starting = !writer->by.epoch;
-    bool is_concluding = !is_starting && !table->submissions.count;
-    if (is_concluding && signs.life != TRM_QUEUE_DEAD && signs.doubted_ms <= TRM_FARM_CONCLUDING_MS)
-        return TRM_FARM_WRITER_IN_DOUBT;
-    if (signs.life != TRM_QUEUE_ELSEWHERE) /* its process ID is better evidence */
-        return TRM_FARM_WRITER_UNPROVEN;
-    if (is_starting && signs.wall_ms <= writer->last_ms + TRM_FARM_STARTING_MS)
-        return TRM_FARM_WRITER_UNPROVEN;
-    return TRM_FARM_WRITER_LOST;
+    trm_owner_phase phase = table->submissions.count ? TRM_OWNER_WORKING : TRM_OWNER_CONCLUDING;
+    return trm_owner_judge(
+        (trm_owner_signs){.phase = writer->by.epoch ? phase : TRM_OWNER_STARTING,
+                          .is_locked = signs.is_locked,
+                          .is_here = signs.life != TRM_QUEUE_ELSEWHERE,
+                          .is_dead = signs.life == TRM_QUEUE_DEAD,
+                          .is_overdue = signs.wall_ms > writer->last_ms + TRM_FARM_STARTING_MS,
+                          .doubted_ms = signs.doubted_ms});
 }
 
 trm_farm_role trm_farm_choose_role(const trm_queue_table *table, const trm_queue_summary *latest,

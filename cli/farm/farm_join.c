@@ -89,7 +89,7 @@ static void await_ranks(const trm_farm *self, const trm_queue_allocation *dead)
     }
 }
 
-static trm_farm_writer_verdict observe(trm_farm *self, const trm_queue_allocation *writer)
+static trm_owner_verdict observe(trm_farm *self, const trm_queue_allocation *writer)
 {
     trm_farm_writer_signs signs = {.life = trm_queue_life_of(&writer->profile)};
     if (signs.life == TRM_QUEUE_DEAD)
@@ -101,10 +101,10 @@ static trm_farm_writer_verdict observe(trm_farm *self, const trm_queue_allocatio
     self->judged_entry = writer->last_entry;
     if (self->unheld_ns)
         signs.doubted_ms = (trm_clock_now_ns() - self->unheld_ns) / TRM_NS_PER_MS;
-    trm_farm_writer_verdict verdict = trm_farm_judge_writer(&self->queue.table, signs);
-    if (verdict == TRM_FARM_WRITER_HOLDS)
+    trm_owner_verdict verdict = trm_farm_judge_writer(&self->queue.table, signs);
+    if (verdict == TRM_OWNER_HOLDS)
         self->unheld_ns = 0;
-    if (verdict == TRM_FARM_WRITER_IN_DOUBT && !self->unheld_ns)
+    if (verdict == TRM_OWNER_IN_DOUBT && !self->unheld_ns)
         self->unheld_ns = trm_clock_now_ns();
     return verdict;
 }
@@ -112,11 +112,11 @@ static trm_farm_writer_verdict observe(trm_farm *self, const trm_queue_allocatio
 trm_status trm_farm_look(trm_farm *self, trm_err *err)
 {
     const trm_queue_allocation *writer = trm_farm_writer_of(&self->queue.table);
-    trm_farm_writer_verdict verdict = writer ? observe(self, writer) : TRM_FARM_WRITER_UNPROVEN;
-    self->doubts_writer = verdict == TRM_FARM_WRITER_IN_DOUBT;
-    if (verdict == TRM_FARM_WRITER_HOLDS)
+    trm_owner_verdict verdict = writer ? observe(self, writer) : TRM_OWNER_UNPROVEN;
+    self->doubts_writer = verdict == TRM_OWNER_IN_DOUBT;
+    if (verdict == TRM_OWNER_HOLDS)
         return trm_farm_output_look(self, err);
-    trm_status status = verdict == TRM_FARM_WRITER_LOST ? evict_writer(self, *writer, err) : TRM_OK;
+    trm_status status = verdict == TRM_OWNER_LOST ? evict_writer(self, *writer, err) : TRM_OK;
     if (status == TRM_OK && !self->doubts_writer) /* a writer is silent while it writes a long output */
         status = trm_queue_evict_dead(&self->queue, err);
     return status == TRM_OK ? trm_farm_output_look(self, err) : status;

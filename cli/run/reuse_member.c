@@ -3,6 +3,7 @@
 
 #include "cli/run/reuse_member.h"
 
+#include "cli/run/campaign_election.h"
 #include "cli/run/reuse_output.h"
 #include "cli/run/under_mpirun.h"
 #include "jobs/model/exit_code.h"
@@ -31,13 +32,11 @@ typedef struct member {
     const char *command;
     trm_job_runner *run;
     trm_reuse_dir dir;
-    uint64_t output, began_ns;
+    uint64_t output, began_ns, token;
     trm_launch_about about;
     trm_int_map over;
-    trm_launch_about owner;        /* of the last look; number 0: there is none */
-    trm_launch_about silent_owner; /* likewise */
+    trm_campaign_election election;
     bool is_any_unknown;
-    uint32_t helped_as;
     uint64_t helped_job;
     trm_wanted_job wanted;
     uint32_t last_owner;
@@ -46,24 +45,18 @@ typedef struct member {
 
 /* ---- The list of launches ---- */
 
-/* A launch that has not decided may well become the owner. */
 static void note_launch(void *context, const trm_listed_launch *launch)
 {
     member *self = context;
     const trm_launch_about *about = &launch->about;
     trm_wanted_job_note(&self->wanted, launch);
-    if (about->number == self->helped_as)
+    trm_campaign_election_note(&self->election, launch);
+    if (about->number == self->election.helped_as)
         self->helped_job = launch->claims.job;
     if (about->number >= self->about.number)
         return;
     self->is_any_unknown |= !about->wall_ms && about->number + 1 == self->about.number;
-    if (about->output != self->output || about->role == TRM_ROLE_HELPER)
-        return;
-    if (launch->is_live)
-        self->owner = *about;
-    if (launch->is_silent && about->number > self->silent_owner.number)
-        self->silent_owner = *about;
-    if (about->role == TRM_ROLE_OWNER && about->number >= self->last_owner) {
+    if (about->output == self->output && about->role == TRM_ROLE_OWNER && about->number >= self->last_owner) {
         self->last_owner = about->number;
         self->published_job = about->has_published ? launch->claims.job : 0;
     }
@@ -71,15 +64,16 @@ static void note_launch(void *context, const trm_listed_launch *launch)
 
 static bool has_owner(member *self)
 {
-    self->owner.number = self->silent_owner.number = 0;
+    const trm_spec *spec = &self->options->spec;
+    trm_campaign_election *election = &self->election;
     self->is_any_unknown = false;
+    trm_campaign_election_begin(election, self->about.number);
     trm_launch_list_visit(&self->dir, &self->over, note_launch, self, NULL);
-    if (self->options->spec.overwrite) /* the user's word that a silent launch is not to be helped */
-        return self->owner.number;
-    if (!self->owner.number && self->silent_owner.number &&
-        trm_state_in_use(self->options->spec.output_dir, self->dir.fs))
-        self->owner = self->silent_owner; /* it is suspended, its clock is behind, or its host is dead */
-    return self->owner.number;
+    bool is_locked = trm_state_in_use(spec->output_dir, self->dir.fs);
+    if (!trm_campaign_election_end(election, is_locked, trm_clock_now_ns() / TRM_NS_PER_MS))
+        return false;
+    return !election->is_silent ||
+           !spec->overwrite; /* the user's word that a silent launch is not to be helped */
 }
 
 static void tell(member *self, trm_launch_role role)
@@ -100,9 +94,12 @@ static void join(member *self)
         return;
     }
     tell(self, TRM_ROLE_OPEN);
-    for (unsigned looks = 0; !has_owner(self) && self->is_any_unknown && looks < UNKNOWN_LOOKS_MAX; looks++)
+    bool helps = has_owner(self);
+    for (unsigned looks = 0; !helps && self->is_any_unknown && looks < UNKNOWN_LOOKS_MAX; looks++) {
         poll(NULL, 0, LOOK_MS);
-    tell(self, self->owner.number && !self->options->spec.stdin_path ? TRM_ROLE_HELPER : TRM_ROLE_OWNER);
+        helps = has_owner(self);
+    }
+    tell(self, helps && !self->options->spec.stdin_path ? TRM_ROLE_HELPER : TRM_ROLE_OWNER);
 }
 
 /* ---- A launch ---- */
@@ -130,6 +127,8 @@ static void compose(const member *self, trm_run_line *line, bool is_first)
     for (; at < self->argc && strcmp(self->argv[at], "--") != 0; at++)
         trm_run_line_put(line, "%s", self->argv[at]);
     trm_run_line_put(line, TRM_FIRST_ADDED_WORD "%u", self->about.number);
+    if (self->options->spec.reuse.redo)
+        trm_run_line_put(line, "--reuse-token=%" PRIu64, self->token);
     if (self->options->spec.reuse.is_default)
         trm_run_line_put(line, "--reuse-default");
     if (self->about.role == TRM_ROLE_HELPER)
@@ -192,7 +191,7 @@ static bool must_stop(const void *context)
 static bool frees_output(const member *self)
 {
     const trm_spec *spec = &self->options->spec;
-    if (self->owner.number != self->silent_owner.number)
+    if (!self->election.is_silent)
         return false;
     trm_status status = trm_takeover_output_unless(must_stop, self, spec, self->dir.fs, NULL);
     return status == TRM_OK && !trm_state_in_use(spec->output_dir, self->dir.fs);
@@ -206,12 +205,12 @@ static int publish(member *self)
             return stop("this launch was interrupted");
         if (is_out_of_time(self))
             return stop("the time limit is near");
-        if (trm_clock_now_ns() >= until_ns)
+        if (trm_clock_now_ns() >= until_ns && self->election.verdict == TRM_OWNER_HOLDS)
             return stop("the launch that holds the output has not finished within a minute");
         self->about.number = UNLISTED; /* so that all launches count as earlier */
         bool is_held = has_owner(self);
         if (self->helped_job && self->wanted.job != self->helped_job)
-            return stop("a later launch has other records or another version for the output");
+            return stop("a later launch has other records, options or another version for the output");
         if (is_held && frees_output(self))
             until_ns = trm_clock_now_ns() + OUTPUT_WAIT_MS * TRM_NS_PER_MS;
         if (is_held)
@@ -231,7 +230,8 @@ static int publish(member *self)
 static int take_part(member *self)
 {
     trm_err err = {0};
-    trm_status status = trm_reuse_dir_open(&self->dir, true, &err);
+    trm_status status = trm_reuse_dir_open(&self->dir, !self->options->spec.reuse.redo, &err);
+    status = status == TRM_ELOST ? TRM_EOUTPUT : status;
     if (status != TRM_OK && status != TRM_ENOSPACE) {
         trm_error("%s", err.text);
         return (int)trm_exit_code_of(status);
@@ -239,9 +239,9 @@ static int take_part(member *self)
     join(self);
     if (self->about.role == TRM_ROLE_OWNER)
         return launch(self, true);
-    trm_info("another launch (%s) holds the output, so this one helps it", self->owner.label);
-    self->helped_as = self->about.number;
+    trm_info("another launch (%s) holds the output, so this one helps it", self->election.owner.about.label);
     int code = launch(self, true);
+    self->election.helped_as = self->about.number;
     return code == TRM_EXIT_DONE ? publish(self) : code;
 }
 
@@ -255,15 +255,17 @@ int trm_reuse_member_run(const trm_options *options, int argc, char **argv, cons
                    .command = command,
                    .run = run,
                    .dir = {.fs = trm_fs_posix(), .path = spec->reuse.dir},
-                   .began_ns = trm_clock_now_ns()};
+                   .began_ns = trm_clock_now_ns(),
+                   .token = trm_clock_entropy() >> 1 | 1};
     int code;
     if (trm_under_mpirun_divide(options, spec->reuse.dir, TRM_DIGEST_JOB, &code))
         return code;
     trm_diag_configure(trm_spec_diag_level(spec), -1);
     guard_calls(&self);
-    self.output = self.wanted.output = trm_reuse_output_hash(spec);
+    self.output = self.wanted.output = self.election.output = trm_launch_output_hash(spec->output_dir);
     code = take_part(&self);
     trm_watchdog_stop();
     trm_int_map_close(&self.over);
+    trm_campaign_election_close(&self.election);
     return code;
 }

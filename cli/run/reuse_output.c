@@ -3,31 +3,16 @@
 
 #include "cli/run/reuse_output.h"
 
-#include "runtime/base/siphash.h"
+#include "jobs/reuse/launch_list.h"
 #include "runtime/os/file_changes.h"
 #include "runtime/os/shared_files.h"
 
-#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #define PATH_BYTES TRM_FS_PATH_BYTES_MAX
 #define DELIVERED_PATH "outputs/%016" PRIx64
-
-uint64_t trm_reuse_output_hash(const trm_spec *spec)
-{
-    char existing[PATH_BYTES], real[PATH_MAX], whole[PATH_MAX + PATH_BYTES];
-    snprintf(existing, sizeof existing, "%s", spec->output_dir);
-    while (!realpath(existing, real)) {
-        char *slash = strrchr(existing, '/');
-        if (!slash)
-            return trm_hash_text((trm_hash){0}, spec->output_dir).low;
-        *slash = 0;
-    }
-    snprintf(whole, sizeof whole, "%s%s", real, spec->output_dir + strlen(existing));
-    return trm_hash_text((trm_hash){0}, whole).low;
-}
 
 static bool find_single_file(const trm_spec *spec, trm_file_stamp *out)
 {
@@ -49,7 +34,7 @@ void trm_reuse_output_note(const trm_spec *spec, const trm_reuse_dir *dir)
     trm_frame_begin(&content, TRM_FRAME_REUSE_DELIVERED);
     trm_put_u64(&content, now.bytes);
     trm_put_u64(&content, now.mtime_ns);
-    trm_reuse_path(path, dir, DELIVERED_PATH, trm_reuse_output_hash(spec));
+    trm_reuse_path(path, dir, DELIVERED_PATH, trm_launch_output_hash(spec->output_dir));
     trm_reuse_file_write(dir->fs, path, &content, NULL);
 }
 
@@ -61,7 +46,8 @@ bool trm_reuse_output_is_own(const trm_spec *spec, const trm_reuse_dir *dir)
     trm_reader in;
     if (!find_single_file(spec, &now))
         return false;
-    trm_shared_refresh(dir->fs, trm_reuse_path(path, dir, DELIVERED_PATH, trm_reuse_output_hash(spec)));
+    trm_shared_refresh(dir->fs,
+                       trm_reuse_path(path, dir, DELIVERED_PATH, trm_launch_output_hash(spec->output_dir)));
     bool is_own = trm_reuse_file_read(dir->fs, path, TRM_FRAME_REUSE_DELIVERED, &bytes, &in, NULL) == TRM_OK;
     is_own = is_own && trm_get_u64(&in) == now.bytes && trm_get_u64(&in) == now.mtime_ns;
     free(bytes);

@@ -5,9 +5,6 @@
 #include "jobs/model/spec.h"
 #include "jobs/reuse/reuse_dir.h"
 
-/* The same through any link to the output, and before and after it is made. */
-uint64_t trm_reuse_output_hash(const trm_spec *spec);
-
 /* An output that is a single file has no state that says who made it, so the store remembers its stamp. Call
  * `note` once it is published. `is_own` then tells whether it is still that file; false for other outputs. */
 void trm_reuse_output_note(const trm_spec *spec, const trm_reuse_dir *dir);

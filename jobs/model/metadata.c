@@ -517,6 +517,12 @@ void trm_metadata_encode(const trm_metadata *self, trm_writer *out)
     trm_put_varint(out, self->has_user_code);
     trm_put_string(out, self->shadowed_names);
     trm_put_varint(out, self->unwatched);
+    trm_put_varint(out, self->drives_itself);
+    for (const trm_metadata_job *job = self->job; job < self->job + self->jobs_count; job++) {
+        trm_put_u8(out, job->stored);
+        for (uint32_t i = 0; i < job->sources_count; i++)
+            trm_put_varint(out, job->pairs[i]);
+    }
     for (uint32_t i = 0; i < self->sources_count; i++)
         trm_put_string(out, self->source[i].named_fields);
     for (uint32_t i = 0; i < self->sources_count && trm_metadata_cuts_by_records(self); i++)
@@ -625,6 +631,12 @@ void trm_metadata_decode(trm_metadata *self, trm_reader *in)
     self->has_user_code = trm_get_varint_max(in, 1);
     trm_get_string(in, self->shadowed_names, sizeof self->shadowed_names);
     self->unwatched = (uint32_t)trm_get_varint_max(in, TRM_UNWATCHED_PROGRAM);
+    self->drives_itself = trm_get_varint_max(in, self->has_driver);
+    for (trm_metadata_job *job = self->job; job < self->job + self->jobs_count; job++) {
+        job->stored = trm_get_u8(in);
+        for (uint32_t i = 0; i < job->sources_count; i++)
+            job->pairs[i] = (uint16_t)trm_get_varint_max(in, job->data[i] ? UINT16_MAX : 0);
+    }
     for (uint32_t i = 0; i < self->sources_count; i++)
         trm_get_string(in, self->source[i].named_fields, TRM_NAMED_FIELDS_BYTES);
     for (uint32_t i = 0; i < self->sources_count && trm_metadata_cuts_by_records(self); i++)

@@ -105,6 +105,8 @@ typedef struct trm_metadata_job {
     uint8_t sources_count;
     uint8_t data[TRM_SOURCES_MAX];   /* 1 + the data set that the source reads; 0: files */
     bool maps[TRM_SOURCES_MAX];      /* whether the source has a map */
+    uint16_t pairs[TRM_SOURCES_MAX]; /* per task, if the source's cases are the pairs of a data set; else 0 */
+    uint8_t stored;                  /* the sources whose tasks the store takes, as bits */
     uint8_t sides;                   /* number of data sets read as side inputs */
     uint8_t side[TRM_SIDES_MAX];     /* their indexes, from 0 */
     uint8_t files;                   /* index of its first file source */
@@ -142,13 +144,15 @@ typedef struct trm_metadata {
     char output[TRM_OUTPUTS_MAX][TRM_OUTPUT_NAME_BYTES]; /* subdirectory; "": the output directory itself */
     uint32_t totals_count;
     char totals[TRM_TOTALS_MAX][TRM_TOTAL_NAME_BYTES];
-    bool has_driver;            /* a driver decides which jobs run, and how often */
-    bool map_only;              /* true of all jobs */
-    bool folds;                 /* every source of files has a fold */
-    bool sorted;                /* true of some job */
-    bool one_group;             /* true of all jobs */
-    uint32_t traits;            /* trireme_private.h */
-    bool has_user_code;         /* the kernel is not bundled; set by executors */
+    bool has_driver;    /* a driver decides which jobs run, and how often */
+    bool drives_itself; /* that driver is Trireme's: it runs each job once, and counts the cases of data sets
+                         */
+    bool map_only;      /* true of all jobs */
+    bool folds;         /* every source of files has a fold */
+    bool sorted;        /* true of some job */
+    bool one_group;     /* true of all jobs */
+    uint32_t traits;    /* trireme_private.h */
+    bool has_user_code; /* the kernel is not bundled; set by executors */
     uint64_t params_hash;       /* of names and values, set with them; must match on resume */
     uint64_t maps_hash;         /* see kernel_identity.h; 0: none */
     uint64_t typed_fields_hash; /* the term of params_hash for fields that were given at their defaults */
@@ -173,6 +177,20 @@ static inline uint32_t trm_partitions_asked(const trm_metadata *self, const trm_
 static inline bool trm_metadata_stores_tasks(const trm_metadata *self)
 {
     return self->rows_crc;
+}
+
+static inline bool trm_metadata_has_own_driver(const trm_metadata *self)
+{
+    return self->has_driver && !self->drives_itself;
+}
+
+/* Returns the number of a job's source among the program's sources of files. */
+static inline uint32_t trm_job_file_source(const trm_metadata_job *self, uint32_t source)
+{
+    uint32_t number = self->files;
+    for (uint32_t i = 0; i < source; i++)
+        number += !self->data[i];
+    return number;
 }
 
 /* Whether its map is the command of --map. */

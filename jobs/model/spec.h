@@ -94,7 +94,9 @@ typedef struct trm_spec {
         char *output;    /* the command's -o, also where this launch has another; or NULL */
         uint32_t launch; /* its number in the store; 0: it has none */
         bool helps;      /* another launch holds the output */
-        bool adopts;
+        char *redo;      /* the records of --redo, each with a newline; or NULL */
+        uint64_t token;  /* with `redo`: the same in all launches of one command */
+        bool adopts, is_dry_run;
         bool is_partial; /* --finished */
         bool is_joined;  /* the command's own output is one file or stream */
         bool is_default; /* no option has named `dir`, which is in the output */
@@ -277,6 +279,12 @@ static inline trm_diag_level trm_spec_diag_level(const trm_spec *spec)
 static inline bool trm_spec_names_store(const trm_spec *spec)
 {
     return spec->reuse.dir && !spec->reuse.is_default;
+}
+
+/* Whether the command leaves the job's output alone. */
+static inline bool trm_spec_only_looks(const trm_spec *spec)
+{
+    return spec->reuse.adopts || spec->reuse.is_partial || spec->reuse.is_dry_run;
 }
 
 /* How to discard the job in an output directory, for messages. */

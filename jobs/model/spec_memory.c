@@ -17,10 +17,10 @@ void trm_spec_own_text(trm_spec *self, size_t at)
 
 static void visit_texts(trm_spec *spec, void (*visit)(void *context, char **text), void *context)
 {
-    char **derived[] = {&spec->kernel_name,    &spec->kernel_path, &spec->records.begin, &spec->records.end,
-                        &spec->output_dir,     &spec->state_dir,   &spec->scratch_dir,   &spec->stdin_path,
-                        &spec->result,         &spec->where,       &spec->settings,      &spec->reuse.output,
-                        &spec->unwatched.names};
+    char **derived[] = {&spec->kernel_name,     &spec->kernel_path, &spec->records.begin, &spec->records.end,
+                        &spec->output_dir,      &spec->state_dir,   &spec->scratch_dir,   &spec->stdin_path,
+                        &spec->result,          &spec->where,       &spec->settings,      &spec->reuse.output,
+                        &spec->unwatched.names, &spec->reuse.redo};
     for (size_t i = 0; i < sizeof derived / sizeof derived[0]; i++)
         trm_spec_own_text(spec, (size_t)((char *)derived[i] - (char *)spec));
     for (unsigned i = 0; i < spec->texts_count; i++)

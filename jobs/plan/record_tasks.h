@@ -11,9 +11,10 @@ typedef struct trm_record_cutter {
     const trm_metadata *metadata;
     const trm_plan *plan;
     uint32_t source;
-    uint64_t memory_bytes;  /* of an executor */
-    uint32_t absent_column; /* for keys: as if a table lacked this column, from 1; or 0 */
-    bool is_rest_absent;    /* and all after it */
+    uint64_t memory_bytes;       /* of an executor */
+    uint32_t absent_column;      /* for keys: as if a table lacked this column, from 1; or 0 */
+    bool is_rest_absent;         /* and all after it */
+    struct trm_case_list *texts; /* for keys: if not NULL, gets the records' texts */
     /* Private. */
     uint64_t records;
     trm_writer begin, unpacked; /* uint64_t by task */

@@ -142,7 +142,7 @@ static uint32_t add_maps(const layout *self, const trm_stages_job *job)
     for (uint32_t i = 0; i < of->sources_count; i++) {
         if (!of->maps[i])
             continue;
-        uint32_t tasks = self->plan->partitions, planned = 0;
+        uint32_t tasks = of->pairs[i] ? job->cases[i] : self->plan->partitions, planned = 0;
         if (!of->data[i]) {
             planned = trm_plan_first_task(self->plan, files);
             tasks = self->plan->source[files++].tasks_end - planned;
@@ -150,13 +150,16 @@ static uint32_t add_maps(const layout *self, const trm_stages_job *job)
         trm_stage *added = add(self, job, TRM_STAGE_MAP, tasks, reduces(self, job->job));
         added->source = (uint8_t)i;
         added->planned = planned;
-        if (of->data[i])
+        if (of->pairs[i]) /* the driver has read it, so this only finds its stage */
+            read_stage(added, trm_stages_add_side(self->stages, self->plan, of->data[i] - 1u,
+                                                  &job->data[of->data[i] - 1]));
+        else if (of->data[i])
             added->edge[added->edges++] = job->data[of->data[i] - 1];
         else if (has_split_points)
             read_stage(added, first - 1);
         else
             await_scan(self, added);
-        if (job->divided_maps >> i & 1)
+        if (job->divided_maps >> i & 1 && !of->pairs[i])
             add_shares(self, job->loss);
     }
     return first;
@@ -271,6 +274,8 @@ bool trm_stages_add(trm_stages *self, const trm_plan *plan, const trm_metadata *
         scans |= needs_scan(plan, &metadata->job[jobs[i].job]);
         stages += count_stages(&metadata->job[jobs[i].job]) + jobs[i].has_large_value;
         tasks += count_tasks(&made, &metadata->job[jobs[i].job]) * (1 + jobs[i].has_large_value);
+        for (uint32_t source = 0; source < TRM_SOURCES_MAX; source++)
+            tasks += jobs[i].cases[source];
         uint32_t divided = (uint32_t)__builtin_popcount(jobs[i].divided_maps) + jobs[i].divides_reduces;
         stages += divided * TRM_LOSS_RANGES_MAX;
         tasks += (uint64_t)divided * plan->partitions * TRM_SHARES_MAX;

@@ -192,7 +192,7 @@ static bool has_entry(scanner *self, uint64_t at, trm_entry_head *head)
     const uint8_t *bytes = view(self, at, HEAD_BYTES);
     if (!bytes || !trm_entry_head_decode(head, bytes) || head->len > self->size - at - HEAD_BYTES)
         return false;
-    bool is_list = head->flags & (TRM_ENTRY_USES | TRM_ENTRY_SHARED);
+    bool is_list = head->flags & (TRM_ENTRY_USES | TRM_ENTRY_SHARED | TRM_ENTRY_NOTES);
     self->body = NULL;
     if (head->len > SMALL_BODY_BYTES && !is_list)
         return true;

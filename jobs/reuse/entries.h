@@ -35,7 +35,10 @@ enum {
     TRM_ENTRY_SHARED = 16,       /* a list that others name as their parent, by the low half of its key */
     TRM_ENTRY_WATCHED = 32,      /* a result that follows its list */
     TRM_ENTRY_READS_PLACE = 128, /* otherwise a place is there only in doubt */
-    TRM_ENTRY_LEFT_OUT = 64      /* no body: an adoption has left out the earlier results of this key */
+    TRM_ENTRY_LEFT_OUT = 64,     /* no body: an adoption has left out the earlier results of this key */
+    TRM_ENTRY_REDO =
+        256, /* no body: the command with the token `job` has voided this key's results up to wall_ms */
+    TRM_ENTRY_NOTES = 512 /* case_notes.h */
 };
 
 typedef struct trm_entry_head {
@@ -100,7 +103,7 @@ typedef struct trm_entry_cursor {
     bool has_damage; /* the last scan has passed over some bytes */
 } trm_entry_cursor;
 
-/* `body` is that of a list of uses, and otherwise NULL. */
+/* `body` is that of a list of uses or of notes, and otherwise NULL. */
 typedef void trm_entry_visit(void *context, const trm_entry_head *head, uint64_t offset, const uint8_t *body);
 
 /* Visits the entries from the cursor on, in their order, without reading large results. A writer on another

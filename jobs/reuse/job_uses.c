@@ -13,6 +13,7 @@
 
 #define PATH_BYTES TRM_FS_PATH_BYTES_MAX
 #define PREFIX "uses."
+#define FAILED_PREFIX "failed."
 
 static trm_status open_file(trm_job_uses *self, const char *dir, trm_err *err)
 {
@@ -20,7 +21,7 @@ static trm_status open_file(trm_job_uses *self, const char *dir, trm_err *err)
     trm_status status = trm_fs_make_dir(self->fs, dir, 0, err);
     if (status != TRM_OK && status != TRM_AGAIN)
         return status;
-    trm_fs_path(path, "%s/" PREFIX "%016" PRIx64, dir, self->id);
+    trm_fs_path(path, "%s/%s%016" PRIx64, dir, self->of_failures ? FAILED_PREFIX : PREFIX, self->id);
     return self->fs->ops->open(self->fs, path, TRM_FS_WRITE | TRM_FS_CREATE | TRM_FS_APPEND, &self->file,
                                err);
 }
@@ -57,7 +58,7 @@ void trm_job_uses_close(trm_job_uses *self)
 typedef struct loading {
     trm_use_check *check;
     trm_fs *fs;
-    const char *state_dir;
+    const char *state_dir, *prefix;
     trm_err *err;
 } loading;
 
@@ -72,7 +73,7 @@ static trm_status load_file(const char *name, void *context)
     const loading *it = context;
     char path[PATH_BYTES];
     trm_file *file;
-    if (strncmp(name, PREFIX, strlen(PREFIX)) != 0)
+    if (strncmp(name, it->prefix, strlen(it->prefix)) != 0)
         return TRM_OK;
     trm_version_file_path(path, it->state_dir, name);
     trm_status status = it->fs->ops->open(it->fs, path, TRM_FS_READ | TRM_FS_CONTESTED, &file, it->err);
@@ -83,15 +84,26 @@ static trm_status load_file(const char *name, void *context)
     return status;
 }
 
-trm_status trm_job_uses_load(trm_use_check *check, trm_fs *fs, const char *state_dir, trm_err *err)
+static trm_status load(trm_use_check *check, trm_fs *fs, const char *state_dir, const char *prefix,
+                       trm_err *err)
 {
     char dir[PATH_BYTES];
     trm_fs_refresh(fs, state_dir, NULL);
     trm_status status = trm_reuse_list(&(trm_reuse_dir){.fs = fs}, trm_version_file_path(dir, state_dir, ""),
-                                       load_file, &(loading){check, fs, state_dir, err}, err);
+                                       load_file, &(loading){check, fs, state_dir, prefix, err}, err);
     if (check->lacks_memory)
         return trm_err_set(err, TRM_ENOMEM, "no memory to compare the files that tasks have read");
     return status;
+}
+
+trm_status trm_job_uses_load(trm_use_check *check, trm_fs *fs, const char *state_dir, trm_err *err)
+{
+    return load(check, fs, state_dir, PREFIX, err);
+}
+
+trm_status trm_job_uses_load_failed(trm_use_check *check, trm_fs *fs, const char *state_dir, trm_err *err)
+{
+    return load(check, fs, state_dir, FAILED_PREFIX, err);
 }
 
 /* ---- The world ---- */

@@ -1,6 +1,8 @@
 /* The *job's list*: the uses on which a job relies, apart from those of the tasks that it has stored itself.
  *
  *     STATE/trireme.versions/uses.ID    entries (entries.h); one host appends to it in one launch
+ *     STATE/trireme.versions/failed.ID  the same for failed attempts at cases that may be skipped; no job
+ * relies on it
  *
  * Executors add the uses of tasks that are not stored, before they report them. A leader adds the inputs of
  * other jobs' stored results, before it uses them. The functions block, and return the errors of fs.h. */
@@ -15,6 +17,7 @@ typedef struct trm_job_uses {
     trm_fs *fs;
     const char *state_dir;
     uint64_t id;
+    bool of_failures; /* optional */
     trm_file *file;
     bool is_name_synced;
 } trm_job_uses;
@@ -25,6 +28,9 @@ void trm_job_uses_close(trm_job_uses *self);
 
 /* Adds all lists of the job to `check`, which relies on them. A torn entry belongs to no reported task. */
 trm_status trm_job_uses_load(trm_use_check *check, trm_fs *fs, const char *state_dir, trm_err *err);
+
+/* The same for those of failed attempts. */
+trm_status trm_job_uses_load_failed(trm_use_check *check, trm_fs *fs, const char *state_dir, trm_err *err);
 
 /* Fills a world for this process's working directory, with the variables of the executors of `run_store`,
  * or its own if that is "" or has none. Borrows `spec`. Close it in any case. */

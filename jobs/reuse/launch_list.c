@@ -8,6 +8,7 @@
 #include "runtime/host/machine.h"
 #include "runtime/os/process_stat.h"
 
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -24,6 +25,20 @@ static uint32_t number_of(const char *name)
 }
 
 /* ---- This launch ---- */
+
+uint64_t trm_launch_output_hash(const char *output_dir)
+{
+    char existing[PATH_BYTES], real[PATH_MAX], whole[PATH_MAX + PATH_BYTES];
+    snprintf(existing, sizeof existing, "%s", output_dir);
+    while (!realpath(existing, real)) {
+        char *slash = strrchr(existing, '/');
+        if (!slash)
+            return trm_hash_text((trm_hash){0}, output_dir).low;
+        *slash = 0;
+    }
+    snprintf(whole, sizeof whole, "%s%s", real, output_dir + strlen(existing));
+    return trm_hash_text((trm_hash){0}, whole).low;
+}
 
 static trm_status note_highest(const char *name, void *context)
 {
@@ -88,10 +103,7 @@ trm_status trm_launch_list_claim(const trm_reuse_dir *dir, uint32_t number, cons
     trm_put_u64(&out, claims->wall_ms);
     trm_put_u64(&out, claims->version);
     trm_put_u64(&out, claims->job);
-    TRM_FOR_EACH (claimed, &claims->ranges) {
-        trm_put_varint(&out, claimed->first);
-        trm_put_varint(&out, claimed->count);
-    }
+    trm_put_bytes(&out, claims->ids.at, claims->ids.count * sizeof *claims->ids.at);
     trm_frame_end(&out, 0);
     trm_reuse_path(path, dir, TRM_LAUNCH_DIR "/claims", number);
     trm_status status = trm_fs_replace_unsynced(dir->fs, path, &out, TRM_FS_SHARED, err);
@@ -141,12 +153,8 @@ static void read_claims(const trm_reuse_dir *dir, uint32_t number, trm_launch_cl
         out->wall_ms = trm_get_u64(&in);
         out->version = trm_get_u64(&in);
         out->job = trm_get_u64(&in);
-        while (trm_reader_ok(&in) && trm_reader_left(&in)) {
-            trm_task_range range;
-            range.first = (uint32_t)trm_get_varint_max(&in, INT32_MAX);
-            range.count = (uint32_t)trm_get_varint_max(&in, INT32_MAX);
-            TRM_PUSH(&out->ranges, range);
-        }
+        while (trm_reader_ok(&in) && trm_reader_left(&in) >= sizeof(uint64_t))
+            TRM_PUSH(&out->ids, trm_get_u64(&in));
     }
     free(bytes);
 }
@@ -189,7 +197,7 @@ static trm_status take_name(const char *name, void *context)
     if (self->over && launch.about.has_ended && !launch.is_recent)
         trm_int_map_put(self->over, number, 1);
     self->visit(self->context, &launch);
-    TRM_VEC_CLOSE(&launch.claims.ranges);
+    TRM_VEC_CLOSE(&launch.claims.ids);
     return TRM_OK;
 }
 

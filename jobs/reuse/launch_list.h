@@ -1,9 +1,11 @@
 /* The launches that use one store, in DIR/launches. Each takes the next number by making its directory.
  *
- *     N/about    u8 role · u8 has ended · u8 has published · u64 wall_ms · u64 hash of the output · u64 boot
- * · u64 namespace · u64 pid · u64 its start · string label. The command writes it. N/claims   u64 wall_ms ·
- * u64 version · u64 job · ranges of tasks, each varint first · varint count. The leader rewrites it every few
- * seconds. It stays, to tell which job the launch had. N/out/     the private output of a helper
+ *     N/about    u8 role · u8 has ended · u8 has published · u64 wall_ms · u64 hash of the output ·
+ *                u64 boot · u64 namespace · u64 pid · u64 its start · string label. The command writes it.
+ *     N/claims   u64 wall_ms · u64 version · u64 goal (reuse_note.h) · trm_task_key_id of each claimed task;
+ *                version 1 has other numbers there. The leader rewrites it every few seconds. It stays, to
+ *                tell which job the launch had.
+ *     N/out/     the private output of a helper
  *
  * A claim only says that others should compute something else first. So a wrong opinion of who lives costs
  * repeated work or a wait, never a result, and wall clocks are good enough. The functions block. */
@@ -35,15 +37,10 @@ typedef struct trm_launch_about {
     char label[TRM_LAUNCH_LABEL_BYTES];
 } trm_launch_about;
 
-typedef struct trm_task_range {
-    uint32_t first, count;
-} trm_task_range;
-typedef TRM_VEC(trm_task_range) trm_task_ranges;
-
 typedef struct trm_launch_claims {
     uint64_t wall_ms; /* 0: there are none yet */
     uint64_t version, job;
-    trm_task_ranges ranges;
+    trm_u64_vec ids;
 } trm_launch_claims;
 
 typedef struct trm_listed_launch {
@@ -62,6 +59,9 @@ typedef struct trm_wanted_job {
 } trm_wanted_job;
 
 void trm_wanted_job_note(trm_wanted_job *self, const trm_listed_launch *launch);
+
+/* Names an output directory, however it is spelt and whether or not it exists. */
+uint64_t trm_launch_output_hash(const char *output_dir);
 
 /* Fills in `about` by its number, if that can be read. */
 void trm_launch_list_read(const trm_reuse_dir *dir, trm_launch_about *about);

@@ -5,6 +5,9 @@
  *     DIR/created.ID, DIR/left.ID    created_names.h
  *     DIR/outputs/HASH               the size and time of a single output file that a job has delivered
  *     DIR/launches/N/                launch_list.h
+ *     DIR/notes.ID                   case_notes.h
+ *     DIR/failed/KEY/                what the last failed attempt of a case has left in its directory
+ *     DIR/trireme.versions/          case_list.h: the latest lists of the cases of data sets
  *     DIR/VERSION/                   16 hex digits
  *         description                code_version.h
  *         used                       when a launch last began with it
@@ -12,7 +15,7 @@
  *         files/XX/KEY-CRCS          kept files, with the checksums of their name and content
  *         trireme.tasks/KEY.PLACE    saved states
  *
- * Nobody locks it, and only saved states are ever removed. jobs/reuse/README.md has the formats. The
+ * Nobody locks it, and a launch removes only saved states. jobs/reuse/README.md has the formats. The
  * functions block, and return the errors of fs.h. */
 #ifndef TRM_JOBS_REUSE_REUSE_DIR_H
 #define TRM_JOBS_REUSE_REUSE_DIR_H
@@ -31,7 +34,9 @@
 #define TRM_VERSION_DIR "%016" PRIx64
 #define TRM_RESULTS_PREFIX "results."
 #define TRM_RESULTS_PATH TRM_VERSION_DIR "/" TRM_RESULTS_PREFIX "%016" PRIx64
-#define TRM_STATE_KEY_BYTES 50u /* KEY.PLACE, with its zero byte */
+#define TRM_FAILED_NAME "failed"
+#define TRM_FAILED_PATH TRM_FAILED_NAME "/%016" PRIx64 /* by trm_task_key_id */
+#define TRM_STATE_KEY_BYTES 50u                        /* KEY.PLACE, with its zero byte */
 
 typedef struct trm_reuse_dir {
     trm_fs *fs;
@@ -48,6 +53,16 @@ static inline const char *trm_reuse_start_again(const trm_spec *spec)
 {
     return spec->reuse.is_default ? "give --overwrite to compute all again"
                                   : "give --reuse and -o new directories";
+}
+
+/* Returns the first given option that needs a store, apart from --reuse; or NULL. */
+static inline const char *trm_reuse_option_given(const trm_spec *spec)
+{
+    if (spec->reuse.adopts || spec->reuse.is_partial)
+        return spec->reuse.adopts ? "--adopt" : "--finished";
+    if (spec->reuse.is_dry_run)
+        return "--dry-run";
+    return spec->reuse.redo ? "--redo" : NULL;
 }
 
 /* Formats a path below the directory, and returns `out`. */

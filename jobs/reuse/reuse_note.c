@@ -8,11 +8,10 @@
 
 #define NOTE_NAME "reuse"
 #define NOTE_BYTES_MAX (16u << 20)
-#define KEYS_NAME "task-keys"
 
-static trm_status read_file(uint8_t **bytes, trm_reader *body, uint32_t *version, trm_fs *fs,
-                            const char *state_dir, const char *name, trm_frame_format format,
-                            size_t bytes_max, trm_err *err)
+trm_status trm_reuse_note_open_file(uint8_t **bytes, trm_reader *body, uint32_t *version, trm_fs *fs,
+                                    const char *state_dir, const char *name, trm_frame_format format,
+                                    size_t bytes_max, trm_err *err)
 {
     char path[TRM_FS_PATH_BYTES_MAX];
     size_t len;
@@ -26,14 +25,12 @@ static trm_status read_file(uint8_t **bytes, trm_reader *body, uint32_t *version
     return TRM_OK;
 }
 
-static trm_status damaged(const char *state_dir, const char *name, trm_err *err)
+trm_status trm_reuse_note_refuse_file(const char *state_dir, const char *name, trm_err *err)
 {
     return trm_err_set(err, TRM_ECORRUPT,
                        "'%s/" TRM_VERSIONS_NAME "/%s' is damaged: run the same command again", state_dir,
                        name);
 }
-
-/* ---- The note ---- */
 
 trm_status trm_reuse_note_save(const trm_reuse_note *self, trm_fs *fs, const char *state_dir, trm_err *err)
 {
@@ -45,6 +42,7 @@ trm_status trm_reuse_note_save(const trm_reuse_note *self, trm_fs *fs, const cha
     trm_put_u64(&out, self->job);
     trm_put_u64(&out, self->token);
     trm_put_u64(&out, self->life);
+    trm_put_u64(&out, self->goal);
     trm_put_blob(&out, self->variables.data, self->variables.len);
     trm_code_version_encode(&self->code, &out);
     trm_frame_end(&out, 0);
@@ -65,6 +63,7 @@ static bool decode_note(trm_reuse_note *self, trm_reader *in, uint32_t version)
         trm_get_blob(in, NOTE_BYTES_MAX, &len);
     else
         self->life = trm_get_u64(in);
+    self->goal = version < 3 ? self->job : trm_get_u64(in);
     const uint8_t *variables = trm_get_blob(in, NOTE_BYTES_MAX, &len);
     trm_code_version_decode(&self->code, in);
     if (!trm_reader_done(in) || version == 1 || !len)
@@ -78,10 +77,10 @@ trm_status trm_reuse_note_load(trm_reuse_note *self, trm_fs *fs, const char *sta
     uint8_t *bytes;
     trm_reader body;
     uint32_t version = 0;
-    trm_status status = read_file(&bytes, &body, &version, fs, state_dir, NOTE_NAME, TRM_FRAME_REUSE_NOTE,
-                                  NOTE_BYTES_MAX, err);
+    trm_status status = trm_reuse_note_open_file(&bytes, &body, &version, fs, state_dir, NOTE_NAME,
+                                                 TRM_FRAME_REUSE_NOTE, NOTE_BYTES_MAX, err);
     if (status == TRM_OK && !decode_note(self, &body, version))
-        status = damaged(state_dir, NOTE_NAME, err);
+        status = trm_reuse_note_refuse_file(state_dir, NOTE_NAME, err);
     free(bytes);
     return status;
 }
@@ -96,76 +95,4 @@ void trm_reuse_note_close(trm_reuse_note *self)
 {
     trm_writer_close(&self->variables);
     trm_code_version_close(&self->code);
-}
-
-/* ---- The keys ---- */
-
-static size_t bytes_before_end(uint32_t count)
-{
-    return TRM_FRAME_HEAD_BYTES + (size_t)count * sizeof(trm_task_key);
-}
-
-static void point_at_keys(trm_task_keys *self, size_t count)
-{
-    self->at = (trm_task_key *)(void *)(self->bytes + TRM_FRAME_HEAD_BYTES);
-    self->count = (uint32_t)count;
-}
-
-bool trm_task_keys_create(trm_task_keys *self, uint32_t count)
-{
-    self->bytes = calloc(1, bytes_before_end(count) + TRM_FRAME_END_BYTES);
-    if (!self->bytes)
-        return false;
-    point_at_keys(self, count);
-    return true;
-}
-
-/* The writer has room for the frame, so the keys are not copied. */
-trm_status trm_task_keys_save(const trm_task_keys *self, trm_fs *fs, const char *state_dir, trm_err *err)
-{
-    size_t len = bytes_before_end(self->count);
-    trm_writer borrowed = {.data = self->bytes, .capacity = len + TRM_FRAME_END_BYTES};
-    trm_frame_begin(&borrowed, TRM_FRAME_REUSE_KEYS);
-    borrowed.len = len;
-    trm_frame_end(&borrowed, 0);
-    return trm_version_file_write(fs, state_dir, KEYS_NAME, &borrowed, err);
-}
-
-static trm_status widen_keys(trm_task_keys *self, trm_reader *body, trm_err *err)
-{
-    uint8_t *narrow = self->bytes;
-    bool is_made = trm_task_keys_create(self, (uint32_t)(trm_reader_left(body) / (4 * sizeof(uint64_t))));
-    for (uint32_t task = 0; is_made && task < self->count; task++) {
-        trm_task_key *key = &self->at[task];
-        key->hash.low = trm_get_u64(body);
-        key->hash.high = trm_get_u64(body);
-        key->watched = key->hash;
-        key->place = trm_get_u64(body);
-        key->content = trm_get_u64(body);
-    }
-    free(narrow);
-    return is_made ? TRM_OK : trm_err_set(err, TRM_ENOMEM, "no memory for the keys of the tasks");
-}
-
-trm_status trm_task_keys_load(trm_task_keys *self, trm_fs *fs, const char *state_dir, trm_err *err)
-{
-    trm_reader body;
-    uint32_t version = 0;
-    size_t bytes_max = bytes_before_end(TRM_TASKS_MAX) + TRM_FRAME_END_BYTES;
-    trm_status status = read_file(&self->bytes, &body, &version, fs, state_dir, KEYS_NAME,
-                                  TRM_FRAME_REUSE_KEYS, bytes_max, err);
-    if (status != TRM_OK)
-        return status;
-    if (trm_reader_ok(&body) && version == 1)
-        return widen_keys(self, &body, err);
-    if (!trm_reader_ok(&body) || trm_reader_left(&body) % sizeof *self->at)
-        return damaged(state_dir, KEYS_NAME, err);
-    point_at_keys(self, trm_reader_left(&body) / sizeof *self->at);
-    return TRM_OK;
-}
-
-void trm_task_keys_close(trm_task_keys *self)
-{
-    free(self->bytes);
-    *self = (trm_task_keys){0};
 }

@@ -22,13 +22,21 @@ static uint32_t *slot_of(const trm_reuse_tasks *self, trm_hash key)
     }
 }
 
-static uint32_t find_task(const trm_reuse_tasks *self, trm_hash key)
+uint32_t trm_reuse_tasks_find(const trm_reuse_tasks *self, trm_hash key)
 {
     uint32_t number = *slot_of(self, key);
     return number ? (number - 1) / 2 : TRM_NO_SUCH_KEY;
 }
 
-static bool make_index(trm_reuse_tasks *self)
+uint32_t trm_reuse_tasks_find_id(const trm_reuse_tasks *self, uint64_t id)
+{
+    for (uint32_t at = (uint32_t)id & self->mask; self->slot[at]; at = (at + 1) & self->mask)
+        if (trm_task_key_id(&self->keys[(self->slot[at] - 1) / 2]) == id)
+            return (self->slot[at] - 1) / 2;
+    return TRM_NO_SUCH_KEY;
+}
+
+bool trm_reuse_tasks_index(trm_reuse_tasks *self)
 {
     for (self->mask = 1; self->mask / 3 <= self->count;)
         self->mask = 2 * self->mask + 1;
@@ -52,6 +60,8 @@ void trm_reuse_tasks_close(trm_reuse_tasks *self)
     TRM_VEC_CLOSE(&self->unjudged);
     trm_int_map_close(&self->file_numbers);
     trm_int_map_close(&self->left_out_ms);
+    trm_int_map_close(&self->redo_ms);
+    trm_int_map_close(&self->latest_ms);
     trm_writer_close(&self->others);
     self->at = NULL;
     self->slot = NULL;
@@ -110,10 +120,20 @@ static bool is_usable(const trm_reuse_tasks *self, uint32_t task, uint32_t list,
     return verdict == TRM_USES_HOLD && in_place;
 }
 
+static void raise_time(trm_reuse_tasks *self, trm_int_map *times, uint64_t key, uint64_t ms)
+{
+    if (ms > trm_int_map_get(times, key))
+        self->unjudged.failed |= !trm_int_map_put(times, key, ms);
+}
+
 static void take_result(trm_reuse_tasks *self, const found_result *found)
 {
     assert(self->at);
     trm_reuse_task *known = &self->at[found->task];
+    if (self->token)
+        raise_time(self, &self->latest_ms, found->task + 1ull, found->as.wall_ms);
+    if (trm_reuse_task_is_void(self, found->task, found->as.wall_ms))
+        return;
     if (self->to_adopt && found->as.wall_ms <= trm_int_map_get(&self->left_out_ms, found->key))
         return;
     if (!is_usable(self, found->task, found->as.list, found->is_in_place, found->as.wall_ms))
@@ -131,7 +151,7 @@ static void take_result(trm_reuse_tasks *self, const found_result *found)
 static void note_result(const scanning *it, const trm_entry_head *head, uint64_t offset)
 {
     trm_reuse_tasks *self = it->self;
-    uint32_t task = find_task(self, head->key);
+    uint32_t task = trm_reuse_tasks_find(self, head->key);
     bool needs_list = self->check && head->flags & TRM_ENTRY_WATCHED;
     if (task == TRM_NO_SUCH_KEY && self->to_adopt)
         trm_put_bytes(&self->others, &head->key, sizeof head->key);
@@ -149,6 +169,19 @@ static void note_result(const scanning *it, const trm_entry_head *head, uint64_t
                                                     .is_own = head->job == self->job}});
 }
 
+/* A scan may see an entry twice, and each has a later time than those before it. */
+static void note_redo(trm_reuse_tasks *self, const trm_entry_head *head)
+{
+    uint32_t task = trm_reuse_tasks_find(self, head->key);
+    self->has_own_redo |= head->job == self->token;
+    if (task == TRM_NO_SUCH_KEY)
+        return;
+    uint64_t known_ms = trm_int_map_get(&self->redo_ms, task + 1ull);
+    if (head->wall_ms > known_ms)
+        self->redo_sum += (head->wall_ms - known_ms) * (head->key.low | 1);
+    raise_time(self, &self->redo_ms, task + 1ull, head->wall_ms);
+}
+
 static void take_entry(void *context, const trm_entry_head *head, uint64_t offset, const uint8_t *body)
 {
     scanning *it = context;
@@ -160,10 +193,12 @@ static void take_entry(void *context, const trm_entry_head *head, uint64_t offse
         self->checked_ms = head->wall_ms > self->checked_ms ? head->wall_ms : self->checked_ms;
         if (head->flags & TRM_ENTRY_DIFFERS && head->wall_ms > self->differed_ms)
             self->differed_ms = head->wall_ms;
-    } else if (!(head->flags & TRM_ENTRY_LEFT_OUT)) {
+    } else if (head->flags & TRM_ENTRY_REDO) {
+        note_redo(self, head);
+    } else if (head->flags & TRM_ENTRY_LEFT_OUT) {
+        raise_time(self, &self->left_out_ms, head->key.low | 1, head->wall_ms);
+    } else {
         note_result(it, head, offset);
-    } else if (head->wall_ms > trm_int_map_get(&self->left_out_ms, head->key.low | 1)) {
-        self->unjudged.failed |= !trm_int_map_put(&self->left_out_ms, head->key.low | 1, head->wall_ms);
     }
 }
 
@@ -216,7 +251,7 @@ static trm_status take_name(const char *name, void *context)
 trm_status trm_reuse_tasks_scan(trm_reuse_tasks *self, const trm_int_map *launches, trm_err *err)
 {
     char path[PATH_BYTES];
-    trm_status status = self->at || make_index(self) ? TRM_OK : TRM_ENOMEM;
+    trm_status status = self->at || trm_reuse_tasks_index(self) ? TRM_OK : TRM_ENOMEM;
     trm_reuse_path(path, self->dir, TRM_VERSION_DIR, self->version);
     if (status == TRM_OK)
         status =
@@ -248,7 +283,7 @@ static trm_status take_state_name(const char *name, void *context)
         return TRM_OK;
     if (name[32] != '.' || !trm_reuse_read_id(name + 33, &place))
         return TRM_OK;
-    uint32_t task = find_task(it->self, key);
+    uint32_t task = trm_reuse_tasks_find(it->self, key);
     if (task == TRM_NO_SUCH_KEY)
         return TRM_OK;
     return it->visit(it->context, task, name, place, name + TRM_STATE_KEY_BYTES - 1);

@@ -33,12 +33,17 @@ typedef struct trm_reuse_tasks {
     uint32_t count;
     trm_use_check *check; /* NULL: all results hold */
     bool to_adopt;        /* takes work whatever its place and its inputs, unless it was left out */
+    uint64_t token;       /* of a command with --redo; or 0 */
     trm_u32_vec *news;    /* if not NULL, gets each task whose result is new */
 
     trm_reuse_task *at;
     uint32_t found;
     uint64_t checked_ms, differed_ms; /* when the last check was made, and when one last failed; 0: never */
     bool has_damage;
+    bool has_own_redo;     /* the store has entries with `token` */
+    uint64_t redo_sum;     /* a hash of the tasks' TRM_ENTRY_REDO */
+    trm_int_map redo_ms;   /* by 1 + task */
+    trm_int_map latest_ms; /* with `token`, likewise: of its newest result, whether or not that holds */
     TRM_VEC(trm_results_file) files;
     TRM_VEC(struct trm_found_result) unjudged;
     trm_int_map left_out_ms; /* by the low half of a key */
@@ -52,6 +57,18 @@ typedef struct trm_reuse_tasks {
  * TRM_ENOMEM, and those of listing the directory. */
 trm_status trm_reuse_tasks_scan(trm_reuse_tasks *self, const trm_int_map *launches, trm_err *err);
 void trm_reuse_tasks_close(trm_reuse_tasks *self);
+
+/* The first scan does this if nobody has. Returns false without memory. */
+bool trm_reuse_tasks_index(trm_reuse_tasks *self);
+/* After that, these return a task or TRM_NO_SUCH_KEY: by either of its keys, and by trm_task_key_id. */
+uint32_t trm_reuse_tasks_find(const trm_reuse_tasks *self, trm_hash key);
+uint32_t trm_reuse_tasks_find_id(const trm_reuse_tasks *self, uint64_t id);
+
+/* Whether --redo has voided a result of the task that was stored at that time. */
+static inline bool trm_reuse_task_is_void(const trm_reuse_tasks *self, uint32_t task, uint64_t wall_ms)
+{
+    return self->redo_ms.count && wall_ms <= trm_int_map_get(&self->redo_ms, task + 1ull);
+}
 
 static inline uint64_t trm_reuse_tasks_file(const trm_reuse_tasks *self, uint32_t task)
 {

@@ -282,6 +282,9 @@ static bool is_left_out(const trm_use_check *self, const trm_checked_use *known)
 {
     const trm_use *use = &known->use;
     uint64_t stage = trm_int_map_get(&self->written, key_of_file(use));
+    bool is_of_later_step = known->stage > TRM_USE_STAGE_STEPS && known->stage != TRM_USE_STAGE_LOADING;
+    if (is_of_later_step && stage != known->stage + 1ull) /* an earlier step may have made the file anew */
+        stage = 0;
     if (use->kind >= TRM_USE_TAKEN || trm_use_is_exempt(&self->world, use))
         return true;
     if (has_made_missed_file(use) && (self->is_running || is_of_tasks(self, known)))
@@ -397,6 +400,19 @@ static void say_use(const trm_use_world *world, const trm_use *use, char *out, s
         snprintf(out, room, "the working directory");
     else
         snprintf(out, room, "'%.150s'", name);
+}
+
+void trm_use_check_say_change(const trm_use_check *self, uint32_t number, char *out, size_t room)
+{
+    char text[200] = "a file that it has written";
+    const trm_checked_use *changed = NULL;
+    for (const trm_checked_list *list = &self->lists.at[number - 1]; list && !changed;
+         list = parent_of(self, list))
+        for (uint32_t i = 0; i < list->count && !changed; i++)
+            changed = member_of(self, list, i)->verdict == TRM_USES_CHANGED ? member_of(self, list, i) : NULL;
+    if (changed)
+        say_use(&self->world, &changed->use, text, sizeof text);
+    snprintf(out, room, "%s has changed", text);
 }
 
 void trm_use_check_say_changes(const trm_use_check *self, char *out, size_t room)

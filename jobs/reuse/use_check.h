@@ -7,7 +7,7 @@
  *
  * What the job itself writes is no input: a name that some task writes counts as unchanged for those that
  * only sought it, and for other stages. A list whose files a later attempt of its task has replaced counts as
- * changed.
+ * changed. But the stored tasks of a later job outlast the files of other stages, and so compare them.
  *
  * The job *relies* on the lists of its own life, and on those that it has accepted. Functions that compare
  * block. Lists have numbers from 1. */
@@ -81,6 +81,8 @@ trm_use_verdict trm_use_check_judge(trm_use_check *self, uint32_t list);
 void trm_use_check_forget_changes(trm_use_check *self);
 /* Says what the first changes are that trm_use_check_judge has found: "'a.dat' and $T have changed". */
 void trm_use_check_say_changes(const trm_use_check *self, char *out, size_t room);
+/* The same for the first change of one list that it has judged. */
+void trm_use_check_say_change(const trm_use_check *self, uint32_t list, char *out, size_t room);
 
 /* Makes the job rely on a list, and appends those of its inputs on which it did not rely yet. */
 void trm_use_check_accept(trm_use_check *self, uint32_t list, trm_writer *uses);

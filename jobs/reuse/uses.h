@@ -23,7 +23,8 @@
 #define TRM_USE_LOOKED_BYTES_MAX (1u << 20) /* a larger file counts by its size */
 #define TRM_USE_LAUNCH_MARK "/./"
 #define TRM_USE_VARIABLES_NAME "variables" /* in a run store: the table of its executors */
-#define TRM_USE_STAGE_STORED 0u            /* otherwise 1 + the number of the stage, or the next */
+#define TRM_USE_STAGE_STORED 0u /* of the first job; otherwise 1 + the stage's number, or one of the next */
+#define TRM_USE_STAGE_STEPS (1u << 30) /* plus a later job, for its stored tasks */
 #define TRM_USE_STAGE_LOADING UINT32_MAX
 
 typedef enum trm_use_kind {
@@ -55,6 +56,11 @@ typedef struct trm_use_list {
     uint64_t began_us, ended_us; /* by the wall clock */
     uint32_t stage;
 } trm_use_list;
+
+static inline uint32_t trm_use_stage_of_stored(uint32_t job)
+{
+    return job ? TRM_USE_STAGE_STEPS + job : TRM_USE_STAGE_STORED;
+}
 
 static inline bool trm_use_is_write(trm_use_kind kind)
 {

@@ -13,6 +13,8 @@ static bool fits_plan(const trm_stages *stages, uint32_t stage, const trm_identi
     uint64_t tasks = trm_stage_gathers(at) ? at->planned : at->end - at->begin;
     if (at->kind == TRM_STAGE_FOLD)
         return tasks <= stages->at[at->edge->stage].end - stages->at[at->edge->stage].begin;
+    if (trm_stages_has_pair_cases(stages, stage))
+        return tasks <= TRM_TASKS_MAX;
     if (at->shares)
         return at->partitions == plan->partitions;
     return trm_stages_reads_runs(stages, stage) ? tasks <= 1 || tasks <= plan->partitions

@@ -190,6 +190,7 @@ void trm_master_destroy(trm_master *self)
     trm_serving_close(&self->serving);
     trm_stalls_destroy(self->stalls);
     trm_reuse_dispatch_destroy(self->reuse);
+    trm_case_journal_close(&self->cases);
     trm_checkpoints_destroy(self->checkpoints);
     trm_reports_destroy(self->reports);
     trm_publish_destroy(self->publish);
@@ -252,13 +253,17 @@ static trm_status make_dispatch(trm_master *self, trm_err *err)
     self->dispatch->attempts = self->attempts;
     self->dispatch->bisection = self->bisection;
     self->dispatch->policy = self->policy;
+    self->cases = (trm_case_journal){.turn = &self->turn, .tasks = self->tasks, .ranks = self->ranks};
+    self->dispatch->cases = &self->cases;
     return TRM_OK;
 }
 
 static void on_attempt(void *context, uint32_t task, uint32_t rank)
 {
-    const trm_master *self = context;
+    trm_master *self = context;
     trm_locations_add_reader(trm_outputs_locations(self->outputs), task, rank);
+    if (self->reuse)
+        trm_case_journal_began(&self->cases, task, rank);
 }
 
 static trm_status make_job(trm_master *self, trm_err *err)
@@ -755,10 +760,13 @@ static bool end_step(trm_master *self, uint64_t *wake_ns)
         trm_master_progress(self, &progress);
         trm_status_of of = status_of(self, &progress);
         trm_status_file_write_end(&self->status, &of);
+        if (self->reports)
+            trm_reports_say_printed(self->reports);
         trm_bye_begin(&self->bye, &self->turn, self->ranks);
         self->bye_begun = any = true;
     }
-    if (trm_status_file_end_is_written(&self->status, &self->turn, self->events, wake_ns))
+    bool has_notes = trm_case_journal_flush(&self->cases, wake_ns);
+    if (trm_status_file_end_is_written(&self->status, &self->turn, self->events, wake_ns) && has_notes)
         any |= trm_bye_step(&self->bye, &self->turn, self->ranks, &self->end, &over, wake_ns);
     if (over)
         self->turn.life = TRM_LIFE_ENDED;
@@ -776,6 +784,7 @@ static void record_step(trm_master *self, uint64_t *wake_ns)
             trm_status_file_write(&self->status, &of);
         }
     }
+    trm_case_journal_step(&self->cases, wake_ns);
     trm_journal_step(trm_events_journal(self->events), self->turn.now_ns, wake_ns);
 }
 

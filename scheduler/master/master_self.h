@@ -40,6 +40,7 @@ struct trm_master {
     trm_publish *publish;
     trm_reports *reports;
     trm_checkpoints *checkpoints;
+    trm_case_journal cases;
     trm_reuse_dispatch *reuse; /* only with --reuse */
     trm_stalls *stalls;
     uint64_t progress; /* trm_time_limit_progress when this master began */

@@ -205,5 +205,11 @@ trm_status trm_diagnosis_write(const trm_diagnosis *self, const trm_channel *cha
             "write it again%s",
             where, how, status == TRM_ELIMIT && !self->over_memory ? "; otherwise raise --memory" : "");
     }
-    return trm_err_set(err, status, "executor %u (process %d) %s%s", self->executor, self->pid, how, where);
+    trm_err_set(err, status, "executor %u (process %d) %s%s", self->executor, self->pid, how, where);
+    char record[TRM_PLACE_BYTES] = "", shown[TRM_PLACE_BYTES];
+    memcpy(record, channel->board.case_text, TRM_CASE_SHOWN_BYTES);
+    copy_path(shown, record);
+    if (shown[0] && channel->board.began_ns)
+        trm_err_wrap(err, "record '%s'", shown);
+    return status;
 }

@@ -201,7 +201,8 @@ static void begin_order(executor *self, const trm_order *order, uint64_t now_ns)
 {
     trm_board *board = &self->channel->board;
     board->bytes_in = board->records_in = board->record = board->place_offset = board->run_bytes = 0;
-    board->place[0] = 0;
+    board->place[0] = board->case_text[0] = 0;
+    board->case_id = 0;
     board->kernel_errno = 0;
     board->has_advanced = board->runs_alone = 0;
     board->was_used = board->is_used;

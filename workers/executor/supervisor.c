@@ -16,6 +16,7 @@
 #include "workers/executor/memory_watch.h"
 #include "workers/executor/model_loader.h"
 #include "workers/executor/slots.h"
+#include "workers/task/files/failed_dirs.h"
 #include "workers/task/files/full_scratch.h"
 
 #include <assert.h>
@@ -40,6 +41,7 @@
 #define END_WAIT_MS 5000u   /* for killed processes to exit */
 #define STOP_HOLD_MS 10000u /* for the rank to stop after SIGUSR2 or SIGTERM */
 #define STOP_SPREAD_MS 500u /* for a SIGTERM that has killed an executor to reach the supervisor too */
+#define COPY_HOLD_MS 60000u /* for the directory of a failed attempt to be copied */
 #define ADOPTED_READ_BYTES 4096u
 
 typedef enum life { LIFE_ALIVE = 1, LIFE_DEAD, LIFE_TOLD, LIFE_WAITING, LIFE_AWAITS_MODEL } life;
@@ -57,6 +59,7 @@ typedef struct child {
     trm_memory_watch memory;
     trm_activity_watch activity;
     uint64_t hold_ns;   /* LIFE_DEAD: not reported before this time */
+    pid_t copier;       /* the process for which `hold_ns` waits; or 0 */
     bool starts_capped; /* a predecessor exceeded the limit while it loaded the kernel */
     bool timed_out, over_memory, condemned;
     char why[256];      /* the reason, if condemned */
@@ -206,6 +209,23 @@ static bool was_killed_from_outside(const child *at, int wait_status)
     return WTERMSIG(wait_status) == SIGKILL || WTERMSIG(wait_status) == SIGTERM;
 }
 
+/* A child does it, because the file server may hang. */
+static void keep_failed_dir(supervisor *self, unsigned index)
+{
+    const trm_board *board = &channel_of(self, index)->board;
+    child *at = &self->children[index];
+    if (!board->began_ns || !board->case_id || !board->has_had_dirs || at->condemned || board->watch_stop)
+        return;
+    at->copier = fork();
+    if (at->copier == 0) {
+        trm_descriptors_keep_only((const int[]){STDIN_FILENO, STDOUT_FILENO}, 2);
+        trm_failed_dir_keep(self->args->spec, self->args->scratch->runs, index, board->case_id);
+        _exit(EXIT_SUCCESS);
+    }
+    if (at->copier > 0)
+        at->hold_ns = trm_clock_now_ns() + COPY_HOLD_MS * TRM_NS_PER_MS;
+}
+
 static void forget_loader(supervisor *self)
 {
     close(self->loader.fd);
@@ -270,6 +290,8 @@ static void reap_child(supervisor *self, unsigned index)
     board->fatal_signal = WIFSIGNALED(diagnosis.wait_status) ? (uint32_t)WTERMSIG(diagnosis.wait_status) : 0;
     if (was_killed_from_outside(at, diagnosis.wait_status)) /* no earlier task is to blame */
         board->was_used = 0;
+    else
+        keep_failed_dir(self, index);
     bool was_terminated = WIFSIGNALED(diagnosis.wait_status) && WTERMSIG(diagnosis.wait_status) == SIGTERM;
     if (was_terminated && !at->condemned)
         at->hold_ns = trm_clock_now_ns() + STOP_SPREAD_MS * TRM_NS_PER_MS;
@@ -303,6 +325,9 @@ static void reap(supervisor *self)
         follow_askers(self);
         if (info.si_pid == self->loader.pid)
             forget_loader(self);
+        for (child *at = self->children; at < self->children + self->args->executors; at++)
+            if (at->copier == info.si_pid)
+                at->hold_ns = at->copier = 0;
         unsigned index = index_of(self, info.si_pid);
         if (index < self->args->executors)
             reap_child(self, index);

@@ -487,25 +487,66 @@ trm_status trm_file_head_read(trm_file_head *self, const trm_text_rules *rules, 
                                 : status;
 }
 
+struct trm_line_counter {
+    trm_piece piece;
+    trm_input_stream input;
+    trm_text_stream text;
+    uint64_t offset, line; /* of bytes[at]; line 0: a call has failed */
+    size_t at, len;
+    uint8_t bytes[HEAD_BYTES];
+};
+
+trm_line_counter *trm_line_counter_open(const trm_plan_file *file, const trm_text_rules *rules,
+                                        uint64_t memory_bytes)
+{
+    trm_line_counter *self = calloc(1, sizeof *self);
+    if (!self)
+        return NULL;
+    self->piece = (trm_piece){.file = file, .bytes = file->bytes};
+    self->input.memory_bytes = memory_bytes;
+    self->line = trm_input_stream_open(&self->input, &self->piece, 0, false, NULL) == TRM_OK &&
+                 trm_text_stream_begin(&self->text, &self->input, &self->piece, rules->reading,
+                                       rules->encoding, NULL) == TRM_OK;
+    return self;
+}
+
+uint64_t trm_line_counter_at(trm_line_counter *self, uint64_t offset)
+{
+    while (self && self->line && self->offset < offset) {
+        if (self->at == self->len) {
+            self->at = self->len = 0;
+            trm_status status = trm_text_stream_read(&self->text, &self->input, self->bytes,
+                                                     sizeof self->bytes, &self->len, NULL);
+            if (status != TRM_OK || !self->len)
+                return self->line = 0;
+        }
+        size_t step =
+            offset - self->offset < self->len - self->at ? offset - self->offset : self->len - self->at;
+        self->line += trm_count_newlines(self->bytes + self->at, step);
+        self->at += step;
+        self->offset += step;
+    }
+    return self ? self->line : 0;
+}
+
+void trm_line_counter_close(trm_line_counter *self)
+{
+    if (!self)
+        return;
+    trm_text_stream_close(&self->text);
+    trm_input_stream_destroy(&self->input);
+    free(self);
+}
+
 uint64_t trm_file_line_at(const trm_plan_file *file, const trm_text_rules *rules, uint64_t offset,
                           uint64_t memory_bytes)
 {
-    const trm_piece piece = {.file = file, .bytes = file->bytes};
-    trm_input_stream input = {.memory_bytes = memory_bytes};
-    trm_text_stream text = {0};
-    uint8_t bytes[HEAD_BYTES];
-    uint64_t line = 1;
-    bool good = offset <= COUNTED_BYTES_MAX / (file->whole ? 8 : 1) &&
-                trm_input_stream_open(&input, &piece, 0, false, NULL) == TRM_OK &&
-                trm_text_stream_begin(&text, &input, &piece, rules->reading, rules->encoding, NULL) == TRM_OK;
-    for (size_t got = 0; good && offset; offset -= got) {
-        size_t want = offset < sizeof bytes ? (size_t)offset : sizeof bytes;
-        good = trm_text_stream_read(&text, &input, bytes, want, &got, NULL) == TRM_OK && got;
-        line += good ? trm_count_newlines(bytes, got) : 0;
-    }
-    trm_text_stream_close(&text);
-    trm_input_stream_destroy(&input);
-    return good ? line : 0;
+    if (offset > COUNTED_BYTES_MAX / (file->whole ? 8 : 1))
+        return 0;
+    trm_line_counter *counter = trm_line_counter_open(file, rules, memory_bytes);
+    uint64_t line = trm_line_counter_at(counter, offset);
+    trm_line_counter_close(counter);
+    return line;
 }
 
 trm_status trm_file_head_refuse_rival(const trm_file_head *self, const char *path, trm_err *err)

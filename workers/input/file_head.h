@@ -63,6 +63,14 @@ trm_status trm_file_head_examine(trm_file_head *self, const trm_text_rules *rule
 trm_status trm_file_head_read(trm_file_head *self, const trm_text_rules *rules, const trm_plan_file *file,
                               uint64_t memory_bytes, trm_err *err);
 
+/* Counts the lines of one file, for rising offsets. `open` returns NULL without memory, which the others
+ * accept.
+ */
+typedef struct trm_line_counter trm_line_counter;
+trm_line_counter *trm_line_counter_open(const trm_plan_file *file, const trm_text_rules *rules,
+                                        uint64_t memory_bytes);
+uint64_t trm_line_counter_at(trm_line_counter *self, uint64_t offset); /* 0: the file is unreadable */
+void trm_line_counter_close(trm_line_counter *self);
 /* Returns the number, from 1, of the line at `offset`; 0 if the file is unreadable or the line too far in. */
 uint64_t trm_file_line_at(const trm_plan_file *file, const trm_text_rules *rules, uint64_t offset,
                           uint64_t memory_bytes);

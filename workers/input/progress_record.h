@@ -5,6 +5,7 @@
 #include <string.h>
 
 #define TRM_PLACE_BYTES 512u
+#define TRM_CASE_SHOWN_BYTES 80u
 #define TRM_TICK_STOP UINT64_MAX
 #define TRM_EXIT_MARK 0x54495845u /* not 1, which a kernel that overwrites the board may well leave there */
 #define TRM_LOADING_DEMANDED 0x44414f4cu
@@ -47,6 +48,8 @@ typedef struct trm_board {
     /* the record's file, updated when the file changes; "": none. Messages use it for "FILE at byte
      * place_offset", best effort */
     char place[TRM_PLACE_BYTES];
+    uint64_t case_id;                      /* trm_task_key_id of the stored case that it computes; or 0 */
+    char case_text[TRM_CASE_SHOWN_BYTES];  /* the start of a case's record, for messages; or "" */
     uint32_t place_unit;                   /* trm_place_unit of place_offset */
     char in_module[TRM_PLACE_BYTES];       /* the file for which a format module is running; "": none is */
     uint32_t is_bundled, reads_formats;    /* 1: the kernel comes with Trireme; inputs have a file format */
@@ -93,6 +96,19 @@ static inline uint64_t trm_board_bytes_done(const trm_board *board)
     uint64_t place = __atomic_load_n(&board->place_offset, __ATOMIC_RELAXED);
     uint64_t ahead = read > place ? read - place : 0;
     return bytes > ahead ? bytes - ahead : 0;
+}
+
+static inline void trm_board_name_case(trm_board *board, const char *text, size_t len)
+{
+    static const char more[] = "…";
+    size_t shown = len < TRM_CASE_SHOWN_BYTES ? len : TRM_CASE_SHOWN_BYTES - sizeof more;
+    while (shown < len && shown && (text[shown] & 0xc0) == 0x80) /* within a character of UTF-8 */
+        shown--;
+    for (size_t i = 0; i < shown; i++)
+        board->case_text[i] = (char)(text[i] == '\t'                                   ? ' '
+                                     : (unsigned char)text[i] < ' ' || text[i] == 0x7f ? '?'
+                                                                                       : text[i]);
+    memcpy(board->case_text + shown, shown < len ? more : "", shown < len ? sizeof more : 1);
 }
 
 static inline void trm_board_set_place(char place[TRM_PLACE_BYTES], const char *path)

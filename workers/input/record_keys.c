@@ -3,12 +3,14 @@
 
 #include "workers/input/record_keys.h"
 
+#include "jobs/reuse/case_list.h"
 #include "jobs/reuse/uses.h"
 #include "runtime/base/int_map.h"
 #include "workers/input/reader.h"
 #include "workers/input/record_count.h"
 
 #include <assert.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -26,6 +28,9 @@ typedef struct walk {
     trm_hash content, context, place;
     trm_hash names; /* for TRM_PATH: of its files, as a moved project has them too */
     char *launch_dir;
+
+    const trm_plan_file *listed_file; /* of the last text */
+    trm_line_counter *lines;          /* of that file, or NULL */
 
     trm_writer narrowed; /* a row without the absent columns */
     bool has_narrowed;
@@ -171,6 +176,40 @@ static trm_hash hash_name(trm_hash so_far, const char *path, const char *launch_
     return trm_hash_text(so_far, trm_use_file_name(name));
 }
 
+static void put_text(walk *self, trm_case_text text)
+{
+    text.task = trm_plan_first_task(self->of->plan, self->of->source) + self->done;
+    trm_case_list_put_text(self->of->texts, text);
+}
+
+static void list_record(walk *self, const trm_record_reader *reader)
+{
+    char name[TRM_FS_PATH_BYTES_MAX];
+    uint32_t form = reader->form->form;
+    trm_case_text text = {.text = trm_case_text_of(reader->record.data, reader->record.len)};
+    if (self->listed_file != reader->file) {
+        trm_use_name_of(name, sizeof name, reader->file->path, self->launch_dir ? self->launch_dir : "/");
+        text.file = (trm_string){trm_use_file_name(name), strlen(trm_use_file_name(name))};
+        trm_line_counter_close(self->lines);
+        self->lines = NULL;
+        if (!trm_form_is_per_file(form) && form != TRM_FORM_BYTES)
+            self->lines =
+                trm_line_counter_open(reader->file, &reader->rules[reader->source], self->of->memory_bytes);
+    }
+    self->listed_file = reader->file;
+    if (trm_form_is_per_file(form))
+        text.text = text.file;
+    text.line = trm_line_counter_at(self->lines, reader->record.offset);
+    put_text(self, text);
+}
+
+static void list_index(walk *self)
+{
+    char number[16];
+    size_t len = (size_t)snprintf(number, sizeof number, "%u", self->done);
+    put_text(self, (trm_case_text){.file = {"-", 1}, .text = {number, len}});
+}
+
 static trm_status take_record(walk *self, trm_record_reader *reader, trm_err *err)
 {
     trm_status status = reader->file == self->file ? TRM_OK : turn_to_file(self, reader, err);
@@ -178,6 +217,10 @@ static trm_status take_record(walk *self, trm_record_reader *reader, trm_err *er
         return status;
     if (reader->form->form == TRM_FORM_PATH && self->launch_dir)
         self->names = hash_name(self->names, reader->file->path, self->launch_dir);
+    bool has_text =
+        !self->records || self->of->plan->source[self->of->source].task_records <= TRM_CASE_TEXTS_MAX;
+    if (self->of->texts && has_text && self->done < self->tasks)
+        list_record(self, reader);
     trm_string row = narrow(self, reader, (trm_string){reader->record.data, reader->record.len});
     self->content = trm_hash_more(self->content, row.data, row.len);
     self->context = trm_hash_more(self->context, &self->layout, sizeof self->layout);
@@ -209,8 +252,11 @@ static trm_status read_source(walk self, trm_err *err)
     trm_status status = source->form.form == TRM_FORM_NONE ? TRM_OK : read_records(&self, err);
     while (status == TRM_OK && self.done < self.tasks) {
         self.content = content_of_index(self.done);
+        if (self.of->texts)
+            list_index(&self);
         put_task(&self, 0);
     }
+    trm_line_counter_close(self.lines);
     trm_int_map_close(&self.repeats);
     trm_writer_close(&self.narrowed);
     return status == TRM_OK && self.of->absent_column && !self.has_narrowed ? TRM_EOF : status;

@@ -11,7 +11,8 @@
 
 #define SEED_VARIABLE "TRIREME_SEED"
 
-/* Returns the stage whose map the order calls, if that reads no data set. Otherwise NULL. */
+/* Returns the stage whose map the order calls, if that reads files or the cases of a data set. Otherwise
+ * NULL. */
 static const trm_stage *mapped_stage(const trm_executor_env *env, const trm_order *order)
 {
     const trm_stages *stages = env->stages;
@@ -23,7 +24,8 @@ static const trm_stage *mapped_stage(const trm_executor_env *env, const trm_orde
     const trm_stage *stage = &stages->at[trm_stages_find(stages, task)];
     if (stage->kind != TRM_STAGE_MAP)
         return NULL;
-    return env->metadata->job[stage->job].data[stage->source] ? NULL : stage;
+    const trm_metadata_job *of = &env->metadata->job[stage->job];
+    return of->data[stage->source] && !of->pairs[stage->source] ? NULL : stage;
 }
 
 static const trm_plan_source *source_of(const trm_executor_env *env, const trm_stage *stage)
@@ -40,10 +42,12 @@ static bool has_cases(const trm_executor_env *env, const trm_stage *stage)
 {
     if (!stage || (env->is_bundled && !runs_map_command(env)))
         return false;
+    if (env->metadata->job[stage->job].pairs[stage->source])
+        return true;
     const trm_plan_source *source = source_of(env, stage);
     if (source->task_records)
         return true;
-    return !env->metadata->has_driver && trm_form_makes_cases(source->form.form);
+    return !trm_metadata_has_own_driver(env->metadata) && trm_form_makes_cases(source->form.form);
 }
 
 bool trm_task_is_case(const trm_executor_env *env, const trm_order *order)
@@ -80,7 +84,7 @@ bool trm_case_needs_new_executor(const trm_executor_env *env, const trm_order *o
 {
     if (!env->board->is_used || !trm_case_is_isolated(env, order))
         return false;
-    return !env->metadata->has_driver || !trm_task_process_can_fork();
+    return !trm_metadata_has_own_driver(env->metadata) || !trm_task_process_can_fork();
 }
 
 /* Most programs take no larger seed, and some reject 0. */

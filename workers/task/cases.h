@@ -21,7 +21,7 @@ bool trm_case_needs_new_executor(const trm_executor_env *env, const trm_order *o
 /* Whether the program asks for a process for each of its tasks. */
 bool trm_program_has_new_process(const trm_executor_env *env);
 
-/* For a map or sample task that reads no data set. The value is that of trm_seed wherever that works, but
+/* For a map or sample task of files or of cases. The value is that of trm_seed wherever that works, but
  * changes with each further call of a driver. Without a key it may read the source, once for each host, and
  * then fails like trm_read_task_seeds. It is in task_seed.c. */
 trm_status trm_case_seed(trm_executor_env *env, const trm_order *order, uint64_t *out, trm_err *err);

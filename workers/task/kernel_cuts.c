@@ -3,7 +3,6 @@
 
 #include "workers/task/kernel_cuts.h"
 
-#include <assert.h>
 #include <stdio.h>
 
 /* Beside a source without input, --tasks is meant for that. */
@@ -50,18 +49,22 @@ static trm_status choose_for_job(trm_metadata *all, trm_metadata_job *about, con
                                  const trm_spec *spec, trm_err *err)
 {
     for (uint32_t i = 0, number = about->files; i < about->sources_count; i++) {
-        if (about->data[i] && trm_source_task_records(&job->in[i]))
-            return trm_err_set(err, TRM_EJOB,
-                               "job '%s': source %u reads a data set, which has one task per partition: "
-                               "leave out .task_records, and make its writer .dense",
+        if (about->data[i] && !about->maps[i] && trm_source_task_records(&job->in[i]))
+            return trm_err_set(err, TRM_EJOB, "job '%s': source %u has .task_records, which needs .map",
                                job->name, i);
+        if (about->data[i]) {
+            about->pairs[i] = (uint16_t)trm_source_task_records(&job->in[i]);
+            about->by_records |= about->pairs[i] > 0;
+            all->drives_itself |= about->pairs[i] && !all->has_driver;
+            continue;
+        }
         if (job->new_process && trm_source_task_records(&job->in[i]) && trm_kernel_is_cut_by_bytes(all, spec))
             return trm_err_set(
                 err, TRM_EUSAGE,
                 "job '%s' asks for a new process for its records, which %s would put into one: leave "
                 "that out, or give --task-records",
                 job->name, bytes_option(spec));
-        if (about->data[i] || trm_kernel_is_cut_by_bytes(all, spec))
+        if (trm_kernel_is_cut_by_bytes(all, spec))
             continue;
         uint32_t records = spec->task_records ? spec->task_records : trm_source_task_records(&job->in[i]);
         all->source[number].cut = cut_of(&job->in[i], records);
@@ -81,19 +84,22 @@ trm_status trm_kernel_choose_cuts(trm_kernel *self, const trm_spec *spec, trm_er
                            bytes_option(spec));
     for (uint32_t i = 0; i < all->jobs_count && status == TRM_OK; i++)
         status = choose_for_job(all, &all->job[i], self->jobs[i].job, spec, err);
+    all->has_driver |= all->drives_itself;
     return status;
 }
 
-void trm_kernel_cut_paths(trm_kernel *self, const trm_spec *spec)
+void trm_kernel_cut_paths(trm_kernel *self, uint32_t number, const trm_spec *spec)
 {
     trm_metadata *all = &self->metadata;
-    const trm_job *job = self->jobs[0].job;
-    assert(all->jobs_count == 1);
-    for (uint32_t i = 0; i < all->sources_count; i++) {
-        if (all->source[i].form.form != TRM_FORM_PATH || all->source[i].cut.records)
+    trm_metadata_job *about = &all->job[number];
+    const trm_job *job = self->jobs[number].job;
+    for (uint32_t i = 0; i < about->sources_count; i++) {
+        uint32_t source = trm_job_file_source(about, i);
+        if (about->data[i] || all->source[source].form.form != TRM_FORM_PATH ||
+            all->source[source].cut.records)
             continue;
-        all->source[i].cut = cut_of(&job->in[i], 1);
-        all->job[0].by_records = true;
+        all->source[source].cut = cut_of(&job->in[i], 1);
+        about->by_records = true;
     }
-    choose_collecting(all, &all->job[0], job, spec);
+    choose_collecting(all, about, job, spec);
 }

@@ -237,6 +237,7 @@ static bool are_processes_costly(uint64_t whole_ns)
 }
 
 trm_status trm_task_process_run(trm_executor_env *env, const trm_order *order, trm_attempt_runner *run,
+                                void (*after_crash)(trm_executor_env *env, const trm_order *order),
                                 bool needs_exit, trm_report *report, trm_err *err)
 {
     assert(!process.own_pid);
@@ -253,8 +254,10 @@ trm_status trm_task_process_run(trm_executor_env *env, const trm_order *order, t
     if (child == 0)
         run_in_child(env, order, run, needs_exit, report, parent);
     int how = trm_child_reap(child);
-    if (!process.shared->is_handed_over)
+    if (!process.shared->is_handed_over) {
+        after_crash(env, order);
         trm_child_end_like(how);
+    }
     status = take_over(env, report, err);
     if (status != TRM_OK)
         return status;

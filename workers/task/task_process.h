@@ -17,6 +17,7 @@ typedef trm_status trm_attempt_runner(trm_executor_env *env, const trm_order *or
  * until the next call. If only the exit has failed, the report says so. With `needs_exit` that returns
  * TRM_EKERNEL, and the report still describes the output, which the caller must remove. */
 trm_status trm_task_process_run(trm_executor_env *env, const trm_order *order, trm_attempt_runner *run,
+                                void (*after_crash)(trm_executor_env *env, const trm_order *order),
                                 bool needs_exit, trm_report *report, trm_err *err);
 
 /* Ends OpenMP's threads, and returns whether no others remain, which a fork would lack. */

@@ -4,6 +4,7 @@
 
 #include "workers/input/record_keys.h"
 #include "workers/task/cases.h"
+#include "workers/task/stages/pair_cases.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -61,6 +62,8 @@ static trm_status find_seed(trm_executor_env *env, const trm_order *order, uint6
 {
     uint32_t task = order->task;
     const trm_stage *stage = find_map(env->stages, &task);
+    if (env->metadata->job[stage->job].pairs[stage->source])
+        return trm_pair_cases_seed(out, env, task, err);
     uint32_t planned = trm_stages_planned(env->stages, task), index = task - stage->begin;
     uint32_t number = trm_plan_source_of_task(env->plan, planned);
     const trm_plan_source *source = &env->plan->source[number];
@@ -83,7 +86,7 @@ trm_status trm_case_seed(trm_executor_env *env, const trm_order *order, uint64_t
 {
     uint32_t task = order->task, call = find_map(env->stages, &task)->call;
     trm_status status = find_seed(env, order, out, err);
-    if (call > 1)
+    if (call > 1 && !env->metadata->drives_itself)
         *out = trm_hash_number((trm_hash){.low = *out}, call).low;
     return status;
 }
@@ -92,7 +95,7 @@ static bool has_seed(const trm_attempt *self)
 {
     const trm_plan *plan = self->env->plan;
     if (!trm_attempt_maps_files(self))
-        return false;
+        return self->stage.kind == TRM_STAGE_MAP && self->about->pairs[self->task.source] == 1;
     const trm_plan_source *source = &plan->source[trm_plan_source_of_task(plan, self->number)];
     return source->form.form == TRM_FORM_NONE || source->task_records == 1;
 }

@@ -157,6 +157,11 @@ void trm_task_watch_loaded(trm_task_watch *self, const trm_spec *spec, const trm
 
 /* ---- An attempt ---- */
 
+static uint64_t id_of_host(const trm_executor_env *env)
+{
+    return trm_hash_text((trm_hash){.low = env->epoch}, trm_executor_host_store(env)).low;
+}
+
 static void copy_path(char to[TRM_FS_PATH_BYTES_MAX], const char *path)
 {
     if (strcmp(to, path) != 0)
@@ -177,8 +182,9 @@ void trm_task_watch_begin(trm_executor_env *env, const trm_order *order)
     if (!self->shared)
         return;
     trm_watched_attempt *attempt = &self->shared->attempt;
+    uint32_t stage = trm_stages_find(env->stages, order->task);
     attempt->task = order->has_key ? order->keyed.key.watched.low : order->task + 1ull;
-    attempt->stage = order->has_key ? TRM_USE_STAGE_STORED : trm_stages_find(env->stages, order->task) + 1;
+    attempt->stage = order->has_key ? trm_use_stage_of_stored(env->stages->at[stage].job) : stage + 1;
     attempt->is_second = order->is_second;
     copy_path(attempt->host_store, trm_executor_host_store(env));
     attempt->has_store = trm_metadata_stores_tasks(env->metadata);
@@ -219,6 +225,35 @@ static void keep_in_process(trm_task_watch *self, bool is_case)
     trm_writer_close(&added);
 }
 
+/* If the case is skipped, a later launch must know whether another try could end otherwise. */
+static void tell_of_failure(const trm_executor_env *env, const trm_order *order)
+{
+    trm_task_watch *self = env->watch;
+    trm_writer inputs = {0}, entry = {0};
+    trm_use use;
+    if (!env->spec->skips_max || !order->has_key)
+        return;
+    for (size_t at = 0; next_use(&use, &self->uses, &at);)
+        if (use.kind < TRM_USE_TAKEN && use.kind != TRM_USE_UPDATED)
+            trm_use_encode(&use, &inputs);
+    trm_use_list_encode(&(trm_use_list){0}, order->keyed.key.watched, TRM_ENTRY_USES, &inputs, &entry);
+    trm_job_uses file = {
+        .fs = env->fs, .state_dir = env->spec->state_dir, .id = id_of_host(env), .of_failures = true};
+    if (inputs.len)
+        trm_job_uses_append(&file, &entry, true, &(trm_err){0});
+    trm_job_uses_close(&file);
+    trm_writer_close(&inputs);
+    trm_writer_close(&entry);
+}
+
+void trm_task_watch_note_crash(trm_executor_env *env, const trm_order *order)
+{
+    if (!trm_is_watched(env) || !env->spec->skips_max)
+        return;
+    take_uses(env->watch, TRM_WATCH_END, &env->watch->uses);
+    tell_of_failure(env, order);
+}
+
 void trm_task_watch_end(trm_executor_env *env, const trm_order *order, trm_status status, trm_err *err)
 {
     trm_task_watch *self = env->watch;
@@ -235,6 +270,8 @@ void trm_task_watch_end(trm_executor_env *env, const trm_order *order, trm_statu
         keep_in_process(self, trm_task_is_case(env, order));
     if (is_in_process && status != TRM_OK)
         trm_task_watch_tell_job(env, NULL);
+    if (status != TRM_OK)
+        tell_of_failure(env, order);
     if (status == TRM_OK || !self->shared->company[0])
         return;
     const trm_err failure = *err;
@@ -354,7 +391,7 @@ trm_status trm_task_watch_tell_job(trm_executor_env *env, trm_err *err)
     self->of_job.state_dir = env->spec->state_dir;
     trm_status status = TRM_OK;
     if (entries.len || entries.failed) {
-        self->of_job.id = trm_hash_text((trm_hash){.low = env->epoch}, trm_executor_host_store(env)).low;
+        self->of_job.id = id_of_host(env);
         status = trm_job_uses_append(&self->of_job, &entries, has_input, err);
     }
     trm_writer_close(&entries);

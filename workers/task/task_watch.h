@@ -58,6 +58,8 @@ static inline bool trm_is_watched(const trm_executor_env *env)
 void trm_task_watch_begin(trm_executor_env *env, const trm_order *order);
 /* If the attempt has failed beside another writer of one of its files, adds that to `err`. */
 void trm_task_watch_end(trm_executor_env *env, const trm_order *order, trm_status status, trm_err *err);
+/* In its place, if the case's process has died. */
+void trm_task_watch_note_crash(trm_executor_env *env, const trm_order *order);
 
 /* Appends the entries that go before the attempt's result, or returns false if it has no list. Call
  * trm_task_watch_forget_store if they are not written. */

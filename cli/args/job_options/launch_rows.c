@@ -130,6 +130,21 @@ static trm_status read_unwatched(void *target, const trm_option *option, const c
     return TRM_OK;
 }
 
+/* A list is read by the first rank, where the job's inputs are read too. */
+static trm_status read_redo(void *target, const trm_option *option, const char *value, trm_err *err)
+{
+    trm_spec *spec = &((trm_options *)target)->spec;
+    char *names;
+    if (strchr(value, '\n'))
+        return trm_err_set(err, TRM_EUSAGE,
+                           "--redo takes the first line of one record, or @LIST for several");
+    if (asprintf(&names, "%s%s\n", spec->reuse.redo ? spec->reuse.redo : "", value) < 0)
+        return trm_options_no_memory(err);
+    free(spec->reuse.redo);
+    spec->reuse.redo = names;
+    return TRM_OK;
+}
+
 /* Two attempts at once would write the same restart files. */
 static trm_status read_restartable(void *target, const trm_option *option, const char *value, trm_err *err)
 {
@@ -226,6 +241,13 @@ static const trm_option rows[] = {
      "Declare that the stored results of these cases still hold, although the kernel, a library, a "
      "parameter or a file has changed. It computes nothing, and leaves the result alone.",
      .taken_by = TRM_IN_RUN, .group = TRM_GROUP_FAILURES},
+    {0, "redo", "RECORD", read_redo, 0, 0, 0,
+     "Compute the case of this record again, or with @LIST that of each line of the file; may be repeated. "
+     "Name it as `trireme cases` does.",
+     .taken_by = TRM_IN_RUN, .group = TRM_GROUP_FAILURES},
+    {0, "dry-run", NULL, trm_option_flag, SPEC(reuse.is_dry_run), 0, 0,
+     "Print the cases that the command would compute, and why. It changes nothing.", .taken_by = TRM_IN_RUN,
+     .group = TRM_GROUP_FAILURES},
     {0, "finished", NULL, trm_option_flag, SPEC(reuse.is_partial), 0, 0,
      "Print the result of the cases that are done so far. It changes nothing, so it also works while the "
      "job runs.",
@@ -299,6 +321,7 @@ static const trm_option rows[] = {
      .taken_by = TRM_IN_RUN}, /* cli/run/reuse_member.h */
     {0, "reuse-default", NULL, trm_option_flag, SPEC(reuse.is_default), 0, 0, NULL, .taken_by = TRM_IN_RUN},
     {0, "reuse-helps", NULL, trm_option_flag, SPEC(reuse.helps), 0, 0, NULL, .taken_by = TRM_IN_RUN},
+    {0, "reuse-token", "N", trm_option_u64, SPEC(reuse.token), 1, UINT64_MAX, NULL, .taken_by = TRM_IN_RUN},
     {0, "transient", NULL, trm_option_flag, SPEC(transient), 0, 0, NULL, OF_FULL_JOBS},
     {0, "whole-hosts", NULL, trm_option_flag, IN(whole_hosts), 0, 0, NULL, OF_FULL_JOBS},
     {'q', "quiet", NULL, trm_option_flag, SPEC(quiet), 0, 0, "Print errors only.",

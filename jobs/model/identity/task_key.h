@@ -12,6 +12,12 @@ typedef struct trm_task_key {
     uint64_t seed;    /* as trm_read_task_seeds gives it */
 } trm_task_key;
 
+/* Names the task where a rare confusion costs no result. 0: the task is not stored. */
+static inline uint64_t trm_task_key_id(const trm_task_key *self)
+{
+    return self->watched.low;
+}
+
 typedef enum trm_reuse_way {
     TRM_REUSE_COMPUTE = 0, /* and store the result */
     TRM_REUSE_CHECK,       /* compute, and compare with the stored result */

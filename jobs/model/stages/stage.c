@@ -40,7 +40,7 @@ bool trm_stages_reserve(trm_stages *self, uint32_t more)
 static uint32_t class_of(const trm_stages *self, uint32_t stage)
 {
     const trm_stage *at = &self->at[stage];
-    return at->kind == TRM_STAGE_MAP && !trm_stages_reads_runs(self, stage) ? TRM_STAGE_KINDS + at->job
+    return at->kind == TRM_STAGE_MAP && trm_stages_reads_files(self, stage) ? TRM_STAGE_KINDS + at->job
                                                                             : at->kind;
 }
 

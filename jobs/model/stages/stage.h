@@ -10,6 +10,7 @@
  *     files ─▶ map ══▶ reduce ══▶ map ══▶ reduce ─▶ parts                  two jobs with a data set between
  *     files ─▶ map ══▶ reduce ═╦▶ reduce ─▶ parts                          … that is read as it is
  *     files ─▶ map ════════════╝
+ *     … reduce ══▶ side ─▶ driver, then side ─▶ map ══▶ reduce             a data set that is cut into cases
  *     driver … map ══▶ reduce ─▶ driver … map ══▶ reduce …                 a driver, and what it asks for
  *
  *     ═  by partition: task p reads partition p of each run, or one that lies behind those of other data sets
@@ -114,6 +115,7 @@ typedef struct trm_stages_job {
     uint32_t call;
     trm_edge data[TRM_DATA_SETS_MAX]; /* updated with the data sets that it writes */
     uint32_t side[TRM_SIDES_MAX];     /* private */
+    uint32_t cases[TRM_SOURCES_MAX];  /* the tasks of each source that has `pairs` */
     bool has_large_value; /* its only source folds one large value, which many maps fold in groups first */
     const struct trm_loss *loss; /* for the next two */
     uint8_t divided_maps;        /* the sources whose maps get shares, as bits */
@@ -158,6 +160,17 @@ static inline bool trm_stages_reads_runs(const trm_stages *self, uint32_t stage)
 {
     const trm_stage *at = &self->at[stage];
     return at->edges && at->kind != TRM_STAGE_DRIVER && self->at[at->edge[0].stage].partitions;
+}
+/* Whether its tasks are the cases of a data set, which they find in the side stage of their only edge. */
+static inline bool trm_stages_has_pair_cases(const trm_stages *self, uint32_t stage)
+{
+    const trm_stage *at = &self->at[stage];
+    return at->kind == TRM_STAGE_MAP && at->edges && self->at[at->edge[0].stage].kind == TRM_STAGE_SIDE;
+}
+/* Whether a map stage has tasks of the plan. */
+static inline bool trm_stages_reads_files(const trm_stages *self, uint32_t stage)
+{
+    return !trm_stages_reads_runs(self, stage) && !trm_stages_has_pair_cases(self, stage);
 }
 /* Whether it is a side stage whose first task reads all `planned` partitions of the data set. Any other tasks
  * divide the same partitions among them, and the job table lets either the first or those run. The side

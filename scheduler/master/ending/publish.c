@@ -128,6 +128,12 @@ void trm_publish_add(trm_publish *self, uint32_t task)
     self->tasks[self->count++] = task;
 }
 
+trm_status trm_publish_claim_kept(trm_publish *self, const trm_report *report, trm_err *err)
+{
+    const trm_kept_list list = {.task = report->task, .len = report->kept_len, .bytes = report->kept};
+    return trm_kept_names_add(&self->kept_names, &list, &self->turn->job->stages, err);
+}
+
 void trm_publish_check_kept(trm_publish *self, uint32_t task)
 {
     const trm_table_job *job = self->turn->job;

@@ -19,7 +19,10 @@ trm_status trm_publish_create(trm_publish **out, const trm_turn *turn, trm_propo
 void trm_publish_destroy(trm_publish *self);
 
 void trm_publish_add(trm_publish *self, uint32_t task); /* call when the task's parts are committed */
-/* Call it when any task is committed. Fails the job if its kept files have another task's names. */
+/* Call it before a success is proposed. TRM_EREFUSED: its kept files have another task's names. */
+trm_status trm_publish_claim_kept(trm_publish *self, const trm_report *report, trm_err *err);
+/* Call it when any task is committed, perhaps under another leader. Fails the job if its kept files have
+ * another task's names. */
 void trm_publish_check_kept(trm_publish *self, uint32_t task);
 /* Rewrites _SUCCESS if it is missing although the log says that the job is done. */
 void trm_publish_restore(trm_publish *self);

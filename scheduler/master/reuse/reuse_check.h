@@ -16,7 +16,7 @@ typedef struct trm_reuse_check {
     uint32_t task, attempt; /* as the master numbers them; any other attempt replays */
 } trm_reuse_check;
 
-/* Queues the task, if the job needs a check. `first_map` is the number of the plan's task 0. */
+/* Queues the task, if the job needs a check. `first_map` is the number of the task 0 of `stored`. */
 void trm_reuse_check_begin(trm_reuse_check *self, const trm_dispatch *on, const trm_reuse_tasks *stored,
                            uint32_t first_map);
 

@@ -1,8 +1,11 @@
-/* The master's part in --reuse. All map tasks begin parked (tasks.h), and this module queues them:
+/* The master's part in --reuse. All stored map tasks begin parked (tasks.h), and this module queues them:
  *
  *     looking ─▶ computing: claimed tasks (task_claims.h), and the check ─▶ replaying: all the rest
  *                    │  only other launches have tasks, for a minute ─▶ stop
  *                    └─ a helper, once every task is stored ─▶ done
+ *
+ * A program of several jobs goes through that once for each *step*: the adjacent stored sources of files of
+ * one job, or a source whose cases are the pairs of a data set. A helper is done after the last.
  *
  * A launch is *superseded* once a later one has begun another job for its output. It then publishes nothing,
  * but goes on computing as long as that may serve the other job.

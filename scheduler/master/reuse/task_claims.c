@@ -42,12 +42,9 @@ static void drop_finished(trm_task_claims *self, const trm_reuse_round *round)
     self->held.count = kept;
 }
 
-/* The claims of another job mean nothing here, but its launches begin at the front. */
 static void wish_after(trm_task_claims *self, const trm_reuse_round *round, uint32_t wanted, uint64_t passed)
 {
-    uint32_t count = round->keys.count;
-    for (uint32_t i = self->lowest; i < count && self->wished < wanted; i++) {
-        uint32_t task = round->follows_another_job ? count - 1 - (i - self->lowest) : i;
+    for (uint32_t task = self->lowest; task < round->count && self->wished < wanted; task++) {
         if (!is_free(self, round, task))
             continue;
         if (passed) {
@@ -72,26 +69,16 @@ static void wish(trm_task_claims *self, const trm_reuse_round *round, uint32_t w
         passed /= 2;
 }
 
-static void add_to_ranges(trm_task_ranges *ranges, uint32_t task)
-{
-    size_t count = ranges->count;
-    trm_task_range *last = count ? &ranges->at[count - 1] : NULL;
-    if (last && last->first + last->count == task)
-        last->count++;
-    else
-        TRM_PUSH(ranges, (trm_task_range){task, 1});
-}
-
 bool trm_task_claims_wish(trm_task_claims *self, trm_reuse_round *round, uint32_t wanted)
 {
     assert(!self->wished);
     drop_finished(self, round);
     if (wanted)
         wish(self, round, wanted);
-    TRM_VEC_RESET(&round->claims.ranges);
+    TRM_VEC_RESET(&round->claims.ids);
     TRM_FOR_EACH (one, &self->held)
-        add_to_ranges(&round->claims.ranges, one->task);
-    return !self->held.failed && !round->claims.ranges.failed;
+        TRM_PUSH(&round->claims.ids, trm_task_key_id(&round->keys[one->task]));
+    return !self->held.failed && !round->claims.ids.failed;
 }
 
 static void queue_wished(trm_task_claims *self, const trm_reuse_round *round)
@@ -115,9 +102,9 @@ bool trm_task_claims_settle(trm_task_claims *self, const trm_reuse_round *round)
 {
     if (self->wished)
         queue_wished(self, round);
-    while (self->lowest < round->keys.count && !is_unstored(self, round, self->lowest))
+    while (self->lowest < round->count && !is_unstored(self, round, self->lowest))
         self->lowest++;
-    for (uint32_t task = self->lowest; task < round->keys.count; task++)
+    for (uint32_t task = self->lowest; task < round->count; task++)
         if (is_free(self, round, task))
             return true;
     return false;

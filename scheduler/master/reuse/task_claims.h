@@ -4,7 +4,7 @@
  *                                  └──── it shows one ─▶ parked
  *
  * Both launches may step back from a task. Each then wishes from a random place, so they soon part. Tasks
- * have their numbers in the plan. No function does I/O, and those with a round need it to be idle. */
+ * have their numbers in the round. No function does I/O, and those with a round need it to be idle. */
 #ifndef TRM_SCHEDULER_MASTER_REUSE_TASK_CLAIMS_H
 #define TRM_SCHEDULER_MASTER_REUSE_TASK_CLAIMS_H
 
@@ -20,7 +20,7 @@ typedef struct trm_task_claims {
     /* Set these, and zero the rest. */
     const trm_turn *turn;
     trm_tasks *tasks;
-    uint32_t first_map; /* the number of the plan's task 0 */
+    uint32_t first_map; /* the master's number of the round's task 0 */
 
     TRM_VEC(struct trm_task_claim) held;
     uint32_t wished;    /* so many at its end */

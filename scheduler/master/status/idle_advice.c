@@ -14,7 +14,7 @@ static const char *remedy_for(const trm_turn *turn, uint32_t number, uint32_t ex
     const trm_submission *job = turn->config->submission;
     const trm_stage *stage = &turn->job->stages.at[number];
     bool is_cheap = job->metadata.traits & TRM_TRAITS_OF_TOOLS && !turn->config->spec->maps_by_command;
-    if (is_cheap || stage->kind != TRM_STAGE_MAP || trm_stages_reads_runs(&turn->job->stages, number))
+    if (is_cheap || stage->kind != TRM_STAGE_MAP || !trm_stages_reads_files(&turn->job->stages, number))
         return NULL;
     const trm_plan_source *source = &job->plan.source[trm_plan_source_of_task(&job->plan, stage->planned)];
     if (source->typed && !source->types_text)

@@ -40,7 +40,7 @@ static bool is_mapping(const trm_turn *turn, const trm_attempts *attempts, uint3
     const trm_stages *stages = &turn->job->stages;
     for (uint32_t i = trm_attempts_next_stage(attempts, 0); i < stages->count;
          i = trm_attempts_next_stage(attempts, i + 1))
-        if (stages->at[i].kind == TRM_STAGE_MAP && !trm_stages_reads_runs(stages, i) &&
+        if (stages->at[i].kind == TRM_STAGE_MAP && trm_stages_reads_files(stages, i) &&
             trm_attempts_count_of(attempts, rank, i))
             return true;
     return false;
@@ -127,7 +127,7 @@ static void put_working(const trm_turn *turn, const trm_tasks *tasks, trm_progre
             is->done += job->stage[i].committed;
             is->running += trm_tasks_stage(tasks, i)->running;
             out->working[k].reads_input = job->stages.at[i].kind == TRM_STAGE_MAP &&
-                                          !trm_stages_reads_runs(&job->stages, i) && is->total == files;
+                                          trm_stages_reads_files(&job->stages, i) && is->total == files;
         }
 }
 

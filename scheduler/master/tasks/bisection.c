@@ -177,7 +177,7 @@ static bool has_one_record(const trm_bisection *self, uint32_t task)
 {
     const trm_plan *plan = &self->turn->config->submission->plan;
     const trm_stages *stages = &self->turn->job->stages;
-    if (trm_stages_reads_runs(stages, trm_stages_find(stages, task)))
+    if (!trm_stages_reads_files(stages, trm_stages_find(stages, task)))
         return false;
     const trm_plan_source *source =
         &plan->source[trm_plan_source_of_task(plan, trm_stages_planned(stages, task))];
@@ -367,6 +367,15 @@ static result found(trm_bisection *self, search *at)
     return GOES_ON;
 }
 
+static result conclude(trm_bisection *self, search *at)
+{
+    if (!trm_policy_needs_lone_run(self->policy, at->failure.task))
+        return found(self, at);
+    at->stage = AGAIN;
+    queue_trial(self, at, TRM_QUEUE_LONE);
+    return GOES_ON;
+}
+
 /* Narrows the range if the trial failed at an earlier record than before. */
 static void shorten(search *at, const trm_report *report)
 {
@@ -409,7 +418,7 @@ static result try_again(trm_bisection *self, search *at, bool has_control)
 {
     uint32_t task = at->failure.task;
     if (!is_in_doubt(self, at))
-        return found(self, at);
+        return conclude(self, at);
     if (has_control)
         self->trials[task] &= (uint16_t)~WAITED;
     if (has_control || (self->trials[task] & WAITED && is_skipped(self, task, at->found - 1)))
@@ -509,7 +518,7 @@ static result advance(trm_bisection *self, search *at, const trm_report *report)
         if (!died)
             return in_vain(at, "the kernel succeeds on the suspected record after all");
         if (!at->needs_two)
-            return found(self, at);
+            return conclude(self, at);
         at->needs_two = false;
         queue_trial(self, at, trm_policy_is_hopeless(self->policy) ? TRM_QUEUE_SUSPECT : TRM_QUEUE_DEFERRED);
         return GOES_ON;

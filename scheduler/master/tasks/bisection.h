@@ -20,6 +20,8 @@
  * dies AGAIN [m, r]               dies ─▶ skip m. If no control has just succeeded, it must die twice, and is
  * deferred like a third and a last attempt (retry_policy.h)
  *
+ * A case that has died in company must die once more alone (lone_runs.h).
+ *
  * The trial of a task's only record is an ordinary attempt, so that its result counts if it survives.
  *
  * Programs (--map COMMAND) read ahead, so they may die long after receiving the bad record. Trials skip

@@ -14,6 +14,7 @@
 #include "scheduler/master/tasks/bisection.h"
 #include "scheduler/master/tasks/division.h"
 #include "scheduler/master/proposals.h"
+#include "scheduler/master/reuse/case_journal.h"
 #include "scheduler/master/tasks/retry_policy.h"
 #include "scheduler/master/tasks/tasks.h"
 
@@ -38,6 +39,7 @@ typedef struct trm_dispatch {
     trm_attempts *attempts;
     trm_bisection *bisection;
     trm_policy *policy;
+    trm_case_journal *cases;
     trm_division division;
     uint32_t idle_rank; /* the idle rank that the last search found */
     /* search for busy ranks to steal tasks from: last rank examined; ranks left per stage */

@@ -27,6 +27,7 @@ struct trm_reports {
     trm_printed printed;
     failure *failures, **last; /* in log order, so the first is decided first */
     trm_failure_notices notices;
+    trm_err clash; /* the text of the report in hand, if check_kept has made it a failure */
 };
 
 trm_status trm_reports_create(trm_reports **out, const trm_dispatch *on, trm_speculation *speculation,
@@ -86,6 +87,7 @@ static void prepared(trm_reports *self, uint32_t from, const trm_report *report)
 {
     trm_failure_notices_succeeded(&self->notices, report);
     trm_events_prepared(self->on->events, from, report);
+    trm_case_journal_ended(self->on->cases, from, report, false);
     trm_printed_keep(&self->printed, report);
     trm_job_warnings_take(self->warnings, report->warnings, report->warnings_len);
     trm_bisection_drop(self->on->bisection, report->task);
@@ -344,6 +346,11 @@ void trm_reports_failed(trm_reports *self, const trm_failure *fail, bool accepte
     free(known_failure);
 }
 
+void trm_reports_say_printed(const trm_reports *self)
+{
+    trm_printed_summarise(&self->printed);
+}
+
 uint32_t trm_reports_failed_tasks(const trm_reports *self)
 {
     return self->notices.failed_tasks;
@@ -440,6 +447,17 @@ static void check_asked(const trm_reports *self, trm_report *report)
     report->text_len = sizeof text - 1;
 }
 
+static void check_kept(trm_reports *self, trm_report *report)
+{
+    if (report->status != TRM_OK || !report->kept_len || !may_count(self, report->task, report->attempt))
+        return;
+    if (trm_publish_claim_kept(self->publish, report, &self->clash) != TRM_EREFUSED)
+        return;
+    report->status = TRM_EREFUSED;
+    report->text = self->clash.text;
+    report->text_len = (uint32_t)strlen(self->clash.text);
+}
+
 static void count_failure(trm_reports *self, uint32_t from, const trm_report *report)
 {
     const trm_dispatch *on = self->on;
@@ -482,6 +500,7 @@ static bool failed(trm_reports *self, const trm_running *ended, const trm_report
     bool is_last = trm_attempts_of_task(on->attempts, report->task) == TRM_RUNNING_NONE;
     bool is_new = report->attempt >= on->turn->job->task[report->task].failed_high;
     bool has_failed = counts(self, report) && is_new;
+    trm_case_journal_ended(on->cases, ended->rank, report, has_failed);
     if (has_failed && !report->ran_after_others)
         self->notices.fresh_failure_ns = on->turn->now_ns;
     if (has_failed && trm_policy_blames_place(on->policy, ended, report))
@@ -540,6 +559,7 @@ static bool take(trm_reports *self, uint32_t from, trm_report *report)
     bool shows_work = report->status == TRM_OK && trm_counters_show_work(&report->counters);
     leave_out_sample(self, report);
     check_asked(self, report);
+    check_kept(self, report);
     if (number == TRM_RUNNING_NONE)
         return take_untracked(self, from, report);
     if (report->probe != trm_bisection_is_probing(on->bisection, report->task))
@@ -553,6 +573,7 @@ static bool take(trm_reports *self, uint32_t from, trm_report *report)
     if (report->status != TRM_OK)
         return failed(self, &ended, report);
     if (report->probe) {
+        trm_case_journal_ended(on->cases, from, report, false);
         take_trial(self, &ended, report);
         return true;
     }

@@ -35,5 +35,7 @@ void trm_reports_failed(trm_reports *self, const trm_failure *fail, bool accepte
 
 uint32_t trm_reports_failed_tasks(const trm_reports *self); /* tasks that failed permanently */
 void trm_reports_step(trm_reports *self);                   /* may fail the job */
+/* Says how many cases have printed something under this leader, if any has. */
+void trm_reports_say_printed(const trm_reports *self);
 
 #endif

@@ -2,6 +2,7 @@
 #include "scheduler/master/tasks/retry_policy.h"
 
 #include "runtime/base/min_max.h"
+#include "scheduler/master/tasks/lone_runs.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -16,6 +17,7 @@
 #define OUTAGE_PAUSES 100u  /* that fit into the patience */
 #define BURST_FAILURES 4u   /* so many, close together, may be an outage that spares some tasks */
 #define FAILED_FREE 3u      /* failed tasks may outnumber finished and running ones by this */
+#define FULL_LOOK_MS 1000u  /* while too many tasks wait to run alone */
 #define RENEWALS_MAX 90u    /* of TRM_TASK_RETURNS_MAX, for attempts that have saved progress */
 
 #define OVERDUE_FACTOR 2u       /* multiple of the task's expected duration */
@@ -64,6 +66,7 @@ struct trm_policy {
     trm_tasks *tasks;
     const trm_attempts *attempts;
     survey survey;
+    trm_lone_runs lone;
     bool has_named_slow;
     uint32_t burst;       /* failures, each within TRM_OUTAGE_MS of the one before */
     uint64_t burst_ns;    /* the latest */
@@ -145,6 +148,7 @@ static void note_change(trm_policy *self)
 
 void trm_policy_succeeded(trm_policy *self, const trm_running *attempt)
 {
+    trm_lone_runs_succeeded(&self->lone, attempt);
     self->places[attempt->rank].hangs = false;
     self->places[attempt->rank].hung_copies = 0;
     place *at = place_of(self, attempt->rank);
@@ -240,6 +244,8 @@ uint64_t trm_policy_ready_ns(trm_policy *self, uint32_t rank)
 {
     const place *at = place_of(self, rank);
     uint64_t pause_ms = at->pause_ms, quiet_ms = (self->turn->now_ns - at->failed_ns) / TRM_NS_PER_MS;
+    if (self->lone.is_full)
+        return trm_turn_in(self->turn, FULL_LOOK_MS);
     if (!pause_ms || quiet_ms >= EXPIRY_PAUSES * trm_larger(pause_ms, PAUSE_MS_MAX))
         return 0;
     const survey *all = survey_of(self);
@@ -338,8 +344,20 @@ bool trm_policy_counts(trm_policy *self, const trm_running *attempt, const trm_r
         return false;
     }
     bool may_retry = spec->attempts_max > 1 && report->status != TRM_EREFUSED;
-    return !report->has_advanced || !may_retry ||
-           trm_tasks_at(self->tasks, report->task)->returns >= RENEWALS_MAX;
+    bool may_return = may_retry && trm_tasks_at(self->tasks, report->task)->returns < RENEWALS_MAX;
+    if (report->has_advanced)
+        return !may_return;
+    trm_lone_runs_failed(&self->lone, attempt);
+    if (spec->skips_max) /* the search for a bad record asks for the lone run */
+        return true;
+    history->was_crowded &=
+        may_return && self->turn->job->task[report->task].failures + 1u >= spec->attempts_max;
+    return !trm_lone_runs_are_needed(&self->lone, report->task);
+}
+
+bool trm_policy_needs_lone_run(const trm_policy *self, uint32_t task)
+{
+    return trm_lone_runs_are_needed(&self->lone, task);
 }
 
 bool trm_policy_is_hopeless(trm_policy *self)
@@ -360,6 +378,9 @@ void trm_policy_plan_retry(trm_policy *self, uint32_t task)
         queue = TRM_QUEUE_DEFERRED;
     else if (failures > 2 || history->restarts)
         queue = TRM_QUEUE_SUSPECT;
+    if (!history->has_stray && !self->turn->config->spec->skips_max &&
+        trm_lone_runs_are_needed(&self->lone, task))
+        queue = TRM_QUEUE_LONE;
     trm_tasks_choose_queue(self->tasks, task, queue);
 }
 
@@ -393,7 +414,12 @@ static uint64_t deferred_until_ns(const trm_policy *self, uint32_t stage, const 
     bool trusts_controls = !history->was_deferred || !trm_policy_has_burst(self);
     if (trusts_controls && trm_tasks_stage_history(self->tasks, stage)->control_ns > failed_ns)
         return 0;
-    return failed_ns + trm_policy_patience_ms(self) * TRM_NS_PER_MS;
+    bool is_lone_crash = !self->turn->config->spec->skips_max && !trm_policy_has_burst(self) &&
+                         trm_turn_maps_by_records(self->turn, stage) &&
+                         !trm_tasks_ordinary(self->tasks, stage);
+    uint32_t patience_ms = trm_policy_patience_ms(self);
+    return failed_ns +
+           (is_lone_crash ? trm_smaller(patience_ms, TRM_LONE_CRASH_MS) : patience_ms) * TRM_NS_PER_MS;
 }
 
 static void release_deferred(trm_policy *self, uint32_t stage, uint64_t *wake_ns)
@@ -417,9 +443,13 @@ void trm_policy_step(trm_policy *self, uint64_t *wake_ns)
 {
     const trm_table_job *job = self->turn->job;
     self->survey.at_ns = 0;
+    self->lone.is_full = false;
     for (uint32_t i = trm_table_next_active(job, 0); i < job->stages.count;
-         i = trm_table_next_active(job, i + 1))
+         i = trm_table_next_active(job, i + 1)) {
         release_deferred(self, i, wake_ns);
+        if (trm_tasks_first_in(self->tasks, i, TRM_QUEUE_LONE) != TRM_TASK_NONE)
+            trm_lone_runs_step(&self->lone, i, trm_policy_is_hopeless(self));
+    }
 }
 
 /* ---- Running attempts ---- */
@@ -572,8 +602,12 @@ trm_status trm_policy_create(trm_policy **out, const trm_turn *turn, trm_ranks *
     trm_policy *self = calloc(1, sizeof *self + TRM_PLACES_PER_RANK * sizeof(place) * turn->config->ranks);
     if (!self)
         return trm_err_set(err, TRM_ENOMEM, "no memory to track where tasks fail");
-    *self = (trm_policy){
-        .turn = turn, .ranks = ranks, .tasks = tasks, .attempts = attempts, .places = (place *)(self + 1)};
+    *self = (trm_policy){.turn = turn,
+                         .ranks = ranks,
+                         .tasks = tasks,
+                         .attempts = attempts,
+                         .lone = {.turn = turn, .tasks = tasks},
+                         .places = (place *)(self + 1)};
     restore_places(self);
     for (uint32_t i = 0; i < turn->job->stages.count; i++)
         if (turn->job->stage[i].failures && !turn->job->stage[i].is_forgotten)

@@ -14,7 +14,9 @@
  * 4. A first retry prefers a healthier place. Later retries and trial runs wait for the healthiest, but
  *    while several wait, each may test one place that has failed. A failure there does not count.
  * 5. A verdict needs a control. A task's third and last runs are deferred until a task that was ordered
- *    later has succeeded, or TRM_OUTAGE_MS have passed. So an outage costs at most two attempts.
+ *    later has succeeded, or TRM_OUTAGE_MS have passed. So an outage costs at most two attempts. A case that
+ *    is alone in failing waits only TRM_LONE_CRASH_MS at the end of its stage, unless it could be skipped:
+ * the same command repeats nothing else. A verdict on a case also needs a run without company (lone_runs.h).
  * 6. An overdue attempt gets a second one, each time after twice as long. It gets none if it has files
  *    of its own, if a second one was stopped for writing, or if it is cut by records and shows life. Without
  *    life it gets a warning, and if its task writes files or has failed, it is restarted after
@@ -26,6 +28,7 @@
 #include "scheduler/master/tasks/tasks.h"
 
 #define TRM_OUTAGE_MS 25000u /* the longest outage that costs no task or record */
+#define TRM_LONE_CRASH_MS 900u
 
 typedef struct trm_policy trm_policy;
 
@@ -65,6 +68,8 @@ bool trm_policy_is_spoilt(const trm_policy *self, uint32_t task, uint32_t attemp
 bool trm_policy_has_burst(const trm_policy *self);
 /* Whether a failure counts. */
 bool trm_policy_counts(trm_policy *self, const trm_running *attempt, const trm_report *report);
+/* Whether the task must first fail in TRM_QUEUE_LONE. */
+bool trm_policy_needs_lone_run(const trm_policy *self, uint32_t task);
 /* Chooses the queue for the next ordinary attempt of a task that is not queued. */
 void trm_policy_plan_retry(trm_policy *self, uint32_t task);
 /* Whether everything has failed for longer than an outage lasts, so that another wait would show nothing. */

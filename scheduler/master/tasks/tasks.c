@@ -165,7 +165,8 @@ bool trm_tasks_may_run(const trm_tasks *self, uint32_t number)
 uint32_t trm_tasks_ordinary(const trm_tasks *self, uint32_t number)
 {
     const stage *in = &self->stage[number];
-    return in->is.waiting - in->queue[TRM_QUEUE_SUSPECT].count - in->queue[TRM_QUEUE_DEFERRED].count;
+    return in->is.waiting - in->queue[TRM_QUEUE_SUSPECT].count - in->queue[TRM_QUEUE_DEFERRED].count -
+           in->queue[TRM_QUEUE_LONE].count;
 }
 
 trm_task_history *trm_tasks_history(trm_tasks *self, uint32_t task)
@@ -205,7 +206,7 @@ static uint32_t leave(trm_tasks *self, uint32_t task)
     if (at->state == TRM_SOFT_QUEUED && !at->is_parked) {
         trm_task_list_remove(list_of(self, number, task), self->links, task);
         self->stage[number].is.waiting--;
-        if (at->queue == TRM_QUEUE_DEFERRED)
+        if (at->queue >= TRM_QUEUE_DEFERRED)
             at->queue = TRM_QUEUE_SUSPECT;
     }
     self->stage[number].is.running -= at->state == TRM_SOFT_RUNNING;
@@ -231,7 +232,7 @@ void trm_tasks_queue(trm_tasks *self, uint32_t task, bool first)
         at->waits_for_rank = rank->state == TRM_RANK_ABSENT || trm_rank_works(rank);
     }
     trm_task_list *list = list_of(self, number, task);
-    if (first && at->queue != TRM_QUEUE_DEFERRED) /* that queue is in the order of time */
+    if (first && at->queue < TRM_QUEUE_DEFERRED) /* the other queues are in the order of time */
         trm_task_list_put_first(list, self->links, task);
     else
         trm_task_list_put(list, self->links, task);
@@ -368,6 +369,11 @@ uint32_t trm_tasks_first_in(const trm_tasks *self, uint32_t number, trm_queue_ki
     return number < self->stages_count ? self->stage[number].queue[queue].first : TRM_TASK_NONE;
 }
 
+uint32_t trm_tasks_count_in(const trm_tasks *self, uint32_t number, trm_queue_kind queue)
+{
+    return self->stage[number].queue[queue].count;
+}
+
 uint32_t trm_tasks_next(const trm_tasks *self, uint32_t task)
 {
     return self->links[task].next;
@@ -397,10 +403,9 @@ bool trm_tasks_are_expected(const trm_tasks *self)
     return self->expects_more;
 }
 
-void trm_tasks_begin_replays(trm_tasks *self)
+void trm_tasks_begin_replays(trm_tasks *self, uint32_t number)
 {
-    for (uint32_t i = 0; i < self->stages_count; i++)
-        self->stage[i].is.replays = self->stages->at[i].kind == TRM_STAGE_MAP;
+    self->stage[number].is.replays = true;
 }
 
 void trm_tasks_give_keys(trm_tasks *self, trm_tasks_key_giver *giver, const void *context)
@@ -460,9 +465,7 @@ static bool may_cache(const trm_tasks *self, uint32_t number)
     if (!trm_stages_may_cache(self->stages, number) || trm_turn_maps_by_records(self->turn, number))
         return false;
     const trm_metadata_job *job = &metadata->job[at->job];
-    uint32_t source = job->files;
-    for (uint32_t i = 0; i < at->source; i++)
-        source += !job->data[i];
+    uint32_t source = trm_job_file_source(job, at->source);
     return job->data[at->source] || !trm_form_makes_cases(metadata->source[source].form.form);
 }
 
@@ -512,7 +515,7 @@ bool trm_task_piece(const trm_turn *turn, uint32_t task, trm_piece *out)
     if (trm_stages_has(stages, task, TRM_STAGE_SAMPLE))
         task = trm_stages_sampled(stages, task);
     if (!trm_stages_has(stages, task, TRM_STAGE_MAP) ||
-        trm_stages_reads_runs(stages, trm_stages_find(stages, task)))
+        !trm_stages_reads_files(stages, trm_stages_find(stages, task)))
         return false;
     uint32_t number = trm_stages_planned(stages, task);
     const trm_plan *plan = &turn->config->submission->plan;

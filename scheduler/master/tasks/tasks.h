@@ -25,11 +25,12 @@ typedef enum trm_soft_state {
     TRM_SOFT_RESTORING  /* its run is being restored: restores.h */
 } trm_soft_state;
 
-/* Each stage has these queues. A task that leaves the last returns to the second. */
+/* Each stage has these queues. A task that leaves the last two returns to the second. */
 typedef enum trm_queue_kind {
     TRM_QUEUE_ORDINARY = 0, /* or that of its preferred rank */
     TRM_QUEUE_SUSPECT,      /* it waits for the healthiest place */
     TRM_QUEUE_DEFERRED,     /* it waits in case there is an outage */
+    TRM_QUEUE_LONE,         /* it waits to run alone: lone_runs.h */
     TRM_QUEUE_KINDS
 } trm_queue_kind;
 
@@ -46,6 +47,8 @@ typedef struct trm_task_history {
     bool has_lost_writer : 1;   /* one was given up that had files of its own */
     bool was_deferred : 1;
     bool writes_files : 1; /* a second attempt was stopped for that */
+    bool was_crowded : 1;  /* this and the next: lone_runs.h */
+    uint8_t tries_in_company : 4;
 } trm_task_history;
 
 typedef struct trm_stage_history {
@@ -94,7 +97,7 @@ const trm_soft_task *trm_tasks_at(const trm_tasks *self, uint32_t task);
 const trm_soft_stage *trm_tasks_stage(const trm_tasks *self, uint32_t stage);
 /* Whether the stage has waiting tasks that need only a rank to run. */
 bool trm_tasks_may_run(const trm_tasks *self, uint32_t stage);
-/* The waiting tasks of the stage that are neither suspect nor deferred. */
+/* The waiting tasks of the stage that are in no other queue than an ordinary one. */
 uint32_t trm_tasks_ordinary(const trm_tasks *self, uint32_t stage);
 /* The caller may change these. */
 trm_task_history *trm_tasks_history(trm_tasks *self, uint32_t task);
@@ -104,6 +107,7 @@ trm_stage_history *trm_tasks_stage_history(trm_tasks *self, uint32_t stage);
  * rank. */
 uint32_t trm_tasks_first(const trm_tasks *self, uint32_t stage, uint32_t rank);
 uint32_t trm_tasks_first_in(const trm_tasks *self, uint32_t stage, trm_queue_kind queue);
+uint32_t trm_tasks_count_in(const trm_tasks *self, uint32_t stage, trm_queue_kind queue);
 uint32_t trm_tasks_next(const trm_tasks *self, uint32_t task);
 /* number of waiting tasks that prefer `rank` */
 uint32_t trm_tasks_preferring(const trm_tasks *self, uint32_t stage, uint32_t rank);
@@ -152,7 +156,7 @@ void trm_tasks_leave_rank(trm_tasks *self, uint32_t rank);
 void trm_tasks_park(trm_tasks *self, uint32_t task);
 void trm_tasks_expect_more(trm_tasks *self, bool more); /* whether parked tasks are still to be computed */
 bool trm_tasks_are_expected(const trm_tasks *self);
-void trm_tasks_begin_replays(trm_tasks *self);
+void trm_tasks_begin_replays(trm_tasks *self, uint32_t stage);
 typedef void trm_tasks_key_giver(const void *context, trm_order *order);
 void trm_tasks_give_keys(trm_tasks *self, trm_tasks_key_giver *giver, const void *context);
 void trm_tasks_add_key(const trm_tasks *self, trm_order *order); /* if there is a giver */

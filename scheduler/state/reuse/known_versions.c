@@ -1,6 +1,7 @@
 /* See known_versions.h. */
 #include "scheduler/state/reuse/known_versions.h"
 
+#include "jobs/reuse/case_notes.h"
 #include "jobs/reuse/created_names.h"
 #include "jobs/model/names.h"
 #include "runtime/base/clock.h"
@@ -182,6 +183,14 @@ void trm_known_versions_close(trm_known_versions *self)
     trm_code_version_close(&self->other.code);
 }
 
+uint64_t trm_known_versions_used_ms(const trm_reuse_dir *dir, uint64_t id)
+{
+    trm_known_version known = {.id = id};
+    read_version(dir, &known, &(trm_err){0});
+    trm_code_version_close(&known.code);
+    return known.used_ms;
+}
+
 /* ---- Using ---- */
 
 trm_status trm_known_versions_use(const trm_known_versions *self, const trm_reuse_dir *dir,
@@ -222,6 +231,9 @@ static trm_status remove_version(const char *name, void *context)
         fs->ops->rename(
             fs, trm_reuse_path(path, it->dir, "%s", name),
             trm_reuse_path(left, it->dir, TRM_LEFT_PREFIX "%s", name + strlen(TRM_CREATED_PREFIX)), NULL);
+    if (strncmp(name, TRM_NOTES_PREFIX, strlen(TRM_NOTES_PREFIX)) == 0 ||
+        strcmp(name, TRM_FAILED_NAME) == 0 || strcmp(name, TRM_VERSIONS_NAME) == 0)
+        return trm_fs_remove_tree(fs, trm_reuse_path(path, it->dir, "%s", name), it->err);
     if (!trm_reuse_read_id(name, &id) || name[16])
         return TRM_OK;
     return trm_fs_remove_tree(fs, trm_reuse_path(path, it->dir, TRM_VERSION_DIR, id), it->err);

@@ -30,6 +30,9 @@ void trm_known_versions_explain(const trm_known_versions *self, const trm_reuse_
                                 const trm_code_version *now, void (*say)(void *context, const char *clause),
                                 void *context);
 
+/* When a launch or an adoption last began with the version; 0: unknown. */
+uint64_t trm_known_versions_used_ms(const trm_reuse_dir *dir, uint64_t id);
+
 /* Makes the present version's directory unless it exists, and notes that it is used. */
 trm_status trm_known_versions_use(const trm_known_versions *self, const trm_reuse_dir *dir,
                                   const trm_code_version *now, trm_err *err);

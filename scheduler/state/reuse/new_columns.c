@@ -68,7 +68,7 @@ static trm_status search_sources(search *it)
     for (of->source = 0; of->source < of->plan->sources_count && status == TRM_OK; of->source++) {
         it->begin = trm_plan_first_task(of->plan, of->source);
         it->end = of->plan->source[of->source].tasks_end;
-        if (of->metadata->source[of->source].cut.is_table)
+        if (of->metadata->source[of->source].cut.is_table && trm_task_key_id(&it->keys[it->begin]))
             status = search_source(it);
     }
     return status;

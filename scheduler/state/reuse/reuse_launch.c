@@ -9,6 +9,7 @@
 #include "runtime/base/clock.h"
 #include "runtime/base/diag.h"
 #include "scheduler/state/reuse/adoption.h"
+#include "scheduler/state/reuse/chosen_cases.h"
 #include "scheduler/state/reuse/known_versions.h"
 #include "scheduler/state/reuse/new_columns.h"
 #include "scheduler/state/reuse/present_version.h"
@@ -27,13 +28,17 @@ struct trm_reuse_launch {
     trm_reuse_launch_config of;
     trm_reuse_dir dir;
     trm_reuse_note note;
-    trm_task_keys keys;
+    trm_case_list list;   /* the plan's tasks, and until it is saved the cases that data sets had last time */
+    uint32_t planned;     /* the number of the first … */
+    size_t planned_texts; /* … and the bytes of their texts */
+    trm_int_map chosen;   /* by --redo */
     trm_known_versions versions;
     trm_reuse_tasks stored;
     trm_use_check check;
     trm_new_columns columns;
     uint32_t with_state, misplaced, stale; /* tasks without a result */
-    uint32_t unlisted;                     /* results of another job, whose inputs nobody has watched */
+    uint32_t planned_found;
+    uint32_t unlisted; /* results of another job, whose inputs nobody has watched */
     bool has_unlisted, awaits_check, has_failed_check;
     char changes[600]; /* of the stale tasks' inputs */
 };
@@ -49,10 +54,19 @@ static trm_status open_store(trm_reuse_launch *self, trm_err *err)
 {
     const trm_spec *spec = self->of.spec;
     self->dir = (trm_reuse_dir){.fs = self->of.fs, .path = spec->reuse.dir};
-    trm_status status = trm_reuse_dir_open(&self->dir, !spec->reuse.adopts && !spec->reuse.is_partial, err);
-    if (status == TRM_ENOSPACE) /* saving will warn */
+    trm_status status = trm_reuse_dir_open(&self->dir, !trm_spec_only_looks(spec), err);
+    if (status == TRM_ENOSPACE || (status == TRM_ELOST && spec->reuse.is_dry_run)) /* saving will warn */
         return TRM_OK;
     return status == TRM_ELOST ? TRM_EOUTPUT : status;
+}
+
+static bool is_stored(const trm_metadata *all, uint32_t source)
+{
+    for (const trm_metadata_job *job = all->job; job < all->job + all->jobs_count; job++)
+        for (uint32_t i = 0; i < job->sources_count; i++)
+            if (!job->data[i] && trm_job_file_source(job, i) == source)
+                return job->stored >> i & 1;
+    return false;
 }
 
 static trm_status read_keys(trm_reuse_launch *self, trm_err *err)
@@ -63,7 +77,9 @@ static trm_status read_keys(trm_reuse_launch *self, trm_err *err)
                             .metadata = &submission->metadata,
                             .plan = plan,
                             .memory_bytes = self->of.memory_bytes};
-    if (!trm_task_keys_create(&self->keys, plan->tasks))
+    self->list.keys.at = calloc(plan->tasks, sizeof *self->list.keys.at);
+    self->list.keys.count = self->list.keys.room = self->planned = plan->tasks;
+    if (!self->list.keys.at)
         return trm_err_set(err, TRM_ENOMEM, "no memory for the keys of %u tasks", plan->tasks);
     self->columns =
         (trm_new_columns){.of = of,
@@ -71,17 +87,29 @@ static trm_status read_keys(trm_reuse_launch *self, trm_err *err)
                           .present = &self->stored,
                           .bytes_left = self->of.spec->reuse.adopts ? UINT64_MAX : COLUMN_SEARCH_BYTES};
     trm_status status = TRM_OK;
+    of.texts = &self->list;
     for (; of.source < plan->sources_count && status == TRM_OK; of.source++)
-        status = self->of.read_keys(&of, self->keys.at + trm_plan_first_task(plan, of.source), err);
-    return status;
+        if (is_stored(&submission->metadata, of.source))
+            status = self->of.read_keys(&of, self->list.keys.at + trm_plan_first_task(plan, of.source), err);
+    self->planned_texts = self->list.texts.len;
+    if (status != TRM_OK || !submission->metadata.drives_itself)
+        return status;
+    status = trm_case_list_load_steps(&self->list, self->dir.fs, self->dir.path, true, err);
+    return status == TRM_ECORRUPT || status == TRM_ELOST ? TRM_OK : status; /* the driver writes them again */
+}
+
+static bool is_by_content(const trm_reuse_launch *self)
+{
+    const trm_metadata *all = &self->of.submission->metadata;
+    return all->jobs_count == 1 && all->job[0].by_content;
 }
 
 /* Stored jobs have this value in their identity. Returns 0 without memory. */
 static uint64_t hash_job(const trm_reuse_launch *self)
 {
-    bool by_content = self->of.submission->metadata.job[0].by_content;
+    bool by_content = is_by_content(self);
     trm_writer all = {0};
-    for (const trm_task_key *key = self->keys.at; key < self->keys.at + self->keys.count; key++) {
+    for (const trm_task_key *key = self->list.keys.at; key < self->list.keys.at + self->planned; key++) {
         const uint64_t facts[] = {key->hash.low, key->hash.high, by_content ? 0 : key->place, key->content};
         trm_put_bytes(&all, facts, sizeof facts);
     }
@@ -95,8 +123,10 @@ static void count_work(trm_reuse_launch *self)
 {
     bool has_users_word = !self->of.spec->reuse.is_default || self->of.spec->unwatched.is_all;
     trm_use_check_forget_changes(&self->check);
-    for (uint32_t task = 0; task < self->keys.count; task++) {
+    self->with_state = self->misplaced = self->stale = self->unlisted = self->planned_found = 0;
+    for (uint32_t task = 0; task < self->stored.count; task++) {
         const trm_reuse_task *at = &self->stored.at[task];
+        self->planned_found += at->file && task < self->planned;
         bool is_unlisted = at->file && !at->list;
         self->with_state += at->has_state && !at->file;
         self->misplaced += !trm_reuse_task_has_work(at) && at->has_moved;
@@ -112,6 +142,25 @@ static void count_work(trm_reuse_launch *self)
     trm_use_check_say_changes(&self->check, self->changes, sizeof self->changes);
 }
 
+static trm_status scan(trm_reuse_launch *self, trm_err *err)
+{
+    trm_reuse_tasks_close(&self->stored);
+    trm_use_check_close(&self->check);
+    self->stored = (trm_reuse_tasks){.dir = &self->dir,
+                                     .version = self->note.version,
+                                     .job = self->note.job,
+                                     .keys = self->list.keys.at,
+                                     .count = (uint32_t)self->list.keys.count,
+                                     .token = self->of.spec->reuse.token,
+                                     .check = &self->check};
+    trm_status status = trm_reuse_tasks_scan(&self->stored, NULL, err);
+    if (status == TRM_OK)
+        status = trm_reuse_tasks_find_states(&self->stored, err);
+    if (status == TRM_OK)
+        count_work(self);
+    return status;
+}
+
 static trm_status look_up(trm_reuse_launch *self, trm_err *err)
 {
     trm_reuse_note *note = &self->note;
@@ -120,25 +169,27 @@ static trm_status look_up(trm_reuse_launch *self, trm_err *err)
     note->version = self->versions.present.id;
     note->job = hash_job(self);
     if (!note->job)
-        return trm_err_set(err, TRM_ENOMEM, "no memory for the keys of %u tasks", self->keys.count);
-    self->stored = (trm_reuse_tasks){.dir = &self->dir,
-                                     .version = note->version,
-                                     .job = note->job,
-                                     .keys = self->keys.at,
-                                     .count = self->keys.count,
-                                     .check = &self->check};
+        return trm_err_set(err, TRM_ENOMEM, "no memory for the keys of %u tasks", self->planned);
     trm_use_world *world = &self->check.world;
     trm_status status =
         trm_use_world_open(world, self->of.spec, self->of.fs, self->of.submission->run_store, err);
     trm_put_bytes(&note->variables, world->variables.data, world->variables.len);
+    return status == TRM_OK ? scan(self, err) : status;
+}
+
+/* A command may launch several times, and must void its cases only once. */
+static trm_status redo(trm_reuse_launch *self, trm_err *err)
+{
+    const trm_spec *spec = self->of.spec;
+    if (!spec->reuse.redo || self->stored.has_own_redo)
+        return TRM_OK;
+    trm_status status = trm_cases_choose(&self->chosen, &self->list, spec->reuse.redo, self->of.fs, err);
+    if (status != TRM_OK || spec->reuse.is_dry_run || !self->chosen.count)
+        return status;
+    status = trm_known_versions_use(&self->versions, &self->dir, &self->note.code, err);
     if (status == TRM_OK)
-        status = trm_reuse_tasks_scan(&self->stored, NULL, err);
-    if (status == TRM_OK)
-        status = trm_reuse_tasks_find_states(&self->stored, err);
-    if (status == TRM_OK)
-        count_work(self);
-    trm_use_check_close(&self->check);
-    return status;
+        status = trm_cases_void(&self->chosen, &self->stored, err);
+    return status == TRM_OK ? scan(self, err) : status;
 }
 
 /* ---- Refusing ---- */
@@ -225,8 +276,25 @@ static bool has_same_store(const trm_reuse_launch *self, const char *state_dir)
     return is_same;
 }
 
+/* The job has skipped a record, and another try might end otherwise. Only its unstored tasks are computed
+ * again. */
+static bool has_outdated_skips(const trm_reuse_launch *self)
+{
+    char path[TRM_FS_PATH_BYTES_MAX];
+    const trm_spec *spec = self->of.spec;
+    if (trm_fs_find(self->of.fs, trm_fs_path(path, "%s/" TRM_SKIPPED_NAME, spec->state_dir), NULL) != TRM_OK)
+        return false;
+    if (!spec->skips_max)
+        return true;
+    trm_use_check check = {.world = self->check.world};
+    trm_job_uses_load_failed(&check, self->of.fs, spec->state_dir, &(trm_err){0});
+    bool has_changed = trm_use_check_count_changes(&check);
+    trm_use_check_close(&check);
+    return has_changed;
+}
+
 /* The sizes count, so that no job is resumed with inputs that have grown. */
-static void identify(const trm_reuse_launch *self)
+static void identify(trm_reuse_launch *self)
 {
     char old[TRM_FS_PATH_BYTES_MAX];
     trm_submission *submission = self->of.submission;
@@ -234,7 +302,9 @@ static void identify(const trm_reuse_launch *self)
     trm_hash hash = {self->note.job, self->dir.id};
     for (uint32_t i = 0; i < submission->plan.files_count; i++)
         hash = trm_hash_number(hash, submission->plan.files[i].bytes);
-    submission->identity.params_hash += hash.low;
+    submission->identity.params_hash += hash.low + self->stored.redo_sum;
+    trm_hash goal = {self->note.job + self->stored.redo_sum, self->of.spec->skips_max > 0};
+    self->note.goal = trm_hash_text(goal, self->of.spec->settings).low | 1;
     submission->may_replace = has_same_store(self, state_dir);
     if (!submission->may_replace)
         submission->may_replace = has_same_store(self, trm_fs_path(old, "%s/" TRM_OLD_NAME, state_dir));
@@ -264,12 +334,18 @@ trm_status trm_reuse_launch_create(trm_reuse_launch **out, const trm_reuse_launc
         status = look_up(self, err);
     if (status != TRM_OK || config->spec->reuse.adopts)
         return status;
-    identify(self);
     status = judge(self, err);
     if (status == TRM_OK)
         status = judge_columns(self, err);
-    config->submission->cannot_resume = status != TRM_OK;
-    return may_empty_store(config->spec) ? TRM_OK : status;
+    config->submission->cannot_resume = status != TRM_OK || has_outdated_skips(self);
+    if (may_empty_store(config->spec))
+        status = TRM_OK;
+    else if (status == TRM_OK)
+        status = redo(self, err);
+    identify(self);
+    if (!config->spec->reuse.is_dry_run)
+        trm_use_check_close(&self->check);
+    return status;
 }
 
 void trm_reuse_launch_destroy(trm_reuse_launch *self)
@@ -279,7 +355,9 @@ void trm_reuse_launch_destroy(trm_reuse_launch *self)
     trm_reuse_tasks_close(&self->stored);
     trm_use_world_close(&self->check.world);
     trm_known_versions_close(&self->versions);
-    trm_task_keys_close(&self->keys);
+    trm_use_check_close(&self->check);
+    trm_case_list_close(&self->list);
+    trm_int_map_close(&self->chosen);
     free(self->columns.keys);
     trm_reuse_note_close(&self->note);
     free(self);
@@ -294,7 +372,7 @@ static void say_clause(void *unused, const char *clause)
 
 static void say_adopted(const trm_reuse_launch *self, const trm_adopted *taken)
 {
-    uint32_t tasks = self->keys.count;
+    uint32_t tasks = trm_case_list_count_stored(&self->list);
     trm_info("adopted the results of %u of %u map task%s; the same command without --adopt computes the "
              "remaining %u",
              taken->results, tasks, plural(tasks),
@@ -331,7 +409,7 @@ trm_status trm_reuse_launch_adopt(trm_reuse_launch *self, trm_err *err)
                               .from_version = from->id,
                               .from_keys = self->columns.keys,
                               .world = &self->check.world,
-                              .by_content = self->of.submission->metadata.job[0].by_content,
+                              .by_content = is_by_content(self),
                               .takes_any_change = is_all_stale(self),
                               .takes_unlisted = self->unlisted > 0};
     trm_adopted taken;
@@ -355,6 +433,17 @@ trm_status trm_reuse_launch_adopt(trm_reuse_launch *self, trm_err *err)
     if (status == TRM_OK)
         say_adopted(self, &taken);
     return status;
+}
+
+trm_status trm_reuse_launch_foretell(trm_reuse_launch *self, trm_err *err)
+{
+    uint32_t count =
+        trm_cases_foretell(&self->list, &self->stored, &self->chosen, may_empty_store(self->of.spec));
+    trm_info("%u of %u cases would be computed%s", count, trm_case_list_count_stored(&self->list),
+             self->of.submission->metadata.drives_itself ? ", and those that are new in a data set" : "");
+    if (self->awaits_check)
+        trm_info("one adopted case would be computed again, as a check");
+    return ferror(stdout) ? trm_err_set(err, TRM_EOUTPUT, "standard output cannot be written") : TRM_OK;
 }
 
 /* ---- Beginning ---- */
@@ -387,13 +476,19 @@ trm_status trm_reuse_launch_save(trm_reuse_launch *self, trm_fs *state_fs, uint6
         trm_warn("this launch may store no results for later jobs: %s", why.text);
     self->note.token = token;
     status = trm_reuse_note_save(&self->note, state_fs, spec->state_dir, err);
-    return status == TRM_OK ? trm_task_keys_save(&self->keys, state_fs, spec->state_dir, err) : status;
+    self->list.keys.count = self->planned;
+    self->list.texts.len = self->planned_texts;
+    return status == TRM_OK ? trm_case_list_save(&self->list, state_fs, spec->state_dir, TRM_NO_STEP, err)
+                            : status;
 }
 
 static void say_reused(const trm_reuse_launch *self)
 {
-    uint32_t tasks = self->keys.count, found = self->stored.found, left = tasks - found;
+    uint32_t tasks = trm_case_list_count_stored(&self->list), found = self->planned_found,
+             left = tasks - found;
     char rest[128] = "";
+    if (!tasks)
+        return;
     if (!self->versions.present.has_work) {
         if (!self->of.spec->reuse.is_default)
             trm_info("'%s' has no results yet: computing %u map task%s", self->dir.path, tasks,
@@ -407,7 +502,10 @@ static void say_reused(const trm_reuse_launch *self)
              rest);
     if (self->stale)
         trm_info("%u task%s will run again, because %s", self->stale, plural(self->stale), self->changes);
-    if (!found && tasks > 1 && !self->with_state && self->stored.files.count)
+    if (self->chosen.count)
+        trm_info("%zu task%s will run again for --redo", self->chosen.count,
+                 plural((uint32_t)self->chosen.count));
+    if (!found && tasks > 1 && !self->with_state && !self->stored.redo_sum && self->stored.files.count)
         trm_info("no record is the same as a stored one, byte for byte: if the list was only saved in "
                  "another form or with another header, restore it");
     if (self->with_state)

@@ -17,7 +17,8 @@ static trm_status load(trm_reuse_round *self, trm_err *err)
         return trm_err_set(err, TRM_ENOMEM, "no memory for --reuse");
     trm_status status = trm_reuse_note_load(note, self->dir.fs, self->spec->state_dir, err);
     self->claims.version = note->version;
-    self->claims.job = note->job;
+    self->claims.job = note->goal;
+    uint64_t job = note->job;
     self->check.life = note->life;
     trm_use_world *world = &self->check.world;
     if (status == TRM_OK)
@@ -30,28 +31,33 @@ static trm_status load(trm_reuse_round *self, trm_err *err)
     trm_reuse_note_close(note);
     free(note);
     if (status == TRM_OK)
-        status = trm_task_keys_load(&self->keys, self->dir.fs, self->spec->state_dir, err);
-    if (status != TRM_OK)
+        status = trm_case_list_load(&self->list, self->dir.fs, self->spec->state_dir, self->step, false, err);
+    if (status != TRM_OK || self->list.keys.count < (uint64_t)self->first + self->count)
         return status;
+    self->keys = self->list.keys.at + self->first;
     self->stored = (trm_reuse_tasks){.dir = &self->dir,
                                      .version = self->claims.version,
-                                     .job = self->claims.job,
-                                     .keys = self->keys.at,
-                                     .count = self->keys.count,
+                                     .job = job,
+                                     .keys = self->keys,
+                                     .count = self->count,
                                      .check = &self->check,
                                      .news = &self->news};
     trm_launch_about own = {.number = self->spec->reuse.launch};
     trm_launch_list_read(&self->dir, &own);
     self->wanted.output = own.output;
-    self->is_claimed = calloc(self->keys.count + 1ul, 1);
-    return self->is_claimed ? TRM_OK : trm_err_set(err, TRM_ENOMEM, "no memory for --reuse");
+    self->is_claimed = calloc(self->count + 1ul, 1);
+    if (!self->is_claimed || !trm_reuse_tasks_index(&self->stored))
+        return trm_err_set(err, TRM_ENOMEM, "no memory for --reuse");
+    return TRM_OK;
 }
 
-static void note_claims(trm_reuse_round *self, const trm_task_ranges *ranges)
+static void note_claims(trm_reuse_round *self, const trm_u64_vec *ids)
 {
-    TRM_FOR_EACH (range, ranges)
-        if (range->first + (uint64_t)range->count <= self->keys.count)
-            memset(self->is_claimed + range->first, 1, range->count);
+    TRM_FOR_EACH (id, ids) {
+        uint32_t task = trm_reuse_tasks_find_id(&self->stored, *id);
+        if (task != TRM_NO_SUCH_KEY)
+            self->is_claimed[task] = 1;
+    }
 }
 
 static void note_launch(void *context, const trm_listed_launch *launch)
@@ -63,12 +69,9 @@ static void note_launch(void *context, const trm_listed_launch *launch)
         trm_int_map_put(&self->recent, number, 1);
     if (!launch->is_live || number == own || launch->claims.version != self->claims.version)
         return;
-    if (launch->claims.job != self->claims.job) {
-        self->follows_another_job |= number < own;
-        return;
-    }
     self->others++;
-    note_claims(self, &launch->claims.ranges);
+    if (!self->drops_results)
+        note_claims(self, &launch->claims.ids);
 }
 
 /* A failure here only costs repeated work. */
@@ -79,9 +82,8 @@ static void exchange_claims(trm_reuse_round *self)
     if (trm_launch_list_claim(&self->dir, self->spec->reuse.launch, &self->claims, &why) != TRM_OK)
         trm_debug("cannot claim tasks: %s", why.text);
     if (self->others)
-        memset(self->is_claimed, 0, self->keys.count);
+        memset(self->is_claimed, 0, self->count);
     self->others = 0;
-    self->follows_another_job = false;
     trm_int_map_close(&self->recent);
     trm_int_map_put(&self->recent, self->spec->reuse.launch, 1);
     if (trm_launch_list_visit(&self->dir, &self->over, note_launch, self, &why) != TRM_OK)
@@ -118,7 +120,7 @@ static void run(trm_work *work)
     trm_reuse_round *self = (trm_reuse_round *)work;
     bool is_first = !self->is_claimed;
     self->status = is_first ? load(self, &self->err) : TRM_OK;
-    if (self->status != TRM_OK)
+    if (self->status != TRM_OK || !self->keys)
         return;
     if (!self->spec->reuse.is_partial)
         exchange_claims(self);
@@ -141,8 +143,8 @@ static void destroy(trm_work *work)
     trm_use_check_close(&self->check);
     trm_use_world_close(&self->check.world);
     trm_job_uses_close(&self->accepted);
-    trm_task_keys_close(&self->keys);
-    TRM_VEC_CLOSE(&self->claims.ranges);
+    trm_case_list_close(&self->list);
+    TRM_VEC_CLOSE(&self->claims.ids);
     TRM_VEC_CLOSE(&self->news);
     trm_int_map_close(&self->over);
     trm_int_map_close(&self->recent);

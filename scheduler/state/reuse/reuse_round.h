@@ -7,6 +7,7 @@
 #ifndef TRM_SCHEDULER_STATE_REUSE_REUSE_ROUND_H
 #define TRM_SCHEDULER_STATE_REUSE_REUSE_ROUND_H
 
+#include "jobs/reuse/case_list.h"
 #include "jobs/reuse/job_uses.h"
 #include "jobs/reuse/launch_list.h"
 #include "jobs/reuse/reuse_note.h"
@@ -14,24 +15,25 @@
 #include "runtime/base/array.h"
 #include "runtime/os/background.h"
 
-/* Tasks have their numbers in the plan. */
+/* It serves `count` tasks, which it numbers from 0: those of a case list from `first` on. */
 typedef struct trm_reuse_round {
     trm_work work;
-    trm_launch_claims claims; /* the caller sets its ranges */
-    bool drops_results;       /* the caller sets it once it needs `stored` no more, which is large */
+    uint32_t step, first, count; /* the caller sets these before the first round */
+    trm_launch_claims claims;    /* the caller sets its ids */
+    bool drops_results;          /* the caller sets it once it needs `stored` no more, which is large */
     /* Results. `keys` stays as it is after the first round. */
     trm_status status; /* TRM_EUSAGE: tasks are in conflict */
     trm_err err;
-    trm_task_keys keys;
+    const trm_task_key *keys; /* NULL: the list is another job's */
     trm_reuse_tasks stored;
-    trm_u32_vec news;         /* as in trm_reuse_tasks; the caller empties it */
-    uint8_t *is_claimed;      /* by task: by another live launch of this job */
-    uint32_t others;          /* such launches */
-    bool follows_another_job; /* an earlier live launch has the same version, but other records */
-    trm_wanted_job wanted;    /* for this launch's output */
+    trm_u32_vec news;      /* as in trm_reuse_tasks; the caller empties it */
+    uint8_t *is_claimed;   /* by task: by another live launch of this version */
+    uint32_t others;       /* such launches */
+    trm_wanted_job wanted; /* for this launch's output */
     /* Private. */
     const trm_spec *spec;
     trm_reuse_dir dir;
+    trm_case_list list;
     trm_int_map over, recent;
     trm_use_check check;
     trm_job_uses accepted;

@@ -27,7 +27,7 @@ static const trm_queue_table *table_with(writer_state writer)
     return &table;
 }
 
-static trm_farm_writer_verdict judge_unlocked(writer_state writer, uint64_t wall_ms, uint64_t doubted_ms)
+static trm_owner_verdict judge_unlocked(writer_state writer, uint64_t wall_ms, uint64_t doubted_ms)
 {
     trm_farm_writer_signs signs = {.life = TRM_QUEUE_ELSEWHERE, .wall_ms = wall_ms, .doubted_ms = doubted_ms};
     return trm_farm_judge_writer(table_with(writer), signs);
@@ -35,21 +35,21 @@ static trm_farm_writer_verdict judge_unlocked(writer_state writer, uint64_t wall
 
 static void a_starting_writer_has_a_minute_to_take_the_lock(void **state)
 {
-    assert_int_equal(judge_unlocked(STARTING, LAST_MS - HOUR_MS, 0), TRM_FARM_WRITER_UNPROVEN);
-    assert_int_equal(judge_unlocked(STARTING, LAST_MS + 60000, HOUR_MS), TRM_FARM_WRITER_UNPROVEN);
-    assert_int_equal(judge_unlocked(STARTING, LAST_MS + 60001, 0), TRM_FARM_WRITER_LOST);
+    assert_int_equal(judge_unlocked(STARTING, LAST_MS - HOUR_MS, 0), TRM_OWNER_UNPROVEN);
+    assert_int_equal(judge_unlocked(STARTING, LAST_MS + 60000, HOUR_MS), TRM_OWNER_UNPROVEN);
+    assert_int_equal(judge_unlocked(STARTING, LAST_MS + 60001, 0), TRM_OWNER_LOST);
 }
 
 static void a_running_writer_without_the_lock_is_lost_at_once(void **state)
 {
-    assert_int_equal(judge_unlocked(RUNNING, LAST_MS, 0), TRM_FARM_WRITER_LOST);
+    assert_int_equal(judge_unlocked(RUNNING, LAST_MS, 0), TRM_OWNER_LOST);
 }
 
 static void a_concluding_writer_has_five_seconds_to_leave(void **state)
 {
-    assert_int_equal(judge_unlocked(CONCLUDING, LAST_MS + HOUR_MS, 0), TRM_FARM_WRITER_IN_DOUBT);
-    assert_int_equal(judge_unlocked(CONCLUDING, LAST_MS, 5000), TRM_FARM_WRITER_IN_DOUBT);
-    assert_int_equal(judge_unlocked(CONCLUDING, LAST_MS, 5001), TRM_FARM_WRITER_LOST);
+    assert_int_equal(judge_unlocked(CONCLUDING, LAST_MS + HOUR_MS, 0), TRM_OWNER_IN_DOUBT);
+    assert_int_equal(judge_unlocked(CONCLUDING, LAST_MS, 5000), TRM_OWNER_IN_DOUBT);
+    assert_int_equal(judge_unlocked(CONCLUDING, LAST_MS, 5001), TRM_OWNER_LOST);
 }
 
 static void the_lock_and_a_process_id_outweigh_the_clocks(void **state)
@@ -57,10 +57,10 @@ static void the_lock_and_a_process_id_outweigh_the_clocks(void **state)
     for (writer_state writer = STARTING; writer <= CONCLUDING; writer++) {
         for (trm_queue_life life = TRM_QUEUE_ELSEWHERE; life <= TRM_QUEUE_DEAD; life++) {
             trm_farm_writer_signs signs = {life, true, LAST_MS + HOUR_MS, HOUR_MS};
-            assert_int_equal(trm_farm_judge_writer(table_with(writer), signs), TRM_FARM_WRITER_HOLDS);
+            assert_int_equal(trm_farm_judge_writer(table_with(writer), signs), TRM_OWNER_HOLDS);
             signs.is_locked = false;
             if (life != TRM_QUEUE_ELSEWHERE)
-                assert_int_equal(trm_farm_judge_writer(table_with(writer), signs), TRM_FARM_WRITER_UNPROVEN);
+                assert_int_equal(trm_farm_judge_writer(table_with(writer), signs), TRM_OWNER_UNPROVEN);
         }
     }
 }

@@ -60,15 +60,21 @@ trm_status trm_private_files_begin(trm_executor_env *env, const trm_order *order
 
 void trm_private_files_name_case(trm_executor_env *env, const trm_record *record)
 {
-    char start[RECORD_BYTES_MAX + 1], seed[16];
     const trm_attempt *attempt = env->attempt;
     uint32_t form = attempt->reader.form->form;
     const char *text = form == TRM_FORM_PATH ? basename(record->path) : record->data;
-    size_t text_len = form == TRM_FORM_PATH ? strlen(text) : record->len, len = 0;
-    if (form == TRM_FORM_NONE && env->metadata->jobs_count == 1) {
+    if (form == TRM_FORM_NONE && env->metadata->jobs_count == 1)
         snprintf(name_of_case(env), TRM_CASE_NAME_BYTES, "%" PRIu64, attempt->index);
-        return;
-    }
+    else
+        trm_private_files_name_text(env,
+                                    (trm_string){text, form == TRM_FORM_PATH ? strlen(text) : record->len});
+}
+
+void trm_private_files_name_text(trm_executor_env *env, trm_string record)
+{
+    char start[RECORD_BYTES_MAX + 1], seed[16];
+    const char *text = record.data;
+    size_t text_len = record.len, len = 0;
     for (size_t i = 0; i < text_len && len < RECORD_BYTES_MAX && text[i] != '\n'; i++) {
         bool is_plain = isalnum((unsigned char)text[i]) || (len && (text[i] == '.' || text[i] == '-'));
         if (is_plain)

@@ -12,6 +12,7 @@
 trm_status trm_private_files_begin(trm_executor_env *env, const trm_order *order, trm_err *err);
 /* Call it with the first record, before map has it. */
 void trm_private_files_name_case(trm_executor_env *env, const trm_record *record);
+void trm_private_files_name_text(trm_executor_env *env, trm_string record); /* the same for a pair */
 /* The kernel decides from now on which files are kept. With `stops_fetching`, it finds no further ones. */
 void trm_private_files_give_way(trm_executor_env *env, bool stops_fetching);
 /* Unless the kernel decides, makes env->files what the case has left so far. Fails like trm_task_files_add.

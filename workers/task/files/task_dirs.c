@@ -4,6 +4,7 @@
 #include "workers/task/files/task_dirs.h"
 
 #include "runtime/base/diag.h"
+#include "runtime/base/own_calls.h"
 #include "runtime/os/file_calls.h"
 #include "runtime/os/fs.h"
 #include "workers/runs/run_store.h"
@@ -67,9 +68,20 @@ static void set_pwd(const char *path)
     putenv(variable);
 }
 
-static trm_status enter(const char *path, trm_err *err)
+static void link_last(const char *path, const char *run_store, uint32_t executor)
+{
+    char all[PATH_MAX - 8], link[PATH_MAX];
+    if (trm_task_dirs_name(run_store, executor, all, sizeof all) != TRM_OK)
+        return;
+    unlinkat(TRM_OWN_AT, trm_fs_path(link, "%s/" TRM_LAST_DIR_NAME, all), 0);
+    if (symlinkat(path, TRM_OWN_AT, link) != 0)
+        trm_debug("a failed attempt will not leave its directory: %s", strerror(errno));
+}
+
+static trm_status enter(const char *path, const char *run_store, uint32_t executor, trm_err *err)
 {
     TRM_FILE_CALL("enter", path);
+    link_last(path, run_store, executor);
     if (chdir(path) != 0)
         return trm_err_errno(err, TRM_EIO, errno, "cannot enter %s", path);
     set_pwd(path);
@@ -81,7 +93,7 @@ static trm_status enter_another(const char *run_store, uint32_t executor, trm_er
     char *path = NULL;
     trm_status status = make(&path, run_store, executor, err);
     if (status == TRM_OK)
-        status = enter(path, err);
+        status = enter(path, run_store, executor, err);
     free(path);
     return status;
 }
@@ -94,7 +106,8 @@ trm_status trm_task_dirs_enter(trm_task_dirs *self, const char *run_store, uint3
     if (status != TRM_OK)
         return status;
     assert(self->first);
-    return self->entered++ ? enter_another(run_store, executor, err) : enter(self->first, err);
+    return self->entered++ ? enter_another(run_store, executor, err)
+                           : enter(self->first, run_store, executor, err);
 }
 
 trm_status trm_task_dirs_enter_private(trm_task_dirs *self, char root[PATH_MAX], const char *run_store,
@@ -117,7 +130,7 @@ trm_status trm_task_dirs_enter_private(trm_task_dirs *self, char root[PATH_MAX],
         snprintf(path, sizeof path, "%.*s", (int)end, self->first);
         trm_fs_posix()->ops->make_dir(trm_fs_posix(), path, TRM_FS_SHARED, NULL);
     }
-    status = enter(self->first, err);
+    status = enter(self->first, run_store, executor, err);
     snprintf(root, PATH_MAX, "%.*s", (int)len, self->first);
     return status;
 }

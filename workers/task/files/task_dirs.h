@@ -8,6 +8,8 @@
 
 #include <linux/limits.h>
 
+#define TRM_LAST_DIR_NAME "last" /* beside them, a link to the one that it has entered last */
+
 /* All zero: the attempt has none. */
 typedef struct trm_task_dirs {
     char *first;      /* the path of its first directory, without links; NULL: not made yet */

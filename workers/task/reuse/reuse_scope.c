@@ -1,6 +1,7 @@
 /* See reuse_scope.h. */
 #include "workers/task/reuse/reuse_scope.h"
 
+#include "jobs/reuse/reuse_dir.h"
 #include "runtime/base/siphash.h"
 #include "workers/task/kernel_cuts.h"
 
@@ -22,19 +23,24 @@ static bool has_whole_records(const trm_kernel *self, const trm_spec *spec, uint
     return !trm_kernel_is_cut_by_bytes(all, spec) && !has_paths_per_task(self);
 }
 
-/* Returns NULL if nothing is in the way. */
-static const char *find_obstacle(const trm_kernel *self, const trm_spec *spec)
+/* For a job's sources of files, or with `of_pairs` for those whose cases are pairs. Returns NULL if nothing
+ * is in the way. */
+static const char *find_obstacle(const trm_kernel *self, uint32_t number, bool of_pairs, const trm_spec *spec)
 {
-    const trm_metadata *all = &self->metadata;
-    const trm_job *job = self->jobs[0].job;
-    if (all->jobs_count > 1 || all->has_driver)
-        return "has several jobs or a driver: run its costly job as a program of its own";
+    const trm_metadata_job *about = &self->metadata.job[number];
+    const trm_job *job = self->jobs[number].job;
+    if (trm_metadata_has_own_driver(&self->metadata))
+        return "has a driver: run its costly job as a program of its own";
+    if (about->sides)
+        return "has a data set in .side, which a key does not cover: pass it on in the pairs";
     if (job->out[0].arrays)
         return "writes arrays: emit pairs instead";
-    for (uint32_t i = 0; i < all->sources_count; i++) {
+    for (uint32_t i = 0; i < about->sources_count && !of_pairs; i++) {
+        if (about->data[i])
+            continue;
         if (job->in[i].map_batch)
             return "has map_batch, whose batches depend on their neighbours: use .map";
-        if (!has_whole_records(self, spec, i))
+        if (!has_whole_records(self, spec, trm_job_file_source(about, i)))
             return "is cut by size, so an edit would change all its tasks: give --task-records 1, without "
                    "--tasks and --split-size";
     }
@@ -42,15 +48,31 @@ static const char *find_obstacle(const trm_kernel *self, const trm_spec *spec)
 }
 
 /* With a store, a sorted job has one reduce task. One that is cut by records has that anyway. */
-static bool suits_default_store(const trm_kernel *self, const trm_spec *spec)
+static bool suits_default_store(const trm_kernel *self, uint32_t number, bool of_pairs, const trm_spec *spec)
 {
-    const trm_metadata *all = &self->metadata;
-    if (find_obstacle(self, spec) || spec->same_process || self->jobs[0].job->same_process)
+    const trm_metadata_job *about = &self->metadata.job[number];
+    if (spec->same_process || self->jobs[number].job->same_process)
         return false;
-    for (uint32_t i = 0; i < all->sources_count && all->sorted; i++)
-        if (!all->source[i].cut.records)
+    for (uint32_t i = 0; i < about->sources_count && about->sorted && !of_pairs; i++)
+        if (!about->data[i] && !self->metadata.source[trm_job_file_source(about, i)].cut.records)
             return false;
     return !trm_kernel_is_bundled(self) || trm_spec_param(spec, "map");
+}
+
+/* Returns the job's sources that a store takes, as bits. */
+static uint8_t choose_sources(const trm_kernel *self, uint32_t number, bool is_asked_for,
+                              const trm_spec *spec)
+{
+    const trm_metadata_job *about = &self->metadata.job[number];
+    unsigned chosen = 0;
+    for (uint32_t i = 0; i < about->sources_count; i++) {
+        bool of_pairs = about->pairs[i];
+        if ((about->data[i] && !of_pairs) || find_obstacle(self, number, of_pairs, spec))
+            continue;
+        if (is_asked_for || suits_default_store(self, number, of_pairs, spec))
+            chosen |= 1u << i;
+    }
+    return (uint8_t)chosen;
 }
 
 /* Marks are left out, because they only order the pairs. */
@@ -62,10 +84,10 @@ static trm_hash hash_row(trm_hash hash, const trm_row *row)
 }
 
 /* Stores keep this value, so it never changes. */
-static uint32_t rows_crc_of(const trm_shaped_job *of)
+static uint32_t rows_crc_of(uint32_t so_far, const trm_shaped_job *of)
 {
     const trm_shape *shape = &of->shape;
-    trm_hash hash = hash_row((trm_hash){0}, &shape->key);
+    trm_hash hash = hash_row((trm_hash){.low = so_far}, &shape->key);
     for (uint32_t i = 0; i < shape->sources; i++)
         hash = hash_row(hash, &shape->value[i]);
     for (uint32_t i = 1; shape->map_only && i < shape->outputs; i++)
@@ -75,38 +97,44 @@ static uint32_t rows_crc_of(const trm_shaped_job *of)
     return (uint32_t)hash.low;
 }
 
-static bool is_asked_for(const trm_spec *spec)
-{
-    return trm_spec_names_store(spec) || spec->reuse.adopts || spec->reuse.is_partial;
-}
-
 /* A result on standard output must have the same cases and seeds as one in a directory. Other jobs without a
  * store keep their cuts, because an earlier release may have begun them. */
 trm_status trm_kernel_choose_store(trm_kernel *self, const trm_spec *spec, trm_err *err)
 {
     trm_metadata *all = &self->metadata;
-    const char *obstacle = find_obstacle(self, spec);
-    if (obstacle && is_asked_for(spec))
-        return trm_err_set(err, TRM_EUSAGE, "%s cannot store the tasks of '%s', which %s",
-                           spec->reuse.is_default ? "Trireme" : "--reuse", all->name, obstacle);
-    if (!is_asked_for(spec) && !suits_default_store(self, spec))
+    bool is_asked_for = trm_spec_names_store(spec) || trm_reuse_option_given(spec);
+    for (uint32_t i = 0; i < all->jobs_count; i++) {
+        uint8_t chosen = choose_sources(self, i, is_asked_for, spec);
+        bool has_files = false;
+        for (uint32_t source = 0; source < all->job[i].sources_count; source++)
+            has_files |= chosen >> source & 1 && !all->job[i].data[source];
+        if (has_files && (spec->reuse.dir || trm_spec_is_passed_on(spec)))
+            trm_kernel_cut_paths(self, i, spec);
+        if (!chosen || !spec->reuse.dir)
+            continue;
+        all->job[i].stored = chosen;
+        all->rows_crc = rows_crc_of(all->rows_crc, &self->jobs[i]);
+        all->job[i].by_records |= all->job[i].sorted; /* so that no sample computes stored tasks */
+    }
+    if (all->rows_crc || !is_asked_for)
         return TRM_OK;
-    if (spec->reuse.dir || trm_spec_is_passed_on(spec))
-        trm_kernel_cut_paths(self, spec);
-    if (!spec->reuse.dir)
-        return TRM_OK;
-    all->rows_crc = rows_crc_of(&self->jobs[0]);
-    all->job[0].by_records |= all->sorted; /* so that no sample computes stored tasks */
-    return TRM_OK;
+    return trm_err_set(err, TRM_EUSAGE, "%s cannot store the tasks of '%s', which %s",
+                       spec->reuse.is_default ? "Trireme" : "--reuse", all->name,
+                       find_obstacle(self, 0, false, spec));
 }
 
 bool trm_kernel_may_store(trm_kernel *self, const trm_spec *spec)
 {
-    if (self->metadata.jobs_count > 1 || self->metadata.has_driver)
+    bool may_store = spec->records.path;
+    if (self->metadata.has_driver)
         return false;
-    if (self->jobs[0].job->configure || spec->records.path) /* they may change the sources */
-        return true;
-    return trm_kernel_choose_cuts(self, spec, &(trm_err){0}) == TRM_OK && suits_default_store(self, spec);
+    for (uint32_t i = 0; i < self->metadata.jobs_count; i++)
+        may_store |= self->jobs[i].job->configure != NULL; /* it may change the sources */
+    if (may_store || trm_kernel_choose_cuts(self, spec, &(trm_err){0}) != TRM_OK)
+        return may_store;
+    for (uint32_t i = 0; i < self->metadata.jobs_count; i++)
+        may_store |= choose_sources(self, i, false, spec) != 0;
+    return may_store;
 }
 
 void trm_kernel_leave_out_named_files(trm_kernel *self)

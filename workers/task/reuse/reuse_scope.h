@@ -1,4 +1,4 @@
-/* Which programs a store takes: one job, whose map tasks have whole records or no input. */
+/* Which tasks a store takes: in a program without a driver, maps that have whole records or no input. */
 #ifndef TRM_WORKERS_TASK_REUSE_REUSE_SCOPE_H
 #define TRM_WORKERS_TASK_REUSE_REUSE_SCOPE_H
 

@@ -417,10 +417,12 @@ static void take_lasting_warnings(trm_warnings *out, const trm_warnings *all)
             trm_warnings_add(out, &one);
 }
 
-static const trm_plan_source *source_of(const trm_executor_env *env, const trm_order *order)
+static bool maps_paths(const trm_executor_env *env, const trm_order *order)
 {
-    return &env->plan
-                ->source[trm_plan_source_of_task(env->plan, trm_stages_planned(env->stages, order->task))];
+    const trm_stage *stage = &env->stages->at[trm_stages_find(env->stages, order->task)];
+    const trm_metadata_job *job = &env->metadata->job[stage->job];
+    return !job->data[stage->source] &&
+           env->plan->source[trm_job_file_source(job, stage->source)].form.form == TRM_FORM_PATH;
 }
 
 /* A command learns its place only from variables, or by the header that the first part alone gets. */
@@ -431,7 +433,7 @@ static trm_place_use find_place_use(const trm_executor_env *env, const trm_order
     if (!trm_is_watched(env) || (env->spec->reuse.is_joined && env->spec->header))
         return TRM_PLACE_IN_DOUBT;
     const trm_watch *seen = env->watch->shared;
-    bool is_path = source_of(env, order)->form.form == TRM_FORM_PATH;
+    bool is_path = maps_paths(env, order);
     return seen->names_task || (seen->names_file && !is_path) ? TRM_PLACE_READ : TRM_PLACE_UNREAD;
 }
 
@@ -439,7 +441,7 @@ static trm_place_use find_place_use(const trm_executor_env *env, const trm_order
 static void note_location(trm_executor_env *env, const trm_order *order, trm_string kept)
 {
     const trm_transcript_shared *calls = env->reuser->transcript.shared;
-    if (!trm_is_watched(env) || source_of(env, order)->form.form != TRM_FORM_PATH)
+    if (!trm_is_watched(env) || !maps_paths(env, order))
         return;
     const char *dir = env->watch->world.launch_dir;
     trm_use use = {.kind = TRM_USE_LOCATION, .name = "."};

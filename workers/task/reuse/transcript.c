@@ -151,10 +151,15 @@ bool trm_attempt_note_call(trm_attempt *self, trm_noted_call call)
 
 /* ---- Records ---- */
 
+static const trm_plan_source *source_of(const trm_attempt *self)
+{
+    return &self->env->plan->source[trm_job_file_source(self->about, self->task.source)];
+}
+
 void trm_attempt_check_records(trm_attempt *self)
 {
-    const trm_plan_source *source = &self->env->plan->source[self->task.source];
-    if (source->form.form == TRM_FORM_NONE || self->transcript->content.low == self->order.keyed.key.content)
+    if (!trm_attempt_maps_files(self) || source_of(self)->form.form == TRM_FORM_NONE ||
+        self->transcript->content.low == self->order.keyed.key.content)
         return;
     trm_err_set(&self->err, TRM_EINPUT,
                 "the input has changed since the job began: run the same command again");
@@ -166,6 +171,6 @@ void trm_attempt_note_record(trm_attempt *self)
 {
     const trm_record *record = &self->reader.record;
     self->transcript->content = trm_hash_more(self->transcript->content, record->data, record->len);
-    if (self->env->plan->source[self->task.source].task_records == 1) /* before it goes on from a state */
+    if (source_of(self)->task_records == 1) /* before it goes on from a state */
         trm_attempt_check_records(self);
 }

@@ -11,6 +11,7 @@
 #include "jobs/trireme_private.h"
 #include "workers/task/rounds/shares.h"
 #include "workers/task/shared/driver_arrays.h"
+#include "workers/task/stages/pair_cases.h"
 #include "workers/task/stages/printed_result.h"
 
 #include <errno.h>
@@ -127,15 +128,13 @@ static void check_data(trm_driver *self, const trm_metadata_job *of)
 }
 
 /* Defers a job that writes files, recording the current versions of the data sets. */
-static void run_last(trm_driver *self, const trm_call *call)
+static void run_last(trm_driver *self, const trm_call *call, const trm_stages_job *job)
 {
     for (uint32_t i = 0; i < self->files; i++)
         if (self->file[i].job == call->job)
             refuse(self, "trm_run(%s): a job that writes files can be run only once",
                    self->env->metadata->job[call->job].name);
-    trm_stages_job *of = &self->file[self->files];
-    *of = (trm_stages_job){.job = call->job};
-    memcpy(of->data, self->data, sizeof of->data);
+    self->file[self->files] = *job;
     self->file_call[self->files++] = *call;
 }
 
@@ -248,12 +247,31 @@ static bool has_large_value(const trm_driver *self, uint32_t number)
     return value->numbers >= LARGE_VALUE_BYTES / 8 || (value->open && self->has_large_arrays);
 }
 
+/* It may wait, so it comes before anything that a call changes. */
+static void count_cases(trm_driver *self, trm_stages_job *job)
+{
+    const trm_metadata_job *of = &self->env->metadata->job[job->job];
+    for (uint32_t i = 0; i < of->sources_count; i++) {
+        if (!of->pairs[i])
+            continue;
+        uint32_t side = trm_read(self, self->env->data->at[of->data[i] - 1].name)->side->stage;
+        trm_status status = trm_pair_cases_count(&job->cases[i], self->attempt->env, job->job, i, side,
+                                                 !is_replay(self), &self->attempt->err);
+        if (status != TRM_OK)
+            trm_attempt_escape(self->attempt, status);
+    }
+}
+
 void trm_run(trm_driver *self, const trm_job *job)
 {
     const trm_metadata *metadata = self->env->metadata;
     uint32_t number = find_job(self, job, "trm_run");
     const trm_metadata_job *of = &metadata->job[number];
     trm_call call = {.job = (uint8_t)number, .totals = of->totals, .totals_count = of->totals_count};
+    trm_stages_job next = {.job = call.job, .call = self->made + 1};
+    memcpy(next.data, self->data, sizeof next.data);
+    check_data(self, of);
+    count_cases(self, &next);
     if (of->data_sets && has_asked_enough(self))
         wait_for(self, trm_stages_of_call(self->stages, self->made));
     trm_status status = trm_params_compare(self->env->params, &call, &self->attempt->err);
@@ -262,14 +280,11 @@ void trm_run(trm_driver *self, const trm_job *job)
             trm_driver_arrays_attach(&self->arrays, self->env, &call, is_replay(self), &self->attempt->err);
     if (status != TRM_OK)
         trm_attempt_escape(self->attempt, status);
-    check_data(self, of);
     if (!of->data_sets) {
-        run_last(self, &call);
+        run_last(self, &call, &next);
         note_arrays(self, number);
         return;
     }
-    trm_stages_job next = {.job = call.job, .call = self->made + 1};
-    memcpy(next.data, self->data, sizeof next.data);
     if (self->made < self->env->calls->count) {
         compare(self, &call);
         self->replayed = trm_stages_find_data(self->stages, self->replayed, self->env->plan, metadata, &next);
@@ -386,7 +401,10 @@ static trm_status ask_for_files(trm_driver *self, trm_err *err)
 static trm_status body(trm_attempt *self, void *context)
 {
     trm_driver *driver = context;
-    int result = driver->env->params->declared->driver(driver);
+    const trm_metadata *metadata = driver->env->metadata;
+    for (uint32_t i = 0; metadata->drives_itself && i < metadata->jobs_count; i++)
+        trm_run(driver, driver->env->jobs[i].job);
+    int result = metadata->drives_itself ? 0 : driver->env->params->declared->driver(driver);
     return result ? trm_err_set(&self->err, TRM_EREFUSED, "the driver returned %d", result) : TRM_OK;
 }
 

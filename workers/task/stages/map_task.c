@@ -1,5 +1,6 @@
 /* split → reader → MAP → collect → sort | fold → run, or for a map-only job → part. */
 #include "workers/task/filter/text_filter.h"
+#include "jobs/reuse/case_list.h"
 #include "runtime/base/clock.h"
 #include "workers/input/dates/dating.h"
 #include "workers/runs/shared_lists.h"
@@ -10,6 +11,7 @@
 #include "workers/task/rounds/shares.h"
 #include "workers/task/shortage.h"
 #include "workers/task/stages/collected.h"
+#include "workers/task/stages/pair_cases.h"
 #include "workers/task/tables/batch_state.h"
 #include "workers/task/stages/skipped.h"
 
@@ -45,9 +47,26 @@ static inline bool is_mapped(trm_attempt *self)
     return trm_attempt_keeps_record(self);
 }
 
+static void name_case(trm_attempt *self, trm_string text)
+{
+    trm_board_name_case(self->board, text.data, text.len);
+}
+
+/* The messages of other forms have the file's name, which says more. */
+static bool names_records(const trm_attempt *self)
+{
+    const trm_plan_source *source =
+        &self->env->plan->source[trm_job_file_source(self->about, self->task.source)];
+    uint32_t form = source->form.form;
+    return source->task_records && !trm_form_is_per_file(form) && form != TRM_FORM_BYTES &&
+           form != TRM_FORM_NONE;
+}
+
 static int map_case(trm_task *task, const trm_record *record)
 {
     trm_attempt *self = (trm_attempt *)task;
+    if (names_records(self))
+        name_case(self, trm_case_text_of(record->data, record->len));
     if (self->env->files.is_automatic && self->reader.records_in <= 1)
         trm_private_files_name_case(self->env, record);
     if (self->place.alias)
@@ -57,8 +76,8 @@ static int map_case(trm_task *task, const trm_record *record)
 
 static trm_map_function *map_of(const trm_attempt *self)
 {
-    return self->place.alias || self->env->files.is_automatic ? map_case
-                                                              : self->job->in[self->task.source].map;
+    bool is_case = self->place.alias || self->env->files.is_automatic || names_records(self);
+    return is_case ? map_case : self->job->in[self->task.source].map;
 }
 
 static trm_status map_split(trm_attempt *self, bool sample)
@@ -167,6 +186,32 @@ static trm_status map_body_numbered(trm_attempt *self, void *context)
     return end_records(self, status);
 }
 
+/* ---- The cases of a data set ---- */
+
+static trm_status map_pairs_of_case(trm_attempt *self, void *unused)
+{
+    char number[TRM_NUMBER_BYTES_MAX];
+    const trm_data_set *data = &self->env->data->at[self->about->data[self->task.source] - 1];
+    trm_side_piece pairs;
+    trm_record pair = {};
+    trm_status status = trm_pair_cases_read(&pairs, &self->lost, self->env, self->order.task, &self->err);
+    if (status == TRM_OK)
+        status = trm_attempt_set_up_map(self);
+    while (status == TRM_OK && pairs.at < pairs.end && trm_side_piece_next(&pairs, &pair)) {
+        trm_string text = trm_pair_case_text(number, data, &pair);
+        name_case(self, text);
+        if (self->env->files.is_automatic && !self->counters.value[TRM_COUNTER_MAP_RECORDS_IN])
+            trm_private_files_name_text(self->env, text);
+        self->counters.value[TRM_COUNTER_MAP_RECORDS_IN]++;
+        pair.source = self->task.source;
+        pair.path = "";
+        int result = self->job->in[pair.source].map(&self->task, &pair);
+        if (!trm_attempt_went_well(self, result))
+            status = trm_attempt_refuse(self, "map", result);
+    }
+    return status == TRM_OK ? trm_attempt_clean_up_map(self) : status;
+}
+
 /* ---- A task ------------------------------------------------------------------------------- */
 
 trm_status trm_attempt_map_records(trm_attempt *self, bool sample)
@@ -219,6 +264,18 @@ static trm_status finish_run(trm_attempt *self, trm_report *report)
     return TRM_OK;
 }
 
+static trm_status map_source(trm_attempt *self)
+{
+    bool has_pairs = self->about->pairs[self->task.source];
+    trm_status status =
+        has_pairs ? trm_attempt_guard(self, map_pairs_of_case, NULL) : trm_attempt_map_records(self, false);
+    bool blames_kernel = status == TRM_EKERNEL || status == TRM_EREFUSED || status == TRM_ERECORD;
+    bool is_at_record = has_pairs || self->reader.record.path[0] || self->reader.records_in == 1;
+    if (blames_kernel && is_at_record && self->board->case_text[0])
+        trm_err_wrap(&self->err, "record '%s'", self->board->case_text);
+    return status;
+}
+
 static trm_status map_or_replay(trm_attempt *self)
 {
     trm_reuser *reuser = self->env->reuser;
@@ -226,7 +283,7 @@ static trm_status map_or_replay(trm_attempt *self)
         return trm_attempt_guard(self, trm_attempt_replay, NULL);
     self->transcript = &reuser->transcript;
     trm_place_page_hide(self);
-    trm_status status = trm_attempt_map_records(self, false);
+    trm_status status = map_source(self);
     if (status == TRM_OK)
         status = trm_attempt_guard(self, trm_attempt_end_transcript, NULL);
     trm_attempt_note_place(self);
@@ -238,7 +295,7 @@ static trm_status map_input(trm_attempt *self, trm_report *report)
 {
     if (trm_stages_reads_runs(self->env->stages, self->stage_number))
         return trm_attempt_map_pairs(self, report);
-    return self->order.has_key ? map_or_replay(self) : trm_attempt_map_records(self, false);
+    return self->order.has_key ? map_or_replay(self) : map_source(self);
 }
 
 trm_status trm_map_task_run(trm_executor_env *env, const trm_order *order, trm_report *report, trm_err *err)

@@ -3,6 +3,7 @@
 
 #include "jobs/model/warnings/warning_names.h"
 #include "workers/task/cases.h"
+#include "workers/task/files/failed_dirs.h"
 #include "workers/task/files/full_scratch.h"
 #include "workers/task/files/kept_folders.h"
 #include "workers/task/files/private_files.h"
@@ -111,8 +112,8 @@ static trm_status run_somewhere(trm_executor_env *env, const trm_order *order, t
 {
     trm_status status;
     if (runs_in_fork(env, order))
-        status =
-            trm_task_process_run(env, order, run_in_child, trm_program_has_new_process(env), report, err);
+        status = trm_task_process_run(env, order, run_in_child, trm_task_watch_note_crash,
+                                      trm_program_has_new_process(env), report, err);
     else
         status = run_here(env, order, report, err);
     return check_code(env, status, err);
@@ -153,9 +154,11 @@ static trm_status run_keyed(trm_executor_env *env, const trm_order *order, trm_r
     trm_status status = trm_reuser_begin(env, order, err);
     if (status != TRM_OK)
         return status;
-    if (trm_reuser_computes(env->reuser))
+    if (trm_reuser_computes(env->reuser)) {
+        env->board->case_id = trm_task_key_id(&order->keyed.key);
         return compute(env, order, report, err);
-    if (!trm_replay_calls_kernel(&env->jobs[0]))
+    }
+    if (!trm_replay_calls_kernel(&env->jobs[env->stages->at[trm_stages_find(env->stages, order->task)].job]))
         return run_stage(env, order, report, err);
     status = run_somewhere(env, order, report, err);
     trm_writer_reset(&env->files.text);
@@ -231,6 +234,8 @@ static trm_status run_attempt(trm_executor_env *env, const trm_order *order, con
         report->is_unstored |= trm_task_is_unstorable(env, order);
     if (env->files.has_dirs)
         trm_full_mark_renew(env->run_store, trm_executor_host_store(env));
+    if (status != TRM_OK && env->files.has_dirs && env->board->case_id)
+        trm_failed_dir_keep(env->spec, env->run_store, env->executor, env->board->case_id);
     trm_task_files_end(&env->files, env->run_store, env->executor);
     if (status != TRM_OK)
         withdraw(env, order, stage, report);

@@ -1,0 +1,23 @@
+/* The cases that --redo names, and those that a launch would compute. `list` has the tasks of `stored`, with
+ * their texts. The functions block. */
+#ifndef TRM_SCHEDULER_STATE_REUSE_CHOSEN_CASES_H
+#define TRM_SCHEDULER_STATE_REUSE_CHOSEN_CASES_H
+
+#include "jobs/reuse/case_list.h"
+#include "jobs/reuse/reuse_tasks.h"
+
+/* Puts 1 + each named task into `chosen`. `names` is spec->reuse.redo. TRM_EINPUT: a list cannot be read, or
+ * a name is no record's. TRM_ENOMEM. */
+trm_status trm_cases_choose(trm_int_map *chosen, const trm_case_list *list, const char *names, trm_fs *fs,
+                            trm_err *err);
+
+/* Durably voids their results, and removes their saved states. `stored` was scanned with its `token`. Returns
+ * the errors of fs.h. */
+trm_status trm_cases_void(const trm_int_map *chosen, const trm_reuse_tasks *stored, trm_err *err);
+
+/* For --dry-run: prints each record that would be computed, a TAB, and why. Returns the number of their
+ * tasks. `stored` has its states, and its check is open. */
+uint32_t trm_cases_foretell(const trm_case_list *list, const trm_reuse_tasks *stored,
+                            const trm_int_map *chosen, bool overwrites);
+
+#endif

@@ -1,0 +1,209 @@
+#!/bin/sh
+# Programs of several jobs: the pairs of a data set as cases, and a store for the cases of each job.
+# shellcheck source=tests/cases/cases.sh disable=SC2016
+. "${srcdir:-.}/tests/cases/cases.sh"
+# shellcheck source=tests/cases/costly/reuse_lib.sh
+. "${srcdir:-.}/tests/cases/costly/reuse_lib.sh"
+
+# funnel [CC-OPTION…]: `cheap` scores numbers, the lowest go on, as many as the file `cut` says, and `costly` squares
+# them. Both run the script `hook` if it exists.
+funnel() {
+    ${CC:-cc} -fPIC -shared -I"$srcdir/jobs" -x c - -x none -o k.so "$@" <<'END'
+#include <stdio.h>
+#include <stdlib.h>
+#include <trireme.h>
+#include <unistd.h>
+#ifndef PAIRS
+#define PAIRS 1
+#endif
+#ifndef MORE
+#define MORE
+#endif
+#ifndef FIRST
+#define FIRST .task_records = 1
+#endif
+static int calls_here;
+static int note(const char *step, const char *name)
+{
+    char command[128];
+    FILE *calls = fopen("calls", "a");
+    fprintf(calls, "%s %s\n", step, name);
+    fclose(calls);
+    snprintf(command, sizeof command, "sh hook %s %s", step, name);
+    return access("hook", F_OK) == 0 && system(command);
+}
+static int cheap(trm_task *task, const trm_record *line)
+{
+    struct { double score; char name[32]; } scored = {atof(line->data)};
+    if (note("cheap", line->data))
+        return trm_fail(task, "the hook refuses");
+    trm_emit(task, "", 0, &scored, sizeof(double) + (size_t)sprintf(scored.name, "%s", line->data));
+    return 0;
+}
+static int choose(trm_task *task, const void *key, size_t len, trm_records *lowest)
+{
+    const trm_record *next;
+    int best = 0;
+    FILE *cut = fopen("cut", "r");
+    fscanf(cut, "%d", &best);
+    fclose(cut);
+    calls_here += 100;
+    while (best-- > 0 && (next = trm_next(lowest)))
+        trm_emit(task, next->data + sizeof(double), next->len - sizeof(double), next->data, sizeof(double));
+    return 0;
+}
+static int costly(trm_task *task, const trm_record *pair)
+{
+    double score = *(double *)pair->value, extra = 0;
+    char name[64];
+    if (note("costly", pair->key))
+        return trm_fail(task, "the hook refuses");
+    snprintf(name, sizeof name, "pose-%s", (char *)pair->key);
+    FILE *pose = fopen(name, "r");
+    if (pose)
+        fscanf(pose, "%lf", &extra);
+#ifdef RANDOM
+    extra = rand() % 1000 + (double)(trm_seed(task) % 1000);
+#endif
+    trm_emitf(task, pair->key, pair->key_len, "%g %d", score * score + extra, ++calls_here);
+    return 0;
+}
+TRM_JOB(screen, .in = {{.map = cheap, FIRST, .value = "<fs"}}, .key = "", .reduce = choose,
+        .out = {{.to = "chosen", .key = "s", .value = "f"}});
+TRM_JOB(rescore, .in = {{.from = "chosen", .map = costly, .task_records = PAIRS}}, MORE);
+#ifdef DRIVER
+TRM_DRIVER(both, "")
+{
+    trm_run(driver, &screen);
+    trm_run(driver, &rescore);
+    return 0;
+}
+#endif
+END
+    [ -e in ] || seq 3 8 >in
+    [ -e cut ] || echo 2 >cut
+}
+options='--executors 2 --unwatched=calls --unwatched=hook -o out'
+# shellcheck disable=SC2086
+run() { rm -f calls && trireme run ./k.so in $options "$@"; }
+has_parts() { parts out | sort >got && holds got "$1"; }
+has_called() { sort calls >got && holds got "$1"; }
+
+case_a_wider_cut_computes_only_the_new_cases_of_both_steps() {
+    funnel
+    exits 0 run
+    has_parts '3\t9 1\n4\t16 1\n'
+    calls_are 8
+    exits 0 run
+    says 'done already'
+    echo 1 >>in
+    echo 4 >cut
+    exits 0 run
+    says "reusing 2 of 4 map tasks of job 'rescore'"
+    has_called 'cheap 1\ncostly 1\ncostly 5\n'
+    has_parts '1\t1 1\n3\t9 1\n4\t16 1\n5\t25 1\n'
+}
+
+case_a_data_set_may_be_empty_or_have_several_pairs_per_task() {
+    funnel -DPAIRS=2
+    echo 0 >cut
+    exits 0 run
+    has_parts ''
+    echo 3 >cut
+    exits 0 run --partitions 1
+    has_parts '3\t9 1\n4\t16 2\n5\t25 1\n'
+}
+
+case_seeds_are_the_same_with_and_without_a_store() {
+    funnel -DRANDOM
+    exits 0 run
+    parts out | sort >stored
+    prints_sorted "$(cat stored)\n" trireme run -q ./k.so in --partitions 3 -o -
+    prints_sorted "$(cat stored)\n" trireme test -q ./k.so in
+    [ "$(cut -f 2 stored | uniq | wc -l)" = 2 ]
+}
+
+case_a_driver_may_run_such_a_job() {
+    funnel -DDRIVER
+    exits 0 run
+    parts out | cut -d ' ' -f 1 | sort >got
+    holds got '3\t9\n4\t16\n'
+}
+
+case_the_second_step_is_stored_if_the_first_is_cut_by_size() {
+    funnel -DFIRST=.lines=1
+    exits 0 run
+    echo 3 >cut
+    exits 0 run
+    [ "$(grep costly calls)" = 'costly 5' ] || wrong "$(cat calls)"
+}
+
+case_the_first_step_is_stored_if_the_second_is_cheap() {
+    funnel -DPAIRS=0
+    exits 0 run
+    echo 1 >>in
+    exits 0 run
+    has_called 'cheap 1\ncostly 1\ncostly 3\n'
+}
+
+case_a_failed_case_of_the_second_step_is_listed_mended_and_repeated() {
+    funnel
+    echo 3 >cut
+    echo '[ "$*" != "costly 4" ]' >hook
+    exits 1 run
+    says "record '4': the hook refuses"
+    prints 'chosen 4\n' sh -c 'trireme cases out --failed --json | jq -r "[.file, .record] | join(\" \")"'
+    prints_sorted '3\t9 1\n5\t25 1\n' run -q --finished
+    rm hook
+    funnel -DMORE='.help="mended"'
+    exits 3 run
+    exits 0 run --adopt
+    says 'adopted the results of 8 of 9'
+    exits 0 run
+    grep -qx 'costly 4' calls
+    calls_are 2
+    exits 0 trireme clean out
+    exits 0 run --redo 5
+    has_called 'cheap 5\ncostly 5\n'
+}
+
+case_a_file_of_the_first_step_is_an_input_of_the_second() {
+    funnel
+    echo '[ $1 = costly ] || cat model-$2 >pose-$2 2>/dev/null || echo 0 >pose-$2' >hook
+    exits 0 run
+    has_parts '3\t9 1\n4\t16 1\n'
+    echo 100 >model-4
+    exits 0 run
+    has_called 'cheap 4\ncostly 4\n'
+    has_parts '3\t9 1\n4\t116 1\n'
+}
+
+case_pairs_get_private_directories() {
+    funnel -DMORE=.private_dir=true
+    echo '[ $1 = cheap ] || echo $2 >log' >hook
+    exits 0 run
+    prints '3\n4\n' sh -c 'cat out/_files/3-*/log out/_files/4-*/log'
+}
+
+case_a_new_leader_and_a_helper_go_on_in_the_second_step() {
+    funnel
+    echo 6 >cut
+    echo '[ $1 = cheap ] || until [ -e go ]; do sleep 0.05; done' >hook
+    options='--executors 1 --unwatched=calls --unwatched=hook --unwatched=go -o out'
+    # shellcheck disable=SC2086
+    trireme run -n 3 ./k.so in $options 2>owner &
+    owner=$!
+    until_true sh -c '[ "$(grep -sc costly calls)" = 3 ]'
+    # shellcheck disable=SC2086
+    trireme run -n 1 ./k.so in $options 2>helper &
+    until_true sh -c '[ "$(grep -c costly calls)" = 4 ]'
+    kill -9 "$(jq .leader_pid out/.trireme/status.json)"
+    until_true grep -q 'takes over' owner
+    touch go
+    wait $owner
+    wait $!
+    has_parts '3\t9 1\n4\t16 1\n5\t25 1\n6\t36 1\n7\t49 1\n8\t64 1\n'
+    [ "$(grep -c cheap calls)" = 6 ] && [ "$(grep -c costly calls)" -le 7 ] || wrong "$(cat calls)"
+}
+
+run_cases
