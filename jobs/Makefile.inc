@@ -98,6 +98,7 @@ libtrm_la_SOURCES += jobs/commands/shell_tokens.c jobs/commands/shell_tokens.h
 libtrm_la_SOURCES += jobs/farm/farm_names.c jobs/farm/farm_names.h
 libtrm_la_SOURCES += jobs/farm/farm_submissions.c jobs/farm/farm_submissions.h
 libtrm_la_SOURCES += jobs/farm/farm_stamps.c jobs/farm/farm_stamps.h
+libtrm_la_SOURCES += jobs/farm/farm_uses.c jobs/farm/farm_uses.h
 libtrm_la_SOURCES += jobs/farm/submitted_files.c jobs/farm/submitted_files.h
 
 libtrm_la_SOURCES += jobs/queue/queue.c jobs/queue/queue.h

@@ -48,8 +48,27 @@ static trm_status take_own_options(trm_farm *self, trm_err *err)
         trm_run_line_put(&self->line, "--executors=%u", jobs);
         trm_run_line_put(&self->line, "--whole-hosts");
     }
+    if (options->results) /* it would look like a new name to a command that lists its parent */
+        trm_run_line_put(&self->line, "--unwatched=%s", options->results);
     self->settings.retries = options->tries ? options->tries - 1 : 0;
     return status;
+}
+
+static trm_status check_private_dir(const trm_farm *self, trm_err *err)
+{
+    const trm_spec *spec = &self->run.spec;
+    if (!spec->private_dir)
+        return TRM_OK;
+    if (!self->options.has_output)
+        return trm_err_set(err, TRM_EUSAGE,
+                           "--private-dir needs a place for the files that commands leave: add -o DIR");
+    if (spec->unwatched.is_all)
+        return trm_err_set(err, TRM_EUSAGE, "--private-dir needs the watcher: leave out --unwatched");
+    if (spec->is_restartable)
+        return trm_err_set(err, TRM_EUSAGE,
+                           "an interrupted command loses its private directory, with its restart files: "
+                           "leave out --private-dir or --restartable");
+    return TRM_OK;
 }
 
 /* The user's options follow the defaults, and so override them. */
@@ -81,7 +100,7 @@ static trm_status compose(trm_farm *self, trm_err *err)
     self->quiet = spec->quiet || (!self->options.has_output && !spec->verbose);
     self->warns = !spec->quiet;
     snprintf(self->output, sizeof self->output, "%s", spec->output_dir);
-    return TRM_OK;
+    return check_private_dir(self, err);
 }
 
 /* ---- Without -o ---- */

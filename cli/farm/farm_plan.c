@@ -34,12 +34,14 @@ typedef struct plan {
     bool resumes;                    /* an interrupted submission, in spite of --overwrite */
     bool has_other_shell;
     trm_farm_successes successes;
+    trm_farm_uses uses;
     trm_queue_output output;
     bool is_sorted;
     trm_u32_vec to_run; /* numbers, if they are sorted */
     TRM_VEC(kept_success) kept;
     trm_writer forgotten;
-    uint64_t stale, damaged; /* successes that /bin/sh may have made otherwise; whose output is gone */
+    uint64_t stale, damaged;        /* successes that /bin/sh may have made otherwise; whose output is gone */
+    uint64_t unlisted, conflicting; /* whose list of uses is gone; is in a conflict */
     trm_writer variables;
     uint64_t redone; /* the set of the values of --redo that some command has */
     trm_queue_key hash;
@@ -161,14 +163,22 @@ static bool may_differ_in_bash(const trm_farm *farm, const trm_queue_command *co
     return strstr(command->text, "echo") && strchr(command->text, '\\');
 }
 
+static bool is_outdated(plan *self, const trm_queue_command *command, const trm_queue_result *result)
+{
+    trm_farm_verdict verdict = trm_farm_uses_judge(&self->uses, command, result);
+    self->unlisted += verdict == TRM_FARM_LIST_LOST;
+    self->conflicting += verdict == TRM_FARM_CONFLICT;
+    return verdict == TRM_FARM_CHANGED ? !keeps_changed(self->farm) : verdict != TRM_FARM_HOLDS;
+}
+
 static void sort_command(plan *self, const trm_queue_command *command)
 {
     kept_success one = {command->number, trm_farm_successes_take(&self->successes, command)};
     trm_reader in = one.result;
     trm_queue_result result;
     bool is_redone = is_to_be_redone(self, command), has_success = trm_queue_result_next(&result, &in);
-    if (has_success && !is_redone && trm_farm_changes_check(&self->successes.changes, command, &result))
-        is_redone = !keeps_changed(self->farm);
+    if (has_success && !is_redone)
+        is_redone = is_outdated(self, command, &result);
     if (has_success && !is_redone) {
         self->stale += may_differ_in_bash(self->farm, command, &result);
         if (trm_queue_killed_rest(&result))
@@ -183,15 +193,18 @@ static void sort_command(plan *self, const trm_queue_command *command)
 
 static bool has_memory(const plan *self)
 {
-    return !self->kept.failed && !self->to_run.failed && trm_writer_ok(&self->forgotten) &&
-           !self->successes.changes.lacks_memory;
+    return !self->kept.failed && !self->to_run.failed && trm_writer_ok(&self->forgotten);
 }
 
 static trm_status sort_commands(plan *self, trm_err *err)
 {
     trm_farm *farm = self->farm;
-    trm_status status = trm_farm_successes_load(&self->successes, &farm->queue.dir, self->submission.since,
-                                                farm->queue.table.applied, err);
+    trm_status status = trm_farm_uses_open(&self->uses, &farm->run.spec, &farm->queue.dir, err);
+    self->uses.counts_variables = farm->options.redoes_changed;
+    self->successes.uses = &self->uses;
+    if (status == TRM_OK)
+        status = trm_farm_successes_load(&self->successes, &farm->queue.dir, self->submission.since,
+                                         farm->queue.table.applied, err);
     self->is_sorted = self->successes.index.count || farm->options.redos;
     for (uint32_t i = 0; i < farm->values.commands && self->is_sorted && status == TRM_OK; i++) {
         trm_queue_command command;
@@ -199,6 +212,8 @@ static trm_status sort_commands(plan *self, trm_err *err)
         if (status == TRM_OK)
             sort_command(self, &command);
     }
+    if (status == TRM_OK)
+        status = trm_farm_uses_status(&self->uses, err);
     for (unsigned i = 0; i < farm->options.redos && status == TRM_OK; i++)
         if (!(self->redone >> i & 1))
             return trm_err_set(err, TRM_EUSAGE, "--redo '%.200s': no command has this value",
@@ -443,12 +458,12 @@ static trm_status append(plan *self, uint64_t list, uint64_t *allocation, trm_er
 
 static void say_what_has_changed(const trm_farm *farm, const trm_farm_changes *changes)
 {
-    char files[sizeof changes->path + 64];
+    char files[sizeof changes->named + 64];
     size_t len = 0;
     if (!changes->files)
         return;
     for (unsigned i = 0; i < changes->files && i < TRM_FARM_CHANGES_NAMED; i++)
-        len += (size_t)snprintf(files + len, sizeof files - len, "%s'%s'", i ? ", " : "", changes->path[i]);
+        len += (size_t)snprintf(files + len, sizeof files - len, "%s%s", i ? ", " : "", changes->named[i]);
     if (changes->files > TRM_FARM_CHANGES_NAMED)
         snprintf(files + len, sizeof files - len, " and %" PRIu64 " more",
                  changes->files - TRM_FARM_CHANGES_NAMED);
@@ -471,9 +486,12 @@ static void warn_of_kept(const plan *self)
             "this repeats an interrupted run with --overwrite, and keeps the results that it had: to "
             "start again, remove '%s' [note]",
             farm->output);
-    say_what_has_changed(farm, &self->successes.changes);
-    if (count_kept(self))
+    /* In another directory, all that the commands have made would seem to be gone. */
+    if (count_kept(self) || (self->uses.changes.commands && !farm->options.redoes_changed))
         trm_farm_setting_compare(farm, self->base, &self->submission);
+    if (self->uses.variable)
+        trm_warn_named(TRM_CHANGED_VARIABLE_TEXT, self->uses.variable);
+    say_what_has_changed(farm, &self->uses.changes);
     if (self->stale && count_to_run(self))
         trm_warn_named(TRM_QUEUE_SHELL
                        " made %" PRIu64
@@ -487,8 +505,12 @@ static void say_what_is_kept(const plan *self, bool submits)
     const trm_farm *farm = self->farm;
     if (!farm->warns)
         return;
-    if (self->damaged)
-        trm_warn("the saved output of %" PRIu64 " commands is damaged, so they run again", self->damaged);
+    if (self->damaged || self->unlisted)
+        trm_warn("the saved output of %" PRIu64 " commands is damaged, so they run again",
+                 self->damaged + self->unlisted);
+    if (self->conflicting)
+        trm_info("%" PRIu64 " of the finished commands got in each other's way, so they run again",
+                 self->conflicting);
     if (self->has_other_shell && count_to_run(self) && !count_kept(self))
         trm_warn("--shell differs from that of the last run, whose results therefore do not count");
     if (count_kept(self) && submits && !farm->quiet)
@@ -571,6 +593,7 @@ trm_status trm_farm_submit(trm_farm *farm, uint64_t *allocation, trm_err *err)
     if (status == TRM_OK || status == TRM_EOF)
         say_what_is_kept(&self, status == TRM_OK);
     trm_farm_successes_close(&self.successes);
+    trm_farm_uses_close(&self.uses);
     trm_queue_output_close(&self.output);
     TRM_VEC_CLOSE(&self.to_run);
     TRM_VEC_CLOSE(&self.kept);

@@ -4,6 +4,7 @@
 
 #include "jobs/queue/queue_scan.h"
 #include "jobs/queue/queue_warnings.h"
+#include "jobs/reuse/uses.h"
 #include "runtime/host/variables.h"
 
 #include <stdlib.h>
@@ -17,6 +18,7 @@
 typedef struct survey {
     trm_int_map seen, saved; /* by the hash of a name */
     trm_writer *out;         /* NULL: it only compares */
+    trm_use_world world;     /* only for its exemptions */
 } survey;
 
 static void take_variable(survey *self, const char *name)
@@ -31,11 +33,8 @@ static void take_variable(survey *self, const char *name)
     const char *value = getenv(name);
     uint32_t now = value ? (uint32_t)trm_farm_text_hash(value) | 1 : UNSET;
     uint64_t then = trm_int_map_get(&self->saved, hash);
-    if (then && then != now)
-        trm_warn_named(
-            "$%s had another value when the saved results were made: restore it, or use --overwrite "
-            "[changed-variable]",
-            name);
+    if (then && then != now && !trm_use_is_exempt(&self->world, &(trm_use){TRM_USE_VARIABLE, 0, 0, name}))
+        trm_warn_named(TRM_CHANGED_VARIABLE_TEXT, name);
     if (!self->out)
         return;
     trm_put_u64(self->out, hash);
@@ -117,7 +116,7 @@ static void load(survey *self, const trm_queue *queue, uint64_t id)
 void trm_farm_setting_compare(const trm_farm *farm, const trm_farm_submission *base,
                               const trm_farm_submission *now)
 {
-    survey self = {0};
+    survey self = {.world = {.launch_dir = "", .exempt = farm->run.spec.unwatched.names}};
     if (!base)
         return;
     load(&self, &farm->queue, base->id);

@@ -9,6 +9,10 @@
 
 #include "cli/farm/farm.h"
 
+#define TRM_CHANGED_VARIABLE_TEXT                                                                            \
+    "$%s had another value when the saved results were made: restore it, or use --overwrite "                \
+    "[changed-variable]"
+
 void trm_farm_setting_encode(const trm_farm *farm, trm_writer *out);
 /* Gives the warning changed-variable. `base`, which may be NULL, has made the results. */
 void trm_farm_setting_compare(const trm_farm *farm, const trm_farm_submission *base,

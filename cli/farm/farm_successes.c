@@ -30,7 +30,8 @@ static void revoke_remarks(trm_farm_successes *self, uint64_t age)
 static void note(trm_farm_successes *self, const trm_queue_result *result, uint64_t submission)
 {
     success one = {.key = result->key, .age = trm_queue_ref_of(submission, 0), .offset = self->results.len};
-    trm_farm_changes_note(&self->changes, result);
+    if (self->uses)
+        trm_farm_uses_add(self->uses, result);
     if (!trm_queue_succeeded(result))
         return;
     if ((result->flags & TRM_RESULT_FORGETS) && result->ref) {
@@ -98,7 +99,6 @@ void trm_farm_successes_close(trm_farm_successes *self)
 {
     TRM_VEC_CLOSE(&self->index);
     trm_writer_close(&self->results);
-    trm_farm_changes_close(&self->changes);
 }
 
 static success *first_with(const trm_farm_successes *self, trm_queue_key key)

@@ -46,7 +46,7 @@ static void take_variable(void *context, const char *name, const char *value)
 static void note_written(void *context, const trm_command_name *name)
 {
     visit *self = context;
-    if (name->use == TRM_USE_WRITTEN)
+    if (name->use == TRM_NAME_WRITTEN)
         trm_int_map_put(&self->written, key_of(name->word), 1);
 }
 

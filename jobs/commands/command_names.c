@@ -93,7 +93,7 @@ static void report_in_each(const walk *self, const char *dirs, const char *file)
         trm_shell_text_append(&path, file, strlen(file));
         if (!path.is_unknown)
             report(self, (trm_command_name){
-                             .word = file, .path = path.is, .use = TRM_USE_READ, .is_intricate = true});
+                             .word = file, .path = path.is, .use = TRM_NAME_READ, .is_intricate = true});
         dirs += len + (dirs[len] == ':');
     }
 }
@@ -138,13 +138,13 @@ static void take_name(const walk *self, const word *one, trm_name_use use, role 
         .word = one->spelling, .path = one->value.is, .use = use, .is_intricate = one->value.is_intricate};
     if (one->value.is_unknown)
         return;
-    name.is_input = use == TRM_USE_READ && as == ARGUMENT;
+    name.is_input = use == TRM_NAME_READ && as == ARGUMENT;
     name.is_direct = !self->scope.has_moved && strcmp(name.word, name.path) == 0;
     if (!is_bare || as != PROGRAM || is_thorough)
         report(self, name);
     if (is_bare && as == PROGRAM)
         report_in_each(self, trm_shell_scope_assigned(&self->scope, "PATH"), name.path);
-    bool may_run = as != ARGUMENT || (is_thorough && use != TRM_USE_WRITTEN);
+    bool may_run = as != ARGUMENT || (is_thorough && use != TRM_NAME_WRITTEN);
     if (!is_bare || !may_run || !find_program(self->finder, path, name.path))
         return;
     name.is_intricate |= is_thorough && !name.is_direct && is_file_here(self, name.path);
@@ -172,7 +172,7 @@ static void take_module(const walk *self, const word *module)
         report_in_each(self, dirs, file.is);
         report(self, (trm_command_name){.word = file.is,
                                         .path = file.is,
-                                        .use = TRM_USE_READ,
+                                        .use = TRM_NAME_READ,
                                         .is_module = true,
                                         .is_intricate = is_intricate});
     }
@@ -189,7 +189,7 @@ static void take_settings(const walk *self, const word *whole)
             rest.spelling = equals + 1;
         trm_shell_text_set(&rest.value, ++at);
         rest.value.is_intricate = whole->value.is_intricate || !equals;
-        take_name(self, &rest, TRM_USE_UNKNOWN, ARGUMENT);
+        take_name(self, &rest, TRM_NAME_UNKNOWN, ARGUMENT);
         if (!self->finder->is_thorough)
             return;
     }
@@ -259,9 +259,9 @@ static void take_operand(walk *self, const word *one)
     known_program program = about_program(text);
     bool is_number = isdigit((unsigned char)text[0]) && one->value.len <= strspn(text, "0123456789.") + 1;
     if (self->next == ARGUMENT || is_number) {
-        take_name(self, one, TRM_USE_UNKNOWN, ARGUMENT);
+        take_name(self, one, TRM_NAME_UNKNOWN, ARGUMENT);
     } else {
-        take_name(self, one, TRM_USE_READ, self->next);
+        take_name(self, one, TRM_NAME_READ, self->next);
         self->next = program.next;
         doubt_assignments(self);
         self->has_branched |= strcmp(text, "then") == 0 || strcmp(text, "case") == 0;
@@ -284,7 +284,7 @@ static void read_value(walk *self, const word *code)
 static void take_code(walk *self, const word *code)
 {
     if (!self->finder->is_thorough && !strpbrk(code->value.is, " /")) /* as in `grep bash -c FILE` */
-        take_name(self, code, TRM_USE_UNKNOWN, ARGUMENT);
+        take_name(self, code, TRM_NAME_UNKNOWN, ARGUMENT);
     bool has_other_value = !code->value.is_unknown && strcmp(code->spelling, code->value.is) != 0;
     if (!has_other_value || self->finder->is_thorough)
         read_inner(self, code->spelling, strlen(code->spelling));
@@ -314,11 +314,11 @@ static void take_word(walk *self, const word *one)
     } else if (self->next == DIRECTORY) {
         trm_shell_scope_enter(&self->scope, &one->value);
     } else if (self->next == OUTPUT) {
-        take_name(self, one, TRM_USE_WRITTEN, ARGUMENT);
+        take_name(self, one, TRM_NAME_WRITTEN, ARGUMENT);
     } else if (self->next == MODULE ||
                self->next == JOINED_MODULE) { /* or a file, as in `python3 fit.py -m model` */
         take_module(self, one);
-        take_name(self, one, TRM_USE_UNKNOWN, ARGUMENT);
+        take_name(self, one, TRM_NAME_UNKNOWN, ARGUMENT);
         self->next = ARGUMENT;
     } else if (self->next == PROGRAM && is_assignment) {
         trm_shell_scope_assign(&self->scope, &one->value, true);
@@ -393,9 +393,9 @@ static void take_token(walk *self, const trm_tokenizer *tokens, const trm_token 
     if (token->kind == TRM_TOKEN_WORD)
         take_word(self, &one);
     else if (token->kind == TRM_TOKEN_INPUT)
-        take_name(self, &one, TRM_USE_READ, ARGUMENT);
+        take_name(self, &one, TRM_NAME_READ, ARGUMENT);
     else
-        take_name(self, &one, TRM_USE_WRITTEN, ARGUMENT);
+        take_name(self, &one, TRM_NAME_WRITTEN, ARGUMENT);
     free(spelling);
 }
 

@@ -11,9 +11,9 @@
 
 /* Of several mentions, the highest counts. */
 typedef enum trm_name_use {
-    TRM_USE_READ,    /* a program, a script, or after < */
-    TRM_USE_UNKNOWN, /* any other word */
-    TRM_USE_WRITTEN  /* after > or `tee` */
+    TRM_NAME_READ,    /* a program, a script, or after < */
+    TRM_NAME_UNKNOWN, /* any other word */
+    TRM_NAME_WRITTEN  /* after > or `tee` */
 } trm_name_use;
 
 /* The strings last until the call-back returns. */

@@ -6,7 +6,6 @@
 #include "runtime/os/file_changes.h"
 #include "runtime/os/shared_files.h"
 
-#include <stdio.h>
 #include <sys/stat.h>
 
 #define STAMP_BYTES 8u
@@ -63,7 +62,7 @@ void trm_farm_stamps_begin(trm_farm_names *names, trm_queue_result *result, cons
     trm_farm_names_find(names, command);
     result->stamps_len = 0;
     for (trm_farm_name *name = names->name; name < names->name + names->count && has_room(result); name++) {
-        if (name->use == TRM_USE_WRITTEN)
+        if (name->use == TRM_NAME_WRITTEN)
             continue;
         const char *path = trm_farm_names_path(names, name);
         trm_farm_state now = trm_farm_file_state(path);
@@ -74,13 +73,15 @@ void trm_farm_stamps_begin(trm_farm_names *names, trm_queue_result *result, cons
     }
 }
 
-/* People tidy logs away, and do not mean to repeat the work by that. */
-static bool is_product(const char *path)
+bool trm_farm_is_log(const char *path)
 {
     const char *suffix = strrchr(path, '.');
-    if (suffix && (strcmp(suffix, ".log") == 0 || strcmp(suffix, ".err") == 0))
-        return false;
-    return trm_farm_file_state(path) != TRM_FILE_ABSENT;
+    return suffix && (strcmp(suffix, ".log") == 0 || strcmp(suffix, ".err") == 0);
+}
+
+static bool is_product(const char *path)
+{
+    return !trm_farm_is_log(path) && trm_farm_file_state(path) != TRM_FILE_ABSENT;
 }
 
 void trm_farm_stamps_end(const trm_farm_names *names, trm_queue_result *result)
@@ -90,7 +91,7 @@ void trm_farm_stamps_end(const trm_farm_names *names, trm_queue_result *result)
     for (const trm_farm_name *name = names->name; name < end; name++) {
         if (!name->state)
             continue;
-        if (name->use != TRM_USE_READ &&
+        if (name->use != TRM_NAME_READ &&
             !trm_farm_state_is(trm_farm_file_state(trm_farm_names_path(names, name)), name->state))
             trm_store_u32(state, WRITTEN);
         state += STAMP_BYTES;
@@ -98,7 +99,7 @@ void trm_farm_stamps_end(const trm_farm_names *names, trm_queue_result *result)
     if (trm_queue_killed_rest(result)) /* its mark follows the stamps */
         return;
     for (const trm_farm_name *name = names->name; name < end && has_room(result); name++)
-        if (name->use == TRM_USE_WRITTEN && is_product(trm_farm_names_path(names, name)))
+        if (name->use == TRM_NAME_WRITTEN && is_product(trm_farm_names_path(names, name)))
             add_stamp(result, name, PRODUCT);
 }
 
@@ -138,29 +139,35 @@ static bool has_changed_since(trm_farm_changes *self, uint64_t hash, const char 
 
 static bool is_outdated(trm_farm_changes *self, const trm_farm_name *name, const char *path, uint32_t then)
 {
-    if (name->use != TRM_USE_READ && self->only_read)
+    if (name->use != TRM_NAME_READ && self->only_read)
         return false;
     if (then == PRODUCT && trm_int_map_get(&self->writers, (uint32_t)name->hash) == SEVERAL_WRITERS)
         return false;
     if (then == PRODUCT)
         return trm_farm_file_state(path) == TRM_FILE_ABSENT;
-    if (name->use != TRM_USE_READ && trm_int_map_get(&self->written, (uint32_t)name->hash))
+    if (name->use != TRM_NAME_READ && trm_int_map_get(&self->written, (uint32_t)name->hash))
         return false;
     return has_changed_since(self, name->hash, path, then);
 }
 
-static bool differs(trm_farm_changes *self, const trm_farm_name *name, uint32_t then)
+void trm_farm_changes_count(trm_farm_changes *self, const trm_use *input)
 {
-    const char *path = trm_farm_names_path(&self->names, name);
-    if (!is_outdated(self, name, path, then))
-        return false;
-    uint64_t commands = trm_int_map_get(&self->counted, name->hash) + 1;
+    uint64_t key = trm_hash_text((trm_hash){0}, trm_use_file_name(input->name)).low | 1;
+    uint64_t commands = trm_int_map_get(&self->counted, key) + 1;
     if (commands == 1 && self->files < TRM_FARM_CHANGES_NAMED)
-        snprintf(self->path[self->files], sizeof self->path[0], "%s", path);
+        trm_use_say(self->world, input, self->named[self->files], sizeof self->named[0]);
     self->files += commands == 1;
     if (commands > self->widest)
         self->widest = commands;
-    self->lacks_memory |= !trm_int_map_put(&self->counted, name->hash, commands);
+    self->lacks_memory |= !trm_int_map_put(&self->counted, key, commands);
+}
+
+static bool differs(trm_farm_changes *self, const trm_farm_name *name, uint32_t then)
+{
+    trm_use input = {.name = trm_farm_names_path(&self->names, name)};
+    if (trm_use_is_exempt(self->world, &input) || !is_outdated(self, name, input.name, then))
+        return false;
+    trm_farm_changes_count(self, &input);
     return true;
 }
 

@@ -24,8 +24,8 @@ static bool is_compiled(const char *path)
 static bool counts(const trm_farm_name *name, bool only_scripts)
 {
     if (only_scripts)
-        return name->use == TRM_USE_READ && !name->is_input;
-    return name->use != TRM_USE_WRITTEN;
+        return name->use == TRM_NAME_READ && !name->is_input;
+    return name->use != TRM_NAME_WRITTEN;
 }
 
 static bool stamp_names(trm_submitted_files *self, trm_writer *out, bool only_scripts)
@@ -90,14 +90,14 @@ const char *trm_submitted_files_before(trm_submitted_files *self, const trm_queu
         const trm_farm_name *name = &self->names.name[i];
         const char *path = trm_farm_names_path(&self->names, name);
         uint64_t then = trm_int_map_get(&self->states, name->hash);
-        if (!then || name->use == TRM_USE_WRITTEN)
+        if (!then || name->use == TRM_NAME_WRITTEN)
             continue;
         trm_farm_state now = trm_farm_file_state(path);
         if (trm_farm_state_is(now, (uint32_t)then) || now == TRM_FILE_ABSENT)
             continue;
         if (trm_farm_file_stamp(path, now) == then)
             continue;
-        if (name->use == TRM_USE_READ)
+        if (name->use == TRM_NAME_READ)
             return path;
         self->changed_to[i] = (uint32_t)now;
     }

@@ -40,7 +40,7 @@ static open_file *slot_for(trm_queue_output *self, const trm_queue_place *place)
 
 static size_t piece_bytes(const uint8_t *piece)
 {
-    return TRM_QUEUE_PIECE_HEAD_BYTES + trm_load_u32(piece + 4) / 2;
+    return TRM_QUEUE_PIECE_HEAD_BYTES + (trm_load_u32(piece + 4) & ~TRM_QUEUE_PIECE_USES) / 2;
 }
 
 /* Returns the length of the sound pieces at the start of self->bytes. */
@@ -92,6 +92,7 @@ typedef struct delivery {
     bool mid_line[2];
     trm_queue_piece_visitor *visit;
     void *context;
+    trm_writer *uses; /* NULL: their pieces are passed over */
 } delivery;
 
 static trm_status deliver(delivery *self, unsigned stream, const char *bytes, size_t len, trm_err *err)
@@ -125,9 +126,39 @@ static trm_status deliver_pieces(delivery *self, const trm_writer *pieces, trm_e
     for (size_t at = 0; at < pieces->len && status == TRM_OK; at += piece_bytes(pieces->data + at)) {
         const char *piece = (const char *)pieces->data + at;
         uint32_t head = trm_load_u32(piece + 4);
-        status = deliver(self, head % 2, piece + TRM_QUEUE_PIECE_HEAD_BYTES, head / 2, err);
+        if (!(head & TRM_QUEUE_PIECE_USES))
+            status = deliver(self, head % 2, piece + TRM_QUEUE_PIECE_HEAD_BYTES, head / 2, err);
+        else if (self->uses)
+            trm_put_bytes(self->uses, piece + TRM_QUEUE_PIECE_HEAD_BYTES, (head - TRM_QUEUE_PIECE_USES) / 2);
     }
     return status;
+}
+
+static trm_status read_place(trm_queue_output *self, trm_queue_place rest, delivery *to, trm_err *err)
+{
+    trm_status status = TRM_OK;
+    while (rest.bytes && status == TRM_OK) {
+        open_file *from = slot_for(self, &rest);
+        bool was_open = from->file;
+        status = read_pieces(self, from, &rest, err);
+        if (status != TRM_OK && was_open) /* NFS shows what others have appended only after an open */
+            status = read_pieces(self, from, &rest, err);
+        if (status == TRM_OK)
+            status = deliver_pieces(to, &self->bytes, err);
+        rest.offset += self->bytes.len;
+        rest.bytes -= self->bytes.len;
+    }
+    return status;
+}
+
+trm_status trm_queue_output_read_uses(trm_queue_output *self, const trm_queue_result *result, trm_writer *out,
+                                      trm_err *err)
+{
+    trm_queue_place place = result->output;
+    place.offset += place.bytes - result->uses_bytes;
+    place.bytes = result->uses_bytes;
+    trm_status status = read_place(self, place, &(delivery){.uses = out}, err);
+    return trm_writer_ok(out) ? status : trm_queue_no_memory(err);
 }
 
 trm_status trm_queue_output_read(trm_queue_output *self, const trm_queue_result *result, const char *tag,
@@ -140,23 +171,11 @@ trm_status trm_queue_output_read(trm_queue_output *self, const trm_queue_result 
                    .tag = result->flags & TRM_RESULT_TAGGED ? "" : tag,
                    .visit = visit,
                    .context = context};
-    trm_status status = TRM_OK;
     if (result->lost_to && result->lost_to != TRM_CAUSE_DIED)
         return deliver(&to, 1, cut_off, sizeof cut_off - 1, err);
     if (result->flags & TRM_RESULT_LOST)
         return deliver(&to, 1, lost, sizeof lost - 1, err);
-    for (trm_queue_place rest = result->output; rest.bytes && status == TRM_OK;) {
-        open_file *from = slot_for(self, &rest);
-        bool was_open = from->file;
-        status = read_pieces(self, from, &rest, err);
-        if (status != TRM_OK && was_open) /* NFS shows what others have appended only after an open */
-            status = read_pieces(self, from, &rest, err);
-        if (status == TRM_OK)
-            status = deliver_pieces(&to, &self->bytes, err);
-        rest.offset += self->bytes.len;
-        rest.bytes -= self->bytes.len;
-    }
-    return status;
+    return read_place(self, result->output, &to, err);
 }
 
 static trm_status follow_file(trm_queue_output *self, trm_file *file, trm_queue_place *place, delivery *to,

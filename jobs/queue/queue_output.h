@@ -28,6 +28,10 @@ typedef trm_status trm_queue_piece_visitor(void *context, unsigned stream, const
 trm_status trm_queue_output_read(trm_queue_output *self, const trm_queue_result *result, const char *tag,
                                  trm_queue_piece_visitor *visit, void *context, trm_err *err);
 
+/* Appends its list of uses, if it has one. TRM_EINPUT: that is damaged or missing. */
+trm_status trm_queue_output_read_uses(trm_queue_output *self, const trm_queue_result *result, trm_writer *out,
+                                      trm_err *err);
+
 /* Visits the pieces that an attempt without a result has written so far, and moves the start of `place` past
  * them. TRM_EINPUT: some that the attempt's record has counted are damaged or missing. */
 trm_status trm_queue_output_follow(trm_queue_output *self, trm_queue_place *place,

@@ -82,7 +82,10 @@ static void add_piece(trm_queue_recorder *self, unsigned stream, const void *byt
     trm_store_u32(piece + 4, (uint32_t)(2 * len + stream));
     memcpy(piece + TRM_QUEUE_PIECE_HEAD_BYTES, bytes, len);
     trm_store_u32(piece, trm_crc32c(seed, piece + 4, 4 + len));
-    self->len[stream] += len;
+    if (stream == TRM_QUEUE_PIECE_USES)
+        self->uses_bytes += (uint32_t)(TRM_QUEUE_PIECE_HEAD_BYTES + len);
+    else
+        self->len[stream] += len;
 }
 
 /* Tries once. */
@@ -167,6 +170,11 @@ trm_status trm_queue_recorder_print(trm_queue_recorder *self, unsigned stream, c
     return status;
 }
 
+trm_status trm_queue_recorder_put_uses(trm_queue_recorder *self, const trm_writer *list, trm_err *err)
+{
+    return trm_queue_recorder_print(self, TRM_QUEUE_PIECE_USES, list->data, list->len, err);
+}
+
 /* The offsets are not used again: after a loss of power, old pieces there would pass for the new ones. */
 static void begin_next(trm_queue_recorder *self)
 {
@@ -175,7 +183,7 @@ static void begin_next(trm_queue_recorder *self)
     if (self->is_announced)
         self->written += TRM_QUEUE_PIECE_HEAD_BYTES;
     self->kept = self->confirmed = self->written;
-    self->len[0] = self->len[1] = 0;
+    self->len[0] = self->len[1] = self->uses_bytes = 0;
     self->is_announced = self->has_overflowed = self->was_full = false;
     trm_writer_reset(&self->pending);
 }
@@ -209,6 +217,7 @@ trm_status trm_queue_recorder_finish(trm_queue_recorder *self, trm_queue_result 
     if (end_of(self) > self->kept)
         status = write_or_wait(self, reach_for(result), err);
     result->output = (trm_queue_place){self->allocation, self->file, self->kept, self->written - self->kept};
+    result->uses_bytes = self->uses_bytes;
     memcpy(result->len, self->len, sizeof result->len);
     if (status == TRM_OK && self->was_full)
         status = read_back(self, result, err);

@@ -3,6 +3,7 @@
  *     output/ALLOCATION/FILE     pieces: u32 CRC-32C · u32 twice the length, plus 1 for stderr · bytes
  *     journals/ALLOCATION/FILE   frames of TRM_QUEUE_RECORD_BYTES: a result, and zeros
  *
+ * The last pieces of a watched command have TRM_QUEUE_PIECE_USES added, and hold its list of uses.
  * A piece's CRC covers the rest of the piece, and starts from FILE plus its offset.
  * FILE has 16 bits of the launch's epoch, 16 of the rank, and 32 random ones.
  *
@@ -26,6 +27,7 @@
 
 #define TRM_QUEUE_PIECE_BYTES 65536u
 #define TRM_QUEUE_PIECE_HEAD_BYTES 8u
+#define TRM_QUEUE_PIECE_USES (1u << 30) /* so that earlier releases never take it for output */
 #define TRM_QUEUE_RECORD_BYTES 320u
 #define TRM_QUEUE_OUTPUT_NAME "output/%016" PRIx64 "/%016" PRIx64
 #define TRM_QUEUE_JOURNALS_NAME "journals/%016" PRIx64
@@ -54,6 +56,7 @@ typedef struct trm_queue_recorder {
     trm_file *output, *journal;            /* created when first needed */
     uint64_t kept, written, journal_bytes; /* `kept` bytes of the output belong to results */
     uint64_t len[2];
+    uint32_t uses_bytes;
     uint64_t confirmed, saved;
     trm_writer pending, record; /* the output from `confirmed` on; for the journal */
     bool is_announced;          /* the running command has a began record */
@@ -63,6 +66,8 @@ typedef struct trm_queue_recorder {
 /* Adds to the running command's standard output (0) or error (1). */
 trm_status trm_queue_recorder_print(trm_queue_recorder *self, unsigned stream, const void *bytes, size_t len,
                                     trm_err *err);
+/* Adds its list (jobs/reuse/uses.h), after all that it prints. */
+trm_status trm_queue_recorder_put_uses(trm_queue_recorder *self, const trm_writer *list, trm_err *err);
 /* Writes what the running command has printed, for readers on this host. With `to_all_hosts` it also makes a
  * network file system send it, and only then minds a full disk. Without new output it makes no call. */
 trm_status trm_queue_recorder_share(trm_queue_recorder *self, bool to_all_hosts, trm_err *err);

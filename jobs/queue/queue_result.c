@@ -37,6 +37,7 @@ static void put_fields(const trm_queue_result *self, trm_writer *out)
     trm_queue_field_put_number(out, TRM_RESULT_TAG_PEAK, self->peak_kib);
     trm_queue_field_put_number(out, TRM_RESULT_TAG_LOST_TO, self->lost_to);
     trm_queue_field_put_number(out, TRM_RESULT_TAG_TIMED_OUT, self->has_timed_out);
+    trm_queue_field_put_number(out, TRM_RESULT_TAG_USES, self->uses_bytes);
     trm_queue_fields_end(out);
 }
 
@@ -55,6 +56,8 @@ static void get_fields(trm_queue_result *self, trm_reader *in)
             self->lost_to = (uint8_t)field.number;
         else if (field.tag == TRM_RESULT_TAG_TIMED_OUT)
             self->has_timed_out = field.number != 0;
+        else if (field.tag == TRM_RESULT_TAG_USES && field.number <= self->output.bytes)
+            self->uses_bytes = (uint32_t)field.number;
     }
 }
 

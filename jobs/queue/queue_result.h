@@ -82,7 +82,8 @@ typedef struct trm_queue_result {
     uint64_t cpu_ms, peak_kib; /* 0: unknown */
     trm_queue_key key;         /* of its words */
     trm_queue_place output;
-    uint64_t len[2];            /* of its standard output and error */
+    uint32_t uses_bytes; /* at the end of `output`, with the list of a watched command; 0: it has none */
+    uint64_t len[2];     /* of its standard output and error */
     uint64_t began_ms, took_us; /* since 1970; of its last try */
     char host[64];
     uint8_t stamps_len, stamps[TRM_QUEUE_STAMPS_BYTES]; /* of the files that it names */

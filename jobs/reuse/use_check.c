@@ -378,7 +378,7 @@ void trm_use_check_forget_changes(trm_use_check *self)
         list->verdict = 0;
 }
 
-static void say_use(const trm_use_world *world, const trm_use *use, char *out, size_t room)
+void trm_use_say(const trm_use_world *world, const trm_use *use, char *out, size_t room)
 {
     char newest[90] = "";
     const char *name = trm_use_file_name(use->name);
@@ -411,7 +411,7 @@ void trm_use_check_say_changes(const trm_use_check *self, char *out, size_t room
             continue;
         if (said.count > CHANGES_SHOWN_MAX || len >= room)
             continue;
-        say_use(&self->world, &known->use, text, sizeof text);
+        trm_use_say(&self->world, &known->use, text, sizeof text);
         len += (size_t)snprintf(out + len, room - len, "%s%s", len ? ", " : "", text);
     }
     if (said.count > CHANGES_SHOWN_MAX && len < room)

@@ -79,6 +79,8 @@ typedef enum trm_use_verdict { TRM_USES_HOLD = 1, TRM_USES_CHANGED, TRM_USES_CON
 trm_use_verdict trm_use_check_judge(trm_use_check *self, uint32_t list);
 /* Forgets the changes that it has found, so that only those of the lists that are judged next are named. */
 void trm_use_check_forget_changes(trm_use_check *self);
+/* Names an input in a message: "'a.dat'", "$T". */
+void trm_use_say(const trm_use_world *world, const trm_use *use, char *out, size_t room);
 /* Says what the first changes are that trm_use_check_judge has found: "'a.dat' and $T have changed". */
 void trm_use_check_say_changes(const trm_use_check *self, char *out, size_t room);
 

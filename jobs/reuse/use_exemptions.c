@@ -38,14 +38,23 @@ bool trm_use_is_exempt(const trm_use_world *world, const trm_use *use)
     return false;
 }
 
+/* A farm's commands may put files of their own into its output. */
+static bool is_of_commands(const trm_spec *spec, const char *path)
+{
+    if (!spec->farm || !trm_path_is_under(path, spec->output_dir))
+        return false;
+    return fnmatch("/@(part-*|_SUCCESS|_edited-*|log|failed|stderr|" TRM_FARM_FILES_NAME ")?(/*)",
+                   path + strlen(spec->output_dir), FNM_EXTMATCH) != 0;
+}
+
 bool trm_use_is_never_data(const trm_use_world *world, const char *path)
 {
-    /* Of Python, Open MPI 4 and 5, and Java. */
-    static const char *const of_others[] = {"*/__pycache__*", "*/ompi.*.[0-9]*", "*/prte.*.[0-9]*",
-                                            "*/hsperfdata_*"};
+    /* Of Python, Open MPI 4 and 5, Java and wget. */
+    static const char *const of_others[] = {"*/__pycache__*",           "*/ompi.*.[0-9]*", "*/prte.*.[0-9]*",
+                                            "/dev/shm/open_mpi.[0-9]*", "*/hsperfdata_*",  "*/.wget-hsts"};
     const trm_spec *spec = world->spec;
-    const char *const own[] = {spec->state_dir, spec->output_dir, spec->reuse.output, spec->reuse.dir,
-                               spec->result};
+    const char *output = is_of_commands(spec, path) ? NULL : spec->output_dir;
+    const char *const own[] = {spec->state_dir, output, spec->reuse.output, spec->reuse.dir, spec->result};
     for (size_t i = 0; i < sizeof own / sizeof own[0]; i++)
         if (own[i] && trm_path_is_under(path, own[i]))
             return true;

@@ -103,6 +103,13 @@ static uint64_t value_of_search(const trm_use_world *world, const char *name)
 
 /* ---- Files ---- */
 
+uint64_t trm_use_machine(void)
+{
+    char host[256] = "";
+    gethostname(host, sizeof host - 1);
+    return trm_hash_text((trm_hash){0}, host).low | 1;
+}
+
 uint64_t trm_use_stamp(const struct stat *about)
 {
     trm_file_stamp stamp = trm_file_stamp_of(about);
@@ -209,6 +216,7 @@ void trm_use_renew(trm_use *self, const trm_use_world *world)
     case TRM_USE_TAKEN:
     case TRM_USE_WRITTEN:
     case TRM_USE_READ_BACK:
+    case TRM_USE_MADE:
         break;
     }
 }

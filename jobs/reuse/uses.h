@@ -35,11 +35,12 @@ typedef enum trm_use_kind {
     TRM_USE_LISTED,  /* the names in a directory (listings.h) */
     TRM_USE_LINKED,  /* where a name with a symbolic link leads */
     TRM_USE_VARIABLE,
-    TRM_USE_FOUND,    /* where a search path leads for a name, as in "PATH=xtb" */
-    TRM_USE_LOCATION, /* the result has the path of the launch directory */
-    TRM_USE_TAKEN,    /* no input: the stamp that an updated file had before */
-    TRM_USE_WRITTEN,  /* the value is 0, or the machine if the file is on its own disk */
-    TRM_USE_READ_BACK /* written, and also read */
+    TRM_USE_FOUND,     /* where a search path leads for a name, as in "PATH=xtb" */
+    TRM_USE_LOCATION,  /* the result has the path of the launch directory */
+    TRM_USE_TAKEN,     /* no input: the stamp that an updated file had before */
+    TRM_USE_WRITTEN,   /* the value is 0, or the machine if the file is on its own disk */
+    TRM_USE_READ_BACK, /* written, and also read */
+    TRM_USE_MADE /* no input: a farm's command has left it, and not as a temporary file; a value as above */
 } trm_use_kind;
 
 typedef struct trm_use {
@@ -58,7 +59,7 @@ typedef struct trm_use_list {
 
 static inline bool trm_use_is_write(trm_use_kind kind)
 {
-    return kind >= TRM_USE_WRITTEN;
+    return kind == TRM_USE_WRITTEN || kind == TRM_USE_READ_BACK;
 }
 
 void trm_use_encode(const trm_use *self, trm_writer *out);
@@ -108,6 +109,8 @@ extern const char *const trm_use_search_paths[];
 /* Writes the first file that a search finds, or returns false. Blocks. */
 bool trm_use_search(char *out, const trm_use_world *world, const char *name);
 
+/* Stands for this host in the value of a written file. */
+uint64_t trm_use_machine(void);
 /* Its upper half tells one writing of a file from another, on any host. */
 uint64_t trm_use_stamp(const struct stat *about);
 /* Sets the value and the stamp of an input to what they are now. Keeps the value of a file that still has the

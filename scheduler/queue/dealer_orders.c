@@ -279,6 +279,16 @@ static void pause_rank(trm_dealer *self, dealer_rank *rank, uint64_t ms)
         rank->pause_ns = self->now_ns + ms * TRM_NS_PER_MS;
 }
 
+static void end_dealing(trm_dealer *self, const trm_report *report)
+{
+    if (self->status.state)
+        return;
+    self->status.state = TRM_DEALING_FAULT;
+    self->status.why = (trm_status)report->status;
+    trm_err_set(&self->status.err, self->status.why, "%.*s", (int)report->text_len,
+                report->text_len ? report->text : "");
+}
+
 /* A file has failed the rank. If that has never run a command, its host is the likelier cause. */
 static void take_fault(trm_dealer *self, const deal *failed, const trm_report *report)
 {
@@ -289,11 +299,8 @@ static void take_fault(trm_dealer *self, const deal *failed, const trm_report *r
     pause_rank(self, on, FAULT_PAUSE_MS);
     bool is_last = on->faults >= RANK_FAULTS_MAX &&
                    !self->config.ops->exclude(self->config.context, failed->rank, why.text);
-    if ((!on->has_finished && !is_last) || !count_loss(self, failed) || self->status.state)
-        return;
-    self->status.state = TRM_DEALING_FAULT;
-    self->status.why = (trm_status)report->status;
-    self->status.err = why;
+    if ((on->has_finished || is_last) && count_loss(self, failed))
+        end_dealing(self, report);
 }
 
 /* An adopted command may be on another rank too, and one may turn out not to be held. */
@@ -350,6 +357,10 @@ static void take_outcome(trm_dealer *self, deal *done, const trm_report *report)
     case TRM_ELIMIT:
     case TRM_ETIMEOUT:
         interrupt(self, done, TRM_CAUSE_DIED, SIGKILL);
+        break;
+    case TRM_EUSAGE: /* a watcher has found a conflict, or is missing; no other attempt would fare better */
+        end_dealing(self, report);
+        interrupt(self, done, TRM_CAUSE_CANCELLED, 0);
         break;
     default:
         take_fault(self, done, report);

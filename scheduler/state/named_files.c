@@ -66,7 +66,7 @@ static bool add_entry(survey *self, const char *kind, const char *word, uint32_t
 static bool is_log(const trm_command_name *name)
 {
     const char *suffix = strrchr(name->path, '.');
-    return suffix && strcmp(suffix, ".log") == 0 && name->use != TRM_USE_READ;
+    return suffix && strcmp(suffix, ".log") == 0 && name->use != TRM_NAME_READ;
 }
 
 /* Whether a change makes this another job; the others get a warning. For most direct names the job's identity
@@ -80,7 +80,7 @@ static bool is_binding(const trm_command_name *name, const char *real)
 /* An argument that changed while the job ran, and not since, is most likely the command's own output. */
 static bool is_output(const survey *self, const trm_command_name *name, const struct stat *about)
 {
-    return name->use != TRM_USE_READ && trm_file_changed_ns(about) <= self->worked_ns;
+    return name->use != TRM_NAME_READ && trm_file_changed_ns(about) <= self->worked_ns;
 }
 
 static void take_file(void *context, const trm_command_name *name, const char *real, const struct stat *about)

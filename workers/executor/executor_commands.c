@@ -9,6 +9,7 @@
 #include "runtime/os/shared_files.h"
 #include "workers/executor/command_child.h"
 #include "workers/executor/command_warnings.h"
+#include "workers/executor/command_watch.h"
 #include "workers/executor/full_disk.h"
 #include "workers/executor/output_pace.h"
 #include "workers/executor/slots.h"
@@ -36,6 +37,7 @@ static struct {
     char host[64];
     uint64_t proven_list; /* of the last command that has succeeded here */
     trm_command_warnings warnings;
+    trm_command_watch watch;
 
     trm_queue_environment own, given; /* the launch's variables; the command's */
     struct rlimit data;               /* the launch's limit */
@@ -121,8 +123,6 @@ static trm_status run_tries(const trm_command_order *order, const trm_queue_comm
 {
     const trm_queue_settings *settings = &self.list.settings;
     trm_status status;
-    if (settings->stamps_files)
-        trm_farm_stamps_begin(&self.names, result, command);
     for (uint32_t failures = order->failures;; failures++, result->attempt++) {
         char number[16];
         snprintf(number, sizeof number, "%" PRIu32, result->attempt);
@@ -139,7 +139,22 @@ static trm_status run_tries(const trm_command_order *order, const trm_queue_comm
     }
     if (status == TRM_OK && trm_queue_succeeded(result))
         self.proven_list = order->list;
-    if (settings->stamps_files)
+    return status;
+}
+
+static trm_status run_watched(const trm_command_order *order, const trm_queue_command *command,
+                              trm_queue_result *result, trm_err *err)
+{
+    bool is_saved = self.list.settings.stamps_files;
+    if (is_saved)
+        trm_farm_stamps_begin(&self.names, result, command);
+    trm_status status = trm_command_watch_begin(&self.watch, result, err);
+    if (status == TRM_OK)
+        status = run_tries(order, command, result, err);
+    if (status == TRM_OK && !result->cause)
+        status = trm_command_watch_keep(&self.watch, command, result, err);
+    trm_command_watch_end(&self.watch, is_saved ? &self.warnings.reported : NULL);
+    if (is_saved)
         trm_farm_stamps_end(&self.names, result);
     return status;
 }
@@ -167,11 +182,13 @@ static trm_status run(const trm_command_order *order, const trm_queue_command *c
     if (self.list.settings.directory[0])
         refresh_names(command, self.list.settings.directory);
     if (trm_command_warnings_begin(&self.warnings, command, &self.list.settings))
-        status = run_tries(order, command, result, err);
+        status = run_watched(order, command, result, err);
     else
         trm_queue_recorder_discard(&self.recorder);
     if (status == TRM_OK && !result->cause)
         status = trm_command_warnings_end(&self.warnings, result, command, err);
+    if (status == TRM_OK && self.list.settings.stamps_files)
+        status = trm_queue_recorder_put_uses(&self.recorder, &self.watch.list, err);
     if (status == TRM_OK)
         status = trm_queue_recorder_finish(&self.recorder, result, err);
     if (status == TRM_OK)
@@ -232,6 +249,8 @@ trm_status trm_executor_run_command(const trm_executor_args *args, const trm_poo
     if (status == TRM_EINPUT && trm_spec_serves(args->place.spec))
         trm_err_wrap(err, "submission %" PRIu64 " blocks the queue until you cancel it",
                      trm_queue_ref_id(order->ref));
+    if (status == TRM_OK && !trm_spec_serves(args->place.spec))
+        status = trm_command_watch_open(&self.watch, &args->place, &self.dir, setup->host_store, err);
     if (status == TRM_OK)
         status = check_directory(order, err);
     if (status != TRM_OK)

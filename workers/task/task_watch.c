@@ -49,7 +49,7 @@ trm_status trm_task_watch_open(trm_task_watch **out, const trm_spec *spec, const
         return status;
     trm_writer *variables = &self.world.variables;
     trm_claim_once(trm_fs_posix(), run_store, TRM_USE_VARIABLES_NAME, variables->data, variables->len, NULL);
-    self.shared = trm_watch_start(&(trm_watch_config){spec, &self.world, run_store, board}, &self.why);
+    self.shared = trm_watch_start(&(trm_watch_config){spec, &self.world, run_store, board, false}, &self.why);
     self.has_written = !self.shared;
     *out = &self;
     return TRM_OK;

@@ -522,7 +522,7 @@ void trm_use_log_inherit(const uint8_t *uses, size_t len)
 /* The attempt may have removed the file with its directory. */
 static uint64_t machine_of(const file *self)
 {
-    char dir[PATH_BYTES], host[256] = "";
+    char dir[PATH_BYTES];
     struct stat about;
     snprintf(dir, sizeof dir, "%s", self->path);
     do
@@ -530,8 +530,7 @@ static uint64_t machine_of(const file *self)
     while (dir[0] && trm_shared_stat(dir, true, &about) != 0);
     if (dir[0] && !trm_fs_posix_is_local(dir))
         return 0;
-    gethostname(host, sizeof host - 1);
-    return trm_watcher_key(host);
+    return trm_use_machine();
 }
 
 /* The user may later put files into a directory that the attempt has made. */
@@ -570,6 +569,9 @@ static void describe_written(file *self, trm_writer *out, bool ends)
     if (is_there && ends && S_ISREG(about.st_mode))
         use.stamp = trm_use_stamp(&about);
     trm_use_encode(&use, out);
+    bool is_made = is_there && self->is_own && !has_read_old_bytes(self);
+    if (is_made && trm_watcher.shared->attempt.is_command && !trm_watched_path_is_passing(real_of(self)))
+        trm_use_encode(&(trm_use){TRM_USE_MADE, use.value, 0, self->name}, out);
     if (ends && trm_use_file_name(self->name)[0] != '/')
         trm_leftovers_note_writing();
 }

@@ -79,13 +79,19 @@ static bool is_under_any(const char *path, const char *const *dirs)
 }
 
 /* Everybody's files come and go there. */
+static const char *const temporary_dirs[] = {"/tmp", "/var/tmp", "/dev/shm", known.temporary_dir, NULL};
+
 static bool is_for_temporary_files(const char *path)
 {
-    const char *const dirs[] = {"/tmp", "/var/tmp", "/dev/shm", known.temporary_dir};
-    for (size_t i = 0; i < sizeof dirs / sizeof dirs[0]; i++)
-        if (strcmp(path, dirs[i]) == 0)
+    for (const char *const *dir = temporary_dirs; *dir; dir++)
+        if (strcmp(path, *dir) == 0)
             return true;
     return false;
+}
+
+bool trm_watched_path_is_passing(const char *path)
+{
+    return is_under_any(path, temporary_dirs) && !trm_path_is_under(path, trm_watcher.of.world->launch_dir);
 }
 
 bool trm_watched_path_is_temporary(const char *path)

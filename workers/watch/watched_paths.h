@@ -22,6 +22,8 @@ bool trm_watched_path_join(trm_path_access *self, const char *base, const char *
 size_t trm_watched_path_in_scratch(const char *path);
 /* Whether it lies directly in a directory such as /tmp, whose listing does not count. */
 bool trm_watched_path_is_temporary(const char *path);
+/* Whether it lies anywhere below such a directory, and outside the launch directory. */
+bool trm_watched_path_is_passing(const char *path);
 /* Returns false for the files of the system, of caches, of Trireme, and those of --unwatched. */
 bool trm_watched_path_name(char out[TRM_FS_PATH_BYTES_MAX], const trm_path_access *access);
 

@@ -13,6 +13,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <signal.h>
 #include <stdio.h>
 #include <sys/prctl.h>
@@ -49,6 +50,16 @@ static bool peek(pid_t pid, uint64_t address, void *out, size_t len)
     trm_watcher_stop(TRM_WATCH_IMPOSSIBLE, what);
 }
 
+/* For a program that can run under ptrace, but cannot be followed. A command is not repeated for that,
+ * because its first half may have had effects. */
+static void lose_sight(const char *what)
+{
+    const trm_watched_attempt *attempt = &trm_watcher.shared->attempt;
+    if (!attempt->is_command || attempt->private_root[0])
+        give_up(what);
+    trm_watcher.shared->is_blind = true;
+}
+
 /* A call with a bad address or too long a path fails by itself. */
 static bool peek_text(pid_t pid, uint64_t address, char *out, size_t room)
 {
@@ -57,7 +68,7 @@ static bool peek_text(pid_t pid, uint64_t address, char *out, size_t room)
         step = step < room - len ? step : room - len;
         bool is_read = peek(pid, address + len, out + len, step);
         if (!is_read && errno != EFAULT && errno != ESRCH)
-            give_up("a process whose memory cannot be read");
+            lose_sight("a process whose memory cannot be read");
         if (!is_read || memchr(out + len, 0, step))
             return is_read;
     }
@@ -119,11 +130,18 @@ static bool gains_privileges(const char *path)
     return geteuid() != 0 && getxattr(path, "security.capability", NULL, 0) > 0;
 }
 
+static bool hands_work_to_daemon(const char *program)
+{
+    return fnmatch("@(srun|sbatch|ssh|docker)", basename(program), FNM_EXTMATCH) == 0;
+}
+
 static void take_command(pid_t pid, uint64_t words, const char *program)
 {
     static char word[ARGUMENT_BYTES];
     if (gains_privileges(program))
         give_up(program);
+    if (trm_watcher.shared->attempt.is_command && hands_work_to_daemon(program))
+        lose_sight(program);
     for (uint64_t at = 0; peek(pid, words, &at, sizeof at) && at; words += sizeof at)
         if (peek_text(pid, at, word, sizeof word))
             trm_named_variables_scan(word, strlen(word));
@@ -135,8 +153,12 @@ static void take_row(pid_t pid, const trm_call_row *row, const trm_stopped_call 
     char name[PATH_BYTES] = "", base[PATH_BYTES] = "";
     trm_path_access access = {.how = row->access, .follows = row->follows};
     int dir = row->dir == TRM_NO_ARGUMENT ? AT_FDCWD : (int)call->argument[row->dir];
+    if (row->number == SYS_ptrace || row->number == SYS_clone)
+        give_up("a debugger");
     if (row->access == TRM_ACCESS_ESCAPE)
-        give_up("a debugger or a container");
+        lose_sight("a container");
+    if (trm_watcher.shared->is_blind && row->access != TRM_ACCESS_EXECUTE)
+        return;
     if (row->path != TRM_NO_ARGUMENT && !peek_text(pid, call->argument[row->path], name, sizeof name))
         return;
     if (!name[0] && row->access != TRM_ACCESS_LIST && row->access != TRM_ACCESS_EXECUTE)
@@ -150,6 +172,8 @@ static void take_row(pid_t pid, const trm_call_row *row, const trm_stopped_call 
     bool is_shared = trm_private_dir_resolve(&access);
     if (access.how == TRM_ACCESS_EXECUTE)
         take_command(pid, call->argument[row->path + 1], access.path);
+    if (trm_watcher.shared->is_blind)
+        return;
     trm_launch_listing_note(pid, &access);
     if (is_shared)
         trm_use_log_note(&access);
@@ -223,8 +247,10 @@ static void obey(trm_watch_command command)
 static void take_call(pid_t pid, const trm_stopped_call *call)
 {
     bool is_command = call->number == SYS_faccessat && (int)call->argument[0] == TRM_WATCH_COMMAND_DIR;
-    if (call->is_foreign)
-        give_up("a program for another processor");
+    if (call->is_foreign) {
+        lose_sight("a program for another processor");
+        return;
+    }
     if (is_command && call->argument[2] == TRM_WATCH_LEAVE) {
         ptrace(PTRACE_DETACH, pid, 0, 0);
         return;

@@ -27,6 +27,7 @@ typedef struct trm_watched_attempt {
     uint64_t task; /* tells it from the other tasks of its stage */
     uint32_t stage;
     bool is_second, has_store;
+    bool is_command;                          /* of a farm: it lists what it has made, and may go on unseen */
     char host_store[TRM_FS_PATH_BYTES_MAX];   /* for write_marks.h; "": no task is running yet */
     char private_root[TRM_FS_PATH_BYTES_MAX]; /* for private_dir.h; or "" */
     char name[TRM_CASE_NAME_BYTES];           /* this and the next: workers/task/files/private_files.h */
@@ -46,6 +47,7 @@ typedef struct trm_watch {
     trm_watched_attempt attempt;
     uint32_t is_touched;         /* END has something to do */
     uint32_t is_paused;          /* own_calls.h */
+    bool is_blind;               /* a command has gone on unseen, so its list is not whole */
     bool names_task, names_file; /* a command may have read the variables for its place; for its input file */
     char company[TRM_PLACE_BYTES]; /* after END: a file that another task has written too; or "" */
     size_t names_len;

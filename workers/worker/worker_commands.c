@@ -243,6 +243,8 @@ static trm_status cause_of_death(const worker_commands *self, const trm_order *o
 {
     if (trm_unacked_is_cancelled(&self->worker->unacked, order))
         return TRM_EFENCED;
+    if (event->running && event->is_inconclusive) /* it must run unwatched, which is no fault of its own */
+        return TRM_EFENCED;
     return event->running && !event->cancelled ? event->status : TRM_AGAIN;
 }
 

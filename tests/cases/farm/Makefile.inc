@@ -1,6 +1,7 @@
 # Cases of `trireme each`, and of the other ways to run commands.
 cluster_scripts += tests/cases/farm/changes.sh
 cluster_scripts += tests/cases/farm/named.sh
+cluster_scripts += tests/cases/farm/watched.sh
 cluster_scripts += tests/cases/farm/command_lines.sh
 cluster_scripts += tests/cases/farm/endings.sh
 cluster_scripts += tests/cases/farm/joining.sh

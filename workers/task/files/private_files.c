@@ -34,6 +34,8 @@ void trm_private_files_expect_dirs(trm_executor_env *env)
 trm_status trm_private_files_begin(trm_executor_env *env, const trm_order *order, trm_err *err)
 {
     uint64_t seed;
+    if (env->spec->farm) /* the option is for its commands */
+        return TRM_OK;
     bool has_one_source = env->metadata->sources_count == 1 && env->metadata->jobs_count == 1;
     if (env->spec->private_dir && has_one_source && env->board->kind == TRM_STAGE_MAP &&
         !is_asked(env, order))

@@ -3,16 +3,16 @@
 #include "jobs/trireme_private.h"
 
 #include "jobs/commands/child_program.h"
-#include "jobs/farm/farm_stamps.h"
 #include "jobs/farm/farm_submissions.h"
+#include "jobs/farm/farm_uses.h"
 #include "jobs/queue/queue_output.h"
 #include "jobs/queue/queue_scan.h"
 #include "runtime/os/fs_retrying.h"
+#include "workers/task/task_context.h"
 
 #include <inttypes.h>
 
 #define PIECE_BYTES (64u << 10)
-#define EXAMINED_MAX 64u /* a task's first commands show whether a script that all share was edited */
 
 /* Static, because an emit may not return. */
 static struct {
@@ -21,16 +21,15 @@ static struct {
     trm_queue_scan scan;
     trm_queue_output output;
     bool is_shown;
-    uint64_t number, results, examined;
-    trm_farm_changes changes;
+    uint64_t number, results;
+    trm_farm_uses uses;
 } self;
 
 static void close_submission(void)
 {
     trm_queue_scan_close(&self.scan);
     trm_queue_output_close(&self.output);
-    trm_farm_changes_close(&self.changes);
-    self.changes = (trm_farm_changes){.only_read = true};
+    trm_farm_uses_close(&self.uses);
 }
 
 static trm_status find_summary(uint64_t id, trm_err *err)
@@ -50,7 +49,7 @@ static trm_status open_submission(const trm_farm_source *submission, trm_err *er
     close_submission();
     self.output.dir = &self.dir;
     self.is_shown = submission->is_shown;
-    self.results = self.examined = 0;
+    self.results = 0;
     trm_status status =
         trm_queue_dir_open(&self.dir, trm_fs_retrying(), submission->queue ? submission->queue : "", err);
     if (status == TRM_OK)
@@ -109,11 +108,6 @@ static void warn_of_result(trm_task *task, const trm_queue_command *command, con
         return;
     if (trm_queue_killed_rest(result))
         trm_warning(task, "'%.100s': " PROGRAM_HELPERS_KILLED " [background-killed]", command->text);
-    if (self.examined++ < EXAMINED_MAX && trm_farm_changes_check(&self.changes, command, result))
-        trm_warning(task,
-                    "'%s' changed while the farm ran, so the results would be mixed: --redo-changed runs the "
-                    "earlier commands again [changed-file]",
-                    self.changes.path[0]);
 }
 
 static trm_status collect(void *task, const trm_queue_command *command, const trm_queue_result *result,
@@ -132,10 +126,58 @@ static trm_status collect(void *task, const trm_queue_command *command, const tr
     return status;
 }
 
+static trm_status add_uses(void *context, const trm_queue_command *command, const trm_queue_result *result,
+                           trm_err *err)
+{
+    trm_farm_uses_add(&self.uses, result);
+    return trm_farm_uses_status(&self.uses, err);
+}
+
+static trm_status judge_uses(void *context, const trm_queue_command *command, const trm_queue_result *result,
+                             trm_err *err)
+{
+    if (trm_queue_succeeded(result))
+        trm_farm_uses_judge(&self.uses, command, result);
+    return trm_farm_uses_status(&self.uses, err);
+}
+
+static trm_status scan_all(trm_queue_result_visitor *visit, trm_err *err)
+{
+    trm_queue_scan all;
+    trm_status status = trm_queue_scan_open(&all, &self.dir, &self.summary, err);
+    if (status == TRM_OK)
+        status = trm_queue_scan_read(&all, self.summary.last_entry, visit, NULL, err);
+    trm_queue_scan_close(&all);
+    return status;
+}
+
+/* A watcher sees only the conflicts of its own host and launch. */
+static trm_status compare_uses(trm_task *task, trm_err *err)
+{
+    trm_status status = trm_farm_uses_open(&self.uses, ((trm_attempt *)task)->env->spec, &self.dir, err);
+    self.uses.check.is_running = self.uses.changes.only_read = true;
+    if (status == TRM_OK)
+        status = scan_all(add_uses, err);
+    if (status != TRM_OK)
+        return status;
+    const char *shared = trm_use_check_find_conflict(&self.uses.check);
+    if (shared)
+        return trm_err_set(err, TRM_EREFUSED, TRM_CONFLICT_TEXT, shared, shared);
+    status = scan_all(judge_uses, err);
+    if (status == TRM_OK && self.uses.changes.files)
+        trm_warning(task,
+                    "%s changed while the farm ran, so the results would be mixed: --redo-changed runs the "
+                    "earlier commands again [changed-file]",
+                    self.uses.changes.named[0]);
+    return status;
+}
+
 int trm_private_farm_map(trm_task *task, const trm_farm_source *submission)
 {
     trm_err err = {0};
     trm_status status = open_submission(submission, &err);
+    if (status == TRM_OK && task->index == 0 && !self.is_shown)
+        status = compare_uses(task, &err);
     if (status != TRM_OK)
         return conclude(task, status, &err);
     uint32_t count = trm_queue_scan_share(&self.scan, task->index, task->count);

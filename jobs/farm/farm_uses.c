@@ -1,0 +1,169 @@
+#include "config.h" /* system extensions, before any header of the system */
+
+#include "jobs/farm/farm_uses.h"
+
+#include "jobs/reuse/job_uses.h"
+
+#include <libgen.h>
+#include <stdio.h>
+
+#define SEVERAL_WRITERS 2u /* no task, because those are odd */
+enum { IS_THERE = 1, IS_GONE };
+
+trm_status trm_farm_world_open(trm_farm_world *self, const trm_spec *spec, const trm_queue_dir *dir,
+                               trm_err *err)
+{
+    snprintf(self->queue, sizeof self->queue, "%s", dir->path);
+    snprintf(self->output, sizeof self->output, "%s", dir->path);
+    self->spec = *spec;
+    self->spec.output_dir = dirname(self->output);
+    self->spec.reuse.dir = self->queue;
+    return trm_use_world_open(&self->of_uses, &self->spec, dir->fs, "", err);
+}
+
+trm_status trm_farm_uses_open(trm_farm_uses *self, const trm_spec *spec, const trm_queue_dir *dir,
+                              trm_err *err)
+{
+    trm_status status = trm_farm_world_open(&self->world, spec, dir, err);
+    self->check.world = self->world.of_uses;
+    self->changes.world = &self->world.of_uses;
+    self->saved.dir = dir;
+    return status;
+}
+
+void trm_farm_uses_close(trm_farm_uses *self)
+{
+    trm_use_check_close(&self->check);
+    trm_farm_changes_close(&self->changes);
+    trm_use_world_close(&self->world.of_uses);
+    trm_queue_output_close(&self->saved);
+    trm_writer_close(&self->bytes);
+    trm_int_map_close(&self->lists);
+    trm_int_map_close(&self->writers);
+    trm_int_map_close(&self->presences);
+    memset(self, 0, sizeof *self);
+}
+
+trm_status trm_farm_uses_status(const trm_farm_uses *self, trm_err *err)
+{
+    if (self->check.lacks_memory || self->changes.lacks_memory)
+        return trm_queue_no_memory(err);
+    return self->status == TRM_OK ? TRM_OK : trm_err_set(err, self->status, "%s", self->err.text);
+}
+
+/* ---- Adding ---- */
+
+static uint64_t key_of_place(const trm_queue_place *place)
+{
+    return trm_hash_number((trm_hash){place->allocation, place->file}, place->offset).low | 1;
+}
+
+static uint64_t key_of_file(const trm_use *use)
+{
+    return trm_hash_text((trm_hash){0}, trm_use_file_name(use->name)).low | 1;
+}
+
+static void put(trm_farm_uses *self, trm_int_map *map, uint64_t key, uint64_t value)
+{
+    self->check.lacks_memory |= !trm_int_map_put(map, key, value);
+}
+
+static void note_writer(trm_farm_uses *self, const trm_checked_list *list, uint64_t task)
+{
+    for (uint32_t i = 0; i < list->count; i++) {
+        const trm_use *use = &self->check.uses.at[self->check.members.at[list->first + i]].use;
+        if (!trm_use_is_write(use->kind))
+            continue;
+        uint64_t known = trm_int_map_get(&self->writers, key_of_file(use));
+        put(self, &self->writers, key_of_file(use), !known || known == task ? task : SEVERAL_WRITERS);
+    }
+}
+
+/* The space of a result that was replaced is freed, so a missing list is no error here. */
+void trm_farm_uses_add(trm_farm_uses *self, const trm_queue_result *result)
+{
+    trm_entry_head head;
+    trm_farm_changes_note(&self->changes, result);
+    if (!result->uses_bytes || self->status != TRM_OK)
+        return;
+    trm_writer_reset(&self->bytes);
+    trm_status status = trm_queue_output_read_uses(&self->saved, result, &self->bytes, &self->err);
+    if (status != TRM_EINPUT)
+        self->status = status;
+    if (status != TRM_OK || self->bytes.len < TRM_ENTRY_HEAD_BYTES)
+        return;
+    if (!trm_entry_head_decode(&head, self->bytes.data) || head.len != self->bytes.len - TRM_ENTRY_HEAD_BYTES)
+        return;
+    uint32_t number = trm_use_check_add(&self->check, &head, self->bytes.data + TRM_ENTRY_HEAD_BYTES, true);
+    if (!number)
+        return;
+    put(self, &self->lists, key_of_place(&result->output), number);
+    note_writer(self, &self->check.lists.at[number - 1], head.key.low);
+}
+
+/* ---- Judging ---- */
+
+static bool is_gone(trm_farm_uses *self, uint32_t member)
+{
+    const trm_use *use = &self->check.uses.at[member].use;
+    if (!trm_int_map_get(&self->presences, member + 1ull)) {
+        trm_use now = {.kind = use->kind == TRM_USE_FOUND ? TRM_USE_FOUND : TRM_USE_SOUGHT,
+                       .name = trm_use_file_name(use->name)};
+        trm_use_renew(&now, &self->check.world);
+        put(self, &self->presences, member + 1ull, now.value ? IS_THERE : IS_GONE);
+    }
+    return trm_int_map_get(&self->presences, member + 1ull) == IS_GONE;
+}
+
+/* A file that several commands write is a log, and one on another host's disk cannot be seen from here. */
+static bool is_product(const trm_farm_uses *self, const trm_use *use)
+{
+    bool is_elsewhere =
+        trm_use_file_name(use->name)[0] == '/' && use->value && use->value != trm_use_machine();
+    if (is_elsewhere || trm_farm_is_log(use->name) || trm_use_is_exempt(&self->check.world, use))
+        return false;
+    return trm_int_map_get(&self->writers, key_of_file(use)) != SEVERAL_WRITERS;
+}
+
+/* A file that was only looked at may be a flag, whose removal means something. */
+static bool outdates(trm_farm_uses *self, uint32_t member)
+{
+    const trm_checked_use *known = &self->check.uses.at[member];
+    if (known->use.kind == TRM_USE_MADE)
+        return !self->check.is_running && is_product(self, &known->use) && is_gone(self, member);
+    if (known->verdict != TRM_USES_CHANGED)
+        return false;
+    if (known->use.kind != TRM_USE_VARIABLE)
+        return known->use.kind == TRM_USE_LOOKED || !is_gone(self, member);
+    if (!self->counts_variables && !self->variable)
+        self->variable = known->use.name;
+    return self->counts_variables;
+}
+
+static bool count_changes(trm_farm_uses *self, const trm_checked_list *list)
+{
+    bool has_changed = false;
+    for (uint32_t i = 0; i < list->count; i++) {
+        uint32_t member = self->check.members.at[list->first + i];
+        if (!outdates(self, member))
+            continue;
+        trm_farm_changes_count(&self->changes, &self->check.uses.at[member].use);
+        has_changed = true;
+    }
+    self->changes.checked += has_changed;
+    self->changes.commands += has_changed;
+    return has_changed;
+}
+
+trm_farm_verdict trm_farm_uses_judge(trm_farm_uses *self, const trm_queue_command *command,
+                                     const trm_queue_result *result)
+{
+    uint32_t number = (uint32_t)trm_int_map_get(&self->lists, key_of_place(&result->output));
+    if (result->uses_bytes && !number)
+        return TRM_FARM_LIST_LOST;
+    if (number && trm_use_check_judge(&self->check, number) == TRM_USES_CONFLICT)
+        return TRM_FARM_CONFLICT;
+    if (number && count_changes(self, &self->check.lists.at[number - 1]))
+        return TRM_FARM_CHANGED;
+    return trm_farm_changes_check(&self->changes, command, result) ? TRM_FARM_CHANGED : TRM_FARM_HOLDS;
+}

@@ -1,0 +1,60 @@
+/* Whether the saved results of a farm still hold, by their lists of uses (jobs/reuse/use_check.h) and their
+ * stamps (farm_stamps.h).
+ *
+ *     open ─▶ add each result, also failures ─▶ judge the successes
+ *
+ * A command's task is its key. Unlike a kernel's task, it is outdated if a file that it alone has made is
+ * gone, and is not if an input is gone: people remove what they have processed. The functions block. */
+#ifndef TRM_JOBS_FARM_FARM_USES_H
+#define TRM_JOBS_FARM_FARM_USES_H
+
+#include "jobs/farm/farm_stamps.h"
+#include "jobs/model/spec.h"
+#include "jobs/queue/queue_output.h"
+
+/* What watchers and comparisons know of a farm. It is the same in all allocations, whatever the output of
+ * their own launches. */
+typedef struct trm_farm_world {
+    trm_use_world of_uses;
+    trm_spec spec; /* its store is the queue, which so keeps the names that commands have made */
+    trm_queue_path output, queue;
+} trm_farm_world;
+
+/* Borrows the strings of `spec`. `self` must not move. Close `of_uses` in any case. */
+trm_status trm_farm_world_open(trm_farm_world *self, const trm_spec *spec, const trm_queue_dir *dir,
+                               trm_err *err);
+
+typedef struct trm_farm_uses {
+    trm_use_check check;      /* with `is_running`, what commands have made does not count */
+    trm_farm_changes changes; /* that have been found */
+    bool counts_variables;    /* a changed variable is like a changed file */
+    const char *variable;     /* otherwise the first such one, or NULL; valid until `self` is closed */
+
+    /* Private. */
+    trm_farm_world world;
+    trm_queue_output saved;
+    trm_writer bytes;
+    trm_int_map lists, writers, presences; /* by the place of a result; by file; by the number of a use */
+    trm_status status;
+    trm_err err;
+} trm_farm_uses;
+
+typedef enum trm_farm_verdict {
+    TRM_FARM_HOLDS = 0,
+    TRM_FARM_CHANGED,
+    TRM_FARM_CONFLICT,
+    TRM_FARM_LIST_LOST /* it had a list, which is damaged or missing */
+} trm_farm_verdict;
+
+/* `self` is zeros, must not move, and borrows `dir`. Close it in any case, which zeroes it again. */
+trm_status trm_farm_uses_open(trm_farm_uses *self, const trm_spec *spec, const trm_queue_dir *dir,
+                              trm_err *err);
+void trm_farm_uses_close(trm_farm_uses *self);
+
+void trm_farm_uses_add(trm_farm_uses *self, const trm_queue_result *result);
+trm_farm_verdict trm_farm_uses_judge(trm_farm_uses *self, const trm_queue_command *command,
+                                     const trm_queue_result *result);
+/* Returns the first failure of those two, after which no verdict counts: TRM_ENOMEM, or an error of fs.h. */
+trm_status trm_farm_uses_status(const trm_farm_uses *self, trm_err *err);
+
+#endif
