@@ -7,6 +7,7 @@
 #include "cli/farm/farm_successes.h"
 #include "cli/farm/farm_warnings.h"
 #include "jobs/commands/child_program.h"
+#include "jobs/farm/farm_uses.h"
 #include "jobs/model/results/manifest.h"
 #include "jobs/queue/queue_output.h"
 #include "jobs/queue/queue_scan.h"
@@ -193,7 +194,8 @@ static void sort_command(plan *self, const trm_queue_command *command)
 
 static bool has_memory(const plan *self)
 {
-    return !self->kept.failed && !self->to_run.failed && trm_writer_ok(&self->forgotten);
+    return !self->kept.failed && !self->to_run.failed && trm_writer_ok(&self->forgotten) &&
+           trm_farm_uses_ok(&self->uses);
 }
 
 static trm_status sort_commands(plan *self, trm_err *err)
@@ -201,7 +203,8 @@ static trm_status sort_commands(plan *self, trm_err *err)
     trm_farm *farm = self->farm;
     trm_status status = trm_farm_uses_open(&self->uses, &farm->run.spec, &farm->queue.dir, err);
     self->uses.counts_variables = farm->options.redoes_changed;
-    self->successes.uses = &self->uses;
+    if (status == TRM_OK)
+        status = trm_farm_uses_load(&self->uses, self->submission.since, farm->queue.table.applied, err);
     if (status == TRM_OK)
         status = trm_farm_successes_load(&self->successes, &farm->queue.dir, self->submission.since,
                                          farm->queue.table.applied, err);
@@ -212,8 +215,6 @@ static trm_status sort_commands(plan *self, trm_err *err)
         if (status == TRM_OK)
             sort_command(self, &command);
     }
-    if (status == TRM_OK)
-        status = trm_farm_uses_status(&self->uses, err);
     for (unsigned i = 0; i < farm->options.redos && status == TRM_OK; i++)
         if (!(self->redone >> i & 1))
             return trm_err_set(err, TRM_EUSAGE, "--redo '%.200s': no command has this value",

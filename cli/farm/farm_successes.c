@@ -30,8 +30,6 @@ static void revoke_remarks(trm_farm_successes *self, uint64_t age)
 static void note(trm_farm_successes *self, const trm_queue_result *result, uint64_t submission)
 {
     success one = {.key = result->key, .age = trm_queue_ref_of(submission, 0), .offset = self->results.len};
-    if (self->uses)
-        trm_farm_uses_add(self->uses, result);
     if (!trm_queue_succeeded(result))
         return;
     if ((result->flags & TRM_RESULT_FORGETS) && result->ref) {

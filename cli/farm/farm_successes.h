@@ -2,7 +2,6 @@
 #ifndef TRM_CLI_FARM_FARM_SUCCESSES_H
 #define TRM_CLI_FARM_FARM_SUCCESSES_H
 
-#include "jobs/farm/farm_uses.h"
 #include "jobs/queue/queue_entry.h"
 #include "jobs/queue/queue_list.h"
 #include "runtime/base/array.h"
@@ -11,7 +10,6 @@
 typedef struct trm_farm_successes {
     TRM_VEC(struct trm_farm_success) index;
     trm_writer results;
-    trm_farm_uses *uses; /* borrowed; unless it is NULL, it gets all results that are loaded */
 } trm_farm_successes;
 
 /* Reads the entries from `since` to `last`. */

@@ -2,6 +2,7 @@
 
 #include "jobs/farm/farm_uses.h"
 
+#include "jobs/queue/queue.h"
 #include "jobs/reuse/job_uses.h"
 
 #include <libgen.h>
@@ -44,14 +45,7 @@ void trm_farm_uses_close(trm_farm_uses *self)
     memset(self, 0, sizeof *self);
 }
 
-trm_status trm_farm_uses_status(const trm_farm_uses *self, trm_err *err)
-{
-    if (self->check.lacks_memory || self->changes.lacks_memory)
-        return trm_queue_no_memory(err);
-    return self->status == TRM_OK ? TRM_OK : trm_err_set(err, self->status, "%s", self->err.text);
-}
-
-/* ---- Adding ---- */
+/* ---- Loading ---- */
 
 static uint64_t key_of_place(const trm_queue_place *place)
 {
@@ -79,26 +73,46 @@ static void note_writer(trm_farm_uses *self, const trm_checked_list *list, uint6
     }
 }
 
-/* The space of a result that was replaced is freed, so a missing list is no error here. */
-void trm_farm_uses_add(trm_farm_uses *self, const trm_queue_result *result)
+static void add_list(trm_farm_uses *self, const trm_queue_result *result)
 {
     trm_entry_head head;
-    trm_farm_changes_note(&self->changes, result);
-    if (!result->uses_bytes || self->status != TRM_OK)
+    const trm_writer *entry = &self->bytes;
+    if (entry->len < TRM_ENTRY_HEAD_BYTES || !trm_entry_head_decode(&head, entry->data))
         return;
-    trm_writer_reset(&self->bytes);
-    trm_status status = trm_queue_output_read_uses(&self->saved, result, &self->bytes, &self->err);
-    if (status != TRM_EINPUT)
-        self->status = status;
-    if (status != TRM_OK || self->bytes.len < TRM_ENTRY_HEAD_BYTES)
+    if (head.len != entry->len - TRM_ENTRY_HEAD_BYTES)
         return;
-    if (!trm_entry_head_decode(&head, self->bytes.data) || head.len != self->bytes.len - TRM_ENTRY_HEAD_BYTES)
-        return;
-    uint32_t number = trm_use_check_add(&self->check, &head, self->bytes.data + TRM_ENTRY_HEAD_BYTES, true);
+    uint32_t number = trm_use_check_add(&self->check, &head, entry->data + TRM_ENTRY_HEAD_BYTES, false);
     if (!number)
         return;
     put(self, &self->lists, key_of_place(&result->output), number);
     note_writer(self, &self->check.lists.at[number - 1], head.key.low);
+}
+
+/* The space of a result that was replaced is freed, so a missing list is no error here. */
+static trm_status load_entry(void *context, uint64_t number, const trm_queue_entry *entry, trm_err *err)
+{
+    trm_farm_uses *self = context;
+    trm_queue_result result;
+    for (trm_reader in = entry->remarks; trm_queue_result_next(&result, &in);)
+        trm_farm_changes_note(&self->changes, &result);
+    for (trm_reader in = entry->results; trm_queue_result_next(&result, &in);) {
+        if (trm_queue_ref_id(result.ref) < self->since)
+            continue;
+        trm_farm_changes_note(&self->changes, &result);
+        trm_writer_reset(&self->bytes);
+        trm_status status = trm_queue_output_read_uses(&self->saved, &result, &self->bytes, err);
+        if (status == TRM_OK)
+            add_list(self, &result);
+        else if (status != TRM_EINPUT)
+            return status;
+    }
+    return trm_farm_uses_ok(self) ? TRM_OK : trm_queue_no_memory(err);
+}
+
+trm_status trm_farm_uses_load(trm_farm_uses *self, uint64_t since, uint64_t last, trm_err *err)
+{
+    self->since = since;
+    return trm_queue_entries_read(self->saved.dir, since, last, load_entry, self, err);
 }
 
 /* ---- Judging ---- */
@@ -125,7 +139,8 @@ static bool is_product(const trm_farm_uses *self, const trm_use *use)
     return trm_int_map_get(&self->writers, key_of_file(use)) != SEVERAL_WRITERS;
 }
 
-/* A file that was only looked at may be a flag, whose removal means something. */
+/* A file that was only looked at may be a flag. Its removal means something, unless it has let a running
+ * command go on. */
 static bool outdates(trm_farm_uses *self, uint32_t member)
 {
     const trm_checked_use *known = &self->check.uses.at[member];
@@ -133,8 +148,10 @@ static bool outdates(trm_farm_uses *self, uint32_t member)
         return !self->check.is_running && is_product(self, &known->use) && is_gone(self, member);
     if (known->verdict != TRM_USES_CHANGED)
         return false;
+    if (known->use.kind == TRM_USE_LOOKED && !self->check.is_running)
+        return true;
     if (known->use.kind != TRM_USE_VARIABLE)
-        return known->use.kind == TRM_USE_LOOKED || !is_gone(self, member);
+        return !is_gone(self, member);
     if (!self->counts_variables && !self->variable)
         self->variable = known->use.name;
     return self->counts_variables;
@@ -161,6 +178,8 @@ trm_farm_verdict trm_farm_uses_judge(trm_farm_uses *self, const trm_queue_comman
     uint32_t number = (uint32_t)trm_int_map_get(&self->lists, key_of_place(&result->output));
     if (result->uses_bytes && !number)
         return TRM_FARM_LIST_LOST;
+    if (number)
+        trm_use_check_accept(&self->check, number, NULL);
     if (number && trm_use_check_judge(&self->check, number) == TRM_USES_CONFLICT)
         return TRM_FARM_CONFLICT;
     if (number && count_changes(self, &self->check.lists.at[number - 1]))

@@ -1,7 +1,7 @@
 /* Whether the saved results of a farm still hold, by their lists of uses (jobs/reuse/use_check.h) and their
  * stamps (farm_stamps.h).
  *
- *     open ─▶ add each result, also failures ─▶ judge the successes
+ *     open ─▶ load ─▶ judge each success that is to count
  *
  * A command's task is its key. Unlike a kernel's task, it is outdated if a file that it alone has made is
  * gone, and is not if an input is gone: people remove what they have processed. The functions block. */
@@ -35,8 +35,7 @@ typedef struct trm_farm_uses {
     trm_queue_output saved;
     trm_writer bytes;
     trm_int_map lists, writers, presences; /* by the place of a result; by file; by the number of a use */
-    trm_status status;
-    trm_err err;
+    uint64_t since;
 } trm_farm_uses;
 
 typedef enum trm_farm_verdict {
@@ -51,10 +50,17 @@ trm_status trm_farm_uses_open(trm_farm_uses *self, const trm_spec *spec, const t
                               trm_err *err);
 void trm_farm_uses_close(trm_farm_uses *self);
 
-void trm_farm_uses_add(trm_farm_uses *self, const trm_queue_result *result);
+/* Reads the lists of all results in the entries from `since` to `last`: a failure, or a command that is no
+ * longer listed, may have left a file for the others. Returns the errors of jobs/queue. */
+trm_status trm_farm_uses_load(trm_farm_uses *self, uint64_t since, uint64_t last, trm_err *err);
+/* From now on `check` relies on the result's list. */
 trm_farm_verdict trm_farm_uses_judge(trm_farm_uses *self, const trm_queue_command *command,
                                      const trm_queue_result *result);
-/* Returns the first failure of those two, after which no verdict counts: TRM_ENOMEM, or an error of fs.h. */
-trm_status trm_farm_uses_status(const trm_farm_uses *self, trm_err *err);
+
+/* False: memory has run out, and no verdict counts. */
+static inline bool trm_farm_uses_ok(const trm_farm_uses *self)
+{
+    return !self->check.lacks_memory && !self->changes.lacks_memory;
+}
 
 #endif

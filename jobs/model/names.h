@@ -47,7 +47,6 @@
 #define TRM_STATE_DIR_NAME ".trireme"
 #define TRM_SUCCESS_NAME "_SUCCESS"
 #define TRM_KEPT_NAME "_files"
-#define TRM_FARM_FILES_NAME "files" /* what a farm's commands have left in their private directories */
 #define TRM_LOCK_NAME "lock"
 #define TRM_ATTEMPTS_NAME "attempts"
 #define TRM_ELSEWHERE_NAME "elsewhere"

@@ -43,7 +43,7 @@ static bool is_of_commands(const trm_spec *spec, const char *path)
 {
     if (!spec->farm || !trm_path_is_under(path, spec->output_dir))
         return false;
-    return fnmatch("/@(part-*|_SUCCESS|_edited-*|log|failed|stderr|" TRM_FARM_FILES_NAME ")?(/*)",
+    return fnmatch("/@(part-*|_SUCCESS|_edited-*|log|failed|stderr|" TRM_KEPT_NAME ")?(/*)",
                    path + strlen(spec->output_dir), FNM_EXTMATCH) != 0;
 }
 

@@ -24,7 +24,7 @@ static void name_folder(char out[PATH_BYTES], const char *output, const char *va
     for (char *at = start; *at; at++)
         if (!isalnum((unsigned char)*at) && (at == start || !strchr(".-", *at)))
             *at = '_';
-    trm_fs_path(out, "%s/" TRM_FARM_FILES_NAME "/%s-%012" PRIx64, output, start, key.half[0] >> 16);
+    trm_fs_path(out, "%s/" TRM_KEPT_NAME "/%s-%012" PRIx64, output, start, key.half[0] >> 16);
 }
 
 static trm_status make_parent(const char *path, trm_err *err)

@@ -1,5 +1,5 @@
 /* Keeps the files that a farm's command has left in its private directory (workers/watch/private_dir.h), as
- * OUT/files/CASE/NAME, or as OUT/files/CASE/_outside/PATH if they are above it.
+ * OUT/_files/CASE/NAME, or as OUT/_files/CASE/_outside/PATH if they are above it.
  *
  * CASE is the start of the command's values and a part of its key, so it survives edits of the list. The
  * folder is durable before the result, and replaces that of an earlier attempt as a whole. */

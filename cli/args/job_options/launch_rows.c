@@ -232,7 +232,7 @@ static const trm_option rows[] = {
      .taken_by = TRM_IN_RUN, .group = TRM_GROUP_OUTPUT},
     {0, "private-dir", NULL, trm_option_flag, SPEC(private_dir), 0, 0,
      "Start each case in a directory of its own, for code that writes files with fixed names. It finds the "
-     "files of this directory there, and what it leaves is kept in the output's _files, or a farm's files.",
+     "files of this directory there, and what it leaves is kept in the output's _files.",
      .taken_by = TRM_IN_RUN | TRM_IN_TEST | TRM_IN_EACH, .group = TRM_GROUP_RESOURCES},
     {0, "same-process", NULL, trm_option_flag, SPEC(same_process), 0, 0,
      "Run cases in their executor's process, where they share its globals, and store them only with --reuse.",

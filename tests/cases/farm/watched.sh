@@ -135,12 +135,12 @@ case_a_conflict_stops_the_farm_and_a_private_directory_ends_it() {
     [ ! -e out/_SUCCESS ]
     exits 0 farm -j1 --private-dir restart ::: a b c
     holds out/part-00000 'a\nb\nc\n'
-    prints 'b\nc\n' cat out/files/*/RESTART
+    prints 'b\nc\n' cat out/_files/*/RESTART
 }
 
 case_a_conflict_with_an_earlier_launch_is_never_published() {
     exits 0 farm restart ::: a
-    exits 1 farm restart ::: a b
+    exits 1 farm restart ::: b
     says "through the file 'RESTART'"
     holds out/part-00000 'a\n'
     exits 0 farm --private-dir restart ::: a b
@@ -161,12 +161,12 @@ case_a_private_directory_has_the_inputs_and_keeps_what_is_left() {
     set -- --private-dir 'mkdir sub; cp {}.in sub/fixed; chmod 750 sub/fixed; cat sub/fixed' ::: a b c
     exits 0 farm "$@"
     [ ! -e sub ]
-    prints '750\n' stat -c %a out/files/a-*/sub/fixed
+    prints '750\n' stat -c %a out/_files/a-*/sub/fixed
     echo new >b.in
-    rm -r out/files/c-*
+    rm -r out/_files/c-*
     exits 0 farm "$@"
     says 'so 2 of'
-    prints 'old a\nnew\nold c\n' cat out/files/*/sub/fixed
+    prints 'old a\nnew\nold c\n' cat out/_files/*/sub/fixed
     holds out/part-00000 'old a\nnew\nold c\n'
     exits 0 trireme run grep -p pattern=new -o found out
     prints 'new\n' cat found/part-*

@@ -126,50 +126,54 @@ static trm_status collect(void *task, const trm_queue_command *command, const tr
     return status;
 }
 
-static trm_status add_uses(void *context, const trm_queue_command *command, const trm_queue_result *result,
-                           trm_err *err)
+static trm_status load_uses(trm_err *err)
 {
-    trm_farm_uses_add(&self.uses, result);
-    return trm_farm_uses_status(&self.uses, err);
+    trm_queue queue;
+    trm_farm_submissions all;
+    trm_status status = trm_queue_open(&queue, &self.dir, err);
+    if (status == TRM_OK)
+        status = trm_farm_submissions_read(&all, &(trm_queue_summary){0}, &queue, err);
+    trm_queue_close(&queue);
+    return status == TRM_OK ? trm_farm_uses_load(&self.uses, all.latest.since, self.summary.last_entry, err)
+                            : status;
 }
 
+/* `trireme each` has warned of changes to the results that it took over in spite of them. */
 static trm_status judge_uses(void *context, const trm_queue_command *command, const trm_queue_result *result,
                              trm_err *err)
 {
+    const trm_warning_policy *policy = &self.uses.check.world.spec->warnings;
+    if (trm_reader_left(&command->earlier) && trm_warning_is_allowed(policy, "changed-file"))
+        return TRM_OK;
     if (trm_queue_succeeded(result))
         trm_farm_uses_judge(&self.uses, command, result);
-    return trm_farm_uses_status(&self.uses, err);
-}
-
-static trm_status scan_all(trm_queue_result_visitor *visit, trm_err *err)
-{
-    trm_queue_scan all;
-    trm_status status = trm_queue_scan_open(&all, &self.dir, &self.summary, err);
-    if (status == TRM_OK)
-        status = trm_queue_scan_read(&all, self.summary.last_entry, visit, NULL, err);
-    trm_queue_scan_close(&all);
-    return status;
+    return trm_farm_uses_ok(&self.uses) ? TRM_OK : trm_queue_no_memory(err);
 }
 
 /* A watcher sees only the conflicts of its own host and launch. */
 static trm_status compare_uses(trm_task *task, trm_err *err)
 {
+    trm_queue_scan all = {0};
     trm_status status = trm_farm_uses_open(&self.uses, ((trm_attempt *)task)->env->spec, &self.dir, err);
     self.uses.check.is_running = self.uses.changes.only_read = true;
     if (status == TRM_OK)
-        status = scan_all(add_uses, err);
+        status = load_uses(err);
+    if (status == TRM_OK)
+        status = trm_queue_scan_open(&all, &self.dir, &self.summary, err);
+    if (status == TRM_OK)
+        status = trm_queue_scan_read(&all, self.summary.last_entry, judge_uses, NULL, err);
+    trm_queue_scan_close(&all);
     if (status != TRM_OK)
         return status;
     const char *shared = trm_use_check_find_conflict(&self.uses.check);
     if (shared)
         return trm_err_set(err, TRM_EREFUSED, TRM_CONFLICT_TEXT, shared, shared);
-    status = scan_all(judge_uses, err);
-    if (status == TRM_OK && self.uses.changes.files)
+    if (self.uses.changes.files)
         trm_warning(task,
                     "%s changed while the farm ran, so the results would be mixed: --redo-changed runs the "
                     "earlier commands again [changed-file]",
                     self.uses.changes.named[0]);
-    return status;
+    return TRM_OK;
 }
 
 int trm_private_farm_map(trm_task *task, const trm_farm_source *submission)
