@@ -3,6 +3,7 @@
 #include "jobs/farm/farm_uses.h"
 
 #include "jobs/queue/queue.h"
+#include "jobs/reuse/created_names.h"
 #include "jobs/reuse/job_uses.h"
 
 #include <libgen.h>
@@ -112,6 +113,7 @@ static trm_status load_entry(void *context, uint64_t number, const trm_queue_ent
 trm_status trm_farm_uses_load(trm_farm_uses *self, uint64_t since, uint64_t last, trm_err *err)
 {
     self->since = since;
+    trm_created_names_update(self->check.world.created);
     return trm_queue_entries_read(self->saved.dir, since, last, load_entry, self, err);
 }
 
@@ -139,6 +141,14 @@ static bool is_product(const trm_farm_uses *self, const trm_use *use)
     return trm_int_map_get(&self->writers, key_of_file(use)) != SEVERAL_WRITERS;
 }
 
+/* A command that a conflict has killed has no list to show whose file that was. */
+static bool has_taken_leftover(const trm_farm_uses *self, const trm_use *use)
+{
+    if (use->kind != TRM_USE_TAKEN || !self->world.spec.private_dir || use->name[0] == '/')
+        return false;
+    return trm_created_names_have(self->check.world.created, trm_key_of_creation(use->name));
+}
+
 /* A file that was only looked at may be a flag. Its removal means something, unless it has let a running
  * command go on. */
 static bool outdates(trm_farm_uses *self, uint32_t member)
@@ -147,7 +157,7 @@ static bool outdates(trm_farm_uses *self, uint32_t member)
     if (known->use.kind == TRM_USE_MADE)
         return !self->check.is_running && is_product(self, &known->use) && is_gone(self, member);
     if (known->verdict != TRM_USES_CHANGED)
-        return false;
+        return has_taken_leftover(self, &known->use);
     if (known->use.kind == TRM_USE_LOOKED && !self->check.is_running)
         return true;
     if (known->use.kind != TRM_USE_VARIABLE)

@@ -56,7 +56,7 @@ bench: $(bench_needs)
 # The shuffle between hosts that are made of network namespaces.
 EXTRA_DIST += tests/bench/bench_shuffle.sh tests/bench/bench_costs.sh tests/bench/shuffle_hosts.sh
 EXTRA_DIST += tests/bench/two_hosts.sh
-EXTRA_DIST += tests/bench/bench_queue.sh tests/bench/python_calls.py tests/bench/python_warm.py
+EXTRA_DIST += tests/bench/bench_queue.sh tests/bench/python_calls.py tests/bench/python_warm.py tests/bench/watched_farm.py
 check_LTLIBRARIES += tests/bench/kernel_blobs.la
 tests_bench_kernel_blobs_la_LDFLAGS = $(test_kernel_flags)
 check_LTLIBRARIES += tests/bench/shuffle_probe.la

@@ -160,7 +160,7 @@ case_a_result_outlives_the_executor_that_was_to_report_it() {
     slow_file_system
     echo "* $PWD/copies/1/a/stderr" >hang
     export TRM_HOSTILE_HANG="$PWD/hang"
-    start trireme each -o out -j1 --results "$PWD/copies" 'echo $PPID >>ran; echo {}' ::: a
+    start trireme each -o out -j1 --unwatched=hang --results "$PWD/copies" 'echo $PPID >>ran; echo {}' ::: a
     eventually test -e copies/1/a/stdout
     kill -KILL "$(cat ran)"
     : >hang

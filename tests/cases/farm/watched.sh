@@ -147,6 +147,17 @@ case_a_conflict_with_an_earlier_launch_is_never_published() {
     holds out/part-00000 'a\nb\n'
 }
 
+case_a_private_directory_repeats_what_a_killed_command_has_spoilt() {
+    set -- -j1 --unwatched=go.began 'restart {}; [ {} != a ] || gate go'
+    start trireme each -o out "$@" ::: a
+    eventually has_lines go.began 1
+    kill "$job"
+    ends 4 "$job"
+    exits 0 farm "$@" ::: b
+    exits 0 farm --private-dir "$@" ::: b
+    holds out/part-00000 'b\n'
+}
+
 case_a_conflict_stops_a_farm_without_an_output_unless_it_is_meant() {
     exits 1 trireme each -j1 restart ::: a b
     says "through the file 'RESTART'"
@@ -195,6 +206,13 @@ case_a_debugger_costs_no_attempt() {
     holds out/part-00000 'old a\nnew\nold c\n'
 }
 
+case_a_setuid_program_keeps_its_right_and_its_retries() {
+    cp "$(command -v id)" id
+    chown nobody id 2>/dev/null && chmod u+s id && [ "$(./id -un)" = nobody ] || skip_case 'it cannot make one'
+    exits 0 farm --retries 2 './id -un; echo {} >>ran; [ $(wc -l <ran) = 2 ]' ::: a
+    holds out/part-00000 'nobody\n'
+}
+
 case_a_container_is_not_interrupted() {
     unshare -Urm mount -t tmpfs none . 2>/dev/null || skip_case 'there are no user namespaces'
     mkdir inside
@@ -215,6 +233,24 @@ int main(void) { MPI_Init(0, 0); MPI_Barrier(MPI_COMM_WORLD); return MPI_Finaliz
     never_says 'cannot be watched'
     exits 0 farm "$@"
     says 'done already'
+}
+
+case_all_allocations_are_watched() {
+    make_inputs
+    set -- trireme each -o out -j1 'model {}; gate {}' ::: a b
+    start "$@"
+    first=$job
+    eventually has_lines ran 1
+    start "$@"
+    eventually has_lines ran 2
+    touch a b
+    ends 0 "$first"
+    ends 0 "$job"
+    rm a.txt
+    echo new >b.in
+    exits 0 "$@"
+    holds out/part-00000 'old a\nnew\n'
+    prints 'a\na\nb\nb\n' sort ran
 }
 
 case_a_command_whose_list_is_lost_runs_again() {
