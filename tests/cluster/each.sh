@@ -97,7 +97,8 @@ clear
 seq 2 >"$in" && each 'both fail' 1 "echo {}; exit {}" -o "$work/new/out" && rm -r "$work/new/out" &&
     each 'its output was removed' 1 "echo again {}; exit {}" -o "$work/new/out" && is "$(parts "$work/new/out" | xargs)" 'again 1 again 2'
 
-seq 3 >"$in" && each 'tried again' 0 "echo {}; echo {} >/dev/stderr; echo {} >>'$ran'; [ \$(grep -c {} '$ran') -gt 1 ]" --retries 3 &&
+seq 3 >"$in" && each 'tried again' 0 "echo {}; echo {} >/dev/stderr; echo {} >>'$ran'; [ \$(grep -c {} '$ran') -gt 1 ]" --retries 3 \
+    --unwatched="$ran" &&
     is "$(parts "$out" | xargs) $(sort "$ran" | xargs)" '1 2 3 1 1 2 2 3 3'
 clear
 each 'takes too long' 1 'eval {}' --timeout 0.5 ::: 'trap "" TERM; sleep 1000' 'trap "exit 0" TERM; sleep 1000 & wait' \

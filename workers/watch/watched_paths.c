@@ -135,9 +135,9 @@ bool trm_watched_path_name(char out[PATH_BYTES], const trm_path_access *access)
     const char *path = access->path;
     bool is_in_project = trm_path_is_under(path, world->launch_dir) &&
                          !(known.home && strcmp(known.home, world->launch_dir) == 0);
-    if (trm_use_is_never_data(world, path) || trm_watched_path_in_scratch(path))
-        return false;
     if (!is_in_project && (is_of_system(path) || is_for_temporary_files(path)))
+        return false;
+    if (trm_use_is_never_data(world, path) || trm_watched_path_in_scratch(path))
         return false;
     if (strcmp(path, world->launch_dir) == 0 || strcmp(path, known.spelt_launch_dir) == 0)
         return false; /* launch_listing.h */
