@@ -71,6 +71,13 @@ bool trm_process_memory_is_visible(void)
     return own.used_bytes > 0 && access("/proc/thread-self/children", R_OK) == 0;
 }
 
+void trm_process_lift_data_limit(void)
+{
+    struct rlimit data;
+    if (getrlimit(RLIMIT_DATA, &data) == 0)
+        setrlimit(RLIMIT_DATA, &(struct rlimit){data.rlim_max, data.rlim_max});
+}
+
 uint64_t trm_process_limit(int resource)
 {
     struct rlimit limit;

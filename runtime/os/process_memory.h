@@ -21,6 +21,8 @@ trm_process_memory trm_process_memory_of_tree(pid_t pid);
 
 /* Returns this process's soft limit on a resource such as RLIMIT_DATA; UINT64_MAX if it has none. */
 uint64_t trm_process_limit(int resource);
+/* Raises the soft RLIMIT_DATA to the hard one, for work that --memory is not meant to bound. */
+void trm_process_lift_data_limit(void);
 
 /* Whether `ulimit -d` or `-v` applies, under which memory that is merely mapped can make a malloc fail. */
 bool trm_process_has_address_limit(void);

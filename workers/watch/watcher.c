@@ -5,6 +5,7 @@
 
 #include "runtime/os/descriptors.h"
 #include "runtime/os/file_calls.h"
+#include "runtime/os/process_memory.h"
 #include "runtime/os/shared_files.h"
 #include "workers/watch/launch_listing.h"
 #include "workers/watch/named_variables.h"
@@ -333,6 +334,7 @@ static void die_with_executor(int fd)
 {
     trm_watcher = (trm_watcher_state){*config, shared};
     settle(fd);
+    trm_process_lift_data_limit();
     if (!attach(executor, fd))
         _exit(0);
     die_with_executor(fd);

@@ -253,6 +253,12 @@ case_all_allocations_are_watched() {
     prints 'a\na\nb\nb\n' sort ran
 }
 
+case_long_lists_do_not_count_against_the_memory_of_commands() {
+    [ "$sanitized" = 0 ] || skip_case 'a sanitizer has no memory limit'
+    long=$(printf '%0200d' 0)
+    exits 0 farm --memory 16M "for i in \$(seq 6000); do [ ! -e $long/$long/$long/$long/$long/$long/$long/$long/{}.\$i ]; done" ::: 1 2 3 4 5 6
+}
+
 case_a_command_whose_list_is_lost_runs_again() {
     make_inputs
     exits 0 farm model ::: a

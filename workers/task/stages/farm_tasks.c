@@ -8,6 +8,7 @@
 #include "jobs/queue/queue_output.h"
 #include "jobs/queue/queue_scan.h"
 #include "runtime/os/fs_retrying.h"
+#include "runtime/os/process_memory.h"
 #include "workers/task/task_context.h"
 
 #include <inttypes.h>
@@ -154,6 +155,7 @@ static trm_status judge_uses(void *context, const trm_queue_command *command, co
 static trm_status compare_uses(trm_task *task, trm_err *err)
 {
     trm_queue_scan all = {0};
+    trm_process_lift_data_limit(); /* it was for the commands, which have ended */
     trm_status status = trm_farm_uses_open(&self.uses, ((trm_attempt *)task)->env->spec, &self.dir, err);
     self.uses.check.is_running = self.uses.changes.only_read = true;
     if (status == TRM_OK)
