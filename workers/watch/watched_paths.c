@@ -79,13 +79,19 @@ static bool is_under_any(const char *path, const char *const *dirs)
 }
 
 /* Everybody's files come and go there. */
+static const char *const temporary_dirs[] = {"/tmp", "/var/tmp", "/dev/shm", known.temporary_dir, NULL};
+
 static bool is_for_temporary_files(const char *path)
 {
-    const char *const dirs[] = {"/tmp", "/var/tmp", "/dev/shm", known.temporary_dir};
-    for (size_t i = 0; i < sizeof dirs / sizeof dirs[0]; i++)
-        if (strcmp(path, dirs[i]) == 0)
+    for (const char *const *dir = temporary_dirs; *dir; dir++)
+        if (strcmp(path, *dir) == 0)
             return true;
     return false;
+}
+
+bool trm_watched_path_is_passing(const char *path)
+{
+    return is_under_any(path, temporary_dirs) && !trm_path_is_under(path, trm_watcher.of.world->launch_dir);
 }
 
 bool trm_watched_path_is_temporary(const char *path)
@@ -129,9 +135,9 @@ bool trm_watched_path_name(char out[PATH_BYTES], const trm_path_access *access)
     const char *path = access->path;
     bool is_in_project = trm_path_is_under(path, world->launch_dir) &&
                          !(known.home && strcmp(known.home, world->launch_dir) == 0);
-    if (trm_use_is_never_data(world, path) || trm_watched_path_in_scratch(path))
-        return false;
     if (!is_in_project && (is_of_system(path) || is_for_temporary_files(path)))
+        return false;
+    if (trm_use_is_never_data(world, path) || trm_watched_path_in_scratch(path))
         return false;
     if (strcmp(path, world->launch_dir) == 0 || strcmp(path, known.spelt_launch_dir) == 0)
         return false; /* launch_listing.h */
