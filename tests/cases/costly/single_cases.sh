@@ -65,6 +65,8 @@ case_cases_lists_each_record_with_its_fate() {
 
 case_cases_shows_a_running_job() {
     screen
+    echo d >>in
+    echo 1 >d
     exits 0 run
     echo wait >a
     echo wait >b
@@ -72,12 +74,12 @@ case_cases_shows_a_running_job() {
     run -q &
     until_true has_state 'a running'
     until_true has_state 'b running'
-    prints 'running\nrunning\nwaiting\n' listed .state
+    prints 'running\nrunning\nwaiting\ndone\n' listed .state
     exits 3 trireme clean out
     says 'a launch is using'
     touch go
     wait $!
-    prints 'done 1\ndone 1\ndone 1\n' listed .state,.attempts
+    prints 'done 1\ndone 1\ndone 1\ndone 1\n' listed .state,.attempts
 }
 
 case_cases_names_files_indexes_and_every_record_of_a_task() {

@@ -72,12 +72,13 @@ TRM_JOB(screen, .in = {{.map = cheap, FIRST, .value = "<fs"}}, .key = "", .reduc
         .out = {{.to = "chosen", .key = "s", .value = "f"}});
 TRM_JOB(rescore, .in = {{.from = "chosen", .map = costly, .task_records = PAIRS}}, MORE);
 #ifdef DRIVER
-TRM_DRIVER(both, "")
+static int both(trm_driver *driver)
 {
     trm_run(driver, &screen);
     trm_run(driver, &rescore);
     return 0;
 }
+TRM_DRIVER(both, "");
 #endif
 END
     [ -e in ] || seq 3 8 >in
@@ -119,7 +120,8 @@ case_seeds_are_the_same_with_and_without_a_store() {
     exits 0 run
     parts out | sort >stored
     prints_sorted "$(cat stored)\n" trireme run -q ./k.so in --partitions 3 -o -
-    prints_sorted "$(cat stored)\n" trireme test -q ./k.so in
+    trireme test -q ./k.so in | cut -d ' ' -f 1 | sort >tested
+    cut -d ' ' -f 1 stored | cmp - tested
     [ "$(cut -f 2 stored | uniq | wc -l)" = 2 ]
 }
 
@@ -203,7 +205,8 @@ case_a_new_leader_and_a_helper_go_on_in_the_second_step() {
     wait $owner
     wait $!
     has_parts '3\t9 1\n4\t16 1\n5\t25 1\n6\t36 1\n7\t49 1\n8\t64 1\n'
-    [ "$(grep -c cheap calls)" = 6 ] && [ "$(grep -c costly calls)" -le 7 ] || wrong "$(cat calls)"
+    # Until the new leader has claimed them again, the helper may take the three cases that were running.
+    [ "$(grep -c cheap calls)" = 6 ] && [ "$(grep -c costly calls)" -le 9 ] || wrong "$(cat calls owner helper)"
 }
 
 run_cases

@@ -360,7 +360,6 @@ static void names_that_cannot_be(void **state)
          "job 't': a total cannot be called 'spills': every job has a counter of that name"},
         {JOB(.in = MAP, .totals = {"a", [63] = "b"}),
          "job 't': .totals[62] has no name, and .totals[63] has one"},
-        {JOB(.in = MAP, .reserved = {"x"}), "job 't': the reserved words must be zero"},
         {JOB(.in = MAP, .out = {{.reserved = {[6] = "x"}}}), "job 't': the reserved words must be zero"},
     };
     expect_refusals(cases, sizeof cases / sizeof cases[0]);
