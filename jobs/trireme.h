@@ -211,7 +211,7 @@ typedef struct trm_source {
          * `separator` becomes "\t;, ". */
         const char *whole;
         /* For `map`, if records are costly: the default of --task-records, up to TRM_TASK_RECORDS_MAX. Each
-         * task gets so many records of text, bytes or files, and tasks start in input order. */
+         * task gets so many records of text, bytes, files or a data set, and tasks start in input order. */
         uintptr_t task_records;
     };
 } trm_source;

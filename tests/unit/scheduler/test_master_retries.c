@@ -185,13 +185,41 @@ static void after_an_outage_every_host_gets_work_again(void **state)
 
 static void an_outage_costs_no_record_and_no_task(void **state)
 {
-    for (uint32_t i = 0; i < 4; i++) {
+    for (uint32_t i = 1; i < 4; i++) { /* 0 would be a lone crash */
         START_COSTLY("2", .tasks = i % 2 ? 200 : 1);
         w->spec.skips_max = i / 2 * 100;
         fail_for(0, TRM_OUTAGE_MS - 1000);
         assert_int_equal(said("in case the cause is an outage"), 1);
         run_ms(2000);
         finish_maps();
+        assert_end(TRM_EXIT_DONE, "");
+        assert_int_equal(job()->skips_count, 0);
+    }
+}
+
+static void a_lone_crash_ends_the_job_within_seconds(void **state)
+{
+    START_COSTLY("2", .tasks = 1);
+    assert_int_equal(fail_for(0, 4000), w->spec.attempts_max);
+    assert_end(TRM_EXIT_FAILED, "it broke");
+}
+
+/* There is one licence, which the oldest attempt holds. */
+static void cases_that_fail_only_in_company_are_not_bad(void **state)
+{
+    for (uint32_t skips_max = 0; skips_max < 200; skips_max += 100) {
+        START_COSTLY("3", .tasks = 12);
+        w->spec.skips_max = skips_max;
+        for (unsigned turns = 0; turns < 5000 && !is_over(); turns++) {
+            given *holder = oldest(0);
+            for (uint32_t ms = 0; holder && ms < 40000; ms += 500, run_ms(500))
+                for (given *at = w->given + w->count; at-- > holder + 1;)
+                    if (!at->done && !at->cancelled)
+                        die_at(at, 0);
+            if (holder)
+                succeed(holder, 100);
+            run_ms(SOON_MS);
+        }
         assert_end(TRM_EXIT_DONE, "");
         assert_int_equal(job()->skips_count, 0);
     }
@@ -565,6 +593,8 @@ int main(void)
         cmocka_unit_test(races_that_overlap_count_once),
         cmocka_unit_test(after_an_outage_every_host_gets_work_again),
         cmocka_unit_test(an_outage_costs_no_record_and_no_task),
+        cmocka_unit_test(a_lone_crash_ends_the_job_within_seconds),
+        cmocka_unit_test(cases_that_fail_only_in_company_are_not_bad),
         cmocka_unit_test(a_long_outage_that_would_reach_the_limit_skips_nothing),
         cmocka_unit_test(a_new_process_is_not_advised_if_new_executors_fail_too),
         cmocka_unit_test(only_a_task_that_was_ordered_later_is_a_control),
