@@ -237,6 +237,7 @@ libtrm_la_SOURCES += workers/task/files/private_files.c workers/task/files/priva
 libtrm_la_SOURCES += workers/watch/call_filter.c workers/watch/call_filter.h
 libtrm_la_SOURCES += workers/watch/launch_listing.c workers/watch/launch_listing.h
 libtrm_la_SOURCES += workers/watch/named_variables.c workers/watch/named_variables.h
+libtrm_la_SOURCES += workers/watch/made_files.c workers/watch/made_files.h
 libtrm_la_SOURCES += workers/watch/private_dir.c workers/watch/private_dir.h
 libtrm_la_SOURCES += workers/watch/use_log.c workers/watch/use_log.h
 libtrm_la_SOURCES += workers/watch/watching.c workers/watch/watching.h

@@ -1,5 +1,8 @@
 /* A results file of any bytes, followed by a sound entry: the scan finds that entry, and reading what it has
- * found is safe. The bytes are also tried as a body with good checksums, and as a version. */
+ * found is safe. The bytes are also tried as a body with good checksums, as a version, as the notes of
+ * cases and as their texts. */
+#include "jobs/reuse/case_list.h"
+#include "jobs/reuse/case_notes.h"
 #include "jobs/reuse/code_version.h"
 #include "jobs/reuse/entries.h"
 #include "runtime/base/crc32c.h"
@@ -67,11 +70,26 @@ static void try_file(const uint8_t *bytes, size_t len)
     trm_fs_mem_destroy(fs);
 }
 
+static void try_cases(const uint8_t *bytes, size_t len)
+{
+    const size_t tasks = 100;
+    trm_case_note note;
+    trm_case_text text = {};
+    trm_reader in;
+    for (trm_reader_init(&in, bytes, len); trm_case_note_next(&note, &in);)
+        if (note.kind > TRM_CASE_DONE || note.host.len + note.text.len > len)
+            abort();
+    for (trm_reader_init(&in, bytes, len); trm_case_text_next(&text, &in, tasks);)
+        if (text.task >= tasks || text.file.len + text.text.len > len)
+            abort();
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len)
 {
     trm_code_version version = {0};
     trm_reader in;
     try_file(bytes, len);
+    try_cases(bytes, len);
     trm_reader_init(&in, bytes, len);
     trm_code_version_decode(&version, &in);
     trm_code_version_close(&version);

@@ -166,6 +166,10 @@ static trm_status describe_watch_stop(const trm_board *board, trm_err *err)
                            path);
     case TRM_WATCH_SECOND_WRITES:
         return trm_err_set(err, TRM_EFENCED, "as a second attempt, it may not write '%s'", path);
+    case TRM_WATCH_TAKEN:
+        return trm_err_set(
+            err, TRM_EIO,
+            "something else has removed its file '%s': give --scratch a directory that is not cleaned", path);
     case TRM_WATCH_CANNOT_FETCH:
         return trm_err_set(err, TRM_EIO, "its private directory cannot get %s", path);
     default:

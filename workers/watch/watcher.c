@@ -8,6 +8,7 @@
 #include "runtime/os/process_memory.h"
 #include "runtime/os/shared_files.h"
 #include "workers/watch/launch_listing.h"
+#include "workers/watch/made_files.h"
 #include "workers/watch/named_variables.h"
 #include "workers/watch/private_dir.h"
 #include "workers/watch/use_log.h"
@@ -171,6 +172,7 @@ static void take_row(pid_t pid, const trm_call_row *row, const trm_stopped_call 
         return;
     TRM_FILE_CALL("watch", access.path); /* which also covers its marks and copies in scratch */
     bool is_shared = trm_private_dir_resolve(&access);
+    trm_made_files_note(&access);
     if (access.how == TRM_ACCESS_EXECUTE)
         take_command(pid, call->argument[row->path + 1], access.path);
     if (trm_watcher.shared->is_blind)
@@ -233,12 +235,16 @@ static void obey(trm_watch_command command)
         trm_use_log_inherit(shared->bytes, shared->len);
         return;
     }
-    if (command == TRM_WATCH_LEFT)
+    if (command == TRM_WATCH_LEFT) {
+        trm_made_files_check_all();
         trm_private_dir_list_left(&out);
-    else
+    } else {
         describe(&out, command == TRM_WATCH_END);
-    if (command == TRM_WATCH_END)
+    }
+    if (command == TRM_WATCH_END) {
         trm_private_dir_forget();
+        trm_made_files_forget();
+    }
     shared->len = out.failed || out.len > sizeof shared->bytes ? SIZE_MAX : out.len;
     if (shared->len != SIZE_MAX && out.len)
         memcpy(shared->bytes, out.data, out.len);

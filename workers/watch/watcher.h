@@ -3,6 +3,7 @@
  *     watcher.c         waits for stops, and reads the calls
  *     watched_paths.c   turns a path into the name of a use, or finds that it does not count
  *     private_dir.c     fetches files into an attempt's own directory, and follows the links there
+ *     made_files.c      notices that a cleaner has taken one of its files there
  *     use_log.c         the uses of the running attempt
  *     launch_listing.c  whether it has listed the launch directory
  *     named_variables.c the variables that commands and scripts name

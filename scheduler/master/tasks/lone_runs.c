@@ -18,6 +18,7 @@ void trm_lone_runs_failed(trm_lone_runs *self, const trm_running *attempt)
     uint64_t age_ms = (uint32_t)(trm_turn_ms(turn) - attempt->ordered_ms);
     bool had_company = trm_tasks_stage(self->tasks, attempt->stage)->running > 1;
     had_company |= self->success_ns && turn->now_ns - self->success_ns < age_ms * TRM_NS_PER_MS;
+    had_company &= trm_ranks_sums(self->ranks)->executors > 1; /* otherwise they have only queued */
     bool is_case = trm_turn_runs_user_code(turn) && trm_turn_maps_by_records(turn, attempt->stage);
     trm_tasks_history(self->tasks, attempt->task)->was_crowded =
         is_case && had_company && age_ms < TRM_LONE_QUICK_MS;

@@ -21,6 +21,7 @@
 typedef struct trm_lone_runs {
     /* Set these, and zero the rest. */
     const trm_turn *turn;
+    trm_ranks *ranks;
     trm_tasks *tasks;
 
     uint64_t success_ns, wasted_ms;

@@ -606,7 +606,7 @@ trm_status trm_policy_create(trm_policy **out, const trm_turn *turn, trm_ranks *
                          .ranks = ranks,
                          .tasks = tasks,
                          .attempts = attempts,
-                         .lone = {.turn = turn, .tasks = tasks},
+                         .lone = {.turn = turn, .ranks = ranks, .tasks = tasks},
                          .places = (place *)(self + 1)};
     restore_places(self);
     for (uint32_t i = 0; i < turn->job->stages.count; i++)

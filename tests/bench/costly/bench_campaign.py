@@ -82,6 +82,58 @@ def a_million(place):
     after = result(place, "out")
     assert after.startswith(before) and after.count(b"\n") == tasks + 1
     yield "a million stored records and one new one", f"{took:.0f} s; the leader has {peak:.0f} MB"
+    began = time.monotonic()
+    listed = subprocess.run([PLAIN[0], "cases", "out"], cwd=place, check=True, capture_output=True).stdout
+    took = time.monotonic() - began
+    assert listed.count(b"\ndone") == tasks + 1
+    yield "`trireme cases` on those", f"{took:.1f} s"
+
+
+def start_with_model(place, records):
+    write_list(place, records)
+    kernel = BUILD / "tests/bench/costly/.libs/model_screen.so"
+    job = [*PLAIN[:3], kernel, "in", "--bind", "none", "--executors", "16", "--unwatched=go", "-o", "out"]
+    return subprocess.Popen(job, cwd=place, stderr=subprocess.DEVNULL)
+
+
+def memory_kib(pid):
+    """Of the process and its descendants. Pss divides a shared page among its users."""
+    children = " ".join(path.read_text() for path in Path(f"/proc/{pid}/task").glob("*/children"))
+    rollup = Path(f"/proc/{pid}/smaps_rollup").read_text()
+    tables = Path(f"/proc/{pid}/status").read_text().split("VmPTE:")[1]
+    own = int(rollup.split("Pss:")[1].split()[0]) + int(tables.split()[0])
+    return own + sum(memory_kib(child) for child in children.split())
+
+
+def a_model(place):
+    names = [f"case-{number}" for number in range(16)]
+    job = start_with_model(place, names)
+    while job.poll() is None and not all((place / name).exists() for name in names):
+        time.sleep(0.1)
+    gigabytes = memory_kib(job.pid) * 1024 / 1e9
+    (place / "go").touch()
+    assert job.wait() == 0 and gigabytes > 1
+    yield "memory of all processes, with 16 executors and a model of 1 GB", f"{gigabytes:.2f} GB"
+
+
+def a_lone_crash(place):
+    (place / "go").touch()
+    began = time.monotonic()
+    assert start_with_model(place, ["one", "crash", "two"]).wait() == 1
+    yield "that job with three records, of which one crashes", f"{time.monotonic() - began:.1f} s"
+
+
+def appended_lists(place):
+    jobs = []
+    for count in 73, 74, 75:
+        with open(place / "in", "a") as records:
+            records.writelines(f"{record}\n" for record in range(count - 1 if jobs else 0, count))
+        jobs.append(subprocess.Popen([*REUSE, "--bind", "none", "--executors", "4", "-p", "ms=2000"],
+                                     cwd=place, stderr=subprocess.DEVNULL))
+        time.sleep(2)
+    assert [job.wait() for job in jobs][-1] == 0
+    yield "tasks computed by three launches, with a record appended before each", f"{take_calls(place)}, for 75 needed"
+    assert_fresh(place)
 
 
 def three_allocations(place):
@@ -101,7 +153,7 @@ def three_allocations(place):
 
 def main():
     print("| | |\n| --- | --- |")
-    for measure in after_a_fix, after_a_correction, a_million, three_allocations:
+    for measure in after_a_fix, after_a_correction, a_million, three_allocations, appended_lists, a_model, a_lone_crash:
         with tempfile.TemporaryDirectory() as name:
             for title, figure in measure(Path(name)):
                 print(f"| {title} | {figure} |", flush=True)

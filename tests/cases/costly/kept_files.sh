@@ -68,7 +68,7 @@ case_each_record_of_a_task_gets_an_empty_directory() {
 case_the_directory_is_left_and_removed_however_the_attempt_ends() {
     printf '1\ncrashes\n2\nfails\n3\n' >in
     exits 0 $wrap --executors 1 --skip-bad-records -p fault=returns -o out \
-        -p 'command=[ "$(ls .. | wc -l)" = 1 ] && mkdir d && touch d/f && chmod 500 d && [ $1 != fails ] && echo $1 >fort.7'
+        -p 'command=[ "$(ls -F .. | grep -c /)" = 1 ] && mkdir d && touch d/f && chmod 500 d && [ $1 != fails ] && echo $1 >fort.7'
     prints '1\n2\n3\n' ls out/_files
     never_says 'new one'
 }
@@ -306,17 +306,41 @@ case_bad_names_are_refused() {
     done
 }
 
-case_a_name_that_two_tasks_use_is_refused_at_once() {
+case_a_name_that_two_tasks_use_fails_one_and_the_others_go_on() {
     for names in 'a\na' 'a\na/b' 'a/b\na'; do
-        printf '%b\nwaits\n' "$names" >in
+        printf '%b\nlater\n' "$names" >in
         rm -rf out
         for _ in first resumed; do
-            exits 1 $wrap --executors 1 -p 'command=echo $1 >fort.7; [ $1 != waits ] || sleep 600' -o out
+            exits 1 $wrap --executors 1 -p 'command=echo $1 >fort.7' -o out
             says "map task [01] and map task [01] both use the name '_files/a'"
+            prints 'done\n' sh -c 'trireme cases out --json | jq -r .state | tail -n 1'
         done
         exits 1 trireme test "$work/wrap.so" in
         says "both use the name '_files/a'"
     done
+}
+
+# The command removes files of its own too, also through a link and with their directory.
+case_a_file_that_a_cleaner_has_taken_fails_the_attempt() {
+    echo a >in
+    cat >program <<END
+mkdir d && ln -s d e && : >d/x && : >d/y && : >z && rm e/x && mv d moved && mv z renamed
+[ ! -e d/x ] && [ ! -e d/y ] && [ ! -e z ] || exit 1
+echo 1 >>track && [ -e track ] && echo >>"$PWD/waits"
+until [ -e "$PWD/go" ]; do sleep 0.05; done
+[ \$1 = leaves ] || echo 2 >>track
+END
+    for way in leaves appends; do
+        rm -f waits go
+        start trireme run --task-records 1 --private-dir --scratch scratch --unwatched=go --unwatched=waits \
+            --map "sh program $way" in -o $way
+        eventually '[ -e waits ]'
+        find scratch -name track -delete
+        touch go
+        wait "$job"
+        prints '2\n' sh -c 'wc -l <waits'
+    done
+    prints '1\n1\n2\n' sh -c 'cat leaves/_files/*/track appends/_files/*/track'
 }
 
 case_one_file_under_two_names_is_refused() {

@@ -323,4 +323,8 @@ case_the_page_is_true() {
     follow_page kernels/campaign.md
 }
 
+case_the_page_of_a_week() {
+    follow_page kernels/week.md
+}
+
 run_cases

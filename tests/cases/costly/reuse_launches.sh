@@ -196,6 +196,54 @@ case_a_helper_that_is_stopped_leaves_a_suspended_owner_its_output() {
 }
 
 # shellcheck disable=SC2086
+case_a_launch_that_died_while_starting_blocks_nobody() {
+    needs_other_host
+    build
+    seq 4 >in
+    printf '#!/bin/sh\ntouch starting; exec sleep 600\n' >slow
+    chmod +x slow
+    # shellcheck disable=SC2086
+    in_background first unshare --mount sh -c "$other_host" sh trireme $line -n 2 --mpirun "$PWD/slow"
+    until_true test -e starting
+    # shellcheck disable=SC2046
+    kill -9 $(tree_of $pid)
+    # shellcheck disable=SC2086
+    exits 0 trireme $line
+    says 'helps it'
+    each_once
+    is_fresh
+}
+
+# shellcheck disable=SC2086
+case_a_launch_with_an_appended_list_leaves_a_claimed_case_alone() {
+    gated_build
+    in_background first trireme $line
+    first=$pid
+    until_true was_called 1
+    echo 13 >>in
+    in_background second trireme $line
+    until_true was_called 13
+    touch open
+    wait $first || :
+    ends_with 0 $pid
+    each_once
+    is_fresh
+}
+
+# shellcheck disable=SC2086
+case_a_helper_that_wants_another_form_publishes_it() {
+    gated_build
+    in_background first trireme $line
+    first=$pid
+    until_true was_called 1
+    in_background second trireme $line --gzip
+    until_true has_stored 11
+    touch open
+    wait $first || :
+    ends_with 0 $pid
+    prints '12\n' sh -c 'zcat out/part-* | wc -l'
+}
+
 case_launches_that_start_together_share_the_tasks() {
     build
     seq 60 >in

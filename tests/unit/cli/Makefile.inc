@@ -8,6 +8,7 @@ tests_unit_cli_test_run_command_LDFLAGS += -Wl,--wrap=trm_metrics_begin,--wrap=t
 cli_tests += tests/unit/cli/test_options
 cli_tests += tests/unit/cli/test_option_rows
 cli_tests += tests/unit/cli/test_farm_election
+cli_tests += tests/unit/cli/test_campaign_election
 
 unit_tests += $(cli_tests)
 check-cli:
