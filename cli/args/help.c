@@ -36,8 +36,7 @@ static const struct {
      "An INPUT is a file, a directory (every file below it), a pattern, - for standard input, or @FILE with "
      "one name per line. Some jobs have named inputs: NAME=INPUT. Files in gzip, zstd, xz and bzip2 are "
      "unpacked. Directories and patterns leave out the output directory, unfinished files "
-     "(.new, .tmp, .part) and names that begin with '.' or '_'. Symbolic links inside a directory are left "
-     "out too, but a pattern follows them. Inputs must not change while the job runs, but they may grow.\n"
+     "(.new, .tmp, .part) and names that begin with '.' or '_'. Inputs must not change while the job runs.\n"
      "\n"
      "When a job fails or is interrupted, its finished tasks are kept. Run the same command to resume it.\n"
      "\n"
@@ -69,9 +68,9 @@ static const struct {
      "DIR/.trireme\tThe state of the job, from which the same command resumes it.\n"
      "\n"
      "Examples:\n"
-     "\ttrireme run -n 4 wordcount 'data/*' -o out\n"
-     "\ttrireme run -n 4 ./words.so data -o out\n"
-     "\ttrireme run -n 4 --map './tokens.py' --reduce sum data -o out\n"},
+     "\tmpirun trireme run ./dock.so ligands -o scores\n"
+     "\ttrireme run wordcount 'data/*' -o out\n"
+     "\ttrireme run --map './tokens.py' --reduce sum data -o out\n"},
     {"each",
      "Usage: trireme each [OPTION]... COMMAND [::: VALUE... | :::: FILE...]...\n"
      "\n"
@@ -362,26 +361,39 @@ static void print_line(const char *command, char *line, bool brief)
     }
 }
 
-bool trm_help_print(const char *command, bool brief)
+typedef enum part { USAGE = 1, EXAMPLES = 2, OPTIONS = 4, REST = 8 } part;
+
+static void print_parts(const char *command, const char *text, unsigned wanted)
 {
     char line[1024];
-    const char *text = NULL;
-    bool in_options = false;
-    for (size_t i = 0; i < sizeof helps / sizeof helps[0]; i++)
-        if (strcmp(helps[i].command, command ? command : "") == 0)
-            text = helps[i].text;
-    const char *at = text;
-    for (unsigned number = 0; at && *at; number++) {
-        size_t len = strcspn(at, "\n");
-        snprintf(line, sizeof line, "%.*s", (int)len, at);
-        at += len + 1;
-        bool is_heading = len && line[len - 1] == ':';
-        in_options = is_heading ? strcmp(line, "Options:") == 0 : in_options;
-        if (brief && is_heading && in_options)
+    bool brief = !(wanted & REST);
+    part section = REST;
+    for (const char *at = text; *at; at += strlen(line) + 1) {
+        snprintf(line, sizeof line, "%.*s", (int)strcspn(at, "\n"), at);
+        bool is_heading = line[0] && line[strlen(line) - 1] == ':';
+        if (is_heading)
+            section = strcmp(line, "Options:") == 0    ? OPTIONS
+                      : strcmp(line, "Examples:") == 0 ? EXAMPLES
+                                                       : REST;
+        part is = at == text || line[0] == ' ' ? USAGE : line[0] == '@' ? OPTIONS : section;
+        if (brief && is_heading && is & wanted)
             putchar('\n');
-        bool is_usage = number == 0 || line[0] == ' ';
-        if (!brief || in_options || is_usage || line[0] == '@')
-            print_line(command ? command : "", line, brief);
+        if (is & wanted)
+            print_line(command, line, brief);
+    }
+}
+
+bool trm_help_print(const char *command, bool brief)
+{
+    const char *text = NULL, *name = command ? command : "";
+    for (size_t i = 0; i < sizeof helps / sizeof helps[0]; i++)
+        if (strcmp(helps[i].command, name) == 0)
+            text = helps[i].text;
+    if (text && brief) {
+        print_parts(name, text, USAGE | EXAMPLES);
+        print_parts(name, text, OPTIONS);
+    } else if (text) {
+        print_parts(name, text, USAGE | EXAMPLES | OPTIONS | REST);
     }
     return text != NULL;
 }

@@ -6,8 +6,8 @@
 #include <stdbool.h>
 
 /* Prints the help for `command` ("run", "status" …) to standard output; if NULL, the help for `trireme`
- * itself, without its command list. `brief`: only one line per option. Returns false if there is no such
- * command. */
+ * itself, without its command list. `brief`: only its examples, and one line per option. Returns false if
+ * there is no such command. */
 bool trm_help_print(const char *command, bool brief);
 
 #endif

@@ -92,6 +92,28 @@ trm_status trm_farm_hash_list(trm_farm *farm, trm_err *err)
     return status;
 }
 
+/* A folder in _files is named by its values. */
+static trm_status refuse_repeated_values(trm_farm *farm, trm_err *err)
+{
+    trm_int_map seen = {};
+    trm_queue_command command;
+    trm_status status = TRM_OK;
+    for (uint32_t i = 0; i < farm->values.commands && status == TRM_OK; i++) {
+        status = trm_farm_template_expand(&farm->commands, i, false, &command, err);
+        uint64_t key = status == TRM_OK ? trm_farm_text_hash(command.values) | 1 : 0;
+        if (key && trm_int_map_get(&seen, key))
+            status = trm_err_set(err, TRM_EINPUT,
+                                 "two commands have the value '%.200s', and with --private-dir one would "
+                                 "replace the other's files: "
+                                 "number the replicates by a further list, as in ::: 1 2 3",
+                                 command.values);
+        else if (key && !trm_int_map_put(&seen, key, 1))
+            status = trm_queue_no_memory(err);
+    }
+    trm_int_map_close(&seen);
+    return status;
+}
+
 /* ---- Which successes count ---- */
 
 static trm_status choose_base(plan *self, trm_err *err)
@@ -118,24 +140,11 @@ static trm_status choose_base(plan *self, trm_err *err)
     return status;
 }
 
-/* Whether `value` is all of `values`, or adjacent ones among them. */
-static bool has_value(const char *values, const char *value)
-{
-    size_t len = strlen(value);
-    for (const char *at = values;; at++) {
-        if (strncmp(at, value, len) == 0 && (!at[len] || at[len] == '\t'))
-            return true;
-        at = strchr(at, '\t');
-        if (!at)
-            return false;
-    }
-}
-
 static bool is_to_be_redone(plan *self, const trm_queue_command *command)
 {
     uint64_t found = 0;
     for (unsigned i = 0; i < self->farm->options.redos; i++)
-        found |= (uint64_t)has_value(command->values, self->farm->options.redo[i]) << i;
+        found |= (uint64_t)trm_queue_command_has_value(command, self->farm->options.redo[i]) << i;
     self->redone |= found;
     return found;
 }
@@ -492,7 +501,13 @@ static void warn_of_kept(const plan *self)
         trm_farm_setting_compare(farm, self->base, &self->submission);
     if (self->uses.variable)
         trm_warn_named(TRM_CHANGED_VARIABLE_TEXT, self->uses.variable);
-    say_what_has_changed(farm, &self->uses.changes);
+    if (self->uses.gone_input && !farm->options.redoes_changed)
+        trm_warn_named(
+            "'%.200s' is gone, which a finished command has read: --redo-changed runs such commands "
+            "again [changed-file]",
+            self->uses.gone_input);
+    else
+        say_what_has_changed(farm, &self->uses.changes);
     if (self->stale && count_to_run(self))
         trm_warn_named(TRM_QUEUE_SHELL
                        " made %" PRIu64
@@ -565,7 +580,9 @@ trm_status trm_farm_submit(trm_farm *farm, uint64_t *allocation, trm_err *err)
         .farm = farm, .submission = trm_farm_describe_submission(farm), .output.dir = &farm->queue.dir};
     uint64_t list = 0;
     trm_farm_setting_encode(farm, &self.variables);
-    trm_status status = choose_base(&self, err);
+    trm_status status = farm->run.spec.private_dir ? refuse_repeated_values(farm, err) : TRM_OK;
+    if (status == TRM_OK)
+        status = choose_base(&self, err);
     if (status == TRM_OK)
         status = sort_commands(&self, err);
     if (status == TRM_OK)

@@ -21,8 +21,7 @@ static trm_status clean(trm_campaign_view *view, const char *dir, trm_err *err)
     if (status == TRM_OK)
         status = trm_campaign_view_open(view, &look, TRM_CAMPAIGN_ALL_KEYS, err);
     if (status == TRM_OK)
-        status = trm_store_clean(&cleaned, &view->stored,
-                                 view->is_default ? 0 : trm_launch_output_hash(look.output_dir), err);
+        status = trm_store_clean(&cleaned, &view->stored, trm_launch_output_hash(look.output_dir), err);
     if (status != TRM_OK)
         return status;
     trm_human_bytes((double)cleaned.bytes, size);

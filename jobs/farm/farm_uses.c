@@ -149,9 +149,22 @@ static bool has_taken_leftover(const trm_farm_uses *self, const trm_use *use)
     return trm_created_names_have(self->check.world.created, trm_key_of_creation(use->name));
 }
 
+/* People remove what they have processed. But any other file may be an optional one. */
+static bool misses_input(trm_farm_uses *self, const trm_queue_command *command, const trm_use *use)
+{
+    const char *name = trm_use_file_name(use->name);
+    if (use->kind != TRM_USE_READ || self->check.is_running || trm_queue_command_has_value(command, name))
+        return false;
+    if (trm_int_map_get(&self->writers, key_of_file(use)))
+        return false;
+    if (!self->gone_input)
+        self->gone_input = name;
+    return true;
+}
+
 /* A file that was only looked at may be a flag. Its removal means something, unless it has let a running
  * command go on. */
-static bool outdates(trm_farm_uses *self, uint32_t member)
+static bool outdates(trm_farm_uses *self, const trm_queue_command *command, uint32_t member)
 {
     const trm_checked_use *known = &self->check.uses.at[member];
     if (known->use.kind == TRM_USE_MADE)
@@ -161,18 +174,18 @@ static bool outdates(trm_farm_uses *self, uint32_t member)
     if (known->use.kind == TRM_USE_LOOKED && !self->check.is_running)
         return true;
     if (known->use.kind != TRM_USE_VARIABLE)
-        return !is_gone(self, member);
+        return !is_gone(self, member) || misses_input(self, command, &known->use);
     if (!self->counts_variables && !self->variable)
         self->variable = known->use.name;
     return self->counts_variables;
 }
 
-static bool count_changes(trm_farm_uses *self, const trm_checked_list *list)
+static bool count_changes(trm_farm_uses *self, const trm_queue_command *command, const trm_checked_list *list)
 {
     bool has_changed = false;
     for (uint32_t i = 0; i < list->count; i++) {
         uint32_t member = self->check.members.at[list->first + i];
-        if (!outdates(self, member))
+        if (!outdates(self, command, member))
             continue;
         trm_farm_changes_count(&self->changes, &self->check.uses.at[member].use);
         has_changed = true;
@@ -192,7 +205,7 @@ trm_farm_verdict trm_farm_uses_judge(trm_farm_uses *self, const trm_queue_comman
         trm_use_check_accept(&self->check, number, NULL);
     if (number && trm_use_check_judge(&self->check, number) == TRM_USES_CONFLICT)
         return TRM_FARM_CONFLICT;
-    if (number && count_changes(self, &self->check.lists.at[number - 1]))
+    if (number && count_changes(self, command, &self->check.lists.at[number - 1]))
         return TRM_FARM_CHANGED;
     return trm_farm_changes_check(&self->changes, command, result) ? TRM_FARM_CHANGED : TRM_FARM_HOLDS;
 }

@@ -4,7 +4,7 @@
  *     open ─▶ load ─▶ judge each success that is to count
  *
  * A command's task is its key. Unlike a kernel's task, it is outdated if a file that it alone has made is
- * gone, and is not if an input is gone: people remove what they have processed. The functions block. */
+ * gone, and is not if a file that is one of its values is gone. The functions block. */
 #ifndef TRM_JOBS_FARM_FARM_USES_H
 #define TRM_JOBS_FARM_FARM_USES_H
 
@@ -29,6 +29,7 @@ typedef struct trm_farm_uses {
     trm_farm_changes changes; /* that have been found */
     bool counts_variables;    /* a changed variable is like a changed file */
     const char *variable;     /* otherwise the first such one, or NULL; valid until `self` is closed */
+    const char *gone_input;   /* the first that has outdated a command, or NULL; likewise */
 
     /* Private. */
     trm_farm_world world;

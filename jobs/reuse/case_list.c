@@ -3,6 +3,7 @@
 
 #include "jobs/model/identity/version_files.h"
 #include "jobs/reuse/reuse_note.h"
+#include "runtime/base/int_map.h"
 
 #include <stdio.h>
 
@@ -10,6 +11,9 @@
 #define TEXTS_NAME "task-texts"
 #define NAME_BYTES 32u
 #define STEPS (1 + TRM_JOBS_MAX * TRM_SOURCES_MAX)
+#define EVER 1000u /* added to a step */
+
+static_assert(STEPS <= EVER, "the two kinds of lists have different names");
 
 /* ---- Texts ---- */
 
@@ -143,21 +147,70 @@ static trm_status note_step(const char *name, void *has_step)
     bool is_of_step = strncmp(name, KEYS_NAME ".", sizeof KEYS_NAME) == 0;
     char *rest = nullptr;
     unsigned long step = is_of_step ? strtoul(name + sizeof KEYS_NAME, &rest, 10) : 0;
-    if (step && step < STEPS && !*rest)
+    if (step && step < EVER + STEPS && !*rest)
         ((bool *)has_step)[step] = true;
     return TRM_OK;
+}
+
+static trm_status load_range(trm_case_list *self, trm_fs *fs, const char *dir, uint32_t first,
+                             bool with_texts, trm_err *err)
+{
+    char path[TRM_FS_PATH_BYTES_MAX];
+    bool has_step[EVER + STEPS] = {};
+    trm_status status = trm_reuse_list(&(trm_reuse_dir){.fs = fs}, trm_version_file_path(path, dir, ""),
+                                       note_step, has_step, err);
+    for (uint32_t step = first + 1; step < first + STEPS && status == TRM_OK; step++)
+        if (has_step[step])
+            status = trm_case_list_load(self, fs, dir, step, with_texts, err);
+    return status;
 }
 
 trm_status trm_case_list_load_steps(trm_case_list *self, trm_fs *fs, const char *dir, bool with_texts,
                                     trm_err *err)
 {
-    char path[TRM_FS_PATH_BYTES_MAX];
-    bool has_step[STEPS] = {};
-    trm_status status = trm_reuse_list(&(trm_reuse_dir){.fs = fs}, trm_version_file_path(path, dir, ""),
-                                       note_step, has_step, err);
-    for (uint32_t step = 1; step < STEPS && status == TRM_OK; step++)
-        if (has_step[step])
-            status = trm_case_list_load(self, fs, dir, step, with_texts, err);
+    return load_range(self, fs, dir, 0, with_texts, err);
+}
+
+/* ---- All cases that a step has had ---- */
+
+trm_status trm_case_list_load_ever(trm_case_list *self, trm_fs *fs, const char *dir, trm_err *err)
+{
+    return load_range(self, fs, dir, EVER, true, err);
+}
+
+static void add_unknown(trm_case_list *all, const trm_case_list *list)
+{
+    trm_int_map known = {};
+    uint32_t last = UINT32_MAX;
+    trm_reader in;
+    TRM_FOR_EACH (key, &all->keys)
+        all->keys.failed |= !trm_int_map_put(&known, trm_task_key_id(key) | 1, 1);
+    trm_reader_init(&in, list->texts.data, list->texts.len);
+    for (trm_case_text text = {}; trm_case_text_next(&text, &in, list->keys.count);) {
+        const trm_task_key *key = &list->keys.at[text.task];
+        if (trm_int_map_get(&known, trm_task_key_id(key) | 1))
+            continue;
+        if (text.task != last && !TRM_PUSH(&all->keys, *key))
+            break;
+        last = text.task;
+        trm_case_list_put_text(all,
+                               (trm_case_text){.task = (uint32_t)all->keys.count - 1, .text = text.text});
+    }
+    trm_int_map_close(&known);
+}
+
+trm_status trm_case_list_remember(const trm_case_list *self, trm_fs *fs, const char *dir, uint32_t step,
+                                  trm_err *err)
+{
+    trm_case_list all = {};
+    if (trm_case_list_load(&all, fs, dir, EVER + step, true, &(trm_err){}) != TRM_OK) {
+        trm_case_list_close(&all);
+        all = (trm_case_list){};
+    }
+    size_t known = all.keys.count;
+    add_unknown(&all, self);
+    trm_status status = all.keys.count > known ? trm_case_list_save(&all, fs, dir, EVER + step, err) : TRM_OK;
+    trm_case_list_close(&all);
     return status;
 }
 

@@ -5,7 +5,8 @@
  *
  * The files without STEP have the plan's tasks, and each launch writes them anew. A task that is not stored
  * has a key of zeros. A STEP is a source whose cases are the pairs of a data set. Its files are written once
- * that is computed, to the state directory and to the store. An empty file name repeats the last one.
+ * that is computed, to the state directory and to the store. The store also has, as STEP + 1000, all cases
+ * that the step has ever had. An empty file name repeats the last one.
  *
  * The functions with `fs` block, and return the errors of fs.h. */
 #ifndef TRM_JOBS_REUSE_CASE_LIST_H
@@ -54,6 +55,10 @@ trm_status trm_case_list_load(trm_case_list *self, trm_fs *fs, const char *dir, 
 /* Appends those of all steps. */
 trm_status trm_case_list_load_steps(trm_case_list *self, trm_fs *fs, const char *dir, bool with_texts,
                                     trm_err *err);
+/* For --redo, which must also find a case that has left its data set and may come back. */
+trm_status trm_case_list_remember(const trm_case_list *self, trm_fs *fs, const char *dir, uint32_t step,
+                                  trm_err *err);
+trm_status trm_case_list_load_ever(trm_case_list *self, trm_fs *fs, const char *dir, trm_err *err);
 uint32_t trm_case_list_count_stored(const trm_case_list *self); /* its tasks that have a key */
 void trm_case_list_close(trm_case_list *self);
 

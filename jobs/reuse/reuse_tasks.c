@@ -130,6 +130,7 @@ static void take_result(trm_reuse_tasks *self, const found_result *found)
 {
     assert(self->at);
     trm_reuse_task *known = &self->at[found->task];
+    self->knows_any_task = true;
     if (self->token)
         raise_time(self, &self->latest_ms, found->task + 1ull, found->as.wall_ms);
     if (trm_reuse_task_is_void(self, found->task, found->as.wall_ms))

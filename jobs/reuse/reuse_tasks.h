@@ -40,6 +40,7 @@ typedef struct trm_reuse_tasks {
     uint32_t found;
     uint64_t checked_ms, differed_ms; /* when the last check was made, and when one last failed; 0: never */
     bool has_damage;
+    bool knows_any_task;   /* some result is of one of them, whether or not it holds */
     bool has_own_redo;     /* the store has entries with `token` */
     uint64_t redo_sum;     /* a hash of the tasks' TRM_ENTRY_REDO */
     trm_int_map redo_ms;   /* by 1 + task */

@@ -40,12 +40,17 @@ size_t trm_terminal_fit(const char *line, unsigned columns)
     return len;
 }
 
+bool trm_terminal_can_show(const unsigned char *at, size_t len)
+{
+    bool is_control = (*at < ' ' && *at != '\n' && *at != '\t') || *at == 0x7f;
+    return len && !is_control && !(*at == 0xc2 && at[1] < 0xa0);
+}
+
 void trm_terminal_print(FILE *out, const char *text, size_t len)
 {
     for (const uint8_t *at = (const uint8_t *)text, *end = at + len; at < end;) {
         size_t step = trm_utf8_bytes(at, (size_t)(end - at));
-        if (!step || (*at < ' ' && *at != '\n' && *at != '\t') || *at == 0x7f ||
-            (*at == 0xc2 && at[1] < 0xa0))
+        if (!trm_terminal_can_show(at, step))
             putc('?', out);
         else
             fwrite(at, 1, step, out);

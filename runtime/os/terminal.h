@@ -29,4 +29,7 @@ void trm_terminal_print(FILE *out, const char *text, size_t len);
  * backquotes stays on one line, so that users can copy it. */
 void trm_terminal_wrap(FILE *out, const char *first, const char *text, unsigned columns);
 
+/* Takes one character of UTF-8; `len` is 0 for an invalid byte. */
+bool trm_terminal_can_show(const unsigned char *at, size_t len);
+
 #endif

@@ -30,6 +30,7 @@ is_brief() {
         [ "$(./trireme "$command" -h | wc -l)" -le 40 ] || echo "$command -h has more than 40 lines"
     done
     [ "$(./trireme -h | wc -l)" -le 40 ] || echo '-h has more than 40 lines'
+    [ "$(./trireme run -h | fold -w 100 | wc -l)" -le 24 ] || echo 'run -h does not fit a screen'
     ./trireme gen -h | grep -q 'gen records' || echo 'gen -h lacks its second form'
     ./trireme run -h | grep -q -e '-o, --output' || echo 'run -h lacks -o'
 }

@@ -17,14 +17,15 @@
 #define PATH_BYTES TRM_FS_PATH_BYTES_MAX
 #define VALUES_BYTES_MAX 40u /* in CASE */
 
-static void name_folder(char out[PATH_BYTES], const char *output, const char *values, trm_queue_key key)
+static void name_folder(char out[PATH_BYTES], const char *output, const char *values)
 {
     char start[VALUES_BYTES_MAX + 1];
     snprintf(start, sizeof start, "%s", values);
     for (char *at = start; *at; at++)
         if (!isalnum((unsigned char)*at) && (at == start || !strchr(".-", *at)))
             *at = '_';
-    trm_fs_path(out, "%s/" TRM_KEPT_NAME "/%s-%012" PRIx64, output, start, key.half[0] >> 16);
+    trm_fs_path(out, "%s/" TRM_KEPT_NAME "/%s-%012" PRIx64, output, start,
+                trm_hash_text((trm_hash){}, values).low >> 16);
 }
 
 static trm_status make_parent(const char *path, trm_err *err)
@@ -70,7 +71,7 @@ static trm_status copy_all(const trm_command_leavings *self, const char *draft, 
 }
 
 trm_status trm_command_leavings_keep(const trm_command_leavings *self, const trm_queue_command *command,
-                                     trm_queue_key key, trm_writer *uses, trm_err *err)
+                                     trm_writer *uses, trm_err *err)
 {
     char folder[PATH_BYTES], draft[PATH_BYTES];
     trm_fs *fs = trm_fs_posix();
@@ -79,7 +80,7 @@ trm_status trm_command_leavings_keep(const trm_command_leavings *self, const trm
         return trm_err_set(err, TRM_EUSAGE,
                            "'%.100s' has left too many files in its private directory: remove some",
                            command->text);
-    name_folder(folder, self->world->spec.output_dir, command->values, key);
+    name_folder(folder, self->world->spec.output_dir, command->values);
     trm_fs_path(draft, "%s/draft.%016" PRIx64, self->world->queue, trm_clock_entropy());
     trm_status status = copy_all(self, draft, folder, uses, err);
     trm_fs_remove_tree(fs, folder, NULL); /* the rename reports what matters */

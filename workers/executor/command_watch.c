@@ -64,8 +64,7 @@ trm_status trm_command_watch_begin(trm_command_watch *self, const trm_queue_resu
     return status;
 }
 
-trm_status trm_command_watch_keep(trm_command_watch *self, const trm_queue_command *command,
-                                  const trm_queue_result *result, trm_err *err)
+trm_status trm_command_watch_keep(trm_command_watch *self, const trm_queue_command *command, trm_err *err)
 {
     if (!self->shared || !self->place->spec->private_dir)
         return TRM_OK;
@@ -75,7 +74,7 @@ trm_status trm_command_watch_keep(trm_command_watch *self, const trm_queue_comma
         return status;
     trm_own_calls_pause(true);
     status = trm_command_leavings_keep(&(trm_command_leavings){&self->world, self->shared, &self->files.dirs},
-                                       command, result->key, &self->uses, err);
+                                       command, &self->uses, err);
     trm_own_calls_pause(false);
     return status;
 }

@@ -34,8 +34,7 @@ trm_status trm_command_watch_open(trm_command_watch *self, const trm_executor_pl
 /* Enters the private directory, if there is to be one, with the errors of task_dirs.h. */
 trm_status trm_command_watch_begin(trm_command_watch *self, const trm_queue_result *result, trm_err *err);
 /* Keeps what the command has left there (command_leavings.h). TRM_ENOSPACE: scratch was full meanwhile. */
-trm_status trm_command_watch_keep(trm_command_watch *self, const trm_queue_command *command,
-                                  const trm_queue_result *result, trm_err *err);
+trm_status trm_command_watch_keep(trm_command_watch *self, const trm_queue_command *command, trm_err *err);
 /* Call it after any `begin`. For the first command without a list, adds a note to `notes`, unless that is
  * NULL. Does not return if the command is in a conflict. */
 void trm_command_watch_end(trm_command_watch *self, trm_warnings *notes);

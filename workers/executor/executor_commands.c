@@ -152,7 +152,7 @@ static trm_status run_watched(const trm_command_order *order, const trm_queue_co
     if (status == TRM_OK)
         status = run_tries(order, command, result, err);
     if (status == TRM_OK && !result->cause)
-        status = trm_command_watch_keep(&self.watch, command, result, err);
+        status = trm_command_watch_keep(&self.watch, command, err);
     trm_command_watch_end(&self.watch, is_saved ? &self.warnings.reported : NULL);
     if (is_saved)
         trm_farm_stamps_end(&self.names, result);

@@ -7,6 +7,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <stdio.h>
 
 #define PATHS_BYTES_MAX (16u << 20) /* later files are not followed */
@@ -65,6 +66,15 @@ static void confirm_begun(void)
     made.begun[0] = 0;
 }
 
+/* The executor's own files are elsewhere in scratch, and some of its calls on them are not seen. */
+static bool is_in_task_dir(const char *path)
+{
+    const char *store = strrchr(trm_watcher.of.run_store, '/');
+    const char *rest = path + trm_watched_path_in_scratch(path);
+    size_t len = strlen(store);
+    return rest != path && strncmp(rest, store, len) == 0 && fnmatch("/d[0-9]*/*", rest + len, 0) == 0;
+}
+
 void trm_made_files_note(const trm_path_access *access)
 {
     struct stat about;
@@ -73,7 +83,7 @@ void trm_made_files_note(const trm_path_access *access)
     const char *path = trm_fs_path(own, "%s%s", root, access->path);
     size_t top_len = trm_watched_path_in_scratch(path);
     confirm_begun();
-    if (!top_len)
+    if (!is_in_task_dir(path))
         return;
     bool renames = access->how == TRM_ACCESS_MOVE || access->how == TRM_ACCESS_REPLACE;
     if (access->how != TRM_ACCESS_REPLACE && !(access->flags & O_TRUNC))

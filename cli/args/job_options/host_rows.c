@@ -25,13 +25,13 @@ static const trm_option rows[] = {
     {0, "cores", "N", trm_option_u32, SPEC(executor_cores), 1, TRM_EXECUTORS_MAX,
      "Cores per executor, for multithreaded kernels and commands [1]. Cannot be combined with --executors. "
      "Without -n, each host then has one rank.",
-     .taken_by = TRM_IN_RUN, .ignored_by = TRM_IN_TEST, .group = TRM_GROUP_RESOURCES, .is_common = true},
+     .taken_by = TRM_IN_RUN, .ignored_by = TRM_IN_TEST, .group = TRM_GROUP_RESOURCES},
     {0, "cores", "N", trm_option_u32, SPEC(executor_cores), 1, TRM_EXECUTORS_MAX, "Cores per command [1].",
      .taken_by = TRM_IN_EACH, .group = TRM_GROUP_RESOURCES, .is_common = true},
     {0, "gpus", "N", trm_option_u32, SPEC(gpus), 1, TRM_GPUS_MAX,
      "GPUs per executor, from those that its host has for the job. A host runs as many executors as it has "
      "GPUs for.",
-     .taken_by = TRM_IN_RUN, .ignored_by = TRM_IN_TEST, .group = TRM_GROUP_RESOURCES, .is_common = true},
+     .taken_by = TRM_IN_RUN, .ignored_by = TRM_IN_TEST, .group = TRM_GROUP_RESOURCES},
     {0, "gpus", "N", trm_option_u32, SPEC(gpus), 1, TRM_GPUS_MAX,
      "GPUs per command [0]. Without --gpu-shares, no two running commands share one.",
      .taken_by = TRM_IN_EACH, .group = TRM_GROUP_RESOURCES, .is_common = true},
@@ -49,8 +49,7 @@ static const trm_option rows[] = {
      .group = TRM_GROUP_RESOURCES, .is_common = true},
     {0, "scratch", "DIR", trm_option_path, SPEC(scratch_dir), 0, 0,
      "Directory for intermediate data, on each host [$TMPDIR or /tmp].",
-     .taken_by = TRM_IN_RUN | TRM_IN_EACH | TRM_IN_TEST | TRM_IN_SERVE, .group = TRM_GROUP_RESOURCES,
-     .is_common = true},
+     .taken_by = TRM_IN_RUN | TRM_IN_EACH | TRM_IN_TEST | TRM_IN_SERVE, .group = TRM_GROUP_RESOURCES},
 };
 
 const trm_option_rows trm_host_rows = {TRM_DECIDES_HOST, rows, sizeof rows / sizeof rows[0]};

@@ -169,7 +169,7 @@ static const trm_option rows[] = {
     {0, "single", NULL, trm_option_flag, IN(single), 0, 0,
      "Write the result to one file, named by -o. It appears when it is complete.", .taken_by = TRM_IN_RUN,
      .ignored_by = TRM_IN_TEST, .remedy = {TRM_IN_EACH, "leave out -o, and redirect standard output"},
-     .group = TRM_GROUP_OUTPUT, .is_common = true},
+     .group = TRM_GROUP_OUTPUT},
     {0, "strict", NULL, trm_option_flag, SPEC(warnings.is_strict), 0, 0,
      "End with status 3, and publish nothing, if your kernel gives a warning. Finished work is kept.",
      OF_FULL_JOBS, .group = TRM_GROUP_MESSAGES},
@@ -238,24 +238,25 @@ static const trm_option rows[] = {
      "computing it again, and before a time limit. The next launch then needs no scratch from this one.",
      .taken_by = TRM_IN_RUN, .group = TRM_GROUP_FAILURES},
     {0, "adopt", NULL, trm_option_flag, SPEC(reuse.adopts), 0, 0,
-     "Declare that the stored results of these cases still hold, although the kernel, a library, a "
+     "Declare that the stored results still hold. Use it when the kernel, a library, a "
      "parameter or a file has changed. It computes nothing, and leaves the result alone.",
-     .taken_by = TRM_IN_RUN, .group = TRM_GROUP_FAILURES},
+     .taken_by = TRM_IN_RUN, .group = TRM_GROUP_FAILURES, .is_common = true},
     {0, "redo", "RECORD", read_redo, 0, 0, 0,
-     "Compute the case of this record again, or with @LIST that of each line of the file; may be repeated. "
+     "Compute the case of this record again. @LIST names a file with one on each line; may be repeated. "
      "Name it as `trireme cases` does.",
-     .taken_by = TRM_IN_RUN, .group = TRM_GROUP_FAILURES},
+     .taken_by = TRM_IN_RUN, .group = TRM_GROUP_FAILURES, .is_common = true},
     {0, "dry-run", NULL, trm_option_flag, SPEC(reuse.is_dry_run), 0, 0,
      "Print the cases that the command would compute, and why. It changes nothing.", .taken_by = TRM_IN_RUN,
      .group = TRM_GROUP_FAILURES},
     {0, "finished", NULL, trm_option_flag, SPEC(reuse.is_partial), 0, 0,
      "Print the result of the cases that are done so far. It changes nothing, so it also works while the "
      "job runs.",
-     .taken_by = TRM_IN_RUN, .group = TRM_GROUP_OUTPUT},
+     .taken_by = TRM_IN_RUN, .group = TRM_GROUP_OUTPUT, .is_common = true},
     {0, "private-dir", NULL, trm_option_flag, SPEC(private_dir), 0, 0,
-     "Start each case in a directory of its own, for code that writes files with fixed names. It finds the "
+     "Start each case in a directory of its own. Use it for code that writes files with fixed names. It "
+     "finds the "
      "files of this directory there, and what it leaves is kept in the output's _files.",
-     .taken_by = TRM_IN_RUN | TRM_IN_TEST | TRM_IN_EACH, .group = TRM_GROUP_RESOURCES},
+     .taken_by = TRM_IN_RUN | TRM_IN_TEST | TRM_IN_EACH, .group = TRM_GROUP_RESOURCES, .is_common = true},
     {0, "same-process", NULL, trm_option_flag, SPEC(same_process), 0, 0,
      "Run cases in their executor's process, where they share its globals, and store them only with --reuse.",
      .taken_by = TRM_IN_RUN | TRM_IN_TEST, .group = TRM_GROUP_RESOURCES},
@@ -278,7 +279,7 @@ static const trm_option rows[] = {
      "again.",
      OF_FULL_JOBS, .group = TRM_GROUP_FAILURES},
     {0, "host", "LIST", trm_option_text, IN(hosts), 0, 0, "Hosts, in mpirun's syntax: a:2,b:2.", OF_LAUNCHES,
-     .group = TRM_GROUP_HOSTS, .is_common = true},
+     .group = TRM_GROUP_HOSTS},
     {0, "hostfile", "FILE", trm_option_path, IN(hostfile), 0, 0, "A host file, in mpirun's syntax.",
      OF_LAUNCHES, .group = TRM_GROUP_HOSTS},
     {0, "relaunch", "N", trm_option_u32, IN(relaunches), 0, TRM_RELAUNCHES_MAX,
@@ -293,7 +294,7 @@ static const trm_option rows[] = {
      "Time limit for Trireme as a whole, at least 30s [the batch job's remaining time]. Trireme starts no "
      "task that "
      "cannot finish in time, and stops with exit status 4. Run the same command to resume.",
-     OF_LAUNCHES, .group = TRM_GROUP_HOSTS, .is_common = true},
+     OF_LAUNCHES, .group = TRM_GROUP_HOSTS},
     {0, "network", "auto|fast|tcp", read_network, 0, 0, 0,
      "The network between hosts [auto]. auto uses a fast network where MPI is expected to survive the death "
      "of a rank on it. fast leaves the choice to MPI; a death may then cost a relaunch. tcp tolerates "
@@ -325,10 +326,9 @@ static const trm_option rows[] = {
     {0, "transient", NULL, trm_option_flag, SPEC(transient), 0, 0, NULL, OF_FULL_JOBS},
     {0, "whole-hosts", NULL, trm_option_flag, IN(whole_hosts), 0, 0, NULL, OF_FULL_JOBS},
     {'q', "quiet", NULL, trm_option_flag, SPEC(quiet), 0, 0, "Print errors only.",
-     .taken_by = TRM_IN_RUN | TRM_IN_EACH | TRM_IN_TEST | TRM_IN_SERVE, .group = TRM_GROUP_MESSAGES,
-     .is_common = true},
+     .taken_by = TRM_IN_RUN | TRM_IN_EACH | TRM_IN_TEST | TRM_IN_SERVE, .group = TRM_GROUP_MESSAGES},
     {'v', "verbose", NULL, trm_option_flag, SPEC(verbose), 0, 0, "Print more.", OF_LAUNCHES,
-     .group = TRM_GROUP_MESSAGES, .is_common = true},
+     .group = TRM_GROUP_MESSAGES},
     {'h', "help", NULL, read_help, IN(help), 0, 0,
      "Print this text. -h prints one line for each common option.",
      .taken_by = TRM_IN_RUN | TRM_IN_EACH | TRM_IN_TEST, .group = TRM_GROUP_MESSAGES},

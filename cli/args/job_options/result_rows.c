@@ -222,7 +222,7 @@ static const trm_option rows[] = {
      OF_KERNELS, .remedy = {TRM_IN_EACH, "use --retries N for N tries in all, or --timeout TIME"},
      .is_common = true, .is_frozen = true},
     {0, "map", "COMMAND", read_command, 0, 0, 0,
-     "Use a command instead of JOB: it reads lines and writes key TAB value lines. Optional if there is a "
+     "Use a command instead of JOB. It reads lines and writes key TAB value lines. Optional if there is a "
      "--reduce.",
      OF_KERNELS, .remedy = {TRM_IN_EACH, "give the command without an option"}, .is_common = true,
      .is_frozen = true},
@@ -233,7 +233,7 @@ static const trm_option rows[] = {
     {0, "reduce", "COMMAND", read_command, 0, 0, 0,
      "A command that reads the map output grouped by key and writes the result. Or one of the built-in "
      "reducers count, sum, min, max and mean.",
-     OF_KERNELS, .is_common = true, .is_frozen = true},
+     OF_KERNELS, .is_frozen = true},
     {0, "shell", "PROGRAM", read_command, 0, 0, 0,
      "The shell that runs these commands [bash, where a failed stage fails its pipeline]. 'bash' gives plain "
      "pipefail.",
@@ -246,11 +246,11 @@ static const trm_option rows[] = {
      "'end:\\0' is a zero byte. csv is a row, which may contain quoted newlines. file is a whole file, up to "
      "--record-max. path is the name of each file, which the job opens itself.",
      OF_KERNELS, .remedy = {TRM_IN_EACH, "use --delimiter or -N"}, .group = TRM_GROUP_INPUT,
-     .is_common = true, .is_frozen = true},
+     .is_frozen = true},
     {0, "header", NULL, trm_option_flag, SPEC(header), 0, 0,
      "Treat the first record of each file as column names. Each --map command receives it first; jobs that "
      "copy input rows to the output write it at the top of each part.",
-     OF_KERNELS, .group = TRM_GROUP_INPUT, .is_common = true, .is_frozen = true},
+     OF_KERNELS, .group = TRM_GROUP_INPUT, .is_frozen = true},
     {0, "encoding", "NAME", read_encoding, SPEC(encoding), 0, 0,
      "Convert text inputs from this encoding to UTF-8, such as windows-1252; iconv -l lists the names. A "
      "file's byte order mark overrides it. No file is then split among tasks by size.",
@@ -265,7 +265,7 @@ static const trm_option rows[] = {
     {0, "columns", "LIST", trm_option_text, SPEC(columns), 0, 0,
      "Read only these columns or variables of Parquet, NetCDF, HDF5 and .npy files, or of text with --header "
      "[all].",
-     .taken_by = TRM_IN_RUN | TRM_IN_TEST, .group = TRM_GROUP_INPUT, .is_common = true, .is_frozen = true},
+     .taken_by = TRM_IN_RUN | TRM_IN_TEST, .group = TRM_GROUP_INPUT, .is_frozen = true},
     {0, "column-types", "LIST", read_types, SPEC(column_types), 0, 0,
      "Convert these columns of such files, as in 'month:int32,price:double'.",
      .taken_by = TRM_IN_RUN | TRM_IN_TEST, .group = TRM_GROUP_INPUT, .is_frozen = true},
@@ -279,7 +279,7 @@ static const trm_option rows[] = {
      "Read only the rows or cells that match, such as 'price>=10'; may be repeated. The operators are = != < "
      "<= > >=. "
      "Dates are written as in 'time>=2000-01-01', and their parts as in time.month=1.",
-     .taken_by = TRM_IN_RUN | TRM_IN_TEST, .group = TRM_GROUP_INPUT, .is_common = true, .is_frozen = true},
+     .taken_by = TRM_IN_RUN | TRM_IN_TEST, .group = TRM_GROUP_INPUT, .is_frozen = true},
     {0, "dates", "HOW", read_dates, 0, 0, 0,
      "Take dates in a time zone such as Europe/Berlin [UTC], at the 'middle' of each step's bounds, or with "
      "years and months shifted, as by +1month for whole winters. It takes a list with commas.",
@@ -297,7 +297,7 @@ static const trm_option rows[] = {
      OF_KERNELS, .group = TRM_GROUP_INPUT, .is_frozen = true},
     {0, "separator", "C", read_separator, 0, 0, 0,
      "The character between fields [tab; detected for CSV]. A space matches any run of blanks.", OF_KERNELS,
-     .remedy = {TRM_IN_EACH, "use --colsep"}, .group = TRM_GROUP_INPUT, .is_common = true, .is_frozen = true},
+     .remedy = {TRM_IN_EACH, "use --colsep"}, .group = TRM_GROUP_INPUT, .is_frozen = true},
     {0, "decimal", "C", read_decimal, 0, 0, 0,
      "The decimal mark of numbers in fields, '.' or ',' [detected]. With it, numbers may have thousands "
      "separators.",
@@ -311,14 +311,14 @@ static const trm_option rows[] = {
      "has an array per line. spreadsheet is CSV in which text that begins with =, +, - or @ stays text. "
      "Without it, a name such as *.csv, *.tsv, *.json or *.csv.gz chooses. A table named *.parquet, or an "
      "array named *.nc or *.npy, is also one file.",
-     OF_KERNELS, .group = TRM_GROUP_OUTPUT, .is_common = true, .is_frozen = true},
+     OF_KERNELS, .group = TRM_GROUP_OUTPUT, .is_frozen = true},
     {0, "format", "FORMAT", read_format, 0, 0, 0,
      "Write DIR/log and DIR/failed as csv, json or spreadsheet [tabs].", .taken_by = TRM_IN_EACH,
      .group = TRM_GROUP_OUTPUT, .is_frozen = true},
     {0, "gzip", NULL, read_pack, 0, TRM_PACK_GZIP, 0,
      "Compress the parts with gzip. Later jobs can split them among tasks.", .taken_by = TRM_IN_RUN,
      .ignored_by = TRM_IN_TEST, .remedy = {TRM_IN_EACH, "let the commands compress their output"},
-     .group = TRM_GROUP_OUTPUT, .is_common = true, .is_frozen = true},
+     .group = TRM_GROUP_OUTPUT, .is_frozen = true},
     {0, "zstd", NULL, read_pack, 0, TRM_PACK_ZSTD, 0,
      "Compress the parts with zstd. Later jobs can split them among tasks.", .taken_by = TRM_IN_RUN,
      .ignored_by = TRM_IN_TEST, .remedy = {TRM_IN_EACH, "let the commands compress their output"},
@@ -332,15 +332,14 @@ static const trm_option rows[] = {
      .is_frozen = true},
     {0, "partitions", "N", trm_option_u32, SPEC(partitions), 1, TRM_PARTITIONS_MAX,
      "Number of output partitions [one per executor; more for a large input].", .taken_by = TRM_IN_RUN,
-     .ignored_by = TRM_IN_TEST, .group = TRM_GROUP_OUTPUT, .is_common = true, .is_frozen = true},
+     .ignored_by = TRM_IN_TEST, .group = TRM_GROUP_OUTPUT, .is_frozen = true},
     {0, "partitions", "N", trm_option_u32, SPEC(partitions), 1, TRM_PARTITIONS_MAX,
      "Number of parts of the output [1].", .taken_by = TRM_IN_EACH, .group = TRM_GROUP_OUTPUT,
      .is_frozen = true},
     {0, "tasks", "N", trm_option_u64, SPEC(tasks), 1, TRM_TASKS_MAX,
      "Number of map tasks [by the size of the input; 1 without input]. An input is cut into about N equal "
      "pieces, however small it is.",
-     .taken_by = TRM_IN_RUN | TRM_IN_TEST, .group = TRM_GROUP_RESOURCES, .is_common = true,
-     .is_frozen = true},
+     .taken_by = TRM_IN_RUN | TRM_IN_TEST, .group = TRM_GROUP_RESOURCES, .is_frozen = true},
     {0, "task-records", "N", trm_option_u32, SPEC(task_records), 1, UINT32_MAX,
      "Records per map task, for a costly kernel. Tasks start in input order, and share their output files.",
      OF_KERNELS, .remedy = {TRM_IN_EACH, "use -N"}, .group = TRM_GROUP_RESOURCES, .is_common = true},
@@ -349,7 +348,7 @@ static const trm_option rows[] = {
      "or with -o - or a single file. After an edit of the input, the same command computes only what is new.",
      .taken_by = TRM_IN_RUN, .ignored_by = TRM_IN_TEST,
      .remedy = {TRM_IN_EACH, "a farm with -o keeps its results anyway"}, .group = TRM_GROUP_FAILURES,
-     .is_common = true, .is_frozen = true},
+     .is_frozen = true},
     {0, "split-size", "SIZE", trm_option_size, SPEC(split_bytes), 1, 1ull << 40,
      "Input size per map task [depends on the total input size].", .taken_by = TRM_IN_RUN | TRM_IN_TEST,
      .group = TRM_GROUP_RESOURCES, .is_frozen = true},

@@ -3,6 +3,7 @@
 
 #include "jobs/model/names.h"
 #include "runtime/base/clock.h"
+#include "runtime/base/json.h"
 #include "runtime/base/min_max.h"
 #include "runtime/os/terminal.h"
 
@@ -14,9 +15,20 @@
 
 /* ---- Names ---- */
 
+/* All that `trireme cases` shows for a byte that it cannot print is alike. */
 static uint64_t hash_of(trm_string text)
 {
-    return trm_hash_more((trm_hash){}, text.data, text.len).low | 1;
+    char shown[TRM_FS_PATH_BYTES_MAX];
+    size_t len = 0;
+    const uint8_t *at = (const uint8_t *)text.data, *end = at + trm_smaller(text.len, sizeof shown);
+    while (at < end) {
+        size_t step = trm_utf8_bytes(at, (size_t)(end - at));
+        bool is_odd = !trm_terminal_can_show(at, step) || (step == 3 && memcmp(at, "\ufffd", 3) == 0);
+        memcpy(shown + len, is_odd ? (const uint8_t *)"?" : at, is_odd ? 1 : step);
+        len += is_odd ? 1 : step;
+        at += step ? step : 1;
+    }
+    return trm_hash_more((trm_hash){}, shown, len).low | 1;
 }
 
 /* Takes the next line that is not blank from *rest. */
@@ -117,7 +129,7 @@ static trm_status remove_state(void *context, uint32_t task, const char *name, u
 }
 
 /* An entry names the time of what it voids, and not the present, so that no two clocks are compared. */
-trm_status trm_cases_void(const trm_int_map *chosen, const trm_reuse_tasks *stored, trm_err *err)
+static trm_status void_scanned(const trm_int_map *chosen, const trm_reuse_tasks *stored, trm_err *err)
 {
     char path[PATH_BYTES];
     const trm_reuse_dir *dir = stored->dir;
@@ -145,6 +157,33 @@ trm_status trm_cases_void(const trm_int_map *chosen, const trm_reuse_tasks *stor
         status = trm_fs_save(dir->fs, path, &entries, TRM_FS_SHARED, err);
     trm_writer_close(&entries);
     return status;
+}
+
+static trm_status void_in(const voiding *self, uint64_t version)
+{
+    trm_reuse_tasks stored = *self->stored;
+    stored.version = version;
+    trm_status status = trm_reuse_tasks_scan(&stored, nullptr, self->err);
+    if (status == TRM_OK && (stored.files.count || version == self->stored->version))
+        status = void_scanned(self->chosen, &stored, self->err);
+    trm_reuse_tasks_close(&stored);
+    return status;
+}
+
+static trm_status void_in_other(const char *name, void *context)
+{
+    const voiding *self = context;
+    uint64_t version = 0;
+    bool is_version = strlen(name) == 16 && trm_reuse_read_id(name, &version);
+    return is_version && version != self->stored->version ? void_in(self, version) : TRM_OK;
+}
+
+/* The present version comes last, because its entries tell that the command has done this. */
+trm_status trm_cases_void(const trm_int_map *chosen, const trm_reuse_tasks *of, trm_err *err)
+{
+    voiding self = {.chosen = chosen, .stored = of, .err = err};
+    trm_status status = trm_reuse_list(of->dir, of->dir->path, void_in_other, &self, err);
+    return status == TRM_OK ? void_in(&self, of->version) : status;
 }
 
 /* ---- Foretelling ---- */

@@ -11,9 +11,9 @@
 trm_status trm_cases_choose(trm_int_map *chosen, const trm_case_list *list, const char *names, trm_fs *fs,
                             trm_err *err);
 
-/* Durably voids their results, and removes their saved states. `stored` was scanned with its `token`. Returns
- * the errors of fs.h. */
-trm_status trm_cases_void(const trm_int_map *chosen, const trm_reuse_tasks *stored, trm_err *err);
+/* Durably voids their results in all versions, and removes their saved states. `of` has a `token`, and is not
+ * scanned. Returns the errors of fs.h. */
+trm_status trm_cases_void(const trm_int_map *chosen, const trm_reuse_tasks *of, trm_err *err);
 
 /* For --dry-run: prints each record that would be computed, a TAB, and why. Returns the number of their
  * tasks. `stored` has its states, and its check is open. */

@@ -37,7 +37,7 @@ struct trm_reuse_launch {
     trm_use_check check;
     trm_new_columns columns;
     uint32_t with_state, misplaced, stale; /* tasks without a result */
-    uint32_t planned_found;
+    uint32_t planned_found, redone;
     uint32_t unlisted; /* results of another job, whose inputs nobody has watched */
     bool has_unlisted, awaits_check, has_failed_check;
     char changes[600]; /* of the stale tasks' inputs */
@@ -177,18 +177,34 @@ static trm_status look_up(trm_reuse_launch *self, trm_err *err)
     return status == TRM_OK ? scan(self, err) : status;
 }
 
-/* A command may launch several times, and must void its cases only once. */
-static trm_status redo(trm_reuse_launch *self, trm_err *err)
+static trm_status choose_and_void(trm_reuse_launch *self, trm_err *err)
 {
     const trm_spec *spec = self->of.spec;
-    if (!spec->reuse.redo || self->stored.has_own_redo)
-        return TRM_OK;
-    trm_status status = trm_cases_choose(&self->chosen, &self->list, spec->reuse.redo, self->of.fs, err);
+    trm_status status = trm_case_list_load_ever(&self->list, self->dir.fs, self->dir.path, err);
+    if (status != TRM_ENOMEM)
+        status = trm_cases_choose(&self->chosen, &self->list, spec->reuse.redo, self->of.fs, err);
     if (status != TRM_OK || spec->reuse.is_dry_run || !self->chosen.count)
         return status;
     status = trm_known_versions_use(&self->versions, &self->dir, &self->note.code, err);
-    if (status == TRM_OK)
-        status = trm_cases_void(&self->chosen, &self->stored, err);
+    const trm_reuse_tasks of = {.dir = &self->dir,
+                                .version = self->note.version,
+                                .keys = self->list.keys.at,
+                                .count = (uint32_t)self->list.keys.count,
+                                .token = spec->reuse.token};
+    return status == TRM_OK ? trm_cases_void(&self->chosen, &of, err) : status;
+}
+
+/* A command may launch several times, and must void its cases only once. */
+static trm_status redo(trm_reuse_launch *self, trm_err *err)
+{
+    size_t tasks = self->list.keys.count, texts = self->list.texts.len;
+    if (!self->of.spec->reuse.redo || self->stored.has_own_redo)
+        return TRM_OK;
+    trm_status status = choose_and_void(self, err);
+    self->list.keys.count = tasks;
+    self->list.texts.len = texts;
+    for (size_t task = 0; task < tasks; task++)
+        self->redone += (uint32_t)trm_int_map_get(&self->chosen, task + 1);
     return status == TRM_OK ? scan(self, err) : status;
 }
 
@@ -276,13 +292,19 @@ static bool has_same_store(const trm_reuse_launch *self, const char *state_dir)
     return is_same;
 }
 
+static bool has_skips(const trm_reuse_launch *self)
+{
+    char path[TRM_FS_PATH_BYTES_MAX];
+    trm_fs_path(path, "%s/" TRM_SKIPPED_NAME, self->of.spec->state_dir);
+    return trm_fs_find(self->of.fs, path, NULL) == TRM_OK;
+}
+
 /* The job has skipped a record, and another try might end otherwise. Only its unstored tasks are computed
  * again. */
 static bool has_outdated_skips(const trm_reuse_launch *self)
 {
-    char path[TRM_FS_PATH_BYTES_MAX];
     const trm_spec *spec = self->of.spec;
-    if (trm_fs_find(self->of.fs, trm_fs_path(path, "%s/" TRM_SKIPPED_NAME, spec->state_dir), NULL) != TRM_OK)
+    if (!has_skips(self))
         return false;
     if (!spec->skips_max)
         return true;
@@ -441,6 +463,8 @@ trm_status trm_reuse_launch_foretell(trm_reuse_launch *self, trm_err *err)
         trm_cases_foretell(&self->list, &self->stored, &self->chosen, may_empty_store(self->of.spec));
     trm_info("%u of %u cases would be computed%s", count, trm_case_list_count_stored(&self->list),
              self->of.submission->metadata.drives_itself ? ", and those that are new in a data set" : "");
+    if (count && has_skips(self) && !has_outdated_skips(self))
+        trm_info("those that were skipped are tried again only if there are others");
     if (self->awaits_check)
         trm_info("one adopted case would be computed again, as a check");
     return ferror(stdout) ? trm_err_set(err, TRM_EOUTPUT, "standard output cannot be written") : TRM_OK;
@@ -502,10 +526,9 @@ static void say_reused(const trm_reuse_launch *self)
              rest);
     if (self->stale)
         trm_info("%u task%s will run again, because %s", self->stale, plural(self->stale), self->changes);
-    if (self->chosen.count)
-        trm_info("%zu task%s will run again for --redo", self->chosen.count,
-                 plural((uint32_t)self->chosen.count));
-    if (!found && tasks > 1 && !self->with_state && !self->stored.redo_sum && self->stored.files.count)
+    if (self->redone)
+        trm_info("%u task%s will run again for --redo", self->redone, plural(self->redone));
+    if (tasks > 1 && !self->with_state && !self->stored.knows_any_task && self->stored.files.count)
         trm_info("no record is the same as a stored one, byte for byte: if the list was only saved in "
                  "another form or with another header, restore it");
     if (self->with_state)

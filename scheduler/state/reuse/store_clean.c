@@ -219,12 +219,12 @@ trm_status trm_store_clean(trm_store_cleaned *out, const trm_reuse_tasks *stored
         return trm_err_set(err, TRM_EOUTPUT,
                            "a launch is using '%.600s': clean it when `trireme status` shows none",
                            dir->path);
-    if (status == TRM_OK && self.has_other_output && output)
-        return trm_err_set(
-            err, TRM_EOUTPUT,
-            "other outputs have used '%.400s' too, and would lose their results: if you need them no more, "
-            "remove its folder 'launches' first",
-            dir->path);
+    if (status == TRM_OK && self.has_other_output)
+        return trm_err_set(err, TRM_EOUTPUT,
+                           "other outputs have used '%.400s' too, and would lose their results: if you need "
+                           "them no more, or have only moved this one, "
+                           "remove its folder 'launches' first",
+                           dir->path);
     if (status == TRM_OK)
         status = sweep(self, dir->path, is_old_version);
     if (status == TRM_OK)

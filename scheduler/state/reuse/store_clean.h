@@ -12,8 +12,8 @@ typedef struct trm_store_cleaned {
     uint64_t bytes, results, versions;
 } trm_store_cleaned;
 
-/* `stored` is scanned, without a check. `output` is the hash by which launches name it, or 0 for an output's
- * own store. Blocks. TRM_EOUTPUT: a launch is running, or another output uses the store. Also the errors of
+/* `stored` is scanned, without a check. `output` is the hash by which launches name it.
+ * Blocks. TRM_EOUTPUT: a launch is running, or another output uses the store. Also the errors of
  * fs.h. */
 trm_status trm_store_clean(trm_store_cleaned *out, const trm_reuse_tasks *stored, uint64_t output,
                            trm_err *err);

@@ -82,6 +82,31 @@ case_cases_shows_a_running_job() {
     prints 'done 1\ndone 1\ndone 1\ndone 1\n' listed .state,.attempts
 }
 
+case_redo_holds_for_an_earlier_kernel_and_takes_a_record_as_it_is_shown() {
+    screen
+    printf 'caf\351\n' >>in
+    echo 1 >"$(tail -n 1 in)"
+    exits 0 run
+    mv k.so first.so
+    cp in whole
+    screen '.help = "mended"'
+    mv whole in
+    exits 0 run --adopt
+    exits 0 run --redo 'caf?' --redo "$(listed .record | tail -n 1)"
+    mv first.so k.so
+    exits 0 run
+    tail -n 1 in | cmp - calls
+}
+
+case_clean_spares_the_results_of_another_output() {
+    screen
+    exits 0 run
+    echo a >other
+    exits 0 trireme run ./k.so other --unwatched=calls --unwatched=go --reuse out/.trireme/store -o second
+    exits 3 trireme clean out
+    says 'other outputs have used'
+}
+
 case_cases_names_files_indexes_and_every_record_of_a_task() {
     screen
     exits 0 run --task-records 2

@@ -180,10 +180,38 @@ case_a_file_of_the_first_step_is_an_input_of_the_second() {
     has_parts '3\t9 1\n4\t116 1\n'
 }
 
+# The records 3, 3.0 and 3.00 stand for three versions of one ligand.
+case_a_first_step_runs_again_if_its_file_for_the_second_is_replaced_or_gone() {
+    funnel
+    echo '[ $1 = costly ] || echo ${#2} | tee pose-${2%.*} pose-${2%.*}.0 >pose-${2%.*}.00' >hook
+    for record in 3 3.0 3.00 3; do
+        printf '%s\n4\n' $record >in
+        exits 0 run
+    done
+    has_parts '3\t10 1\n4\t17 1\n'
+    has_called 'cheap 3\n'
+    exits 0 run
+    says 'done already'
+    rm pose-4
+    exits 0 run
+    has_called 'cheap 4\n'
+}
+
+case_redo_finds_a_case_that_comes_back_into_the_second_step() {
+    funnel
+    for best in 3 2; do
+        echo $best >cut
+        exits 0 run
+    done
+    echo 3 >cut
+    exits 0 run --redo 5
+    has_called 'cheap 5\ncostly 5\n'
+}
+
 case_pairs_get_private_directories() {
     funnel -DMORE=.private_dir=true
     echo '[ $1 = cheap ] || echo $2 >log' >hook
-    exits 0 run
+    exits 0 run --private-dir --max-attempts 1
     prints '3\n4\n' sh -c 'cat out/_files/3-*/log out/_files/4-*/log'
 }
 

@@ -33,10 +33,30 @@ case_a_file_that_a_program_opens_by_itself_counts() {
     exits 0 farm model ::: a b c
     says "'b.in' changed.*, so 1 of"
     holds out/part-00000 'old a\nnew\nold c\n'
-    rm c.in
-    exits 0 farm model ::: a b c
-    says 'done already'
     holds ran 'b\n'
+}
+
+case_an_input_that_is_gone_stops_the_farm_unless_it_is_the_value() {
+    make_inputs
+    set -- 'cat {} {}.option 2>/dev/null || :' ::: a.in b.in
+    echo option >a.in.option
+    exits 0 farm "$@"
+    rm b.in
+    exits 0 farm "$@"
+    says 'done already'
+    rm a.in.option
+    exits 3 farm "$@"
+    says "'a.in.option' is gone"
+    exits 0 farm --redo-changed "$@"
+    holds out/part-00000 'old a\nold b\n'
+}
+
+case_a_value_has_one_folder_whatever_its_command() {
+    exits 3 farm --private-dir 'echo {#} >f' ::: a b a
+    says "two commands have the value 'a'"
+    exits 0 farm --private-dir 'echo old {} >f' ::: a
+    exits 0 farm --private-dir --overwrite 'echo new {} >f' ::: a
+    prints 'new a\n' cat out/_files/*/f
 }
 
 case_a_command_runs_again_if_what_it_made_is_gone() {

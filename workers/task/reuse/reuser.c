@@ -124,7 +124,7 @@ static bool may_be_in_other_output(const trm_executor_env *env, const char *wait
                                              "/" TRM_OLD_OUTPUT_NAME};
     char published[PATH_BYTES];
     bool is_same = false;
-    if (!trm_spec_names_store(env->spec) || names <= 2)
+    if (names <= 2)
         return false;
     for (size_t i = 0; i < sizeof places / sizeof places[0] && names == 3 && !is_same; i++) {
         trm_fs_path(published, "%s%s/" TRM_KEPT_NAME "/%s", env->spec->output_dir, places[i], name);

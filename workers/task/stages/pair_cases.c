@@ -110,8 +110,10 @@ static trm_status save_list(cutting *self, trm_err *err)
     for (size_t task = 0; task < self->list.keys.count; task++)
         self->list.keys.at[task].place =
             trm_hash_number((trm_hash){.low = task}, self->list.keys.count).low | 1;
-    if (!spec->reuse.is_partial)
+    if (!spec->reuse.is_partial) {
+        trm_case_list_remember(&self->list, self->env->fs, spec->reuse.dir, step, &(trm_err){});
         trm_case_list_save(&self->list, self->env->fs, spec->reuse.dir, step, &(trm_err){});
+    }
     return trm_case_list_save(&self->list, self->env->fs, spec->state_dir, step, err);
 }
 
