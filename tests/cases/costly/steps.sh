@@ -193,8 +193,10 @@ case_a_first_step_runs_again_if_its_file_for_the_second_is_replaced_or_gone() {
     exits 0 run
     says 'done already'
     rm pose-4
+    echo 9 >>in
     exits 0 run
-    has_called 'cheap 4\n'
+    has_called 'cheap 4\ncheap 9\n'
+    has_parts '3\t10 1\n4\t17 1\n'
 }
 
 case_redo_finds_a_case_that_comes_back_into_the_second_step() {
