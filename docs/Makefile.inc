@@ -29,7 +29,7 @@ nobase_dist_doc_DATA += cli/describe/README.md cli/farm/README.md cli/lists/READ
 nobase_dist_doc_DATA += formats/README.md formats/arrays/README.md jobs/plan/README.md
 nobase_dist_doc_DATA += jobs/queue/README.md jobs/reuse/README.md kernels/collapse/README.md launcher/README.md
 nobase_dist_doc_DATA += packaging/README.md python/README.md runtime/host/README.md runtime/mpi/README.md
-nobase_dist_doc_DATA += runtime/wal/README.md scheduler/README.md scheduler/master/README.md scheduler/state/README.md
+nobase_dist_doc_DATA += runtime/wal/README.md scheduler/README.md scheduler/state/README.md
 nobase_dist_doc_DATA += tests/README.md tests/bench/README.md tests/bench/RESULTS.md tests/scenarios/README.md
 nobase_dist_doc_DATA += workers/README.md workers/input/README.md
 
