@@ -140,11 +140,24 @@ static trm_status choose_base(plan *self, trm_err *err)
     return status;
 }
 
+/* Whether `value` is all of `values`, or adjacent ones among them. */
+static bool has_value(const char *values, const char *value)
+{
+    size_t len = strlen(value);
+    for (const char *at = values;; at++) {
+        if (strncmp(at, value, len) == 0 && (!at[len] || at[len] == '\t'))
+            return true;
+        at = strchr(at, '\t');
+        if (!at)
+            return false;
+    }
+}
+
 static bool is_to_be_redone(plan *self, const trm_queue_command *command)
 {
     uint64_t found = 0;
     for (unsigned i = 0; i < self->farm->options.redos; i++)
-        found |= (uint64_t)trm_queue_command_has_value(command, self->farm->options.redo[i]) << i;
+        found |= (uint64_t)has_value(command->values, self->farm->options.redo[i]) << i;
     self->redone |= found;
     return found;
 }

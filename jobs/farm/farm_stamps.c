@@ -73,15 +73,9 @@ void trm_farm_stamps_begin(trm_farm_names *names, trm_queue_result *result, cons
     }
 }
 
-bool trm_farm_is_log(const char *path)
-{
-    const char *suffix = strrchr(path, '.');
-    return suffix && (strcmp(suffix, ".log") == 0 || strcmp(suffix, ".err") == 0);
-}
-
 static bool is_product(const char *path)
 {
-    return !trm_farm_is_log(path) && trm_farm_file_state(path) != TRM_FILE_ABSENT;
+    return !trm_path_is_log(path) && trm_farm_file_state(path) != TRM_FILE_ABSENT;
 }
 
 void trm_farm_stamps_end(const trm_farm_names *names, trm_queue_result *result)

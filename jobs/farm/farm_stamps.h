@@ -26,9 +26,6 @@ bool trm_farm_state_is(trm_farm_state now, uint32_t stored);
  * nothing. Otherwise the state above, which earlier releases stored for all files. */
 uint32_t trm_farm_file_stamp(const char *path, trm_farm_state now);
 
-/* People tidy logs away, and do not mean to repeat the work by that. */
-bool trm_farm_is_log(const char *path);
-
 /* Call these before and after the command runs. `names` belongs to them in between. */
 void trm_farm_stamps_begin(trm_farm_names *names, trm_queue_result *result, const trm_queue_command *command);
 void trm_farm_stamps_end(const trm_farm_names *names, trm_queue_result *result);

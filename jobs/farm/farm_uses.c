@@ -136,7 +136,7 @@ static bool is_product(const trm_farm_uses *self, const trm_use *use)
 {
     bool is_elsewhere =
         trm_use_file_name(use->name)[0] == '/' && use->value && use->value != trm_use_machine();
-    if (is_elsewhere || trm_farm_is_log(use->name) || trm_use_is_exempt(&self->check.world, use))
+    if (is_elsewhere || trm_path_is_log(use->name) || trm_use_is_exempt(&self->check.world, use))
         return false;
     return trm_int_map_get(&self->writers, key_of_file(use)) != SEVERAL_WRITERS;
 }
@@ -149,11 +149,31 @@ static bool has_taken_leftover(const trm_farm_uses *self, const trm_use *use)
     return trm_created_names_have(self->check.world.created, trm_key_of_creation(use->name));
 }
 
+static bool is_under_value(const trm_farm_uses *self, const trm_queue_command *command, const char *name)
+{
+    char path[TRM_FS_PATH_BYTES_MAX];
+    const char *launch_dir = self->check.world.launch_dir;
+    for (const char *at = command->values; *at; at += strspn(at, "\t")) {
+        size_t len = strcspn(at, "\t");
+        snprintf(path, sizeof path, "%.*s", (int)len, at);
+        at += len;
+        for (len = strlen(path); len && path[len - 1] == '/';)
+            path[--len] = 0;
+        const char *value = path + (trm_path_is_under(path, launch_dir) ? strlen(launch_dir) : 0);
+        value += value != path && *value == '/';
+        while (strncmp(value, "./", 2) == 0)
+            value += 2;
+        if (trm_path_is_under(name, value))
+            return true;
+    }
+    return false;
+}
+
 /* People remove what they have processed. But any other file may be an optional one. */
 static bool misses_input(trm_farm_uses *self, const trm_queue_command *command, const trm_use *use)
 {
     const char *name = trm_use_file_name(use->name);
-    if (use->kind != TRM_USE_READ || self->check.is_running || trm_queue_command_has_value(command, name))
+    if (use->kind != TRM_USE_READ || self->check.is_running || is_under_value(self, command, name))
         return false;
     if (trm_int_map_get(&self->writers, key_of_file(use)))
         return false;

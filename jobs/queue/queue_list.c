@@ -17,18 +17,6 @@ trm_queue_key trm_queue_command_key(const trm_queue_command *self, const char *t
     return key;
 }
 
-bool trm_queue_command_has_value(const trm_queue_command *self, const char *value)
-{
-    size_t len = strlen(value);
-    for (const char *at = self->values;; at++) {
-        if (strncmp(at, value, len) == 0 && (!at[len] || at[len] == '\t'))
-            return true;
-        at = strchr(at, '\t');
-        if (!at)
-            return false;
-    }
-}
-
 static const char *name_of(const trm_queue_dir *dir, uint64_t token, trm_queue_path out)
 {
     return trm_queue_name(dir, out, TRM_QUEUE_LIST_NAME, token);

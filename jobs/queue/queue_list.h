@@ -43,8 +43,6 @@ typedef struct trm_queue_command {
 
 /* Identifies a command at any position. `tag` is "" except for results that are TRM_RESULT_TAGGED. */
 trm_queue_key trm_queue_command_key(const trm_queue_command *self, const char *tag);
-/* Whether `value` is all of its values, or adjacent ones among them. */
-bool trm_queue_command_has_value(const trm_queue_command *self, const char *value);
 
 /* Sets *out, whose strings must last until the next call. */
 typedef trm_status trm_queue_command_source(void *context, uint32_t position, trm_queue_command *out,

@@ -10,8 +10,9 @@
 #include <stdio.h>
 
 #define SEVERAL UINT64_MAX  /* in `written` and `writers` */
-#define WRITINGS UINT64_MAX /* these two count in `writers` */
+#define WRITINGS UINT64_MAX /* these three count in `writers` */
 #define MISSES (UINT64_MAX - 1)
+#define SHARINGS (UINT64_MAX - 2) /* another task of the same life has written it too */
 #define CHANGES_SHOWN_MAX 3u
 #define OWN_FILE_TEXT "a file that it has written"
 
@@ -62,37 +63,27 @@ static bool has_made_missed_file(const trm_use *use)
     return use->kind == TRM_USE_UPDATED && !use->value;
 }
 
-static bool is_later_step(uint32_t stage)
-{
-    return stage > TRM_USE_STAGE_STEPS && stage != TRM_USE_STAGE_LOADING;
-}
-
-static bool is_read_by_other_step(const trm_use_check *self, const char *name, uint32_t stage)
-{
-    uint64_t reader = trm_int_map_get(&self->read_by_steps, key_of_file(&(trm_use){.name = name}));
-    return reader && reader != stage && (stage == TRM_USE_STAGE_STORED || is_later_step(stage));
-}
-
 static void note_write(trm_use_check *self, const trm_checked_use *known, const trm_use_list *about,
                        uint64_t task)
 {
     const trm_use *use = &known->use;
     const char *name = trm_use_file_name(use->name);
     note_once(self, &self->written, key_of_file(use), about->stage + 1ull);
-    if (trm_use_is_exempt(&self->world, use))
+    uint64_t in_life = key_of_writing(use, about->stage, about->life);
+    note_once(self, &self->life_writers, in_life, task | 1);
+    if (trm_int_map_get(&self->life_writers, in_life) == SEVERAL)
+        count_one(self, known, SHARINGS);
+    if (!about->began_us || trm_use_is_exempt(&self->world, use))
         return;
-    if (about->began_us)
-        count_one(self, known, WRITINGS);
-    if (about->began_us && use->stamp)
+    count_one(self, known, WRITINGS);
+    if (use->stamp)
         note_once(self, &self->writers, key_of_writing(use, about->stage, use->stamp >> 32), task);
     TRM_PUSH(&self->writings, (trm_file_writing){.file = key_of_writing(use, about->stage, use->value),
                                                  .task = task,
                                                  .began_us = about->began_us,
                                                  .ended_us = about->ended_us,
                                                  .list = (uint32_t)self->lists.count + 1,
-                                                 .life = about->life,
-                                                 .stage = about->stage,
-                                                 .reads = about->began_us && use->kind == TRM_USE_READ_BACK,
+                                                 .reads = use->kind == TRM_USE_READ_BACK,
                                                  .name = name});
 }
 
@@ -120,8 +111,6 @@ static void add_use(trm_use_check *self, const trm_use *use, const trm_use_list 
         note_write(self, known, about, task);
     else if (about->began_us && has_made_missed_file(use))
         count_one(self, known, MISSES);
-    if (use->kind == TRM_USE_READ && is_later_step(about->stage))
-        note_once(self, &self->read_by_steps, key_of_file(use), about->stage);
 }
 
 static trm_checked_list *parent_of(const trm_use_check *self, const trm_checked_list *list)
@@ -143,7 +132,7 @@ void trm_use_check_accept(trm_use_check *self, uint32_t number, trm_writer *uses
         list->is_relied_on = true;
         for (uint32_t i = 0; i < list->count; i++) {
             trm_checked_use *known = member_of(self, list, i);
-            if (uses && !known->is_relied_on && !trm_use_is_write(known->use.kind))
+            if (uses && !known->is_relied_on && known->use.kind < TRM_USE_WRITTEN)
                 trm_use_encode(&known->use, uses);
             known->is_relied_on = true;
         }
@@ -194,7 +183,7 @@ void trm_use_check_close(trm_use_check *self)
     TRM_VEC_CLOSE(&self->writings);
     TRM_VEC_CLOSE(&self->members);
     trm_int_map *maps[] = {&self->use_numbers, &self->shared_lists, &self->written,
-                           &self->writers,     &self->refreshed,    &self->read_by_steps};
+                           &self->writers,     &self->refreshed,    &self->life_writers};
     for (size_t i = 0; i < sizeof maps / sizeof maps[0]; i++)
         trm_int_map_close(maps[i]);
     self->swept = 0;
@@ -231,27 +220,14 @@ static void sweep_file(trm_use_check *self, const trm_file_writing *first, const
             self->lists.at[at->list - 1].clash = at->name;
 }
 
-/* A file that several tasks write is a log, and nobody's result. An adopted list has no time, and may be a
- * copy of any other. */
+/* A file that several tasks write is a log, and nobody's result. */
 static void find_superseded(trm_use_check *self, const trm_file_writing *first, const trm_file_writing *end)
 {
-    while (first < end && !first->began_us)
-        first++;
     for (const trm_file_writing *at = first; at < end; at++)
         if (at->task != first->task)
             return;
     for (const trm_file_writing *at = first; at < end && at->began_us < end[-1].began_us; at++)
         self->lists.at[at->list - 1].is_superseded = true;
-}
-
-/* For a file that a later step reads. If each life has had one writer, those are versions of one record. */
-static void find_replaced(trm_use_check *self, const trm_file_writing *first, const trm_file_writing *end)
-{
-    for (const trm_file_writing *at = first + 1; at < end; at++)
-        if (at->life == at[-1].life && at->task != at[-1].task)
-            return;
-    for (const trm_file_writing *at = first; at < end; at++)
-        self->lists.at[at->list - 1].is_superseded |= at->task != end[-1].task;
 }
 
 static void sweep(trm_use_check *self)
@@ -266,8 +242,6 @@ static void sweep(trm_use_check *self)
             end++;
         sweep_file(self, all + first, all + end);
         find_superseded(self, all + first, all + end);
-        if (is_read_by_other_step(self, all[first].name, all[first].stage))
-            find_replaced(self, all + first, all + end);
     }
 }
 
@@ -314,8 +288,10 @@ static bool is_left_out(const trm_use_check *self, const trm_checked_use *known)
 {
     const trm_use *use = &known->use;
     uint64_t stage = trm_int_map_get(&self->written, key_of_file(use));
-    /* An earlier step may have made the file anew. */
-    if (is_later_step(known->stage) && stage != known->stage + 1ull)
+    bool is_of_later_step = known->stage > TRM_USE_STAGE_STEPS && known->stage != TRM_USE_STAGE_LOADING;
+    if (use->kind == TRM_USE_PRODUCT && !trm_use_is_exempt(&self->world, use))
+        return self->is_running || stage != known->stage + 1ull || count_of(self, known, SHARINGS);
+    if (is_of_later_step && stage != known->stage + 1ull) /* an earlier step may have made the file anew */
         stage = 0;
     if (use->kind >= TRM_USE_TAKEN || trm_use_is_exempt(&self->world, use))
         return true;
@@ -342,7 +318,7 @@ static bool is_as_it_was(trm_use_check *self, const trm_use *use)
     char path[TRM_FS_PATH_BYTES_MAX];
     note_progress(self);
     const char *name = trm_use_file_name(use->name);
-    if (use->kind <= TRM_USE_LINKED)
+    if (use->kind <= TRM_USE_LINKED || use->kind == TRM_USE_PRODUCT)
         trm_shared_refresh_above(&self->refreshed,
                                  name[0] == '/' ? name
                                                 : trm_fs_path(path, "%s/%s", self->world.launch_dir, name));
@@ -362,29 +338,13 @@ static trm_use_verdict judge_use(trm_use_check *self, trm_checked_use *known)
     return known->verdict;
 }
 
-/* A later step has read it, and no other stage has removed it. */
-static bool is_lost_product(trm_use_check *self, const trm_checked_use *known)
-{
-    const trm_use *use = &known->use;
-    if (!trm_use_is_write(use->kind) || !use->stamp || self->is_running)
-        return false;
-    if (!is_read_by_other_step(self, use->name, known->stage) || trm_use_is_exempt(&self->world, use))
-        return false;
-    bool is_elsewhere =
-        trm_use_file_name(use->name)[0] == '/' && use->value && use->value != trm_use_machine();
-    if (is_elsewhere || trm_int_map_get(&self->written, key_of_file(use)) != known->stage + 1ull)
-        return false;
-    return !is_as_it_was(self, &(trm_use){TRM_USE_SOUGHT, 1, 0, trm_use_file_name(use->name)});
-}
-
 static trm_use_verdict judge_own_uses(trm_use_check *self, const trm_checked_list *list)
 {
     trm_use_verdict worst = list->is_superseded ? TRM_USES_CHANGED : TRM_USES_HOLD;
     if (list->clash || (list->parent && !parent_of(self, list)))
         return TRM_USES_CONFLICT;
     for (uint32_t i = 0; i < list->count; i++) {
-        trm_checked_use *known = member_of(self, list, i);
-        trm_use_verdict one = is_lost_product(self, known) ? TRM_USES_CHANGED : judge_use(self, known);
+        trm_use_verdict one = judge_use(self, member_of(self, list, i));
         if (one > worst)
             worst = one;
     }

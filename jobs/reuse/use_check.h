@@ -7,8 +7,9 @@
  *
  * What the job itself writes is no input: a name that some task writes counts as unchanged for those that
  * only sought it, and for other stages. A list whose files a later attempt of its task has replaced counts as
- * changed. But the stored tasks of a later job outlast the files of other stages, and so compare them. A task
- * whose file they read counts as changed if that is gone, or if an edited record has replaced it.
+ * changed. But the stored tasks of a later job outlast the files of other stages, and so compare them. For
+ * their sake a *product* of an earlier job must be as its task has left it, unless other tasks write that
+ * file too.
  *
  * The job *relies* on the lists of its own life, and on those that it has accepted. Functions that compare
  * block. Lists have numbers from 1. */
@@ -39,14 +40,13 @@ typedef struct trm_checked_list {
     uint32_t stage, users;
     uint8_t verdict;
     bool is_relied_on;
-    bool is_superseded; /* a later attempt of its task, or another version of its record, has written its file
-                         */
+    bool is_superseded; /* a later attempt of its task has written one of its files */
     const char *clash;  /* a file that another task wrote while this one needed it; or NULL */
 } trm_checked_list;
 
 typedef struct trm_file_writing {
-    uint64_t file, task, life, began_us, ended_us;
-    uint32_t list, stage;
+    uint64_t file, task, began_us, ended_us;
+    uint32_t list;
     bool reads;
     const char *name;
 } trm_file_writing;
@@ -62,7 +62,7 @@ typedef struct trm_use_check {
     TRM_VEC(trm_checked_list) lists;
     TRM_VEC(trm_file_writing) writings;
     trm_u32_vec members;
-    trm_int_map use_numbers, shared_lists, written, writers, refreshed, read_by_steps;
+    trm_int_map use_numbers, shared_lists, written, writers, refreshed, life_writers;
     size_t swept; /* writings that are compared */
     bool lacks_memory;
 } trm_use_check;

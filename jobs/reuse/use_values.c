@@ -186,6 +186,7 @@ void trm_use_renew(trm_use *self, const trm_use_world *world)
     switch (self->kind) {
     case TRM_USE_READ:
     case TRM_USE_LOOKED:
+    case TRM_USE_PRODUCT:
         renew_file(self, path);
         break;
     case TRM_USE_UPDATED:

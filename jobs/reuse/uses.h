@@ -41,7 +41,8 @@ typedef enum trm_use_kind {
     TRM_USE_TAKEN,     /* no input: the stamp that an updated file had before */
     TRM_USE_WRITTEN,   /* the value is 0, or the machine if the file is on its own disk */
     TRM_USE_READ_BACK, /* written, and also read */
-    TRM_USE_MADE /* no input: a farm's command has left it, and not as a temporary file; a value as above */
+    TRM_USE_MADE, /* no input: a farm's command has left it, and not as a temporary file; a value as above */
+    TRM_USE_PRODUCT /* a stored task has made it, and a later job may read it; a value as if it were read */
 } trm_use_kind;
 
 typedef struct trm_use {
@@ -66,6 +67,13 @@ static inline uint32_t trm_use_stage_of_stored(uint32_t job)
 static inline bool trm_use_is_write(trm_use_kind kind)
 {
     return kind == TRM_USE_WRITTEN || kind == TRM_USE_READ_BACK;
+}
+
+/* People tidy logs away, and do not mean to repeat the work by that. */
+static inline bool trm_path_is_log(const char *path)
+{
+    const char *suffix = strrchr(path, '.');
+    return suffix && (strcmp(suffix, ".log") == 0 || strcmp(suffix, ".err") == 0);
 }
 
 void trm_use_encode(const trm_use *self, trm_writer *out);

@@ -31,7 +31,7 @@ uses() {
     seq 11 34 >in
     echo "exec hold_gpus $(echo "$1" | wc -w) CUDA_VISIBLE_DEVICES '\$SLURMD_NODENAME:\$CUDA_VISIBLE_DEVICES'" >hold
     case $3 in
-    *' each'*) batch "$2" "$3 --gpus 1 -o out sh hold :::: in" ;;
+    *' each'*) batch "$2" "$3 --gpus 1 --unwatched=arrived -o out sh hold :::: in" ;;
     *) batch "$2" "$3 --gpus 1 --split-size 3 --speculate off --unwatched=arrived --map 'sh hold' in -o out" ;;
     esac
     got=$(parts out | sort -u | xargs)
@@ -65,7 +65,7 @@ case_every_request_with_each_launcher() {
 
 case_whole_hosts_from_a_login_host() {
     only_full
-    exits 0 salloc -N 2 --exclusive trireme each --gpus 4 "hold_gpus 2 CUDA_VISIBLE_DEVICES" ::: a b c d e f g h
+    exits 0 salloc -N 2 --exclusive trireme each --unwatched=arrived --gpus 4 "hold_gpus 2 CUDA_VISIBLE_DEVICES" ::: a b c d e f g h
 }
 
 case_a_step_on_fewer_hosts() {

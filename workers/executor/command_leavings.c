@@ -16,6 +16,7 @@
 
 #define PATH_BYTES TRM_FS_PATH_BYTES_MAX
 #define VALUES_BYTES_MAX 40u /* in CASE */
+#define MARK_NAME ".command-%016" PRIx64
 
 static void name_folder(char out[PATH_BYTES], const char *output, const char *values)
 {
@@ -70,6 +71,19 @@ static trm_status copy_all(const trm_command_leavings *self, const char *draft, 
     return status;
 }
 
+/* Another command with the same values may replace the folder, and then this result lacks a file. */
+static trm_status mark(const trm_command_leavings *self, const trm_queue_command *command, const char *draft,
+                       const char *folder, trm_writer *uses, trm_err *err)
+{
+    char path[PATH_BYTES], name[PATH_BYTES];
+    uint64_t key = trm_queue_command_key(command, "").half[0];
+    trm_use_name_of(name, sizeof name, trm_fs_path(path, "%s/" MARK_NAME, folder, key),
+                    self->world->of_uses.launch_dir);
+    trm_use_encode(&(trm_use){.kind = TRM_USE_MADE, .name = name}, uses);
+    return trm_fs_write_file(trm_fs_posix(), trm_fs_path(path, "%s/" MARK_NAME, draft, key), "", 0,
+                             TRM_FS_SHARED, err);
+}
+
 trm_status trm_command_leavings_keep(const trm_command_leavings *self, const trm_queue_command *command,
                                      trm_writer *uses, trm_err *err)
 {
@@ -86,6 +100,8 @@ trm_status trm_command_leavings_keep(const trm_command_leavings *self, const trm
     trm_fs_remove_tree(fs, folder, NULL); /* the rename reports what matters */
     if (!self->watch->len)
         return TRM_OK;
+    if (status == TRM_OK)
+        status = mark(self, command, draft, folder, uses, err);
     if (status == TRM_OK)
         status = make_parent(folder, err);
     if (status == TRM_OK)

@@ -185,6 +185,7 @@ void trm_task_watch_begin(trm_executor_env *env, const trm_order *order)
     uint32_t stage = trm_stages_find(env->stages, order->task);
     attempt->task = order->has_key ? order->keyed.key.watched.low : order->task + 1ull;
     attempt->stage = order->has_key ? trm_use_stage_of_stored(env->stages->at[stage].job) : stage + 1;
+    attempt->has_products = order->has_key && env->metadata->job[env->stages->at[stage].job].data_sets;
     attempt->is_second = order->is_second;
     copy_path(attempt->host_store, trm_executor_host_store(env));
     attempt->has_store = trm_metadata_stores_tasks(env->metadata);

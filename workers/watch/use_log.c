@@ -33,7 +33,7 @@ typedef struct file {
     bool is_written;
     bool is_created; /* its name was new */
     bool is_own;     /* its bytes are all the attempt's */
-    bool is_read_back;
+    bool is_read_back, is_appended;
     bool is_unique;        /* it was made exclusively, as a temporary file is */
     bool is_copy_updated;  /* in the private directory */
     unsigned open_to_step; /* its descriptors for reading and writing */
@@ -378,6 +378,7 @@ static void note_opening(file *self, const trm_path_access *access)
         return;
     }
     self->is_unique = access->flags & O_EXCL;
+    self->is_appended = access->how == TRM_ACCESS_APPEND && (self->is_appended || !self->is_written);
     if (access->how != TRM_ACCESS_UPDATE || empties || !is_there)
         note_write(self, access->how != TRM_ACCESS_APPEND);
     if (access->how != TRM_ACCESS_UPDATE)
@@ -542,6 +543,18 @@ static void describe_own_listing(file *self, trm_writer *out)
     trm_use_encode(&(trm_use){TRM_USE_LISTED, value, TRM_LISTING_OF_OWN, self->name}, out);
 }
 
+/* The leader cannot see a file on this host's own disk, unless the whole project is there. */
+static void describe_product(file *self, uint64_t machine, trm_writer *out)
+{
+    bool is_hidden = machine && trm_use_file_name(self->name)[0] == '/';
+    if (is_hidden || self->is_appended || trm_path_is_log(self->name) ||
+        trm_watched_path_is_passing(real_of(self)))
+        return;
+    trm_use product = look_now(self, TRM_USE_READ);
+    product.kind = TRM_USE_PRODUCT;
+    trm_use_encode(&product, out);
+}
+
 /* A task that goes on from a state finds its files as it has left them later, so they are no inputs of that.
  */
 static void describe_written(file *self, trm_writer *out, bool ends)
@@ -572,6 +585,8 @@ static void describe_written(file *self, trm_writer *out, bool ends)
     bool is_made = is_there && self->is_own && !has_read_old_bytes(self);
     if (is_made && trm_watcher.shared->attempt.is_command && !trm_watched_path_is_passing(real_of(self)))
         trm_use_encode(&(trm_use){TRM_USE_MADE, use.value, 0, self->name}, out);
+    if (is_made && use.stamp && trm_watcher.shared->attempt.has_products)
+        describe_product(self, use.value, out);
     if (ends && trm_use_file_name(self->name)[0] != '/')
         trm_leftovers_note_writing();
 }

@@ -27,6 +27,7 @@ typedef struct trm_watched_attempt {
     uint64_t task; /* tells it from the other tasks of its stage */
     uint32_t stage;
     bool is_second, has_store;
+    bool has_products;                        /* a later job may read the files that it makes */
     bool is_command;                          /* of a farm: it lists what it has made, and may go on unseen */
     char host_store[TRM_FS_PATH_BYTES_MAX];   /* for write_marks.h; "": no task is running yet */
     char private_root[TRM_FS_PATH_BYTES_MAX]; /* for private_dir.h; or "" */

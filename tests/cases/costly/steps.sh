@@ -199,6 +199,28 @@ case_a_first_step_runs_again_if_its_file_for_the_second_is_replaced_or_gone() {
     has_parts '3\t10 1\n4\t17 1\n'
 }
 
+case_an_edit_that_has_failed_leaves_no_file_for_the_second_step() {
+    funnel
+    echo '[ $1 = costly ] || { echo ${#2} >pose-${2%.*}; echo $2 >>all; [ $2 != 3.0 ]; }' >hook
+    echo 3 >in
+    exits 0 run
+    echo 3.0 >in
+    exits 1 run
+    printf '3\n4\n' >in
+    exits 3 run
+    says "'pose-3' has changed"
+    exits 0 run --overwrite
+    touch pose-3
+    echo 5 >>in
+    exits 0 run
+    has_called 'cheap 5\n'
+    echo 7 >pose-4
+    echo 6 >>in
+    exits 0 run
+    has_called 'cheap 4\ncheap 6\n'
+    has_parts '3\t10 1\n4\t17 1\n'
+}
+
 case_redo_finds_a_case_that_comes_back_into_the_second_step() {
     funnel
     for best in 3 2; do

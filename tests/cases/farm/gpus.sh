@@ -14,7 +14,7 @@ get() {
     shift
     rm -f arrived
     # shellcheck disable=SC2046,SC2086
-    exits 0 $within trireme each "$@" "hold_gpus $(echo "$wanted" | wc -w) $variable '${shown:-\$$variable}'" ::: $(seq 12)
+    exits 0 $within trireme each --unwatched=arrived "$@" "hold_gpus $(echo "$wanted" | wc -w) $variable '${shown:-\$$variable}'" ::: $(seq 12)
     got=$(LC_ALL=C sort -u "$work/stdout" | xargs)
     [ "$got" = "$wanted" ] || wrong "'$got', not '$wanted'"
 }

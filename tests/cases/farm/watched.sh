@@ -38,17 +38,17 @@ case_a_file_that_a_program_opens_by_itself_counts() {
 
 case_an_input_that_is_gone_stops_the_farm_unless_it_is_the_value() {
     make_inputs
-    set -- 'cat {} {}.option 2>/dev/null || :' ::: a.in b.in
+    set -- 'cat {} {}.option 2>/dev/null || :' ::: a.in ./b.in "$PWD/c.in"
     echo option >a.in.option
     exits 0 farm "$@"
-    rm b.in
+    rm b.in c.in
     exits 0 farm "$@"
     says 'done already'
     rm a.in.option
     exits 3 farm "$@"
     says "'a.in.option' is gone"
     exits 0 farm --redo-changed "$@"
-    holds out/part-00000 'old a\nold b\n'
+    holds out/part-00000 'old a\nold b\nold c\n'
 }
 
 case_a_value_has_one_folder_whatever_its_command() {
@@ -57,6 +57,12 @@ case_a_value_has_one_folder_whatever_its_command() {
     exits 0 farm --private-dir 'echo old {} >f' ::: a
     exits 0 farm --private-dir --overwrite 'echo new {} >f' ::: a
     prints 'new a\n' cat out/_files/*/f
+    rm -r out
+    for list in 'a b' 'b a' 'a b'; do
+        # shellcheck disable=SC2086
+        exits 0 farm --private-dir 'echo {#} >f; echo {}' ::: $list
+    done
+    prints '1\n2\n' cat out/_files/*/f
 }
 
 case_a_command_runs_again_if_what_it_made_is_gone() {
