@@ -8,7 +8,7 @@
 #
 #   BENCH_BYTES    size of the inputs; 250000000, or with K, M or G
 #   BENCH_ONLY     sections, with commas: peers,questions,shapes,growth,plans,formats,mpi,frameworks,memory,programs,bgzf,tasks,chain,
-#                  rounds,costly,campaign,cases,sweep,queue,python,idle,failover,cluster,shuffle,hosts; and, not by default, core, headline and rdma.
+#                  rounds,costly,campaign,tools,cases,sweep,queue,python,idle,failover,cluster,shuffle,hosts; and, not by default, core, headline and rdma.
 #                  peers/compare*.py and bench_cluster.py have more settings
 #   BENCH_ALSO     further sections
 #   BENCH_DATA     keeps the inputs of the first eight sections for the next time; default: a temporary directory
@@ -28,7 +28,7 @@ bytes=${BENCH_BYTES:-250000000}
 runs=${BENCH_RUNS:-5}
 tasks=${BENCH_TASKS:-1000000}
 limit=${BENCH_LIMIT:-128M}
-sections=${BENCH_ONLY:-peers,questions,shapes,growth,plans,formats,mpi,frameworks,memory,programs,bgzf,tasks,chain,rounds,costly,campaign,cases,sweep,queue,python,idle,failover,cluster,shuffle,hosts}
+sections=${BENCH_ONLY:-peers,questions,shapes,growth,plans,formats,mpi,frameworks,memory,programs,bgzf,tasks,chain,rounds,costly,campaign,tools,cases,sweep,queue,python,idle,failover,cluster,shuffle,hosts}
 sections=$sections${BENCH_ALSO:+,$BENCH_ALSO}
 trireme=$here/trireme
 TRIREME_KERNEL_DIR=$here/kernels/.libs
@@ -205,6 +205,12 @@ section_costly() {
 section_campaign() {
     printf '## A campaign\n\n'
     python3 -B "$source/tests/bench/costly/bench_campaign.py" "$here" || die "a job failed, or its result is wrong"
+    echo
+}
+
+section_tools() {
+    printf '## One screen under other tools\n\n'
+    python3 -B "$source/tests/bench/costly/bench_tools.py" "$here" "$source" || die "a tool failed, or its result is wrong"
     echo
 }
 
