@@ -88,7 +88,7 @@ case_a_changed_model_or_variable_stops_the_campaign() {
 case_the_forks_are_watched_too() {
     build '' 'FILE *own = fopen(line->data, "r"); if (own) fscanf(own, "%63s", model)'
     exits 0 run
-    echo own >2
+    echo own >./2
     exits 0 run
     says '1 task will run again'
     has_parts '1\told\n2\town\n3\told\n4\told\n'

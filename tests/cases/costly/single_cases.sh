@@ -270,7 +270,7 @@ END
     exits 1 trireme run -n 1 --executors 1 ./k.so in -o out
     says "both use the name '_files/a'"
     prints 'CCN a\n' listed .record --failed
-    [ "$(listed .state | grep -c done)" = 21 ] || wrong "$(listed .record,.state)"
+    [ "$(listed .state | grep -c 'done')" = 21 ] || wrong "$(listed .record,.state)"
 }
 
 case_clean_frees_what_the_list_and_the_version_do_not_use() {

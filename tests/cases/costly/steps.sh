@@ -82,7 +82,7 @@ TRM_DRIVER(both, "");
 #endif
 END
     [ -e in ] || seq 3 8 >in
-    [ -e cut ] || echo 2 >cut
+    [ -e cut ] || echo 2 >./cut
 }
 options='--executors 2 --unwatched=calls --unwatched=hook -o out'
 # shellcheck disable=SC2086
@@ -98,7 +98,7 @@ case_a_wider_cut_computes_only_the_new_cases_of_both_steps() {
     exits 0 run
     says 'done already'
     echo 1 >>in
-    echo 4 >cut
+    echo 4 >./cut
     exits 0 run
     says "reusing 2 of 4 map tasks of job 'rescore'"
     has_called 'cheap 1\ncostly 1\ncostly 5\n'
@@ -107,10 +107,10 @@ case_a_wider_cut_computes_only_the_new_cases_of_both_steps() {
 
 case_a_data_set_may_be_empty_or_have_several_pairs_per_task() {
     funnel -DPAIRS=2
-    echo 0 >cut
+    echo 0 >./cut
     exits 0 run
     has_parts ''
-    echo 3 >cut
+    echo 3 >./cut
     exits 0 run --partitions 1
     has_parts '3\t9 1\n4\t16 2\n5\t25 1\n'
 }
@@ -135,7 +135,7 @@ case_a_driver_may_run_such_a_job() {
 case_the_second_step_is_stored_if_the_first_is_cut_by_size() {
     funnel -DFIRST=.lines=1
     exits 0 run
-    echo 3 >cut
+    echo 3 >./cut
     exits 0 run
     [ "$(grep costly calls)" = 'costly 5' ] || wrong "$(cat calls)"
 }
@@ -150,7 +150,7 @@ case_the_first_step_is_stored_if_the_second_is_cheap() {
 
 case_a_failed_case_of_the_second_step_is_listed_mended_and_repeated() {
     funnel
-    echo 3 >cut
+    echo 3 >./cut
     echo '[ "$*" != "costly 4" ]' >hook
     exits 1 run
     says "record '4': the hook refuses"
@@ -224,10 +224,10 @@ case_an_edit_that_has_failed_leaves_no_file_for_the_second_step() {
 case_redo_finds_a_case_that_comes_back_into_the_second_step() {
     funnel
     for best in 3 2; do
-        echo $best >cut
+        echo $best >./cut
         exits 0 run
     done
-    echo 3 >cut
+    echo 3 >./cut
     exits 0 run --redo 5
     has_called 'cheap 5\ncostly 5\n'
 }
@@ -241,7 +241,7 @@ case_pairs_get_private_directories() {
 
 case_a_new_leader_and_a_helper_go_on_in_the_second_step() {
     funnel
-    echo 6 >cut
+    echo 6 >./cut
     echo '[ $1 = cheap ] || until [ -e go ]; do sleep 0.05; done' >hook
     options='--executors 1 --unwatched=calls --unwatched=hook --unwatched=go -o out'
     # shellcheck disable=SC2086
