@@ -89,11 +89,11 @@ def a_million(place):
     yield "`trireme cases` on those", f"{took:.1f} s"
 
 
-def start_with_model(place, records):
+def start_with_model(place, records, *options):
     write_list(place, records)
     kernel = BUILD / "tests/bench/costly/.libs/model_screen.so"
     job = [*PLAIN[:3], kernel, "in", "--bind", "none", "--executors", "16", "--unwatched=go", "-o", "out"]
-    return subprocess.Popen(job, cwd=place, stderr=subprocess.DEVNULL)
+    return subprocess.Popen([*job, *options], cwd=place, stderr=subprocess.DEVNULL)
 
 
 def memory_kib(pid):
@@ -119,8 +119,8 @@ def a_model(place):
 def a_lone_crash(place):
     (place / "go").touch()
     began = time.monotonic()
-    assert start_with_model(place, ["one", "crash", "two"]).wait() == 1
-    yield "that job with three records, of which one crashes", f"{time.monotonic() - began:.1f} s"
+    assert start_with_model(place, ["one", "crash", "two"], "-p", "model_bytes=1").wait() == 1
+    yield "a job of three short cases, of which one crashes in all its attempts", f"{time.monotonic() - began:.1f} s"
 
 
 def appended_lists(place):

@@ -26,4 +26,5 @@ static int map(trm_task *task, const trm_record *line)
     return fclose(calls);
 }
 
-TRM_JOB(campaign_screen, .in = {{.map = map, .value = "u", .task_records = 1}});
+/* With --same-process, nothing else shows that map does not read its place. */
+TRM_JOB(campaign_screen, .in = {{.map = map, .value = "u", .task_records = 1}}, .by_content = true);

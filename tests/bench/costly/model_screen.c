@@ -1,4 +1,4 @@
-/* Each case reads all pages of a model of 1 GB, and waits for the file `go`. The record `crash` crashes. */
+/* Each case reads all pages of a model, and waits for the file `go`. The record `crash` crashes. */
 #include "config.h" /* system extensions, before any header of the system */
 
 #include <fcntl.h>
@@ -8,17 +8,18 @@
 #include <trireme.h>
 #include <unistd.h>
 
-#define MODEL_BYTES 1000000000u
 #define PAGE_BYTES 4096u
+
+TRM_PARAM(uint64_t, model_bytes, 1000000000, "the size of the model");
 
 static unsigned char *model;
 
 static const char *load(void)
 {
-    model = malloc(MODEL_BYTES);
+    model = malloc(model_bytes);
     if (!model)
         return "no memory for the model";
-    memset(model, 1, MODEL_BYTES);
+    memset(model, 1, model_bytes);
     return NULL;
 }
 
@@ -27,7 +28,7 @@ static int map(trm_task *task, const trm_record *line)
     uint64_t sum = 0;
     if (strcmp(line->data, "crash") == 0)
         raise(SIGSEGV);
-    for (size_t at = 0; at < MODEL_BYTES; at += PAGE_BYTES)
+    for (size_t at = 0; at < model_bytes; at += PAGE_BYTES)
         sum += model[at];
     close(creat(line->data, 0600));
     while (access("go", F_OK) != 0)
