@@ -48,7 +48,7 @@ EXTRA_DIST += docs/site/write_reference.py
 # bench.md is the saved output of `make bench`.
 figures: bench.md
 	$(PYTHON) $(srcdir)/docs/site/write_figures.py bench.md $(srcdir)/README.md $(srcdir)/docs/reference/performance.md \
-	    $(srcdir)/tests/bench/RESULTS.md
+	    $(srcdir)/docs/other-tools.md $(srcdir)/tests/bench/RESULTS.md
 EXTRA_DIST += docs/site/write_figures.py
 .PHONY: figures
 
