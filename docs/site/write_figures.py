@@ -84,10 +84,6 @@ class Run:
                      [[re.sub(r".* job", "… a whole job", name), *cells]
                       for name, cells in self.elapsed_beside_mpi().items()])
 
-    def many_executors(self) -> str:
-        head = ["workload", "measure", "Trireme"]
-        return table(head, [[row[key] for key in head] for row in self.rows(MPI) if not row["ratio"]])
-
     def versions(self) -> str:
         found = {one for line in re.findall(VERSIONS + "(.*)", self.output) for one in line.split(", ")}
         return "- " + ", ".join(sorted(one for one in found if not one.startswith("trireme")))
@@ -115,8 +111,7 @@ class Run:
         return table(["workload", "Trireme", "compared with", "ratio"], rows)
 
     def shown(self, title: str) -> str:
-        derived = {"Headline": self.headline, "Beside plain MPI": self.beside_mpi,
-                   "Many executors": self.many_executors, "Versions": self.versions}
+        derived = {"Headline": self.headline, "Beside plain MPI": self.beside_mpi, "Versions": self.versions}
         text = derived[title]() if title in derived else self.printed(title)
         for name, description in DESCRIPTIONS.items():
             text = text.replace(f"\n| {name} |", f"\n| {description} (`{name}`) |")

@@ -47,9 +47,9 @@ case_the_readme_quotes_elapsed_times_beside_their_peers() {
         printf '## Beside Spark and Dask\n| workload | Trireme s | peer | s | ratio |\n| --- |\n'
         printf '| wordcount | 1 | %s | %s | 0.1 |\n' spark 10 dask 9
     } | whole_run
-    { page_with Headline '' && page_with 'Many executors' ''; } >page
+    page_with Headline '' >page
     exits 0 write bench.md page
-    for row in 'count words, 1.4 GB | 1 ms | plain MPI, 2 ms | 0.5' 'group Parquet into Parquet | 8 s | Polars, 4 s | 2' 'wide | opens | 7' \
+    for row in 'count words, 1.4 GB | 1 ms | plain MPI, 2 ms | 0.5' 'group Parquet into Parquet | 8 s | Polars, 4 s | 2' \
         'a round of logistic regression, 10 million points | 1 ms | plain MPI, 2 ms | 0.5' 'count words | 1 s | Spark, 10 s with its start | 0.1' \
         'the worst loss: top rows | 8 s | Polars, 4 s | **2.5** (1–9)'; do
         exits 0 grep -Fx "| $row |" page
