@@ -7,7 +7,8 @@ CALL = re.compile(r"^\s+(?:trm_warning|trm_warn_named|trm_warnings_addf)\((.*?)\
 source = Path(sys.argv[1])
 names = set(re.findall(r"^    (\S+)", Path(sys.argv[2]).read_text(), re.M))
 TEXT = re.compile(r'^#define (TRM_\w+_TEXT)\b.*?( \[[a-z0-9-]+\]")$', re.S | re.M)
-texts = dict(TEXT.findall((source / "jobs/reuse/entries.h").read_text()))
+HEADERS = "jobs/reuse/entries.h", "cli/farm/farm_setting.h"
+texts = dict(pair for header in HEADERS for pair in TEXT.findall((source / header).read_text()))
 CHOICES = re.search(r"choices\[\] = {(.*?)}", (source / "jobs/model/warnings/warning_names.c").read_text(), re.S)
 if len(names) > 25:
     print(f"{len(names)} names are too many to learn")
