@@ -10,8 +10,8 @@
 #include "cli/farm/farm.h"
 
 #define TRM_CHANGED_VARIABLE_TEXT                                                                            \
-    "$%s had another value when the saved results were made: restore it, or use --overwrite "                \
-    "[changed-variable]"
+    "$%s had another value when the saved results were made: restore it, or use --overwrite"                 \
+    " [changed-variable]"
 
 void trm_farm_setting_encode(const trm_farm *farm, trm_writer *out);
 /* Gives the warning changed-variable. `base`, which may be NULL, has made the results. */
