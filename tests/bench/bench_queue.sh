@@ -85,7 +85,7 @@ beside_xargs() {
         echo "| $short_commands short commands ${way#* } | $(median "$name") | xargs | $(median short_xargs) | **$(ratio short_xargs "$name")** |"
     done
     echo
-    "$here/tests/bench/watched_farm.py" "$trireme" "$dir/watched-farm" "$runs" || die "the watched farm failed"
+    "$source/tests/bench/watched_farm.py" "$trireme" "$dir/watched-farm" "$runs" || die "the watched farm failed"
     echo
 }
 
