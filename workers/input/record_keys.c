@@ -212,6 +212,7 @@ static void list_index(walk *self)
 
 static trm_status take_record(walk *self, trm_record_reader *reader, trm_err *err)
 {
+    assert(reader->file);
     trm_status status = reader->file == self->file ? TRM_OK : turn_to_file(self, reader, err);
     if (status != TRM_OK)
         return status;
