@@ -44,7 +44,7 @@ libtrireme_la_SOURCES =
 libtrireme_la_LIBADD = libtrm.la
 # The soname stays, so that compiled kernels and programs load. A release that adds to the interface raises the first
 # and the last number.
-libtrireme_la_LDFLAGS = $(AM_LDFLAGS) -version-info 5:0:5 -no-undefined -Wl,-rpath,'$$ORIGIN'
+libtrireme_la_LDFLAGS = $(AM_LDFLAGS) -version-info 6:0:6 -no-undefined -Wl,-rpath,'$$ORIGIN'
 # With .new_process, each task's process would bind the same functions again at their first call.
 libtrireme_la_LDFLAGS += -Wl,-z,now
 libtrireme_la_LDFLAGS += -Wl,--version-script=$(srcdir)/libtrireme.map

@@ -1,5 +1,5 @@
 AC_PREREQ([2.69])
-AC_INIT([trireme], [0.6.0], [], [trireme])
+AC_INIT([trireme], [0.7.0], [], [trireme])
 AC_CONFIG_SRCDIR([jobs/trireme.h])
 AC_CONFIG_AUX_DIR([build-aux])
 AC_CONFIG_MACRO_DIRS([m4])

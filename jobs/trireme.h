@@ -50,7 +50,7 @@ extern "C" {
 #define TRM_PRINTF(text, first) __attribute__((format(printf, text, first)))
 
 #define TRM_ABI 2u      /* the interface; it only grows, so later releases run a job without recompiling */
-#define TRM_VERSION 600 /* the release of this header: major * 10000 + minor * 100 + patch */
+#define TRM_VERSION 700 /* the release of this header: major * 10000 + minor * 100 + patch */
 
 /* Returns the release of the running library, such as "0.2.0". */
 TRM_API const char *trm_version(void);

@@ -64,7 +64,7 @@ ok "the headers are installed" [ "$(find "$includedir" -type f -printf '%P\n' | 
 ok "pkg-config knows the version" [ "$(pkg-config --modversion trireme)" = "$version" ]
 ok "pkg-config knows where kernels go" [ -n "$(pkg-config --variable=kerneldir trireme)" ]
 library=$(readlink -f "$libdir/libtrireme.so")
-ok "the library's file carries its version" [ "${library##*/}" = libtrireme.so.0.5.0 ]
+ok "the library's file carries its version" [ "${library##*/}" = libtrireme.so.0.6.0 ]
 ok "the soname is libtrireme.so.0" sh -c "objdump -p '$library' | grep -q 'SONAME *libtrireme.so.0\$'"
 
 # What is installed of the documents has no link that leads nowhere.
