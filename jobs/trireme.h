@@ -536,8 +536,8 @@ TRM_API uint64_t trm_field_u64(trm_task *task, const trm_field *field);
  * valid as long as the field, and until the next call that reads a field's number. */
 TRM_API trm_field trm_field_number(trm_task *task, const trm_field *field);
 
-/* Whether the field is a missing value, if its column has numbers: empty, NA, NULL, NaN or \N, in any case
- * and with any blanks around it. */
+/* Whether the field is a missing value, if its column has numbers: empty, NA, N/A, #N/A, NULL, NaN or \N,
+ * in any case and with any blanks around it. */
 TRM_API bool trm_field_is_null(const trm_field *field);
 /* Like trm_field_f64(), but returns false, and leaves *out unchanged, for a missing value and for text. */
 TRM_API bool trm_field_try_f64(trm_task *task, const trm_field *field, double *out);

@@ -368,7 +368,7 @@ static void print_parts(const char *command, const char *text, unsigned wanted)
     char line[1024];
     bool brief = !(wanted & REST);
     part section = REST;
-    for (const char *at = text; *at; at += strlen(line) + 1) {
+    for (const char *at = text; *at; at = strchr(at, '\n') + 1) {
         snprintf(line, sizeof line, "%.*s", (int)strcspn(at, "\n"), at);
         bool is_heading = line[0] && line[strlen(line) - 1] == ':';
         if (is_heading)

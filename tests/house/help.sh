@@ -25,6 +25,9 @@ has_help() {
 }
 check 'each command has a help' has_help
 
+once() { [ "$(./trireme "$1" --help | grep -cF "$2")" = 1 ] || echo "$1 --help does not say '$2' once"; }
+check 'an item of the help is printed once' once run 'The result is complete.'
+
 is_brief() {
     for command in $commands; do
         [ "$(./trireme "$command" -h | wc -l)" -le 40 ] || echo "$command -h has more than 40 lines"
