@@ -8,9 +8,11 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <fnmatch.h>
+#include <ftw.h>
 #include <stdio.h>
 
 #define PATHS_BYTES_MAX (16u << 20) /* later files are not followed */
+#define WALK_DESCRIPTORS 16
 
 typedef enum fate { UNKNOWN = 0, MADE, REMOVED } fate;
 
@@ -33,10 +35,11 @@ static fate fate_of(const char *path)
 
 static void set_fate(const char *path, fate to)
 {
-    if (fate_of(path) == UNKNOWN && (to == REMOVED || made.paths.len > PATHS_BYTES_MAX))
+    if (fate_of(path) == UNKNOWN && made.paths.len > PATHS_BYTES_MAX)
         return;
     if (fate_of(path) == UNKNOWN)
         trm_put_bytes(&made.paths, path, strlen(path) + 1);
+    trm_watcher.shared->is_touched = 1;
     trm_watcher_needs(!made.paths.failed && trm_int_map_put(&made.fates, key_of(path), to));
 }
 
@@ -59,10 +62,18 @@ static void release(const char *path)
     set_fate(path, REMOVED);
 }
 
+static int follow(const char *path, const struct stat *, int kind, struct FTW *)
+{
+    if (kind == FTW_F)
+        set_fate(path, MADE);
+    return 0;
+}
+
+/* It may be a directory that has been renamed. */
 static void confirm_begun(void)
 {
-    if (made.begun[0] && trm_shared_stat(made.begun, false, &(struct stat){}) == 0)
-        set_fate(made.begun, MADE);
+    if (made.begun[0])
+        nftw(made.begun, follow, WALK_DESCRIPTORS, FTW_PHYS);
     made.begun[0] = 0;
 }
 
@@ -85,17 +96,23 @@ void trm_made_files_note(const trm_path_access *access)
     confirm_begun();
     if (!is_in_task_dir(path))
         return;
-    bool renames = access->how == TRM_ACCESS_MOVE || access->how == TRM_ACCESS_REPLACE;
     if (access->how != TRM_ACCESS_REPLACE && !(access->flags & O_TRUNC))
         check(path);
-    if (renames)
+    bool removes =
+        access->how == TRM_ACCESS_MOVE || (access->how == TRM_ACCESS_REPLACE && !access->is_new_name);
+    bool writes = access->how >= TRM_ACCESS_UPDATE && access->how <= TRM_ACCESS_WRITE;
+    if (removes)
         release(path);
-    if (access->how == TRM_ACCESS_MOVE && trm_shared_stat(path, false, &about) == 0 && S_ISDIR(about.st_mode))
-        visit_below(path + top_len, release);
-    /* Another process may be about to remove one that exists, as with a lock. */
-    if (!(access->flags & O_CREAT) || trm_shared_stat(path, false, &about) == 0)
+    if (access->how != TRM_ACCESS_MOVE && !writes && !access->is_new_name)
         return;
-    release(path);
+    bool exists = trm_shared_stat(path, false, &about) == 0;
+    if (exists && S_ISDIR(about.st_mode) && !writes) /* a new name that exists may be exchanged */
+        visit_below(path + top_len, release);
+    /* Another process may be about to remove one that is released and exists, as with a lock. */
+    if (removes || (exists && (fate_of(path) != UNKNOWN || S_ISDIR(about.st_mode))))
+        return;
+    if (fate_of(path) == MADE)
+        release(path);
     snprintf(made.begun, sizeof made.begun, "%s", path);
     trm_watcher.shared->is_touched = 1;
 }

@@ -1,5 +1,6 @@
 /* Notices that something outside the attempt, such as a cleaner of old files, has removed a file which the
- * attempt had made in its own directory. A program that appends to it would go on with an empty one.
+ * attempt had written or renamed in its own directory. A program that appends to it would go on with an empty
+ * one.
  *
  * The functions do not return if they find such a file. A file counts once a later call has found it there,
  * because the watcher does not see whether a call has worked. */

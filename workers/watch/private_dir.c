@@ -27,6 +27,8 @@ static struct {
     trm_int_map states; /* by the path in scratch */
     trm_int_map inodes; /* of holes, links and copies */
     trm_int_map stamps; /* of holes and copies, as they were made */
+    trm_int_map doomed; /* a call was about to remove or rename it */
+    trm_writer paths;   /* of all that may stand for an original, each with its zero byte; parents first */
     unsigned fetched;   /* by the current call */
     trm_writer *left;   /* nftw passes no context */
 } mirror;
@@ -41,6 +43,22 @@ static state set_state(const char *own, state to)
     trm_watcher_needs(trm_int_map_put(&mirror.states, trm_watcher_key(own), to));
     trm_watcher.shared->is_touched = 1;
     return to;
+}
+
+static bool is_doomed(const char *own)
+{
+    return trm_int_map_get(&mirror.doomed, trm_watcher_key(own));
+}
+
+static void doom(const char *own)
+{
+    trm_watcher_needs(trm_int_map_put(&mirror.doomed, trm_watcher_key(own), 1));
+}
+
+static void remember(const char *own)
+{
+    trm_put_bytes(&mirror.paths, own, strlen(own) + 1);
+    trm_watcher_needs(trm_writer_ok(&mirror.paths));
 }
 
 static const char *real_of(const char *own)
@@ -120,7 +138,10 @@ static state find_state(const char *own)
     if (now != ABSENT && (now < HOLE || now > COPY))
         return now;
     uint64_t inode = trm_shared_stat(own, false, &about) == 0 ? about.st_ino : 0;
-    return inode == trm_int_map_get(&mirror.inodes, trm_watcher_key(own)) ? now : set_state(own, OWN);
+    if (inode == trm_int_map_get(&mirror.inodes, trm_watcher_key(own)))
+        return now;
+    bool is_taken = !inode && !is_doomed(own); /* by a cleaner of old files */
+    return set_state(own, is_taken ? UNKNOWN : OWN);
 }
 
 /* The original may change before the attempt reads its copy. */
@@ -153,10 +174,13 @@ static state fetch(const char *own, const trm_path_access *access)
     state now = find_state(own);
     if (now == ABSENT || now >= COPY)
         return now;
-    if (now == UNKNOWN &&
-        trm_shared_stat(own, false, &about) == 0) /* restored, or above the launch directory */
+    if (now == UNKNOWN && trm_shared_stat(own, false, &about) == 0) {
+        remember(own); /* it is restored, or lies above the launch directory */
         return set_state(own, S_ISDIR(about.st_mode) ? DIRECTORY : OWN);
+    }
     bool is_found = find_original(own, &about);
+    if (is_found && now < HOLE)
+        remember(own);
     state wanted = !is_found ? ABSENT : S_ISDIR(about.st_mode) ? DIRECTORY : LINK;
     if (is_found && S_ISREG(about.st_mode))
         wanted = wanted_for_file(now, &about, access);
@@ -237,6 +261,7 @@ static void fetch_tree(const char *own, unsigned char type)
     if (now == DIRECTORY || now == LISTED)
         visit_names(real_of(own), own, fetch_tree);
     set_state(own, OWN);
+    doom(own);
 }
 
 /* ---- Walking a path ---- */
@@ -252,6 +277,8 @@ static bool prepare(const char *own, const trm_path_access *access)
 {
     state now = fetch(own, access);
     bool is_directory = now == DIRECTORY || now == LISTED;
+    if (access->how == TRM_ACCESS_REPLACE || access->how == TRM_ACCESS_MOVE)
+        doom(own);
     if (is_directory && (access->how == TRM_ACCESS_LIST || access->how == TRM_ACCESS_REPLACE))
         fetch_names(own);
     if (is_directory && access->how == TRM_ACCESS_MOVE)
@@ -336,8 +363,30 @@ void trm_private_dir_list_left(trm_writer *out)
     nftw(trm_watcher.shared->attempt.private_root, note_left, WALK_DESCRIPTORS, FTW_PHYS);
 }
 
+/* A link may have taken its place, or that of a parent. */
+static bool is_gone(const char *own)
+{
+    char real[PATH_BYTES];
+    return !realpath(own, real) || strcmp(real, own) != 0;
+}
+
+void trm_private_dir_list_removed(trm_writer *out)
+{
+    const char *all = (const char *)mirror.paths.data;
+    for (size_t end = mirror.paths.len; end;) {
+        const char *before = memrchr(all, 0, end - 1);
+        const char *own = before ? before + 1 : all;
+        if (is_doomed(own) && is_gone(own))
+            trm_put_bytes(out, own, strlen(own) + 1);
+        end = (size_t)(own - all);
+    }
+}
+
 void trm_private_dir_forget(void)
 {
+    trm_writer_close(&mirror.paths);
+    mirror.paths = (trm_writer){};
+    trm_int_map_close(&mirror.doomed);
     trm_int_map_close(&mirror.states);
     trm_int_map_close(&mirror.inodes);
     trm_int_map_close(&mirror.stamps);

@@ -7,7 +7,7 @@
  *     a small file      a copy
  *     a large file      a link; a hole of its size for a call that would see the link; a copy before a write
  *
- * Leftovers (write_marks.h) are not fetched. */
+ * Leftovers (write_marks.h) are not fetched. A file that a cleaner has taken is fetched again. */
 #ifndef TRM_WORKERS_WATCH_PRIVATE_DIR_H
 #define TRM_WORKERS_WATCH_PRIVATE_DIR_H
 
@@ -21,6 +21,8 @@
 bool trm_private_dir_resolve(trm_path_access *access);
 /* Appends the paths of the regular files that are not as they were fetched, each with its zero byte. */
 void trm_private_dir_list_left(trm_writer *out);
+/* Likewise for what the attempt has removed or renamed of the launch directory, children before parents. */
+void trm_private_dir_list_removed(trm_writer *out);
 void trm_private_dir_forget(void);
 
 #endif

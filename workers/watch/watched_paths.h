@@ -9,6 +9,7 @@ typedef struct trm_path_access {
     trm_access how;
     int flags; /* of open */
     bool follows;
+    bool is_new_name;                 /* the second path of a rename or a link */
     bool is_relative;                 /* the task would mean another file in a copy of the project */
     bool is_private;                  /* the task has only a copy of that file */
     char path[TRM_FS_PATH_BYTES_MAX]; /* absolute, without "." and repeated slashes */

@@ -168,6 +168,7 @@ static void take_row(pid_t pid, const trm_call_row *row, const trm_stopped_call 
     if (name[0] != '/' && !read_link_of(base, pid, dir))
         return;
     take_flags(&access, row, call, pid);
+    access.is_new_name = row > trm_call_rows && row[-1].number == row->number;
     if (!trm_watched_path_join(&access, base, name))
         return;
     TRM_FILE_CALL("watch", access.path); /* which also covers its marks and copies in scratch */
@@ -238,6 +239,8 @@ static void obey(trm_watch_command command)
     if (command == TRM_WATCH_LEFT) {
         trm_made_files_check_all();
         trm_private_dir_list_left(&out);
+    } else if (command == TRM_WATCH_REMOVED) {
+        trm_private_dir_list_removed(&out);
     } else {
         describe(&out, command == TRM_WATCH_END);
     }

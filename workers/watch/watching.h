@@ -40,6 +40,7 @@ typedef enum trm_watch_command {
     TRM_WATCH_SO_FAR,  /* writes those that a saved state depends on */
     TRM_WATCH_INHERIT, /* adds the uses in `bytes` */
     TRM_WATCH_LEFT,    /* writes the paths of the files that are new or changed in the private directory */
+    TRM_WATCH_REMOVED, /* writes the paths of the inputs that are gone from it, children before parents */
     TRM_WATCH_LEAVE    /* for trm_watch_leave */
 } trm_watch_command;
 

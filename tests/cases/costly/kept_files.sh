@@ -396,6 +396,50 @@ END
     prints '1\n0\n' trireme test ./reads.so in
 }
 
+# Each way ends with a file `track` that has one line.
+case_a_cleaner_cannot_take_a_renamed_or_fetched_file_unnoticed() {
+    echo a >in
+    cat >program <<END
+case \$1 in
+renames) echo 1 >new && mv new track ;;
+renames_folder) mkdir new && echo 1 >new/track && mv new folder && cd folder ;;
+extends) : >>track ;;
+reads) cat track >/dev/null ;;
+esac
+echo >>"$PWD/waits"
+until [ -e "$PWD/go" ]; do sleep 0.05; done
+echo 2 >>track && cat track
+END
+    for way in renames renames_folder extends reads; do
+        rm -f waits go
+        [ $way != extends ] || echo 1 >track
+        start trireme run --task-records 1 --private-dir --scratch scratch --unwatched=go --unwatched=waits \
+            --map "sh program $way" in -o $way
+        eventually '[ -e waits ]'
+        find scratch -name track -delete
+        touch go
+        wait "$job"
+        holds $way/part-00000 '1\n2\n'
+    done
+    prints '1\n' sh -c 'wc -l <waits' # an input is only fetched again
+}
+
+case_two_directories_may_be_exchanged() {
+    compile_kernel exchange <<'END'
+#include <fcntl.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+static int map(trm_task *task, const trm_record *none)
+{
+    return system("mkdir old new && echo 1 >old/a && echo 2 >new/b && ls old") ||
+           syscall(SYS_renameat2, AT_FDCWD, "new", AT_FDCWD, "old", 2 /* RENAME_EXCHANGE */);
+}
+TRM_JOB(exchange, .in = {{.input = TRM_NONE, .map = map}});
+END
+    exits 0 trireme run ./exchange.so --private-dir --tasks 1 -o out
+    prints '1\n2\n' cat out/_files/0/new/a out/_files/0/old/b
+}
+
 case_one_output_of_a_store_needs_no_copies() {
     for count in 1 2 3; do
         seq $count >in
@@ -412,6 +456,15 @@ case_two_outputs_of_a_store_share_no_file() {
     exits 0 $wrap "$@" -o second
     says 'reusing 2 of 3'
     prints '740 1000\n' stat -c '%a %Y' second/_files/1
+    echo note >>second/_files/1
+    prints '1\n' cat first/_files/1
+}
+
+case_the_store_of_an_output_shares_no_file_with_another_output() {
+    seq 2 >in
+    exits 0 $wrap -o first
+    exits 0 $wrap --reuse first/.trireme/store -o second
+    says 'reusing 2 of 2'
     echo note >>second/_files/1
     prints '1\n' cat first/_files/1
 }

@@ -200,6 +200,52 @@ END
     done
 }
 
+# Each attempt runs one script, saves and dies.
+compile_scripts() {
+    compile_kernel scripts <<'END'
+#include <unistd.h>
+static int map(trm_task *task, const trm_record *none)
+{
+    char command[32];
+    const int *saved = trm_saved(task, NULL);
+    int step = saved ? *saved + 1 : 1;
+    snprintf(command, sizeof command, "sh -e step.%d", step);
+    if (system(command) || step == 3)
+        return step != 3;
+    trm_save(task, &step, sizeof step);
+    _exit(1);
+}
+TRM_JOB(scripts, .in = {{.input = TRM_NONE, .map = map}});
+END
+}
+
+case_an_input_that_the_task_has_removed_stays_away() {
+    compile_scripts
+    mkdir -p in/removed in/moved in/emptied in/linked elsewhere
+    for name in flag edited stays removed/a moved/b emptied/c linked/d; do echo input >in/$name; done
+    echo other >elsewhere/d
+    echo "cd in; rm -r flag removed emptied linked; mkdir emptied; mv moved new; echo >>edited; ln -s '$PWD/elsewhere' linked" >step.1
+    echo 'rm in/edited' >step.2
+    echo '{ find in | LC_ALL=C sort; cat in/linked/d; } >found' >step.3
+    exits 0 trireme run ./scripts.so --private-dir --tasks 1 -o out
+    holds out/_files/0/found 'in\nin/emptied\nin/linked\nin/new\nin/new/b\nin/stays\nother\n'
+    prints 'input\ninput\nother\n' cat in/flag in/linked/d elsewhere/d
+}
+
+case_a_cleaner_cannot_take_a_restored_file_unnoticed() {
+    compile_scripts
+    echo 'echo 1 >track' >step.1
+    echo "echo >>'$PWD/waits'; until [ -e '$PWD/go' ]; do sleep 0.05; done; echo 2 >>track" >step.2
+    echo 'echo 3 >>track' >step.3
+    trireme run ./scripts.so --private-dir --tasks 1 --scratch scratch --unwatched=go --unwatched=waits -o out 2>"$work/err" &
+    job=$!
+    await 'the second step' test -e waits || wrong "$why"
+    find scratch -name track -delete
+    touch go
+    wait "$job"
+    holds out/_files/0/track '1\n2\n3\n'
+}
+
 case_a_damaged_or_missing_store_costs_a_warning_and_the_steps() {
     for harm in 'printf x | dd of=$0 bs=1 seek=70000 conv=notrunc' 'truncate -s 70000 $0' 'rm $0'; do
         rm -rf out whole

@@ -39,6 +39,7 @@ typedef struct transfer {
     trm_file *store;  /* NULL: not open yet */
     uint64_t synced;  /* of the store */
     trm_writer later; /* what the list's last part needs: a save's attributes, or a restore's paths */
+    bool has_links;   /* a restore has made one */
     trm_err *err;
 } transfer;
 
@@ -313,6 +314,7 @@ static bool put_last_part(transfer *it, const trm_task_files *files)
     trm_put_u64(&self->list, self->has_confirmed ? self->spared : self->listed);
     if (it->later.len)
         trm_put_bytes(&self->list, it->later.data, it->later.len);
+    bool is_whole = trm_saved_tree_put_removals(files, &self->list);
     for (size_t at = 0; !files->is_automatic && trm_task_files_next(files, &at, &file);) {
         if (!trm_kept_is_folder(&file))
             continue;
@@ -322,7 +324,7 @@ static bool put_last_part(transfer *it, const trm_task_files *files)
     }
     if (files->is_automatic)
         trm_saved_tree_put(files, files->dirs.first, &self->list);
-    return trm_writer_ok(&it->later) && trm_writer_ok(&self->list);
+    return is_whole && trm_writer_ok(&it->later) && trm_writer_ok(&self->list);
 }
 
 static trm_status store_unfolded(transfer *it, const trm_task_files *all)
@@ -410,6 +412,9 @@ static trm_status write_file(transfer *it, char *path, uint64_t bytes, trm_reade
         return status;
     status = restore_blocks(it, to, bytes, in);
     fs->ops->close(to);
+    /* The watcher sees this call, and then notices if a cleaner takes the file. */
+    if (status == TRM_OK && truncate(path, (off_t)bytes) != 0)
+        return trm_err_errno(it->err, TRM_EIO, errno, "cannot restore %s", path);
     return status;
 }
 
@@ -475,15 +480,24 @@ static trm_status restore_folder(transfer *it, trm_task_files *files, trm_reader
     trm_get_string(in, below, sizeof below);
     if (trm_reader_ok(in) && !name[0])
         trm_get_string(in, target, sizeof target);
-    if (!trm_reader_ok(in) || (name[0] && trm_kept_name_fault(name)))
+    bool is_removal = trm_reader_ok(in) && strcmp(name, TRM_SAVED_REMOVAL) == 0;
+    bool is_kept = trm_reader_ok(in) && name[0] && !is_removal;
+    if (!trm_reader_ok(in) || (is_kept && trm_kept_name_fault(name)))
         return damaged(it);
-    if ((below[0] || !name[0]) && (below[0] != '/' || trm_kept_name_fault(below + 1)))
+    if ((below[0] || !is_kept) && (below[0] != '/' || trm_kept_name_fault(below + 1)))
         return damaged(it);
     trm_fs_path(path, "%s%s", files->dirs.first, below);
+    if (is_removal && it->has_links) /* it could lead out of the directory */
+        return damaged(it);
+    if (is_removal) {
+        trm_saved_tree_remove(path);
+        return TRM_OK;
+    }
+    it->has_links |= target[0] != 0;
     if (target[0])
         return trm_saved_tree_link(path, target, it->err);
     trm_status status = trm_fs_make_dirs(it->state->fs, path, TRM_FS_SHARED, it->err);
-    return status == TRM_OK && name[0] ? trm_task_files_add(files, &added, path, name, it->err) : status;
+    return status == TRM_OK && is_kept ? trm_task_files_add(files, &added, path, name, it->err) : status;
 }
 
 static trm_status restore_last_part(transfer *it, trm_task_files *files, trm_reader *in)

@@ -8,9 +8,11 @@
 #include "runtime/os/file_calls.h"
 #include "runtime/os/shared_files.h"
 #include "workers/task/files/kept_folders.h"
+#include "workers/watch/watching.h"
 
 #include <errno.h>
 #include <ftw.h>
+#include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -56,6 +58,32 @@ void trm_saved_tree_put(const trm_task_files *files, const char *folder, trm_wri
     trm_own_calls_pause(true); /* or the listing would fetch the launch directory */
     nftw(folder, put_entry, WALK_DESCRIPTORS, FTW_PHYS);
     trm_own_calls_pause(false);
+}
+
+bool trm_saved_tree_put_removals(const trm_task_files *files, trm_writer *out)
+{
+    if (!trm_kept_mirror_root(files)[0])
+        return true;
+    trm_watch_ask(TRM_WATCH_REMOVED);
+    if (files->mirror->len > sizeof files->mirror->bytes)
+        return false;
+    const char *all = (const char *)files->mirror->bytes;
+    for (const char *path = all; path < all + files->mirror->len; path += strlen(path) + 1) {
+        const char *relative = trm_task_dirs_relative(&files->dirs, path);
+        if (!relative || trm_kept_name_fault(relative))
+            continue;
+        trm_put_string(out, TRM_SAVED_REMOVAL);
+        trm_put_string(out, path + strlen(files->dirs.first));
+    }
+    return true;
+}
+
+void trm_saved_tree_remove(const char *path)
+{
+    struct stat about;
+    TRM_FILE_CALL("remove", path);
+    if (trm_shared_stat(path, false, &about) != 0 || !S_ISREG(about.st_mode))
+        remove(path); /* the watcher sees this call, and does not fetch the input again */
 }
 
 static bool has_target(const char *path, const char *target)
