@@ -214,6 +214,30 @@ END
     prints '' find kept -path '*/trireme.tasks/*'
 }
 
+case_clean_frees_only_the_saved_states_of_records_that_have_left() {
+    compile_kernel k <<'END'
+static int map(trm_task *task, const trm_record *line)
+{
+        if (trm_saved(task, NULL)) {
+            trm_emitf(task, line->data, line->len, "saved");
+            return 0;
+        }
+        trm_save(task, "", 1);
+        return trm_fail(task, "interrupted");
+}
+TRM_JOB(k, .in = {{.map = map, .task_records = 1}});
+END
+    seq 2 >in
+    exits 1 job
+    printf '2\n3\n' >in
+    exits 1 job
+    prints '2\n' sh -c "find kept -path '*/trireme.tasks/*' | wc -l"
+    exits 0 trireme clean out
+    prints '1\n' sh -c "find kept -path '*/trireme.tasks/*' | wc -l"
+    exits 0 job
+    prints '2\tsaved\n3\tsaved\n' parts out
+}
+
 case_a_single_file_is_replaced_unless_somebody_has_changed_it() {
     build
     seq 3 >in
