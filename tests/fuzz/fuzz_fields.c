@@ -58,8 +58,9 @@ static void examine(const char *text, size_t len, uint8_t how)
     trm_file_head head;
     trm_status status = trm_file_head_examine(&head, &rules, text, len, how & 8);
     check(status == TRM_OK || (status == TRM_AGAIN && !(how & 8)));
+    bool may_end_with_mark = rules.header && head.separator == ' '; /* as NumPy's "# x y" has */
     check(head.preamble == 0 || head.preamble == len ||
-          (head.preamble < len && text[head.preamble - 1] == '\n'));
+          (head.preamble < len && (may_end_with_mark || text[head.preamble - 1] == '\n')));
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

@@ -118,7 +118,8 @@ static void small(uint8_t type, trm_reader *in, trm_writer *out)
     case TRM_WIRE_CANCEL:
     case TRM_WIRE_RECALL:
         trm_order_decode(&order, in);
-        trm_order_encode(&order, out);
+        if (trm_reader_ok(in))
+            trm_order_encode(&order, out);
         break;
     case TRM_WIRE_OUTPUTS: {
         trm_partition_set set = {0};
