@@ -479,19 +479,26 @@ static trm_status append(plan *self, uint64_t list, uint64_t *allocation, trm_er
     return status;
 }
 
-static void say_what_has_changed(const trm_farm *farm, const trm_farm_changes *changes)
+/* --allow changed-file would also keep the commands whose own inputs have changed, so it is not advised. */
+static trm_status judge_changes(const trm_farm *farm, const trm_farm_changes *changes, trm_err *err)
 {
     char files[sizeof changes->named + 64];
     size_t len = 0;
     if (!changes->files)
-        return;
+        return TRM_OK;
     for (unsigned i = 0; i < changes->files && i < TRM_FARM_CHANGES_NAMED; i++)
         len += (size_t)snprintf(files + len, sizeof files - len, "%s%s", i ? ", " : "", changes->named[i]);
     if (changes->files > TRM_FARM_CHANGES_NAMED)
         snprintf(files + len, sizeof files - len, " and %" PRIu64 " more",
                  changes->files - TRM_FARM_CHANGES_NAMED);
     bool is_shared = changes->widest > 1 && changes->widest == changes->checked;
-    if (!farm->options.redoes_changed && (is_shared || keeps_changed(farm)))
+    if (is_shared && !farm->options.redoes_changed && !keeps_changed(farm))
+        return trm_err_set(err, TRM_EINPUT,
+                           "'%s' changed after all %" PRIu64
+                           " finished commands began: --redo-changed runs them again; "
+                           "if their results still hold, give --unwatched='%s' from now on",
+                           changes->widest_name, changes->commands, changes->widest_name);
+    if (keeps_changed(farm))
         trm_warn_named("%s changed after %" PRIu64
                        " of the finished commands began: --redo-changed runs them "
                        "again [changed-file]",
@@ -499,9 +506,10 @@ static void say_what_has_changed(const trm_farm *farm, const trm_farm_changes *c
     else if (farm->warns)
         trm_info("%s changed or went missing, so %" PRIu64 " of the finished commands will run again", files,
                  changes->commands);
+    return TRM_OK;
 }
 
-static void warn_of_kept(const plan *self)
+static trm_status judge_kept(const plan *self, trm_err *err)
 {
     trm_farm *farm = self->farm;
     if (self->resumes)
@@ -514,19 +522,23 @@ static void warn_of_kept(const plan *self)
         trm_farm_setting_compare(farm, self->base, &self->submission);
     if (self->uses.variable)
         trm_warn_named(TRM_CHANGED_VARIABLE_TEXT, self->uses.variable);
-    if (self->uses.gone_input && !farm->options.redoes_changed)
+    bool misses_input = self->uses.gone_input && !farm->options.redoes_changed;
+    if (misses_input)
         trm_warn_named(
             "'%.200s' is gone, which a finished command has read: --redo-changed runs such commands "
             "again [changed-file]",
             self->uses.gone_input);
-    else
-        say_what_has_changed(farm, &self->uses.changes);
+    /* A change of the directory or of a variable may be the cause of all others. */
+    trm_status status = trm_warnings_judge(&farm->warnings, &farm->run.spec.warnings, err);
+    if (status == TRM_OK && !misses_input)
+        status = judge_changes(farm, &self->uses.changes, err);
     if (self->stale && count_to_run(self))
         trm_warn_named(TRM_QUEUE_SHELL
                        " made %" PRIu64
                        " of the saved results, and bash treats braces or backslashes otherwise: "
                        "go on with --shell /bin/sh, or use --overwrite [old-result]",
                        self->stale);
+    return status;
 }
 
 static void say_what_is_kept(const plan *self, bool submits)
@@ -607,8 +619,10 @@ trm_status trm_farm_submit(trm_farm *farm, uint64_t *allocation, trm_err *err)
         farm->warnings.len = of_results;
     if (status == TRM_OK)
         status = drop_damaged(&self, err);
-    if (status == TRM_OK || status == TRM_EOF)
-        warn_of_kept(&self);
+    if (status == TRM_OK || status == TRM_EOF) {
+        trm_status verdict = judge_kept(&self, err);
+        status = verdict == TRM_OK ? status : verdict;
+    }
     if (status == TRM_OK)
         status = trm_warnings_judge(&farm->warnings, &farm->run.spec.warnings, err);
     if (status == TRM_OK)

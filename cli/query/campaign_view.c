@@ -1,6 +1,7 @@
 /* See campaign_view.h. */
 #include "cli/query/campaign_view.h"
 
+#include "jobs/model/names.h"
 /* An output may have been moved or copied with its store. */
 static void find_store(trm_campaign_view *self, const trm_state_look *look)
 {
@@ -18,8 +19,16 @@ trm_status trm_campaign_view_open(trm_campaign_view *self, const trm_state_look 
                                   trm_campaign_depth depth, trm_err *err)
 {
     trm_fs *fs = trm_fs_posix();
+    char farm[TRM_FS_PATH_BYTES_MAX];
     bool with_texts = depth == TRM_CAMPAIGN_TEXTS;
     trm_status status = trm_reuse_note_load(&self->note, fs, look->state_dir, err);
+    trm_fs_path(farm, "%s/" TRM_FARM_NAME, look->output_dir);
+    if (status == TRM_ELOST && trm_fs_find(fs, farm, NULL) == TRM_OK)
+        return trm_err_set(
+            err, TRM_EINPUT,
+            "'%.600s' is a farm: its folder 'failed' has the values that have failed, and 'log' "
+            "has all commands",
+            look->output_dir);
     if (status == TRM_ELOST)
         return trm_err_set(
             err, TRM_EINPUT,

@@ -6,6 +6,7 @@
 #include "runtime/os/file_changes.h"
 #include "runtime/os/shared_files.h"
 
+#include <stdio.h>
 #include <sys/stat.h>
 
 #define STAMP_BYTES 8u
@@ -151,8 +152,12 @@ void trm_farm_changes_count(trm_farm_changes *self, const trm_use *input)
     if (commands == 1 && self->files < TRM_FARM_CHANGES_NAMED)
         trm_use_say(self->world, input, self->named[self->files], sizeof self->named[0]);
     self->files += commands == 1;
-    if (commands > self->widest)
+    if (commands > self->widest) {
+        const char *name = trm_use_file_name(input->name);
+        size_t len = input->kind == TRM_USE_FOUND ? strcspn(name, "=") : strlen(name);
+        snprintf(self->widest_name, sizeof self->widest_name, "%.*s", (int)len, name);
         self->widest = commands;
+    }
     self->lacks_memory |= !trm_int_map_put(&self->counted, key, commands);
 }
 

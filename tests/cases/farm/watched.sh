@@ -294,4 +294,18 @@ case_a_command_whose_list_is_lost_runs_again() {
     holds out/part-00000 'new\n'
 }
 
+case_the_advice_after_a_mended_script_keeps_other_changes_in_sight() {
+    echo 'cat $1; echo $1 >>ran' >script
+    echo old | tee a b >/dev/null
+    exits 0 trireme each -o out sh script ::: a b
+    echo : >>script
+    echo new >b
+    exits 3 trireme each -o out sh script ::: a b
+    says "'script' changed after all 2 .*--unwatched='script' from now on"
+    rm ran
+    exits 0 trireme each -o out --unwatched=script sh script ::: a b
+    holds out/part-00000 'old\nnew\n'
+    holds ran 'b\n'
+}
+
 run_cases
