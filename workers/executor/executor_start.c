@@ -220,7 +220,7 @@ static void on_fault(int number, siginfo_t *info, void *context)
     if (is_noted() && number == SIGSEGV)
         noted->stack_bytes = trm_stack_overflow_bytes(context);
     note(number, (uint64_t)(uintptr_t)info->si_addr, error);
-    static const char title[] = "stack, innermost first:\n";
+    static const char title[] = "stack, innermost first: `addr2line -f -e FILE OFFSET` names a line\n";
     void *frames[BACKTRACE_MAX];
     int count = backtrace(frames, BACKTRACE_MAX), at = 0;
     while (at < count && frames[at++] != __builtin_return_address(0))
