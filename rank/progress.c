@@ -284,18 +284,17 @@ static void say_stored(const trm_stage_progress *maps, const trm_spec *spec, uin
         trm_info("`trireme cases --failed %s` lists the records that have failed", spec->reuse.output);
     if (!maps->done || spec->reuse.is_partial)
         return;
-    const char *next = "the same command does the rest";
+    const char *next = "; the same command does the rest";
     if (exit_code == TRM_EXIT_USAGE)
-        next = "the corrected command does the rest";
-    else if (exit_code == TRM_EXIT_REFUSED)
-        next = "the same command does the rest; if the kernel or a library has changed, restore it first, or "
-               "run the command once with --adopt";
+        next = "; the corrected command does the rest";
+    else if (exit_code == TRM_EXIT_REFUSED) /* the error has named its remedy */
+        next = "";
     else if (exit_code == TRM_EXIT_FAILED && maps->done == maps->total)
-        next = "after a change to the kernel, run the command once with --adopt, and then as before";
+        next = "; after a change to the kernel, run the command once with --adopt, and then as before";
     else if (exit_code == TRM_EXIT_FAILED)
-        next = "correct the input and run the same command; after a change to the kernel, run it once with "
+        next = "; correct the input and run the same command; after a change to the kernel, run it once with "
                "--adopt first";
-    trm_info("%u of %u map tasks are done and kept in '%s'; %s", maps->done, maps->total, spec->reuse.dir,
+    trm_info("%u of %u map tasks are done and kept in '%s'%s", maps->done, maps->total, spec->reuse.dir,
              next);
 }
 

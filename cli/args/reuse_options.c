@@ -22,12 +22,13 @@ static trm_status check(const trm_options *self, trm_err *err)
 {
     const trm_spec *spec = &self->spec;
     bool computes = spec->reuse.is_dry_run || spec->reuse.redo;
-    if (spec->reuse.adopts + spec->reuse.is_partial + computes > 1)
+    bool adopts_some = spec->reuse.adopts && !spec->reuse.is_dry_run && !spec->reuse.is_partial;
+    if (spec->reuse.adopts + spec->reuse.is_partial + computes > 1 && !adopts_some)
         return trm_err_set(err, TRM_EUSAGE, "%s and %s cannot be combined: give one after the other",
                            trm_reuse_option_given(spec),
-                           !computes          ? "--finished"
-                           : spec->reuse.redo ? "--redo"
-                                              : "--dry-run");
+                           spec->reuse.is_dry_run ? "--dry-run"
+                           : spec->reuse.adopts   ? "--finished"
+                                                  : "--redo");
     if (spec->reuse.is_default)
         return TRM_OK;
     if (spec->has_commands && !trm_spec_param(spec, "map"))

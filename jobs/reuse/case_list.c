@@ -159,9 +159,14 @@ static trm_status load_range(trm_case_list *self, trm_fs *fs, const char *dir, u
     bool has_step[EVER + STEPS] = {};
     trm_status status = trm_reuse_list(&(trm_reuse_dir){.fs = fs}, trm_version_file_path(path, dir, ""),
                                        note_step, has_step, err);
-    for (uint32_t step = first + 1; step < first + STEPS && status == TRM_OK; step++)
-        if (has_step[step])
-            status = trm_case_list_load(self, fs, dir, step, with_texts, err);
+    for (uint32_t step = first + 1; step < first + STEPS && status == TRM_OK; step++) {
+        const trm_case_range range = {(uint32_t)self->keys.count, (step - first - 1) / TRM_SOURCES_MAX};
+        if (!has_step[step])
+            continue;
+        if (!TRM_PUSH(&self->ranges, range))
+            return trm_err_set(err, TRM_ENOMEM, "no memory for the cases of a step");
+        status = trm_case_list_load(self, fs, dir, step, with_texts, err);
+    }
     return status;
 }
 
@@ -214,6 +219,14 @@ trm_status trm_case_list_remember(const trm_case_list *self, trm_fs *fs, const c
     return status;
 }
 
+uint32_t trm_case_list_job_of(const trm_case_list *self, uint32_t task)
+{
+    for (size_t i = self->ranges.count; i-- > 0;)
+        if (self->ranges.at[i].first <= task)
+            return self->ranges.at[i].job;
+    return 0;
+}
+
 uint32_t trm_case_list_count_stored(const trm_case_list *self)
 {
     uint32_t count = 0;
@@ -225,6 +238,7 @@ uint32_t trm_case_list_count_stored(const trm_case_list *self)
 void trm_case_list_close(trm_case_list *self)
 {
     TRM_VEC_CLOSE(&self->keys);
+    TRM_VEC_CLOSE(&self->ranges);
     trm_writer_close(&self->texts);
     *self = (trm_case_list){};
 }

@@ -26,9 +26,14 @@ static inline uint32_t trm_case_step(uint32_t job, uint32_t source)
     return 1 + job * TRM_SOURCES_MAX + source;
 }
 
+typedef struct trm_case_range {
+    uint32_t first, job; /* it reaches to the next */
+} trm_case_range;
+
 /* All zero is empty. */
 typedef struct trm_case_list {
     TRM_VEC(trm_task_key) keys;
+    TRM_VEC(trm_case_range) ranges; /* not stored: loading a step adds its range */
     trm_writer texts;
     uint32_t last_task; /* of `texts` */
 } trm_case_list;
@@ -59,7 +64,8 @@ trm_status trm_case_list_load_steps(trm_case_list *self, trm_fs *fs, const char 
 trm_status trm_case_list_remember(const trm_case_list *self, trm_fs *fs, const char *dir, uint32_t step,
                                   trm_err *err);
 trm_status trm_case_list_load_ever(trm_case_list *self, trm_fs *fs, const char *dir, trm_err *err);
-uint32_t trm_case_list_count_stored(const trm_case_list *self); /* its tasks that have a key */
+uint32_t trm_case_list_job_of(const trm_case_list *self, uint32_t task); /* by its ranges */
+uint32_t trm_case_list_count_stored(const trm_case_list *self);          /* its tasks that have a key */
 void trm_case_list_close(trm_case_list *self);
 
 #endif

@@ -22,11 +22,6 @@
 #define TRM_ENTRY_CALLS_BYTES_MAX (1u << 30)
 #define TRM_TOOK_UNKNOWN UINT32_MAX /* the task has gone on from a saved state */
 
-/* The warning for TRM_ENTRY_DIFFERS. Its argument is trm_reuse_start_again. */
-#define TRM_CHANGED_RESULT_TEXT                                                                              \
-    "an adopted task was computed again as a check, and its result differs: if the kernel now computes "     \
-    "something else, %s [changed-result]"
-
 enum {
     TRM_ENTRY_ADOPTED = 1,
     TRM_ENTRY_CHECK = 2,         /* no result, and no body: `job` has computed the task again … */
@@ -43,7 +38,7 @@ enum {
 
 typedef struct trm_entry_head {
     trm_hash key;
-    uint64_t place; /* 0: the result does not depend on it */
+    uint64_t place; /* 0: the result does not depend on it. Of a check: the number of its job */
     uint64_t job;   /* that has computed or adopted it */
     uint64_t wall_ms;
     uint32_t took_ms, flags, len, crc;

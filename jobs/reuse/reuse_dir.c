@@ -217,3 +217,13 @@ bool trm_reuse_is_written(const trm_reuse_dir *self, const char *name)
             return true;
     return has_mark(self, name, strlen(name));
 }
+
+const char *trm_reuse_after_check(const trm_spec *spec, const trm_metadata *all, uint32_t job)
+{
+    static thread_local char text[TRM_JOB_NAME_BYTES + 64];
+    if (all->jobs_count == 1)
+        return trm_reuse_start_again(spec);
+    snprintf(text, sizeof text, "run this command once with --adopt --redo " TRM_REDO_JOB_PREFIX "%s",
+             all->job[job].name);
+    return text;
+}

@@ -21,6 +21,7 @@
 #define TRM_JOBS_REUSE_REUSE_DIR_H
 
 #include "jobs/model/identity/task_key.h"
+#include "jobs/model/metadata.h"
 #include "jobs/model/results/kept_files.h"
 #include "jobs/model/spec.h"
 #include "runtime/base/frame.h"
@@ -54,6 +55,16 @@ static inline const char *trm_reuse_start_again(const trm_spec *spec)
     return spec->reuse.is_default ? "give --overwrite to compute all again"
                                   : "give --reuse and -o new directories";
 }
+
+#define TRM_REDO_JOB_PREFIX "job:" /* in --redo */
+
+/* The warning for TRM_ENTRY_DIFFERS. Its argument is trm_reuse_after_check. */
+#define TRM_CHANGED_RESULT_TEXT                                                                              \
+    "an adopted task was computed again as a check, and its result differs: if the old results do not "      \
+    "hold, %s [changed-result]"
+
+/* The remedy if a check of that job has failed. The next call overwrites it. */
+const char *trm_reuse_after_check(const trm_spec *spec, const trm_metadata *all, uint32_t job);
 
 /* Returns the first given option that needs a store, apart from --reuse; or NULL. */
 static inline const char *trm_reuse_option_given(const trm_spec *spec)

@@ -3,6 +3,7 @@
 
 #include "jobs/model/names.h"
 #include "runtime/base/diag.h"
+#include "runtime/base/min_max.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -183,6 +184,15 @@ static void note_redo(trm_reuse_tasks *self, const trm_entry_head *head)
     raise_time(self, &self->redo_ms, task + 1ull, head->wall_ms);
 }
 
+/* A check vouches only for the step of its task. A failure counts even after that task has left the list. */
+static void note_check(trm_reuse_tasks *self, const trm_entry_head *head)
+{
+    if (trm_reuse_tasks_find(self, head->key) != TRM_NO_SUCH_KEY)
+        self->checked_ms = trm_larger(self->checked_ms, head->wall_ms);
+    if (head->flags & TRM_ENTRY_DIFFERS && head->place < TRM_JOBS_MAX)
+        self->differed_ms[head->place] = trm_larger(self->differed_ms[head->place], head->wall_ms);
+}
+
 static void take_entry(void *context, const trm_entry_head *head, uint64_t offset, const uint8_t *body)
 {
     scanning *it = context;
@@ -191,9 +201,7 @@ static void take_entry(void *context, const trm_entry_head *head, uint64_t offse
         it->list = self->check ? trm_use_check_add(self->check, head, body, false) : 0;
         it->list_end = offset + TRM_ENTRY_HEAD_BYTES + head->len;
     } else if (head->flags & TRM_ENTRY_CHECK) {
-        self->checked_ms = head->wall_ms > self->checked_ms ? head->wall_ms : self->checked_ms;
-        if (head->flags & TRM_ENTRY_DIFFERS && head->wall_ms > self->differed_ms)
-            self->differed_ms = head->wall_ms;
+        note_check(self, head);
     } else if (head->flags & TRM_ENTRY_REDO) {
         note_redo(self, head);
     } else if (head->flags & TRM_ENTRY_LEFT_OUT) {

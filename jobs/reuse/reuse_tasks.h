@@ -38,7 +38,8 @@ typedef struct trm_reuse_tasks {
 
     trm_reuse_task *at;
     uint32_t found;
-    uint64_t checked_ms, differed_ms; /* when the last check was made, and when one last failed; 0: never */
+    uint64_t checked_ms;                /* when one of these tasks was last checked; 0: never */
+    uint64_t differed_ms[TRM_JOBS_MAX]; /* when a check of each job last failed; likewise */
     bool has_damage;
     bool knows_any_task;   /* some result is of one of them, whether or not it holds */
     bool has_own_redo;     /* the store has entries with `token` */

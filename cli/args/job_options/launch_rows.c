@@ -243,7 +243,8 @@ static const trm_option rows[] = {
      .taken_by = TRM_IN_RUN, .group = TRM_GROUP_FAILURES, .is_common = true},
     {0, "redo", "RECORD", read_redo, 0, 0, 0,
      "Compute the case of this record again. @LIST names a file with one on each line; may be repeated. "
-     "Name it as `trireme cases` does.",
+     "Name it as `trireme cases` does, or all cases of a job as job:NAME. With --adopt, the next run "
+     "computes them.",
      .taken_by = TRM_IN_RUN, .group = TRM_GROUP_FAILURES, .is_common = true},
     {0, "dry-run", NULL, trm_option_flag, SPEC(reuse.is_dry_run), 0, 0,
      "Print the cases that the command would compute, and why. It changes nothing.", .taken_by = TRM_IN_RUN,

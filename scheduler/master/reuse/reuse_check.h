@@ -1,4 +1,4 @@
-/* The check after --adopt: the next job computes one adopted task again.
+/* The check after --adopt: the next job computes one adopted task of each step again.
  *
  * That is the longest of those under a minute. If all are longer, it is the shortest, and it runs only beside
  * new tasks. */

@@ -56,14 +56,23 @@ static trm_status renew_inputs(adoption *self)
     for (const trm_reuse_task *at = self->source.at; at < self->source.at + self->source.count; at++)
         if (at->list || at->state_list)
             TRM_PUSH(&lists, at->list ? at->list : at->state_list);
-    if (lists.count && trm_use_check_choose_renewals(&self->check, &lists, self->how->takes_any_change)) {
+    bool has_chosen =
+        lists.count && trm_use_check_choose_renewals(&self->check, &lists, self->how->takes_any_change);
+    if (has_chosen)
         trm_use_check_say_changes(&self->check, changes, sizeof changes);
-        trm_info("%s", changes);
-    }
     trm_use_check_end_choice(&self->check);
     bool has_failed = lists.failed || self->check.lacks_memory;
     TRM_VEC_CLOSE(&lists);
-    return has_failed ? trm_err_set(self->err, TRM_ENOMEM, "no memory to adopt results") : TRM_OK;
+    if (has_failed)
+        return trm_err_set(self->err, TRM_ENOMEM, "no memory to adopt results");
+    if (has_chosen && self->how->asks_about_inputs)
+        return trm_err_set(self->err, TRM_EOUTPUT,
+                           "nothing is adopted, because %s too, on which all results depend: if they hold in "
+                           "spite of that, add --allow changed-file; otherwise undo that change, or %s",
+                           changes, trm_reuse_start_again(self->how->world->spec));
+    if (has_chosen)
+        trm_info("%s", changes);
+    return TRM_OK;
 }
 
 /* ---- Results ---- */

@@ -14,8 +14,10 @@ typedef struct trm_adoption {
     const trm_task_key *from_keys; /* of the same tasks, if they differ (new_columns.h); or NULL */
     const trm_use_world *world;
     bool by_content;
-    bool takes_any_change; /* if there is none that all tasks have */
-    bool takes_unlisted;   /* other jobs' results without a list, although `present` has them */
+    bool takes_any_change;  /* if there is none that all tasks have */
+    bool takes_unlisted;    /* other jobs' results without a list, although `present` has them */
+    bool asks_about_inputs; /* the user vouches for another change, and may not know that an input has changed
+                               too */
 } trm_adoption;
 
 typedef struct trm_adopted {
@@ -23,8 +25,8 @@ typedef struct trm_adopted {
 } trm_adopted;
 
 /* Adopts what `present` lacks. The results appear at once, and the
- * version then has work even if there are none. Passes over what is damaged. Blocks. Errors: TRM_ENOMEM, and
- * those of writing. */
+ * version then has work even if there are none. Passes over what is damaged. Blocks. Errors: TRM_EOUTPUT for
+ * `asks_about_inputs`, before it has written anything; TRM_ENOMEM, and those of writing. */
 trm_status trm_adopt(trm_adopted *out, const trm_adoption *how, trm_err *err);
 
 #endif

@@ -44,12 +44,55 @@ static bool next_name(trm_string *name, trm_string *rest)
     return name->len;
 }
 
-static trm_status expand_lists(trm_writer *out, const char *names, trm_fs *fs, trm_err *err)
+/* Returns a set of at most one. */
+static uint32_t job_of_name(trm_string name, const trm_metadata *all)
+{
+    char text[sizeof TRM_REDO_JOB_PREFIX + TRM_JOB_NAME_BYTES];
+    for (uint32_t job = 0; job < all->jobs_count; job++) {
+        size_t len = (size_t)snprintf(text, sizeof text, TRM_REDO_JOB_PREFIX "%s", all->job[job].name);
+        if (name.len == len && memcmp(name.data, text, len) == 0)
+            return 1u << job;
+    }
+    return 0;
+}
+
+uint32_t trm_cases_named_jobs(const char *names, const trm_metadata *all)
+{
+    uint32_t jobs = 0;
+    trm_string name;
+    for (trm_string rest = {names, names ? strlen(names) : 0}; next_name(&name, &rest);)
+        jobs |= job_of_name(name, all);
+    return jobs;
+}
+
+static trm_status choose_jobs(trm_int_map *chosen, const trm_case_list *list, const char *names,
+                              const trm_metadata *all, trm_err *err)
+{
+    uint32_t named = trm_cases_named_jobs(names, all), lacking = named;
+    for (uint32_t task = 0; named && task < list->keys.count; task++) {
+        uint32_t job = 1u << trm_case_list_job_of(list, task);
+        if (!(named & job) || !trm_task_key_id(&list->keys.at[task]))
+            continue;
+        if (!trm_int_map_put(chosen, task + 1ull, 1))
+            return trm_err_set(err, TRM_ENOMEM, "no memory for the records of --redo");
+        lacking &= ~job;
+    }
+    if (!lacking)
+        return TRM_OK;
+    return trm_err_set(err, TRM_EINPUT, "--redo: the job '%s' has no stored cases, so leave it out",
+                       all->job[__builtin_ctz(lacking)].name);
+}
+
+/* Leaves out the names of jobs. */
+static trm_status expand_lists(trm_writer *out, const char *names, const trm_metadata *all, trm_fs *fs,
+                               trm_err *err)
 {
     char path[PATH_BYTES];
     trm_string name, rest = {names, strlen(names)};
     while (next_name(&name, &rest)) {
         uint8_t *bytes = nullptr;
+        if (job_of_name(name, all))
+            continue;
         if (name.data[0] == '@') {
             trm_fs_path(path, "%.*s", (int)name.len - 1, name.data + 1);
             if (trm_fs_read_whole(fs, path, LIST_BYTES_MAX, &bytes, &name.len, err) != TRM_OK) {
@@ -92,17 +135,17 @@ static trm_status match(trm_int_map *chosen, trm_int_map *wanted, const trm_case
     return TRM_OK;
 }
 
-trm_status trm_cases_choose(trm_int_map *chosen, const trm_case_list *list, const char *names, trm_fs *fs,
-                            trm_err *err)
+trm_status trm_cases_choose(trm_int_map *chosen, const trm_case_list *list, const char *names,
+                            const trm_metadata *all, trm_fs *fs, trm_err *err)
 {
-    trm_writer all = {};
+    trm_writer records = {};
     trm_int_map wanted = {};
-    trm_status status = expand_lists(&all, names, fs, err);
+    trm_status status = expand_lists(&records, names, all, fs, err);
     if (status == TRM_OK)
-        status = match(chosen, &wanted, list, &all, err);
+        status = match(chosen, &wanted, list, &records, err);
     trm_int_map_close(&wanted);
-    trm_writer_close(&all);
-    return status;
+    trm_writer_close(&records);
+    return status == TRM_OK ? choose_jobs(chosen, list, names, all, err) : status;
 }
 
 /* ---- Voiding ---- */

@@ -38,8 +38,9 @@ struct trm_reuse_launch {
     trm_new_columns columns;
     uint32_t with_state, misplaced, stale; /* tasks without a result */
     uint32_t planned_found, redone;
-    uint32_t unlisted; /* results of another job, whose inputs nobody has watched */
-    bool has_unlisted, awaits_check, has_failed_check;
+    uint32_t unlisted;    /* results of another job, whose inputs nobody has watched */
+    uint32_t failed_jobs; /* the set of those with adopted results whose check has failed */
+    bool has_unlisted, awaits_check;
     char changes[600]; /* of the stale tasks' inputs */
 };
 
@@ -60,13 +61,25 @@ static trm_status open_store(trm_reuse_launch *self, trm_err *err)
     return status == TRM_ELOST ? TRM_EOUTPUT : status;
 }
 
-static bool is_stored(const trm_metadata *all, uint32_t source)
+/* Returns NULL if the cases of the source are not stored. */
+static const trm_metadata_job *find_storing_job(const trm_metadata *all, uint32_t source)
 {
     for (const trm_metadata_job *job = all->job; job < all->job + all->jobs_count; job++)
         for (uint32_t i = 0; i < job->sources_count; i++)
             if (!job->data[i] && trm_job_file_source(job, i) == source)
-                return job->stored >> i & 1;
-    return false;
+                return job->stored >> i & 1 ? job : NULL;
+    return NULL;
+}
+
+static trm_status read_source(trm_reuse_launch *self, const trm_record_cutter *of, trm_err *err)
+{
+    const trm_metadata_job *job = find_storing_job(of->metadata, of->source);
+    uint32_t first = trm_plan_first_task(of->plan, of->source);
+    if (!job)
+        return TRM_OK;
+    if (!TRM_PUSH(&self->list.ranges, (trm_case_range){first, (uint32_t)(job - of->metadata->job)}))
+        return trm_err_set(err, TRM_ENOMEM, "no memory for the cases of a source");
+    return self->of.read_keys(of, self->list.keys.at + first, err);
 }
 
 static trm_status read_keys(trm_reuse_launch *self, trm_err *err)
@@ -89,8 +102,7 @@ static trm_status read_keys(trm_reuse_launch *self, trm_err *err)
     trm_status status = TRM_OK;
     of.texts = &self->list;
     for (; of.source < plan->sources_count && status == TRM_OK; of.source++)
-        if (is_stored(&submission->metadata, of.source))
-            status = self->of.read_keys(&of, self->list.keys.at + trm_plan_first_task(plan, of.source), err);
+        status = read_source(self, &of, err);
     self->planned_texts = self->list.texts.len;
     if (status != TRM_OK || !submission->metadata.drives_itself)
         return status;
@@ -137,8 +149,11 @@ static void count_work(trm_reuse_launch *self)
         self->unlisted += is_unlisted && !at->is_own && !has_users_word;
         self->has_unlisted |= is_unlisted;
         self->awaits_check |= trm_reuse_task_needs_check(&self->stored, task);
-        self->has_failed_check |= at->is_adopted && at->wall_ms <= self->stored.differed_ms;
+        uint32_t job = at->is_adopted ? trm_case_list_job_of(&self->list, task) : 0;
+        if (at->is_adopted && at->wall_ms <= self->stored.differed_ms[job])
+            self->failed_jobs |= 1u << job;
     }
+    self->failed_jobs &= ~trm_cases_named_jobs(self->of.spec->reuse.redo, &self->of.submission->metadata);
     trm_use_check_say_changes(&self->check, self->changes, sizeof self->changes);
 }
 
@@ -177,32 +192,37 @@ static trm_status look_up(trm_reuse_launch *self, trm_err *err)
     return status == TRM_OK ? scan(self, err) : status;
 }
 
-static trm_status choose_and_void(trm_reuse_launch *self, trm_err *err)
+static trm_status choose_and_void(trm_reuse_launch *self, bool voids, trm_err *err)
 {
     const trm_spec *spec = self->of.spec;
     trm_status status = trm_case_list_load_ever(&self->list, self->dir.fs, self->dir.path, err);
     if (status != TRM_ENOMEM)
-        status = trm_cases_choose(&self->chosen, &self->list, spec->reuse.redo, self->of.fs, err);
-    if (status != TRM_OK || spec->reuse.is_dry_run || !self->chosen.count)
+        status = trm_cases_choose(&self->chosen, &self->list, spec->reuse.redo,
+                                  &self->of.submission->metadata, self->of.fs, err);
+    if (status != TRM_OK || !voids || !self->chosen.count)
         return status;
     status = trm_known_versions_use(&self->versions, &self->dir, &self->note.code, err);
     const trm_reuse_tasks of = {.dir = &self->dir,
                                 .version = self->note.version,
                                 .keys = self->list.keys.at,
                                 .count = (uint32_t)self->list.keys.count,
-                                .token = spec->reuse.token};
+                                .token = spec->reuse.adopts ? trm_clock_entropy() | 1 : spec->reuse.token};
     return status == TRM_OK ? trm_cases_void(&self->chosen, &of, err) : status;
 }
 
 /* A command may launch several times, and must void its cases only once. */
-static trm_status redo(trm_reuse_launch *self, trm_err *err)
+static trm_status redo(trm_reuse_launch *self, bool voids, trm_err *err)
 {
-    size_t tasks = self->list.keys.count, texts = self->list.texts.len;
+    size_t tasks = self->list.keys.count, texts = self->list.texts.len, ranges = self->list.ranges.count;
+    uint32_t last_task = self->list.last_task;
     if (!self->of.spec->reuse.redo || self->stored.has_own_redo)
         return TRM_OK;
-    trm_status status = choose_and_void(self, err);
+    trm_status status = choose_and_void(self, voids, err);
     self->list.keys.count = tasks;
     self->list.texts.len = texts;
+    self->list.ranges.count = ranges;
+    self->list.last_task = last_task;
+    self->redone = 0;
     for (size_t task = 0; task < tasks; task++)
         self->redone += (uint32_t)trm_int_map_get(&self->chosen, task + 1);
     return status == TRM_OK ? scan(self, err) : status;
@@ -231,12 +251,39 @@ static const char *place_of_results(const trm_reuse_launch *self)
     return spec->reuse.is_default && spec->reuse.output ? spec->reuse.output : self->dir.path;
 }
 
+static bool has_several_steps(const trm_reuse_launch *self)
+{
+    const trm_metadata *all = &self->of.submission->metadata;
+    uint32_t count = 0;
+    for (uint32_t job = 0; job < all->jobs_count; job++)
+        count += all->job[job].stored != 0;
+    return count > 1;
+}
+
 static trm_status refuse(const trm_reuse_launch *self, const char *cause, const char *detail, trm_err *err)
 {
-    return trm_err_set(
-        err, TRM_EOUTPUT,
-        "the results in '%.200s' %s%s: if they still hold, run this command once with --adopt; otherwise %s",
-        place_of_results(self), cause, detail, trm_reuse_start_again(self->of.spec));
+    return trm_err_set(err, TRM_EOUTPUT,
+                       "the results in '%.200s' %s%s: if they still hold, run this command once with "
+                       "--adopt%s; otherwise %s",
+                       place_of_results(self), cause, detail,
+                       has_several_steps(self) ? ", and with --redo " TRM_REDO_JOB_PREFIX
+                                                 "NAME for a job whose results do not"
+                                               : "",
+                       trm_reuse_start_again(self->of.spec));
+}
+
+static trm_status judge_check(const trm_reuse_launch *self, trm_err *err)
+{
+    const trm_spec *spec = self->of.spec;
+    if (!self->failed_jobs)
+        return TRM_OK;
+    const char *remedy = trm_reuse_after_check(spec, &self->of.submission->metadata,
+                                               (uint32_t)__builtin_ctz(self->failed_jobs));
+    if (!trm_warning_is_allowed(&spec->warnings, "changed-result"))
+        return trm_err_set(err, TRM_EOUTPUT, TRM_CHANGED_RESULT_TEXT, remedy);
+    if (!spec->reuse.adopts)
+        trm_warn_named(TRM_CHANGED_RESULT_TEXT, remedy);
+    return TRM_OK;
 }
 
 static bool is_all_stale(const trm_reuse_launch *self)
@@ -246,7 +293,6 @@ static bool is_all_stale(const trm_reuse_launch *self)
 
 static trm_status judge(const trm_reuse_launch *self, trm_err *err)
 {
-    const trm_spec *spec = self->of.spec;
     clauses found = {0};
     if (!self->versions.present.has_work && self->versions.other.id) {
         trm_known_versions_explain(&self->versions, &self->dir, &self->note.code, add_clause, &found);
@@ -260,11 +306,7 @@ static trm_status judge(const trm_reuse_launch *self, trm_err *err)
     if (self->unlisted)
         return refuse(self, "were computed unwatched, for other records, ",
                       "so nothing shows whether a file has changed too", err);
-    if (self->has_failed_check && !trm_warning_is_allowed(&spec->warnings, "changed-result"))
-        return trm_err_set(err, TRM_EOUTPUT, TRM_CHANGED_RESULT_TEXT, trm_reuse_start_again(spec));
-    if (self->has_failed_check)
-        trm_warn_named(TRM_CHANGED_RESULT_TEXT, trm_reuse_start_again(spec));
-    return TRM_OK;
+    return judge_check(self, err);
 }
 
 static trm_status judge_columns(trm_reuse_launch *self, trm_err *err)
@@ -363,7 +405,7 @@ trm_status trm_reuse_launch_create(trm_reuse_launch **out, const trm_reuse_launc
     if (may_empty_store(config->spec))
         status = TRM_OK;
     else if (status == TRM_OK)
-        status = redo(self, err);
+        status = redo(self, !config->spec->reuse.is_dry_run, err);
     identify(self);
     if (!config->spec->reuse.is_dry_run)
         trm_use_check_close(&self->check);
@@ -395,10 +437,15 @@ static void say_clause(void *unused, const char *clause)
 static void say_adopted(const trm_reuse_launch *self, const trm_adopted *taken)
 {
     uint32_t tasks = trm_case_list_count_stored(&self->list);
-    trm_info("adopted the results of %u of %u map task%s; the same command without --adopt computes the "
-             "remaining %u",
-             taken->results, tasks, plural(tasks),
-             tasks - taken->results - (self->stored.found - self->unlisted));
+    if (self->of.spec->reuse.redo) /* the store has been scanned again */
+        trm_info("%u of %u map task%s now have a result; the same command without --adopt and --redo "
+                 "computes the remaining %u",
+                 self->stored.found, tasks, plural(tasks), tasks - self->stored.found);
+    else
+        trm_info("adopted the results of %u of %u map task%s; the same command without --adopt computes the "
+                 "remaining %u",
+                 taken->results, tasks, plural(tasks),
+                 tasks - taken->results - (self->stored.found - self->unlisted));
     if (taken->states)
         trm_info("adopted %u saved state%s too: the kernel must have kept their layout", taken->states,
                  plural(taken->states));
@@ -414,10 +461,9 @@ static void say_source(const trm_reuse_launch *self)
     trm_known_versions_explain(&self->versions, &self->dir, &self->note.code, say_clause, NULL);
 }
 
-trm_status trm_reuse_launch_adopt(trm_reuse_launch *self, trm_err *err)
+/* TRM_EOF: there is nothing to adopt. */
+static trm_status adopt(trm_reuse_launch *self, trm_adopted *taken, trm_err *err)
 {
-    if (self->has_failed_check && !trm_warning_is_allowed(&self->of.spec->warnings, "changed-result"))
-        return trm_err_set(err, TRM_EOUTPUT, TRM_CHANGED_RESULT_TEXT, trm_reuse_start_again(self->of.spec));
     trm_status status = TRM_OK;
     if (self->versions.present.has_work)
         status = trm_new_columns_find(&self->columns, self->note.version, err);
@@ -433,12 +479,12 @@ trm_status trm_reuse_launch_adopt(trm_reuse_launch *self, trm_err *err)
                               .world = &self->check.world,
                               .by_content = is_by_content(self),
                               .takes_any_change = is_all_stale(self),
-                              .takes_unlisted = self->unlisted > 0};
-    trm_adopted taken;
-    if (!from->id) {
-        trm_info("there is nothing to adopt: '%s' has no work of another version", place_of_results(self));
-        return TRM_OK;
-    }
+                              .takes_unlisted = self->unlisted > 0,
+                              .asks_about_inputs =
+                                  !is_all_stale(self) &&
+                                  !trm_warning_is_allowed(&self->of.spec->warnings, "changed-file")};
+    if (!from->id)
+        return TRM_EOF;
     if (!is_within && from->code.rows_crc != self->note.code.rows_crc)
         return trm_err_set(
             err, TRM_EOUTPUT,
@@ -450,8 +496,24 @@ trm_status trm_reuse_launch_adopt(trm_reuse_launch *self, trm_err *err)
     if (self->columns.keys)
         trm_info("%s", self->columns.text);
     status = trm_known_versions_use(&self->versions, &self->dir, &self->note.code, err);
+    return status == TRM_OK ? trm_adopt(taken, &how, err) : status;
+}
+
+/* Neither step can be undone, so each waits until the other can no longer be refused. */
+trm_status trm_reuse_launch_adopt(trm_reuse_launch *self, trm_err *err)
+{
+    trm_adopted taken = {};
+    trm_status status = judge_check(self, err);
     if (status == TRM_OK)
-        status = trm_adopt(&taken, &how, err);
+        status = redo(self, false, err);
+    if (status == TRM_OK)
+        status = adopt(self, &taken, err);
+    if (status == TRM_EOF && !self->of.spec->reuse.redo) {
+        trm_info("there is nothing to adopt: '%s' has no work of another version", place_of_results(self));
+        return TRM_OK;
+    }
+    if (status == TRM_OK || status == TRM_EOF)
+        status = redo(self, true, err);
     if (status == TRM_OK)
         say_adopted(self, &taken);
     return status;
@@ -466,7 +528,8 @@ trm_status trm_reuse_launch_foretell(trm_reuse_launch *self, trm_err *err)
     if (count && has_skips(self) && !has_outdated_skips(self))
         trm_info("those that were skipped are tried again only if there are others");
     if (self->awaits_check)
-        trm_info("one adopted case would be computed again, as a check");
+        trm_info("one adopted case%s would be computed again, as a check",
+                 has_several_steps(self) ? " of each step" : "");
     return ferror(stdout) ? trm_err_set(err, TRM_EOUTPUT, "standard output cannot be written") : TRM_OK;
 }
 

@@ -186,7 +186,7 @@ case_redo_refuses_an_unknown_record_and_changes_nothing() {
     exits 3 run --redo a --redo x
     says "no case has the record 'x'"
     exits 3 run --redo @missing
-    exits 2 run --redo a --adopt
+    exits 2 run --dry-run --adopt
     exits 0 run
     says 'done already'
 }
@@ -271,6 +271,27 @@ END
     says "both use the name '_files/a'"
     prints 'CCN a\n' listed .record --failed
     [ "$(listed .state | grep -c 'done')" = 21 ] || wrong "$(listed .record,.state)"
+}
+
+case_adopting_a_mended_kernel_asks_about_a_changed_file_of_all_cases() {
+    screen
+    printf '%s\n' a ./a >in
+    exits 0 run
+    screen '.help = "mended"'
+    printf '%s\n' a ./a >in
+    echo 2 >a
+    exits 3 run --adopt
+    says "nothing is adopted, because 'a' has changed too.*--allow changed-file"
+    exits 3 run
+    says 'of another version'
+    exits 0 run --adopt --allow changed-file --redo ./a
+    says '1 of 2 map tasks now have a result'
+}
+
+case_a_farm_is_pointed_to_its_own_lists() {
+    exits 1 trireme each -o out false ::: 1
+    exits 3 trireme cases out --failed
+    says "is a farm: its folder 'failed'"
 }
 
 case_clean_frees_what_the_list_and_the_version_do_not_use() {

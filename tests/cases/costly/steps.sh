@@ -62,6 +62,9 @@ static int costly(trm_task *task, const trm_record *pair)
     FILE *pose = fopen(name, "r");
     if (pose)
         fscanf(pose, "%lf", &extra);
+#ifdef EXTRA
+    extra = EXTRA;
+#endif
 #ifdef RANDOM
     extra = rand() % 1000 + (double)(trm_seed(task) % 1000);
 #endif
@@ -163,10 +166,50 @@ case_a_failed_case_of_the_second_step_is_listed_mended_and_repeated() {
     says 'adopted the results of 8 of 9'
     exits 0 run
     grep -qx 'costly 4' calls
-    calls_are 2
+    calls_are 3
     exits 0 trireme clean out
     exits 0 run --redo 5
     has_called 'cheap 5\ncostly 5\n'
+}
+
+case_each_step_is_checked_and_a_failed_one_alone_is_computed_again() {
+    funnel
+    exits 0 run
+    funnel -DEXTRA=100
+    exits 3 run
+    says 'with --redo job:NAME for a job whose results do not'
+    exits 0 run --adopt
+    for _ in 1 2; do
+        exits 3 run
+        says 'its result differs.* --adopt --redo job:rescore'
+        never_says 'same command does the rest'
+    done
+    exits 3 run --redo 3
+    exits 0 run --adopt --redo job:rescore
+    calls_are 0
+    exits 0 run
+    has_called 'costly 3\ncostly 4\n'
+    has_parts '3\t109 1\n4\t116 1\n'
+}
+
+# 5 has left the data set when the kernel changes, and then returns.
+case_an_adoption_can_leave_out_one_job() {
+    echo 3 >./cut
+    funnel
+    exits 0 run
+    echo 2 >./cut
+    exits 0 run --redo 8
+    funnel -DEXTRA=100
+    exits 3 run --adopt --redo job:typo
+    exits 3 run
+    exits 0 run --adopt --redo job:rescore
+    says '6 of 8 map tasks now have a result.*remaining 2'
+    echo 3 >./cut
+    exits 0 run
+    has_parts '3\t109 1\n4\t116 1\n5\t125 1\n'
+    [ "$(grep -c cheap calls)" = 1 ] || wrong 'more than the check has run'
+    exits 0 run --redo job:screen
+    has_called 'cheap 3\ncheap 4\ncheap 5\ncheap 6\ncheap 7\ncheap 8\n'
 }
 
 case_a_file_of_the_first_step_is_an_input_of_the_second() {

@@ -510,15 +510,18 @@ static trm_status conclude_check(const trm_executor_env *env, const trm_order *o
     trm_reuser *self = env->reuser;
     const trm_transcript_shared *now = self->transcript.shared;
     const trm_entry_body *then = &self->entry.body;
-    uint32_t flags = TRM_ENTRY_CHECK;
+    uint32_t job = env->stages->at[trm_stages_find(env->stages, order->task)].job;
+    trm_entry_head head = head_of(self, order, TRM_ENTRY_CHECK);
+    head.place = job;
     bool differs = sum_calls(then->calls.data, then->calls.len) != sum_calls(now->calls, now->len);
     if (!env->files.is_automatic)
         differs |= sum_kept(then->kept.data, then->kept.len) != sum_kept(report->kept, report->kept_len);
     if (differs) {
-        flags |= TRM_ENTRY_DIFFERS;
-        trm_warnings_addf(&self->warnings, TRM_CHANGED_RESULT_TEXT, trm_reuse_start_again(env->spec));
+        head.flags |= TRM_ENTRY_DIFFERS;
+        trm_warnings_addf(&self->warnings, TRM_CHANGED_RESULT_TEXT,
+                          trm_reuse_after_check(env->spec, env->metadata, job));
     }
-    return append(env, head_of(self, order, flags), NULL, err);
+    return append(env, head, NULL, err);
 }
 
 static void end_replay(const trm_executor_env *env, trm_report *report)
