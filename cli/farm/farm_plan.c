@@ -492,12 +492,18 @@ static trm_status judge_changes(const trm_farm *farm, const trm_farm_changes *ch
         snprintf(files + len, sizeof files - len, " and %" PRIu64 " more",
                  changes->files - TRM_FARM_CHANGES_NAMED);
     bool is_shared = changes->widest > 1 && changes->widest == changes->checked;
-    if (is_shared && !farm->options.redoes_changed && !keeps_changed(farm))
+    bool stops = is_shared && !farm->options.redoes_changed && !keeps_changed(farm);
+    if (stops && changes->widest_file[0])
         return trm_err_set(err, TRM_EINPUT,
                            "'%s' changed after all %" PRIu64
                            " finished commands began: --redo-changed runs them again; "
                            "if their results still hold, give --unwatched='%s' from now on",
-                           changes->widest_name, changes->commands, changes->widest_name);
+                           changes->widest_file, changes->commands, changes->widest_file);
+    if (stops)
+        return trm_err_set(err, TRM_EINPUT,
+                           "%s changed after all %" PRIu64
+                           " finished commands began: --redo-changed runs them again",
+                           files, changes->commands);
     if (keeps_changed(farm))
         trm_warn_named("%s changed after %" PRIu64
                        " of the finished commands began: --redo-changed runs them "

@@ -154,8 +154,9 @@ void trm_farm_changes_count(trm_farm_changes *self, const trm_use *input)
     self->files += commands == 1;
     if (commands > self->widest) {
         const char *name = trm_use_file_name(input->name);
-        size_t len = input->kind == TRM_USE_FOUND ? strcspn(name, "=") : strlen(name);
-        snprintf(self->widest_name, sizeof self->widest_name, "%.*s", (int)len, name);
+        bool is_file =
+            input->kind <= TRM_USE_LOOKED && !strchr(name, '\'') && strlen(name) < sizeof self->widest_file;
+        snprintf(self->widest_file, sizeof self->widest_file, "%s", is_file ? name : "");
         self->widest = commands;
     }
     self->lacks_memory |= !trm_int_map_put(&self->counted, key, commands);

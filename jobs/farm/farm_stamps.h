@@ -37,7 +37,8 @@ typedef struct trm_farm_changes {
     uint64_t commands, files;   /* that are concerned; that have changed */
     uint64_t checked, widest;   /* commands: all; the most that one changed file concerns */
     char named[TRM_FARM_CHANGES_NAMED][256]; /* the first files, as trm_use_say names them */
-    char widest_name[256];                   /* for --unwatched: the file of `widest` */
+    char widest_file[256]; /* that of `widest`; "" if it is a directory or such, or does not fit between
+                              quotes */
     bool lacks_memory;
 
     /* Private. */

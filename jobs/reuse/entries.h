@@ -28,7 +28,7 @@ enum {
     TRM_ENTRY_DIFFERS = 4,       /* … and got another result */
     TRM_ENTRY_USES = 8,          /* the list of an attempt */
     TRM_ENTRY_SHARED = 16,       /* a list that others name as their parent, by the low half of its key */
-    TRM_ENTRY_WATCHED = 32,      /* a result that follows its list */
+    TRM_ENTRY_WATCHED = 32,      /* a result or a check that follows its list */
     TRM_ENTRY_READS_PLACE = 128, /* otherwise a place is there only in doubt */
     TRM_ENTRY_LEFT_OUT = 64,     /* no body: an adoption has left out the earlier results of this key */
     TRM_ENTRY_REDO =

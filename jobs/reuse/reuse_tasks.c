@@ -59,6 +59,7 @@ void trm_reuse_tasks_close(trm_reuse_tasks *self)
     free(self->slot);
     TRM_VEC_CLOSE(&self->files);
     TRM_VEC_CLOSE(&self->unjudged);
+    TRM_VEC_CLOSE(&self->checks);
     trm_int_map_close(&self->file_numbers);
     trm_int_map_close(&self->left_out_ms);
     trm_int_map_close(&self->redo_ms);
@@ -84,6 +85,12 @@ typedef struct trm_found_result {
     uint64_t key;
     trm_reuse_task as;
 } found_result;
+
+typedef struct trm_found_check {
+    uint32_t task, job, list;
+    uint64_t wall_ms;
+    bool differs;
+} found_check;
 
 static bool is_newer(const trm_reuse_task *known, const trm_reuse_task *found)
 {
@@ -184,13 +191,57 @@ static void note_redo(trm_reuse_tasks *self, const trm_entry_head *head)
     raise_time(self, &self->redo_ms, task + 1ull, head->wall_ms);
 }
 
-/* A check vouches only for the step of its task. A failure counts even after that task has left the list. */
-static void note_check(trm_reuse_tasks *self, const trm_entry_head *head)
+static void note_check(const scanning *it, const trm_entry_head *head, uint64_t offset)
 {
-    if (trm_reuse_tasks_find(self, head->key) != TRM_NO_SUCH_KEY)
-        self->checked_ms = trm_larger(self->checked_ms, head->wall_ms);
-    if (head->flags & TRM_ENTRY_DIFFERS && head->place < TRM_JOBS_MAX)
-        self->differed_ms[head->place] = trm_larger(self->differed_ms[head->place], head->wall_ms);
+    bool has_list = head->flags & TRM_ENTRY_WATCHED && it->list_end == offset;
+    if (head->place < TRM_JOBS_MAX)
+        TRM_PUSH(&it->self->checks, (found_check){.task = trm_reuse_tasks_find(it->self, head->key),
+                                                  .job = (uint32_t)head->place,
+                                                  .list = has_list ? it->list : 0,
+                                                  .wall_ms = head->wall_ms,
+                                                  .differs = head->flags & TRM_ENTRY_DIFFERS});
+}
+
+/* Returns the adopted result with which the check was compared, if this scan has found it. */
+static const trm_reuse_task *find_checked(const trm_reuse_tasks *self, const found_check *check)
+{
+    const trm_reuse_task *newest = NULL;
+    TRM_FOR_EACH (found, &self->unjudged) {
+        bool is_earlier =
+            found->task == check->task && found->as.is_adopted && found->as.wall_ms <= check->wall_ms;
+        if (is_earlier && (!newest || found->as.wall_ms > newest->wall_ms))
+            newest = &found->as;
+    }
+    return newest;
+}
+
+/* They get the check's list, which does not hold. */
+static void outdate_adopted(trm_reuse_tasks *self, const found_check *check)
+{
+    const trm_checked_list *lists = self->check->lists.at;
+    TRM_FOR_EACH (found, &self->unjudged) {
+        bool is_covered = found->as.is_adopted && found->as.list && found->as.wall_ms <= check->wall_ms;
+        if (is_covered && lists[found->as.list - 1].stage == lists[check->list - 1].stage)
+            found->as.list = check->list;
+    }
+}
+
+/* A check vouches only for the step of its task. A failure counts even after that task has left the list, but
+ * not once the user has voided the result that differed. */
+static void take_check(trm_reuse_tasks *self, const found_check *check)
+{
+    bool is_listed = check->task != TRM_NO_SUCH_KEY;
+    const trm_reuse_task *old = find_checked(self, check);
+    if (is_listed && trm_reuse_task_is_void(self, check->task, old ? old->wall_ms : 1))
+        return;
+    if (is_listed)
+        self->checked_ms = trm_larger(self->checked_ms, check->wall_ms);
+    if (check->differs)
+        self->differed_ms[check->job] = trm_larger(self->differed_ms[check->job], check->wall_ms);
+    if (self->to_adopt || !old || !old->list || !check->list)
+        return;
+    if (trm_use_check_has_new_change(self->check, check->list, old->list))
+        outdate_adopted(self, check);
 }
 
 static void take_entry(void *context, const trm_entry_head *head, uint64_t offset, const uint8_t *body)
@@ -201,7 +252,7 @@ static void take_entry(void *context, const trm_entry_head *head, uint64_t offse
         it->list = self->check ? trm_use_check_add(self->check, head, body, false) : 0;
         it->list_end = offset + TRM_ENTRY_HEAD_BYTES + head->len;
     } else if (head->flags & TRM_ENTRY_CHECK) {
-        note_check(self, head);
+        note_check(it, head, offset);
     } else if (head->flags & TRM_ENTRY_REDO) {
         note_redo(self, head);
     } else if (head->flags & TRM_ENTRY_LEFT_OUT) {
@@ -265,11 +316,14 @@ trm_status trm_reuse_tasks_scan(trm_reuse_tasks *self, const trm_int_map *launch
     if (status == TRM_OK)
         status =
             trm_reuse_list(self->dir, path, take_name, &(scanning){.self = self, .launches = launches}, err);
+    TRM_FOR_EACH (check, &self->checks)
+        take_check(self, check);
     TRM_FOR_EACH (found, &self->unjudged)
         take_result(self, found);
-    bool lacks_memory =
-        self->unjudged.failed || self->others.failed || (self->check && self->check->lacks_memory);
+    bool lacks_memory = self->unjudged.failed || self->checks.failed || self->others.failed ||
+                        (self->check && self->check->lacks_memory);
     TRM_VEC_CLOSE(&self->unjudged);
+    TRM_VEC_CLOSE(&self->checks);
     if (status == TRM_ENOMEM || lacks_memory || (self->news && self->news->failed))
         return trm_err_set(err, TRM_ENOMEM, "no memory to look up the results of %u tasks", self->count);
     return status;

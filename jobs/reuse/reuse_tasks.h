@@ -1,5 +1,8 @@
 /* Finds the stored results of a job's map tasks in one version of the store, and follows its files as they
- * grow. Of several results for a task, the newest that holds (use_check.h) counts. The functions block. */
+ * grow. Of several results for a task, the newest that holds (use_check.h) counts. The functions block.
+ *
+ * An adopted result has the inputs of the old version. So what the check of its job has read beyond those
+ * counts for it too. */
 #ifndef TRM_JOBS_REUSE_REUSE_TASKS_H
 #define TRM_JOBS_REUSE_REUSE_TASKS_H
 
@@ -48,8 +51,9 @@ typedef struct trm_reuse_tasks {
     trm_int_map latest_ms; /* with `token`, likewise: of its newest result, whether or not that holds */
     TRM_VEC(trm_results_file) files;
     TRM_VEC(struct trm_found_result) unjudged;
-    trm_int_map left_out_ms; /* by the low half of a key */
-    trm_writer others;       /* with `to_adopt`: the keys, as trm_hash, of results that belong to no task */
+    TRM_VEC(struct trm_found_check) checks; /* likewise */
+    trm_int_map left_out_ms;                /* by the low half of a key */
+    trm_writer others; /* with `to_adopt`: the keys, as trm_hash, of results that belong to no task */
     trm_int_map file_numbers;
     uint32_t *slot, mask;
 } trm_reuse_tasks;

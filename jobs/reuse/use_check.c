@@ -372,6 +372,23 @@ trm_use_verdict trm_use_check_judge(trm_use_check *self, uint32_t number)
     return worst;
 }
 
+bool trm_use_check_has_new_change(trm_use_check *self, uint32_t number, uint32_t old)
+{
+    trm_int_map names = {};
+    bool has_change = false;
+    for (const trm_checked_list *list = &self->lists.at[old - 1]; list; list = parent_of(self, list))
+        for (uint32_t i = 0; i < list->count; i++)
+            self->lacks_memory |= !trm_int_map_put(&names, key_of_file(&member_of(self, list, i)->use), 1);
+    for (const trm_checked_list *list = &self->lists.at[number - 1]; list; list = parent_of(self, list))
+        for (uint32_t i = 0; i < list->count; i++) {
+            trm_checked_use *known = member_of(self, list, i);
+            if (!trm_int_map_get(&names, key_of_file(&known->use)))
+                has_change |= judge_use(self, known) == TRM_USES_CHANGED;
+        }
+    trm_int_map_close(&names);
+    return has_change;
+}
+
 size_t trm_use_check_count_changes(trm_use_check *self)
 {
     size_t count = 0;
@@ -510,6 +527,8 @@ static void put_list(const trm_use_check *self, const trm_checked_list *list, tr
     trm_writer uses = {0};
     for (uint32_t i = 0; i < list->count; i++)
         trm_use_encode(&member_of(self, list, i)->use, &uses);
+    if (flags & TRM_ENTRY_USES && self->added && self->added->len)
+        trm_put_bytes(&uses, self->added->data, self->added->len);
     trm_use_list_encode(&(trm_use_list){.parent = parent ? parent->renewed_key : 0, .stage = list->stage},
                         key, flags, &uses, out);
     trm_writer_close(&uses);

@@ -55,7 +55,8 @@ typedef struct trm_use_check {
     /* Set these, and zero the rest. */
     trm_use_world world; /* borrowed */
     uint64_t life;
-    uint64_t *moved; /* if not NULL, counts its work for another thread */
+    uint64_t *moved;         /* if not NULL, counts its work for another thread */
+    const trm_writer *added; /* encoded uses for each renewed list; or NULL */
     bool is_running; /* leaves out what a running job may not notice: variables, and names that were sought */
 
     TRM_VEC(trm_checked_use) uses;
@@ -79,6 +80,8 @@ typedef enum trm_use_verdict { TRM_USES_HOLD = 1, TRM_USES_CHANGED, TRM_USES_CON
 /* Call it once all known lists are added. A list whose parent is missing counts as a conflict: nothing can
  * bring it back. */
 trm_use_verdict trm_use_check_judge(trm_use_check *self, uint32_t list);
+/* Whether an input of `list` has changed whose name `old` lacks. */
+bool trm_use_check_has_new_change(trm_use_check *self, uint32_t list, uint32_t old);
 /* Forgets the changes that it has found, so that only those of the lists that are judged next are named. */
 void trm_use_check_forget_changes(trm_use_check *self);
 /* Names an input in a message: "'a.dat'", "$T". */

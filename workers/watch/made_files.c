@@ -98,15 +98,14 @@ void trm_made_files_note(const trm_path_access *access)
         return;
     if (access->how != TRM_ACCESS_REPLACE && !(access->flags & O_TRUNC))
         check(path);
-    bool removes =
-        access->how == TRM_ACCESS_MOVE || (access->how == TRM_ACCESS_REPLACE && !access->is_new_name);
+    bool removes = trm_access_removes(access);
     bool writes = access->how >= TRM_ACCESS_UPDATE && access->how <= TRM_ACCESS_WRITE;
     if (removes)
         release(path);
     if (access->how != TRM_ACCESS_MOVE && !writes && !access->is_new_name)
         return;
     bool exists = trm_shared_stat(path, false, &about) == 0;
-    if (exists && S_ISDIR(about.st_mode) && !writes) /* a new name that exists may be exchanged */
+    if (exists && S_ISDIR(about.st_mode) && (removes || access->is_exchange))
         visit_below(path + top_len, release);
     /* Another process may be about to remove one that is released and exists, as with a lock. */
     if (removes || (exists && (fate_of(path) != UNKNOWN || S_ISDIR(about.st_mode))))

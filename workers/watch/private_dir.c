@@ -277,7 +277,7 @@ static bool prepare(const char *own, const trm_path_access *access)
 {
     state now = fetch(own, access);
     bool is_directory = now == DIRECTORY || now == LISTED;
-    if (access->how == TRM_ACCESS_REPLACE || access->how == TRM_ACCESS_MOVE)
+    if (trm_access_removes(access))
         doom(own);
     if (is_directory && (access->how == TRM_ACCESS_LIST || access->how == TRM_ACCESS_REPLACE))
         fetch_names(own);
@@ -363,11 +363,19 @@ void trm_private_dir_list_left(trm_writer *out)
     nftw(trm_watcher.shared->attempt.private_root, note_left, WALK_DESCRIPTORS, FTW_PHYS);
 }
 
-/* A link may have taken its place, or that of a parent. */
+/* A link of the attempt's own may have taken its place, or that of a parent. */
 static bool is_gone(const char *own)
 {
-    char real[PATH_BYTES];
-    return !realpath(own, real) || strcmp(real, own) != 0;
+    char parent[PATH_BYTES], real[PATH_BYTES];
+    trm_fs_path(parent, "%.*s", (int)(strrchr(own, '/') - own), own);
+    if (!realpath(parent, real) || strcmp(real, parent) != 0)
+        return true;
+    ssize_t len = readlink(own, real, sizeof real - 1);
+    if (len < 0)
+        return errno != EINVAL;
+    real[len] = 0;
+    return strcmp(real, real_of(own)) != 0 &&
+           !trm_path_is_under(real, trm_watcher.shared->attempt.private_root);
 }
 
 void trm_private_dir_list_removed(trm_writer *out)

@@ -10,10 +10,16 @@ typedef struct trm_path_access {
     int flags; /* of open */
     bool follows;
     bool is_new_name;                 /* the second path of a rename or a link */
+    bool is_exchange;                 /* and the two swap */
     bool is_relative;                 /* the task would mean another file in a copy of the project */
     bool is_private;                  /* the task has only a copy of that file */
     char path[TRM_FS_PATH_BYTES_MAX]; /* absolute, without "." and repeated slashes */
 } trm_path_access;
+
+static inline bool trm_access_removes(const trm_path_access *self)
+{
+    return self->how == TRM_ACCESS_MOVE || (self->how == TRM_ACCESS_REPLACE && !self->is_new_name);
+}
 
 void trm_watched_paths_begin(void);
 /* Sets the path. `base` has no links, and is unused if `name` is absolute. Returns false if it is too long.

@@ -169,6 +169,8 @@ static void take_row(pid_t pid, const trm_call_row *row, const trm_stopped_call 
         return;
     take_flags(&access, row, call, pid);
     access.is_new_name = row > trm_call_rows && row[-1].number == row->number;
+    access.is_exchange =
+        access.is_new_name && row->number == SYS_renameat2 && call->argument[4] & RENAME_EXCHANGE;
     if (!trm_watched_path_join(&access, base, name))
         return;
     TRM_FILE_CALL("watch", access.path); /* which also covers its marks and copies in scratch */

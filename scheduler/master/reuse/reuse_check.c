@@ -10,10 +10,10 @@ static bool is_better(uint32_t took_ms, uint32_t best_ms)
 }
 
 void trm_reuse_check_begin(trm_reuse_check *self, const trm_dispatch *on, const trm_reuse_tasks *stored,
-                           uint32_t first_map)
+                           uint32_t first_map, const trm_stage *stage)
 {
     uint32_t best_ms = TRM_TOOK_UNKNOWN;
-    for (uint32_t i = 0; i < stored->count; i++) {
+    for (uint32_t i = stage->begin - first_map; i < stage->end - first_map; i++) {
         const trm_reuse_task *at = &stored->at[i];
         if (!trm_reuse_task_needs_check(stored, i) || !trm_tasks_at(on->tasks, first_map + i)->is_parked ||
             !is_better(at->took_ms, best_ms))

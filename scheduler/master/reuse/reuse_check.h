@@ -1,4 +1,4 @@
-/* The check after --adopt: the next job computes one adopted task of each step again.
+/* The check after --adopt: the next job computes one adopted task of each source again.
  *
  * That is the longest of those under a minute. If all are longer, it is the shortest, and it runs only beside
  * new tasks. */
@@ -16,9 +16,9 @@ typedef struct trm_reuse_check {
     uint32_t task, attempt; /* as the master numbers them; any other attempt replays */
 } trm_reuse_check;
 
-/* Queues the task, if the job needs a check. `first_map` is the number of the task 0 of `stored`. */
+/* Queues a task of the stage, if that needs a check. `first_map` is the number of the task 0 of `stored`. */
 void trm_reuse_check_begin(trm_reuse_check *self, const trm_dispatch *on, const trm_reuse_tasks *stored,
-                           uint32_t first_map);
+                           uint32_t first_map, const trm_stage *stage);
 
 /* Call it once nothing else is left to compute. Gives up a long check. Returns whether the check is over. */
 bool trm_reuse_check_end(trm_reuse_check *self, const trm_dispatch *on);

@@ -8,6 +8,7 @@
 #include "scheduler/master/tasks/time_limit.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #define ROUND_MS_MIN 1000u /* between rounds that nothing asks for, and as much again at random */
 #define ROUND_MS_MAX 5000u
@@ -48,7 +49,7 @@ struct trm_reuse_dispatch {
     uint64_t round_ns, due_ns; /* when the last round began, and the next must */
     uint64_t idle_ns;          /* since when only others have had tasks; 0: it is not so */
     trm_task_claims claims;
-    trm_reuse_check check;
+    trm_reuse_check check[TRM_SOURCES_MAX]; /* for its stages */
 };
 
 static bool is_committed(const trm_reuse_dispatch *self, uint32_t task)
@@ -85,7 +86,10 @@ static trm_reuse_way way_of(const trm_reuse_dispatch *self, const step *of, cons
     if (self->spec->reuse.helps && of == self->now &&
         !self->sources_left) /* it has lost a run, which nobody reads */
         return TRM_REUSE_OMIT;
-    return trm_reuse_check_is(&self->check, order) ? TRM_REUSE_CHECK : TRM_REUSE_REPLAY;
+    for (unsigned i = 0; i < TRM_SOURCES_MAX; i++)
+        if (trm_reuse_check_is(&self->check[i], order))
+            return TRM_REUSE_CHECK;
+    return TRM_REUSE_REPLAY;
 }
 
 static void add_key(const void *context, trm_order *order)
@@ -156,7 +160,8 @@ static bool begin_step(trm_reuse_dispatch *self)
     self->phase = LOOKING;
     self->settled = 0;
     self->due_ns = self->idle_ns = 0;
-    self->check = (trm_reuse_check){0};
+    assert(made.stages_end - first <= TRM_SOURCES_MAX);
+    memset(self->check, 0, sizeof self->check);
     trm_task_claims_close(&self->claims);
     self->claims = (trm_task_claims){.turn = turn, .tasks = self->on->tasks, .first_map = made.first_map};
     return true;
@@ -257,8 +262,20 @@ static void end_looking(trm_reuse_dispatch *self)
         if (!is_committed(self, task) &&
             !trm_tasks_at(self->on->tasks, self->now->first_map + task)->is_parked)
             trm_task_claims_hold(&self->claims, task);
-    if (!self->spec->reuse.helps && !self->on->turn->follows)
-        trm_reuse_check_begin(&self->check, self->on, &self->now->round->stored, self->now->first_map);
+    const step *now = self->now;
+    if (self->spec->reuse.helps || self->on->turn->follows)
+        return;
+    for (uint32_t stage = now->stage; stage < now->stages_end; stage++)
+        trm_reuse_check_begin(&self->check[stage - now->stage], self->on, &now->round->stored, now->first_map,
+                              &self->on->turn->job->stages.at[stage]);
+}
+
+static bool end_checks(trm_reuse_dispatch *self)
+{
+    bool are_over = true;
+    for (unsigned i = 0; i < TRM_SOURCES_MAX; i++)
+        are_over &= trm_reuse_check_end(&self->check[i], self->on);
+    return are_over;
 }
 
 /* Of the step's stages. */
@@ -319,7 +336,7 @@ static bool compute_step(trm_reuse_dispatch *self, uint64_t *wake_ns)
         give_way(self);
     else if (self->spec->reuse.helps && !self->sources_left)
         self->phase = HELPED;
-    else if (trm_reuse_check_end(&self->check, self->on))
+    else if (end_checks(self))
         begin_replaying(self);
     return self->phase != COMPUTING;
 }

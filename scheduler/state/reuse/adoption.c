@@ -6,6 +6,7 @@
 #include "jobs/model/names.h"
 #include "runtime/base/clock.h"
 #include "runtime/base/diag.h"
+#include "runtime/os/shared_files.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -73,6 +74,24 @@ static trm_status renew_inputs(adoption *self)
     if (has_chosen)
         trm_info("%s", changes);
     return TRM_OK;
+}
+
+static void note_named_files(trm_writer *uses, const trm_adoption *how)
+{
+    const trm_spec *spec = how->world->spec;
+    char line[PATH_BYTES], path[PATH_BYTES];
+    for (const trm_param_arg *param = spec->params; param < spec->params + spec->params_count; param++) {
+        struct stat about;
+        trm_use use = {.kind = TRM_USE_READ, .name = param->value};
+        if (!param->value ||
+            strstr(how->old_settings, trm_fs_path(line, "-p %s=%s\n", param->name, param->value)))
+            continue;
+        trm_fs_path(path, "%s/%s", param->value[0] == '/' ? "" : how->world->launch_dir, param->value);
+        if (trm_shared_stat(path, true, &about) != 0 || !S_ISREG(about.st_mode))
+            continue;
+        trm_use_renew(&use, how->world);
+        trm_use_encode(&use, uses);
+    }
 }
 
 /* ---- Results ---- */
@@ -335,7 +354,13 @@ trm_status trm_adopt(trm_adopted *out, const trm_adoption *how, trm_err *err)
                                     .check = &self.check,
                                     .to_adopt = true};
     *out = (trm_adopted){0};
+    trm_writer named = {};
+    if (how->from_version != present->version)
+        note_named_files(&named, how);
+    self.check.added = &named;
+    self.check.lacks_memory = named.failed;
     trm_status status = adopt_all(&self);
+    trm_writer_close(&named);
     close_input(&self);
     trm_writer_close(&self.pending);
     trm_writer_close(&self.entry.bytes);

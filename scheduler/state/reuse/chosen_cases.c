@@ -56,11 +56,11 @@ static uint32_t job_of_name(trm_string name, const trm_metadata *all)
     return 0;
 }
 
-uint32_t trm_cases_named_jobs(const char *names, const trm_metadata *all)
+static uint32_t find_named_jobs(const char *names, const trm_metadata *all)
 {
     uint32_t jobs = 0;
     trm_string name;
-    for (trm_string rest = {names, names ? strlen(names) : 0}; next_name(&name, &rest);)
+    for (trm_string rest = {names, strlen(names)}; next_name(&name, &rest);)
         jobs |= job_of_name(name, all);
     return jobs;
 }
@@ -68,7 +68,7 @@ uint32_t trm_cases_named_jobs(const char *names, const trm_metadata *all)
 static trm_status choose_jobs(trm_int_map *chosen, const trm_case_list *list, const char *names,
                               const trm_metadata *all, trm_err *err)
 {
-    uint32_t named = trm_cases_named_jobs(names, all), lacking = named;
+    uint32_t named = find_named_jobs(names, all), lacking = named;
     for (uint32_t task = 0; named && task < list->keys.count; task++) {
         uint32_t job = 1u << trm_case_list_job_of(list, task);
         if (!(named & job) || !trm_task_key_id(&list->keys.at[task]))

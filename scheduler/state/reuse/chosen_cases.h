@@ -6,9 +6,6 @@
 #include "jobs/reuse/case_list.h"
 #include "jobs/reuse/reuse_tasks.h"
 
-/* The set of the jobs that --redo names as job:NAME. `names` may be NULL. */
-uint32_t trm_cases_named_jobs(const char *names, const trm_metadata *all);
-
 /* Puts 1 + each named task into `chosen`. `names` is spec->reuse.redo. TRM_EINPUT: a list cannot be read, or
  * a name is that of no record, or of no job with cases. TRM_ENOMEM. */
 trm_status trm_cases_choose(trm_int_map *chosen, const trm_case_list *list, const char *names,

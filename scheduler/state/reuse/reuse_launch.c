@@ -135,6 +135,7 @@ static void count_work(trm_reuse_launch *self)
 {
     bool has_users_word = !self->of.spec->reuse.is_default || self->of.spec->unwatched.is_all;
     trm_use_check_forget_changes(&self->check);
+    self->failed_jobs = 0;
     self->with_state = self->misplaced = self->stale = self->unlisted = self->planned_found = 0;
     for (uint32_t task = 0; task < self->stored.count; task++) {
         const trm_reuse_task *at = &self->stored.at[task];
@@ -153,7 +154,6 @@ static void count_work(trm_reuse_launch *self)
         if (at->is_adopted && at->wall_ms <= self->stored.differed_ms[job])
             self->failed_jobs |= 1u << job;
     }
-    self->failed_jobs &= ~trm_cases_named_jobs(self->of.spec->reuse.redo, &self->of.submission->metadata);
     trm_use_check_say_changes(&self->check, self->changes, sizeof self->changes);
 }
 
@@ -446,7 +446,7 @@ static void say_adopted(const trm_reuse_launch *self, const trm_adopted *taken)
                  "remaining %u",
                  taken->results, tasks, plural(tasks),
                  tasks - taken->results - (self->stored.found - self->unlisted));
-    if (taken->states)
+    if (taken->states && (!self->of.spec->reuse.redo || self->with_state))
         trm_info("adopted %u saved state%s too: the kernel must have kept their layout", taken->states,
                  plural(taken->states));
 }
@@ -459,6 +459,12 @@ static void say_source(const trm_reuse_launch *self)
     strftime(when, sizeof when, "%F %T", localtime_r(&seconds, &(struct tm){0}));
     trm_info("adopting from the version " TRM_VERSION_DIR ", last used at %s", from->id, when);
     trm_known_versions_explain(&self->versions, &self->dir, &self->note.code, say_clause, NULL);
+}
+
+static bool allows_changes(const trm_spec *spec)
+{
+    return trm_warning_is_allowed(&spec->warnings, "changed-file") ||
+           trm_warning_is_allowed(&spec->warnings, "changed-variable");
 }
 
 /* TRM_EOF: there is nothing to adopt. */
@@ -477,12 +483,11 @@ static trm_status adopt(trm_reuse_launch *self, trm_adopted *taken, trm_err *err
                               .from_version = from->id,
                               .from_keys = self->columns.keys,
                               .world = &self->check.world,
+                              .old_settings = from->code.settings,
                               .by_content = is_by_content(self),
                               .takes_any_change = is_all_stale(self),
                               .takes_unlisted = self->unlisted > 0,
-                              .asks_about_inputs =
-                                  !is_all_stale(self) &&
-                                  !trm_warning_is_allowed(&self->of.spec->warnings, "changed-file")};
+                              .asks_about_inputs = !is_all_stale(self) && !allows_changes(self->of.spec)};
     if (!from->id)
         return TRM_EOF;
     if (!is_within && from->code.rows_crc != self->note.code.rows_crc)
@@ -503,9 +508,7 @@ static trm_status adopt(trm_reuse_launch *self, trm_adopted *taken, trm_err *err
 trm_status trm_reuse_launch_adopt(trm_reuse_launch *self, trm_err *err)
 {
     trm_adopted taken = {};
-    trm_status status = judge_check(self, err);
-    if (status == TRM_OK)
-        status = redo(self, false, err);
+    trm_status status = self->of.spec->reuse.redo ? redo(self, false, err) : judge_check(self, err);
     if (status == TRM_OK)
         status = adopt(self, &taken, err);
     if (status == TRM_EOF && !self->of.spec->reuse.redo) {
@@ -514,6 +517,8 @@ trm_status trm_reuse_launch_adopt(trm_reuse_launch *self, trm_err *err)
     }
     if (status == TRM_OK || status == TRM_EOF)
         status = redo(self, true, err);
+    if (status == TRM_OK)
+        status = judge_check(self, err);
     if (status == TRM_OK)
         say_adopted(self, &taken);
     return status;
@@ -529,7 +534,7 @@ trm_status trm_reuse_launch_foretell(trm_reuse_launch *self, trm_err *err)
         trm_info("those that were skipped are tried again only if there are others");
     if (self->awaits_check)
         trm_info("one adopted case%s would be computed again, as a check",
-                 has_several_steps(self) ? " of each step" : "");
+                 has_several_steps(self) ? " of each source" : "");
     return ferror(stdout) ? trm_err_set(err, TRM_EOUTPUT, "standard output cannot be written") : TRM_OK;
 }
 

@@ -403,6 +403,7 @@ case_a_cleaner_cannot_take_a_renamed_or_fetched_file_unnoticed() {
 case \$1 in
 renames) echo 1 >new && mv new track ;;
 renames_folder) mkdir new && echo 1 >new/track && mv new folder && cd folder ;;
+moves_beside) echo 1 >track && : >new && mkdir folder && : >folder/old && mv folder/old . ;;
 extends) : >>track ;;
 reads) cat track >/dev/null ;;
 esac
@@ -410,7 +411,7 @@ echo >>"$PWD/waits"
 until [ -e "$PWD/go" ]; do sleep 0.05; done
 echo 2 >>track && cat track
 END
-    for way in renames renames_folder extends reads; do
+    for way in renames renames_folder moves_beside extends reads; do
         rm -f waits go
         [ $way != extends ] || echo 1 >track
         start trireme run --task-records 1 --private-dir --scratch scratch --unwatched=go --unwatched=waits \

@@ -200,15 +200,16 @@ END
     done
 }
 
-# Each attempt runs one script, saves and dies.
+# compile_scripts [STATEMENT]: each attempt runs one script, saves and dies.
 compile_scripts() {
-    compile_kernel scripts <<'END'
+    compile_kernel scripts <<END
 #include <unistd.h>
 static int map(trm_task *task, const trm_record *none)
 {
     char command[32];
     const int *saved = trm_saved(task, NULL);
     int step = saved ? *saved + 1 : 1;
+    ${1:-}
     snprintf(command, sizeof command, "sh -e step.%d", step);
     if (system(command) || step == 3)
         return step != 3;
@@ -230,6 +231,29 @@ case_an_input_that_the_task_has_removed_stays_away() {
     exits 0 trireme run ./scripts.so --private-dir --tasks 1 -o out
     holds out/_files/0/found 'in\nin/emptied\nin/linked\nin/new\nin/new/b\nin/stays\nother\n'
     prints 'input\ninput\nother\n' cat in/flag in/linked/d elsewhere/d
+}
+
+case_only_inputs_that_are_gone_count_as_removed() {
+    mkdir project shared
+    cd project || exit
+    compile_scripts
+    ln -s ../shared data
+    echo input | tee data/stays data/leaves ../above >/dev/null
+    head -c 2000000 /dev/zero >big
+    echo 'cat big data/stays >/dev/null; ! ln -s x big; ! ln -sT x data; rm data/leaves ../above' >step.1
+    echo : >step.2
+    echo '{ wc -c <big; ls data/; [ ! -e ../above ]; } >found' >step.3
+    exits 0 trireme run ./scripts.so --private-dir --tasks 1 -o out
+    holds out/_files/0/found '2000000\nstays\n'
+    prints 'input\ninput\n' cat data/leaves ../above
+}
+
+case_an_input_returns_if_what_became_of_it_is_not_kept() {
+    compile_scripts 'trm_keep_file(task, "result", "result");'
+    echo input | gzip >table.gz
+    for step in 1 2 3; do echo 'gunzip table.gz; cat table >>result' >step.$step; done
+    exits 0 trireme run ./scripts.so --private-dir --tasks 1 -o out
+    holds out/_files/result 'input\ninput\ninput\n'
 }
 
 case_a_cleaner_cannot_take_a_restored_file_unnoticed() {

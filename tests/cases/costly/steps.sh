@@ -212,6 +212,33 @@ case_an_adoption_can_leave_out_one_job() {
     has_called 'cheap 3\ncheap 4\ncheap 5\ncheap 6\ncheap 7\ncheap 8\n'
 }
 
+case_a_case_of_the_second_step_goes_on_from_its_saved_state() {
+    compile_kernel k <<'END'
+static int pass(trm_task *task, const trm_record *line)
+{
+    trm_emit(task, line->data, line->len, "", 0);
+    return 0;
+}
+static int costly(trm_task *task, const trm_record *pair)
+{
+    const char *saved = trm_saved(task, NULL);
+    if (!saved) {
+        trm_save(task, pair->key, pair->key_len);
+        return trm_fail(task, "interrupted");
+    }
+    trm_emitf(task, pair->key, pair->key_len, "%c", *saved);
+    return 0;
+}
+TRM_JOB(one, .in = {{.map = pass, .task_records = 1}}, .out = {{.to = "passed"}});
+TRM_JOB(two, .in = {{.from = "passed", .map = costly, .task_records = 1}});
+END
+    printf 'a\nb\nc\n' >in
+    exits 1 run
+    printf 'c\nb\n' >in
+    exits 0 run
+    has_parts 'b\tb\nc\tc\n'
+}
+
 case_a_file_of_the_first_step_is_an_input_of_the_second() {
     funnel
     echo '[ $1 = costly ] || cat model-$2 >pose-$2 2>/dev/null || echo 0 >pose-$2' >hook

@@ -308,4 +308,12 @@ case_the_advice_after_a_mended_script_keeps_other_changes_in_sight() {
     holds ran 'b\n'
 }
 
+case_a_listed_directory_is_not_advised_to_be_unwatched() {
+    mkdir data
+    exits 0 trireme each -o out 'ls data #' ::: a b
+    touch data/new
+    exits 3 trireme each -o out 'ls data #' ::: a b
+    says 'the list of files in .*--redo-changed runs them again$'
+}
+
 run_cases

@@ -504,14 +504,15 @@ static uint64_t sum_kept(const void *list, size_t len)
 }
 
 /* Warnings name places, and a private directory has logs with the time, so those do not count. */
-static trm_status conclude_check(const trm_executor_env *env, const trm_order *order,
-                                 const trm_report *report, trm_err *err)
+static trm_status conclude_check(trm_executor_env *env, const trm_order *order, const trm_report *report,
+                                 trm_err *err)
 {
     trm_reuser *self = env->reuser;
     const trm_transcript_shared *now = self->transcript.shared;
     const trm_entry_body *then = &self->entry.body;
     uint32_t job = env->stages->at[trm_stages_find(env->stages, order->task)].job;
     trm_entry_head head = head_of(self, order, TRM_ENTRY_CHECK);
+    head.key = self->entry.head.key;
     head.place = job;
     bool differs = sum_calls(then->calls.data, then->calls.len) != sum_calls(now->calls, now->len);
     if (!env->files.is_automatic)
@@ -521,7 +522,12 @@ static trm_status conclude_check(const trm_executor_env *env, const trm_order *o
         trm_warnings_addf(&self->warnings, TRM_CHANGED_RESULT_TEXT,
                           trm_reuse_after_check(env->spec, env->metadata, job));
     }
-    return append(env, head, NULL, err);
+    if (trm_task_watch_put_list(env, head.key, self->note.life, &self->list))
+        head.flags |= TRM_ENTRY_WATCHED;
+    trm_status status = append(env, head, NULL, err);
+    if (status != TRM_OK)
+        trm_task_watch_forget_store(env->watch);
+    return status;
 }
 
 static void end_replay(const trm_executor_env *env, trm_report *report)

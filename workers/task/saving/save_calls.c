@@ -22,8 +22,10 @@
 
 static bool has_one_record(const trm_attempt *self)
 {
-    if (self->stage.kind != TRM_STAGE_MAP || self->about->data[self->task.source])
+    if (self->stage.kind != TRM_STAGE_MAP)
         return false;
+    if (self->about->data[self->task.source]) /* only a key ties the state to its pair */
+        return self->about->pairs[self->task.source] == 1 && self->order.has_key;
     const trm_plan_source *source =
         &self->env->plan->source[trm_attempt_source_in_plan(self, self->task.source)];
     return source->form.form == TRM_FORM_NONE || (source->task_records == 1 && self->reader.records_in <= 1);
@@ -36,10 +38,11 @@ static void check_use(trm_attempt *self, const char *function)
         return;
     __atomic_store_n(&self->board->record, 0, __ATOMIC_RELAXED); /* the record is good, so never skip it */
     if (!has_one_record(self))
-        trm_attempt_reject(self,
-                           "%s works only in a map task of one record: give its source TRM_NONE, or "
-                           "cut the input with --task-records 1 alone",
-                           function);
+        trm_attempt_reject(
+            self,
+            "%s works only in a map task of one record: give its source TRM_NONE, or "
+            "cut the input with --task-records 1 alone; for a data set, its cases must be stored",
+            function);
     trm_attempt_reject(self,
                        "%s was called after the task had emitted or added to a total, which the next attempt "
                        "would lack: keep the results in the state, and emit them at the end",

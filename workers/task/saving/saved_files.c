@@ -480,19 +480,21 @@ static trm_status restore_folder(transfer *it, trm_task_files *files, trm_reader
     trm_get_string(in, below, sizeof below);
     if (trm_reader_ok(in) && !name[0])
         trm_get_string(in, target, sizeof target);
-    bool is_removal = trm_reader_ok(in) && strcmp(name, TRM_SAVED_REMOVAL) == 0;
+    bool is_outside = trm_reader_ok(in) && strcmp(name, TRM_SAVED_REMOVAL_OUTSIDE) == 0;
+    bool is_removal = is_outside || (trm_reader_ok(in) && strcmp(name, TRM_SAVED_REMOVAL) == 0);
     bool is_kept = trm_reader_ok(in) && name[0] && !is_removal;
     if (!trm_reader_ok(in) || (is_kept && trm_kept_name_fault(name)))
         return damaged(it);
     if ((below[0] || !is_kept) && (below[0] != '/' || trm_kept_name_fault(below + 1)))
         return damaged(it);
-    trm_fs_path(path, "%s%s", files->dirs.first, below);
+    const char *root = trm_kept_mirror_root(files);
+    trm_fs_path(path, "%s%s", is_outside ? root : files->dirs.first, below);
     if (is_removal && it->has_links) /* it could lead out of the directory */
         return damaged(it);
-    if (is_removal) {
+    if (is_removal && root[0])
         trm_saved_tree_remove(path);
+    if (is_removal)
         return TRM_OK;
-    }
     it->has_links |= target[0] != 0;
     if (target[0])
         return trm_saved_tree_link(path, target, it->err);

@@ -60,20 +60,31 @@ void trm_saved_tree_put(const trm_task_files *files, const char *folder, trm_wri
     trm_own_calls_pause(false);
 }
 
+static bool is_in_kept_folder(const trm_task_files *files, const char *path)
+{
+    trm_task_file file;
+    for (size_t at = 0; !files->is_automatic && trm_task_files_next(files, &at, &file);)
+        if (trm_path_is_under(path, file.path))
+            return true;
+    return files->is_automatic;
+}
+
 bool trm_saved_tree_put_removals(const trm_task_files *files, trm_writer *out)
 {
-    if (!trm_kept_mirror_root(files)[0])
+    const char *root = trm_kept_mirror_root(files);
+    if (!root[0])
         return true;
     trm_watch_ask(TRM_WATCH_REMOVED);
     if (files->mirror->len > sizeof files->mirror->bytes)
         return false;
     const char *all = (const char *)files->mirror->bytes;
     for (const char *path = all; path < all + files->mirror->len; path += strlen(path) + 1) {
-        const char *relative = trm_task_dirs_relative(&files->dirs, path);
-        if (!relative || trm_kept_name_fault(relative))
+        bool is_inside = trm_task_dirs_relative(&files->dirs, path);
+        const char *below = path + strlen(is_inside ? files->dirs.first : root);
+        if (!is_in_kept_folder(files, path) || trm_kept_name_fault(below + 1))
             continue;
-        trm_put_string(out, TRM_SAVED_REMOVAL);
-        trm_put_string(out, path + strlen(files->dirs.first));
+        trm_put_string(out, is_inside ? TRM_SAVED_REMOVAL : TRM_SAVED_REMOVAL_OUTSIDE);
+        trm_put_string(out, below);
     }
     return true;
 }

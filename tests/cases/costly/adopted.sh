@@ -1,0 +1,70 @@
+#!/bin/sh
+# What adopted results depend on, and how they are checked.
+# shellcheck source=tests/cases/cases.sh
+. "${srcdir:-.}/tests/cases/cases.sh"
+
+# build LEFT RIGHT: the two sources emit these expressions. `number` reads a file.
+build() {
+    compile_kernel k <<END
+TRM_PARAM(const char *, model, "", "a file");
+static int number(const char *path)
+{
+    int value = 0;
+    FILE *file = fopen(path, "r");
+    return file && fscanf(file, "%d", &value) == 1 ? value : -1;
+}
+static int map(trm_task *task, const trm_record *line)
+{
+    trm_emitf(task, line->data, line->len, "%d", task->source ? $2 : $1);
+    return 0;
+}
+TRM_JOB(k, .in = {{.from = "left", .map = map, .task_records = 1}, {.from = "right", .map = map, .task_records = 1}});
+END
+    printf 'a\nb\n' >left
+    echo c >right
+}
+run() { trireme run ./k.so left=left right=right -o out "$@"; }
+has_parts() { parts out | sort >got && holds got "$1"; }
+
+case_each_source_is_checked_and_the_record_that_differs_can_be_voided() {
+    build 1 1
+    exits 0 run
+    build 1 2
+    exits 0 run --adopt
+    exits 3 run
+    says 'its result differs'
+    exits 3 run --adopt --redo a
+    exits 0 run --adopt --redo c
+    exits 0 run
+    has_parts 'a\t1\nb\t1\nc\t2\n'
+}
+
+case_a_file_that_only_the_new_kernel_reads_counts_after_the_check() {
+    build 1 1
+    exits 0 run
+    build 'number("settings")' 'number("settings")'
+    echo 1 >settings
+    exits 0 run --adopt
+    exits 0 run
+    echo 9 >settings
+    exits 3 run
+    says "all out of date, because 'settings' has changed"
+    echo '1 and a remark' >settings
+    exits 0 run --adopt
+    exits 0 run
+    has_parts 'a\t1\nb\t1\nc\t1\n'
+    echo 9 >settings
+    exits 3 run
+}
+
+case_a_file_that_a_changed_parameter_names_counts_without_a_check() {
+    build 'number(model)' 'number(model)'
+    echo 1 | tee first >second
+    exits 0 run -p model=first
+    exits 0 run -p model=second --adopt
+    echo 9 >second
+    exits 3 run -p model=second
+    says "all out of date, because 'second' has changed"
+}
+
+run_cases
