@@ -100,13 +100,34 @@ static void keep_words(whole_job *self, const trm_pool_event *event)
 }
 
 /* Waits until it has ended; an executor that died is waited for. */
+/* An executor that cannot fork, as under qemu, retires after each case, and loses an order that has come
+ * meanwhile. */
+static trm_status submit_and_wait(whole_job *self, uint32_t executor, const trm_order *order,
+                                  trm_pool_event *event)
+{
+    for (bool is_due = true;;) {
+        trm_status status = TRM_OK;
+        if (is_due && !(self->retired >> executor & 1)) {
+            status = trm_pool_submit(self->pool, executor, order, 1);
+            is_due = false;
+        }
+        if (status == TRM_OK)
+            status = pool_wait(self->pool, event);
+        if (status != TRM_OK || event->kind == TRM_POOL_REPORT || event->status != TRM_OK)
+            return status;
+        self->retired &= ~(1u << event->executor);
+        if (event->kind != TRM_POOL_DIED)
+            continue;
+        self->retired |= 1u << event->executor;
+        is_due |= event->lost_count > 0;
+    }
+}
+
 static trm_status order_from_pool(whole_job *self, const trm_order *order)
 {
     uint32_t executor = self->turn++ % trm_pool_executors(self->pool);
     trm_pool_event event;
-    trm_status status = trm_pool_submit(self->pool, executor, order, 1);
-    if (status == TRM_OK)
-        status = pool_wait(self->pool, &event);
+    trm_status status = submit_and_wait(self, executor, order, &event);
     if (status != TRM_OK)
         return status;
     self->err = event.err;

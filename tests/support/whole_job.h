@@ -52,6 +52,7 @@ typedef struct whole_job {
     trm_setup setup;
     trm_peer peer;
     uint32_t turn;
+    uint32_t retired; /* the set of the executors whose replacement is not ready yet */
     uint8_t unreadable[TRM_UNREADABLE_BYTES_MAX];
 } whole_job;
 
