@@ -61,6 +61,8 @@ void trm_reuse_tasks_close(trm_reuse_tasks *self)
     TRM_VEC_CLOSE(&self->unjudged);
     TRM_VEC_CLOSE(&self->checks);
     trm_int_map_close(&self->file_numbers);
+    trm_int_map_close(&self->checked_ms);
+    trm_int_map_close(&self->unlisted);
     trm_int_map_close(&self->left_out_ms);
     trm_int_map_close(&self->redo_ms);
     trm_int_map_close(&self->latest_ms);
@@ -88,7 +90,7 @@ typedef struct trm_found_result {
 
 typedef struct trm_found_check {
     uint32_t task, job, list;
-    uint64_t wall_ms;
+    uint64_t key, wall_ms;
     bool differs;
 } found_check;
 
@@ -164,7 +166,11 @@ static void note_result(const scanning *it, const trm_entry_head *head, uint64_t
     bool needs_list = self->check && head->flags & TRM_ENTRY_WATCHED;
     if (task == TRM_NO_SUCH_KEY && self->to_adopt)
         trm_put_bytes(&self->others, &head->key, sizeof head->key);
-    if (task == TRM_NO_SUCH_KEY || (needs_list && (!it->list || it->list_end != offset)))
+    if (needs_list && (!it->list || it->list_end != offset))
+        return;
+    if (task == TRM_NO_SUCH_KEY && needs_list && head->flags & TRM_ENTRY_ADOPTED)
+        self->unjudged.failed |= !trm_int_map_put(&self->unlisted, head->key.low | 1, it->list);
+    if (task == TRM_NO_SUCH_KEY)
         return;
     TRM_PUSH(&self->unjudged, (found_result){.task = task,
                                              .is_in_place = is_in_place(self, task, head->place),
@@ -196,6 +202,7 @@ static void note_check(const scanning *it, const trm_entry_head *head, uint64_t 
     bool has_list = head->flags & TRM_ENTRY_WATCHED && it->list_end == offset;
     if (head->place < TRM_JOBS_MAX)
         TRM_PUSH(&it->self->checks, (found_check){.task = trm_reuse_tasks_find(it->self, head->key),
+                                                  .key = head->key.low | 1,
                                                   .job = (uint32_t)head->place,
                                                   .list = has_list ? it->list : 0,
                                                   .wall_ms = head->wall_ms,
@@ -215,19 +222,21 @@ static const trm_reuse_task *find_checked(const trm_reuse_tasks *self, const fou
     return newest;
 }
 
-/* They get the check's list, which does not hold. */
-static void outdate_adopted(trm_reuse_tasks *self, const found_check *check)
+static void extend_adopted(trm_reuse_tasks *self, const found_check *check, uint32_t old_list)
 {
-    const trm_checked_list *lists = self->check->lists.at;
+    uint32_t more = trm_use_check_subtract(self->check, check->list, old_list);
+    if (!more)
+        return;
     TRM_FOR_EACH (found, &self->unjudged) {
+        const trm_checked_list *lists = self->check->lists.at;
         bool is_covered = found->as.is_adopted && found->as.list && found->as.wall_ms <= check->wall_ms;
-        if (is_covered && lists[found->as.list - 1].stage == lists[check->list - 1].stage)
-            found->as.list = check->list;
+        if (is_covered && lists[found->as.list - 1].stage == lists[more - 1].stage)
+            found->as.list = trm_use_check_extend(self->check, found->as.list, more);
     }
 }
 
-/* A check vouches only for the step of its task. A failure counts even after that task has left the list, but
- * not once the user has voided the result that differed. */
+/* A check vouches only for the source of its task. A failure counts even after that task has left the list,
+ * but not once the user has voided the result that differed. */
 static void take_check(trm_reuse_tasks *self, const found_check *check)
 {
     bool is_listed = check->task != TRM_NO_SUCH_KEY;
@@ -235,13 +244,22 @@ static void take_check(trm_reuse_tasks *self, const found_check *check)
     if (is_listed && trm_reuse_task_is_void(self, check->task, old ? old->wall_ms : 1))
         return;
     if (is_listed)
-        self->checked_ms = trm_larger(self->checked_ms, check->wall_ms);
+        raise_time(self, &self->checked_ms, check->task + 1ull, check->wall_ms);
     if (check->differs)
         self->differed_ms[check->job] = trm_larger(self->differed_ms[check->job], check->wall_ms);
-    if (self->to_adopt || !old || !old->list || !check->list)
-        return;
-    if (trm_use_check_has_new_change(self->check, check->list, old->list))
-        outdate_adopted(self, check);
+    uint32_t old_list = old ? old->list : (uint32_t)trm_int_map_get(&self->unlisted, check->key);
+    if (old_list && check->list)
+        extend_adopted(self, check, old_list);
+}
+
+uint64_t trm_reuse_tasks_checked_ms(const trm_reuse_tasks *self, uint32_t first, uint32_t end)
+{
+    uint64_t last_ms = 0;
+    trm_int_pair one;
+    for (size_t at = 0; trm_int_map_next(&self->checked_ms, &at, &one);)
+        if (one.key > first && one.key <= end)
+            last_ms = trm_larger(last_ms, one.value);
+    return last_ms;
 }
 
 static void take_entry(void *context, const trm_entry_head *head, uint64_t offset, const uint8_t *body)

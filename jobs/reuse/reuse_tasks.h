@@ -41,8 +41,8 @@ typedef struct trm_reuse_tasks {
 
     trm_reuse_task *at;
     uint32_t found;
-    uint64_t checked_ms;                /* when one of these tasks was last checked; 0: never */
-    uint64_t differed_ms[TRM_JOBS_MAX]; /* when a check of each job last failed; likewise */
+    trm_int_map checked_ms;             /* by 1 + task: when it was last checked */
+    uint64_t differed_ms[TRM_JOBS_MAX]; /* when a check of each job last failed; 0: never */
     bool has_damage;
     bool knows_any_task;   /* some result is of one of them, whether or not it holds */
     bool has_own_redo;     /* the store has entries with `token` */
@@ -52,8 +52,10 @@ typedef struct trm_reuse_tasks {
     TRM_VEC(trm_results_file) files;
     TRM_VEC(struct trm_found_result) unjudged;
     TRM_VEC(struct trm_found_check) checks; /* likewise */
-    trm_int_map left_out_ms;                /* by the low half of a key */
-    trm_writer others; /* with `to_adopt`: the keys, as trm_hash, of results that belong to no task */
+    trm_int_map
+        unlisted; /* the lists of adopted results that belong to no task, by the low half of their key */
+    trm_int_map left_out_ms; /* by the low half of a key */
+    trm_writer others;       /* with `to_adopt`: the keys, as trm_hash, of results that belong to no task */
     trm_int_map file_numbers;
     uint32_t *slot, mask;
 } trm_reuse_tasks;
@@ -94,9 +96,12 @@ static inline bool trm_reuse_task_has_work(const trm_reuse_task *self)
     return self->file || self->has_state;
 }
 
-static inline bool trm_reuse_task_needs_check(const trm_reuse_tasks *self, uint32_t task)
+/* When one of the tasks from `first` up to `end` was last checked; 0: never. */
+uint64_t trm_reuse_tasks_checked_ms(const trm_reuse_tasks *self, uint32_t first, uint32_t end);
+
+static inline bool trm_reuse_task_needs_check(const trm_reuse_task *self, uint64_t checked_ms)
 {
-    return self->at[task].is_adopted && self->at[task].wall_ms > self->checked_ms;
+    return self->is_adopted && self->wall_ms > checked_ms;
 }
 
 #endif

@@ -115,7 +115,7 @@ static void add_use(trm_use_check *self, const trm_use *use, const trm_use_list 
 
 static trm_checked_list *parent_of(const trm_use_check *self, const trm_checked_list *list)
 {
-    uint64_t number = list->parent ? trm_int_map_get(&self->shared_lists, list->parent) : 0;
+    uint64_t number = list->parent ? trm_int_map_get(&self->shared_lists, list->parent) : list->extended;
     /* A parent is written first, so no chain is a circle. */
     return number && &self->lists.at[number - 1] < list ? &self->lists.at[number - 1] : NULL;
 }
@@ -172,6 +172,41 @@ uint32_t trm_use_check_add(trm_use_check *self, const trm_entry_head *head, cons
     if (is_relied_on || (self->life && about.life == self->life))
         trm_use_check_accept(self, number, NULL);
     return number;
+}
+
+static uint32_t add_derived(trm_use_check *self, trm_checked_list list)
+{
+    self->lacks_memory |= !TRM_PUSH(&self->lists, list) || self->members.failed;
+    return self->lacks_memory ? 0 : (uint32_t)self->lists.count;
+}
+
+/* What the attempt has written itself may have a new name each time. */
+uint32_t trm_use_check_subtract(trm_use_check *self, uint32_t number, uint32_t old)
+{
+    trm_int_map names = {};
+    trm_checked_list rest = {.first = (uint32_t)self->members.count,
+                             .stage = self->lists.at[number - 1].stage};
+    for (const trm_checked_list *list = &self->lists.at[old - 1]; list; list = parent_of(self, list))
+        for (uint32_t i = 0; i < list->count; i++)
+            self->lacks_memory |= !trm_int_map_put(&names, key_of_file(&member_of(self, list, i)->use), 1);
+    for (const trm_checked_list *list = &self->lists.at[number - 1]; list; list = parent_of(self, list))
+        for (uint32_t i = 0; i < list->count; i++) {
+            uint32_t member = self->members.at[list->first + i];
+            const trm_use *use = &self->uses.at[member].use;
+            bool is_input = use->kind < TRM_USE_TAKEN && use->kind != TRM_USE_UPDATED;
+            if (is_input && !trm_int_map_get(&names, key_of_file(use)))
+                rest.count += TRM_PUSH(&self->members, member);
+        }
+    trm_int_map_close(&names);
+    return rest.count ? add_derived(self, rest) : 0;
+}
+
+uint32_t trm_use_check_extend(trm_use_check *self, uint32_t number, uint32_t more)
+{
+    const trm_checked_list *of = &self->lists.at[more - 1];
+    return add_derived(
+        self,
+        (trm_checked_list){.first = of->first, .count = of->count, .stage = of->stage, .extended = number});
 }
 
 void trm_use_check_close(trm_use_check *self)
@@ -372,23 +407,6 @@ trm_use_verdict trm_use_check_judge(trm_use_check *self, uint32_t number)
     return worst;
 }
 
-bool trm_use_check_has_new_change(trm_use_check *self, uint32_t number, uint32_t old)
-{
-    trm_int_map names = {};
-    bool has_change = false;
-    for (const trm_checked_list *list = &self->lists.at[old - 1]; list; list = parent_of(self, list))
-        for (uint32_t i = 0; i < list->count; i++)
-            self->lacks_memory |= !trm_int_map_put(&names, key_of_file(&member_of(self, list, i)->use), 1);
-    for (const trm_checked_list *list = &self->lists.at[number - 1]; list; list = parent_of(self, list))
-        for (uint32_t i = 0; i < list->count; i++) {
-            trm_checked_use *known = member_of(self, list, i);
-            if (!trm_int_map_get(&names, key_of_file(&known->use)))
-                has_change |= judge_use(self, known) == TRM_USES_CHANGED;
-        }
-    trm_int_map_close(&names);
-    return has_change;
-}
-
 size_t trm_use_check_count_changes(trm_use_check *self)
 {
     size_t count = 0;
@@ -520,15 +538,21 @@ void trm_use_check_end_choice(trm_use_check *self)
         list->verdict = 0;
 }
 
+static void put_use(const trm_use_check *self, const trm_use *use, trm_writer *out)
+{
+    trm_use_encode(use, out);
+    for (size_t i = 0; i < self->successors_count && use->kind == TRM_USE_READ; i++)
+        if (strcmp(basename(trm_use_file_name(use->name)), self->successors[i].old_name) == 0)
+            trm_use_encode(&self->successors[i].use, out);
+}
+
 static void put_list(const trm_use_check *self, const trm_checked_list *list, trm_hash key, uint32_t flags,
                      trm_writer *out)
 {
     const trm_checked_list *parent = parent_of(self, list);
     trm_writer uses = {0};
     for (uint32_t i = 0; i < list->count; i++)
-        trm_use_encode(&member_of(self, list, i)->use, &uses);
-    if (flags & TRM_ENTRY_USES && self->added && self->added->len)
-        trm_put_bytes(&uses, self->added->data, self->added->len);
+        put_use(self, &member_of(self, list, i)->use, &uses);
     trm_use_list_encode(&(trm_use_list){.parent = parent ? parent->renewed_key : 0, .stage = list->stage},
                         key, flags, &uses, out);
     trm_writer_close(&uses);

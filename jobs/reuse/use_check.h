@@ -38,6 +38,7 @@ typedef struct trm_checked_list {
     uint64_t parent, renewed_key;
     uint32_t first, count; /* in `members` */
     uint32_t stage, users;
+    uint32_t extended; /* the list that is its parent in place of `parent`; or 0 */
     uint8_t verdict;
     bool is_relied_on;
     bool is_superseded; /* a later attempt of its task has written one of its files */
@@ -51,12 +52,19 @@ typedef struct trm_file_writing {
     const char *name;
 } trm_file_writing;
 
+typedef struct trm_use_successor {
+    char old_name[256];
+    trm_use use;
+} trm_use_successor;
+
 typedef struct trm_use_check {
     /* Set these, and zero the rest. */
     trm_use_world world; /* borrowed */
     uint64_t life;
-    uint64_t *moved;         /* if not NULL, counts its work for another thread */
-    const trm_writer *added; /* encoded uses for each renewed list; or NULL */
+    uint64_t *moved; /* if not NULL, counts its work for another thread */
+    /* A renewed list that has read a file of the same base name as one of these gets its successor too. */
+    const struct trm_use_successor *successors;
+    size_t successors_count;
     bool is_running; /* leaves out what a running job may not notice: variables, and names that were sought */
 
     TRM_VEC(trm_checked_use) uses;
@@ -80,8 +88,10 @@ typedef enum trm_use_verdict { TRM_USES_HOLD = 1, TRM_USES_CHANGED, TRM_USES_CON
 /* Call it once all known lists are added. A list whose parent is missing counts as a conflict: nothing can
  * bring it back. */
 trm_use_verdict trm_use_check_judge(trm_use_check *self, uint32_t list);
-/* Whether an input of `list` has changed whose name `old` lacks. */
-bool trm_use_check_has_new_change(trm_use_check *self, uint32_t list, uint32_t old);
+/* Returns a new list of the inputs of `list` whose names `old` lacks, or 0 if there are none. */
+uint32_t trm_use_check_subtract(trm_use_check *self, uint32_t list, uint32_t old);
+/* Returns a new list that has the uses of both. `more` is from the last function. */
+uint32_t trm_use_check_extend(trm_use_check *self, uint32_t list, uint32_t more);
 /* Forgets the changes that it has found, so that only those of the lists that are judged next are named. */
 void trm_use_check_forget_changes(trm_use_check *self);
 /* Names an input in a message: "'a.dat'", "$T". */

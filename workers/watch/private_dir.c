@@ -352,7 +352,9 @@ bool trm_private_dir_resolve(trm_path_access *access)
 static int note_left(const char *own, const struct stat *about, int kind, struct FTW *place)
 {
     uint64_t stamp = trm_int_map_get(&mirror.stamps, trm_watcher_key(own));
-    if (S_ISREG(about->st_mode) && state_of(own) != STAND_IN && stamp != trm_use_stamp(about) >> 32)
+    bool is_as_fetched = stamp == trm_use_stamp(about) >> 32 &&
+                         about->st_ino == trm_int_map_get(&mirror.inodes, trm_watcher_key(own));
+    if (S_ISREG(about->st_mode) && state_of(own) != STAND_IN && !is_as_fetched)
         trm_put_bytes(mirror.left, own, strlen(own) + 1);
     return 0;
 }

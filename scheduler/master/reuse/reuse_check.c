@@ -12,11 +12,12 @@ static bool is_better(uint32_t took_ms, uint32_t best_ms)
 void trm_reuse_check_begin(trm_reuse_check *self, const trm_dispatch *on, const trm_reuse_tasks *stored,
                            uint32_t first_map, const trm_stage *stage)
 {
-    uint32_t best_ms = TRM_TOOK_UNKNOWN;
-    for (uint32_t i = stage->begin - first_map; i < stage->end - first_map; i++) {
+    uint32_t best_ms = TRM_TOOK_UNKNOWN, first = stage->begin - first_map, end = stage->end - first_map;
+    uint64_t checked_ms = trm_reuse_tasks_checked_ms(stored, first, end);
+    for (uint32_t i = first; i < end; i++) {
         const trm_reuse_task *at = &stored->at[i];
-        if (!trm_reuse_task_needs_check(stored, i) || !trm_tasks_at(on->tasks, first_map + i)->is_parked ||
-            !is_better(at->took_ms, best_ms))
+        if (!trm_reuse_task_needs_check(at, checked_ms) ||
+            !trm_tasks_at(on->tasks, first_map + i)->is_parked || !is_better(at->took_ms, best_ms))
             continue;
         best_ms = at->took_ms;
         self->task = first_map + i;

@@ -6,8 +6,8 @@
 #include "jobs/model/names.h"
 #include "runtime/base/clock.h"
 #include "runtime/base/diag.h"
-#include "runtime/os/shared_files.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -76,22 +76,21 @@ static trm_status renew_inputs(adoption *self)
     return TRM_OK;
 }
 
-static void note_named_files(trm_writer *uses, const trm_adoption *how)
+/* Whether the parameter now names another file. */
+static bool find_successor(trm_use_successor *out, const trm_param_arg *param, const trm_adoption *how)
 {
-    const trm_spec *spec = how->world->spec;
-    char line[PATH_BYTES], path[PATH_BYTES];
-    for (const trm_param_arg *param = spec->params; param < spec->params + spec->params_count; param++) {
-        struct stat about;
-        trm_use use = {.kind = TRM_USE_READ, .name = param->value};
-        if (!param->value ||
-            strstr(how->old_settings, trm_fs_path(line, "-p %s=%s\n", param->name, param->value)))
-            continue;
-        trm_fs_path(path, "%s/%s", param->value[0] == '/' ? "" : how->world->launch_dir, param->value);
-        if (trm_shared_stat(path, true, &about) != 0 || !S_ISREG(about.st_mode))
-            continue;
-        trm_use_renew(&use, how->world);
-        trm_use_encode(&use, uses);
-    }
+    char start[PATH_BYTES], old[PATH_BYTES];
+    const char *line = strstr(how->old_settings, trm_fs_path(start, "-p %s=", param->name));
+    if (!line || !param->value)
+        return false;
+    line += strlen(start);
+    trm_fs_path(old, "%.*s", (int)strcspn(line, "\n"), line);
+    if (strcmp(old, param->value) == 0)
+        return false;
+    snprintf(out->old_name, sizeof out->old_name, "%.255s", basename(old));
+    out->use = (trm_use){.kind = TRM_USE_READ, .name = param->value};
+    trm_use_renew(&out->use, how->world);
+    return out->use.value;
 }
 
 /* ---- Results ---- */
@@ -354,13 +353,17 @@ trm_status trm_adopt(trm_adopted *out, const trm_adoption *how, trm_err *err)
                                     .check = &self.check,
                                     .to_adopt = true};
     *out = (trm_adopted){0};
-    trm_writer named = {};
-    if (how->from_version != present->version)
-        note_named_files(&named, how);
-    self.check.added = &named;
-    self.check.lacks_memory = named.failed;
+    const trm_spec *spec = how->world->spec;
+    TRM_VEC(trm_use_successor) successors = {};
+    trm_use_successor one;
+    for (unsigned i = 0; i < spec->params_count; i++)
+        if (find_successor(&one, &spec->params[i], how))
+            TRM_PUSH(&successors, one);
+    self.check.successors = successors.at;
+    self.check.successors_count = successors.count;
+    self.check.lacks_memory = successors.failed;
     trm_status status = adopt_all(&self);
-    trm_writer_close(&named);
+    TRM_VEC_CLOSE(&successors);
     close_input(&self);
     trm_writer_close(&self.pending);
     trm_writer_close(&self.entry.bytes);

@@ -13,7 +13,7 @@ typedef struct trm_adoption {
     uint64_t from_version;
     const trm_task_key *from_keys; /* of the same tasks, if they differ (new_columns.h); or NULL */
     const trm_use_world *world;
-    const char *old_settings; /* a file that only a new parameter names becomes an input of all */
+    const char *old_settings; /* if a parameter names another file, the readers of the old one depend on it */
     bool by_content;
     bool takes_any_change;  /* if there is none that all tasks have */
     bool takes_unlisted;    /* other jobs' results without a list, although `present` has them */

@@ -135,6 +135,7 @@ static void count_work(trm_reuse_launch *self)
 {
     bool has_users_word = !self->of.spec->reuse.is_default || self->of.spec->unwatched.is_all;
     trm_use_check_forget_changes(&self->check);
+    uint64_t checked_ms = trm_reuse_tasks_checked_ms(&self->stored, 0, self->stored.count);
     self->failed_jobs = 0;
     self->with_state = self->misplaced = self->stale = self->unlisted = self->planned_found = 0;
     for (uint32_t task = 0; task < self->stored.count; task++) {
@@ -149,7 +150,7 @@ static void count_work(trm_reuse_launch *self)
         }
         self->unlisted += is_unlisted && !at->is_own && !has_users_word;
         self->has_unlisted |= is_unlisted;
-        self->awaits_check |= trm_reuse_task_needs_check(&self->stored, task);
+        self->awaits_check |= trm_reuse_task_needs_check(at, checked_ms);
         uint32_t job = at->is_adopted ? trm_case_list_job_of(&self->list, task) : 0;
         if (at->is_adopted && at->wall_ms <= self->stored.differed_ms[job])
             self->failed_jobs |= 1u << job;

@@ -55,6 +55,38 @@ case_a_file_that_only_the_new_kernel_reads_counts_after_the_check() {
     has_parts 'a\t1\nb\t1\nc\t1\n'
     echo 9 >settings
     exits 3 run
+    build 'number("settings") + 0 * line->len' 'number("settings")'
+    exits 3 run --adopt -p model=
+    says "nothing is adopted, because 'settings' has changed too"
+}
+
+case_what_the_check_has_read_counts_after_its_record_has_left() {
+    build 1 1
+    exits 0 run
+    build 'number("settings")' 1
+    echo 1 >settings
+    exits 0 run --adopt
+    exits 0 run
+    cp -a out checked
+    for record in a b; do
+        rm -r out
+        cp -a checked out
+        echo 1 >settings
+        echo $record >left
+        exits 0 run
+        echo 9 >settings
+        exits 3 run
+    done
+}
+
+case_a_file_that_the_check_has_made_outdates_nothing() {
+    build 1 1
+    exits 0 run
+    build '1 + 0 * fclose(fopen(strcat(strcpy((char[16]){}, "debug."), line->data), "w+"))' 1
+    exits 0 run --adopt
+    exits 0 run
+    rm debug.*
+    exits 0 run
 }
 
 case_a_file_that_a_changed_parameter_names_counts_without_a_check() {
@@ -65,6 +97,17 @@ case_a_file_that_a_changed_parameter_names_counts_without_a_check() {
     echo 9 >second
     exits 3 run -p model=second
     says "all out of date, because 'second' has changed"
+}
+
+case_that_file_counts_only_for_the_readers_of_the_old_one() {
+    build 1 'number(model)'
+    echo 1 | tee first >second
+    exits 0 run -p model=first
+    exits 0 run -p model=second --adopt
+    echo 9 >second
+    exits 0 run -p model=second
+    says "1 task will run again, because 'second' has changed"
+    has_parts 'a\t1\nb\t1\nc\t9\n'
 }
 
 run_cases

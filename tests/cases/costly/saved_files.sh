@@ -248,6 +248,17 @@ case_only_inputs_that_are_gone_count_as_removed() {
     prints 'input\ninput\n' cat data/leaves ../above
 }
 
+case_an_input_that_a_link_or_its_twin_has_replaced_is_restored_so() {
+    compile_scripts
+    for name in linked target replaced twin; do echo $name | cut -c 1-4 >$name; done
+    touch -r twin replaced
+    echo 'ln -sf target linked; mv twin replaced' >step.1
+    echo : >step.2
+    echo 'cat linked replaced >found' >step.3
+    exits 0 trireme run ./scripts.so --private-dir --tasks 1 -o out
+    holds out/_files/0/found 'targ\ntwin\n'
+}
+
 case_an_input_returns_if_what_became_of_it_is_not_kept() {
     compile_scripts 'trm_keep_file(task, "result", "result");'
     echo input | gzip >table.gz

@@ -237,6 +237,8 @@ END
     printf 'c\nb\n' >in
     exits 0 run
     has_parts 'b\tb\nc\tc\n'
+    exits 1 trireme test ./k.so in
+    says interrupted
 }
 
 case_a_file_of_the_first_step_is_an_input_of_the_second() {

@@ -25,7 +25,7 @@ static bool has_one_record(const trm_attempt *self)
     if (self->stage.kind != TRM_STAGE_MAP)
         return false;
     if (self->about->data[self->task.source]) /* only a key ties the state to its pair */
-        return self->about->pairs[self->task.source] == 1 && self->order.has_key;
+        return self->about->pairs[self->task.source] == 1 && (self->order.has_key || self->env->saving_trial);
     const trm_plan_source *source =
         &self->env->plan->source[trm_attempt_source_in_plan(self, self->task.source)];
     return source->form.form == TRM_FORM_NONE || (source->task_records == 1 && self->reader.records_in <= 1);

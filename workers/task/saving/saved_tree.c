@@ -93,8 +93,11 @@ void trm_saved_tree_remove(const char *path)
 {
     struct stat about;
     TRM_FILE_CALL("remove", path);
-    if (trm_shared_stat(path, false, &about) != 0 || !S_ISREG(about.st_mode))
-        remove(path); /* the watcher sees this call, and does not fetch the input again */
+    if (trm_shared_stat(path, false, &about) == 0 && S_ISREG(about.st_mode))
+        return;
+    /* The watcher sees both calls, and at the second finds the input gone for good. */
+    remove(path);
+    lstat(path, &about);
 }
 
 static bool has_target(const char *path, const char *target)
