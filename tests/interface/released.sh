@@ -4,7 +4,7 @@
 . "${srcdir:-.}/tests/cluster/lib.sh"
 . "$srcdir/tests/interface/compile.sh"
 . "$srcdir/tests/releases/list.sh"
-release=$(echo "$release_names" | tail -n 1)
+release=$last_release_name
 mkdir released
 for header in "$here/releases/$release"/*.header; do cp "$header" "released/$(basename "$header" .header).h"; done
 

@@ -18,5 +18,6 @@ EXTRA_DIST += tests/releases/0.3.0.tar.xz tests/releases/0.3.0-farms.tar.xz test
 EXTRA_DIST += tests/releases/0.4.0.tar.xz tests/releases/0.4.0-farms.tar.xz tests/releases/0.4.0-queues.tar.xz
 EXTRA_DIST += tests/releases/0.5.0.tar.xz tests/releases/0.5.0-farms.tar.xz tests/releases/0.5.0-queues.tar.xz
 EXTRA_DIST += tests/releases/0.6.0.tar.xz tests/releases/0.6.0-farms.tar.xz tests/releases/0.6.0-queues.tar.xz
+EXTRA_DIST += tests/releases/0.7.0.tar.xz tests/releases/0.7.0-farms.tar.xz tests/releases/0.7.0-queues.tar.xz
 EXTRA_DIST += tests/releases/list.sh
 EXTRA_DIST += tests/releases/last-checked

@@ -100,6 +100,12 @@ is_reused() {
         is_undisturbed "$@"
 }
 
+is_watched() {
+    is_done "$@" || return 1
+    echo 7 >"$1.2"
+    again "$1" "$2" && says "'$1.2'.* changed" && says '1 [a-z ]* will run again' && is_undisturbed "$@"
+}
+
 # A farm's tasks start again, and find their commands' results.
 is_continued() {
     if [ -e "$1.each" ]; then

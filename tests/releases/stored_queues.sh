@@ -29,6 +29,7 @@ case_a_queue_of_0_3_goes_on() { goes_on_with_results_keys_and_variables 0.3.0; }
 case_a_queue_of_0_4_goes_on() { goes_on_with_results_keys_and_variables 0.4.0; }
 case_a_queue_of_0_5_goes_on() { goes_on_with_results_keys_and_variables 0.5.0; }
 case_a_queue_of_0_6_goes_on() { goes_on_with_results_keys_and_variables 0.6.0; }
+case_a_queue_of_0_7_goes_on() { goes_on_with_results_keys_and_variables 0.7.0; }
 
 case_a_cleaned_queue_goes_on_with_its_repairs_and_limits() {
     unpack 0.4.0
@@ -53,5 +54,6 @@ case_Python_results_of_0_3_still_count() { calls_still_count 0.3.0; }
 case_Python_results_of_0_4_still_count() { calls_still_count 0.4.0; }
 case_Python_results_of_0_5_still_count() { calls_still_count 0.5.0; }
 case_Python_results_of_0_6_still_count() { calls_still_count 0.6.0; }
+case_Python_results_of_0_7_still_count() { calls_still_count 0.7.0; }
 
 run_cases
