@@ -241,7 +241,7 @@ static void take_check(trm_reuse_tasks *self, const found_check *check)
 {
     bool is_listed = check->task != TRM_NO_SUCH_KEY;
     const trm_reuse_task *old = find_checked(self, check);
-    if (is_listed && trm_reuse_task_is_void(self, check->task, old ? old->wall_ms : 1))
+    if (check->differs && is_listed && trm_reuse_task_is_void(self, check->task, old ? old->wall_ms : 1))
         return;
     if (is_listed)
         raise_time(self, &self->checked_ms, check->task + 1ull, check->wall_ms);

@@ -7,7 +7,7 @@ CALL = re.compile(r"^\s+(?:trm_warning|trm_warn_named|trm_warnings_addf)\((.*?)\
 source = Path(sys.argv[1])
 names = set(re.findall(r"^    (\S+)", Path(sys.argv[2]).read_text(), re.M))
 TEXT = re.compile(r'^#define (TRM_\w+_TEXT)\b.*?( \[[a-z0-9-]+\]")$', re.S | re.M)
-HEADERS = "jobs/reuse/entries.h", "cli/farm/farm_setting.h"
+HEADERS = "jobs/reuse/reuse_dir.h", "cli/farm/farm_setting.h"
 texts = dict(pair for header in HEADERS for pair in TEXT.findall((source / header).read_text()))
 CHOICES = re.search(r"choices\[\] = {(.*?)}", (source / "jobs/model/warnings/warning_names.c").read_text(), re.S)
 if len(names) > 25:

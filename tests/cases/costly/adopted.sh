@@ -79,6 +79,22 @@ case_what_the_check_has_read_counts_after_its_record_has_left() {
     done
 }
 
+case_a_check_that_has_passed_outlasts_the_redo_of_its_record() {
+    build 1 1
+    exits 0 run
+    build 'number("absent") + 2' 1
+    exits 0 run --adopt
+    exits 0 run
+    says 'as a check'
+    cp -a out checked
+    for record in a b; do
+        rm -r out
+        cp -a checked out
+        exits 0 run --redo $record
+        never_says 'as a check'
+    done
+}
+
 case_a_file_that_the_check_has_made_outdates_nothing() {
     build 1 1
     exits 0 run
