@@ -388,6 +388,10 @@ class Campaign:
     def adopt(self, harmless):
         """The user's word covers each change that all stored cases share. So a user reads which those were."""
         played = Round(self, ["--adopt"])
+        if played.statuses == [3] and "nothing is adopted" in played.said:
+            self.counts["adoption refused"] += 1
+            self.overwrite()
+            return
         require(played.statuses == [0], "--adopt has failed")
         covered = "".join(re.findall(r"^trireme: (['$].*) ha(?:s|ve) changed$", played.said, re.MULTILINE))
         if set(re.findall(r"[^, ]+", covered)) - harmless:

@@ -97,7 +97,7 @@ void trm_saved_tree_remove(const char *path)
         return;
     /* The watcher sees both calls, and at the second finds the input gone for good. */
     remove(path);
-    lstat(path, &about);
+    access(path, F_OK); /* NOLINT(bugprone-unused-return-value) */
 }
 
 static bool has_target(const char *path, const char *target)
