@@ -3,6 +3,10 @@
 # and on a host whose names are always the same, in namespaces of their own. Sourced.
 place=/srv
 
+# Watched commands depend on the locale.
+export LANG=C.UTF-8
+unset LC_ALL LC_COLLATE LC_CTYPE LC_NUMERIC LC_TIME
+
 # enter_namespaces ARGUMENT…: runs the calling script again in them.
 enter_namespaces() {
     [ -z "${TRM_TEST_UNSHARED:-}" ] || return 0

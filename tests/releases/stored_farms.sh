@@ -4,6 +4,8 @@
 . "${srcdir:-.}/tests/cases/queue/queue.sh"
 # shellcheck source=tests/releases/list.sh
 . "$srcdir/tests/releases/list.sh"
+# shellcheck source=tests/releases/place.sh
+. "$srcdir/tests/releases/place.sh"
 releases=$(releases_since 8e393cf)
 
 unpack() {
