@@ -80,6 +80,7 @@ libtrm_la_SOURCES += scheduler/state/reuse/known_versions.c scheduler/state/reus
 libtrm_la_SOURCES += scheduler/state/reuse/new_columns.c scheduler/state/reuse/new_columns.h
 libtrm_la_SOURCES += scheduler/state/reuse/present_version.c scheduler/state/reuse/present_version.h
 libtrm_la_SOURCES += scheduler/state/reuse/reuse_launch.c scheduler/state/reuse/reuse_launch.h
+libtrm_la_SOURCES += scheduler/state/reuse/launch_adoption.c scheduler/state/reuse/reuse_launch_internal.h
 libtrm_la_SOURCES += scheduler/state/reuse/reuse_round.c scheduler/state/reuse/reuse_round.h
 libtrm_la_SOURCES += scheduler/state/takeover.c scheduler/state/takeover.h
 

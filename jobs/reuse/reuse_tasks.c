@@ -9,6 +9,7 @@
 #include <stdlib.h>
 
 #define PATH_BYTES TRM_FS_PATH_BYTES_MAX
+#define WITNESSES_MAX 64u /* results whose common inputs stand in for a check */
 
 /* ---- Tasks by key ---- */
 
@@ -222,17 +223,75 @@ static const trm_reuse_task *find_checked(const trm_reuse_tasks *self, const fou
     return newest;
 }
 
-static void extend_adopted(trm_reuse_tasks *self, const found_check *check, uint32_t old_list)
+static uint32_t stage_of(const trm_reuse_tasks *self, uint32_t list)
 {
-    uint32_t more = trm_use_check_subtract(self->check, check->list, old_list);
+    return self->check->lists.at[list - 1].stage;
+}
+
+/* Adds the list `more`, which may be 0, to the results of its stage that were adopted until then. */
+static void extend_adopted(trm_reuse_tasks *self, uint32_t more, uint64_t wall_ms)
+{
     if (!more)
         return;
     TRM_FOR_EACH (found, &self->unjudged) {
-        const trm_checked_list *lists = self->check->lists.at;
-        bool is_covered = found->as.is_adopted && found->as.list && found->as.wall_ms <= check->wall_ms;
-        if (is_covered && lists[found->as.list - 1].stage == lists[more - 1].stage)
+        bool is_covered = found->as.is_adopted && found->as.list && found->as.wall_ms <= wall_ms;
+        if (is_covered && stage_of(self, found->as.list) == stage_of(self, more))
             found->as.list = trm_use_check_extend(self->check, found->as.list, more);
     }
+}
+
+static bool follows(const trm_reuse_tasks *self, uint32_t list, uint64_t wall_ms,
+                    const trm_reuse_task *adopted)
+{
+    return list && wall_ms >= adopted->wall_ms && stage_of(self, list) == stage_of(self, adopted->list);
+}
+
+static bool is_witness(const trm_reuse_tasks *self, const found_result *found, const trm_reuse_task *adopted)
+{
+    return !found->as.is_adopted && follows(self, found->as.list, found->as.wall_ms, adopted);
+}
+
+/* Returns a list of the new inputs that the later results have in common, as the first has seen them; or 0.
+ * One task alone does not show which inputs are its own. */
+static uint32_t find_common_news(trm_reuse_tasks *self, const trm_reuse_task *adopted)
+{
+    const found_result *first = NULL;
+    unsigned others = 0;
+    TRM_FOR_EACH (check, &self->checks)
+        if (follows(self, check->list, check->wall_ms, adopted))
+            return 0;
+    TRM_FOR_EACH (found, &self->unjudged)
+        if (is_witness(self, found, adopted) && (!first || found->as.wall_ms < first->as.wall_ms))
+            first = found;
+    if (!first)
+        return 0;
+    uint32_t common = trm_use_check_subtract(self->check, first->as.list, adopted->list);
+    TRM_FOR_EACH (found, &self->unjudged) {
+        if (!common || others == WITNESSES_MAX)
+            break;
+        if (found->task == first->task || !is_witness(self, found, adopted))
+            continue;
+        common = trm_use_check_intersect(self->check, common, found->as.list);
+        others++;
+    }
+    return others ? common : 0;
+}
+
+/* All results of one adoption have the same time. */
+static void extend_unchecked(trm_reuse_tasks *self)
+{
+    trm_int_map done = {};
+    TRM_FOR_EACH (found, &self->unjudged) {
+        if (!found->as.is_adopted || !found->as.list)
+            continue;
+        uint64_t key =
+            trm_hash_number((trm_hash){.low = found->as.wall_ms}, stage_of(self, found->as.list)).low | 1;
+        if (trm_int_map_get(&done, key))
+            continue;
+        self->unjudged.failed |= !trm_int_map_put(&done, key, 1);
+        extend_adopted(self, find_common_news(self, &found->as), found->as.wall_ms);
+    }
+    trm_int_map_close(&done);
 }
 
 /* A check vouches only for the source of its task. A failure counts even after that task has left the list,
@@ -249,7 +308,7 @@ static void take_check(trm_reuse_tasks *self, const found_check *check)
         self->differed_ms[check->job] = trm_larger(self->differed_ms[check->job], check->wall_ms);
     uint32_t old_list = old ? old->list : (uint32_t)trm_int_map_get(&self->unlisted, check->key);
     if (old_list && check->list)
-        extend_adopted(self, check, old_list);
+        extend_adopted(self, trm_use_check_subtract(self->check, check->list, old_list), check->wall_ms);
 }
 
 uint64_t trm_reuse_tasks_checked_ms(const trm_reuse_tasks *self, uint32_t first, uint32_t end)
@@ -336,6 +395,7 @@ trm_status trm_reuse_tasks_scan(trm_reuse_tasks *self, const trm_int_map *launch
             trm_reuse_list(self->dir, path, take_name, &(scanning){.self = self, .launches = launches}, err);
     TRM_FOR_EACH (check, &self->checks)
         take_check(self, check);
+    extend_unchecked(self);
     TRM_FOR_EACH (found, &self->unjudged)
         take_result(self, found);
     bool lacks_memory = self->unjudged.failed || self->checks.failed || self->others.failed ||

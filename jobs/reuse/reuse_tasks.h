@@ -2,7 +2,8 @@
  * grow. Of several results for a task, the newest that holds (use_check.h) counts. The functions block.
  *
  * An adopted result has the inputs of the old version. So what the check of its job has read beyond those
- * counts for it too. */
+ * counts for it too, and without a check what all later results of its stage have read, if there are several.
+ */
 #ifndef TRM_JOBS_REUSE_REUSE_TASKS_H
 #define TRM_JOBS_REUSE_REUSE_TASKS_H
 

@@ -181,12 +181,12 @@ static uint32_t add_derived(trm_use_check *self, trm_checked_list list)
 }
 
 /* What the attempt has written itself may have a new name each time. */
-uint32_t trm_use_check_subtract(trm_use_check *self, uint32_t number, uint32_t old)
+static uint32_t select_inputs(trm_use_check *self, uint32_t number, uint32_t other, bool are_in_other)
 {
     trm_int_map names = {};
     trm_checked_list rest = {.first = (uint32_t)self->members.count,
                              .stage = self->lists.at[number - 1].stage};
-    for (const trm_checked_list *list = &self->lists.at[old - 1]; list; list = parent_of(self, list))
+    for (const trm_checked_list *list = &self->lists.at[other - 1]; list; list = parent_of(self, list))
         for (uint32_t i = 0; i < list->count; i++)
             self->lacks_memory |= !trm_int_map_put(&names, key_of_file(&member_of(self, list, i)->use), 1);
     for (const trm_checked_list *list = &self->lists.at[number - 1]; list; list = parent_of(self, list))
@@ -194,11 +194,22 @@ uint32_t trm_use_check_subtract(trm_use_check *self, uint32_t number, uint32_t o
             uint32_t member = self->members.at[list->first + i];
             const trm_use *use = &self->uses.at[member].use;
             bool is_input = use->kind < TRM_USE_TAKEN && use->kind != TRM_USE_UPDATED;
-            if (is_input && !trm_int_map_get(&names, key_of_file(use)))
+            bool is_in_other = trm_int_map_get(&names, key_of_file(use));
+            if (is_input && is_in_other == are_in_other)
                 rest.count += TRM_PUSH(&self->members, member);
         }
     trm_int_map_close(&names);
     return rest.count ? add_derived(self, rest) : 0;
+}
+
+uint32_t trm_use_check_subtract(trm_use_check *self, uint32_t number, uint32_t old)
+{
+    return select_inputs(self, number, old, false);
+}
+
+uint32_t trm_use_check_intersect(trm_use_check *self, uint32_t number, uint32_t other)
+{
+    return select_inputs(self, number, other, true);
 }
 
 uint32_t trm_use_check_extend(trm_use_check *self, uint32_t number, uint32_t more)

@@ -90,7 +90,9 @@ typedef enum trm_use_verdict { TRM_USES_HOLD = 1, TRM_USES_CHANGED, TRM_USES_CON
 trm_use_verdict trm_use_check_judge(trm_use_check *self, uint32_t list);
 /* Returns a new list of the inputs of `list` whose names `old` lacks, or 0 if there are none. */
 uint32_t trm_use_check_subtract(trm_use_check *self, uint32_t list, uint32_t old);
-/* Returns a new list that has the uses of both. `more` is from the last function. */
+/* Likewise of those whose names `other` has too. */
+uint32_t trm_use_check_intersect(trm_use_check *self, uint32_t list, uint32_t other);
+/* Returns a new list that has the uses of both. `more` is from one of the last two functions. */
 uint32_t trm_use_check_extend(trm_use_check *self, uint32_t list, uint32_t more);
 /* Forgets the changes that it has found, so that only those of the lists that are judged next are named. */
 void trm_use_check_forget_changes(trm_use_check *self);

@@ -41,7 +41,7 @@ case_a_store_goes_on_until_the_file_that_a_parameter_names_changes() {
     echo '10 and a remark' >factor
     exits 3 scale -o new
     says "factor' of -p model has changed.*--adopt"
-    exits 0 scale -o new --adopt --allow changed-file
+    exits 0 scale -o new --adopt
     exits 0 scale -o new
     holds new/part-00000 '10\n20\n30\n40\n'
 }

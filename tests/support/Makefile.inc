@@ -52,3 +52,4 @@ tests_support_finalize_seen_la_LDFLAGS = $(test_kernel_flags)
 EXTRA_DIST += tests/support/hosts.sh tests/support/probe.sh tests/support/slurm.sh tests/support/steps.sh tests/support/recipes.py tests/support/watch.py tests/support/metrics.py tests/support/trace.py tests/support/browser.py
 EXTRA_DIST += tests/support/shown_output.py
 EXTRA_DIST += tests/support/case_texts.py tests/support/date_back.py tests/support/sample_cases.py tests/expected-skips.txt
+EXTRA_DIST += tests/support/crc32c.py tests/support/set_took.py

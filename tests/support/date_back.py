@@ -5,18 +5,11 @@
 import pathlib
 import sys
 
+from crc32c import crc32c
+
 
 def varint(number):
     return bytes([number]) if number < 128 else bytes([number & 127 | 128]) + varint(number >> 7)
-
-
-def crc32c(data):
-    crc = 0xFFFFFFFF
-    for byte in data:
-        crc ^= byte
-        for _ in range(8):
-            crc = crc >> 1 ^ 0x82F63B78 * (crc & 1)
-    return crc ^ 0xFFFFFFFF
 
 
 path, release = pathlib.Path(sys.argv[1], ".trireme/identity"), sys.argv[2].encode()

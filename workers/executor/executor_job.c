@@ -12,7 +12,7 @@
 #include "workers/runs/run_store.h"
 #include "workers/runs/timed_fs.h"
 #include "workers/task/cases.h"
-#include "workers/task/files/full_scratch.h"
+#include "workers/watch/full_scratch.h"
 #include "workers/task/kernel_jobs.h"
 #include "workers/task/loaded_code.h"
 #include "workers/task/task_process.h"

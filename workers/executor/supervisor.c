@@ -17,7 +17,7 @@
 #include "workers/executor/model_loader.h"
 #include "workers/executor/slots.h"
 #include "workers/task/files/failed_dirs.h"
-#include "workers/task/files/full_scratch.h"
+#include "workers/watch/full_scratch.h"
 
 #include <assert.h>
 #include <errno.h>

@@ -21,7 +21,18 @@
 #define FILL_BYTES_MAX (64u << 20) /* of a hole, for a reader that would also take a link */
 #define WALK_DESCRIPTORS 16
 
-typedef enum state { UNKNOWN = 0, ABSENT, STAND_IN, HOLE, LINK, COPY, DIRECTORY, LISTED, OWN } state;
+typedef enum state {
+    UNKNOWN = 0,
+    ABSENT,
+    STAND_IN,
+    HOLE,
+    LINK,
+    COPY,
+    DIRECTORY,
+    LISTED,
+    DIR_LINK,
+    OWN
+} state;
 
 static struct {
     trm_int_map states; /* by the path in scratch */
@@ -119,6 +130,8 @@ static void make_file(const char *own, const struct stat *about, state as)
 static state wanted_for_file(state now, const struct stat *about, const trm_path_access *access)
 {
     bool only_looks = access->how <= TRM_ACCESS_LOOK;
+    if (access->is_exchange)
+        return COPY;
     if (access->how == TRM_ACCESS_REPLACE || access->how == TRM_ACCESS_MAKE_DIR || access->flags & O_EXCL)
         return now == LINK ? LINK : HOLE;
     if (access->flags & O_TRUNC && about->st_size > TRM_PRIVATE_COPY_BYTES_MAX)
@@ -135,13 +148,15 @@ static state find_state(const char *own)
 {
     struct stat about;
     state now = state_of(own);
-    if (now != ABSENT && (now < HOLE || now > COPY))
+    if (now == UNKNOWN || now == OWN)
         return now;
     uint64_t inode = trm_shared_stat(own, false, &about) == 0 ? about.st_ino : 0;
-    if (inode == trm_int_map_get(&mirror.inodes, trm_watcher_key(own)))
-        return now;
-    bool is_taken = !inode && !is_doomed(own); /* by a cleaner of old files */
-    return set_state(own, is_taken ? UNKNOWN : OWN);
+    if (!inode && now != ABSENT && !is_doomed(own)) /* a cleaner of old files has taken it */
+        return set_state(own, UNKNOWN);
+    bool has_inode = now != STAND_IN && now < DIRECTORY;
+    if (has_inode && inode != trm_int_map_get(&mirror.inodes, trm_watcher_key(own)))
+        return set_state(own, OWN);
+    return now;
 }
 
 /* The original may change before the attempt reads its copy. */
@@ -189,7 +204,7 @@ static state fetch(const char *own, const trm_path_access *access)
     if (now != UNKNOWN && !(now == HOLE && wanted == COPY))
         unlink(own);
     if (wanted == DIRECTORY && mirror_link(own))
-        return set_state(own, OWN);
+        return set_state(own, DIR_LINK);
     if (wanted == COPY && !(access->flags & O_TRUNC))
         note_copying(own);
     if (wanted == DIRECTORY)
@@ -213,7 +228,7 @@ static void add_stand_in(const char *own, unsigned char type)
     snprintf(original.path, sizeof original.path, "%s", real_of(own));
     bool may_be_leftover =
         trm_watched_path_name(name, &original) && trm_leftovers_have(name, &(struct stat){0});
-    if (state_of(own) != UNKNOWN)
+    if (find_state(own) != UNKNOWN)
         return;
     if (type != DT_REG || may_be_leftover) {
         fetch(own, &look);
@@ -269,7 +284,7 @@ static void fetch_tree(const char *own, unsigned char type)
 static bool is_original_state(const char *own, state now)
 {
     bool is_leftover = now == ABSENT && trm_shared_stat(real_of(own), true, &(struct stat){0}) == 0;
-    return now != OWN && !is_leftover;
+    return now < DIR_LINK && !is_leftover;
 }
 
 /* Returns whether what the call meets is still the launch directory's. */
@@ -279,9 +294,12 @@ static bool prepare(const char *own, const trm_path_access *access)
     bool is_directory = now == DIRECTORY || now == LISTED;
     if (trm_access_removes(access))
         doom(own);
+    bool opens = access->how == TRM_ACCESS_READ || access->flags & O_DIRECTORY;
+    if (now == LISTED && opens && !is_doomed(own)) /* the next listing replaces what a cleaner has taken */
+        set_state(own, DIRECTORY);
     if (is_directory && (access->how == TRM_ACCESS_LIST || access->how == TRM_ACCESS_REPLACE))
         fetch_names(own);
-    if (is_directory && access->how == TRM_ACCESS_MOVE)
+    if (is_directory && (access->how == TRM_ACCESS_MOVE || access->is_exchange))
         fetch_tree(own, DT_DIR);
     if (is_directory)
         return access->how <= TRM_ACCESS_LIST;

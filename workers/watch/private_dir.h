@@ -7,7 +7,7 @@
  *     a small file      a copy
  *     a large file      a link; a hole of its size for a call that would see the link; a copy before a write
  *
- * Leftovers (write_marks.h) are not fetched. A file that a cleaner has taken is fetched again. */
+ * Leftovers (write_marks.h) are not fetched. What a cleaner has taken is fetched again. */
 #ifndef TRM_WORKERS_WATCH_PRIVATE_DIR_H
 #define TRM_WORKERS_WATCH_PRIVATE_DIR_H
 

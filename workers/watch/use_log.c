@@ -440,6 +440,8 @@ void trm_use_log_note(const trm_path_access *access)
         note_opening(self, access);
         break;
     case TRM_ACCESS_REPLACE:
+        if (access->is_exchange)
+            note_move(self);
         note_write(self, true);
         break;
     case TRM_ACCESS_MAKE_DIR:

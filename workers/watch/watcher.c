@@ -7,6 +7,7 @@
 #include "runtime/os/file_calls.h"
 #include "runtime/os/process_memory.h"
 #include "runtime/os/shared_files.h"
+#include "workers/watch/full_scratch.h"
 #include "workers/watch/launch_listing.h"
 #include "workers/watch/made_files.h"
 #include "workers/watch/named_variables.h"
@@ -150,6 +151,15 @@ static void take_command(pid_t pid, uint64_t words, const char *program)
     trm_use_log_program(program);
 }
 
+/* A program whose write has failed may remove that file at once, long before a supervisor looks. */
+static void note_making_room(const trm_path_access *access)
+{
+    const char *host_store = trm_watcher.shared->attempt.host_store;
+    bool frees = access->how == TRM_ACCESS_REPLACE || access->flags & O_TRUNC;
+    if (frees && host_store[0])
+        trm_full_mark_renew(trm_watcher.of.run_store, host_store);
+}
+
 static void take_row(pid_t pid, const trm_call_row *row, const trm_stopped_call *call)
 {
     char name[PATH_BYTES] = "", base[PATH_BYTES] = "";
@@ -174,6 +184,7 @@ static void take_row(pid_t pid, const trm_call_row *row, const trm_stopped_call 
     if (!trm_watched_path_join(&access, base, name))
         return;
     TRM_FILE_CALL("watch", access.path); /* which also covers its marks and copies in scratch */
+    note_making_room(&access);
     bool is_shared = trm_private_dir_resolve(&access);
     trm_made_files_note(&access);
     if (access.how == TRM_ACCESS_EXECUTE)

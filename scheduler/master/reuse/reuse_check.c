@@ -14,17 +14,17 @@ void trm_reuse_check_begin(trm_reuse_check *self, const trm_dispatch *on, const 
 {
     uint32_t best_ms = TRM_TOOK_UNKNOWN, first = stage->begin - first_map, end = stage->end - first_map;
     uint64_t checked_ms = trm_reuse_tasks_checked_ms(stored, first, end);
+    bool has_new_work = false;
     for (uint32_t i = first; i < end; i++) {
         const trm_reuse_task *at = &stored->at[i];
+        has_new_work |= !at->is_adopted;
         if (!trm_reuse_task_needs_check(at, checked_ms) ||
             !trm_tasks_at(on->tasks, first_map + i)->is_parked || !is_better(at->took_ms, best_ms))
             continue;
         best_ms = at->took_ms;
         self->task = first_map + i;
     }
-    self->is_long = best_ms >= TRM_CHECK_SHORT_MS;
-    bool has_company = stored->found < stored->count && trm_ranks_sums(on->ranks)->executors > 1;
-    self->is_open = best_ms != TRM_TOOK_UNKNOWN && (!self->is_long || has_company);
+    self->is_open = best_ms < TRM_CHECK_SHORT_MS || (best_ms != TRM_TOOK_UNKNOWN && has_new_work);
     if (!self->is_open)
         return;
     trm_info("computing the adopted map task %u again, as a check", self->task - first_map);
@@ -32,18 +32,11 @@ void trm_reuse_check_begin(trm_reuse_check *self, const trm_dispatch *on, const 
     trm_tasks_queue(on->tasks, self->task, true);
 }
 
-/* An attempt with files of its own goes on, because it has begun to overwrite those of the first. */
 bool trm_reuse_check_end(trm_reuse_check *self, const trm_dispatch *on)
 {
     if (!self->is_open)
         return true;
     uint32_t state = trm_tasks_at(on->tasks, self->task)->state;
-    uint32_t number = trm_attempts_of_task(on->attempts, self->task);
-    if (state == TRM_SOFT_RUNNING && self->is_long && !trm_attempts_at(on->attempts, number)->has_own_files) {
-        trm_attempts_cancel_all(on->attempts, self->task);
-        trm_tasks_queue(on->tasks, self->task, true);
-        state = TRM_SOFT_QUEUED;
-    }
-    self->is_open = state == TRM_SOFT_RUNNING || (state == TRM_SOFT_QUEUED && !self->is_long);
+    self->is_open = state == TRM_SOFT_RUNNING || state == TRM_SOFT_QUEUED;
     return !self->is_open;
 }

@@ -1,7 +1,7 @@
 /* The check after --adopt: the next job computes one adopted task of each source again.
  *
- * That is the longest of those under a minute. If all are longer, it is the shortest, and it runs only beside
- * new tasks. */
+ * That is the longest of those under a minute. If all are longer, it is the shortest, and it runs only if the
+ * source also has work of the new version. */
 #ifndef TRM_SCHEDULER_MASTER_REUSE_REUSE_CHECK_H
 #define TRM_SCHEDULER_MASTER_REUSE_REUSE_CHECK_H
 
@@ -12,7 +12,7 @@
 
 /* All zero: there is none. */
 typedef struct trm_reuse_check {
-    bool is_open, is_long;
+    bool is_open;
     uint32_t task, attempt; /* as the master numbers them; any other attempt replays */
 } trm_reuse_check;
 
@@ -20,7 +20,7 @@ typedef struct trm_reuse_check {
 void trm_reuse_check_begin(trm_reuse_check *self, const trm_dispatch *on, const trm_reuse_tasks *stored,
                            uint32_t first_map, const trm_stage *stage);
 
-/* Call it once nothing else is left to compute. Gives up a long check. Returns whether the check is over. */
+/* Call it once nothing else is left to compute. Returns whether the check is over. */
 bool trm_reuse_check_end(trm_reuse_check *self, const trm_dispatch *on);
 
 static inline bool trm_reuse_check_is(const trm_reuse_check *self, const trm_order *order)

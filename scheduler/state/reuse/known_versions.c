@@ -69,6 +69,19 @@ void trm_known_versions_explain(const trm_known_versions *self, const trm_reuse_
                              &(comparison){dir, self->spec, &self->other.code, now, false, say, context});
 }
 
+static void note_other_than_file(void *context, const trm_version_part *then, const trm_version_part *)
+{
+    bool *has_other = context;
+    *has_other |= !then || !is_file(then);
+}
+
+bool trm_known_versions_differ_in_files(const trm_known_versions *self, const trm_code_version *now)
+{
+    bool has_other = false;
+    trm_code_version_compare(&self->other.code, now, note_other_than_file, &has_other);
+    return !has_other;
+}
+
 /* ---- Finding ---- */
 
 typedef struct finding {

@@ -30,6 +30,9 @@ void trm_known_versions_explain(const trm_known_versions *self, const trm_reuse_
                                 const trm_code_version *now, void (*say)(void *context, const char *clause),
                                 void *context);
 
+/* Whether `other` differs only by the files that its parameters name, which were a part of it in 0.6.0. */
+bool trm_known_versions_differ_in_files(const trm_known_versions *self, const trm_code_version *now);
+
 /* When a launch or an adoption last began with the version; 0: unknown. */
 uint64_t trm_known_versions_used_ms(const trm_reuse_dir *dir, uint64_t id);
 

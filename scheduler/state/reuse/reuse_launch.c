@@ -1,17 +1,14 @@
 /* See reuse_launch.h. */
 #include "config.h" /* system extensions, before any header of the system */
 
-#include "scheduler/state/reuse/reuse_launch.h"
+#include "scheduler/state/reuse/reuse_launch_internal.h"
 
 #include "jobs/model/names.h"
 #include "jobs/model/warnings/warning_policy.h"
 #include "jobs/reuse/job_uses.h"
 #include "runtime/base/clock.h"
 #include "runtime/base/diag.h"
-#include "scheduler/state/reuse/adoption.h"
 #include "scheduler/state/reuse/chosen_cases.h"
-#include "scheduler/state/reuse/known_versions.h"
-#include "scheduler/state/reuse/new_columns.h"
 #include "scheduler/state/reuse/present_version.h"
 #include "scheduler/state/state_clear.h"
 #include "scheduler/state/state_replace.h"
@@ -19,35 +16,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #define CLAUSES_SHOWN_MAX 3u
 #define COLUMN_SEARCH_BYTES (256u << 20) /* that a launch without --adopt may read to find new columns */
-
-struct trm_reuse_launch {
-    trm_reuse_launch_config of;
-    trm_reuse_dir dir;
-    trm_reuse_note note;
-    trm_case_list list;   /* the plan's tasks, and until it is saved the cases that data sets had last time */
-    uint32_t planned;     /* the number of the first … */
-    size_t planned_texts; /* … and the bytes of their texts */
-    trm_int_map chosen;   /* by --redo */
-    trm_known_versions versions;
-    trm_reuse_tasks stored;
-    trm_use_check check;
-    trm_new_columns columns;
-    uint32_t with_state, misplaced, stale; /* tasks without a result */
-    uint32_t planned_found, redone;
-    uint32_t unlisted;    /* results of another job, whose inputs nobody has watched */
-    uint32_t failed_jobs; /* the set of those with adopted results whose check has failed */
-    bool has_unlisted, awaits_check;
-    char changes[600]; /* of the stale tasks' inputs */
-};
-
-static const char *plural(uint32_t count)
-{
-    return count == 1 ? "" : "s";
-}
 
 /* ---- Looking up ---- */
 
@@ -110,12 +81,6 @@ static trm_status read_keys(trm_reuse_launch *self, trm_err *err)
     return status == TRM_ECORRUPT || status == TRM_ELOST ? TRM_OK : status; /* the driver writes them again */
 }
 
-static bool is_by_content(const trm_reuse_launch *self)
-{
-    const trm_metadata *all = &self->of.submission->metadata;
-    return all->jobs_count == 1 && all->job[0].by_content;
-}
-
 /* Stored jobs have this value in their identity. Returns 0 without memory. */
 static uint64_t hash_job(const trm_reuse_launch *self)
 {
@@ -131,11 +96,24 @@ static uint64_t hash_job(const trm_reuse_launch *self)
     return job;
 }
 
+static bool awaits_check(const trm_reuse_launch *self)
+{
+    uint32_t end = self->stored.count;
+    for (size_t i = self->list.ranges.count; i-- > 0; end = self->list.ranges.at[i].first) {
+        uint32_t first = self->list.ranges.at[i].first;
+        uint64_t checked_ms = trm_reuse_tasks_checked_ms(&self->stored, first, end);
+        for (uint32_t task = first; task < end; task++)
+            if (trm_reuse_task_needs_check(&self->stored.at[task], checked_ms))
+                return true;
+    }
+    return false;
+}
+
 static void count_work(trm_reuse_launch *self)
 {
     bool has_users_word = !self->of.spec->reuse.is_default || self->of.spec->unwatched.is_all;
     trm_use_check_forget_changes(&self->check);
-    uint64_t checked_ms = trm_reuse_tasks_checked_ms(&self->stored, 0, self->stored.count);
+    self->awaits_check = awaits_check(self);
     self->failed_jobs = 0;
     self->with_state = self->misplaced = self->stale = self->unlisted = self->planned_found = 0;
     for (uint32_t task = 0; task < self->stored.count; task++) {
@@ -150,7 +128,6 @@ static void count_work(trm_reuse_launch *self)
         }
         self->unlisted += is_unlisted && !at->is_own && !has_users_word;
         self->has_unlisted |= is_unlisted;
-        self->awaits_check |= trm_reuse_task_needs_check(at, checked_ms);
         uint32_t job = at->is_adopted ? trm_case_list_job_of(&self->list, task) : 0;
         if (at->is_adopted && at->wall_ms <= self->stored.differed_ms[job])
             self->failed_jobs |= 1u << job;
@@ -211,8 +188,7 @@ static trm_status choose_and_void(trm_reuse_launch *self, bool voids, trm_err *e
     return status == TRM_OK ? trm_cases_void(&self->chosen, &of, err) : status;
 }
 
-/* A command may launch several times, and must void its cases only once. */
-static trm_status redo(trm_reuse_launch *self, bool voids, trm_err *err)
+trm_status trm_reuse_launch_redo(trm_reuse_launch *self, bool voids, trm_err *err)
 {
     size_t tasks = self->list.keys.count, texts = self->list.texts.len, ranges = self->list.ranges.count;
     uint32_t last_task = self->list.last_task;
@@ -246,12 +222,6 @@ static void add_clause(void *context, const char *clause)
     self->count++;
 }
 
-static const char *place_of_results(const trm_reuse_launch *self)
-{
-    const trm_spec *spec = self->of.spec;
-    return spec->reuse.is_default && spec->reuse.output ? spec->reuse.output : self->dir.path;
-}
-
 static bool has_several_steps(const trm_reuse_launch *self)
 {
     const trm_metadata *all = &self->of.submission->metadata;
@@ -273,7 +243,7 @@ static trm_status refuse(const trm_reuse_launch *self, const char *cause, const 
                        trm_reuse_start_again(self->of.spec));
 }
 
-static trm_status judge_check(const trm_reuse_launch *self, trm_err *err)
+trm_status trm_reuse_launch_judge_check(const trm_reuse_launch *self, trm_err *err)
 {
     const trm_spec *spec = self->of.spec;
     if (!self->failed_jobs)
@@ -285,11 +255,6 @@ static trm_status judge_check(const trm_reuse_launch *self, trm_err *err)
     if (!spec->reuse.adopts)
         trm_warn_named(TRM_CHANGED_RESULT_TEXT, remedy);
     return TRM_OK;
-}
-
-static bool is_all_stale(const trm_reuse_launch *self)
-{
-    return self->stale && !self->stored.found && !self->with_state && !self->misplaced;
 }
 
 static trm_status judge(const trm_reuse_launch *self, trm_err *err)
@@ -307,7 +272,7 @@ static trm_status judge(const trm_reuse_launch *self, trm_err *err)
     if (self->unlisted)
         return refuse(self, "were computed unwatched, for other records, ",
                       "so nothing shows whether a file has changed too", err);
-    return judge_check(self, err);
+    return trm_reuse_launch_judge_check(self, err);
 }
 
 static trm_status judge_columns(trm_reuse_launch *self, trm_err *err)
@@ -406,7 +371,7 @@ trm_status trm_reuse_launch_create(trm_reuse_launch **out, const trm_reuse_launc
     if (may_empty_store(config->spec))
         status = TRM_OK;
     else if (status == TRM_OK)
-        status = redo(self, !config->spec->reuse.is_dry_run, err);
+        status = trm_reuse_launch_redo(self, !config->spec->reuse.is_dry_run, err);
     identify(self);
     if (!config->spec->reuse.is_dry_run)
         trm_use_check_close(&self->check);
@@ -428,102 +393,7 @@ void trm_reuse_launch_destroy(trm_reuse_launch *self)
     free(self);
 }
 
-/* ---- Adopting ---- */
-
-static void say_clause(void *unused, const char *clause)
-{
-    trm_info("%s", clause);
-}
-
-static void say_adopted(const trm_reuse_launch *self, const trm_adopted *taken)
-{
-    uint32_t tasks = trm_case_list_count_stored(&self->list);
-    if (self->of.spec->reuse.redo) /* the store has been scanned again */
-        trm_info("%u of %u map task%s now have a result; the same command without --adopt and --redo "
-                 "computes the remaining %u",
-                 self->stored.found, tasks, plural(tasks), tasks - self->stored.found);
-    else
-        trm_info("adopted the results of %u of %u map task%s; the same command without --adopt computes the "
-                 "remaining %u",
-                 taken->results, tasks, plural(tasks),
-                 tasks - taken->results - (self->stored.found - self->unlisted));
-    if (taken->states && (!self->of.spec->reuse.redo || self->with_state))
-        trm_info("adopted %u saved state%s too: the kernel must have kept their layout", taken->states,
-                 plural(taken->states));
-}
-
-static void say_source(const trm_reuse_launch *self)
-{
-    const trm_known_version *from = &self->versions.other;
-    char when[32];
-    time_t seconds = (time_t)(from->used_ms / 1000);
-    strftime(when, sizeof when, "%F %T", localtime_r(&seconds, &(struct tm){0}));
-    trm_info("adopting from the version " TRM_VERSION_DIR ", last used at %s", from->id, when);
-    trm_known_versions_explain(&self->versions, &self->dir, &self->note.code, say_clause, NULL);
-}
-
-static bool allows_changes(const trm_spec *spec)
-{
-    return trm_warning_is_allowed(&spec->warnings, "changed-file") ||
-           trm_warning_is_allowed(&spec->warnings, "changed-variable");
-}
-
-/* TRM_EOF: there is nothing to adopt. */
-static trm_status adopt(trm_reuse_launch *self, trm_adopted *taken, trm_err *err)
-{
-    trm_status status = TRM_OK;
-    if (self->versions.present.has_work)
-        status = trm_new_columns_find(&self->columns, self->note.version, err);
-    bool is_within = self->misplaced || self->unlisted || is_all_stale(self) || self->columns.keys;
-    const trm_known_version *from = is_within ? &self->versions.present : &self->versions.other;
-    if (status == TRM_OK && !is_within && from->id)
-        status = trm_new_columns_find(&self->columns, from->id, err);
-    if (status != TRM_OK)
-        return status;
-    const trm_adoption how = {.present = &self->stored,
-                              .from_version = from->id,
-                              .from_keys = self->columns.keys,
-                              .world = &self->check.world,
-                              .old_settings = from->code.settings,
-                              .by_content = is_by_content(self),
-                              .takes_any_change = is_all_stale(self),
-                              .takes_unlisted = self->unlisted > 0,
-                              .asks_about_inputs = !is_all_stale(self) && !allows_changes(self->of.spec)};
-    if (!from->id)
-        return TRM_EOF;
-    if (!is_within && from->code.rows_crc != self->note.code.rows_crc)
-        return trm_err_set(
-            err, TRM_EOUTPUT,
-            "the results in '%.300s' have other rows or totals than the job has now, so they cannot be "
-            "adopted: restore .key, .value and .totals, or %s",
-            place_of_results(self), trm_reuse_start_again(self->of.spec));
-    if (!is_within)
-        say_source(self);
-    if (self->columns.keys)
-        trm_info("%s", self->columns.text);
-    status = trm_known_versions_use(&self->versions, &self->dir, &self->note.code, err);
-    return status == TRM_OK ? trm_adopt(taken, &how, err) : status;
-}
-
-/* Neither step can be undone, so each waits until the other can no longer be refused. */
-trm_status trm_reuse_launch_adopt(trm_reuse_launch *self, trm_err *err)
-{
-    trm_adopted taken = {};
-    trm_status status = self->of.spec->reuse.redo ? redo(self, false, err) : judge_check(self, err);
-    if (status == TRM_OK)
-        status = adopt(self, &taken, err);
-    if (status == TRM_EOF && !self->of.spec->reuse.redo) {
-        trm_info("there is nothing to adopt: '%s' has no work of another version", place_of_results(self));
-        return TRM_OK;
-    }
-    if (status == TRM_OK || status == TRM_EOF)
-        status = redo(self, true, err);
-    if (status == TRM_OK)
-        status = judge_check(self, err);
-    if (status == TRM_OK)
-        say_adopted(self, &taken);
-    return status;
-}
+/* ---- Foretelling ---- */
 
 trm_status trm_reuse_launch_foretell(trm_reuse_launch *self, trm_err *err)
 {

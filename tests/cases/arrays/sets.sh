@@ -206,12 +206,12 @@ TRM_JOB(rows, .in = {{.map = map, .fields = "v"}});
 END
     set -- trireme run ./rows.so --executors 2 --tasks 2 --allow overlap a.nc b.nc
     exits 1 env STOPS=1 "$@" -o out
-    python3 "$srcdir/tests/support/date_back.py" out 0.3.0
+    python3 -B "$srcdir/tests/support/date_back.py" out 0.3.0
     exits 3 "$@" -o out
     says 'arrays has been corrected'
     exits 0 "$@" -o out --overwrite
     holds out/part-00001 'row\t0.1,-2\n'
-    python3 "$srcdir/tests/support/date_back.py" out 0.3.0
+    python3 -B "$srcdir/tests/support/date_back.py" out 0.3.0
     exits 3 "$@" -o out
     says 'arrays has been corrected.*old-result'
 }

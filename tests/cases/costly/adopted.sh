@@ -24,6 +24,7 @@ END
     echo c >right
 }
 run() { trireme run ./k.so left=left right=right -o out "$@"; }
+took() { python3 -B "$srcdir/tests/support/set_took.py" out "$1"; }
 has_parts() { parts out | sort >got && holds got "$1"; }
 
 case_each_source_is_checked_and_the_record_that_differs_can_be_voided() {
@@ -124,6 +125,66 @@ case_that_file_counts_only_for_the_readers_of_the_old_one() {
     exits 0 run -p model=second
     says "1 task will run again, because 'second' has changed"
     has_parts 'a\t1\nb\t1\nc\t9\n'
+}
+
+# The new task ends first, or there is no executor beside it.
+case_a_long_check_runs_to_its_end_once_its_source_has_new_work() {
+    for executors in 1 2; do
+        rm -rf out
+        build 1 1
+        exits 0 run
+        took 3600000
+        build "number(\"settings\") + (line->data[0] != 'd' && system(\"sleep 1\"))" 1
+        echo 1 >settings
+        exits 0 run --adopt
+        exits 0 run
+        never_says 'as a check'
+        echo d >>left
+        exits 0 run -n 1 --executors $executors
+        echo 9 >settings
+        exits 3 run
+        says "all out of date, because 'settings' has changed"
+    done
+}
+
+case_without_a_check_the_common_inputs_of_new_results_count() {
+    build 1 1
+    exits 0 run
+    took 4294967295 # they have gone on from saved states
+    build 'number("settings") * abs(number(line->data))' 1
+    echo 1 | tee settings d >e
+    exits 0 run --adopt
+    for record in d e; do
+        echo $record >>left
+        exits 0 run
+        never_says 'as a check'
+        echo -1 >d
+        exits 0 run
+        never_says '[2-9] tasks will run again'
+    done
+    echo 1 >d
+    exits 0 run
+    never_says '[2-9] tasks will run again'
+    echo 9 >settings
+    exits 3 run
+    says "all out of date, because 'settings'"
+}
+
+case_the_old_output_stays_until_the_last_source_is_checked() {
+    build 1 1
+    exits 0 run
+    build 1 '2 + system("touch began; until [ -e go ]; do sleep 0.05; done")'
+    exits 0 run --adopt
+    trireme run ./k.so left=left right=right -o out --executors 1 -n 1 --unwatched=go 2>log &
+    job=$!
+    await 'the second check' test -e began || wrong "$why"
+    kill $job
+    wait $job || [ $? = 4 ]
+    touch go
+    exits 3 run --unwatched=go
+    says 'its result differs'
+    has_parts 'a\t1\nb\t1\nc\t1\n'
+    [ -e out/_SUCCESS ] || wrong 'the old output is withdrawn'
 }
 
 run_cases

@@ -425,6 +425,46 @@ END
     prints '1\n' sh -c 'wc -l <waits' # an input is only fetched again
 }
 
+case_a_listing_has_the_inputs_that_a_cleaner_has_taken() {
+    echo a >in
+    mkdir -p data/empty data/full other
+    ln -s ../other data/link
+    echo 1 | tee data/read data/listed data/removed >data/full/deep
+    cat >program <<END
+find data >/dev/null && cat data/read data/link/../data/read >/dev/null && rm data/removed
+touch "$PWD/waits"
+until [ -e "$PWD/go" ]; do sleep 0.05; done
+find data -mindepth 1 | LC_ALL=C sort | xargs
+END
+    start trireme run --task-records 1 --private-dir --scratch scratch --unwatched=go --unwatched=waits \
+        --map 'sh program' in -o out
+    eventually '[ -e waits ]'
+    find scratch -path '*/data/*' -delete
+    touch go
+    wait "$job"
+    holds out/part-00000 'data/empty data/full data/full/deep data/link data/listed data/read\n'
+}
+
+case_an_input_may_be_exchanged() {
+    compile_kernel exchange <<'END'
+#include <fcntl.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+static int swap(const char *a, const char *b) { return syscall(SYS_renameat2, AT_FDCWD, a, AT_FDCWD, b, 2); }
+static int map(trm_task *task, const trm_record *none)
+{
+    return system("mkdir own && echo 1 >mine") || swap("own", "folder") || swap("mine", "file") ||
+           system("cat mine own/a >both && ls folder >>both");
+}
+TRM_JOB(exchange, .in = {{.input = TRM_NONE, .map = map}});
+END
+    mkdir folder
+    echo 2 >file
+    echo 3 >folder/a
+    exits 0 trireme run ./exchange.so --private-dir --tasks 1 -o out
+    prints '2\n3\n' sh -c 'find out/_files -name both | xargs cat'
+}
+
 case_two_directories_may_be_exchanged() {
     compile_kernel exchange <<'END'
 #include <fcntl.h>
@@ -532,6 +572,23 @@ END
     $wrap "$@" 2>"$work/err" || exits 0 $wrap "$@"
     umount scratch
     prints 'whole\nwhole\n' cat out/_files/1 out/_files/2
+}
+
+case_scratch_that_the_task_has_filled_and_freed_at_once_fails_the_attempt() {
+    echo 1 >in
+    mkdir scratch
+    mount -t tmpfs -o size=24M,mode=755 tmpfs scratch 2>/dev/null || skip_case 'cannot mount a tmpfs'
+    cat >steps.sh <<'END'
+if [ -e "$2/again" ]; then echo whole >fort.7; exit; fi
+touch "$2/again"
+head -c 30M /dev/zero >filler
+echo whole >fort.7
+rm filler
+END
+    set -- -n 1 --executors 1 --unwatched=again -p fault=silent -p 'command=sh "$2/steps.sh" "$@"' -o out
+    $wrap "$@" 2>"$work/err" || exits 0 $wrap "$@"
+    umount scratch
+    holds out/_files/1 'whole\n'
 }
 
 case_scratch_that_another_program_has_filled_for_a_while_fails_the_attempt() {

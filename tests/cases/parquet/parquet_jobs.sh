@@ -176,7 +176,7 @@ case_an_old_job_resumes_unless_it_has_trusted_statistics() {
     exits 1 "$@" -o all
     exits 1 "$@" -o some --where 'id>5'
     touch go
-    for output in all some; do python3 "$srcdir/tests/support/date_back.py" $output 0.3.0; done
+    for output in all some; do python3 -B "$srcdir/tests/support/date_back.py" $output 0.3.0; done
     exits 0 "$@" -o all
     exits 3 "$@" -o some --where 'id>5'
     says 'Parquet has been corrected.*--overwrite'

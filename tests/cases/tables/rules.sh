@@ -17,7 +17,7 @@ chooses() {
 
 make_array() { printf '\223NUMPY\1\0\70\0%s\n\1\2' "{'descr': '|u1', 'fortran_order': False, 'shape': (2,)}" >a.npy; }
 
-date_back() { python3 "$srcdir/tests/support/date_back.py" out 0.2.0; }
+date_back() { python3 -B "$srcdir/tests/support/date_back.py" out 0.2.0; }
 
 case_column_numbers() {
     printf '0,1,2\na,1,100\nb,9,1\n' >in

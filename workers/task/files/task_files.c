@@ -8,7 +8,7 @@
 #include "runtime/os/file_changes.h"
 #include "runtime/os/file_copy.h"
 #include "runtime/os/shared_files.h"
-#include "workers/task/files/full_scratch.h"
+#include "workers/watch/full_scratch.h"
 
 #include <assert.h>
 #include <errno.h>

@@ -4,7 +4,7 @@
 #include "jobs/model/warnings/warning_names.h"
 #include "workers/task/cases.h"
 #include "workers/task/files/failed_dirs.h"
-#include "workers/task/files/full_scratch.h"
+#include "workers/watch/full_scratch.h"
 #include "workers/task/files/kept_folders.h"
 #include "workers/task/files/private_files.h"
 #include "workers/task/loaded_code.h"

@@ -4,10 +4,10 @@
  * although their own writes have failed too. So whoever is about to make room first changes a mark, which all
  * of the host see: the time of an empty file in `host_store`, the run store of the host's first rank.
  *
- * Other programs fill scratch and make room too. So each supervisor looks while tasks run, and changes a mark
- * in its own run store. */
-#ifndef TRM_WORKERS_TASK_FILES_FULL_SCRATCH_H
-#define TRM_WORKERS_TASK_FILES_FULL_SCRATCH_H
+ * Other programs fill scratch and make room too. So the watcher looks before a task removes or empties a
+ * file, and each supervisor looks while tasks run, and changes a mark in its own run store. */
+#ifndef TRM_WORKERS_WATCH_FULL_SCRATCH_H
+#define TRM_WORKERS_WATCH_FULL_SCRATCH_H
 
 #include <stdint.h>
 

@@ -1,7 +1,7 @@
 /* See full_scratch.h. */
 #include "config.h" /* system extensions, before any header of the system */
 
-#include "workers/task/files/full_scratch.h"
+#include "workers/watch/full_scratch.h"
 
 #include "runtime/os/file_calls.h"
 #include "runtime/os/file_changes.h"
