@@ -111,6 +111,8 @@ static void add_use(trm_use_check *self, const trm_use *use, const trm_use_list 
         note_write(self, known, about, task);
     else if (about->began_us && has_made_missed_file(use))
         count_one(self, known, MISSES);
+    if (use->kind == TRM_USE_PRODUCT && count_of(self, known, SHARINGS))
+        self->lacks_memory |= !trm_int_map_put(&self->replaced, key_of_file(use), about->stage + 1ull);
 }
 
 static trm_checked_list *parent_of(const trm_use_check *self, const trm_checked_list *list)
@@ -228,8 +230,8 @@ void trm_use_check_close(trm_use_check *self)
     TRM_VEC_CLOSE(&self->lists);
     TRM_VEC_CLOSE(&self->writings);
     TRM_VEC_CLOSE(&self->members);
-    trm_int_map *maps[] = {&self->use_numbers, &self->shared_lists, &self->written,
-                           &self->writers,     &self->refreshed,    &self->life_writers};
+    trm_int_map *maps[] = {&self->use_numbers, &self->shared_lists, &self->written, &self->writers,
+                           &self->refreshed,   &self->life_writers, &self->replaced};
     for (size_t i = 0; i < sizeof maps / sizeof maps[0]; i++)
         trm_int_map_close(maps[i]);
     self->swept = 0;
@@ -291,13 +293,21 @@ static void sweep(trm_use_check *self)
     }
 }
 
+/* Returns the task of that stage which has left the file as `use` has found it, or 0. */
+static uint64_t find_writer(const trm_use_check *self, const trm_use *use, uint32_t stage)
+{
+    return trm_int_map_get(&self->writers, key_of_writing(use, stage, use->stamp >> 32));
+}
+
 static bool is_of_other_task(const trm_use_check *self, const trm_checked_use *known)
 {
     bool reads = known->use.kind == TRM_USE_READ || known->use.kind == TRM_USE_TAKEN;
     if (!reads || !known->use.stamp || !self->writers.count)
         return false;
-    uint64_t writer =
-        trm_int_map_get(&self->writers, key_of_writing(&known->use, known->stage, known->use.stamp >> 32));
+    uint64_t replacers = trm_int_map_get(&self->replaced, key_of_file(&known->use));
+    uint64_t writer = find_writer(self, &known->use, known->stage);
+    if (!writer && replacers)
+        writer = find_writer(self, &known->use, (uint32_t)replacers - 1);
     return writer && writer != known->task;
 }
 

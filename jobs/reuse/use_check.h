@@ -3,7 +3,7 @@
  *
  * A list *holds* if its inputs are as they were, and it is in no *conflict*. Two tasks of one stage conflict
  * if one has read what the other has left in a file, or if both wrote a file at the same time and one read
- * it.
+ * it. So does a later stage that reads a product which several tasks have replaced.
  *
  * What the job itself writes is no input: a name that some task writes counts as unchanged for those that
  * only sought it, and for other stages. A list whose files a later attempt of its task has replaced counts as
@@ -72,7 +72,8 @@ typedef struct trm_use_check {
     TRM_VEC(trm_file_writing) writings;
     trm_u32_vec members;
     trm_int_map use_numbers, shared_lists, written, writers, refreshed, life_writers;
-    size_t swept; /* writings that are compared */
+    trm_int_map replaced; /* by file: 1 + the stage of which several tasks have it as a product */
+    size_t swept;         /* writings that are compared */
     bool lacks_memory;
 } trm_use_check;
 

@@ -252,6 +252,18 @@ case_a_file_of_the_first_step_is_an_input_of_the_second() {
     has_parts '3\t9 1\n4\t116 1\n'
 }
 
+case_the_second_step_may_not_read_a_file_that_all_of_the_first_have_replaced() {
+    funnel
+    echo 'if [ $1 = cheap ]; then echo $2 >pose; echo $2 >>all; else cat $(cat reads) >/dev/null; fi' >hook
+    echo pose >reads
+    for _ in 1 2; do
+        exits 2 run
+        says "in each other's way through the file 'pose'"
+    done
+    echo all >reads
+    exits 0 run --overwrite
+}
+
 # The records 3, 3.0 and 3.00 stand for three versions of one ligand.
 case_a_first_step_runs_again_if_its_file_for_the_second_is_replaced_or_gone() {
     funnel
