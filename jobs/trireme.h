@@ -296,8 +296,8 @@ typedef struct trm_job {
     bool new_process __attribute__((aligned(8)));
 
     /* What a case emits does not depend on its place in the input. Trireme sees whether map reads `index`,
-     * `count`, `path` or `offset`, and needs this word only where it cannot, as in a map that forks. A task
-     * of TRM_NONE may then use its index, and sees 0 as `count`. Not for `map_batch`. */
+     * `count`, `path` or `offset`, and needs this word only where it cannot, as in a map whose forks start no
+     * program. A task of TRM_NONE may then use its index, and sees 0 as `count`. Not for `map_batch`. */
     bool by_content __attribute__((aligned(8)));
     /* Cases share their executor's process and its globals, as other tasks do, and are stored only with
      * --reuse. For very short cases, or a model that the first one loads. */

@@ -16,6 +16,7 @@
 #include <stdio.h>
 
 #define PATH_BYTES TRM_FS_PATH_BYTES_MAX
+#define STACK_TITLE "stack, innermost first"
 #define PRINTED_TITLE "\nit had printed:\n"
 #define LINES_SHOWN 5u
 #define HOST_COLUMNS_MAX 24
@@ -193,15 +194,25 @@ static void print_detail(const char *label, const char *text, size_t len)
     putchar('\n');
 }
 
+/* Returns the start of the last lines before `end`. */
+static const char *find_last_lines(const char *text, const char *end)
+{
+    for (unsigned lines = 0; end > text && lines < LINES_SHOWN; lines++)
+        for (end--; end > text && end[-1] != '\n';)
+            end--;
+    return end;
+}
+
+/* A library explains itself before it aborts, and that says more than the outer frames of the stack. */
 static void print_last_lines(const char *text)
 {
-    const char *first = text + strlen(text);
-    for (unsigned lines = 0; first > text && lines < LINES_SHOWN; lines++)
-        for (first--; first > text && first[-1] != '\n';)
-            first--;
-    for (const char *label = "printed:"; *first; label = "") {
+    const char *stack = strstr(text, STACK_TITLE);
+    const char *first = find_last_lines(text, stack ? stack : text + strlen(text));
+    unsigned frames = 0;
+    for (const char *label = "printed:"; *first && frames <= LINES_SHOWN; label = "") {
         size_t len = strcspn(first, "\n");
         print_detail(label, first, len);
+        frames += stack && first >= stack;
         first += len + (first[len] != 0);
     }
 }

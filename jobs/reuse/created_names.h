@@ -48,6 +48,12 @@ static inline uint64_t trm_key_of_presence(const char *name)
     return trm_hash_text((trm_hash){0, 3}, name).low | 1;
 }
 
+/* A task of that job has written the file, and a later job may need it. */
+static inline uint64_t trm_key_of_handing(const char *name, uint32_t job)
+{
+    return trm_hash_text((trm_hash){job, 4}, name).low | 1;
+}
+
 /* Reads the keys that are new. */
 void trm_created_names_update(trm_created_names *self);
 void trm_created_names_close(trm_created_names *self);

@@ -63,7 +63,7 @@ void trm_reuse_tasks_close(trm_reuse_tasks *self)
     TRM_VEC_CLOSE(&self->checks);
     trm_int_map_close(&self->file_numbers);
     trm_int_map_close(&self->checked_ms);
-    trm_int_map_close(&self->unlisted);
+    trm_int_map_close(&self->checked_keys);
     trm_int_map_close(&self->left_out_ms);
     trm_int_map_close(&self->redo_ms);
     trm_int_map_close(&self->latest_ms);
@@ -83,7 +83,7 @@ typedef struct scanning {
 } scanning;
 
 typedef struct trm_found_result {
-    uint32_t task;
+    uint32_t task; /* or TRM_NO_SUCH_KEY */
     bool is_in_place;
     uint64_t key;
     trm_reuse_task as;
@@ -169,12 +169,11 @@ static void note_result(const scanning *it, const trm_entry_head *head, uint64_t
         trm_put_bytes(&self->others, &head->key, sizeof head->key);
     if (needs_list && (!it->list || it->list_end != offset))
         return;
-    if (task == TRM_NO_SUCH_KEY && needs_list && head->flags & TRM_ENTRY_ADOPTED)
-        self->unjudged.failed |= !trm_int_map_put(&self->unlisted, head->key.low | 1, it->list);
-    if (task == TRM_NO_SUCH_KEY)
+    if (task == TRM_NO_SUCH_KEY && !needs_list) /* a list may still tell of the adopted results */
         return;
+    bool is_listed = task != TRM_NO_SUCH_KEY;
     TRM_PUSH(&self->unjudged, (found_result){.task = task,
-                                             .is_in_place = is_in_place(self, task, head->place),
+                                             .is_in_place = is_listed && is_in_place(self, task, head->place),
                                              .key = head->key.low | 1,
                                              .as = {.offset = offset,
                                                     .file = it->file,
@@ -216,7 +215,7 @@ static const trm_reuse_task *find_checked(const trm_reuse_tasks *self, const fou
     const trm_reuse_task *newest = NULL;
     TRM_FOR_EACH (found, &self->unjudged) {
         bool is_earlier =
-            found->task == check->task && found->as.is_adopted && found->as.wall_ms <= check->wall_ms;
+            found->key == check->key && found->as.is_adopted && found->as.wall_ms <= check->wall_ms;
         if (is_earlier && (!newest || found->as.wall_ms > newest->wall_ms))
             newest = &found->as;
     }
@@ -269,7 +268,7 @@ static uint32_t find_common_news(trm_reuse_tasks *self, const trm_reuse_task *ad
     TRM_FOR_EACH (found, &self->unjudged) {
         if (!common || others == WITNESSES_MAX)
             break;
-        if (found->task == first->task || !is_witness(self, found, adopted))
+        if (found->key == first->key || !is_witness(self, found, adopted))
             continue;
         common = trm_use_check_intersect(self->check, common, found->as.list);
         others++;
@@ -306,9 +305,9 @@ static void take_check(trm_reuse_tasks *self, const found_check *check)
         raise_time(self, &self->checked_ms, check->task + 1ull, check->wall_ms);
     if (check->differs)
         self->differed_ms[check->job] = trm_larger(self->differed_ms[check->job], check->wall_ms);
-    uint32_t old_list = old ? old->list : (uint32_t)trm_int_map_get(&self->unlisted, check->key);
-    if (old_list && check->list)
-        extend_adopted(self, trm_use_check_subtract(self->check, check->list, old_list), check->wall_ms);
+    raise_time(self, &self->checked_keys, check->key, 1);
+    if (old && old->list && check->list)
+        extend_adopted(self, trm_use_check_subtract(self->check, check->list, old->list), check->wall_ms);
 }
 
 uint64_t trm_reuse_tasks_checked_ms(const trm_reuse_tasks *self, uint32_t first, uint32_t end)
@@ -397,7 +396,8 @@ trm_status trm_reuse_tasks_scan(trm_reuse_tasks *self, const trm_int_map *launch
         take_check(self, check);
     extend_unchecked(self);
     TRM_FOR_EACH (found, &self->unjudged)
-        take_result(self, found);
+        if (found->task != TRM_NO_SUCH_KEY)
+            take_result(self, found);
     bool lacks_memory = self->unjudged.failed || self->checks.failed || self->others.failed ||
                         (self->check && self->check->lacks_memory);
     TRM_VEC_CLOSE(&self->unjudged);

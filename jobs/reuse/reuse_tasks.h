@@ -53,10 +53,9 @@ typedef struct trm_reuse_tasks {
     TRM_VEC(trm_results_file) files;
     TRM_VEC(struct trm_found_result) unjudged;
     TRM_VEC(struct trm_found_check) checks; /* likewise */
-    trm_int_map
-        unlisted; /* the lists of adopted results that belong to no task, by the low half of their key */
-    trm_int_map left_out_ms; /* by the low half of a key */
-    trm_writer others;       /* with `to_adopt`: the keys, as trm_hash, of results that belong to no task */
+    trm_int_map checked_keys;               /* this and the next: by the low half of a key */
+    trm_int_map left_out_ms;
+    trm_writer others; /* with `to_adopt`: the keys, as trm_hash, of results that belong to no task */
     trm_int_map file_numbers;
     uint32_t *slot, mask;
 } trm_reuse_tasks;

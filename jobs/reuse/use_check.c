@@ -4,6 +4,7 @@
 #include "jobs/reuse/use_check.h"
 
 #include "jobs/reuse/listings.h"
+#include "jobs/reuse/reuse_dir.h"
 #include "runtime/base/clock.h"
 #include "runtime/os/shared_files.h"
 
@@ -13,6 +14,7 @@
 #define WRITINGS UINT64_MAX /* these three count in `writers` */
 #define MISSES (UINT64_MAX - 1)
 #define SHARINGS (UINT64_MAX - 2) /* another task of the same life has written it too */
+#define ANY_FILE 2u               /* in `hiders`, times 1 + a stage; the keys of files are odd */
 #define CHANGES_SHOWN_MAX 3u
 #define OWN_FILE_TEXT "a file that it has written"
 
@@ -87,6 +89,18 @@ static void note_write(trm_use_check *self, const trm_checked_use *known, const 
                                                  .name = name});
 }
 
+static void note_private(trm_use_check *self, const trm_use *use, uint32_t stage, uint64_t task)
+{
+    uint64_t key = key_of_file(use), known_stage = trm_int_map_get(&self->hiding_stages, key);
+    if (known_stage && known_stage <= stage)
+        return;
+    if (known_stage != stage + 1ull) /* only the first such stage counts */
+        trm_int_map_remove(&self->hiders, key);
+    self->lacks_memory |= !trm_int_map_put(&self->hiding_stages, key, stage + 1ull);
+    note_once(self, &self->hiders, key, task | 1);
+    note_once(self, &self->hiders, ANY_FILE * (stage + 1ull), task | 1);
+}
+
 static void add_use(trm_use_check *self, const trm_use *use, const trm_use_list *about, uint64_t task)
 {
     uint64_t hash = trm_use_hash(use) + 2ull * about->stage;
@@ -111,8 +125,12 @@ static void add_use(trm_use_check *self, const trm_use *use, const trm_use_list 
         note_write(self, known, about, task);
     else if (about->began_us && has_made_missed_file(use))
         count_one(self, known, MISSES);
-    if (use->kind == TRM_USE_PRODUCT && count_of(self, known, SHARINGS))
-        self->lacks_memory |= !trm_int_map_put(&self->replaced, key_of_file(use), about->stage + 1ull);
+    if (use->kind == TRM_USE_PRIVATE)
+        note_private(self, use, about->stage, task);
+    if (use->kind == TRM_USE_PRODUCT && about->stage != TRM_USE_STAGE_LOADING) {
+        note_once(self, &self->makers, key_of_file(use), task | 1);
+        note_once(self, &self->making_stages, key_of_file(use), about->stage + 1ull);
+    }
 }
 
 static trm_checked_list *parent_of(const trm_use_check *self, const trm_checked_list *list)
@@ -134,7 +152,8 @@ void trm_use_check_accept(trm_use_check *self, uint32_t number, trm_writer *uses
         list->is_relied_on = true;
         for (uint32_t i = 0; i < list->count; i++) {
             trm_checked_use *known = member_of(self, list, i);
-            if (uses && !known->is_relied_on && known->use.kind < TRM_USE_WRITTEN)
+            bool is_wanted = known->use.kind < TRM_USE_WRITTEN || known->use.kind == TRM_USE_PRODUCT;
+            if (uses && !known->is_relied_on && is_wanted)
                 trm_use_encode(&known->use, uses);
             known->is_relied_on = true;
         }
@@ -231,7 +250,8 @@ void trm_use_check_close(trm_use_check *self)
     TRM_VEC_CLOSE(&self->writings);
     TRM_VEC_CLOSE(&self->members);
     trm_int_map *maps[] = {&self->use_numbers, &self->shared_lists, &self->written, &self->writers,
-                           &self->refreshed,   &self->life_writers, &self->replaced};
+                           &self->refreshed,   &self->life_writers, &self->makers,  &self->making_stages,
+                           &self->hiders,      &self->hiding_stages};
     for (size_t i = 0; i < sizeof maps / sizeof maps[0]; i++)
         trm_int_map_close(maps[i]);
     self->swept = 0;
@@ -304,23 +324,97 @@ static bool is_of_other_task(const trm_use_check *self, const trm_checked_use *k
     bool reads = known->use.kind == TRM_USE_READ || known->use.kind == TRM_USE_TAKEN;
     if (!reads || !known->use.stamp || !self->writers.count)
         return false;
-    uint64_t replacers = trm_int_map_get(&self->replaced, key_of_file(&known->use));
     uint64_t writer = find_writer(self, &known->use, known->stage);
-    if (!writer && replacers)
-        writer = find_writer(self, &known->use, (uint32_t)replacers - 1);
     return writer && writer != known->task;
 }
 
-const char *trm_use_check_find_conflict(trm_use_check *self)
+/* The number of a stage that is not stored does not tell its job. */
+static bool may_follow(uint32_t stage, uint32_t other)
+{
+    if (stage == TRM_USE_STAGE_LOADING || stage == TRM_USE_STAGE_STORED)
+        return false;
+    return stage > other || (stage < TRM_USE_STAGE_STEPS && other > TRM_USE_STAGE_STEPS);
+}
+
+static bool misses_private_file(const trm_use_check *self, const trm_checked_use *known)
+{
+    const trm_use *use = &known->use;
+    uint64_t stage = self->hiders.count ? trm_int_map_get(&self->hiding_stages, key_of_file(use)) : 0;
+    if (!stage || use->kind > TRM_USE_SOUGHT || !may_follow(known->stage, (uint32_t)stage - 1))
+        return false;
+    if (trm_use_is_exempt(&self->world, use))
+        return false;
+    if (use->kind == TRM_USE_READ)
+        return true;
+    bool is_of_one_case = trm_int_map_get(&self->hiders, key_of_file(use)) != SEVERAL;
+    return is_of_one_case && trm_int_map_get(&self->hiders, ANY_FILE * stage) == SEVERAL;
+}
+
+/* Whether a later stage has read a product that one task has overwritten for another. `products` has the
+ * values with which the job relies on each. Tasks that run together all end with the same value, and the same
+ * stamp. */
+static bool has_read_replaced_product(const trm_use_check *self, const trm_checked_use *known,
+                                      const trm_int_map *products)
+{
+    uint64_t key = key_of_file(&known->use), value = trm_int_map_get(products, key);
+    if (!value || trm_int_map_get(&self->makers, key) != SEVERAL ||
+        trm_use_is_exempt(&self->world, &known->use))
+        return false;
+    uint64_t stage = trm_int_map_get(&self->making_stages, key);
+    if (stage == SEVERAL || stage == known->stage + 1ull)
+        return false;
+    uint64_t writer = find_writer(self, &known->use, (uint32_t)stage - 1);
+    return writer == SEVERAL || (writer && value != (known->use.value | 1));
+}
+
+static const char *find_replaced_product(trm_use_check *self)
+{
+    trm_int_map products = {};
+    const char *found = nullptr;
+    TRM_FOR_EACH (known, &self->uses)
+        if (known->is_relied_on && known->use.kind == TRM_USE_PRODUCT)
+            note_once(self, &products, key_of_file(&known->use), known->use.value | 1);
+    TRM_FOR_EACH (known, &self->uses) {
+        bool reads = products.count && known->is_relied_on && known->use.kind == TRM_USE_READ;
+        if (reads && has_read_replaced_product(self, known, &products))
+            found = trm_use_file_name(known->use.name);
+    }
+    trm_int_map_close(&products);
+    return found;
+}
+
+static trm_status say_conflict(const char *file, trm_err *err)
+{
+    return trm_err_set(err, TRM_EUSAGE, TRM_CONFLICT_TEXT, file, file);
+}
+
+trm_status trm_use_check_find_conflict(trm_use_check *self, trm_err *err)
 {
     sweep(self);
     TRM_FOR_EACH (list, &self->lists)
         if (list->is_relied_on && list->clash)
-            return list->clash;
-    TRM_FOR_EACH (known, &self->uses)
+            return say_conflict(list->clash, err);
+    TRM_FOR_EACH (known, &self->uses) {
+        const char *file = trm_use_file_name(known->use.name);
         if (known->is_relied_on && is_of_other_task(self, known))
-            return trm_use_file_name(known->use.name);
-    return NULL;
+            return say_conflict(file, err);
+        if (known->is_relied_on && misses_private_file(self, known))
+            return trm_err_set(
+                err, TRM_EUSAGE,
+                "a later step has used '%.300s', but cannot see the one that a case has left in "
+                "its private directory: " TRM_PRIVATE_REMEDY "; if it does not need that one, "
+                "give --unwatched=%.300s",
+                file, trm_reuse_start_again(self->world.spec), file);
+    }
+    const char *file = find_replaced_product(self);
+    if (!file)
+        return TRM_OK;
+    return trm_err_set(
+        err, TRM_EUSAGE,
+        "a later step has read '%.300s', which one case has overwritten for another: give a name of its "
+        "own to each, or remove the second record and repeat the first with --redo; if they share it on "
+        "purpose, give --unwatched=%.300s",
+        file, file);
 }
 
 /* ---- Changes ---- */
@@ -385,7 +479,7 @@ static bool is_as_it_was(trm_use_check *self, const trm_use *use)
 
 static trm_use_verdict judge_use(trm_use_check *self, trm_checked_use *known)
 {
-    if (is_of_other_task(self, known))
+    if (is_of_other_task(self, known) || misses_private_file(self, known))
         return TRM_USES_CONFLICT;
     if (known->verdict)
         return known->verdict;
@@ -574,6 +668,9 @@ static void put_list(const trm_use_check *self, const trm_checked_list *list, tr
     trm_writer uses = {0};
     for (uint32_t i = 0; i < list->count; i++)
         put_use(self, &member_of(self, list, i)->use, &uses);
+    for (size_t i = 0; i < self->successors_count && flags & TRM_ENTRY_USES; i++)
+        if (!self->successors[i].old_name[0])
+            trm_use_encode(&self->successors[i].use, &uses);
     trm_use_list_encode(&(trm_use_list){.parent = parent ? parent->renewed_key : 0, .stage = list->stage},
                         key, flags, &uses, out);
     trm_writer_close(&uses);

@@ -3,7 +3,9 @@
  *
  * A list *holds* if its inputs are as they were, and it is in no *conflict*. Two tasks of one stage conflict
  * if one has read what the other has left in a file, or if both wrote a file at the same time and one read
- * it. So does a later stage that reads a product which several tasks have replaced.
+ * it. So does a later stage that reads a product which several tasks have replaced, or that uses a name under
+ * which an earlier case has left a file in its private directory. Programs seek fixed names in vain in every
+ * step, so a name that several cases have left counts only if it is read.
  *
  * What the job itself writes is no input: a name that some task writes counts as unchanged for those that
  * only sought it, and for other stages. A list whose files a later attempt of its task has replaced counts as
@@ -25,6 +27,8 @@
     "tasks get in each other's way through the file '%.400s': give --private-dir and use a relative path, "  \
     "or give a name of its own to "                                                                          \
     "each; if they share it on purpose, give --unwatched=%.400s"
+/* Its argument is trm_reuse_start_again. */
+#define TRM_PRIVATE_REMEDY "let that step write it by an absolute path, under a name for each case, and %s"
 
 typedef struct trm_checked_use {
     trm_use use;   /* owns its name */
@@ -53,7 +57,7 @@ typedef struct trm_file_writing {
 } trm_file_writing;
 
 typedef struct trm_use_successor {
-    char old_name[256];
+    char old_name[256]; /* "": unknown, so that all lists get it */
     trm_use use;
 } trm_use_successor;
 
@@ -72,8 +76,9 @@ typedef struct trm_use_check {
     TRM_VEC(trm_file_writing) writings;
     trm_u32_vec members;
     trm_int_map use_numbers, shared_lists, written, writers, refreshed, life_writers;
-    trm_int_map replaced; /* by file: 1 + the stage of which several tasks have it as a product */
-    size_t swept;         /* writings that are compared */
+    trm_int_map makers, making_stages; /* by file: the task and 1 + the stage that have it as a product */
+    trm_int_map hiders, hiding_stages; /* by file: the task and 1 + the stage with a TRM_USE_PRIVATE of it */
+    size_t swept;                      /* writings that are compared */
     bool lacks_memory;
 } trm_use_check;
 
@@ -104,10 +109,10 @@ void trm_use_check_say_changes(const trm_use_check *self, char *out, size_t room
 /* The same for the first change of one list that it has judged. */
 void trm_use_check_say_change(const trm_use_check *self, uint32_t list, char *out, size_t room);
 
-/* Makes the job rely on a list, and appends those of its inputs on which it did not rely yet. */
+/* Makes the job rely on a list, and appends those of its inputs and products on which it did not rely yet. */
 void trm_use_check_accept(trm_use_check *self, uint32_t list, trm_writer *uses);
-/* Returns the file of a conflict in what the job relies on, or NULL. Looks at no file. */
-const char *trm_use_check_find_conflict(trm_use_check *self);
+/* TRM_EUSAGE: there is a conflict in what the job relies on. Looks at no file. */
+trm_status trm_use_check_find_conflict(trm_use_check *self, trm_err *err);
 /* Returns how many of the inputs on which the job relies have changed. */
 size_t trm_use_check_count_changes(trm_use_check *self);
 

@@ -45,9 +45,9 @@ static trm_status load_stored(trm_use_check *check, const trm_spec *spec, const 
 static trm_status judge(trm_use_check *check, trm_err *err)
 {
     char changes[600];
-    const char *file = trm_use_check_find_conflict(check);
-    if (file)
-        return trm_err_set(err, TRM_EUSAGE, TRM_CONFLICT_TEXT, file, file);
+    trm_status status = trm_use_check_find_conflict(check, err);
+    if (status != TRM_OK)
+        return status;
     if (!trm_use_check_count_changes(check))
         return TRM_OK;
     trm_use_check_say_changes(check, changes, sizeof changes);

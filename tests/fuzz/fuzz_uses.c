@@ -1,6 +1,7 @@
 /* Lists of uses: any bytes as one list, and as the choices that make several sound ones with few names. A
  * conflict is found exactly if some list is judged to have one, and a list that is written again decodes with
  * the same uses. Each input gets its verdict beforehand, so no file is looked at. */
+#include "jobs/model/spec.h"
 #include "jobs/reuse/use_check.h"
 
 #include <stdlib.h>
@@ -41,7 +42,7 @@ static void put_chosen_list(trm_reader *choices, trm_writer *out)
     static const char *const names[] = {"a", "d/a", "d", "/p/./a", "/p/./", "/q/a", "PATH=a", "../../a", ""};
     trm_writer uses = {0};
     for (unsigned left = choose(choices, 5); left; left--) {
-        trm_use use = {.kind = (trm_use_kind)choose(choices, TRM_USE_READ_BACK + 1)};
+        trm_use use = {.kind = (trm_use_kind)choose(choices, TRM_USE_PRIVATE + 1)};
         use.value = choose(choices, 2);
         use.stamp = (uint64_t)choose(choices, 3) << 32;
         use.name = names[choose(choices, sizeof names / sizeof names[0])];
@@ -62,12 +63,13 @@ static void try_judging(trm_use_check *lists)
     bool has_conflict = false, has_parents = false;
     TRM_FOR_EACH (known, &lists->uses)
         known->verdict = known->use.value % 2 ? TRM_USES_CHANGED : TRM_USES_HOLD;
-    bool is_found = trm_use_check_find_conflict(lists);
+    bool is_found = trm_use_check_find_conflict(lists, &(trm_err){}) != TRM_OK;
     for (uint32_t list = 1; list <= lists->lists.count; list++) {
         has_conflict |= trm_use_check_judge(lists, list) == TRM_USES_CONFLICT;
         has_parents |= lists->lists.at[list - 1].parent != 0;
     }
-    check(is_found == has_conflict || (has_conflict && has_parents)); /* a parent may be missing */
+    /* A parent may be missing, and a product that was overwritten spoils no list. */
+    check(is_found == has_conflict || (has_conflict && has_parents) || (is_found && lists->makers.count));
     check(trm_use_check_count_changes(lists) <= lists->uses.count);
     trm_use_check_say_changes(lists, changes, sizeof changes);
     check(strlen(changes) < sizeof changes);
@@ -115,7 +117,8 @@ static void try_uses(const uint8_t *bytes, size_t len)
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len)
 {
-    const trm_use_world world = {.launch_dir = "/p", .exempt = len % 2 ? "/p/d\n" : NULL};
+    const trm_use_world world = {
+        .spec = &(trm_spec){}, .launch_dir = "/p", .exempt = len % 2 ? "/p/d\n" : NULL};
     trm_use_check raw = {.world = world}, chosen = {.world = world};
     trm_writer entries = {0};
     trm_reader choices;

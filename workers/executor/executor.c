@@ -116,14 +116,14 @@ static _Noreturn void retire(executor *self)
 /* Waits until the supervisor has copied all printed output to the channel. Checks the pipe first and
  * words_busy second, because the supervisor sets that flag before it reads. Returns false if output keeps
  * arriving. */
-static bool settle_words(executor *self)
+static bool settle_words(const trm_channel *channel)
 {
     fflush(stdout);
     for (unsigned i = 0; i < WORDS_LOOKS; i++) {
         int waiting = 0;
         if (ioctl(STDERR_FILENO, FIONREAD, &waiting))
             return true;
-        if (waiting == 0 && !__atomic_load_n(&self->channel->words_busy, __ATOMIC_SEQ_CST))
+        if (waiting == 0 && !__atomic_load_n(&channel->words_busy, __ATOMIC_SEQ_CST))
             return true;
         usleep(WORDS_LOOK_US);
     }
@@ -133,7 +133,7 @@ static bool settle_words(executor *self)
 /* Sets the report's text to the error message, plus "\nit had printed:\n…" if the kernel printed anything. */
 static void describe_failure(executor *self, const trm_err *err)
 {
-    settle_words(self);
+    settle_words(self->channel);
     self->unasked = 0;
     static const char title[] = "\nit had printed:\n";
     size_t len = strlen(err->text);
@@ -169,7 +169,7 @@ static void report_words(executor *self)
         self->unasked++;
         return;
     }
-    bool settled = settle_words(self);
+    bool settled = settle_words(self->channel);
     unsigned before = self->unasked;
     const trm_channel *channel = self->channel;
     self->unasked = 0;
@@ -193,8 +193,18 @@ static void report_words(executor *self)
 /* A driver reports its new output itself. None of its output may count for the next task. */
 static void skip_words(executor *self)
 {
-    settle_words(self);
+    settle_words(self->channel);
     self->unasked = 0;
+}
+
+/* The loader reports nothing, so the first task of its first fork passes on what `load` has printed. */
+static char load_words[TRM_LAST_WORDS_BYTES];
+
+static void pass_on_load_words(const executor *self)
+{
+    if (load_words[0] && !self->args->place.executor)
+        fprintf(stderr, "(load) %s\n", load_words);
+    load_words[0] = 0;
 }
 
 static void begin_order(executor *self, const trm_order *order, uint64_t now_ns)
@@ -213,6 +223,7 @@ static void begin_order(executor *self, const trm_order *order, uint64_t now_ns)
     __atomic_store_n(&board->began_ns, now_ns, __ATOMIC_RELEASE);
     if (!self->unasked)
         self->channel->words_since = __atomic_load_n(&self->channel->words_end, __ATOMIC_RELAXED);
+    pass_on_load_words(self);
 }
 
 static void end_order(executor *self, uint64_t generation)
@@ -435,8 +446,11 @@ static void be_loader(trm_executor_args *args)
     if (!trm_writer_ok(&variables))
         abort();
     args->first_variables = (char **)(void *)variables.data;
-    __atomic_store_n(&take_channel(args)->board.began_ns, trm_clock_now_ns(), __ATOMIC_RELEASE);
+    trm_channel *channel = take_channel(args);
+    __atomic_store_n(&channel->board.began_ns, trm_clock_now_ns(), __ATOMIC_RELEASE);
     args->ops->load(&args->place);
+    settle_words(channel);
+    trm_channel_words(channel, 0, load_words, sizeof load_words);
     trm_executor_watch_faults(NULL); /* the channel is another process's from now on */
     trm_model_loader_serve(args);
 }

@@ -3,20 +3,13 @@
 
 #include "workers/task/place_page.h"
 
-#include "runtime/base/own_calls.h"
+#include "workers/task/task_watch.h"
 
 #include <pthread.h>
 #include <sys/mman.h>
 #include <unistd.h>
 
-#define PRESENT_OR_SWAPPED (3ull << 62) /* in /proc/self/pagemap */
-
-static bool has_forked; /* the child reads the page through a table of its own */
-
-static void note_fork(void)
-{
-    has_forked = true;
-}
+static trm_place_forks unwatched_forks, *forks = &unwatched_forks;
 
 static size_t page_bytes(void)
 {
@@ -64,16 +57,34 @@ void trm_place_page_destroy(trm_attempt *self)
     munmap(page_of(self) - page_bytes(), all_bytes());
 }
 
-/* The lock keeps the system from unmapping the page once it has been read. */
+/* Keeps the system from unmapping the page once it has been read. A fork does not inherit that. */
+static bool lock_page(void)
+{
+    return mlock2((void *)forks->page, page_bytes(), MLOCK_ONFAULT) ==
+           0; /* NOLINT(performance-no-int-to-ptr) */
+}
+
+static void expect_fork(void)
+{
+    trm_place_forks_expect(forks);
+}
+
+static void enter_fork(void)
+{
+    if (lock_page())
+        trm_place_forks_enter(forks);
+}
+
 void trm_place_page_hide(trm_attempt *self)
 {
     static bool has_handler;
     if (!self->place.alias)
         return;
-    has_handler = has_handler || pthread_atfork(NULL, note_fork, NULL) == 0;
-    has_forked = false;
-    self->place.is_hidden = has_handler && madvise(page_of(self), page_bytes(), MADV_DONTNEED) == 0 &&
-                            mlock2(page_of(self), page_bytes(), MLOCK_ONFAULT) == 0;
+    has_handler = has_handler || pthread_atfork(expect_fork, NULL, enter_fork) == 0;
+    forks = trm_is_watched(self->env) ? &self->env->watch->shared->forks : &unwatched_forks;
+    *forks = (trm_place_forks){.page = (uintptr_t)page_of(self)};
+    self->place.is_hidden =
+        has_handler && madvise(page_of(self), page_bytes(), MADV_DONTNEED) == 0 && lock_page();
 }
 
 const trm_record *trm_place_page_show(trm_attempt *self, const trm_record *record)
@@ -89,17 +100,11 @@ const trm_record *trm_place_page_show(trm_attempt *self, const trm_record *recor
 
 static trm_place_use look_at_page(const trm_attempt *self)
 {
-    static const char path[] = "/proc/self/pagemap";
-    uint64_t bits = 0;
-    int fd = self->place.is_hidden ? openat(TRM_OWN_AT, path, O_RDONLY | O_CLOEXEC) : -1;
-    if (fd < 0)
+    if (!self->place.is_hidden)
         return TRM_PLACE_IN_DOUBT;
-    off_t at = (off_t)((uintptr_t)page_of(self) / page_bytes() * sizeof bits);
-    bool is_known = pread(fd, &bits, sizeof bits, at) == sizeof bits;
-    close(fd);
-    if (bits & PRESENT_OR_SWAPPED)
-        return TRM_PLACE_READ;
-    return is_known && !has_forked ? TRM_PLACE_UNREAD : TRM_PLACE_IN_DOUBT;
+    trm_place_use own = trm_place_look(0, (uintptr_t)page_of(self));
+    bool has_doubt = __atomic_load_n(&forks->in_doubt, __ATOMIC_SEQ_CST);
+    return own == TRM_PLACE_UNREAD && has_doubt ? TRM_PLACE_IN_DOUBT : own;
 }
 
 trm_place_use trm_place_page_find_use(const trm_attempt *self)

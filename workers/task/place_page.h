@@ -8,6 +8,7 @@
 #define TRM_WORKERS_TASK_PLACE_PAGE_H
 
 #include "workers/task/task_context.h"
+#include "workers/watch/place_forks.h"
 
 /* Returns a zeroed attempt with such a page, or NULL without memory. */
 trm_attempt *trm_place_page_create(void);
@@ -17,8 +18,6 @@ void trm_place_page_destroy(trm_attempt *self);
 void trm_place_page_hide(trm_attempt *self);
 /* Returns the copy of the record that map is to get. */
 const trm_record *trm_place_page_show(trm_attempt *self, const trm_record *record);
-
-typedef enum trm_place_use { TRM_PLACE_UNREAD = 0, TRM_PLACE_IN_DOUBT, TRM_PLACE_READ } trm_place_use;
 
 /* Takes the word of .by_content in place of a doubt. */
 trm_place_use trm_place_page_find_use(const trm_attempt *self);

@@ -37,7 +37,7 @@ typedef enum state {
 static struct {
     trm_int_map states; /* by the path in scratch */
     trm_int_map inodes; /* of holes, links and copies */
-    trm_int_map stamps; /* of holes and copies, as they were made */
+    trm_int_map stamps; /* of holes and copies as they were made, and of directories as they were listed */
     trm_int_map doomed; /* a call was about to remove or rename it */
     trm_writer paths;   /* of all that may stand for an original, each with its zero byte; parents first */
     unsigned fetched;   /* by the current call */
@@ -259,12 +259,27 @@ static void visit_names(const char *real, const char *own, void (*visit)(const c
         closedir(dir);
 }
 
+/* A cleaner restores the time of a directory, but cannot restore this one. */
+static uint64_t last_change_of(const char *own)
+{
+    struct stat about;
+    return trm_shared_stat(own, false, &about) == 0 ? trm_file_changed_ns(&about) : 0;
+}
+
 static void fetch_names(const char *own)
 {
     if (state_of(own) != DIRECTORY)
         return;
     visit_names(real_of(own), own, add_stand_in);
     set_state(own, LISTED);
+    trm_watcher_needs(trm_int_map_put(&mirror.stamps, trm_watcher_key(own), last_change_of(own)));
+}
+
+/* The next listing replaces what a cleaner may have taken. */
+static void reopen(const char *own)
+{
+    if (!is_doomed(own) && last_change_of(own) != trm_int_map_get(&mirror.stamps, trm_watcher_key(own)))
+        set_state(own, DIRECTORY);
 }
 
 /* Under its new name, nothing would be fetched any more. Each level adds to the path, which bounds the depth.
@@ -294,9 +309,8 @@ static bool prepare(const char *own, const trm_path_access *access)
     bool is_directory = now == DIRECTORY || now == LISTED;
     if (trm_access_removes(access))
         doom(own);
-    bool opens = access->how == TRM_ACCESS_READ || access->flags & O_DIRECTORY;
-    if (now == LISTED && opens && !is_doomed(own)) /* the next listing replaces what a cleaner has taken */
-        set_state(own, DIRECTORY);
+    if (now == LISTED && (access->how == TRM_ACCESS_READ || access->flags & O_DIRECTORY))
+        reopen(own);
     if (is_directory && (access->how == TRM_ACCESS_LIST || access->how == TRM_ACCESS_REPLACE))
         fetch_names(own);
     if (is_directory && (access->how == TRM_ACCESS_MOVE || access->is_exchange))
@@ -381,6 +395,25 @@ void trm_private_dir_list_left(trm_writer *out)
 {
     mirror.left = out;
     nftw(trm_watcher.shared->attempt.private_root, note_left, WALK_DESCRIPTORS, FTW_PHYS);
+}
+
+void trm_private_dir_describe(trm_writer *out)
+{
+    char name[PATH_BYTES];
+    trm_writer left = {};
+    const trm_watched_attempt *attempt = &trm_watcher.shared->attempt;
+    if (!attempt->private_root[0] || !attempt->has_later_stage)
+        return;
+    trm_private_dir_list_left(&left);
+    const char *all = (const char *)left.data;
+    for (size_t at = 0; at < left.len; at += strlen(all + at) + 1) {
+        trm_path_access original = {.is_relative = true};
+        snprintf(original.path, sizeof original.path, "%s", real_of(all + at));
+        if (trm_watched_path_name(name, &original) && !trm_path_is_log(name))
+            trm_use_encode(&(trm_use){.kind = TRM_USE_PRIVATE, .name = name}, out);
+    }
+    out->failed |= left.failed;
+    trm_writer_close(&left);
 }
 
 /* A link of the attempt's own may have taken its place, or that of a parent. */

@@ -333,10 +333,22 @@ static void note_creation(file *self)
         trm_leftovers_note_creation(name);
 }
 
+static void note_handing(file *self)
+{
+    char room[PATH_BYTES];
+    if (self->is_written || !trm_watcher.shared->attempt.has_later_job)
+        return;
+    const char *name = trm_use_file_name(self->name), *listed = listed_name_of(room, self);
+    trm_leftovers_note_handing(listed);
+    if (strcmp(name, listed) != 0)
+        trm_leftovers_note_handing(name);
+}
+
 static void note_write(file *self, bool replaces)
 {
     const char *inside = trm_use_file_name(self->name);
     begin_writing(self);
+    note_handing(self);
     bool is_created = !self->is_written && !exists(self);
     if (is_created)
         note_creation(self);
@@ -356,6 +368,7 @@ static void note_new_dir(file *self)
     if (exists(self))
         return;
     begin_writing(self);
+    note_handing(self);
     note_creation(self);
     self->is_written = self->is_own = seen.has_own_dirs = true;
 }

@@ -92,6 +92,25 @@ static bool read_link_of(char out[PATH_BYTES], pid_t pid, int fd)
 
 /* ---- Calls with a path ---- */
 
+/* Turns a path through the tracee's own working directory or descriptors into one that is relative to *dir.
+ */
+static void take_own_link(char *name, int *dir)
+{
+    int fd = AT_FDCWD, len = 0;
+    const char *rest = name + strspn(name, "/");
+    if (name[0] != '/')
+        return;
+    if (strncmp(rest, "proc/self/cwd/", strlen("proc/self/cwd/")) == 0)
+        len = (int)strlen("proc/self/cwd/");
+    else if (sscanf(rest, "proc/self/fd/%9d/%n", &fd, &len) < 1) /* NOLINT(cert-err34-c): nine digits fit */
+        sscanf(rest, "dev/fd/%9d/%n", &fd, &len);                /* NOLINT(cert-err34-c) */
+    rest += len + strspn(rest + len, "/");
+    if (!len || !*rest)
+        return;
+    *dir = fd;
+    memmove(name, rest, strlen(rest) + 1);
+}
+
 static trm_access access_of_open(uint64_t flags)
 {
     if (flags & (O_PATH | O_DIRECTORY)) /* O_TMPFILE has the second too */
@@ -149,6 +168,7 @@ static void take_command(pid_t pid, uint64_t words, const char *program)
         if (peek_text(pid, at, word, sizeof word))
             trm_named_variables_scan(word, strlen(word));
     trm_use_log_program(program);
+    trm_place_forks_look(&trm_watcher.shared->forks, pid);
 }
 
 /* A program whose write has failed may remove that file at once, long before a supervisor looks. */
@@ -175,6 +195,7 @@ static void take_row(pid_t pid, const trm_call_row *row, const trm_stopped_call 
         return;
     if (!name[0] && row->access != TRM_ACCESS_LIST && row->access != TRM_ACCESS_EXECUTE)
         return;
+    take_own_link(name, &dir);
     if (name[0] != '/' && !read_link_of(base, pid, dir))
         return;
     take_flags(&access, row, call, pid);
@@ -238,6 +259,8 @@ static void describe(trm_writer *out, bool ends)
 {
     bool has_read_log = trm_use_log_describe(out, ends);
     trm_launch_listing_describe(out, has_read_log, ends);
+    if (ends)
+        trm_private_dir_describe(out);
 }
 
 static void obey(trm_watch_command command)
@@ -303,6 +326,8 @@ static void take_stop(pid_t pid, int how)
     }
     if (event == PTRACE_EVENT_SECCOMP && trm_stopped_call_read(&call, pid))
         take_call(pid, &call);
+    if (event == PTRACE_EVENT_EXEC)
+        trm_place_forks_leave(&trm_watcher.shared->forks, pid);
     bool is_step = number == STEP_SIGNAL && trm_stopped_call_read(&call, pid);
     if (is_step && call.is_entering && is_stepping)
         take_step(pid, &call);

@@ -16,6 +16,7 @@
 #include "jobs/reuse/uses.h"
 #include "runtime/os/fs.h"
 #include "workers/input/progress_record.h"
+#include "workers/watch/place_forks.h"
 
 #define TRM_WATCH_NAMES_BYTES (1u << 20)
 #define TRM_CASE_NAME_BYTES 64u
@@ -25,9 +26,10 @@
 /* The executor sets it before an attempt. */
 typedef struct trm_watched_attempt {
     uint64_t task; /* tells it from the other tasks of its stage */
-    uint32_t stage;
-    bool is_second, has_store;
+    uint32_t stage, job;
+    bool is_second, has_store, has_later_job;
     bool has_products;                        /* a later job may read the files that it makes */
+    bool has_later_stage;                     /* a reduce or a job */
     bool is_command;                          /* of a farm: it lists what it has made, and may go on unseen */
     char host_store[TRM_FS_PATH_BYTES_MAX];   /* for write_marks.h; "": no task is running yet */
     char private_root[TRM_FS_PATH_BYTES_MAX]; /* for private_dir.h; or "" */
@@ -52,6 +54,7 @@ typedef struct trm_watch {
     bool is_blind;               /* a command has gone on unseen, so its list is not whole */
     bool names_task, names_file; /* a command may have read the variables for its place; for its input file */
     char company[TRM_PLACE_BYTES]; /* after END: a file that another task has written too; or "" */
+    trm_place_forks forks;
     size_t names_len;
     char names[TRM_WATCH_NAMES_BYTES]; /* that getenv was asked for, each with its zero byte */
     size_t len;                        /* SIZE_MAX: there was no room */

@@ -188,6 +188,29 @@ void trm_leftovers_note_change(const char *name, uint64_t old_value)
         append_key(trm_key_of_change(name, old_value));
 }
 
+void trm_leftovers_note_handing(const char *name)
+{
+    const trm_watched_attempt *attempt = &trm_watcher.shared->attempt;
+    if (attempt->has_later_job)
+        append_key(trm_key_of_handing(name, attempt->job));
+}
+
+/* The earlier jobs are over, so one look at the notes serves all attempts of a job. */
+static bool is_handed_on(const char *name)
+{
+    static trm_created_names notes = {.with_replaced_jobs = true};
+    static uint32_t read_for_job;
+    uint32_t own = trm_watcher.shared->attempt.job;
+    notes.spec = trm_watcher.of.spec;
+    if (own && own != read_for_job)
+        trm_created_names_update(&notes);
+    read_for_job = own;
+    for (uint32_t job = 0; job < own; job++)
+        if (trm_created_names_have(&notes, trm_key_of_handing(name, job)))
+            return true;
+    return false;
+}
+
 /* What earlier launches have left. */
 static trm_created_names known = {.with_replaced_jobs = true};
 
@@ -207,14 +230,15 @@ static bool is_of_tasks(uint64_t file_ns)
 
 bool trm_leftovers_have(const char *name, const struct stat *about)
 {
-    return has_key(trm_key_of_creation(name)) && is_of_tasks(trm_file_stamp_of(about).mtime_ns);
+    return has_key(trm_key_of_creation(name)) && is_of_tasks(trm_file_stamp_of(about).mtime_ns) &&
+           !is_handed_on(name);
 }
 
 bool trm_leftovers_spoil(const char *name, const char *path, uint64_t value)
 {
     struct stat about;
     name = trm_use_file_name(name);
-    if (!has_key(trm_key_of_change(name, 0)) || has_key(trm_key_of_change(name, value)))
+    if (!has_key(trm_key_of_change(name, 0)) || has_key(trm_key_of_change(name, value)) || is_handed_on(name))
         return false;
     return trm_shared_stat(path, true, &about) == 0 && is_of_tasks(trm_file_changed_ns(&about));
 }

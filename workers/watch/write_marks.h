@@ -34,6 +34,8 @@ void trm_leftovers_note_creation(const char *name);
 void trm_leftovers_note_removal(const char *name);
 /* Call it when an attempt writes a file in the launch directory, and when that attempt ends. */
 void trm_leftovers_note_writing(void);
+/* Call it before an attempt first writes a name. What one job hands to the next is no leftover there. */
+void trm_leftovers_note_handing(const char *name);
 /* Whether a task has made this file, and nobody has changed it since tasks wrote there. */
 bool trm_leftovers_have(const char *name, const struct stat *about);
 

@@ -10,21 +10,20 @@ static bool is_better(uint32_t took_ms, uint32_t best_ms)
 }
 
 void trm_reuse_check_begin(trm_reuse_check *self, const trm_dispatch *on, const trm_reuse_tasks *stored,
-                           uint32_t first_map, const trm_stage *stage)
+                           uint32_t first_map, const trm_stage *stage, bool has_work)
 {
     uint32_t best_ms = TRM_TOOK_UNKNOWN, first = stage->begin - first_map, end = stage->end - first_map;
     uint64_t checked_ms = trm_reuse_tasks_checked_ms(stored, first, end);
-    bool has_new_work = false;
     for (uint32_t i = first; i < end; i++) {
         const trm_reuse_task *at = &stored->at[i];
-        has_new_work |= !at->is_adopted;
         if (!trm_reuse_task_needs_check(at, checked_ms) ||
             !trm_tasks_at(on->tasks, first_map + i)->is_parked || !is_better(at->took_ms, best_ms))
             continue;
         best_ms = at->took_ms;
         self->task = first_map + i;
     }
-    self->is_open = best_ms < TRM_CHECK_SHORT_MS || (best_ms != TRM_TOOK_UNKNOWN && has_new_work);
+    bool may_be_long = on->turn->follows || (has_work && trm_ranks_sums(on->ranks)->executors > 1);
+    self->is_open = best_ms < TRM_CHECK_SHORT_MS || (best_ms != TRM_TOOK_UNKNOWN && may_be_long);
     if (!self->is_open)
         return;
     trm_info("computing the adopted map task %u again, as a check", self->task - first_map);

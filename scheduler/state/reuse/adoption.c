@@ -81,9 +81,9 @@ static bool find_successor(trm_use_successor *out, const trm_param_arg *param, c
 {
     char start[PATH_BYTES], old[PATH_BYTES];
     const char *line = strstr(how->old_settings, trm_fs_path(start, "-p %s=", param->name));
-    if (!line || !param->value)
+    if (!param->value)
         return false;
-    line += strlen(start);
+    line = line ? line + strlen(start) : "";
     trm_fs_path(old, "%.*s", (int)strcspn(line, "\n"), line);
     if (strcmp(old, param->value) == 0)
         return false;

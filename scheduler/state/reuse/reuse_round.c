@@ -111,8 +111,7 @@ static trm_status accept_news(trm_reuse_round *self)
         status = trm_job_uses_append(&self->accepted, &entries, true, &self->err);
     trm_writer_close(&uses);
     trm_writer_close(&entries);
-    const char *file = trm_use_check_find_conflict(&self->check);
-    return file ? trm_err_set(&self->err, TRM_EUSAGE, TRM_CONFLICT_TEXT, file, file) : status;
+    return trm_use_check_find_conflict(&self->check, &self->err) == TRM_OK ? status : TRM_EUSAGE;
 }
 
 static void run(trm_work *work)

@@ -129,7 +129,11 @@ static void take_entry(void *context, const trm_entry_head *head, uint64_t offse
     const trm_reuse_tasks *stored = self->of->stored;
     uint32_t task = trm_reuse_tasks_find(stored, head->key);
     bool is_result = head->len && !body;
-    if (is_result && (task == TRM_NO_SUCH_KEY || trm_reuse_task_is_void(stored, task, head->wall_ms))) {
+    bool is_over = task == TRM_NO_SUCH_KEY || trm_reuse_task_is_void(stored, task, head->wall_ms);
+    /* Its list tells which inputs of the check are new to all adopted results. */
+    bool is_checked =
+        head->flags & TRM_ENTRY_ADOPTED && trm_int_map_get(&stored->checked_keys, head->key.low | 1);
+    if (is_result && is_over && !is_checked) {
         self->dropped += !self->out;
         return;
     }

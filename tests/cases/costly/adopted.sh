@@ -116,6 +116,16 @@ case_a_file_that_a_changed_parameter_names_counts_without_a_check() {
     says "all out of date, because 'second' has changed"
 }
 
+case_so_does_one_of_a_parameter_that_had_its_default() {
+    build 1 1
+    echo 1 >second
+    exits 0 run
+    exits 0 run -p model=second --adopt
+    echo 9 >second
+    exits 3 run -p model=second
+    says "all out of date, because 'second' has changed"
+}
+
 case_that_file_counts_only_for_the_readers_of_the_old_one() {
     build 1 'number(model)'
     echo 1 | tee first >second
@@ -127,23 +137,54 @@ case_that_file_counts_only_for_the_readers_of_the_old_one() {
     has_parts 'a\t1\nb\t1\nc\t9\n'
 }
 
-# The new task ends first, or there is no executor beside it.
-case_a_long_check_runs_to_its_end_once_its_source_has_new_work() {
-    for executors in 1 2; do
-        rm -rf out
-        build 1 1
-        exits 0 run
-        took 3600000
-        build "number(\"settings\") + (line->data[0] != 'd' && system(\"sleep 1\"))" 1
+# The new task ends first.
+case_a_long_check_begins_only_beside_new_tasks_and_runs_to_its_end() {
+    build 1 1
+    exits 0 run
+    took 3600000
+    build "number(\"settings\") + (line->data[0] != 'd' && system(\"sleep 1\"))" 1
+    echo 1 >settings
+    exits 0 run --adopt
+    exits 0 run
+    never_says 'as a check'
+    echo d >>left
+    exits 0 run -n 1 --executors 3
+    echo 9 >settings
+    exits 3 run
+    says "all out of date, because 'settings' has changed"
+}
+
+case_the_next_leader_repeats_the_check() {
+    build 1 1
+    exits 0 run
+    build '1' '2 + system("echo >>began; until [ -e go ]; do sleep 0.05; done")'
+    exits 0 run --adopt
+    trireme run ./k.so left=left right=right -o out -n 3 --executors 1 --unwatched=go --unwatched=began 2>log &
+    job=$!
+    await 'the check' test -e began || wrong "$why"
+    kill -9 "$(jq .leader_pid out/.trireme/status.json)"
+    await 'the next leader' grep -q 'takes over' log || wrong "$why"
+    touch go
+    ! wait $job || wrong "it has published: $(cat log)"
+    grep -q 'its result differs' log || wrong "$(cat log)"
+}
+
+case_cleaning_keeps_what_the_check_has_shown() {
+    build 1 1
+    exits 0 run
+    build 'number("settings")' 1
+    echo 1 >settings
+    exits 0 run --adopt
+    exits 0 run
+    cp -a out checked
+    for record in a b; do
+        rm -r out
+        cp -a checked out
         echo 1 >settings
-        exits 0 run --adopt
-        exits 0 run
-        never_says 'as a check'
-        echo d >>left
-        exits 0 run -n 1 --executors $executors
+        exits 0 run --redo $record
+        exits 0 trireme clean out
         echo 9 >settings
         exits 3 run
-        says "all out of date, because 'settings' has changed"
     done
 }
 
@@ -165,6 +206,7 @@ case_without_a_check_the_common_inputs_of_new_results_count() {
     echo 1 >d
     exits 0 run
     never_says '[2-9] tasks will run again'
+    printf 'a\nb\nd\n' >left
     echo 9 >settings
     exits 3 run
     says "all out of date, because 'settings'"

@@ -429,9 +429,9 @@ case_a_listing_has_the_inputs_that_a_cleaner_has_taken() {
     echo a >in
     mkdir -p data/empty data/full other
     ln -s ../other data/link
-    echo 1 | tee data/read data/listed data/removed >data/full/deep
+    echo 1 | tee data/read data/listed data/removed data/other >data/full/deep
     cat >program <<END
-find data >/dev/null && cat data/read data/link/../data/read >/dev/null && rm data/removed
+find data >/dev/null && cat data/read data/link/../data/read >/dev/null && rm data/removed /proc/self/cwd/data/other
 touch "$PWD/waits"
 until [ -e "$PWD/go" ]; do sleep 0.05; done
 find data -mindepth 1 | LC_ALL=C sort | xargs
@@ -454,7 +454,7 @@ static int swap(const char *a, const char *b) { return syscall(SYS_renameat2, AT
 static int map(trm_task *task, const trm_record *none)
 {
     return system("mkdir own && echo 1 >mine") || swap("own", "folder") || swap("mine", "file") ||
-           system("cat mine own/a >both && ls folder >>both");
+           system("cat mine own/a >both");
 }
 TRM_JOB(exchange, .in = {{.input = TRM_NONE, .map = map}});
 END

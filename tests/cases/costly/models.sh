@@ -85,6 +85,19 @@ case_a_changed_model_or_variable_stops_the_campaign() {
     has_parts '1\tnew\n2\tnew\n3\tnew\n4\tnew\n'
 }
 
+case_what_load_prints_is_in_the_logs() {
+    build 'fputs("the model is old\n", stderr)' ''
+    exits 0 run
+    prints '1\n' sh -c 'trireme logs out | grep -c "the model is old"'
+}
+
+case_a_crash_is_listed_with_its_last_words_and_its_innermost_frames() {
+    build '' 'if (line->data[0] == 50) fputs("out of range\n", stderr), abort()'
+    exits 1 run --max-attempts 1
+    trireme cases out --failed >listed
+    grep -q 'out of range' listed && grep -q addr2line listed && grep -q 'k\.so' listed || wrong "$(cat listed)"
+}
+
 case_the_forks_are_watched_too() {
     build '' 'FILE *own = fopen(line->data, "r"); if (own) fscanf(own, "%63s", model)'
     exits 0 run

@@ -195,6 +195,29 @@ END
     exits 3 job
 }
 
+# MPI_Init forks to start a program.
+case_a_fork_that_starts_a_program_is_seen_to_leave_the_place_alone() {
+    for row in '0 execlp("true","true",NULL)' '3 (volatile_index=task->index,execlp("true","true",NULL))' '3 execl("absent","absent",NULL)'; do
+        compile_kernel k <<END
+#include <sys/wait.h>
+#include <unistd.h>
+static volatile uint64_t volatile_index;
+static int map(trm_task *task, const trm_record *line)
+{
+    if (!fork())
+        _exit(${row#* });
+    return wait(NULL) < 0;
+}
+TRM_JOB(k, .in = {{.map = map, .task_records = 1}});
+END
+        rm -rf kept out
+        seq 2 >in
+        exits 0 job
+        seq 3 >in
+        exits "${row%% *}" job
+    done
+}
+
 case_records_that_have_moved_need_the_users_word() {
     build -DREADS_PLACE
     seq 6 >in

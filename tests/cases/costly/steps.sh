@@ -258,10 +258,56 @@ case_the_second_step_may_not_read_a_file_that_all_of_the_first_have_replaced() {
     echo pose >reads
     for _ in 1 2; do
         exits 2 run
-        says "in each other's way through the file 'pose'"
+        says "has read 'pose', which one case has overwritten for another"
     done
     echo all >reads
     exits 0 run --overwrite
+}
+
+case_so_it_is_if_they_run_together_or_in_two_launches() {
+    funnel
+    printf '3\n4\n' >in
+    echo 'if [ $1 = costly ]; then cat pose; exit; fi; echo $2 >pose; touch has-$2
+          until [ -e has-3 ] && [ -e has-4 ]; do sleep 0.02; done' >hook
+    exits 2 run -n 1 --unwatched=has-3 --unwatched=has-4
+    says "has read 'pose'"
+    echo 3 >in
+    exits 0 run --overwrite
+    echo 4 >>in
+    exits 2 run
+    says "has read 'pose'"
+}
+
+case_two_records_for_one_file_cost_only_themselves() {
+    funnel
+    options="$options -n 1 --executors 1"
+    echo '[ $1 = costly ] || echo ${#2} >pose-${2%.*}' >hook
+    printf '3\n3\n4\n' >in
+    exits 0 run
+    printf '3\n4\n3.0\n' >in
+    exits 2 run
+    printf '3\n4\n' >in
+    exits 2 run
+    exits 0 run --redo 3
+    has_parts '3\t10 1\n4\t17 1\n'
+    ! grep -q 'cheap 4' calls || wrong 'another case was repeated'
+}
+
+case_the_second_step_stops_if_its_file_is_in_a_private_directory() {
+    funnel
+    echo 'cat restart 2>/dev/null; echo >restart; [ $1 = costly ] || echo 1 >$(cat folder)pose-$2' >hook
+    : >folder
+    for _ in missing old; do
+        exits 2 run --private-dir --overwrite
+        says "has used 'pose-[34]', but cannot see .* by an absolute path"
+        echo 7 | tee pose-3 >pose-4
+    done
+    echo "$PWD/" >folder
+    exits 0 run --private-dir --overwrite
+    has_parts '3\t10 1\n4\t17 1\n'
+    echo '[ $1 = cheap ] || cat model-$2' >hook
+    exits 1 run --private-dir --overwrite --max-attempts 1
+    says "if it needs a file from an earlier step's private directory"
 }
 
 # The records 3, 3.0 and 3.00 stand for three versions of one ligand.
@@ -321,6 +367,15 @@ case_pairs_get_private_directories() {
     echo '[ $1 = cheap ] || echo $2 >log' >hook
     exits 0 run --private-dir --max-attempts 1
     prints '3\n4\n' sh -c 'cat out/_files/3-*/log out/_files/4-*/log'
+}
+
+case_a_private_second_step_finds_the_files_of_the_first() {
+    funnel -DMORE=.private_dir=true
+    echo 'if [ $1 = cheap ]; then mkdir -p d; echo 1 | tee pose-$2 >d/$2; else cat d/$2; fi' >hook
+    exits 0 run
+    echo 3 >./cut
+    exits 0 run
+    has_parts '3\t10 1\n4\t17 1\n5\t26 1\n'
 }
 
 case_a_new_leader_and_a_helper_go_on_in_the_second_step() {

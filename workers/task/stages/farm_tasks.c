@@ -167,9 +167,8 @@ static trm_status compare_uses(trm_task *task, trm_err *err)
     trm_queue_scan_close(&all);
     if (status != TRM_OK)
         return status;
-    const char *shared = trm_use_check_find_conflict(&self.uses.check);
-    if (shared)
-        return trm_err_set(err, TRM_EREFUSED, TRM_CONFLICT_TEXT, shared, shared);
+    if (trm_use_check_find_conflict(&self.uses.check, err) != TRM_OK)
+        return TRM_EREFUSED;
     if (self.uses.changes.files)
         trm_warning(task,
                     "%s changed while the farm ran, so the results would be mixed: --redo-changed runs the "
