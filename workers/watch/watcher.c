@@ -19,6 +19,7 @@
 #include <fnmatch.h>
 #include <signal.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <sys/prctl.h>
 #include <sys/ptrace.h>
 #include <sys/socket.h>
@@ -96,18 +97,18 @@ static bool read_link_of(char out[PATH_BYTES], pid_t pid, int fd)
  */
 static void take_own_link(char *name, int *dir)
 {
-    int fd = AT_FDCWD, len = 0;
-    const char *rest = name + strspn(name, "/");
-    if (name[0] != '/')
+    bool is_likely = !strncmp(name, "/proc/", strlen("/proc/")) || !strncmp(name, "/dev/", strlen("/dev/"));
+    if (!is_likely ||
+        fnmatch("/@(proc/self/cwd|@(proc/self|dev)/fd/+([0-9]))/*[!/]*", name, FNM_EXTMATCH) != 0)
         return;
-    if (strncmp(rest, "proc/self/cwd/", strlen("proc/self/cwd/")) == 0)
-        len = (int)strlen("proc/self/cwd/");
-    else if (sscanf(rest, "proc/self/fd/%9d/%n", &fd, &len) < 1) /* NOLINT(cert-err34-c): nine digits fit */
-        sscanf(rest, "dev/fd/%9d/%n", &fd, &len);                /* NOLINT(cert-err34-c) */
-    rest += len + strspn(rest + len, "/");
-    if (!len || !*rest)
-        return;
-    *dir = fd;
+    char *rest = strstr(name, "/cwd/");
+    if (rest == name + strlen("/proc/self")) {
+        *dir = AT_FDCWD;
+        rest += strlen("/cwd");
+    } else {
+        *dir = (int)strtol(strstr(name, "/fd/") + strlen("/fd/"), &rest, 10);
+    }
+    rest += strspn(rest, "/");
     memmove(name, rest, strlen(rest) + 1);
 }
 

@@ -429,9 +429,9 @@ case_a_listing_has_the_inputs_that_a_cleaner_has_taken() {
     echo a >in
     mkdir -p data/empty data/full other
     ln -s ../other data/link
-    echo 1 | tee data/read data/listed data/removed data/other >data/full/deep
+    echo 1 | tee data/read data/listed data/removed data/other data/third >data/full/deep
     cat >program <<END
-find data >/dev/null && cat data/read data/link/../data/read >/dev/null && rm data/removed /proc/self/cwd/data/other
+find data >/dev/null && cat data/read data/link/../data/read >/dev/null && rm data/removed /proc/self/cwd/data/other /dev/fd/5/third 5<data
 touch "$PWD/waits"
 until [ -e "$PWD/go" ]; do sleep 0.05; done
 find data -mindepth 1 | LC_ALL=C sort | xargs
