@@ -22,6 +22,7 @@ libtrm_la_SOURCES += workers/task/shared/kernel_host_file.c
 libtrm_la_SOURCES += workers/task/shortage.c workers/task/shortage.h
 libtrm_la_SOURCES += workers/watch/full_scratch.c workers/watch/full_scratch.h
 libtrm_la_SOURCES += workers/watch/place_forks.c workers/watch/place_forks.h
+libtrm_la_SOURCES += workers/watch/step_files.c workers/watch/step_files.h
 libtrm_la_SOURCES += workers/task/files/keep_calls.c
 libtrm_la_SOURCES += workers/task/files/kept_folders.c workers/task/files/kept_folders.h
 libtrm_la_SOURCES += workers/task/files/task_dirs.c workers/task/files/task_dirs.h

@@ -44,6 +44,9 @@ static trm_status read_file(const char *name, void *context)
     bool is_left = self->with_replaced_jobs && strncmp(name, TRM_LEFT_PREFIX, strlen(TRM_LEFT_PREFIX)) == 0;
     if (!is_left && strncmp(name, TRM_CREATED_PREFIX, strlen(TRM_CREATED_PREFIX)) != 0)
         return TRM_OK;
+    const char *rest = strchr(name, '.') + 1;
+    if (self->kind ? strncmp(rest, self->kind, strlen(self->kind)) != 0 : strchr(rest, '.') != NULL)
+        return TRM_OK;
     trm_fs_path(path, "%s/%s", it->dir, name);
     TRM_FILE_CALL("read", path);
     int fd = trm_shared_open(path, 0);

@@ -1,6 +1,7 @@
 /* The names that a job's tasks have made, also in attempts that were killed and left no list of uses.
  *
  *     DIR/created.ID    u64 keys; one host appends to it in one launch
+ *     DIR/created.handed.ID, DIR/created.hidden.ID    likewise, for workers/watch/step_files.h
  *     DIR/left.ID       the same, of the jobs that --overwrite has replaced
  *
  * DIR is the store, or STATE/trireme.versions for a job that has none. The files have no checksum and are not
@@ -15,10 +16,11 @@
 #define TRM_CREATED_PREFIX "created."
 #define TRM_LEFT_PREFIX "left."
 
-/* Set the first two, and zero the rest. */
+/* Set the first three, and zero the rest. */
 typedef struct trm_created_names {
     const trm_spec *spec;
     bool with_replaced_jobs;
+    const char *kind; /* "handed." or "hidden."; NULL: the files that have none */
     trm_int_map keys;
     trm_int_map read_bytes; /* by file */
     uint64_t newest_ns;     /* when a file was last written, by the file system's clock */
@@ -46,12 +48,6 @@ static inline uint64_t trm_key_of_removal(const char *dir)
 static inline uint64_t trm_key_of_presence(const char *name)
 {
     return trm_hash_text((trm_hash){0, 3}, name).low | 1;
-}
-
-/* A task of that job has written the file, and a later job may need it. */
-static inline uint64_t trm_key_of_handing(const char *name, uint32_t job)
-{
-    return trm_hash_text((trm_hash){job, 4}, name).low | 1;
 }
 
 /* Reads the keys that are new. */

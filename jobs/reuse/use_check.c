@@ -4,7 +4,6 @@
 #include "jobs/reuse/use_check.h"
 
 #include "jobs/reuse/listings.h"
-#include "jobs/reuse/reuse_dir.h"
 #include "runtime/base/clock.h"
 #include "runtime/os/shared_files.h"
 
@@ -14,7 +13,6 @@
 #define WRITINGS UINT64_MAX /* these three count in `writers` */
 #define MISSES (UINT64_MAX - 1)
 #define SHARINGS (UINT64_MAX - 2) /* another task of the same life has written it too */
-#define ANY_FILE 2u               /* in `hiders`, times 1 + a stage; the keys of files are odd */
 #define CHANGES_SHOWN_MAX 3u
 #define OWN_FILE_TEXT "a file that it has written"
 
@@ -89,18 +87,6 @@ static void note_write(trm_use_check *self, const trm_checked_use *known, const 
                                                  .name = name});
 }
 
-static void note_private(trm_use_check *self, const trm_use *use, uint32_t stage, uint64_t task)
-{
-    uint64_t key = key_of_file(use), known_stage = trm_int_map_get(&self->hiding_stages, key);
-    if (known_stage && known_stage <= stage)
-        return;
-    if (known_stage != stage + 1ull) /* only the first such stage counts */
-        trm_int_map_remove(&self->hiders, key);
-    self->lacks_memory |= !trm_int_map_put(&self->hiding_stages, key, stage + 1ull);
-    note_once(self, &self->hiders, key, task | 1);
-    note_once(self, &self->hiders, ANY_FILE * (stage + 1ull), task | 1);
-}
-
 static void add_use(trm_use_check *self, const trm_use *use, const trm_use_list *about, uint64_t task)
 {
     uint64_t hash = trm_use_hash(use) + 2ull * about->stage;
@@ -125,8 +111,6 @@ static void add_use(trm_use_check *self, const trm_use *use, const trm_use_list 
         note_write(self, known, about, task);
     else if (about->began_us && has_made_missed_file(use))
         count_one(self, known, MISSES);
-    if (use->kind == TRM_USE_PRIVATE)
-        note_private(self, use, about->stage, task);
     if (use->kind == TRM_USE_PRODUCT && about->stage != TRM_USE_STAGE_LOADING) {
         note_once(self, &self->makers, key_of_file(use), task | 1);
         note_once(self, &self->making_stages, key_of_file(use), about->stage + 1ull);
@@ -250,8 +234,7 @@ void trm_use_check_close(trm_use_check *self)
     TRM_VEC_CLOSE(&self->writings);
     TRM_VEC_CLOSE(&self->members);
     trm_int_map *maps[] = {&self->use_numbers, &self->shared_lists, &self->written, &self->writers,
-                           &self->refreshed,   &self->life_writers, &self->makers,  &self->making_stages,
-                           &self->hiders,      &self->hiding_stages};
+                           &self->refreshed,   &self->life_writers, &self->makers,  &self->making_stages};
     for (size_t i = 0; i < sizeof maps / sizeof maps[0]; i++)
         trm_int_map_close(maps[i]);
     self->swept = 0;
@@ -328,28 +311,6 @@ static bool is_of_other_task(const trm_use_check *self, const trm_checked_use *k
     return writer && writer != known->task;
 }
 
-/* The number of a stage that is not stored does not tell its job. */
-static bool may_follow(uint32_t stage, uint32_t other)
-{
-    if (stage == TRM_USE_STAGE_LOADING || stage == TRM_USE_STAGE_STORED)
-        return false;
-    return stage > other || (stage < TRM_USE_STAGE_STEPS && other > TRM_USE_STAGE_STEPS);
-}
-
-static bool misses_private_file(const trm_use_check *self, const trm_checked_use *known)
-{
-    const trm_use *use = &known->use;
-    uint64_t stage = self->hiders.count ? trm_int_map_get(&self->hiding_stages, key_of_file(use)) : 0;
-    if (!stage || use->kind > TRM_USE_SOUGHT || !may_follow(known->stage, (uint32_t)stage - 1))
-        return false;
-    if (trm_use_is_exempt(&self->world, use))
-        return false;
-    if (use->kind == TRM_USE_READ)
-        return true;
-    bool is_of_one_case = trm_int_map_get(&self->hiders, key_of_file(use)) != SEVERAL;
-    return is_of_one_case && trm_int_map_get(&self->hiders, ANY_FILE * stage) == SEVERAL;
-}
-
 /* Whether a later stage has read a product that one task has overwritten for another. `products` has the
  * values with which the job relies on each. Tasks that run together all end with the same value, and the same
  * stamp. */
@@ -394,18 +355,9 @@ trm_status trm_use_check_find_conflict(trm_use_check *self, trm_err *err)
     TRM_FOR_EACH (list, &self->lists)
         if (list->is_relied_on && list->clash)
             return say_conflict(list->clash, err);
-    TRM_FOR_EACH (known, &self->uses) {
-        const char *file = trm_use_file_name(known->use.name);
+    TRM_FOR_EACH (known, &self->uses)
         if (known->is_relied_on && is_of_other_task(self, known))
-            return say_conflict(file, err);
-        if (known->is_relied_on && misses_private_file(self, known))
-            return trm_err_set(
-                err, TRM_EUSAGE,
-                "a later step has used '%.300s', but cannot see the one that a case has left in "
-                "its private directory: " TRM_PRIVATE_REMEDY "; if it does not need that one, "
-                "give --unwatched=%.300s",
-                file, trm_reuse_start_again(self->world.spec), file);
-    }
+            return say_conflict(trm_use_file_name(known->use.name), err);
     const char *file = find_replaced_product(self);
     if (!file)
         return TRM_OK;
@@ -479,7 +431,7 @@ static bool is_as_it_was(trm_use_check *self, const trm_use *use)
 
 static trm_use_verdict judge_use(trm_use_check *self, trm_checked_use *known)
 {
-    if (is_of_other_task(self, known) || misses_private_file(self, known))
+    if (is_of_other_task(self, known))
         return TRM_USES_CONFLICT;
     if (known->verdict)
         return known->verdict;

@@ -3,9 +3,7 @@
  *
  * A list *holds* if its inputs are as they were, and it is in no *conflict*. Two tasks of one stage conflict
  * if one has read what the other has left in a file, or if both wrote a file at the same time and one read
- * it. So does a later stage that reads a product which several tasks have replaced, or that uses a name under
- * which an earlier case has left a file in its private directory. Programs seek fixed names in vain in every
- * step, so a name that several cases have left counts only if it is read.
+ * it. So does a later stage that reads a product which one task has overwritten for another.
  *
  * What the job itself writes is no input: a name that some task writes counts as unchanged for those that
  * only sought it, and for other stages. A list whose files a later attempt of its task has replaced counts as
@@ -27,8 +25,6 @@
     "tasks get in each other's way through the file '%.400s': give --private-dir and use a relative path, "  \
     "or give a name of its own to "                                                                          \
     "each; if they share it on purpose, give --unwatched=%.400s"
-/* Its argument is trm_reuse_start_again. */
-#define TRM_PRIVATE_REMEDY "let that step write it by an absolute path, under a name for each case, and %s"
 
 typedef struct trm_checked_use {
     trm_use use;   /* owns its name */
@@ -77,7 +73,6 @@ typedef struct trm_use_check {
     trm_u32_vec members;
     trm_int_map use_numbers, shared_lists, written, writers, refreshed, life_writers;
     trm_int_map makers, making_stages; /* by file: the task and 1 + the stage that have it as a product */
-    trm_int_map hiders, hiding_stages; /* by file: the task and 1 + the stage with a TRM_USE_PRIVATE of it */
     size_t swept;                      /* writings that are compared */
     bool lacks_memory;
 } trm_use_check;

@@ -218,7 +218,6 @@ void trm_use_renew(trm_use *self, const trm_use_world *world)
     case TRM_USE_WRITTEN:
     case TRM_USE_READ_BACK:
     case TRM_USE_MADE:
-    case TRM_USE_PRIVATE:
         break;
     }
 }

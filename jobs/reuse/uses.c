@@ -20,7 +20,7 @@ bool trm_use_next(trm_use *out, trm_reader *in)
     size_t len = 0;
     if (!trm_reader_ok(in) || !trm_reader_left(in))
         return false;
-    out->kind = (trm_use_kind)trm_get_varint_max(in, TRM_USE_PRIVATE);
+    out->kind = (trm_use_kind)trm_get_varint_max(in, TRM_USE_PRODUCT);
     out->value = trm_get_u64(in);
     out->stamp = trm_get_u64(in);
     out->name = (const char *)trm_get_blob(in, TRM_FS_PATH_BYTES_MAX, &len);

@@ -42,8 +42,7 @@ typedef enum trm_use_kind {
     TRM_USE_WRITTEN,   /* the value is 0, or the machine if the file is on its own disk */
     TRM_USE_READ_BACK, /* written, and also read */
     TRM_USE_MADE, /* no input: a farm's command has left it, and not as a temporary file; a value as above */
-    TRM_USE_PRODUCT, /* a stored task has made it, and a later job may read it; a value as if it were read */
-    TRM_USE_PRIVATE /* no input: a case has left it in its private directory, where no later stage finds it */
+    TRM_USE_PRODUCT /* a stored task has made it, and a later job may read it; a value as if it were read */
 } trm_use_kind;
 
 typedef struct trm_use {

@@ -1,7 +1,6 @@
 /* Lists of uses: any bytes as one list, and as the choices that make several sound ones with few names. A
  * conflict is found exactly if some list is judged to have one, and a list that is written again decodes with
  * the same uses. Each input gets its verdict beforehand, so no file is looked at. */
-#include "jobs/model/spec.h"
 #include "jobs/reuse/use_check.h"
 
 #include <stdlib.h>
@@ -42,7 +41,7 @@ static void put_chosen_list(trm_reader *choices, trm_writer *out)
     static const char *const names[] = {"a", "d/a", "d", "/p/./a", "/p/./", "/q/a", "PATH=a", "../../a", ""};
     trm_writer uses = {0};
     for (unsigned left = choose(choices, 5); left; left--) {
-        trm_use use = {.kind = (trm_use_kind)choose(choices, TRM_USE_PRIVATE + 1)};
+        trm_use use = {.kind = (trm_use_kind)choose(choices, TRM_USE_PRODUCT + 1)};
         use.value = choose(choices, 2);
         use.stamp = (uint64_t)choose(choices, 3) << 32;
         use.name = names[choose(choices, sizeof names / sizeof names[0])];
@@ -117,8 +116,7 @@ static void try_uses(const uint8_t *bytes, size_t len)
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len)
 {
-    const trm_use_world world = {
-        .spec = &(trm_spec){}, .launch_dir = "/p", .exempt = len % 2 ? "/p/d\n" : NULL};
+    const trm_use_world world = {.launch_dir = "/p", .exempt = len % 2 ? "/p/d\n" : NULL};
     trm_use_check raw = {.world = world}, chosen = {.world = world};
     trm_writer entries = {0};
     trm_reader choices;

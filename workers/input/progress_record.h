@@ -19,6 +19,7 @@ typedef enum trm_watch_stop {
     TRM_WATCH_IMPOSSIBLE,    /* it has started a program that must run unwatched */
     TRM_WATCH_SPOILT,        /* its private directory would get an input that an earlier task has changed */
     TRM_WATCH_TAKEN,         /* something else has removed a file of it from scratch */
+    TRM_WATCH_HIDDEN,        /* it wants a file of an earlier case's private directory */
     TRM_WATCH_CANNOT_FETCH   /* into its private directory */
 } trm_watch_stop;
 

@@ -3,7 +3,6 @@
 
 #include "workers/task/task_watch.h"
 
-#include "jobs/reuse/reuse_dir.h"
 #include "jobs/model/identity/kernel_identity.h"
 #include "runtime/base/clock.h"
 #include "runtime/os/claim.h"
@@ -169,6 +168,20 @@ static void copy_path(char to[TRM_FS_PATH_BYTES_MAX], const char *path)
         snprintf(to, TRM_FS_PATH_BYTES_MAX, "%s", path);
 }
 
+/* Stored results may come from a launch with --private-dir, although this one has none. */
+static void describe_step(trm_watched_attempt *out, const trm_executor_env *env, const trm_stage *stage)
+{
+    const trm_metadata_job *job = &env->metadata->job[stage->job];
+    uint32_t earlier = stage->job + (stage->kind == TRM_STAGE_REDUCE);
+    bool may_hide = env->spec->private_dir || trm_metadata_stores_tasks(env->metadata);
+    for (uint32_t i = 0; i < earlier; i++)
+        may_hide |= env->jobs[i].job->private_dir;
+    out->job = stage->job;
+    out->has_later_job = job->data_sets;
+    out->has_later_stage = job->data_sets || !job->map_only;
+    out->hiding_jobs = may_hide && !env->spec->farm ? earlier : 0;
+}
+
 void trm_task_watch_begin(trm_executor_env *env, const trm_order *order)
 {
     trm_task_watch *self = env->watch;
@@ -186,11 +199,8 @@ void trm_task_watch_begin(trm_executor_env *env, const trm_order *order)
     uint32_t stage = trm_stages_find(env->stages, order->task);
     attempt->task = order->has_key ? order->keyed.key.watched.low : order->task + 1ull;
     attempt->stage = order->has_key ? trm_use_stage_of_stored(env->stages->at[stage].job) : stage + 1;
-    const trm_metadata_job *job = &env->metadata->job[env->stages->at[stage].job];
-    attempt->has_products = order->has_key && job->data_sets;
-    attempt->job = env->stages->at[stage].job;
-    attempt->has_later_job = job->data_sets;
-    attempt->has_later_stage = job->data_sets || !job->map_only;
+    describe_step(attempt, env, &env->stages->at[stage]);
+    attempt->has_products = order->has_key && attempt->has_later_job;
     attempt->is_second = order->is_second;
     copy_path(attempt->host_store, trm_executor_host_store(env));
     attempt->has_store = trm_metadata_stores_tasks(env->metadata);
@@ -260,39 +270,6 @@ void trm_task_watch_note_crash(trm_executor_env *env, const trm_order *order)
     tell_of_failure(env, order);
 }
 
-static bool follows_private_dirs(const trm_executor_env *env, const trm_order *order)
-{
-    const trm_stage *stage = &env->stages->at[trm_stages_find(env->stages, order->task)];
-    uint32_t earlier = stage->job + (stage->kind == TRM_STAGE_REDUCE);
-    for (uint32_t job = 0; job < earlier; job++)
-        if (env->spec->private_dir || env->jobs[job].job->private_dir)
-            return true;
-    return false;
-}
-
-static bool has_missed_relative_name(const trm_task_watch *self)
-{
-    trm_use use;
-    for (size_t at = 0; next_use(&use, &self->uses, &at);)
-        if (use.kind == TRM_USE_SOUGHT && !use.value && use.name[0] != '/')
-            return true;
-    return false;
-}
-
-static void add_hint(const trm_executor_env *env, const trm_order *order, trm_status status, trm_err *err)
-{
-    const trm_err failure = *err;
-    if (env->watch->shared->company[0])
-        trm_err_set(err, status,
-                    "%.600s; another task wrote '%.200s' meanwhile: if that is the cause, give --private-dir",
-                    failure.text, env->watch->shared->company);
-    else if (!env->spec->farm && follows_private_dirs(env, order) && has_missed_relative_name(env->watch))
-        trm_err_set(
-            err, status,
-            "%.600s; if it needs a file from an earlier step's private directory, " TRM_PRIVATE_REMEDY,
-            failure.text, trm_reuse_start_again(env->spec));
-}
-
 void trm_task_watch_end(trm_executor_env *env, const trm_order *order, trm_status status, trm_err *err)
 {
     trm_task_watch *self = env->watch;
@@ -309,10 +286,14 @@ void trm_task_watch_end(trm_executor_env *env, const trm_order *order, trm_statu
         keep_in_process(self, trm_task_is_case(env, order));
     if (is_in_process && status != TRM_OK)
         trm_task_watch_tell_job(env, NULL);
-    if (status == TRM_OK)
+    if (status != TRM_OK)
+        tell_of_failure(env, order);
+    if (status == TRM_OK || !self->shared->company[0])
         return;
-    tell_of_failure(env, order);
-    add_hint(env, order, status, err);
+    const trm_err failure = *err;
+    trm_err_set(err, status,
+                "%.600s; another task wrote '%.200s' meanwhile: if that is the cause, give --private-dir",
+                failure.text, self->shared->company);
 }
 
 /* ---- The store ---- */

@@ -6,6 +6,7 @@
 #include "runtime/os/file_changes.h"
 #include "runtime/os/file_copy.h"
 #include "runtime/os/shared_files.h"
+#include "workers/watch/step_files.h"
 #include "workers/watch/use_log.h"
 #include "workers/watch/write_marks.h"
 
@@ -103,7 +104,8 @@ static bool find_original(const char *own, struct stat *about)
     if (trm_shared_stat(real_of(own), true, about) != 0)
         return false;
     snprintf(original.path, sizeof original.path, "%s", real_of(own));
-    return !trm_watched_path_name(name, &original) || !trm_leftovers_have(name, about);
+    return !trm_watched_path_name(name, &original) || !trm_leftovers_have(name, about) ||
+           trm_step_files_is_handed_on(name);
 }
 
 /* A hole keeps its inode, because cp and tar compare that. A file that may not be read stays a hole. */
@@ -395,25 +397,6 @@ void trm_private_dir_list_left(trm_writer *out)
 {
     mirror.left = out;
     nftw(trm_watcher.shared->attempt.private_root, note_left, WALK_DESCRIPTORS, FTW_PHYS);
-}
-
-void trm_private_dir_describe(trm_writer *out)
-{
-    char name[PATH_BYTES];
-    trm_writer left = {};
-    const trm_watched_attempt *attempt = &trm_watcher.shared->attempt;
-    if (!attempt->private_root[0] || !attempt->has_later_stage)
-        return;
-    trm_private_dir_list_left(&left);
-    const char *all = (const char *)left.data;
-    for (size_t at = 0; at < left.len; at += strlen(all + at) + 1) {
-        trm_path_access original = {.is_relative = true};
-        snprintf(original.path, sizeof original.path, "%s", real_of(all + at));
-        if (trm_watched_path_name(name, &original) && !trm_path_is_log(name))
-            trm_use_encode(&(trm_use){.kind = TRM_USE_PRIVATE, .name = name}, out);
-    }
-    out->failed |= left.failed;
-    trm_writer_close(&left);
 }
 
 /* A link of the attempt's own may have taken its place, or that of a parent. */

@@ -23,8 +23,6 @@ bool trm_private_dir_resolve(trm_path_access *access);
 void trm_private_dir_list_left(trm_writer *out);
 /* Likewise for what the attempt has removed or renamed of the launch directory, children before parents. */
 void trm_private_dir_list_removed(trm_writer *out);
-/* Appends a TRM_USE_PRIVATE for each file that is left, if a later stage could want it. */
-void trm_private_dir_describe(trm_writer *out);
 void trm_private_dir_forget(void);
 
 #endif

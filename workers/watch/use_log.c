@@ -9,6 +9,7 @@
 #include "runtime/os/file_calls.h"
 #include "runtime/os/shared_files.h"
 #include "workers/watch/named_variables.h"
+#include "workers/watch/step_files.h"
 #include "workers/watch/write_marks.h"
 
 #include <fcntl.h>
@@ -197,6 +198,12 @@ static bool has_missed_it(const file *self)
     return self->is_input && self->before.kind == TRM_USE_SOUGHT && !self->before.value;
 }
 
+bool trm_use_log_has_read(const char *path)
+{
+    const file *self = find(path);
+    return self && has_read_old_bytes(self);
+}
+
 static void check_company(file *self)
 {
     if (self->is_read_back && trm_write_mark_has_company(&self->mark))
@@ -246,7 +253,8 @@ static void note_read(file *self, bool is_private)
     if (!is_in_own_dir(self))
         learn(self, TRM_USE_READ);
     if (is_private && has_read_old_bytes(self) &&
-        trm_leftovers_spoil(self->name, self->path, self->before.value))
+        trm_leftovers_spoil(self->name, self->path, self->before.value) &&
+        !trm_step_files_is_handed_on(self->name))
         stop(TRM_WATCH_SPOILT, self);
     bool may_be_foreign = !is_private && !self->is_written && (!self->is_input || self->before.stamp);
     if (may_be_foreign && trm_write_mark_is_foreign(real_of(self)))
@@ -336,12 +344,10 @@ static void note_creation(file *self)
 static void note_handing(file *self)
 {
     char room[PATH_BYTES];
-    if (self->is_written || !trm_watcher.shared->attempt.has_later_job)
+    if (self->is_written || !trm_watcher.shared->attempt.has_later_stage)
         return;
-    const char *name = trm_use_file_name(self->name), *listed = listed_name_of(room, self);
-    trm_leftovers_note_handing(listed);
-    if (strcmp(name, listed) != 0)
-        trm_leftovers_note_handing(name);
+    trm_step_files_note_handing(self->name);
+    trm_step_files_note_handing(listed_name_of(room, self));
 }
 
 static void note_write(file *self, bool replaces)

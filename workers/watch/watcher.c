@@ -12,6 +12,7 @@
 #include "workers/watch/made_files.h"
 #include "workers/watch/named_variables.h"
 #include "workers/watch/private_dir.h"
+#include "workers/watch/step_files.h"
 #include "workers/watch/use_log.h"
 
 #include <errno.h>
@@ -214,6 +215,7 @@ static void take_row(pid_t pid, const trm_call_row *row, const trm_stopped_call 
     if (trm_watcher.shared->is_blind)
         return;
     trm_launch_listing_note(pid, &access);
+    trm_step_files_note(&access, is_shared);
     if (is_shared)
         trm_use_log_note(&access);
 }
@@ -260,8 +262,6 @@ static void describe(trm_writer *out, bool ends)
 {
     bool has_read_log = trm_use_log_describe(out, ends);
     trm_launch_listing_describe(out, has_read_log, ends);
-    if (ends)
-        trm_private_dir_describe(out);
 }
 
 static void obey(trm_watch_command command)
@@ -279,6 +279,8 @@ static void obey(trm_watch_command command)
     } else if (command == TRM_WATCH_REMOVED) {
         trm_private_dir_list_removed(&out);
     } else {
+        if (command == TRM_WATCH_END)
+            trm_step_files_end();
         describe(&out, command == TRM_WATCH_END);
     }
     if (command == TRM_WATCH_END) {

@@ -27,10 +27,11 @@
 typedef struct trm_watched_attempt {
     uint64_t task; /* tells it from the other tasks of its stage */
     uint32_t stage, job;
-    bool is_second, has_store, has_later_job;
-    bool has_products;                        /* a later job may read the files that it makes */
-    bool has_later_stage;                     /* a reduce or a job */
-    bool is_command;                          /* of a farm: it lists what it has made, and may go on unseen */
+    bool is_second, has_store;
+    bool has_products;                   /* a later job may read the files that it makes */
+    bool has_later_job, has_later_stage; /* the second may also be a reduce */
+    uint32_t hiding_jobs; /* so many of the first jobs may have left files in private directories */
+    bool is_command;      /* of a farm: it lists what it has made, and may go on unseen */
     char host_store[TRM_FS_PATH_BYTES_MAX];   /* for write_marks.h; "": no task is running yet */
     char private_root[TRM_FS_PATH_BYTES_MAX]; /* for private_dir.h; or "" */
     char name[TRM_CASE_NAME_BYTES];           /* this and the next: workers/task/files/private_files.h */

@@ -111,40 +111,45 @@ bool trm_write_mark_is_foreign(const char *real)
 
 /* ---- Leftovers ---- */
 
-static int open_notes(char path[PATH_BYTES])
+static int open_notes(trm_name_notes *self)
 {
     const trm_watched_attempt *attempt = &trm_watcher.shared->attempt;
     const trm_spec *spec = trm_watcher.of.spec;
     char room[PATH_BYTES];
     const char *dir = attempt->has_store ? spec->reuse.dir : trm_version_file_path(room, spec->state_dir, "");
-    trm_fs_path(path, "%s/" TRM_CREATED_PREFIX "%016" PRIx64, dir, trm_watcher_key(attempt->host_store));
-    TRM_FILE_CALL("write", path);
+    trm_fs_path(self->path, "%s/" TRM_CREATED_PREFIX "%s%016" PRIx64, dir, self->kind,
+                trm_watcher_key(attempt->host_store));
+    TRM_FILE_CALL("write", self->path);
     if (!attempt->has_store)
         mkdir(dir, 0700);
-    return open(path, O_WRONLY | O_CREAT | O_APPEND, 0666);
+    return open(self->path, O_WRONLY | O_CREAT | O_APPEND, 0666);
 }
 
-/* Without keys, it only renews the file's time. */
-static void append_keys(const void *keys, size_t len)
+void trm_name_notes_append(trm_name_notes *self, const void *keys, size_t len)
 {
-    static char path[PATH_BYTES];
-    static int fd = -1;
-    static uint64_t touched_ns;
-    uint64_t now_ns = trm_clock_now_ns();
-    if (!trm_watcher.shared->attempt.host_store[0] ||
-        (!len && now_ns < touched_ns + TOUCH_MS * TRM_NS_PER_MS))
+    if (!trm_watcher.shared->attempt.host_store[0])
         return;
-    if (fd < 0)
-        fd = open_notes(path);
-    if (fd < 0)
+    if (self->fd <= 0)
+        self->fd = open_notes(self);
+    if (self->fd < 0)
         return;
-    TRM_FILE_CALL("write", path);
-    if (!len || write(fd, keys, len) != (ssize_t)len)
-        futimens(fd, NULL);
-    int copy = dup(fd);
+    TRM_FILE_CALL("write", self->path);
+    if (!len || write(self->fd, keys, len) != (ssize_t)len)
+        futimens(self->fd, NULL);
+    int copy = dup(self->fd);
     if (copy >= 0)
         close(copy); /* NFS then shows the keys to other hosts */
-    touched_ns = now_ns;
+}
+
+static void append_keys(const void *keys, size_t len)
+{
+    static trm_name_notes notes = {.kind = ""};
+    static uint64_t touched_ns;
+    uint64_t now_ns = trm_clock_now_ns();
+    if (!len && now_ns < touched_ns + TOUCH_MS * TRM_NS_PER_MS)
+        return;
+    trm_name_notes_append(&notes, keys, len);
+    touched_ns = notes.fd > 0 ? now_ns : 0;
 }
 
 static void append_key(uint64_t key)
@@ -188,29 +193,6 @@ void trm_leftovers_note_change(const char *name, uint64_t old_value)
         append_key(trm_key_of_change(name, old_value));
 }
 
-void trm_leftovers_note_handing(const char *name)
-{
-    const trm_watched_attempt *attempt = &trm_watcher.shared->attempt;
-    if (attempt->has_later_job)
-        append_key(trm_key_of_handing(name, attempt->job));
-}
-
-/* The earlier jobs are over, so one look at the notes serves all attempts of a job. */
-static bool is_handed_on(const char *name)
-{
-    static trm_created_names notes = {.with_replaced_jobs = true};
-    static uint32_t read_for_job;
-    uint32_t own = trm_watcher.shared->attempt.job;
-    notes.spec = trm_watcher.of.spec;
-    if (own && own != read_for_job)
-        trm_created_names_update(&notes);
-    read_for_job = own;
-    for (uint32_t job = 0; job < own; job++)
-        if (trm_created_names_have(&notes, trm_key_of_handing(name, job)))
-            return true;
-    return false;
-}
-
 /* What earlier launches have left. */
 static trm_created_names known = {.with_replaced_jobs = true};
 
@@ -230,15 +212,14 @@ static bool is_of_tasks(uint64_t file_ns)
 
 bool trm_leftovers_have(const char *name, const struct stat *about)
 {
-    return has_key(trm_key_of_creation(name)) && is_of_tasks(trm_file_stamp_of(about).mtime_ns) &&
-           !is_handed_on(name);
+    return has_key(trm_key_of_creation(name)) && is_of_tasks(trm_file_stamp_of(about).mtime_ns);
 }
 
 bool trm_leftovers_spoil(const char *name, const char *path, uint64_t value)
 {
     struct stat about;
     name = trm_use_file_name(name);
-    if (!has_key(trm_key_of_change(name, 0)) || has_key(trm_key_of_change(name, value)) || is_handed_on(name))
+    if (!has_key(trm_key_of_change(name, 0)) || has_key(trm_key_of_change(name, value)))
         return false;
     return trm_shared_stat(path, true, &about) == 0 && is_of_tasks(trm_file_changed_ns(&about));
 }

@@ -29,13 +29,21 @@ void trm_write_mark_close(trm_write_mark *self, const char *real, bool removes);
 /* Whether another task of the attempt's stage has written the file last. */
 bool trm_write_mark_is_foreign(const char *real);
 
+/* Set `kind`, and zero the rest. */
+typedef struct trm_name_notes {
+    const char *kind; /* as in trm_created_names, or "" */
+    int fd;
+    char path[TRM_FS_PATH_BYTES_MAX];
+} trm_name_notes;
+
+/* Without keys, it only renews the file's time. */
+void trm_name_notes_append(trm_name_notes *self, const void *keys, size_t len);
+
 /* Call it before the name is made. */
 void trm_leftovers_note_creation(const char *name);
 void trm_leftovers_note_removal(const char *name);
 /* Call it when an attempt writes a file in the launch directory, and when that attempt ends. */
 void trm_leftovers_note_writing(void);
-/* Call it before an attempt first writes a name. What one job hands to the next is no leftover there. */
-void trm_leftovers_note_handing(const char *name);
 /* Whether a task has made this file, and nobody has changed it since tasks wrote there. */
 bool trm_leftovers_have(const char *name, const struct stat *about);
 

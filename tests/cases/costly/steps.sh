@@ -299,15 +299,40 @@ case_the_second_step_stops_if_its_file_is_in_a_private_directory() {
     : >folder
     for _ in missing old; do
         exits 2 run --private-dir --overwrite
-        says "has used 'pose-[34]', but cannot see .* by an absolute path"
+        says "wants 'pose-[34]', which an earlier case has left in its private directory"
         echo 7 | tee pose-3 >pose-4
     done
     echo "$PWD/" >folder
     exits 0 run --private-dir --overwrite
     has_parts '3\t10 1\n4\t17 1\n'
-    echo '[ $1 = cheap ] || cat model-$2' >hook
-    exits 1 run --private-dir --overwrite --max-attempts 1
-    says "if it needs a file from an earlier step's private directory"
+}
+
+case_so_does_a_reduce_and_a_launch_that_only_reuses_such_cases() {
+    funnel
+    echo '[ $1 = costly ] || { echo 1 >pose-$2; [ $2 != 3 ] || echo 2 >./cut; }' >hook
+    exits 2 run --private-dir
+    says "wants 'cut'"
+    echo 'if [ $1 = cheap ]; then echo 1 >model-$2; else [ -e model-$2 ] || :; fi' >hook
+    exits 2 run --private-dir --overwrite
+    exits 2 run
+    says "wants 'model-[34]'"
+}
+
+case_both_steps_may_make_their_own_files_of_one_name() {
+    funnel
+    echo 1 >template
+    echo 'cp template $2.inp && cat $2.inp && { [ $1 = costly ] || sed -i s/1/2/ template; } &&
+          echo 5 >pose-$2 && { [ $1 = costly ] || cp pose-$2 '"$PWD"'; }' >hook
+    exits 0 run --private-dir
+    has_parts '3\t14 1\n4\t21 1\n'
+}
+
+case_a_private_second_step_does_not_get_what_a_conflict_has_left() {
+    funnel
+    echo 'cat restart >old; echo 1 >restart; [ $1 = cheap ] || [ ! -s old ]' >hook
+    exits 2 run
+    says 'give --private-dir'
+    exits 0 run --private-dir --max-attempts 1
 }
 
 # The records 3, 3.0 and 3.00 stand for three versions of one ligand.
