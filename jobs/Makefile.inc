@@ -149,6 +149,7 @@ libtrm_la_SOURCES += jobs/reuse/case_list.c jobs/reuse/case_list.h
 libtrm_la_SOURCES += jobs/reuse/case_notes.c jobs/reuse/case_notes.h
 libtrm_la_SOURCES += jobs/reuse/code_version.c jobs/reuse/code_version.h
 libtrm_la_SOURCES += jobs/reuse/created_names.c jobs/reuse/created_names.h
+libtrm_la_SOURCES += jobs/reuse/step_notes.c jobs/reuse/step_notes.h
 libtrm_la_SOURCES += jobs/reuse/listings.c jobs/reuse/listings.h
 libtrm_la_SOURCES += jobs/reuse/entries.c jobs/reuse/entries.h
 libtrm_la_SOURCES += jobs/reuse/launch_list.c jobs/reuse/launch_list.h

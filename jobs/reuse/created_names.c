@@ -22,15 +22,18 @@ typedef struct reading {
 } reading;
 
 /* Returns where the next whole key will be. */
-static uint64_t read_keys(trm_created_names *self, int fd, uint64_t offset)
+static uint64_t read_keys(trm_created_names *self, int fd, uint64_t offset, uint64_t written_ns)
 {
     uint8_t piece[PIECE_BYTES];
     while (self->keys.count < KEYS_MAX) {
         ssize_t got = trm_shared_read(fd, piece, sizeof piece, offset);
         if (got < (ssize_t)KEY_BYTES)
             break;
-        for (size_t at = 0; at + KEY_BYTES <= (size_t)got; at += KEY_BYTES, offset += KEY_BYTES)
-            trm_int_map_put(&self->keys, trm_load_u64(piece + at) | 1, 1);
+        for (size_t at = 0; at + KEY_BYTES <= (size_t)got; at += KEY_BYTES, offset += KEY_BYTES) {
+            uint64_t key = trm_load_u64(piece + at) | 1;
+            if (trm_created_names_time(self, key) < written_ns)
+                trm_int_map_put(&self->keys, key, written_ns);
+        }
     }
     return offset;
 }
@@ -53,9 +56,11 @@ static trm_status read_file(const char *name, void *context)
     if (fd < 0)
         return TRM_OK;
     uint64_t file = trm_key_of_creation(path);
-    trm_int_map_put(&self->read_bytes, file, read_keys(self, fd, trm_int_map_get(&self->read_bytes, file)));
-    if (fstat(fd, &about) == 0 && trm_file_stamp_of(&about).mtime_ns > self->newest_ns)
-        self->newest_ns = trm_file_stamp_of(&about).mtime_ns;
+    uint64_t written_ns = fstat(fd, &about) == 0 ? trm_file_stamp_of(&about).mtime_ns : 0;
+    trm_int_map_put(&self->read_bytes, file,
+                    read_keys(self, fd, trm_int_map_get(&self->read_bytes, file), written_ns | 1));
+    if (written_ns > self->newest_ns)
+        self->newest_ns = written_ns;
     close(fd);
     return TRM_OK;
 }

@@ -1,7 +1,7 @@
 /* The names that a job's tasks have made, also in attempts that were killed and left no list of uses.
  *
  *     DIR/created.ID    u64 keys; one host appends to it in one launch
- *     DIR/created.handed.ID, DIR/created.hidden.ID    likewise, for workers/watch/step_files.h
+ *     DIR/created.handed.ID, DIR/created.hidden.ID    likewise, for step_notes.h
  *     DIR/left.ID       the same, of the jobs that --overwrite has replaced
  *
  * DIR is the store, or STATE/trireme.versions for a job that has none. The files have no checksum and are not
@@ -20,7 +20,7 @@
 typedef struct trm_created_names {
     const trm_spec *spec;
     bool with_replaced_jobs;
-    const char *kind; /* "handed." or "hidden."; NULL: the files that have none */
+    const char *kind; /* see step_notes.h; NULL: the files that have none */
     trm_int_map keys;
     trm_int_map read_bytes; /* by file */
     uint64_t newest_ns;     /* when a file was last written, by the file system's clock */
@@ -53,6 +53,12 @@ static inline uint64_t trm_key_of_presence(const char *name)
 /* Reads the keys that are new. */
 void trm_created_names_update(trm_created_names *self);
 void trm_created_names_close(trm_created_names *self);
+
+/* When the last file with the key was written, which tells the order of launches; 0: none has it. */
+static inline uint64_t trm_created_names_time(const trm_created_names *self, uint64_t key)
+{
+    return trm_int_map_get(&self->keys, key);
+}
 
 static inline bool trm_created_names_have(const trm_created_names *self, uint64_t key)
 {

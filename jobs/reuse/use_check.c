@@ -237,6 +237,7 @@ void trm_use_check_close(trm_use_check *self)
                            &self->refreshed,   &self->life_writers, &self->makers,  &self->making_stages};
     for (size_t i = 0; i < sizeof maps / sizeof maps[0]; i++)
         trm_int_map_close(maps[i]);
+    trm_step_notes_close(&self->steps);
     self->swept = 0;
 }
 
@@ -386,14 +387,19 @@ static bool is_of_tasks(const trm_use_check *self, const trm_checked_use *known)
                            key_of_writing(&known->use, known->stage, trm_use_stamp(&about) >> 32));
 }
 
+static bool is_of_later_step(const trm_checked_use *known)
+{
+    return known->stage > TRM_USE_STAGE_STEPS && known->stage != TRM_USE_STAGE_LOADING;
+}
+
 static bool is_left_out(const trm_use_check *self, const trm_checked_use *known)
 {
     const trm_use *use = &known->use;
     uint64_t stage = trm_int_map_get(&self->written, key_of_file(use));
-    bool is_of_later_step = known->stage > TRM_USE_STAGE_STEPS && known->stage != TRM_USE_STAGE_LOADING;
     if (use->kind == TRM_USE_PRODUCT && !trm_use_is_exempt(&self->world, use))
         return self->is_running || stage != known->stage + 1ull || count_of(self, known, SHARINGS);
-    if (is_of_later_step && stage != known->stage + 1ull) /* an earlier step may have made the file anew */
+    if (is_of_later_step(known) &&
+        stage != known->stage + 1ull) /* an earlier step may have made the file anew */
         stage = 0;
     if (use->kind >= TRM_USE_TAKEN || trm_use_is_exempt(&self->world, use))
         return true;
@@ -429,6 +435,21 @@ static bool is_as_it_was(trm_use_check *self, const trm_use *use)
     return use->kind == TRM_USE_LISTED && trm_listing_has_only_shrunk(&self->world, use);
 }
 
+/* The file that a later step has read is unchanged, but its maker has since put the new one in a private
+ * directory. */
+static bool is_hidden_now(trm_use_check *self, const trm_checked_use *known)
+{
+    if (!is_of_later_step(known) || known->use.kind > TRM_USE_UPDATED ||
+        trm_use_is_exempt(&self->world, &known->use))
+        return false;
+    if (trm_int_map_get(&self->written, key_of_file(&known->use)) ==
+        known->stage + 1ull) /* it is the step's own */
+        return false;
+    trm_hiding found = trm_step_notes_find_hiding(&self->steps, self->world.spec, known->use.name,
+                                                  known->stage - TRM_USE_STAGE_STEPS);
+    return known->use.value && (found.is_of_one_case || found.is_made);
+}
+
 static trm_use_verdict judge_use(trm_use_check *self, trm_checked_use *known)
 {
     if (is_of_other_task(self, known))
@@ -436,7 +457,7 @@ static trm_use_verdict judge_use(trm_use_check *self, trm_checked_use *known)
     if (known->verdict)
         return known->verdict;
     bool holds = is_left_out(self, known) || is_as_it_was(self, &known->use);
-    known->verdict = holds ? TRM_USES_HOLD : TRM_USES_CHANGED;
+    known->verdict = holds && !is_hidden_now(self, known) ? TRM_USES_HOLD : TRM_USES_CHANGED;
     return known->verdict;
 }
 

@@ -17,6 +17,7 @@
 #define TRM_JOBS_REUSE_USE_CHECK_H
 
 #include "jobs/reuse/entries.h"
+#include "jobs/reuse/step_notes.h"
 #include "jobs/reuse/uses.h"
 #include "runtime/base/array.h"
 #include "runtime/base/int_map.h"
@@ -73,7 +74,8 @@ typedef struct trm_use_check {
     trm_u32_vec members;
     trm_int_map use_numbers, shared_lists, written, writers, refreshed, life_writers;
     trm_int_map makers, making_stages; /* by file: the task and 1 + the stage that have it as a product */
-    size_t swept;                      /* writings that are compared */
+    trm_step_notes steps;
+    size_t swept; /* writings that are compared */
     bool lacks_memory;
 } trm_use_check;
 

@@ -202,6 +202,7 @@ void trm_task_watch_begin(trm_executor_env *env, const trm_order *order)
     describe_step(attempt, env, &env->stages->at[stage]);
     attempt->has_products = order->has_key && attempt->has_later_job;
     attempt->is_second = order->is_second;
+    attempt->has_succeeded = false;
     copy_path(attempt->host_store, trm_executor_host_store(env));
     attempt->has_store = trm_metadata_stores_tasks(env->metadata);
     self->shared->names_task = self->shared->names_file = false;
@@ -277,6 +278,7 @@ void trm_task_watch_end(trm_executor_env *env, const trm_order *order, trm_statu
         return;
     if (status == TRM_OK)
         read_kept_files(env);
+    self->shared->attempt.has_succeeded = status == TRM_OK;
     take_uses(self, TRM_WATCH_END, &self->uses);
     self->list.ended_us = trm_clock_wall_us();
     self->shared->attempt.is_second = false;

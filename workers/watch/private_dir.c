@@ -426,6 +426,11 @@ void trm_private_dir_list_removed(trm_writer *out)
     }
 }
 
+bool trm_private_dir_is_own(const char *own)
+{
+    return find_state(own) == OWN;
+}
+
 void trm_private_dir_forget(void)
 {
     trm_writer_close(&mirror.paths);

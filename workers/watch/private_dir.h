@@ -23,6 +23,8 @@ bool trm_private_dir_resolve(trm_path_access *access);
 void trm_private_dir_list_left(trm_writer *out);
 /* Likewise for what the attempt has removed or renamed of the launch directory, children before parents. */
 void trm_private_dir_list_removed(trm_writer *out);
+/* Whether the attempt has made or changed what has this path in scratch. */
+bool trm_private_dir_is_own(const char *own);
 void trm_private_dir_forget(void);
 
 #endif

@@ -1,13 +1,13 @@
 /* Files that the tasks of one stage leave for a later job or a reduce. In the watcher.
  *
- * A file in a shared directory is *handed on*: it is no leftover (write_marks.h) for the private directories
- * of later jobs. A file in a private directory is *hidden*, and a later task that wants it must stop.
+ * A file that is handed on (jobs/reuse/step_notes.h) is no leftover (write_marks.h) for the private
+ * directories of later jobs. A task that wants a hidden one must stop.
  *
  * Programs also seek their fixed names in every step, and cp looks at its target. So a task wants a hidden
  * file if it reads an older one in its place, or if only one of several cases has left that name and the task
  * opens it, or looks for it without making its own. A file that all cases only edit is a template.
  *
- * The notes are those of jobs/reuse/created_names.h. The functions do not return if the attempt must stop. */
+ * The functions do not return if the attempt must stop. */
 #ifndef TRM_WORKERS_WATCH_STEP_FILES_H
 #define TRM_WORKERS_WATCH_STEP_FILES_H
 
@@ -19,6 +19,8 @@ bool trm_step_files_is_handed_on(const char *name);
 
 /* Call it after trm_private_dir_resolve, with its result. */
 void trm_step_files_note(const trm_path_access *access, bool is_shared);
+/* Takes the uses of a saved state. */
+void trm_step_files_inherit(const uint8_t *uses, size_t len);
 /* Call it when an attempt ends, before its uses and its private directory are forgotten. */
 void trm_step_files_end(void);
 

@@ -271,6 +271,7 @@ static void obey(trm_watch_command command)
     TRM_FILE_CALL("list", "the files of a task");
     if (command == TRM_WATCH_INHERIT) {
         trm_use_log_inherit(shared->bytes, shared->len);
+        trm_step_files_inherit(shared->bytes, shared->len);
         return;
     }
     if (command == TRM_WATCH_LEFT) {

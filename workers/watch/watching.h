@@ -28,6 +28,7 @@ typedef struct trm_watched_attempt {
     uint64_t task; /* tells it from the other tasks of its stage */
     uint32_t stage, job;
     bool is_second, has_store;
+    bool has_succeeded;                  /* set before TRM_WATCH_END */
     bool has_products;                   /* a later job may read the files that it makes */
     bool has_later_job, has_later_stage; /* the second may also be a reduce */
     uint32_t hiding_jobs; /* so many of the first jobs may have left files in private directories */

@@ -318,6 +318,67 @@ case_so_does_a_reduce_and_a_launch_that_only_reuses_such_cases() {
     says "wants 'model-[34]'"
 }
 
+case_so_does_one_that_looks_for_a_folder_until_the_first_step_is_mended() {
+    funnel
+    echo 'if [ $1 = costly ]; then [ -d run-$2 ] || :; exit; fi
+          mkdir run-$2 && echo 1 >run-$2/pose && if [ -e copies ]; then cp -r run-$2 '"$PWD"'; fi' >hook
+    exits 2 run --private-dir --unwatched=copies
+    says "wants 'run-[34]'"
+    touch copies
+    exits 0 run --private-dir --unwatched=copies --redo job:screen
+}
+
+case_a_stored_second_step_does_not_outlast_a_file_that_is_now_private() {
+    funnel
+    echo '[ $1 = costly ] || cat model-$2 >pose-$2 2>/dev/null || :' >hook
+    exits 0 run
+    echo 100 >model-4
+    exits 2 run --private-dir
+    says "wants 'pose-4'"
+    exits 0 run --redo 4
+    has_parts '3\t9 1\n4\t116 1\n'
+}
+
+case_a_second_step_may_restore_a_name_that_the_first_has_hidden() {
+    for is_private in true false; do
+        compile_kernel k <<END
+static int simulate(trm_task *task, const char *name, bool is_last)
+{
+    bool goes_on = trm_saved(task, NULL);
+    FILE *file = fopen(name, goes_on ? "r" : "w");
+    if (!file || fclose(file))
+        return trm_fail(task, "no file");
+    if (is_last && !goes_on) {
+        trm_save(task, "", 1);
+        return trm_fail(task, "interrupted");
+    }
+    trm_emitf(task, name, strlen(name), "done");
+    return 0;
+}
+static int first(trm_task *task, const trm_record *line) { return simulate(task, line->data, false); }
+static int second(trm_task *task, const trm_record *pair) { return simulate(task, pair->key, true); }
+TRM_JOB(one, .in = {{.map = first, .task_records = 1}}, .out = {{.to = "passed"}}, .private_dir = true);
+TRM_JOB(two, .in = {{.from = "passed", .map = second, .task_records = 1}}, .private_dir = $is_private);
+END
+        rm -rf out
+        printf 'a\nb\n' >in
+        exits 1 run
+        exits 0 run
+        has_parts 'a\tdone\nb\tdone\n'
+    done
+}
+
+case_a_case_that_has_failed_hides_nothing() {
+    funnel
+    echo '[ $1 = costly ] || { echo 1 >pose-$2 && [ ! -e bad-$2 ] && cp pose-$2 '"$PWD"'; }' >hook
+    touch bad-3
+    exits 1 run --private-dir --max-attempts 1
+    rm bad-3
+    exits 0 run --private-dir
+    has_parts '3\t10 1\n4\t17 1\n'
+    [ -z "$(find out/.trireme/store -name 'created.hidden.*')" ] || wrong 'a failed case has hidden its file'
+}
+
 case_both_steps_may_make_their_own_files_of_one_name() {
     funnel
     echo 1 >template
