@@ -6,7 +6,7 @@
 #include "runtime/os/file_changes.h"
 #include "runtime/os/file_copy.h"
 #include "runtime/os/shared_files.h"
-#include "workers/watch/step_files.h"
+#include "workers/watch/handed_files.h"
 #include "workers/watch/use_log.h"
 #include "workers/watch/write_marks.h"
 
@@ -105,7 +105,7 @@ static bool find_original(const char *own, struct stat *about)
         return false;
     snprintf(original.path, sizeof original.path, "%s", real_of(own));
     return !trm_watched_path_name(name, &original) || !trm_leftovers_have(name, about) ||
-           trm_step_files_is_handed_on(name);
+           trm_is_handed_on(name);
 }
 
 /* A hole keeps its inode, because cp and tar compare that. A file that may not be read stays a hole. */

@@ -8,8 +8,8 @@
 #include "runtime/base/clock.h"
 #include "runtime/os/file_calls.h"
 #include "runtime/os/shared_files.h"
+#include "workers/watch/handed_files.h"
 #include "workers/watch/named_variables.h"
-#include "workers/watch/step_files.h"
 #include "workers/watch/write_marks.h"
 
 #include <fcntl.h>
@@ -253,8 +253,7 @@ static void note_read(file *self, bool is_private)
     if (!is_in_own_dir(self))
         learn(self, TRM_USE_READ);
     if (is_private && has_read_old_bytes(self) &&
-        trm_leftovers_spoil(self->name, self->path, self->before.value) &&
-        !trm_step_files_is_handed_on(self->name))
+        trm_leftovers_spoil(self->name, self->path, self->before.value) && !trm_is_handed_on(self->name))
         stop(TRM_WATCH_SPOILT, self);
     bool may_be_foreign = !is_private && !self->is_written && (!self->is_input || self->before.stamp);
     if (may_be_foreign && trm_write_mark_is_foreign(real_of(self)))
@@ -346,8 +345,8 @@ static void note_handing(file *self)
     char room[PATH_BYTES];
     if (self->is_written || !trm_watcher.shared->attempt.has_later_stage)
         return;
-    trm_step_files_note_handing(self->name);
-    trm_step_files_note_handing(listed_name_of(room, self));
+    trm_handed_files_note(self->name);
+    trm_handed_files_note(listed_name_of(room, self));
 }
 
 static void note_write(file *self, bool replaces)

@@ -8,11 +8,12 @@
 #include "runtime/os/process_memory.h"
 #include "runtime/os/shared_files.h"
 #include "workers/watch/full_scratch.h"
+#include "workers/watch/handed_files.h"
+#include "workers/watch/hidden_files.h"
 #include "workers/watch/launch_listing.h"
 #include "workers/watch/made_files.h"
 #include "workers/watch/named_variables.h"
 #include "workers/watch/private_dir.h"
-#include "workers/watch/step_files.h"
 #include "workers/watch/use_log.h"
 
 #include <errno.h>
@@ -215,7 +216,7 @@ static void take_row(pid_t pid, const trm_call_row *row, const trm_stopped_call 
     if (trm_watcher.shared->is_blind)
         return;
     trm_launch_listing_note(pid, &access);
-    trm_step_files_note(&access, is_shared);
+    trm_hidden_files_note(&access, is_shared);
     if (is_shared)
         trm_use_log_note(&access);
 }
@@ -271,7 +272,7 @@ static void obey(trm_watch_command command)
     TRM_FILE_CALL("list", "the files of a task");
     if (command == TRM_WATCH_INHERIT) {
         trm_use_log_inherit(shared->bytes, shared->len);
-        trm_step_files_inherit(shared->bytes, shared->len);
+        trm_hidden_files_inherit(shared->bytes, shared->len);
         return;
     }
     if (command == TRM_WATCH_LEFT) {
@@ -281,12 +282,13 @@ static void obey(trm_watch_command command)
         trm_private_dir_list_removed(&out);
     } else {
         if (command == TRM_WATCH_END)
-            trm_step_files_end();
+            trm_hidden_files_end();
         describe(&out, command == TRM_WATCH_END);
     }
     if (command == TRM_WATCH_END) {
         trm_private_dir_forget();
         trm_made_files_forget();
+        trm_handed_files_forget();
     }
     shared->len = out.failed || out.len > sizeof shared->bytes ? SIZE_MAX : out.len;
     if (shared->len != SIZE_MAX && out.len)

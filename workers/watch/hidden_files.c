@@ -1,10 +1,10 @@
-/* See step_files.h. */
+/* See hidden_files.h. */
 #include "config.h" /* system extensions, before any header of the system */
 
-#include "workers/watch/step_files.h"
+#include "workers/watch/hidden_files.h"
 
-#include "jobs/reuse/step_notes.h"
 #include "runtime/os/shared_files.h"
+#include "workers/watch/handed_files.h"
 #include "workers/watch/private_dir.h"
 #include "workers/watch/use_log.h"
 #include "workers/watch/write_marks.h"
@@ -15,8 +15,8 @@
 #define PATH_BYTES TRM_FS_PATH_BYTES_MAX
 
 static struct {
-    trm_int_map handed, own, is_sought; /* by the keys of names */
-    trm_writer sought;                  /* hidden names, each with its zero byte */
+    trm_int_map own, is_sought; /* by the keys of names */
+    trm_writer sought;          /* hidden names, each with its zero byte */
 } attempt;
 
 static bool is_in(const trm_int_map *names, const char *name)
@@ -29,45 +29,6 @@ static void put_in(trm_int_map *names, const char *name)
     trm_watcher_needs(trm_int_map_put(names, trm_watcher_key(trm_use_file_name(name)), 1));
     trm_watcher.shared->is_touched = 1;
 }
-
-/* The earlier stages are over, so one look serves all attempts of this one. */
-static trm_step_notes *notes(void)
-{
-    static trm_step_notes all;
-    static uint32_t stage;
-    if (stage != trm_watcher.shared->attempt.stage)
-        trm_step_notes_close(&all);
-    stage = trm_watcher.shared->attempt.stage;
-    return &all;
-}
-
-static trm_hiding find_hiding(const char *name)
-{
-    return trm_step_notes_find_hiding(notes(), trm_watcher.of.spec, name,
-                                      trm_watcher.shared->attempt.hiding_jobs);
-}
-
-/* ---- Handing on ---- */
-
-void trm_step_files_note_handing(const char *name)
-{
-    static trm_name_notes file = {.kind = TRM_NOTES_HANDED};
-    const trm_watched_attempt *own = &trm_watcher.shared->attempt;
-    uint64_t key = trm_step_key(name, own->job, TRM_STEP_TAG_HANDED);
-    bool matters = own->has_later_job || own->private_root[0];
-    if (matters && !is_in(&attempt.handed, name))
-        trm_name_notes_append(&file, &key, sizeof key);
-    put_in(&attempt.handed, name);
-}
-
-/* A launch without private directories may have left a name that the cases now have for themselves. */
-bool trm_step_files_is_handed_on(const char *name)
-{
-    return trm_step_notes_has_handing(notes(), trm_watcher.of.spec, name, trm_watcher.shared->attempt.job) &&
-           !find_hiding(name).is_hidden;
-}
-
-/* ---- Hiding ---- */
 
 /* `path` is where the file would be without private directories. */
 static bool find_name(char out[PATH_BYTES], const char *path, bool is_relative)
@@ -96,7 +57,7 @@ static void judge(const char *name, const trm_path_access *access, bool is_share
     }
 }
 
-void trm_step_files_note(const trm_path_access *access, bool is_shared)
+void trm_hidden_files_note(const trm_path_access *access, bool is_shared)
 {
     char name[PATH_BYTES];
     const trm_watched_attempt *own = &trm_watcher.shared->attempt;
@@ -107,12 +68,12 @@ void trm_step_files_note(const trm_path_access *access, bool is_shared)
         path += strlen(own->private_root);
     if (!find_name(name, path, access->is_relative || !is_shared) || is_in(&attempt.own, name))
         return;
-    trm_hiding found = find_hiding(name);
+    trm_hiding found = trm_handed_files_find_hiding(name);
     if (found.is_hidden)
         judge(name, access, is_shared, found);
 }
 
-void trm_step_files_inherit(const uint8_t *uses, size_t len)
+void trm_hidden_files_inherit(const uint8_t *uses, size_t len)
 {
     trm_use use;
     trm_reader in;
@@ -131,7 +92,7 @@ static void put_hidden(trm_writer *keys, trm_int_map *done, const char *own_path
 {
     char name[PATH_BYTES];
     const char *path = own_path + strlen(trm_watcher.shared->attempt.private_root);
-    if (!find_name(name, path, true) || is_in(&attempt.handed, name) || is_in(done, name))
+    if (!find_name(name, path, true) || trm_handed_files_have(name) || is_in(done, name))
         return;
     put_in(done, name);
     put_key(keys, name, tag);
@@ -165,7 +126,7 @@ static void note_hidden_files(void)
     trm_writer_close(&keys);
 }
 
-void trm_step_files_end(void)
+void trm_hidden_files_end(void)
 {
     const trm_watched_attempt *own = &trm_watcher.shared->attempt;
     const char *all = (const char *)attempt.sought.data;
@@ -175,7 +136,6 @@ void trm_step_files_end(void)
     if (own->private_root[0] && own->has_later_stage && own->has_succeeded)
         note_hidden_files();
     trm_writer_reset(&attempt.sought);
-    trm_int_map_close(&attempt.handed);
     trm_int_map_close(&attempt.own);
     trm_int_map_close(&attempt.is_sought);
 }
