@@ -122,7 +122,7 @@ case_a_member_has_time_to_save_after_its_timeout() {
     for limit in 2s 8s 30s; do
         rm -rf out began saved
         exits 1 launch trireme each -o out --timeout $limit "$mpirun -n 2 ./member; : {}" ::: a
-        if has_lines began 2; then break; fi
+        if has_lines saved 2; then break; fi
     done
     holds saved '1\n1\n'
 }
