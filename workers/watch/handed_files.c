@@ -32,7 +32,7 @@ trm_hiding trm_handed_files_find_hiding(const char *name)
                                       trm_watcher.shared->attempt.hiding_jobs);
 }
 
-void trm_handed_files_note(const char *name)
+static void note_name(const char *name)
 {
     static trm_name_notes file = {.kind = TRM_NOTES_HANDED};
     const trm_watched_attempt *own = &trm_watcher.shared->attempt;
@@ -41,6 +41,18 @@ void trm_handed_files_note(const char *name)
     if (matters && !trm_handed_files_have(name))
         trm_name_notes_append(&file, &key, sizeof key);
     trm_watcher_needs(trm_int_map_put(&of_attempt, trm_watcher_key(trm_use_file_name(name)), 1));
+}
+
+/* A folder may be an earlier launch's leftover, and would then hide all that is in it. */
+void trm_handed_files_note(const char *name)
+{
+    char path[TRM_FS_PATH_BYTES_MAX];
+    trm_fs_path(path, "%s", trm_use_file_name(name));
+    note_name(path);
+    for (char *slash; path[0] != '/' && (slash = strrchr(path, '/'));) {
+        *slash = 0;
+        note_name(path);
+    }
 }
 
 /* A launch without private directories may have left a name that the cases now have for themselves. */

@@ -368,6 +368,14 @@ END
     done
 }
 
+case_a_folder_is_handed_on_with_its_files() {
+    funnel
+    echo 'if [ $1 = costly ]; then cat all/$2; exit; fi
+          mkdir -p all "'"$PWD"'/all" && : >all/notes && echo 1 >"'"$PWD"'/all/$2"' >hook
+    exits 0 run --private-dir --max-attempts 1
+    exits 0 run --private-dir --max-attempts 1 --overwrite
+}
+
 case_a_case_that_has_failed_hides_nothing() {
     funnel
     echo '[ $1 = costly ] || { echo 1 >pose-$2 && [ ! -e bad-$2 ] && cp pose-$2 '"$PWD"'; }' >hook
