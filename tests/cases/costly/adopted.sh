@@ -25,6 +25,7 @@ END
 }
 run() { trireme run ./k.so left=left right=right -o out "$@"; }
 took() { python3 -B "$srcdir/tests/support/set_took.py" out "$1"; }
+is_computed() { trireme cases out --json 2>/dev/null | jq -r 'select(.state == "done").record' | grep -qx "$1"; }
 has_parts() { parts out | sort >got && holds got "$1"; }
 
 case_each_source_is_checked_and_the_record_that_differs_can_be_voided() {
@@ -142,13 +143,17 @@ case_a_long_check_begins_only_beside_new_tasks_and_runs_to_its_end() {
     build 1 1
     exits 0 run
     took 3600000
-    build "number(\"settings\") + (line->data[0] != 'd' && system(\"sleep 1\"))" 1
+    build "number(\"settings\") + (line->data[0] != 'd' && system(\"until [ -e go ]; do sleep 0.05; done\"))" 1
     echo 1 >settings
     exits 0 run --adopt
     exits 0 run
     never_says 'as a check'
     echo d >>left
-    exits 0 run -n 1 --executors 3
+    run -n 1 --executors 3 --unwatched=go 2>log &
+    job=$!
+    await 'the new task' is_computed d || wrong "$why"
+    touch go
+    wait $job || wrong "$(cat log)"
     echo 9 >settings
     exits 3 run
     says "all out of date, because 'settings' has changed"
