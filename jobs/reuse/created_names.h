@@ -38,6 +38,12 @@ static inline uint64_t trm_key_of_change(const char *name, uint64_t value)
     return trm_hash_text((trm_hash){value, 1}, name).low | 1;
 }
 
+/* A task has written, in any way, a file that was there before. */
+static inline uint64_t trm_key_of_writing(const char *name)
+{
+    return trm_hash_text((trm_hash){0, 5}, name).low | 1;
+}
+
 /* A task has removed a name from this directory that no task had made. */
 static inline uint64_t trm_key_of_removal(const char *dir)
 {

@@ -55,8 +55,8 @@ trm_hiding trm_step_notes_find_hiding(trm_step_notes *self, const trm_spec *spec
             found = (trm_hiding){};
             continue;
         }
-        /* A case that has handed the name on before may be the only one with a private directory so far. */
-        bool has_others = handed_ns || find_hiders(&self->hidden, TRM_STEP_ANY_NAME, job).count > 1;
+        uint64_t several = trm_step_key(TRM_STEP_ANY_NAME, job, TRM_STEP_TAG_SEVERAL);
+        bool has_others = handed_ns || trm_created_names_have(&self->hidden, several);
         found.is_hidden = true;
         found.is_of_one_case |= cases.count == 1 && has_others;
         found.is_made |= trm_created_names_have(&self->hidden, trm_step_key(name, job, TRM_STEP_TAG_MADE));
@@ -64,10 +64,11 @@ trm_hiding trm_step_notes_find_hiding(trm_step_notes *self, const trm_spec *spec
     return found;
 }
 
-bool trm_step_notes_has_handing(trm_step_notes *self, const trm_spec *spec, const char *name, uint32_t jobs)
+bool trm_step_notes_has_handing(trm_step_notes *self, const trm_spec *spec, const char *name, uint32_t first,
+                                uint32_t end)
 {
-    for (uint32_t job = 0; job < jobs; job++)
-        if (find_handing_ns(self, spec, name, job))
+    for (uint32_t step = end; step > first; step--)
+        if (find_handing_ns(self, spec, name, step - 1))
             return true;
     return false;
 }

@@ -5,14 +5,26 @@
 #ifndef TRM_JOBS_REUSE_STEP_NOTES_H
 #define TRM_JOBS_REUSE_STEP_NOTES_H
 
+#include "jobs/model/metadata.h"
 #include "jobs/reuse/created_names.h"
 
 #define TRM_NOTES_HANDED "handed."
 #define TRM_NOTES_HIDDEN "hidden."
-#define TRM_STEP_ANY_NAME "" /* each case that hides a file hides this too */
+#define TRM_STEP_ANY_NAME "" /* with TRM_STEP_TAG_SEVERAL: one of several cases has hidden a file */
 
 /* The notes are a set. So that they tell one case from several, each case hides under one of many tags. */
-enum { TRM_STEP_CASE_TAGS = 256, TRM_STEP_TAG_MADE = TRM_STEP_CASE_TAGS, TRM_STEP_TAG_HANDED };
+enum {
+    TRM_STEP_CASE_TAGS = 256,
+    TRM_STEP_TAG_MADE = TRM_STEP_CASE_TAGS,
+    TRM_STEP_TAG_HANDED,
+    TRM_STEP_TAG_SEVERAL
+};
+
+/* A step is a job. A driver runs jobs in any order, so its files are also handed on by stages. */
+static inline uint32_t trm_step_of_stage(uint32_t stage)
+{
+    return TRM_JOBS_MAX + stage;
+}
 
 /* All zero at first. */
 typedef struct trm_step_notes {
@@ -27,10 +39,12 @@ typedef struct trm_hiding {
 
 /* `name` is that of a use. */
 uint64_t trm_step_key(const char *name, uint32_t job, unsigned tag);
-/* These look at the first `jobs` jobs. */
+/* Looks at the first `jobs` jobs. */
 trm_hiding trm_step_notes_find_hiding(trm_step_notes *self, const trm_spec *spec, const char *name,
                                       uint32_t jobs);
-bool trm_step_notes_has_handing(trm_step_notes *self, const trm_spec *spec, const char *name, uint32_t jobs);
+/* Looks at the steps from `first` to before `end`. */
+bool trm_step_notes_has_handing(trm_step_notes *self, const trm_spec *spec, const char *name, uint32_t first,
+                                uint32_t end);
 /* Leaves `self` as at first. */
 void trm_step_notes_close(trm_step_notes *self);
 

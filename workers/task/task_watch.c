@@ -177,8 +177,10 @@ static void describe_step(trm_watched_attempt *out, const trm_executor_env *env,
     for (uint32_t i = 0; i < earlier; i++)
         may_hide |= env->jobs[i].job->private_dir;
     out->job = stage->job;
-    out->has_later_job = job->data_sets;
-    out->has_later_stage = job->data_sets || !job->map_only;
+    out->has_driver = trm_metadata_has_own_driver(env->metadata);
+    out->is_one_of_several = stage->end - stage->begin > 1;
+    out->has_later_job = job->data_sets || out->has_driver;
+    out->has_later_stage = out->has_later_job || !job->map_only;
     out->hiding_jobs = may_hide && !env->spec->farm ? earlier : 0;
 }
 

@@ -36,10 +36,11 @@ static void note_name(const char *name)
 {
     static trm_name_notes file = {.kind = TRM_NOTES_HANDED};
     const trm_watched_attempt *own = &trm_watcher.shared->attempt;
-    uint64_t key = trm_step_key(name, own->job, TRM_STEP_TAG_HANDED);
+    uint64_t keys[] = {trm_step_key(name, own->job, TRM_STEP_TAG_HANDED),
+                       trm_step_key(name, trm_step_of_stage(own->stage), TRM_STEP_TAG_HANDED)};
     bool matters = own->has_later_job || own->private_root[0];
     if (matters && !trm_handed_files_have(name))
-        trm_name_notes_append(&file, &key, sizeof key);
+        trm_name_notes_append(&file, keys, own->has_driver ? sizeof keys : sizeof keys[0]);
     trm_watcher_needs(trm_int_map_put(&of_attempt, trm_watcher_key(trm_use_file_name(name)), 1));
 }
 
@@ -58,6 +59,9 @@ void trm_handed_files_note(const char *name)
 /* A launch without private directories may have left a name that the cases now have for themselves. */
 bool trm_is_handed_on(const char *name)
 {
-    return trm_step_notes_has_handing(notes(), trm_watcher.of.spec, name, trm_watcher.shared->attempt.job) &&
+    const trm_watched_attempt *own = &trm_watcher.shared->attempt;
+    uint32_t first = own->has_driver ? trm_step_of_stage(0) : 0;
+    uint32_t end = own->has_driver ? trm_step_of_stage(own->stage) : own->job;
+    return trm_step_notes_has_handing(notes(), trm_watcher.of.spec, name, first, end) &&
            !trm_handed_files_find_hiding(name).is_hidden;
 }

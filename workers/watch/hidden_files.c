@@ -38,6 +38,23 @@ static bool find_name(char out[PATH_BYTES], const char *path, bool is_relative)
     return trm_watched_path_name(out, &access) && !trm_path_is_log(out);
 }
 
+static void note_miss(const char *name)
+{
+    if (is_in(&attempt.is_sought, name))
+        return;
+    trm_put_bytes(&attempt.sought, name, strlen(name) + 1);
+    trm_watcher_needs(trm_writer_ok(&attempt.sought));
+    put_in(&attempt.is_sought, name);
+}
+
+/* A program that has failed has not come to write its fixed names. */
+static bool has_wanted(const char *name)
+{
+    if (is_in(&attempt.own, name))
+        return false;
+    return trm_watcher.shared->attempt.has_succeeded || trm_handed_files_find_hiding(name).is_of_one_case;
+}
+
 static void judge(const char *name, const trm_path_access *access, bool is_shared, trm_hiding found)
 {
     bool is_there = trm_shared_stat(access->path, true, &(struct stat){}) == 0;
@@ -47,13 +64,13 @@ static void judge(const char *name, const trm_path_access *access, bool is_share
     if (is_restored || empties || creates || access->how == TRM_ACCESS_REPLACE ||
         access->how == TRM_ACCESS_MAKE_DIR) {
         put_in(&attempt.own, name);
-    } else if (access->how > TRM_ACCESS_LOOK) {
-        if (found.is_of_one_case || (is_there && found.is_made))
-            trm_watcher_stop(TRM_WATCH_HIDDEN, trm_use_file_name(name));
-    } else if (found.is_of_one_case && !is_in(&attempt.is_sought, name)) {
-        trm_put_bytes(&attempt.sought, name, strlen(name) + 1);
-        trm_watcher_needs(trm_writer_ok(&attempt.sought));
-        put_in(&attempt.is_sought, name);
+    } else if (access->how <= TRM_ACCESS_LOOK) {
+        if (found.is_of_one_case)
+            note_miss(name);
+    } else if (found.is_of_one_case || (is_there && found.is_made)) {
+        trm_watcher_stop(TRM_WATCH_HIDDEN, trm_use_file_name(name));
+    } else if (!is_there) {
+        note_miss(name);
     }
 }
 
@@ -117,8 +134,8 @@ static void note_hidden_files(void)
         } while (trm_private_dir_is_own(path));
     }
     trm_int_map_close(&done);
-    if (keys.len)
-        put_key(&keys, TRM_STEP_ANY_NAME, tag);
+    if (keys.len && trm_watcher.shared->attempt.is_one_of_several)
+        put_key(&keys, TRM_STEP_ANY_NAME, TRM_STEP_TAG_SEVERAL);
     trm_watcher_needs(trm_writer_ok(&left) && trm_writer_ok(&keys));
     if (keys.len)
         trm_name_notes_append(&file, keys.data, keys.len);
@@ -131,7 +148,7 @@ void trm_hidden_files_end(void)
     const trm_watched_attempt *own = &trm_watcher.shared->attempt;
     const char *all = (const char *)attempt.sought.data;
     for (size_t at = 0; at < attempt.sought.len; at += strlen(all + at) + 1)
-        if (!is_in(&attempt.own, all + at))
+        if (has_wanted(all + at))
             trm_watcher_stop(TRM_WATCH_HIDDEN, trm_use_file_name(all + at));
     if (own->private_root[0] && own->has_later_stage && own->has_succeeded)
         note_hidden_files();

@@ -2,8 +2,9 @@
  * (jobs/reuse/step_notes.h). In the watcher.
  *
  * Programs also seek their fixed names in every step, and cp looks at its target. So a task wants a hidden
- * file if it reads an older one in its place, or if only one of several cases has left that name and the task
- * opens it, or looks for it without making its own. A file that all cases only edit is a template.
+ * file if it reads an older one in its place, or succeeds although it has neither found the file that it has
+ * tried to open nor made its own. If only one of several cases has left the name, any opening counts, and a
+ * look without making its own. A file that all cases only edit is a template.
  *
  * The functions do not return if the attempt must stop. */
 #ifndef TRM_WORKERS_WATCH_HIDDEN_FILES_H

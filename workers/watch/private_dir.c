@@ -103,6 +103,8 @@ static bool find_original(const char *own, struct stat *about)
     trm_path_access original = {.is_relative = true};
     if (trm_shared_stat(real_of(own), true, about) != 0)
         return false;
+    if (trm_use_log_has_written(real_of(own)))
+        return true;
     snprintf(original.path, sizeof original.path, "%s", real_of(own));
     return !trm_watched_path_name(name, &original) || !trm_leftovers_have(name, about) ||
            trm_is_handed_on(name);
@@ -228,8 +230,7 @@ static void add_stand_in(const char *own, unsigned char type)
     char name[PATH_BYTES];
     trm_path_access original = {.is_relative = true};
     snprintf(original.path, sizeof original.path, "%s", real_of(own));
-    bool may_be_leftover =
-        trm_watched_path_name(name, &original) && trm_leftovers_have(name, &(struct stat){0});
+    bool may_be_leftover = trm_watched_path_name(name, &original) && trm_leftovers_may_have(name);
     if (find_state(own) != UNKNOWN)
         return;
     if (type != DT_REG || may_be_leftover) {
@@ -246,19 +247,36 @@ static void add_stand_in(const char *own, unsigned char type)
     set_state(own, STAND_IN);
 }
 
-/* Calls `visit` for each name of the directory `real`, with its path below `own`. */
-static void visit_names(const char *real, const char *own, void (*visit)(const char *own, unsigned char type))
+/* Appends each name of the original after its type, and with its zero byte. */
+static void read_names(const char *own, trm_writer *out)
 {
-    char path[PATH_BYTES];
-    DIR *dir = opendir(real[0] ? real : "/");
-    for (const struct dirent *at; dir && (at = readdir(dir));) {
+    struct stat about;
+    const char *real = real_of(own)[0] ? real_of(own) : "/";
+    DIR *dir = opendir(real);
+    if (!dir)
+        return;
+    for (const struct dirent *at; (at = readdir(dir));) {
         if (strcmp(at->d_name, ".") == 0 || strcmp(at->d_name, "..") == 0)
             continue;
         count_fetch(own);
-        visit(trm_fs_path(path, "%s/%s", own, at->d_name), at->d_type);
+        trm_put_u8(out, at->d_type);
+        trm_put_bytes(out, at->d_name, strlen(at->d_name) + 1);
     }
-    if (dir)
-        closedir(dir);
+    closedir(dir);
+    trm_watcher_needs(trm_writer_ok(out));
+    if (trm_shared_stat(real, true, &about) == 0)
+        trm_leftovers_catch_up(&about);
+}
+
+static void visit_names(const char *own, void (*visit)(const char *own, unsigned char type))
+{
+    char path[PATH_BYTES];
+    trm_writer names = {};
+    read_names(own, &names);
+    const char *all = (const char *)names.data;
+    for (size_t at = 0; at < names.len; at += strlen(all + at + 1) + 2)
+        visit(trm_fs_path(path, "%s/%s", own, all + at + 1), names.data[at]);
+    trm_writer_close(&names);
 }
 
 /* A cleaner restores the time of a directory, but cannot restore this one. */
@@ -272,7 +290,7 @@ static void fetch_names(const char *own)
 {
     if (state_of(own) != DIRECTORY)
         return;
-    visit_names(real_of(own), own, add_stand_in);
+    visit_names(own, add_stand_in);
     set_state(own, LISTED);
     trm_watcher_needs(trm_int_map_put(&mirror.stamps, trm_watcher_key(own), last_change_of(own)));
 }
@@ -291,7 +309,7 @@ static void fetch_tree(const char *own, unsigned char type)
     trm_path_access access = {.how = TRM_ACCESS_MOVE, .is_relative = true, .is_private = true};
     state now = fetch(own, &access);
     if (now == DIRECTORY || now == LISTED)
-        visit_names(real_of(own), own, fetch_tree);
+        visit_names(own, fetch_tree);
     set_state(own, OWN);
     doom(own);
 }

@@ -204,6 +204,12 @@ bool trm_use_log_has_read(const char *path)
     return self && has_read_old_bytes(self);
 }
 
+bool trm_use_log_has_written(const char *path)
+{
+    const file *self = find(path);
+    return self && self->is_written;
+}
+
 static void check_company(file *self)
 {
     if (self->is_read_back && trm_write_mark_has_company(&self->mark))
@@ -358,7 +364,7 @@ static void note_write(file *self, bool replaces)
     if (is_created)
         note_creation(self);
     else if (inside[0] != '/')
-        trm_leftovers_note_writing();
+        trm_leftovers_note_old_file(inside);
     if (inside[0] != '/' && !is_created && !self->is_written && (replaces || self->is_input))
         trm_leftovers_note_change(inside, self->is_input ? self->before.value : 0);
     self->is_read_back |= has_read_old_bytes(self);

@@ -31,6 +31,7 @@ typedef struct trm_watched_attempt {
     bool has_succeeded;                  /* set before TRM_WATCH_END */
     bool has_products;                   /* a later job may read the files that it makes */
     bool has_later_job, has_later_stage; /* the second may also be a reduce */
+    bool has_driver, is_one_of_several;
     uint32_t hiding_jobs; /* so many of the first jobs may have left files in private directories */
     bool is_command;      /* of a farm: it lists what it has made, and may go on unseen */
     char host_store[TRM_FS_PATH_BYTES_MAX];   /* for write_marks.h; "": no task is running yet */

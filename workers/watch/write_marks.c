@@ -7,6 +7,7 @@
 #include "jobs/reuse/created_names.h"
 #include "jobs/reuse/listings.h"
 #include "runtime/base/clock.h"
+#include "runtime/base/min_max.h"
 #include "runtime/os/file_calls.h"
 #include "runtime/os/file_changes.h"
 #include "runtime/os/shared_files.h"
@@ -22,6 +23,7 @@
 #define PATH_BYTES TRM_FS_PATH_BYTES_MAX
 #define TOUCH_MS 2000u   /* between two renewals of the time of `created` */
 #define LINGER_MS 15000u /* for which a stopped job's tasks may have gone on writing */
+#define NOTED_MAX 4096u
 
 typedef struct mark {
     uint64_t task, stage;
@@ -186,6 +188,19 @@ void trm_leftovers_note_writing(void)
     append_keys(NULL, 0);
 }
 
+void trm_leftovers_note_old_file(const char *name)
+{
+    static trm_int_map noted;
+    uint64_t key = trm_key_of_writing(name);
+    if (trm_int_map_get(&noted, key)) {
+        trm_leftovers_note_writing();
+        return;
+    }
+    append_key(key);
+    if (noted.count < NOTED_MAX)
+        trm_int_map_put(&noted, key, 1);
+}
+
 void trm_leftovers_note_change(const char *name, uint64_t old_value)
 {
     append_key(trm_key_of_change(name, 0));
@@ -193,33 +208,60 @@ void trm_leftovers_note_change(const char *name, uint64_t old_value)
         append_key(trm_key_of_change(name, old_value));
 }
 
-/* What earlier launches have left. */
-static trm_created_names known = {.with_replaced_jobs = true};
+static struct {
+    trm_created_names names;
+    uint64_t first_ns; /* keys with a later time have come since the first reading */
+    uint64_t whole_ns; /* the creation of each file that is older has been read */
+} known = {.names.with_replaced_jobs = true};
 
-static bool has_key(uint64_t key)
+static void read_notes(uint64_t file_ns)
 {
-    if (!known.spec) {
-        known.spec = trm_watcher.of.spec;
-        trm_created_names_update(&known);
-    }
-    return trm_created_names_have(&known, key);
+    bool is_first = !known.names.spec;
+    /* The wall clock only saves readings. */
+    known.whole_ns = trm_larger(file_ns, (trm_clock_wall_ms() - LINGER_MS) * TRM_NS_PER_MS);
+    known.names.spec = trm_watcher.of.spec;
+    trm_created_names_update(&known.names);
+    if (is_first)
+        known.first_ns = known.names.newest_ns;
 }
 
-static bool is_of_tasks(uint64_t file_ns)
+static uint64_t time_of(uint64_t key)
 {
-    return file_ns <= known.newest_ns + LINGER_MS * TRM_NS_PER_MS;
+    if (!known.names.spec)
+        read_notes(0);
+    return trm_created_names_time(&known.names, key);
+}
+
+/* Otherwise the user has changed it since. */
+static bool is_of_tasks(const char *name, uint64_t file_ns)
+{
+    uint64_t noted_ns = trm_larger(time_of(trm_key_of_creation(name)), time_of(trm_key_of_writing(name)));
+    return noted_ns > known.first_ns || file_ns <= noted_ns + LINGER_MS * TRM_NS_PER_MS;
+}
+
+void trm_leftovers_catch_up(const struct stat *about)
+{
+    if (trm_file_changed_ns(about) >= known.whole_ns)
+        read_notes(trm_file_changed_ns(about));
+}
+
+bool trm_leftovers_may_have(const char *name)
+{
+    return time_of(trm_key_of_creation(name));
 }
 
 bool trm_leftovers_have(const char *name, const struct stat *about)
 {
-    return has_key(trm_key_of_creation(name)) && is_of_tasks(trm_file_stamp_of(about).mtime_ns);
+    if (!trm_leftovers_may_have(name))
+        trm_leftovers_catch_up(about);
+    return trm_leftovers_may_have(name) && is_of_tasks(name, trm_file_stamp_of(about).mtime_ns);
 }
 
 bool trm_leftovers_spoil(const char *name, const char *path, uint64_t value)
 {
     struct stat about;
     name = trm_use_file_name(name);
-    if (!has_key(trm_key_of_change(name, 0)) || has_key(trm_key_of_change(name, value)))
+    if (!time_of(trm_key_of_change(name, 0)) || time_of(trm_key_of_change(name, value)))
         return false;
-    return trm_shared_stat(path, true, &about) == 0 && is_of_tasks(trm_file_changed_ns(&about));
+    return trm_shared_stat(path, true, &about) == 0 && is_of_tasks(name, trm_file_changed_ns(&about));
 }

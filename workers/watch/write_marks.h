@@ -44,8 +44,13 @@ void trm_leftovers_note_creation(const char *name);
 void trm_leftovers_note_removal(const char *name);
 /* Call it when an attempt writes a file in the launch directory, and when that attempt ends. */
 void trm_leftovers_note_writing(void);
-/* Whether a task has made this file, and nobody has changed it since tasks wrote there. */
+/* Call it instead before the attempt writes a file that was there. */
+void trm_leftovers_note_old_file(const char *name);
+/* Whether a task has made this file, and the user has not changed it since. */
 bool trm_leftovers_have(const char *name, const struct stat *about);
+/* For the names of a directory that has just been read: call the first with its attributes. */
+void trm_leftovers_catch_up(const struct stat *about);
+bool trm_leftovers_may_have(const char *name);
 
 /* Notes that a task changes a file that was there before, with its value (uses.h), or 0 if that is unknown.
  */

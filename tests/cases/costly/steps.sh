@@ -339,6 +339,87 @@ case_a_stored_second_step_does_not_outlast_a_file_that_is_now_private() {
     has_parts '3\t9 1\n4\t116 1\n'
 }
 
+case_so_does_the_only_case_that_has_had_a_private_directory() {
+    funnel
+    echo 'if [ $1 = cheap ]; then echo 1 >model-$2; else [ -e model-$2 ] || :; fi' >hook
+    exits 0 run
+    echo 1 >>in
+    exits 2 run --private-dir
+    says "wants 'model-1'"
+}
+
+case_so_does_one_that_opens_a_name_of_all_cases_and_makes_none() {
+    funnel
+    echo 'if [ $1 = cheap ]; then echo 1 >best; else cat best; [ ! -e fails ]; fi' >hook
+    for list in '3\n' '3\n4\n'; do
+        printf %b "$list" >in
+        exits 2 run --private-dir --overwrite
+        says "wants 'best'.*--unwatched"
+    done
+    touch fails
+    exits 1 run --private-dir --max-attempts 1
+    rm fails
+    exits 0 run --private-dir --unwatched=best
+}
+
+case_a_private_directory_lacks_what_this_launch_has_copied_out() {
+    funnel
+    options="$options -n 1 --executors 1 --private-dir --max-attempts 1"
+    echo '[ $1 = costly ] || { mkdir -p all && echo 1 >all/$2 && [ "$(ls all)" = $2 ] && cp -r all "'"$PWD"'" &&
+          echo 1 >"'"$PWD"'/own-$2" && cat own-$2; }' >hook
+    exits 0 run
+    prints '3\n4\n5\n6\n7\n8\n' ls all
+    rm all/*
+    echo 9 >>in
+    exits 0 run --overwrite
+    mkdir mine
+    sed -i s/all/mine/g hook
+    exits 0 run --overwrite
+    prints '3\n4\n5\n6\n7\n8\n9\n' ls mine
+}
+
+case_a_leftover_that_the_user_has_replaced_stays_an_input() {
+    funnel
+    echo 3 >in
+    echo 'echo 1 >made; echo 1 >>appended' >hook
+    exits 0 run
+    touch -d '-2 hours' out/.trireme/store/created.*
+    touch -d '-1 hour' made
+    echo 'echo 1 >>appended' >hook
+    echo 4 >>in
+    exits 0 run
+    echo '[ $1 = costly ] || { [ -e made ] && [ ! -e appended ]; }' >hook
+    echo 5 >>in
+    exits 0 run --private-dir --max-attempts 1
+}
+
+case_a_private_round_of_a_driver_finds_the_files_of_earlier_rounds() {
+    compile_kernel k <<END
+TRM_PARAM(uint64_t, turn, 0, "the round");
+static int step(trm_task *task, const trm_record *line)
+{
+    char command[4200];
+    int now = (int)turn;
+    snprintf(command, sizeof command, "{ cat %s-%d; echo %d; } >'$PWD/%s-%d'", line->data, now - 1, now, line->data, now);
+    trm_add(task, 0, 1);
+    return system(command);
+}
+TRM_JOB(one, .in = {{.map = step, .task_records = 1}}, .out = {{.to = "none"}}, .totals = {"cases"}, .private_dir = true);
+static int loop(trm_driver *driver)
+{
+    for (turn = 1; turn <= 3; turn++) {
+        trm_run(driver, &one);
+        printf("%g\\n", trm_total(driver, &one, 0));
+    }
+    return 0;
+}
+TRM_DRIVER(loop, "");
+END
+    printf 'a\nb\n' >in
+    exits 0 run
+    prints '1\n2\n3\n1\n2\n3\n' cat a-3 b-3
+}
+
 case_a_second_step_may_restore_a_name_that_the_first_has_hidden() {
     for is_private in true false; do
         compile_kernel k <<END
