@@ -286,7 +286,7 @@ static void say_stored(const trm_stage_progress *maps, const trm_spec *spec, uin
         return;
     const char *next = "; the same command does the rest";
     if (exit_code == TRM_EXIT_USAGE)
-        next = "; the corrected command does the rest";
+        next = "; the corrected command reuses those that still hold";
     else if (exit_code == TRM_EXIT_REFUSED) /* the error has named its remedy */
         next = "";
     else if (exit_code == TRM_EXIT_FAILED && maps->done == maps->total)

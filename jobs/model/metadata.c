@@ -300,7 +300,8 @@ static trm_status read_outputs(trm_metadata *self, const trm_job *job, const trm
         for (uint32_t other = 0; other < self->outputs_count; other++)
             if (strcmp(self->output[other], file) == 0)
                 return trm_err_set(err, TRM_EJOB,
-                                   "job '%s': output %u: another job writes its files there, too: .file = …",
+                                   "job '%s': output %u: another job writes its files there, too: "
+                                   "give one a .file, or pass its result on with .to and .from",
                                    job->name, i);
         strcpy(self->output[self->outputs_count++], file);
     }

@@ -169,7 +169,8 @@ static trm_status describe_watch_stop(const trm_board *board, trm_err *err)
             err, TRM_EUSAGE,
             "it wants '%s', which an earlier case has left in its private directory: let that "
             "case write or copy it to an absolute path, with a name of its own, and compute its step again, "
-            "as with --overwrite; if it needs no such file, give --unwatched with that name",
+            "as with --overwrite; if it needs no such file, remove an older one, or give --unwatched with "
+            "that name",
             path);
     case TRM_WATCH_SECOND_WRITES:
         return trm_err_set(err, TRM_EFENCED, "as a second attempt, it may not write '%s'", path);

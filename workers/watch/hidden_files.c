@@ -13,10 +13,14 @@
 #include <stdio.h>
 
 #define PATH_BYTES TRM_FS_PATH_BYTES_MAX
+#define STEPS_MAX 20000u
 
 static struct {
     trm_int_map own, is_sought; /* by the keys of names */
-    trm_writer sought;          /* hidden names, each with its zero byte */
+    trm_int_map is_stepped;     /* likewise: an older file is open for reading and writing */
+    trm_int_map is_template;    /* by those of paths: it has opened the original to read or to append */
+    unsigned steps;
+    trm_writer sought; /* hidden names, each with its zero byte */
 } attempt;
 
 static bool is_in(const trm_int_map *names, const char *name)
@@ -36,6 +40,11 @@ static bool find_name(char out[PATH_BYTES], const char *path, bool is_relative)
     trm_path_access access = {.is_relative = is_relative};
     snprintf(access.path, sizeof access.path, "%s", path);
     return trm_watched_path_name(out, &access) && !trm_path_is_log(out);
+}
+
+[[noreturn]] static void stop(const char *name)
+{
+    trm_watcher_stop(TRM_WATCH_HIDDEN, trm_use_file_name(name));
 }
 
 static void note_miss(const char *name)
@@ -67,27 +76,64 @@ static void judge(const char *name, const trm_path_access *access, bool is_share
     } else if (access->how <= TRM_ACCESS_LOOK) {
         if (found.is_of_one_case)
             note_miss(name);
-    } else if (found.is_of_one_case || (is_there && found.is_made)) {
-        trm_watcher_stop(TRM_WATCH_HIDDEN, trm_use_file_name(name));
+    } else if (found.is_of_one_case) {
+        stop(name);
     } else if (!is_there) {
         note_miss(name);
+    } else if (found.is_made && access->how == TRM_ACCESS_UPDATE) {
+        note_miss(name);
+        put_in(&attempt.is_stepped, name);
+    } else if (found.is_made) {
+        stop(name);
     }
+}
+
+static const char *without_root(const char *path)
+{
+    const char *root = trm_watcher.shared->attempt.private_root;
+    return root[0] && trm_path_is_under(path, root) ? path + strlen(root) : path;
+}
+
+/* An opening for reading and writing does not count, because Fortran replaces a file so. */
+static void note_template(const trm_path_access *access)
+{
+    if (access->how == TRM_ACCESS_READ || access->how == TRM_ACCESS_APPEND)
+        put_in(&attempt.is_template, access->path);
 }
 
 void trm_hidden_files_note(const trm_path_access *access, bool is_shared)
 {
     char name[PATH_BYTES];
     const trm_watched_attempt *own = &trm_watcher.shared->attempt;
-    const char *path = access->path;
+    if (access->is_private && own->has_later_stage)
+        note_template(access);
     if (!own->hiding_jobs)
         return;
-    if (!is_shared && own->private_root[0] && trm_path_is_under(path, own->private_root))
-        path += strlen(own->private_root);
+    const char *path = is_shared ? access->path : without_root(access->path);
     if (!find_name(name, path, access->is_relative || !is_shared) || is_in(&attempt.own, name))
         return;
     trm_hiding found = trm_handed_files_find_hiding(name);
     if (found.is_hidden)
         judge(name, access, is_shared, found);
+}
+
+bool trm_hidden_files_want_step(void)
+{
+    return attempt.is_stepped.count && ++attempt.steps < STEPS_MAX;
+}
+
+void trm_hidden_files_step(const char *real, trm_access how)
+{
+    char name[PATH_BYTES];
+    const char *path = without_root(real);
+    if (!attempt.is_stepped.count || !find_name(name, path, path != real) ||
+        !is_in(&attempt.is_stepped, name))
+        return;
+    if (how == TRM_ACCESS_READ && !is_in(&attempt.own, name))
+        stop(name);
+    if (how == TRM_ACCESS_WRITE)
+        put_in(&attempt.own, name);
+    trm_int_map_remove(&attempt.is_stepped, trm_watcher_key(trm_use_file_name(name)));
 }
 
 void trm_hidden_files_inherit(const uint8_t *uses, size_t len)
@@ -113,7 +159,7 @@ static void put_hidden(trm_writer *keys, trm_int_map *done, const char *own_path
         return;
     put_in(done, name);
     put_key(keys, name, tag);
-    if (!trm_use_log_has_read(path))
+    if (!is_in(&attempt.is_template, path) || !trm_use_log_has_read(path))
         put_key(keys, name, TRM_STEP_TAG_MADE);
 }
 
@@ -149,10 +195,13 @@ void trm_hidden_files_end(void)
     const char *all = (const char *)attempt.sought.data;
     for (size_t at = 0; at < attempt.sought.len; at += strlen(all + at) + 1)
         if (has_wanted(all + at))
-            trm_watcher_stop(TRM_WATCH_HIDDEN, trm_use_file_name(all + at));
+            stop(all + at);
     if (own->private_root[0] && own->has_later_stage && own->has_succeeded)
         note_hidden_files();
     trm_writer_reset(&attempt.sought);
     trm_int_map_close(&attempt.own);
     trm_int_map_close(&attempt.is_sought);
+    trm_int_map_close(&attempt.is_template);
+    trm_int_map_close(&attempt.is_stepped);
+    attempt.steps = 0;
 }

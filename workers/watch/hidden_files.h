@@ -14,6 +14,9 @@
 
 /* Call it after trm_private_dir_resolve, with its result. */
 void trm_hidden_files_note(const trm_path_access *access, bool is_shared);
+/* As in use_log.h: they tell whether Fortran reads an older file or replaces it. */
+bool trm_hidden_files_want_step(void);
+void trm_hidden_files_step(const char *real, trm_access how);
 /* Takes the uses of a saved state. */
 void trm_hidden_files_inherit(const uint8_t *uses, size_t len);
 /* Call it when an attempt ends, before its uses and its private directory are forgotten. */

@@ -253,6 +253,7 @@ static void take_step(pid_t pid, const trm_stopped_call *call)
     if (fd <= STDERR_FILENO || !read_link_of(path, pid, fd))
         return;
     TRM_FILE_CALL("watch", path);
+    trm_hidden_files_step(path, how);
     trm_use_log_step(path, how,
                      call->number == SYS_write || call->number == SYS_pwrite64 ? call->argument[2] : 0);
 }
@@ -341,6 +342,7 @@ static void take_stop(pid_t pid, int how)
         take_call(pid, &call);
     long passed_on = event || number == STEP_SIGNAL ? 0 : number;
     is_stepping = trm_use_log_wants_step();
+    is_stepping |= trm_hidden_files_want_step();
     ptrace(is_stepping || trm_watcher.of.may_leave ? PTRACE_SYSCALL : PTRACE_CONT, pid, 0, passed_on);
 }
 

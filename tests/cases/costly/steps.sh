@@ -362,6 +362,36 @@ case_so_does_one_that_opens_a_name_of_all_cases_and_makes_none() {
     exits 0 run --private-dir --unwatched=best
 }
 
+# `fortran` opens a file for reading and writing, and then does what its letters say.
+case_so_does_one_that_reads_an_old_file_which_fortran_has_replaced() {
+    funnel
+    ${CC:-cc} -w -x c - -o fortran <<'END'
+#include <fcntl.h>
+#include <unistd.h>
+int main(int count, char **word)
+{
+    char byte;
+    int fd = open("best", O_RDWR | O_CREAT, 0666);
+    for (const char *at = word[1]; *at; at++)
+        *at == 'r' ? pread(fd, &byte, 1, 0) : *at == 'w' ? pwrite(fd, "2", 1, 0) : unlink("best");
+    return close(fd);
+}
+END
+    echo 1 >best
+    echo 'if [ $1 = cheap ]; then ./fortran w; else sh second; fi' >hook
+    for second in 'cat best' './fortran r' './fortran rw'; do
+        echo "$second" >second
+        exits 2 run --private-dir --overwrite
+        says "wants 'best'"
+    done
+    for second in './fortran wr' './fortran x'; do
+        echo "$second" >second
+        exits 0 run --private-dir --overwrite
+        exits 0 run --private-dir
+        calls_are 0
+    done
+}
+
 case_a_private_directory_lacks_what_this_launch_has_copied_out() {
     funnel
     options="$options -n 1 --executors 1 --private-dir --max-attempts 1"
