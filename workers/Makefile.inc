@@ -239,6 +239,7 @@ libtrm_la_SOURCES += workers/task/task_watch.c workers/task/task_watch.h
 libtrm_la_SOURCES += workers/task/files/private_files.c workers/task/files/private_files.h
 libtrm_la_SOURCES += workers/watch/call_filter.c workers/watch/call_filter.h
 libtrm_la_SOURCES += workers/watch/launch_listing.c workers/watch/launch_listing.h
+libtrm_la_SOURCES += workers/watch/named_originals.c workers/watch/named_originals.h
 libtrm_la_SOURCES += workers/watch/named_variables.c workers/watch/named_variables.h
 libtrm_la_SOURCES += workers/watch/made_files.c workers/watch/made_files.h
 libtrm_la_SOURCES += workers/watch/private_dir.c workers/watch/private_dir.h

@@ -9,9 +9,9 @@ typedef struct hiders {
     uint64_t last_ns;
 } hiders;
 
-uint64_t trm_step_key(const char *name, uint32_t job, unsigned tag)
+uint64_t trm_step_key(const char *name, uint32_t step, unsigned tag)
 {
-    return (trm_hash_text((trm_hash){job, 4}, trm_use_file_name(name)).low | 1) + 2ull * tag;
+    return (trm_hash_text((trm_hash){step, 4}, trm_use_file_name(name)).low | 1) + 2ull * tag;
 }
 
 static const trm_created_names *read_once(trm_created_names *self, const trm_spec *spec, const char *kind)
@@ -23,10 +23,10 @@ static const trm_created_names *read_once(trm_created_names *self, const trm_spe
     return self;
 }
 
-static hiders find_hiders(const trm_created_names *hidden, const char *name, uint32_t job)
+static hiders find_hiders(const trm_created_names *hidden, const char *name, uint32_t step)
 {
     hiders found = {};
-    uint64_t key = trm_step_key(name, job, 0);
+    uint64_t key = trm_step_key(name, step, 0);
     for (unsigned tag = 0; tag < TRM_STEP_CASE_TAGS; tag++) {
         uint64_t hidden_ns = trm_created_names_time(hidden, key + 2ull * tag);
         found.count += hidden_ns > 0;
@@ -35,42 +35,55 @@ static hiders find_hiders(const trm_created_names *hidden, const char *name, uin
     return found;
 }
 
-static uint64_t find_handing_ns(trm_step_notes *self, const trm_spec *spec, const char *name, uint32_t job)
+static uint64_t find_handing_ns(trm_step_notes *self, const trm_spec *spec, const char *name, uint32_t step)
 {
     return trm_created_names_time(read_once(&self->handed, spec, TRM_NOTES_HANDED),
-                                  trm_step_key(name, job, TRM_STEP_TAG_HANDED));
+                                  trm_step_key(name, step, TRM_STEP_TAG_HANDED));
+}
+
+static bool has_note(const trm_step_notes *self, const char *name, uint32_t step, unsigned tag)
+{
+    return trm_created_names_have(&self->hidden, trm_step_key(name, step, tag));
 }
 
 trm_hiding trm_step_notes_find_hiding(trm_step_notes *self, const trm_spec *spec, const char *name,
-                                      uint32_t jobs)
+                                      uint32_t steps)
 {
-    trm_hiding found = {};
-    for (uint32_t job = 0; job < jobs && read_once(&self->hidden, spec, TRM_NOTES_HIDDEN)->keys.count;
-         job++) {
-        hiders cases = find_hiders(&self->hidden, name, job);
-        if (!cases.count && !found.is_hidden)
+    if (!steps || !read_once(&self->hidden, spec, TRM_NOTES_HIDDEN)->keys.count)
+        return (trm_hiding){};
+    if (!has_note(self, name, TRM_STEP_ANY, TRM_STEP_TAG_HIDDEN))
+        return (trm_hiding){};
+    for (uint32_t step = steps; step-- > 0;) {
+        hiders cases = {};
+        uint64_t handed_ns = find_handing_ns(self, spec, name, step);
+        if (has_note(self, name, step, TRM_STEP_TAG_HIDDEN))
+            cases = find_hiders(&self->hidden, name, step);
+        if (handed_ns > cases.last_ns)
+            break;
+        if (!cases.count)
             continue;
-        uint64_t handed_ns = find_handing_ns(self, spec, name, job);
-        if (handed_ns > cases.last_ns) {
-            found = (trm_hiding){};
-            continue;
-        }
-        uint64_t several = trm_step_key(TRM_STEP_ANY_NAME, job, TRM_STEP_TAG_SEVERAL);
-        bool has_others = handed_ns || trm_created_names_have(&self->hidden, several);
-        found.is_hidden = true;
-        found.is_of_one_case |= cases.count == 1 && has_others;
-        found.is_made |= trm_created_names_have(&self->hidden, trm_step_key(name, job, TRM_STEP_TAG_MADE));
+        bool has_others = handed_ns || has_note(self, TRM_STEP_ANY_NAME, step, TRM_STEP_TAG_SEVERAL);
+        return (trm_hiding){.is_hidden = true,
+                            .is_of_one_case = cases.count == 1 && has_others,
+                            .is_made = has_note(self, name, step, TRM_STEP_TAG_MADE)};
     }
-    return found;
+    return (trm_hiding){};
 }
 
-bool trm_step_notes_has_handing(trm_step_notes *self, const trm_spec *spec, const char *name, uint32_t first,
-                                uint32_t end)
+bool trm_step_notes_has_handing(trm_step_notes *self, const trm_spec *spec, const char *name, uint32_t steps)
 {
-    for (uint32_t step = end; step > first; step--)
-        if (find_handing_ns(self, spec, name, step - 1))
+    for (uint32_t step = steps; step-- > 0;)
+        if (find_handing_ns(self, spec, name, step))
             return true;
     return false;
+}
+
+void trm_step_notes_update(trm_step_notes *self)
+{
+    if (self->handed.spec)
+        trm_created_names_update(&self->handed);
+    if (self->hidden.spec)
+        trm_created_names_update(&self->hidden);
 }
 
 void trm_step_notes_close(trm_step_notes *self)

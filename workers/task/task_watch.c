@@ -172,16 +172,16 @@ static void copy_path(char to[TRM_FS_PATH_BYTES_MAX], const char *path)
 static void describe_step(trm_watched_attempt *out, const trm_executor_env *env, const trm_stage *stage)
 {
     const trm_metadata_job *job = &env->metadata->job[stage->job];
-    uint32_t earlier = stage->job + (stage->kind == TRM_STAGE_REDUCE);
+    bool has_driver = trm_metadata_has_own_driver(env->metadata), is_reduce = stage->kind == TRM_STAGE_REDUCE;
     bool may_hide = env->spec->private_dir || trm_metadata_stores_tasks(env->metadata);
-    for (uint32_t i = 0; i < earlier; i++)
+    uint32_t earlier_jobs = has_driver ? env->metadata->jobs_count : (uint32_t)stage->job + is_reduce;
+    for (uint32_t i = 0; i < earlier_jobs; i++)
         may_hide |= env->jobs[i].job->private_dir;
-    out->job = stage->job;
-    out->has_driver = trm_metadata_has_own_driver(env->metadata);
+    out->step = has_driver ? stage->call : stage->job;
     out->is_one_of_several = stage->end - stage->begin > 1;
-    out->has_later_job = job->data_sets || out->has_driver;
-    out->has_later_stage = out->has_later_job || !job->map_only;
-    out->hiding_jobs = may_hide && !env->spec->farm ? earlier : 0;
+    out->has_later_job = job->data_sets;
+    out->has_later_stage = job->data_sets || !job->map_only;
+    out->hiding_steps = may_hide && !env->spec->farm ? out->step + is_reduce : 0;
 }
 
 void trm_task_watch_begin(trm_executor_env *env, const trm_order *order)

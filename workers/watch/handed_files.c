@@ -21,7 +21,7 @@ static trm_step_notes *notes(void)
     static trm_step_notes all;
     static uint32_t stage;
     if (stage != trm_watcher.shared->attempt.stage)
-        trm_step_notes_close(&all);
+        trm_step_notes_update(&all);
     stage = trm_watcher.shared->attempt.stage;
     return &all;
 }
@@ -29,18 +29,17 @@ static trm_step_notes *notes(void)
 trm_hiding trm_handed_files_find_hiding(const char *name)
 {
     return trm_step_notes_find_hiding(notes(), trm_watcher.of.spec, name,
-                                      trm_watcher.shared->attempt.hiding_jobs);
+                                      trm_watcher.shared->attempt.hiding_steps);
 }
 
 static void note_name(const char *name)
 {
     static trm_name_notes file = {.kind = TRM_NOTES_HANDED};
     const trm_watched_attempt *own = &trm_watcher.shared->attempt;
-    uint64_t keys[] = {trm_step_key(name, own->job, TRM_STEP_TAG_HANDED),
-                       trm_step_key(name, trm_step_of_stage(own->stage), TRM_STEP_TAG_HANDED)};
+    uint64_t key = trm_step_key(name, own->step, TRM_STEP_TAG_HANDED);
     bool matters = own->has_later_job || own->private_root[0];
     if (matters && !trm_handed_files_have(name))
-        trm_name_notes_append(&file, keys, own->has_driver ? sizeof keys : sizeof keys[0]);
+        trm_name_notes_append(&file, &key, sizeof key);
     trm_watcher_needs(trm_int_map_put(&of_attempt, trm_watcher_key(trm_use_file_name(name)), 1));
 }
 
@@ -56,12 +55,11 @@ void trm_handed_files_note(const char *name)
     }
 }
 
-/* A launch without private directories may have left a name that the cases now have for themselves. */
-bool trm_is_handed_on(const char *name)
+/* A launch without private directories may have left a name that the cases now have for themselves. A folder
+ * may hold files of both kinds. */
+bool trm_is_handed_on(const char *name, bool is_folder)
 {
-    const trm_watched_attempt *own = &trm_watcher.shared->attempt;
-    uint32_t first = own->has_driver ? trm_step_of_stage(0) : 0;
-    uint32_t end = own->has_driver ? trm_step_of_stage(own->stage) : own->job;
-    return trm_step_notes_has_handing(notes(), trm_watcher.of.spec, name, first, end) &&
-           !trm_handed_files_find_hiding(name).is_hidden;
+    if (!trm_step_notes_has_handing(notes(), trm_watcher.of.spec, name, trm_watcher.shared->attempt.step))
+        return false;
+    return is_folder || !trm_handed_files_find_hiding(name).is_made;
 }

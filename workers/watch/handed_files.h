@@ -14,7 +14,7 @@ bool trm_handed_files_have(const char *name);
 void trm_handed_files_forget(void);
 
 /* These tell of the stages before the attempt's. */
-bool trm_is_handed_on(const char *name);
+bool trm_is_handed_on(const char *name, bool is_folder);
 trm_hiding trm_handed_files_find_hiding(const char *name);
 
 #endif

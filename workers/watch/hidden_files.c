@@ -107,7 +107,7 @@ void trm_hidden_files_note(const trm_path_access *access, bool is_shared)
     const trm_watched_attempt *own = &trm_watcher.shared->attempt;
     if (access->is_private && own->has_later_stage)
         note_template(access);
-    if (!own->hiding_jobs)
+    if (!own->hiding_steps)
         return;
     const char *path = is_shared ? access->path : without_root(access->path);
     if (!find_name(name, path, access->is_relative || !is_shared) || is_in(&attempt.own, name))
@@ -148,7 +148,7 @@ void trm_hidden_files_inherit(const uint8_t *uses, size_t len)
 
 static void put_key(trm_writer *keys, const char *name, unsigned tag)
 {
-    trm_put_u64(keys, trm_step_key(name, trm_watcher.shared->attempt.job, tag));
+    trm_put_u64(keys, trm_step_key(name, trm_watcher.shared->attempt.step, tag));
 }
 
 static void put_hidden(trm_writer *keys, trm_int_map *done, const char *own_path, unsigned tag)
@@ -159,6 +159,8 @@ static void put_hidden(trm_writer *keys, trm_int_map *done, const char *own_path
         return;
     put_in(done, name);
     put_key(keys, name, tag);
+    put_key(keys, name, TRM_STEP_TAG_HIDDEN);
+    trm_put_u64(keys, trm_step_key(name, TRM_STEP_ANY, TRM_STEP_TAG_HIDDEN));
     if (!is_in(&attempt.is_template, path) || !trm_use_log_has_read(path))
         put_key(keys, name, TRM_STEP_TAG_MADE);
 }

@@ -7,6 +7,7 @@
 #include "runtime/os/file_copy.h"
 #include "runtime/os/shared_files.h"
 #include "workers/watch/handed_files.h"
+#include "workers/watch/named_originals.h"
 #include "workers/watch/use_log.h"
 #include "workers/watch/write_marks.h"
 
@@ -38,7 +39,7 @@ typedef enum state {
 static struct {
     trm_int_map states; /* by the path in scratch */
     trm_int_map inodes; /* of holes, links and copies */
-    trm_int_map stamps; /* of holes and copies as they were made, and of directories as they were listed */
+    trm_int_map stamps; /* of holes and copies as made, of directories as listed; see also may_have_come */
     trm_int_map doomed; /* a call was about to remove or rename it */
     trm_writer paths;   /* of all that may stand for an original, each with its zero byte; parents first */
     unsigned fetched;   /* by the current call */
@@ -103,11 +104,9 @@ static bool find_original(const char *own, struct stat *about)
     trm_path_access original = {.is_relative = true};
     if (trm_shared_stat(real_of(own), true, about) != 0)
         return false;
-    if (trm_use_log_has_written(real_of(own)))
-        return true;
     snprintf(original.path, sizeof original.path, "%s", real_of(own));
     return !trm_watched_path_name(name, &original) || !trm_leftovers_have(name, about) ||
-           trm_is_handed_on(name);
+           trm_named_originals_have(about) || trm_is_handed_on(name, S_ISDIR(about->st_mode));
 }
 
 /* A hole keeps its inode, because cp and tar compare that. A file that may not be read stays a hole. */
@@ -187,10 +186,17 @@ static bool mirror_link(const char *own)
     return true;
 }
 
+static bool may_have_come(const char *own)
+{
+    return trm_int_map_get(&mirror.stamps, trm_watcher_key(own)) != trm_named_originals_version();
+}
+
 static state fetch(const char *own, const trm_path_access *access)
 {
     struct stat about;
     state now = find_state(own);
+    if (now == ABSENT && may_have_come(own))
+        now = UNKNOWN;
     if (now == ABSENT || now >= COPY)
         return now;
     if (now == UNKNOWN && trm_shared_stat(own, false, &about) == 0) {
@@ -205,6 +211,9 @@ static state fetch(const char *own, const trm_path_access *access)
         wanted = wanted_for_file(now, &about, access);
     if (wanted == now)
         return now;
+    if (wanted == ABSENT)
+        trm_watcher_needs(
+            trm_int_map_put(&mirror.stamps, trm_watcher_key(own), trm_named_originals_version()));
     if (now != UNKNOWN && !(now == HOLE && wanted == COPY))
         unlink(own);
     if (wanted == DIRECTORY && mirror_link(own))

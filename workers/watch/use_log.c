@@ -204,12 +204,6 @@ bool trm_use_log_has_read(const char *path)
     return self && has_read_old_bytes(self);
 }
 
-bool trm_use_log_has_written(const char *path)
-{
-    const file *self = find(path);
-    return self && self->is_written;
-}
-
 static void check_company(file *self)
 {
     if (self->is_read_back && trm_write_mark_has_company(&self->mark))
@@ -259,7 +253,8 @@ static void note_read(file *self, bool is_private)
     if (!is_in_own_dir(self))
         learn(self, TRM_USE_READ);
     if (is_private && has_read_old_bytes(self) &&
-        trm_leftovers_spoil(self->name, self->path, self->before.value) && !trm_is_handed_on(self->name))
+        trm_leftovers_spoil(self->name, self->path, self->before.value) &&
+        !trm_is_handed_on(self->name, false))
         stop(TRM_WATCH_SPOILT, self);
     bool may_be_foreign = !is_private && !self->is_written && (!self->is_input || self->before.stamp);
     if (may_be_foreign && trm_write_mark_is_foreign(real_of(self)))

@@ -12,6 +12,7 @@
 #include "workers/watch/hidden_files.h"
 #include "workers/watch/launch_listing.h"
 #include "workers/watch/made_files.h"
+#include "workers/watch/named_originals.h"
 #include "workers/watch/named_variables.h"
 #include "workers/watch/private_dir.h"
 #include "workers/watch/use_log.h"
@@ -217,8 +218,10 @@ static void take_row(pid_t pid, const trm_call_row *row, const trm_stopped_call 
         return;
     trm_launch_listing_note(pid, &access);
     trm_hidden_files_note(&access, is_shared);
-    if (is_shared)
-        trm_use_log_note(&access);
+    if (!is_shared)
+        return;
+    trm_named_originals_note(&access);
+    trm_use_log_note(&access);
 }
 
 /* ---- Calls with a descriptor ---- */
@@ -289,6 +292,7 @@ static void obey(trm_watch_command command)
     if (command == TRM_WATCH_END) {
         trm_private_dir_forget();
         trm_made_files_forget();
+        trm_named_originals_forget();
         trm_handed_files_forget();
     }
     shared->len = out.failed || out.len > sizeof shared->bytes ? SIZE_MAX : out.len;

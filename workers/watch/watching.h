@@ -25,15 +25,15 @@
 
 /* The executor sets it before an attempt. */
 typedef struct trm_watched_attempt {
-    uint64_t task; /* tells it from the other tasks of its stage */
-    uint32_t stage, job;
+    uint64_t task;        /* tells it from the other tasks of its stage */
+    uint32_t stage, step; /* the second is that of jobs/reuse/step_notes.h */
     bool is_second, has_store;
     bool has_succeeded;                  /* set before TRM_WATCH_END */
     bool has_products;                   /* a later job may read the files that it makes */
     bool has_later_job, has_later_stage; /* the second may also be a reduce */
-    bool has_driver, is_one_of_several;
-    uint32_t hiding_jobs; /* so many of the first jobs may have left files in private directories */
-    bool is_command;      /* of a farm: it lists what it has made, and may go on unseen */
+    bool is_one_of_several;
+    uint32_t hiding_steps; /* so many of the first steps may have left files in private directories */
+    bool is_command;       /* of a farm: it lists what it has made, and may go on unseen */
     char host_store[TRM_FS_PATH_BYTES_MAX];   /* for write_marks.h; "": no task is running yet */
     char private_root[TRM_FS_PATH_BYTES_MAX]; /* for private_dir.h; or "" */
     char name[TRM_CASE_NAME_BYTES];           /* this and the next: workers/task/files/private_files.h */

@@ -408,6 +408,25 @@ case_a_private_directory_lacks_what_this_launch_has_copied_out() {
     prints '3\n4\n5\n6\n7\n8\n9\n' ls mine
 }
 
+case_it_has_what_the_case_has_named_by_an_absolute_path() {
+    funnel
+    mkdir real
+    ln -s real link
+    cat >hook <<END
+[ \$1 = cheap ] || exit 0
+[ ! -e new/\$2 ] && mkdir -p "$PWD/new" && echo 1 >"$PWD/new/\$2" && echo 1 >"$PWD/link/\$2" &&
+    cat new/\$2 link/\$2 && [ "\$(ls new)" = \$2 ]
+END
+    exits 0 run -n 1 --executors 1 --private-dir --max-attempts 1
+}
+
+case_a_folder_is_handed_on_although_some_cases_keep_theirs() {
+    funnel
+    echo 'if [ $1 = costly ]; then cat all/$2; exit; fi
+          mkdir -p all && echo 1 >all/$2 && { [ $2 -gt 4 ] || cp -r all "'"$PWD"'"; }' >hook
+    exits 0 run -n 1 --executors 1 --private-dir --max-attempts 1
+}
+
 case_a_leftover_that_the_user_has_replaced_stays_an_input() {
     funnel
     echo 3 >in
@@ -423,31 +442,48 @@ case_a_leftover_that_the_user_has_replaced_stays_an_input() {
     exits 0 run --private-dir --max-attempts 1
 }
 
-case_a_private_round_of_a_driver_finds_the_files_of_earlier_rounds() {
-    compile_kernel k <<END
+# Each round runs the script `hook` for two jobs.
+rounds() {
+    compile_kernel k <<'END'
 TRM_PARAM(uint64_t, turn, 0, "the round");
+TRM_PARAM(uint64_t, half, 0, "of it");
 static int step(trm_task *task, const trm_record *line)
 {
-    char command[4200];
-    int now = (int)turn;
-    snprintf(command, sizeof command, "{ cat %s-%d; echo %d; } >'$PWD/%s-%d'", line->data, now - 1, now, line->data, now);
+    char command[128];
+    snprintf(command, sizeof command, "sh hook %d %d %s", (int)turn, (int)half, line->data);
     trm_add(task, 0, 1);
-    return system(command);
+    return system(command) ? trm_fail(task, "the hook refuses") : 0;
 }
-TRM_JOB(one, .in = {{.map = step, .task_records = 1}}, .out = {{.to = "none"}}, .totals = {"cases"}, .private_dir = true);
+TRM_JOB(one, .in = {{.map = step, .task_records = 1}}, .out = {{.to = "x"}}, .totals = {"cases"}, .private_dir = true);
+TRM_JOB(two, .in = {{.map = step, .task_records = 1}}, .out = {{.to = "y"}}, .totals = {"cases"}, .private_dir = true);
 static int loop(trm_driver *driver)
 {
-    for (turn = 1; turn <= 3; turn++) {
-        trm_run(driver, &one);
-        printf("%g\\n", trm_total(driver, &one, 0));
-    }
+    for (turn = 1; turn <= 3; turn++)
+        for (half = 1; half <= 2; half++) {
+            trm_run(driver, half == 1 ? &one : &two);
+            printf("%g\n", trm_total(driver, half == 1 ? &one : &two, 0));
+        }
     return 0;
 }
 TRM_DRIVER(loop, "");
 END
     printf 'a\nb\n' >in
+}
+
+case_a_private_round_of_a_driver_finds_the_files_of_earlier_rounds() {
+    rounds
+    echo 'if [ $2 = 1 ]; then [ ! -e model-$(($1 - 1)) ] || echo edit >>model-$(($1 - 1)); exit; fi
+          { cat $3-$(($1 - 1)); echo $1; } >"'"$PWD"'/$3-$1"
+          [ $3 = a ] || { cat model-$(($1 - 1)); echo $1; } >"'"$PWD"'/model-$1"' >hook
     exits 0 run
-    prints '1\n2\n3\n1\n2\n3\n' cat a-3 b-3
+    prints '1\n2\n3\n1\n2\n3\n1\n2\n3\n' cat a-3 b-3 model-3
+}
+
+case_and_stops_if_it_wants_their_private_ones() {
+    rounds
+    echo '[ $2 = 1 ] || { cat $3-$(($1 - 1)); echo 1 >$3-$1; }' >hook
+    exits 2 run
+    says "wants '[ab]-1'"
 }
 
 case_a_second_step_may_restore_a_name_that_the_first_has_hidden() {
