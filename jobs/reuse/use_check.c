@@ -447,8 +447,7 @@ static bool is_hidden_now(trm_use_check *self, const trm_checked_use *known)
         return false;
     trm_hiding found = trm_step_notes_find_hiding(&self->steps, self->world.spec, known->use.name,
                                                   known->stage - TRM_USE_STAGE_STEPS);
-    bool is_read = known->use.kind == TRM_USE_READ; /* Fortran may only have replaced an updated one */
-    return known->use.value && (found.is_of_one_case || (found.is_made && is_read));
+    return known->use.value && (found.is_of_one_case || found.is_made);
 }
 
 static trm_use_verdict judge_use(trm_use_check *self, trm_checked_use *known)

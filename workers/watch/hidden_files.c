@@ -16,9 +16,10 @@
 #define STEPS_MAX 20000u
 
 static struct {
-    trm_int_map own, is_sought; /* by the keys of names */
-    trm_int_map is_stepped;     /* likewise: an older file is open for reading and writing */
-    trm_int_map is_template;    /* by those of paths: it has opened the original to read or to append */
+    /* By the keys of names. */
+    trm_int_map own, is_sought;
+    trm_int_map is_template; /* it has read the original, or appended to it */
+    trm_int_map is_stepped;  /* an older file is open for reading and writing */
     unsigned steps;
     trm_writer sought; /* hidden names, each with its zero byte */
 } attempt;
@@ -64,6 +65,20 @@ static bool has_wanted(const char *name)
     return trm_watcher.shared->attempt.has_succeeded || trm_handed_files_find_hiding(name).is_of_one_case;
 }
 
+static const char *without_root(const char *path)
+{
+    const char *root = trm_watcher.shared->attempt.private_root;
+    return root[0] && trm_path_is_under(path, root) ? path + strlen(root) : path;
+}
+
+/* A result that seems to have read an older file in place of a hidden one does not hold (use_check.c). */
+static void make_own(const char *name, const char *path, bool is_unread)
+{
+    put_in(&attempt.own, name);
+    if (is_unread)
+        trm_use_log_drop_input(without_root(path));
+}
+
 static void judge(const char *name, const trm_path_access *access, bool is_shared, trm_hiding found)
 {
     bool is_there = trm_shared_stat(access->path, true, &(struct stat){}) == 0;
@@ -72,7 +87,7 @@ static void judge(const char *name, const trm_path_access *access, bool is_share
     bool creates = access->flags & O_CREAT && !is_there;
     if (is_restored || empties || creates || access->how == TRM_ACCESS_REPLACE ||
         access->how == TRM_ACCESS_MAKE_DIR) {
-        put_in(&attempt.own, name);
+        make_own(name, access->path, found.is_made);
     } else if (access->how <= TRM_ACCESS_LOOK) {
         if (found.is_of_one_case)
             note_miss(name);
@@ -88,17 +103,14 @@ static void judge(const char *name, const trm_path_access *access, bool is_share
     }
 }
 
-static const char *without_root(const char *path)
-{
-    const char *root = trm_watcher.shared->attempt.private_root;
-    return root[0] && trm_path_is_under(path, root) ? path + strlen(root) : path;
-}
-
-/* An opening for reading and writing does not count, because Fortran replaces a file so. */
+/* Fortran also opens a file for reading and writing to replace it, so only its next call tells. */
 static void note_template(const trm_path_access *access)
 {
-    if (access->how == TRM_ACCESS_READ || access->how == TRM_ACCESS_APPEND)
-        put_in(&attempt.is_template, access->path);
+    char name[PATH_BYTES];
+    bool builds_on_it = access->how == TRM_ACCESS_READ || access->how == TRM_ACCESS_APPEND;
+    bool may_read = access->how == TRM_ACCESS_UPDATE && trm_use_log_has_read(access->path);
+    if ((builds_on_it || may_read) && find_name(name, access->path, true))
+        put_in(may_read ? &attempt.is_stepped : &attempt.is_template, name);
 }
 
 void trm_hidden_files_note(const trm_path_access *access, bool is_shared)
@@ -129,10 +141,12 @@ void trm_hidden_files_step(const char *real, trm_access how)
     if (!attempt.is_stepped.count || !find_name(name, path, path != real) ||
         !is_in(&attempt.is_stepped, name))
         return;
-    if (how == TRM_ACCESS_READ && !is_in(&attempt.own, name))
+    if (how == TRM_ACCESS_READ && is_in(&attempt.is_sought, name) && !is_in(&attempt.own, name))
         stop(name);
+    if (how == TRM_ACCESS_READ)
+        put_in(&attempt.is_template, name);
     if (how == TRM_ACCESS_WRITE)
-        put_in(&attempt.own, name);
+        make_own(name, real, is_in(&attempt.is_sought, name));
     trm_int_map_remove(&attempt.is_stepped, trm_watcher_key(trm_use_file_name(name)));
 }
 
@@ -161,7 +175,7 @@ static void put_hidden(trm_writer *keys, trm_int_map *done, const char *own_path
     put_key(keys, name, tag);
     put_key(keys, name, TRM_STEP_TAG_HIDDEN);
     trm_put_u64(keys, trm_step_key(name, TRM_STEP_ANY, TRM_STEP_TAG_HIDDEN));
-    if (!is_in(&attempt.is_template, path) || !trm_use_log_has_read(path))
+    if (!is_in(&attempt.is_template, name) || !trm_use_log_has_read(path))
         put_key(keys, name, TRM_STEP_TAG_MADE);
 }
 

@@ -16,6 +16,8 @@ void trm_named_originals_note(const trm_path_access *access)
     char name[TRM_FS_PATH_BYTES_MAX];
     if (access->is_private || !trm_watcher.shared->attempt.private_root[0])
         return;
+    if (access->how <= TRM_ACCESS_LOOK && !access->follows) /* as `ls -l` and du do for all names */
+        return;
     uint64_t key = trm_watcher_key(access->path);
     if (!trm_watched_path_name(name, access))
         return;

@@ -240,9 +240,10 @@ static void add_stand_in(const char *own, unsigned char type)
     trm_path_access original = {.is_relative = true};
     snprintf(original.path, sizeof original.path, "%s", real_of(own));
     bool may_be_leftover = trm_watched_path_name(name, &original) && trm_leftovers_may_have(name);
-    if (find_state(own) != UNKNOWN)
+    state now = find_state(own);
+    if (now != UNKNOWN && now != ABSENT)
         return;
-    if (type != DT_REG || may_be_leftover) {
+    if (type != DT_REG || may_be_leftover || now == ABSENT) {
         fetch(own, &look);
         return;
     }
@@ -288,11 +289,13 @@ static void visit_names(const char *own, void (*visit)(const char *own, unsigned
     trm_writer_close(&names);
 }
 
-/* A cleaner restores the time of a directory, but cannot restore this one. */
+/* A cleaner restores the time of a directory, but cannot restore this one. A named original counts too. */
 static uint64_t last_change_of(const char *own)
 {
     struct stat about;
-    return trm_shared_stat(own, false, &about) == 0 ? trm_file_changed_ns(&about) : 0;
+    return trm_shared_stat(own, false, &about) == 0
+               ? trm_file_changed_ns(&about) + trm_named_originals_version()
+               : 0;
 }
 
 static void fetch_names(const char *own)

@@ -362,7 +362,7 @@ case_so_does_one_that_opens_a_name_of_all_cases_and_makes_none() {
     exits 0 run --private-dir --unwatched=best
 }
 
-# `fortran` opens a file for reading and writing, and then does what its letters say.
+# `fortran` opens a file without emptying it, and then does what its letters say.
 case_so_does_one_that_reads_an_old_file_which_fortran_has_replaced() {
     funnel
     ${CC:-cc} -w -x c - -o fortran <<'END'
@@ -371,7 +371,7 @@ case_so_does_one_that_reads_an_old_file_which_fortran_has_replaced() {
 int main(int count, char **word)
 {
     char byte;
-    int fd = open("best", O_RDWR | O_CREAT, 0666);
+    int fd = open("best", (count > 2 ? O_WRONLY : O_RDWR) | O_CREAT, 0666);
     for (const char *at = word[1]; *at; at++)
         *at == 'r' ? pread(fd, &byte, 1, 0) : *at == 'w' ? pwrite(fd, "2", 1, 0) : unlink("best");
     return close(fd);
@@ -384,12 +384,19 @@ END
         exits 2 run --private-dir --overwrite
         says "wants 'best'"
     done
-    for second in './fortran wr' './fortran x'; do
+    for second in './fortran wr' './fortran x' './fortran w only'; do
         echo "$second" >second
         exits 0 run --private-dir --overwrite
         exits 0 run --private-dir
         calls_are 0
     done
+    echo './fortran r' >second
+    echo 'if [ $1 = cheap ]; then ./fortran $(cat first); else sh second; fi' >hook
+    echo rw >first
+    exits 0 run --private-dir --overwrite
+    echo w >first
+    exits 2 run --private-dir --redo job:screen
+    says "wants 'best'"
 }
 
 case_a_private_directory_lacks_what_this_launch_has_copied_out() {
@@ -414,8 +421,8 @@ case_it_has_what_the_case_has_named_by_an_absolute_path() {
     ln -s real link
     cat >hook <<END
 [ \$1 = cheap ] || exit 0
-[ ! -e new/\$2 ] && mkdir -p "$PWD/new" && echo 1 >"$PWD/new/\$2" && echo 1 >"$PWD/link/\$2" &&
-    cat new/\$2 link/\$2 && [ "\$(ls new)" = \$2 ]
+ls -lR "$PWD/real" && [ -z "\$(ls link)" ] && [ ! -e new/\$2 ] && mkdir -p "$PWD/new" && echo 1 >"$PWD/new/\$2" && echo 1 >"$PWD/link/\$2" &&
+    [ "\$(ls link)" = \$2 ] && cat new/\$2 link/\$2 && [ "\$(ls new)" = \$2 ]
 END
     exits 0 run -n 1 --executors 1 --private-dir --max-attempts 1
 }
