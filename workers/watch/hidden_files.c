@@ -24,6 +24,8 @@ static struct {
     trm_writer sought; /* hidden names, each with its zero byte */
 } attempt;
 
+static trm_name_notes notes = {.kind = TRM_NOTES_HIDDEN};
+
 static bool is_in(const trm_int_map *names, const char *name)
 {
     return trm_int_map_get(names, trm_watcher_key(trm_use_file_name(name)));
@@ -71,12 +73,11 @@ static const char *without_root(const char *path)
     return root[0] && trm_path_is_under(path, root) ? path + strlen(root) : path;
 }
 
-/* A result that seems to have read an older file in place of a hidden one does not hold (use_check.c). */
-static void make_own(const char *name, const char *path, bool is_unread)
+/* The older file stays an input, but the result was not meant to have the hidden one (use_check.c). */
+static void note_replacing(const char *name)
 {
-    put_in(&attempt.own, name);
-    if (is_unread)
-        trm_use_log_drop_input(without_root(path));
+    uint64_t key = trm_step_key(name, trm_watcher.shared->attempt.step, TRM_STEP_TAG_REPLACED);
+    trm_name_notes_append(&notes, &key, sizeof key);
 }
 
 static void judge(const char *name, const trm_path_access *access, bool is_shared, trm_hiding found)
@@ -87,7 +88,9 @@ static void judge(const char *name, const trm_path_access *access, bool is_share
     bool creates = access->flags & O_CREAT && !is_there;
     if (is_restored || empties || creates || access->how == TRM_ACCESS_REPLACE ||
         access->how == TRM_ACCESS_MAKE_DIR) {
-        make_own(name, access->path, found.is_made);
+        put_in(&attempt.own, name);
+        if (is_there || is_in(&attempt.is_sought, name))
+            note_replacing(name);
     } else if (access->how <= TRM_ACCESS_LOOK) {
         if (found.is_of_one_case)
             note_miss(name);
@@ -108,7 +111,8 @@ static void note_template(const trm_path_access *access)
 {
     char name[PATH_BYTES];
     bool builds_on_it = access->how == TRM_ACCESS_READ || access->how == TRM_ACCESS_APPEND;
-    bool may_read = access->how == TRM_ACCESS_UPDATE && trm_use_log_has_read(access->path);
+    bool may_read =
+        access->how == TRM_ACCESS_UPDATE && access->is_private && trm_use_log_has_read(access->path);
     if ((builds_on_it || may_read) && find_name(name, access->path, true))
         put_in(may_read ? &attempt.is_stepped : &attempt.is_template, name);
 }
@@ -117,7 +121,7 @@ void trm_hidden_files_note(const trm_path_access *access, bool is_shared)
 {
     char name[PATH_BYTES];
     const trm_watched_attempt *own = &trm_watcher.shared->attempt;
-    if (access->is_private && own->has_later_stage)
+    if (is_shared && own->private_root[0] && own->has_later_stage)
         note_template(access);
     if (!own->hiding_steps)
         return;
@@ -141,12 +145,15 @@ void trm_hidden_files_step(const char *real, trm_access how)
     if (!attempt.is_stepped.count || !find_name(name, path, path != real) ||
         !is_in(&attempt.is_stepped, name))
         return;
-    if (how == TRM_ACCESS_READ && is_in(&attempt.is_sought, name) && !is_in(&attempt.own, name))
+    bool is_hidden = is_in(&attempt.is_sought, name) && !is_in(&attempt.own, name);
+    if (how == TRM_ACCESS_READ && is_hidden)
         stop(name);
     if (how == TRM_ACCESS_READ)
         put_in(&attempt.is_template, name);
     if (how == TRM_ACCESS_WRITE)
-        make_own(name, real, is_in(&attempt.is_sought, name));
+        put_in(&attempt.own, name);
+    if (how == TRM_ACCESS_WRITE && is_hidden)
+        note_replacing(name);
     trm_int_map_remove(&attempt.is_stepped, trm_watcher_key(trm_use_file_name(name)));
 }
 
@@ -181,7 +188,6 @@ static void put_hidden(trm_writer *keys, trm_int_map *done, const char *own_path
 
 static void note_hidden_files(void)
 {
-    static trm_name_notes file = {.kind = TRM_NOTES_HIDDEN};
     char path[PATH_BYTES];
     unsigned tag = (unsigned)(trm_watcher.shared->attempt.task % TRM_STEP_CASE_TAGS);
     trm_writer left = {}, keys = {};
@@ -200,7 +206,7 @@ static void note_hidden_files(void)
         put_key(&keys, TRM_STEP_ANY_NAME, TRM_STEP_TAG_SEVERAL);
     trm_watcher_needs(trm_writer_ok(&left) && trm_writer_ok(&keys));
     if (keys.len)
-        trm_name_notes_append(&file, keys.data, keys.len);
+        trm_name_notes_append(&notes, keys.data, keys.len);
     trm_writer_close(&left);
     trm_writer_close(&keys);
 }

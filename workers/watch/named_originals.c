@@ -7,7 +7,7 @@
 static struct {
     trm_writer
         waiting; /* paths, each with its zero byte; few attempts meet a leftover and need their inodes */
-    trm_int_map is_waiting, inodes;
+    trm_int_map is_waiting, is_known, inodes;
     uint64_t version;
 } named;
 
@@ -19,11 +19,13 @@ void trm_named_originals_note(const trm_path_access *access)
     if (access->how <= TRM_ACCESS_LOOK && !access->follows) /* as `ls -l` and du do for all names */
         return;
     uint64_t key = trm_watcher_key(access->path);
-    if (!trm_watched_path_name(name, access))
+    bool may_make = access->how >= TRM_ACCESS_UPDATE;
+    if ((trm_int_map_get(&named.is_known, key) && !may_make) || !trm_watched_path_name(name, access))
         return;
-    named.version++; /* it may now make what it has missed before */
+    named.version++;
     if (trm_int_map_get(&named.is_waiting, key))
         return;
+    trm_watcher_needs(trm_int_map_put(&named.is_known, key, 1));
     trm_put_bytes(&named.waiting, access->path, strlen(access->path) + 1);
     trm_watcher_needs(trm_writer_ok(&named.waiting) && trm_int_map_put(&named.is_waiting, key, 1));
     trm_watcher.shared->is_touched = 1;
@@ -66,5 +68,6 @@ bool trm_named_originals_have(const struct stat *about)
 void trm_named_originals_forget(void)
 {
     forget_waiting();
+    trm_int_map_close(&named.is_known);
     trm_int_map_close(&named.inodes);
 }

@@ -37,7 +37,6 @@ typedef struct file {
     bool is_read_back, is_appended;
     bool is_unique;        /* it was made exclusively, as a temporary file is */
     bool is_copy_updated;  /* in the private directory */
-    bool is_copy_replaced; /* likewise, and unread */
     unsigned open_to_step; /* its descriptors for reading and writing */
     trm_write_mark mark;
 } file;
@@ -203,13 +202,6 @@ bool trm_use_log_has_read(const char *path)
 {
     const file *self = find(path);
     return self && has_read_old_bytes(self);
-}
-
-void trm_use_log_drop_input(const char *path)
-{
-    file *self = find(path);
-    if (self)
-        self->is_copy_replaced = true;
 }
 
 static void check_company(file *self)
@@ -627,8 +619,6 @@ static void describe_file(file *self, trm_writer *out, bool ends)
         describe_written(self, out, ends);
         return;
     }
-    if (has_read_old_bytes(self) && self->is_copy_replaced)
-        return;
     if (has_read_old_bytes(self) && look_now(self, TRM_USE_READ).value != before.value)
         before = (trm_use){TRM_USE_READ, TWO_VERSIONS, 0, self->name}; /* it may have been open meanwhile */
     if (self->is_copy_updated && before.kind == TRM_USE_READ)

@@ -14,8 +14,6 @@
 void trm_use_log_note(const trm_path_access *access);
 /* Whether the attempt has read bytes of that file which it had not written. */
 bool trm_use_log_has_read(const char *path);
-/* The attempt replaces its private copy of that file unread. */
-void trm_use_log_drop_input(const char *path);
 /* For any program that is about to start, also one of the system. */
 void trm_use_log_program(const char *path);
 

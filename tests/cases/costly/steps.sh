@@ -399,6 +399,23 @@ END
     says "wants 'best'"
 }
 
+case_an_old_file_stays_an_input_of_a_step_that_makes_its_own_from_it() {
+    funnel
+    for steps in 'echo 5 >model; exit' 'true'; do
+        for copy in 'cat $old >model' 'rm model; cp $old .' 'cp $old .'; do
+            [ "$steps $copy" != 'echo 5 >model; exit cp $old .' ] || continue # it reads first, which stops the job
+            echo 1 >model
+            echo "old=\"$PWD/model\"; [ \$1 = costly ] || { $steps; }; $copy; [ \$1 = cheap ] || cp model pose-\$2" >hook
+            exits 0 run --private-dir --overwrite
+            exits 0 run --private-dir
+            calls_are 0
+            echo 2 >model
+            run --private-dir 2>log || exits 0 run --private-dir --overwrite # all results may be out of date
+            has_parts '3\t11 1\n4\t18 1\n'
+        done
+    done
+}
+
 case_a_private_directory_lacks_what_this_launch_has_copied_out() {
     funnel
     options="$options -n 1 --executors 1 --private-dir --max-attempts 1"
