@@ -78,14 +78,6 @@ bool trm_step_notes_has_handing(trm_step_notes *self, const trm_spec *spec, cons
     return false;
 }
 
-bool trm_step_notes_has_replacing(trm_step_notes *self, const trm_spec *spec, const char *name, uint32_t step)
-{
-    read_once(&self->hidden, spec, TRM_NOTES_HIDDEN);
-    if (!has_note(self, name, step, TRM_STEP_TAG_REPLACED))
-        trm_created_names_update(&self->hidden);
-    return has_note(self, name, step, TRM_STEP_TAG_REPLACED);
-}
-
 void trm_step_notes_update(trm_step_notes *self)
 {
     if (self->handed.spec)

@@ -18,8 +18,7 @@ enum {
     TRM_STEP_TAG_MADE = TRM_STEP_CASE_TAGS,
     TRM_STEP_TAG_HANDED,
     TRM_STEP_TAG_SEVERAL,
-    TRM_STEP_TAG_HIDDEN,
-    TRM_STEP_TAG_REPLACED /* a task has made its own file in place of one that an earlier step has hidden */
+    TRM_STEP_TAG_HIDDEN
 };
 
 /* All zero at first. */
@@ -39,9 +38,6 @@ uint64_t trm_step_key(const char *name, uint32_t step, unsigned tag);
 trm_hiding trm_step_notes_find_hiding(trm_step_notes *self, const trm_spec *spec, const char *name,
                                       uint32_t steps);
 bool trm_step_notes_has_handing(trm_step_notes *self, const trm_spec *spec, const char *name, uint32_t steps);
-/* Looks at that step alone, and reads what is new. */
-bool trm_step_notes_has_replacing(trm_step_notes *self, const trm_spec *spec, const char *name,
-                                  uint32_t step);
 /* Reads what is new. */
 void trm_step_notes_update(trm_step_notes *self);
 /* Leaves `self` as at first. */

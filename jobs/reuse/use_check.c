@@ -445,11 +445,11 @@ static bool is_hidden_now(trm_use_check *self, const trm_checked_use *known)
     if (trm_int_map_get(&self->written, key_of_file(&known->use)) ==
         known->stage + 1ull) /* it is the step's own */
         return false;
-    uint32_t step = known->stage - TRM_USE_STAGE_STEPS;
-    trm_hiding found = trm_step_notes_find_hiding(&self->steps, self->world.spec, known->use.name, step);
-    if (!known->use.value || !(found.is_of_one_case || found.is_made))
+    if (known->use.kind == TRM_USE_UPDATED && !known->use.stamp) /* it has made its own */
         return false;
-    return !trm_step_notes_has_replacing(&self->steps, self->world.spec, known->use.name, step);
+    trm_hiding found = trm_step_notes_find_hiding(&self->steps, self->world.spec, known->use.name,
+                                                  known->stage - TRM_USE_STAGE_STEPS);
+    return known->use.value && (found.is_of_one_case || found.is_made);
 }
 
 static trm_use_verdict judge_use(trm_use_check *self, trm_checked_use *known)

@@ -165,6 +165,14 @@ static void renew_file(trm_use *self, const char *path)
     close(fd);
 }
 
+static void renew_updated(trm_use *self, const char *path)
+{
+    bool has_left_it = self->stamp;
+    self->stamp = 0;
+    renew_file(self, path);
+    self->stamp = has_left_it ? self->value : 0;
+}
+
 static uint64_t hash_target(const char *path, const trm_use_world *world)
 {
     char real[PATH_BYTES], name[PATH_BYTES];
@@ -190,9 +198,7 @@ void trm_use_renew(trm_use *self, const trm_use_world *world)
         renew_file(self, path);
         break;
     case TRM_USE_UPDATED:
-        self->stamp = 0;
-        renew_file(self, path);
-        self->stamp = self->value;
+        renew_updated(self, path);
         break;
     case TRM_USE_SOUGHT:
         self->value = trm_shared_stat(path, true, &about) == 0;

@@ -30,7 +30,8 @@
 typedef enum trm_use_kind {
     TRM_USE_READ = 0, /* bytes that the attempt had not written */
     TRM_USE_UPDATED, /* the same, or its absence, but it then wrote the file; `stamp` is the value that it has
-                        left */
+                        left, or 0 if it has removed it, or replaced it in place of a hidden one
+                        (step_notes.h) */
     TRM_USE_LOOKED,  /* the attributes of a file, as Python does before it takes a compiled module */
     TRM_USE_SOUGHT,  /* whether a name exists: 1 or 0 */
     TRM_USE_LISTED,  /* the names in a directory (listings.h) */

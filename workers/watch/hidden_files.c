@@ -24,8 +24,6 @@ static struct {
     trm_writer sought; /* hidden names, each with its zero byte */
 } attempt;
 
-static trm_name_notes notes = {.kind = TRM_NOTES_HIDDEN};
-
 static bool is_in(const trm_int_map *names, const char *name)
 {
     return trm_int_map_get(names, trm_watcher_key(trm_use_file_name(name)));
@@ -73,13 +71,6 @@ static const char *without_root(const char *path)
     return root[0] && trm_path_is_under(path, root) ? path + strlen(root) : path;
 }
 
-/* The older file stays an input, but the result was not meant to have the hidden one (use_check.c). */
-static void note_replacing(const char *name)
-{
-    uint64_t key = trm_step_key(name, trm_watcher.shared->attempt.step, TRM_STEP_TAG_REPLACED);
-    trm_name_notes_append(&notes, &key, sizeof key);
-}
-
 static void judge(const char *name, const trm_path_access *access, bool is_shared, trm_hiding found)
 {
     bool is_there = trm_shared_stat(access->path, true, &(struct stat){}) == 0;
@@ -89,8 +80,7 @@ static void judge(const char *name, const trm_path_access *access, bool is_share
     if (is_restored || empties || creates || access->how == TRM_ACCESS_REPLACE ||
         access->how == TRM_ACCESS_MAKE_DIR) {
         put_in(&attempt.own, name);
-        if (is_there || is_in(&attempt.is_sought, name))
-            note_replacing(name);
+        trm_use_log_note_replacing(without_root(access->path));
     } else if (access->how <= TRM_ACCESS_LOOK) {
         if (found.is_of_one_case)
             note_miss(name);
@@ -111,8 +101,7 @@ static void note_template(const trm_path_access *access)
 {
     char name[PATH_BYTES];
     bool builds_on_it = access->how == TRM_ACCESS_READ || access->how == TRM_ACCESS_APPEND;
-    bool may_read =
-        access->how == TRM_ACCESS_UPDATE && access->is_private && trm_use_log_has_read(access->path);
+    bool may_read = access->how == TRM_ACCESS_UPDATE && trm_use_log_has_read(access->path);
     if ((builds_on_it || may_read) && find_name(name, access->path, true))
         put_in(may_read ? &attempt.is_stepped : &attempt.is_template, name);
 }
@@ -121,7 +110,7 @@ void trm_hidden_files_note(const trm_path_access *access, bool is_shared)
 {
     char name[PATH_BYTES];
     const trm_watched_attempt *own = &trm_watcher.shared->attempt;
-    if (is_shared && own->private_root[0] && own->has_later_stage)
+    if (access->is_private && own->has_later_stage)
         note_template(access);
     if (!own->hiding_steps)
         return;
@@ -153,7 +142,7 @@ void trm_hidden_files_step(const char *real, trm_access how)
     if (how == TRM_ACCESS_WRITE)
         put_in(&attempt.own, name);
     if (how == TRM_ACCESS_WRITE && is_hidden)
-        note_replacing(name);
+        trm_use_log_note_replacing(path);
     trm_int_map_remove(&attempt.is_stepped, trm_watcher_key(trm_use_file_name(name)));
 }
 
@@ -188,6 +177,7 @@ static void put_hidden(trm_writer *keys, trm_int_map *done, const char *own_path
 
 static void note_hidden_files(void)
 {
+    static trm_name_notes file = {.kind = TRM_NOTES_HIDDEN};
     char path[PATH_BYTES];
     unsigned tag = (unsigned)(trm_watcher.shared->attempt.task % TRM_STEP_CASE_TAGS);
     trm_writer left = {}, keys = {};
@@ -206,7 +196,7 @@ static void note_hidden_files(void)
         put_key(&keys, TRM_STEP_ANY_NAME, TRM_STEP_TAG_SEVERAL);
     trm_watcher_needs(trm_writer_ok(&left) && trm_writer_ok(&keys));
     if (keys.len)
-        trm_name_notes_append(&notes, keys.data, keys.len);
+        trm_name_notes_append(&file, keys.data, keys.len);
     trm_writer_close(&left);
     trm_writer_close(&keys);
 }

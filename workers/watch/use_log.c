@@ -46,6 +46,7 @@ static struct {
     trm_int_map by_path, by_real; /* 1 + the index; the second has only those that are stepped */
     trm_writer others;            /* inherited uses, and those of searches */
     trm_int_map other_hashes;
+    trm_int_map is_replaced; /* by path */
     unsigned open_to_step;
     uint64_t steps, began_ns;
     bool has_programs, has_own_dirs;
@@ -202,6 +203,11 @@ bool trm_use_log_has_read(const char *path)
 {
     const file *self = find(path);
     return self && has_read_old_bytes(self);
+}
+
+void trm_use_log_note_replacing(const char *path)
+{
+    trm_watcher_needs(trm_int_map_put(&seen.is_replaced, trm_watcher_key(path), 1));
 }
 
 static void check_company(file *self)
@@ -621,8 +627,9 @@ static void describe_file(file *self, trm_writer *out, bool ends)
     }
     if (has_read_old_bytes(self) && look_now(self, TRM_USE_READ).value != before.value)
         before = (trm_use){TRM_USE_READ, TWO_VERSIONS, 0, self->name}; /* it may have been open meanwhile */
+    bool is_replaced = trm_int_map_get(&seen.is_replaced, trm_watcher_key(self->path));
     if (self->is_copy_updated && before.kind == TRM_USE_READ)
-        before = (trm_use){TRM_USE_UPDATED, before.value, before.value, self->name};
+        before = (trm_use){TRM_USE_UPDATED, before.value, is_replaced ? 0 : before.value, self->name};
     if (self->is_listed)
         trm_use_encode(&(trm_use){TRM_USE_LISTED, self->listing, 0, self->name}, out);
     else if (self->is_input)
@@ -659,6 +666,7 @@ static void forget(void)
     trm_int_map_close(&seen.by_path);
     trm_int_map_close(&seen.by_real);
     trm_int_map_close(&seen.other_hashes);
+    trm_int_map_close(&seen.is_replaced);
     seen.steps = seen.began_ns = seen.open_to_step = 0;
     seen.has_programs = seen.has_own_dirs = false;
     trm_watcher.shared->is_touched = 0;

@@ -14,6 +14,9 @@
 void trm_use_log_note(const trm_path_access *access);
 /* Whether the attempt has read bytes of that file which it had not written. */
 bool trm_use_log_has_read(const char *path);
+/* The attempt makes its own file in place of a hidden one (hidden_files.h). An older one may still be an
+ * input. */
+void trm_use_log_note_replacing(const char *path);
 /* For any program that is about to start, also one of the system. */
 void trm_use_log_program(const char *path);
 

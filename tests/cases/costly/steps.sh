@@ -401,11 +401,10 @@ END
 
 case_an_old_file_stays_an_input_of_a_step_that_makes_its_own_from_it() {
     funnel
-    for steps in 'echo 5 >model; exit' 'true'; do
-        for copy in 'cat $old >model' 'rm model; cp $old .' 'cp $old .'; do
-            [ "$steps $copy" != 'echo 5 >model; exit cp $old .' ] || continue # it reads first, which stops the job
+    for first in 'echo 5 >model' 'cat $old >model'; do
+        for second in 'cat $old >model' 'rm model; cp $old .'; do
             echo 1 >model
-            echo "old=\"$PWD/model\"; [ \$1 = costly ] || { $steps; }; $copy; [ \$1 = cheap ] || cp model pose-\$2" >hook
+            echo "old=\"$PWD/model\"; if [ \$1 = cheap ]; then $first; else $second; cp model pose-\$2; fi" >hook
             exits 0 run --private-dir --overwrite
             exits 0 run --private-dir
             calls_are 0
@@ -413,6 +412,19 @@ case_an_old_file_stays_an_input_of_a_step_that_makes_its_own_from_it() {
             run --private-dir 2>log || exits 0 run --private-dir --overwrite # all results may be out of date
             has_parts '3\t11 1\n4\t18 1\n'
         done
+    done
+}
+
+case_a_case_that_makes_its_own_excuses_none_that_has_read_the_old_file() {
+    funnel
+    options="$options -n 1 --executors 1 --private-dir"
+    echo 1 >model
+    echo 'case "$*" in "cheap "[19] | "costly 1") echo 5 >model; cmp -s model "'"$PWD"'/model" || : ;; costly*) cat model ;; esac' >hook
+    exits 0 run
+    printf '1\n9\n' >>in
+    for _ in 1 2; do
+        exits 2 run
+        says "wants 'model'"
     done
 }
 
