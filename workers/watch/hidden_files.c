@@ -80,7 +80,8 @@ static void judge(const char *name, const trm_path_access *access, bool is_share
     if (is_restored || empties || creates || access->how == TRM_ACCESS_REPLACE ||
         access->how == TRM_ACCESS_MAKE_DIR) {
         put_in(&attempt.own, name);
-        trm_use_log_note_replacing(without_root(access->path));
+        if (found.is_made || found.is_of_one_case) /* otherwise it may have read a template */
+            trm_use_log_note_replacing(without_root(access->path));
     } else if (access->how <= TRM_ACCESS_LOOK) {
         if (found.is_of_one_case)
             note_miss(name);

@@ -48,6 +48,8 @@ static void add_inodes(const char *whole)
     for (trm_fs_path(path, "%s", whole); path[0]; *strrchr(path, '/') = 0)
         if (trm_shared_stat(path, true, &about) == 0)
             trm_watcher_needs(trm_int_map_put(&named.inodes, key_of(&about), 1));
+        else /* it may have come by the next look */
+            trm_int_map_remove(&named.is_known, trm_watcher_key(path));
 }
 
 static void forget_waiting(void)

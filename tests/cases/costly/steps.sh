@@ -428,6 +428,30 @@ case_a_case_that_makes_its_own_excuses_none_that_has_read_the_old_file() {
     done
 }
 
+case_nor_does_a_case_excuse_itself_by_editing_a_former_template() {
+    funnel
+    echo 1 | tee model >template
+    echo 'if [ $1 = cheap ] && [ ! -e template ]; then echo 5 >model; else sed -i s/1/2/ model; fi' >hook
+    exits 0 run --private-dir
+    rm template
+    exits 2 run --private-dir
+    says "wants 'model'"
+}
+
+case_a_case_may_wait_for_a_file_of_another() {
+    funnel
+    printf '3\n4\n' >in
+    cat >hook <<END
+await() { until [ -e "$PWD/\$1" ]; do sleep 0.02; done; }
+case "\$*" in
+'cheap 3') : >"$PWD/first" && await has-looked && : >"$PWD/second" ;;
+'cheap 4') until ls "$PWD" | grep -qx first; do sleep 0.02; done
+    [ ! -e "$PWD/second" ] && [ ! -e first ] && : >"$PWD/has-looked" && await second && [ -e second ] ;;
+esac
+END
+    exits 0 run -n 1 --private-dir --max-attempts 1 --unwatched=has-looked
+}
+
 case_a_private_directory_lacks_what_this_launch_has_copied_out() {
     funnel
     options="$options -n 1 --executors 1 --private-dir --max-attempts 1"
