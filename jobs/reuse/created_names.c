@@ -56,9 +56,9 @@ static trm_status read_file(const char *name, void *context)
     if (fd < 0)
         return TRM_OK;
     uint64_t file = trm_key_of_creation(path);
-    uint64_t written_ns = fstat(fd, &about) == 0 ? trm_file_stamp_of(&about).mtime_ns : 0;
+    uint64_t written_ns = fstat(fd, &about) == 0 ? trm_file_stamp_of(&about).mtime_ns | 1 : 1;
     trm_int_map_put(&self->read_bytes, file,
-                    read_keys(self, fd, trm_int_map_get(&self->read_bytes, file), written_ns | 1));
+                    read_keys(self, fd, trm_int_map_get(&self->read_bytes, file), written_ns));
     if (written_ns > self->newest_ns)
         self->newest_ns = written_ns;
     close(fd);

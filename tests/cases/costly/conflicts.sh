@@ -120,6 +120,7 @@ case_a_later_file_with_the_name_of_a_leftover_is_an_input() {
     stops_for RESTART job --executors 1
     echo mine >RESTART
     touch -d '1 minute' RESTART
+    touch -d "@$(date +%s)" out/.trireme/store/created.* # as on a file system with coarse times
     exits 3 job --private-dir
     says "'RESTART' has changed"
     exits 0 job --private-dir --overwrite
