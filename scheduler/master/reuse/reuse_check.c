@@ -2,6 +2,7 @@
 #include "scheduler/master/reuse/reuse_check.h"
 
 #include "runtime/base/diag.h"
+#include "runtime/base/human.h"
 
 static bool is_better(uint32_t took_ms, uint32_t best_ms)
 {
@@ -10,7 +11,7 @@ static bool is_better(uint32_t took_ms, uint32_t best_ms)
 }
 
 void trm_reuse_check_begin(trm_reuse_check *self, const trm_dispatch *on, const trm_reuse_tasks *stored,
-                           uint32_t first_map, const trm_stage *stage, bool has_work)
+                           uint32_t first_map, const trm_stage *stage)
 {
     uint32_t best_ms = TRM_TOOK_UNKNOWN, first = stage->begin - first_map, end = stage->end - first_map;
     uint64_t checked_ms = trm_reuse_tasks_checked_ms(stored, first, end);
@@ -22,11 +23,12 @@ void trm_reuse_check_begin(trm_reuse_check *self, const trm_dispatch *on, const 
         best_ms = at->took_ms;
         self->task = first_map + i;
     }
-    bool may_be_long = on->turn->follows || (has_work && trm_ranks_sums(on->ranks)->executors > 1);
-    self->is_open = best_ms < TRM_CHECK_SHORT_MS || (best_ms != TRM_TOOK_UNKNOWN && may_be_long);
+    self->is_open = best_ms != TRM_TOOK_UNKNOWN;
     if (!self->is_open)
         return;
-    trm_info("computing the adopted map task %u again, as a check", self->task - first_map);
+    char took[32];
+    trm_human_ms(best_ms, took);
+    trm_info("computing the adopted map task %u again, as a check; it took %s", self->task - first_map, took);
     self->attempt = trm_tasks_at(on->tasks, self->task)->attempts;
     trm_tasks_queue(on->tasks, self->task, true);
 }

@@ -1,7 +1,7 @@
 /* The check after --adopt: the next job computes one adopted task of each source again.
  *
- * That is the longest of those under a minute. If all are longer, it is the shortest. That may outlast every
- * allocation, so it begins only beside new tasks, or again after a leader's death. */
+ * That is the longest of those under a minute. If all are longer, it is the shortest. A task that went on
+ * from a saved state may outlast every allocation, and is never chosen. */
 #ifndef TRM_SCHEDULER_MASTER_REUSE_REUSE_CHECK_H
 #define TRM_SCHEDULER_MASTER_REUSE_REUSE_CHECK_H
 
@@ -16,10 +16,9 @@ typedef struct trm_reuse_check {
     uint32_t task, attempt; /* as the master numbers them; any other attempt replays */
 } trm_reuse_check;
 
-/* Queues a task of the stage, if that needs a check. `first_map` is the number of the task 0 of `stored`.
- * With `has_work`, some task has no result yet. */
+/* Queues a task of the stage, if that needs a check. `first_map` is the number of the task 0 of `stored`. */
 void trm_reuse_check_begin(trm_reuse_check *self, const trm_dispatch *on, const trm_reuse_tasks *stored,
-                           uint32_t first_map, const trm_stage *stage, bool has_work);
+                           uint32_t first_map, const trm_stage *stage);
 
 /* Call it once nothing else is left to compute. Returns whether the check is over. */
 bool trm_reuse_check_end(trm_reuse_check *self, const trm_dispatch *on);

@@ -259,11 +259,9 @@ static void end_looking(trm_reuse_dispatch *self)
     self->phase = COMPUTING;
     note_outdated(self);
     const step *now = self->now;
-    bool has_work = false;
     for (uint32_t task = 0; task < now->count; task++) {
         if (is_committed(self, task))
             continue;
-        has_work |= !now->at[task].file;
         if (!trm_tasks_at(self->on->tasks, now->first_map + task)->is_parked)
             trm_task_claims_hold(&self->claims, task);
     }
@@ -271,7 +269,7 @@ static void end_looking(trm_reuse_dispatch *self)
         return;
     for (uint32_t stage = now->stage; stage < now->stages_end; stage++)
         trm_reuse_check_begin(&self->check[stage - now->stage], self->on, &now->round->stored, now->first_map,
-                              &self->on->turn->job->stages.at[stage], has_work);
+                              &self->on->turn->job->stages.at[stage]);
 }
 
 static bool end_checks(trm_reuse_dispatch *self)

@@ -21,6 +21,7 @@ struct cleaning {
     uint64_t output;
     uint32_t last_launch;
     bool has_live_launch, has_other_output;
+    bool lacks_check; /* later results may stand in for it (reuse_tasks.h) */
     trm_err *err;
     /* Of the folder that is being listed. */
     const char *folder;
@@ -133,7 +134,8 @@ static void take_entry(void *context, const trm_entry_head *head, uint64_t offse
     /* Its list tells which inputs of the check are new to all adopted results. */
     bool is_checked =
         head->flags & TRM_ENTRY_ADOPTED && trm_int_map_get(&stored->checked_keys, head->key.low | 1);
-    if (is_result && is_over && !is_checked) {
+    bool is_witness = self->of->lacks_check && !(head->flags & TRM_ENTRY_ADOPTED);
+    if (is_result && is_over && !is_checked && !is_witness) {
         self->dropped += !self->out;
         return;
     }
@@ -211,6 +213,15 @@ static void note_launch(void *context, const trm_listed_launch *launch)
         self->last_launch = launch->about.number;
 }
 
+static bool lacks_check(const trm_reuse_tasks *stored)
+{
+    uint64_t checked_ms = trm_reuse_tasks_checked_ms(stored, 0, stored->count);
+    for (const trm_reuse_task *at = stored->at; at < stored->at + stored->count; at++)
+        if (trm_reuse_task_needs_check(at, at->took_ms == TRM_TOOK_UNKNOWN ? 0 : checked_ms))
+            return true;
+    return false;
+}
+
 trm_status trm_store_clean(trm_store_cleaned *out, const trm_reuse_tasks *stored, uint64_t output,
                            trm_err *err)
 {
@@ -218,6 +229,7 @@ trm_status trm_store_clean(trm_store_cleaned *out, const trm_reuse_tasks *stored
     const trm_reuse_dir *dir = stored->dir;
     cleaning self = {.stored = stored, .dir = dir, .counts = out, .output = output, .err = err};
     *out = (trm_store_cleaned){};
+    self.lacks_check = lacks_check(stored);
     trm_status status = trm_launch_list_visit(dir, nullptr, note_launch, &self, err);
     if (status == TRM_OK && self.has_live_launch)
         return trm_err_set(err, TRM_EOUTPUT,

@@ -138,16 +138,26 @@ case_that_file_counts_only_for_the_readers_of_the_old_one() {
     has_parts 'a\t1\nb\t1\nc\t9\n'
 }
 
-# The new task ends first.
-case_a_long_check_begins_only_beside_new_tasks_and_runs_to_its_end() {
+case_a_long_task_is_checked_although_nothing_else_is_left() {
     build 1 1
     exits 0 run
     took 3600000
+    build 'number("settings")' 1
+    echo 1 >settings
+    exits 0 run --adopt
+    exits 0 run -n 1 --executors 1
+    says 'as a check; it took 1 h'
+    echo 9 >settings
+    exits 3 run
+    says "'settings' has changed"
+}
+
+case_a_check_outlasts_the_new_tasks() {
+    build 1 1
+    exits 0 run
     build "number(\"settings\") + (line->data[0] != 'd' && system(\"until [ -e go ]; do sleep 0.05; done\"))" 1
     echo 1 >settings
     exits 0 run --adopt
-    exits 0 run
-    never_says 'as a check'
     echo d >>left
     run -n 1 --executors 3 --unwatched=go 2>log &
     job=$!
@@ -212,6 +222,8 @@ case_without_a_check_the_common_inputs_of_new_results_count() {
     exits 0 run
     never_says '[2-9] tasks will run again'
     printf 'a\nb\nd\n' >left
+    exits 0 run
+    exits 0 trireme clean out
     echo 9 >settings
     exits 3 run
     says "all out of date, because 'settings'"
