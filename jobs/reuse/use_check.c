@@ -87,6 +87,17 @@ static void note_write(trm_use_check *self, const trm_checked_use *known, const 
                                                  .name = name});
 }
 
+/* Some programs write their result to a log, as Gaussian does. */
+static void note_log(trm_use_check *self, const trm_use *use, uint32_t stage)
+{
+    uint64_t key = key_of_file(use);
+    if (use->kind == TRM_USE_READ || use->kind == TRM_USE_SOUGHT)
+        note_once(self, &self->log_readers, key, stage + 1ull);
+    uint64_t reading = trm_int_map_get(&self->log_readers, key),
+             making = trm_int_map_get(&self->making_stages, key);
+    self->are_logs_read |= reading && making && (reading != making || reading == SEVERAL);
+}
+
 static void add_use(trm_use_check *self, const trm_use *use, const trm_use_list *about, uint64_t task)
 {
     uint64_t hash = trm_use_hash(use) + 2ull * about->stage;
@@ -115,6 +126,8 @@ static void add_use(trm_use_check *self, const trm_use *use, const trm_use_list 
         note_once(self, &self->makers, key_of_file(use), task | 1);
         note_once(self, &self->making_stages, key_of_file(use), about->stage + 1ull);
     }
+    if (trm_path_is_log(use->name) && about->stage != TRM_USE_STAGE_LOADING)
+        note_log(self, use, about->stage);
 }
 
 static trm_checked_list *parent_of(const trm_use_check *self, const trm_checked_list *list)
@@ -233,8 +246,9 @@ void trm_use_check_close(trm_use_check *self)
     TRM_VEC_CLOSE(&self->lists);
     TRM_VEC_CLOSE(&self->writings);
     TRM_VEC_CLOSE(&self->members);
-    trm_int_map *maps[] = {&self->use_numbers, &self->shared_lists, &self->written, &self->writers,
-                           &self->refreshed,   &self->life_writers, &self->makers,  &self->making_stages};
+    trm_int_map *maps[] = {&self->use_numbers, &self->shared_lists,  &self->written,
+                           &self->writers,     &self->refreshed,     &self->life_writers,
+                           &self->makers,      &self->making_stages, &self->log_readers};
     for (size_t i = 0; i < sizeof maps / sizeof maps[0]; i++)
         trm_int_map_close(maps[i]);
     trm_step_notes_close(&self->steps);
@@ -396,6 +410,8 @@ static bool is_left_out(const trm_use_check *self, const trm_checked_use *known)
 {
     const trm_use *use = &known->use;
     uint64_t stage = trm_int_map_get(&self->written, key_of_file(use));
+    if (use->kind == TRM_USE_PRODUCT && trm_path_is_log(use->name) && !self->are_logs_read)
+        return true;
     if (use->kind == TRM_USE_PRODUCT && !trm_use_is_exempt(&self->world, use))
         return self->is_running || stage != known->stage + 1ull || count_of(self, known, SHARINGS);
     if (is_of_later_step(known) &&

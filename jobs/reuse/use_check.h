@@ -9,7 +9,7 @@
  * only sought it, and for other stages. A list whose files a later attempt of its task has replaced counts as
  * changed. But the stored tasks of a later job outlast the files of other stages, and so compare them. For
  * their sake a *product* of an earlier job must be as its task has left it, unless other tasks write that
- * file too.
+ * file too. Logs count only if another stage has wanted one of them.
  *
  * The job *relies* on the lists of its own life, and on those that it has accepted. Functions that compare
  * block. Lists have numbers from 1. */
@@ -74,6 +74,8 @@ typedef struct trm_use_check {
     trm_u32_vec members;
     trm_int_map use_numbers, shared_lists, written, writers, refreshed, life_writers;
     trm_int_map makers, making_stages; /* by file: the task and 1 + the stage that have it as a product */
+    trm_int_map log_readers;           /* by file: 1 + the stage */
+    bool are_logs_read;
     trm_step_notes steps;
     size_t swept; /* writings that are compared */
     bool lacks_memory;

@@ -40,7 +40,7 @@ static bool find_name(char out[PATH_BYTES], const char *path, bool is_relative)
 {
     trm_path_access access = {.is_relative = is_relative};
     snprintf(access.path, sizeof access.path, "%s", path);
-    return trm_watched_path_name(out, &access) && !trm_path_is_log(out);
+    return trm_watched_path_name(out, &access);
 }
 
 [[noreturn]] static void stop(const char *name)
@@ -118,6 +118,8 @@ void trm_hidden_files_note(const trm_path_access *access, bool is_shared)
     const char *path = is_shared ? access->path : without_root(access->path);
     if (!find_name(name, path, access->is_relative || !is_shared) || is_in(&attempt.own, name))
         return;
+    if (access->how == TRM_ACCESS_APPEND && trm_path_is_log(name))
+        return;
     trm_hiding found = trm_handed_files_find_hiding(name);
     if (found.is_hidden)
         judge(name, access, is_shared, found);
@@ -128,21 +130,30 @@ bool trm_hidden_files_want_step(void)
     return attempt.is_stepped.count && ++attempt.steps < STEPS_MAX;
 }
 
+bool trm_hidden_files_follow(const char *real)
+{
+    char name[PATH_BYTES];
+    const char *path = without_root(real);
+    return attempt.is_stepped.count && find_name(name, path, path != real) &&
+           is_in(&attempt.is_stepped, name);
+}
+
 void trm_hidden_files_step(const char *real, trm_access how)
 {
     char name[PATH_BYTES];
     const char *path = without_root(real);
-    if (!attempt.is_stepped.count || !find_name(name, path, path != real) ||
-        !is_in(&attempt.is_stepped, name))
+    if (!find_name(name, path, path != real))
         return;
     bool is_hidden = is_in(&attempt.is_sought, name) && !is_in(&attempt.own, name);
-    if (how == TRM_ACCESS_READ && is_hidden)
+    bool writes = how == TRM_ACCESS_WRITE || how == TRM_ACCESS_APPEND;
+    bool builds_on_it = how == TRM_ACCESS_READ || (how == TRM_ACCESS_APPEND && !trm_path_is_log(name));
+    if (builds_on_it && is_hidden)
         stop(name);
-    if (how == TRM_ACCESS_READ)
+    if (builds_on_it)
         put_in(&attempt.is_template, name);
-    if (how == TRM_ACCESS_WRITE)
+    if (writes)
         put_in(&attempt.own, name);
-    if (how == TRM_ACCESS_WRITE && is_hidden)
+    if (writes && is_hidden)
         trm_use_log_note_replacing(path);
     trm_int_map_remove(&attempt.is_stepped, trm_watcher_key(trm_use_file_name(name)));
 }

@@ -574,8 +574,7 @@ static void describe_own_listing(file *self, trm_writer *out)
 static void describe_product(file *self, uint64_t machine, trm_writer *out)
 {
     bool is_hidden = machine && trm_use_file_name(self->name)[0] == '/';
-    if (is_hidden || self->is_appended || trm_path_is_log(self->name) ||
-        trm_watched_path_is_passing(real_of(self)))
+    if (is_hidden || self->is_appended || trm_watched_path_is_passing(real_of(self)))
         return;
     trm_use product = look_now(self, TRM_USE_READ);
     product.kind = TRM_USE_PRODUCT;

@@ -226,6 +226,23 @@ static void take_row(pid_t pid, const trm_call_row *row, const trm_stopped_call 
 
 /* ---- Calls with a descriptor ---- */
 
+/* Where a call begins to change its file. */
+static uint64_t find_offset(pid_t pid, const trm_stopped_call *call)
+{
+    char path[64], text[64] = "";
+    if (call->number == SYS_ftruncate)
+        return call->argument[1];
+    if (call->number == SYS_pwrite64 || call->number == SYS_pwritev)
+        return call->argument[3];
+    snprintf(path, sizeof path, "/proc/%d/fdinfo/%d", pid, (int)call->argument[0]);
+    int fd = open(path, O_RDONLY);
+    if (fd < 0)
+        return 0;
+    trm_shared_read(fd, text, sizeof text - 1, 0);
+    close(fd);
+    return strtoull(text + strlen("pos:"), nullptr, 10);
+}
+
 static void take_step(pid_t pid, const trm_stopped_call *call)
 {
     char path[PATH_BYTES];
@@ -256,7 +273,9 @@ static void take_step(pid_t pid, const trm_stopped_call *call)
     if (fd <= STDERR_FILENO || !read_link_of(path, pid, fd))
         return;
     TRM_FILE_CALL("watch", path);
-    trm_hidden_files_step(path, how);
+    if (trm_hidden_files_follow(path))
+        trm_hidden_files_step(path,
+                              how == TRM_ACCESS_WRITE && find_offset(pid, call) ? TRM_ACCESS_APPEND : how);
     trm_use_log_step(path, how,
                      call->number == SYS_write || call->number == SYS_pwrite64 ? call->argument[2] : 0);
 }

@@ -264,6 +264,34 @@ case_the_second_step_may_not_read_a_file_that_all_of_the_first_have_replaced() {
     exits 0 run --overwrite
 }
 
+case_a_log_that_the_second_step_reads_is_a_file_like_any_other() {
+    funnel
+    echo 'if [ $1 = cheap ]; then echo $2 >run.log; else cat run.log || :; fi' >hook
+    exits 2 run
+    says "has read 'run.log', which one case has overwritten for another"
+    exits 2 run --private-dir --overwrite
+    says "wants 'run.log'"
+    echo 'if [ $1 = cheap ]; then echo 1 >$2.log; else cat $2.log; fi' >hook
+    rm -r out
+    exits 0 run
+    rm 5.log
+    echo 3 >./cut
+    exits 0 run
+    has_called 'cheap 5\ncostly 5\n'
+}
+
+case_other_logs_may_be_shared_and_tidied_away() {
+    funnel
+    echo 'echo 1 >run.log; echo 1 >>all.log; echo 1 >$1-$2.log; cat $1-$2.log' >hook
+    exits 0 run
+    rm ./*-*.log
+    echo 9 >>in
+    exits 0 run
+    has_called 'cheap 9\n'
+    touch -d '1 hour' all.log
+    exits 0 run --private-dir --overwrite
+}
+
 case_so_it_is_if_they_run_together_or_in_two_launches() {
     funnel
     printf '3\n4\n' >in
@@ -373,18 +401,19 @@ int main(int count, char **word)
     char byte;
     int fd = open("best", (count > 2 ? O_WRONLY : O_RDWR) | O_CREAT, 0666);
     for (const char *at = word[1]; *at; at++)
-        *at == 'r' ? pread(fd, &byte, 1, 0) : *at == 'w' ? pwrite(fd, "2", 1, 0) : unlink("best");
+        *at == 'r' ? pread(fd, &byte, 1, 0) : *at == 'w' ? pwrite(fd, "2", 1, 0) :
+        *at == 'a' ? write(fd, "2", lseek(fd, 0, SEEK_END) > 0) : *at == 'W' ? write(fd, "2", 1) : unlink("best");
     return close(fd);
 }
 END
     echo 1 >best
     echo 'if [ $1 = cheap ]; then ./fortran w; else sh second; fi' >hook
-    for second in 'cat best' './fortran r' './fortran rw'; do
+    for second in 'cat best' './fortran r' './fortran rw' './fortran ar'; do
         echo "$second" >second
         exits 2 run --private-dir --overwrite
         says "wants 'best'"
     done
-    for second in './fortran wr' './fortran x' './fortran w only'; do
+    for second in './fortran wr' './fortran W' './fortran x' './fortran w only'; do
         echo "$second" >second
         exits 0 run --private-dir --overwrite
         exits 0 run --private-dir
