@@ -289,6 +289,7 @@ case_other_logs_may_be_shared_and_tidied_away() {
     exits 0 run
     has_called 'cheap 9\n'
     touch -d '1 hour' all.log
+    echo '[ $1 = costly ] || : >all.log; echo 1 >>all.log' >hook
     exits 0 run --private-dir --overwrite
 }
 
