@@ -1,13 +1,33 @@
 /* See reuse_check.h. */
 #include "scheduler/master/reuse/reuse_check.h"
 
+#include "jobs/model/warnings/warning_policy.h"
 #include "runtime/base/diag.h"
 #include "runtime/base/human.h"
+#include "scheduler/master/tasks/time_limit.h"
 
 static bool is_better(uint32_t took_ms, uint32_t best_ms)
 {
     bool are_short = took_ms < TRM_CHECK_SHORT_MS && best_ms < TRM_CHECK_SHORT_MS;
     return are_short ? took_ms > best_ms : took_ms < best_ms;
+}
+
+static bool is_worth_beginning(const trm_turn *turn, uint32_t took_ms)
+{
+    char took[32];
+    const trm_spec *spec = turn->config->spec;
+    if (took_ms < TRM_CHECK_SHORT_MS)
+        return true;
+    if (took_ms == TRM_TOOK_UNKNOWN || trm_warning_is_allowed(&spec->warnings, "changed-result"))
+        return false;
+    trm_human_ms(took_ms, took);
+    if (spec->deadline_ns && took_ms * TRM_NS_PER_MS > trm_time_limit_left_ns(turn)) {
+        trm_info("no adopted task is checked: the shortest took %s, and less time is left", took);
+        return false;
+    }
+    trm_info("the shortest adopted task took %s: to go on without a check, give --allow changed-result",
+             took);
+    return true;
 }
 
 void trm_reuse_check_begin(trm_reuse_check *self, const trm_dispatch *on, const trm_reuse_tasks *stored,
@@ -23,12 +43,10 @@ void trm_reuse_check_begin(trm_reuse_check *self, const trm_dispatch *on, const 
         best_ms = at->took_ms;
         self->task = first_map + i;
     }
-    self->is_open = best_ms != TRM_TOOK_UNKNOWN;
+    self->is_open = is_worth_beginning(on->turn, best_ms);
     if (!self->is_open)
         return;
-    char took[32];
-    trm_human_ms(best_ms, took);
-    trm_info("computing the adopted map task %u again, as a check; it took %s", self->task - first_map, took);
+    trm_info("computing the adopted map task %u again, as a check", self->task - first_map);
     self->attempt = trm_tasks_at(on->tasks, self->task)->attempts;
     trm_tasks_queue(on->tasks, self->task, true);
 }

@@ -1,7 +1,8 @@
 /* The check after --adopt: the next job computes one adopted task of each source again.
  *
- * That is the longest of those under a minute. If all are longer, it is the shortest. A task that went on
- * from a saved state may outlast every allocation, and is never chosen. */
+ * That is the longest of those under a minute. If all are longer, it is the shortest. A check does not save
+ * itself, so it begins only if it fits into the time that is left, and never for a task that has needed a
+ * saved state. */
 #ifndef TRM_SCHEDULER_MASTER_REUSE_REUSE_CHECK_H
 #define TRM_SCHEDULER_MASTER_REUSE_REUSE_CHECK_H
 

@@ -138,15 +138,22 @@ case_that_file_counts_only_for_the_readers_of_the_old_one() {
     has_parts 'a\t1\nb\t1\nc\t9\n'
 }
 
-case_a_long_task_is_checked_although_nothing_else_is_left() {
+case_a_long_task_is_checked_if_it_fits_although_nothing_else_is_left() {
     build 1 1
     exits 0 run
     took 3600000
     build 'number("settings")' 1
     echo 1 >settings
     exits 0 run --adopt
-    exits 0 run -n 1 --executors 1
-    says 'as a check; it took 1 h'
+    cp -a out adopted
+    for excuse in '--time-left 3000s' '--allow changed-result' '--time-left 4000s'; do
+        rm -r out
+        cp -a adopted out
+        # shellcheck disable=SC2086
+        exits 0 run -n 1 --executors 1 $excuse
+        [ "$excuse" = '--time-left 4000s' ] || never_says 'as a check'
+    done
+    says 'took 1 h.*--allow changed-result'
     echo 9 >settings
     exits 3 run
     says "'settings' has changed"
