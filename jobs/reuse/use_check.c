@@ -87,6 +87,16 @@ static void note_write(trm_use_check *self, const trm_checked_use *known, const 
                                                  .name = name});
 }
 
+static bool is_of_later_step(const trm_checked_use *known)
+{
+    return known->stage > TRM_USE_STAGE_STEPS && known->stage != TRM_USE_STAGE_LOADING;
+}
+
+static unsigned kind_of_log(const trm_use *use)
+{
+    return strcmp(strrchr(use->name, '.'), ".log") == 0;
+}
+
 /* Some programs write their result to a log, as Gaussian does. */
 static void note_log(trm_use_check *self, const trm_use *use, uint32_t stage)
 {
@@ -95,7 +105,7 @@ static void note_log(trm_use_check *self, const trm_use *use, uint32_t stage)
         note_once(self, &self->log_readers, key, stage + 1ull);
     uint64_t reading = trm_int_map_get(&self->log_readers, key),
              making = trm_int_map_get(&self->making_stages, key);
-    self->are_logs_read |= reading && making && (reading != making || reading == SEVERAL);
+    self->is_log_wanted[kind_of_log(use)] |= reading && making && (reading != making || reading == SEVERAL);
 }
 
 static void add_use(trm_use_check *self, const trm_use *use, const trm_use_list *about, uint64_t task)
@@ -128,6 +138,8 @@ static void add_use(trm_use_check *self, const trm_use *use, const trm_use_list 
     }
     if (trm_path_is_log(use->name) && about->stage != TRM_USE_STAGE_LOADING)
         note_log(self, use, about->stage);
+    if (use->kind == TRM_USE_SOUGHT && !use->value && is_of_later_step(known))
+        note_once(self, &self->missed, key_of_file(use), 1);
 }
 
 static trm_checked_list *parent_of(const trm_use_check *self, const trm_checked_list *list)
@@ -246,9 +258,9 @@ void trm_use_check_close(trm_use_check *self)
     TRM_VEC_CLOSE(&self->lists);
     TRM_VEC_CLOSE(&self->writings);
     TRM_VEC_CLOSE(&self->members);
-    trm_int_map *maps[] = {&self->use_numbers, &self->shared_lists,  &self->written,
-                           &self->writers,     &self->refreshed,     &self->life_writers,
-                           &self->makers,      &self->making_stages, &self->log_readers};
+    trm_int_map *maps[] = {&self->use_numbers, &self->shared_lists, &self->written, &self->writers,
+                           &self->refreshed,   &self->life_writers, &self->makers,  &self->making_stages,
+                           &self->log_readers, &self->missed};
     for (size_t i = 0; i < sizeof maps / sizeof maps[0]; i++)
         trm_int_map_close(maps[i]);
     trm_step_notes_close(&self->steps);
@@ -401,19 +413,33 @@ static bool is_of_tasks(const trm_use_check *self, const trm_checked_use *known)
                            key_of_writing(&known->use, known->stage, trm_use_stamp(&about) >> 32));
 }
 
-static bool is_of_later_step(const trm_checked_use *known)
+/* It has gone since the launch compared it, or is a log that nobody had wanted until then. */
+static bool is_missed_product(const trm_use_check *self, const trm_use *use)
 {
-    return known->stage > TRM_USE_STAGE_STEPS && known->stage != TRM_USE_STAGE_LOADING;
+    uint64_t key = key_of_file(use);
+    if (!trm_int_map_get(&self->missed, key) || trm_int_map_get(&self->makers, key) == SEVERAL)
+        return false;
+    uint64_t stage = trm_int_map_get(&self->making_stages, key);
+    return stage && stage != SEVERAL && stage == trm_int_map_get(&self->written, key);
+}
+
+static bool is_product_left_out(const trm_use_check *self, const trm_checked_use *known)
+{
+    const trm_use *use = &known->use;
+    if (is_missed_product(self, use))
+        return false;
+    if (trm_path_is_log(use->name) && !self->is_log_wanted[kind_of_log(use)])
+        return true;
+    return self->is_running || trm_int_map_get(&self->written, key_of_file(use)) != known->stage + 1ull ||
+           count_of(self, known, SHARINGS);
 }
 
 static bool is_left_out(const trm_use_check *self, const trm_checked_use *known)
 {
     const trm_use *use = &known->use;
     uint64_t stage = trm_int_map_get(&self->written, key_of_file(use));
-    if (use->kind == TRM_USE_PRODUCT && trm_path_is_log(use->name) && !self->are_logs_read)
-        return true;
     if (use->kind == TRM_USE_PRODUCT && !trm_use_is_exempt(&self->world, use))
-        return self->is_running || stage != known->stage + 1ull || count_of(self, known, SHARINGS);
+        return is_product_left_out(self, known);
     if (is_of_later_step(known) &&
         stage != known->stage + 1ull) /* an earlier step may have made the file anew */
         stage = 0;
@@ -521,6 +547,14 @@ size_t trm_use_check_count_changes(trm_use_check *self)
     return count;
 }
 
+bool trm_use_check_has_changed_product(const trm_use_check *self)
+{
+    TRM_FOR_EACH (known, &self->uses)
+        if (known->verdict == TRM_USES_CHANGED && known->use.kind == TRM_USE_PRODUCT)
+            return true;
+    return false;
+}
+
 void trm_use_check_forget_changes(trm_use_check *self)
 {
     TRM_FOR_EACH (known, &self->uses)
@@ -590,7 +624,8 @@ void trm_use_check_say_changes(const trm_use_check *self, char *out, size_t room
 
 /* ---- Renewing ---- */
 
-/* Sets `users`, by name, to the number of those lists that have such a changed input. */
+/* Sets `users`, by name, to the number of those lists that have such a changed input. No product counts: a
+ * new task of a later step may need it. */
 static void count_users(trm_use_check *self, const trm_u32_vec *lists, trm_int_map *users)
 {
     TRM_FOR_EACH (number, lists)
@@ -602,7 +637,7 @@ static void count_users(trm_use_check *self, const trm_u32_vec *lists, trm_int_m
         for (uint32_t i = 0; i < list->count && list->users; i++) {
             trm_checked_use *known = member_of(self, list, i);
             uint64_t key = key_of_file(&known->use);
-            if (judge_use(self, known) == TRM_USES_CHANGED)
+            if (judge_use(self, known) == TRM_USES_CHANGED && !trm_int_map_get(&self->makers, key))
                 self->lacks_memory |= !trm_int_map_put(users, key, trm_int_map_get(users, key) + list->users);
         }
     }

@@ -9,7 +9,7 @@
  * only sought it, and for other stages. A list whose files a later attempt of its task has replaced counts as
  * changed. But the stored tasks of a later job outlast the files of other stages, and so compare them. For
  * their sake a *product* of an earlier job must be as its task has left it, unless other tasks write that
- * file too. Logs count only if another stage has wanted one of them.
+ * file too. Logs count only if another stage has wanted one with their suffix.
  *
  * The job *relies* on the lists of its own life, and on those that it has accepted. Functions that compare
  * block. Lists have numbers from 1. */
@@ -75,7 +75,8 @@ typedef struct trm_use_check {
     trm_int_map use_numbers, shared_lists, written, writers, refreshed, life_writers;
     trm_int_map makers, making_stages; /* by file: the task and 1 + the stage that have it as a product */
     trm_int_map log_readers;           /* by file: 1 + the stage */
-    bool are_logs_read;
+    trm_int_map missed;                /* the files that a later step has sought in vain */
+    bool is_log_wanted[2];             /* by its suffix */
     trm_step_notes steps;
     size_t swept; /* writings that are compared */
     bool lacks_memory;
@@ -101,6 +102,8 @@ uint32_t trm_use_check_intersect(trm_use_check *self, uint32_t list, uint32_t ot
 uint32_t trm_use_check_extend(trm_use_check *self, uint32_t list, uint32_t more);
 /* Forgets the changes that it has found, so that only those of the lists that are judged next are named. */
 void trm_use_check_forget_changes(trm_use_check *self);
+/* Whether one of them is a product. */
+bool trm_use_check_has_changed_product(const trm_use_check *self);
 /* Names an input in a message: "'a.dat'", "$T". */
 void trm_use_say(const trm_use_world *world, const trm_use *use, char *out, size_t room);
 /* Says what the first changes are that trm_use_check_judge has found: "'a.dat' and $T have changed". */

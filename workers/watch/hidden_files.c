@@ -20,6 +20,7 @@ static struct {
     trm_int_map own, is_sought;
     trm_int_map is_template; /* it has read the original, or appended to it */
     trm_int_map is_stepped;  /* an older file is open for reading and writing */
+    trm_int_map is_extended; /* a log to which it has appended, without the hidden lines */
     unsigned steps;
     trm_writer sought; /* hidden names, each with its zero byte */
 } attempt;
@@ -60,7 +61,7 @@ static void note_miss(const char *name)
 /* A program that has failed has not come to write its fixed names. */
 static bool has_wanted(const char *name)
 {
-    if (is_in(&attempt.own, name))
+    if (is_in(&attempt.own, name) || is_in(&attempt.is_extended, name))
         return false;
     return trm_watcher.shared->attempt.has_succeeded || trm_handed_files_find_hiding(name).is_of_one_case;
 }
@@ -74,12 +75,16 @@ static const char *without_root(const char *path)
 static void judge(const char *name, const trm_path_access *access, bool is_shared, trm_hiding found)
 {
     bool is_there = trm_shared_stat(access->path, true, &(struct stat){}) == 0;
-    bool is_restored = is_there && !is_shared;
+    bool is_restored = is_there && !is_shared && !is_in(&attempt.is_extended, name);
     bool empties = access->how == TRM_ACCESS_WRITE || access->flags & (O_TRUNC | O_EXCL);
     bool creates = access->flags & O_CREAT && !is_there;
-    if (is_restored || empties || creates || access->how == TRM_ACCESS_REPLACE ||
+    bool is_log = trm_path_is_log(name) && !is_restored;
+    bool extends =
+        is_log && access->how == TRM_ACCESS_APPEND && !empties && (is_there || found.is_of_one_case);
+    bool backs_up = is_log && access->how == TRM_ACCESS_MOVE && is_there; /* as GROMACS does */
+    if (is_restored || empties || creates || extends || backs_up || access->how == TRM_ACCESS_REPLACE ||
         access->how == TRM_ACCESS_MAKE_DIR) {
-        put_in(&attempt.own, name);
+        put_in(extends ? &attempt.is_extended : &attempt.own, name);
         if (found.is_made || found.is_of_one_case) /* otherwise it may have read a template */
             trm_use_log_note_replacing(without_root(access->path));
     } else if (access->how <= TRM_ACCESS_LOOK) {
@@ -118,8 +123,6 @@ void trm_hidden_files_note(const trm_path_access *access, bool is_shared)
     const char *path = is_shared ? access->path : without_root(access->path);
     if (!find_name(name, path, access->is_relative || !is_shared) || is_in(&attempt.own, name))
         return;
-    if (access->how == TRM_ACCESS_APPEND && trm_path_is_log(name))
-        return;
     trm_hiding found = trm_handed_files_find_hiding(name);
     if (found.is_hidden)
         judge(name, access, is_shared, found);
@@ -145,8 +148,8 @@ void trm_hidden_files_step(const char *real, trm_access how)
     if (!find_name(name, path, path != real))
         return;
     bool is_hidden = is_in(&attempt.is_sought, name) && !is_in(&attempt.own, name);
-    bool writes = how == TRM_ACCESS_WRITE || how == TRM_ACCESS_APPEND;
-    bool builds_on_it = how == TRM_ACCESS_READ || (how == TRM_ACCESS_APPEND && !trm_path_is_log(name));
+    bool writes = how == TRM_ACCESS_WRITE;
+    bool builds_on_it = how == TRM_ACCESS_READ || how == TRM_ACCESS_APPEND;
     if (builds_on_it && is_hidden)
         stop(name);
     if (builds_on_it)
@@ -227,5 +230,6 @@ void trm_hidden_files_end(void)
     trm_int_map_close(&attempt.is_sought);
     trm_int_map_close(&attempt.is_template);
     trm_int_map_close(&attempt.is_stepped);
+    trm_int_map_close(&attempt.is_extended);
     attempt.steps = 0;
 }

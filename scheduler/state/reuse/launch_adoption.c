@@ -93,6 +93,8 @@ trm_status trm_reuse_launch_adopt(trm_reuse_launch *self, trm_err *err)
     trm_status status = self->of.spec->reuse.redo ? trm_reuse_launch_redo(self, false, err)
                                                   : trm_reuse_launch_judge_check(self, err);
     if (status == TRM_OK)
+        status = trm_reuse_launch_judge_products(self, err);
+    if (status == TRM_OK)
         status = adopt(self, &taken, err);
     if (status == TRM_EOF && !self->of.spec->reuse.redo) {
         trm_info("there is nothing to adopt: '%s' has no work of another version", place_of_results(self));

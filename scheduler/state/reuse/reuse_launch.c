@@ -133,6 +133,7 @@ static void count_work(trm_reuse_launch *self)
             self->failed_jobs |= 1u << job;
     }
     trm_use_check_say_changes(&self->check, self->changes, sizeof self->changes);
+    self->lacks_products = trm_use_check_has_changed_product(&self->check);
 }
 
 static trm_status scan(trm_reuse_launch *self, trm_err *err)
@@ -257,6 +258,18 @@ trm_status trm_reuse_launch_judge_check(const trm_reuse_launch *self, trm_err *e
     return TRM_OK;
 }
 
+trm_status trm_reuse_launch_judge_products(const trm_reuse_launch *self, trm_err *err)
+{
+    if (!is_all_stale(self) || !self->lacks_products)
+        return TRM_OK;
+    return trm_err_set(err, TRM_EOUTPUT,
+                       "the results in '%.200s' are all out of date, because %s: restore the files that its "
+                       "cases have made for a later step, or make them again with --redo " TRM_REDO_JOB_PREFIX
+                       "%s",
+                       place_of_results(self), self->changes,
+                       self->of.submission->metadata.job[trm_case_list_job_of(&self->list, 0)].name);
+}
+
 static trm_status judge(const trm_reuse_launch *self, trm_err *err)
 {
     clauses found = {0};
@@ -264,6 +277,8 @@ static trm_status judge(const trm_reuse_launch *self, trm_err *err)
         trm_known_versions_explain(&self->versions, &self->dir, &self->note.code, add_clause, &found);
         return refuse(self, "are of another version, because ", found.text, err);
     }
+    if (is_all_stale(self) && self->lacks_products)
+        return self->of.spec->reuse.redo ? TRM_OK : trm_reuse_launch_judge_products(self, err);
     if (is_all_stale(self))
         return refuse(self, "are all out of date, because ", self->changes, err);
     if (self->misplaced > self->stored.found + self->with_state)

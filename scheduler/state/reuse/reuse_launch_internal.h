@@ -25,7 +25,8 @@ struct trm_reuse_launch {
     uint32_t unlisted;    /* results of another job, whose inputs nobody has watched */
     uint32_t failed_jobs; /* the set of those with adopted results whose check has failed */
     bool has_unlisted, awaits_check;
-    char changes[600]; /* of the stale tasks' inputs */
+    bool lacks_products; /* of the stale tasks (use_check.h) */
+    char changes[600];   /* of the stale tasks' inputs */
 };
 
 static inline const char *plural(uint32_t count)
@@ -53,6 +54,8 @@ static inline bool is_all_stale(const trm_reuse_launch *self)
 /* Chooses the cases of --redo, and with `voids` voids their results. A command may launch several times, and
  * does that only once. */
 trm_status trm_reuse_launch_redo(trm_reuse_launch *self, bool voids, trm_err *err);
+/* TRM_EOUTPUT: all is out of date, and no --adopt can stand for the files that a later step needs. */
+trm_status trm_reuse_launch_judge_products(const trm_reuse_launch *self, trm_err *err);
 /* TRM_EOUTPUT: the check of an adopted result has failed, and the user has not allowed that. */
 trm_status trm_reuse_launch_judge_check(const trm_reuse_launch *self, trm_err *err);
 

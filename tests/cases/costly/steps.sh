@@ -271,13 +271,57 @@ case_a_log_that_the_second_step_reads_is_a_file_like_any_other() {
     says "has read 'run.log', which one case has overwritten for another"
     exits 2 run --private-dir --overwrite
     says "wants 'run.log'"
-    echo 'if [ $1 = cheap ]; then echo 1 >$2.log; else cat $2.log; fi' >hook
+    echo 'if [ $1 = cheap ]; then echo 1 >$2.log; else cat $2.log; fi; : >$2.err' >hook
     rm -r out
     exits 0 run
-    rm 5.log
+    rm 5.log ./*.err
     echo 3 >./cut
     exits 0 run
     has_called 'cheap 5\ncostly 5\n'
+}
+
+case_a_step_that_is_the_first_to_miss_a_log_publishes_nothing() {
+    funnel
+    echo 'if [ $1 = cheap ]; then echo 1 >$2.log; else cp $2.log pose-$2 || :; fi' >hook
+    echo 0 >./cut
+    exits 0 run
+    rm 3.log
+    echo 2 >./cut
+    exits 3 run
+    says "'3.log' has changed"
+    exits 0 run
+    has_parts '3\t10 1\n4\t17 1\n'
+}
+
+case_no_adoption_stands_for_the_files_of_the_first_step() {
+    funnel
+    echo '[ $1 = costly ] || echo 1 >pose-$2' >hook
+    exits 0 run
+    rm pose-*
+    for option in -q --adopt; do
+        exits 3 run $option
+        says 'restore the files .* or make them again with --redo job:screen'
+    done
+    exits 0 run --redo job:screen
+    has_called 'cheap 3\ncheap 4\ncheap 5\ncheap 6\ncheap 7\ncheap 8\n'
+    echo 3 >in
+    exits 0 run --overwrite
+    rm pose-3
+    funnel -DMORE='.help="mended"'
+    exits 0 run --adopt
+    exits 0 run
+    has_parts '3\t10 1\n'
+    [ -e pose-3 ] || wrong 'the file was not made again'
+}
+
+case_a_private_step_may_not_read_the_old_log_to_which_it_has_appended() {
+    funnel
+    echo 'if [ $1 = cheap ]; then echo 1 >$2.log; else echo 2 >>$2.log; cat $2.log; fi' >hook
+    for _ in missing old; do
+        exits 2 run --private-dir
+        says "wants '[34].log'"
+        echo 0 | tee 3.log >4.log
+    done
 }
 
 case_other_logs_may_be_shared_and_tidied_away() {
@@ -289,8 +333,11 @@ case_other_logs_may_be_shared_and_tidied_away() {
     exits 0 run
     has_called 'cheap 9\n'
     touch -d '1 hour' all.log
-    echo '[ $1 = costly ] || : >all.log; echo 1 >>all.log' >hook
+    echo '[ $1 = costly ] || : >all.log; echo 1 >>all.log; mv md.log backup; echo 1 >md.log' >hook
+    echo 0 >md.log
     exits 0 run --private-dir --overwrite
+    exits 0 run --private-dir
+    calls_are 0
 }
 
 case_so_it_is_if_they_run_together_or_in_two_launches() {
@@ -403,7 +450,8 @@ int main(int count, char **word)
     int fd = open("best", (count > 2 ? O_WRONLY : O_RDWR) | O_CREAT, 0666);
     for (const char *at = word[1]; *at; at++)
         *at == 'r' ? pread(fd, &byte, 1, 0) : *at == 'w' ? pwrite(fd, "2", 1, 0) :
-        *at == 'a' ? write(fd, "2", lseek(fd, 0, SEEK_END) > 0) : *at == 'W' ? write(fd, "2", 1) : unlink("best");
+        *at == 'a' ? write(fd, "2", lseek(fd, 0, SEEK_END) > 0) : *at == 'W' ? write(fd, "2", 1) :
+        *at == 'd' ? pwrite(fd, "2", 1, 9) : unlink("best");
     return close(fd);
 }
 END
@@ -414,7 +462,7 @@ END
         exits 2 run --private-dir --overwrite
         says "wants 'best'"
     done
-    for second in './fortran wr' './fortran W' './fortran x' './fortran w only'; do
+    for second in './fortran wr' './fortran W' './fortran d' './fortran x' './fortran w only'; do
         echo "$second" >second
         exits 0 run --private-dir --overwrite
         exits 0 run --private-dir
@@ -670,7 +718,7 @@ case_an_edit_that_has_failed_leaves_no_file_for_the_second_step() {
     printf '3\n4\n' >in
     exits 3 run
     says "'pose-3' has changed"
-    exits 0 run --overwrite
+    exits 0 run --redo job:screen
     touch pose-3
     echo 5 >>in
     exits 0 run
