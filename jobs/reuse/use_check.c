@@ -420,7 +420,9 @@ static bool is_missed_product(const trm_use_check *self, const trm_use *use)
     if (!trm_int_map_get(&self->missed, key) || trm_int_map_get(&self->makers, key) == SEVERAL)
         return false;
     uint64_t stage = trm_int_map_get(&self->making_stages, key);
-    return stage && stage != SEVERAL && stage == trm_int_map_get(&self->written, key);
+    if (!stage || stage == SEVERAL || stage != trm_int_map_get(&self->written, key))
+        return false;
+    return !trm_int_map_get(&self->writers, key_of_writing(use, (uint32_t)stage - 1, SHARINGS));
 }
 
 static bool is_product_left_out(const trm_use_check *self, const trm_checked_use *known)
@@ -547,11 +549,16 @@ size_t trm_use_check_count_changes(trm_use_check *self)
     return count;
 }
 
-bool trm_use_check_has_changed_product(const trm_use_check *self)
+bool trm_use_check_has_changed_product(const trm_use_check *self, uint32_t number)
 {
-    TRM_FOR_EACH (known, &self->uses)
-        if (known->verdict == TRM_USES_CHANGED && known->use.kind == TRM_USE_PRODUCT)
-            return true;
+    /* A shared list has no products, and its chain may be long. */
+    for (const trm_checked_list *list = &self->lists.at[number - 1]; list;
+         list = list->extended ? parent_of(self, list) : nullptr)
+        for (uint32_t i = 0; i < list->count; i++) {
+            const trm_checked_use *known = member_of(self, list, i);
+            if (known->verdict == TRM_USES_CHANGED && known->use.kind == TRM_USE_PRODUCT)
+                return true;
+        }
     return false;
 }
 

@@ -102,8 +102,8 @@ uint32_t trm_use_check_intersect(trm_use_check *self, uint32_t list, uint32_t ot
 uint32_t trm_use_check_extend(trm_use_check *self, uint32_t list, uint32_t more);
 /* Forgets the changes that it has found, so that only those of the lists that are judged next are named. */
 void trm_use_check_forget_changes(trm_use_check *self);
-/* Whether one of them is a product. */
-bool trm_use_check_has_changed_product(const trm_use_check *self);
+/* For a list that it has judged. */
+bool trm_use_check_has_changed_product(const trm_use_check *self, uint32_t list);
 /* Names an input in a message: "'a.dat'", "$T". */
 void trm_use_say(const trm_use_world *world, const trm_use *use, char *out, size_t room);
 /* Says what the first changes are that trm_use_check_judge has found: "'a.dat' and $T have changed". */

@@ -81,8 +81,7 @@ static void judge(const char *name, const trm_path_access *access, bool is_share
     bool is_log = trm_path_is_log(name) && !is_restored;
     bool extends =
         is_log && access->how == TRM_ACCESS_APPEND && !empties && (is_there || found.is_of_one_case);
-    bool backs_up = is_log && access->how == TRM_ACCESS_MOVE && is_there; /* as GROMACS does */
-    if (is_restored || empties || creates || extends || backs_up || access->how == TRM_ACCESS_REPLACE ||
+    if (is_restored || empties || creates || extends || access->how == TRM_ACCESS_REPLACE ||
         access->how == TRM_ACCESS_MAKE_DIR) {
         put_in(extends ? &attempt.is_extended : &attempt.own, name);
         if (found.is_made || found.is_of_one_case) /* otherwise it may have read a template */

@@ -17,7 +17,7 @@ void trm_hidden_files_note(const trm_path_access *access, bool is_shared);
 /* As in use_log.h: they tell whether Fortran reads an older file or replaces it. */
 bool trm_hidden_files_want_step(void);
 bool trm_hidden_files_follow(const char *real);
-/* Only for a file that they follow. A write at its end counts as TRM_ACCESS_APPEND. */
+/* Only for a file that they follow. A write behind its start counts as TRM_ACCESS_APPEND. */
 void trm_hidden_files_step(const char *real, trm_access how);
 /* Takes the uses of a saved state. */
 void trm_hidden_files_inherit(const uint8_t *uses, size_t len);

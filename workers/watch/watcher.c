@@ -243,14 +243,6 @@ static uint64_t find_offset(pid_t pid, const trm_stopped_call *call)
     return strtoull(text + strlen("pos:"), nullptr, 10);
 }
 
-static bool appends(pid_t pid, const trm_stopped_call *call, const char *path)
-{
-    struct stat about;
-    if (trm_shared_stat(path, true, &about) != 0 || !about.st_size)
-        return false;
-    return find_offset(pid, call) == (uint64_t)about.st_size;
-}
-
 static void take_step(pid_t pid, const trm_stopped_call *call)
 {
     char path[PATH_BYTES];
@@ -283,7 +275,7 @@ static void take_step(pid_t pid, const trm_stopped_call *call)
     TRM_FILE_CALL("watch", path);
     if (trm_hidden_files_follow(path))
         trm_hidden_files_step(path,
-                              how == TRM_ACCESS_WRITE && appends(pid, call, path) ? TRM_ACCESS_APPEND : how);
+                              how == TRM_ACCESS_WRITE && find_offset(pid, call) ? TRM_ACCESS_APPEND : how);
     trm_use_log_step(path, how,
                      call->number == SYS_write || call->number == SYS_pwrite64 ? call->argument[2] : 0);
 }

@@ -109,6 +109,16 @@ static bool awaits_check(const trm_reuse_launch *self)
     return false;
 }
 
+static bool lacks_products(const trm_reuse_launch *self)
+{
+    uint32_t stale = 0, lacking = 0;
+    for (const trm_reuse_task *at = self->stored.at; at < self->stored.at + self->planned; at++) {
+        stale += at->stale_list != 0;
+        lacking += at->stale_list && trm_use_check_has_changed_product(&self->check, at->stale_list);
+    }
+    return lacking > stale / 2;
+}
+
 static void count_work(trm_reuse_launch *self)
 {
     bool has_users_word = !self->of.spec->reuse.is_default || self->of.spec->unwatched.is_all;
@@ -133,7 +143,7 @@ static void count_work(trm_reuse_launch *self)
             self->failed_jobs |= 1u << job;
     }
     trm_use_check_say_changes(&self->check, self->changes, sizeof self->changes);
-    self->lacks_products = trm_use_check_has_changed_product(&self->check);
+    self->lacks_products = lacks_products(self);
 }
 
 static trm_status scan(trm_reuse_launch *self, trm_err *err)
@@ -265,7 +275,7 @@ trm_status trm_reuse_launch_judge_products(const trm_reuse_launch *self, trm_err
     return trm_err_set(err, TRM_EOUTPUT,
                        "the results in '%.200s' are all out of date, because %s: restore the files that its "
                        "cases have made for a later step, or make them again with --redo " TRM_REDO_JOB_PREFIX
-                       "%s",
+                       "%s and without --adopt",
                        place_of_results(self), self->changes,
                        self->of.submission->metadata.job[trm_case_list_job_of(&self->list, 0)].name);
 }

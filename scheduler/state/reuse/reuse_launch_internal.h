@@ -25,7 +25,7 @@ struct trm_reuse_launch {
     uint32_t unlisted;    /* results of another job, whose inputs nobody has watched */
     uint32_t failed_jobs; /* the set of those with adopted results whose check has failed */
     bool has_unlisted, awaits_check;
-    bool lacks_products; /* of the stale tasks (use_check.h) */
+    bool lacks_products; /* most of the plan's stale tasks do (use_check.h) */
     char changes[600];   /* of the stale tasks' inputs */
 };
 

@@ -293,6 +293,23 @@ case_a_step_that_is_the_first_to_miss_a_log_publishes_nothing() {
     has_parts '3\t10 1\n4\t17 1\n'
 }
 
+case_cases_that_remove_each_others_files_do_not_fail_for_ever() {
+    funnel
+    echo '[ $1 = costly ] || { rm -f pose-*; echo 1 >pose-$2; }' >hook
+    exits 0 run -n 1 --executors 1
+}
+
+case_one_missing_file_leaves_the_other_cases_to_an_adoption() {
+    funnel
+    echo 1 >common
+    echo 'cat common; [ $1 = costly ] || echo 1 >pose-$2' >hook
+    exits 0 run
+    echo 2 >common
+    rm pose-8
+    exits 0 run --adopt
+    says 'adopted the results of 7 of 8'
+}
+
 case_no_adoption_stands_for_the_files_of_the_first_step() {
     funnel
     echo '[ $1 = costly ] || echo 1 >pose-$2' >hook
@@ -314,10 +331,11 @@ case_no_adoption_stands_for_the_files_of_the_first_step() {
     [ -e pose-3 ] || wrong 'the file was not made again'
 }
 
-case_a_private_step_may_not_read_the_old_log_to_which_it_has_appended() {
+case_a_private_step_may_not_read_an_old_log_that_it_has_extended_or_moved() {
     funnel
-    echo 'if [ $1 = cheap ]; then echo 1 >$2.log; else echo 2 >>$2.log; cat $2.log; fi' >hook
-    for _ in missing old; do
+    echo 'if [ $1 = cheap ]; then echo 1 >$2.log; else sh second $2.log; fi' >hook
+    for second in 'echo 2 >>$1; cat $1' 'echo 2 >>$1; cat $1' 'mv $1 aside; cat aside'; do
+        echo "$second" >second
         exits 2 run --private-dir
         says "wants '[34].log'"
         echo 0 | tee 3.log >4.log
@@ -333,8 +351,7 @@ case_other_logs_may_be_shared_and_tidied_away() {
     exits 0 run
     has_called 'cheap 9\n'
     touch -d '1 hour' all.log
-    echo '[ $1 = costly ] || : >all.log; echo 1 >>all.log; mv md.log backup; echo 1 >md.log' >hook
-    echo 0 >md.log
+    echo '[ $1 = costly ] || : >all.log; echo 1 >>all.log' >hook
     exits 0 run --private-dir --overwrite
     exits 0 run --private-dir
     calls_are 0
@@ -457,12 +474,12 @@ int main(int count, char **word)
 END
     echo 1 >best
     echo 'if [ $1 = cheap ]; then ./fortran w; else sh second; fi' >hook
-    for second in 'cat best' './fortran r' './fortran rw' './fortran ar'; do
+    for second in 'cat best' './fortran r' './fortran rw' './fortran ar' './fortran dr'; do
         echo "$second" >second
         exits 2 run --private-dir --overwrite
         says "wants 'best'"
     done
-    for second in './fortran wr' './fortran W' './fortran d' './fortran x' './fortran w only'; do
+    for second in './fortran wr' './fortran W' './fortran x' './fortran w only'; do
         echo "$second" >second
         exits 0 run --private-dir --overwrite
         exits 0 run --private-dir
