@@ -63,6 +63,14 @@ static bool has_made_missed_file(const trm_use *use)
     return use->kind == TRM_USE_UPDATED && !use->value;
 }
 
+static void note_last_writer(trm_use_check *self, uint64_t key, uint64_t ended_us, uint64_t task)
+{
+    if (ended_us <= trm_int_map_get(&self->last_writings_us, key))
+        return;
+    self->lacks_memory |= !trm_int_map_put(&self->last_writings_us, key, ended_us);
+    self->lacks_memory |= !trm_int_map_put(&self->last_writers, key, task | 1);
+}
+
 static void note_write(trm_use_check *self, const trm_checked_use *known, const trm_use_list *about,
                        uint64_t task)
 {
@@ -76,6 +84,7 @@ static void note_write(trm_use_check *self, const trm_checked_use *known, const 
     if (!about->began_us || trm_use_is_exempt(&self->world, use))
         return;
     count_one(self, known, WRITINGS);
+    note_last_writer(self, key_of_file(use), about->ended_us, task);
     if (use->stamp)
         note_once(self, &self->writers, key_of_writing(use, about->stage, use->stamp >> 32), task);
     TRM_PUSH(&self->writings, (trm_file_writing){.file = key_of_writing(use, about->stage, use->value),
@@ -258,9 +267,10 @@ void trm_use_check_close(trm_use_check *self)
     TRM_VEC_CLOSE(&self->lists);
     TRM_VEC_CLOSE(&self->writings);
     TRM_VEC_CLOSE(&self->members);
-    trm_int_map *maps[] = {&self->use_numbers, &self->shared_lists, &self->written, &self->writers,
-                           &self->refreshed,   &self->life_writers, &self->makers,  &self->making_stages,
-                           &self->log_readers, &self->missed};
+    trm_int_map *maps[] = {&self->use_numbers, &self->shared_lists,  &self->written,
+                           &self->writers,     &self->refreshed,     &self->life_writers,
+                           &self->makers,      &self->making_stages, &self->log_readers,
+                           &self->missed,      &self->last_writers,  &self->last_writings_us};
     for (size_t i = 0; i < sizeof maps / sizeof maps[0]; i++)
         trm_int_map_close(maps[i]);
     trm_step_notes_close(&self->steps);
@@ -371,6 +381,25 @@ static const char *find_replaced_product(trm_use_check *self)
     return found;
 }
 
+/* It has gone since the launch compared it, or is a log that nobody had wanted until then. */
+static bool is_missed_product(const trm_use_check *self, const trm_use *use)
+{
+    uint64_t key = key_of_file(use);
+    if (!trm_int_map_get(&self->missed, key) || trm_int_map_get(&self->makers, key) == SEVERAL)
+        return false;
+    uint64_t stage = trm_int_map_get(&self->making_stages, key);
+    return stage && stage != SEVERAL && stage == trm_int_map_get(&self->written, key);
+}
+
+/* To make it again would not help. */
+static bool is_removed_by_other_task(const trm_use_check *self, const trm_use *use)
+{
+    if (use->kind != TRM_USE_PRODUCT || !is_missed_product(self, use) || trm_use_is_exempt(&self->world, use))
+        return false;
+    uint64_t key = key_of_file(use), last = trm_int_map_get(&self->last_writers, key);
+    return last && last != trm_int_map_get(&self->makers, key);
+}
+
 static trm_status say_conflict(const char *file, trm_err *err)
 {
     return trm_err_set(err, TRM_EUSAGE, TRM_CONFLICT_TEXT, file, file);
@@ -383,7 +412,8 @@ trm_status trm_use_check_find_conflict(trm_use_check *self, trm_err *err)
         if (list->is_relied_on && list->clash)
             return say_conflict(list->clash, err);
     TRM_FOR_EACH (known, &self->uses)
-        if (known->is_relied_on && is_of_other_task(self, known))
+        if (known->is_relied_on &&
+            (is_of_other_task(self, known) || is_removed_by_other_task(self, &known->use)))
             return say_conflict(trm_use_file_name(known->use.name), err);
     const char *file = find_replaced_product(self);
     if (!file)
@@ -411,18 +441,6 @@ static bool is_of_tasks(const trm_use_check *self, const trm_checked_use *known)
         return true;
     return trm_int_map_get(&self->writers,
                            key_of_writing(&known->use, known->stage, trm_use_stamp(&about) >> 32));
-}
-
-/* It has gone since the launch compared it, or is a log that nobody had wanted until then. */
-static bool is_missed_product(const trm_use_check *self, const trm_use *use)
-{
-    uint64_t key = key_of_file(use);
-    if (!trm_int_map_get(&self->missed, key) || trm_int_map_get(&self->makers, key) == SEVERAL)
-        return false;
-    uint64_t stage = trm_int_map_get(&self->making_stages, key);
-    if (!stage || stage == SEVERAL || stage != trm_int_map_get(&self->written, key))
-        return false;
-    return !trm_int_map_get(&self->writers, key_of_writing(use, (uint32_t)stage - 1, SHARINGS));
 }
 
 static bool is_product_left_out(const trm_use_check *self, const trm_checked_use *known)

@@ -3,7 +3,8 @@
  *
  * A list *holds* if its inputs are as they were, and it is in no *conflict*. Two tasks of one stage conflict
  * if one has read what the other has left in a file, or if both wrote a file at the same time and one read
- * it. So does a later stage that reads a product which one task has overwritten for another.
+ * it. So does a later stage that reads a product which one task has overwritten for another, or misses one
+ * that it has removed.
  *
  * What the job itself writes is no input: a name that some task writes counts as unchanged for those that
  * only sought it, and for other stages. A list whose files a later attempt of its task has replaced counts as
@@ -74,9 +75,10 @@ typedef struct trm_use_check {
     trm_u32_vec members;
     trm_int_map use_numbers, shared_lists, written, writers, refreshed, life_writers;
     trm_int_map makers, making_stages; /* by file: the task and 1 + the stage that have it as a product */
-    trm_int_map log_readers;           /* by file: 1 + the stage */
-    trm_int_map missed;                /* the files that a later step has sought in vain */
-    bool is_log_wanted[2];             /* by its suffix */
+    trm_int_map last_writers, last_writings_us; /* by file */
+    trm_int_map log_readers;                    /* by file: 1 + the stage */
+    trm_int_map missed;                         /* the files that a later step has sought in vain */
+    bool is_log_wanted[2];                      /* by its suffix */
     trm_step_notes steps;
     size_t swept; /* writings that are compared */
     bool lacks_memory;

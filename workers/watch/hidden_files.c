@@ -147,11 +147,11 @@ void trm_hidden_files_step(const char *real, trm_access how)
     if (!find_name(name, path, path != real))
         return;
     bool is_hidden = is_in(&attempt.is_sought, name) && !is_in(&attempt.own, name);
-    bool writes = how == TRM_ACCESS_WRITE;
-    bool builds_on_it = how == TRM_ACCESS_READ || how == TRM_ACCESS_APPEND;
-    if (builds_on_it && is_hidden)
+    bool writes = how == TRM_ACCESS_WRITE || how == TRM_ACCESS_APPEND;
+    bool may_build_on_it = how == TRM_ACCESS_READ || how == TRM_ACCESS_APPEND;
+    if (may_build_on_it && is_hidden)
         stop(name);
-    if (builds_on_it)
+    if (how == TRM_ACCESS_READ)
         put_in(&attempt.is_template, name);
     if (writes)
         put_in(&attempt.own, name);

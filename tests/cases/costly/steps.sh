@@ -293,10 +293,18 @@ case_a_step_that_is_the_first_to_miss_a_log_publishes_nothing() {
     has_parts '3\t10 1\n4\t17 1\n'
 }
 
-case_cases_that_remove_each_others_files_do_not_fail_for_ever() {
+case_cases_that_remove_each_others_files_are_in_conflict() {
     funnel
     echo '[ $1 = costly ] || { rm -f pose-*; echo 1 >pose-$2; }' >hook
-    exits 0 run -n 1 --executors 1
+    exits 2 run -n 1 --executors 1
+    says "in each other's way through the file 'pose-[34]'"
+    echo '[ $1 = costly ] || echo 1 >pose-$2' >hook
+    exits 0 run --redo job:screen
+    has_parts '3\t10 1\n4\t17 1\n'
+    rm pose-5
+    echo 3 >./cut
+    run 2>log || exits 0 run # only the miss may show that it is gone
+    has_parts '3\t10 1\n4\t17 1\n5\t26 1\n'
 }
 
 case_one_missing_file_leaves_the_other_cases_to_an_adoption() {
@@ -489,9 +497,13 @@ END
     echo 'if [ $1 = cheap ]; then ./fortran $(cat first); else sh second; fi' >hook
     echo rw >first
     exits 0 run --private-dir --overwrite
-    echo w >first
-    exits 2 run --private-dir --redo job:screen
-    says "wants 'best'"
+    for first in w dw; do
+        echo $first >first
+        exits 2 run --private-dir --redo job:screen
+        says "wants 'best'"
+        echo rw >first
+        exits 0 run --private-dir --overwrite
+    done
 }
 
 case_an_old_file_stays_an_input_of_a_step_that_makes_its_own_from_it() {
