@@ -12,7 +12,8 @@
 #define SEVERAL UINT64_MAX  /* in `written` and `writers` */
 #define WRITINGS UINT64_MAX /* these three count in `writers` */
 #define MISSES (UINT64_MAX - 1)
-#define SHARINGS (UINT64_MAX - 2) /* another task of the same life has written it too */
+#define SHARINGS (UINT64_MAX - 2)        /* another task of the same life has written it too */
+enum { MISSED_ONCE = 1, MISSED_BY_JOB }; /* in `missed`; the job relies on the second */
 #define CHANGES_SHOWN_MAX 3u
 #define OWN_FILE_TEXT "a file that it has written"
 
@@ -101,6 +102,15 @@ static bool is_of_later_step(const trm_checked_use *known)
     return known->stage > TRM_USE_STAGE_STEPS && known->stage != TRM_USE_STAGE_LOADING;
 }
 
+static void note_miss(trm_use_check *self, const trm_checked_use *known, uint64_t how)
+{
+    if (known->use.kind != TRM_USE_SOUGHT || known->use.value || !is_of_later_step(known))
+        return;
+    uint64_t key = key_of_file(&known->use);
+    if (how > trm_int_map_get(&self->missed, key))
+        self->lacks_memory |= !trm_int_map_put(&self->missed, key, how);
+}
+
 static unsigned kind_of_log(const trm_use *use)
 {
     return strcmp(strrchr(use->name, '.'), ".log") == 0;
@@ -147,8 +157,7 @@ static void add_use(trm_use_check *self, const trm_use *use, const trm_use_list 
     }
     if (trm_path_is_log(use->name) && about->stage != TRM_USE_STAGE_LOADING)
         note_log(self, use, about->stage);
-    if (use->kind == TRM_USE_SOUGHT && !use->value && is_of_later_step(known))
-        note_once(self, &self->missed, key_of_file(use), 1);
+    note_miss(self, known, MISSED_ONCE);
 }
 
 static trm_checked_list *parent_of(const trm_use_check *self, const trm_checked_list *list)
@@ -174,6 +183,7 @@ void trm_use_check_accept(trm_use_check *self, uint32_t number, trm_writer *uses
             if (uses && !known->is_relied_on && is_wanted)
                 trm_use_encode(&known->use, uses);
             known->is_relied_on = true;
+            note_miss(self, known, MISSED_BY_JOB);
         }
     }
 }
@@ -382,10 +392,10 @@ static const char *find_replaced_product(trm_use_check *self)
 }
 
 /* It has gone since the launch compared it, or is a log that nobody had wanted until then. */
-static bool is_missed_product(const trm_use_check *self, const trm_use *use)
+static bool is_missed_product(const trm_use_check *self, const trm_use *use, uint64_t how)
 {
     uint64_t key = key_of_file(use);
-    if (!trm_int_map_get(&self->missed, key) || trm_int_map_get(&self->makers, key) == SEVERAL)
+    if (trm_int_map_get(&self->missed, key) < how || trm_int_map_get(&self->makers, key) == SEVERAL)
         return false;
     uint64_t stage = trm_int_map_get(&self->making_stages, key);
     return stage && stage != SEVERAL && stage == trm_int_map_get(&self->written, key);
@@ -394,7 +404,8 @@ static bool is_missed_product(const trm_use_check *self, const trm_use *use)
 /* To make it again would not help. */
 static bool is_removed_by_other_task(const trm_use_check *self, const trm_use *use)
 {
-    if (use->kind != TRM_USE_PRODUCT || !is_missed_product(self, use) || trm_use_is_exempt(&self->world, use))
+    if (use->kind != TRM_USE_PRODUCT || !is_missed_product(self, use, MISSED_BY_JOB) ||
+        trm_use_is_exempt(&self->world, use))
         return false;
     uint64_t key = key_of_file(use), last = trm_int_map_get(&self->last_writers, key);
     return last && last != trm_int_map_get(&self->makers, key);
@@ -446,7 +457,7 @@ static bool is_of_tasks(const trm_use_check *self, const trm_checked_use *known)
 static bool is_product_left_out(const trm_use_check *self, const trm_checked_use *known)
 {
     const trm_use *use = &known->use;
-    if (is_missed_product(self, use))
+    if (is_missed_product(self, use, self->is_running ? MISSED_BY_JOB : MISSED_ONCE))
         return false;
     if (trm_path_is_log(use->name) && !self->is_log_wanted[kind_of_log(use)])
         return true;
@@ -497,11 +508,11 @@ static bool is_as_it_was(trm_use_check *self, const trm_use *use)
     return use->kind == TRM_USE_LISTED && trm_listing_has_only_shrunk(&self->world, use);
 }
 
-/* The file that a later step has read is unchanged, but its maker has since put the new one in a private
- * directory. */
+/* The file that a later step has read or missed is unchanged, but its maker has since put the new one in a
+ * private directory. */
 static bool is_hidden_now(trm_use_check *self, const trm_checked_use *known)
 {
-    if (!is_of_later_step(known) || known->use.kind > TRM_USE_UPDATED ||
+    if (!is_of_later_step(known) || known->use.kind > TRM_USE_SOUGHT ||
         trm_use_is_exempt(&self->world, &known->use))
         return false;
     if (trm_int_map_get(&self->written, key_of_file(&known->use)) ==
@@ -509,8 +520,12 @@ static bool is_hidden_now(trm_use_check *self, const trm_checked_use *known)
         return false;
     if (known->use.kind == TRM_USE_UPDATED && !known->use.stamp) /* it has made its own */
         return false;
+    if (known->use.kind == TRM_USE_SOUGHT && known->use.stamp) /* likewise */
+        return false;
     trm_hiding found = trm_step_notes_find_hiding(&self->steps, self->world.spec, known->use.name,
                                                   known->stage - TRM_USE_STAGE_STEPS);
+    if (known->use.kind > TRM_USE_UPDATED)
+        return known->use.kind == TRM_USE_SOUGHT && !known->use.value && found.is_of_one_case;
     return known->use.value && (found.is_of_one_case || found.is_made);
 }
 

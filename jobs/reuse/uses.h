@@ -33,7 +33,8 @@ typedef enum trm_use_kind {
                         left, or 0 if it has removed it, or replaced it in place of a hidden one
                         (step_notes.h) */
     TRM_USE_LOOKED,  /* the attributes of a file, as Python does before it takes a compiled module */
-    TRM_USE_SOUGHT,  /* whether a name exists: 1 or 0 */
+    TRM_USE_SOUGHT,  /* whether a name exists: 1 or 0; `stamp` is 1 if it then made one in place of a hidden
+                        one */
     TRM_USE_LISTED,  /* the names in a directory (listings.h) */
     TRM_USE_LINKED,  /* where a name with a symbolic link leads */
     TRM_USE_VARIABLE,

@@ -629,6 +629,8 @@ static void describe_file(file *self, trm_writer *out, bool ends)
     bool is_replaced = trm_int_map_get(&seen.is_replaced, trm_watcher_key(self->path));
     if (self->is_copy_updated && before.kind == TRM_USE_READ)
         before = (trm_use){TRM_USE_UPDATED, before.value, is_replaced ? 0 : before.value, self->name};
+    if (has_missed_it(self))
+        before.stamp = is_replaced;
     if (self->is_listed)
         trm_use_encode(&(trm_use){TRM_USE_LISTED, self->listing, 0, self->name}, out);
     else if (self->is_input)

@@ -440,6 +440,28 @@ case_a_stored_second_step_does_not_outlast_a_file_that_is_now_private() {
     has_parts '3\t9 1\n4\t116 1\n'
 }
 
+case_nor_does_one_that_has_missed_it() {
+    funnel
+    echo '[ $1 = costly ] || [ ! -e model-$2 ] || cat model-$2 >pose-$2' >hook
+    exits 0 run --private-dir
+    echo 100 >model-4
+    exits 2 run --private-dir
+    says "wants 'pose-4'"
+}
+
+case_a_file_that_the_second_step_no_longer_wants_may_be_removed() {
+    funnel
+    options="$options -n 1 --executors 1"
+    echo 'if [ $1 = cheap ]; then rm -f q-*; echo 1 >q-$2; else sh second $2; fi' >hook
+    echo 'cat q-$1 || :' >second
+    exits 2 run
+    : >second
+    for record in 9 10; do
+        echo $record >>in
+        exits 0 run
+    done
+}
+
 case_so_does_the_only_case_that_has_had_a_private_directory() {
     funnel
     echo 'if [ $1 = cheap ]; then echo 1 >model-$2; else [ -e model-$2 ] || :; fi' >hook
