@@ -520,12 +520,14 @@ static bool is_hidden_now(trm_use_check *self, const trm_checked_use *known)
         return false;
     if (known->use.kind == TRM_USE_UPDATED && !known->use.stamp) /* it has made its own */
         return false;
-    if (known->use.kind == TRM_USE_SOUGHT && known->use.stamp) /* likewise */
+    if (known->use.kind == TRM_USE_SOUGHT && known->use.stamp == TRM_MISS_REPLACED)
         return false;
     trm_hiding found = trm_step_notes_find_hiding(&self->steps, self->world.spec, known->use.name,
                                                   known->stage - TRM_USE_STAGE_STEPS);
+    if (known->use.kind == TRM_USE_SOUGHT && !known->use.value)
+        return found.is_of_one_case || (found.is_made && known->use.stamp == TRM_MISS_OPENED);
     if (known->use.kind > TRM_USE_UPDATED)
-        return known->use.kind == TRM_USE_SOUGHT && !known->use.value && found.is_of_one_case;
+        return false;
     return known->use.value && (found.is_of_one_case || found.is_made);
 }
 

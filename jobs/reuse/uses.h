@@ -33,8 +33,7 @@ typedef enum trm_use_kind {
                         left, or 0 if it has removed it, or replaced it in place of a hidden one
                         (step_notes.h) */
     TRM_USE_LOOKED,  /* the attributes of a file, as Python does before it takes a compiled module */
-    TRM_USE_SOUGHT,  /* whether a name exists: 1 or 0; `stamp` is 1 if it then made one in place of a hidden
-                        one */
+    TRM_USE_SOUGHT,  /* whether a name exists: 1 or 0; for 0, `stamp` is a trm_miss */
     TRM_USE_LISTED,  /* the names in a directory (listings.h) */
     TRM_USE_LINKED,  /* where a name with a symbolic link leads */
     TRM_USE_VARIABLE,
@@ -46,6 +45,12 @@ typedef enum trm_use_kind {
     TRM_USE_MADE, /* no input: a farm's command has left it, and not as a temporary file; a value as above */
     TRM_USE_PRODUCT /* a stored task has made it, and a later job may read it; a value as if it were read */
 } trm_use_kind;
+
+typedef enum trm_miss {
+    TRM_MISS_LOOKED = 0,
+    TRM_MISS_REPLACED, /* the attempt then made its own in place of a hidden one (step_notes.h) */
+    TRM_MISS_OPENED
+} trm_miss;
 
 typedef struct trm_use {
     trm_use_kind kind;

@@ -31,6 +31,7 @@ typedef struct file {
     uint64_t stepped_bytes; /* that it has written through descriptors for reading and writing */
     bool is_input, is_listed, is_followed;
     bool would_list; /* it was missing when the attempt opened it as a directory */
+    bool would_read;
     bool is_written;
     bool is_created; /* its name was new */
     bool is_own;     /* its bytes are all the attempt's */
@@ -480,6 +481,7 @@ void trm_use_log_note(const trm_path_access *access)
         note_link(self);
         break;
     }
+    self->would_read |= access->how == TRM_ACCESS_READ && !(access->flags & O_DIRECTORY);
     self->would_list |= (access->flags & (O_DIRECTORY | O_PATH)) == O_DIRECTORY && has_missed_it(self);
 }
 
@@ -629,8 +631,10 @@ static void describe_file(file *self, trm_writer *out, bool ends)
     bool is_replaced = trm_int_map_get(&seen.is_replaced, trm_watcher_key(self->path));
     if (self->is_copy_updated && before.kind == TRM_USE_READ)
         before = (trm_use){TRM_USE_UPDATED, before.value, is_replaced ? 0 : before.value, self->name};
-    if (has_missed_it(self))
-        before.stamp = is_replaced;
+    if (has_missed_it(self) && self->would_read)
+        before.stamp = TRM_MISS_OPENED;
+    if (has_missed_it(self) && is_replaced)
+        before.stamp = TRM_MISS_REPLACED;
     if (self->is_listed)
         trm_use_encode(&(trm_use){TRM_USE_LISTED, self->listing, 0, self->name}, out);
     else if (self->is_input)

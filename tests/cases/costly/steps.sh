@@ -447,6 +447,13 @@ case_nor_does_one_that_has_missed_it() {
     echo 100 >model-4
     exits 2 run --private-dir
     says "wants 'pose-4'"
+    rm -r out
+    echo 'if [ $1 = cheap ]; then [ ! -e makes ] || echo 1 | tee best >probed; else [ -e probed ]; cat best || :; fi' >hook
+    exits 0 run --private-dir
+    touch makes
+    exits 2 run --private-dir
+    says "wants 'best'"
+    exits 0 run --private-dir --unwatched=best
 }
 
 case_a_file_that_the_second_step_no_longer_wants_may_be_removed() {
