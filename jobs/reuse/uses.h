@@ -48,7 +48,7 @@ typedef enum trm_use_kind {
 
 typedef enum trm_miss {
     TRM_MISS_LOOKED = 0,
-    TRM_MISS_REPLACED, /* the attempt then made its own in place of a hidden one (step_notes.h) */
+    TRM_MISS_REPLACED, /* the attempt then made its own in place of a hidden one (step_notes.h), or may yet */
     TRM_MISS_OPENED
 } trm_miss;
 

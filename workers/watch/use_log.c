@@ -440,6 +440,8 @@ void trm_use_log_note(const trm_path_access *access)
         return;
     if (!self)
         self = add(access->path, name);
+    bool reads = access->how == TRM_ACCESS_READ || access->how == TRM_ACCESS_UPDATE;
+    self->would_read |= reads && !(access->flags & O_DIRECTORY);
     if (access->is_private && access->how > TRM_ACCESS_CHANGE_MODE) {
         note_private(self, access);
         return;
@@ -481,7 +483,6 @@ void trm_use_log_note(const trm_path_access *access)
         note_link(self);
         break;
     }
-    self->would_read |= access->how == TRM_ACCESS_READ && !(access->flags & O_DIRECTORY);
     self->would_list |= (access->flags & (O_DIRECTORY | O_PATH)) == O_DIRECTORY && has_missed_it(self);
 }
 
@@ -633,7 +634,7 @@ static void describe_file(file *self, trm_writer *out, bool ends)
         before = (trm_use){TRM_USE_UPDATED, before.value, is_replaced ? 0 : before.value, self->name};
     if (has_missed_it(self) && self->would_read)
         before.stamp = TRM_MISS_OPENED;
-    if (has_missed_it(self) && is_replaced)
+    if (has_missed_it(self) && (is_replaced || !ends)) /* after a save it may still make its own */
         before.stamp = TRM_MISS_REPLACED;
     if (self->is_listed)
         trm_use_encode(&(trm_use){TRM_USE_LISTED, self->listing, 0, self->name}, out);

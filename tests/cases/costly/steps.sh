@@ -711,6 +711,30 @@ END
     done
 }
 
+case_or_make_it_only_after_it_has_gone_on_from_a_saved_state() {
+    compile_kernel k <<'END'
+static int simulate(trm_task *task, const char *name, bool saves)
+{
+    if (fopen("restart", "r"))
+        return trm_fail(task, "an old file");
+    if (saves && !trm_saved(task, NULL)) {
+        trm_save(task, "", 1);
+        return trm_fail(task, "interrupted");
+    }
+    trm_emitf(task, name, strlen(name), "done");
+    return fclose(fopen("restart", "w"));
+}
+static int first(trm_task *task, const trm_record *line) { return simulate(task, line->data, false); }
+static int second(trm_task *task, const trm_record *pair) { return simulate(task, pair->key, true); }
+TRM_JOB(one, .in = {{.map = first, .task_records = 1}}, .out = {{.to = "passed"}});
+TRM_JOB(two, .in = {{.from = "passed", .map = second, .task_records = 1}});
+END
+    printf 'a\nb\n' >in
+    exits 1 run --private-dir
+    exits 0 run --private-dir
+    has_parts 'a\tdone\nb\tdone\n'
+}
+
 case_a_folder_is_handed_on_with_its_files() {
     funnel
     echo 'if [ $1 = costly ]; then cat all/$2; exit; fi
