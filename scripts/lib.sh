@@ -128,6 +128,9 @@ install_missing() {
     fi
     tail -n 20 "$log" >&2
     rm -f "$log"
+    apt-cache show clang-22 >/dev/null 2>&1 || case $missing in
+    *-22*) die "apt finds no Clang 22: add the suite bookworm-security to its sources, then try again" ;;
+    esac
     die "apt-get could not install it. By hand: $by_hand"
 }
 
