@@ -129,7 +129,7 @@ install_missing() {
     tail -n 20 "$log" >&2
     rm -f "$log"
     apt-cache show clang-22 >/dev/null 2>&1 || case $missing in
-    *-22*) die "apt finds no Clang 22: add the suite bookworm-security to its sources, then try again" ;;
+    *-22*) die "apt finds no Clang 22, which Debian 12 has in bookworm-security. Check apt's sources, then: $by_hand" ;;
     esac
     die "apt-get could not install it. By hand: $by_hand"
 }
