@@ -151,9 +151,14 @@ def seconds(value):
     return f"{value:.3f}" if value < 0.1 else f"{value:.2f}"
 
 
+def ratios_of_turns(own: list[float], peer: list[float]) -> list[float]:
+    """A contender that ran only once counts for every turn."""
+    return [a / b for a, b in zip(own, peer * len(own) if len(peer) == 1 else peer)]
+
+
 def paired_ratio(own, peer):
-    """The median and the range of the ratios within a turn. A contender that ran only once counts for every turn."""
-    ratios = [a / b for a, b in zip(own, peer * len(own) if len(peer) == 1 else peer)]
+    """The median and the range of the ratios within a turn."""
+    ratios = ratios_of_turns(own, peer)
     spread = f" ({min(ratios):.2f}–{max(ratios):.2f})" if len(ratios) > 1 else ""
     return f"**{median(ratios):.2f}**{spread}"
 
@@ -177,11 +182,11 @@ def report(results):
         row = [workload.name, seconds(own.wall), seconds(ranks.wall) if ranks else "", f"{own.mib:.0f}"]
         if peers:
             best = middle[peers[0]]
-            ratio = paired_ratio(*([run.wall for run in runs[name]] for name in ("trireme", peers[0])))
-            row += [peers[0], seconds(best.wall), f"{best.mib:.0f}", ratio,
+            walls = [[run.wall for run in runs[name]] for name in ("trireme", peers[0])]
+            row += [peers[0], seconds(best.wall), f"{best.mib:.0f}", paired_ratio(*walls),
                     ", ".join(f"{peer} {seconds(middle[peer].wall)}" for peer in peers[1:])]
-            ratios.append(own.wall / best.wall)
-            headline += [own.wall / best.wall] * (workload.name in HEADLINE)
+            ratios.append(median(ratios_of_turns(*walls)))
+            headline += [ratios[-1]] * (workload.name in HEADLINE)
         rows.append(row if peers else row + ["", "", "", "unchecked", ""])
     head = ["workload", "Trireme s", "with `-n 2`", "MiB", "fastest peer", "s", "MiB", "ratio", "other peers, s"]
     if not any(row[2] for row in rows):
