@@ -111,7 +111,7 @@ static void try_uses(const uint8_t *bytes, size_t len)
     trm_use use;
     trm_reader_init(&in, bytes, len);
     while (trm_use_next(&use, &in))
-        check(use.kind <= TRM_USE_READ_BACK && strlen(trm_use_file_name(use.name)) < TRM_FS_PATH_BYTES_MAX);
+        check(use.kind <= TRM_USE_PRODUCT && strlen(trm_use_file_name(use.name)) < TRM_FS_PATH_BYTES_MAX);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len)
